@@ -1,6 +1,10 @@
 # Everything that is built, run or measured here goes through these targets; `make help` lists them.
 
 export GOTOOLCHAIN := auto
+# One set of flags for the program, the tools and the tests: Go then compiles each package once. All of them are linked without
+# debugging information, so the compiler need not write any.
+export GOFLAGS := $(sort $(shell go env GOFLAGS 2>/dev/null) -trimpath -gcflags=all=-dwarf=false)
+export CGO_ENABLED := 0
 export PATH := $(CURDIR)/bin/tools:$(PATH)
 
 SHELL   := bash
@@ -20,7 +24,7 @@ SERIAL    := ./conf/... ./fsm ./notify ./tally ./transfer/listformat
 SIMULATED := ^(TestCeilingIsTakenBack|TestRequestsAreLimited|TestEachNodeIsCapped|TestSplitsCountOnce|TestListScansCountOnce|TestListingScales|TestEqualJobsShare|TestUnequalTasksShare|TestPrioritiesShare|TestTenJobsOneSlot|TestAbsenceEarnsNothing|TestListHugeDirectoryInBoundedMemory|TestLostKeyOfSplitIsFound|TestScansSplitCountOnce|TestLimitedJobHoldsNobodyUp|TestHangingRequestsHoldNoSlots|TestHangingStoreHoldsNoMemory|TestRefusedWritesHoldNoMemory)$$
 
 # A tool is rebuilt only when the file that pins its version changes.
-tool_build = CGO_ENABLED=0 go -C $(1) build -trimpath -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
+tool_build = go -C $(1) build -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
 
 .DEFAULT_GOAL := help
 .PHONY: help build man packages demo test quick chaos clusters limits oracle swarm planted conformance live race minio lint bench figures released tools clean go-check cross
@@ -32,7 +36,7 @@ go-check:
 	@test/setup.sh go
 
 build: go-check ## build bin/brigade, a static binary
-	CGO_ENABLED=0 go build -trimpath -ldflags='$(LDFLAGS)' -o $(BIN) ./cmd/brigade
+	go build -ldflags='$(LDFLAGS)' -o $(BIN) ./cmd/brigade
 
 man: build ## write the manual pages into dist/man
 	@$(BIN) man dist/man
@@ -44,7 +48,7 @@ packages: go-check $(TOOLS)/nfpm ## make archives, packages for Debian and Red H
 demo: go-check ## a cluster copies Go's source tree to an S3 server while a node joins and the leader is killed
 	@echo "building brigade and its demo: a few minutes the first time, seconds after that"
 	@$(MAKE) --no-print-directory build
-	@CGO_ENABLED=0 go build -trimpath -o bin/demo ./test/demo
+	@go build -o bin/demo ./test/demo
 	@bin/demo -brigade $(BIN) -out demo-out
 
 test: go-check ## run all tests, under the race detector but for those that drive the program or only compute, in about 20 minutes
@@ -61,37 +65,37 @@ quick: go-check ## run all tests that start no server, no program and no node, i
 # Two at once, also where one fails: the first waits for most of its time, the others compute.
 .PHONY: test-driving test-packages test-computing
 test-driving:
-	CGO_ENABLED=0 go run ./test/times -file $(TIMES) -- -p 2 -timeout 45m $(DRIVERS)
+	go run ./test/times -file $(TIMES) -- -p 2 -timeout 45m $(DRIVERS)
 
 test-packages:
 	CGO_ENABLED=1 go run ./test/times -file $(TIMES) -- -race -p 2 -timeout 40m -skip '$(SIMULATED)' $$(go list ./... | grep -vFx "$$(go list $(DRIVERS) $(SERIAL))")
 
 test-computing:
-	CGO_ENABLED=0 go run ./test/times -file $(TIMES) -- -p 2 -timeout 20m $(SERIAL)
-	CGO_ENABLED=0 go run ./test/times -file $(TIMES) -- -p 2 -timeout 20m -run '$(SIMULATED)' ./scheduler ./transfer ./transfer/store/file
+	go run ./test/times -file $(TIMES) -- -p 2 -timeout 20m $(SERIAL)
+	go run ./test/times -file $(TIMES) -- -p 2 -timeout 20m -run '$(SIMULATED)' ./scheduler ./transfer ./transfer/store/file
 
 race: go-check $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob ## run the tests that drive the program under the race detector too
 	CGO_ENABLED=1 go test -race -p 2 -timeout 40m $(DRIVERS)
 
 chaos: build $(TOOLS)/versitygw ## play the faults of SEED (of the time of day) with a cluster for MINUTES (10), as root; package oracle judges each pass
-	CHAOS_SEED=$(SEED) CHAOS_MINUTES=$(or $(MINUTES),10) BRIGADE_BIN=$(CURDIR)/$(BIN) CGO_ENABLED=0 go test -count 1 -v -timeout 0 -run TestChaos ./test/chaos
+	CHAOS_SEED=$(SEED) CHAOS_MINUTES=$(or $(MINUTES),10) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -count 1 -v -timeout 0 -run TestChaos ./test/chaos
 
 clusters: build $(TOOLS)/versitygw ## kill, suspend, stop and grow clusters of the release binary for long
-	BRIGADE_CHAOS=1 BRIGADE_BIN=$(CURDIR)/$(BIN) CGO_ENABLED=0 go test -count 1 -v -timeout 1h ./test/cluster
+	BRIGADE_CHAOS=1 BRIGADE_BIN=$(CURDIR)/$(BIN) go test -count 1 -v -timeout 1h ./test/cluster
 
 limits: build ## measure over three nodes how limits of bytes and requests hold, and what becomes of a server that refuses requests
-	BRIGADE_BIN=$(CURDIR)/$(BIN) CGO_ENABLED=0 go test -tags figures -count 1 -v -timeout 1h -run Measured ./test/cluster
+	BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags figures -count 1 -v -timeout 1h -run Measured ./test/cluster
 
 oracle: go-check ## play N random sequences of faults from SEED on (100, of the time of day), each pass judged by test/oracle
-	ORACLE_SEED=$(SEED) ORACLE_N=$(or $(N),100) CGO_ENABLED=0 go test -count 1 -timeout 2h -v -run TestSequences ./test/oracle/play
+	ORACLE_SEED=$(SEED) ORACLE_N=$(or $(N),100) go test -count 1 -timeout 2h -v -run TestSequences ./test/oracle/play
 
 swarm: go-check ## simulate NODES nodes (1000) with JOBS jobs (100) of CUTS thousand objects each (1000): heap, log and CPU
-	BRIGADE_SWARM="$(or $(NODES),1000) $(or $(JOBS),100) $(or $(CUTS),1000)" CGO_ENABLED=0 go test -count 1 -timeout 2h -v -run TestSwarm ./scheduler
+	BRIGADE_SWARM="$(or $(NODES),1000) $(or $(JOBS),100) $(or $(CUTS),1000)" go test -count 1 -timeout 2h -v -run TestSwarm ./scheduler
 
 planted: go-check ## plant bugs that lose data, and let the random sequences find each within 200
 	@for bug in forgiven skipped changed; do \
-	  CGO_ENABLED=0 go build -tags planted -o bin/planted ./cmd/brigade || exit 1; \
-	  if PLANTED_BUG=$$bug BRIGADE_BIN=$(CURDIR)/bin/planted ORACLE_SEED=$(or $(SEED),1) ORACLE_N=200 CGO_ENABLED=0 go test -count 1 -timeout 1h -failfast -run TestSequences ./test/oracle/play > bin/planted.log 2>&1; \
+	  go build -tags planted -o bin/planted ./cmd/brigade || exit 1; \
+	  if PLANTED_BUG=$$bug BRIGADE_BIN=$(CURDIR)/bin/planted ORACLE_SEED=$(or $(SEED),1) ORACLE_N=200 go test -count 1 -timeout 1h -failfast -run TestSequences ./test/oracle/play > bin/planted.log 2>&1; \
 	  then echo "$$bug: not found"; exit 1; else echo "$$bug: found, $$(grep -ao 'seed [0-9]*:' bin/planted.log | head -1)"; fi; \
 	done
 
@@ -104,7 +108,7 @@ live: go-check ## run the conformance suite in real buckets that BRIGADE_LIVE_S3
 	go test -tags live -count 1 -timeout 1h -run TestLive -v ./test/matrix
 
 minio: build $(TOOLS)/minio ## hold the S3 provider against MinIO, a second real server that is too long to build for every run
-	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) CGO_ENABLED=0 go test -tags minio -count 1 -timeout 20m -run MinIO -v ./transfer/store/s3 ./test/e2e
+	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags minio -count 1 -timeout 20m -run MinIO -v ./transfer/store/s3 ./test/e2e
 
 lint: go-check $(TOOLS)/golangci-lint cross ## check format, vet, linters, go.mod, and that other platforms build
 	@bad=$$(git ls-files '*.go' | xargs -r gofmt -l); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }
@@ -117,16 +121,16 @@ lint: go-check $(TOOLS)/golangci-lint cross ## check format, vet, linters, go.mo
 cross: go-check
 	@for p in linux/arm64 windows/amd64 darwin/arm64; do \
 	  echo "build $$p"; \
-	  CGO_ENABLED=0 GOOS=$${p%/*} GOARCH=$${p#*/} go build -o /dev/null ./cmd/brigade || exit 1; \
+	  GOOS=$${p%/*} GOARCH=$${p#*/} go build -o /dev/null ./cmd/brigade || exit 1; \
 	done
 
 bench: build $(TOOLS)/rclone ## measure beside rclone, and others on PATH, on the same work; table in docs/performance.md, JSON in test/bench/RESULTS.json
-	CGO_ENABLED=0 go build -trimpath -o bin/sink ./test/sink/cmd
-	CGO_ENABLED=0 go build -trimpath -o bin/bench ./test/bench
+	go build -o bin/sink ./test/sink/cmd
+	go build -o bin/bench ./test/bench
 	bin/bench -brigade $(BIN) -rclone $(TOOLS)/rclone -sink bin/sink -out test/bench/RESULTS.json
 
 figures: build $(if $(filter ^TestFigure,$(FIGURES)),bench) $(TOOLS)/versitygw ## measure every promise on the release binary; table, and JSON in figures/figures.json
-	CGO_ENABLED=0 go test -c -tags figures -o bin/e2e.test ./test/e2e
+	go test -c -tags figures -o bin/e2e.test ./test/e2e
 	cd test/e2e && BRIGADE_FIGURES=1 BRIGADE_BIN=$(CURDIR)/$(BIN) ../../bin/e2e.test -test.run '$(FIGURES)' -test.v -test.timeout 3h
 
 released: go-check ## store what the program of COMMIT offers and leaves behind, for tests to hold later versions to (as root)
