@@ -107,7 +107,7 @@ func compareDefault(job *Job, src, dst *store.Object) Verdict {
 	if src.Sums.MD5 != "" && dst.Sums.MD5 != "" { // different, if they are MD5s: who is asked about the objects tells
 		return Undecided
 	}
-	if job.untouched(src, dst) {
+	if !job.Update && job.untouched(src, dst) { // what was kept as newer is untouched, and differs
 		return Equal
 	}
 	return Undecided

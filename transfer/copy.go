@@ -47,6 +47,9 @@ type copier struct {
 	doubted bool            // the destination told another sum than was sent, and its content was not looked at
 	trusted bool            // sums that the destination does not tell were no news when the version at hand was sent
 
+	mayReplace   func(context.Context, *store.Object) error // asked before another's object is overwritten; may be nil
+	beforeCommit func() error                               // takes the place of the lease's check before a rename; may be nil
+
 	sent     atomic.Int64
 	attempts atomic.Int64
 	res      Result
@@ -57,15 +60,25 @@ type copier struct {
 // cancelled) says nothing about the object: it is not settled, and its upload is left for the next owner.
 func (n *Node) copyObject(ctx context.Context, job *Job, task *Task, src store.Object, dst *store.Object, lease Lease,
 	ledger Ledger) Result {
+	c := n.newCopier(job, task, src, dst, lease, ledger)
+	return c.result(c.copy(ctx))
+}
+
+func (n *Node) newCopier(job *Job, task *Task, src store.Object, dst *store.Object, lease Lease, ledger Ledger) *copier {
 	c := &copier{n: n, job: job, task: task, lease: lease, ledger: ledger, key: src.Key, src: src, cond: conditionOn(job, dst)}
 	if from, ok := job.Destination.(store.Copier); ok {
 		c.byStore = from.CanCopyFrom(job.Source)
 	}
+	return c
+}
+
+// copy is run, and leaves nothing behind that arrived wrong.
+func (c *copier) copy(ctx context.Context) error {
 	err := c.run(ctx)
 	if err != nil && !isEnd(err) {
 		err = c.discardWrong(ctx, err)
 	}
-	return c.result(err)
+	return err
 }
 
 // run copies the object, from its start again whenever the source has changed.
@@ -194,6 +207,10 @@ func (c *copier) result(err error) Result {
 		c.n.Meter.Objects.Add(1)
 	case isEnd(err): // whatever else it is
 		r.Outcome, r.Err = Failed, canceled(err)
+	case errors.Is(err, errNewer):
+		r.Outcome, r.Err = Filtered, errNewer
+	case errors.Is(err, errNewerEqual):
+		r.Outcome = Skipped
 	case errors.Is(err, errVanished):
 		r.Outcome = Vanished
 	case store.ClassOf(err) == store.Changed:
@@ -238,6 +255,11 @@ func (c *copier) renewCondition(ctx context.Context) (held bool, err error) {
 	}
 	if c.cond.Absent {
 		if err := c.ownName(ctx); err != nil {
+			return false, err
+		}
+	}
+	if now.Key = c.key; c.mayReplace != nil && !sameVersion(c.wrong, &now) {
+		if err := c.mayReplace(ctx, &now); err != nil {
 			return false, err
 		}
 	}
@@ -287,7 +309,7 @@ func (c *copier) discardWrong(ctx context.Context, failure error) error {
 		return failure
 	case err != nil:
 		return errors.Join(failure, fmt.Errorf("look at what arrived wrong: %w", err))
-	case now.ETag != c.wrong.ETag || now.Size != c.wrong.Size || now.ETag == "" && !now.ModTime.Equal(c.wrong.ModTime):
+	case !sameVersion(c.wrong, &now):
 		return failure // written again by someone else
 	}
 	err = c.n.retry(ctx, c.lease, func() error {

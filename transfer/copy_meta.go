@@ -22,6 +22,9 @@ const (
 // Content is nil where it is not in memory.
 func (c *copier) options(comparable bool, content []byte) store.PutOptions {
 	opts := store.PutOptions{ModTime: c.modTime(), Task: c.task.ID, BeforeCommit: c.lease.Check, Kind: c.src.Kind, Meta: c.metadata()}
+	if c.beforeCommit != nil {
+		opts.BeforeCommit = c.beforeCommit
+	}
 	dst := c.job.Destination.Abilities()
 	c.res.Lost = nil
 	if c.job.Keep.MD5 && c.src.Kind == store.KindObject {
@@ -30,7 +33,7 @@ func (c *copier) options(comparable bool, content []byte) store.PutOptions {
 	if c.givesType() && opts.Meta.ContentType == "" {
 		opts.Meta.ContentType = c.contentType(content)
 	}
-	record := c.job.Keep.AlwaysMTime || c.job.Source.Abilities().ExactModTime || !comparable
+	record := c.job.Keep.AlwaysMTime || c.job.Update || c.job.Source.Abilities().ExactModTime || !comparable
 	if opts.ModTime.IsZero() { // the source tells none
 		record = false
 	}

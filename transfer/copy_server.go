@@ -23,7 +23,7 @@ func (c *copier) copyByStore(ctx context.Context) error {
 	}
 	c.res.How = "server-side"
 	// Metadata is replaced only where it is known, and a copy takes the class that is asked for.
-	if c.src.Sums.MD5 == "" || !c.job.Metadata || c.job.Keep.needsLook(&c.src) {
+	if c.src.Sums.MD5 == "" || !c.job.Metadata || c.job.Update || c.job.Keep.needsLook(&c.src) {
 		if err := c.lookAtSource(ctx); err != nil {
 			return err
 		}

@@ -13,7 +13,12 @@ func (p *pipeline) copyItem(ctx context.Context, it *item) (*settled, error) {
 		lease = it.prepaid
 	}
 	began := p.job.writes.begin()
-	res := p.n.copyObject(ctx, p.job, p.task, *it.src, it.dst, lease, p.uploads.wrap(p.ledger))
+	var res Result
+	if ledger := p.uploads.wrap(p.ledger); p.job.minds() {
+		res = p.replaceObject(ctx, it, lease, ledger)
+	} else {
+		res = p.n.copyObject(ctx, p.job, p.task, *it.src, it.dst, lease, ledger)
+	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -23,7 +28,11 @@ func (p *pipeline) copyItem(ctx context.Context, it *item) (*settled, error) {
 	if err := p.job.writes.stop(began, &res); err != nil {
 		return nil, err
 	}
-	return p.settleCopy(it.src, &res), nil
+	done := p.settleCopy(it.src, &res)
+	if done.record.Outcome != Filtered { // their reasons are counted
+		done.record.Reason = withSaved(done.record.Reason, res.Saved)
+	}
+	return done, nil
 }
 
 // whySkipped is why a listing of now would leave an object out that was to be copied; "" where it would not.

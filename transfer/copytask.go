@@ -86,11 +86,7 @@ func (t *taskRun) newPipeline(lines bool, split *splitter) *pipeline {
 	if by, ok := t.job.Destination.(store.Copier); ok && t.job.Type == "copy" {
 		p.byStore = by.CanCopyFrom(t.job.Source)
 	}
-	if from, ok := t.job.Source.(store.Permitted); ok {
-		if to, ok := t.job.Destination.(store.PermissionKeeper); ok {
-			to.KeepPermissions(from)
-		}
-	}
+	t.job.keepPermissions()
 	t.job.keepOwners()
 	p.uploads = t.newUploads()
 	split.instead = p.uploads.handOut
@@ -465,7 +461,9 @@ func (p *pipeline) settleAtOnce(it *item) *settled {
 	case p.job.Type == "verify" && it.verdict != Undecided:
 		done = p.settleVerified(it.src, it.dst, it.verdict)
 	case it.verdict == Equal:
-		done = p.present(it.src, it.dst)
+		if done = p.present(it.src, it.dst); done.record.Recovered && p.job.BackupDir != "" {
+			return nil // its backup has to be looked for
+		}
 	default:
 		return nil
 	}
@@ -499,6 +497,8 @@ func (p *pipeline) settleItem(ctx context.Context, it *item) (*settled, error) {
 		if done, err = p.missing(ctx, it, done); err == nil && done.record.Outcome == Vanished {
 			done, err = p.onlyThere(ctx, it, done)
 		}
+	case done.record.Recovered && done.record.SavedIn() == "":
+		done.record.Reason = withSaved(done.record.Reason, p.savedEarlier(ctx, p.job.BackupDir, it.key()))
 	case done.class == string(store.Archived):
 		done, err = p.asArchived(ctx, it.src, done)
 	}
@@ -526,6 +526,9 @@ func (p *pipeline) settleWork(ctx context.Context, it *item) (*settled, error) {
 	}
 	if p.job.Type == "verify" {
 		return p.verify(ctx, it)
+	}
+	if it.verdict == Equal {
+		return p.present(it.src, it.dst), nil
 	}
 	if it.verdict == Undecided {
 		verdict, by, now, err := p.compareClosely(ctx, it.src, it.dst)

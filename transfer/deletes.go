@@ -15,7 +15,8 @@ import (
 // Deletes say what a job does with objects that only the destination has. A pass first finds all of them. Whoever keeps the job's books
 // looks at the whole, and only then makes tasks that delete.
 type Deletes struct {
-	Apply bool // else the pass only says what would go
+	Apply bool   // else the pass only says what would go
+	Trash string // folder of the destination, ending in "/", that objects are moved to; "" for none
 	// Others is why a key is not the job's to delete, such as another job that copies there; "" for nothing. It may be nil.
 	Others func(key string) string
 
@@ -184,17 +185,20 @@ func (t *taskRun) sourceStands(ctx context.Context) error {
 // remove deletes an object that only the destination has, unless something has come to speak for it.
 func (p *pipeline) remove(ctx context.Context, listed *store.Object) (*settled, error) {
 	asked := p.task.Takeover // somebody may have deleted it in the name of this task
-	gone, why := false, ""
-	err := p.n.retry(ctx, p.lease, func() (err error) {
-		if gone, why, err = p.removable(ctx, listed); gone || why != "" || err != nil {
-			return err
-		}
-		if err := p.lease.Check(); err != nil {
-			return err
-		}
-		asked = true
-		return p.n.began(p.job.Destination, opDelete)(p.delete(ctx, listed))
-	})
+	saved, gone, why, err := p.toTrash(ctx, listed)
+	if !gone && why == "" && err == nil {
+		err = p.n.retry(ctx, p.lease, func() error {
+			now, reason, err := p.removable(ctx, listed)
+			if gone, why = now == nil, reason; gone || why != "" || err != nil {
+				return err
+			}
+			if err := p.lease.Check(); err != nil {
+				return err
+			}
+			asked = true
+			return p.n.began(p.job.Destination, opDelete)(p.delete(ctx, listed))
+		})
+	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
@@ -209,7 +213,7 @@ func (p *pipeline) remove(ctx context.Context, listed *store.Object) (*settled, 
 	case err != nil:
 		r.Outcome, r.Class, r.Reason = Kept, string(store.ClassOf(err)), "not deleted: "+err.Error()
 		s.counts.Undeleted = 1
-	case gone && !asked:
+	case gone && (!asked || p.job.trash() != "" && saved == ""):
 		r.Outcome, r.Reason = Kept, "somebody else has deleted it"
 	case why != "":
 		r.Outcome, r.Reason = Kept, why
@@ -217,43 +221,42 @@ func (p *pipeline) remove(ctx context.Context, listed *store.Object) (*settled, 
 			s.counts.Undeleted = 1
 		}
 	default:
-		r.Outcome, r.Reason = Deleted, "not at the source"
+		r.Outcome, r.Reason = Deleted, withSaved("not at the source", saved)
 		s.counts.Deleted = 1
 	}
 	return s, nil
 }
 
-// removable looks at both sides right before an object is deleted, and at the destination once more: the source may take its time. gone reports
-// that it is not there any more, why is what speaks for it.
-func (p *pipeline) removable(ctx context.Context, listed *store.Object) (gone bool, why string, err error) {
-	now, why, err := p.unchanged(ctx, listed)
+// removable looks at both sides right before an object is deleted, and at the destination once more: the source may take its time. now is nil
+// where it is not there any more, why is what speaks for it.
+func (p *pipeline) removable(ctx context.Context, listed *store.Object) (now *store.Object, why string, err error) {
+	now, why, err = p.unchanged(ctx, listed)
 	if now == nil || why != "" || err != nil {
-		return now == nil && err == nil, why, err
+		return now, why, err
 	}
 	if why, err := p.doubt(ctx, listed.Key); why != "" || err != nil {
-		return false, why, err
+		return now, why, err
 	}
 	if own, err := p.isSources(ctx, now); own || err != nil {
 		if err != nil {
-			return false, "", err
+			return now, "", err
 		}
-		return false, "it is an object of the source, which lies inside the destination", nil
+		return now, "it is an object of the source, which lies inside the destination", nil
 	}
 	if why, err := p.hiddenAtSource(ctx, listed.Key); why != "" || err != nil {
-		return false, why, err
+		return now, why, err
 	}
 	at, err := p.look(ctx, p.job.Source, listed.Key)
 	if at != nil {
-		return false, "the source has it", nil
+		return now, "the source has it", nil
 	}
 	if err != nil {
-		return false, "", err
+		return now, "", err
 	}
 	if unmounted, err := p.maybeUnmounted(ctx, now); unmounted || err != nil {
-		return false, "its folder at the source is empty, and did not change since this was copied: a disk may be missing there", err
+		return now, "its folder at the source is empty, and did not change since this was copied: a disk may be missing there", err
 	}
-	now, why, err = p.unchanged(ctx, listed)
-	return now == nil && err == nil, why, err
+	return p.unchanged(ctx, listed)
 }
 
 // maybeUnmounted reports whether an object was stored after its folder at the source had become empty. What was copied from there cannot have been

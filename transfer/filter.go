@@ -19,6 +19,7 @@ type Filter struct {
 	Include, Exclude []string
 	Since            time.Time // objects modified at or before it are out; zero: no limit
 	MinSize          int64     // bytes
+	Reserved         []string  // the job's trash and backup folders, where no key of the source may go; "" stands for none
 
 	used numbers // patterns that matched something: excludes, then includes
 }
@@ -59,6 +60,9 @@ func (f *Filter) keyReason(key string) (reason string) {
 	}
 	if f == nil {
 		return ""
+	}
+	if f.reserves(key) {
+		return "its place at the destination is the job's trash or backup folder"
 	}
 	for i, p := range f.Exclude {
 		if f.used.lacks(i) || reason == "" {

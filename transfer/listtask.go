@@ -26,7 +26,7 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 			if err != nil || !ok {
 				return item{}, false, err
 			}
-			if p.src == nil && !p.extra() {
+			if p.src == nil && !p.extra(t.job) {
 				continue
 			}
 			if err := cleaned.before(ctx, p.key()); err != nil {

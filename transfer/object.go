@@ -37,4 +37,6 @@ type Result struct {
 	Grew bool
 	// Lost is what the destination did not keep of what was to be kept.
 	Lost []store.Loss
+	// Saved is the folder that has what stood at the key before; "" for none.
+	Saved string
 }

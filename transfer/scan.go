@@ -91,10 +91,11 @@ func (t *taskRun) scan(ctx context.Context) error {
 	}
 }
 
-// rangeCuts tells whether dense stretches can be handed out as ranges: listing them again costs a request a page.
+// rangeCuts tells whether dense stretches can be handed out as ranges: listing them again costs a request a page. A range cannot record
+// the upload of a backup, whose key lies outside of it.
 func (t *taskRun) rangeCuts() bool {
 	a := t.job.Source.Abilities()
-	return a.Order == store.OrderBytes && a.ListsByKeys && t.job.SingleKey == nil
+	return a.Order == store.OrderBytes && a.ListsByKeys && t.job.SingleKey == nil && t.job.BackupDir == ""
 }
 
 // scanRun is the state of one scan.
@@ -137,7 +138,7 @@ func (s *scanRun) read(ctx context.Context, j *joiner) (stretch []look, more boo
 		switch {
 		case p.src != nil:
 			stretch = append(stretch, s.look(p))
-		case p.extra():
+		case p.extra(s.job):
 			stretch = append(stretch, look{dst: p.dst})
 		}
 	}
@@ -427,8 +428,9 @@ type Preview struct {
 	Action string // "copy", "skip", "filter", "extra"
 	Reason string
 
-	Archived bool // the source has to restore it before it can be read
-	Parts    int  // in which it would be copied; 1 for whole
+	Archived bool   // the source has to restore it before it can be read
+	Parts    int    // in which it would be copied; 1 for whole
+	SavedIn  string // the trash or backup folder that would get what stands at the destination; "" for none
 }
 
 // partsOf is in how many parts an object would be copied.
@@ -446,8 +448,13 @@ func (t *taskRun) partsOf(o *store.Object) int {
 
 func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error) error {
 	if p.src == nil {
-		if p.extra() {
-			return visit(Preview{Key: p.dst.Key, Size: p.dst.Size, Action: "extra", Reason: cmp.Or(t.extraRecord(p.dst).record.Reason, "not at the source")})
+		if p.extra(t.job) {
+			r := t.extraRecord(p.dst).record
+			v := Preview{Key: p.dst.Key, Size: p.dst.Size, Action: "extra", Reason: cmp.Or(r.Reason, "not at the source")}
+			if r.Doomed() {
+				v.SavedIn = t.job.trash()
+			}
+			return visit(v)
 		}
 		return nil
 	}
@@ -483,6 +490,7 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 		if v.Reason == anotherTime && (t.job.Type == "verify" || slices.Contains([]string{"always", "etag", "checksum"}, t.job.Compare)) {
 			v.Reason = "no checksum that both sides tell shows that it is equal" // times mean nothing to the job
 		}
+		t.previewReplace(ctx, p.src, &v)
 	}
 	return visit(v)
 }

@@ -97,7 +97,7 @@ func (b *batch) demote(i int, class store.Class, reason string) {
 	at, _ := slices.BinarySearchFunc(b.wrote, i, func(w written, i int) int { return cmp.Compare(w.index, i) })
 	counted, held := b.wrote[at].counted, b.wrote[at].held
 	b.note(b.records.change(i, func(r *Record) {
-		r.Outcome, r.Class, r.Reason, r.Size, r.Grew = Failed, string(class), reason, counted, false
+		r.Outcome, r.Class, r.Reason, r.Size, r.Grew = Failed, string(class), withSaved(reason, r.SavedIn()), counted, false
 		b.counts.Copied--
 		b.counts.Held -= held
 		b.counts.BytesCopied -= counted

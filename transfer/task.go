@@ -40,6 +40,8 @@ type Job struct {
 	Metadata  bool   // keep metadata
 	Keep      Keep
 	Deletes   *Deletes // nil: what only the destination has stays
+	Update    bool     // what is newer at the destination stays
+	BackupDir string   // folder of the destination, ending in "/", where what is overwritten is saved; "" for none
 	Archived  string   // what becomes of objects that must be restored: "" for failed, skip, restore
 	// RestoreDays is how long restored objects can be read for, RestoreSpeed the source's word for how fast they come; "" for
 	// its default.

@@ -29,3 +29,9 @@ type Sharer interface {
 	// Shares is how a change here may be one of the other store as well; "" where it is none.
 	Shares(with Source) (how string, err error)
 }
+
+// Protector is a Destination that has objects which no job may replace, nor copy to another key.
+type Protector interface {
+	// Protected returns why the object at a key is one of them; nil if it is not.
+	Protected(key string) error
+}

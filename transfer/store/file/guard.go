@@ -74,6 +74,16 @@ func (d *disk) guardReplaced(dir *os.Root, key, name string) error {
 	return fail("put", key, d.guard.CheckText(d.native(key), info.Size(), f))
 }
 
+// Protected implements store.Protector.
+func (d *disk) Protected(key string) error {
+	dir, name, err := d.find("save", key)
+	if err != nil {
+		return err
+	}
+	defer dir.close()
+	return d.guardReplaced(dir.Root, key, name)
+}
+
 // openLinked opens the folder of a prefix through whatever links are on the way, unless they lead to something protected.
 func (d *disk) openLinked(prefix string) (*os.Root, error) {
 	root, err := os.OpenRoot(d.native(prefix))

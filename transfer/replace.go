@@ -1,0 +1,110 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// replacer copies one object for a job that minds what it overwrites: it keeps what is newer, or saves it first.
+type replacer struct {
+	*taskRun
+	c      *copier
+	failed string        // class of the key's last failure, in a retry
+	seen   *store.Object // what may be overwritten
+	saved  string        // folder that has it
+}
+
+// minds reports whether the job looks at an object before it overwrites it.
+func (job *Job) minds() bool { return job.Update || job.BackupDir != "" }
+
+// replaceObject is copyObject for such a job.
+func (t *taskRun) replaceObject(ctx context.Context, it *item, lease Lease, ledger Ledger) Result {
+	c := t.n.newCopier(t.job, t.task, *it.src, it.dst, lease, ledger)
+	r := &replacer{taskRun: t, c: c, failed: it.undo}
+	c.mayReplace = r.mayReplace
+	c.beforeCommit = func() error { return r.stillSeen(ctx) }
+	err := r.begin(ctx)
+	if err == nil {
+		err = c.copy(ctx)
+	}
+	res := c.result(err)
+	res.Saved = r.saved
+	return res
+}
+
+// begin deals with what stands at the key now. The listing may be hours old, and not every server heeds the condition of a write.
+func (r *replacer) begin(ctx context.Context) error {
+	for try := 1; ; try++ {
+		now, err := r.atDestination(ctx, r.c.key)
+		if now != nil && r.c.cond.Absent {
+			err = r.c.ownName(ctx)
+		}
+		if now != nil && err == nil {
+			err = r.mayReplace(ctx, now)
+		}
+		if store.ClassOf(err) != store.Precondition || try == rounds {
+			r.c.cond = conditionOn(r.job, now)
+			return err
+		}
+	}
+}
+
+// mayReplace returns nil once an object may be overwritten.
+func (r *replacer) mayReplace(ctx context.Context, now *store.Object) error {
+	if r.job.Update {
+		if err := r.checkNewer(ctx, &r.c.src, now, r.failed); err != nil {
+			return err
+		}
+	}
+	if r.job.BackupDir != "" && now.Kind != store.KindDir {
+		folder, err := r.setAside(ctx, r.job.BackupDir, now)
+		if err != nil {
+			return err
+		}
+		r.saved = folder
+	}
+	r.seen = now
+	return nil
+}
+
+// stillSeen stands in for the conditional write that file systems lack: it looks again right before the rename.
+func (r *replacer) stillSeen(ctx context.Context) error {
+	if !r.c.cond.Absent {
+		now, err := r.atDestination(ctx, r.c.key)
+		if err != nil {
+			return err
+		}
+		if now != nil && !sameVersion(r.c.wrong, now) && !(sameVersion(r.seen, now) && r.seen.Written.Equal(now.Written)) {
+			return &store.Error{Op: "put", Key: r.c.key, Class: store.Precondition, Err: errors.New("it changed at the destination meanwhile")}
+		}
+	}
+	return r.lease.Check()
+}
+
+// sameVersion reports whether two descriptions of a key are of the same object; was may be nil.
+func sameVersion(was, now *store.Object) bool {
+	return was != nil && now.ETag == was.ETag && now.Size == was.Size && (now.ETag != "" || now.ModTime.Equal(was.ModTime))
+}
+
+// previewReplace corrects the preview of a copy that would overwrite something.
+func (t *taskRun) previewReplace(ctx context.Context, src *store.Object, v *Preview) {
+	var err error
+	if t.job.Update {
+		var now *store.Object
+		if now, err = t.atDestination(ctx, src.Key); now != nil {
+			err = t.checkNewer(ctx, src, now, "")
+		}
+	}
+	switch {
+	case errors.Is(err, errNewer):
+		v.Action, v.Reason = "filter", KeptNewer
+	case errors.Is(err, errNewerEqual):
+		v.Action, v.Reason = "skip", ""
+	case err != nil:
+		v.Reason = "cannot be compared: " + err.Error()
+	default:
+		v.SavedIn = t.job.BackupDir
+	}
+}

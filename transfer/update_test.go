@@ -1,0 +1,103 @@
+package transfer
+
+import (
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// TestUpdate: the source's "z" is from d.old, an hour before the pass; times are counted from then.
+func TestUpdate(t *testing.T) {
+	const minute, same, flipped = time.Minute, "content of z", "content of Z"
+	failed := func(d *deleteBench) {
+		d.job.PrevEnd, d.job.Carried = d.old.Add(30*minute), &Carried{forced: newKeySet(1), listed: newKeySet(0)}
+		d.job.Carried.forced.add("z")
+	}
+	interrupted := func(d *deleteBench) {
+		d.job.Carried = &Carried{forced: newKeySet(0), listed: newKeySet(0), spans: []span{{since: d.old}}}
+	}
+	dated := func(at time.Duration) func(*deleteBench) {
+		return func(d *deleteBench) {
+			o := d.dst.objects["z"]
+			if o.Meta.User[store.MTimeKey] = formatTime(d.old.Add(at)); d.dst.ab.ExactModTime {
+				o.ModTime = d.old.Add(at)
+			}
+		}
+	}
+	for name, c := range map[string]struct {
+		text         string
+		stored, skew time.Duration
+		change       func(*deleteBench)
+		bucket, disk Outcome
+	}{
+		"newer":                                {"edited", minute, 0, nil, Filtered, Filtered},
+		"newer, of the same size":              {flipped, minute, 0, nil, Filtered, Filtered},
+		"newer and equal":                      {same, minute, 0, nil, Skipped, Skipped},
+		"older":                                {"edited", -minute, 0, nil, Copied, Copied},
+		"older, by a clock that is ahead":      {"edited", minute, 2 * minute, nil, Copied, Copied},
+		"newer, by a clock that is behind":     {"edited", -minute, -2 * minute, nil, Filtered, Filtered},
+		"a late copy of an older version":      {"edited", minute, -2 * minute, dated(-minute), Copied, Copied},
+		"a copy of a newer version":            {"edited", 5 * minute, 0, dated(minute), Filtered, Filtered},
+		"our copy, cut short":                  {"content", minute, 0, dated(0), Copied, Copied},
+		"written by a pass where it failed":    {"garbage", minute, 0, failed, Failed, Failed},
+		"written after a pass where it failed": {"edited", 40 * minute, 0, failed, Filtered, Filtered},
+		"altered in an interrupted pass":       {flipped, minute, 0, interrupted, Failed, Filtered},
+		"cut short in an interrupted pass":     {"content", minute, 0, interrupted, Failed, Filtered},
+		"another's in an interrupted pass":     {"edited", minute, 0, interrupted, Filtered, Filtered},
+	} {
+		for to, want := range map[testStore]Outcome{newMemStore(): c.bucket, newMemDisk(): c.disk} {
+			t.Run(name+" at "+to.Abilities().Scheme, func(t *testing.T) {
+				d := newDeleteBench(t, newMemStore(), to)
+				d.job.Update, d.job.Skew = true, c.skew
+				d.dst.set("z", []byte(c.text), func(o *store.Object) { o.ModTime, o.Written = d.old.Add(c.stored), d.old.Add(c.stored) })
+				if c.change != nil {
+					c.change(d)
+				}
+				d.pass()
+				d.said("z", want, map[Outcome]string{Filtered: KeptNewer, Failed: "may be a damaged copy"}[want])
+				if want == Copied {
+					d.has("z", same)
+				} else {
+					d.has("z", c.text)
+				}
+			})
+		}
+	}
+}
+
+// TestUpdateMendsItsOwnCopy: a bucket dates a copy later than its source, and a damaged one is replaced all the same.
+func TestUpdateMendsItsOwnCopy(t *testing.T) {
+	for _, to := range []testStore{newMemStore(), memCopier{memMultipart{newMemStore()}, 500}} {
+		d := newDeleteBench(t, newMemStore(), to)
+		d.job.Update = true
+		d.dst.remove("z")
+		d.pass()
+		meta := d.dst.objects["z"].Meta
+		d.dst.set("z", []byte("content of Z"), func(o *store.Object) { o.Meta = meta })
+		d.again()
+		d.pass()
+		d.has("z", "content of z")
+	}
+}
+
+func TestUpdateKeepsWhatArrivesDuringTheCopy(t *testing.T) {
+	for _, to := range []testStore{newMemStore(), newMemDisk()} {
+		d := newDeleteBench(t, newMemStore(), to)
+		d.job.Update = true
+		d.dst.set("z", []byte("stale"), func(o *store.Object) { o.ModTime = d.old.Add(-time.Hour) })
+		d.beforePut("z", func() { d.dst.set("z", []byte("edited")) })
+		d.pass()
+		d.has("z", "edited")
+		d.said("z", Filtered, KeptNewer)
+	}
+}
+
+// TestUpdateTellsInEveryPass: that nobody touched a kept object since the last pass does not make it equal.
+func TestUpdateTellsInEveryPass(t *testing.T) {
+	d := newDeleteBench(t, newMemDisk(), newMemStore())
+	d.job.Update, d.job.PrevStart = true, d.old.Add(30*time.Minute)
+	d.dst.set("z", []byte("content of Z"), func(o *store.Object) { o.ModTime = d.old.Add(time.Minute) })
+	d.pass()
+	d.said("z", Filtered, KeptNewer)
+}
