@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -76,11 +77,12 @@ func (d *disk) makeRoot() (*os.Root, error) {
 type folder struct {
 	*os.Root
 	owned bool
+	users *atomic.Int32 // of a handle that is shared; the last one closes it
 }
 
 // close closes the handle unless it is the store's own. An error would tell nothing: directories are only read.
 func (f folder) close() {
-	if f.owned {
+	if f.owned && (f.users == nil || f.users.Add(-1) == 0) {
 		_ = f.Close()
 	}
 }
@@ -97,7 +99,7 @@ func (d *disk) openFolder(prefix string) (folder, error) {
 		if err != nil {
 			return folder{}, err
 		}
-		return folder{linked, true}, nil
+		return folder{Root: linked, owned: true}, nil
 	}
 	return d.walk(root, prefix, keepMissing)
 }
@@ -170,7 +172,7 @@ func (d *disk) walk(root *os.Root, prefix string, missing func(parent *os.Root, 
 		if err != nil {
 			return folder{}, err
 		}
-		at = folder{next, true}
+		at = folder{Root: next, owned: true}
 	}
 	return at, nil
 }

@@ -62,6 +62,7 @@ type disk struct {
 	times     sync.Mutex    // held while timeUnit is found out
 	timeUnit  time.Duration // see KeptTime; 0 is not known yet
 	folds     folds
+	recent    recentFolders
 	damaged   damaged
 	permitted atomic.Pointer[store.Permitted] // the source that tells permissions; nil: none does
 	owners    atomic.Pointer[store.Owned]     // the source whose folders' owners are kept; nil: none
@@ -231,6 +232,7 @@ func (d *disk) rootError(op string, err error) error {
 
 // Close releases the handle of the root.
 func (d *disk) Close() error {
+	d.recent.forget()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.closed = true

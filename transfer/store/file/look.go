@@ -184,7 +184,7 @@ func (d *disk) find(op, key string) (folder, string, error) {
 		}
 		name = d.single.name
 	}
-	dir, err := d.openFolder(prefix)
+	dir, err := d.openRecent(prefix)
 	switch {
 	case err == nil:
 		return dir, name, nil

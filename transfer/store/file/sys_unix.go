@@ -101,3 +101,20 @@ func classOfErrno(errno syscall.Errno) store.Class {
 	}
 	return store.Transient // EIO, ESTALE, EMFILE, ETIMEDOUT and others
 }
+
+// keepsFolders: leadsTo works here.
+const keepsFolders = true
+
+// leadsTo reports whether a path below an open directory names a file that is held open. Its inode cannot have been reused then.
+func leadsTo(dir *os.File, path string, info fs.FileInfo) (same bool) {
+	want, ok := info.Sys().(*syscall.Stat_t)
+	raw, err := dir.SyscallConn()
+	if !ok || err != nil {
+		return false
+	}
+	err = raw.Control(func(fd uintptr) {
+		var now unix.Stat_t
+		same = unix.Fstatat(int(fd), path, &now, unix.AT_SYMLINK_NOFOLLOW) == nil && now.Dev == want.Dev && now.Ino == want.Ino
+	})
+	return same && err == nil
+}

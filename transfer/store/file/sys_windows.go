@@ -67,3 +67,8 @@ func classOfErrno(errno syscall.Errno) store.Class {
 	}
 	return store.Transient
 }
+
+// keepsFolders: a folder that is held open here cannot be renamed by its owner.
+const keepsFolders = false
+
+func leadsTo(*os.File, string, fs.FileInfo) bool { return false }
