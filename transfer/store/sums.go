@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"encoding/hex"
 	"strings"
 )
@@ -73,28 +74,29 @@ func (c Checksums) Merge(d Checksums) Checksums {
 		c.MD5, c.Provisional = "", false
 	}
 	c.Provisional = c.Provisional || c.MD5 == "" && d.Provisional
-	for _, p := range []struct {
-		dst *string
-		src string
-	}{
-		{&c.MD5, d.MD5}, {&c.CRC32C, d.CRC32C}, {&c.CRC64NVME, d.CRC64NVME}, {&c.CRC64ECMA, d.CRC64ECMA}, {&c.SHA256, d.SHA256}, {&c.QETag, d.QETag}, {&c.QBlocks, d.QBlocks},
-		{&c.PartsQETag, d.PartsQETag}, {&c.CRC32, d.CRC32}, {&c.SHA1, d.SHA1}, {&c.PartsMD5, d.PartsMD5},
-	} {
-		if *p.dst == "" {
-			*p.dst = p.src
-		}
-	}
+	c.MD5 = cmp.Or(c.MD5, d.MD5)
+	c.CRC32C = cmp.Or(c.CRC32C, d.CRC32C)
+	c.CRC32 = cmp.Or(c.CRC32, d.CRC32)
+	c.CRC64NVME = cmp.Or(c.CRC64NVME, d.CRC64NVME)
+	c.CRC64ECMA = cmp.Or(c.CRC64ECMA, d.CRC64ECMA)
+	c.SHA256 = cmp.Or(c.SHA256, d.SHA256)
+	c.SHA1 = cmp.Or(c.SHA1, d.SHA1)
+	c.QETag = cmp.Or(c.QETag, d.QETag)
+	c.QBlocks = cmp.Or(c.QBlocks, d.QBlocks)
+	c.PartsQETag = cmp.Or(c.PartsQETag, d.PartsQETag)
+	c.PartsMD5 = cmp.Or(c.PartsMD5, d.PartsMD5)
 	return c
 }
 
 // Hex returns the known sums by name, in hexadecimal, for records and reports.
 func (c Checksums) Hex() map[string]string {
 	m := map[string]string{}
-	for name, v := range map[string]string{
-		"md5": c.MD5, "crc32c": c.CRC32C, "crc64nvme": c.CRC64NVME, "crc64ecma": c.CRC64ECMA, "sha256": c.SHA256, "sha1": c.SHA1, "crc32": c.CRC32, "qetag": c.QETag, "parts-qetag": c.PartsQETag,
+	for _, s := range [...]struct{ name, sum string }{
+		{"md5", c.MD5}, {"crc32c", c.CRC32C}, {"crc64nvme", c.CRC64NVME}, {"crc64ecma", c.CRC64ECMA}, {"sha256", c.SHA256},
+		{"sha1", c.SHA1}, {"crc32", c.CRC32}, {"qetag", c.QETag}, {"parts-qetag", c.PartsQETag},
 	} {
-		if v != "" {
-			m[name] = hex.EncodeToString([]byte(v))
+		if s.sum != "" {
+			m[s.name] = hex.EncodeToString([]byte(s.sum))
 		}
 	}
 	if c.PartsMD5 != "" {
@@ -111,12 +113,12 @@ func SumsOfETag(etag string) Checksums {
 	if len(head) != 32 {
 		return Checksums{}
 	}
-	raw, err := hex.DecodeString(head)
-	if err != nil {
+	var raw [16]byte
+	if _, err := hex.Decode(raw[:], []byte(head)); err != nil {
 		return Checksums{}
 	}
 	if !multi {
-		return Checksums{MD5: string(raw)}
+		return Checksums{MD5: string(raw[:])}
 	}
 	if parts == "" || strings.Trim(parts, "0123456789") != "" {
 		return Checksums{}

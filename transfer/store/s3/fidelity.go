@@ -39,7 +39,7 @@ func tagRule() func(name, value string) string {
 // rules say what this bucket keeps.
 func (s *Store) rules() wire.MetaRules {
 	r := userMetadata()
-	r.Classes = s.classes.all()
+	r.Classes = s.offered
 	if s.keepsTags {
 		r.MostTags, r.Tag = mostTags, tagRule()
 	}

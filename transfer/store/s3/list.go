@@ -90,16 +90,15 @@ func (s *Store) knowsFirstVersionOnly(err error) bool {
 }
 
 // listed describes an entry.
-func (s *Store) listed(key string, e *wire.Entry) (store.Object, error) {
-	size, err := e.Bytes()
-	if err != nil {
-		return store.Object{}, err
+func (s *Store) listed(key string, e *wire.Entry) (o store.Object, err error) {
+	if o.Size, err = e.Bytes(); err != nil {
+		return o, err
 	}
-	etag := wire.Unquote(e.ETag)
-	o := store.Object{
-		Key: key, Kind: wire.KindOf(s.prefix+key, size), Size: size, ModTime: e.Written(), ETag: etag, Sums: s.sumsOfETag(etag),
-		Class: s.classOf(e.Class),
+	if o.Size == 0 {
+		o.Kind = wire.KindOf(s.prefix+key, 0)
 	}
+	o.Key, o.ModTime, o.ETag, o.Class = key, e.Written(), wire.Unquote(e.ETag), s.classOf(e.Class)
+	o.Sums = s.sumsOfETag(o.ETag)
 	o.Sums.Provisional = o.Sums.MD5 != ""
 	o.Archived = o.Class.Tier.Archived()
 	return o, nil

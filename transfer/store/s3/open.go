@@ -67,6 +67,7 @@ type Store struct {
 	plain     bool
 	keepsTags bool
 	classes   classes
+	offered   store.StorageClasses // the same, for Abilities, which is asked many times an object
 
 	identity identity
 	cfg      store.Config
@@ -146,6 +147,7 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 		// What their S3 does of tags is not documented, or they have none.
 		s.classes, s.plain, s.keepsTags = d.classes, false, false
 	}
+	s.offered = s.classes.all()
 	if v, _ := vendorOf(endpoint); v != nil {
 		s.reads.gzip.Store(v.unpacks)
 		if v.mostParts > 0 {
@@ -239,8 +241,8 @@ func userMetadata() wire.MetaRules {
 func (s *Store) Abilities() store.Abilities {
 	a := store.Abilities{
 		Scheme: "s3", Conditional: true, Pinned: true, Metadata: true, ModTimeUnit: time.Second, MaxKey: maxKey,
-		Sums:    []string{"md5", "crc64nvme", "crc32c", "crc32", "sha256", "sha1", "etag"},
-		Classes: s.classes.all(), Tags: s.keepsTags, Access: true, Encryption: true,
+		Sums:    knownSums,
+		Classes: s.offered, Tags: s.keepsTags, Access: true, Encryption: true,
 	}
 	s.listOrder.Declare(&a)
 	return a

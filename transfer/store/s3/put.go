@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"strings"
 
@@ -14,7 +15,7 @@ import (
 // Put implements store.Destination.
 func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
 	const op = "put"
-	header := make(http.Header, 16)
+	header := http.Header{}
 	body, err := wire.BodyOfKind(key, body, opts)
 	if err == nil {
 		err = s.setMeta(header, &opts.Meta)
@@ -73,6 +74,9 @@ func (s *Store) sendBody(ctx context.Context, r request, body store.Body) (*http
 	return s.sendKnown(ctx, r, body)
 }
 
+// addedHeaders is how many headers checksums and the signature add to a request, about.
+const addedHeaders = 6
+
 // sendSummed sends content once, and once more without a sum that the endpoint turns out not to know.
 func (s *Store) sendSummed(ctx context.Context, r request, body store.Body) (*http.Response, error) {
 	content, err := wire.NewPayload(ctx, body)
@@ -80,7 +84,9 @@ func (s *Store) sendSummed(ctx context.Context, r request, body store.Body) (*ht
 		return nil, s.wrap(ctx, r.op, r.key, err)
 	}
 	r.body = content
-	r.header = r.header.Clone() // signing adds to it
+	given := r.header
+	r.header = make(http.Header, len(given)+addedHeaders)
+	maps.Copy(r.header, given)
 	crc64 := &s.sums.crc64
 	if r.part {
 		if crc64.Load() == crc64None {
@@ -105,7 +111,10 @@ func (s *Store) sendSummed(ctx context.Context, r request, body store.Body) (*ht
 		defer func() { done(crc64.Load() != crc64Unknown) }()
 	}
 	probing := s.setSums(r.header, body, crc64)
-	again := r.header.Clone()
+	var again http.Header
+	if probing {
+		again = r.header.Clone()
+	}
 	resp, refused, err := s.exchange(asking, r)
 	r.ask = false
 	switch {

@@ -4,10 +4,12 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"hash"
 	"net/http"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -36,7 +38,8 @@ type signer struct {
 // signingKey is derived from a secret for one day.
 type signingKey struct {
 	secret, day string
-	key         []byte
+	scope       string
+	macs        sync.Pool // of hash.Hash, keyed: setting one up costs more than signing with it
 }
 
 // sign adds the headers of a signature over the method, the URL, the host and all headers that are set so far. The
@@ -50,25 +53,35 @@ func (s *signer) sign(req *http.Request, creds aws.Credentials, now time.Time) {
 	if creds.SessionToken != "" {
 		h["X-Amz-Security-Token"] = []string{creds.SessionToken}
 	}
-	hash, names := hashRequest(req)
-	scope := day + "/" + s.region + "/s3/aws4_request"
-	text := signingAlgorithm + "\n" + stamp + "\n" + scope + "\n" + hex.EncodeToString(hash[:])
-	signature := hex.EncodeToString(hmacSHA256(s.keyOf(creds.SecretAccessKey, day), text))
-	h["Authorization"] = []string{signingAlgorithm + " Credential=" + creds.AccessKeyID + "/" + scope +
-		", SignedHeaders=" + names + ", Signature=" + signature}
+	digest, names := hashRequest(req)
+	key := s.keyOf(creds.SecretAccessKey, day)
+	text := make([]byte, 0, 160)
+	for _, line := range [...]string{signingAlgorithm, stamp, key.scope} {
+		text = append(append(text, line...), '\n')
+	}
+	mac := key.macs.Get().(hash.Hash)
+	defer key.macs.Put(mac)
+	mac.Reset()
+	mac.Write(hex.AppendEncode(text, digest[:]))
+	var signature [2 * sha256.Size]byte
+	hex.Encode(signature[:], mac.Sum(text[:0]))
+	h["Authorization"] = []string{signingAlgorithm + " Credential=" + creds.AccessKeyID + "/" + key.scope +
+		", SignedHeaders=" + names + ", Signature=" + string(signature[:])}
 }
 
 // keyOf derives the key of a day, or takes the one derived before.
-func (s *signer) keyOf(secret, day string) []byte {
+func (s *signer) keyOf(secret, day string) *signingKey {
 	if k := s.key.Load(); k != nil && k.secret == secret && k.day == day {
-		return k.key
+		return k
 	}
 	key := []byte("AWS4" + secret)
 	for _, part := range []string{day, s.region, "s3", "aws4_request"} {
 		key = hmacSHA256(key, part)
 	}
-	s.key.Store(&signingKey{secret, day, key})
-	return key
+	k := &signingKey{secret: secret, day: day, scope: day + "/" + s.region + "/s3/aws4_request"}
+	k.macs.New = func() any { return hmac.New(sha256.New, key) }
+	s.key.Store(k)
+	return k
 }
 
 func hmacSHA256(key []byte, text string) []byte {
@@ -78,14 +91,14 @@ func hmacSHA256(key []byte, text string) []byte {
 }
 
 // hashRequest gives the SHA-256 of the canonical request and the names of the headers in it.
-func hashRequest(req *http.Request) (hash [sha256.Size]byte, names string) {
+func hashRequest(req *http.Request) (digest [sha256.Size]byte, names string) {
 	var space [24]signedField
 	fields := append(space[:0], signedField{"host", req.Host})
 	if req.ContentLength > 0 {
 		fields = append(fields, signedField{"content-length", strconv.FormatInt(req.ContentLength, 10)})
 	}
 	for name, values := range req.Header {
-		fields = append(fields, signedField{strings.ToLower(name), foldSpaces(strings.Join(values, ","))})
+		fields = append(fields, signedField{lowerName(name), foldSpaces(strings.Join(values, ","))})
 	}
 	slices.SortFunc(fields, func(a, b signedField) int { return strings.Compare(a.name, b.name) })
 	var room [2048]byte
@@ -108,6 +121,27 @@ func hashRequest(req *http.Request) (hash [sha256.Size]byte, names string) {
 	names = string(text[from:])
 	text = append(append(text, '\n'), unsignedPayload...)
 	return sha256.Sum256(text), names
+}
+
+// lowerName is strings.ToLower, without an allocation for the headers of nearly every request.
+func lowerName(name string) string {
+	switch name {
+	case "X-Amz-Date":
+		return "x-amz-date"
+	case "X-Amz-Content-Sha256":
+		return "x-amz-content-sha256"
+	case "Content-Type":
+		return "content-type"
+	case "If-Match":
+		return "if-match"
+	case "If-None-Match":
+		return "if-none-match"
+	case headerMD5:
+		return "content-md5"
+	case headerCRC64:
+		return "x-amz-checksum-crc64nvme"
+	}
+	return strings.ToLower(name)
 }
 
 // signedField is one header of a canonical request.

@@ -28,6 +28,9 @@ const (
 	headerSHA1   = "X-Amz-Checksum-Sha1"
 )
 
+// knownSums are those that S3 may report of an object.
+var knownSums = []string{"md5", "crc64nvme", "crc32c", "crc32", "sha256", "sha1", "etag"}
+
 // sumState is what the answers of an endpoint have taught about its checksums.
 type sumState struct {
 	first *gate

@@ -295,10 +295,15 @@ func (b *bounded) Read(p []byte) (int, error) {
 // ReadDocument reads an answer that is a document, of MaxAnswer bytes at most, and closes it.
 func ReadDocument(resp *http.Response) ([]byte, error) {
 	var data bytes.Buffer
+	err := readInto(&data, resp)
+	return data.Bytes(), err
+}
+
+func readInto(data *bytes.Buffer, resp *http.Response) error {
 	data.Grow(int(min(max(resp.ContentLength, 0)+bytes.MinRead, MaxAnswer)))
 	_, err := data.ReadFrom(Bounded(resp.Body))
 	Finish(resp.Body)
-	return data.Bytes(), err
+	return err
 }
 
 // Finish reads what is left of a short answer, so that its connection can serve again, and closes it.

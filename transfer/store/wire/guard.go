@@ -14,28 +14,26 @@ import (
 
 // metadataServices are the addresses at which clouds tell a machine its secrets. No job has business there, whatever it calls them; other
 // private and link-local addresses can be stores.
-func metadataServices() []netip.Addr {
-	return []netip.Addr{
-		netip.MustParseAddr("169.254.169.254"),    // most clouds; https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/instancedata-data-retrieval.html
-		netip.MustParseAddr("fd00:ec2::254"),      // the same page
-		netip.MustParseAddr("169.254.170.2"),      // https://docs.aws.amazon.com/AmazonECS/latest/developerguide/task-iam-roles.html
-		netip.MustParseAddr("169.254.170.23"),     // https://docs.aws.amazon.com/eks/latest/userguide/pod-id-agent-setup.html
-		netip.MustParseAddr("fd00:ec2::23"),       // the same page
-		netip.MustParseAddr("100.100.100.200"),    // https://github.com/canonical/cloud-init/blob/21.3/doc/rtd/topics/datasources/aliyun.rst
-		netip.MustParseAddr("192.0.0.192"),        // https://docs.oracle.com/en/cloud/cloud-at-customer/occ-get-started/retrieve-predefined-instance-metadata.html
-		netip.MustParseAddr("168.63.129.16"),      // Azure's, https://github.com/coreos/afterburn/pull/145
-		netip.MustParseAddr("169.254.0.23"),       // Tencent's metadata.tencentyun.com; believed, its page names the host only
-		netip.MustParseAddr("fd20:ce::254"),       // Google's; believed
-		netip.MustParseAddr("fd00:c1::a9fe:a9fe"), // Oracle's; believed
-		netip.MustParseAddr("fe80::a9fe:a9fe"),    // OpenStack's; believed
-	}
+var metadataServices = []netip.Addr{
+	netip.MustParseAddr("169.254.169.254"),    // most clouds; https://docs.aws.amazon.com/AWSEC2/latest/UserGuide/instancedata-data-retrieval.html
+	netip.MustParseAddr("fd00:ec2::254"),      // the same page
+	netip.MustParseAddr("169.254.170.2"),      // https://docs.aws.amazon.com/AmazonECS/latest/developerguide/task-iam-roles.html
+	netip.MustParseAddr("169.254.170.23"),     // https://docs.aws.amazon.com/eks/latest/userguide/pod-id-agent-setup.html
+	netip.MustParseAddr("fd00:ec2::23"),       // the same page
+	netip.MustParseAddr("100.100.100.200"),    // https://github.com/canonical/cloud-init/blob/21.3/doc/rtd/topics/datasources/aliyun.rst
+	netip.MustParseAddr("192.0.0.192"),        // https://docs.oracle.com/en/cloud/cloud-at-customer/occ-get-started/retrieve-predefined-instance-metadata.html
+	netip.MustParseAddr("168.63.129.16"),      // Azure's, https://github.com/coreos/afterburn/pull/145
+	netip.MustParseAddr("169.254.0.23"),       // Tencent's metadata.tencentyun.com; believed, its page names the host only
+	netip.MustParseAddr("fd20:ce::254"),       // Google's; believed
+	netip.MustParseAddr("fd00:c1::a9fe:a9fe"), // Oracle's; believed
+	netip.MustParseAddr("fe80::a9fe:a9fe"),    // OpenStack's; believed
 }
 
 // IsMetadata reports whether an address is that of a metadata service, also where it is written as one of IPv6 that leads to it.
 func IsMetadata(addr netip.Addr) bool {
 	addr = addr.Unmap().WithZone("")
-	services := metadataServices()
-	return slices.Contains(services, addr) || slices.ContainsFunc(within(addr), func(v4 netip.Addr) bool { return slices.Contains(services, v4) })
+	isService := func(a netip.Addr) bool { return slices.Contains(metadataServices, a) }
+	return isService(addr) || slices.ContainsFunc(within(addr), isService)
 }
 
 // within gives the IPv4 addresses that an IPv6 address can stand for: IPv4-compatible (RFC 4291), NAT64 (RFC 6052, RFC 8215), 6to4 (RFC 3056).

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -218,13 +220,18 @@ func (l *lister) start(ctx context.Context) {
 	}()
 }
 
+// documents holds the buffers that pages are read into. A parsed page refers to none of its document.
+var documents = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
 // ReadPage reads the answer to a request for a page, and closes it.
 func ReadPage(resp *http.Response) (*Page, error) {
-	data, err := ReadDocument(resp)
-	if err != nil {
+	data := documents.Get().(*bytes.Buffer)
+	defer documents.Put(data)
+	data.Reset()
+	if err := readInto(data, resp); err != nil {
 		return nil, err
 	}
-	return ParseListing(data)
+	return ParseListing(data.Bytes())
 }
 
 // stop ends the fetch under way and waits for it.
@@ -266,7 +273,11 @@ func (l *lister) accept(page *Page) ([]store.Object, error) {
 	}
 	objects := make([]store.Object, 0, len(page.Entries))
 	for i := range page.Entries {
-		o, err := l.object(&page.Entries[i], page.Encoding == "url")
+		key, err := l.keyOf(&page.Entries[i], page.Encoding == "url")
+		if err != nil {
+			return nil, err
+		}
+		o, err := l.g.Object(key, &page.Entries[i])
 		if err != nil {
 			return nil, err
 		}
@@ -323,19 +334,19 @@ func (l *lister) end(page *Page) {
 	l.token, l.after = "", l.g.Prefix+l.last
 }
 
-// object reads one entry.
-func (l *lister) object(e *Entry, decode bool) (store.Object, error) {
+// keyOf returns the key of an entry, relative to the prefix.
+func (l *lister) keyOf(e *Entry, decode bool) (string, error) {
 	key := e.Key
 	if decode {
 		plainKey, err := url.QueryUnescape(key) // a space comes as "+"
 		if err != nil {
-			return store.Object{}, fmt.Errorf("key %q: %w", Clip(key, 200), err)
+			return "", fmt.Errorf("key %q: %w", Clip(key, 200), err)
 		}
 		key = plainKey
 	}
 	rel, ok := strings.CutPrefix(key, l.g.Prefix)
 	if !ok {
-		return store.Object{}, fmt.Errorf("key %q is outside the prefix %q", Clip(key, 200), Clip(l.g.Prefix, 200))
+		return "", fmt.Errorf("key %q is outside the prefix %q", Clip(key, 200), Clip(l.g.Prefix, 200))
 	}
-	return l.g.Object(rel, e)
+	return rel, nil
 }

@@ -66,7 +66,7 @@ func authorizing(value string) []string {
 // nothing else, and is what each new object hears.
 func hideRepeated(req *http.Request, resp *http.Response) {
 	reads := req.Method == http.MethodGet || req.Method == http.MethodHead
-	if resp.StatusCode < 300 && (reads || createsUpload(req)) || resp.StatusCode == http.StatusNotFound && req.Method == http.MethodHead {
+	if resp.StatusCode < 300 && (reads || resp.ContentLength == 0 || createsUpload(req)) || resp.StatusCode == http.StatusNotFound && req.Method == http.MethodHead {
 		return
 	}
 	if resp.StatusCode >= 300 {

@@ -29,7 +29,7 @@ var ErrNotSimple = errors.New("not a simple document")
 // ScanXML reads a document of elements, attributes, text and references only. It does so as encoding/xml would, but for text with
 // characters that XML 1.0 cannot carry: servers put keys into listings as they are, and such a key is better read than refused.
 func ScanXML[T any](data []byte, root string, field func(*T, *Scanner, Element) error) (*T, error) {
-	x := &Scanner{rest: trimXML(bytes.TrimPrefix(data, []byte("\ufeff")))}
+	x := &Scanner{rest: trimXML(bytes.TrimPrefix(data, []byte("\ufeff"))), hasCR: bytes.IndexByte(data, '\r') >= 0}
 	if err := x.declaration(); err != nil {
 		return nil, err
 	}
@@ -54,7 +54,12 @@ const maxDepth = 16
 type Scanner struct {
 	rest  []byte
 	depth int
+	hasCR bool            // somewhere in the document
+	texts strings.Builder // the block that the latest texts are cut from
 }
+
+// textBlock is how many bytes of text share one allocation. It is small because a key that is kept keeps its whole block alive.
+const textBlock = 1 << 10
 
 // Left tells how many bytes of the document follow.
 func (x *Scanner) Left() int { return len(x.rest) }
@@ -90,7 +95,7 @@ func Children[T any](x *Scanner, e Element, into *T, field func(*T, *Scanner, El
 	}
 	for {
 		i := bytes.IndexByte(x.rest, '<')
-		if i < 0 || i+1 == len(x.rest) || !resolves(x.rest[:i]) {
+		if i < 0 || i+1 == len(x.rest) || i > 0 && !x.resolves(x.rest[:i]) {
 			return ErrNotSimple
 		}
 		x.rest = x.rest[i:] // text beside elements says nothing
@@ -125,13 +130,35 @@ func (x *Scanner) Text(e Element, into *string) error {
 	if i < 0 {
 		return ErrNotSimple
 	}
-	value, err := unescapeXML(x.rest[:i])
+	value, err := x.unescape(x.rest[:i])
 	if err != nil {
 		return err
 	}
 	*into = value
 	x.rest = x.rest[i:]
 	return x.close(e.Name)
+}
+
+// leaf reads the next element if it is exactly start, text, end, and reports whether it was. It is Text without parsing tags.
+func (x *Scanner) leaf(start, end string, into *string) bool {
+	if *into != "" || !hasPrefix(x.rest, start) {
+		return false
+	}
+	rest := x.rest[len(start):]
+	i := bytes.IndexByte(rest, '<')
+	if i < 0 || !hasPrefix(rest[i:], end) {
+		return false
+	}
+	value, err := x.unescape(rest[:i])
+	if err != nil {
+		return false
+	}
+	*into, x.rest = value, rest[i+len(end):]
+	return true
+}
+
+func hasPrefix(b []byte, prefix string) bool {
+	return len(b) >= len(prefix) && string(b[:len(prefix)]) == prefix
 }
 
 // open reads a start tag.
@@ -219,30 +246,31 @@ func attributes(text []byte, each func(name, value []byte) error) error {
 
 func ignore(_, _ []byte) error { return nil }
 
-// resolves tells whether text has none but known references.
-func resolves(text []byte) bool {
-	if len(text) == 0 || bytes.IndexByte(text, '&') < 0 {
+// resolves reports whether text has none but known references.
+func (x *Scanner) resolves(text []byte) bool {
+	if bytes.IndexByte(text, '&') < 0 {
 		return true
 	}
-	_, err := unescapeXML(text)
+	_, err := x.unescape(text)
 	return err == nil
 }
 
-// unescapeXML resolves the references in text.
-func unescapeXML(raw []byte) (string, error) {
-	if bytes.IndexByte(raw, '\r') >= 0 { // line ends are normalised
+// unescape returns a copy of a text with its references resolved.
+func (x *Scanner) unescape(raw []byte) (string, error) {
+	if x.hasCR && bytes.IndexByte(raw, '\r') >= 0 { // line ends are normalised
 		return "", ErrNotSimple
 	}
-	if bytes.IndexByte(raw, '&') < 0 {
-		return string(raw), nil
+	b := &x.texts
+	if b.Cap()-b.Len() < len(raw) {
+		b.Reset()
+		b.Grow(max(len(raw), textBlock))
 	}
-	var b strings.Builder
-	b.Grow(len(raw))
+	start := b.Len()
 	for {
 		i := bytes.IndexByte(raw, '&')
 		if i < 0 {
 			b.Write(raw)
-			return b.String(), nil
+			return b.String()[start:], nil
 		}
 		b.Write(raw[:i])
 		end := bytes.IndexByte(raw[i:], ';')
@@ -267,7 +295,7 @@ func reference(name string) (rune, error) {
 		return '<', nil
 	case "gt":
 		return '>', nil
-	case "quot":
+	case "quot", "#34": // around every ETag
 		return '"', nil
 	case "apos":
 		return '\'', nil
