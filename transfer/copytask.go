@@ -163,6 +163,8 @@ func (p *pipeline) awaitWorkers(ctx context.Context) {
 
 // dispatch starts the work on each key once a slot of the node is free.
 func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (item, bool, error)) error {
+	idle := make(chan *slot)
+	defer close(idle)
 	for {
 		if p.stopping() {
 			return ErrStopped
@@ -194,7 +196,11 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 		}
 		p.enqueue(s)
 		p.workers.Add(1)
-		go p.work(ctx, s)
+		select {
+		case idle <- s:
+		default:
+			go p.workOn(ctx, s, idle)
+		}
 	}
 }
 
@@ -267,6 +273,15 @@ func (p *pipeline) enqueue(s *slot) {
 	p.queue = append(p.queue, s)
 	p.mu.Unlock()
 	p.signal()
+}
+
+// workOn settles one key and then those that it is handed. A goroutine for each key would spend a tenth of a small object's cost on
+// growing its stack.
+func (p *pipeline) workOn(ctx context.Context, first *slot, more <-chan *slot) {
+	p.work(ctx, first)
+	for s := range more {
+		p.work(ctx, s)
+	}
 }
 
 // work settles one key; it holds one slot of the node.
@@ -413,7 +428,7 @@ func (p *pipeline) commit(ctx context.Context, done bool) error {
 		return err
 	}
 	p.settledLive(b.counts)
-	p.batch = newBatch(b.to, b.toLine, p.n.Now())
+	p.batch = b.next(p.n.Now())
 	return nil
 }
 

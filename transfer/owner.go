@@ -15,8 +15,11 @@ const (
 
 // withOwner has a write keep who the source object belongs to: as the owner of a file, or in metadata.
 func (c *copier) withOwner(opts *store.PutOptions) {
+	if !c.job.Keep.Owner {
+		return
+	}
 	owner, ok := c.owner()
-	if !c.job.Keep.Owner || !ok {
+	if !ok {
 		return
 	}
 	if c.job.Destination.Abilities().Metadata {

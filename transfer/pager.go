@@ -158,7 +158,7 @@ const aliveEvery = 30 * time.Second
 
 // trim drops what lies outside the bounds and checks the order.
 func (p *pager) trim(page []store.Object) ([]store.Object, error) {
-	kept := page[:0]
+	kept := 0
 	for i := range page {
 		o := &page[i]
 		if p.opts.To != "" && o.Key >= p.opts.To {
@@ -175,9 +175,12 @@ func (p *pager) trim(page []store.Object) ([]store.Object, error) {
 				Err: fmt.Errorf("listing out of order: %q came after %q", o.Key, p.last)}
 		}
 		p.last, p.any = o.Key, true
-		kept = append(kept, *o)
+		if kept < i {
+			page[kept] = *o
+		}
+		kept++
 	}
-	return kept, nil
+	return page[:kept], nil
 }
 
 // peek returns the next object without consuming it; nil at the end.

@@ -75,7 +75,7 @@ const maxSegmentText = 64 << 20
 
 // compressWindow is how far back compression looks, in bytes. Lines are like those close before them; the window of 4 MiB that
 // is usual would take 8 MiB for each segment.
-const compressWindow = 1 << 20
+const compressWindow = 256 << 10
 
 // compress packs text as one zstd frame; frames may be concatenated.
 func compress(text []byte) ([]byte, error) {

@@ -130,18 +130,51 @@ func (w *recordWriter) sums(sums map[string]string) {
 	w.b = append(w.b, '}')
 }
 
-// isPlain reports whether JSON has a text as it is, between quotes. Two line ends of Unicode are escaped, and both begin with the same byte.
+// isPlain reports whether JSON has a text as it is, between quotes.
 func isPlain[T string | []byte](s T) bool {
-	ascii := true
+	var found byte
 	for i := range len(s) {
-		switch c := s[i]; {
-		case c < ' ', c == '"', c == '\\', c == 0xe2:
-			return false
+		found |= byteKinds[s[i]]
+	}
+	return found == 0 || found == beyondASCII && utf8.ValidString(string(s))
+}
+
+// Kinds of bytes in a text.
+const (
+	beyondASCII = 1 << iota
+	mayBeEscaped
+)
+
+var byteKinds = func() (kinds [256]byte) {
+	for c := range kinds {
+		switch {
+		case c < ' ', c == '"', c == '\\', c == 0xe2: // two line ends of Unicode are escaped, and both begin with 0xe2
+			kinds[c] = mayBeEscaped
 		case c >= utf8.RuneSelf:
-			ascii = false
+			kinds[c] = beyondASCII
 		}
 	}
-	return ascii || utf8.ValidString(string(s))
+	return kinds
+}()
+
+// RecordHead is what a listing shows of a record.
+type RecordHead struct {
+	Key     string // its exact bytes
+	Outcome Outcome
+	Size    int64
+}
+
+// DecodeRecordHead reads no more of a line of a segment than it takes to know its head.
+func DecodeRecordHead(line []byte) (RecordHead, error) {
+	s := recordScanner{left: line}
+	if head, ok := s.head(); ok {
+		return head, nil
+	}
+	r, err := DecodeRecord(line)
+	if err != nil {
+		return RecordHead{}, err
+	}
+	return RecordHead{r.ExactKey(), r.Outcome, r.Size}, nil
 }
 
 // DecodeRecord reads one line of a segment.
@@ -171,6 +204,23 @@ func (s *recordScanner) record(r *Record) bool {
 			return false
 		}
 	}
+}
+
+// head reads the first three members, and reports whether they were the usual ones.
+func (s *recordScanner) head() (RecordHead, bool) {
+	if !s.skip(`{"key":`) {
+		return RecordHead{}, false
+	}
+	key, ok := s.text()
+	if !ok || !s.skip(`,"outcome":`) {
+		return RecordHead{}, false
+	}
+	outcome, ok := s.text()
+	if !ok || !s.skip(`,"size":`) {
+		return RecordHead{}, false
+	}
+	size, ok := s.number()
+	return RecordHead{string(key), outcomeOf(outcome), int64(size)}, ok
 }
 
 func (s *recordScanner) value(r *Record, name []byte) bool {

@@ -40,6 +40,9 @@ func TestRecordsAreJSON(t *testing.T) {
 				t.Fatalf("%s is read as\n%+v, want\n%+v", line, scanned, known)
 			}
 		}
+		if got, err := DecodeRecordHead(line); err != nil || got != (RecordHead{known.ExactKey(), known.Outcome, known.Size}) {
+			t.Fatalf("the head of %s is read as %+v, %v", line, got, err)
+		}
 		if got, err := DecodeRecord(line); err != nil || !reflect.DeepEqual(*got, known) {
 			t.Fatalf("%s is read as\n%+v, %v, want\n%+v", line, got, err, known)
 		}

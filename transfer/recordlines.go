@@ -26,10 +26,16 @@ type recordLine struct {
 
 func (l *recordLines) len() int { return len(l.lines) }
 
+// emptied returns no records, in the memory of these.
+func (l *recordLines) emptied() recordLines { return recordLines{text: l.text[:0], lines: l.lines[:0]} }
+
 // add appends one record.
 func (l *recordLines) add(r *Record) error {
 	if err := l.encode(r); err != nil {
 		return err
+	}
+	if cap(l.text)-len(l.text) < l.line.Len() { // append grows by a quarter, which would copy each line five times
+		l.text = slices.Grow(l.text, max(l.line.Len(), min(2*len(l.text), advanceText-len(l.text))))
 	}
 	l.text = append(l.text, l.line.Bytes()...)
 	l.lines = append(l.lines, recordLine{end: len(l.text), failed: r.Outcome == Failed, doomed: r.Doomed()})
@@ -44,7 +50,8 @@ func (l *recordLines) encode(r *Record) error {
 	}
 	enc := json.NewEncoder(&l.line)
 	enc.SetEscapeHTML(false)
-	if err := enc.Encode(r); err != nil {
+	// By value, or every record would have to live on the heap.
+	if err := enc.Encode(*r); err != nil {
 		return fmt.Errorf("encode record of %q: %w", r.Key, err)
 	}
 	return nil
@@ -91,7 +98,7 @@ func anyLine(*recordLine) bool      { return true }
 func failedLine(l *recordLine) bool { return l.failed }
 func doomedLine(l *recordLine) bool { return l.doomed }
 
-// join returns the text of the records that are wanted, and how many they are.
+// join returns the text of the records that are wanted, and how many they are. The text may be their own memory.
 func (l *recordLines) join(wanted func(*recordLine) bool) (text []byte, lines int64) {
 	size := 0
 	for i := range l.lines {
@@ -99,6 +106,9 @@ func (l *recordLines) join(wanted func(*recordLine) bool) (text []byte, lines in
 			size += len(l.at(i)) + len(listedEnd)
 			lines++
 		}
+	}
+	if int(lines) == l.len() && l.changed == nil && !slices.ContainsFunc(l.lines, func(line recordLine) bool { return line.listed }) {
+		return l.text, lines
 	}
 	text = make([]byte, 0, size)
 	for i := range l.lines {

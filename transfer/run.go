@@ -122,7 +122,13 @@ func (t *taskRun) relist(ctx context.Context) error {
 
 // settle makes the count and record of a key that needs no copying.
 func (t *taskRun) settle(o *store.Object, outcome Outcome, reason string) *settled {
-	s := &settled{record: t.record(o), counts: Counts{BytesFound: o.Size}}
+	s := new(settled) // inlined, so that a scan keeps it on its stack
+	t.settleInto(s, o, outcome, reason)
+	return s
+}
+
+func (t *taskRun) settleInto(s *settled, o *store.Object, outcome Outcome, reason string) {
+	s.record, s.counts.BytesFound = t.record(o), o.Size
 	if outcome == Copied && reason == "" && t.job.Carried.failed(o.Key) {
 		reason = copiedAgain
 	}
@@ -139,7 +145,6 @@ func (t *taskRun) settle(o *store.Object, outcome Outcome, reason string) *settl
 	case Failed:
 		s.counts.Failed = 1
 	}
-	return s
 }
 
 // fail makes a failed key.

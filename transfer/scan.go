@@ -103,6 +103,7 @@ type scanRun struct {
 	*taskRun
 	batch  *batch // settled by the scan itself, up to batch.to
 	ranges bool
+	looks  []look // memory of the latest stretch
 
 	cuts   []Cut // closed, not yet advanced
 	first  bool  // the pass begins with this scan
@@ -130,6 +131,8 @@ type cutLine struct {
 
 // read collects the next stretch of keys.
 func (s *scanRun) read(ctx context.Context, j *joiner) (stretch []look, more bool, err error) {
+	stretch = s.looks[:0]
+	defer func() { s.looks = stretch }()
 	for len(stretch) < stretchKeys {
 		p, ok, err := j.next(ctx)
 		if err != nil || !ok {
@@ -386,7 +389,7 @@ func (s *scanRun) commit(ctx context.Context, done bool) (yield bool, err error)
 	}
 	s.settledLive(s.batch.counts)
 	s.cuts = nil
-	s.batch = newBatch(s.batch.to, 0, s.n.Now())
+	s.batch = s.batch.next(s.n.Now())
 	return yield, nil
 }
 

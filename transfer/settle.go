@@ -62,6 +62,13 @@ func newBatch(from string, line int64, now time.Time) *batch {
 	return &batch{from: from, to: from, fromLine: line, toLine: line, classes: map[string]int64{}, started: now}
 }
 
+// next returns the batch behind one that was advanced, and hands its memory on.
+func (b *batch) next(now time.Time) *batch {
+	next := newBatch(b.to, b.toLine, now)
+	next.records, next.wrote = b.records.emptied(), b.wrote[:0]
+	return next
+}
+
 // add counts one key.
 func (b *batch) add(s *settled) {
 	b.counts = b.counts.Add(s.counts)

@@ -101,16 +101,14 @@ type ListedKey struct {
 // printKeys prints what a list job listed: "key TAB size", keys as in key lists.
 func (im *importer) printKeys(ctx context.Context, j *fsm.Job) error {
 	out := bufio.NewWriterSize(im.app.Out, 64<<10)
-	enc := term.NewEncoder(out)
-	err := job.EachRecord(ctx, im.engine.spool, j.Audit, func(r *transfer.Record) error {
-		if r.Outcome != transfer.Skipped {
-			return nil
+	printKey := im.app.keyPrinter(out, im.flags.json)
+	records := job.RecordReader{Get: im.engine.spool.Get}
+	err := records.Lines(ctx, job.LinesFrom(j.Audit, 0), func(line []byte) error {
+		r, err := transfer.DecodeRecordHead(line)
+		if err != nil || r.Outcome != transfer.Skipped {
+			return err
 		}
-		if im.flags.json {
-			return enc.Encode(ListedKey{r.Key, r.KeyBase64, r.Size})
-		}
-		_, err := fmt.Fprintf(out, "%s\t%d\n", im.app.ListLine(r.ExactKey()), r.Size)
-		return err
+		return printKey(r.Key, r.Size)
 	})
 	if err != nil {
 		return err

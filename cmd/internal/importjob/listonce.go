@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strconv"
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
@@ -33,7 +34,7 @@ func writable(dir, flag string) error {
 // listOnce prints what a job lists, from its first key to its last, where no state can be kept that an interrupted one goes on from.
 func (a *app) listOnce(ctx context.Context, f *importFlags, j *conf.Job, ends job.Sides) error {
 	out := bufio.NewWriterSize(a.Out, 64<<10)
-	enc := term.NewEncoder(out)
+	printKey := a.keyPrinter(out, f.json)
 	var c fsm.Counts
 	err := a.survey(ctx, f, j, ends, func(k transfer.Preview) error {
 		c.Listed++
@@ -42,12 +43,7 @@ func (a *app) listOnce(ctx context.Context, f *importFlags, j *conf.Job, ends jo
 			return nil
 		}
 		c.Skipped, c.BytesSkipped, c.BytesFound = c.Skipped+1, c.BytesSkipped+k.Size, c.BytesFound+k.Size
-		if f.json {
-			named := api.NewKeyError(k.Key, "", "")
-			return enc.Encode(ListedKey{named.Key, named.KeyBase64, k.Size})
-		}
-		_, err := fmt.Fprintf(out, "%s\t%d\n", a.ListLine(k.Key), k.Size)
-		return err
+		return printKey(k.Key, k.Size)
 	})
 	if err = term.Flushed(out, err); err != nil {
 		return err
@@ -57,4 +53,20 @@ func (a *app) listOnce(ctx context.Context, f *importFlags, j *conf.Job, ends jo
 	}
 	_, err = fmt.Fprintf(a.Err, "%s: %s listed, %s\n", j.ID, term.Count(c.Skipped, "object", "objects"), term.Bytes(c.BytesFound))
 	return err
+}
+
+// keyPrinter returns a function that prints one line of a listing.
+func (a *app) keyPrinter(out *bufio.Writer, asJSON bool) func(key string, size int64) error {
+	if asJSON {
+		enc := term.NewEncoder(out)
+		return func(key string, size int64) error {
+			named := api.NewKeyError(key, "", "")
+			return enc.Encode(ListedKey{named.Key, named.KeyBase64, size})
+		}
+	}
+	return func(key string, size int64) error {
+		line := append(append(out.AvailableBuffer(), a.ListLine(key)...), '\t')
+		_, err := out.Write(append(strconv.AppendInt(line, size, 10), '\n'))
+		return err
+	}
 }

@@ -46,6 +46,7 @@ func CollectEvidence(ctx context.Context, spool transfer.Spool, job *fsm.Job, di
 		return nil, "", fmt.Errorf("start zstd: %w", err)
 	}
 	defer dec.Close()
+	var text []byte
 	err = writeLosses(dir, e, func() error {
 		return WriteFile(name, func(w io.Writer) error {
 			return segmentsOf(ctx, spool, job.Audit, func(segment [32]byte) error {
@@ -53,8 +54,7 @@ func CollectEvidence(ctx context.Context, spool transfer.Spool, job *fsm.Job, di
 				if err != nil {
 					return fmt.Errorf("read segment: %w", err)
 				}
-				text, err := dec.DecodeAll(data, nil)
-				if err != nil {
+				if text, err = dec.DecodeAll(data, text[:0]); err != nil {
 					return fmt.Errorf("unpack segment: %w", err)
 				}
 				if err := e.addLines(text); err != nil {
@@ -113,13 +113,14 @@ const (
 
 // AddLine sums up one record. Copied objects, the bulk, are recognised without parsing the JSON.
 func (e *Evidence) AddLine(line []byte) error {
-	if bytes.Contains(line, []byte(markCopied)) {
+	skipped := has(line, markSkipped) == 1
+	if !skipped && has(line, markCopied) == 1 {
 		e.Copied++
 		e.SourceChecked += has(line, `"source_checked":"`)
 		e.Sent += has(line, `"sent_checked":"`)
 		e.Hashed += has(line, `"sums":{`)
 		e.Listed += has(line, `"listed":true`)
-		lossy, grew := bytes.Contains(line, []byte(MarkLost)), bytes.Contains(line, []byte(markGrew))
+		lossy, grew := has(line, MarkLost) == 1, has(line, markGrew) == 1
 		if !lossy && !grew {
 			return nil
 		}
@@ -136,7 +137,7 @@ func (e *Evidence) AddLine(line []byte) error {
 		return e.lossy(r)
 	}
 	e.Reread += has(line, markReread)
-	if bytes.Contains(line, []byte(markSkipped)) {
+	if skipped {
 		return nil
 	}
 	r, err := DecodeRecord(line)
@@ -164,9 +165,17 @@ func (e *Evidence) AddLine(line []byte) error {
 	return nil
 }
 
-func has(line []byte, mark string) int64 {
-	if bytes.Contains(line, []byte(mark)) {
-		return 1
+// has returns 1 if text has a mark, else 0. It searches from the mark's second byte on: its first is a quote, and JSON is full of them.
+func has(text []byte, mark string) int64 {
+	for len(text) > 0 {
+		i := bytes.Index(text[1:], []byte(mark[1:]))
+		if i < 0 {
+			break
+		}
+		if text[i] == mark[0] {
+			return 1
+		}
+		text = text[i+1:]
 	}
 	return 0
 }
