@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -19,6 +20,22 @@ func (job *Job) asideFolder(prefix string, version int) string {
 		name += fmt.Sprint("-", version)
 	}
 	return name + "/"
+}
+
+// withAsideKeys adds to keys those that the task first saves them under.
+func (t *taskRun) withAsideKeys(keys []string) []string {
+	prefix := t.job.BackupDir
+	if t.task.Delete {
+		prefix = t.job.trash()
+	}
+	if prefix == "" {
+		return keys
+	}
+	folder, all := t.job.asideFolder(prefix, 1), slices.Clone(keys)
+	for _, key := range keys {
+		all = append(all, folder+key)
+	}
+	return all
 }
 
 var asideName = regexp.MustCompile(`(^|/)brigade-\d{8}T\d{6}Z-[0-9a-f]{8}(-\d+)?/`)

@@ -113,6 +113,9 @@ func (t *taskRun) deleteList(ctx context.Context) error {
 	if err == nil {
 		err = t.spareAll(ctx)
 	}
+	if err == nil && t.job.trash() != "" {
+		err = t.removeTemp(ctx, lines)
+	}
 	if err != nil {
 		return err
 	}

@@ -244,7 +244,7 @@ func (t *taskRun) removeTemp(ctx context.Context, lines *taskLines) error {
 	if !ok || !t.task.Takeover || len(lines.keys) == 0 {
 		return nil
 	}
-	return t.clean(ctx, cleaner, lines.keys)
+	return t.clean(ctx, cleaner, t.withAsideKeys(lines.keys))
 }
 
 // clean removes temporary files beside keys. Where that fails for a reason of one folder or name the task goes on: writing there
