@@ -29,6 +29,7 @@ func deleteKeys() []key {
 		}},
 		reads("delete.max", func(j *Job) *int64 { return &j.Delete.Max }, whole[int64](1, 1<<53)),
 		reads("delete.max_share", func(j *Job) *string { return &j.Delete.MaxShare }, value.share),
+		reads("delete.trash", func(j *Job) *string { return &j.Delete.Trash }, value.folder),
 	}
 }
 
@@ -61,7 +62,7 @@ func ParseShare(text string) (percent float64, err error) {
 // checkDeletes refuses deletes where nothing tells all that the source has.
 func (j *Job) checkDeletes() error {
 	if !j.Written("delete.mode") {
-		for _, key := range []string{"delete.max", "delete.max_share"} {
+		for _, key := range []string{"delete.max", "delete.max_share", "delete.trash"} {
 			if j.Written(key) {
 				return j.Fail(key, "stands without delete.mode", "delete.mode: plan or apply beside it")
 			}

@@ -33,6 +33,8 @@ type Job struct {
 	Archived    string          // fail, skip, restore: what becomes of objects that must be restored before they are read
 	Restore     fsm.RestoreSpec // counts with Archived restore only
 	Delete      fsm.DeleteSpec  // its bounds count with a mode only
+	Update      bool            // what is newer at the destination stays
+	BackupDir   string          // folder below the destination for what is overwritten; "" for none
 	Multipart   fsm.PartsSpec   // how large objects travel; 0 leaves a size to the node
 	Notify      fsm.NotifySpec  // addresses without names
 	List        string          // where the cluster keeps the list that keys come from: ListPrefix and the name of a segment, or ""
@@ -161,6 +163,9 @@ func (j *Job) Validate() error {
 		return err
 	}
 	if err := j.checkDeletes(); err != nil {
+		return err
+	}
+	if err := j.checkOverwrites(); err != nil {
 		return err
 	}
 	if err := j.checkVerify(); err != nil {

@@ -7,6 +7,7 @@ type DeleteSpec struct {
 	Mode     string `json:"mode,omitempty" level:"1"`      // plan or apply; "" leaves them alone
 	Max      int64  `json:"max,omitempty" level:"1"`       // objects
 	MaxShare string `json:"max_share,omitempty" level:"1"` // percent, such as 1%
+	Trash    string `json:"trash,omitempty" level:"1"`     // folder below the destination that objects are moved to
 }
 
 // DeleteLimits bound what one pass deletes. The zero value deletes nothing.

@@ -25,6 +25,8 @@ type Spec struct {
 	Priority    int         `json:"priority,omitempty"`
 	Schedule    Schedule    `json:"schedule,omitzero" level:"1"`
 	Delete      DeleteSpec  `json:"delete,omitzero" level:"1"`
+	Update      bool        `json:"update,omitempty" level:"1"`     // what is newer at the destination stays
+	BackupDir   string      `json:"backup_dir,omitempty" level:"1"` // folder below the destination for what is overwritten
 	Multipart   PartsSpec   `json:"multipart,omitzero" level:"1"`
 	List        []byte      `json:"list,omitempty"` // name of the segment that lists the segments of an uploaded list
 }

@@ -72,7 +72,7 @@ func (s *State) refilter(old, job *Job) {
 	if s.level < 1 {
 		return
 	}
-	if !sameKeys(old.Spec, job.Spec, "filter", "list", "compare", "archived") {
+	if !sameKeys(old.Spec, job.Spec, "filter", "list", "compare", "archived", "update") {
 		job.PrevStart, job.PrevEnd, job.PrevWrote, job.Unseen = 0, 0, 0, job.Pass > 0
 	}
 	if sameKeys(old.Spec, job.Spec, "filter", "list") {

@@ -91,13 +91,17 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 	cmd.Flags().StringVar(&own.since, "since", "", "only objects modified after this time, or within the last 24h, 7d, …")
 	cmd.Flags().StringVar(&own.bandwidth, "bandwidth", "", "bytes a second that the job may take over all nodes (10M)")
 	cmd.Flags().StringVar(&own.every, "every", "", "look for what is new or changed again and again, so long after the end of each pass (24h)")
+	own.keep.Register(cmd)
 	cmd.Flags().StringArrayVar(&set, "set", nil, "any key of a job file, as key=value; may be repeated")
 	term.CompleteFlag(cmd, "set", job.CompleteJobKeys)
 	return cmd
 }
 
 // ownFlags are keys of the job that have a flag of their own; "" for what is not given.
-type ownFlags struct{ since, bandwidth, every string }
+type ownFlags struct {
+	since, bandwidth, every string
+	keep                    job.KeepFlags
+}
 
 // assign gives a job what the command line says of it. A flag of its own wins over --set.
 func assign(j *conf.Job, set []string, own ownFlags) error {
@@ -116,7 +120,7 @@ func assign(j *conf.Job, set []string, own ownFlags) error {
 			return err
 		}
 	}
-	return nil
+	return own.keep.Apply(j)
 }
 
 // jobsOf reads the job files, or makes a job of two places.

@@ -58,7 +58,7 @@ func applyFlags(job *conf.Job, f *importFlags) error {
 	for _, s := range []struct{ flag, key, value string }{
 		{"id", "id", f.id}, {"type", "type", f.kind}, {"since", "filter.since", f.since},
 		{"min-size", "filter.min_size", f.minSize}, {"compare", "compare", f.compare}, {"verify", "verify", f.verify},
-		{"bandwidth", "limits.bandwidth", f.bandwidth}, {"delete", "delete.mode", f.deletes}, {"retries", "retries", f.retries},
+		{"bandwidth", "limits.bandwidth", f.bandwidth}, {"retries", "retries", f.retries},
 	} {
 		if s.value == "" {
 			continue
@@ -82,7 +82,7 @@ func applyFlags(job *conf.Job, f *importFlags) error {
 			return err
 		}
 	}
-	return nil
+	return f.keep.Apply(job)
 }
 
 // validate checks what flags carry besides keys of the job.

@@ -30,6 +30,8 @@ type plannedObjects struct {
 	Skip   int64 `json:"skip"`
 	Filter int64 `json:"filter"`
 	Extra  int64 `json:"extra"`
+	Newer  int64 `json:"newer,omitempty"` // of Filter: newer at the destination, and different
+	Saved  int64 `json:"saved,omitempty"` // of Copy and Extra: what stands there would go to the trash or backup folder
 }
 
 type plannedBytes struct {
@@ -87,6 +89,12 @@ func (a *app) survey(ctx context.Context, f *importFlags, j *conf.Job, ends job.
 
 // add counts one key.
 func (p *Plan) add(k transfer.Preview) error {
+	if k.SavedIn != "" {
+		p.Objects.Saved++
+	}
+	if k.Reason == transfer.KeptNewer {
+		p.Objects.Newer++
+	}
 	if k.Action == "extra" {
 		p.Objects.Extra++
 		return nil
@@ -119,6 +127,12 @@ func (p *Plan) write(out *term.Printer, kind string) error {
 	if kind != "list" {
 		out.Line("%s already there, %s left out, %s at the destination only", humanize.Comma(p.Objects.Skip),
 			humanize.Comma(p.Objects.Filter), humanize.Comma(p.Objects.Extra))
+	}
+	if n := p.Objects.Newer; n > 0 {
+		out.Line("%s of those left out would be kept: newer at the destination, and different", humanize.Comma(n))
+	}
+	if n := p.Objects.Saved; n > 0 {
+		out.Line("%s would be saved before being overwritten or deleted", term.Count(n, "object", "objects"))
 	}
 	return out.Err
 }

@@ -85,6 +85,9 @@ func newForecaster(id, source, destination string) *forecaster {
 
 // add takes one key.
 func (f *forecaster) add(k transfer.Preview) error {
+	if k.SavedIn != "" {
+		f.because("saved first in " + k.SavedIn)
+	}
 	if k.Action == "extra" {
 		f.Extra.add(k.Size)
 		return nil

@@ -22,7 +22,8 @@ type importFlags struct {
 	concurrency                               int
 	memory, stateDir                          string
 	dryRun, restart, yes, quiet               bool
-	bandwidth, deletes                        string
+	keep                                      job.KeepFlags
+	bandwidth                                 string
 	sinceBack                                 bool // since was given as a time back from now
 	patience                                  time.Duration
 	retries                                   string
@@ -127,8 +128,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	fs.Var(&filled{&f.minSize}, "min-size", "only objects of at least this size (64KiB, 1GB)")
 	fs.StringVar(&f.compare, "compare", "", "what counts as already there: default, always, missing, size, mtime, etag, checksum")
 	fs.StringVar(&f.verify, "verify", "", "how arrival is proven: none, size, checksum (default); with --type verify also headers, sample:1%, reread")
-	fs.StringVar(&f.deletes, "delete", "", "delete at DST what SRC has no more, 1000 objects or 1% at most; =plan only says what would go")
-	fs.Lookup("delete").NoOptDefVal = conf.DeleteApply
+	f.keep.Register(cmd)
 	fs.Var(&filled{&f.bandwidth}, "bandwidth", "bytes a second at most (10M), or a timetable (\"08:00,10M 19:00,off\")")
 	fs.IntVar(&f.concurrency, "concurrency", 64, "store requests in flight at most")
 	fs.StringArrayVar(&f.set, "set", nil, "any key of a job file, as key=value; may be repeated")
@@ -147,7 +147,6 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	for _, key := range []string{"type", "compare", "verify"} {
 		term.CompleteFlag(cmd, key, term.OneOf(conf.Words(key)...))
 	}
-	term.CompleteFlag(cmd, "delete", term.OneOf(conf.Words("delete.mode")...))
 	if err := fs.MarkHidden("memory"); err != nil {
 		panic(err) // the flag was just defined
 	}

@@ -28,6 +28,8 @@ type Description struct {
 	Archived    string              `json:"archived,omitempty"`
 	Restore     *fsm.RestoreSpec    `json:"restore,omitempty"`
 	Delete      fsm.DeleteSpec      `json:"delete,omitzero"`
+	Update      bool                `json:"update,omitempty"`
+	BackupDir   string              `json:"backup_dir,omitempty"`
 	Multipart   fsm.PartsSpec       `json:"multipart,omitzero"`
 	Notify      fsm.NotifySpec      `json:"notify,omitzero"`
 	MaxFailures int64               `json:"max_failures,omitempty"`
@@ -74,10 +76,13 @@ const MaskedSecret = "***"
 // Describe is the description of a job as the state keeps it, secrets masked.
 func Describe(spec fsm.Spec) Description {
 	d := Description{
-		ID: spec.ID, Type: spec.Type, Source: describeSide(&spec.Source), Compare: spec.Compare, Verify: spec.Verify,
+		ID: spec.ID, Type: spec.Type, Source: describeSide(&spec.Source), Compare: spec.Compare, Verify: spec.Verify, Update: spec.Update, BackupDir: spec.BackupDir,
 		Filter: filterDescription{Include: conf.WithoutFolders(spec.Filter.Include), Exclude: conf.WithoutFolders(spec.Filter.Exclude), MinSize: spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom},
 		Task:   spec.Task, Preserve: describePreserve(spec.Preserve), Archived: spec.Archived, Schedule: describeSchedule(spec.Schedule), Limits: spec.Limits, Delete: spec.Delete, Multipart: spec.Multipart, Notify: spec.Notify,
 		MaxFailures: spec.MaxFailures, Retries: spec.Retries, OnError: spec.OnError, Priority: spec.Priority, List: ListReference(spec.List),
+	}
+	if d.Delete.Trash != "" {
+		d.Delete.Mode = cmp.Or(d.Delete.Mode, conf.DeleteOff)
 	}
 	if spec.Archived == "restore" {
 		d.Restore = &spec.Restore

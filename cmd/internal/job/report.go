@@ -70,6 +70,7 @@ func (r *Report) Write(w io.Writer) error {
 		p.Line("matched nothing: %s", term.Printable(pattern))
 	}
 	r.keys(p)
+	r.saved(p)
 	r.failed(p)
 	r.places(p)
 	return p.Err
@@ -95,6 +96,8 @@ func (r *Report) headline() string {
 		return pass + " done, " + r.verdict()
 	case c.Found == 0 && r.Job.Tasks.Failed == 0:
 		return pass + " done, nothing matched: the source has no objects"
+	case r.Evidence != nil && r.Evidence.Newer.Count > 0 && r.Job.State != fsm.Failed && c.Failed+r.Job.Tasks.Failed == 0:
+		return pass + " done, but " + term.Count(r.Evidence.Newer.Count, "object differs", "objects differ") + " from the source: newer at the destination, and kept"
 	case c.Filtered == c.Found && r.Job.Tasks.Failed == 0:
 		return pass + " done, nothing matched: all " + term.Count(c.Filtered, "object was", "objects were") + " left out"
 	case c.Failed > 0 || r.Job.Tasks.Failed > 0:
@@ -293,6 +296,7 @@ func (r *Report) keys(p *term.Printer) {
 		{r.Evidence.Vanished, "vanished from the source before they could be read"},
 		{r.Evidence.Changed, "changed at the source during every attempt"},
 		{r.Evidence.Grew, "went on growing at the source, and were copied as they were when they were opened"},
+		{r.Evidence.Newer, "kept as they are newer at the destination; they differ from the source"},
 		{r.Evidence.Extra, "at the destination only"},
 		{r.Evidence.Deleted, "deleted at the destination, for the source does not have them"},
 		{r.notDeleted(), "at the destination only, to be deleted" + r.butNot()},
@@ -307,6 +311,18 @@ func (r *Report) keys(p *term.Printer) {
 			p.Line("  %s", term.Printable(key.Exact()))
 		}
 		term.PrintMore(p, g.group.Count-int64(len(g.group.First)))
+	}
+}
+
+// saved says where to find what was deleted or overwritten.
+func (r *Report) saved(p *term.Printer) {
+	if r.Evidence == nil || len(r.Evidence.Saved) == 0 {
+		return
+	}
+	p.Line("")
+	p.Line("saved at the destination before they were deleted or overwritten:")
+	for _, folder := range mostFirst(r.Evidence.Saved) {
+		p.Line("  %s  in %s", humanize.Comma(r.Evidence.Saved[folder]), term.Printable(folder))
 	}
 }
 

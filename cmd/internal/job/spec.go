@@ -18,7 +18,7 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 		Version: fsm.SpecVersion, ID: job.ID, Type: job.Type,
 		Source:  fsm.Side{URL: keptURL(s.Source, job.List != "")},
 		Filter:  fsm.FilterSpec{Include: conf.WithFolders(job.Filter.Include), Exclude: conf.WithFolders(job.Filter.Exclude), MinSize: job.Filter.MinSize, KeysFrom: job.Filter.KeysFrom},
-		Compare: job.Compare, Verify: job.Verify,
+		Compare: job.Compare, Verify: job.Verify, Update: job.Update, BackupDir: job.BackupDir,
 		Task: job.Task, Preserve: job.Preserve, Limits: job.Limits, Multipart: job.Multipart, Notify: job.Notify,
 		MaxFailures: job.MaxFailures, Retries: job.Retries, OnError: job.OnError, Priority: job.Priority, Schedule: job.Schedule, List: UploadedList(job.List),
 	}
@@ -28,6 +28,7 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	case "skip":
 		spec.Archived = job.Archived
 	}
+	spec.Delete.Trash = job.Delete.Trash // it is the trash still when deleting is turned off, and on again
 	if job.Delete.Mode != "" {
 		spec.Delete = job.Delete
 	}
@@ -104,7 +105,7 @@ func deletesOf(d fsm.DeleteSpec) *transfer.Deletes {
 	if d.Mode == "" {
 		return nil
 	}
-	return &transfer.Deletes{Apply: d.Mode == conf.DeleteApply}
+	return &transfer.Deletes{Apply: d.Mode == conf.DeleteApply, Trash: d.Trash}
 }
 
 // filterOf makes the engine's filter of a job's.

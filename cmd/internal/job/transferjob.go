@@ -18,9 +18,11 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec) *transfer.Job {
 		PartsFrom: spec.Multipart.Threshold, PartSize: spec.Multipart.PartSize,
 		StopOnError: spec.OnError == conf.OnErrorStop,
 		Deletes:     deletesOf(spec.Delete),
-		CutObjects:  spec.Task.Objects, CutBytes: spec.Task.Bytes,
+		Update:      spec.Update, BackupDir: spec.BackupDir,
+		CutObjects: spec.Task.Objects, CutBytes: spec.Task.Bytes,
 		PassStart: time.Now().Add(open.source.clockOffset()),
 	}
+	job.Filter.Reserved = []string{spec.Delete.Trash, spec.BackupDir}
 	if open.Destination != nil {
 		job.Destination = open.Destination.Store
 		job.Skew = open.Destination.clockOffset() - open.source.clockOffset()
