@@ -113,6 +113,15 @@ const (
 
 // AddLine sums up one record. Copied objects, the bulk, are recognised without parsing the JSON.
 func (e *Evidence) AddLine(line []byte) error {
+	if bytes.Contains(line, []byte(transfer.SavedMark)) {
+		r, err := DecodeRecord(line)
+		if err != nil {
+			return err
+		}
+		if folder := r.SavedIn(); folder != "" && r.Outcome != transfer.Failed { // a retry tells of it again
+			e.saved(folder, 1)
+		}
+	}
 	skipped := has(line, markSkipped) == 1
 	if !skipped && has(line, markCopied) == 1 {
 		e.Copied++
@@ -151,6 +160,9 @@ func (e *Evidence) AddLine(line []byte) error {
 		addKey(&e.Changed, r.ExactKey())
 	case transfer.Filtered:
 		e.leftOut(r.Reason, 1)
+		if r.Reason == transfer.KeptNewer {
+			addKey(&e.Newer, r.ExactKey())
+		}
 	case transfer.Deleted:
 		addKey(&e.Deleted, r.ExactKey())
 	case transfer.Kept:
@@ -212,6 +224,14 @@ func (e *Evidence) lostKind(kind string, n int64) {
 	e.Lost[kind] += n
 }
 
+// saved counts objects that were set aside in a folder.
+func (e *Evidence) saved(folder string, n int64) {
+	if e.Saved == nil {
+		e.Saved = map[string]int64{}
+	}
+	e.Saved[folder] += n
+}
+
 // leftOut counts objects that a rule left out, under its reason as long as there are not too many.
 func (e *Evidence) leftOut(reason string, n int64) {
 	if _, known := e.Filtered[reason]; !known && len(e.Filtered) >= maxReasons {
@@ -231,12 +251,15 @@ func (e *Evidence) Plus(more *api.Evidence) {
 	for reason, n := range more.Filtered {
 		e.leftOut(reason, n)
 	}
+	for folder, n := range more.Saved {
+		e.saved(folder, n)
+	}
 	for kind, n := range more.Lost {
 		e.lostKind(kind, n)
 	}
 	for _, g := range []struct{ sum, more *api.KeyGroup }{
 		{&e.Lossy, &more.Lossy}, {&e.Extra, &more.Extra}, {&e.Vanished, &more.Vanished}, {&e.Changed, &more.Changed},
-		{&e.Grew, &more.Grew}, {&e.ToDelete, &more.ToDelete}, {&e.Deleted, &more.Deleted}, {&e.Kept, &more.Kept},
+		{&e.Grew, &more.Grew}, {&e.ToDelete, &more.ToDelete}, {&e.Deleted, &more.Deleted}, {&e.Kept, &more.Kept}, {&e.Newer, &more.Newer},
 	} {
 		g.sum.Count += g.more.Count
 		g.sum.First = append(g.sum.First, g.more.First[:min(len(g.more.First), max(0, FirstKeys-len(g.sum.First)))]...)
