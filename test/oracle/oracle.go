@@ -25,6 +25,7 @@ const (
 	Spares   Promise = "an object fails only when something was in its way"
 	Cleans   Promise = "nothing else is written, deleted or left behind at the destination"
 	Clears   Promise = "a job that is to delete what only the destination has deletes all of that, and nothing else"
+	Saves    Promise = "a job with a backup folder loses nothing that stood at the destination"
 	Reads    Promise = "nothing is written at the source"
 )
 
@@ -68,6 +69,8 @@ type Job struct {
 	Hurt func(key string) bool
 	// Deletes is set of a job that deletes what only the destination has.
 	Deletes *Deletes
+	// Aside is set where the destination has a backup folder.
+	Aside *Aside
 	// SourceSums and DestinationSums name the sums that each side reports of its objects.
 	SourceSums, DestinationSums []string
 }
@@ -100,6 +103,7 @@ func (o *Outcome) Done() bool { return o.Exit == 0 }
 // Judge returns the promises that a pass broke, in a fixed order.
 func Judge(p *Pass) []Breach {
 	j := &judge{Pass: p}
+	j.aside()
 	j.source()
 	j.destination()
 	if p.Outcome != nil {
@@ -118,7 +122,7 @@ func Judge(p *Pass) []Breach {
 
 // rank orders promises by how much it hurts when they are broken.
 func rank(p Promise) int {
-	return slices.Index([]Promise{Arrives, Vanishes, Names, Ends, Clears, Reads, Cleans, Spares, AddsUp, Shows}, p)
+	return slices.Index([]Promise{Arrives, Vanishes, Names, Ends, Clears, Saves, Reads, Cleans, Spares, AddsUp, Shows}, p)
 }
 
 // Worst reports whether objects are lost, harmed or misjudged, rather than wrongly told of.

@@ -73,6 +73,7 @@ func Draw(seed uint64) *Sequence {
 		d.add(Step{Do: Verify})
 	}
 	d.drawDeletes()
+	d.Backup = d.chance(40)
 	return &d.Sequence
 }
 

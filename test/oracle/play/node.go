@@ -201,6 +201,9 @@ func (j *job) add(ctx context.Context, w *world) error {
 	described := map[string]any{
 		"id": j.id, "source": side(w.src), "destination": side(w.dst), "task": map[string]any{"objects": w.Tasks},
 	}
+	if w.Backup {
+		described["backup_dir"] = backupDir
+	}
 	if w.Delete {
 		described["delete"] = map[string]any{"mode": "apply", "max_share": "100%"}
 	}

@@ -100,6 +100,9 @@ func (w *world) begin(s Step) (*oracle.Pass, error) {
 		Type: "copy", SourceSums: w.src.sums(), DestinationSums: w.dst.sums(),
 		Hurt: func(key string) bool { return w.hurt[key] || !w.can(key) },
 	}}
+	if w.Backup {
+		p.Aside = &oracle.Aside{Folder: backupDir, Meddled: map[string]bool{}}
+	}
 	if s.Do == Verify {
 		p.Type = "verify"
 		p.Hurt = func(key string) bool { return w.veiled[key] || !w.can(key) }
@@ -165,6 +168,9 @@ func (w *world) arguments(s Step, id string) ([]string, error) {
 	}
 	if w.Delete {
 		line = append(line, "--delete", "--set", "delete.max_share=100%")
+	}
+	if w.Backup {
+		line = append(line, "--backup-dir", backupDir)
 	}
 	if w.Chosen == nil {
 		return line, nil

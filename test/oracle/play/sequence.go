@@ -96,6 +96,9 @@ var phrases = map[Deed]string{
 // Pair names the kinds of both sides: "disk", "s3" or "oss".
 type Pair struct{ From, To string }
 
+// backupDir is the backup folder of the sequences that have one. It sorts among their keys.
+const backupDir = "kept/"
+
 // Sequence is a story of one job.
 type Sequence struct {
 	Seed uint64
@@ -104,6 +107,7 @@ type Sequence struct {
 	ByNode bool     // a node does the job, rather than import
 	Chosen []string // keys of a list; nil where the job has none
 	Delete bool     // the job deletes what only the destination has
+	Backup bool     // the job saves what it deletes or overwrites
 	Steps  []Step
 }
 
@@ -116,6 +120,9 @@ func (s *Sequence) String() string {
 	}
 	if s.Delete {
 		b.WriteString(", which deletes")
+	}
+	if s.Backup {
+		b.WriteString(", with a backup folder")
 	}
 	if s.Chosen != nil {
 		fmt.Fprintf(&b, ", keys from the list %q", s.Chosen)

@@ -89,13 +89,24 @@ func (w *world) do(s Step) ([]oracle.Breach, error) {
 		}
 		return nil, w.age(s.Key)
 	case Stray:
+		w.meddle(s.Key)
 		return nil, w.stray(s)
 	case Stale:
+		w.meddle(s.Key)
 		return nil, w.stale(s.Key)
 	case Leave, Take:
 		return nil, w.refilter(s)
 	}
 	return nil, w.fault(s)
+}
+
+// meddle tells the passes that may go on that it was not the job that replaced a key at the destination.
+func (w *world) meddle(key string) {
+	for _, p := range []*oracle.Pass{w.pass, w.last} {
+		if p != nil && p.Aside != nil {
+			p.Aside.Meddled[key] = true
+		}
+	}
 }
 
 // content makes bytes that no other version has.
