@@ -3,6 +3,7 @@ package s3
 import (
 	"cmp"
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
@@ -175,7 +176,7 @@ func pathStyle(opts options, endpoint string) bool {
 
 func loadConfig(ctx context.Context, cfg store.Config, opts options) (aws.Config, error) {
 	load := []func(*config.LoadOptions) error{
-		config.WithHTTPClient(newBuildable(cfg.Concurrency)),
+		config.WithHTTPClient(newBuildable(cfg.Concurrency, nil)),
 		config.WithLogger(logging.Nop{}), // it would write to standard error; what matters comes back as an error
 	}
 	if opts.region != "" {
@@ -196,6 +197,12 @@ func loadConfig(ctx context.Context, cfg store.Config, opts options) (aws.Config
 			credentials.NewStaticCredentialsProvider(c.AccessKey, c.SecretKey, c.SessionToken)))
 	}
 	conf, err := config.LoadDefaultConfig(ctx, load...)
+	if c, ok := conf.HTTPClient.(*awshttp.BuildableClient); err == nil && ok && c.GetTransport().TLSClientConfig.RootCAs != nil {
+		// A bundle is to add to the system's roots, not to replace them. They take 50 ms to load, so that waits until one turns up.
+		if roots, missing := x509.SystemCertPool(); missing == nil {
+			conf, err = config.LoadDefaultConfig(ctx, append(load, config.WithHTTPClient(newBuildable(cfg.Concurrency, roots)))...)
+		}
+	}
 	conf.Region = signingRegion(opts, conf)
 	return conf, err
 }

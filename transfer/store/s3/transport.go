@@ -11,15 +11,13 @@ import (
 )
 
 // newBuildable returns the HTTP client that the SDK's configuration may add AWS_CA_BUNDLE to; it refuses any other kind.
-// The pool starts from the system's roots (SSL_CERT_FILE), so that a bundle adds to them.
-func newBuildable(concurrency int) *awshttp.BuildableClient {
+// The bundle is added to roots, which may be nil.
+func newBuildable(concurrency int, roots *x509.CertPool) *awshttp.BuildableClient {
 	return awshttp.NewBuildableClient().WithDialerOptions(func(d *net.Dialer) {
 		d.Timeout = wire.DialTimeout
 	}).WithTransportOptions(func(t *http.Transport) {
 		wire.Tune(t, concurrency)
-		if roots, err := x509.SystemCertPool(); err == nil {
-			t.TLSClientConfig.RootCAs = roots
-		}
+		t.TLSClientConfig.RootCAs = roots
 	})
 }
 

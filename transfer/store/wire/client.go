@@ -48,14 +48,14 @@ func Tune(t *http.Transport, concurrency int) {
 // NewTransport returns a tuned transport with the proxy that the environment names. It trusts the system's roots
 // (SSL_CERT_FILE) and those in the file that AWS_CA_BUNDLE names.
 func NewTransport(concurrency int) (*http.Transport, error) {
-	roots, err := x509.SystemCertPool()
-	if err != nil {
-		roots = x509.NewCertPool() // nothing is trusted but the bundle
-	}
+	var roots *x509.CertPool // nil: the system's, which crypto/tls loads when it first needs them
 	if bundle := os.Getenv("AWS_CA_BUNDLE"); bundle != "" {
 		pem, err := os.ReadFile(bundle)
 		if err != nil {
 			return nil, fmt.Errorf("AWS_CA_BUNDLE: %w", err)
+		}
+		if roots, err = x509.SystemCertPool(); err != nil {
+			roots = x509.NewCertPool() // nothing is trusted but the bundle
 		}
 		if !roots.AppendCertsFromPEM(pem) {
 			return nil, fmt.Errorf("AWS_CA_BUNDLE: %s holds no certificate", bundle)
@@ -124,10 +124,14 @@ func (c *Client) send(ctx context.Context, req *http.Request, limit time.Duratio
 	w.timer = time.AfterFunc(limit, w.bark)
 	w.landed = store.FlightsOf(ctx).Begin(req.URL.Host, w.cut)
 	if req.Body != nil && req.Body != http.NoBody {
-		if small := req.GetBody != nil && req.ContentLength <= smallBody; !small {
-			req.Body = &watchedRequest{req.Body, w}
+		var ready int64
+		if req.GetBody != nil {
+			ready = req.ContentLength
 		}
-		if req.URL.Scheme == "https" {
+		if req.GetBody == nil || ready > smallBody {
+			req.Body = &watchedRequest{ReadCloser: req.Body, w: w, ready: ready, began: time.Now()}
+		}
+		if req.URL.Scheme == "https" || ready > smallBody {
 			ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: w.gotConn})
 		}
 	}
@@ -204,7 +208,7 @@ type watchdog struct {
 	cancel  context.CancelCauseFunc
 	stalled atomic.Bool
 	landed  func()               // the request is no longer under way
-	conn    atomic.Pointer[conn] // that the content goes to, where TLS is spoken
+	conn    atomic.Pointer[conn] // that the content goes to, where TLS is spoken or writes are gathered
 }
 
 func (w *watchdog) bark() {
@@ -231,13 +235,23 @@ func (w *watchdog) explain(err error) error {
 // is watched: a stalled source is not this store's failure.
 type watchedRequest struct {
 	io.ReadCloser
-	w *watchdog
+	w     *watchdog
+	ready int64 // size of content that is in memory; 0 for a stream
+	read  int64
+	began time.Time
 }
 
 // Read reads a piece of the content to send.
 func (b *watchedRequest) Read(p []byte) (int, error) {
 	b.w.timer.Stop()
+	to := b.w.conn.Load()
 	n, err := b.ReadCloser.Read(p)
+	b.read += int64(n)
+	if b.ready > 0 && to != nil {
+		// On a slow line one gathered write would outlast the watchdog. The last piece takes all that waits with it.
+		fast := time.Since(b.began) < time.Duration(b.read/gatherSize)*time.Second
+		to.corked.Store(fast && b.read < b.ready && err == nil)
+	}
 	if err != nil && err != io.EOF {
 		b.w.cancel(err) // so that the connection is not ended in an orderly way
 		return n, err

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"net"
 	"net/http/httptrace"
+	"sync"
 	"sync/atomic"
 )
 
@@ -16,7 +17,16 @@ import (
 type conn struct {
 	net.Conn
 	upload atomic.Pointer[context.Context] // of the request whose content is being sent; nil when none is
+
+	// corked is set while more content is sure to follow at once. Writes are then gathered: net/http writes 32 KiB at a time and TLS half
+	// of that, and each write is a system call and wakes the peer.
+	corked   atomic.Bool
+	gathered *[]byte // from gatherBuffers; nil while nothing waits
 }
+
+const gatherSize = 256 << 10
+
+var gatherBuffers = sync.Pool{New: func() any { return new(make([]byte, 0, gatherSize)) }}
 
 // dialer makes connections that end with a reset.
 func dialer(dial func(ctx context.Context, network, addr string) (net.Conn, error)) func(context.Context, string, string) (net.Conn, error) {
@@ -42,7 +52,26 @@ func (c *conn) Write(p []byte) (int, error) {
 		_ = c.Close() // the request has failed for another reason already
 		return 0, net.ErrClosed
 	}
-	return c.Conn.Write(p)
+	corked := c.corked.Load()
+	if c.gathered == nil {
+		if !corked {
+			return c.Conn.Write(p)
+		}
+		c.gathered = gatherBuffers.Get().(*[]byte)
+	}
+	all := append(*c.gathered, p...)
+	if corked && len(all)+len(p) <= gatherSize { // another one like it fits
+		*c.gathered = all
+		return len(p), nil
+	}
+	_, err := c.Conn.Write(all)
+	*c.gathered = all[:0]
+	gatherBuffers.Put(c.gathered)
+	c.gathered = nil
+	if err != nil {
+		return 0, err
+	}
+	return len(p), nil
 }
 
 // gotConn is told which connection a request with content goes to.
