@@ -41,6 +41,7 @@ type engine struct {
 // engineConfig says what an engine works with.
 type engineConfig struct {
 	paths       jobPaths
+	tasks       int // at once
 	concurrency int
 	memory      int64
 
@@ -144,7 +145,7 @@ func (e *engine) lead(ctx context.Context, cfg engineConfig) error {
 	e.mover = transfer.NewNode(e.dir.NodeID, e.spool, e.log, cfg.concurrency, cfg.memory)
 	e.mover.Tuning.FirstCuts = 1 // no other node waits for work
 	e.worker = scheduler.NewWorker(scheduler.WorkerConfig{
-		Node: e.dir.NodeID, Runner: e.mover, Leader: e.leader, Open: open, Spool: e.spool, Slots: job.TaskSlots, Logger: e.log,
+		Node: e.dir.NodeID, Runner: e.mover, Leader: e.leader, Open: open, Spool: e.spool, Slots: cfg.tasks, Logger: e.log,
 	})
 	e.running.Go(func() { e.report(e.leader.Run(life)) })
 	if err := e.leader.Ready(ctx); err != nil {

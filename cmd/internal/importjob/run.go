@@ -96,8 +96,12 @@ func (im *importer) start() error {
 }
 
 func (im *importer) startEngine() (err error) {
+	tasks := job.TaskSlots
+	if im.job.Type == "list" { // its tasks have one request in flight each, and no buffers
+		tasks = min(max(im.flags.concurrency, tasks), 2*tasks)
+	}
 	im.engine, err = im.app.startEngine(im.stop.Hard, engineConfig{
-		paths: im.paths, concurrency: im.flags.concurrency, memory: im.flags.memoryBytes, open: im.open,
+		paths: im.paths, tasks: tasks, concurrency: im.flags.concurrency, memory: im.flags.memoryBytes, open: im.open,
 		archivedEvery: im.app.ArchivedEvery, retryAfter: im.app.RetryAfter, restart: im.flags.restart,
 	})
 	if err != nil {
