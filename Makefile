@@ -20,7 +20,7 @@ TIMES   := bin/test-times
 DRIVERS := ./test/chaos ./test/cluster ./test/deploy ./test/e2e ./test/install ./test/matrix ./test/oracle/play ./test/released
 # What only computes: packages that start no goroutine, and tests that measure in simulated time. The race detector finds nothing in them,
 # and makes them up to thirty times slower. A test that is renamed runs under it again.
-SERIAL    := ./conf/... ./fsm ./notify ./tally ./transfer/listformat
+SERIAL    := ./cmd/internal/tree/allocs ./conf/... ./fsm ./notify ./tally ./transfer/listformat
 SIMULATED := ^(TestCeilingIsTakenBack|TestRequestsAreLimited|TestEachNodeIsCapped|TestSplitsCountOnce|TestListScansCountOnce|TestListingScales|TestEqualJobsShare|TestUnequalTasksShare|TestPrioritiesShare|TestTenJobsOneSlot|TestAbsenceEarnsNothing|TestListHugeDirectoryInBoundedMemory|TestLostKeyOfSplitIsFound|TestScansSplitCountOnce|TestLimitedJobHoldsNobodyUp|TestHangingRequestsHoldNoSlots|TestHangingStoreHoldsNoMemory|TestRefusedWritesHoldNoMemory)$$
 
 # A tool is rebuilt only when the file that pins its version changes.

@@ -1,0 +1,120 @@
+//go:build !race
+
+// Package allocs holds what one more object allocates on the hot paths to recorded figures. Unlike times, these do not depend on the
+// machine. The race detector changes them, so it is left out.
+package allocs
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree"
+	"github.com/bucketbrigade/brigade/test/sink"
+)
+
+const (
+	objectSize = 4096
+	margin     = 1.25 // over a recorded figure: timers and polls allocate too, the more the slower the machine is
+	asServer   = "ALLOCS_SERVER"
+)
+
+func TestAllocationsPerObject(t *testing.T) {
+	from, to := startServer(t), startServer(t)
+	synthetic := func(server string, n int) string { return fmt.Sprintf("s3://syn%d-%d/%s", n, objectSize, server) }
+	for _, c := range []struct {
+		name          string
+		objects       int
+		allocs, bytes float64 // recorded; lower them when they fall
+		args          func(n int) []string
+	}{
+		{"disk to S3", 2000, 192, 27_000, func(n int) []string { return []string{files(t, n), fmt.Sprintf("s3://put/%d/%s", n, to)} }},
+		{"S3 to S3", 2000, 220, 28_500, func(n int) []string { return []string{synthetic(from, n), fmt.Sprintf("s3://copy/%d/%s", n, to)} }},
+		{"list", 200_000, 3.5, 1900, func(n int) []string { return []string{"--type", "list", synthetic(from, n)} }},
+		{"compare", 200_000, 3.7, 2100, func(n int) []string { return []string{synthetic(from, n), synthetic(to, n)} }},
+	} {
+		const few = 100 // what a run costs however small it is does not count
+		baseAllocs, baseBytes := allocated(t, c.args(few))
+		allocs, bytes := allocated(t, c.args(few+c.objects))
+		allocs, bytes = (allocs-baseAllocs)/float64(c.objects), (bytes-baseBytes)/float64(c.objects)
+		t.Logf("%s: %.1f allocations and %.0f bytes an object", c.name, allocs, bytes)
+		if allocs > c.allocs*margin || bytes > c.bytes*margin {
+			t.Errorf("%s allocates more than the recorded %.1f and %.0f", c.name, c.allocs, c.bytes)
+		}
+	}
+}
+
+// allocated runs an import in this process and returns what it allocated.
+func allocated(t *testing.T, args []string) (allocs, bytes float64) {
+	t.Helper()
+	keys := func(name string) string {
+		if strings.HasPrefix(name, "BRIGADE_") && (strings.HasSuffix(name, "_ACCESS_KEY") || strings.HasSuffix(name, "_SECRET_KEY")) {
+			return "not-checked"
+		}
+		return ""
+	}
+	env := &job.Env{App: &term.App{Out: io.Discard, Err: t.Output(), Getenv: keys}, Stores: job.Providers()}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	if code := tree.Run(t.Context(), env, append([]string{"import", "--yes", "--concurrency", "16", "--state-dir", t.TempDir()}, args...)); code != 0 {
+		t.Fatalf("import %q: exit code %d", args, code)
+	}
+	runtime.ReadMemStats(&after)
+	return float64(after.Mallocs - before.Mallocs), float64(after.TotalAlloc - before.TotalAlloc)
+}
+
+func files(t *testing.T, n int) string {
+	t.Helper()
+	root := t.TempDir()
+	dir := filepath.Join(root, "a", "b")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for i := range n {
+		if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("%06d.jpg", i)), make([]byte, objectSize), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return root + "/"
+}
+
+// startServer starts an S3 server in a process of its own, where its allocations do not count, and returns the query that names it.
+func startServer(t *testing.T) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), os.Args[0])
+	cmd.Env = append(os.Environ(), asServer+"=1")
+	if _, err := cmd.StdinPipe(); err != nil {
+		t.Fatal(err)
+	}
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() }) // it was killed
+	url, err := bufio.NewReader(out).ReadString('\n')
+	if err != nil {
+		t.Fatal(err)
+	}
+	return "?region=us-east-1&endpoint=" + strings.TrimSpace(url)
+}
+
+func TestMain(m *testing.M) {
+	if os.Getenv(asServer) == "" {
+		m.Run()
+		return
+	}
+	fmt.Println(httptest.NewServer(sink.New(sink.Options{})).URL)
+	_, _ = io.Copy(io.Discard, os.Stdin) // until the test is gone
+}
