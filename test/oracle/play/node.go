@@ -157,7 +157,7 @@ func (j *job) steer(w *world, s Step) (*said, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode the job: %w", err)
 	}
-	out := &said{stdout: string(text), killed: d.State == "paused" && s.Kill > 0}
+	out := &said{stdout: string(text), killed: d.State == "paused" && s.Kill > 0, early: d.Pass == 0}
 	if out.exit = told.Exit(d); out.exit != 1 {
 		out.records, err = told.Records(ctx, j.client, j.id)
 	}

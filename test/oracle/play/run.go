@@ -27,6 +27,7 @@ const longest = 2 * time.Minute
 type said struct {
 	exit           int
 	killed         bool
+	early          bool // a node's job was paused before its first pass
 	stdout, stderr string
 	records        []oracle.Record
 }
@@ -75,7 +76,7 @@ func (w *world) run(s Step) ([]oracle.Breach, error) {
 		}
 	}
 	found := append(w.writesAtSource(), oracle.Judge(p)...)
-	if out.killed && w.job == nil && w.passes(id) == w.begun {
+	if out.killed && (out.early || w.job == nil && w.passes(id) == w.begun) {
 		clear(w.veiled)
 		w.pass = nil // it was killed before its pass began
 		return found, nil

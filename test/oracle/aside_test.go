@@ -1,0 +1,27 @@
+package oracle
+
+import "testing"
+
+func TestAside(t *testing.T) {
+	shelf := func(texts map[string]string) Shelf {
+		s := Shelf{Objects: map[string]Object{}}
+		for key, text := range texts {
+			s.Objects[key] = Object{Data: []byte(text)}
+		}
+		return s
+	}
+	for name, c := range map[string]struct {
+		after    map[string]string
+		breaches int
+	}{
+		"saved":               {map[string]string{"k": "3", "kept/a/k": "1", "kept/b/k": "2"}, 0},
+		"overwritten unsaved": {map[string]string{"k": "3", "kept/a/k": "1"}, 1},
+		"deleted unsaved":     {map[string]string{"kept/a/k": "1"}, 1},
+		"saved over another":  {map[string]string{"k": "3", "kept/a/k": "2"}, 1},
+	} {
+		j := &judge{Pass: &Pass{Job: Job{Aside: &Aside{Folder: "kept/"}}, Before: shelf(map[string]string{"k": "2", "kept/a/k": "1"}), After: shelf(c.after)}}
+		if j.aside(); len(j.found) != c.breaches {
+			t.Errorf("%s: %v", name, j.found)
+		}
+	}
+}
