@@ -91,7 +91,7 @@ func advanceFrom(held fsm.TaskEpoch, a transfer.Advance) fsm.AdvanceTask {
 // what was modified at that time has an older one there if the clock is behind. All nodes go by what the state has.
 func stampPass(opened *transfer.Job, j *fsm.Job) {
 	opened.ID, opened.Nonce, opened.Type = j.ID, hex.EncodeToString(j.Nonce), j.Type
-	opened.Pass = j.Pass
+	opened.Pass, opened.Edited = j.Pass, j.Unseen
 	opened.PassStart, opened.PrevStart, opened.PrevEnd = timeOf(j.PassClock), timeOf(j.PrevStart), timeOf(j.PrevEnd)
 	opened.PrevWrote, opened.Skew = timeOf(j.PrevWrote), time.Duration(j.SkewNanos)
 	if f := opened.Filter; f != nil && !f.Since.IsZero() && j.PassClock != 0 {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -193,4 +194,28 @@ func (p *pipeline) toTrash(ctx context.Context, listed *store.Object) (folder st
 	}
 	folder, err = p.setAside(ctx, trash, now)
 	return folder, false, "", err
+}
+
+// dropUploads aborts what an earlier holder of the task left open for a key that is settled now, or for its saved copy: nobody carries on an upload
+// whose object was found saved already, or is kept after all.
+func (t *taskRun) dropUploads(ctx context.Context, key string) error {
+	to, ok := t.job.Destination.(store.Multiparter)
+	if !ok {
+		return nil
+	}
+	for _, u := range t.task.Uploads {
+		original, saved := originalOf(u.Key)
+		if !(saved && original == key && t.job.Filter.reserves(u.Key)) && !(u.Key == key && t.job.Update) {
+			continue
+		}
+		if err := t.lease.Check(); err != nil {
+			return err
+		}
+		if err := AbortUpload(ctx, to, u); err != nil {
+			t.n.Log.Warn("an upload is left open", "job", t.job.ID, "task", t.task.ID, "key", u.Key, "error", err)
+		} else if err := t.ledger.CloseUpload(ctx, u.Key); err != nil {
+			return fmt.Errorf("close upload: %w", err)
+		}
+	}
+	return nil
 }

@@ -202,3 +202,21 @@ func TestAsideFoldersAreLeftAlone(t *testing.T) {
 		t.Errorf("%+v", d.totals)
 	}
 }
+
+// TestAsideLeavesNoUpload: the first holder's upload was completed late, after the second had begun another. The third finds the object saved.
+func TestAsideLeavesNoUpload(t *testing.T) {
+	to := memMultipart{newMemStore()}
+	d := newAsideBench(t, to)
+	task, key := d.planned(), d.job.asideFolder("trash/", 1)+"b"
+	d.dst.set(key, d.dst.data("b"))
+	id, err := to.CreateUpload(t.Context(), key, store.PutOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	task.Takeover, task.Uploads = true, []Upload{{Key: key, ID: id}}
+	d.apply(task)
+	d.said("b", Deleted, SavedMark)
+	if left := d.dst.leftovers(); left != "" {
+		t.Error(left)
+	}
+}

@@ -517,6 +517,9 @@ func (p *pipeline) settleItem(ctx context.Context, it *item) (*settled, error) {
 	case done.class == string(store.Archived):
 		done, err = p.asArchived(ctx, it.src, done)
 	}
+	if err == nil && len(p.task.Uploads) > 0 {
+		err = p.dropUploads(ctx, it.key())
+	}
 	if err == nil {
 		err = p.job.stopAt(done)
 	}

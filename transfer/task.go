@@ -60,6 +60,7 @@ type Job struct {
 	PrevEnd    time.Time     // of the same, by the same clock; zero where that was not recorded
 	PrevWrote  time.Time     // latest time of what passes wrote until then, as the destination lists it; zero where that was not recorded
 	Skew       time.Duration // destination's clock minus source's
+	Edited     bool          // what the job selects, or how it compares, was changed during this pass
 	Carried    *Carried      // what earlier passes left undone; nil: nothing
 	Traffic    *Traffic      // counts what the job moves here; nil: nobody wants to know
 

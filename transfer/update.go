@@ -92,8 +92,12 @@ func (t *taskRun) mayBeDamaged(ctx context.Context, src, dst *store.Object, fail
 	if job.Carried.failed(dst.Key) && !afterLast || failed == string(store.Mismatch) && thisPass {
 		return true, nil
 	}
-	_, dated := recordedTime(dst.Meta)
-	if dated || job.Destination.Abilities().ExactModTime || !t.unchecked(dst.Key, dst) && !(failed != "" && thisPass) {
+	if _, dated := recordedTime(dst.Meta); dated || job.Destination.Abilities().ExactModTime || job.Source.Abilities().ExactModTime {
+		return false, nil // copies to and from disks carry their time with or without Update
+	}
+	since, interrupted := job.Carried.since(dst.Key)
+	unchecked, _ := job.writtenSince(dst, since.Add(-clockDoubt))
+	if !(interrupted && unchecked && !afterLast) && !(job.Edited && thisPass && (t.task.Takeover || failed != "")) {
 		return false, nil
 	}
 	// Nothing is known of this key in particular, so it has to look like a copy: altered, or cut short.

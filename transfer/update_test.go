@@ -101,3 +101,14 @@ func TestUpdateTellsInEveryPass(t *testing.T) {
 	d.pass()
 	d.said("z", Filtered, KeptNewer)
 }
+
+// TestUpdateAfterTakeover: what has no recorded time can be the last holder's only if the job was without Update then.
+func TestUpdateAfterTakeover(t *testing.T) {
+	for edited, want := range map[bool]Outcome{false: Filtered, true: Failed} {
+		d := newDeleteBench(t, newMemStore(), newMemStore())
+		d.job.Update, d.job.Edited = true, edited
+		d.dst.set("z", []byte("content of Z"))
+		d.apply(&Task{ID: 1, Kind: Range, Takeover: true})
+		d.said("z", want, "newer")
+	}
+}
