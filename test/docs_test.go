@@ -1,0 +1,61 @@
+package test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	codeBlock   = regexp.MustCompile("(?s)```.*?```")
+	link        = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	heading     = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
+)
+
+// prose returns a Markdown page without its code blocks.
+func prose(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return codeBlock.ReplaceAllString(string(text), "")
+}
+
+// anchors returns the anchors that GitHub gives to the headings of a page.
+func anchors(text string) (all []string) {
+	for _, m := range heading.FindAllStringSubmatch(text, -1) {
+		all = append(all, strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
+	}
+	return all
+}
+
+func TestLinksInDocsResolve(t *testing.T) {
+	for _, pattern := range []string{"../*.md", "../*/*.md", "../docs/*/*.md"} {
+		pages, _ := filepath.Glob(pattern)
+		if len(pages) == 0 {
+			t.Errorf("no page matches %s", pattern)
+		}
+		for _, page := range pages {
+			for _, m := range link.FindAllStringSubmatch(prose(t, page), -1) {
+				if strings.Contains(m[1], "://") {
+					continue
+				}
+				file, anchor, _ := strings.Cut(m[1], "#")
+				target := page
+				if file != "" {
+					target = filepath.Join(filepath.Dir(page), file)
+				}
+				if _, err := os.Stat(target); err != nil {
+					t.Errorf("%s links to %s: no such file", page, m[1])
+				} else if anchor != "" && !slices.Contains(anchors(prose(t, target)), anchor) {
+					t.Errorf("%s links to %s: no such heading", page, m[1])
+				}
+			}
+		}
+	}
+}
