@@ -18,32 +18,17 @@ const ListPrefix = "segment:"
 // MaxPriority is the highest priority of a job; the lowest is as far below zero.
 const MaxPriority = 1000
 
-// Job is the description of a job as written, with defaults filled in.
+// Job is a job as its user wrote it, with defaults filled in. Keys are read straight into the Spec that the cluster will store.
 type Job struct {
-	ID          string // "" where the file has none
-	Type        string // copy, verify, list
+	fsm.Spec
+
+	// These hide the fields of Spec whose stored form needs the stores or the cluster key.
 	Source      Side
 	Destination Side // URL "" for type list
 	Filter      Filter
-	Compare     string // default, always, missing, size, mtime, etag, checksum
-	Verify      string // none, size, headers, checksum, reread, or SamplePrefix and a percentage
-	Task        fsm.TaskSpec
-	Preserve    fsm.Preserve
-	Limits      fsm.LimitsSpec  // a rate or a timetable as ParseRates reads it; "" for no limit
-	Archived    string          // fail, skip, restore: what becomes of objects that must be restored before they are read
-	Restore     fsm.RestoreSpec // counts with Archived restore only
-	Delete      fsm.DeleteSpec  // its bounds count with a mode only
-	Update      bool            // what is newer at the destination stays
-	BackupDir   string          // folder below the destination for what is overwritten; "" for none
-	Multipart   fsm.PartsSpec   // how large objects travel; 0 leaves a size to the node
-	Notify      fsm.NotifySpec  // addresses without names
-	List        string          // where the cluster keeps the list that keys come from: ListPrefix and the name of a segment, or ""
-	MaxFailures int64           // failed objects that pause the job; 0 means the default
-	Retries     *int            // by itself, of a pass that failed for reasons that may pass; nil: as often as whoever runs it does
-	OnError     string          // OnErrorStop, or "" to go on
-	Schedule    fsm.Schedule    // of passes after the first; zero: none begins by itself
-	Notes       []Note          // what its reader has to say to the user
-	Priority    int             // jobs of a higher one get all that they can use first; -MaxPriority to MaxPriority
+	List        string // an uploaded list: ListPrefix and the name of a segment, or ""
+
+	Notes []Note // remarks for the user
 
 	written map[string]position // keys that were given, by dotted path
 	start   position            // where keys that are missing are reported
@@ -74,10 +59,12 @@ const (
 // New returns a job with defaults only; origin names where what is missing should have been given.
 func New(origin string) *Job {
 	return &Job{
-		Type: "copy", Compare: "default", Verify: "checksum",
-		Task:     fsm.TaskSpec{Objects: 10_000, Bytes: 1_000_000_000},
-		Preserve: fsm.Preserve{Metadata: true, StorageClass: ClassKeep},
-		Archived: "fail", Restore: fsm.RestoreSpec{Days: 3}, Delete: defaultDeletes(),
+		Spec: fsm.Spec{
+			Type: "copy", Compare: "default", Verify: "checksum",
+			Task:     fsm.TaskSpec{Objects: 10_000, Bytes: 1_000_000_000},
+			Preserve: fsm.Preserve{Metadata: true, StorageClass: ClassKeep},
+			Archived: "fail", Restore: fsm.RestoreSpec{Days: 3}, Delete: defaultDeletes(),
+		},
 		written: map[string]position{},
 		start:   position{origin: origin},
 	}

@@ -46,15 +46,17 @@ func TestParseFull(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := &Job{
-			ID: "photos", Type: "copy",
 			Source: Side{URL: "s3://photos/2019/?endpoint=http://h:1",
 				AccessKey: Secret{"env:SRC_AK"}, SecretKey: Secret{"file:/run/secrets/src"}},
 			Destination: Side{URL: "/data/photos"},
 			Filter: Filter{Include: []string{"*.jpg", "{a,b}/*.png"}, Exclude: []string{"tmp/**"},
 				Since: time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC), MinSize: 65536},
-			Compare: "size", Verify: "none", Task: fsm.TaskSpec{Objects: 500, Bytes: 1_000_000_000}, MaxFailures: 7, Priority: -3,
-			Preserve: fsm.Preserve{StorageClass: ClassKeep}, Archived: "fail", Restore: fsm.RestoreSpec{Days: 3},
-			Delete: fsm.DeleteSpec{Mode: "apply", Max: 50, MaxShare: "0.5%"},
+			Spec: fsm.Spec{
+				ID: "photos", Type: "copy",
+				Compare: "size", Verify: "none", Task: fsm.TaskSpec{Objects: 500, Bytes: 1_000_000_000}, MaxFailures: 7, Priority: -3,
+				Preserve: fsm.Preserve{StorageClass: ClassKeep}, Archived: "fail", Restore: fsm.RestoreSpec{Days: 3},
+				Delete: fsm.DeleteSpec{Mode: "apply", Max: 50, MaxShare: "0.5%"},
+			},
 		}
 		if diff := cmp.Diff(want, j, cmpopts.IgnoreUnexported(Job{}), cmp.AllowUnexported(Secret{})); diff != "" {
 			t.Errorf("line ends %q: job differs (-want +got):\n%s", eol, diff)

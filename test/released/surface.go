@@ -102,12 +102,11 @@ func Fields(name string, t reflect.Type) []string {
 }
 
 func structFields(name string, t reflect.Type) (all []string) {
-	for i := range t.NumField() {
-		f := t.Field(i)
+	for _, f := range reflect.VisibleFields(t) {
 		tag, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		switch {
-		case f.Anonymous && tag == "":
-			all = append(all, Fields(name, f.Type)...)
+		case f.Anonymous && tag == "": // its fields follow, but for those that are hidden
+		case f.Type.Size() == 0: // it is only there to hide one
 		case f.IsExported() && tag != "-" && tag != "":
 			all = append(all, Fields(name+"."+tag, f.Type)...)
 		case f.IsExported() && tag == "":

@@ -166,7 +166,11 @@ func (e *textEdit) meanwhile(ctx context.Context, c *api.Client) string {
 	if err != nil {
 		return ""
 	}
-	if keys := job.ChangedKeys(e.before, now); len(keys) > 0 {
+	var keys []string
+	for _, d := range job.Diff(e.before, now) {
+		keys = append(keys, d.Key)
+	}
+	if len(keys) > 0 {
 		return "; somebody changed " + strings.Join(keys, ", ")
 	}
 	return "; somebody replaced credentials"

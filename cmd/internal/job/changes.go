@@ -3,7 +3,6 @@ package job
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -70,9 +69,11 @@ func Clauses(diffs []Difference) string {
 	return strings.Join(text, "; ")
 }
 
-// Differences lists the keys in which the descriptions of two specs differ, credentials aside, in the order of the manual.
-func Differences(before, now fsm.Spec) (diffs []Difference) {
-	a, b := valuesOf(before), valuesOf(now)
+// Diff lists the keys in which two descriptions differ, credentials aside, in the order of the manual.
+func Diff(before, now json.RawMessage) (diffs []Difference) {
+	a, b := map[string]string{}, map[string]string{}
+	Flatten(a, "", before)
+	Flatten(b, "", now)
 	for _, key := range conf.Keys() {
 		if a[key] != b[key] && !conf.IsSecret(key) {
 			diffs = append(diffs, Difference{key, a[key], b[key]})
@@ -81,15 +82,12 @@ func Differences(before, now fsm.Spec) (diffs []Difference) {
 	return diffs
 }
 
-// valuesOf is the JSON of each value of a description by its key.
-func valuesOf(spec fsm.Spec) map[string]string {
-	doc, err := json.Marshal(Describe(spec))
-	if err != nil {
-		return nil // it differs from all that can be described
-	}
-	values := map[string]string{}
-	Flatten(values, "", doc)
-	return values
+// Differences is Diff for stored jobs.
+func Differences(before, now fsm.Spec) []Difference {
+	// A spec that cannot be encoded has no keys, and so differs from every one that can.
+	a, _ := json.Marshal(Describe(before))
+	b, _ := json.Marshal(Describe(now))
+	return Diff(a, b)
 }
 
 // CompareSpecs lists what a job has otherwise that is described again, limits, receivers and what follows failures aside. What it has from before there was a
@@ -109,22 +107,6 @@ func KeepPatterns(before, now *fsm.FilterSpec) {
 	if slices.Equal(conf.WithFolders(before.Include), now.Include) && slices.Equal(conf.WithFolders(before.Exclude), now.Exclude) {
 		now.Include, now.Exclude = before.Include, before.Exclude
 	}
-}
-
-// ChangedKeys lists the keys, dotted, in which two descriptions differ, credentials aside.
-func ChangedKeys(before, now json.RawMessage) (changed []string) {
-	a, b := map[string]string{}, map[string]string{}
-	Flatten(a, "", before)
-	Flatten(b, "", now)
-	all := maps.Clone(a)
-	maps.Copy(all, b)
-	for key := range all {
-		if a[key] != b[key] && !conf.IsSecret(key) {
-			changed = append(changed, key)
-		}
-	}
-	slices.Sort(changed)
-	return changed
 }
 
 // Flatten notes the JSON of each value in a document by its dotted key.

@@ -13,6 +13,7 @@ import (
 )
 
 // Description is a job as it is sent to a node and shown by look: the keys of a job file, as JSON.
+// The embedded Spec supplies every key. The other fields hide those that are shown first, or in another form than they are stored.
 type Description struct {
 	ID          string              `json:"id,omitempty"`
 	Type        string              `json:"type"`
@@ -24,19 +25,11 @@ type Description struct {
 	Task        fsm.TaskSpec        `json:"task"`
 	Preserve    preserveDescription `json:"preserve"`
 	Schedule    scheduleDescription `json:"schedule,omitzero"`
-	Limits      fsm.LimitsSpec      `json:"limits,omitzero"`
-	Archived    string              `json:"archived,omitempty"`
-	Restore     *fsm.RestoreSpec    `json:"restore,omitempty"`
-	Delete      fsm.DeleteSpec      `json:"delete,omitzero"`
-	Update      bool                `json:"update,omitempty"`
-	BackupDir   string              `json:"backup_dir,omitempty"`
-	Multipart   fsm.PartsSpec       `json:"multipart,omitzero"`
-	Notify      fsm.NotifySpec      `json:"notify,omitzero"`
-	MaxFailures int64               `json:"max_failures,omitempty"`
-	Retries     *int                `json:"retries,omitempty"`
-	OnError     string              `json:"on_error,omitempty"`
-	Priority    int                 `json:"priority,omitempty"`
-	List        string              `json:"list,omitempty"`
+
+	fsm.Spec
+
+	List    string   `json:"list,omitempty"`
+	Version struct{} `json:"version,omitzero"` // never written: it is no key of a job file
 }
 
 type sideDescription struct {
@@ -76,16 +69,16 @@ const MaskedSecret = "***"
 // Describe is the description of a job as the state keeps it, secrets masked.
 func Describe(spec fsm.Spec) Description {
 	d := Description{
-		ID: spec.ID, Type: spec.Type, Source: describeSide(&spec.Source), Compare: spec.Compare, Verify: spec.Verify, Update: spec.Update, BackupDir: spec.BackupDir,
-		Filter: filterDescription{Include: conf.WithoutFolders(spec.Filter.Include), Exclude: conf.WithoutFolders(spec.Filter.Exclude), MinSize: spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom},
-		Task:   spec.Task, Preserve: describePreserve(spec.Preserve), Archived: spec.Archived, Schedule: describeSchedule(spec.Schedule), Limits: spec.Limits, Delete: spec.Delete, Multipart: spec.Multipart, Notify: spec.Notify,
-		MaxFailures: spec.MaxFailures, Retries: spec.Retries, OnError: spec.OnError, Priority: spec.Priority, List: ListReference(spec.List),
+		Spec: spec, ID: spec.ID, Type: spec.Type, Compare: spec.Compare, Verify: spec.Verify, Task: spec.Task,
+		Source: describeSide(&spec.Source),
+		Filter: filterDescription{
+			Include: conf.WithoutFolders(spec.Filter.Include), Exclude: conf.WithoutFolders(spec.Filter.Exclude),
+			MinSize: spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom,
+		},
+		Preserve: describePreserve(spec.Preserve), Schedule: describeSchedule(spec.Schedule), List: ListReference(spec.List),
 	}
 	if d.Delete.Trash != "" {
 		d.Delete.Mode = cmp.Or(d.Delete.Mode, conf.DeleteOff)
-	}
-	if spec.Archived == "restore" {
-		d.Restore = &spec.Restore
 	}
 	if spec.Filter.Since != 0 {
 		since := time.Unix(0, spec.Filter.Since).UTC()
@@ -96,7 +89,7 @@ func Describe(spec fsm.Spec) Description {
 		d.Destination = &side
 	}
 	if spec.Type == "list" {
-		d.Compare, d.Verify, d.Archived, d.Restore = "", "", "", nil // none of them goes with a job that only reads
+		d.Compare, d.Verify, d.Archived, d.Restore = "", "", "", fsm.RestoreSpec{} // none of them goes with a job that only reads
 	}
 	return d
 }

@@ -14,23 +14,22 @@ import (
 
 // SpecOf maps a job's description to what the cluster keeps, without credentials.
 func SpecOf(job *conf.Job, s Sides) fsm.Spec {
-	spec := fsm.Spec{
-		Version: fsm.SpecVersion, ID: job.ID, Type: job.Type,
-		Source:  fsm.Side{URL: keptURL(s.Source, job.List != "")},
-		Filter:  fsm.FilterSpec{Include: conf.WithFolders(job.Filter.Include), Exclude: conf.WithFolders(job.Filter.Exclude), MinSize: job.Filter.MinSize, KeysFrom: job.Filter.KeysFrom},
-		Compare: job.Compare, Verify: job.Verify, Update: job.Update, BackupDir: job.BackupDir,
-		Task: job.Task, Preserve: job.Preserve, Limits: job.Limits, Multipart: job.Multipart, Notify: job.Notify,
-		MaxFailures: job.MaxFailures, Retries: job.Retries, OnError: job.OnError, Priority: job.Priority, Schedule: job.Schedule, List: UploadedList(job.List),
+	spec := job.Spec
+	spec.Version, spec.List = fsm.SpecVersion, UploadedList(job.List)
+	spec.Source = fsm.Side{URL: keptURL(s.Source, job.List != "")}
+	spec.Filter = fsm.FilterSpec{
+		Include: conf.WithFolders(job.Filter.Include), Exclude: conf.WithFolders(job.Filter.Exclude),
+		MinSize: job.Filter.MinSize, KeysFrom: job.Filter.KeysFrom,
 	}
-	switch job.Archived {
-	case "restore":
-		spec.Restore, spec.Archived = job.Restore, job.Archived
-	case "skip":
-		spec.Archived = job.Archived
+	// Defaults without effect are not stored, so that jobs of older versions compare equal.
+	if spec.Archived != "restore" {
+		spec.Restore = fsm.RestoreSpec{}
 	}
-	spec.Delete.Trash = job.Delete.Trash // it is the trash still when deleting is turned off, and on again
-	if job.Delete.Mode != "" {
-		spec.Delete = job.Delete
+	if spec.Archived == "fail" {
+		spec.Archived = ""
+	}
+	if spec.Delete.Mode == "" {
+		spec.Delete = fsm.DeleteSpec{Trash: spec.Delete.Trash} // the folder stays the trash while deleting is off
 	}
 	if !job.Filter.Since.IsZero() {
 		spec.Filter.Since = job.Filter.Since.UnixNano()
