@@ -102,15 +102,11 @@ func (r *leadership) endpointsIn(job *fsm.Job) []string {
 	if job == nil {
 		return nil
 	}
-	known, ok := r.ends[job.ID]
-	if !ok || known.revision != job.Revision || known.nonce != string(job.Nonce) {
-		if len(r.ends) > maxEnds {
-			clear(r.ends)
-		}
-		known = jobEnds{string(job.Nonce), job.Revision, endpointsOf(job)}
-		r.ends[job.ID] = known
+	memo := r.jobs.of(job.ID)
+	if known := memo.endpoints; known == nil || known.revision != job.Revision || known.nonce != string(job.Nonce) {
+		memo.endpoints = &jobEnds{string(job.Nonce), job.Revision, endpointsOf(job)}
 	}
-	return known.names
+	return memo.endpoints.names
 }
 
 // jobEnds are the endpoints of a job, by a revision of its description.
@@ -119,9 +115,6 @@ type jobEnds struct {
 	revision uint64
 	names    []string
 }
-
-// maxEnds is how many jobs' endpoints are remembered.
-const maxEnds = 4096
 
 // endpointsOf names the endpoints of a job as metrics do. A description that cannot be read has none.
 func endpointsOf(job *fsm.Job) (names []string) {

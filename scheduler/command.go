@@ -154,17 +154,16 @@ func (r *leadership) failedAgain(task uint64) int {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	last, known := r.failures[task]
-	switch {
-	case !known:
+	memo := r.tasks.of(task)
+	switch last := memo.failures; {
+	case last == nil:
 		// Attempts under earlier leaders count as long as nothing shows that they settled something.
-		last = failedAttempts{t.From, t.Line, min(t.Attempt, maxAttempts-2)}
+		memo.failures = &failedAttempts{t.From, t.Line, min(t.Attempt, maxAttempts-2)}
 	case last.line != t.Line || !bytes.Equal(last.from, t.From):
-		last = failedAttempts{t.From, t.Line, 0}
+		memo.failures = &failedAttempts{t.From, t.Line, 0}
 	}
-	last.attempts++
-	r.failures[task] = last
-	return last.attempts
+	memo.failures.attempts++
+	return memo.failures.attempts
 }
 
 // backoff is the time that a task rests after n failed attempts: 1 s, 8 s, then a minute, half as much or as much again

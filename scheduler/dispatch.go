@@ -145,7 +145,6 @@ func (r *leadership) board() *board {
 		for _, job := range running {
 			b.jobs = append(b.jobs, r.jobView(b, state, job, free, lingering))
 		}
-		r.prune(state)
 		r.forgetTasks(state)
 	})
 	r.balance(b)
@@ -268,13 +267,14 @@ func (j *jobView) add(state *fsm.State, queue *[]uint64, t *fsm.Task) {
 // throttle tells whether a job's scans rest: from the limit of outstanding copies on, until half of it is left. Scans
 // do not count, so the work that ends the rest is always work that may run.
 func (r *leadership) throttle(job string, copies int) bool {
+	memo := r.jobs.of(job)
 	switch limit := r.cfg.OutstandingLimit; {
 	case copies > limit:
-		r.throttled[job] = true
+		memo.throttled = true
 	case copies <= limit/2:
-		delete(r.throttled, job)
+		memo.throttled = false
 	}
-	return r.throttled[job]
+	return memo.throttled
 }
 
 func (r *leadership) scansHeld(state *fsm.State) (out []scanView) {
@@ -286,28 +286,4 @@ func (r *leadership) scansHeld(state *fsm.State) (out []scanView) {
 		out = append(out, scanView{holding: holdingOf(t), job: t.Job, node: t.Node, yielding: yielding})
 	}
 	return out
-}
-
-// prune forgets what is about tasks and jobs that are gone.
-func (r *leadership) prune(state *fsm.State) {
-	for te := range r.yielding {
-		if t := state.Task(te.Task); t == nil || t.Epoch != te.Epoch {
-			delete(r.yielding, te)
-		}
-	}
-	for te := range r.splits {
-		if t := state.Task(te.Task); t == nil || t.Epoch != te.Epoch {
-			delete(r.splits, te)
-		}
-	}
-	for id := range r.failures {
-		if state.Task(id) == nil {
-			delete(r.failures, id)
-		}
-	}
-	for id := range r.throttled {
-		if state.Job(id) == nil {
-			delete(r.throttled, id)
-		}
-	}
 }

@@ -15,45 +15,38 @@ import (
 type leadership struct {
 	cfg     *LeaderConfig
 	term    uint64
+	began   time.Duration
 	batch   *batcher
 	stopped <-chan struct{}
 	wake    chan struct{} // room for one: something happened that the dispatcher cares for
 
-	mu        sync.Mutex
-	sessions  map[string]*session
-	yielding  map[fsm.TaskEpoch]string // scans asked to give their slot back, and their nodes
+	mu       sync.Mutex
+	sessions map[string]*session // by node
+	jobs     memos[string, jobMemo]
+	passes   memos[JobKey, passMemo]
+	tasks    memos[uint64, taskMemo]
+
+	// Requests under way.
+	yielding  map[fsm.TaskEpoch]string // tasks asked to give their slot back, and their nodes
 	splits    map[fsm.TaskEpoch]*splitAsk
-	failures  map[uint64]failedAttempts           // failed attempts of tasks
-	services  map[fsm.TaskEpoch]*service          // what held tasks did
-	paces     map[paceKey][]finished              // of running jobs
-	givers    map[uint64]map[string]time.Duration // nodes that were asked to give a task back, and when
-	waits     map[place]time.Duration             // jobs that have work and no task at a node that is full, since when
-	looked    time.Duration                       // when tasks were last asked to make way
-	accounts  map[string]*account                 // of running jobs
-	throttled map[string]bool                     // jobs whose scans rest
-	requested map[string]*passRequest             // passes that were asked for
-	resting   map[string]time.Duration            // jobs whose last command was refused, until when
-	windows   map[string]*window                  // samples of running jobs, for rates
-	caps      map[capID]*capped                   // limits that are shared out
-	ends      map[string]jobEnds                  // of jobs, where endpoints have limits
-	began     time.Duration                       // when this leadership did
-	places    map[string]places                   // of jobs, as the state has them
-	stuck     map[string]time.Duration            // running jobs that no node can work on, since when
-	awaiting  map[JobKey]bool                     // jobs that wait for late writes to end, as was logged
-	due       map[JobKey]bool                     // passes that are due, as the nodes were told
+	requested map[string]*passRequest // passes that were asked for
+
+	// Fair shares and limits.
+	services map[fsm.TaskEpoch]*service // what held tasks did
+	paces    map[paceKey][]finished     // of running jobs
+	waits    map[place]time.Duration    // jobs that have work and no task at a node that is full, since when
+	looked   time.Duration              // when tasks were last asked to make way
+	caps     map[capID]*capped          // limits that are shared out
 }
 
 // newLeadership rebuilds the leases: every holder gets a full fresh TTL, for how much of the old one is left is not known.
 func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 	r := &leadership{
 		cfg: cfg, term: 1, batch: newBatcher(cfg.Log, func() int { return levelOf(cfg.Machine) }), stopped: ctx.Done(), wake: make(chan struct{}, 1),
-		sessions: map[string]*session{}, yielding: map[fsm.TaskEpoch]string{},
-		splits: map[fsm.TaskEpoch]*splitAsk{}, failures: map[uint64]failedAttempts{},
-		services: map[fsm.TaskEpoch]*service{}, accounts: map[string]*account{},
-		paces: map[paceKey][]finished{}, givers: map[uint64]map[string]time.Duration{},
-		throttled: map[string]bool{}, requested: map[string]*passRequest{}, resting: map[string]time.Duration{},
-		windows: map[string]*window{}, caps: map[capID]*capped{}, ends: map[string]jobEnds{},
-		began: cfg.Clock.Monotonic(), places: map[string]places{}, stuck: map[string]time.Duration{}, awaiting: map[JobKey]bool{}, due: map[JobKey]bool{},
+		began: cfg.Clock.Monotonic(), sessions: map[string]*session{},
+		jobs: memos[string, jobMemo]{}, passes: memos[JobKey, passMemo]{}, tasks: memos[uint64, taskMemo]{},
+		yielding: map[fsm.TaskEpoch]string{}, splits: map[fsm.TaskEpoch]*splitAsk{}, requested: map[string]*passRequest{},
+		services: map[fsm.TaskEpoch]*service{}, paces: map[paceKey][]finished{}, caps: map[capID]*capped{},
 	}
 	if t, ok := cfg.Log.(termed); ok {
 		r.term = t.Term()

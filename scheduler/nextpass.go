@@ -48,8 +48,8 @@ func (r *leadership) passDue(job *fsm.Job) bool {
 
 // tellDue lets the waiting polls know of a pass that became due: no change of the state does. The caller holds mu.
 func (r *leadership) tellDue(job *fsm.Job, key JobKey) {
-	if r.passDue(job) && !r.due[key] {
-		r.due[key] = true
+	if r.passDue(job) && !r.passes.of(key).announced {
+		r.passes.of(key).announced = true
 		r.tell()
 	}
 }

@@ -167,7 +167,7 @@ func (b *board) takeFaster(r *leadership, te fsm.TaskEpoch, s *service, now time
 	speed := float64(s.charged) / (now - s.since).Seconds()
 	for i := range b.nodes {
 		n := &b.nodes[i]
-		_, had := r.givers[te.Task][n.id]
+		_, had := r.tasks.of(te.Task).givers[n.id]
 		if n.free == 0 || n.id == s.node || had || !n.ready[s.job] {
 			continue
 		}
@@ -181,10 +181,11 @@ func (b *board) takeFaster(r *leadership, te fsm.TaskEpoch, s *service, now time
 
 // gave notes that a node is to give a task back.
 func (r *leadership) gave(task uint64, node string, now time.Duration) {
-	if r.givers[task] == nil {
-		r.givers[task] = map[string]time.Duration{}
+	memo := r.tasks.of(task)
+	if memo.givers == nil {
+		memo.givers = map[string]time.Duration{}
 	}
-	r.givers[task][node] = now
+	memo.givers[node] = now
 }
 
 func (b *board) isOld(node string) {
@@ -200,13 +201,13 @@ func (r *leadership) avoided(b *board, t *fsm.Task) map[string]bool {
 	if t.Retry && len(b.old) > 0 {
 		return b.old
 	}
-	givers := r.givers[t.ID]
-	if len(givers) == 0 {
+	memo := r.tasks[t.ID] // most pending tasks have none
+	if memo == nil || len(memo.givers) == 0 {
 		return nil
 	}
 	now := r.cfg.Clock.Monotonic()
 	avoid := map[string]bool{}
-	for node, at := range givers {
+	for node, at := range memo.givers {
 		avoid[node] = now-at < avoidFor
 	}
 	for _, n := range b.nodes {
@@ -230,18 +231,4 @@ func (r *leadership) renew(te fsm.TaskEpoch) {
 		}
 	})
 	s.overdue.asked = false
-}
-
-// forgetTasks drops what is known of tasks and jobs that are gone.
-func (r *leadership) forgetTasks(state *fsm.State) {
-	for id := range r.givers {
-		if state.Task(id) == nil {
-			delete(r.givers, id)
-		}
-	}
-	for key := range r.paces {
-		if job := state.Job(key.job); job == nil || job.State != fsm.Running {
-			delete(r.paces, key)
-		}
-	}
 }

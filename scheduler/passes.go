@@ -94,7 +94,7 @@ func (r *leadership) jobRound(ctx context.Context) {
 		}
 		r.cfg.Logger.Warn("command about a job refused, will retry", "job", jobs[i], "command", fmt.Sprintf("%T", cmds[i]), "error", err)
 		r.mu.Lock()
-		r.resting[jobs[i]] = r.cfg.Clock.Monotonic() + refusedRest
+		r.jobs.of(jobs[i]).retryAt = r.cfg.Clock.Monotonic() + refusedRest
 		r.mu.Unlock()
 	}
 }
@@ -117,7 +117,7 @@ func (r *leadership) jobCommands() (cmds []fsm.Command, jobs []string) {
 			active[key] = ok
 			r.tellDue(job, key)
 			r.sample(state, job, now)
-			if until, rests := r.resting[job.ID]; rests && now < until {
+			if now < r.jobs.of(job.ID).retryAt {
 				continue
 			}
 			cmd := plan
@@ -138,7 +138,7 @@ func (r *leadership) jobCommands() (cmds []fsm.Command, jobs []string) {
 				cmds, jobs = append(cmds, cmd), append(jobs, job.ID)
 			}
 		}
-		r.forget(state, active)
+		r.forgetJobs(state, active)
 	})
 	return cmds, jobs
 }
@@ -146,8 +146,8 @@ func (r *leadership) jobCommands() (cmds []fsm.Command, jobs []string) {
 // awaitsLate reports whether a job may not begin yet because of late writes, and logs that once. The caller holds mu.
 func (r *leadership) awaitsLate(state *fsm.State, key JobKey, now time.Duration) bool {
 	node, haunted := r.haunted(state, now)
-	if haunted && !r.awaiting[key] {
-		r.awaiting[key] = true
+	if haunted && !r.passes.of(key).waitLogged {
+		r.passes.of(key).waitLogged = true
 		r.cfg.Logger.Info("job waits to begin: a node still works on one that was removed or started afresh", "job", key.ID, "node", node)
 	}
 	return haunted
@@ -223,53 +223,6 @@ func (r *leadership) refuse(job string, key JobKey, err error) {
 	}
 }
 
-// forget drops what was learned about passes that nobody works on: the next one, or the same one continued after a
-// pause, is looked at afresh.
-func (r *leadership) forget(state *fsm.State, active map[JobKey]bool) {
-	for _, s := range r.sessions {
-		for key := range s.preflights {
-			if !active[key] {
-				delete(s.preflights, key)
-			}
-		}
-		for key := range s.asked {
-			if !active[key] {
-				delete(s.asked, key)
-			}
-		}
-	}
-	for key := range r.due {
-		if !active[key] {
-			delete(r.due, key)
-		}
-	}
-	for key := range r.awaiting {
-		if !active[key] {
-			delete(r.awaiting, key)
-		}
-	}
-	for id := range r.resting {
-		if state.Job(id) == nil {
-			delete(r.resting, id)
-		}
-	}
-	for id := range r.places {
-		if state.Job(id) == nil {
-			delete(r.places, id)
-		}
-	}
-	for id := range r.stuck {
-		if job := state.Job(id); job == nil || !r.begins(job) {
-			delete(r.stuck, id)
-		}
-	}
-	for id := range r.windows {
-		if job := state.Job(id); job == nil || job.State != fsm.Running {
-			delete(r.windows, id)
-		}
-	}
-}
-
 // window keeps samples of a running job over the last rateSpan.
 type window struct {
 	pass    uint64
@@ -295,7 +248,7 @@ func (r *leadership) forgetRates(running []Holding) {
 	r.cfg.Machine.Read(func(state *fsm.State) {
 		for _, h := range running {
 			if t := state.Task(h.Task); t != nil {
-				delete(r.windows, t.Job)
+				r.jobs.of(t.Job).window = nil
 			}
 		}
 	})
@@ -313,7 +266,7 @@ func (r *leadership) flow(s *session, running []Holding) {
 			if before := s.running[h.Task]; before.Epoch == h.Epoch {
 				since -= before.Moved
 			}
-			if w := r.windows[t.Job]; w != nil && since > 0 {
+			if w := r.jobs.of(t.Job).window; w != nil && since > 0 {
 				w.flow += since / 2
 			}
 		}
@@ -325,10 +278,10 @@ func (r *leadership) sample(state *fsm.State, job *fsm.Job, now time.Duration) {
 	if job.State != fsm.Running {
 		return
 	}
-	w := r.windows[job.ID]
+	w := r.jobs.of(job.ID).window
 	if w == nil || w.pass != job.Pass {
 		w = &window{pass: job.Pass}
-		r.windows[job.ID] = w
+		r.jobs.of(job.ID).window = w
 	}
 	if n := len(w.samples); n > 0 && now-w.samples[n-1].at < sampleStep {
 		return

@@ -92,7 +92,7 @@ func (r *leadership) serviceOf(state *fsm.State, t *fsm.Task) *service {
 	if s == nil {
 		s = &service{job: t.Job, node: t.Node, kind: t.Kind, since: r.cfg.Clock.Monotonic(), expected: expect(state, t)}
 		r.services[te] = s
-		if a := r.accounts[t.Job]; a != nil {
+		if a := r.jobs.of(t.Job).account; a != nil {
 			a.largest = max(a.largest, s.expectedCost())
 		}
 	}
@@ -152,7 +152,7 @@ func (r *leadership) charge(s *service, cost int64) {
 		return
 	}
 	s.charged = cost
-	if a := r.accounts[s.job]; a != nil {
+	if a := r.jobs.of(s.job).account; a != nil {
 		a.served += more
 	}
 }
@@ -161,10 +161,10 @@ func (r *leadership) charge(s *service, cost int64) {
 // jobs have use for slots. The caller holds mu.
 func (r *leadership) account(state *fsm.State, running []*fsm.Job) {
 	for _, job := range running {
-		a := r.accounts[job.ID]
+		a := r.jobs.of(job.ID).account
 		if a == nil {
 			a = &account{}
-			r.accounts[job.ID] = a
+			r.jobs.of(job.ID).account = a
 		}
 		a.priority = job.Priority
 	}
@@ -190,11 +190,6 @@ func (r *leadership) account(state *fsm.State, running []*fsm.Job) {
 			}
 		}
 	}
-	for id := range r.accounts {
-		if job := state.Job(id); job == nil || job.State != fsm.Running {
-			delete(r.accounts, id)
-		}
-	}
 }
 
 // balance sets the loads of the jobs on a board, by which they take turns. A job that had no use for slots until now gets no
@@ -214,13 +209,13 @@ func (r *leadership) balance(b *board) {
 		inHand[s.job] += s.left()
 	}
 	for i := range b.jobs {
-		if a := r.accounts[b.jobs[i].id]; a.active {
+		if a := r.jobs.of(b.jobs[i].id).account; a.active {
 			note(least, a.priority, a.served, less)
 		}
 	}
 	for i := range b.jobs {
 		j := &b.jobs[i]
-		a := r.accounts[j.id]
+		a := r.jobs.of(j.id).account
 		wants := j.leased+len(j.scans)+len(j.copies) > 0
 		if floor, any := least[a.priority]; wants && !a.active && any {
 			a.served = max(a.served, floor)
@@ -240,7 +235,7 @@ func (r *leadership) balance(b *board) {
 	}
 	for i := range b.jobs {
 		j := &b.jobs[i]
-		a := r.accounts[j.id]
+		a := r.jobs.of(j.id).account
 		j.bias = biasTasks * largest[a.priority]
 		lag := int64(b.slots+lagTasks) * largest[a.priority]
 		if behind := most[a.priority] - lag - j.load; a.active && behind > 0 {

@@ -76,15 +76,16 @@ func (r *leadership) ready(job *fsm.Job, s *session) bool {
 
 // placesOf reads a job's places, once for each change. The caller holds mu.
 func (r *leadership) placesOf(job *fsm.Job) places {
-	if known, ok := r.places[job.ID]; ok && known.from == job.Places {
-		return known
+	memo := r.jobs.of(job.ID)
+	if memo.places != nil && memo.places.from == job.Places {
+		return *memo.places
 	}
 	p, err := readPlaces(job.Places)
 	if err != nil {
 		r.cfg.Logger.Error("places of a job not read", "job", job.ID, "error", err)
 	}
 	p.from = job.Places
-	r.places[job.ID] = p
+	memo.places = &p
 	return p
 }
 
@@ -184,8 +185,9 @@ func (r *leadership) maySolveItself(job *fsm.Job, failed *Preflight) bool {
 	if failed != nil && r.unheardOf() {
 		return true
 	}
+	memo := r.jobs.of(job.ID)
 	if failed == nil || !r.begins(job) {
-		delete(r.stuck, job.ID)
+		memo.stuckSince = nil
 		return false
 	}
 	if failed.mayPass() || r.outwaits(job, failed) {
@@ -195,12 +197,10 @@ func (r *leadership) maySolveItself(job *fsm.Job, failed *Preflight) bool {
 		return false
 	}
 	now := r.cfg.Clock.Monotonic()
-	since, known := r.stuck[job.ID]
-	if !known {
-		since = now
-		r.stuck[job.ID] = now
+	if memo.stuckSince == nil {
+		memo.stuckSince = &now
 	}
-	return now-since < stuckPatience
+	return now-*memo.stuckSince < stuckPatience
 }
 
 // placeCommand fixes what both sides are in a pass, when enough nodes have said what they have. wait tells that it is too

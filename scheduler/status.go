@@ -88,7 +88,7 @@ func (l *Leader) addRates(r *leadership, st *Status) {
 	st.Rate = st.Overall
 	first, span, flow := fsm.Counts{}, overall, int64(0)
 	if r != nil {
-		w, now := r.windows[st.Job.ID], l.cfg.Clock.Monotonic()
+		w, now := r.jobs.of(st.Job.ID).window, l.cfg.Clock.Monotonic()
 		if w != nil && w.pass == st.Job.Pass && len(w.samples) > 0 && now-w.samples[0].at >= rateLeast && overall > rateSpan {
 			first, span = w.samples[0].counts, now-w.samples[0].at
 			st.Rate, flow = rateOf(first, st.Counts, span), w.flow-w.samples[0].flow

@@ -1,0 +1,87 @@
+package scheduler
+
+import (
+	"maps"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// memos is what a leader remembers about jobs, passes or tasks besides the replicated state. The leadership's mu guards it.
+type memos[K comparable, V any] map[K]*V
+
+// of returns the memo for a key, and makes an empty one at the first use.
+func (m memos[K, V]) of(key K) *V {
+	if m[key] == nil {
+		m[key] = new(V)
+	}
+	return m[key]
+}
+
+// jobMemo lives as long as its job.
+type jobMemo struct {
+	throttled  bool           // its scans wait until fewer copies are outstanding
+	retryAt    time.Duration  // after a refused command, none is proposed before this time
+	stuckSince *time.Duration // no node has been able to work on it since then
+	places     *places        // decoded from the state
+	endpoints  *jobEnds       // decoded from its description
+
+	// Only while it runs:
+	account *account // its share of the cluster
+	window  *window  // samples for its rate
+}
+
+// passMemo lives as long as its pass is active.
+type passMemo struct {
+	announced  bool // the nodes were told that it is due
+	waitLogged bool // the log says that it waits for late writes
+}
+
+// taskMemo lives as long as its task, whoever holds that.
+type taskMemo struct {
+	failures *failedAttempts
+	givers   map[string]time.Duration // nodes that were asked to give it back, and when
+}
+
+// forgetJobs drops what is known of jobs that are gone and of passes that are not active. A pass that continues after a pause is
+// looked at afresh.
+func (r *leadership) forgetJobs(state *fsm.State, active map[JobKey]bool) {
+	inactive := func(key JobKey) bool { return !active[key] }
+	deleteKeys(r.passes, inactive)
+	for _, s := range r.sessions {
+		deleteKeys(s.preflights, inactive)
+		deleteKeys(s.asked, inactive)
+	}
+	for id, memo := range r.jobs {
+		job := state.Job(id)
+		if job == nil {
+			delete(r.jobs, id)
+			continue
+		}
+		if !r.begins(job) {
+			memo.stuckSince = nil
+		}
+		if job.State != fsm.Running {
+			memo.account, memo.window = nil, nil
+		}
+	}
+}
+
+// forgetTasks drops what is known of tasks that are gone and of holdings that have ended.
+func (r *leadership) forgetTasks(state *fsm.State) {
+	ended := func(te fsm.TaskEpoch) bool {
+		t := state.Task(te.Task)
+		return t == nil || t.Epoch != te.Epoch
+	}
+	deleteKeys(r.yielding, ended)
+	deleteKeys(r.splits, ended)
+	deleteKeys(r.tasks, func(id uint64) bool { return state.Task(id) == nil })
+	deleteKeys(r.paces, func(key paceKey) bool {
+		job := state.Job(key.job)
+		return job == nil || job.State != fsm.Running
+	})
+}
+
+func deleteKeys[K comparable, V any](m map[K]V, gone func(K) bool) {
+	maps.DeleteFunc(m, func(key K, _ V) bool { return gone(key) })
+}
