@@ -189,7 +189,8 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"id", "type", "filter.include", "filter.exclude", "filter.since", "filter.min_size", "compare", "verify", "task.objects", "task.bytes",
 		"preserve.metadata", "preserve.tags", "preserve.acl", "preserve.storage_class", "preserve.encryption", "preserve.mtime", "preserve.md5",
 		"preserve.content_type", "preserve.owner",
-		"archived", "restore.days", "restore.speed", "delete.mode", "delete.max", "delete.max_share", "delete.trash", "update", "backup_dir", "multipart.threshold", "multipart.part_size",
+		"archived", "restore.days", "restore.speed", "delete.mode", "delete.max", "delete.max_share", "delete.trash",
+		"update", "backup_dir", "multipart.threshold", "multipart.part_size",
 		"max_failures", "retries", "on_error", "limits.bandwidth", "limits.requests", "priority",
 		"schedule.every", "schedule.cron", "schedule.zone", "schedule.until_settled",
 		"list",        // an uploaded text; credentials go to the hosts of auth_host only, whatever URLs it has
