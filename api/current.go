@@ -64,6 +64,24 @@ func (s *Server) tryCurrent(ctx context.Context) error {
 	return err
 }
 
+var errBehind = errors.New("this node is behind the cluster")
+
+// awaitLeadersState keeps a node from passing off the records of an older pass as the present one's. Where no leader answers, records
+// stay readable and are marked as stale. Later pages do not ask again: their token holds them to the pass of the first.
+func (s *Server) awaitLeadersState(ctx context.Context, in *call) error {
+	if in.URL.Query().Get("continue") != "" {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, readPatience)
+	defer cancel()
+	err := s.catchUpWithLeader(ctx)
+	if errors.Is(err, errBehind) {
+		return problemf(http.StatusServiceUnavailable, CodeNotReady, "not ready", "%v; try again, or ask another node", err)
+	}
+	in.stale = err != nil
+	return nil
+}
+
 // catchUpWithLeader waits until this node's state has all that the leader's had when it was asked.
 func (s *Server) catchUpWithLeader(ctx context.Context) error {
 	if s.leads() {
@@ -85,7 +103,7 @@ func (s *Server) catchUpWithLeader(ctx context.Context) error {
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return fmt.Errorf("the state is at %d, the leader's at %d", here, there)
+			return fmt.Errorf("%w: its state is at %d, the leader's at %d", errBehind, here, there)
 		}
 	}
 }

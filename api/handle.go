@@ -21,6 +21,7 @@ type where int
 
 const (
 	here      where = iota // this node
+	caughtUp               // this node, once its state is as far as the leader's
 	preferred              // the leader, who knows what running tasks do; else this node
 	leader                 // the leader only: the request changes the state
 )
@@ -41,6 +42,7 @@ type call struct {
 	caller Caller
 	once   *once     // nil without an Idempotency-Key
 	done   *fsm.Done // not nil where it was done before, under its key
+	stale  bool      // the leader could not be asked how far its state is
 }
 
 // reply is what a handler answers; a document with a Freshness gets it filled in.
@@ -109,6 +111,12 @@ func (s *Server) serve(w http.ResponseWriter, in *call, rt route) {
 	defer cancel()
 	if rt.where == preferred {
 		s.catchUp(ctx)
+	}
+	if rt.where == caughtUp {
+		if err := s.awaitLeadersState(ctx, in); err != nil {
+			s.fail(w, in.Request, err)
+			return
+		}
 	}
 	out, err := s.do(ctx, in, rt)
 	s.finish(w, in, out, err)
@@ -285,6 +293,7 @@ func (s *Server) finish(w http.ResponseWriter, in *call, out *reply, err error) 
 		return
 	}
 	f := s.freshness()
+	f.Stale = f.Stale || in.stale
 	if d, ok := out.document.(stamped); ok {
 		d.stamp(f)
 	}

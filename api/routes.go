@@ -41,18 +41,18 @@ func (s *Server) routes() []route {
 		{"GET /v1/jobs/{id}", preferred, fsm.Viewer, s.showJob, about("showJob", "Where a job stands").waiting().gives(Job{}).fails(absent)},
 		{"DELETE /v1/jobs/{id}", leader, fsm.Operator, s.removeJob, about("removeJob", "Forget a job that is not running; objects are left alone").
 			mayTake(Reason{}).gives(Removed{}).fails(absent, conflict)},
-		{"GET /v1/jobs/{id}/errors", here, fsm.Viewer, s.listErrors, about("listErrors", "Failed keys of a job").
-			inPages().gives(ErrorList{}).fails(absent, conflict)},
-		{"GET /v1/jobs/{id}/records", here, fsm.Viewer, s.listRecords, about("listRecords", "What became of each object, from the records of all nodes").
-			inPages().gives(RecordList{}).fails(absent, conflict)},
-		{"GET /v1/jobs/{id}/report", here, fsm.Viewer, s.showTotals, about("showReport", "Sums of a job, and what the records of this page show: those of all pages add up").
-			inPages().gives(Totals{}).fails(absent, conflict)},
-		{"GET /v1/jobs/{id}/proof", here, fsm.Viewer, s.showProof, about("showProof", "What the cluster signs of the records of a job that is over. It has a statement once all are read: ask again until then").
-			gives(Proof{}).fails(absent, conflict)},
-		{"GET /v1/jobs/{id}/why", here, fsm.Viewer, s.traceKey, about("traceKey", "Everything known of one object").
+		{"GET /v1/jobs/{id}/errors", caughtUp, fsm.Viewer, s.listErrors, about("listErrors", "Failed keys of a job").
+			inPages().gives(ErrorList{}).fails(absent, conflict, unready)},
+		{"GET /v1/jobs/{id}/records", caughtUp, fsm.Viewer, s.listRecords, about("listRecords", "What became of each object, from the records of all nodes").
+			inPages().gives(RecordList{}).fails(absent, conflict, unready)},
+		{"GET /v1/jobs/{id}/report", caughtUp, fsm.Viewer, s.showTotals, about("showReport", "Sums of a job, and what the records of this page show: those of all pages add up").
+			inPages().gives(Totals{}).fails(absent, conflict, unready)},
+		{"GET /v1/jobs/{id}/proof", caughtUp, fsm.Viewer, s.showProof, about("showProof", "What the cluster signs of the records of a job that is over. It has a statement once all are read: ask again until then").
+			gives(Proof{}).fails(absent, conflict, unready)},
+		{"GET /v1/jobs/{id}/why", caughtUp, fsm.Viewer, s.traceKey, about("traceKey", "Everything known of one object").
 			with("key", "query", "string", "The key, relative to the source.").
 			with("key_base64", "query", "string", "The bytes of the key in base64, where it is not text.").
-			inPages().gives(Trace{}).fails(absent, conflict)},
+			inPages().gives(Trace{}).fails(absent, conflict, unready)},
 		{"GET /v1/jobs/{id}/rates", here, fsm.Viewer, s.showJobRates, ofRates(about("showJobRates", "How fast a job went, over all nodes")).
 			gives(JobRates{}).fails(absent)},
 		{"GET /v1/jobs/{id}/ranges", preferred, fsm.Viewer, s.showKeySpace, about("showKeySpace", "How far a job is with its keys, from the lowest to the highest").

@@ -94,6 +94,7 @@ func (a *app) handOverJob(ctx context.Context, c *api.Client, id string, to hand
 	if err != nil {
 		return nil, err
 	}
+	a.warnIfStale(proof.Stale)
 	seal := &report.Seal{Statement: proof.Statement, Signature: proof.Signature, PublicKey: proof.PublicKey}
 	if to.format == report.HTML {
 		return seal, seal.WritePage(to.file)

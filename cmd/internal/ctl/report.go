@@ -65,6 +65,12 @@ Exit codes: 0 done; 1 refused, or some records are missing, for the nodes that h
 	return cmd
 }
 
+func (a *app) warnIfStale(stale bool) {
+	if stale {
+		fmt.Fprintln(a.Err, "warning: the node that answers reaches no leader, so this may be an older pass than the job's last")
+	}
+}
+
 // reportLost prints what copied objects lost, a line each: key TAB loss; with --json their records.
 func (a *app) reportLost(ctx context.Context, c *api.Client, id string, asJSON bool) error {
 	out := bufio.NewWriterSize(a.Out, 64<<10)
@@ -74,6 +80,7 @@ func (a *app) reportLost(ctx context.Context, c *api.Client, id string, asJSON b
 		if err != nil {
 			return term.Flushed(out, err)
 		}
+		a.warnIfStale(page.Stale && from == "")
 		for _, line := range page.Records {
 			if !bytes.Contains(line, []byte(job.MarkLost)) {
 				continue
@@ -118,6 +125,7 @@ func (a *app) reportRecords(ctx context.Context, c *api.Client, id string) error
 		if err != nil {
 			return term.Flushed(out, err)
 		}
+		a.warnIfStale(page.Stale && from == "")
 		for _, r := range page.Records {
 			if _, err := fmt.Fprintf(out, "%s\n", r); err != nil {
 				return err
@@ -145,19 +153,20 @@ func (a *app) reportRecords(ctx context.Context, c *api.Client, id string) error
 
 // totalsOf sums up the records of a job.
 func totalsOf(ctx context.Context, c *api.Client, id string) (*api.Totals, error) {
-	sum := job.NewEvidence()
+	sum, stale := job.NewEvidence(), false
 	var missing lostRecords
 	for from := ""; ; {
 		page, err := c.Totals(ctx, id, from)
 		if err != nil {
 			return nil, err
 		}
+		stale = stale || page.Stale
 		sum.Plus(&page.Evidence)
 		missing.add(page.Missing)
 		if from = page.Continue; from != "" {
 			continue
 		}
-		page.Evidence = sum.Evidence
+		page.Evidence, page.Stale = sum.Evidence, stale
 		if missing.Records > 0 {
 			page.Missing = &missing.Missing
 		}
@@ -171,6 +180,7 @@ func (a *app) reportTotals(ctx context.Context, c *api.Client, id string) error 
 	if err != nil {
 		return err
 	}
+	a.warnIfStale(t.Stale)
 	failed := job.NewFailureCollector()
 	missing, err := eachError(ctx, c, id, func(e *api.KeyError) error {
 		failed.Add(*e)
