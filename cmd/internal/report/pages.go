@@ -17,24 +17,11 @@ import (
 // What a Parquet file may have the reader keep in memory. A few bytes of a forged one can stand for any number of values, so only what our
 // own files have is read: plain values, whose size is that of their page.
 const (
-	largestPage   = 8 << 20
-	largestFooter = 64 << 20
+	largestPage   = 2 << 20  // one of each column is in memory at a time
 	longestHeader = 64 << 10 // of a page
 )
 
-var errNotOurs = errors.New("it has pages that no report has")
-
-// checkFooter bounds the metadata, which is read as a whole.
-func checkFooter(in io.ReaderAt, size int64) error {
-	var end [8]byte
-	if _, err := in.ReadAt(end[:], max(0, size-int64(len(end)))); err != nil {
-		return fmt.Errorf("read the end: %w", err)
-	}
-	if binary.LittleEndian.Uint32(end[:4]) > largestFooter {
-		return errNotOurs
-	}
-	return nil
-}
+var errNotOurs = errors.New("it has a layout that no report has")
 
 // checkPages goes through the headers of all pages.
 func checkPages(in io.ReaderAt, meta *format.FileMetaData) error {

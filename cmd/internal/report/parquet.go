@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -65,10 +66,14 @@ type parquetSheet struct {
 }
 
 func newParquetSheet(out io.Writer) *parquetSheet {
-	return &parquetSheet{out: parquet.NewGenericWriter[parquetRow](out, parquet.Compression(&parquet.Zstd), parquet.MaxRowsPerRowGroup(rowsOfGroup))}
+	return &parquetSheet{out: parquet.NewGenericWriter[parquetRow](out, parquet.Compression(&parquet.Zstd), parquet.MaxRowsPerRowGroup(rowsOfGroup),
+		parquet.SkipPageBounds("record"), parquet.SkipPageBounds("reason"), parquet.SkipPageBounds("lost"))}
 }
 
 func (s *parquetSheet) add(n int64, leaf hash, text []byte) error {
+	if n > mostGroups*rowsOfGroup {
+		return fmt.Errorf("a Parquet report holds %d records at most; jsonl and csv hold any number", mostGroups*rowsOfGroup)
+	}
 	r, err := job.DecodeRecord(text)
 	if err != nil {
 		return err
@@ -100,17 +105,16 @@ func (s *parquetSheet) end(seal *Seal) error {
 
 // parquetRows reads Parquet.
 type parquetRows struct {
-	in   *parquet.GenericReader[parquetRow]
-	page []parquetRow
-	left []parquetRow
-	end  error
+	in  *parquet.GenericReader[parquetRow]
+	row [1]parquetRow // one at a time: in a forged file each may be as large as a page
+	end error
 }
 
 // openParquet reads a file of that format, whose metadata has the seal.
 func openParquet(f *os.File, size int64) (o *opened, err error) {
 	defer caught(&err)
 	if err := checkFooter(f, size); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("the Parquet file is damaged or was cut off: %w", err)
 	}
 	codec, err := newSmallPages()
 	if err != nil {
@@ -127,7 +131,7 @@ func openParquet(f *os.File, size int64) (o *opened, err error) {
 	if text, ok := in.Lookup(parquetSeal); ok {
 		o.seal, _ = decodeSeal(text) // without it the file is no report that anybody signed
 	}
-	o.rows = &parquetRows{in: parquet.NewGenericReader[parquetRow](in), page: make([]parquetRow, rowsAtOnce)}
+	o.rows = &parquetRows{in: parquet.NewGenericReader[parquetRow](in)}
 	return o, nil
 }
 
@@ -140,17 +144,14 @@ func caught(err *error) {
 
 func (p *parquetRows) next() (_ *row, err error) {
 	defer caught(&err)
-	if len(p.left) == 0 {
-		if p.end != nil {
-			return nil, p.end
-		}
-		n, err := p.in.Read(p.page)
-		if p.left, p.end = p.page[:n], err; n == 0 {
-			return nil, err
-		}
+	if p.end != nil {
+		return nil, p.end
 	}
-	line := p.left[0]
-	p.left = p.left[1:]
+	var n int
+	if n, p.end = p.in.Read(p.row[:]); n == 0 {
+		return nil, cmp.Or(p.end, io.ErrNoProgress)
+	}
+	line := &p.row[0]
 	found := &row{n: line.N, hash: line.Hash, text: []byte(line.Record)}
 	r, err := job.DecodeRecord(found.text)
 	if err != nil {

@@ -1,0 +1,109 @@
+package report
+
+import (
+	"bufio"
+	"encoding/binary"
+	"fmt"
+	"io"
+
+	"github.com/parquet-go/parquet-go/encoding/thrift"
+)
+
+// Bounds on the footer of a Parquet file, which the library decodes as a whole. One byte of it can stand for a struct of several
+// hundred bytes or for a stack frame, so its length alone bounds nothing.
+const (
+	largestFooter = 16 << 20
+	mostGroups    = 2000
+	mostStructs   = mostGroups * 32 // in lists; a row group has 31
+	mostValues    = mostGroups * 1000
+	longestList   = 64 // but for that of row groups
+	deepestValue  = 16
+
+	rowGroupsField = 4 // of FileMetaData in parquet.thrift
+)
+
+// checkFooter walks through the footer without keeping any of it, and refuses one that no report has.
+func checkFooter(in io.ReaderAt, size int64) error {
+	var end [8]byte
+	size -= int64(len(end))
+	if _, err := in.ReadAt(end[:], max(0, size)); err != nil || string(end[4:]) != parquetMagic {
+		return io.ErrUnexpectedEOF
+	}
+	length := int64(binary.LittleEndian.Uint32(end[:4]))
+	if length > min(size, largestFooter) {
+		return errNotOurs
+	}
+	w := footerWalk{in: new(thrift.CompactProtocol).NewReader(bufio.NewReader(io.NewSectionReader(in, size-length, length)))}
+	if err := w.fields(0); err != nil {
+		return fmt.Errorf("read the footer: %w", err)
+	}
+	return nil
+}
+
+// footerWalk counts what decoding a footer would allocate.
+type footerWalk struct {
+	in              thrift.Reader
+	structs, values int
+}
+
+func (w *footerWalk) fields(depth int) error {
+	for id := int16(0); ; {
+		f, err := w.in.ReadField()
+		if err != nil || f.Type == thrift.STOP {
+			return err
+		}
+		if f.Delta {
+			f.ID += id
+		}
+		switch id = f.ID; {
+		case f.Type == thrift.TRUE, f.Type == thrift.FALSE: // the type is the value
+		case f.Type == thrift.LIST && depth == 0 && id == rowGroupsField:
+			err = w.list(depth+1, mostGroups)
+		default:
+			err = w.value(f.Type, depth+1)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (w *footerWalk) list(depth int, longest int32) error {
+	l, err := w.in.ReadList()
+	if err != nil {
+		return err
+	}
+	if l.Type == thrift.STRUCT {
+		w.structs += int(l.Size)
+	}
+	if l.Size < 0 || l.Size > longest || w.structs > mostStructs {
+		return errNotOurs
+	}
+	for range l.Size {
+		if err := w.value(l.Type, depth+1); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *footerWalk) value(t thrift.Type, depth int) (err error) {
+	if w.values++; w.values > mostValues || depth > deepestValue {
+		return errNotOurs
+	}
+	switch t {
+	case thrift.I8:
+		_, err = w.in.ReadInt8()
+	case thrift.I16, thrift.I32, thrift.I64:
+		_, err = w.in.ReadInt64()
+	case thrift.BINARY:
+		_, err = w.in.ReadBytes()
+	case thrift.LIST:
+		err = w.list(depth, longestList)
+	case thrift.STRUCT:
+		err = w.fields(depth)
+	default:
+		err = errNotOurs
+	}
+	return err
+}

@@ -1,0 +1,83 @@
+package report
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/parquet-go/parquet-go"
+	"pgregory.net/rapid"
+)
+
+func framed(footer []byte) *bytes.Reader {
+	length := binary.LittleEndian.AppendUint32(nil, uint32(len(footer)))
+	return bytes.NewReader(slices.Concat([]byte(parquetMagic), footer, length, []byte(parquetMagic)))
+}
+
+func TestFootersThatExpandAreRefused(t *testing.T) {
+	const n = 1 << 20
+	emptyStructs := slices.Concat(binary.AppendUvarint([]byte{0xfc}, n), make([]byte, n+2))
+	for name, footer := range map[string][]byte{
+		"schema":     slices.Concat([]byte{0x29}, emptyStructs),
+		"row groups": slices.Concat([]byte{0x49}, emptyStructs),
+		"columns":    slices.Concat([]byte{0x49, 0x1c, 0x19}, emptyStructs),
+		"nesting":    bytes.Repeat([]byte{0xfc}, n),
+	} {
+		if f := framed(footer); !errors.Is(checkFooter(f, f.Size()), errNotOurs) {
+			t.Errorf("%s: not refused", name)
+		}
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		f := framed(rapid.SliceOf(rapid.Byte()).Draw(t, "footer"))
+		if n := allocated(func() { _ = checkFooter(f, f.Size()) }); n > largestFooter {
+			t.Fatalf("%d bytes were allocated", n)
+		}
+	})
+}
+
+// TestLargestFooterIsRead: the bounds leave room for all that the writer accepts, with long keys too.
+func TestLargestFooterIsRead(t *testing.T) {
+	var file bytes.Buffer
+	sheet, text := newParquetSheet(&file), recordsOf(t, strings.Repeat("k", 1024))[0]
+	for range mostGroups {
+		if err := errors.Join(sheet.add(1, hash{}, []byte(text)), sheet.flush(), sheet.out.Flush()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if sheet.add(mostGroups*rowsOfGroup+1, hash{}, []byte(text)) == nil {
+		t.Error("a record too many was taken")
+	}
+	if err := errors.Join(sheet.end(&Seal{}), checkFooter(bytes.NewReader(file.Bytes()), int64(file.Len()))); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestLongRowsAreReadOneByOne: pages that are each small enough must not add up.
+func TestLongRowsAreReadOneByOne(t *testing.T) {
+	f, err := os.Create(t.TempDir() + "/report.parquet")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	w := parquet.NewGenericWriter[parquetRow](f, parquet.Compression(&parquet.Zstd), parquet.SkipPageBounds("record"), parquet.DataPageStatistics(false))
+	rows := []parquetRow{{Record: strings.Repeat("x", 1<<20)}}
+	for range 64 {
+		if _, err := w.Write(rows); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	o, err := open(f)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n := allocated(func() { _, err = o.next() }); err != nil || n > 32<<20 {
+		t.Errorf("%d MiB were allocated for the first row: %v", n>>20, err)
+	}
+}
