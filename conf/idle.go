@@ -23,6 +23,8 @@ func (j *Job) idle(path string) bool {
 	switch {
 	case in("multipart"):
 		return j.Type != "copy"
+	case path == "verify_until":
+		return j.Type != "verify"
 	case j.Type == "verify":
 		return in("preserve") && !(path == "preserve.metadata" && j.Verify == "headers")
 	case j.Type == "list":

@@ -28,6 +28,8 @@ type Job struct {
 	Filter      Filter
 	List        string // an uploaded list: ListPrefix and the name of a segment, or ""
 
+	VerifyUntil time.Time // stored for verify jobs only; zero: nothing is left out
+
 	Notes []Note // remarks for the user
 
 	written map[string]position // keys that were given, by dotted path

@@ -35,6 +35,7 @@ func keys() []key {
 		reads("filter.keys_from", func(j *Job) *string { return &j.Filter.KeysFrom }, textOf("a file of keys, or its URL")),
 		word("compare", func(j *Job) *string { return &j.Compare }, "default", "always", "missing", "size", "mtime", "etag", "checksum"),
 		{path: "verify", words: verifications(), set: setVerify},
+		reads("verify_until", func(j *Job) *time.Time { return &j.VerifyUntil }, value.time),
 		{path: "task"},
 		reads("task.objects", func(j *Job) *int64 { return &j.Task.Objects }, whole[int64](1, 10_000_000)),
 		reads("task.bytes", func(j *Job) *int64 { return &j.Task.Bytes }, sizeFrom(1)),

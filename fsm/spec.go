@@ -13,6 +13,7 @@ type Spec struct {
 	Filter      FilterSpec  `json:"filter"`
 	Compare     string      `json:"compare"`
 	Verify      string      `json:"verify"`
+	VerifyUntil int64       `json:"verify_until,omitempty" level:"1"` // Unix nanoseconds; of verify jobs only
 	Task        TaskSpec    `json:"task"`
 	Preserve    Preserve    `json:"preserve"`
 	Limits      LimitsSpec  `json:"limits,omitzero"`

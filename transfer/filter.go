@@ -18,6 +18,7 @@ import (
 type Filter struct {
 	Include, Exclude []string
 	Since            time.Time // objects modified at or before it are out; zero: no limit
+	Until            time.Time // objects modified after it are out; zero: no limit
 	MinSize          int64     // bytes
 	Reserved         []string  // the job's trash and backup folders, where no key of the source may go; "" stands for none
 
@@ -36,7 +37,7 @@ func (f *Filter) Validate() error {
 
 // leavesOut reports whether anything may be left out.
 func (f *Filter) leavesOut() bool {
-	return f != nil && (len(f.Include)+len(f.Exclude) > 0 || f.MinSize > 0 || !f.Since.IsZero())
+	return f != nil && (len(f.Include)+len(f.Exclude) > 0 || f.MinSize > 0 || !f.Since.IsZero() || !f.Until.IsZero())
 }
 
 // Reason returns why an object is left out, or "" if it passes.
@@ -47,10 +48,21 @@ func (f *Filter) Reason(o *store.Object) string {
 	if !f.Since.IsZero() && !o.ModTime.After(f.Since) {
 		return "not modified since " + f.Since.UTC().Format(time.RFC3339)
 	}
+	if reason := f.tooNew(o); reason != "" {
+		return reason
+	}
 	if o.Size < f.MinSize {
 		return fmt.Sprintf("smaller than %d bytes", f.MinSize)
 	}
 	return ""
+}
+
+// tooNew is Reason as far as Until tells.
+func (f *Filter) tooNew(o *store.Object) string {
+	if f == nil || f.Until.IsZero() || !o.ModTime.After(f.Until) {
+		return ""
+	}
+	return "modified after " + f.Until.UTC().Format(time.RFC3339)
 }
 
 // keyReason is Reason as far as the key alone tells.

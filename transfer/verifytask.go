@@ -53,6 +53,9 @@ func (p *pipeline) verify(ctx context.Context, it *item) (*settled, error) {
 	if done, err := p.refused(ctx, it.src, atSource(err)); done != nil || err != nil {
 		return done, err
 	}
+	if reason := p.job.Filter.tooNew(&src); reason != "" { // since it was listed
+		return p.settle(it.src, Filtered, reason), nil
+	}
 	dst, err := p.n.stat(ctx, p.job.Destination, it.src.Key, p.lease)
 	if store.ClassOf(err) == store.NotFound {
 		return p.taskRun.fail(it.src, classMissing, "not at the destination"), nil

@@ -38,13 +38,7 @@ func Read(name string, data []byte, machine Machine) (*conf.Foreign, error) {
 
 // selection is what of the source is copied, and in which pieces.
 func selection(r *conf.Foreigner) {
-	if since := r.Count("importSince", 0); since > 0 {
-		at := time.Unix(since, 0).UTC()
-		if at.Year() > 2261 {
-			r.Fail("importSince", fmt.Sprintf("%d is no time in seconds since 1970", since), "seconds, not milliseconds")
-		}
-		r.Give("filter.since", at.Format(time.RFC3339), "", "importSince")
-	}
+	giveTime(r, "filter.since", "importSince")
 	if n := r.Count("taskObjectCountLimit", 0); n > 0 {
 		r.Give("task.objects", strconv.FormatInt(min(n, 50_000), 10), "", "taskObjectCountLimit") // the tool's own bound
 	}
@@ -53,6 +47,17 @@ func selection(r *conf.Foreigner) {
 	}
 	if r.Bool("isIncremental", false) {
 		r.Repeat("isIncremental", "incrementalModeInterval", "")
+	}
+}
+
+// giveTime carries over a time in seconds since 1970, where 0 is none.
+func giveTime(r *conf.Foreigner, path, key string) {
+	if seconds := r.Count(key, 0); seconds > 0 {
+		at := time.Unix(seconds, 0).UTC()
+		if at.Year() > 2261 {
+			r.Fail(key, fmt.Sprintf("%d is no time in seconds since 1970", seconds), "seconds, not milliseconds")
+		}
+		r.Give(path, at.Format(time.RFC3339), "", key)
 	}
 }
 
@@ -99,6 +104,14 @@ func parts(r *conf.Foreigner) {
 
 // checking is what is verified. Checksums cost no second reading, so that they take the place of what the tool has.
 func checking(r *conf.Foreigner, audit bool) {
+	switch {
+	case r.Count("lastModify", 0) == 0:
+	case audit:
+		r.Note("lastModify", "is ignored with jobType=audit, as in ossimport; --set verify_until=TIME leaves newer objects out")
+	default:
+		giveTime(r, "verify_until", "lastModify")
+		r.Note("lastModify", "holds when this file is run with --type verify; the copy takes newer objects too, and checks the version that it read")
+	}
 	mode := r.Word("auditMode", "general", "simple", "general", "detailed")
 	switch {
 	case !audit && !r.Bool("isAuditAfterImport", true):

@@ -20,7 +20,7 @@ func Keys() []conf.OldKey {
 		{Name: "isIncremental"},
 		{Name: "incrementalModeInterval"},
 		{Name: "importSince", To: "filter.since"},
-		{Name: "lastModify", Usual: "0", Why: "everything is verified"},
+		{Name: "lastModify", To: "verify_until"},
 		{Name: "srcType", To: location},
 		{Name: "srcAccessKey", To: "source.access_key"},
 		{Name: "srcSecretKey", To: "source.secret_key"},

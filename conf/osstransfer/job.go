@@ -122,7 +122,7 @@ func checking(r *conf.Foreigner, check bool) {
 	case !check && when != "now":
 		r.Give("verify", "none", "", "check-time")
 		if when == "future" {
-			r.Note("check-time", "nothing is kept for a later check: a job with job-type=check compares both sides whenever it is run")
+			r.Note("check-time", "check later with job-type=check, or without the source: brigade ctl report JOB -o FILE, then brigade verify-report FILE --against DST")
 		}
 	case mode == "head":
 		r.Give("verify", "size", "", "check-mode")

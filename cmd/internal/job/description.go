@@ -22,6 +22,7 @@ type Description struct {
 	Filter      filterDescription   `json:"filter,omitzero"`
 	Compare     string              `json:"compare,omitempty"`
 	Verify      string              `json:"verify,omitempty"`
+	VerifyUntil time.Time           `json:"verify_until,omitzero"`
 	Task        fsm.TaskSpec        `json:"task"`
 	Preserve    preserveDescription `json:"preserve"`
 	Schedule    scheduleDescription `json:"schedule,omitzero"`
@@ -79,6 +80,9 @@ func Describe(spec fsm.Spec) Description {
 	}
 	if d.Delete.Trash != "" {
 		d.Delete.Mode = cmp.Or(d.Delete.Mode, conf.DeleteOff)
+	}
+	if spec.VerifyUntil != 0 {
+		d.VerifyUntil = time.Unix(0, spec.VerifyUntil).UTC()
 	}
 	if spec.Filter.Since != 0 {
 		since := time.Unix(0, spec.Filter.Since).UTC()

@@ -54,6 +54,11 @@ func (a *Env) LocateWith(job *conf.Job, credentials CredentialSource) (Sides, er
 	return s, nil
 }
 
+// LocateDestination is Locate for those who need no source.
+func (a *Env) LocateDestination(job *conf.Job) (*Side, error) {
+	return a.sideOf(job, store.RoleDestination, job.Destination, "BRIGADE_DST_", a.CredentialsOf)
+}
+
 func (a *Env) sideOf(job *conf.Job, role store.Role, c conf.Side, prefix string, credentials CredentialSource) (*Side, error) {
 	key := string(role) + ".url"
 	at, err := parsePlace(role, c.URL)

@@ -34,6 +34,9 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	if !job.Filter.Since.IsZero() {
 		spec.Filter.Since = job.Filter.Since.UnixNano()
 	}
+	if job.Type == "verify" && !job.VerifyUntil.IsZero() {
+		spec.VerifyUntil = job.VerifyUntil.UnixNano()
+	}
 	if s.Destination != nil {
 		spec.Destination = &fsm.Side{URL: s.Destination.At.String()}
 	}

@@ -23,6 +23,9 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec) *transfer.Job {
 		PassStart: time.Now().Add(open.source.clockOffset()),
 	}
 	job.Filter.Reserved = []string{spec.Delete.Trash, spec.BackupDir}
+	if spec.VerifyUntil != 0 {
+		job.Filter.Until = time.Unix(0, spec.VerifyUntil)
+	}
 	if open.Destination != nil {
 		job.Destination = open.Destination.Store
 		job.Skew = open.Destination.clockOffset() - open.source.clockOffset()

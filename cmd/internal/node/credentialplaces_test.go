@@ -186,7 +186,7 @@ func TestSecretsFollowNoList(t *testing.T) {
 func TestJobKeysAreJudged(t *testing.T) {
 	directs := []string{"source.url", "destination.url", "filter.keys_from"} // see credentialPlaces
 	harmless := []string{
-		"id", "type", "filter.include", "filter.exclude", "filter.since", "filter.min_size", "compare", "verify", "task.objects", "task.bytes",
+		"id", "type", "filter.include", "filter.exclude", "filter.since", "filter.min_size", "compare", "verify", "verify_until", "task.objects", "task.bytes",
 		"preserve.metadata", "preserve.tags", "preserve.acl", "preserve.storage_class", "preserve.encryption", "preserve.mtime", "preserve.md5",
 		"preserve.content_type", "preserve.owner",
 		"archived", "restore.days", "restore.speed", "delete.mode", "delete.max", "delete.max_share", "delete.trash",

@@ -138,6 +138,7 @@ var jobValues = map[string][]string{
 	"multipart.threshold": {"0", "100KiB", "5GiB"}, "multipart.part_size": {"0", "100KiB", "5GiB"},
 	"delete.max": {"1", "9007199254740992"}, "delete.max_share": {"1%", "0.5%", "100%"},
 	"delete.trash": {".trash/", "a/b"}, "backup_dir": {".old/", "a/b"}, "update": {"true", "false"},
+	"verify_until":     {"2024-01-31", "2024-01-31T12:00:00Z"},
 	"limits.bandwidth": {"off", "10M", "512K", "2G", "1048576", "08:00,10M 19:00,off", "Mon-00:00,1M Sat-00:00,off"},
 	"limits.requests":  {"off", "300", "300/s", "08:00,100 19:00,off", "Mon-00:00,100 Sat-00:00,off"},
 	"list":             {conf.ListPrefix + strings.Repeat("0f", 32)}, "notify.mail": {"a@example.com", "a@example.com,b@example.com"},
