@@ -22,14 +22,19 @@ func (c *copier) copyByStore(ctx context.Context) error {
 		return &store.Error{Op: "copy", Key: c.key, Class: store.Permanent, Err: fmt.Errorf("not possible in one request")}
 	}
 	c.res.How = "server-side"
-	// Metadata is replaced only where it is known, and a copy takes the class that is asked for.
-	if c.src.Sums.MD5 == "" || !c.job.Metadata || c.job.Update || c.job.Keep.needsLook(&c.src) {
+	if c.looksBeforeCopy() {
 		if err := c.lookAtSource(ctx); err != nil {
 			return err
 		}
 	}
 	opts := c.options(c.listsAgree(), nil)
 	return c.n.retry(ctx, c.lease, func() error { return c.copyOnce(ctx, by, opts) })
+}
+
+// looksBeforeCopy reports whether the listing is not enough: metadata is replaced only where it is known, and a copy takes the class
+// that is asked for.
+func (c *copier) looksBeforeCopy() bool {
+	return c.src.Sums.MD5 == "" || !c.job.Metadata || c.job.Update || c.job.Keep.needsLook(&c.src)
 }
 
 // needsLook tells whether a listing does not say what is kept of an object.

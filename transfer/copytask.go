@@ -593,7 +593,9 @@ func (p *pipeline) refused(ctx context.Context, src *store.Object, err error) (*
 // present settles a key that is there already. What an earlier holder of the task wrote in this pass counts as copied.
 func (p *pipeline) present(src, dst *store.Object) *settled {
 	if !p.task.Takeover || !p.job.writtenThisPass(dst) {
-		return p.settle(src, Skipped, "")
+		done := p.settle(src, Skipped, "")
+		done.record.noteETag(dst)
+		return done
 	}
 	done := p.settle(src, Copied, "")
 	done.counts.Copied, done.counts.Recovered, done.counts.BytesCopied = 1, 1, src.Size

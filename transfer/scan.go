@@ -265,6 +265,7 @@ func (s *scanRun) settleLook(l *look) error {
 		done = s.settleVerified(l.src, l.dst, l.verdict)
 	default:
 		done = s.settle(l.src, Skipped, "")
+		done.record.noteETag(l.dst)
 		done.counts.Held = s.job.held(l.dst, l.verdict, done)
 	}
 	s.batch.add(done)
@@ -432,21 +433,9 @@ type Preview struct {
 	Reason string
 
 	Archived bool   // the source has to restore it before it can be read
-	Parts    int    // in which it would be copied; 1 for whole
+	Name     string // what the source calls it
+	Effort   Effort
 	SavedIn  string // the trash or backup folder that would get what stands at the destination; "" for none
-}
-
-// partsOf is in how many parts an object would be copied.
-func (t *taskRun) partsOf(o *store.Object) int {
-	to, ok := t.job.Destination.(store.Multiparter)
-	if !ok || o.Size < t.job.inPartsFrom(&t.n.Tuning) {
-		return 1
-	}
-	plan, err := planParts(o, &t.n.Tuning, t.job.partBounds(to), t.n.Tuning.PartSize)
-	if err != nil {
-		return 1 // it fails when it is copied
-	}
-	return plan.n
 }
 
 func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error) error {
@@ -462,7 +451,7 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 		return nil
 	}
 	l := t.look(p)
-	v := Preview{Key: p.src.Key, Size: p.src.Size, Action: "copy", Reason: l.reason, Archived: p.src.Archived, Parts: 1}
+	v := Preview{Key: p.src.Key, Size: p.src.Size, Action: "copy", Reason: l.reason, Archived: p.src.Archived, Name: p.src.Name()}
 	if l.reason != "" {
 		v.Action = "filter"
 		return visit(v)
@@ -471,7 +460,6 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 		v.Action = "list"
 		return visit(v)
 	}
-	v.Parts = t.partsOf(p.src)
 	verdict := l.verdict
 	if verdict == Undecided {
 		var err error
@@ -483,6 +471,7 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 			return visit(v)
 		}
 	}
+	v.Effort = t.effortOf(p.src, l.verdict, verdict)
 	switch verdict {
 	case Equal:
 		v.Action = "skip"
@@ -493,7 +482,9 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 		if v.Reason == anotherTime && (t.job.Type == "verify" || slices.Contains([]string{"always", "etag", "checksum"}, t.job.Compare)) {
 			v.Reason = "no checksum that both sides tell shows that it is equal" // times mean nothing to the job
 		}
-		t.previewReplace(ctx, p.src, &v)
+		if t.previewReplace(ctx, p.src, &v); v.Action != "copy" {
+			v.Effort = Effort{Looks: 1}
+		}
 	}
 	return visit(v)
 }

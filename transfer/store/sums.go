@@ -105,6 +105,21 @@ func (c Checksums) Hex() map[string]string {
 	return m
 }
 
+// SumsOfHex is the inverse of Hex. It leaves out what is not hexadecimal.
+func SumsOfHex(m map[string]string) Checksums {
+	raw := func(name string) string {
+		sum, err := hex.DecodeString(m[name])
+		if err != nil {
+			return ""
+		}
+		return string(sum)
+	}
+	return Checksums{
+		MD5: raw("md5"), CRC32C: raw("crc32c"), CRC64NVME: raw("crc64nvme"), CRC64ECMA: raw("crc64ecma"), SHA256: raw("sha256"),
+		SHA1: raw("sha1"), CRC32: raw("crc32"), QETag: raw("qetag"), PartsQETag: raw("parts-qetag"), PartsMD5: m["etag"],
+	}
+}
+
 // SumsOfETag reads an S3 ETag without quotes: the MD5 of the content, or a multipart ETag
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_Object.html). It knows nothing of encryption: the caller leaves
 // it out where the store said that ETags are no MD5.

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
@@ -18,13 +19,15 @@ import (
 
 func newCtlAdd(a *app, f *clientFlags) *cobra.Command {
 	var set []string
-	var yes, dryRun bool
+	var yes, dryRun, plan bool
+	var planner importjob.Planner
 	var own ownFlags
 	cmd := &cobra.Command{
 		Use: "add JOBFILE... | SRC DST", Aliases: []string{"submit"},
 		Short: "Add jobs to the cluster; they start at once",
 		Long: `Add reads job files and hands the jobs to the cluster. A job.cfg of ossimport or osstransfer is taken as it is.
 With SRC and DST, paths or URLs, it takes no file; --set gives all else. --dry-run adds nothing, and says what adding would meet.
+--plan adds nothing either, and also tells what brigade plan does; for that this machine has to reach both sides.
 With --every, or a schedule in its file, a job goes on after its first pass: the cluster begins the next ones by itself.
 
 References to secrets (env:NAME, file:PATH) are resolved here; the cluster keeps credentials encrypted. Paths of file stores must be
@@ -43,10 +46,14 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
   brigade ctl add s3://photos/2019/ /mnt/archive/2019 --bandwidth 10M
   brigade ctl add photos.yaml --every 24h
   brigade ctl add photos.yaml --dry-run
+  brigade ctl add photos.yaml --plan --prices prices.yaml
   brigade ctl submit conf/job.cfg
   brigade ctl add photos.yaml --set id=photos-again --set compare=size`,
 		Args: term.ArgCount(1, maxIDs),
 		RunE: func(cmd *cobra.Command, files []string) error {
+			if given := cmd.Flags().Changed; !plan && (given("prices") || given("rate") || given("concurrency")) {
+				return term.Misuse(errors.New("flags --prices, --rate and --concurrency go with --plan; --bandwidth limits a job"))
+			}
 			var all []*described
 			since, _, err := job.Since(own.since, time.Now())
 			if err != nil {
@@ -57,7 +64,8 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 			if err != nil {
 				return err
 			}
-			for _, j := range jobs {
+			forecasts := make([]*importjob.Forecast, len(jobs))
+			for i, j := range jobs {
 				if err := assign(j, set, own); err != nil {
 					return term.Misuse(err)
 				}
@@ -66,11 +74,16 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 					return err
 				}
 				all = append(all, d)
+				if plan {
+					if forecasts[i], err = planner.Plan(cmd.Context(), a.Env, j); err != nil {
+						return err
+					}
+				}
 			}
 			return a.withClient(cmd.Context(), f, func(ctx context.Context, c *api.Client) error {
-				for _, d := range all {
-					if dryRun {
-						if err := a.foresee(ctx, cmd, c, d); err != nil {
+				for i, d := range all {
+					if dryRun || plan {
+						if err := a.foresee(ctx, cmd, c, d, forecasts[i]); err != nil {
 							return err
 						}
 						continue
@@ -88,6 +101,8 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask about objects that stand at the destination")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "add nothing, and say what adding would meet")
+	cmd.Flags().BoolVar(&plan, "plan", false, "add nothing, and tell what the job would do, take and cost")
+	planner.Register(cmd)
 	cmd.Flags().StringVar(&own.since, "since", "", "only objects modified after this time, or within the last 24h, 7d, …")
 	cmd.Flags().StringVar(&own.bandwidth, "bandwidth", "", "bytes a second that the job may take over all nodes (10M)")
 	cmd.Flags().StringVar(&own.every, "every", "", "look for what is new or changed again and again, so long after the end of each pass (24h)")
@@ -152,14 +167,17 @@ func (a *app) readJob(file string) (*conf.Job, error) {
 	return j, nil
 }
 
-// foresee says what adding a job would meet.
-func (a *app) foresee(ctx context.Context, cmd *cobra.Command, c *api.Client, d *described) error {
+// foresee says what adding a job would meet, and its plan if there is one.
+func (a *app) foresee(ctx context.Context, cmd *cobra.Command, c *api.Client, d *described, plan *importjob.Forecast) error {
 	p, err := d.preview(ctx, c)
 	if err != nil {
 		return err
 	}
 	if term.WantsJSON(cmd) {
-		return a.PrintJSON(p)
+		return a.PrintJSON(struct {
+			*api.Preview
+			Plan *importjob.Forecast `json:"plan,omitempty"`
+		}{p, plan})
 	}
 	said := p.ID + " would be added"
 	switch place := term.Printable(job.PlainURL(p.Destination)); {
@@ -174,8 +192,12 @@ func (a *app) foresee(ctx context.Context, cmd *cobra.Command, c *api.Client, d 
 	case p.Destination != "":
 		said += fmt.Sprintf("; %s is empty", place)
 	}
-	_, err = fmt.Fprintln(a.Out, said)
-	return err
+	out := &term.Printer{W: a.Out}
+	out.Line("%s", said)
+	if plan != nil && plan.Print(out) == nil {
+		out.Line("more nodes, other jobs and the cluster's own limits are not part of this estimate")
+	}
+	return out.Err
 }
 
 // add submits one job, once nothing is in the way.

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -14,7 +15,8 @@ import (
 // NewVerifyReport makes `brigade verify-report`.
 func NewVerifyReport(env *job.Env) *cobra.Command {
 	a := &app{env}
-	var key string
+	var key, against string
+	var reread bool
 	cmd := &cobra.Command{
 		Use:   "verify-report FILE",
 		Short: "Check a report that was handed over, without the cluster that made it",
@@ -24,37 +26,59 @@ that are missing, there twice or forged are named. It needs no cluster and no ne
 The file names the key that signed it, which anybody could have made: --key holds it against the fingerprint that you were told by who
 runs the cluster.
 
+With --against it then checks that a destination still holds what the records say. That needs no source and writes nothing. Checksums
+that the store reports are believed, unless --reread is given. Objects that are gone or changed mean exit code 4, unproven ones 3.
+
 Exit codes: 0 it is what was signed, and has every object; 1 it cannot be read; 3 it is what was signed, and lacks objects; 4 it is not what was signed.`,
 		Example: `  brigade verify-report photos.csv
-  brigade verify-report photos.csv --key 0123456789abcdef0123456789abcdef`,
+  brigade verify-report photos.csv --key 0123456789abcdef0123456789abcdef
+  brigade verify-report photos.csv --against s3://archive/photos/`,
 		Args: term.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			key = strings.ToLower(strings.NewReplacer(" ", "", ":", "").Replace(key))
 			if cmd.Flags().Changed("key") && strings.Trim(key, "0123456789abcdef") != "" || key != "" && len(key) != 32 || cmd.Flags().Changed("key") && key == "" {
 				return term.Misuse(fmt.Errorf("flag --key: %q is not the fingerprint of a key; allowed: 32 hex digits", key))
 			}
+			if against == "" && (reread || cmd.Flags().Changed("against")) {
+				return term.Misuse(errors.New("flag --against: no destination is named; allowed: a URL, a folder or a job file"))
+			}
 			v, err := report.Verify(args[0], key)
 			if err != nil {
 				return term.Refused(err)
 			}
-			if term.WantsJSON(cmd) {
-				err = a.PrintJSON(v)
-			} else {
-				err = printVerdict(&term.Printer{W: a.Out}, v, key != "")
+			if v.OK && against != "" {
+				if v.Destination, err = a.recheck(cmd.Context(), v, against, reread); err != nil {
+					return err
+				}
 			}
-			switch {
-			case err != nil:
-				return err
-			case !v.OK:
-				return term.Ended(term.CodeDiffers)
-			case len(v.Lacks) > 0:
-				return term.Ended(term.CodeFailed)
-			}
-			return nil
+			return a.tellVerdict(v, key != "", term.WantsJSON(cmd))
 		},
 	}
 	cmd.Flags().StringVar(&key, "key", "", "fingerprint of the key that is to have signed it")
+	cmd.Flags().StringVar(&against, "against", "", "also check this destination against the records: a URL, a folder, or the job's file")
+	cmd.Flags().BoolVar(&reread, "reread", false, "with --against: read all content instead of believing the store's checksums")
 	return cmd
+}
+
+// tellVerdict prints a verdict and returns its exit code.
+func (a *app) tellVerdict(v *report.Verdict, keyKnown, asJSON bool) (err error) {
+	now := v.Destination
+	differs, unproven := !v.OK || now != nil && now.Differs(), now != nil && !now.Proven()
+	if p := (&term.Printer{W: a.Out}); asJSON {
+		v.OK = v.OK && !unproven
+		err = a.PrintJSON(v)
+	} else if err = printVerdict(p, v, keyKnown); now != nil {
+		err = printRechecked(p, now)
+	}
+	switch {
+	case err != nil:
+		return err
+	case differs:
+		return term.Ended(term.CodeDiffers)
+	case unproven || len(v.Lacks) > 0:
+		return term.Ended(term.CodeFailed)
+	}
+	return nil
 }
 
 // printVerdict tells what a report is worth, the worst first.

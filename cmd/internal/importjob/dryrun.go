@@ -60,7 +60,14 @@ func (a *app) preview(ctx context.Context, f *importFlags, job *conf.Job, ends j
 }
 
 // survey scans and compares both sides, and visits each key with what a run would do with it.
-func (a *app) survey(ctx context.Context, f *importFlags, j *conf.Job, ends job.Sides, visit func(transfer.Preview) error) (err error) {
+func (a *app) survey(ctx context.Context, f *importFlags, j *conf.Job, ends job.Sides, visit func(transfer.Preview) error) error {
+	return a.surveyThen(ctx, f, j, ends, visit, func(context.Context, *transfer.Job) {})
+}
+
+// surveyThen is survey, and calls then while both sides are still open.
+func (a *app) surveyThen(
+	ctx context.Context, f *importFlags, j *conf.Job, ends job.Sides, visit func(transfer.Preview) error, then func(context.Context, *transfer.Job),
+) (err error) {
 	stop := term.WatchSignals(ctx, a.Signals)
 	defer stop.Close()
 	nonce, err := job.NewNonce()
@@ -84,7 +91,8 @@ func (a *app) survey(ctx context.Context, f *importFlags, j *conf.Job, ends job.
 	if err := node.Preview(stop.Soft, work, visit); err != nil {
 		return stop.Or(term.Refused(fmt.Errorf("compare source and destination: %w", err)))
 	}
-	return nil
+	then(stop.Soft, work)
+	return stop.Or(stop.Soft.Err())
 }
 
 // add counts one key.

@@ -8,6 +8,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store/sorting"
 )
@@ -16,7 +18,6 @@ const (
 	listedAtOnce  = 1000 // objects of a page of a listing
 	mostReasons   = 50
 	mostSameNames = 10
-	objectsPerSec = 1000 // that many requests at once come to; what they send takes its time beside that
 	longestKey    = 1024 // bytes, of the names in buckets
 	longestName   = 255  // bytes, of one name in a folder
 )
@@ -24,6 +25,7 @@ const (
 // Forecast is what a job would do, and what that takes.
 type Forecast struct {
 	ID       string           `json:"id"`
+	Type     string           `json:"type"`    // of a verify job, Copy is what differs or has to be read; of a list job, what is listed
 	Objects  int64            `json:"objects"` // at the source
 	Bytes    int64            `json:"bytes"`
 	Copy     Portion          `json:"copy"`
@@ -40,8 +42,11 @@ type Forecast struct {
 		First [][]string `json:"first"`
 	} `json:"same_names"`
 	Requests Requests `json:"requests"`
-	Rate     int64    `json:"rate,omitempty"`    // bytes a second that the duration goes by; 0 where none is known
-	Seconds  int64    `json:"seconds,omitempty"` // that copying takes at that rate
+	Rate     int64    `json:"rate,omitempty"`     // bytes a second that the duration goes by; 0 where none is known
+	Seconds  int64    `json:"seconds,omitempty"`  // that a pass takes on one machine
+	BoundBy  string   `json:"bound_by,omitempty"` // latency, bandwidth, listing, disk or limits.requests
+	Measured Measured `json:"measured"`
+	Traffic  int64    `json:"traffic"` // bytes that are read from the source
 	Cost     *Cost    `json:"cost,omitempty"`
 }
 
@@ -62,21 +67,26 @@ type Below struct {
 // Requests are those that a pass sends where nothing fails.
 type Requests struct {
 	List  int64 `json:"list"`  // to both sides
-	Read  int64 `json:"read"`  // to the source
+	Read  int64 `json:"read"`  // GET and HEAD, at both sides
 	Write int64 `json:"write"` // to the destination
 }
 
 // forecaster adds up what a survey sees.
 type forecaster struct {
 	Forecast
-	toFiles bool            // the destination is a folder
-	ofFiles bool            // the source is one
-	names   *sorting.Sorter // names at the destination, by what they are without case
+	capacity capacity
+	task     fsm.TaskSpec
+	load     load
+	probe    probe
+	toFiles  bool            // the destination is a folder
+	ofFiles  bool            // the source is one
+	names    *sorting.Sorter // names at the destination, by what they are without case
 }
 
-func newForecaster(id, source, destination string) *forecaster {
+func newForecaster(j *conf.Job, source, destination string, c capacity) *forecaster {
 	isFolder := func(url string) bool { return strings.HasPrefix(url, "file:") }
-	f := &forecaster{Forecast: Forecast{ID: id, Why: map[string]int64{}}, ofFiles: isFolder(source), toFiles: isFolder(destination), names: sorting.New(sorting.DefaultLimit)}
+	f := &forecaster{Forecast: Forecast{ID: j.ID, Why: map[string]int64{}}, ofFiles: isFolder(source), toFiles: isFolder(destination), names: sorting.New(sorting.DefaultLimit)}
+	f.Type, f.task, f.capacity = j.Type, j.Task, c
 	for _, below := range []int64{1, 4 << 10, 64 << 10, 1 << 20, 16 << 20, 256 << 20, 4 << 30, 0} {
 		f.Sizes = append(f.Sizes, Below{Below: below})
 	}
@@ -104,6 +114,9 @@ func (f *forecaster) add(k transfer.Preview) error {
 		f.because("refused: " + why)
 		return nil
 	}
+	f.load.add(k.Effort, f.capacity)
+	f.Traffic += k.Effort.Bytes
+	f.probe.add(k)
 	if k.Action != "skip" && k.Archived {
 		f.Archived.add(k.Size)
 	}
@@ -116,16 +129,16 @@ func (f *forecaster) add(k transfer.Preview) error {
 	}
 	f.Copy.add(k.Size)
 	if k.Reason != "" {
-		f.because("copied: " + k.Reason)
+		f.because(f.verb() + ": " + k.Reason)
 	}
 	at := slices.IndexFunc(f.Sizes, func(b Below) bool { return k.Size < b.Below || b.Below == 0 })
 	f.Sizes[at].add(k.Size)
-	f.Requests.Read += int64(k.Parts)
-	f.Requests.Write += int64(k.Parts)
-	if k.Parts > 1 {
-		f.Requests.Write += 2 // the upload is opened, and completed
-	}
 	return nil
+}
+
+// verb says what becomes of the objects of Copy.
+func (f *Forecast) verb() string {
+	return map[string]string{"copy": "copied", "verify": "different or in doubt", "list": "listed"}[f.Type]
 }
 
 func (f *forecaster) because(why string) {
@@ -147,7 +160,7 @@ func (f *forecaster) refusal(key string) string {
 }
 
 // end completes the forecast.
-func (f *forecaster) end(ctx context.Context, rate int64) error {
+func (f *forecaster) end(ctx context.Context) error {
 	sorted, err := f.names.Sorted(ctx)
 	if err != nil {
 		return err
@@ -171,21 +184,8 @@ func (f *forecaster) end(ctx context.Context, rate int64) error {
 		}
 		sorted.Take()
 	}
-	pages := func(n int64) int64 { return n/listedAtOnce + 1 }
-	there := f.Skip.Objects + f.Extra.Objects
-	if f.ofFiles {
-		f.Requests.Read = 0
-	} else {
-		f.Requests.List = pages(f.Objects)
-	}
-	if f.toFiles {
-		f.Requests.Write = 0
-	} else {
-		f.Requests.List += pages(there) + pages(there+f.Copy.Objects) // the last: whether everything arrived
-	}
-	if f.Rate = rate; rate > 0 {
-		f.Seconds = max(f.Copy.Bytes/rate, f.Copy.Objects/objectsPerSec) + 1
-	}
+	f.countRequests()
+	f.estimate()
 	return nil
 }
 

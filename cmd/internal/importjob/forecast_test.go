@@ -6,31 +6,32 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
 func TestForecast(t *testing.T) {
-	f := newForecaster("photos", "s3://photos/", "s3://archive/")
+	f := newForecaster(conf.New("test"), "s3://photos/", "s3://archive/", capacity{concurrency: 64, memory: 96 << 20, bytes: 1 << 20})
 	for _, k := range []transfer.Preview{
-		{Key: "a.jpg", Size: 100, Action: "copy", Reason: "not at the destination", Parts: 1},
-		{Key: "A.JPG", Size: 0, Action: "skip", Parts: 1},
-		{Key: "big", Size: 1 << 30, Action: "copy", Reason: "not at the destination", Parts: 64, Archived: true},
+		{Key: "a.jpg", Size: 100, Action: "copy", Reason: "not at the destination", Effort: transfer.Effort{Reads: 1, Writes: 1, Bytes: 100}},
+		{Key: "A.JPG", Size: 0, Action: "skip"},
+		{Key: "big", Size: 1 << 30, Action: "copy", Reason: "not at the destination", Effort: transfer.Effort{Reads: 64, Writes: 66, Parts: 64, Bytes: 1 << 30}, Archived: true},
 		{Key: "x.tmp", Size: 5, Action: "filter", Reason: "exclude *.tmp"},
-		{Key: strings.Repeat("k", 1025), Size: 7, Action: "copy", Parts: 1},
+		{Key: strings.Repeat("k", 1025), Size: 7, Action: "copy"},
 		{Key: "old", Size: 9, Action: "extra"},
 	} {
 		if err := f.add(k); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := f.end(t.Context(), 1<<20); err != nil {
+	if err := f.end(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if f.Objects != 5 || f.Copy != (Portion{2, 1<<30 + 100}) || f.Skip.Objects != 1 || f.LeftOut != (Portion{1, 5}) || f.Refused != (Portion{1, 7}) ||
 		f.Extra != (Portion{1, 9}) || f.Archived != (Portion{1, 1 << 30}) {
 		t.Errorf("%+v", f.Forecast)
 	}
-	if f.Requests != (Requests{List: 3, Read: 65, Write: 67}) || f.Seconds != 1025 {
+	if f.Requests != (Requests{List: 6, Read: 65, Write: 67}) || f.Seconds != 1025 {
 		t.Errorf("requests %+v, %d s", f.Requests, f.Seconds)
 	}
 	if f.SameNames.Count != 2 || len(f.SameNames.First) != 1 || strings.Join(f.SameNames.First[0], " ") != "A.JPG a.jpg" {

@@ -1,6 +1,7 @@
 package importjob
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -14,20 +15,24 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // NewPlan makes `brigade plan`.
 func NewPlan(env *job.Env) *cobra.Command {
-	a := &app{env}
-	f := &importFlags{concurrency: 64, memory: "96MiB"}
-	var prices, rate string
+	var set []string
+	var planner Planner
 	cmd := &cobra.Command{
 		Use:   "plan JOBFILE | SRC DST",
 		Short: "Tell what a job would do, how long it would take and what it would cost; copy nothing",
 		Long: `Plan lists and compares both sides as the job would, from this machine, and writes nothing. It tells what would be copied, skipped, left out and
 refused, and why; how large the objects are; which names differ in case only; what has to be restored from an archive; and the requests.
 
-The time it takes depends on the network: it is told for the job's limits.bandwidth, or for --rate. With --prices it tells the cost, by a file such as
+For the duration it measures the latency of both sides and, unless --rate or limits.bandwidth gives a rate, reads up to 64 MiB of the
+source. How fast the destination takes bytes it cannot measure: where that is the narrow place, say it with --rate.
+
+With --prices it tells the cost, by a file such as
 
   currency: CNY
   list: 0.01      # a thousand requests
@@ -42,67 +47,97 @@ Exit codes: 0 done, 1 a side refuses, 2 wrong usage, a wrong job file or a wrong
   brigade plan s3://photos/ /mnt/archive --rate 100M`,
 		Args: term.ArgCount(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return a.plan(cmd.Context(), f, args, rate, prices, term.WantsJSON(cmd))
+			j, err := describe(args, &importFlags{set: set})
+			if err != nil {
+				return err
+			}
+			env.TellNotes(args[0], j.Notes)
+			forecast, err := planner.Plan(cmd.Context(), env, j)
+			if err != nil {
+				return err
+			}
+			if term.WantsJSON(cmd) {
+				return env.PrintJSON(forecast)
+			}
+			return forecast.Print(&term.Printer{W: env.Out})
 		},
 	}
-	cmd.Flags().StringVar(&prices, "prices", "", "file with prices, in YAML")
-	cmd.Flags().StringVar(&rate, "rate", "", "bytes a second that the network gives (100M)")
-	cmd.Flags().StringArrayVar(&f.set, "set", nil, "any key of a job file, as key=value; may be repeated")
+	planner.Register(cmd)
+	cmd.Flags().StringArrayVar(&set, "set", nil, "any key of a job file, as key=value; may be repeated")
 	term.CompleteFlag(cmd, "set", job.CompleteJobKeys)
 	return cmd
 }
 
-// plan takes a plan from arguments to output.
-func (a *app) plan(ctx context.Context, f *importFlags, args []string, rate, prices string, asJSON bool) error {
+// Planner makes forecasts, by the flags that `brigade plan` and `ctl add --plan` share.
+type Planner struct {
+	prices, rate string
+	concurrency  int
+}
+
+// Register adds those flags to a command.
+func (p *Planner) Register(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&p.prices, "prices", "", "for the plan: file with prices, in YAML")
+	cmd.Flags().StringVar(&p.rate, "rate", "", "for the plan: bytes a second that the network gives (100M)")
+	cmd.Flags().IntVar(&p.concurrency, "concurrency", 64, "for the plan: store requests that the job will have in flight")
+}
+
+// Plan surveys both sides of a job from this machine.
+func (p *Planner) Plan(ctx context.Context, env *job.Env, j *conf.Job) (*Forecast, error) {
+	a, f := &app{env}, &importFlags{concurrency: p.concurrency, memory: "96MiB"}
 	if err := a.Harden(false); err != nil {
-		return term.Refused(err)
+		return nil, term.Refused(err)
 	}
 	if err := f.validate(); err != nil {
-		return err
+		return nil, err
 	}
-	j, err := describe(args, f)
+	speed, err := rateOf(p.rate, j.Limits.Bandwidth)
 	if err != nil {
-		return err
-	}
-	speed, err := rateOf(rate, j.Limits.Bandwidth)
-	if err != nil {
-		return err
+		return nil, err
 	}
 	var currency string
 	var priced map[string]float64
-	if prices != "" {
-		if currency, priced, err = readPrices(prices); err != nil {
-			return term.Misuse(err)
+	if p.prices != "" {
+		if currency, priced, err = readPrices(p.prices); err != nil {
+			return nil, term.Misuse(err)
 		}
 	}
-	a.TellNotes(args[0], j.Notes)
 	ends, err := a.Locate(j)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	job.NameJob(j, ends)
 	if _, err := job.ReadList(ctx, j, ends); err != nil {
-		return err
+		return nil, err
 	}
 	destination := ""
 	if ends.Destination != nil {
 		destination = ends.Destination.At.String()
 	}
-	c := newForecaster(j.ID, ends.Source.At.String(), destination)
+	requests := fastest(job.LimitsOf(job.SpecOf(j, ends)).Requests)
+	c := newForecaster(j, ends.Source.At.String(), destination, capacity{f.concurrency, f.memoryBytes, speed, requests})
 	defer c.names.Discard()
-	if err := a.survey(ctx, f, j, ends, c.add); err != nil {
-		return err
+	measure := func(ctx context.Context, work *transfer.Job) { c.Measured = c.probe.measure(ctx, work, speed == 0) }
+	if err := a.surveyThen(ctx, f, j, ends, c.add, measure); err != nil {
+		return nil, err
 	}
-	if err := c.end(ctx, speed); err != nil {
-		return term.Refused(err)
+	if err := c.end(ctx); err != nil {
+		return nil, term.Refused(err)
 	}
 	if priced != nil {
 		c.Cost = c.costOf(currency, priced)
 	}
-	if asJSON {
-		return a.PrintJSON(c.Forecast)
+	return &c.Forecast, nil
+}
+
+// fastest is the highest rate of a timetable; 0 where it has a time without a limit.
+func fastest(slots []fsm.RateSlot) (most int64) {
+	for _, s := range slots {
+		if s.Rate == 0 {
+			return 0
+		}
+		most = max(most, s.Rate)
 	}
-	return c.write(&term.Printer{W: a.Out})
+	return most
 }
 
 // rateOf is how fast the job goes: what the user says, but no faster than its limit allows at its fastest; 0 where nothing is known.
@@ -118,33 +153,27 @@ func rateOf(said, limit string) (int64, error) {
 	if limit == "" {
 		return rate, nil
 	}
-	rates, err := conf.ParseRates(limit)
+	rates, err := fsm.ParseBandwidth(limit)
 	if err != nil {
 		return 0, term.Misuse(err)
 	}
-	most := int64(0)
-	for _, r := range rates {
-		if r.Bytes == 0 {
-			return rate, nil
-		}
-		most = max(most, r.Bytes)
-	}
-	if rate == 0 || most > 0 && most < rate {
+	if most := fastest(rates); rate == 0 || most > 0 && most < rate {
 		rate = most
 	}
 	return rate, nil
 }
 
-func (f *Forecast) write(p *term.Printer) error {
+// Print writes the forecast for people.
+func (f *Forecast) Print(p *term.Printer) error {
 	p.Line("%s: a plan, nothing was written", f.ID)
 	p.Line("%s at the source, %s", term.Count(f.Objects, "object", "objects"), term.Bytes(f.Bytes))
 	for _, row := range []struct {
 		name string
 		Portion
 	}{
-		{"copied", f.Copy}, {"there already", f.Skip}, {"left out", f.LeftOut}, {"refused", f.Refused}, {"archived", f.Archived}, {"only at the destination", f.Extra},
+		{f.verb(), f.Copy}, {"there already", f.Skip}, {"left out", f.LeftOut}, {"refused", f.Refused}, {"archived", f.Archived}, {"only at the destination", f.Extra},
 	} {
-		if row.Objects > 0 || row.name == "copied" {
+		if row.Objects > 0 || row.name == f.verb() {
 			p.Line("  %-24s %12s  %s", row.name, humanize.Comma(row.Objects), term.Bytes(row.Bytes))
 		}
 	}
@@ -162,15 +191,28 @@ func (f *Forecast) write(p *term.Printer) error {
 		}
 	}
 	p.Line("requests: about %s to list, %s to read, %s to write", humanize.Comma(f.Requests.List), humanize.Comma(f.Requests.Read), humanize.Comma(f.Requests.Write))
-	if f.Rate > 0 {
-		p.Line("duration: about %s at %s/s", time.Duration(f.Seconds)*time.Second, term.Bytes(f.Rate))
-	} else {
-		p.Line("duration: depends on the network; --rate 100M tells it for 100 MiB/s")
-	}
+	f.writeDuration(p)
 	if c := f.Cost; c != nil {
 		p.Line("cost: %.2f %s once (requests %.2f, traffic %.2f, restoring %.2f), and %.2f %s a month to store", c.Once, c.Currency, c.Requests, c.Traffic, c.Restore, c.Month, c.Currency)
 	}
 	return p.Err
+}
+
+// writeDuration tells the estimate, and what it rests on.
+func (f *Forecast) writeDuration(p *term.Printer) {
+	m := f.Measured
+	p.Line("duration: about %s on one machine like this, bound by %s", time.Duration(f.Seconds)*time.Second, cmp.Or(f.BoundBy, "latency"))
+	p.Line("  measured: %.1f ms a request at the source, %.1f ms at the destination", m.SourceLatency*1000, m.DestinationLatency*1000)
+	switch {
+	case m.ReadRate > 0:
+		p.Line("  the source gave %s/s; it takes longer if the destination is slower, which was not measured: --rate", term.Bytes(m.ReadRate))
+	case f.Rate > 0:
+		p.Line("  assumed: %s/s", term.Bytes(f.Rate))
+	case f.Traffic > 0:
+		p.Line("  bandwidth was not measured; it takes longer below %s/s: --rate", term.Bytes(f.Traffic/f.Seconds))
+	case f.Type == "copy" && f.Copy.Bytes > 0:
+		p.Line("  the store copies by itself; the time that it takes for the bytes comes on top")
+	}
 }
 
 // writeSizes draws how large the objects are that would be copied.
@@ -179,7 +221,7 @@ func (f *Forecast) writeSizes(p *term.Printer) {
 	if f.Copy.Objects == 0 {
 		return
 	}
-	p.Line("sizes of what is copied:")
+	p.Line("sizes of what is %s:", f.verb())
 	for _, s := range f.Sizes {
 		if s.Objects == 0 {
 			continue

@@ -63,7 +63,10 @@ func (f *Forecast) costOf(currency string, prices map[string]float64) *Cost {
 	c := &Cost{
 		Currency: currency,
 		Requests: (float64(f.Requests.List)*prices["list"] + float64(f.Requests.Read)*prices["read"] + float64(f.Requests.Write)*prices["write"]) / 1000,
-		Traffic:  gib(f.Copy.Bytes) * prices["traffic"], Restore: gib(f.Archived.Bytes) * prices["restore"], Month: gib(f.Copy.Bytes) * prices["storage"],
+		Traffic:  gib(f.Traffic) * prices["traffic"], Restore: gib(f.Archived.Bytes) * prices["restore"], Month: gib(f.Copy.Bytes) * prices["storage"],
+	}
+	if f.Type != "copy" {
+		c.Month = 0
 	}
 	c.Once = c.Requests + c.Traffic + c.Restore
 	return c

@@ -27,7 +27,7 @@ const (
 // Verdict is what a report is worth.
 type Verdict struct {
 	File        string     `json:"file"`
-	OK          bool       `json:"ok"` // it is what was signed
+	OK          bool       `json:"ok"` // it is what was signed, and Destination, if any, is proven
 	Fingerprint string     `json:"fingerprint,omitempty"`
 	Statement   *Statement `json:"statement,omitempty"` // nil where the signature is wrong
 	Records     int64      `json:"records"`             // in the file
@@ -35,6 +35,8 @@ type Verdict struct {
 	Lacks       []string   `json:"lacks,omitempty"`     // what the job did and the records do not tell
 	Problems    []string   `json:"problems,omitempty"`
 	More        int64      `json:"more_problems,omitempty"`
+
+	Destination *Rechecked `json:"destination,omitempty"` // where one was compared with the records
 }
 
 func (v *Verdict) problem(format string, args ...any) {

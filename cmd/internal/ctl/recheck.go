@@ -1,0 +1,67 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/report"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/conf"
+)
+
+// recheck compares a destination with an intact report. The user names the place: one that the report names would be sent credentials
+// at the word of whoever made the file.
+func (a *app) recheck(ctx context.Context, v *report.Verdict, place string, reread bool) (*report.Rechecked, error) {
+	if v.Page {
+		return nil, term.Misuse(errors.New("flag --against: an HTML report has no records; allowed: jsonl, csv, parquet"))
+	}
+	if v.Statement.Type == "list" {
+		return nil, term.Misuse(errors.New("flag --against: the report is of a list job, which had no destination"))
+	}
+	j := conf.New("command line")
+	if j.Destination.URL = place; !job.IsPlace(place) {
+		var err error
+		if j, err = a.readJob(place); err != nil {
+			return nil, err
+		}
+	}
+	side, err := a.LocateDestination(j)
+	if err != nil {
+		return nil, err
+	}
+	stop := term.WatchSignals(ctx, a.Signals)
+	defer stop.Close()
+	found, err := v.Recheck(stop.Soft, a.Env, side, reread)
+	return found, stop.Or(term.RefusedOr(err))
+}
+
+// printRechecked tells what the destination holds now, the verdict first.
+func printRechecked(p *term.Printer, r *report.Rechecked) error {
+	verdict := "has every object that the records vouch for"
+	switch {
+	case r.Differs():
+		verdict = "is NOT as recorded"
+	case !r.Proven():
+		verdict = "shows no difference, but is NOT PROVEN complete"
+	}
+	p.Line("%s %s:", term.Printable(r.URL), verdict)
+	for _, g := range r.Groups() {
+		p.Line("  %-10s %12s  %s", g.Name, humanize.Comma(g.Objects), g.Meaning)
+		first := g.First[:min(len(g.First), job.FirstKeys)]
+		for _, k := range first {
+			line := term.Printable(k.Key)
+			if k.Reason != "" {
+				line = fmt.Sprintf("%s: %s", line, term.Printable(k.Reason))
+			}
+			p.Line("    %s", line)
+		}
+		if more := g.Objects - int64(len(first)); len(first) > 0 && more > 0 {
+			p.Line("    and %s more", humanize.Comma(more))
+		}
+	}
+	return p.Err
+}

@@ -1,0 +1,77 @@
+package ctl_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/test/output"
+)
+
+// TestRecheckOfFiles checks a folder against the reports of a pass that copied and of one that skipped, after the source is gone.
+func TestRecheckOfFiles(t *testing.T) {
+	b, dir := treetest.NewBench(t), t.TempDir()
+	first, second, page := filepath.Join(dir, "1.csv"), filepath.Join(dir, "2.parquet"), filepath.Join(dir, "3.html")
+	for _, file := range []string{first, second, page} {
+		b.Run(term.CodeDone, "import", b.Src, b.Dst, "--id", "photos")
+		b.Run(term.CodeDone, "ctl", "report", "photos", "-o", file)
+	}
+	if err := os.RemoveAll(b.Src); err != nil {
+		t.Fatal(err)
+	}
+	check := func(code int, file string, more ...string) string {
+		t.Helper()
+		out, errs := b.Run(code, append([]string{"verify-report", file, "--against", b.Dst}, more...)...)
+		return out + errs
+	}
+	output.Contains(t, "copied", check(term.CodeDone, first), "10  same checksum")
+	output.Contains(t, "skipped", check(term.CodeDone, second), "content not compared")
+	output.Contains(t, "nothing to reread by", check(term.CodeFailed, second, "--reread"), "NOT PROVEN")
+	output.Contains(t, "page", check(term.CodeMisuse, page), "has no records")
+	b.Run(term.CodeMisuse, "verify-report", first, "--reread")
+	b.Run(term.CodeMisuse, "verify-report", first, "--against", "")
+
+	at := func(key string) string { return filepath.Join(b.Dst, key) }
+	was, err := os.Stat(at("d/3"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(os.WriteFile(at("d/3"), make([]byte, was.Size()), 0o600), os.Chtimes(at("d/3"), was.ModTime(), was.ModTime()),
+		os.Rename(at("d/4"), at("new")), os.Chtimes(at("d/5"), time.Time{}, was.ModTime().Add(time.Hour))); err != nil {
+		t.Fatal(err)
+	}
+	output.Contains(t, "damaged", check(term.CodeDiffers, first), "NOT as recorded", "d/3: another crc64nvme", "there\n    d/4", "8  same checksum", "    new")
+	output.Contains(t, "damaged, by times", check(term.CodeDiffers, second), "d/4", "d/5: it has another modification time")
+	output.Contains(t, "JSON", check(term.CodeDiffers, first, "--json"), `"ok":false`, `"missing"`)
+}
+
+// TestVerifyUntil: the key leaves newer objects out of a verification, and never out of the copy that the same file describes.
+func TestVerifyUntil(t *testing.T) {
+	n := treetest.StartNode(t)
+	limit, newer := time.Now().Add(time.Hour).UTC().Truncate(time.Second), filepath.Join(n.Src, "d/3")
+	if err := errors.Join(os.Chtimes(newer, limit, limit.Add(time.Second)), os.Chtimes(filepath.Join(n.Src, "d/4"), limit, limit)); err != nil {
+		t.Fatal(err)
+	}
+	key := "verify_until: " + limit.Format(time.RFC3339)
+	n.Run(term.CodeMisuse, "ctl", "add", n.JobFile("copy"), "--set", "verify_until=2024-01-31")
+	n.Run(term.CodeDone, "ctl", "add", n.JobFile("copy", key))
+	n.Reaches("copy", fsm.Succeeded)
+	if err := os.Remove(filepath.Join(n.Dst, "d/3")); err != nil {
+		t.Fatal(err)
+	}
+	n.Run(term.CodeDone, "ctl", "add", n.JobFile("check", key, "type: verify"))
+	n.Reaches("check", fsm.Succeeded)
+	if got := n.Status("check").Objects; got.Filtered != 1 || got.Skipped != 9 {
+		t.Errorf("%+v", got)
+	}
+	out, _ := n.Run(term.CodeDone, "ctl", "report", "check")
+	output.Contains(t, "report", out, "modified after "+limit.Format(time.RFC3339))
+	n.Run(term.CodeDone, "ctl", "edit", "check", "--set", "verify_until=2200-01-01")
+	n.Run(term.CodeDone, "ctl", "run", "check")
+	n.Reaches("check", fsm.Failed)
+}

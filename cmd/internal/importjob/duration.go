@@ -1,0 +1,103 @@
+package importjob
+
+import (
+	"math"
+
+	"github.com/bucketbrigade/brigade/transfer"
+)
+
+// Round trips that follow each other however little a pass has to do.
+const (
+	tripsOfPass = 4 // both sides are checked, the first page is listed, and the end of the listing confirmed
+	tripsOfTask = 6 // the first task lists its range, and the last one what it wrote
+)
+
+// filesPerSecond is what a disk is taken to make durable: a plan writes nothing, so it cannot measure that.
+const filesPerSecond = 1000
+
+// capacity is what a job runs with. Rates are 0 where none is known.
+type capacity struct {
+	concurrency     int
+	memory          int64
+	bytes, requests int64 // a second
+}
+
+// load adds up the efforts of all keys.
+type load struct {
+	transfer.Effort
+	keys                int64   // that need requests
+	source, destination float64 // round trips to each side, weighted by the share of the node that they hold meanwhile
+	chain               int64   // the most round trips that one object needs in a row
+}
+
+func (l *load) add(e transfer.Effort, c capacity) {
+	if e == (transfer.Effort{}) {
+		return
+	}
+	l.keys++
+	l.Reads, l.Looks, l.Writes, l.Bytes = l.Reads+e.Reads, l.Looks+e.Looks, l.Writes+e.Writes, l.Bytes+e.Bytes
+	slot, memory := 1/float64(c.concurrency), float64(c.memory)
+	if e.Parts > 0 {
+		memory *= 0.75 // the share that parts may hold
+	}
+	// Only requests with content hold a buffer, and what does not fit is streamed.
+	buffered := 0.0
+	if share := float64(e.Buffer) / memory; share <= 1 {
+		buffered = max(0, share-slot) * float64(max(1, e.Parts))
+	}
+	l.source += float64(e.Reads)*slot + buffered
+	l.destination += float64(e.Looks+e.Writes)*slot + buffered
+	beside := max(0, e.Parts-1)
+	l.chain = max(l.chain, max(0, e.Reads-beside)+e.Looks+e.Writes-beside)
+}
+
+// countRequests adds the listings to what the keys need. A folder takes no requests.
+func (f *forecaster) countRequests() {
+	pages := func(n int64) int64 { return (n + listedAtOnce - 1) / listedAtOnce }
+	there := f.Skip.Objects + f.Extra.Objects
+	source, destination := 2+pages(f.Objects), 1+max(1, pages(there))
+	if work := f.load.keys; work > 0 {
+		const early = 4 // the first pages are a task each
+		tasks := min(early, pages(work)) + min(work, max(work/f.task.Objects, f.load.Bytes/f.task.Bytes))
+		if dense := 2*work >= f.Objects; dense && !f.ofFiles { // tasks are ranges, and list them again
+			source += pages(f.Objects) + 2*tasks
+			destination += pages(there) + tasks
+		}
+		if f.load.Writes > 0 {
+			destination += min(2*work, pages(there+work)) // whether everything arrived
+		}
+	}
+	if !f.ofFiles {
+		f.Requests = Requests{List: source, Read: f.load.Reads}
+	}
+	if !f.toFiles && f.Type != "list" {
+		f.Requests = Requests{f.Requests.List + destination, f.Requests.Read + f.load.Looks, f.load.Writes}
+	}
+}
+
+// estimate sets the duration: that of the narrowest place, and the round trips before and after it.
+func (f *forecaster) estimate() {
+	m, l := f.Measured, &f.load
+	if f.Rate = f.capacity.bytes; f.Rate == 0 {
+		f.Rate = m.ReadRate
+	}
+	seconds := 0.0
+	bound := func(name string, amount, perSecond float64) {
+		if perSecond > 0 && amount/perSecond > seconds {
+			seconds, f.BoundBy = amount/perSecond, name
+		}
+	}
+	bound("listing", float64(f.Objects/listedAtOnce)*m.SourceLatency, 1)
+	bound("listing", float64((f.Skip.Objects+f.Extra.Objects)/listedAtOnce)*m.DestinationLatency, 1)
+	bound("latency", l.source*m.SourceLatency+l.destination*m.DestinationLatency, 1)
+	bound("bandwidth", float64(l.Bytes), float64(f.Rate))
+	bound("limits.requests", float64(f.Requests.List+f.Requests.Read+f.Requests.Write), float64(f.capacity.requests))
+	if f.toFiles {
+		bound("disk", float64(l.Writes), filesPerSecond)
+	}
+	trips := int64(tripsOfPass)
+	if l.keys > 0 {
+		trips += tripsOfTask + l.chain
+	}
+	f.Seconds = max(1, int64(math.Ceil(seconds+float64(trips)*(m.SourceLatency+m.DestinationLatency)/2)))
+}

@@ -1,0 +1,68 @@
+package e2e_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"path/filepath"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/google/go-cmp/cmp"
+)
+
+// TestRecheck checks a bucket against the reports of a pass that copied and of one that skipped, without the source.
+func TestRecheck(t *testing.T) {
+	t.Parallel()
+	src, dst := newBucket(t), newBucket(t)
+	text := bytes.Repeat([]byte("content "), 400)
+	for _, key := range []string{"expired", "flipped", "parts", "rotten", "same", "touched"} {
+		src.store(t, key, stored{data: text})
+	}
+	read, back := src.counted(t), dst.counted(t)
+	run := command{state: t.TempDir(), env: append(src.env("SRC"), dst.env("DST")...)}
+	reports := []string{filepath.Join(t.TempDir(), "copied.jsonl"), filepath.Join(t.TempDir(), "skipped.jsonl")}
+	for _, file := range reports {
+		run.run(t, "import", src.location(""), dst.location(""), "--id", "photos").want(t, 0)
+		run.run(t, "ctl", "report", "photos", "--state-dir", run.state, "-o", file).want(t, 0)
+		run.run(t, "verify-report", file, "--against", dst.location("")).want(t, 0)
+	}
+	if read.bytes.Load() != int64(6*len(text)) || back.bytes.Load() != 0 {
+		t.Errorf("a second read: %d bytes at the source, %d at the destination", read.bytes.Load(), back.bytes.Load())
+	}
+
+	if _, err := dst.client.DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: &dst.name, Key: aws.String("expired")}); err != nil {
+		t.Fatal(err)
+	}
+	dst.store(t, "flipped", stored{data: bytes.Replace(text, []byte("c"), []byte("b"), 1)})
+	dst.store(t, "parts", stored{data: text, part: 5 * mib})
+	dst.store(t, "touched", stored{data: text, mtime: "1700000000"})
+	dst.store(t, "new", stored{data: text})
+	dst.rot(t, "rotten")
+	run.env = dst.env("DST")
+	for _, file := range reports {
+		for flag, want := range map[string]map[string]string{
+			"--reread=false": {"expired": "missing", "flipped": "differs", "new": "extra"},
+			"--reread":       {"expired": "missing", "flipped": "differs", "new": "extra", "rotten": "differs"},
+		} {
+			var verdict struct {
+				Destination struct {
+					Findings map[string]struct{ First []struct{ Key string } }
+				}
+			}
+			out := run.run(t, "verify-report", file, "--against", dst.location(""), flag, "--json").want(t, 4).stdout
+			if err := json.Unmarshal([]byte(out), &verdict); err != nil {
+				t.Fatal(err)
+			}
+			got := map[string]string{}
+			for finding, group := range verdict.Destination.Findings {
+				for _, k := range group.First {
+					got[k.Key] = finding
+				}
+			}
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Errorf("%s %s: -want +got:\n%s", filepath.Base(file), flag, diff)
+			}
+		}
+	}
+}

@@ -1,0 +1,108 @@
+package transfer
+
+import (
+	"math"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Effort is what one key costs a pass in which nothing fails.
+type Effort struct {
+	Reads  int64 // requests to the source
+	Looks  int64 // requests that read at the destination
+	Writes int64 // all other requests to the destination
+	Bytes  int64 // read from the source by a node
+	Parts  int64 // that can be under way side by side; 0 for an object that goes whole
+	Buffer int64 // bytes of memory that the object, or each part, holds while it is under way
+}
+
+// copyEffort follows the choices of copier.send, as far as a listing tells.
+func (t *taskRun) copyEffort(src *store.Object) Effort {
+	if src.Kind != store.KindObject {
+		return Effort{Writes: 1}
+	}
+	c := t.n.newCopier(t.job, t.task, *src, nil, t.lease, nil)
+	e := c.sendEffort()
+	if _, ok := t.job.Source.(store.Detailer); ok {
+		for _, kept := range []bool{t.job.Keep.Tags, t.job.Keep.Access} {
+			if kept {
+				e.Reads++
+			}
+		}
+	}
+	return e
+}
+
+func (c *copier) sendEffort() Effort {
+	to, takesParts := c.job.Destination.(store.Multiparter)
+	size, tuning := c.src.Size, &c.n.Tuning
+	if by, ok := c.job.Destination.(store.Copier); ok && c.byStore {
+		switch {
+		case takesParts && (size > by.CopyLimit() || c.composed(to)):
+			return (&multipart{copier: c, to: to, by: by}).effort()
+		case c.looksBeforeCopy():
+			return Effort{Reads: 1, Writes: 1}
+		}
+		return Effort{Writes: 1}
+	}
+	e := Effort{Reads: 1, Writes: 1, Bytes: size}
+	switch {
+	case size < c.job.inPartsFrom(tuning) || c.src.OneStream && size <= largestStream:
+		if size <= tuning.BufferedMax {
+			e.Buffer = size
+		}
+	case takesParts:
+		return (&multipart{copier: c, to: to}).effort()
+	case c.job.Verify == verifyChecksum && c.onlyWholeSums():
+		e.Reads++
+	default:
+		plan, _ := planParts(&c.src, tuning, partBounds{smallest: 1, largest: math.MaxInt64, most: math.MaxInt32}, tuning.PartSize) // all sizes fit
+		e.Parts, e.Reads = int64(plan.n), int64(plan.n)+1
+	}
+	return e
+}
+
+func (m *multipart) effort() Effort {
+	plan, err := m.planNew()
+	if err != nil {
+		return Effort{Reads: 1} // it fails there
+	}
+	const framing = 3 // open uploads are listed, one is created, and completed
+	e := Effort{Reads: 1, Writes: int64(plan.n) + framing, Parts: int64(plan.n)}
+	if m.by == nil {
+		e.Reads, e.Bytes, e.Buffer = 1+e.Parts, plan.size, plan.part
+	}
+	return e
+}
+
+// verifyEffort follows pipeline.verify for a key that the listings leave undecided.
+func (t *taskRun) verifyEffort(src *store.Object) Effort {
+	switch how := t.job.howVerified(src.Key); {
+	case how == verifyReread:
+		n := int64(t.n.rangesOf(src).n)
+		return Effort{Reads: 1 + n, Looks: 1 + n, Bytes: src.Size, Parts: n}
+	case how == verifyChecksum && !t.job.sampling():
+		return Effort{Reads: 2, Looks: 1, Bytes: src.Size}
+	}
+	return Effort{Reads: 1, Looks: 1}
+}
+
+// effortOf is the effort of a key by what the listings said of it, and what a closer look did.
+func (t *taskRun) effortOf(src *store.Object, listed, final Verdict) (e Effort) {
+	if t.job.Type == "verify" {
+		if listed == Undecided {
+			e = t.verifyEffort(src)
+		}
+		return e
+	}
+	if final != Equal {
+		e = t.copyEffort(src)
+	}
+	if listed == Undecided || t.job.List != nil {
+		e.Looks++
+	}
+	if t.job.List != nil || listed == Undecided && final != Equal {
+		e.Reads++
+	}
+	return e
+}

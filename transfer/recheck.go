@@ -1,0 +1,218 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Finding is what a Recheck found at one key.
+type Finding string
+
+// The findings.
+const (
+	FoundEqual      Finding = "equal"      // it has the checksum that was recorded
+	FoundUnchanged  Finding = "unchanged"  // it has the recorded ETag, or a file its time; no checksum could be compared
+	FoundUnproven   Finding = "unproven"   // nothing shows whether its content is the same
+	FoundUnreadable Finding = "unreadable" // it could not be looked at
+	FoundFailed     Finding = "failed"     // the record itself says that it did not arrive
+	FoundMissing    Finding = "missing"
+	FoundDiffers    Finding = "differs"
+	FoundExtra      Finding = "extra" // there is no record of it
+)
+
+// Recheck compares a destination with the records of an earlier pass. It needs no source and writes nothing.
+type Recheck struct {
+	Destination store.Source
+	Concurrency int
+	Reread      bool                                   // read all content, whatever checksums the store reports
+	Found       func(key string, f Finding, by string) // is called once a key, never concurrently
+
+	node *Node
+	mu   sync.Mutex
+}
+
+// Run joins the records, which come in key order, with the destination's listing.
+func (c *Recheck) Run(ctx context.Context, records func(visit func(*Record) error) error) error {
+	c.node = NewNode("recheck", nil, slog.New(slog.DiscardHandler), c.Concurrency, int64(c.Concurrency*DefaultTuning().StreamBuffer))
+	listing := c.node.newPager(c.Destination, store.ListOptions{}, free{})
+	defer listing.close()
+	var looks errgroup.Group
+	looks.SetLimit(c.Concurrency)
+	err := records(func(r *Record) error {
+		if r.Outcome == outcomeExtra || r.Outcome == Deleted || r.Outcome == Kept {
+			return nil
+		}
+		key := r.ExactKey()
+		listed, err := c.seek(ctx, listing, &key)
+		switch {
+		case err != nil:
+			return err
+		case r.Outcome == Failed || r.Outcome == Changed:
+			c.tell(key, FoundFailed, r.Reason)
+		case r.Outcome == Copied || r.Outcome == Skipped:
+			looks.Go(func() error { return store.Safely(func() error { return c.check(ctx, r, listed) }) })
+		}
+		return ctx.Err()
+	})
+	if err == nil {
+		_, err = c.seek(ctx, listing, nil)
+	}
+	return cmp.Or(err, looks.Wait())
+}
+
+func (c *Recheck) tell(key string, f Finding, by string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.Found(key, f, by)
+}
+
+// seek returns what is listed at a key, or nil, and reports all before it as extra. A nil key is the end of the listing.
+func (c *Recheck) seek(ctx context.Context, listing *pager, key *string) (*store.Object, error) {
+	for {
+		o, err := listing.peek(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("list the destination: %w", err)
+		}
+		if o == nil || key != nil && o.Key > *key {
+			return nil, nil
+		}
+		listing.take()
+		if key != nil && o.Key == *key {
+			found := *o
+			return &found, nil
+		}
+		if o.Kind != store.KindDir {
+			c.tell(o.Key, FoundExtra, "")
+		}
+	}
+}
+
+func (c *Recheck) check(ctx context.Context, r *Record, listed *store.Object) error {
+	found, by, err := c.compare(ctx, r, listed)
+	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case store.ClassOf(err) == store.NotFound:
+		found, by = FoundMissing, ""
+	case err != nil:
+		found, by = FoundUnreadable, err.Error()
+	}
+	c.tell(r.ExactKey(), found, by)
+	return nil
+}
+
+// compare goes from the cheapest evidence to the dearest: the listing, a Stat, the content.
+func (c *Recheck) compare(ctx context.Context, r *Record, listed *store.Object) (Finding, string, error) {
+	want := r.checksums()
+	if listed != nil && listed.Err == nil {
+		if found, by := c.compareTold(r, want, listed); found != "" {
+			return found, by, nil
+		}
+	}
+	now, err := c.node.stat(ctx, c.Destination, r.ExactKey(), free{})
+	if err != nil {
+		return "", "", err
+	}
+	if found, by := c.compareTold(r, want, &now); found != "" {
+		return found, by, nil
+	}
+	if r.sameETag(&now) {
+		want = want.Merge(now.Sums) // they are those of the version that the pass saw
+	}
+	if now.Key = r.ExactKey(); now.Kind == store.KindObject && !want.IsZero() {
+		have, err := c.node.readSums(ctx, c.Destination, &now, want, free{}, func(int) {})
+		if err != nil {
+			return "", "", err
+		}
+		if found, by := compareSums(want, have); found != "" {
+			return found, by, nil
+		}
+	}
+	found, by := c.compareVersions(r, want, &now)
+	return found, by, nil
+}
+
+// compareVersions says what can be said of an object of the right size where no checksum decides.
+func (c *Recheck) compareVersions(r *Record, want store.Checksums, o *store.Object) (Finding, string) {
+	same := r.sameETag(o)
+	if c.Destination.Abilities().ExactModTime {
+		same = sameTime(r.ModTime, o.ModTime, unitOf(c.Destination))
+	} else if !same && o.ETag != "" && (r.ETag != "" || !want.IsZero()) {
+		return FoundDiffers, "it has another ETag, and no checksum shows it equal"
+	}
+	switch {
+	case o.Kind == store.KindSymlink:
+		return FoundUnproven, "the record does not say where the link pointed"
+	case want.MD5 != "":
+		return FoundUnproven, "its MD5 is not the recorded ETag: it is damaged, or that ETag was no MD5"
+	case !same:
+		return FoundUnproven, "it has another modification time, and the record no checksum to compare"
+	case c.Reread:
+		return FoundUnproven, "the record has no checksum to compare"
+	}
+	return FoundUnchanged, ""
+}
+
+// compareTold decides by what the store says of an object; it returns "" where that is not enough.
+func (c *Recheck) compareTold(r *Record, want store.Checksums, o *store.Object) (Finding, string) {
+	switch {
+	case o.Kind == store.KindSkipped:
+		return FoundDiffers, "it is no object: " + o.Reason
+	case o.Size != r.Size:
+		return FoundDiffers, fmt.Sprintf("%d bytes, the record has %d", o.Size, r.Size)
+	case o.Size == 0:
+		return FoundEqual, "size"
+	case o.Kind == store.KindSymlink:
+		return compareSums(want, sumsOf(strongestOf(want), []byte(o.Target)))
+	case c.Reread:
+		return "", ""
+	}
+	if found, by := compareSums(want, o.Sums); found != "" {
+		return found, by
+	}
+	if r.sameETag(o) {
+		return FoundUnchanged, ""
+	}
+	return "", ""
+}
+
+func compareSums(want, have store.Checksums) (Finding, string) {
+	switch equal, known, by := want.Match(have); {
+	case !known:
+		return "", ""
+	case equal:
+		return FoundEqual, by
+	default:
+		return FoundDiffers, "another " + by + " than was recorded"
+	}
+}
+
+// sameETag reports whether an object has the ETag that the pass saw at the destination.
+func (r *Record) sameETag(o *store.Object) bool {
+	return o.ETag != "" && o.ETag == cmp.Or(r.ETag, r.Version)
+}
+
+// checksums returns what a record knows of the content. Where no byte passed through a node that is only an ETag, which may be no MD5.
+func (r *Record) checksums() store.Checksums {
+	sums := store.SumsOfHex(r.Sums)
+	if sums.IsZero() {
+		sums = cmp.Or(store.SumsOfETag(r.ETag), store.SumsOfETag(r.Version))
+		sums.Provisional = sums.MD5 != ""
+	}
+	return sums
+}
+
+// noteETag records which version stood at the destination of a skipped object, for a later Recheck. Between buckets it is mostly the
+// source's, and is not repeated.
+func (r *Record) noteETag(dst *store.Object) {
+	if dst != nil && dst.ETag != r.Version {
+		r.ETag = dst.ETag
+	}
+}
