@@ -33,6 +33,7 @@ func TestDiskIsLowUntilThereIsEnoughAgain(t *testing.T) {
 // TestLeaderLowOnDiskStepsDown has a leader whose disk fills up make room for another, which gives it a vote back, and
 // leadership too where nobody else can lead.
 func TestLeaderLowOnDiskStepsDown(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -84,6 +85,7 @@ func newReconcilerRound(t *testing.T, n *testNode) {
 
 // TestSpareVotesInPlaceOfAFullNode moves the vote to a node that has room.
 func TestSpareVotesInPlaceOfAFullNode(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c", "d")
 	c.voters(3, 4)

@@ -15,6 +15,7 @@ func (halt) Halt() {}
 
 // TestOldNodesAreKeptOut has a node come that does not know the level which the state was raised to, and come again updated.
 func TestOldNodesAreKeptOut(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	first := c.prepare("a", 1)
 	first.conf.Level = 1

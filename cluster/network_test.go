@@ -284,6 +284,7 @@ func (c *testCluster) voters(voters, servers int) {
 }
 
 func TestThreeNodes(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -307,6 +308,7 @@ func TestThreeNodes(t *testing.T) {
 }
 
 func TestFiveNodesAndGrowth(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c", "d", "e")
 	c.voters(5, 5)
@@ -318,6 +320,7 @@ func TestFiveNodesAndGrowth(t *testing.T) {
 }
 
 func TestGrowFromOne(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a")
 	c.apply("one")
@@ -334,6 +337,7 @@ func TestGrowFromOne(t *testing.T) {
 }
 
 func TestLeave(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c", "d")
 	c.voters(3, 4)
@@ -354,6 +358,7 @@ func TestLeave(t *testing.T) {
 }
 
 func TestFollowerLeaves(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -457,6 +462,7 @@ func (n *testNode) keepPorts(t *testing.T) {
 }
 
 func TestOtherKey(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a")
 	stranger := c.prepare("s", 0, c.nodes[0].GossipAddr())
@@ -480,6 +486,7 @@ func TestOtherKey(t *testing.T) {
 }
 
 func TestTwoClustersNeverMerge(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a")
 	first := c.nodes[0]
@@ -511,6 +518,7 @@ func TestTwoClustersNeverMerge(t *testing.T) {
 
 // TestForeignerIsForgotten: nodes that were alone hear of each other before their states tell them that they are of two clusters.
 func TestForeignerIsForgotten(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a")
 	net := c.nodes[0].net

@@ -23,6 +23,7 @@ func setKeys(t *testing.T, keys []Key, nodes ...*testNode) {
 
 // TestChangeOfKeys changes the key of three nodes, each at another time, while one after the other starts again.
 func TestChangeOfKeys(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -96,6 +97,7 @@ func keysOfCalls(d *dialer) map[string]bool {
 
 // TestFreshNodeWithTwoKeys starts a node that knows nobody with the wrong key first.
 func TestFreshNodeWithTwoKeys(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a")
 	c.apply("one")

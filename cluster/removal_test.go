@@ -26,6 +26,7 @@ func TestNamesAreLeftOutWhereTheyDoNotFit(t *testing.T) {
 
 // TestRemoveMember takes out a node that was stopped and will not come back: who leads does it, for all.
 func TestRemoveMember(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	leader := c.leader()

@@ -123,6 +123,7 @@ func TestSecondCopiesAreMadeAgain(t *testing.T) {
 
 // TestNoCopiesForANodeThatRestarts leaves the segments of a node alone that has just gone: it may come back with them.
 func TestNoCopiesForANodeThatRestarts(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -148,6 +149,7 @@ func TestNoCopiesForANodeThatRestarts(t *testing.T) {
 
 // TestSweepSparesWhatIsStoredAgain: old content that is put again is about to be named by a command.
 func TestSweepSparesWhatIsStoredAgain(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a")
 	s := c.spools()[0]

@@ -54,6 +54,7 @@ func copies(t *testing.T, spools []*SharedSpool, name [32]byte) (n int) {
 }
 
 func TestSpoolKeepsTwoCopies(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	spools := c.spools()
@@ -90,6 +91,7 @@ func TestSpoolKeepsTwoCopies(t *testing.T) {
 }
 
 func TestSpoolOfOneNodeGetsItsSecondCopyLater(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a")
 	first := c.spools()[0]
@@ -115,6 +117,7 @@ func TestSpoolOfOneNodeGetsItsSecondCopyLater(t *testing.T) {
 
 // TestSpoolSurvivesItsNode reads what a node wrote that is gone.
 func TestSpoolSurvivesItsNode(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	spools := c.spools()
@@ -139,6 +142,7 @@ func TestSpoolSurvivesItsNode(t *testing.T) {
 
 // TestSpoolWithAFullPeer stores the second copy elsewhere, or fails where there is no elsewhere.
 func TestSpoolWithAFullPeer(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	spools := c.spools()
@@ -157,6 +161,7 @@ func TestSpoolWithAFullPeer(t *testing.T) {
 }
 
 func TestSpoolRepairsAndRefusesCorruption(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b")
 	spools := c.spools()
@@ -189,6 +194,7 @@ func TestSpoolRepairsAndRefusesCorruption(t *testing.T) {
 }
 
 func TestSweep(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a")
 	s := c.spools()[0]

@@ -14,13 +14,45 @@ func Find(dir string) (string, error) {
 	if path := os.Getenv("BRIGADE_BIN"); path != "" {
 		return path, nil
 	}
-	path := filepath.Join(dir, "brigade")
-	cmd := exec.Command("go", "build", "-trimpath", "-o", path, "github.com/bucketbrigade/brigade/cmd/brigade")
+	return Build("cmd/brigade", filepath.Join(dir, "brigade"))
+}
+
+// Build builds a command of this module at a path, which it returns.
+func Build(pkg, path string) (string, error) {
+	cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-w", "-o", path, "github.com/bucketbrigade/brigade/"+pkg)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the binary: %w\n%s", err, out)
+		return "", fmt.Errorf("build %s: %w\n%s", pkg, err, out)
 	}
 	return path, nil
+}
+
+// Main is the TestMain of a package that drives the program. It calls run with the program's path and a scratch folder, and exits with
+// the code that run returns.
+func Main(run func(program, dir string) (code int, err error)) {
+	code, err := withProgram(run)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		code = 1
+	}
+	os.Exit(code)
+}
+
+func withProgram(run func(program, dir string) (int, error)) (int, error) {
+	dir, err := os.MkdirTemp("", "brigade-test-")
+	if err != nil {
+		return 1, err
+	}
+	defer os.RemoveAll(dir)
+	// Tests of missing permissions run the program as another user.
+	if err := os.Chmod(dir, 0o755); err != nil {
+		return 1, err
+	}
+	program, err := Find(dir)
+	if err != nil {
+		return 1, err
+	}
+	return run(program, dir)
 }
 
 // Environment is this process's, without what would change where a run gets settings, credentials or proxies from. Trust

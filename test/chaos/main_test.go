@@ -4,8 +4,6 @@
 package chaos_test
 
 import (
-	"fmt"
-	"os"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/binary"
@@ -15,22 +13,8 @@ import (
 var program string
 
 func TestMain(m *testing.M) {
-	code, err := runAll(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "chaos:", err)
-		code = 1
-	}
-	os.Exit(code)
-}
-
-func runAll(m *testing.M) (code int, err error) {
-	dir, err := os.MkdirTemp("", "brigade-chaos-")
-	if err != nil {
-		return 1, fmt.Errorf("make folder: %w", err)
-	}
-	defer os.RemoveAll(dir)
-	if program, err = binary.Find(dir); err != nil {
-		return 1, err
-	}
-	return m.Run(), nil
+	binary.Main(func(path, _ string) (code int, err error) {
+		program = path
+		return m.Run(), nil
+	})
 }

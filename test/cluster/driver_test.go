@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -10,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/api"
 )
 
 // cluster is some nodes with one key.
@@ -130,7 +133,7 @@ type machines struct {
 // machines asks a node; false if it does not answer now.
 func (n *node) machines(t *testing.T) (m machines, ok bool) {
 	t.Helper()
-	out, err := n.brigade("ctl", "status", "--machine", "--json")
+	out, err := n.poll("--machine", func(ctx context.Context, c *api.Client) (any, error) { return c.Machines(ctx) })
 	if err != nil {
 		return m, false
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/s3op"
@@ -167,7 +168,7 @@ type document struct {
 // status asks a node for the job; false if it does not answer now.
 func (j *job) status(t *testing.T, at *node) (d document, ok bool) {
 	t.Helper()
-	out, err := at.brigade("ctl", "status", "--jobID="+j.id, "--json")
+	out, err := at.poll("--jobID="+j.id, func(ctx context.Context, c *api.Client) (any, error) { return c.Job(ctx, j.id) })
 	if err != nil {
 		return d, false
 	}

@@ -3,8 +3,10 @@
 package cluster_test
 
 import (
+	"flag"
 	"fmt"
 	"os"
+	"runtime"
 	"sync"
 	"testing"
 
@@ -30,28 +32,12 @@ func beside(t *testing.T) {
 }
 
 func TestMain(m *testing.M) {
-	code, err := runSuite(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "cluster:", err)
-		code = 1
-	}
-	os.Exit(code)
-}
-
-func runSuite(m *testing.M) (code int, err error) {
-	dir, err := os.MkdirTemp("", "brigade-cluster-")
-	if err != nil {
-		return 1, fmt.Errorf("make folder: %w", err)
-	}
-	defer os.RemoveAll(dir)
-	shared.long = os.Getenv("BRIGADE_CHAOS") == "1"
-	if shared.binary, err = binary.Find(dir); err != nil {
-		return 1, err
-	}
-	defer func() {
-		if serr := shared.gateway.Stop(); err == nil {
-			err = serr
+	binary.Main(func(path, _ string) (code int, err error) {
+		shared.binary, shared.long = path, os.Getenv("BRIGADE_CHAOS") == "1"
+		// These tests mostly wait for leases and elections, so more of them fit than there are processors. -parallel overrides this.
+		if err := flag.Set("test.parallel", fmt.Sprint(max(4, runtime.GOMAXPROCS(0)))); err != nil {
+			return 1, err
 		}
-	}()
-	return m.Run(), nil
+		return m.Run(), shared.gateway.Stop()
+	})
 }

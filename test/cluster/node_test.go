@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -17,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/busy"
 )
@@ -152,9 +154,12 @@ func holdsAll(line string, words []string) bool {
 	return true
 }
 
+// answerLimit bounds one question to a node.
+const answerLimit = 15 * time.Second
+
 // brigade runs the binary at the node's data directory and returns what it printed.
 func (n *node) brigade(args ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 15*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), answerLimit)
 	defer cancel()
 	line := append(n.line(args), "--data", n.data)
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
@@ -165,6 +170,34 @@ func (n *node) brigade(args ...string) ([]byte, error) {
 		return nil, fmt.Errorf("run %v at %s: %w: %s", args, n.name, err, stderr.String())
 	}
 	return stdout.Bytes(), nil
+}
+
+// poll returns what `ctl status FLAG --json` prints. Starting a process twenty times a second takes half a processor, so it calls ctl's
+// client in this process, except for nodes in another network, of another version, or with TLS, whose token file ctl keeps current.
+func (n *node) poll(flag string, ask func(context.Context, *api.Client) (any, error)) ([]byte, error) {
+	if len(n.prefix) > 0 || n.program != "" || slices.Contains(n.args, "--http-tls") {
+		return n.brigade("ctl", "status", flag, "--json")
+	}
+	addr, err := api.ReadAddr(n.data)
+	if err != nil {
+		return nil, err
+	}
+	token, err := api.ReadToken(api.LocalTokenFile(n.data))
+	if err != nil {
+		return nil, err
+	}
+	client, err := api.NewClient(addr, token)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), answerLimit)
+	defer cancel()
+	doc, err := ask(ctx, client)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(doc)
 }
 
 // must is brigade for what has to succeed.
@@ -189,11 +222,9 @@ func eventually(t *testing.T, within time.Duration, what string, holds func() bo
 	begin := time.Now()
 	deadline := time.NewTimer(within)
 	defer deadline.Stop()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
 	for !holds() {
 		select {
-		case <-tick.C:
+		case <-time.After(50 * time.Millisecond): // unlike a ticker, this rests after a slow question too
 		case <-deadline.C:
 			left := time.Until(begin.Add(busy.Patience(within)))
 			if left <= 0 {

@@ -65,7 +65,16 @@ func keygen(t *testing.T, args ...string) (ids []string) {
 // rotate runs `ctl key rotate` at a node.
 func (n *node) rotate(t *testing.T, args ...string) (d keyStatus) {
 	t.Helper()
-	out := n.must(t, append([]string{"ctl", "key", "rotate", "--json"}, args...)...)
+	// The node waits three seconds for the step before to take effect everywhere, then asks the user to come back.
+	var out []byte
+	var err error
+	eventually(t, startLimit, "the step before has taken effect", func() bool {
+		out, err = n.brigade(append([]string{"ctl", "key", "rotate", "--json"}, args...)...)
+		return err == nil || !strings.Contains(err.Error(), "still sealed") && !strings.Contains(err.Error(), "does not use the key")
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	if err := json.Unmarshal(out, &d); err != nil {
 		t.Fatalf("read keys: %v: %s", err, out)
 	}

@@ -17,24 +17,10 @@ import (
 var program string // that is tested; set before any test runs
 
 func TestMain(m *testing.M) {
-	code, err := runSuite(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "deploy:", err)
-		code = 1
-	}
-	os.Exit(code)
-}
-
-func runSuite(m *testing.M) (code int, err error) {
-	dir, err := os.MkdirTemp("", "brigade-deploy-")
-	if err != nil {
-		return 1, fmt.Errorf("make folder: %w", err)
-	}
-	defer os.RemoveAll(dir)
-	if program, err = binary.Find(dir); err != nil {
-		return 1, err
-	}
-	return m.Run(), nil
+	binary.Main(func(path, _ string) (code int, err error) {
+		program = path
+		return m.Run(), nil
+	})
 }
 
 // deploy runs `brigade deploy` on the first machine. Unless a test says otherwise new hosts are taken for themselves.

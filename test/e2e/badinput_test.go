@@ -69,6 +69,7 @@ func emptyAfter(t *testing.T, b *bucket) *bucket {
 }
 
 func TestBadCommandLines(t *testing.T) {
+	t.Parallel()
 	dir := func(t *testing.T) string { return filepath.Join(t.TempDir(), "copy") }
 	for _, b := range []bad{
 		{"unknown command", func(t *testing.T, c *command) []string { return []string{"imprt"} }, 2, `unknown command "imprt".*import`},
@@ -115,6 +116,7 @@ func TestBadCommandLines(t *testing.T) {
 }
 
 func TestBadJobFiles(t *testing.T) {
+	t.Parallel()
 	for _, b := range []struct{ name, text, line string }{
 		{"broken YAML", "id: x\nsource: {url: /a\n", `job[.]yaml:\d+`},
 		{"not a mapping", "- a\n- b\n", `job[.]yaml`},
@@ -140,6 +142,7 @@ func TestBadJobFiles(t *testing.T) {
 }
 
 func TestBadPlaces(t *testing.T) {
+	t.Parallel()
 	to := func(t *testing.T, c *command, b *bucket, change func(b *bucket)) []string {
 		t.Helper()
 		emptyAfter(t, b)

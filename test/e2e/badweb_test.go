@@ -91,6 +91,7 @@ func badWeb(bomb []byte) http.Handler {
 // TestURLListFromABadServer: what a server does on purpose against its clients costs its own objects only: no memory, no end of the
 // job, and each failure is classed.
 func TestURLListFromABadServer(t *testing.T) {
+	t.Parallel()
 	bomb := gzipped(t, 512<<20)
 	server := httptest.NewServer(badWeb(bomb))
 	server.Config.ErrorLog = nil

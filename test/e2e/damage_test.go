@@ -47,6 +47,7 @@ func TestFigureDamageIsFound(t *testing.T) {
 
 // The same for an object that is sent in parts.
 func TestDamageOfALargeObjectIsFound(t *testing.T) {
+	t.Parallel()
 	for name, rule := range map[string]faults.Rule{
 		"part corrupted on the wire": {Ops: []s3op.Operation{s3op.UploadPart}, Key: "big", Fault: faults.Fault{CorruptOnWire: true}},
 		"lost":                       {Ops: writes(), Key: "big", Fault: faults.Fault{Lose: true}},
@@ -68,6 +69,7 @@ func TestDamageOfALargeObjectIsFound(t *testing.T) {
 
 // What passes is no failure: the job retries and ends well.
 func TestPassingFaultsAreRetried(t *testing.T) {
+	t.Parallel()
 	source, b := filepath.Join(t.TempDir(), "source"), newBucket(t)
 	writeFiles(t, source, 60, 2000)
 	writeFile(t, filepath.Join(source, "big"), 70<<20, 1)
@@ -97,6 +99,7 @@ func TestPassingFaultsAreRetried(t *testing.T) {
 
 // A source that breaks off in the middle of a body is read again.
 func TestBrokenReadsAreRetried(t *testing.T) {
+	t.Parallel()
 	root, b := t.TempDir(), newBucket(t)
 	source, back := filepath.Join(root, "source"), filepath.Join(root, "back")
 	writeFiles(t, source, 20, 50_000)

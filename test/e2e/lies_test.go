@@ -34,6 +34,7 @@ func tokenOf(after string, other int) string {
 // A source that lies in its listings is found out, or everything arrives all the same: no object is missing from a job that says
 // that it succeeded.
 func TestSourceListingsThatLie(t *testing.T) {
+	t.Parallel()
 	odd := []string{"a b", "a+b", "a%20b", "a&b<c>", "ü/€", "a%zz"}
 	var round, pages atomic.Int64
 	type row struct {

@@ -8,6 +8,7 @@ import (
 
 // Links that are kept survive the way to a bucket and back, and are known again by the next pass and by a verify job.
 func TestLinksAreKept(t *testing.T) {
+	t.Parallel()
 	root, b := t.TempDir(), newBucket(t)
 	source, back := filepath.Join(root, "source"), filepath.Join(root, "back")
 	writeFile(t, filepath.Join(source, "file"), 100, 1)

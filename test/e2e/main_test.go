@@ -3,9 +3,10 @@
 package e2e_test
 
 import (
-	"fmt"
+	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/binary"
@@ -15,7 +16,8 @@ import (
 // suite is what the tests of this package share. It is set once, before any of them runs.
 type suite struct {
 	binary  string
-	full    bool // run at full size
+	sink    func() (path string, err error) // builds the synthetic S3 server, once
+	full    bool                            // run at full size
 	gateway servers.Shared
 	figures figures
 }
@@ -23,40 +25,15 @@ type suite struct {
 var shared suite
 
 func TestMain(m *testing.M) {
-	code, err := runSuite(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "e2e:", err)
-		code = 1
-	}
-	os.Exit(code)
-}
-
-func runSuite(m *testing.M) (code int, err error) {
-	dir, err := os.MkdirTemp("", "brigade-e2e-")
-	if err != nil {
-		return 1, fmt.Errorf("make folder: %w", err)
-	}
-	defer os.RemoveAll(dir)
-	// Another user runs the binary in the tests of missing permissions.
-	if err := os.Chmod(dir, 0o755); err != nil {
-		return 1, fmt.Errorf("open folder: %w", err)
-	}
-	shared.full = os.Getenv("BRIGADE_FIGURES") == "1"
-	if shared.binary, err = binary.Find(dir); err != nil {
-		return 1, err
-	}
-	defer func() {
-		if serr := shared.gateway.Stop(); err == nil {
-			err = serr
+	binary.Main(func(path, dir string) (code int, err error) {
+		shared.binary, shared.full = path, os.Getenv("BRIGADE_FIGURES") == "1"
+		shared.sink = sync.OnceValues(func() (string, error) { return binary.Build("test/sink/cmd", filepath.Join(dir, "sink")) })
+		code = m.Run()
+		if shared.full {
+			err = shared.figures.save(filepath.Join("..", "..", "figures"))
 		}
-	}()
-	code = m.Run()
-	if shared.full {
-		if err := shared.figures.save(filepath.Join("..", "..", "figures")); err != nil {
-			return 1, err
-		}
-	}
-	return code, nil
+		return code, errors.Join(err, shared.gateway.Stop())
+	})
 }
 
 // size picks the full size, or the one for CI.

@@ -31,12 +31,9 @@ func newSink(t *testing.T) *bucket {
 // those of the command.
 func forgetful(t *testing.T, name string, flags ...string) *bucket {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "sink")
-	build := exec.Command("go", "build", "-o", path, "./test/sink/cmd")
-	build.Dir = filepath.Join("..", "..")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build sink: %v\n%s", err, out)
+	path, err := shared.sink()
+	if err != nil {
+		t.Fatal(err)
 	}
 	cmd := exec.Command(path, flags...)
 	out, err := cmd.StdoutPipe()

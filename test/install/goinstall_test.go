@@ -26,7 +26,8 @@ func TestGoInstall(t *testing.T) {
 	install := exec.Command("go", "install", "-trimpath", repository+"/cmd/brigade@latest")
 	install.Dir = dir
 	install.Env = append(os.Environ(),
-		"GOFLAGS=-modcacherw", "GOWORK=off", "CGO_ENABLED=0", "GOBIN="+bin, "GOMODCACHE="+modules(t, dir),
+		"GOFLAGS=-modcacherw "+os.Getenv("GOFLAGS"), // with other compiler flags every library would be compiled again
+		"GOWORK=off", "CGO_ENABLED=0", "GOBIN="+bin, "GOMODCACHE="+modules(t, dir),
 		"GOPRIVATE="+repository, "GOSUMDB=off", // all others come from the proxy that is set, as go.sum of the checkout has them
 		"GIT_ALLOW_PROTOCOL=file", // git asks nobody else, whatever becomes of the next line
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+origin+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+repository)

@@ -3,9 +3,6 @@
 package matrix_test
 
 import (
-	"errors"
-	"fmt"
-	"os"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/binary"
@@ -21,23 +18,8 @@ type suite struct {
 var shared suite
 
 func TestMain(m *testing.M) {
-	code, err := runSuite(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "matrix:", err)
-		code = 1
-	}
-	os.Exit(code)
-}
-
-func runSuite(m *testing.M) (code int, err error) {
-	dir, err := os.MkdirTemp("", "brigade-matrix-")
-	if err != nil {
-		return 1, fmt.Errorf("make folder: %w", err)
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if shared.binary, err = binary.Find(dir); err != nil {
-		return 1, err
-	}
-	defer func() { err = errors.Join(err, shared.gateway.Stop()) }()
-	return m.Run(), nil
+	binary.Main(func(path, _ string) (code int, err error) {
+		shared.binary = path
+		return m.Run(), shared.gateway.Stop()
+	})
 }

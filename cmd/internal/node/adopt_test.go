@@ -76,6 +76,7 @@ func TestNodeGetsAClusterKey(t *testing.T) {
 
 // TestOwnKeyFileAsClusterKey: a node of its own that goes on with its own key file as the cluster key has that changed as any other.
 func TestOwnKeyFileAsClusterKey(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t)
 	beside, _ := node.OwnKeyFiles(n.Data)
 	n.Run(term.CodeDone, "ctl", "add", n.JobFile("photos"))

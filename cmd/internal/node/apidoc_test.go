@@ -78,6 +78,7 @@ func TestAPIExamples(t *testing.T) {
 
 // TestAPIPage holds the tables of docs/api.md against the document that a node serves.
 func TestAPIPage(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile(apiPage)
 	if err != nil {
 		t.Fatal(err)
@@ -135,6 +136,7 @@ func agree(t *testing.T, what string, served, told []string) {
 
 // TestStopEndsStreams stops a node while somebody follows its events: the stream ends in order, and does not hold the node.
 func TestStopEndsStreams(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t)
 	resp := get(n, "/v1/events")
 	defer resp.Body.Close()

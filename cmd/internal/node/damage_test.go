@@ -107,6 +107,7 @@ func TestDamagedState(t *testing.T) {
 
 // TestDamagedNode damages the data folder of a node in the same ways: it refuses to start, in one line.
 func TestDamagedNode(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t)
 	n.Run(term.CodeDone, "ctl", "add", n.JobFile("photos"))
 	n.Run(term.CodeDone, "node", "stop")

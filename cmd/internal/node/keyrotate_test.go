@@ -16,6 +16,7 @@ import (
 
 // TestKeyRotateCommand shows what the command says at each step, on three nodes that share a key file.
 func TestKeyRotateCommand(t *testing.T) {
+	t.Parallel()
 	c := newTeam(t, 3)
 	n := c.nodes[0]
 	alive(n, 3)

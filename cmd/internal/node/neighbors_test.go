@@ -18,6 +18,7 @@ import (
 
 // TestJobsDoNotReachOtherNodes copies a folder that holds the state, tokens and keys of other nodes, and copies of those of this one.
 func TestJobsDoNotReachOtherNodes(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t)
 	at := func(name string) string { return filepath.Join(n.Src, filepath.FromSlash(name)) }
 	copied := func(from, to string) {

@@ -25,6 +25,7 @@ func TestMain(m *testing.M) { treetest.Main(m) }
 
 // TestDrainHandsWorkBack drains the only node in the middle of a write: the job waits until it gets work again.
 func TestDrainHandsWorkBack(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t)
 	writing := make(chan struct{}, 100)
 	goOn := make(chan struct{})
@@ -131,6 +132,7 @@ func TestNodeStartBadInput(t *testing.T) {
 
 // TestSettingsAreLive changes the level of the log while the node runs.
 func TestSettingsAreLive(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t, "--log-level", "warn")
 	n.Run(term.CodeDone, "ctl", "set", "log.level=debug")
 	n.Eventually("the node logs more", func() bool {
@@ -200,6 +202,7 @@ func TestCredentialsAreSealed(t *testing.T) {
 
 // TestReferencesAreRefusedByNodes submits past ctl, which would have resolved them.
 func TestReferencesAreRefusedByNodes(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t)
 	c, err := n.Client()
 	if err != nil {
@@ -252,6 +255,7 @@ func TestNodeSurvivesKill(t *testing.T) {
 
 // TestStopKeepsTheState stops a node by signal and starts it again on the same data directory.
 func TestStopKeepsTheState(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t)
 	n.Run(term.CodeDone, "ctl", "add", n.JobFile("photos"))
 	n.Reaches("photos", fsm.Succeeded)

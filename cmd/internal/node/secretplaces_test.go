@@ -43,6 +43,7 @@ func (l *listener) heard() string {
 
 // TestSecretsStayWithTheirServer: a job that is started afresh, edited, or added again under its ID takes no secret to another server.
 func TestSecretsStayWithTheirServer(t *testing.T) {
+	t.Parallel()
 	const access, token = "AKOFTHEOWNER", "session-of-the-owner"
 	owner, other := listen(t), listen(t)
 	n := treetest.StartNode(t)

@@ -74,6 +74,7 @@ func startMember(t *testing.T) member {
 
 // TestSegmentsOfNodesWithoutTheState: such a node learns from the leader what its spool has to keep.
 func TestSegmentsOfNodesWithoutTheState(t *testing.T) {
+	t.Parallel()
 	first := startMember(t)
 	keys, err := cluster.ReadKeys(first.key)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 
 // TestRetryOfFoldedFailures retries a job whose failed keys are in so many segments that these are listed in a manifest.
 func TestRetryOfFoldedFailures(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t)
 	const files = 320
 	for i := range files {
@@ -40,6 +41,7 @@ func TestRetryOfFoldedFailures(t *testing.T) {
 
 // TestPanicFailsItsTaskOnly has the code that writes an object panic.
 func TestPanicFailsItsTaskOnly(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t)
 	n.Put = func(_ context.Context, key string) error {
 		if key == "d/3" {

@@ -153,6 +153,7 @@ func checkNoSecrets(n *treetest.Node, dir string, said ...string) {
 
 // TestAccessOffLoopback has the API listen on all addresses. Without more being asked for, it speaks TLS.
 func TestAccessOffLoopback(t *testing.T) {
+	t.Parallel()
 	n := startSecured(t, "0.0.0.0:0")
 	addr, err := api.ReadAddr(n.Data)
 	if err != nil || !strings.HasPrefix(addr, "https://127.0.0.1:") {
@@ -190,6 +191,7 @@ func TestAccessOffLoopback(t *testing.T) {
 
 // TestTokenAdd makes tokens with and without a file.
 func TestTokenAdd(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t)
 	out, errs := n.Run(term.CodeDone, "ctl", "token", "add", "ann", "--role", "operator")
 	if !strings.HasPrefix(out, "brigade1.") || strings.Count(out, "\n") != 1 || errs != "" {
@@ -231,6 +233,7 @@ func TestTokenAdd(t *testing.T) {
 }
 
 func TestTokenBadInput(t *testing.T) {
+	t.Parallel()
 	n := treetest.StartNode(t)
 	other := filepath.Join(n.Dir, "newer.token")
 	if err := os.WriteFile(other, []byte("brigade9.a.bcdefghijklmnopqrstuvwxyz\n"), 0o600); err != nil {

@@ -19,27 +19,13 @@ import (
 var program play.Program
 
 func TestMain(m *testing.M) {
-	code, err := runAll(m)
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "play:", err)
-		code = 1
-	}
-	os.Exit(code)
-}
-
-func runAll(m *testing.M) (code int, err error) {
-	dir, err := os.MkdirTemp("", "brigade-oracle-")
-	if err != nil {
-		return 1, fmt.Errorf("make folder: %w", err)
-	}
-	defer os.RemoveAll(dir)
-	if program.Path, err = binary.Find(dir); err != nil {
-		return 1, err
-	}
-	if program.Node, err = play.StartNode(program.Path, dir); err != nil {
-		return 1, err
-	}
-	return m.Run(), program.Node.Stop()
+	binary.Main(func(path, dir string) (code int, err error) {
+		program.Path = path
+		if program.Node, err = play.StartNode(path, dir); err != nil {
+			return 1, err
+		}
+		return m.Run(), program.Node.Stop()
+	})
 }
 
 // number reads a setting of the run.

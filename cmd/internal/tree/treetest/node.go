@@ -100,12 +100,10 @@ func (n *Node) WaitForNode() {
 // Eventually waits for a condition that no channel tells of.
 func (n *Node) Eventually(what string, is func() bool) {
 	n.T.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
 	over := time.After(Patience)
 	for !is() {
 		select {
-		case <-tick.C:
+		case <-time.After(10 * time.Millisecond): // unlike a ticker, this rests after a slow question too
 		case code := <-n.End:
 			n.End <- code
 			n.T.Fatalf("the node ended with %d before %s; it logged:\n%s", code, what, n.Log.String())
