@@ -15,13 +15,15 @@ BIN     := bin/brigade
 TOOLS   := bin/tools
 FIGURES := ^TestFigure
 TIMES   := bin/test-times
+# make lint has the checks of go vet.
+TEST    := go run ./test/times -file $(TIMES) -- -vet=off
 # Tests that drive the program in processes of its own. What they are made of is tested elsewhere under the race detector, which they
 # would only slow down; make race runs them with it.
 DRIVERS := ./test/chaos ./test/cluster ./test/deploy ./test/e2e ./test/install ./test/matrix ./test/oracle/play ./test/released
-# What only computes: packages that start no goroutine, and tests that measure in simulated time. The race detector finds nothing in them,
-# and makes them up to thirty times slower. A test that is renamed runs under it again.
-SERIAL    := ./cmd/internal/tree/allocs ./conf/... ./fsm ./notify ./tally ./transfer/listformat
-SIMULATED := ^(TestCeilingIsTakenBack|TestRequestsAreLimited|TestEachNodeIsCapped|TestSplitsCountOnce|TestListScansCountOnce|TestListingScales|TestEqualJobsShare|TestUnequalTasksShare|TestPrioritiesShare|TestTenJobsOneSlot|TestAbsenceEarnsNothing|TestListHugeDirectoryInBoundedMemory|TestLostKeyOfSplitIsFound|TestScansSplitCountOnce|TestLimitedJobHoldsNobodyUp|TestHangingRequestsHoldNoSlots|TestHangingStoreHoldsNoMemory|TestRefusedWritesHoldNoMemory)$$
+# Packages that start no goroutine, and tests named TestHeavy…, which compute for seconds, mostly in simulated time. The race detector would
+# make them up to thirty times slower.
+SERIAL  := ./cmd/internal/tree/allocs ./conf/... ./fsm ./notify ./tally ./transfer/listformat
+HEAVY   := ^TestHeavy
 
 # A tool is rebuilt only when the file that pins its version changes.
 tool_build = go -C $(1) build -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
@@ -58,21 +60,23 @@ test: go-check ## run all tests, under the race detector but for those that driv
 	@$(MAKE) --no-print-directory -j 2 -k test-driving test-computing test-packages; status=$$?; \
 	  go run ./test/times -file $(TIMES) -slowest 20; exit $$status
 
-quick: go-check ## run all tests that start no server, no program and no node, in a minute or two
-	@go test -timeout 5m -skip '$(SIMULATED)' $$(go list -test -f '{{.ImportPath}} {{join .Deps " "}}' ./... | \
-	  awk '$$1 ~ /\.test$$/ && $$1 !~ /\/(cluster|commit)\.test$$/ && !/brigade\/test\/(servers|binary|netlab)|treetest/ {sub(/\.test$$/, "", $$1); print $$1}')
+quick: go-check ## run all tests that start no server, no program and no node, in about a minute
+	@go test -vet=off -short -timeout 5m -skip '$(HEAVY)' $$(go list -test -f '{{.ImportPath}} {{join .Deps " "}}' ./... | \
+	  awk '$$1 ~ /\.test$$/ && $$1 !~ /\/(allocs|cluster|commit)\.test$$/ && !/brigade\/test\/(servers|binary|netlab)|treetest/ {sub(/\.test$$/, "", $$1); print $$1}')
 
 # Two at once, also where one fails: the first waits for most of its time, the others compute.
 .PHONY: test-driving test-packages test-computing
+# The program is linked once, into a folder that other users can read. Go's cache of test results does not know when it has changed.
 test-driving:
-	go run ./test/times -file $(TIMES) -- -p 2 -timeout 45m $(DRIVERS)
+	dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && chmod 755 "$$dir" && go build -ldflags=-w -o "$$dir/brigade" ./cmd/brigade && \
+	  BRIGADE_BIN=$${BRIGADE_BIN:-$$dir/brigade} $(TEST) -count 1 -p 2 -timeout 45m $(DRIVERS)
 
 test-packages:
-	CGO_ENABLED=1 go run ./test/times -file $(TIMES) -- -race -p 2 -timeout 40m -skip '$(SIMULATED)' $$(go list ./... | grep -vFx "$$(go list $(DRIVERS) $(SERIAL))")
+	CGO_ENABLED=1 $(TEST) -race -p 2 -timeout 40m -skip '$(HEAVY)' $$(go list ./... | grep -vFx "$$(go list $(DRIVERS) $(SERIAL))")
 
 test-computing:
-	go run ./test/times -file $(TIMES) -- -p 2 -timeout 20m $(SERIAL)
-	go run ./test/times -file $(TIMES) -- -p 2 -timeout 20m -run '$(SIMULATED)' ./scheduler ./transfer ./transfer/store/file
+	$(TEST) -p 2 -timeout 20m $(SERIAL)
+	$(TEST) -p 2 -timeout 20m -run '$(HEAVY)' $$(git grep --untracked -l '^func TestHeavy' -- '*_test.go' | sed 's,^,./,; s,/[^/]*$$,,' | sort -u)
 
 race: go-check $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob ## run the tests that drive the program under the race detector too
 	CGO_ENABLED=1 go test -race -p 2 -timeout 40m $(DRIVERS)
@@ -121,7 +125,7 @@ lint: go-check $(TOOLS)/golangci-lint cross ## check format, vet, linters, go.mo
 cross: go-check
 	@for p in linux/arm64 windows/amd64 darwin/arm64; do \
 	  echo "build $$p"; \
-	  GOOS=$${p%/*} GOARCH=$${p#*/} go build -o /dev/null ./cmd/brigade || exit 1; \
+	  GOOS=$${p%/*} GOARCH=$${p#*/} go build -ldflags='-s -w' -o /dev/null ./cmd/brigade || exit 1; \
 	done
 
 bench: build $(TOOLS)/rclone ## measure beside rclone, and others on PATH, on the same work; table in docs/performance.md, JSON in test/bench/RESULTS.json

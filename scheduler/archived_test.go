@@ -14,9 +14,9 @@ func (r *rig) submitAwaiting(id string) {
 	r.must(fsm.SubmitJob{ID: id, Nonce: nonceOf(id), Kind: "copy", Spec: []byte(`{"version":1}`), Limits: fsm.JobLimits{AwaitArchived: true}})
 }
 
-// TestArchivedObjectsAreAwaited: a pass whose archived objects are being restored is retried, ever more rarely, until they came
+// TestHeavyArchivedObjectsAreAwaited: a pass whose archived objects are being restored is retried, ever more rarely, until they came
 // or three days passed; nothing is held meanwhile.
-func TestArchivedObjectsAreAwaited(t *testing.T) {
+func TestHeavyArchivedObjectsAreAwaited(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		p := r.puppet("n", 1)
 		r.submitAwaiting("a")

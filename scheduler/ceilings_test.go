@@ -74,8 +74,8 @@ func (p *pacedRig) rate(when string) {
 	}
 }
 
-// TestRequestsAreLimited: wherever a limit of requests comes from, nodes that come, die and are led by another together keep to it and use it.
-func TestRequestsAreLimited(t *testing.T) {
+// TestHeavyRequestsAreLimited: wherever a limit of requests comes from, nodes that come, die and are led by another together keep to it and use it.
+func TestHeavyRequestsAreLimited(t *testing.T) {
 	table := []fsm.RateSlot{{Rate: requestRate}}
 	for name, test := range map[string]struct {
 		limits   fsm.JobLimits
@@ -125,8 +125,8 @@ func TestRequestsAreLimited(t *testing.T) {
 	}
 }
 
-// TestEachNodeIsCapped: a limit of each node is nobody's share.
-func TestEachNodeIsCapped(t *testing.T) {
+// TestHeavyEachNodeIsCapped: a limit of each node is nobody's share.
+func TestHeavyEachNodeIsCapped(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.must(fsm.SetSettings{Settings: map[string]string{fsm.SettingNodeRequests: "100"}})
 		p := newPacedRig(r, 100_000, fsm.JobLimits{})
@@ -147,8 +147,8 @@ func TestEachNodeIsCapped(t *testing.T) {
 	})
 }
 
-// TestCeilingIsTakenBack: tasks that were held to a limit go on without a break once it is off.
-func TestCeilingIsTakenBack(t *testing.T) {
+// TestHeavyCeilingIsTakenBack: tasks that were held to a limit go on without a break once it is off.
+func TestHeavyCeilingIsTakenBack(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		r.must(fsm.SetSettings{Settings: map[string]string{fsm.SettingRequests: "300"}})
 		p := newPacedRig(r, 100_000, fsm.JobLimits{})

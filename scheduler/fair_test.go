@@ -188,8 +188,8 @@ func (r *rig) cluster(m *mill, speed int64, slots ...int) (end func()) {
 	}
 }
 
-// TestEqualJobsShare: two equal jobs get the same bytes in every minute, on any number of slots.
-func TestEqualJobsShare(t *testing.T) {
+// TestHeavyEqualJobsShare: two equal jobs get the same bytes in every minute, on any number of slots.
+func TestHeavyEqualJobsShare(t *testing.T) {
 	for _, slots := range [][]int{{1}, {3}, {3, 2}, {1, 7}} {
 		t.Run(fmt.Sprint("slots ", slots), func(t *testing.T) {
 			bubble(t, func(t *testing.T, r *rig) {
@@ -208,8 +208,8 @@ func TestEqualJobsShare(t *testing.T) {
 	}
 }
 
-// TestUnequalTasksShare: jobs get the same bytes, whatever the sizes of their tasks and objects.
-func TestUnequalTasksShare(t *testing.T) {
+// TestHeavyUnequalTasksShare: jobs get the same bytes, whatever the sizes of their tasks and objects.
+func TestHeavyUnequalTasksShare(t *testing.T) {
 	for name, test := range map[string]struct {
 		a, b  load
 		slots []int
@@ -234,8 +234,8 @@ func TestUnequalTasksShare(t *testing.T) {
 	}
 }
 
-// TestAbsenceEarnsNothing: a job that comes later, or was paused for long, gets its half from then on and no more.
-func TestAbsenceEarnsNothing(t *testing.T) {
+// TestHeavyAbsenceEarnsNothing: a job that comes later, or was paused for long, gets its half from then on and no more.
+func TestHeavyAbsenceEarnsNothing(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		m := newMill(map[string]load{"a": {50000, 10, 5 * mib}, "b": {50000, 10, 5 * mib}})
 		end := r.cluster(m, 10*mib, 3)
@@ -257,8 +257,8 @@ func TestAbsenceEarnsNothing(t *testing.T) {
 	}, smallLimit)
 }
 
-// TestPrioritiesShare: the highest priority gets all that it can use; those that are equal share what is left.
-func TestPrioritiesShare(t *testing.T) {
+// TestHeavyPrioritiesShare: the highest priority gets all that it can use; those that are equal share what is left.
+func TestHeavyPrioritiesShare(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		m := newMill(map[string]load{"a": {50000, 10, 5 * mib}, "b": {50000, 10, 5 * mib}, "high": {1000, 10, 5 * mib}})
 		end := r.cluster(m, 10*mib, 3, 2)
@@ -333,8 +333,8 @@ func TestFasterNodesGetMore(t *testing.T) {
 	}
 }
 
-// TestTenJobsOneSlot: ten jobs of many tasks all end on one slot, whatever the limit of tasks outstanding.
-func TestTenJobsOneSlot(t *testing.T) {
+// TestHeavyTenJobsOneSlot: ten jobs of many tasks all end on one slot, whatever the limit of tasks outstanding.
+func TestHeavyTenJobsOneSlot(t *testing.T) {
 	for _, limit := range []int{1, 3, 2000} {
 		t.Run(fmt.Sprint("limit ", limit), func(t *testing.T) {
 			bubble(t, func(t *testing.T, r *rig) {

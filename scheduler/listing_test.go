@@ -163,10 +163,10 @@ func (l *listingRun) run(t *testing.T) {
 	}, func(c *LeaderConfig) { c.Node = "n0" })
 }
 
-// TestListingScales: four nodes list a flat prefix at least three times
+// TestHeavyListingScales: four nodes list a flat prefix at least three times
 // as fast as one, with few requests more than there are pages; a little less where names are unevenly spread. The full
 // size is for BRIGADE_CHAOS=1.
-func TestListingScales(t *testing.T) {
+func TestHeavyListingScales(t *testing.T) {
 	n, ratio, overhead := 200_000, 2.0, 1.6
 	if os.Getenv("BRIGADE_CHAOS") == "1" {
 		n, ratio, overhead = 1_000_000, 3.0, 1.10

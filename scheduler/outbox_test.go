@@ -195,8 +195,8 @@ func TestOutboxOfANewLeader(t *testing.T) {
 	}, with(m))
 }
 
-// TestOutboxGivesUp: what could not be told for days is nobody's news any more.
-func TestOutboxGivesUp(t *testing.T) {
+// TestHeavyOutboxGivesUp: what could not be told for days is nobody's news any more.
+func TestHeavyOutboxGivesUp(t *testing.T) {
 	m := &mouth{to: []string{"a"}}
 	m.set("a", errors.New("connection refused"))
 	bubble(t, func(t *testing.T, r *rig) {

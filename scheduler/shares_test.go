@@ -319,8 +319,8 @@ func TestSharesInTrouble(t *testing.T) {
 	}
 }
 
-// TestShareByTimetable: the limit comes and goes by the week of the leader's zone.
-func TestShareByTimetable(t *testing.T) {
+// TestHeavyShareByTimetable: the limit comes and goes by the week of the leader's zone.
+func TestHeavyShareByTimetable(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		now := time.Now()
 		minute := (int(now.Weekday())*24+now.Hour())*60 + now.Minute()

@@ -26,7 +26,7 @@ func TestCommandsDependDownwards(t *testing.T) {
 		"cmd/internal/importjob": 2, "cmd/internal/report": 2, "cmd/internal/node": 3, "cmd/internal/export": 2, "cmd/internal/convert": 2, "cmd/internal/ctl": 3, "cmd/internal/tree": 4, "cmd/brigade": 5, "cmd/internal/tree/treetest": 5,
 	}
 	for _, p := range packages(t) {
-		if !within(p.name(), "cmd") {
+		if !within(p.name(), "cmd") || len(p.GoFiles) == 0 {
 			continue
 		}
 		mine, known := rank[p.name()]

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -59,12 +60,16 @@ func withinAny(path string, trees ...string) bool {
 	return slices.ContainsFunc(trees, func(tree string) bool { return within(path, tree) })
 }
 
-func packages(t *testing.T) []*listed {
-	t.Helper()
+var goList = sync.OnceValues(func() ([]byte, error) {
 	cmd := exec.Command("go", "list", "-e", "-json=ImportPath,Dir,GoFiles,Imports", "./...")
 	cmd.Dir = ".."
 	cmd.Stderr = os.Stderr
-	out, err := cmd.Output()
+	return cmd.Output()
+})
+
+func packages(t *testing.T) []*listed {
+	t.Helper()
+	out, err := goList()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}

@@ -46,9 +46,9 @@ func runFree(t *testing.T, n *Node) time.Duration {
 	return time.Since(began)
 }
 
-// TestLimitedJobHoldsNobodyUp: a job without a limit keeps its speed beside one that waits for its bytes, which holds next
+// TestHeavyLimitedJobHoldsNobodyUp: a job without a limit keeps its speed beside one that waits for its bytes, which holds next
 // to no slots and memory of the node.
-func TestLimitedJobHoldsNobodyUp(t *testing.T) {
+func TestHeavyLimitedJobHoldsNobodyUp(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		src  *memStore

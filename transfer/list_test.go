@@ -38,9 +38,9 @@ func pack(t *testing.T, s Spool, text string) Text {
 	return SpoolText(s, name)
 }
 
-// TestListScansCountOnce works through lists in which some keys are not at the source, with scans that are split, yield, stop
+// TestHeavyListScansCountOnce works through lists in which some keys are not at the source, with scans that are split, yield, stop
 // and are taken over at random: every line is counted once.
-func TestListScansCountOnce(t *testing.T) {
+func TestHeavyListScansCountOnce(t *testing.T) {
 	splits := 0
 	for seed := range uint64(5) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// TestHangingRequestsHoldNoSlots: requests that get no answer keep no other job waiting for longer than a moment, whether the store
+// TestHeavyHangingRequestsHoldNoSlots: requests that get no answer keep no other job waiting for longer than a moment, whether the store
 // hangs as a whole or answers what it is asked to find out whether it does.
-func TestHangingRequestsHoldNoSlots(t *testing.T) {
+func TestHeavyHangingRequestsHoldNoSlots(t *testing.T) {
 	for name, hangs := range map[string]func(op string) bool{
 		"all":    func(string) bool { return true },
 		"writes": func(op string) bool { return op == "put" },

@@ -206,8 +206,8 @@ func TestOutageIsTold(t *testing.T) {
 	})
 }
 
-// TestHangingStoreHoldsNoMemory: what waits for an endpoint is not kept in memory, which other jobs need.
-func TestHangingStoreHoldsNoMemory(t *testing.T) {
+// TestHeavyHangingStoreHoldsNoMemory: what waits for an endpoint is not kept in memory, which other jobs need.
+func TestHeavyHangingStoreHoldsNoMemory(t *testing.T) {
 	t.Run("objects", func(t *testing.T) { holdsNoMemory(t, 14, 3<<20) })
 	t.Run("parts", func(t *testing.T) { holdsNoMemory(t, 2, 24<<20) })
 }

@@ -272,9 +272,9 @@ func newScanOracle(t *testing.T, seed uint64) *scanOracle {
 	return &scanOracle{n: b.n, job: b.job, rnd: rnd, seen: map[string]int{}}
 }
 
-// TestScansSplitCountOnce: whatever the names, and whenever and into however many parts a scan is asked to split, every key
+// TestHeavyScansSplitCountOnce: whatever the names, and whenever and into however many parts a scan is asked to split, every key
 // is counted once, also where splits are refused or their outcome is not known.
-func TestScansSplitCountOnce(t *testing.T) {
+func TestHeavyScansSplitCountOnce(t *testing.T) {
 	first := rand.Uint64()
 	t.Logf("seeds from %d", first)
 	splits := 0
@@ -294,8 +294,8 @@ func TestScansSplitCountOnce(t *testing.T) {
 	}
 }
 
-// TestLostKeyOfSplitIsFound: the test above finds a split that loses a key.
-func TestLostKeyOfSplitIsFound(t *testing.T) {
+// TestHeavyLostKeyOfSplitIsFound: the test above finds a split that loses a key.
+func TestHeavyLostKeyOfSplitIsFound(t *testing.T) {
 	found := 0
 	for seed := range uint64(6) {
 		synctest.Test(t, func(t *testing.T) {

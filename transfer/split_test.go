@@ -185,9 +185,9 @@ func (b *splitBench) run() {
 	}
 }
 
-// TestSplitsCountOnce splits ranges and lists, and what cuts them, at random points: every key is counted once, with digests that
+// TestHeavySplitsCountOnce splits ranges and lists, and what cuts them, at random points: every key is counted once, with digests that
 // agree, whatever becomes of the splits.
-func TestSplitsCountOnce(t *testing.T) {
+func TestHeavySplitsCountOnce(t *testing.T) {
 	total := map[Kind]int{}
 	for seed := range uint64(8) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -226,7 +226,7 @@ func TestSplitsCountOnce(t *testing.T) {
 		})
 	}
 	t.Logf("splits: %v", total)
-	for _, kind := range []Kind{Range, List} { // scans: TestScansSplitCountOnce
+	for _, kind := range []Kind{Range, List} { // scans: TestHeavyScansSplitCountOnce
 		if total[kind] == 0 {
 			t.Errorf("no %s task was split", kind)
 		}

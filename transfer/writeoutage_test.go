@@ -132,8 +132,8 @@ func TestSharedPartsOfOutagesEnd(t *testing.T) {
 	}
 }
 
-// TestRefusedWritesHoldNoMemory: what waits until a store takes writes again is not kept in memory, which other jobs need.
-func TestRefusedWritesHoldNoMemory(t *testing.T) {
+// TestHeavyRefusedWritesHoldNoMemory: what waits until a store takes writes again is not kept in memory, which other jobs need.
+func TestHeavyRefusedWritesHoldNoMemory(t *testing.T) {
 	for operation, shape := range map[string]struct{ objects, size int }{"put": {40, 512 << 10}, "part": {2, 12 << 20}} {
 		t.Run(operation, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

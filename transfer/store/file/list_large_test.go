@@ -140,7 +140,7 @@ func heapPeak(f func()) uint64 {
 	return peak - base
 }
 
-func TestListHugeDirectoryInBoundedMemory(t *testing.T) {
+func TestHeavyListHugeDirectoryInBoundedMemory(t *testing.T) {
 	const files, perInode, bound = 200_000, 50_000, 24 << 20
 	dir := t.TempDir()
 	pad := strings.Repeat("p", 200) // all names together take 45 MiB
