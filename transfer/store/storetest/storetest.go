@@ -64,6 +64,9 @@ type check struct {
 // are listed at the end with the reason. Where BRIGADE_CONFORMANCE names a file, a line is added to it for each case.
 func Run(t *testing.T, open func(t *testing.T) Harness) {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("the conformance suite takes seconds for each store")
+	}
 	l := newLedger(t)
 	for _, c := range slices.Concat(objectChecks(), listChecks(), writeChecks(), multipartChecks(), otherChecks(), detailChecks(), fidelityChecks()) {
 		t.Run(c.name, func(t *testing.T) {
