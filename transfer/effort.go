@@ -67,10 +67,10 @@ func (m *multipart) effort() Effort {
 	if err != nil {
 		return Effort{Reads: 1} // it fails there
 	}
-	const framing = 3 // open uploads are listed, one is created, and completed
+	const framing = 4 // the clock is read, open uploads are listed, one is created, and completed
 	e := Effort{Reads: 1, Writes: int64(plan.n) + framing, Parts: int64(plan.n)}
 	if m.by == nil {
-		e.Reads, e.Bytes, e.Buffer = 1+e.Parts, plan.size, plan.part
+		e.Reads, e.Bytes, e.Buffer = 1+e.Parts, plan.size, min(plan.part, plan.size)
 	}
 	return e
 }
