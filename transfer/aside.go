@@ -190,7 +190,10 @@ func (p *pipeline) toTrash(ctx context.Context, listed *store.Object) (folder st
 	case err != nil || why != "":
 		return "", false, why, err
 	case now == nil:
-		return p.savedEarlier(ctx, trash, listed.Key), true, "", nil
+		if folder = p.savedEarlier(ctx, trash, listed.Key); folder == "" && trash != p.job.BackupDir {
+			folder = p.savedEarlier(ctx, p.job.BackupDir, listed.Key) // it was the trash until an edit named one
+		}
+		return folder, true, "", nil
 	}
 	folder, err = p.setAside(ctx, trash, now)
 	return folder, false, "", err

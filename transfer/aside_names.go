@@ -52,12 +52,20 @@ func originalOf(key string) (original string, ok bool) {
 	return key[at[1]:], true
 }
 
+// IsSaved reports whether a key or slash-separated path lies in a folder that a pass saved objects into.
+func IsSaved(key string) bool {
+	_, saved := originalOf(key)
+	return saved
+}
+
 // isAside reports whether a key is in the job's trash or backup folder, or was saved by any job: a run that forgets to name the folder must not
 // delete what it holds.
 func (job *Job) isAside(key string) bool {
-	_, saved := originalOf(key)
-	return saved || job.Filter.reserves(key)
+	return IsSaved(key) || job.Filter.reserves(key)
 }
+
+// ReservedKey is the reason in the record of a source object that Filter.Reserved left out.
+const ReservedKey = "its place at the destination is the job's trash or backup folder"
 
 // reserves reports whether a key is in the job's trash or backup folder.
 func (f *Filter) reserves(key string) bool {

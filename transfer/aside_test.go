@@ -220,3 +220,19 @@ func TestAsideLeavesNoUpload(t *testing.T) {
 		t.Error(left)
 	}
 }
+
+// TestTrashChangedDuringThePass: what the task's last holder deleted counts as deleted, whichever trash the job had then.
+func TestTrashChangedDuringThePass(t *testing.T) {
+	for former, reason := range map[string]string{"old/": SavedMark + "old/", "bin/": "no copy is in trash/"} {
+		d := newAsideBench(t, newMemStore())
+		task := d.planned()
+		d.dst.set(d.job.asideFolder(former, 1)+"b", d.dst.data("b"))
+		d.dst.remove("b")
+		task.Takeover = true
+		d.apply(task)
+		d.said("b", Deleted, reason)
+		if d.totals.Deleted != 1 {
+			t.Errorf("%s: %+v", former, d.totals)
+		}
+	}
+}

@@ -63,6 +63,8 @@ func (job *Job) held(dst *store.Object, v Verdict, done *settled) int64 {
 	switch {
 	case job.Deletes == nil || done.counts.Copied+done.counts.Skipped == 0:
 		return 0
+	case done.record.Recovered && done.record.SavedIn() != "": // the backup shows what an earlier holder overwrote
+		return 1
 	case dst == nil && v != Equal && v != Differs: // a list tells of some only that they differ
 		return 0
 	case dst != nil && job.writtenThisPass(dst):
@@ -216,8 +218,11 @@ func (p *pipeline) remove(ctx context.Context, listed *store.Object) (*settled, 
 	case err != nil:
 		r.Outcome, r.Class, r.Reason = Kept, string(store.ClassOf(err)), "not deleted: "+err.Error()
 		s.counts.Undeleted = 1
-	case gone && (!asked || p.job.trash() != "" && saved == ""):
+	case gone && !asked:
 		r.Outcome, r.Reason = Kept, "somebody else has deleted it"
+	case gone && p.job.trash() != "" && saved == "":
+		r.Outcome, r.Reason = Deleted, "not at the source; no copy is in "+p.job.trash()+": it went before the job had that trash, or somebody else deleted it"
+		s.counts.Deleted = 1
 	case why != "":
 		r.Outcome, r.Reason = Kept, why
 		if p.task.Spares != "" {

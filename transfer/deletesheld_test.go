@@ -3,6 +3,7 @@ package transfer
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -23,5 +24,20 @@ func TestShareIsOfWhatWasThere(t *testing.T) {
 				t.Errorf("the destination held 3 objects besides the one to be deleted: %+v", c)
 			}
 		})
+	}
+}
+
+// TestShareAfterTakeover: a backup proves that the destination held an object before the task's last holder overwrote it.
+func TestShareAfterTakeover(t *testing.T) {
+	d := newAsideBench(t, newMemStore())
+	d.apply(&Task{ID: 800, Kind: Scan})
+	d.put(d.dst, d.job.asideFolder("old/", 1)+"z")
+	later := d.job.PassStart.Add(time.Minute)
+	d.dst.set("z", []byte("new"), func(o *store.Object) { o.ModTime, o.Written = later, later })
+	task := d.todo[0]
+	task.Takeover = true
+	d.apply(&task)
+	if c := d.totals; c.Recovered != 1 || c.Held != 1 {
+		t.Errorf("%+v", c)
 	}
 }

@@ -66,16 +66,22 @@ func (f *Filter) tooNew(o *store.Object) string {
 }
 
 // keyReason is Reason as far as the key alone tells.
-func (f *Filter) keyReason(key string) (reason string) {
+func (f *Filter) keyReason(key string) string {
 	if store.IsTemporary(key) {
 		return "Brigade's temporary file"
 	}
 	if f == nil {
 		return ""
 	}
-	if f.reserves(key) {
-		return "its place at the destination is the job's trash or backup folder"
+	reason := f.patternReason(key)
+	if reason == "" && f.reserves(key) {
+		return ReservedKey
 	}
+	return reason
+}
+
+// patternReason is Reason as far as Include and Exclude tell.
+func (f *Filter) patternReason(key string) (reason string) {
 	for i, p := range f.Exclude {
 		if f.used.lacks(i) || reason == "" {
 			if matches(p, key) {

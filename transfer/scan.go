@@ -435,6 +435,8 @@ type Preview struct {
 	Archived bool   // the source has to restore it before it can be read
 	Name     string // what the source calls it
 	Effort   Effort
+	Present  bool   // both sides have the key
+	Doomed   bool   // an extra object that the job is to delete, if the bounds of the pass allow
 	SavedIn  string // the trash or backup folder that would get what stands at the destination; "" for none
 }
 
@@ -444,14 +446,14 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 			r := t.extraRecord(p.dst).record
 			v := Preview{Key: p.dst.Key, Size: p.dst.Size, Action: "extra", Reason: cmp.Or(r.Reason, "not at the source")}
 			if r.Doomed() {
-				v.SavedIn = t.job.trash()
+				v.Doomed, v.SavedIn = true, t.job.trash()
 			}
 			return visit(v)
 		}
 		return nil
 	}
 	l := t.look(p)
-	v := Preview{Key: p.src.Key, Size: p.src.Size, Action: "copy", Reason: l.reason, Archived: p.src.Archived, Name: p.src.Name()}
+	v := Preview{Key: p.src.Key, Size: p.src.Size, Action: "copy", Reason: l.reason, Archived: p.src.Archived, Name: p.src.Name(), Present: p.dst != nil}
 	if l.reason != "" {
 		v.Action = "filter"
 		return visit(v)
