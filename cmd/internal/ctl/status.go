@@ -242,7 +242,11 @@ func standstills(jobs []api.Job) (lines []string) {
 // settledLines say how far both sides are in step, and what the next pass takes. Whoever switches over goes by them.
 func settledLines(j *api.Job) (lines [][2]string) {
 	if j.InStepSince != nil {
-		lines = append(lines, [2]string{"in step", "since " + j.InStepSince.Format(time.RFC3339) + ": the destination has what the source had then"})
+		text := "since " + j.InStepSince.Format(time.RFC3339) + ": the destination has what the source had then"
+		if j.Objects.Filtered > 0 { // these may be missing there, or differ
+			text += ", except what is filtered"
+		}
+		lines = append(lines, [2]string{"in step", text})
 	}
 	if j.NextPassSeconds == nil {
 		return lines

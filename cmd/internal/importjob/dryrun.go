@@ -22,16 +22,18 @@ type Plan struct {
 	Objects plannedObjects `json:"objects"`
 	Bytes   plannedBytes   `json:"bytes"`
 	First   []plannedKey   `json:"first"` // keys that would be copied, at most maxPlanned
+	Delete  Deletions      `json:"delete,omitzero"`
 }
 
 type plannedObjects struct {
-	Listed int64 `json:"listed"`
-	Copy   int64 `json:"copy"`
-	Skip   int64 `json:"skip"`
-	Filter int64 `json:"filter"`
-	Extra  int64 `json:"extra"`
-	Newer  int64 `json:"newer,omitempty"` // of Filter: newer at the destination, and different
-	Saved  int64 `json:"saved,omitempty"` // of Copy and Extra: what stands there would go to the trash or backup folder
+	Listed   int64 `json:"listed"`
+	Copy     int64 `json:"copy"`
+	Skip     int64 `json:"skip"`
+	Filter   int64 `json:"filter"`
+	Extra    int64 `json:"extra"`
+	Newer    int64 `json:"newer,omitempty"`    // of Filter: newer at the destination, and different
+	Reserved int64 `json:"reserved,omitempty"` // of Filter: would land in the trash or backup folder
+	Saved    int64 `json:"saved,omitempty"`    // of Copy and Extra: what stands there would go to the trash or backup folder
 }
 
 type plannedBytes struct {
@@ -53,6 +55,8 @@ func (a *app) preview(ctx context.Context, f *importFlags, job *conf.Job, ends j
 	if err := a.survey(ctx, f, job, ends, p.add); err != nil {
 		return err
 	}
+	p.Delete.decide(job.Delete)
+	p.Objects.Saved += p.Delete.saved()
 	if f.json {
 		return term.NewEncoder(a.Out).Encode(p)
 	}
@@ -97,11 +101,15 @@ func (a *app) surveyThen(
 
 // add counts one key.
 func (p *Plan) add(k transfer.Preview) error {
-	if k.SavedIn != "" {
+	p.Delete.visit(k)
+	if k.SavedIn != "" && !k.Doomed {
 		p.Objects.Saved++
 	}
-	if k.Reason == transfer.KeptNewer {
+	switch k.Reason {
+	case transfer.KeptNewer:
 		p.Objects.Newer++
+	case transfer.ReservedKey:
+		p.Objects.Reserved++
 	}
 	if k.Action == "extra" {
 		p.Objects.Extra++
@@ -139,6 +147,10 @@ func (p *Plan) write(out *term.Printer, kind string) error {
 	if n := p.Objects.Newer; n > 0 {
 		out.Line("%s of those left out would be kept: newer at the destination, and different", humanize.Comma(n))
 	}
+	if n := p.Objects.Reserved; n > 0 {
+		out.Line("%s of those left out would land in the trash or backup folder; name another folder to have them copied", humanize.Comma(n))
+	}
+	p.Delete.write(out)
 	if n := p.Objects.Saved; n > 0 {
 		out.Line("%s would be saved before being overwritten or deleted", term.Count(n, "object", "objects"))
 	}

@@ -20,6 +20,8 @@ const (
 	mostSameNames = 10
 	longestKey    = 1024 // bytes, of the names in buckets
 	longestName   = 255  // bytes, of one name in a folder
+
+	savedFirst = "saved first in "
 )
 
 // Forecast is what a job would do, and what that takes.
@@ -36,6 +38,8 @@ type Forecast struct {
 	Archived Portion          `json:"archived"` // of those to copy: have to be restored first
 	Why      map[string]int64 `json:"why"`      // of copies, of what is left out and refused
 	Sizes    []Below          `json:"sizes"`    // of what would be copied
+	// Delete is the part of Extra that the job is to delete.
+	Delete Deletions `json:"delete,omitzero"`
 	// SameNames are names that differ in case only: a destination that ignores it keeps one of them.
 	SameNames struct {
 		Count int64      `json:"count"`
@@ -76,6 +80,7 @@ type forecaster struct {
 	Forecast
 	capacity capacity
 	task     fsm.TaskSpec
+	deletes  fsm.DeleteSpec
 	load     load
 	probe    probe
 	toFiles  bool            // the destination is a folder
@@ -86,7 +91,7 @@ type forecaster struct {
 func newForecaster(j *conf.Job, source, destination string, c capacity) *forecaster {
 	isFolder := func(url string) bool { return strings.HasPrefix(url, "file:") }
 	f := &forecaster{Forecast: Forecast{ID: j.ID, Why: map[string]int64{}}, ofFiles: isFolder(source), toFiles: isFolder(destination), names: sorting.New(sorting.DefaultLimit)}
-	f.Type, f.task, f.capacity = j.Type, j.Task, c
+	f.Type, f.task, f.deletes, f.capacity = j.Type, j.Task, j.Delete, c
 	for _, below := range []int64{1, 4 << 10, 64 << 10, 1 << 20, 16 << 20, 256 << 20, 4 << 30, 0} {
 		f.Sizes = append(f.Sizes, Below{Below: below})
 	}
@@ -95,8 +100,9 @@ func newForecaster(j *conf.Job, source, destination string, c capacity) *forecas
 
 // add takes one key.
 func (f *forecaster) add(k transfer.Preview) error {
-	if k.SavedIn != "" {
-		f.because("saved first in " + k.SavedIn)
+	f.Delete.visit(k)
+	if k.SavedIn != "" && !k.Doomed {
+		f.because(savedFirst + k.SavedIn)
 	}
 	if k.Action == "extra" {
 		f.Extra.add(k.Size)
@@ -183,6 +189,10 @@ func (f *forecaster) end(ctx context.Context) error {
 			same = append(same, string(name))
 		}
 		sorted.Take()
+	}
+	f.Delete.decide(f.deletes)
+	if n := f.Delete.saved(); n > 0 {
+		f.Why[savedFirst+f.Delete.trash] += n
 	}
 	f.countRequests()
 	f.estimate()

@@ -183,6 +183,7 @@ func (f *Forecast) Print(p *term.Printer) error {
 			p.Line("  %12s  %s", humanize.Comma(f.Why[why]), term.Printable(why))
 		}
 	}
+	f.Delete.write(p)
 	f.writeSizes(p)
 	if f.SameNames.Count > 0 {
 		p.Line("%s in case only; a destination that ignores case keeps one of each:", term.Count(f.SameNames.Count, "name differs", "names differ"))

@@ -14,7 +14,7 @@ type KeepFlags struct{ flags *pflag.FlagSet }
 // Register gives a command the flags.
 func (k *KeepFlags) Register(cmd *cobra.Command) {
 	k.flags = cmd.Flags()
-	k.flags.String("delete", "", "delete at DST what SRC has no more, 1000 objects or 1% at most; =plan only says what would go")
+	k.flags.String("delete", "", "delete at DST what SRC has no more, 1000 objects or 1% at most; =plan copies, and lists what would go")
 	k.flags.Lookup("delete").NoOptDefVal = conf.DeleteApply
 	k.flags.String("trash", "", "with --delete: move objects to this `FOLDER` below DST instead")
 	k.flags.Bool("update", false, "keep objects that are newer at DST")

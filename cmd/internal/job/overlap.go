@@ -1,6 +1,7 @@
 package job
 
 import (
+	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -8,10 +9,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/azblob"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
+
+var errSourceInside = errors.New("lies inside the destination")
 
 // overlap reports a source inside the destination, the reverse, or both the same: a copy would meet its own output.
 func overlap(src, dst store.Location) error {
@@ -28,12 +33,24 @@ func overlap(src, dst store.Location) error {
 	return overlapError(src.Plain(), dst.Plain(), within(src.Path, dst.Path), within(dst.Path, src.Path))
 }
 
+// restores reports whether a job whose source lies inside its destination copies saved objects back. It cannot meet its own output: the folder of a
+// pass has a unique name, which no key saved in it contains. With deletes it would remove all that the pass did not save.
+func restores(job *conf.Job, s Sides) bool {
+	saved := func(at store.Location) bool {
+		if at.Scheme == "file" {
+			at.Path = filepath.ToSlash(store.ResolvePath(nativePath(at.Path)))
+		}
+		return transfer.IsSaved(at.Path + "/")
+	}
+	return job.Delete.Mode == "" && saved(s.Source.At) && !saved(s.Destination.At) && !transfer.IsSaved(job.BackupDir)
+}
+
 func overlapError(src, dst string, srcInDst, dstInSrc bool) error {
 	switch {
 	case srcInDst && dstInSrc:
 		return fmt.Errorf("source and destination are the same place: %s and %s", src, dst)
 	case srcInDst:
-		return fmt.Errorf("the source %s lies inside the destination %s", src, dst)
+		return fmt.Errorf("the source %s %w %s", src, errSourceInside, dst)
 	case dstInSrc:
 		return fmt.Errorf("the destination %s lies inside the source %s", dst, src)
 	}

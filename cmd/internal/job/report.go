@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // Report is all that the end of a run has to tell.
@@ -96,8 +97,8 @@ func (r *Report) headline() string {
 		return pass + " done, " + r.verdict()
 	case c.Found == 0 && r.Job.Tasks.Failed == 0:
 		return pass + " done, nothing matched: the source has no objects"
-	case r.Evidence != nil && r.Evidence.Newer.Count > 0 && r.Job.State != fsm.Failed && c.Failed+r.Job.Tasks.Failed == 0:
-		return pass + " done, but " + term.Count(r.Evidence.Newer.Count, "object differs", "objects differ") + " from the source: newer at the destination, and kept"
+	case r.caveats() != "" && r.Job.State != fsm.Failed && c.Failed+r.Job.Tasks.Failed == 0:
+		return pass + " done, but " + r.caveats()
 	case c.Filtered == c.Found && r.Job.Tasks.Failed == 0:
 		return pass + " done, nothing matched: all " + term.Count(c.Filtered, "object was", "objects were") + " left out"
 	case c.Failed > 0 || r.Job.Tasks.Failed > 0:
@@ -116,6 +117,24 @@ func (r *Report) headline() string {
 		return pass + " done, nothing to do: all " + n(c.Skipped) + " objects were there already"
 	}
 	return pass + " done, every object is accounted for"
+}
+
+// caveats words where a pass left the destination unlike the source though nothing failed and no filter said so; "" for nowhere.
+func (r *Report) caveats() string {
+	if r.Evidence == nil {
+		return ""
+	}
+	var parts []string
+	if n := r.Evidence.Newer.Count; n > 0 {
+		parts = append(parts, term.Count(n, "object differs", "objects differ")+" from the source: newer at the destination, and kept")
+	}
+	if n := r.Evidence.Filtered[transfer.ReservedKey]; n > 0 {
+		parts = append(parts, term.Count(n, "object was", "objects were")+" not copied: the source has a folder named like the trash or backup folder")
+	}
+	if n := r.Job.Objects.Deleted; n > 0 && len(parts) > 0 {
+		parts = append(parts, term.Count(n, "object was", "objects were")+" deleted at the destination")
+	}
+	return strings.Join(parts, "; ")
 }
 
 // verdict words what a verify job found.
