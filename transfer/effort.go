@@ -10,6 +10,7 @@ import (
 type Effort struct {
 	Reads  int64 // requests to the source
 	Looks  int64 // requests that read at the destination
+	Beside int64 // of Looks: those that run beside a request to the source, and take no time of their own
 	Writes int64 // all other requests to the destination
 	Bytes  int64 // read from the source by a node
 	Parts  int64 // that can be under way side by side; 0 for an object that goes whole
@@ -80,7 +81,7 @@ func (t *taskRun) verifyEffort(src *store.Object) Effort {
 	switch how := t.job.howVerified(src.Key); {
 	case how == verifyReread:
 		n := int64(t.n.rangesOf(src).n)
-		return Effort{Reads: 1 + n, Looks: 1 + n, Bytes: src.Size, Parts: n}
+		return Effort{Reads: 1 + n, Looks: 1 + n, Beside: n, Bytes: src.Size, Parts: n}
 	case how == verifyChecksum && !t.job.sampling():
 		return Effort{Reads: 2, Looks: 1, Bytes: src.Size}
 	}

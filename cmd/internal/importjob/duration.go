@@ -46,9 +46,9 @@ func (l *load) add(e transfer.Effort, c capacity) {
 		buffered = max(0, share-slot) * float64(max(1, e.Parts))
 	}
 	l.source += float64(e.Reads)*slot + buffered
-	l.destination += float64(e.Looks+e.Writes)*slot + buffered
+	l.destination += float64(e.Looks-e.Beside+e.Writes)*slot + buffered
 	beside := max(0, e.Parts-1)
-	l.chain = max(l.chain, max(0, e.Reads-beside)+e.Looks+e.Writes-beside)
+	l.chain = max(l.chain, max(0, e.Reads-beside)+e.Looks-e.Beside+max(0, e.Writes-beside))
 }
 
 // countRequests adds the listings to what the keys need. A folder takes no requests.

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -131,6 +132,9 @@ func (d *jobSpecs) prove(ctx context.Context, j *fsm.Job, read *atomic.Int64) (s
 		if from = page.Continue; from == "" {
 			break
 		}
+	}
+	if w, err := d.work(j); err != nil || listingOf(w.job, true) != listingOf(j, true) {
+		return nil, false, cmp.Or[error](err, api.StaleToken()) // those were the records of a later pass
 	}
 	if err := records.State(ctx, &about); err != nil {
 		return nil, false, err
