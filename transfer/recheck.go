@@ -165,13 +165,15 @@ func (c *Recheck) compareTold(r *Record, want store.Checksums, o *store.Object) 
 	switch {
 	case o.Kind == store.KindSkipped:
 		return FoundDiffers, "it is no object: " + o.Reason
+	case o.Kind == store.KindSymlink:
+		return compareSums(want, sumsOf(strongestOf(want), []byte(o.Target)))
+	case r.ofLink(want): // a bucket keeps it as an object of its target's length
 	case o.Size != r.Size:
 		return FoundDiffers, fmt.Sprintf("%d bytes, the record has %d", o.Size, r.Size)
 	case o.Size == 0:
 		return FoundEqual, "size"
-	case o.Kind == store.KindSymlink:
-		return compareSums(want, sumsOf(strongestOf(want), []byte(o.Target)))
-	case c.Reread:
+	}
+	if c.Reread {
 		return "", ""
 	}
 	if found, by := compareSums(want, o.Sums); found != "" {
@@ -192,6 +194,15 @@ func compareSums(want, have store.Checksums) (Finding, string) {
 	default:
 		return FoundDiffers, "another " + by + " than was recorded"
 	}
+}
+
+// ofLink reports whether a record is that of a symbolic link: it has no size, and the checksum of its target.
+func (r *Record) ofLink(sums store.Checksums) bool {
+	if r.Size != 0 {
+		return false
+	}
+	empty, known, _ := sums.Match(sumsOf(strongestOf(sums), nil))
+	return known && !empty
 }
 
 // sameETag reports whether an object has the ETag that the pass saw at the destination.

@@ -160,6 +160,9 @@ func (t *taskRun) record(o *store.Object) Record {
 		Node: t.n.Name, Nonce: t.job.Nonce, At: t.n.Now().UTC().Truncate(time.Millisecond),
 	}
 	r.SetKey(o.Key)
+	if o.Kind == store.KindSymlink { // its content is where it points
+		r.Sums = sumsOf(wanted{crc64: true}, []byte(o.Target)).Hex()
+	}
 	return r
 }
 

@@ -3,6 +3,8 @@ package e2e_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -64,5 +66,35 @@ func TestRecheck(t *testing.T) {
 				t.Errorf("%s %s: -want +got:\n%s", filepath.Base(file), flag, diff)
 			}
 		}
+	}
+
+	run.env = append(src.env("SRC"), dst.env("DST")...)
+	run.run(t, "import", src.location(""), dst.location(""), "--id", "photos").want(t, 0)
+	if _, err := dst.read(t, "expired"); err != nil {
+		t.Errorf("the next pass did not bring back what the bucket had removed: %v", err)
+	}
+}
+
+// TestRecheckOfLinks: a link has no size to go by, and in a bucket another one than on a disk.
+func TestRecheckOfLinks(t *testing.T) {
+	t.Parallel()
+	b := newBucket(t)
+	for _, dst := range []string{t.TempDir(), b.location("")} {
+		src, file := t.TempDir(), filepath.Join(t.TempDir(), "report.csv")
+		run := command{env: b.env("DST")}
+		pass := func(target string) {
+			link := filepath.Join(src, "link")
+			if err := errors.Join(os.RemoveAll(link), os.Symlink(target, link)); err != nil {
+				t.Fatal(err)
+			}
+			run.run(t, "import", "file://"+src+"?links=keep", dst, "--id", "links").want(t, 0)
+		}
+		for range 2 { // copied, then skipped
+			pass("here")
+			run.run(t, "ctl", "report", "links", "--state-dir", run.state, "-o", file).want(t, 0)
+			run.run(t, "verify-report", file, "--against", dst, "--reread").want(t, 0)
+		}
+		pass("away")
+		run.run(t, "verify-report", file, "--against", dst).want(t, 4)
 	}
 }

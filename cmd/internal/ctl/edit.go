@@ -49,6 +49,7 @@ Where a change is refused, or somebody else changed the job meanwhile, the text 
 		},
 	}
 	cmd.Flags().StringArrayVar(&set, "set", nil, "a key of the job, as key=value; may be repeated")
+	term.CompleteFlag(cmd, "set", job.CompleteJobKeys)
 	cmd.Flags().StringVarP(&file, "file", "f", "", "job file to take the place of the configuration")
 	return cmd
 }

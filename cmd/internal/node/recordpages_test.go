@@ -383,6 +383,10 @@ type alone struct{}
 func (alone) Leader() string                         { return "node-1" }
 func (alone) Machines(context.Context) []api.Machine { return nil }
 
+type readyLeader struct{ api.Leader }
+
+func (readyLeader) Ready(context.Context) error { return nil }
+
 // TestErrorsOfRangesGivenUp asks the API of a node, with a state in which a key failed and the rest of its range was given up:
 // a range is shown, but is no key of a key list.
 func TestErrorsOfRangesGivenUp(t *testing.T) {
@@ -411,7 +415,7 @@ func TestErrorsOfRangesGivenUp(t *testing.T) {
 	}
 	server := httptest.NewServer(api.New(api.Config{
 		Node: "node-1", Token: token, State: b.specs.machine, Jobs: b.specs, Members: alone{}, Logger: slog.New(slog.DiscardHandler),
-		Leader: struct{ api.Leader }{}, Control: struct{ api.Control }{}, // nobody asks for them
+		Leader: readyLeader{}, Control: struct{ api.Control }{}, // nobody asks for more
 	}).Handler())
 	t.Cleanup(server.Close)
 	c, err := api.NewClient(server.URL, token)
