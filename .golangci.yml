@@ -15,9 +15,11 @@ linters:
     - gocritic
     - govet
     - ineffassign
+    - lll
     - misspell
     - revive
     - staticcheck
+    - unparam
     - unused
   settings:
     errcheck:
@@ -52,6 +54,8 @@ linters:
       enable:
         - nilness
         - unusedwrite
+    lll:
+      line-length: 180 # aim for 140; the rest is for rows of tables and whole messages
     revive:
       rules:
         - name: blank-imports
@@ -118,6 +122,9 @@ linters:
       - linters: [forbidigo]
         text: (only cmd ends|end the process in cmd)
         path: ^(cmd|test)/|_test\.go$
+      # A test that passes the same value each time still says what it tests.
+      - linters: [unparam]
+        path: _test\.go$|^test/
       # In tests, clean-up may fail: the assertion that matters came before.
       - linters: [errcheck]
         path: _test\.go$|^test/|/treetest/

@@ -97,6 +97,7 @@ func sizeOf(least, most uint64) func(string) bool {
 	}
 }
 
+//nolint:unparam // both bounds stand in the tables, beside the text that names them
 func durationOf(least, most time.Duration) func(string) bool {
 	return func(v string) bool {
 		d, err := time.ParseDuration(v)

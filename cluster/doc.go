@@ -1,4 +1,5 @@
-// Package cluster keeps a node's part of the cluster: the raft log and the state machine fed from it, the members and the
-// port between them, the data directory, the spool of segments, and the key that all secrets come from. It knows neither
-// jobs nor tasks.
+// Package cluster makes a process a member of a cluster. It runs Raft and gossip, carries calls between nodes, and owns the
+// data directory, the spool of segments and the cluster key.
+//
+// It replicates any state machine it is given, and knows nothing of jobs or tasks. See DESIGN.md.
 package cluster

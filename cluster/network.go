@@ -351,9 +351,6 @@ func (n *Node) Members() []Member {
 	return n.net.table.all()
 }
 
-// MembersChanged is closed by the next change of Members.
-func (n *Node) MembersChanged() <-chan struct{} { return n.net.table.wait() }
-
 // Quorate tells whether as many voters are alive, in gossip's opinion, as it takes to lead: without them nothing can be
 // written. A cluster of one always is.
 func (n *Node) Quorate() bool {

@@ -1,6 +1,6 @@
-// Package metrics makes what a node knows of itself and of its cluster readable for Prometheus.
+// Package metrics exports the metrics of a node and its cluster to Prometheus.
 //
-// Each node has a registry of its own. What is counted while it happens, such as requests to stores, Metrics is told through
-// the interfaces of the packages that do it; what is known anyway, such as the jobs, is read when somebody asks. Labels hold
-// neither keys nor secrets nor whole URLs, and there are bounds on how many values each has.
+// Each node has its own registry. Events, such as requests to stores, are counted through the observer interfaces of other
+// packages. State, such as the jobs, is read at scrape time. Labels never hold keys, secrets or whole URLs, and their
+// cardinality is bounded.
 package metrics

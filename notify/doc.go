@@ -1,3 +1,3 @@
-// Package notify tells people what they must know: it makes messages of notices, in English and Chinese, and sends them by mail
-// and to webhooks. It knows nothing of clusters; what to tell, when, and to whom is decided by its caller.
+// Package notify renders notices in English and Chinese, and sends them by mail and to webhooks. The caller decides what to
+// send, when, and to whom.
 package notify

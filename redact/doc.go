@@ -1,3 +1,3 @@
-// Package redact hides secrets in texts that others wrote. Servers repeat what they were sent, tokens and signatures among it, and spell it as
-// their answers want it: with escapes of JSON, XML or URLs, some of them doubled, or in base64. What they say is shown to whoever sees a job.
+// Package redact removes secrets from text written by others. Servers echo tokens and signatures in their errors, which anyone
+// who can see the job may read. An echo may be in base64, or escaped for JSON, XML or URLs, even twice.
 package redact

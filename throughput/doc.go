@@ -1,6 +1,6 @@
-// Package throughput remembers how much a node moved, and when: for each job and each endpoint a bounded ring of counts in
-// steps of time, fine for what is recent and coarse for what is long ago. It has no clock and no goroutine of its own.
+// Package throughput keeps a history of how much a node moved. Each job and endpoint has a ring of counters, fine-grained for
+// the recent past and coarser further back. It has no clock or goroutine of its own.
 //
-// Memory is fixed: a series takes at most SeriesBytes, a Book holds at most MaxJobs and MaxEndpoints of them, which is under
-// 9 MiB in all. What is kept are counts, not rates, so that steps can be added up without a loss.
+// Memory is bounded: a series takes at most SeriesBytes, and a Book holds at most MaxJobs plus MaxEndpoints of them, under 9
+// MiB in all. It stores counts rather than rates, so that intervals add up exactly.
 package throughput

@@ -1,4 +1,5 @@
-// Package transfer scans, compares, copies and verifies one range of keys or one list of keys: everything between two
-// stores that happens inside a task. It knows nothing of clusters: it asks a Lease before it writes, reports what is
-// settled to a Ledger, and keeps segments in a Spool.
+// Package transfer is the copy engine. A task scans, compares, copies and verifies a range or a list of keys.
+//
+// It knows nothing of clusters. It checks a Lease before each write, commits progress to a Ledger, and stores records in a
+// Spool. See DESIGN.md.
 package transfer

@@ -69,7 +69,7 @@ func (l *KeyList) Check(ctx context.Context, dir string) (sum ListSummary, err e
 	bad := &ListError{}
 	lines := newLineReader(r, 0)
 	for number := int64(1); ; number++ {
-		text, _, err := lines.next()
+		text, err := lines.next()
 		if errors.Is(err, io.EOF) {
 			break
 		}

@@ -174,17 +174,17 @@ func newLineReader(r io.Reader, off int64) *lineReader {
 	return &lineReader{bufio.NewReaderSize(r, MaxLine), off}
 }
 
-// next returns a line without its end (LF or CRLF) and without a byte order mark in front of the text. It stands from at on,
-// up to off. The last line may lack its end; io.EOF comes after it.
-func (l *lineReader) next() (text string, at int64, err error) {
-	at = l.off
+// next returns a line without its end (LF or CRLF) and without a byte order mark in front of the text.
+// The last line may lack its end; io.EOF comes after it.
+func (l *lineReader) next() (string, error) {
+	at := l.off
 	raw, err := l.r.ReadSlice('\n')
 	switch {
 	case errors.Is(err, bufio.ErrBufferFull):
-		return "", at, errLineTooLong
+		return "", errLineTooLong
 	case errors.Is(err, io.EOF) && len(raw) > 0:
 	case err != nil:
-		return "", at, err
+		return "", err
 	}
 	l.off += int64(len(raw))
 	raw = bytes.TrimSuffix(raw, []byte("\n"))
@@ -192,5 +192,5 @@ func (l *lineReader) next() (text string, at int64, err error) {
 	if at == 0 {
 		raw = bytes.TrimPrefix(raw, []byte("\xef\xbb\xbf"))
 	}
-	return string(raw), at, nil
+	return string(raw), nil
 }

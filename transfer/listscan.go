@@ -163,7 +163,7 @@ func (s *listScan) line(ctx context.Context) (line ListLine, ok bool, err error)
 			}
 			s.body, s.lines = r, newLineReader(r, s.pos)
 		}
-		text, _, err = s.lines.next()
+		text, err = s.lines.next()
 		switch {
 		case errors.Is(err, errLineTooLong):
 			return s.malformed(err)
@@ -252,7 +252,7 @@ func (s *listScan) lineFrom(ctx context.Context, place int64) (at int64, err err
 		}
 		defer r.Close()
 		lines := newLineReader(r, place)
-		_, _, err = lines.next() // the rest of the line that the place is in
+		_, err = lines.next() // the rest of the line that the place is in
 		at = lines.off
 		return err
 	})

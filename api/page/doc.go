@@ -1,3 +1,3 @@
-// Package page is the cluster in a browser: pages that a node makes of the documents of its own API, for whoever shows a token
-// once and a cookie from then on.
+// Package page serves the web interface. Pages are rendered on the node from the documents of its own API. A browser signs in
+// once with a token, and uses a session cookie after that.
 package page

@@ -1,4 +1,4 @@
-// Package conftest holds what the readers of other tools' job files are tested with.
+// Package conftest provides golden-file and fuzz tests for the readers of other tools' job files.
 package conftest
 
 import (

@@ -1,4 +1,4 @@
-// Package binary gives tests the real program, and surroundings to run it in.
+// Package binary builds the real program for tests, and provides a clean environment to run it in.
 package binary
 
 import (

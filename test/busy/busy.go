@@ -1,4 +1,4 @@
-// Package busy tells tests how long things take on the machine that they share with others.
+// Package busy scales the timeouts of tests by the load of the machine.
 package busy
 
 import (

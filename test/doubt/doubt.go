@@ -1,4 +1,4 @@
-// Package doubt makes jobs whose destination alters an object behind the back of who wrote it: its size and its times stay.
+// Package doubt sets up jobs whose destination silently corrupts an object, keeping its size and times.
 package doubt
 
 import (

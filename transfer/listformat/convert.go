@@ -137,7 +137,7 @@ var columns = map[string][]string{
 }
 
 // header reads the first line as names of columns; nil where it is none.
-func header(line string) (converter, error) {
+func header(line string) converter {
 	for _, comma := range []rune{',', ';', '\t'} {
 		c := csv.NewReader(strings.NewReader(line))
 		c.Comma = comma
@@ -168,9 +168,9 @@ func header(line string) (converter, error) {
 		if address {
 			order = []string{"url", "key", "size", "md5"}
 		}
-		return columnsOf(comma, at, order), nil
+		return columnsOf(comma, at, order)
 	}
-	return nil, nil
+	return nil
 }
 
 // columnsOf takes the cells below a header in the order of the list format.

@@ -48,8 +48,8 @@ func recognize(s sample) (converter, error) {
 	if len(s.lines) == 0 {
 		return nil, nil
 	}
-	if table, err := header(s.lines[0]); err != nil || table != nil {
-		return table, err
+	if table := header(s.lines[0]); table != nil {
+		return table, nil
 	}
 	if n := lateHeader(s.lines); n > 0 {
 		return nil, refuse(s.numbers[n], "has the names of the columns; wanted: no line above it (a first line \"# keys\" has every line taken as it stands)")
@@ -86,7 +86,7 @@ func recognize(s sample) (converter, error) {
 func lateHeader(lines []string) int {
 	const most = 5 // lines above it
 	for i := 1; i <= most && i+1 < len(lines); i++ {
-		if table, err := header(lines[i]); err == nil && table != nil && !strings.Contains(lines[i], "\t") {
+		if header(lines[i]) != nil && !strings.Contains(lines[i], "\t") {
 			return i
 		}
 	}

@@ -1,4 +1,4 @@
-// Package convert is `brigade convert`: it shows what the files of ossimport and osstransfer come to in Brigade.
+// Package convert implements `brigade convert`, which translates the files of ossimport and osstransfer into Brigade's own.
 package convert
 
 import (

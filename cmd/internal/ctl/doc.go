@@ -1,3 +1,3 @@
-// Package ctl is the client: `brigade ctl`, and the verbs of `brigade node` that ask a node for something. It talks to nodes through package
-// api, and runs nothing of a job itself.
+// Package ctl implements the client commands: `brigade ctl`, and the verbs of `brigade node` that call a running node. It talks
+// to nodes through package api and runs no tasks itself.
 package ctl

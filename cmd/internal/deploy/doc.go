@@ -1,3 +1,3 @@
-// Package deploy is `brigade deploy`: it puts the program with its service, configuration and cluster key onto machines by SSH, and starts,
-// updates, stops and removes their nodes. What is done on a machine is in host.sh.
+// Package deploy implements `brigade deploy`. It installs the program, its service, configuration and cluster key on other
+// machines over SSH, and starts, updates, stops and removes their nodes. The remote half is host.sh.
 package deploy

@@ -1,2 +1,2 @@
-// Package export writes what became of a job's objects as the files that ossimport and osstransfer kept, for the scripts and people that read those.
+// Package export writes a job's results in the file formats of ossimport and osstransfer, for scripts that still read those.
 package export

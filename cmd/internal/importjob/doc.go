@@ -1,2 +1,3 @@
-// Package importjob is `brigade import`: one job on this machine, from start to end, by a cluster of one in the same process.
+// Package importjob implements `brigade import`. It runs one job from start to end in a single-node cluster inside this
+// process.
 package importjob

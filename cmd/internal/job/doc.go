@@ -1,3 +1,4 @@
-// Package job turns what a user writes of a job into what a cluster keeps, and opens what it names: descriptions, both sides with their
-// credentials, key lists, and the records of what became of each object.
+// Package job holds the code about jobs that the commands share. It turns a parsed job file into the fsm.Spec that a cluster
+// stores, and a Spec into the transfer.Job that the engine runs. It also opens stores, seals credentials, and reads key lists
+// and records.
 package job

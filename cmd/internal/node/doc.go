@@ -1,3 +1,3 @@
-// Package node is a running node of a cluster: its configuration, its place among the others, the jobs that it is given, cluster keys,
-// notices, and what its API answers from. The commands that make and repair nodes are here as well.
+// Package node assembles a running node from cluster, scheduler, transfer and api. It loads the configuration, rotates cluster
+// keys and sends notices. The commands that create and repair nodes are here too.
 package node

@@ -1,2 +1,2 @@
-// Package remote runs commands on other machines by SSH, as the user's own ssh would: with their keys, their agent and the hosts that they know.
+// Package remote runs commands on other machines over SSH, using the user's keys, agent and known hosts.
 package remote

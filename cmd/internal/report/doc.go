@@ -1,3 +1,3 @@
-// Package report makes the report of a job that is handed over: the record of every object, sorted, under a Merkle root that the
-// cluster signed. It writes such files in several formats, and checks them without the cluster. docs/reports.md specifies them.
+// Package report writes and verifies signed reports. A report holds the sorted records of all objects of a job, under a Merkle
+// root that the cluster signed. Verifying one needs no cluster. docs/reports.md specifies the formats.
 package report

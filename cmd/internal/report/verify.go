@@ -84,10 +84,10 @@ func open(f *os.File) (*opened, error) {
 	switch {
 	case bytes.HasPrefix(start, []byte(lineStart)), bytes.HasPrefix(start, []byte(sealStart)):
 		o.rows = &lineRows{in}
-		err = o.sealedLine(tail)
+		o.seal = sealOfLines(tail)
 	case bytes.HasPrefix(bytes.TrimPrefix(start, []byte(byteOrderMark)), []byte(strings.Join(headOf()[:3], ","))):
 		if o.rows, err = newCSVRows(in); err == nil {
-			err = o.sealedCSV(tail)
+			o.seal = sealOfCSV(tail)
 		}
 	default:
 		return nil, errors.New("it is no report that brigade ctl report -o wrote")
@@ -105,7 +105,7 @@ func lastLine(tail []byte, start string) (line []byte, ok bool) {
 	return line, true
 }
 
-func (o *opened) sealedLine(tail []byte) error {
+func sealOfLines(tail []byte) *Seal {
 	line, ok := lastLine(tail, sealStart)
 	if !ok {
 		return nil
@@ -114,12 +114,12 @@ func (o *opened) sealedLine(tail []byte) error {
 		Signed *Seal `json:"signed"`
 	}
 	if json.Unmarshal(line, &sealed) == nil { // else it was cut off
-		o.seal = sealed.Signed
+		return sealed.Signed
 	}
 	return nil
 }
 
-func (o *opened) sealedCSV(tail []byte) error {
+func sealOfCSV(tail []byte) *Seal {
 	line, ok := lastLine(tail, sealedRow+",")
 	if !ok {
 		return nil
@@ -127,7 +127,7 @@ func (o *opened) sealedCSV(tail []byte) error {
 	text := strings.ReplaceAll(strings.Trim(strings.TrimLeft(strings.TrimPrefix(string(line), sealedRow), ","), "\"\r"), `""`, `"`)
 	var s Seal
 	if json.Unmarshal([]byte(text), &s) == nil {
-		o.seal = &s
+		return &s
 	}
 	return nil
 }

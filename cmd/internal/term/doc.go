@@ -1,3 +1,3 @@
-// Package term is what all commands share of the process around them: streams and terminals, tables and words, flags, signals and exit codes.
-// It knows nothing of jobs.
+// Package term connects commands to their process: standard streams, terminals, tables, flags, signals and exit codes. It knows
+// nothing of jobs.
 package term

@@ -1,4 +1,4 @@
-// Package tree puts the commands together: each branch of the program's command line is a package beside this one.
+// Package tree builds the command tree. Each top-level command is implemented in a package beside this one.
 package tree
 
 import (

@@ -12,25 +12,14 @@ import (
 
 // Put implements store.Destination.
 func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
-	const op = "put"
-	header := make(http.Header, 16)
-	body, err := wire.BodyOfKind(key, body, opts)
-	if err == nil {
-		err = s.rules.Set(header, &opts.Meta)
-	}
-	if err != nil {
-		return store.Object{}, wire.Permanent(op, key, err)
-	}
-	setPlace(header, &opts.Meta)
-	setCondition(header, opts.Condition)
-	resp, err := s.sendBody(ctx, wire.Request{Op: op, Method: http.MethodPut, Key: key, Header: header}, body)
-	if err != nil {
-		return store.Object{}, err
-	}
-	return store.Object{
-		Key: key, Kind: wire.KindOf(s.Prefix+key, body.Size), Size: body.Size,
-		ETag: wire.Unquote(resp.Header.Get("Etag")), Sums: s.sumsOfStored(resp.Header),
-	}, nil
+	return s.PutWith(ctx, key, body, opts, wire.PutDialect{
+		Meta: func(h http.Header, m *store.Metadata) error {
+			err := s.rules.Set(h, m)
+			setPlace(h, m)
+			return err
+		},
+		Condition: setCondition, Send: s.sendBody, Sums: s.sumsOfStored,
+	})
 }
 
 // setCondition makes a write depend on what is there.

@@ -1,5 +1,5 @@
-// Package sorting brings what comes in no order, or in one of its own, into the byte order of keys: in memory up to a limit,
-// beyond it in sorted runs in one temporary file. Stores that cannot list in order have their listings from here.
+// Package sorting is an external merge sort by key, for stores that cannot list in byte order. It sorts in memory up to a
+// limit, and spills sorted runs to one temporary file beyond that.
 package sorting
 
 import (

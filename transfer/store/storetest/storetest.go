@@ -1,5 +1,4 @@
-// Package storetest is the conformance suite that every provider passes: what the interfaces of package store promise,
-// asked of a real store.
+// Package storetest is the conformance suite. It checks that a provider keeps the contracts of package store.
 package storetest
 
 import (

@@ -1,4 +1,4 @@
-// Package wire is what the providers that speak HTTP have in common: requests that end when nothing moves, content that is
-// sent exactly or not at all, answers read within bounds, ranges, metadata in headers, and listings in the XML that S3
-// and its relatives use. What a vendor signs, calls or refuses is in the vendor's own folder.
+// Package wire is the common base of the HTTP providers. It offers requests with stall timeouts, bodies that are sent
+// completely or not at all, bounded reads of responses, ranges, metadata headers, and S3-style XML listings. Signatures, names
+// and error codes stay in each vendor's package.
 package wire

@@ -93,20 +93,6 @@ func CredentialsOf(c store.Credentials, variables ...[]string) (store.Credential
 	return store.Credentials{}, NoCredentials()
 }
 
-// TokenCheck refuses to send a token of this machine's own, from its environment, to a host that is not its vendor's. given are the
-// credentials of the job, found those that are used.
-type TokenCheck func(given, found store.Credentials) error
-
-// TokensFor makes the check of a store at a host.
-func TokensFor(g *store.Guard, host string, vendors ...string) TokenCheck {
-	return func(given, found store.Credentials) error {
-		if given != (store.Credentials{}) || found.SessionToken == "" {
-			return nil
-		}
-		return g.CheckToken(host, vendors...)
-	}
-}
-
 // NoCredentials is the error of a store that is opened without credentials it needs.
 func NoCredentials() *store.Error {
 	what := RuleOfFailure(store.ErrNoCredentials)

@@ -1,4 +1,4 @@
-// Package treetest is a user at a machine, for tests that type command lines: what `brigade` does with them runs in the test itself.
+// Package treetest runs `brigade` command lines inside a test's process, with temporary folders and, if wanted, a node.
 package treetest
 
 import (
