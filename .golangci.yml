@@ -122,6 +122,9 @@ linters:
       - linters: [forbidigo]
         text: (only cmd ends|end the process in cmd)
         path: ^(cmd|test)/|_test\.go$
+      # A document or a regular expression reads better in one piece.
+      - linters: [lll]
+        source: "`[^`]{120,}`"
       # A test that passes the same value each time still says what it tests.
       - linters: [unparam]
         path: _test\.go$|^test/

@@ -62,7 +62,7 @@ func callerOf(ctx context.Context) Caller {
 
 type peerKey struct{}
 
-// fromPeer tells whether a request came from another node.
+// fromPeer reports whether a request came from another node.
 func fromPeer(ctx context.Context) bool { return ctx.Value(peerKey{}) != nil }
 
 // permit refuses a caller whose role is less than what a route wants.
@@ -163,7 +163,7 @@ func (s *Server) refuse(w http.ResponseWriter, r *http.Request, c Caller, err er
 	s.fail(w, r, err)
 }
 
-// open tells whether a request needs no token. One that is shown all the same is not looked at.
+// open reports whether a request needs no token. One that is shown all the same is not looked at.
 func (s *Server) open(r *http.Request) bool {
 	switch r.URL.Path {
 	case healthPath, readyPath:

@@ -36,7 +36,7 @@ func (a *allowances) fresh() *allowance {
 	return &allowance{rate: rate.NewLimiter(rate.Every(a.every), a.atOnce)}
 }
 
-// note counts one event and tells whether it is within the allowance, and whether it is worth a line in the log: one a
+// note counts one event and reports whether it is within the allowance, and whether it is worth a line in the log: one a
 // minute is.
 func (a *allowances) note(by string, now time.Time) (within, tell bool) {
 	a.mu.Lock()

@@ -15,18 +15,18 @@ import (
 
 const indexPath = "/v1/index"
 
-// currency tells whether the state of this node has caught up with the cluster's since the node started. Before that it may
+// firstSync reports whether the state of this node has caught up with the cluster's since the node started. Before that it may
 // hold tokens that were removed while the node was down, and not hold those that were made.
-type currency struct {
-	is     atomic.Bool
+type firstSync struct {
+	done   atomic.Bool
 	asking chan struct{} // room for one: who is finding out
 }
 
-func newCurrency() *currency { return &currency{asking: make(chan struct{}, 1)} }
+func newFirstSync() *firstSync { return &firstSync{asking: make(chan struct{}, 1)} }
 
 // current waits until this node knows which tokens hold, for as long as ctx and patience let it.
 func (s *Server) current(ctx context.Context, patience time.Duration) error {
-	if s.currency.is.Load() {
+	if s.firstSync.done.Load() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
@@ -49,17 +49,17 @@ func (s *Server) current(ctx context.Context, patience time.Duration) error {
 // tryCurrent finds out once. One request does at a time, the others wait for it.
 func (s *Server) tryCurrent(ctx context.Context) error {
 	select {
-	case s.currency.asking <- struct{}{}:
-		defer func() { <-s.currency.asking }()
+	case s.firstSync.asking <- struct{}{}:
+		defer func() { <-s.firstSync.asking }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if s.currency.is.Load() {
+	if s.firstSync.done.Load() {
 		return nil
 	}
-	err := s.catchUpWithLeader(ctx)
+	err := s.firstSyncWithLeader(ctx)
 	if err == nil {
-		s.currency.is.Store(true)
+		s.firstSync.done.Store(true)
 	}
 	return err
 }
@@ -74,7 +74,7 @@ func (s *Server) awaitLeadersState(ctx context.Context, in *call) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, readPatience)
 	defer cancel()
-	err := s.catchUpWithLeader(ctx)
+	err := s.firstSyncWithLeader(ctx)
 	if errors.Is(err, errBehind) {
 		return problemf(http.StatusServiceUnavailable, CodeNotReady, "not ready", "%v; try again, or ask another node", err)
 	}
@@ -82,8 +82,8 @@ func (s *Server) awaitLeadersState(ctx context.Context, in *call) error {
 	return nil
 }
 
-// catchUpWithLeader waits until this node's state has all that the leader's had when it was asked.
-func (s *Server) catchUpWithLeader(ctx context.Context) error {
+// firstSyncWithLeader waits until this node's state has all that the leader's had when it was asked.
+func (s *Server) firstSyncWithLeader(ctx context.Context) error {
 	if s.leads() {
 		return s.cfg.Leader.Ready(ctx)
 	}

@@ -53,7 +53,7 @@ func pair(t *testing.T, change ...func(*Config)) (follower, leader *bench, w *wi
 	w = &wire{to: peer.Listener.Addr().String()}
 	follower = newBench(t, append(change, func(c *Config) { c.Forwarder = w })...)
 	follower.leads(leaderID)
-	follower.server.currency.is.Store(true) // nothing brings the leader's state here
+	follower.server.firstSync.done.Store(true) // nothing brings the leader's state here
 	return follower, leader, w
 }
 

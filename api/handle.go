@@ -138,7 +138,7 @@ func (s *Server) answer(do func(r *http.Request) (*reply, error)) http.Handler {
 	})
 }
 
-// passesOn tells whether another node leads and may be asked.
+// passesOn reports whether another node leads and may be asked.
 func (s *Server) passesOn(r *http.Request) bool {
 	id := s.cfg.Members.Leader()
 	return id != "" && id != s.cfg.Node && s.cfg.Forwarder != nil && r.Header.Get(ForwardedHeader) == ""
@@ -251,7 +251,7 @@ func (s *Server) forward(ctx context.Context, in *call) (*http.Response, error) 
 	return resp, nil
 }
 
-// readElsewhere lets the leader answer, and tells whether it did.
+// readElsewhere lets the leader answer, and reports whether it did.
 func (s *Server) readElsewhere(w http.ResponseWriter, in *call) bool {
 	ctx, cancel := context.WithTimeout(in.Context(), readPatience)
 	defer cancel()

@@ -278,7 +278,8 @@ func TestVersions(t *testing.T) {
 			t.Errorf("%s: %s: %s", name, resp.Status, body)
 		}
 	}
-	if resp, body := follower.request("GET", "/v1/gone", "", map[string]string{VersionHeader: "0.1.0", "Authorization": ""}); resp.Header.Get(VersionHeader) != "" || strings.Contains(body, "2.0.0") {
+	if resp, body := follower.request("GET", "/v1/gone", "", map[string]string{VersionHeader: "0.1.0", "Authorization": ""}); resp.Header.Get(VersionHeader) != "" ||
+		strings.Contains(body, "2.0.0") {
 		t.Errorf("strangers are told the version: %v %s", resp.Header, body)
 	}
 	follower.client.Version = "1.9.9"

@@ -74,7 +74,7 @@ func WebhookOf(setting string) (name, field string, ok bool) {
 // SettingBinding is what the sealed value of a setting belongs to: in the place of another one it cannot be opened.
 func SettingBinding(name string) []byte { return joined("brigade setting", name) }
 
-// IsSecretSetting tells whether a setting's value is sealed in the state and masked wherever it is shown.
+// IsSecretSetting reports whether a setting's value is sealed in the state and masked wherever it is shown.
 func IsSecretSetting(name string) bool {
 	_, field, ok := WebhookOf(name)
 	return name == MailPassword || ok && (field == WebhookURL || field == WebhookSecret)

@@ -269,7 +269,7 @@ func (d *describer) note(t reflect.Type, err error) {
 	}
 }
 
-// ours tells whether a type is a struct of this package.
+// ours reports whether a type is a struct of this package.
 func ours(t reflect.Type) bool {
 	return t.Kind() == reflect.Struct && t.PkgPath() == reflect.TypeFor[Job]().PkgPath()
 }

@@ -47,8 +47,9 @@ func (s *Server) routes() []route {
 			inPages().gives(RecordList{}).fails(absent, conflict, unready)},
 		{"GET /v1/jobs/{id}/report", caughtUp, fsm.Viewer, s.showTotals, about("showReport", "Sums of a job, and what the records of this page show: those of all pages add up").
 			inPages().gives(Totals{}).fails(absent, conflict, unready)},
-		{"GET /v1/jobs/{id}/proof", caughtUp, fsm.Viewer, s.showProof, about("showProof", "What the cluster signs of the records of a job that is over. It has a statement once all are read: ask again until then").
-			gives(Proof{}).fails(absent, conflict, unready)},
+		{"GET /v1/jobs/{id}/proof", caughtUp, fsm.Viewer, s.showProof,
+			about("showProof", "What the cluster signs of the records of a job that is over. It has a statement once all are read: ask again until then").
+				gives(Proof{}).fails(absent, conflict, unready)},
 		{"GET /v1/jobs/{id}/why", caughtUp, fsm.Viewer, s.traceKey, about("traceKey", "Everything known of one object").
 			with("key", "query", "string", "The key, relative to the source.").
 			with("key_base64", "query", "string", "The bytes of the key in base64, where it is not text.").
@@ -96,7 +97,8 @@ func (s *Server) routes() []route {
 		{"DELETE /v1/tokens/{name}", leader, fsm.Admin, s.removeToken, about("removeToken", "Forget a token").gives(Created{}).fails(absent)},
 		{"GET /v1/history", preferred, fsm.Operator, s.showHistory, about("showHistory", "Who did what, the oldest first").paged("after", "integer").gives(History{})},
 		{"POST /v1/history", leader, peers, s.addEvent, about("addEvent", "Record what was done to another node").takes(noted{}).gives(Created{})},
-		{"GET " + keysPath, preferred, fsm.Admin, s.showKey, about("showKey", "Which cluster keys the nodes have, and what a change of the key waits for").gives(KeyStatus{}).fails(conflict)},
+		{"GET " + keysPath, preferred, fsm.Admin, s.showKey,
+			about("showKey", "Which cluster keys the nodes have, and what a change of the key waits for").gives(KeyStatus{}).fails(conflict)},
 		{"GET " + indexPath, leader, peers, s.showIndex, about("showIndex", "How far the leader's state is").gives(Freshness{})},
 	}
 	for _, step := range keySteps() {

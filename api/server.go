@@ -123,16 +123,16 @@ const (
 
 // Server answers for one node.
 type Server struct {
-	cfg      Config
-	mux      *http.ServeMux
-	failures *allowances // by address
-	probes   *allowances // likewise, of what is open
-	calls    *allowances // by token
-	currency *currency
-	changes  *changes
-	waiting  *waiting
-	links    links
-	openAPI  func() ([]byte, error)
+	cfg       Config
+	mux       *http.ServeMux
+	failures  *allowances // by address
+	probes    *allowances // likewise, of what is open
+	calls     *allowances // by token
+	firstSync *firstSync
+	changes   *changes
+	waiting   *waiting
+	links     links
+	openAPI   func() ([]byte, error)
 }
 
 // New returns a server.
@@ -142,7 +142,7 @@ func New(cfg Config) *Server {
 	s := &Server{
 		cfg: cfg, mux: http.NewServeMux(), failures: newAllowances(failuresAtOnce, failuresEvery),
 		probes: newAllowances(probesAtOnce, probesEvery), calls: newAllowances(callsAtOnce, callsEvery),
-		currency: newCurrency(), changes: newChanges(), waiting: newWaiting(),
+		firstSync: newFirstSync(), changes: newChanges(), waiting: newWaiting(),
 	}
 	if s.cfg.Heartbeat <= 0 {
 		s.cfg.Heartbeat = heartbeat
@@ -171,7 +171,7 @@ func (s *Server) dispatch(w http.ResponseWriter, r *http.Request) {
 	s.mux.ServeHTTP(w, r)
 }
 
-// isClean tells whether a path has no empty part, and no dots that lead elsewhere; escaped ones are part of a name.
+// isClean reports whether a path has no empty part, and no dots that lead elsewhere; escaped ones are part of a name.
 func isClean(r *http.Request) bool {
 	p := r.URL.EscapedPath()
 	return p == path.Clean(p)
@@ -223,7 +223,7 @@ func (s *Server) authority() [32]byte {
 	return s.cfg.Authority()
 }
 
-// leads tells whether this node is the leader as far as it knows.
+// leads reports whether this node is the leader as far as it knows.
 func (s *Server) leads() bool { return s.cfg.Members.Leader() == s.cfg.Node }
 
 // freshness says of which state an answer of this node is.

@@ -20,7 +20,8 @@ import (
 const ServerName = "brigade-api"
 
 // ErrOtherCluster means that what answers was not signed by the authority that the token names.
-var ErrOtherCluster = errors.New("it is not of the cluster that the token is for: its certificate has another authority; if the cluster key was changed since, take a new token file")
+var ErrOtherCluster = errors.New("it is not of the cluster that the token is for: its certificate has another authority; " +
+	"if the cluster key was changed since, take a new token file")
 
 // ServerTLS is the TLS configuration of an API port, whose certificate may change while it is open.
 func ServerTLS(cert func() (*tls.Certificate, error)) *tls.Config {
@@ -98,7 +99,8 @@ func endpoint(addr string, token Token) (*url.URL, error) {
 	local := IsLoopback(u.Hostname())
 	switch {
 	case bare && !local && token.authority == "":
-		return nil, fmt.Errorf("the token for %s does not say which cluster it is of; use a token file that brigade ctl token add made, or https://%s, where this machine's own authorities are trusted", addr, addr)
+		return nil, fmt.Errorf("the token for %s does not say which cluster it is of; use a token file that brigade ctl token add made, "+
+			"or https://%s, where this machine's own authorities are trusted", addr, addr)
 	case bare && !local:
 		u.Scheme = "https"
 	case !local && u.Scheme == "http":
@@ -107,7 +109,7 @@ func endpoint(addr string, token Token) (*url.URL, error) {
 	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
 }
 
-// IsLoopback tells whether a host is this machine and nothing that could be another.
+// IsLoopback reports whether a host is this machine and nothing that could be another.
 func IsLoopback(host string) bool {
 	ip := net.ParseIP(host)
 	return host == "localhost" || ip != nil && ip.IsLoopback()
@@ -121,7 +123,8 @@ func (c *Client) unanswered(err error) error {
 	case errors.Is(err, ErrOtherCluster):
 		return fmt.Errorf("call %s: %w", c.base, err)
 	case errors.As(err, &unverified):
-		return fmt.Errorf("call %s: this machine does not trust its certificate, and the token does not name an authority; use a token file that brigade ctl token add made: %w", c.base, err)
+		return fmt.Errorf("call %s: this machine does not trust its certificate, and the token does not name an authority; "+
+			"use a token file that brigade ctl token add made: %w", c.base, err)
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return fmt.Errorf("call %s: the port does not speak TLS; use http://%s", c.base, strings.TrimPrefix(c.base, "https://"))
 	}

@@ -137,7 +137,7 @@ func (b *bootstrap) run(ctx context.Context, n *Node) {
 	}
 }
 
-// founds tells whether a node so configured may make a cluster.
+// founds reports whether a node so configured may make a cluster.
 func (c *Network) founds() bool {
 	return c.Expect > 0 && !c.WorkerOnly && (c.Expect > 1 || len(c.Join) == 0)
 }

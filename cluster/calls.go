@@ -174,7 +174,7 @@ func (t *freshRetry) RoundTrip(req *http.Request) (*http.Response, error) {
 	return t.Transport.RoundTrip(again)
 }
 
-// repeatable tells whether a call may reach the other side twice: by its method, or because its caller says so with the
+// repeatable reports whether a call may reach the other side twice: by its method, or because its caller says so with the
 // header Idempotency-Key.
 func repeatable(req *http.Request) bool {
 	if req.Body != nil && req.Body != http.NoBody && req.GetBody == nil {

@@ -4,12 +4,12 @@ package cluster
 // free than it then needs: else each segment removed or written would turn it about.
 const enoughAgain = 1.25
 
-// scarce tells whether less is free than a node needs, or than a multiple of it.
+// scarce reports whether less is free than a node needs, or than a multiple of it.
 func scarce(free, total uint64, times float64) bool {
 	return float64(free) < times*minFreeBytes || float64(free) < times*minFreeShare*float64(total)
 }
 
-// Low tells whether the disk is nearly full: true once Put refuses, until there is enough again.
+// Low reports whether the disk is nearly full: true once Put refuses, until there is enough again.
 func (s *Spool) Low() (bool, error) {
 	free, total, err := s.space(s.dir)
 	if err != nil {

@@ -116,7 +116,7 @@ func (g *gossip) create(ctx context.Context) error {
 	return nil
 }
 
-// refresh makes a new memberlist if the machine's address is another by now, and tells whether it did: a new one knows
+// refresh makes a new memberlist if the machine's address is another by now, and reports whether it did: a new one knows
 // nobody.
 func (g *gossip) refresh(ctx context.Context) (renewed bool, err error) {
 	g.mu.Lock()

@@ -68,7 +68,7 @@ func (g *gossipLog) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// first tells whether nothing was said of a host in the last minute.
+// first reports whether nothing was said of a host in the last minute.
 func (g *gossipLog) first(host string) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()

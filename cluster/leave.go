@@ -53,7 +53,7 @@ func (n *Node) Leave(ctx context.Context) error {
 	}
 }
 
-// leaveOnce does what can be done now, and tells whether the node is out.
+// leaveOnce does what can be done now, and reports whether the node is out.
 func (n *Node) leaveOnce(ctx context.Context) (bool, error) {
 	servers, _, err := n.configuration()
 	if err != nil {

@@ -40,11 +40,11 @@ type mux struct {
 	once    sync.Once
 	done    chan struct{}
 
-	mu     sync.Mutex
-	closed bool
-	conns  map[net.Conn]string // and the ID of the key that the other side showed, "" before it has
-	door   doorway             // those of conns that have not shown it
-	warned map[string]time.Time
+	mu         sync.Mutex
+	closed     bool
+	conns      map[net.Conn]string // and the ID of the key that the other side showed, "" before it has
+	handshakes handshakes          // those of conns that have not shown it
+	warned     map[string]time.Time
 }
 
 // lane hands the connections of one kind out, as a net.Listener.
@@ -135,7 +135,7 @@ func (m *mux) track(c net.Conn) bool {
 		return false
 	}
 	m.conns[c] = ""
-	if gone := m.door.enter(c); gone != nil {
+	if gone := m.handshakes.enter(c); gone != nil {
 		gone.Close() // whoever greets it forgets it
 	}
 	return true
@@ -153,10 +153,10 @@ func (m *mux) admit(c net.Conn, key string) error {
 	if !slices.Contains(m.id.Load().keys, key) {
 		return fmt.Errorf("%w any more: it has the key %s", ErrNoKey, key)
 	}
-	if open, most := len(m.conns)-len(m.door.waiting), m.maxConns(); open >= most {
+	if open, most := len(m.conns)-len(m.handshakes.waiting), m.maxConns(); open >= most {
 		return fmt.Errorf("%d connections are open, more than the members need", open)
 	}
-	m.door.leave(c)
+	m.handshakes.leave(c)
 	m.conns[c] = key
 	return nil
 }
@@ -176,7 +176,7 @@ func (m *mux) forget(c net.Conn) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.conns, c)
-	m.door.leave(c)
+	m.handshakes.leave(c)
 }
 
 // greet takes a connection to the lane that its first byte names.

@@ -328,7 +328,7 @@ func checkMember(r *raft.Raft, id raft.ServerID) error {
 // signal is kept, so that each one received, of either value, means: stop what the leader did, then see.
 func (n *Node) LeaderCh() <-chan bool { return n.raft.LeaderCh() }
 
-// IsLeader tells whether this node is leader as far as it knows.
+// IsLeader reports whether this node is leader as far as it knows.
 func (n *Node) IsLeader() bool { return n.raft.State() == raft.Leader }
 
 // apartAfter is how long a node with a state goes without a leader until it believes that it holds the state no more.

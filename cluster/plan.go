@@ -121,7 +121,7 @@ func (p *plan) count(f func(Server) bool) (n int) {
 	return n
 }
 
-// failed tells whether a server has been dead for a time.
+// failed reports whether a server has been dead for a time.
 func (p *plan) failed(s Server, d time.Duration) bool {
 	st, known := p.by[s.ID]
 	return known && !st.Self && !st.Alive && p.now.Sub(st.Since) >= d
@@ -129,7 +129,7 @@ func (p *plan) failed(s Server, d time.Duration) bool {
 
 func (p *plan) alive(s Server) bool { return p.by[s.ID].Alive || p.by[s.ID].Self }
 
-// mayLose tells whether the voters could go on without one: the others alive are a majority of the others, and neither
+// mayLose reports whether the voters could go on without one: the others alive are a majority of the others, and neither
 // more than a minority goes at once.
 func (p *plan) mayLose(s Server) bool {
 	if !s.Voter {

@@ -28,7 +28,7 @@ type toldLine struct {
 
 func newQuiet() *quiet { return &quiet{now: time.Now, told: map[string]*toldLine{}} }
 
-// pass tells whether a line is to be passed on, and how many like it were left out before.
+// pass reports whether a line is to be passed on, and how many like it were left out before.
 func (q *quiet) pass(key string) (leftOut int, ok bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

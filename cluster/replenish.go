@@ -88,7 +88,7 @@ func (s *SharedSpool) whoIsThere() string {
 	return strings.Join(ids, " ")
 }
 
-// settled tells whether every node that is not there is lost for good, as far as can be known: one that restarts comes
+// settled reports whether every node that is not there is lost for good, as far as can be known: one that restarts comes
 // back with its segments.
 func (s *SharedSpool) settled(now time.Time) bool {
 	servers, _, err := s.node.configuration()

@@ -136,7 +136,7 @@ func (s *SharedSpool) Peek(ctx context.Context, name [32]byte) ([]byte, error) {
 	return data, err
 }
 
-// find returns a segment, and tells whether another node gave it.
+// find returns a segment, and reports whether another node gave it.
 func (s *SharedSpool) find(ctx context.Context, name [32]byte) (data []byte, fetched bool, err error) {
 	data, err = s.local.Get(ctx, name)
 	if err == nil || s.node.net == nil || !errors.Is(err, ErrNoSegment) && !errors.Is(err, ErrCorrupt) {

@@ -58,7 +58,7 @@ func ReadNode(name string, flags []string) (map[string]NodeValue, error) {
 	return values, nil
 }
 
-// onlyComments tells whether a text has no line that says something.
+// onlyComments reports whether a text has no line that says something.
 func onlyComments(text string) bool {
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {

@@ -84,7 +84,8 @@ func TestScheduleRefuses(t *testing.T) {
 
 func TestScheduleText(t *testing.T) {
 	t.Parallel()
-	for want, d := range map[string]time.Duration{"24h": 24 * time.Hour, "15m": 15 * time.Minute, "1h30m": 90 * time.Minute, "90s": 90 * time.Second, "10m": 10 * time.Minute, "1m": time.Minute} {
+	for want, d := range map[string]time.Duration{"24h": 24 * time.Hour, "15m": 15 * time.Minute, "1h30m": 90 * time.Minute,
+		"90s": 90 * time.Second, "10m": 10 * time.Minute, "1m": time.Minute} {
 		got, _, _ := ScheduleText(fsm.Schedule{Every: int64(d)})
 		back, ok := ParseInterval(got)
 		if want == "90s" {

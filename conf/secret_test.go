@@ -114,7 +114,8 @@ func TestFromJSON(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := "id: a # its name\nsource:\n  url: /s\n  secret_key: \"***\"\nfilter:\n  include:\n  - \"*.jpg\"\n  - \"# x\"\ntask:\n  objects: 5 # few\n  bytes: 7\ndestination:\n  url: /d\n"
+	want := "id: a # its name\nsource:\n  url: /s\n  secret_key: \"***\"\nfilter:\n  include:\n  - \"*.jpg\"\n  - \"# x\"\n" +
+		"task:\n  objects: 5 # few\n  bytes: 7\ndestination:\n  url: /d\n"
 	if string(text) != want {
 		t.Errorf("got:\n%s\nwant:\n%s", text, want)
 	}

@@ -52,7 +52,8 @@ func TestSlips(t *testing.T) {
 // TestPatternsReadAlike: a job file, --set and flags mean the same by the same text.
 func TestPatternsReadAlike(t *testing.T) {
 	for text, want := range map[string][]string{
-		"*.bin, *.txt": {"*.bin", "*.txt"}, "big.bin,readme.txt": {"big.bin", "readme.txt"}, "*.bin,*.txt": {"*.bin", "*.txt"}, "{a,b}/*.png": {"{a,b}/*.png"}, "./tmp/**": {"tmp/**"}, "tmp/": {"tmp/"},
+		"*.bin, *.txt": {"*.bin", "*.txt"}, "big.bin,readme.txt": {"big.bin", "readme.txt"}, "*.bin,*.txt": {"*.bin", "*.txt"},
+		"{a,b}/*.png": {"{a,b}/*.png"}, "./tmp/**": {"tmp/**"}, "tmp/": {"tmp/"},
 		"*.bin, ": {"*.bin"}, "a b/*.txt": {"a b/*.txt"}, "a;b/*.txt": {"a;b/*.txt"}, "a|*.b": {"a|*.b"},
 		"照片，2019/**": {"照片，2019/**"}, "[,]x": {"[,]x"}, "[ab]": {"[ab]"}, "–a": {"–a"}, "[a]/[b]": {"[a]/[b]"},
 	} {

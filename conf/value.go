@@ -128,7 +128,8 @@ func plainPatterns(texts []string) ([]string, *problem) {
 			return nil, &problem{fmt.Sprintf("%s stands in %q", sign, shorten(text)), `"," between patterns; a \ before the sign where it is part of a name`}
 		}
 		if dash, size := utf8.DecodeRuneInString(text); strings.ContainsRune("–—－−", dash) && looksWhole(text[size:]) {
-			return nil, &problem{fmt.Sprintf("a dash that is no \"-\" stands before %q", shorten(text[size:])), `"- " before each entry of a list; a \ before the sign where it is part of a name`}
+			return nil, &problem{fmt.Sprintf("a dash that is no \"-\" stands before %q", shorten(text[size:])),
+				`"- " before each entry of a list; a \ before the sign where it is part of a name`}
 		}
 		if noClass.MatchString(text) {
 			return nil, &problem{fmt.Sprintf("%q is a set of signs to patterns, and no key has a / there", shorten(text)), "patterns without brackets around them"}

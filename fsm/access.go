@@ -19,7 +19,7 @@ const (
 	Admin    Role = "admin"    // everything
 )
 
-// Valid tells whether there is such a role.
+// Valid reports whether there is such a role.
 func (r Role) Valid() bool { return r == Viewer || r == Operator || r == Admin }
 
 // Bounds of what is kept of access.
@@ -180,5 +180,5 @@ func validTokenID(id string) bool {
 	return err == nil && len(raw) == tokenIDSize && hex.EncodeToString(raw) == id
 }
 
-// ValidTokenName tells whether a name is 1 to 64 of a-z, A-Z, 0-9, dot, underscore and hyphen.
+// ValidTokenName reports whether a name is 1 to 64 of a-z, A-Z, 0-9, dot, underscore and hyphen.
 func ValidTokenName(name string) bool { return validSetting(name) }

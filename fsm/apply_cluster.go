@@ -59,7 +59,7 @@ func (s *State) setSettings(c SetSettings) error {
 	return nil
 }
 
-// validSetting tells whether a name is 1 to 64 of a-z, A-Z, 0-9, dot, underscore and hyphen.
+// validSetting reports whether a name is 1 to 64 of a-z, A-Z, 0-9, dot, underscore and hyphen.
 func validSetting(name string) bool { return len(name) <= maxSetting && validJobID(name) }
 
 func (s *State) setNode(c SetNode) error {

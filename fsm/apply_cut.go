@@ -40,7 +40,7 @@ func checkListCut(n *NewCut) error {
 	return checkSegment(n.Segment)
 }
 
-// endsInside tells whether a range is not empty and ends at the bound or below; empty means no end.
+// endsInside reports whether a range is not empty and ends at the bound or below; empty means no end.
 func endsInside(n *NewCut, end []byte) bool {
 	switch {
 	case len(n.To) == 0:

@@ -85,7 +85,7 @@ func overlap(shares []Share, first, end int64) (at int, overlaps bool) {
 	return at, shares[at].First < end
 }
 
-// covers tells whether shares tile a range exactly: it was shared before, and perhaps split since.
+// covers reports whether shares tile a range exactly: it was shared before, and perhaps split since.
 func covers(shares []Share, first, end int64) bool {
 	at, _ := overlap(shares, first, end)
 	for ; at < len(shares) && shares[at].First == first; at++ {
@@ -126,7 +126,7 @@ func (s *State) changeShare(part *Task, change func(Share) []Share) {
 	s.putShares(owner, i, slices.Replace(slices.Clone(shares), at, at+1, change(shares[at])...))
 }
 
-// sharesFull tells whether the upload that a parts task works for has as many shares as it may.
+// sharesFull reports whether the upload that a parts task works for has as many shares as it may.
 func (s *State) sharesFull(part *Task) bool {
 	owner := s.tasks[part.Parts.Owner]
 	if owner == nil {

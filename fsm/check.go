@@ -35,7 +35,7 @@ func invalid(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrInvalid}, args...)...)
 }
 
-// validJobID tells whether an ID is 1 to 128 of a-z, A-Z, 0-9, dot, underscore and hyphen.
+// validJobID reports whether an ID is 1 to 128 of a-z, A-Z, 0-9, dot, underscore and hyphen.
 func validJobID(id string) bool {
 	if len(id) == 0 || len(id) > 128 {
 		return false
@@ -81,5 +81,5 @@ func short(s string) string {
 	return strings.ToValidUTF8(s, "")
 }
 
-// before tells whether bound a lies below the upper bound b, where empty means no end.
+// before reports whether bound a lies below the upper bound b, where empty means no end.
 func before(a, end []byte) bool { return len(end) == 0 || bytes.Compare(a, end) < 0 }

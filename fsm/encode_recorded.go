@@ -30,7 +30,7 @@ func encodeRecorded(r Recorded) ([]byte, error) {
 	return entry, nil
 }
 
-// recordable tells whether a command may stand inside of Recorded: single ones may.
+// recordable reports whether a command may stand inside of Recorded: single ones may.
 func recordable(t Type) bool { return t != TypeBatch && t != TypeRecorded && t != TypeOnce }
 
 func decodeRecorded(rest []byte) (Command, error) {

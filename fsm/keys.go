@@ -64,7 +64,7 @@ type RetireKey struct {
 // Keys tells which cluster keys are valid; what it returns is not to be changed.
 func (s *State) Keys() Keys { return s.keys }
 
-// IsRetired tells whether a key was replaced.
+// IsRetired reports whether a key was replaced.
 func (k Keys) IsRetired(id string) bool {
 	return slices.ContainsFunc(k.Retired, func(r RetiredKey) bool { return r.ID == id })
 }

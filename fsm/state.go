@@ -74,7 +74,7 @@ func (s *State) Setting(name string) string { return s.settings[name] }
 // Settings returns the settings that were made; the map is not to be changed.
 func (s *State) Settings() map[string]string { return s.settings }
 
-// Draining tells whether a node is to be given no work.
+// Draining reports whether a node is to be given no work.
 func (s *State) Draining(node string) bool { return s.draining[node] }
 
 // Job returns a job, nil if there is none.

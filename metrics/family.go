@@ -24,23 +24,26 @@ type Family struct {
 var (
 	buildInfo = Family{"brigade_build_info", Gauge, []string{"version", "goversion"}, "1; the labels say what runs."}
 
-	jobs          = Family{"brigade_jobs", Gauge, []string{"state"}, "Jobs of the cluster by state."}
-	jobState      = Family{"brigade_job_state", Gauge, []string{"job_id", "state"}, "1 for the state that a job is in."}
-	jobStarted    = Family{"brigade_job_start_timestamp_seconds", Gauge, []string{"job_id"}, "When the current pass of a job began."}
-	jobFinished   = Family{"brigade_job_end_timestamp_seconds", Gauge, []string{"job_id"}, "When the current pass of a job ended."}
-	jobObjects    = Family{"brigade_job_objects_total", Counter, []string{"job_id", "outcome"}, "Objects settled in the current pass of a job, by outcome."}
-	jobListed     = Family{"brigade_job_listed_objects_total", Counter, []string{"job_id"}, "Source objects listed in the current pass of a job."}
-	jobVerified   = Family{"brigade_job_verified_objects_total", Counter, []string{"job_id"}, "Objects verified in the current pass of a job."}
-	jobBytes      = Family{"brigade_job_bytes_total", Counter, []string{"job_id", "outcome"}, "Bytes of objects settled in the current pass of a job: copied, or skipped since they were there."}
+	jobs        = Family{"brigade_jobs", Gauge, []string{"state"}, "Jobs of the cluster by state."}
+	jobState    = Family{"brigade_job_state", Gauge, []string{"job_id", "state"}, "1 for the state that a job is in."}
+	jobStarted  = Family{"brigade_job_start_timestamp_seconds", Gauge, []string{"job_id"}, "When the current pass of a job began."}
+	jobFinished = Family{"brigade_job_end_timestamp_seconds", Gauge, []string{"job_id"}, "When the current pass of a job ended."}
+	jobObjects  = Family{"brigade_job_objects_total", Counter, []string{"job_id", "outcome"}, "Objects settled in the current pass of a job, by outcome."}
+	jobListed   = Family{"brigade_job_listed_objects_total", Counter, []string{"job_id"}, "Source objects listed in the current pass of a job."}
+	jobVerified = Family{"brigade_job_verified_objects_total", Counter, []string{"job_id"}, "Objects verified in the current pass of a job."}
+	jobBytes    = Family{"brigade_job_bytes_total", Counter, []string{"job_id", "outcome"},
+		"Bytes of objects settled in the current pass of a job: copied, or skipped since they were there."}
 	jobMoved      = Family{"brigade_job_sent_bytes_total", Counter, []string{"job_id"}, "Bytes sent to the destination in the current pass of a job, failed attempts included."}
 	jobListedSize = Family{"brigade_job_listed_bytes_total", Counter, []string{"job_id"}, "Bytes of source objects listed in the current pass of a job."}
 	jobFailures   = Family{"brigade_job_failures_total", Counter, []string{"job_id", "class"}, "Objects that failed in the current pass of a job, by class of error."}
-	jobByteRate   = Family{"brigade_job_sent_bytes_per_second", Gauge, []string{"job_id"}, "Bytes a second sent to the destination of a running job, of the last seconds. From the leader only."}
-	jobObjectRate = Family{"brigade_job_settled_objects_per_second", Gauge, []string{"job_id"}, "Objects a second settled of a running job, of the last seconds. From the leader only."}
-	jobLeft       = Family{"brigade_job_remaining_seconds", Gauge, []string{"job_id"}, "Seconds that a running job is going to take, where that can be told. From the leader only."}
-	otherJobs     = Family{"brigade_other_jobs", Gauge, nil, "Jobs without metrics of their own: finished long ago, or too many."}
-	otherObjects  = Family{"brigade_other_jobs_objects", Gauge, []string{"outcome"}, "Objects settled of the jobs without metrics of their own."}
-	otherBytes    = Family{"brigade_other_jobs_bytes", Gauge, []string{"outcome"}, "Bytes of the objects settled of the jobs without metrics of their own."}
+	jobByteRate   = Family{"brigade_job_sent_bytes_per_second", Gauge, []string{"job_id"},
+		"Bytes a second sent to the destination of a running job, of the last seconds. From the leader only."}
+	jobObjectRate = Family{"brigade_job_settled_objects_per_second", Gauge, []string{"job_id"},
+		"Objects a second settled of a running job, of the last seconds. From the leader only."}
+	jobLeft      = Family{"brigade_job_remaining_seconds", Gauge, []string{"job_id"}, "Seconds that a running job is going to take, where that can be told. From the leader only."}
+	otherJobs    = Family{"brigade_other_jobs", Gauge, nil, "Jobs without metrics of their own: finished long ago, or too many."}
+	otherObjects = Family{"brigade_other_jobs_objects", Gauge, []string{"outcome"}, "Objects settled of the jobs without metrics of their own."}
+	otherBytes   = Family{"brigade_other_jobs_bytes", Gauge, []string{"outcome"}, "Bytes of the objects settled of the jobs without metrics of their own."}
 
 	tasks  = Family{"brigade_tasks", Gauge, []string{"kind", "state"}, "Outstanding tasks of the cluster."}
 	leases = Family{"brigade_leases", Gauge, []string{"node"}, "Tasks that a node holds."}
@@ -48,12 +51,14 @@ var (
 	noticesWaiting = Family{"brigade_notices_waiting", Gauge, []string{"kind"}, "Notices in the outbox, not told to all of their receivers."}
 	noticesOldest  = Family{"brigade_notices_oldest_timestamp_seconds", Gauge, nil, "When the oldest notice in the outbox was put there; absent while the outbox is empty."}
 	noticesDropped = Family{"brigade_notices_dropped_total", Counter, nil, "Notices dropped since too many waited."}
-	deliveries     = Family{"brigade_notice_deliveries_total", Counter, []string{"receiver", "outcome"}, "Messages that this node sent as leader, by kind of receiver: told, failed and to be tried again, refused for good."}
+	deliveries     = Family{"brigade_notice_deliveries_total", Counter, []string{"receiver", "outcome"},
+		"Messages that this node sent as leader, by kind of receiver: told, failed and to be tried again, refused for good."}
 
-	requestTime  = Family{"brigade_store_request_duration_seconds", Histogram, []string{"endpoint", "operation"}, "How long requests to stores take; a get until its content begins."}
-	requests     = Family{"brigade_store_requests_total", Counter, []string{"endpoint", "operation", "outcome"}, "Requests to stores, by class of error; ok where there was none."}
-	retries      = Family{"brigade_store_retries_total", Counter, []string{"class"}, "Attempts after a failure, by the class of error that it was."}
-	outages      = Family{"brigade_endpoint_outage_seconds", Gauge, []string{"endpoint"}, "How long an endpoint has not answered this node, whose jobs wait for it; absent while it answers."}
+	requestTime = Family{"brigade_store_request_duration_seconds", Histogram, []string{"endpoint", "operation"}, "How long requests to stores take; a get until its content begins."}
+	requests    = Family{"brigade_store_requests_total", Counter, []string{"endpoint", "operation", "outcome"}, "Requests to stores, by class of error; ok where there was none."}
+	retries     = Family{"brigade_store_retries_total", Counter, []string{"class"}, "Attempts after a failure, by the class of error that it was."}
+	outages     = Family{"brigade_endpoint_outage_seconds", Gauge, []string{"endpoint"},
+		"How long an endpoint has not answered this node, whose jobs wait for it; absent while it answers."}
 	bytesRead    = Family{"brigade_store_read_bytes_total", Counter, []string{"endpoint"}, "Bytes of content read, failed attempts included."}
 	bytesWritten = Family{"brigade_store_written_bytes_total", Counter, []string{"endpoint"}, "Bytes of content written, failed attempts included."}
 
@@ -74,8 +79,9 @@ var (
 	commitTime     = Family{"brigade_raft_commit_duration_seconds", Histogram, nil, "How long entries that this node proposed take to be applied here."}
 	commitFailures = Family{"brigade_raft_commit_failures_total", Counter, nil, "Entries that this node proposed, and that failed or whose outcome is unknown."}
 
-	members   = Family{"brigade_members", Gauge, []string{"state"}, "Nodes as this one sees them."}
-	peerTime  = Family{"brigade_peer_request_duration_seconds", Histogram, []string{"call"}, "How long calls to other nodes take until the answer begins; some wait for news on purpose."}
+	members  = Family{"brigade_members", Gauge, []string{"state"}, "Nodes as this one sees them."}
+	peerTime = Family{"brigade_peer_request_duration_seconds", Histogram, []string{"call"},
+		"How long calls to other nodes take until the answer begins; some wait for news on purpose."}
 	peerCalls = Family{"brigade_peer_requests_total", Counter, []string{"call", "outcome"}, "Calls to other nodes: ok, refused by the node, or error where there was no answer."}
 
 	spoolSegments = Family{"brigade_spool_segments", Gauge, nil, "Segments that this node keeps."}

@@ -250,7 +250,7 @@ func (m *Mailer) judge(to string, err error) *DeliveryError {
 	return e
 }
 
-// isTemporary tells whether a server's answer is one of those that may pass (4yz, RFC 5321).
+// isTemporary reports whether a server's answer is one of those that may pass (4yz, RFC 5321).
 func isTemporary(err error) bool {
 	var answer *textproto.Error
 	return errors.As(err, &answer) && answer.Code < 500

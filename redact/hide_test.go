@@ -118,11 +118,13 @@ func TestWhatNamesItselfIsHidden(t *testing.T) {
 		"q-sign-algorithm=sha1&q-sign-time=1;2&q-signature=" + mac, "Authorization: AWS4-HMAC-SHA256 SignedHeaders=host, Signature=" + mac,
 		"X-Amz-Signature=" + mac, "x-oss-signature=" + mac + "&x-oss-date=1", "sign=" + sig, "?sv=2025&sig=" + url.QueryEscape(sig), "Authorization: OSS " + sig,
 		"Authorization: AWS key:" + sig, "Authorization:[Qiniu key:" + sig + "]", "authorization: UPYUN user:" + sig, "Authorization: bce-auth-v1/key/2026/1800/host/" + mac,
-		"SharedKey account:" + sig, `{"Signature": "` + sig + `"}`, "Invalid JWT: eyJhbGciOiJSUzI1NiJ9.eyJpc3MiOiJhIn0." + mac, "<SignatureProvided>" + sig + "</SignatureProvided>", "Authorization: Bearer " + sig,
+		"SharedKey account:" + sig, `{"Signature": "` + sig + `"}`, "Invalid JWT: eyJhbGciOiJSUzI1NiJ9.eyJpc3MiOiJhIn0." + mac,
+		"<SignatureProvided>" + sig + "</SignatureProvided>", "Authorization: Bearer " + sig,
 		"?a=1&amp;sig=" + strings.ReplaceAll(sig, "+", "&#43;"), `{\"Signature\":\"` + strings.ReplaceAll(sig, "/", `\/`) + `\"}`, "%3Fsig%3D" + url.QueryEscape(url.QueryEscape(sig)),
 	} {
 		got := new(Secrets).HideText("refused: " + text + " for eu-west-1")
-		if strings.Contains(got, mac[len(mac)-6:]) || strings.Contains(got, "OTA") || !strings.Contains(got, Hidden) || !strings.HasPrefix(got, "refused: ") || !strings.HasSuffix(got, " for eu-west-1") {
+		if strings.Contains(got, mac[len(mac)-6:]) || strings.Contains(got, "OTA") || !strings.Contains(got, Hidden) ||
+			!strings.HasPrefix(got, "refused: ") || !strings.HasSuffix(got, " for eu-west-1") {
 			t.Errorf("%s shows as %s", text, got)
 		}
 	}
@@ -175,7 +177,8 @@ func TestSecretsInLongTexts(t *testing.T) {
 // BenchmarkHide is for texts that were made to take long: each place might begin a value, a name or an escape.
 func BenchmarkHide(b *testing.B) {
 	hide := New(strings.Repeat("aB3/", 500), "AKID1234567890", "%25252525")
-	for name, piece := range map[string]string{"values": "aB3/", "names": "sig:", "web tokens": "eyJ", "equals": "=", "percent": "%25", "entities": "&amp;", "backslashes": `\`, "blanks": " ", "base64": "YUIz"} {
+	for name, piece := range map[string]string{"values": "aB3/", "names": "sig:", "web tokens": "eyJ", "equals": "=",
+		"percent": "%25", "entities": "&amp;", "backslashes": `\`, "blanks": " ", "base64": "YUIz"} {
 		text := bytes.Repeat([]byte(piece), 64<<10/len(piece))
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(int64(len(text)))

@@ -78,7 +78,7 @@ func (o *openJobs) acquire(ctx context.Context, key JobKey, job *fsm.Job) (*open
 	return o.await(ctx, e)
 }
 
-// current brings an opened job up to its description, in place so that tasks under way have it as well, and tells whether
+// current brings an opened job up to its description, in place so that tasks under way have it as well, and reports whether
 // that worked. A description older than the one that it has comes from a call that was overtaken, and is let be. The caller
 // holds mu.
 func (o *openJobs) current(e *openJob, job *fsm.Job) bool {
@@ -97,7 +97,7 @@ func (o *openJobs) current(e *openJob, job *fsm.Job) bool {
 	return true
 }
 
-// update brings a job that is open up to its description, or lets the next user open it anew. It tells whether it was out
+// update brings a job that is open up to its description, or lets the next user open it anew. It reports whether it was out
 // of date, and whether tasks under way have the new one.
 func (o *openJobs) update(key JobKey, job *fsm.Job) (outdated, taken bool) {
 	o.mu.Lock()

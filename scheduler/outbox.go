@@ -180,7 +180,7 @@ func (o *outbox) deliver(ctx context.Context, due []*message) {
 	wg.Wait()
 }
 
-// settle notes how a delivery ended, and tells whether the receiver may get more.
+// settle notes how a delivery ended, and reports whether the receiver may get more.
 func (o *outbox) settle(ctx context.Context, m *message, err error) bool {
 	now := o.r.cfg.Clock.Now()
 	switch {

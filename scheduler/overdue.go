@@ -50,7 +50,7 @@ func (r *leadership) learn(s *service) {
 	r.paces[key] = r.paces[key][max(0, len(r.paces[key])-paceMemory):]
 }
 
-// hasPace tells whether tasks of a kind can be compared by what they hold. Scans cannot: nobody knows what is ahead.
+// hasPace reports whether tasks of a kind can be compared by what they hold. Scans cannot: nobody knows what is ahead.
 func hasPace(kind fsm.TaskKind) bool { return kind == fsm.RangeTask || kind == fsm.ListTask }
 
 // median returns the middle of the values, and false where there are too few.
@@ -153,7 +153,7 @@ func (r *leadership) askLate(b *board, te fsm.TaskEpoch, now time.Duration) {
 	}
 }
 
-// others tells whether a node besides this one could do a job.
+// others reports whether a node besides this one could do a job.
 func (b *board) others(job, node string) bool {
 	return slices.ContainsFunc(b.nodes, func(n nodeView) bool { return n.id != node && n.works && n.ready[job] })
 }

@@ -17,11 +17,12 @@ func TestExpectedTime(t *testing.T) {
 		want  time.Duration
 		known bool
 	}{
-		"too few":                        {usual[:4], work{100, 1000}, 0, false},
-		"as the usual one":               {usual, work{100, 1000}, time.Second, true},
-		"twice the objects":              {usual, work{200, 1000}, 2 * time.Second, true},
-		"one object of very many bytes":  {usual, work{1, 100_000}, 100 * time.Second, true},
-		"objects without bytes":          {[]finished{{"n", work{10, 0}, time.Second}, {"n", work{10, 0}, time.Second}, {"n", work{10, 0}, time.Second}, {"n", work{10, 0}, time.Second}, {"n", work{10, 0}, time.Second}}, work{20, 500}, 2 * time.Second, true},
+		"too few":                       {usual[:4], work{100, 1000}, 0, false},
+		"as the usual one":              {usual, work{100, 1000}, time.Second, true},
+		"twice the objects":             {usual, work{200, 1000}, 2 * time.Second, true},
+		"one object of very many bytes": {usual, work{1, 100_000}, 100 * time.Second, true},
+		"objects without bytes": {[]finished{{"n", work{10, 0}, time.Second}, {"n", work{10, 0}, time.Second}, {"n", work{10, 0}, time.Second},
+			{"n", work{10, 0}, time.Second}, {"n", work{10, 0}, time.Second}}, work{20, 500}, 2 * time.Second, true},
 		"the last ones, not the slowest": {append(slices.Clone(usual), small(2*time.Second), small(2*time.Second)), work{100, 1000}, 2 * time.Second, true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -91,7 +91,7 @@ func (p places) moved(found *Preflight) bool {
 	return other(p.source, found.Source) || other(p.destination, found.Destination)
 }
 
-// rightPlace tells whether what a node has open is what its task is about. The leader looks at the same, but at what the
+// rightPlace reports whether what a node has open is what its task is about. The leader looks at the same, but at what the
 // node last told it.
 func rightPlace(job *fsm.Job, found *Preflight) bool {
 	recorded, err := readPlaces(job.Places)

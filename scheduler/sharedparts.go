@@ -71,12 +71,12 @@ func markShares(shared []SharedUpload) (marks []shareMark) {
 	return marks
 }
 
-// sharesChanged tells whether the owner has something to learn that it should not wait for.
+// sharesChanged reports whether the owner has something to learn that it should not wait for.
 func (s *session) sharesChanged(shared []SharedUpload) bool {
 	return !slices.Equal(s.sharesTold, markShares(shared))
 }
 
-// helped tells whether a task that does nothing itself waits for others that do. The caller holds mu.
+// helped reports whether a task that does nothing itself waits for others that do. The caller holds mu.
 func (r *leadership) helped(state *fsm.State, t *fsm.Task, now time.Duration) bool {
 	for _, u := range t.Uploads {
 		for _, sh := range u.Shares {

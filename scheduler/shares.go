@@ -187,7 +187,7 @@ func (r *leadership) nextShare(c *capped, h *holder) int64 {
 	return max(h.inUse, min(h.target, room))
 }
 
-// unheard tells whether a holder of tasks has not polled since this node leads, and its lease has not ended.
+// unheard reports whether a holder of tasks has not polled since this node leads, and its lease has not ended.
 func (r *leadership) unheard() bool {
 	for _, s := range r.sessions {
 		if s.unheard {

@@ -51,7 +51,7 @@ func (s *session) watch(running []Holding, now time.Duration) {
 	keepOnly(s.marks, reported)
 }
 
-// powerless tells whether a holding that its worker still runs can do no more harm: it was told to stop long enough ago.
+// powerless reports whether a holding that its worker still runs can do no more harm: it was told to stop long enough ago.
 func (s *session) powerless(te fsm.TaskEpoch, now time.Duration) bool {
 	m := s.marks[te]
 	return m != nil && m.lost != 0 && now-m.lost >= lostGrace

@@ -67,7 +67,8 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 // Within reports whether every counter lies in [low, high].
 func (c Counts) Within(low, high int64) bool {
 	for _, n := range []int64{
-		c.Listed, c.Copied, c.Skipped, c.Filtered, c.Vanished, c.Changed, c.Failed, c.Recovered, c.Verified, c.Extra, c.Deleted, c.Lossy, c.Doomed, c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
+		c.Listed, c.Copied, c.Skipped, c.Filtered, c.Vanished, c.Changed, c.Failed, c.Recovered, c.Verified, c.Extra, c.Deleted, c.Lossy, c.Doomed,
+		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
 	} {
 		if n < low || n > high {
 			return false

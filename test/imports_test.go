@@ -202,7 +202,8 @@ func TestProvidersImportTheirSDKOnly(t *testing.T) {
 	}
 	providers := 0
 	for _, p := range packages(t) {
-		if !strings.HasPrefix(p.name(), "transfer/store/") || withinAny(p.name(), "transfer/store/storetest", "transfer/store/wire", "transfer/store/sorting", "transfer/store/mountinfo") {
+		if !strings.HasPrefix(p.name(), "transfer/store/") ||
+			withinAny(p.name(), "transfer/store/storetest", "transfer/store/wire", "transfer/store/sorting", "transfer/store/mountinfo") {
 			continue
 		}
 		providers++
@@ -271,7 +272,8 @@ func checkPure(t *testing.T, path string) {
 			t.Errorf("%s: select chooses at random", files.Position(n.Pos()))
 		case *ast.SelectorExpr:
 			x, ok := n.X.(*ast.Ident)
-			if ok && clock != "" && x.Name == clock && slices.Contains([]string{"Now", "Since", "Until", "After", "Sleep", "Tick", "NewTimer", "NewTicker", "AfterFunc", "Local"}, n.Sel.Name) {
+			if ok && clock != "" && x.Name == clock &&
+				slices.Contains([]string{"Now", "Since", "Until", "After", "Sleep", "Tick", "NewTimer", "NewTicker", "AfterFunc", "Local"}, n.Sel.Name) {
 				t.Errorf("%s: reads the clock", files.Position(n.Pos()))
 			}
 		}

@@ -78,7 +78,7 @@ func (b *Book) Unfollow(now time.Time, j Job) {
 	}
 }
 
-// Follows tells whether the book takes what a job moves.
+// Follows reports whether the book takes what a job moves.
 func (b *Book) Follows(j Job) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -26,7 +26,7 @@ const (
 	endpointKind
 )
 
-// Changed tells whether something was counted since the book was written down.
+// Changed reports whether something was counted since the book was written down.
 func (b *Book) Changed() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 // other, which may be compared and settled already. So whatever stands at a key that the destination did not list is left alone,
 // unless it is listed under that very name by now.
 
-// ambiguous tells whether a key is one that servers are known to take for another.
+// ambiguous reports whether a key is one that servers are known to take for another.
 func ambiguous(key string) bool {
 	return strings.HasPrefix(key, "/") || strings.Contains(key, "//") || strings.Contains("/"+key+"/", "/./") || strings.Contains("/"+key+"/", "/../")
 }

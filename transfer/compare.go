@@ -359,7 +359,7 @@ func sameLink(src, dst *store.Object) bool {
 	return keepsLink(src, dst.Target)
 }
 
-// keepsLink tells whether an object, described with its metadata, stands for a link with this target.
+// keepsLink reports whether an object, described with its metadata, stands for a link with this target.
 func keepsLink(o *store.Object, target string) bool {
 	if o.Meta == nil || o.Meta.User[kindKey] != kindSymlink || o.Size != int64(len(target)) {
 		return false

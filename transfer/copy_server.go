@@ -37,7 +37,7 @@ func (c *copier) looksBeforeCopy() bool {
 	return c.src.Sums.MD5 == "" || !c.job.Metadata || c.job.Update || c.job.Keep.needsLook(&c.src)
 }
 
-// needsLook tells whether a listing does not say what is kept of an object.
+// needsLook reports whether a listing does not say what is kept of an object.
 func (k *Keep) needsLook(src *store.Object) bool {
 	return k.SourceClass && src.Class == (store.StorageClass{}) || k.Encryption || k.AlwaysMTime || k.MD5
 }

@@ -118,7 +118,7 @@ func (c *copier) fit(m store.Metadata) store.Metadata {
 	return m
 }
 
-// refusesClass tells whether a write failed for a storage class that was only to be kept: the next one goes without. Servers
+// refusesClass reports whether a write failed for a storage class that was only to be kept: the next one goes without. Servers
 // that speak S3 know different classes, and tell which only so.
 func (c *copier) refusesClass(err error) bool {
 	var e *store.Error

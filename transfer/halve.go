@@ -11,7 +11,7 @@ import (
 )
 
 // halver finds an existing key about halfway through the rest of a range, without walking it. It lists single keys from
-// estimated places on. The places are made-up text and serve for nothing else: what is found is a key of the source.
+// estimated positions on. The positions are made-up text and serve for nothing else: what is found is a key of the source.
 type halver struct {
 	t    *taskRun
 	src  store.Source
@@ -38,8 +38,8 @@ func (h *halver) find(ctx context.Context) string {
 	if under == "" {
 		return ""
 	}
-	if place, ok := between(h.low, over); ok {
-		if key := h.above(ctx, place, last); key != "" && key < under {
+	if position, ok := between(h.low, over); ok {
+		if key := h.above(ctx, position, last); key != "" && key < under {
 			return key
 		}
 	}
@@ -92,12 +92,12 @@ func (h *halver) top(ctx context.Context, limit, last string) (under, over strin
 		if under != "" && distance(under, over, h.low) <= distance(h.low, over, h.low)/precision {
 			break
 		}
-		place, ok := between(from, over)
+		position, ok := between(from, over)
 		if !ok {
 			break
 		}
-		if key := h.above(ctx, place, last); key == "" || key >= over {
-			over = place
+		if key := h.above(ctx, position, last); key == "" || key >= over {
+			over = position
 		} else {
 			from, under = key, key
 		}
@@ -105,14 +105,14 @@ func (h *halver) top(ctx context.Context, limit, last string) (under, over strin
 	return under, over
 }
 
-// above returns the first source key above a place that has another one of the range behind it as far as is known; ""
+// above returns the first source key above a position that has another one of the range behind it as far as is known; ""
 // where there is none.
-func (h *halver) above(ctx context.Context, place, last string) string {
+func (h *halver) above(ctx context.Context, position, last string) string {
 	if h.err != nil {
 		return ""
 	}
 	h.probes++
-	p := h.t.n.newPager(h.src, store.ListOptions{From: store.Next(place), To: h.stop, Page: 1}, h.t.lease)
+	p := h.t.n.newPager(h.src, store.ListOptions{From: store.Next(position), To: h.stop, Page: 1}, h.t.lease)
 	defer p.close()
 	err := p.fill(ctx)
 	switch {

@@ -73,7 +73,7 @@ func (j *joiner) close() {
 	}
 }
 
-// extra tells whether a pair is a destination key that the source lacks. Directories of a file system are no keys, nor is what was set aside.
+// extra reports whether a pair is a destination key that the source lacks. Directories of a file system are no keys, nor is what was set aside.
 func (p pair) extra(job *Job) bool {
 	return p.src == nil && p.dst.Kind != store.KindDir && !job.isAside(p.dst.Key)
 }

@@ -55,7 +55,7 @@ func (d *division) set(first, end int, s partState) {
 	}
 }
 
-// all tells whether the parts of a range are in one state.
+// all reports whether the parts of a range are in one state.
 func (d *division) all(first, end int, s partState) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -70,7 +70,7 @@ func (d *division) all(first, end int, s partState) bool {
 	return true
 }
 
-// any tells whether some part is in a state.
+// any reports whether some part is in a state.
 func (d *division) any(s partState) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -249,7 +249,7 @@ func (u *uploads) remove(m *multipart) {
 	}
 }
 
-// wanted tells whether a request was made in vain a moment ago, and forgets it.
+// wanted reports whether a request was made in vain a moment ago, and forgets it.
 func (u *uploads) wanted() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -277,7 +277,7 @@ func (m *multipart) offer() (withdraw func()) {
 	}
 }
 
-// shareable tells whether other nodes can help: bytes pass here, in any order, are many, and are of a version that can be named.
+// shareable reports whether other nodes can help: bytes pass here, in any order, are many, and are of a version that can be named.
 func (m *multipart) shareable() bool {
 	t := &m.n.Tuning
 	return m.by == nil && m.whole == nil && m.src.Origin == "" && t.ShareMin > 0 && m.src.Size > t.ShareMin &&

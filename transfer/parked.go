@@ -50,7 +50,7 @@ func (p *parked) take(t *taskRun) *joiner {
 	return j
 }
 
-// costly tells whether a side of the job cannot be listed from a key on.
+// costly reports whether a side of the job cannot be listed from a key on.
 func (job *Job) costly() bool {
 	return !job.Source.Abilities().ListsByKeys || job.Destination != nil && !job.Destination.Abilities().ListsByKeys
 }

@@ -158,7 +158,7 @@ func (m *multipart) lower(end int) {
 	m.end = min(m.end, end)
 }
 
-// missing tells whether a part of a range was not sent.
+// missing reports whether a part of a range was not sent.
 func (m *multipart) missing(first, end int) bool {
 	for _, p := range m.parts[first:end] {
 		if p.Number == 0 {

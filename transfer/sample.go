@@ -11,11 +11,11 @@ import (
 )
 
 // sampler finds keys that cut what is left of a listing into parts of about one size. From a page that the task has just
-// listed it learns how names are made and how close they lie, looks from estimated places on at what is there, many
-// places at once, and estimates the number of keys between the places. The places are made-up text and serve for
+// listed it learns how names are made and how close they lie, looks from estimated positions on at what is there, many
+// positions at once, and estimates the number of keys between the positions. The positions are made-up text and serve for
 // nothing else.
 type sampler struct {
-	above func(ctx context.Context, place string) ([]string, error) // the first keys above a place and below the stop
+	above func(ctx context.Context, position string) ([]string, error) // the first keys above a position and below the stop
 	scale *scale
 	low   string   // an existing key; only keys above it are wanted
 	stop  string   // bound; "" means no end
@@ -107,7 +107,7 @@ func (s *sampler) find(ctx context.Context, n int) []string {
 	return s.cuts(ctx, parts)
 }
 
-// enclosed tells whether the stop lies among names such as the page has, so that the estimate is a good one.
+// enclosed reports whether the stop lies among names such as the page has, so that the estimate is a good one.
 func (s *sampler) enclosed() bool {
 	last, ok := store.After(s.stop)
 	return ok && common(s.low, last) >= common(s.page[0], s.page[len(s.page)-1])
@@ -188,11 +188,11 @@ func (s *sampler) ends(ctx context.Context, shortest, longest int) (map[int][]st
 		lengths = append(lengths, k)
 	}
 	for {
-		places := make([]string, len(lengths))
+		positions := make([]string, len(lengths))
 		for i, k := range lengths {
-			places[i] = s.low[:k] + highest
+			positions[i] = s.low[:k] + highest
 		}
-		answers, err := s.look(ctx, places)
+		answers, err := s.look(ctx, positions)
 		if err != nil {
 			return nil, err
 		}
@@ -218,15 +218,15 @@ func (s *sampler) ends(ctx context.Context, shortest, longest int) (map[int][]st
 	}
 }
 
-// look asks for what is above each of some places, all at once.
-func (s *sampler) look(ctx context.Context, places []string) ([][]string, error) {
-	s.probes += len(places)
-	answers, errs := make([][]string, len(places)), make([]error, len(places))
+// look asks for what is above each of some positions, all at once.
+func (s *sampler) look(ctx context.Context, positions []string) ([][]string, error) {
+	s.probes += len(positions)
+	answers, errs := make([][]string, len(positions)), make([]error, len(positions))
 	var asked sync.WaitGroup
-	for i, place := range places {
+	for i, position := range positions {
 		asked.Go(func() {
 			errs[i] = store.Safely(func() (err error) {
-				answers[i], err = s.above(ctx, place)
+				answers[i], err = s.above(ctx, position)
 				return err
 			})
 		})
@@ -235,56 +235,56 @@ func (s *sampler) look(ctx context.Context, places []string) ([][]string, error)
 	return answers, errors.Join(errs...)
 }
 
-// refine looks into the gaps, the more often the more keys they are thought to have, and tells whether that was worth
+// refine looks into the gaps, the more often the more keys they are thought to have, and reports whether that was worth
 // it. Nothing is known of a gap but its beginning until somebody looked into it.
 func (s *sampler) refine(ctx context.Context, parts int) bool {
 	total := s.total()
-	// One request in twenty may go into looking for places.
+	// One request in twenty may go into looking for positions.
 	budget := min(max(parts, min(2*parts, int(total/float64(20*s.size)))), probesAtOnce)
-	places, into := s.spread(budget)
-	answers, err := s.look(ctx, places)
-	if err != nil || len(places) == 0 {
+	positions, into := s.spread(budget)
+	answers, err := s.look(ctx, positions)
+	if err != nil || len(positions) == 0 {
 		return false
 	}
-	s.divide(places, into, answers)
+	s.divide(positions, into, answers)
 	return s.largest() > s.total()/float64(parts)
 }
 
-// spread returns n places that part the estimated number of keys evenly, and the gap that each of them lies in.
-func (s *sampler) spread(n int) (places []string, into []int) {
+// spread returns n positions that part the estimated number of keys evenly, and the gap that each of them lies in.
+func (s *sampler) spread(n int) (positions []string, into []int) {
 	total := s.total()
 	step := total / float64(n+1)
 	next, seen := step, 0.0
 	for i := range s.gaps {
 		g := &s.gaps[i]
 		keys := g.keys()
-		for ; len(places) < n && next <= seen+keys; next += step {
+		for ; len(positions) < n && next <= seen+keys; next += step {
 			v := g.first + (g.last-g.first)*(next-seen)/keys
-			place := max(g.from, s.scale.text(g.from[:g.base], v, (g.last-g.first)*step/keys/64))
-			if place < g.end && (len(places) == 0 || place > places[len(places)-1]) {
-				places, into = append(places, place), append(into, i)
+			position := max(g.from, s.scale.text(g.from[:g.base], v, (g.last-g.first)*step/keys/64))
+			if position < g.end && (len(positions) == 0 || position > positions[len(positions)-1]) {
+				positions, into = append(positions, position), append(into, i)
 			}
 		}
 		seen += keys
 	}
-	return places, into
+	return positions, into
 }
 
 // divide makes new gaps where keys were found.
-func (s *sampler) divide(places []string, into []int, answers [][]string) {
+func (s *sampler) divide(positions []string, into []int, answers [][]string) {
 	var gaps []gap
 	p := 0
 	for i := range s.gaps {
 		g := s.gaps[i]
 		end := g.end
-		for ; p < len(places) && into[p] == i; p++ {
-			// Nothing lies between the place and the first key above it.
+		for ; p < len(positions) && into[p] == i; p++ {
+			// Nothing lies between the position and the first key above it.
 			closed := g
-			closed.end, closed.last = places[p], s.scale.value(places[p], g.base)
+			closed.end, closed.last = positions[p], s.scale.value(positions[p], g.base)
 			keys := answers[p]
 			if len(keys) == 0 || keys[0] >= end {
-				end, g = places[p], closed
-				for p+1 < len(places) && into[p+1] == i {
+				end, g = positions[p], closed
+				for p+1 < len(positions) && into[p+1] == i {
 					p++ // all empty
 				}
 				continue
@@ -307,13 +307,13 @@ func (s *sampler) largest() (most float64) {
 	return most
 }
 
-// cuts are the first keys behind the places that part the estimated number of keys evenly.
+// cuts are the first keys behind the positions that part the estimated number of keys evenly.
 func (s *sampler) cuts(ctx context.Context, parts int) (keys []string) {
 	if parts < 2 {
 		return nil
 	}
-	places, _ := s.spread(parts - 1)
-	answers, err := s.look(ctx, places)
+	positions, _ := s.spread(parts - 1)
+	answers, err := s.look(ctx, positions)
 	if err != nil {
 		return nil
 	}
@@ -339,13 +339,15 @@ func (t *taskRun) newSampler(p *pager, low string, least float64) *sampler {
 		return nil
 	}
 	s := &sampler{scale: sc, low: low, stop: t.task.To, page: keys, size: p.size, least: least}
-	s.above = func(ctx context.Context, place string) ([]string, error) { return t.keysAbove(ctx, p.s, place, s.stop) }
+	s.above = func(ctx context.Context, position string) ([]string, error) {
+		return t.keysAbove(ctx, p.s, position, s.stop)
+	}
 	return s
 }
 
-// keysAbove lists the first keys above a place.
-func (t *taskRun) keysAbove(ctx context.Context, from store.Source, place, stop string) (keys []string, err error) {
-	p := t.n.newPager(from, store.ListOptions{From: store.Next(place), To: stop, Page: probeKeys}, t.lease)
+// keysAbove lists the first keys above a position.
+func (t *taskRun) keysAbove(ctx context.Context, from store.Source, position, stop string) (keys []string, err error) {
+	p := t.n.newPager(from, store.ListOptions{From: store.Next(position), To: stop, Page: probeKeys}, t.lease)
 	defer p.close()
 	switch err := p.fill(ctx); {
 	case errors.Is(err, io.EOF):

@@ -285,7 +285,8 @@ func TestHeavyScansSplitCountOnce(t *testing.T) {
 				t.Errorf("seed %d: %v", seed, err)
 			}
 			splits += o.splits
-			t.Logf("seed %d: %d keys like %q, pages of %d, %d splits, %d declined", seed, len(o.seen), o.job.Source.(*nameStore).keys[0], o.job.Source.(*nameStore).page, o.splits, o.declined)
+			t.Logf("seed %d: %d keys like %q, pages of %d, %d splits, %d declined", seed, len(o.seen),
+				o.job.Source.(*nameStore).keys[0], o.job.Source.(*nameStore).page, o.splits, o.declined)
 		})
 	}
 	t.Logf("%d splits", splits)

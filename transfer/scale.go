@@ -102,7 +102,7 @@ func (c *charset) addAll(other *charset) {
 	}
 }
 
-// within tells whether a set has letters and digits of another only. One that has punctuation stays as it is: the names
+// within reports whether a set has letters and digits of another only. One that has punctuation stays as it is: the names
 // have it in their places.
 func (c *charset) within(other *charset) bool {
 	for b, has := range c.has {

@@ -27,7 +27,7 @@ type look struct {
 	size    int64  // of an Unseen one: see entry
 }
 
-// work tells whether a key needs a copy task.
+// work reports whether a key needs a copy task.
 func (l *look) work(job *Job) bool {
 	if l.reason != "" || l.verdict == Equal {
 		return false
@@ -91,7 +91,7 @@ func (t *taskRun) scan(ctx context.Context) error {
 	}
 }
 
-// rangeCuts tells whether dense stretches can be handed out as ranges: listing them again costs a request a page. A range cannot record
+// rangeCuts reports whether dense stretches can be handed out as ranges: listing them again costs a request a page. A range cannot record
 // the upload of a backup, whose key lies outside of it.
 func (t *taskRun) rangeCuts() bool {
 	a := t.job.Source.Abilities()
@@ -184,10 +184,10 @@ func (s *scanRun) take(ctx context.Context, stretch []look) error {
 	return nil
 }
 
-// early tells whether cuts close after one stretch still.
+// early reports whether cuts close after one stretch still.
 func (s *scanRun) early() bool { return s.first && s.closed < s.n.Tuning.FirstCuts+pageCuts }
 
-// dense tells whether at least half of a stretch needs work.
+// dense reports whether at least half of a stretch needs work.
 func (s *scanRun) dense(stretch []look) bool {
 	if !s.ranges {
 		return false
@@ -325,7 +325,7 @@ func (c *openCut) lines() []byte {
 	return sorted
 }
 
-// full tells whether the open cut reached a bound of the job, or of a segment.
+// full reports whether the open cut reached a bound of the job, or of a segment.
 func (s *scanRun) full() bool {
 	c, objects := s.open, s.job.CutObjects
 	if first := s.n.Tuning.FirstCuts; s.first && s.closed < first {

@@ -126,7 +126,7 @@ func (b *batch) empty() bool {
 	return b.from == b.to && b.fromLine == b.toLine && b.records.len() == 0 && b.objects == 0
 }
 
-// due tells whether the batch shall be advanced.
+// due reports whether the batch shall be advanced.
 func (b *batch) due(keys int, now time.Time) bool {
 	return b.records.len() >= keys || len(b.records.text) >= advanceText || (!b.empty() && now.Sub(b.started) >= advanceEvery)
 }

@@ -15,7 +15,7 @@ import (
 type splitter struct {
 	t        *taskRun
 	requests <-chan struct{} // nil: the task does not split
-	found    chan places
+	found    chan splitPoints
 
 	// parts hands out up to n parts and tells how many, or starts a search for places to do so. cut hands out what is behind
 	// a key. Errors end the task.
@@ -32,8 +32,8 @@ type splitter struct {
 	searches  sync.WaitGroup
 }
 
-// places are keys that a search proposes to cut behind, ascending.
-type places struct {
+// splitPoints are keys that a search proposes to cut behind, ascending.
+type splitPoints struct {
 	keys []string
 	want int
 	top  string // text that no key is above; "" where that is not known
@@ -42,14 +42,14 @@ type places struct {
 
 // newSplitter returns a splitter that does nothing where the task cannot be split or the lease never asks.
 func (t *taskRun) newSplitter(able bool) *splitter {
-	s := &splitter{t: t, found: make(chan places, 1), instead: func(context.Context) error { return nil }}
+	s := &splitter{t: t, found: make(chan splitPoints, 1), instead: func(context.Context) error { return nil }}
 	if asks, ok := t.lease.(SplitLease); ok && able && !t.inherits() {
 		s.requests = asks.SplitRequests()
 	}
 	return s
 }
 
-// inherits tells whether an earlier holder may have left temporary files under this task's ID beyond a cut, where the
+// inherits reports whether an earlier holder may have left temporary files under this task's ID beyond a cut, where the
 // next owner would look for them under another.
 func (t *taskRun) inherits() bool {
 	_, temporary := t.job.Destination.(store.TempCleaner)
@@ -115,7 +115,7 @@ func (s *splitter) declined() {
 }
 
 // take cuts at the places that a search found, the highest first: what is handed out is not looked at again.
-func (s *splitter) take(ctx context.Context, p places) error {
+func (s *splitter) take(ctx context.Context, p splitPoints) error {
 	s.searching = false
 	if p.top != "" {
 		s.top = p.top
@@ -156,7 +156,7 @@ func (s *splitter) search(ctx context.Context, j *joiner, n int) {
 	again := s.odd
 	s.searching = true
 	s.searches.Go(func() {
-		p := places{want: n}
+		p := splitPoints{want: n}
 		defer func() { s.found <- p }()
 		var err error
 		defer s.t.logPanic(&err)
@@ -208,7 +208,7 @@ func (s *splitter) left(j *joiner) {
 // close waits for a search that still runs; ctx of the search should be done.
 func (s *splitter) close() { s.searches.Wait() }
 
-// splits commits a cut and tells whether it holds: also where the outcome is not known, for then others may work behind
+// splits commits a cut and reports whether it holds: also where the outcome is not known, for then others may work behind
 // it. While it waits, nothing is dispatched.
 func (t *taskRun) splits(ctx context.Context, at string, atLine int64) (bool, error) {
 	err := t.ledger.Split(ctx, at, atLine)
@@ -239,7 +239,7 @@ func (t *taskRun) newRangeSplitter(j *joiner) *splitter {
 		case len(keys) == 0:
 			return 0, nil
 		}
-		return len(keys), s.take(ctx, places{keys: keys})
+		return len(keys), s.take(ctx, splitPoints{keys: keys})
 	}
 	s.cut = func(ctx context.Context, behind string) (bool, error) {
 		at := store.Next(behind)

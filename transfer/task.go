@@ -195,7 +195,7 @@ type SharingLedger interface {
 	Shares(key, uploadID string) ([]Share, <-chan struct{})
 }
 
-// Lease tells whether a task still is this node's.
+// Lease reports whether a task still is this node's.
 type Lease interface {
 	// Check returns an error that wraps ErrFenced once the deadline passed. It is cheap: called in every Read of a body.
 	Check() error

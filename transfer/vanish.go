@@ -47,7 +47,7 @@ func (p *pipeline) missing(ctx context.Context, it *item, gone *settled) (*settl
 	return p.taskRun.fail(src, string(store.Mismatch), reason), nil
 }
 
-// lists tells whether the listing of a store that lists from keys on has a key.
+// lists reports whether the listing of a store that lists from keys on has a key.
 func (n *Node) lists(ctx context.Context, s store.Source, key string, lease Lease) (bool, error) {
 	near := n.newPager(s, store.ListOptions{From: justBefore(key), To: store.Next(key), Page: 1}, lease)
 	defer near.close()

@@ -109,7 +109,7 @@ type jobsRead struct {
 
 // jobs reads all jobs, which every visitor may see, page by page. They are not to be changed.
 func (p *Page) jobs(r *http.Request, who *visitor) (all []api.Job, stale bool, err error) {
-	k := p.shelf.allJobs()
+	k := p.cache.allJobs()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.fresh(time.Now()) {

@@ -34,7 +34,7 @@ type Page struct {
 	looks map[string]*template.Template // by language
 	words words
 	files map[string]file // by path
-	shelf shelf
+	cache cache
 	nodes nodes
 }
 

@@ -74,7 +74,8 @@ func TestHostileNamesStayText(t *testing.T) {
 	s.addJob("j", map[string]any{"id": "j", "source": map[string]any{"url": whole}, "destination": map[string]any{"url": whole}, "limits": map[string]any{"bandwidth": whole}})
 	s.must(fsm.PauseJob{Job: "j", Nonce: s.job("j").Nonce, Reason: strings.ToValidUTF8(whole[:200], "?")})
 	b := s.browser().in(s.token("ann", fsm.Admin, 0))
-	for _, path := range []string{"/jobs/j", "/machines", "/settings", "/history", "/?q=" + url.QueryEscape(whole[:150]), "/jobs/j?key=" + url.QueryEscape(whole), "/jobs/" + url.PathEscape(`<script>alert(1)</script>`)} {
+	for _, path := range []string{"/jobs/j", "/machines", "/settings", "/history", "/?q=" + url.QueryEscape(whole[:150]),
+		"/jobs/j?key=" + url.QueryEscape(whole), "/jobs/" + url.PathEscape(`<script>alert(1)</script>`)} {
 		a := b.get(path)
 		a.text = regexp.MustCompile(` value="[^"]*"`).ReplaceAllString(a.text, "") // a field has what will be sent, as it is
 		for _, bad := range []string{"<script>", "<img", "onerror=alert(1)>", "' onmouseover='", "</textarea>", "\u202e", "\x00", "\x1b", `href="javascript`} {
@@ -155,7 +156,7 @@ func TestPagesAreMadeForAll(t *testing.T) {
 			t.Errorf("a page that took %s is not shown for %s", took, lasts)
 		}
 	}
-	var s shelf
+	var s cache
 	for i := range 10 * mostKept {
 		s.at(fmt.Sprint(i)).text = []byte("x")
 	}
@@ -177,7 +178,7 @@ func TestUnchangedPagesAreNotSent(t *testing.T) {
 		t.Errorf("it is sent again: %s", again.Status)
 	}
 	s.addJob("new", map[string]any{"id": "new"})
-	s.page.shelf.clear()
+	s.page.cache.clear()
 	if a := b.do(http.MethodGet, "/", nil, func(h http.Header) { live(h); h.Set("If-None-Match", first.Header.Get("Etag")) }); !strings.Contains(a.text, "new") {
 		t.Errorf("what is new is not sent: %s", a.Status)
 	}
@@ -203,12 +204,14 @@ func TestLimitsInPlace(t *testing.T) {
 		t.Errorf("the description is %s, want %s", got, want)
 	}
 	form.Set("bandwidth", "1M") // as it was when the form was opened: the next press must not bring that back
-	if a := b.post("/jobs/j", form); a.StatusCode != http.StatusPreconditionFailed || !strings.Contains(a.text, "was changed since") || !strings.Contains(a.text, `name="bandwidth" value="2M"`) || !strings.Contains(a.text, `name="requests" value="300"`) {
+	if a := b.post("/jobs/j", form); a.StatusCode != http.StatusPreconditionFailed || !strings.Contains(a.text, "was changed since") ||
+		!strings.Contains(a.text, `name="bandwidth" value="2M"`) || !strings.Contains(a.text, `name="requests" value="300"`) {
 		t.Errorf("somebody else's change is lost: %s: %s", a.Status, a.text)
 	}
 	form.Set("revision", revision())
 	form.Set("bandwidth", "much")
-	if a := b.post("/jobs/j", form); a.StatusCode != http.StatusUnprocessableEntity || !strings.Contains(a.text, "&#34;much&#34; is no rate") || !strings.Contains(a.text, `name="bandwidth" value="much"`) {
+	if a := b.post("/jobs/j", form); a.StatusCode != http.StatusUnprocessableEntity || !strings.Contains(a.text, "&#34;much&#34; is no rate") ||
+		!strings.Contains(a.text, `name="bandwidth" value="much"`) {
 		t.Errorf("a wrong rate is answered with %s: %s", a.Status, a.text)
 	}
 }
@@ -275,7 +278,7 @@ func TestWithoutALeader(t *testing.T) {
 	s.mu.Lock()
 	s.leader = ""
 	s.mu.Unlock()
-	s.page.shelf.clear()
+	s.page.cache.clear()
 	for _, path := range []string{"/", "/jobs/j", "/machines", "/settings"} {
 		if a := b.get(path); !strings.Contains(a.text, "No machine leads right now") {
 			t.Errorf("%s does not say that nobody leads: %s", path, a.Status)
@@ -398,7 +401,8 @@ func TestOrder(t *testing.T) {
 		{ID: "d", State: fsm.Running, Pass: 1, ListingDone: true, Objects: api.Objects{Listed: 10, Found: 1, Failed: 1}, Rate: api.Rate{BytesPerSecond: 20}},
 	}
 	for sort, want := range map[string]string{
-		"": "cdba", "name": "abcd", "-name": "dcba", "rate": "dcab", "-rate": "cdab", "progress": "dcab", "-progress": "acdb", "failed": "cdab", "-failed": "abdc", "left": "cabd", "-left": "cabd",
+		"": "cdba", "name": "abcd", "-name": "dcba", "rate": "dcab", "-rate": "cdab", "progress": "dcab", "-progress": "acdb",
+		"failed": "cdab", "-failed": "abdc", "left": "cabd", "-left": "cabd",
 	} {
 		got := ""
 		for _, i := range slices.SortedFunc(slices.Values([]int{0, 1, 2, 3}), func(i, j int) int { return orderOf(sort)(&jobs[i], &jobs[j]) }) {

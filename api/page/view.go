@@ -62,15 +62,15 @@ func (m *made) fresh(now time.Time) bool {
 	return m.text != nil && age >= 0 && age < min(freshAtMost, max(freshAtLeast, restFactor*m.took))
 }
 
-// shelf keeps pages for a moment.
-type shelf struct {
+// cache keeps pages for a moment.
+type cache struct {
 	mu   sync.Mutex
 	of   map[string]*made
 	jobs *jobsRead
 }
 
 // allJobs finds the place of the jobs.
-func (s *shelf) allJobs() *jobsRead {
+func (s *cache) allJobs() *jobsRead {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.jobs == nil {
@@ -80,7 +80,7 @@ func (s *shelf) allJobs() *jobsRead {
 }
 
 // at finds the place of a page.
-func (s *shelf) at(key string) *made {
+func (s *cache) at(key string) *made {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if m := s.of[key]; m != nil {
@@ -94,13 +94,13 @@ func (s *shelf) at(key string) *made {
 }
 
 // clear forgets all pages, for something was changed.
-func (s *shelf) clear() {
+func (s *cache) clear() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.of, s.jobs = nil, nil
 }
 
-// part makes the part of a page that changes, or finds it on the shelf.
+// part makes the part of a page that changes, or finds it in the cache.
 func (p *Page) part(r *http.Request, who *visitor, v view) (*made, error) {
 	lang := p.words.language(r)
 	query := r.URL.Query()
@@ -108,7 +108,7 @@ func (p *Page) part(r *http.Request, who *visitor, v view) (*made, error) {
 	if r.Method == http.MethodPost {
 		return p.make(r, who, v, lang) // with what was typed
 	}
-	m := p.shelf.at(lang + " " + string(who.Role) + " " + r.URL.Path + "?" + query.Encode())
+	m := p.cache.at(lang + " " + string(who.Role) + " " + r.URL.Path + "?" + query.Encode())
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.fresh(time.Now()) {
@@ -210,7 +210,7 @@ func (p *Page) change(v view) http.HandlerFunc {
 			return
 		}
 		note, err := v.change(p, r, who)
-		p.shelf.clear()
+		p.cache.clear()
 		status := http.StatusOK
 		if err != nil {
 			if note = p.refusal(r, err); note == nil {

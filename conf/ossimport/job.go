@@ -64,7 +64,8 @@ func giveTime(r *conf.Foreigner, path, key string) {
 // copying is how objects are written.
 func copying(r *conf.Foreigner, m Machine) {
 	if r.Bool("isSkipExistFile", false) {
-		r.Give("compare", "default", "what is there is skipped if hashes, or size and recorded time, show it equal; ossimport skips by size and by which is newer. compare: size skips by size alone", "isSkipExistFile")
+		r.Give("compare", "default", "what is there is skipped if hashes, or size and recorded time, show it equal; "+
+			"ossimport skips by size and by which is newer. compare: size skips by size alone", "isSkipExistFile")
 		r.Note("isSkipExistFile", "objects are skipped where hashes, or size and recorded time, show them equal; --set compare=size skips by size alone")
 	}
 	parts(r)

@@ -78,7 +78,8 @@ func MachineKeys() []conf.OldKey {
 		{Name: "workerTaskThreadNum", Also: []string{"slaveTaskThreadNum"}, To: "concurrency"},
 		{Name: "workerMaxThroughput(KB/s)", Also: []string{"workerMaxThroughput", "slaveMaxThroughput(KB/s)", "slaveMaxThroughput"}, To: "limits.bandwidth"},
 		{Name: "dispatcherThreadNum", Usual: "1", Why: "Brigade hands out tasks as fast as they are done"},
-		{Name: "workerAbortWhenUncatchedException", Also: []string{"slaveAbortWhenUncatchedException"}, Usual: "false", Why: "a job goes on, and pauses once max_failures objects have failed; on_error: stop pauses it at the first that no retry can help"},
+		{Name: "workerAbortWhenUncatchedException", Also: []string{"slaveAbortWhenUncatchedException"}, Usual: "false",
+			Why: "a job goes on, and pauses once max_failures objects have failed; on_error: stop pauses it at the first that no retry can help"},
 		{Name: "workerRecordMd5", To: "preserve.md5"},
 		{Name: "javaHeapMaxSize", Usual: "1024m", Why: "there is no Java; --memory bounds the buffers"},
 	}

@@ -106,7 +106,7 @@ func (c *cluster) otherThan(n *node) *node {
 	return nil
 }
 
-// written is what tells whether an object was written again.
+// written is what reports whether an object was written again.
 type written struct {
 	etag string
 	at   time.Time

@@ -65,7 +65,7 @@ func (n *node) line(args []string) []string {
 	return append(append(slices.Clone(n.prefix), cmp.Or(n.program, shared.binary)), args...)
 }
 
-// running tells whether the process has not ended.
+// running reports whether the process has not ended.
 func (n *node) running() bool {
 	select {
 	case <-n.exited:

@@ -228,7 +228,9 @@ func TestNoticesWaitForTheSettings(t *testing.T) {
 	if out := string(n.must(t, "ctl", "mail", "test")); !strings.Contains(out, "mail:ops@test.local: taken by localhost:") {
 		t.Errorf("a test prints %q", out)
 	}
-	if _, err := n.brigade("ctl", "set", "mail.password=hunter2-hunter2"); err == nil || !strings.Contains(err.Error(), "mail.password=env:NAME") || strings.Count(err.Error(), "hunter2-") != 1 { // the command itself
+	// the command itself
+	if _, err := n.brigade("ctl", "set", "mail.password=hunter2-hunter2"); err == nil ||
+		!strings.Contains(err.Error(), "mail.password=env:NAME") || strings.Count(err.Error(), "hunter2-") != 1 {
 
 		t.Errorf("a password on the command line: %v", err)
 	}

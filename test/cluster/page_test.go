@@ -69,7 +69,8 @@ func (b *tab) press(button string) {
 func (b *tab) does(button, shows string) {
 	b.t.Helper()
 	b.press(button)
-	b.until("the page shows "+shows, fmt.Sprintf("!!document.querySelector(%q) || (document.querySelector('.notice.bad') && document.querySelector(%q)?.click(), false)", shows, button))
+	b.until("the page shows "+shows,
+		fmt.Sprintf("!!document.querySelector(%q) || (document.querySelector('.notice.bad') && document.querySelector(%q)?.click(), false)", shows, button))
 }
 
 // errors are those in the console, but for requests that no node answered: nodes end in this test.

@@ -50,7 +50,7 @@ func base64Forms(text []byte) (all [][]byte) {
 	return all
 }
 
-// holds tells whether a text stands in another, in whatever form.
+// holds reports whether a text stands in another, in whatever form.
 func holds(text []byte, s string) bool {
 	for _, form := range forms(s) {
 		if bytes.Contains(text, form) {

@@ -81,7 +81,8 @@ func TestNoCredentialInClear(t *testing.T) {
 func (c *cluster) plantSettings(t *testing.T, secret secrets) {
 	t.Helper()
 	dir, from := t.TempDir(), newRandom(t)
-	line := []string{"ctl", "set", "mail.from=brigade@test.local", "mail.to=ops@test.local", "mail.host=127.0.0.1", "mail.port=1", "mail.user=anybody", "notify.severity=info", "webhook.chat.private=true"}
+	line := []string{"ctl", "set", "mail.from=brigade@test.local", "mail.to=ops@test.local", "mail.host=127.0.0.1",
+		"mail.port=1", "mail.user=anybody", "notify.severity=info", "webhook.chat.private=true"}
 	for name, text := range map[string]string{"mail.password": "mail/of+a %016x", "webhook.chat.url": "https://127.0.0.1:1/hook/%016x", "webhook.chat.secret": "hook/secret %016x"} {
 		secret[name] = fmt.Sprintf(text, from.Uint64())
 		file := filepath.Join(dir, name)

@@ -57,7 +57,7 @@ func TestCommitRate(t *testing.T) {
 	t.Error("no leader lasted")
 }
 
-// measure works on tasks of a job for a time and tells whether the rate was met.
+// measure works on tasks of a job for a time and reports whether the rate was met.
 func (c *trio) measure(t *testing.T, job string, span time.Duration, want int) (bool, error) {
 	t.Helper()
 	l := c.lead(t)

@@ -104,7 +104,8 @@ func TestBadMachines(t *testing.T) {
 			t.Errorf("%s: machines were asked:\n%s", flag, out)
 		}
 	}
-	for name, text := range map[string]string{"itself": "10.0.0.1\nlocalhost\n", "empty": "# nobody\n", "secret": "root:" + password + "@10.0.0.1\n", "blanks": "10.0.0.1 10.0.0.2\n"} {
+	for name, text := range map[string]string{"itself": "10.0.0.1\nlocalhost\n", "empty": "# nobody\n",
+		"secret": "root:" + password + "@10.0.0.1\n", "blanks": "10.0.0.1 10.0.0.2\n"} {
 		file := filepath.Join(s.dir, name)
 		write(t, file, text)
 		_, errs := s.deploy(t, 2, "--hosts", file)

@@ -99,7 +99,8 @@ func TestCOSRoundTrip(t *testing.T) {
 	t.Parallel()
 	b := newCOSBucket(t)
 	goesAndComes(t, b, ossTree(t), b.location("tree/"), b.env, func() {
-		if resp, err := b.client.Object.Head(t.Context(), "tree/big/in parts", nil); err != nil || !strings.Contains(resp.Header.Get("Etag"), "-") || resp.Header.Get("X-Cos-Meta-Mtime") == "" {
+		if resp, err := b.client.Object.Head(t.Context(), "tree/big/in parts", nil); err != nil ||
+			!strings.Contains(resp.Header.Get("Etag"), "-") || resp.Header.Get("X-Cos-Meta-Mtime") == "" {
 			t.Errorf("the large file: %v, %v", resp.Header, err)
 		}
 		if open := b.server.NewBucket(b.name).Uploads(); len(open) != 0 {

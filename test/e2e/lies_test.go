@@ -21,7 +21,7 @@ func lies(lie func(*faults.Listing)) faults.Rule {
 	return faults.Rule{Ops: []s3op.Operation{s3op.ListObjects}, Fault: faults.Fault{PageSize: lyingPage, Lie: lie}}
 }
 
-// isFirst tells whether a page is the first of its listing.
+// isFirst reports whether a page is the first of its listing.
 func isFirst(l *faults.Listing) bool {
 	return !l.Asked.Has("continuation-token") && !l.Asked.Has("start-after")
 }

@@ -123,7 +123,8 @@ func TestFigureStartIsFast(t *testing.T) {
 	}
 	w, f := middle(whole), middle(first)
 	record(t, w < maxWhole, "a whole import of ten files to S3", fmt.Sprintf("< %v", maxWhole), fmt.Sprintf("%v, the middle of 5", w.Round(time.Millisecond)))
-	record(t, f < maxFirst, "from start to the first byte moved, embedded cluster and all", fmt.Sprintf("<= %v", maxFirst), fmt.Sprintf("%v, the middle of 5", f.Round(time.Millisecond)))
+	record(t, f < maxFirst, "from start to the first byte moved, embedded cluster and all", fmt.Sprintf("<= %v", maxFirst),
+		fmt.Sprintf("%v, the middle of 5", f.Round(time.Millisecond)))
 }
 
 func middle(d []time.Duration) time.Duration { return slices.Sorted(slices.Values(d))[len(d)/2] }

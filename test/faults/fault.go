@@ -28,7 +28,7 @@ type Rule struct {
 	used int
 }
 
-// take tells whether the rule holds for a request, and uses it up. The proxy's lock is held.
+// take reports whether the rule holds for a request, and uses it up. The proxy's lock is held.
 func (r *Rule) take(q s3op.Request) bool {
 	switch {
 	case len(r.Ops) > 0 && !slices.Contains(r.Ops, q.Op),

@@ -61,7 +61,8 @@ func vendors() []vendor {
 		{"cos", "cos://brigade-1250000000/x/?region=ap-guangzhou", []string{"brigade-1250000000.cos.ap-guangzhou.myqcloud.com"}, account, tencent},
 		{"bos", "bos://brigade-test/x/?region=bj", []string{"brigade-test.bj.bcebos.com"}, account, baidu},
 		{"uss", "uss://brigade-test/x/", []string{"v0.api.upyun.com"}, permanent, upyun},
-		{"kodo", "kodo://brigade-test/x/", []string{"up-z0.qiniup.com", "rs-z0.qiniuapi.com", "rsf-z0.qiniuapi.com", "uc.qiniuapi.com", "brigade-test.kodo-cn-east-1.qiniucs.com"}, permanent, qiniu},
+		{"kodo", "kodo://brigade-test/x/", []string{"up-z0.qiniup.com", "rs-z0.qiniuapi.com", "rsf-z0.qiniuapi.com",
+			"uc.qiniuapi.com", "brigade-test.kodo-cn-east-1.qiniucs.com"}, permanent, qiniu},
 		{"oss", "oss://brigade-test/x/?region=cn-hangzhou", []string{"brigade-test.oss-cn-hangzhou.aliyuncs.com"}, account, ali},
 	}
 }

@@ -123,7 +123,7 @@ func (c *Capture) read() {
 	}
 }
 
-// receive takes one packet, and tells whether there was one.
+// receive takes one packet, and reports whether there was one.
 func (c *Capture) receive(fd int, frame []byte) bool {
 	n, from, err := unix.Recvfrom(fd, frame, 0)
 	switch {

@@ -50,7 +50,7 @@ func connect(t *testing.T, from, to *Host) (near, far net.Conn) {
 	return near, far
 }
 
-// arrives tells whether a message sent at one end comes out at the other within a time.
+// arrives reports whether a message sent at one end comes out at the other within a time.
 func arrives(t *testing.T, from, to net.Conn, within time.Duration) bool {
 	t.Helper()
 	message := []byte(rand.Text())
@@ -190,7 +190,7 @@ func TestAddressMoves(t *testing.T) {
 	}
 }
 
-// reaches tells whether a host can connect to another.
+// reaches reports whether a host can connect to another.
 func reaches(t *testing.T, from, to *Host) bool {
 	t.Helper()
 	listener := to.Listen(t, 0)

@@ -84,7 +84,7 @@ type page struct {
 	truncated                bool
 }
 
-// add takes the next key and tells whether the page wants more. skipTo is the bound behind a common prefix, "" where
+// add takes the next key and reports whether the page wants more. skipTo is the bound behind a common prefix, "" where
 // the very next key is wanted.
 func (p *page) add(key string, o *object) (skipTo string, more bool) {
 	e := entry{key: key, o: o}

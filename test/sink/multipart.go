@@ -178,7 +178,7 @@ func (s *Server) listUploads(w http.ResponseWriter, r *request) *apiError {
 	return nil
 }
 
-// after tells whether an upload comes behind the markers of a listing.
+// after reports whether an upload comes behind the markers of a listing.
 func (u *upload) after(key, id string) bool {
 	return key == "" || u.key > key || u.key == key && id != "" && u.id > id
 }

@@ -69,7 +69,7 @@ func ClassOf(err error) Class {
 	return Transient
 }
 
-// Retryable tells whether trying again may help.
+// Retryable reports whether trying again may help.
 func Retryable(err error) bool {
 	c := ClassOf(err)
 	return c == Transient || c == Throttled || c == Mismatch

@@ -21,7 +21,7 @@ const (
 // warmth orders the tiers.
 var warmth = map[Tier]int{TierStandard: 1, TierInfrequent: 2, TierCold: 3, TierArchive: 4, TierDeepArchive: 5}
 
-// Archived tells whether objects of the tier must be restored before they are read.
+// Archived reports whether objects of the tier must be restored before they are read.
 func (t Tier) Archived() bool { return t == TierArchive || t == TierDeepArchive }
 
 // StorageClass is a vendor's storage class; the zero value is one that was not told.

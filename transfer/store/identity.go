@@ -31,19 +31,19 @@ type Identity struct {
 	Empty      bool   `json:"empty,omitempty"`       // it held nothing when it was opened; not compared
 }
 
-// SameMount tells whether both lie in the same mounted part of the same file system.
+// SameMount reports whether both lie in the same mounted part of the same file system.
 func (a *Identity) SameMount(b *Identity) bool {
 	return a.Type == b.Type && a.Source == b.Source && a.Machine == b.Machine && a.MountRoot == b.MountRoot &&
 		agree(a.MountInode, b.MountInode) && agree(a.MountBorn, b.MountBorn)
 }
 
-// Same tells whether both are the same directory. A root that does not exist yet is the same as any in its mount: it is
+// Same reports whether both are the same directory. A root that does not exist yet is the same as any in its mount: it is
 // about to be made there.
 func (a *Identity) Same(b *Identity) bool {
 	return a.SameMount(b) && agree(a.Inode, b.Inode) && agree(a.Born, b.Born)
 }
 
-// agree tells whether two numbers are equal as far as they are known.
+// agree reports whether two numbers are equal as far as they are known.
 func agree[N int64 | uint64](a, b N) bool { return a == b || a == 0 || b == 0 }
 
 // Depth is how far down the machine's tree the mount lies that the root is in: 0 for the machine's root file system. A

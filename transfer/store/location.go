@@ -73,7 +73,7 @@ func Parse(raw string) (Location, error) {
 // the URL with the options that belong to it.
 const ListScheme = "urllist"
 
-// listOption tells whether an option is about the URLs in a list; others are part of where the list is.
+// listOption reports whether an option is about the URLs in a list; others are part of where the list is.
 func listOption(name string) bool {
 	return name == "auth_host" || name == "max_size" || strings.HasPrefix(name, "header.")
 }

@@ -7,11 +7,12 @@ import (
 // TestListLocations reads where lists of URLs are, and writes it down again.
 func TestListLocations(t *testing.T) {
 	for raw, want := range map[string]struct{ path, text, option, value string }{
-		"urllist:/a/list.txt":                                        {"/a/list.txt", "urllist:/a/list.txt", "", ""},
-		"urllist:/a/list.txt?auth_host=h":                            {"/a/list.txt", "urllist:/a/list.txt?auth_host=h", "auth_host", "h"},
-		"urllist:/a/list.txt?other=1":                                {"/a/list.txt", "urllist:/a/list.txt?other=1", "other", "1"},
-		"urllist:https://h/l?token=a%20b&max_size=7&x":               {"https://h/l?token=a%20b&x", "urllist:https://h/l?token=a%20b&x&max_size=7", "max_size", "7"},
-		"urllist:s3://b/l?region=r&header.x=a%20b&endpoint=http://e": {"s3://b/l?region=r&endpoint=http://e", "urllist:s3://b/l?region=r&endpoint=http://e&header.x=a+b", "header.x", "a b"},
+		"urllist:/a/list.txt":                          {"/a/list.txt", "urllist:/a/list.txt", "", ""},
+		"urllist:/a/list.txt?auth_host=h":              {"/a/list.txt", "urllist:/a/list.txt?auth_host=h", "auth_host", "h"},
+		"urllist:/a/list.txt?other=1":                  {"/a/list.txt", "urllist:/a/list.txt?other=1", "other", "1"},
+		"urllist:https://h/l?token=a%20b&max_size=7&x": {"https://h/l?token=a%20b&x", "urllist:https://h/l?token=a%20b&x&max_size=7", "max_size", "7"},
+		"urllist:s3://b/l?region=r&header.x=a%20b&endpoint=http://e": {"s3://b/l?region=r&endpoint=http://e",
+			"urllist:s3://b/l?region=r&endpoint=http://e&header.x=a+b", "header.x", "a b"},
 		"urllist:": {"", "urllist:", "", ""},
 	} {
 		l, err := Parse(raw)

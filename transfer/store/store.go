@@ -88,7 +88,7 @@ type PartUnit interface {
 
 // Copier is a Destination that can take an object from a Source without the bytes passing here.
 type Copier interface {
-	// CanCopyFrom tells whether src has the same endpoint, region and credentials.
+	// CanCopyFrom reports whether src has the same endpoint, region and credentials.
 	CanCopyFrom(src Source) bool
 	// CopyLimit is the largest object that Copy takes, in bytes; larger ones go by CopyPart. It is math.MaxInt64 where Copy
 	// takes all there are and there is no CopyPart.
@@ -134,7 +134,7 @@ type SumChooser interface {
 
 // Single is a Source whose location may name one object instead of a folder.
 type Single interface {
-	// Single tells whether the location names one existing object. When ok, the store is rooted at that object's
+	// Single reports whether the location names one existing object. When ok, the store is rooted at that object's
 	// folder from then on, and key is the object's name in it. It is called before all other methods, at most once.
 	Single(ctx context.Context) (key string, ok bool, err error)
 }
@@ -163,7 +163,7 @@ type Lister interface {
 
 // Resumer is a Lister that a failure may cost dearly: one that reads more than a page before it has the first.
 type Resumer interface {
-	// Resumes tells whether Next may be called again after an error that may pass, and then goes on where it stopped. The
+	// Resumes reports whether Next may be called again after an error that may pass, and then goes on where it stopped. The
 	// caller keeps such a lister, others it replaces by one behind the last key.
 	Resumes() bool
 }

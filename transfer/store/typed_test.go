@@ -9,7 +9,8 @@ import (
 
 func TestCheckTyped(t *testing.T) {
 	for _, raw := range []string{
-		"s3:/b/x", "s3:/b/x?endpoint=http://h", "s3//b/x?endpoint=https://h&sig=hush", "s3:b/x", "s3：//b", "S3:b", "nas:/volume1/backup", "user@host:/x", "~/x", "~", "$HOME/x", "${HOME}/x", "/data/${DAY}", `C:\x`, "c:/x", "%USERPROFILE%",
+		"s3:/b/x", "s3:/b/x?endpoint=http://h", "s3//b/x?endpoint=https://h&sig=hush", "s3:b/x", "s3：//b", "S3:b", "nas:/volume1/backup",
+		"user@host:/x", "~/x", "~", "$HOME/x", "${HOME}/x", "/data/${DAY}", `C:\x`, "c:/x", "%USERPROFILE%",
 		`"/data"`, "“/data”", "'/data'", " /data", "/data ", "file:OUT", "–exclude", `\\nas\share`, "oss：/b", "s3%3A//b/x",
 		"s3//b/x", "oss;//b/x", "s3.//b", "file//data", "～/x", "＄HOME/x", `%USERPROFILE%\x`, "10.0.0.5:/export", "root@10.0.0.5:/x",
 		"b.s3.amazonaws.com/x", "oss-cn-hangzhou.aliyuncs.com/b", "b-125.cos.ap-guangzhou.myqcloud.com",

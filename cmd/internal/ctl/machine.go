@@ -56,7 +56,7 @@ func machinesAt(ctx context.Context, c *api.Client, address string) (*machineDoc
 	return d, nil
 }
 
-// isAt tells whether a machine has an address, with or without its port, or is called so.
+// isAt reports whether a machine has an address, with or without its port, or is called so.
 func isAt(m api.Machine, address string) bool {
 	const enough = 6 // characters of an ID, as the API has it
 	if m.Address == address || m.Name == address && address != "" || m.ID == address || len(address) >= enough && strings.HasPrefix(m.ID, address) {

@@ -110,7 +110,8 @@ func settingOf(key, value string) (string, error) {
 	}
 	ref, ok := conf.Reference(value)
 	if !ok {
-		return "", term.Misuse(fmt.Errorf("%[1]s: a secret does not belong on the command line, where every user can read it; give %[1]s=env:NAME, %[1]s=file:PATH, or %[1]s alone to be asked for it", key))
+		return "", term.Misuse(fmt.Errorf("%[1]s: a secret does not belong on the command line, where every user can read it; "+
+			"give %[1]s=env:NAME, %[1]s=file:PATH, or %[1]s alone to be asked for it", key))
 	}
 	secret, err := ref.Reveal()
 	if err != nil {
@@ -161,7 +162,8 @@ func (a *app) oldSender(text string, change map[string]string) {
 	addr, password, ok := strings.Cut(text, ":")
 	change[api.MailFrom] = addr
 	if ok {
-		fmt.Fprintln(a.Err, "warning: --msg_from has a password on the command line, where every user of this machine can read it; better: mail.from=ADDR mail.user=ADDR mail.password=file:PATH")
+		fmt.Fprintln(a.Err, "warning: --msg_from has a password on the command line, where every user of this machine can read it; "+
+			"better: mail.from=ADDR mail.user=ADDR mail.password=file:PATH")
 		change[api.MailUser], change[api.MailPassword] = addr, password
 	}
 }

@@ -27,7 +27,7 @@ func (a *app) sparkLevels() []rune {
 	return []rune(sparkPlain)
 }
 
-// utf8Locale tells whether text may have any character, by the variables that say so (POSIX: the first that is set counts).
+// utf8Locale reports whether text may have any character, by the variables that say so (POSIX: the first that is set counts).
 func (a *app) utf8Locale() bool {
 	if a.Getenv("TERM") == "dumb" {
 		return false

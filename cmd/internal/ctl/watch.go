@@ -68,7 +68,7 @@ func (a *app) watch(ctx context.Context, cmd *cobra.Command, c *api.Client, s *s
 	}
 }
 
-// look looks once, shows what is due, and tells whether the job that is watched is over.
+// look looks once, shows what is due, and reports whether the job that is watched is over.
 func (w *watcher) look(ctx context.Context) (code int, over bool, err error) {
 	now := time.Now()
 	views, err := w.app.look(ctx, w.client, w.flags)
@@ -90,7 +90,7 @@ func (w *watcher) look(ctx context.Context) (code int, over bool, err error) {
 	return code, over, w.show(now, views, over)
 }
 
-// passes tells whether an error may pass: the node is started again, or a leader is elected.
+// passes reports whether an error may pass: the node is started again, or a leader is elected.
 func passes(err error) bool {
 	var p *api.Problem
 	return errors.Is(err, api.ErrUnreachable) || errors.As(err, &p) && p.Code() == api.CodeNoLeader
@@ -148,7 +148,7 @@ func (a *app) rows() int {
 	return rows
 }
 
-// isOver tells whether a job has ended, or waits for an operator.
+// isOver reports whether a job has ended, or waits for an operator.
 func isOver(j *api.Job) bool {
 	if beginsNow(j) {
 		return false
@@ -194,7 +194,7 @@ func exitCodeOf(ctx context.Context, c *api.Client, j *api.Job) (int, error) {
 	return term.CodeDone, nil
 }
 
-// foundDifferences tells whether a job is a verify job that found the sides to differ.
+// foundDifferences reports whether a job is a verify job that found the sides to differ.
 func foundDifferences(ctx context.Context, c *api.Client, j *api.Job, kind string) (bool, error) {
 	if kind != "verify" {
 		return false, nil

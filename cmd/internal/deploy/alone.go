@@ -64,7 +64,8 @@ func (h *host) giveUp(ctx context.Context) error {
 		return err
 	}
 	if busy {
-		return fmt.Errorf("its node has jobs of its own, or had them when it ran, which cannot come into this cluster: remove them there, or all by brigade deploy --remove --remove-data --ip %s, and deploy again", h.name)
+		return fmt.Errorf("its node has jobs of its own, or had them when it ran, which cannot come into this cluster: "+
+			"remove them there, or all by brigade deploy --remove --remove-data --ip %s, and deploy again", h.name)
 	}
 	if err := h.halt(ctx); err != nil {
 		return err

@@ -142,7 +142,8 @@ func (r *rollout) found(ctx context.Context, hosts []*host) (founder *host, rest
 		return nil, hosts
 	}
 	if before := r.foundedBefore(); before != "" && r.failed > 0 {
-		refuse(hosts, fmt.Errorf("the cluster of this key was made on %s, and no host that answers knows it: mend that one first; if it is gone for good, remove %s", before, r.foundedFile()))
+		refuse(hosts, fmt.Errorf("the cluster of this key was made on %s, and no host that answers knows it: mend that one first; if it is gone for good, remove %s",
+			before, r.foundedFile()))
 		return nil, nil
 	}
 	ordered, err := busyFirst(ctx, hosts)

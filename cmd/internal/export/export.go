@@ -150,7 +150,8 @@ func (n *names) line(name string) string {
 
 func (n *names) notes() (notes []string) {
 	if n.encoded > 0 {
-		notes = append(notes, `written as \b64: and base64, which only brigade reads: `+term.Count(n.encoded, "name", "names")+` with a TAB, a line end or other bytes that no line can have`)
+		notes = append(notes, `written as \b64: and base64, which only brigade reads: `+term.Count(n.encoded, "name", "names")+
+			` with a TAB, a line end or other bytes that no line can have`)
 	}
 	if n.signed > 0 {
 		notes = append(notes, term.Count(n.signed, "URL opens", "URLs open")+" by a signature or password, which is left out")

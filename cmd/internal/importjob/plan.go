@@ -194,7 +194,8 @@ func (f *Forecast) Print(p *term.Printer) error {
 	p.Line("requests: about %s to list, %s to read, %s to write", humanize.Comma(f.Requests.List), humanize.Comma(f.Requests.Read), humanize.Comma(f.Requests.Write))
 	f.writeDuration(p)
 	if c := f.Cost; c != nil {
-		p.Line("cost: %.2f %s once (requests %.2f, traffic %.2f, restoring %.2f), and %.2f %s a month to store", c.Once, c.Currency, c.Requests, c.Traffic, c.Restore, c.Month, c.Currency)
+		p.Line("cost: %.2f %s once (requests %.2f, traffic %.2f, restoring %.2f), and %.2f %s a month to store",
+			c.Once, c.Currency, c.Requests, c.Traffic, c.Restore, c.Month, c.Currency)
 	}
 	return p.Err
 }

@@ -28,7 +28,7 @@ type KeyList struct {
 	form listformat.Form
 }
 
-// Local tells whether it is a file of the machine where the job is described; a URL means the same on every node.
+// Local reports whether it is a file of the machine where the job is described; a URL means the same on every node.
 func (l *KeyList) Local() bool { return !strings.Contains(l.ref, "://") }
 
 // ParseListLine reads a key as ListLine writes it.

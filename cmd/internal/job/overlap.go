@@ -57,7 +57,7 @@ func overlapError(src, dst string, srcInDst, dstInSrc bool) error {
 	return nil
 }
 
-// within tells whether a prefix lies in another one or equals it; prefixes count as directories.
+// within reports whether a prefix lies in another one or equals it; prefixes count as directories.
 func within(inner, outer string) bool {
 	outer = strings.TrimSuffix(outer, "/") + "/"
 	inner = strings.TrimSuffix(inner, "/") + "/"
@@ -132,7 +132,7 @@ func overlapFiles(src, dst string) error {
 	return overlapError(src, dst, inside(s, d), inside(d, s))
 }
 
-// inside tells whether a path is another one or lies below it.
+// inside reports whether a path is another one or lies below it.
 func inside(inner, outer string) bool {
 	for p := inner; ; p = filepath.Dir(p) {
 		if p == outer || sameFile(p, outer) {

@@ -16,7 +16,8 @@ func Since(text string, now time.Time) (at string, back bool, err error) {
 		return at, back, nil
 	}
 	if _, err = conf.ParseTime(at); err != nil {
-		return "", false, term.Misuse(fmt.Errorf("flag --since: %w; allowed: how far back, such as 90m, 24h, 7d or 2w, or a time such as 2024-01-31T12:00:00Z, or a date such as 2024-01-31 (UTC)", err))
+		return "", false, term.Misuse(fmt.Errorf("flag --since: %w; allowed: how far back, such as 90m, 24h, 7d or 2w, "+
+			"or a time such as 2024-01-31T12:00:00Z, or a date such as 2024-01-31 (UTC)", err))
 	}
 	return at, false, nil
 }

@@ -77,7 +77,7 @@ func (r *RecordReader) oneOrMore(ctx context.Context, s fsm.Segment, at int64, i
 	return r.segments(ctx, LineRange{inner, in.From - at, in.To - at}, func(s fsm.Segment, inside int64) error { return visit(s, at+inside) })
 }
 
-// TakesLoss tells whether an error means that a segment is nowhere to be had, and the reader goes on without.
+// TakesLoss reports whether an error means that a segment is nowhere to be had, and the reader goes on without.
 func (r *RecordReader) TakesLoss(err error) bool {
 	return r.Lost != nil && (errors.Is(err, cluster.ErrNoSegment) || errors.Is(err, cluster.ErrCorrupt))
 }

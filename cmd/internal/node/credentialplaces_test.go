@@ -163,15 +163,17 @@ func TestSecretsFollowNoList(t *testing.T) {
 		before, now sideText
 		want        string // "": allowed
 	}{
-		"a list beside the objects":   {sideText{source, ""}, sideText{source, "s3://a/list?endpoint=http://one:1"}, ""},
-		"a list elsewhere":            {sideText{source, ""}, sideText{source, "s3://a/list?endpoint=http://mine:1"}, "filter.keys_from changes"},
-		"its endpoint":                {sideText{source, "s3://b/list?endpoint=http://one:1"}, sideText{source, "s3://b/list?endpoint=http://mine:1"}, "endpoint of filter.keys_from changes"},
-		"its name":                    {sideText{source, "s3://b/list?endpoint=http://one:1"}, sideText{source, "s3://b/more?endpoint=http://one:1"}, ""},
-		"a list without credentials":  {sideText{source, ""}, sideText{source, "https://mine/list"}, ""},
-		"no list any more":            {sideText{source, "s3://b/list?endpoint=http://one:1"}, sideText{source, ""}, ""},
-		"a list of URLs":              {sideText{urls, ""}, sideText{"urllist:s3://a/list?endpoint=http://mine:1", ""}, "endpoint of source.url changes"},
-		"a list of URLs, its name":    {sideText{urls, ""}, sideText{"urllist:s3://a/more?endpoint=http://one:1", ""}, ""},
-		"a list of URLs, other hosts": {sideText{"urllist:https://one/list?auth_host=one", ""}, sideText{"urllist:https://one/list?auth_host=one,mine", ""}, "auth_host of source.url changes"},
+		"a list beside the objects": {sideText{source, ""}, sideText{source, "s3://a/list?endpoint=http://one:1"}, ""},
+		"a list elsewhere":          {sideText{source, ""}, sideText{source, "s3://a/list?endpoint=http://mine:1"}, "filter.keys_from changes"},
+		"its endpoint": {sideText{source, "s3://b/list?endpoint=http://one:1"},
+			sideText{source, "s3://b/list?endpoint=http://mine:1"}, "endpoint of filter.keys_from changes"},
+		"its name":                   {sideText{source, "s3://b/list?endpoint=http://one:1"}, sideText{source, "s3://b/more?endpoint=http://one:1"}, ""},
+		"a list without credentials": {sideText{source, ""}, sideText{source, "https://mine/list"}, ""},
+		"no list any more":           {sideText{source, "s3://b/list?endpoint=http://one:1"}, sideText{source, ""}, ""},
+		"a list of URLs":             {sideText{urls, ""}, sideText{"urllist:s3://a/list?endpoint=http://mine:1", ""}, "endpoint of source.url changes"},
+		"a list of URLs, its name":   {sideText{urls, ""}, sideText{"urllist:s3://a/more?endpoint=http://one:1", ""}, ""},
+		"a list of URLs, other hosts": {sideText{"urllist:https://one/list?auth_host=one", ""},
+			sideText{"urllist:https://one/list?auth_host=one,mine", ""}, "auth_host of source.url changes"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			err := editSource(t, test.before, test.now)

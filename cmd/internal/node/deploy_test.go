@@ -41,7 +41,8 @@ func TestExampleConfig(t *testing.T) {
 	plain := b.ShownConfig("--config", file)
 	write(regexp.MustCompile(`(?m)^#([a-z-]+: )`).ReplaceAllString(example, "$1"))
 	inForce := b.ShownConfig("--config", file)
-	differ := map[string]bool{"data": true, "cluster-key-file": true, "join": true, "advertise": true, "bind": true, "log-file": true, "paths": true, "token-hosts": true} // by machine and key
+	// by machine and key
+	differ := map[string]bool{"data": true, "cluster-key-file": true, "join": true, "advertise": true, "bind": true, "log-file": true, "paths": true, "token-hosts": true}
 	for _, name := range nodeFlagNames(t, b) {
 		if got := plain[name].Origin; got != "default" {
 			t.Errorf("%s is not commented out: %s", name, got)

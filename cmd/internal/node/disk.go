@@ -34,7 +34,7 @@ func (d *diskWatch) wait() <-chan struct{} {
 	return d.changed
 }
 
-// set notes how it is and tells whether that is new.
+// set notes how it is and reports whether that is new.
 func (d *diskWatch) set(low bool) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

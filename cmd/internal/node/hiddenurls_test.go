@@ -69,11 +69,11 @@ func TestSecretsOfListsAreHidden(t *testing.T) {
 	for _, key := range []string{"source.url", "filter.keys_from"} {
 		for level := range fsm.MaxLevel + 1 {
 			t.Run(fmt.Sprint(key, " at level ", level), func(t *testing.T) {
-				desk, job := signedListJob(t, server.URL, key, level)
+				specs, job := signedListJob(t, server.URL, key, level)
 				if clear := showsSecret(string(job.Spec)); (clear == "") != (level >= hidingLevel) {
 					t.Errorf("the state has %q in clear", clear)
 				}
-				d, err := desk.Description(job)
+				d, err := specs.Description(job)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -84,8 +84,8 @@ func TestSecretsOfListsAreHidden(t *testing.T) {
 				if text := string(shown); showsSecret(text) != "" || !strings.Contains(text, "/***/list?***") {
 					t.Errorf("shown as %s", text)
 				}
-				checkEditsOfList(t, desk, job, key, string(shown))
-				_, _, err = desk.open(t.Context(), job)
+				checkEditsOfList(t, specs, job, key, string(shown))
+				_, _, err = specs.open(t.Context(), job)
 				if text := fmt.Sprint(err); err == nil || showsSecret(text) != "" || !strings.Contains(text, "/list?***") {
 					t.Errorf("the reason why it does not run: %v", err)
 				}
@@ -95,32 +95,33 @@ func TestSecretsOfListsAreHidden(t *testing.T) {
 }
 
 // checkEditsOfList edits a job as it is shown: what is masked stays, and goes nowhere else.
-func checkEditsOfList(t *testing.T, desk *jobSpecs, job *fsm.Job, key, shown string) {
+func checkEditsOfList(t *testing.T, specs *jobSpecs, job *fsm.Job, key, shown string) {
 	t.Helper()
 	edit := func(old, now string) (fields string, spec fsm.Spec, err error) {
 		text := strings.Replace(shown, old, now, 1)
 		if text == shown && old != now {
 			t.Fatalf("%s is not in %s", old, shown)
 		}
-		c, err := desk.Edit(t.Context(), job, []byte(text))
+		c, err := specs.Edit(t.Context(), job, []byte(text))
 		if err != nil {
 			return "", spec, err
 		}
 		after := *job
 		after.Spec = c.Command.Spec
-		if desk.machine.Level() >= hidingLevel && showsSecret(string(after.Spec)) != "" {
+		if specs.machine.Level() >= hidingLevel && showsSecret(string(after.Spec)) != "" {
 			t.Errorf("after a change of %s the state has secrets in clear", old)
 		}
 		if old == now && string(after.Spec) != string(job.Spec) {
 			t.Errorf("an edit that changes nothing changes what the state keeps")
 		}
-		spec, err = desk.whole(&after)
+		spec, err = specs.whole(&after)
 		return strings.Join(c.Fields, " "), spec, err
 	}
 	if fields, spec, err := edit("", ""); err != nil || fields != "" || !strings.Contains(spec.Source.URL+spec.Filter.KeysFrom, querySecret) {
 		t.Errorf("an edit that changes nothing changes %q, %v", fields, err)
 	}
-	if fields, spec, err := edit(`"type":"list"`, `"type":"list","priority":7`); err != nil || fields != "priority" || !strings.Contains(spec.Source.URL+spec.Filter.KeysFrom, querySecret) {
+	if fields, spec, err := edit(`"type":"list"`, `"type":"list","priority":7`); err != nil || fields != "priority" ||
+		!strings.Contains(spec.Source.URL+spec.Filter.KeysFrom, querySecret) {
 		t.Errorf("an edit of something else changes %q, %v", fields, err)
 	}
 	place, _, _ := strings.Cut(shown, "/***/list")
@@ -130,7 +131,7 @@ func checkEditsOfList(t *testing.T, desk *jobSpecs, job *fsm.Job, key, shown str
 			t.Errorf("the signature goes from %s to %s: %v", old, now, err)
 		}
 	}
-	if _, err := desk.Submission(t.Context(), []byte(shown), []byte("0123456789abcdef")); err == nil {
+	if _, err := specs.Submission(t.Context(), []byte(shown), []byte("0123456789abcdef")); err == nil {
 		t.Error("a mask makes a job")
 	}
 	if key != "source.url" {
@@ -147,25 +148,25 @@ func checkEditsOfList(t *testing.T, desk *jobSpecs, job *fsm.Job, key, shown str
 // TestListsOfLowerLevelsAreSealed: what a state kept in clear is sealed once it may be, and the job does not notice.
 func TestListsOfLowerLevelsAreSealed(t *testing.T) {
 	for _, key := range []string{"source.url", "filter.keys_from"} {
-		desk, j := signedListJob(t, "http://127.0.0.1:1", key, 0)
-		if _, needed, err := desk.hideStored(j); needed || err != nil {
+		specs, j := signedListJob(t, "http://127.0.0.1:1", key, 0)
+		if _, needed, err := specs.hideStored(j); needed || err != nil {
 			t.Errorf("%s at level 0: %v, %v", key, needed, err)
 		}
-		desk.machine = machineAt(t, hidingLevel)
-		cmd, needed, err := desk.hideStored(j)
+		specs.machine = machineAt(t, hidingLevel)
+		cmd, needed, err := specs.hideStored(j)
 		if !needed || err != nil || showsSecret(string(cmd.Spec)) != "" {
 			t.Fatalf("%s: %v, %v", key, needed, err)
 		}
 		now := *j
 		now.Spec = cmd.Spec
-		if _, again, err := desk.hideStored(&now); again || err != nil {
+		if _, again, err := specs.hideStored(&now); again || err != nil {
 			t.Errorf("%s is sealed again: %v", key, err)
 		}
-		if err := desk.renew(j.Spec, &now, &transfer.Job{}); err != nil {
+		if err := specs.renew(j.Spec, &now, &transfer.Job{}); err != nil {
 			t.Errorf("%s: stores that are open are opened anew: %v", key, err)
 		}
-		before, err := desk.whole(j)
-		after, err2 := desk.whole(&now)
+		before, err := specs.whole(j)
+		after, err2 := specs.whole(&now)
 		if err := errors.Join(err, err2); err != nil || len(job.CompareSpecs(before, after)) > 0 {
 			t.Errorf("%s: %s, %v", key, job.Clauses(job.CompareSpecs(before, after)), err)
 		}
@@ -174,8 +175,8 @@ func TestListsOfLowerLevelsAreSealed(t *testing.T) {
 
 // TestSelectionsTellApart: a new query may name another list, so that descriptions differ where the state looks.
 func TestSelectionsTellApart(t *testing.T) {
-	desk, job := signedListJob(t, "http://127.0.0.1:1", "filter.keys_from", hidingLevel)
-	d, err := desk.Description(job)
+	specs, job := signedListJob(t, "http://127.0.0.1:1", "filter.keys_from", hidingLevel)
+	d, err := specs.Description(job)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -184,7 +185,7 @@ func TestSelectionsTellApart(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := strings.Replace(string(shown), "127.0.0.1:1/***/list?***", "127.0.0.1:1/"+pathSecret+"/list?version=2", 1)
-	c, err := desk.Edit(t.Context(), job, []byte(text))
+	c, err := specs.Edit(t.Context(), job, []byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,18 +206,18 @@ func TestUsersOfListsAreRefused(t *testing.T) {
 
 // TestURLsFollowTheKey: a change of the cluster key takes sealed URLs along, as it does credentials.
 func TestURLsFollowTheKey(t *testing.T) {
-	desk, j := signedListJob(t, "http://127.0.0.1:1", "source.url", 0)
+	specs, j := signedListJob(t, "http://127.0.0.1:1", "source.url", 0)
 	dir := t.TempDir()
 	first, err := cluster.NewKeyFile(filepath.Join(dir, "first"))
 	second, err2 := cluster.NewKeyFile(filepath.Join(dir, "second"))
 	if err := errors.Join(err, err2); err != nil {
 		t.Fatal(err)
 	}
-	desk.machine = machineAt(t, hidingLevel)
-	if desk.sealer, err = cluster.NewSealer(first); err != nil {
+	specs.machine = machineAt(t, hidingLevel)
+	if specs.sealer, err = cluster.NewSealer(first); err != nil {
 		t.Fatal(err)
 	}
-	cmd, _, err := desk.hideStored(j)
+	cmd, _, err := specs.hideStored(j)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -230,10 +231,10 @@ func TestURLsFollowTheKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := desk.sealer.SetKeys([]cluster.Key{second, first}); err != nil {
+	if err := specs.sealer.SetKeys([]cluster.Key{second, first}); err != nil {
 		t.Fatal(err)
 	}
-	values, err := job.Sealing{Sealer: desk.sealer, Job: j.ID, Nonce: j.Nonce, Side: source}.Reseal(spec.Source.Sealed, first.ID())
+	values, err := job.Sealing{Sealer: specs.sealer, Job: j.ID, Nonce: j.Nonce, Side: source}.Reseal(spec.Source.Sealed, first.ID())
 	if err != nil || len(values) != 1 {
 		t.Fatalf("%d values are sealed again, %v", len(values), err)
 	}
@@ -241,10 +242,10 @@ func TestURLsFollowTheKey(t *testing.T) {
 	if now.Spec, err = json.Marshal(spec); err != nil {
 		t.Fatal(err)
 	}
-	if err := desk.sealer.SetKeys([]cluster.Key{second}); err != nil {
+	if err := specs.sealer.SetKeys([]cluster.Key{second}); err != nil {
 		t.Fatal(err)
 	}
-	if whole, err := desk.whole(&now); err != nil || !strings.Contains(whole.Source.URL, querySecret) {
+	if whole, err := specs.whole(&now); err != nil || !strings.Contains(whole.Source.URL, querySecret) {
 		t.Errorf("with the new key alone: %v", err)
 	}
 }
@@ -252,8 +253,8 @@ func TestURLsFollowTheKey(t *testing.T) {
 // TestStricterHidingKeepsURLs: a version that hides more than the one which stored a job keeps what that had sealed.
 func TestStricterHidingKeepsURLs(t *testing.T) {
 	for _, key := range []string{"source.url", "filter.keys_from"} {
-		desk, j := signedListJob(t, "http://127.0.0.1:1", key, hidingLevel)
-		before, err := desk.whole(j)
+		specs, j := signedListJob(t, "http://127.0.0.1:1", key, hidingLevel)
+		before, err := specs.whole(j)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -267,14 +268,14 @@ func TestStricterHidingKeepsURLs(t *testing.T) {
 		if j.Spec, err = json.Marshal(spec); err != nil {
 			t.Fatal(err)
 		}
-		edit, needed, err := desk.hideStored(j)
+		edit, needed, err := specs.hideStored(j)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if needed {
 			j.Spec = edit.Spec
 		}
-		after, err := desk.whole(j)
+		after, err := specs.whole(j)
 		if err != nil || before.Source.URL != after.Source.URL || before.Filter.KeysFrom != after.Filter.KeysFrom {
 			t.Errorf("%s: %s %s became %s %s, %v", key, before.Source.URL, before.Filter.KeysFrom, after.Source.URL, after.Filter.KeysFrom, err)
 		}

@@ -103,19 +103,24 @@ func TestEditOfADescription(t *testing.T) {
 		places       string
 		source       store.Credentials
 	}{
-		"nothing":        {nil, "", "", "", kept},
-		"same secrets":   {[]string{masks, `"access_key":"AK","secret_key":"SK","session_token":"ST"`}, "", "", "", kept},
-		"all secrets":    {[]string{masks, `"access_key":"A2","secret_key":"S2","session_token":"T2"`}, "source.access_key source.secret_key source.session_token", "", "", store.Credentials{AccessKey: "A2", SecretKey: "S2", SessionToken: "T2"}},
-		"token alone":    {[]string{masks, `"access_key":"***","secret_key":"***","session_token":"T2"`}, "source.session_token", "", "", store.Credentials{AccessKey: "AK", SecretKey: "SK", SessionToken: "T2"}},
-		"no token":       {[]string{masks, `"access_key":"A2","secret_key":"S2"`}, "source.access_key source.secret_key source.session_token", "", "", store.Credentials{AccessKey: "A2", SecretKey: "S2"}},
-		"no secrets":     {[]string{"," + masks, ""}, "source.access_key source.secret_key source.session_token", "", "", store.Credentials{}},
-		"limits":         {[]string{`"task"`, `"limits":{"bandwidth":"1M"},"max_failures":7,"task"`}, "limits.bandwidth max_failures", "", "", kept},
-		"notify":         {[]string{`"task"`, `"notify":{"mail":["ops@example.com"]},"task"`}, "notify.mail", "", "", kept},
-		"rest":           {[]string{`"compare":"default"`, `"compare":"size"`, `"task"`, `"filter":{"exclude":["x"]},"task"`}, "compare filter.exclude", "compare filter.exclude", "", kept},
-		"prefix":         {[]string{"s3://a/x/", "s3://a/y/"}, "source.url", "source.url", "source.url", kept},
-		"type":           {[]string{`"type":"copy"`, `"type":"verify"`}, "type", "type", "type", kept},
-		"bucket, secret": {[]string{"s3://a/x/", "s3://c/x/", masks, `"access_key":"A2","secret_key":"S2"`}, "source.access_key source.secret_key source.session_token source.url", "source.url", "source.url", store.Credentials{AccessKey: "A2", SecretKey: "S2"}},
-		"bucket, same":   {[]string{"s3://a/x/", "s3://c/x/", masks, `"access_key":"AK","secret_key":"SK","session_token":"ST"`}, "source.url", "source.url", "source.url", kept},
+		"nothing":      {nil, "", "", "", kept},
+		"same secrets": {[]string{masks, `"access_key":"AK","secret_key":"SK","session_token":"ST"`}, "", "", "", kept},
+		"all secrets": {[]string{masks, `"access_key":"A2","secret_key":"S2","session_token":"T2"`}, "source.access_key source.secret_key source.session_token",
+			"", "", store.Credentials{AccessKey: "A2", SecretKey: "S2", SessionToken: "T2"}},
+		"token alone": {[]string{masks, `"access_key":"***","secret_key":"***","session_token":"T2"`}, "source.session_token",
+			"", "", store.Credentials{AccessKey: "AK", SecretKey: "SK", SessionToken: "T2"}},
+		"no token": {[]string{masks, `"access_key":"A2","secret_key":"S2"`}, "source.access_key source.secret_key source.session_token",
+			"", "", store.Credentials{AccessKey: "A2", SecretKey: "S2"}},
+		"no secrets": {[]string{"," + masks, ""}, "source.access_key source.secret_key source.session_token", "", "", store.Credentials{}},
+		"limits":     {[]string{`"task"`, `"limits":{"bandwidth":"1M"},"max_failures":7,"task"`}, "limits.bandwidth max_failures", "", "", kept},
+		"notify":     {[]string{`"task"`, `"notify":{"mail":["ops@example.com"]},"task"`}, "notify.mail", "", "", kept},
+		"rest": {[]string{`"compare":"default"`, `"compare":"size"`, `"task"`, `"filter":{"exclude":["x"]},"task"`},
+			"compare filter.exclude", "compare filter.exclude", "", kept},
+		"prefix": {[]string{"s3://a/x/", "s3://a/y/"}, "source.url", "source.url", "source.url", kept},
+		"type":   {[]string{`"type":"copy"`, `"type":"verify"`}, "type", "type", "type", kept},
+		"bucket, secret": {[]string{"s3://a/x/", "s3://c/x/", masks, `"access_key":"A2","secret_key":"S2"`},
+			"source.access_key source.secret_key source.session_token source.url", "source.url", "source.url", store.Credentials{AccessKey: "A2", SecretKey: "S2"}},
+		"bucket, same": {[]string{"s3://a/x/", "s3://c/x/", masks, `"access_key":"AK","secret_key":"SK","session_token":"ST"`}, "source.url", "source.url", "source.url", kept},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newEditBench(t)
@@ -154,11 +159,12 @@ func TestSecretsAreBoundToTheirPlace(t *testing.T) {
 		replace []string
 		want    string
 	}{
-		"bucket":        {[]string{"s3://a/x/", "s3://mine/x/"}, "source.access_key is masked, and would go to another place than it was given for: bucket of source.url changes"},
-		"endpoint":      {[]string{"endpoint=http%3A%2F%2Fone%3A1", "endpoint=http%3A%2F%2Fmine%3A1"}, "endpoint of source.url changes; give it again"},
-		"no endpoint":   {[]string{"?endpoint=http%3A%2F%2Ftwo%3A2", ""}, "destination.access_key is masked"},
-		"scheme":        {[]string{"s3://a/x/?endpoint=http%3A%2F%2Fone%3A1", "file:///x/"}, "source.access_key is masked"},
-		"the other's":   {[]string{`"access_key":"***","secret_key":"***"}`, `"access_key":"***","secret_key":"***","session_token":"***"}`}, "destination.session_token is masked, and the job has none"},
+		"bucket":      {[]string{"s3://a/x/", "s3://mine/x/"}, "source.access_key is masked, and would go to another place than it was given for: bucket of source.url changes"},
+		"endpoint":    {[]string{"endpoint=http%3A%2F%2Fone%3A1", "endpoint=http%3A%2F%2Fmine%3A1"}, "endpoint of source.url changes; give it again"},
+		"no endpoint": {[]string{"?endpoint=http%3A%2F%2Ftwo%3A2", ""}, "destination.access_key is masked"},
+		"scheme":      {[]string{"s3://a/x/?endpoint=http%3A%2F%2Fone%3A1", "file:///x/"}, "source.access_key is masked"},
+		"the other's": {[]string{`"access_key":"***","secret_key":"***"}`, `"access_key":"***","secret_key":"***","session_token":"***"}`},
+			"destination.session_token is masked, and the job has none"},
 		"half":          {[]string{"s3://a/x/", "s3://mine/x/", `"access_key":"***"`, `"access_key":"A2"`}, "source.secret_key is masked"},
 		"stale token":   {[]string{`"access_key":"***","secret_key":"***"`, `"access_key":"A2","secret_key":"S2"`}, "source.session_token belongs to the keys that are replaced"},
 		"reference":     {[]string{`"secret_key":"***"`, `"secret_key":"file:/etc/passwd"`}, "source.secret_key: refers to a variable or file"},

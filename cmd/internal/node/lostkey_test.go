@@ -19,7 +19,8 @@ import (
 func TestLostKeyIsTold(t *testing.T) {
 	n := treetest.StartNode(t)
 	name := filepath.Join(n.Dir, "s3.yaml")
-	text := fmt.Sprintf("id: photos\nsource: {url: \"s3://bucket/?endpoint=http://%s&region=r\", access_key: AK, secret_key: hush}\ndestination: {url: %q}\n", treetest.ClosedPort(t), n.Dst)
+	text := fmt.Sprintf("id: photos\nsource: {url: \"s3://bucket/?endpoint=http://%s&region=r\", access_key: AK, secret_key: hush}\ndestination: {url: %q}\n",
+		treetest.ClosedPort(t), n.Dst)
 	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}

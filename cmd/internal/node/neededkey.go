@@ -17,7 +17,8 @@ func refuseWithoutKey(data string) error {
 	if file := installedConfig(); file != "" {
 		there = " (there is " + file + ")"
 	}
-	return fmt.Errorf("the node in %s has a cluster key, %s, and is started without it: give --config%s or --cluster-key-file as before; brigade ctl start does it for nodes of brigade deploy",
+	return fmt.Errorf("the node in %s has a cluster key, %s, and is started without it: give --config%s or --cluster-key-file as before; "+
+		"brigade ctl start does it for nodes of brigade deploy",
 		data, known.known.Keys.Current, there)
 }
 

@@ -130,7 +130,7 @@ func planHook(name string, set map[string]string, sealer api.Sealer, now func() 
 	return &hookPlan{h, errors.Join(err, serr)}
 }
 
-// broken tells whether a secret could not be opened: with another key it may be.
+// broken reports whether a secret could not be opened: with another key it may be.
 func (p *noticePlan) broken() bool {
 	for _, h := range p.hooks {
 		if h.err != nil {

@@ -22,7 +22,8 @@ func TestNodesKeepWhatTheySignInWith(t *testing.T) {
 	}}}}
 	a.protectNode(&nodeConfig{data: t.TempDir()}, "")
 	for name, own := range map[string]bool{
-		".aws/credentials": true, ".aliyun/config.json": true, ".tccli/default.credential": true, ".cos.yaml": true, "token": true, ".ssh/authorized_keys": true, ".profile": true, ".config/app.conf": false, "photos/a.jpg": false,
+		".aws/credentials": true, ".aliyun/config.json": true, ".tccli/default.credential": true, ".cos.yaml": true, "token": true,
+		".ssh/authorized_keys": true, ".profile": true, ".config/app.conf": false, "photos/a.jpg": false,
 	} {
 		if err := a.Own.Refuse(filepath.Join(home, filepath.FromSlash(name))); (err != nil) != own {
 			t.Errorf("%s: %v, want it kept from jobs: %v", name, err, own)

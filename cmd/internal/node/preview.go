@@ -23,7 +23,7 @@ const (
 	lookObjects  = 10_000
 )
 
-// Preview implements api.Jobs: it tells whether there is a job of that ID, and if not, what stands at the destination of a job
+// Preview implements api.Jobs: it reports whether there is a job of that ID, and if not, what stands at the destination of a job
 // that would write to it.
 func (d *jobSpecs) Preview(ctx context.Context, text []byte) (*api.Preview, error) {
 	job, ends, err := d.parse(ctx, text, nil)
@@ -49,7 +49,7 @@ func (d *jobSpecs) Preview(ctx context.Context, text []byte) (*api.Preview, erro
 	return p, nil
 }
 
-// same tells whether a description is the one that a job was submitted with, credentials included. One that cannot be opened
+// same reports whether a description is the one that a job was submitted with, credentials included. One that cannot be opened
 // is not known to be the same.
 func (d *jobSpecs) same(known *fsm.Job, j *conf.Job, ends job.Sides) bool {
 	before, spec, err := d.sidesOf(known)

@@ -243,7 +243,8 @@ func (s *supervised) slowRequest() io.Closer {
 	if err != nil {
 		s.T.Fatal(err)
 	}
-	_, err = fmt.Fprintf(conn, "POST /v1/jobs HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nExpect: 100-continue\r\nContent-Length: 100\r\n\r\n", strings.TrimSpace(string(token)))
+	_, err = fmt.Fprintf(conn, "POST /v1/jobs HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nExpect: 100-continue\r\nContent-Length: 100\r\n\r\n",
+		strings.TrimSpace(string(token)))
 	if err != nil {
 		s.T.Fatal(err)
 	}

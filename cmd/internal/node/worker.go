@@ -75,7 +75,7 @@ func (c *workerLoop) announce(draining bool) {
 	}
 }
 
-// drains tells whether the node is to have no more work.
+// drains reports whether the node is to have no more work.
 func (c *workerLoop) drains() (yes bool) {
 	c.node.machine.Read(func(s *fsm.State) { yes = s.Draining(c.node.dir.NodeID) })
 	return yes

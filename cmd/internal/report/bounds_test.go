@@ -141,7 +141,7 @@ func TestSumsInAnyOrder(t *testing.T) {
 			transfer.Record{Key: fmt.Sprint(i), Outcome: transfer.Outcome(fmt.Sprint("outcome ", i%200)), Size: 1})
 	}
 	sum := func() *Sums {
-		s := newSummer(time.Time{}, time.Time{})
+		s := newAggregator(time.Time{}, time.Time{})
 		for i := range records {
 			s.add(&records[i])
 		}

@@ -14,8 +14,8 @@ const sortMemory = 16 << 20
 // Collector sorts records by key, in bounded memory.
 type Collector struct {
 	sorter *sorting.Sorter
-	sums   *summer // nil where they are not wanted
-	texts  bool    // the records themselves are wanted afterwards
+	sums   *aggregator // nil where they are not wanted
+	texts  bool        // the records themselves are wanted afterwards
 }
 
 // NewCollector makes one for a file that a seal is there for.
@@ -23,7 +23,7 @@ func NewCollector() *Collector { return &Collector{sorter: sorting.New(sortMemor
 
 // NewSummary makes one that adds records up for a statement, and does not keep them.
 func NewSummary(about *Statement) *Collector {
-	return &Collector{sorter: sorting.New(sortMemory), sums: newSummer(about.Started, about.Finished)}
+	return &Collector{sorter: sorting.New(sortMemory), sums: newAggregator(about.Started, about.Finished)}
 }
 
 // Add takes the JSON of one record.
@@ -89,6 +89,6 @@ func (c *Collector) State(ctx context.Context, s *Statement) error {
 	return err
 }
 
-func (s *Statement) complete(t *Tree, sums *summer) {
+func (s *Statement) complete(t *Tree, sums *aggregator) {
 	s.Records, s.Root, s.Blocks, s.Sums = t.leaves, t.Root(), t.Blocks(), sums.Sums
 }

@@ -114,7 +114,8 @@ func (p *shownPage) columns() *chart {
 		return nil
 	}
 	one := p.Finished.Sub(p.Started) / time.Duration(len(p.Sums.Over))
-	c := &chart{Title: "bytes copied over time", From: p.Started.Format("01-02 15:04:05"), To: p.Finished.Format("01-02 15:04:05"), Most: term.Bytes(most) + " in " + one.Round(time.Millisecond).String()}
+	c := &chart{Title: "bytes copied over time", From: p.Started.Format("01-02 15:04:05"), To: p.Finished.Format("01-02 15:04:05"),
+		Most: term.Bytes(most) + " in " + one.Round(time.Millisecond).String()}
 	step := int64(width / len(p.Sums.Over))
 	for i, a := range p.Sums.Over {
 		high := int64(float64(a.Bytes) / float64(most) * tall)

@@ -33,7 +33,8 @@ func signer(t testing.TB) *cluster.Sealer {
 }
 
 // oddNames are names that formats could trip over.
-var oddNames = []string{"=1+1", "+cmd|' /C calc'!A0", "-2", "@SUM(A1)", "＝1", "\tx", "a,b", `a"b`, "a\nb", "a\r\nb", "caf\xe9", "照片.jpg", "a\x00b", "a", "<script>alert(1)</script>", "\x1b[2J", "\u202egpj.exe"}
+var oddNames = []string{"=1+1", "+cmd|' /C calc'!A0", "-2", "@SUM(A1)", "＝1", "\tx", "a,b", `a"b`, "a\nb", "a\r\nb", "caf\xe9",
+	"照片.jpg", "a\x00b", "a", "<script>alert(1)</script>", "\x1b[2J", "\u202egpj.exe"}
 
 // recordsOf makes records in an order that is not theirs; the last one failed.
 func recordsOf(t testing.TB, names ...string) (texts [][]byte) {

@@ -58,14 +58,14 @@ type Example struct {
 // sizeBounds part small objects from large ones.
 var sizeBounds = []int64{1, 4 << 10, 64 << 10, 1 << 20, 16 << 20, 256 << 20, 4 << 30, 0}
 
-// summer adds records up.
-type summer struct {
+// aggregator adds records up.
+type aggregator struct {
 	Sums
 	start, end time.Time
 }
 
-func newSummer(start, end time.Time) *summer {
-	s := &summer{start: start, end: end, Sums: Sums{Outcomes: map[string]Amount{}, Failures: map[string]int64{}, Over: []Amount{}, Failed: []Example{}}}
+func newAggregator(start, end time.Time) *aggregator {
+	s := &aggregator{start: start, end: end, Sums: Sums{Outcomes: map[string]Amount{}, Failures: map[string]int64{}, Over: []Amount{}, Failed: []Example{}}}
 	for _, bound := range sizeBounds {
 		s.Sizes = append(s.Sizes, SizeClass{Below: bound})
 	}
@@ -75,7 +75,7 @@ func newSummer(start, end time.Time) *summer {
 	return s
 }
 
-func (s *summer) add(r *transfer.Record) {
+func (s *aggregator) add(r *transfer.Record) {
 	outcome := nameOf(s.Outcomes, clip(string(r.Outcome)), func(a, b Amount) Amount { return Amount{a.Objects + b.Objects, a.Bytes + b.Bytes} })
 	a := s.Outcomes[outcome]
 	a.add(r.Size)
@@ -90,7 +90,7 @@ func (s *summer) add(r *transfer.Record) {
 	}
 }
 
-func (s *summer) copied(r *transfer.Record) {
+func (s *aggregator) copied(r *transfer.Record) {
 	for _, c := range []struct {
 		n  *int64
 		is bool
@@ -108,7 +108,7 @@ func (s *summer) copied(r *transfer.Record) {
 	}
 }
 
-func (s *summer) failed(r *transfer.Record) {
+func (s *aggregator) failed(r *transfer.Record) {
 	class := clip(r.Class)
 	s.Failures[nameOf(s.Failures, class, func(a, b int64) int64 { return a + b })]++
 	e := Example{clip(transfer.EncodeKey(r.ExactKey())), class, clip(r.Reason)}

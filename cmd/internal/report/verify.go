@@ -160,7 +160,7 @@ func Verify(name, key string) (*Verdict, error) {
 	}
 	v.readSeal(o)
 	v.signedBy(key)
-	c := &checker{verdict: v, tree: NewTree(), sums: newSummer(v.span())}
+	c := &checker{verdict: v, tree: NewTree(), sums: newAggregator(v.span())}
 	if err := c.readAll(o); err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)
 	}
@@ -198,7 +198,7 @@ func (v *Verdict) readSeal(o *opened) {
 type checker struct {
 	verdict *Verdict
 	tree    *Tree
-	sums    *summer
+	sums    *aggregator
 	number  int64 // of the record before
 	key     string
 	text    []byte

@@ -64,7 +64,7 @@ func arguments(least, most int) string {
 	return fmt.Sprintf("%d to %d arguments", least, most)
 }
 
-// WantsJSON tells whether --json was given.
+// WantsJSON reports whether --json was given.
 func WantsJSON(cmd *cobra.Command) bool {
 	v, err := cmd.Flags().GetBool("json")
 	return err == nil && v

@@ -29,10 +29,10 @@ func Size(w io.Writer) (columns, rows int) {
 	return columns, rows
 }
 
-// Interactive tells whether a question can be asked and answered.
+// Interactive reports whether a question can be asked and answered.
 func (a *App) Interactive() bool { return a.Terminals.In && a.Terminals.Err }
 
-// Colored tells whether text on stdout may have colours (https://no-color.org).
+// Colored reports whether text on stdout may have colours (https://no-color.org).
 func (a *App) Colored() bool {
 	return a.Terminals.Out && a.Getenv("NO_COLOR") == "" && a.Getenv("TERM") != "dumb"
 }

@@ -38,6 +38,7 @@ Exit codes: 0 done, 1 refused, 2 wrong usage, 3 some objects failed, 4 differenc
 	root.SetFlagErrorFunc(flagError)
 	root.SetVersionTemplate("brigade {{.Version}}\n")
 	root.CompletionOptions.DisableDefaultCmd = true
-	root.AddCommand(importjob.New(a), importjob.NewPlan(a), newNode(a), newControl(a), deploy.New(a, node.CheckConfig), convert.New(a), node.NewRaft(a), node.NewKeygen(a), ctl.NewVerifyReport(a), newVersion(a), newCompletion(a), newMan(a))
+	root.AddCommand(importjob.New(a), importjob.NewPlan(a), newNode(a), newControl(a), deploy.New(a, node.CheckConfig), convert.New(a),
+		node.NewRaft(a), node.NewKeygen(a), ctl.NewVerifyReport(a), newVersion(a), newCompletion(a), newMan(a))
 	return root
 }

@@ -140,8 +140,9 @@ func (c *call) complete() *fault {
 // badParts are the errors for parts that cannot be put together.
 func badParts() memory.Refusals {
 	return memory.Refusals{
-		None:     &fault{400, "InappropriateJSON", "The JSON you provided was well-formed and valid, but not appropriate for this operation."},
-		NotHeld:  &fault{400, "InvalidPart", "One or more of the specified parts could not be found. The part might not have been uploaded, or the specified entity tag might not have matched the part's entity tag."},
+		None: &fault{400, "InappropriateJSON", "The JSON you provided was well-formed and valid, but not appropriate for this operation."},
+		NotHeld: &fault{400, "InvalidPart", "One or more of the specified parts could not be found. The part might not have been uploaded, " +
+			"or the specified entity tag might not have matched the part's entity tag."},
 		Order:    &fault{400, "InvalidPartOrder", "The list of parts was not in ascending order. Parts list must be specified in order by part number."},
 		TooSmall: &fault{400, "EntityTooSmall", "Your proposed upload is smaller than the minimum allowed object size."},
 	}

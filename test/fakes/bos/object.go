@@ -273,7 +273,7 @@ func followed(b *memory.Bucket, key string) (*memory.Object, *fault) {
 	return &shown, nil
 }
 
-// frozen tells whether content has to be restored before it can be read.
+// frozen reports whether content has to be restored before it can be read.
 func frozen(o *memory.Object) bool {
 	return o.Class == "ARCHIVE" && !strings.Contains(o.Header.Get(headerRestore), `ongoing-request="false"`)
 }

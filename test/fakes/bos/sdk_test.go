@@ -271,7 +271,8 @@ func TestVendorsSDKArchive(t *testing.T) {
 
 func TestVendorsSDKTagsAndAccess(t *testing.T) {
 	_, c := vendor(t)
-	_, err := c.PutObjectFromString(bucketName, "k", "x", &api.PutObjectArgs{CannedAcl: "public-read", ObjectTagging: "a=b c&d=e", Encryption: api.SSEHeaders{ServerSideEncryption: "AES256"}})
+	_, err := c.PutObjectFromString(bucketName, "k", "x",
+		&api.PutObjectArgs{CannedAcl: "public-read", ObjectTagging: "a=b c&d=e", Encryption: api.SSEHeaders{ServerSideEncryption: "AES256"}})
 	must(t, "put", err)
 	tags, err := c.GetObjectTag(bucketName, "k")
 	if err != nil || fmt.Sprint(tags) != "map[a:b c d:e]" {

@@ -144,7 +144,8 @@ func (s *Server) authenticate(r *http.Request) *fault {
 	case token != s.opts.Token:
 		return &fault{403, "InvalidSessionToken", "The session token you provided is invalid."}
 	case !hmac.Equal([]byte(sig.given), []byte(sig.computed)), sig.unsigned(r) != "":
-		return &fault{403, "SignatureDoesNotMatch", "The request signature we calculated does not match the signature you provided. Check your Secret Access Key and signing method. Consult the service documentation for details."}
+		return &fault{403, "SignatureDoesNotMatch", "The request signature we calculated does not match the signature you provided. " +
+			"Check your Secret Access Key and signing method. Consult the service documentation for details."}
 	case sig.at.After(now.Add(maxAhead)), sig.lives > 0 && now.After(sig.at.Add(sig.lives)):
 		return &fault{400, "RequestExpired", "Request has expired. Timestamp date is " + sig.at.Format(timeISO) + "."}
 	}

@@ -142,7 +142,7 @@ func (c *call) restore() *fault {
 
 const underWay = `ongoing-request="true"`
 
-// FinishRestore makes an object readable whose restoring is under way, and tells whether there was one.
+// FinishRestore makes an object readable whose restoring is under way, and reports whether there was one.
 func (s *Server) FinishRestore(bucket, key string) bool {
 	b := s.NewBucket(bucket)
 	o := b.Get(key)

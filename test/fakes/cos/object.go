@@ -66,7 +66,7 @@ func (c *call) body() ([]byte, *fault) {
 	return data, nil
 }
 
-// isUserName tells whether user metadata can have a name (https://www.tencentcloud.com/document/product/436/7749).
+// isUserName reports whether user metadata can have a name (https://www.tencentcloud.com/document/product/436/7749).
 func isUserName(name string) bool {
 	return strings.Trim(strings.ToLower(name), "abcdefghijklmnopqrstuvwxyz0123456789-") == ""
 }
@@ -239,7 +239,7 @@ func (c *call) shown(b *bucket, key string) (*memory.Object, *fault) {
 	return &link, nil
 }
 
-// isArchived tells whether content has to be restored before it can be read.
+// isArchived reports whether content has to be restored before it can be read.
 func isArchived(o *memory.Object) bool {
 	return (o.Class == "ARCHIVE" || o.Class == "DEEP_ARCHIVE") && !strings.Contains(o.Header.Get(headerRestore), `"false"`)
 }

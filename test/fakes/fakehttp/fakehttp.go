@@ -36,7 +36,7 @@ func (f *Front) OnRequest(hook func(w http.ResponseWriter, r *http.Request) bool
 	f.hook = hook
 }
 
-// Answered gives a request to the hook and tells whether that answered it.
+// Answered gives a request to the hook and reports whether that answered it.
 func (f *Front) Answered(w http.ResponseWriter, r *http.Request) bool {
 	f.mu.Lock()
 	hook := f.hook

@@ -24,7 +24,8 @@ func (s *Server) refuseURL(w http.ResponseWriter, r *http.Request) bool {
 	switch {
 	case err != nil, err2 != nil, !s.signedURL(r, q):
 		// The message is the one that https://github.com/jschneier/django-storages/issues/1021 shows.
-		xmlError(w, http.StatusForbidden, "SignatureDoesNotMatch", "The request signature we calculated does not match the signature you provided. Check your Google secret key and signing method.")
+		xmlError(w, http.StatusForbidden, "SignatureDoesNotMatch",
+			"The request signature we calculated does not match the signature you provided. Check your Google secret key and signing method.")
 	case s.Now().After(at.Add(time.Duration(lives * float64(time.Second)))):
 		// Code and message are believed: they are those of Amazon's XML API, which this one follows.
 		xmlError(w, http.StatusBadRequest, "ExpiredToken", "The provided token has expired.")

@@ -84,7 +84,7 @@ func (b *bucket) describe(o *memory.Object) description {
 	}
 }
 
-// frozen tells whether an object has to be restored before it can be read.
+// frozen reports whether an object has to be restored before it can be read.
 func (b *bucket) frozen(o *memory.Object) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

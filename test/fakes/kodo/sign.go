@@ -149,7 +149,7 @@ func (c *call) uploader() (*policy, *fault) {
 	return p, bad
 }
 
-// allows tells whether a policy is about a key.
+// allows reports whether a policy is about a key.
 func (p *policy) allows(key string) *fault {
 	if p.named && key != p.key {
 		return &fault{403, "key doesn't match scope"}

@@ -95,7 +95,7 @@ func (b *Bucket) put(o *Object, allow func(now *Object) error) error {
 	return nil
 }
 
-// Delete removes an object and tells whether there was one.
+// Delete removes an object and reports whether there was one.
 func (b *Bucket) Delete(key string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -170,7 +170,7 @@ func (b *Bucket) CreateUpload(u Upload) string {
 	return u.ID
 }
 
-// PutPart keeps a part and tells whether the upload is open.
+// PutPart keeps a part and reports whether the upload is open.
 func (b *Bucket) PutPart(key, id string, p *Part) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -193,7 +193,7 @@ func (b *Bucket) Parts(key, id string) ([]*Part, bool) {
 	return u.Parts(), true
 }
 
-// Complete makes an object of an upload by join, puts it as Put does, and closes the upload. It tells whether the upload
+// Complete makes an object of an upload by join, puts it as Put does, and closes the upload. It reports whether the upload
 // was open. An error leaves it open.
 func (b *Bucket) Complete(key, id string, join func(*Upload) (*Object, error), allow func(now *Object) error) (bool, error) {
 	b.mu.Lock()
@@ -213,7 +213,7 @@ func (b *Bucket) Complete(key, id string, join func(*Upload) (*Object, error), a
 	return true, nil
 }
 
-// Abort drops an upload and tells whether it was open.
+// Abort drops an upload and reports whether it was open.
 func (b *Bucket) Abort(key, id string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -116,7 +116,7 @@ func (s *Server) thawed(bucket string, o *memory.Object) (t thaw, asked, ready b
 	return t, asked, asked && !now.Before(t.ready)
 }
 
-// frozen tells whether an object cannot be read now.
+// frozen reports whether an object cannot be read now.
 func (s *Server) frozen(bucket string, o *memory.Object) bool {
 	_, _, ready := s.thawed(bucket, o)
 	return isArchived(o.Class) && !ready

@@ -155,8 +155,9 @@ func (c *call) complete() *fault {
 // badParts are the errors for parts that cannot be put together.
 func badParts() memory.Refusals {
 	return memory.Refusals{
-		None:     malformed("no part"),
-		NotHeld:  &fault{400, "InvalidPart", "One or more of the specified parts could not be found or the specified entity tag might not have matched the part's entity tag.", "0042-00000102", ""},
+		None: malformed("no part"),
+		NotHeld: &fault{400, "InvalidPart", "One or more of the specified parts could not be found or the specified entity tag might not have matched the part's entity tag.",
+			"0042-00000102", ""},
 		Order:    &fault{400, "InvalidPartOrder", "The list of parts was not in ascending order.", "0042-00000103", ""},
 		TooSmall: &fault{400, "EntityTooSmall", "Your proposed upload smaller than the minimum allowed size.", "0042-00000104", ""},
 	}

@@ -198,7 +198,7 @@ func followed(b *memory.Bucket, key string) (*memory.Object, *fault) {
 	return &shown, nil
 }
 
-// isArchived tells whether content has to be restored before it can be read.
+// isArchived reports whether content has to be restored before it can be read.
 func isArchived(class string) bool {
 	return class == "Archive" || class == "ColdArchive" || class == "DeepColdArchive"
 }

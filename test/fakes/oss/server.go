@@ -165,7 +165,8 @@ func (s *Server) find(name string) (*bucket, *fault) {
 	case b == nil:
 		return nil, &fault{404, "NoSuchBucket", "The specified bucket does not exist.", "0015-00000101", ""}
 	case b.Kind != s.opts.Region:
-		return nil, &fault{403, "AccessDenied", "The bucket you are attempting to access must be addressed using the specified endpoint. Please send all future requests to this endpoint.", "0003-00001403", "oss-" + b.Kind + ".aliyuncs.com"}
+		return nil, &fault{403, "AccessDenied", "The bucket you are attempting to access must be addressed using the specified endpoint. " +
+			"Please send all future requests to this endpoint.", "0003-00001403", "oss-" + b.Kind + ".aliyuncs.com"}
 	}
 	return b, nil
 }

@@ -260,7 +260,8 @@ func (s *Server) authenticate(r *http.Request, t target) *fault {
 	case sig.region != "" && sig.region != s.opts.Region:
 		return &fault{400, "InvalidArgument", "Invalid signing region in Authorization header.", "0002-00000203", ""}
 	case !hmac.Equal([]byte(sig.given), []byte(sig.computed)):
-		return &fault{403, "SignatureDoesNotMatch", "The request signature we calculated does not match the signature you provided. Check your key and signing method.", "0002-00000040", ""}
+		return &fault{403, "SignatureDoesNotMatch", "The request signature we calculated does not match the signature you provided. Check your key and signing method.",
+			"0002-00000040", ""}
 	}
 	return nil
 }

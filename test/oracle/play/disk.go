@@ -12,11 +12,11 @@ import (
 )
 
 // disk is a folder. Files come to be in another one beside it, so that nobody sees half of one.
-type disk struct{ root, desk string }
+type disk struct{ root, staging string }
 
 func newDisk(root string) (*disk, error) {
-	d := &disk{root: root, desk: root + ".desk"}
-	for _, dir := range []string{d.root, d.desk} {
+	d := &disk{root: root, staging: root + ".staging"}
+	for _, dir := range []string{d.root, d.staging} {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return nil, fmt.Errorf("make a folder of the sequence: %w", err)
 		}
@@ -30,17 +30,17 @@ func (d *disk) sums() []string   { return nil }
 func (d *disk) path(key string) string { return filepath.Join(d.root, filepath.FromSlash(key)) }
 
 func (d *disk) put(key string, data []byte, modified time.Time, _ string) (oracle.Object, error) {
-	desk := filepath.Join(d.desk, "file")
-	if err := os.WriteFile(desk, data, 0o644); err != nil {
+	staging := filepath.Join(d.staging, "file")
+	if err := os.WriteFile(staging, data, 0o644); err != nil {
 		return oracle.Object{}, fmt.Errorf("write %q: %w", key, err)
 	}
-	if err := os.Chtimes(desk, modified, modified); err != nil {
+	if err := os.Chtimes(staging, modified, modified); err != nil {
 		return oracle.Object{}, fmt.Errorf("date %q: %w", key, err)
 	}
 	if err := os.MkdirAll(filepath.Dir(d.path(key)), 0o755); err != nil {
 		return oracle.Object{}, fmt.Errorf("make the folder of %q: %w", key, err)
 	}
-	if err := os.Rename(desk, d.path(key)); err != nil {
+	if err := os.Rename(staging, d.path(key)); err != nil {
 		return oracle.Object{}, fmt.Errorf("place %q: %w", key, err)
 	}
 	return oracle.Object{Data: data, Modified: modified}, nil

@@ -189,7 +189,7 @@ func (d *drawer) harmed() bool {
 func (d *drawer) fault() {
 	var able []Deed
 	if d.To != "disk" {
-		able = append(able, Refuse, Stumble, Alter, Alter, Revert, Lose)
+		able = append(able, Refuse, FailOnce, Alter, Alter, Revert, Lose)
 	}
 	if d.From != "disk" {
 		able = append(able, Lock, Hide, Move)

@@ -19,18 +19,18 @@ const (
 	Stray  Deed = "stray"  // somebody puts an object at the destination that the source does not have
 	Stale  Deed = "stale"  // somebody puts an older version of the same size at the destination
 
-	Refuse  Deed = "refuse"  // the destination refuses the object
-	Stumble Deed = "stumble" // the destination fails once to take the object
-	Alter   Deed = "alter"   // the destination alters the object at rest, right after it took it
-	Revert  Deed = "revert"  // somebody replaces it by an older one of the same size, right after it was taken
-	Lose    Deed = "lose"    // the destination loses it, likewise
-	Lock    Deed = "lock"    // the source lists the object and refuses to read it
-	Hide    Deed = "hide"    // the source lists the object and says there is none when it is read
-	Move    Deed = "move"    // the object is written anew before each read
-	Grow    Deed = "grow"    // the file grows all the time
-	Blind   Deed = "blind"   // the source's listing ends before the object
-	Veil    Deed = "veil"    // the destination lists the object and says there is none when it is read
-	Return  Deed = "return"  // an object that is gone comes back to the source right before that is asked about it
+	Refuse   Deed = "refuse"    // the destination refuses the object
+	FailOnce Deed = "fail-once" // the destination fails once to take the object
+	Alter    Deed = "alter"     // the destination alters the object at rest, right after it took it
+	Revert   Deed = "revert"    // somebody replaces it by an older one of the same size, right after it was taken
+	Lose     Deed = "lose"      // the destination loses it, likewise
+	Lock     Deed = "lock"      // the source lists the object and refuses to read it
+	Hide     Deed = "hide"      // the source lists the object and says there is none when it is read
+	Move     Deed = "move"      // the object is written anew before each read
+	Grow     Deed = "grow"      // the file grows all the time
+	Blind    Deed = "blind"     // the source's listing ends before the object
+	Veil     Deed = "veil"      // the destination lists the object and says there is none when it is read
+	Return   Deed = "return"    // an object that is gone comes back to the source right before that is asked about it
 
 	Leave Deed = "leave" // the job leaves out the object from now on
 	Take  Deed = "take"  // the job leaves nothing out any more
@@ -75,22 +75,22 @@ var commands = map[Deed]string{
 }
 
 var phrases = map[Deed]string{
-	Remove:  "source removes %q",
-	Stray:   "somebody puts %q at the destination",
-	Blind:   "next run: the source's listing ends before %q",
-	Stale:   "destination holds an older %q of the same size",
-	Refuse:  "next run: the destination refuses %q",
-	Stumble: "next run: the destination fails once to take %q",
-	Alter:   "next run: the destination alters %q at rest",
-	Revert:  "next run: somebody replaces %q at the destination by an older one",
-	Lose:    "next run: the destination loses %q",
-	Lock:    "next run: the source refuses to read %q",
-	Hide:    "next run: the source lists %q and has none",
-	Move:    "next run: %q is written anew before each read",
-	Grow:    "next run: %q grows all the time",
-	Veil:    "next run: the destination lists %q and has none",
-	Return:  "next run: %q comes back to the source when that is asked about it",
-	Leave:   "the job leaves out %q",
+	Remove:   "source removes %q",
+	Stray:    "somebody puts %q at the destination",
+	Blind:    "next run: the source's listing ends before %q",
+	Stale:    "destination holds an older %q of the same size",
+	Refuse:   "next run: the destination refuses %q",
+	FailOnce: "next run: the destination fails once to take %q",
+	Alter:    "next run: the destination alters %q at rest",
+	Revert:   "next run: somebody replaces %q at the destination by an older one",
+	Lose:     "next run: the destination loses %q",
+	Lock:     "next run: the source refuses to read %q",
+	Hide:     "next run: the source lists %q and has none",
+	Move:     "next run: %q is written anew before each read",
+	Grow:     "next run: %q grows all the time",
+	Veil:     "next run: the destination lists %q and has none",
+	Return:   "next run: %q comes back to the source when that is asked about it",
+	Leave:    "the job leaves out %q",
 }
 
 // Pair names the kinds of both sides: "disk", "s3" or "oss".

@@ -201,7 +201,7 @@ func (w *world) fault(s Step) error {
 	if s.Do == Lock || s.Do == Hide || s.Do == Move || s.Do == Return {
 		side = w.src
 	}
-	if s.Do != Stumble && s.Do != Veil && s.Do != Return {
+	if s.Do != FailOnce && s.Do != Veil && s.Do != Return {
 		w.hurt[s.Key], w.proven[s.Key] = true, false
 	}
 	if s.Do == Blind {
@@ -242,7 +242,7 @@ func (w *world) trouble(s Step) *trouble {
 	switch s.Do {
 	case Refuse:
 		return &trouble{answer: at("PUT", 400, "InvalidArgument", -1)}
-	case Stumble:
+	case FailOnce:
 		return &trouble{answer: at("PUT", 500, "InternalError", 1)}
 	case Lock:
 		return &trouble{answer: at("GET", 403, "AccessDenied", -1)}

@@ -38,7 +38,8 @@ func newPlace(t testing.TB) place {
 // config opens a folder of the container; options are pairs of names and values.
 func (p place) config(path string, role store.Role, options ...string) store.Config {
 	options = append([]string{"endpoint", p.azurite.URL, "account", p.azurite.Account}, options...)
-	return storetest.Config(store.Location{Scheme: "azblob", Bucket: p.container, Path: path}, role, store.Credentials{AccessKey: p.azurite.Account, SecretKey: p.azurite.Key}, options...)
+	return storetest.Config(store.Location{Scheme: "azblob", Bucket: p.container, Path: path}, role,
+		store.Credentials{AccessKey: p.azurite.Account, SecretKey: p.azurite.Key}, options...)
 }
 
 // nothing is an environment without variables.

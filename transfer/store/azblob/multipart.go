@@ -72,7 +72,7 @@ type upload struct {
 	blocks       map[string]store.Part // by name; a part sent twice with different content has two
 }
 
-// open tells whether an upload was begun and not aborted.
+// open reports whether an upload was begun and not aborted.
 func (u uploads) open(head uploadHead) bool { return u[head] != nil && u[head].begun && !u[head].ended }
 
 // add takes a block in, unless it is someone else's.

@@ -148,7 +148,8 @@ func TestReadsWhatTheVendorWrites(t *testing.T) {
 		_, err = c.NewPageBlobClient("in/page").Create(ctx, 512, nil)
 	}
 	if err == nil {
-		_, err = c.NewPageBlobClient("in/page").UploadPages(ctx, streaming.NopCloser(bytes.NewReader(bytes.Repeat([]byte("p"), 512))), blob.HTTPRange{Count: 512}, &pageblob.UploadPagesOptions{})
+		_, err = c.NewPageBlobClient("in/page").UploadPages(ctx, streaming.NopCloser(bytes.NewReader(bytes.Repeat([]byte("p"), 512))),
+			blob.HTTPRange{Count: 512}, &pageblob.UploadPagesOptions{})
 	}
 	if err == nil {
 		_, err = c.NewBlockBlobClient("in/uncommitted").StageBlock(ctx, "QUFB", streaming.NopCloser(strings.NewReader("x")), nil)

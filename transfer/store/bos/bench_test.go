@@ -18,5 +18,6 @@ func BenchmarkPage(b *testing.B) {
 	}
 	_, at := newPlace(b)
 	s := openWith(b, at.config("", store.RoleSource))
-	storetest.BenchPage(b, s.Client.Transport, s, `{"name":"bucket","prefix":"","delimiter":"","marker":"","maxKeys":1000,"isTruncated":false,"contents":[`+strings.Join(items, ",")+`]}`, names)
+	storetest.BenchPage(b, s.Client.Transport, s,
+		`{"name":"bucket","prefix":"","delimiter":"","marker":"","maxKeys":1000,"isTruncated":false,"contents":[`+strings.Join(items, ",")+`]}`, names)
 }

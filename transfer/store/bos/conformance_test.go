@@ -32,7 +32,8 @@ func newPlaceWith(t testing.TB, opts bos.Options) (*bos.Server, place) {
 // config opens a folder of the bucket; options are pairs of names and values.
 func (p place) config(path string, role store.Role, options ...string) store.Config {
 	options = append([]string{"endpoint", p.url}, options...)
-	return storetest.Config(store.Location{Scheme: "bos", Bucket: p.bucket, Path: path}, role, store.Credentials{AccessKey: p.account.AccessKey, SecretKey: p.account.SecretKey, SessionToken: p.account.Token}, options...)
+	return storetest.Config(store.Location{Scheme: "bos", Bucket: p.bucket, Path: path}, role,
+		store.Credentials{AccessKey: p.account.AccessKey, SecretKey: p.account.SecretKey, SessionToken: p.account.Token}, options...)
 }
 
 func openWith(t testing.TB, cfg store.Config) *Store {

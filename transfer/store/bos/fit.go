@@ -125,7 +125,7 @@ func (s *Store) metaOf(h http.Header) *store.Metadata {
 // (https://cloud.baidu.com/doc/BOS/s/Ikc5nv3wc).
 const defaultExpires = 72 * time.Hour
 
-// isDefaultExpires tells whether the server made an Expires up.
+// isDefaultExpires reports whether the server made an Expires up.
 func isDefaultExpires(expires, date string) bool {
 	at, err := http.ParseTime(expires)
 	asked, err2 := http.ParseTime(date)

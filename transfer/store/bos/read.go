@@ -19,7 +19,7 @@ func (s *Store) objectOf(key string, h http.Header, size int64, _ bool) store.Ob
 	return o
 }
 
-// isRestored tells whether an archived object can be read for now: x-bce-restore has the date when that ends, and says
+// isRestored reports whether an archived object can be read for now: x-bce-restore has the date when that ends, and says
 // ongoing-request="true" before it begins (https://cloud.baidu.com/doc/BOS/s/8l5jgdm4v).
 func isRestored(h http.Header) bool {
 	return wire.IsRestored(h.Get("X-Bce-Restore"))

@@ -34,7 +34,7 @@ func (s *Store) caller() wire.Caller {
 	}
 }
 
-// isFailure tells whether an answer is that of an error: the status may be sent before the work is done.
+// isFailure reports whether an answer is that of an error: the status may be sent before the work is done.
 func isFailure(data []byte) bool {
 	var failed refusal
 	return json.Unmarshal(data, &failed) == nil && failed.Code != "" && failed.Code != codeSuccess
@@ -64,7 +64,7 @@ func checkKey(full string) error {
 	return nil
 }
 
-// hasDots tells whether a part of a path is "..".
+// hasDots reports whether a part of a path is "..".
 func hasDots(text string) bool {
 	for part := range strings.SplitSeq(text, "/") {
 		if part == ".." {

@@ -53,7 +53,7 @@ func (s *Store) sumsOfStored(h http.Header) store.Checksums {
 	return c
 }
 
-// isMD5 tells whether an ETag can be the MD5 of the content: appended objects have another, and where the MD5 is told as well
+// isMD5 reports whether an ETag can be the MD5 of the content: appended objects have another, and where the MD5 is told as well
 // both must agree.
 func (s *Store) isMD5(etag string, h http.Header) bool {
 	if kind := h.Get("X-Bce-Object-Type"); kind != "" && kind != typeNormal && kind != typeSymlink {

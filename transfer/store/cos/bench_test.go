@@ -21,7 +21,8 @@ func BenchmarkPage(b *testing.B) {
 	_, at := newPlace(b)
 	s := openWith(b, at.config("", store.RoleSource))
 	storetest.BenchPage(b, s.Client.Transport, s, `<?xml version='1.0' encoding='utf-8' ?>
-<ListBucketResult><Name>bucket-1250000000</Name><EncodingType>url</EncodingType><Prefix/><Marker/><MaxKeys>1000</MaxKeys><IsTruncated>false</IsTruncated>`+strings.Join(items, "")+`</ListBucketResult>`, names)
+<ListBucketResult><Name>bucket-1250000000</Name><EncodingType>url</EncodingType><Prefix/><Marker/><MaxKeys>1000</MaxKeys><IsTruncated>false</IsTruncated>`+
+		strings.Join(items, "")+`</ListBucketResult>`, names)
 }
 
 // BenchmarkPut4K writes objects of 4 KiB over each other.

@@ -30,7 +30,8 @@ func newPlace(t testing.TB) (*cos.Server, place) {
 // config opens a folder of the bucket; options are pairs of names and values.
 func (p place) config(path string, role store.Role, options ...string) store.Config {
 	options = append([]string{"endpoint", p.url}, options...)
-	return storetest.Config(store.Location{Scheme: "cos", Bucket: p.bucket, Path: path}, role, store.Credentials{AccessKey: p.account.AccessKey, SecretKey: p.account.SecretKey, SessionToken: p.account.Token}, options...)
+	return storetest.Config(store.Location{Scheme: "cos", Bucket: p.bucket, Path: path}, role,
+		store.Credentials{AccessKey: p.account.AccessKey, SecretKey: p.account.SecretKey, SessionToken: p.account.Token}, options...)
 }
 
 // foreign is a bucket of another account.

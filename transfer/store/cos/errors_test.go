@@ -22,7 +22,8 @@ func answering(t *testing.T, h http.HandlerFunc) *Store {
 }
 
 func document(code, message string) string {
-	return fmt.Sprintf("<?xml version='1.0' encoding='utf-8' ?>\n<Error><Code>%s</Code><Message>%s</Message><Resource>/k</Resource><RequestId>R</RequestId><TraceId>T</TraceId></Error>", code, message)
+	return fmt.Sprintf("<?xml version='1.0' encoding='utf-8' ?>\n"+
+		"<Error><Code>%s</Code><Message>%s</Message><Resource>/k</Resource><RequestId>R</RequestId><TraceId>T</TraceId></Error>", code, message)
 }
 
 func TestErrorsAreClassified(t *testing.T) {

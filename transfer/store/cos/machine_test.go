@@ -93,7 +93,8 @@ func TestWebIdentities(t *testing.T) {
 			_, _ = fmt.Fprint(w, `{"Response":{"Error":{"Code":"InvalidParameter.WebIdentityTokenError","Message":"..."},"RequestId":"1"}}`)
 			return
 		}
-		_, _ = fmt.Fprintf(w, `{"Response":{"ExpiredTime":%d,"Credentials":{"TmpSecretId":"access","TmpSecretKey":"secret","Token":"token"},"RequestId":"1"}}`, time.Now().Add(time.Hour).Unix())
+		_, _ = fmt.Fprintf(w, `{"Response":{"ExpiredTime":%d,"Credentials":{"TmpSecretId":"access","TmpSecretKey":"secret","Token":"token"},"RequestId":"1"}}`,
+			time.Now().Add(time.Hour).Unix())
 	}))
 	cfg := at.config("", store.RoleDestination)
 	cfg.Credentials = store.Credentials{}
@@ -112,7 +113,8 @@ func TestWebIdentities(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = s.Check(t.Context())
-	if store.ClassOf(err) != store.Auth || !strings.Contains(err.Error(), finder.Identity.File) || !strings.Contains(err.Error(), "WebIdentityTokenError") || strings.Contains(err.Error(), "forged") {
+	if store.ClassOf(err) != store.Auth || !strings.Contains(err.Error(), finder.Identity.File) ||
+		!strings.Contains(err.Error(), "WebIdentityTokenError") || strings.Contains(err.Error(), "forged") {
 		t.Errorf("a token that is refused: %v", err)
 	}
 }

@@ -295,7 +295,8 @@ func TestUploadTakenUp(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := second.CompleteUpload(t.Context(), "big", again, []store.Part{p}, store.PutOptions{Condition: store.Condition{Absent: true}}); store.ClassOf(err) != store.Precondition {
+	if _, err := second.CompleteUpload(t.Context(), "big", again, []store.Part{p},
+		store.PutOptions{Condition: store.Condition{Absent: true}}); store.ClassOf(err) != store.Precondition {
 		t.Errorf("over what is there: %v", err)
 	}
 }

@@ -10,14 +10,20 @@ import (
 
 func TestLocations(t *testing.T) {
 	for _, c := range []struct{ url, base, region, source string }{
-		{"cos://photos-1250000000/2019/?region=ap-guangzhou", "https://photos-1250000000.cos.ap-guangzhou.myqcloud.com", "ap-guangzhou", "photos-1250000000.cos.ap-guangzhou.myqcloud.com"},
-		{"cos://photos-1250000000/?region=cos.ap-shanghai-fsi", "https://photos-1250000000.cos.ap-shanghai-fsi.myqcloud.com", "ap-shanghai-fsi", "photos-1250000000.cos.ap-shanghai-fsi.myqcloud.com"},
-		{"cos://photos-1250000000/?endpoint=http://COS.ap-beijing-1.myqcloud.com", "http://photos-1250000000.cos.ap-beijing-1.myqcloud.com", "ap-beijing-1", "photos-1250000000.cos.ap-beijing-1.myqcloud.com"},
-		{"cos://photos-1250000000/?endpoint=cos-internal.ap-beijing.tencentcos.cn", "https://photos-1250000000.cos-internal.ap-beijing.tencentcos.cn", "ap-beijing", "photos-1250000000.cos-internal.ap-beijing.tencentcos.cn"},
+		{"cos://photos-1250000000/2019/?region=ap-guangzhou", "https://photos-1250000000.cos.ap-guangzhou.myqcloud.com",
+			"ap-guangzhou", "photos-1250000000.cos.ap-guangzhou.myqcloud.com"},
+		{"cos://photos-1250000000/?region=cos.ap-shanghai-fsi", "https://photos-1250000000.cos.ap-shanghai-fsi.myqcloud.com",
+			"ap-shanghai-fsi", "photos-1250000000.cos.ap-shanghai-fsi.myqcloud.com"},
+		{"cos://photos-1250000000/?endpoint=http://COS.ap-beijing-1.myqcloud.com", "http://photos-1250000000.cos.ap-beijing-1.myqcloud.com",
+			"ap-beijing-1", "photos-1250000000.cos.ap-beijing-1.myqcloud.com"},
+		{"cos://photos-1250000000/?endpoint=cos-internal.ap-beijing.tencentcos.cn", "https://photos-1250000000.cos-internal.ap-beijing.tencentcos.cn",
+			"ap-beijing", "photos-1250000000.cos-internal.ap-beijing.tencentcos.cn"},
 		{"cos://photos-1250000000/?region=accelerate", "https://photos-1250000000.cos.accelerate.myqcloud.com", "", ""},
-		{"cos://photos-1250000000/?endpoint=cos.accelerate.myqcloud.com&region=eu-frankfurt", "https://photos-1250000000.cos.accelerate.myqcloud.com", "eu-frankfurt", "photos-1250000000.cos.eu-frankfurt.myqcloud.com"},
+		{"cos://photos-1250000000/?endpoint=cos.accelerate.myqcloud.com&region=eu-frankfurt", "https://photos-1250000000.cos.accelerate.myqcloud.com",
+			"eu-frankfurt", "photos-1250000000.cos.eu-frankfurt.myqcloud.com"},
 		{"cos://photos-1250000000/?endpoint=files.example.com&bound_domain=true", "https://files.example.com", "", ""},
-		{"cos://photos-1250000000/?endpoint=files.example.com&bound_domain=true&region=ap-mumbai", "https://files.example.com", "ap-mumbai", "photos-1250000000.cos.ap-mumbai.myqcloud.com"},
+		{"cos://photos-1250000000/?endpoint=files.example.com&bound_domain=true&region=ap-mumbai", "https://files.example.com",
+			"ap-mumbai", "photos-1250000000.cos.ap-mumbai.myqcloud.com"},
 		{"cos://photos-1250000000/?endpoint=cos.east.example.com", "https://photos-1250000000.cos.east.example.com", "", "photos-1250000000.cos.east.example.com"},
 		{"cos://photos-1250000000/?endpoint=http://127.0.0.1:8080", "http://127.0.0.1:8080/photos-1250000000", "", "127.0.0.1:8080"},
 		{"cos://photos-1250000000/?endpoint=http://[::1]:8080&bound_domain=true", "http://[::1]:8080", "", ""},
@@ -40,8 +46,9 @@ func TestLocations(t *testing.T) {
 
 func TestImpossibleLocations(t *testing.T) {
 	for url, want := range map[string]string{
-		"cos:///x?region=ap-guangzhou":                                                             "bucket name is missing",
-		"cos://photos/?region=ap-guangzhou":                                                        "APPID is missing; write the whole name that the console shows, such as cos://photos-1250000000/",
+		"cos:///x?region=ap-guangzhou": "bucket name is missing",
+		"cos://photos/?region=ap-guangzhou": "APPID is missing; " +
+			"write the whole name that the console shows, such as cos://photos-1250000000/",
 		"cos://photos-1250000000.cos.ap-beijing.myqcloud.com/a/":                                   "write cos://photos-1250000000/a/?region=ap-beijing",
 		"cos://photos-2019/?region=ap-guangzhou":                                                   "APPID is missing",
 		"cos://Photos-1250000000/?region=ap-guangzhou":                                             "lower-case",

@@ -27,7 +27,7 @@ func (s *Store) sumsOf(h http.Header) store.Checksums {
 	return c.Merge(s.sumsOfETag(wire.Unquote(h.Get("Etag"))))
 }
 
-// etagIsMD5 tells whether the ETag of an object can be the MD5 of its content. That of an object encrypted with a key of the
+// etagIsMD5 reports whether the ETag of an object can be the MD5 of its content. That of an object encrypted with a key of the
 // key service or of the owner's is not, that of a link is the MD5 of its target's name, and one that was appended to grew
 // (https://www.tencentcloud.com/document/product/436/7729, https://cloud.tencent.com/document/product/436/109082).
 func etagIsMD5(h http.Header) bool {

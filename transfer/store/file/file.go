@@ -8,7 +8,7 @@
 // So an unmount fails as busy while a job works there, and where it is forced (umount -l) what is under way goes on in the
 // file system that was mounted: neither a read nor a write ever falls through to the directory under the mount point. A
 // destination's root that is missing is made below the nearest parent that existed at the first use, likewise held open.
-// SamePlace tells whether the path still leads there, and Identity what it is, for comparison with other machines and
+// SamePlace reports whether the path still leads there, and Identity what it is, for comparison with other machines and
 // other times.
 package file
 
@@ -82,7 +82,7 @@ var (
 	_ store.Identifier  = (*disk)(nil)
 )
 
-// Open opens a directory, or for a source one regular file. The directory need not exist: Check tells whether it does,
+// Open opens a directory, or for a source one regular file. The directory need not exist: Check reports whether it does,
 // and the first write makes a destination's.
 func Open(_ context.Context, cfg store.Config) (store.Destination, error) {
 	opts, err := parseOptions(cfg.Location)
@@ -169,7 +169,7 @@ func (d *disk) Abilities() store.Abilities {
 	}
 }
 
-// Single tells whether the root is one regular file. Nothing else of its directory is listed or read then.
+// Single reports whether the root is one regular file. Nothing else of its directory is listed or read then.
 func (d *disk) Single(context.Context) (key string, ok bool, err error) {
 	if d.single == nil {
 		return "", false, nil

@@ -344,7 +344,7 @@ func (l *lister) sift(f *frame, e fs.DirEntry, s *sorting.Sorter) error {
 	return s.Add(name, nil)
 }
 
-// descends tells whether a symbolic link is followed into a directory that the walk is not in already.
+// descends reports whether a symbolic link is followed into a directory that the walk is not in already.
 func (l *lister) descends(f *frame, name string) bool {
 	if l.d.options.links != linksFollow {
 		return false
@@ -353,7 +353,7 @@ func (l *lister) descends(f *frame, name string) bool {
 	return err == nil && target.IsDir() && !l.within(f, target)
 }
 
-// within tells whether dir is f or one of the directories above it, by device and inode.
+// within reports whether dir is f or one of the directories above it, by device and inode.
 func (l *lister) within(f *frame, dir fs.FileInfo) bool {
 	if f.info != nil && os.SameFile(f.info, dir) {
 		return true
@@ -366,7 +366,7 @@ func (l *lister) within(f *frame, dir fs.FileInfo) bool {
 	return false
 }
 
-// wants tells whether a key is inside the listing's bounds.
+// wants reports whether a key is inside the listing's bounds.
 func (l *lister) wants(key string) bool { return key >= l.from && (l.to == "" || key < l.to) }
 
 // files describes the run of names up to the next directory, at most n of them.

@@ -56,7 +56,8 @@ func marked(t *testing.T, role store.Role, links string, looked func()) (store.D
 
 // TestRecognizedFilesAreLeftOut: the state of any node and its secrets are no objects of a source, wherever they lie.
 func TestRecognizedFilesAreLeftOut(t *testing.T) {
-	for links, want := range map[string]string{"skip": "copy/of/node/ node/ part/log secret sub/secret", "follow": "copy/of/node/ node/ part/log secret sub/secret sub/to secret sub/to state/"} {
+	for links, want := range map[string]string{"skip": "copy/of/node/ node/ part/log secret sub/secret",
+		"follow": "copy/of/node/ node/ part/log secret sub/secret sub/to secret sub/to state/"} {
 		d, _ := marked(t, store.RoleSource, links, func() {})
 		var objects, left []string
 		for l := d.List(store.ListOptions{}); ; {

@@ -94,7 +94,7 @@ func badOnWindows(segment string) string {
 	return ""
 }
 
-// isPort tells whether s is what may follow COM and LPT in a reserved name.
+// isPort reports whether s is what may follow COM and LPT in a reserved name.
 func isPort(s string) bool {
 	switch s {
 	case "0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "¹", "²", "³":
@@ -111,7 +111,7 @@ func (d *disk) tempName(task uint64) string {
 // ownPrefix begins every temporary name of this job.
 func (d *disk) ownPrefix() string { return tempPrefix + d.nonce + "-" }
 
-// tempTask tells whether name is a temporary file of this job, and of which task.
+// tempTask reports whether name is a temporary file of this job, and of which task.
 func (d *disk) tempTask(name string) (task uint64, ok bool) {
 	middle, ok := strings.CutPrefix(name, tempPrefix)
 	if !ok {

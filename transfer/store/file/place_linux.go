@@ -49,7 +49,7 @@ func inodeOf(dir int, name string, flags int) (inode uint64, born int64) {
 	return s.Ino, born
 }
 
-// isLocal tells whether a file system of this type is on one machine only. Their inodes may be equal on machines made
+// isLocal reports whether a file system of this type is on one machine only. Their inodes may be equal on machines made
 // from one image, and their sources are devices, whose names change.
 func isLocal(kind string) bool {
 	switch kind {

@@ -76,7 +76,7 @@ func hasNoModes(err error) bool {
 	return errnoIn(err, unix.EPERM, unix.ENOTSUP, unix.EINVAL, unix.ENOSYS)
 }
 
-// errnoIn tells whether an error is one of these error numbers.
+// errnoIn reports whether an error is one of these error numbers.
 func errnoIn(err error, set ...syscall.Errno) bool {
 	var errno syscall.Errno
 	return errors.As(err, &errno) && slices.Contains(set, errno)

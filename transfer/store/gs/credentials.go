@@ -122,7 +122,7 @@ func kindOfKey(key []byte, accessKey string) (google.CredentialsType, error) {
 	return kind, nil
 }
 
-// sends tells whether requests carry a token.
+// sends reports whether requests carry a token.
 func (t *tokens) sends() bool { return t.find != nil }
 
 // token gives a valid token, "" for none. It may take an exchange with the token server.
@@ -149,7 +149,7 @@ func (t *tokens) token() (string, error) {
 	return token.AccessToken, nil
 }
 
-// refused is told that the server did not accept a token. It tells whether a later request may have another.
+// refused is told that the server did not accept a token. It reports whether a later request may have another.
 func (t *tokens) refused(token string) (again bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -132,7 +132,7 @@ func (s *Store) fault(r *request, token string, w *wire.Refusal) *store.Error {
 
 func requestID(h http.Header) string { return wire.Clip(h.Get("X-Guploader-Uploadid"), 200) }
 
-// isClass tells whether an error is a refusal of a class.
+// isClass reports whether an error is a refusal of a class.
 func isClass(err error, class store.Class) bool {
 	var e *store.Error
 	return errors.As(err, &e) && e.Class == class

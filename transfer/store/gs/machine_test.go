@@ -32,7 +32,8 @@ func TestMachinesTokensStayAtTheVendor(t *testing.T) {
 	if n := front.Issued(); n != 0 {
 		t.Errorf("%d tokens were taken", n)
 	}
-	for name, cfg := range map[string]store.Config{"the job's own key": at(limited, store.Credentials{SecretKey: front.Key(t)}), "a host that the node names": at(named, store.Credentials{})} {
+	for name, cfg := range map[string]store.Config{"the job's own key": at(limited, store.Credentials{SecretKey: front.Key(t)}),
+		"a host that the node names": at(named, store.Credentials{})} {
 		s, err := open(cfg)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)

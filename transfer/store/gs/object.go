@@ -55,7 +55,7 @@ func (s *Store) describe(key string, r *resource) (store.Object, error) {
 	return o, nil
 }
 
-// isGeneration tells whether a text is a generation: a decimal number.
+// isGeneration reports whether a text is a generation: a decimal number.
 func isGeneration(text string) bool {
 	n, err := strconv.ParseInt(text, 10, 64)
 	return err == nil && n > 0
@@ -215,7 +215,7 @@ func (s *Store) metadataIn(h http.Header) (m *store.Metadata, sure bool) {
 	return m, sure
 }
 
-// isPlain tells whether a header's value is one line of printable ASCII, without what stands for a character that a header could
+// isPlain reports whether a header's value is one line of printable ASCII, without what stands for a character that a header could
 // not carry.
 func isPlain(values []string) bool {
 	if len(values) != 1 {

@@ -138,7 +138,7 @@ func (o options) address() (u *url.URL, emulated bool, err error) {
 	return u, true, nil
 }
 
-// takesParts tells whether a server has the XML API's multipart uploads.
+// takesParts reports whether a server has the XML API's multipart uploads.
 func (o options) takesParts(endpoint *url.URL) bool {
 	if o.multipart != nil {
 		return *o.multipart
@@ -146,7 +146,7 @@ func (o options) takesParts(endpoint *url.URL) bool {
 	return strings.HasSuffix(endpoint.Hostname(), vendorDomain)
 }
 
-// isLoopback tells whether a host is this machine.
+// isLoopback reports whether a host is this machine.
 func isLoopback(host string) bool {
 	ip := net.ParseIP(host)
 	return host == "localhost" || ip != nil && ip.IsLoopback()

@@ -57,7 +57,8 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 	case err != nil:
 		return store.Object{}, nonsense(&r, h, err)
 	case o.Size != body.Size:
-		return store.Object{}, &store.Error{Op: op, Key: key, Class: store.Mismatch, RequestID: requestID(h), Err: fmt.Errorf("%d bytes were sent, the server took %d", body.Size, o.Size)}
+		return store.Object{}, &store.Error{Op: op, Key: key, Class: store.Mismatch, RequestID: requestID(h),
+			Err: fmt.Errorf("%d bytes were sent, the server took %d", body.Size, o.Size)}
 	}
 	return o, nil
 }

@@ -28,7 +28,8 @@ func newPlace(t testing.TB) (*kodo.Server, place) {
 // config opens a folder of the bucket; options are pairs of names and values.
 func (p place) config(path string, role store.Role, options ...string) store.Config {
 	options = append([]string{"endpoint", p.url, "domain", p.domain}, options...)
-	return storetest.Config(store.Location{Scheme: "kodo", Bucket: p.bucket, Path: path}, role, store.Credentials{AccessKey: p.account.AccessKey, SecretKey: p.account.SecretKey}, options...)
+	return storetest.Config(store.Location{Scheme: "kodo", Bucket: p.bucket, Path: path}, role,
+		store.Credentials{AccessKey: p.account.AccessKey, SecretKey: p.account.SecretKey}, options...)
 }
 
 func openWith(t testing.TB, cfg store.Config) *Store {

@@ -118,7 +118,8 @@ func TestBoundDomains(t *testing.T) {
 		}
 	}
 	server.OnRequest(nil)
-	if _, err := readAll(t, openWith(t, at.config("", store.RoleSource, "private", "false")), "k"); store.ClassOf(err) != store.Auth || !strings.Contains(err.Error(), "leave private=false out") {
+	if _, err := readAll(t, openWith(t, at.config("", store.RoleSource, "private", "false")), "k"); store.ClassOf(err) != store.Auth ||
+		!strings.Contains(err.Error(), "leave private=false out") {
 		t.Errorf("a private bucket read as public: %v", err)
 	}
 }

@@ -127,7 +127,7 @@ const (
 	markersOpaque
 )
 
-// markersKnown tells whether markers can be made of keys. The server shows by the marker that it gives after one key; where
+// markersKnown reports whether markers can be made of keys. The server shows by the marker that it gives after one key; where
 // there is no second key, it gives none, and a listing is short enough.
 func (s *Store) markersKnown(ctx context.Context) (bool, error) {
 	if state := s.markers.Load(); state != markersUnseen {

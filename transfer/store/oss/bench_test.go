@@ -21,7 +21,8 @@ func BenchmarkPage(b *testing.B) {
 	_, at := newPlace(b)
 	s := openWith(b, at.config("", store.RoleSource))
 	storetest.BenchPage(b, s.Client.Transport, s, `<?xml version="1.0" encoding="UTF-8"?>
-<ListBucketResult><Name>bucket</Name><Prefix></Prefix><MaxKeys>1000</MaxKeys><EncodingType>url</EncodingType><IsTruncated>false</IsTruncated><KeyCount>1000</KeyCount>`+strings.Join(items, "")+`</ListBucketResult>`, names)
+<ListBucketResult><Name>bucket</Name><Prefix></Prefix><MaxKeys>1000</MaxKeys><EncodingType>url</EncodingType><IsTruncated>false</IsTruncated><KeyCount>1000</KeyCount>`+
+		strings.Join(items, "")+`</ListBucketResult>`, names)
 }
 
 // BenchmarkPut4K writes objects of 4 KiB over each other.

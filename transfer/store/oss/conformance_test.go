@@ -27,7 +27,8 @@ func newPlace(t testing.TB) (*oss.Server, place) {
 // config opens a folder of the bucket; options are pairs of names and values.
 func (p place) config(path string, role store.Role, options ...string) store.Config {
 	options = append([]string{"endpoint", p.url, "region", p.account.Region}, options...)
-	return storetest.Config(store.Location{Scheme: "oss", Bucket: p.bucket, Path: path}, role, store.Credentials{AccessKey: p.account.AccessKey, SecretKey: p.account.SecretKey, SessionToken: p.account.Token}, options...)
+	return storetest.Config(store.Location{Scheme: "oss", Bucket: p.bucket, Path: path}, role,
+		store.Credentials{AccessKey: p.account.AccessKey, SecretKey: p.account.SecretKey, SessionToken: p.account.Token}, options...)
 }
 
 func openWith(t testing.TB, cfg store.Config) *Store {

@@ -29,7 +29,8 @@ func keyFinder() wire.KeyFinder {
 	}
 }
 
-// assumeRole asks for the keys of a role (https://help.aliyun.com/en/ram/developer-reference/api-sts-2015-04-01-assumerolewithoidc). The request is not signed: the token proves who asks.
+// assumeRole asks for the keys of a role (https://help.aliyun.com/en/ram/developer-reference/api-sts-2015-04-01-assumerolewithoidc).
+// The request is not signed: the token proves who asks.
 func assumeRole(base string, who wire.Identity) (*http.Request, error) {
 	query := url.Values{"Action": {"AssumeRoleWithOIDC"}, "Version": {"2015-04-01"}, "Format": {"JSON"}, "Timestamp": {who.Now.UTC().Format(time.RFC3339)}}
 	form := url.Values{"RoleArn": {who.Role}, "OIDCProviderArn": {who.Provider}, "OIDCToken": {who.Token}, "RoleSessionName": {wire.SessionName}}

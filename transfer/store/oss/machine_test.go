@@ -91,7 +91,8 @@ func TestWebIdentities(t *testing.T) {
 			_, _ = fmt.Fprint(w, `{"RequestId":"1","Code":"AuthenticationFail.OIDCToken.Invalid","Message":"..."}`)
 			return
 		}
-		_, _ = fmt.Fprintf(w, `{"RequestId":"1","Credentials":{"AccessKeyId":"access","AccessKeySecret":"secret","SecurityToken":"token","Expiration":%q}}`, time.Now().Add(time.Hour).UTC().Format(time.RFC3339))
+		_, _ = fmt.Fprintf(w, `{"RequestId":"1","Credentials":{"AccessKeyId":"access","AccessKeySecret":"secret","SecurityToken":"token","Expiration":%q}}`,
+			time.Now().Add(time.Hour).UTC().Format(time.RFC3339))
 	}))
 	cfg := at.config("", store.RoleDestination)
 	cfg.Credentials = store.Credentials{}
@@ -110,7 +111,8 @@ func TestWebIdentities(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = s.Check(t.Context())
-	if store.ClassOf(err) != store.Auth || !strings.Contains(err.Error(), finder.Identity.File) || !strings.Contains(err.Error(), "AuthenticationFail") || strings.Contains(err.Error(), "forged") {
+	if store.ClassOf(err) != store.Auth || !strings.Contains(err.Error(), finder.Identity.File) ||
+		!strings.Contains(err.Error(), "AuthenticationFail") || strings.Contains(err.Error(), "forged") {
 		t.Errorf("a token that is refused: %v", err)
 	}
 }

@@ -192,7 +192,8 @@ func TestDetailsThatAServerDoesNotKnow(t *testing.T) {
 			t.Errorf("%s: %v", c.code, err)
 		}
 	}
-	for _, text := range []string{"", "no XML", "<Tagging><TagSet><Tag><Key></Key></Tag></TagSet></Tagging>", "<Tagging><TagSet>" + strings.Repeat("<Tag><Key>k</Key></Tag>", 1000) + "</TagSet></Tagging>"} {
+	for _, text := range []string{"", "no XML", "<Tagging><TagSet><Tag><Key></Key></Tag></TagSet></Tagging>",
+		"<Tagging><TagSet>" + strings.Repeat("<Tag><Key>k</Key></Tag>", 1000) + "</TagSet></Tagging>"} {
 		s := openFake(t, "", func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, text) })
 		if _, err := s.Detail(t.Context(), "k", store.Details{Tags: true}, &store.Metadata{}); err == nil {
 			t.Errorf("%.40q is taken for tags", text)

@@ -97,7 +97,7 @@ func parseEndpoint(text string) (string, error) {
 	return u.Scheme + "://" + u.Host, nil
 }
 
-// isAWS tells whether an endpoint is Amazon's.
+// isAWS reports whether an endpoint is Amazon's.
 func isAWS(endpoint string) bool {
 	u, err := url.Parse(endpoint)
 	if err != nil {

@@ -58,7 +58,7 @@ func (s *Store) WantSums() store.SumKinds {
 	return store.SumKinds{MD5: !s.sums.etagOpaque.Load(), CRC64NVME: s.sums.crc64.Load() != crc64None, Announced: s.sums.announced.Load()}
 }
 
-// setSums sends the sums that are known along, and tells whether an answer will teach something about CRC64NVME.
+// setSums sends the sums that are known along, and reports whether an answer will teach something about CRC64NVME.
 func (s *Store) setSums(h http.Header, body store.Body, crc64 *atomic.Uint32) (probing bool) {
 	defer s.announce(h, body)
 	sums := body.Sums
@@ -139,7 +139,7 @@ func (s *Store) sumsOfETag(etag string) store.Checksums {
 	return store.SumsOfETag(etag)
 }
 
-// isEncrypted tells whether an object is encrypted with a key of its owner's
+// isEncrypted reports whether an object is encrypted with a key of its owner's
 // (https://docs.aws.amazon.com/AmazonS3/latest/API/API_Object.html, ETag).
 func isEncrypted(h http.Header) bool {
 	return strings.HasPrefix(h.Get("X-Amz-Server-Side-Encryption"), "aws:kms") ||

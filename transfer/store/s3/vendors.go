@@ -21,7 +21,8 @@ const rcloneTable = "https://github.com/rclone/rclone/tree/v1.75.1/backend/s3/pr
 
 var vendors = [...]vendor{
 	// It has no region of its own: the bucket's comes from the environment.
-	{name: "Amazon S3", hosts: []string{"s3-accelerate.amazonaws.com", "s3-accelerate.dualstack.amazonaws.com"}, source: "https://docs.aws.amazon.com/AmazonS3/latest/userguide/transfer-acceleration-getting-started.html"},
+	{name: "Amazon S3", hosts: []string{"s3-accelerate.amazonaws.com", "s3-accelerate.dualstack.amazonaws.com"},
+		source: "https://docs.aws.amazon.com/AmazonS3/latest/userguide/transfer-acceleration-getting-started.html"},
 	{name: "Amazon S3", hosts: []string{"s3.amazonaws.com", "s3-external-1.amazonaws.com"}, region: "us-east-1", source: "https://docs.aws.amazon.com/general/latest/gr/s3.html"},
 	{
 		name: "Amazon S3",
@@ -40,7 +41,8 @@ var vendors = [...]vendor{
 	{name: "Wasabi", hosts: []string{"s3.*.wasabisys.com"}, source: "https://docs.wasabi.com/docs/what-are-the-service-urls-for-wasabis-different-storage-regions"},
 	{name: "Google Cloud Storage", hosts: []string{"storage.googleapis.com"}, region: "auto", source: "https://cloud.google.com/storage/docs/aws-simple-migration"},
 	{name: "Scaleway", hosts: []string{"s3.*.scw.cloud"}, mostParts: 1000, source: "https://www.scaleway.com/en/docs/object-storage/api-cli/multipart-uploads/"},
-	{name: "OVHcloud", hosts: []string{"s3.*.io.cloud.ovh.net", "s3.*.perf.cloud.ovh.net", "s3.*.io.cloud.ovh.us"}, source: "https://help.ovhcloud.com/csm/en-public-cloud-storage-s3-location"},
+	{name: "OVHcloud", hosts: []string{"s3.*.io.cloud.ovh.net", "s3.*.perf.cloud.ovh.net", "s3.*.io.cloud.ovh.us"},
+		source: "https://help.ovhcloud.com/csm/en-public-cloud-storage-s3-location"},
 	{name: "Hetzner", hosts: []string{"*.your-objectstorage.com"}, source: "https://docs.hetzner.com/storage/object-storage/overview/"},
 	{name: "IDrive e2", hosts: []string{"s3.*.idrivee2.com"}, source: "https://www.idrive.com/s3-storage-e2/e2-endpoint-urls"},
 	{name: "IONOS", hosts: []string{"s3.eu-central-1.ionoscloud.com"}, region: "de", source: rcloneTable + "/IONOS.yaml"},

@@ -208,7 +208,7 @@ func (s *Store) send(ctx context.Context, u, first *url.URL, header http.Header,
 	return resp, nil
 }
 
-// authorised tells whether the credentials are for a URL's host.
+// authorised reports whether the credentials are for a URL's host.
 func (s *Store) authorised(u *url.URL) bool {
 	return s.user != "" && (slices.Contains(s.opts.authHosts, strings.ToLower(u.Host)) ||
 		slices.Contains(s.opts.authHosts, strings.ToLower(u.Hostname())))

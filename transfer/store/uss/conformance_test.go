@@ -32,7 +32,8 @@ func newPlaceWith(t testing.TB, opts uss.Options) (*uss.Server, place) {
 // config opens a folder of the service; options are pairs of names and values.
 func (p place) config(path string, role store.Role, options ...string) store.Config {
 	options = append([]string{"endpoint", p.url}, options...)
-	return storetest.Config(store.Location{Scheme: "uss", Bucket: p.bucket, Path: path}, role, store.Credentials{AccessKey: p.account.Operator, SecretKey: p.account.Password}, options...)
+	return storetest.Config(store.Location{Scheme: "uss", Bucket: p.bucket, Path: path}, role,
+		store.Credentials{AccessKey: p.account.Operator, SecretKey: p.account.Password}, options...)
 }
 
 func openWith(t testing.TB, cfg store.Config) *Store {

@@ -80,7 +80,7 @@ func (s *Store) copied(ctx context.Context, op, key string, from *store.Object, 
 	return made, nil
 }
 
-// lacks tells whether a copy has other metadata than it should, as far as USS keeps any. A type that was not given is the server's
+// lacks reports whether a copy has other metadata than it should, as far as USS keeps any. A type that was not given is the server's
 // choice.
 func lacks(made, want *store.Metadata) bool {
 	own, _ := metaRules().Fit(*want)

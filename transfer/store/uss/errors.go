@@ -143,7 +143,7 @@ func codeOf(e *store.Error) int {
 	return code
 }
 
-// hasCode tells whether an error is a refusal with a code.
+// hasCode reports whether an error is a refusal with a code.
 func hasCode(err error, code int) bool {
 	var e *store.Error
 	return errors.As(err, &e) && codeOf(e) == code

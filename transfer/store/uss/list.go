@@ -301,7 +301,7 @@ func (l *lister) sift(f *frame, r *row) error {
 	return f.sorter.Add(name, value)
 }
 
-// wants tells whether a key is inside the listing's bounds.
+// wants reports whether a key is inside the listing's bounds.
 func (l *lister) wants(key string) bool { return key >= l.from && (l.to == "" || key < l.to) }
 
 // step takes the next name of a folder: a file is given, a folder entered.

@@ -91,7 +91,7 @@ type headState struct {
 // enoughAgreed is how many files without metadata show that HEAD does not hide any.
 const enoughAgreed = 32
 
-// ask tells whether a GET is to be asked for what a HEAD told.
+// ask reports whether a GET is to be asked for what a HEAD told.
 func (h *headState) ask(told *store.Metadata) bool {
 	if len(told.User) > 0 || told.CacheControl != "" || told.ContentDisposition != "" {
 		h.tells.Store(true)

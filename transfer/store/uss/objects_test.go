@@ -247,7 +247,8 @@ func TestRefusedForReasonsUnknown(t *testing.T) {
 		w.WriteHeader(http.StatusConflict)
 		_, _ = io.WriteString(w, `{"msg":"new","code":40900042,"id":"1"}`)
 	})
-	if _, err := s.Put(t.Context(), "k", bodyOf("x"), store.PutOptions{}); store.ClassOf(err) != store.Permanent || !strings.Contains(err.Error(), "uploaded in parts, delete it first") {
+	if _, err := s.Put(t.Context(), "k", bodyOf("x"), store.PutOptions{}); store.ClassOf(err) != store.Permanent ||
+		!strings.Contains(err.Error(), "uploaded in parts, delete it first") {
 		t.Errorf("%v", err)
 	}
 }

@@ -49,7 +49,7 @@ func hinted(err error) error {
 	return err
 }
 
-// isMarker tells whether a key stands for a folder.
+// isMarker reports whether a key stands for a folder.
 func isMarker(key string) bool { return key == "" || strings.HasSuffix(key, "/") }
 
 // sendBody sends content with its MD5 where that is known or can be had at once, and gives what an answer of success proves of it:

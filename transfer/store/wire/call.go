@@ -31,7 +31,7 @@ type Request struct {
 	Slow     bool     // the server copies or assembles
 }
 
-// Reads tells whether a request only looks.
+// Reads reports whether a request only looks.
 func (r *Request) Reads() bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
 
 // Caller sends the requests of a provider.
@@ -45,7 +45,7 @@ type Caller struct {
 	Fault func(op, key string, refused *Refusal) *store.Error
 	// Unmarshal decodes documents.
 	Unmarshal func(data []byte, doc any) error
-	// Failed tells whether a document is that of an error, for vendors that send the status before the work is done; may be nil.
+	// Failed reports whether a document is that of an error, for vendors that send the status before the work is done; may be nil.
 	Failed func(data []byte) bool
 	// RequestID names an answer in errors.
 	RequestID func(h http.Header) string
@@ -192,7 +192,7 @@ func (c *Client) Limit(slow bool) time.Duration {
 	return c.Idle
 }
 
-// IsXMLError tells whether a document is an error as S3 and those like it have it.
+// IsXMLError reports whether a document is an error as S3 and those like it have it.
 func IsXMLError(data []byte) bool {
 	var failed struct {
 		XMLName xml.Name `xml:"Error"`

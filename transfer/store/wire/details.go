@@ -53,7 +53,7 @@ func (d DetailHeaders) EncryptionOf(h http.Header) store.Encryption {
 	return store.EncryptionKMS
 }
 
-// IsRestored tells whether a header x-amz-restore or the like says that an archived object can be read now, as in
+// IsRestored reports whether a header x-amz-restore or the like says that an archived object can be read now, as in
 // ongoing-request="false", expiry-date="...".
 func IsRestored(restore string) bool { return strings.Contains(restore, `ongoing-request="false"`) }
 

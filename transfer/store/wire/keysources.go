@@ -157,7 +157,8 @@ func programKeys(variable, command string) KeySource {
 				return keys, ends, nil
 			}
 		}
-		return store.Credentials{}, time.Time{}, keyError(store.Auth, "run the command of "+variable+" by hand: it has to print AccessKeyId, AccessKeySecret, SecurityToken and Expiration as JSON", err)
+		return store.Credentials{}, time.Time{},
+			keyError(store.Auth, "run the command of "+variable+" by hand: it has to print AccessKeyId, AccessKeySecret, SecurityToken and Expiration as JSON", err)
 	}
 }
 

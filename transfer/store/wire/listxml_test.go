@@ -162,6 +162,7 @@ const fuzzed = 64 << 10
 func FuzzScanListing(f *testing.F) {
 	f.Add([]byte(simple))
 	f.Add([]byte("<ListBucketResult><Contents><Key>&#38;</Key></Contents></ListBucketResult>"))
-	f.Add([]byte("\ufeff<?xml version='1.0' encoding='utf-8' ?>\n<ListBucketResult a:b=\"c\"><Contents/>\r\n<Prefix />&lt;<CommonPrefixes><Prefix>p</Prefix></CommonPrefixes></ListBucketResult>"))
+	f.Add([]byte("\ufeff<?xml version='1.0' encoding='utf-8' ?>\n<ListBucketResult a:b=\"c\"><Contents/>\r\n" +
+		"<Prefix />&lt;<CommonPrefixes><Prefix>p</Prefix></CommonPrefixes></ListBucketResult>"))
 	f.Fuzz(func(t *testing.T, data []byte) { compareListing(t, data[:min(len(data), fuzzed)]) })
 }

@@ -134,7 +134,7 @@ func isHeaderName(name string) bool {
 	return name != ""
 }
 
-// ReplacesMeta tells whether the copy of an object gets metadata of its own.
+// ReplacesMeta reports whether the copy of an object gets metadata of its own.
 func ReplacesMeta(have *store.Metadata, opts store.PutOptions) bool {
 	if have == nil {
 		return !equalMeta(&store.Metadata{}, &opts.Meta)

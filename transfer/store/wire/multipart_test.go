@@ -20,8 +20,9 @@ func TestListUploads(t *testing.T) {
 		want  []string
 		says  string
 	}{
-		"one page":     {pages: []UploadsPage{{Uploads: []KeyedUpload{upload("k", "1"), upload("k2", "2")}}}, want: []string{"1"}},
-		"two pages":    {pages: []UploadsPage{{Uploads: []KeyedUpload{upload("k", "1")}, Truncated: true, NextKey: "k", NextID: "1"}, {Uploads: []KeyedUpload{upload("k", "2")}}}, want: []string{"1", "2"}},
+		"one page": {pages: []UploadsPage{{Uploads: []KeyedUpload{upload("k", "1"), upload("k2", "2")}}}, want: []string{"1"}},
+		"two pages": {pages: []UploadsPage{{Uploads: []KeyedUpload{upload("k", "1")}, Truncated: true, NextKey: "k", NextID: "1"},
+			{Uploads: []KeyedUpload{upload("k", "2")}}}, want: []string{"1", "2"}},
 		"behind it":    {pages: []UploadsPage{{Uploads: []KeyedUpload{upload("k", "1")}, Truncated: true, NextKey: "k1"}}, want: []string{"1"}},
 		"repeats":      {pages: []UploadsPage{{Truncated: true, NextKey: "k", NextID: "1"}}, says: "repeats"},
 		"no marker":    {pages: []UploadsPage{{Truncated: true}}, says: "repeats"},

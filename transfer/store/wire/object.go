@@ -15,7 +15,7 @@ func Folder(path string) string {
 	return path + "/"
 }
 
-// Single tells whether a location's path names one existing object: one without a "/" at its end may. It moves the prefix
+// Single reports whether a location's path names one existing object: one without a "/" at its end may. It moves the prefix
 // to the object's folder, where it stays if so.
 func Single(path string, prefix *string, stat func(key string) error) (key string, ok bool, err error) {
 	if path == "" || strings.HasSuffix(path, "/") {

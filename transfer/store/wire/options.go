@@ -56,7 +56,7 @@ func ParseBool(l store.Location, option string, into *bool) error {
 	return nil
 }
 
-// IsLocal tells whether sub-domains of a host cannot be.
+// IsLocal reports whether sub-domains of a host cannot be.
 func IsLocal(host string) bool { return net.ParseIP(host) != nil || host == "localhost" }
 
 // BucketURL is where a bucket is: in the path or before the host of the endpoint, or the endpoint itself where it is a domain that is

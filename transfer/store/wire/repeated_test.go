@@ -129,19 +129,21 @@ func TestServersSpellNoCredentials(t *testing.T) {
 		"s3 token": {"X-Amz-Security-Token", token, []string{token}},
 		"oss":      {"Authorization", "OSS4-HMAC-SHA256 Credential=HUSHKEY/20261218/eu/oss/aliyun_v4_request,Signature=" + sig, []string{sig}},
 		"obs":      {"Authorization", "OBS HUSHKEY:" + sig, []string{sig, "HUSHKEY"}},
-		"cos":      {"Authorization", "q-sign-algorithm=sha1&q-ak=HUSHKEY&q-sign-time=1;2&q-key-time=1;2&q-header-list=host&q-url-param-list=&q-signature=" + sig, []string{sig, "HUSHKEY"}},
-		"bos":      {"Authorization", "bce-auth-v1/HUSHKEY/2026-12-18T00:00:00Z/1800/host/HUSH0123456789abcdef", []string{"HUSH0123456789abcdef"}},
-		"kodo":     {"Authorization", "UpToken HUSHKEY:" + sig, []string{sig}},
-		"uss":      {"Authorization", "UPYUN HUSHUSER:" + sig, []string{sig}},
-		"azblob":   {"Authorization", "SharedKey account:" + sig, []string{sig}},
-		"basic":    {"Authorization", "Basic " + base64.StdEncoding.EncodeToString([]byte("user:HUSH:word")), []string{"HUSH:word"}},
-		"own":      {"X-Api-Key", token, []string{token}},
+		"cos": {"Authorization", "q-sign-algorithm=sha1&q-ak=HUSHKEY&q-sign-time=1;2&q-key-time=1;2&q-header-list=host&q-url-param-list=&q-signature=" + sig,
+			[]string{sig, "HUSHKEY"}},
+		"bos":    {"Authorization", "bce-auth-v1/HUSHKEY/2026-12-18T00:00:00Z/1800/host/HUSH0123456789abcdef", []string{"HUSH0123456789abcdef"}},
+		"kodo":   {"Authorization", "UpToken HUSHKEY:" + sig, []string{sig}},
+		"uss":    {"Authorization", "UPYUN HUSHUSER:" + sig, []string{sig}},
+		"azblob": {"Authorization", "SharedKey account:" + sig, []string{sig}},
+		"basic":  {"Authorization", "Basic " + base64.StdEncoding.EncodeToString([]byte("user:HUSH:word")), []string{"HUSH:word"}},
+		"own":    {"X-Api-Key", token, []string{token}},
 	} {
 		for spelling, spell := range spellings {
 			for i, part := range append(c.parts, c.value) {
 				said = "it was " + spell(part)
 				text := answer(t, client, server.URL, c.header, c.value)
-				if low := strings.ToLower(text); strings.Contains(low, "hush") || strings.Contains(text, "SFVTS") || !strings.HasPrefix(text, "it was ") || !strings.HasSuffix(text, " for us-east-1") {
+				if low := strings.ToLower(text); strings.Contains(low, "hush") || strings.Contains(text, "SFVTS") ||
+					!strings.HasPrefix(text, "it was ") || !strings.HasSuffix(text, " for us-east-1") {
 					t.Errorf("%s, part %d, %s: %s shows as %s", name, i, spelling, said, text)
 				}
 			}
@@ -180,7 +182,8 @@ func TestNeededAnswersStayAsTheyAre(t *testing.T) {
 	}
 	defer client.Transport.CloseIdleConnections()
 	for name, c := range map[string]struct{ method, path, header, value string }{
-		"create an upload":         {http.MethodPost, "/bucket/key?uploads=", "Authorization", "AWS4-HMAC-SHA256 Credential=test/20261218/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=4a7d1ed414474e40"},
+		"create an upload": {http.MethodPost, "/bucket/key?uploads=", "Authorization",
+			"AWS4-HMAC-SHA256 Credential=test/20261218/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=4a7d1ed414474e40"},
 		"create an upload at Kodo": {http.MethodPost, "/buckets/b/objects/a2V5/uploads", "Authorization", "UpToken minio:4a7d1ed414474e40"},
 		"copy":                     {http.MethodPut, "/bucket/key", "X-Amz-Meta-Partition-Key", "2026"},
 	} {

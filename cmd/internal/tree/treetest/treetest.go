@@ -77,17 +77,17 @@ func (b *Bench) Open(ctx context.Context, cfg store.Config) (store.Destination, 
 	if cfg.Role == store.RoleSource {
 		return d, nil
 	}
-	return meddling{d, b}, nil
+	return hookedStore{d, b}, nil
 }
 
-// meddling is a destination that asks the test before each write. It hides all abilities but Put.
-type meddling struct {
+// hookedStore is a destination that asks the test before each write. It hides all abilities but Put.
+type hookedStore struct {
 	store.Destination
 	b *Bench
 }
 
 // Put implements store.Destination.
-func (m meddling) Put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
+func (m hookedStore) Put(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
 	if m.b.Put != nil {
 		if err := m.b.Put(ctx, key); err != nil {
 			return store.Object{}, err

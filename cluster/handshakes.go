@@ -7,21 +7,21 @@ import (
 
 // Connections whose other side has not shown the cluster key yet.
 const (
-	maxStrangers    = 1024 // of all addresses
-	strangersOfHost = 32   // of one
+	maxHandshakes        = 1024 // of all addresses
+	maxHandshakesPerHost = 32   // of one
 )
 
-// doorway holds the connections that have not shown the key yet, the oldest first. When there are too many, the oldest goes: whoever has
+// handshakes holds the connections that have not shown the key yet, the oldest first. When there are too many, the oldest goes: whoever has
 // the key shows it within milliseconds, so that connections which say nothing keep nobody out. It is not for concurrent use.
-type doorway struct{ waiting []stranger }
+type handshakes struct{ waiting []handshake }
 
-type stranger struct {
+type handshake struct {
 	conn net.Conn
 	host string
 }
 
 // enter takes a connection in and returns the one that it replaces, if any.
-func (d *doorway) enter(c net.Conn) (evicted net.Conn) {
+func (d *handshakes) enter(c net.Conn) (evicted net.Conn) {
 	host := hostOf(c.RemoteAddr())
 	first, same := -1, 0
 	for i, s := range d.waiting {
@@ -32,8 +32,8 @@ func (d *doorway) enter(c net.Conn) (evicted net.Conn) {
 		}
 	}
 	switch {
-	case same >= strangersOfHost:
-	case len(d.waiting) >= maxStrangers:
+	case same >= maxHandshakesPerHost:
+	case len(d.waiting) >= maxHandshakes:
 		first = 0
 	default:
 		first = -1
@@ -42,13 +42,13 @@ func (d *doorway) enter(c net.Conn) (evicted net.Conn) {
 		evicted = d.waiting[first].conn
 		d.waiting = slices.Delete(d.waiting, first, first+1)
 	}
-	d.waiting = append(d.waiting, stranger{c, host})
+	d.waiting = append(d.waiting, handshake{c, host})
 	return evicted
 }
 
 // leave forgets a connection that has shown the key, or has ended.
-func (d *doorway) leave(c net.Conn) {
-	d.waiting = slices.DeleteFunc(d.waiting, func(s stranger) bool { return s.conn == c })
+func (d *handshakes) leave(c net.Conn) {
+	d.waiting = slices.DeleteFunc(d.waiting, func(s handshake) bool { return s.conn == c })
 }
 
 // hostOf is an address without its port.

@@ -14,7 +14,7 @@ func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 	key := makeKey(t)
 	p := openPort(t, "server", key)
 	address := p.mux.listener.Addr().String()
-	for range maxStrangers + 6 {
+	for range maxHandshakes + 6 {
 		c, err := net.Dial("tcp", address)
 		if err != nil {
 			t.Fatal(err)
@@ -38,8 +38,8 @@ func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 	}
 	p.mux.mu.Lock()
 	defer p.mux.mu.Unlock()
-	if n := len(p.mux.door.waiting); n > strangersOfHost {
-		t.Errorf("%d connections of one address wait, at most %d may", n, strangersOfHost)
+	if n := len(p.mux.handshakes.waiting); n > maxHandshakesPerHost {
+		t.Errorf("%d connections of one address wait, at most %d may", n, maxHandshakesPerHost)
 	}
 }
 
@@ -59,15 +59,15 @@ type namedConn struct {
 
 func (c *namedConn) RemoteAddr() net.Addr { return nodeAddr(c.from) }
 
-// TestDoorway fills the place for strangers from many addresses.
-func TestDoorway(t *testing.T) {
+// TestHandshakesAreBounded fills the queue from many addresses.
+func TestHandshakesAreBounded(t *testing.T) {
 	t.Parallel()
-	var d doorway
+	var d handshakes
 	patient := &namedConn{from: "10.0.0.1:1"}
 	if d.enter(patient) != nil {
 		t.Error("the first replaced another")
 	}
-	for range strangersOfHost {
+	for range maxHandshakesPerHost {
 		if gone := d.enter(&namedConn{from: "10.0.0.2:1"}); gone != nil {
 			t.Error("one went though there is room")
 		}
@@ -75,14 +75,14 @@ func TestDoorway(t *testing.T) {
 	if gone := d.enter(&namedConn{from: "10.0.0.2:2"}); gone == nil || !strings.HasPrefix(gone.RemoteAddr().String(), "10.0.0.2") {
 		t.Errorf("%v went for another address", gone)
 	}
-	for i := 0; len(d.waiting) < maxStrangers; i++ {
+	for i := 0; len(d.waiting) < maxHandshakes; i++ {
 		d.enter(&namedConn{from: nodeHost(i)})
 	}
 	if gone := d.enter(&namedConn{from: "10.9.9.9:1"}); gone != net.Conn(patient) {
 		t.Errorf("%v went, not the oldest", gone)
 	}
 	d.leave(d.waiting[0].conn)
-	if len(d.waiting) != maxStrangers-1 {
+	if len(d.waiting) != maxHandshakes-1 {
 		t.Errorf("%d wait", len(d.waiting))
 	}
 }
