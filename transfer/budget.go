@@ -10,10 +10,11 @@ import (
 // granted only once enough of it came back. Nothing waits for ever, however small the budget became: what is larger than all
 // of it is granted when nothing else is held.
 type budget struct {
-	mu      sync.Mutex
-	size    int64
-	used    int64
-	waiting list.List // of *budgetWaiter, the longest waiting first
+	mu       sync.Mutex
+	size     int64
+	used     int64
+	released int64     // since the start
+	waiting  list.List // of *budgetWaiter, the longest waiting first
 }
 
 // budgetWaiter waits for n bytes.
@@ -69,7 +70,20 @@ func (b *budget) release(n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.used -= n
+	b.released += n
 	b.grant()
+}
+
+// budgetState is a budget at one moment.
+type budgetState struct {
+	size, used, released int64
+	waiting              int
+}
+
+func (b *budget) state() budgetState {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return budgetState{b.size, b.used, b.released, b.waiting.Len()}
 }
 
 func (b *budget) inUse() int64 {

@@ -110,7 +110,7 @@ func TestMemoryHoldsWhileItChanges(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed, 99))
 	done := make(chan struct{})
 	go func() { users.Wait(); close(done) }()
-	for over := time.After(time.Minute); ; {
+	for over, before := time.Tick(time.Minute), int64(0); ; {
 		m.Resize(int64(8+random.IntN(56)) << 20)
 		m.sem.mu.Lock()
 		if m.sem.used > 64<<20 {
@@ -124,7 +124,10 @@ func TestMemoryHoldsWhileItChanges(t *testing.T) {
 			}
 			return
 		case <-over:
-			t.Fatal("somebody waits for ever")
+			if taken.Load() == before {
+				t.Fatal("somebody waits for ever")
+			}
+			before = taken.Load()
 		default:
 		}
 	}

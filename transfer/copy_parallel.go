@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -15,7 +16,8 @@ import (
 // those under way leave some of it over. The first failure stops the rest; after ErrStopped nothing more begins, and what is
 // in flight ends.
 func (n *Node) inParallel(ctx context.Context, lease Lease, job string, count int, work func(ctx context.Context, i int) error) error {
-	ctx, cancel := context.WithCancel(ctx)
+	at := entranceOf(ctx).sized(true)
+	ctx, cancel := context.WithCancel(at.within(ctx))
 	defer cancel()
 	growing, enough := context.WithCancel(ctx)
 	defer enough()
@@ -39,6 +41,9 @@ func (n *Node) inParallel(ctx context.Context, lease Lease, job string, count in
 		}
 	}
 	run := func(extra bool) {
+		if extra {
+			defer at.leave()
+		}
 		for ctx.Err() == nil {
 			i := int(next.Add(1)) - 1
 			if i+1 >= count {
@@ -47,10 +52,13 @@ func (n *Node) inParallel(ctx context.Context, lease Lease, job string, count in
 			if i >= count {
 				break
 			}
+			began := time.Now()
 			if err := store.Safely(func() error { return work(ctx, i) }); err != nil {
 				fail(err)
+			} else if time.Since(began) > time.Millisecond { // else there was nothing to do
+				at.completed(began, n.Tuning.PartSize)
 			}
-			if extra && n.leaves(limiter, job) {
+			if extra && n.leaves(limiter, at, job) {
 				return
 			}
 		}
@@ -61,7 +69,7 @@ func (n *Node) inParallel(ctx context.Context, lease Lease, job string, count in
 	}
 	if count > 1 {
 		wg.Go(func() {
-			for n.boardPart(growing, limiter, job) == nil {
+			for n.boardPart(growing, limiter, at, job) == nil {
 				wg.Go(func() { run(true) })
 			}
 		})
@@ -75,26 +83,31 @@ func (n *Node) inParallel(ctx context.Context, lease Lease, job string, count in
 	return errors.Join(failed...)
 }
 
-// boardPart waits for what one more part in flight needs: some of the limit left over, and a slot. Waiting is no sign of
+// boardPart waits for what one more part in flight needs: some of the limit left over, a place at the gate and a slot. Waiting is no sign of
 // life here, for the part on the task's own slot may hang.
-func (n *Node) boardPart(ctx context.Context, limiter *Limiter, job string) error {
+func (n *Node) boardPart(ctx context.Context, limiter *Limiter, at *entrance, job string) error {
 	if limiter != nil {
 		if err := limiter.enter(ctx, nil, n.leastBodies()); err != nil {
 			return err
 		}
 	}
+	if err := at.enter(ctx, true); err != nil {
+		limiter.leave()
+		return err
+	}
 	if err := n.Slots.AcquirePart(ctx, job); err != nil {
+		at.leave()
 		limiter.leave()
 		return err
 	}
 	return nil
 }
 
-// leaves gives back what boardPart took, if somebody else is to have it or nothing of the limit is left over, and tells
+// leaves gives back the slot and the share of the limit that boardPart took, if somebody else is to have it or nothing of the limit is left over, and tells
 // whether it did.
-func (n *Node) leaves(limiter *Limiter, job string) bool {
+func (n *Node) leaves(limiter *Limiter, at *entrance, job string) bool {
 	limiter.leave()
-	if !limiter.tryEnter(n.leastBodies()) {
+	if at.crowded() || !limiter.tryEnter(n.leastBodies()) {
 		n.Slots.Release(job)
 		return true
 	}

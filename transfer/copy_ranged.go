@@ -64,7 +64,10 @@ func (c *copier) writeRanges(ctx context.Context, to store.RangeWriter, plan *pa
 		off, length := plan.span(i)
 		return c.n.retry(ctx, c.lease, func() error {
 			sums, err := c.hashRange(ctx, off, length, want, func(p []byte, off int64) error {
+				waits := c.n.waitsAt(c.job.Destination)
+				waits.add(1)
 				n, err := out.WriteAt(p, off)
+				waits.add(-1)
 				c.wrote(n)
 				return err
 			})

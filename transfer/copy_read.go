@@ -231,6 +231,11 @@ func (c *copier) newBody(ctx context.Context, off, length int64, want func(*stor
 func (b *body) Read(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if b.head == b.tail { // while more is read the request does not wait for the destination
+		waits := b.c.n.waitsAt(b.c.job.Destination)
+		waits.add(-1)
+		defer waits.add(1)
+	}
 	if err := b.ready(); err != nil {
 		return 0, err
 	}
@@ -279,7 +284,7 @@ func (b *body) fill() error {
 	if err := pay(b.ctx, b.c.lease, int64(len(piece))); err != nil {
 		return canceled(err)
 	}
-	n, err := io.ReadFull(b.reader, piece)
+	n, err := b.c.n.readFull(b.c.job.Source, b.reader, piece)
 	b.c.n.readFrom(b.c.job.Source, n)
 	b.c.job.Traffic.read(n)
 	if err != nil {

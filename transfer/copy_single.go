@@ -3,7 +3,6 @@ package transfer
 import (
 	"context"
 	"fmt"
-	"io"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -97,7 +96,7 @@ func (c *copier) readWhole(ctx context.Context, content []byte) (store.Checksums
 	}
 	defer r.Close()
 	c.notice(&now)
-	n, err := io.ReadFull(fencedReader{r, c.lease}, content)
+	n, err := c.n.readFull(c.job.Source, fencedReader{r, c.lease}, content)
 	c.n.readFrom(c.job.Source, n)
 	c.job.Traffic.read(n)
 	if err != nil {

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -25,6 +27,7 @@ type item struct {
 	doomed  bool   // dst is to be deleted
 
 	prepaid  *prepaidLease // what was paid for its bytes; nil where nothing limits the job
+	entrance *entrance     // where it has its place among those in flight
 	slotless bool          // its slot of the node was given back
 }
 
@@ -42,6 +45,14 @@ func (it *item) size() int64 {
 		return it.src.Size
 	}
 	return it.dst.Size
+}
+
+// bytes is how much content its work may move, as far as that is known.
+func (it *item) bytes() int64 {
+	if it.src == nil {
+		return 0
+	}
+	return max(it.src.Size, 0)
 }
 
 // window bounds the keys dispatched but not yet advanced, and with them the memory of a task.
@@ -65,10 +76,11 @@ type pipeline struct {
 	ended bool          // the dispatcher is done
 	full  bool          // ended at the task's own end
 
-	workers sync.WaitGroup
-	outer   context.Context // the task's own, for what is committed after a failure
-	cancel  context.CancelCauseFunc
-	batch   *batch
+	boarding atomic.Bool // the dispatcher waits for a slot
+	workers  sync.WaitGroup
+	outer    context.Context // the task's own, for what is committed after a failure
+	cancel   context.CancelCauseFunc
+	batch    *batch
 }
 
 // slot is the place of one key in the queue. When its work has ended done is set and the item is dropped: thousands may wait
@@ -226,22 +238,21 @@ func (p *pipeline) awaitRoom(ctx context.Context) error {
 	}
 }
 
-// awaitSlot waits until the job's limit lets one item more in, and then for a slot of the node. Meanwhile the task may be
+// awaitSlot waits until the job's limit lets one item more in, then for its gate and a slot of the node. Meanwhile the task may be
 // split, or asked to stop.
 func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
-	if it.prepaid == nil && p.n.Slots.TryAcquire(p.job.ID) {
+	it.entrance = entranceOf(ctx).sized(it.bytes() > p.n.Tuning.BufferedMax)
+	entered := it.prepaid == nil && it.entrance.tryEnter()
+	if entered && p.n.Slots.TryAcquire(p.job.ID) {
 		return nil
 	}
+	p.boarding.Store(true)
+	defer p.boarding.Store(false)
 	waiting, cancel := context.WithCancel(ctx) // not for the splits, whose searches outlive the wait
 	defer cancel()
 	acquired := make(chan error, 1)
 	go func() {
-		acquired <- store.Safely(func() error {
-			if err := p.prepay(waiting, it); err != nil {
-				return err
-			}
-			return p.n.Slots.Acquire(waiting, p.job.ID)
-		})
+		acquired <- store.Safely(func() error { return p.board(waiting, it, entered) })
 	}()
 	for {
 		var err error
@@ -262,10 +273,28 @@ func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
 			cancel() // ends the wait too
 			if <-acquired == nil {
 				p.n.Slots.Release(p.job.ID)
+				it.entrance.leave()
 			}
 			return err
 		}
 	}
+}
+
+// board is the wait of awaitSlot. If it fails the item has neither its place at the gate nor a slot.
+func (p *pipeline) board(ctx context.Context, it *item, entered bool) error {
+	if !entered {
+		if err := p.prepay(ctx, it); err != nil {
+			return err
+		}
+		if err := it.entrance.enter(ctx, false); err != nil {
+			return err
+		}
+	}
+	err := p.n.Slots.Acquire(ctx, p.job.ID)
+	if err != nil {
+		it.entrance.leave()
+	}
+	return err
 }
 
 func (p *pipeline) enqueue(s *slot) {
@@ -287,9 +316,10 @@ func (p *pipeline) workOn(ctx context.Context, first *slot, more <-chan *slot) {
 // work settles one key; it holds one slot of the node.
 func (p *pipeline) work(ctx context.Context, s *slot) {
 	defer p.workers.Done()
+	began := time.Now()
 	var done *settled
 	err := store.Safely(func() (err error) {
-		done, err = p.settleItem(ctx, &s.item)
+		done, err = p.settleItem(s.item.entrance.within(ctx), &s.item)
 		return err
 	})
 	switch { // before the slot is free: the next key would take it
@@ -301,6 +331,10 @@ func (p *pipeline) work(ctx context.Context, s *slot) {
 	if !s.item.slotless {
 		p.n.Slots.Release(p.job.ID)
 	}
+	if size := s.item.bytes(); err == nil && size < p.n.Tuning.MultipartMin { // larger ones count part by part
+		s.item.entrance.completed(began, size+requestWork)
+	}
+	s.item.entrance.leave()
 	s.item.prepaid.end()
 	if err != nil {
 		return
@@ -374,6 +408,7 @@ func (p *pipeline) settleAll(ctx context.Context) error {
 		select {
 		case <-p.wake:
 		case <-ticker.c:
+			p.stayAlive(ctx)
 			if p.batch.due(advanceKeys, p.n.Now()) {
 				if err := p.commit(ctx, false); err != nil {
 					p.fail(err)

@@ -24,9 +24,10 @@ const (
 // Limiter holds what all tasks of one job read on this node to a rate, which may change at any time. Bytes are given out
 // in small pieces and in turn, so that every body keeps moving. Its methods may be called on nil, which limits nothing.
 type Limiter struct {
-	above []*Limiter   // what others share with it: each byte is taken there too
-	rate  atomic.Int64 // bytes a second; NoLimit, or 0 while nothing may pass
-	used  atomic.Int64
+	above   []*Limiter   // what others share with it: each byte is taken there too
+	rate    atomic.Int64 // bytes a second; NoLimit, or 0 while nothing may pass
+	used    atomic.Int64
+	awaited atomic.Pointer[Limiter]
 
 	mu      sync.Mutex
 	bucket  *rate.Limiter
@@ -79,8 +80,11 @@ func (l *Limiter) Rate() int64 {
 // Used counts the bytes that were given out since the start while there was a limit.
 func (l *Limiter) Used() int64 { return l.used.Load() }
 
-// lowest is the lowest rate that holds, its own or one above.
-func (l *Limiter) lowest() int64 {
+// Awaited is the limiter that somebody waits for now, this one or one above; nil if nobody waits.
+func (l *Limiter) Awaited() *Limiter { return l.awaited.Load() }
+
+// Lowest is the lowest rate that holds, its own or one above.
+func (l *Limiter) Lowest() int64 {
 	lowest := l.Rate()
 	if l == nil {
 		return lowest
@@ -94,11 +98,11 @@ func (l *Limiter) lowest() int64 {
 }
 
 // limits reports whether there is a limit now.
-func (l *Limiter) limits() bool { return l.lowest() != NoLimit }
+func (l *Limiter) limits() bool { return l.Lowest() != NoLimit }
 
 // second is what one second brings, at least so much as no store minds waiting for; everything without a limit.
 func (l *Limiter) second() int64 {
-	if r := l.lowest(); r != NoLimit {
+	if r := l.Lowest(); r != NoLimit {
 		return max(r, smallestPool)
 	}
 	return math.MaxInt64
@@ -106,7 +110,7 @@ func (l *Limiter) second() int64 {
 
 // piece is how many of n bytes are given out in one turn.
 func (l *Limiter) piece(n int64) int64 {
-	if r := l.lowest(); r != NoLimit {
+	if r := l.Lowest(); r != NoLimit {
 		return min(n, pieceOf(r))
 	}
 	return n
@@ -141,11 +145,15 @@ func (l *Limiter) takePiece(ctx context.Context, lease Lease, n int64, alive *ti
 		return 0, err
 	}
 	defer l.pass()
+	defer l.awaited.Store(nil)
 	got, err := l.takeOwn(ctx, lease, n, alive)
 	if err != nil {
 		return 0, err
 	}
 	for i, a := range l.above {
+		if a.limits() {
+			l.awaited.Store(a)
+		}
 		if err := a.Take(ctx, lease, got); err != nil {
 			l.giveBack(got, l.above[:i])
 			return 0, err
@@ -161,6 +169,7 @@ func (l *Limiter) takeOwn(ctx context.Context, lease Lease, n int64, alive *time
 		if wait == nil {
 			return got, nil
 		}
+		l.awaited.Store(l)
 		select {
 		case <-wait.due:
 			l.used.Add(got)
@@ -309,7 +318,7 @@ func (l *Limiter) tryEnter(least int) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
-	switch r := l.lowest(); {
+	switch r := l.Lowest(); {
 	case r == NoLimit || r > 0 && l.bodies < least:
 	case r == 0 || now.Sub(l.entered) < entryEvery || !l.leftOver(now):
 		return false

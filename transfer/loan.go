@@ -52,6 +52,22 @@ func (s *Slots) lend() {
 	}
 }
 
+// park lends out n slots of a job whose requests stand in a long queue for a limit, and grants it no more until n is 0.
+func (s *Slots) park(job string, n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	l := s.lanes[job]
+	if l == nil || n == 0 && !l.parked {
+		return
+	}
+	l.parked = n > 0
+	if more := min(n, l.held) - l.lent; more > 0 && l.out == 0 {
+		s.used -= more
+		l.lent += more
+	}
+	s.hand()
+}
+
 // waitsBeside reports whether a job that holds fewer slots than this one waits for one.
 func (s *Slots) waitsBeside(than *lane) bool {
 	for _, l := range s.lanes {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -282,7 +281,7 @@ func (m *multipart) fillPart(ctx context.Context, i int, content []byte) error {
 		return err
 	}
 	defer r.Close()
-	n, err := io.ReadFull(fencedReader{r, m.lease}, content)
+	n, err := m.n.readFull(m.job.Source, fencedReader{r, m.lease}, content)
 	m.n.readFrom(m.job.Source, n)
 	m.job.Traffic.read(n)
 	if err != nil {

@@ -29,9 +29,12 @@ type Node struct {
 	// Watcher hears of what goes to stores; nil: nobody does.
 	Watcher Watcher
 	Tuning  Tuning
+	// Load tells how busy the machine is. It must be cheap. Without it jobs are not sampled: see flow.
+	Load func() Load
 
 	concurrency int64 // what Slots had at first
 	endpoints   endpoints
+	flows       flows
 	flights     store.Flights // requests of tasks
 }
 
@@ -91,11 +94,12 @@ func NewNode(name string, spool Spool, log *slog.Logger, concurrency int, memory
 
 // Memory is a byte budget with pooled buffers behind it. Its size can change while it is in use.
 type Memory struct {
-	sem   *budget
-	parts *budget // the share of it that whole parts may hold, so that small buffers never wait for them
-	total atomic.Int64
-	rest  atomic.Int64 // Unix nanoseconds until which no part waits for memory
-	pools atomic.Pointer[pools]
+	sem    *budget
+	parts  *budget // the share of it that whole parts may hold, so that small buffers never wait for them
+	total  atomic.Int64
+	rest   atomic.Int64 // Unix nanoseconds until which no part waits for memory
+	pools  atomic.Pointer[pools]
+	ration ration
 }
 
 // pools hold buffers for the next use, by class.
@@ -118,6 +122,8 @@ func NewMemory(total int64) *Memory {
 // Resize changes the budget to total bytes, at least 8 MiB. Buffers that are in use beyond a smaller budget stay until they
 // are put back; nothing more is given out before.
 func (m *Memory) Resize(total int64) {
+	m.ration.mu.Lock()
+	defer m.ration.mu.Unlock()
 	total = max(total, leastMemory)
 	if m.total.Swap(total) == total {
 		return
@@ -127,8 +133,7 @@ func (m *Memory) Resize(total int64) {
 		p[i] = make(chan []byte, max(1, int(total/2)/(smallestPool<<i)))
 	}
 	m.pools.Store(p)
-	m.sem.resize(total)
-	m.parts.resize(shareOfParts(total))
+	m.giveOut(total)
 }
 
 // shareOfParts is the share of a budget that whole parts may hold: small objects and streams always find room beside them.
@@ -157,6 +162,7 @@ func (m *Memory) Get(ctx context.Context, n int) ([]byte, error) {
 		default:
 		}
 	}
+	m.trim()
 	return make([]byte, n, size), nil
 }
 

@@ -26,7 +26,7 @@ func TestRequestsWaitForTheirLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		lease := &pacedLease{limitLease: limitLease{limiter: NewLimiter(5000)}}
 		ctx := t.Context()
-		begin, pass := time.Now(), pacer{lease: lease}.Pass
+		begin, pass := time.Now(), (&pacer{lease: lease, flow: &flow{}}).Pass
 		for range 51 {
 			if err := pass(ctx, "s3://a"); err != nil {
 				t.Fatal(err)

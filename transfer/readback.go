@@ -63,8 +63,11 @@ func (n *Node) readInto(
 	}
 	defer n.Memory.Put(buf)
 	var size int64
+	waits := n.waitsAt(s)
 	for {
+		waits.add(1)
 		m, err := body.Read(buf)
+		waits.add(-1)
 		add(buf[:m])
 		size += int64(m)
 		n.readFrom(s, m)

@@ -42,7 +42,7 @@ func (n *Node) retry(ctx context.Context, lease Lease, request func() error) err
 			pauses.Reset()
 		}
 		tried := time.Now()
-		err = request()
+		err = freshly(ctx, request)
 		if err == nil {
 			work.first = time.Time{}
 			return nil
@@ -52,6 +52,9 @@ func (n *Node) retry(ctx context.Context, lease Lease, request func() error) err
 		}
 		if !retryable(err) && !through.lost(err) {
 			return err
+		}
+		if noAnswer(err) {
+			entranceOf(ctx).refused()
 		}
 		work.failed(tried, err)
 		pause := n.spread(pauses.NextBackOff(), err)

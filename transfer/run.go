@@ -33,8 +33,11 @@ func (n *Node) Run(ctx context.Context, job *Job, task Task, lease Lease, ledger
 	}
 	line, end := n.use(job)
 	defer end()
+	f, leave := n.joinFlow(job)
+	defer leave()
+	f.watch(lease)
 	began := time.Now()
-	err := t.run(store.WithPacer(n.through(ctx, line), pacer{lease, line}))
+	err := t.run(f.small.within(store.WithPacer(n.through(ctx, line), &pacer{lease: lease, line: line, flow: f})))
 	if noAnswer(err) && line.broke(began) {
 		return fmt.Errorf("%w: %w", ErrStopped, err) // no fault of the task, which goes on later
 	}

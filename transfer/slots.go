@@ -38,6 +38,7 @@ type lane struct {
 	lent           int // of these, to others
 	users          int // tasks under way that tell the life
 	life           life
+	parked         bool   // see park
 	out            int    // endpoints of the job that do not answer; while there are any, what it holds counts as free
 	last           uint64 // turn of the latest grant
 	objects, parts []*slotWaiter
@@ -300,7 +301,7 @@ func (w *slotWaiter) has() bool {
 }
 
 // waits tells whether the job could use one more slot now.
-func (l *lane) waits() bool { return l.out == 0 && len(l.objects)+len(l.parts) > 0 }
+func (l *lane) waits() bool { return l.out == 0 && !l.parked && len(l.objects)+len(l.parts) > 0 }
 
 // pop takes out who is next.
 func (l *lane) pop() (w *slotWaiter) {

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -60,6 +59,7 @@ type endpoint struct {
 	users   int
 	breaker *breaker // nil for what is no server, such as a file system
 	life    *life    // of the job
+	waits   *gauge   // what of the job waits for it
 }
 
 // use names the stores of a job until the function that it returns is called. Its requests go through the line.
@@ -71,11 +71,13 @@ func (n *Node) use(job *Job) (through line, end func()) {
 		}
 	}
 	life, leave := n.Slots.join(job.ID)
-	e.add(job.Source, job.SourceEndpoint, life)
-	e.add(job.Destination, job.DestinationEndpoint, life)
+	f, leaveFlow := n.joinFlow(job)
+	e.add(job.Source, job.SourceEndpoint, life, &f.at[0])
+	e.add(job.Destination, job.DestinationEndpoint, life, &f.at[1])
 	return through, func() {
 		e.drop(job.Source)
 		e.drop(job.Destination)
+		leaveFlow()
 		leave() // last: who joins meanwhile finds the same signs of life at the slots and at the stores
 		for _, b := range through {
 			b.leave(job)
@@ -83,9 +85,9 @@ func (n *Node) use(job *Job) (through line, end func()) {
 	}
 }
 
-// join returns the breaker of a server, which the job uses from now on; nil for what is none: only a server's name has two parts.
+// join returns the breaker of a server, which the job uses from now on; nil for what is none.
 func (n *Node) join(name string, job *Job) *breaker {
-	if !strings.Contains(name, "://") {
+	if !isServer(name) {
 		return nil
 	}
 	e := &n.endpoints
@@ -113,7 +115,7 @@ func (e *endpoints) breakers() []*breaker {
 	return slices.Collect(maps.Values(e.state))
 }
 
-func (e *endpoints) add(s store.Source, name string, life *life) {
+func (e *endpoints) add(s store.Source, name string, life *life, waits *gauge) {
 	if !nameable(s) {
 		return
 	}
@@ -123,7 +125,7 @@ func (e *endpoints) add(s store.Source, name string, life *life) {
 		e.named = map[store.Source]*endpoint{}
 	}
 	if e.named[s] == nil {
-		e.named[s] = &endpoint{name: name, breaker: e.state[name], life: life}
+		e.named[s] = &endpoint{name: name, breaker: e.state[name], life: life, waits: waits}
 	}
 	e.named[s].users++
 }
@@ -163,8 +165,10 @@ func nameable(s store.Source) bool { return s != nil && reflect.TypeOf(s).Compar
 // began notes that a request to a store begins. The function that it returns is told how it ended, and passes that error on.
 func (n *Node) began(s store.Source, operation string) (ended func(error) error) {
 	at := n.endpoints.of(s)
+	at.waits.add(1)
 	if n.Watcher == nil && at.breaker == nil {
 		return func(err error) error {
+			at.waits.add(-1)
 			at.life.moved()
 			return err
 		}
@@ -173,6 +177,11 @@ func (n *Node) began(s store.Source, operation string) (ended func(error) error)
 	at.breaker.begin()
 	return func(err error) error {
 		took := n.Now().Sub(begin)
+		at.waits.add(-1)
+		if isStale(err) { // the store never saw it
+			at.breaker.end(operation, canceled(err), took)
+			return err
+		}
 		at.breaker.end(operation, err, took)
 		at.life.moved()
 		if n.Watcher == nil {

@@ -1,0 +1,192 @@
+package transfer
+
+import (
+	"context"
+	"maps"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// tickEvery is the mean time between two looks at a flow.
+	tickEvery = 100 * time.Millisecond
+	// routeMemory is how long the limits of a route are kept after its last task.
+	routeMemory = 10 * time.Minute
+)
+
+// flows are the jobs that have tasks on a node, and the routes that they take.
+type flows struct {
+	mu     sync.Mutex
+	byJob  map[flowKey]*flow
+	routes map[[2]string]*route
+}
+
+type flowKey struct {
+	job  string
+	ends [2]string // endpoints of source and destination
+}
+
+// route is a pair of endpoints. An object occupies both, so throughput can be measured only for the pair.
+type route struct {
+	small, large gate
+	tasks        int
+	left         time.Time // by the latest one
+}
+
+// flow is what the tasks of one job on one node share: their way through the gates, and gauges of what they wait for.
+type flow struct {
+	flowKey
+	n            *Node
+	tasks        int // under flows.mu
+	small, large entrance
+
+	at        [2]gauge // requests and reads under way, by side
+	throttled [2]gauge // requests that wait for the side's tempo
+	paced     gauge    // requests that wait for a limit
+	limited   atomic.Bool
+
+	mu      sync.Mutex
+	lease   Lease       // of the latest task; all have the same limits
+	timer   *time.Timer // nil when the flow is not sampled
+	samples []flowSample
+}
+
+// gauge counts what is under way. nil counts nothing.
+type gauge struct{ n atomic.Int32 }
+
+func (g *gauge) add(n int32) {
+	if g != nil {
+		g.n.Add(n)
+	}
+}
+
+func (g *gauge) value() int { return max(int(g.n.Load()), 0) }
+
+// joinFlow returns the flow of a job, which a task belongs to until it calls leave.
+func (n *Node) joinFlow(job *Job) (f *flow, leave func()) {
+	all, key := &n.flows, flowKey{job.ID, [2]string{job.SourceEndpoint, job.DestinationEndpoint}}
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.byJob == nil {
+		all.byJob, all.routes = map[flowKey]*flow{}, map[[2]string]*route{}
+	}
+	maps.DeleteFunc(all.routes, func(_ [2]string, r *route) bool { return r.tasks == 0 && time.Since(r.left) > routeMemory })
+	r := all.routes[key.ends]
+	if r == nil {
+		c := newClimber(n.Slots.Size())
+		r = &route{small: gate{load: n.load, climber: c}, large: gate{load: n.load, climber: c}}
+		all.routes[key.ends] = r
+	}
+	if f = all.byJob[key]; f == nil {
+		f = &flow{flowKey: key, n: n}
+		f.small, f.large = entrance{gate: &r.small, flow: f}, entrance{gate: &r.large, flow: f}
+		all.byJob[key] = f
+	}
+	r.tasks++
+	f.tasks++
+	return f, func() {
+		all.mu.Lock()
+		defer all.mu.Unlock()
+		r.tasks, r.left = r.tasks-1, time.Now()
+		if f.tasks--; f.tasks == 0 {
+			delete(all.byJob, key)
+			f.stop()
+		}
+	}
+}
+
+// watch has the flow sampled from now on, on a node that knows its machine.
+func (f *flow) watch(lease Lease) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.lease = lease
+	if f.timer == nil && f.n.Load != nil {
+		f.boundQueue()
+		f.timer = time.AfterFunc(tickEvery, f.tick)
+	}
+}
+
+func (f *flow) stop() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.timer != nil {
+		f.timer.Stop()
+		f.timer = nil
+	}
+}
+
+func (f *flow) tick() {
+	load := f.n.load()
+	f.n.Memory.widen(load)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.timer == nil {
+		return
+	}
+	f.boundQueue()
+	f.sample(load)
+	f.timer.Reset(tickEvery/2 + rand.N(tickEvery)) // a fixed period could keep step with a store's latency
+}
+
+// boundQueue lets a job under a limit of requests have what is at work in flight, and what the limit lets through until the next
+// tick. More would only wait, in slots that other jobs can use; after a limit was lowered those are lent out.
+func (f *flow) boundQueue() {
+	rate := float64(NoLimit)
+	if l, ok := f.lease.(BoundLease); ok {
+		rate = l.RequestRate()
+	}
+	queue, waiting := 0, 0
+	if rate != NoLimit {
+		slots := float64(f.n.Slots.Size())
+		reserve := min(rate, slots/4) / 2 // for ticks that come late
+		queue, waiting = 2+int(min(max(rate*tickEvery.Seconds(), reserve), slots)), f.paced.value()
+	}
+	for _, e := range []*entrance{&f.small, &f.large} {
+		if queue == 0 {
+			e.allow(0)
+		} else {
+			e.allow(max(e.inFlight()-waiting, 0) + queue)
+		}
+	}
+	f.n.Slots.park(f.job, max(waiting-queue, 0))
+}
+
+type entranceKey struct{}
+
+// within returns a context whose refusals count at this entrance.
+func (e *entrance) within(ctx context.Context) context.Context {
+	if e == entranceOf(ctx) {
+		return ctx
+	}
+	return context.WithValue(ctx, entranceKey{}, e)
+}
+
+// entranceOf returns nil outside of tasks.
+func entranceOf(ctx context.Context) *entrance {
+	e, _ := ctx.Value(entranceKey{}).(*entrance)
+	return e
+}
+
+// sized returns the same job's entrance for large objects and parts, or that for small objects.
+func (e *entrance) sized(large bool) *entrance {
+	switch {
+	case e == nil:
+		return nil
+	case large:
+		return &e.flow.large
+	}
+	return &e.flow.small
+}
+
+// stayAlive gives a sign of life for a task that has nothing in flight because others of its job, which get on, have all places.
+func (p *pipeline) stayAlive(ctx context.Context) {
+	p.mu.Lock()
+	queued := len(p.queue) == 0 && p.boarding.Load()
+	p.mu.Unlock()
+	e, life := entranceOf(ctx), p.n.endpoints.of(p.job.Source).life
+	if queued && e != nil && life != nil && (e.flow.limited.Load() || time.Since(time.Unix(0, life.at.Load())) < advanceEvery) {
+		moved(p.lease, 1)
+	}
+}

@@ -1,0 +1,69 @@
+package transfer
+
+import (
+	"sync"
+	"time"
+)
+
+const (
+	// firstRation is enough for stores that are near. More would cost page faults and cache misses, and gain nothing.
+	firstRation = 96 << 20
+	// Buffers that are used fewer than slowTurnover times a second spend their time waiting for a store.
+	slowTurnover = 8
+)
+
+// ration is the part of a Memory's budget that is given out.
+type ration struct {
+	mu       sync.Mutex
+	looked   time.Time
+	released int64 // bytes, until then
+}
+
+// Ration gives out only a first part of the budget, and more as that proves too little. A Resize to another size ends it.
+func (m *Memory) Ration() {
+	m.ration.mu.Lock()
+	defer m.ration.mu.Unlock()
+	m.giveOut(min(firstRation, m.Total()))
+}
+
+func (m *Memory) giveOut(size int64) {
+	m.sem.resize(size)
+	m.parts.resize(shareOfParts(size))
+}
+
+// widen doubles the ration, once a second at most, if work waits for buffers that wait for stores while the machine has time to spare.
+func (m *Memory) widen(load Load) {
+	r := &m.ration
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	span := time.Since(r.looked)
+	if span < time.Second {
+		return
+	}
+	now := m.sem.state()
+	slow := float64(now.released-r.released) < slowTurnover*float64(now.used)*span.Seconds()
+	r.looked, r.released = time.Now(), now.released
+	if span < 2*time.Second && slow && m.waiting() > 0 && !load.busy() {
+		m.giveOut(min(2*now.size, m.Total()))
+	}
+}
+
+// waiting is the number of those who wait for a buffer.
+func (m *Memory) waiting() int { return m.sem.state().waiting + m.parts.state().waiting }
+
+// trim drops idle buffers, the largest first, until they are no more than the budget. Each class keeps its own, so objects
+// of changing sizes would else leave several budgets' worth behind.
+func (m *Memory) trim() {
+	over, pools := -m.sem.state().size, m.pools.Load()
+	for class, pool := range pools {
+		over += int64(len(pool)) * (smallestPool << class)
+	}
+	for class := poolClasses - 1; class >= 0 && over > 0; {
+		select {
+		case b := <-pools[class]:
+			over -= int64(cap(b))
+		default:
+			class--
+		}
+	}
+}
