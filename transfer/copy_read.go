@@ -36,7 +36,7 @@ func isAtSource(err error) bool {
 	return errors.As(err, &marked)
 }
 
-// pinned tells whether reads are of the version at hand or fail.
+// pinned reports whether reads are of the version at hand or fail.
 func (c *copier) pinned() bool { return c.job.Source.Abilities().Pinned && c.src.ETag != "" }
 
 // openSource opens a range of the version at hand. A source that shows another version is an error of class Changed, one
@@ -337,7 +337,7 @@ func (b *body) stop() (sums store.Checksums, failure error) {
 	return b.hash.sums(), failure
 }
 
-// whole tells whether everything was handed out.
+// whole reports whether everything was handed out.
 func (b *body) whole() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -182,7 +182,7 @@ func (m *multipart) combined() store.Checksums {
 	return whole.Merge(combineParts(joined))
 }
 
-// proven tells whether the sums of the parts add up to what the source reports of the whole.
+// proven reports whether the sums of the parts add up to what the source reports of the whole.
 func (m *multipart) proven() bool {
 	equal, known, _ := m.combined().Match(m.src.Sums)
 	return known && equal
@@ -376,7 +376,7 @@ func (m *multipart) finish(ctx context.Context) error {
 	}
 }
 
-// complete makes the object of the parts. When the store no longer knows the upload, the object itself tells whether an
+// complete makes the object of the parts. When the store no longer knows the upload, the object itself reports whether an
 // earlier call did it whose answer was lost.
 func (m *multipart) complete(ctx context.Context) (store.Object, error) {
 	opts := m.opts

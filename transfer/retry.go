@@ -102,7 +102,7 @@ func Retry(ctx context.Context, request func() error) error {
 	return n.retry(ctx, free{}, request)
 }
 
-// allowed tells whether the task may go on at all.
+// allowed reports whether the task may go on at all.
 func allowed(ctx context.Context, lease Lease) error {
 	if err := ctx.Err(); err != nil {
 		return canceled(context.Cause(ctx))
@@ -113,7 +113,7 @@ func allowed(ctx context.Context, lease Lease) error {
 	return nil
 }
 
-// retryable tells whether the same request may succeed later.
+// retryable reports whether the same request may succeed later.
 func retryable(err error) bool { return store.Retryable(err) && !isEnd(err) }
 
 // isEnd tells that an error ends the task rather than the object: the lease is lost, a stop was asked for, ctx is done.

@@ -63,10 +63,10 @@ func (t *taskRun) run(ctx context.Context) error {
 	return fmt.Errorf("unknown kind of task %q", t.task.Kind)
 }
 
-// stopping tells whether the task was asked to end early.
+// stopping reports whether the task was asked to end early.
 func (t *taskRun) stopping() bool { return stopped(t.lease) }
 
-// stopped tells whether the task that a lease is of was asked to end early.
+// stopped reports whether the task that a lease is of was asked to end early.
 func stopped(lease Lease) bool {
 	select {
 	case <-lease.Stopping():

@@ -162,7 +162,7 @@ func (s *Slots) Release(job string) {
 }
 
 // Cede gives back a slot that was used for a part, if somebody else is to have it: an object of the same job, or a job
-// that is two or more behind. It tells whether it did; else the slot may be used for the next part.
+// that is two or more behind. It reports whether it did; else the slot may be used for the next part.
 func (s *Slots) Cede(job string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -286,7 +286,7 @@ func (s *Slots) tidy(job string) {
 	}
 }
 
-// kept tells whether free slots wait for the job.
+// kept reports whether free slots wait for the job.
 func (l *lane) kept(now time.Time) bool {
 	return l.out == 0 && now.Before(l.keep) && !now.Before(l.rest)
 }
@@ -300,7 +300,7 @@ func (w *slotWaiter) has() bool {
 	}
 }
 
-// waits tells whether the job could use one more slot now.
+// waits reports whether the job could use one more slot now.
 func (l *lane) waits() bool { return l.out == 0 && !l.parked && len(l.objects)+len(l.parts) > 0 }
 
 // pop takes out who is next.

@@ -159,7 +159,7 @@ func (e *endpoints) of(s store.Source) endpoint {
 	return endpoint{}
 }
 
-// nameable tells whether a store can be told from others; those of providers are pointers.
+// nameable reports whether a store can be told from others; those of providers are pointers.
 func nameable(s store.Source) bool { return s != nil && reflect.TypeOf(s).Comparable() }
 
 // began notes that a request to a store begins. The function that it returns is told how it ended, and passes that error on.

@@ -41,7 +41,7 @@ type proof struct {
 	err   error
 }
 
-// standingOf tells whether a job's records are still those that were read.
+// standingOf reports whether a job's records are still those that were read.
 func standingOf(j *fsm.Job) ([32]byte, error) {
 	text, err := json.Marshal([]any{listingOf(j, true), j.State, j.Counts, j.Finished, j.TasksLost, j.TasksDone, j.Audit, j.Failed, j.LostRanges})
 	return sha256.Sum256(text), err

@@ -64,7 +64,7 @@ func TestEveryCommandExplainsItself(t *testing.T) {
 	}
 }
 
-// understand holds an example against the commands and flags that there are, and tells whether it is of the given command, or
+// understand holds an example against the commands and flags that there are, and reports whether it is of the given command, or
 // of one below it.
 func understand(t *testing.T, root *cobra.Command, path, line string) (named bool) {
 	t.Helper()
