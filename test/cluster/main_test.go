@@ -3,10 +3,7 @@
 package cluster_test
 
 import (
-	"flag"
-	"fmt"
 	"os"
-	"runtime"
 	"sync"
 	"testing"
 
@@ -34,10 +31,6 @@ func beside(t *testing.T) {
 func TestMain(m *testing.M) {
 	binary.Main(func(path, _ string) (code int, err error) {
 		shared.binary, shared.long = path, os.Getenv("BRIGADE_CHAOS") == "1"
-		// These tests mostly wait for leases and elections, so more of them fit than there are processors. -parallel overrides this.
-		if err := flag.Set("test.parallel", fmt.Sprint(max(4, runtime.GOMAXPROCS(0)))); err != nil {
-			return 1, err
-		}
 		return m.Run(), shared.gateway.Stop()
 	})
 }
