@@ -168,14 +168,9 @@ func (c *call) listUploads() *fault {
 	}{
 		Bucket: c.name, EncodingType: c.q.Get("encoding-type"), KeyMarker: c.encoded(marker), UploadIdMarker: idMarker, Prefix: c.encoded(prefix), MaxUploads: n,
 	}
-	for _, u := range c.b.Uploads() {
-		if !strings.HasPrefix(u.Key, prefix) || u.Key < marker || u.Key == marker && marker != "" && (idMarker == "" || u.ID <= idMarker) {
-			continue
-		}
-		if len(doc.Upload) == n {
-			doc.IsTruncated = true
-			break
-		}
+	page, more := c.b.UploadsAfter(prefix, marker, idMarker, n)
+	doc.IsTruncated = more
+	for _, u := range page {
 		doc.Upload = append(doc.Upload, upload{c.encoded(u.Key), u.ID, "STANDARD", stampXML(u.Began)})
 		doc.NextKeyMarker, doc.NextUploadIdMarker = c.encoded(u.Key), u.ID
 	}

@@ -241,3 +241,17 @@ func (b *Bucket) Uploads() []Upload {
 	})
 	return uploads
 }
+
+// UploadsAfter returns up to n open uploads under a prefix that follow a key, or follow one upload of that key if id is set.
+func (b *Bucket) UploadsAfter(prefix, key, id string, n int) (page []Upload, more bool) {
+	for _, u := range b.Uploads() {
+		if !strings.HasPrefix(u.Key, prefix) || u.Key < key || u.Key == key && key != "" && (id == "" || u.ID <= id) {
+			continue
+		}
+		if len(page) == n {
+			return page, true
+		}
+		page = append(page, u)
+	}
+	return page, false
+}

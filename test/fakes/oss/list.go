@@ -182,14 +182,9 @@ func (c *call) listUploads() *fault {
 		UploadIdMarker: c.q.Get("upload-id-marker"), Prefix: c.encoded(c.q.Get("prefix")), MaxUploads: n,
 	}
 	marker, idMarker := c.q.Get("key-marker"), c.q.Get("upload-id-marker")
-	for _, u := range c.b.Uploads() {
-		if !strings.HasPrefix(u.Key, c.q.Get("prefix")) || u.Key < marker || u.Key == marker && marker != "" && (idMarker == "" || u.ID <= idMarker) {
-			continue
-		}
-		if len(doc.Upload) == n {
-			doc.IsTruncated = true
-			break
-		}
+	page, more := c.b.UploadsAfter(c.q.Get("prefix"), marker, idMarker, n)
+	doc.IsTruncated = more
+	for _, u := range page {
 		doc.Upload = append(doc.Upload, upload{c.encoded(u.Key), u.ID, "Standard", stampXML(u.Began)})
 		doc.NextKeyMarker, doc.NextUploadIdMarker = c.encoded(u.Key), u.ID
 	}
