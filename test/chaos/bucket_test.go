@@ -5,10 +5,16 @@ package chaos_test
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
@@ -22,6 +28,7 @@ import (
 type bucket struct {
 	name   string
 	client *s3.Client
+	known  map[string]oracle.Object // as read last
 }
 
 func newBucket(t *testing.T, at *servers.S3Server) *bucket {
@@ -29,7 +36,7 @@ func newBucket(t *testing.T, at *servers.S3Server) *bucket {
 	return &bucket{at.NewBucket(t), s3.New(s3.Options{
 		BaseEndpoint: &at.URL, Region: at.Region, UsePathStyle: true,
 		Credentials: credentials.NewStaticCredentialsProvider(at.AccessKey, at.SecretKey, ""),
-	})}
+	}), nil}
 }
 
 // put writes an object, and says how it stands there.
@@ -50,7 +57,7 @@ func (b *bucket) remove(ctx context.Context, key string) error {
 
 func unquoted(etag *string) string { return strings.Trim(aws.ToString(etag), `"`) }
 
-// all reads everything that stands there.
+// all returns everything that stands there. What has the ETag and size that it had last time is not read again.
 func (b *bucket) all(ctx context.Context) (oracle.Shelf, error) {
 	shelf := oracle.Shelf{Objects: map[string]oracle.Object{}}
 	for p := s3.NewListObjectsV2Paginator(b.client, &s3.ListObjectsV2Input{Bucket: &b.name}); p.HasMorePages(); {
@@ -59,11 +66,14 @@ func (b *bucket) all(ctx context.Context) (oracle.Shelf, error) {
 			return shelf, fmt.Errorf("list: %w", err)
 		}
 		for _, o := range page.Contents {
-			if shelf.Objects[*o.Key], err = b.read(ctx, *o.Key); err != nil {
+			if was, ok := b.known[*o.Key]; ok && was.ETag == unquoted(o.ETag) && int64(len(was.Data)) == aws.ToInt64(o.Size) {
+				shelf.Objects[*o.Key] = was
+			} else if shelf.Objects[*o.Key], err = b.read(ctx, *o.Key); err != nil {
 				return shelf, err
 			}
 		}
 	}
+	b.known = shelf.Objects
 	uploads, err := b.client.ListMultipartUploads(ctx, &s3.ListMultipartUploadsInput{Bucket: &b.name})
 	if err != nil {
 		return shelf, fmt.Errorf("list uploads: %w", err)
@@ -85,4 +95,29 @@ func (b *bucket) read(ctx context.Context, key string) (oracle.Object, error) {
 		return oracle.Object{}, fmt.Errorf("read %q: %w", key, err)
 	}
 	return oracle.Object{Data: data, ETag: unquoted(out.ETag), Modified: aws.ToTime(out.LastModified), Arrived: aws.ToTime(out.LastModified)}, nil
+}
+
+// readFolder returns the files below a folder. Temporary ones count as uploads that are open.
+func readFolder(dir string) (oracle.Shelf, error) {
+	shelf := oracle.Shelf{Objects: map[string]oracle.Object{}}
+	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
+		key := strings.TrimPrefix(path, dir+"/")
+		switch {
+		case strings.Contains(key, ".brigade-"):
+			shelf.Uploads = append(shelf.Uploads, key)
+			return nil
+		case errors.Is(err, fs.ErrNotExist):
+			return nil
+		case err != nil || e.IsDir():
+			return err
+		}
+		info, err := e.Info()
+		if err != nil {
+			return err
+		}
+		data, err := os.ReadFile(path)
+		shelf.Objects[key] = oracle.Object{Data: data, Modified: info.ModTime(), Arrived: time.Unix(info.Sys().(*syscall.Stat_t).Ctim.Unix())}
+		return err
+	})
+	return shelf, err
 }

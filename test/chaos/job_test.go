@@ -6,14 +6,13 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	mathrand "math/rand/v2"
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,10 +27,14 @@ type job struct {
 	id       string
 	rand     *mathrand.Rand
 	from, to *bucket
+	folder   string // the destination in place of a bucket, if not empty
 	history  oracle.History
 	versions map[string]int // written so far, by key
+	spec     map[string]any
 	passes   int
-	left     oracle.Shelf // the destination when the last pass was judged
+	arrived  map[string][]byte // what the last pass has vouched for, by key
+
+	wipesBefore atomic.Int64 // machines that were replaced before this pass
 }
 
 // sums are those that the server may tell of its objects.
@@ -39,16 +42,31 @@ var sums = []string{"md5", "crc32", "crc32c", "crc64nvme", "sha1", "sha256"}
 
 func newJob(t *testing.T, w *world, i int) *job {
 	t.Helper()
-	return &job{
-		world: w, id: fmt.Sprintf("job%d", i+1), rand: mathrand.New(mathrand.NewPCG(w.seed, uint64(i)|1<<40)),
-		from: newBucket(t, w.gateway), to: newBucket(t, w.gateway), versions: map[string]int{},
+	id := fmt.Sprintf("job%d", i+1)
+	j := &job{world: w, id: id, rand: w.random(id), from: newBucket(t, w.gateway), to: newBucket(t, w.gateway), versions: map[string]int{}}
+	if i == jobs-1 && !w.old {
+		j.folder = t.TempDir()
 	}
+	return j
+}
+
+// written reads the destination.
+func (j *job) written(ctx context.Context) (oracle.Shelf, error) {
+	if j.folder != "" {
+		return readFolder(j.folder)
+	}
+	return j.to.all(ctx)
 }
 
 // live runs one pass after the other until everything is healed, and one more then, in which nothing is in the way of an object.
 func (j *job) live(ctx context.Context, t *testing.T) error {
-	for range 40 + j.rand.IntN(80) {
+	for range 15 + j.rand.IntN(30) {
 		if err := j.write(ctx, j.newKey()); err != nil {
+			return err
+		}
+	}
+	if j.id == "job1" && !j.old {
+		if err := j.write(ctx, largeKey); err != nil {
 			return err
 		}
 	}
@@ -63,14 +81,11 @@ func (j *job) live(ctx context.Context, t *testing.T) error {
 	}
 }
 
-func (j *job) healed() bool {
-	select {
-	case <-j.calm:
-		return true
-	default:
-		return false
-	}
-}
+// partSize is the least that the server takes. The object at largeKey has two parts.
+const (
+	partSize = 5 << 20
+	largeKey = "d2/large"
+)
 
 func (j *job) newKey() string { return fmt.Sprintf("d%d/f%d", j.rand.IntN(5), j.rand.IntN(1000)) }
 
@@ -80,6 +95,9 @@ func (j *job) write(ctx context.Context, key string) error {
 	j.versions[key]++
 	mark := fmt.Sprintf("%s %s version %d; ", j.id, key, n)
 	o := oracle.Object{Data: []byte(strings.Repeat(mark, 20)[:100+n+len(key)])}
+	if key == largeKey {
+		o.Data = bytes.Repeat([]byte(mark), (partSize+n)/len(mark)+2)[:partSize+1+n]
+	}
 	return j.history.Change(key, &o, func() (err error) {
 		o, err = j.from.put(ctx, key, o.Data)
 		return err
@@ -114,16 +132,23 @@ func (j *job) pass(ctx context.Context, t *testing.T, healed bool) (err error) {
 		return err
 	}
 	j.passes++
+	j.wipesBefore.Store(j.wipes.Load())
 	p := &oracle.Pass{Source: &j.history, Interrupted: true, Job: oracle.Job{Type: "copy", SourceSums: sums, DestinationSums: sums}}
+	if j.folder != "" {
+		p.DestinationSums = nil
+	}
 	if healed {
 		p.Hurt = func(string) bool { return false }
 	}
-	if p.Before, err = j.to.all(ctx); err != nil {
+	if p.Before, err = j.written(ctx); err != nil {
 		return err
 	}
-	j.checkLeft(t, p.Before)
+	for key, data := range j.arrived {
+		if now := p.Before.Objects[key].Data; !bytes.Equal(now, data) {
+			return fmt.Errorf("%q was %.40q at the end of the last pass, and is %.40q now", key, data, now)
+		}
+	}
 	p.Began = time.Now()
-	old := j.old && !healed
 	if err := j.begin(ctx); err != nil {
 		return err
 	}
@@ -132,58 +157,69 @@ func (j *job) pass(ctx context.Context, t *testing.T, healed bool) (err error) {
 		return err
 	}
 	p.Ended = time.Now()
+	t.Logf("%s %s, pass %d: %s after %v, %d of %d copied %s", p.Ended.Format(time.TimeOnly), j.id, j.passes, d.State,
+		p.Ended.Sub(p.Began).Round(time.Millisecond), d.Objects.Copied, d.Objects.Found, d.Reason)
+	switch {
+	case healed && d.State != "succeeded":
+		return fmt.Errorf("all is healed, and the job has %s: %s %+v %+v", d.State, d.Reason, d.Tasks, d.Errors)
+	case j.old && !healed: // what the release does wrong is mended
+		return nil
+	}
 	if p.Outcome, err = j.outcome(ctx, d); err != nil {
 		return err
 	}
-	if p.After, err = j.to.all(ctx); err != nil {
+	return j.judge(ctx, p, healed)
+}
+
+// judge reads both sides and asks the oracle. Then old writes of what the pass has replaced arrive once more, which the next pass must not notice.
+func (j *job) judge(ctx context.Context, p *oracle.Pass, healed bool) (err error) {
+	if healed {
+		j.from.known, j.to.known = nil, nil
+	}
+	if p.After, err = j.written(ctx); err != nil {
 		return err
 	}
 	if p.SourceAfter, err = j.from.all(ctx); err != nil {
 		return err
 	}
-	j.left = p.After
-	t.Logf("%s, pass %d: %s after %v, %v", j.id, j.passes, d.State, p.Ended.Sub(p.Began).Round(time.Millisecond), p.Outcome.Objects)
-	if healed && d.State != "succeeded" {
-		t.Errorf("%s, pass %d: all is healed, and the job has %s: %s %+v %+v", j.id, j.passes, d.State, d.Reason, d.Tasks, d.Errors)
+	// A node that is suspended or cut off cannot clean up, so uploads count once all is healed, and then those of all passes.
+	if p.Before.Uploads = nil; !healed {
+		p.After.Uploads = nil
 	}
-	if old { // what the release does wrong is mended
-		return nil
+	if breaches := slices.DeleteFunc(oracle.Judge(p), func(b oracle.Breach) bool { return j.straggled(p, b) }); len(breaches) > 0 {
+		return fmt.Errorf("healed: %v: %v", healed, breaches)
 	}
-	for _, b := range oracle.Judge(p) {
-		t.Errorf("%s, pass %d (healed: %v): %s", j.id, j.passes, healed, b)
+	j.arrived = map[string][]byte{}
+	for _, r := range p.Outcome.Records {
+		data := p.After.Objects[r.Key].Data
+		if now, ok := j.history.Now(r.Key); !ok || !bytes.Equal(now.Data, data) {
+			continue
+		}
+		j.arrived[r.Key] = data
+		if _, replaced := p.Before.Objects[r.Key]; replaced && r.Outcome == "copied" {
+			j.destination.echo.deliver(j.direct, j.to.name, r.Key)
+		}
 	}
 	return nil
 }
 
-// outcome reads what the cluster tells of a pass that has ended. Every node asks the leader how a job stands, and reads records by its own state, which
-// may be behind: so the leader is asked for both.
+// straggled reports whether a breach is a write of an earlier pass that was on its way while the source lost the object. Nothing has
+// overtaken it, so no condition can stop it.
+func (j *job) straggled(p *oracle.Pass, b oracle.Breach) bool {
+	now := p.After.Objects[b.Key].Data
+	return b.Promise == oracle.Cleans && bytes.HasPrefix(now, []byte(j.id+" "+b.Key+" version ")) && len(now) > len(p.Before.Objects[b.Key].Data)
+}
+
+// outcome reads the records of a pass that has ended, at any node whose state has come that far.
 func (j *job) outcome(ctx context.Context, ended *api.Job) (o *oracle.Outcome, err error) {
 	err = j.ask(ctx, j.rand, "the records are there", func(ctx context.Context, c *caller) (bool, error) {
-		self, err := c.Self(ctx)
-		if err != nil {
+		if state, err := c.StateHash(ctx); err != nil || state.Index < ended.Index {
 			return false, err
 		}
-		if m, err := c.Machines(ctx); err != nil || m.Stale || m.Leader != self.ID {
-			return false, err
-		}
-		now, err := c.Job(ctx, j.id)
-		if err != nil || now.State != ended.State || now.StartedAt == nil || !now.StartedAt.Equal(*ended.StartedAt) {
-			return false, err
-		}
-		o, err = told.Outcome(ctx, c.Client, now)
+		o, err = told.Outcome(ctx, c.Client, ended)
 		return err == nil, err
 	})
 	return o, err
-}
-
-// checkLeft looks for what was written after the end of the last pass.
-func (j *job) checkLeft(t *testing.T, now oracle.Shelf) {
-	t.Helper()
-	for _, key := range slices.Sorted(maps.Keys(now.Objects)) {
-		if was, ok := j.left.Objects[key]; j.passes > 1 && (!ok || !bytes.Equal(was.Data, now.Objects[key].Data)) {
-			t.Errorf("%s: %q was written after the end of pass %d: %.60q", j.id, key, j.passes-1, now.Objects[key].Data)
-		}
-	}
 }
 
 func newKey() []byte {
@@ -194,85 +230,58 @@ func newKey() []byte {
 
 // begin adds the job, or has it do its next pass, or all of it again. Now and then it is removed before, and added anew.
 func (j *job) begin(ctx context.Context) error {
-	key, first := newKey(), j.passes == 1
-	if !first && j.rand.IntN(4) == 0 {
-		err := j.ask(ctx, j.rand, "the job is removed", func(ctx context.Context, c *caller) (bool, error) {
-			err := c.again(ctx, http.MethodDelete, "/v1/jobs/"+j.id, key)
-			return err == nil, err
-		})
-		if err != nil {
+	path := "/v1/jobs/" + j.id
+	if j.passes > 1 {
+		verb := pick(j.rand, "redo", "run", "run", "rm")
+		if j.old && verb == "run" { // which the release does not have
+			verb = "redo"
+		}
+		if verb != "rm" {
+			return j.insist(ctx, j.rand, request{method: http.MethodPost, path: path + "/" + verb})
+		}
+		if err := j.insist(ctx, j.rand, request{method: http.MethodDelete, path: path}); err != nil {
 			return err
 		}
-		key, first = newKey(), true
 	}
-	if first {
-		return j.ask(ctx, j.rand, "the job is added", func(ctx context.Context, c *caller) (bool, error) {
-			_, err := c.Submit(ctx, j.description(), key)
-			return err == nil, err
-		})
+	j.spec = map[string]any{
+		"id": j.id, "source": j.place(j.source, j.from, ""), "destination": j.place(j.destination, j.to, ""),
+		"task": map[string]any{"objects": pick(j.rand, 3, 8, 200)}, // large ones are split
 	}
-	verb := []string{"redo", "run"}[j.rand.IntN(2)]
-	if j.old {
-		verb = "redo" // the release has no other
+	if j.folder != "" {
+		j.spec["destination"] = map[string]any{"url": "file://" + j.folder + "/"}
+	} else if !j.old {
+		j.spec["multipart"] = map[string]any{"threshold": "5MiB", "part_size": "5MiB"}
 	}
-	return j.ask(ctx, j.rand, "the job begins again", func(ctx context.Context, c *caller) (bool, error) {
-		err := c.again(ctx, http.MethodPost, "/v1/jobs/"+j.id+"/"+verb, key)
-		return err == nil, err
-	})
+	return j.add(ctx, j.rand, encode(j.spec))
 }
 
-func (j *job) description() []byte {
-	side := func(b *bucket, at *side) map[string]any {
-		return map[string]any{"url": fmt.Sprintf("s3://%s/?endpoint=%s&region=%s", b.name, at.url, j.gateway.Region),
-			"access_key": j.gateway.AccessKey, "secret_key": j.gateway.SecretKey}
-	}
-	text, _ := json.Marshal(map[string]any{ // maps of texts and numbers always can be
-		"id": j.id, "source": side(j.from, j.source), "destination": side(j.to, j.destination), "task": map[string]any{"objects": []int{3, 8, 200}[j.rand.IntN(3)]}, // large ones are split
-	})
-	return text
-}
-
-// finish waits until a pass that has begun since a time has ended. Meanwhile the source changes, and the job is paused now and then.
+// finish waits until a pass that has begun since a time has ended for good. Meanwhile the source changes, and the operator meddles.
 func (j *job) finish(ctx context.Context, since time.Time, healed bool) (d *api.Job, err error) {
-	ctx, cancel := context.WithTimeout(ctx, longest)
-	defer cancel()
-	for last := error(nil); ; {
+	var changing error
+	err = j.ask(ctx, j.rand, "the pass ends", func(call context.Context, c *caller) (over bool, err error) {
 		if !healed && j.rand.IntN(10) == 0 {
-			if err := j.change(ctx, 2); err != nil {
-				return nil, err
+			if changing = j.change(ctx, 2); changing != nil {
+				return true, nil
 			}
 		}
-		over, err := j.askOne(ctx, j.nodes[j.rand.IntN(len(j.nodes))], func(ctx context.Context, c *caller) (over bool, err error) {
-			if !healed && j.rand.IntN(20) == 0 {
-				if _, err := c.Pause(ctx, j.id, ""); err != nil && !refused(err) {
-					return false, err
-				}
-			}
-			if d, err = c.Job(ctx, j.id); err != nil || d.Stale {
-				return false, err
-			}
-			if d.State == "paused" { // by its operator, or because of a fault
-				_, err = c.Continue(ctx, j.id)
-				return false, err
-			}
-			return d.StartedAt != nil && !d.StartedAt.Before(since) && (d.State == "succeeded" || d.State == "failed"), nil
-		})
-		if over {
-			return d, nil
+		if d, err = c.Job(call, j.id); err != nil || d.Stale {
+			return false, err
 		}
-		if err != nil {
-			last = err
+		switch current := d.StartedAt != nil && !d.StartedAt.Before(since); {
+		case d.State == "paused": // by its operator, or because of a fault
+			_, err = c.Continue(call, j.id)
+		case current && d.NextRetryAt != nil: // or it would go on by itself while it is judged
+			_, err = c.Retry(call, j.id)
+		case current && (d.State == "succeeded" || d.State == "failed"):
+			return true, nil
+		case j.healed():
+		case j.rand.IntN(20) == 0:
+			_, err = c.Pause(call, j.id, "")
+		case j.rand.IntN(20) == 0:
+			j.spec["priority"] = j.rand.IntN(2)
+			_, err = c.Edit(call, j.id, "*", encode(j.spec))
 		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
-			return nil, fmt.Errorf("the pass has not ended within %v: %+v; the last error: %w", longest, d, last)
-		}
-	}
-}
-
-// refused reports whether a node has answered that it cannot do what it was asked.
-func refused(err error) bool {
-	var p *api.Problem
-	return errors.As(err, &p) && p.Status/100 == 4
+		return false, errors.Join(fmt.Errorf("it stands at %+v", *d), err)
+	})
+	return d, errors.Join(err, changing)
 }

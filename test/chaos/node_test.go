@@ -3,6 +3,7 @@
 package chaos_test
 
 import (
+	"bytes"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -14,9 +15,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/test/binary"
@@ -28,13 +29,18 @@ type node struct {
 	name, data, log string
 	program         string
 	host            *netlab.Host
-	args            []string
+	disk            *disk
+	key             string // file of the cluster key
+	peers           []*netlab.Host
 	door            string // where this process reaches its API
 
-	mu     sync.Mutex
-	cmd    *exec.Cmd
-	exited chan struct{} // closed when the process has ended
-	ended  bool          // on purpose
+	// Of the latest process. Only the goroutine that plays the plan uses these.
+	cmd      *exec.Cmd
+	exited   chan struct{} // closed when it has ended
+	logged   int64         // size of the log when it began
+	ended    bool          // on purpose
+	traced   bool          // strace is attached
+	injected bool          // or has been
 }
 
 // start runs the node, unless it runs.
@@ -43,12 +49,21 @@ func (n *node) start(t *testing.T) {
 	if n.cmd != nil && n.running() {
 		return
 	}
+	n.checkAlive(t)
 	log, err := os.OpenFile(n.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		t.Fatalf("open log: %v", err)
 	}
 	defer log.Close()
-	cmd := n.host.Command(append([]string{n.program}, n.args...)...)
+	n.logged, err = log.Seek(0, io.SeekEnd)
+	must(t, err)
+	var join []string
+	for _, h := range n.peers {
+		join = append(join, h.Address())
+	}
+	cmd := n.host.Command(n.program, "node", "start", "--data", n.data, "--cluster-key-file", n.key, "--bootstrap-expect", fmt.Sprint(len(join)),
+		"--join", strings.Join(join, ","), "--concurrency", "4")
+	cmd.Dir = filepath.Dir(n.log) // for core files
 	cmd.Env = binary.Environment()
 	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
@@ -59,12 +74,10 @@ func (n *node) start(t *testing.T) {
 		defer close(exited)
 		_ = cmd.Wait() // how it ended is told by its state and its log
 	}()
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.cmd, n.exited, n.ended = cmd, exited, false
+	n.cmd, n.exited, n.ended, n.injected = cmd, exited, false, false
 }
 
-// running reports whether the process has not ended. One that ended by itself fails the test, once.
+// running reports whether the process has not ended.
 func (n *node) running() bool {
 	select {
 	case <-n.exited:
@@ -82,7 +95,22 @@ func (n *node) signal(t *testing.T, s os.Signal) {
 	}
 }
 
-// kill ends the node as a power loss would.
+// freeze suspends the node, and waits until all of its threads have left their system calls.
+func (n *node) freeze(t *testing.T) {
+	t.Helper()
+	n.signal(t, syscall.SIGSTOP)
+	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", n.cmd.Process.Pid))
+	must(t, err)
+	for _, thread := range threads {
+		for sleep(t.Context(), time.Millisecond) {
+			if stat, err := os.ReadFile(thread); err != nil || bytes.Contains(stat, []byte(") T ")) {
+				break
+			}
+		}
+	}
+}
+
+// kill ends the node without warning.
 func (n *node) kill(t *testing.T) {
 	t.Helper()
 	n.checkAlive(t)
@@ -94,22 +122,44 @@ func (n *node) kill(t *testing.T) {
 // checkAlive fails the test where the process has ended by itself.
 func (n *node) checkAlive(t *testing.T) {
 	t.Helper()
-	if !n.ended && !n.running() {
+	if n.cmd != nil && !n.ended && !n.running() {
 		n.ended = true
-		if said := n.said(t); !strings.Contains(said, isTwin) {
-			t.Errorf("%s ended by itself: %v\n%s", n.name, n.cmd.ProcessState, said)
+		if said := n.said(t); !n.diedOfInjection(said) {
+			t.Errorf(finding+" %s ended by itself: %v\n%s", n.name, n.cmd.ProcessState, said)
 		}
 	}
 }
 
-// said is the end of the node's log.
+// said is what the node's latest process has logged.
 func (n *node) said(t *testing.T) string {
 	t.Helper()
 	text, err := os.ReadFile(n.log)
-	if err != nil {
-		t.Fatalf("read log: %v", err)
+	must(t, err)
+	return string(text[n.logged:])
+}
+
+// close ends the node for good. After a failure its whole log, with the stacks of its goroutines, is kept in a file.
+func (n *node) close(t *testing.T) {
+	t.Helper()
+	if n.cmd == nil {
+		return
 	}
-	return string(text[max(0, len(text)-4000):])
+	if !t.Failed() {
+		n.kill(t)
+		return
+	}
+	said := n.said(t)
+	n.signal(t, syscall.SIGQUIT)
+	n.signal(t, syscall.SIGCONT)
+	select {
+	case <-n.exited:
+	case <-time.After(time.Second):
+	}
+	n.ended = true
+	n.kill(t)
+	kept := filepath.Join(os.TempDir(), fmt.Sprintf("brigade-chaos-%s-%d.log", n.name, n.cmd.Process.Pid))
+	execute(t, "cp", n.log, kept)
+	t.Logf("the end of %s:\n%s", kept, said[max(0, len(said)-3000):])
 }
 
 // caller calls the API of a node as a program on its host would.
@@ -132,27 +182,39 @@ func (n *node) client() (*caller, error) {
 	return &caller{client, n.door, strings.TrimSpace(string(text))}, err
 }
 
-// again makes a request that takes effect once, however often it is made and at whichever node: answers get lost.
-func (c *caller) again(ctx context.Context, method, path string, key []byte) error {
-	r, err := http.NewRequestWithContext(ctx, method, "http://"+c.door+path, http.NoBody)
-	if err != nil {
-		return fmt.Errorf("make a request: %w", err)
-	}
-	r.Header.Set("Authorization", "Bearer "+c.token)
-	r.Header.Set(api.KeyHeader, hex.EncodeToString(key))
-	resp, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return fmt.Errorf("call a node: %w", err)
-	}
-	defer resp.Body.Close()
-	if text, err := io.ReadAll(resp.Body); err != nil || resp.StatusCode/100 != 2 {
-		return fmt.Errorf("%s: %s: %.300s: %w", path, resp.Status, text, errors.Join(err, errAnswer))
-	}
-	return nil
+// request takes effect once, however often it is made and at whichever node: answers get lost.
+type request struct {
+	method, path string
+	key, body    []byte
+	revision     string
 }
 
-// errAnswer means that a node has not done what it was asked.
-var errAnswer = errors.New("no success")
+// do makes one attempt at a request. Any status but one of success comes with an error.
+func (c *caller) do(ctx context.Context, req request) (status int, err error) {
+	status, _, err = c.exchange(ctx, req)
+	return status, err
+}
+
+func (c *caller) exchange(ctx context.Context, req request) (status int, text []byte, err error) {
+	r, err := http.NewRequestWithContext(ctx, req.method, "http://"+c.door+req.path, bytes.NewReader(req.body))
+	if err != nil {
+		return 0, nil, fmt.Errorf("make a request: %w", err)
+	}
+	r.Close = true // on a connection that was used before, net/http would repeat it unseen
+	r.Header.Set("Authorization", "Bearer "+c.token)
+	r.Header.Set("Content-Type", "application/json")
+	r.Header.Set("If-Match", req.revision)
+	r.Header.Set(api.KeyHeader, hex.EncodeToString(req.key))
+	resp, err := http.DefaultClient.Do(r)
+	if err != nil {
+		return 0, nil, fmt.Errorf("call a node: %w", err)
+	}
+	defer resp.Body.Close()
+	if text, err = io.ReadAll(resp.Body); err == nil && resp.StatusCode/100 != 2 {
+		err = fmt.Errorf("%s: %s: %.300s", req.path, resp.Status, text)
+	}
+	return resp.StatusCode, text, err
+}
 
 // apiPort is where nodes answer on their loopback interface, which is the default.
 const apiPort = 7460
@@ -164,6 +226,12 @@ func open(t *testing.T, h *netlab.Host) (address string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	forward(t, door, func() (net.Conn, error) { return h.Dial(t.Context(), "tcp", fmt.Sprintf("127.0.0.1:%d", apiPort)) })
+	return door.Addr().String()
+}
+
+// forward connects whoever comes to a door with what dial reaches.
+func forward(t *testing.T, door net.Listener, dial func() (net.Conn, error)) {
 	t.Cleanup(func() { door.Close() })
 	go func() {
 		for {
@@ -171,16 +239,15 @@ func open(t *testing.T, h *netlab.Host) (address string) {
 			if err != nil {
 				return // the test is over
 			}
-			go relay(near, h)
+			go relay(near, dial)
 		}
 	}()
-	return door.Addr().String()
 }
 
 // relay passes on what both ends of a connection say until one of them ends.
-func relay(near net.Conn, h *netlab.Host) {
+func relay(near net.Conn, dial func() (net.Conn, error)) {
 	defer near.Close()
-	far, err := h.Dial(context.Background(), "tcp", fmt.Sprintf("127.0.0.1:%d", apiPort))
+	far, err := dial()
 	if err != nil {
 		return
 	}
@@ -201,11 +268,9 @@ const firstRelease = "cb03c3d4586a4b1cb143f7fa4638b5dd6e610be2"
 // newNodes describes the nodes of a cluster, one on each host.
 func newNodes(t *testing.T, hosts []*netlab.Host, old bool) (nodes []*node) {
 	t.Helper()
-	dir := t.TempDir()
+	dir := memoryDir(t)
 	key := filepath.Join(dir, "cluster.key")
-	if out, err := exec.Command(program, "keygen", key).CombinedOutput(); err != nil {
-		t.Fatalf("make key: %v: %s", err, out)
-	}
+	execute(t, program, "keygen", key)
 	begins := program
 	if old {
 		var err error
@@ -213,25 +278,12 @@ func newNodes(t *testing.T, hosts []*netlab.Host, old bool) (nodes []*node) {
 			t.Fatal(err)
 		}
 	}
-	var join []string
-	for _, h := range hosts {
-		join = append(join, h.Address())
-	}
 	for i, h := range hosts {
 		name := fmt.Sprintf("n%d", i+1)
-		n := &node{name: name, data: filepath.Join(dir, name), log: filepath.Join(dir, name+".log"), program: begins, host: h, door: open(t, h)}
-		mountSmall(t, n.data)
-		n.args = []string{"node", "start", "--data", n.data, "--cluster-key-file", key, "--bootstrap-expect", fmt.Sprint(len(hosts)),
-			"--join", strings.Join(join, ","), "--concurrency", "4"}
+		n := &node{name: name, disk: newDisk(t, filepath.Join(dir, name)), data: filepath.Join(dir, name, "data"), log: filepath.Join(dir, name+".log"),
+			program: begins, host: h, key: key, peers: hosts, door: open(t, h)}
 		nodes = append(nodes, n)
-		t.Cleanup(func() {
-			if n.cmd != nil && n.running() {
-				n.kill(t)
-			}
-			if t.Failed() && n.cmd != nil {
-				t.Logf("%s said:\n%s", n.name, n.said(t))
-			}
-		})
+		t.Cleanup(func() { n.close(t) })
 	}
 	return nodes
 }

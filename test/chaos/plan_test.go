@@ -5,6 +5,7 @@ package chaos_test
 import (
 	"cmp"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -16,7 +17,10 @@ type fault string
 
 // The faults of nodes and of their network.
 const (
-	kill    fault = "killed"       // kill -9, and started again
+	kill    fault = "killed"        // kill -9, and started again
+	unplug  fault = "without power" // and what it has not synced is lost
+	tamper  fault = "under strace"
+	noMail  fault = "mail server down"
 	outage  fault = "power outage" // all nodes at once
 	suspend fault = "suspended"    // SIGSTOP, for longer than a lease or not
 	isolate fault = "isolated"     // from all others, and from the stores
@@ -42,23 +46,25 @@ const (
 	cutGiven fault = "breaks off answers"
 	unsaid   fault = "does it and does not answer"
 	okay     fault = "answers 200 with an error"
+	unsorted fault = "lists out of order"
 	slow     fault = "is slow"
 )
 
 var (
 	// ofNodes are drawn from, each as often as it stands here; ofOld are those that the released program stands as well.
-	ofNodes  = append([]fault{fill, fill, replace, replace, twin}, ofOld...)
+	ofNodes  = append([]fault{fill, fill, replace, twin, unplug, unplug, tamper, tamper, tamper, tamper, noMail}, ofOld...)
 	ofOld    = []fault{kill, kill, kill, outage, suspend, suspend, suspend, isolate, isolate, mute, deafen, split, oneWay, narrow, flap}
-	ofStores = []fault{throttle, busy, hang, reset, cutAsked, cutGiven, unsaid, okay, slow}
+	ofStores = []fault{throttle, busy, hang, reset, cutAsked, cutGiven, unsaid, okay, unsorted, slow}
 )
 
 // event is a fault that lasts for a while.
 type event struct {
 	at, until time.Duration
 	do        fault
-	node      int  // that it befalls
-	source    bool // of a store: it is the one that jobs read
-	share     int  // of a store: in a hundred requests
+	node      int    // that it befalls
+	source    bool   // of a store: it is the one that jobs read
+	share     int    // of a store: in a hundred requests
+	injection string // of strace
 }
 
 func (e event) String() string {
@@ -66,7 +72,10 @@ func (e event) String() string {
 	if e.share > 0 {
 		who = map[bool]string{true: "source", false: "destination"}[e.source] + fmt.Sprintf(", %d in 100 requests,", e.share)
 	}
-	return fmt.Sprintf("%5.1f to %5.1f s: %s %s", e.at.Seconds(), e.until.Seconds(), who, e.do)
+	if e.do == noMail || e.do == outage {
+		who = "for all,"
+	}
+	return fmt.Sprintf("%5.1f to %5.1f s: %s %s %s", e.at.Seconds(), e.until.Seconds(), who, e.do, e.injection)
 }
 
 // plan is what goes wrong in a run, and with how many nodes.
@@ -89,7 +98,7 @@ func draw(seed uint64, lasts time.Duration) *plan {
 	if p.old {
 		able = ofOld
 		for i := range p.nodes {
-			p.add(upgrade, i, time.Duration(r.Int64N(int64(lasts))), 0)
+			p.schedule(upgrade, i, time.Duration(r.Int64N(int64(lasts))), 0)
 		}
 	}
 	for at := gap; at < lasts; at += time.Duration(r.Int64N(int64(2 * gap))) {
@@ -98,23 +107,43 @@ func draw(seed uint64, lasts time.Duration) *plan {
 		case r.IntN(3) == 0:
 			e := event{at: at, until: at + long, do: ofStores[r.IntN(len(ofStores))], source: r.IntN(3) == 0, share: 5 + r.IntN(96)}
 			p.events = append(p.events, e)
+		case do == tamper:
+			p.events = append(p.events, event{at: at, until: at + long, do: do, node: node, injection: drawInjection(r)})
+		case do == replace, do == twin: // beside other faults they may cost a majority or make two, which no program survives
+			for _, e := range p.events {
+				at = max(at, e.until)
+			}
+			if at < lasts {
+				p.schedule(do, node, at, long)
+			}
 		case do == flap:
 			for n := range time.Duration(3 + r.IntN(8)) {
-				p.add(isolate, node, at+n*flapping, flapping/2)
+				p.schedule(isolate, node, at+n*flapping, flapping/2)
 			}
 		case do == suspend && r.IntN(2) == 0: // work is given to others once a lease has ended, and that takes 15 s
-			p.add(do, node, at, long+15*time.Second)
+			p.schedule(do, node, at, long+15*time.Second)
 		default:
-			p.add(do, node, at, long)
+			p.schedule(do, node, at, long)
 		}
 	}
 	return p
 }
 
+func pick[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }
+
+// random returns the seed's generator for one purpose.
+func (p *plan) random(purpose string) *rand.Rand {
+	return rand.New(rand.NewPCG(p.seed, uint64(crc32.ChecksumIEEE([]byte(purpose)))))
+}
+
+func (p *plan) has(f fault) bool {
+	return slices.ContainsFunc(p.events, func(e event) bool { return e.do == f })
+}
+
 // flapping is how often a line that flaps is lost.
 const flapping = 700 * time.Millisecond
 
-func (p *plan) add(do fault, node int, at, long time.Duration) {
+func (p *plan) schedule(do fault, node int, at, long time.Duration) {
 	p.events = append(p.events, event{at: at, until: at + long, do: do, node: node})
 }
 

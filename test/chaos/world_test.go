@@ -3,11 +3,12 @@
 package chaos_test
 
 import (
-	"context"
+	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -21,6 +22,7 @@ import (
 // side is one of the two stores that all jobs use, as nodes see it.
 type side struct {
 	proxy *faults.Proxy
+	echo  *echo
 	url   string
 	rules map[int]faults.Rule // by event
 	usual []faults.Rule
@@ -33,37 +35,48 @@ type world struct {
 	nodes               []*node
 	gateway             *servers.S3Server
 	source, destination *side
-	cut                 map[int]bool          // events that the network has now
-	hung                map[int]chan struct{} // closed when a store goes on
-	calm                chan struct{}         // closed when everything is healed
-	copied              *node                 // with another one's folder; nil while there is none
+	cut                 map[int]bool  // events that the network has now
+	direct              *faults.Proxy // to the gateway, without faults
+	empty               *bucket
+	jobs                []*job
+	wiped               string // ID of the node that was replaced last
+	began               time.Time
+	calm                chan struct{} // closed when everything is healed
+
+	wipes, mailOutages atomic.Int64 // so far
+	mailDown           atomic.Int64 // outages that last
 }
 
-// usualLatency keeps writes in flight for a while, so that faults find some.
-const usualLatency = 100 * time.Millisecond
+// usualLatency keeps objects in flight for a while, so that faults find some.
+const usualLatency = time.Second
 
 func newWorld(t *testing.T, p *plan) *world {
 	t.Helper()
-	w := &world{plan: p, lab: netlab.New(t, p.nodes+2), gateway: servers.StartVersityGW(t), cut: map[int]bool{}, hung: map[int]chan struct{}{},
+	w := &world{plan: p, lab: netlab.New(t, p.nodes+2), gateway: servers.StartVersityGW(t), cut: map[int]bool{},
 		calm: make(chan struct{})}
 	w.nodes = newNodes(t, w.lab.Hosts[:p.nodes], p.old)
-	w.source = w.serve(t)
-	w.destination = w.serve(t, faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Latency: usualLatency}})
+	w.direct, w.empty, w.began = w.proxy(t), newBucket(t, w.gateway), time.Now()
+	w.source = w.serve(t, faults.Rule{Ops: []s3op.Operation{s3op.GetObject}, Fault: faults.Fault{Latency: usualLatency}})
+	w.destination = w.serve(t, faults.Rule{Ops: []s3op.Operation{s3op.PutObject, s3op.UploadPart}, Fault: faults.Fault{Latency: usualLatency}})
 	for _, n := range w.nodes {
 		n.start(t)
 	}
 	return w
 }
 
+func (w *world) proxy(t *testing.T) *faults.Proxy {
+	gw := w.gateway
+	return faults.Start(t, faults.Target{URL: gw.URL, Region: gw.Region, AccessKey: gw.AccessKey, SecretKey: gw.SecretKey})
+}
+
 // serve has a proxy before the server answer on the host behind those of the nodes.
 func (w *world) serve(t *testing.T, usual ...faults.Rule) *side {
 	t.Helper()
-	gw := w.gateway
-	s := &side{proxy: faults.Start(t, faults.Target{URL: gw.URL, Region: gw.Region, AccessKey: gw.AccessKey, SecretKey: gw.SecretKey}),
-		rules: map[int]faults.Rule{}, usual: usual}
+	s := &side{proxy: w.proxy(t), rules: map[int]faults.Rule{}, usual: usual}
+	s.echo = &echo{next: s.proxy}
 	s.renew()
 	listener := w.lab.Hosts[w.plan.nodes].Listen(t, 0)
-	server := &http.Server{Handler: s.proxy}
+	server := &http.Server{Handler: s.echo}
 	var running sync.WaitGroup
 	running.Go(func() { _ = server.Serve(listener) }) // it ends when it is closed
 	t.Cleanup(func() {
@@ -83,87 +96,96 @@ func (s *side) renew() {
 	s.proxy.Replace(append(rules, s.usual...)...)
 }
 
-// play has everything happen that is planned, and then heals it.
+// play has everything happen that is planned, and then heals it. The plan's clock stands while a fault is being made.
 func (w *world) play(t *testing.T) {
-	begin := time.Now()
+	heal := map[int]func(){}
+	var now time.Duration
 	for _, m := range w.moments() {
-		select {
-		case <-time.After(time.Until(begin.Add(m.at))):
-		case <-t.Context().Done():
-			return
+		if !sleep(t.Context(), m.at-now) || t.Failed() {
+			t.FailNow()
 		}
-		e := w.events[m.event]
-		if m.ends {
-			w.end(t, m.event, e)
-		} else {
-			w.begin(t, m.event, e)
+		if now = m.at; m.ends {
+			heal[m.event]()
+			continue
 		}
+		heal[m.event] = w.cause(t, m.event)
+		t.Logf("%s %v", time.Now().Format(time.TimeOnly), w.events[m.event])
 	}
-	for _, n := range w.nodes {
-		n.checkAlive(t)
-	}
+	sleep(t.Context(), w.lasts-now)
 	close(w.calm)
 }
 
-func (w *world) begin(t *testing.T, i int, e event) {
-	t.Helper()
-	n := w.nodes[e.node]
-	switch {
-	case e.share > 0:
-		s := w.sideOf(e)
-		s.rules[i] = w.rule(i, e)
-		s.renew()
-	case e.do == kill:
-		n.kill(t)
-	case e.do == outage:
-		for _, n := range w.nodes {
-			n.kill(t)
-		}
-	case e.do == suspend:
-		n.signal(t, syscall.SIGSTOP)
-	case e.do == fill:
-		n.fill(t)
-	case e.do == replace:
-		w.wipe(t, i, n)
-	case e.do == twin:
-		w.copy(t, n)
-	case e.do == upgrade:
-		n.upgrade(t)
-	case e.do == narrow:
-		n.host.Limit(t, narrowLine)
+func (w *world) healed() bool {
+	select {
+	case <-w.calm:
+		return true
 	default:
-		w.cut[i] = true
-		w.cutLines(t, e)
+		return false
 	}
 }
 
-func (w *world) end(t *testing.T, i int, e event) {
+// cause makes the fault of an event, and returns what ends it.
+func (w *world) cause(t *testing.T, i int) (heal func()) {
 	t.Helper()
+	e := w.events[i]
+	if e.share > 0 {
+		return w.disturbStore(i, e)
+	}
 	n := w.nodes[e.node]
-	switch {
-	case e.share > 0:
-		s := w.sideOf(e)
-		delete(s.rules, i)
-		s.renew()
-		if until := w.hung[i]; until != nil {
-			close(until)
-		}
-	case e.do == kill, e.do == replace:
-		n.start(t)
-	case e.do == outage:
-		for _, n := range w.nodes {
+	switch e.do {
+	case kill:
+		n.kill(t)
+	case unplug:
+		cutPower(t, n)
+	case replace:
+		w.wipe(t, n)
+	case twin:
+		w.clone(t, n)
+	case upgrade:
+		n.upgrade(t)
+	case outage:
+		cutPower(t, w.nodes...)
+		return func() { w.supervise(t) }
+	case tamper:
+		stop := n.inject(t, e.injection)
+		return func() {
+			stop()
 			n.start(t)
 		}
-	case e.do == suspend:
-		n.signal(t, syscall.SIGCONT)
-	case e.do == fill:
-		n.free(t)
-	case e.do == twin:
-		w.endCopy(t, n)
-	case e.do == upgrade:
-	case e.do == narrow:
-		n.host.Limit(t, wideLine)
+	case suspend:
+		n.signal(t, syscall.SIGSTOP)
+		return func() { n.signal(t, syscall.SIGCONT) }
+	case fill:
+		n.disk.fill(t)
+		return func() { n.disk.free(t) }
+	case narrow:
+		n.host.Limit(t, narrowLine)
+		return func() { n.host.Limit(t, wideLine) }
+	case noMail:
+		w.mailDown.Add(1)
+		w.mailOutages.Add(1)
+		return func() { w.mailDown.Add(-1) }
 	default:
+		return w.disturbNetwork(t, i)
+	}
+	return func() { n.start(t) }
+}
+
+// supervise starts the nodes that do not run, as a service manager does, and ends the test if something was found.
+func (w *world) supervise(t *testing.T) {
+	t.Helper()
+	for _, n := range w.nodes {
+		n.start(t)
+	}
+	if t.Failed() {
+		t.FailNow()
+	}
+}
+
+func (w *world) disturbNetwork(t *testing.T, i int) (heal func()) {
+	w.cut[i] = true
+	w.cutLines(t, w.events[i])
+	return func() {
 		delete(w.cut, i)
 		w.lab.Heal(t)
 		for i := range w.cut {
@@ -189,33 +211,36 @@ func (w *world) cutLines(t *testing.T, e event) {
 	}
 }
 
-func (w *world) sideOf(e event) *side {
+// disturbStore has a fault befall some of the requests.
+func (w *world) disturbStore(i int, e event) (heal func()) {
+	s := w.destination
 	if e.source {
-		return w.source
+		s = w.source
 	}
-	return w.destination
+	r, over := w.random(e.String()), make(chan struct{})
+	rule := faults.Rule{Fault: faultOf(e, over), Match: func(string) bool { return r.IntN(100) < e.share }} // called under the proxy's lock
+	if e.do == unsorted {
+		rule.Ops = []s3op.Operation{s3op.ListObjects}
+	}
+	s.rules[i] = rule
+	s.renew()
+	return func() {
+		delete(s.rules, i)
+		s.renew()
+		close(over)
+	}
 }
 
-// rule has a fault befall some of the requests, of whatever kind.
-func (w *world) rule(i int, e event) faults.Rule {
-	var mu sync.Mutex
-	r := rand.New(rand.NewPCG(w.seed, uint64(i)))
-	return faults.Rule{Fault: w.faultOf(i, e), Match: func(string) bool {
-		mu.Lock()
-		defer mu.Unlock()
-		return r.IntN(100) < e.share
-	}}
-}
-
-func (w *world) faultOf(i int, e event) faults.Fault {
+func faultOf(e event, over <-chan struct{}) faults.Fault {
 	switch e.do {
 	case throttle:
 		return faults.Fault{Status: http.StatusTooManyRequests, Code: "TooManyRequests"}
 	case busy:
 		return faults.Fault{Status: http.StatusServiceUnavailable, Code: "SlowDown"}
 	case hang:
-		w.hung[i] = make(chan struct{})
-		return faults.Fault{Until: w.hung[i]}
+		return faults.Fault{Until: over}
+	case unsorted:
+		return faults.Fault{Lie: func(l *faults.Listing) { slices.Reverse(l.Entries) }}
 	case reset:
 		return faults.Fault{Reset: true}
 	case cutAsked:
@@ -230,41 +255,18 @@ func (w *world) faultOf(i int, e event) faults.Fault {
 	return faults.Fault{Latency: 3 * time.Second}
 }
 
-// longest is how long anything may take until it counts as never coming. It is far more than anything needs.
-const longest = 10 * time.Minute
-
-// ask calls one node after the other until one gives the answer that is waited for.
-func (w *world) ask(ctx context.Context, r *rand.Rand, what string, call func(context.Context, *caller) (bool, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, longest)
-	defer cancel()
-	for last := error(nil); ; {
-		ok, err := w.askOne(ctx, w.nodes[r.IntN(len(w.nodes))], call)
-		if ok {
-			return nil
-		}
-		if err != nil {
-			last = err
-		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
-			return fmt.Errorf("not within %v: %s; the last error: %w", longest, what, last)
-		}
-	}
+// place describes a side of a job.
+func (w *world) place(at *side, b *bucket, prefix string) map[string]any {
+	return map[string]any{"url": fmt.Sprintf("s3://%s/%s?endpoint=%s&region=%s", b.name, prefix, at.url, w.gateway.Region),
+		"access_key": w.gateway.AccessKey, "secret_key": w.gateway.SecretKey}
 }
 
-// askOne gives a node a few seconds: it may be suspended.
-func (w *world) askOne(ctx context.Context, n *node, call func(context.Context, *caller) (bool, error)) (bool, error) {
-	c, err := n.client()
-	if err != nil {
-		return false, err
-	}
-	defer c.Close()
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	ok, err := call(ctx, c)
-	if err != nil {
-		return false, fmt.Errorf("%s: %w", n.name, err)
-	}
-	return ok, nil
+// emptyJob describes a job that has nothing to copy, with one more key.
+func (w *world) emptyJob(id, key string, value any) []byte {
+	return encode(map[string]any{"id": id, "source": w.place(w.source, w.empty, "from/"), "destination": w.place(w.destination, w.empty, id+"/"), key: value})
+}
+
+func encode(description map[string]any) []byte {
+	text, _ := json.Marshal(description) // maps of texts and numbers always can be
+	return text
 }

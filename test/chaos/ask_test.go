@@ -1,0 +1,112 @@
+//go:build linux
+
+package chaos_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"testing"
+	"time"
+)
+
+const (
+	longest = 5 * time.Minute // without faults, until something counts as never coming; far more than anything needs
+	poll    = 500 * time.Millisecond
+)
+
+// sleep reports whether the time has passed before ctx ended.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// ask calls nodes at random until one gives the answer that is waited for. No progress is owed while faults go on.
+func (w *world) ask(ctx context.Context, r *rand.Rand, what string, call func(context.Context, *caller) (bool, error)) error {
+	var last error
+	for since := time.Now(); time.Since(since) < longest; {
+		ok, err := w.askOne(ctx, pick(r, w.nodes...), call)
+		if ok {
+			return nil
+		}
+		if err != nil {
+			last = err
+		}
+		if !w.healed() {
+			since = time.Now()
+		}
+		if !sleep(ctx, poll) {
+			break
+		}
+	}
+	return fmt.Errorf("waited in vain until %s: %w", what, last)
+}
+
+// askOne gives a node a few seconds: it may be suspended.
+func (w *world) askOne(ctx context.Context, n *node, call func(context.Context, *caller) (bool, error)) (bool, error) {
+	c, err := n.client()
+	if err != nil {
+		return false, err
+	}
+	defer c.Close()
+	patience := 6 * time.Second
+	if w.healed() {
+		patience = time.Minute
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	ok, err := call(ctx, c)
+	if err != nil {
+		err = fmt.Errorf("%s: %w", n.name, err)
+	}
+	return ok, err
+}
+
+// insist repeats a request until it is done.
+func (w *world) insist(ctx context.Context, r *rand.Rand, req request) error {
+	req.key = newKey()
+	return w.ask(ctx, r, req.method+" "+req.path+" is done", func(ctx context.Context, c *caller) (bool, error) {
+		_, err := c.do(ctx, req)
+		return err == nil, err
+	})
+}
+
+func (w *world) add(ctx context.Context, r *rand.Rand, description []byte) error {
+	return w.insist(ctx, r, request{method: http.MethodPost, path: "/v1/jobs", body: description})
+}
+
+// await waits, while there are no faults, until check has no objection.
+func (w *world) await(t *testing.T, what string, check func(context.Context) error) {
+	t.Helper()
+	for since := time.Now(); ; sleep(t.Context(), poll) {
+		w.supervise(t)
+		err := check(t.Context())
+		if err == nil {
+			if took := time.Since(since); took > 10*time.Second {
+				t.Logf("%v until %s", took.Round(time.Second), what)
+			}
+			return
+		}
+		if time.Since(since) > longest {
+			t.Fatalf(finding+" waited in vain until %s: %v", what, err)
+		}
+	}
+}
+
+// awaitEach waits until check has no objection to any node, in their order.
+func (w *world) awaitEach(t *testing.T, what string, check func(context.Context, *node, *caller) error) {
+	t.Helper()
+	w.await(t, what, func(ctx context.Context) error {
+		for _, n := range w.nodes {
+			if _, err := w.askOne(ctx, n, func(ctx context.Context, c *caller) (bool, error) { return true, check(ctx, n, c) }); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}

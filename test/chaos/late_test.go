@@ -1,0 +1,42 @@
+//go:build linux
+
+package chaos_test
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+
+	"github.com/bucketbrigade/brigade/test/s3op"
+)
+
+// echo keeps the first write of each object, to deliver it again long after: as a node would that was suspended between the check of its lease and the request.
+type echo struct {
+	next   http.Handler
+	writes sync.Map // *http.Request by bucket/key
+}
+
+func (e *echo) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	if s3op.Parse(r).Op == s3op.PutObject {
+		late := r.Clone(context.Background())
+		late.Body = io.NopCloser(bytes.NewReader(body))
+		e.writes.LoadOrStore(strings.TrimPrefix(r.URL.Path, "/"), late)
+	}
+	e.next.ServeHTTP(w, r)
+}
+
+// deliver sends the write that was kept of an object, if there is one, to a server.
+func (e *echo) deliver(to http.Handler, bucket, key string) {
+	if r, ok := e.writes.LoadAndDelete(bucket + "/" + key); ok {
+		to.ServeHTTP(httptest.NewRecorder(), r.(*http.Request))
+	}
+}
