@@ -17,7 +17,7 @@ import (
 
 // What an idle node may have for itself, and for each node of the cluster.
 const (
-	idleGoroutines, goroutinesPerPeer   = 70, 20
+	idleGoroutines, goroutinesPerPeer   = 60, 12
 	idleDescriptors, descriptorsPerPeer = 20, 10
 )
 

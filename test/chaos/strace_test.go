@@ -12,6 +12,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/test/needs"
 )
@@ -36,6 +37,8 @@ func (n *node) inject(t *testing.T, injection string) (stop func()) {
 	n.traced, n.injected = true, true
 	stop = sync.OnceFunc(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM) // it may have ended with the node
+		// It waits for ever if the node dies while it detaches.
+		defer time.AfterFunc(3*time.Second, func() { _ = cmd.Process.Kill() }).Stop()
 		_ = cmd.Wait()
 		n.traced = false
 		first, _, _ := strings.Cut(trace.String(), "\n")

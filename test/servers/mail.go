@@ -74,13 +74,18 @@ func StartMail(t testing.TB) *Mail {
 	if err != nil {
 		t.Fatalf("start mail server: %v", err)
 	}
-	m.Plain = freePort(t)
 	m.keeps = func() ([]Envelope, error) { return readKept(filepath.Join(m.dir, "kept")) }
 	m.start = func() (*process, error) {
 		return startProcess(python, []string{program, filepath.Join(m.dir, "kept"), filepath.Join(m.dir, "cert.pem"), filepath.Join(m.dir, "key.pem"),
 			strconv.Itoa(m.StartTLS), strconv.Itoa(m.TLS), strconv.Itoa(m.Plain)}, []string{"MAIL_PASSWORD=" + m.Password})
 	}
-	m.Start(t)
+	err = attempt(func() error {
+		m.StartTLS, m.TLS, m.Plain = freePort(t), freePort(t), freePort(t)
+		return m.launch(t.Context())
+	})
+	if err != nil {
+		t.Fatalf("start mail server: %v", err)
+	}
 	return m
 }
 
@@ -222,21 +227,29 @@ func freePort(t testing.TB) int {
 // Start starts the server again after Stop, at the same ports, and waits until all of them answer.
 func (m *Mail) Start(t testing.TB) {
 	t.Helper()
+	if err := m.launch(t.Context()); err != nil {
+		t.Fatalf("start mail server: %v", err)
+	}
+}
+
+func (m *Mail) launch(ctx context.Context) error {
 	p, err := m.start()
 	if err != nil {
-		t.Fatal(err)
+		return err
 	}
 	m.process = p
-	ctx, cancel := context.WithTimeout(t.Context(), startTimeout)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	for _, port := range []int{m.StartTLS, m.TLS, m.Plain} {
 		if port == 0 {
 			continue
 		}
 		if err := p.waitPort(ctx, port); err != nil {
-			t.Fatalf("start mail server: %v", err)
+			m.process = nil
+			return errors.Join(err, p.stop())
 		}
 	}
+	return nil
 }
 
 // waitPort waits until somebody listens on a port.
