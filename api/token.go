@@ -231,7 +231,7 @@ func writeSmall(path, line string) (err error) {
 		return err
 	}
 	_, err = f.WriteString(line + "\n")
-	if err = errors.Join(err, f.Close()); err == nil {
+	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
 		err = os.Rename(f.Name(), path)
 	}
 	if err != nil {

@@ -55,6 +55,9 @@ func OpenDir(path string) (*Dir, error) {
 	if err == nil {
 		err = d.loadNodeID()
 	}
+	if err == nil {
+		err = removeUnfinished(path, tempPrefix+"[0-9]*", "raft/"+tempPrefix+"*", "raft/snapshots/*.tmp")
+	}
 	if err != nil {
 		return nil, fmt.Errorf("open data directory %s: %w", path, errors.Join(err, lock.Close()))
 	}
@@ -127,7 +130,7 @@ func (d *Dir) checkVersion() error {
 }
 
 func (d *Dir) writeVersion(version int) error {
-	if err := writeFile(filepath.Join(d.Path, "version"), []byte(strconv.Itoa(version)+"\n")); err != nil {
+	if err := WriteFile(filepath.Join(d.Path, "version"), []byte(strconv.Itoa(version)+"\n")); err != nil {
 		return err
 	}
 	d.version = version
@@ -193,7 +196,7 @@ func (d *Dir) makeNodeID(path string) error {
 	if err != nil {
 		return fmt.Errorf("encode node ID: %w", err)
 	}
-	return writeFile(path, append(text, '\n'))
+	return WriteFile(path, append(text, '\n'))
 }
 
 // readSmall reads a file of at most 4 KiB.

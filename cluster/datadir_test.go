@@ -100,14 +100,39 @@ func TestWriteFileLeavesNothingBehind(t *testing.T) {
 	if err := os.Mkdir(target, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := writeFile(target, []byte("x")); err == nil {
+	if err := WriteFile(target, []byte("x")); err == nil {
 		t.Error("a directory was replaced by a file")
 	}
-	if err := writeFile(filepath.Join(dir, "missing", "file"), []byte("x")); !errors.Is(err, fs.ErrNotExist) {
+	if err := WriteFile(filepath.Join(dir, "missing", "file"), []byte("x")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("got %v", err)
 	}
 	files, err := os.ReadDir(dir)
 	if err != nil || len(files) != 1 {
 		t.Errorf("left: %v, %v", files, err)
+	}
+}
+
+func TestOpenDirRemovesWhatACrashLeft(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "data[1]")
+	left := []string{filepath.Join(path, ".tmp-123"), filepath.Join(path, "raft", "snapshots", "2-8192-1.tmp", "state.bin")}
+	d, err := OpenDir(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range left {
+		err = errors.Join(err, makeDir(filepath.Dir(name)), WriteFile(name, nil))
+	}
+	if err := errors.Join(err, d.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if d, err = OpenDir(path); err != nil {
+		t.Fatal(err)
+	}
+	defer d.Close()
+	for _, name := range left {
+		if _, err := os.Stat(name); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("%s is left: %v", name, err)
+		}
 	}
 }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 )
@@ -10,8 +11,8 @@ import (
 // tempPrefix starts the names of files that are not complete yet.
 const tempPrefix = ".tmp-"
 
-// writeFile makes or replaces a file (mode 0600) so that after a crash it is there in full or not at all.
-func writeFile(path string, data []byte) (err error) {
+// WriteFile makes or replaces a file (mode 0600) so that after a crash it is there in full or not at all.
+func WriteFile(path string, data []byte) (err error) {
 	dir := filepath.Dir(path)
 	f, err := os.CreateTemp(dir, tempPrefix+"*")
 	if err != nil {
@@ -49,6 +50,20 @@ func makeDir(path string) error {
 	}
 	if err := syncDir(filepath.Dir(path)); err != nil {
 		return fmt.Errorf("make directory %s: %w", path, err)
+	}
+	return nil
+}
+
+// removeUnfinished removes what a crash left half written below dir, by patterns of fs.Glob. The caller holds the lock of the data directory.
+func removeUnfinished(dir string, patterns ...string) error {
+	for _, pattern := range patterns {
+		names, err := fs.Glob(os.DirFS(dir), pattern)
+		for _, name := range names {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, name)))
+		}
+		if err != nil {
+			return fmt.Errorf("remove unfinished files: %w", err)
+		}
 	}
 	return nil
 }

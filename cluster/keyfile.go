@@ -23,7 +23,7 @@ func NewKeyFile(path string) (Key, error) {
 		return Key{}, fmt.Errorf("make key file %s: %w", path, fs.ErrExist)
 	}
 	k := newRandomKey()
-	if err := writeFile(path, k.line()); err != nil {
+	if err := WriteFile(path, k.line()); err != nil {
 		return Key{}, fmt.Errorf("make key file: %w", err)
 	}
 	return k, nil

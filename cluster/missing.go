@@ -59,5 +59,5 @@ func (d *Dir) mark() error {
 	if exists(path) {
 		return nil
 	}
-	return writeFile(path, []byte("The state of node "+d.NodeID+" is in the folder raft. Without it this folder is of no use.\n"))
+	return WriteFile(path, []byte("The state of node "+d.NodeID+" is in the folder raft. Without it this folder is of no use.\n"))
 }

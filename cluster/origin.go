@@ -113,7 +113,7 @@ func (o *origin) learn(id string) error {
 	if err != nil {
 		return fmt.Errorf("encode cluster ID: %w", err)
 	}
-	if err := writeFile(o.path, append(text, '\n')); err != nil {
+	if err := WriteFile(o.path, append(text, '\n')); err != nil {
 		return fmt.Errorf("keep cluster ID: %w", err)
 	}
 	o.saved = o.id
@@ -139,7 +139,7 @@ func countStart(path string) (uint64, error) {
 			return 0, fmt.Errorf("count start: %s: %w", path, err)
 		}
 	}
-	if err := writeFile(path, []byte(strconv.FormatUint(last+1, 10)+"\n")); err != nil {
+	if err := WriteFile(path, []byte(strconv.FormatUint(last+1, 10)+"\n")); err != nil {
 		return 0, fmt.Errorf("count start: %w", err)
 	}
 	return last + 1, nil

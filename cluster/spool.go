@@ -57,23 +57,10 @@ func OpenSpool(dir string) (*Spool, error) {
 		return nil, fmt.Errorf("open spool: %w", err)
 	}
 	s := &Spool{dir: dir, space: diskSpace}
-	if err := s.removeUnfinished(); err != nil {
+	if err := removeUnfinished(dir, "[0-9a-f][0-9a-f]/"+tempPrefix+"*"); err != nil {
 		return nil, fmt.Errorf("open spool: %w", err)
 	}
 	return s, nil
-}
-
-func (s *Spool) removeUnfinished() error {
-	unfinished, err := filepath.Glob(filepath.Join(s.dir, "[0-9a-f][0-9a-f]", tempPrefix+"*"))
-	if err != nil {
-		return fmt.Errorf("find unfinished files: %w", err)
-	}
-	for _, path := range unfinished {
-		if err := os.Remove(path); err != nil {
-			return fmt.Errorf("remove unfinished file: %w", err)
-		}
-	}
-	return nil
 }
 
 // Put stores data of at most MaxSegment bytes durably and returns its name. Storing the same again is no error. Errors
@@ -97,7 +84,7 @@ func (s *Spool) Put(ctx context.Context, data []byte) ([32]byte, error) {
 	if err := makeDir(filepath.Dir(path)); err != nil {
 		return name, fmt.Errorf("put segment: %w", err)
 	}
-	if err := writeFile(path, data); err != nil {
+	if err := WriteFile(path, data); err != nil {
 		return name, fmt.Errorf("put segment: %w", err)
 	}
 	return name, nil

@@ -161,7 +161,7 @@ func (n *network) saveMembers(all []Member) error {
 	if err != nil {
 		return fmt.Errorf("encode members: %w", err)
 	}
-	return writeFile(n.membersPath(), append(text, '\n'))
+	return WriteFile(n.membersPath(), append(text, '\n'))
 }
 
 // loadMembers fills the table with the members of the last life: none is known to be alive.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -46,5 +47,5 @@ func (im *importer) sameList(version string) error {
 	if data, err = json.Marshal(now); err != nil {
 		return fmt.Errorf("note what list the pass goes by: %w", err)
 	}
-	return os.WriteFile(name, data, 0o600)
+	return cluster.WriteFile(name, data)
 }

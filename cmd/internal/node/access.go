@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
@@ -74,7 +73,7 @@ func (a *nodeAccess) setKeys(keys []cluster.Key) error {
 		return err
 	}
 	dir := a.node.dir.Path
-	if err := os.WriteFile(filepath.Join(dir, authorityFile), id.PEM, 0o600); err != nil {
+	if err := cluster.WriteFile(filepath.Join(dir, authorityFile), id.PEM); err != nil {
 		return fmt.Errorf("write the authority's certificate: %w", err)
 	}
 	a.identity.Store(id)

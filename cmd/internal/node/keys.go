@@ -98,11 +98,7 @@ func (k *nodeKeys) keep() error {
 	if err != nil {
 		return fmt.Errorf("encode what this node knows of the cluster key: %w", err)
 	}
-	temp := k.memo + ".tmp"
-	if err := os.WriteFile(temp, append(text, '\n'), 0o600); err != nil {
-		return fmt.Errorf("keep what this node knows of the cluster key: %w", err)
-	}
-	if err := os.Rename(temp, k.memo); err != nil {
+	if err := cluster.WriteFile(k.memo, append(text, '\n')); err != nil {
 		return fmt.Errorf("keep what this node knows of the cluster key: %w", err)
 	}
 	return nil
