@@ -58,7 +58,7 @@ func (r *leadership) commit(ctx context.Context, s *session, req *SyncRequest) (
 			r.logTask(assignees, cmds[i])
 		}
 	}
-	if scanAdvanced {
+	if scanAdvanced && r.restAfterRound() == 0 { // in a large cluster a scan hears by the next round that it is to yield
 		r.review()
 	}
 	return results, nil

@@ -13,6 +13,9 @@ const (
 	dispatchTick = 500 * time.Millisecond // looks at leases and back-off even when nothing happens
 	refusedRest  = time.Second            // after a refused command about a job
 	maxGrants    = 400                    // of one command, which must fit into an entry
+
+	// Copies that may wait for a slot: of all running jobs together, which bounds the state, but of each job at least.
+	maxPending, minPending = 20_000, 50
 )
 
 // dispatch looks at the state whenever something happened, and proposes what follows from it.
@@ -143,6 +146,7 @@ func (r *leadership) board() *board {
 		r.account(state, running)
 		lingering := r.lingering(state)
 		for _, job := range running {
+			r.throttle(job.ID, state.TaskCounts(job.ID), len(running))
 			b.jobs = append(b.jobs, r.jobView(b, state, job, free, lingering))
 		}
 		r.forgetTasks(state)
@@ -153,10 +157,7 @@ func (r *leadership) board() *board {
 
 // nodeView counts a node's free slots: none unless a poll waits there that can carry the grant at once.
 func (r *leadership) nodeView(state *fsm.State, s *session, running []*fsm.Job) nodeView {
-	n := nodeView{id: s.node, ready: map[string]bool{}}
-	for _, job := range running {
-		n.ready[job.ID] = r.ready(job, s)
-	}
+	n := nodeView{id: s.node, ready: r.readyJobs(state, s)}
 	copies := 0
 	for t := range state.LeasedBy(s.node) {
 		n.held++
@@ -227,7 +228,7 @@ func (r *leadership) jobView(b *board, state *fsm.State, job *fsm.Job, free int,
 	counts := state.TaskCounts(job.ID)
 	j := jobView{
 		id: job.ID, priority: job.Priority, leased: counts.Leased + counts.LeasedScans,
-		throttled: r.throttle(job.ID, counts.Leased+counts.Pending), costs: map[uint64]int64{}, avoid: map[uint64]map[string]bool{},
+		throttled: r.jobs.of(job.ID).throttled, costs: map[uint64]int64{}, avoid: map[uint64]map[string]bool{},
 	}
 	now := r.cfg.Clock.Now().UnixNano()
 	grantable := func(t *fsm.Task) bool {
@@ -264,17 +265,16 @@ func (j *jobView) add(state *fsm.State, queue *[]uint64, t *fsm.Task) {
 	j.costs[t.ID] = w.expectedCost()
 }
 
-// throttle tells whether a job's scans rest: from the limit of outstanding copies on, until half of it is left. Scans
-// do not count, so the work that ends the rest is always work that may run.
-func (r *leadership) throttle(job string, copies int) bool {
-	memo := r.jobs.of(job)
-	switch limit := r.cfg.OutstandingLimit; {
-	case copies > limit:
+// throttle decides whether a job's scans rest: from its limit of outstanding copies, or its share of the pending ones, until half is left.
+// Scans do not count, so the work that ends the rest is always work that may run.
+func (r *leadership) throttle(job string, counts fsm.TaskCounts, jobs int) {
+	copies, share := counts.Leased+counts.Pending, max(minPending, maxPending/jobs)
+	switch memo, limit := r.jobs.of(job), r.cfg.OutstandingLimit; {
+	case copies > limit || counts.Pending > share:
 		memo.throttled = true
-	case copies <= limit/2:
+	case copies <= limit/2 && counts.Pending <= share/2:
 		memo.throttled = false
 	}
-	return memo.throttled
 }
 
 func (r *leadership) scansHeld(state *fsm.State) (out []scanView) {

@@ -37,6 +37,8 @@ type leadership struct {
 	waits    map[place]time.Duration    // jobs that have work and no task at a node that is full, since when
 	looked   time.Duration              // when tasks were last asked to make way
 	caps     map[capID]*capped          // limits that are shared out
+
+	swept map[JobKey]uint64 // the active passes at the last sweepPreflights, and their revisions
 }
 
 // newLeadership rebuilds the leases: every holder gets a full fresh TTL, for how much of the old one is left is not known.

@@ -43,15 +43,9 @@ type taskMemo struct {
 	givers   map[string]time.Duration // nodes that were asked to give it back, and when
 }
 
-// forgetJobs drops what is known of jobs that are gone and of passes that are not active. A pass that continues after a pause is
-// looked at afresh.
+// forgetJobs drops what is known of jobs that are gone and of passes that are not active.
 func (r *leadership) forgetJobs(state *fsm.State, active map[JobKey]bool) {
-	inactive := func(key JobKey) bool { return !active[key] }
-	deleteKeys(r.passes, inactive)
-	for _, s := range r.sessions {
-		deleteKeys(s.preflights, inactive)
-		deleteKeys(s.asked, inactive)
-	}
+	deleteKeys(r.passes, func(key JobKey) bool { return !active[key] })
 	for id, memo := range r.jobs {
 		job := state.Job(id)
 		if job == nil {
@@ -63,6 +57,40 @@ func (r *leadership) forgetJobs(state *fsm.State, active map[JobKey]bool) {
 		}
 		if job.State != fsm.Running {
 			memo.account, memo.window = nil, nil
+		}
+	}
+}
+
+// sweepPreflights forgets those of passes that are not active, so that one which continues after a pause is looked at afresh. It also forgets
+// those that an older description led to, where a newer one may lead elsewhere: they failed, or the job has not begun and may have other sides.
+func (r *leadership) sweepPreflights(state *fsm.State) {
+	active := map[JobKey]uint64{}
+	for _, job := range r.active(state) {
+		if key, ok := r.activeKey(job); ok {
+			active[key] = job.Revision
+		}
+	}
+	same := maps.Equal(active, r.swept)
+	r.swept = active
+	for _, s := range r.sessions {
+		if same && s.swept {
+			continue
+		}
+		asked := map[JobKey]time.Duration{} // a new one: maps do not shrink
+		for key, at := range s.asked {
+			if _, ok := active[key]; ok {
+				asked[key] = at
+			}
+		}
+		s.asked, s.swept = asked, true
+		for key, p := range s.preflights {
+			if revision, ok := active[key]; !ok {
+				delete(s.preflights, key)
+			} else if p.Revision < revision && (!p.OK || state.Job(key.ID).Pass == 0) {
+				delete(s.preflights, key)
+				delete(s.asked, key)
+				s.tell() // a poll that the change of the state woke may have looked before
+			}
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -149,6 +150,7 @@ func (n *nodeView) wait(job string) {
 	}
 	n.waits[job] = true
 	if n.copies[job] > 0 {
+		n.ready = maps.Clone(n.ready) // it is the session's
 		n.ready[job] = false
 	}
 }

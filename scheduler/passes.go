@@ -105,7 +105,7 @@ func (r *leadership) jobCommands() (cmds []fsm.Command, jobs []string) {
 	defer r.mu.Unlock()
 	now := r.cfg.Clock.Monotonic()
 	r.cfg.Machine.Read(func(state *fsm.State) {
-		r.outdate(state)
+		r.sweepPreflights(state)
 		active := map[JobKey]bool{}
 		room := roomForJobs(state)
 		for _, job := range inTurn(r.active(state)) {
@@ -180,6 +180,10 @@ func (r *leadership) jobCommand(state *fsm.State, job *fsm.Job, key JobKey) fsm.
 	stamp := r.cfg.Clock.Now().UnixNano()
 	if job.State == fsm.Running && job.Unfinished == 0 {
 		return r.finish(state, job, stamp)
+	}
+	if job.State == fsm.Running && r.anyReady(job) {
+		r.jobs.of(job.ID).stuckSince = nil
+		return nil
 	}
 	fix, wait, none := r.placeCommand(state, job, key)
 	if fix != nil || wait {

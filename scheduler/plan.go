@@ -105,6 +105,10 @@ func (b *board) grantOne(scansHeld int) (g fsm.Grant, scan, ok bool) {
 		if scan = !j.throttled && len(j.scans) > 0 && turn; scan {
 			queue = &j.scans
 		}
+		// No node makes a job's load less, so most jobs are out before their nodes are looked at.
+		if len(*queue) == 0 || best != nil && !(&offer{job: j, node: best.node, load: j.load}).before(best) {
+			continue
+		}
 		for k := range b.nodes {
 			n := &b.nodes[k]
 			at, can := j.first(*queue, n, scan)

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -20,14 +21,15 @@ type place struct{ node, job string }
 func (r *leadership) makeRoom(b *board) {
 	now := r.cfg.Clock.Monotonic()
 	waits := map[place]time.Duration{}
+	spare := r.dispensable(b)
 	for i := range b.nodes {
 		n := &b.nodes[i]
-		if !n.works || !n.full || r.givesBack(n.id) {
+		if !n.works || !n.full || len(spare[n.id]) == 0 || r.givesBack(n.id) {
 			continue
 		}
 		for k := range b.jobs {
 			j := &b.jobs[k]
-			te, found := r.victim(b, n, j)
+			te, found := victim(spare[n.id], n, j)
 			if !found {
 				continue
 			}
@@ -40,7 +42,7 @@ func (r *leadership) makeRoom(b *board) {
 			if now-since >= roomPatience {
 				r.yielding[te] = n.id
 				delete(waits, p)
-				r.tell()
+				r.tellNode(n.id)
 				break
 			}
 		}
@@ -58,36 +60,46 @@ func (r *leadership) givesBack(node string) bool {
 	return false
 }
 
+// heldCopy is a copy that a node works on.
+type heldCopy struct {
+	fsm.TaskEpoch
+	job   *jobView
+	since time.Duration
+}
+
+// dispensable lists by node the copies that some job could oust: those of a job that has several there, or not the highest priority.
+func (r *leadership) dispensable(b *board) map[string][]heldCopy {
+	jobs, copies, top := map[string]*jobView{}, map[string]map[string]int{}, math.MinInt
+	for i := range b.jobs {
+		jobs[b.jobs[i].id], top = &b.jobs[i], max(top, b.jobs[i].priority)
+	}
+	for i := range b.nodes {
+		copies[b.nodes[i].id] = b.nodes[i].copies
+	}
+	held := map[string][]heldCopy{}
+	for te, s := range r.services {
+		if j := jobs[s.job]; j != nil && hasPace(s.kind) && (j.priority < top || copies[s.node][s.job] > 1) {
+			held[s.node] = append(held[s.node], heldCopy{te, j, s.since})
+		}
+	}
+	return held
+}
+
 // victim is the task that a node is to give back for a job: of the lowest priority, then of the job that holds most there,
 // the one that was begun last.
-func (r *leadership) victim(b *board, n *nodeView, j *jobView) (victim fsm.TaskEpoch, found bool) {
+func victim(held []heldCopy, n *nodeView, j *jobView) (_ fsm.TaskEpoch, found bool) {
 	mayHave := func(task uint64) bool { return !j.avoid[task][n.id] }
 	if !n.ready[j.id] || !slices.ContainsFunc(j.copies, mayHave) && !j.wantsScan() {
-		return victim, false
+		return fsm.TaskEpoch{}, false
 	}
-	jobs := map[string]*jobView{}
-	for i := range b.jobs {
-		if o := &b.jobs[i]; j.ousts(o, n) {
-			jobs[o.id] = o
+	var best heldCopy
+	for _, c := range held {
+		if j.ousts(c.job, n) && (!found || cmp.Or(cmp.Compare(c.job.priority, best.job.priority),
+			cmp.Compare(n.copies[best.job.id], n.copies[c.job.id]), cmp.Compare(best.since, c.since), cmp.Compare(best.Task, c.Task)) < 0) {
+			best, found = c, true
 		}
 	}
-	if len(jobs) == 0 {
-		return victim, false
-	}
-	var of []fsm.TaskEpoch
-	for te, s := range r.services {
-		if s.node == n.id && jobs[s.job] != nil && hasPace(s.kind) {
-			of = append(of, te)
-		}
-	}
-	if len(of) == 0 {
-		return victim, false
-	}
-	return slices.MinFunc(of, func(x, y fsm.TaskEpoch) int {
-		s, t := r.services[x], r.services[y]
-		return cmp.Or(cmp.Compare(jobs[s.job].priority, jobs[t.job].priority), cmp.Compare(n.copies[t.job], n.copies[s.job]),
-			cmp.Compare(t.since, s.since), cmp.Compare(y.Task, x.Task))
-	}), true
+	return best.TaskEpoch, found
 }
 
 // wantsScan tells whether all that a job could go on with is a scan.

@@ -3,7 +3,6 @@ package scheduler
 import (
 	"context"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -114,18 +113,11 @@ func (r *leadership) poll(ctx context.Context, s *session, req *SyncRequest, res
 
 // setOpened takes over what a poll says of the jobs that are open. A worker that tells no revisions is told of none.
 func (s *session) setOpened(keys []JobKey, revisions []uint64) {
-	s.opened = make(map[JobKey]uint64, len(keys))
-	for i, key := range keys {
-		s.opened[key] = math.MaxUint64
-		if len(revisions) == len(keys) {
-			s.opened[key] = revisions[i]
-		}
+	s.opened, s.revisions = keys, nil
+	if len(revisions) == len(keys) {
+		s.revisions = revisions
 	}
-	for key := range s.renewTold {
-		if _, open := s.opened[key]; !open {
-			delete(s.renewTold, key)
-		}
-	}
+	deleteKeys(s.renewTold, func(key JobKey) bool { return !slices.Contains(keys, key) })
 }
 
 func (r *leadership) setWaiting(s *session, seq uint64, waiting bool) {
@@ -213,7 +205,7 @@ func (r *leadership) told(s *session, a *SyncResponse, yields []fsm.TaskEpoch) {
 	r.toldShares(s, a.Shares)
 	now := r.cfg.Clock.Monotonic()
 	for _, p := range a.Preflight {
-		s.asked[p.Key] = now
+		s.asked[p.Key], s.swept = now, false
 	}
 }
 
@@ -271,7 +263,11 @@ func (r *leadership) preflightsFor(state *fsm.State, s *session) (out []Prefligh
 		return nil // it takes no work
 	}
 	now := r.cfg.Clock.Monotonic()
+	ready := r.readyJobs(state, s)
 	for _, job := range r.active(state) {
+		if ready[job.ID] {
+			continue
+		}
 		key, active := r.activeKey(job)
 		if !active {
 			continue
@@ -300,36 +296,21 @@ func (r *leadership) activeKey(job *fsm.Job) (JobKey, bool) {
 
 // renewals are the running jobs that the worker has open by an older description than they have.
 func (r *leadership) renewals(state *fsm.State, s *session) (out []fsm.Job) {
-	for key, revision := range s.opened {
-		if job := state.Job(key.ID); job != nil && job.State == fsm.Running && keyOf(job, job.Pass) == key && revision < job.Revision {
+	for i, revision := range s.revisions {
+		if job := state.Job(s.opened[i].ID); job != nil && revision < job.Revision && s.opened[i].runs(job) {
 			out = append(out, jobInfo(job))
 		}
 	}
 	return out
 }
 
-// outdate forgets the pre-flights that an older description led to, where a newer one may lead elsewhere: those that failed,
-// and those of a job that has not begun, whose sides may have changed. The caller holds mu.
-func (r *leadership) outdate(state *fsm.State) {
-	again := false
-	for _, s := range r.sessions {
-		for key, p := range s.preflights {
-			if job := state.Job(key.ID); job != nil && p.Revision < job.Revision && (!p.OK || job.Pass == 0) {
-				delete(s.preflights, key)
-				delete(s.asked, key)
-				again = true
-			}
-		}
-	}
-	if again {
-		r.tell() // a poll that the change of the state woke may have looked before
-	}
-}
-
 // closable are the jobs that the worker opened and that need no more work.
 func (r *leadership) closable(state *fsm.State, s *session) (out []JobKey) {
-	for key := range s.opened {
+	for _, key := range s.opened {
 		job := state.Job(key.ID)
+		if key.runs(job) {
+			continue
+		}
 		if job != nil {
 			if active, ok := r.activeKey(job); ok && active == key {
 				continue

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"bytes"
+	"iter"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -18,17 +19,18 @@ type session struct {
 	previous string        // instance that was superseded
 	deadline time.Duration
 
-	seq     uint64 // of the latest poll
-	waiting bool   // that poll is in flight
-	leaving bool   // the process stops: no more tasks
-	unheard bool   // held tasks when this leadership began, and has not polled since
-	level   int    // highest level of the state that it knows
-	slots   int
-	want    int
-	running map[uint64]Holding // as the latest poll said, less what ended since
-	opened  map[JobKey]uint64  // with the revisions that they go by
-	shares  []ShareUse         // as the latest poll said
-	outages []transfer.Outage  // likewise
+	seq       uint64 // of the latest poll
+	waiting   bool   // that poll is in flight
+	leaving   bool   // the process stops: no more tasks
+	unheard   bool   // held tasks when this leadership began, and has not polled since
+	level     int    // highest level of the state that it knows
+	slots     int
+	want      int
+	running   map[uint64]Holding // as the latest poll said, less what ended since
+	opened    []JobKey           // as the latest poll said
+	revisions []uint64           // that these go by; nil from a worker that tells none
+	shares    []ShareUse         // as the latest poll said
+	outages   []transfer.Outage  // likewise
 
 	// Granted tasks that the worker was told of, with the poll that carried them. A task that a later poll does not
 	// report as running got lost on the way, or its process did.
@@ -40,6 +42,11 @@ type session struct {
 	marks      map[fsm.TaskEpoch]*mark  // of what the latest poll reported as running
 	asked      map[JobKey]time.Duration // when a pre-flight was asked for
 	preflights map[JobKey]preflightAt
+
+	// So that a round need not look at every pre-flight of every node:
+	ready   map[string]bool // see readyJobs; nil after a new pre-flight
+	readyAt uint64          // JobsStirred when it was made
+	swept   bool            // nothing has come into asked or preflights since sweepPreflights
 }
 
 // preflightAt is a pre-flight and when it arrived, by the monotonic clock.
@@ -73,6 +80,7 @@ func (r *leadership) admit(req *SyncRequest) (s *session, lost []fsm.TaskEpoch, 
 	for _, p := range req.Preflights {
 		s.preflights[p.Job] = s.heard(p, now, r.cfg.Clock.Now())
 		delete(s.asked, p.Job)
+		s.ready, s.swept = nil, false
 	}
 	if req.Seq > s.seq {
 		lost = r.takePoll(s, req)
@@ -232,15 +240,9 @@ func (r *leadership) haunted(state *fsm.State, now time.Duration) (node string, 
 // live sums what a job's running tasks did and have not settled. Progress that counts from a lower bound other than the
 // task's is left out: an Advance settled it.
 func (r *leadership) live(state *fsm.State, job string) (c fsm.Counts) {
-	for _, s := range r.sessions {
-		for id, h := range s.running {
-			t := state.Task(id)
-			if t == nil || t.Job != job || t.Node != s.node || t.Epoch != h.Epoch {
-				continue
-			}
-			if bytes.Equal(t.From, h.From) && t.Line == h.Line {
-				c = c.Add(h.Progress)
-			}
+	for t, h := range r.reported(state, job) {
+		if bytes.Equal(t.From, h.From) && t.Line == h.Line {
+			c = c.Add(h.Progress)
 		}
 	}
 	return c
@@ -248,12 +250,19 @@ func (r *leadership) live(state *fsm.State, job string) (c fsm.Counts) {
 
 // moved sums what a job's running tasks took and gave.
 func (r *leadership) moved(state *fsm.State, job string) (sum int64) {
-	for _, s := range r.sessions {
-		for id, h := range s.running {
-			if t := state.Task(id); t != nil && t.Job == job && t.Node == s.node && t.Epoch == h.Epoch {
-				sum += h.Moved
+	for _, h := range r.reported(state, job) {
+		sum += h.Moved
+	}
+	return sum
+}
+
+// reported yields the tasks of a job that their holders say they run, and what they say.
+func (r *leadership) reported(state *fsm.State, job string) iter.Seq2[*fsm.Task, Holding] {
+	return func(yield func(*fsm.Task, Holding) bool) {
+		for t := range state.LeasedOf(job) {
+			if s := r.sessions[t.Node]; s != nil && s.running[t.ID].Epoch == t.Epoch && !yield(t, s.running[t.ID]) {
+				return
 			}
 		}
 	}
-	return sum
 }

@@ -39,6 +39,7 @@ type candidate struct {
 	vain    int
 	left    int64 // requests of a listing; 0 where not known
 	since   time.Duration
+	idle    int // free slots that would do for its parts
 	parts   int // to be asked for
 }
 
@@ -47,6 +48,9 @@ type candidate struct {
 // one free slot would have every task split. The caller holds mu.
 func (r *leadership) askSplits(b *board) {
 	now := r.cfg.Clock.Monotonic()
+	if !b.anyFree() {
+		return
+	}
 	candidates := r.candidates(b, now)
 	free := b.idle(slices.ContainsFunc(candidates, func(c candidate) bool { return c.scan })) - r.openParts(now)
 	if free <= 0 {
@@ -54,13 +58,16 @@ func (r *leadership) askSplits(b *board) {
 	}
 	var asked []candidate
 	for _, c := range candidates {
-		if free > 0 && b.idleFor(c) > 0 {
+		if free == 0 {
+			break
+		}
+		if c.idle = b.idleFor(c); c.idle > 0 {
 			c.parts, free = 1, free-1
 			asked = append(asked, c)
 		}
 	}
 	for ; free > 0; free-- {
-		c := b.mostLeft(asked)
+		c := mostLeft(asked)
 		if c == nil {
 			break
 		}
@@ -68,14 +75,12 @@ func (r *leadership) askSplits(b *board) {
 	}
 	for _, c := range asked {
 		r.ask(c, now)
-	}
-	if len(asked) > 0 {
-		r.tell()
+		r.tellNode(c.node)
 	}
 }
 
 // mostLeft is the candidate that gives the largest part if it hands out one more than it is asked for.
-func (b *board) mostLeft(asked []candidate) (most *candidate) {
+func mostLeft(asked []candidate) (most *candidate) {
 	size := func(c *candidate) float64 {
 		left := float64(c.left)
 		if c.left == 0 {
@@ -86,7 +91,7 @@ func (b *board) mostLeft(asked []candidate) (most *candidate) {
 	for i := range asked {
 		c := &asked[i]
 		worth := c.left == 0 || size(c) >= leastLeft/2
-		if worth && c.parts < min(maxParts, b.idleFor(*c)) && (most == nil || size(c) > size(most)) {
+		if worth && c.parts < c.idle && (most == nil || size(c) > size(most)) {
 			most = c
 		}
 	}
@@ -235,21 +240,21 @@ func (r *leadership) mayAsk(c *candidate, now time.Duration) bool {
 	return now >= a.until
 }
 
-// idleFor counts the free slots that would do for a part of a task. A copy keeps its whole node busy: only another
+// idleFor counts the free slots that would do for a part of a task, up to maxParts. A copy keeps its whole node busy: only another
 // node is of use. Scans wait for one answer at a time, so they are worth splitting among the slots of one node.
 func (b *board) idleFor(c candidate) (free int) {
-	for i := range b.nodes {
-		if n := &b.nodes[i]; n.ready[c.job] && (c.scan || n.id != c.node) {
+	for i := 0; i < len(b.nodes) && free < maxParts; i++ {
+		if n := &b.nodes[i]; n.room(c.scan) > 0 && n.ready[c.job] && (c.scan || n.id != c.node) {
 			free += n.room(c.scan)
 		}
 	}
-	return free
+	return min(free, maxParts)
 }
 
 // splitsOf are the node's tasks that are asked to split and were not told, each as often as parts are wanted of it. The caller holds mu.
 func (r *leadership) splitsOf(s *session) (out []fsm.TaskEpoch) {
-	for te, a := range r.splits {
-		if a.node == s.node {
+	for te := range s.marks {
+		if a := r.splits[te]; a != nil && a.node == s.node {
 			out = append(out, slices.Repeat([]fsm.TaskEpoch{te}, a.untold)...)
 		}
 	}

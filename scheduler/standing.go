@@ -74,6 +74,31 @@ func (r *leadership) ready(job *fsm.Job, s *session) bool {
 	return known && r.judge(job, key, &p.Preflight).Ready
 }
 
+// anyReady reports whether some node may get tasks of a running job. The caller holds mu.
+func (r *leadership) anyReady(job *fsm.Job) bool {
+	for _, s := range r.sessions {
+		if r.ready(job, s) {
+			return true
+		}
+	}
+	return false
+}
+
+// readyJobs returns the running jobs that a node may get tasks of, worked out once for each change of jobs or of its pre-flights.
+// The caller holds mu, and leaves the map as it is.
+func (r *leadership) readyJobs(state *fsm.State, s *session) map[string]bool {
+	if s.ready != nil && s.readyAt == state.JobsStirred() {
+		return s.ready
+	}
+	s.ready, s.readyAt = make(map[string]bool, len(s.preflights)), state.JobsStirred()
+	for key, p := range s.preflights {
+		if job := state.Job(key.ID); key.runs(job) && r.judge(job, key, &p.Preflight).Ready {
+			s.ready[job.ID] = true
+		}
+	}
+	return s.ready
+}
+
 // placesOf reads a job's places, once for each change. The caller holds mu.
 func (r *leadership) placesOf(job *fsm.Job) places {
 	memo := r.jobs.of(job.ID)

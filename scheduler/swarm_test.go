@@ -1,13 +1,20 @@
+//go:build unix
+
 package scheduler
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"runtime"
-	"runtime/metrics"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -37,119 +44,248 @@ func (l *countedLog) Apply(_ context.Context, entry []byte) (any, error) {
 func (l *countedLog) Barrier(context.Context) error { return nil }
 func (l *countedLog) LeaderCh() <-chan bool         { return l.leaders }
 
-// swarm is an engine without stores: its sources have so many cuts of a thousand objects, and each takes some seconds.
-type swarm struct{ cuts int }
-
-const (
-	swarmObjects = 1000 // of a cut
-	swarmCopy    = 5 * time.Second
-	swarmPage    = 100 * time.Millisecond
-)
-
-func (s swarm) Run(ctx context.Context, _ *transfer.Job, task transfer.Task, lease transfer.Lease, ledger transfer.Ledger) error {
-	if task.Kind == transfer.Scan {
-		return s.scan(ctx, task, lease, ledger)
-	}
-	if err := (&engine{pause: swarmCopy}).rest(ctx, lease); err != nil {
-		return err
-	}
-	_, err := ledger.Advance(ctx, transfer.Advance{From: task.From, To: task.To, Done: true, Objects: swarmObjects, Bytes: swarmObjects,
-		Counts: transfer.Counts{Copied: swarmObjects, BytesFound: swarmObjects, BytesCopied: swarmObjects, BytesMoved: swarmObjects}})
-	return err
+// swarm is an engine without stores. Its tasks have the default size, and advance as often as real ones.
+type swarm struct {
+	cuts   int          // of a job
+	busy   atomic.Int64 // slots that copy or list
+	fenced atomic.Int64 // tasks that lost their lease
 }
 
-// scan hands out one page of ten cuts after the other.
-func (s swarm) scan(ctx context.Context, task transfer.Task, lease transfer.Lease, ledger transfer.Ledger) error {
+const (
+	swarmCut     = 10_000           // objects
+	swarmStretch = 5_000            // objects between two advances, which one key stands for
+	swarmCopy    = 25 * time.Second // of a stretch, on average
+	swarmPage    = time.Second      // for ten cuts
+	swarmSlots   = 8
+	// swarmElection is how long there is no leader: followers miss it after one to two seconds.
+	swarmElection = 2 * time.Second
+)
+
+func (s *swarm) Run(ctx context.Context, _ *transfer.Job, task transfer.Task, lease transfer.Lease, ledger transfer.Ledger) error {
+	lease.(transfer.SplitLease).SplitRequests() // the leader shall have the trouble of asking
+	step := s.copy
+	if task.Kind == transfer.Scan {
+		step = s.scan
+	}
 	for {
-		if err := (&engine{pause: swarmPage}).rest(ctx, lease); err != nil {
-			return err
+		a, takes := step(task)
+		s.busy.Add(1)
+		err := (&engine{pause: takes}).rest(ctx, lease)
+		s.busy.Add(-1)
+		yield := false
+		if err == nil {
+			yield, err = ledger.Advance(ctx, a)
 		}
-		from := number(task.From, 0)
-		to := min(from+10, s.cuts)
-		a := transfer.Advance{From: task.From, To: string(key(to)), Done: to == s.cuts}
-		for c := from; c < to; c++ {
-			a.Cuts = append(a.Cuts, transfer.Cut{From: string(key(c)), To: string(key(c + 1)), Objects: swarmObjects, Bytes: swarmObjects})
+		if errors.Is(err, transfer.ErrFenced) && !a.Done {
+			s.fenced.Add(1)
 		}
-		a.Counts.Listed = int64(to-from) * swarmObjects
-		a.Counts.BytesListed = a.Counts.Listed
-		if a.Done {
-			a.To = task.To
-		}
-		if yield, err := ledger.Advance(ctx, a); err != nil || a.Done || yield {
+		if err != nil || a.Done || yield {
 			return err
 		}
 		task.From = a.To
 	}
 }
 
-// TestSwarm has the real leader, workers and state get through millions of objects in simulated time, and tells what that takes. BRIGADE_SWARM
-// has other numbers of nodes, jobs and cuts of a thousand objects a job: make swarm.
-func TestSwarm(t *testing.T) {
-	nodes, jobs, cuts := 20, 4, 50
-	if text := os.Getenv("BRIGADE_SWARM"); text != "" {
-		if _, err := fmt.Sscan(text, &nodes, &jobs, &cuts); err != nil {
-			t.Fatalf("BRIGADE_SWARM=%q: %v", text, err)
+func (s *swarm) copy(task transfer.Task) (transfer.Advance, time.Duration) {
+	const n = swarmStretch
+	to := string(key(number(task.From, 0) + 1))
+	name := sha256.Sum256(fmt.Append(nil, task.ID, to))
+	return transfer.Advance{
+		From: task.From, To: to, Done: to == task.To, Objects: n, Bytes: n, Audit: &transfer.Segment{Name: name, Lines: n},
+		Counts: transfer.Counts{Copied: n, BytesFound: n, BytesCopied: n, BytesMoved: n},
+	}, swarmCopy/2 + time.Duration(binary.BigEndian.Uint64(name[:])%uint64(swarmCopy))
+}
+
+func (s *swarm) scan(task transfer.Task) (transfer.Advance, time.Duration) {
+	const keys = swarmCut / swarmStretch
+	from := number(task.From, 0)
+	to := min(from+10*keys, s.cuts*keys)
+	a := transfer.Advance{From: task.From, To: string(key(to)), Done: to == s.cuts*keys}
+	for c := from; c < to; c += keys {
+		a.Cuts = append(a.Cuts, transfer.Cut{From: string(key(c)), To: string(key(c + keys)), Objects: swarmCut, Bytes: swarmCut})
+	}
+	a.Counts.Listed = int64(to-from) * swarmStretch
+	a.Counts.BytesListed = a.Counts.Listed
+	if a.Done {
+		a.To = task.To
+	}
+	return a, swarmPage
+}
+
+// swarmRun is a simulated cluster, and the worst that was measured of it.
+type swarmRun struct {
+	swarm
+	log    *countedLog
+	leader *Leader
+
+	stateHeap, leaderHeap int64
+	failover              time.Duration // from the leader's death until the next one has heard every node and can give it work
+	lost                  time.Duration // work that a failover costs, in time of the whole cluster
+	fairness              float64       // Jain's index of what the jobs have copied; 1 is even
+	measuring             time.Duration // CPU time that went into weighing heaps
+}
+
+func startSwarm(t *testing.T, nodes, jobs, cuts int) *swarmRun {
+	spool, quiet := &memSpool{}, slog.New(slog.DiscardHandler)
+	s := &swarmRun{swarm: swarm{cuts: cuts}, log: &countedLog{machine: fsm.NewMachine(), leaders: make(chan bool, 1)}, fairness: 1}
+	s.leader = NewLeader(LeaderConfig{Log: s.log, Machine: s.log.machine, Spool: spool, Logger: quiet, Clock: bubbleClock{}, Node: "n0"})
+	ctx := t.Context()
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() { _ = s.leader.Run(ctx) })
+	s.elect(t)
+	for i := range nodes {
+		n := &node{spool: spool}
+		w := NewWorker(WorkerConfig{Node: fmt.Sprint("n", i), Runner: &s.swarm, Leader: s.leader, Open: n.open, Slots: swarmSlots, Clock: bubbleClock{},
+			Spool: spool, Logger: quiet})
+		running.Go(func() { _ = w.Run(ctx) })
+	}
+	for _, id := range jobNames(jobs) {
+		if res, err := s.leader.Propose(ctx, fsm.SubmitJob{ID: id, Nonce: nonceOf(id), Kind: "copy", Spec: []byte(`{"version":1}`)}); err != nil || res.Err != nil {
+			t.Fatal(err, res.Err)
 		}
 	}
+	return s
+}
+
+func (s *swarmRun) elect(t *testing.T) {
+	s.log.leaders <- true
+	if err := s.leader.Ready(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// copied returns how many objects the jobs have copied, how evenly, and whether any is still at it.
+func (s *swarmRun) copied() (sum int64, fairness float64, active bool) {
+	s.log.machine.Read(func(state *fsm.State) {
+		jobs, squares := state.Jobs(), 0.0
+		for _, job := range jobs {
+			sum += job.Counts.Copied
+			squares += float64(job.Counts.Copied) * float64(job.Counts.Copied)
+		}
+		fairness, active = float64(sum)*float64(sum)/squares/float64(len(jobs)), state.CountActive() > 0
+	})
+	return sum, fairness, active
+}
+
+// depose ends the leadership. It is weighed by what the heap loses with it, and the state by what a copy adds.
+func (s *swarmRun) depose(t *testing.T) {
+	old, err := s.leader.current(t.Context(), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.log.leaders <- false
+	after(swarmElection)
+	synctest.Wait()
+	began := cpuTime(t)
+	var snapshot bytes.Buffer
+	err = s.log.machine.Snapshot()(&snapshot)
+	with := heapInUse()
+	runtime.KeepAlive(old)
+	without, twin := heapInUse(), fsm.NewMachine()
+	if err := errors.Join(err, twin.Restore(&snapshot)); err != nil {
+		t.Fatal(err)
+	}
+	s.leaderHeap, s.stateHeap = max(s.leaderHeap, with-without), max(s.stateHeap, heapInUse()-without)
+	runtime.KeepAlive([]any{twin, &snapshot})
+	s.measuring += cpuTime(t) - began
+}
+
+// failOver replaces the leader, and measures what that costs.
+func (s *swarmRun) failOver(t *testing.T, nodes int) {
+	const step = 100 * time.Millisecond
+	began, busy := time.Now(), max(1, s.busy.Load())
+	s.depose(t)
+	s.elect(t)
+	least := s.busy.Load()
+	for s.readyNodes() < nodes && time.Since(began) < LeaseTTL {
+		after(step)
+		least = min(least, s.busy.Load())
+	}
+	s.failover = max(s.failover, time.Since(began))
+	s.lost = max(s.lost, time.Since(began)*time.Duration(busy-least)/time.Duration(busy)) // as if the worst moment had lasted throughout
+}
+
+// readyNodes counts the nodes that could be given a task of a running job.
+func (s *swarmRun) readyNodes() (ready int) {
+	var id string
+	s.log.machine.Read(func(state *fsm.State) {
+		for t := range state.Leased() {
+			id = t.Job
+			break
+		}
+	})
+	status, _ := s.leader.Status(id)
+	for _, n := range status.Nodes {
+		if n.Ready {
+			ready++
+		}
+	}
+	return ready
+}
+
+// TestSwarm has the real leader, workers and state get through millions of objects in simulated time, with a new leader after each quarter of
+// them. BRIGADE_SWARM has other numbers of nodes, jobs and millions of objects: make swarm.
+func TestSwarm(t *testing.T) {
+	nodes, jobs, millions := 10, 4, 4
+	size := os.Getenv("BRIGADE_SWARM")
+	if _, err := fmt.Sscan(size, &nodes, &jobs, &millions); size != "" && err != nil {
+		t.Fatalf("BRIGADE_SWARM=%q: %v", size, err)
+	}
 	synctest.Test(t, func(t *testing.T) {
-		log, spool, quiet := &countedLog{machine: fsm.NewMachine(), leaders: make(chan bool, 1)}, &memSpool{}, slog.New(slog.DiscardHandler)
-		leader := NewLeader(LeaderConfig{Log: log, Machine: log.machine, Spool: spool, Logger: quiet, Clock: bubbleClock{}, Node: "n0"})
-		ctx, cancel := context.WithCancel(t.Context())
-		var running sync.WaitGroup
-		running.Go(func() { _ = leader.Run(ctx) })
-		log.leaders <- true
-		if err := leader.Ready(ctx); err != nil {
-			t.Fatal(err)
-		}
-		for i := range nodes {
-			n := &node{spool: spool}
-			w := NewWorker(WorkerConfig{Node: fmt.Sprint("n", i), Runner: swarm{cuts}, Leader: leader, Open: n.open, Slots: 8, Clock: bubbleClock{},
-				Spool: spool, Logger: quiet})
-			running.Go(func() { _ = w.Run(ctx) })
-		}
-		for i := range jobs {
-			id := fmt.Sprint("job", i)
-			if res, err := leader.Propose(ctx, fsm.SubmitJob{ID: id, Nonce: nonceOf(id), Kind: "copy", Spec: []byte(`{"version":1}`)}); err != nil || res.Err != nil {
-				t.Fatal(err, res.Err)
+		began, cpu, cuts := time.Now(), cpuTime(t), max(1, millions*1e6/swarmCut/jobs)
+		s, all := startSwarm(t, nodes, jobs, cuts), int64(jobs*cuts)*swarmCut
+		for quarter := int64(1); ; after(time.Second) {
+			sum, fairness, active := s.copied()
+			if !active {
+				if sum != all {
+					t.Errorf("%d of %d objects are copied", sum, all)
+				}
+				break
+			}
+			if quarter < 4 && sum >= all*quarter/4 {
+				s.fairness = min(s.fairness, fairness)
+				s.failOver(t, nodes)
+				quarter++
 			}
 		}
-		began, cpu := time.Now(), cpuSeconds()
-		var heap uint64
-		for i := range jobs {
-			job, err := leader.Wait(ctx, fmt.Sprint("job", i), func(j *fsm.Job) bool { return j.State != fsm.Running && j.State != fsm.Pending })
-			if err != nil {
-				t.Fatal(err)
+		synctest.Wait()
+		took, logged := time.Since(began), s.log.bytes*1e6/all
+		cores := float64(cpuTime(t)-cpu-s.measuring) / float64(took)
+		t.Logf("%d nodes, %d jobs, %d objects in %v of simulated time\nheap: state %.1f MiB, scheduler %.1f MiB\nlog: %d KiB a million objects\n"+
+			"CPU: %.3f seconds a second, all workers included\nfairness: %.4f\nfailover: %v, in which %v of work is lost and %d leases",
+			nodes, jobs, all, took.Round(time.Second), float64(s.stateHeap)/(1<<20), float64(s.leaderHeap)/(1<<20), logged>>10,
+			cores, s.fairness, s.failover, s.lost.Round(time.Millisecond), s.fenced.Load())
+		for bound, broken := range map[string]bool{
+			"64 MiB of heap":                     s.stateHeap+s.leaderHeap > 64<<20,
+			"1 MiB of log for a million objects": logged > 1<<20,
+			"5 s for a failover":                 s.failover >= 5*time.Second,
+			"no lease lost":                      s.fenced.Load() > 0,
+			// These two say nothing of a run with hardly more tasks than slots, which is all start and end.
+			"a fairness of 0.95":  jobs*cuts > 4*nodes*swarmSlots && s.fairness < 0.95,
+			"a quarter of a core": jobs*cuts > 4*nodes*swarmSlots && cores > 0.25,
+		} {
+			if broken {
+				t.Errorf("out of bounds: %s", bound)
 			}
-			if want := int64(cuts) * swarmObjects; job.State != fsm.Succeeded || job.Counts.Copied != want {
-				t.Errorf("%s is %s (%s) with %d of %d objects", job.ID, job.State, job.Reason, job.Counts.Copied, want)
-			}
-			heap = max(heap, heapInUse())
 		}
-		millions, took := float64(jobs*cuts)*swarmObjects/1e6, time.Since(began)
-		perMillion := float64(log.bytes) / millions
-		t.Logf("%d nodes, %d jobs, %.1f million objects in %v of simulated time: heap %d MiB, log %.0f KiB a million objects, "+
-			"%.2f CPU seconds a second, workers included", nodes, jobs, millions, took.Round(time.Second), heap>>20, perMillion/1024,
-			(cpuSeconds()-cpu)/took.Seconds())
-		if perMillion > 1<<20 {
-			t.Errorf("%.0f bytes of log for a million objects", perMillion)
-		}
-		cancel()
-		running.Wait()
 	})
 }
 
 // heapInUse is what is reachable.
-func heapInUse() uint64 {
+func heapInUse() int64 {
 	var m runtime.MemStats
 	runtime.GC()
+	runtime.GC() // pools take two
 	runtime.ReadMemStats(&m)
-	return m.HeapAlloc
+	return int64(m.HeapAlloc)
 }
 
-// cpuSeconds is what the program's own code took of all processors so far.
-func cpuSeconds() float64 {
-	runtime.GC() // it brings the number up to date
-	sample := []metrics.Sample{{Name: "/cpu/classes/user:cpu-seconds"}}
-	metrics.Read(sample)
-	return sample[0].Value.Float64()
+// cpuTime is what the process has taken so far.
+func cpuTime(t *testing.T) time.Duration {
+	var usage syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
+		t.Fatal(err)
+	}
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

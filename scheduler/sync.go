@@ -94,6 +94,13 @@ func keyOf(job *fsm.Job, pass uint64) JobKey {
 	return JobKey{ID: job.ID, Nonce: hex.EncodeToString(job.Nonce), Incarnation: job.Incarnation, Pass: pass}
 }
 
+// runs reports whether k names the pass that a job is running. Every poll asks this of every job, so it does not allocate as keyOf does.
+func (k JobKey) runs(job *fsm.Job) bool {
+	var nonce [32]byte
+	return job != nil && job.State == fsm.Running && k.ID == job.ID && k.Pass == job.Pass && k.Incarnation == job.Incarnation &&
+		k.Nonce == string(hex.AppendEncode(nonce[:0], job.Nonce))
+}
+
 // Preflight is what one node found when it opened both sides of a job.
 type Preflight struct {
 	Job      JobKey `json:"job"`
