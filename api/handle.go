@@ -213,7 +213,9 @@ func noLeader(err error) bool {
 // tryWrite lets whoever leads now answer: this node, or another, whose response then comes back.
 func (s *Server) tryWrite(ctx context.Context, in *call, rt route) (*reply, *http.Response, error) {
 	if s.leads() {
-		s.catchUp(ctx)
+		if err := s.verifyLeadership(ctx); err != nil {
+			return nil, nil, err
+		}
 		out, err := s.do(ctx, in, rt)
 		return out, nil, err
 	}
