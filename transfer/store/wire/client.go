@@ -155,6 +155,9 @@ func (c *Client) Exchange(ctx context.Context, req *http.Request, content *Paylo
 	resp, err := c.Send(ctx, req, limit)
 	switch {
 	case content != nil:
+		if err == nil {
+			exposeError(resp)
+		}
 		return afterContent(resp, content, err)
 	case err == nil && resp.StatusCode >= 300:
 		return nil, Refused(resp), nil
@@ -177,6 +180,18 @@ func (c *Client) ExchangeRead(ctx context.Context, req *http.Request, content *P
 		resp, refused = nil, Refused(resp)
 	}
 	return resp, data, refused, err
+}
+
+// exposeError gives status 500 to an answer to a write that says 200 and has an error document in place of an ETag.
+func exposeError(resp *http.Response) {
+	if resp.StatusCode != http.StatusOK || resp.ContentLength == 0 || resp.Header.Get("Etag") != "" {
+		return
+	}
+	text := Refused(resp).Body
+	resp.Body = io.NopCloser(bytes.NewReader(text))
+	if bytes.Contains(text, []byte("<Error>")) {
+		resp.StatusCode = http.StatusInternalServerError
+	}
 }
 
 func afterContent(resp *http.Response, content *Payload, err error) (*http.Response, *Refusal, error) {
