@@ -112,6 +112,7 @@ type network struct {
 	gossip *gossip
 	id     *identities
 	twins  *twins
+	lives  sync.Map // Member by gossip name, of all processes that gossip takes for alive
 
 	address func(context.Context) (string, error) // IP that others reach this node at
 

@@ -161,6 +161,7 @@ func (n *Node) join() error {
 	n.net.run(func(ctx context.Context) { n.net.twins.watch(ctx, n.stuck) })
 	n.net.run(n.watch)
 	n.net.run(n.net.rejoin)
+	n.net.run(n.net.unshadow)
 	n.net.run(func(ctx context.Context) { b.run(ctx, n) })
 	n.net.run(newReconciler(n).run)
 	return nil

@@ -147,7 +147,7 @@ func (t *twins) call(ctx context.Context, peer string) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, twinPatience)
 	defer cancel()
-	other, err := t.ask(ctx, peer)
+	other, err := t.ask(ctx, t.net.nodeID, peer)
 	if err != nil {
 		return nil // a past life of this node, or a program of the first release
 	}
@@ -161,11 +161,11 @@ func (t *twins) call(ctx context.Context, peer string) error {
 	return nil
 }
 
-func (t *twins) ask(ctx context.Context, peer string) (other instance, err error) {
+func (t *twins) ask(ctx context.Context, nodeID, peer string) (other instance, err error) {
 	transport := &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return t.net.dialer.connectTo(ctx, t.net.nodeID, peer, callByte)
+		return t.net.dialer.connectTo(ctx, nodeID, peer, callByte)
 	}}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+t.net.nodeID+instancePath, http.NoBody)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+nodeID+instancePath, http.NoBody)
 	if err != nil {
 		return other, fmt.Errorf("ask for the instance: %w", err)
 	}

@@ -68,6 +68,11 @@ func TestCopyFoundThroughOthers(t *testing.T) {
 	if err := c.try(twin, nil); !errors.Is(err, ErrCopied) {
 		t.Fatalf("got %v", err)
 	}
+	original, other := c.nodes[0], c.nodes[1]
+	eventually(t, "the original in the copy's place again", func() bool {
+		m, _ := other.net.table.get("a")
+		return m.Alive && m.Token == original.net.twins.token
+	})
 }
 
 // TestCopyFoundLater has original and copy run, each in a part of the network that does not reach the other.

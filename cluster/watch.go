@@ -56,9 +56,11 @@ func (n *network) heard(e memberlist.NodeEvent) {
 	}
 	before, known := n.table.get(m.ID)
 	if e.Event == memberlist.NodeLeave {
+		n.lives.Delete(e.Node.Name)
 		n.table.lost(m.ID, m.Start, time.Now())
 	} else {
 		m.Alive = true
+		n.lives.Store(e.Node.Name, m)
 		n.table.put(m, time.Now())
 	}
 	after, _ := n.table.get(m.ID)
@@ -273,6 +275,7 @@ func (n *network) rejoinOnce(ctx context.Context) error {
 
 // loseAll takes nobody for alive, until they are heard of again.
 func (n *network) loseAll() {
+	n.lives.Clear()
 	for _, m := range n.table.alive() {
 		n.table.lost(m.ID, m.Start, time.Now())
 	}
