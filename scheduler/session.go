@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"bytes"
+	"fmt"
 	"iter"
 	"time"
 
@@ -16,6 +17,7 @@ type session struct {
 	news     chan struct{} // closed when its polls may have an answer
 	stirred  uint64        // what the state said of the node when its polls were last told
 	instance string        // "" until the node calls for the first time in this leadership
+	started  int64         // of that instance
 	previous string        // instance that was superseded
 	deadline time.Duration
 
@@ -75,7 +77,7 @@ func (r *leadership) admit(req *SyncRequest) (s *session, lost []fsm.TaskEpoch, 
 	if err != nil {
 		return nil, nil, err
 	}
-	s.deadline = now + LeaseTTL
+	s.started, s.deadline = req.Started, now+LeaseTTL
 	s.leaving = s.leaving || req.Stopping
 	for _, p := range req.Preflights {
 		s.preflights[p.Job] = s.heard(p, now, r.cfg.Clock.Now())
@@ -107,6 +109,9 @@ func (r *leadership) sessionOf(req *SyncRequest, now time.Duration) (*session, e
 		return s, nil
 	case s != nil && s.previous == req.Instance:
 		return nil, ErrSuperseded
+	case s != nil && req.Started != 0 && req.Started < s.started:
+		// A late call of a dead process. Should it be a new one whose clock was put back, it gets in when the lease has ended.
+		return nil, fmt.Errorf("%w for this process: a younger one speaks for its node", ErrNotLeader)
 	}
 	fresh := newSession(req.Node, req.Instance, now+LeaseTTL)
 	if s != nil {

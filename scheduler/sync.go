@@ -39,6 +39,8 @@ type SyncRequest struct {
 	Instance string `json:"instance"` // random per process
 	Term     uint64 `json:"term"`     // highest seen
 	Seq      uint64 `json:"seq,omitempty"`
+	// Started is when the instance began, in Unix nanoseconds by its node's clock. The first release does not say.
+	Started int64 `json:"started,omitempty"`
 	// Stopping: give this process no more tasks. A poll that says so and runs nothing is its last call.
 	Stopping bool `json:"stopping,omitempty"`
 

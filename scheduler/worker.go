@@ -71,6 +71,7 @@ type WorkerConfig struct {
 type Worker struct {
 	cfg      WorkerConfig
 	instance string
+	started  int64
 	deadline atomic.Int64 // monotonic nanoseconds; no write may begin after it
 	term     atomic.Uint64
 	level    atomic.Uint64 // of the state, as leaders told
@@ -100,7 +101,7 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	var random [instanceBytes]byte
 	rand.Read(random[:]) // never fails
 	w := &Worker{
-		cfg: cfg, instance: hex.EncodeToString(random[:]), tasks: map[fsm.TaskEpoch]*taskRun{},
+		cfg: cfg, instance: hex.EncodeToString(random[:]), started: cfg.Clock.Now().UnixNano(), tasks: map[fsm.TaskEpoch]*taskRun{},
 		jobs: newOpenJobs(cfg.Open, cfg.Renew), limits: &jobLimits{held: map[capID]*heldLimit{}}, ended: make(chan struct{}),
 	}
 	w.stopCtx, w.stop = context.WithCancel(context.Background())
@@ -255,7 +256,7 @@ func (w *Worker) sync(ctx context.Context, req SyncRequest) (SyncResponse, error
 	ctx, cancel := context.WithTimeout(ctx, req.Wait+syncTimeout)
 	defer cancel()
 	req.Node, req.Instance, req.Term = w.cfg.Node, w.instance, w.term.Load()
-	req.Stopping = w.stopCtx.Err() != nil
+	req.Started, req.Stopping = w.started, w.stopCtx.Err() != nil
 	sent := w.cfg.Clock.Monotonic()
 	resp, err := w.cfg.Leader.Sync(ctx, req)
 	switch {
