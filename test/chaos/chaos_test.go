@@ -97,7 +97,7 @@ func run(t *testing.T, p *plan) {
 	for sleep(working, poll) {
 		w.supervise(t)
 	}
-	for _, judge := range append(judges, w.judgeNodes) {
+	for _, judge := range append(judges, w.judgeNodes, w.judgeLog) {
 		judge(t)
 	}
 }

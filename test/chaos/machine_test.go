@@ -27,7 +27,9 @@ func cutPower(t *testing.T, nodes ...*node) {
 	}
 	for _, n := range nodes {
 		n.kill(t)
-		n.disk.losePower(t)
+		if !n.released { // the release does not sync all that it needs to start
+			n.disk.losePower(t)
+		}
 	}
 }
 

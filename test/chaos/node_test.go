@@ -29,6 +29,7 @@ type node struct {
 	name, data, log string
 	program         string
 	host            *netlab.Host
+	released        bool // it began with the released program
 	disk            *disk
 	key             string // file of the cluster key
 	peers           []*netlab.Host
@@ -281,7 +282,7 @@ func newNodes(t *testing.T, hosts []*netlab.Host, old bool) (nodes []*node) {
 	for i, h := range hosts {
 		name := fmt.Sprintf("n%d", i+1)
 		n := &node{name: name, disk: newDisk(t, filepath.Join(dir, name)), data: filepath.Join(dir, name, "data"), log: filepath.Join(dir, name+".log"),
-			program: begins, host: h, key: key, peers: hosts, door: open(t, h)}
+			program: begins, released: old, host: h, key: key, peers: hosts, door: open(t, h)}
 		nodes = append(nodes, n)
 		t.Cleanup(func() { n.close(t) })
 	}

@@ -93,7 +93,7 @@ const gap = 2500 * time.Millisecond
 // draw makes the plan of a seed.
 func draw(seed uint64, lasts time.Duration) *plan {
 	r := rand.New(rand.NewPCG(seed, 0xc4a05))
-	p := &plan{seed: seed, nodes: 3 + 2*r.IntN(2), lasts: lasts, old: r.IntN(5) == 0}
+	p := &plan{seed: seed, nodes: pick(r, 3, 3, 3, 5), lasts: lasts, old: r.IntN(5) == 0}
 	able := ofNodes
 	if p.old {
 		able = ofOld

@@ -96,22 +96,25 @@ func (s *side) renew() {
 	s.proxy.Replace(append(rules, s.usual...)...)
 }
 
-// play has everything happen that is planned, and then heals it. The plan's clock stands while a fault is being made.
+// play has the plan happen, and then heals everything. The plan's clock stands while a fault is being made, so that each lasts as long as it
+// should; a slow machine gets through fewer of them in its time.
 func (w *world) play(t *testing.T) {
-	heal := map[int]func(){}
+	heal, end := map[int]func(){}, time.Now().Add(w.lasts)
 	var now time.Duration
 	for _, m := range w.moments() {
-		if !sleep(t.Context(), m.at-now) || t.Failed() {
+		if !sleep(t.Context(), min(m.at-now, time.Until(end))) || t.Failed() {
 			t.FailNow()
 		}
-		if now = m.at; m.ends {
+		now = m.at
+		switch e := w.events[m.event]; {
+		case m.ends && heal[m.event] != nil:
 			heal[m.event]()
-			continue
+		case !m.ends && (time.Now().Before(end) || e.do == upgrade):
+			heal[m.event] = w.cause(t, m.event)
+			t.Logf("%s %v", time.Now().Format(time.TimeOnly), e)
 		}
-		heal[m.event] = w.cause(t, m.event)
-		t.Logf("%s %v", time.Now().Format(time.TimeOnly), w.events[m.event])
 	}
-	sleep(t.Context(), w.lasts-now)
+	sleep(t.Context(), time.Until(end))
 	close(w.calm)
 }
 
