@@ -16,15 +16,3 @@ func (s *Server) verifyLeadership(ctx context.Context) error {
 	s.catchUp(ctx)
 	return nil
 }
-
-// followLeader gives a follower a moment to catch up, so that whoever heard from the leader that a pass is over gets that pass's records.
-func (s *Server) followLeader(in *call) {
-	if !s.passesOn(in.Request) {
-		return
-	}
-	ctx, cancel := context.WithTimeout(in.Context(), readPatience)
-	defer cancel()
-	if err := s.catchUpWithLeader(ctx); err != nil {
-		s.cfg.Logger.Debug("answering by a state that may be behind the leader's", "reason", err)
-	}
-}

@@ -181,9 +181,6 @@ func BadToken() error {
 
 // page reads what all questions about objects begin with.
 func (s *Server) page(in *call, initial, most int) (job *fsm.Job, from string, limit int, err error) {
-	if in.URL.Query().Get("continue") == "" {
-		s.followLeader(in)
-	}
 	if job, err = s.job(in.PathValue("id")); err != nil {
 		return nil, "", 0, err
 	}
