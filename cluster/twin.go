@@ -15,8 +15,9 @@ import (
 
 const (
 	instancePath = "/cluster/instance"
-	twinPatience = 2 * time.Second // for the others to answer before a node starts to vote
-	maxSuspects  = 16              // that wait to be called
+	twinPatience = 2 * time.Second  // for the others to answer before a node starts to vote
+	homePatience = 30 * time.Second // for whoever takes connections where this node was last
+	maxSuspects  = 16               // that wait to be called
 )
 
 // ErrCopied ends a process that runs with the ID of another: two of them would give two votes for one node, and could both lead.
@@ -90,10 +91,11 @@ func (t *twins) lastHome() string {
 
 // lookFirst looks for a twin before this node may vote: where it was last, and through whoever of the others answers in time.
 func (t *twins) lookFirst(ctx context.Context) error {
+	if err := t.callHome(ctx); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, twinPatience)
 	defer cancel()
-	home := make(chan error, 1)
-	t.net.run(func(context.Context) { home <- t.call(ctx, t.lastHome()) })
 	joined := make(chan struct{})
 	t.net.run(func(life context.Context) {
 		defer close(joined)
@@ -101,13 +103,11 @@ func (t *twins) lookFirst(ctx context.Context) error {
 			t.net.log.Debug("not all nodes answer at the start", "reason", err)
 		}
 	})
-	for home != nil || joined != nil || len(t.suspects) > 0 {
+	for joined != nil || len(t.suspects) > 0 {
 		var err error
 		select {
-		case err = <-home:
-			home = nil
 		case peer := <-t.suspects:
-			err = t.call(ctx, peer)
+			err = t.call(ctx, peer, twinPatience)
 		case <-joined:
 			joined = nil
 		case <-ctx.Done():
@@ -118,6 +118,28 @@ func (t *twins) lookFirst(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// callHome comes before anybody hears of this process. Where a connection is taken it waits long for the answer: a copy that starts beside a
+// busy original takes its place at the leader, and then both end.
+func (t *twins) callHome(ctx context.Context) error {
+	home := t.lastHome()
+	if !t.elsewhere(home) {
+		return nil
+	}
+	dialing, cancel := context.WithTimeout(ctx, twinPatience)
+	defer cancel()
+	conn, err := t.net.gossip.conf.dial(dialing, "tcp", home)
+	if err != nil {
+		return nil // the node has moved
+	}
+	conn.Close()
+	return t.call(ctx, home, homePatience)
+}
+
+func (t *twins) elsewhere(peer string) bool {
+	own, _ := t.net.table.get(t.net.nodeID)
+	return peer != "" && peer != own.Peer
 }
 
 // watch goes on looking while the node runs, and ends the process if it is the one to go.
@@ -133,7 +155,7 @@ func (t *twins) watch(ctx context.Context, end func(error)) {
 		case <-tick.C:
 			peer = t.lastHome()
 		}
-		if err := t.call(ctx, peer); err != nil {
+		if err := t.call(ctx, peer, twinPatience); err != nil {
 			end(err)
 			return
 		}
@@ -141,11 +163,11 @@ func (t *twins) watch(ctx context.Context, end func(error)) {
 }
 
 // call asks whoever answers at an address with this node's ID which process it is. It fails with ErrCopied where this one has to end.
-func (t *twins) call(ctx context.Context, peer string) error {
-	if own, _ := t.net.table.get(t.net.nodeID); peer == "" || peer == own.Peer {
+func (t *twins) call(ctx context.Context, peer string, patience time.Duration) error {
+	if !t.elsewhere(peer) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, twinPatience)
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	other, err := t.ask(ctx, t.net.nodeID, peer)
 	if err != nil {

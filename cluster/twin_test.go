@@ -1,11 +1,14 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 )
 
 // copyOf prepares a node on a copy of another's data directory. The counter of starts is the original's, as a copy has it.
@@ -52,6 +55,36 @@ func TestCopyOfTheOnlyVoter(t *testing.T) {
 	c.apply("two")
 	if !original.IsLeader() {
 		t.Error("the original does not lead on")
+	}
+}
+
+// sluggish is a connection on which nothing is said before some time.
+type sluggish struct {
+	net.Conn
+	until time.Time
+}
+
+func (s sluggish) Write(p []byte) (int, error) {
+	time.Sleep(time.Until(s.until))
+	return s.Conn.Write(p)
+}
+
+func TestCopyWaitsForABusyOriginal(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t)
+	c.form("a")
+	eventually(t, "the address in the file", func() bool { _, err := os.Stat(c.nodes[0].net.membersPath()); return err == nil })
+	twin := c.copyOf(c.nodes[0])
+	dial := twin.conf.Network.Dial
+	twin.conf.Network.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return sluggish{conn, time.Now().Add(twinPatience + 100*time.Millisecond)}, nil
+	}
+	if err := c.try(twin, nil); !errors.Is(err, ErrCopied) {
+		t.Fatalf("got %v", err)
 	}
 }
 
