@@ -270,7 +270,7 @@ func (j *job) finish(ctx context.Context, since time.Time, healed bool) (d *api.
 		switch current := d.StartedAt != nil && !d.StartedAt.Before(since); {
 		case d.State == "paused": // by its operator, or because of a fault
 			_, err = c.Continue(call, j.id)
-		case current && d.NextRetryAt != nil: // or it would go on by itself while it is judged
+		case current && d.NextRetryAt != nil && slices.ContainsFunc(d.Errors, retryMends): // or it would go on by itself while it is judged
 			_, err = c.Retry(call, j.id)
 		case current && (d.State == "succeeded" || d.State == "failed"):
 			return true, nil
@@ -285,3 +285,6 @@ func (j *job) finish(ctx context.Context, since time.Time, healed bool) (d *api.
 	})
 	return d, errors.Join(err, changing)
 }
+
+// retryMends reports whether a retry can do anything about an error. A range whose source changed between each two listings needs another pass.
+func retryMends(e api.KeyError) bool { return !strings.Contains(e.Reason, "listings disagree") }
