@@ -134,7 +134,13 @@ func (t *twins) callHome(ctx context.Context) error {
 		return nil // the node has moved
 	}
 	conn.Close()
-	return t.call(ctx, home, homePatience)
+	for range homePatience / dialTimeout {
+		began := time.Now()
+		if err := t.call(ctx, home, dialTimeout); err != nil || time.Since(began) < dialTimeout {
+			return err
+		}
+	}
+	return nil
 }
 
 func (t *twins) elsewhere(peer string) bool {

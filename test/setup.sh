@@ -66,11 +66,12 @@ check_sdks() {
 # Networks of namespaces are made by root only; tests of them skip for others.
 check_network() {
   [[ $(uname -s) == Linux && $(id -u) == 0 ]] || return 0
-  command -v ip >/dev/null && command -v tc >/dev/null && command -v nft >/dev/null && return 0
-  may_install || die "ip, tc or nft is missing, which tests of networks need: install them (Debian: apt-get install iproute2 nftables), or run with APT=1"
-  echo "installing iproute2 and nftables"
+  hash ip tc nft strace mkfs.ext4 2>/dev/null && return 0
+  local packages=(iproute2 nftables strace e2fsprogs)
+  may_install || die "ip, tc, nft, strace or mkfs.ext4 is missing, which tests of networks and chaos need: install them (Debian: apt-get install ${packages[*]}), or run with APT=1"
+  echo "installing ${packages[*]}"
   apt-get update -qq >/dev/null
-  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends iproute2 nftables >/dev/null
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null
 }
 
 # Installs packages whose services Debian would start, which nobody asked for: install_idle "PACKAGE..." SERVICE...
@@ -150,7 +151,7 @@ case ${1:-} in
   node) check_node ;;
   sdks) check_sdks ;;
   test)
-    echo "make test needs: Go 1.21 or newer, a C compiler (race detector), versitygw and fake-gcs-server (servers of S3 and Cloud Storage, built here from their pinned versions), nginx, Node.js and npm (for Azurite, a server of Azure), python3 with aiosmtpd, prometheus and prometheus-alertmanager; as root also iproute2, nftables, exim4 and openssh-server"
+    echo "make test needs: Go 1.21 or newer, a C compiler (race detector), versitygw and fake-gcs-server (servers of S3 and Cloud Storage, built here from their pinned versions), nginx, Node.js and npm (for Azurite, a server of Azure), python3 with aiosmtpd, prometheus and prometheus-alertmanager; as root also iproute2, nftables, strace, e2fsprogs, exim4 and openssh-server"
     check_go
     check_compiler
     check_nginx

@@ -153,7 +153,7 @@ func entryKey(line string) (key string, counts bool, err error) {
 
 // failed reports whether a key is to be copied whatever the destination holds.
 func (c *Carried) failed(key string) bool {
-	return c != nil && c.forced.has(key) && !planted("skipped")
+	return c != nil && c.forced.has(key)
 }
 
 // since returns from when on writes at a key may not have been checked; false where all were.

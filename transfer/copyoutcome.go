@@ -61,7 +61,7 @@ func (p *pipeline) settleCopy(src *store.Object, res *Result) *settled {
 	}
 	// One that changed during every attempt is not at the destination, so it has failed, of a class of its own: it is tried again
 	// as all that failed is.
-	if res.Outcome == Failed || res.Outcome == Changed && !planted("changed") {
+	if res.Outcome == Failed || res.Outcome == Changed {
 		done := p.taskRun.fail(src, string(store.ClassOf(res.Err)), reason)
 		done.counts.BytesMoved = res.Moved
 		done.record.Attempts = res.Attempts

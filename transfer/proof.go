@@ -41,7 +41,7 @@ func (t *taskRun) compareAgain(src, dst *store.Object, class string) Verdict {
 // distrusts reports whether what the destination holds at a key proves nothing once the key failed with an error of this class.
 // Where the rule is that whatever is there stays, only what was found wrong is ours for certain.
 func (job *Job) distrusts(class string) bool {
-	return !planted("forgiven") && (job.Compare != "missing" || class == string(store.Mismatch))
+	return job.Compare != "missing" || class == string(store.Mismatch)
 }
 
 // unchecked reports whether a destination object may have been written by this job without the check that follows a write.

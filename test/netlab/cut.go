@@ -3,6 +3,7 @@
 package netlab
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -85,6 +86,10 @@ func (l *Lab) renew(t testing.TB) {
 				from = append(from, c.from.Address())
 			}
 		}
+		if slices.Sort(from); slices.Equal(from, h.unheard) {
+			continue
+		}
+		h.unheard = from
 		script := "flush set inet lab cut\n"
 		if len(from) > 0 {
 			script += "add element inet lab cut { " + strings.Join(from, ", ") + " }\n"

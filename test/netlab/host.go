@@ -26,6 +26,7 @@ type Host struct {
 	lab     *Lab
 	port    string // its interface at the switch
 	address netip.Addr
+	unheard []string // the addresses that its firewall drops
 }
 
 // firewall drops, in a host, what comes from the addresses of a set. Dropping where packets arrive is like losing them on
