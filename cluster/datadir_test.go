@@ -123,7 +123,7 @@ func TestOpenDirRemovesWhatACrashLeft(t *testing.T) {
 	for _, name := range left {
 		err = errors.Join(err, makeDir(filepath.Dir(name)), WriteFile(name, nil))
 	}
-	if err := errors.Join(err, d.Close()); err != nil {
+	if err := errors.Join(err, WriteFile(filepath.Join(d.Raft(), logName), []byte("log")), d.Close()); err != nil {
 		t.Fatal(err)
 	}
 	if d, err = OpenDir(path); err != nil {
