@@ -250,6 +250,11 @@ func (s *Server) forward(ctx context.Context, in *call) (*http.Response, error) 
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoLeader, err)
 	}
+	// A leader that has just restarted opens its peer port before its API. That 404 must not pass for "no such job".
+	if resp.StatusCode == http.StatusNotFound && resp.Header.Get("Content-Type") != problemMedia {
+		_ = resp.Body.Close()
+		return nil, fmt.Errorf("%w: it is starting", ErrNoLeader)
+	}
 	return resp, nil
 }
 
