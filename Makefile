@@ -29,7 +29,7 @@ HEAVY   := ^TestHeavy
 tool_build = go -C $(1) build -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
 
 .DEFAULT_GOAL := help
-.PHONY: help build man packages demo test quick chaos clusters limits oracle swarm planted conformance live race minio lint bench figures released tools clean go-check cross
+.PHONY: help build man packages demo test quick chaos clusters limits oracle swarm soak planted conformance live race minio lint bench figures released tools clean go-check cross
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -93,15 +93,14 @@ limits: build ## measure over three nodes how limits of bytes and requests hold,
 oracle: go-check ## play N random sequences of faults from SEED on (100, of the time of day), each pass judged by test/oracle
 	ORACLE_SEED=$(SEED) ORACLE_N=$(or $(N),100) go test -count 1 -timeout 2h -v -run TestSequences ./test/oracle/play
 
-swarm: go-check ## simulate NODES nodes (1000) with JOBS jobs (100) of CUTS thousand objects each (1000): heap, log and CPU
-	BRIGADE_SWARM="$(or $(NODES),1000) $(or $(JOBS),100) $(or $(CUTS),1000)" go test -count 1 -timeout 2h -v -run TestSwarm ./scheduler
+swarm: go-check ## simulate a year of membership, and NODES nodes (1000) with JOBS jobs (100) of MILLIONS objects in all (1000)
+	BRIGADE_SWARM="$(or $(NODES),1000) $(or $(JOBS),100) $(or $(MILLIONS),1000)" go test -count 1 -timeout 2h -v -run 'TestSwarm|TestYearOfMembership' ./scheduler ./cluster
 
-planted: go-check ## plant bugs that lose data, and let the random sequences find each within 200
-	@for bug in forgiven skipped changed; do \
-	  go build -tags planted -o bin/planted ./cmd/brigade || exit 1; \
-	  if PLANTED_BUG=$$bug BRIGADE_BIN=$(CURDIR)/bin/planted ORACLE_SEED=$(or $(SEED),1) ORACLE_N=200 go test -count 1 -timeout 1h -failfast -run TestSequences ./test/oracle/play > bin/planted.log 2>&1; \
-	  then echo "$$bug: not found"; exit 1; else echo "$$bug: found, $$(grep -ao 'seed [0-9]*:' bin/planted.log | head -1)"; fi; \
-	done
+soak: build ## have three nodes copy OBJECTS synthetic objects (10000000): resident memory and rate, tenth by tenth
+	SOAK_OBJECTS=$(or $(OBJECTS),10000000) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags figures -count 1 -v -timeout 0 -run TestSoak ./test/cluster
+
+planted: go-check $(TOOLS)/versitygw ## plant BUGS (all), as root; chaos or the random sequences have to find each within ten minutes
+	go run ./test/planted -seed $(or $(SEED),1) $(BUGS)
 
 conformance: go-check $(TOOLS)/versitygw ## run the conformance suite at every provider, and print what applies to which as a table
 	@rm -f conformance.jsonl

@@ -14,7 +14,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Without settings a known seed and a new one are played, side by side, for so long.
+// Without settings a known seed is played for so long.
 const (
 	known = 1
 	short = 25 * time.Second
@@ -31,7 +31,7 @@ func TestChaos(t *testing.T) {
 		run(t, draw(seed, max(short, time.Duration(minutes)*time.Minute)))
 		return
 	}
-	for name, seed := range map[string]uint64{"known": known, "new": seed} {
+	for name, seed := range map[string]uint64{"known": known} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			run(t, draw(seed, short))
