@@ -71,7 +71,7 @@ func (c *changes) look(state State, now time.Time) {
 	}
 	for _, id := range slices.Sorted(maps.Keys(was)) {
 		old := was[id].job
-		c.tell(JobChange{Index: index, ID: id, State: old.State, Pass: old.Pass, Removed: true})
+		c.tell(JobChange{Index: index, ID: id, State: old.ShownState(), Pass: old.Pass, Removed: true})
 	}
 	if !c.began {
 		c.began, c.kept, c.forgot, c.last = true, nil, index, index
@@ -89,7 +89,7 @@ func (c *changes) see(old *seenJob, job *fsm.Job, index uint64) {
 	c.last = index
 	if old == nil || old.job.State != job.State || old.job.Pass != job.Pass || old.job.Reason != job.Reason ||
 		!bytes.Equal(old.job.Nonce, job.Nonce) {
-		c.tell(JobChange{Index: index, ID: job.ID, State: job.State, Pass: job.Pass, Reason: job.Reason})
+		c.tell(JobChange{Index: index, ID: job.ID, State: job.ShownState(), Pass: job.Pass, Reason: job.Reason})
 	}
 }
 

@@ -34,6 +34,8 @@ type Job struct {
 	StartedAt  *time.Time `json:"started_at"`
 	FinishedAt *time.Time `json:"finished_at"`
 	NextPassAt *time.Time `json:"next_pass_at"`
+	// WaitsUntil is when the window opens that a job waits for.
+	WaitsUntil *time.Time `json:"waits_until,omitempty"`
 	// InStepSince is when the last pass began, where the destination has all that the source had then.
 	InStepSince *time.Time `json:"in_step_since,omitempty"`
 	Settled     bool       `json:"settled,omitempty"` // passes got no shorter, so that the job makes no more by itself
@@ -151,6 +153,7 @@ func NewJob(job *fsm.Job) Job {
 		Retries: job.Retries, NextRetryAt: timeOf(job.RetryAt), NextPassAt: timeOf(job.NextAt),
 		Settled: job.Settled, Clocks: clocksOf(job),
 	}
+	d.addWindow(job, time.Now())
 	if job.InStep() {
 		d.InStepSince = d.StartedAt
 	}

@@ -84,7 +84,7 @@ func (s *Server) editJob(ctx context.Context, in *call) (*reply, error) {
 }
 
 func edited(job *fsm.Job, fields []string) *reply {
-	d := &Edited{ID: job.ID, State: job.State, Pass: job.Pass, Changed: append([]string{}, fields...), Revision: revisionOf(job)}
+	d := &Edited{ID: job.ID, State: job.ShownState(), Pass: job.Pass, Changed: append([]string{}, fields...), Revision: revisionOf(job)}
 	return &reply{document: d, etag: d.Revision}
 }
 
@@ -114,7 +114,7 @@ func (c *Change) refuse(job *fsm.Job) error {
 			first = "pause it and "
 		}
 		text = append(text, fmt.Sprintf("%s cannot be changed: job %q is %s and in pass %d; add another job, or %sstart it afresh without beginning "+
-			"(ctl redo --paused), then edit it", list(c.Places, "and"), job.ID, job.State, job.Pass, first))
+			"(ctl redo --paused), then edit it", list(c.Places, "and"), job.ID, job.ShownState(), job.Pass, first))
 	}
 	if len(rest) > 0 && job.State == fsm.Running {
 		text = append(text, fmt.Sprintf("%s cannot be changed while job %q is running; pause it first (ctl pause), then edit and continue it",

@@ -238,7 +238,7 @@ func notAllowed(v verb, job *fsm.Job) error {
 		names[i] = string(state)
 	}
 	p := problemf(http.StatusConflict, CodeJobState, "not allowed in the job's state",
-		"%s is not allowed for job %q, which is %s; it is allowed for jobs that are %s", v.name, job.ID, job.State, either(names))
+		"%s is not allowed for job %q, which is %s; it is allowed for jobs that are %s", v.name, job.ID, job.ShownState(), either(names))
 	p.Allowed = v.allowed
 	return p
 }

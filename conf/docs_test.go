@@ -11,7 +11,7 @@ import (
 func TestDocsOfKeys(t *testing.T) {
 	for _, language := range []string{"", ".zh"} {
 		var examples strings.Builder
-		for _, page := range []string{"guide", "preserve", "compare", "keep"} {
+		for _, page := range []string{"guide", "preserve", "compare", "keep", "windows"} {
 			text, err := os.ReadFile("../docs/" + page + language + ".md")
 			if err != nil {
 				t.Fatal(err)

@@ -151,6 +151,9 @@ func (j *Job) Validate() error {
 	if err := j.checkSchedule(); err != nil {
 		return err
 	}
+	if err := j.checkStopAfter(); err != nil {
+		return err
+	}
 	if err := j.checkDeletes(); err != nil {
 		return err
 	}

@@ -63,7 +63,7 @@ func keys() []key {
 		reads("restore.days", func(j *Job) *int { return &j.Restore.Days }, whole[int](1, 365)),
 		{path: "restore.speed", set: setSpeed},
 		live(reads("max_failures", func(j *Job) *int64 { return &j.MaxFailures }, whole[int64](1, 1<<53))),
-	}, scheduleKeys(), deleteKeys(), overwriteKeys(), multipartKeys(), failureKeys(), []key{
+	}, scheduleKeys(), stopKeys(), deleteKeys(), overwriteKeys(), multipartKeys(), failureKeys(), []key{
 		{path: "limits"},
 		live(reads("limits.bandwidth", func(j *Job) *string { return &j.Limits.Bandwidth }, value.rates)),
 		live(reads("limits.requests", func(j *Job) *string { return &j.Limits.Requests }, value.requestRates)),

@@ -35,7 +35,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 		s.putTask(t)
 	}
 	if c.Counts.Failed > 0 && tooManyFailures(job) {
-		s.pause(job, fmt.Sprintf("%d objects failed", job.Counts.Failed), failuresClass)
+		s.pause(job, fmt.Sprintf("%d objects failed", job.Counts.Failed), failuresClass, c.At)
 		s.tellPause(job, c.At)
 	}
 	s.putJob(job)

@@ -55,6 +55,7 @@ func (s *State) editJob(c EditJob) error {
 		job.Renewed = c.At
 	}
 	job.reschedule(old)
+	s.changeStopAfter(job, old.Limits.StopAfter, c.At)
 	s.refilter(old, job)
 	if c.Scope == EditPlaces {
 		job.Places, job.Carried = nil, nil // they are of the sides that it had

@@ -150,25 +150,35 @@ func (s *State) pauseJob(c PauseJob) error {
 	if err != nil {
 		return err
 	}
-	if old.State == Paused {
+	switch {
+	case old.Suspended():
+	case old.State == Paused:
 		return nil
-	}
-	if old.State != Running && old.State != Pending && !old.Scheduled() {
+	case c.Class == WindowClass && old.State != Running, c.Class == StopAfterClass && old.StopReached(c.At) == "":
+		return nil // another command overtook the leader's decision
+	case old.State != Running && old.State != Pending && !old.Scheduled():
 		return ErrJobState
 	}
 	job := clone(old)
 	if old.Rests() {
 		job.Held, job.RetryAt = &Held{old.State, old.Reason, old.Class, old.RetryAt}, 0
 	}
-	s.pause(job, c.Reason, c.Class)
+	s.pause(job, c.Reason, c.Class, c.At)
 	s.putJob(job)
 	s.tellPause(job, c.At)
 	return nil
 }
 
 // pause stops a job and takes its tasks back; they keep what they settled.
-func (s *State) pause(job *Job, reason, class string) {
+func (s *State) pause(job *Job, reason, class string, at int64) {
+	if s.level >= 1 && job.State == Running {
+		job.IdleSince = at
+	}
 	job.State, job.Reason, job.Class = Paused, short(reason), short(class)
+	s.releaseAll(job)
+}
+
+func (s *State) releaseAll(job *Job) {
 	if of := s.byJob[job.ID]; of != nil {
 		for _, id := range append(of.leasedScans.list(), of.leased.list()...) {
 			s.release(s.tasks[id])
@@ -181,13 +191,20 @@ func (s *State) continueJob(c ContinueJob) error {
 	if err != nil {
 		return err
 	}
-	if old.State == Running || old.State == Pending || old.State == Waiting {
-		return nil
-	}
-	if old.State != Paused {
+	if old.State.Ended(false) {
 		return ErrJobState
 	}
+	if c.Window && !old.Suspended() {
+		return nil
+	}
 	job := clone(old)
+	if c.Renew || old.Class == StopAfterClass {
+		s.renewStopAfter(job, c.At)
+		s.putJob(clone(job))
+	}
+	if old.State != Paused || old.Suspended() && !c.Window {
+		return nil
+	}
 	if held := old.Held; held != nil {
 		job.State, job.Reason, job.Class, job.RetryAt, job.Held = held.State, held.Reason, held.Class, held.RetryAt, nil
 		job.rest()
@@ -198,7 +215,12 @@ func (s *State) continueJob(c ContinueJob) error {
 	if job.Pass == 0 {
 		job.State = Pending
 	}
-	job.Tolerated = job.Counts.Failed - job.Awaited()
+	if job.IdleSince != 0 {
+		job.Idle, job.IdleSince = job.Idle+max(0, c.At-job.IdleSince), 0
+	}
+	if !c.Window {
+		job.Tolerated = job.Counts.Failed - job.Awaited()
+	}
 	s.putJob(job)
 	return nil
 }
@@ -294,6 +316,9 @@ func (s *State) retryJob(c RetryJob) error {
 	job := clone(old)
 	job.State, job.Reason, job.Class, job.Finished, job.Retried = Running, "", "", 0, c.At
 	job.Retries, job.RetryAt, job.NextAt = 0, 0, 0
+	if s.level >= 1 {
+		job.Idle += max(0, c.At-old.Finished)
+	}
 	if c.Auto {
 		job.Retries = old.Retries + 1
 	} else {

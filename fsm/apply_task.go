@@ -11,7 +11,7 @@ func (s *State) assignTasks(c AssignTasks) error {
 			continue // the leader sees by the epochs which grants were taken
 		}
 		t = clone(t)
-		t.Node, t.Epoch = g.Node, s.index
+		t.Node, t.Epoch, t.Reserved = g.Node, s.index, Quota{}
 		t.Grants++
 		s.putTask(t)
 	}
@@ -55,7 +55,7 @@ func (s *State) failTask(c FailTask) error {
 		s.putTask(t)
 	}
 	if c.Pause && job.State == Running {
-		s.pause(job, c.Reason, c.Class)
+		s.pause(job, c.Reason, c.Class, c.At)
 		s.tellPause(job, c.At)
 	}
 	s.putJob(job)

@@ -70,6 +70,9 @@ type ContinueJob struct {
 	Job   string `json:"job"`
 	Nonce []byte `json:"nonce"`
 	At    int64  `json:"at"`
+
+	Window bool `json:"window,omitempty" level:"1"` // its window has opened: this ends a suspension, and no other pause
+	Renew  bool `json:"renew,omitempty" level:"1"`  // stop_after counts from here, whether or not it paused the job
 }
 
 // CancelJob ends a job for good; its tasks are dropped.

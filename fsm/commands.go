@@ -44,6 +44,7 @@ const (
 	TypeResealSetting Type = 42
 	TypeRaiseLevel    Type = 43
 	TypePlanPass      Type = 44
+	TypeReserve       Type = 47
 )
 
 // Type implements Command.
@@ -85,6 +86,7 @@ func (AckNotices) Type() Type    { return TypeAckNotices }
 func (ResealSetting) Type() Type { return TypeResealSetting }
 func (RaiseLevel) Type() Type    { return TypeRaiseLevel }
 func (PlanPass) Type() Type      { return TypePlanPass }
+func (Reserve) Type() Type       { return TypeReserve }
 
 // kind is how a command of one type is read from the log, what it does to the state, and from which level on it may be there.
 type kind struct {
@@ -130,6 +132,7 @@ var commands = map[Type]kind{
 	TypeAckNotices:    since(0, (*State).ackNotices),
 	TypeResealSetting: since(0, (*State).resealSetting),
 	TypePlanPass:      since(1, (*State).planPass),
+	TypeReserve:       since(1, (*State).reserve),
 	TypeRaiseLevel:    {level: 0, decode: decodeRaiseLevel, apply: applyAs((*State).raiseLevel)}, // every member knows it before the first one is proposed
 }
 

@@ -17,6 +17,7 @@ var (
 	ErrOutdated   = errors.New("made of a description that is not the job's any more")
 	ErrInvalid    = errors.New("invalid command")
 	ErrLevel      = errors.New("not at the level of the cluster's state")
+	ErrQuota      = errors.New("more than the job's stop_after leaves")
 
 	ErrNoToken       = errors.New("no such token")
 	ErrTokenExists   = errors.New("a token with this name exists")

@@ -144,7 +144,9 @@ func (g *generator) scheduled(j *Job) Command {
 			Delete: pick(g, []DeleteLimits{{}, {Apply: true, Max: 1000, Percent: 100}, {Apply: true, Max: 3, Percent: 100}, {Apply: true, Max: 9, Percent: 1}, {Max: 1}})}
 		return SetJobLimits{Job: j.ID, Nonce: j.Nonce, Spec: j.Spec, Limits: limits}
 	case g.chance(20):
-		return PauseJob{Job: j.ID, Nonce: j.Nonce, Reason: "r", Class: "c", At: g.stamp}
+		return PauseJob{Job: j.ID, Nonce: j.Nonce, Reason: "r", Class: pick(g, []string{"c", WindowClass, StopAfterClass}), At: g.stamp}
+	case j.Suspended():
+		return ContinueJob{Job: j.ID, Nonce: j.Nonce, Window: true, Renew: g.chance(50), At: g.stamp}
 	}
 	plan := PlanPass{Job: j.ID, Nonce: j.Nonce, Pass: j.Pass, Next: next, Now: g.chance(30), At: g.stamp}
 	if g.chance(20) {
@@ -227,6 +229,8 @@ func (g *generator) taskCommand(s *State) Command {
 		epoch += uint64(g.r.IntN(3)) - 1
 	}
 	switch n := g.r.IntN(100); {
+	case n < 3 && s.level >= 1:
+		return Reserve{Task: t.ID, Epoch: epoch, Used: t.Reserved, More: Quota{int64(n), 10}}
 	case n < 60:
 		return g.advance(s, t, epoch)
 	case n < 68:

@@ -83,6 +83,11 @@ type Job struct {
 	Past    []PastPass `json:"past,omitempty" level:"1"`    // passes before this one, the latest last; at most maxPast
 	Settled bool       `json:"settled,omitempty" level:"1"` // passes got no shorter: the schedule begins no more
 
+	Idle      int64 `json:"idle,omitempty" level:"1"`       // nanoseconds of this pass in which it did not run, up to IdleSince
+	IdleSince int64 `json:"idle_since,omitempty" level:"1"` // when it was paused while it ran
+	TimedFrom int64 `json:"timed_from,omitempty" level:"1"` // RunTime from which stop_after.duration counts
+	Reserved  Quota `json:"reserved,omitzero" level:"1"`    // what counts against stop_after.bytes and objects
+
 	Awaiting int64 `json:"awaiting,omitempty"` // since when the pass has been waiting for archived objects alone; 0 for not at all
 
 	Places *Places `json:"places,omitempty"` // what both sides are, kept over passes; nil where nothing can be said
@@ -111,6 +116,9 @@ type JobLimits struct {
 
 	Retries     *int `json:"retries,omitempty" level:"1"`       // that the leader makes by itself; nil: as it is configured
 	StopOnError bool `json:"stop_on_error,omitempty" level:"1"` // the job pauses at the first failure that no retry can help
+
+	Window    string    `json:"window,omitempty" level:"1"` // when the job may run; "" is always
+	StopAfter StopAfter `json:"stop_after,omitzero" level:"1"`
 }
 
 // ArchivedClass is the class of failures of objects that must be restored before they can be read.

@@ -41,6 +41,9 @@ func (l JobLimits) check() error {
 	if l.MaxFailures < 0 || l.MaxFailuresPercent < 0 {
 		return invalid("limits below zero")
 	}
+	if s := l.StopAfter; min(s.Bytes, s.Objects, s.Duration) < 0 || len(l.Window) > MaxWindow {
+		return invalid("stop after %v, window %q", s, short(l.Window))
+	}
 	if err := l.Schedule.check(); err != nil {
 		return err
 	}

@@ -106,7 +106,7 @@ func (s *State) tellEnd(j *Job) {
 // tellPause tells of a pause that a rule brought about.
 func (s *State) tellPause(j *Job, at int64) {
 	switch {
-	case j.State != Paused || j.Class == OperatorClass:
+	case j.State != Paused || j.Class == OperatorClass || j.Suspended():
 	case j.Class == "auth":
 		s.tell(NoticeCredential, j, at)
 	default:

@@ -25,6 +25,8 @@ type Spec struct {
 	OnError     string      `json:"on_error,omitempty" level:"1"` // stop, or "" to go on
 	Priority    int         `json:"priority,omitempty"`
 	Schedule    Schedule    `json:"schedule,omitzero" level:"1"`
+	Window      string      `json:"window,omitempty" level:"1"`
+	StopAfter   StopAfter   `json:"stop_after,omitzero" level:"1"`
 	Delete      DeleteSpec  `json:"delete,omitzero" level:"1"`
 	Update      bool        `json:"update,omitempty" level:"1"`     // what is newer at the destination stays
 	BackupDir   string      `json:"backup_dir,omitempty" level:"1"` // folder below the destination for what is overwritten

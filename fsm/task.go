@@ -37,6 +37,8 @@ type Task struct {
 	NotBefore int64  `json:"not_before,omitempty"` // Unix nanoseconds; back-off, stamped by the leader
 	Node      string `json:"node,omitempty"`       // "" while pending
 	Epoch     uint64 `json:"epoch,omitempty"`      // raft index of the assignment; 0 while pending
+
+	Reserved Quota `json:"reserved,omitzero" level:"1"` // of the job's stop_after, by the latest holder
 }
 
 // Upload is a multipart upload of one key of a task, committed before it is created at the store.

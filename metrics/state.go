@@ -75,7 +75,7 @@ func collectNotices(out output, waiting []*fsm.Notice, dropped uint64) {
 func (c *collector) collectJobs(out output, all []*fsm.Job, leads bool) {
 	counts := map[fsm.JobState]int{}
 	for _, job := range all {
-		counts[job.State]++
+		counts[job.ShownState()]++
 	}
 	for _, state := range states() {
 		out.put(&jobs, float64(counts[state]), string(state))
@@ -128,7 +128,7 @@ func urgency(j *fsm.Job) int {
 }
 
 func collectJob(out output, job *fsm.Job) {
-	out.put(&jobState, 1, job.ID, string(job.State))
+	out.put(&jobState, 1, job.ID, string(job.ShownState()))
 	out.time(&jobStarted, job.Started, job.ID)
 	out.time(&jobFinished, job.Finished, job.ID)
 	for _, o := range outcomes(job.Counts) {

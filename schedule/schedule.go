@@ -1,4 +1,4 @@
-// Package schedule says when the next pass of a job begins. Time zones are built in, for machines that have none.
+// Package schedule says when the next pass of a job begins, and at which times the job may run. Time zones are built in, for machines that have none.
 package schedule
 
 import (
@@ -98,40 +98,38 @@ func Next(s fsm.Schedule, end time.Time) time.Time {
 	if s.Cron == "" {
 		return time.Time{}
 	}
-	times := parsed.of(s)
+	times := parsed.of(s, func(s fsm.Schedule) *Times {
+		times, _ := Parse(s.Cron, s.Zone) // nil for what cannot be read
+		return times
+	})
 	if times == nil {
 		return time.Time{}
 	}
 	return times.After(end)
 }
 
-// memory keeps lines that were read: the leader asks for each of them all the time, and reading a time zone takes a while.
-type memory struct {
+// memory keeps what was parsed: the leader asks all the time, and reading a time zone takes a while.
+type memory[K comparable, V any] struct {
 	mu    sync.Mutex
-	times map[fsm.Schedule]*Times // nil for what cannot be read
+	known map[K]V
 }
 
 // maxParsed bounds the memory, which begins anew then.
 const maxParsed = 1000
 
-var parsed memory
+var parsed memory[fsm.Schedule, *Times]
 
-func (m *memory) of(s fsm.Schedule) *Times {
+func (m *memory[K, V]) of(key K, parse func(K) V) V {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	times, known := m.times[s]
-	if known {
-		return times
+	if v, ok := m.known[key]; ok {
+		return v
 	}
-	if m.times == nil || len(m.times) >= maxParsed {
-		m.times = map[fsm.Schedule]*Times{}
+	if m.known == nil || len(m.known) >= maxParsed {
+		m.known = map[K]V{}
 	}
-	times, err := Parse(s.Cron, s.Zone)
-	if err != nil {
-		times = nil
-	}
-	m.times[s] = times
-	return times
+	m.known[key] = parse(key)
+	return m.known[key]
 }
 
 // Believable reports whether a plan may stand as it is now. One that lies further ahead than the schedule ever does was made by a clock that

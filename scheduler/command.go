@@ -108,6 +108,8 @@ func tasksOf(cmd fsm.Command) (tasks []fsm.TaskEpoch, ok bool) {
 		return one(c.Task, c.Epoch)
 	case fsm.ShareParts:
 		return one(c.Task, c.Epoch)
+	case fsm.Reserve:
+		return one(c.Task, c.Epoch)
 	case fsm.ReleaseTasks:
 		return c.Tasks, true
 	}

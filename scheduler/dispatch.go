@@ -236,6 +236,9 @@ func (r *leadership) jobView(b *board, state *fsm.State, job *fsm.Job, free int,
 		rests := t.NotBefore > now && t.NotBefore-now <= int64(maxBackoff)
 		return !rests && !lingering[t.ID]
 	}
+	if r.stopping(job) {
+		return j
+	}
 	for t := range state.PendingScans(job.ID) {
 		if len(j.scans) > free {
 			break

@@ -56,6 +56,7 @@ func errorCodes() []errorCode {
 		{"level", fsm.ErrLevel},
 		{"canceled", context.Canceled},
 		{"deadline", context.DeadlineExceeded},
+		{"quota", fsm.ErrQuota},
 	}
 }
 

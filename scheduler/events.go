@@ -58,7 +58,13 @@ func (r *leadership) logJob(cmd fsm.Command) {
 	switch c := cmd.(type) {
 	case fsm.StartPass:
 		r.cfg.Logger.Info("pass started", "job", c.Job, "pass", c.Pass)
+	case fsm.ContinueJob:
+		r.cfg.Logger.Info("job goes on: its window is open", "job", c.Job)
 	case fsm.PauseJob:
+		if c.Class == fsm.WindowClass {
+			r.cfg.Logger.Info("job waits for its window", "job", c.Job)
+			return
+		}
 		r.cfg.Logger.Warn("job paused", "job", c.Job, "class", c.Class, "reason", c.Reason)
 	case fsm.RetryJob:
 		r.cfg.Logger.Info("what failed of the job is tried again", "job", c.Job)

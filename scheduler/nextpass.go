@@ -43,7 +43,7 @@ func countedFrom(job *fsm.Job, end int64) int64 {
 
 // passDue reports whether it is time for the next pass of a job that rests.
 func (r *leadership) passDue(job *fsm.Job) bool {
-	return job.Rests() && job.NextAt != 0 && job.NextAt <= r.cfg.Clock.Now().UnixNano()
+	return job.Rests() && job.NextAt != 0 && job.NextAt <= r.cfg.Clock.Now().UnixNano() && r.inWindow(job)
 }
 
 // tellDue lets the waiting polls know of a pass that became due: no change of the state does. The caller holds mu.
@@ -62,7 +62,7 @@ const outagePatience = time.Hour
 
 // outwaits reports whether a pass that is due waits for what keeps it from beginning.
 func (r *leadership) outwaits(job *fsm.Job, failed *Preflight) bool {
-	return r.passDue(job) && passes(failed.Class) && r.cfg.Clock.Now().UnixNano()-job.NextAt < int64(outagePatience)
+	return r.passDue(job) && passes(failed.Class) && r.cfg.Clock.Now().Sub(schedule.WindowOf(job).Opens(time.Unix(0, job.NextAt))) < outagePatience
 }
 
 // planCommand says when the next pass of a job begins, where nobody has said so or by a clock that was wrong.

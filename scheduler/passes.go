@@ -111,6 +111,9 @@ func (r *leadership) jobCommands() (cmds []fsm.Command, jobs []string) {
 		for _, job := range inTurn(r.active(state)) {
 			key, ok := r.activeKey(job)
 			plan := r.planCommand(job)
+			if plan == nil {
+				plan = r.resumeCommand(job)
+			}
 			if !ok && plan == nil && !r.retryDue(state, job) {
 				continue
 			}
@@ -177,6 +180,9 @@ func inTurn(jobs []*fsm.Job) []*fsm.Job {
 
 // jobCommand is what is due for one job, nil for nothing.
 func (r *leadership) jobCommand(state *fsm.State, job *fsm.Job, key JobKey) fsm.Command {
+	if job.State == fsm.Running && job.Unfinished > 0 && r.stopping(job) {
+		return r.stopCommand(state, job)
+	}
 	stamp := r.cfg.Clock.Now().UnixNano()
 	if job.State == fsm.Running && job.Unfinished == 0 {
 		return r.finish(state, job, stamp)

@@ -62,7 +62,7 @@ func (r *leadership) retryDue(state *fsm.State, job *fsm.Job) bool {
 	if job.Awaited() > 0 {
 		most = max(most, archivedDelay(r.archivedEvery(state), job.Retries))
 	}
-	return job.State == fsm.Failed && job.RetryAt != 0 && (left <= 0 || left > most)
+	return job.State == fsm.Failed && job.RetryAt != 0 && (left <= 0 || left > most) && r.inWindow(job)
 }
 
 // retryCommand retries a job, if that is due.
@@ -76,7 +76,7 @@ func (r *leadership) retryCommand(state *fsm.State, job *fsm.Job) fsm.Command {
 // starts tells whether a command makes one more job run.
 func starts(cmd fsm.Command) bool {
 	switch cmd.(type) {
-	case fsm.StartPass, fsm.RetryJob:
+	case fsm.StartPass, fsm.RetryJob, fsm.ContinueJob:
 		return true
 	}
 	return false

@@ -13,7 +13,7 @@ type Status struct {
 	ListingDone bool // Counts.Listed is the total; before, a lower bound
 	Tasks       TaskNumbers
 	Rate        Rate           // over the last 10 s; since the pass started, where this leader has not seen enough yet
-	Overall     Rate           // since the pass started
+	Overall     Rate           // over the time in which the pass ran
 	ETA         *time.Duration // nil while it cannot be told
 	Bandwidth   int64          // bytes a second that the job may take now, over all nodes; 0 for no limit
 	Requests    int64          // the same for requests
@@ -76,11 +76,7 @@ func (l *Leader) addRates(r *leadership, st *Status) {
 	if st.Job.Started == 0 {
 		return
 	}
-	end := st.Job.Finished
-	if end == 0 {
-		end = l.cfg.Clock.Now().UnixNano()
-	}
-	overall := time.Duration(end - st.Job.Started)
+	overall := st.Job.RunTime(l.cfg.Clock.Now().UnixNano())
 	st.Overall = rateOf(fsm.Counts{}, st.Counts, overall)
 	if st.Job.State != fsm.Running {
 		return

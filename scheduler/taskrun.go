@@ -37,6 +37,7 @@ type taskRun struct {
 	limits *taskLimits // set before the task runs
 
 	shares sharedUploads
+	quota  reservation
 
 	mu       sync.Mutex
 	from     []byte // lower bound as the leader last confirmed it
@@ -150,6 +151,11 @@ func (t *taskRun) Pace(ctx context.Context, endpoint string) error {
 
 // Advance implements transfer.Ledger.
 func (t *taskRun) Advance(ctx context.Context, a transfer.Advance) (yield bool, err error) {
+	if a.Done {
+		if err := t.returnQuota(ctx); err != nil {
+			return false, err
+		}
+	}
 	cmd := advanceFrom(t.held, a)
 	if t.w.level.Load() < 1 {
 		cmd.Newest = 0
@@ -301,6 +307,7 @@ func (w *Worker) finish(ctx context.Context, t *taskRun, err error) {
 	t.mu.Lock()
 	done := t.done
 	t.mu.Unlock()
+	w.logEnd(t, t.returnQuota(ctx))
 	var cmd fsm.Command
 	var jobErr *transfer.JobError
 	switch {

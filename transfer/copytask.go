@@ -29,6 +29,7 @@ type item struct {
 	prepaid  *prepaidLease // what was paid for its bytes; nil where nothing limits the job
 	entrance *entrance     // where it has its place among those in flight
 	slotless bool          // its slot of the node was given back
+	turn     *turn         // nil where the job has no quota
 }
 
 // key is the key that the item is about.
@@ -67,6 +68,7 @@ type pipeline struct {
 	split   *splitter
 	// uploads of large objects, whose parts go to others where there are no keys left to hand out.
 	uploads *uploads
+	quota   *turnstile
 
 	mu    sync.Mutex
 	queue []*slot // dispatched, not yet taken by the settler; in order
@@ -100,6 +102,7 @@ func (t *taskRun) newPipeline(lines bool, split *splitter) *pipeline {
 	}
 	t.job.keepPermissions()
 	t.job.keepOwners()
+	p.quota = newTurnstile(t.lease)
 	p.uploads = t.newUploads()
 	split.instead = p.uploads.handOut
 	return p
@@ -207,6 +210,7 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 			return err
 		}
 		p.enqueue(s)
+		s.item.turn = p.quota.next()
 		p.workers.Add(1)
 		select {
 		case idle <- s:
@@ -229,6 +233,8 @@ func (p *pipeline) awaitRoom(ctx context.Context) error {
 			err = p.split.take(ctx, found)
 		case <-p.lease.Stopping():
 			return ErrStopped // no room may come before an object ends that takes hours
+		case <-p.quota.closed():
+			return ErrStopped
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		}
@@ -317,6 +323,7 @@ func (p *pipeline) workOn(ctx context.Context, first *slot, more <-chan *slot) {
 func (p *pipeline) work(ctx context.Context, s *slot) {
 	defer p.workers.Done()
 	began := time.Now()
+	defer s.item.turn.pass()
 	var done *settled
 	err := store.Safely(func() (err error) {
 		done, err = p.settleItem(s.item.entrance.within(ctx), &s.item)
@@ -602,6 +609,9 @@ func (p *pipeline) settleWork(ctx context.Context, it *item) (*settled, error) {
 		if err := p.prepayInSlot(ctx, it); err != nil {
 			return nil, err
 		}
+	}
+	if err := it.turn.admit(ctx, it.size()); err != nil {
+		return nil, err
 	}
 	return p.copyItem(ctx, it)
 }

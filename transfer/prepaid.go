@@ -124,6 +124,10 @@ func (p *pipeline) prepay(ctx context.Context, it *item) error {
 
 // prepayInSlot pays for an item that holds a slot already. It gives the slot back meanwhile; when it fails the slot is gone.
 func (p *pipeline) prepayInSlot(ctx context.Context, it *item) error {
+	// Admission comes first: those behind in the line hold slots, and would keep this one from getting its own back.
+	if err := it.turn.admit(ctx, it.size()); err != nil {
+		return err
+	}
 	if it.prepaid == nil {
 		return nil
 	}

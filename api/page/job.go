@@ -146,7 +146,7 @@ func holds(j *api.Job) (all []hold) {
 	for _, o := range j.Outages {
 		all = append(all, hold{"No answer from", cmp.Or(o.Endpoint, o.Side), o.Reason})
 	}
-	if j.State == fsm.Paused || j.State == fsm.Failed || j.State == fsm.Canceled {
+	if j.State == fsm.Paused || j.State == fsm.Failed || j.State == fsm.Canceled || j.WaitsUntil != nil {
 		all = append(all, hold{"The job stands still", "", j.Reason})
 	}
 	if j.State != fsm.Running {

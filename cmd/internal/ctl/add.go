@@ -107,6 +107,7 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 	cmd.Flags().StringVar(&own.bandwidth, "bandwidth", "", "bytes a second that the job may take over all nodes (10M)")
 	cmd.Flags().StringVar(&own.every, "every", "", "look for what is new or changed again and again, so long after the end of each pass (24h)")
 	own.keep.Register(cmd)
+	own.stops.Register(cmd)
 	cmd.Flags().StringArrayVar(&set, "set", nil, "any key of a job file, as key=value; may be repeated")
 	term.CompleteFlag(cmd, "set", job.CompleteJobKeys)
 	return cmd
@@ -116,6 +117,7 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 type ownFlags struct {
 	since, bandwidth, every string
 	keep                    job.KeepFlags
+	stops                   job.StopFlags
 }
 
 // assign gives a job what the command line says of it. A flag of its own wins over --set.
@@ -134,6 +136,9 @@ func assign(j *conf.Job, set []string, own ownFlags) error {
 		if err := j.SetFlag(s.flag, s.key, s.value); err != nil {
 			return err
 		}
+	}
+	if err := own.stops.Apply(j); err != nil {
+		return err
 	}
 	return own.keep.Apply(j)
 }

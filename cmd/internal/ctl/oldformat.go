@@ -148,7 +148,7 @@ func ossimportState(j *api.Job) string {
 
 // halted reports whether trouble paused a job, and not a person.
 func halted(j *api.Job) bool {
-	return j.State == fsm.Paused && j.Class != "" && j.Class != fsm.OperatorClass
+	return j.State == fsm.Paused && j.Class != "" && j.Class != fsm.OperatorClass && j.Class != fsm.StopAfterClass
 }
 
 // osstransferLine is the line that `ts.py status` prints of a job, in the time zone of now.

@@ -226,6 +226,8 @@ func standstills(jobs []api.Job) (lines []string) {
 		switch j := &jobs[i]; {
 		case len(j.Outages) > 0:
 			lines = append(lines, j.ID+" waits: "+waitsFor(j))
+		case j.WaitsUntil != nil:
+			lines = append(lines, j.ID+" waits: "+term.Printable(j.Reason))
 		case j.State == fsm.Paused && j.Reason != "":
 			lines = append(lines, j.ID+" is paused: "+term.Printable(j.Reason))
 		case j.Settled && j.State != fsm.Running:

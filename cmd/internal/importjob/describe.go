@@ -82,6 +82,9 @@ func applyFlags(job *conf.Job, f *importFlags) error {
 			return err
 		}
 	}
+	if err := f.stops.Apply(job); err != nil {
+		return err
+	}
 	return f.keep.Apply(job)
 }
 

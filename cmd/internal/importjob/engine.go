@@ -243,7 +243,7 @@ func (e *engine) tally(id string) tally {
 		t.outages = st.Outages
 	}
 	if j := e.job(id); j != nil {
-		t.compare = j.Type == "verify"
+		t.compare, t.suspended = j.Type == "verify", j.Suspended()
 	}
 	return t
 }

@@ -36,6 +36,9 @@ func (a *app) follow(ctx context.Context, f *importFlags, args []string) error {
 		if code == term.CodeInterrupted || code == term.CodeMisuse || code == term.CodeRefused && pass == 1 || ctx.Err() != nil || came() {
 			return err
 		}
+		if now.ended != nil && now.ended.Class == fsm.StopAfterClass {
+			return err // going on is for a person to decide
+		}
 		if now.isSettled(time.Now()) {
 			a.saySettled(&now)
 			return err

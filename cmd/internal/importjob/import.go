@@ -23,6 +23,7 @@ type importFlags struct {
 	memory, stateDir                          string
 	dryRun, restart, yes, quiet               bool
 	keep                                      job.KeepFlags
+	stops                                     job.StopFlags
 	bandwidth                                 string
 	sinceBack                                 bool // since was given as a time back from now
 	patience                                  time.Duration
@@ -129,6 +130,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	fs.StringVar(&f.compare, "compare", "", "what counts as already there: default, always, missing, size, mtime, etag, checksum")
 	fs.StringVar(&f.verify, "verify", "", "how arrival is proven: none, size, checksum (default); with --type verify also headers, sample:1%, reread")
 	f.keep.Register(cmd)
+	f.stops.Register(cmd)
 	fs.Var(&filled{&f.bandwidth}, "bandwidth", "bytes a second at most (10M), or a timetable (\"08:00,10M 19:00,off\")")
 	fs.IntVar(&f.concurrency, "concurrency", 64, "store requests in flight at most")
 	fs.StringArrayVar(&f.set, "set", nil, "any key of a job file, as key=value; may be repeated")

@@ -41,6 +41,8 @@ type tally struct {
 	written int64      // bytes sent in this run, those of objects in flight too
 	limit   int64      // bytes a second that the job may take now; 0 for no limit
 	outages []scheduler.Outage
+
+	suspended bool // it waits for its window
 }
 
 // view is one moment of a run, ready to be shown.
@@ -93,6 +95,10 @@ func (s *sampler) view(now time.Time, t tally) view {
 		limit: t.limit, waits: job.OutageText(t.outages),
 	}
 	v.bytes = min(c.BytesFound+inFlight, v.totalBytes)
+	if t.suspended {
+		v.waits, s.history = "outside its window", nil // the pace is measured anew afterwards
+		return v
+	}
 	done := scheduler.Work{Objects: v.objects, Bytes: v.bytes}
 	s.remember(sample{now, t.written, done})
 	first := s.since(now, rateWindow)
@@ -247,7 +253,12 @@ func (a *app) showProgress(ctx context.Context, s *sampler, now func() tally) {
 	for {
 		select {
 		case t := <-ticks.C:
-			if _, err := fmt.Fprintln(a.Err, s.view(t, now()).String()); err != nil {
+			current := now()
+			v := s.view(t, current)
+			if current.suspended {
+				continue // it was said until when
+			}
+			if _, err := fmt.Fprintln(a.Err, v.String()); err != nil {
 				return
 			}
 		case <-ctx.Done():

@@ -165,12 +165,9 @@ func (im *importer) begin(ctx context.Context) error {
 		}
 	}
 	switch act {
-	case resume:
+	case resume, unpause:
 		im.sayResuming(job)
-		return nil
-	case unpause:
-		im.sayResuming(job)
-		return term.RefusedOr(im.engine.propose(ctx, fsm.ContinueJob{Job: job.ID, Nonce: job.Nonce}))
+		return term.RefusedOr(im.goOn(ctx, job))
 	case resubmit:
 		im.doubt(job)
 		if err := im.engine.propose(ctx, fsm.RemoveJob{Job: job.ID, Nonce: job.Nonce}); err != nil {
@@ -183,7 +180,7 @@ func (im *importer) begin(ctx context.Context) error {
 		}
 	}
 	_, err = im.engine.leader.RequestPass(ctx, im.want.ID)
-	if now := im.engine.job(im.want.ID); errors.Is(err, fsm.ErrJobState) && now != nil && now.State == fsm.Running {
+	if now := im.engine.job(im.want.ID); errors.Is(err, fsm.ErrJobState) && now != nil && (now.State == fsm.Running || now.State == fsm.Paused && now.Pass > 0) {
 		err = nil // the leader was quicker: it starts what is pending by itself
 	}
 	if err != nil {
@@ -191,6 +188,19 @@ func (im *importer) begin(ctx context.Context) error {
 	}
 	im.began = true
 	return nil
+}
+
+// goOn continues an unfinished job. stop_after counts for each run, though the leader may have paused the job just now by the count of the last.
+func (im *importer) goOn(ctx context.Context, j *fsm.Job) error {
+	renew := im.want.StopAfter != fsm.StopAfter{} || j.Limits.StopAfter != fsm.StopAfter{}
+	if j.State != fsm.Paused && !renew {
+		return nil
+	}
+	err := im.engine.propose(ctx, fsm.ContinueJob{Job: j.ID, Nonce: j.Nonce, Renew: renew})
+	if errors.Is(err, fsm.ErrJobState) {
+		return nil // nothing was left to do, and the pass has ended
+	}
+	return err
 }
 
 // newLimits gives a job that goes on the limits that are wanted now: they are no part of what it does.
@@ -353,7 +363,7 @@ func (im *importer) passes() error {
 
 // standsStill tells whether nothing more will happen to a job by itself.
 func standsStill(job *fsm.Job) bool {
-	switch job.State {
+	switch job.ShownState() {
 	case fsm.Succeeded, fsm.Paused, fsm.Canceled:
 		return true
 	case fsm.Failed:
@@ -383,12 +393,18 @@ func (im *importer) wait(before fsm.Counts) (*fsm.Job, error) {
 			cancel(err)
 		}
 	})
-	told := int64(0)
+	told, suspended := int64(0), int64(0)
 	j, err := im.engine.leader.Wait(ctx, im.want.ID, func(job *fsm.Job) bool {
 		if job.State == fsm.Failed && job.RetryAt != told {
 			told = job.RetryAt
 			if told != 0 {
 				im.say("%s: %s", job.ID, term.Printable(job.Reason))
+			}
+		}
+		if job.Suspended() && job.IdleSince != suspended {
+			suspended = job.IdleSince
+			if why := api.NewJob(job).Reason; why != "" {
+				im.say("%s waits: %s", job.ID, why)
 			}
 		}
 		return standsStill(job)

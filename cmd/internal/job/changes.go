@@ -98,6 +98,7 @@ func CompareSpecs(before, now fsm.Spec) []Difference {
 		now.Preserve.StorageClass = ""
 	}
 	now.Limits, now.Notify, now.Retries, now.OnError = before.Limits, before.Notify, before.Retries, before.OnError
+	now.Window, now.StopAfter = before.Window, before.StopAfter
 	return Differences(before, now)
 }
 

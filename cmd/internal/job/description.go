@@ -26,6 +26,7 @@ type Description struct {
 	Task        fsm.TaskSpec        `json:"task"`
 	Preserve    preserveDescription `json:"preserve"`
 	Schedule    scheduleDescription `json:"schedule,omitzero"`
+	StopAfter   stopDescription     `json:"stop_after,omitzero"`
 
 	fsm.Spec
 
@@ -76,7 +77,7 @@ func Describe(spec fsm.Spec) Description {
 			Include: conf.WithoutFolders(spec.Filter.Include), Exclude: conf.WithoutFolders(spec.Filter.Exclude),
 			MinSize: spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom,
 		},
-		Preserve: describePreserve(spec.Preserve), Schedule: describeSchedule(spec.Schedule), List: ListReference(spec.List),
+		Preserve: describePreserve(spec.Preserve), Schedule: describeSchedule(spec.Schedule), StopAfter: describeStop(spec.StopAfter), List: ListReference(spec.List),
 	}
 	if d.Delete.Trash != "" {
 		d.Delete.Mode = cmp.Or(d.Delete.Mode, conf.DeleteOff)

@@ -84,6 +84,8 @@ func (r *Report) headline() string {
 	switch {
 	case r.Job.Pass == 0:
 		return "the first pass has not begun"
+	case r.Job.WaitsUntil != nil:
+		return pass + " is " + term.Printable(r.Job.Reason)
 	case r.Job.State == fsm.Running || r.Job.State == fsm.Pending:
 		return pass + " is running, " + term.Count(c.Found, "object is", "objects are") + " settled"
 	case r.Job.State == fsm.Paused:

@@ -77,6 +77,7 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 	}
 	limits.Retries, limits.StopOnError = spec.Retries, spec.OnError == conf.OnErrorStop
 	limits.AwaitArchived, limits.Schedule = spec.Archived == "restore", spec.Schedule
+	limits.Window, limits.StopAfter = spec.Window, spec.StopAfter
 	if spec.Delete.Mode == conf.DeleteApply {
 		percent, _ := conf.ParseShare(spec.Delete.MaxShare) // it was read without an error when the job was described; 0 deletes nothing
 		limits.Delete = fsm.DeleteLimits{Apply: true, Max: spec.Delete.Max, Percent: percent}
@@ -92,6 +93,7 @@ func ChangeLimits(job *fsm.Job, want fsm.Spec) (cmd fsm.SetJobLimits, changes bo
 	spec, err := DecodeSpec(job)
 	before := spec
 	spec.Limits, spec.Retries, spec.OnError = want.Limits, want.Retries, want.OnError
+	spec.Window, spec.StopAfter = want.Window, want.StopAfter
 	if err != nil || reflect.DeepEqual(spec, before) {
 		return cmd, false, err
 	}

@@ -1,0 +1,34 @@
+package ctl_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func TestWindowAndStopAfter(t *testing.T) {
+	n := treetest.StartNode(t)
+	opens := time.Now().UTC().AddDate(0, 0, 3).Truncate(24 * time.Hour)
+	n.Run(term.CodeDone, "ctl", "add", n.JobFile("a", "stop_after: {objects: 3, bytes: 1GB, duration: 8h}"), "--window", opens.Format("Mon UTC"))
+	n.Eventually("the job waits", func() bool { d := n.Status("a"); return d.Pass == 1 && d.State == fsm.Pending })
+	if d := n.Status("a"); d.WaitsUntil == nil || !d.WaitsUntil.Equal(opens) || d.Objects.Found != 0 {
+		t.Errorf("outside the window: %+v", d)
+	}
+	if out, _ := n.Run(term.CodeDone, "ctl", "status"); !strings.Contains(out, "a waits: outside its window until "+opens.Format("Mon 2006-01-02")) {
+		t.Error(out)
+	}
+	n.Run(term.CodeDone, "ctl", "edit", "a", "--set", "window=off")
+	n.Reaches("a", fsm.Paused)
+	n.Run(term.CodeDone, "ctl", "retry") // a bound is no trouble to be tried again
+	if d := n.Status("a"); d.Objects.Copied != 3 || d.Reason != "it has reached stop_after.objects (3)" {
+		t.Errorf("at the bound: %+v", d)
+	}
+	n.Run(term.CodeDone, "ctl", "edit", "a", "--set", "stop_after.objects=off")
+	n.Run(term.CodeDone, "ctl", "continue", "a")
+	n.Reaches("a", fsm.Succeeded)
+	n.CheckCopied()
+}

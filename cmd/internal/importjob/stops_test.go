@@ -1,0 +1,71 @@
+package importjob_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// TestStopAfter: each run copies four objects of nine bytes, and reports exactly those.
+func TestStopAfter(t *testing.T) {
+	keys, list := "", filepath.Join(t.TempDir(), "keys")
+	for i := range 10 {
+		keys += fmt.Sprintf("d/%d\n", i)
+	}
+	treetest.Rewrite(t, list, keys)
+	for name, flags := range map[string][]string{
+		"objects": {"--stop-after", "objects=4"},
+		"bytes":   {"--set", "stop_after.bytes=28"},
+		"list":    {"--stop-after", "objects=4", "--set", "filter.keys_from=" + list, "--bandwidth", "1M", "--concurrency", "2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := treetest.NewBench(t)
+			args := append([]string{"import", b.Src, b.Dst}, flags...)
+			for _, want := range []int{4, 8} {
+				d := b.Document(term.CodeRefused, args...)
+				there, _ := os.ReadDir(filepath.Join(b.Dst, "d"))
+				if d.Class != fsm.StopAfterClass || d.Objects.Copied != int64(want) || len(there) != want {
+					t.Fatalf("%d files, want %d: %+v", len(there), want, d)
+				}
+			}
+			b.Document(term.CodeDone, args...)
+			b.CheckCopied()
+			b.Document(term.CodeDone, append(args, "--stop-after", "objects=1")...) // what is skipped does not count
+		})
+	}
+}
+
+func TestImportWaitsForItsWindow(t *testing.T) {
+	b := treetest.NewBench(t)
+	day := time.Now().UTC().AddDate(0, 0, 3)
+	go func() {
+		said := "waits: outside its window until " + day.Format("Mon 2006-01-02") + " 00:00 UTC"
+		for t.Context().Err() == nil && !strings.Contains(b.Stderr.String(), said) {
+			time.Sleep(5 * time.Millisecond)
+		}
+		b.Signals <- os.Interrupt
+	}()
+	b.Run(term.CodeInterrupted, "import", b.Src, b.Dst, "--window", day.Format("Mon UTC"))
+	if d := b.Document(term.CodeDone, "import", b.Src, b.Dst); d.Pass != 1 || d.Objects.Copied != 10 || d.Objects.Recovered != 0 {
+		t.Errorf("without the window: %+v", d)
+	}
+}
+
+func TestStopsRefused(t *testing.T) {
+	b := treetest.NewBench(t)
+	for flags, want := range map[string]string{
+		"--window=": "has no value", "--window=22:00-06:00": "time zone", "--stop-after=10m": "what is counted", "--stop-after=byte=1": `"bytes"`,
+		"--stop-after=objects=0": "or off", "--stop-after=duration=8": "8h", "--type=verify --stop-after=bytes=1": "copies nothing",
+	} {
+		if _, said := b.Run(term.CodeMisuse, append([]string{"import", b.Src, b.Dst}, strings.Fields(flags)...)...); !strings.Contains(said, want) {
+			t.Errorf("%s: %s", flags, said)
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package conf
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/schedule"
+)
+
+// stopKeys say when a job runs, and when it has done enough.
+func stopKeys() []key {
+	return []key{
+		live(reads("window", func(j *Job) *string { return &j.Window }, orOff(value.window))),
+		{path: "stop_after"},
+		live(reads("stop_after.bytes", func(j *Job) *int64 { return &j.StopAfter.Bytes }, orOff(sizeFrom(1)))),
+		live(reads("stop_after.objects", func(j *Job) *int64 { return &j.StopAfter.Objects }, orOff(whole[int64](1, 1<<53)))),
+		live(reads("stop_after.duration", func(j *Job) *int64 { return &j.StopAfter.Duration }, orOff(value.runTime))),
+	}
+}
+
+// orOff reads the word off as the zero value.
+func orOff[T any](read func(value) (T, *problem)) func(value) (T, *problem) {
+	return func(v value) (got T, bad *problem) {
+		if v.kind == scalar && strings.EqualFold(v.text, "off") {
+			return got, nil
+		}
+		if got, bad = read(v); bad != nil {
+			bad.allowed += "; or off"
+		}
+		return got, bad
+	}
+}
+
+func (v value) window() (string, *problem) {
+	const allowed = `days or hours and a time zone, such as "22:00-06:00 UTC" or "Mon-Fri 22:00-06:00; Sat,Sun Asia/Shanghai"`
+	text, bad := v.scalar(allowed)
+	if bad != nil {
+		return "", bad
+	}
+	if _, err := schedule.ParseWindow(text); err != nil {
+		return "", &problem{err.Error(), allowed}
+	}
+	return strings.Join(strings.Fields(text), " "), nil
+}
+
+func (v value) runTime() (int64, *problem) {
+	const allowed = "a time such as 90m, 8h or 7d, from 1s to 366d"
+	text, bad := v.scalar(allowed)
+	if bad != nil {
+		return 0, bad
+	}
+	d, ok := ParseInterval(text)
+	if !ok || d < time.Second || d > maxEvery {
+		return 0, &problem{fmt.Sprintf("%.100q is no time to run for", text), allowed}
+	}
+	return int64(d), nil
+}
+
+// checkStopAfter refuses bounds that a job would never reach.
+func (j *Job) checkStopAfter() error {
+	if j.Type == "copy" || !j.StopAfter.Metered() {
+		return nil
+	}
+	key := "stop_after.bytes"
+	if j.StopAfter.Bytes == 0 {
+		key = "stop_after.objects"
+	}
+	return j.Fail(key, "counts what is copied, and a job of type "+j.Type+" copies nothing", "stop_after.duration, or off")
+}
+
+// StopAfterText gives the size and the duration of stop_after as a job file has them; "" for no bound.
+func StopAfterText(s fsm.StopAfter) (bytes, duration string) {
+	if s.Bytes > 0 {
+		bytes = SizeText(s.Bytes)
+	}
+	if s.Duration > 0 {
+		duration = intervalText(time.Duration(s.Duration))
+	}
+	return bytes, duration
+}

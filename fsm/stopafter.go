@@ -1,0 +1,124 @@
+package fsm
+
+import (
+	"cmp"
+	"time"
+)
+
+// StopAfterClass is the class of a pause that stop_after caused.
+const StopAfterClass = "stop_after"
+
+// StopAfter bounds what a job does before it pauses. A zero field is no bound.
+type StopAfter struct {
+	Bytes    int64 `json:"bytes,omitempty" level:"1"`
+	Objects  int64 `json:"objects,omitempty" level:"1"`
+	Duration int64 `json:"duration,omitempty" level:"1"` // nanoseconds of Job.RunTime
+}
+
+// Metered reports whether tasks have to reserve what they copy.
+func (s StopAfter) Metered() bool { return s.Bytes > 0 || s.Objects > 0 }
+
+// reachedBy names the bound that q has reached, "" for none.
+func (s StopAfter) reachedBy(q Quota) string {
+	switch {
+	case s.Objects > 0 && q.Objects >= s.Objects:
+		return "objects"
+	case s.Bytes > 0 && q.Bytes >= s.Bytes:
+		return "bytes"
+	}
+	return ""
+}
+
+func (s StopAfter) covers(q Quota) bool {
+	return (s.Objects == 0 || q.Objects <= s.Objects) && (s.Bytes == 0 || q.Bytes <= s.Bytes)
+}
+
+// Quota is an amount of copying.
+type Quota struct {
+	Objects int64 `json:"o,omitempty" level:"1"`
+	Bytes   int64 `json:"b,omitempty" level:"1"`
+}
+
+// Add returns the sum of both.
+func (q Quota) Add(d Quota) Quota { return Quota{q.Objects + d.Objects, q.Bytes + d.Bytes} }
+
+func (q Quota) sub(d Quota) Quota { return Quota{q.Objects - d.Objects, q.Bytes - d.Bytes} }
+
+// Covers reports whether q is at least d, in objects and in bytes.
+func (q Quota) Covers(d Quota) bool { return q.Objects >= d.Objects && q.Bytes >= d.Bytes }
+
+// Reserve sets how much of a job's stop_after one holding of a task has: Used is what it began to copy, More what it wants on top. Being
+// a total, it may be repeated, and without More it returns what was not used. Several objects must fit. A single one is granted as long as
+// no bound is reached, or an object larger than the bound would never be copied.
+type Reserve struct {
+	Task  uint64 `json:"task,omitempty" level:"1"`
+	Epoch uint64 `json:"epoch,omitempty" level:"1"`
+	Used  Quota  `json:"used,omitzero" level:"1"`
+	More  Quota  `json:"more,omitzero" level:"1"`
+}
+
+func (s *State) reserve(c Reserve) error {
+	t, err := s.held(c.Task, c.Epoch)
+	if err != nil {
+		return err
+	}
+	if !c.Used.Covers(Quota{}) || !t.Reserved.Covers(c.Used) || !c.More.Covers(Quota{}) || !(Quota{maxCount, maxCount}).Covers(c.More) {
+		return invalid("reservation of %v after %v of %v", c.More, c.Used, t.Reserved)
+	}
+	job, total := clone(s.jobs[t.Job]), c.Used.Add(c.More)
+	taken, bounds := job.Reserved.sub(t.Reserved).Add(c.Used), job.Limits.StopAfter
+	switch {
+	case t.Reserved.Covers(total):
+	case bounds.reachedBy(taken) != "", c.More.Objects != 1 && !bounds.covers(taken.Add(c.More)):
+		return ErrQuota
+	}
+	t = clone(t)
+	t.Reserved, job.Reserved = total, taken.Add(c.More)
+	s.putTask(t)
+	s.putJob(job)
+	return nil
+}
+
+// RunTime is how long the current pass has been running, without pauses and waits for retries.
+func (j *Job) RunTime(now int64) time.Duration {
+	if j.Started == 0 {
+		return 0
+	}
+	return time.Duration(max(0, cmp.Or(j.IdleSince, j.Finished, now)-j.Started-j.Idle))
+}
+
+// OutOfTime reports whether the job has run for stop_after.duration.
+func (j *Job) OutOfTime(now int64) bool {
+	limit := j.Limits.StopAfter.Duration
+	return limit > 0 && int64(j.RunTime(now))-j.TimedFrom >= limit
+}
+
+// StopReached names the key of stop_after that the job has reached, "" for none. Tasks that still run may return quota.
+func (j *Job) StopReached(now int64) string {
+	if j.OutOfTime(now) {
+		return "duration"
+	}
+	return j.Limits.StopAfter.reachedBy(j.Reserved)
+}
+
+// renewStopAfter starts all counts of stop_after again.
+func (s *State) renewStopAfter(job *Job, now int64) {
+	job.Reserved, job.TimedFrom = Quota{}, int64(job.RunTime(now))
+	s.releaseAll(job)
+}
+
+// changeStopAfter has a bound that an edit added count from now. Running tasks are taken back: they may be reserving nothing.
+func (s *State) changeStopAfter(job *Job, before StopAfter, now int64) {
+	after := job.Limits.StopAfter
+	if before.Duration == 0 && after.Duration > 0 {
+		job.TimedFrom = int64(job.RunTime(now))
+	}
+	if before.Objects == 0 && after.Objects > 0 {
+		job.Reserved.Objects = 0
+		s.releaseAll(job)
+	}
+	if before.Bytes == 0 && after.Bytes > 0 {
+		job.Reserved.Bytes = 0
+		s.releaseAll(job)
+	}
+}

@@ -1,0 +1,184 @@
+package schedule
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+const (
+	minutesOfDay  = 24 * 60
+	minutesOfWeek = 7 * minutesOfDay
+)
+
+// Window is the times of the week at which a job may run. It follows the wall clock of its zone: an hour that daylight saving time skips is
+// not made up for, and one that it repeats is open twice. A nil Window is always open.
+type Window struct {
+	spans []span
+	zone  *time.Location
+}
+
+// span is a stretch of the week in minutes, counted from Sunday 00:00. It may reach into the next week.
+type span struct{ from, length int }
+
+var (
+	dashes = regexp.MustCompile(`\s*(?:[-–—－~～]|\.\.)\s*`)
+	hours  = regexp.MustCompile(`^(\d\d?):([0-5]\d)-(\d\d?):([0-5]\d)$`)
+	signs  = strings.NewReplacer(",", " ", "，", " ", "、", " ", "；", ";", "：", ":")
+)
+
+// ParseWindow reads rules that are separated by semicolons, and then a time zone: "Mon-Fri 22:00-06:00; Sat,Sun Asia/Shanghai". A rule has
+// days, hours or both. Hours that pass midnight belong to the day on which they begin.
+func ParseWindow(text string) (*Window, error) {
+	if len(text) > fsm.MaxWindow {
+		return nil, fmt.Errorf("is longer than %d bytes", fsm.MaxWindow)
+	}
+	words := strings.Fields(text)
+	if len(words) == 0 {
+		return nil, errors.New("is empty")
+	}
+	last := len(words) - 1
+	zone, err := load(words[last])
+	if err != nil {
+		return nil, fmt.Errorf("ends with %.100q and not with a time zone", words[last])
+	}
+	w := &Window{zone: zone}
+	rules := dashes.ReplaceAllString(signs.Replace(strings.Join(words[:last], " ")), "-")
+	for rule := range strings.SplitSeq(rules, ";") {
+		spans, err := parseRule(rule)
+		if err != nil {
+			return nil, err
+		}
+		w.spans = append(w.spans, spans...)
+	}
+	if len(w.spans) == 0 {
+		return nil, errors.New("names neither days nor hours")
+	}
+	return w, nil
+}
+
+func parseRule(rule string) (spans []span, err error) {
+	var days []int
+	var times []span
+	for _, word := range strings.Fields(rule) {
+		if word[0] >= '0' && word[0] <= '9' {
+			s, err := parseHours(word)
+			if err != nil {
+				return nil, err
+			}
+			times = append(times, s)
+			continue
+		}
+		named, err := parseDays(word)
+		if err != nil {
+			return nil, err
+		}
+		if times != nil {
+			return nil, fmt.Errorf("%.100q follows hours: days come first, and a semicolon begins another rule", word)
+		}
+		days = append(days, named...)
+	}
+	switch {
+	case days == nil:
+		days = []int{0, 1, 2, 3, 4, 5, 6}
+	case times == nil:
+		times = []span{{0, minutesOfDay}}
+	}
+	for _, day := range days {
+		for _, s := range times {
+			spans = append(spans, span{day*minutesOfDay + s.from, s.length})
+		}
+	}
+	return spans, nil
+}
+
+func parseHours(word string) (span, error) {
+	m := hours.FindStringSubmatch(word)
+	if m == nil {
+		return span{}, fmt.Errorf("%.100q is not a range of hours such as 22:00-06:00", word)
+	}
+	var n [4]int
+	for i := range n {
+		n[i], _ = strconv.Atoi(m[i+1]) // one or two digits
+	}
+	from, to := n[0]*60+n[1], n[2]*60+n[3]
+	switch {
+	case from >= minutesOfDay || to > minutesOfDay:
+		return span{}, fmt.Errorf("%q has a time that no day has", word)
+	case from == to:
+		return span{}, fmt.Errorf("%q ends when it begins; a whole day is 00:00-24:00", word)
+	case to < from:
+		to += minutesOfDay
+	}
+	return span{from, to - from}, nil
+}
+
+// parseDays reads Mon, or a range such as Fri-Mon.
+func parseDays(word string) ([]int, error) {
+	from, to, isRange := strings.Cut(word, "-")
+	if !isRange {
+		to = from
+	}
+	day, last := weekday(from), weekday(to)
+	if day < 0 || last < 0 {
+		return nil, fmt.Errorf("%.100q is not a day such as Sat, or a range such as Mon-Fri", word)
+	}
+	days := []int{last}
+	for ; day != last; day = (day + 1) % 7 {
+		days = append(days, day)
+	}
+	return days, nil
+}
+
+func weekday(name string) int {
+	for day := range 7 {
+		if full := time.Weekday(day).String(); strings.EqualFold(name, full) || strings.EqualFold(name, full[:3]) {
+			return day
+		}
+	}
+	return -1
+}
+
+var windows memory[string, *Window]
+
+// WindowOf returns the window of a job, nil if it has none. One that this program cannot read never opens.
+func WindowOf(job *fsm.Job) *Window {
+	if job.Limits.Window == "" {
+		return nil
+	}
+	return windows.of(job.Limits.Window, func(text string) *Window {
+		if w, err := ParseWindow(text); err == nil {
+			return w
+		}
+		return &Window{zone: time.UTC}
+	})
+}
+
+// Open reports whether a job may run at a time.
+func (w *Window) Open(at time.Time) bool {
+	if w == nil {
+		return true
+	}
+	at = at.In(w.zone)
+	hour, minute, _ := at.Clock()
+	minute += int(at.Weekday())*minutesOfDay + hour*60
+	return slices.ContainsFunc(w.spans, func(s span) bool { return (minute-s.from+minutesOfWeek)%minutesOfWeek < s.length })
+}
+
+// Opens returns the first time from at on at which the window is open; the zero time for never. A later time is in the window's zone.
+func (w *Window) Opens(at time.Time) time.Time {
+	// Stepping needs no rules for clocks that jump. A jump may swallow the only opening of a week.
+	for range 3 * minutesOfWeek {
+		if w.Open(at) {
+			return at
+		}
+		at = at.Truncate(time.Minute).Add(time.Minute).In(w.zone)
+	}
+	return time.Time{}
+}

@@ -1,0 +1,129 @@
+package scheduler
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
+)
+
+// Time in a bubble begins at midnight, UTC.
+var midnight = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
+
+func (r *rig) submitWithin(limits fsm.JobLimits) {
+	r.must(fsm.RaiseLevel{Level: 1})
+	r.must(fsm.SubmitJob{ID: "a", Nonce: nonceOf("a"), Kind: "copy", Spec: []byte(`{}`), Limits: limits, At: time.Now().UnixNano()})
+}
+
+func (r *rig) goOn() { r.must(fsm.ContinueJob{Job: "a", Nonce: nonceOf("a"), At: time.Now().UnixNano()}) }
+
+func (r *rig) pausesTold() (n int) {
+	r.leader.cfg.Machine.Read(func(s *fsm.State) {
+		for _, notice := range s.Notices() {
+			if notice.Kind == fsm.NoticeJobPaused {
+				n++
+			}
+		}
+	})
+	return n
+}
+
+// TestWindow: nothing is written outside it, whoever leads, and it does not end an operator's pause.
+func TestWindow(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		e := &engine{keys: 80, pause: time.Second}
+		until := func(seconds time.Duration) { after(time.Until(midnight.Add(seconds * time.Second))) }
+		r.submitWithin(fsm.JobLimits{Window: "00:01-00:02, 00:03-00:04, 00:05-01:00 UTC"})
+		n := r.node("n", 1, e.on("n"))
+		until(30)
+		r.goOn()
+		n.end(t)
+		r.stop()
+		r.start()
+		defer r.node("n", 1, e.on("n")).end(t)
+		until(125)
+		first, _ := r.leader.Status("a")
+		if !first.Job.Suspended() || first.Counts.Copied == 0 {
+			t.Fatalf("after the first opening: %+v", first.Job)
+		}
+		r.must(fsm.PauseJob{Job: "a", Nonce: nonceOf("a"), Class: fsm.OperatorClass, At: time.Now().UnixNano()})
+		until(270)
+		if st, _ := r.leader.Status("a"); st.Overall != first.Overall || st.Job.ShownState() != fsm.Paused {
+			t.Errorf("the mean rate went from %v to %v in a pause; %+v", first.Overall, st.Overall, st.Job)
+		}
+		r.goOn()
+		until(400)
+		r.eventually("done", func() bool { return allDone(r) })
+		r.checkSums(80, "a")
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		for _, w := range e.writes {
+			if s := w.at.Sub(midnight).Seconds(); s < 60 || s > 122 && s < 300 {
+				t.Errorf("a write at second %v", s)
+			}
+		}
+		if len(e.writes) != 80 || r.pausesTold() != 0 {
+			t.Errorf("%d writes, %d notices", len(e.writes), r.pausesTold())
+		}
+	})
+}
+
+func TestScheduleWaitsForTheWindow(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		p := r.puppet("n", 1)
+		r.submitWithin(fsm.JobLimits{Window: "00:00-00:01, 00:05-00:06 UTC", Schedule: fsm.Schedule{Every: int64(2 * time.Minute)}})
+		r.passes(p, 1)
+		if began := r.passes(p, 2).Sub(midnight); began.Truncate(time.Minute) != 5*time.Minute {
+			t.Errorf("the second pass began after %v", began)
+		}
+	})
+}
+
+// TestStopAfterDuration with a task that does not listen.
+func TestStopAfterDuration(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		r.submitWithin(fsm.JobLimits{StopAfter: fsm.StopAfter{Duration: int64(10 * time.Second)}})
+		defer r.node("n", 1, runFunc(func(ctx context.Context, _ *transfer.Job, _ transfer.Task, _ transfer.Lease, _ transfer.Ledger) error {
+			<-ctx.Done()
+			return ctx.Err()
+		})).end(t)
+		for round := 1; round <= 2; round++ {
+			began := time.Now()
+			r.eventually("paused", func() bool { return r.job("a").Class == fsm.StopAfterClass })
+			if took := time.Since(began); took.Truncate(time.Second) != 10*time.Second+stopGrace || r.pausesTold() != round {
+				t.Errorf("round %d: paused after %v, %d notices", round, took, r.pausesTold())
+			}
+			after(time.Minute)
+			r.goOn()
+		}
+	})
+}
+
+// TestStopAfterQuota over three nodes. Objects have 10 bytes.
+func TestStopAfterQuota(t *testing.T) {
+	for _, bounds := range []fsm.StopAfter{{Objects: 37}, {Bytes: 361}, {Objects: 50, Bytes: 370}} {
+		bubble(t, func(t *testing.T, r *rig) {
+			e := &engine{keys: 100, pause: 100 * time.Millisecond, move: func(ctx context.Context, _ string, lease transfer.Lease) error {
+				return lease.(transfer.QuotaLease).Admit(ctx, 10)
+			}}
+			r.submitWithin(fsm.JobLimits{StopAfter: bounds})
+			for _, name := range []string{"n", "m", "o"} {
+				defer r.node(name, 2, e.on(name)).end(t)
+			}
+			r.eventually("copying", func() bool { return r.job("a").Counts.Copied > 5 })
+			r.log.leaders <- true // a new leadership, which remembers nothing
+			for round := 1; round <= 2; round++ {
+				r.eventually("paused", func() bool { return r.job("a").Class == fsm.StopAfterClass })
+				if got := r.job("a").Counts.Copied; got != int64(37*round) || r.pausesTold() != round {
+					t.Errorf("%+v, round %d: %d copied, %d notices", bounds, round, got, r.pausesTold())
+				}
+				r.goOn()
+			}
+			r.eventually("done", func() bool { return allDone(r) })
+			r.checkSums(100, "a")
+			e.check(t, "a")
+		})
+	}
+}

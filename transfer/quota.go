@@ -1,0 +1,82 @@
+package transfer
+
+import "context"
+
+// QuotaLease is a Lease of a task whose job may copy only so much.
+type QuotaLease interface {
+	Lease
+	// Metered reports whether objects have to be admitted.
+	Metered() bool
+	// Admit counts an object that is about to be copied, or returns ErrStopped. Calls do not overlap.
+	Admit(ctx context.Context, size int64) error
+}
+
+// turnstile admits the objects of a task in the order of their keys, though it is found out concurrently which of them need copying. A task
+// settles keys in order, so an object that was admitted behind a refused one would be copied and not reported. A nil turnstile admits all.
+type turnstile struct {
+	lease QuotaLease
+	last  chan struct{} // the latest turn's; only the dispatcher uses it
+	shut  chan struct{} // closed at the first refusal
+	err   error         // that refusal; guarded by the turns
+}
+
+// turn is one object's place in the line.
+type turn struct {
+	at     *turnstile
+	before <-chan struct{}
+	over   chan struct{} // nil once it is closed
+}
+
+func newTurnstile(lease Lease) *turnstile {
+	l, ok := lease.(QuotaLease)
+	if !ok || !l.Metered() {
+		return nil
+	}
+	s := &turnstile{lease: l, last: make(chan struct{}), shut: make(chan struct{})}
+	close(s.last)
+	return s
+}
+
+// closed returns a channel that is closed when nothing more is admitted.
+func (s *turnstile) closed() <-chan struct{} {
+	if s == nil {
+		return nil
+	}
+	return s.shut
+}
+
+// next returns the next turn, which must be ended by admit or pass.
+func (s *turnstile) next() *turn {
+	if s == nil {
+		return nil
+	}
+	t := &turn{at: s, before: s.last, over: make(chan struct{})}
+	s.last = t.over
+	return t
+}
+
+// admit waits for the turn and asks for the object. Once it has succeeded it does nothing.
+func (t *turn) admit(ctx context.Context, size int64) error {
+	if t == nil || t.over == nil {
+		return nil
+	}
+	<-t.before
+	defer t.pass()
+	s := t.at
+	if s.err == nil {
+		if s.err = s.lease.Admit(ctx, size); s.err != nil {
+			close(s.shut)
+		}
+	}
+	return s.err
+}
+
+// pass lets the next object have its turn.
+func (t *turn) pass() {
+	if t == nil || t.over == nil {
+		return
+	}
+	<-t.before
+	close(t.over)
+	t.over = nil
+}
