@@ -22,6 +22,8 @@ type Status struct {
 	Moved                   int64      // bytes and pages of running tasks so far; it changes while something happens
 	Outages                 []Outage   // what the job waits for; nil where this node does not lead
 	Nodes                   []Standing // of a job that is to be worked on, by node; nil where this node does not lead
+
+	inFlight int64 // bytes that have moved of objects that are not done
 }
 
 // TaskNumbers count the tasks of a pass.
@@ -53,7 +55,7 @@ func (l *Leader) Status(id string) (Status, bool) {
 		if r != nil {
 			st.Counts = st.Counts.Add(r.live(state, id))
 			st.Nodes = r.standings(state, st.Job)
-			st.Moved = r.moved(state, id)
+			st.Moved, st.inFlight = r.moved(state, id), r.inFlight(state, id)
 			st.Outages = r.outagesOf(st.Job)
 		}
 		counts := state.TaskCounts(id)
@@ -71,6 +73,18 @@ func (l *Leader) Status(id string) (Status, bool) {
 	return st, true
 }
 
+// inFlight sums what a job's tasks have copied of objects that are not done. Listings are left out: they count pages.
+func (r *leadership) inFlight(state *fsm.State, job string) (sum int64) {
+	for _, s := range r.sessions {
+		for id, h := range s.running {
+			if t := state.Task(id); t != nil && t.Job == job && t.Epoch == h.Epoch && t.Kind != fsm.ScanTask && t.Kind != fsm.RelistTask {
+				sum += h.InFlight
+			}
+		}
+	}
+	return sum
+}
+
 // addRates derives rates and the ETA.
 func (l *Leader) addRates(r *leadership, st *Status) {
 	if st.Job.Started == 0 {
@@ -82,19 +96,19 @@ func (l *Leader) addRates(r *leadership, st *Status) {
 		return
 	}
 	st.Rate = st.Overall
-	first, span, flow := fsm.Counts{}, overall, int64(0)
+	first, span, flow := fsm.Counts{}, overall, st.Counts.BytesMoved+st.inFlight
 	if r != nil {
 		w, now := r.jobs.of(st.Job.ID).window, l.cfg.Clock.Monotonic()
 		if w != nil && w.pass == st.Job.Pass && len(w.samples) > 0 && now-w.samples[0].at >= rateLeast && overall > rateSpan {
 			first, span = w.samples[0].counts, now-w.samples[0].at
 			st.Rate, flow = rateOf(first, st.Counts, span), w.flow-w.samples[0].flow
-			if st.Job.Type == "copy" { // the bytes of a large object are counted when all of it has arrived
-				st.Rate.Bytes = max(st.Rate.Bytes, perSecond(flow, span))
-			}
 		}
 	}
+	if st.Job.Type == "copy" { // the bytes of a large object are counted when all of it has arrived
+		st.Rate.Bytes = max(st.Rate.Bytes, perSecond(flow, span))
+	}
 	if st.ListingDone && len(st.Outages) == 0 {
-		st.ETA = eta(first, st.Counts, flow, span, overall)
+		st.ETA = eta(first, st.Counts, flow, st.inFlight, span)
 	}
 }
 
@@ -109,15 +123,13 @@ func rateOf(from, to fsm.Counts, span time.Duration) Rate {
 	}
 }
 
-// eta is how long the rest takes at the recent pace, and where that stands still, at the pace since the start. Bytes of large objects are counted
-// late, and bytes that need no copying never flow: whichever is more says how fast it goes.
-func eta(first, now fsm.Counts, flow int64, span, overall time.Duration) *time.Duration {
-	rest := Work{Objects: now.Listed - now.Found(), Bytes: now.BytesListed - now.BytesFound}
-	left, ok := TimeLeft(rest, Work{now.Found() - first.Found(), max(now.BytesFound-first.BytesFound, now.BytesMoved-first.BytesMoved, flow)}, span)
-	if !ok {
-		left, ok = TimeLeft(rest, Work{now.Found(), max(now.BytesFound, now.BytesMoved)}, overall)
-	}
-	if !ok {
+// eta is how long the rest takes at the recent pace; nil where nothing moves. Bytes of large objects are counted late, and bytes that need
+// no copying never flow: whichever is more says how fast it goes.
+func eta(first, now fsm.Counts, flow, inFlight int64, span time.Duration) *time.Duration {
+	rest := Work{Objects: now.Listed - now.Found(), Bytes: now.BytesListed - now.BytesFound - inFlight}
+	done := Work{now.Found() - first.Found(), max(now.BytesFound-first.BytesFound, now.BytesMoved-first.BytesMoved, flow)}
+	left, ok := TimeLeft(rest, done, span)
+	if !ok || done.units() == 0 {
 		return nil
 	}
 	return &left

@@ -98,9 +98,9 @@ func TestRateOfOneLargeObject(t *testing.T) {
 func TestETA(t *testing.T) {
 	const mb = 1_000_000
 	for name, test := range map[string]struct {
-		first, now fsm.Counts
-		flow       int64
-		want       time.Duration // about; -1: nobody can tell
+		first, now     fsm.Counts
+		flow, inFlight int64
+		want           time.Duration // about; -1: nobody can tell
 	}{
 		"nothing known": {now: fsm.Counts{Listed: 5, BytesListed: 50}, want: -1},
 		"done":          {now: fsm.Counts{Listed: 5, Copied: 5, BytesListed: 50, BytesFound: 50}, want: 0},
@@ -116,12 +116,16 @@ func TestETA(t *testing.T) {
 		"nothing but one large object": {
 			now: fsm.Counts{Listed: 1, BytesListed: 500 * mb}, flow: 100 * mb, want: 50 * time.Second,
 		},
-		"a pace that stands still falls back on the whole": {
-			first: fsm.Counts{Copied: 10}, now: fsm.Counts{Listed: 20, Copied: 10}, want: 100 * time.Second,
+		"most of a large object has arrived": {
+			now: fsm.Counts{Listed: 1, BytesListed: 500 * mb}, flow: 100 * mb, inFlight: 400 * mb, want: 10 * time.Second,
+		},
+		"all is counted, and the pass does not end": {first: fsm.Counts{Copied: 10}, now: fsm.Counts{Listed: 10, Copied: 10}, want: -1},
+		"nothing moves": {
+			first: fsm.Counts{Copied: 10}, now: fsm.Counts{Listed: 20, Copied: 10}, want: -1,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := eta(test.first, test.now, test.flow, 10*time.Second, 100*time.Second)
+			got := eta(test.first, test.now, test.flow, test.inFlight, 10*time.Second)
 			if known := got != nil; known != (test.want >= 0) || known && (*got-test.want).Abs() > test.want/50 {
 				t.Errorf("%v, want about %v", got, test.want)
 			}

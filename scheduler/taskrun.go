@@ -43,6 +43,7 @@ type taskRun struct {
 	from     []byte // lower bound as the leader last confirmed it
 	line     int64
 	progress fsm.Counts // since then
+	landed   int64      // the part of copied that belongs to objects that are done
 	done     bool       // an Advance with Done was confirmed
 }
 
@@ -62,9 +63,12 @@ func (t *taskRun) holding() Holding {
 	defer t.mu.Unlock()
 	return Holding{
 		Task: t.held.Task, Epoch: t.held.Epoch, From: t.from, Line: t.line, Progress: t.progress,
-		Moved: t.moved.Load(), Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
+		Moved: t.moved.Load(), InFlight: t.copied() - t.landed, Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
 	}
 }
+
+// copied is about how many bytes the task has copied: each is moved twice, read and written.
+func (t *taskRun) copied() int64 { return t.moved.Load() / 2 }
 
 // lose ends the task: it is someone else's now, or may be.
 func (t *taskRun) lose() {
@@ -219,6 +223,7 @@ func (t *taskRun) Split(ctx context.Context, at string, atLine int64) error {
 func (t *taskRun) Progress(c transfer.Counts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.landed = min(t.copied(), t.landed+max(0, c.BytesFound-t.progress.BytesFound))
 	t.progress = c
 }
 
