@@ -88,6 +88,7 @@ func TestTypedCases(t *testing.T) {
 	}{
 		{"job", typedJobs, []string{"import", "INPUT", "--yes"}},
 		{"keys", typedLists, []string{"import", "SRC", "dst", "--yes", "--set", "filter.keys_from=INPUT"}},
+		{"verify", map[string]typedCase{"CSV without header": typedLists["CSV without header"]}, []string{"import", "--type", "verify", "SRC", "dst", "--set", "filter.keys_from=INPUT"}},
 		{"URLs", typedURLs, []string{"import", "urllist:INPUT", "dst", "--yes"}},
 	} {
 		for name, c := range group.cases {

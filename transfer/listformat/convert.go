@@ -182,6 +182,9 @@ func columnsOf(comma rune, at map[string]int, order []string) converter {
 				first = false
 				return "# " + strings.Join(order, ", "), nil
 			}
+			if strings.Trim(strings.Join(cells, ""), blanks) == "" {
+				return "", nil // an empty row of a spreadsheet
+			}
 			out := make([]string, len(order))
 			for i, column := range order {
 				j, has := at[column]
@@ -197,9 +200,6 @@ func columnsOf(comma rune, at map[string]int, order []string) converter {
 				}
 			}
 			if out[0] == "" {
-				if strings.Join(cells, "") == "" {
-					return "", nil // an empty row of a spreadsheet
-				}
 				return "", fmt.Errorf("has nothing in the column %s", order[0])
 			}
 			return strings.TrimRight(strings.Join(out, "\t"), "\t"), nil

@@ -133,7 +133,7 @@ func sampleOf(head []byte, whole bool) sample {
 		if number == 1 && strings.TrimSpace(line) == "# keys" {
 			return sample{}
 		}
-		if line == "" || line[0] == '#' || strings.HasPrefix(line, `\b64:`) || !utf8.ValidString(line) {
+		if strings.Trim(line, blanks) == "" || line[0] == '#' || strings.HasPrefix(line, `\b64:`) || !utf8.ValidString(line) {
 			continue
 		}
 		s.lines, s.numbers = append(s.lines, line), append(s.numbers, number)

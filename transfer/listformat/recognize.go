@@ -41,7 +41,7 @@ var document = regexp.MustCompile(`^(\[$|\[ *[{"]|\{$|\{ *"|<\?xml |<ListBucketR
 // failedRow is a line of osstransfer's lists of what failed: key, size, reason.
 var failedRow = regexp.MustCompile(`^[^\t]+\t\d+\t[^\t]*$`)
 
-var urlRows = regexp.MustCompile(`^https?://[^\t,]+,[^\t]*,\d+$`)
+var urlRows = regexp.MustCompile(`^https?://([^\t,]+,[^\t]*,|[^\t;]+;[^\t]*;)\d+$`)
 
 // recognize finds out what a list is: nil for one that is taken as it stands.
 func recognize(s sample) (converter, error) {
@@ -96,7 +96,7 @@ func lateHeader(lines []string) int {
 // checkURLs refuses lists of URLs whose columns are not where they should be.
 func checkURLs(s sample) error {
 	if s.all(urlRows.MatchString) {
-		return s.refuse(`the list looks like columns with commas between them; wanted: URL, KEY, SIZE, MD5 with a TAB between them`)
+		return s.refuse(`the list looks like columns with commas between them, or semicolons; wanted: URL, KEY, SIZE, MD5 with a TAB between them`)
 	}
 	size := func(line string) bool {
 		cols := strings.Split(line, "\t")
