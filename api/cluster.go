@@ -39,6 +39,9 @@ type Self struct {
 
 func (s *Server) listMachines(ctx context.Context, _ *call) (*reply, error) {
 	d := &Machines{Leader: s.cfg.Members.Leader(), Nodes: s.cfg.Members.Machines(ctx)}
+	if m, ok := s.cfg.Members.(interface{ KeptOut() []string }); ok {
+		d.KeptOut = m.KeptOut()
+	}
 	s.cfg.State.Read(func(state *fsm.State) {
 		for i := range d.Nodes {
 			n := &d.Nodes[i]

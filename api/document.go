@@ -238,6 +238,8 @@ type ErrorList struct {
 type Machines struct {
 	Leader string    `json:"leader"` // node ID; "" where none is known
 	Nodes  []Machine `json:"nodes"`
+	// KeptOut are the gossip addresses of nodes with the same key that belong to another cluster, as the node that answers met them lately.
+	KeptOut []string `json:"kept_out,omitempty"`
 	Freshness
 }
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -22,6 +23,7 @@ type Keys interface {
 // KeyNode is what a node has of cluster keys, which are named by their IDs.
 type KeyNode struct {
 	ID       string   `json:"id"`
+	Name     string   `json:"name,omitempty"` // absent where it has none, or shares it
 	Address  string   `json:"address"`
 	State    string   `json:"state"`    // as of a machine
 	Uses     string   `json:"uses"`     // "" where the node does not say
@@ -119,7 +121,7 @@ func newKeyStatus(keys fsm.Keys, nodes []KeyNode, sealed []string, self string) 
 }
 
 // name is how a node is told of.
-func (n *KeyNode) name() string { return fmt.Sprintf("node %s (%s)", n.ID, n.Address) }
+func (n *KeyNode) name() string { return fmt.Sprintf("node %s (%s)", cmp.Or(n.Name, n.ID), n.Address) }
 
 // wait notes what is in the way.
 func (d *KeyStatus) wait(node, format string, args ...any) {
@@ -132,7 +134,7 @@ func (d *KeyStatus) present(n *KeyNode) bool {
 	case n.State == Left:
 		return false
 	case n.Uses == "" && n.Problem == "":
-		d.wait(n.ID, "%s is %s: start it with both keys in its key file, or go on --without %s and give it the new key before it starts again", n.name(), n.State, n.ID)
+		d.wait(n.ID, "%s is %s: start it with both keys in its key file, or go on --without %s and give it the new key before it starts again", n.name(), n.State, cmp.Or(n.Name, n.ID))
 	case n.Problem != "":
 		d.wait("", "%s: %s", n.name(), n.Problem)
 	default:

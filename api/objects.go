@@ -47,8 +47,9 @@ func (e *KeyError) Exact() string { return ObjectKey{e.Key, e.KeyBase64}.Exact()
 
 // Missing tells of records that cannot be read now: every segment is on two nodes, and both are away or have lost it.
 type Missing struct {
-	Records int64    `json:"records"`
-	Nodes   []string `json:"nodes,omitempty"` // members that do not answer now, and may have them; none: they are lost
+	Records int64             `json:"records"`
+	Nodes   []string          `json:"nodes,omitempty"` // members that do not answer now, and may have them; none: they are lost
+	Names   map[string]string `json:"names,omitempty"` // of those nodes that have one, by ID
 }
 
 // RecordList is a page of the records of a job's objects. An object has one: what became of it last.

@@ -504,6 +504,9 @@ func TestTwoClustersNeverMerge(t *testing.T) {
 	for _, n := range []*testNode{first, second.nodes[0]} {
 		eventually(t, n.name+" keeps the other out", func() bool { return strings.Contains(n.log.String(), "of another cluster is kept out") })
 	}
+	if out := first.KeptOut(); !slices.Contains(out, second.nodes[0].GossipAddr()) {
+		t.Errorf("kept out: %v", out)
+	}
 	has := func(n *testNode, id string) bool {
 		servers, err := n.Servers()
 		return err != nil || slices.ContainsFunc(servers, func(s Server) bool { return s.ID == id })

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,8 +26,14 @@ type origin struct {
 	id       string
 	saved    string // is in the file, and told to others
 	state    bool
-	promised time.Time // until when a bootstrap may begin anywhere, so that no ID is taken
-	refused  map[string]bool
+	promised time.Time          // until when a bootstrap may begin anywhere, so that no ID is taken
+	refused  map[string]refusal // by node
+}
+
+// refusal is where and when a node of another cluster was last met.
+type refusal struct {
+	gossip string
+	at     time.Time
 }
 
 type originFile struct {
@@ -34,7 +41,7 @@ type originFile struct {
 }
 
 func openOrigin(path string) (*origin, error) {
-	o := &origin{path: path, refused: map[string]bool{}}
+	o := &origin{path: path, refused: map[string]refusal{}}
 	text, err := readSmall(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return o, nil
@@ -77,11 +84,26 @@ func (o *origin) accept(m Member) (first bool, err error) {
 	case o.id == "":
 		return false, nil // the state is about to tell; see learn
 	}
-	first = !o.refused[m.ID]
+	first = o.refused[m.ID].at.IsZero()
 	if len(o.refused) < maxMembers {
-		o.refused[m.ID] = true
+		o.refused[m.ID] = refusal{m.Gossip, time.Now()}
 	}
 	return first, ErrOtherCluster
+}
+
+// KeptOut returns the gossip addresses at which nodes of other clusters were met within the last few attempts to join, unless a member is there now.
+func (n *Node) KeptOut() (addresses []string) {
+	members, o := n.Members(), n.net.origin
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, r := range o.refused {
+		joined := slices.ContainsFunc(members, func(m Member) bool { return m.Alive && m.Gossip == r.gossip })
+		if !joined && time.Since(r.at) < time.Minute {
+			addresses = append(addresses, r.gossip)
+		}
+	}
+	slices.Sort(addresses)
+	return slices.Compact(addresses)
 }
 
 // promise keeps IDs from being taken for a time, unless one is.

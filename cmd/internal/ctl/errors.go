@@ -2,6 +2,7 @@ package ctl
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,16 +101,16 @@ func (l *lostRecords) add(m *api.Missing) {
 		return
 	}
 	l.Records += m.Records
-	l.Nodes = m.Nodes
+	l.Nodes, l.Names = m.Nodes, m.Names
 }
 
-// String says how many there are and who may have them: "12 records missing (node 0123456789ab)".
+// String says how many there are and who may have them: "12 records missing (node storage-3)".
 func (l *lostRecords) String() string {
 	who := "no node has them"
 	if len(l.Nodes) > 0 {
 		ids := make([]string, len(l.Nodes))
 		for i, id := range l.Nodes {
-			ids[i] = term.ShortID(id)
+			ids[i] = term.Printable(cmp.Or(l.Names[id], term.ShortID(id)))
 		}
 		if who = "node "; len(ids) > 1 {
 			who = "nodes "

@@ -64,6 +64,7 @@ func TestErrorsWithRanges(t *testing.T) {
 		}
 	}
 	for who, missing := range map[string]*api.Missing{
+		"2 records missing (node storage-3)": {Records: 2, Nodes: []string{"ab"}, Names: map[string]string{"ab": "storage-3"}},
 		"6 records missing (node node-away)": {Records: 6, Nodes: []string{"node-away"}}, "1 record missing (no node has them)": {Records: 1},
 	} {
 		page.Missing = missing

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,7 +55,7 @@ back to the old key. A node that is down is waited for, unless --without names i
 before it starts again.`,
 		Example: `  brigade ctl key rotate
   brigade ctl key rotate --switch
-  brigade ctl key rotate --finish --without 0f3a5c`,
+  brigade ctl key rotate --finish --without storage-3`,
 		Args: term.ArgCount(0, 0),
 	}
 	for _, step := range []struct{ name, usage string }{
@@ -64,7 +65,7 @@ before it starts again.`,
 	} {
 		r.steps[step.name] = cmd.Flags().Bool(step.name, false, step.usage)
 	}
-	cmd.Flags().StringSliceVar(&r.without, "without", nil, "IDs of nodes that are down, not to wait for")
+	cmd.Flags().StringSliceVar(&r.without, "without", nil, "names or IDs of nodes that are down, not to wait for")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return a.withClient(cmd.Context(), f, func(ctx context.Context, c *api.Client) error { return a.rotateKey(ctx, cmd, c, r) })
 	}
@@ -139,17 +140,21 @@ func (a *app) awaitKey(ctx context.Context, c *api.Client, status *api.KeyStatus
 	return status, nil
 }
 
-// nodesNamed finds nodes by the start of their IDs.
+// nodesNamed finds nodes by name, or by the start of their IDs.
 func nodesNamed(status *api.KeyStatus, names []string) (ids []string, err error) {
 	for _, name := range names {
 		var found []string
 		for _, n := range status.Nodes {
+			if n.Name == name {
+				found = []string{n.ID}
+				break
+			}
 			if strings.HasPrefix(n.ID, name) {
 				found = append(found, n.ID)
 			}
 		}
 		if len(found) != 1 || name == "" {
-			return nil, term.Refused(fmt.Errorf("flag --without: %d nodes have an ID that starts with %q; brigade ctl key rotate lists them", len(found), name))
+			return nil, term.Refused(fmt.Errorf("flag --without: %d nodes have an ID that starts with %q, and none has that name; brigade ctl key rotate lists them", len(found), name))
 		}
 		ids = append(ids, found[0])
 	}
@@ -168,7 +173,7 @@ func keyText(d *api.KeyStatus) string {
 	}
 	t := term.Table{Header: []string{"node", "address", "state", "keys"}, Shrink: []int{2, 4}, Wrap: []int{4}}
 	for _, n := range d.Nodes {
-		t.Add(clip(n.ID, keyNodeWidth), n.Address, n.State, keysHeld(d, n))
+		t.Add(term.Printable(cmp.Or(n.Name, term.ShortID(n.ID))), n.Address, n.State, keysHeld(d, n))
 	}
 	lines = append(lines, "", t.String(), "")
 	if len(d.Waits) == 0 {
@@ -179,10 +184,6 @@ func keyText(d *api.KeyStatus) string {
 	}
 	return strings.Join(lines, "\n")
 }
-
-const keyNodeWidth = 12
-
-func clip(s string, most int) string { return s[:min(len(s), most)] }
 
 // keysHeld says in a few words what a node has.
 func keysHeld(d *api.KeyStatus, n api.KeyNode) string {

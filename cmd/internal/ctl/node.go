@@ -75,7 +75,23 @@ func DrainSelf(ctx context.Context, c *api.Client, on bool) (string, error) {
 		return "", err
 	}
 	if on {
-		return fmt.Sprintf("node %s gets no more work", self.ID), nil
+		return fmt.Sprintf("node %s gets no more work", nodeNames(ctx, c)(self.ID)), nil
 	}
-	return fmt.Sprintf("node %s gets work again", self.ID), nil
+	return fmt.Sprintf("node %s gets work again", nodeNames(ctx, c)(self.ID)), nil
+}
+
+// nodeNames asks the cluster what its nodes are called. Without an answer they go by their IDs.
+func nodeNames(ctx context.Context, c *api.Client) func(id string) string {
+	var all []api.Machine
+	if m, err := c.Machines(ctx); err == nil {
+		all = m.Nodes
+	}
+	return func(id string) string {
+		for _, n := range all {
+			if n.ID == id && calledIn(all, n) == n.Name {
+				return term.Printable(n.Name)
+			}
+		}
+		return id
+	}
 }

@@ -133,8 +133,10 @@ func TestWhyOfKeysUnderWay(t *testing.T) {
 	if got.Standing != api.InTask || got.Task == nil || got.Task.Node == "" || got.Task.Kind != fsm.ListTask || len(got.Records) != 0 {
 		t.Errorf("%+v", got)
 	}
+	name := n.Machines().Nodes[0].Name
+	n.Eventually("the node is named", func() bool { return strings.Contains(trace(n, "photos", "d/5").Explanation, "node "+name) })
 	out, _ := n.Run(term.CodeDone, "ctl", "why", "photos", "d/5")
-	output.Contains(t, "why", out, "it is not settled yet: task ", "and node "+term.ShortID(got.Task.Node)+" works on that", "photos is running, pass 1")
+	output.Contains(t, "why", out, "it is not settled yet: task ", "and node "+name+" works on that", "list, node "+name, "photos is running, pass 1")
 	if got := trace(n, "photos", "d/55"); got.Standing != api.NotFound || got.Task != nil {
 		t.Errorf("a key that is in no list: %+v", got)
 	}

@@ -302,6 +302,10 @@ func machineTable(m *api.Machines, paint painter) string {
 		g.Add(term.Printable(calledIn(m.Nodes, n)), term.Printable(n.Address), paint(machineState(n)), n.Role, fmt.Sprintf("%d/%d", n.Busy, n.Slots),
 			term.Bytes(int64(n.BytesPerSecond))+"/s", term.Printable(n.Version))
 	}
+	if len(m.KeptOut) > 0 {
+		return g.String() + "\nof another cluster, and kept out: " + term.Printable(strings.Join(m.KeptOut, ", ")) +
+			"\nA node that once ran alone is a cluster of its own. To have it join, stop it, move its data directory away, and start it again; its jobs stay behind."
+	}
 	return g.String()
 }
 

@@ -82,7 +82,7 @@ func (a *app) why(ctx context.Context, cmd *cobra.Command, c *api.Client, id, ke
 	if term.WantsJSON(cmd) {
 		err = a.PrintJSON(t)
 	} else {
-		err = a.printTrace(t)
+		err = a.printTrace(t, nodeNames(ctx, c))
 	}
 	if err != nil || t.Standing != api.Unknown {
 		return err
@@ -92,7 +92,7 @@ func (a *app) why(ctx context.Context, cmd *cobra.Command, c *api.Client, id, ke
 	return missing.err()
 }
 
-func (a *app) printTrace(t *api.Trace) error {
+func (a *app) printTrace(t *api.Trace, called func(id string) string) error {
 	p := &term.Printer{W: a.Out}
 	row := func(name, format string, args ...any) {
 		p.Line("%-10s %s", name, fmt.Sprintf(format, args...))
@@ -101,7 +101,7 @@ func (a *app) printTrace(t *api.Trace) error {
 	row("job", "%s is %s, pass %d%s", t.Job, t.State, t.Pass, passTimes(t))
 	row("standing", "%s: %s", t.Standing, term.Printable(t.Explanation))
 	if t.Task != nil {
-		taskRows(row, t.Task)
+		taskRows(row, t.Task, called)
 	}
 	for i, raw := range t.Records {
 		r, err := job.DecodeRecord(raw)
@@ -110,6 +110,7 @@ func (a *app) printTrace(t *api.Trace) error {
 		}
 		p.Line("")
 		row("record", "%d of %d: %s", i+1, len(t.Records), r.Outcome)
+		r.Node = called(r.Node)
 		recordRows(row, r)
 	}
 	if m := (lostRecords{}); t.Missing != nil && t.Standing != api.Unknown {
@@ -136,10 +137,10 @@ func passTimes(t *api.Trace) (text string) {
 	return text
 }
 
-func taskRows(row func(name, format string, args ...any), t *api.KeyTask) {
+func taskRows(row func(name, format string, args ...any), t *api.KeyTask, called func(id string) string) {
 	node := "no node yet"
 	if t.Node != "" {
-		node = "node " + t.Node
+		node = "node " + called(t.Node)
 	}
 	row("task", "%d, %s, %s, %s", t.ID, t.Kind, node, term.Count(int64(t.Attempt), "failed attempt", "failed attempts"))
 	if t.Kind != fsm.ListTask {

@@ -32,6 +32,7 @@ type jobSpecs struct {
 	concurrency int
 	away        func(ctx context.Context) []string // members that do not answer now
 	rates       *rateKeeper                        // nil: what jobs move is not counted
+	names       *nodeNames                         // nil: nodes go by their IDs
 	proofs      proofKeeper
 }
 

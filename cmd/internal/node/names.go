@@ -38,6 +38,9 @@ func (n *nodeNames) of(id string) string {
 }
 
 func (n *nodeNames) lookUp(id string) string {
+	if n == nil {
+		return ""
+	}
 	if names := n.known.Load(); names != nil {
 		return (*names)[id]
 	}

@@ -147,6 +147,9 @@ func (m *manyMembers) nodes() (all []nodeNow) {
 	return all
 }
 
+// KeptOut tells the API of nodes that belong to another cluster.
+func (m *manyMembers) KeptOut() []string { return m.member.KeptOut() }
+
 // roles tells the role of a node.
 func (m *manyMembers) roles() func(id string) string {
 	leader, voters := m.member.LeaderID(), map[string]bool{}
@@ -243,7 +246,7 @@ func (m *manyMembers) KeyNodes(ctx context.Context) []api.KeyNode {
 	nodes := make([]api.KeyNode, len(members))
 	var asking sync.WaitGroup
 	for i, member := range members {
-		nodes[i] = api.KeyNode{ID: member.ID, Address: member.Peer, State: stateOf(member), Accepts: []string{}, Leftover: []string{}}
+		nodes[i] = api.KeyNode{ID: member.ID, Name: m.node.log.names.lookUp(member.ID), Address: member.Peer, State: stateOf(member), Accepts: []string{}, Leftover: []string{}}
 		if member.Alive {
 			asking.Go(func() { m.askKeys(ctx, &nodes[i]) })
 		}

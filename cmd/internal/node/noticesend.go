@@ -40,6 +40,7 @@ type noticeSender struct {
 	spool transfer.Spool // nil: messages have no examples of failures
 	rates rateHistory    // nil: messages have no charts
 	prove prover         // nil: messages do not tell what reports are signed with
+	names *nodeNames     // nil: nodes go by their IDs
 
 	problemsMu sync.Mutex               // also of directly
 	problems   map[string]noticeProblem // of receivers that could not be told last, by name
@@ -57,7 +58,7 @@ type noticeProblem struct {
 func (n *node) newNoticeSender(sealer api.Sealer) *noticeSender {
 	return &noticeSender{
 		noticePlans: noticePlans{machine: n.machine, sealer: sealer, node: n.dir.NodeID, now: time.Now},
-		problems:    map[string]noticeProblem{}, directly: map[string]string{},
+		problems:    map[string]noticeProblem{}, directly: map[string]string{}, names: n.log.names,
 	}
 }
 
@@ -325,7 +326,7 @@ func (t notices) Test(ctx context.Context, receivers []string) []api.NoticeTeste
 	var testing sync.WaitGroup
 	for i, name := range receivers {
 		testing.Go(func() {
-			err := t.send(ctx, p, name, []notify.Notice{{Kind: notify.Test, At: t.now(), Node: term.ShortID(t.node)}})
+			err := t.send(ctx, p, name, []notify.Notice{{Kind: notify.Test, At: t.now(), Node: t.names.of(t.node)}})
 			t.note(name, err)
 			results[i] = api.NoticeTested{Name: name, OK: err == nil}
 			if p.mailer != nil && strings.HasPrefix(name, api.MailReceiver) {

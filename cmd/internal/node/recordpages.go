@@ -258,6 +258,14 @@ func (d *jobSpecs) missed(ctx context.Context, records int64) *api.Missing {
 	if d.away != nil {
 		m.Nodes = d.away(ctx)
 	}
+	for _, id := range m.Nodes {
+		if name := d.names.lookUp(id); name != "" {
+			if m.Names == nil {
+				m.Names = map[string]string{}
+			}
+			m.Names[id] = name
+		}
+	}
 	return m
 }
 

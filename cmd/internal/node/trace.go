@@ -12,7 +12,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
-	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
 )
@@ -25,6 +24,7 @@ type search struct {
 	mark   []byte // part of every record of the key
 	page   *recordPage
 	trace  *api.Trace
+	names  *nodeNames
 	audit  int64  // records searched
 	failed int64  // failed keys searched, where audit records are missing
 	lists  uint64 // ID of the last task whose list was searched
@@ -64,10 +64,10 @@ func (d *jobSpecs) Trace(ctx context.Context, j *fsm.Job, key, from string) (*ap
 }
 
 func (d *jobSpecs) newSearch(w work, key, from string) (*search, error) {
-	s := &search{key: key, mark: markOf(key), page: d.newPage(0)}
+	s := &search{key: key, mark: markOf(key), page: d.newPage(0), names: d.names}
 	started := api.NewJob(w.job)
 	s.trace = &api.Trace{
-		ObjectKey: api.NewKey(key), Job: w.job.ID, Pass: w.job.Pass, State: w.job.State,
+		ObjectKey: api.NewKey(key), Job: w.job.ID, Pass: w.job.Pass, State: w.job.ShownState(),
 		StartedAt: started.StartedAt, FinishedAt: started.FinishedAt, Records: []json.RawMessage{},
 	}
 	s.page.Lost = func(n int64) { s.lost += n }
@@ -337,7 +337,7 @@ func (s *search) inHand(w work, t *fsm.Task, failed bool) string {
 	fmt.Fprintf(&b, ": task %d has it, ", t.ID)
 	switch {
 	case t.Leased():
-		fmt.Fprintf(&b, "and node %s works on that", term.ShortID(t.Node))
+		fmt.Fprintf(&b, "and node %s works on that", s.names.of(t.Node))
 	case w.job.State == fsm.Paused:
 		b.WriteString("and waits until the job goes on")
 	default:
