@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// lasts is about how long the copy is made to last.
-const lasts = 40 * time.Second
+// lasts is how long the copy takes at its limit. The killed leader keeps its share of that until its lease ends, so it takes longer.
+const lasts = 15 * time.Second
 
 func main() {
 	binary := flag.String("brigade", "bin/brigade", "the binary to show")

@@ -64,7 +64,7 @@ func (d *demo) args(n *node, join []*node) []string {
 	for _, j := range join {
 		addresses = append(addresses, fmt.Sprintf("127.0.0.1:%d", j.gossip))
 	}
-	return []string{"node", "start", "--data", n.data, "--cluster-key-file", d.key(), "--bind", "127.0.0.1",
+	return []string{"node", "start", "--name", n.name, "--data", n.data, "--cluster-key-file", d.key(), "--bind", "127.0.0.1",
 		"--http", fmt.Sprintf("127.0.0.1:%d", n.http), "--peer-port", fmt.Sprint(n.peer), "--gossip-port", fmt.Sprint(n.gossip),
 		"--bootstrap-expect", fmt.Sprint(founders), "--join", strings.Join(addresses, ",")}
 }

@@ -18,8 +18,8 @@ const (
 	bucket   = "demo"
 	prefix   = "go/"
 	jobID    = "go-source"
-	look     = 100 * time.Millisecond // how often the demo looks
-	report   = 4 * time.Second        // how often it shows how far the job is
+	look     = 250 * time.Millisecond // how often the demo looks; each look starts a process
+	report   = 3 * time.Second        // how often it shows how far the job is
 	limit    = 100 * time.Second      // for the whole
 )
 
@@ -140,13 +140,13 @@ func (d *demo) secret(name string) string { return filepath.Join(d.out, name+".k
 
 // watch follows the job to its end; on the way a node joins and the leader dies.
 func (d *demo) watch(ctx context.Context) error {
-	if err := d.follow(ctx, 25); err != nil {
+	if err := d.follow(ctx, 2); err != nil {
 		return err
 	}
 	if err := d.join(ctx); err != nil {
 		return err
 	}
-	if err := d.follow(ctx, 50); err != nil {
+	if err := d.follow(ctx, 15); err != nil {
 		return err
 	}
 	if err := d.killLeader(ctx); err != nil {
@@ -236,7 +236,7 @@ func (d *demo) killLeader(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	d.say(d.nameOf(m.Leader), "is the new leader, %.1f s later; nobody had to do anything", time.Since(died).Seconds())
+	d.say(d.nameOf(m.Leader), "is the new leader, %.1f s later; the tasks of %s go to others when its lease ends, in 15 s", time.Since(died).Seconds(), old.name)
 	return nil
 }
 
