@@ -312,7 +312,8 @@ func (n *network) accept(m Member) error {
 		n.table.remove(m.ID) // it was taken up before both knew their clusters
 	}
 	if err != nil && first {
-		n.log.Warn("a node of another cluster is kept out; a node that once ran alone is a cluster of its own, and joins another only on an empty data directory", "node", m.ID, "address", m.Gossip, "its_cluster", m.Cluster, "this_cluster", n.origin.cluster())
+		n.log.Warn("a node of another cluster is kept out; a node that once ran alone is a cluster of its own, and joins another only on an empty data directory",
+			"node", m.ID, "address", m.Gossip, "its_cluster", m.Cluster, "this_cluster", n.origin.cluster())
 	}
 	return err
 }

@@ -345,6 +345,10 @@ func (n *Node) LeaderID() string {
 	if n.raft.LastIndex() > 0 && !leaving && time.Since(n.raft.LastContact()) < apartAfter {
 		return ""
 	}
+	if n.raft.LastIndex() > 0 && n.net.origin.cluster() == "" {
+		// Its log may be that of a node that ran alone. From a stranger's view it would learn the stranger's cluster ID and be added there.
+		return ""
+	}
 	var leader Member
 	for _, m := range n.net.table.alive() {
 		if m.Term > leader.Term {

@@ -19,7 +19,8 @@ func (s *State) Active() []*Job {
 func (s *State) CountActive() int { return len(s.active) }
 
 func (j *Job) active() bool {
-	return j.State == Pending || j.State == Running || j.Suspended() || j.State == Failed && j.RetryAt != 0 || j.Scheduled() || len(j.Audit) > MaxSegments || len(j.Failed) > MaxSegments
+	return j.State == Pending || j.State == Running || j.Suspended() || j.State == Failed && j.RetryAt != 0 || j.Scheduled() ||
+		len(j.Audit) > MaxSegments || len(j.Failed) > MaxSegments
 }
 
 // putJob adds a job or replaces the one with its ID.
