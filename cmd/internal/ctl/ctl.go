@@ -83,7 +83,11 @@ func (a *app) printState(cmd *cobra.Command, job *api.Job) error {
 	if term.WantsJSON(cmd) {
 		return a.PrintJSON(job)
 	}
-	_, err := fmt.Fprintf(a.Out, "%s is %s\n", job.ID, job.State)
+	said := "is " + string(job.State)
+	if job.WaitsUntil != nil {
+		said = "waits: " + term.Printable(job.Reason)
+	}
+	_, err := fmt.Fprintln(a.Out, job.ID, said)
 	return err
 }
 

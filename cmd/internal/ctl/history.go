@@ -46,6 +46,10 @@ func (a *app) history(ctx context.Context, cmd *cobra.Command, c *api.Client) er
 		_, err := fmt.Fprintln(a.Out, "nothing was changed yet")
 		return err
 	}
+	called := nodeNames(ctx, c)
+	for i := range h.Events {
+		h.Events[i].Target = called(h.Events[i].Target)
+	}
 	out := historyTable(h.Events)
 	if h.Stale {
 		out += "\n\nno leader is known: this may be old"

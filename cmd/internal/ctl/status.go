@@ -269,7 +269,7 @@ func settled(j *api.Job) string {
 	case j.Pass == 0:
 		return "-"
 	case !j.ListingDone:
-		return humanize.SIWithDigits(float64(j.Objects.Found), 1, "") + "…"
+		return strings.TrimSpace(humanize.SIWithDigits(float64(j.Objects.Found), 1, "")) + "…"
 	case j.Objects.Listed == 0:
 		return "100%"
 	}

@@ -32,3 +32,12 @@ func TestWindowAndStopAfter(t *testing.T) {
 	n.Reaches("a", fsm.Succeeded)
 	n.CheckCopied()
 }
+
+func TestAddRefusesEmptyFlags(t *testing.T) {
+	b := treetest.NewBench(t)
+	for _, flag := range []string{"--since", "--bandwidth", "--every", "--window", "--stop-after"} {
+		if _, said := b.Run(term.CodeMisuse, "ctl", "add", b.Src, b.Dst, flag, ""); !strings.Contains(said, flag) {
+			t.Errorf("%s: %s", flag, said)
+		}
+	}
+}

@@ -2,9 +2,7 @@ package importjob
 
 import (
 	"context"
-	"errors"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -96,42 +94,19 @@ func (a *app) importOnce(ctx context.Context, f *importFlags, args []string) err
 	return a.runImport(ctx, f, args)
 }
 
-// filled is the value of a flag that cannot be empty: an unset variable of a script would leave out nothing, in silence.
-type filled struct{ to *string }
-
-// String implements pflag.Value.
-func (v *filled) String() string {
-	if v.to == nil {
-		return ""
-	}
-	return *v.to
-}
-
-// Set implements pflag.Value.
-func (v *filled) Set(text string) error {
-	if strings.TrimSpace(text) == "" {
-		return errors.New("it is empty; is a variable not set?")
-	}
-	*v.to = text
-	return nil
-}
-
-// Type implements pflag.Value.
-func (v *filled) Type() string { return "string" }
-
 func (f *importFlags) register(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVar(&f.id, "id", "", "ID of the job (default: derived from type, SRC and DST)")
-	fs.StringVar(&f.kind, "type", "", "copy, verify or list (default copy)")
+	fs.Var(term.Filled(&f.kind), "type", "copy, verify or list (default copy)")
 	fs.StringArrayVar(&f.include, "include", nil, "only keys that match this pattern; may be repeated")
 	fs.StringArrayVar(&f.exclude, "exclude", nil, "no keys that match this pattern; may be repeated")
-	fs.Var(&filled{&f.since}, "since", "only objects modified after this time (2024-01-31T12:00:00Z) or date, or within the last 24h, 7d, …")
-	fs.Var(&filled{&f.minSize}, "min-size", "only objects of at least this size (64KiB, 1GB)")
-	fs.StringVar(&f.compare, "compare", "", "what counts as already there: default, always, missing, size, mtime, etag, checksum")
-	fs.StringVar(&f.verify, "verify", "", "how arrival is proven: none, size, checksum (default); with --type verify also headers, sample:1%, reread")
+	fs.Var(term.Filled(&f.since), "since", "only objects modified after this time (2024-01-31T12:00:00Z) or date, or within the last 24h, 7d, …")
+	fs.Var(term.Filled(&f.minSize), "min-size", "only objects of at least this size (64KiB, 1GB)")
+	fs.Var(term.Filled(&f.compare), "compare", "what counts as already there: default, always, missing, size, mtime, etag, checksum")
+	fs.Var(term.Filled(&f.verify), "verify", "how arrival is proven: none, size, checksum (default); with --type verify also headers, sample:1%, reread")
 	f.keep.Register(cmd)
 	f.stops.Register(cmd)
-	fs.Var(&filled{&f.bandwidth}, "bandwidth", "bytes a second at most (10M), or a timetable (\"08:00,10M 19:00,off\")")
+	fs.Var(term.Filled(&f.bandwidth), "bandwidth", "bytes a second at most (10M), or a timetable (\"08:00,10M 19:00,off\")")
 	fs.IntVar(&f.concurrency, "concurrency", 64, "store requests in flight at most")
 	fs.StringArrayVar(&f.set, "set", nil, "any key of a job file, as key=value; may be repeated")
 	fs.StringVar(&f.stateDir, "state-dir", "", "where state is kept (default $XDG_STATE_HOME/brigade)")
@@ -140,7 +115,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	fs.BoolVar(&f.quiet, "quiet", false, "print nothing where all goes well")
 	fs.BoolVar(&f.yes, "yes", false, "never ask")
 	fs.DurationVar(&f.patience, "patience", defaultPatience, "how long to wait for a side that answered before and stops answering")
-	fs.Var(&filled{&f.retries}, "retries", "try again by itself what failed, where time may help, up to `N` times: after 1, 5, then every 15 minutes (default 0)")
+	fs.Var(term.Filled(&f.retries), "retries", "try again by itself what failed, where time may help, up to `N` times: after 1, 5, then every 15 minutes (default 0)")
 	fs.BoolVar(&f.follow, "follow", false, "go on after the end: look for what is new or changed, again and again, until a signal comes")
 	fs.DurationVar(&f.every, "every", 0, "the same, and how long to rest between two passes (default what a job.cfg says, else 24h)")
 	fs.BoolVar(&f.settle, "settle", false, "make pass after pass until they get no shorter, and say how long the last one takes")
