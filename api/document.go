@@ -76,6 +76,8 @@ type Bytes struct {
 	Copied  int64 `json:"copied"`
 	Skipped int64 `json:"skipped"`
 	Moved   int64 `json:"moved"`
+	// InFlight is about how much has been copied of objects that are not done. Moved has it once they are.
+	InFlight int64 `json:"in_flight,omitempty"`
 }
 
 // Rate is the recent pace of a running job, and the mean of one that is done.
@@ -169,6 +171,9 @@ func jobOf(st scheduler.Status) Job {
 	d := NewJob(st.Job)
 	d.ListingDone = st.ListingDone
 	d.Objects, d.Bytes = objectsOf(st.Counts), bytesOf(st.Counts)
+	if st.Job.Type == "copy" {
+		d.Bytes.InFlight = st.InFlight
+	}
 	d.Tasks = Tasks{Pending: st.Tasks.Pending, Running: st.Tasks.Running, Failed: st.Tasks.Failed, Done: st.Tasks.Done}
 	rate := st.Rate
 	if st.Job.State != fsm.Running {

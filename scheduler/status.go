@@ -23,7 +23,7 @@ type Status struct {
 	Outages                 []Outage   // what the job waits for; nil where this node does not lead
 	Nodes                   []Standing // of a job that is to be worked on, by node; nil where this node does not lead
 
-	inFlight int64 // bytes that have moved of objects that are not done
+	InFlight int64 // bytes that have moved of objects that are not done
 }
 
 // TaskNumbers count the tasks of a pass.
@@ -55,7 +55,7 @@ func (l *Leader) Status(id string) (Status, bool) {
 		if r != nil {
 			st.Counts = st.Counts.Add(r.live(state, id))
 			st.Nodes = r.standings(state, st.Job)
-			st.Moved, st.inFlight = r.moved(state, id), r.inFlight(state, id)
+			st.Moved, st.InFlight = r.moved(state, id), r.inFlight(state, id)
 			st.Outages = r.outagesOf(st.Job)
 		}
 		counts := state.TaskCounts(id)
@@ -96,7 +96,7 @@ func (l *Leader) addRates(r *leadership, st *Status) {
 		return
 	}
 	st.Rate = st.Overall
-	first, span, flow := fsm.Counts{}, overall, st.Counts.BytesMoved+st.inFlight
+	first, span, flow := fsm.Counts{}, overall, st.Counts.BytesMoved+st.InFlight
 	if r != nil {
 		w, now := r.jobs.of(st.Job.ID).window, l.cfg.Clock.Monotonic()
 		if w != nil && w.pass == st.Job.Pass && len(w.samples) > 0 && now-w.samples[0].at >= rateLeast && overall > rateSpan {
@@ -107,8 +107,11 @@ func (l *Leader) addRates(r *leadership, st *Status) {
 	if st.Job.Type == "copy" { // the bytes of a large object are counted when all of it has arrived
 		st.Rate.Bytes = max(st.Rate.Bytes, perSecond(flow, span))
 	}
+	if span == overall && overall > rateSpan && st.Bandwidth > 0 { // the mean stands in for samples, and may be of a time with a higher limit
+		st.Rate.Bytes = min(st.Rate.Bytes, float64(st.Bandwidth))
+	}
 	if st.ListingDone && len(st.Outages) == 0 {
-		st.ETA = eta(first, st.Counts, flow, st.inFlight, span)
+		st.ETA = eta(first, st.Counts, flow, st.InFlight, span)
 	}
 }
 

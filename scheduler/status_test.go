@@ -172,3 +172,19 @@ func TestRatesOfANewLeader(t *testing.T) {
 		}
 	})
 }
+
+// TestBytesInFlight count from the first poll on, and no more once their object is done.
+func TestBytesInFlight(t *testing.T) {
+	run := &taskRun{}
+	run.Moved(2 * 700)
+	run.Progress(fsm.Counts{Copied: 1, BytesFound: 200})
+	bubble(t, func(t *testing.T, r *rig) {
+		p := r.puppet("n", 1)
+		copying(r, p, 1)
+		p.running[0].InFlight = run.holding().InFlight
+		p.poll()
+		if st, _ := r.leader.Status("a"); st.InFlight != 500 || st.Rate.Bytes == 0 {
+			t.Errorf("%d bytes in flight at %v", st.InFlight, st.Rate)
+		}
+	})
+}

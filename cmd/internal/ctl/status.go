@@ -214,7 +214,7 @@ func jobTable(list *api.JobList, paint painter) string {
 	g := term.Table{Header: []string{"job", "state", "pass", "settled", "failed", "moved", "rate", "eta"}, Right: []int{3, 4, 5, 6, 7, 8}, Shrink: []int{1}}
 	for i := range list.Jobs {
 		j := &list.Jobs[i]
-		g.Add(j.ID, paint(string(j.State)), fmt.Sprint(j.Pass), settled(j), humanize.Comma(j.Objects.Failed), term.Bytes(j.Bytes.Moved),
+		g.Add(j.ID, paint(string(j.State)), fmt.Sprint(j.Pass), settled(j), humanize.Comma(j.Objects.Failed), term.Bytes(j.Bytes.Moved+j.Bytes.InFlight),
 			term.Bytes(int64(j.Rate.BytesPerSecond))+"/s", remaining(j))
 	}
 	return strings.Join(append([]string{g.String()}, standstills(list.Jobs)...), "\n")
@@ -348,7 +348,7 @@ func jobText(j *api.Job, history ...string) string {
 	if o.Lossy > 0 {
 		row("", "%s of the copied lost some of what they had besides their bytes", n(o.Lossy))
 	}
-	row("bytes", "%s found, %s moved", term.Bytes(j.Bytes.Found), term.Bytes(j.Bytes.Moved))
+	row("bytes", "%s found, %s moved", term.Bytes(j.Bytes.Found), term.Bytes(j.Bytes.Moved+j.Bytes.InFlight))
 	row("rate", "%s/s, %s objects/s", term.Bytes(int64(j.Rate.BytesPerSecond)), humanize.CommafWithDigits(j.Rate.ObjectsPerSecond, 1))
 	for i, line := range history {
 		name := ""

@@ -61,7 +61,8 @@ func TestImportWaitsForItsWindow(t *testing.T) {
 func TestStopsRefused(t *testing.T) {
 	b := treetest.NewBench(t)
 	for flags, want := range map[string]string{
-		"--window=": "has no value", "--window=22:00-06:00": "time zone", "--stop-after=10m": "what is counted", "--stop-after=byte=1": `"bytes"`,
+		"–window Sat": "typographic dash",
+		"--window=":   "has no value", "--window=22:00-06:00": "time zone", "--stop-after=10m": "what is counted", "--stop-after=byte=1": `"bytes"`,
 		"--stop-after=objects=0": "or off", "--stop-after=duration=8": "8h", "--type=verify --stop-after=bytes=1": "copies nothing",
 	} {
 		if _, said := b.Run(term.CodeMisuse, append([]string{"import", b.Src, b.Dst}, strings.Fields(flags)...)...); !strings.Contains(said, want) {

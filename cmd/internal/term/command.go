@@ -1,6 +1,7 @@
 package term
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,6 +47,11 @@ func KnownCommand(cmd *cobra.Command, args []string) error {
 func ArgCount(least, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if n := len(args); n < least || n > most {
+			for _, arg := range args {
+				if strings.IndexAny(arg, "–—－") == 0 {
+					return Misuse(errors.New("an argument begins with a typographic dash; flags begin with two plain ones, --"))
+				}
+			}
 			return Misuse(fmt.Errorf("%s takes %s, not %d; see %s --help", cmd.Name(), arguments(least, most), n, cmd.CommandPath()))
 		}
 		return nil
