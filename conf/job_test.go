@@ -92,7 +92,7 @@ func TestParseErrors(t *testing.T) {
 		{"not text", "id: \xff\n", `job.yaml:1:5: is not text in UTF-8; allowed: a YAML file that is saved as UTF-8`},
 		{"old format", "# c\na=x\nb=local\n",
 			`job.yaml:2:1: the file is made of key=value lines, and has no key of a job.cfg of ossimport or osstransfer; allowed: a job file in YAML, or one of these tools`},
-		{"unknown key", sides + "compar: size\n", `job.yaml:3:1: compar: unknown key, did you mean "compare"?; allowed: id, type, source, destination, filter, compare, verify, task, preserve, archived, restore, max_failures`},
+		{"unknown key", sides + "compar: size\n", `job.yaml:3:1: compar: unknown key, did you mean "compare"?; allowed: id, type, source, destination, filter, compare, verify, verify_until, task, preserve, archived, restore, max_failures`},
 		{"unknown nested", "source: {ur: /a}\n", `job.yaml:1:10: source.ur: unknown key, did you mean "url"?; allowed: url, access_key, secret_key, session_token`},
 		{"misplaced", "include: [a]\n", `job.yaml:1:1: include: unknown key, did you mean "filter.include"?; allowed: id,`},
 		{"far from all", "zzzzzzzz: 1\n", `job.yaml:1:1: zzzzzzzz: unknown key; allowed: id,`},
