@@ -55,6 +55,7 @@ func (r *replacer) begin(ctx context.Context) error {
 func (r *replacer) mayReplace(ctx context.Context, now *store.Object) error {
 	if r.job.Update {
 		if err := r.checkNewer(ctx, &r.c.src, now, r.failed); err != nil {
+			r.c.res.Destination = *now // the record names the version that stays
 			return err
 		}
 	}

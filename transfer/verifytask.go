@@ -75,7 +75,10 @@ func (p *pipeline) verify(ctx context.Context, it *item) (*settled, error) {
 	done := p.settle(it.src, Skipped, "")
 	done.counts.Verified = 1
 	done.record.Sent, done.record.Listed, done.record.ETag = r.by, true, dst.ETag
-	done.record.How, done.record.Sums = r.how, r.sums.Hex()
+	done.record.How = r.how
+	if sums := r.sums.Hex(); len(sums) > 0 { // a link keeps the checksum of its target
+		done.record.Sums = sums
+	}
 	return done, nil
 }
 

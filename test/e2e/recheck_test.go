@@ -94,6 +94,10 @@ func TestRecheckOfLinks(t *testing.T) {
 			run.run(t, "ctl", "report", "links", "--state-dir", run.state, "-o", file).want(t, 0)
 			run.run(t, "verify-report", file, "--against", dst, "--reread").want(t, 0)
 		}
+		verify := command{env: run.env}
+		verify.run(t, "import", "file://"+src+"?links=keep", dst, "--id", "verified", "--type", "verify").want(t, 0)
+		verify.run(t, "ctl", "report", "verified", "--state-dir", verify.state, "-o", file+".jsonl").want(t, 0)
+		verify.run(t, "verify-report", file+".jsonl", "--against", dst).want(t, 0)
 		pass("away")
 		run.run(t, "verify-report", file, "--against", dst).want(t, 4)
 	}
