@@ -3,6 +3,7 @@ package job
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -43,6 +44,16 @@ func restores(job *conf.Job, s Sides) bool {
 		return transfer.IsSaved(at.Path + "/")
 	}
 	return job.Delete.Mode == "" && saved(s.Source.At) && !saved(s.Destination.At) && !transfer.IsSaved(job.BackupDir)
+}
+
+// keepingLinks makes links=keep the default of a folder. Symbolic links are saved like files, so a restore must not skip them.
+func keepingLinks(at store.Location) store.Location {
+	if at.Scheme == "file" {
+		options := url.Values{"links": {"keep"}}
+		maps.Copy(options, at.Options)
+		at.Options = options
+	}
+	return at
 }
 
 func overlapError(src, dst string, srcInDst, dstInSrc bool) error {
