@@ -148,6 +148,9 @@ func (r *Report) verdict() string {
 		return "nothing matched: the source has no objects"
 	}
 	if missing+differ+other+c.Extra+r.Job.Tasks.Failed == 0 {
+		if c.Filtered == c.Found {
+			return "nothing was verified: all " + term.Count(c.Filtered, "object was", "objects were") + " left out"
+		}
 		return "no differences: " + term.Count(c.Skipped, "object is", "objects are") + " at the destination" + alike(r.Verify)
 	}
 	var parts []string

@@ -212,6 +212,7 @@ func TestHeadlines(t *testing.T) {
 		{fsm.Job{Type: "copy", State: fsm.Failed, Counts: fsm.Counts{Failed: 1}}, "pass 1 done, 1 object failed"},
 		{fsm.Job{Type: "copy", State: fsm.Paused, Reason: "disk\x07full"}, `pass 1 is paused: "disk\afull"`},
 		{fsm.Job{Type: "list", State: fsm.Succeeded, Counts: fsm.Counts{Skipped: 2}}, "pass 1 done, 2 objects listed"},
+		{fsm.Job{Type: "verify", State: fsm.Succeeded, Counts: fsm.Counts{Filtered: 6}}, "pass 1 done, nothing was verified: all 6 objects were left out"},
 		{fsm.Job{Type: "verify", State: fsm.Succeeded}, "pass 1 done, nothing matched: the source has no objects"},
 		{fsm.Job{Type: "verify", State: fsm.Succeeded, Counts: fsm.Counts{Skipped: 2}}, "pass 1 done, no differences: 2 objects are at the destination and equal"},
 		{fsm.Job{Type: "verify", State: fsm.Succeeded, Counts: fsm.Counts{Skipped: 1}, Spec: []byte(`{"version":1,"verify":"size"}`)},
