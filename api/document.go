@@ -27,6 +27,8 @@ type Job struct {
 	Nodes       []Node       `json:"nodes,omitempty"`   // of one job that is to be worked on, by ID; empty where no leader answers
 	Errors      []KeyError   `json:"errors"`
 
+	Bottleneck *Bottleneck `json:"bottleneck,omitempty"` // absent where it is not clear, or no leader that saw it answers
+
 	FailedBy map[string]int64 `json:"failed_by,omitempty"` // failed objects of one job by class of errors
 
 	Clocks *Clocks `json:"clocks,omitempty"` // of the stores, where one is ten seconds off or more
@@ -183,6 +185,7 @@ func jobOf(st scheduler.Status) Job {
 	if st.Bandwidth > 0 || st.Requests > 0 {
 		d.Limits = &Limits{st.Bandwidth, st.BandwidthOf, st.Requests, st.RequestsOf}
 	}
+	d.Bottleneck = NewBottleneck(st.Bottleneck)
 	for _, o := range st.Outages {
 		d.Outages = append(d.Outages, Outage{Side: o.Side, Endpoint: o.Endpoint, Since: o.Since.UTC(), Reason: o.Reason, Nodes: o.Nodes})
 	}

@@ -25,13 +25,14 @@ type taskLimits struct {
 	requests *transfer.Limiter            // wherever they go
 	to       map[string]*transfer.Limiter // requests to an endpoint
 	ids      []capID
+	whose    map[*transfer.Limiter]string // origins
 }
 
 // acquire returns what holds a task of a job to its shares, those told with the task among them; release gives it back.
 func (l *jobLimits) acquire(job *fsm.Job, endpoints []string, told []Share) *taskLimits {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	t := &taskLimits{to: map[string]*transfer.Limiter{}}
+	t := &taskLimits{to: map[string]*transfer.Limiter{}, whose: map[*transfer.Limiter]string{}}
 	bytes, requests := ceilingsOf(endpoints)
 	aboveBytes, aboveRequests := l.ceilings(t, bytes, told), l.ceilings(t, requests, told)
 	for _, e := range endpoints {
@@ -79,6 +80,7 @@ func (l *jobLimits) hold(t *taskLimits, id capID, rate int64, above ...*transfer
 	}
 	h.users++
 	t.ids = append(t.ids, id)
+	t.whose[h.limiter] = id.whose()
 	return h.limiter
 }
 

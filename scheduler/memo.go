@@ -25,6 +25,7 @@ type jobMemo struct {
 	stuckSince *time.Duration // no node has been able to work on it since then
 	places     *places        // decoded from the state
 	endpoints  *jobEnds       // decoded from its description
+	heldBack   *heldBack      // of its latest pass
 
 	// Only while it runs:
 	account *account // its share of the cluster

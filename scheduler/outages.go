@@ -31,13 +31,17 @@ type Outage struct {
 	Nodes    []string // that get no answer
 }
 
+// engine is the Runner that the worker was given.
+func (w *Worker) engine() Runner {
+	if safe, ok := w.cfg.Runner.(safeRunner); ok {
+		return safe.to
+	}
+	return w.cfg.Runner
+}
+
 // outages are what the node's endpoints are like, for a poll.
 func (w *Worker) outages() []transfer.Outage {
-	runner := w.cfg.Runner
-	if safe, ok := runner.(safeRunner); ok {
-		runner = safe.to // what it wraps knows
-	}
-	if r, ok := runner.(watcherOfOutages); ok {
+	if r, ok := w.engine().(watcherOfOutages); ok {
 		return r.Outages()
 	}
 	return nil

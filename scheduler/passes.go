@@ -296,6 +296,7 @@ func (r *leadership) sample(state *fsm.State, job *fsm.Job, now time.Duration) {
 	if n := len(w.samples); n > 0 && now-w.samples[n-1].at < sampleStep {
 		return
 	}
+	r.sampleBottleneck(state, job, now)
 	w.samples = append(w.samples, sample{now, job.Counts.Add(r.live(state, job.ID)), w.flow})
 	// The newest sample that is rateSpan old is where the window starts.
 	for len(w.samples) > 1 && now-w.samples[1].at >= rateSpan {

@@ -21,18 +21,19 @@ type session struct {
 	previous string        // instance that was superseded
 	deadline time.Duration
 
-	seq       uint64 // of the latest poll
-	waiting   bool   // that poll is in flight
-	leaving   bool   // the process stops: no more tasks
-	unheard   bool   // held tasks when this leadership began, and has not polled since
-	level     int    // highest level of the state that it knows
-	slots     int
-	want      int
-	running   map[uint64]Holding // as the latest poll said, less what ended since
-	opened    []JobKey           // as the latest poll said
-	revisions []uint64           // that these go by; nil from a worker that tells none
-	shares    []ShareUse         // as the latest poll said
-	outages   []transfer.Outage  // likewise
+	seq         uint64 // of the latest poll
+	waiting     bool   // that poll is in flight
+	leaving     bool   // the process stops: no more tasks
+	unheard     bool   // held tasks when this leadership began, and has not polled since
+	level       int    // highest level of the state that it knows
+	slots       int
+	want        int
+	running     map[uint64]Holding    // as the latest poll said, less what ended since
+	opened      []JobKey              // as the latest poll said
+	revisions   []uint64              // that these go by; nil from a worker that tells none
+	shares      []ShareUse            // as the latest poll said
+	outages     []transfer.Outage     // likewise
+	bottlenecks map[string]Bottleneck // likewise
 
 	// Granted tasks that the worker was told of, with the poll that carried them. A task that a later poll does not
 	// report as running got lost on the way, or its process did.
@@ -141,7 +142,7 @@ func (r *leadership) takePoll(s *session, req *SyncRequest) (lost []fsm.TaskEpoc
 	s.unheard = false
 	s.watch(req.Running, r.cfg.Clock.Monotonic())
 	r.hearShares(s, req.Shares)
-	s.outages = req.Outages
+	s.outages, s.bottlenecks = req.Outages, req.Bottlenecks
 	for _, h := range req.Running {
 		// A task given back and granted again may be there twice for a moment: the older one is ending.
 		if h.Epoch > s.running[h.Task].Epoch {

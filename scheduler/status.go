@@ -21,6 +21,7 @@ type Status struct {
 	BandwidthOf, RequestsOf string
 	Moved                   int64      // bytes and pages of running tasks so far; it changes while something happens
 	Outages                 []Outage   // what the job waits for; nil where this node does not lead
+	Bottleneck              Bottleneck // now, or for most of a pass that is over
 	Nodes                   []Standing // of a job that is to be worked on, by node; nil where this node does not lead
 
 	InFlight int64 // bytes that have moved of objects that are not done
@@ -56,6 +57,7 @@ func (l *Leader) Status(id string) (Status, bool) {
 			st.Counts = st.Counts.Add(r.live(state, id))
 			st.Nodes = r.standings(state, st.Job)
 			st.Moved, st.InFlight = r.moved(state, id), r.inFlight(state, id)
+			st.Bottleneck = r.bottleneckOf(state, st.Job)
 			st.Outages = r.outagesOf(st.Job)
 		}
 		counts := state.TaskCounts(id)

@@ -56,6 +56,8 @@ type SyncRequest struct {
 	Want      int               `json:"want,omitempty"`    // tasks it may hold in all
 	Wait      time.Duration     `json:"wait,omitempty"`    // how long to wait for news, at most 2 s
 
+	Bottlenecks map[string]Bottleneck `json:"bottlenecks,omitempty"` // by job ID
+
 	Commands   [][]byte    `json:"commands,omitempty"` // encoded, independent of each other
 	Preflights []Preflight `json:"preflights,omitempty"`
 	// News are tasks of which a poll would tell too late that they can be split, have more left or declined. Of a call with
@@ -165,7 +167,7 @@ func (r *SyncRequest) validate() error {
 	case r.Slots < 0 || r.Slots > maxSlots || r.Want < 0 || r.Want > maxSlots:
 		return fmt.Errorf("%w: slots out of bounds", ErrRefused)
 	case len(r.Running) > maxSyncRunning || len(r.Opened) > maxSyncRunning || len(r.Preflights) > maxSyncRunning,
-		len(r.Shares) > maxSyncRunning, len(r.News) > maxSyncRunning:
+		len(r.Shares) > maxSyncRunning, len(r.News) > maxSyncRunning, !validBottlenecks(r.Bottlenecks):
 		return fmt.Errorf("%w: too many tasks or jobs in one call", ErrRefused)
 	case len(r.Commands) > maxSyncCommands:
 		return fmt.Errorf("%w: more than %d commands in one call", ErrRefused, maxSyncCommands)

@@ -248,6 +248,7 @@ func (w *Worker) poll(parent context.Context) (SyncResponse, error) {
 	w.mu.Unlock()
 	req.Busy = len(req.Running)
 	req.Shares, req.Outages = w.limits.uses(w.level.Load() >= 1), w.outages()
+	req.Bottlenecks = w.bottlenecks()
 	return w.sync(ctx, req)
 }
 
