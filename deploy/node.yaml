@@ -25,8 +25,8 @@
 #gossip-port: 7462
 
 # How much at once.
-#concurrency: 64
-#memory: 96MiB         # live; the setting `memory` of the cluster goes before it
+#concurrency: 512      # a cap; below it the number finds itself
+#memory: auto          # live; the setting `memory` of the cluster goes before it
 
 # What jobs may use of this machine. Whoever may add jobs can have files copied that the node's user may read: name the folders that are
 # meant for it. Without this line they are all but the node's own. The machine's own cloud tokens go to their vendor, and to these hosts.

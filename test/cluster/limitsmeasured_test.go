@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -98,18 +99,46 @@ func copyTo(t *testing.T, at *node, to, objects string, more ...string) *job {
 	return &job{id: "measured"}
 }
 
+// startUncapped starts a cluster whose nodes have the default concurrency.
+func startUncapped(t *testing.T, nodes int) *cluster {
+	t.Helper()
+	c := newCluster(t, nodes)
+	for _, n := range c.nodes {
+		uncapped(n).start(t)
+	}
+	c.waitWhole(t)
+	return c
+}
+
+func uncapped(n *node) *node {
+	if i := slices.Index(n.args, "--concurrency"); i >= 0 {
+		n.args = slices.Delete(n.args, i, i+2)
+	}
+	return n
+}
+
+// wantHeldBack waits until status and report name a bottleneck.
+func wantHeldBack(t *testing.T, at *node, by string) {
+	t.Helper()
+	for _, verb := range []string{"status", "report"} {
+		eventually(t, startLimit, verb+" names "+by, func() bool {
+			return strings.Contains(string(at.must(t, "ctl", verb, "measured")), "by "+by)
+		})
+	}
+}
+
 // TestLimitsMeasured holds limits over three nodes against what comes to the destination: never above 5 % more within any 10 s, and at least
 // 95 % again 20 s after a node joined, one died, and the leader did. It takes minutes and holds wall times, so only `make limits` builds it.
 func TestLimitsMeasured(t *testing.T) {
 	for _, test := range []struct {
-		name, objects, limits string
-		limit                 float64
+		name, objects, limits, named string
+		limit                        float64
 	}{
-		{"20 MB a second", "syn20000-262144", "limits: {bandwidth: 20MB}", 20e6},
-		{"300 requests a second", "syn90000-4096", "", 300},
+		{"20 MB a second", "syn20000-262144", "limits: {bandwidth: 20MB}", "the limit on bandwidth of the job", 20e6},
+		{"300 requests a second", "syn90000-4096", "", "the limit on requests of s3://127.0.0.1", 300},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			c := startCluster(t, 3)
+			c := startUncapped(t, 3)
 			leader, others := c.leader(t)
 			counted := &stingy{Handler: sink.New(sink.Options{})}
 			to := servers.Count(t, counted)
@@ -131,10 +160,14 @@ func TestLimitsMeasured(t *testing.T) {
 				}
 			}
 			rate("three nodes")
-			c.addNode(t).start(t)
+			wantHeldBack(t, others[0], test.named)
+			uncapped(c.addNode(t)).start(t)
 			rate("after one joined")
 			others[0].kill(t)
 			rate("after one died")
+			uncapped(others[0]).start(t) // two of three voters must be left
+			rate("after it came back")
+			leader, _ = c.leader(t)
 			leader.kill(t)
 			rate("after the leader died")
 			most := busiest(10*time.Second) / test.limit
@@ -150,7 +183,7 @@ func TestLimitsMeasured(t *testing.T) {
 func TestRefusalsMeasured(t *testing.T) {
 	for _, nodes := range []int{1, 3} {
 		t.Run(fmt.Sprint("nodes=", nodes), func(t *testing.T) {
-			c := startCluster(t, nodes)
+			c := startUncapped(t, nodes)
 			leader, _ := c.leader(t)
 			to := &stingy{Handler: sink.New(sink.Options{}), most: 300}
 			copyTo(t, leader, servers.Count(t, to).URL, "syn90000-4096")
@@ -164,6 +197,7 @@ func TestRefusalsMeasured(t *testing.T) {
 			if used < 0.8 || part > 0.05 {
 				t.Errorf("%.3f of what it takes, %.3f refused", used, part)
 			}
+			wantHeldBack(t, leader, "the destination, which asks for fewer requests")
 		})
 	}
 }

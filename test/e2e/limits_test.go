@@ -81,6 +81,9 @@ func TestJobFileWithLimit(t *testing.T) {
 	c := command{env: []string{"SRC_AK=a", "SRC_SK=b", "DST_AK=a", "DST_SK=b"}}
 	c.run(t, "import", file, "--dry-run").want(t, 0)
 	r := c.run(t, "import", file, "--set", "limits.bandwidth=4M").want(t, 0)
+	if want := "held back by the limit on bandwidth of the job"; !strings.Contains(r.stdout, want) {
+		t.Errorf("the report does not say %q: %s", want, r.stdout)
+	}
 	if want := "limit 4 MiB/s"; !strings.Contains(r.stderr, want) {
 		t.Errorf("the progress does not tell of the %s: %s", want, tail(r.stderr))
 	}

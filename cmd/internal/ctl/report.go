@@ -189,6 +189,10 @@ func (a *app) reportTotals(ctx context.Context, c *api.Client, id string) error 
 	if err != nil {
 		return err
 	}
+	// Only the leader knows the bottleneck, and the report is complete without it.
+	if now, err := c.Job(ctx, id); err == nil && now.Pass == t.Job.Pass {
+		t.Job.Bottleneck = now.Bottleneck
+	}
 	r := &job.Report{
 		Job: t.Job, Type: t.Type, Classes: t.Classes, Run: wholePass(&t.Job), Span: "the pass", Failures: failed.Sum(), Evidence: &job.Evidence{Evidence: t.Evidence},
 		Verify: t.Verify, HashedBefore: t.HashedBefore, Colored: a.Colored(), Records: "brigade ctl report " + id + " --json",
@@ -211,5 +215,5 @@ func wholePass(j *api.Job) job.RunStats {
 	if j.FinishedAt != nil {
 		end = *j.FinishedAt
 	}
-	return job.RunStats{Elapsed: end.Sub(*j.StartedAt), Bytes: j.Bytes.Moved, Objects: j.Objects.Found}
+	return job.RunStats{Elapsed: end.Sub(*j.StartedAt), Bytes: j.Bytes.Moved, Objects: j.Objects.Found, Bottleneck: j.Bottleneck}
 }

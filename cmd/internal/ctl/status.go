@@ -362,6 +362,9 @@ func jobText(j *api.Job, history ...string) string {
 			row("limit", "%s", limit)
 		}
 	}
+	if j.Bottleneck != nil {
+		row("held back", "by %s", job.BottleneckText(j.Bottleneck))
+	}
 	row("tasks", "%d running, %d pending, %d done, %d given up", j.Tasks.Running, j.Tasks.Pending, j.Tasks.Done, j.Tasks.Failed)
 	if j.ETASeconds != nil {
 		row("eta", "%s", remaining(j))

@@ -69,7 +69,7 @@ func TestOtherProcessor(t *testing.T) {
 func TestConfigOf(t *testing.T) {
 	h := &host{at: "10.0.0.2", place: place{service: true, key: "/etc/brigade/cluster.key"}}
 	text := string(configOf(&goods{}, "", h, []string{"10.0.0.1", "::1"}))
-	output.Contains(t, "new", text, "#memory: 96MiB", "\ncluster-key-file: \"/etc/brigade/cluster.key\"\njoin: [\"10.0.0.1\", \"::1\"]\n")
+	output.Contains(t, "new", text, "#memory: auto", "\ncluster-key-file: \"/etc/brigade/cluster.key\"\njoin: [\"10.0.0.1\", \"::1\"]\n")
 	if again := string(configOf(&goods{}, text, h, []string{"10.0.0.9"})); again != text {
 		t.Errorf("it changes again:\n%s", again)
 	}

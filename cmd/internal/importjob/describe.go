@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/machine"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 )
@@ -93,7 +94,7 @@ func (f *importFlags) validate() error {
 	if f.concurrency < 1 || f.concurrency > job.MaxConcurrency {
 		return term.Misuse(fmt.Errorf("flag --concurrency: %d is out of range; allowed: 1 to %d", f.concurrency, job.MaxConcurrency))
 	}
-	memory, err := conf.ParseSize(f.memory)
+	memory, err := machine.ParseMemory(f.memory)
 	if err != nil || memory < job.MinMemory {
 		return term.Misuse(fmt.Errorf("flag --memory: %q is not a size of %d bytes or more", f.memory, job.MinMemory))
 	}

@@ -11,6 +11,7 @@ func documentOf(job *fsm.Job, run job.RunStats, errors []api.KeyError) api.Job {
 	d := api.NewJob(job)
 	d.Rate = api.Rate{BytesPerSecond: run.BytesPerSecond(), ObjectsPerSecond: run.ObjectsPerSecond()}
 	d.Tasks.Pending, d.Tasks.Running = run.Pending, run.Running
+	d.Bottleneck = run.Bottleneck
 	if len(errors) > 0 {
 		d.Errors = errors
 	}

@@ -14,8 +14,10 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/machine"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -43,6 +45,7 @@ type engineConfig struct {
 	paths       jobPaths
 	tasks       int // at once
 	concurrency int
+	autoMemory  bool
 	memory      int64
 
 	restart bool // a state that cannot be opened is forgotten
@@ -142,7 +145,8 @@ func (e *engine) lead(ctx context.Context, cfg engineConfig) error {
 	open := func(ctx context.Context, job *fsm.Job) (*transfer.Job, scheduler.Preflight, error) {
 		return cfg.open(ctx, job, e.spool)
 	}
-	e.mover = transfer.NewNode(e.dir.NodeID, e.spool, e.log, cfg.concurrency, cfg.memory)
+	e.mover = transfer.NewNode(e.dir.NodeID, e.spool, e.log, machine.Concurrency(cfg.concurrency), cfg.memory)
+	machine.Fit(e.mover, cfg.autoMemory)
 	e.mover.Tuning.FirstCuts = 1 // no other node waits for work
 	e.worker = scheduler.NewWorker(scheduler.WorkerConfig{
 		Node: e.dir.NodeID, Runner: e.mover, Leader: e.leader, Open: open, Spool: e.spool, Slots: cfg.tasks, Logger: e.log,
@@ -240,7 +244,7 @@ func (e *engine) tally(id string) tally {
 	t := tally{listing: true, written: e.mover.Meter.BytesWritten.Load()}
 	if st, ok := e.leader.Status(id); ok {
 		t.counts, t.listing, t.limit = st.Counts, !st.ListingDone, st.Bandwidth
-		t.outages = st.Outages
+		t.outages, t.bottleneck = st.Outages, api.NewBottleneck(st.Bottleneck)
 	}
 	if j := e.job(id); j != nil {
 		t.compare, t.suspended = j.Type == "verify", j.Suspended()

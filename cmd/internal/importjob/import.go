@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/machine"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -107,7 +108,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	f.keep.Register(cmd)
 	f.stops.Register(cmd)
 	fs.Var(term.Filled(&f.bandwidth), "bandwidth", "bytes a second at most (10M), or a timetable (\"08:00,10M 19:00,off\")")
-	fs.IntVar(&f.concurrency, "concurrency", 64, "store requests in flight at most")
+	fs.IntVar(&f.concurrency, "concurrency", machine.DefaultConcurrency, machine.ConcurrencyUsage)
 	fs.StringArrayVar(&f.set, "set", nil, "any key of a job file, as key=value; may be repeated")
 	fs.StringVar(&f.stateDir, "state-dir", "", "where state is kept (default $XDG_STATE_HOME/brigade)")
 	fs.BoolVar(&f.dryRun, "dry-run", false, "list and compare only, tell what would be copied, write nothing")
@@ -119,7 +120,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	fs.BoolVar(&f.follow, "follow", false, "go on after the end: look for what is new or changed, again and again, until a signal comes")
 	fs.DurationVar(&f.every, "every", 0, "the same, and how long to rest between two passes (default what a job.cfg says, else 24h)")
 	fs.BoolVar(&f.settle, "settle", false, "make pass after pass until they get no shorter, and say how long the last one takes")
-	fs.StringVar(&f.memory, "memory", "96MiB", "bytes that all buffers hold together")
+	fs.StringVar(&f.memory, "memory", machine.Auto, machine.MemoryUsage)
 	term.CompleteFlag(cmd, "set", job.CompleteJobKeys)
 	for _, key := range []string{"type", "compare", "verify"} {
 		term.CompleteFlag(cmd, key, term.OneOf(conf.Words(key)...))

@@ -14,6 +14,7 @@ import (
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -42,7 +43,8 @@ type tally struct {
 	limit   int64      // bytes a second that the job may take now; 0 for no limit
 	outages []scheduler.Outage
 
-	suspended bool // it waits for its window
+	suspended  bool // it waits for its window
+	bottleneck *api.Bottleneck
 }
 
 // view is one moment of a run, ready to be shown.
@@ -56,7 +58,8 @@ type view struct {
 	limit                 int64         // bytes a second; 0 for none
 	eta                   time.Duration // negative: not known
 	waits                 string        // what the run waits for; "" for nothing
-	brief                 bool          // there is little room
+	bottleneck            *api.Bottleneck
+	brief                 bool // there is little room
 }
 
 // sampler makes views of tallies: it remembers the last seconds for the rate.
@@ -92,7 +95,7 @@ func (s *sampler) view(now time.Time, t tally) view {
 	v := view{
 		objects: c.Found(), totalObjects: max(c.Listed, c.Found()), totalBytes: max(c.BytesListed, c.BytesFound),
 		verified: c.Verified, failed: c.Failed, atLeast: t.listing, compare: t.compare, eta: -1,
-		limit: t.limit, waits: job.OutageText(t.outages),
+		limit: t.limit, waits: job.OutageText(t.outages), bottleneck: t.bottleneck,
 	}
 	v.bytes = min(c.BytesFound+inFlight, v.totalBytes)
 	if t.suspended {
@@ -150,6 +153,7 @@ func etaOf(v view, done scheduler.Work, in time.Duration) time.Duration {
 func (v view) within(columns int) string {
 	text := v.String()
 	for _, shorten := range []func(v *view){
+		func(v *view) { v.bottleneck = nil },
 		func(v *view) { v.limit = 0 },
 		func(v *view) { v.verified = 0 },
 		func(v *view) { v.brief = true },
@@ -190,6 +194,9 @@ func (v view) String() string {
 	}
 	if v.failed > 0 {
 		parts = append(parts, v.failures())
+	}
+	if v.bottleneck != nil && v.bottleneck.Limit != "bandwidth" { // which stands beside the rate
+		parts = append(parts, "held back by "+job.BottleneckText(v.bottleneck))
 	}
 	switch {
 	case v.waits != "":

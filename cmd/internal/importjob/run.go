@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/machine"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -102,6 +103,7 @@ func (im *importer) startEngine() (err error) {
 	}
 	im.engine, err = im.app.startEngine(im.stop.Hard, engineConfig{
 		paths: im.paths, tasks: tasks, concurrency: im.flags.concurrency, memory: im.flags.memoryBytes, open: im.open,
+		autoMemory:    im.flags.memory == machine.Auto,
 		archivedEvery: im.app.ArchivedEvery, retryAfter: im.app.RetryAfter, restart: im.flags.restart,
 	})
 	if err != nil {
@@ -349,7 +351,7 @@ func (im *importer) passes() error {
 		}
 		run := job.RunStats{
 			Elapsed: time.Since(start), Bytes: j.Counts.BytesMoved - before.BytesMoved,
-			Objects: j.Counts.Found() - before.Found(),
+			Objects: j.Counts.Found() - before.Found(), Bottleneck: im.engine.tally(j.ID).bottleneck,
 		}
 		retry, err := im.finish(j, run)
 		if err != nil || !retry {

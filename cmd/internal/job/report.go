@@ -62,6 +62,9 @@ func (r *Report) Write(w io.Writer) error {
 		p.Line("%s", r.table())
 		p.Line("")
 		p.Line("%s", r.rateLine())
+		if b := r.Run.Bottleneck; b != nil {
+			p.Line("held back by %s", BottleneckText(b))
+		}
 	}
 	r.shown(p)
 	r.sampled(p)
@@ -433,6 +436,7 @@ type RunStats struct {
 	Bytes            int64 // sent to the destination
 	Objects          int64 // settled
 	Pending, Running int64 // tasks
+	Bottleneck       *api.Bottleneck
 }
 
 // BytesPerSecond is the average of the run.

@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/machine"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 )
@@ -58,6 +59,7 @@ type nodeConfig struct {
 	bootstrapExpect int
 	concurrency     int
 	memory          int64
+	autoMemory      bool
 	logLevel        slog.Level
 	logFormat       string
 	logFile         string // absolute; "" for stderr
@@ -83,8 +85,8 @@ func (f *nodeFlags) register(fs *pflag.FlagSet) {
 	fs.IntVar(&f.gossipPort, "gossip-port", defaultGossipPort, "port of gossip")
 	fs.StringVar(&f.keyFile, "cluster-key-file", "", "file with the cluster key; without one the node stays on loopback")
 	fs.IntVar(&f.bootstrapExpect, "bootstrap-expect", 1, "nodes that must be there before a new cluster starts")
-	fs.IntVar(&f.concurrency, "concurrency", 64, "store requests in flight at most")
-	fs.StringVar(&f.memory, "memory", "96MiB", "bytes that all buffers hold together")
+	fs.IntVar(&f.concurrency, "concurrency", machine.DefaultConcurrency, machine.ConcurrencyUsage)
+	fs.StringVar(&f.memory, "memory", machine.Auto, machine.MemoryUsage)
 	fs.StringVar(&f.logLevel, "log-level", "info", "debug, info, warn or error")
 	fs.StringVar(&f.logFormat, "log-format", logText, "text: name=value, or json: a document a line")
 	fs.StringVar(&f.logFile, "log-file", "", "file that the log goes to, put aside when it is full (default stderr)")
@@ -147,7 +149,8 @@ func (a *app) nodeConfigOf(f *nodeFlags) (nodeConfig, error) {
 	if c.concurrency < 1 || c.concurrency > job.MaxConcurrency {
 		return nodeConfig{}, term.BadFlag("concurrency", "%d is out of range; allowed: 1 to %d", c.concurrency, job.MaxConcurrency)
 	}
-	if c.memory, err = conf.ParseSize(f.memory); err != nil || c.memory < job.MinMemory || c.memory > job.MaxMemory {
+	c.autoMemory = f.memory == machine.Auto
+	if c.memory, err = machine.ParseMemory(f.memory); err != nil || c.memory < job.MinMemory || c.memory > job.MaxMemory {
 		return nodeConfig{}, term.BadFlag("memory", "%q is not a size from 8MiB to 1TiB", f.memory)
 	}
 	if c.join, err = joinAddresses(f.join, f.gossipPort); err != nil {

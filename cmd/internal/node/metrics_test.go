@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/cmd/internal/machine"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -33,7 +34,7 @@ func TestMetrics(t *testing.T) {
 		`brigade_jobs{state="succeeded"} 1`, `brigade_other_jobs_objects{outcome="copied"} 10`, `brigade_raft_is_leader 1`, `brigade_members{state="alive"} 1`,
 		`brigade_store_requests_total{endpoint="file",operation="put",outcome="ok"} 10`, `brigade_store_request_duration_seconds_count{endpoint="file",operation="list"}`,
 		`brigade_store_read_bytes_total{endpoint="file"}`, `brigade_store_written_bytes_total{endpoint="file"}`, `brigade_raft_commit_duration_seconds_count`,
-		`brigade_slots 64`, `brigade_memory_budget_bytes`, `process_resident_memory_bytes`, `go_goroutines`,
+		fmt.Sprint("brigade_slots ", machine.Concurrency(machine.DefaultConcurrency)), `brigade_memory_budget_bytes`, `process_resident_memory_bytes`, `go_goroutines`,
 		fmt.Sprintf("brigade_build_info{goversion=%q,version=%q} 1", runtime.Version(), term.Version()),
 	)
 	if strings.Contains(text, `endpoint="unknown"`) {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster"
+	"github.com/bucketbrigade/brigade/cmd/internal/machine"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -142,11 +143,12 @@ func TestSettingsAreLive(t *testing.T) {
 	out, _ := n.Run(term.CodeDone, "ctl", "set", "log.level=", "--json")
 	output.Contains(t, "settings", out, `"name":"log.level","value":"info","origin":"default"`)
 	n.Run(term.CodeDone, "ctl", "set", "log.level=info", "memory=16MiB")
+	own, _ := machine.ParseMemory(machine.Auto)
 	n.Eventually("the node has less memory", func() bool {
-		return strings.Contains(n.Log.String(), `msg="memory for buffers changed" from=100663296 to=16777216`)
+		return strings.Contains(n.Log.String(), fmt.Sprintf(`msg="memory for buffers changed" from=%d to=16777216`, own))
 	})
 	n.Run(term.CodeDone, "ctl", "set", "memory=")
-	n.Eventually("it has its own again", func() bool { return strings.Contains(n.Log.String(), "from=16777216 to=100663296") })
+	n.Eventually("it has its own again", func() bool { return strings.Contains(n.Log.String(), fmt.Sprint("from=16777216 to=", own)) })
 	for _, bad := range []string{"memory=1MiB", "memory=2TiB", "memory=much", "memory=-1", "memory=1,000MB"} {
 		_, errs := n.Run(term.CodeRefused, "ctl", "set", bad)
 		output.Contains(t, bad, errs, "a size from 8MiB to 1TiB")

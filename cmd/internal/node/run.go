@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/page"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/machine"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/metrics"
@@ -141,7 +142,8 @@ func (n *node) start(ctx context.Context, listener net.Listener) (err error) {
 	if n.membership, err = n.openMembership(ctx); err != nil {
 		return err
 	}
-	n.mover = transfer.NewNode(n.dir.NodeID, n.membership.spool, n.logger, n.cfg.concurrency, n.cfg.memory)
+	n.mover = transfer.NewNode(n.dir.NodeID, n.membership.spool, n.logger, machine.Concurrency(n.cfg.concurrency), n.cfg.memory)
+	machine.Fit(n.mover, n.cfg.autoMemory)
 	n.written.read = n.mover.Meter.BytesWritten.Load
 	n.mover.Watcher = n.metrics
 	n.observe()

@@ -1,0 +1,110 @@
+package machine
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"runtime"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer"
+)
+
+// The counters are read once a second, but sooner at first: a short job has decisions to make too.
+const firstSpan, usualSpan = 100 * time.Millisecond, time.Second
+
+// monitor measures the load while somebody asks for it.
+type monitor struct {
+	mu     sync.Mutex
+	before counters
+	span   time.Duration
+	latest transfer.Load
+}
+
+func (m *monitor) load() transfer.Load {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	since := time.Since(m.before.at)
+	if since < m.span {
+		return m.latest
+	}
+	now := readCounters(os.DirFS("/"))
+	now.at, now.ran = time.Now(), cpuTime()
+	if since > 5*usualSpan {
+		m.latest, m.span = transfer.Load{}, firstSpan
+	} else {
+		m.latest, m.span = now.since(&m.before), min(2*m.span, usualSpan)
+	}
+	m.before, m.latest.Cores = now, runtime.GOMAXPROCS(0)
+	return m.latest
+}
+
+// counters are what the kernel has counted until a moment. Only Linux tells more than ran.
+type counters struct {
+	at          time.Time
+	ran, queued time.Duration // the threads of this process, on a core and waiting for one
+	ticks, idle int64         // of all cores
+	links       map[string]link
+}
+
+// link is one direction of a network interface.
+type link struct{ bytes, bytesPerSecond int64 }
+
+// readCounters reads the files of proc_stat(5), Documentation/scheduler/sched-stats.rst and sysfs-class-net.
+func readCounters(root fs.FS) counters {
+	c := counters{links: map[string]link{}}
+	threads, _ := fs.ReadDir(root, "proc/self/task") // what cannot be read counts as nothing
+	for _, thread := range threads {
+		c.queued += time.Duration(numbers(root, "proc/self/task", thread.Name(), "schedstat")[1])
+	}
+	cpu := numbers(root, "proc/stat") // cpu user nice system idle iowait irq softirq steal
+	for _, n := range cpu {
+		c.ticks += n
+	}
+	c.idle = cpu[4] + cpu[5]
+	const net = "sys/class/net"
+	interfaces, _ := fs.ReadDir(root, net)
+	for _, i := range interfaces {
+		if _, err := fs.Stat(root, path.Join(net, i.Name(), "device")); err != nil {
+			continue // virtual ones make their speed up
+		}
+		megabits := numbers(root, net, i.Name(), "speed")[0]
+		for _, way := range []string{"rx_bytes", "tx_bytes"} {
+			c.links[i.Name()+" "+way] = link{numbers(root, net, i.Name(), "statistics", way)[0], megabits * 1e6 / 8}
+		}
+	}
+	return c
+}
+
+// numbers returns the first fields of a file, with 0 for each that is no number.
+func numbers(root fs.FS, name ...string) (n [9]int64) {
+	data, _ := fs.ReadFile(root, path.Join(name...))
+	line, _, _ := strings.Cut(string(data), "\n")
+	for i, field := range strings.Fields(line) {
+		if i < len(n) {
+			n[i], _ = strconv.ParseInt(field, 10, 64)
+		}
+	}
+	return n
+}
+
+// since is the load between two readings.
+func (c *counters) since(before *counters) transfer.Load {
+	seconds := c.at.Sub(before.at).Seconds()
+	l := transfer.Load{Running: (c.ran - before.ran).Seconds() / seconds}
+	l.Demand = l.Running + max(c.queued-before.queued, 0).Seconds()/seconds
+	if ticks := c.ticks - before.ticks; ticks > 0 {
+		l.Machine = 1 - float64(c.idle-before.idle)/float64(ticks)
+	}
+	for name, now := range c.links {
+		was, known := before.links[name]
+		rate, speed := float64(now.bytes-was.bytes)/seconds, float64(now.bytesPerSecond)
+		if known && rate > 0.9*speed && rate < 1.1*speed { // beyond it the speed is not true
+			l.Link = max(l.Link, rate)
+		}
+	}
+	return l
+}

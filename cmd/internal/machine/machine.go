@@ -1,0 +1,78 @@
+// Package machine fits the engine to the machine or container that it runs in: its memory, its descriptors, and how busy it is.
+package machine
+
+import (
+	"math"
+	"runtime/debug"
+	"sync"
+
+	"github.com/KimMachineGun/automemlimit/memlimit"
+
+	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/transfer"
+)
+
+// The defaults of --concurrency and --memory, and their help.
+const (
+	DefaultConcurrency = 512
+	ConcurrencyUsage   = "objects and parts in flight at most; below that the number finds itself"
+	Auto               = "auto"
+	MemoryUsage        = "bytes that all buffers hold together; auto is a quarter of RAM or cgroup, 1GiB at most"
+)
+
+// What one object in flight is reckoned to take besides its buffer, with room for all else: two connections or files, idle ones of
+// other jobs, their stacks and socket buffers.
+const (
+	filesEach  = 8
+	memoryEach = 2 << 20
+	// leastConcurrency is allowed on any machine.
+	leastConcurrency = 64
+)
+
+// memory is the RAM of the machine or the limit of the process's cgroup, whichever is less; 0 if neither is known.
+var memory = sync.OnceValue(func() (least int64) {
+	for _, provider := range []memlimit.Provider{memlimit.FromSystem, memlimit.FromCgroup} {
+		if n, err := provider(); err == nil && n > 0 && n <= math.MaxInt64 && (least == 0 || int64(n) < least) {
+			least = int64(n)
+		}
+	}
+	return least
+})
+
+// ParseMemory reads the value of --memory.
+func ParseMemory(text string) (int64, error) {
+	if text == Auto {
+		return buffersOf(memory()), nil
+	}
+	return conf.ParseSize(text)
+}
+
+func buffersOf(memory int64) int64 {
+	if memory == 0 {
+		return 96 << 20
+	}
+	return min(max(memory/4, 8<<20), 1<<30)
+}
+
+// Concurrency lowers a cap to what descriptors and memory allow.
+func Concurrency(most int) int { return affordable(most, openFiles(), memory()) }
+
+func affordable(most int, files, memory int64) int {
+	n := files / filesEach
+	if memory > 0 {
+		n = min(n, memory/memoryEach)
+	}
+	return int(min(int64(most), max(n, leastConcurrency)))
+}
+
+// Fit lets a node see the load of the machine, and rations its buffers if their size was left to the program. Unless GOMEMLIMIT is set,
+// it also keeps garbage from growing the heap beyond what the process may have.
+func Fit(n *transfer.Node, autoMemory bool) {
+	n.Load = new(monitor).load
+	if autoMemory {
+		n.Memory.Ration()
+	}
+	if memory() > 0 && debug.SetMemoryLimit(-1) == math.MaxInt64 {
+		debug.SetMemoryLimit(memory() / 4 * 3)
+	}
+}

@@ -1,0 +1,56 @@
+package machine
+
+import (
+	"fmt"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer"
+)
+
+func TestDefaultsFollowTheMachine(t *testing.T) {
+	for _, c := range []struct {
+		memory, files, buffers int64
+		asked, concurrency     int
+	}{
+		{64 << 30, 1 << 20, 1 << 30, 512, 512},
+		{1 << 30, 1 << 20, 256 << 20, 512, 512},
+		{256 << 20, 1 << 20, 64 << 20, 512, 128},
+		{64 << 30, 1024, 1 << 30, 512, 128},
+		{16 << 20, 256, 8 << 20, 512, 64},
+		{0, 1 << 20, 96 << 20, 3, 3},
+	} {
+		if buffers, n := buffersOf(c.memory), affordable(c.asked, c.files, c.memory); buffers != c.buffers || n != c.concurrency {
+			t.Errorf("%+v: %d bytes, %d in flight", c, buffers, n)
+		}
+	}
+	if memory() <= 0 || openFiles() <= 0 {
+		t.Errorf("this machine: %d bytes, %d files", memory(), openFiles())
+	}
+}
+
+func TestLoadFromCounters(t *testing.T) {
+	after := func(s int64, speed string) *counters {
+		file := func(format string, args ...any) *fstest.MapFile {
+			return &fstest.MapFile{Data: fmt.Appendf(nil, format, args...)}
+		}
+		c := readCounters(fstest.MapFS{
+			"proc/stat":                              file("cpu  %d 0 %d %d %d 0 0 0 %d 0\ncpu0 1 2 3\n", 100*s, 50*s, 40*s, 10*s, 30*s),
+			"proc/self/task/7/schedstat":             file("1 %d 3\n", s*25e7),
+			"proc/self/task/8/schedstat":             file("1 %d 3\n", s*25e7),
+			"sys/class/net/eth0/device":              file(""),
+			"sys/class/net/eth0/speed":               file("%s\n", speed),
+			"sys/class/net/eth0/statistics/tx_bytes": file("%d\n", s*120e6),
+			"sys/class/net/veth/speed":               file("1000\n"),
+			"sys/class/net/veth/statistics/tx_bytes": file("%d\n", s*125e6),
+		})
+		c.at, c.ran = time.Unix(s, 0), time.Duration(s)*time.Second
+		return &c
+	}
+	for speed, link := range map[string]float64{"1000": 120e6, "10000": 0, "100": 0, "-1": 0, "": 0} {
+		if got, want := after(5, speed).since(after(3, speed)), (transfer.Load{Running: 1, Demand: 1.5, Machine: 0.75, Link: link}); got != want {
+			t.Errorf("at %q Mbit/s: %+v, want %+v", speed, got, want)
+		}
+	}
+}

@@ -1,0 +1,19 @@
+package machine
+
+import (
+	"time"
+
+	"golang.org/x/sys/windows"
+)
+
+// openFiles is how many handles a process may have.
+func openFiles() int64 { return 1 << 24 }
+
+func cpuTime() time.Duration {
+	var created, exited, kernel, user windows.Filetime
+	if windows.GetProcessTimes(windows.CurrentProcess(), &created, &exited, &kernel, &user) != nil {
+		return 0
+	}
+	ticks := func(t windows.Filetime) int64 { return int64(t.HighDateTime)<<32 | int64(t.LowDateTime) }
+	return time.Duration(ticks(kernel)+ticks(user)) * 100
+}
