@@ -109,3 +109,20 @@ func TestSpareVotesInPlaceOfAFullNode(t *testing.T) {
 	c.apply("one")
 	c.everywhere("one")
 }
+
+// A leader's disk fills just after another of three voters has died, before gossip knows. Without its vote there would never be a quorum again.
+func TestLeaderKeepsAVoteThatIsNeeded(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t)
+	c.form("a", "b", "c")
+	c.voters(3, 3)
+	leader, dead := c.leader(), c.nodes[0]
+	if dead == leader {
+		dead = c.nodes[1]
+	}
+	c.stop(dead)
+	if err := newReconciler(leader.Node).apply(t.Context(), Change{Kind: Demote, ID: leader.net.nodeID}); err == nil {
+		t.Error("the leader gave up its vote")
+	}
+	c.apply("one")
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -173,6 +174,9 @@ func (l *reconciler) apply(ctx context.Context, c Change) error {
 	if err := fits(config, c); err != nil {
 		return err
 	}
+	if slices.Contains(config, Server{ID: c.ID, Voter: true}) && !l.majorityAnswers(ctx, config, c.ID) {
+		return errors.New("too few of the other voters answer")
+	}
 	r, id := l.node.raft, raft.ServerID(c.ID)
 	_, err = await(ctx, l.node, c.Kind.String(), func() raft.IndexFuture {
 		switch c.Kind {
@@ -187,6 +191,26 @@ func (l *reconciler) apply(ctx context.Context, c Change) error {
 		}
 	})
 	return err
+}
+
+// majorityAnswers reports whether most of the voters that remain without one answer now. Gossip takes seconds to miss a node, and a
+// configuration that needs a dead one can never be changed again.
+func (l *reconciler) majorityAnswers(ctx context.Context, config []Server, without string) bool {
+	rest := slices.DeleteFunc(slices.Clone(config), func(s Server) bool { return !s.Voter || s.ID == without })
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	var answered atomic.Int64
+	var asks sync.WaitGroup
+	for _, s := range rest {
+		asks.Go(func() {
+			answers := s.ID == l.net.nodeID || l.net.calls.callJSON(ctx, s.ID, statusPath, struct{}{}, &memberStatus{}) == nil
+			if answers && int(answered.Add(1)) > len(rest)/2 {
+				cancel()
+			}
+		})
+	}
+	asks.Wait()
+	return int(answered.Load()) > len(rest)/2
 }
 
 // fits refuses a change that the configuration has overtaken. AddVoter in particular makes a voter of a server that it
