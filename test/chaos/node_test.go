@@ -125,7 +125,10 @@ func (n *node) checkAlive(t *testing.T) {
 	t.Helper()
 	if n.cmd != nil && !n.ended && !n.running() {
 		n.ended = true
-		if said := n.said(t); !n.diedOfInjection(said) {
+		said := n.said(t)
+		// A leader of the release takes a late call of a dead process for that of a new one.
+		superseded := n.released && strings.Contains(said, "another process speaks for this node")
+		if !superseded && !n.diedOfInjection(said) {
 			t.Errorf(finding+" %s ended by itself: %v\n%s", n.name, n.cmd.ProcessState, said)
 		}
 	}
