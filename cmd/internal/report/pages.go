@@ -39,7 +39,7 @@ func checkPages(in io.ReaderAt, meta *format.FileMetaData) error {
 }
 
 func checkColumn(in io.ReaderAt, c *format.ColumnMetaData) error {
-	if c.Codec != format.Zstd || c.DictionaryPageOffset != 0 || c.TotalCompressedSize < 0 || c.DataPageOffset < 0 {
+	if c.Codec != format.Zstd || c.DictionaryPageOffset != 0 || c.BloomFilterOffset != 0 || c.TotalCompressedSize < 0 || c.DataPageOffset < 0 {
 		return errNotOurs
 	}
 	buffered := bufio.NewReaderSize(nil, 4<<10)

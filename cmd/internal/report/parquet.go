@@ -108,6 +108,8 @@ type parquetRows struct {
 	in  *parquet.GenericReader[parquetRow]
 	row [1]parquetRow // one at a time: in a forged file each may be as large as a page
 	end error
+
+	bounds groupBounds
 }
 
 // openParquet reads a file of that format, whose metadata has the seal.
@@ -127,11 +129,15 @@ func openParquet(f *os.File, size int64) (o *opened, err error) {
 	if err := checkPages(f, in.Metadata()); err != nil {
 		return nil, fmt.Errorf("the Parquet file is damaged: %w", err)
 	}
+	schema := parquet.SchemaOf(parquetRow{})
+	if !parquet.EqualNodes(schema, in.Schema()) { // a column that was added would pass for signed
+		return nil, fmt.Errorf("the Parquet file is damaged: %w", errNotOurs)
+	}
 	o = &opened{}
 	if text, ok := in.Lookup(parquetSeal); ok {
 		o.seal, _ = decodeSeal(text) // without it the file is no report that anybody signed
 	}
-	o.rows = &parquetRows{in: parquet.NewGenericReader[parquetRow](in)}
+	o.rows = &parquetRows{in: parquet.NewGenericReader[parquetRow](in), bounds: groupBounds{schema: schema, groups: in.Metadata().RowGroups}}
 	return o, nil
 }
 
@@ -152,14 +158,14 @@ func (p *parquetRows) next() (_ *row, err error) {
 		return nil, cmp.Or(p.end, io.ErrNoProgress)
 	}
 	line := &p.row[0]
-	found := &row{n: line.N, hash: line.Hash, text: []byte(line.Record)}
+	found := &row{n: line.N, hash: line.Hash, text: []byte(line.Record), disagrees: p.bounds.excluding(line)}
 	r, err := job.DecodeRecord(found.text)
 	if err != nil {
 		return found, nil //nolint:nilerr // whoever reads the text says so, with its number
 	}
 	want := parquetRow{N: line.N, Hash: line.Hash, Record: line.Record}
 	want.spread(r)
-	found.disagrees = line.differing(&want)
+	found.disagrees = cmp.Or(line.differing(&want), found.disagrees)
 	return found, nil
 }
 
