@@ -167,6 +167,8 @@ func (c *Recheck) compareTold(r *Record, want store.Checksums, o *store.Object) 
 		return FoundDiffers, "it is no object: " + o.Reason
 	case o.Kind == store.KindSymlink:
 		return compareSums(want, sumsOf(strongestOf(want), []byte(o.Target)))
+	case r.ofLink(want) && c.Destination.Abilities().ExactModTime:
+		return FoundDiffers, "it is no symbolic link"
 	case r.ofLink(want): // a bucket keeps it as an object of its target's length
 	case o.Size != r.Size:
 		return FoundDiffers, fmt.Sprintf("%d bytes, the record has %d", o.Size, r.Size)

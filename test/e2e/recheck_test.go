@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -101,4 +102,32 @@ func TestRecheckOfLinks(t *testing.T) {
 		pass("away")
 		run.run(t, "verify-report", file, "--against", dst).want(t, 4)
 	}
+}
+
+// TestChecksThatProveNothing must not read like a proof.
+func TestChecksThatProveNothing(t *testing.T) {
+	t.Parallel()
+	src, dst, file := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "report.csv")
+	run := command{state: t.TempDir()}
+	says := func(code int, want string, args ...string) {
+		t.Helper()
+		if r := run.run(t, args...).want(t, code); !strings.Contains(r.stdout+r.stderr, want) {
+			t.Errorf("%q is not in\n%s%s", want, r.stdout, r.stderr)
+		}
+	}
+	if err := os.Symlink("target", filepath.Join(src, "link")); err != nil {
+		t.Fatal(err)
+	}
+	run.run(t, "import", "file://"+src+"?links=keep", dst, "--id", "copy").want(t, 0)
+	run.run(t, "ctl", "report", "copy", "--state-dir", run.state, "-o", file).want(t, 0)
+	link := filepath.Join(dst, "link")
+	if err := errors.Join(os.Remove(link), os.WriteFile(link, []byte("target"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	says(4, "it is no symbolic link", "verify-report", file, "--against", dst)
+	says(2, "no folder or job file", "verify-report", file, "--against", dst+"-gone")
+
+	says(0, "nothing was verified", "import", dst, t.TempDir(), "--id", "check", "--type", "verify", "--set", "verify_until=1970-01-01")
+	run.run(t, "ctl", "report", "check", "--state-dir", run.state, "-o", file).want(t, 0)
+	says(3, "no object to check", "verify-report", file, "--against", dst)
 }

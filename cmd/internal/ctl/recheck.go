@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/dustin/go-humanize"
 
@@ -24,7 +25,10 @@ func (a *app) recheck(ctx context.Context, v *report.Verdict, place string, rere
 	}
 	j := conf.New("command line")
 	if j.Destination.URL = place; !job.IsPlace(place) {
-		var err error
+		_, err := os.Stat(place)
+		if errors.Is(err, os.ErrNotExist) {
+			return nil, term.Misuse(fmt.Errorf("flag --against: there is no folder or job file %q", place))
+		}
 		if j, err = a.readJob(place); err != nil {
 			return nil, err
 		}
@@ -45,6 +49,8 @@ func printRechecked(p *term.Printer, r *report.Rechecked) error {
 	switch {
 	case r.Differs():
 		verdict = "is NOT as recorded"
+	case r.Empty():
+		verdict = "is NOT PROVEN complete, because the report has no object to check"
 	case !r.Proven():
 		verdict = "shows no difference, but is NOT PROVEN complete"
 	}

@@ -35,7 +35,7 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 		spec.Filter.Since = job.Filter.Since.UnixNano()
 	}
 	if job.Type == "verify" && !job.VerifyUntil.IsZero() {
-		spec.VerifyUntil = job.VerifyUntil.UnixNano()
+		spec.VerifyUntil = max(1, job.VerifyUntil.UnixNano()) // 0 would mean no limit
 	}
 	if s.Destination != nil {
 		spec.Destination = &fsm.Side{URL: s.Destination.At.String()}

@@ -68,6 +68,11 @@ func (r *Rechecked) has(findings ...transfer.Finding) bool {
 // Differs reports whether a recorded object is gone or has changed. Extra objects are no difference: a destination is there to be used.
 func (r *Rechecked) Differs() bool { return r.has(transfer.FoundMissing, transfer.FoundDiffers) }
 
+// Empty reports whether the records named no object to check.
+func (r *Rechecked) Empty() bool {
+	return len(r.Findings) == 0 || len(r.Findings) == 1 && r.has(transfer.FoundExtra)
+}
+
 // Proven reports whether there were objects to check, and all of them are as recorded.
 func (r *Rechecked) Proven() bool {
 	return r.has(transfer.FoundEqual, transfer.FoundUnchanged) && !r.Differs() &&
