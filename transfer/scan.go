@@ -50,7 +50,7 @@ func (t *taskRun) scan(ctx context.Context) error {
 			j.close()
 		}
 	}()
-	s := &scanRun{taskRun: t, batch: newBatch(t.task.From, 0, t.n.Now()), ranges: t.rangeCuts()}
+	s := &scanRun{taskRun: t, batch: newBatch(t.task.From, 0, t.n.Now()), ranges: t.job.RangeCuts()}
 	if t.task.From == "" {
 		s.first = true // a later part of the pass finds copies under way
 	}
@@ -91,11 +91,11 @@ func (t *taskRun) scan(ctx context.Context) error {
 	}
 }
 
-// rangeCuts reports whether dense stretches can be handed out as ranges: listing them again costs a request a page. A range cannot record
+// RangeCuts reports whether work can be handed out as ranges of keys: listing them again costs a request a page. A range cannot record
 // the upload of a backup, whose key lies outside of it.
-func (t *taskRun) rangeCuts() bool {
-	a := t.job.Source.Abilities()
-	return a.Order == store.OrderBytes && a.ListsByKeys && t.job.SingleKey == nil && t.job.BackupDir == ""
+func (j *Job) RangeCuts() bool {
+	a := j.Source.Abilities()
+	return a.Order == store.OrderBytes && a.ListsByKeys && j.SingleKey == nil && j.BackupDir == ""
 }
 
 // scanRun is the state of one scan.
@@ -435,6 +435,7 @@ type Preview struct {
 	Archived bool   // the source has to restore it before it can be read
 	Name     string // what the source calls it
 	Effort   Effort
+	Refused  bool   // the copy would fail: the destination cannot have the key
 	Present  bool   // both sides have the key
 	Doomed   bool   // an extra object that the job is to delete, if the bounds of the pass allow
 	SavedIn  string // the trash or backup folder that would get what stands at the destination; "" for none
@@ -460,6 +461,10 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 	}
 	if t.job.Destination == nil {
 		v.Action = "list"
+		return visit(v)
+	}
+	if err := t.job.refusal(p); err != nil {
+		v.Refused, v.Reason = true, "refused: "+err.Error()
 		return visit(v)
 	}
 	verdict := l.verdict
@@ -489,6 +494,14 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 		}
 	}
 	return visit(v)
+}
+
+// refusal returns why the destination of a copy cannot have a key that it lacks.
+func (j *Job) refusal(p pair) error {
+	if names, ok := j.Destination.(store.KeyChecker); ok && p.dst == nil && j.Type != "verify" {
+		return names.CheckKey(p.src.Key)
+	}
+	return nil
 }
 
 // free is the lease of work that writes nothing.

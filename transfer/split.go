@@ -224,7 +224,7 @@ func (t *taskRun) splits(ctx context.Context, at string, atLine int64) (bool, er
 // newRangeSplitter splits a walk over both listings. Whoever takes keys from
 // the joiner has dispatched them.
 func (t *taskRun) newRangeSplitter(j *joiner) *splitter {
-	s := t.newSplitter(t.rangeCuts())
+	s := t.newSplitter(t.job.RangeCuts())
 	s.ready = func() bool { return j.passed != "" }
 	s.parts = func(ctx context.Context, n int) (made int, err error) {
 		var bytes int64

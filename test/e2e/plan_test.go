@@ -5,7 +5,10 @@ import (
 	"math"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -61,5 +64,23 @@ func TestPlanForetellsTheRun(t *testing.T) {
 				t.Error("want the requests within 5 % and the duration within 30 %")
 			}
 		})
+	}
+}
+
+// TestPlanNamesWhatIsRefused: the destination's own rules decide, and its prefix counts.
+func TestPlanNamesWhatIsRefused(t *testing.T) {
+	t.Parallel()
+	src, dst := t.TempDir(), newBucket(t)
+	for _, name := range []string{"good", "latin\xe9", strings.Repeat("n", 250)} {
+		if err := os.WriteFile(filepath.Join(src, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	run := command{env: dst.env("DST")}
+	out := run.run(t, "plan", src, dst.location(strings.Repeat("folder/", 120))).want(t, 0).stdout
+	for _, want := range []string{"1  copied", "1  refused: the key is not valid UTF-8", "1  refused: the key has 1090 bytes"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("%q is not in\n%s", want, out)
+		}
 	}
 }

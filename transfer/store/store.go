@@ -38,6 +38,12 @@ type Destination interface {
 	Delete(ctx context.Context, key string) error
 }
 
+// KeyChecker is a Destination that knows which keys it cannot have.
+type KeyChecker interface {
+	// CheckKey returns why a write to the key would be refused, as far as the name tells. It sends nothing.
+	CheckKey(key string) error
+}
+
 // ConditionalDeleter is a Destination that can delete an object only while it is the one that was looked at.
 type ConditionalDeleter interface {
 	// DeleteIf removes the object if it has this ETag. Another one is an error of class Precondition, a missing key is no error.

@@ -3,6 +3,7 @@ package importjob
 import (
 	"math"
 
+	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
@@ -10,6 +11,14 @@ import (
 const (
 	tripsOfPass = 4 // both sides are checked, the first page is listed, and the end of the listing confirmed
 	tripsOfTask = 6 // the first task lists its range, and the last one what it wrote
+)
+
+// What it takes to divide a listing among the tasks of one node, fitted to unchanged passes over 5,000 to 400,000 evenly named objects.
+const (
+	leastPagesToSplit = 12
+	tripsOfSplit      = 10 // lost until all tasks list, and while the last ones end
+	probesOfSplit     = 35 // requests that find the first places to cut; tasks that end early cause more
+	mostProbes        = 90
 )
 
 // filesPerSecond is what a disk is taken to make durable: a plan writes nothing, so it cannot measure that.
@@ -56,6 +65,9 @@ func (f *forecaster) countRequests() {
 	pages := func(n int64) int64 { return (n + listedAtOnce - 1) / listedAtOnce }
 	there := f.Skip.Objects + f.Extra.Objects
 	source, destination := 2+pages(f.Objects), 1+max(1, pages(there))
+	if n := pages(f.Objects); f.splits && n >= leastPagesToSplit {
+		source += min(mostProbes, probesOfSplit+n/job.TaskSlots)
+	}
 	if work := f.load.keys; work > 0 {
 		const early = 4 // the first pages are a task each
 		tasks := min(early, pages(work)) + min(work, max(work/f.task.Objects, f.load.Bytes/f.task.Bytes))
@@ -75,6 +87,16 @@ func (f *forecaster) countRequests() {
 	}
 }
 
+// listingTrips returns how many round trips in a row it takes to list one side.
+func (f *forecaster) listingTrips(objects int64) float64 {
+	pages := float64(objects / listedAtOnce)
+	if !f.splits {
+		return pages
+	}
+	tasks := max(1, min(job.TaskSlots, f.capacity.concurrency/2)) // each lists both sides
+	return min(pages, tripsOfSplit+pages/float64(tasks))
+}
+
 // estimate sets the duration: that of the narrowest place, and the round trips before and after it.
 func (f *forecaster) estimate() {
 	m, l := f.Measured, &f.load
@@ -87,8 +109,8 @@ func (f *forecaster) estimate() {
 			seconds, f.BoundBy = amount/perSecond, name
 		}
 	}
-	bound("listing", float64(f.Objects/listedAtOnce)*m.SourceLatency, 1)
-	bound("listing", float64((f.Skip.Objects+f.Extra.Objects)/listedAtOnce)*m.DestinationLatency, 1)
+	bound("listing", f.listingTrips(f.Objects)*m.SourceLatency, 1)
+	bound("listing", f.listingTrips(f.Skip.Objects+f.Extra.Objects)*m.DestinationLatency, 1)
 	bound("latency", l.source*m.SourceLatency+l.destination*m.DestinationLatency, 1)
 	bound("bandwidth", float64(l.Bytes), float64(f.Rate))
 	bound("limits.requests", float64(f.Requests.List+f.Requests.Read+f.Requests.Write), float64(f.capacity.requests))

@@ -2,7 +2,6 @@ package importjob
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -18,8 +17,6 @@ const (
 	listedAtOnce  = 1000 // objects of a page of a listing
 	mostReasons   = 50
 	mostSameNames = 10
-	longestKey    = 1024 // bytes, of the names in buckets
-	longestName   = 255  // bytes, of one name in a folder
 
 	savedFirst = "saved first in "
 )
@@ -85,6 +82,7 @@ type forecaster struct {
 	probe    probe
 	toFiles  bool            // the destination is a folder
 	ofFiles  bool            // the source is one
+	splits   bool            // a run divides its listing among tasks
 	names    *sorting.Sorter // names at the destination, by what they are without case
 }
 
@@ -115,9 +113,9 @@ func (f *forecaster) add(k transfer.Preview) error {
 		f.because("left out: " + k.Reason)
 		return nil
 	}
-	if why := f.refusal(k.Key); why != "" {
+	if k.Refused {
 		f.Refused.add(k.Size)
-		f.because("refused: " + why)
+		f.because(k.Reason)
 		return nil
 	}
 	f.load.add(k.Effort, f.capacity)
@@ -152,17 +150,6 @@ func (f *forecaster) because(why string) {
 		why = "other reasons"
 	}
 	f.Why[why]++
-}
-
-// refusal says why a destination cannot have a name, as far as the name tells.
-func (f *forecaster) refusal(key string) string {
-	if !f.toFiles && len(key) > longestKey {
-		return fmt.Sprintf("the name is longer than the %d bytes that buckets take", longestKey)
-	}
-	if f.toFiles && slices.ContainsFunc(strings.Split(key, "/"), func(name string) bool { return len(name) > longestName }) {
-		return fmt.Sprintf("a folder or file would have a name of more than %d bytes", longestName)
-	}
-	return ""
 }
 
 // end completes the forecast.

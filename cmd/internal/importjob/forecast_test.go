@@ -1,6 +1,7 @@
 package importjob
 
 import (
+	"math"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,7 +18,7 @@ func TestForecast(t *testing.T) {
 		{Key: "A.JPG", Size: 0, Action: "skip"},
 		{Key: "big", Size: 1 << 30, Action: "copy", Reason: "not at the destination", Effort: transfer.Effort{Reads: 64, Writes: 66, Parts: 64, Bytes: 1 << 30}, Archived: true},
 		{Key: "x.tmp", Size: 5, Action: "filter", Reason: "exclude *.tmp"},
-		{Key: strings.Repeat("k", 1025), Size: 7, Action: "copy"},
+		{Key: strings.Repeat("k", 1025), Size: 7, Action: "copy", Refused: true},
 		{Key: "old", Size: 9, Action: "extra"},
 	} {
 		if err := f.add(k); err != nil {
@@ -40,6 +41,23 @@ func TestForecast(t *testing.T) {
 	c := f.costOf("CNY", map[string]float64{"read": 1000, "traffic": 2, "restore": 3, "storage": 4})
 	if int(c.Requests) != 65 || int(c.Traffic) != 2 || int(c.Restore) != 3 || int(c.Month) != 4 || int(c.Once) != 70 {
 		t.Errorf("cost %+v", c)
+	}
+}
+
+// TestForecastOfUnchangedPass compares the estimate with runs that were measured against test/sink.
+func TestForecastOfUnchangedPass(t *testing.T) {
+	for _, run := range []struct{ objects, latency, requests, seconds float64 }{
+		{40_000, 0.3, 128, 6.3}, {100_000, 0.4, 249, 10}, {150_000, 0.3, 356, 10.8},
+	} {
+		f := newForecaster(conf.New("test"), "s3://photos/", "s3://archive/", capacity{concurrency: 64})
+		f.splits, f.Objects, f.Skip.Objects = true, int64(run.objects), int64(run.objects)
+		f.Measured = Measured{SourceLatency: run.latency, DestinationLatency: run.latency}
+		if err := f.end(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if math.Abs(float64(f.Requests.List)/run.requests-1) > 0.05 || math.Abs(float64(f.Seconds)/run.seconds-1) > 0.3 {
+			t.Errorf("%+v: planned %d requests and %d s", run, f.Requests.List, f.Seconds)
+		}
 	}
 }
 

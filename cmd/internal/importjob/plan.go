@@ -116,7 +116,9 @@ func (p *Planner) Plan(ctx context.Context, env *job.Env, j *conf.Job) (*Forecas
 	requests := fastest(job.LimitsOf(job.SpecOf(j, ends)).Requests)
 	c := newForecaster(j, ends.Source.At.String(), destination, capacity{f.concurrency, f.memoryBytes, speed, requests})
 	defer c.names.Discard()
-	measure := func(ctx context.Context, work *transfer.Job) { c.Measured = c.probe.measure(ctx, work, speed == 0) }
+	measure := func(ctx context.Context, work *transfer.Job) {
+		c.Measured, c.splits = c.probe.measure(ctx, work, speed == 0), work.List == nil && work.RangeCuts()
+	}
 	if err := a.surveyThen(ctx, f, j, ends, c.add, measure); err != nil {
 		return nil, err
 	}

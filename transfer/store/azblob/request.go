@@ -56,6 +56,9 @@ func (s *Store) authorise(ctx context.Context, req *http.Request, _ *wire.Reques
 	return nil
 }
 
+// CheckKey implements store.KeyChecker.
+func (s *Store) CheckKey(key string) error { return checkKey(s.Prefix + key) }
+
 // checkKey refuses what Azure does not take for a name, or would take for another
 // (https://learn.microsoft.com/rest/api/storageservices/naming-and-referencing-containers--blobs--and-metadata).
 func checkKey(full string) error {

@@ -43,6 +43,9 @@ func isFailure(data []byte) bool {
 // codeSuccess is the code of what went well, where an answer has one (https://cloud.baidu.com/doc/BOS/s/Ajwvysfpl).
 const codeSuccess = "success"
 
+// CheckKey implements store.KeyChecker.
+func (s *Store) CheckKey(key string) error { return checkKey(s.Prefix + key) }
+
 // checkKey refuses what BOS does not take for a name, and what the vendor's tools hold back because it would be taken for
 // another path: "..", and the API's version (https://cloud.baidu.com/doc/BOS/s/Rjwvysdnp). An empty key is the bucket itself.
 func checkKey(full string) error {

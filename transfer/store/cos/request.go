@@ -45,6 +45,9 @@ func (s *Store) sign(ctx context.Context, req *http.Request, r *wire.Request) er
 	return nil
 }
 
+// CheckKey implements store.KeyChecker.
+func (s *Store) CheckKey(key string) error { return checkKey(s.Prefix + key) }
+
 // checkKey refuses what COS does not take for a name (https://www.tencentcloud.com/document/product/436/13324).
 func checkKey(full string) error {
 	switch {

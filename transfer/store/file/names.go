@@ -1,6 +1,7 @@
 package file
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
 	"strconv"
@@ -31,6 +32,14 @@ func (d *disk) checkKey(op, key string, dir bool) error {
 		return fault(store.Permanent, op, key, reason)
 	}
 	return d.guardKey(op, key)
+}
+
+// CheckKey implements store.KeyChecker.
+func (d *disk) CheckKey(key string) error {
+	if reason := d.badName(strings.TrimSuffix(key, "/")); reason != "" {
+		return errors.New(reason)
+	}
+	return nil
 }
 
 // badName tells why a key, without the "/" of a marker, cannot be a path, or "".

@@ -54,6 +54,9 @@ func (s *Store) full(op, key string, reads bool) (string, error) {
 	return full, nil
 }
 
+// CheckKey implements store.KeyChecker.
+func (s *Store) CheckKey(key string) error { return checkKey(s.Prefix + key) }
+
 // checkKey refuses what cannot be an object's name (https://cloud.google.com/storage/docs/objects#naming).
 func checkKey(full string) error {
 	switch {

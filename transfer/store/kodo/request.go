@@ -114,6 +114,9 @@ func (s *Store) manage(op, verb, key, rest string) (request, error) {
 	return request{op: op, method: http.MethodPost, key: key, to: ofObjects, path: "/" + verb + "/" + encoded(s.Bucket+":"+full) + rest}, nil
 }
 
+// CheckKey implements store.KeyChecker.
+func (s *Store) CheckKey(key string) error { return checkKey(s.Prefix + key) }
+
 // checkKey refuses what Kodo does not take for a name. An empty key would be an object without a name.
 func checkKey(full string) error {
 	switch {

@@ -33,6 +33,9 @@ func (s *Store) caller() wire.Caller {
 	}
 }
 
+// CheckKey implements store.KeyChecker.
+func (s *Store) CheckKey(key string) error { return checkKey(s.Prefix + key) }
+
 // checkKey refuses what OSS does not take for a name
 // (https://www.alibabacloud.com/help/en/oss/user-guide/object-naming-conventions). An empty key is the bucket itself.
 func checkKey(full string) error {

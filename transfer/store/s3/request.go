@@ -78,6 +78,9 @@ var errNotUTF8 = errors.New("the key is not valid UTF-8, which S3 keys are")
 
 func (r *request) reads() bool { return r.method == http.MethodGet || r.method == http.MethodHead }
 
+// CheckKey implements store.KeyChecker.
+func (s *Store) CheckKey(key string) error { return s.checkKey(http.MethodPut, s.prefix+key) }
+
 // checkKey refuses keys that would reach something else than an object of that name. An empty key is the bucket itself.
 // Servers over file systems clean paths: a write to "a/../b" would overwrite "b".
 func (s *Store) checkKey(method, full string) error {

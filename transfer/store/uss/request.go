@@ -48,6 +48,9 @@ func since(seconds int64) time.Time {
 	return time.Unix(seconds, 0).UTC()
 }
 
+// CheckKey implements store.KeyChecker.
+func (s *Store) CheckKey(key string) error { return checkKey(strings.TrimSuffix(s.Prefix+key, "/")) }
+
 // checkKey refuses what cannot be the name of a file or folder.
 func checkKey(path string) error {
 	switch {
