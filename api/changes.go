@@ -114,7 +114,7 @@ func (c *changes) since(index uint64) (told []JobChange, next uint64, known bool
 	return slices.Clone(c.kept[first:]), c.index, true
 }
 
-// changed tells whether a job, or with "" any, changed after an index. One that is not there has.
+// changed reports whether a job, or with "" any, changed after an index. One that is not there has.
 func (c *changes) changed(id string, index uint64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

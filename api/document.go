@@ -113,7 +113,7 @@ type Tasks struct {
 	Done    int64 `json:"done"`
 }
 
-// Node tells whether a node can work on a job, and if not, why it gets no task of it.
+// Node reports whether a node can work on a job, and if not, why it gets no task of it.
 type Node struct {
 	ID     string `json:"id"`
 	Name   string `json:"name,omitempty"` // that it goes by; the beginning of its ID where it has none of its own

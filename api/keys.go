@@ -98,7 +98,8 @@ func (s *Server) keyStatus(ctx context.Context) (*KeyStatus, error) {
 // newKeyStatus judges what nodes say. Self is the node whose key is the one in use where the state names none.
 func newKeyStatus(keys fsm.Keys, nodes []KeyNode, sealed []string, self string) *KeyStatus {
 	d := &KeyStatus{
-		Phase: KeySettled, Current: keys.Current, Other: keys.Old, Nodes: nodes, Sealed: append([]string{}, sealed...), changed: len(keys.Retired) > 0, began: keys.Began, Waits: []string{},
+		Phase: KeySettled, Current: keys.Current, Other: keys.Old, Nodes: nodes, Sealed: append([]string{}, sealed...),
+		changed: len(keys.Retired) > 0, began: keys.Began, Waits: []string{},
 	}
 	for i := range nodes {
 		n := &nodes[i]
@@ -128,7 +129,7 @@ func (d *KeyStatus) wait(node, format string, args ...any) {
 	d.waitsFor = append(d.waitsFor, keyWait{node, fmt.Sprintf(format, args...)})
 }
 
-// present tells whether a node answered; one that did not is in the way.
+// present reports whether a node answered; one that did not is in the way.
 func (d *KeyStatus) present(n *KeyNode) bool {
 	switch {
 	case n.State == Left:

@@ -167,7 +167,7 @@ func rewrite(path string, text []byte) error {
 	return nil
 }
 
-// LooksLikeKey tells whether a text has the form of a key: then it is to be shown to nobody, whatever it was meant as.
+// LooksLikeKey reports whether a text has the form of a key: then it is to be shown to nobody, whatever it was meant as.
 func LooksLikeKey(text string) bool {
 	raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
 	return err == nil && len(raw) == keySize

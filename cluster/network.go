@@ -353,7 +353,7 @@ func (n *Node) Members() []Member {
 	return n.net.table.all()
 }
 
-// Quorate tells whether as many voters are alive, in gossip's opinion, as it takes to lead: without them nothing can be
+// Quorate reports whether as many voters are alive, in gossip's opinion, as it takes to lead: without them nothing can be
 // written. A cluster of one always is.
 func (n *Node) Quorate() bool {
 	servers, err := n.Servers()

@@ -104,7 +104,7 @@ func (s *Spool) storedAgain(ctx context.Context, name [32]byte) (bool, error) {
 	return true, s.syncName(name)
 }
 
-// removeOlder forgets a segment unless it was stored again since a time, and tells whether it did.
+// removeOlder forgets a segment unless it was stored again since a time, and reports whether it did.
 func (s *Spool) removeOlder(name [32]byte, before time.Time) (bool, error) {
 	s.sweeping.Lock()
 	defer s.sweeping.Unlock()
@@ -118,7 +118,7 @@ func (s *Spool) removeOlder(name [32]byte, before time.Time) (bool, error) {
 	return true, s.Remove(name)
 }
 
-// has tells whether there is a file for a segment; only reading it shows that it is whole.
+// has reports whether there is a file for a segment; only reading it shows that it is whole.
 func (s *Spool) has(name [32]byte) bool {
 	_, err := os.Stat(s.path(name))
 	return err == nil
@@ -191,7 +191,7 @@ func (s *Spool) List(ctx context.Context) iter.Seq2[SpoolEntry, error] {
 	}
 }
 
-// listFolder yields the segments of one folder and tells whether to go on.
+// listFolder yields the segments of one folder and reports whether to go on.
 func (s *Spool) listFolder(ctx context.Context, folder string, yield func(SpoolEntry, error) bool) bool {
 	files, err := os.ReadDir(filepath.Join(s.dir, folder))
 	if err = errors.Join(ctx.Err(), err); err != nil {

@@ -128,7 +128,7 @@ func Parse(name string, data []byte) (*Job, error) {
 	return j, nil
 }
 
-// Written tells whether a key, by its dotted path, was given rather than filled in.
+// Written reports whether a key, by its dotted path, was given rather than filled in.
 func (j *Job) Written(key string) bool {
 	_, ok := j.written[key]
 	return ok

@@ -35,7 +35,7 @@ func (s *State) putJob(job *Job) {
 		s.active = slices.Insert(s.active, i, job.ID)
 	}
 	if old == nil || old.State != job.State || old.Pass != job.Pass || old.Revision != job.Revision || old.Places != job.Places {
-		s.stirs.jobs = s.index
+		s.lastChange.jobs = s.index
 	}
 }
 
@@ -45,31 +45,31 @@ func (s *State) dropJob(id string) {
 	if i, is := slices.BinarySearch(s.active, id); is {
 		s.active = slices.Delete(s.active, i, i+1)
 	}
-	s.stirs.jobs = s.index
+	s.lastChange.jobs = s.index
 }
 
-// stirs say when something changed that a node may have to hear of, as the index of the entry that did it.
-type stirs struct {
+// lastChange says when something changed that a node may have to hear of, as the index of the entry that did it.
+type lastChange struct {
 	jobs  uint64
 	nodes map[string]uint64 // that hold tasks
 }
 
-// JobsStirred is the index of the last entry that changed what any node may have to hear of jobs.
-func (s *State) JobsStirred() uint64 { return s.stirs.jobs }
+// JobsChangedAt is the index of the last entry that changed what any node may have to hear of jobs.
+func (s *State) JobsChangedAt() uint64 { return s.lastChange.jobs }
 
-// Stirred is the index of the last entry that changed a task which the node holds, or a share of one; 0 where it holds none.
-func (s *State) Stirred(node string) uint64 { return s.stirs.nodes[node] }
+// TasksChangedAt is the index of the last entry that changed a task which the node holds, or a share of one; 0 where it holds none.
+func (s *State) TasksChangedAt(node string) uint64 { return s.lastChange.nodes[node] }
 
-// stir notes that a task changes.
-func (s *State) stir(t *Task) {
+// markChanged notes that a task changes.
+func (s *State) markChanged(t *Task) {
 	if t.Leased() {
-		s.stirs.nodes[t.Node] = s.index
+		s.lastChange.nodes[t.Node] = s.index
 	}
 	if t.Parts == nil {
 		return
 	}
 	if owner := s.tasks[t.Parts.Owner]; owner != nil && owner.Leased() {
-		s.stirs.nodes[owner.Node] = s.index
+		s.lastChange.nodes[owner.Node] = s.index
 	}
 }
 

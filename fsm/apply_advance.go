@@ -171,7 +171,7 @@ func addClasses(sums, more map[string]int64) map[string]int64 {
 	return sums
 }
 
-// tooManyFailures tells whether both limits are exceeded, the number and the share of what was found.
+// tooManyFailures reports whether both limits are exceeded, the number and the share of what was found.
 func tooManyFailures(j *Job) bool {
 	limit, percent := j.Limits.MaxFailures, j.Limits.MaxFailuresPercent
 	if limit == 0 {

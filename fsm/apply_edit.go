@@ -9,7 +9,7 @@ import (
 // SpecHash names a job's description as it is now.
 func (j *Job) SpecHash() [sha256.Size]byte { return sha256.Sum256(j.Spec) }
 
-// Allows tells whether a change of such a scope may be made now.
+// Allows reports whether a change of such a scope may be made now.
 func (j *Job) Allows(scope EditScope) bool {
 	switch scope {
 	case EditLive:

@@ -15,7 +15,8 @@ import (
 // everyCommand has one command of each type, every field set.
 func everyCommand() []Command {
 	return []Command{
-		SubmitJob{ID: "j", Nonce: testNonce, Kind: "copy", Spec: []byte(`{}`), Limits: JobLimits{MaxFailures: 1, MaxFailuresPercent: 2.5, Bandwidth: []RateSlot{{480, 1 << 20}, {1140, 0}}}, Priority: 3, At: 4, Doubted: 5},
+		SubmitJob{ID: "j", Nonce: testNonce, Kind: "copy", Spec: []byte(`{}`),
+			Limits: JobLimits{MaxFailures: 1, MaxFailuresPercent: 2.5, Bandwidth: []RateSlot{{480, 1 << 20}, {1140, 0}}}, Priority: 3, At: 4, Doubted: 5},
 		StartPass{Job: "j", Nonce: testNonce, Pass: 1, At: 2, Clock: 3, SkewNanos: -4},
 		FinishPass{Job: "j", Nonce: testNonce, Pass: 1, RetryAt: 3, NextAt: 4, Settled: true, At: 2},
 		PauseJob{Job: "j", Nonce: testNonce, Reason: "<&>", Class: "c", At: 1},
@@ -26,7 +27,8 @@ func everyCommand() []Command {
 		AssignTasks{Grants: []Grant{{1, "n"}}},
 		ReleaseTasks{Tasks: []TaskEpoch{{1, 2}}},
 		AdvanceTask{Task: 1, Epoch: 2, From: []byte{0}, To: []byte{0xff}, FromLine: 3, ToLine: 4, Done: true, Newest: 5,
-			Counts:  Counts{Listed: 1, Copied: 2, Skipped: 3, Filtered: 4, Vanished: 5, Changed: 6, Failed: 7, Recovered: 8, Verified: 9, Extra: 10, Deleted: 11, Lossy: 12, Doomed: 18, Undeleted: 19, BytesListed: 13, BytesFound: 14, BytesCopied: 15, BytesSkipped: 16, BytesMoved: 17},
+			Counts: Counts{Listed: 1, Copied: 2, Skipped: 3, Filtered: 4, Vanished: 5, Changed: 6, Failed: 7, Recovered: 8, Verified: 9, Extra: 10, Deleted: 11, Lossy: 12,
+				Doomed: 18, Undeleted: 19, BytesListed: 13, BytesFound: 14, BytesCopied: 15, BytesSkipped: 16, BytesMoved: 17},
 			Objects: 5, Bytes: 6, Digest: digest(1), Classes: map[string]int64{"c": 1}, Failed: segment('f', 1), Audit: segment('a', 1), Doomed: segment('d', 1),
 			Cuts: []NewCut{{From: []byte("a"), To: []byte("b"), Segment: segment('s', 1), Objects: 1, Bytes: 2, Digest: digest(2)}}, At: 7,
 			Parts: &PartsResult{Tags: digest(1), CRC64: digest(2), CRC32C: digest(3), CRC64ECMA: digest(4), Shown: "s", Class: "c", Reason: "r"}},
@@ -39,7 +41,8 @@ func everyCommand() []Command {
 		RemoveJob{Job: "j", Nonce: testNonce},
 		RedoJob{Job: "j", Nonce: testNonce, Paused: true, At: 1},
 		EditJob{Job: "j", Nonce: testNonce, Base: digest(1), Spec: []byte(`{}`), Kind: "copy", Limits: JobLimits{MaxFailures: 3}, Scope: EditLive, Renews: true, At: 5, Priority: 6},
-		SetJobLimits{Job: "j", Nonce: testNonce, Spec: []byte(`{}`), Limits: JobLimits{MaxFailures: 3, Bandwidth: []RateSlot{{0, 5}}, Delete: DeleteLimits{Apply: true, Max: 1, Percent: 2.5}}},
+		SetJobLimits{Job: "j", Nonce: testNonce, Spec: []byte(`{}`),
+			Limits: JobLimits{MaxFailures: 3, Bandwidth: []RateSlot{{0, 5}}, Delete: DeleteLimits{Apply: true, Max: 1, Percent: 2.5}}},
 		SetSettings{Settings: map[string]string{"a": "b"}},
 		SetNode{Node: "n", Draining: true},
 		SetClusterID{ID: "i"},

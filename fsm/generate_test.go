@@ -89,7 +89,8 @@ func (g *generator) noticeCommand(s *State) Command {
 		return AckNotices{IDs: []uint64{pick(g, waiting).ID, g.r.Uint64N(20)}, Receivers: []string{pick(g, []string{"a", "b"})}, Final: g.chance(40)}
 	}
 	return PostNotice{
-		Kind: pick(g, []string{"node-dead", "disk-low", "not valid"}), Key: pick(g, []string{"", "k1", "k2"}), Value: pick(g, []string{"", "up", "down"}), Again: int64(g.r.IntN(100)), First: g.chance(50),
+		Kind: pick(g, []string{"node-dead", "disk-low", "not valid"}), Key: pick(g, []string{"", "k1", "k2"}),
+		Value: pick(g, []string{"", "up", "down"}), Again: int64(g.r.IntN(100)), First: g.chance(50),
 		Job: pick(g, []string{"", "", "job1"}), Node: g.node(), Reason: "r", At: g.stamp,
 	}
 }

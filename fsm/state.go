@@ -36,11 +36,11 @@ type State struct {
 	told           map[string]Told
 
 	// Derived from tasks, rebuilt on restore and never encoded.
-	byJob  map[string]*jobTasks
-	byNode map[string]*idSet // leased tasks
-	byKind map[KindHeld]int
-	active []string // jobs that the leader has to look at, ascending
-	stirs  stirs
+	byJob      map[string]*jobTasks
+	byNode     map[string]*idSet // leased tasks
+	byKind     map[KindHeld]int
+	active     []string // jobs that the leader has to look at, ascending
+	lastChange lastChange
 }
 
 // KindHeld sorts outstanding tasks by what they are and whether a node holds them.
@@ -58,7 +58,7 @@ func newState() *State {
 	return &State{
 		jobs: map[string]*Job{}, tasks: map[uint64]*Task{}, cuts: map[string]map[uint64]*Cut{},
 		byJob: map[string]*jobTasks{}, byNode: map[string]*idSet{}, byKind: map[KindHeld]int{},
-		stirs: stirs{nodes: map[string]uint64{}},
+		lastChange: lastChange{nodes: map[string]uint64{}},
 	}
 }
 
@@ -241,7 +241,7 @@ func (s *State) Segments() iter.Seq[Segment] {
 
 // putTask adds a task or replaces the one with its ID.
 func (s *State) putTask(t *Task) {
-	s.stir(t)
+	s.markChanged(t)
 	if old := s.tasks[t.ID]; old != nil {
 		if old.Node == t.Node {
 			s.tasks[t.ID] = t // neither moves in the indexes
@@ -278,7 +278,7 @@ func (s *State) indexTask(t *Task) {
 }
 
 func (s *State) unindex(t *Task) {
-	s.stir(t)
+	s.markChanged(t)
 	s.byKind[KindHeld{t.Kind, t.Leased()}]--
 	of := s.byJob[t.Job]
 	of.set(t).remove(t.ID)
@@ -290,7 +290,7 @@ func (s *State) unindex(t *Task) {
 		held.remove(t.ID)
 		if held.len() == 0 {
 			delete(s.byNode, t.Node)
-			delete(s.stirs.nodes, t.Node)
+			delete(s.lastChange.nodes, t.Node)
 		}
 	}
 }

@@ -82,8 +82,8 @@ type PartsResult struct {
 	Reason    string `json:"r,omitempty"`
 }
 
-// byLine tells whether the task's bounds are numbers, of lines or parts.
+// byLine reports whether the task's bounds are numbers, of lines or parts.
 func (t *Task) byLine() bool { return t.Kind == ListTask || t.Kind == PartsTask }
 
-// Leased tells whether a node holds the task.
+// Leased reports whether a node holds the task.
 func (t *Task) Leased() bool { return t.Node != "" }

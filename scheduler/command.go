@@ -178,7 +178,7 @@ func backoff(n int, jitter float64) time.Duration {
 	return min(max(time.Duration(float64(d)*(0.5+jitter)), firstBackoff), maxBackoff)
 }
 
-// settled updates what the leader remembers of a worker's task after a command of it took effect, and tells whether a
+// settled updates what the leader remembers of a worker's task after a command of it took effect, and reports whether a
 // scan went on.
 func (r *leadership) settled(s *session, cmd fsm.Command) (scanAdvanced bool) {
 	switch c := cmd.(type) {

@@ -195,7 +195,7 @@ func (r *leadership) share(state *fsm.State, s *session, slots int) int {
 	return slots
 }
 
-// othersWork tells whether any node but the leader's takes work.
+// othersWork reports whether any node but the leader's takes work.
 func (r *leadership) othersWork(state *fsm.State) bool {
 	for _, s := range r.sessions {
 		if s.node != r.cfg.Node && !s.leaving && slotsOf(state, s) > 0 && !state.Draining(s.node) {

@@ -34,7 +34,7 @@ type leadership struct {
 	// Fair shares and limits.
 	services map[fsm.TaskEpoch]*service // what held tasks did
 	paces    map[paceKey][]finished     // of running jobs
-	waits    map[place]time.Duration    // jobs that have work and no task at a node that is full, since when
+	waits    map[nodeJob]time.Duration  // jobs that have work and no task at a node that is full, since when
 	looked   time.Duration              // when tasks were last asked to make way
 	caps     map[capID]*capped          // limits that are shared out
 

@@ -148,12 +148,12 @@ func (r *leadership) jobCommands() (cmds []fsm.Command, jobs []string) {
 
 // awaitsLate reports whether a job may not begin yet because of late writes, and logs that once. The caller holds mu.
 func (r *leadership) awaitsLate(state *fsm.State, key JobKey, now time.Duration) bool {
-	node, haunted := r.haunted(state, now)
-	if haunted && !r.passes.of(key).waitLogged {
+	node, found := r.lateWriter(state, now)
+	if found && !r.passes.of(key).waitLogged {
 		r.passes.of(key).waitLogged = true
 		r.cfg.Logger.Info("job waits to begin: a node still works on one that was removed or started afresh", "job", key.ID, "node", node)
 	}
-	return haunted
+	return found
 }
 
 // roomForJobs is how many more jobs may run, as the cluster is set; below zero is no limit.

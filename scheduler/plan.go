@@ -195,7 +195,7 @@ func (n *nodeView) emptier(other *nodeView, scan bool) int {
 	return cmp.Or(cmp.Compare(busy(n), busy(other)), cmp.Compare(other.room(scan), n.room(scan)))
 }
 
-// copyPending tells whether a copy waits that some node could do.
+// copyPending reports whether a copy waits that some node could do.
 func (b *board) copyPending() bool {
 	return slices.ContainsFunc(b.jobs, func(j jobView) bool {
 		return len(j.copies) > 0 && slices.ContainsFunc(b.nodes, func(n nodeView) bool { return n.ready[j.id] })
@@ -243,7 +243,7 @@ func priorityOf(j *jobView) int {
 	return j.priority
 }
 
-// couldCopy tells whether a copy is left that the node could do.
+// couldCopy reports whether a copy is left that the node could do.
 func (b *board) couldCopy(node string) bool {
 	i := slices.IndexFunc(b.nodes, func(n nodeView) bool { return n.id == node })
 	return i >= 0 && slices.ContainsFunc(b.jobs, func(j jobView) bool { return len(j.copies) > 0 && b.nodes[i].ready[j.id] })

@@ -36,7 +36,7 @@ func (r *leadership) retryAt(state *fsm.State, job *fsm.Job, now int64) int64 {
 	return now + int64(r.retryDelay(job.Retries))
 }
 
-// mayPass tells whether any class of what failed is one that time may help, or that new credentials have helped.
+// mayPass reports whether any class of what failed is one that time may help, or that new credentials have helped.
 func mayPass(job *fsm.Job) bool {
 	renewed := job.Renewed > max(job.Started, job.Retried)
 	for class := range job.Classes {
@@ -52,10 +52,10 @@ func mayPass(job *fsm.Job) bool {
 	return false
 }
 
-// passes tells whether a failure of a class may be none later.
+// passes reports whether a failure of a class may be none later.
 func passes(class string) bool { return class == listingClass || store.Class(class).MayPass() }
 
-// retryDue tells whether it is time to retry a job. A time further ahead than any delay is from a leader whose clock was
+// retryDue reports whether it is time to retry a job. A time further ahead than any delay is from a leader whose clock was
 // wrong.
 func (r *leadership) retryDue(state *fsm.State, job *fsm.Job) bool {
 	left, most := time.Duration(job.RetryAt-r.cfg.Clock.Now().UnixNano()), r.retryDelay(job.Retries)
@@ -73,7 +73,7 @@ func (r *leadership) retryCommand(state *fsm.State, job *fsm.Job) fsm.Command {
 	return fsm.RetryJob{Job: job.ID, Nonce: job.Nonce, Auto: true, At: r.cfg.Clock.Now().UnixNano()}
 }
 
-// starts tells whether a command makes one more job run.
+// starts reports whether a command makes one more job run.
 func starts(cmd fsm.Command) bool {
 	switch cmd.(type) {
 	case fsm.StartPass, fsm.RetryJob, fsm.ContinueJob:

@@ -12,15 +12,15 @@ import (
 // roomPatience is how long a job waits for a slot of a node to come free by itself.
 const roomPatience = 5 * time.Second
 
-// place is a job at a node.
-type place struct{ node, job string }
+// nodeJob is a job at a node.
+type nodeJob struct{ node, job string }
 
 // makeRoom asks full nodes for a task back where a job has work and holds none there, though another of its priority holds
 // several, or one of a lower priority any. Tasks may take long; without this who comes later would wait for one to end. The
 // task that is asked for settles what is in flight, and goes on later. The caller holds mu.
 func (r *leadership) makeRoom(b *board) {
 	now := r.cfg.Clock.Monotonic()
-	waits := map[place]time.Duration{}
+	waits := map[nodeJob]time.Duration{}
 	spare := r.dispensable(b)
 	for i := range b.nodes {
 		n := &b.nodes[i]
@@ -33,7 +33,7 @@ func (r *leadership) makeRoom(b *board) {
 			if !found {
 				continue
 			}
-			p := place{n.id, j.id}
+			p := nodeJob{n.id, j.id}
 			since, waited := r.waits[p]
 			if !waited {
 				since = now
@@ -50,7 +50,7 @@ func (r *leadership) makeRoom(b *board) {
 	r.waits = waits
 }
 
-// givesBack tells whether a copy of a node was asked for already.
+// givesBack reports whether a copy of a node was asked for already.
 func (r *leadership) givesBack(node string) bool {
 	for te, at := range r.yielding {
 		if s := r.services[te]; at == node && s != nil && hasPace(s.kind) {
@@ -102,10 +102,10 @@ func victim(held []heldCopy, n *nodeView, j *jobView) (_ fsm.TaskEpoch, found bo
 	return best.TaskEpoch, found
 }
 
-// wantsScan tells whether all that a job could go on with is a scan.
+// wantsScan reports whether all that a job could go on with is a scan.
 func (j *jobView) wantsScan() bool { return j.leased == 0 && len(j.scans) > 0 && !j.throttled }
 
-// ousts tells whether a task of another job at a node is to make room for this one, which would then be next there.
+// ousts reports whether a task of another job at a node is to make room for this one, which would then be next there.
 func (j *jobView) ousts(o *jobView, n *nodeView) bool {
 	if n.waits[o.id] != n.waits[j.id] {
 		return n.waits[o.id] && n.copies[o.id] > 1 // whatever their priorities: what waits for an endpoint does nothing

@@ -38,18 +38,18 @@ func newCrowd(tb testing.TB, nodes, ended int) *crowd {
 		s.waiting = true
 		c.sessions, c.polls = append(c.sessions, s), append(c.polls, req)
 	}
-	c.r.wakeStirred(0)
+	c.r.wakeChanged(0)
 	return c
 }
 
 // applied does what follows from a change of the state: polls that are woken look at it, and the dispatcher makes a round. It returns how
 // many were woken.
-func (c *crowd) applied(ctx context.Context, jobs uint64) (woken int, stirred uint64) {
+func (c *crowd) applied(ctx context.Context, jobs uint64) (woken int, changedAt uint64) {
 	news := make([]<-chan struct{}, len(c.sessions))
 	for i, s := range c.sessions {
 		news[i] = s.news
 	}
-	stirred = c.r.wakeStirred(jobs)
+	changedAt = c.r.wakeChanged(jobs)
 	for i, s := range c.sessions {
 		select {
 		case <-news[i]:
@@ -61,18 +61,18 @@ func (c *crowd) applied(ctx context.Context, jobs uint64) (woken int, stirred ui
 	c.r.jobCommands()
 	c.r.review()
 	c.r.foldable()
-	return woken, stirred
+	return woken, changedAt
 }
 
 // TestOnlyNodesWithNewsAreWoken: what one node's task does is no news to others, and what becomes of a job is to all.
 func TestOnlyNodesWithNewsAreWoken(t *testing.T) {
 	c := newCrowd(t, 20, 10)
-	_, stirred := c.applied(t.Context(), 0)
+	_, changedAt := c.applied(t.Context(), 0)
 	step := func(cmd fsm.Command, want int) {
 		t.Helper()
 		c.log.apply(t, cmd)
-		woken, now := c.applied(t.Context(), stirred)
-		if stirred = now; woken != want {
+		woken, now := c.applied(t.Context(), changedAt)
+		if changedAt = now; woken != want {
 			t.Errorf("%T wakes %d polls, want %d", cmd, woken, want)
 		}
 	}
@@ -90,12 +90,12 @@ func BenchmarkApply(b *testing.B) {
 			c := newCrowd(b, size.nodes, size.ended)
 			c.log.apply(b, fsm.SubmitJob{ID: "a", Nonce: nonceOf("a"), Kind: "copy", Spec: []byte(`{}`), At: 1})
 			c.log.apply(b, fsm.StartPass{Job: "a", Nonce: nonceOf("a"), Pass: 1, At: 2})
-			_, stirred := c.applied(b.Context(), 0)
+			_, changedAt := c.applied(b.Context(), 0)
 			for b.Loop() {
 				c.log.apply(b, fsm.AssignTasks{Grants: []fsm.Grant{{Task: 1, Node: "n7"}}})
-				_, stirred = c.applied(b.Context(), stirred)
+				_, changedAt = c.applied(b.Context(), changedAt)
 				c.log.apply(b, fsm.ReleaseTasks{Tasks: []fsm.TaskEpoch{{Task: 1, Epoch: c.epoch()}}})
-				_, stirred = c.applied(b.Context(), stirred)
+				_, changedAt = c.applied(b.Context(), changedAt)
 			}
 		})
 	}

@@ -13,13 +13,13 @@ import (
 // session is what the leader knows of one node: the lease of all that it holds, and what it was told. It is guarded by
 // the leadership's mu.
 type session struct {
-	node     string
-	news     chan struct{} // closed when its polls may have an answer
-	stirred  uint64        // what the state said of the node when its polls were last told
-	instance string        // "" until the node calls for the first time in this leadership
-	started  int64         // of that instance
-	previous string        // instance that was superseded
-	deadline time.Duration
+	node      string
+	news      chan struct{} // closed when its polls may have an answer
+	changedAt uint64        // what the state said of the node when its polls were last told
+	instance  string        // "" until the node calls for the first time in this leadership
+	started   int64         // of that instance
+	previous  string        // instance that was superseded
+	deadline  time.Duration
 
 	seq         uint64 // of the latest poll
 	waiting     bool   // that poll is in flight
@@ -48,7 +48,7 @@ type session struct {
 
 	// So that a round need not look at every pre-flight of every node:
 	ready   map[string]bool // see readyJobs; nil after a new pre-flight
-	readyAt uint64          // JobsStirred when it was made
+	readyAt uint64          // JobsChangedAt when it was made
 	swept   bool            // nothing has come into asked or preflights since sweepPreflights
 }
 
@@ -224,10 +224,10 @@ func (r *leadership) lingering(state *fsm.State) map[uint64]bool {
 	return out
 }
 
-// haunted reports whether a process, and of which node, still runs a task that is gone from the state, as those of a job are that was started
+// lateWriter reports whether a process, and of which node, still runs a task that is gone from the state, as those of a job are that was started
 // afresh or removed. No job begins its first pass then: it may write where that one did, under the same ID or another, and no write of
 // the time before may come after its own.
-func (r *leadership) haunted(state *fsm.State, now time.Duration) (node string, haunted bool) {
+func (r *leadership) lateWriter(state *fsm.State, now time.Duration) (node string, found bool) {
 	for _, s := range r.sessions {
 		for id, h := range s.running {
 			if state.Task(id) == nil && !s.powerless(fsm.TaskEpoch{Task: id, Epoch: h.Epoch}, now) {

@@ -220,7 +220,7 @@ func (r *leadership) candidates(b *board, now time.Duration) (out []candidate) {
 	return out
 }
 
-// mayAsk tells whether it is time to ask a task, and notes how often that was in vain.
+// mayAsk reports whether it is time to ask a task, and notes how often that was in vain.
 func (r *leadership) mayAsk(c *candidate, now time.Duration) bool {
 	if _, yields := r.yielding[c.holding]; yields || c.left > 0 && c.left < leastLeft || !c.scan && now-c.since < splitAge {
 		return false

@@ -37,7 +37,7 @@ const (
 	able
 )
 
-// Standing tells whether a node can work on a job, and if not, why it gets no task of it.
+// Standing reports whether a node can work on a job, and if not, why it gets no task of it.
 type Standing struct {
 	Node    string
 	Name    string // for people
@@ -67,7 +67,7 @@ func (r *leadership) judge(job *fsm.Job, key JobKey, p *Preflight) Standing {
 	return Standing{Ready: true, verdict: able}
 }
 
-// ready tells whether a node may get tasks of a running job. The caller holds mu.
+// ready reports whether a node may get tasks of a running job. The caller holds mu.
 func (r *leadership) ready(job *fsm.Job, s *session) bool {
 	key := keyOf(job, job.Pass)
 	p, known := s.preflights[key]
@@ -87,10 +87,10 @@ func (r *leadership) anyReady(job *fsm.Job) bool {
 // readyJobs returns the running jobs that a node may get tasks of, worked out once for each change of jobs or of its pre-flights.
 // The caller holds mu, and leaves the map as it is.
 func (r *leadership) readyJobs(state *fsm.State, s *session) map[string]bool {
-	if s.ready != nil && s.readyAt == state.JobsStirred() {
+	if s.ready != nil && s.readyAt == state.JobsChangedAt() {
 		return s.ready
 	}
-	s.ready, s.readyAt = make(map[string]bool, len(s.preflights)), state.JobsStirred()
+	s.ready, s.readyAt = make(map[string]bool, len(s.preflights)), state.JobsChangedAt()
 	for key, p := range s.preflights {
 		if job := state.Job(key.ID); key.runs(job) && r.judge(job, key, &p.Preflight).Ready {
 			s.ready[job.ID] = true
@@ -114,7 +114,7 @@ func (r *leadership) placesOf(job *fsm.Job) places {
 	return p
 }
 
-// takesWork tells whether a session's pre-flight is waited for.
+// takesWork reports whether a session's pre-flight is waited for.
 func (s *session) takesWork() bool {
 	return s.instance == "" || !s.leaving && (s.seq == 0 || s.want > 0) // before its first poll nobody knows
 }

@@ -14,7 +14,7 @@ func (r *leadership) watchState(ctx context.Context) {
 	jobs := uint64(0)
 	for {
 		changed := r.cfg.Machine.Changed()
-		jobs = r.wakeStirred(jobs)
+		jobs = r.wakeChanged(jobs)
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -23,18 +23,18 @@ func (r *leadership) watchState(ctx context.Context) {
 	}
 }
 
-// wakeStirred wakes all polls if jobs changed after the entry of that index, else those of nodes whose tasks did.
-func (r *leadership) wakeStirred(since uint64) (jobs uint64) {
+// wakeChanged wakes all polls if jobs changed after the entry of that index, else those of nodes whose tasks did.
+func (r *leadership) wakeChanged(since uint64) (jobs uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.cfg.Machine.Read(func(state *fsm.State) {
-		jobs = state.JobsStirred()
+		jobs = state.JobsChangedAt()
 		for node, s := range r.sessions {
-			stirred := state.Stirred(node)
-			if jobs != since || stirred != s.stirred {
+			changedAt := state.TasksChangedAt(node)
+			if jobs != since || changedAt != s.changedAt {
 				s.tell()
 			}
-			s.stirred = stirred
+			s.changedAt = changedAt
 		}
 	})
 	r.tellCapped()

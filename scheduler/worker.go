@@ -34,7 +34,8 @@ type Runner interface {
 }
 
 // Open opens both sides of a job and proves that this node can work on it. Of the Preflight it fills the clock offsets and
-// what the sides are; the rest follows from the error, which may tell its side by a method Side() string. What belongs to a pass (its start, the skew) is written into the job later.
+// what the sides are; the rest follows from the error, which may tell its side by a method Side() string.
+// What belongs to a pass (its start, the skew) is written into the job later.
 type Open func(ctx context.Context, job *fsm.Job) (*transfer.Job, Preflight, error)
 
 // Renew brings an opened job up to its description, which was before, for all requests that begin from now on. An error
@@ -216,7 +217,7 @@ func (w *Worker) logSilence(err error, heard bool) (waiting bool) {
 	return false
 }
 
-// pause waits and tells whether to go on.
+// pause waits and reports whether to go on.
 func (w *Worker) pause(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -277,7 +278,7 @@ func (w *Worker) sync(ctx context.Context, req SyncRequest) (SyncResponse, error
 	return resp, nil
 }
 
-// raise lifts v to n, and tells whether n is not below it.
+// raise lifts v to n, and reports whether n is not below it.
 func raise(v *atomic.Uint64, n uint64) bool {
 	for {
 		seen := v.Load()

@@ -71,7 +71,7 @@ type pipeline struct {
 	quota   *turnstile
 
 	mu    sync.Mutex
-	queue []*slot // dispatched, not yet taken by the settler; in order
+	queue []*queuedKey // dispatched, not yet taken by the settler; in order
 	wake  chan struct{}
 	room  chan struct{} // one token per key in the window
 	err   error         // first failure that ends the task
@@ -85,9 +85,9 @@ type pipeline struct {
 	batch    *batch
 }
 
-// slot is the place of one key in the queue. When its work has ended done is set and the item is dropped: thousands may wait
+// queuedKey is one key in the queue. When its work has ended done is set and the item is dropped: thousands may wait
 // for one that takes long.
-type slot struct {
+type queuedKey struct {
 	item item
 	key  string
 	line int64 // of a list task
@@ -178,7 +178,7 @@ func (p *pipeline) awaitWorkers(ctx context.Context) {
 
 // dispatch starts the work on each key once a slot of the node is free.
 func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (item, bool, error)) error {
-	idle := make(chan *slot)
+	idle := make(chan *queuedKey)
 	defer close(idle)
 	for {
 		if p.stopping() {
@@ -194,7 +194,7 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 		if err := p.awaitRoom(ctx); err != nil {
 			return err
 		}
-		s := &slot{key: it.key(), line: it.line}
+		s := &queuedKey{key: it.key(), line: it.line}
 		if done := p.settleAtOnce(&it); done != nil {
 			if err := p.job.stopAt(done); err != nil {
 				return err
@@ -303,7 +303,7 @@ func (p *pipeline) board(ctx context.Context, it *item, entered bool) error {
 	return err
 }
 
-func (p *pipeline) enqueue(s *slot) {
+func (p *pipeline) enqueue(s *queuedKey) {
 	p.mu.Lock()
 	p.queue = append(p.queue, s)
 	p.mu.Unlock()
@@ -312,7 +312,7 @@ func (p *pipeline) enqueue(s *slot) {
 
 // workOn settles one key and then those that it is handed. A goroutine for each key would spend a tenth of a small object's cost on
 // growing its stack.
-func (p *pipeline) workOn(ctx context.Context, first *slot, more <-chan *slot) {
+func (p *pipeline) workOn(ctx context.Context, first *queuedKey, more <-chan *queuedKey) {
 	p.work(ctx, first)
 	for s := range more {
 		p.work(ctx, s)
@@ -320,7 +320,7 @@ func (p *pipeline) workOn(ctx context.Context, first *slot, more <-chan *slot) {
 }
 
 // work settles one key; it holds one slot of the node.
-func (p *pipeline) work(ctx context.Context, s *slot) {
+func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	defer p.workers.Done()
 	began := time.Now()
 	defer s.item.turn.pass()
@@ -427,7 +427,7 @@ func (p *pipeline) settleAll(ctx context.Context) error {
 }
 
 // takeFront removes the finished keys at the front of the queue; over tells that nothing will follow.
-func (p *pipeline) takeFront() (taken []*slot, over, full bool) {
+func (p *pipeline) takeFront() (taken []*queuedKey, over, full bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	n := 0
@@ -492,7 +492,7 @@ func (p *pipeline) flush(ctx context.Context, b *batch) error {
 }
 
 // addItem counts a finished key and moves the bound behind it.
-func (b *batch) addItem(s *slot) {
+func (b *batch) addItem(s *queuedKey) {
 	b.add(s.done)
 	if s.line > 0 {
 		b.toLine = s.line
@@ -651,7 +651,7 @@ func (p *pipeline) present(src, dst *store.Object) *settled {
 	return done
 }
 
-// writtenThisPass tells whether a destination object was stored since the pass began, by the destination's clock.
+// writtenThisPass reports whether a destination object was stored since the pass began, by the destination's clock.
 func (job *Job) writtenThisPass(dst *store.Object) bool {
 	written, _ := job.writtenSince(dst, job.PassStart)
 	return written

@@ -85,7 +85,7 @@ func (f *prepaidLease) spend(n int64) bool {
 	return false
 }
 
-// atOnce tells whether an object of that size is read into memory whole and then sent. Where the limit is low against its
+// atOnce reports whether an object of that size is read into memory whole and then sent. Where the limit is low against its
 // size it is streamed: bytes flow evenly, and no memory is held meanwhile.
 func (l *Limiter) atOnce(n *Node, size int64) bool {
 	return size <= n.Tuning.BufferedMax && size <= l.second()

@@ -272,7 +272,7 @@ func (d *demo) until(ctx context.Context, what string, holds func() bool) error 
 	return nil
 }
 
-// alive asks a node for the machines, and tells whether it answered.
+// alive asks a node for the machines, and reports whether it answered.
 func (d *demo) alive(ctx context.Context, at *node, m *machines) bool {
 	*m = machines{} // what is left out of an answer is not as it was before
 	return d.ctl(ctx, at, m, "status", "--machine") == nil

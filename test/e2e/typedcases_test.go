@@ -205,7 +205,8 @@ func TestTypedSecret(t *testing.T) {
 	t.Cleanup(server.Close)
 	dir := t.TempDir()
 	typedFile(t, filepath.Join(dir, "key"), "\ufeffAKTEST\r\n\n")
-	typedFile(t, filepath.Join(dir, "job.yaml"), "type: list\nsource: {url: 's3://b/?endpoint="+server.URL+"&region=r', access_key: 'file:"+filepath.Join(dir, "key")+"', secret_key: x}\n")
+	typedFile(t, filepath.Join(dir, "job.yaml"), "type: list\nsource: {url: 's3://b/?endpoint="+server.URL+
+		"&region=r', access_key: 'file:"+filepath.Join(dir, "key")+"', secret_key: x}\n")
 	c := command{}
 	c.run(t, "import", filepath.Join(dir, "job.yaml")).want(t, 0)
 	mu.Lock()

@@ -332,7 +332,8 @@ func readMailbox(path string) ([]Envelope, error) {
 		if !ok || strings.TrimSpace(message) == "" {
 			continue
 		}
-		e := Envelope{Message: []byte(strings.ReplaceAll(message, "\n", "\r\n")), TLS: strings.Contains(message, "(TLS"), Auth: strings.Contains(message, "esmtpsa") || strings.Contains(message, "esmtpa")}
+		e := Envelope{Message: []byte(strings.ReplaceAll(message, "\n", "\r\n")), TLS: strings.Contains(message, "(TLS"),
+			Auth: strings.Contains(message, "esmtpsa") || strings.Contains(message, "esmtpa")}
 		if m, err := mail.ReadMessage(strings.NewReader(message)); err == nil {
 			e.To, e.From = []string{m.Header.Get("Envelope-to")}, strings.Trim(m.Header.Get("Return-path"), "<>")
 		}

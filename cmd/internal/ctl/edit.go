@@ -28,7 +28,8 @@ default) and --set KEY of a secret asks for it; -f takes a whole job file. The I
 
 A running job takes limits, window, stop_after, max_failures, retries, priority and credentials over at once, on all nodes; for all else pause it first. A change of
 what is copied (filter, compare, …) holds for what is not settled yet; ctl redo starts over. Source, destination and type can
-be changed until the first pass, or after ctl redo --paused; so can a list of keys while a pass goes by it. Where a change would send a secret to another server, it wants that again.
+be changed until the first pass, or after ctl redo --paused; so can a list of keys while a pass goes by it.
+Where a change would send a secret to another server, it wants that again.
 
 Where a change is refused, or somebody else changed the job meanwhile, the text is kept in a file that is named.`,
 		Example: `  brigade ctl edit photos
@@ -213,7 +214,8 @@ func keepsCredentials(file string, before, now []byte) error {
 			return fmt.Errorf("read job: %w", err)
 		}
 		if a.AccessKey != "" && b.AccessKey == "" {
-			return term.Misuse(fmt.Errorf("%s: the job has credentials for the %s, the file and the environment have none; write %s.access_key and secret_key as %q to keep them, or take them out first with --set %s.access_key= --set %s.secret_key=",
+			return term.Misuse(fmt.Errorf("%s: the job has credentials for the %s, the file and the environment have none; "+
+				"write %s.access_key and secret_key as %q to keep them, or take them out first with --set %s.access_key= --set %s.secret_key=",
 				file, side, side, job.MaskedSecret, side, side))
 		}
 	}
@@ -293,7 +295,7 @@ func (a *app) printEdited(cmd *cobra.Command, done *api.Edited) error {
 	return nil
 }
 
-// reachesSettled tells whether a change would have led to another outcome for objects that are settled already.
+// reachesSettled reports whether a change would have led to another outcome for objects that are settled already.
 func reachesSettled(keys []string) bool {
 	for _, key := range keys {
 		if !conf.IsLive(key) && !strings.HasPrefix(key, "task.") && key != "on_error" {

@@ -183,14 +183,15 @@ func (e *textEdit) end(err error) error {
 		err = e.app.printEdited(e.cmd, &api.Edited{ID: e.id, Changed: []string{}, Revision: e.revision})
 	case err != nil:
 		if text, readErr := os.ReadFile(e.path); readErr != nil || !bytes.Equal(text, e.shown) {
-			return &term.ExitError{Code: term.Refused(err).Code, Err: fmt.Errorf("%w; your text is kept in %s: mend it, or compare it with brigade ctl look %s, then brigade ctl edit %s -f %s",
-				err, e.path, e.id, e.id, e.path)}
+			return &term.ExitError{Code: term.Refused(err).Code,
+				Err: fmt.Errorf("%w; your text is kept in %s: mend it, or compare it with brigade ctl look %s, then brigade ctl edit %s -f %s",
+					err, e.path, e.id, e.id, e.path)}
 		}
 	}
 	return errors.Join(err, os.RemoveAll(e.dir))
 }
 
-// stopped tells whether this process was told to stop while another program had the terminal. An interrupt from the
+// stopped reports whether this process was told to stop while another program had the terminal. An interrupt from the
 // keyboard was meant for that.
 func (a *app) stopped() bool {
 	for {

@@ -29,7 +29,7 @@ func isAstray(config string, members []string) bool {
 
 // configOf is a node's configuration: as given, else as it stands there, else the example, with what the node needs besides to be one of
 // the cluster. What is said already stays, so that a configuration changed by hand is left alone.
-func configOf(g *goods, there string, h *host, join []string) []byte {
+func configOf(g *payload, there string, h *host, join []string) []byte {
 	text := there
 	if g.config != nil {
 		text = string(g.config)

@@ -68,34 +68,34 @@ func TestOtherProcessor(t *testing.T) {
 
 func TestConfigOf(t *testing.T) {
 	h := &host{at: "10.0.0.2", place: place{service: true, key: "/etc/brigade/cluster.key"}}
-	text := string(configOf(&goods{}, "", h, []string{"10.0.0.1", "::1"}))
+	text := string(configOf(&payload{}, "", h, []string{"10.0.0.1", "::1"}))
 	output.Contains(t, "new", text, "#memory: auto", "\ncluster-key-file: \"/etc/brigade/cluster.key\"\njoin: [\"10.0.0.1\", \"::1\"]\n")
-	if again := string(configOf(&goods{}, text, h, []string{"10.0.0.9"})); again != text {
+	if again := string(configOf(&payload{}, text, h, []string{"10.0.0.9"})); again != text {
 		t.Errorf("it changes again:\n%s", again)
 	}
 	changed := "memory: 1GiB\n\"join\" : a\ncluster_key_file: /k\n"
-	if got := string(configOf(&goods{}, changed, h, []string{"b"})); got != changed {
+	if got := string(configOf(&payload{}, changed, h, []string{"b"})); got != changed {
 		t.Errorf("what was changed by hand becomes\n%s", got)
 	}
-	if got := string(configOf(&goods{config: []byte("memory: 2GiB"), threads: 3}, changed, h, nil)); !strings.HasPrefix(got, "memory: 2GiB\n") || strings.Contains(got, "1GiB") {
+	if got := string(configOf(&payload{config: []byte("memory: 2GiB"), threads: 3}, changed, h, nil)); !strings.HasPrefix(got, "memory: 2GiB\n") || strings.Contains(got, "1GiB") {
 		t.Errorf("a configuration for all becomes\n%s", got)
 	}
 	if !isAstray(strings.TrimSpace(text), []string{"10.0.0.9"}) || isAstray(text, []string{"::1"}) {
 		t.Error("where it looks for its cluster is not understood")
 	}
 	lost := &host{at: h.at, place: h.place, lost: true}
-	if got, want := string(configOf(&goods{}, text, lost, []string{"10.0.0.9"})), strings.Replace(text, `["10.0.0.1", "::1"]`, `["10.0.0.9"]`, 1); got != want {
+	if got, want := string(configOf(&payload{}, text, lost, []string{"10.0.0.9"})), strings.Replace(text, `["10.0.0.1", "::1"]`, `["10.0.0.9"]`, 1); got != want {
 		t.Errorf("a node that looks for its cluster in vain gets\n%s", got)
 	}
 	for name, there := range map[string]string{"one of the members": text, "by hand": "cluster-key-file: /k\njoin: [\"10.0.0.7\"]\n"} {
-		if got := string(configOf(&goods{}, there, lost, []string{"10.0.0.9", "::1"})); got != there {
+		if got := string(configOf(&payload{}, there, lost, []string{"10.0.0.9", "::1"})); got != there {
 			t.Errorf("%s: what it was told becomes\n%s", name, got)
 		}
 	}
-	output.Contains(t, "sys.properties", string(configOf(&goods{threads: 3}, "", h, nil)), "\nconcurrency: 3\n")
-	if got := string(configOf(&goods{threads: 3}, text, h, nil)); got != text {
+	output.Contains(t, "sys.properties", string(configOf(&payload{threads: 3}, "", h, nil)), "\nconcurrency: 3\n")
+	if got := string(configOf(&payload{threads: 3}, text, h, nil)); got != text {
 		t.Errorf("a configuration that is there becomes\n%s", got)
 	}
 	h = &host{at: "fd00::2", place: place{key: "/k", data: "/d", logs: "/l"}}
-	output.Contains(t, "IPv6 without systemd", string(configOf(&goods{}, "", h, nil)), "bind: \"::\"\n", "advertise: \"fd00::2\"\n", "data: \"/d\"\n", "log-file: \"/l/node.log\"\n")
+	output.Contains(t, "IPv6 without systemd", string(configOf(&payload{}, "", h, nil)), "bind: \"::\"\n", "advertise: \"fd00::2\"\n", "data: \"/d\"\n", "log-file: \"/l/node.log\"\n")
 }

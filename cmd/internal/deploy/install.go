@@ -10,8 +10,8 @@ import (
 	files "github.com/bucketbrigade/brigade/deploy"
 )
 
-// goods are what every host gets.
-type goods struct {
+// payload is what every host gets.
+type payload struct {
 	programs []program
 	key      []byte   // the text of the key file
 	keyIDs   []string // of the keys in it
@@ -20,7 +20,7 @@ type goods struct {
 }
 
 // install puts onto a host what is missing there or otherwise. With replace unset it leaves all as it is, and only says what it would change.
-func (g *goods) install(ctx context.Context, h *host, join []string, replace bool) (differs []string, err error) {
+func (g *payload) install(ctx context.Context, h *host, join []string, replace bool) (differs []string, err error) {
 	program, err := programFor(h, g.programs)
 	if err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (h *host) makeFolders(ctx context.Context) error {
 }
 
 // putKey puts the cluster key onto a host that has none. A key of another cluster is never replaced.
-func (g *goods) putKey(ctx context.Context, h *host, replace bool) error {
+func (g *payload) putKey(ctx context.Context, h *host, replace bool) error {
 	said, err := h.do(ctx, nil, "keys", h.program, h.key)
 	if err != nil {
 		return fmt.Errorf("look at the cluster key: %w", err)

@@ -18,7 +18,7 @@ import (
 
 // rollout is one run over the machines of a list.
 type rollout struct {
-	goods
+	payload
 	keyFile  string // on this machine
 	upgrade  bool
 	parallel int
@@ -307,7 +307,7 @@ func (r *rollout) introduce(ctx context.Context, founder *host, others []*host) 
 	if err != nil || len(join) == 0 {
 		return // the next run does it
 	}
-	f := textFile(founder.config, "644", configOf(&goods{}, there, founder, join))
+	f := textFile(founder.config, "644", configOf(&payload{}, there, founder, join))
 	f.like = founder.config
 	_ = founder.put(ctx, f) // likewise
 }

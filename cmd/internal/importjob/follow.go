@@ -30,7 +30,8 @@ func (a *app) follow(ctx context.Context, f *importFlags, args []string) error {
 		now.restart = f.restart && pass == 1
 		err := a.importOnce(ctx, &now, args)
 		if err == nil && now.emptied(&listed) {
-			err = &term.ExitError{Code: term.CodeFailed, Err: fmt.Errorf("the source lists nothing any more, where it listed %d objects before; is it mounted? Nothing was changed at the destination", listed)}
+			err = &term.ExitError{Code: term.CodeFailed,
+				Err: fmt.Errorf("the source lists nothing any more, where it listed %d objects before; is it mounted? Nothing was changed at the destination", listed)}
 		}
 		code := exitCode(err)
 		if code == term.CodeInterrupted || code == term.CodeMisuse || code == term.CodeRefused && pass == 1 || ctx.Err() != nil || came() {
@@ -76,7 +77,8 @@ func (a *app) saySettled(f *importFlags) {
 		_, _ = fmt.Fprintln(a.Err, "passes get no shorter, but the last one failed: see to that before you stop writing to the source")
 		return
 	}
-	_, _ = fmt.Fprintf(a.Err, "settled: the next pass takes about %v. Stop writing to the source, then run this once more without --settle\n", max(next.Round(time.Second), time.Second))
+	_, _ = fmt.Fprintf(a.Err, "settled: the next pass takes about %v. Stop writing to the source, then run this once more without --settle\n",
+		max(next.Round(time.Second), time.Second))
 }
 
 // noteSignals has came report whether a signal was passed on: what a pass hears when all is done does not change how it ends. quiet ends that.

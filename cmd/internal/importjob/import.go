@@ -38,7 +38,7 @@ type importFlags struct {
 	notes       []conf.Note // what describe found that the user may not expect
 }
 
-// isList tells whether the flags ask for a list job.
+// isList reports whether the flags ask for a list job.
 func (f *importFlags) isList() bool { return f.kind == "list" }
 
 // New makes `brigade import`.

@@ -363,7 +363,7 @@ func (im *importer) passes() error {
 	}
 }
 
-// standsStill tells whether nothing more will happen to a job by itself.
+// standsStill reports whether nothing more will happen to a job by itself.
 func standsStill(job *fsm.Job) bool {
 	switch job.ShownState() {
 	case fsm.Succeeded, fsm.Paused, fsm.Canceled:

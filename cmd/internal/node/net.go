@@ -307,7 +307,8 @@ func (m *manyMembers) RemoveMachine(ctx context.Context, id string) error {
 	}
 	switch {
 	case errors.Is(err, cluster.ErrAlive):
-		return refuse(http.StatusConflict, api.CodeConflict, "node "+called+" was heard of a moment ago; if it runs, brigade node leave takes it out, on that machine; if it is dead, try again in a minute")
+		return refuse(http.StatusConflict, api.CodeConflict,
+			"node "+called+" was heard of a moment ago; if it runs, brigade node leave takes it out, on that machine; if it is dead, try again in a minute")
 	case errors.Is(err, cluster.ErrNoMember):
 		return refuse(http.StatusNotFound, api.CodeNotFound, "there is no node "+id)
 	case errors.Is(err, context.DeadlineExceeded):

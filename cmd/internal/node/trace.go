@@ -290,12 +290,12 @@ func (s *search) holder(w work) (holder *fsm.Task) {
 	return holder
 }
 
-// listedIn tells whether the key was found in the list of a task, in a line that is not settled.
+// listedIn reports whether the key was found in the list of a task, in a line that is not settled.
 func (s *search) listedIn(t *fsm.Task) bool {
 	return t.ID == s.task && s.line >= t.Line && s.line < t.EndLine
 }
 
-// spans tells whether a key lies in the range of a task.
+// spans reports whether a key lies in the range of a task.
 func spans(t *fsm.Task, key string) bool {
 	return string(t.From) <= key && (len(t.To) == 0 || key < string(t.To))
 }
