@@ -202,13 +202,28 @@ func (p *pipeline) toTrash(ctx context.Context, listed *store.Object) (folder st
 // dropUploads aborts what an earlier holder of the task left open for a key that is settled now, or for its saved copy: nobody carries on an upload
 // whose object was found saved already, or is kept after all.
 func (t *taskRun) dropUploads(ctx context.Context, key string) error {
+	return t.abortInherited(ctx, func(u Upload) bool {
+		original, saved := originalOf(u.Key)
+		return saved && original == key && t.job.Filter.reserves(u.Key) || u.Key == key && t.job.Update
+	})
+}
+
+// dropUnusedUploads aborts, at the end of a task, the uploads of earlier holders that no copy came to: their objects were gone from the
+// source, or had arrived meanwhile. Those behind a split are another task's.
+func (p *pipeline) dropUnusedUploads(ctx context.Context) error {
+	return p.abortInherited(ctx, func(u Upload) bool {
+		_, used := p.attempted.Load(u.Key)
+		return !used && !p.job.Filter.reserves(u.Key) && (p.task.To == "" || u.Key < p.task.To)
+	})
+}
+
+func (t *taskRun) abortInherited(ctx context.Context, which func(Upload) bool) error {
 	to, ok := t.job.Destination.(store.Multiparter)
 	if !ok {
 		return nil
 	}
 	for _, u := range t.task.Uploads {
-		original, saved := originalOf(u.Key)
-		if !(saved && original == key && t.job.Filter.reserves(u.Key)) && !(u.Key == key && t.job.Update) {
+		if !which(u) {
 			continue
 		}
 		if err := t.lease.Check(); err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -83,6 +84,8 @@ type pipeline struct {
 	outer    context.Context // the task's own, for what is committed after a failure
 	cancel   context.CancelCauseFunc
 	batch    *batch
+
+	attempted sync.Map // keys of inherited uploads that a copy has dealt with
 }
 
 // queuedKey is one key in the queue. When its work has ended done is set and the item is dropped: thousands may wait
@@ -459,6 +462,9 @@ func (p *pipeline) commit(ctx context.Context, done bool) error {
 	b := p.batch
 	if done {
 		b.to, b.toLine = p.task.To, p.task.EndLine
+		if err := p.dropUnusedUploads(ctx); err != nil {
+			return err
+		}
 	}
 	if err := p.flush(ctx, b); err != nil {
 		return err
@@ -560,6 +566,10 @@ func (p *pipeline) settleItem(ctx context.Context, it *item) (*settled, error) {
 		done, err = p.asArchived(ctx, it.src, done)
 	}
 	if err == nil && len(p.task.Uploads) > 0 {
+		tried := done.record.Outcome == Failed || done.record.Outcome == Copied && !done.record.Recovered
+		if tried && slices.ContainsFunc(p.task.Uploads, func(u Upload) bool { return u.Key == it.key() }) {
+			p.attempted.Store(it.key(), true)
+		}
 		err = p.dropUploads(ctx, it.key())
 	}
 	if err == nil {

@@ -1,0 +1,21 @@
+package transfer
+
+import (
+	"testing"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// The source has lost an object while its upload waited for the task's next holder.
+func TestInheritedUploadOfNoObjectIsAborted(t *testing.T) {
+	to := memMultipart{newMemStore()}
+	d := newAsideBench(t, to)
+	id, err := to.CreateUpload(t.Context(), "gone", store.PutOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.apply(&Task{ID: 1, Kind: Range, Takeover: true, Uploads: []Upload{{Key: "gone", ID: id}}})
+	if left := d.dst.leftovers(); left != "" {
+		t.Error(left)
+	}
+}
