@@ -93,6 +93,6 @@ func (w *watchdog) gotConn(info httptrace.GotConnInfo) {
 // answered ends the guard of the connection's end: the server has decided.
 func (w *watchdog) answered() {
 	if c := w.conn.Load(); c != nil {
-		c.upload.Store(nil)
+		c.upload.CompareAndSwap(&w.ctx, nil) // the next request may have the connection already
 	}
 }
