@@ -3,6 +3,7 @@ package listformat
 import (
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -30,13 +31,18 @@ var printed = []struct {
 	{regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d +(\d+|DIR) +s3://`), `"s3cmd ls"`, "the key alone, without its bucket"},
 	{regexp.MustCompile(`^(s3|oss|cos|gs|obs|azblob|https?)://[^\t]*$`), "URLs",
 		"the key within the source, without its bucket and folder; URLs to download are a source of their own, urllist:FILE"},
-	{regexp.MustCompile(`^[^/\t]*\\[^/\t]*$`), "paths of Windows", `"/" between folders`},
+	{regexp.MustCompile(`^/`), "absolute paths", "?cut=/FOLDER/ after the name of the list, with the source's folder, or ?cut=/ to drop the slash alone"},
+	{regexp.MustCompile(`\x00$`), `"find -print0"`, "a key a line: find . -type f"},
+	{regexp.MustCompile(`^\.(/|$)`), `"find" with folders`, "files alone: find . -type f"},
 	{regexp.MustCompile(`[ \x{a0}\x{3000}]$`), "keys with a blank at the end", "no blank there"},
 	{regexp.MustCompile(`^[^\t,;]+, *\d+ *$`), "keys and sizes with a comma between them", `a TAB between them, or a first line "key,size"`},
 	{regexp.MustCompile(`^[^\t,;]+; *\d+ *$`), "keys and sizes with a semicolon between them", `a TAB between them, or a first line "key;size"`},
 	{regexp.MustCompile(`^[^\t,;]*[^\t,; ][,;]$`), "a table whose second column is empty", "no comma or semicolon there"},
 	{regexp.MustCompile(`^'[^']+'$`), "keys in single quotes", "no quotes, or double ones"},
 }
+
+// looksLike is the refusal of a list in another format: which one, and what to do.
+const looksLike = `the list looks like %s, none of which is a key; wanted: %s (a first line "# keys" has every line taken as it stands)`
 
 // document is how JSON and XML begin.
 var document = regexp.MustCompile(`^(\[$|\[ *[{"]|\{$|\{ *"|<\?xml |<ListBucketResult)`)
@@ -65,7 +71,7 @@ func recognize(s sample) (converter, error) {
 		return inventory, nil
 	case s.all(isQuoted):
 		return unquoted, nil
-	case s.all(func(line string) bool { return strings.HasPrefix(line, "./") }):
+	case s.all(func(line string) bool { return strings.HasPrefix(line, "./") && !strings.HasSuffix(line, "\x00") }):
 		return withoutDot, nil
 	}
 	if s.all(func(line string) bool {
@@ -78,10 +84,21 @@ func recognize(s sample) (converter, error) {
 	}
 	for _, p := range printed {
 		if s.all(p.like.MatchString) {
-			return nil, s.refuse(`the list looks like %s, none of which is a key; wanted: %s (a first line "# keys" has every line taken as it stands)`, p.what, p.which)
+			return nil, s.refuse(looksLike, p.what, p.which)
 		}
 	}
+	if n := windowsPath(s.lines); n >= 0 {
+		return nil, refuse(s.numbers[n], looksLike, "paths of Windows", `"/" between folders`)
+	}
 	return nil, nil
+}
+
+// windowsPath finds the first line with a backslash in a list without any slash, or -1. Files at the top have neither.
+func windowsPath(lines []string) int {
+	if slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, "/") }) {
+		return -1
+	}
+	return slices.IndexFunc(lines, func(line string) bool { return strings.Contains(line, `\`) })
 }
 
 // lateHeader finds a header below a title or the "sep=;" of a spreadsheet; 0 where there is none. It has the names of two columns, and more
