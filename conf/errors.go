@@ -44,8 +44,12 @@ func (p position) fail(key string, bad *problem) error {
 	if p.key != "" {
 		key = p.key
 	}
+	key = valueInKey.ReplaceAllString(key, "${1}"+masked)
 	return &Error{Origin: p.origin, Line: p.line, Column: p.column, Key: clipped(key), Problem: quotes.ReplaceAllStringFunc(bad.what, clipped), Allowed: bad.allowed}
 }
+
+// valueInKey is a secret that YAML took for a part of its key, because no ": " separates them.
+var valueInKey = regexp.MustCompile(`(?is)((?:key|secret|token|password)[\s=:：＝]).+`)
 
 // quotes are values in an error, as %q writes them.
 var quotes = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)

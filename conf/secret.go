@@ -83,6 +83,9 @@ func readSecret(path string) (string, error) {
 	if text == "" {
 		return "", fmt.Errorf("read secret %s: the file is empty", path)
 	}
+	if strings.Contains(text, "\n") && text[0] != '{' && !strings.Contains(text, "-----BEGIN ") { // keys in JSON and PEM span lines
+		return "", fmt.Errorf("read secret %s: the file has several lines; it must hold the value alone", path)
+	}
 	return text, nil
 }
 

@@ -49,6 +49,31 @@ func TestSlips(t *testing.T) {
 	}
 }
 
+// TestMistypedSecretKeys: a secret whose key lacks its ": " is not shown.
+func TestMistypedSecretKeys(t *testing.T) {
+	for _, side := range []string{"{url: a, secret_key=hush}", "{url: a, secret_key hush}", "{url: a, SecretKey=hush}"} {
+		_, err := Parse("f", []byte("source: {url: b}\ndestination: "+side+"\n"))
+		if err == nil || strings.Contains(err.Error(), "hush") {
+			t.Errorf("%q: %v", side, err)
+		}
+	}
+}
+
+// TestListsInFlags: --exclude reads a list as --set does, and both refuse what would filter less than it seems to.
+func TestListsInFlags(t *testing.T) {
+	for text, want := range map[string][]string{
+		`["*.bin", "tmp/"]`: {"*.bin", "tmp/"}, "[*?]": {"[*?]"}, "{a, b}.txt": {"{a, b}.txt"}, `*.{a,\ b}`: {`*.{a,\ b}`},
+		"[*.bin, *.txt]": nil, "[*.bin]": nil, "*.{bin, txt}": nil,
+	} {
+		flag, set := New("x"), New("x")
+		for job, err := range map[*Job]error{flag: flag.SetFlagList("exclude", "filter.exclude", []string{text}), set: set.Assign("filter.exclude=" + text)} {
+			if (err != nil) != (want == nil) || !cmp.Equal(want, job.Filter.Exclude) {
+				t.Errorf("%s: %q, %v; want %q", text, job.Filter.Exclude, err, want)
+			}
+		}
+	}
+}
+
 // TestPatternsReadAlike: a job file, --set and flags mean the same by the same text.
 func TestPatternsReadAlike(t *testing.T) {
 	for text, want := range map[string][]string{

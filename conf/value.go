@@ -96,16 +96,19 @@ func (v value) patterns() ([]string, *problem) {
 		if bad != nil {
 			return nil, &problem{"an entry " + bad.what, allowed}
 		}
-		if item.flag {
+		switch items := listInFlag(item); {
+		case items != nil:
+			out = append(out, items...)
+		case item.flag:
 			out = append(out, severalPatterns(text)...)
-		} else {
+		default:
 			out = append(out, text)
 		}
 	}
 	return plainPatterns(out)
 }
 
-// listInFlag reads a list as job files have it, with quotes, from --set; nil if it is none.
+// listInFlag reads a list as job files have it, with quotes, from a flag; nil if it is none.
 func listInFlag(v value) (items []string) {
 	if !v.flag || !strings.HasPrefix(v.text, `["`) && !strings.HasPrefix(v.text, "['") {
 		return nil
@@ -134,6 +137,12 @@ func plainPatterns(texts []string) ([]string, *problem) {
 		if noClass.MatchString(text) {
 			return nil, &problem{fmt.Sprintf("%q is a set of signs to patterns, and no key has a / there", shorten(text)), "patterns without brackets around them"}
 		}
+		if bareList.MatchString(text) {
+			return nil, &problem{fmt.Sprintf("%q would match names of one character", shorten(text)), "patterns without brackets around them"}
+		}
+		if spacedExtension.MatchString(text) {
+			return nil, &problem{fmt.Sprintf("a blank in the braces of %q would be part of the extension", shorten(text)), `no blank there; a \ before it where it is part of a name`}
+		}
 		if n := len(text); n > 2 && text[0] == text[n-1] && (text[0] == '"' || text[0] == '\'') {
 			return nil, &problem{fmt.Sprintf("the quotes are part of the pattern %s", shorten(text)), `no quotes within quotes; a \ before the first where it is part of a name`}
 		}
@@ -150,6 +159,10 @@ var (
 	extensions = regexp.MustCompile(`^-?\*\.\w+(?:(?: *([;|]) *| +)-?\*\.\w+)+$`)
 	// oneBrace has a single alternative, for its comma is another sign.
 	oneBrace = regexp.MustCompile(`\{[^{},]*(，|；|、)[^{},]*\}`)
+	// bareList is a list without quotes, such as [*.bin, *.txt].
+	bareList = regexp.MustCompile(`^\[[^\[\]]*\*\.\w[^\[\]]*\]$`)
+	// spacedExtension is *.{bin, txt}. Its first alternative matches, so no report would name it.
+	spacedExtension = regexp.MustCompile(`\*\.\{[\w,]+, [\w, ]+\}$`)
 	// noClass is a list in brackets that nothing reads as a list: as a set of signs it matches one, which is never a /.
 	noClass = regexp.MustCompile(`^\[[^\[\]]*/[^\[\]]*\]$`)
 )

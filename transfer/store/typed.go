@@ -32,13 +32,17 @@ var (
 	storeHost = regexp.MustCompile(`(?i)^[a-z0-9.-]+\.(?:amazonaws\.com(?:\.cn)?|aliyuncs\.com|myqcloud\.com|bcebos\.com|myhuaweicloud\.com|qiniucs\.com|googleapis\.com|windows\.net)(?:[:/]|$)`)
 	variable  = regexp.MustCompile(`^[$＄]|\$\{|^%[A-Za-z_]+%`)
 	keyInside = regexp.MustCompile(`[，,;；]\s*(access_key|secret_key|session_token|region|endpoint)\s*[:：=]`)
+	// secretInside needs no comma: YAML joins a line that is indented too far to the one above, with a blank.
+	secretInside = regexp.MustCompile(`[\s\p{Zs}、](access_key|secret_key|session_token)\s*[:：=]`)
 )
 
 // CheckTyped refuses a location that is taken for a folder of that odd name only because it is no URL, or that holds what was meant to stand
 // beside it. What was given is not repeated where a secret may be in it. "./NAME" is always a folder of that name.
 func CheckTyped(raw string) error {
-	if m := keyInside.FindStringSubmatch(raw); m != nil {
-		return fmt.Errorf("%s stands in the location; it is a key of its own, separated by a plain comma", m[1])
+	for _, inside := range []*regexp.Regexp{keyInside, secretInside} {
+		if m := inside.FindStringSubmatch(raw); m != nil {
+			return fmt.Errorf("%s stands in the location; it is a key of its own, separated by a plain comma", m[1])
+		}
 	}
 	place, options, _ := strings.Cut(raw, "?")
 	if strings.Contains(place, "://") {
@@ -77,6 +81,10 @@ func CheckTyped(raw string) error {
 		return odd("it begins with a dash that a word processor made; options begin with --")
 	case strings.HasPrefix(raw, `\\`):
 		return odd("give the folder where that share is mounted")
+	case runtime.GOOS != "windows" && (strings.HasPrefix(raw, `.\`) || strings.HasPrefix(raw, `..\`)):
+		return odd("folders are separated by / on this machine")
+	case first == '<' && last == '>':
+		return odd("it looks like a placeholder")
 	case storeHost.MatchString(raw):
 		return odd("it looks like the address of a store, which is written s3://BUCKET/PREFIX/ or with the scheme of its vendor")
 	}

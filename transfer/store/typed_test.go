@@ -14,6 +14,7 @@ func TestCheckTyped(t *testing.T) {
 		`"/data"`, "“/data”", "'/data'", " /data", "/data ", "file:OUT", "–exclude", `\\nas\share`, "oss：/b", "s3%3A//b/x",
 		"s3//b/x", "oss;//b/x", "s3.//b", "file//data", "～/x", "＄HOME/x", `%USERPROFILE%\x`, "10.0.0.5:/export", "root@10.0.0.5:/x",
 		"b.s3.amazonaws.com/x", "oss-cn-hangzhou.aliyuncs.com/b", "b-125.cos.ap-guangzhou.myqcloud.com",
+		`.\out`, `..\out`, "<DST>", "s3://b/x secret_key:hush", "out secret_key=hush", "s3://b/x、session_token：hush",
 		"-", "／data/x", "arn:aws:s3:::bkt/x", "http:/h/x",
 		"s3://bkt/photos/， access_key: AKTEST， secret_key: hush", "s3://b/x,secret_key=hush",
 	} {
@@ -26,7 +27,7 @@ func TestCheckTyped(t *testing.T) {
 	}
 	for _, raw := range []string{
 		"/data/photos", "photos", "./s3:b", "/data/a:b", "../x", "a b/c", "s3://b/x", "urllist:/a", "照片：一", "/data/$x", "2024-01-01", "x~", "", "./-", "-x", ".", "照片/一，二", "s3://b/a,b",
-		"s3/b", "files//b", "s3-backup//x", "12:30 photos", "/data//x", "10.0.0.5/x", "aliyuncs.com", "100%/x",
+		"s3/b", "files//b", "s3-backup//x", "12:30 photos", "/data//x", "10.0.0.5/x", "aliyuncs.com", "100%/x", "/data/by region=eu", "<a>b",
 	} {
 		if err := CheckTyped(raw); err != nil {
 			t.Errorf("%q: %v", raw, err)
