@@ -333,7 +333,9 @@ func jobText(j *api.Job, history ...string) string {
 	}
 	row("job", "%s", j.ID)
 	state := string(j.State)
-	if j.Reason != "" {
+	if strings.HasPrefix(j.Reason, state+" ") { // "paused by an operator"
+		state = term.Printable(j.Reason)
+	} else if j.Reason != "" {
 		state += ": " + term.Printable(j.Reason)
 	}
 	row("state", "%s", state)
@@ -343,12 +345,16 @@ func jobText(j *api.Job, history ...string) string {
 	row("pass", "%d, %s settled", j.Pass, settled(j))
 	n := humanize.Comma
 	o := j.Objects
-	row("objects", "%s found: %s copied, %s skipped, %s filtered, %s vanished,", n(o.Found), n(o.Copied), n(o.Skipped), n(o.Filtered), n(o.Vanished))
-	row("", "%s changed, %s failed", n(o.Changed), n(o.Failed))
+	objects, size, toGo := o.Found, j.Bytes.Found, ""
+	if j.FinishedAt == nil && o.Listed > o.Found { // Found counts only what is settled
+		objects, size, toGo = o.Listed, max(size, j.Bytes.Listed), ", "+n(o.Listed-o.Found)+" to go"
+	}
+	row("objects", "%s found: %s copied, %s skipped, %s filtered, %s vanished,", n(objects), n(o.Copied), n(o.Skipped), n(o.Filtered), n(o.Vanished))
+	row("", "%s changed, %s failed%s", n(o.Changed), n(o.Failed), toGo)
 	if o.Lossy > 0 {
 		row("", "%s of the copied lost some of what they had besides their bytes", n(o.Lossy))
 	}
-	row("bytes", "%s found, %s moved", term.Bytes(j.Bytes.Found), term.Bytes(j.Bytes.Moved+j.Bytes.InFlight))
+	row("bytes", "%s found, %s moved", term.Bytes(size), term.Bytes(j.Bytes.Moved+j.Bytes.InFlight))
 	row("rate", "%s/s, %s objects/s", term.Bytes(int64(j.Rate.BytesPerSecond)), humanize.CommafWithDigits(j.Rate.ObjectsPerSecond, 1))
 	for i, line := range history {
 		name := ""

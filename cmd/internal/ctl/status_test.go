@@ -36,3 +36,15 @@ func TestStatusNamesIdleNodes(t *testing.T) {
 		t.Errorf("said %q in\n%s", lines, text)
 	}
 }
+
+// TestStatusOfUnfinishedPass: what is listed counts as found, though it is not settled yet.
+func TestStatusOfUnfinishedPass(t *testing.T) {
+	j := &api.Job{ID: "j", State: "paused", Reason: "paused by an operator", Pass: 1, ListingDone: true}
+	j.Objects.Listed, j.Objects.Found, j.Objects.Copied = 31, 15, 15
+	j.Bytes.Listed, j.Bytes.Found = 6_000_000, 1_500_000
+	for _, want := range []string{"  paused by an operator", "31 found: 15 copied", "0 failed, 16 to go", "6.0 MB found"} {
+		if text := jobText(j); !strings.Contains(text, want) {
+			t.Errorf("no %q in:\n%s", want, text)
+		}
+	}
+}

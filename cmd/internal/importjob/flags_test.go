@@ -73,6 +73,20 @@ func TestQuiet(t *testing.T) {
 	output.Contains(t, "list", out, "d/1\t")
 }
 
+// TestQuietTellsOfMissingObjects: a mistyped source or list ends with exit code 0, so the report is all that shows it.
+func TestQuietTellsOfMissingObjects(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	out, _ := b.Run(term.CodeDone, "import", t.TempDir(), b.Dst, "--quiet")
+	output.Contains(t, "an empty source", out, "the source has no objects")
+	b.Write("keys", "d/1\nd/typo\n")
+	list := "filter.keys_from=" + filepath.Join(b.Src, "keys")
+	out, _ = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--quiet", "--set", list)
+	output.Contains(t, "a copy", out, "d/typo")
+	out, _ = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--quiet", "--set", list, "--type", "verify")
+	output.Contains(t, "a verification", out, "; 1 object was not found at the source")
+}
+
 // TestRestartGoesOn: who is killed while the state of other places is forgotten is not asked for --restart again.
 func TestRestartGoesOn(t *testing.T) {
 	t.Parallel()

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/fsm"
 )
 
 // quietly runs an import that says nothing where all goes well: neither progress nor notes, and the report only where it tells what went wrong. What
@@ -22,9 +23,15 @@ func (a *app) quietly(ctx context.Context, f *importFlags, args []string) error 
 	})
 	err := (&app{Env: quiet}).runImport(ctx, f, args)
 	var exit *term.ExitError
-	if !asked && errors.As(err, &exit) && exit.Err == nil {
+	failed := errors.As(err, &exit) && exit.Err == nil
+	if !asked && (failed || err == nil && missesObjects(f.ended)) {
 		_, printErr := report.WriteTo(a.Out)
 		return errors.Join(err, printErr)
 	}
 	return err
+}
+
+// missesObjects reports whether a pass found an empty source, or not all that it looked for. That is no failure, but often a mistyped prefix or list.
+func missesObjects(j *fsm.Job) bool {
+	return j != nil && (j.Counts.Found() == 0 || j.Counts.Vanished > 0)
 }

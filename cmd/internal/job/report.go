@@ -57,6 +57,9 @@ func NewReport(j *fsm.Job) *Report {
 func (r *Report) Write(w io.Writer) error {
 	p := &term.Printer{W: w}
 	p.Line("%s: %s", r.Job.ID, r.headline())
+	if r.Job.State == fsm.Running && r.Job.WaitsUntil == nil {
+		p.Line("running tasks report in batches; brigade ctl status %s shows how far they are", r.Job.ID)
+	}
 	if r.Job.Objects.Found > 0 || r.Job.Objects.Listed > 0 {
 		p.Line("")
 		p.Line("%s", r.table())
@@ -154,7 +157,11 @@ func (r *Report) verdict() string {
 		if c.Filtered == c.Found {
 			return "nothing was verified: all " + term.Count(c.Filtered, "object was", "objects were") + " left out"
 		}
-		return "no differences: " + term.Count(c.Skipped, "object is", "objects are") + " at the destination" + alike(r.Verify)
+		text := "no differences: " + term.Count(c.Skipped, "object is", "objects are") + " at the destination" + alike(r.Verify)
+		if c.Vanished > 0 {
+			text += "; " + term.Count(c.Vanished, "object was", "objects were") + " not found at the source"
+		}
+		return text
 	}
 	var parts []string
 	for _, f := range []struct {
@@ -247,10 +254,18 @@ func (r *Report) color(row outcomeRow) string {
 
 func (r *Report) rateLine() string {
 	moved, recovered, span := r.Job.Bytes.Moved, r.Job.Objects.Recovered, cmp.Or(r.Span, "this run")
-	if r.Type != "copy" {
-		return fmt.Sprintf("%s took %s: %s objects/s", span, term.RoundTime(r.Run.Elapsed), humanize.CommafWithDigits(r.Run.ObjectsPerSecond(), 1))
+	took := "took"
+	if r.Job.State == fsm.Running {
+		took = "has taken"
 	}
-	text := fmt.Sprintf("%s moved, %s took %s: %s/s, %s objects/s", term.Bytes(moved), span, term.RoundTime(r.Run.Elapsed),
+	if r.Type != "copy" {
+		return fmt.Sprintf("%s %s %s: %s objects/s", span, took, term.RoundTime(r.Run.Elapsed), humanize.CommafWithDigits(r.Run.ObjectsPerSecond(), 1))
+	}
+	text := term.Bytes(moved) + " moved"
+	if earlier := moved - r.Run.Bytes; earlier > 0 {
+		text += " (" + term.Bytes(earlier) + " of it earlier)"
+	}
+	text += fmt.Sprintf(", %s %s %s: %s/s, %s objects/s", span, took, term.RoundTime(r.Run.Elapsed),
 		term.Bytes(int64(r.Run.BytesPerSecond())), humanize.CommafWithDigits(r.Run.ObjectsPerSecond(), 1))
 	if recovered > 0 {
 		text += "; " + term.Count(recovered, "copied object was", "copied objects were") + " there from an interrupted run"

@@ -263,3 +263,16 @@ func TestLimitsAreShownAsGiven(t *testing.T) {
 		}
 	}
 }
+
+// TestRateLine: bytes, time and rate are of the same span, and a pass that runs is not told of as past.
+func TestRateLine(t *testing.T) {
+	r := &Report{Type: "copy", Run: RunStats{Elapsed: 2 * time.Second, Bytes: 4_000_000}}
+	r.Job.Bytes.Moved = 6_000_000
+	if got := r.rateLine(); !strings.HasPrefix(got, "6.0 MB moved (2.0 MB of it earlier), this run took 2s: 2.0 MB/s") {
+		t.Errorf("a resumed run: %s", got)
+	}
+	r.Job.State, r.Span = fsm.Running, "the pass"
+	if got := r.rateLine(); !strings.Contains(got, "the pass has taken 2s") {
+		t.Errorf("a running pass: %s", got)
+	}
+}

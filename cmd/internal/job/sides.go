@@ -137,7 +137,7 @@ func (e *sideError) noCredentials(place string) string {
 	if e.side.Role == store.RoleSource {
 		prefix = "BRIGADE_SRC_"
 	}
-	text := fmt.Sprintf("no credentials for the %s %s: set %sACCESS_KEY and %sSECRET_KEY (brigade import), or give credentials in the job file",
+	text := fmt.Sprintf("no credentials for the %s %s: set %sACCESS_KEY and %sSECRET_KEY, or give credentials in the job file",
 		e.side.Role, place, prefix, prefix)
 	var of *store.Error
 	if errors.As(e.err, &of) && of.Hint != "" {

@@ -23,7 +23,7 @@ func (v *filled) String() string {
 // Set implements pflag.Value.
 func (v *filled) Set(text string) error {
 	if strings.TrimSpace(text) == "" {
-		return errors.New("it is empty; is a variable not set?")
+		return errors.New("it is empty (is a variable not set?)")
 	}
 	*v.to = text
 	return nil
