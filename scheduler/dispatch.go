@@ -237,6 +237,11 @@ func (r *leadership) jobView(b *board, state *fsm.State, job *fsm.Job, free int,
 		return !rests && !lingering[t.ID]
 	}
 	if r.stopping(job) {
+		for _, t := range r.admittedParts(state, job) {
+			if grantable(t) {
+				j.add(state, &j.copies, t)
+			}
+		}
 		return j
 	}
 	for t := range state.PendingScans(job.ID) {

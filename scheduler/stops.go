@@ -26,6 +26,32 @@ func (r *leadership) stopping(job *fsm.Job) bool {
 	return !r.inWindow(job) || job.StopReached(r.cfg.Clock.Now().UnixNano()) != ""
 }
 
+// timeUp reports whether a job is outside its window, or has run for stop_after.duration.
+func timeUp(job *fsm.Job, at time.Time) bool {
+	return !schedule.WindowOf(job).Open(at) || job.OutOfTime(at.UnixNano())
+}
+
+// admittedParts returns what a stopping job is still granted while it has time: the pending parts of uploads under way. Their objects are
+// counted already, and one node alone may need hours for them.
+func (r *leadership) admittedParts(state *fsm.State, job *fsm.Job) (parts []*fsm.Task) {
+	if timeUp(job, r.cfg.Clock.Now()) {
+		return nil
+	}
+	for owner := range state.LeasedOf(job.ID) {
+		if owner.Reserved.Objects == 0 {
+			continue // its uploads are inherited, and it may not carry them on
+		}
+		for _, u := range owner.Uploads {
+			for _, share := range u.Shares {
+				if t := state.Task(share.Task); t != nil && !t.Leased() {
+					parts = append(parts, t)
+				}
+			}
+		}
+	}
+	return parts
+}
+
 // resumeCommand continues a suspended job whose window has opened.
 func (r *leadership) resumeCommand(job *fsm.Job) fsm.Command {
 	if !job.Suspended() || !r.inWindow(job) {
@@ -38,19 +64,15 @@ func (r *leadership) resumeCommand(job *fsm.Job) fsm.Command {
 // stopGrace. When the quota is spent copies end by themselves, with all that they reserved. The caller holds mu.
 func (r *leadership) stopCommand(state *fsm.State, job *fsm.Job) fsm.Command {
 	now := r.cfg.Clock.Now()
-	timeUp := func(at time.Time) bool { return !schedule.WindowOf(job).Open(at) || job.OutOfTime(at.UnixNano()) }
-	late, held := timeUp(now), false
-	for t := range state.Leased() {
-		if t.Job != job.ID {
-			continue
-		}
+	late, held := timeUp(job, now), false
+	for t := range state.LeasedOf(job.ID) {
 		held = true
 		if _, asked := r.yielding[holdingOf(t)]; !asked && (late || t.Kind == fsm.ScanTask) {
 			r.yielding[holdingOf(t)] = t.Node
 			r.tellNode(t.Node)
 		}
 	}
-	if held && !(late && timeUp(now.Add(-stopGrace))) {
+	if held && !(late && timeUp(job, now.Add(-stopGrace))) {
 		return nil
 	}
 	pause := fsm.PauseJob{Job: job.ID, Nonce: job.Nonce, Class: fsm.WindowClass, Reason: "outside its window", At: now.UnixNano()}
