@@ -17,7 +17,9 @@ func (r *rig) submitWithin(limits fsm.JobLimits) {
 	r.must(fsm.SubmitJob{ID: "a", Nonce: nonceOf("a"), Kind: "copy", Spec: []byte(`{}`), Limits: limits, At: time.Now().UnixNano()})
 }
 
-func (r *rig) goOn() { r.must(fsm.ContinueJob{Job: "a", Nonce: nonceOf("a"), At: time.Now().UnixNano()}) }
+func (r *rig) goOn() {
+	r.must(fsm.ContinueJob{Job: "a", Nonce: nonceOf("a"), At: time.Now().UnixNano()})
+}
 
 func (r *rig) pausesTold() (n int) {
 	r.leader.cfg.Machine.Read(func(s *fsm.State) {
