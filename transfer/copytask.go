@@ -31,6 +31,7 @@ type item struct {
 	entrance *entrance     // where it has its place among those in flight
 	slotless bool          // its slot of the node was given back
 	turn     *turn         // nil where the job has no quota
+	kept     *Result       // set if it took no quota because the destination is newer
 }
 
 // key is the key that the item is about.
@@ -357,10 +358,11 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	p.signal()
 }
 
-// fail ends the task with the first error.
+// fail ends the task with the first error. A failure replaces an earlier halt: a spent quota halts at once, and would hide every
+// failure of the objects that it admitted.
 func (p *pipeline) fail(err error) {
 	p.mu.Lock()
-	if p.err == nil {
+	if p.err == nil || errors.Is(p.err, ErrStopped) && !isEnd(err) {
 		p.err = err
 	}
 	p.mu.Unlock()
@@ -620,8 +622,11 @@ func (p *pipeline) settleWork(ctx context.Context, it *item) (*settled, error) {
 			return nil, err
 		}
 	}
-	if err := it.turn.admit(ctx, it.size()); err != nil {
+	if err := p.admit(ctx, it); err != nil {
 		return nil, err
+	}
+	if it.kept != nil {
+		return p.settleCopy(it.src, it.kept), nil
 	}
 	return p.copyItem(ctx, it)
 }

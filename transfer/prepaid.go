@@ -125,10 +125,10 @@ func (p *pipeline) prepay(ctx context.Context, it *item) error {
 // prepayInSlot pays for an item that holds a slot already. It gives the slot back meanwhile; when it fails the slot is gone.
 func (p *pipeline) prepayInSlot(ctx context.Context, it *item) error {
 	// Admission comes first: those behind in the line hold slots, and would keep this one from getting its own back.
-	if err := it.turn.admit(ctx, it.size()); err != nil {
+	if err := p.admit(ctx, it); err != nil {
 		return err
 	}
-	if it.prepaid == nil {
+	if it.prepaid == nil || it.kept != nil {
 		return nil
 	}
 	p.n.Slots.Release(p.job.ID)

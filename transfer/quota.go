@@ -1,6 +1,9 @@
 package transfer
 
-import "context"
+import (
+	"context"
+	"errors"
+)
 
 // QuotaLease is a Lease of a task whose job may copy only so much.
 type QuotaLease interface {
@@ -79,4 +82,34 @@ func (t *turn) pass() {
 	<-t.before
 	close(t.over)
 	t.over = nil
+}
+
+// admit counts an item that is about to be copied against the job's quota, unless Job.Update keeps what the destination has.
+func (p *pipeline) admit(ctx context.Context, it *item) error {
+	if it.turn == nil || it.turn.over == nil {
+		return nil
+	}
+	if it.kept = p.keptByUpdate(ctx, it); it.kept != nil {
+		it.turn.pass()
+		return nil
+	}
+	return it.turn.admit(ctx, it.size())
+}
+
+// keptByUpdate returns the result of an item whose destination is newer, else nil. Errors are left to the copy, which checks again.
+func (p *pipeline) keptByUpdate(ctx context.Context, it *item) *Result {
+	if !p.job.Update || it.dst == nil {
+		return nil
+	}
+	now, err := p.atDestination(ctx, it.key())
+	if now != nil {
+		err = p.checkNewer(ctx, it.src, now, it.undo)
+	}
+	switch {
+	case errors.Is(err, errNewer):
+		return &Result{Outcome: Filtered, Err: errNewer, Source: *it.src, Destination: *now}
+	case errors.Is(err, errNewerEqual):
+		return &Result{Outcome: Skipped, Source: *it.src, Destination: *now}
+	}
+	return nil
 }

@@ -28,7 +28,7 @@ func (n *Node) readBoth(ctx context.Context, job *Job, src, dst *store.Object, l
 	plan := n.rangesOf(src)
 	sums := make([]store.Part, plan.n)
 	err = n.inParallel(ctx, lease, job.ID, plan.n, func(ctx context.Context, i int) error {
-		if stopped(lease) {
+		if plan.n > 1 && stopped(lease) { // an object of one range is finished, as its copy would be
 			return ErrStopped
 		}
 		off, length := plan.span(i)
