@@ -125,9 +125,6 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	for _, key := range []string{"type", "compare", "verify"} {
 		term.CompleteFlag(cmd, key, term.OneOf(conf.Words(key)...))
 	}
-	if err := fs.MarkHidden("memory"); err != nil {
-		panic(err) // the flag was just defined
-	}
 }
 
 // runImport takes an import from arguments to exit code.
