@@ -27,16 +27,10 @@ const jobs = 3
 func TestChaos(t *testing.T) {
 	minutes := number(t, "CHAOS_MINUTES", 0)
 	seed := number(t, "CHAOS_SEED", uint64(time.Now().UnixNano())%1e9)
-	if minutes > 0 || os.Getenv("CHAOS_SEED") != "" {
-		run(t, draw(seed, max(short, time.Duration(minutes)*time.Minute)))
-		return
+	if minutes == 0 {
+		seed = number(t, "CHAOS_SEED", known)
 	}
-	for name, seed := range map[string]uint64{"known": known} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			run(t, draw(seed, short))
-		})
-	}
+	run(t, draw(seed, max(short, time.Duration(minutes)*time.Minute)))
 }
 
 // number reads a setting of the run.
@@ -58,10 +52,11 @@ func run(t *testing.T, p *plan) {
 	t.Log(p)
 	w := newWorld(t, p)
 	ctx, cancel := context.WithCancel(t.Context())
-	var operators sync.WaitGroup
-	defer operators.Wait()
+	var owners, others sync.WaitGroup
+	defer owners.Wait()
+	defer others.Wait()
 	defer cancel()
-	operate := func(work func(context.Context) error) {
+	operate := func(operators *sync.WaitGroup, work func(context.Context) error) {
 		operators.Go(func() {
 			if err := work(ctx); err != nil && ctx.Err() != nil {
 				t.Log("interrupted:", err)
@@ -73,32 +68,41 @@ func run(t *testing.T, p *plan) {
 	for i := range jobs {
 		j := newJob(t, w, i)
 		w.jobs = append(w.jobs, j)
-		operate(func(ctx context.Context) error { return j.live(ctx, t) })
+		operate(&owners, func(ctx context.Context) error { return j.live(ctx, t) })
 	}
 	var judges []func(*testing.T)
 	if !p.old { // a deposed leader of the release refuses verbs by what it knew last
 		c := &contest{world: w, histories: map[string][]porcupine.Operation{}}
 		for i := range rivals {
-			operate(func(ctx context.Context) error { return c.compete(ctx, w.random(fmt.Sprint("rival", i))) })
+			operate(&others, func(ctx context.Context) error { return c.compete(ctx, w.random(fmt.Sprint("rival", i))) })
 		}
 		judges = append(judges, c.judge)
 	}
 	if p.has(noMail) {
 		mail := newPost(t, w)
-		operate(mail.order)
+		operate(&others, mail.order)
 		judges = append(judges, mail.judge)
 	}
 	w.play(t)
-	working, done := context.WithCancel(ctx)
+	w.superviseUntil(t, others.Wait)
+	for _, judge := range judges { // first, for an owner whose verb was lost waits for minutes
+		judge(t)
+	}
+	w.superviseUntil(t, owners.Wait)
+	w.judgeNodes(t)
+	w.judgeLog(t)
+}
+
+// superviseUntil keeps the nodes running until wait has returned.
+func (w *world) superviseUntil(t *testing.T, wait func()) {
+	t.Helper()
+	working, done := context.WithCancel(t.Context())
 	go func() {
-		operators.Wait()
+		wait()
 		done()
 	}()
 	for sleep(working, poll) {
 		w.supervise(t)
-	}
-	for _, judge := range append(judges, w.judgeNodes, w.judgeLog) {
-		judge(t)
 	}
 }
 
