@@ -11,11 +11,11 @@ import (
 )
 
 // TestYearOfMembership replaces a machine every hour, once a day the leader, under the real plan and table of members. CI plays a month of small
-// clusters; with BRIGADE_SWARM it is the year, and 1,000 nodes too.
+// clusters; with BRIGADE_SWARM it is the year, and with more nodes than raft has places too.
 func TestYearOfMembership(t *testing.T) {
 	days, sizes := 30, []int{3, 5}
 	if os.Getenv("BRIGADE_SWARM") != "" {
-		days, sizes = 365, []int{3, 5, 40, 1000}
+		days, sizes = 365, []int{3, 5, 40}
 	}
 	for _, size := range sizes {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {

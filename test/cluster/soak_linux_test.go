@@ -84,7 +84,12 @@ func TestSoak(t *testing.T) {
 		t.Logf("%9d objects: %5.0f a second, %5.0f a CPU second, at most %v MiB resident", m.objects, rate, yield, m.resident)
 		marks = append(marks, m)
 	}
-	if d := (&job{id: "soak"}).finish(t, leader, time.Hour); d.State != "succeeded" || d.Objects["copied"] != objects {
+	var d document
+	eventually(t, time.Hour, "the end of the job", func() (ok bool) {
+		d, ok = (&job{id: "soak"}).status(t, leader)
+		return ok && d.State != "running"
+	})
+	if d.State != "succeeded" || d.Objects["copied"] != objects {
 		t.Errorf("the job has %s: %v", d.State, d.Objects)
 	}
 	for i, peak := range markSoak(t, c, objects).resident {
