@@ -11,7 +11,7 @@ func (s *State) assignTasks(c AssignTasks) error {
 			continue // the leader sees by the epochs which grants were taken
 		}
 		t = clone(t)
-		t.Node, t.Epoch, t.Reserved = g.Node, s.index, Quota{}
+		t.Node, t.Epoch, t.Reserved, t.Used = g.Node, s.index, Quota{}, Quota{}
 		t.Grants++
 		s.putTask(t)
 	}

@@ -65,6 +65,9 @@ func (s *State) reserve(c Reserve) error {
 	if !c.Used.Covers(Quota{}) || !t.Reserved.Covers(c.Used) || !c.More.Covers(Quota{}) || !(Quota{maxCount, maxCount}).Covers(c.More) {
 		return invalid("reservation of %v after %v of %v", c.More, c.Used, t.Reserved)
 	}
+	if !c.Used.Covers(t.Used) {
+		return nil // a duplicate that a later call has overtaken: Used only grows
+	}
 	job, total := clone(s.jobs[t.Job]), c.Used.Add(c.More)
 	taken, bounds := job.Reserved.sub(t.Reserved).Add(c.Used), job.Limits.StopAfter
 	switch {
@@ -73,7 +76,7 @@ func (s *State) reserve(c Reserve) error {
 		return ErrQuota
 	}
 	t = clone(t)
-	t.Reserved, job.Reserved = total, taken.Add(c.More)
+	t.Used, t.Reserved, job.Reserved = c.Used, total, taken.Add(c.More)
 	s.putTask(t)
 	s.putJob(job)
 	return nil

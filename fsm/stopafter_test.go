@@ -22,6 +22,7 @@ func TestReserve(t *testing.T) {
 	b.unchanged(PauseJob{Job: "j", Nonce: testNonce, Class: StopAfterClass}) // decided before the rest came back
 	b.must(ask(Quota{2, 60}, Quota{1, 500}))
 	b.unchanged(ask(Quota{2, 60}, Quota{1, 500}))
+	b.unchanged(ask(Quota{}, Quota{5, 100})) // a late duplicate
 	b.refuses(ask(Quota{3, 560}, Quota{1, 0}), ErrQuota)
 
 	b.must(PauseJob{Job: "j", Nonce: testNonce, Class: OperatorClass})

@@ -39,6 +39,7 @@ type Task struct {
 	Epoch     uint64 `json:"epoch,omitempty"`      // raft index of the assignment; 0 while pending
 
 	Reserved Quota `json:"reserved,omitzero" level:"1"` // of the job's stop_after, by the latest holder
+	Used     Quota `json:"used,omitzero" level:"1"`     // of Reserved, at the holder's latest call
 }
 
 // Upload is a multipart upload of one key of a task, committed before it is created at the store.
