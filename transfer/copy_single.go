@@ -117,11 +117,7 @@ func (c *copier) readWhole(ctx context.Context, content []byte) (store.Checksums
 // putBytes writes content that is in memory.
 func (c *copier) putBytes(ctx context.Context, content []byte, sums store.Checksums, opts store.PutOptions) error {
 	c.res.How, c.res.Sums = "put", sums
-	again := resending{lease: c.lease, size: int64(len(content))}
-	return c.n.retry(ctx, c.lease, func() error {
-		if err := again.pay(ctx); err != nil {
-			return err
-		}
+	return c.n.retry(ctx, c.lease, resending(ctx, c.lease, len(content), func() error {
 		c.attempts.Add(1)
 		opts.Condition = c.cond
 		size := int64(len(content))
@@ -135,7 +131,7 @@ func (c *copier) putBytes(ctx context.Context, content []byte, sums store.Checks
 			sums = sums.Merge(sumsOf(wantedOf(dst.Sums), content)) // the answer has another sum than was expected
 		}
 		return c.acknowledged(dst, size, sums)
-	})
+	}))
 }
 
 // putStream writes an object in one request while it is read.

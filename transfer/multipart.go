@@ -251,12 +251,8 @@ func (m *multipart) sendFromMemory(ctx context.Context, i int, content []byte) e
 		return err
 	}
 	sums := sumsOf(wantedOfParts(m.job, m.src.Sums, &m.plan, summedBefore), content)
-	again := resending{lease: m.lease, size: int64(len(content))}
 	added := m.addBeside(ctx, i, content)
-	return added(m.n.retry(ctx, m.lease, func() error {
-		if err := again.pay(ctx); err != nil {
-			return err
-		}
+	return added(m.n.retry(ctx, m.lease, resending(ctx, m.lease, len(content), func() error {
 		ended := m.n.began(m.job.Destination, opUploadPart)
 		part, err := m.to.UploadPart(ctx, m.key, m.id, i+1, store.Body{Bytes: content, Size: int64(len(content)), Sums: sums})
 		m.wrote(len(content))
@@ -267,7 +263,7 @@ func (m *multipart) sendFromMemory(ctx context.Context, i int, content []byte) e
 			sums = sums.Merge(sumsOf(wantedOf(part.Sums), content))
 		}
 		return m.sentPart(i, part, sums)
-	}))
+	})))
 }
 
 // fillPart fills content with part i.

@@ -109,8 +109,8 @@ func isStale(err error) bool {
 
 // freshly runs an operation, and again with the turn in hand whenever one of its requests went stale. Turns for those that went stale
 // before are got ahead too: else an operation of two requests would spend the turn of the second on the first for ever.
+// Each round has one turn more, so an operation of any length ends. A listing, which goes on where it was, spends them on its next pages.
 func freshly(ctx context.Context, operation func() error) error {
-	const mostTurns = 4 // a listing goes on where it was, and needs just one however often it went stale
 	var turns []string
 	for {
 		err := operation()
@@ -119,7 +119,6 @@ func freshly(ctx context.Context, operation func() error) error {
 			return err
 		}
 		p := stale.pacer
-		turns = turns[:min(len(turns), mostTurns-1)]
 		for _, endpoint := range turns {
 			if err := p.awaitTurn(ctx, endpoint); err != nil {
 				return canceled(err)

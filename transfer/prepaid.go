@@ -147,17 +147,18 @@ func (p *pipeline) prepayInSlot(ctx context.Context, it *item) error {
 	return nil
 }
 
-// resending pays for content in memory that is sent again: the first time was paid when it was read.
-type resending struct {
-	lease Lease
-	size  int64
-	sent  bool
-}
-
-func (r *resending) pay(ctx context.Context) error {
-	if !r.sent {
-		r.sent = true
-		return nil
+// resending makes send pay for content in memory that it sends again. The first time was paid when the content was read, and
+// a request that went stale sent nothing.
+func resending(ctx context.Context, lease Lease, size int, send func() error) func() error {
+	paid := true
+	return func() error {
+		if !paid {
+			if err := pay(ctx, lease, int64(size)); err != nil {
+				return err
+			}
+		}
+		err := send()
+		paid = isStale(err)
+		return err
 	}
-	return pay(ctx, r.lease, r.size)
 }
