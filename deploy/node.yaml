@@ -25,7 +25,7 @@
 #gossip-port: 7462
 
 # How much at once.
-#concurrency: 512      # a cap; below it the number finds itself
+#concurrency: 512      # a cap; if it is set, jobs also start with it
 #memory: auto          # live; the setting `memory` of the cluster goes before it
 
 # What jobs may use of this machine. Whoever may add jobs can have files copied that the node's user may read: name the folders that are

@@ -46,7 +46,7 @@ const (
 // climber finds a concurrency limit by hill climbing. Every step is tried and measured, so a signal that has nothing to do with
 // concurrency (a busy machine, a store that fails at random) costs one round and cannot add up to a collapse.
 type climber struct {
-	limit, most int
+	limit, first, most int
 
 	probe     probe
 	before    round   // the probe
@@ -58,8 +58,8 @@ type climber struct {
 	until     time.Time
 }
 
-func newClimber(most int) climber {
-	return climber{limit: min(firstLimit, most), most: most, step: boldStep}
+func newClimber(first, most int) climber {
+	return climber{limit: min(first, most), first: first, most: most, step: boldStep}
 }
 
 // overloaded reports whether a share of refusals calls for fewer requests.
@@ -84,15 +84,15 @@ func (c *climber) next(r round, now time.Time) {
 		c.step, c.until = carefulStep, now.Add(firstHold)
 		c.try(probeBack, r, min(max(1-r.refused, 0.5), 0.85), refusalFloor)
 	case r.limited || r.inFlight < 0.75*float64(c.limit): // the limit is not what holds the work back
-	case c.limit > firstLimit && r.latency > 2*c.lowest:
+	case c.limit > c.first && r.latency > 2*c.lowest:
 		// Not a probe: against other clients of a full store more requests always win, and all would end at their caps.
-		c.limit = max(int(float64(c.limit)*downStep), firstLimit)
+		c.limit = max(int(float64(c.limit)*downStep), c.first)
 	case now.Before(c.until):
 	case (c.saturated || r.latency > queueing*c.lowest) && c.limit > latencyFloor && !r.load.busy():
 		c.try(probeDown, r, downStep, latencyFloor)
-	case r.load.starved() && c.limit >= starvedLimit:
+	case r.load.starved() && c.limit >= max(starvedLimit, c.first):
 	case !r.load.cpuBound():
-		if c.limit <= firstLimit {
+		if c.limit <= c.first {
 			c.lowest = r.latency // the path or the objects may have changed
 		}
 		c.saturated = false
@@ -116,7 +116,7 @@ func (c *climber) confirmed(r round) (ok bool) {
 		c.saturated = elasticity < 0.25 && !r.limited
 		return elasticity > 0.4 && r.latency < queueing*c.lowest && !c.overloaded(r.refused)
 	case probeDown:
-		if c.saturated = elasticity < 0.25; !c.saturated && c.before.limit <= firstLimit {
+		if c.saturated = elasticity < 0.25; !c.saturated && c.before.limit <= c.first {
 			c.lowest = c.before.latency
 		}
 		return c.saturated

@@ -193,3 +193,47 @@ func TestPartsGetMoreConcurrency(t *testing.T) {
 		}
 	})
 }
+
+func TestChosenConcurrencyHoldsUntilThrottled(t *testing.T) {
+	f, _ := (&Node{Slots: NewSlots(300), StartAt: 300}).joinFlow(&Job{ID: "j"})
+	for _, g := range []*gate{f.small.gate, f.large.gate} {
+		first := g.limit
+		g.next(round{limit: first, inFlight: 300, latency: 1, refused: 0.5}, time.Now())
+		if first != 300 || g.limit != 150 {
+			t.Errorf("%d at first, %d when throttled", first, g.limit)
+		}
+	}
+}
+
+func TestLongOperationEndsThoughEveryTurnIsLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newBound(t, manyObjects(1, 100), 0, 0)
+		l.n.Load = nil
+		l.requests.Set(10)
+		send := signedLine(t, "mem://dst", 0)
+		l.job.Destination.(*memStore).line = func(ctx context.Context, op, key string) (err error) {
+			for i := 0; i < 7 && err == nil; i++ {
+				err = send(ctx, op, key)
+			}
+			return err
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Hour)
+		defer cancel()
+		if err := l.copyAll(ctx); err != nil || l.totals.Copied != 1 {
+			t.Errorf("%v: %+v", err, l.totals)
+		}
+	})
+}
+
+func TestStaleRequestPaysNoBandwidth(t *testing.T) {
+	lease := &prepaidLease{limiter: NewLimiter(1000)}
+	lease.paid.Store(1000)
+	var answer error
+	send := resending(t.Context(), lease, 100, func() error { return answer })
+	for _, answer = range []error{&staleError{}, context.DeadlineExceeded, &staleError{}, nil} {
+		_ = send()
+	}
+	if paid := 1000 - lease.paid.Load(); paid != 100 {
+		t.Errorf("%d bytes were paid for sending 100 a second time", paid)
+	}
+}

@@ -23,6 +23,8 @@ type Node struct {
 	Sleep func(ctx context.Context, d time.Duration) error
 	// Slots bounds the objects and parts in flight, and so the requests in flight on either side.
 	Slots *Slots
+	// StartAt raises the concurrency that a pair of endpoints starts with.
+	StartAt int
 	// Memory bounds the bytes that all buffers hold together.
 	Memory *Memory
 	Meter  Meter
@@ -121,11 +123,14 @@ func NewMemory(total int64) *Memory {
 
 // Resize changes the budget to total bytes, at least 8 MiB. Buffers that are in use beyond a smaller budget stay until they
 // are put back; nothing more is given out before.
-func (m *Memory) Resize(total int64) {
+func (m *Memory) Resize(total int64) { m.SetBudget(total, false) }
+
+// SetBudget is Resize with the choice to Ration the budget. Repeating it changes nothing.
+func (m *Memory) SetBudget(total int64, rationed bool) {
 	m.ration.mu.Lock()
 	defer m.ration.mu.Unlock()
 	total = max(total, leastMemory)
-	if m.total.Swap(total) == total {
+	if m.total.Swap(total) == total && m.ration.on == rationed {
 		return
 	}
 	p := new(pools)
@@ -133,6 +138,9 @@ func (m *Memory) Resize(total int64) {
 		p[i] = make(chan []byte, max(1, int(total/2)/(smallestPool<<i)))
 	}
 	m.pools.Store(p)
+	if m.ration.on = rationed; rationed {
+		total = min(firstRation, total)
+	}
 	m.giveOut(total)
 }
 

@@ -15,16 +15,13 @@ const (
 // ration is the part of a Memory's budget that is given out.
 type ration struct {
 	mu       sync.Mutex
+	on       bool
 	looked   time.Time
 	released int64 // bytes, until then
 }
 
-// Ration gives out only a first part of the budget, and more as that proves too little. A Resize to another size ends it.
-func (m *Memory) Ration() {
-	m.ration.mu.Lock()
-	defer m.ration.mu.Unlock()
-	m.giveOut(min(firstRation, m.Total()))
-}
+// Ration gives out only a first part of the budget, and more as that proves too little. A Resize ends it.
+func (m *Memory) Ration() { m.SetBudget(m.Total(), true) }
 
 func (m *Memory) giveOut(size int64) {
 	m.sem.resize(size)

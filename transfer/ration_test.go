@@ -59,3 +59,20 @@ func TestIdleBuffersStayWithinTheBudget(t *testing.T) {
 		t.Errorf("%d bytes are kept of a budget of %d", idle, leastMemory)
 	}
 }
+
+func TestRationEndsAndReturns(t *testing.T) {
+	const own = 1 << 30
+	m := NewMemory(own)
+	set := func(total int64, rationed bool, want int64) {
+		t.Helper()
+		m.SetBudget(total, rationed)
+		if got := m.sem.state().size; got != want {
+			t.Errorf("%d MiB are given out, want %d", got>>20, want>>20)
+		}
+	}
+	set(own/2, false, own/2)
+	set(own, true, firstRation)
+	m.giveOut(2 * firstRation)
+	set(own, true, 2*firstRation)
+	set(own, false, own)
+}

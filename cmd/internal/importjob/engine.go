@@ -45,6 +45,7 @@ type engineConfig struct {
 	paths       jobPaths
 	tasks       int // at once
 	concurrency int
+	chosen      bool // the user gave the concurrency
 	autoMemory  bool
 	memory      int64
 
@@ -145,7 +146,7 @@ func (e *engine) lead(ctx context.Context, cfg engineConfig) error {
 	open := func(ctx context.Context, job *fsm.Job) (*transfer.Job, scheduler.Preflight, error) {
 		return cfg.open(ctx, job, e.spool)
 	}
-	e.mover = transfer.NewNode(e.dir.NodeID, e.spool, e.log, machine.Concurrency(cfg.concurrency), cfg.memory)
+	e.mover = machine.NewNode(e.dir.NodeID, e.spool, e.log, cfg.concurrency, cfg.chosen, cfg.memory)
 	machine.Fit(e.mover, cfg.autoMemory)
 	e.mover.Tuning.FirstCuts = 1 // no other node waits for work
 	e.worker = scheduler.NewWorker(scheduler.WorkerConfig{

@@ -49,6 +49,9 @@ type Forecast struct {
 	Measured Measured `json:"measured"`
 	Traffic  int64    `json:"traffic"` // bytes that are read from the source
 	Cost     *Cost    `json:"cost,omitempty"`
+
+	Concurrency int   `json:"concurrency"` // that Seconds assumes
+	Memory      int64 `json:"memory"`      // bytes of buffers, likewise
 }
 
 // Portion is a part of the objects.

@@ -19,6 +19,7 @@ type importFlags struct {
 	id, kind, since, minSize, compare, verify string
 	include, exclude, set                     []string
 	concurrency                               int
+	changed                                   func(flag string) bool // nil without a command line
 	memory, stateDir                          string
 	dryRun, restart, yes, quiet               bool
 	keep                                      job.KeepFlags
@@ -108,6 +109,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	f.keep.Register(cmd)
 	f.stops.Register(cmd)
 	fs.Var(term.Filled(&f.bandwidth), "bandwidth", "bytes a second at most (10M), or a timetable (\"08:00,10M 19:00,off\")")
+	f.changed = fs.Changed
 	fs.IntVar(&f.concurrency, "concurrency", machine.DefaultConcurrency, machine.ConcurrencyUsage)
 	fs.StringArrayVar(&f.set, "set", nil, "any key of a job file, as key=value; may be repeated")
 	fs.StringVar(&f.stateDir, "state-dir", "", "where state is kept (default $XDG_STATE_HOME/brigade)")

@@ -115,6 +115,7 @@ func (p *Planner) Plan(ctx context.Context, env *job.Env, j *conf.Job) (*Forecas
 	}
 	requests := fastest(job.LimitsOf(job.SpecOf(j, ends)).Requests)
 	c := newForecaster(j, ends.Source.At.String(), destination, capacity{f.concurrency, f.memoryBytes, speed, requests})
+	c.Concurrency, c.Memory = f.concurrency, f.memoryBytes
 	defer c.names.Discard()
 	measure := func(ctx context.Context, work *transfer.Job) {
 		c.Measured, c.splits = c.probe.measure(ctx, work, speed == 0), work.List == nil && work.RangeCuts()
@@ -217,6 +218,7 @@ func (f *Forecast) writeDuration(p *term.Printer) {
 	case f.Type == "copy" && f.Copy.Bytes > 0:
 		p.Line("  the store copies by itself; the time that it takes for the bytes comes on top")
 	}
+	p.Line("  with %d in flight and %s of buffers; a run without --concurrency and --memory may take more of both, and be faster", f.Concurrency, term.Bytes(f.Memory))
 }
 
 // writeSizes draws how large the objects are that would be copied.

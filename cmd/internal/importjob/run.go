@@ -103,7 +103,7 @@ func (im *importer) startEngine() (err error) {
 	}
 	im.engine, err = im.app.startEngine(im.stop.Hard, engineConfig{
 		paths: im.paths, tasks: tasks, concurrency: im.flags.concurrency, memory: im.flags.memoryBytes, open: im.open,
-		autoMemory:    im.flags.memory == machine.Auto,
+		autoMemory: im.flags.memory == machine.Auto, chosen: im.flags.changed != nil && im.flags.changed("concurrency"),
 		archivedEvery: im.app.ArchivedEvery, retryAfter: im.app.RetryAfter, restart: im.flags.restart,
 	})
 	if err != nil {

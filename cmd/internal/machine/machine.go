@@ -2,6 +2,7 @@
 package machine
 
 import (
+	"log/slog"
 	"math"
 	"runtime/debug"
 	"sync"
@@ -15,7 +16,7 @@ import (
 // The defaults of --concurrency and --memory, and their help.
 const (
 	DefaultConcurrency = 512
-	ConcurrencyUsage   = "objects and parts in flight at most; below that the number finds itself"
+	ConcurrencyUsage   = "objects and parts in flight at most; a job starts with the number given, else with 64"
 	Auto               = "auto"
 	MemoryUsage        = "bytes that all buffers hold together; auto is a quarter of RAM or cgroup, 1GiB at most"
 )
@@ -56,6 +57,21 @@ func buffersOf(memory int64) int64 {
 
 // Concurrency lowers a cap to what descriptors and memory allow.
 func Concurrency(most int) int { return affordable(most, openFiles(), memory()) }
+
+// NewNode returns a node with this concurrency. The default is a cap, lowered to fit the machine. A number that the user chose is kept,
+// and jobs start with it.
+func NewNode(name string, spool transfer.Spool, log *slog.Logger, concurrency int, chosen bool, buffers int64) *transfer.Node {
+	fits := Concurrency(concurrency)
+	if !chosen {
+		return transfer.NewNode(name, spool, log, fits, buffers)
+	}
+	if fits < concurrency {
+		log.Warn("descriptors or memory may run out at this concurrency", "concurrency", concurrency, "advised", fits)
+	}
+	n := transfer.NewNode(name, spool, log, concurrency, buffers)
+	n.StartAt = concurrency
+	return n
+}
 
 func affordable(most int, files, memory int64) int {
 	n := files / filesEach

@@ -2,6 +2,8 @@ package machine
 
 import (
 	"fmt"
+	"log/slog"
+	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -51,6 +53,17 @@ func TestLoadFromCounters(t *testing.T) {
 	for speed, link := range map[string]float64{"1000": 120e6, "10000": 0, "100": 0, "-1": 0, "": 0} {
 		if got, want := after(5, speed).since(after(3, speed)), (transfer.Load{Running: 1, Demand: 1.5, Machine: 0.75, Link: link}); got != want {
 			t.Errorf("at %q Mbit/s: %+v, want %+v", speed, got, want)
+		}
+	}
+}
+
+func TestOnlyTheDefaultConcurrencyIsLowered(t *testing.T) {
+	fits := Concurrency(1 << 30)
+	for chosen, want := range map[bool]int{false: fits, true: fits + 1} {
+		var log strings.Builder
+		n := NewNode("n", nil, slog.New(slog.NewTextHandler(&log, nil)), fits+1, chosen, 0)
+		if n.Slots.Size() != want || (n.StartAt == want) != chosen || (log.Len() > 0) != chosen {
+			t.Errorf("chosen %v: %d slots, want %d; starts at %d; log %q", chosen, n.Slots.Size(), want, n.StartAt, log.String())
 		}
 	}
 }

@@ -93,10 +93,11 @@ func (n *node) followSettings(ctx context.Context) {
 		var level, memory string
 		n.machine.Read(func(s *fsm.State) { level, memory = s.Setting(api.LogLevel), s.Setting(api.Memory) })
 		n.level.Set(levelOf(level, own.logLevel))
-		if size := sizeOf(memory, own.memory); size != n.mover.Memory.Total() {
+		size := sizeOf(memory, own.memory)
+		if size != n.mover.Memory.Total() {
 			n.logger.Info("memory for buffers changed", "from", n.mover.Memory.Total(), "to", size)
-			n.mover.Memory.Resize(size)
 		}
+		n.mover.Memory.SetBudget(size, own.autoMemory && memory == "")
 		select {
 		case <-changed:
 		case <-n.live.changed:

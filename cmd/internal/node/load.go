@@ -36,6 +36,16 @@ type settledConfig struct {
 	values []ConfigValue
 }
 
+// given reports whether a flag has its value from the user.
+func (c *settledConfig) given(flag string) bool {
+	for _, v := range c.values {
+		if v.Name == flag {
+			return v.Origin != originDefault
+		}
+	}
+	return false
+}
+
 // ConfigValue is the value of one flag that holds, and where it came from.
 type ConfigValue struct {
 	Name     string `json:"name"`

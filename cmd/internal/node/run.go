@@ -142,7 +142,7 @@ func (n *node) start(ctx context.Context, listener net.Listener) (err error) {
 	if n.membership, err = n.openMembership(ctx); err != nil {
 		return err
 	}
-	n.mover = transfer.NewNode(n.dir.NodeID, n.membership.spool, n.logger, machine.Concurrency(n.cfg.concurrency), n.cfg.memory)
+	n.mover = machine.NewNode(n.dir.NodeID, n.membership.spool, n.logger, n.cfg.concurrency, n.started.given("concurrency"), n.cfg.memory)
 	machine.Fit(n.mover, n.cfg.autoMemory)
 	n.written.read = n.mover.Meter.BytesWritten.Load
 	n.mover.Watcher = n.metrics
