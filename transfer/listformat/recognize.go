@@ -3,7 +3,6 @@ package listformat
 import (
 	"io"
 	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -31,7 +30,6 @@ var printed = []struct {
 	{regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d +(\d+|DIR) +s3://`), `"s3cmd ls"`, "the key alone, without its bucket"},
 	{regexp.MustCompile(`^(s3|oss|cos|gs|obs|azblob|https?)://[^\t]*$`), "URLs",
 		"the key within the source, without its bucket and folder; URLs to download are a source of their own, urllist:FILE"},
-	{regexp.MustCompile(`^/`), "absolute paths", "?cut=/FOLDER/ after the name of the list, with the source's folder, or ?cut=/ to drop the slash alone"},
 	{regexp.MustCompile(`\x00$`), `"find -print0"`, "a key a line: find . -type f"},
 	{regexp.MustCompile(`^\.(/|$)`), `"find" with folders`, "files alone: find . -type f"},
 	{regexp.MustCompile(`[ \x{a0}\x{3000}]$`), "keys with a blank at the end", "no blank there"},
@@ -87,18 +85,7 @@ func recognize(s sample) (converter, error) {
 			return nil, s.refuse(looksLike, p.what, p.which)
 		}
 	}
-	if n := windowsPath(s.lines); n >= 0 {
-		return nil, refuse(s.numbers[n], looksLike, "paths of Windows", `"/" between folders`)
-	}
 	return nil, nil
-}
-
-// windowsPath finds the first line with a backslash in a list without any slash, or -1. Files at the top have neither.
-func windowsPath(lines []string) int {
-	if slices.ContainsFunc(lines, func(line string) bool { return strings.Contains(line, "/") }) {
-		return -1
-	}
-	return slices.IndexFunc(lines, func(line string) bool { return strings.Contains(line, `\`) })
 }
 
 // lateHeader finds a header below a title or the "sep=;" of a spreadsheet; 0 where there is none. It has the names of two columns, and more

@@ -120,6 +120,9 @@ func ReadList(ctx context.Context, job *conf.Job, ends Sides) (*LocalList, error
 	case sum.Lines == 0:
 		return nil, term.Misuse(fmt.Errorf("%s: the list names nothing", list.ref))
 	}
+	if err := list.checkPaths(ctx, sum.Version, ends.Source.At); err != nil {
+		return nil, err
+	}
 	l := &LocalList{from: list}
 	l.name, err = l.pack(ctx, func(_ context.Context, data []byte) ([32]byte, error) { return sha256.Sum256(data), nil })
 	if err != nil {

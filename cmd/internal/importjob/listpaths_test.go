@@ -1,0 +1,35 @@
+package importjob_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/test/output"
+)
+
+// TestListedPaths: what looks like a path is refused only where it is no key of the source.
+func TestListedPaths(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	if err := os.WriteFile(filepath.Join(b.Src, `d\0`), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	list := filepath.Join(b.Dir, "keys.txt")
+	for _, c := range []struct {
+		keys, says string
+		code       int
+	}{
+		{"top\nd\\1\n", "line 2: the list looks like paths of Windows", term.CodeMisuse},
+		{"/d/1\n", "?cut=/", term.CodeMisuse},
+		{"d\\0\n", "1 object", term.CodeDone},
+	} {
+		if err := os.WriteFile(list, []byte(c.keys), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		out, errs := b.Run(c.code, "import", b.Src, b.Dst, "--dry-run", "--set", "filter.keys_from="+list)
+		output.Contains(t, c.keys, out+errs, c.says)
+	}
+}
