@@ -63,7 +63,7 @@ func TestMistypedSecretKeys(t *testing.T) {
 func TestListsInFlags(t *testing.T) {
 	for text, want := range map[string][]string{
 		`["*.bin", "tmp/"]`: {"*.bin", "tmp/"}, "[*?]": {"[*?]"}, "{a, b}.txt": {"{a, b}.txt"}, `*.{a,\ b}`: {`*.{a,\ b}`},
-		"[*.bin, *.txt]": nil, "[*.bin]": nil, "*.{bin, txt}": nil,
+		"[*.bin, *.txt]": nil, "[*.bin]": nil, "*.{bin, txt}": {"*.{bin, txt}"},
 	} {
 		flag, set := New("x"), New("x")
 		for job, err := range map[*Job]error{flag: flag.SetFlagList("exclude", "filter.exclude", []string{text}), set: set.Assign("filter.exclude=" + text)} {

@@ -140,9 +140,6 @@ func plainPatterns(texts []string) ([]string, *problem) {
 		if bareList.MatchString(text) {
 			return nil, &problem{fmt.Sprintf("%q would match names of one character", shorten(text)), "patterns without brackets around them"}
 		}
-		if spacedExtension.MatchString(text) {
-			return nil, &problem{fmt.Sprintf("a blank in the braces of %q would be part of the extension", shorten(text)), `no blank there; a \ before it where it is part of a name`}
-		}
 		if n := len(text); n > 2 && text[0] == text[n-1] && (text[0] == '"' || text[0] == '\'') {
 			return nil, &problem{fmt.Sprintf("the quotes are part of the pattern %s", shorten(text)), `no quotes within quotes; a \ before the first where it is part of a name`}
 		}
@@ -161,8 +158,6 @@ var (
 	oneBrace = regexp.MustCompile(`\{[^{},]*(，|；|、)[^{},]*\}`)
 	// bareList is a list without quotes, such as [*.bin, *.txt].
 	bareList = regexp.MustCompile(`^\[[^\[\]]*\*\.\w[^\[\]]*\]$`)
-	// spacedExtension is *.{bin, txt}. Its first alternative matches, so no report would name it.
-	spacedExtension = regexp.MustCompile(`\*\.\{[\w,]+, [\w, ]+\}$`)
 	// noClass is a list in brackets that nothing reads as a list: as a set of signs it matches one, which is never a /.
 	noClass = regexp.MustCompile(`^\[[^\[\]]*/[^\[\]]*\]$`)
 )

@@ -105,3 +105,11 @@ func TestRestartGoesOn(t *testing.T) {
 		t.Errorf("the mark is still there: %v", err)
 	}
 }
+
+// TestBlankInBraces: the pattern is valid, so it keeps its meaning and only draws a note.
+func TestBlankInBraces(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	_, errs := b.Run(term.CodeDone, "import", b.Src, b.Dst, "--dry-run", "--exclude", "*.{bin, txt}")
+	output.Contains(t, "stderr", errs, "a blank in braces is part of the extension")
+}

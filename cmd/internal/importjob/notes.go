@@ -2,6 +2,7 @@ package importjob
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -21,6 +22,9 @@ func without(patterns, others []string) []string {
 
 // idleNotes names what an import is given and does nothing with.
 func idleNotes(j *conf.Job) (notes []conf.Note) {
+	if slices.ContainsFunc(slices.Concat(j.Filter.Include, j.Filter.Exclude), spacedExtension.MatchString) {
+		notes = append(notes, conf.Note{Key: "filter", Text: "a blank in braces is part of the extension: write *.{a,b}, not *.{a, b}"})
+	}
 	if len(j.Notify.Mail) > 0 {
 		notes = append(notes, conf.Note{Key: "notify.mail", Text: "has no effect on an import: only the nodes of a cluster send mail"})
 	}
@@ -29,3 +33,6 @@ func idleNotes(j *conf.Job) (notes []conf.Note) {
 	}
 	return notes
 }
+
+// spacedExtension is *.{bin, txt}. Its first alternative matches, so no report would name it.
+var spacedExtension = regexp.MustCompile(`\*\.\{[\w,]+, [\w, ]+\}$`)
