@@ -29,6 +29,7 @@ type Preview struct {
 	First       []ObjectKey `json:"first,omitempty"`
 	Local       bool        `json:"local,omitempty"`   // a path, which may be another place on each node
 	Problem     string      `json:"problem,omitempty"` // why no node could look at the destination
+	Class       string      `json:"class,omitempty"`   // of that problem, where a store reported it
 	Node        string      `json:"node"`              // that looked
 	Freshness
 }

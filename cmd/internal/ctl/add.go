@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/scheduler"
 )
 
 func newCtlAdd(a *app, f *clientFlags) *cobra.Command {
@@ -258,16 +259,14 @@ func (a *app) addedBefore(cmd *cobra.Command, p *api.Preview) error {
 // agreeTo asks about objects that stand at a job's destination, where there is somebody to ask. Nobody is asked about a destination that could not
 // be looked at: mostly its key or its name is wrong, and a yes would start a job that fails. Its errors say what to do.
 func (a *app) agreeTo(p *api.Preview, somebody bool) error {
-	what := ""
 	switch {
 	case p.Exists || p.Destination == "" || p.Objects == 0 && p.Problem == "":
 		return nil
-	case p.Objects > 0:
-		what = fmt.Sprintf("%s already holds %s", term.Printable(job.PlainURL(p.Destination)), standingObjects(p))
-	default:
-		what = unseen(p)
+	case p.Objects == 0:
+		return term.Refused(fmt.Errorf("%w; %s is not added, as its destination could not be seen; --yes adds it all the same", unseen(p), p.ID))
 	}
-	if !somebody || p.Objects == 0 {
+	what := fmt.Sprintf("%s already holds %s", term.Printable(job.PlainURL(p.Destination)), standingObjects(p))
+	if !somebody {
 		return term.Refused(fmt.Errorf("%s is not added: %s; --yes adds it all the same", p.ID, what))
 	}
 	if !a.Confirm(what + ".\nObjects that the source has as well may be overwritten. Add " + p.ID + "?") {
@@ -277,12 +276,12 @@ func (a *app) agreeTo(p *api.Preview, somebody bool) error {
 }
 
 // unseen says why nobody knows what stands at a destination, which the reason mostly names itself.
-func unseen(p *api.Preview) string {
+func unseen(p *api.Preview) error {
 	place, why := term.Printable(job.PlainURL(p.Destination)), term.Printable(p.Problem)
-	if strings.Contains(why, place) {
-		return "what is there already could not be seen: " + why
+	if !strings.Contains(why, place) {
+		why = place + ": " + why
 	}
-	return fmt.Sprintf("what %s holds already could not be seen: %s", place, why)
+	return &scheduler.PreflightError{Class: p.Class, Reason: why}
 }
 
 // standingObjects counts and names what stands at a destination.

@@ -283,13 +283,13 @@ func TestAddOfUnseenDestination(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, errs := n.Run(term.CodeRefused, "ctl", "add", file)
-	output.Contains(t, "stderr", errs, "away is not added: what ", "s3://bucket/x/", "could not be seen", "refused", "--yes adds it all the same")
+	output.Contains(t, "stderr", errs, "; away is not added", "s3://bucket/x/", "could not be seen", "refused", "--yes adds it all the same")
 	if strings.Contains(errs, "hidden-secret") {
 		t.Error("the secret is shown")
 	}
 	answers(n, "y")
 	_, errs = n.Run(term.CodeRefused, "ctl", "add", file)
-	output.Contains(t, "at a terminal", errs, "away is not added: what ", "could not be seen", "--yes adds it all the same")
+	output.Contains(t, "at a terminal", errs, "; away is not added", "could not be seen", "--yes adds it all the same")
 	if strings.Contains(errs, "[y/N]") {
 		t.Errorf("somebody is asked to add what cannot work: %q", errs)
 	}

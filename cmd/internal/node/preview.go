@@ -45,6 +45,10 @@ func (d *jobSpecs) Preview(ctx context.Context, text []byte) (*api.Preview, erro
 	defer cancel()
 	if err := d.look(ctx, ends.Destination, p); err != nil {
 		p.Problem = term.OneLine(err.Error())
+		var cause *store.Error
+		if errors.As(err, &cause) {
+			p.Class = string(cause.Class)
+		}
 	}
 	return p, nil
 }
