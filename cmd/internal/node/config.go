@@ -197,6 +197,9 @@ func (c *nodeConfig) checkReach(f *nodeFlags) error {
 		if !filepath.IsAbs(path) {
 			return term.BadFlag("paths", "%q is no absolute path", path)
 		}
+		if severalPaths(path) {
+			return term.BadFlag("paths", "%.100q looks like several folders, and none has that name; allowed: /DIR,/DIR", path)
+		}
 		c.paths = append(c.paths, filepath.Clean(path))
 	}
 	for _, host := range splitList(f.tokenHosts) {

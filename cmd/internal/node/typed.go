@@ -104,3 +104,15 @@ func hasPort(address string) bool {
 	_, _, err := net.SplitHostPort(address)
 	return err == nil
 }
+
+// nextPath is an absolute path after a separator other than the comma.
+var nextPath = regexp.MustCompile(`[;|，；｜､、\s\p{Zs}]/`)
+
+// severalPaths reports whether a path looks like a list, and does not exist. It is not split: a guess must not widen what jobs may reach.
+func severalPaths(path string) bool {
+	if !nextPath.MatchString(path) {
+		return false
+	}
+	_, err := os.Stat(path)
+	return err != nil
+}
