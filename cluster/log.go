@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
 // raftLogger returns a logger for raft that writes to l.
@@ -66,4 +69,37 @@ func lineKey(msg string, attrs []slog.Attr) string {
 		}
 	}
 	return msg
+}
+
+// memberLogger demotes raft's errors about servers that were removed, which raft goes on calling to tell them so.
+type memberLogger struct {
+	hclog.Logger
+	servers atomic.Pointer[func() []raft.Server] // nil until raft runs
+}
+
+// follow sets the source of the current members.
+func (l *memberLogger) follow(servers func() []raft.Server) { l.servers.Store(&servers) }
+
+// Error implements hclog.Logger.
+func (l *memberLogger) Error(msg string, args ...any) {
+	if len(args) >= 2 && args[0] == "peer" && l.removed(args[1]) {
+		l.Debug(msg, args...)
+		return
+	}
+	l.Logger.Error(msg, args...)
+}
+
+// removed reports whether a peer, as raft names it in a log line, is no member.
+func (l *memberLogger) removed(peer any) bool {
+	servers := l.servers.Load()
+	if servers == nil {
+		return false
+	}
+	switch peer := peer.(type) {
+	case raft.Server:
+		return !slices.ContainsFunc((*servers)(), func(s raft.Server) bool { return s.ID == peer.ID })
+	case raft.ServerAddress:
+		return !slices.ContainsFunc((*servers)(), func(s raft.Server) bool { return s.Address == peer })
+	}
+	return false
 }

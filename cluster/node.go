@@ -253,6 +253,8 @@ func startRaft(c Config, conf *raft.Config, store *raftboltdb.BoltStore, transpo
 			return nil, err
 		}
 	}
+	logger := &memberLogger{Logger: conf.Logger}
+	conf.Logger = logger
 	var r *raft.Raft
 	err = guardState(c.Dir, func() error {
 		r, err = raft.NewRaft(conf, newMachine(c), logs, store, snapshots, transport)
@@ -261,6 +263,7 @@ func startRaft(c Config, conf *raft.Config, store *raftboltdb.BoltStore, transpo
 	if err != nil {
 		return nil, fmt.Errorf("start raft: %w", err)
 	}
+	logger.follow(func() []raft.Server { return r.GetConfiguration().Configuration().Servers })
 	if c.Network != nil {
 		return r, nil // it may be no member yet, or no more
 	}

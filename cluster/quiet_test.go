@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/hashicorp/raft"
 )
 
 func TestQuiet(t *testing.T) {
@@ -61,5 +63,19 @@ func TestGossipIsQuietAboutPeersAway(t *testing.T) {
 		if n := strings.Count(buf.String(), text); n != want {
 			t.Errorf("%q is there %d times, want %d:\n%s", text, n, want, buf.String())
 		}
+	}
+}
+
+func TestRaftIsQuietAboutRemovedPeers(t *testing.T) {
+	var buf logBuffer
+	l := &memberLogger{Logger: raftLogger(slog.New(slog.NewTextHandler(&buf, nil)))}
+	peers := []raft.Server{{ID: "a", Address: "member"}, {ID: "b", Address: "removed"}}
+	l.follow(func() []raft.Server { return peers[:1] })
+	for _, peer := range peers {
+		l.Error("failed to heartbeat to", "peer", peer.Address)
+		l.Error("failed to appendEntries to", "peer", peer)
+	}
+	if log := buf.String(); strings.Count(log, "member") != 2 || strings.Contains(log, "removed") {
+		t.Errorf("log:\n%s", log)
 	}
 }
