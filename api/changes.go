@@ -89,7 +89,7 @@ func (c *changes) see(old *seenJob, job *fsm.Job, index uint64) {
 	c.last = index
 	if old == nil || old.job.State != job.State || old.job.Pass != job.Pass || old.job.Reason != job.Reason ||
 		!bytes.Equal(old.job.Nonce, job.Nonce) {
-		c.tell(JobChange{Index: index, ID: job.ID, State: job.ShownState(), Pass: job.Pass, Reason: job.Reason})
+		c.tell(JobChange{Index: index, ID: job.ID, State: job.ShownState(), Pass: job.Pass, Reason: shownReason(job.Reason)})
 	}
 }
 

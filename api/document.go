@@ -143,7 +143,7 @@ func NewKeyError(key, class, reason string) KeyError {
 
 // NewJob describes a job by its settled sums; rate, ETA and outstanding tasks are the caller's to add.
 func NewJob(job *fsm.Job) Job {
-	state, reason := job.State, job.Reason
+	state, reason := job.State, shownReason(job.Reason)
 	if state == fsm.Succeeded && job.FoundNothing() { // as the state has it from before level 1
 		state, reason = fsm.Failed, job.NothingReason()
 	}

@@ -21,7 +21,8 @@ type Plan struct {
 	DryRun  bool           `json:"dry_run"`
 	Objects plannedObjects `json:"objects"`
 	Bytes   plannedBytes   `json:"bytes"`
-	First   []plannedKey   `json:"first"` // keys that would be copied, at most maxPlanned
+	First   []plannedKey   `json:"first"`             // keys that would be copied, at most maxPlanned
+	Refused []plannedKey   `json:"refused,omitempty"` // keys that would be refused, at most maxPlanned
 	Delete  Deletions      `json:"delete,omitzero"`
 }
 
@@ -31,6 +32,7 @@ type plannedObjects struct {
 	Skip     int64 `json:"skip"`
 	Filter   int64 `json:"filter"`
 	Extra    int64 `json:"extra"`
+	Refused  int64 `json:"refused,omitempty"`  // the destination cannot take them
 	Newer    int64 `json:"newer,omitempty"`    // of Filter: newer at the destination, and different
 	Reserved int64 `json:"reserved,omitempty"` // of Filter: would land in the trash or backup folder
 	Saved    int64 `json:"saved,omitempty"`    // of Copy and Extra: what stands there would go to the trash or backup folder
@@ -117,10 +119,15 @@ func (p *Plan) add(k transfer.Preview) error {
 	}
 	p.Objects.Listed++
 	p.Bytes.Listed += k.Size
-	switch k.Action {
-	case "skip":
+	switch {
+	case k.Refused:
+		p.Objects.Refused++
+		if len(p.Refused) < maxPlanned {
+			p.Refused = append(p.Refused, plannedKey{api.NewKeyError(k.Key, k.Action, k.Reason), k.Size})
+		}
+	case k.Action == "skip":
 		p.Objects.Skip++
-	case "filter":
+	case k.Action == "filter":
 		p.Objects.Filter++
 	default:
 		p.Objects.Copy++
@@ -136,10 +143,11 @@ func (p *Plan) write(out *term.Printer, kind string) error {
 	verb := map[string]string{"copy": "would be copied", "verify": "differ, or have to be read to tell", "list": "would be listed"}[kind]
 	out.Line("%s: dry run, nothing was written", p.ID)
 	out.Line("%s, %s %s", term.Count(p.Objects.Copy, "object", "objects"), term.Bytes(p.Bytes.Copy), verb)
-	for _, k := range p.First {
-		out.Line("  %s  %s  %s", term.Printable(k.Key), term.Bytes(k.Size), term.Printable(k.Reason))
+	writePlanned(out, p.First, p.Objects.Copy)
+	if n := p.Objects.Refused; n > 0 {
+		out.Line("%s would be refused", term.Count(n, "object", "objects"))
+		writePlanned(out, p.Refused, n)
 	}
-	term.PrintMore(out, p.Objects.Copy-int64(len(p.First)))
 	if kind != "list" {
 		out.Line("%s already there, %s left out, %s at the destination only", humanize.Comma(p.Objects.Skip),
 			humanize.Comma(p.Objects.Filter), humanize.Comma(p.Objects.Extra))
@@ -155,4 +163,12 @@ func (p *Plan) write(out *term.Printer, kind string) error {
 		out.Line("%s would be saved before being overwritten or deleted", term.Count(n, "object", "objects"))
 	}
 	return out.Err
+}
+
+// writePlanned names the first keys, and counts the rest.
+func writePlanned(out *term.Printer, first []plannedKey, total int64) {
+	for _, k := range first {
+		out.Line("  %s  %s  %s", term.Printable(k.Key), term.Bytes(k.Size), term.Printable(k.Reason))
+	}
+	term.PrintMore(out, total-int64(len(first)))
 }
