@@ -287,7 +287,7 @@ func (l *lister) accept(page *Page) ([]store.Object, error) {
 		l.last, l.hasLast = o.Key, true
 		if l.opts.To != "" && o.Key >= l.opts.To {
 			l.ended = true
-			return append(objects, o), nil // which shows the caller what ended the range
+			return append(objects, o), l.noneInRange(page, i+1) // o shows the caller what ended the range
 		}
 		if l.hasFloor && o.Key <= l.floor {
 			continue
@@ -299,6 +299,16 @@ func (l *lister) accept(page *Page) ([]store.Object, error) {
 		l.hasFloor = l.skipped
 	}
 	return objects, l.advance(page)
+}
+
+// noneInRange fails if a key of the range stands in a page from an index on, behind the key that ended the range.
+func (l *lister) noneInRange(page *Page, from int) error {
+	for i := from; i < len(page.Entries); i++ {
+		if key, err := l.keyOf(&page.Entries[i], page.Encoding == "url"); err == nil && key < l.opts.To {
+			return errOrder{key, l.last}
+		}
+	}
+	return nil
 }
 
 // advance finds out whether there is a next page.

@@ -32,6 +32,25 @@ func TestSmallPagesAreNotReadAhead(t *testing.T) {
 	}
 }
 
+// A key beyond the range ends it only if none of the range follows in its page: that one would be in nobody's listing.
+func TestRangesDoNotEndEarlyInUnsortedPages(t *testing.T) {
+	for keys, trusted := range map[string]bool{"a b x y": true, "a x b y": false, "y x b a": false} {
+		page := &Page{}
+		for key := range strings.FieldsSeq(keys) {
+			page.Entries = append(page.Entries, Entry{Key: key})
+		}
+		g := &Listing{
+			PageSize: 1000,
+			Fetch:    func(context.Context, string, string, int) (*Page, error) { return page, nil },
+			Object:   func(key string, _ *Entry) (store.Object, error) { return store.Object{Key: key}, nil },
+			Wrap:     func(_ context.Context, err error) error { return err },
+		}
+		if got, err := g.List(store.ListOptions{To: "m"}).Next(t.Context()); (err == nil) != trusted {
+			t.Errorf("%s: %d keys, error %v", keys, len(got), err)
+		}
+	}
+}
+
 // FuzzListing: whatever a server answers, keys come strictly ascending and under the prefix, or the listing is refused; and
 // it ends.
 func FuzzListing(f *testing.F) {
