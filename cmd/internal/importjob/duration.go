@@ -2,6 +2,7 @@ package importjob
 
 import (
 	"math"
+	"runtime"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -24,11 +25,22 @@ const (
 // filesPerSecond is what a disk is taken to make durable: a plan writes nothing, so it cannot measure that.
 const filesPerSecond = 1000
 
+// requestsPerCore is how many small requests a core is taken to send in a second, with all that belongs to their objects.
+const requestsPerCore = 8000
+
+// What a job starts with where nobody chose its concurrency. Both double about once in so many times that an object takes.
+const (
+	firstConcurrency = 64
+	firstMemory      = 96 << 20
+	doublingTakes    = 1.25
+)
+
 // capacity is what a job runs with. Rates are 0 where none is known.
 type capacity struct {
 	concurrency     int
 	memory          int64
 	bytes, requests int64 // a second
+	grows           bool  // concurrency and memory are caps, which a job grows up to
 }
 
 // load adds up the efforts of all keys.
@@ -97,6 +109,22 @@ func (f *forecaster) listingTrips(objects int64) float64 {
 	return min(pages, tripsOfSplit+pages/float64(tasks))
 }
 
+// waiting returns the seconds that the round trips of all objects take.
+func (f *forecaster) waiting() (seconds float64) {
+	m := f.Measured
+	atCap := f.load.source*m.SourceLatency + f.load.destination*m.DestinationLatency
+	if !f.capacity.grows || atCap == 0 {
+		return atCap
+	}
+	left := f.atFirst.source*m.SourceLatency + f.atFirst.destination*m.DestinationLatency
+	speed, most := 1.0, left/atCap
+	round := doublingTakes * float64(f.load.chain) * (m.SourceLatency + m.DestinationLatency) / 2
+	for ; speed < most && left > round*speed; speed *= 2 {
+		seconds, left = seconds+round, left-round*speed
+	}
+	return seconds + left/min(speed, most)
+}
+
 // estimate sets the duration: that of the narrowest place, and the round trips before and after it.
 func (f *forecaster) estimate() {
 	m, l := f.Measured, &f.load
@@ -111,7 +139,8 @@ func (f *forecaster) estimate() {
 	}
 	bound("listing", f.listingTrips(f.Objects)*m.SourceLatency, 1)
 	bound("listing", f.listingTrips(f.Skip.Objects+f.Extra.Objects)*m.DestinationLatency, 1)
-	bound("latency", l.source*m.SourceLatency+l.destination*m.DestinationLatency, 1)
+	bound("latency", f.waiting(), 1)
+	bound("processor", float64(l.Reads+l.Looks+l.Writes), float64(requestsPerCore*runtime.GOMAXPROCS(0)))
 	bound("bandwidth", float64(l.Bytes), float64(f.Rate))
 	bound("limits.requests", float64(f.Requests.List+f.Requests.Read+f.Requests.Write), float64(f.capacity.requests))
 	if f.toFiles {

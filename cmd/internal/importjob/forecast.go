@@ -45,7 +45,7 @@ type Forecast struct {
 	Requests Requests `json:"requests"`
 	Rate     int64    `json:"rate,omitempty"`     // bytes a second that the duration goes by; 0 where none is known
 	Seconds  int64    `json:"seconds,omitempty"`  // that a pass takes on one machine
-	BoundBy  string   `json:"bound_by,omitempty"` // latency, bandwidth, listing, disk or limits.requests
+	BoundBy  string   `json:"bound_by,omitempty"` // latency, bandwidth, listing, processor, disk or limits.requests
 	Measured Measured `json:"measured"`
 	Traffic  int64    `json:"traffic"` // bytes that are read from the source
 	Cost     *Cost    `json:"cost,omitempty"`
@@ -79,6 +79,7 @@ type Requests struct {
 type forecaster struct {
 	Forecast
 	capacity capacity
+	atFirst  load // if the job never grew
 	task     fsm.TaskSpec
 	deletes  fsm.DeleteSpec
 	load     load
@@ -122,6 +123,7 @@ func (f *forecaster) add(k transfer.Preview) error {
 		return nil
 	}
 	f.load.add(k.Effort, f.capacity)
+	f.atFirst.add(k.Effort, capacity{concurrency: firstConcurrency, memory: firstMemory})
 	f.Traffic += k.Effort.Bytes
 	f.probe.add(k)
 	if k.Action != "skip" && k.Archived {

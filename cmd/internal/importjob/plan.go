@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/machine"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -78,12 +79,12 @@ type Planner struct {
 func (p *Planner) Register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&p.prices, "prices", "", "for the plan: file with prices, in YAML")
 	cmd.Flags().StringVar(&p.rate, "rate", "", "for the plan: bytes a second that the network gives (100M)")
-	cmd.Flags().IntVar(&p.concurrency, "concurrency", 64, "for the plan: store requests that the job will have in flight")
+	cmd.Flags().IntVar(&p.concurrency, "concurrency", 0, "for the plan: objects in flight, where the job will not find that out by itself")
 }
 
 // Plan surveys both sides of a job from this machine.
 func (p *Planner) Plan(ctx context.Context, env *job.Env, j *conf.Job) (*Forecast, error) {
-	a, f := &app{env}, &importFlags{concurrency: p.concurrency, memory: "96MiB"}
+	a, f := &app{env}, &importFlags{concurrency: cmp.Or(p.concurrency, machine.Concurrency(machine.DefaultConcurrency)), memory: machine.Auto}
 	if err := a.Harden(false); err != nil {
 		return nil, term.Refused(err)
 	}
@@ -114,7 +115,7 @@ func (p *Planner) Plan(ctx context.Context, env *job.Env, j *conf.Job) (*Forecas
 		destination = ends.Destination.At.String()
 	}
 	requests := fastest(job.LimitsOf(job.SpecOf(j, ends)).Requests)
-	c := newForecaster(j, ends.Source.At.String(), destination, capacity{f.concurrency, f.memoryBytes, speed, requests})
+	c := newForecaster(j, ends.Source.At.String(), destination, capacity{f.concurrency, f.memoryBytes, speed, requests, p.concurrency == 0})
 	c.Concurrency, c.Memory = f.concurrency, f.memoryBytes
 	defer c.names.Discard()
 	measure := func(ctx context.Context, work *transfer.Job) {
@@ -218,7 +219,7 @@ func (f *Forecast) writeDuration(p *term.Printer) {
 	case f.Type == "copy" && f.Copy.Bytes > 0:
 		p.Line("  the store copies by itself; the time that it takes for the bytes comes on top")
 	}
-	p.Line("  with %d in flight and %s of buffers; a run without --concurrency and --memory may take more of both, and be faster", f.Concurrency, term.Bytes(f.Memory))
+	p.Line("  with up to %d in flight and %s of buffers; it takes longer if a store cannot serve so many: --concurrency", f.Concurrency, term.Bytes(f.Memory))
 }
 
 // writeSizes draws how large the objects are that would be copied.
