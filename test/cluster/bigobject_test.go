@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/s3op"
 	"github.com/bucketbrigade/brigade/test/servers"
@@ -134,7 +135,7 @@ func TestOneObjectBySeveralNodes(t *testing.T) {
 	alone := size * time.Second / (bigConnections * bigRate)
 	t.Logf("%v, one node takes %v at least: %.2f times as fast", took.Round(time.Millisecond), alone.Round(time.Millisecond),
 		float64(alone)/float64(took))
-	if took > alone/2 {
+	if took > min(busy.Patience(alone/2), alone*9/10) { // short of cores it must still beat what one node could do
 		t.Errorf("one object took %v, one node alone takes %v at least", took, alone)
 	}
 	if n := b.proxy.Count(s3op.UploadPart); n != b.parts {

@@ -13,7 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
-// concurrency is how many requests a node has in flight at most, by default.
+// concurrency is how many requests are in flight in tests whose bounds follow from that.
 const concurrency = 64
 
 // partSize is what parts have by default, in bytes.
@@ -48,7 +48,7 @@ func TestFigureKilledAndResumed(t *testing.T) {
 	total := int64(files)*4096 + bigSize
 	p := b.behind(t)
 	c := command{env: b.env("DST")}
-	args := []string{"import", source, b.location("k/"), "--json", "--yes"}
+	args := []string{"import", source, b.location("k/"), "--json", "--yes", "--concurrency", fmt.Sprint(concurrency)}
 	for i := range kills {
 		run := c.start(t, args...)
 		passed(t, p, run, rng.Int64N(total/int64(kills+1)))

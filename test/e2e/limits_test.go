@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/test/sink"
 )
@@ -15,6 +16,9 @@ const (
 	kib = 1 << 10
 	mib = 1 << 20
 )
+
+// leastUsed is the share of a limit that a run must use. What it loses while it waits for a core it may not catch up on.
+func leastUsed() float64 { return 0.9 - 0.05*(busy.Times()-1) }
 
 // limitedRun copies a synthetic bucket to a server that counts.
 func limitedRun(t *testing.T, bucket, limit string, flags ...string) (*servers.Counted, result) {
@@ -52,7 +56,7 @@ func TestBandwidthLimit(t *testing.T) {
 			}
 			rate := float64(tc.bytes) / to.Span().Seconds()
 			t.Logf("%.3f of the limit over %.1f s; within any 3 s at most %.3f", rate/tc.rate, to.Span().Seconds(), to.Busiest(3*time.Second)/tc.rate)
-			if rate < 0.9*tc.rate || rate > 1.1*tc.rate {
+			if rate < leastUsed()*tc.rate || rate > 1.1*tc.rate {
 				t.Errorf("%.0f bytes a second, the limit is %.0f", rate, tc.rate)
 			}
 			// What TCP buffers hold makes the way uneven, the headers of small objects are not counted against the limit.
@@ -87,7 +91,7 @@ func TestJobFileWithLimit(t *testing.T) {
 	if want := "limit 4 MiB/s"; !strings.Contains(r.stderr, want) {
 		t.Errorf("the progress does not tell of the %s: %s", want, tail(r.stderr))
 	}
-	if rate := 30 * 2000000 / to.Span().Seconds(); rate < 0.9*4*mib || rate > 1.1*4*mib {
+	if rate := 30 * 2000000 / to.Span().Seconds(); rate < leastUsed()*4*mib || rate > 1.1*4*mib {
 		t.Errorf("%.0f bytes a second", rate)
 	}
 }

@@ -136,7 +136,7 @@ func TestDescriptorsAreBounded(t *testing.T) {
 	p := b.behind(t)
 	p.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Latency: 10 * time.Millisecond}})
 	c := command{env: b.env("DST")}
-	run := c.start(t, "import", source, b.location(""), "--yes")
+	run := c.start(t, "import", source, b.location(""), "--yes", "--concurrency", fmt.Sprint(concurrency))
 	most := 0
 	for n := 100; n <= 1400; n += 100 {
 		ctx, cancel := context.WithTimeout(t.Context(), runTimeout)

@@ -195,6 +195,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"update", "backup_dir", "multipart.threshold", "multipart.part_size",
 		"max_failures", "retries", "on_error", "limits.bandwidth", "limits.requests", "priority",
 		"schedule.every", "schedule.cron", "schedule.zone", "schedule.until_settled",
+		"window", "stop_after.bytes", "stop_after.objects", "stop_after.duration",
 		"list",        // an uploaded text; credentials go to the hosts of auth_host only, whatever URLs it has
 		"notify.mail", // reports name no secrets
 	}
