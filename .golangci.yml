@@ -1,4 +1,4 @@
-# golangci-lint v2. Few linters, each of which has a reason to be here; `make lint` runs them with gofmt and go vet.
+# golangci-lint v2. Few linters, each of which has a reason to be here; `make lint` runs them with gofmt. govet is go vet.
 version: "2"
 
 run:

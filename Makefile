@@ -115,7 +115,6 @@ minio: build $(TOOLS)/minio ## hold the S3 provider against MinIO, a second real
 
 lint: go-check $(TOOLS)/golangci-lint cross ## check format, vet, linters, go.mod, and that other platforms build
 	@bad=$$(git ls-files '*.go' | xargs -r gofmt -l); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }
-	go vet ./...
 	$(TOOLS)/golangci-lint run ./...
 	@test/setup.sh sdks
 	bin/tools/sdks/node_modules/.bin/tsc -p test/clients
