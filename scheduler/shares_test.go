@@ -116,7 +116,11 @@ func (c *capRig) watch() {
 		case <-c.stop:
 			return
 		}
+		// Nodes are read one by one while a share may pass between them. Two equal readings are of one moment.
 		shares := c.inUse()
+		for again := c.inUse(); !maps.Equal(again, shares); again = c.inUse() {
+			shares = again
+		}
 		sum := int64(0)
 		for _, s := range shares {
 			sum += s

@@ -280,7 +280,7 @@ func (j *job) finish(ctx context.Context, since time.Time, healed bool) (d *api.
 		case j.healed():
 		case j.rand.IntN(20) == 0:
 			_, err = c.Pause(call, j.id, "")
-		case j.rand.IntN(20) == 0:
+		case j.rand.IntN(20) == 1:
 			j.spec["priority"] = j.rand.IntN(2)
 			_, err = c.Edit(call, j.id, "*", encode(j.spec))
 		}

@@ -16,7 +16,7 @@ func TestForgedStatisticsAreFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	footer := data[len(data)-8-int(binary.LittleEndian.Uint32(data[len(data)-8:])):]
-	copy(footer[bytes.Index(footer, []byte("failed")):], "copied") // the largest outcome
+	copy(footer, bytes.Replace(footer, []byte("failed"), []byte("copied"), 1)) // the largest outcome
 	if err := os.WriteFile(file, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
