@@ -93,7 +93,7 @@ func rcloneCommand(r runOf) *exec.Cmd {
 	case listing:
 		return r.run(env, "lsf", "-R", "--fast-list", "--format", "ps", source)
 	case comparing:
-		return r.run(env, "check", "--size-only", "--fast-list", source, "dst:"+r.bucket()) // its cheapest way to compare
+		return r.run(env, "check", "--size-only", "--fast-list", source, "dst:"+r.bucket())
 	}
 	if r.Size < 1<<20 {
 		args = append(args, "--transfers", "64", "--checkers", "64", "--fast-list")

@@ -144,7 +144,7 @@ func once(ctx context.Context, o options, p program, run runOf) (r *Run, command
 		}
 		r.Source = &st
 	}
-	return r, describe(cmd), run.done(r, lines)
+	return r, describe(cmd, filepath.Dir(run.state)), run.done(r, lines)
 }
 
 // done reports a run that did something else than its work.
@@ -204,6 +204,6 @@ func timed(ctx context.Context, cmd *exec.Cmd) (r *Run, lines int, err error) {
 func lastBytes(b []byte, n int) []byte { return b[max(0, len(b)-n):] }
 
 // describe gives a command's line without the folders that only this run had.
-func describe(cmd *exec.Cmd) string {
-	return filepath.Base(cmd.Args[0]) + " " + strings.Join(cmd.Args[1:], " ")
+func describe(cmd *exec.Cmd, dir string) string {
+	return filepath.Base(cmd.Args[0]) + " " + strings.ReplaceAll(strings.Join(cmd.Args[1:], " "), dir+"/", "")
 }
