@@ -28,7 +28,7 @@ const filesPerSecond = 1000
 // requestsPerCore is how many small requests a core is taken to send in a second, with all that belongs to their objects.
 const requestsPerCore = 8000
 
-// What a job starts with where nobody chose its concurrency. Both double about once in so many times that an object takes.
+// What a job starts with where nobody chose its concurrency. Both double about once in so many times that an object or a part takes.
 const (
 	firstConcurrency = 64
 	firstMemory      = 96 << 20
@@ -47,6 +47,7 @@ type capacity struct {
 type load struct {
 	transfer.Effort
 	keys                int64   // that need requests
+	pieces              int64   // whole objects and parts
 	source, destination float64 // round trips to each side, weighted by the share of the node that they hold meanwhile
 	chain               int64   // the most round trips that one object needs in a row
 }
@@ -56,6 +57,7 @@ func (l *load) add(e transfer.Effort, c capacity) {
 		return
 	}
 	l.keys++
+	l.pieces += max(1, e.Parts)
 	l.Reads, l.Looks, l.Writes, l.Bytes = l.Reads+e.Reads, l.Looks+e.Looks, l.Writes+e.Writes, l.Bytes+e.Bytes
 	slot, memory := 1/float64(c.concurrency), float64(c.memory)
 	if e.Parts > 0 {
@@ -118,7 +120,8 @@ func (f *forecaster) waiting() (seconds float64) {
 	}
 	left := f.atFirst.source*m.SourceLatency + f.atFirst.destination*m.DestinationLatency
 	speed, most := 1.0, left/atCap
-	round := doublingTakes * float64(f.load.chain) * (m.SourceLatency + m.DestinationLatency) / 2
+	trips := float64(f.load.Reads+f.load.Looks+f.load.Writes) / float64(f.load.pieces)
+	round := doublingTakes * min(trips, float64(f.load.chain)) * (m.SourceLatency + m.DestinationLatency) / 2
 	for ; speed < most && left > round*speed; speed *= 2 {
 		seconds, left = seconds+round, left-round*speed
 	}
