@@ -39,7 +39,7 @@ func TestPlan(t *testing.T) {
 		t.Errorf("afterwards: %+v", after)
 	}
 	out, _ := b.Run(term.CodeDone, "plan", b.Src, b.Dst)
-	output.Contains(t, "text", out, "a plan, nothing was written", "there already", "duration: about", "with 64 in flight")
+	output.Contains(t, "text", out, "a plan, nothing was written", "there already", "duration: about", " in flight and ")
 	if err := os.WriteFile(prices, []byte("write: 0,1\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
