@@ -190,7 +190,7 @@ func TestBadPlaces(t *testing.T) {
 		{"no credentials", func(t *testing.T, c *command) []string {
 			b := emptyAfter(t, newBucket(t))
 			return []string{"import", file(t), b.location("")}
-		}, 1, `no credentials for the destination s3://.* at http://.*: set BRIGADE_DST_ACCESS_KEY and BRIGADE_DST_SECRET_KEY \(brigade import\), or .* job file$`},
+		}, 1, `no credentials for the destination s3://.* at http://.*: set BRIGADE_DST_ACCESS_KEY and BRIGADE_DST_SECRET_KEY, or .* job file$`},
 		{"wrong region", func(t *testing.T, c *command) []string {
 			args := to(t, c, newBucket(t), func(*bucket) {})
 			args[2] = strings.Replace(args[2], "us-east-1", "eu-west-9", 1)

@@ -15,7 +15,6 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
-	"github.com/bucketbrigade/brigade/scheduler"
 )
 
 func newCtlAdd(a *app, f *clientFlags) *cobra.Command {
@@ -281,7 +280,7 @@ func unseen(p *api.Preview) error {
 	if !strings.Contains(why, place) {
 		why = place + ": " + why
 	}
-	return &scheduler.PreflightError{Class: p.Class, Reason: why}
+	return job.Unreachable(p.Class, why)
 }
 
 // standingObjects counts and names what stands at a destination.

@@ -320,3 +320,8 @@ func (s *Side) endpoint() string {
 	}
 	return s.At.Endpoint()
 }
+
+// Unreachable is the error of a side that a node could not look at, with the class that the node gave it.
+func Unreachable(class, reason string) error {
+	return &scheduler.PreflightError{Class: class, Reason: reason}
+}
