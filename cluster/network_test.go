@@ -525,6 +525,7 @@ func TestForeignerIsForgotten(t *testing.T) {
 	c := newTestCluster(t)
 	c.form("a")
 	net := c.nodes[0].net
+	eventually(t, "the node knows its cluster", func() bool { return net.origin.cluster() != "" })
 	early := Member{ID: "z", Peer: "127.0.0.1:1", Alive: true}
 	net.table.put(early, time.Now())
 	early.Cluster = "another"
