@@ -1,0 +1,125 @@
+package transfer
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// settleAll takes finished keys from the front of the queue, in order, and advances when it is time. After a failure
+// what is settled is advanced still, so that the next attempt starts behind it.
+func (p *pipeline) settleAll(ctx context.Context) error {
+	ticker := newTicker(advanceEvery)
+	defer ticker.stop()
+	for {
+		taken, over, full := p.takeFront()
+		for i, s := range taken {
+			taken[i] = nil // the queue behind it is one array; what was settled is not to stay in it
+			// A full batch waits for the next key: if there is none, the task ends with it in one advance.
+			if p.batch.due(advanceKeys, p.n.Now()) {
+				if err := p.commit(ctx, false); err != nil {
+					p.fail(err)
+					return err
+				}
+			}
+			p.batch.addItem(s)
+			<-p.room
+		}
+		switch {
+		case over:
+			return p.commitRest(full)
+		case len(taken) > 0:
+			continue
+		}
+		select {
+		case <-p.wake:
+		case <-ticker.c:
+			p.stayAlive(ctx)
+			if p.batch.due(advanceKeys, p.n.Now()) {
+				if err := p.commit(ctx, false); err != nil {
+					p.fail(err)
+					return err
+				}
+			}
+		}
+	}
+}
+
+// takeFront removes the finished keys at the front of the queue; over tells that nothing will follow.
+func (p *pipeline) takeFront() (taken []*queuedKey, over, full bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	n := 0
+	for n < len(p.queue) && p.queue[n].done != nil {
+		n++
+	}
+	taken = p.queue[:n:n]
+	p.queue = p.queue[n:]
+	return taken, p.ended && (len(p.queue) == 0 || p.err != nil), p.full && p.err == nil
+}
+
+// commitRest advances what is left when the task ends; done if it ended at its own end. A failure within the task has
+// cancelled its work, but what is settled still counts; nothing is done once the task itself was cancelled.
+func (p *pipeline) commitRest(done bool) error {
+	if err := p.outer.Err(); err != nil {
+		return context.Cause(p.outer)
+	}
+	if !done && p.batch.empty() {
+		return nil
+	}
+	return p.commit(p.outer, done)
+}
+
+// commit proves that what the batch wrote is there, makes it durable, and advances.
+func (p *pipeline) commit(ctx context.Context, done bool) error {
+	if err := p.lease.Check(); err != nil {
+		return err
+	}
+	b := p.batch
+	if done {
+		b.to, b.toLine = p.task.To, p.task.EndLine
+		if err := p.dropUnusedUploads(ctx); err != nil {
+			return err
+		}
+	}
+	if err := p.flush(ctx, b); err != nil {
+		return err
+	}
+	if err := p.checkWritten(ctx, b); err != nil {
+		return err
+	}
+	if _, err := p.advance(ctx, b, done, nil); err != nil {
+		return err
+	}
+	p.settledLive(b.counts)
+	p.batch = b.next(p.n.Now())
+	return nil
+}
+
+// flush makes durable what the destination only acknowledged.
+func (p *pipeline) flush(ctx context.Context, b *batch) error {
+	f, ok := p.job.Destination.(store.Flusher)
+	if !ok || len(b.wrote) == 0 {
+		return nil
+	}
+	keys := make([]string, len(b.wrote))
+	for i := range b.wrote {
+		keys[i] = b.wrote[i].key
+	}
+	ended := p.n.began(p.job.Destination, opFlush)
+	if err := ended(f.Flush(ctx, keys)); err != nil {
+		return fmt.Errorf("flush: %w", err)
+	}
+	return nil
+}
+
+// addItem counts a finished key and moves the bound behind it.
+func (b *batch) addItem(s *queuedKey) {
+	b.add(s.done)
+	if s.line > 0 {
+		b.toLine = s.line
+		return
+	}
+	b.to = store.Next(s.key)
+}

@@ -1,0 +1,187 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// dispatch starts the work on each key once a slot of the node is free.
+func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (item, bool, error)) error {
+	idle := make(chan *queuedKey)
+	defer close(idle)
+	for {
+		if p.stopping() {
+			return ErrStopped
+		}
+		if err := p.split.serve(ctx); err != nil {
+			return err
+		}
+		it, ok, err := next(ctx)
+		if err != nil || !ok {
+			return err
+		}
+		if err := p.awaitRoom(ctx); err != nil {
+			return err
+		}
+		s := &queuedKey{key: it.key(), line: it.line}
+		if done := p.settleAtOnce(&it); done != nil {
+			if err := p.job.stopAt(done); err != nil {
+				return err
+			}
+			s.done = done
+			p.enqueue(s)
+			continue
+		}
+		s.item = it
+		s.item.prepaid = p.prepaidFor(&it)
+		if err := p.awaitSlot(ctx, &s.item); err != nil {
+			s.item.prepaid.end()
+			return err
+		}
+		p.enqueue(s)
+		s.item.turn = p.quota.next()
+		p.workers.Add(1)
+		select {
+		case idle <- s:
+		default:
+			go p.workOn(ctx, s, idle)
+		}
+	}
+}
+
+// awaitRoom waits until the window has room for one more key. Meanwhile the task may be split.
+func (p *pipeline) awaitRoom(ctx context.Context) error {
+	for {
+		var err error
+		select {
+		case p.room <- struct{}{}:
+			return nil
+		case <-p.split.requests:
+			err = p.split.ask(ctx)
+		case found := <-p.split.found:
+			err = p.split.take(ctx, found)
+		case <-p.lease.Stopping():
+			return ErrStopped // no room may come before an object ends that takes hours
+		case <-p.quota.closed():
+			return ErrStopped
+		case <-ctx.Done():
+			err = context.Cause(ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// awaitSlot waits until the job's limit lets one item more in, then for its gate and a slot of the node. Meanwhile the task may be
+// split, or asked to stop.
+func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
+	it.entrance = entranceOf(ctx).sized(it.bytes() > p.n.Tuning.BufferedMax)
+	entered := it.prepaid == nil && it.entrance.tryEnter()
+	if entered && p.n.Slots.TryAcquire(p.job.ID) {
+		return nil
+	}
+	p.boarding.Store(true)
+	defer p.boarding.Store(false)
+	waiting, cancel := context.WithCancel(ctx) // not for the splits, whose searches outlive the wait
+	defer cancel()
+	acquired := make(chan error, 1)
+	go func() {
+		acquired <- store.Safely(func() error { return p.board(waiting, it, entered) })
+	}()
+	for {
+		var err error
+		select {
+		case err := <-acquired:
+			return err
+		case <-p.split.requests:
+			err = p.split.ask(ctx)
+		case found := <-p.split.found:
+			err = p.split.take(ctx, found)
+		case <-p.lease.Stopping():
+			err = ErrStopped
+		}
+		if err != nil {
+			if !errors.Is(err, ErrStopped) {
+				p.fail(err)
+			}
+			cancel() // ends the wait too
+			if <-acquired == nil {
+				p.n.Slots.Release(p.job.ID)
+				it.entrance.leave()
+			}
+			return err
+		}
+	}
+}
+
+// board is the wait of awaitSlot. If it fails the item has neither its place at the gate nor a slot.
+func (p *pipeline) board(ctx context.Context, it *item, entered bool) error {
+	if !entered {
+		if err := p.prepay(ctx, it); err != nil {
+			return err
+		}
+		if err := it.entrance.enter(ctx, false); err != nil {
+			return err
+		}
+	}
+	err := p.n.Slots.Acquire(ctx, p.job.ID)
+	if err != nil {
+		it.entrance.leave()
+	}
+	return err
+}
+
+func (p *pipeline) enqueue(s *queuedKey) {
+	p.mu.Lock()
+	p.queue = append(p.queue, s)
+	p.mu.Unlock()
+	p.signal()
+}
+
+// workOn settles one key and then those that it is handed. A goroutine for each key would spend a tenth of a small object's cost on
+// growing its stack.
+func (p *pipeline) workOn(ctx context.Context, first *queuedKey, more <-chan *queuedKey) {
+	p.work(ctx, first)
+	for s := range more {
+		p.work(ctx, s)
+	}
+}
+
+// work settles one key; it holds one slot of the node.
+func (p *pipeline) work(ctx context.Context, s *queuedKey) {
+	defer p.workers.Done()
+	began := time.Now()
+	defer s.item.turn.pass()
+	var done *settled
+	err := store.Safely(func() (err error) {
+		done, err = p.settleItem(s.item.entrance.within(ctx), &s.item)
+		return err
+	})
+	switch { // before the slot is free: the next key would take it
+	case errors.Is(err, ErrStopped):
+		p.halt() // what else is in flight may end
+	case err != nil:
+		p.fail(err)
+	}
+	if !s.item.slotless {
+		p.n.Slots.Release(p.job.ID)
+	}
+	if size := s.item.bytes(); err == nil && size < p.n.Tuning.MultipartMin { // larger ones count part by part
+		s.item.entrance.completed(began, size+requestWork)
+	}
+	s.item.entrance.leave()
+	s.item.prepaid.end()
+	if err != nil {
+		return
+	}
+	p.progress(done.counts)
+	s.item = item{}
+	p.mu.Lock()
+	s.done = done
+	p.mu.Unlock()
+	p.signal()
+}

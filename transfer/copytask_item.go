@@ -1,0 +1,217 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// item is one key of a copy task, in order.
+type item struct {
+	src     *store.Object // nil: only the destination has the key
+	dst     *store.Object
+	verdict Verdict
+	reason  string // why it is left out
+	listed  bool   // src came from the task's own source listing
+	line    int64  // of a list task: its line
+	undo    string // class that an earlier attempt counted the key under
+	undone  int64  // bytes that it counted
+	gone    bool   // a retry found that the source no longer has it
+	named   *named // a list named it, and neither side was looked at
+	doomed  bool   // dst is to be deleted
+
+	prepaid  *prepaidLease // what was paid for its bytes; nil where nothing limits the job
+	entrance *entrance     // where it has its place among those in flight
+	slotless bool          // its slot of the node was given back
+	turn     *turn         // nil where the job has no quota
+	kept     *Result       // set if it took no quota because the destination is newer
+}
+
+// key is the key that the item is about.
+func (it *item) key() string {
+	if it.src != nil {
+		return it.src.Key
+	}
+	return it.dst.Key
+}
+
+// size is that of the object in bytes.
+func (it *item) size() int64 {
+	if it.src != nil {
+		return it.src.Size
+	}
+	return it.dst.Size
+}
+
+// bytes is how much content its work may move, as far as that is known.
+func (it *item) bytes() int64 {
+	if it.src == nil {
+		return 0
+	}
+	return max(it.src.Size, 0)
+}
+
+// settleAtOnce settles keys that need no request.
+func (p *pipeline) settleAtOnce(it *item) *settled {
+	var done *settled
+	switch {
+	case it.doomed:
+		return nil
+	case it.src == nil:
+		done = p.extraRecord(it.dst)
+	case it.src.Err != nil:
+		done = p.taskRun.fail(it.src, string(store.ClassOf(it.src.Err)), it.src.Err.Error())
+	case it.gone:
+		return nil // the source's listing has the last word: see missing
+	case it.reason != "":
+		done = p.settle(it.src, Filtered, it.reason)
+	case p.job.Type == "verify" && it.verdict != Undecided:
+		done = p.settleVerified(it.src, it.dst, it.verdict)
+	case it.verdict == Equal:
+		if done = p.present(it.src, it.dst); done.record.Recovered && p.job.BackupDir != "" {
+			return nil // its backup has to be looked for
+		}
+	default:
+		return nil
+	}
+	p.account(it, done)
+	p.progress(done.counts)
+	return done
+}
+
+// account adds what the task's own listing and an earlier failure mean for the sums.
+func (p *pipeline) account(it *item, done *settled) {
+	done.undo, done.undone = it.undo, it.undone
+	done.counts.Held = p.job.held(it.dst, it.verdict, done)
+	it.named.note(&done.record, it.src)
+	switch {
+	case it.undo != "": // the object may have another size by now
+		done.counts.BytesListed = done.counts.BytesFound - it.undone
+	case it.named != nil: // the list may not have told the size
+		done.counts.BytesListed = done.counts.BytesFound - max(0, it.named.size)
+	}
+	if it.listed && it.src != nil {
+		done.listed, done.entry = true, Entry(it.src)
+	}
+}
+
+// settleItem works on a key that needs requests.
+func (p *pipeline) settleItem(ctx context.Context, it *item) (*settled, error) {
+	done, err := p.settleWork(ctx, it)
+	switch {
+	case err != nil:
+	case done.record.Outcome == Vanished:
+		if done, err = p.missing(ctx, it, done); err == nil && done.record.Outcome == Vanished {
+			done, err = p.onlyThere(ctx, it, done)
+		}
+	case done.record.Recovered && done.record.SavedIn() == "":
+		done.record.Reason = withSaved(done.record.Reason, p.savedEarlier(ctx, p.job.BackupDir, it.key()))
+	case done.class == string(store.Archived):
+		done, err = p.asArchived(ctx, it.src, done)
+	}
+	if err == nil && len(p.task.Uploads) > 0 {
+		tried := done.record.Outcome == Failed || done.record.Outcome == Copied && !done.record.Recovered
+		if tried && slices.ContainsFunc(p.task.Uploads, func(u Upload) bool { return u.Key == it.key() }) {
+			p.attempted.Store(it.key(), true)
+		}
+		err = p.dropUploads(ctx, it.key())
+	}
+	if err == nil {
+		err = p.job.stopAt(done)
+	}
+	if err != nil {
+		return nil, err
+	}
+	p.account(it, done)
+	return done, nil
+}
+
+func (p *pipeline) settleWork(ctx context.Context, it *item) (*settled, error) {
+	if it.doomed {
+		return p.remove(ctx, it.dst)
+	}
+	if it.gone {
+		return p.settle(it.src, Vanished, it.reason), nil
+	}
+	if it.named != nil {
+		if done, err := p.lookUp(ctx, it); done != nil || err != nil {
+			return done, err
+		}
+	}
+	if p.job.Type == "verify" {
+		return p.verify(ctx, it)
+	}
+	if it.verdict == Equal {
+		return p.present(it.src, it.dst), nil
+	}
+	if it.verdict == Undecided {
+		verdict, by, now, err := p.compareClosely(ctx, it.src, it.dst)
+		if store.ClassOf(err) == store.NotFound { // a destination without the key is no error there
+			err = atSource(err)
+		}
+		if done, err := p.refused(ctx, it.src, err); done != nil || err != nil {
+			return done, err
+		}
+		it.verdict, it.dst = verdict, now
+		if verdict == Equal {
+			done := p.present(it.src, now)
+			if done.record.Sent = cmp.Or(by, done.record.Sent); done.record.Sent != "" && done.record.Outcome == Copied {
+				done.counts.Verified = 1
+			}
+			return done, nil
+		}
+		if err := p.prepayInSlot(ctx, it); err != nil {
+			return nil, err
+		}
+	}
+	if err := p.admit(ctx, it); err != nil {
+		return nil, err
+	}
+	if it.kept != nil {
+		return p.settleCopy(it.src, it.kept), nil
+	}
+	return p.copyItem(ctx, it)
+}
+
+// refused turns an error met while looking at a key into its outcome, or into the end of the task. Only what the source no longer
+// has has vanished: what the destination cannot find has failed.
+func (p *pipeline) refused(ctx context.Context, src *store.Object, err error) (*settled, error) {
+	switch class := store.ClassOf(err); {
+	case err == nil:
+		return nil, nil
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	case isEnd(err):
+		return nil, err // it says nothing about the object
+	case class == store.NotFound && isAtSource(err):
+		return p.settle(src, Vanished, "gone from the source"), nil
+	case isAtSource(err) && store.WhySkipped(err) != "":
+		return p.settle(src, Filtered, store.WhySkipped(err)), nil
+	default:
+		return p.taskRun.fail(src, string(class), err.Error()), nil
+	}
+}
+
+// present settles a key that is there already. What an earlier holder of the task wrote in this pass counts as copied.
+func (p *pipeline) present(src, dst *store.Object) *settled {
+	if !p.task.Takeover || !p.job.writtenThisPass(dst) {
+		done := p.settle(src, Skipped, "")
+		done.record.noteETag(dst)
+		return done
+	}
+	done := p.settle(src, Copied, "")
+	done.counts.Copied, done.counts.Recovered, done.counts.BytesCopied = 1, 1, src.Size
+	done.record.Recovered, done.record.ETag, done.record.Listed = true, dst.ETag, true
+	if _, known, by := src.Sums.Match(dst.Sums); known {
+		done.record.Sent, done.counts.Verified = by, 1
+	}
+	return done
+}
+
+// writtenThisPass reports whether a destination object was stored since the pass began, by the destination's clock.
+func (job *Job) writtenThisPass(dst *store.Object) bool {
+	written, _ := job.writtenSince(dst, job.PassStart)
+	return written
+}

@@ -1,0 +1,117 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Preview compares the whole source with the destination by their listings and calls visit for every source object and
+// every extra destination key. It writes nothing.
+func (n *Node) Preview(ctx context.Context, job *Job, visit func(Preview) error) error {
+	t := &taskRun{n: n, job: job, task: &Task{}, lease: free{}}
+	if job.List != nil {
+		return t.previewList(ctx, visit)
+	}
+	j := n.newJoiner(job, store.ListOptions{Whole: true, Since: job.sourceSince()}, t.lease)
+	defer j.close()
+	for {
+		p, ok, err := j.next(ctx)
+		if err != nil || !ok {
+			return err
+		}
+		if err := t.preview(ctx, p, visit); err != nil {
+			return err
+		}
+	}
+}
+
+// Preview tells what a pass would do with one key.
+type Preview struct {
+	Key    string
+	Size   int64
+	Action string // "copy", "skip", "filter", "extra"
+	Reason string
+
+	Archived bool   // the source has to restore it before it can be read
+	Name     string // what the source calls it
+	Effort   Effort
+	Refused  bool   // the copy would fail: the destination cannot have the key
+	Present  bool   // both sides have the key
+	Doomed   bool   // an extra object that the job is to delete, if the bounds of the pass allow
+	SavedIn  string // the trash or backup folder that would get what stands at the destination; "" for none
+}
+
+func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error) error {
+	if p.src == nil {
+		if p.extra(t.job) {
+			r := t.extraRecord(p.dst).record
+			v := Preview{Key: p.dst.Key, Size: p.dst.Size, Action: "extra", Reason: cmp.Or(r.Reason, "not at the source")}
+			if r.Doomed() {
+				v.Doomed, v.SavedIn = true, t.job.trash()
+			}
+			return visit(v)
+		}
+		return nil
+	}
+	l := t.look(p)
+	v := Preview{Key: p.src.Key, Size: p.src.Size, Action: "copy", Reason: l.reason, Archived: p.src.Archived, Name: p.src.Name(), Present: p.dst != nil}
+	if l.reason != "" {
+		v.Action = "filter"
+		return visit(v)
+	}
+	if t.job.Destination == nil {
+		v.Action = "list"
+		return visit(v)
+	}
+	if err := t.job.refusal(p); err != nil {
+		v.Refused, v.Reason = true, "refused: "+err.Error()
+		return visit(v)
+	}
+	verdict := l.verdict
+	if verdict == Undecided {
+		var err error
+		if verdict, _, _, err = t.compareClosely(ctx, p.src, p.dst); err != nil {
+			if err = t.n.asOwnFault(ctx, t.job.Destination, err); !isOwnFault(err) {
+				return err
+			}
+			v.Reason = "cannot be compared: " + err.Error()
+			return visit(v)
+		}
+	}
+	v.Effort = t.effortOf(p.src, l.verdict, verdict)
+	switch verdict {
+	case Equal:
+		v.Action = "skip"
+	case Absent:
+		v.Reason = "not at the destination"
+	default:
+		v.Reason = differs(p.src, p.dst)
+		if v.Reason == anotherTime && (t.job.Type == "verify" || slices.Contains([]string{"always", "etag", "checksum"}, t.job.Compare)) {
+			v.Reason = "no checksum that both sides tell shows that it is equal" // times mean nothing to the job
+		}
+		if t.previewReplace(ctx, p.src, &v); v.Action != "copy" {
+			v.Effort = Effort{Looks: 1}
+		}
+	}
+	return visit(v)
+}
+
+// refusal returns why the destination of a copy cannot have a key that it lacks.
+func (j *Job) refusal(p pair) error {
+	if names, ok := j.Destination.(store.KeyChecker); ok && p.dst == nil && j.Type != "verify" {
+		return names.CheckKey(p.src.Key)
+	}
+	return nil
+}
+
+// free is the lease of work that writes nothing.
+type free struct{}
+
+// Check never refuses.
+func (free) Check() error { return nil }
+
+// Stopping never fires.
+func (free) Stopping() <-chan struct{} { return nil }
