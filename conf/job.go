@@ -118,12 +118,12 @@ func Parse(name string, data []byte) (*Job, error) {
 	}
 	root, err := readYAML(name, data)
 	if err != nil {
-		return nil, slip(name, data, names(), err)
+		return nil, explainTypo(name, data, names(), err)
 	}
 	j := New(name)
 	j.start = root.at
 	if err := j.apply("", root); err != nil {
-		return nil, slip(name, data, names(), err)
+		return nil, explainTypo(name, data, names(), err)
 	}
 	return j, nil
 }

@@ -13,19 +13,19 @@ import (
 // key is one key of the format. All that asks about keys goes by this table: reading, --set and its completion, suggestions in errors,
 // comparisons of descriptions, and the test of the manual's table.
 type key struct {
-	path   string
-	set    func(*Job, value) *problem // nil: a mapping
-	words  []string                   // all that it may be, where that is a few words
-	secret bool
-	live   bool // a running job takes another value over
-	place  bool // another value makes another job of it
+	path     string
+	set      func(*Job, value) *problem // nil: a mapping
+	words    []string                   // all that it may be, where that is a few words
+	secret   bool
+	live     bool // a running job takes another value over
+	identity bool // another value makes another job of it
 }
 
 // keys lists the format, parents before children, in the order of the manual.
 func keys() []key {
 	return slices.Concat([]key{
 		{path: "id", set: setID},
-		place(word("type", func(j *Job) *string { return &j.Type }, "copy", "verify", "list")),
+		identity(word("type", func(j *Job) *string { return &j.Type }, "copy", "verify", "list")),
 	}, sideKeys("source", func(j *Job) *Side { return &j.Source }), sideKeys("destination", func(j *Job) *Side { return &j.Destination }), []key{
 		{path: "filter"},
 		{path: "filter.include", set: func(j *Job, v value) *problem { return setPatterns(&j.Filter.Include, v) }},
@@ -82,7 +82,7 @@ func sideKeys(name string, side func(*Job) *Side) []key {
 	}
 	return []key{
 		{path: name},
-		place(reads(name+".url", func(j *Job) *string { return &side(j).URL }, textOf("a store URL such as s3://bucket/prefix, or a path"))),
+		identity(reads(name+".url", func(j *Job) *string { return &side(j).URL }, textOf("a store URL such as s3://bucket/prefix, or a path"))),
 		secret("access_key", func(s *Side) *Secret { return &s.AccessKey }),
 		secret("secret_key", func(s *Side) *Secret { return &s.SecretKey }),
 		secret("session_token", func(s *Side) *Secret { return &s.SessionToken }),
@@ -94,8 +94,8 @@ func live(k key) key {
 	return k
 }
 
-func place(k key) key {
-	k.place = true
+func identity(k key) key {
+	k.identity = true
 	return k
 }
 
@@ -148,8 +148,8 @@ func IsSecret(path string) bool { return keyAt(path).secret }
 // what requests are signed with.
 func IsLive(path string) bool { return keyAt(path).live }
 
-// IsPlace reports whether another value of a key makes another job of it.
-func IsPlace(path string) bool { return keyAt(path).place }
+// IsIdentity reports whether another value of a key makes another job of it.
+func IsIdentity(path string) bool { return keyAt(path).identity }
 
 // ValidID reports whether an ID keeps the rule: 1 to 128 of a-z A-Z 0-9 . _ -. "." and ".." would name no directory.
 func ValidID(id string) bool {

@@ -38,7 +38,7 @@ func ReadNode(name string, flags []string) (map[string]NodeValue, error) {
 	}
 	root, err := readYAML(name, data)
 	if err != nil {
-		return nil, slip(name, data, flags, err)
+		return nil, explainTypo(name, data, flags, err)
 	}
 	values := map[string]NodeValue{}
 	for _, field := range root.fields {

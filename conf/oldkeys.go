@@ -18,21 +18,21 @@ type OldKey struct {
 	Why   string   // it becomes nothing, because
 }
 
-// Foreigner reads one file of an older tool by the table of its keys. The first error stays, and all later values are empty or zero.
-type Foreigner struct {
+// ForeignReader reads one file of an older tool by the table of its keys. The first error stays, and all later values are empty or zero.
+type ForeignReader struct {
 	Foreign
 	table []OldKey
 	found map[string]Pair // by the names of the table
 	err   error
 }
 
-// NewForeigner sorts the lines of a file by a table of keys. A key that is misspelt is an error: what it was meant for would be lost.
-func NewForeigner(tool, name string, data []byte, table []OldKey) (*Foreigner, error) {
+// NewForeignReader sorts the lines of a file by a table of keys. A key that is misspelt is an error: what it was meant for would be lost.
+func NewForeignReader(tool, name string, data []byte, table []OldKey) (*ForeignReader, error) {
 	pairs, notes, err := ReadPairs(name, data)
 	if err != nil {
 		return nil, err
 	}
-	r := &Foreigner{Foreign: Foreign{Origin: name, Tool: tool, Notes: notes}, table: table, found: map[string]Pair{}}
+	r := &ForeignReader{Foreign: Foreign{Origin: name, Tool: tool, Notes: notes}, table: table, found: map[string]Pair{}}
 	for _, n := range notes {
 		if n.Text == passedOver && findOldKey(table, n.word) != nil {
 			return nil, &Error{Origin: name, Line: n.Line, Column: 1, Key: n.word, Problem: "has no = behind it", Allowed: n.word + "=value"}
@@ -93,7 +93,7 @@ func findOldKey(table []OldKey, name string) *OldKey {
 }
 
 // nearMissing finds the key that a misspelt one was meant for, among those that the file lacks.
-func (r *Foreigner) nearMissing(name string) string {
+func (r *ForeignReader) nearMissing(name string) string {
 	for _, k := range r.table {
 		if _, given := r.found[k.Name]; !given && editDistance(strings.ToLower(name), strings.ToLower(k.Name)) <= min(2, len(name)/4) {
 			return k.Name
@@ -102,18 +102,18 @@ func (r *Foreigner) nearMissing(name string) string {
 	return ""
 }
 
-func (r *Foreigner) note(p Pair, text string) {
+func (r *ForeignReader) note(p Pair, text string) {
 	r.Notes = append(r.Notes, Note{Line: p.Line, Key: p.Key, Text: text})
 }
 
 // Note tells the user something about a key.
-func (r *Foreigner) Note(key, text string) {
+func (r *ForeignReader) Note(key, text string) {
 	p := r.found[key]
 	r.note(Pair{Key: cmp.Or(p.Key, key), Line: p.Line}, text)
 }
 
 // Idle notes the keys that say what is copied from another kind of source than the file's, and are given all the same.
-func (r *Foreigner) Idle(with string, keys ...string) {
+func (r *ForeignReader) Idle(with string, keys ...string) {
 	for _, key := range keys {
 		if r.Has(key) {
 			r.Note(key, "has no effect with "+with)
@@ -122,7 +122,7 @@ func (r *Foreigner) Idle(with string, keys ...string) {
 }
 
 // Done gives the file's meaning, or the first error.
-func (r *Foreigner) Done() (*Foreign, error) {
+func (r *ForeignReader) Done() (*Foreign, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
@@ -131,7 +131,7 @@ func (r *Foreigner) Done() (*Foreign, error) {
 }
 
 // Fail refuses the file for a key.
-func (r *Foreigner) Fail(key, what, allowed string) {
+func (r *ForeignReader) Fail(key, what, allowed string) {
 	if r.err != nil {
 		return
 	}
@@ -144,13 +144,13 @@ func (r *Foreigner) Fail(key, what, allowed string) {
 }
 
 // Has reports whether a key has a value.
-func (r *Foreigner) Has(key string) bool { return r.found[key].Value != "" }
+func (r *ForeignReader) Has(key string) bool { return r.found[key].Value != "" }
 
 // Text is the value of a key; "" where it has none.
-func (r *Foreigner) Text(key string) string { return r.found[key].Value }
+func (r *ForeignReader) Text(key string) string { return r.found[key].Value }
 
 // Need is the value of a key that must have one.
-func (r *Foreigner) Need(key, allowed string) string {
+func (r *ForeignReader) Need(key, allowed string) string {
 	if !r.Has(key) {
 		r.Fail(key, "is missing or empty", allowed)
 	}
@@ -158,13 +158,13 @@ func (r *Foreigner) Need(key, allowed string) string {
 }
 
 // plain is a value that is a word or a number, without the comment that some put behind it.
-func (r *Foreigner) plain(key string) string {
+func (r *ForeignReader) plain(key string) string {
 	text, _, _ := strings.Cut(r.Text(key), "#")
 	return trimBlanks(text)
 }
 
 // Word is the value of a key that takes one of a few words, in any case of its letters; fallback where it has none.
-func (r *Foreigner) Word(key, fallback string, words ...string) string {
+func (r *ForeignReader) Word(key, fallback string, words ...string) string {
 	text := r.plain(key)
 	if text == "" {
 		return fallback
@@ -179,12 +179,12 @@ func (r *Foreigner) Word(key, fallback string, words ...string) string {
 }
 
 // Bool is the value of a key that is true or false; fallback where it has none.
-func (r *Foreigner) Bool(key string, fallback bool) bool {
+func (r *ForeignReader) Bool(key string, fallback bool) bool {
 	return r.Word(key, strconv.FormatBool(fallback), "true", "false") == "true"
 }
 
 // Count is the value of a key that is a whole number from 0; fallback where it has none.
-func (r *Foreigner) Count(key string, fallback int64) int64 {
+func (r *ForeignReader) Count(key string, fallback int64) int64 {
 	text := r.plain(key)
 	if text == "" {
 		return fallback
@@ -198,7 +198,7 @@ func (r *Foreigner) Count(key string, fallback int64) int64 {
 }
 
 // Bytes is the value of a key that is a size such as 500k, 50m or 5g, by 1024; 0 where it has none.
-func (r *Foreigner) Bytes(key string) int64 {
+func (r *ForeignReader) Bytes(key string) int64 {
 	text := strings.ToLower(r.plain(key))
 	if text == "" {
 		return 0
@@ -215,7 +215,7 @@ func (r *Foreigner) Bytes(key string) int64 {
 }
 
 // Give gives a key of the job file a value that comes from keys of this file, the first of which tells the line.
-func (r *Foreigner) Give(path, text, why string, from ...string) {
+func (r *ForeignReader) Give(path, text, why string, from ...string) {
 	g := Given{Path: path, Text: text, Why: why}
 	for _, key := range from {
 		if p, given := r.found[key]; given {
@@ -227,14 +227,14 @@ func (r *Foreigner) Give(path, text, why string, from ...string) {
 }
 
 // GiveSecret passes on a value as it stands, where there is one.
-func (r *Foreigner) GiveSecret(path, key string) {
+func (r *ForeignReader) GiveSecret(path, key string) {
 	if r.Has(key) {
 		r.Give(path, r.Text(key), "", key)
 	}
 }
 
 // Bucket is the value of a key that names a bucket.
-func (r *Foreigner) Bucket(key string) string {
+func (r *ForeignReader) Bucket(key string) string {
 	bucket := r.Need(key, "the name of the bucket")
 	if strings.ContainsAny(strings.Trim(bucket, "/"), `/\: ?`) {
 		r.Fail(key, fmt.Sprintf("%q is not the name of a bucket", bucket), "the name alone; a folder in it goes into the key for the prefix")

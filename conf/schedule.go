@@ -165,7 +165,7 @@ func intervalText(d time.Duration) string {
 }
 
 // Repeat takes over that another tool makes passes again and again: a key that has it on, and one of the seconds between them.
-func (r *Foreigner) Repeat(on, interval, as string) {
+func (r *ForeignReader) Repeat(on, interval, as string) {
 	seconds := min(max(r.Count(interval, 86400), int64(fsm.MinEvery/time.Second)), int64(maxEvery/time.Second))
 	every := intervalText(time.Duration(seconds) * time.Second)
 	r.Note(on, fmt.Sprintf("%sone pass is made by brigade import, unless it is told to --follow; a cluster begins another %s after the end of each", as, every))

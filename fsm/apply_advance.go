@@ -104,7 +104,7 @@ func checkAdvance(job *Job, t *Task, c *AdvanceTask) error {
 			return invalid("%d failures of class %q", n, class)
 		}
 	}
-	for _, seg := range []*Segment{c.Failed, c.Audit, c.Doomed} {
+	for _, seg := range []*Segment{c.Failed, c.Audit, c.ToDelete} {
 		if seg == nil {
 			continue
 		}
@@ -138,8 +138,8 @@ func settle(job *Job, old *Task, c *AdvanceTask) *Task {
 	if c.Failed != nil {
 		job.Failed = append(slices.Clip(job.Failed), *c.Failed)
 	}
-	if c.Doomed != nil {
-		job.Doomed = append(slices.Clip(job.Doomed), *c.Doomed)
+	if c.ToDelete != nil {
+		job.ToDelete = append(slices.Clip(job.ToDelete), *c.ToDelete)
 	}
 	if c.Audit != nil {
 		job.Audit = append(slices.Clip(job.Audit), *c.Audit)

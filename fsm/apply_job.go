@@ -368,8 +368,8 @@ func (s *State) foldSegments(c FoldSegments) error {
 	if c.Failed {
 		list = &job.Failed
 	}
-	if c.Doomed {
-		list = &job.Doomed
+	if c.ToDelete {
+		list = &job.ToDelete
 	}
 	if len(*list) > 0 && bytes.Equal((*list)[0].Name, c.Manifest.Name) {
 		return nil

@@ -239,9 +239,9 @@ type AdvanceTask struct {
 	Parts    *PartsResult     `json:"p,omitempty"` // of a parts task
 	// Newest is the latest time that the destination lists of what was written and checked in [From, To), by its own clock.
 	Newest int64 `json:"w,omitempty" level:"1"`
-	// Doomed lists objects in [From, To) that only the destination has and that are to be deleted.
-	Doomed *Segment `json:"y,omitempty" level:"1"`
-	At     int64    `json:"at,omitempty"`
+	// ToDelete lists objects in [From, To) that only the destination has and that are to be deleted.
+	ToDelete *Segment `json:"y,omitempty" level:"1"`
+	At       int64    `json:"at,omitempty"`
 }
 
 // NewCut is one piece of work that a scan found. Exactly one of Segment and a range is meant.
@@ -320,7 +320,7 @@ type FoldSegments struct {
 	Job      string  `json:"job"`
 	Nonce    []byte  `json:"nonce"`
 	Failed   bool    `json:"failed,omitempty"`           // the list of failed keys instead of audit records
-	Doomed   bool    `json:"doomed,omitempty" level:"1"` // the list of objects to be deleted
+	ToDelete bool    `json:"doomed,omitempty" level:"1"` // the list of objects to be deleted
 	First    []byte  `json:"first"`                      // name of the first segment folded, to recognise a repeat
 	Count    int     `json:"count"`
 	Manifest Segment `json:"manifest"`

@@ -36,14 +36,14 @@ func (l DeleteLimits) check() error {
 // beginDeletes makes tasks of all that a pass found to be deleted, once it has looked at everything, and if nothing speaks against the whole
 // of it. It reports whether there is something to do now.
 func (s *State) beginDeletes(job *Job, at int64) bool {
-	if !job.Limits.Delete.Apply || job.Deleting != 0 || job.Counts.Doomed == 0 || job.WhyNotDeleted() != "" {
+	if !job.Limits.Delete.Apply || job.Deleting != 0 || job.Counts.ToDelete == 0 || job.WhyNotDeleted() != "" {
 		return false
 	}
 	job.Deleting = at
-	for _, seg := range job.Doomed {
+	for _, seg := range job.ToDelete {
 		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Delete: true})
 	}
-	job.Doomed = nil
+	job.ToDelete = nil
 	return true
 }
 
@@ -51,18 +51,18 @@ func (s *State) beginDeletes(job *Job, at int64) bool {
 // should does not know what the source lacks, and one that would delete much is more likely wrong than right.
 func (j *Job) WhyNotDeleted() string {
 	c, l := j.Counts, j.Limits.Delete
-	if !l.Apply || c.Doomed == 0 || j.Deleting != 0 {
+	if !l.Apply || c.ToDelete == 0 || j.Deleting != 0 {
 		return ""
 	}
 	listed := int64(0)
-	for _, seg := range j.Doomed {
+	for _, seg := range j.ToDelete {
 		listed += seg.Lines
 	}
 	if why := j.SparesAll(); why != "" {
 		return why
 	}
-	if listed != c.Doomed {
-		return fmt.Sprintf("%d objects were found and %d are listed", c.Doomed, listed)
+	if listed != c.ToDelete {
+		return fmt.Sprintf("%d objects were found and %d are listed", c.ToDelete, listed)
 	}
 	return ""
 }
@@ -71,7 +71,7 @@ func (j *Job) WhyNotDeleted() string {
 func (j *Job) SparesAll() string {
 	c := j.Counts
 	switch {
-	case c.Doomed == 0 || j.Deleting != 0:
+	case c.ToDelete == 0 || j.Deleting != 0:
 		return ""
 	case c.Failed+c.Changed+j.TasksLost > 0:
 		return "the pass has failures, so what it found is not certain"
@@ -86,10 +86,10 @@ func (j *Job) beyondBounds() string {
 	c, l := j.Counts, j.Limits.Delete
 	there := j.heldBefore()
 	switch {
-	case c.Doomed > l.Max:
-		return fmt.Sprintf("%d objects would go, more than delete.max: %d", c.Doomed, l.Max)
-	case float64(c.Doomed)*100 > l.Percent*float64(there):
-		return fmt.Sprintf("%d of %d objects at the destination would go, more than delete.max_share: %g%%", c.Doomed, there, l.Percent)
+	case c.ToDelete > l.Max:
+		return fmt.Sprintf("%d objects would go, more than delete.max: %d", c.ToDelete, l.Max)
+	case float64(c.ToDelete)*100 > l.Percent*float64(there):
+		return fmt.Sprintf("%d of %d objects at the destination would go, more than delete.max_share: %g%%", c.ToDelete, there, l.Percent)
 	}
 	return ""
 }
@@ -97,7 +97,7 @@ func (j *Job) beyondBounds() string {
 // heldBefore is how many objects the destination held that the job is about, without what this pass has brought, or those before it that left
 // undecided what is deleted.
 func (j *Job) heldBefore() int64 {
-	return max(j.Counts.Held-j.Limits.Delete.Brought, 0) + j.Counts.Doomed
+	return max(j.Counts.Held-j.Limits.Delete.Brought, 0) + j.Counts.ToDelete
 }
 
 // HeldUntilNow are the bounds of what is deleted for whatever comes after this pass: the next one, or a job that takes the place of this one.
@@ -106,9 +106,9 @@ func (j *Job) HeldUntilNow() DeleteLimits {
 	stopped := (j.State == Paused || j.State == Canceled || j.State == Running) && (j.Ended == 0 || j.Retried != 0)
 	switch {
 	case j.Deleting != 0: // it was decided by what there was
-	case stopped && (l.Apply || c.Doomed > 0): // tasks may have copied what they had not settled yet
+	case stopped && (l.Apply || c.ToDelete > 0): // tasks may have copied what they had not settled yet
 		l.Brought += max(c.Listed-(c.Found()-c.Copied-c.Skipped)-c.Held, 0)
-	case c.Doomed > 0 || l.Apply && j.TasksLost > 0: // what was not listed may hide what would go
+	case c.ToDelete > 0 || l.Apply && j.TasksLost > 0: // what was not listed may hide what would go
 		l.Brought += max(c.Copied+c.Skipped-c.Held, 0)
 	case c.Extra > 0 && c.Held == 0: // it may have been made without delete, which is turned on since
 		l.Brought += c.Copied

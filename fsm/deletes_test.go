@@ -20,8 +20,8 @@ func deleting(tb testing.TB) *bench {
 func (b *bench) finds(c Counts) {
 	b.tb.Helper()
 	end := AdvanceTask{Task: 1, Epoch: b.lease(1), Done: true, Counts: c}
-	if c.Doomed > 0 {
-		end.Doomed = segment('d', c.Doomed)
+	if c.ToDelete > 0 {
+		end.ToDelete = segment('d', c.ToDelete)
 	}
 	b.must(end, FinishPass{Job: "j", Nonce: testNonce, Pass: 1, At: 300})
 }
@@ -39,7 +39,7 @@ func (b *bench) deletions() (tasks []*Task) {
 // TestDeletesAfterTheWholePass: tasks that delete are made once nothing else is left, and the pass ends after them.
 func TestDeletesAfterTheWholePass(t *testing.T) {
 	b := deleting(t)
-	b.finds(Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 10, Doomed: 4})
+	b.finds(Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 10, ToDelete: 4})
 	tasks := b.deletions()
 	if len(tasks) != 1 || tasks[0].Kind != ListTask || tasks[0].EndLine != 4 || b.job("j").State != Running {
 		t.Fatalf("tasks %+v of a job that is %s: %s", tasks, b.job("j").State, b.job("j").Reason)
@@ -71,15 +71,15 @@ func TestNothingIsDeletedInDoubt(t *testing.T) {
 		found Counts
 		says  string
 	}{
-		"too many":               {Counts{Listed: 1000, Copied: 1000, Held: 1000, Extra: 11, Doomed: 11}, "11 objects would go, more than delete.max: 10"},
-		"too large a share":      {Counts{Listed: 30, Skipped: 30, Held: 30, Extra: 10, Doomed: 5}, "5 of 35 objects at the destination would go, more than delete.max_share: 10%"},
-		"a wrong source":         {Counts{Listed: 9000, Copied: 9000, Extra: 9, Doomed: 9}, "9 of 9 objects at the destination would go"},
-		"a narrow filter":        {Counts{Listed: 301, Skipped: 1, Filtered: 300, Held: 1, Extra: 302, Doomed: 2}, "2 of 3 objects at the destination would go"},
-		"an object failed":       {Counts{Listed: 100, Copied: 99, Failed: 1, Extra: 1, Doomed: 1}, "has failures"},
-		"an object changed":      {Counts{Listed: 100, Copied: 99, Changed: 1, Extra: 1, Doomed: 1}, "has failures"},
-		"an empty source":        {Counts{Extra: 100, Doomed: 1}, "the source has no object"},
-		"a source left out":      {Counts{Listed: 100, Filtered: 100, Extra: 100, Doomed: 1}, "the source has no object"},
-		"a source that vanishes": {Counts{Listed: 100, Vanished: 100, Extra: 100, Doomed: 1}, "the source has no object"},
+		"too many":               {Counts{Listed: 1000, Copied: 1000, Held: 1000, Extra: 11, ToDelete: 11}, "11 objects would go, more than delete.max: 10"},
+		"too large a share":      {Counts{Listed: 30, Skipped: 30, Held: 30, Extra: 10, ToDelete: 5}, "5 of 35 objects at the destination would go, more than delete.max_share: 10%"},
+		"a wrong source":         {Counts{Listed: 9000, Copied: 9000, Extra: 9, ToDelete: 9}, "9 of 9 objects at the destination would go"},
+		"a narrow filter":        {Counts{Listed: 301, Skipped: 1, Filtered: 300, Held: 1, Extra: 302, ToDelete: 2}, "2 of 3 objects at the destination would go"},
+		"an object failed":       {Counts{Listed: 100, Copied: 99, Failed: 1, Extra: 1, ToDelete: 1}, "has failures"},
+		"an object changed":      {Counts{Listed: 100, Copied: 99, Changed: 1, Extra: 1, ToDelete: 1}, "has failures"},
+		"an empty source":        {Counts{Extra: 100, ToDelete: 1}, "the source has no object"},
+		"a source left out":      {Counts{Listed: 100, Filtered: 100, Extra: 100, ToDelete: 1}, "the source has no object"},
+		"a source that vanishes": {Counts{Listed: 100, Vanished: 100, Extra: 100, ToDelete: 1}, "the source has no object"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := deleting(t)
@@ -95,7 +95,7 @@ func TestNothingIsDeletedInDoubt(t *testing.T) {
 // decided again.
 func TestNothingIsDeletedAfterLostRange(t *testing.T) {
 	b := deleting(t)
-	b.must(AdvanceTask{Task: 1, Epoch: b.lease(1), Done: true, Counts: Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 1, Doomed: 1}, Doomed: segment('d', 1),
+	b.must(AdvanceTask{Task: 1, Epoch: b.lease(1), Done: true, Counts: Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 1, ToDelete: 1}, ToDelete: segment('d', 1),
 		Cuts: []NewCut{{Segment: segment('s', 10), Objects: 10}}})
 	b.must(FailTask{Task: 2, Epoch: b.lease(2), Class: "transient", Reason: "r", GiveUp: true, At: 250}, FinishPass{Job: "j", Nonce: testNonce, Pass: 1, At: 300})
 	if j := b.job("j"); j.State != Failed || len(b.deletions()) != 0 {
@@ -115,7 +115,7 @@ func TestNothingIsDeletedAfterLostRange(t *testing.T) {
 // TestDeletionsGivenUp are no ranges of the source that the next pass must doubt, and a retry takes them up again.
 func TestDeletionsGivenUp(t *testing.T) {
 	b := deleting(t)
-	b.finds(Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 2, Doomed: 2})
+	b.finds(Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 2, ToDelete: 2})
 	task := b.deletions()[0]
 	b.must(FailTask{Task: task.ID, Epoch: b.lease(task.ID), Class: "transient", Reason: "r", GiveUp: true, At: 310}, FinishPass{Job: "j", Nonce: testNonce, Pass: 1, At: 320})
 	if j := b.job("j"); j.State != Failed {
@@ -128,15 +128,15 @@ func TestDeletionsGivenUp(t *testing.T) {
 	task = b.deletions()[0]
 	b.must(FailTask{Task: task.ID, Epoch: b.lease(task.ID), Class: "transient", Reason: "r", GiveUp: true, At: 410}, FinishPass{Job: "j", Nonce: testNonce, Pass: 1, At: 420},
 		StartPass{Job: "j", Nonce: testNonce, Pass: 2, At: 500, Clock: 500})
-	if j := b.job("j"); len(j.Carried) != 0 || len(j.Doomed) != 0 || j.Deleting != 0 || len(b.deletions()) != 0 {
-		t.Errorf("the next pass begins with %+v, %+v", j.Carried, j.Doomed)
+	if j := b.job("j"); len(j.Carried) != 0 || len(j.ToDelete) != 0 || j.Deleting != 0 || len(b.deletions()) != 0 {
+		t.Errorf("the next pass begins with %+v, %+v", j.Carried, j.ToDelete)
 	}
 }
 
 // TestRefusedRemovalsFailThePass: the destination keeps what it should not.
 func TestRefusedRemovalsFailThePass(t *testing.T) {
 	b := deleting(t)
-	b.finds(Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 2, Doomed: 2})
+	b.finds(Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 2, ToDelete: 2})
 	task := b.deletions()[0]
 	b.must(AdvanceTask{Task: task.ID, Epoch: b.lease(task.ID), ToLine: 2, Done: true, Counts: Counts{Deleted: 1, Undeleted: 1}},
 		FinishPass{Job: "j", Nonce: testNonce, Pass: 1, At: 320})
@@ -162,7 +162,7 @@ func TestJobThatIsChangedWhileItDeletes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := deleting(t)
-			b.finds(Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 4, Doomed: 4})
+			b.finds(Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 4, ToDelete: 4})
 			b.must(PauseJob{Job: "j", Nonce: testNonce, At: 310})
 			edit := b.edit(EditRest)
 			edit.Limits.Delete = test.limits
@@ -184,7 +184,7 @@ func TestJobThatIsChangedWhileItDeletes(t *testing.T) {
 func TestPlanModeDeletesNothing(t *testing.T) {
 	b := newBench(t)
 	b.must(RaiseLevel{Level: 1}, submit("j"), StartPass{Job: "j", Nonce: testNonce, Pass: 1, At: 200, Clock: 200})
-	b.finds(Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 2, Doomed: 2})
+	b.finds(Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 2, ToDelete: 2})
 	if j := b.job("j"); j.State != Succeeded || len(b.deletions()) != 0 {
 		t.Errorf("the job is %s, %d tasks that delete", j.State, len(b.deletions()))
 	}
@@ -209,8 +209,8 @@ func (b *bench) next(pass uint64, c Counts) *Job {
 	b.must(StartPass{Job: "j", Nonce: testNonce, Pass: pass, At: at, Clock: at})
 	for task := range b.m.state.TasksOf("j") {
 		end := AdvanceTask{Task: task.ID, Epoch: b.lease(task.ID), Done: true, Counts: c}
-		if c.Doomed > 0 {
-			end.Doomed = segment('d', c.Doomed)
+		if c.ToDelete > 0 {
+			end.ToDelete = segment('d', c.ToDelete)
 		}
 		b.must(end)
 		break
@@ -221,7 +221,7 @@ func (b *bench) next(pass uint64, c Counts) *Job {
 
 // TestCopiesOfARefusedPassDoNotCount: what a wrong source has brought makes the share of all that stood there before no smaller in later passes.
 func TestCopiesOfARefusedPassDoNotCount(t *testing.T) {
-	wrong, again := Counts{Listed: 9000, Copied: 9000, Extra: 9, Doomed: 9}, Counts{Listed: 9000, Skipped: 9000, Held: 9000, Extra: 9, Doomed: 9}
+	wrong, again := Counts{Listed: 9000, Copied: 9000, Extra: 9, ToDelete: 9}, Counts{Listed: 9000, Skipped: 9000, Held: 9000, Extra: 9, ToDelete: 9}
 	const refused = "9 of 9 objects at the destination would go"
 	edit := func(change func(*DeleteLimits)) func(*bench) {
 		return func(b *bench) {
@@ -264,7 +264,7 @@ func TestCopiesOfARefusedPassDoNotCount(t *testing.T) {
 		b := deleting(t)
 		b.finds(wrong)
 		b.next(2, Counts{Listed: 9, Skipped: 9, Held: 9})
-		b.next(3, Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 9, Doomed: 9})
+		b.next(3, Counts{Listed: 90, Skipped: 90, Held: 90, Extra: 9, ToDelete: 9})
 		if len(b.deletions()) == 0 {
 			t.Errorf("nothing is deleted any more: %s", b.job("j").Reason)
 		}
@@ -292,7 +292,7 @@ func TestCopiesOfAnUnfinishedPassDoNotCount(t *testing.T) {
 			b := deleting(t)
 			b.must(AdvanceTask{Task: 1, Epoch: b.lease(1), To: []byte("m"), Counts: Counts{Listed: 9000, Copied: 9000}})
 			c.end(b)
-			j := b.next(c.pass, Counts{Listed: 9000, Skipped: 9000, Held: 9000, Extra: 9, Doomed: 9})
+			j := b.next(c.pass, Counts{Listed: 9000, Skipped: 9000, Held: 9000, Extra: 9, ToDelete: 9})
 			if len(b.deletions()) > 0 || !strings.Contains(j.Reason, "9 of 9 objects at the destination would go") {
 				t.Errorf("%d tasks delete, the job is %s: %s", len(b.deletions()), j.State, j.Reason)
 			}
@@ -306,7 +306,7 @@ func TestDeletesTurnedOnLater(t *testing.T) {
 	b.must(RaiseLevel{Level: 1}, submit("j"), StartPass{Job: "j", Nonce: testNonce, Pass: 1, At: 200, Clock: 200})
 	b.finds(Counts{Listed: 9000, Copied: 9000, Extra: 9})
 	b.must(SetJobLimits{Job: "j", Nonce: testNonce, Spec: []byte(`{}`), Limits: JobLimits{Delete: DeleteLimits{Apply: true, Max: 10, Percent: 10}}})
-	j := b.next(2, Counts{Listed: 9000, Skipped: 9000, Held: 9000, Extra: 9, Doomed: 9})
+	j := b.next(2, Counts{Listed: 9000, Skipped: 9000, Held: 9000, Extra: 9, ToDelete: 9})
 	if len(b.deletions()) > 0 || !strings.Contains(j.Reason, "9 of 9 objects at the destination would go") {
 		t.Errorf("%d tasks delete, the job is %s: %s", len(b.deletions()), j.State, j.Reason)
 	}

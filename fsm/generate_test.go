@@ -337,8 +337,8 @@ func (g *generator) advance(s *State, t *Task, epoch uint64) Command {
 		c.Counts = Counts{Deleted: g.r.Int64N(3), Undeleted: g.r.Int64N(2)}
 		c.Classes, c.Failed = nil, nil
 	case s.level >= 1 && !t.Retry && t.Kind != RelistTask && g.chance(30):
-		c.Doomed = g.segment()
-		c.Counts.Doomed, c.Counts.Extra = c.Doomed.Lines, c.Doomed.Lines
+		c.ToDelete = g.segment()
+		c.Counts.ToDelete, c.Counts.Extra = c.ToDelete.Lines, c.ToDelete.Lines
 	}
 	if t.Kind == ScanTask {
 		c.Cuts = g.cuts(c.From, c.To)

@@ -63,8 +63,8 @@ type Job struct {
 	Audit      []Segment        `json:"audit,omitempty"`       // segments of audit records; at most MaxSegments, then a manifest takes their place
 	LostRanges []LostRange      `json:"lost_ranges,omitempty"` // at most MaxLostRanges; TasksLost goes on counting
 
-	// Doomed are segments of records of what only the destination has and is to be deleted. They become tasks at the end of the pass.
-	Doomed   []Segment `json:"doomed,omitempty" level:"1"`
+	// ToDelete are segments of records of what only the destination has and is to be deleted. They become tasks at the end of the pass.
+	ToDelete []Segment `json:"doomed,omitempty" level:"1"`
 	Deleting int64     `json:"deleting,omitempty" level:"1"` // when this pass began to delete; 0 for not
 
 	// Carried is what the passes before left undone, and redo with them; at most MaxUndone.

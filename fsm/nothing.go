@@ -42,6 +42,6 @@ func byList(spec json.RawMessage) bool {
 
 // lookAgain has a pass that found nothing begin anew. It left no failed keys that a retry could take.
 func (s *State) lookAgain(job *Job) {
-	job.Counts, job.Audit, job.Doomed, job.TasksDone, job.Ended, job.Deleting = Counts{}, nil, nil, 0, 0, 0
+	job.Counts, job.Audit, job.ToDelete, job.TasksDone, job.Ended, job.Deleting = Counts{}, nil, nil, 0, 0, 0
 	s.addTask(job, &Task{Kind: ScanTask})
 }

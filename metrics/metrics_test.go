@@ -155,19 +155,19 @@ func (b *bench) exercise() {
 	m.Called("spool", 200, time.Millisecond)
 	m.Called("spool", 507, time.Millisecond)
 	m.Called("spool", 0, time.Millisecond)
-	told := m.Teller(tellerOf{errs: []error{nil, errors.New("busy"), scheduler.ErrUndeliverable}})
+	told := m.Notifier(tellerOf{errs: []error{nil, errors.New("busy"), scheduler.ErrUndeliverable}})
 	for _, who := range []string{"mail:a@example.org", "slack:https://hooks.example/T/secret", "https://x.example/secret"} {
-		_ = told.Tell(b.t.Context(), who, nil)
+		_ = told.Notify(b.t.Context(), who, nil)
 	}
 }
 
 // tellerOf fails one call after another with the errors given.
 type tellerOf struct {
-	scheduler.Teller
+	scheduler.Notifier
 	errs []error
 }
 
-func (t tellerOf) Tell(_ context.Context, receiver string, _ []*fsm.Notice) error {
+func (t tellerOf) Notify(_ context.Context, receiver string, _ []*fsm.Notice) error {
 	switch {
 	case strings.HasPrefix(receiver, "mail"):
 		return t.errs[0]

@@ -122,17 +122,17 @@ func (m *Metrics) Called(call string, status int, took time.Duration) {
 	m.peerCalls.WithLabelValues(call, outcome).Inc()
 }
 
-// Teller counts what a Teller does, by kind of receiver; whom it tells is in no label.
-func (m *Metrics) Teller(t scheduler.Teller) scheduler.Teller { return countedTeller{t, m} }
+// Notifier counts what a Notifier does, by kind of receiver; whom it tells is in no label.
+func (m *Metrics) Notifier(t scheduler.Notifier) scheduler.Notifier { return countedNotifier{t, m} }
 
-type countedTeller struct {
-	scheduler.Teller
+type countedNotifier struct {
+	scheduler.Notifier
 	m *Metrics
 }
 
-// Tell implements scheduler.Teller.
-func (c countedTeller) Tell(ctx context.Context, receiver string, notices []*fsm.Notice) error {
-	err := c.Teller.Tell(ctx, receiver, notices)
+// Notify implements scheduler.Notifier.
+func (c countedNotifier) Notify(ctx context.Context, receiver string, notices []*fsm.Notice) error {
+	err := c.Notifier.Notify(ctx, receiver, notices)
 	outcome := "told"
 	switch {
 	case errors.Is(err, scheduler.ErrUndeliverable):

@@ -202,20 +202,20 @@ func (m *Mailer) withoutLogin(err error) error {
 	// As it is, and as it goes by PLAIN (RFC 4616) and LOGIN, however short it is.
 	plain := base64.StdEncoding.EncodeToString([]byte("\x00" + m.User + "\x00" + m.Password))
 	secrets := redact.New(plain, base64.StdEncoding.EncodeToString([]byte(m.Password)), m.Password)
-	return &quiet{secrets.HideText(err.Error()), err}
+	return &rewordedError{secrets.HideText(err.Error()), err}
 }
 
-// quiet is an error with another text.
-type quiet struct {
+// rewordedError is an error with another text.
+type rewordedError struct {
 	text string
 	error
 }
 
 // Error gives that text.
-func (q *quiet) Error() string { return q.text }
+func (q *rewordedError) Error() string { return q.text }
 
 // Unwrap gives the error.
-func (q *quiet) Unwrap() error { return q.error }
+func (q *rewordedError) Unwrap() error { return q.error }
 
 // judge says what a failure means.
 func (m *Mailer) judge(to string, err error) *DeliveryError {

@@ -72,7 +72,7 @@ func advanceFrom(held fsm.TaskEpoch, a transfer.Advance) fsm.AdvanceTask {
 	cmd := fsm.AdvanceTask{
 		Task: held.Task, Epoch: held.Epoch, From: bound(a.From), To: bound(a.To), FromLine: a.FromLine, ToLine: a.ToLine,
 		Done: a.Done, Counts: a.Counts, Objects: a.Objects, Bytes: a.Bytes, Digest: a.Digest.Bytes(),
-		Classes: a.Classes, Failed: segmentFrom(a.Failed), Audit: segmentFrom(a.Audit), Doomed: segmentFrom(a.Doomed),
+		Classes: a.Classes, Failed: segmentFrom(a.Failed), Audit: segmentFrom(a.Audit), ToDelete: segmentFrom(a.ToDelete),
 		Parts: resultFrom(a.Parts),
 	}
 	if !a.Newest.IsZero() {

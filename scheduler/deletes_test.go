@@ -18,7 +18,7 @@ func (r *taken) Run(_ context.Context, _ *transfer.Job, task transfer.Task, _ tr
 
 // TestDeletesGoByTheJobAsItIs: a task that deletes is told when the job that planned it was changed.
 func TestDeletesGoByTheJobAsItIs(t *testing.T) {
-	found := fsm.Counts{Held: 900, Doomed: 102, Deleted: 32}
+	found := fsm.Counts{Held: 900, ToDelete: 102, Deleted: 32}
 	for name, test := range map[string]struct {
 		limits fsm.DeleteLimits
 		spares string

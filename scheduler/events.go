@@ -82,7 +82,7 @@ func (r *leadership) logEndOfPass(c fsm.FinishPass) {
 		return // removed, or begun again, by now
 	}
 	if job.State == fsm.Running {
-		r.cfg.Logger.Info("the pass deletes what only the destination has", "job", job.ID, "pass", job.Pass, "objects", job.Counts.Doomed)
+		r.cfg.Logger.Info("the pass deletes what only the destination has", "job", job.ID, "pass", job.Pass, "objects", job.Counts.ToDelete)
 		return
 	}
 	n := &job.Counts

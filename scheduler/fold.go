@@ -16,7 +16,7 @@ const foldRetry = 10 * time.Second
 type foldWork struct {
 	job      *fsm.Job
 	failed   bool // the list of failed keys instead of audit records
-	doomed   bool // the list of objects to be deleted
+	toDelete bool // the list of objects to be deleted
 	segments []fsm.Segment
 }
 
@@ -56,8 +56,8 @@ func (r *leadership) foldable() (work []foldWork) {
 			if len(job.Failed) > fsm.MaxSegments {
 				work = append(work, foldWork{job: job, failed: true, segments: job.Failed})
 			}
-			if len(job.Doomed) > fsm.MaxSegments {
-				work = append(work, foldWork{job: job, doomed: true, segments: job.Doomed})
+			if len(job.ToDelete) > fsm.MaxSegments {
+				work = append(work, foldWork{job: job, toDelete: true, segments: job.ToDelete})
 			}
 		}
 	})
@@ -75,7 +75,7 @@ func (r *leadership) foldOne(ctx context.Context, w foldWork) error {
 		return err
 	}
 	o := r.propose(ctx, fsm.FoldSegments{
-		Job: w.job.ID, Nonce: w.job.Nonce, Failed: w.failed, Doomed: w.doomed, First: w.segments[0].Name, Count: len(w.segments),
+		Job: w.job.ID, Nonce: w.job.Nonce, Failed: w.failed, ToDelete: w.toDelete, First: w.segments[0].Name, Count: len(w.segments),
 		Manifest: manifest,
 	})[0]
 	if o.err != nil {

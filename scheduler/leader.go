@@ -58,8 +58,8 @@ type LeaderConfig struct {
 	RetryAfter time.Duration
 	// ArchivedEvery is how often archived objects that are being restored are looked for at first; 0 means 5 min.
 	ArchivedEvery time.Duration
-	// Teller tells people what waits in the outbox; nil leaves it there.
-	Teller Teller
+	// Notifier delivers what waits in the outbox; nil leaves it there.
+	Notifier Notifier
 	// TaskStall is how long a task may do nothing before it is given to another holder; 0 means 5 min.
 	TaskStall time.Duration
 }
@@ -102,7 +102,7 @@ func NewLeader(cfg LeaderConfig) *Leader {
 	if cfg.TaskStall <= 0 {
 		cfg.TaskStall = defaultTaskStall
 	}
-	MustHave(cfg, "Node", "Alive", "Called", "Retries", "Teller")
+	MustHave(cfg, "Node", "Alive", "Called", "Retries", "Notifier")
 	return &Leader{cfg: cfg, turned: make(chan struct{})}
 }
 

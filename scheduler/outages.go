@@ -19,8 +19,8 @@ const classOutage = "outage"
 // outageRetry is how long after a pre-flight that found an endpoint out the next one is.
 const outageRetry = 3 * time.Second
 
-// watcherOfOutages is a Runner that knows which endpoints do not answer its node.
-type watcherOfOutages interface{ Outages() []transfer.Outage }
+// outageWatcher is a Runner that knows which endpoints do not answer its node.
+type outageWatcher interface{ Outages() []transfer.Outage }
 
 // Outage is an endpoint of a job that answered before and does not now. The job's tasks wait for it.
 type Outage struct {
@@ -41,7 +41,7 @@ func (w *Worker) engine() Runner {
 
 // outages are what the node's endpoints are like, for a poll.
 func (w *Worker) outages() []transfer.Outage {
-	if r, ok := w.engine().(watcherOfOutages); ok {
+	if r, ok := w.engine().(outageWatcher); ok {
 		return r.Outages()
 	}
 	return nil

@@ -10,15 +10,15 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// Teller tells people. It knows who is to be told of what and in which form; when, and who has been told, is the leader's.
-type Teller interface {
+// Notifier delivers notices. It knows who gets which notice, and in what form. The leader decides when, and tracks deliveries.
+type Notifier interface {
 	// Receivers names all who are to be told of a notice as things are set now.
 	Receivers(n *fsm.Notice) []string
 	// Window is how long a notice may wait for others that are told with it in one message; 0 is for those that go at once.
 	Window(n *fsm.Notice) time.Duration
-	// Tell delivers notices as one message to one receiver. The same notices make the same message. ErrUndeliverable means that
+	// Notify delivers notices as one message to one receiver. The same notices make the same message. ErrUndeliverable means that
 	// trying again is of no use.
-	Tell(ctx context.Context, receiver string, notices []*fsm.Notice) error
+	Notify(ctx context.Context, receiver string, notices []*fsm.Notice) error
 }
 
 // ErrUndeliverable is the end of telling a receiver something.
@@ -34,8 +34,8 @@ const (
 
 // outbox is the leader's part of telling. It is used by one goroutine, but for what each receiver's deliveries return.
 type outbox struct {
-	r      *leadership
-	teller Teller
+	r        *leadership
+	notifier Notifier
 	// troubles and sent are of receivers, by name.
 	troubles map[string]*trouble
 	sent     map[string][]time.Time
@@ -55,10 +55,10 @@ type message struct {
 
 // tellAll empties the outbox as long as this node leads.
 func (r *leadership) tellAll(ctx context.Context) {
-	if r.cfg.Teller == nil {
+	if r.cfg.Notifier == nil {
 		return
 	}
-	o := &outbox{r: r, teller: r.cfg.Teller, troubles: map[string]*trouble{}, sent: map[string][]time.Time{}}
+	o := &outbox{r: r, notifier: r.cfg.Notifier, troubles: map[string]*trouble{}, sent: map[string][]time.Time{}}
 	for {
 		changed := r.cfg.Machine.Changed()
 		wait := o.round(ctx)
@@ -93,7 +93,7 @@ func (o *outbox) sort(waiting []*fsm.Notice, now time.Time) (due []*message, ove
 	next = now.Add(outboxTick)
 	open := map[string]*message{} // by receiver and window
 	for _, n := range waiting {
-		left := slices.DeleteFunc(slices.Clone(o.teller.Receivers(n)), func(who string) bool { return slices.Contains(n.Told, who) })
+		left := slices.DeleteFunc(slices.Clone(o.notifier.Receivers(n)), func(who string) bool { return slices.Contains(n.Told, who) })
 		at := time.Unix(0, n.At)
 		if len(left) == 0 || now.Sub(at) > tellGiveUp {
 			if len(left) > 0 {
@@ -102,7 +102,7 @@ func (o *outbox) sort(waiting []*fsm.Notice, now time.Time) (due []*message, ove
 			over = append(over, n.ID)
 			continue
 		}
-		key, ready := gathering(at, o.teller.Window(n))
+		key, ready := gathering(at, o.notifier.Window(n))
 		if ready.After(now) {
 			next = earlier(next, ready)
 			continue
@@ -167,7 +167,7 @@ func (o *outbox) deliver(ctx context.Context, due []*message) {
 	for who, messages := range byReceiver {
 		wg.Go(func() {
 			for _, m := range messages {
-				err := o.teller.Tell(ctx, who, m.notices)
+				err := o.notifier.Notify(ctx, who, m.notices)
 				mu.Lock()
 				goOn := o.settle(ctx, m, err)
 				mu.Unlock()

@@ -13,7 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// mouth is a Teller that remembers.
+// mouth is a Notifier that remembers.
 type mouth struct {
 	to     []string
 	length time.Duration
@@ -34,7 +34,7 @@ func (m *mouth) Window(n *fsm.Notice) time.Duration {
 	return m.length
 }
 
-func (m *mouth) Tell(ctx context.Context, who string, notices []*fsm.Notice) error {
+func (m *mouth) Notify(ctx context.Context, who string, notices []*fsm.Notice) error {
 	after(m.takes)
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -67,7 +67,7 @@ func (m *mouth) heard() []string {
 	return all
 }
 
-func with(m *mouth) func(*LeaderConfig) { return func(c *LeaderConfig) { c.Teller = m } }
+func with(m *mouth) func(*LeaderConfig) { return func(c *LeaderConfig) { c.Notifier = m } }
 
 func (r *rig) waiting() (n int) {
 	r.log.machine.Read(func(s *fsm.State) { n = len(s.Notices()) })

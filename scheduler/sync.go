@@ -185,6 +185,6 @@ const maxCarried = 2 << 20
 // jobInfo is what a worker needs of a job. Tasks need Carried as well.
 func jobInfo(j *fsm.Job) fsm.Job {
 	info := *j
-	info.Failed, info.Audit, info.Doomed, info.LostRanges, info.Classes, info.Carried = nil, nil, nil, nil, nil, nil
+	info.Failed, info.Audit, info.ToDelete, info.LostRanges, info.Classes, info.Carried = nil, nil, nil, nil, nil, nil
 	return info
 }

@@ -17,7 +17,7 @@ type Counts struct {
 	Deleted   int64 `json:"d,omitempty"`
 	Lossy     int64 `json:"lo,omitempty"` // copied objects that lost some of what they had besides their bytes
 	// Of Extra: those that the job is to delete, and those of them that a store refused to delete.
-	Doomed    int64 `json:"do,omitempty" level:"1"`
+	ToDelete  int64 `json:"do,omitempty" level:"1"`
 	Undeleted int64 `json:"ud,omitempty" level:"1"`
 	// Of Copied and Skipped: those that the destination had when the pass came to them.
 	Held int64 `json:"h,omitempty" level:"1"`
@@ -53,7 +53,7 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Extra += sign * d.Extra
 	c.Deleted += sign * d.Deleted
 	c.Lossy += sign * d.Lossy
-	c.Doomed += sign * d.Doomed
+	c.ToDelete += sign * d.ToDelete
 	c.Undeleted += sign * d.Undeleted
 	c.Held += sign * d.Held
 	c.BytesListed += sign * d.BytesListed
@@ -67,7 +67,7 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 // Within reports whether every counter lies in [low, high].
 func (c Counts) Within(low, high int64) bool {
 	for _, n := range []int64{
-		c.Listed, c.Copied, c.Skipped, c.Filtered, c.Vanished, c.Changed, c.Failed, c.Recovered, c.Verified, c.Extra, c.Deleted, c.Lossy, c.Doomed,
+		c.Listed, c.Copied, c.Skipped, c.Filtered, c.Vanished, c.Changed, c.Failed, c.Recovered, c.Verified, c.Extra, c.Deleted, c.Lossy, c.ToDelete,
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
 	} {
 		if n < low || n > high {

@@ -133,9 +133,9 @@ func (o originals) Permissions(key string) (fs.FileMode, bool) {
 	return 0, false
 }
 
-// HasHoles implements store.HoleTeller.
+// HasHoles implements store.SparseSource.
 func (o originals) HasHoles(key string) bool {
 	side, name := o.find(key)
-	from, ok := side.(store.HoleTeller)
+	from, ok := side.(store.SparseSource)
 	return ok && from.HasHoles(name)
 }

@@ -72,7 +72,7 @@ func TestAsideAtEveryLossOfTheLease(t *testing.T) {
 				}
 				return nil
 			}
-			for _, task := range append(d.todo, Task{ID: 900, Kind: List, Delete: true, Segment: d.doomed[0], EndLine: 1}) {
+			for _, task := range append(d.todo, Task{ID: 900, Kind: List, Delete: true, Segment: d.toDelete[0], EndLine: 1}) {
 				if _, err := d.one(&task); errors.Is(err, ErrFenced) {
 					d.fence, task.Takeover = nil, true
 					d.apply(&task)
@@ -106,7 +106,7 @@ func TestAsideFailureKeepsTheOriginal(t *testing.T) {
 					d.dst.fail(fault)
 				}
 				d.pass()
-				d.apply(&Task{ID: 900, Kind: List, Delete: true, Segment: d.doomed[0], EndLine: 1})
+				d.apply(&Task{ID: 900, Kind: List, Delete: true, Segment: d.toDelete[0], EndLine: 1})
 				d.stand("b", "z")
 				d.has("z", "content of z")
 				d.said("z", Failed, "cannot be copied to old/")

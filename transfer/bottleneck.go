@@ -36,7 +36,7 @@ const leastSamples, mostSamples = 12, 40
 // flowSample is one look at what a job waits for, as a sampling profiler takes it.
 type flowSample struct {
 	when   time.Time
-	rate   Bottleneck // a limit or a tempo that work waited for
+	rate   Bottleneck // a limit or a throttle that work waited for
 	at     [2]int
 	active int // objects and parts in flight that do not wait for memory
 	capped bool

@@ -36,13 +36,13 @@ const (
 // request is sent but one probe at a time, and whoever has a request waits. One failure never opens it, nor do many of them while
 // others succeed; and before it opens, a probe that has nothing to do with any object must have failed.
 type breaker struct {
-	name    string
-	slots   *Slots
-	log     *slog.Logger
-	flights *store.Flights // of the node's tasks
-	probes  store.Flights
-	life    atomic.Int64 // when something moved last, in Unix nanoseconds
-	tempo   *tempo       // of its requests
+	name     string
+	slots    *Slots
+	log      *slog.Logger
+	flights  *store.Flights // of the node's tasks
+	probes   store.Flights
+	activity atomic.Int64 // when something moved last, in Unix nanoseconds
+	throttle *throttle    // of its requests
 
 	mu       sync.Mutex
 	users    map[*Job]int // tasks under way
@@ -69,7 +69,7 @@ type breaker struct {
 }
 
 func (n *Node) newBreaker(name string) *breaker {
-	return &breaker{name: name, slots: n.Slots, log: n.Log, flights: &n.flights, users: map[*Job]int{}, changed: make(chan struct{}), tempo: newTempo()}
+	return &breaker{name: name, slots: n.Slots, log: n.Log, flights: &n.flights, users: map[*Job]int{}, changed: make(chan struct{}), throttle: newThrottle()}
 }
 
 // noAnswer reports whether an error means that the endpoint as a whole may not answer: no connection, no answer in time, or one
@@ -188,12 +188,12 @@ func (b *breaker) end(operation string, err error, took time.Duration) {
 // moved notes that bytes came or went.
 func (b *breaker) moved() {
 	if b != nil {
-		b.life.Store(time.Now().UnixNano())
+		b.activity.Store(time.Now().UnixNano())
 	}
 }
 
 // lived is when something moved last.
-func (b *breaker) lived() time.Time { return time.Unix(0, b.life.Load()) }
+func (b *breaker) lived() time.Time { return time.Unix(0, b.activity.Load()) }
 
 // look looks whether anything moves, as long as requests are under way.
 func (b *breaker) look() {
@@ -226,7 +226,7 @@ func (b *breaker) unanswered() bool {
 // refuses reports whether the breaker is open for a server that is there and refuses new requests, or the connections for them, or
 // leaves them without an answer while it serves others. b.mu is held.
 func (b *breaker) refuses() bool {
-	return !b.since.IsZero() && (b.beside || !errors.As(b.reason, new(tooLate)))
+	return !b.since.IsZero() && (b.beside || !errors.As(b.reason, new(probeTimeoutError)))
 }
 
 // answer closes the breaker. b.mu is held.
@@ -340,22 +340,22 @@ func (b *breaker) ask(ctx context.Context, limit time.Duration) error {
 	defer cancel()
 	_, err := s.Check(ctx)
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return &store.Error{Op: "check", Class: store.Transient, Err: tooLate{limit}}
+		return &store.Error{Op: "check", Class: store.Transient, Err: probeTimeoutError{limit}}
 	}
 	return err
 }
 
-// tooLate is the failure of a probe that got no answer.
-type tooLate struct{ after time.Duration }
+// probeTimeoutError is the failure of a probe that got no answer.
+type probeTimeoutError struct{ after time.Duration }
 
 // Error says how long it waited.
-func (e tooLate) Error() string { return fmt.Sprintf("no answer within %v", e.after) }
+func (e probeTimeoutError) Error() string { return fmt.Sprintf("no answer within %v", e.after) }
 
 // Timeout and Temporary make it a net.Error.
-func (tooLate) Timeout() bool { return true }
+func (probeTimeoutError) Timeout() bool { return true }
 
 // Temporary is part of net.Error.
-func (tooLate) Temporary() bool { return true }
+func (probeTimeoutError) Temporary() bool { return true }
 
 // heard draws the conclusion from a probe, and reports whether it was the last one.
 func (b *breaker) heard(ctx context.Context, began time.Time, err error) (last bool) {
@@ -367,7 +367,7 @@ func (b *breaker) heard(ctx context.Context, began time.Time, err error) (last b
 		b.stop()
 		b.tell()
 	}
-	alive, late := b.lived().After(began), errors.As(err, new(tooLate))
+	alive, late := b.lived().After(began), errors.As(err, new(probeTimeoutError))
 	switch {
 	case ctx.Err() != nil:
 		end()

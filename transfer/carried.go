@@ -53,7 +53,7 @@ func LoadCarried(ctx context.Context, spool Spool, job *Job, undone []Undone, un
 		switch {
 		case u.Segment == nil && job.List == nil:
 			c.spans = append(c.spans, span{u.From, u.To, u.Since, u.Window, u.WindowEnd})
-		case u.Segment == nil: // bounds of a list are places in its text: it may be any key
+		case u.Segment == nil: // bounds of a list are offsets in its text: it may be any key
 			c.spans = append(c.spans, span{"", "", u.Since, u.Window, u.WindowEnd})
 		default:
 			err := c.load(ctx, spool, job, u)

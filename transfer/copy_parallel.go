@@ -16,7 +16,7 @@ import (
 // those under way leave some of it over. The first failure stops the rest; after ErrStopped nothing more begins, and what is
 // in flight ends.
 func (n *Node) inParallel(ctx context.Context, lease Lease, job string, count int, work func(ctx context.Context, i int) error) error {
-	at := entranceOf(ctx).sized(true)
+	at := admissionOf(ctx).sized(true)
 	ctx, cancel := context.WithCancel(at.within(ctx))
 	defer cancel()
 	growing, enough := context.WithCancel(ctx)
@@ -69,7 +69,7 @@ func (n *Node) inParallel(ctx context.Context, lease Lease, job string, count in
 	}
 	if count > 1 {
 		wg.Go(func() {
-			for n.boardPart(growing, limiter, at, job) == nil {
+			for n.acquirePart(growing, limiter, at, job) == nil {
 				wg.Go(func() { run(true) })
 			}
 		})
@@ -83,9 +83,9 @@ func (n *Node) inParallel(ctx context.Context, lease Lease, job string, count in
 	return errors.Join(failed...)
 }
 
-// boardPart waits for what one more part in flight needs: some of the limit left over, a place at the gate and a slot. Waiting is no sign of
+// acquirePart waits for what one more part in flight needs: some of the limit left over, a permit of the gate and a slot. Waiting is no sign of
 // life here, for the part on the task's own slot may hang.
-func (n *Node) boardPart(ctx context.Context, limiter *Limiter, at *entrance, job string) error {
+func (n *Node) acquirePart(ctx context.Context, limiter *Limiter, at *admission, job string) error {
 	if limiter != nil {
 		if err := limiter.enter(ctx, nil, n.leastBodies()); err != nil {
 			return err
@@ -103,9 +103,9 @@ func (n *Node) boardPart(ctx context.Context, limiter *Limiter, at *entrance, jo
 	return nil
 }
 
-// leaves gives back the slot and the share of the limit that boardPart took, if somebody else is to have it or nothing of the limit is left over, and tells
+// leaves gives back the slot and the share of the limit that acquirePart took, if somebody else is to have it or nothing of the limit is left over, and tells
 // whether it did.
-func (n *Node) leaves(limiter *Limiter, at *entrance, job string) bool {
+func (n *Node) leaves(limiter *Limiter, at *admission, job string) bool {
 	limiter.leave()
 	if at.crowded() || !limiter.tryEnter(n.leastBodies()) {
 		n.Slots.Release(job)

@@ -21,7 +21,7 @@ type pipeline struct {
 	split   *splitter
 	// uploads of large objects, whose parts go to others where there are no keys left to hand out.
 	uploads *uploads
-	quota   *turnstile
+	quota   *quotaQueue
 
 	mu    sync.Mutex
 	queue []*queuedKey // dispatched, not yet taken by the settler; in order
@@ -31,11 +31,11 @@ type pipeline struct {
 	ended bool          // the dispatcher is done
 	full  bool          // ended at the task's own end
 
-	boarding atomic.Bool // the dispatcher waits for a slot
-	workers  sync.WaitGroup
-	outer    context.Context // the task's own, for what is committed after a failure
-	cancel   context.CancelCauseFunc
-	batch    *batch
+	acquiring atomic.Bool // the dispatcher waits for a slot
+	workers   sync.WaitGroup
+	outer     context.Context // the task's own, for what is committed after a failure
+	cancel    context.CancelCauseFunc
+	batch     *batch
 
 	attempted sync.Map // keys of inherited uploads that a copy has dealt with
 }
@@ -57,7 +57,7 @@ func (t *taskRun) newPipeline(lines bool, split *splitter) *pipeline {
 	}
 	t.job.keepPermissions()
 	t.job.keepOwners()
-	p.quota = newTurnstile(t.lease)
+	p.quota = newQuotaQueue(t.lease)
 	p.uploads = t.newUploads()
 	split.instead = p.uploads.handOut
 	return p

@@ -79,18 +79,18 @@ func (p *pipeline) awaitRoom(ctx context.Context) error {
 // awaitSlot waits until the job's limit lets one item more in, then for its gate and a slot of the node. Meanwhile the task may be
 // split, or asked to stop.
 func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
-	it.entrance = entranceOf(ctx).sized(it.bytes() > p.n.Tuning.BufferedMax)
-	entered := it.prepaid == nil && it.entrance.tryEnter()
+	it.admission = admissionOf(ctx).sized(it.bytes() > p.n.Tuning.BufferedMax)
+	entered := it.prepaid == nil && it.admission.tryEnter()
 	if entered && p.n.Slots.TryAcquire(p.job.ID) {
 		return nil
 	}
-	p.boarding.Store(true)
-	defer p.boarding.Store(false)
+	p.acquiring.Store(true)
+	defer p.acquiring.Store(false)
 	waiting, cancel := context.WithCancel(ctx) // not for the splits, whose searches outlive the wait
 	defer cancel()
 	acquired := make(chan error, 1)
 	go func() {
-		acquired <- store.Safely(func() error { return p.board(waiting, it, entered) })
+		acquired <- store.Safely(func() error { return p.acquire(waiting, it, entered) })
 	}()
 	for {
 		var err error
@@ -111,26 +111,26 @@ func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
 			cancel() // ends the wait too
 			if <-acquired == nil {
 				p.n.Slots.Release(p.job.ID)
-				it.entrance.leave()
+				it.admission.leave()
 			}
 			return err
 		}
 	}
 }
 
-// board is the wait of awaitSlot. If it fails the item has neither its place at the gate nor a slot.
-func (p *pipeline) board(ctx context.Context, it *item, entered bool) error {
+// acquire is the wait of awaitSlot. If it fails the item has neither a permit of the gate nor a slot.
+func (p *pipeline) acquire(ctx context.Context, it *item, entered bool) error {
 	if !entered {
 		if err := p.prepay(ctx, it); err != nil {
 			return err
 		}
-		if err := it.entrance.enter(ctx, false); err != nil {
+		if err := it.admission.enter(ctx, false); err != nil {
 			return err
 		}
 	}
 	err := p.n.Slots.Acquire(ctx, p.job.ID)
 	if err != nil {
-		it.entrance.leave()
+		it.admission.leave()
 	}
 	return err
 }
@@ -158,7 +158,7 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	defer s.item.turn.pass()
 	var done *settled
 	err := store.Safely(func() (err error) {
-		done, err = p.settleItem(s.item.entrance.within(ctx), &s.item)
+		done, err = p.settleItem(s.item.admission.within(ctx), &s.item)
 		return err
 	})
 	switch { // before the slot is free: the next key would take it
@@ -171,9 +171,9 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 		p.n.Slots.Release(p.job.ID)
 	}
 	if size := s.item.bytes(); err == nil && size < p.n.Tuning.MultipartMin { // larger ones count part by part
-		s.item.entrance.completed(began, size+requestWork)
+		s.item.admission.completed(began, size+requestWork)
 	}
-	s.item.entrance.leave()
+	s.item.admission.leave()
 	s.item.prepaid.end()
 	if err != nil {
 		return

@@ -10,23 +10,23 @@ import (
 
 // item is one key of a copy task, in order.
 type item struct {
-	src     *store.Object // nil: only the destination has the key
-	dst     *store.Object
-	verdict Verdict
-	reason  string // why it is left out
-	listed  bool   // src came from the task's own source listing
-	line    int64  // of a list task: its line
-	undo    string // class that an earlier attempt counted the key under
-	undone  int64  // bytes that it counted
-	gone    bool   // a retry found that the source no longer has it
-	named   *named // a list named it, and neither side was looked at
-	doomed  bool   // dst is to be deleted
+	src      *store.Object // nil: only the destination has the key
+	dst      *store.Object
+	verdict  Verdict
+	reason   string // why it is left out
+	listed   bool   // src came from the task's own source listing
+	line     int64  // of a list task: its line
+	undo     string // class that an earlier attempt counted the key under
+	undone   int64  // bytes that it counted
+	gone     bool   // a retry found that the source no longer has it
+	named    *named // a list named it, and neither side was looked at
+	toDelete bool   // dst is to be deleted
 
-	prepaid  *prepaidLease // what was paid for its bytes; nil where nothing limits the job
-	entrance *entrance     // where it has its place among those in flight
-	slotless bool          // its slot of the node was given back
-	turn     *turn         // nil where the job has no quota
-	kept     *Result       // set if it took no quota because the destination is newer
+	prepaid   *prepaidLease // what was paid for its bytes; nil where nothing limits the job
+	admission *admission    // where it holds its permit
+	slotless  bool          // its slot of the node was given back
+	turn      *turn         // nil where the job has no quota
+	kept      *Result       // set if it took no quota because the destination is newer
 }
 
 // key is the key that the item is about.
@@ -57,7 +57,7 @@ func (it *item) bytes() int64 {
 func (p *pipeline) settleAtOnce(it *item) *settled {
 	var done *settled
 	switch {
-	case it.doomed:
+	case it.toDelete:
 		return nil
 	case it.src == nil:
 		done = p.extraRecord(it.dst)
@@ -129,7 +129,7 @@ func (p *pipeline) settleItem(ctx context.Context, it *item) (*settled, error) {
 }
 
 func (p *pipeline) settleWork(ctx context.Context, it *item) (*settled, error) {
-	if it.doomed {
+	if it.toDelete {
 		return p.remove(ctx, it.dst)
 	}
 	if it.gone {

@@ -39,8 +39,8 @@ const (
 	staysFor    = "stays: "
 )
 
-// Doomed reports whether a record is of an object that only the destination has and that is to be deleted.
-func (r *Record) Doomed() bool { return r.Outcome == outcomeExtra && r.Reason == toBeDeleted }
+// ToDelete reports whether a record is of an object that only the destination has and that is to be deleted.
+func (r *Record) ToDelete() bool { return r.Outcome == outcomeExtra && r.Reason == toBeDeleted }
 
 // extraRecord notes a destination key that the source lacks, and whether the job is to delete it.
 func (t *taskRun) extraRecord(o *store.Object) *settled {
@@ -53,7 +53,7 @@ func (t *taskRun) extraRecord(o *store.Object) *settled {
 		s.record.Reason = staysFor + why
 		return s
 	}
-	s.record.Reason, s.counts.Doomed = toBeDeleted, 1
+	s.record.Reason, s.counts.ToDelete = toBeDeleted, 1
 	return s
 }
 
@@ -155,17 +155,17 @@ func (t *taskRun) spareAll(ctx context.Context) error {
 	return nil
 }
 
-// doomedItem reads the record of an object that is to be deleted.
-func doomedItem(line string) (item, error) {
+// deletionItem reads the record of an object that is to be deleted.
+func deletionItem(line string) (item, error) {
 	var r Record
 	if err := json.Unmarshal([]byte(line), &r); err != nil {
 		return item{}, fmt.Errorf("decode record: %w", err)
 	}
-	if !r.Doomed() {
+	if !r.ToDelete() {
 		return item{}, fmt.Errorf("the record of %q does not say that it is to be deleted", r.Key)
 	}
 	listed := &store.Object{Key: r.ExactKey(), Size: r.Size, ModTime: r.ModTime, ETag: r.Version}
-	return item{dst: listed, verdict: Undecided, doomed: true}, nil
+	return item{dst: listed, verdict: Undecided, toDelete: true}, nil
 }
 
 // sourceStands proves that the source lists something still. One that lists nothing but folders, or whose own folder is gone, lacks every key, and

@@ -45,13 +45,13 @@ func (d *deleteBench) putAt(s *memStore, key string, at time.Time) {
 func (d *deleteBench) planned() *Task {
 	d.t.Helper()
 	d.pass()
-	if len(d.doomed) != 1 || d.doomed[0].Lines != d.totals.Doomed {
-		d.t.Fatalf("lists of what is to be deleted: %+v, counts %+v", d.doomed, d.totals)
+	if len(d.toDelete) != 1 || d.toDelete[0].Lines != d.totals.ToDelete {
+		d.t.Fatalf("lists of what is to be deleted: %+v, counts %+v", d.toDelete, d.totals)
 	}
 	if n := d.dst.count("delete"); n != 0 {
 		d.t.Fatalf("the pass itself deleted %d objects", n)
 	}
-	return &Task{ID: 900, Kind: List, Delete: true, Segment: d.doomed[0], EndLine: d.doomed[0].Lines}
+	return &Task{ID: 900, Kind: List, Delete: true, Segment: d.toDelete[0], EndLine: d.toDelete[0].Lines}
 }
 
 // apply runs that task to its end.
@@ -94,7 +94,7 @@ func TestDeletesWhatOnlyTheDestinationHas(t *testing.T) {
 			task := d.planned()
 			d.apply(task)
 			d.stand("a/1", "z")
-			if c := d.totals; c.Extra != 3 || c.Doomed != 3 || c.Deleted != 3 || c.Undeleted != 0 {
+			if c := d.totals; c.Extra != 3 || c.ToDelete != 3 || c.Deleted != 3 || c.Undeleted != 0 {
 				t.Errorf("%+v", c)
 			}
 			d.said("a/0", Deleted, "not at the source")
@@ -107,8 +107,8 @@ func TestPlanDeletesNothing(t *testing.T) {
 	d := newDeleteBench(t, newMemStore(), newMemStore(), "b")
 	d.job.Deletes.Apply = false
 	d.pass()
-	if d.totals.Doomed != 1 || len(d.doomed) != 0 {
-		t.Errorf("%+v, lists %v", d.totals, d.doomed)
+	if d.totals.ToDelete != 1 || len(d.toDelete) != 0 {
+		t.Errorf("%+v, lists %v", d.totals, d.toDelete)
 	}
 	d.said("b", outcomeExtra, toBeDeleted)
 	d.stand("a/1", "b", "z")
@@ -119,7 +119,7 @@ func TestWithoutDeletesNothingIsPlanned(t *testing.T) {
 	d := newDeleteBench(t, newMemStore(), newMemStore(), "b")
 	d.job.Deletes = nil
 	d.pass()
-	if d.totals.Extra != 1 || d.totals.Doomed != 0 || len(d.doomed) != 0 {
+	if d.totals.Extra != 1 || d.totals.ToDelete != 0 || len(d.toDelete) != 0 {
 		t.Errorf("%+v", d.totals)
 	}
 }
@@ -159,7 +159,7 @@ func TestSparedFromDeletion(t *testing.T) {
 			d := newDeleteBench(t, newMemStore(), newMemStore(), "b")
 			c.change(d)
 			d.pass()
-			if d.totals.Extra != 1 || d.totals.Doomed != 0 || len(d.doomed) != 0 {
+			if d.totals.Extra != 1 || d.totals.ToDelete != 0 || len(d.toDelete) != 0 {
 				t.Errorf("%+v", d.totals)
 			}
 			d.said("b", outcomeExtra, c.reason)
@@ -370,8 +370,8 @@ func TestNextHolderGoesOnDeleting(t *testing.T) {
 	}
 }
 
-// TestDeletionTakesRecordsOfDoomedOnly: a list of anything else is no list of what is to be deleted.
-func TestDeletionTakesRecordsOfDoomedOnly(t *testing.T) {
+// TestDeletionTakesOnlyRecordsMarkedForIt: a list of anything else is no list of what is to be deleted.
+func TestDeletionTakesOnlyRecordsMarkedForIt(t *testing.T) {
 	d := newDeleteBench(t, newMemStore(), newMemStore())
 	data, err := EncodeRecords([]Record{{Key: "a/1", Outcome: Failed}})
 	if err != nil {

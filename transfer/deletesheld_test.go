@@ -20,7 +20,7 @@ func TestShareIsOfWhatWasThere(t *testing.T) {
 			before := d.old.AddDate(-1, 0, 0)
 			d.dst.set("changed", []byte("as it was"), func(o *store.Object) { o.ModTime, o.Written = before, before })
 			d.pass()
-			if c := d.totals; c.Copied+c.Skipped != 43 || c.Doomed != 1 || c.Held != 3 {
+			if c := d.totals; c.Copied+c.Skipped != 43 || c.ToDelete != 1 || c.Held != 3 {
 				t.Errorf("the destination held 3 objects besides the one to be deleted: %+v", c)
 			}
 		})

@@ -13,7 +13,7 @@ import (
 
 // ending is a lease whose task can be asked to end, or lose it.
 type ending struct {
-	free
+	noLease
 	stop chan struct{}
 }
 

@@ -40,10 +40,10 @@ type flow struct {
 	flowKey
 	n            *Node
 	tasks        int // under flows.mu
-	small, large entrance
+	small, large admission
 
 	at        [2]gauge // requests and reads under way, by side
-	throttled [2]gauge // requests that wait for the side's tempo
+	throttled [2]gauge // requests that wait for the side's throttle
 	paced     gauge    // requests that wait for a limit
 	limited   atomic.Bool
 
@@ -81,7 +81,7 @@ func (n *Node) joinFlow(job *Job) (f *flow, leave func()) {
 	}
 	if f = all.byJob[key]; f == nil {
 		f = &flow{flowKey: key, n: n}
-		f.small, f.large = entrance{gate: &r.small, flow: f}, entrance{gate: &r.large, flow: f}
+		f.small, f.large = admission{gate: &r.small, flow: f}, admission{gate: &r.large, flow: f}
 		all.byJob[key] = f
 	}
 	r.tasks++
@@ -143,7 +143,7 @@ func (f *flow) boundQueue() {
 		reserve := min(rate, slots/4) / 2 // for ticks that come late
 		queue, waiting = 2+int(min(max(rate*tickEvery.Seconds(), reserve), slots)), f.paced.value()
 	}
-	for _, e := range []*entrance{&f.small, &f.large} {
+	for _, e := range []*admission{&f.small, &f.large} {
 		if queue == 0 {
 			e.allow(0)
 		} else {
@@ -153,24 +153,24 @@ func (f *flow) boundQueue() {
 	f.n.Slots.park(f.job, max(waiting-queue, 0))
 }
 
-type entranceKey struct{}
+type admissionKey struct{}
 
-// within returns a context whose refusals count at this entrance.
-func (e *entrance) within(ctx context.Context) context.Context {
-	if e == entranceOf(ctx) {
+// within returns a context whose refusals count at this admission.
+func (e *admission) within(ctx context.Context) context.Context {
+	if e == admissionOf(ctx) {
 		return ctx
 	}
-	return context.WithValue(ctx, entranceKey{}, e)
+	return context.WithValue(ctx, admissionKey{}, e)
 }
 
-// entranceOf returns nil outside of tasks.
-func entranceOf(ctx context.Context) *entrance {
-	e, _ := ctx.Value(entranceKey{}).(*entrance)
+// admissionOf returns nil outside of tasks.
+func admissionOf(ctx context.Context) *admission {
+	e, _ := ctx.Value(admissionKey{}).(*admission)
 	return e
 }
 
-// sized returns the same job's entrance for large objects and parts, or that for small objects.
-func (e *entrance) sized(large bool) *entrance {
+// sized returns the same job's admission for large objects and parts, or that for small objects.
+func (e *admission) sized(large bool) *admission {
 	switch {
 	case e == nil:
 		return nil
@@ -180,13 +180,13 @@ func (e *entrance) sized(large bool) *entrance {
 	return &e.flow.small
 }
 
-// stayAlive gives a sign of life for a task that has nothing in flight because others of its job, which get on, have all places.
+// stayAlive gives a sign of life for a task that has nothing in flight because others of its job, which get on, hold all permits.
 func (p *pipeline) stayAlive(ctx context.Context) {
 	p.mu.Lock()
-	queued := len(p.queue) == 0 && p.boarding.Load()
+	queued := len(p.queue) == 0 && p.acquiring.Load()
 	p.mu.Unlock()
-	e, life := entranceOf(ctx), p.n.endpoints.of(p.job.Source).life
-	if queued && e != nil && life != nil && (e.flow.limited.Load() || time.Since(time.Unix(0, life.at.Load())) < advanceEvery) {
+	e, activity := admissionOf(ctx), p.n.endpoints.of(p.job.Source).activity
+	if queued && e != nil && activity != nil && (e.flow.limited.Load() || time.Since(time.Unix(0, activity.at.Load())) < advanceEvery) {
 		moved(p.lease, 1)
 	}
 }

@@ -24,7 +24,7 @@ type gate struct {
 	mu sync.Mutex
 	climber
 	held   int
-	active []*entrance // that hold or want a place
+	active []*admission // that hold or want a permit
 
 	// The round being measured.
 	skip           int // completions still to come of what entered under the limit before
@@ -36,8 +36,8 @@ type gate struct {
 	work           int64
 }
 
-// entrance is one job's way through a gate, guarded by the gate's mutex. Its methods may be called on nil, which admits everything.
-type entrance struct {
+// admission is one job's way through a gate, guarded by the gate's mutex. Its methods may be called on nil, which admits everything.
+type admission struct {
 	gate *gate
 	flow *flow
 
@@ -46,8 +46,8 @@ type entrance struct {
 	objects, parts []chan struct{}
 }
 
-// tryEnter takes a place if one is free.
-func (e *entrance) tryEnter() bool {
+// tryEnter takes a permit if one is free.
+func (e *admission) tryEnter() bool {
 	if e == nil {
 		return true
 	}
@@ -61,8 +61,8 @@ func (e *entrance) tryEnter() bool {
 	return true
 }
 
-// enter waits for a place. Objects come before further parts of objects in flight.
-func (e *entrance) enter(ctx context.Context, part bool) error {
+// enter waits for a permit. Objects come before further parts of objects in flight.
+func (e *admission) enter(ctx context.Context, part bool) error {
 	if e == nil {
 		return nil
 	}
@@ -91,8 +91,8 @@ func (e *entrance) enter(ctx context.Context, part bool) error {
 	return context.Cause(ctx)
 }
 
-// reenter takes a place at once, free or not, for what was admitted before.
-func (e *entrance) reenter() {
+// reenter takes a permit at once, free or not, for what was admitted before.
+func (e *admission) reenter() {
 	if e == nil {
 		return
 	}
@@ -102,8 +102,8 @@ func (e *entrance) reenter() {
 	e.add(1)
 }
 
-// leave gives a place back.
-func (e *entrance) leave() {
+// leave gives a permit back.
+func (e *admission) leave() {
 	if e == nil {
 		return
 	}
@@ -113,8 +113,8 @@ func (e *entrance) leave() {
 	e.gate.admit()
 }
 
-// crowded reports whether a place that was used for a part should be given back rather than used for the next.
-func (e *entrance) crowded() bool {
+// crowded reports whether a permit that was used for a part should be given back rather than used for the next.
+func (e *admission) crowded() bool {
 	if e == nil {
 		return false
 	}
@@ -123,22 +123,22 @@ func (e *entrance) crowded() bool {
 	return len(e.objects) > 0 || !e.fits(0)
 }
 
-// allow bounds the places of the job; 0 lifts the bound.
-func (e *entrance) allow(n int) {
+// allow bounds the permits of the job; 0 lifts the bound.
+func (e *admission) allow(n int) {
 	e.gate.mu.Lock()
 	defer e.gate.mu.Unlock()
 	e.allowed = n
 	e.gate.admit()
 }
 
-func (e *entrance) inFlight() int {
+func (e *admission) inFlight() int {
 	e.gate.mu.Lock()
 	defer e.gate.mu.Unlock()
 	return e.held
 }
 
 // completed notes that so much work, in bytes, is done that began then.
-func (e *entrance) completed(began time.Time, work int64) {
+func (e *admission) completed(began time.Time, work int64) {
 	if e == nil {
 		return
 	}
@@ -162,7 +162,7 @@ func (e *entrance) completed(began time.Time, work int64) {
 }
 
 // refused notes an attempt that was throttled, reset or timed out. A probe up ends at once, before objects run out of attempts.
-func (e *entrance) refused() {
+func (e *admission) refused() {
 	if e == nil {
 		return
 	}
@@ -177,10 +177,10 @@ func (e *entrance) refused() {
 	}
 }
 
-func (e *entrance) waiting() int { return len(e.objects) + len(e.parts) }
+func (e *admission) waiting() int { return len(e.objects) + len(e.parts) }
 
-// fits reports whether the job may hold so many more places. At the node's cap its slots decide alone.
-func (e *entrance) fits(more int) bool {
+// fits reports whether the job may hold so many more permits. At the node's cap its slots decide alone.
+func (e *admission) fits(more int) bool {
 	g := e.gate
 	if e.allowed > 0 && e.held+more > e.allowed {
 		return false
@@ -188,13 +188,13 @@ func (e *entrance) fits(more int) bool {
 	return g.limit == g.most || g.held+more <= g.limit || e.held+more <= max(g.limit/max(len(g.active), 1), 1)
 }
 
-func (e *entrance) activate() {
+func (e *admission) activate() {
 	if e.held+e.waiting() == 0 {
 		e.gate.active = append(e.gate.active, e)
 	}
 }
 
-func (e *entrance) add(n int) {
+func (e *admission) add(n int) {
 	e.gate.integrate(time.Now())
 	e.held += n
 	e.gate.held += n
@@ -202,7 +202,7 @@ func (e *entrance) add(n int) {
 
 // admit lets in whoever fits, and forgets the jobs that are gone.
 func (g *gate) admit() {
-	g.active = slices.DeleteFunc(g.active, func(e *entrance) bool { return e.held+e.waiting() == 0 })
+	g.active = slices.DeleteFunc(g.active, func(e *admission) bool { return e.held+e.waiting() == 0 })
 	for _, e := range g.active {
 		for e.waiting() > 0 && e.fits(1) {
 			queue := &e.objects

@@ -49,10 +49,10 @@ func (m *modelled) serve(since time.Duration) bool {
 }
 
 // drive keeps a node's gate to the endpoint full until the end.
-func (m *modelled) drive(t *testing.T, n *Node, e *entrance, end time.Time) {
+func (m *modelled) drive(t *testing.T, n *Node, e *admission, end time.Time) {
 	var objects sync.WaitGroup
 	defer objects.Wait()
-	start, pace := time.Now(), newTempo()
+	start, pace := time.Now(), newThrottle()
 	attempt := func() bool {
 		if m.admits == nil {
 			return m.serve(time.Since(start))

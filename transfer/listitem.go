@@ -60,7 +60,7 @@ func (p *pipeline) lookUp(ctx context.Context, it *item) (*settled, error) {
 	switch {
 	case store.ClassOf(err) == store.NotFound:
 		it.verdict = Absent
-		return nil, p.boardNamed(ctx, it)
+		return nil, p.prepayNamed(ctx, it)
 	case err != nil:
 		return p.refused(ctx, it.src, err)
 	}
@@ -72,7 +72,7 @@ func (p *pipeline) lookUp(ctx context.Context, it *item) (*settled, error) {
 	if it.verdict == Equal {
 		return p.present(it.src, it.dst), nil
 	}
-	return nil, p.boardNamed(ctx, it)
+	return nil, p.prepayNamed(ctx, it)
 }
 
 // onlyThere looks for a key of a verified list that the source does not have at the destination: one that is there is a difference.
@@ -90,8 +90,8 @@ func (p *pipeline) onlyThere(ctx context.Context, it *item, gone *settled) (*set
 	return p.taskRun.fail(it.src, classDiffers, "at the destination only"), nil
 }
 
-// boardNamed pays for an item that will be copied. One that is still undecided pays when it is decided.
-func (p *pipeline) boardNamed(ctx context.Context, it *item) error {
+// prepayNamed pays for an item that will be copied. One that is still undecided pays when it is decided.
+func (p *pipeline) prepayNamed(ctx context.Context, it *item) error {
 	if p.job.Type == "verify" || it.verdict == Undecided {
 		return nil
 	}

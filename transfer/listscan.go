@@ -25,10 +25,10 @@ func (l *KeyList) parse(text string) (ListLine, bool, error) {
 	return ParseKeyLine(text)
 }
 
-// The bounds of a scan of a list are places in its text, where lines begin, with what tells the version of the text: so
+// The bounds of a scan of a list are offsets in its text, where lines begin, with what tells the version of the text: so
 // parts of the text go to other nodes as parts of a key range do, and nobody reads on in another version.
 //
-//	16 hexadecimal digits of the place, ".", 16 of the version's hash
+//	16 hexadecimal digits of the offset, ".", 16 of the version's hash
 
 func listBound(at int64, version string) string {
 	hash := sha256.Sum256([]byte(version))
@@ -65,7 +65,7 @@ const listWorth = 256 << 10
 // flight.
 func (t *taskRun) scanList(ctx context.Context) error {
 	s := &listScan{scanRun: &scanRun{taskRun: t, batch: newBatch(t.task.From, 0, t.n.Now()), first: t.task.From == ""}}
-	if err := s.place(ctx); err != nil {
+	if err := s.locate(ctx); err != nil {
 		return err
 	}
 	defer s.close()
@@ -97,8 +97,8 @@ func (t *taskRun) scanList(ctx context.Context) error {
 	}
 }
 
-// place finds the part of the text that the task is about.
-func (s *listScan) place(ctx context.Context) error {
+// locate finds the part of the text that the task is about.
+func (s *listScan) locate(ctx context.Context) error {
 	err := s.n.retry(ctx, s.lease, func() (err error) {
 		s.end, s.version, err = s.job.List.Text.Stat(ctx)
 		return err
@@ -243,16 +243,16 @@ func (s *listScan) handOut(ctx context.Context, n int) (made int, err error) {
 	return made, nil
 }
 
-// lineFrom finds where the first line begins behind a place.
-func (s *listScan) lineFrom(ctx context.Context, place int64) (at int64, err error) {
+// lineFrom finds where the first line begins after an offset.
+func (s *listScan) lineFrom(ctx context.Context, offset int64) (at int64, err error) {
 	err = s.n.retry(ctx, s.lease, func() error {
-		r, err := s.job.List.Text.Open(ctx, s.version, place)
+		r, err := s.job.List.Text.Open(ctx, s.version, offset)
 		if err != nil {
 			return err
 		}
 		defer r.Close()
-		lines := newLineReader(r, place)
-		_, err = lines.next() // the rest of the line that the place is in
+		lines := newLineReader(r, offset)
+		_, err = lines.next() // the rest of the line that the offset is in
 		at = lines.off
 		return err
 	})
@@ -262,7 +262,7 @@ func (s *listScan) lineFrom(ctx context.Context, place int64) (at int64, err err
 // previewList calls visit for every line of the job's list.
 func (t *taskRun) previewList(ctx context.Context, visit func(Preview) error) error {
 	s := &listScan{scanRun: &scanRun{taskRun: t}}
-	if err := s.place(ctx); err != nil {
+	if err := s.locate(ctx); err != nil {
 		return err
 	}
 	defer s.close()

@@ -101,7 +101,7 @@ func (t *taskRun) readList(ctx context.Context) (*taskLines, error) {
 	l := &taskLines{text: string(text), parse: t.listedItem}
 	switch {
 	case t.task.Delete:
-		l.parse = doomedItem
+		l.parse = deletionItem
 	case t.task.Retry:
 		l.parse = t.failedItem
 	}

@@ -15,11 +15,11 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Text is text that does not change while a pass reads it, from any place in it on.
+// Text is text that does not change while a pass reads it, starting at any offset.
 type Text interface {
 	// Stat tells its size in bytes, and a name of this version that no other version of it has.
 	Stat(ctx context.Context) (size int64, version string, err error)
-	// Open reads that version from a place on; another version is an error of class Changed.
+	// Open reads that version from an offset; another version is an error of class Changed.
 	Open(ctx context.Context, version string, off int64) (io.ReadCloser, error)
 	Close() error
 }

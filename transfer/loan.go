@@ -8,23 +8,23 @@ import (
 // slotStall is how long nothing of a job may move before what it holds is lent to others that wait.
 const slotStall = time.Second
 
-// life is when something of a job moved last, in Unix nanoseconds: a request ended, or bytes came or went.
-type life struct{ at atomic.Int64 }
+// activity is when something of a job moved last, in Unix nanoseconds: a request ended, or bytes came or went.
+type activity struct{ at atomic.Int64 }
 
-func (l *life) moved() {
+func (l *activity) moved() {
 	if l != nil {
 		l.at.Store(time.Now().UnixNano())
 	}
 }
 
-// join has the slots of a job lent out while nothing of it moves, until leave is called. Who joined tells the life what moves.
-func (s *Slots) join(job string) (life *life, leave func()) {
+// join has the slots of a job lent out while nothing of it moves, until leave is called. The caller records progress in the activity.
+func (s *Slots) join(job string) (activity *activity, leave func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	l := s.lane(job)
+	l := s.jobSlots(job)
 	l.users++
-	l.life.moved()
-	return &l.life, func() {
+	l.activity.moved()
+	return &l.activity, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		l.users--
@@ -36,7 +36,7 @@ func (s *Slots) join(job string) (life *life, leave func()) {
 // so for a while there are more of these than slots. A job repays with what it gives back, and takes back what is free.
 func (s *Slots) lend() {
 	for _, l := range s.lanes {
-		if l.out > 0 || l.users == 0 || l.held == l.lent || time.Since(time.Unix(0, l.life.at.Load())) < slotStall || !s.waitsBeside(l) {
+		if l.out > 0 || l.users == 0 || l.held == l.lent || time.Since(time.Unix(0, l.activity.at.Load())) < slotStall || !s.waitsBeside(l) {
 			continue
 		}
 		s.used -= l.held - l.lent
@@ -69,7 +69,7 @@ func (s *Slots) park(job string, n int) {
 }
 
 // waitsBeside reports whether a job that holds fewer slots than this one waits for one.
-func (s *Slots) waitsBeside(than *lane) bool {
+func (s *Slots) waitsBeside(than *jobSlots) bool {
 	for _, l := range s.lanes {
 		if l != than && l.waits() && l.held < than.held {
 			return true

@@ -70,7 +70,7 @@ func TestLookupsByStatGoTogether(t *testing.T) {
 	}
 	s.fail = keys[10]
 	n := NewNode("n", nil, nil, 1, 1<<20)
-	l := n.newLookup(&Job{}, s, keys, free{})
+	l := n.newLookup(&Job{}, s, keys, noLease{})
 	defer l.close()
 	for i, key := range keys {
 		if i == 20 || i == statAhead+3 {
@@ -100,7 +100,7 @@ func TestLookupsByStatGoTogether(t *testing.T) {
 func TestLookupsOutOfOrder(t *testing.T) {
 	s := &statStore{has: map[string]bool{"a": true, "b": true, "d": true}}
 	keys := []string{"d", "a", "c", "b"}
-	l := NewNode("n", nil, nil, 1, 1<<20).newLookup(&Job{}, s, slices.Clone(keys), free{})
+	l := NewNode("n", nil, nil, 1, 1<<20).newLookup(&Job{}, s, slices.Clone(keys), noLease{})
 	defer l.close()
 	for _, key := range keys {
 		if o, err := l.find(t.Context(), key); err != nil || (o != nil) != s.has[key] || o != nil && o.Key != key {

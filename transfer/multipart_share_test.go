@@ -414,7 +414,7 @@ func TestPartsTaskRefuses(t *testing.T) {
 			m := newShareModel(t, 1, 1, 60)
 			task.Kind, task.Parts = Parts, &PartsOf{Key: "k", UploadID: "u", PartSize: 100, Size: 5950}
 			l := &oneAdvance{modelLedger: &modelLedger{m: m, id: 1}}
-			err := m.nods[0].Run(t.Context(), m.job, task, free{}, l)
+			err := m.nods[0].Run(t.Context(), m.job, task, noLease{}, l)
 			if err != nil || l.got.Parts == nil || l.got.Parts.Class != string(store.Permanent) {
 				t.Errorf("%v, %+v", err, l.got.Parts)
 			}

@@ -96,12 +96,12 @@ func NewNode(name string, spool Spool, log *slog.Logger, concurrency int, memory
 
 // Memory is a byte budget with pooled buffers behind it. Its size can change while it is in use.
 type Memory struct {
-	sem    *budget
-	parts  *budget // the share of it that whole parts may hold, so that small buffers never wait for them
-	total  atomic.Int64
-	rest   atomic.Int64 // Unix nanoseconds until which no part waits for memory
-	pools  atomic.Pointer[pools]
-	ration ration
+	sem       *budget
+	parts     *budget // the share of it that whole parts may hold, so that small buffers never wait for them
+	total     atomic.Int64
+	rest      atomic.Int64 // Unix nanoseconds until which no part waits for memory
+	pools     atomic.Pointer[pools]
+	softLimit softLimit
 }
 
 // pools hold buffers for the next use, by class.
@@ -125,12 +125,12 @@ func NewMemory(total int64) *Memory {
 // are put back; nothing more is given out before.
 func (m *Memory) Resize(total int64) { m.SetBudget(total, false) }
 
-// SetBudget is Resize with the choice to Ration the budget. Repeating it changes nothing.
-func (m *Memory) SetBudget(total int64, rationed bool) {
-	m.ration.mu.Lock()
-	defer m.ration.mu.Unlock()
+// SetBudget is Resize with the choice of GrowOnDemand. Repeating it changes nothing.
+func (m *Memory) SetBudget(total int64, onDemand bool) {
+	m.softLimit.mu.Lock()
+	defer m.softLimit.mu.Unlock()
 	total = max(total, leastMemory)
-	if m.total.Swap(total) == total && m.ration.on == rationed {
+	if m.total.Swap(total) == total && m.softLimit.on == onDemand {
 		return
 	}
 	p := new(pools)
@@ -138,8 +138,8 @@ func (m *Memory) SetBudget(total int64, rationed bool) {
 		p[i] = make(chan []byte, max(1, int(total/2)/(smallestPool<<i)))
 	}
 	m.pools.Store(p)
-	if m.ration.on = rationed; rationed {
-		total = min(firstRation, total)
+	if m.softLimit.on = onDemand; onDemand {
+		total = min(firstSoftLimit, total)
 	}
 	m.giveOut(total)
 }

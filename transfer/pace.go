@@ -64,7 +64,7 @@ func (p *pacer) awaitTurn(ctx context.Context, endpoint string) error {
 			return err
 		}
 	}
-	t := p.line.tempoOf(endpoint)
+	t := p.line.throttleOf(endpoint)
 	if t == nil || !t.limiter.limits() {
 		return nil
 	}
@@ -86,7 +86,7 @@ func (p *pacer) useSaved(endpoint string) bool {
 
 // Answered implements store.Pacer.
 func (p *pacer) Answered(endpoint string, sent time.Time, status int) {
-	if t := p.line.tempoOf(endpoint); t != nil {
+	if t := p.line.throttleOf(endpoint); t != nil {
 		t.answered(sent, status)
 	}
 }

@@ -114,7 +114,7 @@ func (p *pager) next(ctx context.Context) ([]store.Object, error) {
 // with the error that visit returns.
 func Walk(ctx context.Context, s store.Source, visit func(*store.Object) error) error {
 	n := Node{Now: time.Now, Jitter: rand.Float64, Sleep: sleep}
-	p := n.newPager(s, store.ListOptions{}, free{})
+	p := n.newPager(s, store.ListOptions{}, noLease{})
 	defer p.close()
 	for {
 		o, err := p.peek(ctx)

@@ -56,7 +56,7 @@ func TestListingsThatAdvanceAreNotGivenUp(t *testing.T) {
 				Now: func() time.Time { return now }, Jitter: func() float64 { return 0.5 },
 				Sleep: func(_ context.Context, d time.Duration) error { now = now.Add(d); return nil },
 			}
-			p := n.newPager(s, store.ListOptions{}, free{})
+			p := n.newPager(s, store.ListOptions{}, noLease{})
 			o, err := p.peek(t.Context())
 			if store.ClassOf(err) != c.class || c.class == "" && (o == nil || o.Key != "k") || s.lists != 1 {
 				t.Errorf("%v, %v after %d requests of %d listings; want class %q of one listing", o, err, s.requests, s.lists, c.class)

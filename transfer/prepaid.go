@@ -132,14 +132,14 @@ func (p *pipeline) prepayInSlot(ctx context.Context, it *item) error {
 		return nil
 	}
 	p.n.Slots.Release(p.job.ID)
-	at := it.entrance
-	at.leave() // a body that has entered under the limit may wait for this place
-	it.slotless, it.entrance = true, nil
+	at := it.admission
+	at.leave() // a body that has entered under the limit may wait for this permit
+	it.slotless, it.admission = true, nil
 	if err := it.prepaid.pay(ctx, p.n, it.src.Size, false); err != nil {
 		return err
 	}
 	at.reenter()
-	it.entrance = at
+	it.admission = at
 	if err := p.n.Slots.AcquireFor(ctx, p.lease, p.job.ID); err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 // Preview compares the whole source with the destination by their listings and calls visit for every source object and
 // every extra destination key. It writes nothing.
 func (n *Node) Preview(ctx context.Context, job *Job, visit func(Preview) error) error {
-	t := &taskRun{n: n, job: job, task: &Task{}, lease: free{}}
+	t := &taskRun{n: n, job: job, task: &Task{}, lease: noLease{}}
 	if job.List != nil {
 		return t.previewList(ctx, visit)
 	}
@@ -40,7 +40,7 @@ type Preview struct {
 	Effort   Effort
 	Refused  bool   // the copy would fail: the destination cannot have the key
 	Present  bool   // both sides have the key
-	Doomed   bool   // an extra object that the job is to delete, if the bounds of the pass allow
+	ToDelete bool   // an extra object that the job is to delete, if the bounds of the pass allow
 	SavedIn  string // the trash or backup folder that would get what stands at the destination; "" for none
 }
 
@@ -49,8 +49,8 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 		if p.extra(t.job) {
 			r := t.extraRecord(p.dst).record
 			v := Preview{Key: p.dst.Key, Size: p.dst.Size, Action: "extra", Reason: cmp.Or(r.Reason, "not at the source")}
-			if r.Doomed() {
-				v.Doomed, v.SavedIn = true, t.job.trash()
+			if r.ToDelete() {
+				v.ToDelete, v.SavedIn = true, t.job.trash()
 			}
 			return visit(v)
 		}
@@ -107,11 +107,11 @@ func (j *Job) refusal(p pair) error {
 	return nil
 }
 
-// free is the lease of work that writes nothing.
-type free struct{}
+// noLease is the lease of work that writes nothing.
+type noLease struct{}
 
 // Check never refuses.
-func (free) Check() error { return nil }
+func (noLease) Check() error { return nil }
 
 // Stopping never fires.
-func (free) Stopping() <-chan struct{} { return nil }
+func (noLease) Stopping() <-chan struct{} { return nil }

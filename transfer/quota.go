@@ -14,34 +14,34 @@ type QuotaLease interface {
 	Admit(ctx context.Context, size int64) error
 }
 
-// turnstile admits the objects of a task in the order of their keys, though it is found out concurrently which of them need copying. A task
-// settles keys in order, so an object that was admitted behind a refused one would be copied and not reported. A nil turnstile admits all.
-type turnstile struct {
+// quotaQueue admits the objects of a task in the order of their keys, though it is found out concurrently which of them need copying. A task
+// settles keys in order, so an object that was admitted behind a refused one would be copied and not reported. A nil quotaQueue admits all.
+type quotaQueue struct {
 	lease QuotaLease
 	last  chan struct{} // the latest turn's; only the dispatcher uses it
 	shut  chan struct{} // closed at the first refusal
 	err   error         // that refusal; guarded by the turns
 }
 
-// turn is one object's place in the line.
+// turn is one object's position in the queue.
 type turn struct {
-	at     *turnstile
+	at     *quotaQueue
 	before <-chan struct{}
 	over   chan struct{} // nil once it is closed
 }
 
-func newTurnstile(lease Lease) *turnstile {
+func newQuotaQueue(lease Lease) *quotaQueue {
 	l, ok := lease.(QuotaLease)
 	if !ok || !l.Metered() {
 		return nil
 	}
-	s := &turnstile{lease: l, last: make(chan struct{}), shut: make(chan struct{})}
+	s := &quotaQueue{lease: l, last: make(chan struct{}), shut: make(chan struct{})}
 	close(s.last)
 	return s
 }
 
 // closed returns a channel that is closed when nothing more is admitted.
-func (s *turnstile) closed() <-chan struct{} {
+func (s *quotaQueue) closed() <-chan struct{} {
 	if s == nil {
 		return nil
 	}
@@ -49,7 +49,7 @@ func (s *turnstile) closed() <-chan struct{} {
 }
 
 // next returns the next turn, which must be ended by admit or pass.
-func (s *turnstile) next() *turn {
+func (s *quotaQueue) next() *turn {
 	if s == nil {
 		return nil
 	}

@@ -41,7 +41,7 @@ type Recheck struct {
 // Run joins the records, which come in key order, with the destination's listing.
 func (c *Recheck) Run(ctx context.Context, records func(visit func(*Record) error) error) error {
 	c.node = NewNode("recheck", nil, slog.New(slog.DiscardHandler), c.Concurrency, int64(c.Concurrency*DefaultTuning().StreamBuffer))
-	listing := c.node.newPager(c.Destination, store.ListOptions{}, free{})
+	listing := c.node.newPager(c.Destination, store.ListOptions{}, noLease{})
 	defer listing.close()
 	var looks errgroup.Group
 	looks.SetLimit(c.Concurrency)
@@ -116,7 +116,7 @@ func (c *Recheck) compare(ctx context.Context, r *Record, listed *store.Object) 
 			return found, by, nil
 		}
 	}
-	now, err := c.node.stat(ctx, c.Destination, r.ExactKey(), free{})
+	now, err := c.node.stat(ctx, c.Destination, r.ExactKey(), noLease{})
 	if err != nil {
 		return "", "", err
 	}
@@ -127,7 +127,7 @@ func (c *Recheck) compare(ctx context.Context, r *Record, listed *store.Object) 
 		want = want.Merge(now.Sums) // they are those of the version that the pass saw
 	}
 	if now.Key = r.ExactKey(); now.Kind == store.KindObject && !want.IsZero() {
-		have, err := c.node.readSums(ctx, c.Destination, &now, want, free{}, func(int) {})
+		have, err := c.node.readSums(ctx, c.Destination, &now, want, noLease{}, func(int) {})
 		if err != nil {
 			return "", "", err
 		}

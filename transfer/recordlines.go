@@ -18,10 +18,10 @@ type recordLines struct {
 
 // recordLine is what is known of a record without reading it.
 type recordLine struct {
-	end    int // in the text; the line before it ends where this one begins
-	failed bool
-	doomed bool // only the destination has it, and it is to be deleted
-	listed bool // found in the destination's listing since
+	end      int // in the text; the line before it ends where this one begins
+	failed   bool
+	toDelete bool // only the destination has it, and it is to be deleted
+	listed   bool // found in the destination's listing since
 }
 
 func (l *recordLines) len() int { return len(l.lines) }
@@ -38,7 +38,7 @@ func (l *recordLines) add(r *Record) error {
 		l.text = slices.Grow(l.text, max(l.line.Len(), min(2*len(l.text), advanceText-len(l.text))))
 	}
 	l.text = append(l.text, l.line.Bytes()...)
-	l.lines = append(l.lines, recordLine{end: len(l.text), failed: r.Outcome == Failed, doomed: r.Doomed()})
+	l.lines = append(l.lines, recordLine{end: len(l.text), failed: r.Outcome == Failed, toDelete: r.ToDelete()})
 	return nil
 }
 
@@ -94,9 +94,9 @@ func (l *recordLines) listed(i int) { l.lines[i].listed = true }
 const listedEnd = `,"listed":true}` + "\n"
 
 // Which lines join takes.
-func anyLine(*recordLine) bool      { return true }
-func failedLine(l *recordLine) bool { return l.failed }
-func doomedLine(l *recordLine) bool { return l.doomed }
+func anyLine(*recordLine) bool        { return true }
+func failedLine(l *recordLine) bool   { return l.failed }
+func deletionLine(l *recordLine) bool { return l.toDelete }
 
 // join returns the text of the records that are wanted, and how many they are. The text may be their own memory.
 func (l *recordLines) join(wanted func(*recordLine) bool) (text []byte, lines int64) {

@@ -54,7 +54,7 @@ func (n *Node) retry(ctx context.Context, lease Lease, request func() error) err
 			return err
 		}
 		if noAnswer(err) {
-			entranceOf(ctx).refused()
+			admissionOf(ctx).refused()
 		}
 		work.failed(tried, err)
 		pause := n.spread(pauses.NextBackOff(), err)
@@ -99,7 +99,7 @@ func (n *Node) spread(d time.Duration, err error) time.Duration {
 // Retry runs one request that writes nothing, with the rules of retries that tasks have, outside of any task.
 func Retry(ctx context.Context, request func() error) error {
 	n := Node{Now: time.Now, Jitter: rand.Float64, Sleep: sleep}
-	return n.retry(ctx, free{}, request)
+	return n.retry(ctx, noLease{}, request)
 }
 
 // allowed reports whether the task may go on at all.

@@ -145,7 +145,7 @@ func (l *nameLister) Close() error { return nil }
 
 // scanOracle runs scans as a cluster would, asks them to split at random, and knows which keys they settled.
 type scanOracle struct {
-	free
+	noLease
 	n        *Node
 	job      *Job
 	rnd      *rand.Rand

@@ -155,7 +155,7 @@ func (t *taskRun) advance(ctx context.Context, b *batch, done bool, cuts []Cut) 
 		return false, err
 	}
 	if t.job.Deletes.applied() {
-		if a.Doomed, err = t.putRecords(ctx, &b.records, doomedLine); err != nil {
+		if a.ToDelete, err = t.putRecords(ctx, &b.records, deletionLine); err != nil {
 			return false, err
 		}
 	}

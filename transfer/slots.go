@@ -20,7 +20,7 @@ type Slots struct {
 	size  int
 	used  int
 	turns uint64 // grants so far
-	lanes map[string]*lane
+	lanes map[string]*jobSlots
 	later *time.Timer // looks again when what was kept free was not called for; nil when nothing is
 	// stalls looks whether jobs stand still while others wait; nil when none does.
 	stalls *time.Timer
@@ -32,12 +32,12 @@ const (
 	slotRest  = time.Second
 )
 
-// lane is one job's place.
-type lane struct {
+// jobSlots is what one job holds and waits for.
+type jobSlots struct {
 	held           int
 	lent           int // of these, to others
 	users          int // tasks under way that tell the life
-	life           life
+	activity       activity
 	parked         bool   // see park
 	out            int    // endpoints of the job that do not answer; while there are any, what it holds counts as free
 	last           uint64 // turn of the latest grant
@@ -51,7 +51,7 @@ type slotWaiter struct {
 }
 
 // NewSlots returns n slots, at least one.
-func NewSlots(n int) *Slots { return &Slots{size: max(n, 1), lanes: map[string]*lane{}} }
+func NewSlots(n int) *Slots { return &Slots{size: max(n, 1), lanes: map[string]*jobSlots{}} }
 
 // Acquire waits for a slot for an object of a job; Release gives it back.
 func (s *Slots) Acquire(ctx context.Context, job string) error { return s.acquire(ctx, job, false) }
@@ -81,7 +81,7 @@ func (s *Slots) AcquireFor(ctx context.Context, lease Lease, job string) error {
 func (s *Slots) Overdraw(job string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	l := s.lane(job)
+	l := s.jobSlots(job)
 	if l.held++; l.out == 0 {
 		s.used++
 	}
@@ -94,7 +94,7 @@ func (s *Slots) TryAcquire(job string) bool {
 	if l := s.lanes[job]; s.used >= s.size || s.anyWaits() || l != nil && (l.out > 0 || l.lent > 0) {
 		return false
 	}
-	s.take(s.lane(job))
+	s.take(s.jobSlots(job))
 	return true
 }
 
@@ -104,7 +104,7 @@ func (s *Slots) TryAcquire(job string) bool {
 func (s *Slots) Suspend(job string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	l := s.lane(job)
+	l := s.jobSlots(job)
 	if l.out++; l.out == 1 {
 		s.used -= l.held - l.lent
 		l.lent = 0
@@ -116,7 +116,7 @@ func (s *Slots) Suspend(job string) {
 func (s *Slots) Resume(job string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	l := s.lane(job)
+	l := s.jobSlots(job)
 	if l.out--; l.out == 0 {
 		s.used += l.held
 		s.hand()
@@ -130,7 +130,7 @@ func (s *Slots) acquire(ctx context.Context, job string, part bool) error {
 	}
 	w := &slotWaiter{granted: make(chan struct{})}
 	s.mu.Lock()
-	l := s.lane(job)
+	l := s.jobSlots(job)
 	if part {
 		l.parts = append(l.parts, w)
 	} else {
@@ -187,20 +187,20 @@ func (s *Slots) InUse() int {
 // Size is the number of slots that there are.
 func (s *Slots) Size() int { return s.size }
 
-func (s *Slots) lane(job string) *lane {
+func (s *Slots) jobSlots(job string) *jobSlots {
 	l := s.lanes[job]
 	if l == nil {
-		l = &lane{}
+		l = &jobSlots{}
 		s.lanes[job] = l
 	}
 	return l
 }
 
 // take counts a slot as the job's.
-func (s *Slots) take(l *lane) {
+func (s *Slots) take(l *jobSlots) {
 	s.turns++
 	s.used, l.held, l.last = s.used+1, l.held+1, s.turns
-	l.life.moved()
+	l.activity.moved()
 }
 
 // free counts a slot as nobody's and hands it to whoever is to have it next.
@@ -229,7 +229,7 @@ func (s *Slots) hand() {
 			}
 		}
 		now := time.Now()
-		var best *lane
+		var best *jobSlots
 		for _, l := range s.lanes {
 			if (l.waits() || l.kept(now)) && (best == nil || l.held < best.held || l.held == best.held && l.last < best.last) {
 				best = l
@@ -252,7 +252,7 @@ func (s *Slots) hand() {
 }
 
 // lookLater hands out what was kept free for a job if it did not come.
-func (s *Slots) lookLater(l *lane, now time.Time) {
+func (s *Slots) lookLater(l *jobSlots, now time.Time) {
 	if s.later != nil {
 		return
 	}
@@ -287,7 +287,7 @@ func (s *Slots) tidy(job string) {
 }
 
 // kept reports whether free slots wait for the job.
-func (l *lane) kept(now time.Time) bool {
+func (l *jobSlots) kept(now time.Time) bool {
 	return l.out == 0 && now.Before(l.keep) && !now.Before(l.rest)
 }
 
@@ -301,10 +301,10 @@ func (w *slotWaiter) has() bool {
 }
 
 // waits reports whether the job could use one more slot now.
-func (l *lane) waits() bool { return l.out == 0 && !l.parked && len(l.objects)+len(l.parts) > 0 }
+func (l *jobSlots) waits() bool { return l.out == 0 && !l.parked && len(l.objects)+len(l.parts) > 0 }
 
 // pop takes out who is next.
-func (l *lane) pop() (w *slotWaiter) {
+func (l *jobSlots) pop() (w *slotWaiter) {
 	queue := &l.objects
 	if len(*queue) == 0 {
 		queue = &l.parts
@@ -314,7 +314,7 @@ func (l *lane) pop() (w *slotWaiter) {
 	return w
 }
 
-func (l *lane) forget(w *slotWaiter) {
+func (l *jobSlots) forget(w *slotWaiter) {
 	same := func(x *slotWaiter) bool { return x == w }
 	l.objects, l.parts = slices.DeleteFunc(l.objects, same), slices.DeleteFunc(l.parts, same)
 }

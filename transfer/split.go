@@ -11,18 +11,18 @@ import (
 
 // splitter hands upper parts of a running task to others when its lease asks for it. The goroutine that walks the task
 // acts on what its channels bring, between two keys, so that nothing is dispatched while a stop moves; only the search
-// for places to cut runs beside it.
+// for split points runs beside it.
 type splitter struct {
 	t        *taskRun
 	requests <-chan struct{} // nil: the task does not split
 	found    chan splitPoints
 
-	// parts hands out up to n parts and tells how many, or starts a search for places to do so. cut hands out what is behind
+	// parts hands out up to n parts and tells how many, or starts a search for split points. cut hands out what is behind
 	// a key. Errors end the task.
 	parts func(ctx context.Context, n int) (made int, err error)
 	cut   func(ctx context.Context, behind string) (made bool, err error)
 	ready func() bool // there is something to go by
-	// instead hands out something else where there is no place to cut.
+	// instead hands out something else where there is no split point.
 	instead func(ctx context.Context) error
 
 	searching bool
@@ -114,7 +114,7 @@ func (s *splitter) declined() {
 	}
 }
 
-// take cuts at the places that a search found, the highest first: what is handed out is not looked at again.
+// take cuts at the points that a search found, the highest first: what is handed out is not looked at again.
 func (s *splitter) take(ctx context.Context, p splitPoints) error {
 	s.searching = false
 	if p.top != "" {

@@ -324,7 +324,7 @@ func TestBetween(t *testing.T) {
 
 // lifeLease counts signs of life.
 type lifeLease struct {
-	free
+	noLease
 	moved atomic.Int64
 }
 

@@ -148,7 +148,7 @@ type Advance struct {
 	Digest           Digest // their digest
 	Classes          map[string]int64
 	Failed, Audit    *Segment
-	Doomed           *Segment // records of objects that only the destination has, to be deleted once the pass has seen everything
+	ToDelete         *Segment // records of objects that only the destination has, to be deleted once the pass has seen everything
 	Cuts             []Cut
 	Newest           time.Time    // latest time that the destination lists of what was written and checked; zero for nothing
 	Parts            *PartsResult // of a task that sends parts; Counts then has BytesMoved only

@@ -48,16 +48,16 @@ type bench struct {
 	next uint64
 	todo []Task
 
-	mu      sync.Mutex
-	totals  Counts
-	classes map[string]int64
-	records []Record
-	failed  []Segment
-	doomed  []Segment // of objects to be deleted, which drain leaves alone
-	stop    chan struct{}
-	fence   error
-	yields  int // advances that shall answer with yield
-	refuse  int // advances from which on the ledger fails; 0 is never
+	mu       sync.Mutex
+	totals   Counts
+	classes  map[string]int64
+	records  []Record
+	failed   []Segment
+	toDelete []Segment // of objects to be deleted, which drain leaves alone
+	stop     chan struct{}
+	fence    error
+	yields   int // advances that shall answer with yield
+	refuse   int // advances from which on the ledger fails; 0 is never
 }
 
 func newBench(t *testing.T, src store.Source, dst store.Destination) *bench {
@@ -129,8 +129,8 @@ func (l *benchLedger) Advance(_ context.Context, a Advance) (bool, error) {
 	if a.Failed != nil {
 		l.failed = append(l.failed, *a.Failed)
 	}
-	if a.Doomed != nil {
-		l.doomed = append(l.doomed, *a.Doomed)
+	if a.ToDelete != nil {
+		l.toDelete = append(l.toDelete, *a.ToDelete)
 	}
 	for _, c := range a.Cuts {
 		l.next++
@@ -216,7 +216,7 @@ func (b *bench) checkSums() {
 
 // again starts the next pass.
 func (b *bench) again() {
-	b.totals, b.records, b.failed, b.doomed, b.classes = Counts{}, nil, nil, nil, map[string]int64{}
+	b.totals, b.records, b.failed, b.toDelete, b.classes = Counts{}, nil, nil, nil, map[string]int64{}
 }
 
 func (b *bench) equal(src, dst *memStore) {

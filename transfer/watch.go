@@ -55,11 +55,11 @@ type endpoints struct {
 
 // endpoint is the name of a store that some tasks use.
 type endpoint struct {
-	name    string
-	users   int
-	breaker *breaker // nil for what is no server, such as a file system
-	life    *life    // of the job
-	waits   *gauge   // what of the job waits for it
+	name     string
+	users    int
+	breaker  *breaker  // nil for what is no server, such as a file system
+	activity *activity // of the job
+	waits    *gauge    // what of the job waits for it
 }
 
 // use names the stores of a job until the function that it returns is called. Its requests go through the line.
@@ -70,10 +70,10 @@ func (n *Node) use(job *Job) (through line, end func()) {
 			through = append(through, b)
 		}
 	}
-	life, leave := n.Slots.join(job.ID)
+	activity, leave := n.Slots.join(job.ID)
 	f, leaveFlow := n.joinFlow(job)
-	e.add(job.Source, job.SourceEndpoint, life, &f.at[0])
-	e.add(job.Destination, job.DestinationEndpoint, life, &f.at[1])
+	e.add(job.Source, job.SourceEndpoint, activity, &f.at[0])
+	e.add(job.Destination, job.DestinationEndpoint, activity, &f.at[1])
 	return through, func() {
 		e.drop(job.Source)
 		e.drop(job.Destination)
@@ -115,7 +115,7 @@ func (e *endpoints) breakers() []*breaker {
 	return slices.Collect(maps.Values(e.state))
 }
 
-func (e *endpoints) add(s store.Source, name string, life *life, waits *gauge) {
+func (e *endpoints) add(s store.Source, name string, activity *activity, waits *gauge) {
 	if !nameable(s) {
 		return
 	}
@@ -125,7 +125,7 @@ func (e *endpoints) add(s store.Source, name string, life *life, waits *gauge) {
 		e.named = map[store.Source]*endpoint{}
 	}
 	if e.named[s] == nil {
-		e.named[s] = &endpoint{name: name, breaker: e.state[name], life: life, waits: waits}
+		e.named[s] = &endpoint{name: name, breaker: e.state[name], activity: activity, waits: waits}
 	}
 	e.named[s].users++
 }
@@ -169,7 +169,7 @@ func (n *Node) began(s store.Source, operation string) (ended func(error) error)
 	if n.Watcher == nil && at.breaker == nil {
 		return func(err error) error {
 			at.waits.add(-1)
-			at.life.moved()
+			at.activity.moved()
 			return err
 		}
 	}
@@ -183,7 +183,7 @@ func (n *Node) began(s store.Source, operation string) (ended func(error) error)
 			return err
 		}
 		at.breaker.end(operation, err, took)
-		at.life.moved()
+		at.activity.moved()
 		if n.Watcher == nil {
 			return err
 		}
@@ -222,7 +222,7 @@ func (n *Node) passed(s store.Source, bytes int) (name string, watched bool) {
 	}
 	at := n.endpoints.of(s)
 	at.breaker.moved()
-	at.life.moved()
+	at.activity.moved()
 	return at.name, n.Watcher != nil
 }
 

@@ -21,14 +21,14 @@ const (
 	takePatience  = 2 * time.Minute // with a browser that takes nothing of a download
 )
 
-// patient sends something long. A browser that takes nothing of it for a while is given up, or what is made for it would stay for ever.
-type patient struct {
+// deadlineWriter sends something long. A browser that takes nothing of it for a while is given up, or what is made for it would stay for ever.
+type deadlineWriter struct {
 	w  io.Writer
 	rc *http.ResponseController
 }
 
 // Write implements io.Writer. Each piece has its own time: a whole report may be large, and the line slow.
-func (p *patient) Write(text []byte) (written int, err error) {
+func (p *deadlineWriter) Write(text []byte) (written int, err error) {
 	for piece := range slices.Chunk(text, sendAtOnce) {
 		p.wait()
 		n, err := p.w.Write(piece)
@@ -40,7 +40,7 @@ func (p *patient) Write(text []byte) (written int, err error) {
 }
 
 // wait gives the browser time anew. Where there is no deadline, none is in the way.
-func (p *patient) wait() { _ = p.rc.SetWriteDeadline(time.Now().Add(takePatience)) }
+func (p *deadlineWriter) wait() { _ = p.rc.SetWriteDeadline(time.Now().Add(takePatience)) }
 
 // download sends what there is to keep of a job: its report, the record of each object, or what failed.
 func (p *Page) download(w http.ResponseWriter, r *http.Request) {
@@ -65,7 +65,7 @@ func (p *Page) download(w http.ResponseWriter, r *http.Request) {
 		p.problem(w, r, who, err)
 		return
 	}
-	to := &patient{w, http.NewResponseController(w)}
+	to := &deadlineWriter{w, http.NewResponseController(w)}
 	_ = to.rc.SetReadDeadline(time.Time{}) // else the server takes the browser for gone after a while
 	to.wait()
 	h := w.Header()

@@ -14,7 +14,7 @@ const noLimit = 100_000_000
 
 // Read reads a job file. What sys.properties beside it says of each job is machine; it may be empty.
 func Read(name string, data []byte, machine Machine) (*conf.Foreign, error) {
-	r, err := conf.NewForeigner(Tool, name, unescaped(data), Keys())
+	r, err := conf.NewForeignReader(Tool, name, unescaped(data), Keys())
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func Read(name string, data []byte, machine Machine) (*conf.Foreign, error) {
 }
 
 // selection is what of the source is copied, and in which pieces.
-func selection(r *conf.Foreigner) {
+func selection(r *conf.ForeignReader) {
 	giveTime(r, "filter.since", "importSince")
 	if n := r.Count("taskObjectCountLimit", 0); n > 0 {
 		r.Give("task.objects", strconv.FormatInt(min(n, 50_000), 10), "", "taskObjectCountLimit") // the tool's own bound
@@ -51,7 +51,7 @@ func selection(r *conf.Foreigner) {
 }
 
 // giveTime carries over a time in seconds since 1970, where 0 is none.
-func giveTime(r *conf.Foreigner, path, key string) {
+func giveTime(r *conf.ForeignReader, path, key string) {
 	if seconds := r.Count(key, 0); seconds > 0 {
 		at := time.Unix(seconds, 0).UTC()
 		if at.Year() > 2261 {
@@ -62,7 +62,7 @@ func giveTime(r *conf.Foreigner, path, key string) {
 }
 
 // copying is how objects are written.
-func copying(r *conf.Foreigner, m Machine) {
+func copying(r *conf.ForeignReader, m Machine) {
 	if r.Bool("isSkipExistFile", false) {
 		r.Give("compare", "default", "what is there is skipped if hashes, or size and recorded time, show it equal; "+
 			"ossimport skips by size and by which is newer. compare: size skips by size alone", "isSkipExistFile")
@@ -78,7 +78,7 @@ func copying(r *conf.Foreigner, m Machine) {
 }
 
 // parts is how large objects go. A mounted folder takes none.
-func parts(r *conf.Foreigner) {
+func parts(r *conf.ForeignReader) {
 	const least, most, usual = 100 << 10, 5 << 30, 50 << 20 // bytes, as the tool and OSS have them
 	from, part := r.Bytes("multipartUploadThreshold"), r.Bytes("multipartUploadPartSize")
 	if strings.EqualFold(r.Text("destType"), "nas") {
@@ -104,7 +104,7 @@ func parts(r *conf.Foreigner) {
 }
 
 // checking is what is verified. Checksums cost no second reading, so that they take the place of what the tool has.
-func checking(r *conf.Foreigner, audit bool) {
+func checking(r *conf.ForeignReader, audit bool) {
 	switch {
 	case r.Count("lastModify", 0) == 0:
 	case audit:
@@ -123,7 +123,7 @@ func checking(r *conf.Foreigner, audit bool) {
 }
 
 // refuseLost refuses what Brigade cannot do and whose lack nobody would see.
-func refuseLost(r *conf.Foreigner) {
+func refuseLost(r *conf.ForeignReader) {
 	if r.Bool("isServerSideEncryption", false) {
 		r.Fail("isServerSideEncryption", "Brigade cannot ask for encryption object by object", "false; have the bucket encrypt whatever is written to it")
 	}
@@ -133,7 +133,7 @@ func refuseLost(r *conf.Foreigner) {
 }
 
 // destination is a bucket of OSS, or a mounted folder as the sister tool nasimport has it.
-func destination(r *conf.Foreigner) {
+func destination(r *conf.ForeignReader) {
 	prefix := r.Text("destPrefix")
 	if cut := strings.TrimLeft(prefix, `/\`); cut != prefix {
 		r.Note("destPrefix", `begins with "/", which no key of OSS does; it is left out`)

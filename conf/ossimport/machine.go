@@ -12,7 +12,7 @@ type Machine struct {
 
 // ReadMachine reads sys.properties.
 func ReadMachine(name string, data []byte) (Machine, error) {
-	r, err := conf.NewForeigner(Tool, name, data, MachineKeys())
+	r, err := conf.NewForeignReader(Tool, name, data, MachineKeys())
 	if err != nil {
 		return Machine{}, err
 	}

@@ -13,7 +13,7 @@ import (
 var from = []string{"srcType", "srcDomain", "srcBucket", "srcPrefix"}
 
 // source gives the location of the source and its credentials.
-func source(r *conf.Foreigner) {
+func source(r *conf.ForeignReader) {
 	r.Need("srcType", "local, oss, qiniu, bos, ks3, s3, youpai, http, cos, azure")
 	kind := r.Word("srcType", "", "local", "oss", "qiniu", "bos", "baidu", "ks3", "s3", "youpai", "http", "cos", "azure")
 	switch kind {
@@ -45,7 +45,7 @@ func source(r *conf.Foreigner) {
 }
 
 // bucketOf is the location of a source in an object store.
-func bucketOf(r *conf.Foreigner, kind, prefix string) string {
+func bucketOf(r *conf.ForeignReader, kind, prefix string) string {
 	bucket := r.Bucket("srcBucket")
 	domain := strings.TrimRight(r.Text("srcDomain"), "/")
 	switch kind {
@@ -82,7 +82,7 @@ func bucketOf(r *conf.Foreigner, kind, prefix string) string {
 }
 
 // cosBucket is the whole name of a bucket of COS, which ends with the account's number.
-func cosBucket(r *conf.Foreigner, bucket string) string {
+func cosBucket(r *conf.ForeignReader, bucket string) string {
 	id := r.Count("appId", 0)
 	end := "-" + strconv.FormatInt(id, 10)
 	if id == 0 || strings.HasSuffix(bucket, end) {
@@ -92,7 +92,7 @@ func cosBucket(r *conf.Foreigner, bucket string) string {
 }
 
 // folder is the value of a key that is a folder of the machine, written with "/" on every system.
-func folder(r *conf.Foreigner, key string) string {
+func folder(r *conf.ForeignReader, key string) string {
 	dir := strings.ReplaceAll(r.Need(key, "an absolute folder that ends with /"), `\`, "/")
 	drive := len(dir) > 2 && dir[1] == ':' && dir[2] == '/'
 	switch {
@@ -108,7 +108,7 @@ func folder(r *conf.Foreigner, key string) string {
 }
 
 // listOf is the location of a list of URLs in columns.
-func listOf(r *conf.Foreigner) string {
+func listOf(r *conf.ForeignReader) string {
 	file := strings.ReplaceAll(r.Need("httpListFilePath", "the list's file"), `\`, "/")
 	prefix, relative := r.Count("httpPrefixColumn", 1), r.Count("relativePathColumn", 2)
 	if prefix == 0 || relative == 0 {

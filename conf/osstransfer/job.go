@@ -27,7 +27,7 @@ func JobID(name string) string {
 
 // Read reads a job file. Times in it are of a zone, that of the machine as a rule.
 func Read(name string, data []byte, zone *time.Location) (*conf.Foreign, error) {
-	r, err := conf.NewForeigner(Tool, name, data, Keys())
+	r, err := conf.NewForeignReader(Tool, name, data, Keys())
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func Read(name string, data []byte, zone *time.Location) (*conf.Foreign, error) 
 }
 
 // destination is a bucket that speaks S3.
-func destination(r *conf.Foreigner) {
+func destination(r *conf.ForeignReader) {
 	endpoint := r.Need("des-endpoint", "the endpoint, such as https://s3.cn-north-1.jdcloud-oss.com")
 	prefix := folderIn(r, "des-prefix")
 	r.Give("destination.url", conf.StoreURL("s3", r.Bucket("des-bucketName"), prefix, "endpoint", strings.TrimRight(endpoint, "/")), "",
@@ -61,7 +61,7 @@ func destination(r *conf.Foreigner) {
 }
 
 // folderIn is the value of a key that is a folder of a bucket. The tool puts the / behind it as well.
-func folderIn(r *conf.Foreigner, key string) string {
+func folderIn(r *conf.ForeignReader, key string) string {
 	prefix := strings.TrimLeft(r.Text(key), "/")
 	if prefix != r.Text(key) {
 		r.Note(key, `begins with "/", which is left out; osstransfer had it in the name of each object`)
@@ -73,7 +73,7 @@ func folderIn(r *conf.Foreigner, key string) string {
 }
 
 // selection is what of the source is copied, and in which pieces.
-func selection(r *conf.Foreigner, zone *time.Location) {
+func selection(r *conf.ForeignReader, zone *time.Location) {
 	since(r, zone)
 	if n := r.Count("task-filenumbers", 0); n > 0 {
 		r.Give("task.objects", strconv.FormatInt(min(n, 10_000_000), 10), "", "task-filenumbers")
@@ -87,7 +87,7 @@ func selection(r *conf.Foreigner, zone *time.Location) {
 }
 
 // since reads the time from which on objects were modified. It is one of the machine's zone; Brigade has it as one of UTC.
-func since(r *conf.Foreigner, zone *time.Location) {
+func since(r *conf.ForeignReader, zone *time.Location) {
 	text := r.Text("sync-since")
 	if text == "" {
 		return
@@ -115,7 +115,7 @@ func since(r *conf.Foreigner, zone *time.Location) {
 }
 
 // checking is what is verified.
-func checking(r *conf.Foreigner, check bool) {
+func checking(r *conf.ForeignReader, check bool) {
 	when := r.Word("check-time", "now", "now", "never", "future")
 	mode := r.Word("check-mode", "md5", "md5", "head")
 	switch {

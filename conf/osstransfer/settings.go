@@ -16,7 +16,7 @@ type Settings struct {
 
 // ReadSettings reads ts.cfg.
 func ReadSettings(name string, data []byte) (Settings, error) {
-	r, err := conf.NewForeigner(Tool, name, data, SettingKeys())
+	r, err := conf.NewForeignReader(Tool, name, data, SettingKeys())
 	if err != nil {
 		return Settings{}, err
 	}

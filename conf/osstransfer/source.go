@@ -8,7 +8,7 @@ import (
 )
 
 // source gives the location of the source, its credentials and the list of what to take of it.
-func source(r *conf.Foreigner) {
+func source(r *conf.ForeignReader) {
 	switch kind := r.Word("src-filetype", "s3file", "s3file", "diskfile", "qiniufile", "aliyunfile", "tencentfile", "baidufile", "urlfile"); kind {
 	case "diskfile":
 		disk(r)
@@ -20,7 +20,7 @@ func source(r *conf.Foreigner) {
 }
 
 // disk is a folder that all machines see at the same place. Its links are followed, as the tool does.
-func disk(r *conf.Foreigner) {
+func disk(r *conf.ForeignReader) {
 	const allowed = "an absolute folder, such as /data/photos/"
 	dir := r.Need("src-absolutepath", allowed)
 	if dir == "" {
@@ -35,7 +35,7 @@ func disk(r *conf.Foreigner) {
 	list(r, dir)
 }
 
-func cloud(r *conf.Foreigner, kind string) {
+func cloud(r *conf.ForeignReader, kind string) {
 	r.Idle("src-filetype="+kind, "src-absolutepath")
 	endpoint := strings.TrimRight(r.Need("src-endpoint", "the endpoint of the source"), "/")
 	bucket, prefix := r.Bucket("src-bucketName"), folderIn(r, "src-prefix")
@@ -61,7 +61,7 @@ func cloud(r *conf.Foreigner, kind string) {
 }
 
 // list gives the list of keys, whose lines begin with the folder that is copied.
-func list(r *conf.Foreigner, folder string) {
+func list(r *conf.ForeignReader, folder string) {
 	file := r.Text("src-file-list")
 	if file == "" {
 		return
@@ -75,7 +75,7 @@ func list(r *conf.Foreigner, folder string) {
 }
 
 // urls is a list of URLs. What the tool cuts off by its length has to be there.
-func urls(r *conf.Foreigner) {
+func urls(r *conf.ForeignReader) {
 	file := r.Need("src-file-list", "the file with the URLs")
 	cut := r.Need("src-prefix", "what all URLs of the list begin with and no name at the destination has, such as http://www.example.com/")
 	if cut != "" && !strings.HasPrefix(cut, "http://") && !strings.HasPrefix(cut, "https://") {

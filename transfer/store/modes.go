@@ -14,8 +14,8 @@ type PermissionKeeper interface {
 	KeepPermissions(from Permitted)
 }
 
-// HoleTeller is a Source that tells which files have holes: zeros that take no room.
-type HoleTeller interface {
+// SparseSource is a Source that tells which files have holes: zeros that take no room.
+type SparseSource interface {
 	HasHoles(key string) bool
 }
 

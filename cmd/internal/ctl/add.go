@@ -145,8 +145,8 @@ func assign(j *conf.Job, set []string, own ownFlags) error {
 
 // jobsOf reads the job files, or makes a job of two places.
 func (a *app) jobsOf(args []string) (jobs []*conf.Job, err error) {
-	if len(args) == 2 && (job.IsPlace(args[0]) || job.IsPlace(args[1])) {
-		if _, err := job.ReadJobFile(args[0]); err == nil && !job.IsPlace(args[0]) {
+	if len(args) == 2 && (job.IsLocation(args[0]) || job.IsLocation(args[1])) {
+		if _, err := job.ReadJobFile(args[0]); err == nil && !job.IsLocation(args[0]) {
 			return nil, term.Misuse(fmt.Errorf("%s is a job file, which says itself what goes where; without %s it is added, and --set destination.url=%s changes where to",
 				args[0], args[1], args[1]))
 		}

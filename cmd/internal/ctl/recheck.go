@@ -24,7 +24,7 @@ func (a *app) recheck(ctx context.Context, v *report.Verdict, place string, rere
 		return nil, term.Misuse(errors.New("flag --against: the report is of a list job, which had no destination"))
 	}
 	j := conf.New("command line")
-	if j.Destination.URL = place; !job.IsPlace(place) {
+	if j.Destination.URL = place; !job.IsLocation(place) {
 		_, err := os.Stat(place)
 		if errors.Is(err, os.ErrNotExist) {
 			return nil, term.Misuse(fmt.Errorf("flag --against: there is no folder or job file %q", place))

@@ -17,7 +17,7 @@ type answers string
 func (a answers) Run(context.Context, io.Reader, ...string) (string, error) { return string(a), nil }
 
 func TestLook(t *testing.T) {
-	for said, want := range map[string]place{
+	for said, want := range map[string]layout{
 		"Linux\nx86_64\n0\n-\nsystemd\n/root\n": {
 			service: true, folder: "/etc/brigade", program: "/usr/local/bin/brigade", config: "/etc/brigade/node.yaml", key: "/etc/brigade/cluster.key",
 			data: "/var/lib/brigade", logs: "-",
@@ -32,8 +32,8 @@ func TestLook(t *testing.T) {
 		},
 	} {
 		h := &host{shell: answers(said)}
-		if err := h.look(t.Context()); err != nil || h.place != want {
-			t.Errorf("%q: %+v, %v", said, h.place, err)
+		if err := h.look(t.Context()); err != nil || h.layout != want {
+			t.Errorf("%q: %+v, %v", said, h.layout, err)
 		}
 	}
 	if err := (&host{shell: answers("This account is not available.\n")}).look(t.Context()); err == nil || !strings.Contains(err.Error(), "not available") {
@@ -67,7 +67,7 @@ func TestOtherProcessor(t *testing.T) {
 }
 
 func TestConfigOf(t *testing.T) {
-	h := &host{at: "10.0.0.2", place: place{service: true, key: "/etc/brigade/cluster.key"}}
+	h := &host{at: "10.0.0.2", layout: layout{service: true, key: "/etc/brigade/cluster.key"}}
 	text := string(configOf(&payload{}, "", h, []string{"10.0.0.1", "::1"}))
 	output.Contains(t, "new", text, "#memory: auto", "\ncluster-key-file: \"/etc/brigade/cluster.key\"\njoin: [\"10.0.0.1\", \"::1\"]\n")
 	if again := string(configOf(&payload{}, text, h, []string{"10.0.0.9"})); again != text {
@@ -83,7 +83,7 @@ func TestConfigOf(t *testing.T) {
 	if !isAstray(strings.TrimSpace(text), []string{"10.0.0.9"}) || isAstray(text, []string{"::1"}) {
 		t.Error("where it looks for its cluster is not understood")
 	}
-	lost := &host{at: h.at, place: h.place, lost: true}
+	lost := &host{at: h.at, layout: h.layout, lost: true}
 	if got, want := string(configOf(&payload{}, text, lost, []string{"10.0.0.9"})), strings.Replace(text, `["10.0.0.1", "::1"]`, `["10.0.0.9"]`, 1); got != want {
 		t.Errorf("a node that looks for its cluster in vain gets\n%s", got)
 	}
@@ -96,6 +96,6 @@ func TestConfigOf(t *testing.T) {
 	if got := string(configOf(&payload{threads: 3}, text, h, nil)); got != text {
 		t.Errorf("a configuration that is there becomes\n%s", got)
 	}
-	h = &host{at: "fd00::2", place: place{key: "/k", data: "/d", logs: "/l"}}
+	h = &host{at: "fd00::2", layout: layout{key: "/k", data: "/d", logs: "/l"}}
 	output.Contains(t, "IPv6 without systemd", string(configOf(&payload{}, "", h, nil)), "bind: \"::\"\n", "advertise: \"fd00::2\"\n", "data: \"/d\"\n", "log-file: \"/l/node.log\"\n")
 }

@@ -50,7 +50,7 @@ func (a *app) own(ctx context.Context, data string) (h *host, deployed bool, err
 		if err != nil {
 			return nil, false, fmt.Errorf("find this program: %w", err)
 		}
-		h.place = place{program: program, data: wanted, logs: wanted + ".logs"}
+		h.layout = layout{program: program, data: wanted, logs: wanted + ".logs"}
 	}
 	return h, deployed, h.inspect(ctx)
 }

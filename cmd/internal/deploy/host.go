@@ -27,8 +27,8 @@ type shell interface {
 	Run(ctx context.Context, stdin io.Reader, words ...string) (string, error)
 }
 
-// place is where things are on a machine.
-type place struct {
+// layout is where things are on a machine.
+type layout struct {
 	service bool // run by systemd
 	sudo    bool // each command needs it
 
@@ -44,7 +44,7 @@ type host struct {
 	name string // as the list has it
 	at   string // address at which the other machines reach it
 	shell
-	place
+	layout
 
 	system, processor string // as Go names them
 
@@ -79,7 +79,7 @@ func (h *host) look(ctx context.Context) error {
 	h.system, h.processor = strings.ToLower(words[0]), processorOf(words[1])
 	h.sudo = words[3] == "sudo"
 	if words[2] == "0" || h.sudo {
-		h.place = place{
+		h.layout = layout{
 			service: words[4] == "systemd", sudo: h.sudo, folder: "/etc/brigade", program: "/usr/local/bin/brigade", config: "/etc/brigade/node.yaml",
 			key: "/etc/brigade/cluster.key", data: "/var/lib/brigade", logs: "/var/log/brigade",
 		}
@@ -89,7 +89,7 @@ func (h *host) look(ctx context.Context) error {
 		return nil
 	}
 	home := path.Join(words[5], "brigade")
-	h.place = place{
+	h.layout = layout{
 		folder: home, program: path.Join(home, "brigade"), config: path.Join(home, "node.yaml"), key: path.Join(home, "cluster.key"),
 		data: path.Join(words[5], ".local", "state", "brigade", "node"), logs: home,
 	}

@@ -31,9 +31,9 @@ func decide(j *fsm.Job, before, want fsm.Spec) (action, []job.Difference) {
 	diffs := job.CompareSpecs(before, want)
 	for _, d := range diffs {
 		if d.Key == "type" {
-			return startOver, slices.DeleteFunc(diffs, func(d job.Difference) bool { return !conf.IsPlace(d.Key) }) // other types have other keys
+			return startOver, slices.DeleteFunc(diffs, func(d job.Difference) bool { return !conf.IsIdentity(d.Key) }) // other types have other keys
 		}
-		if conf.IsPlace(d.Key) {
+		if conf.IsIdentity(d.Key) {
 			return startOver, diffs
 		}
 	}

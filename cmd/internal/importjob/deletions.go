@@ -25,9 +25,9 @@ func (d *Deletions) IsZero() bool { return d.Objects == 0 }
 // visit counts one key of either side.
 func (d *Deletions) visit(k transfer.Preview) {
 	switch {
-	case k.Doomed:
+	case k.ToDelete:
 		d.add(k.Size)
-		d.counts.Doomed++
+		d.counts.ToDelete++
 		d.trash = k.SavedIn
 		if len(d.First) < maxPlanned {
 			d.First = append(d.First, api.NewKey(k.Key))

@@ -104,7 +104,7 @@ func (a *app) surveyThen(
 // add counts one key.
 func (p *Plan) add(k transfer.Preview) error {
 	p.Delete.visit(k)
-	if k.SavedIn != "" && !k.Doomed {
+	if k.SavedIn != "" && !k.ToDelete {
 		p.Objects.Saved++
 	}
 	switch k.Reason {

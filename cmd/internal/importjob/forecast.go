@@ -103,7 +103,7 @@ func newForecaster(j *conf.Job, source, destination string, c capacity) *forecas
 // add takes one key.
 func (f *forecaster) add(k transfer.Preview) error {
 	f.Delete.visit(k)
-	if k.SavedIn != "" && !k.Doomed {
+	if k.SavedIn != "" && !k.ToDelete {
 		f.because(savedFirst + k.SavedIn)
 	}
 	if k.Action == "extra" {

@@ -168,7 +168,7 @@ func (e *Evidence) AddLine(line []byte) error {
 	case transfer.Kept:
 		addKey(&e.Kept, r.ExactKey())
 	case "extra":
-		if r.Doomed() {
+		if r.ToDelete() {
 			addKey(&e.ToDelete, r.ExactKey())
 		} else {
 			addKey(&e.Extra, r.ExactKey())

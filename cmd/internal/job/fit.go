@@ -11,19 +11,19 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// misfit is a key of a job that its destination cannot follow. The zero value is none.
-type misfit struct{ key, wrong, allowed string }
+// unsupportedKey is a key of a job that its destination cannot follow. The zero value is none.
+type unsupportedKey struct{ key, wrong, allowed string }
 
-// misfitOf looks for one, by the storage class and the part size that a job wants; "" and 0 leave them to the destination.
-func misfitOf(dst store.Destination, class string, part int64) misfit {
+// findUnsupported looks for one, by the storage class and the part size that a job wants; "" and 0 leave them to the destination.
+func findUnsupported(dst store.Destination, class string, part int64) unsupportedKey {
 	if wrong, allowed := unknownClass(dst, class); wrong != "" {
-		return misfit{"preserve.storage_class", wrong, allowed}
+		return unsupportedKey{"preserve.storage_class", wrong, allowed}
 	}
 	wrong, allowed := unfitPart(dst, part)
 	if wrong == "" {
-		return misfit{}
+		return unsupportedKey{}
 	}
-	return misfit{"multipart.part_size", wrong, allowed}
+	return unsupportedKey{"multipart.part_size", wrong, allowed}
 }
 
 // unknownClass tells what is wrong with a storage class that a destination does not have; "" where it has it.
@@ -59,7 +59,7 @@ func unfitPart(dst store.Destination, part int64) (wrong, allowed string) {
 
 // checkFit refuses what the destination, which is open, cannot follow.
 func checkFit(at *Side, dst store.Destination, class string, part int64) error {
-	m := misfitOf(dst, class, part)
+	m := findUnsupported(dst, class, part)
 	if m.key == "" {
 		return nil
 	}
@@ -78,7 +78,7 @@ func (a *Env) CheckFit(ctx context.Context, job *conf.Job, ends Sides) error {
 	if err != nil {
 		return nil
 	}
-	m := misfitOf(dst, class, job.Multipart.PartSize)
+	m := findUnsupported(dst, class, job.Multipart.PartSize)
 	if err := dst.Close(); err != nil {
 		return term.Refused(fmt.Errorf("close %s: %w", d.At, err))
 	}

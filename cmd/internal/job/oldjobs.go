@@ -15,7 +15,7 @@ import (
 
 // ReadJobFile reads a job file that a command line names, of Brigade or of one of the old tools.
 func ReadJobFile(name string) (*conf.Job, error) {
-	if IsPlace(name) {
+	if IsLocation(name) {
 		return nil, fmt.Errorf("%s is a place, not a job file; a copy needs where to as well: SRC DST", name)
 	}
 	data, err := conf.Load(name)

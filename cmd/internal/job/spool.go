@@ -73,7 +73,7 @@ func UsedSegments(ctx context.Context, machine *fsm.Machine, spool transfer.Spoo
 	machine.Read(func(s *fsm.State) {
 		list = slices.Collect(s.Segments())
 		for _, job := range s.Jobs() {
-			for _, segment := range slices.Concat(job.Failed, job.Audit, job.Doomed) {
+			for _, segment := range slices.Concat(job.Failed, job.Audit, job.ToDelete) {
 				owners[string(segment.Name)] = job.ID
 			}
 		}

@@ -81,12 +81,12 @@ func affordable(most int, files, memory int64) int {
 	return int(min(int64(most), max(n, leastConcurrency)))
 }
 
-// Fit lets a node see the load of the machine, and rations its buffers if their size was left to the program. Unless GOMEMLIMIT is set,
+// Fit lets a node see the load of the machine, and grows its buffers on demand if their size was left to the program. Unless GOMEMLIMIT is set,
 // it also keeps garbage from growing the heap beyond what the process may have.
 func Fit(n *transfer.Node, autoMemory bool) {
 	n.Load = new(monitor).load
 	if autoMemory {
-		n.Memory.Ration()
+		n.Memory.GrowOnDemand()
 	}
 	if memory() > 0 && debug.SetMemoryLimit(-1) == math.MaxInt64 {
 		debug.SetMemoryLimit(memory() / 4 * 3)

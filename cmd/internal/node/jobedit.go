@@ -65,7 +65,7 @@ func (d *jobSpecs) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chang
 		if !conf.IsLive(f) {
 			c.Rest = append(c.Rest, f)
 		}
-		if conf.IsPlace(f) || bound && job.ListKey(f) {
+		if conf.IsIdentity(f) || bound && job.ListKey(f) {
 			c.Places = append(c.Places, f)
 		}
 	}

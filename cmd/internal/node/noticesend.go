@@ -62,7 +62,7 @@ func (n *node) newNoticeSender(sealer api.Sealer) *noticeSender {
 	}
 }
 
-// Receivers implements scheduler.Teller. Those that a job names are told of everything that concerns it.
+// Receivers implements scheduler.Notifier. Those that a job names are told of everything that concerns it.
 func (t *noticeSender) Receivers(n *fsm.Notice) []string {
 	p := t.plan()
 	var names []string
@@ -84,7 +84,7 @@ func (t *noticeSender) Receivers(n *fsm.Notice) []string {
 	return names
 }
 
-// Window implements scheduler.Teller.
+// Window implements scheduler.Notifier.
 func (t *noticeSender) Window(n *fsm.Notice) time.Duration {
 	if notify.SeverityOf(notify.Kind(n.Kind)) >= notify.Critical {
 		return 0
@@ -92,8 +92,8 @@ func (t *noticeSender) Window(n *fsm.Notice) time.Duration {
 	return t.plan().digest
 }
 
-// Tell implements scheduler.Teller. What the settings are to blame for is kept, and told once they are right.
-func (t *noticeSender) Tell(ctx context.Context, receiver string, notices []*fsm.Notice) error {
+// Notify implements scheduler.Notifier. What the settings are to blame for is kept, and told once they are right.
+func (t *noticeSender) Notify(ctx context.Context, receiver string, notices []*fsm.Notice) error {
 	all := make([]notify.Notice, len(notices))
 	for i, n := range notices {
 		all[i] = t.notice(ctx, n)

@@ -110,7 +110,7 @@ func TestSenderKnowsReceivers(t *testing.T) {
 func TestSenderKeepsWhatSettingsAreToBlameFor(t *testing.T) {
 	b := newSenderBench(t, nil)
 	tell := func(to string) error {
-		return b.Tell(t.Context(), to, []*fsm.Notice{{ID: 7, Kind: fsm.NoticeJobFailed, At: 1, Job: "j", Nonce: b.job.Nonce, Pass: 1, State: fsm.Failed}})
+		return b.Notify(t.Context(), to, []*fsm.Notice{{ID: 7, Kind: fsm.NoticeJobFailed, At: 1, Job: "j", Nonce: b.job.Nonce, Pass: 1, State: fsm.Failed}})
 	}
 	if err := tell("mail:bounce@test.local"); !errors.Is(err, scheduler.ErrUndeliverable) {
 		t.Errorf("a receiver that is not there: %v", err)

@@ -39,7 +39,7 @@ func (c *Collector) Add(text []byte) error {
 	if !c.texts {
 		text = nil
 	}
-	return c.sorter.Add(place(r.ExactKey(), leaf), text)
+	return c.sorter.Add(sortKey(r.ExactKey(), leaf), text)
 }
 
 // Len is how many records came so far.
@@ -48,13 +48,13 @@ func (c *Collector) Len() int64 { return c.sorter.Len() }
 // Close frees memory and disk.
 func (c *Collector) Close() { c.sorter.Discard() }
 
-// place puts records into the order of their keys' bytes, those of one key into that of their hashes.
-func place(key string, leaf hash) string {
+// sortKey puts records into the order of their keys' bytes, those of one key into that of their hashes.
+func sortKey(key string, leaf hash) string {
 	return strings.ReplaceAll(key, "\x00", "\x00\xff") + "\x00\x00" + string(leaf[:])
 }
 
 // leafOf reads the hash from a place.
-func leafOf(place string) hash { return hash([]byte(place[len(place)-len(hash{}):])) }
+func leafOf(sortKey string) hash { return hash([]byte(sortKey[len(sortKey)-len(hash{}):])) }
 
 // each visits the records in order.
 func (c *Collector) each(ctx context.Context, visit func(leaf hash, text []byte) error) error {

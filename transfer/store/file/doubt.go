@@ -52,12 +52,12 @@ func (d *disk) doubtIn(dir folder, name string, since time.Time, partly bool) (w
 		return "", err
 	}
 	defer f.Close()
-	at, err := spotOf(f)
+	at, err := dirIDOf(f)
 	if err != nil {
 		return "", err
 	}
 	d.mu.Lock()
-	home := d.root.spot
+	home := d.root.dirID
 	d.mu.Unlock()
 	switch {
 	case at.mount != home.mount:

@@ -15,7 +15,7 @@ func (d *disk) guardRoot(root *held) error {
 	if d.guard == nil {
 		return nil
 	}
-	why := d.guard.Check(realPath(root.file, root.path), root.spot.info)
+	why := d.guard.Check(realPath(root.file, root.path), root.dirID.info)
 	if why == nil {
 		return nil
 	}

@@ -20,17 +20,17 @@ type held struct {
 	root     *os.Root
 	file     *os.File // the same directory
 	path     string   // what it was opened by
-	spot     spot
+	dirID    dirID
 	identity store.Identity
 }
 
-// spot tells two open directories apart on one machine while one of them is open.
-type spot struct {
+// dirID tells two open directories apart on one machine while one of them is open.
+type dirID struct {
 	mount uint64 // 0 where the system does not tell
 	info  fs.FileInfo
 }
 
-func (a spot) same(b spot) bool { return a.mount == b.mount && os.SameFile(a.info, b.info) }
+func (a dirID) same(b dirID) bool { return a.mount == b.mount && os.SameFile(a.info, b.info) }
 
 // hold opens a directory and looks at it.
 func hold(path string) (*held, error) {
@@ -48,8 +48,8 @@ func holdRoot(root *os.Root, path string) (*held, error) {
 		return nil, errors.Join(err, root.Close())
 	}
 	h := &held{root: root, file: file, path: path}
-	if h.spot, err = spotOf(file); err == nil {
-		h.identity, err = identify(file, h.spot)
+	if h.dirID, err = dirIDOf(file); err == nil {
+		h.identity, err = identify(file, h.dirID)
 	}
 	if err == nil {
 		h.identity.Empty, err = isEmpty(root)
@@ -67,9 +67,9 @@ func (h *held) close() error {
 	return errors.Join(h.file.Close(), h.root.Close())
 }
 
-func spotOf(file *os.File) (spot, error) {
+func dirIDOf(file *os.File) (dirID, error) {
 	info, err := file.Stat()
-	return spot{mount: mountOf(file), info: info}, err
+	return dirID{mount: mountOf(file), info: info}, err
 }
 
 func isEmpty(root *os.Root) (bool, error) {
@@ -92,11 +92,11 @@ func (h *held) stillThere() error {
 		return fmt.Errorf("%s cannot be opened any more (was it unmounted?): %w", h.path, rootCause(err))
 	}
 	defer now.Close()
-	at, err := spotOf(now)
+	at, err := dirIDOf(now)
 	if err != nil {
 		return fmt.Errorf("%s: %w", h.path, rootCause(err))
 	}
-	if at.same(h.spot) {
+	if at.same(h.dirID) {
 		return nil
 	}
 	there := "another directory"
@@ -168,7 +168,7 @@ func (d *disk) openBelow() (*held, error) {
 		return nil, err
 	}
 	h, err := holdRoot(root, d.path)
-	if err == nil && h.spot.mount == d.above.spot.mount {
+	if err == nil && h.dirID.mount == d.above.dirID.mount {
 		id := d.above.identity // which is still told when it was unmounted since
 		id.Inode, id.Born, id.Empty = h.identity.Inode, h.identity.Born, h.identity.Empty
 		h.identity = id

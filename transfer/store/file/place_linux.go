@@ -15,7 +15,7 @@ import (
 func mountOf(f *os.File) uint64 { return mountinfo.IDOf(f) }
 
 // identify describes an open directory. What the system does not tell stays unknown.
-func identify(f *os.File, at spot) (store.Identity, error) {
+func identify(f *os.File, at dirID) (store.Identity, error) {
 	var id store.Identity
 	id.Inode, id.Born = inodeOf(int(f.Fd()), "", unix.AT_EMPTY_PATH)
 	m, ok := mountinfo.Find(at.mount)
@@ -73,7 +73,7 @@ func machine() string {
 // follow links, which os.Root refuses. Without /proc it is the path that the directory was opened by.
 func pathOf(h *held) string {
 	path := fmt.Sprintf("/proc/self/fd/%d", h.file.Fd())
-	if info, err := os.Stat(path); err != nil || !os.SameFile(info, h.spot.info) {
+	if info, err := os.Stat(path); err != nil || !os.SameFile(info, h.dirID.info) {
 		return h.path
 	}
 	return path

@@ -12,7 +12,7 @@ import (
 func mountOf(*os.File) uint64 { return 0 }
 
 // identify knows nothing that could be compared across machines: each node only holds on to what it opened.
-func identify(*os.File, spot) (store.Identity, error) { return store.Identity{}, nil }
+func identify(*os.File, dirID) (store.Identity, error) { return store.Identity{}, nil }
 
 // pathOf is the path that the directory was opened by.
 func pathOf(h *held) string { return h.path }

@@ -87,7 +87,7 @@ func (d *disk) shown() (shown, error) {
 	at := d.root
 	d.mu.Unlock()
 	folder, err := os.Readlink(fmt.Sprintf("/proc/self/fd/%d", at.file.Fd()))
-	return shown{at.spot.mount, folder}, fail("stat", "", err)
+	return shown{at.dirID.mount, folder}, fail("stat", "", err)
 }
 
 // shares reports whether what is deleted in one folder may be gone from another one.

@@ -7,7 +7,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-var _ store.HoleTeller = (*disk)(nil)
+var _ store.SparseSource = (*disk)(nil)
 
 // holeSize is the smallest hole that is kept: a block of most file systems.
 const holeSize = 4096
@@ -32,8 +32,8 @@ func (d *disk) wantsHoles(key string) bool {
 	if from == nil {
 		return false
 	}
-	teller, ok := (*from).(store.HoleTeller)
-	return ok && teller.HasHoles(key)
+	source, ok := (*from).(store.SparseSource)
+	return ok && source.HasHoles(key)
 }
 
 // holeWriter writes a file from its start and leaves blocks of zeros out. The file gets its size in the end.

@@ -115,7 +115,7 @@ type lister struct {
 	rest     []store.Object // of a page that was larger than what was asked for
 	// anyOrder: keys may come in any order. What tells a listing that goes round in circles is seen then.
 	anyOrder bool
-	seen     circle
+	seen     cycleDetector
 	ended    bool
 	closed   bool
 	broken   error // final: the listing is not to be believed

@@ -40,16 +40,16 @@ func (o ListOrder) Declare(a *store.Abilities) {
 	a.Order, a.ListsByKeys = store.OrderBytes, o != ListNone
 }
 
-// circle notices that a listing without an order goes round, in little memory: it compares with one page that it keeps, and keeps
+// cycleDetector notices that a listing without an order goes round, in little memory: it compares with one page that it keeps, and keeps
 // another one each time twice as many have passed (R. P. Brent, An improved Monte Carlo factorization algorithm, 1980, section 3).
-type circle struct {
+type cycleDetector struct {
 	token, first  string
 	hasFirst      bool
 	passed, limit int
 }
 
 // pass looks at a page that more follow.
-func (c *circle) pass(p *Page) error {
+func (c *cycleDetector) pass(p *Page) error {
 	if c.limit > 0 && p.Token == c.token {
 		return errors.New("a continuation token repeats")
 	}

@@ -77,7 +77,7 @@ func hideRepeated(req *http.Request, resp *http.Response) {
 			}
 		}
 	}
-	resp.Body = &told{ReadCloser: resp.Body, req: req, refused: resp.StatusCode >= 300}
+	resp.Body = &redactedBody{ReadCloser: resp.Body, req: req, refused: resp.StatusCode >= 300}
 }
 
 // createsUpload reports whether the answer has the ID of a new upload, which may have the key's name in it.
@@ -85,9 +85,9 @@ func createsUpload(req *http.Request) bool {
 	return req.Method == http.MethodPost && (req.URL.Query().Has("uploads") || strings.HasSuffix(req.URL.Path, "/uploads"))
 }
 
-// told is an answer without what its request sent to open the store. It is read whole once somebody wants it, for a secret may lie between two
+// redactedBody is an answer without what its request sent to open the store. It is read whole once somebody wants it, for a secret may lie between two
 // reads.
-type told struct {
+type redactedBody struct {
 	io.ReadCloser
 	req     *http.Request
 	refused bool
@@ -96,7 +96,7 @@ type told struct {
 }
 
 // Read reads from the answer.
-func (b *told) Read(p []byte) (int, error) {
+func (b *redactedBody) Read(p []byte) (int, error) {
 	if b.text == nil {
 		var text []byte
 		answer := io.Reader(Bounded(b.ReadCloser))

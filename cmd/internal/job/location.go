@@ -7,8 +7,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// IsPlace reports whether an argument is a URL or a directory, and so no job file.
-func IsPlace(arg string) bool {
+// IsLocation reports whether an argument is a URL or a directory, and so no job file.
+func IsLocation(arg string) bool {
 	if strings.Contains(arg, "://") || strings.HasPrefix(arg, store.ListScheme+":") {
 		return true
 	}

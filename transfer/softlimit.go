@@ -6,31 +6,31 @@ import (
 )
 
 const (
-	// firstRation is enough for stores that are near. More would cost page faults and cache misses, and gain nothing.
-	firstRation = 96 << 20
+	// firstSoftLimit is enough for stores that are near. More would cost page faults and cache misses, and gain nothing.
+	firstSoftLimit = 96 << 20
 	// Buffers that are used fewer than slowTurnover times a second spend their time waiting for a store.
 	slowTurnover = 8
 )
 
-// ration is the part of a Memory's budget that is given out.
-type ration struct {
+// softLimit is the part of a Memory's budget that is given out.
+type softLimit struct {
 	mu       sync.Mutex
 	on       bool
 	looked   time.Time
 	released int64 // bytes, until then
 }
 
-// Ration gives out only a first part of the budget, and more as that proves too little. A Resize ends it.
-func (m *Memory) Ration() { m.SetBudget(m.Total(), true) }
+// GrowOnDemand gives out only a first part of the budget, and more as that proves too little. A Resize ends it.
+func (m *Memory) GrowOnDemand() { m.SetBudget(m.Total(), true) }
 
 func (m *Memory) giveOut(size int64) {
 	m.sem.resize(size)
 	m.parts.resize(shareOfParts(size))
 }
 
-// widen doubles the ration, once a second at most, if work waits for buffers that wait for stores while the machine has time to spare.
+// widen doubles the soft limit, once a second at most, if work waits for buffers that wait for stores while the machine has time to spare.
 func (m *Memory) widen(load Load) {
-	r := &m.ration
+	r := &m.softLimit
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	span := time.Since(r.looked)

@@ -8,10 +8,9 @@ import (
 	"time"
 )
 
-// tempo finds out how many requests a second an endpoint takes from this node, where it refuses some for being too many: additive increase,
-// multiplicative decrease, as TCP has it, of the rate rather than of a window, for what is refused is a rate. It holds nothing back before the
-// first refusals.
-type tempo struct {
+// throttle adapts this node's request rate to an endpoint that refuses requests for being too many. Like TCP, it uses additive increase and
+// multiplicative decrease, but on a rate rather than a window, because endpoints limit rates. It does nothing until the first refusals.
+type throttle struct {
 	limiter *Limiter // in thousandths of requests
 
 	mu      sync.Mutex
@@ -35,26 +34,26 @@ type tempo struct {
 type series struct{ rate, part float64 }
 
 const (
-	tempoUnits = 1000
+	throttleUnits = 1000
 	// refusalsInRow pause everything: the endpoint's budget is used up. refusalsPart of a second's requests lower the rate too, where others pass.
-	refusalsInRow = 3
-	refusalsPart  = 0.03
-	tempoDecrease = 0.85
-	tempoIncrease = 0.04 // a second; twice that after each tempoPatience without a cut
-	tempoPatience = 5 * time.Second
-	tempoBlindly  = 1.0 // a second, while nobody knows better
-	tempoLeast    = 20.0
-	// Where half the rate has as large a part refused, refusals do not hang on it. tempoOpen is how long it is left alone then.
-	tempoOpen = time.Minute
+	refusalsInRow     = 3
+	refusalsPart      = 0.03
+	throttleDecrease  = 0.85
+	throttleIncrease  = 0.04 // a second; twice that after each throttleCalm without a cut
+	throttleCalm      = 5 * time.Second
+	throttleSlowStart = 1.0 // a second, while nobody knows better
+	throttleMinRate   = 20.0
+	// Where half the rate has as large a part refused, refusals do not hang on it. throttleOff is how long it is left alone then.
+	throttleOff = time.Minute
 	// pauseFirst is how long nothing is sent after refusals in a row. It doubles while those that follow are refused as well.
 	pauseFirst, pauseLongest = 50 * time.Millisecond, 400 * time.Millisecond
 )
 
-func newTempo() *tempo { return &tempo{limiter: NewLimiter(NoLimit), before: -1} }
+func newThrottle() *throttle { return &throttle{limiter: NewLimiter(NoLimit), before: -1} }
 
 // wait waits for the turn of a request.
-func (t *tempo) wait(ctx context.Context, lease Lease) error {
-	return t.limiter.Take(ctx, lease, tempoUnits)
+func (t *throttle) wait(ctx context.Context, lease Lease) error {
+	return t.limiter.Take(ctx, lease, throttleUnits)
 }
 
 // tooMany reports whether an answer asks for fewer requests: 573 is Kodo's.
@@ -63,7 +62,7 @@ func tooMany(status int) bool {
 }
 
 // answered notes how a request ended that was sent then.
-func (t *tempo) answered(sent time.Time, status int) {
+func (t *throttle) answered(sent time.Time, status int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := time.Now()
@@ -89,7 +88,7 @@ func (t *tempo) answered(sent time.Time, status int) {
 }
 
 // count begins another second where one is over.
-func (t *tempo) count(now time.Time) {
+func (t *throttle) count(now time.Time) {
 	switch over := now.Sub(t.second); {
 	case over < time.Second:
 		return
@@ -102,7 +101,7 @@ func (t *tempo) count(now time.Time) {
 }
 
 // lower has the rate follow what was answered lately.
-func (t *tempo) lower(now time.Time) {
+func (t *throttle) lower(now time.Time) {
 	taken := max(t.passed, t.before)
 	if now.Sub(t.cut) < time.Second || taken <= 0 {
 		return // nothing is known yet of the rate that holds, or the endpoint answers nobody
@@ -116,52 +115,52 @@ func (t *tempo) lower(now time.Time) {
 	}
 	t.cut, t.blind = now, t.before < 0
 	if t.series.part > refusalsPart && was < t.series.rate/2 && t.part > 0.7*t.series.part {
-		t.open = now.Add(tempoOpen)
+		t.open = now.Add(throttleOff)
 		t.change(now, 0)
 		return
 	}
-	t.change(now, max(tempoDecrease*was, tempoLeast))
+	t.change(now, max(throttleDecrease*was, throttleMinRate))
 }
 
 // grow raises the rate by the time since it was raised. One that nobody makes use of is given up.
-func (t *tempo) grow(now time.Time) {
+func (t *throttle) grow(now time.Time) {
 	since := now.Sub(t.set)
 	if t.rate == 0 || t.resting || since < 100*time.Millisecond {
 		return
 	}
-	increase := tempoIncrease
+	increase := throttleIncrease
 	if t.blind {
-		increase = tempoBlindly
+		increase = throttleSlowStart
 	}
-	for range min(now.Sub(t.cut)/tempoPatience, 6) {
+	for range min(now.Sub(t.cut)/throttleCalm, 6) {
 		increase *= 2
 	}
 	rate := t.rate * (1 + increase*min(since.Seconds(), 1))
-	if now.Sub(t.cut) > 2*tempoPatience && t.before >= 0 && rate > 4*float64(max(t.before, t.passed))+tempoLeast {
+	if now.Sub(t.cut) > 2*throttleCalm && t.before >= 0 && rate > 4*float64(max(t.before, t.passed))+throttleMinRate {
 		rate = 0
 	}
 	t.change(now, rate)
 }
 
-func (t *tempo) change(now time.Time, rate float64) {
+func (t *throttle) change(now time.Time, rate float64) {
 	t.rate, t.set = rate, now
 	t.tell()
 }
 
 // tell has the limiter go by what holds now.
-func (t *tempo) tell() {
+func (t *throttle) tell() {
 	switch {
 	case t.resting:
 		t.limiter.Set(0)
 	case t.rate == 0:
 		t.limiter.Set(NoLimit)
 	default:
-		t.limiter.Set(int64(t.rate * tempoUnits))
+		t.limiter.Set(int64(t.rate * throttleUnits))
 	}
 }
 
 // rest sends nothing for a moment. Requests under way may still be refused.
-func (t *tempo) rest() {
+func (t *throttle) rest() {
 	t.pause = min(max(2*t.pause, pauseFirst), pauseLongest)
 	t.resting, t.row = true, 0
 	t.tell()
@@ -173,10 +172,10 @@ func (t *tempo) rest() {
 	})
 }
 
-// tempoOf is the tempo of an endpoint of the line, nil for what is none.
-func (l line) tempoOf(endpoint string) *tempo {
+// throttleOf is the throttle of an endpoint of the line, nil for what is none.
+func (l line) throttleOf(endpoint string) *throttle {
 	if i := slices.IndexFunc(l, func(b *breaker) bool { return b.name == endpoint }); i >= 0 {
-		return l[i].tempo
+		return l[i].throttle
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 )
 
-// Slips of the hand that YAML answers in words of its own, or does not see at all.
+// Typos that the YAML parser reports obscurely, or not at all.
 var (
 	tabIndent  = regexp.MustCompile(`^ *\t`)
 	wideColon  = regexp.MustCompile(`^[\s{-]*[A-Za-z_][\w.-]*\s*：`)
@@ -19,8 +19,8 @@ var (
 	smartQuote = "“”„‟‘’‚«»＂＇"
 )
 
-// slip finds what was typed wrongly in a file that cannot be read, and says it in the place of err. What it does not know, it leaves.
-func slip(name string, data []byte, known []string, err error) error {
+// explainTypo finds what was typed wrongly in a file that cannot be read, and says it in the place of err. What it does not know, it leaves.
+func explainTypo(name string, data []byte, known []string, err error) error {
 	if err == nil {
 		return nil
 	}

@@ -7,19 +7,19 @@ import (
 	"time"
 )
 
-func TestRationGrowsWhereItHelps(t *testing.T) {
+func TestSoftLimitGrowsWhereItHelps(t *testing.T) {
 	for name, c := range map[string]struct {
 		held time.Duration
 		load Load
 		want int64
 	}{
 		"far store":    {time.Second, Load{}, 300 << 20},
-		"near store":   {30 * time.Millisecond, Load{}, firstRation},
-		"busy machine": {time.Second, Load{Machine: 1}, firstRation},
+		"near store":   {30 * time.Millisecond, Load{}, firstSoftLimit},
+		"busy machine": {time.Second, Load{Machine: 1}, firstSoftLimit},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			m, end := NewMemory(300<<20), time.Now().Add(5*time.Second)
-			m.Ration()
+			m.GrowOnDemand()
 			var users sync.WaitGroup
 			for range 64 {
 				users.Go(func() {
@@ -60,19 +60,19 @@ func TestIdleBuffersStayWithinTheBudget(t *testing.T) {
 	}
 }
 
-func TestRationEndsAndReturns(t *testing.T) {
+func TestSoftLimitEndsAndReturns(t *testing.T) {
 	const own = 1 << 30
 	m := NewMemory(own)
-	set := func(total int64, rationed bool, want int64) {
+	set := func(total int64, onDemand bool, want int64) {
 		t.Helper()
-		m.SetBudget(total, rationed)
+		m.SetBudget(total, onDemand)
 		if got := m.sem.state().size; got != want {
 			t.Errorf("%d MiB are given out, want %d", got>>20, want>>20)
 		}
 	}
 	set(own/2, false, own/2)
-	set(own, true, firstRation)
-	m.giveOut(2 * firstRation)
-	set(own, true, 2*firstRation)
+	set(own, true, firstSoftLimit)
+	m.giveOut(2 * firstSoftLimit)
+	set(own, true, 2*firstSoftLimit)
 	set(own, false, own)
 }

@@ -53,7 +53,7 @@ func (s *budgeted) ask() int {
 
 // keepAsking is what 64 slots of a node do to a server that refuses: each tries again after a while.
 func keepAsking(t *testing.T, s *budgeted, end time.Time) (wait func()) {
-	pace := newTempo()
+	pace := newThrottle()
 	var askers sync.WaitGroup
 	for i := range 64 {
 		askers.Go(func() {
@@ -73,8 +73,8 @@ func keepAsking(t *testing.T, s *budgeted, end time.Time) (wait func()) {
 	return askers.Wait
 }
 
-// TestTempoOfAnEndpointThatRefuses: what an endpoint takes is made use of, and little is refused, by one node and by several that come one by one.
-func TestTempoOfAnEndpointThatRefuses(t *testing.T) {
+// TestThrottleOfAnEndpointThatRefuses: what an endpoint takes is made use of, and little is refused, by one node and by several that come one by one.
+func TestThrottleOfAnEndpointThatRefuses(t *testing.T) {
 	for name, admits := range map[string]func() func(time.Time) bool{"by the second": byTheSecond, "by tokens": byTokens} {
 		for _, nodes := range []int{1, 3} {
 			t.Run(fmt.Sprint(name, ", nodes=", nodes), func(t *testing.T) {
@@ -101,8 +101,8 @@ func TestTempoOfAnEndpointThatRefuses(t *testing.T) {
 	}
 }
 
-// TestTempoLeavesOtherRefusalsAlone: refusals that do not hang on the rate do not slow a node down for long.
-func TestTempoLeavesOtherRefusalsAlone(t *testing.T) {
+// TestThrottleLeavesOtherRefusalsAlone: refusals that do not hang on the rate do not slow a node down for long.
+func TestThrottleLeavesOtherRefusalsAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := 0
 		s := &budgeted{admits: func(time.Time) bool { n++; return n%15 != 0 }}

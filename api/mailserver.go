@@ -5,12 +5,12 @@ import (
 	"fmt"
 )
 
-// mailPlace is where the password of the mail server is sent, and what protects it on the way: set or guessed.
-type mailPlace struct{ host, port, security, authority string }
+// mailServer is where the password of the mail server is sent, and what protects it on the way: set or guessed.
+type mailServer struct{ host, port, security, authority string }
 
-func mailPlaceOf(set map[string]string) mailPlace {
+func mailServerOf(set map[string]string) mailServer {
 	guessed := guesses(set)
-	p := mailPlace{authority: set[MailCA]}
+	p := mailServer{authority: set[MailCA]}
 	for name, part := range map[string]*string{MailHost: &p.host, MailPort: &p.port, MailSecurity: &p.security} {
 		*part = cmp.Or(set[name], guessed[name])
 	}
@@ -23,7 +23,7 @@ func keepMailPassword(before, after, change map[string]string) error {
 	if _, given := change[MailPassword]; given || before[MailPassword] == "" {
 		return nil
 	}
-	was, is := mailPlaceOf(before), mailPlaceOf(after)
+	was, is := mailServerOf(before), mailServerOf(after)
 	switch {
 	case was == is, was.host == "":
 		return nil
