@@ -21,7 +21,7 @@ const (
 var errOtherVersion = errors.New("the object has another ETag")
 
 // errNoVersion is why a range cannot be read: nothing would show that it is of the same version as the others.
-var errNoVersion = errors.New("the server refuses If-Match, and its answers have neither ETag nor Last-Modified: nothing reports whether ranges are of one version")
+var errNoVersion = errors.New("the server refuses If-Match, and its answers have neither ETag nor Last-Modified: nothing tells whether ranges are of one version")
 
 // readVersion is exchangeRead for one version of an object, or any with an empty ETag. Where the endpoint refuses If-Match, the ETag of the
 // answer is looked at instead.
