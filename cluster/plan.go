@@ -86,7 +86,7 @@ func Voters(members int) int {
 // planned again. It follows who is a member, not who is alive: a partition makes no voter. A server that standings do not
 // name is left alone.
 func (p Policy) Plan(config []Server, standings []Standing, now time.Time) []Change {
-	pl := &plan{policy: p, now: now, by: map[string]Standing{}}
+	pl := &plan{policy: p, now: now, by: make(map[string]Standing, len(standings))}
 	for _, s := range standings {
 		pl.by[s.ID] = s
 	}
@@ -203,8 +203,11 @@ func (p *plan) successor(gone Standing) string {
 func (p *plan) addNew(standings []Standing) {
 	for _, st := range standings {
 		known := slices.ContainsFunc(p.servers, func(s Server) bool { return s.ID == st.ID })
-		if known || !st.Alive || st.Left || st.WorkerOnly || !p.makeRoom() {
+		if known || !st.Alive || st.Left || st.WorkerOnly {
 			continue
+		}
+		if !p.makeRoom() {
+			return
 		}
 		p.add(AddNonvoter, st.ID, "it joined")
 	}

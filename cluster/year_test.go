@@ -15,7 +15,7 @@ import (
 func TestYearOfMembership(t *testing.T) {
 	days, sizes := 30, []int{3, 5}
 	if os.Getenv("BRIGADE_SWARM") != "" {
-		days, sizes = 365, []int{3, 5, 40}
+		days, sizes = 365, []int{3, 5, 40, 1000}
 	}
 	for _, size := range sizes {
 		t.Run(fmt.Sprint(size, " nodes"), func(t *testing.T) {
