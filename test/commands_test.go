@@ -12,8 +12,8 @@ func commandImports() map[string][]string {
 	return map[string][]string{
 		term:                  nil,
 		"cmd/internal/remote": nil,
-		// The client asks nodes, and runs nothing itself: it gets by without cluster, scheduler and transfer. What an import left it can export.
-		"cmd/internal/ctl": {"api", "conf", "fsm", term, job, "cmd/internal/export", "cmd/internal/report", "cmd/internal/importjob"},
+		// The client asks nodes. What needs the engine on this machine is handed to it as a ctl.Local.
+		"cmd/internal/ctl": {"api", "conf", "fsm", term, job, "cmd/internal/export", "cmd/internal/report"},
 	}
 }
 

@@ -151,6 +151,28 @@ func TestOnlyCmdAndTestImportConfAndTest(t *testing.T) {
 	}
 }
 
+// Only importjob and node start an engine. The client must not depend on them, not even through another package.
+func TestCtlCannotStartAnEngine(t *testing.T) {
+	imports := map[string][]string{}
+	for _, p := range packages(t) {
+		imports[p.name()] = p.ours()
+	}
+	reached := []string{"cmd/internal/ctl"}
+	for i := 0; i < len(reached); i++ {
+		for _, imported := range imports[reached[i]] {
+			if withinAny(imported, "cmd/internal/importjob", "cmd/internal/node", "cmd/internal/machine") {
+				t.Errorf("%s imports %s, so ctl depends on it: hand that work in through ctl.Local", reached[i], imported)
+			}
+			if !slices.Contains(reached, imported) {
+				reached = append(reached, imported)
+			}
+		}
+	}
+	if !slices.Contains(reached, "api") {
+		t.Errorf("ctl reaches only %v: has it moved?", reached)
+	}
+}
+
 // A vendor's SDK, or a library that fixes a format on disk or on the wire, has one home.
 func TestLibrariesHaveOneHome(t *testing.T) {
 	homes := map[string][]string{

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/api"
-	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
@@ -20,7 +19,6 @@ import (
 func newCtlAdd(a *app, f *clientFlags) *cobra.Command {
 	var set []string
 	var yes, dryRun, plan bool
-	var planner importjob.Planner
 	var own ownFlags
 	cmd := &cobra.Command{
 		Use: "add JOBFILE... | SRC DST", Aliases: []string{"submit"},
@@ -64,7 +62,7 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 			if err != nil {
 				return err
 			}
-			forecasts := make([]*importjob.Forecast, len(jobs))
+			forecasts := make([]Plan, len(jobs))
 			for i, j := range jobs {
 				if err := assign(j, set, own); err != nil {
 					return term.Misuse(err)
@@ -75,7 +73,7 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 				}
 				all = append(all, d)
 				if plan {
-					if forecasts[i], err = planner.Plan(cmd.Context(), a.Env, j); err != nil {
+					if forecasts[i], err = a.local.Plan(cmd.Context(), a.Env, j); err != nil {
 						return err
 					}
 				}
@@ -102,7 +100,7 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask about objects that stand at the destination")
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "add nothing, and say what adding would meet")
 	cmd.Flags().BoolVar(&plan, "plan", false, "add nothing, and tell what the job would do, take and cost")
-	planner.Register(cmd)
+	a.local.PlanFlags(cmd)
 	cmd.Flags().Var(term.Filled(&own.since), "since", "only objects modified after this time, or within the last 24h, 7d, …")
 	cmd.Flags().Var(term.Filled(&own.bandwidth), "bandwidth", "bytes a second that the job may take over all nodes (10M)")
 	cmd.Flags().Var(term.Filled(&own.every), "every", "look for what is new or changed again and again, so long after the end of each pass (24h)")
@@ -174,7 +172,7 @@ func (a *app) readJob(file string) (*conf.Job, error) {
 }
 
 // foresee says what adding a job would meet, and its plan if there is one.
-func (a *app) foresee(ctx context.Context, cmd *cobra.Command, c *api.Client, d *described, plan *importjob.Forecast) error {
+func (a *app) foresee(ctx context.Context, cmd *cobra.Command, c *api.Client, d *described, plan Plan) error {
 	p, err := d.preview(ctx, c)
 	if err != nil {
 		return err
@@ -182,7 +180,7 @@ func (a *app) foresee(ctx context.Context, cmd *cobra.Command, c *api.Client, d 
 	if term.WantsJSON(cmd) {
 		return a.PrintJSON(struct {
 			*api.Preview
-			Plan *importjob.Forecast `json:"plan,omitempty"`
+			Plan Plan `json:"plan,omitempty"`
 		}{p, plan})
 	}
 	said := p.ID + " would be added"

@@ -1,6 +1,32 @@
 package ctl
 
-import "github.com/bucketbrigade/brigade/cmd/internal/job"
+import (
+	"context"
 
-// app is the surroundings of the commands here.
-type app struct{ *job.Env }
+	"github.com/spf13/cobra"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/conf"
+)
+
+// app is the environment of the commands here.
+type app struct {
+	*job.Env
+	local Local
+}
+
+// Local is the work that a few verbs do on this machine instead of asking a node. It needs the engine, so the command tree supplies it.
+type Local struct {
+	// PlanFlags adds the flags that Plan reads to a command.
+	PlanFlags func(*cobra.Command)
+	// Plan surveys both sides of a job, for `add --plan`.
+	Plan func(context.Context, *job.Env, *conf.Job) (Plan, error)
+	// ReadImport opens the state that `brigade import` left, for `report` and `export`. If there is none, the error wraps job.ErrNoState.
+	ReadImport func(ctx context.Context, env *job.Env, stateDir, id string, read func(job.ImportState) error) error
+}
+
+// Plan is the forecast of a job. With --json it is marshaled as it is.
+type Plan interface {
+	Print(*term.Printer) error
+}

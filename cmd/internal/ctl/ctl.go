@@ -16,8 +16,8 @@ import (
 )
 
 // New makes `brigade ctl` with all of its verbs.
-func New(env *job.Env) *cobra.Command {
-	a := &app{env}
+func New(env *job.Env, local Local) *cobra.Command {
+	a := &app{Env: env, local: local}
 	f := &clientFlags{}
 	cmd := &cobra.Command{
 		Use:   "ctl",

@@ -16,7 +16,7 @@ import (
 
 // TestListedKeysOnATerminal: names that a terminal would obey come in a form that a list has for them.
 func TestListedKeysOnATerminal(t *testing.T) {
-	a := &app{&job.Env{App: &term.App{}}}
+	a := &app{Env: &job.Env{App: &term.App{}}}
 	for _, key := range []string{"a b/c.txt", "\x1b]0;owned\x07", "clear\x1b[2J", "back\bspace", "\u202egpj.exe", "\xff", "照片/一.jpg"} {
 		for _, terminal := range []bool{true, false} {
 			a.Terminals.Out = terminal
@@ -52,7 +52,7 @@ func TestErrorsWithRanges(t *testing.T) {
 	t.Cleanup(c.Close)
 	ask := func(list bool) (out, said string, err error) {
 		var stdout, stderr bytes.Buffer
-		err = (&app{&job.Env{App: &term.App{Out: &stdout, Err: &stderr}}}).listErrors(t.Context(), c, "j", false, list)
+		err = (&app{Env: &job.Env{App: &term.App{Out: &stdout, Err: &stderr}}}).listErrors(t.Context(), c, "j", false, list)
 		return stdout.String(), stderr.String(), err
 	}
 	for list, want := range map[bool]struct{ out, said string }{

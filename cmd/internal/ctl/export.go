@@ -10,7 +10,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/export"
-	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 )
@@ -50,7 +49,7 @@ Exit codes: 0 done; 1 refused, or some records cannot be read: it says how many.
 				if f.addr != "" || !isElsewhere(err) {
 					return err
 				}
-				if past := a.exportOfImport(cmd.Context(), "", args[0], write); !errors.Is(past, importjob.ErrNoState) {
+				if past := a.exportOfImport(cmd.Context(), "", args[0], write); !errors.Is(past, job.ErrNoState) {
 					return past
 				}
 				return err
@@ -146,7 +145,7 @@ func eachRecord(ctx context.Context, c *api.Client, id string, visit func(*job.R
 func (a *app) exportOfImport(ctx context.Context, stateDir, id string, write func(*export.Job) error) error {
 	stopper := term.WatchSignals(ctx, a.Signals)
 	defer stopper.Close()
-	err := importjob.Look(stopper.Soft, a.Env, stateDir, id, func(p importjob.Past) error {
+	err := a.local.ReadImport(stopper.Soft, a.Env, stateDir, id, func(p job.ImportState) error {
 		spec, err := job.DecodeSpec(p.Job)
 		if err != nil {
 			return err

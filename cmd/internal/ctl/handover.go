@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/api"
-	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/report"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
@@ -78,7 +77,7 @@ func (a *app) handOver(cmd *cobra.Command, f *clientFlags, id string, to handove
 		return err
 	})
 	if err != nil && f.addr == "" && isElsewhere(err) {
-		if past := ofImport(""); !errors.Is(past, importjob.ErrNoState) {
+		if past := ofImport(""); !errors.Is(past, job.ErrNoState) {
 			err = past
 		}
 	}
@@ -121,7 +120,7 @@ func (a *app) handOverJob(ctx context.Context, c *api.Client, id string, to hand
 func (a *app) handOverImport(ctx context.Context, stateDir, id string, to handover) (seal *report.Seal, err error) {
 	stopper := term.WatchSignals(ctx, a.Signals)
 	defer stopper.Close()
-	err = importjob.Look(stopper.Soft, a.Env, stateDir, id, func(p importjob.Past) error {
+	err = a.local.ReadImport(stopper.Soft, a.Env, stateDir, id, func(p job.ImportState) error {
 		spec, err := job.DecodeSpec(p.Job)
 		if err != nil {
 			return err

@@ -14,7 +14,7 @@ import (
 
 // NewNodeVerb makes a command that asks the local node for something.
 func NewNodeVerb(env *job.Env, name, short, long, example string, do func(context.Context, *api.Client) (string, error)) *cobra.Command {
-	a := &app{env}
+	a := &app{Env: env}
 	f := &clientFlags{}
 	cmd := &cobra.Command{
 		Use: name, Short: short, Long: long, Example: example,
@@ -39,7 +39,7 @@ func NewNodeVerb(env *job.Env, name, short, long, example string, do func(contex
 
 // NewNodeRemove makes the command that takes out a machine which is gone for good.
 func NewNodeRemove(env *job.Env) *cobra.Command {
-	a := &app{env}
+	a := &app{Env: env}
 	f := &clientFlags{}
 	cmd := &cobra.Command{
 		Use: "rm NODE", Short: "Take a machine out of the cluster that will never come back",

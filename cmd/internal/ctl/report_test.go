@@ -19,7 +19,7 @@ func TestLossesOnATerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, terminal := range []bool{true, false} {
-		a := &app{&job.Env{App: &term.App{Terminals: term.Terminals{Out: terminal}}}}
+		a := &app{Env: &job.Env{App: &term.App{Terminals: term.Terminals{Out: terminal}}}}
 		var lost bytes.Buffer
 		if err := a.writeLost(&lost, line, false); err != nil {
 			t.Fatal(err)

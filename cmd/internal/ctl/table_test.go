@@ -101,7 +101,7 @@ func TestColours(t *testing.T) {
 	}{
 		{false, nil, false}, {true, nil, true}, {true, map[string]string{"NO_COLOR": "1"}, false}, {true, map[string]string{"TERM": "dumb"}, false},
 	} {
-		a := &app{&job.Env{App: &term.App{Terminals: term.Terminals{Out: test.terminal}, Getenv: func(name string) string { return test.env[name] }}}}
+		a := &app{Env: &job.Env{App: &term.App{Terminals: term.Terminals{Out: test.terminal}, Getenv: func(name string) string { return test.env[name] }}}}
 		shown := jobTable(longJobs(), a.painter()) + "\n" + machineTable(longMachines(), a.painter())
 		if got := strings.Contains(shown, "\x1b["); got != test.want {
 			t.Errorf("on a terminal %v with %v: coloured %v", test.terminal, test.env, got)

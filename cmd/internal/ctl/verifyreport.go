@@ -14,7 +14,7 @@ import (
 
 // NewVerifyReport makes `brigade verify-report`.
 func NewVerifyReport(env *job.Env) *cobra.Command {
-	a := &app{env}
+	a := &app{Env: env}
 	var key, against string
 	var reread bool
 	cmd := &cobra.Command{

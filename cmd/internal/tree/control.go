@@ -1,19 +1,29 @@
 package tree
 
 import (
+	"context"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/ctl"
 	"github.com/bucketbrigade/brigade/cmd/internal/deploy"
+	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/node"
+	"github.com/bucketbrigade/brigade/conf"
 )
 
 // newControl makes `brigade ctl`. The old tools have the verbs of machines and those of jobs in one program, and so they are here, too.
 func newControl(a *job.Env) *cobra.Command {
-	cmd := ctl.New(a)
+	var planner importjob.Planner
+	cmd := ctl.New(a, ctl.Local{
+		PlanFlags: planner.Register,
+		Plan: func(ctx context.Context, env *job.Env, j *conf.Job) (ctl.Plan, error) {
+			return planner.Plan(ctx, env, j)
+		},
+		ReadImport: importjob.ReadState,
+	})
 	cmd.AddCommand(deploy.Verbs(a)...)
 	for _, same := range []*cobra.Command{deploy.New(a, node.CheckConfig), newVersion(a)} { // ossimport's script has all verbs in one place
 		same.Example = strings.ReplaceAll(same.Example, "brigade "+same.Name(), "brigade ctl "+same.Name())

@@ -1,0 +1,67 @@
+package job
+
+import (
+	"bytes"
+	"context"
+	"errors"
+
+	"github.com/bucketbrigade/brigade/cluster"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// ErrNoState means that no import of this ID left a state.
+var ErrNoState = errors.New("no import has a state there")
+
+// ImportState is what `brigade import` left of a job in its state directory.
+type ImportState struct {
+	Job     *fsm.Job
+	Node    string // ID under which this machine did it
+	KeyFile string // has the key of this job alone
+	Tasks   []*fsm.Task
+	Spool   *cluster.Spool
+}
+
+// Records visits the record of each object, once: what became of it last. It returns how many are lost.
+func (s ImportState) Records(ctx context.Context, visit func(*Record) error) (missing int64, err error) {
+	return s.Lines(ctx, func(line []byte) error {
+		record, err := DecodeRecord(line)
+		if err != nil {
+			return err
+		}
+		return visit(record)
+	})
+}
+
+// Lines visits the same records as they were written.
+func (s ImportState) Lines(ctx context.Context, take func(line []byte) error) (missing int64, err error) {
+	r := RecordReader{Get: s.Spool.Get, Lost: func(n int64) { missing += n }}
+	err = r.Lines(ctx, LinesFrom(s.Job.Audit, 0), func(line []byte) error {
+		if bytes.Contains(line, []byte(MarkFailed)) {
+			return nil // it stands in the lists below, unless something else became of it
+		}
+		return take(line)
+	})
+	for _, list := range s.failed() {
+		if err == nil {
+			err = r.Lines(ctx, list, take)
+		}
+	}
+	return missing, err
+}
+
+// failed are the lists of keys that failed: those that a retry works on, those of retries that were given up, and the rest.
+func (s ImportState) failed() []LineRange {
+	lists := []LineRange{LinesFrom(s.Job.Failed, 0)}
+	of := func(t *fsm.Task) {
+		if t.Retry && t.Kind == fsm.ListTask {
+			lists = append(lists, LineRange{List: []fsm.Segment{*t.Segment}, From: t.Line, To: t.EndLine})
+		}
+	}
+	for _, t := range s.Tasks {
+		of(t)
+	}
+	for i := range s.Job.LostRanges {
+		of(&s.Job.LostRanges[i].Task)
+	}
+	return lists
+}
