@@ -6,18 +6,23 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/google/jsonschema-go/jsonschema"
+
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/test/needs"
 )
@@ -168,4 +173,50 @@ func get(n *treetest.Node, path string) *http.Response {
 		n.T.Fatal(err)
 	}
 	return resp
+}
+
+// TestJobSchemaAgreesWithTheKeys ties the OpenAPI document to the table in conf/keys.go, which package api may not import. The schema of
+// a job must admit every key of the table, and may name no other.
+func TestJobSchemaAgreesWithTheKeys(t *testing.T) {
+	t.Parallel()
+	resp := get(treetest.StartNode(t), "/openapi.json")
+	defer resp.Body.Close()
+	var doc struct {
+		Paths map[string]map[string]struct {
+			RequestBody struct {
+				Content map[string]struct{ Schema *jsonschema.Schema }
+			}
+		}
+	}
+	if err := json.NewDecoder(resp.Body).Decode(&doc); err != nil {
+		t.Fatal(err)
+	}
+	var check func(s *jsonschema.Schema, prefix string)
+	check = func(s *jsonschema.Schema, prefix string) {
+		if s == nil || s.Type != "object" {
+			t.Fatalf("the schema of a job is no object at %q: %+v", prefix, s)
+		}
+		nested := map[string]bool{} // the table's keys at this level, and whether they are mappings
+		for _, key := range conf.Keys() {
+			if rest, ok := strings.CutPrefix(key, prefix); ok {
+				name, _, more := strings.Cut(rest, ".")
+				nested[name] = more
+			}
+		}
+		open := len(s.Properties) == 0 && (s.AdditionalProperties == nil || reflect.ValueOf(*s.AdditionalProperties).IsZero())
+		if open {
+			return
+		}
+		if got, want := slices.Sorted(maps.Keys(s.Properties)), slices.Sorted(maps.Keys(nested)); !slices.Equal(got, want) {
+			t.Errorf("at %q the schema has the keys %v, the table %v", prefix, got, want)
+		}
+		for name, property := range s.Properties {
+			if nested[name] {
+				check(property, prefix+name+".")
+			}
+		}
+	}
+	for _, media := range []string{"application/json", "application/yaml"} {
+		check(doc.Paths["/v1/jobs"]["post"].RequestBody.Content[media].Schema, "")
+	}
 }
