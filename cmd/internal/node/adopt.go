@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"time"
 
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -46,18 +45,8 @@ func (n *node) replaceOwnKey(ctx context.Context) {
 	if !ok || err != nil || slices.ContainsFunc(n.keys.inUse(), isOwn) {
 		return // the node would not have started with a key file that cannot be read; a cluster key is changed by its operator
 	}
-	tick := time.NewTicker(resealEvery)
-	defer tick.Stop()
 	told := false
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-		if n.membership.members.Leader() != n.dir.NodeID {
-			continue
-		}
+	for range n.leaderTicks(ctx, resealEvery) {
 		done, err := n.replaceOnce(ctx, own.ID())
 		if done {
 			return

@@ -49,15 +49,8 @@ func (d *diskWatch) set(low bool) bool {
 
 // watchDisk looks at the disk until ctx ends.
 func (n *node) watchDisk(ctx context.Context) {
-	tick := time.NewTicker(diskEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			n.lookAtDisk()
-		case <-ctx.Done():
-			return
-		}
+	for range ticks(ctx, diskEvery) {
+		n.lookAtDisk()
 	}
 }
 

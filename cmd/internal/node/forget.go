@@ -23,17 +23,7 @@ const (
 
 // forgetEnded removes jobs that ended long ago, and what is said of nodes that are gone, while this node leads, until ctx ends.
 func (n *node) forgetEnded(ctx context.Context) {
-	tick := time.NewTicker(forgetEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-		if n.membership.members.Leader() != n.dir.NodeID {
-			continue
-		}
+	for range n.leaderTicks(ctx, forgetEvery) {
 		var jobs []*fsm.Job
 		var drained []string
 		n.machine.Read(func(s *fsm.State) { jobs, drained = s.Jobs(), s.DrainingNodes() })

@@ -14,16 +14,9 @@ const hideEvery = time.Second
 // hideStoredURLs seals the URLs of jobs that were stored before every node knew how, while this node leads, until ctx ends. A description is
 // looked at once.
 func (n *node) hideStoredURLs(ctx context.Context) {
-	tick := time.NewTicker(hideEvery)
-	defer tick.Stop()
 	looked := map[string]*byte{} // the description by where it is in memory: the state replaces what changes
 	told := map[string]bool{}    // jobs whose URLs cannot be sealed
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	for range ticks(ctx, hideEvery) {
 		if n.machine.Level() < hidingLevel || n.membership.members.Leader() != n.dir.NodeID {
 			continue
 		}

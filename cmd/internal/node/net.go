@@ -387,14 +387,7 @@ func (m *manyMembers) tendShared(ctx context.Context) {
 	defer tending.Wait()
 	tending.Go(func() { m.followView(ctx) })
 	tending.Go(func() { m.spool.Tend(ctx, m.used) })
-	tick := time.NewTicker(sweepEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	for range ticks(ctx, sweepEvery) {
 		if err := m.sweepShared(ctx); err != nil && ctx.Err() == nil {
 			m.log.Warn("spool not swept", "error", err)
 		}

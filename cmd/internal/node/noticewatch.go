@@ -94,15 +94,8 @@ func (n *node) newNoticeWatcher() *noticeWatcher {
 // run watches until ctx ends.
 func (w *noticeWatcher) run(ctx context.Context) {
 	defer w.telling.Wait()
-	tick := time.NewTicker(noticeEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			w.look(ctx)
-		case <-ctx.Done():
-			return
-		}
+	for range ticks(ctx, noticeEvery) {
+		w.look(ctx)
 	}
 }
 

@@ -18,18 +18,8 @@ const resealEvery = 500 * time.Millisecond
 // resealJobs seals with the key in use what is sealed with the old one, while this node leads and the key changes, until
 // ctx ends. A job at a time: an entry is no larger than the job's own was.
 func (n *node) resealJobs(ctx context.Context) {
-	tick := time.NewTicker(resealEvery)
-	defer tick.Stop()
 	told := map[string]bool{} // jobs whose values cannot be opened
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-		if n.membership.members.Leader() != n.dir.NodeID {
-			continue
-		}
+	for range n.leaderTicks(ctx, resealEvery) {
 		var keys fsm.Keys
 		var jobs []*fsm.Job
 		settings := map[string]string{}
