@@ -341,3 +341,16 @@ func rangeOf(text string, size int64) (from, to int64, status int) {
 	}
 	return from, to, status
 }
+
+func (c *call) delete() *fault {
+	if !c.b.Delete(c.key) {
+		return noSuchKey()
+	}
+	c.w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+// dropHeader returns a handler that removes a stored header from the object.
+func (c *call) dropHeader(name string) func() *fault {
+	return func() *fault { return c.change(func(o *memory.Object) { o.Header.Del(name) }) }
+}

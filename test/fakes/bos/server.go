@@ -180,68 +180,12 @@ func (c *call) onObject() *fault {
 	if len(c.key) > 1024 {
 		return &fault{400, "InvalidObjectName", "The length of the object name is too long."}
 	}
-	switch c.r.Method {
-	case http.MethodGet, http.MethodHead:
-		return c.onGet()
-	case http.MethodPut:
-		return c.onPut()
-	case http.MethodPost:
-		switch {
-		case c.q.Has("uploads"):
-			return c.createUpload()
-		case c.q.Has("uploadId"):
-			return c.complete()
-		case c.q.Has("append"):
-			return c.append()
-		case c.q.Has("restore"):
-			return c.restore()
-		}
-	case http.MethodDelete:
-		switch {
-		case c.q.Has("uploadId"):
-			return c.abort()
-		case c.q.Has("acl"):
-			return c.change(func(o *memory.Object) { o.Header.Del(headerACL) })
-		case c.q.Has("tagging"):
-			return c.change(func(o *memory.Object) { o.Header.Del(headerTags) })
-		}
-		if !c.b.Delete(c.key) {
-			return noSuchKey()
-		}
-		c.w.WriteHeader(http.StatusNoContent)
-		return nil
-	}
-	return notImplemented(c.r)
-}
-
-func (c *call) onGet() *fault {
-	switch {
-	case c.q.Has("symlink"):
-		return c.getLink()
-	case c.q.Has("uploadId"):
-		return c.listParts()
-	case c.q.Has("acl"):
-		return c.getACL()
-	case c.q.Has("tagging"):
-		return c.getTags()
-	}
-	return c.get()
-}
-
-func (c *call) onPut() *fault {
-	switch {
-	case c.q.Has("partNumber"):
-		return c.putPart()
-	case c.q.Has("symlink"):
-		return c.putLink()
-	case c.q.Has("acl"):
-		return c.putACL()
-	case c.q.Has("tagging"):
-		return c.putTags()
-	case c.r.Header.Get("X-Bce-Copy-Source") != "":
-		return c.copyObject()
-	}
-	return c.put()
+	return fakehttp.ObjectRoutes[*fault]{
+		CopySource: "X-Bce-Copy-Source", Get: c.get, Put: c.put, Copy: c.copyObject, Delete: c.delete, Restore: c.restore,
+		CreateUpload: c.createUpload, PutPart: c.putPart, ListParts: c.listParts, Complete: c.complete, Abort: c.abort,
+		GetTags: c.getTags, GetACL: c.getACL, GetLink: c.getLink, PutLink: c.putLink, Append: c.append, PutTags: c.putTags, PutACL: c.putACL,
+		DeleteTags: c.dropHeader(headerTags), DeleteACL: c.dropHeader(headerACL),
+	}.Serve(c.r, c.q, notImplemented)
 }
 
 // fault is an error answer.

@@ -115,7 +115,7 @@ func (c *call) copyObject() *fault {
 	return c.answer(struct {
 		XMLName                   xml.Name `xml:"CopyObjectResult"`
 		ETag, CRC64, LastModified string
-	}{ETag: `"` + dst.ETag + `"`, CRC64: fakehttp.CRC64(dst.Data), LastModified: stampXML(dst.Modified)})
+	}{ETag: `"` + dst.ETag + `"`, CRC64: fakehttp.CRC64(dst.Data), LastModified: fakehttp.XMLTime(dst.Modified)})
 }
 
 // inherit takes headers and user metadata from a source, and none from the request.

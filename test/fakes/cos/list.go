@@ -5,11 +5,9 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"time"
-)
 
-// timeXML is how COS writes times in documents.
-const timeXML = "2006-01-02T15:04:05.000Z"
+	"github.com/bucketbrigade/brigade/test/fakes/fakehttp"
+)
 
 // maxKeys is the most that one page holds.
 const maxKeys = 1000
@@ -86,7 +84,7 @@ func (c *call) listObjects() *fault {
 			doc.Groups = append(doc.Groups, group{c.encoded(next)})
 			continue
 		}
-		doc.Contents = append(doc.Contents, entry{c.encoded(o.Key), stampXML(o.Modified), `"` + o.ETag + `"`, int64(len(o.Data)), o.Class})
+		doc.Contents = append(doc.Contents, entry{c.encoded(o.Key), fakehttp.XMLTime(o.Modified), `"` + o.ETag + `"`, int64(len(o.Data)), o.Class})
 	}
 	doc.IsTruncated, doc.NextMarker = true, c.encoded(next)
 	return c.answer(doc)
@@ -171,14 +169,11 @@ func (c *call) listUploads() *fault {
 	page, more := c.b.UploadsAfter(prefix, marker, idMarker, n)
 	doc.IsTruncated = more
 	for _, u := range page {
-		doc.Upload = append(doc.Upload, upload{c.encoded(u.Key), u.ID, "STANDARD", stampXML(u.Began)})
+		doc.Upload = append(doc.Upload, upload{c.encoded(u.Key), u.ID, "STANDARD", fakehttp.XMLTime(u.Began)})
 		doc.NextKeyMarker, doc.NextUploadIdMarker = c.encoded(u.Key), u.ID
 	}
 	return c.answer(doc)
 }
-
-// stampXML gives a time as documents have it.
-func stampXML(t time.Time) string { return t.UTC().Format(timeXML) }
 
 // document reads a request's document.
 func (c *call) document(into any) *fault {

@@ -71,17 +71,10 @@ func (c *call) putPart() *fault {
 			XMLName             xml.Name `xml:"CopyPartResult"`
 			ETag, CRC64         string
 			LastModified, Range string `xml:",omitempty"`
-		}{ETag: `"` + p.ETag + `"`, CRC64: fakehttp.CRC64(data), LastModified: stampXML(p.Modified)})
+		}{ETag: `"` + p.ETag + `"`, CRC64: fakehttp.CRC64(data), LastModified: fakehttp.XMLTime(p.Modified)})
 	}
 	c.acknowledge(p.ETag, data, nil)
 	return nil
-}
-
-// heldPart is one entry of a listing of parts.
-type heldPart struct {
-	PartNumber         int
-	LastModified, ETag string
-	Size               int
 }
 
 // listParts answers List Parts (https://www.tencentcloud.com/document/product/436/7747).
@@ -94,26 +87,14 @@ func (c *call) listParts() *fault {
 	if !ok {
 		return noSuchUpload()
 	}
-	marker, _ := strconv.Atoi(c.q.Get("part-number-marker"))
-	doc := struct {
-		XMLName              xml.Name `xml:"ListPartsResult"`
-		Bucket               string
-		EncodingType         string `xml:"Encoding-type,omitempty"`
-		Key                  string
-		UploadId             string //nolint:revive // the name of the element
-		PartNumberMarker     int
-		NextPartNumberMarker int
-		MaxParts             int
-		IsTruncated          bool
-		Part                 []heldPart
-	}{EncodingType: c.q.Get("encoding-type"), Bucket: c.name, Key: c.encoded(c.key), UploadId: c.q.Get("uploadId"), PartNumberMarker: marker, MaxParts: n}
-	page, more := memory.PageOf(parts, marker, n)
-	for _, p := range page {
-		doc.Part = append(doc.Part, heldPart{p.Number, stampXML(p.Modified), `"` + p.ETag + `"`, len(p.Data)})
-		doc.NextPartNumberMarker = p.Number
-	}
-	doc.IsTruncated = more
-	return c.answer(doc)
+	return c.answer(struct {
+		XMLName      xml.Name `xml:"ListPartsResult"`
+		Bucket       string
+		EncodingType string `xml:"Encoding-type,omitempty"`
+		Key          string
+		UploadId     string //nolint:revive // the name of the element
+		fakehttp.XMLParts
+	}{EncodingType: c.q.Get("encoding-type"), Bucket: c.name, Key: c.encoded(c.key), UploadId: c.q.Get("uploadId"), XMLParts: fakehttp.PartsPage(parts, c.q, n)})
 }
 
 // complete answers Complete Multipart Upload (https://www.tencentcloud.com/document/product/436/7742).

@@ -301,3 +301,9 @@ func readCondition(h http.Header, o *memory.Object) *fault {
 	}
 	return nil
 }
+
+func (c *call) delete() *fault {
+	c.b.Delete(c.key)
+	c.w.WriteHeader(http.StatusNoContent)
+	return nil
+}

@@ -247,59 +247,11 @@ func (c *call) onObject() *fault {
 	if bad := checkKey(c.key); bad != nil {
 		return bad
 	}
-	switch c.r.Method {
-	case http.MethodGet, http.MethodHead:
-		return c.onRead()
-	case http.MethodPut:
-		return c.onPut()
-	case http.MethodPost:
-		switch {
-		case c.q.Has("uploads"):
-			return c.createUpload()
-		case c.q.Has("uploadId"):
-			return c.complete()
-		case c.q.Has("restore"):
-			return c.restore()
-		}
-	case http.MethodDelete:
-		if c.q.Has("uploadId") {
-			return c.abort()
-		}
-		c.b.Delete(c.key)
-		c.w.WriteHeader(http.StatusNoContent)
-		return nil
-	}
-	return notImplemented(c.r)
-}
-
-func (c *call) onRead() *fault {
-	switch {
-	case c.q.Has("symlink"):
-		return c.getLink()
-	case c.q.Has("uploadId"):
-		return c.listParts()
-	case c.q.Has("tagging"):
-		return c.getTags()
-	case c.q.Has("acl"):
-		return c.getACL()
-	}
-	return c.get()
-}
-
-func (c *call) onPut() *fault {
-	switch {
-	case c.q.Has("partNumber"):
-		return c.putPart()
-	case c.q.Has("symlink"):
-		return c.putLink()
-	case c.q.Has("tagging"):
-		return c.putTags()
-	case c.q.Has("acl"):
-		return c.putACL()
-	case c.r.Header.Get("X-Cos-Copy-Source") != "":
-		return c.copyObject()
-	}
-	return c.put()
+	return fakehttp.ObjectRoutes[*fault]{
+		CopySource: "X-Cos-Copy-Source", Get: c.get, Put: c.put, Copy: c.copyObject, Delete: c.delete, Restore: c.restore,
+		CreateUpload: c.createUpload, PutPart: c.putPart, ListParts: c.listParts, Complete: c.complete, Abort: c.abort,
+		GetTags: c.getTags, GetACL: c.getACL, GetLink: c.getLink, PutLink: c.putLink, PutTags: c.putTags, PutACL: c.putACL,
+	}.Serve(c.r, c.q, notImplemented)
 }
 
 // checkKey refuses names that the vendor does (https://www.tencentcloud.com/document/product/436/13324).

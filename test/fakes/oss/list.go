@@ -7,11 +7,9 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
-	"time"
-)
 
-// timeXML is how OSS writes times in documents.
-const timeXML = "2006-01-02T15:04:05.000Z"
+	"github.com/bucketbrigade/brigade/test/fakes/fakehttp"
+)
 
 // maxKeys is the most that one page holds, and what a page holds unless asked otherwise is usualKeys.
 const (
@@ -115,7 +113,7 @@ func (c *call) listObjects() *fault {
 			continue
 		}
 		doc.Contents = append(doc.Contents, entry{
-			Key: c.encoded(o.Key), LastModified: stampXML(o.Modified), ETag: `"` + o.ETag + `"`, Type: o.Type,
+			Key: c.encoded(o.Key), LastModified: fakehttp.XMLTime(o.Modified), ETag: `"` + o.ETag + `"`, Type: o.Type,
 			Size: int64(len(o.Data)), StorageClass: o.Class, Owner: by,
 		})
 	}
@@ -185,14 +183,11 @@ func (c *call) listUploads() *fault {
 	page, more := c.b.UploadsAfter(c.q.Get("prefix"), marker, idMarker, n)
 	doc.IsTruncated = more
 	for _, u := range page {
-		doc.Upload = append(doc.Upload, upload{c.encoded(u.Key), u.ID, "Standard", stampXML(u.Began)})
+		doc.Upload = append(doc.Upload, upload{c.encoded(u.Key), u.ID, "Standard", fakehttp.XMLTime(u.Began)})
 		doc.NextKeyMarker, doc.NextUploadIdMarker = c.encoded(u.Key), u.ID
 	}
 	return c.answer(doc)
 }
-
-// stampXML gives a time as documents have it.
-func stampXML(t time.Time) string { return t.UTC().Format(timeXML) }
 
 // document reads a request's document.
 func (c *call) document(into any) *fault {

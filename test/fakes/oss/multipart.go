@@ -72,7 +72,7 @@ func (c *call) putPart() *fault {
 		return c.answer(struct {
 			XMLName            xml.Name `xml:"CopyPartResult"`
 			LastModified, ETag string
-		}{LastModified: stampXML(p.Modified), ETag: `"` + p.ETag + `"`})
+		}{LastModified: fakehttp.XMLTime(p.Modified), ETag: `"` + p.ETag + `"`})
 	}
 	c.w.Header().Set("Etag", `"`+p.ETag+`"`)
 	c.w.Header().Set("X-Oss-Hash-Crc64ecma", fakehttp.CRC64(data))
@@ -89,30 +89,13 @@ func (c *call) listParts() *fault {
 	if !ok {
 		return noSuchUpload()
 	}
-	marker, _ := strconv.Atoi(c.q.Get("part-number-marker"))
-	type part struct {
-		PartNumber         int
-		LastModified, ETag string
-		Size               int
-	}
-	doc := struct {
-		XMLName              xml.Name `xml:"ListPartsResult"`
-		EncodingType         string   `xml:",omitempty"`
-		Bucket, Key          string
-		UploadId             string //nolint:revive // the name of the element
-		PartNumberMarker     int
-		NextPartNumberMarker int
-		MaxParts             int
-		IsTruncated          bool
-		Part                 []part
-	}{EncodingType: c.q.Get("encoding-type"), Bucket: c.name, Key: c.encoded(c.key), UploadId: c.q.Get("uploadId"), PartNumberMarker: marker, MaxParts: n}
-	page, more := memory.PageOf(parts, marker, n)
-	for _, p := range page {
-		doc.Part = append(doc.Part, part{p.Number, stampXML(p.Modified), `"` + p.ETag + `"`, len(p.Data)})
-		doc.NextPartNumberMarker = p.Number
-	}
-	doc.IsTruncated = more
-	return c.answer(doc)
+	return c.answer(struct {
+		XMLName      xml.Name `xml:"ListPartsResult"`
+		EncodingType string   `xml:",omitempty"`
+		Bucket, Key  string
+		UploadId     string //nolint:revive // the name of the element
+		fakehttp.XMLParts
+	}{EncodingType: c.q.Get("encoding-type"), Bucket: c.name, Key: c.encoded(c.key), UploadId: c.q.Get("uploadId"), XMLParts: fakehttp.PartsPage(parts, c.q, n)})
 }
 
 // complete answers CompleteMultipartUpload (https://www.alibabacloud.com/help/en/oss/developer-reference/completemultipartupload).
@@ -254,5 +237,5 @@ func (c *call) copyObject() *fault {
 	return c.answer(struct {
 		XMLName            xml.Name `xml:"CopyObjectResult"`
 		LastModified, ETag string
-	}{LastModified: stampXML(dst.Modified), ETag: `"` + dst.ETag + `"`})
+	}{LastModified: fakehttp.XMLTime(dst.Modified), ETag: `"` + dst.ETag + `"`})
 }

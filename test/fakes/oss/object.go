@@ -273,3 +273,9 @@ func rangeOf(text string, size int64, standard bool) (from, to int64, status int
 	}
 	return from, to, status
 }
+
+func (c *call) delete() *fault {
+	c.b.Delete(c.key)
+	c.w.WriteHeader(http.StatusNoContent)
+	return nil
+}
