@@ -17,54 +17,50 @@ const (
 	hintClass   = "the bucket does not take this storage class; buckets of several zones need multi_az=true"
 )
 
-func rule(class store.Class, hint string) (wire.Rule, bool) {
-	return wire.Rule{Class: class, Hint: hint}, true
-}
-
 // ruleOf says what an error code means, false for those whose HTTP status says enough. Codes:
 // https://cloud.baidu.com/doc/BOS/s/Ajwvysfpl. Where that names none for a case, those that its relatives use are taken too.
 func ruleOf(code string) (wire.Rule, bool) {
 	switch code {
 	case "AccessDenied":
-		return rule(store.Auth, wire.HintRights)
+		return wire.Known(store.Auth, wire.HintRights)
 	case "AccountOverdue", "AccountForbidden", "OptInRequired":
-		return rule(store.Auth, "the account is in arrears, disabled, or has not opened BOS")
+		return wire.Known(store.Auth, "the account is in arrears, disabled, or has not opened BOS")
 	case "InvalidAccessKeyId", "SignatureDoesNotMatch":
-		return rule(store.Auth, wire.HintKeys)
+		return wire.Known(store.Auth, wire.HintKeys)
 	case "InvalidHTTPAuthHeader":
-		return rule(store.Auth, "the request was altered on its way, or the access key has odd characters")
+		return wire.Known(store.Auth, "the request was altered on its way, or the access key has odd characters")
 	case "InvalidSessionToken", "InvalidSecurityToken", "SecurityTokenExpired", "SessionTokenExpired":
-		return rule(store.Auth, wire.HintToken)
+		return wire.Known(store.Auth, wire.HintToken)
 	case "RequestExpired", "RequestTimeTooSkewed":
-		return rule(store.Misconfigured, wire.HintClock)
+		return wire.Known(store.Misconfigured, wire.HintClock)
 	case "NoSuchBucket", "InvalidBucketName":
-		return rule(store.Misconfigured, hintBucket)
+		return wire.Known(store.Misconfigured, hintBucket)
 	case "NoSuchKey", "NoSuchUpload", "NoSuchVersion", "NoSuchObject":
-		return rule(store.NotFound, "")
+		return wire.Known(store.NotFound, "")
 	case "SymlinkTargetNotExist":
-		return rule(store.NotFound, "the symbolic link leads to no object")
+		return wire.Known(store.NotFound, "the symbolic link leads to no object")
 	case "SlowDown", "ServiceUnavailable", "RequestRateLimitExceeded", "TooManyRequests":
-		return rule(store.Throttled, "")
+		return wire.Known(store.Throttled, "")
 	case "PreconditionFailed", "ObjectAlreadyExists", "FileAlreadyExists":
-		return rule(store.Precondition, "")
+		return wire.Known(store.Precondition, "")
 	case "InternalError", "RequestTimeout", "IncompleteBody":
-		return rule(store.Transient, "")
+		return wire.Known(store.Transient, "")
 	case "BadDigest", "InvalidDigest", "CheckSumNotMatch":
-		return rule(store.Mismatch, "") // what is sent here is well-formed, so the content differs
+		return wire.Known(store.Mismatch, "") // what is sent here is well-formed, so the content differs
 	case "QuotaExceeded", "BucketQuotaExceeded", "StorageQuotaExceeded", "ExceedMaxBucketCapacity":
-		return rule(store.Full, "")
+		return wire.Known(store.Full, "")
 	case "InvalidObjectState", "ObjectNotRestored", "ObjectRestoreNotFinished":
-		return rule(store.Archived, hintRestore)
+		return wire.Known(store.Archived, hintRestore)
 	case "InvalidStorageClass", "NotSupportStorageClass":
-		return rule(store.Permanent, hintClass)
+		return wire.Known(store.Permanent, hintClass)
 	case "ObjectImmutable", "ObjectLocked":
-		return rule(store.Permanent, "a retention policy of the bucket protects the object")
+		return wire.Known(store.Permanent, "a retention policy of the bucket protects the object")
 	case "InvalidEncryptionAlgorithm", "InvalidEncryptionCustomerKey", "InvalidEncryptionKmsMkid":
-		return rule(store.Permanent, "the object is encrypted with a key that these credentials cannot use")
+		return wire.Known(store.Permanent, "the object is encrypted with a key that these credentials cannot use")
 	case "EntityTooLarge", "EntityTooSmall", "InappropriateJSON", "MalformedJSON", "InvalidArgument", "InvalidHTTPRequest", "InvalidObjectName",
 		"InvalidPart", "InvalidPartOrder", "InvalidRange", "InvalidTargetType", "InvalidURI", "InvalidVersion", "MaxMessageLengthExceeded",
 		"MetadataTooLarge", "MethodNotAllowed", "MissingContentLength", "NotImplemented", "ObjectUnappendable", "OffsetIncorrect":
-		return rule(store.Permanent, "")
+		return wire.Known(store.Permanent, "")
 	}
 	return wire.Rule{}, false
 }

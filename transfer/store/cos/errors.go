@@ -22,58 +22,54 @@ const (
 	hintSSEC    = "the object is encrypted with a key of its owner's own (SSE-C), which is not supported"
 )
 
-func rule(class store.Class, hint string) (wire.Rule, bool) {
-	return wire.Rule{Class: class, Hint: hint}, true
-}
-
 // ruleOf says what an error code means, false for those whose HTTP status says enough. Codes:
 // https://www.tencentcloud.com/document/product/436/7730.
 func ruleOf(code string) (wire.Rule, bool) {
 	switch code {
 	case "AccessDenied", "AccessForbidden", "NoProcessAuthority", "UserNotSourceBucketOwner", "UserNotTargetBucketOwner":
-		return rule(store.Auth, wire.HintRights)
+		return wire.Known(store.Auth, wire.HintRights)
 	case "InvalidAccessKeyId", "SignatureDoesNotMatch":
-		return rule(store.Auth, wire.HintKeys)
+		return wire.Known(store.Auth, wire.HintKeys)
 	case "ExpiredToken", "InvalidToken":
-		return rule(store.Auth, wire.HintToken)
+		return wire.Known(store.Auth, wire.HintToken)
 	case "PaymentRequired", "UnavailableForLegalReasons":
-		return rule(store.Auth, hintArrears+", or the vendor has blocked the content")
+		return wire.Known(store.Auth, hintArrears+", or the vendor has blocked the content")
 	case "RequestTimeTooSkewed", "Request has expired", "RequestIsExpired", "RequestExpired":
-		return rule(store.Misconfigured, wire.HintClock)
+		return wire.Known(store.Misconfigured, wire.HintClock)
 	case "NoSuchKey", "NoSuchUpload", "NoSuchVersion", "NoSuchCopySource", "NoSuchTagSet":
-		return rule(store.NotFound, "")
+		return wire.Known(store.NotFound, "")
 	case "NoSuchBucket", "InvalidBucketName", "BucketNameTooLong", "InvalidRegionName", "PermanentRedirect", "InvalidHostname":
-		return rule(store.Misconfigured, hintBucket)
+		return wire.Known(store.Misconfigured, hintBucket)
 	case "BucketAccelerateNotEnabled", "ActionAccelerateNotSupported":
-		return rule(store.Misconfigured, "the bucket is not set up for acceleration; use the endpoint of its region")
+		return wire.Known(store.Misconfigured, "the bucket is not set up for acceleration; use the endpoint of its region")
 	case "SlowDown", "ServiceUnavailable", "KmsFreqControl", "RequestLimitExceeded", "TooManyRequests":
-		return rule(store.Throttled, "")
+		return wire.Known(store.Throttled, "")
 	case "FileAlreadyExists", "PreconditionFailed", "NotModified":
-		return rule(store.Precondition, "")
+		return wire.Known(store.Precondition, "")
 	case "InternalError", "RequestTimeout", "UserNetworkTooSlow", "IncompleteBody", "EntitySizeNotMatch", "UploadConflict", "KmsInternalException":
-		return rule(store.Transient, "")
+		return wire.Known(store.Transient, "")
 	case "BadDigest", "InvalidDigest", "InvalidSHA1Digest":
-		return rule(store.Mismatch, "") // what is sent here is well-formed, so the content differs
+		return wire.Known(store.Mismatch, "") // what is sent here is well-formed, so the content differs
 	case "InvalidObjectState":
-		return rule(store.Archived, hintArchive)
+		return wire.Known(store.Archived, hintArchive)
 	case "DownloadForbidden": // https://www.tencentcloud.com/document/product/436/57456
-		return rule(store.Permanent, hintDomain)
+		return wire.Known(store.Permanent, hintDomain)
 	case "PathStyleDomainForbidden": // https://cloud.tencent.com/document/product/436/102489
-		return rule(store.Misconfigured, "the bucket cannot stand in the path; set region=... or the endpoint of its region by name")
+		return wire.Known(store.Misconfigured, "the bucket cannot stand in the path; set region=... or the endpoint of its region by name")
 	case "ObjectLocked", "BucketLocked":
-		return rule(store.Permanent, "an object lock of the bucket protects the object")
+		return wire.Known(store.Permanent, "an object lock of the bucket protects the object")
 	case "PathConflict":
-		return rule(store.Permanent, "the bucket is a file system, where a folder and an object cannot have one name")
+		return wire.Known(store.Permanent, "the bucket is a file system, where a folder and an object cannot have one name")
 	case "NotSupportedStorageClass", "MAZOperationNotSupportOnOAZBucket", "OAZOperationNotSupportOnMAZBucket", "MultiAZFeatureNotSupport":
-		return rule(store.Permanent, hintClass)
+		return wire.Known(store.Permanent, hintClass)
 	case "KmsException", "KmsKeyDisabled", "KmsKeyNotExist":
-		return rule(store.Permanent, hintKMS)
+		return wire.Known(store.Permanent, hintKMS)
 	case "SSEContentNotSupported", "SSEHeaderNotAllowed", "SsecDecryptHeaderInvalid":
-		return rule(store.Permanent, hintSSEC)
+		return wire.Known(store.Permanent, hintSSEC)
 	case "KeyTooLong", "InvalidObjectName", "InvalidURI", "InvalidArgument", "InvalidRequest", "BadRequest", "EntityTooLarge", "EntityTooSmall",
 		"InvalidPart", "InvalidPartOrder", "InvalidRange", "InvalidTag", "InvalidCopySource", "MalformedXML", "MethodNotAllowed",
 		"MissingContentLength", "NotImplemented", "ObjectNotAppendable", "RestoreNonArchiveObject", "UploadIdNotSupported":
-		return rule(store.Permanent, "")
+		return wire.Known(store.Permanent, "")
 	}
 	return wire.Rule{}, false
 }

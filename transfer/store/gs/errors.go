@@ -20,39 +20,35 @@ const (
 	hintQuota   = "the project's quota is used up; raise it, or go slower"
 )
 
-func rule(class store.Class, hint string) (wire.Rule, bool) {
-	return wire.Rule{Class: class, Hint: hint}, true
-}
-
 // ruleOf says what a reason of the JSON API or a code of the XML API means, false for those whose HTTP status says enough
 // (https://cloud.google.com/storage/docs/json_api/v1/status-codes, https://cloud.google.com/storage/docs/xml-api/reference-status).
 func ruleOf(code string) (wire.Rule, bool) {
 	switch code {
 	case "authError", "required", "AuthenticationRequired", "ExpiredToken", "InvalidToken", "InvalidSecurity", "MissingSecurityHeader":
-		return rule(store.Auth, hintToken)
+		return wire.Known(store.Auth, hintToken)
 	case "forbidden", "insufficientPermissions", "AccessDenied", "InsufficientPermissions":
-		return rule(store.Auth, wire.HintRights)
+		return wire.Known(store.Auth, wire.HintRights)
 	case "accountDisabled", "AccountProblem", "BillingDisabled", "billingNotEnabled", "UserAccountProblem", "ProjectAccountProblem":
-		return rule(store.Auth, "the account or the billing of the project is disabled")
+		return wire.Known(store.Auth, "the account or the billing of the project is disabled")
 	case "rateLimitExceeded", "userRateLimitExceeded", "SlowDown", "TooManyRequests", "ServiceUnavailable", "usageLimits":
-		return rule(store.Throttled, "")
+		return wire.Known(store.Throttled, "")
 	case "quotaExceeded", "dailyLimitExceeded", "QuotaExceeded":
-		return rule(store.Throttled, hintQuota)
+		return wire.Known(store.Throttled, hintQuota)
 	case "userProjectMissing", "UserProjectMissing", "userProjectAccountProblem", "UserProjectAccountProblem", "userProjectInvalid",
 		"UserProjectInvalid", "userProjectAccessDenied", "UserProjectAccessDenied":
-		return rule(store.Misconfigured, hintPayer)
+		return wire.Known(store.Misconfigured, hintPayer)
 	case "conditionNotMet", "PreconditionFailed":
-		return rule(store.Precondition, "")
+		return wire.Known(store.Precondition, "")
 	case "NoSuchBucket", "InvalidBucketName":
-		return rule(store.Misconfigured, hintBucket)
+		return wire.Known(store.Misconfigured, hintBucket)
 	case "NoSuchKey", "NoSuchUpload":
-		return rule(store.NotFound, "")
+		return wire.Known(store.NotFound, "")
 	case "BadDigest", "InvalidDigest":
-		return rule(store.Mismatch, "") // what is sent here is well-formed, so the content differs
+		return wire.Known(store.Mismatch, "") // what is sent here is well-formed, so the content differs
 	case "retentionPolicyNotMet", "RetentionPolicyNotMet", "objectUnderActiveHold", "ObjectUnderActiveHold", "softDeleted":
-		return rule(store.Permanent, hintHeld)
+		return wire.Known(store.Permanent, hintHeld)
 	case "backendError", "internalError", "InternalError", "RequestTimeout", "IncompleteBody", "uploadBrokenConnection":
-		return rule(store.Transient, "")
+		return wire.Known(store.Transient, "")
 	}
 	return wire.Rule{}, false
 }
@@ -98,13 +94,13 @@ func ruleOfMessage(status int, text string) (wire.Rule, bool) {
 	text = strings.ToLower(text)
 	switch {
 	case strings.Contains(text, "bucket does not exist"):
-		return rule(store.Misconfigured, hintBucket)
+		return wire.Known(store.Misconfigured, hintBucket)
 	case status == http.StatusBadRequest && strings.Contains(text, "match calculated"):
-		return rule(store.Mismatch, "")
+		return wire.Known(store.Mismatch, "")
 	case status == http.StatusBadRequest && strings.Contains(text, "uniform bucket-level access"):
-		return rule(store.Permanent, hintUniform)
+		return wire.Known(store.Permanent, hintUniform)
 	case status == http.StatusBadRequest && strings.Contains(text, "requester pays"):
-		return rule(store.Misconfigured, hintPayer)
+		return wire.Known(store.Misconfigured, hintPayer)
 	}
 	return wire.Rule{}, false
 }

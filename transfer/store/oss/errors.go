@@ -18,58 +18,54 @@ const (
 	hintDomain  = "the vendor's public domains do not give this out; bind a domain of your own to the bucket and set endpoint=files.example.com and bound_domain=true"
 )
 
-func rule(class store.Class, hint string) (wire.Rule, bool) {
-	return wire.Rule{Class: class, Hint: hint}, true
-}
-
 // ruleOf says what an error code means, false for those whose HTTP status says enough. Codes:
 // https://www.alibabacloud.com/help/en/oss/user-guide/http-status-codes,
 // https://www.alibabacloud.com/help/en/oss/how-to-troubleshoot-403-status-code-when-you-access-oss.
 func ruleOf(code string) (wire.Rule, bool) {
 	switch code {
 	case "AccessDenied":
-		return rule(store.Auth, wire.HintRights)
+		return wire.Known(store.Auth, wire.HintRights)
 	case "InDebt", "InDebtOverdue":
-		return rule(store.Auth, hintArrears)
+		return wire.Known(store.Auth, hintArrears)
 	case "UserDisable", "InvalidOwnerID", "AccountProblem":
-		return rule(store.Auth, "the account is disabled or in arrears")
+		return wire.Known(store.Auth, "the account is disabled or in arrears")
 	case "AbnormalBucketOwnerStatus", "BucketDisable":
-		return rule(store.Auth, "the bucket is disabled, or its owner is or is in arrears")
+		return wire.Known(store.Auth, "the bucket is disabled, or its owner is or is in arrears")
 	case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidAccessKey":
-		return rule(store.Auth, wire.HintKeys)
+		return wire.Known(store.Auth, wire.HintKeys)
 	case "SecurityTokenExpired", "InvalidSecurityToken", "SecurityTokenNotSupported", "AccessKeyIdAndSecurityTokenNotMatch":
-		return rule(store.Auth, wire.HintToken)
+		return wire.Known(store.Auth, wire.HintToken)
 	case "NoSuchKey", "NoSuchUpload", "NoSuchVersion":
-		return rule(store.NotFound, "")
+		return wire.Known(store.NotFound, "")
 	case "SymlinkTargetNotExist":
-		return rule(store.NotFound, "the symbolic link leads to no object")
+		return wire.Known(store.NotFound, "the symbolic link leads to no object")
 	case "NoSuchBucket", "InvalidBucketName", "SecondLevelDomainForbidden":
-		return rule(store.Misconfigured, wire.HintBucket)
+		return wire.Known(store.Misconfigured, wire.HintBucket)
 	case "RequestTimeTooSkewed", "RequestExpired":
-		return rule(store.Misconfigured, wire.HintClock)
+		return wire.Known(store.Misconfigured, wire.HintClock)
 	case "SlowDown", "ServiceUnavailable", "ServiceBusy", "QpsLimitExceeded", "TooManyRequests", "RequestLimitExceeded",
 		"DownloadTrafficRateLimitExceeded", "UploadTrafficRateLimitExceeded", "TrafficRateLimitExceeded", "DownloadQpsLimitExceeded":
-		return rule(store.Throttled, "")
+		return wire.Known(store.Throttled, "")
 	case "FileAlreadyExists", "PreconditionFailed", "NotModified":
-		return rule(store.Precondition, "")
+		return wire.Known(store.Precondition, "")
 	case "InternalError", "RequestTimeout", "IncompleteBody", "ConnectionTimeout", "ObjectAlreadyExists":
-		return rule(store.Transient, "")
+		return wire.Known(store.Transient, "")
 	case "InvalidDigest", "BadDigest":
-		return rule(store.Mismatch, "") // what is sent here is well-formed, so the content differs
+		return wire.Known(store.Mismatch, "") // what is sent here is well-formed, so the content differs
 	case "StorageCapacityExceeded", "QuotaExceeded", "BucketStorageExceeded":
-		return rule(store.Full, "")
+		return wire.Known(store.Full, "")
 	case "InvalidObjectState":
-		return rule(store.Archived, wire.HintArchived)
+		return wire.Known(store.Archived, wire.HintArchived)
 	case "ApkDownloadForbidden", "ExternalRedirectForbidden":
 		// https://www.alibabacloud.com/help/en/oss/user-guide/what-to-do-with-apkdownloadforbidden-reporting-an-error,
 		// https://help.aliyun.com/zh/oss/support/0048-00000300
-		return rule(store.Permanent, hintDomain)
+		return wire.Known(store.Permanent, hintDomain)
 	case "FileImmutable":
-		return rule(store.Permanent, "a retention policy of the bucket protects the object")
+		return wire.Known(store.Permanent, "a retention policy of the bucket protects the object")
 	case "InvalidObjectName", "InvalidArgument", "EntityTooLarge", "EntityTooSmall", "InvalidPart", "InvalidPartOrder", "FilePartNotExist",
 		"FilePartStale", "FilePartInterity", "InvalidRange", "MalformedXML", "NotImplemented", "OperationNotSupported",
 		"ObjectNotAppendable", "InvalidTargetType", "MethodNotAllowed", "MissingContentLength", "InvalidStorageClass":
-		return rule(store.Permanent, "")
+		return wire.Known(store.Permanent, "")
 	}
 	return wire.Rule{}, false
 }

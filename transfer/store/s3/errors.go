@@ -19,67 +19,63 @@ import (
 // hintRegion stands in more than one place.
 const hintRegion = "set region=... to the region of the bucket"
 
-func rule(class store.Class, hint string) (wire.Rule, bool) {
-	return wire.Rule{Class: class, Hint: hint}, true
-}
-
 // ruleOf says what an error code means, false for those whose HTTP status says enough. Codes:
 // https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html and those of versitygw, MinIO and Ceph.
 func ruleOf(code string) (wire.Rule, bool) {
 	switch code {
 	case "AccessDenied", "AllAccessDisabled", "UnauthorizedAccess", "Forbidden":
-		return rule(store.Auth, wire.HintRights)
+		return wire.Known(store.Auth, wire.HintRights)
 	case "SignatureDoesNotMatch":
-		return rule(store.Auth, wire.HintSecret)
+		return wire.Known(store.Auth, wire.HintSecret)
 	case "InvalidAccessKeyId", "InvalidSecurity", "XAdminUserNotFound", "AuthorizationQueryParametersError":
-		return rule(store.Auth, wire.HintKeys)
+		return wire.Known(store.Auth, wire.HintKeys)
 	case "ExpiredToken", "InvalidToken", "TokenRefreshRequired":
-		return rule(store.Auth, wire.HintToken)
+		return wire.Known(store.Auth, wire.HintToken)
 	case "NoSuchKey", "NoSuchUpload", "NoSuchVersion", "NotFound":
-		return rule(store.NotFound, "")
+		return wire.Known(store.NotFound, "")
 	case "NoSuchBucket", "InvalidBucketName", "InvalidBucketState":
-		return rule(store.Misconfigured, wire.HintBucket)
+		return wire.Known(store.Misconfigured, wire.HintBucket)
 	case "PermanentRedirect", "TemporaryRedirect", "Redirect", "AuthorizationHeaderMalformed", "IllegalLocationConstraintException", "InvalidRegion":
-		return rule(store.Misconfigured, hintRegion)
+		return wire.Known(store.Misconfigured, hintRegion)
 	case "RequestTimeTooSkewed", "RequestExpired":
-		return rule(store.Misconfigured, wire.HintClock)
+		return wire.Known(store.Misconfigured, wire.HintClock)
 	case "SlowDown", "SlowDownRead", "SlowDownWrite", "ServiceUnavailable", "Throttling", "ThrottlingException",
 		"RequestLimitExceeded", "TooManyRequests", "BandwidthLimitExceeded", "ServerBusy":
-		return rule(store.Throttled, "")
+		return wire.Known(store.Throttled, "")
 	case "PreconditionFailed":
-		return rule(store.Precondition, "")
+		return wire.Known(store.Precondition, "")
 	case "ConditionalRequestConflict", "OperationAborted", "RequestTimeout", "IncompleteBody", "InternalError", "InternalFailure":
-		return rule(store.Transient, "")
+		return wire.Known(store.Transient, "")
 	case "BadDigest", "XAmzContentChecksumMismatch", "XAmzContentSHA256Mismatch", "ContentSHA256Mismatch":
-		return rule(store.Mismatch, "")
+		return wire.Known(store.Mismatch, "")
 	case "QuotaExceeded", "InsufficientCapacity", "XMinioStorageFull", "XMinioAdminBucketQuotaExceeded", "StorageFull",
 		"DiskFull", "ReadOnly", "XMinioReadOnly", "EntityQuotaExceeded":
-		return rule(store.Full, "")
+		return wire.Known(store.Full, "")
 	case "KeyTooLong", "KeyTooLongError", "InvalidArgument", "InvalidURI", "XMinioInvalidObjectName", "InvalidObjectName",
 		"EntityTooLarge", "EntityTooSmall", "ObjectParentIsFile", "XMinioParentIsObject", "XMinioObjectExistsAsDirectory",
 		"ObjectExistsAsDirectory", "DirectoryObjectContainsData", "InvalidStorageClass", "InvalidPart", "InvalidPartOrder",
 		"InvalidRequest", "InvalidDigest", "MetadataTooLarge", "NotImplemented", "MalformedXML", "InvalidRange",
 		"MissingContentLength", "MethodNotAllowed", "ObjectLocked":
-		return rule(store.Permanent, "")
+		return wire.Known(store.Permanent, "")
 	case "InvalidObjectState":
-		return rule(store.Archived, wire.HintArchived)
+		return wire.Known(store.Archived, wire.HintArchived)
 	case "AccessControlListNotSupported":
-		return rule(store.Permanent, "the bucket takes no ACLs; leave out preserve.acl")
+		return wire.Known(store.Permanent, "the bucket takes no ACLs; leave out preserve.acl")
 	case "PublicEndpointForbidden": // https://www.alibabacloud.com/help/en/oss/user-guide/0048-00000401
-		return rule(store.Misconfigured, "accounts opened at Aliyun since 2025-03-20 do not reach their buckets by the public endpoint: use oss:// with "+
+		return wire.Known(store.Misconfigured, "accounts opened at Aliyun since 2025-03-20 do not reach their buckets by the public endpoint: use oss:// with "+
 			"bound_domain=true, or from inside the region the endpoint with -internal")
 	case "PathStyleDomainForbidden", "SecondLevelDomainForbidden", "VirtualHostDomainRequired": // Tencent's, Aliyun's, Huawei's
-		return rule(store.Misconfigured, "this endpoint wants the bucket in the host: set path_style=false")
+		return wire.Known(store.Misconfigured, "this endpoint wants the bucket in the host: set path_style=false")
 	case "InDebt", "InDebtOverdue", "InArrearOrInsufficientBalance": // Aliyun's, Huawei's (https://support.huaweicloud.com/api-obs/obs_errorcode_0002.md)
-		return rule(store.Auth, "the account is in arrears: pay its bills")
+		return wire.Known(store.Auth, "the account is in arrears: pay its bills")
 	case "AccountProblem", "UserDisable", "FrozenUserId", "DeregisterUserId": // Amazon's, Aliyun's, Huawei's
-		return rule(store.Auth, "the account is disabled or in arrears")
+		return wire.Known(store.Auth, "the account is disabled or in arrears")
 	case "ApkDownloadForbidden":
-		return rule(store.Permanent, "the vendor's public endpoints give out no packages of apps: use oss:// with bound_domain=true")
+		return wire.Known(store.Permanent, "the vendor's public endpoints give out no packages of apps: use oss:// with bound_domain=true")
 	case "DownloadForbidden": // https://www.tencentcloud.com/document/product/436/57456
-		return rule(store.Permanent, "the vendor's public endpoints give out no packages of apps: use cos:// with bound_domain=true")
+		return wire.Known(store.Permanent, "the vendor's public endpoints give out no packages of apps: use cos:// with bound_domain=true")
 	case "GlacierExpeditedRetrievalNotAvailable":
-		return rule(store.Throttled, "restore.speed: Expedited has no room now; Standard always has")
+		return wire.Known(store.Throttled, "restore.speed: Expedited has no room now; Standard always has")
 	}
 	return wire.Rule{}, false
 }

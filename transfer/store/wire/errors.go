@@ -22,6 +22,9 @@ type Rule struct {
 	Hint  string
 }
 
+// Known is what a provider's table of error codes returns for a code that it has a rule for.
+func Known(class store.Class, hint string) (Rule, bool) { return Rule{Class: class, Hint: hint}, true }
+
 // Hints that stand in more than one place.
 const (
 	HintKeys   = "check the access key and the secret key"
