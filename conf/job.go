@@ -72,15 +72,6 @@ func New(origin string) *Job {
 	}
 }
 
-// ReadFile reads a job file of at most MaxFile bytes. The job is not validated yet: flags may still change it.
-func ReadFile(name string) (*Job, error) {
-	data, err := Load(name)
-	if err != nil {
-		return nil, err
-	}
-	return Parse(name, data)
-}
-
 // Load reads at most one byte more than a job file may have.
 func Load(name string) ([]byte, error) {
 	f, err := os.Open(name)

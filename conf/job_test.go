@@ -238,19 +238,23 @@ func TestFlagErrors(t *testing.T) {
 	}
 }
 
-func TestReadFile(t *testing.T) {
+func TestLoad(t *testing.T) {
 	dir := t.TempDir()
 	name := filepath.Join(dir, "job.yaml")
 	if err := os.WriteFile(name, []byte(full), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if j, err := ReadFile(name); err != nil || j.ID != "photos" {
+	data, err := Load(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if j, err := Parse(name, data); err != nil || j.ID != "photos" {
 		t.Errorf("got %v, %v", j, err)
 	}
-	if _, err := ReadFile(dir); err == nil || !strings.Contains(err.Error(), "is a directory") {
+	if _, err := Load(dir); err == nil || !strings.Contains(err.Error(), "is a directory") {
 		t.Errorf("directory: got %v", err)
 	}
-	if _, err := ReadFile(filepath.Join(dir, "none")); !errors.Is(err, os.ErrNotExist) {
+	if _, err := Load(filepath.Join(dir, "none")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("missing file: got %v", err)
 	}
 }

@@ -18,9 +18,6 @@ const (
 	maxRateSlots  = 1000
 )
 
-// BandwidthAt returns the bytes a second that the job may take at a minute of the week, 0 for no limit.
-func (l JobLimits) BandwidthAt(minute int) int64 { return RateAt(l.Bandwidth, minute) }
-
 // RateAt returns what a timetable, in the order of the week, has for a minute of it; 0 for no limit.
 func RateAt(table []RateSlot, minute int) int64 {
 	if len(table) == 0 {

@@ -6,17 +6,17 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestBandwidthAt(t *testing.T) {
+func TestRateAt(t *testing.T) {
 	const day = 24 * 60
 	l := JobLimits{Bandwidth: []RateSlot{{day + 480, 10}, {day + 1140, 0}, {5 * day, 7}}}
 	for minute, want := range map[int]int64{
 		0: 7, day + 479: 7, day + 480: 10, day + 1139: 10, day + 1140: 0, 5*day - 1: 0, 5 * day: 7, 7*day - 1: 7,
 	} {
-		if got := l.BandwidthAt(minute); got != want {
+		if got := RateAt(l.Bandwidth, minute); got != want {
 			t.Errorf("minute %d: %d, want %d", minute, got, want)
 		}
 	}
-	if got := (JobLimits{}).BandwidthAt(5); got != 0 {
+	if got := RateAt(nil, 5); got != 0 {
 		t.Errorf("without a timetable: %d", got)
 	}
 }

@@ -1,11 +1,8 @@
 package transfer
 
 import (
-	"bufio"
 	"bytes"
-	"encoding/json"
 	"fmt"
-	"io"
 	"iter"
 	"time"
 	"unicode/utf8"
@@ -124,32 +121,6 @@ func RecordLines(data []byte) iter.Seq2[[]byte, error] {
 		}
 		for line := range bytes.Lines(text) {
 			if !yield(bytes.TrimSuffix(line, []byte("\n")), nil) {
-				return
-			}
-		}
-	}
-}
-
-// DecodeRecords yields the records of a segment.
-func DecodeRecords(data []byte) iter.Seq2[Record, error] {
-	return func(yield func(Record, error) bool) {
-		text, err := decompress(data)
-		if err != nil {
-			yield(Record{}, err)
-			return
-		}
-		dec := json.NewDecoder(bufio.NewReader(bytes.NewReader(text)))
-		for {
-			var r Record
-			err := dec.Decode(&r)
-			if err == io.EOF {
-				return
-			}
-			if err != nil {
-				yield(Record{}, fmt.Errorf("decode record: %w", err))
-				return
-			}
-			if !yield(r, nil) {
 				return
 			}
 		}

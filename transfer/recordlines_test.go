@@ -1,8 +1,13 @@
 package transfer
 
 import (
+	"bufio"
+	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
+	"io"
+	"iter"
 	"reflect"
 	"testing"
 	"time"
@@ -131,6 +136,32 @@ func TestCutOfAListIsSorted(t *testing.T) {
 		}
 		if got != want || c.objects != 3 || c.bytes != 6 {
 			t.Errorf("sorted %v: %q, %d objects, %d bytes", sorted, got, c.objects, c.bytes)
+		}
+	}
+}
+
+// DecodeRecords yields the records of a segment.
+func DecodeRecords(data []byte) iter.Seq2[Record, error] {
+	return func(yield func(Record, error) bool) {
+		text, err := decompress(data)
+		if err != nil {
+			yield(Record{}, err)
+			return
+		}
+		dec := json.NewDecoder(bufio.NewReader(bytes.NewReader(text)))
+		for {
+			var r Record
+			err := dec.Decode(&r)
+			if err == io.EOF {
+				return
+			}
+			if err != nil {
+				yield(Record{}, fmt.Errorf("decode record: %w", err))
+				return
+			}
+			if !yield(r, nil) {
+				return
+			}
 		}
 	}
 }
