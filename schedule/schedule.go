@@ -1,4 +1,5 @@
-// Package schedule says when the next pass of a job begins, and at which times the job may run. Time zones are built in, for machines that have none.
+// Package schedule computes when a job's next pass starts and when the job is allowed to run. It embeds the time zone database,
+// since some machines lack one.
 package schedule
 
 import (

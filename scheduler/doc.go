@@ -1,6 +1,6 @@
-// Package scheduler hands out work. Its leader side grants tasks of the replicated state to nodes, keeps their leases,
-// gathers what they report into few log entries, starts and finishes passes, and folds long segment lists. Its worker
-// side runs granted tasks with package transfer and fences itself once its lease is lost.
+// Package scheduler assigns work to nodes. The leader grants tasks from the replicated state, tracks their leases, batches
+// progress reports into log entries, starts and finishes passes, and compacts long segment lists. A worker runs its tasks with
+// package transfer, and fences itself if it loses its lease.
 //
-// Workers call the leader, never the reverse, and by one call: Sync. DESIGN.md beside this file tells the rest.
+// Workers call the leader, never the reverse, and Sync is the only call. See DESIGN.md.
 package scheduler

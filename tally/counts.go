@@ -1,4 +1,4 @@
-// Package tally counts what became of objects: engine, state machine, scheduler and reports all use its one type.
+// Package tally counts objects by outcome. The engine, the state machine, the scheduler and reports all share its Counts type.
 package tally
 
 // Counts are objects and bytes by final outcome. In a command they are differences, in a job sums.

@@ -1,6 +1,6 @@
-// Package listformat reads lists of keys and of URLs as people have them: saved by spreadsheets, packed, in UTF-16, with columns, or as
-// an inventory of a bucket. What is unambiguous becomes lines of the list format of the guide; what only looks like something else is
-// refused, for every line of it would be a key that nobody has.
+// Package listformat reads lists of keys or URLs in the formats that users tend to have: spreadsheet exports, compressed files,
+// UTF-16, tables and bucket inventories. Unambiguous input is converted to Brigade's list format. Input that merely resembles
+// another format is rejected, because each line would be read as a key that does not exist.
 //
-// A list whose first line is "# keys" is taken as it stands.
+// A list whose first line is "# keys" is read verbatim.
 package listformat

@@ -1,4 +1,4 @@
-// Package mediatype tells what content is by the name of its file, and by how it begins. It asks nothing of the machine: all nodes
+// Package mediatype detects a file's media type from its name and first bytes. It ignores the system's MIME tables, so all nodes
 // give the same answer.
 package mediatype
 

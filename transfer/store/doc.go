@@ -1,7 +1,7 @@
-// Package store defines what Brigade needs of a place where objects live: a small Source and Destination, abilities
-// found by type assertion, and error classes. One folder below holds one provider; a provider imports this package,
-// what providers share (wire, sorting) and its SDK only, and passes the suite in storetest.
+// Package store defines the interface to storage: a small Source and Destination, optional interfaces found by type assertion,
+// and error classes. Each provider has its own subdirectory. It imports only this package, the shared packages (wire, sorting)
+// and its SDK, and must pass the suite in storetest.
 //
-// Keys are bytes in a Go string, relative to the root that the store was opened at (bucket plus prefix, or a
-// directory), so the same key names the same object on both sides of a job.
+// A key is a string of arbitrary bytes, relative to the store's root (a bucket and prefix, or a directory). The same key
+// therefore names the same object on both sides of a job.
 package store

@@ -1,25 +1,24 @@
 // Package azblob is the provider for Azure Blob Storage.
 //
-// # Own requests
+// # Requests
 //
-// All requests are net/http's, built and signed here (docs/adr/0006-own-requests-for-azure.md says why not by the SDK). The
-// signer is held against the vendor's SDK in tests, everything else against Azurite.
+// Requests are built and signed here and sent with net/http; docs/adr/0006-own-requests-for-azure.md explains why. The signer is
+// tested against the vendor's SDK, and everything else against Azurite.
 //
 // # Parts
 //
-// Azure has no uploads with an ID: each blob has one list of uncommitted blocks, which everybody who writes that blob shares.
-// An upload of ours is a prefix in the names of its blocks (block.go). Only blocks with the prefix of one upload are ever
-// committed. What Azure does at every commit and every whole write of a blob cannot be prevented: it drops all other
-// uncommitted blocks of that blob, those of others too. Blocks cannot be removed; those of an aborted upload stay, marked as
-// such, until the blob is written or a week has passed, and cost what stored bytes cost.
+// Azure has no upload IDs. Each blob has one list of uncommitted blocks, shared by all writers. We identify an upload by a prefix
+// in its block names (block.go), and only ever commit blocks of one upload. Every commit or single-request write makes Azure drop
+// the blob's other uncommitted blocks, including those of other writers; this cannot be prevented. Blocks cannot be deleted.
+// Those of an aborted upload are marked as aborted, and are billed as storage until the blob is written or a week has passed.
 //
 // # Listings
 //
-// List Blobs goes from page to page by an opaque marker, and since version 2026-02-06 of the protocol begins at a name
-// (startFrom). With an older version (api_version=...) a listing from a bound is read from the beginning and skipped.
+// List Blobs pages with an opaque marker. Since protocol version 2026-02-06 it can also start at a name (startFrom). With an
+// older version (api_version=...), a listing starts at the beginning and skips keys up to its lower bound.
 //
 // # Checksums
 //
-// Content-MD5 is a property of the blob that its writer may set; it is used for block blobs only. x-ms-content-crc64 is
-// CRC-64/NVME, least significant byte first: the vendor's SDK computes it with the polynomial 0x9A6C9329AC4BC9B5.
+// Content-MD5 is an optional property set by the writer, and we use it only for block blobs. x-ms-content-crc64 is CRC-64/NVME,
+// least significant byte first: the vendor's SDK computes it with the polynomial 0x9A6C9329AC4BC9B5.
 package azblob

@@ -1,29 +1,29 @@
-// Package bos is the provider for Baidu's object storage, BOS.
+// Package bos is the provider for Baidu Object Storage.
 //
-// # Own requests
+// # Requests
 //
-// All requests are net/http's, built and signed here, for the reasons that stand in docs/adr/0005-own-requests-for-oss.md. The
-// signer is held against the vendor's published vectors in tests, everything else against a server of BOS that verifies each
-// signature (test/fakes/bos).
+// Requests are built and signed here and sent with net/http; docs/adr/0005-own-requests-for-oss.md explains why. The signer is
+// tested against the vendor's published vectors, and everything else against a fake that verifies each signature
+// (test/fakes/bos).
 //
 // # Checksums
 //
-// BOS reports a CRC64 (ECMA), in decimal. The ETag of an object that was written whole is the MD5 of its content; that of one
-// made of parts begins with "-" and is compared for identity and nothing more.
+// BOS reports a CRC64 (ECMA) in decimal. The ETag of an object written in one request is its MD5. The ETag of a multipart object
+// starts with "-" and is treated as opaque.
 //
 // # Conditions
 //
-// Writes can be made to depend on an ETag, or on there being nothing yet (https://cloud.baidu.com/doc/BOS/s/Ikc5nv3wc), also where
-// parts become an object (https://cloud.baidu.com/doc/BOS/s/Nkc5vzayc). A server-side copy depends on its source only: what
-// stands at its destination is looked at right before. Reads can be pinned to an ETag.
+// A write can require a given ETag, or that the object does not exist (https://cloud.baidu.com/doc/BOS/s/Ikc5nv3wc). So can the
+// completion of a multipart upload (https://cloud.baidu.com/doc/BOS/s/Nkc5vzayc). A server-side copy takes conditions only on its
+// source, so we check the destination just before. Reads can be pinned to an ETag.
 //
 // # Metadata
 //
-// Objects without Expires are answered with one of three days after the request, which is no metadata and left out here. User
-// metadata of an object made of parts goes with the request that completes it, everything else with the one that begins it
+// For an object without Expires, BOS returns a date three days after the request, which we drop. In a multipart upload, user
+// metadata is sent with the completing request and all other metadata with the initiating one
 // (https://cloud.baidu.com/doc/BOS/s/Nkc5uy7ox).
 //
 // # Symbolic links
 //
-// A link shows its target's content, and listings do not tell that it is one: it is copied as what it leads to.
+// Reading a link returns its target's content, and listings do not mark links. A link is therefore copied as a regular object.
 package bos

@@ -1,15 +1,14 @@
-// Package file is the provider of local disks and mounted file systems, as source and as destination.
+// Package file is the provider for local disks and mounted file systems, as source and destination.
 //
-// Keys are paths relative to the root directory, with "/" between names, as bytes. Listings come in the byte order of
-// whole keys, the order of S3, and read each directory once. Writes go to a temporary file beside the target that is
-// synced and renamed; no write follows a symbolic link.
+// A key is the bytes of a slash-separated path relative to the root. Listings are sorted bytewise by full key, as in S3, and read
+// each directory once. A write goes to a temporary file beside the target, which is synced and renamed. Writes never follow
+// symbolic links.
 //
-// The root is opened once, at the first use, and stays open; every path below it is taken relative to the open directory.
-// So an unmount fails as busy while a job works there, and where it is forced (umount -l) what is under way goes on in the
-// file system that was mounted: neither a read nor a write ever falls through to the directory under the mount point. A
-// destination's root that is missing is made below the nearest parent that existed at the first use, likewise held open.
-// SamePlace reports whether the path still leads there, and Identity what it is, for comparison with other machines and
-// other times.
+// The root is opened on first use and kept open, and all paths are resolved relative to it. An unmount therefore fails as busy
+// while a job is running. After a lazy unmount (umount -l), work in progress continues on the detached file system and never
+// falls through to the directory under the mount point. A missing destination root is created below the nearest parent that
+// existed on first use, which is also kept open. SamePlace reports whether the path still leads to the open root. Identity
+// describes the root, so that it can be compared across machines and over time.
 package file
 
 import (

@@ -1,28 +1,28 @@
 // Package gs is the provider for Google Cloud Storage.
 //
-// # Own requests
+// # Requests
 //
-// All requests are net/http's, built here; only tokens come from golang.org/x/oauth2
-// (docs/adr/0007-own-requests-for-gcs.md says why not by the SDK). Listings, descriptions, writes and copies use the JSON API; reads use
-// the XML API, whose answers carry the user metadata as well, as the vendor's own client libraries do.
+// Requests are built here and sent with net/http, with tokens from golang.org/x/oauth2; docs/adr/0007-own-requests-for-gcs.md
+// explains why. Listings, stats, writes and copies use the JSON API. As in the vendor's libraries, reads use the XML API, whose
+// responses include user metadata.
 //
 // # Versions
 //
-// The ETag of package store is the object's generation: it changes with the content, orders writes, and is what conditions of reads,
-// writes and copies name (https://cloud.google.com/storage/docs/request-preconditions).
+// We report an object's generation as its ETag. It changes with the content, orders writes, and is what preconditions on reads,
+// writes and copies refer to (https://cloud.google.com/storage/docs/request-preconditions).
 //
 // # Checksums
 //
-// Everything has a CRC32C. Objects made of parts have no MD5 (https://cloud.google.com/storage/docs/data-validation).
+// Every object has a CRC32C. Multipart objects have no MD5 (https://cloud.google.com/storage/docs/data-validation).
 //
 // # Large objects
 //
-// Parts go by the XML API's multipart uploads (https://cloud.google.com/storage/docs/multipart-uploads). They take no conditions: the
-// destination is looked at right before the upload is completed, which leaves a gap of one request. Servers other than Google's often
-// lack them, so elsewhere an object is one request, unless multipart=true says otherwise.
+// Large objects use the XML API's multipart uploads (https://cloud.google.com/storage/docs/multipart-uploads). These take no
+// preconditions, so we check the destination just before completing, which leaves a race one request long. Servers other than
+// Google's often lack multipart uploads, so they get each object in one request unless multipart=true is set.
 //
 // # Content-Encoding
 //
-// Objects stored with gzip are unpacked for readers that do not accept gzip, without ranges and with other sums than those reported.
-// All reads here accept it, so that what is stored is what is read (https://cloud.google.com/storage/docs/transcoding).
+// If a reader does not accept gzip, the server decompresses gzip-encoded objects. Ranges then stop working and checksums no
+// longer match. We always accept gzip, so we read the stored bytes (https://cloud.google.com/storage/docs/transcoding).
 package gs

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package mountinfo reads from Linux what is mounted where.
+// Package mountinfo reads the Linux mount table.
 package mountinfo
 
 import (

@@ -1,28 +1,29 @@
-// Package oss is the provider for Aliyun's Object Storage Service.
+// Package oss is the provider for Aliyun Object Storage Service.
 //
 // # Requests
 //
-// Objects, listings, parts and copies are requests of our own; for what is rare the vendor's SDK makes the request and reads the answer
-// (sdk.go, docs/adr/0005-own-requests-for-oss.md). All go over one transport and are signed here. The signer is held against the vendor's
-// published vectors and SDK in tests, everything else against a server of OSS that verifies each signature (test/fakes/oss).
+// We build the requests for objects, listings, parts and copies ourselves. For rare operations the vendor's SDK builds the
+// request and parses the response (sdk.go, docs/adr/0005-own-requests-for-oss.md). All requests share one transport and are
+// signed here. The signer is tested against the vendor's published vectors and SDK, and everything else against a fake that
+// verifies each signature (test/fakes/oss).
 //
 // # Checksums
 //
-// OSS reports a CRC64 (ECMA) of everything: each part, objects made of parts, appendable objects. ETags are the MD5 of
-// objects of type Normal only; anything else has an ETag that is compared for identity and nothing more.
+// OSS reports a CRC64 (ECMA) for everything, including parts, multipart objects and appendable objects. An ETag is an MD5 only
+// for objects of type Normal. Other ETags are treated as opaque.
 //
 // # Conditions
 //
-// A write can be told not to overwrite (x-oss-forbid-overwrite); OSS ignores that in buckets with versioning. It cannot be
-// made to depend on an ETag. Reads and the sources of copies can.
+// A write can forbid overwriting (x-oss-forbid-overwrite), but OSS ignores this in versioned buckets. Writes cannot be
+// conditional on an ETag, but reads and copy sources can.
 //
 // # Ranges
 //
-// By default OSS answers a range that is not wholly inside the object with all of it; x-oss-range-behavior makes it keep to
-// HTTP (https://www.alibabacloud.com/help/en/oss/developer-reference/getobject).
+// By default, OSS returns the whole object if a range extends beyond it. x-oss-range-behavior selects standard HTTP behavior
+// (https://www.alibabacloud.com/help/en/oss/developer-reference/getobject).
 //
 // # Symbolic links
 //
-// A link shows its target's content, but its listing tells the link's own size. As on disks, links of a source are left
-// out and counted (links=skip), or copied as what they lead to (links=follow), which costs one request each.
+// Reading a link returns its target's content, but listings show the size of the link itself. As on disks, links in a source are
+// either skipped and counted (links=skip), or followed at the cost of one request each (links=follow).
 package oss

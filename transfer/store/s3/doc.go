@@ -1,37 +1,35 @@
-// Package s3 is the provider for every endpoint that speaks the S3 protocol.
+// Package s3 is the provider for any endpoint that speaks the S3 protocol.
 //
-// # Two ways to the wire
+// # Requests
 //
-// Copying and the book-keeping of multipart uploads go through aws-sdk-go-v2. What happens for every object (Put,
-// UploadPart, Open, Stat, Delete, List) is plain net/http requests, built and signed here: the SDK's middleware and
-// signer cost several times what the rest of such a request costs, its XML decoder more than all else in a listing (see
-// BenchmarkPut4K and its neighbours; signatures and decoding are tested to equal the libraries'). Both ways share one
-// connection pool, one watchdog and one table of errors.
+// Copies and multipart bookkeeping use aws-sdk-go-v2. The hot paths (Put, UploadPart, Open, Stat, Delete, List) are built and
+// signed here and sent with net/http. The SDK's middleware and signer cost several times as much as the rest of such a request,
+// and its XML decoder dominates a listing; see BenchmarkPut4K and the benchmarks beside it. Tests check that our signatures and
+// decoding match the libraries'. Both paths share one connection pool, watchdog and error table.
 //
 // # Payloads
 //
-// Bodies are neither buffered nor hashed for the signature (UNSIGNED-PAYLOAD). Their integrity rests on the sums that
-// the caller knows: Content-MD5 and x-amz-checksum-crc64nvme are headers, so they are signed, and the server checks them.
+// Bodies are neither buffered nor hashed for the signature (UNSIGNED-PAYLOAD). The caller's checksums protect them instead:
+// Content-MD5 and x-amz-checksum-crc64nvme are signed headers, and the server verifies them.
 //
 // # Checksums
 //
-// The SDK is told to compute and validate checksums only where the protocol requires it, since many servers refuse or
-// ignore its trailers. Whether an endpoint understands CRC64NVME is learned: the first request that knows the sum
-// sends it; an answer that repeats it proves it; an answer 400 or 501 naming it ends the attempts for good.
+// The SDK computes and validates checksums only where the protocol requires it, because many servers reject or ignore its
+// trailers. Support for CRC64NVME is detected by sending it with the first request that has the sum. A response that echoes it
+// confirms support. A 400 or 501 that names it turns it off for good.
 //
 // # Content-Type
 //
-// An object without a Content-Type is sent without one; the server then keeps its own default
-// ("binary/octet-stream" at AWS, https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObject.html).
+// An object without a Content-Type is sent without one, and gets the server's default ("binary/octet-stream" at AWS,
+// https://docs.aws.amazon.com/AmazonS3/latest/API/API_PutObject.html).
 //
 // # User metadata
 //
-// Names are lower-case. Values that are not plain ASCII, or that a header would not carry unchanged, travel as
-// RFC 2047 encoded words, which is how S3 itself returns them
-// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/UsingMetadata.html), and are decoded when read.
+// Names are lower-case. Values that are not plain ASCII, or would not survive in a header, are sent as RFC 2047 encoded words and
+// decoded on read. S3 itself returns them that way (https://docs.aws.amazon.com/AmazonS3/latest/userguide/UsingMetadata.html).
 //
-// # Distrust
+// # Validation
 //
-// A listing whose keys do not strictly increase, leave the prefix, or whose continuation token repeats is refused
-// rather than believed. Every answer is read within a bound.
+// A listing is rejected if its keys do not strictly increase, if they leave the prefix, or if a continuation token repeats. Every
+// response is read with a size limit.
 package s3

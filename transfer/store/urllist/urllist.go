@@ -1,8 +1,8 @@
-// Package urllist reads objects by their HTTP and HTTPS URLs. It is a source only, and lists nothing by itself: keys are
-// URLs, and which ones there are is said by a list of lines (see transfer.ParseURLLine).
+// Package urllist reads objects from HTTP and HTTPS URLs. It is a source only and cannot list: its keys are URLs, which come from
+// a list supplied by the job (see transfer.ParseURLLine).
 //
-// Objects are taken as they are served: a Content-Encoding is kept as metadata and never decoded, so that sizes and sums
-// are those of what arrives at the destination.
+// Objects are copied as served. Content-Encoding is kept as metadata and never decoded, so sizes and checksums match what the
+// destination stores.
 package urllist
 
 import (

@@ -1,30 +1,30 @@
-// Package uss is the provider for UPYUN's storage (USS).
+// Package uss is the provider for UPYUN Storage Service.
 //
-// # Own requests
+// # Requests
 //
-// All requests are net/http's, built and signed here: the vendor's Go SDK cannot be had as a module. The signer is held against
-// the vendor's published examples and against requests of its SDK for Node.js; everything else against a server of USS that
-// verifies each signature (test/fakes/uss), built from the vendor's documentation and the sources of its SDKs. The password never
-// travels: USS takes it itself too (basic authentication), which is not used here.
+// Requests are built and signed here and sent with net/http, because the vendor's Go SDK is not available as a module. The signer
+// is tested against the vendor's published examples and requests from its Node.js SDK. Everything else is tested against a fake
+// that verifies each signature (test/fakes/uss), written from the vendor's documentation and SDK sources. USS also accepts basic
+// authentication, but we never send the password.
 //
 // # Names
 //
-// USS has files and folders, not keys: a folder comes with the first file in it, stays when it is empty, and no name is both. A
-// folder without anything is what a directory marker is elsewhere.
+// USS has files and folders rather than keys. A folder is created with its first file and remains when emptied, and no name can
+// be both. An empty folder corresponds to a directory marker in other stores.
 //
 // # Listings
 //
-// A folder is listed page by page in the order of time. To bring keys into the order of their bytes each folder is read whole and
-// sorted, on disk where it is large; folders are entered where their names come, so that copying starts with the first of them.
+// USS pages through a folder in time order. To list in byte order we read each folder completely and sort it, on disk if it is
+// large. Subfolders are entered as their names come up, so copying can start with the first one.
 //
 // # Versions
 //
-// Listings tell size and time only, so objects have no ETag here, no read and no write can be made to depend on a version, and the
-// caller stats again after reading. The MD5 that HEAD and GET tell is the content's; a write that is sent with an MD5 is refused by
-// the server if another content arrives, so the answer to it proves that MD5.
+// Listings give only size and time, so objects have no ETag here. Neither reads nor writes can be conditional, and the caller
+// stats again after reading. HEAD and GET return the MD5 of the content. The server rejects a write that does not match the MD5
+// sent with it, so a successful write proves that MD5.
 //
 // # Parts
 //
-// An upload cuts the object into parts of one size that it tells when it begins: multiples of 1 MiB up to 50 MiB. There is no way
-// to end an upload but to complete it: the vendor drops it after 24 hours.
+// An upload declares its part size when it starts: a multiple of 1 MiB, up to 50 MiB. Uploads cannot be aborted; the vendor drops
+// unfinished ones after 24 hours.
 package uss
