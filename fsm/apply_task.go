@@ -92,7 +92,7 @@ func (s *State) splitTask(c SplitTask) error {
 	head, tail := clone(t), &Task{
 		Kind: t.Kind, From: t.From, To: t.To, Segment: t.Segment, Line: t.Line, EndLine: t.EndLine, Cut: t.Cut, Retry: t.Retry, Delete: t.Delete,
 		Grants: t.Grants - 1, // this holder never worked past the cut; earlier ones may have
-		Parts:  t.Parts,
+		Parts:  t.Parts.withCheckpoint(nil),
 	}
 	switch t.Kind {
 	case ListTask, PartsTask:

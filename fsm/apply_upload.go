@@ -64,6 +64,53 @@ func (s *State) openUpload(c OpenUpload) error {
 	return nil
 }
 
+func (s *State) checkpointUpload(c CheckpointUpload) error {
+	t, err := s.held(c.Task, c.Epoch)
+	if err != nil {
+		return err
+	}
+	if cp := c.Checkpoint; cp != nil && (checkSegment(&cp.Segment) != nil || cp.Segment.Manifest || cp.Bytes < 0) {
+		return invalid("malformed checkpoint")
+	}
+	if p := t.Parts; p != nil && p.ID == c.ID && bytes.Equal(p.Key, c.Key) {
+		t = clone(t)
+		t.Parts = p.withCheckpoint(c.Checkpoint)
+		s.putTask(t)
+		return nil
+	}
+	i, found := findUpload(t.Uploads, c.Key)
+	if !found || c.ID == "" || t.Uploads[i].ID != c.ID {
+		return invalid("no such upload of the key is open")
+	}
+	uploads := slices.Clone(t.Uploads)
+	uploads[i] = clone(uploads[i])
+	uploads[i].Checkpoint = c.Checkpoint
+	s.putUploads(t, uploads)
+	return nil
+}
+
+func (p *Parts) withCheckpoint(c *Checkpoint) *Parts {
+	if p == nil {
+		return nil
+	}
+	p = clone(p)
+	p.Checkpoint = c
+	return p
+}
+
+// Checkpoints returns the task's checkpoints of unfinished uploads.
+func (t *Task) Checkpoints() (all []*Checkpoint) {
+	if t.Parts != nil && t.Parts.Checkpoint != nil {
+		all = append(all, t.Parts.Checkpoint)
+	}
+	for _, u := range t.Uploads {
+		if u.Checkpoint != nil {
+			all = append(all, u.Checkpoint)
+		}
+	}
+	return all
+}
+
 func (s *State) closeUpload(c CloseUpload) error {
 	t, err := s.held(c.Task, c.Epoch)
 	if err != nil {

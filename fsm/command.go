@@ -296,6 +296,15 @@ type OpenUpload struct {
 	Part    int64  `json:"p"`
 }
 
+// CheckpointUpload replaces a task's checkpoint of an open upload, which it owns or sends parts of. Nil removes it.
+type CheckpointUpload struct {
+	Task       uint64      `json:"t"`
+	Epoch      uint64      `json:"e"`
+	Key        []byte      `json:"k"`
+	ID         string      `json:"id"`
+	Checkpoint *Checkpoint `json:"c,omitempty"`
+}
+
 // CloseUpload forgets an upload that was completed or aborted.
 type CloseUpload struct {
 	Task  uint64 `json:"t"`

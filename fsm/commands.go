@@ -45,6 +45,8 @@ const (
 	TypeRaiseLevel    Type = 43
 	TypePlanPass      Type = 44
 	TypeReserve       Type = 47
+
+	TypeCheckpointUpload Type = 48
 )
 
 // Type implements Command.
@@ -87,6 +89,9 @@ func (ResealSetting) Type() Type { return TypeResealSetting }
 func (RaiseLevel) Type() Type    { return TypeRaiseLevel }
 func (PlanPass) Type() Type      { return TypePlanPass }
 func (Reserve) Type() Type       { return TypeReserve }
+
+// Type implements Command.
+func (CheckpointUpload) Type() Type { return TypeCheckpointUpload }
 
 // kind is how a command of one type is read from the log, what it does to the state, and from which level on it may be there.
 type kind struct {
@@ -134,6 +139,8 @@ var commands = map[Type]kind{
 	TypePlanPass:      since(1, (*State).planPass),
 	TypeReserve:       since(1, (*State).reserve),
 	TypeRaiseLevel:    {level: 0, decode: decodeRaiseLevel, apply: applyAs((*State).raiseLevel)}, // every member knows it before the first one is proposed
+
+	TypeCheckpointUpload: since(1, (*State).checkpointUpload),
 }
 
 // since makes the kind of a command whose JSON is that of its fields.

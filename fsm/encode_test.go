@@ -36,6 +36,7 @@ func everyCommand() []Command {
 		SplitTask{Task: 1, Epoch: 2, At: []byte("k"), AtLine: 3},
 		PlanUpload{Task: 1, Epoch: 2, Key: []byte("k"), Known: []string{"a"}, Planned: 3},
 		OpenUpload{Task: 1, Epoch: 2, Key: []byte("k"), ID: "i", Version: "v", Part: 3},
+		CheckpointUpload{Task: 1, Epoch: 2, Key: []byte("k"), ID: "i", Checkpoint: &Checkpoint{*segment('c', 3), 4}},
 		CloseUpload{Task: 1, Epoch: 2, Key: []byte("k")},
 		FoldSegments{Job: "j", Nonce: testNonce, Failed: true, ToDelete: true, First: []byte("f"), Count: 2, Manifest: Segment{Name: []byte("n"), Lines: 1, Manifest: true}},
 		RemoveJob{Job: "j", Nonce: testNonce},

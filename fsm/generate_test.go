@@ -232,6 +232,9 @@ func (g *generator) taskCommand(s *State) Command {
 	switch n := g.r.IntN(100); {
 	case n < 3 && s.level >= 1:
 		return Reserve{Task: t.ID, Epoch: epoch, Used: t.Reserved, More: Quota{int64(n), 10}}
+	case n < 12 && s.level >= 1 && len(t.Uploads) > 0:
+		u := t.Uploads[n%len(t.Uploads)]
+		return CheckpointUpload{Task: t.ID, Epoch: epoch, Key: u.Key, ID: u.ID, Checkpoint: &Checkpoint{*segment('c', 1), int64(n)}}
 	case n < 60:
 		return g.advance(s, t, epoch)
 	case n < 68:

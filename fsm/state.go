@@ -226,17 +226,26 @@ func (s *State) Segments() iter.Seq[Segment] {
 				}
 			}
 			for _, lost := range j.LostRanges {
-				if lost.Task.Segment != nil && !yield(*lost.Task.Segment) {
+				if !lost.Task.yieldSegments(yield) {
 					return
 				}
 			}
 			for t := range s.TasksOf(j.ID) {
-				if t.Segment != nil && !yield(*t.Segment) {
+				if !t.yieldSegments(yield) {
 					return
 				}
 			}
 		}
 	}
+}
+
+func (t *Task) yieldSegments(yield func(Segment) bool) bool {
+	for _, c := range t.Checkpoints() {
+		if !yield(c.Segment) {
+			return false
+		}
+	}
+	return t.Segment == nil || yield(*t.Segment)
 }
 
 // putTask adds a task or replaces the one with its ID.

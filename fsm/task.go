@@ -51,6 +51,14 @@ type Upload struct {
 	Version string   `json:"v,omitempty"`  // source version that its parts are of
 	Part    int64    `json:"p,omitempty"`  // part size in bytes
 	Shares  []Share  `json:"s,omitempty"`  // parts that other tasks send, in order
+
+	Checkpoint *Checkpoint `json:"c,omitempty" level:"1"`
+}
+
+// Checkpoint names the segment that lists the parts of an upload which a task has verified.
+type Checkpoint struct {
+	Segment Segment `json:"s"`
+	Bytes   int64   `json:"b"` // of these parts
 }
 
 // Share is a range of parts of an upload that its owner handed out.
@@ -69,6 +77,8 @@ type Parts struct {
 	Version string `json:"v,omitempty"` // source version
 	Part    int64  `json:"p"`           // part size in bytes
 	Size    int64  `json:"z"`           // of the object in bytes
+
+	Checkpoint *Checkpoint `json:"c,omitempty" level:"1"` // of this task's parts
 }
 
 // PartsResult is what became of a range of parts: it was sent, or with Class set it was not.

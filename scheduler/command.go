@@ -104,6 +104,8 @@ func tasksOf(cmd fsm.Command) (tasks []fsm.TaskEpoch, ok bool) {
 		return one(c.Task, c.Epoch)
 	case fsm.OpenUpload:
 		return one(c.Task, c.Epoch)
+	case fsm.CheckpointUpload:
+		return one(c.Task, c.Epoch)
 	case fsm.CloseUpload:
 		return one(c.Task, c.Epoch)
 	case fsm.ShareParts:

@@ -35,7 +35,7 @@ func taskOf(t *fsm.Task) (transfer.Task, error) {
 		task.Uploads = append(task.Uploads, uploadOf(u))
 	}
 	if p := t.Parts; p != nil {
-		task.Parts = &transfer.PartsOf{Key: string(p.Key), UploadID: p.ID, Version: p.Version, PartSize: p.Part, Size: p.Size}
+		task.Parts = &transfer.PartsOf{Key: string(p.Key), UploadID: p.ID, Version: p.Version, PartSize: p.Part, Size: p.Size, Checkpoint: checkpointOf(p.Checkpoint)}
 	}
 	return task, nil
 }
@@ -56,8 +56,17 @@ func segmentFrom(s *transfer.Segment) *fsm.Segment {
 	return &fsm.Segment{Name: append([]byte(nil), s.Name[:]...), Lines: s.Lines}
 }
 
+func checkpointOf(c *fsm.Checkpoint) *transfer.Checkpoint {
+	if c == nil {
+		return nil
+	}
+	out := &transfer.Checkpoint{Segment: transfer.Segment{Lines: c.Segment.Lines}, Bytes: c.Bytes}
+	copy(out.Segment.Name[:], c.Segment.Name)
+	return out
+}
+
 func uploadOf(u *fsm.Upload) transfer.Upload {
-	up := transfer.Upload{Key: string(u.Key), Known: u.Known, ID: u.ID, Version: u.Version, PartSize: u.Part}
+	up := transfer.Upload{Key: string(u.Key), Known: u.Known, ID: u.ID, Version: u.Version, PartSize: u.Part, Checkpoint: checkpointOf(u.Checkpoint)}
 	if u.Planned != 0 {
 		up.Planned = time.Unix(0, u.Planned)
 	}

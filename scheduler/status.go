@@ -60,6 +60,9 @@ func (l *Leader) Status(id string) (Status, bool) {
 			st.Bottleneck = r.bottleneckOf(state, st.Job)
 			st.Outages = r.outagesOf(st.Job)
 		}
+		if st.Job.State == fsm.Paused {
+			st.InFlight = checkpointed(state, id)
+		}
 		counts := state.TaskCounts(id)
 		st.Tasks = TaskNumbers{
 			Pending: int64(counts.Pending + counts.PendingScans), Running: int64(counts.Leased + counts.LeasedScans),
@@ -82,6 +85,16 @@ func (r *leadership) inFlight(state *fsm.State, job string) (sum int64) {
 			if t := state.Task(id); t != nil && t.Job == job && t.Epoch == h.Epoch && t.Kind != fsm.ScanTask && t.Kind != fsm.RelistTask {
 				sum += h.InFlight
 			}
+		}
+	}
+	return sum
+}
+
+// checkpointed sums the verified parts of a job's unfinished uploads.
+func checkpointed(state *fsm.State, job string) (sum int64) {
+	for t := range state.TasksOf(job) {
+		for _, c := range t.Checkpoints() {
+			sum += c.Bytes
 		}
 	}
 	return sum

@@ -197,6 +197,21 @@ func (t *taskRun) OpenUpload(ctx context.Context, u transfer.Upload) error {
 	return nil
 }
 
+// KeepsCheckpoints implements transfer.CheckpointLedger.
+func (t *taskRun) KeepsCheckpoints() bool { return t.w.level.Load() >= 1 }
+
+// CheckpointUpload implements transfer.CheckpointLedger.
+func (t *taskRun) CheckpointUpload(ctx context.Context, key, id string, c *transfer.Checkpoint) error {
+	cmd := fsm.CheckpointUpload{Task: t.held.Task, Epoch: t.held.Epoch, Key: []byte(key), ID: id}
+	if c != nil {
+		cmd.Checkpoint = &fsm.Checkpoint{Segment: *segmentFrom(&c.Segment), Bytes: c.Bytes}
+	}
+	if err := t.commit(ctx, cmd); err != nil {
+		return fmt.Errorf("checkpoint upload of %q: %w", key, err)
+	}
+	return nil
+}
+
 // CloseUpload implements transfer.Ledger.
 func (t *taskRun) CloseUpload(ctx context.Context, key string) error {
 	cmd := fsm.CloseUpload{Task: t.held.Task, Epoch: t.held.Epoch, Key: []byte(key)}

@@ -30,6 +30,9 @@ type multipart struct {
 	shown []string          // by index: the sum that showed that a part arrived; "" for none
 	whole *wholeSum         // nil where the sums of the parts are put together
 
+	inherited *Checkpoint // of an earlier owner; may be nil
+	verified  verifiedParts
+
 	division
 	pieces   map[int]piece // by first index: what others sent
 	stopping func() bool   // no part is begun any more; nil for never
@@ -91,7 +94,7 @@ func (m *multipart) layOut(plan partPlan) {
 	m.parts = make([]store.Part, m.plan.n)
 	m.sums = make([]store.Checksums, m.plan.n)
 	m.shown = make([]string, m.plan.n)
-	m.trust = false
+	m.trust, m.inherited, m.verified = false, nil, verifiedParts{}
 	m.reset(m.plan.n)
 	m.pieces = map[int]piece{}
 	m.res.Parts = m.plan.n
@@ -106,7 +109,7 @@ func (m *multipart) upload(ctx context.Context) error {
 	}
 	if err == nil {
 		m.sumWhole()
-		err = m.sendAll(ctx)
+		err = m.withCheckpoints(ctx, func() error { return m.sendAll(ctx) })
 	}
 	if err == nil {
 		err = m.finish(ctx)
@@ -326,8 +329,14 @@ func (m *multipart) sentPart(i int, part store.Part, sums store.Checksums) error
 	if known && !equal && m.job.Verify == "checksum" {
 		return mismatch(m.key, by, fmt.Sprintf("part %d", i+1), sums, "the destination", part.Sums)
 	}
-	m.parts[i], m.sums[i], m.shown[i] = part, sums, by
+	m.accept(i, part, sums, by)
 	return nil
+}
+
+// accept records part i as verified. It is final from here on, so a checkpoint may read it while other parts are sent.
+func (m *multipart) accept(i int, part store.Part, sums store.Checksums, by string) {
+	m.parts[i], m.sums[i], m.shown[i], m.held[i] = part, sums, by, store.Part{}
+	m.verified.add(i)
 }
 
 // fetchOnce lets the destination fetch part i by itself.
@@ -348,7 +357,7 @@ func (m *multipart) fetchOnce(ctx context.Context, i int) error {
 	if err != nil {
 		return err
 	}
-	m.parts[i], m.sums[i] = part, part.Sums
+	m.accept(i, part, part.Sums, "")
 	return nil
 }
 

@@ -249,11 +249,11 @@ func (m *multipart) resume(ctx context.Context, prev *Upload) (bool, error) {
 		}
 		m.set(sh.First, sh.End, partAway)
 	}
-	m.trust = true
+	m.trust, m.inherited = true, prev.Checkpoint
 	return true, nil
 }
 
-// keep decides whether the held part i stays as it is. At first all do: where the sums that they were listed with add up,
+// keep decides whether the held part i, which no checkpoint covers, stays as it is. At first all do: where the sums that they were listed with add up,
 // with those of the parts sent since, to what the source reports of the whole, nothing has to be read again. Where they
 // do not, each is held against the source's bytes, because its sender may have died before it saw that the part arrived
 // wrong. Verification by less than checksums trusts sizes.
@@ -268,18 +268,21 @@ func (m *multipart) keep(ctx context.Context, i int) (bool, error) {
 		m.parts[i], m.held[i] = store.Part{}, store.Part{}
 		return false, nil
 	}
-	kept := false
+	kept, read, by := false, store.Checksums{}, ""
 	err := m.readInTurn(ctx, i, m.want.and(wantedOf(held.Sums)), func(sums store.Checksums) bool {
-		equal, known, by := sums.Match(held.Sums)
-		if kept = known && equal; kept {
-			m.parts[i], m.sums[i], m.shown[i] = held, sums, by
-		}
+		equal, known, name := sums.Match(held.Sums)
+		kept, read, by = known && equal, sums, name
 		return kept
 	})
-	if err == nil && !kept {
+	if err != nil {
+		return false, err
+	}
+	if kept {
+		m.accept(i, held, read, by)
+	} else {
 		m.parts[i], m.held[i] = store.Part{}, store.Part{}
 	}
-	return kept, err
+	return kept, nil
 }
 
 // hashRange reads a range of the source piece by piece, hands each to take with its offset in the object, and returns

@@ -53,27 +53,35 @@ func (t *taskRun) sendRange(ctx context.Context, m *multipart) (r PartsResult, e
 	}
 	stop := t.serveHandOut(ctx, m)
 	defer stop()
-	for {
-		if err := m.n.inParallel(ctx, m.lease, m.job.ID, m.plan.n, m.sendPart); err != nil {
-			return r, err
-		}
-		if err := m.settleHandOut(ctx); err != nil {
-			return r, err
-		}
-		if !m.any(partOpen) {
-			break // and nothing is handed out any more
-		}
-		if t.stopping() {
-			return r, ErrStopped
-		}
-	}
-	if m.missing(int(t.task.Line), int(t.task.EndLine)) {
-		return r, ErrStopped // before parts of an earlier holder were looked at
+	if err := m.withCheckpoints(ctx, func() error { return t.sendOwnParts(ctx, m) }); err != nil {
+		return r, err
 	}
 	if err := m.recheck(ctx); err != nil {
 		return r, err
 	}
 	return m.result(int(t.task.Line), int(t.task.EndLine)), nil
+}
+
+// sendOwnParts sends the parts of the range that are not handed out meanwhile.
+func (t *taskRun) sendOwnParts(ctx context.Context, m *multipart) error {
+	for {
+		if err := m.n.inParallel(ctx, m.lease, m.job.ID, m.plan.n, m.sendPart); err != nil {
+			return err
+		}
+		if err := m.settleHandOut(ctx); err != nil {
+			return err
+		}
+		if !m.any(partOpen) {
+			break // and nothing is handed out any more
+		}
+		if t.stopping() {
+			return ErrStopped
+		}
+	}
+	if m.missing(int(t.task.Line), int(t.task.EndLine)) {
+		return ErrStopped // before parts of an earlier holder were looked at
+	}
+	return nil
 }
 
 // prepareRange makes sure that the source still has the version that the upload is of, and lays out the parts.
@@ -93,12 +101,13 @@ func (t *taskRun) prepareRange(ctx context.Context, m *multipart) error {
 		return m.changed(fmt.Errorf("version %q is wanted, %q is there", p.Version, versionOf(&now)))
 	}
 	m.src = now
+	m.notice(&now)
 	if fresh, err := m.planNew(); err == nil {
 		plan.sameParts = fresh.sameParts && fresh.part == plan.part
 	}
 	m.layOut(plan)
 	if t.task.Takeover {
-		if held, err := m.resume(ctx, &Upload{ID: p.UploadID}); err != nil {
+		if held, err := m.resume(ctx, &Upload{ID: p.UploadID, Checkpoint: p.Checkpoint}); err != nil {
 			return err
 		} else if !held {
 			return errUploadGone

@@ -108,6 +108,14 @@ type Upload struct {
 	Version  string    // source version its parts are of
 	PartSize int64
 	Shares   []Share // parts that others send
+
+	Checkpoint *Checkpoint
+}
+
+// Checkpoint names the segment that lists the parts of an upload which a task has verified.
+type Checkpoint struct {
+	Segment Segment
+	Bytes   int64 // of these parts
 }
 
 // PartsOf is the upload that a task sends parts of.
@@ -117,6 +125,8 @@ type PartsOf struct {
 	Version  string // of the source
 	PartSize int64
 	Size     int64 // of the object
+
+	Checkpoint *Checkpoint
 }
 
 // Share is a range of parts of an upload, [First, End) counted from 0, that others were given to send.
@@ -179,6 +189,15 @@ type Ledger interface {
 	// Progress tells what the task did since its last Advance and has not settled: absolute, replaced by the next call
 	// and by an Advance. It is cheap and never blocks; call it as often as there is news.
 	Progress(c Counts)
+}
+
+// CheckpointLedger is a Ledger that keeps checkpoints of uploads for the task's next owner.
+type CheckpointLedger interface {
+	Ledger
+	// KeepsCheckpoints is false while the cluster has nodes that know none.
+	KeepsCheckpoints() bool
+	// CheckpointUpload replaces the task's checkpoint of an open upload; nil removes it.
+	CheckpointUpload(ctx context.Context, key, id string, c *Checkpoint) error
 }
 
 // SharingLedger is a Ledger that can hand out parts of an open upload to other nodes.

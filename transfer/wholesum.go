@@ -1,7 +1,9 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
+	"encoding"
 	"errors"
 	"fmt"
 	"slices"
@@ -121,6 +123,50 @@ func (w *wholeSum) rest() int {
 	return w.next
 }
 
+// wholeState is a wholeSum in a checkpoint.
+type wholeState struct {
+	Hash  []byte   `json:"hash"`
+	Added [][]byte `json:"added"`
+}
+
+// count returns how many parts were added.
+func (w *wholeSum) count() int {
+	if w == nil {
+		return 0
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.next
+}
+
+func (w *wholeSum) state() (s wholeState, err error) {
+	if w == nil {
+		return s, nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, crc := range w.added {
+		s.Added = append(s.Added, []byte(crc))
+	}
+	s.Hash, err = cmp.Or(w.sum.md5, w.sum.sha256, w.sum.sha1).(encoding.BinaryMarshaler).MarshalBinary()
+	return s, err
+}
+
+// restore goes on from a state, before any part is added. It refuses the state of another kind of hash.
+func (w *wholeSum) restore(s wholeState) error {
+	if w == nil {
+		return nil
+	}
+	if err := cmp.Or(w.sum.md5, w.sum.sha256, w.sum.sha1).(encoding.BinaryUnmarshaler).UnmarshalBinary(s.Hash); err != nil {
+		return err
+	}
+	for _, crc := range s.Added {
+		w.added = append(w.added, string(crc))
+	}
+	w.next = len(w.added)
+	return nil
+}
+
 // tell wakes those that wait for their turn. w.mu is held.
 func (w *wholeSum) tell() {
 	close(w.changed)
@@ -128,13 +174,13 @@ func (w *wholeSum) tell() {
 }
 
 // needsWhole reports whether the parts of an upload are to be summed up in order, because nothing else shows that they are what the source has. Beyond
-// a bound they are not: fewer of their large parts fit in memory, and each interruption would have all of the object read again, in order.
+// a bound they are not: fewer of their large parts fit in memory, and no other node could help.
 func (m *multipart) needsWhole() bool {
 	most := m.n.Tuning.WholeMax
 	return m.by == nil && m.job.Verify == "checksum" && m.onlyWholeSums() && (most == 0 || m.src.Size <= most)
 }
 
-// sumWhole prepares to sum up the parts in order. Those that an earlier owner sent have to be read for it, so none is trusted.
+// sumWhole prepares to sum up the parts in order. Those that an earlier owner sent after its checkpoint have to be read for it, so none is trusted.
 func (m *multipart) sumWhole() {
 	m.whole = nil
 	if m.needsWhole() && !m.plan.sameParts {

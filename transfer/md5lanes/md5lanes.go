@@ -8,6 +8,8 @@ package md5lanes
 
 import (
 	"crypto/md5"
+	"encoding"
+	"encoding/binary"
 	"hash"
 )
 
@@ -74,4 +76,18 @@ func (d *digest) Clone() (hash.Cloner, error) {
 		return nil, err
 	}
 	return &digest{plain: plain, size: d.size, chain: d.chain}, nil
+}
+
+// MarshalBinary implements encoding.BinaryMarshaler.
+func (d *digest) MarshalBinary() ([]byte, error) {
+	return d.plain.(encoding.BinaryMarshaler).MarshalBinary()
+}
+
+// UnmarshalBinary implements encoding.BinaryUnmarshaler.
+func (d *digest) UnmarshalBinary(state []byte) error {
+	if err := d.plain.(encoding.BinaryUnmarshaler).UnmarshalBinary(state); err != nil {
+		return err
+	}
+	d.size = binary.BigEndian.Uint64(state[len(state)-8:]) // crypto/md5 ends its state with the length
+	return nil
 }

@@ -1,0 +1,186 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// windowBench is the lease and ledger of a copy that is stopped again and again.
+type windowBench struct {
+	*copyBench
+	*copyLedger
+	src, dst *memStore
+	spool    *memSpool
+	stop     chan struct{}
+	latest   *Checkpoint
+	result   *PartsResult
+}
+
+const windowObject = 3000 // bytes
+
+func newWindowBench(t *testing.T, src *memStore) *windowBench {
+	dst := newMemStore()
+	b := newCopyBench(t, src, memMultipart{dst})
+	w := &windowBench{copyBench: b, copyLedger: &b.ledger, src: src, dst: dst, spool: &memSpool{data: map[[32]byte][]byte{}}}
+	b.n.Spool, b.n.Slots = w.spool, NewSlots(1)
+	b.n.Now = func() time.Time { return time.Now().AddDate(50, 0, 0) } // simulated time begins before the stores' clocks
+	src.set("k", content(windowObject, 1), func(o *store.Object) { o.Written = o.ModTime })
+	return w
+}
+
+func (w *windowBench) Stopping() <-chan struct{} { return w.stop }
+func (w *windowBench) KeepsCheckpoints() bool    { return true }
+
+func (w *windowBench) CheckpointUpload(_ context.Context, _, _ string, c *Checkpoint) error {
+	w.latest = c
+	return nil
+}
+
+func (w *windowBench) Advance(_ context.Context, a Advance) (bool, error) {
+	w.result = a.Parts
+	return false, nil
+}
+
+// openFor opens a window that closes when so many parts were read, or fetched by the destination.
+func (w *windowBench) openFor(parts int) {
+	stop := make(chan struct{})
+	w.stop = stop
+	shut := sync.OnceFunc(func() { close(stop) })
+	w.src.fail(memFault{op: "open", nth: parts, do: shut})
+	w.dst.fail(memFault{op: "copypart", nth: parts, do: shut})
+}
+
+func (w *windowBench) window(parts int) Result {
+	w.openFor(parts)
+	if w.task.Uploads = w.left(); len(w.task.Uploads) > 0 {
+		w.task.Uploads[0].Checkpoint = w.latest
+	}
+	w.n.Slots.Overdraw(w.job.ID)
+	defer w.n.Slots.Release(w.job.ID)
+	return w.n.copyObject(w.t.Context(), w.job, w.task, w.src.listed("k"), nil, w, w)
+}
+
+// finish runs short windows until the object has arrived.
+func (w *windowBench) finish() (res Result) {
+	w.t.Helper()
+	for range 200 {
+		if res = w.window(7); !errors.Is(res.Err, ErrStopped) {
+			break
+		}
+	}
+	w.copied(res, w.src, w.dst, "k")
+	return res
+}
+
+// TestShortWindowsProveAsMuchAsOneRun: nothing is read twice, and the record is that of a copy which was never stopped.
+func TestShortWindowsProveAsMuchAsOneRun(t *testing.T) {
+	onlyMD5 := func(t *testing.T) *windowBench {
+		src := newMemStore()
+		src.show = onlyWholeMD5
+		return newWindowBench(t, src)
+	}
+	for name, bench := range map[string]func(*testing.T) *windowBench{
+		"disk":             func(t *testing.T) *windowBench { return newWindowBench(t, newMemDisk().memStore) },
+		"bucket":           func(t *testing.T) *windowBench { return newWindowBench(t, newMemStore()) },
+		"MD5 of the whole": onlyMD5,
+		"destination without sums": func(t *testing.T) *windowBench {
+			w := newWindowBench(t, newMemDisk().memStore)
+			w.dst.reports = false
+			return w
+		},
+		"server-side": func(t *testing.T) *windowBench {
+			w := onlyMD5(t)
+			w.job.Destination, w.n.Tuning.PartMax = memCopier{memMultipart{w.dst}, 500}, 100
+			return w
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, way := range []func(*copyBench){inMemory, streamed} {
+				for _, slots := range []int{1, 4} {
+					once, w := bench(t), bench(t)
+					way(once.copyBench)
+					way(w.copyBench)
+					w.n.Slots = NewSlots(slots)
+					want, got := once.window(1000), w.finish()
+					if got.Sums != want.Sums || got.SentChecked != want.SentChecked || got.SourceChecked != want.SourceChecked {
+						t.Errorf("%d slots: got %+v\nwant %+v", slots, got, want)
+					}
+					if n, want := w.src.count("open"), once.src.count("open"); slots == 1 && (n != want || w.latest == nil) {
+						t.Errorf("%d reads, want %d; checkpoint %v", n, want, w.latest)
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestCheckpointHidesNoChange(t *testing.T) {
+	for name, change := range map[string]func(*windowBench){
+		"file written in place": func(w *windowBench) {
+			was := w.src.listed("k")
+			w.src.set("k", content(windowObject, 2), func(o *store.Object) { o.ModTime, o.Written = was.ModTime, was.Written.Add(time.Hour) })
+		},
+		"part replaced": func(w *windowBench) {
+			if _, err := (memMultipart{w.dst}).UploadPart(w.t.Context(), "k", w.left()[0].ID, 3, store.Body{Bytes: content(100, 9), Size: 100}); err != nil {
+				w.t.Fatal(err)
+			}
+		},
+		"part lost":       func(w *windowBench) { delete(w.dst.uploads[w.left()[0].ID].parts, 3) },
+		"checkpoint lost": func(w *windowBench) { clear(w.spool.data) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWindowBench(t, newMemDisk().memStore)
+			w.window(20)
+			change(w)
+			if res := w.finish(); res.SentChecked == "" || w.dst.count("create") != 1 {
+				t.Errorf("checked by %q, %d uploads", res.SentChecked, w.dst.count("create"))
+			}
+		})
+	}
+}
+
+func TestBadReadInAnEarlierWindowIsFound(t *testing.T) {
+	src := newMemStore()
+	src.show = onlyWholeMD5
+	w := newWindowBench(t, src)
+	src.fail(memFault{op: "open", nth: 2, at: 7, flip: true})
+	if res := w.finish(); res.SourceChecked != "md5" || w.dst.count("create") != 2 {
+		t.Errorf("checked by %q, %d uploads", res.SourceChecked, w.dst.count("create"))
+	}
+}
+
+// TestCheckpointBeforeBeingCutOff: the fifth part hangs until the lease is lost.
+func TestCheckpointBeforeBeingCutOff(t *testing.T) {
+	for parts, hangs := range map[int]time.Duration{5: 30 * time.Second, 1000: 90 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWindowBench(t, newMemDisk().memStore)
+			w.dst.fail(memFault{op: "part", nth: 5, do: func() { time.Sleep(hangs); w.fence() }})
+			if res := w.window(parts); !errors.Is(res.Err, ErrFenced) || w.latest == nil || w.latest.Bytes != 400 {
+				t.Errorf("window of %d parts: %v, checkpoint %+v", parts, res.Err, w.latest)
+			}
+		})
+	}
+}
+
+func TestSharedPartsInShortWindows(t *testing.T) {
+	w := newWindowBench(t, newMemDisk().memStore)
+	o := w.src.listed("k")
+	parts := &PartsOf{Key: "k", UploadID: memMultipart{w.dst}.begin("k", store.PutOptions{}), Version: versionOf(&o), PartSize: 100, Size: o.Size}
+	for i := range 3 {
+		w.openFor(7)
+		parts.Checkpoint = w.latest
+		err := w.n.Run(t.Context(), w.job, Task{Kind: Parts, Line: 10, EndLine: 30, Parts: parts, Takeover: i > 0}, w, w)
+		if err != nil && !errors.Is(err, ErrStopped) {
+			t.Fatal(err)
+		}
+	}
+	if w.result == nil || w.result.Shown != "md5" || w.src.count("open") != 20 {
+		t.Errorf("%+v after %d reads", w.result, w.src.count("open"))
+	}
+}
