@@ -149,6 +149,7 @@ func holds(j *api.Job) (all []hold) {
 	if j.State == fsm.Paused || j.State == fsm.Failed || j.State == fsm.Canceled || j.WaitsUntil != nil {
 		all = append(all, hold{"The job stands still", "", j.Reason})
 	}
+	all = append(all, bottleneckHolds(j.Bottleneck)...)
 	if j.State != fsm.Running {
 		return all
 	}

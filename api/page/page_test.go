@@ -340,6 +340,9 @@ func TestEveryWordIsTranslated(t *testing.T) {
 	for _, name := range classNames() {
 		note(name)
 	}
+	for _, name := range bottleneckNames() {
+		note(name)
+	}
 	for _, f := range mailFields() {
 		note(f.Label)
 	}
@@ -347,7 +350,7 @@ func TestEveryWordIsTranslated(t *testing.T) {
 		note(string(state))
 	}
 	code := regexp.MustCompile(`(?:say\(lang, |say\(p\.words\.language\(r\), |signInForm\(w, r, [a-zA-Z.]+, |hold\{)"([^"]+)"`)
-	for _, file := range []string{"page.go", "session.go", "view.go", "job.go", "cluster.go", "text.go", "nodes.go"} {
+	for _, file := range []string{"page.go", "session.go", "view.go", "job.go", "cluster.go", "text.go", "nodes.go", "bottleneck.go"} {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -423,5 +426,23 @@ func TestWordsOfVerifyJobs(t *testing.T) {
 	}
 	if got := strings.Join(words, "; "); got != "equal; missing, different or not readable" {
 		t.Error(got)
+	}
+}
+
+func TestBottleneckIsShown(t *testing.T) {
+	for want, b := range map[string]api.Bottleneck{
+		"The disk of the source":                                          {Cause: "disk", Side: "source"},
+		"The limit on bandwidth of each node":                             {Cause: "limit", Limit: "bandwidth", LimitOf: "nodes"},
+		"The limit on requests of the endpoint s3://a":                    {Cause: "limit", Limit: "requests", LimitOf: "s3://a"},
+		"Source and destination alike; The store asks for fewer requests": {Cause: "both_sides", Throttled: true},
+		"newer; As much is in flight as --concurrency allows":             {Cause: "newer", Capped: true},
+	} {
+		var said []string
+		for _, h := range holds(&api.Job{State: fsm.Running, Bottleneck: &b}) {
+			said = append(said, strings.TrimSpace(h.Text+" "+h.Of))
+		}
+		if got := strings.Join(said, "; "); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
