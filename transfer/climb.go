@@ -3,12 +3,13 @@ package transfer
 import "time"
 
 const (
-	firstLimit = 64 // objects or parts in flight before anything is known
+	// InitialConcurrency is how many objects or parts are in flight before anything is known.
+	InitialConcurrency = 64
 	// Latency is a noisy signal and takes a limit no lower than latencyFloor; refusals take it to refusalFloor.
 	latencyFloor = 16
 	refusalFloor = 4
 	// While the process waits for cores, rounds differ by chance more than by their limits. Growth ends here then.
-	starvedLimit = 2 * firstLimit
+	starvedLimit = 2 * InitialConcurrency
 
 	boldStep, carefulStep, downStep = 2, 1.25, 0.75
 

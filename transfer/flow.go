@@ -75,7 +75,7 @@ func (n *Node) joinFlow(job *Job) (f *flow, leave func()) {
 	maps.DeleteFunc(all.routes, func(_ [2]string, r *route) bool { return r.tasks == 0 && time.Since(r.left) > routeMemory })
 	r := all.routes[key.ends]
 	if r == nil {
-		c := newClimber(max(n.StartAt, firstLimit), n.Slots.Size())
+		c := newClimber(max(n.StartAt, InitialConcurrency), n.Slots.Size())
 		r = &route{small: gate{load: n.load, climber: c}, large: gate{load: n.load, climber: c}}
 		all.routes[key.ends] = r
 	}

@@ -188,7 +188,7 @@ func TestPartsGetMoreConcurrency(t *testing.T) {
 			time.Sleep(time.Second)
 			return nil
 		})
-		if err != nil || f.large.gate.limit != 256 || f.small.gate.limit != firstLimit || f.large.held+n.Slots.InUse() != 0 {
+		if err != nil || f.large.gate.limit != 256 || f.small.gate.limit != InitialConcurrency || f.large.held+n.Slots.InUse() != 0 {
 			t.Errorf("%v: limits %d and %d, %d held", err, f.large.gate.limit, f.small.gate.limit, f.large.held)
 		}
 	})

@@ -144,7 +144,7 @@ func TestConcurrencyFindsItself(t *testing.T) {
 				if limit < c.low || limit > c.high || perSecond < c.perSecond || refused > c.refused {
 					t.Errorf("want a limit of %d to %d, %.0f a second, %.2f refused", c.low, c.high, c.perSecond, c.refused)
 				}
-				if large := first.large.gate.currentLimit(); large != min(firstLimit, c.most) {
+				if large := first.large.gate.currentLimit(); large != min(InitialConcurrency, c.most) {
 					t.Errorf("small objects took the limit of large ones to %d", large)
 				}
 			})
@@ -159,7 +159,7 @@ func TestGateIsShared(t *testing.T) {
 		for _, c := range []struct {
 			job, to string
 			want    int
-		}{{"hangs", "s3://a", firstLimit}, {"beside", "s3://a", firstLimit / 2}, {"elsewhere", "s3://b", firstLimit}} {
+		}{{"hangs", "s3://a", InitialConcurrency}, {"beside", "s3://a", InitialConcurrency / 2}, {"elsewhere", "s3://b", InitialConcurrency}} {
 			f, _ := n.joinFlow(&Job{ID: c.job, DestinationEndpoint: c.to})
 			go func() {
 				for t.Context().Err() == nil {

@@ -139,7 +139,7 @@ func (m *Memory) SetBudget(total int64, onDemand bool) {
 	}
 	m.pools.Store(p)
 	if m.softLimit.on = onDemand; onDemand {
-		total = min(firstSoftLimit, total)
+		total = min(InitialMemory, total)
 	}
 	m.giveOut(total)
 }

@@ -6,8 +6,8 @@ import (
 )
 
 const (
-	// firstSoftLimit is enough for stores that are near. More would cost page faults and cache misses, and gain nothing.
-	firstSoftLimit = 96 << 20
+	// InitialMemory is enough for stores that are near. More would cost page faults and cache misses, and gain nothing.
+	InitialMemory = 96 << 20
 	// Buffers that are used fewer than slowTurnover times a second spend their time waiting for a store.
 	slowTurnover = 8
 )

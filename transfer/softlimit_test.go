@@ -14,8 +14,8 @@ func TestSoftLimitGrowsWhereItHelps(t *testing.T) {
 		want int64
 	}{
 		"far store":    {time.Second, Load{}, 300 << 20},
-		"near store":   {30 * time.Millisecond, Load{}, firstSoftLimit},
-		"busy machine": {time.Second, Load{Machine: 1}, firstSoftLimit},
+		"near store":   {30 * time.Millisecond, Load{}, InitialMemory},
+		"busy machine": {time.Second, Load{Machine: 1}, InitialMemory},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			m, end := NewMemory(300<<20), time.Now().Add(5*time.Second)
@@ -71,8 +71,8 @@ func TestSoftLimitEndsAndReturns(t *testing.T) {
 		}
 	}
 	set(own/2, false, own/2)
-	set(own, true, firstSoftLimit)
-	m.giveOut(2 * firstSoftLimit)
-	set(own, true, 2*firstSoftLimit)
+	set(own, true, InitialMemory)
+	m.giveOut(2 * InitialMemory)
+	set(own, true, 2*InitialMemory)
 	set(own, false, own)
 }

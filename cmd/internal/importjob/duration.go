@@ -28,12 +28,8 @@ const filesPerSecond = 1000
 // requestsPerCore is how many small requests a core is taken to send in a second, with all that belongs to their objects.
 const requestsPerCore = 8000
 
-// What a job starts with where nobody chose its concurrency. Both double about once in so many times that an object or a part takes.
-const (
-	firstConcurrency = 64
-	firstMemory      = 96 << 20
-	doublingTakes    = 1.25
-)
+// Where nobody chose a job's concurrency, it and the memory double about once in doublingTakes times what an object or a part takes.
+const doublingTakes = 1.25
 
 // capacity is what a job runs with. Rates are 0 where none is known.
 type capacity struct {

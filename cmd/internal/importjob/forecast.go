@@ -123,7 +123,7 @@ func (f *forecaster) add(k transfer.Preview) error {
 		return nil
 	}
 	f.load.add(k.Effort, f.capacity)
-	f.atFirst.add(k.Effort, capacity{concurrency: firstConcurrency, memory: firstMemory})
+	f.atFirst.add(k.Effort, capacity{concurrency: transfer.InitialConcurrency, memory: transfer.InitialMemory})
 	f.Traffic += k.Effort.Bytes
 	f.probe.add(k)
 	if k.Action != "skip" && k.Archived {

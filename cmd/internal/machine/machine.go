@@ -27,7 +27,7 @@ const (
 	filesEach  = 8
 	memoryEach = 2 << 20
 	// leastConcurrency is allowed on any machine.
-	leastConcurrency = 64
+	leastConcurrency = transfer.InitialConcurrency
 )
 
 // memory is the RAM of the machine or the limit of the process's cgroup, whichever is less; 0 if neither is known.
@@ -50,7 +50,7 @@ func ParseMemory(text string) (int64, error) {
 
 func buffersOf(memory int64) int64 {
 	if memory == 0 {
-		return 96 << 20
+		return transfer.InitialMemory
 	}
 	return min(max(memory/4, 8<<20), 1<<30)
 }
