@@ -298,11 +298,11 @@ type OpenUpload struct {
 
 // CheckpointUpload replaces a task's checkpoint of an open upload, which it owns or sends parts of. Nil removes it.
 type CheckpointUpload struct {
-	Task       uint64      `json:"t"`
-	Epoch      uint64      `json:"e"`
-	Key        []byte      `json:"k"`
-	ID         string      `json:"id"`
-	Checkpoint *Checkpoint `json:"c,omitempty"`
+	Task       uint64      `json:"t,omitempty" level:"1"`
+	Epoch      uint64      `json:"e,omitempty" level:"1"`
+	Key        []byte      `json:"k,omitempty" level:"1"`
+	ID         string      `json:"id,omitempty" level:"1"`
+	Checkpoint *Checkpoint `json:"c,omitempty" level:"1"`
 }
 
 // CloseUpload forgets an upload that was completed or aborted.

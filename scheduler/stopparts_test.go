@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // The object that crosses a bound of stop_after may be huge. Other nodes still help with it, and begin nothing else.
@@ -31,5 +32,39 @@ func TestPartsAreGrantedAfterTheQuotaIsSpent(t *testing.T) {
 		if got := q.work(); len(got) != 1 || got[0].Task.Kind != fsm.PartsTask {
 			t.Errorf("granted %+v, want the parts alone", got)
 		}
+	})
+}
+
+// The engine finds checkpoints by a type assertion, and would do without them silently.
+var _ transfer.CheckpointLedger = (*partLedger)(nil)
+
+func TestCheckpointOutlastsAPause(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		p := r.puppet("n", 1)
+		r.submitWithin(fsm.JobLimits{StopAfter: fsm.StopAfter{Bytes: 500}})
+		scan := p.work()[0].Task
+		if err := p.do(cutsOf(&scan, 0, 1, true)); err != nil {
+			t.Fatal(err)
+		}
+		owner := p.work()[0].Task
+		want := transfer.Checkpoint{Segment: transfer.Segment{Name: [32]byte{7}, Lines: 1}, Bytes: 30}
+		r.must(fsm.PlanUpload{Task: owner.ID, Epoch: owner.Epoch, Key: key(0), Planned: 1})
+		r.must(fsm.OpenUpload{Task: owner.ID, Epoch: owner.Epoch, Key: key(0), ID: "u", Part: 10})
+		cmd := fsm.CheckpointUpload{
+			Task: owner.ID, Epoch: owner.Epoch, Key: key(0), ID: "u", Checkpoint: &fsm.Checkpoint{Segment: *segmentFrom(&want.Segment), Bytes: want.Bytes},
+		}
+		if _, ok := tasksOf(cmd); !ok {
+			t.Error("workers may not send checkpoints")
+		}
+		r.must(cmd)
+		r.must(fsm.PauseJob{Job: owner.Job, Nonce: nonceOf(owner.Job)})
+		if st, _ := r.leader.Status(owner.Job); st.InFlight != want.Bytes {
+			t.Errorf("the paused job shows %d bytes", st.InFlight)
+		}
+		r.leader.cfg.Machine.Read(func(s *fsm.State) {
+			if got := uploadOf(s.Task(owner.ID).Uploads[0]).Checkpoint; got == nil || *got != want {
+				t.Errorf("the next owner gets %+v", got)
+			}
+		})
 	})
 }

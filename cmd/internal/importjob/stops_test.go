@@ -2,12 +2,15 @@ package importjob_test
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -39,6 +42,25 @@ func TestStopAfter(t *testing.T) {
 			b.CheckCopied()
 			b.Document(term.CodeDone, append(args, "--stop-after", "objects=1")...) // what is skipped does not count
 		})
+	}
+}
+
+// TestStopAfterCountsURLsWithoutALength: neither the list nor the server tells a size.
+func TestStopAfterCountsURLsWithoutALength(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.(http.Flusher).Flush()
+		fmt.Fprint(w, "ten bytes.")
+	}))
+	defer server.Close()
+	b := treetest.NewBench(t)
+	b.App.Stores = job.Providers()
+	urls, list := "", filepath.Join(b.Dir, "urls")
+	for i := range 10 {
+		urls += fmt.Sprintf("%s/%d\n", server.URL, i)
+	}
+	treetest.Rewrite(t, list, urls)
+	if d := b.Document(term.CodeRefused, "import", "urllist:"+list, b.Dst, "--stop-after", "bytes=35"); d.Class != fsm.StopAfterClass || d.Objects.Copied != 4 {
+		t.Errorf("want four objects: %+v", d)
 	}
 }
 
