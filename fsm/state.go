@@ -181,9 +181,6 @@ type TaskCounts struct {
 	PendingScans, Pending, LeasedScans, Leased int
 }
 
-// Outstanding is the sum.
-func (c TaskCounts) Outstanding() int { return c.PendingScans + c.Pending + c.LeasedScans + c.Leased }
-
 // TaskCounts counts the outstanding tasks of a job.
 func (s *State) TaskCounts(job string) TaskCounts {
 	t := s.byJob[job]

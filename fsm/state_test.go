@@ -34,7 +34,7 @@ func TestReadViews(t *testing.T) {
 		if d := cmp.Diff(want, got); d != "" {
 			t.Error(d)
 		}
-		if c := s.TaskCounts("j"); c != (TaskCounts{1, 1, 1, 2}) || c.Outstanding() != 5 || s.Outstanding() != 5 {
+		if c := s.TaskCounts("j"); c != (TaskCounts{1, 1, 1, 2}) || s.Outstanding() != 5 {
 			t.Errorf("counts %+v, %d outstanding", c, s.Outstanding())
 		}
 		if jobs := s.Jobs(); len(jobs) != 2 || jobs[0].ID != "a" || jobs[1].ID != "j" {

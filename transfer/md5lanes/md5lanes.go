@@ -1,9 +1,9 @@
-// Package md5lanes computes MD5 as crypto/md5 does, but those that are wanted at the same time in one go: each takes one lane of the
-// vectors of one core, where the processor has AVX-512 (16 lanes) or AVX2 (8). A single stream is no faster than with crypto/md5.
-// Whoever asks first works for all that ask meanwhile, so there is no goroutine to start or to end.
+// Package md5lanes computes many MD5 sums at once on one core. Each stream uses one SIMD lane: there are 16 with AVX-512 and 8
+// with AVX2. The sums equal those of crypto/md5, and a single stream is no faster. The first caller does the work for everyone
+// who arrives meanwhile, so there is no goroutine to manage.
 //
-// github.com/minio/md5-simd has the same idea. It copies what it sums up and gathers it word by word, which AMD's processors are slow at: on a Zen 5 it
-// does 2.0 GB in a second of CPU with 16 streams, this package 5.0, crypto/md5 0.7.
+// github.com/minio/md5-simd is based on the same idea, but it copies its input and gathers it word by word, which is slow on AMD
+// processors. With 16 streams on a Zen 5 it hashes 2.0 GB per CPU second, this package 5.0, and crypto/md5 0.7.
 package md5lanes
 
 import (

@@ -1,4 +1,4 @@
-// Package machine fits the engine to the machine or container that it runs in: its memory, its descriptors, and how busy it is.
+// Package machine sizes the engine for the machine or container it runs in, from its memory, file descriptor limit and load.
 package machine
 
 import (
