@@ -276,6 +276,9 @@ func (g *Guard) look() *guardLook {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if seen := g.seen.Load(); seen != nil && time.Since(seen.at) < guardFresh {
+		return seen // another caller refreshed it while this one waited
+	}
 	now := &guardLook{at: time.Now()}
 	for _, own := range g.paths {
 		now.ways = append(now.ways, waysTo(own.path)...)

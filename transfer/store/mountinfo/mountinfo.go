@@ -86,6 +86,9 @@ func parse(line string) (Mount, bool) {
 
 // unescape replaces the octal escapes that mountinfo has for blanks and backslashes.
 func unescape(s string) string {
+	if !strings.Contains(s, `\`) {
+		return s
+	}
 	var b strings.Builder
 	for i := 0; i < len(s); i++ {
 		if s[i] == '\\' && i+3 < len(s) {
