@@ -25,6 +25,7 @@ type leadership struct {
 	jobs     memos[string, jobMemo]
 	passes   memos[JobKey, passMemo]
 	tasks    memos[uint64, taskMemo]
+	jobIndex jobIndex
 
 	// Requests under way.
 	yielding  map[fsm.TaskEpoch]string // tasks asked to give their slot back, and their nodes

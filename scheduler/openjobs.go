@@ -17,7 +17,8 @@ type openJobs struct {
 
 	mu      sync.Mutex
 	entries map[JobKey]*openJob
-	failed  error // of closing
+	version uint64 // counts changes of entries and their revisions
+	failed  error  // of closing
 }
 
 // openJob is one pass of a job, opened or being opened.
@@ -64,6 +65,7 @@ func (o *openJobs) acquire(ctx context.Context, key JobKey, job *fsm.Job) (*open
 	}
 	e = &openJob{spec: job.Spec, revision: job.Revision, ready: make(chan struct{}), users: 1}
 	o.entries[key] = e
+	o.version++
 	o.mu.Unlock()
 
 	e.job, e.preflight, e.err = o.open(ctx, job)
@@ -94,6 +96,7 @@ func (o *openJobs) current(e *openJob, job *fsm.Job) bool {
 		return false
 	}
 	e.spec, e.revision = job.Spec, job.Revision
+	o.version++
 	return true
 }
 
@@ -150,6 +153,7 @@ func (o *openJobs) retire(keys []JobKey) {
 // drop takes an entry out of the map. The caller holds mu.
 func (o *openJobs) drop(key JobKey, e *openJob) {
 	delete(o.entries, key)
+	o.version++
 	e.retired = true
 	o.closeUnused(e)
 }
@@ -177,14 +181,17 @@ func closeJob(job *transfer.Job) error {
 	return err
 }
 
-// keys lists the passes that are open, and the revisions of the descriptions that they go by.
-func (o *openJobs) keys() (keys []JobKey, revisions []uint64) {
+// describe lists the open passes and their revisions in a poll, unless the leader has acknowledged this version of the list.
+func (o *openJobs) describe(req *SyncRequest, acknowledged uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for key, e := range o.entries {
-		keys, revisions = append(keys, key), append(revisions, e.revision)
+	req.OpenedVersion, req.OpenedOmitted = o.version, acknowledged != 0 && acknowledged == o.version
+	if req.OpenedOmitted {
+		return
 	}
-	return keys, revisions
+	for key, e := range o.entries {
+		req.Opened, req.Revisions = append(req.Opened, key), append(req.Revisions, e.revision)
+	}
 }
 
 // closeAll closes everything; nobody uses it any more. It returns every error of closing that there was.

@@ -66,8 +66,14 @@ func scanShare(slots int, copyPending bool) int {
 // that was served least; within a job a scan comes before copies, as far as the scans' share goes.
 func (b *board) plan() (grants []fsm.Grant, yields []scanView) {
 	held := len(b.scans)
+	jobs, nodes := pointers(b.jobs), pointers(b.nodes)
 	for b.anyFree() {
-		g, scan, ok := b.grantOne(held)
+		// Neither of these changes the outcome: they let grantOne pass over most pairs of job and node.
+		nodes = slices.DeleteFunc(nodes, func(n *nodeView) bool { return n.room(true) == 0 })
+		slices.SortFunc(jobs, func(x, y *jobView) int {
+			return cmp.Or(cmp.Compare(y.priority, x.priority), cmp.Compare(x.load, y.load), cmp.Compare(x.leased, y.leased))
+		})
+		g, scan, ok := b.grantOne(jobs, nodes, held)
 		if !ok {
 			break
 		}
@@ -77,6 +83,14 @@ func (b *board) plan() (grants []fsm.Grant, yields []scanView) {
 		}
 	}
 	return grants, b.yields()
+}
+
+func pointers[T any](values []T) []*T {
+	out := make([]*T, len(values))
+	for i := range values {
+		out[i] = &values[i]
+	}
+	return out
 }
 
 func (b *board) anyFree() bool {
@@ -94,11 +108,10 @@ type offer struct {
 }
 
 // grantOne takes the next task off the board.
-func (b *board) grantOne(scansHeld int) (g fsm.Grant, scan, ok bool) {
+func (b *board) grantOne(jobs []*jobView, nodes []*nodeView, scansHeld int) (g fsm.Grant, scan, ok bool) {
 	share := scanShare(b.slots, b.copyPending())
-	var best *offer
-	for i := range b.jobs {
-		j := &b.jobs[i]
+	var best offer
+	for _, j := range jobs {
 		queue := &j.copies
 		// On one slot a job without a copy takes its turn with a page of its scan, or others' copies would keep it from having any.
 		turn := scansHeld < share || b.slots <= 1 && scansHeld == 0 && len(j.copies) == 0
@@ -106,11 +119,13 @@ func (b *board) grantOne(scansHeld int) (g fsm.Grant, scan, ok bool) {
 			queue = &j.scans
 		}
 		// No node makes a job's load less, so most jobs are out before their nodes are looked at.
-		if len(*queue) == 0 || best != nil && !(&offer{job: j, node: best.node, load: j.load}).before(best) {
+		if len(*queue) == 0 || best.job != nil && !(&offer{job: j, node: best.node, load: j.load}).before(&best) {
 			continue
 		}
-		for k := range b.nodes {
-			n := &b.nodes[k]
+		for _, n := range nodes {
+			if best.job == j && best.load == j.load && n.emptier(best.node, scan) > 0 {
+				continue
+			}
 			at, can := j.first(*queue, n, scan)
 			if !can {
 				continue
@@ -119,12 +134,12 @@ func (b *board) grantOne(scansHeld int) (g fsm.Grant, scan, ok bool) {
 			if n.copies[j.id] > 0 {
 				o.load += j.bias
 			}
-			if best == nil || o.before(best) {
-				best = &o
+			if best.job == nil || o.before(&best) {
+				best = o
 			}
 		}
 	}
-	if best == nil {
+	if best.job == nil {
 		return fsm.Grant{}, false, false
 	}
 	return best.take(), best.scan, true

@@ -111,15 +111,6 @@ func (r *leadership) poll(ctx context.Context, s *session, req *SyncRequest, res
 	}
 }
 
-// setOpened takes over what a poll says of the jobs that are open. A worker that tells no revisions is told of none.
-func (s *session) setOpened(keys []JobKey, revisions []uint64) {
-	s.opened, s.revisions = keys, nil
-	if len(revisions) == len(keys) {
-		s.revisions = revisions
-	}
-	deleteKeys(s.renewTold, func(key JobKey) bool { return !slices.Contains(keys, key) })
-}
-
 func (r *leadership) setWaiting(s *session, seq uint64, waiting bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -147,12 +138,12 @@ func (r *leadership) answer(s *session, req *SyncRequest, resp *SyncResponse, fi
 		a.Assignments = r.assignmentsOf(state, s)
 		a.Drop = r.dropsOf(state, s)
 		a.Preflight = r.preflightsFor(state, s)
-		a.Close = r.closable(state, s)
-		a.Renew = r.renewals(state, s)
+		a.Close, a.Renew = r.reviewOpened(state, &s.opened)
 		a.Shares, shared = r.sharesOf(state, s)
 		a.Shared = sharedBy(state, s)
 	})
-	if !final && !shared && !r.urgent(s, &a, yields) {
+	resp.OpenedVersion = s.opened.version
+	if !final && !shared && resp.OpenedVersion == req.OpenedVersion && !r.urgent(s, &a, yields) {
 		return false, s.news
 	}
 	r.told(s, &a, yields)
@@ -264,7 +255,11 @@ func (r *leadership) preflightsFor(state *fsm.State, s *session) (out []Prefligh
 	}
 	now := r.cfg.Clock.Monotonic()
 	ready := r.readyJobs(state, s)
-	for _, job := range r.active(state) {
+	jobs := r.index(state).notRunning
+	if len(r.requested) > 0 || len(ready)+len(jobs) < state.CountActive() {
+		jobs = r.active(state)
+	}
+	for _, job := range jobs {
 		if ready[job.ID] {
 			continue
 		}
@@ -292,31 +287,4 @@ func (r *leadership) activeKey(job *fsm.Job) (JobKey, bool) {
 		return keyOf(job, job.Pass+1), true
 	}
 	return JobKey{}, false
-}
-
-// renewals are the running jobs that the worker has open by an older description than they have.
-func (r *leadership) renewals(state *fsm.State, s *session) (out []fsm.Job) {
-	for i, revision := range s.revisions {
-		if job := state.Job(s.opened[i].ID); job != nil && revision < job.Revision && s.opened[i].runs(job) {
-			out = append(out, jobInfo(job))
-		}
-	}
-	return out
-}
-
-// closable are the jobs that the worker opened and that need no more work.
-func (r *leadership) closable(state *fsm.State, s *session) (out []JobKey) {
-	for _, key := range s.opened {
-		job := state.Job(key.ID)
-		if key.runs(job) {
-			continue
-		}
-		if job != nil {
-			if active, ok := r.activeKey(job); ok && active == key {
-				continue
-			}
-		}
-		out = append(out, key)
-	}
-	return out
 }

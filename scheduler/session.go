@@ -28,9 +28,8 @@ type session struct {
 	level       int    // highest level of the state that it knows
 	slots       int
 	want        int
-	running     map[uint64]Holding    // as the latest poll said, less what ended since
-	opened      []JobKey              // as the latest poll said
-	revisions   []uint64              // that these go by; nil from a worker that tells none
+	running     map[uint64]Holding // as the latest poll said, less what ended since
+	opened      openedJobs
 	shares      []ShareUse            // as the latest poll said
 	outages     []transfer.Outage     // likewise
 	bottlenecks map[string]Bottleneck // likewise
@@ -133,7 +132,7 @@ func (r *leadership) sessionOf(req *SyncRequest, now time.Duration) (*session, e
 // takePoll replaces what the session knows by what a newer poll says.
 func (r *leadership) takePoll(s *session, req *SyncRequest) (lost []fsm.TaskEpoch) {
 	s.seq, s.level, s.slots, s.want = req.Seq, req.Level, req.Slots, req.Want
-	s.setOpened(req.Opened, req.Revisions)
+	s.setOpened(req)
 	if s.unheard {
 		r.forgetRates(req.Running)
 	}
@@ -213,10 +212,7 @@ func (r *leadership) lingering(state *fsm.State) map[uint64]bool {
 	for _, s := range r.sessions {
 		for id, h := range s.running {
 			t := state.Task(id)
-			if s.powerless(fsm.TaskEpoch{Task: id, Epoch: h.Epoch}, now) {
-				continue
-			}
-			if t != nil && (t.Node != s.node || t.Epoch != h.Epoch) {
+			if t != nil && (t.Node != s.node || t.Epoch != h.Epoch) && !s.powerless(fsm.TaskEpoch{Task: id, Epoch: h.Epoch}, now) {
 				out[id] = true
 			}
 		}

@@ -274,10 +274,8 @@ func (r *leadership) limited(state *fsm.State) (jobs []*fsm.Job) {
 			jobs = append(jobs, job)
 		}
 	}
-	for _, job := range state.Active() {
-		if slices.ContainsFunc(limitsOf(job), func(l limitOf) bool { return len(l.table) > 0 }) {
-			add(job)
-		}
+	for _, job := range r.index(state).limited {
+		add(job)
 	}
 	for id := range r.caps {
 		add(state.Job(id.Job.ID))

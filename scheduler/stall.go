@@ -71,10 +71,14 @@ func (r *leadership) stalled() (tasks []fsm.TaskEpoch) {
 	defer r.mu.Unlock()
 	now := r.cfg.Clock.Monotonic()
 	r.cfg.Machine.Read(func(state *fsm.State) {
+		limit := r.taskStall(state)
 		for _, s := range r.sessions {
 			for te, m := range s.marks {
+				if now-m.moved < limit {
+					continue
+				}
 				t := state.Task(te.Task)
-				if t == nil || t.Node != s.node || t.Epoch != te.Epoch || now-m.moved < r.taskStall(state) {
+				if t == nil || t.Node != s.node || t.Epoch != te.Epoch {
 					continue
 				}
 				if s.waitsFor(t.Job) { // it would stand still elsewhere

@@ -56,6 +56,10 @@ type SyncRequest struct {
 	Want      int               `json:"want,omitempty"`    // tasks it may hold in all
 	Wait      time.Duration     `json:"wait,omitempty"`    // how long to wait for news, at most 2 s
 
+	// OpenedVersion changes whenever Opened or Revisions do. Both are omitted if the last answer acknowledged this version.
+	OpenedVersion uint64 `json:"opened_version,omitempty"`
+	OpenedOmitted bool   `json:"opened_omitted,omitempty"`
+
 	Bottlenecks map[string]Bottleneck `json:"bottlenecks,omitempty"` // by job ID
 
 	Commands   [][]byte    `json:"commands,omitempty"` // encoded, independent of each other
@@ -136,6 +140,9 @@ type SyncResponse struct {
 	Close       []JobKey        `json:"close,omitempty"`     // opened jobs that need no more work
 	Renew       []fsm.Job       `json:"renew,omitempty"`     // opened jobs whose descriptions changed
 	Shares      []Share         `json:"shares,omitempty"`    // of bandwidth, those that change
+
+	// OpenedVersion is that of the list of open jobs which the leader has. The first release never says, and so always gets the list.
+	OpenedVersion uint64 `json:"opened_version,omitempty"`
 }
 
 // CommandResult is the outcome of one command.

@@ -1,9 +1,7 @@
 package scheduler
 
 import (
-	"cmp"
 	"context"
-	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -72,20 +70,4 @@ func (r *leadership) tellCapped() {
 	for node := range nodes {
 		r.tellNode(node)
 	}
-}
-
-// active are the jobs that may need something, ordered by ID. The caller holds mu.
-func (r *leadership) active(state *fsm.State) []*fsm.Job {
-	jobs := state.Active()
-	ordered := len(jobs)
-	for id := range r.requested {
-		if job := state.Job(id); job != nil && !slices.Contains(jobs[:ordered], job) {
-			jobs = append(jobs, job)
-		}
-	}
-	if len(jobs) == ordered {
-		return jobs
-	}
-	slices.SortFunc(jobs, func(a, b *fsm.Job) int { return cmp.Compare(a.ID, b.ID) })
-	return jobs
 }

@@ -77,6 +77,7 @@ type Worker struct {
 	term     atomic.Uint64
 	level    atomic.Uint64 // of the state, as leaders told
 	seq      uint64        // of the last poll; only the poll loop uses it
+	listed   uint64        // the OpenedVersion of its answer; likewise
 	jobs     *openJobs
 	limits   *jobLimits
 
@@ -237,7 +238,7 @@ func (w *Worker) poll(parent context.Context) (SyncResponse, error) {
 	defer context.AfterFunc(w.drainCtx, cancel)()
 	w.seq++
 	req := SyncRequest{Seq: w.seq, Level: fsm.MaxLevel, Slots: w.cfg.Slots, Wait: maxSyncWait}
-	req.Opened, req.Revisions = w.jobs.keys()
+	w.jobs.describe(&req, w.listed)
 	if w.stopCtx.Err() == nil {
 		req.Want = w.cfg.Slots
 		defer context.AfterFunc(w.stopCtx, cancel)()
@@ -250,7 +251,9 @@ func (w *Worker) poll(parent context.Context) (SyncResponse, error) {
 	req.Busy = len(req.Running)
 	req.Shares, req.Outages = w.limits.uses(w.level.Load() >= 1), w.outages()
 	req.Bottlenecks = w.bottlenecks()
-	return w.sync(ctx, req)
+	resp, err := w.sync(ctx, req)
+	w.listed = resp.OpenedVersion
+	return resp, err
 }
 
 // sync makes one call, and on success renews the leases from the moment when it was sent.

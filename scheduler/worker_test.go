@@ -428,7 +428,9 @@ func TestOpenFails(t *testing.T) {
 		r.must(fsm.ContinueJob{Job: "a", Nonce: nonceOf("a")})
 		r.eventually("copying", func() bool { return r.job("a").Counts.Copied > 3 })
 		refuse(denied)
-		opened, _ := n.jobs.keys()
+		var poll SyncRequest
+		n.jobs.describe(&poll, 0)
+		opened := poll.Opened
 		n.jobs.retire(opened) // as if it had been closed
 		r.eventually("paused", func() bool { return r.job("a").State == fsm.Paused })
 		if job := r.job("a"); job.Class != "auth" || job.TasksLost != 0 {

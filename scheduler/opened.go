@@ -1,0 +1,61 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// openedJobs is the leader's copy of the list of jobs that a worker has open. The list is long and rarely changes, so a poll
+// carries it only until an answer acknowledges its version.
+type openedJobs struct {
+	keys      []JobKey
+	revisions []uint64 // nil from a worker that reports none
+	version   uint64   // 0 from a worker that always sends the list
+	currentAt uint64   // JobsChangedAt when every job was last found running and up to date
+}
+
+// setOpened records what a poll says about open jobs. If it refers to a list that this session never got, the answer says so by its version.
+func (s *session) setOpened(req *SyncRequest) {
+	if req.OpenedOmitted {
+		return
+	}
+	s.opened = openedJobs{keys: req.Opened, version: req.OpenedVersion}
+	if len(req.Revisions) == len(req.Opened) {
+		s.opened.revisions = req.Revisions
+	}
+	deleteKeys(s.renewTold, func(key JobKey) bool { return !slices.Contains(req.Opened, key) })
+}
+
+// reviewOpened returns the open jobs that need no more work, and the running ones whose description has changed since they were opened.
+func (r *leadership) reviewOpened(state *fsm.State, o *openedJobs) (finished []JobKey, outdated []fsm.Job) {
+	if o.currentAt != 0 && o.currentAt == state.JobsChangedAt() {
+		return nil, nil
+	}
+	current := 0
+	for i, key := range o.keys {
+		switch job := state.Job(key.ID); {
+		case !key.runs(job):
+			if !r.isActive(job, key) {
+				finished = append(finished, key)
+			}
+		case o.revisions != nil && o.revisions[i] < job.Revision:
+			outdated = append(outdated, jobInfo(job))
+		default:
+			current++
+		}
+	}
+	if current == len(o.keys) {
+		o.currentAt = state.JobsChangedAt()
+	}
+	return finished, outdated
+}
+
+// isActive reports whether key names the pass that nodes are to work on. The job may be gone.
+func (r *leadership) isActive(job *fsm.Job, key JobKey) bool {
+	if job == nil {
+		return false
+	}
+	active, ok := r.activeKey(job)
+	return ok && active == key
+}
