@@ -104,6 +104,7 @@ func (r *leadership) review() []fsm.Grant {
 	}
 	r.askSplits(b)
 	r.lookCloser(b)
+	r.reviewShares()
 	return grants
 }
 

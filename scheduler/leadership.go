@@ -33,11 +33,12 @@ type leadership struct {
 	requested map[string]*passRequest // passes that were asked for
 
 	// Fair shares and limits.
-	services map[fsm.TaskEpoch]*service // what held tasks did
-	paces    map[paceKey][]finished     // of running jobs
-	waits    map[nodeJob]time.Duration  // jobs that have work and no task at a node that is full, since when
-	looked   time.Duration              // when tasks were last asked to make way
-	caps     map[capID]*capped          // limits that are shared out
+	services  map[fsm.TaskEpoch]*service // what held tasks did
+	paces     map[paceKey][]finished     // of running jobs
+	waits     map[nodeJob]time.Duration  // jobs that have work and no task at a node that is full, since when
+	looked    time.Duration              // when tasks were last asked to make way
+	caps      map[capID]*capped          // limits that are shared out
+	sharePlan sharePlan
 
 	swept map[JobKey]uint64 // the active passes at the last sweepPreflights, and their revisions
 }

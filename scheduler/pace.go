@@ -2,15 +2,24 @@ package scheduler
 
 import "time"
 
-// roundCost is more than a round of the dispatcher takes for one node and one active job: it looks at each with each.
-const roundCost = 4 * time.Microsecond
+// A round of the dispatcher looks at every node with every active job, and at every task that a node holds. These are the pauses
+// that keep rounds to a small part of one processor.
+const (
+	pausePerPair = 4 * time.Microsecond
+	pausePerNode = 400 * time.Microsecond
+)
 
-// pause is how long the dispatcher rests after a round, so that it never takes more than a part of a processor however much happens: 400 ms at
-// 1,000 nodes and 100 jobs, next to nothing in most clusters.
+// smallCluster is the number of nodes up to which the leader reacts to each event at once. Beyond it, events are handled in batches.
+const smallCluster = 16
+
+// pause is how long the dispatcher rests after a round: half a second at 1,000 nodes and 100 jobs, nothing in most clusters.
 func pause(nodes, jobs int) time.Duration {
-	d := time.Duration(nodes*jobs) * roundCost
+	d := time.Duration(nodes*jobs)*pausePerPair + time.Duration(max(0, nodes-smallCluster))*pausePerNode
 	if d < time.Millisecond {
 		return 0
 	}
 	return min(d, dispatchTick)
 }
+
+// large reports whether there are more nodes than in a smallCluster. The caller holds mu.
+func (r *leadership) large() bool { return len(r.sessions) > smallCluster }

@@ -73,8 +73,10 @@ func (r *leadership) hearShares(s *session, uses []ShareUse) {
 	for _, u := range uses {
 		reported[u.id()] = true
 		if c := r.caps[u.id()]; c != nil {
+			r.sharePlan.valid = r.sharePlan.valid && c.holders[s.node] != nil
 			c.holder(s.node, now).hear(u, now)
 		} else if u.Rate >= 0 {
+			r.sharePlan.valid = false
 			r.capOf(u.id(), now)
 		}
 	}
@@ -151,10 +153,12 @@ func (h *holder) demand() int64 {
 // holds mu.
 func (r *leadership) sharesOf(state *fsm.State, s *session) (shares []Share, urgent bool) {
 	now := r.cfg.Clock.Monotonic()
-	r.planShares(state, now)
+	if !r.large() || !r.sharePlan.covers(state, s) {
+		r.planShares(state, now)
+	}
 	for id, c := range r.caps {
 		h := c.holders[s.node]
-		if h == nil || h.seen != now && h.inUse == 0 {
+		if h == nil || h.seen < r.sharePlan.at && h.inUse == 0 {
 			continue // it has no task of the job
 		}
 		rate := r.nextShare(c, h)
@@ -231,6 +235,7 @@ func limitsOf(job *fsm.Job) []limitOf {
 
 // planShares brings holders and targets up to date. The caller holds mu.
 func (r *leadership) planShares(state *fsm.State, now time.Duration) {
+	r.sharePlan = sharePlan{valid: true, at: now, index: state.Index()}
 	limits, works := map[capID]int64{}, map[capID]bool{}
 	wall := r.cfg.Clock.Now()
 	for _, job := range r.limited(state) {

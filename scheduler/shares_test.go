@@ -187,6 +187,33 @@ func TestSharesAreEven(t *testing.T) {
 	})
 }
 
+// TestHeavySharesOfALargeCluster grows a cluster past the size at which shares are planned in rounds, and shrinks it again.
+func TestHeavySharesOfALargeCluster(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		c := newCapRig(r, 20000, everyDay(capRate))
+		defer c.end()
+		check := func(nodes int) {
+			r.eventually("all work", func() bool { return len(c.inUse()) == nodes })
+			after(2 * time.Second)
+			// Whole keys are counted, and each of many tasks is in the middle of one: that takes a longer span.
+			if total, each := c.over(40 * time.Second); total < capRate*95/100 || total > capRate*105/100 {
+				t.Errorf("%d nodes move %d a second, the limit is %d: %v", nodes, total, capRate, each)
+			}
+		}
+		for i := range smallCluster + 4 {
+			c.join(fmt.Sprint("n", i))
+			after(200 * time.Millisecond)
+		}
+		check(smallCluster + 4)
+		for i := range 6 {
+			if c.lose(fmt.Sprint("n", i)); i%3 == 2 {
+				after(LeaseTTL)
+				check(smallCluster + 3 - i)
+			}
+		}
+	})
+}
+
 func TestSharesFollowDemand(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		c := newCapRig(r, 12000, everyDay(capRate))

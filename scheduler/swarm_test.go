@@ -134,6 +134,11 @@ func startSwarm(t *testing.T, nodes, jobs, cuts int) *swarmRun {
 	t.Cleanup(running.Wait)
 	running.Go(func() { _ = s.leader.Run(ctx) })
 	s.elect(t)
+	if limit := os.Getenv("BRIGADE_SWARM_BANDWIDTH"); limit != "" { // the leader shares it out, though simulated tasks never wait for it
+		if res, err := s.leader.Propose(ctx, fsm.SetSettings{Settings: map[string]string{fsm.SettingBandwidth: limit}}); err != nil || res.Err != nil {
+			t.Fatal(err, res.Err)
+		}
+	}
 	for i := range nodes {
 		n := &node{spool: spool}
 		w := NewWorker(WorkerConfig{Node: fmt.Sprint("n", i), Runner: &s.swarm, Leader: s.leader, Open: n.open, Slots: swarmSlots, Clock: bubbleClock{},

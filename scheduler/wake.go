@@ -61,6 +61,9 @@ func (r *leadership) tellNode(node string) {
 
 // tellCapped lets those look again that share the bandwidth of a job: what one uses or gives up is news to the others. The caller holds mu.
 func (r *leadership) tellCapped() {
+	if r.large() {
+		return // see reviewShares
+	}
 	nodes := map[string]bool{}
 	for _, c := range r.caps {
 		for node := range c.holders {
