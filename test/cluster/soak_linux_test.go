@@ -58,7 +58,7 @@ func TestSoak(t *testing.T) {
 	}
 	var written atomic.Int64
 	side := func(bucket string) string {
-		store := sink.New(sink.Options{})
+		store := sink.New(sink.Options{Now: func() time.Time { return time.Now().Truncate(time.Second) }})
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut {
 				written.Add(1)

@@ -6,6 +6,7 @@ import (
 	"encoding/xml"
 	"net/http"
 	"net/url"
+	"reflect"
 	"slices"
 	"sort"
 	"strconv"
@@ -21,10 +22,16 @@ type bucket struct {
 	objects map[string]*object
 	keys    []string // ascending; may name objects that were removed
 	fresh   []string
+	last    *object
 	other   []string // keys in the server's own order, where it has one; nil until a listing asks
 }
 
+// put stores an object. Equal ones in a row share a record, so that millions of synthetic objects fit into memory.
 func (b *bucket) put(key string, o *object) {
+	if b.last != nil && b.last.at.Equal(o.at) && reflect.DeepEqual(b.last, o) {
+		o = b.last
+	}
+	b.last, key = o, strings.Clone(key) // the key would keep its request line
 	if _, ok := b.objects[key]; !ok {
 		b.fresh = append(b.fresh, key)
 	}
@@ -43,14 +50,15 @@ func (b *bucket) sorted() []string {
 		return b.keys
 	}
 	slices.Sort(b.fresh)
-	merged := make([]string, 0, len(b.keys)+len(b.fresh))
-	i, j := 0, 0
-	for i < len(b.keys) || j < len(b.fresh) {
+	// Keys below the lowest new one stay where they are: in a migration that is nearly all.
+	at, _ := slices.BinarySearch(b.keys, b.fresh[0])
+	merged, old, fresh := b.keys[:at], slices.Clone(b.keys[at:]), b.fresh
+	for len(old) > 0 || len(fresh) > 0 {
 		var k string
-		if j == len(b.fresh) || i < len(b.keys) && b.keys[i] <= b.fresh[j] {
-			k, i = b.keys[i], i+1
+		if len(fresh) == 0 || len(old) > 0 && old[0] <= fresh[0] {
+			k, old = old[0], old[1:]
 		} else {
-			k, j = b.fresh[j], j+1
+			k, fresh = fresh[0], fresh[1:]
 		}
 		if n := len(merged); n == 0 || merged[n-1] != k {
 			merged = append(merged, k)
