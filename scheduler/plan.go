@@ -3,6 +3,7 @@ package scheduler
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -66,14 +67,15 @@ func scanShare(slots int, copyPending bool) int {
 // that was served least; within a job a scan comes before copies, as far as the scans' share goes.
 func (b *board) plan() (grants []fsm.Grant, yields []scanView) {
 	held := len(b.scans)
-	jobs, nodes := pointers(b.jobs), pointers(b.nodes)
+	jobs := make([]*contender, len(b.jobs))
+	for i := range jobs {
+		jobs[i] = &contender{jobView: &b.jobs[i]}
+	}
 	for b.anyFree() {
-		// Neither of these changes the outcome: they let grantOne pass over most pairs of job and node.
-		nodes = slices.DeleteFunc(nodes, func(n *nodeView) bool { return n.room(true) == 0 })
-		slices.SortFunc(jobs, func(x, y *jobView) int {
+		slices.SortFunc(jobs, func(x, y *contender) int { // the likely winner first, so that grantOne can pass over the rest
 			return cmp.Or(cmp.Compare(y.priority, x.priority), cmp.Compare(x.load, y.load), cmp.Compare(x.leased, y.leased))
 		})
-		g, scan, ok := b.grantOne(jobs, nodes, held)
+		g, scan, ok := b.grantOne(jobs, held)
 		if !ok {
 			break
 		}
@@ -85,12 +87,28 @@ func (b *board) plan() (grants []fsm.Grant, yields []scanView) {
 	return grants, b.yields()
 }
 
-func pointers[T any](values []T) []*T {
-	out := make([]*T, len(values))
-	for i := range values {
-		out[i] = &values[i]
+// contender is a job during one plan. Which nodes are ready for it is looked up once, not for each grant.
+type contender struct {
+	*jobView
+	looked bool
+	ready  bool        // any node is
+	free   []*nodeView // those that were, and had a free slot
+}
+
+func (c *contender) lookUp(b *board) *contender {
+	if c.looked {
+		return c
 	}
-	return out
+	c.looked = true
+	for i := range b.nodes {
+		n := &b.nodes[i]
+		if free := n.room(true) > 0; (free || !c.ready) && n.ready[c.id] {
+			if c.ready = true; free {
+				c.free = append(c.free, n)
+			}
+		}
+	}
+	return c
 }
 
 func (b *board) anyFree() bool {
@@ -108,10 +126,11 @@ type offer struct {
 }
 
 // grantOne takes the next task off the board.
-func (b *board) grantOne(jobs []*jobView, nodes []*nodeView, scansHeld int) (g fsm.Grant, scan, ok bool) {
-	share := scanShare(b.slots, b.copyPending())
+func (b *board) grantOne(jobs []*contender, scansHeld int) (g fsm.Grant, scan, ok bool) {
+	share := scanShare(b.slots, slices.ContainsFunc(jobs, func(c *contender) bool { return len(c.copies) > 0 && c.lookUp(b).ready }))
 	var best offer
-	for _, j := range jobs {
+	for _, c := range jobs {
+		j := c.jobView
 		queue := &j.copies
 		// On one slot a job without a copy takes its turn with a page of its scan, or others' copies would keep it from having any.
 		turn := scansHeld < share || b.slots <= 1 && scansHeld == 0 && len(j.copies) == 0
@@ -122,8 +141,8 @@ func (b *board) grantOne(jobs []*jobView, nodes []*nodeView, scansHeld int) (g f
 		if len(*queue) == 0 || best.job != nil && !(&offer{job: j, node: best.node, load: j.load}).before(&best) {
 			continue
 		}
-		for _, n := range nodes {
-			if best.job == j && best.load == j.load && n.emptier(best.node, scan) > 0 {
+		for _, n := range c.lookUp(b).free {
+			if best.job == j && best.load == j.load && n.compare(best.node, scan) > 0 {
 				continue
 			}
 			at, can := j.first(*queue, n, scan)
@@ -151,7 +170,7 @@ func (b *board) grantOne(jobs []*jobView, nodes []*nodeView, scansHeld int) (g f
 func (o *offer) before(p *offer) bool {
 	return cmp.Or(
 		cmp.Compare(p.job.priority, o.job.priority), cmp.Compare(o.load, p.load), cmp.Compare(o.job.leased, p.job.leased),
-		cmp.Compare(o.job.id, p.job.id), o.node.emptier(p.node, o.scan), cmp.Compare(o.node.id, p.node.id),
+		cmp.Compare(o.job.id, p.job.id), o.node.compare(p.node, o.scan),
 	) < 0
 }
 
@@ -181,9 +200,9 @@ func (n *nodeView) room(scan bool) int {
 	return n.free
 }
 
-// first finds the first task of a queue that a node could have now.
+// first finds the first task of a queue that a node, ready for the job, could have now.
 func (j *jobView) first(queue []uint64, n *nodeView, scan bool) (at int, ok bool) {
-	if n.room(scan) == 0 || !n.ready[j.id] {
+	if n.room(scan) == 0 {
 		return 0, false
 	}
 	for at, id := range queue {
@@ -202,12 +221,15 @@ func (n *nodeView) add(job string) {
 	n.copies[job]++
 }
 
-// emptier compares two nodes by how well a task is given to them: first one that holds nothing, for a single task keeps a
+// compare orders two nodes by how well a task is given to them: first one that holds nothing, for a single task keeps a
 // node busy, and the leader's own, which has half its slots, would else wait until all others are half full; then the one
 // with most slots free.
-func (n *nodeView) emptier(other *nodeView, scan bool) int {
+func (n *nodeView) compare(other *nodeView, scan bool) int {
 	busy := func(n *nodeView) int { return min(n.held, 1) }
-	return cmp.Or(cmp.Compare(busy(n), busy(other)), cmp.Compare(other.room(scan), n.room(scan)))
+	if order := cmp.Or(cmp.Compare(busy(n), busy(other)), cmp.Compare(other.room(scan), n.room(scan))); order != 0 {
+		return order
+	}
+	return strings.Compare(n.id, other.id)
 }
 
 // copyPending reports whether a copy waits that some node could do.

@@ -168,13 +168,11 @@ func (r *leadership) account(state *fsm.State, running []*fsm.Job) {
 		}
 		a.priority = job.Priority
 	}
-	held := map[fsm.TaskEpoch]bool{}
 	for t := range state.Leased() {
-		held[holdingOf(t)] = true
 		r.serviceOf(state, t)
 	}
 	for te, s := range r.services {
-		if !held[te] && s.pending == 0 {
+		if t := state.Task(te.Task); (t == nil || !t.Leased() || t.Epoch != te.Epoch) && s.pending == 0 {
 			delete(r.services, te)
 		}
 	}

@@ -11,13 +11,18 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"runtime"
+	"runtime/pprof"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/google/pprof/profile"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -237,8 +242,14 @@ func TestSwarm(t *testing.T) {
 	if _, err := fmt.Sscan(size, &nodes, &jobs, &millions); size != "" && err != nil {
 		t.Fatalf("BRIGADE_SWARM=%q: %v", size, err)
 	}
+	cores, cuts := 0.0, max(1, millions*1e6/swarmCut/jobs)
+	steady := jobs*cuts > 4*nodes*swarmSlots // a run with hardly more tasks than slots is all start and end
+	leadersPart := func() float64 { return 1 }
+	if size != "" {
+		leadersPart = profileLeader(t)
+	}
 	synctest.Test(t, func(t *testing.T) {
-		began, cpu, cuts := time.Now(), cpuTime(t), max(1, millions*1e6/swarmCut/jobs)
+		began, cpu := time.Now(), cpuTime(t)
 		s, all := startSwarm(t, nodes, jobs, cuts), int64(jobs*cuts)*swarmCut
 		for quarter := int64(1); ; after(time.Second) {
 			sum, fairness, active := s.copied()
@@ -256,7 +267,7 @@ func TestSwarm(t *testing.T) {
 		}
 		synctest.Wait()
 		took, logged := time.Since(began), s.log.bytes*1e6/all
-		cores := float64(cpuTime(t)-cpu-s.measuring) / float64(took)
+		cores = float64(cpuTime(t)-cpu-s.measuring) / float64(took)
 		t.Logf("%d nodes, %d jobs, %d objects in %v of simulated time\nheap: state %.1f MiB, scheduler %.1f MiB\nlog: %d KiB a million objects\n"+
 			"CPU: %.3f seconds a second, all workers included\nfairness: %.4f\nfailover: %v, in which %v of work is lost and %d leases",
 			nodes, jobs, all, took.Round(time.Second), float64(s.stateHeap)/(1<<20), float64(s.leaderHeap)/(1<<20), logged>>10,
@@ -266,15 +277,53 @@ func TestSwarm(t *testing.T) {
 			"1 MiB of log for a million objects": logged > 1<<20,
 			"5 s for a failover":                 s.failover >= 5*time.Second,
 			"no lease lost":                      s.fenced.Load() > 0,
-			// These two say nothing of a run with hardly more tasks than slots, which is all start and end.
-			"a fairness of 0.95":  jobs*cuts > 4*nodes*swarmSlots && s.fairness < 0.95,
-			"a quarter of a core": jobs*cuts > 4*nodes*swarmSlots && cores > 0.25,
+			"a fairness of 0.95":                 steady && s.fairness < 0.95,
 		} {
 			if broken {
 				t.Errorf("out of bounds: %s", bound)
 			}
 		}
 	})
+	cores *= leadersPart()
+	if t.Logf("CPU of the leader: %.3f seconds a second", cores); steady && cores > 0.25 {
+		t.Error("out of bounds: a quarter of a core")
+	}
+}
+
+// profileLeader starts a CPU profile, and returns what ends it and computes the leader's part of the process. A sample belongs to whichever of
+// leader and worker is nearest on its stack; the rest, mostly garbage collection, is shared in proportion.
+func profileLeader(t *testing.T) (part func() float64) {
+	var data bytes.Buffer
+	if err := pprof.StartCPUProfile(&data); err != nil {
+		t.Fatal(err)
+	}
+	return func() float64 {
+		pprof.StopCPUProfile()
+		err := os.WriteFile(filepath.Join(t.ArtifactDir(), "cpu.pprof"), data.Bytes(), 0o600)
+		p, unread := profile.Parse(&data)
+		if err := errors.Join(err, unread); err != nil {
+			t.Fatal(err)
+		}
+		samples := map[string]float64{}
+		for _, s := range p.Sample {
+			samples[ownerOf(s)] += float64(s.Value[0])
+		}
+		return samples["leader"] / (samples["leader"] + samples["worker"])
+	}
+}
+
+func ownerOf(s *profile.Sample) string {
+	for _, at := range s.Location {
+		for _, line := range at.Line {
+			switch name := line.Function.Name; {
+			case strings.Contains(name, "(*Leader)"), strings.Contains(name, "(*leadership)"), strings.Contains(name, "(*batcher)"):
+				return "leader"
+			case strings.Contains(name, "(*Worker)"):
+				return "worker"
+			}
+		}
+	}
+	return ""
 }
 
 // heapInUse is what is reachable.
