@@ -229,7 +229,9 @@ func (t *taskRun) abortInherited(ctx context.Context, which func(Upload) bool) e
 		if err := t.lease.Check(); err != nil {
 			return err
 		}
-		if err := AbortUpload(ctx, to, u); err != nil {
+		if err := t.n.retryAbort(ctx, t.lease, func() error { return abortRecorded(ctx, to, u) }); err != nil && isEnd(err) {
+			return err
+		} else if err != nil {
 			t.n.Log.Warn("an upload is left open", "job", t.job.ID, "task", t.task.ID, "key", u.Key, "error", err)
 		} else if err := t.ledger.CloseUpload(ctx, u.Key); err != nil {
 			return fmt.Errorf("close upload: %w", err)

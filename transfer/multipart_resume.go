@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"time"
 
@@ -145,71 +144,6 @@ func (m *multipart) createOnce(ctx context.Context, plan *Upload) (id string, er
 	return "", errors.Join(err, m.abortPlanned(ctx, plan))
 }
 
-// abortPlanned aborts what a plan may have left open and forgets the plan.
-func (m *multipart) abortPlanned(ctx context.Context, plan *Upload) error {
-	err := m.n.retry(ctx, m.lease, func() error { return m.abortOrphans(ctx, plan) })
-	if err != nil {
-		return err
-	}
-	return m.close(ctx)
-}
-
-// abortOrphans aborts what the plan may have left open at its key.
-func (m *multipart) abortOrphans(ctx context.Context, plan *Upload) error {
-	return abortOrphans(ctx, m.to, plan)
-}
-
-// abortOrphans aborts what an owner of a plan created at exactly its key without hearing of it. That upload is not known to the plan,
-// began after it and has no parts, for nobody knows its ID; and there is one at most, for each is dealt with before the next is created.
-// Where several are like that, others have just begun theirs: all stay, for which is ours cannot be told.
-func abortOrphans(ctx context.Context, to store.Multiparter, plan *Upload) error {
-	open, err := to.ListUploads(ctx, plan.Key)
-	if err != nil {
-		return err
-	}
-	var orphans []string
-	for _, u := range open {
-		// A store that tells whole seconds rounds the beginning down, a plan may be finer.
-		if slices.Contains(plan.Known, u.ID) || u.Began.Before(plan.Planned.Truncate(time.Second)) {
-			continue
-		}
-		parts, err := to.ListParts(ctx, plan.Key, u.ID)
-		switch {
-		case store.ClassOf(err) == store.NotFound:
-		case err != nil:
-			return err
-		case len(parts) == 0:
-			orphans = append(orphans, u.ID)
-		}
-	}
-	if len(orphans) != 1 {
-		return nil
-	}
-	return to.AbortUpload(ctx, plan.Key, orphans[0])
-}
-
-// AbortUpload aborts an upload that a task recorded and nobody carries on. Of one that was only planned it aborts what may
-// have been created since; uploads of others stay.
-func AbortUpload(ctx context.Context, to store.Multiparter, u Upload) error {
-	return Retry(ctx, func() error {
-		if u.ID == "" {
-			return abortOrphans(ctx, to, &u)
-		}
-		return to.AbortUpload(ctx, u.Key, u.ID)
-	})
-}
-
-// abort drops an upload of ours and forgets it. If the store refuses, it stays committed for the next owner.
-func (m *multipart) abort(ctx context.Context, id string) error {
-	err := m.n.retry(ctx, m.lease, func() error {
-		return m.n.began(m.job.Destination, opAbortUpload)(m.to.AbortUpload(ctx, m.key, id))
-	})
-	if err != nil {
-		return fmt.Errorf("abort upload: %w", err)
-	}
-	return m.close(ctx)
-}
-
 // close forgets the committed upload.
 func (m *multipart) close(ctx context.Context) error {
 	m.id = ""
@@ -230,10 +164,10 @@ func (m *multipart) resume(ctx context.Context, prev *Upload) (bool, error) {
 	if store.ClassOf(err) == store.NotFound {
 		return false, nil
 	}
+	m.id = prev.ID // also if the object fails now: nobody else would abort its upload
 	if err != nil {
 		return false, err
 	}
-	m.id = prev.ID
 	for _, p := range listed {
 		if p.Number < 1 || p.Number > m.plan.n {
 			continue // never named in Complete

@@ -31,7 +31,6 @@ type job struct {
 	history  oracle.History
 	versions map[string]int // written so far, by key
 	spec     map[string]any
-	gaveUp   bool // on the large object, in some pass
 	passes   int
 	arrived  map[string][]byte // what the last pass has vouched for, by key
 
@@ -184,9 +183,7 @@ func (j *job) judge(ctx context.Context, p *oracle.Pass, healed bool) (err error
 		return err
 	}
 	// A node that is suspended or cut off cannot clean up, so uploads count once all is healed, and then those of all passes.
-	// A known limit: an object that fails keeps its upload if the store refuses the abort as well.
-	j.gaveUp = j.gaveUp || slices.ContainsFunc(p.Outcome.Records, func(r oracle.Record) bool { return r.Key == largeKey && r.Outcome == "failed" })
-	if p.Before.Uploads = nil; !healed || j.gaveUp {
+	if p.Before.Uploads = nil; !healed {
 		p.After.Uploads = nil
 	}
 	if breaches := slices.DeleteFunc(oracle.Judge(p), func(b oracle.Breach) bool { return j.straggled(p, b) }); len(breaches) > 0 {

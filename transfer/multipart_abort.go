@@ -1,0 +1,95 @@
+package transfer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// An abort gets up to abortRounds times the usual attempts, and begins no further round after abortPatience.
+const (
+	abortRounds   = 10
+	abortPatience = 30 * time.Second
+)
+
+// retryAbort is retry with more patience. An abort meets the same trouble that has just failed its object, and
+// nobody tries it again once the task has ended.
+func (n *Node) retryAbort(ctx context.Context, lease Lease, request func() error) error {
+	began := n.Now()
+	for round := 1; ; round++ {
+		err := n.retry(ctx, lease, request)
+		if err == nil || !retryable(err) || round == abortRounds || n.Now().Sub(began) > abortPatience {
+			return err
+		}
+	}
+}
+
+// abortPlanned aborts what a plan may have left open and forgets the plan.
+func (m *multipart) abortPlanned(ctx context.Context, plan *Upload) error {
+	err := m.n.retryAbort(ctx, m.lease, func() error { return m.abortOrphans(ctx, plan) })
+	if err != nil {
+		return err
+	}
+	return m.close(ctx)
+}
+
+// abortOrphans aborts what the plan may have left open at its key.
+func (m *multipart) abortOrphans(ctx context.Context, plan *Upload) error {
+	return abortOrphans(ctx, m.to, plan)
+}
+
+// abortOrphans aborts what an owner of a plan created at exactly its key without hearing of it. That upload is not known to the plan,
+// began after it and has no parts, for nobody knows its ID; and there is one at most, for each is dealt with before the next is created.
+// Where several are like that, others have just begun theirs: all stay, for which is ours cannot be told.
+func abortOrphans(ctx context.Context, to store.Multiparter, plan *Upload) error {
+	open, err := to.ListUploads(ctx, plan.Key)
+	if err != nil {
+		return err
+	}
+	var orphans []string
+	for _, u := range open {
+		// A store that tells whole seconds rounds the beginning down, a plan may be finer.
+		if slices.Contains(plan.Known, u.ID) || u.Began.Before(plan.Planned.Truncate(time.Second)) {
+			continue
+		}
+		parts, err := to.ListParts(ctx, plan.Key, u.ID)
+		switch {
+		case store.ClassOf(err) == store.NotFound:
+		case err != nil:
+			return err
+		case len(parts) == 0:
+			orphans = append(orphans, u.ID)
+		}
+	}
+	if len(orphans) != 1 {
+		return nil
+	}
+	return to.AbortUpload(ctx, plan.Key, orphans[0])
+}
+
+// AbortUpload aborts an upload that a task recorded and nobody carries on. Of one that was only planned it aborts what may
+// have been created since; uploads of others stay.
+func AbortUpload(ctx context.Context, to store.Multiparter, u Upload) error {
+	return Retry(ctx, func() error { return abortRecorded(ctx, to, u) })
+}
+
+func abortRecorded(ctx context.Context, to store.Multiparter, u Upload) error {
+	if u.ID == "" {
+		return abortOrphans(ctx, to, &u)
+	}
+	return to.AbortUpload(ctx, u.Key, u.ID)
+}
+
+// abort drops an upload of ours and forgets it. If the store refuses, it stays committed for the next owner.
+func (m *multipart) abort(ctx context.Context, id string) error {
+	err := m.n.retryAbort(ctx, m.lease, func() error {
+		return m.n.began(m.job.Destination, opAbortUpload)(m.to.AbortUpload(ctx, m.key, id))
+	})
+	if err != nil {
+		return fmt.Errorf("abort upload: %w", err)
+	}
+	return m.close(ctx)
+}
