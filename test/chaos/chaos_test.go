@@ -5,7 +5,9 @@ package chaos_test
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"os"
+	"os/exec"
 	"strconv"
 	"sync"
 	"testing"
@@ -25,12 +27,21 @@ const jobs = 3
 
 // TestChaos plays the seed that CHAOS_SEED names for CHAOS_MINUTES.
 func TestChaos(t *testing.T) {
+	t.Parallel()
 	minutes := number(t, "CHAOS_MINUTES", 0)
 	seed := number(t, "CHAOS_SEED", uint64(time.Now().UnixNano())%1e9)
 	if minutes == 0 {
 		seed = number(t, "CHAOS_SEED", known)
 	}
 	run(t, draw(seed, max(short, time.Duration(minutes)*time.Minute)))
+}
+
+// TestSeedOfTheCommit plays a new seed for every commit. A second run of the same commit plays the same one, so a finding does not go away by itself.
+func TestSeedOfTheCommit(t *testing.T) {
+	t.Parallel()
+	commit, err := exec.Command("git", "rev-parse", "HEAD").Output()
+	must(t, err)
+	run(t, draw(uint64(crc32.ChecksumIEEE(commit)), short))
 }
 
 // number reads a setting of the run.
