@@ -98,7 +98,7 @@ func (m *multipart) withCheckpoints(ctx context.Context, send func() error) (err
 		if err := allowed(ctx, m.lease); err != nil {
 			return err
 		}
-		m.n.Log.Info("checkpoint not used, earlier parts are compared with the source", "job", m.job.ID, "key", m.key, "reason", unusable)
+		m.n.Log.Info("checkpoint not used, earlier parts are compared with the source", "job", m.job.ID, "task", m.task.ID, "key", m.key, "reason", unusable)
 		// Parts may be sent again now, so no later owner may rely on it.
 		if err := c.ledger.CheckpointUpload(ctx, m.key, m.id, nil); err != nil {
 			return err
@@ -149,7 +149,7 @@ func (c *checkpointer) save(ctx context.Context) {
 	if err := store.Safely(func() error { return c.commit(ctx) }); err == nil {
 		c.saved = progress
 	} else if !isEnd(err) {
-		c.m.n.Log.Warn("checkpoint of an upload not saved", "job", c.m.job.ID, "key", c.m.key, "error", err)
+		c.m.n.Log.Warn("checkpoint of an upload not saved", "job", c.m.job.ID, "task", c.m.task.ID, "key", c.m.key, "error", err)
 	}
 }
 
