@@ -105,3 +105,21 @@ func (c *crowd) epoch() (epoch uint64) {
 	c.log.machine.Read(func(s *fsm.State) { epoch = s.Task(1).Epoch })
 	return epoch
 }
+
+// TestStaleYieldIsNewsOnce: until the dispatcher's next round forgets a request to yield a task that has ended, its node must not poll without pause.
+func TestStaleYieldIsNewsOnce(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		p, resting := r.puppet("n", 1), newLeadership(t.Context(), &r.leader.cfg)
+		resting.yielding[fsm.TaskEpoch{Task: 1, Epoch: 1}] = p.node
+		began := time.Now()
+		for range 2 {
+			req := p.request()
+			if _, err := resting.serve(t.Context(), &req); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if waited := time.Since(began); waited != maxSyncWait {
+			t.Errorf("two polls waited %v, want %v", waited, maxSyncWait)
+		}
+	})
+}

@@ -161,8 +161,8 @@ func (r *leadership) takePoll(s *session, req *SyncRequest) (lost []fsm.TaskEpoc
 			}
 		}
 		keepOnly(s.delivered, held)
-		keepOnly(s.yieldTold, held)
 	})
+	deleteKeys(s.yieldTold, func(te fsm.TaskEpoch) bool { return r.yielding[te] != s.node })
 	for te := range s.dropTold {
 		if s.running[te.Task].Epoch != te.Epoch {
 			delete(s.dropTold, te)
