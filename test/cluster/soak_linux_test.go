@@ -8,6 +8,8 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -73,7 +75,14 @@ func TestSoak(t *testing.T) {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := startCluster(t, 3)
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // of the servers, which share the machine with the nodes
+	c := newCluster(t, 3)
+	for _, n := range c.nodes {
+		at := slices.Index(n.args, "--concurrency") // memory is measured with the default
+		n.args = slices.Delete(n.args, at, at+2)
+		n.start(t)
+	}
+	c.waitWhole(t)
 	leader, _ := c.leader(t)
 	leader.must(t, "ctl", "add", path)
 	marks := []soakMark{markSoak(t, c, 0)}
