@@ -192,16 +192,23 @@ func (c *testCluster) start(n *testNode) {
 	})
 }
 
-// form starts nodes that make a cluster together.
+// form starts nodes that make a cluster together. It returns when each knows the cluster's ID, which is a moment after one leads.
 func (c *testCluster) form(names ...string) {
 	c.t.Helper()
 	var seeds []string
+	before := len(c.nodes)
 	for _, name := range names {
 		n := c.prepare(name, len(names), seeds...)
 		c.start(n)
 		seeds = append(seeds, n.GossipAddr())
 	}
 	c.leader()
+	for _, n := range c.nodes[before:] {
+		eventually(c.t, n.name+" announces its cluster", func() bool {
+			self, _ := n.net.table.get(n.net.nodeID)
+			return self.Cluster != ""
+		})
+	}
 }
 
 // running are the nodes that have been started and not stopped.
@@ -504,9 +511,8 @@ func TestTwoClustersNeverMerge(t *testing.T) {
 	for _, n := range []*testNode{first, second.nodes[0]} {
 		eventually(t, n.name+" keeps the other out", func() bool { return strings.Contains(n.log.String(), "of another cluster is kept out") })
 	}
-	if out := first.KeptOut(); !slices.Contains(out, second.nodes[0].GossipAddr()) {
-		t.Errorf("kept out: %v", out)
-	}
+	// The line in the log may be about the node between.
+	eventually(t, "a names z as kept out", func() bool { return slices.Contains(first.KeptOut(), second.nodes[0].GossipAddr()) })
 	has := func(n *testNode, id string) bool {
 		servers, err := n.Servers()
 		return err != nil || slices.ContainsFunc(servers, func(s Server) bool { return s.ID == id })
@@ -525,7 +531,6 @@ func TestForeignerIsForgotten(t *testing.T) {
 	c := newTestCluster(t)
 	c.form("a")
 	net := c.nodes[0].net
-	eventually(t, "the node knows its cluster", func() bool { return net.origin.cluster() != "" })
 	early := Member{ID: "z", Peer: "127.0.0.1:1", Alive: true}
 	net.table.put(early, time.Now())
 	early.Cluster = "another"

@@ -16,10 +16,15 @@ func (c *testCluster) copyOf(original *testNode, join ...string) *testNode {
 	c.t.Helper()
 	twin := c.prepare("copy", 1, join...)
 	twin.conf.NodeID = original.conf.NodeID
-	if err := os.CopyFS(filepath.Join(twin.dir, "data"), os.DirFS(original.dir)); err != nil {
+	twin.dir = filepath.Join(twin.dir, "data")
+	var err error
+	eventually(c.t, "a copy during which the original renames no temporary file", func() bool {
+		err = errors.Join(os.RemoveAll(twin.dir), os.CopyFS(twin.dir, os.DirFS(original.dir)))
+		return !errors.Is(err, os.ErrNotExist)
+	})
+	if err != nil {
 		c.t.Fatal(err)
 	}
-	twin.dir = filepath.Join(twin.dir, "data")
 	return twin
 }
 

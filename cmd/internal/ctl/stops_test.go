@@ -14,7 +14,10 @@ func TestWindowAndStopAfter(t *testing.T) {
 	n := treetest.StartNode(t)
 	opens := time.Now().UTC().AddDate(0, 0, 3).Truncate(24 * time.Hour)
 	n.Run(term.CodeDone, "ctl", "add", n.JobFile("a", "stop_after: {objects: 3, bytes: 1GB, duration: 8h}"), "--window", opens.Format("Mon UTC"))
-	n.Eventually("the job waits", func() bool { d := n.Status("a"); return d.Pass == 1 && d.State == fsm.Pending })
+	n.Eventually("the job waits", func() bool {
+		d := n.Status("a")
+		return d.Pass == 1 && d.State == fsm.Pending && d.WaitsUntil != nil
+	})
 	if d := n.Status("a"); d.WaitsUntil == nil || !d.WaitsUntil.Equal(opens) || d.Objects.Found != 0 {
 		t.Errorf("outside the window: %+v", d)
 	}
