@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"testing"
 	"time"
 )
 
@@ -25,6 +26,20 @@ func Times() float64 {
 		return 1
 	}
 	return min(max(load/float64(runtime.NumCPU()), 1), mostTimes)
+}
+
+// Measure fails the test if a measurement of speed misses its bound three times in a row. The load average hides a stall of a few
+// seconds, which spoils one attempt; a slow program spoils all. What no stall excuses, attempt reports to the test itself.
+func Measure(t testing.TB, attempt func() error) {
+	t.Helper()
+	for range 3 {
+		err := attempt()
+		if err == nil {
+			return
+		}
+		t.Log(err)
+	}
+	t.Error("all attempts missed the bound")
 }
 
 // Patience is how long to wait for what takes a time on a machine that has nothing else to do.

@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,8 +18,13 @@ const (
 	mib = 1 << 20
 )
 
-// leastUsed is the share of a limit that a run must use. What it loses while it waits for a core it may not catch up on.
-func leastUsed() float64 { return 0.9 - 0.05*(busy.Times()-1) }
+// usesLimit returns an error if a run used too little of its limit. What it loses while it waits for a core it may not catch up on.
+func usesLimit(rate, limit float64) error {
+	if least := 0.9 - 0.05*(busy.Times()-1); rate < least*limit {
+		return fmt.Errorf("%.3f of the limit was used, want %.3f", rate/limit, least)
+	}
+	return nil
+}
 
 // limitedRun copies a synthetic bucket to a server that counts.
 func limitedRun(t *testing.T, bucket, limit string, flags ...string) (*servers.Counted, result) {
@@ -50,25 +56,33 @@ func TestBandwidthLimit(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
-			to, r := limitedRun(t, tc.bucket, tc.limit, append(tc.flags, "--json")...)
-			if d := r.want(t, 0).document(t); d.Bytes["copied"] != tc.bytes {
-				t.Errorf("%d bytes copied, want %d", d.Bytes["copied"], tc.bytes)
-			}
-			rate := float64(tc.bytes) / to.Span().Seconds()
-			t.Logf("%.3f of the limit over %.1f s; within any 3 s at most %.3f", rate/tc.rate, to.Span().Seconds(), to.Busiest(3*time.Second)/tc.rate)
-			if rate < leastUsed()*tc.rate || rate > 1.1*tc.rate {
-				t.Errorf("%.0f bytes a second, the limit is %.0f", rate, tc.rate)
-			}
-			// What TCP buffers hold makes the way uneven, the headers of small objects are not counted against the limit.
-			if most := to.Busiest(3 * time.Second); most > 1.25*tc.rate {
-				t.Errorf("%.0f bytes a second within 3 s, the limit is %.0f", most, tc.rate)
-			}
+			busy.Measure(t, func() error {
+				to, r := limitedRun(t, tc.bucket, tc.limit, append(tc.flags, "--json")...)
+				if d := r.want(t, 0).document(t); d.Bytes["copied"] != tc.bytes {
+					t.Errorf("%d bytes copied, want %d", d.Bytes["copied"], tc.bytes)
+				}
+				rate := float64(tc.bytes) / to.Span().Seconds()
+				t.Logf("%.3f of the limit over %.1f s; within any 3 s at most %.3f", rate/tc.rate, to.Span().Seconds(), to.Busiest(3*time.Second)/tc.rate)
+				if rate > 1.1*tc.rate {
+					t.Errorf("%.0f bytes a second, the limit is %.0f", rate, tc.rate)
+				}
+				// What TCP buffers hold makes the way uneven, the headers of small objects are not counted against the limit.
+				if most := to.Busiest(3 * time.Second); most > 1.25*tc.rate {
+					t.Errorf("%.0f bytes a second within 3 s, the limit is %.0f", most, tc.rate)
+				}
+				return usesLimit(rate, tc.rate)
+			})
 		})
 	}
 }
 
 // TestJobFileWithLimit: a job file's timetable holds, and the progress tells of it.
 func TestJobFileWithLimit(t *testing.T) {
+	busy.Measure(t, func() error { return usesLimit(runLimitsExample(t), 4*mib) })
+}
+
+// runLimitsExample runs the manual's example at 4 MiB a second, and returns the rate that the server saw.
+func runLimitsExample(t *testing.T) float64 {
 	source, to := servers.Count(t, sink.New(sink.Options{})), servers.Count(t, sink.New(sink.Options{}))
 	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "examples", "limits.yaml"))
 	if err != nil {
@@ -91,9 +105,11 @@ func TestJobFileWithLimit(t *testing.T) {
 	if want := "limit 4 MiB/s"; !strings.Contains(r.stderr, want) {
 		t.Errorf("the progress does not tell of the %s: %s", want, tail(r.stderr))
 	}
-	if rate := 30 * 2000000 / to.Span().Seconds(); rate < leastUsed()*4*mib || rate > 1.1*4*mib {
+	rate := 30 * 2000000 / to.Span().Seconds()
+	if rate > 1.1*4*mib {
 		t.Errorf("%.0f bytes a second", rate)
 	}
+	return rate
 }
 
 // TestLimitOfAnInterruptedRun: the same import may go on with another limit.
