@@ -15,8 +15,8 @@ BIN     := bin/brigade
 TOOLS   := bin/tools
 FIGURES := ^TestFigure
 TIMES   := bin/test-times
-# make lint has the checks of go vet.
-TEST    := go run ./test/times -file $(TIMES) -- -vet=off
+# make lint has the checks of go vet. A bundle of certificates would be parsed for every store that is opened; tests of trust name their own.
+TEST    := env -u AWS_CA_BUNDLE go run ./test/times -file $(TIMES) -- -vet=off
 # Tests that drive the program in processes of its own. What they are made of is tested elsewhere under the race detector, which they
 # would only slow down; make race runs them with it.
 DRIVERS := ./test/chaos ./test/cluster ./test/deploy ./test/e2e ./test/install ./test/matrix ./test/oracle/play ./test/released
@@ -61,18 +61,20 @@ test: go-check ## run all tests, under the race detector but for those that driv
 	  go run ./test/times -file $(TIMES) -slowest 20; exit $$status
 
 quick: go-check ## run all tests that start no server, no program and no node, in about a minute
-	@go test -vet=off -short -timeout 5m -skip '$(HEAVY)' $$(go list -test -f '{{.ImportPath}} {{join .Deps " "}}' ./... | \
+	@env -u AWS_CA_BUNDLE go test -vet=off -short -timeout 5m -skip '$(HEAVY)' $$(go list -test -f '{{.ImportPath}} {{join .Deps " "}}' ./... | \
 	  awk '$$1 ~ /\.test$$/ && $$1 !~ /\/(allocs|cluster|commit)\.test$$/ && !/brigade\/test\/(servers|binary|netlab)|treetest/ {sub(/\.test$$/, "", $$1); print $$1}')
 
 # Two at once, also where one fails: the first waits for most of its time, the others compute.
 .PHONY: test-driving test-packages test-computing
 # The program is linked once, into a folder that other users can read. Go's cache of test results does not know when it has changed.
 test-driving:
-	dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && chmod 755 "$$dir" && go build -ldflags=-w -o "$$dir/brigade" ./cmd/brigade && \
-	  BRIGADE_BIN=$${BRIGADE_BIN:-$$dir/brigade} $(TEST) -count 1 -p 2 -timeout 45m $(DRIVERS)
+	dir=$$(mktemp -d) && scratch=$$(test/setup.sh scratch) && trap 'rm -rf "$$dir" "$$scratch"' EXIT && chmod 755 "$$dir" "$$scratch" && \
+	  go build -ldflags=-w -o "$$dir/brigade" ./cmd/brigade && \
+	  BRIGADE_SCRATCH=$$scratch BRIGADE_BIN=$${BRIGADE_BIN:-$$dir/brigade} $(TEST) -count 1 -p 2 -timeout 45m $(DRIVERS)
 
+# CRC-64 is the one checksum that is not written in assembly. The race detector would check every byte and every table lookup.
 test-packages:
-	CGO_ENABLED=1 $(TEST) -race -p 2 -timeout 40m -skip '$(HEAVY)' $$(go list ./... | grep -vFx "$$(go list $(DRIVERS) $(SERIAL))")
+	CGO_ENABLED=1 $(TEST) -race -gcflags=hash/crc64=-race=false -p 2 -timeout 40m -skip '$(HEAVY)' $$(go list ./... | grep -vFx "$$(go list $(DRIVERS) $(SERIAL))")
 
 test-computing:
 	$(TEST) -p 2 -timeout 20m $(SERIAL)

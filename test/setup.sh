@@ -146,7 +146,23 @@ check_mail() {
   fi
 }
 
+# Makes a temporary folder and prints its path: in memory where 8 GiB are free, programs may run, and files have the extended attributes
+# that versitygw needs (Linux 6.6). Creating and syncing small files on a disk takes a third of a cluster test's processor time.
+make_scratch() {
+  local dir need=$((8 << 20))
+  if [[ -z ${TMPDIR:-} && -r /proc/meminfo ]] && dir=$(mktemp -d -p /dev/shm 2>/dev/null); then
+    if (($(df -Pk "$dir" | awk 'NR == 2 {print $4}') > need && $(awk '/^MemAvailable/ {print $2}' /proc/meminfo) > need)) &&
+      python3 -c 'import os, sys; d = sys.argv[1]; os.setxattr(d, "user.a", b""); sys.exit(os.statvfs(d).f_flag & os.ST_NOEXEC)' "$dir" 2>/dev/null; then
+      echo "$dir"
+      return
+    fi
+    rmdir "$dir"
+  fi
+  mktemp -d
+}
+
 case ${1:-} in
+  scratch) make_scratch ;;
   go) check_go ;;
   node) check_node ;;
   sdks) check_sdks ;;
@@ -163,5 +179,5 @@ case ${1:-} in
     check_readers
     check_mail
     ;;
-  *) die "usage: setup.sh go|node|sdks|test" ;;
+  *) die "usage: setup.sh go|node|sdks|scratch|test" ;;
 esac

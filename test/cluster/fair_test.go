@@ -130,6 +130,7 @@ func TestTwoJobsShareTheBytes(t *testing.T) {
 		"equal, three nodes": {3, half{"a", 400000, 128 << 10, 150}, half{"b", 400000, 128 << 10, 150}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			beside(t)
 			// The source is another server, or the destination would copy by itself.
 			from := httptest.NewServer(sink.New(sink.Options{}))
 			t.Cleanup(from.Close)

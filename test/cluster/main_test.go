@@ -31,6 +31,11 @@ func beside(t *testing.T) {
 func TestMain(m *testing.M) {
 	binary.Main(func(path, _ string) (code int, err error) {
 		shared.binary, shared.long = path, os.Getenv("BRIGADE_CHAOS") == "1"
+		if scratch := os.Getenv("BRIGADE_SCRATCH"); scratch != "" {
+			if err := os.Setenv("TMPDIR", scratch); err != nil {
+				return 1, err
+			}
+		}
 		return m.Run(), shared.gateway.Stop()
 	})
 }

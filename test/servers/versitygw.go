@@ -118,6 +118,7 @@ func (s *S3Server) NewBucket(t testing.TB) string {
 }
 
 // Shared is one S3 server for all tests of a binary, started by the first that asks. TestMain holds it and calls Stop.
+// Its buckets are in the folder that BRIGADE_SCRATCH names, else among the temporary files.
 type Shared struct {
 	once   sync.Once
 	dir    string
@@ -129,7 +130,7 @@ type Shared struct {
 func (s *Shared) VersityGW(t testing.TB) *S3Server {
 	t.Helper()
 	s.once.Do(func() {
-		if s.dir, s.err = os.MkdirTemp("", "brigade-versitygw-"); s.err == nil {
+		if s.dir, s.err = os.MkdirTemp(os.Getenv("BRIGADE_SCRATCH"), "brigade-versitygw-"); s.err == nil {
 			s.server, s.err = startVersityGW(s.dir, S3Options{})
 		}
 	})

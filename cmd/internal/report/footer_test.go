@@ -39,8 +39,8 @@ func TestFootersThatExpandAreRefused(t *testing.T) {
 	})
 }
 
-// TestLargestFooterIsRead: the bounds leave room for all that the writer accepts, with long keys too.
-func TestLargestFooterIsRead(t *testing.T) {
+// TestHeavyLargestFooterIsRead: the bounds leave room for all that the writer accepts, with long keys too.
+func TestHeavyLargestFooterIsRead(t *testing.T) {
 	var file bytes.Buffer
 	sheet, text := newParquetSheet(&file), recordsOf(t, strings.Repeat("k", 1024))[0]
 	for range mostGroups {
