@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -12,6 +13,7 @@ import (
 // An abort gets up to abortRounds times the usual attempts, and begins no further round after abortPatience.
 const (
 	abortRounds   = 10
+	abortPause    = time.Second // between rounds
 	abortPatience = 30 * time.Second
 )
 
@@ -21,8 +23,15 @@ func (n *Node) retryAbort(ctx context.Context, lease Lease, request func() error
 	began := n.Now()
 	for round := 1; ; round++ {
 		err := n.retry(ctx, lease, request)
-		if err == nil || !retryable(err) || round == abortRounds || n.Now().Sub(began) > abortPatience {
+		if err == nil || !retryable(err) || round == abortRounds {
 			return err
+		}
+		pause := n.spread(abortPause, err)
+		if pause > abortPatience-n.Now().Sub(began) {
+			return err
+		}
+		if stop := n.Sleep(ctx, pause); stop != nil {
+			return canceled(errors.Join(stop, err))
 		}
 	}
 }

@@ -2,6 +2,8 @@ package transfer
 
 import (
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -29,4 +31,23 @@ func TestUploadThatCannotBeResumedIsAborted(t *testing.T) {
 		t.Errorf("outcome %s", res.Outcome)
 	}
 	next.clean(src, dst)
+}
+
+func TestAbortPausesBetweenAllAttempts(t *testing.T) {
+	for _, after := range []time.Duration{0, 3 * time.Second, time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			n := Node{Now: time.Now, Jitter: func() float64 { return 0.5 }, Sleep: sleep}
+			began, last := time.Now(), time.Time{}
+			err := n.retryAbort(t.Context(), noLease{}, func() error {
+				if pause := time.Since(last); pause < max(after, retryFirst) {
+					t.Fatalf("Retry-After %v: tried again after %v", after, pause)
+				}
+				last = time.Now()
+				return &store.Error{Op: "abort", Class: store.Throttled, RetryAfter: after}
+			})
+			if took := time.Since(began); store.ClassOf(err) != store.Throttled || took > 2*abortPatience {
+				t.Errorf("Retry-After %v: %v after %v", after, err, took)
+			}
+		})
+	}
 }
