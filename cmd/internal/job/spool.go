@@ -12,7 +12,7 @@ import (
 )
 
 // CheckSpool proves that every segment that the state refers to is there. A run that goes on could not end without one: its report is made
-// of them. After a pass that succeeded nothing is needed any more.
+// of them. After a pass that succeeded nothing is needed any more. Checkpoints may be missing: that only costs a comparison.
 func CheckSpool(ctx context.Context, machine *fsm.Machine, spool *cluster.Spool) error {
 	var done bool
 	machine.Read(func(s *fsm.State) {
@@ -25,6 +25,7 @@ func CheckSpool(ctx context.Context, machine *fsm.Machine, spool *cluster.Spool)
 	if err != nil {
 		return err
 	}
+	machine.Read(func(s *fsm.State) { dropCheckpoints(s, missing) })
 	for entry, err := range spool.List(ctx) {
 		if err != nil {
 			return err
@@ -38,6 +39,22 @@ func CheckSpool(ctx context.Context, machine *fsm.Machine, spool *cluster.Spool)
 		return err
 	}
 	return nil
+}
+
+func dropCheckpoints(s *fsm.State, names map[[32]byte]bool) {
+	drop := func(t *fsm.Task) {
+		for _, c := range t.Checkpoints() {
+			delete(names, [32]byte(c.Segment.Name))
+		}
+	}
+	for _, job := range s.Jobs() {
+		for _, lost := range job.LostRanges {
+			drop(&lost.Task)
+		}
+		for t := range s.TasksOf(job.ID) {
+			drop(t)
+		}
+	}
 }
 
 // SweepSpool removes the segments that nothing refers to any more: those of earlier passes, and those whose command never
