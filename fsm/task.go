@@ -91,6 +91,8 @@ type PartsResult struct {
 	Shown     string `json:"s,omitempty"` // the sum that showed that every part arrived; "" for none
 	Class     string `json:"x,omitempty"`
 	Reason    string `json:"r,omitempty"`
+
+	ChangeTime int64 `json:"t,omitempty" level:"1"` // ctime of the file before the range was read, in Unix nanoseconds
 }
 
 // byLine reports whether the task's bounds are numbers, of lines or parts.

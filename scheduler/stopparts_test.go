@@ -38,6 +38,13 @@ func TestPartsAreGrantedAfterTheQuotaIsSpent(t *testing.T) {
 // The engine finds checkpoints by a type assertion, and would do without them silently.
 var _ transfer.CheckpointLedger = (*partLedger)(nil)
 
+func TestShareKeepsItsChangeTime(t *testing.T) {
+	stored := fsm.Share{Result: resultFrom(&transfer.PartsResult{ChangeTime: 7})}
+	if got := shareOf(ShareView{Share: stored}).Result; got.ChangeTime != 7 {
+		t.Errorf("result %+v", got)
+	}
+}
+
 func TestCheckpointOutlastsAPause(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		p := r.puppet("n", 1)

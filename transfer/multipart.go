@@ -30,8 +30,9 @@ type multipart struct {
 	shown []string          // by index: the sum that showed that a part arrived; "" for none
 	whole *wholeSum         // nil where the sums of the parts are put together
 
-	inherited *Checkpoint // of an earlier owner; may be nil
-	verified  verifiedParts
+	inherited       *Checkpoint // of an earlier owner; may be nil
+	inheritedShares []Share     // handed out by earlier owners
+	verified        verifiedParts
 
 	division
 	pieces   map[int]piece // by first index: what others sent
@@ -94,7 +95,7 @@ func (m *multipart) layOut(plan partPlan) {
 	m.parts = make([]store.Part, m.plan.n)
 	m.sums = make([]store.Checksums, m.plan.n)
 	m.shown = make([]string, m.plan.n)
-	m.trust, m.inherited, m.verified = false, nil, verifiedParts{}
+	m.trust, m.inherited, m.inheritedShares, m.verified = false, nil, nil, verifiedParts{}
 	m.reset(m.plan.n)
 	m.pieces = map[int]piece{}
 	m.res.Parts = m.plan.n

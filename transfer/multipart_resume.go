@@ -183,7 +183,7 @@ func (m *multipart) resume(ctx context.Context, prev *Upload) (bool, error) {
 		}
 		m.set(sh.First, sh.End, partAway)
 	}
-	m.trust, m.inherited = true, prev.Checkpoint
+	m.trust, m.inherited, m.inheritedShares = true, prev.Checkpoint, prev.Shares
 	return true, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,6 +20,7 @@ const (
 	partBegun                    // ours, begun or sent, or held from before
 	partAway                     // others send it
 	partArrived                  // others sent it
+	partBack                     // ours again and not begun; the upload holds it, so it is not handed out
 )
 
 // division says who sends which parts of an upload. Parts are handed out behind a limit that is lowered first, so that
@@ -70,12 +72,12 @@ func (d *division) all(first, end int, s partState) bool {
 	return true
 }
 
-// any reports whether some part is in a state.
-func (d *division) any(s partState) bool {
+// any reports whether some part is in one of the states.
+func (d *division) any(states ...partState) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, have := range d.states {
-		if have == s {
+		if slices.Contains(states, have) {
 			return true
 		}
 	}
@@ -308,7 +310,7 @@ func (m *multipart) gather(ctx context.Context) (again bool, err error) {
 			err = errors.Join(err, canceled(ended))
 		}
 	}
-	if err != nil || m.any(partOpen) {
+	if err != nil || m.any(partOpen, partBack) {
 		return true, err
 	}
 	return m.join(ctx)
@@ -330,7 +332,7 @@ func (m *multipart) await(ctx context.Context) error {
 				return err
 			}
 		}
-		if m.any(partOpen) || !m.any(partAway) {
+		if m.any(partOpen, partBack) || !m.any(partAway) {
 			return nil
 		}
 		select {
@@ -352,7 +354,7 @@ func (m *multipart) learnOf(ctx context.Context, l SharingLedger, sh Share) erro
 	switch {
 	case !m.all(sh.First, sh.End, partAway):
 		return nil
-	case r != nil && r.Class == "":
+	case r != nil && r.Class == "" && !m.mayBeStale(sh):
 		m.mu.Lock()
 		m.arrived = append(m.arrived, sh)
 		m.mu.Unlock()
@@ -361,9 +363,17 @@ func (m *multipart) learnOf(ctx context.Context, l SharingLedger, sh Share) erro
 	case r != nil && r.Class == string(store.Changed):
 		return m.changedAway(r)
 	case r != nil || sh.Waits:
-		return m.reclaim(ctx, l, sh)
+		return m.reclaim(ctx, l, sh, true)
 	}
 	return nil
+}
+
+// mayBeStale reports whether a finished share may hold content that the source had before this owner first looked at it.
+// Later changes are found by recheckRead.
+func (m *multipart) mayBeStale(sh Share) bool {
+	inherited := slices.ContainsFunc(m.inheritedShares, func(old Share) bool { return old.First < sh.End && sh.First < old.End })
+	unchanged := sh.Result.ChangeTime != 0 && m.record.Equal(time.Unix(0, sh.Result.ChangeTime))
+	return inherited && !unchanged && !m.pinned() && m.job.Verify == "checksum"
 }
 
 // changedAway is the error of a source that another node found changed.
@@ -371,12 +381,14 @@ func (m *multipart) changedAway(r *PartsResult) error {
 	return m.changed(fmt.Errorf("seen by another node: %s", r.Reason))
 }
 
-// reclaim takes parts back that nobody sends: their task waits, or failed. Where the outcome is not known it asks again:
-// a share that was taken back is not told of any more.
-func (m *multipart) reclaim(ctx context.Context, l SharingLedger, sh Share) error {
+// reclaim takes parts back that nobody sends: their task waits, or has ended. Where the outcome is not known it asks again:
+// a share that was taken back is not told of any more. Without reuse, even the parts that the upload holds are sent again.
+func (m *multipart) reclaim(ctx context.Context, l SharingLedger, sh Share, reuse bool) error {
 	for {
 		err := l.ReclaimParts(ctx, m.key, m.src.Size, sh.First, sh.End)
 		switch {
+		case err == nil && reuse:
+			return m.reuseHeld(ctx, sh)
 		case err == nil:
 			m.set(sh.First, sh.End, partOpen)
 			return nil
@@ -392,6 +404,22 @@ func (m *multipart) reclaim(ctx context.Context, l SharingLedger, sh Share) erro
 			return err
 		}
 	}
+}
+
+// reuseHeld treats what the upload holds of a reclaimed share like the parts of an earlier owner, and opens the rest.
+func (m *multipart) reuseHeld(ctx context.Context, sh Share) error {
+	held, err := m.listHeld(ctx)
+	if isEnd(err) {
+		return err
+	}
+	for i := sh.First; i < sh.End; i++ {
+		state := partOpen // also if the listing failed: it only saves work
+		if _, length := m.plan.span(i); err == nil && held[i].Size == length {
+			m.held[i], state = held[i], partBack
+		}
+		m.set(i, i+1, state)
+	}
+	return nil
 }
 
 // join takes the parts over that others sent, if the upload holds exactly what the store acknowledged to them. Other
@@ -417,7 +445,7 @@ func (m *multipart) join(ctx context.Context) (again bool, err error) {
 		m.n.Log.Warn("parts of another node are not what it sent, they are sent again",
 			"job", m.job.ID, "task", m.task.ID, "key", m.key, "first", sh.First+1, "last", sh.End)
 		m.set(sh.First, sh.End, partAway)
-		if err := m.reclaim(ctx, l, sh); err != nil {
+		if err := m.reclaim(ctx, l, sh, false); err != nil {
 			return false, err
 		}
 		again = true

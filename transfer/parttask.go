@@ -59,7 +59,11 @@ func (t *taskRun) sendRange(ctx context.Context, m *multipart) (r PartsResult, e
 	if err := m.recheck(ctx); err != nil {
 		return r, err
 	}
-	return m.result(int(t.task.Line), int(t.task.EndLine)), nil
+	r = m.result(int(t.task.Line), int(t.task.EndLine))
+	if c := m.newCheckpointer(); c != nil { // otherwise the ctime proves nothing, or the ledger cannot store it
+		r.ChangeTime = c.basis.ChangeTime
+	}
+	return r, nil
 }
 
 // sendOwnParts sends the parts of the range that are not handed out meanwhile.

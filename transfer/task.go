@@ -146,6 +146,8 @@ type PartsResult struct {
 	Shown     string // the sum that showed that every part arrived; "" for none
 	Class     string
 	Reason    string
+
+	ChangeTime int64 // ctime of the file before the range was read, in Unix nanoseconds; 0 if unknown
 }
 
 // Advance is what a task settled in [From, To), or lines [FromLine, ToLine).
@@ -194,7 +196,7 @@ type Ledger interface {
 // CheckpointLedger is a Ledger that keeps checkpoints of uploads for the task's next owner.
 type CheckpointLedger interface {
 	Ledger
-	// KeepsCheckpoints is false while the cluster has nodes that know none.
+	// KeepsCheckpoints is false while the cluster has nodes that know neither them nor PartsResult.ChangeTime.
 	KeepsCheckpoints() bool
 	// CheckpointUpload replaces the task's checkpoint of an open upload; nil removes it.
 	CheckpointUpload(ctx context.Context, key, id string, c *Checkpoint) error

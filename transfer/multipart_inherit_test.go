@@ -1,0 +1,88 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// inheritBench is an upload of a file whose owners find parts [10, 30) handed out.
+type inheritBench struct {
+	*windowBench
+	shares []Share
+}
+
+// newInheritBench stops the first owner after five parts, and its helper after the given number.
+func newInheritBench(t *testing.T, helped int) *inheritBench {
+	w := newWindowBench(t, newMemDisk().memStore)
+	w.window(5)
+	u, own := w.left()[0], w.latest
+	w.src.faults = nil
+	w.openFor(helped)
+	parts := &PartsOf{Key: "k", UploadID: u.ID, Version: u.Version, PartSize: u.PartSize, Size: windowObject}
+	if err := w.n.Run(t.Context(), w.job, Task{Kind: Parts, Line: 10, EndLine: 30, Parts: parts}, w, w); err != nil && !errors.Is(err, ErrStopped) {
+		t.Fatal(err)
+	}
+	w.latest = own
+	return &inheritBench{w, []Share{{First: 10, End: 30, Waits: w.result == nil, Result: w.result}}}
+}
+
+func (b *inheritBench) Shares(string, string) ([]Share, <-chan struct{}) { return b.shares, nil }
+
+func (b *inheritBench) ShareParts(context.Context, string, int64, int, int) error {
+	return ErrSplitRefused
+}
+
+func (b *inheritBench) ReclaimParts(context.Context, string, int64, int, int) error {
+	b.shares = nil
+	return nil
+}
+
+// finishInWindows gives the upload a new owner after every three reads.
+func (b *inheritBench) finishInWindows() {
+	b.n.Slots.Overdraw(b.job.ID)
+	defer b.n.Slots.Release(b.job.ID)
+	res := Result{Err: ErrStopped}
+	for i := 0; i < 100 && errors.Is(res.Err, ErrStopped); i++ {
+		b.openFor(3)
+		b.task.Uploads = b.left()
+		b.task.Uploads[0].Checkpoint, b.task.Uploads[0].Shares = b.latest, b.shares
+		res = b.n.copyObject(b.t.Context(), b.job, b.task, b.src.listed("k"), nil, b, uploadLedger{b, &uploads{}})
+	}
+	b.copied(res, b.src, b.dst, "k")
+}
+
+func TestInheritedShares(t *testing.T) {
+	write := func(seed uint64) func(*inheritBench) {
+		return func(b *inheritBench) {
+			was := b.src.listed("k")
+			b.src.set("k", content(windowObject, seed), func(o *store.Object) { o.ModTime, o.Written = was.ModTime, was.Written.Add(time.Hour) })
+		}
+	}
+	const all = 1000
+	for name, c := range map[string]struct {
+		helped      int
+		change      func(*inheritBench)
+		reads, sent int // by the later owners; no reads means any number
+	}{
+		"finished":                 {all, func(*inheritBench) {}, 5, 5},
+		"finished, file touched":   {all, write(1), 30, 5},
+		"finished, file rewritten": {all, write(2), 0, 30},
+		"pending":                  {12, func(*inheritBench) {}, 25, 13},
+		"pending, file rewritten":  {12, write(2), 0, 30},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newInheritBench(t, c.helped)
+			c.change(b)
+			reads, sent := b.src.count("open"), b.dst.count("part")
+			b.finishInWindows()
+			reads, sent = b.src.count("open")-reads, b.dst.count("part")-sent
+			if sent != c.sent || c.reads > 0 && reads != c.reads {
+				t.Errorf("%d parts read and %d sent, want %d and %d", reads, sent, c.reads, c.sent)
+			}
+		})
+	}
+}
