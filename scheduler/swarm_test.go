@@ -308,6 +308,9 @@ func profileLeader(t *testing.T) (part func() float64) {
 		for _, s := range p.Sample {
 			samples[ownerOf(s)] += float64(s.Value[0])
 		}
+		if samples["leader"] == 0 || samples["worker"] == 0 {
+			t.Fatalf("the profile does not tell leader from workers: %v", samples)
+		}
 		return samples["leader"] / (samples["leader"] + samples["worker"])
 	}
 }
