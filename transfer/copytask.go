@@ -31,7 +31,8 @@ type pipeline struct {
 	ended bool          // the dispatcher is done
 	full  bool          // ended at the task's own end
 
-	acquiring atomic.Bool // the dispatcher waits for a slot
+	acquiring atomic.Bool  // the dispatcher waits for a slot
+	idle      atomic.Int32 // workers that wait for a key
 	workers   sync.WaitGroup
 	outer     context.Context // the task's own, for what is committed after a failure
 	cancel    context.CancelCauseFunc

@@ -145,11 +145,16 @@ func (p *pipeline) enqueue(s *queuedKey) {
 // workOn settles one key and then those that it is handed. A goroutine for each key would spend a tenth of a small object's cost on
 // growing its stack.
 func (p *pipeline) workOn(ctx context.Context, first *queuedKey, more <-chan *queuedKey) {
-	p.work(ctx, first)
-	for s := range more {
+	for s := first; s != nil; p.idle.Add(-1) {
 		p.work(ctx, s)
+		if s = nil; p.idle.Add(1) <= maxIdleWorkers {
+			s = <-more
+		}
 	}
 }
+
+// maxIdleWorkers bounds the stacks that a task keeps: each of a node's tasks may once have had all of its slots.
+const maxIdleWorkers = 32
 
 // work settles one key; it holds one slot of the node.
 func (p *pipeline) work(ctx context.Context, s *queuedKey) {

@@ -103,7 +103,7 @@ func (l *Limiter) limits() bool { return l.Lowest() != NoLimit }
 // second is what one second brings, at least so much as no store minds waiting for; everything without a limit.
 func (l *Limiter) second() int64 {
 	if r := l.Lowest(); r != NoLimit {
-		return max(r, smallestPool)
+		return max(r, 64<<10)
 	}
 	return math.MaxInt64
 }

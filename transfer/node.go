@@ -107,10 +107,11 @@ type Memory struct {
 // pools hold buffers for the next use, by class.
 type pools [poolClasses]chan []byte
 
-// poolClasses are powers of two from 64 KiB (class 0) to 32 MiB.
+// poolClasses are powers of two from 4 KiB (class 0) to 32 MiB.
 const (
-	poolClasses  = 10
-	smallestPool = 64 << 10
+	poolClasses  = 14
+	smallestPool = 4 << 10
+	maxPooled    = 4096 // buffers of one class
 	leastMemory  = 8 << 20
 )
 
@@ -135,7 +136,7 @@ func (m *Memory) SetBudget(total int64, onDemand bool) {
 	}
 	p := new(pools)
 	for i := range p {
-		p[i] = make(chan []byte, max(1, int(total/2)/(smallestPool<<i)))
+		p[i] = make(chan []byte, min(max(1, int(total/2)/(smallestPool<<i)), maxPooled))
 	}
 	m.pools.Store(p)
 	if m.softLimit.on = onDemand; onDemand {

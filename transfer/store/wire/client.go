@@ -39,7 +39,8 @@ func Tune(t *http.Transport, concurrency int) {
 	t.TLSHandshakeTimeout = tlsTimeout
 	t.MaxResponseHeaderBytes = maxHeaderSize
 	t.DisableCompression = true
-	t.WriteBufferSize, t.ReadBufferSize = 32<<10, 32<<10
+	// Each of a thousand connections keeps both buffers. A small request still goes out in one write, and large reads bypass theirs.
+	t.WriteBufferSize, t.ReadBufferSize = smallBody+2<<10, 6<<10
 	// One request a connection: HTTP/2 would put all of them on one.
 	t.ForceAttemptHTTP2 = false
 	t.TLSNextProto = map[string]func(string, *tls.Conn) http.RoundTripper{}
