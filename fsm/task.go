@@ -92,7 +92,8 @@ type PartsResult struct {
 	Class     string `json:"x,omitempty"`
 	Reason    string `json:"r,omitempty"`
 
-	ChangeTime int64 `json:"t,omitempty" level:"1"` // ctime of the file before the range was read, in Unix nanoseconds
+	ChangeTime int64 `json:"t,omitempty" level:"1"`   // ctime of the file before the range was read, in Unix nanoseconds
+	Identity   int64 `json:"ino,omitempty" level:"1"` // its inode number
 }
 
 // byLine reports whether the task's bounds are numbers, of lines or parts.

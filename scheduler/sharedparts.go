@@ -163,7 +163,8 @@ func shareOf(sh ShareView) transfer.Share {
 	out := transfer.Share{First: int(sh.First), End: int(sh.End), Waits: sh.Waits}
 	if r := sh.Result; r != nil {
 		out.Result = &transfer.PartsResult{
-			Tags: r.Tags, CRC64: r.CRC64, CRC32C: r.CRC32C, CRC64ECMA: r.CRC64ECMA, Shown: r.Shown, Class: r.Class, Reason: r.Reason, ChangeTime: r.ChangeTime,
+			Tags: r.Tags, CRC64: r.CRC64, CRC32C: r.CRC32C, CRC64ECMA: r.CRC64ECMA, Shown: r.Shown, Class: r.Class, Reason: r.Reason,
+			ChangeTime: r.ChangeTime, Identity: r.Identity,
 		}
 	}
 	return out
@@ -173,7 +174,8 @@ func resultFrom(r *transfer.PartsResult) *fsm.PartsResult {
 	if r == nil {
 		return nil
 	}
-	out := &fsm.PartsResult{Tags: r.Tags, CRC64: r.CRC64, CRC32C: r.CRC32C, CRC64ECMA: r.CRC64ECMA, Shown: r.Shown, Class: r.Class, ChangeTime: r.ChangeTime}
+	out := &fsm.PartsResult{Tags: r.Tags, CRC64: r.CRC64, CRC32C: r.CRC32C, CRC64ECMA: r.CRC64ECMA, Shown: r.Shown, Class: r.Class}
+	out.ChangeTime, out.Identity = r.ChangeTime, r.Identity
 	if r.Reason != "" {
 		out.Reason = oneLine(r.Reason)
 	}

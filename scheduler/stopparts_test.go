@@ -39,8 +39,8 @@ func TestPartsAreGrantedAfterTheQuotaIsSpent(t *testing.T) {
 var _ transfer.CheckpointLedger = (*partLedger)(nil)
 
 func TestShareKeepsItsChangeTime(t *testing.T) {
-	stored := fsm.Share{Result: resultFrom(&transfer.PartsResult{ChangeTime: 7})}
-	if got := shareOf(ShareView{Share: stored}).Result; got.ChangeTime != 7 {
+	stored := fsm.Share{Result: resultFrom(&transfer.PartsResult{ChangeTime: 7, Identity: 8})}
+	if got := shareOf(ShareView{Share: stored}).Result; got.ChangeTime != 7 || got.Identity != 8 {
 		t.Errorf("result %+v", got)
 	}
 }

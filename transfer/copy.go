@@ -47,6 +47,8 @@ type copier struct {
 	doubted bool            // the destination told another sum than was sent, and its content was not looked at
 	trusted bool            // sums that the destination does not tell were no news when the version at hand was sent
 
+	identity int64 // the source's Identity, noticed along with record
+
 	mayReplace   func(context.Context, *store.Object) error // asked before another's object is overwritten; may be nil
 	beforeCommit func() error                               // takes the place of the lease's check before a rename; may be nil
 
@@ -197,6 +199,7 @@ func (c *copier) mustAnnounce() bool {
 func (c *copier) result(err error) Result {
 	r := c.res
 	r.Moved, r.Attempts = c.sent.Load(), int(c.attempts.Load())
+	r.resumed = c.resumed
 	if r.Source.Key == "" {
 		r.Source = c.src
 	}

@@ -28,11 +28,11 @@ const (
 // notice keeps what a file's record said before anything of this version was read.
 func (c *copier) notice(now *store.Object) {
 	if c.record.IsZero() {
-		c.record, c.noticed = now.Written, c.n.Now()
+		c.record, c.identity, c.noticed = now.Written, now.Identity, c.n.Now()
 	}
 }
 
-// touched reports whether a file may have been written to since notice. One that was written right before may have been written again
+// touched reports whether a file may have been written to or swapped since notice. One that was written right before may have been written again
 // within the same step of the clock.
 func (c *copier) touched(now *store.Object) bool {
 	if c.record.IsZero() || now.Written.IsZero() {
@@ -42,13 +42,19 @@ func (c *copier) touched(now *store.Object) bool {
 	if c.record.Nanosecond() == 0 {
 		step = coarseRecord
 	}
-	return !now.Written.Equal(c.record) || c.record.After(c.noticed.Add(-step))
+	return !now.Written.Equal(c.record) || now.Identity != c.identity || c.record.After(c.noticed.Add(-step))
 }
 
 // recheckRead is recheck for content that was read in pieces. Where only the file's record changed they are read once more, and that decides.
 func (c *copier) recheckRead(ctx context.Context, pieces ...readPiece) error {
 	if c.pinned() {
 		return nil
+	}
+	if c.src.OneStream && len(pieces) > 0 { // another look may read all of it again, while the destination waits for the last bytes
+		if c.res.SourceChecked != "" {
+			return nil // the checksum has shown that it is the version at hand
+		}
+		ctx = store.Unmetered(ctx)
 	}
 	now, err := c.statSource(ctx)
 	switch {
@@ -63,7 +69,7 @@ func (c *copier) recheckRead(ctx context.Context, pieces ...readPiece) error {
 	if err := c.readsTheSame(ctx, pieces); err != nil {
 		return err
 	}
-	c.record, c.noticed = now.Written, looked
+	c.record, c.identity, c.noticed = now.Written, now.Identity, looked
 	return nil
 }
 

@@ -28,6 +28,7 @@ func (p *pipeline) copyItem(ctx context.Context, it *item) (*settled, error) {
 	if err := p.job.writes.stop(began, &res); err != nil {
 		return nil, err
 	}
+	it.resumed = res.resumed
 	done := p.settleCopy(it.src, &res)
 	if done.record.Outcome != Filtered { // their reasons are counted
 		done.record.Reason = withSaved(done.record.Reason, res.Saved)

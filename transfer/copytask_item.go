@@ -27,6 +27,7 @@ type item struct {
 	slotless  bool          // its slot of the node was given back
 	turn      *turn         // nil where the job has no quota
 	kept      *Result       // set if it took no quota because the destination is newer
+	resumed   bool          // see Result
 }
 
 // key is the key that the item is about.
@@ -113,7 +114,7 @@ func (p *pipeline) settleItem(ctx context.Context, it *item) (*settled, error) {
 	}
 	if err == nil && len(p.task.Uploads) > 0 {
 		tried := done.record.Outcome == Failed || done.record.Outcome == Copied && !done.record.Recovered
-		if tried && slices.ContainsFunc(p.task.Uploads, func(u Upload) bool { return u.Key == it.key() }) {
+		if tried && it.resumed && slices.ContainsFunc(p.task.Uploads, func(u Upload) bool { return u.Key == it.key() }) {
 			p.attempted.Store(it.key(), true)
 		}
 		err = p.dropUploads(ctx, it.key())

@@ -19,3 +19,13 @@ func TestInheritedUploadOfNoObjectIsAborted(t *testing.T) {
 		t.Error(left)
 	}
 }
+
+func TestInheritedUploadOfAnObjectThatShrankIsAborted(t *testing.T) {
+	to := memMultipart{newMemStore()}
+	d := newAsideBench(t, to)
+	d.apply(&Task{ID: 1, Kind: Range, Takeover: true, Uploads: []Upload{{Key: "z", ID: to.begin("z", store.PutOptions{})}}})
+	d.has("z", "new")
+	if left := d.dst.leftovers(); left != "" {
+		t.Error(left)
+	}
+}

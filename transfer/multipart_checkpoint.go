@@ -30,6 +30,7 @@ type checkpoint struct {
 // checkpointBasis must be unchanged for a checkpoint to hold, as must the source's version, which the upload itself names.
 type checkpointBasis struct {
 	ChangeTime int64 `json:"ctime,omitempty"`       // of a file, before it was read: it shows writes that kept size and modification time
+	Identity   int64 `json:"identity,omitempty"`    // files that were touched together have the same ctime
 	ServerSide bool  `json:"server_side,omitempty"` // the sums are the destination's, not computed here
 }
 
@@ -67,20 +68,28 @@ type checkpointer struct {
 	saved  int // progress at the latest checkpoint
 }
 
-// newCheckpointer returns nil where parts are not compared anyway, or a change of the source might not show in its version.
-func (m *multipart) newCheckpointer() *checkpointer {
+// checkpointLedger returns nil if the ledger keeps no checkpoints.
+func (m *multipart) checkpointLedger() CheckpointLedger {
 	inner := m.ledger
 	if l, ok := inner.(uploadLedger); ok {
 		inner = l.SharingLedger
 	}
-	ledger, ok := inner.(CheckpointLedger)
-	if !ok || !ledger.KeepsCheckpoints() || m.job.Verify != "checksum" {
+	if l, ok := inner.(CheckpointLedger); ok && l.KeepsCheckpoints() {
+		return l
+	}
+	return nil
+}
+
+// newCheckpointer returns nil where parts are not compared anyway, or a change of the source might not show in its version.
+func (m *multipart) newCheckpointer() *checkpointer {
+	ledger := m.checkpointLedger()
+	if ledger == nil || m.job.Verify != "checksum" {
 		return nil
 	}
-	c := &checkpointer{m: m, ledger: ledger, basis: checkpointBasis{ServerSide: m.by != nil}}
+	c := &checkpointer{m: m, ledger: ledger, basis: checkpointBasis{Identity: m.identity, ServerSide: m.by != nil}}
 	switch {
 	case m.pinned():
-	case m.grows, m.src.ETag == "" && m.src.ModTime.IsZero(), m.touched(&store.Object{Written: m.record}):
+	case m.grows, m.src.ETag == "" && m.src.ModTime.IsZero(), m.touched(&store.Object{Written: m.record, Identity: m.identity}):
 		return nil
 	case !m.record.IsZero():
 		c.basis.ChangeTime = m.record.UnixNano()
@@ -190,7 +199,7 @@ func (c *checkpointer) restore(ctx context.Context) error {
 		return err
 	}
 	if cp.Basis != c.basis {
-		return errors.New("the file was touched, or is copied in another way now")
+		return errors.New("the source was touched or replaced, or is copied in another way now")
 	}
 	if err := m.whole.restore(cp.Whole); err != nil {
 		return err

@@ -120,12 +120,40 @@ func TestShortWindowsProveAsMuchAsOneRun(t *testing.T) {
 	}
 }
 
+func (w *windowBench) writeInPlace() {
+	was := w.src.listed("k")
+	w.src.set("k", content(windowObject, 2), func(o *store.Object) { o.ModTime, o.Written = was.ModTime, was.Written.Add(time.Hour) })
+}
+
+// swap puts another file of the same size and times at the key, as renaming a folder or turning a link can.
+func (w *windowBench) swap() {
+	was := w.src.listed("k")
+	w.src.set("k", content(windowObject, 2), func(o *store.Object) { o.ModTime, o.Written, o.Identity = was.ModTime, was.Written, was.Identity+1 })
+}
+
+func TestFileSwappedBetweenParts(t *testing.T) {
+	w := newWindowBench(t, newMemDisk().memStore)
+	w.dst.fail(memFault{op: "part", nth: 5, do: w.swap})
+	w.copied(w.window(1000), w.src, w.dst, "k")
+}
+
+func TestUnverifiedPartsOfAChangedFileAreNotKept(t *testing.T) {
+	for i, change := range []func(*windowBench){func(*windowBench) {}, (*windowBench).writeInPlace, (*windowBench).swap} {
+		w := newWindowBench(t, newMemDisk().memStore)
+		w.job.Verify = "size"
+		w.window(20)
+		change(w)
+		w.finish()
+		if got, want := w.dst.count("create"), min(i+1, 2); got != want {
+			t.Errorf("change %d: %d uploads, want %d", i, got, want)
+		}
+	}
+}
+
 func TestCheckpointHidesNoChange(t *testing.T) {
 	for name, change := range map[string]func(*windowBench){
-		"file written in place": func(w *windowBench) {
-			was := w.src.listed("k")
-			w.src.set("k", content(windowObject, 2), func(o *store.Object) { o.ModTime, o.Written = was.ModTime, was.Written.Add(time.Hour) })
-		},
+		"file written in place": (*windowBench).writeInPlace,
+		"file swapped":          (*windowBench).swap,
 		"part replaced": func(w *windowBench) {
 			if _, err := (memMultipart{w.dst}).UploadPart(w.t.Context(), "k", w.left()[0].ID, 3, store.Body{Bytes: content(100, 9), Size: 100}); err != nil {
 				w.t.Fatal(err)

@@ -71,6 +71,7 @@ func TestInheritedShares(t *testing.T) {
 		"finished":                 {all, func(*inheritBench) {}, 5, 5},
 		"finished, file touched":   {all, write(1), 30, 5},
 		"finished, file rewritten": {all, write(2), 0, 30},
+		"finished, file swapped":   {all, (*inheritBench).swap, 0, 30},
 		"pending":                  {12, func(*inheritBench) {}, 25, 13},
 		"pending, file rewritten":  {12, write(2), 0, 30},
 	} {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -17,6 +18,31 @@ func versionOf(o *store.Object) string {
 		return o.ETag
 	}
 	return strconv.FormatInt(o.Size, 10) + "-" + strconv.FormatInt(o.ModTime.UnixNano(), 10)
+}
+
+// stampMark comes between a version and what uploadVersion adds to it.
+const stampMark = " @"
+
+// uploadVersion is the version that a new upload records. Without checksums its parts are never compared with the source, so it
+// includes a file's ctime and identity. Nodes that know no checkpoints would take that for another version.
+func (m *multipart) uploadVersion() string {
+	if m.job.Verify == "checksum" || m.pinned() || m.checkpointLedger() == nil {
+		return versionOf(&m.src)
+	}
+	return fmt.Sprintf("%s%s%d.%09d-%d", versionOf(&m.src), stampMark, m.record.Unix(), m.record.Nanosecond(), m.identity)
+}
+
+// namesVersion reports whether an upload's version is that of o, leaving ctime and identity aside.
+func namesVersion(version string, o *store.Object) bool {
+	return version == versionOf(o) || strings.HasPrefix(version, versionOf(o)+stampMark)
+}
+
+// mayResume reports whether an upload of that version can be carried on.
+func (m *multipart) mayResume(version string) bool {
+	if m.job.Verify == "checksum" {
+		return namesVersion(version, &m.src)
+	}
+	return version == versionOf(&m.src) || version == m.uploadVersion()
 }
 
 // clockTolerance is how far this machine's clock may be ahead of the store's: S3 refuses requests beyond it
@@ -63,7 +89,7 @@ func (m *multipart) takeOver(ctx context.Context, prev *Upload) (resumed, found 
 	}
 	fresh, refused := m.planNew()
 	_, _, most := m.to.PartLimits()
-	if prev.Version != versionOf(&m.src) || prev.PartSize <= 0 || cutParts(m.src.Size, prev.PartSize).n > most ||
+	if !m.mayResume(prev.Version) || prev.PartSize <= 0 || cutParts(m.src.Size, prev.PartSize).n > most ||
 		m.job.PartSize > 0 && refused == nil && fresh.part != prev.PartSize { // the job has another part size now
 		return false, false, m.abort(ctx, prev.ID)
 	}
@@ -82,7 +108,7 @@ func (m *multipart) takeOver(ctx context.Context, prev *Upload) (resumed, found 
 // create starts an upload: what is open at the key is committed first, and the ID before the first part, so that the
 // next owner can tell this upload from those of others at every moment.
 func (m *multipart) create(ctx context.Context) error {
-	u := Upload{Key: m.key, Version: versionOf(&m.src), PartSize: m.plan.part}
+	u := Upload{Key: m.key, Version: m.uploadVersion(), PartSize: m.plan.part}
 	u.Planned = m.clock(ctx)
 	var open []store.Upload
 	err := m.n.retry(ctx, m.lease, func() (err error) {

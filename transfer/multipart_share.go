@@ -372,7 +372,7 @@ func (m *multipart) learnOf(ctx context.Context, l SharingLedger, sh Share) erro
 // Later changes are found by recheckRead.
 func (m *multipart) mayBeStale(sh Share) bool {
 	inherited := slices.ContainsFunc(m.inheritedShares, func(old Share) bool { return old.First < sh.End && sh.First < old.End })
-	unchanged := sh.Result.ChangeTime != 0 && m.record.Equal(time.Unix(0, sh.Result.ChangeTime))
+	unchanged := sh.Result.ChangeTime != 0 && m.record.Equal(time.Unix(0, sh.Result.ChangeTime)) && sh.Result.Identity == m.identity
 	return inherited && !unchanged && !m.pinned() && m.job.Verify == "checksum"
 }
 

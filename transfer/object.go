@@ -39,4 +39,6 @@ type Result struct {
 	Lost []store.Loss
 	// Saved is the folder that has what stood at the key before; "" for none.
 	Saved string
+
+	resumed bool // the copy went in parts, and so dealt with any upload that its task had inherited for the key
 }

@@ -55,6 +55,15 @@ func (p *pacer) Pass(ctx context.Context, endpoint string) error {
 	return allowed(ctx, p.lease)
 }
 
+// PassBytes implements store.BytePacer.
+func (p *pacer) PassBytes(ctx context.Context, n int) error {
+	if err := pay(ctx, p.lease, int64(n)); err != nil {
+		return canceled(err)
+	}
+	moved(p.lease, 1) // a sign of life: under a limit this can take longer than a task may stall
+	return allowed(ctx, p.lease)
+}
+
 func (p *pacer) awaitTurn(ctx context.Context, endpoint string) error {
 	if l, ok := p.lease.(PacedLease); ok {
 		p.flow.paced.add(1)

@@ -61,7 +61,7 @@ func (t *taskRun) sendRange(ctx context.Context, m *multipart) (r PartsResult, e
 	}
 	r = m.result(int(t.task.Line), int(t.task.EndLine))
 	if c := m.newCheckpointer(); c != nil { // otherwise the ctime proves nothing, or the ledger cannot store it
-		r.ChangeTime = c.basis.ChangeTime
+		r.ChangeTime, r.Identity = c.basis.ChangeTime, c.basis.Identity
 	}
 	return r, nil
 }
@@ -101,7 +101,7 @@ func (t *taskRun) prepareRange(ctx context.Context, m *multipart) error {
 	if err != nil {
 		return err
 	}
-	if now.Size != p.Size || versionOf(&now) != p.Version {
+	if now.Size != p.Size || !namesVersion(p.Version, &now) {
 		return m.changed(fmt.Errorf("version %q is wanted, %q is there", p.Version, versionOf(&now)))
 	}
 	m.src = now

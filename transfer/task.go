@@ -148,6 +148,7 @@ type PartsResult struct {
 	Reason    string
 
 	ChangeTime int64 // ctime of the file before the range was read, in Unix nanoseconds; 0 if unknown
+	Identity   int64 // its store.Object.Identity
 }
 
 // Advance is what a task settled in [From, To), or lines [FromLine, ToLine).

@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"io"
 	"net/http"
 	"time"
 )
@@ -36,4 +37,39 @@ func Paced(ctx context.Context, endpoint string, send func() (*http.Response, er
 		p.Answered(endpoint, sent, resp.StatusCode)
 	}
 	return resp, err
+}
+
+// BytePacer is a Pacer that also limits content which a store reads for itself, so that its caller never sees it.
+type BytePacer interface {
+	// PassBytes waits until the bandwidth allows n more bytes.
+	PassBytes(ctx context.Context, n int) error
+}
+
+type unmeteredKey struct{}
+
+// Unmetered exempts a context from Metered, for reads that must not be slow.
+func Unmetered(ctx context.Context) context.Context {
+	return context.WithValue(ctx, unmeteredKey{}, true)
+}
+
+// Metered counts what is written to w against the bandwidth of the context's pacer.
+func Metered(ctx context.Context, w io.Writer) io.Writer {
+	if p, ok := ctx.Value(pacerKey{}).(BytePacer); ok && ctx.Value(unmeteredKey{}) == nil {
+		return meteredWriter{ctx, p, w}
+	}
+	return w
+}
+
+type meteredWriter struct {
+	ctx   context.Context
+	pacer BytePacer
+	to    io.Writer
+}
+
+// Write implements io.Writer.
+func (m meteredWriter) Write(p []byte) (int, error) {
+	if err := m.pacer.PassBytes(m.ctx, len(p)); err != nil {
+		return 0, err
+	}
+	return m.to.Write(p)
 }

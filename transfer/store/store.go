@@ -285,6 +285,9 @@ type Object struct {
 	OneStream bool
 	// Written is when the store got the object as it is, where ModTime does not tell (a file's ctime); zero if unknown.
 	Written time.Time
+	// Identity tells apart objects that had the same key, size and times: a file's inode number, or a hash of a weak ETag; 0 if unknown.
+	// It may also differ for the same content, as between two mounts.
+	Identity int64
 }
 
 // Name is what the source that the object is of calls it.

@@ -91,3 +91,16 @@ func TestLinksMayLeadElsewhere(t *testing.T) {
 		t.Errorf("listed as of now: %v, want %v", fresh, want)
 	}
 }
+
+func TestFilesHaveTheirOwnIdentity(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, "a", "b")
+	d := open(t, dir, store.RoleSource)
+	a, err := d.Stat(t.Context(), "a")
+	must(t, err)
+	b, err := d.Stat(t.Context(), "b")
+	must(t, err)
+	if a.Identity == b.Identity {
+		t.Errorf("both have identity %d", a.Identity)
+	}
+}

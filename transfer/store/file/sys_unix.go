@@ -65,6 +65,14 @@ func ownerOf(info fs.FileInfo) (owner store.Owner, ok bool) {
 	return store.Owner{UID: int(s.Uid), GID: int(s.Gid)}, true
 }
 
+// inodeNumber leaves the device out, whose number differs between machines that mount the same share.
+func inodeNumber(info fs.FileInfo) int64 {
+	if s, ok := info.Sys().(*syscall.Stat_t); ok {
+		return int64(s.Ino)
+	}
+	return 0
+}
+
 // hasHoles reports whether a file takes less room than its size says.
 func hasHoles(info fs.FileInfo) bool {
 	s, ok := info.Sys().(*syscall.Stat_t)

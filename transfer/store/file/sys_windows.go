@@ -29,6 +29,9 @@ func setLinkTime(*os.Root, string, time.Time) error { return nil }
 // ownerOf is not told: owners have no numbers here.
 func ownerOf(fs.FileInfo) (owner store.Owner, ok bool) { return owner, false }
 
+// inodeNumber is not told by this system's listings.
+func inodeNumber(fs.FileInfo) int64 { return 0 }
+
 // hasHoles is not told by this system's listings.
 func hasHoles(fs.FileInfo) bool { return false }
 

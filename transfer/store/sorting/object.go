@@ -49,6 +49,7 @@ func appendObject(b []byte, o *store.Object) []byte {
 	flags := flagsOf(o)
 	b = append(b, byte(o.Kind), flags)
 	b = binary.AppendVarint(binary.AppendUvarint(b, mask), o.Size)
+	b = binary.AppendVarint(b, o.Identity)
 	for _, f := range fields {
 		if *f != "" {
 			b = appendText(b, *f)
@@ -145,6 +146,7 @@ func decodeObject(key string, b []byte) (store.Object, error) {
 	flags := r.octet()
 	mask := r.unsigned()
 	o.Size = r.signed()
+	o.Identity = r.signed()
 	for i, f := range texts(&o) {
 		if mask&(1<<i) != 0 {
 			*f = r.text()

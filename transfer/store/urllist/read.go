@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"net/http"
 	"strconv"
@@ -62,7 +63,7 @@ func (s *Store) measure(ctx context.Context, key string, resp *http.Response) (s
 	o := describe(key, resp)
 	o.OneStream = true
 	hash := md5.New()
-	n, err := io.Copy(hash, io.LimitReader(resp.Body, s.opts.maxSize+1))
+	n, err := io.Copy(store.Metered(ctx, hash), io.LimitReader(resp.Body, s.opts.maxSize+1))
 	switch {
 	case err != nil:
 		return store.Object{}, s.failure(ctx, key, err)
@@ -87,6 +88,8 @@ func describe(key string, resp *http.Response) store.Object {
 	}
 	if tag := h.Get("ETag"); len(tag) > 2 && tag[0] == '"' && tag[len(tag)-1] == '"' {
 		o.ETag = tag[1 : len(tag)-1]
+	} else {
+		o.Identity = int64(crc32.ChecksumIEEE([]byte(tag)))
 	}
 	if sum, err := base64.StdEncoding.DecodeString(h.Get("Content-Md5")); err == nil && len(sum) == md5.Size && resp.StatusCode == http.StatusOK {
 		o.Sums.MD5 = string(sum)

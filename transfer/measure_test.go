@@ -1,0 +1,39 @@
+package transfer
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/urllist"
+)
+
+// A URL of unknown length is read twice, and both reads count against the bandwidth.
+func TestMeasuringAURLIsLimited(t *testing.T) {
+	const size = 10000
+	var served atomic.Int64
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		served.Add(size)
+		w.Header().Set("Transfer-Encoding", "chunked")
+		_, _ = w.Write(content(size, 1))
+	}))
+	defer server.Close()
+	src, err := urllist.Open(t.Context(), store.Config{Role: store.RoleSource, Concurrency: 4})
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, lease := newCopyBench(t, src, newMemStore()), &limitLease{limiter: NewLimiter(1 << 30)}
+	ctx := store.WithPacer(t.Context(), &pacer{lease: lease, flow: &flow{}})
+	o, err := b.n.statSource(ctx, b.job, &store.Object{Key: "k", Origin: server.URL}, lease)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if res := b.n.copyObject(ctx, b.job, b.task, o, nil, lease, &b.ledger); res.Outcome != Copied {
+		t.Fatal(res.Err)
+	}
+	if paid := lease.limiter.Used(); paid != 2*size || served.Load() != paid {
+		t.Errorf("%d bytes served, %d counted, want %d", served.Load(), paid, 2*size)
+	}
+}
