@@ -73,6 +73,9 @@ func (*LevelError) Unwrap() error { return ErrLevel }
 
 // allowed refuses a command that has something of a higher level than the state's.
 func allowed(level int, c Command) error {
+	if level >= MaxLevel {
+		return nil // spares every command a walk by reflection
+	}
 	if need, what := levelOfCommand(c); need > level {
 		return &LevelError{what, need, level}
 	}

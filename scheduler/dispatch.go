@@ -25,12 +25,8 @@ func (r *leadership) dispatch(ctx context.Context) {
 	for {
 		changed := r.cfg.Machine.Changed()
 		r.round(ctx)
-		if d := r.restAfterRound(); d > 0 {
-			select {
-			case <-time.After(d):
-			case <-ctx.Done():
-				return
-			}
+		if !rest(ctx, r.restAfterRound()) {
+			return
 		}
 		select {
 		case <-changed:

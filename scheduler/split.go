@@ -48,7 +48,7 @@ type candidate struct {
 // one free slot would have every task split. The caller holds mu.
 func (r *leadership) askSplits(b *board) {
 	now := r.cfg.Clock.Monotonic()
-	if !b.anyFree() {
+	if b.idle(len(b.scans) > 0) == 0 {
 		return
 	}
 	candidates := r.candidates(b, now)

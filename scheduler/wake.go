@@ -13,6 +13,9 @@ func (r *leadership) watchState(ctx context.Context) {
 	for {
 		changed := r.cfg.Machine.Changed()
 		jobs = r.wakeChanged(jobs)
+		if !rest(ctx, r.restAfterWaking()) {
+			return
+		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
