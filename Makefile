@@ -98,8 +98,8 @@ oracle: go-check ## play N random sequences of faults from SEED on (100, of the 
 swarm: go-check ## simulate a year of membership, and NODES nodes (1000) with JOBS jobs (100) of MILLIONS objects in all (1000), under a limit of BANDWIDTH (none)
 	BRIGADE_SWARM_BANDWIDTH=$(BANDWIDTH) BRIGADE_SWARM="$(or $(NODES),1000) $(or $(JOBS),100) $(or $(MILLIONS),1000)" go test -count 1 -timeout 2h -v -run 'TestSwarm|TestYearOfMembership' ./scheduler ./cluster
 
-soak: build ## have three nodes copy OBJECTS synthetic objects (10000000) between SERVERS servers (2, or 1): resident memory and rate, tenth by tenth
-	SOAK_SERVERS=$(SERVERS) SOAK_OBJECTS=$(or $(OBJECTS),10000000) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags figures -count 1 -v -timeout 0 -run TestSoak ./test/cluster
+soak: build ## have three nodes copy OBJECTS synthetic objects (10000000): resident memory and rate, tenth by tenth
+	SOAK_OBJECTS=$(or $(OBJECTS),10000000) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags figures -count 1 -v -timeout 0 -run TestSoak ./test/cluster
 
 planted: go-check $(TOOLS)/versitygw ## plant BUGS (all), as root; chaos or the random sequences have to find each within ten minutes
 	go run ./test/planted -seed $(or $(SEED),1) $(BUGS)

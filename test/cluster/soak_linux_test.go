@@ -59,7 +59,7 @@ func TestSoak(t *testing.T) {
 		t.Skip("SOAK_OBJECTS is no number from 100000 up")
 	}
 	var written atomic.Int64
-	serve := func() string {
+	side := func(bucket string) string {
 		store := sink.New(sink.Options{Now: func() time.Time { return time.Now().Truncate(time.Second) }})
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut {
@@ -68,17 +68,10 @@ func TestSoak(t *testing.T) {
 			store.ServeHTTP(w, r)
 		}))
 		t.Cleanup(server.Close)
-		return server.URL
-	}
-	side := func(bucket, server string) string {
-		return fmt.Sprintf(`{url: "s3://%s/?endpoint=%s&region=us-east-1&path_style=true", access_key: a, secret_key: b}`, bucket, server)
-	}
-	from, to := serve(), serve()
-	if os.Getenv("SOAK_SERVERS") == "1" { // it copies by itself: the same bookkeeping for half the requests
-		to = from
+		return fmt.Sprintf(`{url: "s3://%s/?endpoint=%s&region=us-east-1&path_style=true", access_key: a, secret_key: b}`, bucket, server.URL)
 	}
 	path := filepath.Join(t.TempDir(), "job.yaml")
-	text := fmt.Sprintf("id: soak\nsource: %s\ndestination: %s\n", side(fmt.Sprintf("syn%d-1024", objects), from), side("to", to))
+	text := fmt.Sprintf("id: soak\nsource: %s\ndestination: %s\n", side(fmt.Sprintf("syn%d-1024", objects)), side("to"))
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
