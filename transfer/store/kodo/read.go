@@ -81,8 +81,8 @@ func (s *Store) head(ctx context.Context, op, key, ifMatch string) (store.Object
 		return store.Object{}, err
 	}
 	wire.Finish(resp.Body)
-	if resp.ContentLength < 0 {
-		return store.Object{}, wire.Permanent(op, key, errors.New("the domain tells no size"))
+	if err := wire.CheckHead(op, key, resp); err != nil {
+		return store.Object{}, err
 	}
 	o := s.objectOf(key, resp.Header, resp.ContentLength)
 	return o, s.pinned(op, &o, ifMatch)

@@ -130,6 +130,7 @@ func TestSilentServersAreGivenUp(t *testing.T) {
 	defer close(silent)
 	s := openFake(t, "", func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet && !r.URL.Query().Has("uploadId") {
+			w.Header().Set("ETag", `"e1"`)
 			w.Header().Set("Content-Length", "100")
 			_, _ = io.WriteString(w, "the first bytes")
 			_ = http.NewResponseController(w).Flush()

@@ -119,6 +119,7 @@ func TestClassesAndArchives(t *testing.T) {
 						w.Header().Set("X-Amz-"+name, v)
 					}
 				}
+				w.Header().Set("ETag", `"e1"`)
 				w.Header().Set("Content-Length", "1")
 			})
 			o, err := s.Stat(t.Context(), "k")

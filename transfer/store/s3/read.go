@@ -26,8 +26,8 @@ func (s *Store) head(ctx context.Context, op, key, ifMatch string) (store.Object
 		return store.Object{}, s.wrap(ctx, op, key, err)
 	}
 	wire.Finish(resp.Body)
-	if resp.ContentLength < 0 {
-		return store.Object{}, &store.Error{Op: op, Key: key, Class: store.Permanent, Err: fmt.Errorf("the server tells no size")}
+	if err := wire.CheckHead(op, key, resp); err != nil {
+		return store.Object{}, err
 	}
 	o := s.objectOf(key, resp.Header, resp.ContentLength)
 	o.Archived = isArchived(resp.Header, o.Meta.Class)

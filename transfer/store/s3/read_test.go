@@ -36,6 +36,7 @@ func TestAnswersToRangesAreChecked(t *testing.T) {
 					t.Errorf("Range %q", got)
 				}
 				w.Header().Set("Content-Range", c.rng)
+				w.Header().Set("ETag", `"e1"`)
 				w.Header().Set("Content-Length", fmt.Sprint(c.length))
 				w.WriteHeader(c.status)
 				_, _ = io.WriteString(w, strings.Repeat("x", c.length))
@@ -76,11 +77,19 @@ func TestErrorsInPlaceOfContent(t *testing.T) {
 				t.Errorf("type %q, an object of %d bytes: error %v", kind, size, err)
 			}
 		}
+		// Retries and lists of keys have no listing that names a version.
+		if o, err := s.Stat(t.Context(), "k"); store.ClassOf(err) != store.Transient {
+			t.Errorf("type %q, looked at: %d bytes, error %v", kind, o.Size, err)
+		}
+		if _, o, err := s.Open(t.Context(), "k", store.OpenOptions{Length: -1}); store.ClassOf(err) != store.Transient {
+			t.Errorf("type %q, any version: %d bytes, error %v", kind, o.Size, err)
+		}
 	}
 }
 
 func TestTruncatedContentIsAnError(t *testing.T) {
 	s := openFake(t, "", func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("ETag", `"e1"`)
 		w.Header().Set("Content-Length", "100")
 		_, _ = io.WriteString(w, "only this")
 	})
@@ -97,6 +106,7 @@ func TestTruncatedContentIsAnError(t *testing.T) {
 func TestCompressedObjectsComeAsTheyAre(t *testing.T) {
 	s := openFake(t, "", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Encoding", "gzip")
+		w.Header().Set("ETag", `"e1"`)
 		w.Header().Set("Content-Length", "4")
 		_, _ = io.WriteString(w, "\x1f\x8b\x08\x00")
 	})

@@ -147,6 +147,7 @@ func TestSumsOfSumsAreNotOfTheContent(t *testing.T) {
 		s := openFake(t, "", func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set(headerCRC64, c.value)
 			w.Header().Set("X-Amz-Checksum-Type", c.kind)
+			w.Header().Set("ETag", `"e1"`)
 			w.Header().Set("Content-Length", "5")
 		})
 		o, err := s.Stat(t.Context(), "k")

@@ -2,7 +2,6 @@ package wire
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -83,8 +82,8 @@ func (b *Base) HeadWith(ctx context.Context, op, key, etag string) (store.Object
 // Headed describes an object by an answer without content.
 func (b *Base) Headed(op, key string, resp *http.Response) (store.Object, error) {
 	Finish(resp.Body)
-	if resp.ContentLength < 0 {
-		return store.Object{}, Permanent(op, key, errors.New("the server tells no size"))
+	if err := CheckHead(op, key, resp); err != nil {
+		return store.Object{}, err
 	}
 	return b.Describe(key, resp.Header, resp.ContentLength, false), nil
 }

@@ -67,27 +67,26 @@ func ClassOfAnswer(err error) store.Class {
 	return store.Permanent
 }
 
-// isObject reports whether an answer 200 can be the whole of an object that a range was asked of. Pages and errors are short, or a document without
-// anything that tells a version.
-func isObject(opts store.OpenOptions, resp *http.Response) bool {
-	h := resp.Header
-	if h.Get("Etag") == "" && h.Get("Last-Modified") == "" {
-		kind := strings.ToLower(h.Get("Content-Type"))
-		if strings.HasPrefix(kind, "text/html") || strings.HasPrefix(kind, "application/xml") || strings.HasPrefix(kind, "text/xml") {
-			return false
-		}
-	}
-	return resp.ContentLength < 0 || resp.ContentLength > opts.Offset
+// hasVersion reports whether an answer can be about an object. Every store sends an ETag, a time or a generation with one; an error document does not.
+func hasVersion(h http.Header) bool {
+	return h.Get("Etag") != "" || h.Get("Last-Modified") != "" || h.Get("X-Goog-Generation") != ""
 }
 
-// isVersion reports whether an answer can be of the version that was asked for: whoever lists ETags tells one of what he gives, or at least a time.
-func isVersion(opts store.OpenOptions, resp *http.Response) bool {
-	return opts.IfMatch == "" || resp.Header.Get("Etag") != "" || resp.Header.Get("Last-Modified") != ""
+// CheckHead refuses an answer 200 to HEAD that describes no object. Servers over a file system may answer for a folder without any version.
+func CheckHead(op, key string, resp *http.Response) error {
+	switch folder := resp.ContentLength == 0 && (key == "" || strings.HasSuffix(key, "/")); {
+	case !folder && !hasVersion(resp.Header):
+		return &store.Error{Op: op, Key: key, Class: store.Transient, Err: errNoObject}
+	case resp.ContentLength < 0:
+		return Permanent(op, key, errors.New("the server tells no size"))
+	}
+	return nil
 }
 
 // Opened checks that an answer is what was asked for; ranged tells that a range was.
 func Opened(opts store.OpenOptions, ranged bool, resp *http.Response) (Opening, error) {
-	if resp.StatusCode != http.StatusPartialContent && (!isVersion(opts, resp) || ranged && !isObject(opts, resp)) {
+	short := ranged && resp.ContentLength >= 0 && resp.ContentLength <= opts.Offset // cannot be the whole of what a range was asked of
+	if resp.StatusCode != http.StatusPartialContent && (!hasVersion(resp.Header) || short) {
 		return Opening{}, errNoObject
 	}
 	if resp.ContentLength < 0 {
