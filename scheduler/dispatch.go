@@ -170,11 +170,16 @@ func (r *leadership) nodeView(state *fsm.State, s *session, running []*fsm.Job) 
 	}
 	slots := slotsOf(state, s)
 	share := r.share(state, s, slots)
-	n.works, n.full = !s.leaving && share > 0, copies >= share || n.held >= slots
+	held := n.held
+	if copies >= share || held >= slots {
+		lent, lentCopies := n.lend(state, s, slots, share)
+		held, copies = held-lent, copies-lentCopies
+	}
+	n.works, n.full = !s.leaving && share > 0, copies >= share || held >= slots
 	if !s.waiting || !n.works {
 		return n
 	}
-	room := max(0, slots-n.held)
+	room := max(0, slots-held)
 	n.free = min(room, max(0, share-copies))
 	n.spare = room - n.free
 	return n

@@ -275,6 +275,7 @@ type puppet struct {
 	shares   []ShareUse // that it goes by
 
 	source, destination *store.Identity // what both sides are on this node
+	stalled             []string
 }
 
 func (r *rig) puppet(node string, slots int) *puppet {
@@ -285,7 +286,7 @@ func (p *puppet) request() SyncRequest {
 	p.seq++
 	return SyncRequest{
 		Node: p.node, Instance: p.instance, Term: 1, Seq: p.seq, Level: p.level, Slots: p.slots, Want: p.slots, Running: p.running,
-		Opened: p.opened, Wait: maxSyncWait, Shares: p.shares,
+		Opened: p.opened, Wait: maxSyncWait, Shares: p.shares, Stalled: p.stalled,
 	}
 }
 

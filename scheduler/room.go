@@ -50,10 +50,10 @@ func (r *leadership) makeRoom(b *board) {
 	r.waits = waits
 }
 
-// givesBack reports whether a copy of a node was asked for already.
+// givesBack reports whether a copy of a node was asked for already, and can be expected.
 func (r *leadership) givesBack(node string) bool {
 	for te, at := range r.yielding {
-		if s := r.services[te]; at == node && s != nil && hasPace(s.kind) {
+		if s := r.services[te]; at == node && s != nil && hasPace(s.kind) && !r.sessions[node].hangs(s.job) {
 			return true
 		}
 	}
@@ -78,7 +78,7 @@ func (r *leadership) dispensable(b *board) map[string][]heldCopy {
 	}
 	held := map[string][]heldCopy{}
 	for te, s := range r.services {
-		if j := jobs[s.job]; j != nil && hasPace(s.kind) && (j.priority < top || copies[s.node][s.job] > 1) {
+		if j := jobs[s.job]; j != nil && hasPace(s.kind) && (j.priority < top || copies[s.node][s.job] > 1) && !r.sessions[s.node].hangs(s.job) {
 			held[s.node] = append(held[s.node], heldCopy{te, j, s.since})
 		}
 	}

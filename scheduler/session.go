@@ -33,6 +33,7 @@ type session struct {
 	shares      []ShareUse            // as the latest poll said
 	outages     []transfer.Outage     // likewise
 	bottlenecks map[string]Bottleneck // likewise
+	stalled     []string              // likewise
 
 	// Granted tasks that the worker was told of, with the poll that carried them. A task that a later poll does not
 	// report as running got lost on the way, or its process did.
@@ -141,7 +142,7 @@ func (r *leadership) takePoll(s *session, req *SyncRequest) (lost []fsm.TaskEpoc
 	s.unheard = false
 	s.watch(req.Running, r.cfg.Clock.Monotonic())
 	r.hearShares(s, req.Shares)
-	s.outages, s.bottlenecks = req.Outages, req.Bottlenecks
+	s.outages, s.bottlenecks, s.stalled = req.Outages, req.Bottlenecks, req.Stalled
 	for _, h := range req.Running {
 		// A task given back and granted again may be there twice for a moment: the older one is ending.
 		if h.Epoch > s.running[h.Task].Epoch {

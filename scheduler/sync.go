@@ -61,6 +61,7 @@ type SyncRequest struct {
 	OpenedOmitted bool   `json:"opened_omitted,omitempty"`
 
 	Bottlenecks map[string]Bottleneck `json:"bottlenecks,omitempty"` // by job ID
+	Stalled     []string              `json:"stalled,omitempty"`     // IDs of jobs that move nothing here, and wait for no limit
 
 	Commands   [][]byte    `json:"commands,omitempty"` // encoded, independent of each other
 	Preflights []Preflight `json:"preflights,omitempty"`
@@ -174,7 +175,7 @@ func (r *SyncRequest) validate() error {
 	case r.Slots < 0 || r.Slots > maxSlots || r.Want < 0 || r.Want > maxSlots:
 		return fmt.Errorf("%w: slots out of bounds", ErrRefused)
 	case len(r.Running) > maxSyncRunning || len(r.Opened) > maxSyncRunning || len(r.Preflights) > maxSyncRunning,
-		len(r.Shares) > maxSyncRunning, len(r.News) > maxSyncRunning, !validBottlenecks(r.Bottlenecks):
+		len(r.Shares) > maxSyncRunning, len(r.News) > maxSyncRunning, len(r.Stalled) > maxSyncRunning, !validBottlenecks(r.Bottlenecks):
 		return fmt.Errorf("%w: too many tasks or jobs in one call", ErrRefused)
 	case len(r.Commands) > maxSyncCommands:
 		return fmt.Errorf("%w: more than %d commands in one call", ErrRefused, maxSyncCommands)

@@ -1,6 +1,8 @@
 package transfer
 
 import (
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -9,7 +11,45 @@ import (
 const slotStall = time.Second
 
 // activity is when something of a job moved last, in Unix nanoseconds: a request ended, or bytes came or went.
-type activity struct{ at atomic.Int64 }
+type activity struct {
+	at atomic.Int64
+
+	// Attempts that time out and begin again look like movement, so those without an answer are counted too.
+	mu          sync.Mutex
+	misses      int // since a write, or the operation that was missed last, had an answer
+	operation   string
+	first, last time.Time
+}
+
+// missesKept is how long misses count after the latest: what failed may never be tried again.
+const missesKept = 2 * time.Minute
+
+// ended notes how a request ended.
+func (l *activity) ended(operation string, err error) {
+	if l == nil {
+		return
+	}
+	l.moved()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case noAnswer(err):
+		l.operation, l.last = operation, time.Now()
+		if l.misses++; l.misses == 1 {
+			l.first = l.last
+		}
+	case err != nil && isEnd(err):
+	case operation == l.operation || isWrite(operation):
+		l.misses = 0
+	}
+}
+
+// stalled reports whether nothing has moved for some time, except attempts that get no answer.
+func (l *activity) stalled(atLeast time.Duration) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Since(time.Unix(0, l.at.Load())) >= atLeast || l.misses >= missesInRow && time.Since(l.first) >= atLeast && time.Since(l.last) < missesKept
+}
 
 func (l *activity) moved() {
 	if l != nil {
@@ -76,4 +116,28 @@ func (s *Slots) waitsBeside(than *jobSlots) bool {
 		}
 	}
 	return false
+}
+
+// Stalled lists the jobs with tasks on this node that have made no progress for some time, though they wait for no limit.
+func (n *Node) Stalled(atLeast time.Duration) []string {
+	jobs := n.Slots.inactive(atLeast)
+	n.flows.mu.Lock()
+	defer n.flows.mu.Unlock()
+	for _, f := range n.flows.byJob {
+		if f.limited.Load() {
+			jobs = slices.DeleteFunc(jobs, func(job string) bool { return job == f.job })
+		}
+	}
+	return jobs
+}
+
+func (s *Slots) inactive(atLeast time.Duration) (jobs []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for job, l := range s.lanes {
+		if l.users > 0 && l.activity.stalled(atLeast) {
+			jobs = append(jobs, job)
+		}
+	}
+	return jobs
 }

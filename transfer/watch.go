@@ -169,7 +169,7 @@ func (n *Node) began(s store.Source, operation string) (ended func(error) error)
 	if n.Watcher == nil && at.breaker == nil {
 		return func(err error) error {
 			at.waits.add(-1)
-			at.activity.moved()
+			at.activity.ended(operation, err)
 			return err
 		}
 	}
@@ -183,7 +183,7 @@ func (n *Node) began(s store.Source, operation string) (ended func(error) error)
 			return err
 		}
 		at.breaker.end(operation, err, took)
-		at.activity.moved()
+		at.activity.ended(operation, err)
 		if n.Watcher == nil {
 			return err
 		}
