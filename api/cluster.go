@@ -15,7 +15,7 @@ func (s *Server) health(context.Context, *call) (*reply, error) {
 
 // ready says whether the node can do what it is asked: not without a leader, and not before it has caught up with it.
 func (s *Server) ready(ctx context.Context, _ *call) (*reply, error) {
-	if s.cfg.Members.Leader() == "" {
+	if s.cfg.Members.Leader() == "" || s.stateless() && !s.leaderAnswers(ctx) {
 		return nil, ErrNoLeader
 	}
 	if err := s.current(ctx, readyPatience); err != nil {

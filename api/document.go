@@ -276,8 +276,9 @@ type Machine struct {
 	Busy           int     `json:"busy"`           // tasks held
 	BytesPerSecond float64 `json:"bytes_per_second"`
 	Version        string  `json:"version"`
-	Disk           string  `json:"disk,omitempty"` // low: nearly full, so that the node works and leads no more; else empty
-	SaidBye        bool    `json:"-"`              // before it was dead
+	Disk           string  `json:"disk,omitempty"`      // low: nearly full, so that the node works and leads no more; else empty
+	Stateless      bool    `json:"stateless,omitempty"` // a live nonvoter that holds no copy of the state, and asks the leader
+	SaidBye        bool    `json:"-"`                   // before it was dead
 }
 
 // Removed is what a removal answers.

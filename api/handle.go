@@ -81,6 +81,8 @@ func (s *Server) handle(rt route) http.Handler {
 		switch {
 		case rt.where == leader:
 			s.write(w, in, rt)
+		case rt.needsState() && s.stateless():
+			s.readAtLeader(w, in, rt)
 		case rt.where == preferred && s.passesOn(r) && s.readElsewhere(w, in):
 		default:
 			s.serve(w, in, rt)

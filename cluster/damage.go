@@ -85,3 +85,11 @@ func Discard(path string) error {
 	}
 	return nil
 }
+
+// WithWaysOut adds to an error about a damaged file what the operator of a node can do. Imports keep the same files, and have another way out.
+func WithWaysOut(err error) error {
+	if errors.Is(err, ErrDamaged) {
+		return fmt.Errorf("%w; %s", err, waysOut)
+	}
+	return err
+}

@@ -171,7 +171,7 @@ func (d *Dir) loadNodeID() error {
 	}
 	id, err := parseNodeID(text)
 	if err != nil {
-		return fmt.Errorf("read node ID from %s: %w", path, err)
+		return fmt.Errorf("read node ID from %w", damaged(path, err))
 	}
 	d.NodeID = id
 	return nil

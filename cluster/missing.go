@@ -13,8 +13,11 @@ const markFile = "had-state"
 
 // ErrStateMissing refuses a data directory that has lost its state: the node would come up healthy and know of nothing, and of several nodes
 // it could vote as if it had never promised anything.
-var ErrStateMissing = errors.New("this folder belonged to a cluster, its state is missing; put the file back from a copy, or start with an empty " +
-	"folder: one node of several gets the state from the others, a node of its own has to be given its jobs again, and finds what it copied")
+var ErrStateMissing = errors.New("this folder belonged to a cluster, its state is missing; " + waysOut)
+
+// waysOut tells what to do about a file of the state that is missing or damaged.
+const waysOut = "put the file back from a copy, or start with an empty " +
+	"folder: one node of several gets the state from the others, a node of its own has to be given its jobs again, and finds what it copied"
 
 func stateMissing(path string) error { return fmt.Errorf("%s is not there: %w", path, ErrStateMissing) }
 

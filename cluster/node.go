@@ -367,6 +367,11 @@ func (n *Node) Apart() bool {
 	return id == "" && n.net != nil && n.LeaderID() != ""
 }
 
+// LacksLog reports whether this node knows of its cluster and has nothing of its log.
+func (n *Node) LacksLog() bool {
+	return n.net != nil && n.raft.LastIndex() == 0 && n.net.origin.cluster() != ""
+}
+
 // Term is the current election term.
 func (n *Node) Term() uint64 { return n.raft.CurrentTerm() }
 

@@ -51,3 +51,10 @@ func (m *Machine) shown() *State {
 	}
 	return m.state
 }
+
+// ShowsView reports whether Read shows a view, which has no jobs, in place of the state.
+func (m *Machine) ShowsView() bool {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.shown() != m.state
+}

@@ -299,7 +299,7 @@ func shortTime(d time.Duration) string {
 func machineTable(m *api.Machines, paint painter) string {
 	g := term.Table{Header: []string{"node", "address", "state", "role", "busy", "rate", "version"}, Right: []int{5, 6}, Shrink: []int{2, 3, 7}, Wrap: []int{3}}
 	for _, n := range m.Nodes {
-		g.Add(term.Printable(calledIn(m.Nodes, n)), term.Printable(n.Address), paint(machineState(n)), n.Role, fmt.Sprintf("%d/%d", n.Busy, n.Slots),
+		g.Add(term.Printable(calledIn(m.Nodes, n)), term.Printable(n.Address), paint(machineState(n)), machineRole(n), fmt.Sprintf("%d/%d", n.Busy, n.Slots),
 			term.Bytes(int64(n.BytesPerSecond))+"/s", term.Printable(n.Version))
 	}
 	if len(m.KeptOut) > 0 {
@@ -307,6 +307,14 @@ func machineTable(m *api.Machines, paint painter) string {
 			"\nA node that once ran alone is a cluster of its own. To have it join, stop it, move its data directory away, and start it again; its jobs stay behind."
 	}
 	return g.String()
+}
+
+// machineRole tells a node that only works from the nonvoters that hold the state.
+func machineRole(n api.Machine) string {
+	if n.Stateless {
+		return "worker"
+	}
+	return n.Role
 }
 
 // calledIn is the name of a machine, or the beginning of its ID where it has none, or shares it with another.

@@ -120,7 +120,7 @@ stop) # PROGRAM DATA LOGS, or - for the service
   if [ "$3" = - ]; then systemctl stop brigade; fi
   # An address that nobody answers at is what a crash leaves behind. Beside a service, somebody may have started a node by hand.
   program=$(asker "$@")
-  [ ! -s "$2/api.addr" ] || "$program" node stop --data "$2" || ! "$program" ctl status --data "$2" >/dev/null 2>&1
+  [ ! -s "$2/api.addr" ] || "$program" node stop --data "$2" || ! "$program" ctl status --machine --data "$2" >/dev/null 2>&1
   [ "$3" != - ] || exit 0
   tries=0
   while runs "$3" && [ $tries -lt 60 ]; do # one that leaves ends by itself

@@ -50,7 +50,7 @@ func (n *node) among(ctx context.Context) (*membership, error) {
 		},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("start the cluster: %w", nameFlag(err, n.cfg.bind))
+		return nil, fmt.Errorf("start the cluster: %w", cluster.WithWaysOut(nameFlag(err, n.cfg.bind)))
 	}
 	spool := member.ShareSpool(local)
 	n.leader = n.newLeader(member, spool)
@@ -114,8 +114,9 @@ func (m *manyMembers) Machines(ctx context.Context) []api.Machine {
 	var asking sync.WaitGroup
 	others := memory{gone: map[string]goneNode{}}
 	for i, member := range members {
-		machines[i] = api.Machine{ID: member.ID, Address: member.Peer, State: stateOf(member), Role: roles(member.ID), Version: member.Version,
-			Name: member.Name, API: member.API, SaidBye: member.Stopped}
+		role, stateless := roles(member)
+		machines[i] = api.Machine{ID: member.ID, Address: member.Peer, State: stateOf(member), Role: role, Version: member.Version,
+			Name: member.Name, API: member.API, SaidBye: member.Stopped, Stateless: stateless}
 		if member.Alive && member.DiskLow {
 			machines[i].Disk = api.DiskLow
 		}
@@ -150,22 +151,25 @@ func (m *manyMembers) nodes() (all []nodeNow) {
 // KeptOut tells the API of nodes that belong to another cluster.
 func (m *manyMembers) KeptOut() []string { return m.member.KeptOut() }
 
-// roles tells the role of a node.
-func (m *manyMembers) roles() func(id string) string {
+// roles tells the role of a node, and whether it works without a copy of the state.
+func (m *manyMembers) roles() func(cluster.Member) (role string, stateless bool) {
 	leader, voters := m.member.LeaderID(), map[string]bool{}
 	if servers, err := m.member.Servers(); err == nil { // else nobody is known to vote
 		for _, s := range servers {
 			voters[s.ID] = s.Voter
 		}
 	}
-	return func(id string) string {
+	return func(member cluster.Member) (string, bool) {
+		votes, holds := voters[member.ID]
 		switch {
-		case id == leader:
-			return roleLeader
-		case voters[id]:
-			return roleVoter
+		case member.ID == leader:
+			return roleLeader, false
+		case votes:
+			return roleVoter, false
+		case len(voters) == 0: // this node has only gossip to go by
+			holds = member.HasState
 		}
-		return roleNonvoter
+		return roleNonvoter, !holds && stateOf(member) == api.Alive
 	}
 }
 

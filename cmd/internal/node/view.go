@@ -34,6 +34,9 @@ type segmentsInUse struct {
 	at    time.Time
 }
 
+// Stateless tells the API that this node cannot answer about jobs by itself.
+func (m *manyMembers) Stateless() bool { return m.node.machine.ShowsView() || m.member.LacksLog() }
+
 // followView keeps what this node knows of tokens, keys and settings up to date while it does not hold the state: only 32 nodes do.
 func (m *manyMembers) followView(ctx context.Context) {
 	for {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/test/output"
 )
 
@@ -39,4 +40,21 @@ func TestNodeWithoutTheState(t *testing.T) {
 	output.Contains(t, "--switch", out, "old key:     "+ids[0])
 	out, _ = first.Run(term.CodeDone, "ctl", "key", "rotate", "--finish")
 	output.Contains(t, "--finish", out, "key in use:  "+ids[1])
+
+	first.Run(term.CodeDone, "ctl", "add", first.JobFile("photos"))
+	worker.Reaches("photos", fsm.Succeeded)
+	worker.Run(term.CodeDone, "ctl", "errors", "photos")
+	worker.Run(term.CodeDone, "ctl", "report", "photos")
+	out, _ = worker.Run(term.CodeDone, "ctl", "status", "--machine")
+	output.Contains(t, "machines", out, " leader ", " worker ")
+	for _, m := range worker.Machines().Nodes {
+		if m.Stateless != (m.Role == "nonvoter") {
+			t.Errorf("%+v", m)
+		}
+	}
+
+	first.Run(term.CodeDone, "node", "stop")
+	first.End <- <-first.End
+	_, errs := worker.Run(term.CodeRefused, "ctl", "status")
+	output.Contains(t, "without a leader", errs, "cannot know")
 }
