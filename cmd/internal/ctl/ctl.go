@@ -122,11 +122,15 @@ func newCtlRemove(a *app, f *clientFlags) *cobra.Command {
 		Short: "Forget jobs that are not running; no object is deleted",
 		Long: `Rm forgets jobs and aborts the uploads that they left unfinished. Objects at the destination stay. A running job is paused
 first: brigade ctl pause JOB. With --ended all jobs go that succeeded, failed or were canceled, with their reports and lists of
-failures; those that failed and are retried by themselves stay.`,
+failures; those that failed and are retried by themselves stay. So do settled jobs, which may await their last run:
+remove these by name.`,
 		Example: "  brigade ctl rm photos\n  brigade ctl rm --ended",
 		Args: func(cmd *cobra.Command, ids []string) error {
+			if ended && len(ids) > 0 {
+				return term.Misuse(errors.New("rm takes either jobs or --ended, not both"))
+			}
 			if ended {
-				return jobIDs(0, 0)(cmd, ids)
+				return nil
 			}
 			return jobIDs(1, maxIDs)(cmd, ids)
 		},
@@ -171,11 +175,16 @@ func endedJobs(ctx context.Context, c *api.Client) (ids []string, err error) {
 		return nil, err
 	}
 	for _, job := range list.Jobs {
-		if job.State.Ended(job.NextRetryAt != nil || job.NextPassAt != nil) {
+		if endedForGood(&job) {
 			ids = append(ids, job.ID)
 		}
 	}
 	return ids, nil
+}
+
+// endedForGood leaves out settled jobs: only the operator knows which run was the last.
+func endedForGood(job *api.Job) bool {
+	return job.State == fsm.Canceled || !job.Settled && job.State.Ended(job.NextRetryAt != nil || job.NextPassAt != nil)
 }
 
 func newCtlRetry(a *app, f *clientFlags) *cobra.Command {

@@ -78,7 +78,8 @@ func TestCtlPause(t *testing.T) {
 	n.Run(term.CodeDone, "ctl", "continue", "photos")
 	n.Reaches("photos", fsm.Succeeded)
 	n.CheckCopied()
-	n.Run(term.CodeMisuse, "ctl", "rm", "--ended", "photos")
+	_, errs = n.Run(term.CodeMisuse, "ctl", "rm", "--ended", "photos")
+	output.Contains(t, "rm of both", errs, "either jobs or --ended")
 	out, _ = n.Run(term.CodeDone, "ctl", "rm", "--ended")
 	output.Contains(t, "rm of what ended", out, "photos is removed")
 }

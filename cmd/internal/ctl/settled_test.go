@@ -22,3 +22,12 @@ func TestFailedPassIsNoLastButOne(t *testing.T) {
 		}
 	}
 }
+
+func TestSettledJobAwaitsItsLastRun(t *testing.T) {
+	t.Parallel()
+	for state, want := range map[fsm.JobState]bool{fsm.Succeeded: false, fsm.Failed: false, fsm.Canceled: true} {
+		if got := endedForGood(&api.Job{State: state, Settled: true}); got != want {
+			t.Errorf("%s: removed by --ended: %v", state, got)
+		}
+	}
+}
