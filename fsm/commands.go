@@ -1,153 +1,168 @@
 package fsm
 
-// Type tells commands apart in the log. Numbers are append-only: they are on disk.
+import (
+	"fmt"
+	"reflect"
+)
+
+// Type is the number of a command in the log. Numbers are on disk, so a new command takes one above the highest, never a gap.
 type Type byte
 
-// The numbers of the commands. One that is gone stays taken.
+// The commands that hold other commands. They have encodings of their own and no row in the table.
 const (
-	TypeBatch        Type = 1
-	TypeSubmitJob    Type = 2
-	TypeStartPass    Type = 3
-	TypeFinishPass   Type = 4
-	TypePauseJob     Type = 5
-	TypeContinueJob  Type = 6
-	TypeCancelJob    Type = 7
-	TypeRetryJob     Type = 8
-	TypeAssignTasks  Type = 9
-	TypeReleaseTasks Type = 10
-	TypeAdvanceTask  Type = 11
-	TypeFailTask     Type = 12
-	TypeSplitTask    Type = 13
-	TypePlanUpload   Type = 14
-	TypeOpenUpload   Type = 15
-	TypeCloseUpload  Type = 16
-	TypeFoldSegments Type = 17
-	TypeRemoveJob    Type = 18
-	TypeRedoJob      Type = 19
-	TypeSetSettings  Type = 20
-	TypeSetNode      Type = 21
-	TypeSetClusterID Type = 22
-	TypeEditJob      Type = 23
-	TypeFixPlaces    Type = 25
-	TypeShareParts   Type = 26
-	TypeSetJobLimits Type = 27
-	TypePutToken     Type = 28
-	TypeRemoveToken  Type = 29
-	TypeRecorded     Type = 30
-	TypeOnce         Type = 32
-	TypeSwitchKey    Type = 34
-	TypeResealJob    Type = 35
-	TypeRetireKey    Type = 36
-	TypePostNotice   Type = 40
-	TypeAckNotices   Type = 41
-
-	TypeResealSetting Type = 42
-	TypeRaiseLevel    Type = 43
-	TypePlanPass      Type = 44
-	TypeReserve       Type = 47
-
-	TypeCheckpointUpload Type = 48
+	TypeBatch    Type = 1
+	TypeRecorded Type = 30
+	TypeOnce     Type = 32
 )
 
 // Type implements Command.
-func (Batch) Type() Type         { return TypeBatch }
-func (SubmitJob) Type() Type     { return TypeSubmitJob }
-func (StartPass) Type() Type     { return TypeStartPass }
-func (FinishPass) Type() Type    { return TypeFinishPass }
-func (PauseJob) Type() Type      { return TypePauseJob }
-func (ContinueJob) Type() Type   { return TypeContinueJob }
-func (CancelJob) Type() Type     { return TypeCancelJob }
-func (RetryJob) Type() Type      { return TypeRetryJob }
-func (AssignTasks) Type() Type   { return TypeAssignTasks }
-func (ReleaseTasks) Type() Type  { return TypeReleaseTasks }
-func (AdvanceTask) Type() Type   { return TypeAdvanceTask }
-func (FailTask) Type() Type      { return TypeFailTask }
-func (SplitTask) Type() Type     { return TypeSplitTask }
-func (PlanUpload) Type() Type    { return TypePlanUpload }
-func (OpenUpload) Type() Type    { return TypeOpenUpload }
-func (CloseUpload) Type() Type   { return TypeCloseUpload }
-func (FoldSegments) Type() Type  { return TypeFoldSegments }
-func (RemoveJob) Type() Type     { return TypeRemoveJob }
-func (RedoJob) Type() Type       { return TypeRedoJob }
-func (SetSettings) Type() Type   { return TypeSetSettings }
-func (SetNode) Type() Type       { return TypeSetNode }
-func (SetClusterID) Type() Type  { return TypeSetClusterID }
-func (FixPlaces) Type() Type     { return TypeFixPlaces }
-func (SetJobLimits) Type() Type  { return TypeSetJobLimits }
-func (EditJob) Type() Type       { return TypeEditJob }
-func (ShareParts) Type() Type    { return TypeShareParts }
-func (PutToken) Type() Type      { return TypePutToken }
-func (RemoveToken) Type() Type   { return TypeRemoveToken }
-func (Recorded) Type() Type      { return TypeRecorded }
-func (Once) Type() Type          { return TypeOnce }
-func (SwitchKey) Type() Type     { return TypeSwitchKey }
-func (ResealJob) Type() Type     { return TypeResealJob }
-func (RetireKey) Type() Type     { return TypeRetireKey }
-func (PostNotice) Type() Type    { return TypePostNotice }
-func (AckNotices) Type() Type    { return TypeAckNotices }
-func (ResealSetting) Type() Type { return TypeResealSetting }
-func (RaiseLevel) Type() Type    { return TypeRaiseLevel }
-func (PlanPass) Type() Type      { return TypePlanPass }
-func (Reserve) Type() Type       { return TypeReserve }
+func (Batch) Type() Type            { return TypeBatch }
+func (SubmitJob) Type() Type        { return 2 }
+func (StartPass) Type() Type        { return 3 }
+func (FinishPass) Type() Type       { return 4 }
+func (PauseJob) Type() Type         { return 5 }
+func (ContinueJob) Type() Type      { return 6 }
+func (CancelJob) Type() Type        { return 7 }
+func (RetryJob) Type() Type         { return 8 }
+func (AssignTasks) Type() Type      { return 9 }
+func (ReleaseTasks) Type() Type     { return 10 }
+func (AdvanceTask) Type() Type      { return 11 }
+func (FailTask) Type() Type         { return 12 }
+func (SplitTask) Type() Type        { return 13 }
+func (PlanUpload) Type() Type       { return 14 }
+func (OpenUpload) Type() Type       { return 15 }
+func (CloseUpload) Type() Type      { return 16 }
+func (FoldSegments) Type() Type     { return 17 }
+func (RemoveJob) Type() Type        { return 18 }
+func (RedoJob) Type() Type          { return 19 }
+func (SetSettings) Type() Type      { return 20 }
+func (SetNode) Type() Type          { return 21 }
+func (SetClusterID) Type() Type     { return 22 }
+func (EditJob) Type() Type          { return 23 }
+func (FixPlaces) Type() Type        { return 25 }
+func (ShareParts) Type() Type       { return 26 }
+func (SetJobLimits) Type() Type     { return 27 }
+func (PutToken) Type() Type         { return 28 }
+func (RemoveToken) Type() Type      { return 29 }
+func (Recorded) Type() Type         { return TypeRecorded }
+func (Once) Type() Type             { return TypeOnce }
+func (SwitchKey) Type() Type        { return 34 }
+func (ResealJob) Type() Type        { return 35 }
+func (RetireKey) Type() Type        { return 36 }
+func (PostNotice) Type() Type       { return 40 }
+func (AckNotices) Type() Type       { return 41 }
+func (ResealSetting) Type() Type    { return 42 }
+func (RaiseLevel) Type() Type       { return 43 }
+func (PlanPass) Type() Type         { return 44 }
+func (Reserve) Type() Type          { return 47 }
+func (CheckpointUpload) Type() Type { return 48 }
 
-// Type implements Command.
-func (CheckpointUpload) Type() Type { return TypeCheckpointUpload }
-
-// kind is how a command of one type is read from the log, what it does to the state, and from which level on it may be there.
+// kind describes one type of command: its number, the level that introduced it, and how it is decoded and applied.
 type kind struct {
+	number Type
 	level  int
 	decode func(body []byte) (Command, error)
 	apply  func(*State, Command) error
 }
 
-// commands are all kinds by their numbers, but for those that hold other commands: Batch, Recorded and Once. A new one takes a number, a
-// method Type and a line here; tests walk this table.
-var commands = map[Type]kind{
-	TypeSubmitJob:     since(0, (*State).submitJob),
-	TypeStartPass:     since(0, (*State).startPass),
-	TypeFinishPass:    since(0, (*State).finishPass),
-	TypePauseJob:      since(0, (*State).pauseJob),
-	TypeContinueJob:   since(0, (*State).continueJob),
-	TypeCancelJob:     since(0, (*State).cancelJob),
-	TypeRetryJob:      since(0, (*State).retryJob),
-	TypeAssignTasks:   since(0, (*State).assignTasks),
-	TypeReleaseTasks:  since(0, (*State).releaseTasks),
-	TypeAdvanceTask:   since(0, (*State).advanceTask),
-	TypeFailTask:      since(0, (*State).failTask),
-	TypeSplitTask:     since(0, (*State).splitTask),
-	TypePlanUpload:    since(0, (*State).planUpload),
-	TypeOpenUpload:    since(0, (*State).openUpload),
-	TypeCloseUpload:   since(0, (*State).closeUpload),
-	TypeFoldSegments:  since(0, (*State).foldSegments),
-	TypeRemoveJob:     since(0, (*State).removeJob),
-	TypeRedoJob:       since(0, (*State).redoJob),
-	TypeSetSettings:   since(0, (*State).setSettings),
-	TypeSetNode:       since(0, (*State).setNode),
-	TypeSetClusterID:  since(0, (*State).setClusterID),
-	TypeEditJob:       since(0, (*State).editJob),
-	TypeFixPlaces:     since(0, (*State).fixPlaces),
-	TypeShareParts:    since(0, (*State).shareParts),
-	TypeSetJobLimits:  since(0, (*State).setJobLimits),
-	TypePutToken:      since(0, (*State).putToken),
-	TypeRemoveToken:   since(0, (*State).removeToken),
-	TypeSwitchKey:     since(0, (*State).switchKey),
-	TypeResealJob:     since(0, (*State).resealJob),
-	TypeRetireKey:     since(0, (*State).retireKey),
-	TypePostNotice:    since(0, (*State).postNotice),
-	TypeAckNotices:    since(0, (*State).ackNotices),
-	TypeResealSetting: since(0, (*State).resealSetting),
-	TypePlanPass:      since(1, (*State).planPass),
-	TypeReserve:       since(1, (*State).reserve),
-	TypeRaiseLevel:    {level: 0, decode: decodeRaiseLevel, apply: applyAs((*State).raiseLevel)}, // every member knows it before the first one is proposed
+// commands is the table of all commands. A new one needs a Type method above and a row here; tests walk this table.
+var commands = byNumber([]kind{
+	since(0, (*State).submitJob),
+	since(0, (*State).startPass),
+	since(0, (*State).finishPass),
+	since(0, (*State).pauseJob),
+	since(0, (*State).continueJob),
+	since(0, (*State).cancelJob),
+	since(0, (*State).retryJob),
+	since(0, (*State).assignTasks),
+	since(0, (*State).releaseTasks),
+	since(0, (*State).advanceTask),
+	since(0, (*State).failTask),
+	since(0, (*State).splitTask),
+	since(0, (*State).planUpload),
+	since(0, (*State).openUpload),
+	since(0, (*State).closeUpload),
+	since(0, (*State).foldSegments),
+	since(0, (*State).removeJob),
+	since(0, (*State).redoJob),
+	since(0, (*State).setSettings),
+	since(0, (*State).setNode),
+	since(0, (*State).setClusterID),
+	since(0, (*State).editJob),
+	since(0, (*State).fixPlaces),
+	since(0, (*State).shareParts),
+	since(0, (*State).setJobLimits),
+	since(0, (*State).putToken),
+	since(0, (*State).removeToken),
+	since(0, (*State).switchKey),
+	since(0, (*State).resealJob),
+	since(0, (*State).retireKey),
+	since(0, (*State).postNotice),
+	since(0, (*State).ackNotices),
+	since(0, (*State).resealSetting),
+	{RaiseLevel{}.Type(), 0, decodeRaiseLevel, applyAs((*State).raiseLevel)}, // every member knows it before the first one is proposed
+	since(1, (*State).planPass),
+	since(1, (*State).reserve),
+	since(1, (*State).checkpointUpload),
+})
 
-	TypeCheckpointUpload: since(1, (*State).checkpointUpload),
+func byNumber(kinds []kind) map[Type]kind {
+	table := map[Type]kind{}
+	for _, k := range kinds {
+		if _, taken := table[k.number]; taken || !recordable(k.number) {
+			panic(fmt.Sprintf("fsm: two commands have the number %d", k.number))
+		}
+		table[k.number] = k
+	}
+	return table
 }
 
-// since makes the kind of a command whose JSON is that of its fields.
+// since describes a command that is encoded as the JSON of its fields.
 func since[C Command](level int, apply func(*State, C) error) kind {
-	return kind{level, decodeAs[C], applyAs(apply)}
+	var c C
+	return kind{c.Type(), level, decodeAs[C], applyAs(apply)}
 }
 
 func applyAs[C Command](apply func(*State, C) error) func(*State, Command) error {
 	return func(s *State, c Command) error { return apply(s, c.(C)) }
+}
+
+// WorkerCommand is a command that workers may send. The leader refuses all others from them.
+type WorkerCommand interface {
+	Command
+	// Leases returns the leases that the command acts on. None of them may belong to another node than the sender.
+	Leases() []TaskEpoch
+}
+
+// Leases implements WorkerCommand.
+func (c ReleaseTasks) Leases() []TaskEpoch     { return c.Tasks }
+func (c AdvanceTask) Leases() []TaskEpoch      { return []TaskEpoch{{c.Task, c.Epoch}} }
+func (c FailTask) Leases() []TaskEpoch         { return []TaskEpoch{{c.Task, c.Epoch}} }
+func (c SplitTask) Leases() []TaskEpoch        { return []TaskEpoch{{c.Task, c.Epoch}} }
+func (c PlanUpload) Leases() []TaskEpoch       { return []TaskEpoch{{c.Task, c.Epoch}} }
+func (c OpenUpload) Leases() []TaskEpoch       { return []TaskEpoch{{c.Task, c.Epoch}} }
+func (c CheckpointUpload) Leases() []TaskEpoch { return []TaskEpoch{{c.Task, c.Epoch}} }
+func (c CloseUpload) Leases() []TaskEpoch      { return []TaskEpoch{{c.Task, c.Epoch}} }
+func (c ShareParts) Leases() []TaskEpoch       { return []TaskEpoch{{c.Task, c.Epoch}} }
+func (c Reserve) Leases() []TaskEpoch          { return []TaskEpoch{{c.Task, c.Epoch}} }
+
+// Stamp returns a copy of a command with now in its field "At int64", if it has one. The state machine has no clock, so this is
+// how the leader's time reaches it.
+func Stamp(c Command, now int64) Command {
+	switch c := c.(type) {
+	case nil:
+		return nil
+	case Recorded:
+		c.Event.At, c.Command = now, Stamp(c.Command, now)
+		return c
+	case Once:
+		c.Recorded = Stamp(c.Recorded, now).(Recorded)
+		return c
+	}
+	stamped := reflect.New(reflect.TypeOf(c)).Elem()
+	stamped.Set(reflect.ValueOf(c))
+	if at := stamped.FieldByName("At"); at.Kind() == reflect.Int64 {
+		at.SetInt(now)
+	}
+	return stamped.Interface().(Command)
 }

@@ -122,7 +122,7 @@ func TestDecodeRefuses(t *testing.T) {
 		"type 0":           {FormatVersion, 0, '{', '}'},
 		"unknown type":     {FormatVersion, 200, '{', '}'},
 		"broken JSON":      single[:len(single)-1],
-		"unknown field":    append([]byte{FormatVersion, byte(TypeRemoveJob)}, `{"job":"j","force":true}`...),
+		"unknown field":    append([]byte{FormatVersion, byte(RemoveJob{}.Type())}, `{"job":"j","force":true}`...),
 		"bytes after":      append(bytes.Clone(single), '{'),
 		"nested batch":     nested,
 		"batch cut short":  batch[:len(batch)-1],

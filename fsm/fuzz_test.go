@@ -15,7 +15,7 @@ func FuzzApply(f *testing.F) {
 		}
 		f.Add(entry)
 	}
-	f.Add([]byte{FormatVersion, byte(TypeAdvanceTask), 'n', 'u', 'l', 'l'})
+	f.Add([]byte{FormatVersion, byte(AdvanceTask{}.Type()), 'n', 'u', 'l', 'l'})
 	f.Add([]byte{FormatVersion, byte(TypeBatch), 2, FormatVersion, byte(TypeBatch)})
 	f.Fuzz(func(t *testing.T, entry []byte) {
 		c, err := Decode(entry)

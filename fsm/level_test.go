@@ -168,7 +168,7 @@ func TestNewerLevels(t *testing.T) {
 	if _, err := EncodeAt(MaxLevel, RaiseLevel{Level: MaxLevel + 1}); !errors.Is(err, ErrNewerLevel) {
 		t.Errorf("proposed: %v", err)
 	}
-	halted, ok := NewMachine().Apply(1, append([]byte{FormatVersion, byte(TypeRaiseLevel)}, `{"level":`+next+`}`...)).(*Halted)
+	halted, ok := NewMachine().Apply(1, append([]byte{FormatVersion, byte(RaiseLevel{}.Type())}, `{"level":`+next+`}`...)).(*Halted)
 	if !ok || !errors.Is(halted, ErrNewerLevel) {
 		t.Errorf("applied: %v", halted)
 	}

@@ -73,12 +73,12 @@ func (r *leadership) check(node string, data []byte) (fsm.Command, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
-	tasks, ok := tasksOf(cmd)
+	work, ok := cmd.(fsm.WorkerCommand)
 	if !ok {
 		return nil, fmt.Errorf("%w: a worker may not send %T", ErrRefused, cmd)
 	}
 	r.cfg.Machine.Read(func(state *fsm.State) {
-		for _, te := range tasks {
+		for _, te := range work.Leases() {
 			t := state.Task(te.Task)
 			if t != nil && t.Leased() && t.Epoch == te.Epoch && t.Node != node {
 				err = fmt.Errorf("%w: task %d belongs to another node", ErrRefused, te.Task)
@@ -88,55 +88,23 @@ func (r *leadership) check(node string, data []byte) (fsm.Command, error) {
 	return cmd, err
 }
 
-// tasksOf names the holdings that a worker's command is about; ok is false for commands that workers may not send.
-func tasksOf(cmd fsm.Command) (tasks []fsm.TaskEpoch, ok bool) {
-	one := func(task, epoch uint64) ([]fsm.TaskEpoch, bool) {
-		return []fsm.TaskEpoch{{Task: task, Epoch: epoch}}, true
-	}
-	switch c := cmd.(type) {
-	case fsm.AdvanceTask:
-		return one(c.Task, c.Epoch)
-	case fsm.FailTask:
-		return one(c.Task, c.Epoch)
-	case fsm.SplitTask:
-		return one(c.Task, c.Epoch)
-	case fsm.PlanUpload:
-		return one(c.Task, c.Epoch)
-	case fsm.OpenUpload:
-		return one(c.Task, c.Epoch)
-	case fsm.CheckpointUpload:
-		return one(c.Task, c.Epoch)
-	case fsm.CloseUpload:
-		return one(c.Task, c.Epoch)
-	case fsm.ShareParts:
-		return one(c.Task, c.Epoch)
-	case fsm.Reserve:
-		return one(c.Task, c.Epoch)
-	case fsm.ReleaseTasks:
-		return c.Tasks, true
-	}
-	return nil, false
-}
-
 // stampWork writes into a worker's command what only the leader may decide: times, back-off, giving up.
 func (r *leadership) stampWork(cmd fsm.Command) fsm.Command {
 	now := r.cfg.Clock.Now().UnixNano()
-	switch c := cmd.(type) {
-	case fsm.AdvanceTask:
-		c.At = now
-		return c
-	case fsm.FailTask:
-		attempts := r.failedAgain(c.Task)
-		c.At, c.NotBefore = now, now+int64(backoff(attempts, r.cfg.Jitter()))
-		// What wants other credentials or permissions wants somebody to give them, for all tasks of the job.
-		c.Pause = c.Pause || attempts >= maxAttempts && (c.Class == string(store.Auth) || r.stopsAt(&c))
-		c.GiveUp = attempts >= maxAttempts && !c.Pause
-		if c.Pause {
-			c.NotBefore = 0 // the operator decides when it goes on
-		}
-		return c
+	cmd = fsm.Stamp(cmd, now)
+	c, failed := cmd.(fsm.FailTask)
+	if !failed {
+		return cmd
 	}
-	return cmd
+	attempts := r.failedAgain(c.Task)
+	c.NotBefore = now + int64(backoff(attempts, r.cfg.Jitter()))
+	// Missing credentials or permissions affect every task of the job, and only an operator can supply them.
+	c.Pause = c.Pause || attempts >= maxAttempts && (c.Class == string(store.Auth) || r.stopsAt(&c))
+	c.GiveUp = attempts >= maxAttempts && !c.Pause
+	if c.Pause {
+		c.NotBefore = 0 // the operator decides when it goes on
+	}
+	return c
 }
 
 // stopsAt reports whether a job is to stop rather than go on without what a task cannot do, where no retry can help.

@@ -231,66 +231,8 @@ func (l *Leader) Propose(ctx context.Context, cmd fsm.Command) (fsm.Result, erro
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	o := r.propose(ctx, stamp(cmd, l.cfg.Clock.Now().UnixNano()))[0]
+	o := r.propose(ctx, fsm.Stamp(cmd, l.cfg.Clock.Now().UnixNano()))[0]
 	return o.result, o.err
-}
-
-// stamp writes the leader's time into a command of an operator.
-func stamp(cmd fsm.Command, now int64) fsm.Command {
-	switch c := cmd.(type) {
-	case fsm.SubmitJob:
-		c.At = now
-		return c
-	case fsm.StartPass:
-		c.At = now
-		return c
-	case fsm.FinishPass:
-		c.At = now
-		return c
-	case fsm.PauseJob:
-		c.At = now
-		return c
-	case fsm.ContinueJob:
-		c.At = now
-		return c
-	case fsm.CancelJob:
-		c.At = now
-		return c
-	case fsm.RetryJob:
-		c.At = now
-		return c
-	case fsm.RedoJob:
-		c.At = now
-		return c
-	case fsm.EditJob:
-		c.At = now
-		return c
-	case fsm.PlanPass:
-		c.At = now
-		return c
-	case fsm.PutToken:
-		c.At = now
-		return c
-	case fsm.SwitchKey:
-		c.At = now
-		return c
-	case fsm.RetireKey:
-		c.At = now
-		return c
-	case fsm.PostNotice:
-		c.At = now
-		return c
-	case fsm.Recorded:
-		c.Event.At = now
-		if c.Command != nil {
-			c.Command = stamp(c.Command, now)
-		}
-		return c
-	case fsm.Once:
-		c.Recorded = stamp(c.Recorded, now).(fsm.Recorded)
-		return c
-	}
-	return cmd
 }
 
 // Wait returns the job once until is true of it, and fsm.ErrNoJob when there is no such job (any more).

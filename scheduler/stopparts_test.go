@@ -60,9 +60,6 @@ func TestCheckpointOutlastsAPause(t *testing.T) {
 		cmd := fsm.CheckpointUpload{
 			Task: owner.ID, Epoch: owner.Epoch, Key: key(0), ID: "u", Checkpoint: &fsm.Checkpoint{Segment: *segmentFrom(&want.Segment), Bytes: want.Bytes},
 		}
-		if _, ok := tasksOf(cmd); !ok {
-			t.Error("workers may not send checkpoints")
-		}
 		r.must(cmd)
 		r.must(fsm.PauseJob{Job: owner.Job, Nonce: nonceOf(owner.Job)})
 		if st, _ := r.leader.Status(owner.Job); st.InFlight != want.Bytes {
