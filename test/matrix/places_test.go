@@ -52,15 +52,15 @@ type spot struct {
 // places lists all kinds, one line each. Lists of URLs, which are sources only, come with the web server that they lead to.
 func places() []place {
 	return []place{
-		{"file", store.Provider{Open: file.Open, Validate: file.Validate}, startFolder},
-		{"s3", store.Provider{Open: s3.Open, Validate: s3.Validate}, startVersityGW},
-		{"oss", store.Provider{Open: oss.Open, Validate: oss.Validate}, startOSS},
-		{"cos", store.Provider{Open: cos.Open, Validate: cos.Validate}, startCOS},
-		{"kodo", store.Provider{Open: kodo.Open, Validate: kodo.Validate}, startKodo},
-		{"bos", store.Provider{Open: bos.Open, Validate: bos.Validate}, startBOS},
-		{"azblob", store.Provider{Open: azblob.Open, Validate: azblob.Validate}, startAzurite},
-		{"gs", store.Provider{Open: gs.Open, Validate: gs.Validate}, startGCS},
-		{"uss", store.Provider{Open: uss.Open, Validate: uss.Validate}, startUSS},
+		{"file", file.Provider(), startFolder},
+		{"s3", s3.Provider(), startVersityGW},
+		{"oss", oss.Provider(), startOSS},
+		{"cos", cos.Provider(), startCOS},
+		{"kodo", kodo.Provider(), startKodo},
+		{"bos", bos.Provider(), startBOS},
+		{"azblob", azblob.Provider(), startAzurite},
+		{"gs", gs.Provider(), startGCS},
+		{"uss", uss.Provider(), startUSS},
 	}
 }
 

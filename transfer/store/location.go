@@ -207,11 +207,15 @@ type Opener func(ctx context.Context, cfg Config) (Destination, error)
 // Validator looks at a location alone, without I/O: unknown options, impossible names.
 type Validator func(Location) error
 
-// Provider is one registration.
+// Provider is all that the rest of the program knows about a kind of store. Each provider's package has a function that returns its own.
 type Provider struct {
 	Open       Opener
 	Validate   Validator
+	Options    Options
 	SourceOnly bool // nothing can be written there
+	// Namespace names the scope in which the bucket name of a location is unique. It keeps a job from copying a bucket into itself
+	// through two endpoints. Nil means that every endpoint has its own buckets.
+	Namespace func(Location) string
 }
 
 // Registry maps schemes to providers.

@@ -8,29 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/azblob"
-	"github.com/bucketbrigade/brigade/transfer/store/bos"
-	"github.com/bucketbrigade/brigade/transfer/store/cos"
-	"github.com/bucketbrigade/brigade/transfer/store/file"
-	"github.com/bucketbrigade/brigade/transfer/store/gs"
-	"github.com/bucketbrigade/brigade/transfer/store/kodo"
-	"github.com/bucketbrigade/brigade/transfer/store/oss"
-	"github.com/bucketbrigade/brigade/transfer/store/s3"
-	"github.com/bucketbrigade/brigade/transfer/store/urllist"
-	"github.com/bucketbrigade/brigade/transfer/store/uss"
 )
-
-// OptionsOf are the options that locations of a scheme may have.
-func OptionsOf(scheme string) store.Options {
-	of := map[string]func() store.Options{
-		"azblob": azblob.Options, "bos": bos.Options, "cos": cos.Options, "file": file.Options, "gs": gs.Options,
-		"kodo": kodo.Options, "oss": oss.Options, "uss": uss.Options, store.ListScheme: urllist.Options,
-	}[scheme]
-	if of == nil {
-		of = s3.Options
-	}
-	return of()
-}
 
 // credentialPlace is one store that gets the credentials of a side.
 type credentialPlace struct {
@@ -52,7 +30,7 @@ func credentialPlaces(role store.Role, spec *fsm.Spec) ([]credentialPlace, error
 		return nil, fmt.Errorf("%s: %w", role, err)
 	}
 	key := string(role) + ".url"
-	places := []credentialPlace{{key, OptionsOf(at.Scheme).Targets(at)}}
+	places := []credentialPlace{{key, Providers()[at.Scheme].Options.Targets(at)}}
 	list := listIn(*spec, Sides{Source: &Side{At: at}})
 	if role != store.RoleSource || list == nil || list.Local() {
 		return places, nil
@@ -70,7 +48,7 @@ func credentialPlaces(role store.Role, spec *fsm.Spec) ([]credentialPlace, error
 	if !list.URLs {
 		key = "filter.keys_from"
 	}
-	return append(places, credentialPlace{key, OptionsOf(from.Scheme).Targets(from)}), nil
+	return append(places, credentialPlace{key, Providers()[from.Scheme].Options.Targets(from)}), nil
 }
 
 // listTakesCredentials reports whether the store that holds a list is asked with the credentials of the source. Those of a

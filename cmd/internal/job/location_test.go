@@ -50,6 +50,7 @@ func TestOverlapOfURLs(t *testing.T) {
 		{"cos://b-1250000000/?endpoint=http://h:1", "cos://b-1250000000/?endpoint=http://h:2", ""},
 		{"oss://b/?endpoint=http://h:1", "s3://b/?endpoint=http://h:1", ""},
 		{"bos://b/x/?region=bj", "bos://b/?endpoint=bj.bcebos.com", "lies inside the destination"},
+		{"uss://b/x/", "uss://b/?endpoint=v1.api.upyun.com", "lies inside the destination"},
 		{"bos://b/?region=bj", "bos://c/?region=bj", ""},
 	} {
 		err := overlap(parse(t, tc.src), parse(t, tc.dst))

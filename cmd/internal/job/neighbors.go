@@ -81,7 +81,7 @@ func prefixBelow(inner, outer store.Location) (prefix string, below bool) {
 	from, to := outer.Path, inner.Path
 	if a.Scheme == "file" {
 		from, to = filepath.ToSlash(store.ResolvePath(nativePath(from))), filepath.ToSlash(store.ResolvePath(nativePath(to)))
-	} else if a.Bucket != b.Bucket || endpointOf(a) != endpointOf(b) {
+	} else if !Providers().SameBucket(a, b) {
 		return "", false
 	}
 	if !within(to, from) {

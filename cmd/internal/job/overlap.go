@@ -7,13 +7,11 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/azblob"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
 
@@ -28,7 +26,7 @@ func overlap(src, dst store.Location) error {
 	if a.Scheme == "file" {
 		return overlapFiles(nativePath(src.Path), nativePath(dst.Path))
 	}
-	if a.Bucket != b.Bucket || endpointOf(a) != endpointOf(b) {
+	if !Providers().SameBucket(a, b) {
 		return nil
 	}
 	return overlapError(src.Plain(), dst.Plain(), within(src.Path, dst.Path), within(dst.Path, src.Path))
@@ -73,62 +71,6 @@ func within(inner, outer string) bool {
 	outer = strings.TrimSuffix(outer, "/") + "/"
 	inner = strings.TrimSuffix(inner, "/") + "/"
 	return outer == "/" || strings.HasPrefix(inner, outer)
-}
-
-// endpointOf gives an endpoint one spelling: host in lower case, no default port.
-func endpointOf(l store.Location) string {
-	if l.Scheme == "azblob" {
-		return azblob.AccountURL(l)
-	}
-	text := l.Options.Get("endpoint")
-	if text != "" && !strings.Contains(text, "://") {
-		text = "https://" + text
-	}
-	u, err := url.Parse(text)
-	if err != nil {
-		return text
-	}
-	host, port := strings.ToLower(u.Hostname()), u.Port()
-	if shared := namespaceOf(l.Scheme, host); shared != "" {
-		return shared
-	}
-	if l.Scheme == "uss" && (host == "" || strings.HasSuffix(host, ".api.upyun.com")) {
-		return "api.upyun.com" // services are unique in all of USS; the endpoints are lines to the same place
-	}
-	if l.Scheme == "gs" && (host == "" || strings.HasSuffix(host, ".googleapis.com")) {
-		return "googleapis.com" // one name space as well (https://cloud.google.com/storage/docs/buckets#naming)
-	}
-	if host == "localhost" {
-		host = "127.0.0.1"
-	}
-	if u.Scheme == "http" && port == "80" || u.Scheme == "https" && port == "443" {
-		port = ""
-	}
-	return u.Scheme + "://" + host + ":" + port
-}
-
-// namespaces are vendors whose bucket names are unique among all of their customers, while a bucket has several endpoints: their
-// endpoints end so, and locations may do without one.
-var namespaces = []struct {
-	scheme   string
-	suffixes []string
-}{
-	{"oss", []string{".aliyuncs.com"}},                   // https://www.alibabacloud.com/help/en/oss/user-guide/bucket-naming-conventions
-	{"cos", []string{".myqcloud.com", ".tencentcos.cn"}}, // the APPID is part of the name
-	{"bos", []string{".bcebos.com"}},                     // https://cloud.baidu.com/doc/BOS/s/Ajwvysfpl, BucketAlreadyExists
-}
-
-// namespaceOf names the vendor whose bucket names are unique, "" where endpoints tell buckets apart.
-func namespaceOf(scheme, host string) string {
-	for _, n := range namespaces {
-		if n.scheme != scheme {
-			continue
-		}
-		if host == "" || slices.ContainsFunc(n.suffixes, func(suffix string) bool { return strings.HasSuffix(host, suffix) }) {
-			return scheme
-		}
-	}
-	return ""
 }
 
 // overlapFiles compares paths as the file system sees them: through symlinks, and whatever the spelling.

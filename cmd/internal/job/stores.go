@@ -14,21 +14,21 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store/uss"
 )
 
-// Providers lists the providers, one line each.
+// Providers returns the registry of all stores, by URL scheme.
 func Providers() store.Registry {
 	r := store.Registry{
-		"cos":            {Open: cos.Open, Validate: cos.Validate},
-		"bos":            {Open: bos.Open, Validate: bos.Validate},
-		"azblob":         {Open: azblob.Open, Validate: azblob.Validate},
-		"file":           {Open: file.Open, Validate: file.Validate},
-		"kodo":           {Open: kodo.Open, Validate: kodo.Validate},
-		"gs":             {Open: gs.Open, Validate: gs.Validate},
-		"oss":            {Open: oss.Open, Validate: oss.Validate},
-		"uss":            {Open: uss.Open, Validate: uss.Validate},
-		store.ListScheme: {Open: urllist.Open, Validate: urllist.Validate, SourceOnly: true},
+		"cos":            cos.Provider(),
+		"bos":            bos.Provider(),
+		"azblob":         azblob.Provider(),
+		"file":           file.Provider(),
+		"kodo":           kodo.Provider(),
+		"gs":             gs.Provider(),
+		"oss":            oss.Provider(),
+		"uss":            uss.Provider(),
+		store.ListScheme: urllist.Provider(),
 	}
 	for _, scheme := range s3.Schemes() {
-		r[scheme] = store.Provider{Open: s3.Open, Validate: s3.Validate}
+		r[scheme] = s3.Provider()
 	}
 	return r
 }

@@ -80,7 +80,7 @@ func optionSamples() map[string]optionSample {
 func TestOptionsAreJudged(t *testing.T) {
 	samples, used := optionSamples(), map[string]bool{}
 	for _, scheme := range job.Providers().Schemes() {
-		options := job.OptionsOf(scheme)
+		options := job.Providers()[scheme].Options
 		for _, name := range slices.Sorted(maps.Keys(options)) {
 			key := scheme + " " + name
 			if _, own := samples[key]; !own {
@@ -210,7 +210,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 func TestReachIsDocumented(t *testing.T) {
 	names := map[string]bool{"source.url": true, "destination.url": true, "filter.keys_from": true, "paths": true, "token-hosts": true}
 	for _, scheme := range job.Providers().Schemes() {
-		for name, effect := range job.OptionsOf(scheme) {
+		for name, effect := range job.Providers()[scheme].Options {
 			if effect != store.Harmless {
 				names[name] = true
 			}

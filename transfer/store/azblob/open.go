@@ -47,6 +47,11 @@ type Store struct {
 	guard  *store.Guard
 }
 
+// Provider describes this store for a store.Registry. Container names are unique within an account.
+func Provider() store.Provider {
+	return store.Provider{Open: Open, Validate: Validate, Options: Options(), Namespace: accountURL}
+}
+
 // Open opens the store that cfg names. It sends nothing.
 func Open(_ context.Context, cfg store.Config) (store.Destination, error) { return open(cfg, getenv) }
 

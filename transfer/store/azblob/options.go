@@ -50,8 +50,8 @@ func Validate(l store.Location) error {
 	return err
 }
 
-// AccountURL is where the account of a location is, one spelling for each; "" where the location is wrong.
-func AccountURL(l store.Location) string {
+// accountURL returns the canonical URL of a location's account, or "" if the location is invalid.
+func accountURL(l store.Location) string {
 	o, err := parseOptions(l)
 	if err != nil {
 		return ""

@@ -65,7 +65,7 @@ func TestEndpoints(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := AccountURL(l); got != c.want {
+		if got := accountURL(l); got != c.want {
 			t.Errorf("%s: %s, want %s (%v)", c.options, got, c.want, Validate(l))
 		}
 	}

@@ -31,6 +31,12 @@ type Store struct {
 	sums  sumState
 }
 
+// Provider describes this store for a store.Registry. Bucket names are unique across all regions
+// (https://cloud.baidu.com/doc/BOS/s/Ajwvysfpl, BucketAlreadyExists).
+func Provider() store.Provider {
+	return store.Provider{Open: Open, Validate: Validate, Options: Options(), Namespace: store.GlobalNamespace(".bcebos.com")}
+}
+
 // Open opens the store that cfg names. It sends nothing.
 func Open(_ context.Context, cfg store.Config) (store.Destination, error) { return open(cfg) }
 

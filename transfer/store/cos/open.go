@@ -32,6 +32,11 @@ type Store struct {
 	etagOpaque atomic.Bool // an answer showed that the ETags of this bucket need not be MD5s
 }
 
+// Provider describes this store for a store.Registry. Bucket names are globally unique, because they include the APPID.
+func Provider() store.Provider {
+	return store.Provider{Open: Open, Validate: Validate, Options: Options(), Namespace: store.GlobalNamespace(".myqcloud.com", ".tencentcos.cn")}
+}
+
 // Open opens the store that cfg names. It sends nothing.
 func Open(_ context.Context, cfg store.Config) (store.Destination, error) { return open(cfg) }
 

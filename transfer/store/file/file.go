@@ -81,6 +81,11 @@ var (
 	_ store.Identifier  = (*disk)(nil)
 )
 
+// Provider describes this store for a store.Registry.
+func Provider() store.Provider {
+	return store.Provider{Open: Open, Validate: Validate, Options: Options()}
+}
+
 // Open opens a directory, or for a source one regular file. The directory need not exist: Check reports whether it does,
 // and the first write makes a destination's.
 func Open(_ context.Context, cfg store.Config) (store.Destination, error) {

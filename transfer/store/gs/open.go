@@ -38,6 +38,11 @@ type Store struct {
 // Parallel is a Store that takes one object in numbered parts: it implements store.Multiparter.
 type Parallel struct{ *Store }
 
+// Provider describes this store for a store.Registry. Bucket names are globally unique (https://cloud.google.com/storage/docs/buckets#naming).
+func Provider() store.Provider {
+	return store.Provider{Open: Open, Validate: Validate, Options: Options(), Namespace: store.GlobalNamespace(".googleapis.com")}
+}
+
 // Open opens the store that cfg names. It sends nothing.
 func Open(_ context.Context, cfg store.Config) (store.Destination, error) {
 	s, err := open(cfg)

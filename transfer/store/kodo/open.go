@@ -33,6 +33,11 @@ type Store struct {
 	now     func() time.Time
 }
 
+// Provider describes this store for a store.Registry.
+func Provider() store.Provider {
+	return store.Provider{Open: Open, Validate: Validate, Options: Options()}
+}
+
 // Open opens the store that cfg names. It sends nothing.
 func Open(_ context.Context, cfg store.Config) (store.Destination, error) { return open(cfg) }
 

@@ -35,6 +35,12 @@ type Store struct {
 	sums   sumState
 }
 
+// Provider describes this store for a store.Registry. Bucket names are globally unique
+// (https://www.alibabacloud.com/help/en/oss/user-guide/bucket-naming-conventions).
+func Provider() store.Provider {
+	return store.Provider{Open: Open, Validate: Validate, Options: Options(), Namespace: store.GlobalNamespace(".aliyuncs.com")}
+}
+
 // Open opens the store that cfg names. It sends nothing.
 func Open(_ context.Context, cfg store.Config) (store.Destination, error) { return open(cfg) }
 

@@ -77,6 +77,11 @@ type Store struct {
 // identity is what must be equal for one store to copy from the other without the bytes passing here, besides credentials.
 type identity struct{ endpoint, region, profile string }
 
+// Provider describes this store for a store.Registry.
+func Provider() store.Provider {
+	return store.Provider{Open: Open, Validate: Validate, Options: Options()}
+}
+
 // Open opens the store that cfg names. It reads configuration, and sends nothing.
 func Open(ctx context.Context, cfg store.Config) (store.Destination, error) {
 	return open(ctx, cfg)

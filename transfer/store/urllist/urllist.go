@@ -125,6 +125,11 @@ type Store struct {
 	idle      time.Duration
 }
 
+// Provider describes this store for a store.Registry.
+func Provider() store.Provider {
+	return store.Provider{Open: Open, Validate: Validate, Options: Options(), SourceOnly: true}
+}
+
 // Open returns a store that reads by URL; it does no I/O.
 func Open(_ context.Context, cfg store.Config) (store.Destination, error) {
 	s, err := newStore(cfg)

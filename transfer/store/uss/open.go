@@ -41,6 +41,11 @@ type Store struct {
 	heads headState
 }
 
+// Provider describes this store for a store.Registry. Service names are globally unique: the endpoints are only different routes.
+func Provider() store.Provider {
+	return store.Provider{Open: Open, Validate: Validate, Options: Options(), Namespace: store.GlobalNamespace(".api.upyun.com")}
+}
+
 // Open opens the store that cfg names. It sends nothing.
 func Open(_ context.Context, cfg store.Config) (store.Destination, error) { return open(cfg) }
 
