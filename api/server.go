@@ -137,7 +137,7 @@ type Server struct {
 
 // New returns a server.
 func New(cfg Config) *Server {
-	scheduler.MustHave(cfg, "Forwarder", "Keys", "Spool", "Notices", "Rates", "Authority", "Now", "Sealer", "Version", "Metrics", "MetricsOpen",
+	scheduler.RequireFields(cfg, "Forwarder", "Keys", "Spool", "Notices", "Rates", "Authority", "Now", "Sealer", "Version", "Metrics", "MetricsOpen",
 		"Heartbeat", "Patience")
 	s := &Server{
 		cfg: cfg, mux: http.NewServeMux(), failures: newAllowances(failuresAtOnce, failuresEvery),

@@ -86,8 +86,8 @@ func Discard(path string) error {
 	return nil
 }
 
-// WithWaysOut adds to an error about a damaged file what the operator of a node can do. Imports keep the same files, and have another way out.
-func WithWaysOut(err error) error {
+// WithRecoveryHint adds advice for a node's operator to an error about a damaged file. Imports use the same files but need other advice.
+func WithRecoveryHint(err error) error {
 	if errors.Is(err, ErrDamaged) {
 		return fmt.Errorf("%w; %s", err, waysOut)
 	}

@@ -13,10 +13,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// MustHave panics where a field of a configuration is not set, unless it is named as one that may be missing. Constructors call it, so
-// that a caller who forgets a field learns it from its first test, and not from the first use years later. A field that is new is
-// required until somebody says otherwise.
-func MustHave(config any, but ...string) {
+// RequireFields panics if a field of a configuration is unset, except for the fields named. Constructors call it, so that a caller who
+// forgets a field finds out in the first test. New fields are required by default.
+func RequireFields(config any, but ...string) {
 	v := reflect.ValueOf(config)
 	for i := range v.NumField() {
 		if name := v.Type().Field(i).Name; v.Field(i).IsZero() && !slices.Contains(but, name) {

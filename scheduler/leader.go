@@ -102,7 +102,7 @@ func NewLeader(cfg LeaderConfig) *Leader {
 	if cfg.TaskStall <= 0 {
 		cfg.TaskStall = defaultTaskStall
 	}
-	MustHave(cfg, "Node", "Alive", "Called", "Retries", "Notifier")
+	RequireFields(cfg, "Node", "Alive", "Called", "Retries", "Notifier")
 	return &Leader{cfg: cfg, turned: make(chan struct{})}
 }
 

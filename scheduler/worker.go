@@ -98,7 +98,7 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	if cfg.Clock == nil {
 		cfg.Clock = SystemClock{}
 	}
-	MustHave(cfg, "Renew", "Unable")
+	RequireFields(cfg, "Renew", "Unable")
 	cfg.safe()
 	var random [instanceBytes]byte
 	rand.Read(random[:]) // never fails

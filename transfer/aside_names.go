@@ -108,7 +108,7 @@ func (job *Job) keepPermissions() {
 	}
 	if job.BackupDir != "" || job.trash() != "" {
 		to.KeepPermissions(originals{job})
-	} else if from, ok := job.Source.(store.Permitted); ok {
+	} else if from, ok := job.Source.(store.PermissionSource); ok {
 		to.KeepPermissions(from)
 	}
 }
@@ -124,10 +124,10 @@ func (o originals) find(key string) (side store.Source, name string) {
 	return o.job.Destination, name
 }
 
-// Permissions implements store.Permitted.
+// Permissions implements store.PermissionSource.
 func (o originals) Permissions(key string) (fs.FileMode, bool) {
 	side, name := o.find(key)
-	if from, ok := side.(store.Permitted); ok {
+	if from, ok := side.(store.PermissionSource); ok {
 		return from.Permissions(name)
 	}
 	return 0, false

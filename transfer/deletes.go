@@ -139,7 +139,7 @@ func (t *taskRun) spareAll(ctx context.Context) error {
 	if t.task.Spares == "" && !t.job.Deletes.applied() {
 		t.task.Spares = "the job does not delete any more"
 	}
-	if by, ok := t.job.Destination.(store.Sharer); ok && t.task.Spares == "" {
+	if by, ok := t.job.Destination.(store.OverlapChecker); ok && t.task.Spares == "" {
 		how, err := by.Shares(t.job.Source)
 		if t.task.Spares = how; err != nil || how != "" {
 			return err
@@ -270,7 +270,7 @@ func (p *pipeline) removable(ctx context.Context, listed *store.Object) (now *st
 // maybeUnmounted reports whether an object was stored after its folder at the source had become empty. What was copied from there cannot have been
 // removed since, for that changes the folder: it is another one, on which a disk was mounted then, or is on another node.
 func (p *pipeline) maybeUnmounted(ctx context.Context, o *store.Object) (bool, error) {
-	by, ok := p.job.Source.(store.Emptied)
+	by, ok := p.job.Source.(store.EmptyFolderSource)
 	if !ok {
 		return false, nil
 	}
@@ -308,7 +308,7 @@ func (job *Job) arrivalsSince() time.Time {
 
 // doubt is what the destination's place says for an object.
 func (p *pipeline) doubt(ctx context.Context, key string) (why string, err error) {
-	by, ok := p.job.Destination.(store.Doubter)
+	by, ok := p.job.Destination.(store.DeleteChecker)
 	if !ok {
 		return "", nil
 	}

@@ -112,7 +112,7 @@ func newMemDisk() *memDisk {
 	return &memDisk{s}
 }
 
-// Place implements store.Placed.
+// Place implements store.PathBacked.
 func (s *memStore) Place() string { return s.place }
 
 // fail adds a fault.

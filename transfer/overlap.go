@@ -120,7 +120,7 @@ func (t *taskRun) holdsSource(ctx context.Context, prefix string) (bool, error) 
 
 // withinSource reports whether the destination is a folder of the source, which then has a name that ends the destination's path.
 func (t *taskRun) withinSource(ctx context.Context) (bool, error) {
-	by, ok := t.job.Destination.(store.Placed)
+	by, ok := t.job.Destination.(store.PathBacked)
 	if !ok {
 		return false, nil
 	}

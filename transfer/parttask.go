@@ -139,7 +139,7 @@ func (t *taskRun) serveHandOut(ctx context.Context, m *multipart) (stop func()) 
 		defer close(done)
 		var err error
 		defer t.logPanic(&err)
-		defer store.Caught(&err)
+		defer store.Recover(&err)
 		for {
 			select {
 			case <-requests:

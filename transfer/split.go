@@ -160,7 +160,7 @@ func (s *splitter) search(ctx context.Context, j *joiner, n int) {
 		defer func() { s.found <- p }()
 		var err error
 		defer s.t.logPanic(&err)
-		defer store.Caught(&err) // a task that is not split goes on as it is
+		defer store.Recover(&err) // a task that is not split goes on as it is
 		if sample != nil {
 			p.keys, p.top = sample.find(ctx, n), sample.top
 		}

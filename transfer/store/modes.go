@@ -2,8 +2,8 @@ package store
 
 import "io/fs"
 
-// Permitted is a Source whose objects have Unix permissions.
-type Permitted interface {
+// PermissionSource is a Source whose objects have Unix permissions.
+type PermissionSource interface {
 	// Permissions returns those of a file, or with a key that is "" or ends in "/" of a folder; ok is false where it has none.
 	Permissions(key string) (perm fs.FileMode, ok bool)
 }
@@ -11,7 +11,7 @@ type Permitted interface {
 // PermissionKeeper is a Destination that can give objects Unix permissions.
 type PermissionKeeper interface {
 	// KeepPermissions has what is written from now on get the permissions that it has at a source.
-	KeepPermissions(from Permitted)
+	KeepPermissions(from PermissionSource)
 }
 
 // SparseSource is a Source that tells which files have holes: zeros that take no room.

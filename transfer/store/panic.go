@@ -26,12 +26,12 @@ const maxPanicText = 300 // bytes
 // Safely runs f and turns a panic into an error of class Permanent that wraps a *Panic. Whatever starts a goroutine for a task runs it
 // so: nothing else catches what happens there.
 func Safely(f func() error) (err error) {
-	defer Caught(&err)
+	defer Recover(&err)
 	return f()
 }
 
-// Caught does the same for the function that defers it.
-func Caught(err *error) {
+// Recover turns a panic into an error as Safely does. It must be deferred directly.
+func Recover(err *error) {
 	if value := recover(); value != nil {
 		*err = &Error{Op: "run", Class: Permanent, Err: &Panic{Value: value, Stack: debug.Stack()}}
 	}

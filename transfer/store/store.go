@@ -10,14 +10,14 @@ import (
 // Source is a store that objects are read from. All methods are safe for concurrent use, return *Error for whatever
 // the provider can classify, do not retry (the caller does), and start nothing once ctx is cancelled.
 type Source interface {
-	// Abilities tells what this store can do. It is constant for the life of the store.
+	// Abilities returns what this store can do. It is constant for the life of the store.
 	Abilities() Abilities
 	// Check proves that the store can be reached and listed, without writing: bucket or directory exist, credentials,
-	// region and clock are accepted. It returns the store's own clock where it tells one, else the zero time.
+	// region and clock are accepted. It returns the store's own clock, or the zero time if the store reports none.
 	Check(ctx context.Context) (clock time.Time, err error)
 	// List starts a listing at a bound. It does no I/O by itself.
 	List(opts ListOptions) Lister
-	// Stat returns one object with Meta and all Sums the store can tell without reading it.
+	// Stat returns one object with Meta and all Sums that are available without reading it.
 	// A missing key is an error of class NotFound.
 	Stat(ctx context.Context, key string) (Object, error)
 	// Open reads a range of one object. The Object returned describes the content being read, with Meta.
@@ -40,13 +40,13 @@ type Destination interface {
 
 // KeyChecker is a Destination that knows which keys it cannot have.
 type KeyChecker interface {
-	// CheckKey returns why a write to the key would be refused, as far as the name tells. It sends nothing.
+	// CheckKey returns why a write to the key would be refused because of its name. It sends nothing.
 	CheckKey(key string) error
 }
 
-// ConditionalDeleter is a Destination that can delete an object only while it is the one that was looked at.
+// ConditionalDeleter is a Destination that can delete an object on the condition that it has not changed.
 type ConditionalDeleter interface {
-	// DeleteIf removes the object if it has this ETag. Another one is an error of class Precondition, a missing key is no error.
+	// DeleteIf removes the object if it has this ETag. Another ETag is an error of class Precondition. A missing key is no error.
 	DeleteIf(ctx context.Context, key, etag string) error
 }
 
@@ -56,21 +56,21 @@ type Flusher interface {
 	Flush(ctx context.Context, keys []string) error
 }
 
-// TimeKeeper is a Destination whose objects get the time that a write names, as precisely as it can keep it.
+// TimeKeeper is a Destination that sets the modification time given with a write, as precisely as it can.
 type TimeKeeper interface {
-	// KeptTime returns the time that an object has that was written with this one.
+	// KeptTime returns the time that an object will have if it is written with mtime.
 	KeptTime(mtime time.Time) time.Time
 }
 
-// UsualTime reports whether every file system can keep a time, but for its fraction: FAT begins in 1980, and 32 bits end in 2038.
+// UsualTime reports whether every file system can store a time, fractions of a second aside: FAT begins in 1980, and 32 bits end in 2038.
 func UsualTime(t time.Time) bool { return t.Year() > 1980 && t.Year() < 2038 }
 
-// ErrNoParts is what CreateUpload wraps where the server turns out to take no objects in parts.
+// ErrNoParts is what CreateUpload wraps if the server turns out not to support multipart uploads.
 var ErrNoParts = errors.New("the server takes no objects in parts, and others only up to 5 GiB")
 
 // Multiparter is a Destination that takes one object in numbered parts.
 type Multiparter interface {
-	// PartLimits gives the smallest (but for the last) and largest part in bytes and the most parts of one upload.
+	// PartLimits returns the minimum and maximum part size in bytes, and the maximum number of parts. The last part may be smaller.
 	PartLimits() (smallest, largest int64, most int)
 	// CreateUpload opens an upload and returns its ID.
 	CreateUpload(ctx context.Context, key string, opts PutOptions) (id string, err error)
@@ -86,13 +86,13 @@ type Multiparter interface {
 	AbortUpload(ctx context.Context, key, id string) error
 }
 
-// PartUnit is a Multiparter whose parts, but for the last, are a whole number of units.
+// PartUnit is a Multiparter whose parts, except the last, must be a whole number of units.
 type PartUnit interface {
 	// PartUnit gives the unit in bytes.
 	PartUnit() int64
 }
 
-// Copier is a Destination that can take an object from a Source without the bytes passing here.
+// Copier is a Destination that can take an object from a Source without the bytes passing through this process.
 type Copier interface {
 	// CanCopyFrom reports whether src has the same endpoint, region and credentials.
 	CanCopyFrom(src Source) bool
@@ -130,11 +130,11 @@ type Ranged interface {
 	Abort() error
 }
 
-// SumChooser is a Destination that tells which sums of what it is sent its answers can be compared with.
+// SumChooser is a Destination that says which checksums its responses to writes contain.
 type SumChooser interface {
-	// WantSums tells which sums the store reports of what it received. Any one proves the arrival; it may be none. An
-	// MD5 or CRC64NVME may be reported only of content that was announced with it, a CRC64ECMA or CRC32C is reported of
-	// all, a QETag of all objects, and with it the MD5 of all parts. It learns from answers, so ask before each object or part.
+	// WantSums returns the checksums that the store reports of the content it received. Any one proves the arrival, and there may be none.
+	// An MD5 or CRC64NVME may be reported only if the request announced it. A CRC64ECMA or CRC32C is always reported. A QETag is reported
+	// for every object, and with it the MD5 of every part. The store learns from responses, so call this before each object or part.
 	WantSums() SumKinds
 }
 
@@ -167,15 +167,15 @@ type Lister interface {
 	Close() error
 }
 
-// Resumer is a Lister that a failure may cost dearly: one that reads more than a page before it has the first.
+// Resumer is a Lister that is expensive to restart, because it reads more than one page before it can return the first.
 type Resumer interface {
-	// Resumes reports whether Next may be called again after an error that may pass, and then goes on where it stopped. The
-	// caller keeps such a lister, others it replaces by one behind the last key.
+	// Resumes reports whether Next may be called again after a transient error, and then continues where it stopped. The caller keeps
+	// such a lister, and replaces any other with one that starts after the last key.
 	Resumes() bool
 }
 
-// Advancer is a Resumer that tells how far it has come. The caller gives up after some failures in a row; those with progress in
-// between are not in a row.
+// Advancer is a Resumer that reports its progress. The caller gives up after several consecutive failures, and progress resets
+// that count.
 type Advancer interface {
 	// Advanced grows with everything that Next gets done, also where it ends in an error.
 	Advanced() int64
@@ -186,11 +186,10 @@ type ListOptions struct {
 	From  string // bound: list keys >= From. "" or the successor (see Next) of an existing key
 	To    string // hint: keys >= To are not wanted; "" means no end. A lister may return some all the same
 	Page  int    // keys a page at most; 0 lets the store choose
-	First int    // hint: keys of the first page, where few are expected before To; 0 is as the others
-	// Whole is a hint that nothing may be left out: a listing that costs a request a page spends one more on what is behind the key
-	// that the server says is the last.
+	First int    // hint: size of the first page, if few keys are expected before To; 0 means Page
+	// Whole is a hint that no key may be missed: a paged listing spends one more request to look past what the server calls the last key.
 	Whole bool
-	// Since is a hint to file systems: what a folder brought along that came to its place since then is listed as Written at that time.
+	// Since is a hint to file systems: the contents of a folder that was moved into place after this time are listed as Written when it moved.
 	Since time.Time
 }
 
@@ -206,7 +205,7 @@ type OpenOptions struct {
 type PutOptions struct {
 	Meta      Metadata
 	ModTime   time.Time // the content's modification time; a file system sets it on the file
-	Owner     *Owner    // for an OwnerKeeper; nil: who writes
+	Owner     *Owner    // for an OwnerKeeper; nil: the writing user
 	Condition Condition
 	Task      uint64 // ID of the task that writes; part of temporary names
 	// BeforeCommit is called right before a write becomes visible in a step of its own (rename); an error stops it.
@@ -248,7 +247,7 @@ type Part struct {
 	Sums   Checksums
 }
 
-// Kind tells what a key stands for.
+// Kind is the type of thing that a key names.
 type Kind uint8
 
 // The kinds of keys. Special files (sockets, devices, pipes) and symlinks that the rule skips are listed so that they
@@ -265,7 +264,7 @@ type Object struct {
 	Key     string // relative to the store's root
 	Kind    Kind
 	Size    int64     // bytes
-	ModTime time.Time // UTC; as precise as the store tells it
+	ModTime time.Time // UTC; as precise as the store reports it
 	ETag    string    // opaque, without quotes; "" where the store has none
 	Sums    Checksums // of the whole content
 	Meta    *Metadata // nil when not known
@@ -276,21 +275,21 @@ type Object struct {
 	Err error
 	// Origin is what the source calls the object where that is not Key: the URL of a line of a URL list.
 	Origin string
-	// Archived is set where the object must be restored before it can be read. A listing tells it by the class alone, so an
+	// Archived is set where the object must be restored before it can be read. A listing infers it from the class alone, so an
 	// object that was restored shows as archived there; Stat is exact.
 	Archived bool
-	// Class is the storage class as a listing tells it; the zero value where it does not. Meta has it as well.
+	// Class is the storage class from the listing; zero if the listing has none. Meta has it as well.
 	Class StorageClass
 	// OneStream is set where the source reads an object from its start only: ranges of it cost all that comes before.
 	OneStream bool
-	// Written is when the store got the object as it is, where ModTime does not tell (a file's ctime); zero if unknown.
+	// Written is when the store received this version, if that differs from ModTime (a file's ctime); zero if unknown.
 	Written time.Time
-	// Identity tells apart objects that had the same key, size and times: a file's inode number, or a hash of a weak ETag; 0 if unknown.
+	// Identity distinguishes objects with the same key, size and times: a file's inode number, or a hash of a weak ETag; 0 if unknown.
 	// It may also differ for the same content, as between two mounts.
 	Identity int64
 }
 
-// Name is what the source that the object is of calls it.
+// Name returns what the object's source calls it.
 func (o *Object) Name() string {
 	if o.Origin != "" {
 		return o.Origin
@@ -307,7 +306,7 @@ type Metadata struct {
 	ContentLanguage    string
 	Expires            string            // HTTP date, verbatim
 	User               map[string]string // names in lower case, without the store's header prefix
-	// What follows is empty where it is unknown. Stat and Open tell Class and Encryption; Tags and Access come from a
+	// What follows is empty where it is unknown. Stat and Open return Class and Encryption; Tags and Access come from a
 	// Detailer, and are not for servers to guess: empty at a write means the bucket's default.
 	Class      StorageClass
 	Encryption Encryption
@@ -338,11 +337,11 @@ type Abilities struct {
 	ModTimeUnit       time.Duration // precision of ModTime in listings
 	ListsByKeys       bool          // List from a bound costs one request a page (a file system instead walks directories)
 	MaxKey            int           // longest whole key in bytes
-	// Sums names the sums that the store tells of objects, as Checksums.Hex does; of which objects, its page says.
+	// Sums names the checksums that the store reports, as Checksums.Hex does. Its page in docs/stores says for which objects.
 	Sums []string
 	// Classes are the storage classes that a write can ask for; empty where there are none.
 	Classes []StorageClass
-	// Tags, Access and Encryption: a write can set them, and they can be told.
+	// Tags, Access and Encryption: a write can set them, and they can be read back.
 	Tags, Access, Encryption bool
 	// HashedBeforeWrite: the Sums that Put returns were taken of the bytes before the write, nothing was read back.
 	HashedBeforeWrite bool

@@ -75,7 +75,7 @@ func (a *app) warnExposed(files ...string) {
 	for _, file := range files {
 		const others = 0o077
 		if info, err := os.Stat(file); err == nil && runtime.GOOS != "windows" && info.Mode().Perm()&others != 0 {
-			fmt.Fprintf(a.Err, "warning: others may read %s (mode %04o); chmod 600 keeps it to you\n", term.Harmless(file), info.Mode().Perm())
+			fmt.Fprintf(a.Err, "warning: others may read %s (mode %04o); chmod 600 keeps it to you\n", term.EscapeControls(file), info.Mode().Perm())
 		}
 	}
 }

@@ -131,7 +131,7 @@ func (a *app) onHosts(cmd *cobra.Command, o *options, do func(context.Context, *
 	r.tell = func(h *host, said string, err error) {
 		outcome := Outcome{Host: h.name, OK: err == nil, Said: said}
 		if err != nil {
-			outcome.Said, outcome.Error = "", term.Harmless(term.OneLine(err.Error()))
+			outcome.Said, outcome.Error = "", term.EscapeControls(term.OneLine(err.Error()))
 			said = "FAILED: " + outcome.Error
 		}
 		outcomes[at[h]] = outcome

@@ -47,7 +47,7 @@ func (a *app) follow(ctx context.Context, f *importFlags, args []string) error {
 		next := now.nextPass(now.schedule, time.Now())
 		var exit *term.ExitError
 		if errors.As(err, &exit) && exit.Err != nil {
-			_, _ = fmt.Fprintln(a.Err, "brigade: "+term.Harmless(exit.Error()))
+			_, _ = fmt.Fprintln(a.Err, "brigade: "+term.EscapeControls(exit.Error()))
 		}
 		if !f.json && !f.quiet {
 			_, _ = fmt.Fprintf(a.Err, "the next pass begins at %s; a signal ends this\n", next.Local().Format(time.DateTime))

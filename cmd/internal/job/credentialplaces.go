@@ -57,9 +57,9 @@ func listTakesCredentials(list *KeyList, from, source store.Location) bool {
 	return list.URLs && !source.Options.Has("auth_host") || from.Scheme == source.Scheme
 }
 
-// NewPlace names what changes, where the credentials of a side would go to a store that they were not given for; "" where
-// they stay with those that have them.
-func NewPlace(role store.Role, before, now *fsm.Spec) (string, error) {
+// ChangedCredentialTarget names the part of a job whose change would send a side's credentials to a store they were not given for.
+// It returns "" if they still go to the same stores.
+func ChangedCredentialTarget(role store.Role, before, now *fsm.Spec) (string, error) {
 	had, err := credentialPlaces(role, before)
 	if err != nil {
 		return "", err

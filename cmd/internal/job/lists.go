@@ -172,8 +172,8 @@ func DropReplacedList(j *conf.Job, list, source, keysFrom string) {
 // ListKey reports whether a key of a description says which list the job goes by.
 func ListKey(key string) bool { return key == "filter.keys_from" || key == "list" }
 
-// OtherList reports whether two descriptions of a job go by other lists. A URL that is signed anew leads to the same one.
-func OtherList(before, now fsm.Spec) bool {
+// ListChanged reports whether two descriptions of a job use different lists. A URL with a new signature is the same list.
+func ListChanged(before, now fsm.Spec) bool {
 	if len(before.List) > 0 && len(now.List) > 0 {
 		return !bytes.Equal(before.List, now.List)
 	}

@@ -12,7 +12,7 @@ import (
 
 // Since reads what a flag --since is given: a time, or how far back from now, of which back tells.
 func Since(text string, now time.Time) (at string, back bool, err error) {
-	if at, back = CountBack(text, now); back || text == "" {
+	if at, back = RelativeTime(text, now); back || text == "" {
 		return at, back, nil
 	}
 	if _, err = conf.ParseTime(at); err != nil {
@@ -22,8 +22,8 @@ func Since(text string, now time.Time) (at string, back bool, err error) {
 	return at, false, nil
 }
 
-// CountBack makes a time of how far back from now it is: 90m, 24h, 7d or 2w. ok is false for anything else, which is a time of its own.
-func CountBack(text string, now time.Time) (at string, ok bool) {
+// RelativeTime converts an age such as 90m, 24h, 7d or 2w to the time that long before now. ok is false for any other text.
+func RelativeTime(text string, now time.Time) (at string, ok bool) {
 	text = strings.TrimSpace(text)
 	back, err := time.ParseDuration(text)
 	for unit, long := range map[string]time.Duration{"d": 24 * time.Hour, "w": 7 * 24 * time.Hour} {

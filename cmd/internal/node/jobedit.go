@@ -60,7 +60,7 @@ func (d *jobSpecs) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chang
 	c := api.Change{Fields: fields, Command: fsm.EditJob{
 		Job: j.ID, Nonce: j.Nonce, Spec: encoded, Kind: spec.Type, Limits: job.LimitsOf(spec), Priority: spec.Priority, Renews: len(renewed) > 0,
 	}}
-	bound := goesByList(j) && job.OtherList(before, spec)
+	bound := goesByList(j) && job.ListChanged(before, spec)
 	for _, f := range fields {
 		if !conf.IsLive(f) {
 			c.Rest = append(c.Rest, f)
@@ -80,7 +80,7 @@ func goesByList(j *fsm.Job) bool {
 
 // resealBoth seals the credentials of both sides for their new description, and lists those that changed.
 func (d *jobSpecs) resealBoth(j *fsm.Job, ends job.Sides, before, now *fsm.Spec) (changed []string, err error) {
-	elsewhere, err := job.NewPlace(store.RoleSource, before, now)
+	elsewhere, err := job.ChangedCredentialTarget(store.RoleSource, before, now)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func (d *jobSpecs) resealBoth(j *fsm.Job, ends job.Sides, before, now *fsm.Spec)
 	if old == nil {
 		old = &fsm.Side{}
 	}
-	if elsewhere, err = job.NewPlace(store.RoleDestination, before, now); err != nil {
+	if elsewhere, err = job.ChangedCredentialTarget(store.RoleDestination, before, now); err != nil {
 		return nil, err
 	}
 	more, err := d.reseal(j, ends.Destination, old, now.Destination, elsewhere)

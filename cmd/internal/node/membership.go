@@ -56,7 +56,7 @@ func (n *node) alone(ctx context.Context) (*membership, error) {
 		Watcher: n.metrics, Level: fsm.MaxLevel, Raised: n.dir.Raise,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("start the cluster: %w", cluster.WithWaysOut(err))
+		return nil, fmt.Errorf("start the cluster: %w", cluster.WithRecoveryHint(err))
 	}
 	n.leader = n.newLeader(member, spool)
 	return &membership{

@@ -50,7 +50,7 @@ func (n *node) among(ctx context.Context) (*membership, error) {
 		},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("start the cluster: %w", cluster.WithWaysOut(nameFlag(err, n.cfg.bind)))
+		return nil, fmt.Errorf("start the cluster: %w", cluster.WithRecoveryHint(nameFlag(err, n.cfg.bind)))
 	}
 	spool := member.ShareSpool(local)
 	n.leader = n.newLeader(member, spool)

@@ -230,7 +230,7 @@ func (t *noticeSender) failures(ctx context.Context, j *fsm.Job) (all []notify.F
 			found++
 		}
 		if seen++; seen >= exampleRecords || found == len(all) {
-			return job.ErrEnough
+			return job.ErrStopReading
 		}
 		return nil
 	})

@@ -80,7 +80,7 @@ func (d *jobSpecs) look(ctx context.Context, s *job.Side, p *api.Preview) (err e
 	p.Local = o.Place != nil
 	err = transfer.Walk(ctx, o.Store, func(o *store.Object) error {
 		if p.Objects == lookObjects {
-			return job.ErrEnough
+			return job.ErrStopReading
 		}
 		countObject(p, o)
 		return nil
@@ -88,7 +88,7 @@ func (d *jobSpecs) look(ctx context.Context, s *job.Side, p *api.Preview) (err e
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, job.ErrEnough), p.Objects > 0: // what was seen is enough to ask
+	case errors.Is(err, job.ErrStopReading), p.Objects > 0: // what was seen is enough to ask
 		p.More = true
 		return nil
 	case ctx.Err() != nil:

@@ -153,7 +153,7 @@ func (d *jobSpecs) peek(ctx context.Context, name [32]byte) ([]byte, error) {
 // room takes room for a record, or ends the page.
 func (p *recordPage) room(size int) error {
 	if p.left == 0 || p.text >= maxPageText {
-		return job.ErrEnough
+		return job.ErrStopReading
 	}
 	p.left--
 	p.text += size
@@ -179,7 +179,7 @@ func (p *recordPage) fill(ctx context.Context, w work, c cursor, take func(line 
 				err = p.Lines(ctx, l.LineRange, func(line []byte) error { return p.takeLine(c.stage, line, take) })
 				c.at = p.Next
 			}
-			if errors.Is(err, job.ErrEnough) {
+			if errors.Is(err, job.ErrStopReading) {
 				return c, nil
 			}
 			if err != nil {
@@ -340,7 +340,7 @@ func (d *jobSpecs) Totals(ctx context.Context, j *fsm.Job, from string) (*api.To
 	}
 	e, p := job.NewEvidence(), d.newPage(0)
 	err = p.Lines(ctx, job.LinesFrom(w.job.Audit, c.at), e.AddLine)
-	if err != nil && !errors.Is(err, job.ErrEnough) {
+	if err != nil && !errors.Is(err, job.ErrStopReading) {
 		return nil, fmt.Errorf("sum up records of job %s: %w", j.ID, err)
 	}
 	t := &api.Totals{

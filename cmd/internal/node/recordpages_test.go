@@ -251,7 +251,7 @@ func (b *recordBench) traceAll(key string, between func(page int)) (last *api.Tr
 			s.judge(w)
 			return s.trace, records
 		}
-		if !errors.Is(err, job.ErrEnough) || page > 100 {
+		if !errors.Is(err, job.ErrStopReading) || page > 100 {
 			b.t.Fatalf("page %d: %v", page, err)
 		}
 		token = s.token(listingOf(w.job, false))

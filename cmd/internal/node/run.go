@@ -101,7 +101,7 @@ func (a *app) runNode(parent context.Context, source nodeSource, cfg *settledCon
 		if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
 			err = fmt.Errorf("%w; give --data a directory that can be written", err)
 		}
-		return term.Refused(errors.Join(cluster.WithWaysOut(err), listener.Close()))
+		return term.Refused(errors.Join(cluster.WithRecoveryHint(err), listener.Close()))
 	}
 	n.address = listener.Addr().String()
 	logLimits(n.logger)

@@ -52,7 +52,7 @@ func (d *jobSpecs) Trace(ctx context.Context, j *fsm.Job, key, from string) (*ap
 		return nil, err
 	}
 	err = s.run(ctx, w)
-	if errors.Is(err, job.ErrEnough) {
+	if errors.Is(err, job.ErrStopReading) {
 		s.trace.Continue = s.token(listingOf(w.job, false))
 	} else if err != nil {
 		return nil, fmt.Errorf("look for a key of job %s: %w", j.ID, err)
@@ -125,7 +125,7 @@ func (s *search) run(ctx context.Context, w work) error {
 			continue
 		}
 		if s.page.Any && s.page.Rest() {
-			return job.ErrEnough
+			return job.ErrStopReading
 		}
 		if line, err := s.inList(ctx, t); err != nil {
 			return err

@@ -55,7 +55,7 @@ func timeText(t time.Time) string {
 
 // cell is a text that every spreadsheet shows as it is. What begins like a formula gets an apostrophe before it.
 func cell(text string) string {
-	text = term.Harmless(text)
+	text = term.EscapeControls(text)
 	if first, _ := utf8.DecodeRuneInString(text); strings.ContainsRune("=+-@＝＋－＠", first) {
 		return "'" + text
 	}

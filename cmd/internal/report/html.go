@@ -23,7 +23,7 @@ var pageText string
 
 // page is what people read: it stands alone, and loads nothing.
 var page = template.Must(template.New("page").Funcs(template.FuncMap{
-	"count": humanize.Comma, "bytes": term.Bytes, "plain": term.Harmless, "time": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") },
+	"count": humanize.Comma, "bytes": term.Bytes, "plain": term.EscapeControls, "time": func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 MST") },
 }).Parse(pageText))
 
 // What stands before the page: the seal, which all of the page is made of, in base64.

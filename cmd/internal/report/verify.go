@@ -260,7 +260,9 @@ func span(first, last int64) string {
 	return fmt.Sprintf("records %d to %d are", first, last)
 }
 
-func shown(r *transfer.Record) string { return term.Harmless(clip(transfer.EncodeKey(r.ExactKey()))) }
+func shown(r *transfer.Record) string {
+	return term.EscapeControls(clip(transfer.EncodeKey(r.ExactKey())))
+}
 
 func named(key, otherwise string) string {
 	if key == "" {

@@ -54,8 +54,8 @@ func Ended(code int) error {
 	return &ExitError{Code: code}
 }
 
-// Harmless replaces what a terminal would obey in a message: errors have names in them that others than its reader chose.
-func Harmless(s string) string {
+// EscapeControls escapes the characters that a terminal would act on. Error messages contain names chosen by other people.
+func EscapeControls(s string) string {
 	var b strings.Builder
 	for _, r := range s {
 		if unicode.IsPrint(r) {

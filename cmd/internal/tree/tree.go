@@ -53,7 +53,7 @@ func Run(ctx context.Context, a *job.Env, args []string) int {
 	if exit.Err == nil {
 		return exit.Code
 	}
-	message := term.Harmless(term.OneLine(exit.Err.Error()))
+	message := term.EscapeControls(term.OneLine(exit.Err.Error()))
 	_, _ = fmt.Fprintf(a.Err, "brigade: %s\n", message)
 	if document := refused(exit, message); json && !out.wrote && document != nil {
 		_ = a.PrintJSON(document) // the exit code says it too

@@ -22,7 +22,7 @@ func keyFinder() wire.KeyFinder {
 		},
 		Program: "COS_CREDENTIAL_PROCESS", Role: "COS_CVM_ROLE", Hosts: []string{vendorDomain, newDomain},
 		Service: wire.RoleService{
-			Base: "http://metadata.tencentyun.com", Path: "/latest/meta-data/cam/security-credentials/", Here: wire.MadeBy("Tencent Cloud"),
+			Base: "http://metadata.tencentyun.com", Path: "/latest/meta-data/cam/security-credentials/", Here: wire.RunsOn("Tencent Cloud"),
 		},
 		Identity: wire.WebIdentity{
 			Role: "TKE_ROLE_ARN", Provider: "TKE_PROVIDER_ID", File: "TKE_WEB_IDENTITY_TOKEN_FILE",

@@ -13,7 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Doubt implements store.Doubter.
+// Doubt implements store.DeleteChecker.
 func (d *disk) Doubt(ctx context.Context, key string, since time.Time, partly bool) (why string, err error) {
 	if err := stopped(ctx, "stat", key); err != nil {
 		return "", err
@@ -112,4 +112,4 @@ func cameSince(info fs.FileInfo, since time.Time) bool {
 	return !at.Before(since) && at.After(info.ModTime())
 }
 
-var _ store.Doubter = (*disk)(nil)
+var _ store.DeleteChecker = (*disk)(nil)

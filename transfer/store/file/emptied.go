@@ -9,9 +9,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-var _ store.Emptied = (*disk)(nil)
+var _ store.EmptyFolderSource = (*disk)(nil)
 
-// EmptySince implements store.Emptied.
+// EmptySince implements store.EmptyFolderSource.
 func (d *disk) EmptySince(ctx context.Context, key string) (since time.Time, empty bool, err error) {
 	const op = "stat"
 	if err := stopped(ctx, op, key); err != nil || d.single != nil {

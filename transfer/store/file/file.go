@@ -63,8 +63,8 @@ type disk struct {
 	folds     folds
 	recent    recentFolders
 	damaged   damaged
-	permitted atomic.Pointer[store.Permitted] // the source that tells permissions; nil: none does
-	owners    atomic.Pointer[store.Owned]     // the source whose folders' owners are kept; nil: none
+	permitted atomic.Pointer[store.PermissionSource] // the source that tells permissions; nil: none does
+	owners    atomic.Pointer[store.Owned]            // the source whose folders' owners are kept; nil: none
 	sortLimit int
 }
 

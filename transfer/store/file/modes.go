@@ -15,7 +15,7 @@ const (
 )
 
 var (
-	_ store.Permitted        = (*disk)(nil)
+	_ store.PermissionSource = (*disk)(nil)
 	_ store.PermissionKeeper = (*disk)(nil)
 )
 
@@ -45,7 +45,7 @@ func (d *disk) Permissions(key string) (perm fs.FileMode, ok bool) {
 }
 
 // KeepPermissions has files and folders that are made from now on get the permissions that they have at a source.
-func (d *disk) KeepPermissions(from store.Permitted) { d.permitted.Store(&from) }
+func (d *disk) KeepPermissions(from store.PermissionSource) { d.permitted.Store(&from) }
 
 // permissions returns what a key is to get; ok is false where the source has none, and this system decides.
 func (d *disk) permissions(key string) (perm fs.FileMode, ok bool) {

@@ -2,5 +2,5 @@ package file
 
 import "path/filepath"
 
-// Place implements store.Placed.
+// Place implements store.PathBacked.
 func (d *disk) Place() string { return filepath.ToSlash(d.path) }

@@ -45,7 +45,7 @@ const (
 	followedLinks = "the source follows symbolic links, and some may lead into the destination"
 )
 
-// Shares implements store.Sharer: by bind mounts, where a file system is mounted twice, and by what is mounted on top of other folders, two paths
+// Shares implements store.OverlapChecker: by bind mounts, where a file system is mounted twice, and by what is mounted on top of other folders, two paths
 // show the same files. So do links that a source follows: what is behind them has other names there.
 func (d *disk) Shares(with store.Source) (how string, err error) {
 	other, ok := with.(*disk)

@@ -65,7 +65,7 @@ func TestFollowedLinksMayLeadAnywhere(t *testing.T) {
 		must(t, err)
 		return d
 	}
-	to := open("", store.RoleDestination).(store.Sharer)
+	to := open("", store.RoleDestination).(store.OverlapChecker)
 	for links, want := range map[string]string{"": "", "?links=keep": "", "?links=follow": followedLinks} {
 		if how, err := to.Shares(open(links, store.RoleSource)); how != want || err != nil {
 			t.Errorf("%q: %q, %v", links, how, err)

@@ -120,7 +120,7 @@ func (s *Store) readJSON(ctx context.Context, r request, doc any) (http.Header, 
 const codeNonsense = "UnexpectedAnswer"
 
 func nonsense(r *request, h http.Header, err error) *store.Error {
-	e := wire.Nonsense(r.op, r.key, requestID(h), err)
+	e := wire.Malformed(r.op, r.key, requestID(h), err)
 	e.Code = codeNonsense
 	return e
 }

@@ -100,7 +100,7 @@ func (s *Store) read(ctx context.Context, r request, doc any) (http.Header, erro
 		return resp.Header, nil
 	}
 	if err := json.Unmarshal(data, doc); err != nil {
-		return nil, wire.Nonsense(r.op, r.key, requestID(resp.Header), err)
+		return nil, wire.Malformed(r.op, r.key, requestID(resp.Header), err)
 	}
 	return resp.Header, nil
 }

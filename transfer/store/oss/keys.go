@@ -20,7 +20,7 @@ func keyFinder() wire.KeyFinder {
 		Program: "OSS_CREDENTIAL_PROCESS", Role: "ALIBABA_CLOUD_ECS_METADATA", NoRole: "ALIBABA_CLOUD_ECS_METADATA_DISABLED", Hosts: []string{vendorDomain},
 		Service: wire.RoleService{
 			Base: "http://100.100.100.200", Path: "/latest/meta-data/ram/security-credentials/", Session: "X-Aliyun-Ecs-Metadata-Token",
-			Here: wire.MadeBy("Alibaba Cloud"),
+			Here: wire.RunsOn("Alibaba Cloud"),
 		},
 		Identity: wire.WebIdentity{
 			Role: "ALIBABA_CLOUD_ROLE_ARN", Provider: "ALIBABA_CLOUD_OIDC_PROVIDER_ARN", File: "ALIBABA_CLOUD_OIDC_TOKEN_FILE",

@@ -159,7 +159,7 @@ func (c *Caller) Read(ctx context.Context, r Request, doc any) (http.Header, err
 		return nil, c.Fault(r.Op, r.Key, &Refusal{Status: http.StatusInternalServerError, Header: resp.Header, Body: data})
 	}
 	if err := c.Unmarshal(data, doc); err != nil {
-		return nil, Nonsense(r.Op, r.Key, c.RequestID(resp.Header), err)
+		return nil, Malformed(r.Op, r.Key, c.RequestID(resp.Header), err)
 	}
 	return resp.Header, nil
 }
@@ -206,8 +206,8 @@ func Permanent(op, key string, err error) *store.Error {
 	return &store.Error{Op: op, Key: key, Class: store.Permanent, Err: err}
 }
 
-// Nonsense is the error of an answer that no server of the vendor gives, and the next may not be.
-func Nonsense(op, key, requestID string, err error) *store.Error {
+// Malformed is the error for a response that breaks the vendor's protocol. A retry may succeed.
+func Malformed(op, key, requestID string, err error) *store.Error {
 	return &store.Error{Op: op, Key: key, Class: store.Transient, RequestID: requestID, Err: fmt.Errorf("the answer makes no sense: %w", err)}
 }
 

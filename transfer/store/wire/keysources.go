@@ -247,8 +247,8 @@ func (m RoleService) ask(ctx context.Context, client *http.Client, method, path,
 	return data, nil
 }
 
-// MadeBy reports whether the maker of this machine is a cloud, by what its firmware says.
-func MadeBy(name string) func() bool {
+// RunsOn returns a check for whether this machine's firmware names a cloud vendor as its manufacturer.
+func RunsOn(name string) func() bool {
 	return func() bool {
 		maker, err := os.ReadFile("/sys/class/dmi/id/sys_vendor")
 		return err == nil && strings.HasPrefix(string(maker), name)

@@ -44,7 +44,7 @@ func Ask[Answer any](ctx context.Context, c *Caller, r Request, root string, cal
 	case q.refusal != nil:
 		err = q.refusal
 	case err != nil && q.answer != nil:
-		err = Nonsense(r.Op, r.Key, c.RequestID(q.answer), err)
+		err = Malformed(r.Op, r.Key, c.RequestID(q.answer), err)
 	}
 	return out, Wrap(ctx, r.Op, r.Key, err)
 }
@@ -103,7 +103,7 @@ func (q *question) send(req *http.Request) (*http.Response, error) {
 		return nil, q.calls.Fault(r.Op, r.Key, &Refusal{Status: http.StatusInternalServerError, Header: resp.Header, Body: data})
 	}
 	if root := rootOf(data); q.root != "" && root != q.root {
-		return nil, Nonsense(r.Op, r.Key, q.calls.RequestID(resp.Header), fmt.Errorf("%q instead of %s", Clip(root, 50), q.root))
+		return nil, Malformed(r.Op, r.Key, q.calls.RequestID(resp.Header), fmt.Errorf("%q instead of %s", Clip(root, 50), q.root))
 	}
 	resp.Body, resp.ContentLength = io.NopCloser(bytes.NewReader(data)), int64(len(data))
 	return resp, nil

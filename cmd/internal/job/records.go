@@ -12,8 +12,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
-// ErrEnough ends the reading of records.
-var ErrEnough = errors.New("enough")
+// ErrStopReading ends the reading of records.
+var ErrStopReading = errors.New("enough")
 
 // RecordReader reads the records that segments hold, in order, one segment in memory at a time. A place in it is the number of
 // records before it, which stays the same when segments are folded into a manifest.
@@ -90,14 +90,14 @@ func (r *RecordReader) miss(end int64, in LineRange) {
 }
 
 // Lines visits the JSON of each record of a stretch. Where visit returns an error, next is the record it was called with. It
-// returns ErrEnough where there was enough for now.
+// returns ErrStopReading where there was enough for now.
 func (r *RecordReader) Lines(ctx context.Context, in LineRange, visit func(line []byte) error) error {
 	if r.Next = in.From; in.From >= in.To {
 		return nil
 	}
 	return r.segments(ctx, in, func(s fsm.Segment, at int64) error {
 		if r.Rest != nil && r.Any && r.Rest() {
-			return ErrEnough
+			return ErrStopReading
 		}
 		r.Any = true
 		data, err := r.Get(ctx, [32]byte(s.Name))

@@ -1,0 +1,37 @@
+package store
+
+import (
+	"context"
+	"time"
+)
+
+// DeleteChecker is a Destination that may know of reasons not to delete an object, beyond what its listing shows.
+type DeleteChecker interface {
+	// Doubt returns why an object that the source seems to lack should be kept, or "". A folder above it may have been moved there at or after
+	// since, or it may be on another file system. If the caller looks at only part of the source, a name in the rest may be equivalent to it.
+	Doubt(ctx context.Context, key string, since time.Time, partly bool) (why string, err error)
+}
+
+// EmptyFolderSource is a Source that knows when a folder became empty.
+type EmptyFolderSource interface {
+	// EmptySince looks at the folder of a key, or at the nearest existing one above it. If that is empty, since is when it last changed.
+	EmptySince(ctx context.Context, key string) (since time.Time, empty bool, err error)
+}
+
+// PathBacked is a Destination that may be stored as a folder, on this machine or on a server.
+type PathBacked interface {
+	// Place returns the path of the store: its folder, or its bucket and prefix.
+	Place() string
+}
+
+// OverlapChecker is a store that can detect whether another store exposes some of the same files under any path.
+type OverlapChecker interface {
+	// Shares describes how a change here could also change the other store, or returns "" if it cannot.
+	Shares(with Source) (how string, err error)
+}
+
+// Protector is a Destination with objects that no job may replace or copy to another key.
+type Protector interface {
+	// Protected returns why the object at a key is protected, or nil.
+	Protected(key string) error
+}
