@@ -21,6 +21,7 @@ type wholeSum struct {
 	mu      sync.Mutex
 	sum     *hasher       // of the parts before next
 	next    int           // part to be added
+	served  int           // the parts before this one have got memory, or go without
 	added   []string      // CRC64NVME of each part before next: it may have to be read again, and sent
 	gap     bool          // the next part is not read in this round, so none is added any more
 	changed chan struct{} // closed when any of this changes
@@ -73,6 +74,28 @@ func (w *wholeSum) turn(ctx context.Context, i int) (to *hasher, err error) {
 		case <-ctx.Done():
 			return nil, canceled(context.Cause(ctx))
 		}
+	}
+}
+
+// queue waits until the parts before i have got memory, and returns what lets the next one ask. Memory goes to an object's parts in order,
+// because a part keeps it until all before it were added. Each object then has one part waiting for memory, so objects take turns.
+func (w *wholeSum) queue(ctx context.Context, i int) (served func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i > max(w.served, w.next) && !w.gap && ctx.Err() == nil {
+		news := w.changed
+		w.mu.Unlock()
+		select {
+		case <-news:
+		case <-ctx.Done():
+		}
+		w.mu.Lock()
+	}
+	return func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.served = max(w.served, i+1)
+		w.tell()
 	}
 }
 
@@ -214,11 +237,20 @@ func (m *multipart) limited() bool {
 	return m.plan.part > most
 }
 
-// partMemory returns a buffer for part i, or nil where it is to be streamed. One that cannot be added before its turn waits for memory until then.
+// partMemory returns a buffer for part i, or nil where it is to be streamed. A part that is summed up in order loses nothing by waiting
+// until its turn, so its patience counts from then.
 func (m *multipart) partMemory(ctx context.Context, i int, length int64) []byte {
-	if m.whole == nil {
-		return m.n.Memory.TryPart(ctx, length, m.n.Now, &m.n.Tuning)
+	if m.whole != nil {
+		defer m.whole.queue(ctx, i)()
+		if content := m.memoryBeforeTurn(ctx, i, length); content != nil {
+			return content
+		}
 	}
+	return m.n.Memory.TryPart(ctx, length, m.n.Now, &m.n.Tuning)
+}
+
+// memoryBeforeTurn waits for a buffer until it is the turn of part i.
+func (m *multipart) memoryBeforeTurn(ctx context.Context, i int, length int64) []byte {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	whole := m.whole // the next round has another one, and may begin before this wait has ended

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -129,4 +130,47 @@ func TestHugeObjectsAreNotSummedUp(t *testing.T) {
 			t.Errorf("%d bytes: source checked by %q, want %q", size, res.SourceChecked, by)
 		}
 	}
+}
+
+// countingParts counts the parts that are streamed.
+type countingParts struct {
+	memMultipart
+	streamed *atomic.Int64
+}
+
+func (c countingParts) UploadPart(ctx context.Context, key, id string, n int, body store.Body) (store.Part, error) {
+	if body.Bytes == nil {
+		c.streamed.Add(1)
+	}
+	return c.memMultipart.UploadPart(ctx, key, id, n, body)
+}
+
+// TestWholeSumsShareMemory: the later parts of one object do not take the memory that the next part of another needs. A part that is
+// streamed costs a second MD5.
+func TestWholeSumsShareMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		src, dst := newMemStore(), newMemStore()
+		src.show = onlyWholeMD5
+		dst.line = func(context.Context, string, string) error {
+			time.Sleep(10 * time.Millisecond)
+			return nil
+		}
+		to := countingParts{memMultipart{dst}, new(atomic.Int64)}
+		b := newCopyBench(t, src, to)
+		b.n.Slots, b.n.Tuning.PartPatience = NewSlots(64), time.Second
+		b.n.Memory.parts.resize(6 * smallestPool)
+		var copies sync.WaitGroup
+		for i := range 3 {
+			listed := src.set(fmt.Sprint("k", i), content(1500, uint64(i)))
+			copies.Go(func() {
+				if res := b.n.copyObject(t.Context(), b.job, b.task, listed, nil, b, &b.ledger); res.Outcome != Copied || res.SourceChecked != "md5" {
+					t.Errorf("%s: %+v", listed.Key, res)
+				}
+			})
+		}
+		copies.Wait()
+		if n := to.streamed.Load(); n > 0 {
+			t.Errorf("%d of %d parts were streamed", n, dst.count("part"))
+		}
+	})
 }
