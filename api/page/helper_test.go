@@ -104,36 +104,12 @@ func (s *stand) later(d time.Duration) {
 func (s *stand) Propose(_ context.Context, cmd fsm.Command) (fsm.Result, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	entry, err := fsm.EncodeAt(s.machine.Level(), stamped(cmd, s.at.UnixNano()))
+	entry, err := fsm.EncodeAt(s.machine.Level(), fsm.Stamp(cmd, s.at.UnixNano()))
 	if err != nil {
 		return fsm.Result{}, err
 	}
 	s.index++
 	return s.machine.Apply(s.index, entry).(fsm.Result), nil
-}
-
-func stamped(cmd fsm.Command, at int64) fsm.Command {
-	switch c := cmd.(type) {
-	case fsm.PutToken:
-		c.At = at
-		return c
-	case fsm.RedoJob:
-		c.At = at
-		return c
-	case fsm.RetryJob:
-		c.At = at
-		return c
-	case fsm.Recorded:
-		c.Event.At = at
-		if c.Command != nil {
-			c.Command = stamped(c.Command, at)
-		}
-		return c
-	case fsm.Once:
-		c.Recorded = stamped(c.Recorded, at).(fsm.Recorded)
-		return c
-	}
-	return cmd
 }
 
 // Status implements api.Leader.
