@@ -173,6 +173,41 @@ func TestCheckpointHidesNoChange(t *testing.T) {
 	}
 }
 
+// TestUploadWithOutdatedHeadersStartsAgain: a store takes an object's headers when its upload begins, and an ETag says nothing of them.
+func TestUploadWithOutdatedHeadersStartsAgain(t *testing.T) {
+	describe := func(w *windowBench, owner string) {
+		was := w.src.listed("k")
+		w.src.set("k", content(windowObject, 1), func(o *store.Object) {
+			o.ModTime, o.Written, o.Meta = was.ModTime, was.Written, &store.Metadata{User: map[string]string{"owner": owner}}
+		})
+	}
+	for name, c := range map[string]struct {
+		change  func(*windowBench)
+		owner   string
+		uploads int
+	}{
+		"nothing":    {func(*windowBench) {}, "ann", 1},
+		"the source": {func(w *windowBench) { describe(w, "bob") }, "bob", 2},
+		"the job":    {func(w *windowBench) { w.job.Metadata = false }, "", 2},
+	} {
+		for _, verify := range []string{"checksum", "size"} {
+			w := newWindowBench(t, newMemStore())
+			w.job.Verify, w.job.Metadata = verify, true
+			describe(w, "ann")
+			w.window(20)
+			c.change(w)
+			w.finish()
+			got, err := w.dst.Stat(t.Context(), "k")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if owner, n := got.Meta.User["owner"], w.dst.count("create"); owner != c.owner || n != c.uploads || len(w.dst.uploads) != 0 {
+				t.Errorf("%s changed, verify %s: owner %q after %d uploads, %d open; want %q after %d", name, verify, owner, n, len(w.dst.uploads), c.owner, c.uploads)
+			}
+		}
+	}
+}
+
 func TestBadReadInAnEarlierWindowIsFound(t *testing.T) {
 	src := newMemStore()
 	src.show = onlyWholeMD5

@@ -2,6 +2,8 @@ package transfer
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -23,26 +25,53 @@ func versionOf(o *store.Object) string {
 // stampMark comes between a version and what uploadVersion adds to it.
 const stampMark = " @"
 
-// uploadVersion is the version that a new upload records. Without checksums its parts are never compared with the source, so it
-// includes a file's ctime and identity. Nodes that know no checkpoints would take that for another version.
+// headersMark comes before the digest of an upload's headers, at the end of its version.
+const headersMark = stampMark + "headers "
+
+// uploadVersion is the version that a new upload records. Nodes that know no checkpoints would take anything more than versionOf for another version.
 func (m *multipart) uploadVersion() string {
+	if m.checkpointLedger() == nil {
+		return versionOf(&m.src)
+	}
+	return m.contentVersion() + headersMark + m.headersDigest()
+}
+
+// headersDigest stands for what a store takes when an upload begins: headers, metadata, tags, access, class and encryption. They can change while the
+// ETag stays, at the source or by an edit of the job. What may differ at every attempt is left out, or the upload would start again for ever.
+func (m *multipart) headersDigest() string {
+	meta := m.opts.Meta
+	meta.Class = m.metadata().Class // each process finds out anew which classes the destination refuses
+	if m.job.Source.Abilities().Scheme == store.ListScheme {
+		meta = store.Metadata{} // web servers compute Expires and the like for each answer
+	}
+	text, _ := json.Marshal([]any{meta, m.job.Metadata, m.job.Keep.Class}) // strings and numbers always encode
+	sum := sha256.Sum256(text)
+	return fmt.Sprintf("%x", sum[:8])
+}
+
+// contentVersion names what the parts are read from. Without checksums they are never compared with the source, so it includes a file's ctime and identity.
+func (m *multipart) contentVersion() string {
 	if m.job.Verify == "checksum" || m.pinned() || m.checkpointLedger() == nil {
 		return versionOf(&m.src)
 	}
 	return fmt.Sprintf("%s%s%d.%09d-%d", versionOf(&m.src), stampMark, m.record.Unix(), m.record.Nanosecond(), m.identity)
 }
 
-// namesVersion reports whether an upload's version is that of o, leaving ctime and identity aside.
+// namesVersion reports whether an upload's version is that of o, leaving ctime, identity and headers aside.
 func namesVersion(version string, o *store.Object) bool {
 	return version == versionOf(o) || strings.HasPrefix(version, versionOf(o)+stampMark)
 }
 
-// mayResume reports whether an upload of that version can be carried on.
+// mayResume reports whether an upload of that version can be carried on. The parts must be laid out.
 func (m *multipart) mayResume(version string) bool {
+	version, headers, recorded := strings.Cut(version, headersMark)
+	if recorded && headers != m.headersDigest() {
+		return false
+	}
 	if m.job.Verify == "checksum" {
 		return namesVersion(version, &m.src)
 	}
-	return version == versionOf(&m.src) || version == m.uploadVersion()
+	return version == versionOf(&m.src) || version == m.contentVersion()
 }
 
 // clockTolerance is how far this machine's clock may be ahead of the store's: S3 refuses requests beyond it
@@ -89,13 +118,16 @@ func (m *multipart) takeOver(ctx context.Context, prev *Upload) (resumed, found 
 	}
 	fresh, refused := m.planNew()
 	_, _, most := m.to.PartLimits()
-	if !m.mayResume(prev.Version) || prev.PartSize <= 0 || cutParts(m.src.Size, prev.PartSize).n > most ||
+	if prev.PartSize <= 0 || cutParts(m.src.Size, prev.PartSize).n > most ||
 		m.job.PartSize > 0 && refused == nil && fresh.part != prev.PartSize { // the job has another part size now
 		return false, false, m.abort(ctx, prev.ID)
 	}
 	plan := cutParts(m.src.Size, prev.PartSize)
 	plan.sameParts = refused == nil && fresh.sameParts && fresh.part == plan.part
 	m.layOut(plan)
+	if !m.mayResume(prev.Version) {
+		return false, false, m.abort(ctx, prev.ID)
+	}
 	if resumed, err = m.resume(ctx, prev); err != nil || resumed {
 		return resumed, false, err
 	}
