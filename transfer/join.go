@@ -74,6 +74,10 @@ func (j *joiner) close() {
 }
 
 // extra reports whether a pair is a destination key that the source lacks. Directories of a file system are no keys, nor is what was set aside.
+// To a verify job an extra key is a difference, so what its patterns or its time limit leave out is none.
 func (p pair) extra(job *Job) bool {
-	return p.src == nil && p.dst.Kind != store.KindDir && !job.isAside(p.dst.Key)
+	if p.src != nil || p.dst.Kind == store.KindDir || job.isAside(p.dst.Key) {
+		return false
+	}
+	return job.Type != "verify" || job.Filter == nil || job.Filter.patternReason(p.dst.Key) == "" && job.Filter.tooNew(p.dst) == ""
 }

@@ -88,7 +88,7 @@ func (c *Recheck) seek(ctx context.Context, listing *pager, key *string) (*store
 			found := *o
 			return &found, nil
 		}
-		if o.Kind != store.KindDir {
+		if o.Kind != store.KindDir && !IsSaved(o.Key) {
 			c.tell(o.Key, FoundExtra, "")
 		}
 	}

@@ -27,7 +27,7 @@ func TestETagsOfPartsAreRecomposed(t *testing.T) {
 		by             string
 	}{
 		{"other parts", 5 * mib, 6 * mib, false, 0, 1, "etag of the destination's content"},
-		{"other parts, other content", 5 * mib, 6 * mib, true, 1, 1, "another md5 of both sides' content"},
+		{"other parts, other content", 5 * mib, 6 * mib, true, 1, 1, "another md5 at the destination"},
 		{"parts of an odd size", 6*mib + 12345, 5 * mib, false, 1, 1, "md5 of both sides' content"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"crypto/md5"
 	"encoding/base64"
 	"fmt"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -126,7 +127,8 @@ func (p *pipeline) sameContent(ctx context.Context, src, dst *store.Object) (ver
 	if err != nil || equal {
 		return verified{by: by}, err
 	}
-	return verified{reason: "another " + by + " at the destination"}, nil
+	sum, _, _ := strings.Cut(by, " of ") // whose content was read for it is of no interest here
+	return verified{reason: "another " + sum + " at the destination"}, nil
 }
 
 // reread reads both sides of an object.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -28,6 +29,13 @@ func TestRecheckOfFiles(t *testing.T) {
 		t.Helper()
 		out, errs := b.Run(code, append([]string{"verify-report", file, "--against", b.Dst}, more...)...)
 		return out + errs
+	}
+	saved := filepath.Join(b.Dst, ".old", "brigade-20260301T020000Z-5f3a9c01")
+	if err := errors.Join(os.MkdirAll(saved, 0o700), os.WriteFile(filepath.Join(saved, "a"), nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if out := check(term.CodeDone, first); strings.Contains(out, "extra") {
+		t.Errorf("what a pass saved counts as extra:\n%s", out)
 	}
 	output.Contains(t, "copied", check(term.CodeDone, first), "10  same checksum")
 	output.Contains(t, "skipped", check(term.CodeDone, second), "content not compared")
@@ -74,4 +82,21 @@ func TestVerifyUntil(t *testing.T) {
 	n.Run(term.CodeDone, "ctl", "edit", "check", "--set", "verify_until=2200-01-01")
 	n.Run(term.CodeDone, "ctl", "run", "check")
 	n.Reaches("check", fsm.Failed)
+}
+
+// TestVerifyFiltersBothSides: what only the destination has is no difference if the job is not about it.
+func TestVerifyFiltersBothSides(t *testing.T) {
+	b := treetest.NewBench(t)
+	b.Run(term.CodeDone, "import", b.Src, b.Dst)
+	extra, limit := filepath.Join(b.Dst, "own.log"), time.Now().Add(time.Hour).UTC().Truncate(time.Second)
+	if err := errors.Join(os.WriteFile(extra, nil, 0o600), os.Chtimes(extra, limit, limit)); err != nil {
+		t.Fatal(err)
+	}
+	for set, code := range map[string]int{
+		"filter.exclude=*.log": term.CodeDone, "filter.exclude=*.tmp": term.CodeDiffers,
+		"filter.include=d/**": term.CodeDone, "filter.include=**": term.CodeDiffers,
+		"verify_until=" + limit.Add(-time.Second).Format(time.RFC3339): term.CodeDone, "verify_until=" + limit.Format(time.RFC3339): term.CodeDiffers,
+	} {
+		b.Run(code, "import", b.Src, b.Dst, "--type", "verify", "--set", set)
+	}
 }
