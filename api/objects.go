@@ -86,6 +86,7 @@ type Evidence struct {
 	ToDelete      KeyGroup         `json:"to_delete,omitzero"` // likewise, and the job is to delete them or to say so
 	Deleted       KeyGroup         `json:"deleted,omitzero"`   // of these
 	Kept          KeyGroup         `json:"kept,omitzero"`      // of these: something spoke for them in the end
+	KeptFor       map[string]int64 `json:"kept_for,omitempty"` // what that was
 	Newer         KeyGroup         `json:"newer,omitzero"`     // of the filtered: newer at the destination and different, so kept there
 	Saved         map[string]int64 `json:"saved,omitempty"`    // objects saved before they were deleted or overwritten, by folder of the destination
 	Vanished      KeyGroup         `json:"vanished"`

@@ -43,6 +43,19 @@ func TestDelete(t *testing.T) {
 	b.CheckCopied()
 }
 
+// TestReportSaysWhyAnObjectWasKept: the failure of a removal is in no list of failed objects.
+func TestReportSaysWhyAnObjectWasKept(t *testing.T) {
+	b := treetest.NewBench(t)
+	b.Write("file", "no folder")
+	b.Run(term.CodeDone, "import", b.Src, b.Dst)
+	if err := os.Remove(filepath.Join(b.Src, "d", "7")); err != nil {
+		t.Fatal(err)
+	}
+	planned(b)
+	out, _ := b.Run(term.CodeFailed, "import", b.Src, b.Dst, "--delete", "--set", "delete.max_share=50%", "--trash", "file")
+	output.Contains(t, "report", out, "why they were kept:\n  1  not deleted: save: it stays, as it cannot be copied to file/")
+}
+
 // planned is the report of a plan that names something. Files that came right before a pass stay in it, so there may be some that do not.
 func planned(b *treetest.Bench) (out string) {
 	b.T.Helper()

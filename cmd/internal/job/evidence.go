@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"sort"
+	"strconv"
+	"strings"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -167,6 +169,7 @@ func (e *Evidence) AddLine(line []byte) error {
 		addKey(&e.Deleted, r.ExactKey())
 	case transfer.Kept:
 		addKey(&e.Kept, r.ExactKey())
+		e.keptFor(strings.ReplaceAll(r.Reason, " "+strconv.Quote(r.ExactKey()), ""), 1) // errors name the key, and would all differ
 	case "extra":
 		if r.ToDelete() {
 			addKey(&e.ToDelete, r.ExactKey())
@@ -232,12 +235,23 @@ func (e *Evidence) saved(folder string, n int64) {
 	e.Saved[folder] += n
 }
 
-// leftOut counts objects that a rule left out, under its reason as long as there are not too many.
-func (e *Evidence) leftOut(reason string, n int64) {
-	if _, known := e.Filtered[reason]; !known && len(e.Filtered) >= maxReasons {
+// leftOut counts objects that a rule left out.
+func (e *Evidence) leftOut(reason string, n int64) { countReason(e.Filtered, reason, n) }
+
+// keptFor counts objects that were to be deleted, and stayed.
+func (e *Evidence) keptFor(reason string, n int64) {
+	if e.KeptFor == nil {
+		e.KeptFor = map[string]int64{}
+	}
+	countReason(e.KeptFor, reason, n)
+}
+
+// countReason counts objects under their reason, as long as there are not too many reasons.
+func countReason(counts map[string]int64, reason string, n int64) {
+	if _, known := counts[reason]; !known && len(counts) >= maxReasons {
 		reason = "other reasons"
 	}
-	e.Filtered[reason] += n
+	counts[reason] += n
 }
 
 // Plus adds what other records show.
@@ -250,6 +264,9 @@ func (e *Evidence) Plus(more *api.Evidence) {
 	e.Reread += more.Reread
 	for reason, n := range more.Filtered {
 		e.leftOut(reason, n)
+	}
+	for reason, n := range more.KeptFor {
+		e.keptFor(reason, n)
 	}
 	for folder, n := range more.Saved {
 		e.saved(folder, n)

@@ -77,6 +77,7 @@ func (r *Report) Write(w io.Writer) error {
 		p.Line("matched nothing: %s", term.Printable(pattern))
 	}
 	r.keys(p)
+	r.keptFor(p)
 	r.saved(p)
 	r.failed(p)
 	r.places(p)
@@ -121,6 +122,8 @@ func (r *Report) headline() string {
 		return pass + " done, but " + term.Printable(r.Job.Reason)
 	case c.Deleted > 0:
 		return pass + " done, " + term.Count(c.Deleted, "object was", "objects were") + " deleted at the destination, and every other one is accounted for"
+	case c.Skipped == 1 && c.Skipped+c.Filtered == c.Found:
+		return pass + " done, nothing to do: the object was there already"
 	case c.Skipped+c.Filtered == c.Found:
 		return pass + " done, nothing to do: all " + n(c.Skipped) + " objects were there already"
 	}
@@ -354,6 +357,22 @@ func (r *Report) keys(p *term.Printer) {
 		}
 		term.PrintMore(p, g.group.Count-int64(len(g.group.First)))
 	}
+}
+
+// keptFor says why objects stayed that were to be deleted.
+func (r *Report) keptFor(p *term.Printer) {
+	if r.Evidence == nil || len(r.Evidence.KeptFor) == 0 {
+		return
+	}
+	p.Line("")
+	p.Line("why they were kept:")
+	reasons := mostFirst(r.Evidence.KeptFor)
+	others := r.Evidence.Kept.Count
+	for _, reason := range reasons[:min(len(reasons), FirstKeys)] { // a store's errors may each name their request
+		p.Line("  %s  %s", humanize.Comma(r.Evidence.KeptFor[reason]), term.Printable(reason))
+		others -= r.Evidence.KeptFor[reason]
+	}
+	term.PrintMore(p, others)
 }
 
 // saved says where to find what was deleted or overwritten.
