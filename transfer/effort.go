@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"math"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -17,15 +18,18 @@ type Effort struct {
 	Buffer int64 // bytes of memory that the object, or each part, holds while it is under way
 }
 
-// copyEffort follows the choices of copier.send, as far as a listing tells.
 func (t *taskRun) copyEffort(src *store.Object) Effort {
-	if src.Kind != store.KindObject {
+	return t.n.newCopier(t.job, t.task, *src, nil, t.lease, nil).effort()
+}
+
+// effort follows the choices of send, as far as a listing tells.
+func (c *copier) effort() Effort {
+	if c.src.Kind != store.KindObject {
 		return Effort{Writes: 1}
 	}
-	c := t.n.newCopier(t.job, t.task, *src, nil, t.lease, nil)
 	e := c.sendEffort()
-	if _, ok := t.job.Source.(store.Detailer); ok {
-		for _, kept := range []bool{t.job.Keep.Tags, t.job.Keep.Access} {
+	if _, ok := c.job.Source.(store.Detailer); ok {
+		for _, kept := range []bool{c.job.Keep.Tags, c.job.Keep.Access} {
 			if kept {
 				e.Reads++
 			}
@@ -40,7 +44,7 @@ func (c *copier) sendEffort() Effort {
 	if by, ok := c.job.Destination.(store.Copier); ok && c.byStore {
 		switch {
 		case takesParts && (size > by.CopyLimit() || c.composed(to)):
-			return (&multipart{copier: c, to: to, by: by}).effort()
+			return (&multipart{copier: c, to: to, by: by}).partsEffort()
 		case c.looksBeforeCopy():
 			return Effort{Reads: 1, Writes: 1}
 		}
@@ -53,7 +57,7 @@ func (c *copier) sendEffort() Effort {
 			e.Buffer = size
 		}
 	case takesParts:
-		return (&multipart{copier: c, to: to}).effort()
+		return (&multipart{copier: c, to: to}).partsEffort()
 	case c.job.Verify == verifyChecksum && c.onlyWholeSums():
 		e.Reads++
 	default:
@@ -63,7 +67,7 @@ func (c *copier) sendEffort() Effort {
 	return e
 }
 
-func (m *multipart) effort() Effort {
+func (m *multipart) partsEffort() Effort {
 	plan, err := m.planNew()
 	if err != nil {
 		return Effort{Reads: 1} // it fails there
@@ -72,6 +76,23 @@ func (m *multipart) effort() Effort {
 	e := Effort{Reads: 1, Writes: int64(plan.n) + framing, Parts: int64(plan.n)}
 	if m.by == nil {
 		e.Reads, e.Bytes, e.Buffer = 1+e.Parts, plan.size, min(plan.part, plan.size)
+	}
+	return e
+}
+
+// addSaving adds what taskRun.setAside costs. All of it happens at the destination.
+func (t *taskRun) addSaving(e *Effort, o *store.Object) {
+	const looks = 2 // at the saved copy's place, before and after
+	saving := t.newSaver(o, o.Key).effort()
+	e.Looks, e.Writes = e.Looks+looks+saving.Reads, e.Writes+saving.Writes
+}
+
+// deleteEffort follows pipeline.remove.
+func (t *taskRun) deleteEffort(o *store.Object) Effort {
+	e := Effort{Reads: 1 + int64(strings.Count(o.Key, "/")), Looks: 2, Writes: 1} // pipeline.isSources asks once for each folder of the key
+	if t.job.trash() != "" {
+		e.Reads, e.Looks = 2*e.Reads, 2*e.Looks // before saving, and before deleting
+		t.addSaving(&e, o)
 	}
 	return e
 }
@@ -97,7 +118,9 @@ func (t *taskRun) effortOf(src *store.Object, listed, final Verdict) (e Effort) 
 		return e
 	}
 	if final != Equal {
-		e = t.copyEffort(src)
+		if e = t.copyEffort(src); t.job.minds() {
+			e.Looks++ // replacer.begin
+		}
 	}
 	if listed == Undecided || t.job.List != nil {
 		e.Looks++

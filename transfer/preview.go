@@ -50,7 +50,7 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 			r := t.extraRecord(p.dst).record
 			v := Preview{Key: p.dst.Key, Size: p.dst.Size, Action: "extra", Reason: cmp.Or(r.Reason, "not at the source")}
 			if r.ToDelete() {
-				v.ToDelete, v.SavedIn = true, t.job.trash()
+				v.ToDelete, v.SavedIn, v.Effort = true, t.job.trash(), t.deleteEffort(p.dst)
 			}
 			return visit(v)
 		}
@@ -92,9 +92,7 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 		if v.Reason == anotherTime && (t.job.Type == "verify" || slices.Contains([]string{"always", "etag", "checksum"}, t.job.Compare)) {
 			v.Reason = "no checksum that both sides tell shows that it is equal" // times mean nothing to the job
 		}
-		if t.previewReplace(ctx, p.src, &v); v.Action != "copy" {
-			v.Effort = Effort{Looks: 1}
-		}
+		t.previewReplace(ctx, p, &v)
 	}
 	return visit(v)
 }

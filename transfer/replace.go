@@ -90,12 +90,13 @@ func sameVersion(was, now *store.Object) bool {
 }
 
 // previewReplace corrects the preview of a copy that would overwrite something.
-func (t *taskRun) previewReplace(ctx context.Context, src *store.Object, v *Preview) {
+func (t *taskRun) previewReplace(ctx context.Context, p pair, v *Preview) {
 	var err error
 	if t.job.Update {
+		v.Effort.Reads++ // checkNewer
 		var now *store.Object
-		if now, err = t.atDestination(ctx, src.Key); now != nil {
-			err = t.checkNewer(ctx, src, now, "")
+		if now, err = t.atDestination(ctx, p.src.Key); now != nil {
+			err = t.checkNewer(ctx, p.src, now, "")
 		}
 	}
 	switch {
@@ -105,7 +106,11 @@ func (t *taskRun) previewReplace(ctx context.Context, src *store.Object, v *Prev
 		v.Action, v.Reason = "skip", ""
 	case err != nil:
 		v.Reason = "cannot be compared: " + err.Error()
-	default:
+	case t.job.BackupDir != "":
 		v.SavedIn = t.job.BackupDir
+		t.addSaving(&v.Effort, p.dst)
+	}
+	if v.Action != "copy" {
+		v.Effort = Effort{Reads: 1, Looks: 1}
 	}
 }

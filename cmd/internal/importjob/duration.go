@@ -70,25 +70,43 @@ func (l *load) add(e transfer.Effort, c capacity) {
 	l.chain = max(l.chain, max(0, e.Reads-beside)+e.Looks-e.Beside+max(0, e.Writes-beside))
 }
 
-// countRequests adds the listings to what the keys need. A folder takes no requests.
-func (f *forecaster) countRequests() {
+func (l *load) merge(more *load) {
+	l.Reads, l.Looks, l.Writes, l.Bytes = l.Reads+more.Reads, l.Looks+more.Looks, l.Writes+more.Writes, l.Bytes+more.Bytes
+	l.keys, l.pieces, l.chain = l.keys+more.keys, l.pieces+more.pieces, l.chain+more.chain // the one follows the other
+	l.source, l.destination = l.source+more.source, l.destination+more.destination
+}
+
+// work is the load of some keys at the job's caps, and if it never grew.
+type work struct{ load, atFirst load }
+
+func (w *work) addKey(e transfer.Effort, c capacity) {
+	w.load.add(e, c)
+	w.atFirst.add(e, capacity{concurrency: transfer.InitialConcurrency, memory: transfer.InitialMemory})
+}
+
+// listings returns how many requests it takes to list each side while comparing and copying.
+func (f *forecaster) listings() (source, destination int64) {
 	pages := func(n int64) int64 { return (n + listedAtOnce - 1) / listedAtOnce }
-	there := f.Skip.Objects + f.Extra.Objects
-	source, destination := 2+pages(f.Objects), 1+max(1, pages(there))
+	source, destination = 2+pages(f.Objects), 1+max(1, pages(f.there))
 	if n := pages(f.Objects); f.splits && n >= leastPagesToSplit {
 		source += min(mostProbes, probesOfSplit+n/job.TaskSlots)
 	}
-	if work := f.load.keys; work > 0 {
+	if keys := f.load.keys; keys > 0 {
 		const early = 4 // the first pages are a task each
-		tasks := min(early, pages(work)) + min(work, max(work/f.task.Objects, f.load.Bytes/f.task.Bytes))
-		if dense := 2*work >= f.Objects; dense && !f.ofFiles { // tasks are ranges, and list them again
+		tasks := min(early, pages(keys)) + min(keys, max(keys/f.task.Objects, f.load.Bytes/f.task.Bytes))
+		if dense := 2*keys >= f.Objects; dense && !f.ofFiles { // tasks are ranges, and list them again
 			source += pages(f.Objects) + 2*tasks
-			destination += pages(there) + tasks
+			destination += pages(f.there) + tasks
 		}
 		if f.load.Writes > 0 {
-			destination += min(2*work, pages(there+work)) // whether everything arrived
+			destination += min(2*keys, pages(f.Skip.Objects+f.Extra.Objects+keys)) // whether everything arrived
 		}
 	}
+	return source, destination
+}
+
+// countRequests adds the listings to what the keys need. A folder takes no requests.
+func (f *forecaster) countRequests(source, destination int64) {
 	if !f.ofFiles {
 		f.Requests = Requests{List: source, Read: f.load.Reads}
 	}
@@ -137,7 +155,7 @@ func (f *forecaster) estimate() {
 		}
 	}
 	bound("listing", f.listingTrips(f.Objects)*m.SourceLatency, 1)
-	bound("listing", f.listingTrips(f.Skip.Objects+f.Extra.Objects)*m.DestinationLatency, 1)
+	bound("listing", f.listingTrips(f.there)*m.DestinationLatency, 1)
 	bound("latency", f.waiting(), 1)
 	bound("processor", float64(l.Reads+l.Looks+l.Writes), float64(requestsPerCore*runtime.GOMAXPROCS(0)))
 	bound("bandwidth", float64(l.Bytes), float64(f.Rate))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
@@ -78,11 +79,12 @@ type Requests struct {
 // forecaster adds up what a survey sees.
 type forecaster struct {
 	Forecast
+	work
+	deleting work  // counts only if the pass is within its bounds
+	there    int64 // objects at the destination
 	capacity capacity
-	atFirst  load // if the job never grew
 	task     fsm.TaskSpec
 	deletes  fsm.DeleteSpec
-	load     load
 	probe    probe
 	toFiles  bool            // the destination is a folder
 	ofFiles  bool            // the source is one
@@ -106,8 +108,12 @@ func (f *forecaster) add(k transfer.Preview) error {
 	if k.SavedIn != "" && !k.ToDelete {
 		f.because(savedFirst + k.SavedIn)
 	}
+	if k.Present || k.Action == "extra" {
+		f.there++
+	}
 	if k.Action == "extra" {
 		f.Extra.add(k.Size)
+		f.deleting.addKey(k.Effort, f.capacity)
 		return nil
 	}
 	f.Objects++
@@ -122,14 +128,13 @@ func (f *forecaster) add(k transfer.Preview) error {
 		f.because(k.Reason)
 		return nil
 	}
-	f.load.add(k.Effort, f.capacity)
-	f.atFirst.add(k.Effort, capacity{concurrency: transfer.InitialConcurrency, memory: transfer.InitialMemory})
+	f.addKey(k.Effort, f.capacity)
 	f.Traffic += k.Effort.Bytes
 	f.probe.add(k)
 	if k.Action != "skip" && k.Archived {
 		f.Archived.add(k.Size)
 	}
-	if err := f.names.Add(strings.ToLower(k.Key), []byte(k.Key)); err != nil {
+	if err := f.names.Add(withoutCase(k.Key), []byte(k.Key)); err != nil {
 		return err
 	}
 	if k.Action == "skip" {
@@ -143,6 +148,14 @@ func (f *forecaster) add(k transfer.Preview) error {
 	at := slices.IndexFunc(f.Sizes, func(b Below) bool { return k.Size < b.Below || b.Below == 0 })
 	f.Sizes[at].add(k.Size)
 	return nil
+}
+
+// withoutCase folds a name. One that is no text stays as it is: all its odd bytes would become the same character.
+func withoutCase(name string) string {
+	if !utf8.ValidString(name) {
+		return name
+	}
+	return strings.ToLower(name)
 }
 
 // verb says what becomes of the objects of Copy.
@@ -186,7 +199,12 @@ func (f *forecaster) end(ctx context.Context) error {
 	if n := f.Delete.saved(); n > 0 {
 		f.Why[savedFirst+f.Delete.trash] += n
 	}
-	f.countRequests()
+	source, destination := f.listings()
+	if f.Delete.Refused == "" {
+		f.load.merge(&f.deleting.load)
+		f.atFirst.merge(&f.deleting.atFirst)
+	}
+	f.countRequests(source, destination)
 	f.estimate()
 	return nil
 }

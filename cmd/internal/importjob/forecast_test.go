@@ -44,13 +44,19 @@ func TestForecast(t *testing.T) {
 	}
 }
 
+func TestNamesThatAreNoTextDoNotCollide(t *testing.T) {
+	if withoutCase("a\xfd") == withoutCase("a\xfe") || withoutCase("Ä") != withoutCase("ä") {
+		t.Error("names are folded wrongly")
+	}
+}
+
 // TestForecastOfUnchangedPass compares the estimate with runs that were measured against test/sink.
 func TestForecastOfUnchangedPass(t *testing.T) {
 	for _, run := range []struct{ objects, latency, requests, seconds float64 }{
 		{40_000, 0.3, 128, 6.3}, {100_000, 0.4, 249, 10}, {150_000, 0.3, 356, 10.8},
 	} {
 		f := newForecaster(conf.New("test"), "s3://photos/", "s3://archive/", capacity{concurrency: 64})
-		f.splits, f.Objects, f.Skip.Objects = true, int64(run.objects), int64(run.objects)
+		f.splits, f.Objects, f.there = true, int64(run.objects), int64(run.objects)
 		f.Measured = Measured{SourceLatency: run.latency, DestinationLatency: run.latency}
 		if err := f.end(t.Context()); err != nil {
 			t.Fatal(err)

@@ -1,6 +1,7 @@
 package importjob_test
 
 import (
+	"crypto/md5"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -51,11 +52,16 @@ func newCounted(t *testing.T, b *treetest.Bench, side string) *counted {
 func (c *counted) fill(t *testing.T, from, to int) {
 	t.Helper()
 	for i := from; i < to; i++ {
-		text := fmt.Sprint("object ", i)
-		o := &memory.Object{Key: fmt.Sprintf("%06d", i), Data: []byte(text), ETag: fmt.Sprintf("%032X", i), Type: "Normal", Modified: time.Now().Add(-time.Hour)}
-		if err := c.Put(o, nil); err != nil {
-			t.Fatal(err)
-		}
+		c.put(t, i, fmt.Sprint("object ", i), time.Hour)
+	}
+}
+
+func (c *counted) put(t *testing.T, i int, text string, age time.Duration) {
+	t.Helper()
+	data := []byte(text)
+	o := &memory.Object{Key: fmt.Sprintf("%06d", i), Data: data, ETag: fmt.Sprintf("%X", md5.Sum(data)), Type: "Normal", Modified: time.Now().Add(-age)}
+	if err := c.Put(o, nil); err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -66,23 +72,38 @@ func (c *counted) reset() (list, read, others int64) {
 // TestPlanCountsRequests: a plan tells the requests of the run that follows to 5 %.
 func TestPlanCountsRequests(t *testing.T) {
 	t.Parallel()
-	for name, c := range map[string]struct{ from, there int }{
-		"a first pass": {4000, 0}, "half is there": {4000, 2000}, "nothing to do": {5000, 5000},
+	for name, c := range map[string]struct {
+		from, there, stale int // the destination has other content at its first stale keys
+		set                string
+	}{
+		"a first pass": {from: 4000}, "half is there": {from: 4000, there: 2000}, "nothing to do": {from: 5000, there: 5000},
+		"update":         {from: 400, there: 200, stale: 200, set: "update=true"},
+		"backup":         {from: 200, there: 200, stale: 200, set: "backup_dir=.old"},
+		"delete":         {from: 10, there: 200, set: "delete.mode=apply delete.max_share=100%"},
+		"trash":          {from: 10, there: 200, set: "delete.mode=apply delete.max_share=100% delete.trash=.trash"},
+		"deletes listed": {from: 10, there: 200, set: "delete.mode=plan delete.max_share=100%"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := treetest.NewBench(t)
 			src, dst := newCounted(t, b, "SRC"), newCounted(t, b, "DST")
 			src.fill(t, 0, c.from)
-			dst.fill(t, 0, c.there)
-			out, _ := b.Run(term.CodeDone, "plan", src.url, dst.url, "--json")
+			dst.fill(t, c.stale, c.there)
+			for i := range c.stale {
+				dst.put(t, i, "old", 2*time.Hour)
+			}
+			args := []string{src.url, dst.url}
+			for set := range strings.FieldsSeq(c.set) {
+				args = append(args, "--set", set)
+			}
+			out, _ := b.Run(term.CodeDone, append([]string{"plan", "--json"}, args...)...)
 			var plan importjob.Forecast
 			if err := json.Unmarshal([]byte(out), &plan); err != nil {
 				t.Fatal(err)
 			}
 			src.reset()
 			dst.reset()
-			b.Run(term.CodeDone, "import", src.url, dst.url, "--yes")
+			b.Run(term.CodeDone, append([]string{"import", "--yes"}, args...)...)
 			l1, r1, o1 := src.reset()
 			l2, r2, o2 := dst.reset()
 			got, want := l1+r1+o1+l2+r2+o2, plan.Requests.List+plan.Requests.Read+plan.Requests.Write
