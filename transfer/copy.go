@@ -43,6 +43,7 @@ type copier struct {
 	class   string          // storage class that the last options asked for
 	silent  bool            // the last answer about the version at hand told no ETag
 	head    []byte          // how the content of the version at hand begins, where that was looked at
+	ahead   *readPiece      // the version at hand as it was read for its MD5, before it was sent
 	wrong   *store.Object   // what the destination holds that this copy wrote and that is not what was sent
 	doubted bool            // the destination told another sum than was sent, and its content was not looked at
 	trusted bool            // sums that the destination does not tell were no news when the version at hand was sent
@@ -103,7 +104,7 @@ func (c *copier) run(ctx context.Context) error {
 		}
 		c.grows = c.growing(&fresh, failure, round)
 		c.guarded = c.guarded || errors.Is(failure, errUnproven)
-		c.src, c.record, c.head = fresh, time.Time{}, nil
+		c.src, c.record, c.head, c.ahead = fresh, time.Time{}, nil, nil
 		c.notice(&fresh)
 	}
 }
@@ -163,6 +164,9 @@ func (c *copier) send(ctx context.Context) error {
 		return c.putBuffered(ctx)
 	}
 	if err := c.lookInside(ctx); err != nil {
+		return err
+	}
+	if err := c.sumAhead(ctx); err != nil {
 		return err
 	}
 	if size < inParts || c.src.OneStream && size <= largestStream {

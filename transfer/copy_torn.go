@@ -69,6 +69,11 @@ func (c *copier) recheckRead(ctx context.Context, pieces ...readPiece) error {
 	if err := c.readsTheSame(ctx, pieces); err != nil {
 		return err
 	}
+	if c.ahead != nil { // it may have been written to between that reading and these
+		if err := c.readsTheSame(ctx, []readPiece{*c.ahead}); err != nil {
+			return err
+		}
+	}
 	c.record, c.identity, c.noticed = now.Written, now.Identity, looked
 	return nil
 }

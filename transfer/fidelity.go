@@ -2,8 +2,6 @@ package transfer
 
 import (
 	"context"
-	"crypto/md5"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"maps"
@@ -76,22 +74,6 @@ func (c *copier) metadata() store.Metadata {
 	}
 	m.Tags, m.Access = c.details.Tags, c.details.Access
 	return m
-}
-
-// withMD5 records the MD5 of the content in metadata. content is nil where it is not in memory.
-func (c *copier) withMD5(m store.Metadata, content []byte) store.Metadata {
-	sum := c.src.Sums.MD5
-	if sum == "" && content != nil {
-		made := md5.Sum(content)
-		sum = string(made[:])
-	}
-	if sum == "" {
-		if m.User[md5Key] == "" {
-			c.lose(store.Loss{What: "metadata", Name: md5Key, Reason: "the MD5 is not known before the write"})
-		}
-		return m
-	}
-	return withUser(m, md5Key, base64.StdEncoding.EncodeToString([]byte(sum)))
 }
 
 func (c *copier) lose(losses ...store.Loss) { c.res.Lost = append(c.res.Lost, losses...) }

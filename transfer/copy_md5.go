@@ -1,0 +1,60 @@
+package transfer
+
+import (
+	"context"
+	"crypto/md5"
+	"encoding/base64"
+	"io"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// sumAhead reads a file once before it is sent, if the job records MD5s: stores take metadata before the content. Objects of a store are not
+// read twice for that, because reading them costs money. No limit applies, or a large file would never get past this within a window.
+func (c *copier) sumAhead(ctx context.Context) error {
+	isFile := c.job.Source.Abilities().ExactModTime
+	if !c.job.Keep.MD5 || !isFile || !c.job.Destination.Abilities().Metadata || c.src.Sums.MD5 != "" || c.ahead != nil || c.grows || c.guarded {
+		return nil
+	}
+	return c.n.retry(reading(ctx), c.lease, func() error {
+		r, now, err := c.openSource(ctx, 0, c.src.Size)
+		if err != nil {
+			return err
+		}
+		defer r.Close()
+		c.notice(&now)
+		hash, buf := newHasher(wanted{md5: true, crc64: true}), make([]byte, min(c.src.Size, 64<<10))
+		for hash.size < c.src.Size {
+			if stopped(c.lease) {
+				return canceled(ErrStopped)
+			}
+			n, err := io.ReadFull(fencedReader{r, c.lease}, buf[:min(c.src.Size-hash.size, int64(len(buf)))])
+			c.n.readFrom(c.job.Source, n)
+			if err != nil {
+				return c.readFailure(ctx, err)
+			}
+			hash.add(buf[:n])
+		}
+		c.ahead = &readPiece{0, c.src.Size, hash.sums()}
+		return nil
+	})
+}
+
+// withMD5 records the MD5 of the content in metadata. content is nil where it is not in memory.
+func (c *copier) withMD5(m store.Metadata, content []byte) store.Metadata {
+	sum := c.src.Sums.MD5
+	switch {
+	case sum != "":
+	case content != nil:
+		made := md5.Sum(content)
+		sum = string(made[:])
+	case c.ahead != nil:
+		sum = c.ahead.sums.MD5
+	default:
+		if m.User[md5Key] == "" {
+			c.lose(store.Loss{What: "metadata", Name: md5Key, Reason: "the MD5 is not known before the write"})
+		}
+		return m
+	}
+	return withUser(m, md5Key, base64.StdEncoding.EncodeToString([]byte(sum)))
+}
