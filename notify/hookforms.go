@@ -27,6 +27,7 @@ type jsonNotice struct {
 	Found    int64     `json:"found,omitempty"`
 	Copied   int64     `json:"copied,omitempty"`
 	Failed   int64     `json:"failed,omitempty"`
+	Deleted  int64     `json:"deleted,omitempty"`
 	Next     time.Time `json:"next_pass_at,omitzero"`
 }
 
@@ -47,7 +48,8 @@ func jsonRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
 		one := jsonNotice{ID: n.ID, Kind: n.Kind, Severity: SeverityOf(n.Kind).String(), At: n.At.UTC(), Node: n.Node, Reason: n.Reason}
 		if n.Job != nil {
 			one.Job, one.State = n.Job.ID, n.Job.State
-			one.Found, one.Copied, one.Failed = n.Job.Objects.Found, n.Job.Objects.Copied, n.Job.Objects.Failed
+			c := &n.Job.Counts
+			one.Found, one.Copied, one.Failed, one.Deleted = c.Found(), c.Copied, c.Failed, c.Deleted
 			if !n.Job.Next.IsZero() {
 				one.Next = n.Job.Next.UTC()
 			}

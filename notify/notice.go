@@ -2,6 +2,8 @@ package notify
 
 import (
 	"time"
+
+	"github.com/bucketbrigade/brigade/tally"
 )
 
 // Notice is one thing that happened. Its texts are shown to people as they are: they hold no secrets, and whatever else they
@@ -26,17 +28,12 @@ type Job struct {
 	Started     time.Time
 	Ended       time.Time // zero while it runs
 	Next        time.Time // when its next pass begins; zero where none does
-	Objects     Counts
-	BytesFound  int64
-	BytesCopied int64
+	Counts      tally.Counts
 	Failures    []Failures
 	Rates       []Rate // oldest first, evenly spaced; fewer than two draw no chart
 	Root        string // over the records of all objects, as reports have it; "" where it is not known
 	SignedBy    string // fingerprint of the key that signs reports
 }
-
-// Counts are the outcomes of a job's objects.
-type Counts struct{ Listed, Found, Copied, Skipped, Filtered, Vanished, Changed, Failed, Verified int64 }
 
 // Failures are the failed objects of one class.
 type Failures struct {

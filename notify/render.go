@@ -244,8 +244,8 @@ func (r *Renderer) facts(j *Job) []row {
 
 // totals are a job's counts; outcomes that no object had are left out.
 func (r *Renderer) totals(j *Job) []row {
-	c := &j.Objects
-	rows := []row{{Name: r.word("found"), Value: count(c.Found), Strong: true}}
+	c := &j.Counts
+	rows := []row{{Name: r.word("found"), Value: count(c.Found()), Strong: true}}
 	if j.Ended.IsZero() {
 		rows[0] = row{Name: r.word("listed"), Value: count(c.Listed), Strong: true}
 	}
@@ -256,13 +256,14 @@ func (r *Renderer) totals(j *Job) []row {
 	}{
 		{"copied", c.Copied, false}, {"verified", c.Verified, false}, {"skipped", c.Skipped, false}, {"filtered", c.Filtered, false},
 		{"vanished", c.Vanished, false}, {"changed", c.Changed, false}, {"failed", c.Failed, true},
+		{"deleted", c.Deleted, false}, {"not deleted", c.ToDelete - c.Deleted, c.Undeleted > 0},
 	} {
 		if o.n > 0 {
 			rows = append(rows, row{Name: r.word(o.name), Value: count(o.n), Bad: o.bad})
 		}
 	}
-	return append(rows, row{Name: r.word("bytes"), Value: humanize.Bytes(positive(j.BytesFound)), Strong: true},
-		row{Name: r.word("bytes copied"), Value: humanize.Bytes(positive(j.BytesCopied))})
+	return append(rows, row{Name: r.word("bytes"), Value: humanize.Bytes(positive(c.BytesFound)), Strong: true},
+		row{Name: r.word("bytes copied"), Value: humanize.Bytes(positive(c.BytesCopied))})
 }
 
 func positive(n int64) uint64 { return uint64(max(n, 0)) }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/tally"
 )
 
 var began = time.Date(2026, 3, 1, 22, 15, 0, 0, time.UTC)
@@ -26,8 +28,7 @@ func exampleJob() *Job {
 	j := &Job{
 		ID: "photos-2026", Type: "copy", Source: "s3://photos/2026/?region=eu-west-1", Destination: "oss://archive/photos/?region=cn-hangzhou", State: "failed",
 		Pass: 1, Started: began, Ended: began.Add(8*time.Hour + 43*time.Minute),
-		Objects:    Counts{Found: 12_345_678, Copied: 12_300_000, Verified: 12_300_000, Skipped: 45_000, Vanished: 12, Failed: 666},
-		BytesFound: 93 << 40, BytesCopied: 92 << 40,
+		Counts: tally.Counts{Copied: 12_300_000, Verified: 12_300_000, Skipped: 45_000, Vanished: 12, Failed: 666, BytesFound: 93 << 40, BytesCopied: 92 << 40},
 		Failures: []Failures{
 			{"not found", 400, "2026/01/<script>alert(1)</script>.jpg", "gone from the source"},
 			{"mismatch", 266, "2026/02/大文件 b.raw", "md5 differs from what was sent"},
@@ -168,6 +169,20 @@ func TestChartsOfOddSeries(t *testing.T) {
 		}
 		if m, err := r.Render([]Notice{n}); err != nil || len(m.HTML) == 0 {
 			t.Errorf("%s: %v", name, fmt.Sprint(err))
+		}
+	}
+}
+
+// TestDeletesAreReported: the message of a pass says what it deleted, and what it should have deleted and did not.
+func TestDeletesAreReported(t *testing.T) {
+	n := example(JobDone, 1)
+	n.Job.Counts = tally.Counts{Skipped: 5000, Extra: 307, ToDelete: 307, Deleted: 300}
+	for lang, want := range map[string]string{
+		"en": "deleted at the destination 300 to delete, and not deleted 7",
+		"zh": "已从目标删除 300 应删除而未删除 7",
+	} {
+		if text := render(t, lang, n).Text; !strings.Contains(strings.Join(strings.Fields(text), " "), want) {
+			t.Errorf("no %q in\n%s", want, text)
 		}
 	}
 }

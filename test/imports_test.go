@@ -109,7 +109,7 @@ func mayImport() []importRule {
 		{"transfer", []string{"tally", "transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes"}},
 		{"cluster", nil},
 		{"deploy", nil}, // files that are built into the program
-		{"notify", []string{"redact"}},
+		{"notify", []string{"redact", "tally"}},
 		{"throughput", nil},
 		{"schedule", []string{"fsm"}},
 		{"conf", []string{"conf", "fsm", "schedule"}}, // one folder for each foreign format

@@ -161,14 +161,7 @@ func (t *noticeSender) notice(ctx context.Context, n *fsm.Notice) notify.Notice 
 	if n.Job == "" {
 		return out
 	}
-	c := n.Counts
-	out.Job = &notify.Job{
-		ID: n.Job, State: string(n.State), Pass: n.Pass, BytesFound: c.BytesFound, BytesCopied: c.BytesCopied,
-		Objects: notify.Counts{
-			Listed: c.Listed, Found: c.Found(), Copied: c.Copied, Skipped: c.Skipped, Filtered: c.Filtered, Vanished: c.Vanished,
-			Changed: c.Changed, Failed: c.Failed, Verified: c.Verified,
-		},
-	}
+	out.Job = &notify.Job{ID: n.Job, State: string(n.State), Pass: n.Pass, Counts: n.Counts}
 	if n.Next != 0 {
 		out.Job.Next = time.Unix(0, n.Next)
 	}

@@ -34,6 +34,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/metrics"
 	"github.com/bucketbrigade/brigade/notify"
+	"github.com/bucketbrigade/brigade/tally"
 	"github.com/bucketbrigade/brigade/test/released"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -271,7 +272,7 @@ func hookFacts(t *testing.T) []string {
 		t.Fatal(err)
 	}
 	m, err := r.Render([]notify.Notice{{ID: 1, Kind: notify.JobFailed, At: time.Unix(1, 0), Node: "node-1", Reason: "one object failed", Job: &notify.Job{
-		ID: "photos", Type: "copy", State: "failed", Objects: notify.Counts{Found: 2, Copied: 1, Failed: 1},
+		ID: "photos", Type: "copy", State: "failed", Counts: tally.Counts{Copied: 1, Failed: 1},
 	}}})
 	if err != nil {
 		t.Fatal(err)
