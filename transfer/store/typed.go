@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"regexp"
 	"runtime"
@@ -18,6 +19,9 @@ import (
 // typedQuotes are what keyboards and word processors put around text.
 const typedQuotes = "\"'`“”„‟‘’‚«»＂＇"
 
+// wideStops end a clause in Chinese and Japanese. They come along with a location that is copied out of a sentence.
+const wideStops = "，。；、"
+
 // stores are words before a colon that mean a store and no machine.
 var stores = []string{"s3", "oss", "cos", "kodo", "bos", "azblob", "gs", "uss", "obs", "ks3", "jss", "http", "https"}
 
@@ -30,14 +34,21 @@ var (
 	address = regexp.MustCompile(`^(?:[\w.-]+@)?[0-9]+(?:\.[0-9]+){3}\s*[:：]`)
 	// storeHost is the address of a store without a scheme before it, as consoles show it.
 	storeHost = regexp.MustCompile(`(?i)^[a-z0-9.-]+\.(?:amazonaws\.com(?:\.cn)?|aliyuncs\.com|myqcloud\.com|bcebos\.com|myhuaweicloud\.com|qiniucs\.com|googleapis\.com|windows\.net)(?:[:/]|$)`)
-	variable  = regexp.MustCompile(`^[$＄]|\$\{|^%[A-Za-z_]+%`)
-	keyInside = regexp.MustCompile(`[，,;；]\s*(access_key|secret_key|session_token|region|endpoint)\s*[:：=]`)
+	variable  = regexp.MustCompile(`^[$＄]|\$\{|^%[A-Za-z_]+%|/\$[A-Z][A-Z_]+(?:/|$)`)
+	// placeholder is what a manual or a template has where a name belongs.
+	placeholder = regexp.MustCompile(`(?:^|/)<[^/<>]+>(?:/|$)|\{\{[^/]+\}\}`)
+	// pathOption is an option of URLs behind a path, which has none.
+	pathOption = regexp.MustCompile(`[?？](?:endpoint|region|account|links|empty_dirs)=`)
+	// strayOption is an option of a URL without its question mark. Folders such as "year=2024&month=01" are none.
+	strayOption = regexp.MustCompile(`？[a-z_]+=|[&＆](?:endpoint|region|account|profile)=|\sendpoint=`)
+	keyInside   = regexp.MustCompile(`[，,;；]\s*(access_key|secret_key|session_token|region|endpoint)\s*[:：=]`)
 	// secretInside needs no comma: YAML joins a line that is indented too far to the one above, with a blank.
 	secretInside = regexp.MustCompile(`[\s\p{Zs}、](access_key|secret_key|session_token)\s*[:：=]`)
 )
 
 // CheckTyped refuses a location that is taken for a folder of that odd name only because it is no URL, or that holds what was meant to stand
-// beside it. What was given is not repeated where a secret may be in it. "./NAME" is always a folder of that name.
+// beside it. What was given is not repeated where a secret may be in it. "./NAME" is a folder of that name, unless it ends with something that
+// nobody sees, as the lines of a script from Windows do.
 func CheckTyped(raw string) error {
 	for _, inside := range []*regexp.Regexp{keyInside, secretInside} {
 		if m := inside.FindStringSubmatch(raw); m != nil {
@@ -51,22 +62,29 @@ func CheckTyped(raw string) error {
 	if strings.Contains(options, "://") { // "s3:/b/?endpoint=http://h" is no URL, though its endpoint is one
 		raw = place
 	}
-	odd := func(format string, args ...any) error {
-		shown := strings.ReplaceAll(strconv.Quote(clip(raw)), `\\`, `\`) // C:\x as it was typed
-		return fmt.Errorf("%s is no URL and no usual path: %s; ./%s would be a folder of that name", shown, fmt.Sprintf(format, args...), clip(raw))
-	}
 	first, _ := utf8.DecodeRuneInString(raw)
 	last, _ := utf8.DecodeLastRuneInString(raw)
+	odd := func(format string, args ...any) error {
+		forced := "./" + raw
+		if at, err := Parse(raw); err == nil && (first == '/' || unseen(last)) {
+			forced = at.String()
+		}
+		return fmt.Errorf("%s is no URL and no usual path: %s; %s would be a folder of that name", asTyped(raw), fmt.Sprintf(format, args...), asTyped(forced))
+	}
 	if _, ok := fileURL(raw); ok {
 		return nil
 	}
 	switch {
-	case raw == "" || strings.HasPrefix(raw, ListScheme+":"):
+	case raw == "" || strings.HasPrefix(raw, ListScheme+":") || strings.HasPrefix(raw, "./") && !unseen(last):
 		return nil
 	case strings.ContainsRune(typedQuotes, first) && strings.ContainsRune(typedQuotes, last):
 		return odd("its quotes are part of it")
-	case unicode.IsSpace(first) || unicode.IsSpace(last):
-		return odd("it begins or ends with a blank")
+	case unseen(first) || unseen(last):
+		return odd("it begins or ends with a blank, or a sign that nobody sees")
+	case strings.ContainsRune(wideStops, last):
+		return odd("it ends with a full-width sign")
+	case pathOption.MatchString(raw):
+		return odd("options go with URLs, such as s3://BUCKET/PREFIX/?region=NAME or file:///data/?links=keep")
 	case raw == "-":
 		return odd("standard input and output are no places")
 	case first == '／' || first == '＼':
@@ -81,9 +99,7 @@ func CheckTyped(raw string) error {
 		return odd("it begins with a dash that a word processor made; options begin with --")
 	case strings.HasPrefix(raw, `\\`):
 		return odd("give the folder where that share is mounted")
-	case runtime.GOOS != "windows" && (strings.HasPrefix(raw, `.\`) || strings.HasPrefix(raw, `..\`)):
-		return odd("folders are separated by / on this machine")
-	case first == '<' && last == '>':
+	case placeholder.MatchString(raw):
 		return odd("it looks like a placeholder")
 	case storeHost.MatchString(raw):
 		return odd("it looks like the address of a store, which is written s3://BUCKET/PREFIX/ or with the scheme of its vendor")
@@ -92,9 +108,12 @@ func CheckTyped(raw string) error {
 	if m == nil || !slices.Contains(stores, strings.ToLower(m[1])) && !strings.EqualFold(m[1], "file") {
 		m = beforeColon.FindStringSubmatch(raw)
 	}
+	folder, _, backslash := strings.Cut(raw, `\`)
 	switch {
 	case address.MatchString(raw):
 		return odd("another machine's folder has to be mounted here")
+	case m == nil && runtime.GOOS != "windows" && backslash && !strings.Contains(folder, "/"):
+		return odd("folders are separated by / on this machine")
 	case m == nil:
 		return nil
 	case len(m[1]) == 1 && runtime.GOOS == "windows":
@@ -112,6 +131,34 @@ func CheckTyped(raw string) error {
 	}
 	return odd("another machine's folder has to be mounted here")
 }
+
+// CheckPrefix refuses the URL of a store whose prefix holds what was meant as an option or a variable, or what came along when it was pasted.
+// It is for what people type: in canonical form, a URL may have lost the escapes that the errors offer.
+func CheckPrefix(raw string) error {
+	place, _, _ := strings.Cut(raw, "?")
+	scheme, rest, isURL := strings.Cut(place, "://")
+	if !isURL || strings.EqualFold(scheme, "file") || strings.HasPrefix(raw, ListScheme+":") {
+		return nil
+	}
+	last, _ := utf8.DecodeLastRuneInString(rest)
+	switch {
+	case strayOption.MatchString(rest): // its value may be a secret
+		return errors.New(`an option stands in the prefix: the first one follows a plain "?", as in s3://BUCKET/PREFIX/?endpoint=URL&region=NAME`)
+	case strings.Contains(rest, "/") && variable.MatchString(rest[strings.IndexByte(rest, '/'):]):
+		return errors.New("the prefix has a variable, and variables are only known to shells (a $ that is part of a name is written %24)")
+	case placeholder.MatchString(rest):
+		return errors.New("the URL has a placeholder where a name belongs (a < that is part of a name is written %3C, a { %7B)")
+	case unseen(last) || strings.ContainsRune(wideStops+`"”`, last):
+		return fmt.Errorf("the prefix ends with %q (where that is part of a name, it is written %s)", string(last), url.PathEscape(string(last)))
+	}
+	return nil
+}
+
+// unseen reports whether a sign shows as a blank, or not at all.
+func unseen(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
+
+// asTyped quotes a location, and leaves its backslashes single.
+func asTyped(raw string) string { return strings.ReplaceAll(strconv.Quote(clip(raw)), `\\`, `\`) }
 
 // fileURL reads file:/PATH, which some programs write for file:///PATH.
 func fileURL(raw string) (path string, ok bool) {
@@ -174,7 +221,7 @@ const (
 // meantScheme guesses what stands for a scheme that nobody knows; "" without an idea.
 func meantScheme(scheme string, known []string) string {
 	plain := strings.ToLower(width.Narrow.String(strings.TrimFunc(scheme, func(r rune) bool {
-		return unicode.IsSpace(r) || strings.ContainsRune(typedQuotes, r) || unicode.Is(unicode.Cf, r)
+		return unseen(r) || strings.ContainsRune(typedQuotes, r)
 	})))
 	if slices.Contains(known, plain) {
 		return plain + "://, without quotes, blanks and full-width signs"

@@ -15,6 +15,8 @@ func TestCheckTyped(t *testing.T) {
 		"s3//b/x", "oss;//b/x", "s3.//b", "file//data", "～/x", "＄HOME/x", `%USERPROFILE%\x`, "10.0.0.5:/export", "root@10.0.0.5:/x",
 		"b.s3.amazonaws.com/x", "oss-cn-hangzhou.aliyuncs.com/b", "b-125.cos.ap-guangzhou.myqcloud.com",
 		`.\out`, `..\out`, "<DST>", "s3://b/x secret_key:hush", "out secret_key=hush", "s3://b/x、session_token：hush",
+		"/home/$USER/x", "out/$DATE", "{{dest}}", "/data/{{ day }}/x", "b/x?region=eu-1", "/data?links=follow", `backup\photos`, "out，", "/data/out。",
+		"\u202a/data/x", "\ufeffout", "out\u200b", "./out\r",
 		"-", "／data/x", "arn:aws:s3:::bkt/x", "http:/h/x",
 		"s3://bkt/photos/， access_key: AKTEST， secret_key: hush", "s3://b/x,secret_key=hush",
 	} {
@@ -28,6 +30,7 @@ func TestCheckTyped(t *testing.T) {
 	for _, raw := range []string{
 		"/data/photos", "photos", "./s3:b", "/data/a:b", "../x", "a b/c", "s3://b/x", "urllist:/a", "照片：一", "/data/$x", "2024-01-01", "x~", "", "./-", "-x", ".", "照片/一，二", "s3://b/a,b",
 		"s3/b", "files//b", "s3-backup//x", "12:30 photos", "/data//x", "10.0.0.5/x", "aliyuncs.com", "100%/x", "/data/by region=eu", "<a>b",
+		"/mnt/$RECYCLE.BIN", "/data/what?", "/data/a?b=c", `/data/a\b`, "./out/$DATE", "./${DATE}", "file:///home/$USER",
 	} {
 		if err := CheckTyped(raw); err != nil {
 			t.Errorf("%q: %v", raw, err)
@@ -75,6 +78,39 @@ func TestCheckPattern(t *testing.T) {
 	} {
 		err := CheckPattern(raw)
 		if (err != nil) != (want != "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %q", raw, err, want)
+		}
+	}
+}
+
+// TestForcedPaths: what a refusal offers for a folder of that name is taken, and is that folder.
+func TestForcedPaths(t *testing.T) {
+	t.Parallel()
+	for raw, forced := range map[string]string{
+		"~/x": "./~/x", "out/${DAY}": "./out/${DAY}", "/data/${DAY}": "file:///data/$%7BDAY%7D", "/data ": "file:///data%20",
+	} {
+		if err := CheckTyped(raw); err == nil || !strings.Contains(err.Error(), `"`+forced+`" would be`) {
+			t.Errorf("%q: %v, want %q", raw, err, forced)
+		}
+		meant, _ := Parse(raw)
+		if at, err := Parse(forced); err != nil || CheckTyped(forced) != nil || at.Path != meant.Path {
+			t.Errorf("%q is refused, or is %q instead of %q", forced, at.Path, meant.Path)
+		}
+	}
+}
+
+// TestCheckPrefix: options, variables and stray signs would become part of the prefix, at the default endpoint.
+func TestCheckPrefix(t *testing.T) {
+	t.Parallel()
+	for raw, want := range map[string]string{
+		"s3://b/x？endpoint=http://h": `"?"`, "s3://b/x&region=eu": `"?"`, "s3://b/x endpoint=http://h": `"?"`, "s3://b/x？secret_key=hush": `"?"`,
+		"s3://b/${DAY}/": "variables", "s3://b/$DAY/x?region=r": "variables", "s3://b/{{ day }}": "placeholder", "s3://b/<prefix>/": "placeholder",
+		"s3://b/x\r": "ends with", "s3://b/x/ ?region=r": "ends with", "s3://b/x/\u200b": "ends with", `s3://b/x/"`: "ends with", "s3://b/x/，": "ends with",
+		"s3://b/x/": "", "s3://b/a=1&b=2/": "", "s3://b/region=eu/": "", "s3://b/%24DAY/": "", "s3://b/x%20": "", "azblob://$web/": "", "s3://b/为什么？": "",
+		"s3://b/teachers'": "", "file:///home/$USER": "", "/data/x": "", "urllist:https://h/$LIST": "",
+	} {
+		err := CheckPrefix(raw)
+		if (err != nil) != (want != "") || err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hush")) {
 			t.Errorf("%q: %v, want %q", raw, err, want)
 		}
 	}
