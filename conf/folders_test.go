@@ -9,7 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// TestFolderNames: the name of a folder covers what is in it; patterns with wildcards mean what they say.
+// TestFolderNames: the name of a folder covers what is in it; patterns that end in wildcards mean what they say.
 func TestFolderNames(t *testing.T) {
 	for _, test := range []struct {
 		pattern string
@@ -21,6 +21,9 @@ func TestFolderNames(t *testing.T) {
 		{"build-*/", []string{"build-1/a", "x/build-2/b/c"}, []string{"build-1"}},
 		{"photos/2019", []string{"photos/2019/a.jpg", "photos/2019"}, []string{"x/photos/2019/a.jpg", "photos/2019a/b"}},
 		{"/top", []string{"top/a", "top"}, []string{"x/top"}},
+		{"**/cache", []string{"cache/a", "x/cache/a/b", "x/cache"}, []string{"caches/a"}},
+		{"users/*/.ssh", []string{"users/a/.ssh/id"}, []string{"users/a/b/.ssh/id"}},
+		{"{a,b/c}", nil, []string{"a/x", "b/c/x"}},
 		{"*.d", []string{"a.d", "x/a.d"}, []string{"conf.d/a"}},
 		{"a/*", []string{"a/b"}, []string{"a/b/c"}},
 		{"{a,b}/*.png", []string{"a/x.png"}, []string{"c/x.png"}},

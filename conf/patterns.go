@@ -41,8 +41,8 @@ func setPatterns(to *[]string, v value) *problem {
 	return nil
 }
 
-// WithFolders adds to patterns that name a folder, as "tmp/" does and as a plain name may, patterns for all that is in it. What jobs store is
-// thus read alike by all versions. Patterns that were added before are not added again.
+// WithFolders adds to patterns that name a folder, as "tmp/" does and as one may that ends in a plain name, patterns for all that is in it.
+// What jobs store is thus read alike by all versions. Patterns that were added before are not added again.
 func WithFolders(patterns []string) []string {
 	var out []string
 	add := func(pattern string) {
@@ -56,7 +56,8 @@ func WithFolders(patterns []string) []string {
 		if !folder {
 			add(p)
 		}
-		if strings.ContainsAny(name, "*?[{\\") && !folder || name == "" {
+		last := name[strings.LastIndexByte(name, '/')+1:]
+		if strings.ContainsAny(last, "*?[]{}\\") && !folder || name == "" {
 			continue
 		}
 		if !strings.Contains(strings.TrimSuffix(p, "/"), "/") {
