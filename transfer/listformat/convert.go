@@ -73,7 +73,33 @@ func unquoted(r io.Reader) io.Reader {
 		if !isQuoted(line) {
 			return line
 		}
-		return escaped(strings.ReplaceAll(line[1:len(line)-1], `""`, `"`))
+		return unquote(line)
+	})
+}
+
+// unquotedCells reads lines with TABs of which a spreadsheet has put some cells in quotes.
+func unquotedCells(r io.Reader) io.Reader {
+	return lines(r, func(line string) string {
+		cells := strings.Split(line, "\t")
+		for i, cell := range cells {
+			if isQuoted(cell) {
+				cells[i] = unquote(cell)
+			}
+		}
+		return strings.Join(cells, "\t")
+	})
+}
+
+func unquote(cell string) string { return escaped(strings.ReplaceAll(cell[1:len(cell)-1], `""`, `"`)) }
+
+func withoutSeparatorLine(r io.Reader) io.Reader {
+	first := true
+	return lines(r, func(line string) string {
+		if first {
+			first = false
+			return "" // the lines below keep their numbers
+		}
+		return line
 	})
 }
 
@@ -126,10 +152,10 @@ func inventory(r io.Reader) io.Reader {
 	})
 }
 
-// The names that columns have, in lower case without blanks and marks.
+// The names that columns have, in lower case without blanks and marks. Of several, the earlier one counts: a path before a name.
 var columns = map[string][]string{
 	"url":  {"url", "link", "sourceurl", "链接", "网址"},
-	"key":  {"key", "objectkey", "objectname", "object", "path", "filepath", "filename", "name", "文件名", "文件名称", "对象名", "对象名称", "文件路径", "路径"},
+	"key":  {"key", "objectkey", "objectname", "object", "path", "filepath", "对象名", "对象名称", "文件路径", "路径", "filename", "name", "文件名", "文件名称"},
 	"size": {"size", "bytes", "filesize", "objectsize", "contentlength", "大小", "文件大小", "对象大小"},
 	"md5":  {"md5"},
 	// Not used, but they show that a line is a header.
@@ -145,7 +171,7 @@ func header(line string) converter {
 		if err != nil || len(cells) < 2 {
 			continue
 		}
-		at := map[string]int{}
+		at, ranks := map[string]int{}, map[string]int{}
 		for i, cell := range cells {
 			name := strings.Map(func(r rune) rune {
 				if strings.ContainsRune(" _-.", r) {
@@ -154,8 +180,9 @@ func header(line string) converter {
 				return r
 			}, strings.ToLower(cell))
 			for column, words := range columns {
-				if _, twice := at[column]; !twice && slices.Contains(words, name) {
-					at[column] = i
+				best, twice := ranks[column]
+				if rank := slices.Index(words, name); rank >= 0 && (!twice || rank < best) {
+					at[column], ranks[column] = i, rank
 				}
 			}
 		}

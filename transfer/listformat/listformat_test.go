@@ -74,7 +74,13 @@ func TestLists(t *testing.T) {
 		"URLs, sizes as keys":     {"http://h/a.jpg\t3\n", "", "looks like a size"},
 		"workbook":                {"PK\x03\x04rest", "", "workbook"},
 		"a title above a table":   {"Photos of 2019\n\nKey,Size\n2019/a.jpg,3\n", "", "names of the columns"},
-		"separator named first":   {"sep=;\nKey;Size\n2019/a.jpg;3\n", "", "names of the columns"},
+		"separator named first":   {"sep=;\r\nKey;Size\n2019/a.jpg;3\n", "# key, size\n2019/a.jpg\t3\n", ""},
+		"a name beside the path":  {"Name,Path,Size\na.jpg,2019/a.jpg,3\n", "# key, size\n2019/a.jpg\t3\n", ""},
+		"URLs, some cells quoted": {"http://h/a\t\"x,y.jpg\"\t3\n\"http://h/b\"\tz\n", "http://h/a\tx,y.jpg\t3\nhttp://h/b\tz\n", ""},
+		"URLs, MD5s as keys":      {"http://h/a.jpg\t9e107d9d372bb6826bd81d3542a419d6\n", "", "looks like an MD5"},
+		"URLs named by MD5": {"http://h/9e107d9d372bb6826bd81d3542a419d6.jpg\t9e107d9d372bb6826bd81d3542a419d6\n",
+			"http://h/9e107d9d372bb6826bd81d3542a419d6.jpg\t9e107d9d372bb6826bd81d3542a419d6\n", ""},
+		"URLs, blanks at keys":    {"http://h/a\tx.jpg \nhttp://h/b\t y.jpg\t3\n", "", "blank"},
 		"a table that breaks off": {"key,size\n\"a,3\n", "", "no row of the table"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -3,6 +3,7 @@ package listformat
 import (
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -40,13 +41,21 @@ var printed = []struct {
 }
 
 // looksLike is the refusal of a list in another format: which one, and what to do.
-const looksLike = `the list looks like %s, none of which is a key; wanted: %s (a first line "# keys" has every line taken as it stands)`
+const looksLike = `the list looks like %s; wanted: %s` + asItStands
+
+// asItStands ends the refusal of a list that may be right after all.
+const asItStands = ` (a first line "# keys" has every line taken as it stands)`
 
 // document is how JSON and XML begin.
 var document = regexp.MustCompile(`^(\[$|\[ *[{"]|\{$|\{ *"|<\?xml |<ListBucketResult)`)
 
 // failedRow is a line of osstransfer's lists of what failed: key, size, reason.
 var failedRow = regexp.MustCompile(`^[^\t]+\t\d+\t[^\t]*$`)
+
+// separatorLine is how a spreadsheet names its separator, above the header.
+var separatorLine = regexp.MustCompile(`^sep=.$`)
+
+var md5Sum = regexp.MustCompile(`^[0-9a-fA-F]{32}$`)
 
 var urlRows = regexp.MustCompile(`^https?://([^\t,]+,[^\t]*,|[^\t;]+;[^\t]*;)\d+$`)
 
@@ -58,8 +67,13 @@ func recognize(s sample) (converter, error) {
 	if table := header(s.lines[0]); table != nil {
 		return table, nil
 	}
+	if len(s.lines) > 1 && s.numbers[0] == 1 && separatorLine.MatchString(s.lines[0]) {
+		if table := header(s.lines[1]); table != nil {
+			return func(r io.Reader) io.Reader { return table(withoutSeparatorLine(r)) }, nil
+		}
+	}
 	if n := lateHeader(s.lines); n > 0 {
-		return nil, refuse(s.numbers[n], "has the names of the columns; wanted: no line above it (a first line \"# keys\" has every line taken as it stands)")
+		return nil, refuse(s.numbers[n], "has the names of the columns; wanted: no line above it"+asItStands)
 	}
 	if document.MatchString(s.lines[0]) {
 		return nil, s.refuse(`the list looks like a document in JSON or XML; wanted: a key a line, as "rclone lsf -R --files-only" prints them`)
@@ -72,9 +86,10 @@ func recognize(s sample) (converter, error) {
 	case s.all(func(line string) bool { return strings.HasPrefix(line, "./") && !strings.HasSuffix(line, "\x00") }):
 		return withoutDot, nil
 	}
-	if s.all(func(line string) bool {
-		return strings.HasPrefix(line, "http://") || strings.HasPrefix(line, "https://")
-	}) {
+	if s.all(beginsWithURL) {
+		if !s.all(func(line string) bool { return !slices.ContainsFunc(strings.Split(line, "\t"), isQuoted) }) {
+			return unquotedCells, checkURLs(s)
+		}
 		return nil, checkURLs(s)
 	}
 	if s.all(failedRow.MatchString) {
@@ -88,8 +103,7 @@ func recognize(s sample) (converter, error) {
 	return nil, nil
 }
 
-// lateHeader finds a header below a title or the "sep=;" of a spreadsheet; 0 where there is none. It has the names of two columns, and more
-// lines below it.
+// lateHeader finds a header below a title; 0 where there is none. It has the names of two columns, and more lines below it.
 func lateHeader(lines []string) int {
 	const most = 5 // lines above it
 	for i := 1; i <= most && i+1 < len(lines); i++ {
@@ -113,7 +127,26 @@ func checkURLs(s sample) error {
 	if s.all(size) {
 		return s.refuse(`the second column, the key, looks like a size; wanted: URL, TAB, KEY or nothing, TAB, SIZE (a first line "# keys" has it taken as it stands)`)
 	}
+	sum := func(line string) bool {
+		cols := strings.Split(line, "\t")
+		return len(cols) == 2 && md5Sum.MatchString(cols[1]) && !strings.Contains(cols[0], cols[1])
+	}
+	if s.all(sum) {
+		return s.refuse(`the second column, the key, looks like an MD5; wanted: URL, KEY, SIZE, MD5 with a TAB between them, also where one is empty` + asItStands)
+	}
+	padded := func(line string) bool {
+		cols := strings.Split(line, "\t")
+		return len(cols) > 1 && strings.TrimSpace(cols[1]) != cols[1]
+	}
+	if s.all(padded) {
+		return s.refuse(looksLike, "keys that begin or end with a blank", "no blank there")
+	}
 	return nil
+}
+
+func beginsWithURL(line string) bool {
+	line = strings.TrimPrefix(line, `"`)
+	return strings.HasPrefix(line, "http://") || strings.HasPrefix(line, "https://")
 }
 
 func isQuoted(line string) bool {

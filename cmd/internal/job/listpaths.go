@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
@@ -23,7 +24,7 @@ func (l *KeyList) checkPaths(ctx context.Context, version string, source store.L
 	}
 	defer r.Close()
 	err = listformat.CheckPaths(r, func(key string) bool {
-		if !filepath.IsLocal(key) {
+		if !filepath.IsLocal(key) || strings.HasPrefix(key, "./") { // the file is there, but this is not its key
 			return false
 		}
 		_, err := os.Lstat(filepath.Join(source.Path, key))

@@ -278,7 +278,8 @@ func (a *Env) openList(ctx context.Context, to *transfer.KeyList, list *KeyList,
 		sum, err = to.Check(ctx, "")
 		var bad *transfer.ListError
 		if errors.As(err, &bad) {
-			err = &store.Error{Op: "check", Class: store.Misconfigured, Err: fmt.Errorf("list %s: %w", list.ref, bad)}
+			err = &store.Error{Op: "check", Class: store.Misconfigured, Err: fmt.Errorf("list %s: %w", list.ref, bad),
+				Hint: "if it is packed, in UTF-16 or a table, download it and name the file: only then is it converted"}
 		}
 		return err
 	})
