@@ -64,9 +64,11 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 			}
 			forecasts := make([]Plan, len(jobs))
 			for i, j := range jobs {
-				if err := assign(j, set, own); err != nil {
+				notes, err := assign(j, set, own)
+				if err != nil {
 					return term.Misuse(err)
 				}
+				a.TellNotes("", notes)
 				d, err := a.descriptionOf(cmd.Context(), j)
 				if err != nil {
 					return err
@@ -104,6 +106,7 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 	cmd.Flags().Var(term.NonEmpty(&own.since), "since", "only objects modified after this time, or within the last 24h, 7d, …")
 	cmd.Flags().Var(term.NonEmpty(&own.bandwidth), "bandwidth", "bytes a second that the job may take over all nodes (10M)")
 	cmd.Flags().Var(term.NonEmpty(&own.every), "every", "look for what is new or changed again and again, so long after the end of each pass (24h)")
+	own.patterns.Register(cmd)
 	own.keep.Register(cmd)
 	own.stops.Register(cmd)
 	cmd.Flags().StringArrayVar(&set, "set", nil, "any key of a job file, as key=value; may be repeated")
@@ -114,16 +117,16 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 // ownFlags are keys of the job that have a flag of their own; "" for what is not given.
 type ownFlags struct {
 	since, bandwidth, every string
+	patterns                job.PatternFlags
 	keep                    job.KeepFlags
 	stops                   job.StopFlags
 }
 
 // assign gives a job what the command line says of it. A flag of its own wins over --set.
-func assign(j *conf.Job, set []string, own ownFlags) error {
-	for _, assignment := range set {
-		if err := j.Assign(assignment); err != nil {
-			return err
-		}
+func assign(j *conf.Job, set []string, own ownFlags) ([]conf.Note, error) {
+	notes, err := own.patterns.Apply(j, set)
+	if err != nil {
+		return nil, err
 	}
 	for _, s := range []struct{ flag, key, value string }{
 		{"since", "filter.since", own.since}, {"bandwidth", "limits.bandwidth", own.bandwidth}, {"every", "schedule.every", own.every},
@@ -132,13 +135,13 @@ func assign(j *conf.Job, set []string, own ownFlags) error {
 			continue
 		}
 		if err := j.SetFlag(s.flag, s.key, s.value); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if err := own.stops.Apply(j); err != nil {
-		return err
+		return nil, err
 	}
-	return own.keep.Apply(j)
+	return notes, own.keep.Apply(j)
 }
 
 // jobsOf reads the job files, or makes a job of two places.

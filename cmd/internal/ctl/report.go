@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"time"
@@ -199,11 +200,21 @@ func (a *app) reportTotals(ctx context.Context, c *api.Client, id string) error 
 		LostBy: "brigade ctl report " + id + " --lost",
 		Files:  job.FailureFiles{Records: "brigade ctl errors " + id, List: "brigade ctl errors " + id + " --list"},
 	}
+	r.Idle = r.IdleExcludes(excludesOf(ctx, c, id))
 	if err := r.Write(a.Out); err != nil {
 		return err
 	}
 	missing.add(t.Missing)
 	return missing.err()
+}
+
+// excludesOf gives the patterns by which a job leaves keys out; none where they cannot be had, for a report is complete without them.
+func excludesOf(ctx context.Context, c *api.Client, id string) []string {
+	var d struct{ Filter struct{ Exclude []string } }
+	if text, _, err := c.Description(ctx, id); err != nil || json.Unmarshal(text, &d) != nil {
+		return nil
+	}
+	return d.Filter.Exclude
 }
 
 // wholePass is what a pass did so far, as if it were one run.

@@ -18,10 +18,8 @@ func describe(args []string, f *importFlags) (*conf.Job, error) {
 	if err != nil {
 		return nil, term.Misuse(err)
 	}
-	for _, assignment := range f.set {
-		if err := job.Assign(assignment); err != nil {
-			return nil, term.Misuse(err)
-		}
+	if f.notes, err = f.patterns.Apply(job, f.set); err != nil {
+		return nil, term.Misuse(err)
 	}
 	if err := applyFlags(job, f); err != nil {
 		return nil, term.Misuse(err)
@@ -65,21 +63,6 @@ func applyFlags(job *conf.Job, f *importFlags) error {
 			continue
 		}
 		if err := job.SetFlag(s.flag, s.key, s.value); err != nil {
-			return err
-		}
-	}
-	for _, l := range []struct {
-		flag, key string
-		was       []string
-		values    []string
-	}{{"include", "filter.include", job.Filter.Include, f.include}, {"exclude", "filter.exclude", job.Filter.Exclude, f.exclude}} {
-		if len(l.values) == 0 {
-			continue
-		}
-		if lost := without(l.was, l.values); len(lost) > 0 {
-			f.notes = append(f.notes, replaced(l.flag, l.key, lost))
-		}
-		if err := job.SetFlagList(l.flag, l.key, l.values); err != nil {
 			return err
 		}
 	}

@@ -24,6 +24,8 @@ type Plan struct {
 	First   []plannedKey   `json:"first"`             // keys that would be copied, at most maxPlanned
 	Refused []plannedKey   `json:"refused,omitempty"` // keys that would be refused, at most maxPlanned
 	Delete  Deletions      `json:"delete,omitzero"`
+
+	idle []string // a line for each pattern that nothing matched
 }
 
 type plannedObjects struct {
@@ -34,6 +36,7 @@ type plannedObjects struct {
 	Extra    int64 `json:"extra"`
 	Refused  int64 `json:"refused,omitempty"`  // the destination cannot take them
 	Newer    int64 `json:"newer,omitempty"`    // of Filter: newer at the destination, and different
+	Missing  int64 `json:"missing,omitempty"`  // of Filter: a list names them, and the source does not have them
 	Reserved int64 `json:"reserved,omitempty"` // of Filter: would land in the trash or backup folder
 	Saved    int64 `json:"saved,omitempty"`    // of Copy and Extra: what stands there would go to the trash or backup folder
 }
@@ -52,17 +55,23 @@ type plannedKey struct {
 const maxPlanned = 20
 
 // preview scans and compares both sides and tells what a run would do. It writes nothing, state neither.
-func (a *app) preview(ctx context.Context, f *importFlags, job *conf.Job, ends job.Sides) error {
-	p := Plan{ID: job.ID, DryRun: true, First: []plannedKey{}}
-	if err := a.survey(ctx, f, job, ends, p.add); err != nil {
+func (a *app) preview(ctx context.Context, f *importFlags, j *conf.Job, ends job.Sides) error {
+	p := Plan{ID: j.ID, DryRun: true, First: []plannedKey{}}
+	err := a.surveyThen(ctx, f, j, ends, p.add, func(_ context.Context, work *transfer.Job) { p.idle = job.IdlePatterns(work.Filter) })
+	if err != nil {
 		return err
 	}
-	p.Delete.decide(job.Delete)
+	p.Delete.decide(j.Delete)
 	p.Objects.Saved += p.Delete.saved()
 	if f.json {
-		return term.NewEncoder(a.Out).Encode(p)
+		err = term.NewEncoder(a.Out).Encode(p)
+	} else {
+		err = p.write(&term.Printer{W: a.Out}, j.Type)
 	}
-	return p.write(&term.Printer{W: a.Out}, job.Type)
+	if err == nil && p.Objects.Missing > 0 && p.Objects.Missing == p.Objects.Listed {
+		return term.Ended(term.CodeFailed) // as the run itself would end
+	}
+	return err
 }
 
 // survey scans and compares both sides, and visits each key with what a run would do with it.
@@ -113,6 +122,9 @@ func (p *Plan) add(k transfer.Preview) error {
 	case transfer.ReservedKey:
 		p.Objects.Reserved++
 	}
+	if k.Action == "filter" && k.Reason == "not at the source" {
+		p.Objects.Missing++
+	}
 	if k.Action == "extra" {
 		p.Objects.Extra++
 		return nil
@@ -151,6 +163,12 @@ func (p *Plan) write(out *term.Printer, kind string) error {
 	if kind != "list" {
 		out.Line("%s already there, %s left out, %s at the destination only", humanize.Comma(p.Objects.Skip),
 			humanize.Comma(p.Objects.Filter), humanize.Comma(p.Objects.Extra))
+	}
+	for _, line := range p.idle {
+		out.Line("%s", term.Printable(line))
+	}
+	if n := p.Objects.Missing; n > 0 {
+		out.Line("%s in the list, but not at the source", term.Count(n, "of those left out is", "of those left out are"))
 	}
 	if n := p.Objects.Newer; n > 0 {
 		out.Line("%s of those left out would be kept: newer at the destination, and different", humanize.Comma(n))

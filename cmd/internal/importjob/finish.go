@@ -5,12 +5,9 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
-	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
 )
@@ -21,9 +18,6 @@ func (im *importer) finish(j *fsm.Job, run job.RunStats) (retry bool, err error)
 	r := job.NewReport(j)
 	r.Run, r.HashedBefore, r.Colored = run, im.hashedBefore(), im.app.Colored()
 	r.LostBy = filepath.Join(im.paths.dir, job.LostList)
-	if run.Objects == j.Counts.Found() { // all that the pass looked at went through this process
-		r.Idle = idlePatterns(im.filter.Load())
-	}
 	ctx := im.stop.Hard
 	if r.Failures, r.Files, err = job.CollectFailures(ctx, im.engine.spool, j, im.paths.dir); err != nil {
 		return false, term.Refused(err)
@@ -31,6 +25,12 @@ func (im *importer) finish(j *fsm.Job, run job.RunStats) (retry bool, err error)
 	if r.Evidence, r.Records, err = job.CollectEvidence(ctx, im.engine.spool, j, im.paths.dir); err != nil {
 		return false, term.Refused(err)
 	}
+	if run.Objects == j.Counts.Found() { // all that the pass looked at went through this process
+		r.Idle = job.IdlePatterns(im.filter.Load())
+	} else {
+		r.Idle = r.IdleExcludes(im.job.Filter.Exclude)
+	}
+	im.flags.noneIncluded = r.NoneIncluded()
 	if err := im.print(ctx, j, r); err != nil {
 		return false, term.Refused(fmt.Errorf("print report: %w", err))
 	}
@@ -41,31 +41,6 @@ func (im *importer) finish(j *fsm.Job, run job.RunStats) (retry bool, err error)
 		return true, nil
 	}
 	return false, term.Ended(exitOf(j))
-}
-
-// idlePatterns lists the patterns that nothing matched, each as it was typed: one for a folder comes to several.
-func idlePatterns(f *transfer.Filter) (typed []string) {
-	if f == nil {
-		return nil
-	}
-	idle := f.Idle()
-	for _, list := range []struct {
-		kind     string
-		patterns []string
-	}{{"exclude ", f.Exclude}, {"include ", f.Include}} {
-		var seen []string
-		for _, p := range list.patterns {
-			if slices.Contains(seen, p) {
-				continue
-			}
-			all := conf.WithFolders([]string{p})
-			seen = append(seen, all...)
-			if !slices.ContainsFunc(all, func(one string) bool { return !slices.Contains(idle, list.kind+one) }) {
-				typed = append(typed, list.kind+strings.TrimPrefix(p, "**/"))
-			}
-		}
-	}
-	return typed
 }
 
 func (im *importer) hashedBefore() bool {

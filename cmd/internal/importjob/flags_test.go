@@ -82,7 +82,7 @@ func TestQuietTellsOfMissingObjects(t *testing.T) {
 	b.Write("keys", "d/1\nd/typo\n")
 	list := "filter.keys_from=" + filepath.Join(b.Src, "keys")
 	out, _ = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--quiet", "--set", list)
-	output.Contains(t, "a copy", out, "d/typo")
+	output.Contains(t, "a copy", out, "d/typo", ", but 1 was not found at the source")
 	out, _ = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--quiet", "--set", list, "--type", "verify")
 	output.Contains(t, "a verification", out, "; 1 object was not found at the source")
 }
@@ -112,4 +112,15 @@ func TestBlankInBraces(t *testing.T) {
 	b := treetest.NewBench(t)
 	_, errs := b.Run(term.CodeDone, "import", b.Src, b.Dst, "--dry-run", "--exclude", "*.{bin, txt}")
 	output.Contains(t, "stderr", errs, "a blank in braces is part of the extension")
+}
+
+// TestOptionInPrefix: without its question mark, the endpoint would be part of the keys.
+func TestOptionInPrefix(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	url := "s3://bkt/x？region=eu?endpoint=http://127.0.0.1:1"
+	_, errs := b.Run(term.CodeMisuse, "import", b.Src, url)
+	output.Contains(t, "destination", errs, "destination.url: an option stands in the prefix")
+	_, errs = b.Run(term.CodeMisuse, "import", url, b.Dst)
+	output.Contains(t, "source", errs, "source.url: an option stands in the prefix")
 }

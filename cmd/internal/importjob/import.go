@@ -17,7 +17,8 @@ import (
 // importFlags are the flags of import.
 type importFlags struct {
 	id, kind, since, minSize, compare, verify string
-	include, exclude, set                     []string
+	set                                       []string
+	patterns                                  job.PatternFlags
 	concurrency                               int
 	changed                                   func(flag string) bool // nil without a command line
 	memory, stateDir                          string
@@ -33,6 +34,7 @@ type importFlags struct {
 	settle                                    bool
 	schedule                                  fsm.Schedule // of passes, as the job has it
 	ended                                     *fsm.Job     // as the pass left it
+	noneIncluded                              bool         // the pass found no key that its patterns include
 
 	json        bool
 	memoryBytes int64
@@ -100,8 +102,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.StringVar(&f.id, "id", "", "ID of the job (default: derived from type, SRC and DST)")
 	fs.Var(term.NonEmpty(&f.kind), "type", "copy, verify or list (default copy)")
-	fs.StringArrayVar(&f.include, "include", nil, "only keys that match this pattern; may be repeated")
-	fs.StringArrayVar(&f.exclude, "exclude", nil, "no keys that match this pattern; may be repeated")
+	f.patterns.Register(cmd)
 	fs.Var(term.NonEmpty(&f.since), "since", "only objects modified after this time (2024-01-31T12:00:00Z) or date, or within the last 24h, 7d, …")
 	fs.Var(term.NonEmpty(&f.minSize), "min-size", "only objects of at least this size (64KiB, 1GB)")
 	fs.Var(term.NonEmpty(&f.compare), "compare", "what counts as already there: default, always, missing, size, mtime, etag, checksum")

@@ -23,6 +23,14 @@ func TestListedPaths(t *testing.T) {
 		code       int
 	}{
 		{"top\nd\\1\n", "line 2: the list looks like paths of Windows", term.CodeMisuse},
+		{"d/2\nd\\1\n", "line 2: the list looks like paths of Windows", term.CodeMisuse},
+		{"d/2\nd/1 \n", `line 2: the source has no "d/1 ", but "d/1"`, term.CodeMisuse},
+		{"d/2\n\"d/1\"\n", `line 2: the source has no "\"d/1\"", but "d/1"`, term.CodeMisuse},
+		{"d/2\n\ufeffd/1\n", `, but "d/1"`, term.CodeMisuse},
+		{"d/2\n./d/1\n", `, but "d/1"`, term.CodeMisuse},
+		{"d/2\nd%2F1\t9\n", `, but "d/1"`, term.CodeMisuse},
+		{"# keys\nd/2\nd/1 \n", "1 of those left out is in the list, but not at the source", term.CodeDone},
+		{"e/1\ne/2\n", "2 of those left out are in the list, but not at the source", term.CodeFailed},
 		{"/d/1\n", "?cut=/", term.CodeMisuse},
 		{"d\\0\n", "1 object", term.CodeDone},
 	} {

@@ -28,6 +28,9 @@ func TestImportSaysWhatHasNoEffect(t *testing.T) {
 	}
 	_, errs = b.Run(term.CodeDone, "import", file, "--exclude", "2", "--exclude", "3", "--dry-run")
 	output.Contains(t, "with a flag", errs, "filter.exclude: --exclude takes the place of 1;")
+	b.Write("keys", "d/none\n")
+	_, errs = b.Run(term.CodeDone, "import", b.Src, "--type", "list", "--set", "filter.keys_from="+filepath.Join(b.Src, "keys"))
+	output.Contains(t, "a list of a list", errs, "does not ask the source")
 	if _, errs = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--exclude", "3", "--quiet"); errs != "" {
 		t.Errorf("said %q", errs)
 	}

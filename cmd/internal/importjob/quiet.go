@@ -24,7 +24,7 @@ func (a *app) quietly(ctx context.Context, f *importFlags, args []string) error 
 	err := (&app{Env: quiet}).runImport(ctx, f, args)
 	var exit *term.ExitError
 	failed := errors.As(err, &exit) && exit.Err == nil
-	if !asked && (failed || err == nil && missesObjects(f.ended)) {
+	if !asked && (failed || err == nil && (f.noneIncluded || missesObjects(f.ended))) {
 		_, printErr := report.WriteTo(a.Out)
 		return errors.Join(err, printErr)
 	}

@@ -246,10 +246,13 @@ func (e *Evidence) keptFor(reason string, n int64) {
 	countReason(e.KeptFor, reason, n)
 }
 
+// otherReasons stands for the reasons that there is no room for.
+const otherReasons = "other reasons"
+
 // countReason counts objects under their reason, as long as there are not too many reasons.
 func countReason(counts map[string]int64, reason string, n int64) {
 	if _, known := counts[reason]; !known && len(counts) >= maxReasons {
-		reason = "other reasons"
+		reason = otherReasons
 	}
 	counts[reason] += n
 }

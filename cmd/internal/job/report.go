@@ -32,7 +32,7 @@ type Report struct {
 	Evidence *Evidence
 	Records  string   // file with the record of every object
 	LostBy   string   // command that lists what was lost
-	Idle     []string // patterns that matched nothing
+	Idle     []string // a line for each pattern that had no effect
 	// hashedBefore: the destination's sums were taken before the write, nothing was read back.
 	HashedBefore bool
 	Colored      bool
@@ -73,8 +73,8 @@ func (r *Report) Write(w io.Writer) error {
 	r.sampled(p)
 	r.lost(p)
 	r.leftOut(p)
-	for _, pattern := range r.Idle {
-		p.Line("matched nothing: %s", term.Printable(pattern))
+	for _, line := range r.Idle {
+		p.Line("%s", term.Printable(line))
 	}
 	r.keys(p)
 	r.keptFor(p)
@@ -120,6 +120,8 @@ func (r *Report) headline() string {
 		return pass + " done, " + term.Count(c.Skipped, "object", "objects") + " listed"
 	case r.Job.State == fsm.Failed:
 		return pass + " done, but " + term.Printable(r.Job.Reason)
+	case c.Vanished > 0 && c.Deleted == 0:
+		return pass + " done, every object is accounted for, but " + term.Count(c.Vanished, "was", "were") + " not found at the source"
 	case c.Deleted > 0:
 		return pass + " done, " + term.Count(c.Deleted, "object was", "objects were") + " deleted at the destination, and every other one is accounted for"
 	case c.Skipped == 1 && c.Skipped+c.Filtered == c.Found:

@@ -1,0 +1,28 @@
+package ctl_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/test/output"
+)
+
+// TestCtlPatterns: add takes patterns as import does, and the report names those that had no effect.
+func TestCtlPatterns(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	n.Write("x/cache/a", "a")
+	n.Write("e/top/a", "a")
+	_, errs := n.Run(term.CodeDone, "ctl", "add", n.JobFile("photos", "filter: {exclude: [old]}"),
+		"--exclude", "1", "--exclude", "cache", "--exclude", "/e/top/", "--exclude", "*.TMP", "--exclude", ".shh/")
+	output.Contains(t, "add", errs, "--exclude takes the place of old")
+	n.Reaches("photos", fsm.Succeeded)
+	out, _ := n.Run(term.CodeDone, "ctl", "report", "photos")
+	output.Contains(t, "report", out, "left nothing out: exclude *.TMP\n", "left nothing out: exclude .shh/\n")
+	if o := n.Status("photos").Objects; o.Filtered != 3 || strings.Count(out, "left nothing out") != 2 {
+		t.Errorf("%+v\n%s", o, out)
+	}
+}

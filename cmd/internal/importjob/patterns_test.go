@@ -1,0 +1,44 @@
+package importjob_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/test/output"
+)
+
+// TestDryRunNamesIdlePatterns: a dry run is how people try a filter.
+func TestDryRunNamesIdlePatterns(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	out, _ := b.Run(term.CodeDone, "import", b.Src, b.Dst, "--dry-run", "--exclude", "1", "--exclude", "**/tmp", "--exclude", "cache/")
+	output.Contains(t, "the plan", out, "matched nothing: exclude **/tmp\n", "matched nothing: exclude cache/\n")
+	if strings.Contains(out, "exclude 1") {
+		t.Errorf("a pattern that matched is named:\n%s", out)
+	}
+}
+
+// TestQuietTellsOfIdleIncludes: a job that includes nothing has not gone well. One whose excludes have nothing to do has.
+func TestQuietTellsOfIdleIncludes(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	out, _ := b.Run(term.CodeDone, "import", b.Src, b.Dst, "--quiet", "--include", "*.JPG")
+	output.Contains(t, "the report", out, "matched nothing: include *.JPG")
+	if out, _ = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--quiet", "--exclude", "*.tmp", "--min-size", "1GB"); out != "" {
+		t.Errorf("said %q", out)
+	}
+}
+
+// TestReplacedPatternsAreNamed: what they left out is copied now.
+func TestReplacedPatternsAreNamed(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	_, errs := b.Run(term.CodeDone, "import", b.Src, b.Dst, "--dry-run", "--set", "filter.exclude=1", "--set", "filter.exclude=2")
+	output.Contains(t, "--set twice", errs, "filter.exclude: --set takes the place of 1;")
+	_, errs = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--dry-run", "--set", "filter.exclude=*.a,*.b", "--exclude", "*.a, *.b, *.c")
+	if errs != "" {
+		t.Errorf("nothing is lost, and it says %q", errs)
+	}
+}
