@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -50,10 +51,17 @@ func (s Secret) reference() bool {
 	return strings.HasPrefix(s.ref, "env:") || strings.HasPrefix(s.ref, "file:")
 }
 
+// nearReference is a reference as shells and templates write it, or with a slip of the hand.
+var nearReference = regexp.MustCompile(`^(?:\$\{\w+\}$|\$[A-Z]+(?:_[A-Z]+)+$|(?i:env|file)[:：])`)
+
+// IsMistypedReference tells that what stands for the secret itself was likely meant to refer to it.
+func (s Secret) IsMistypedReference() bool { return !s.reference() && nearReference.MatchString(s.ref) }
+
 // Reveal returns the secret itself, reading the variable or file that it refers to. Relative paths are relative to the
 // working directory. Errors name the reference, never the secret.
 func (s Secret) Reveal() (string, error) {
 	if name, ok := strings.CutPrefix(s.ref, "env:"); ok {
+		name = strings.TrimSpace(name)
 		v := TrimSecret(os.Getenv(name))
 		if v == "" {
 			return "", fmt.Errorf("environment variable %s is not set", name)

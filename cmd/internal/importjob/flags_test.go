@@ -124,3 +124,14 @@ func TestOptionInPrefix(t *testing.T) {
 	_, errs = b.Run(term.CodeMisuse, "import", url, b.Dst)
 	output.Contains(t, "source", errs, "source.url: an option stands in the prefix")
 }
+
+// TestMistypedReferences: signing with the name of a variable would only bring "SignatureDoesNotMatch".
+func TestMistypedReferences(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	for _, secret := range []string{"${SK}", "$DST_SK", "env：SK", "ENV:SK"} {
+		b.Write("job.yaml", "source: {url: "+b.Src+"}\ndestination: {url: 's3://bkt/?endpoint=http://127.0.0.1:1', access_key: a, secret_key: '"+secret+"'}\n")
+		_, errs := b.Run(term.CodeMisuse, "import", filepath.Join(b.Src, "job.yaml"))
+		output.Contains(t, secret, errs, "destination.secret_key: looks like a reference", "env:NAME")
+	}
+}

@@ -2,6 +2,7 @@ package job
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
@@ -29,6 +30,10 @@ func (a *Env) CredentialsOf(job *conf.Job, side string, s conf.Side, prefix stri
 			return store.Credentials{}, term.Misuse(fmt.Errorf("environment: %sSESSION_TOKEN stands without %sACCESS_KEY", prefix, prefix))
 		}
 		return c, whole(prefix+"ACCESS_KEY", c.AccessKey)
+	}
+	fields := []string{FieldAccessKey, FieldSecretKey, FieldSessionToken}
+	if i := slices.IndexFunc([]conf.Secret{s.AccessKey, s.SecretKey, s.SessionToken}, conf.Secret.IsMistypedReference); i >= 0 {
+		return store.Credentials{}, term.Misuse(job.Fail(side+"."+fields[i], "looks like a reference, but would be taken as the value itself", "env:NAME or file:PATH"))
 	}
 	return resolveCredentials(job, side, s)
 }

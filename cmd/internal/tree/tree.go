@@ -18,6 +18,7 @@ import (
 func Main(version string) {
 	term.Stamp = version
 	log.SetOutput(io.Discard) // what net/http has to say of odd answers; their errors come back as well
+	job.TrimVendorVariables()
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, term.StopSignals()...)
 	a := &job.Env{
