@@ -174,11 +174,13 @@ func TestTypedNodesRefused(t *testing.T) {
 		"peer-port: 99999":    "node.yaml:2:1: peer-port: 99999 is not a port",
 		"data: ~/brigade":     `node.yaml:2:1: data: "~/brigade": ~ and variables are only known to shells`,
 		`data: C:\brigade`:    `node.yaml:2:1: data: C:\brigade looks like a path of Windows`,
-		"cluster-key-file: k\njoin: http://10.0.0.1:7462": "node.yaml:3:1: join: ",
-		"cluster-key-file: $HOME/cluster.key":             "node.yaml:2:1: cluster-key-file: ",
-		"paths: /srv/a:/srv/b":                            "node.yaml:2:1: paths: ",
-		"cluster-key-file: k\njoin: “10.0.0.1”":           "node.yaml:3:1: join: ",
-		"cluster-key-file: k\nadvertise: 10.0.0.1:7461":   "node.yaml:3:1: advertise: ",
+		"cluster-key-file: k\njoin: http://10.0.0.1:7462":        "node.yaml:3:1: join: ",
+		"cluster-key-file: $HOME/cluster.key":                    "node.yaml:2:1: cluster-key-file: ",
+		"cluster-key-file: k\njoin:\n  -127.0.0.1\n  -127.0.0.2": "node.yaml:3:1: join: ",
+		"cluster-key-file: k\njoin: 127。0。0。1":                   "node.yaml:3:1: join: ",
+		"paths: /srv/a:/srv/b":                                   "node.yaml:2:1: paths: ",
+		"cluster-key-file: k\njoin: “10.0.0.1”":                  "node.yaml:3:1: join: ",
+		"cluster-key-file: k\nadvertise: 10.0.0.1:7461":          "node.yaml:3:1: advertise: ",
 	} {
 		file := filepath.Join(t.TempDir(), "node.yaml")
 		typedFile(t, file, "# a node\n"+input+"\n")

@@ -309,7 +309,7 @@ func splitAddress(text string, port int) (host, p string, err error) {
 			return "", "", fmt.Errorf("%q is not HOST[:PORT]", text)
 		}
 	}
-	if n, err := strconv.Atoi(p); err != nil || n < 0 || n > 65535 || host == "" || strings.ContainsAny(host, "/ @") {
+	if n, err := strconv.Atoi(p); err != nil || n < 0 || n > 65535 || host == "" || host[0] == '-' || strings.ContainsAny(host, "/ @。｡") {
 		return "", "", fmt.Errorf("%q is not HOST[:PORT]", text)
 	}
 	return host, p, nil
