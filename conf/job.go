@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -76,7 +77,7 @@ func New(origin string) *Job {
 func Load(name string) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, fmt.Errorf("open job file: %w", err)
+		return nil, fmt.Errorf("job file %s: %w", name, errors.Unwrap(err))
 	}
 	defer f.Close()
 	info, err := f.Stat()

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 	"time"
 
@@ -157,6 +158,9 @@ func (a *app) jobsOf(args []string) (jobs []*conf.Job, err error) {
 	}
 	for _, file := range args {
 		j, err := a.readJob(file)
+		if errors.Is(err, fs.ErrNotExist) && len(args) == 2 && len(jobs) == 0 {
+			return nil, term.Misuse(fmt.Errorf("%s is neither a job file nor a folder of this machine; a folder that only the nodes have is written file:///PATH", file))
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -26,3 +26,11 @@ func TestCtlPatterns(t *testing.T) {
 		t.Errorf("%+v\n%s", o, out)
 	}
 }
+
+// TestCtlAddOfNoPlace: two words that name nothing are more likely SRC and DST than job files.
+func TestCtlAddOfNoPlace(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	_, errs := b.Run(term.CodeMisuse, "ctl", "add", b.Src+"x", b.Dst)
+	output.Contains(t, "add", errs, b.Src+"x is neither a job file nor a folder")
+}

@@ -229,7 +229,7 @@ func standstills(jobs []api.Job) (lines []string) {
 		case j.WaitsUntil != nil:
 			lines = append(lines, j.ID+" waits: "+term.Printable(j.Reason))
 		case j.State == fsm.Paused && j.Reason != "":
-			lines = append(lines, j.ID+" is paused: "+term.Printable(j.Reason))
+			lines = append(lines, j.ID+" is "+job.StateText(j.State, j.Reason))
 		case j.Settled && j.State != fsm.Running:
 			for _, line := range settledLines(j) {
 				lines = append(lines, fmt.Sprintf("%s: %s %s", j.ID, line[0], line[1]))
@@ -340,17 +340,15 @@ func jobText(j *api.Job, history ...string) string {
 		fmt.Fprintf(&b, "%-10s %s\n", name, fmt.Sprintf(format, args...))
 	}
 	row("job", "%s", j.ID)
-	state := string(j.State)
-	if strings.HasPrefix(j.Reason, state+" ") { // "paused by an operator"
-		state = term.Printable(j.Reason)
-	} else if j.Reason != "" {
-		state += ": " + term.Printable(j.Reason)
-	}
-	row("state", "%s", state)
+	row("state", "%s", job.StateText(j.State, j.Reason))
 	if len(j.Outages) > 0 {
 		row("waits", "%s", waitsFor(j))
 	}
-	row("pass", "%d, %s settled", j.Pass, settled(j))
+	if j.Pass == 0 {
+		row("pass", "none has begun")
+	} else {
+		row("pass", "%d, %s settled", j.Pass, settled(j))
+	}
 	n := humanize.Comma
 	o := j.Objects
 	objects, size, toGo := o.Found, j.Bytes.Found, ""

@@ -158,6 +158,7 @@ func TestMisuse(t *testing.T) {
 		args []string
 	}{
 		{"import takes 1 to 2 arguments, not 0", []string{"import"}},
+		{"put patterns in quotes", []string{"import", "a", "b", "--exclude", "1.tmp", "2.tmp"}},
 		{"unknown flag: --bogus", []string{"import", "--bogus"}},
 		{`unknown command "improt"; did you mean import?`, []string{"improt"}},
 		{"no such file", []string{"import", filepath.Join(b.Dir, "none.yaml")}},

@@ -96,7 +96,7 @@ func (r *Report) headline() string {
 	case r.Job.State == fsm.Running || r.Job.State == fsm.Pending:
 		return pass + " is running, " + term.Count(c.Found, "object is", "objects are") + " settled"
 	case r.Job.State == fsm.Paused:
-		return pass + " is paused: " + term.Printable(r.Job.Reason)
+		return pass + " is " + StateText(r.Job.State, r.Job.Reason)
 	case r.Job.State == fsm.Canceled:
 		return pass + " was cancelled: " + term.Printable(r.Job.Reason)
 	case FoundNothing(&r.Job):
@@ -130,6 +130,17 @@ func (r *Report) headline() string {
 		return pass + " done, nothing to do: all " + n(c.Skipped) + " objects were there already"
 	}
 	return pass + " done, every object is accounted for"
+}
+
+// StateText is a job's state with its reason, which may have the state in it already: "paused by an operator".
+func StateText(state fsm.JobState, reason string) string {
+	switch {
+	case reason == "":
+		return string(state)
+	case strings.HasPrefix(reason, string(state)+" "):
+		return term.Printable(reason)
+	}
+	return string(state) + ": " + term.Printable(reason)
 }
 
 // caveats words where a pass left the destination unlike the source though nothing failed and no filter said so; "" for nowhere.

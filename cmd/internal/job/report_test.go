@@ -276,3 +276,12 @@ func TestRateLine(t *testing.T) {
 		t.Errorf("a running pass: %s", got)
 	}
 }
+
+func TestStateText(t *testing.T) {
+	t.Parallel()
+	for reason, want := range map[string]string{"": "paused", "paused by an operator": "paused by an operator", "too many failures": "paused: too many failures"} {
+		if got := StateText(fsm.Paused, reason); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}

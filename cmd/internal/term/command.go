@@ -52,6 +52,9 @@ func ArgCount(least, most int) cobra.PositionalArgs {
 					return Misuse(errors.New("an argument begins with a typographic dash; flags begin with two plain ones, --"))
 				}
 			}
+			if n > most && (cmd.Flags().Changed("include") || cmd.Flags().Changed("exclude")) {
+				return Misuse(fmt.Errorf("%s takes %s, not %d; put patterns in quotes, or the shell makes names of files of them", cmd.Name(), arguments(least, most), n))
+			}
 			return Misuse(fmt.Errorf("%s takes %s, not %d; see %s --help", cmd.Name(), arguments(least, most), n, cmd.CommandPath()))
 		}
 		return nil
