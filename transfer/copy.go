@@ -160,7 +160,7 @@ func (c *copier) send(ctx context.Context) error {
 	}
 	size := c.src.Size
 	inParts := c.job.inPartsFrom(&c.n.Tuning)
-	if size <= min(c.n.Tuning.BufferedMax, inParts-1) && limiterOf(c.lease).second() >= size {
+	if size <= min(c.n.Tuning.BufferedMax, inParts-1) && limiterOf(c.lease).wholeMax() >= size {
 		return c.putBuffered(ctx)
 	}
 	if err := c.lookInside(ctx); err != nil {

@@ -28,6 +28,7 @@ type Limiter struct {
 	rate    atomic.Int64 // bytes a second; NoLimit, or 0 while nothing may pass
 	used    atomic.Int64
 	awaited atomic.Pointer[Limiter]
+	whole   wholeObjects
 
 	mu      sync.Mutex
 	bucket  *rate.Limiter
@@ -43,6 +44,7 @@ type Limiter struct {
 // which it may share with others.
 func NewLimiter(perSecond int64, above ...*Limiter) *Limiter {
 	l := &Limiter{above: above, bucket: rate.NewLimiter(0, 0), changed: make(chan struct{})}
+	l.whole.turn = make(chan struct{}, 1)
 	l.rate.Store(NoLimit)
 	l.Set(perSecond)
 	return l
@@ -100,10 +102,11 @@ func (l *Limiter) Lowest() int64 {
 // limits reports whether there is a limit now.
 func (l *Limiter) limits() bool { return l.Lowest() != NoLimit }
 
-// second is what one second brings, at least so much as no store minds waiting for; everything without a limit.
-func (l *Limiter) second() int64 {
+// wholeMax is how many bytes may move at once: what half a second brings, which is 5 % of ten seconds, but at least so much as no store
+// minds waiting for; everything without a limit.
+func (l *Limiter) wholeMax() int64 {
 	if r := l.Lowest(); r != NoLimit {
-		return max(r, 64<<10)
+		return max(r/2, 64<<10)
 	}
 	return math.MaxInt64
 }

@@ -165,7 +165,7 @@ func TestLimiterWaitsEndWithTheirContext(t *testing.T) {
 
 func TestLimiterGivesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := NewLimiter(1 << 20)
+		l := NewLimiter(2 << 20)
 		lease := &limitLease{limiter: l}
 		n := NewNode("n", nil, nil, 64, 8<<20)
 		begin := time.Now()
@@ -176,7 +176,7 @@ func TestLimiterGivesBack(t *testing.T) {
 			}
 			f.end()
 		}
-		if d := time.Since(begin); d > 1100*time.Millisecond {
+		if d := time.Since(begin); d > 550*time.Millisecond {
 			t.Errorf("paying and giving back a hundred times took %v", d)
 		}
 		f := newPrepaidLease(lease)
@@ -187,7 +187,7 @@ func TestLimiterGivesBack(t *testing.T) {
 		if err := pay(t.Context(), f, 1<<20); err != nil || time.Since(began) > 0 {
 			t.Errorf("what is paid is paid again: %v, %v", time.Since(began), err)
 		}
-		if err := pay(t.Context(), f, 1<<20); err != nil || time.Since(began) < 800*time.Millisecond {
+		if err := pay(t.Context(), f, 1<<20); err != nil || time.Since(began) < 350*time.Millisecond {
 			t.Errorf("reading again costs nothing: %v, %v", time.Since(began), err)
 		}
 	})

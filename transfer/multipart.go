@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -251,12 +252,18 @@ func (m *multipart) movePartOnce(ctx context.Context, i int) error {
 // sendFromMemory reads part i whole and then sends it, so that its sum goes ahead and a retry does not read again. Where
 // the answer shows another sum than the one sent along, that one is computed as well.
 func (m *multipart) sendFromMemory(ctx context.Context, i int, content []byte) error {
-	if err := m.n.retry(reading(ctx), m.lease, func() error { return m.fillPart(ctx, i, content) }); err != nil {
+	end, err := limiterOf(m.lease).takeWhole(ctx, m.lease, int64(len(content)))
+	if err != nil {
+		return err
+	}
+	end = sync.OnceFunc(end)
+	defer end()
+	if err := m.n.retry(reading(ctx), m.lease, resending(ctx, m.lease, len(content), func() error { return m.fillPart(ctx, i, content) })); err != nil {
 		return err
 	}
 	sums := sumsOf(wantedOfParts(m.job, m.src.Sums, &m.plan, summedBefore), content)
 	added := m.addBeside(ctx, i, content)
-	return added(m.n.retry(ctx, m.lease, resending(ctx, m.lease, len(content), func() error {
+	err = m.n.retry(ctx, m.lease, resending(ctx, m.lease, len(content), func() error {
 		ended := m.n.began(m.job.Destination, opUploadPart)
 		part, err := m.to.UploadPart(ctx, m.key, m.id, i+1, store.Body{Bytes: content, Size: int64(len(content)), Sums: sums})
 		m.wrote(len(content))
@@ -267,15 +274,14 @@ func (m *multipart) sendFromMemory(ctx context.Context, i int, content []byte) e
 			sums = sums.Merge(sumsOf(wantedOf(part.Sums), content))
 		}
 		return m.sentPart(i, part, sums)
-	})))
+	}))
+	end() // not later: the sum of the whole may wait for a part that has yet to pay
+	return added(err)
 }
 
 // fillPart fills content with part i.
 func (m *multipart) fillPart(ctx context.Context, i int, content []byte) error {
 	off, length := m.plan.span(i)
-	if err := pay(ctx, m.lease, length); err != nil {
-		return err
-	}
 	r, _, err := m.openSource(ctx, off, length)
 	if err != nil {
 		return err

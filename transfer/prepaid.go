@@ -26,6 +26,7 @@ type prepaidLease struct {
 	limiter *Limiter
 	paid    atomic.Int64 // bytes that may be moved without waiting
 	inside  bool         // it entered as a body
+	ended   func()       // of takeWhole; nil where it was not paid for whole
 }
 
 // Moved implements MovedLease.
@@ -55,9 +56,11 @@ func (f *prepaidLease) pay(ctx context.Context, n *Node, size int64, pieces bool
 		f.inside = true
 		return nil
 	}
-	if err := f.limiter.Take(ctx, f.Lease, size); err != nil {
+	ended, err := f.limiter.takeWhole(ctx, f.Lease, size)
+	if err != nil {
 		return err
 	}
+	f.ended = ended
 	f.paid.Add(size)
 	return nil
 }
@@ -69,6 +72,10 @@ func (f *prepaidLease) end() {
 	}
 	if rest := f.paid.Swap(0); rest > 0 {
 		f.limiter.refund(rest)
+	}
+	if f.ended != nil {
+		f.ended()
+		f.ended = nil
 	}
 	if f.inside {
 		f.inside = false
@@ -88,7 +95,7 @@ func (f *prepaidLease) spend(n int64) bool {
 // atOnce reports whether an object of that size is read into memory whole and then sent. Where the limit is low against its
 // size it is streamed: bytes flow evenly, and no memory is held meanwhile.
 func (l *Limiter) atOnce(n *Node, size int64) bool {
-	return size <= n.Tuning.BufferedMax && size <= l.second()
+	return size <= n.Tuning.BufferedMax && size <= l.wholeMax()
 }
 
 // pay waits until n bytes may be moved under a lease.
@@ -147,8 +154,7 @@ func (p *pipeline) prepayInSlot(ctx context.Context, it *item) error {
 	return nil
 }
 
-// resending makes send pay for content in memory that it sends again. The first time was paid when the content was read, and
-// a request that went stale sent nothing.
+// resending makes send pay for content that it moves again. The first time was paid in advance, and a request that went stale moved nothing.
 func resending(ctx context.Context, lease Lease, size int, send func() error) func() error {
 	paid := true
 	return func() error {

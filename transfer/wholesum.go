@@ -228,9 +228,9 @@ func (m *multipart) eachPart(ctx context.Context, first int, work func(ctx conte
 	return nil
 }
 
-// limited reports whether a limit has parts take more than a second each. Those that are summed up in order leave together, so half of that counts.
+// limited reports whether a limit has parts take more than half a second each. Those that are summed up in order leave together, so half of that counts.
 func (m *multipart) limited() bool {
-	most := limiterOf(m.lease).second()
+	most := limiterOf(m.lease).wholeMax()
 	if m.whole != nil {
 		most /= 2
 	}

@@ -1,0 +1,102 @@
+package transfer
+
+import (
+	"context"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// stallRate is the limit of these tests, in bytes a second.
+const stallRate = 4_000_000
+
+// copyWhole has eight tasks copy objects for a minute under stallRate. takes tells how long the nth object needs that begins at a time.
+// It returns how much of the limit arrived in all, and within the busiest ten seconds.
+func copyWhole(t *testing.T, size int64, takes func(nth int, at time.Duration) time.Duration) (all, busiest float64) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		var (
+			wg      sync.WaitGroup
+			mu      sync.Mutex
+			begun   int
+			arrived []time.Duration
+		)
+		n, lease, began := &Node{Tuning: DefaultTuning()}, &limitLease{limiter: NewLimiter(stallRate)}, time.Now()
+		copyOne := func(f *prepaidLease) {
+			defer f.end()
+			mu.Lock()
+			begun++
+			d := takes(begun, time.Since(began))
+			mu.Unlock()
+			if !f.spend(size) {
+				t.Error("an object was not paid for")
+			}
+			if sleep(ctx, d) == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				arrived = append(arrived, time.Since(began))
+			}
+		}
+		for range 8 {
+			wg.Go(func() {
+				for f := newPrepaidLease(lease); f.pay(ctx, n, size, false) == nil; f = newPrepaidLease(lease) {
+					wg.Go(func() { copyOne(f) })
+				}
+			})
+		}
+		wg.Wait()
+		most, first := 0, 0
+		for i, at := range arrived {
+			for at-arrived[first] >= 10*time.Second {
+				first++
+			}
+			most = max(most, i-first+1)
+		}
+		all, busiest = float64(int64(len(arrived))*size)/(60*stallRate), float64(int64(most)*size)/(10*stallRate)
+	})
+	return all, busiest
+}
+
+// TestWholeObjectsKeepToTheLimit: the store sees the limit kept and used, whether it is slow, stalls for a while or loses requests.
+func TestWholeObjectsKeepToTheLimit(t *testing.T) {
+	const quick, large = 20 * time.Millisecond, stallRate * 9 / 20
+	always := func(d time.Duration) func(int, time.Duration) time.Duration {
+		return func(int, time.Duration) time.Duration { return d }
+	}
+	stalls := func(_ int, at time.Duration) time.Duration {
+		if at >= 20*time.Second && at < 28*time.Second {
+			return 28*time.Second - at
+		}
+		return quick
+	}
+	// lose has count requests in a row hang for good, once in every so many.
+	lose := func(count, every int) func(int, time.Duration) time.Duration {
+		return func(nth int, _ time.Duration) time.Duration {
+			if nth%every >= every-count {
+				return time.Hour
+			}
+			return quick
+		}
+	}
+	for name, test := range map[string]struct {
+		size        int64
+		takes       func(int, time.Duration) time.Duration
+		least, most float64
+	}{
+		"large objects":               {large, always(quick), 0.98, 1.05},
+		"a slow store":                {100_000, always(2 * time.Second), 0.9, 1.03},
+		"a slow store, large objects": {large, always(2 * time.Second), 0.9, 1.05},
+		"a stall":                     {100_000, stalls, 0.85, 1.05},
+		"a stall, large objects":      {large, stalls, 0.85, 1.13}, // lateCount of them were in flight
+		"single requests hang":        {large, lose(1, 20), 0.93, 1.05},
+		"all in flight hang":          {large, lose(3, 100), 0.75, 1.05},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if all, busiest := copyWhole(t, test.size, test.takes); all < test.least || busiest > test.most {
+				t.Errorf("%.3f of the limit arrived, %.3f in the busiest ten seconds; want %v to %v", all, busiest, test.least, test.most)
+			}
+		})
+	}
+}
