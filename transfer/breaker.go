@@ -43,6 +43,7 @@ type breaker struct {
 	probes   store.Flights
 	activity atomic.Int64 // when something moved last, in Unix nanoseconds
 	throttle *throttle    // of its requests
+	queued   atomic.Int32 // of the requests under way, those that wait for a limit
 
 	mu       sync.Mutex
 	users    map[*Job]int // tasks under way
@@ -61,6 +62,7 @@ type breaker struct {
 	writing  writing
 	inFlight int
 	slowest  time.Duration // short request that was answered
+	dequeued time.Time     // a request was last sent that had waited long for a limit
 	watch    *time.Timer   // looks whether anything moves; nil while nothing is under way
 	probed   time.Time     // the latest probe ended
 	pause    time.Duration // from then to the next one, whoever sends it
@@ -159,6 +161,33 @@ func (b *breaker) begin() {
 	}
 }
 
+// queue notes that a request waits for a limit, until dequeue. The endpoint has not seen it, and owes it no answer.
+func (b *breaker) queue() {
+	if b != nil {
+		b.queued.Add(1)
+	}
+}
+
+// dequeue notes that a request has its turn after so long a wait.
+func (b *breaker) dequeue(waited time.Duration) {
+	if b == nil {
+		return
+	}
+	defer b.queued.Add(-1)
+	if waited < silence/5 {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.dequeued = time.Now(); !b.owesAnswer() {
+		b.busy = b.dequeued
+		b.moved()
+	}
+}
+
+// owesAnswer reports whether requests are under way that were sent. b.mu is held.
+func (b *breaker) owesAnswer() bool { return b.inFlight > int(b.queued.Load()) }
+
 // end notes how a request ended that took so long.
 func (b *breaker) end(operation string, err error, took time.Duration) {
 	if b == nil {
@@ -177,7 +206,8 @@ func (b *breaker) end(operation string, err error, took time.Duration) {
 	case b.refuses() && time.Now().Add(-took).Before(b.since): // it says nothing of new requests
 		b.moved()
 	default:
-		if operation == opStat || operation == opList || operation == opGet || operation == opCheck {
+		short := operation == opStat || operation == opList || operation == opGet || operation == opCheck
+		if short && time.Since(b.dequeued) > took { // else most of the time may have been a wait for a limit
 			b.slowest = max(b.slowest, took)
 		}
 		b.quiet = 0
@@ -211,7 +241,7 @@ func (b *breaker) look() {
 
 // silent reports whether nothing moved for long, though requests are under way. b.mu is held.
 func (b *breaker) silent() bool {
-	return b.inFlight > 0 && time.Since(b.lived()) >= max(silence, 2*b.slowest)
+	return b.owesAnswer() && time.Since(b.lived()) >= max(silence, 2*b.slowest)
 }
 
 // unanswered reports whether no request was answered for long, though some are under way. b.mu is held.
@@ -220,7 +250,7 @@ func (b *breaker) unanswered() bool {
 	if b.answered.After(since) {
 		since = b.answered
 	}
-	return b.inFlight > 0 && time.Since(since) >= max(quiet, b.quiet, 4*b.slowest)
+	return b.owesAnswer() && time.Since(since) >= max(quiet, b.quiet, 4*b.slowest)
 }
 
 // refuses reports whether the breaker is open for a server that is there and refuses new requests, or the connections for them, or

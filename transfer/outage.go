@@ -85,6 +85,14 @@ func WhyNoAnswer(err error) string {
 // line is what the requests of a task go through: the breakers of both sides of its job.
 type line []*breaker
 
+// breakerOf is the breaker of an endpoint of the line, nil for what is none.
+func (l line) breakerOf(endpoint string) *breaker {
+	if i := slices.IndexFunc(l, func(b *breaker) bool { return b.name == endpoint }); i >= 0 {
+		return l[i]
+	}
+	return nil
+}
+
 type lineKey struct{}
 
 // through returns a context whose requests go through a line, and are counted by the node.

@@ -45,7 +45,11 @@ type pacer struct {
 func (p *pacer) Pass(ctx context.Context, endpoint string) error {
 	if !p.useSaved(endpoint) {
 		began := time.Now()
-		if err := p.awaitTurn(ctx, endpoint); err != nil {
+		b := p.line.breakerOf(endpoint)
+		b.queue()
+		err := p.awaitTurn(ctx, endpoint)
+		b.dequeue(time.Since(began))
+		if err != nil {
 			return canceled(err)
 		}
 		if time.Since(began) > staleAfter {

@@ -42,6 +42,42 @@ func TestRequestsWaitForTheirLimit(t *testing.T) {
 	})
 }
 
+// TestWaitingForALimitIsNoSilence: an endpoint is not probed, or taken for slow, because requests wait for their turn.
+func TestWaitingForALimitIsNoSilence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := (&Node{}).newBreaker("s3://a")
+		suspected := func() bool {
+			b.mu.Lock()
+			defer b.mu.Unlock()
+			return b.silent() || b.unanswered()
+		}
+		p := &pacer{lease: &pacedLease{limitLease: limitLease{limiter: NewLimiter(25)}}, line: line{b}, flow: &flow{}}
+		send := func() (sent chan error) {
+			sent = make(chan error, 1)
+			b.begin()
+			go func() { sent <- p.Pass(t.Context(), "s3://a") }()
+			return sent
+		}
+		began, sent := time.Now(), send()
+		time.Sleep(30 * time.Second)
+		if suspected() {
+			t.Error("the endpoint is suspected while the request waits")
+		}
+		if err := <-sent; err != nil || suspected() {
+			t.Errorf("the endpoint is suspected when the request is sent: %v", err)
+		}
+		b.end(opGet, nil, time.Since(began))
+		if err := <-send(); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(silence)
+		if !suspected() {
+			t.Error("a request that was sent and gets no answer is not noticed")
+		}
+		b.end(opGet, nil, 0)
+	})
+}
+
 // TestLimitersAbove: two jobs share a limit evenly, and one of them has a lower one of its own.
 func TestLimitersAbove(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -3,7 +3,6 @@ package transfer
 import (
 	"context"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 )
@@ -174,8 +173,8 @@ func (t *throttle) rest() {
 
 // throttleOf is the throttle of an endpoint of the line, nil for what is none.
 func (l line) throttleOf(endpoint string) *throttle {
-	if i := slices.IndexFunc(l, func(b *breaker) bool { return b.name == endpoint }); i >= 0 {
-		return l[i].throttle
+	if b := l.breakerOf(endpoint); b != nil {
+		return b.throttle
 	}
 	return nil
 }
