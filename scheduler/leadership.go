@@ -36,6 +36,7 @@ type leadership struct {
 	services  map[fsm.TaskEpoch]*service // what held tasks did
 	paces     map[paceKey][]finished     // of running jobs
 	waits     map[nodeJob]time.Duration  // jobs that have work and no task at a node that is full, since when
+	oustings  map[nodeJob]ousting        // what was last asked back for them
 	looked    time.Duration              // when tasks were last asked to make way
 	caps      map[capID]*capped          // limits that are shared out
 	sharePlan sharePlan
@@ -50,7 +51,7 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 		began: cfg.Clock.Monotonic(), sessions: map[string]*session{},
 		jobs: memos[string, jobMemo]{}, passes: memos[JobKey, passMemo]{}, tasks: memos[uint64, taskMemo]{},
 		yielding: map[fsm.TaskEpoch]string{}, splits: map[fsm.TaskEpoch]*splitAsk{}, requested: map[string]*passRequest{},
-		services: map[fsm.TaskEpoch]*service{}, paces: map[paceKey][]finished{}, caps: map[capID]*capped{},
+		services: map[fsm.TaskEpoch]*service{}, paces: map[paceKey][]finished{}, caps: map[capID]*capped{}, oustings: map[nodeJob]ousting{},
 	}
 	if t, ok := cfg.Log.(termed); ok {
 		r.term = t.Term()

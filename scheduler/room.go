@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -15,13 +16,24 @@ const roomPatience = 5 * time.Second
 // nodeJob is a job at a node.
 type nodeJob struct{ node, job string }
 
+// ousting is the latest time that a node was asked for a task for the sake of a job.
+type ousting struct {
+	at     time.Duration
+	others int // tasks that the node held then, but for copies of the job
+}
+
+// oustingKept is how long a task may take to come back for the next one to be asked for without a new wait.
+const oustingKept = time.Minute
+
 // makeRoom asks full nodes for a task back where a job has work and holds none there, though another of its priority holds
 // several, or one of a lower priority any. Tasks may take long; without this who comes later would wait for one to end. The
-// task that is asked for settles what is in flight, and goes on later. The caller holds mu.
+// task that is asked for settles what is in flight, and goes on later. Where that helped but was not enough, as on a node that
+// holds more tasks than it has slots, the next one is asked for at once. The caller holds mu.
 func (r *leadership) makeRoom(b *board) {
 	now := r.cfg.Clock.Monotonic()
 	waits := map[nodeJob]time.Duration{}
 	spare := r.dispensable(b)
+	maps.DeleteFunc(r.oustings, func(_ nodeJob, o ousting) bool { return now-o.at > oustingKept })
 	for i := range b.nodes {
 		n := &b.nodes[i]
 		if !n.works || !n.full || len(spare[n.id]) == 0 || r.givesBack(n.id) {
@@ -39,8 +51,8 @@ func (r *leadership) makeRoom(b *board) {
 				since = now
 			}
 			waits[p] = since
-			if now-since >= roomPatience {
-				r.yielding[te] = n.id
+			if others := n.held - n.copies[j.id]; now-since >= roomPatience || others < r.oustings[p].others {
+				r.yielding[te], r.oustings[p] = n.id, ousting{now, others}
 				delete(waits, p)
 				r.tellNode(n.id)
 				break

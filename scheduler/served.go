@@ -235,7 +235,8 @@ func (r *leadership) balance(b *board) {
 		j := &b.jobs[i]
 		a := r.jobs.of(j.id).account
 		j.bias = biasTasks * largest[a.priority]
-		lag := int64(b.slots+lagTasks) * largest[a.priority]
+		// Nodes may hold more tasks than they have slots. Nobody is charged for those: they are about to be given back.
+		lag := int64(max(b.slots, len(r.services))+lagTasks) * largest[a.priority]
 		if behind := most[a.priority] - lag - j.load; a.active && behind > 0 {
 			a.served += behind
 			j.load += behind
