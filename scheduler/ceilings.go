@@ -3,6 +3,7 @@ package scheduler
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -33,7 +34,19 @@ func ceilingID(c fsm.Ceiling) capID {
 	if c.EachNode {
 		return capID{Of: of + ofNode}
 	}
-	return capID{Of: of + " " + c.Endpoint}
+	return capID{Of: of + " " + serverOf(c.Endpoint)}
+}
+
+// serverOf is the name by which an endpoint is limited. Jobs and settings may spell one host in other cases, and with or without the port
+// of HTTP or HTTPS.
+func serverOf(endpoint string) string {
+	return strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(endpoint), ":443"), ":80")
+}
+
+// reaches reports whether one of a job's endpoints is the one that a limit is set for.
+func reaches(endpoints []string, endpoint string) bool {
+	server := serverOf(endpoint)
+	return slices.ContainsFunc(endpoints, func(e string) bool { return serverOf(e) == server })
 }
 
 // ceilingsOf are the names of all ceilings that there may be for a job with these endpoints: of its bytes, and of its requests wherever they go.
@@ -44,7 +57,9 @@ func ceilingsOf(endpoints []string) (bytes, requests []capID) {
 		requests = append(requests, ceilingID(c))
 	}
 	for _, e := range endpoints {
-		bytes = append(bytes, ceilingID(fsm.Ceiling{Endpoint: e}))
+		if id := ceilingID(fsm.Ceiling{Endpoint: e}); !slices.Contains(bytes, id) {
+			bytes = append(bytes, id)
+		}
 	}
 	return bytes, requests
 }
@@ -90,7 +105,7 @@ func (r *leadership) planCeilings(state *fsm.State, now time.Duration, wall time
 // shares reports whether a node holds a task that goes to an endpoint, or any where that is "".
 func (r *leadership) shares(state *fsm.State, node, endpoint string) bool {
 	for t := range state.LeasedBy(node) {
-		if endpoint == "" || slices.Contains(r.endpointsIn(state.Job(t.Job)), endpoint) {
+		if endpoint == "" || reaches(r.endpointsIn(state.Job(t.Job)), endpoint) {
 			return true
 		}
 	}
@@ -162,8 +177,8 @@ func (st *Status) addLimits(state *fsm.State, now time.Time) {
 			lower(c.Requests, rate*int64(max(len(nodes), 1)), "nodes")
 		case c.Endpoint == "":
 			lower(c.Requests, rate, "cluster")
-		case slices.Contains(endpoints, c.Endpoint):
-			lower(c.Requests, rate, c.Endpoint)
+		case reaches(endpoints, c.Endpoint):
+			lower(c.Requests, rate, serverOf(c.Endpoint))
 		}
 	}
 }

@@ -173,6 +173,23 @@ func TestHeavyCeilingIsTakenBack(t *testing.T) {
 	})
 }
 
+// TestEndpointSpelledOtherwise: the limit of an endpoint holds, and status tells it, whatever the case of its host and whether its usual port is named.
+func TestEndpointSpelledOtherwise(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		r.must(fsm.SetSettings{Settings: map[string]string{
+			fsm.EndpointSetting("a", fsm.EndpointURL): "s3://TO:443", fsm.EndpointSetting("a", fsm.EndpointRequests): "300",
+		}})
+		p := newPacedRig(r, 20000, fsm.JobLimits{})
+		defer p.end()
+		p.join("n0")
+		r.eventually("it works", func() bool { return p.count() > 0 })
+		p.rate("one node")
+		if st, _ := r.leader.Status("a"); st.Requests != requestRate || st.RequestsOf != "s3://to" {
+			t.Errorf("status tells a limit of %d, of %q", st.Requests, st.RequestsOf)
+		}
+	})
+}
+
 // TestBandwidthOfTheCluster: jobs share a limit that is nobody's own.
 func TestBandwidthOfTheCluster(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
