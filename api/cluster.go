@@ -127,7 +127,11 @@ func (s *Server) changeSettings(ctx context.Context, in *call) (*reply, error) {
 	if err := decode(in.body, &change); err != nil {
 		return nil, err
 	}
-	if err := checkSettings(change.Settings); err != nil {
+	err := checkSettings(change.Settings)
+	if err == nil {
+		s.cfg.State.Read(func(state *fsm.State) { err = checkEndpoints(state.Settings(), change.Settings) })
+	}
+	if err != nil {
 		return nil, problemf(http.StatusBadRequest, CodeBadRequest, "bad request", "%s", err)
 	}
 	sealed, err := s.sealSettings(change.Settings)

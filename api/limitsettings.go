@@ -1,6 +1,8 @@
 package api
 
 import (
+	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 
@@ -10,7 +12,7 @@ import (
 const (
 	bandwidthAllowed = `off, a rate from 1K such as 20M, or a timetable such as "08:00,10M 19:00,off"`
 	requestsAllowed  = `off, a number from 1 to 1000000, or a timetable such as "08:00,100 19:00,off"`
-	endpointAllowed  = "what ctl status and metrics call it, such as s3://minio.example.com:9000 or s3://bucket"
+	endpointAllowed  = "a scheme with the host of the option endpoint, else with the bucket, such as s3://minio.example.com:9000 or s3://bucket"
 )
 
 // limitSettings are those that limit more than one job.
@@ -48,6 +50,25 @@ var endpointName = regexp.MustCompile(`^[a-z][a-z0-9]*://[^\s/?#@]{1,255}$`)
 
 func isEndpoint(v string) bool {
 	return endpointName.MatchString(v) && !regexp.MustCompile(`^https?:`).MatchString(v)
+}
+
+// checkEndpoints refuses a limit for an endpoint that has no URL after the change: it would look set and hold for nothing.
+func checkEndpoints(set, change map[string]string) error {
+	for _, setting := range slices.Sorted(maps.Keys(change)) {
+		name, field, ok := fsm.EndpointOf(setting)
+		if !ok || field == fsm.EndpointURL || change[setting] == "" || change[setting] == "off" {
+			continue
+		}
+		key := fsm.EndpointSetting(name, fsm.EndpointURL)
+		url, changed := change[key]
+		if !changed {
+			url = set[key]
+		}
+		if url == "" {
+			return fmt.Errorf("setting %s: no endpoint is called %s; give %s as well", setting, name, key)
+		}
+	}
+	return nil
 }
 
 // endpointsIn names the endpoints of which something is set.

@@ -34,10 +34,13 @@ func TestLimitSettings(t *testing.T) {
 	}
 	for name, value := range map[string]string{
 		fsm.SettingBandwidth: "12", fsm.SettingRequests: "0", fsm.SettingNodeBandwidth: "fast", endpoint(fsm.EndpointURL): "https://10.0.0.7:9000",
-		endpoint(fsm.EndpointRequests): "1000001", "endpoint.a.b.requests": "3",
+		endpoint(fsm.EndpointRequests): "1000001", "endpoint.a.b.requests": "3", "endpoint.old-mino.requests": "3",
 	} {
 		if _, err := b.client.Set(t.Context(), map[string]string{name: value}); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s=%s: %v", name, value, err)
 		}
+	}
+	if _, err := b.client.Set(t.Context(), map[string]string{endpoint(fsm.EndpointBandwidth): "1M"}); err != nil {
+		t.Errorf("a limit for an endpoint that has its URL: %v", err)
 	}
 }
