@@ -105,8 +105,11 @@ func CompareSpecs(before, now fsm.Spec) []Difference {
 // KeepPatterns leaves a job the patterns that it has where the same text is given again: in one that was stored before names covered
 // folders they mean what they meant.
 func KeepPatterns(before, now *fsm.FilterSpec) {
-	if slices.Equal(conf.WithFolders(before.Include), now.Include) && slices.Equal(conf.WithFolders(before.Exclude), now.Exclude) {
-		now.Include, now.Exclude = before.Include, before.Exclude
+	if slices.Equal(conf.WithFolders(before.Include), now.Include) {
+		now.Include = before.Include
+	}
+	if slices.Equal(conf.WithFolders(before.Exclude), now.Exclude) {
+		now.Exclude = before.Exclude
 	}
 }
 
