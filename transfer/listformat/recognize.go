@@ -2,6 +2,7 @@ package listformat
 
 import (
 	"io"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -56,6 +57,9 @@ var failedRow = regexp.MustCompile(`^[^\t]+\t\d+\t[^\t]*$`)
 var separatorLine = regexp.MustCompile(`^sep=.$`)
 
 var md5Sum = regexp.MustCompile(`^[0-9a-fA-F]{32}$`)
+
+// randomUUID is a UUID of version 4 without its dashes, as applications name uploads. One MD5 in 64 looks the same.
+var randomUUID = regexp.MustCompile(`(?i)^[0-9a-f]{12}4[0-9a-f]{3}[89ab][0-9a-f]{15}$`)
 
 var urlRows = regexp.MustCompile(`^https?://([^\t,]+,[^\t]*,|[^\t;]+;[^\t]*;)\d+$`)
 
@@ -129,9 +133,12 @@ func checkURLs(s sample) error {
 	}
 	sum := func(line string) bool {
 		cols := strings.Split(line, "\t")
-		return len(cols) == 2 && md5Sum.MatchString(cols[1]) && !strings.Contains(cols[0], cols[1])
+		place, _, _ := strings.Cut(cols[0], "?")
+		named := path.Ext(place) != "" // else the object needs a key, and a hash is a usual one
+		return len(cols) == 2 && named && md5Sum.MatchString(cols[1]) && !strings.Contains(cols[0], cols[1])
 	}
-	if s.all(sum) {
+	uuid := func(line string) bool { return randomUUID.MatchString(line[strings.LastIndexByte(line, '\t')+1:]) }
+	if s.all(sum) && !s.all(uuid) {
 		return s.refuse(`the second column, the key, looks like an MD5; wanted: URL, KEY, SIZE, MD5 with a TAB between them, also where one is empty` + asItStands)
 	}
 	padded := func(line string) bool {
