@@ -23,6 +23,7 @@ func TestFolderNames(t *testing.T) {
 		{"/top", []string{"top/a", "top"}, []string{"x/top"}},
 		{"**/cache", []string{"cache/a", "x/cache/a/b", "x/cache"}, []string{"caches/a"}},
 		{"users/*/.ssh", []string{"users/a/.ssh/id"}, []string{"users/a/b/.ssh/id"}},
+		{"{core}", []string{"core", "x/core"}, []string{"core/a", "x/core/a"}},
 		{"{a,b/c}", nil, []string{"a/x", "b/c/x"}},
 		{"*.d", []string{"a.d", "x/a.d"}, []string{"conf.d/a"}},
 		{"a/*", []string{"a/b"}, []string{"a/b/c"}},

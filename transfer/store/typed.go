@@ -39,16 +39,18 @@ var (
 	placeholder = regexp.MustCompile(`(?:^|/)<[^/<>]+>(?:/|$)|\{\{[^/]+\}\}`)
 	// pathOption is an option of URLs behind a path, which has none.
 	pathOption = regexp.MustCompile(`[?？](?:endpoint|region|account|links|empty_dirs)=`)
-	// strayOption is an option of a URL without its question mark. Folders such as "year=2024&month=01" are none.
-	strayOption = regexp.MustCompile(`？[a-z_]+=|[&＆](?:endpoint|region|account|profile)=|\sendpoint=`)
-	keyInside   = regexp.MustCompile(`[，,;；]\s*(access_key|secret_key|session_token|region|endpoint)\s*[:：=]`)
+	// strayOption is an option without its question mark. No store is asked about it: it would be the wrong one, or be sent a secret.
+	strayOption = regexp.MustCompile(`？[a-z_]+=|[&＆\s]endpoint=|[&＆](?:secret_key|session_token)=`)
+	// optionOrName is such an option, or a folder such as "year=2024&region=eu".
+	optionOrName = regexp.MustCompile(`[&＆](?:region|account|profile)=`)
+	keyInside    = regexp.MustCompile(`[，,;；]\s*(access_key|secret_key|session_token|region|endpoint)\s*[:：=]`)
 	// secretInside needs no comma: YAML joins a line that is indented too far to the one above, with a blank.
 	secretInside = regexp.MustCompile(`[\s\p{Zs}、](access_key|secret_key|session_token)\s*[:：=]`)
 )
 
 // CheckTyped refuses a location that is taken for a folder of that odd name only because it is no URL, or that holds what was meant to stand
 // beside it. What was given is not repeated where a secret may be in it. "./NAME" is a folder of that name, unless it ends with something that
-// nobody sees, as the lines of a script from Windows do.
+// nobody sees, as the lines of a script from Windows do. Odd signs in names that exist are no slip.
 func CheckTyped(raw string) error {
 	for _, inside := range []*regexp.Regexp{keyInside, secretInside} {
 		if m := inside.FindStringSubmatch(raw); m != nil {
@@ -62,11 +64,12 @@ func CheckTyped(raw string) error {
 	if strings.Contains(options, "://") { // "s3:/b/?endpoint=http://h" is no URL, though its endpoint is one
 		raw = place
 	}
-	first, _ := utf8.DecodeRuneInString(raw)
-	last, _ := utf8.DecodeLastRuneInString(raw)
+	missing := missingPart(raw)
+	first, _ := utf8.DecodeRuneInString(missing)
+	last, _ := utf8.DecodeLastRuneInString(missing)
 	odd := func(format string, args ...any) error {
 		forced := "./" + raw
-		if at, err := Parse(raw); err == nil && (first == '/' || unseen(last)) {
+		if at, err := Parse(raw); err == nil && (raw[0] == '/' || unseen(last)) {
 			forced = at.String()
 		}
 		return fmt.Errorf("%s is no URL and no usual path: %s; %s would be a folder of that name", asTyped(raw), fmt.Sprintf(format, args...), asTyped(forced))
@@ -83,7 +86,7 @@ func CheckTyped(raw string) error {
 		return odd("it begins or ends with a blank, or a sign that nobody sees")
 	case strings.ContainsRune(wideStops, last):
 		return odd("it ends with a full-width sign")
-	case pathOption.MatchString(raw):
+	case pathOption.MatchString(missing):
 		return odd("options go with URLs, such as s3://BUCKET/PREFIX/?region=NAME or file:///data/?links=keep")
 	case raw == "-":
 		return odd("standard input and output are no places")
@@ -91,15 +94,15 @@ func CheckTyped(raw string) error {
 		return odd("it begins with a full-width slash")
 	case strings.HasPrefix(raw, "arn:"):
 		return odd("a bucket is written s3://BUCKET/PREFIX/")
-	case first == '~' || first == '～':
+	case raw[0] == '~' || first == '～':
 		return odd("~ is only known to shells; write the folder in full, such as /home/NAME/photos")
-	case variable.MatchString(raw):
+	case variable.MatchString(missing):
 		return odd("variables are only known to shells")
 	case strings.ContainsRune("–—−", first):
 		return odd("it begins with a dash that a word processor made; options begin with --")
 	case strings.HasPrefix(raw, `\\`):
 		return odd("give the folder where that share is mounted")
-	case placeholder.MatchString(raw):
+	case placeholder.MatchString(missing):
 		return odd("it looks like a placeholder")
 	case storeHost.MatchString(raw):
 		return odd("it looks like the address of a store, which is written s3://BUCKET/PREFIX/ or with the scheme of its vendor")
@@ -108,7 +111,7 @@ func CheckTyped(raw string) error {
 	if m == nil || !slices.Contains(stores, strings.ToLower(m[1])) && !strings.EqualFold(m[1], "file") {
 		m = beforeColon.FindStringSubmatch(raw)
 	}
-	folder, _, backslash := strings.Cut(raw, `\`)
+	folder, _, backslash := strings.Cut(missing, `\`)
 	switch {
 	case address.MatchString(raw):
 		return odd("another machine's folder has to be mounted here")
@@ -132,6 +135,25 @@ func CheckTyped(raw string) error {
 	return odd("another machine's folder has to be mounted here")
 }
 
+// missingPart returns a path from its first name that does not exist, with the slash before that name; "" where all of it exists.
+func missingPart(path string) string {
+	for end := len(path); end > 0; end = strings.LastIndexByte(path[:end], '/') {
+		if _, err := os.Lstat(path[:end]); err == nil {
+			return path[end:]
+		}
+	}
+	return path
+}
+
+// OddNameError is a name in a prefix that looks like a slip. It is none if the store has objects there.
+type OddNameError struct {
+	URL    string // ends with that name, and has the options
+	reason string
+}
+
+// Error says what the name looks like, and how it is written if it is meant.
+func (e *OddNameError) Error() string { return e.reason }
+
 // CheckPrefix refuses the URL of a store whose prefix holds what was meant as an option or a variable, or what came along when it was pasted.
 // It is for what people type: in canonical form, a URL may have lost the escapes that the errors offer.
 func CheckPrefix(raw string) error {
@@ -140,18 +162,37 @@ func CheckPrefix(raw string) error {
 	if !isURL || strings.EqualFold(scheme, "file") || strings.HasPrefix(raw, ListScheme+":") {
 		return nil
 	}
-	last, _ := utf8.DecodeLastRuneInString(rest)
-	switch {
-	case strayOption.MatchString(rest): // its value may be a secret
-		return errors.New(`an option stands in the prefix: the first one follows a plain "?", as in s3://BUCKET/PREFIX/?endpoint=URL&region=NAME`)
-	case strings.Contains(rest, "/") && variable.MatchString(rest[strings.IndexByte(rest, '/'):]):
-		return errors.New("the prefix has a variable, and variables are only known to shells (a $ that is part of a name is written %24)")
-	case placeholder.MatchString(rest):
-		return errors.New("the URL has a placeholder where a name belongs (a < that is part of a name is written %3C, a { %7B)")
-	case unseen(last) || strings.ContainsRune(wideStops+`"”`, last):
-		return fmt.Errorf("the prefix ends with %q (where that is part of a name, it is written %s)", string(last), url.PathEscape(string(last)))
+	if strayOption.MatchString(rest) { // its value may be a secret
+		return errors.New(optionInPrefix)
+	}
+	names := strings.Split(rest, "/")
+	for i, name := range slices.Backward(names) {
+		switch reason := oddName(name, i == 0, i == len(names)-1); {
+		case reason != "" && i == 0:
+			return errors.New(reason)
+		case reason != "":
+			return &OddNameError{URL: scheme + "://" + strings.Join(names[:i+1], "/") + raw[len(place):], reason: reason}
+		}
 	}
 	return nil
+}
+
+const optionInPrefix = `an option stands in the prefix: the first one follows a plain "?", as in s3://BUCKET/PREFIX/?endpoint=URL&region=NAME`
+
+// oddName says why one of the names between the slashes of a URL looks like a slip; "" if it does not.
+func oddName(name string, isBucket, isLast bool) string {
+	last, _ := utf8.DecodeLastRuneInString(name)
+	switch {
+	case optionOrName.MatchString(name):
+		return optionInPrefix
+	case !isBucket && variable.MatchString("/"+name): // Azure has the container $web
+		return "the prefix has a variable, and variables are only known to shells (a $ that is part of a name is written %24)"
+	case placeholder.MatchString(name):
+		return "the URL has a placeholder where a name belongs (a < that is part of a name is written %3C, a { %7B)"
+	case isLast && (unseen(last) || strings.ContainsRune(wideStops+`"”`, last)):
+		return fmt.Sprintf("the prefix ends with %q (where that is part of a name, it is written %s)", string(last), url.PathEscape(string(last)))
+	}
+	return ""
 }
 
 // unseen reports whether a sign shows as a blank, or not at all.

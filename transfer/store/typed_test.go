@@ -107,7 +107,7 @@ func TestCheckPrefix(t *testing.T) {
 		"s3://b/${DAY}/": "variables", "s3://b/$DAY/x?region=r": "variables", "s3://b/{{ day }}": "placeholder", "s3://b/<prefix>/": "placeholder",
 		"s3://b/x\r": "ends with", "s3://b/x/ ?region=r": "ends with", "s3://b/x/\u200b": "ends with", `s3://b/x/"`: "ends with", "s3://b/x/，": "ends with",
 		"s3://b/x/": "", "s3://b/a=1&b=2/": "", "s3://b/region=eu/": "", "s3://b/%24DAY/": "", "s3://b/x%20": "", "azblob://$web/": "", "s3://b/为什么？": "",
-		"s3://b/teachers'": "", "file:///home/$USER": "", "/data/x": "", "urllist:https://h/$LIST": "",
+		"s3://b/x&region=eu&secret_key=hush": `"?"`, "s3://b/teachers'": "", "file:///home/$USER": "", "/data/x": "", "urllist:https://h/$LIST": "",
 	} {
 		err := CheckPrefix(raw)
 		if (err != nil) != (want != "") || err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hush")) {

@@ -313,7 +313,7 @@ func (a *app) descriptionOf(ctx context.Context, j *conf.Job) (*described, error
 	if err := j.CheckFlags(); err != nil {
 		return nil, term.Misuse(err)
 	}
-	ends, err := a.Locate(j)
+	ends, err := a.Locate(ctx, j)
 	if err != nil {
 		return nil, err
 	}

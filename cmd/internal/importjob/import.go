@@ -146,7 +146,7 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 	a.TellNotes(args[0], j.Notes)
 	a.TellNotes("", append(f.notes, idleNotes(j)...))
 	a.ProtectOwn()
-	ends, err := a.Locate(j)
+	ends, err := a.Locate(ctx, j)
 	if err != nil {
 		return err
 	}

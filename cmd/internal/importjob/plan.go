@@ -102,7 +102,7 @@ func (p *Planner) Plan(ctx context.Context, env *job.Env, j *conf.Job) (*Forecas
 			return nil, term.Misuse(err)
 		}
 	}
-	ends, err := a.Locate(j)
+	ends, err := a.Locate(ctx, j)
 	if err != nil {
 		return nil, err
 	}

@@ -32,17 +32,6 @@ type Sides struct {
 // CredentialSource finds the credentials of a side; prefix starts the names of its variables.
 type CredentialSource func(job *conf.Job, side string, s conf.Side, prefix string) (store.Credentials, error)
 
-// Locate reads both URLs as somebody typed them, with what this process has of credentials.
-func (a *Env) Locate(job *conf.Job) (Sides, error) {
-	if err := store.CheckPrefix(job.Source.URL); err != nil {
-		return Sides{}, term.Misuse(job.Fail("source.url", err.Error(), ""))
-	}
-	if err := store.CheckPrefix(job.Destination.URL); err != nil {
-		return Sides{}, term.Misuse(job.Fail("destination.url", err.Error(), ""))
-	}
-	return a.LocateWith(job, a.CredentialsOf)
-}
-
 // LocateWith reads both URLs and refuses what they alone show to be wrong.
 func (a *Env) LocateWith(job *conf.Job, credentials CredentialSource) (Sides, error) {
 	var s Sides

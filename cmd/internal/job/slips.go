@@ -1,0 +1,56 @@
+package job
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"time"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// oddNamePatience bounds how long a store is asked whether it has a name that looks like a slip.
+const oddNamePatience = 10 * time.Second
+
+// Locate reads both URLs as somebody typed them, with what this process has of credentials. A prefix that looks like a slip is refused unless the
+// store has objects there.
+func (a *Env) Locate(ctx context.Context, job *conf.Job) (Sides, error) {
+	ends, err := a.LocateWith(job, a.CredentialsOf)
+	for _, s := range []struct {
+		key, url string
+		side     *Side
+	}{{"source.url", job.Source.URL, ends.Source}, {"destination.url", job.Destination.URL, ends.Destination}} {
+		slip := store.CheckPrefix(s.url)
+		var odd *store.OddNameError
+		if errors.As(slip, &odd) && (err != nil || s.side != nil && a.hasObjects(ctx, odd.URL, s.side.Credentials)) {
+			continue
+		}
+		if slip != nil {
+			return Sides{}, term.Misuse(job.Fail(s.key, slip.Error(), ""))
+		}
+	}
+	return ends, err
+}
+
+// hasObjects reports whether a URL names an object, or a folder with objects. It only reads.
+func (a *Env) hasObjects(ctx context.Context, url string, credentials store.Credentials) bool {
+	ctx, cancel := context.WithTimeout(ctx, oddNamePatience)
+	defer cancel()
+	at, err := store.Parse(url)
+	if err != nil {
+		return false
+	}
+	nonce, err := NewNonce()
+	if err != nil {
+		return false
+	}
+	o, err := a.OpenSide(ctx, &Side{Role: store.RoleSource, At: at, Credentials: credentials}, hex.EncodeToString(nonce), 1)
+	if err != nil {
+		return false
+	}
+	defer o.Store.Close()
+	return errors.Is(transfer.Walk(ctx, o.Store, func(*store.Object) error { return ErrStopReading }), ErrStopReading)
+}
