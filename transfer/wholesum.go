@@ -234,6 +234,9 @@ func (m *multipart) limited() bool {
 	if m.whole != nil {
 		most /= 2
 	}
+	if c, ok := m.to.(store.SumChooser); ok && c.WantSums().ListsAnnounced {
+		return m.plan.part/2 > most // after a crash a streamed part would be sent again, so a burst of a second is the lesser evil
+	}
 	return m.plan.part > most
 }
 

@@ -34,6 +34,8 @@ type SumKinds struct {
 	MD5, CRC64NVME, CRC64ECMA, CRC32C, QETag bool
 	// Announced: content is refused that comes without a sum, so it has to be known before it is sent.
 	Announced bool
+	// ListsAnnounced: a listing of parts has the checksums that were announced with them, and no others.
+	ListsAnnounced bool
 }
 
 // IsZero tells that nothing is known.

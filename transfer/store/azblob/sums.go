@@ -18,7 +18,7 @@ type sumState struct {
 
 // WantSums implements store.SumChooser. A blob's MD5 is kept with it, so it is wanted always.
 func (s *Store) WantSums() store.SumKinds {
-	return store.SumKinds{MD5: true, CRC64NVME: s.sums.crc64.Load()}
+	return store.SumKinds{MD5: true, CRC64NVME: s.sums.crc64.Load(), ListsAnnounced: true}
 }
 
 // announce sends a sum of the content along for the service to check, and returns it where it surely is checked. It takes
