@@ -252,7 +252,7 @@ func (m *multipart) movePartOnce(ctx context.Context, i int) error {
 // sendFromMemory reads part i whole and then sends it, so that its sum goes ahead and a retry does not read again. Where
 // the answer shows another sum than the one sent along, that one is computed as well.
 func (m *multipart) sendFromMemory(ctx context.Context, i int, content []byte) error {
-	end, err := limiterOf(m.lease).takeWhole(ctx, m.lease, int64(len(content)))
+	end, err := payWhole(ctx, m.lease, int64(len(content)))
 	if err != nil {
 		return err
 	}

@@ -110,6 +110,17 @@ func pay(ctx context.Context, lease Lease, n int64) error {
 	return l.Take(ctx, lease, n)
 }
 
+// payWhole is pay for bytes that move at once. The caller calls end when they have, or have failed.
+func payWhole(ctx context.Context, lease Lease, n int64) (end func(), err error) {
+	if f, ok := lease.(*prepaidLease); ok && f.spend(n) {
+		return func() {}, nil
+	}
+	if end, err = limiterOf(lease).takeWhole(ctx, lease, n); err != nil {
+		return nil, canceled(err)
+	}
+	return end, nil
+}
+
 // prepaidFor returns the prepaid lease of an item whose work moves bytes through this node, else nil.
 func (p *pipeline) prepaidFor(it *item) *prepaidLease {
 	if it.src == nil || it.src.Kind != store.KindObject || it.src.Size == 0 || p.byStore {

@@ -2,10 +2,13 @@ package transfer
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // stallRate is the limit of these tests, in bytes a second.
@@ -99,4 +102,29 @@ func TestWholeObjectsKeepToTheLimit(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestPartsPayForTheirMemory: a part does not pay again what its object has paid, and a task that ends while it waits has not failed it.
+func TestPartsPayForTheirMemory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const size = 1500
+		w := freshWay("disk to parts")
+		b := newCopyBench(t, w.from, w.to)
+		w.src.set("k", content(size, 1))
+		b.n.Tuning.PartPatience = time.Second
+		lease := newPrepaidLease(&limitLease{limiter: NewLimiter(0)}) // nothing passes
+		another := &store.Error{Op: "put", Key: "other", Class: store.Permanent, Err: errors.New("refused")}
+		copyForAnHour := func() Result {
+			ctx, cancel := context.WithTimeoutCause(t.Context(), time.Hour, another)
+			defer cancel()
+			return b.n.copyObject(ctx, b.job, b.task, w.src.listed("k"), nil, lease, &b.ledger)
+		}
+		if res := copyForAnHour(); !isEnd(res.Err) {
+			t.Errorf("the object failed for what ended its task: %v", res.Err)
+		}
+		lease.paid.Add(size)
+		if res := copyForAnHour(); res.Outcome != Copied {
+			t.Errorf("what was paid for was not copied: %v", res.Err)
+		}
+	})
 }
