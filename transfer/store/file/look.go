@@ -168,8 +168,8 @@ func (d *disk) provedEmpty(op, key string, dir folder) error {
 	case err != nil:
 		return err
 	}
-	return &store.Error{Op: op, Key: key, Class: store.Permanent, Err: errors.New("the directory is not empty and has not been listed"),
-		Hint: "run the job again to list it"}
+	return &store.Error{Op: op, Key: key, Class: store.Permanent, Err: errors.New("a folder, and what is in it was not listed"),
+		Hint: "a list of keys has to name each file; a job without a list finds them when it is run again"}
 }
 
 // find opens the directory of a key that is no marker and returns its name in there.
