@@ -63,8 +63,11 @@ func Parse(raw string) (Location, error) {
 		return loc, nil
 	}
 	loc.Bucket, loc.Path, _ = strings.Cut(path, "/")
-	if strings.ContainsAny(loc.Bucket, "@ ") {
+	switch {
+	case strings.Contains(loc.Bucket, "@"):
 		return Location{}, fmt.Errorf("bad bucket name in %q; credentials do not go into URLs", hideUser(raw))
+	case strings.Contains(loc.Bucket, " "):
+		return Location{}, fmt.Errorf("bad bucket name in %q: there is a blank in it", hideUser(raw))
 	}
 	return loc, nil
 }

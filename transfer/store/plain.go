@@ -2,6 +2,7 @@ package store
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"strings"
@@ -64,4 +65,9 @@ func (l Location) Plain() string {
 		place += " at " + at
 	}
 	return HideSecrets(place)
+}
+
+// Missing is the error of a location without a bucket; what is the vendor's word for one. Most often there is a slash too many.
+func (l Location) Missing(what string) error {
+	return fmt.Errorf("%s: a %s name is missing; it comes right after the two slashes: %s://%s/PREFIX/", l.Plain(), what, l.Scheme, strings.ToUpper(what))
 }

@@ -78,14 +78,14 @@ func parseOptions(l store.Location) (options, error) {
 		return options{}, err
 	}
 	if l.Bucket == "" {
-		return options{}, fmt.Errorf("%s: a container name is missing", l)
+		return options{}, l.Missing("container")
 	}
 	special := l.Bucket == "$root" || l.Bucket == "$web"
 	if !special && (!containerName.MatchString(l.Bucket) || strings.Contains(l.Bucket, "--")) {
 		return options{}, fmt.Errorf("container %q: want 3 to 63 lower-case letters, digits and single hyphens, and none of the latter at its ends", l.Bucket)
 	}
 	if l.Bucket == "$root" && strings.Contains(l.Path, "/") {
-		return options{}, fmt.Errorf("%s: names in $root have no \"/\"", l)
+		return options{}, fmt.Errorf("%s: names in $root have no \"/\"", l.Plain())
 	}
 	o := options{account: l.Options.Get("account"), version: versionDefault, listOrder: order}
 	if err := o.parseVersion(l.Options.Get("api_version")); err != nil {

@@ -194,3 +194,13 @@ func TestBadAccounts(t *testing.T) {
 		}
 	}
 }
+
+// TestWrongSecretOfSingle: a path that may name one object is first asked for by HEAD, whose refusal has no words.
+func TestWrongSecretOfSingle(t *testing.T) {
+	_, at := newPlace(t)
+	cfg := at.config("photos", store.RoleSource)
+	cfg.Credentials.SecretKey = "wrong"
+	if _, _, err := openWith(t, cfg).Single(t.Context()); err == nil || !strings.Contains(err.Error(), "secret key") {
+		t.Errorf("got %v, want a hint at the secret key", err)
+	}
+}

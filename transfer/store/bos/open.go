@@ -87,3 +87,9 @@ func (s *Store) Check(ctx context.Context) (time.Time, error) {
 		return err
 	})
 }
+
+// Single implements store.Single. BOS refuses a HEAD without saying why.
+func (s *Store) Single(ctx context.Context) (key string, ok bool, err error) {
+	key, ok, err = s.Base.Single(ctx)
+	return key, ok, wire.Explained(ctx, err, s.Check)
+}

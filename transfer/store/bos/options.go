@@ -51,16 +51,16 @@ func parseOptions(l store.Location) (options, error) {
 		return options{}, err
 	}
 	if l.Bucket == "" {
-		return options{}, fmt.Errorf("%s: a bucket name is missing", l)
+		return options{}, l.Missing("bucket")
 	}
 	if !bucketName.MatchString(l.Bucket) {
 		return options{}, fmt.Errorf("bucket %q: want 3 to 63 lower-case letters, digits and hyphens, and none of the latter at its ends", l.Bucket)
 	}
 	if strings.HasPrefix(l.Path, "/") {
-		return options{}, fmt.Errorf("%s: keys of BOS do not begin with %q", l, "/")
+		return options{}, fmt.Errorf("%s: keys of BOS do not begin with %q", l.Plain(), "/")
 	}
 	if hasDots(l.Path) {
-		return options{}, fmt.Errorf("%s: BOS takes no \"..\" as a folder", l)
+		return options{}, fmt.Errorf("%s: BOS takes no \"..\" as a folder", l.Plain())
 	}
 	o := options{listOrder: order}
 	if err := o.parseEndpoint(l.Options.Get("endpoint"), l.Options.Get("region")); err != nil {

@@ -63,7 +63,7 @@ func parseOptions(l store.Location) (options, error) {
 		return options{}, err
 	}
 	if l.Path != "" && (l.Path[0] == '/' || l.Path[0] == '\\') {
-		return options{}, fmt.Errorf("%s: keys of COS do not begin with %q", l, l.Path[:1])
+		return options{}, fmt.Errorf("%s: keys of COS do not begin with %q", l.Plain(), l.Path[:1])
 	}
 	o := options{listOrder: order}
 	if err := o.parseRegion(l.Options.Get("region")); err != nil {
@@ -88,7 +88,7 @@ func checkBucket(l store.Location) error {
 	case isHost && bucketName.MatchString(name):
 		return fmt.Errorf("bucket %q is a host; write cos://%s/%s?region=%s", l.Bucket, name, l.Path, region)
 	case l.Bucket == "":
-		return fmt.Errorf("%s: a bucket name is missing", l)
+		return l.Missing("bucket")
 	case bucketName.MatchString(l.Bucket):
 		return nil
 	case nameAlone.MatchString(l.Bucket):

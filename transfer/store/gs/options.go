@@ -62,7 +62,7 @@ func parseOptions(l store.Location) (options, error) {
 		return options{}, err
 	}
 	if strings.Contains(l.Path, "\r") || strings.Contains(l.Path, "\n") {
-		return options{}, fmt.Errorf("%s: names of objects have no line breaks", l)
+		return options{}, fmt.Errorf("%q: names of objects have no line breaks", l.Plain())
 	}
 	o := options{listOrder: order}
 	if text := l.Options.Get("endpoint"); text != "" {
@@ -97,7 +97,7 @@ func checkBucket(l store.Location) error {
 	b := l.Bucket
 	switch {
 	case b == "":
-		return fmt.Errorf("%s: a bucket name is missing", l)
+		return l.Missing("bucket")
 	case !bucketName.MatchString(b), !strings.Contains(b, ".") && len(b) > 63, strings.Contains(b, ".."):
 		return fmt.Errorf("bucket %q: want 3 to 63 lower-case letters, digits, hyphens, underscores and dots, with letters or digits at its ends", b)
 	case net.ParseIP(b) != nil:

@@ -55,7 +55,7 @@ func parseOptions(l store.Location) (options, error) {
 		return options{}, err
 	}
 	if l.Bucket == "" {
-		return options{}, fmt.Errorf("%s: a bucket name is missing", l)
+		return options{}, l.Missing("bucket")
 	}
 	if !bucketName.MatchString(l.Bucket) {
 		return options{}, fmt.Errorf("bucket %q: want 3 to 63 letters, digits, hyphens, underscores and dots, with a letter or digit at both ends", l.Bucket)

@@ -44,13 +44,13 @@ func parseOptions(l store.Location) (options, error) {
 		return options{}, err
 	}
 	if l.Bucket == "" {
-		return options{}, fmt.Errorf("%s: a bucket name is missing", l)
+		return options{}, l.Missing("bucket")
 	}
 	if !bucketName.MatchString(l.Bucket) {
 		return options{}, fmt.Errorf("bucket %q: want 3 to 63 lower-case letters, digits and hyphens, and none of the latter at its ends", l.Bucket)
 	}
 	if l.Path != "" && (l.Path[0] == '/' || l.Path[0] == '\\') {
-		return options{}, fmt.Errorf("%s: keys of OSS do not begin with %q", l, l.Path[:1])
+		return options{}, fmt.Errorf("%s: keys of OSS do not begin with %q", l.Plain(), l.Path[:1])
 	}
 	var o options
 	if err := o.parseEndpoint(l.Options.Get("endpoint"), l.Options.Get("region")); err != nil {

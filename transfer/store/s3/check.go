@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 	"time"
 
@@ -25,6 +26,19 @@ func mayList(err error) error {
 	return err
 }
 
+// usualBucket is what buckets may be called today (https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucketnamingrules.html). Old ones, and
+// those of other servers, have other names: so a name is refused by the server alone.
+var usualBucket = regexp.MustCompile(`^[a-z0-9.-]+$`)
+
+// oddBucket says what is wrong with the name of a bucket that the server does not take, where that can be seen.
+func (s *Store) oddBucket(err error) error {
+	var e *store.Error
+	if errors.As(err, &e) && (e.Hint == wire.HintBucket || e.Class == store.Permanent && e.Hint == "") && !usualBucket.MatchString(s.bucket) {
+		e.Hint = "check the bucket name: most stores take only lower-case letters, digits, dots and hyphens"
+	}
+	return err
+}
+
 // Check implements store.Source: one key of the listing under the prefix shows bucket, credentials, region and clock.
 func (s *Store) Check(ctx context.Context) (time.Time, error) {
 	query := "encoding-type=url&list-type=2&max-keys=1&prefix=" + wire.EscapeQuery(s.prefix)
@@ -33,7 +47,7 @@ func (s *Store) Check(ctx context.Context) (time.Time, error) {
 		resp, err = s.do(ctx, request{op: "check", method: http.MethodGet, bucket: true, query: strings.Replace(query, "&list-type=2", "", 1)})
 	}
 	if err != nil {
-		return time.Time{}, wire.FirstContact(mayList(err))
+		return time.Time{}, s.oddBucket(wire.FirstContact(mayList(err)))
 	}
 	head, err := io.ReadAll(io.LimitReader(resp.Body, maxCheck))
 	wire.Finish(resp.Body)

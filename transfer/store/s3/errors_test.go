@@ -230,3 +230,42 @@ func TestErrorsAreOneBoundedLine(t *testing.T) {
 		t.Errorf("%d bytes: %.100q", len(text), text)
 	}
 }
+
+// TestFirstRefusalIsExplained: a path without a slash at its end is first asked for by HEAD, whose answer has no words.
+func TestFirstRefusalIsExplained(t *testing.T) {
+	const amazons = "The request signature we calculated does not match the signature you provided. Check your key and signing method."
+	for _, c := range []struct {
+		bucket              string
+		status              int
+		code, message, want string
+	}{
+		{"bucket", 403, "SignatureDoesNotMatch", amazons, "check: wrong signature (SignatureDoesNotMatch) [request REQ-1]; check the secret key"},
+		{"bucket", 403, "AccessDenied", "Access Denied", `stat "photos": HTTP 403 Forbidden [request REQ-1]; the credentials lack the permission for this`},
+		{"BUCKET", 400, "InvalidBucketName", "Not valid.", "check: Not valid (InvalidBucketName) [request REQ-1]; check the bucket name: most stores take only lower-case"},
+		{"bucket", 400, "InvalidBucketName", "Not valid.", "check: Not valid (InvalidBucketName) [request REQ-1]; check the bucket name and the endpoint"},
+	} {
+		s := openFake(t, "photos", func(w http.ResponseWriter, _ *http.Request) { refuse(w, c.status, c.code, c.message) })
+		s.bucket = c.bucket
+		if _, _, err := s.Single(t.Context()); err == nil || !strings.HasPrefix(err.Error(), c.want) {
+			t.Errorf("got  %v\nwant %s", err, c.want)
+		}
+	}
+}
+
+// TestLocationsAreRepeatedAsTyped: a refusal shows no escapes and no scheme that nobody wrote.
+func TestLocationsAreRepeatedAsTyped(t *testing.T) {
+	for raw, want := range map[string]string{
+		"s3:///b?endpoint=http://h:1":       "s3:///b at http://h:1: a bucket name is missing; it comes right after the two slashes: s3://BUCKET/PREFIX/",
+		"s3://b--x-s3/?endpoint=http://h:1": "s3://b--x-s3/ at http://h:1: directory buckets",
+		"s3://b/?endpoint=http:/h:1":        `endpoint "http:/h:1": want`,
+		"s3://b /":                          `bad bucket name in "s3://b /": there is a blank in it`,
+	} {
+		l, err := store.Parse(raw)
+		if err == nil {
+			err = Validate(l)
+		}
+		if err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("got  %v\nwant %s", err, want)
+		}
+	}
+}

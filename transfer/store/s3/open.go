@@ -264,7 +264,7 @@ func (s *Store) Abilities() store.Abilities {
 func (s *Store) Single(ctx context.Context) (key string, ok bool, err error) {
 	return wire.Single(s.path, &s.prefix, func(key string) error {
 		_, err := s.Stat(ctx, key)
-		return err
+		return wire.Explained(ctx, err, s.Check)
 	})
 }
 

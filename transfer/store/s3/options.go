@@ -37,13 +37,13 @@ func parseOptions(l store.Location) (options, error) {
 		return options{}, err
 	}
 	if l.Bucket == "" {
-		return options{}, fmt.Errorf("%s: a bucket name is missing", l)
+		return options{}, l.Missing("bucket")
 	}
 	if strings.HasSuffix(l.Bucket, "--x-s3") {
-		return options{}, fmt.Errorf("%s: directory buckets are not supported, they do not list in order", l)
+		return options{}, fmt.Errorf("%s: directory buckets are not supported, they do not list in order", l.Plain())
 	}
 	if strings.HasPrefix(l.Bucket, "arn:") {
-		return options{}, fmt.Errorf("%s: give the access point's alias instead of its ARN", l)
+		return options{}, fmt.Errorf("%s: give the access point's alias instead of its ARN", l.Plain())
 	}
 	o := options{region: l.Options.Get("region"), profile: l.Options.Get("profile")}
 	if strings.ContainsAny(o.region, " /\\:.?#@%") {
@@ -80,10 +80,11 @@ func parseEndpoint(text string) (string, error) {
 	if text == "" {
 		return "", nil
 	}
+	whole := text
 	if !strings.Contains(text, "://") {
-		text = "https://" + text
+		whole = "https://" + text
 	}
-	u, err := url.Parse(text)
+	u, err := url.Parse(whole)
 	switch {
 	case err != nil:
 		return "", fmt.Errorf("endpoint is no URL such as https://host:port")

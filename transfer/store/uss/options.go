@@ -42,14 +42,14 @@ func parseOptions(l store.Location) (o options, err error) {
 		return o, err
 	}
 	if l.Bucket == "" {
-		return o, fmt.Errorf("%s: a service name is missing", l)
+		return o, l.Missing("service")
 	}
 	if !bucketName.MatchString(l.Bucket) {
 		return o, fmt.Errorf("service %q: want lower-case letters, digits and hyphens", l.Bucket)
 	}
 	if l.Path != "" {
 		if err := checkKey(strings.TrimSuffix(l.Path, "/")); err != nil {
-			return o, fmt.Errorf("%s: %w", l, err)
+			return o, fmt.Errorf("%s: %w", l.Plain(), err)
 		}
 	}
 	text := l.Options.Get("endpoint")

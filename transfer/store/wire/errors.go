@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -99,9 +100,12 @@ func (r *Refusal) Fault(op, key string, what Rule, code, message, requestID stri
 // maxMessage bounds what is shown of a server's message, in bytes.
 const maxMessage = 300
 
+// wrongSignature is Amazon's wording of SignatureDoesNotMatch, which most vendors have copied. It says no more than the code and the hint do.
+var wrongSignature = regexp.MustCompile(`^The request signature we calculated does not match the signature you provided\. Check your [\w ]+ signing method\.?`)
+
 // Message gives a server's message as one line, or the status where there is none.
 func Message(text string, status int) string {
-	text = strings.Join(strings.Fields(text), " ")
+	text = wrongSignature.ReplaceAllString(strings.Join(strings.Fields(text), " "), "wrong signature.")
 	if text == "" {
 		text = fmt.Sprintf("HTTP %d %s", status, http.StatusText(status))
 	}
@@ -208,4 +212,18 @@ func FirstContact(err error) error {
 		e.Class = store.Misconfigured
 	}
 	return e
+}
+
+// Explained gives the cause of a first contact that was refused without a code. An answer to HEAD has no body: a wrong secret looks like a missing
+// permission, and a wrong bucket name like nothing at all. check asks in a way that is answered in words; where it passes, err stays.
+func Explained(ctx context.Context, err error, check func(context.Context) (time.Time, error)) error {
+	var bare, told *store.Error
+	if !errors.As(err, &bare) || bare.Code != "" || bare.Class != store.Auth && bare.Class != store.Permanent {
+		return err
+	}
+	// Whoever may read one object need not be allowed to list: such a refusal says nothing about the first.
+	if _, why := check(ctx); errors.As(why, &told) && told.Code != "" && told.Code != "AccessDenied" && !told.Class.MayPass() {
+		return why
+	}
+	return err
 }
