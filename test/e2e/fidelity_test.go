@@ -157,10 +157,10 @@ func TestLossesAtFiles(t *testing.T) {
 	c := command{env: from.env("SRC")}
 	got := c.run(t, "import", from.location(""), dst, "--yes", "--set", "preserve.tags=true")
 	got.want(t, 0)
-	if !strings.Contains(got.stdout, "1 object lost some of what they had: ") || !strings.Contains(got.stdout, "  1  tag\n") {
+	if !strings.Contains(got.stdout, "1 object was copied in full, except for metadata that could not be kept: ") || !strings.Contains(got.stdout, "  1  tag\n") {
 		t.Errorf("report: %s", got.stdout)
 	}
-	_, rest, _ := strings.Cut(got.stdout, "lost some of what they had: ")
+	_, rest, _ := strings.Cut(got.stdout, "that could not be kept: ")
 	list, _, _ := strings.Cut(rest, "\n")
 	text, err := os.ReadFile(list)
 	const want = "k\theader \"Content-Type\": a file system does not keep it\nk\ttag \"colour\": a file system does not keep it\n"

@@ -25,7 +25,7 @@ func TestCtlReportLost(t *testing.T) {
 	n.Reaches("photos", fsm.Succeeded)
 	const loss = `metadata "md5chksum": a file system does not keep it`
 	out, _ := n.Run(term.CodeDone, "ctl", "report", "photos")
-	output.Contains(t, "report", out, "2 objects lost some of what they had: brigade ctl report photos --lost\n  2  metadata\n")
+	output.Contains(t, "report", out, "2 objects were copied in full, except for metadata that could not be kept: brigade ctl report photos --lost\n  2  user metadata\n")
 	out, _ = n.Run(term.CodeDone, "ctl", "report", "photos", "--lost")
 	if want := "d/1\t" + loss + "\nd/2\t" + loss + "\n"; out != want {
 		t.Errorf("listed %q, want %q", out, want)

@@ -82,9 +82,9 @@ func TestQuietTellsOfMissingObjects(t *testing.T) {
 	b.Write("keys", "d/1\nd/typo\n")
 	list := "filter.keys_from=" + filepath.Join(b.Src, "keys")
 	out, _ = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--quiet", "--set", list)
-	output.Contains(t, "a copy", out, "d/typo", ", but 1 was not found at the source")
+	output.Contains(t, "a copy", out, "d/typo", ", but 1 of 2 objects was not found at the source")
 	out, _ = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--quiet", "--set", list, "--type", "verify")
-	output.Contains(t, "a verification", out, "; 1 object was not found at the source")
+	output.Contains(t, "a verification", out, ", but 1 of 2 objects was not found at the source")
 }
 
 // TestRestartGoesOn: who is killed while the state of other places is forgotten is not asked for --restart again.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -73,6 +74,9 @@ func (r *Report) Write(w io.Writer) error {
 	r.sampled(p)
 	r.lost(p)
 	r.leftOut(p)
+	if len(r.Idle) > 0 {
+		p.Line("")
+	}
 	for _, line := range r.Idle {
 		p.Line("%s", term.Printable(line))
 	}
@@ -100,8 +104,11 @@ func (r *Report) headline() string {
 	case r.Job.State == fsm.Canceled:
 		return pass + " was cancelled: " + term.Printable(r.Job.Reason)
 	case FoundNothing(&r.Job):
-		return pass + " done, but the source has none of the " + term.Count(c.Vanished, "object", "objects") +
-			" that the list names; is it a list of this source, with a key a line?"
+		lacks := "has none of the " + n(c.Vanished) + " objects"
+		if c.Vanished == 1 {
+			lacks = "does not have the only object"
+		}
+		return pass + " done, but the source " + lacks + " that the list names; is it a list of this source, with a key a line?"
 	case r.Type == "verify":
 		return pass + " done, " + r.verdict()
 	case c.Found == 0 && r.Job.Tasks.Failed == 0:
@@ -109,7 +116,7 @@ func (r *Report) headline() string {
 	case r.caveats() != "" && r.Job.State != fsm.Failed && c.Failed+r.Job.Tasks.Failed == 0:
 		return pass + " done, but " + r.caveats()
 	case c.Filtered == c.Found && r.Job.Tasks.Failed == 0:
-		return pass + " done, nothing matched: all " + term.Count(c.Filtered, "object was", "objects were") + " left out"
+		return pass + " done, nothing matched: " + allLeftOut(c.Filtered)
 	case c.Failed > 0 || r.Job.Tasks.Failed > 0:
 		text := pass + " done, " + term.Count(c.Failed, "object", "objects") + " failed"
 		if r.Job.Tasks.Failed > 0 {
@@ -120,8 +127,6 @@ func (r *Report) headline() string {
 		return pass + " done, " + term.Count(c.Skipped, "object", "objects") + " listed"
 	case r.Job.State == fsm.Failed:
 		return pass + " done, but " + term.Printable(r.Job.Reason)
-	case c.Vanished > 0 && c.Deleted == 0:
-		return pass + " done, every object is accounted for, but " + term.Count(c.Vanished, "was", "were") + " not found at the source"
 	case c.Deleted > 0:
 		return pass + " done, " + term.Count(c.Deleted, "object was", "objects were") + " deleted at the destination, and every other one is accounted for"
 	case c.Skipped == 1 && c.Skipped+c.Filtered == c.Found:
@@ -130,6 +135,22 @@ func (r *Report) headline() string {
 		return pass + " done, nothing to do: all " + n(c.Skipped) + " objects were there already"
 	}
 	return pass + " done, every object is accounted for"
+}
+
+func allLeftOut(n int64) string {
+	if n == 1 {
+		return "the only object was left out"
+	}
+	return "all " + humanize.Comma(n) + " objects were left out"
+}
+
+// notFound words how many of the objects the source did not have. Exit code 0 does not tell of them, so headlines begin with it.
+func (r *Report) notFound() string {
+	c, verb := r.Job.Objects, "were"
+	if c.Vanished == 1 {
+		verb = "was"
+	}
+	return fmt.Sprintf("%s of %s %s not found at the source", humanize.Comma(c.Vanished), term.Count(c.Found, "object", "objects"), verb)
 }
 
 // StateText is a job's state with its reason, which may have the state in it already: "paused by an operator".
@@ -143,16 +164,25 @@ func StateText(state fsm.JobState, reason string) string {
 	return string(state) + ": " + term.Printable(reason)
 }
 
+// StateSentence is StateText as what is said of a job: "is paused by an operator", "has succeeded".
+func StateSentence(state fsm.JobState, reason string) string {
+	if state == fsm.Succeeded || state == fsm.Failed {
+		return "has " + StateText(state, reason)
+	}
+	return "is " + StateText(state, reason)
+}
+
 // caveats words where a pass left the destination unlike the source though nothing failed and no filter said so; "" for nowhere.
 func (r *Report) caveats() string {
-	if r.Evidence == nil {
-		return ""
-	}
 	var parts []string
-	if n := r.Evidence.Newer.Count; n > 0 {
+	if r.Job.Objects.Vanished > 0 {
+		parts = append(parts, r.notFound())
+	}
+	e := cmp.Or(r.Evidence, &Evidence{})
+	if n := e.Newer.Count; n > 0 {
 		parts = append(parts, term.Count(n, "object differs", "objects differ")+" from the source: newer at the destination, and kept")
 	}
-	if n := r.Evidence.Filtered[transfer.ReservedKey]; n > 0 {
+	if n := e.Filtered[transfer.ReservedKey]; n > 0 {
 		parts = append(parts, term.Count(n, "object was", "objects were")+" not copied: the source has a folder named like the trash or backup folder")
 	}
 	if n := r.Job.Objects.Deleted; n > 0 && len(parts) > 0 {
@@ -171,13 +201,13 @@ func (r *Report) verdict() string {
 	}
 	if missing+differ+other+c.Extra+r.Job.Tasks.Failed == 0 {
 		if c.Filtered == c.Found {
-			return "nothing was verified: all " + term.Count(c.Filtered, "object was", "objects were") + " left out"
+			return "nothing was verified: " + allLeftOut(c.Filtered)
 		}
-		text := "no differences: " + term.Count(c.Skipped, "object is", "objects are") + " at the destination" + alike(r.Verify)
+		lead := "no differences: "
 		if c.Vanished > 0 {
-			text += "; " + term.Count(c.Vanished, "object was", "objects were") + " not found at the source"
+			lead = "but " + r.notFound() + "; "
 		}
-		return text
+		return lead + term.Count(c.Skipped, "object is", "objects are") + " at the destination" + alike(r.Verify)
 	}
 	var parts []string
 	for _, f := range []struct {
@@ -185,7 +215,7 @@ func (r *Report) verdict() string {
 		what string
 	}{
 		{missing, "missing at the destination"}, {differ, "different"}, {c.Extra, "at the destination only"},
-		{other, "not verified for errors"},
+		{other, "not verified for errors"}, {c.Vanished, "not found at the source"},
 	} {
 		if f.n > 0 {
 			parts = append(parts, humanize.Comma(f.n)+" "+f.what)
@@ -321,13 +351,26 @@ func (r *Report) lost(p *term.Printer) {
 		return
 	}
 	p.Line("")
-	p.Line("%s lost some of what they had: %s", term.Count(n, "object", "objects"), r.LostBy)
+	p.Line("%s copied in full, except for metadata that could not be kept: %s", term.Count(n, "object was", "objects were"), r.LostBy)
 	if r.Evidence == nil {
 		return
 	}
 	for _, kind := range mostFirst(r.Evidence.Lost) {
-		p.Line("  %s  %s", humanize.Comma(r.Evidence.Lost[kind]), term.Printable(kind))
+		p.Line("  %s  %s", humanize.Comma(r.Evidence.Lost[kind]), lossText(kind))
 	}
+}
+
+// lossText is a kind of loss in words that need no manual.
+func lossText(kind string) string {
+	switch kind {
+	case "header":
+		return "HTTP header (Content-Type or the like)"
+	case "metadata":
+		return "user metadata"
+	case "mtime":
+		return "modification time"
+	}
+	return term.Printable(kind)
 }
 
 // leftOut says why objects were not copied by rule.
@@ -351,7 +394,7 @@ func (r *Report) keys(p *term.Printer) {
 		group api.KeyGroup
 		what  string
 	}{
-		{r.Evidence.Vanished, "vanished from the source before they could be read"},
+		{r.Evidence.Vanished, vanishedText(r.Evidence.Vanished)},
 		{r.Evidence.Changed, "changed at the source during every attempt"},
 		{r.Evidence.Grew, "went on growing at the source, and were copied as they were when they were opened"},
 		{r.Evidence.Newer, "kept as they are newer at the destination; they differ from the source"},
@@ -370,6 +413,15 @@ func (r *Report) keys(p *term.Printer) {
 		}
 		term.PrintMore(p, g.group.Count-int64(len(g.group.First)))
 	}
+}
+
+// vanishedText says what "vanished" means. A folder among the keys is most likely a line of a list that was meant to cover what is in it.
+func vanishedText(g api.KeyGroup) string {
+	const text = "vanished (not at the source: deleted meanwhile, or misnamed in a list"
+	if slices.ContainsFunc(g.First, func(k api.ObjectKey) bool { return strings.HasSuffix(k.Exact(), "/") }) {
+		return text + "; a folder in a list does not cover what is in it)"
+	}
+	return text + ")"
 }
 
 // keptFor says why objects stayed that were to be deleted.

@@ -106,7 +106,7 @@ left out:
   1  excluded by *.tmp
   1  socket
 
-1 vanished from the source before they could be read:
+1 vanished (not at the source: deleted meanwhile, or misnamed in a list):
   v
 
 1 changed at the source during every attempt:
@@ -206,7 +206,14 @@ func TestHeadlines(t *testing.T) {
 		want string
 	}{
 		{fsm.Job{Type: "copy", State: fsm.Succeeded}, "pass 1 done, nothing matched: the source has no objects"},
-		{fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Filtered: 1}}, "pass 1 done, nothing matched: all 1 object was left out"},
+		{fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Filtered: 1}}, "pass 1 done, nothing matched: the only object was left out"},
+		{fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Copied: 1, Vanished: 2}}, "pass 1 done, but 2 of 3 objects were not found at the source"},
+		{fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Copied: 1, Vanished: 1, Deleted: 4}},
+			"pass 1 done, but 1 of 2 objects was not found at the source; 4 objects were deleted at the destination"},
+		{fsm.Job{Type: "verify", State: fsm.Succeeded, Counts: fsm.Counts{Skipped: 1, Vanished: 2}},
+			"pass 1 done, but 2 of 3 objects were not found at the source; 1 object is at the destination and equal"},
+		{fsm.Job{Type: "copy", State: fsm.Failed, Counts: fsm.Counts{Vanished: 1}},
+			"pass 1 done, but the source does not have the only object that the list names; is it a list of this source, with a key a line?"},
 		{fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Skipped: 12000, Filtered: 1}}, "pass 1 done, nothing to do: all 12,000 objects were there already"},
 		{fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Skipped: 1, Copied: 1}}, "pass 1 done, every object is accounted for"},
 		{fsm.Job{Type: "copy", State: fsm.Failed, Counts: fsm.Counts{Failed: 1}}, "pass 1 done, 1 object failed"},
@@ -225,6 +232,22 @@ func TestHeadlines(t *testing.T) {
 		tc.job.Pass = 1
 		if got := NewReport(&tc.job).headline(); got != tc.want {
 			t.Errorf("got  %s\nwant %s", got, tc.want)
+		}
+	}
+}
+
+// TestReportExplainsWords: what a first copy from a bucket to a disk tells, by a list that names a folder.
+func TestReportExplainsWords(t *testing.T) {
+	spool, copied := memSpool{}, record("a", transfer.Copied, "", "")
+	copied.Lost = []string{`header "Content-Type": a file system does not keep it`}
+	job := &fsm.Job{
+		Type: "copy", State: fsm.Succeeded, Pass: 1, Counts: fsm.Counts{Copied: 1, Lossy: 1, Vanished: 1},
+		Audit: []fsm.Segment{spool.segment(t, copied, record("2019/", transfer.Vanished, "", ""))},
+	}
+	got := render(t, spool, job, t.TempDir(), RunStats{})
+	for _, want := range []string{"1 object was copied in full, except", "  1  HTTP header (Content-Type", "does not cover what is in it):\n  2019/\n"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in\n%s", want, got)
 		}
 	}
 }
