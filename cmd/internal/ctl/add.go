@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
 )
 
 func newCtlAdd(a *app, f *clientFlags) *cobra.Command {
@@ -193,7 +194,7 @@ func (a *app) foresee(ctx context.Context, cmd *cobra.Command, c *api.Client, d 
 	said := p.ID + " would be added"
 	switch place := term.Printable(job.PlainURL(p.Destination)); {
 	case p.Same:
-		said = fmt.Sprintf("%s was added before, with the same description, and is %s", p.ID, p.State)
+		said = fmt.Sprintf("%s was added before, with the same description, and %s", p.ID, job.StateSentence(fsm.JobState(p.State), ""))
 	case p.Exists:
 		said = fmt.Sprintf("%s would be refused: a job of this ID exists, with another description; brigade ctl edit %s -f JOBFILE changes it", p.ID, p.ID)
 	case p.Objects > 0:
@@ -256,7 +257,7 @@ func (a *app) addedBefore(cmd *cobra.Command, p *api.Preview) error {
 	if term.WantsJSON(cmd) {
 		return a.PrintJSON(api.Created{ID: p.ID})
 	}
-	_, err := fmt.Fprintf(a.Out, "%s was added before, with the same description, and is %s; it is left as it is\n", p.ID, p.State)
+	_, err := fmt.Fprintf(a.Out, "%s was added before, with the same description, and %s; it is left as it is\n", p.ID, job.StateSentence(fsm.JobState(p.State), ""))
 	return err
 }
 

@@ -93,7 +93,7 @@ func historyText(d *api.JobRates, levels []rune) (lines []string) {
 	if most == 0 {
 		return nil // a job that never ran, or moved nothing
 	}
-	lines = []string{sparkline(bytes, levels), fmt.Sprintf("min %s/s, max %s/s, now %s/s; %s a column",
+	lines = []string{sparkline(bytes, levels), fmt.Sprintf("min %s/s, max %s/s, last %s/s; %s a column",
 		term.Bytes(int64(least)), term.Bytes(int64(most)), term.Bytes(int64(bytes[len(bytes)-1])), shortTime(each))}
 	if len(d.Missing) > 0 {
 		names := make([]string, 0, len(d.Missing))

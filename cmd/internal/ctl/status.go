@@ -229,7 +229,7 @@ func standstills(jobs []api.Job) (lines []string) {
 		case j.WaitsUntil != nil:
 			lines = append(lines, j.ID+" waits: "+term.Printable(j.Reason))
 		case j.State == fsm.Paused && j.Reason != "":
-			lines = append(lines, j.ID+" is "+job.StateText(j.State, j.Reason))
+			lines = append(lines, j.ID+" "+job.StateSentence(j.State, j.Reason))
 		case j.Settled && j.State != fsm.Running:
 			for _, line := range settledLines(j) {
 				lines = append(lines, fmt.Sprintf("%s: %s %s", j.ID, line[0], line[1]))
@@ -298,7 +298,7 @@ func shortTime(d time.Duration) string {
 
 func machineTable(m *api.Machines, paint painter) string {
 	g := term.Table{Header: []string{"node", "address", "state", "role", "busy", "rate", "version"}, Right: []int{5, 6}, Shrink: []int{2, 3, 7}, Wrap: []int{3}}
-	for _, n := range m.Nodes {
+	for _, n := range slices.SortedStableFunc(slices.Values(m.Nodes), func(a, b api.Machine) int { return cmp.Compare(a.Name, b.Name) }) {
 		g.Add(term.Printable(calledIn(m.Nodes, n)), term.Printable(n.Address), paint(machineState(n)), machineRole(n), fmt.Sprintf("%d/%d", n.Busy, n.Slots),
 			term.Bytes(int64(n.BytesPerSecond))+"/s", term.Printable(n.Version))
 	}
@@ -358,7 +358,7 @@ func jobText(j *api.Job, history ...string) string {
 	row("objects", "%s found: %s copied, %s skipped, %s filtered, %s vanished,", n(objects), n(o.Copied), n(o.Skipped), n(o.Filtered), n(o.Vanished))
 	row("", "%s changed, %s failed%s", n(o.Changed), n(o.Failed), toGo)
 	if o.Lossy > 0 {
-		row("", "%s of the copied lost some of what they had besides their bytes", n(o.Lossy))
+		row("", "%s copied in full, except for metadata that could not be kept", n(o.Lossy))
 	}
 	row("bytes", "%s found, %s moved", term.Bytes(size), term.Bytes(j.Bytes.Moved+j.Bytes.InFlight))
 	row("rate", "%s/s, %s objects/s", term.Bytes(int64(j.Rate.BytesPerSecond)), humanize.CommafWithDigits(j.Rate.ObjectsPerSecond, 1))

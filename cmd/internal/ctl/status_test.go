@@ -48,3 +48,16 @@ func TestStatusOfUnfinishedPass(t *testing.T) {
 		}
 	}
 }
+
+func TestMachinesAreSortedByName(t *testing.T) {
+	text := machineTable(&api.Machines{Nodes: []api.Machine{{ID: "a", Name: "nas-2"}, {ID: "b", Name: "nas-1"}}}, func(word string) string { return word })
+	if _, rest, _ := strings.Cut(text, "nas-1"); !strings.Contains(rest, "nas-2") {
+		t.Errorf("nas-2 is not below nas-1:\n%s", text)
+	}
+}
+
+func TestJobLineSaysStateOnce(t *testing.T) {
+	if got := jobLine(&api.Job{ID: "j", State: "paused", Reason: "paused by an operator"}); !strings.HasPrefix(got, "j is paused by an operator, ") {
+		t.Errorf("got %s", got)
+	}
+}

@@ -219,10 +219,7 @@ var errDifference = errors.New("the sides differ")
 
 // jobLine is where a job stands, in one line.
 func jobLine(j *api.Job) string {
-	line := fmt.Sprintf("%s is %s", j.ID, j.State)
-	if j.Reason != "" {
-		line += ": " + term.Printable(j.Reason)
-	}
+	line := j.ID + " " + job.StateSentence(j.State, j.Reason)
 	line += fmt.Sprintf(", pass %d, %s settled, %s copied, %s failed, %s/s", j.Pass, settled(j), humanize.Comma(j.Objects.Copied),
 		humanize.Comma(j.Objects.Failed), term.Bytes(int64(j.Rate.BytesPerSecond)))
 	switch {

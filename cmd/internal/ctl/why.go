@@ -98,7 +98,7 @@ func (a *app) printTrace(t *api.Trace, called func(id string) string) error {
 		p.Line("%-10s %s", name, fmt.Sprintf(format, args...))
 	}
 	row("key", "%s", term.Printable(t.Exact()))
-	row("job", "%s is %s, pass %d%s", t.Job, t.State, t.Pass, passTimes(t))
+	row("job", "%s %s, pass %d%s", t.Job, job.StateSentence(t.State, ""), t.Pass, passTimes(t))
 	row("standing", "%s: %s", t.Standing, term.Printable(t.Explanation))
 	if t.Task != nil {
 		taskRows(row, t.Task, called)
