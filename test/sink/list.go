@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/xml"
+	"maps"
 	"net/http"
 	"net/url"
 	"reflect"
@@ -12,18 +13,22 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/google/btree"
 )
 
 const stamp = "2006-01-02T15:04:05.000Z"
 
-// bucket holds objects and their keys in order. Keys put since the last listing wait in fresh, so that puts between
-// listings cost no sort of the whole.
+// bucket holds objects, and their keys in order.
 type bucket struct {
 	objects map[string]*object
-	keys    []string // ascending; may name objects that were removed
-	fresh   []string
+	keys    *btree.BTreeG[string]
 	last    *object
 	other   []string // keys in the server's own order, where it has one; nil until a listing asks
+}
+
+func newBucket() *bucket {
+	return &bucket{objects: map[string]*object{}, keys: btree.NewOrderedG[string](32)}
 }
 
 // put stores an object. Equal ones in a row share a record, so that millions of synthetic objects fit into memory.
@@ -33,7 +38,8 @@ func (b *bucket) put(key string, o *object) {
 	}
 	b.last, key = o, strings.Clone(key) // the key would keep its request line
 	if _, ok := b.objects[key]; !ok {
-		b.fresh = append(b.fresh, key)
+		b.keys.ReplaceOrInsert(key)
+		b.other = nil
 	}
 	b.objects[key] = o
 }
@@ -41,38 +47,14 @@ func (b *bucket) put(key string, o *object) {
 func (b *bucket) remove(key string) *object {
 	o := b.objects[key]
 	delete(b.objects, key)
+	b.keys.Delete(key)
 	return o
 }
 
-// sorted returns all keys ever put, ascending, without repeats.
-func (b *bucket) sorted() []string {
-	if len(b.fresh) == 0 {
-		return b.keys
-	}
-	slices.Sort(b.fresh)
-	// Keys below the lowest new one stay where they are: in a migration that is nearly all.
-	at, _ := slices.BinarySearch(b.keys, b.fresh[0])
-	merged, old, fresh := b.keys[:at], slices.Clone(b.keys[at:]), b.fresh
-	for len(old) > 0 || len(fresh) > 0 {
-		var k string
-		if len(fresh) == 0 || len(old) > 0 && old[0] <= fresh[0] {
-			k, old = old[0], old[1:]
-		} else {
-			k, fresh = fresh[0], fresh[1:]
-		}
-		if n := len(merged); n == 0 || merged[n-1] != k {
-			merged = append(merged, k)
-		}
-	}
-	b.keys, b.fresh, b.other = merged, nil, nil
-	return merged
-}
-
-// inOrder returns the same keys in another order.
+// inOrder returns the keys in another order.
 func (b *bucket) inOrder(o Order) []string {
-	keys := b.sorted()
 	if b.other == nil {
-		b.other = o.inOrder(keys)
+		b.other = o.inOrder(slices.Sorted(maps.Keys(b.objects)))
 	}
 	return b.other
 }
@@ -178,27 +160,20 @@ func (s *Server) pageBucket(p *page, name string) {
 		s.pageInOrder(p, b.inOrder(s.opts.Order), func(key string) *object { return b.objects[key] })
 		return
 	}
-	keys := b.sorted()
 	from := p.prefix
 	if p.after != "" {
 		from = max(from, p.after+"\x00")
 	}
-	i, _ := slices.BinarySearch(keys, from)
-	for i < len(keys) && strings.HasPrefix(keys[i], p.prefix) {
-		o, ok := b.objects[keys[i]]
-		if !ok {
-			i++
-			continue
-		}
-		skipTo, more := p.add(keys[i], o)
-		if !more {
-			return
-		}
-		i++
-		if skipTo != "" {
-			n, _ := slices.BinarySearch(keys[i:], skipTo)
-			i += n
-		}
+	for skips := true; skips; {
+		skips = false
+		b.keys.AscendGreaterOrEqual(from, func(key string) (more bool) {
+			if !strings.HasPrefix(key, p.prefix) {
+				return false
+			}
+			from, more = p.add(key, b.objects[key])
+			skips = more && from != ""
+			return more && !skips
+		})
 	}
 }
 

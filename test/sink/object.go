@@ -130,7 +130,7 @@ func (s *Server) condition(r *request) *apiError {
 func (s *Server) bucketOf(name string) *bucket {
 	b := s.buckets[name]
 	if b == nil {
-		b = &bucket{objects: map[string]*object{}}
+		b = newBucket()
 		s.buckets[name] = b
 	}
 	return b
