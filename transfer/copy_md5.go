@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/md5"
 	"encoding/base64"
-	"io"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -17,26 +16,16 @@ func (c *copier) sumAhead(ctx context.Context) error {
 		return nil
 	}
 	return c.n.retry(reading(ctx), c.lease, func() error {
-		r, now, err := c.openSource(ctx, 0, c.src.Size)
-		if err != nil {
-			return err
-		}
-		defer r.Close()
-		c.notice(&now)
-		hash, buf := newHasher(wanted{md5: true, crc64: true}), make([]byte, min(c.src.Size, 64<<10))
-		for hash.size < c.src.Size {
+		sums, err := c.readSums(ctx, 0, c.src.Size, wanted{md5: true, crc64: true}, func(most int64) (int64, error) {
 			if stopped(c.lease) {
-				return canceled(ErrStopped)
+				return 0, ErrStopped
 			}
-			n, err := io.ReadFull(fencedReader{r, c.lease}, buf[:min(c.src.Size-hash.size, int64(len(buf)))])
-			c.n.readFrom(c.job.Source, n)
-			if err != nil {
-				return c.readFailure(ctx, err)
-			}
-			hash.add(buf[:n])
+			return most, nil
+		})
+		if err == nil {
+			c.ahead = &readPiece{0, c.src.Size, sums}
 		}
-		c.ahead = &readPiece{0, c.src.Size, hash.sums()}
-		return nil
+		return err
 	})
 }
 

@@ -117,19 +117,29 @@ func (c *copier) readsTheSame(ctx context.Context, pieces []readPiece) error {
 	return err
 }
 
-// readAgain sums up a range of the source. It takes none of the node's memory, for its caller may hold some.
+// readAgain sums up a range of the source within the job's limit.
 func (c *copier) readAgain(ctx context.Context, off, length int64, want wanted) (store.Checksums, error) {
-	r, _, err := c.openSource(ctx, off, length)
+	return c.readSums(ctx, off, length, want, func(most int64) (int64, error) {
+		n := limiterOf(c.lease).piece(most)
+		return n, pay(ctx, c.lease, n)
+	})
+}
+
+// readSums sums up a range of the source; allow says how many bytes may be read next. It takes none of the node's memory, for its caller may hold some.
+func (c *copier) readSums(ctx context.Context, off, length int64, want wanted, allow func(most int64) (int64, error)) (store.Checksums, error) {
+	r, now, err := c.openSource(ctx, off, length)
 	if err != nil {
 		return store.Checksums{}, err
 	}
 	defer r.Close()
+	c.notice(&now)
 	hash, buf := newHasher(want), make([]byte, min(length, 64<<10))
 	for left := length; left > 0; {
-		piece := buf[:limiterOf(c.lease).piece(min(left, int64(len(buf))))]
-		if err := pay(ctx, c.lease, int64(len(piece))); err != nil {
+		allowed, err := allow(min(left, int64(len(buf))))
+		if err != nil {
 			return store.Checksums{}, canceled(err)
 		}
+		piece := buf[:allowed]
 		n, err := io.ReadFull(fencedReader{r, c.lease}, piece)
 		c.n.readFrom(c.job.Source, n)
 		c.job.Traffic.read(n)
