@@ -26,13 +26,18 @@ func (w Work) Share(all Work) float64 {
 	return w.units() / all.units()
 }
 
-// TimeLeft is how long the rest takes at the pace at which done was done; ok is false where nothing was.
-func TimeLeft(rest, done Work, in time.Duration) (left time.Duration, ok bool) {
+// TimeLeft is how long the rest takes at the pace at which done was done; ok is false where nothing was. Under a limit of
+// bandwidth, in bytes a second, it is no less than the bytes take, however fast the small objects went.
+func TimeLeft(rest, done Work, in time.Duration, limit int64) (left time.Duration, ok bool) {
 	if rest.units() == 0 {
 		return 0, true
 	}
 	if done.units() == 0 || in <= 0 {
 		return 0, false
 	}
-	return time.Duration(min(rest.units()/done.units()*float64(in), float64(longestETA))), true
+	takes := rest.units() / done.units() * float64(in)
+	if limit > 0 {
+		takes = max(takes, float64(rest.Bytes)/float64(limit)*float64(time.Second))
+	}
+	return time.Duration(min(takes, float64(longestETA))), true
 }

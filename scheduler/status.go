@@ -126,7 +126,7 @@ func (l *Leader) addRates(r *leadership, st *Status) {
 		st.Rate.Bytes = min(st.Rate.Bytes, float64(st.Bandwidth))
 	}
 	if st.ListingDone && len(st.Outages) == 0 {
-		st.ETA = eta(first, st.Counts, flow, st.InFlight, span)
+		st.ETA = eta(first, st.Counts, flow, st.InFlight, st.Bandwidth, span)
 	}
 }
 
@@ -143,10 +143,13 @@ func rateOf(from, to fsm.Counts, span time.Duration) Rate {
 
 // eta is how long the rest takes at the recent pace; nil where nothing moves. Bytes of large objects are counted late, and bytes that need
 // no copying never flow: whichever is more says how fast it goes.
-func eta(first, now fsm.Counts, flow, inFlight int64, span time.Duration) *time.Duration {
+func eta(first, now fsm.Counts, flow, inFlight, limit int64, span time.Duration) *time.Duration {
 	rest := Work{Objects: now.Listed - now.Found(), Bytes: now.BytesListed - now.BytesFound - inFlight}
 	done := Work{now.Found() - first.Found(), max(now.BytesFound-first.BytesFound, now.BytesMoved-first.BytesMoved, flow)}
-	left, ok := TimeLeft(rest, done, span)
+	if flow == 0 && now.BytesMoved == first.BytesMoved { // what a store copies by itself, or is only compared, is not limited
+		limit = 0
+	}
+	left, ok := TimeLeft(rest, done, span, limit)
 	if !ok || done.units() == 0 {
 		return nil
 	}

@@ -98,9 +98,9 @@ func TestRateOfOneLargeObject(t *testing.T) {
 func TestETA(t *testing.T) {
 	const mb = 1_000_000
 	for name, test := range map[string]struct {
-		first, now     fsm.Counts
-		flow, inFlight int64
-		want           time.Duration // about; -1: nobody can tell
+		first, now            fsm.Counts
+		flow, inFlight, limit int64
+		want                  time.Duration // about; -1: nobody can tell
 	}{
 		"nothing known": {now: fsm.Counts{Listed: 5, BytesListed: 50}, want: -1},
 		"done":          {now: fsm.Counts{Listed: 5, Copied: 5, BytesListed: 50, BytesFound: 50}, want: 0},
@@ -119,13 +119,19 @@ func TestETA(t *testing.T) {
 		"most of a large object has arrived": {
 			now: fsm.Counts{Listed: 1, BytesListed: 500 * mb}, flow: 100 * mb, inFlight: 400 * mb, want: 10 * time.Second,
 		},
+		"a large object is left under a limit": {
+			now: fsm.Counts{Listed: 301, Copied: 300, BytesListed: 15 * mb, BytesFound: mb}, flow: mb, limit: mb, want: 14 * time.Second,
+		},
+		"the store copies by itself under a limit": {
+			now: fsm.Counts{Listed: 20, Copied: 10, BytesListed: 200 * mb, BytesFound: 100 * mb}, limit: mb, want: 10 * time.Second,
+		},
 		"all is counted, and the pass does not end": {first: fsm.Counts{Copied: 10}, now: fsm.Counts{Listed: 10, Copied: 10}, want: -1},
 		"nothing moves": {
 			first: fsm.Counts{Copied: 10}, now: fsm.Counts{Listed: 20, Copied: 10}, want: -1,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := eta(test.first, test.now, test.flow, test.inFlight, 10*time.Second)
+			got := eta(test.first, test.now, test.flow, test.inFlight, test.limit, 10*time.Second)
 			if known := got != nil; known != (test.want >= 0) || known && (*got-test.want).Abs() > test.want/50 {
 				t.Errorf("%v, want about %v", got, test.want)
 			}

@@ -136,14 +136,8 @@ func (s *sampler) remember(h sample) {
 
 // etaOf is how long the rest takes, at the pace at which done was done in that time.
 func etaOf(v view, done scheduler.Work, in time.Duration) time.Duration {
-	eta, ok := scheduler.TimeLeft(scheduler.Work{Objects: v.totalObjects - v.objects, Bytes: v.totalBytes - v.bytes}, done, in)
-	if !ok {
-		eta = -1
-	}
-	if rest := v.totalBytes - v.bytes; v.limit > 0 && rest > 0 {
-		eta = max(eta, time.Duration(float64(rest)/float64(v.limit)*float64(time.Second))) // no sooner, however fast it began
-	}
-	if eta > 1000*time.Hour {
+	eta, ok := scheduler.TimeLeft(scheduler.Work{Objects: v.totalObjects - v.objects, Bytes: v.totalBytes - v.bytes}, done, in, v.limit)
+	if !ok || eta > 1000*time.Hour {
 		return -1
 	}
 	return eta
