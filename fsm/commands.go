@@ -135,16 +135,34 @@ type WorkerCommand interface {
 }
 
 // Leases implements WorkerCommand.
-func (c ReleaseTasks) Leases() []TaskEpoch     { return c.Tasks }
-func (c AdvanceTask) Leases() []TaskEpoch      { return []TaskEpoch{{c.Task, c.Epoch}} }
-func (c FailTask) Leases() []TaskEpoch         { return []TaskEpoch{{c.Task, c.Epoch}} }
-func (c SplitTask) Leases() []TaskEpoch        { return []TaskEpoch{{c.Task, c.Epoch}} }
-func (c PlanUpload) Leases() []TaskEpoch       { return []TaskEpoch{{c.Task, c.Epoch}} }
-func (c OpenUpload) Leases() []TaskEpoch       { return []TaskEpoch{{c.Task, c.Epoch}} }
+func (c ReleaseTasks) Leases() []TaskEpoch { return c.Tasks }
+
+// Leases implements WorkerCommand.
+func (c AdvanceTask) Leases() []TaskEpoch { return []TaskEpoch{{c.Task, c.Epoch}} }
+
+// Leases implements WorkerCommand.
+func (c FailTask) Leases() []TaskEpoch { return []TaskEpoch{{c.Task, c.Epoch}} }
+
+// Leases implements WorkerCommand.
+func (c SplitTask) Leases() []TaskEpoch { return []TaskEpoch{{c.Task, c.Epoch}} }
+
+// Leases implements WorkerCommand.
+func (c PlanUpload) Leases() []TaskEpoch { return []TaskEpoch{{c.Task, c.Epoch}} }
+
+// Leases implements WorkerCommand.
+func (c OpenUpload) Leases() []TaskEpoch { return []TaskEpoch{{c.Task, c.Epoch}} }
+
+// Leases implements WorkerCommand.
 func (c CheckpointUpload) Leases() []TaskEpoch { return []TaskEpoch{{c.Task, c.Epoch}} }
-func (c CloseUpload) Leases() []TaskEpoch      { return []TaskEpoch{{c.Task, c.Epoch}} }
-func (c ShareParts) Leases() []TaskEpoch       { return []TaskEpoch{{c.Task, c.Epoch}} }
-func (c Reserve) Leases() []TaskEpoch          { return []TaskEpoch{{c.Task, c.Epoch}} }
+
+// Leases implements WorkerCommand.
+func (c CloseUpload) Leases() []TaskEpoch { return []TaskEpoch{{c.Task, c.Epoch}} }
+
+// Leases implements WorkerCommand.
+func (c ShareParts) Leases() []TaskEpoch { return []TaskEpoch{{c.Task, c.Epoch}} }
+
+// Leases implements WorkerCommand.
+func (c Reserve) Leases() []TaskEpoch { return []TaskEpoch{{c.Task, c.Epoch}} }
 
 // Stamp returns a copy of a command with now in its field "At int64", if it has one. The state machine has no clock, so this is
 // how the leader's time reaches it.

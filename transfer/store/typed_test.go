@@ -87,7 +87,7 @@ func TestCheckPattern(t *testing.T) {
 func TestForcedPaths(t *testing.T) {
 	t.Parallel()
 	for raw, forced := range map[string]string{
-		"~/x": "./~/x", "out/${DAY}": "./out/${DAY}", "/data/${DAY}": "file:///data/$%7BDAY%7D", "/data ": "file:///data%20",
+		"~/x": "./~/x", "out/${DAY}": "./out/${DAY}", "/data/${DAY}": "file:///data/$%7BDAY%7D", "/data ": "file:///data%20", //nolint:gocritic // the blank is the slip
 	} {
 		if err := CheckTyped(raw); err == nil || !strings.Contains(err.Error(), `"`+forced+`" would be`) {
 			t.Errorf("%q: %v, want %q", raw, err, forced)

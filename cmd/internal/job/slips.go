@@ -51,6 +51,6 @@ func (a *Env) hasObjects(ctx context.Context, url string, credentials store.Cred
 	if err != nil {
 		return false
 	}
-	defer o.Store.Close()
+	defer func() { _ = o.Store.Close() }() // it was only read
 	return errors.Is(transfer.Walk(ctx, o.Store, func(*store.Object) error { return ErrStopReading }), ErrStopReading)
 }
