@@ -19,7 +19,8 @@ type passRequest struct {
 
 // RequestPass starts the next pass of a job that is pending or finished, as soon as a node passed its pre-flight, and
 // returns the job then. Where no node can, it returns a *PreflightError; a pending job is paused with the same reason.
-func (l *Leader) RequestPass(ctx context.Context, id string) (*fsm.Job, error) {
+// last is the job's pass as the caller knows it: the leader starts pending jobs by itself, and may have been quicker.
+func (l *Leader) RequestPass(ctx context.Context, id string, last uint64) (*fsm.Job, error) {
 	r, err := l.current(ctx, maxSyncWait)
 	if err != nil {
 		return nil, err
@@ -28,7 +29,9 @@ func (l *Leader) RequestPass(ctx context.Context, id string) (*fsm.Job, error) {
 	switch {
 	case before == nil:
 		return nil, fmt.Errorf("start a pass of %q: %w", id, fsm.ErrNoJob)
-	case before.State == fsm.Running || before.State == fsm.Paused || before.State == fsm.Canceled:
+	case before.Pass > last:
+		return before, nil
+	case before.State == fsm.Running || before.State == fsm.Paused && before.Pass > 0 || before.State == fsm.Canceled:
 		return nil, fmt.Errorf("start a pass of %q: %w: it is %s", id, fsm.ErrJobState, before.State)
 	}
 	req := r.request(id)
@@ -39,7 +42,7 @@ func (l *Leader) RequestPass(ctx context.Context, id string) (*fsm.Job, error) {
 		switch {
 		case job == nil || keyOf(job, 0) != keyOf(before, 0):
 			return nil, fmt.Errorf("start a pass of %q: %w", id, fsm.ErrNoJob)
-		case job.Pass > before.Pass:
+		case job.Pass > last:
 			return job, nil
 		case job.State == fsm.Paused:
 			return nil, &PreflightError{Class: job.Class, Reason: job.Reason}

@@ -104,10 +104,10 @@ func TestRequestPass(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		p := r.puppet("n", 1)
 		scan := scanning(r, p)
-		if _, err := r.leader.RequestPass(t.Context(), "a"); !errors.Is(err, fsm.ErrJobState) {
+		if _, err := r.leader.RequestPass(t.Context(), "a", 1); !errors.Is(err, fsm.ErrJobState) {
 			t.Errorf("pass of a running job: %v", err)
 		}
-		if _, err := r.leader.RequestPass(t.Context(), "b"); !errors.Is(err, fsm.ErrNoJob) {
+		if _, err := r.leader.RequestPass(t.Context(), "b", 0); !errors.Is(err, fsm.ErrNoJob) {
 			t.Errorf("pass of no job: %v", err)
 		}
 		if err := p.do(cutsOf(scan, 0, 0, true)); err != nil {
@@ -116,7 +116,7 @@ func TestRequestPass(t *testing.T) {
 		r.eventually("finished", func() bool { return r.job("a").State == fsm.Succeeded })
 		var wg sync.WaitGroup
 		wg.Go(func() {
-			job, err := r.leader.RequestPass(t.Context(), "a")
+			job, err := r.leader.RequestPass(t.Context(), "a", 1)
 			if err != nil || job.Pass != 2 || job.PrevStart == 0 {
 				t.Errorf("job %+v, %v", job, err)
 			}
@@ -126,6 +126,35 @@ func TestRequestPass(t *testing.T) {
 			t.Errorf("assigned %+v", as)
 		}
 		wg.Wait()
+	})
+}
+
+// TestRequestPassComesLate: the leader has dealt with a new job before its first pass is requested.
+func TestRequestPassComesLate(t *testing.T) {
+	t.Run("the pass is over", func(t *testing.T) {
+		bubble(t, func(t *testing.T, r *rig) {
+			p := r.puppet("n", 1)
+			if err := p.do(cutsOf(scanning(r, p), 0, 0, true)); err != nil {
+				t.Fatal(err)
+			}
+			r.eventually("finished", func() bool { return r.job("a").State == fsm.Succeeded })
+			if job, err := r.leader.RequestPass(t.Context(), "a", 0); err != nil || job.Pass != 1 {
+				t.Errorf("job %+v, %v", job, err)
+			}
+		})
+	})
+	t.Run("the pre-flight has failed", func(t *testing.T) {
+		bubble(t, func(t *testing.T, r *rig) {
+			r.submit("a", 0)
+			pause := fsm.PauseJob{Job: "a", Nonce: nonceOf("a"), Class: "auth", Reason: "denied"}
+			if res, err := r.leader.Propose(t.Context(), pause); err != nil || res.Err != nil {
+				t.Fatal(err, res.Err)
+			}
+			var failed *PreflightError
+			if _, err := r.leader.RequestPass(t.Context(), "a", 0); !errors.As(err, &failed) || failed.Reason != "denied" {
+				t.Errorf("got %v", err)
+			}
+		})
 	})
 }
 
@@ -141,7 +170,7 @@ func TestRequestPassFails(t *testing.T) {
 			var wg sync.WaitGroup
 			wg.Go(func() {
 				var failed *PreflightError
-				_, err := r.leader.RequestPass(t.Context(), "a")
+				_, err := r.leader.RequestPass(t.Context(), "a", 1)
 				if !errors.As(err, &failed) || failed.Class != "auth" || failed.Error() != "denied" {
 					t.Errorf("got %v", err)
 				}
@@ -159,7 +188,7 @@ func TestRequestPassFails(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := r.leader.RequestPass(ctx, "a"); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := r.leader.RequestPass(ctx, "a", 1); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("bounded by ctx: %v", err)
 		}
 	})

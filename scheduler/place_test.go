@@ -170,7 +170,7 @@ func firstPassOf(r *rig, p *puppet) {
 func request(r *rig, p *puppet) (err error) {
 	r.t.Helper()
 	var wg sync.WaitGroup
-	wg.Go(func() { _, err = r.leader.RequestPass(r.t.Context(), "a") })
+	wg.Go(func() { _, err = r.leader.RequestPass(r.t.Context(), "a", r.job("a").Pass) })
 	synctest.Wait()
 	p.poll()
 	wg.Wait()

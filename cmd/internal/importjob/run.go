@@ -166,7 +166,10 @@ func (im *importer) begin(ctx context.Context) error {
 			return term.Refused(err)
 		}
 	}
+	var last uint64 // the pass before the one to start
 	switch act {
+	case startPass:
+		last = job.Pass
 	case resume, unpause:
 		im.sayResuming(job)
 		return term.RefusedOr(im.goOn(ctx, job))
@@ -181,9 +184,9 @@ func (im *importer) begin(ctx context.Context) error {
 			return err
 		}
 	}
-	_, err = im.engine.leader.RequestPass(ctx, im.want.ID)
+	_, err = im.engine.leader.RequestPass(ctx, im.want.ID, last)
 	if now := im.engine.job(im.want.ID); errors.Is(err, fsm.ErrJobState) && now != nil && (now.State == fsm.Running || now.State == fsm.Paused && now.Pass > 0) {
-		err = nil // the leader was quicker: it starts what is pending by itself
+		err = nil // the leader was quicker: a retry that was due has begun
 	}
 	if err != nil {
 		return term.Refused(err)
