@@ -2,8 +2,6 @@ package transfer
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"strings"
 	"sync"
@@ -56,8 +54,7 @@ func (o *overlaps) settle(prefix string, at *overlap) {
 // probeName is that of a temporary file which no copy of the job has, so that nobody takes it for an object where a crash leaves it. A task that is
 // taken over uses it again. Each prefix has its own: clients of network file systems go on believing that a name is not there which they looked for.
 func (t *taskRun) probeName(prefix string) string {
-	sum := sha256.Sum256([]byte("probe " + t.job.Nonce + " " + prefix))
-	return fmt.Sprintf("%s%s-%d.0%s", store.TempPrefix, hex.EncodeToString(sum[:16]), t.task.ID, store.TempSuffix)
+	return fmt.Sprintf("%s%d.0%s", store.ProbePrefix(t.job.Nonce, prefix), t.task.ID, store.TempSuffix)
 }
 
 // appears reports whether an object that is written under a prefix of the destination shows at the source, under one of some prefixes.

@@ -2,7 +2,9 @@ package store
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"strings"
 )
 
@@ -38,3 +40,9 @@ func IsTemporary(key string) bool {
 }
 
 func isNumber(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
+
+// ProbePrefix begins the name of the temporary object that a job writes into a folder of its destination, to see whether it shows at the source.
+func ProbePrefix(nonce, folder string) string {
+	sum := sha256.Sum256([]byte("probe " + nonce + " " + folder))
+	return fmt.Sprintf("%s%x-", TempPrefix, sum[:16])
+}

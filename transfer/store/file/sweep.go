@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -36,7 +37,8 @@ func (d *disk) SweepTemp(ctx context.Context) error {
 		case e.IsDir():
 			return nil
 		}
-		if _, ours := d.tempTask(e.Name()); !ours {
+		folder, name := splitKey(path)
+		if _, ours := d.tempTask(name); !ours && !strings.HasPrefix(name, store.ProbePrefix(d.nonce, folder)) {
 			return nil
 		}
 		if err := root.Remove(path); !isMissing(err) {
