@@ -34,15 +34,21 @@ func (j *judge) hidden(key string) bool {
 }
 
 // came reports whether somebody else put an object at a key of the destination after the pass had begun.
-func (j *judge) came(key string) bool { return j.Deletes != nil && j.Deletes.Came[key] }
+func (j *judge) came(key string) bool {
+	if j.Deletes == nil {
+		return false
+	}
+	_, came := j.Deletes.Came[key]
+	return came
+}
 
 // deletions holds what is gone from the destination, and what is not, against the source.
 func (j *judge) deletions() {
 	if j.Deletes == nil || j.Type != "copy" {
 		return
 	}
-	for key := range j.Deletes.Came {
-		if _, there := j.After.Objects[key]; !there {
+	for key, stays := range j.Deletes.Came { // one that came before the job was started afresh may go
+		if _, there := j.After.Objects[key]; !there && stays {
 			j.breach(Clears, key, "was deleted, and came after the pass began")
 		}
 	}

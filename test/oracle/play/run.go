@@ -91,6 +91,11 @@ func (w *world) begin(s Step) (*oracle.Pass, error) {
 		w.pass = w.last // the failed objects of the pass before
 	}
 	if w.pass != nil && s.Do != Verify {
+		if s.Do == Restart && w.pass.Deletes != nil { // the new job finds strays there when it begins, and may delete them
+			for key := range w.pass.Deletes.Came {
+				_, w.pass.Deletes.Came[key] = w.history.Now(key)
+			}
+		}
 		return w.pass, nil
 	}
 	before, err := w.dst.all()
