@@ -111,8 +111,8 @@ check_ssh() {
   install_idle openssh-server ssh
 }
 
-# What is shipped for systemd and man is read by both, examples of the API use jq, and a browser shows the page; these tests skip
-# where something is missing, but not in CI.
+# What is shipped for systemd and man is read by both, examples of the API use jq, a browser shows the page, and NTFS is a
+# destination that ignores case; these tests skip where something is missing, but not in CI.
 check_readers() {
   [[ $(uname -s) == Linux && ${CI:-} == true ]] || return 0
   local packages=()
@@ -121,8 +121,9 @@ check_readers() {
   command -v curl >/dev/null || packages+=(curl)
   command -v jq >/dev/null || packages+=(jq)
   command -v chromium >/dev/null || packages+=(chromium)
+  command -v lowntfs-3g >/dev/null || packages+=(ntfs-3g)
   ((${#packages[@]})) || return 0
-  may_install || die "missing: ${packages[*]}, which tests of deploy/, of the manual pages, of the API and of its page need"
+  may_install || die "missing: ${packages[*]}, which tests of deploy/, of the manual pages, of the API, of its page and of NTFS need"
   echo "installing ${packages[*]}"
   apt-get update -qq >/dev/null
   DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null
