@@ -145,9 +145,13 @@ func rateOf(from, to fsm.Counts, span time.Duration) Rate {
 // no copying never flow: whichever is more says how fast it goes.
 func eta(first, now fsm.Counts, flow, inFlight, limit int64, span time.Duration) *time.Duration {
 	rest := Work{Objects: now.Listed - now.Found(), Bytes: now.BytesListed - now.BytesFound - inFlight}
-	done := Work{now.Found() - first.Found(), max(now.BytesFound-first.BytesFound, now.BytesMoved-first.BytesMoved, flow)}
-	if flow == 0 && now.BytesMoved == first.BytesMoved { // what a store copies by itself, or is only compared, is not limited
+	moved := max(now.BytesMoved-first.BytesMoved, flow)
+	done := Work{now.Found() - first.Found(), max(now.BytesFound-first.BytesFound, moved)}
+	// Bytes that are skipped, or that a store copies by itself, are not limited. Their share of the rest is taken to be as it was.
+	if moved <= 0 {
 		limit = 0
+	} else {
+		limit = int64(min(float64(limit)*float64(done.Bytes)/float64(moved), 1<<62))
 	}
 	left, ok := TimeLeft(rest, done, span, limit)
 	if !ok || done.units() == 0 {

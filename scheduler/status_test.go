@@ -122,6 +122,9 @@ func TestETA(t *testing.T) {
 		"a large object is left under a limit": {
 			now: fsm.Counts{Listed: 301, Copied: 300, BytesListed: 15 * mb, BytesFound: mb}, flow: mb, limit: mb, want: 14 * time.Second,
 		},
+		"most is skipped under a limit": {
+			now: fsm.Counts{Listed: 20, Skipped: 10, BytesListed: 2000 * mb, BytesFound: 1000 * mb}, flow: mb, limit: mb, want: 10 * time.Second,
+		},
 		"the store copies by itself under a limit": {
 			now: fsm.Counts{Listed: 20, Copied: 10, BytesListed: 200 * mb, BytesFound: 100 * mb}, limit: mb, want: 10 * time.Second,
 		},
