@@ -248,6 +248,8 @@ func TestRequestsWait(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// A node dates a job by its first look at it, so the first wait may end early. A request is counted as waiting before it looks.
+	follower.request(http.MethodGet, "/v1/jobs?index=0&wait=0s", "", nil)
 	for _, path := range []string{"/v1/jobs/j", "/v1/jobs"} {
 		done := make(chan string, 1)
 		go func() {
