@@ -82,6 +82,7 @@ type Evidence struct {
 	Listed        int64            `json:"listed"`           // found in the destination's listing afterwards
 	Reread        int64            `json:"reread,omitempty"` // of a verify job: content was read at both sides because the job says so
 	Filtered      map[string]int64 `json:"filtered,omitempty"`
+	Idle          []string         `json:"idle,omitempty"`     // "exclude PATTERN", "include PATTERN": it matches no key here; of the pass, if all pages say so
 	Extra         KeyGroup         `json:"extra"`              // at the destination only
 	ToDelete      KeyGroup         `json:"to_delete,omitzero"` // likewise, and the job is to delete them or to say so
 	Deleted       KeyGroup         `json:"deleted,omitzero"`   // of these

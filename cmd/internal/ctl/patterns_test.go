@@ -21,9 +21,24 @@ func TestCtlPatterns(t *testing.T) {
 	output.Contains(t, "add", errs, "--exclude takes the place of old")
 	n.Reaches("photos", fsm.Succeeded)
 	out, _ := n.Run(term.CodeDone, "ctl", "report", "photos")
-	output.Contains(t, "report", out, "left nothing out: exclude *.TMP\n", "left nothing out: exclude .shh/\n")
-	if o := n.Status("photos").Objects; o.Filtered != 3 || strings.Count(out, "left nothing out") != 2 {
+	output.Contains(t, "report", out, "matched nothing: exclude *.TMP\n", "matched nothing: exclude .shh/\n")
+	if o := n.Status("photos").Objects; o.Filtered != 3 || strings.Count(out, "matched nothing") != 2 {
 		t.Errorf("%+v\n%s", o, out)
+	}
+}
+
+// TestCtlReportNamesIdleIncludes: beside an include that works, a misspelled one leaves objects behind and the job succeeds.
+func TestCtlReportNamesIdleIncludes(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	n.Write("x/a.jpg", "a")
+	n.Write("x/b.png", "b")
+	n.Write("x/raw/c", "c")
+	n.Run(term.CodeDone, "ctl", "add", n.JobFile("photos", `filter: {include: ["*.jpg", "*.pgn", raw/, "a.*"]}`))
+	n.Reaches("photos", fsm.Succeeded)
+	out, _ := n.Run(term.CodeDone, "ctl", "report", "photos")
+	if !strings.Contains(out, "matched nothing: include *.pgn\n") || strings.Count(out, "matched nothing") != 1 {
+		t.Errorf("only *.pgn matches nothing:\n%s", out)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/fsm"
 )
 
 // recordsAtOnce is how many records one page of a report has.
@@ -154,7 +154,7 @@ func (a *app) reportRecords(ctx context.Context, c *api.Client, id string) error
 
 // totalsOf sums up the records of a job.
 func totalsOf(ctx context.Context, c *api.Client, id string) (*api.Totals, error) {
-	sum, stale := job.NewEvidence(), false
+	sum, stale := job.NewEvidence(fsm.FilterSpec{}), false
 	var missing lostRecords
 	for from := ""; ; {
 		page, err := c.Totals(ctx, id, from)
@@ -200,21 +200,14 @@ func (a *app) reportTotals(ctx context.Context, c *api.Client, id string) error 
 		LostBy: "brigade ctl report " + id + " --lost",
 		Files:  job.FailureFiles{Records: "brigade ctl errors " + id, List: "brigade ctl errors " + id + " --list"},
 	}
-	r.Idle = r.IdleExcludes(excludesOf(ctx, c, id))
+	if r.SawAllKeys() && t.Missing == nil { // a missing record may be the one that matches
+		r.Idle = t.Evidence.Idle
+	}
 	if err := r.Write(a.Out); err != nil {
 		return err
 	}
 	missing.add(t.Missing)
 	return missing.err()
-}
-
-// excludesOf gives the patterns by which a job leaves keys out; none where they cannot be had, for a report is complete without them.
-func excludesOf(ctx context.Context, c *api.Client, id string) []string {
-	var d struct{ Filter struct{ Exclude []string } }
-	if text, _, err := c.Description(ctx, id); err != nil || json.Unmarshal(text, &d) != nil {
-		return nil
-	}
-	return d.Filter.Exclude
 }
 
 // wholePass is what a pass did so far, as if it were one run.

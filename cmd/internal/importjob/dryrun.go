@@ -25,7 +25,7 @@ type Plan struct {
 	Refused []plannedKey   `json:"refused,omitempty"` // keys that would be refused, at most maxPlanned
 	Delete  Deletions      `json:"delete,omitzero"`
 
-	idle []string // a line for each pattern that nothing matched
+	idle []string // patterns that matched nothing
 }
 
 type plannedObjects struct {
@@ -164,8 +164,8 @@ func (p *Plan) write(out *term.Printer, kind string) error {
 		out.Line("%s already there, %s left out, %s at the destination only", humanize.Comma(p.Objects.Skip),
 			humanize.Comma(p.Objects.Filter), humanize.Comma(p.Objects.Extra))
 	}
-	for _, line := range p.idle {
-		out.Line("%s", term.Printable(line))
+	for _, pattern := range p.idle {
+		out.Line("matched nothing: %s", term.Printable(pattern))
 	}
 	if n := p.Objects.Missing; n > 0 {
 		out.Line("%s in the list, but not at the source", term.Count(n, "of those left out is", "of those left out are"))

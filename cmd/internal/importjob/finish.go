@@ -22,13 +22,18 @@ func (im *importer) finish(j *fsm.Job, run job.RunStats) (retry bool, err error)
 	if r.Failures, r.Files, err = job.CollectFailures(ctx, im.engine.spool, j, im.paths.dir); err != nil {
 		return false, term.Refused(err)
 	}
-	if r.Evidence, r.Records, err = job.CollectEvidence(ctx, im.engine.spool, j, im.paths.dir); err != nil {
+	inOneRun := run.Objects == j.Counts.Found() // then the filter of this process knows its idle patterns, and no record need be tried
+	var patterns fsm.FilterSpec
+	if !inOneRun {
+		patterns = im.want.Filter
+	}
+	if r.Evidence, r.Records, err = job.CollectEvidence(ctx, im.engine.spool, j, patterns, im.paths.dir); err != nil {
 		return false, term.Refused(err)
 	}
-	if run.Objects == j.Counts.Found() { // all that the pass looked at went through this process
-		r.Idle = job.IdlePatterns(im.filter.Load())
-	} else {
-		r.Idle = r.IdleExcludes(im.job.Filter.Exclude)
+	if r.SawAllKeys() {
+		if r.Idle = r.Evidence.Idle; inOneRun {
+			r.Idle = job.IdlePatterns(im.filter.Load())
+		}
 	}
 	im.flags.noneIncluded = r.NoneIncluded()
 	if err := im.print(ctx, j, r); err != nil {

@@ -25,11 +25,25 @@ const maxSegmentText = 64 << 20
 // Evidence is what the audit records of a pass show.
 type Evidence struct {
 	api.Evidence
-	losses io.Writer // takes the losses of copied objects, a line each; may be nil
+	losses   io.Writer        // takes the losses of copied objects, a line each; may be nil
+	patterns *transfer.Filter // notes which patterns the keys match; may be nil
+	paged    bool             // Plus was called
 }
 
-// NewEvidence returns evidence of nothing.
-func NewEvidence() *Evidence { return &Evidence{Evidence: api.Evidence{Filtered: map[string]int64{}}} }
+// NewEvidence returns evidence of nothing. AddLine tries the patterns of the filter on each key.
+func NewEvidence(filter fsm.FilterSpec) *Evidence {
+	e := &Evidence{Evidence: api.Evidence{Filtered: map[string]int64{}}}
+	if len(filter.Include)+len(filter.Exclude) > 0 {
+		e.patterns = &transfer.Filter{Include: filter.Include, Exclude: filter.Exclude}
+	}
+	return e
+}
+
+// Sum returns what the lines that were added show.
+func (e *Evidence) Sum() api.Evidence {
+	e.Idle = IdlePatterns(e.patterns)
+	return e.Evidence
+}
 
 // addKey counts a key, and keeps the first.
 func addKey(g *api.KeyGroup, key string) {
@@ -40,9 +54,9 @@ func addKey(g *api.KeyGroup, key string) {
 }
 
 // CollectEvidence joins the audit segments of a job into one file beside its state and sums them up.
-func CollectEvidence(ctx context.Context, spool transfer.Spool, job *fsm.Job, dir string) (*Evidence, string, error) {
+func CollectEvidence(ctx context.Context, spool transfer.Spool, job *fsm.Job, filter fsm.FilterSpec, dir string) (*Evidence, string, error) {
 	name := filepath.Join(dir, "report.jsonl.zst")
-	e := NewEvidence()
+	e := NewEvidence(filter)
 	dec, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxSegmentText))
 	if err != nil {
 		return nil, "", fmt.Errorf("start zstd: %w", err)
@@ -73,7 +87,7 @@ func CollectEvidence(ctx context.Context, spool transfer.Spool, job *fsm.Job, di
 	if err != nil {
 		return nil, "", fmt.Errorf("write report: %w", err)
 	}
-	return e, name, nil
+	return &Evidence{Evidence: e.Sum()}, name, nil
 }
 
 // LostList is the file beside the state that lists what copied objects lost; it is there only where some did.
@@ -115,6 +129,9 @@ const (
 
 // AddLine sums up one record. Copied objects, the bulk, are recognised without parsing the JSON.
 func (e *Evidence) AddLine(line []byte) error {
+	if err := e.tryPatterns(line); err != nil {
+		return err
+	}
 	if bytes.Contains(line, []byte(transfer.SavedMark)) {
 		r, err := DecodeRecord(line)
 		if err != nil {
@@ -265,6 +282,7 @@ func (e *Evidence) Plus(more *api.Evidence) {
 	e.Hashed += more.Hashed
 	e.Listed += more.Listed
 	e.Reread += more.Reread
+	e.keepIdle(more.Idle)
 	for reason, n := range more.Filtered {
 		e.leftOut(reason, n)
 	}

@@ -5,7 +5,9 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // The reasons that records give for keys which patterns left out.
@@ -14,9 +16,9 @@ const (
 	notIncluded = "not included"
 )
 
-// IdlePatterns gives a line for each pattern that nothing matched, of a filter that has seen all keys. Patterns are named as they were typed:
-// one for a folder comes to several.
-func IdlePatterns(f *transfer.Filter) (lines []string) {
+// IdlePatterns lists the patterns of a filter that none of the keys it has seen matched, as "exclude PATTERN" or "include PATTERN". Patterns are
+// named as they were typed: one for a folder is stored as several.
+func IdlePatterns(f *transfer.Filter) (names []string) {
 	if f == nil {
 		return nil
 	}
@@ -30,35 +32,36 @@ func IdlePatterns(f *transfer.Filter) (lines []string) {
 				return slices.Contains(list.patterns, one) && !slices.Contains(idle, list.kind+one)
 			}
 			if !slices.ContainsFunc(conf.WithFolders([]string{p}), matched) {
-				lines = append(lines, "matched nothing: "+list.kind+p)
+				names = append(names, list.kind+p)
 			}
 		}
 	}
-	return lines
+	return names
 }
 
-// IdleExcludes is IdlePatterns for a pass that no single process has seen. Its records name the first pattern that left each key out, and none
-// that let one pass. Nothing is said while the pass goes on, or where the reasons of some keys are unknown.
-func (r *Report) IdleExcludes(typed []string) (lines []string) {
-	var used []string
-	known := int64(0)
-	for reason, n := range r.Evidence.Filtered {
-		if pattern, ok := strings.CutPrefix(reason, excludedBy); ok {
-			used = append(used, conf.WithFolders([]string{pattern})...)
-		}
-		if reason != otherReasons {
-			known += n
-		}
-	}
-	if r.Job.FinishedAt == nil || r.Job.Objects.Found < r.Job.Objects.Listed || known < r.Job.Objects.Filtered {
+// tryPatterns holds the key of a record against the job's patterns. That finds the idle ones of a pass which no single process has seen whole.
+func (e *Evidence) tryPatterns(line []byte) error {
+	if e.patterns == nil {
 		return nil
 	}
-	for _, p := range typed {
-		if !slices.ContainsFunc(conf.WithFolders([]string{p}), func(one string) bool { return slices.Contains(used, one) }) {
-			lines = append(lines, "left nothing out: exclude "+p)
-		}
+	head, err := transfer.DecodeRecordHead(line)
+	if err == nil {
+		e.patterns.Reason(&store.Object{Key: head.Key})
 	}
-	return lines
+	return err
+}
+
+// keepIdle narrows the idle patterns down to those that are idle in another page of records too.
+func (e *Evidence) keepIdle(more []string) {
+	if !e.paged {
+		e.paged, e.Idle = true, slices.Clone(more)
+	}
+	e.Idle = slices.DeleteFunc(e.Idle, func(p string) bool { return !slices.Contains(more, p) })
+}
+
+// SawAllKeys reports whether the pass went through the whole source. Until then no pattern can be called idle.
+func (r *Report) SawAllKeys() bool {
+	return r.Job.FinishedAt != nil && r.Job.State != fsm.Canceled && r.Job.Tasks.Failed == 0
 }
 
 // NoneIncluded reports whether a job has patterns of what to include, and they let no key pass.

@@ -33,7 +33,7 @@ type Report struct {
 	Evidence *Evidence
 	Records  string   // file with the record of every object
 	LostBy   string   // command that lists what was lost
-	Idle     []string // a line for each pattern that had no effect
+	Idle     []string // patterns that matched nothing
 	// hashedBefore: the destination's sums were taken before the write, nothing was read back.
 	HashedBefore bool
 	Colored      bool
@@ -77,8 +77,8 @@ func (r *Report) Write(w io.Writer) error {
 	if len(r.Idle) > 0 {
 		p.Line("")
 	}
-	for _, line := range r.Idle {
-		p.Line("%s", term.Printable(line))
+	for _, pattern := range r.Idle {
+		p.Line("matched nothing: %s", term.Printable(pattern))
 	}
 	r.keys(p)
 	r.keptFor(p)

@@ -190,7 +190,7 @@ func render(t *testing.T, spool transfer.Spool, job *fsm.Job, dir string, run Ru
 	if r.Failures, r.Files, err = CollectFailures(t.Context(), spool, job, dir); err != nil {
 		t.Fatal(err)
 	}
-	if r.Evidence, r.Records, err = CollectEvidence(t.Context(), spool, job, dir); err != nil {
+	if r.Evidence, r.Records, err = CollectEvidence(t.Context(), spool, job, fsm.FilterSpec{}, dir); err != nil {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer

@@ -338,13 +338,13 @@ func (d *jobSpecs) Totals(ctx context.Context, j *fsm.Job, from string) (*api.To
 	if err != nil {
 		return nil, err
 	}
-	e, p := job.NewEvidence(), d.newPage(0)
+	e, p := job.NewEvidence(spec.Filter), d.newPage(0)
 	err = p.Lines(ctx, job.LinesFrom(w.job.Audit, c.at), e.AddLine)
 	if err != nil && !errors.Is(err, job.ErrStopReading) {
 		return nil, fmt.Errorf("sum up records of job %s: %w", j.ID, err)
 	}
 	t := &api.Totals{
-		Job: api.NewJob(w.job), Type: w.job.Type, Classes: w.job.Classes, Evidence: e.Evidence,
+		Job: api.NewJob(w.job), Type: w.job.Type, Classes: w.job.Classes, Evidence: e.Sum(),
 		Verify: spec.Verify, HashedBefore: spec.Destination != nil && strings.HasPrefix(spec.Destination.URL, "file:"), Missing: d.missed(ctx, p.missing),
 	}
 	if err != nil {
