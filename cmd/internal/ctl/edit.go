@@ -245,7 +245,7 @@ func (a *app) describeEdited(ctx context.Context, j *conf.Job, before json.RawMe
 	if err := j.Validate(); err != nil {
 		return nil, term.Misuse(err)
 	}
-	ends, err := a.LocateWith(j, credentials)
+	ends, err := a.LocateTyped(ctx, j, credentials, was.Source.URL, was.Destination.URL)
 	if err != nil {
 		return nil, err
 	}

@@ -162,6 +162,25 @@ func TestCtlEditBadInput(t *testing.T) {
 	}
 }
 
+// TestCtlEditRefusesSlips: a new URL is checked as one that is added. The job's own is not checked again, for it has lost its escapes.
+func TestCtlEditRefusesSlips(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	endpoint := fmt.Sprintf("endpoint=http://%s", treetest.ClosedPort(t))
+	file := filepath.Join(n.Dir, "odd.yaml")
+	text := fmt.Sprintf("id: odd\nsource: {url: %q}\ndestination: {url: %q, access_key: AK, secret_key: SK}\n", n.Src, "s3://bucket/%24AVG/?"+endpoint)
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n.Run(term.CodeDone, "ctl", "add", file, "--yes")
+	n.Run(term.CodeDone, "ctl", "pause", "odd")
+	n.Run(term.CodeDone, "ctl", "edit", "odd", "--set", "compare=size")
+	_, errs := n.Run(term.CodeMisuse, "ctl", "edit", "odd", "--set", "destination.url=s3://bucket/x&secret_key=hunter2?"+endpoint)
+	if !strings.Contains(errs, "an option stands in the prefix") || strings.Contains(errs, "hunter2") {
+		t.Errorf("said %q", errs)
+	}
+}
+
 // TestCtlEditFile puts a job file in the place of the configuration.
 func TestCtlEditFile(t *testing.T) {
 	t.Parallel()

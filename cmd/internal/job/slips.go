@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
@@ -15,14 +16,22 @@ import (
 // oddNamePatience bounds how long a store is asked whether it has a name that looks like a slip.
 const oddNamePatience = 10 * time.Second
 
-// Locate reads both URLs as somebody typed them, with what this process has of credentials. A prefix that looks like a slip is refused unless the
-// store has objects there.
+// Locate is LocateTyped with what this process has of credentials.
 func (a *Env) Locate(ctx context.Context, job *conf.Job) (Sides, error) {
-	ends, err := a.LocateWith(job, a.CredentialsOf)
+	return a.LocateTyped(ctx, job, a.CredentialsOf)
+}
+
+// LocateTyped reads both URLs as somebody typed them. A prefix that looks like a slip is refused, unless the store has objects there or it is
+// among the accepted URLs, which are in canonical form.
+func (a *Env) LocateTyped(ctx context.Context, job *conf.Job, credentials CredentialSource, accepted ...string) (Sides, error) {
+	ends, err := a.LocateWith(job, credentials)
 	for _, s := range []struct {
 		key, url string
 		side     *Side
 	}{{"source.url", job.Source.URL, ends.Source}, {"destination.url", job.Destination.URL, ends.Destination}} {
+		if s.side != nil && slices.Contains(accepted, s.side.At.String()) {
+			continue
+		}
 		slip := store.CheckPrefix(s.url)
 		var odd *store.OddNameError
 		if errors.As(slip, &odd) && (err != nil || s.side != nil && a.hasObjects(ctx, odd.URL, s.side.Credentials)) {
