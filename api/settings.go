@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/suggest"
 )
 
 // Setting is one setting of the cluster.
@@ -139,11 +140,7 @@ func checkSettings(change map[string]string) error {
 		k, known := kindOfSetting(name)
 		switch value := change[name]; {
 		case !known:
-			var names []string
-			for _, k := range settingKinds() {
-				names = append(names, k.name)
-			}
-			return fmt.Errorf("setting %q is not known; known are %s, endpoint.NAME.bandwidth, .requests, .url, webhook.NAME.kind, .private, .secret, .url", name, strings.Join(names, ", "))
+			return unknownSetting(name)
 		case value == MaskedSetting && IsSecretSetting(name):
 			return fmt.Errorf("setting %s: %s is what is shown in place of the secret; give the secret itself", name, value)
 		case value != "" && !k.valid(value) && IsSecretSetting(name):
@@ -155,4 +152,18 @@ func checkSettings(change map[string]string) error {
 		}
 	}
 	return nil
+}
+
+// unknownSetting suggests the nearest name, or lists all where none is near.
+func unknownSetting(name string) error {
+	var names []string
+	for _, k := range settingKinds() {
+		names = append(names, k.name)
+	}
+	shown := clean(name, maxTarget)
+	if near := suggest.Nearest(name, names); near != "" && suggest.Distance(strings.ToLower(name), near) <= 2 { // names share long prefixes
+		return fmt.Errorf("setting %q is not known; did you mean %q?", shown, near)
+	}
+	return fmt.Errorf("setting %q is not known; known are %s, endpoint.NAME.bandwidth, .requests, .url, webhook.NAME.kind, .private, .secret, .url",
+		shown, strings.Join(names, ", "))
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/bucketbrigade/brigade/suggest"
 )
 
 // key is one key of the format. All that asks about keys goes by this table: reading, --set and its completion, suggestions in errors,
@@ -336,7 +338,7 @@ func cutLast(path string) (dir, name string, nested bool) {
 func unknownKey(path string, all []key) *problem {
 	dir, name, _ := cutLast(path)
 	siblings := children(dir, all)
-	hint := didYouMean(name, siblings)
+	hint := suggest.DidYouMean(name, siblings)
 	if hint == "" {
 		var paths, names []string
 		for _, k := range all {
@@ -346,7 +348,7 @@ func unknownKey(path string, all []key) *problem {
 			}
 			names = append(names, k.path)
 		}
-		if hint = didYouMean(path, names); len(paths) > 0 {
+		if hint = suggest.DidYouMean(path, names); len(paths) > 0 {
 			hint = fmt.Sprintf(", did you mean %q?", paths[0])
 		}
 	}

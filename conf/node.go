@@ -6,6 +6,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/suggest"
 )
 
 // maxNodeFile bounds a node's configuration file in bytes.
@@ -44,7 +46,7 @@ func ReadNode(name string, flags []string) (map[string]NodeValue, error) {
 	for _, field := range root.fields {
 		flag := strings.ReplaceAll(field.name, "_", "-")
 		if !slices.Contains(flags, flag) {
-			return nil, field.at.fail(field.name, &problem{"unknown key" + didYouMean(flag, flags), strings.Join(flags, ", ")})
+			return nil, field.at.fail(field.name, &problem{"unknown key" + suggest.DidYouMean(flag, flags), strings.Join(flags, ", ")})
 		}
 		if _, twice := values[flag]; twice {
 			return nil, field.at.fail(field.name, &problem{"is given twice", ""})

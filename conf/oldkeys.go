@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/suggest"
 )
 
 // OldKey is a key that an older tool's file may have.
@@ -95,7 +97,7 @@ func findOldKey(table []OldKey, name string) *OldKey {
 // nearMissing finds the key that a misspelt one was meant for, among those that the file lacks.
 func (r *ForeignReader) nearMissing(name string) string {
 	for _, k := range r.table {
-		if _, given := r.found[k.Name]; !given && editDistance(strings.ToLower(name), strings.ToLower(k.Name)) <= min(2, len(name)/4) {
+		if _, given := r.found[k.Name]; !given && suggest.Distance(strings.ToLower(name), strings.ToLower(k.Name)) <= min(2, len(name)/4) {
 			return k.Name
 		}
 	}
@@ -174,7 +176,7 @@ func (r *ForeignReader) Word(key, fallback string, words ...string) string {
 			return w
 		}
 	}
-	r.Fail(key, fmt.Sprintf("%q is not known%s", text, didYouMean(text, words)), strings.Join(words, ", "))
+	r.Fail(key, fmt.Sprintf("%q is not known%s", text, suggest.DidYouMean(text, words)), strings.Join(words, ", "))
 	return fallback
 }
 

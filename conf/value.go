@@ -10,6 +10,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/dustin/go-humanize"
+
+	"github.com/bucketbrigade/brigade/suggest"
 )
 
 // kind is the shape of a value.
@@ -67,7 +69,7 @@ func (v value) oneOf(words []string) (string, *problem) {
 			return w, nil
 		}
 	}
-	return "", &problem{fmt.Sprintf("%q is not known%s", text, didYouMean(text, words)), allowed}
+	return "", &problem{fmt.Sprintf("%q is not known%s", text, suggest.DidYouMean(text, words)), allowed}
 }
 
 // patterns reads a list of patterns. Several of them in one string are separated by commas: always with --set, elsewhere where each by

@@ -102,19 +102,20 @@ func mayImport() []importRule {
 	return []importRule{
 		{"tally", nil},
 		{"redact", nil},
+		{"suggest", nil},
 		{"fsm", []string{"tally"}},
 		{"transfer/store/storetest", []string{"transfer/store"}},
 		// Providers, and what they share; store itself would import itself.
-		{"transfer/store", []string{"transfer/store", "transfer/store/wire", "transfer/store/sorting", "transfer/store/mountinfo", "redact"}},
+		{"transfer/store", []string{"transfer/store", "transfer/store/wire", "transfer/store/sorting", "transfer/store/mountinfo", "redact", "suggest"}},
 		{"transfer", []string{"tally", "transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes"}},
 		{"cluster", nil},
 		{"deploy", nil}, // files that are built into the program
 		{"notify", []string{"redact", "tally"}},
 		{"throughput", nil},
 		{"schedule", []string{"fsm"}},
-		{"conf", []string{"conf", "fsm", "schedule"}}, // one folder for each foreign format
+		{"conf", []string{"conf", "fsm", "schedule", "suggest"}}, // one folder for each foreign format
 		{"scheduler", []string{"fsm", "schedule", "transfer", "transfer/store"}},
-		{"api", []string{"fsm", "schedule", "scheduler", "notify", "throughput", "api"}},
+		{"api", []string{"fsm", "schedule", "scheduler", "notify", "throughput", "suggest", "api"}},
 		{"metrics", []string{"cluster", "fsm", "scheduler", "transfer", "transfer/store"}},
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sort"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/suggest"
 )
 
 // Effect says what an option of a location decides about credentials.
@@ -72,38 +74,11 @@ func checkOption(scheme, name string, known []string) error {
 	if len(known) == 0 {
 		return fmt.Errorf("unknown option %q: %s URLs have none", name, scheme)
 	}
-	nearest, best := "", len(name)/2+2
-	for _, k := range known {
-		if k == name {
-			return nil
-		}
-		if d := editDistance(strings.ToLower(name), k); d < best {
-			nearest, best = k, d
-		}
+	if slices.Contains(known, name) {
+		return nil
 	}
-	if nearest != "" {
+	if nearest := suggest.Nearest(name, known); nearest != "" {
 		return fmt.Errorf("unknown option %q of %s; did you mean %q?", name, scheme, nearest)
 	}
 	return fmt.Errorf("unknown option %q of %s; known: %s", name, scheme, strings.Join(known, ", "))
-}
-
-// editDistance counts the insertions, deletions and replacements of bytes that turn a into b.
-func editDistance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			replace := diagonal
-			if a[i] != b[j] {
-				replace++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(replace, diagonal+1, row[j]+1)
-		}
-	}
-	return row[len(b)]
 }

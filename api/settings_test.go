@@ -1,0 +1,18 @@
+package api
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestUnknownSettings(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string]string{
+		"log.levle": `did you mean "log.level"?`, "LOG_LEVEL": `did you mean "log.level"?`, "max_worker_num": `did you mean "max-worker-num"?`,
+		"colour": "known are ", strings.Repeat("x", 5000): "known are ",
+	} {
+		if err := checkSettings(map[string]string{name: "1"}); err == nil || !strings.Contains(err.Error(), want) || len(err.Error()) > 1000 {
+			t.Errorf("%.20s: %.1100v, want %q", name, err, want)
+		}
+	}
+}
