@@ -44,6 +44,8 @@ var (
 	// optionOrName is such an option, or a folder such as "year=2024&region=eu".
 	optionOrName = regexp.MustCompile(`[&＆](?:region|account|profile)=`)
 	keyInside    = regexp.MustCompile(`[，,;；]\s*(access_key|secret_key|session_token|region|endpoint)\s*[:：=]`)
+	// badSeparator stands between the options of a URL that was copied from a web page, or written like a connection string.
+	badSeparator = regexp.MustCompile(`^[a-z0-9]+://[^?]*\?.*(?:&amp;|;(?:region|endpoint)=)`)
 	// secretInside needs no comma: YAML joins a line that is indented too far to the one above, with a blank.
 	secretInside = regexp.MustCompile(`[\s\p{Zs}、](access_key|secret_key|session_token)\s*[:：=]`)
 )
@@ -52,6 +54,9 @@ var (
 // beside it. What was given is not repeated where a secret may be in it. "./NAME" is a folder of that name, unless it ends with something that
 // nobody sees, as the lines of a script from Windows do. Odd signs in names that exist are no slip.
 func CheckTyped(raw string) error {
+	if badSeparator.MatchString(raw) {
+		return errors.New(`options are separated by a plain "&", not by ";" or "&amp;"`)
+	}
 	for _, inside := range []*regexp.Regexp{keyInside, secretInside} {
 		if m := inside.FindStringSubmatch(raw); m != nil {
 			return fmt.Errorf("%s stands in the location; it is a key of its own, separated by a plain comma", m[1])

@@ -38,6 +38,21 @@ func TestCheckTyped(t *testing.T) {
 	}
 }
 
+// TestOptionSeparators: the cure is an ampersand. What follows the URL of a list belongs to its server.
+func TestOptionSeparators(t *testing.T) {
+	t.Parallel()
+	for _, raw := range []string{"s3://b/?endpoint=http://h&amp;region=eu", "s3://b/?region=eu;endpoint=http://h", "oss://b/?region=r&amp;sig=hush"} {
+		if err := CheckTyped(raw); err == nil || !strings.Contains(err.Error(), `plain "&"`) || strings.Contains(err.Error(), "hush") {
+			t.Errorf("%q: %v", raw, err)
+		}
+	}
+	for _, raw := range []string{"s3://b/R&amp;D/?region=eu", "urllist:https://h/list?a=1&amp;b=2"} {
+		if err := CheckTyped(raw); err != nil {
+			t.Errorf("%q: %v", raw, err)
+		}
+	}
+}
+
 // TestMeantSchemes: a scheme that is not known is answered with what was probably meant.
 func TestMeantSchemes(t *testing.T) {
 	registry := Registry{"s3": {}, "gs": {}}
