@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
@@ -40,8 +42,24 @@ func (a *Env) LocateTyped(ctx context.Context, job *conf.Job, credentials Creden
 		if slip != nil {
 			return Sides{}, term.Misuse(job.Fail(s.key, slip.Error(), ""))
 		}
+		if s.side != nil {
+			a.warnOfUncleanPrefix(ctx, s.side)
+		}
 	}
 	return ends, err
+}
+
+// warnOfUncleanPrefix points out "//", "." and ".." in the prefix of a bucket that has no objects there. An unset variable leaves such a prefix
+// behind. It is legal, but S3 keeps it literally, and servers that store files put the objects elsewhere.
+func (a *Env) warnOfUncleanPrefix(ctx context.Context, s *Side) {
+	if s.At.Bucket == "" {
+		return
+	}
+	names := strings.Split(strings.TrimSuffix(s.At.Path, "/"), "/")
+	unclean := s.At.Path != "" && slices.ContainsFunc(names, func(name string) bool { return name == "" || name == "." || name == ".." })
+	if unclean && !a.hasObjects(ctx, s.At.String(), s.Credentials) {
+		fmt.Fprintf(a.Err, "warning: the %s's prefix %.100q is taken as it is: in a bucket, \"//\", \".\" and \"..\" are part of the keys\n", s.Role, s.At.Path)
+	}
 }
 
 // hasObjects reports whether a URL names an object, or a folder with objects. It only reads.
