@@ -22,6 +22,18 @@ const dialTimeout = 5 * time.Second
 // Dialer opens TCP connections.
 type Dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
+// keyedConns maps each open connection to the ID of the key that the other side showed, or to "" during the handshake.
+type keyedConns map[net.Conn]string
+
+// keepOnly closes the connections that were admitted with another key than these. Their users remove them from the map.
+func (conns keyedConns) keepOnly(keys []string) {
+	for c, key := range conns {
+		if key != "" && !slices.Contains(keys, key) {
+			c.Close()
+		}
+	}
+}
+
 // dialer connects to nodes by their IDs. Addresses are asked for at each dial: a node may come back with another.
 type dialer struct {
 	id      *identities
@@ -30,7 +42,7 @@ type dialer struct {
 
 	mu     sync.Mutex
 	closed bool
-	conns  map[net.Conn]string // and the ID of the key that the other side showed, "" before it has
+	conns  keyedConns
 }
 
 // close ends all connections, so that nobody waits for a peer that is silent.
@@ -68,11 +80,7 @@ func (d *dialer) admit(c net.Conn, key string) error {
 func (d *dialer) expel() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for c, key := range d.conns {
-		if key != "" && !slices.Contains(d.id.Load().keys, key) {
-			c.Close() // whoever uses it forgets it
-		}
-	}
+	d.conns.keepOnly(d.id.Load().keys)
 }
 
 func (d *dialer) forget(c net.Conn) {

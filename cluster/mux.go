@@ -42,8 +42,8 @@ type mux struct {
 
 	mu         sync.Mutex
 	closed     bool
-	conns      map[net.Conn]string // and the ID of the key that the other side showed, "" before it has
-	handshakes handshakes          // those of conns that have not shown it
+	conns      keyedConns
+	handshakes handshakes // those of conns that have not shown it
 	warned     map[string]time.Time
 }
 
@@ -95,7 +95,7 @@ func newMux(l net.Listener, id *identities, nodeID string, members func() int, l
 	m := &mux{
 		listener: l, id: id, log: log, members: members,
 		raft: newLane(nodeAddr(nodeID)), calls: newLane(l.Addr()),
-		done: make(chan struct{}), conns: map[net.Conn]string{}, warned: map[string]time.Time{},
+		done: make(chan struct{}), conns: keyedConns{}, warned: map[string]time.Time{},
 	}
 	m.serving.Go(m.serve)
 	return m
@@ -165,11 +165,7 @@ func (m *mux) admit(c net.Conn, key string) error {
 func (m *mux) expel() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for c, key := range m.conns {
-		if key != "" && !slices.Contains(m.id.Load().keys, key) {
-			c.Close() // whoever uses it forgets it
-		}
-	}
+	m.conns.keepOnly(m.id.Load().keys)
 }
 
 func (m *mux) forget(c net.Conn) {

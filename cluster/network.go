@@ -199,7 +199,7 @@ func openNetwork(node Config) (*network, error) {
 	if err != nil {
 		return nil, &PortError{Port: "peer", Number: c.PeerPort, Err: err}
 	}
-	n.dialer = &dialer{id: id, dial: c.Dial, address: n.peerAddress, conns: map[net.Conn]string{}}
+	n.dialer = &dialer{id: id, dial: c.Dial, address: n.peerAddress, conns: keyedConns{}}
 	n.mux = newMux(l, id, nodeID, n.table.count, log)
 	n.calls = newCalls(n.mux.calls, n.dialer, n.guardLevel)
 	n.calls.watch, n.calls.level = node.Watcher, node.Level
