@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -43,10 +42,13 @@ func TestNewClient(t *testing.T) {
 }
 
 func TestClientWithoutNode(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l := listenLocal(t)
+	dial(t, l)
+	held, err := l.Accept() // while this is open, no other test is given the port
 	if err != nil {
 		t.Fatal(err)
 	}
+	defer held.Close()
 	addr := l.Addr().String()
 	if err := l.Close(); err != nil {
 		t.Fatal(err)

@@ -196,7 +196,8 @@ func (b *Bench) As(t *testing.T) *Bench {
 	return c
 }
 
-// ClosedPort is an address where nobody listens.
+// ClosedPort is an address where nobody listens. A connection to it stays open until the test ends, so that the system gives the port to no other
+// test meanwhile. Whoever names it can still listen there.
 func ClosedPort(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -204,5 +205,15 @@ func ClosedPort(t *testing.T) string {
 		t.Fatal(err)
 	}
 	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { client.Close() })
+	server, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { server.Close() })
 	return l.Addr().String()
 }
