@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -138,10 +139,6 @@ func TestSlowClients(t *testing.T) {
 		whole.IdleTimeout != 2*time.Minute || whole.MaxHeaderBytes != maxHeader {
 		t.Errorf("%+v", whole)
 	}
-	l := listenLocal(t)
-	b.serve(func(s *http.Server) {
-		s.ReadHeaderTimeout, s.ReadTimeout, s.IdleTimeout = 50*time.Millisecond, 100*time.Millisecond, 50*time.Millisecond
-	}, l)
 	authorized := "Host: x\r\nAuthorization: Bearer " + b.token.bearer() + "\r\n"
 	for name, sent := range map[string]string{
 		"nothing":     "",
@@ -149,19 +146,45 @@ func TestSlowClients(t *testing.T) {
 		"half body":   "POST /v1/jobs HTTP/1.1\r\n" + authorized + "Content-Length: 100\r\n\r\n{",
 		"idle":        "GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n",
 	} {
-		c := dial(t, l)
-		if _, err := io.WriteString(c, sent); err != nil {
-			t.Fatal(err)
-		}
-		answer, err := io.ReadAll(c) // until the server closes it
-		if err != nil {
-			t.Errorf("%s: %v", name, err)
-		}
-		if name == "half body" && !strings.Contains(string(answer), "did not arrive in full") {
-			t.Errorf("%s: %s", name, answer)
-		}
+		// In real time, limits that a test can wait for would also cut off a client or a server that is only held up.
+		synctest.Test(t, func(t *testing.T) {
+			c, accepted := net.Pipe()
+			defer c.Close()
+			l := make(pipes, 1)
+			l <- accepted
+			server := HTTPServer(b.server.Handler(), slog.New(slog.DiscardHandler))
+			go server.Serve(l)
+			defer server.Close()
+			if err := c.SetDeadline(time.Now().Add(time.Hour)); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := io.WriteString(c, sent); err != nil {
+				t.Fatal(err)
+			}
+			answer, err := io.ReadAll(c) // until the server closes it
+			if err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+			if name == "half body" && !strings.Contains(string(answer), "did not arrive in full") {
+				t.Errorf("%s: %s", name, answer)
+			}
+		})
 	}
 }
+
+// pipes is a listener that accepts what is sent to it.
+type pipes chan net.Conn
+
+func (p pipes) Accept() (net.Conn, error) {
+	c, open := <-p
+	if !open {
+		return nil, net.ErrClosed
+	}
+	return c, nil
+}
+
+func (p pipes) Close() error   { close(p); return nil }
+func (p pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
 // TestEventsOutliveTimeouts follows events for longer than any other request may take.
 func TestEventsOutliveTimeouts(t *testing.T) {
