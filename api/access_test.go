@@ -276,7 +276,7 @@ func TestFailuresAreBounded(t *testing.T) {
 	f := newAllowances(failuresAtOnce, failuresEvery)
 	note := func(from string, now time.Time) (within, tell bool) { return f.note(networkOf(from).String(), now) }
 	now := time.Unix(1e6, 0)
-	for i := range 10 * allowancesKept {
+	for i := range allowancesKept + 10*failuresAtOnce { // each one beyond those kept costs a look at all of them
 		note(fmt.Sprintf("10.%d.%d.1", i/250, i%250), now)
 	}
 	if len(f.of) != allowancesKept {
