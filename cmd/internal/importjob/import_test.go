@@ -261,14 +261,15 @@ func TestStateInUseOrNewer(t *testing.T) {
 func TestInterruptAndResume(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
-	var once sync.Once
-	release := make(chan struct{})
+	var writes atomic.Int32
 	b.Put = func(ctx context.Context, _ string) error {
-		once.Do(func() {
+		switch writes.Add(1) {
+		case 1:
 			b.Signals <- os.Interrupt
-			close(release)
-		})
-		<-release
+		case 10: // the pass must not end before the signal is heard
+			<-ctx.Done()
+			return context.Cause(ctx)
+		}
 		return nil
 	}
 	_, errs := b.Run(term.CodeInterrupted, "import", b.Src, b.Dst, "--concurrency", "1")
