@@ -169,7 +169,7 @@ func completes(b *treetest.Bench, words ...string) []string {
 func TestCompletionAsksTheNode(t *testing.T) {
 	t.Parallel()
 	n := treetest.StartNode(t)
-	n.Run(term.CodeDone, "ctl", "add", n.JobFile("photos"), n.JobFile("pictures", "compare: always"), n.JobFile("videos", "compare: always"))
+	n.Run(term.CodeDone, "ctl", "add", "--yes", n.JobFile("photos"), n.JobFile("pictures", "compare: always"), n.JobFile("videos", "compare: always"))
 	n.Run(term.CodeDone, "ctl", "token", "add", "alice", "--role", "viewer")
 	address := n.Machines().Nodes[0].Address
 	for _, test := range []struct {
