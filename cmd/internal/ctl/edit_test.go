@@ -1,6 +1,7 @@
 package ctl_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -42,23 +43,22 @@ func TestCtlLook(t *testing.T) {
 	output.Contains(t, "look", out, `"compare":"size"`, `"include":["*.jpg","#1"]`)
 }
 
-// held starts a node and a job whose writes are held until release is called.
+// held starts a node and a job whose writes are held until release is called, which is for a job that was paused meanwhile. A node hears of
+// a pause only after the command has returned, so release waits for that: else the held writes would arrive after all.
 func held(t *testing.T, id string) (n *treetest.Node, release func()) {
 	t.Helper()
 	n = treetest.StartNode(t)
-	writing, goOn := make(chan struct{}, 100), make(chan struct{})
+	writing, goOn := make(chan context.Context, 100), make(chan struct{})
 	n.Put = func(ctx context.Context, _ string) error {
-		writing <- struct{}{}
-		select {
-		case <-goOn:
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+		writing <- ctx
+		return cmp.Or(await(ctx, goOn), ctx.Err())
 	}
 	n.Run(term.CodeDone, "ctl", "add", n.JobFile(id))
-	<-writing
-	return n, func() { close(goOn) }
+	first := <-writing
+	return n, func() {
+		n.Eventually("the held writes are called off", func() bool { return first.Err() != nil })
+		close(goOn)
+	}
 }
 
 // TestCtlEditKeys changes keys of a job as it runs, rests, is done and is started afresh.

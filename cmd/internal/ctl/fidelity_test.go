@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/test/fakes/fakehttp"
 	"github.com/bucketbrigade/brigade/test/fakes/memory"
 	fake "github.com/bucketbrigade/brigade/test/fakes/oss"
 	"github.com/bucketbrigade/brigade/test/output"
@@ -48,11 +49,20 @@ func TestCtlReportLost(t *testing.T) {
 func TestImportAwaitsArchivedObjects(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
-	server, account, at := fake.Start(t)
+	const waits = "waiting for 1 archived objects to be restored, looked for again at "
+	began := time.Now()
+	account := fake.Options{AccessKey: "key", SecretKey: "secret", Now: func() time.Time {
+		if !strings.Contains(b.Stderr.String(), waits) {
+			return began // however slow the machine is, nothing is restored before the wait is told
+		}
+		return time.Now()
+	}}
+	server := fake.New(account)
+	at := fakehttp.Start(t, server)
 	cold := server.NewBucket("cold-bucket")
 	for _, key := range []string{"d/cold", "d/warm"} {
 		class := map[string]string{"d/cold": "ColdArchive", "d/warm": "Standard"}[key]
-		if err := cold.Put(&memory.Object{Key: key, Data: []byte(key), ETag: "E", Type: "Normal", Class: class, Modified: time.Now()}, nil); err != nil {
+		if err := cold.Put(&memory.Object{Key: key, Data: []byte(key), ETag: "E", Type: "Normal", Class: class, Modified: began}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -62,7 +72,7 @@ func TestImportAwaitsArchivedObjects(t *testing.T) {
 	b.Env["BRIGADE_SRC_ACCESS_KEY"], b.Env["BRIGADE_SRC_SECRET_KEY"] = account.AccessKey, account.SecretKey
 	src := "oss://cold-bucket/?region=cn-hangzhou&endpoint=" + url.QueryEscape(at)
 	out, errs := b.Run(term.CodeDone, "import", src, b.Dst, "--yes", "--set", "archived=restore", "--set", "restore.days=1", "--set", "restore.speed=Expedited")
-	output.Contains(t, "stderr", errs, "waiting for 1 archived objects to be restored, looked for again at ")
+	output.Contains(t, "stderr", errs, waits)
 	output.Contains(t, "stdout", out, "pass 1 done, every object is accounted for")
 }
 

@@ -18,11 +18,12 @@ import (
 func TestRetryOfAHaltedJob(t *testing.T) {
 	n := treetest.StartNode(t)
 	var mended atomic.Bool
-	n.Put = func(_ context.Context, key string) error {
-		if !mended.Load() {
-			return &store.Error{Op: "put", Key: key, Class: store.Auth, Err: errors.New("no right for this object")}
+	answered := make(chan struct{})
+	n.Put = func(ctx context.Context, key string) error {
+		if mended.Load() {
+			return await(ctx, answered) // else the job may be done before the retry is answered
 		}
-		return nil
+		return &store.Error{Op: "put", Key: key, Class: store.Auth, Err: errors.New("no right for this object")}
 	}
 	n.Run(term.CodeDone, "ctl", "add", n.JobFile("photos"))
 	n.Reaches("photos", fsm.Paused)
@@ -30,6 +31,7 @@ func TestRetryOfAHaltedJob(t *testing.T) {
 	output.Contains(t, "halted", out, "JobState:Failed\n", "FailedTasks:")
 	mended.Store(true)
 	out, _ = n.Run(term.CodeDone, "ctl", "retry")
+	close(answered)
 	output.Contains(t, "retry of all", out, "photos is running")
 	n.Reaches("photos", fsm.Succeeded)
 	n.CheckCopied()

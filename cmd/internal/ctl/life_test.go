@@ -20,7 +20,20 @@ import (
 // TestCtlLife drives a job through its life.
 func TestCtlLife(t *testing.T) {
 	t.Parallel()
-	n := treetest.StartNode(t)
+	n := &treetest.Node{Bench: treetest.NewBench(t)}
+	n.Env["BRIGADE_DATA"] = filepath.Join(n.Dir, "data")
+	var redoing atomic.Bool
+	answered, disks := make(chan struct{}), n.App.Stores["file"]
+	disks.Open = func(ctx context.Context, cfg store.Config) (store.Destination, error) {
+		if redoing.Load() { // the answer tells the job as it is by then, so the pass must not begin before
+			if err := await(ctx, answered); err != nil {
+				return nil, err
+			}
+		}
+		return n.Open(ctx, cfg)
+	}
+	n.App.Stores["file"] = disks
+	n.Start()
 	out, _ := n.Run(term.CodeDone, "ctl", "status")
 	output.Contains(t, "status", out, "there are no jobs")
 	out, _ = n.Run(term.CodeDone, "ctl", "add", n.JobFile("photos"))
@@ -36,7 +49,9 @@ func TestCtlLife(t *testing.T) {
 	output.Contains(t, "status of the job", out, "10 found: 10 copied")
 	out, _ = n.Run(term.CodeDone, "ctl", "look", "photos")
 	output.Contains(t, "look", out, "id: photos", "url: file://"+n.Src)
+	redoing.Store(true)
 	out, _ = n.Run(term.CodeDone, "ctl", "redo", "photos")
+	close(answered)
 	output.Contains(t, "redo", out, "photos is pending")
 	n.Eventually("the job is redone", func() bool { d := n.Status("photos"); return d.State == fsm.Succeeded && d.Objects.Skipped == 10 })
 	if d := n.Status("photos"); d.Pass != 1 {
@@ -89,8 +104,12 @@ func TestCtlFailures(t *testing.T) {
 	t.Parallel()
 	n := treetest.StartNode(t)
 	var mended atomic.Bool
-	n.Put = func(_ context.Context, key string) error {
-		if !mended.Load() && (key == "d/3" || key == "d/7") {
+	answered := make(chan struct{})
+	n.Put = func(ctx context.Context, key string) error {
+		if mended.Load() {
+			return await(ctx, answered) // else the job may be done before the retry is answered
+		}
+		if key == "d/3" || key == "d/7" {
 			return &store.Error{Op: "put", Key: key, Class: store.Permanent, Err: errors.New("no entry")}
 		}
 		return nil
@@ -110,6 +129,7 @@ func TestCtlFailures(t *testing.T) {
 	}
 	mended.Store(true)
 	out, _ = n.Run(term.CodeDone, "ctl", "retry")
+	close(answered)
 	output.Contains(t, "retry", out, "photos is running")
 	n.Reaches("photos", fsm.Succeeded)
 	n.CheckCopied()

@@ -24,6 +24,8 @@ func TestStatusOfOneMachine(t *testing.T) {
 	}
 	n.Run(term.CodeDone, "ctl", "add", n.JobFile("photos"))
 	<-writing
+	// Busy slots and tasks are asked for one after the other: the scan must not end in between.
+	n.Eventually("the listing is over", func() bool { return n.Status("photos").ListingDone })
 	out, _ := n.Run(term.CodeDone, "ctl", "status", "--ip", "127.0.0.1", "--json")
 	var d struct {
 		Leader string

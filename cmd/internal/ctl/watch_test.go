@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
@@ -56,15 +57,18 @@ func (w *watching) ends(code int) string {
 // gated has writes wait until the function returned is called.
 func gated(n *treetest.Node) (open func()) {
 	gate := make(chan struct{})
-	n.Put = func(ctx context.Context, _ string) error {
-		select {
-		case <-gate:
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
+	n.Put = func(ctx context.Context, _ string) error { return await(ctx, gate) }
 	return func() { close(gate) }
+}
+
+// await holds a store back until a gate is closed.
+func await(ctx context.Context, gate <-chan struct{}) error {
+	select {
+	case <-gate:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // TestWatchEndsWithTheJob watches one job to its end, in lines, in documents, and on a terminal.
@@ -181,13 +185,12 @@ func TestWatchOutlivesANode(t *testing.T) {
 		t.Fatalf("exit %d", code)
 	}
 	n.End <- term.CodeDone
-	alive := n.As(t)
+	n.Run(term.CodeRefused, "ctl", "status", "--addr", addr)
 	for !strings.Contains(w.out.String(), "no answer yet: no node answers at http://"+addr) {
 		select {
 		case <-w.code:
 			t.Fatalf("the watch ended: %s", w.Stderr.String())
-		default:
-			alive.Run(term.CodeRefused, "ctl", "status", "--addr", addr) // takes its time
+		case <-time.After(10 * time.Millisecond):
 		}
 	}
 	open()
