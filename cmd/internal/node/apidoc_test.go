@@ -44,7 +44,14 @@ func TestAPIExamples(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(n.Src, "large"), make([]byte, 40_000), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// Slow enough to be paused.
+	// The job must not end before the examples have paused it.
+	n.Put = func(ctx context.Context, _ string) error {
+		if !strings.Contains(n.Log.String(), "verb=pause") {
+			<-ctx.Done()
+		}
+		return ctx.Err()
+	}
+	// Slow enough to be waited for: the example that waits for a change would take its whole time for a job that has ended.
 	job := fmt.Sprintf("id: photos\nsource: {url: %q}\ndestination: {url: %q}\nlimits: {bandwidth: 20K}\n", n.Src, n.Dst)
 	for name, text := range map[string]string{"api.ca.pem": string(authority), "photos.yaml": job} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {

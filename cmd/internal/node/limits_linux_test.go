@@ -4,10 +4,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
-	"strings"
 	"testing"
-
-	"github.com/bucketbrigade/brigade/test/output"
 )
 
 // TestLimitsOfTheProcess looks at a node from outside, which was started with a low limit of open files.
@@ -32,7 +29,7 @@ func TestLimitsOfTheProcess(t *testing.T) {
 			if !regexp.MustCompile(test.core).Match(limits) {
 				t.Errorf("want %s in\n%s", test.core, limits)
 			}
-			output.Contains(t, "log", s.Log.String(), test.said)
+			s.logs(test.said)
 		})
 	}
 	t.Run("few files", func(t *testing.T) {
@@ -46,8 +43,6 @@ func TestLimitsOfTheProcess(t *testing.T) {
 		if want := fmt.Sprintf(`Max open files +(%d|%d) +%d `, hard-1, hard, hard); !regexp.MustCompile(want).Match(limits) {
 			t.Errorf("want %s in\n%s", want, limits)
 		}
-		if !strings.Contains(s.Log.String(), "few files may be open at once") {
-			t.Errorf("no warning in:\n%s", s.Log.String())
-		}
+		s.logs("few files may be open at once")
 	})
 }

@@ -21,7 +21,8 @@ func TestLogFileOfANode(t *testing.T) {
 		text, _ := os.ReadFile(name)
 		return string(text)
 	}
-	output.Contains(t, "log", read(name), `"msg":"node started"`)
+	const started = `"msg":"node started"` // logged only after the node can be asked
+	n.Eventually("the start is logged", func() bool { return strings.Contains(read(name), started) })
 	if err := os.Rename(name, name+".1"); err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +40,8 @@ func TestLogFileOfANode(t *testing.T) {
 	n.End <- term.CodeDone
 	before := read(name)
 	n.Start(n.Args...)
-	if after := read(name); !strings.HasPrefix(after, before) || !strings.Contains(after[len(before):], `"msg":"node started"`) {
+	n.Eventually("the restart is logged", func() bool { return strings.Contains(strings.TrimPrefix(read(name), before), started) })
+	if !strings.HasPrefix(read(name), before) {
 		t.Error("the restart does not go on in the file")
 	}
 	if n.Log.String() != "" {

@@ -37,7 +37,7 @@ func newTeam(t *testing.T, size int) *team {
 	return c
 }
 
-// grow adds a node, which joins the first.
+// grow adds a node, which joins the first and has its writes watched as that has.
 func (c *team) grow() *treetest.Node {
 	c.t.Helper()
 	n := &treetest.Node{Bench: treetest.NewBench(c.t)}
@@ -45,6 +45,7 @@ func (c *team) grow() *treetest.Node {
 	n.Env["BRIGADE_DATA"] = n.Data
 	if len(c.nodes) > 0 {
 		n.Src, n.Dst, n.Dir = c.nodes[0].Src, c.nodes[0].Dst, c.nodes[0].Dir
+		n.Put = c.nodes[0].Put // before it starts: it may get work at once
 	}
 	c.start(n)
 	c.nodes = append(c.nodes, n)
@@ -93,6 +94,21 @@ func self(n *treetest.Node) string {
 	return self.ID
 }
 
+// succeeded waits until a node tells that a job has succeeded, and not as stale. During an election it answers from its own state, which may lack the job.
+func succeeded(n *treetest.Node, id string) (d *api.Job) {
+	n.T.Helper()
+	c, err := n.Client()
+	if err != nil {
+		n.T.Fatal(err)
+	}
+	defer c.Close()
+	n.Eventually(id+" has succeeded", func() bool {
+		d, err = c.Job(n.T.Context(), id)
+		return err == nil && d.State == fsm.Succeeded && !d.Stale
+	})
+	return d
+}
+
 // TestClusterOfThree drives jobs from nodes that do not lead, and stops the one that does.
 func TestClusterOfThree(t *testing.T) {
 	c := newTeam(t, 3)
@@ -110,25 +126,26 @@ func TestClusterOfThree(t *testing.T) {
 	follower := c.nodes[slices.IndexFunc(c.nodes, func(n *treetest.Node) bool { return self(n) != first.Machines().Leader })]
 	follower.Run(term.CodeDone, "ctl", "add", follower.JobFile("photos", "task: {objects: 1}"))
 	for _, n := range c.nodes {
-		n.Reaches("photos", fsm.Succeeded)
-		if d := n.Status("photos"); d.Objects.Copied != 10 || d.Stale {
+		if d := succeeded(n, "photos"); d.Objects.Copied != 10 {
 			t.Errorf("%+v", d)
 		}
 	}
 	first.CheckCopied()
 
-	leader := c.nodes[slices.IndexFunc(c.nodes, func(n *treetest.Node) bool { return self(n) == first.Machines().Leader })]
+	var leaderID string
+	first.Eventually("a node leads", func() bool { leaderID = first.Machines().Leader; return leaderID != "" })
+	leader := c.nodes[slices.IndexFunc(c.nodes, func(n *treetest.Node) bool { return self(n) == leaderID })]
 	leader.Kill <- os.Interrupt
 	if code := <-leader.End; code != term.CodeDone {
 		t.Errorf("the leader ended with %d:\n%s", code, leader.Log.String())
 	}
 	leader.End <- term.CodeDone
 	rest := slices.DeleteFunc(slices.Clone(c.nodes), func(n *treetest.Node) bool { return n == leader })
-	rest[0].Eventually("another node leads", func() bool { m := rest[0].Machines(); return m.Leader != "" && !m.Stale })
+	rest[0].Eventually("another node leads", func() bool { m := rest[0].Machines(); return m.Leader != "" && m.Leader != leaderID && !m.Stale })
 	rest[0].Run(term.CodeDone, "ctl", "add", rest[0].JobFile("again", "compare: always"), "--yes")
-	rest[1].Reaches("again", fsm.Succeeded)
+	succeeded(rest[1], "again")
 	c.start(leader)
-	leader.Eventually("the node is back", func() bool { return leader.Status("again").State == fsm.Succeeded })
+	succeeded(leader, "again")
 }
 
 // TestNodeJoinsAndLeaves adds a node in the middle of a job, drains it and takes it out again.
@@ -150,7 +167,6 @@ func TestNodeJoinsAndLeaves(t *testing.T) {
 	}
 	first.Run(term.CodeDone, "ctl", "add", first.JobFile("photos", "task: {objects: 1}"))
 	second := c.grow()
-	second.Put = blocked
 	id := self(second)
 	first.Eventually("the new node works", func() bool {
 		return slices.ContainsFunc(first.Machines().Nodes, func(m api.Machine) bool { return m.ID == id && m.Busy > 0 && m.Slots == job.TaskSlots })

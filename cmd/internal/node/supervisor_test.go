@@ -83,6 +83,12 @@ func (s *supervised) hears(start string) (heard string, before []string) {
 	}
 }
 
+// logs waits for a text in the log. That comes through a pipe, so it may arrive after what the node did later.
+func (s *supervised) logs(text string) {
+	s.T.Helper()
+	s.Eventually("the log has "+text, func() bool { return strings.Contains(s.Log.String(), text) })
+}
+
 func (s *supervised) signal(sig os.Signal) {
 	s.T.Helper()
 	if err := s.cmd.Process.Signal(sig); err != nil {
@@ -143,7 +149,7 @@ func TestSupervisorIsTold(t *testing.T) {
 	if status, _ := s.hears("STATUS=reload failed"); !strings.Contains(status, `did you mean "log-level"`) || !strings.Contains(status, "leads") {
 		t.Errorf("said %q", status)
 	}
-	output.Contains(t, "log", s.Log.String(), "what held before holds on")
+	s.logs("what held before holds on")
 
 	s.signal(syscall.SIGTERM)
 	s.hears("STOPPING=1")

@@ -56,9 +56,14 @@ func TestAccess(t *testing.T) {
 	}
 	dir := t.TempDir()
 	file := func(name string) string { return filepath.Join(dir, name+".token") }
+	validUntil := func() string { return "valid until " + time.Now().Add(30*24*time.Hour).UTC().Format("2006-01-02T") }
 	for _, role := range []string{"viewer", "operator", "admin"} {
+		earliest := validUntil()
 		out, _ := n.Run(term.CodeDone, "ctl", "token", "add", "the-"+role, "--role", role, "--expires", "30d", "--out", file(role))
-		output.Contains(t, "token add", out, "the-"+role, role, "valid until "+time.Now().Add(30*24*time.Hour).UTC().Format("2006-01-02T"))
+		output.Contains(t, "token add", out, "the-"+role, role)
+		if !strings.Contains(out, earliest) { // midnight may have passed
+			output.Contains(t, "token add", out, validUntil())
+		}
 		info, err := os.Stat(file(role))
 		if err != nil || runtime.GOOS != "windows" && info.Mode().Perm() != 0o600 {
 			t.Errorf("%v, %v", info.Mode(), err)
