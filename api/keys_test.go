@@ -113,6 +113,7 @@ func (b *bench) stepKey(step, body string) (int, KeyStatus, Problem) {
 
 // TestKeySteps takes the steps in their order, and tries every other one in between.
 func TestKeySteps(t *testing.T) {
+	t.Parallel() // it mostly waits
 	room := &keyRoom{}
 	b := newBench(t, func(c *Config) { c.Keys = room })
 	refused := func(step, body, says string) {

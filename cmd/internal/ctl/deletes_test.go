@@ -17,6 +17,7 @@ import (
 
 // TestCtlDelete: a pass beyond its bounds deletes nothing; once they are raised, a retry deletes what that pass found.
 func TestCtlDelete(t *testing.T) {
+	t.Parallel() // it mostly waits
 	n := &treetest.Node{Bench: treetest.NewBench(t)}
 	n.Data = filepath.Join(n.Dir, "data")
 	n.Env["BRIGADE_DATA"] = n.Data

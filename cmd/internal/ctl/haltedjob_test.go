@@ -16,6 +16,7 @@ import (
 // TestRetryOfAHaltedJob: a job that a store's refusal stopped has failed for scripts of ossimport, and retry has it go on. One that a person paused
 // stays paused, whatever the scripts do.
 func TestRetryOfAHaltedJob(t *testing.T) {
+	t.Parallel() // it mostly waits
 	n := treetest.StartNode(t)
 	var mended atomic.Bool
 	answered := make(chan struct{})

@@ -21,6 +21,7 @@ import (
 
 // TestHandOver writes the report of a job of a node and of an import in each format, and verifies it.
 func TestHandOver(t *testing.T) {
+	t.Parallel() // it mostly waits
 	for name, start := range map[string]func(t *testing.T) (*treetest.Bench, func()){
 		"import": func(t *testing.T) (*treetest.Bench, func()) {
 			b := treetest.NewBench(t)
@@ -89,6 +90,7 @@ func TestVerifyReportRefuses(t *testing.T) {
 
 // TestHandOverWithoutRecords: where records are lost, neither the report nor who verifies it says that all is there.
 func TestHandOverWithoutRecords(t *testing.T) {
+	t.Parallel() // it mostly waits
 	n := treetest.StartNode(t)
 	n.Run(term.CodeDone, "ctl", "add", n.JobFile("photos"))
 	n.Reaches("photos", fsm.Succeeded)

@@ -29,6 +29,7 @@ func nodeWithDisks(t *testing.T) *treetest.Node {
 
 // TestKeep follows an older, a newer and an extra file from the dry run to the report.
 func TestKeep(t *testing.T) {
+	t.Parallel() // it mostly waits
 	if runtime.GOOS == "windows" {
 		t.Skip("nothing is deleted from its disks")
 	}
@@ -85,6 +86,7 @@ func TestKeep(t *testing.T) {
 
 // TestKeepCopiesNoSecret: a cluster's key is not overwritten, and no backup spreads it either.
 func TestKeepCopiesNoSecret(t *testing.T) {
+	t.Parallel() // it mostly waits
 	b := nodeWithDisks(t)
 	b.Run(term.CodeDone, "import", b.Src, b.Dst)
 	b.Run(term.CodeDone, "keygen", filepath.Join(b.Dst, "secret"))

@@ -15,6 +15,7 @@ import (
 
 // TestDeleteSparesOtherJobs: what another job has copied to a folder of the destination stays, while what nobody brought goes.
 func TestDeleteSparesOtherJobs(t *testing.T) {
+	t.Parallel() // it mostly waits
 	n := treetest.StartNode(t)
 	team, stranger := filepath.Join(n.Dir, "team"), filepath.Join(n.Dst, "stranger")
 	if err := errors.Join(os.MkdirAll(team, 0o755), os.WriteFile(filepath.Join(team, "1"), []byte("text"), 0o600)); err != nil {

@@ -60,6 +60,7 @@ func TestRecheckOfFiles(t *testing.T) {
 
 // TestVerifyUntil: the key leaves newer objects out of a verification, and never out of the copy that the same file describes.
 func TestVerifyUntil(t *testing.T) {
+	t.Parallel() // it mostly waits
 	n := treetest.StartNode(t)
 	limit, newer := time.Now().Add(time.Hour).UTC().Truncate(time.Second), filepath.Join(n.Src, "d/3")
 	if err := errors.Join(os.Chtimes(newer, limit, limit.Add(time.Second)), os.Chtimes(filepath.Join(n.Src, "d/4"), limit, limit)); err != nil {

@@ -11,6 +11,7 @@ import (
 )
 
 func TestWindowAndStopAfter(t *testing.T) {
+	t.Parallel() // it mostly waits
 	n := treetest.StartNode(t)
 	opens := time.Now().UTC().AddDate(0, 0, 3).Truncate(24 * time.Hour)
 	n.Run(term.CodeDone, "ctl", "add", n.JobFile("a", "stop_after: {objects: 3, bytes: 1GB, duration: 8h}"), "--window", opens.Format("Mon UTC"))

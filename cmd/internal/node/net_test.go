@@ -111,6 +111,7 @@ func succeeded(n *treetest.Node, id string) (d *api.Job) {
 
 // TestClusterOfThree drives jobs from nodes that do not lead, and stops the one that does.
 func TestClusterOfThree(t *testing.T) {
+	t.Parallel() // it mostly waits
 	c := newTeam(t, 3)
 	first := c.nodes[0]
 	alive(first, 3)

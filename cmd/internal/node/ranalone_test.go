@@ -14,6 +14,7 @@ import (
 
 // TestNodeThatRanAloneIsKeptOut: its log has the same terms and indexes as the cluster's, so raft would splice the two.
 func TestNodeThatRanAloneIsKeptOut(t *testing.T) {
+	t.Parallel() // it mostly waits
 	key := filepath.Join(t.TempDir(), "cluster.key")
 	if _, err := cluster.NewKeyFile(key); err != nil {
 		t.Fatal(err)

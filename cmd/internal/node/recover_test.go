@@ -14,6 +14,7 @@ import (
 
 // TestRaftRecover loses two of three nodes for good: the third goes on alone with the jobs.
 func TestRaftRecover(t *testing.T) {
+	t.Parallel() // it mostly waits
 	c := newTeam(t, 3)
 	left := c.nodes[2]
 	left.Eventually("three nodes vote", func() bool {

@@ -15,6 +15,7 @@ import (
 // TestNodeWithoutTheState has a node that only works, as those beyond the 32nd do: it is ready, knows tokens and settings, and goes along with a
 // change of the cluster key.
 func TestNodeWithoutTheState(t *testing.T) {
+	t.Parallel() // it mostly waits
 	c := newTeam(t, 1)
 	first, worker := c.nodes[0], &treetest.Node{Bench: treetest.NewBench(t)}
 	worker.Data = filepath.Join(worker.Dir, "data")
