@@ -1,7 +1,6 @@
 package e2e_test
 
 import (
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -11,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/faults"
+	"github.com/bucketbrigade/brigade/test/ports"
 	"github.com/bucketbrigade/brigade/test/s3op"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
@@ -245,10 +245,9 @@ func TestBadPlaces(t *testing.T) {
 // closedPort is an address that nobody listens on.
 func closedPort(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	addr, err := ports.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return l.Addr().String()
+	return addr
 }

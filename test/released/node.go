@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // Node is a node that runs.
@@ -35,17 +37,19 @@ func (p *Program) Alone(data string, args ...string) (*Node, error) {
 
 // Cluster runs the nodes of a cluster, whose data folders and cluster.key are in one folder, and waits until all know a leader.
 func (p *Program) Cluster(dir string, names ...string) (nodes []*Node, err error) {
-	ports, err := FreePorts(2 * len(names))
-	if err != nil {
-		return nil, err
+	free := make([]int, 2*len(names))
+	for i := range free {
+		if free[i], err = ports.Reserve(); err != nil {
+			return nil, err
+		}
 	}
-	gossip, join := ports[len(names):], make([]string, len(names))
+	gossip, join := free[len(names):], make([]string, len(names))
 	for i, port := range gossip {
 		join[i] = fmt.Sprintf("127.0.0.1:%d", port)
 	}
 	for i, name := range names {
 		n, err := p.Node(filepath.Join(dir, name), "--cluster-key-file", filepath.Join(dir, "cluster.key"), "--bind", "127.0.0.1",
-			"--peer-port", fmt.Sprint(ports[i]), "--gossip-port", fmt.Sprint(gossip[i]), "--bootstrap-expect", fmt.Sprint(len(names)),
+			"--peer-port", fmt.Sprint(free[i]), "--gossip-port", fmt.Sprint(gossip[i]), "--bootstrap-expect", fmt.Sprint(len(names)),
 			"--join", strings.Join(join, ","))
 		if err != nil {
 			return nodes, err

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"strings"
@@ -114,22 +113,4 @@ func Eventually(what string, holds func() bool) error {
 		}
 	}
 	return nil
-}
-
-// FreePorts finds ports that nobody listens on right now, for TCP and UDP.
-func FreePorts(n int) (ports []int, err error) {
-	for len(ports) < n {
-		tcp, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, fmt.Errorf("find a port: %w", err)
-		}
-		defer tcp.Close() // until all are found, so that they differ
-		udp, err := net.ListenPacket("udp", tcp.Addr().String())
-		if err != nil {
-			continue
-		}
-		defer udp.Close()
-		ports = append(ports, tcp.Addr().(*net.TCPAddr).Port)
-	}
-	return ports, nil
 }

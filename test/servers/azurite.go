@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob"
+
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // Azurite is a running server of Azure Blob Storage (github.com/Azure/Azurite) with two accounts.
@@ -67,7 +69,7 @@ func newAccount() AzureAccount {
 }
 
 func (a *Azurite) start(path string) error {
-	addr, err := freeAddress()
+	addr, err := ports.Address()
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // GCSServer is a running fake-gcs-server, which keeps everything in memory and asks nobody for credentials.
@@ -53,7 +55,7 @@ func startFakeGCS() (*GCSServer, error) {
 }
 
 func (s *GCSServer) start(path string) error {
-	addr, err := freeAddress()
+	addr, err := ports.Address()
 	if err != nil {
 		return err
 	}

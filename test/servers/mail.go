@@ -24,6 +24,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 //go:embed mail.py
@@ -212,12 +214,7 @@ func newMail(t testing.TB) *Mail {
 
 func freePort(t testing.TB) int {
 	t.Helper()
-	addr, err := freeAddress()
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, port, _ := strings.Cut(addr, ":")
-	n, err := strconv.Atoi(port)
+	n, err := ports.Reserve()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // StartMinIO starts MinIO (github.com/minio/minio), an S3 server over a folder that is not like others in much: it holds "a" and "a/b" and
@@ -33,7 +35,7 @@ func StartMinIO(t testing.TB) *S3Server {
 }
 
 func (s *S3Server) startMinIO(path string) error {
-	addr, err := freeAddress()
+	addr, err := ports.Address()
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // Nginx is a running web server. What is in Root is served at:
@@ -82,7 +84,7 @@ func findNginx() (string, error) {
 }
 
 func (n *Nginx) start(path, dir string) error {
-	addr, err := freeAddress()
+	addr, err := ports.Address()
 	if err != nil {
 		return err
 	}

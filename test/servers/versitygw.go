@@ -15,6 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // S3Server is a running S3 server with an account that may do everything.
@@ -79,7 +81,7 @@ func startVersityGW(dir string, opts S3Options) (*S3Server, error) {
 }
 
 func (s *S3Server) start(path, iam, versions string, readOnly bool) error {
-	addr, err := freeAddress()
+	addr, err := ports.Address()
 	if err != nil {
 		return err
 	}

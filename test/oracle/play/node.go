@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/oracle/told"
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // Node is one node of the real program, a cluster by itself. It serves many sequences at once, a job each.
@@ -31,29 +31,19 @@ type Node struct {
 
 // StartNode runs a node whose data lie in a folder.
 func StartNode(program, dir string) (*Node, error) {
-	ports, err := freePorts(3)
-	if err != nil {
-		return nil, err
+	var free [3]int
+	for i := range free {
+		var err error
+		if free[i], err = ports.Reserve(); err != nil {
+			return nil, err
+		}
 	}
 	n := &Node{log: filepath.Join(dir, "node.log"), ended: make(chan struct{})}
-	data, addr := filepath.Join(dir, "node"), fmt.Sprintf("127.0.0.1:%d", ports[0])
+	data, addr := filepath.Join(dir, "node"), fmt.Sprintf("127.0.0.1:%d", free[0])
 	n.cmd = exec.Command(program, "node", "start", "--data", data, "--log-file", n.log, "--http", addr,
-		"--peer-port", fmt.Sprint(ports[1]), "--gossip-port", fmt.Sprint(ports[2]))
+		"--peer-port", fmt.Sprint(free[1]), "--gossip-port", fmt.Sprint(free[2]))
 	n.cmd.Env = binary.Environment()
 	return n, n.start(data, addr)
-}
-
-// freePorts finds ports that nobody listens at.
-func freePorts(n int) (ports []int, err error) {
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, fmt.Errorf("find a port: %w", err)
-		}
-		defer l.Close()
-		ports = append(ports, l.Addr().(*net.TCPAddr).Port)
-	}
-	return ports, nil
 }
 
 func (n *Node) start(data, addr string) error {

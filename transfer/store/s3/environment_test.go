@@ -22,6 +22,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/ports"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -159,12 +160,8 @@ func TestProxiesOfTheEnvironment(t *testing.T) {
 			t.Errorf("%s: the proxy was not used", variable)
 		}
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	dead, err := ports.Address()
 	if err != nil {
-		t.Fatal(err)
-	}
-	dead := l.Addr().String()
-	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if err := startChild(t, endpoint, "HTTPS_PROXY=http://"+dead); err == nil || !strings.Contains(err.Error(), "HTTPS_PROXY") {
