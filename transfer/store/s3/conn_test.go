@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"strings"
 	"testing"
 	"time"
@@ -84,6 +85,10 @@ func TestBrokenUploadsNeverEndInAnOrderlyWay(t *testing.T) {
 				if _, err := s.Put(ctx, "k", body, store.PutOptions{}); err == nil {
 					t.Error("put succeeded")
 				}
+				if how == "stalls" { // on a busy machine the time is up before there is a connection: then none comes, or one that is kept for later
+					s.client.Transport.CloseIdleConnections()
+					_ = l.Close()
+				}
 				if err := <-ended; how != "stalls" && errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 					t.Errorf("the server saw an orderly end: %v", err)
 				}
@@ -148,7 +153,11 @@ func TestSilentServersAreGivenUp(t *testing.T) {
 	if _, err := s.ListParts(t.Context(), "k", "id"); !errors.As(err, &stalled) || store.ClassOf(err) != store.Transient {
 		t.Errorf("no answer to the SDK: %v", err)
 	}
-	r, _, err := s.Open(t.Context(), "k", store.OpenOptions{Length: -1})
+	// This answer has to begin, however long the server waits for a core. The short limit is for its content.
+	short := s.client.Idle
+	s.client.Idle = time.Minute
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GotFirstResponseByte: func() { s.client.Idle = short }})
+	r, _, err := s.Open(ctx, "k", store.OpenOptions{Length: -1})
 	if err != nil {
 		t.Fatal(err)
 	}

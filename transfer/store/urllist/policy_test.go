@@ -137,8 +137,11 @@ func TestEndlessAnswersEnd(t *testing.T) {
 		}
 	})
 	s := openWith(t, url.Values{"max_size": {"1000000"}}, store.Credentials{})
-	s.idle = 100 * time.Millisecond
 	for path, want := range map[string]store.Class{"/goes-on": store.Permanent, "/stands": store.Transient, "/silent": store.Transient} {
+		s.idle = 100 * time.Millisecond
+		if path == "/goes-on" {
+			s.idle = idleTimeout // a server that waits for a core is silent too
+		}
 		if _, err := s.Stat(t.Context(), server.URL+path); store.ClassOf(err) != want {
 			t.Errorf("%s: class %q, want %q: %v", path, store.ClassOf(err), want, err)
 		}
