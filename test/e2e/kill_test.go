@@ -101,16 +101,17 @@ func TestKilledTowardsDisk(t *testing.T) {
 
 // Ctrl-C and SIGTERM end a run in good order, and the same command continues.
 func TestInterruptedAndResumed(t *testing.T) {
+	const files = 1000
 	for _, s := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		t.Run(s.String(), func(t *testing.T) {
 			source, b := filepath.Join(t.TempDir(), "source"), newBucket(t)
-			writeFiles(t, source, 2000, 4096)
+			writeFiles(t, source, files, 4096)
 			writeFile(t, filepath.Join(source, "big"), 96<<20, 1)
 			p := b.behind(t)
 			// Slow enough that the signal meets work under way.
-			p.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Latency: 20 * time.Millisecond}})
+			p.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Latency: 200 * time.Millisecond}})
 			c := command{env: b.env("DST")}
-			args := []string{"import", source, b.location(""), "--json", "--yes"}
+			args := []string{"import", source, b.location(""), "--json", "--yes", "--concurrency", fmt.Sprint(concurrency)}
 			run := c.start(t, args...)
 			ctx, cancel := context.WithTimeout(t.Context(), runTimeout)
 			defer cancel()
@@ -120,15 +121,15 @@ func TestInterruptedAndResumed(t *testing.T) {
 			run.signal(t, s)
 			run.wait(t).want(t, 130)
 			sent := p.Count(s3op.PutObject)
-			if sent >= 2000 {
+			if sent >= files {
 				t.Errorf("all %d objects were sent before the signal was heeded", sent)
 			}
 			p.Clear()
 			c.run(t, args...).want(t, 0).document(t)
 			same(t, b.holdings(t, ""), holdings(t, source))
 			b.noUploads(t)
-			if n := p.Count(s3op.PutObject); n > 2000+concurrency {
-				t.Errorf("%d PUTs, want at most %d", n, 2000+concurrency)
+			if n := p.Count(s3op.PutObject); n > files+concurrency {
+				t.Errorf("%d PUTs, want at most %d", n, files+concurrency)
 			}
 		})
 	}

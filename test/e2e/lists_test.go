@@ -149,6 +149,8 @@ func TestURLListThroughCuts(t *testing.T) {
 	}
 	p.Add(faults.Rule{Match: func(key string) bool { return strings.HasSuffix(key, "7") }, Fault: faults.Fault{CutResponse: 60_000}})
 	p.Add(faults.Rule{Match: func(key string) bool { return strings.HasSuffix(key, "3") }, Times: 20, Fault: faults.Fault{Status: 503}})
+	killed := make(chan struct{}) // the first run must not come to its end
+	p.Add(faults.Rule{Match: func(key string) bool { return strings.HasSuffix(key, "f399") }, Fault: faults.Fault{Until: killed}})
 	p.Add(faults.Rule{Fault: faults.Fault{Latency: 30 * time.Millisecond}})
 	list := writeLines(t, lines...)
 	c := command{}
@@ -162,6 +164,7 @@ func TestURLListThroughCuts(t *testing.T) {
 		}
 	}
 	run.kill(t)
+	close(killed)
 	d := c.run(t, args...).want(t, 0).document(t)
 	if d.Pass != 1 || d.Objects["found"] != 400 || d.Objects["copied"] != 400 {
 		t.Errorf("%d: %v", d.Pass, d.Objects)

@@ -24,7 +24,10 @@ func TestFigureOutages(t *testing.T) {
 				source, b := filepath.Join(t.TempDir(), "source"), newBucket(t)
 				writeFiles(t, source, files, 20_000)
 				p := b.behind(t)
-				p.Add(faults.Rule{Fault: faults.Fault{Latency: 20 * time.Millisecond}})
+				// The run gets no further than a third until the outage has begun.
+				down := make(chan struct{})
+				p.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Times: files / 3, Fault: faults.Fault{Latency: 20 * time.Millisecond}})
+				hold(p, down)
 				cmd := command{env: b.env("DST")}
 				args := []string{"import", source, b.location("x/"), "--yes", "--concurrency", "8", "--patience", patience}
 				run := cmd.start(t, args...)
@@ -32,6 +35,7 @@ func TestFigureOutages(t *testing.T) {
 					t.Fatal(err)
 				}
 				p.Replace(faults.Rule{Fault: fault})
+				close(down)
 				if patience == "10m" {
 					time.AfterFunc(lasts, p.Clear)
 					run.wait(t).want(t, 0)
