@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -40,6 +41,26 @@ func limitedRun(t *testing.T, bucket, limit string, flags ...string) (*servers.C
 	return to, c.run(t, args...)
 }
 
+// watchStalls watches this process until longest is called, which tells the longest time in which it did not run.
+func watchStalls(t *testing.T) (longest func() time.Duration) {
+	const step = 20 * time.Millisecond
+	ctx, cancel := context.WithCancel(t.Context())
+	result := make(chan time.Duration, 1)
+	go func() {
+		var most time.Duration
+		for tick := time.Tick(step); ctx.Err() == nil; {
+			before := time.Now()
+			<-tick
+			most = max(most, time.Since(before)-step)
+		}
+		result <- most
+	}()
+	return func() time.Duration {
+		cancel()
+		return <-result
+	}
+}
+
 // TestBandwidthLimit: an import keeps to its limit and makes use of it, whatever the sizes of its objects.
 func TestBandwidthLimit(t *testing.T) {
 	for _, tc := range []struct {
@@ -57,7 +78,9 @@ func TestBandwidthLimit(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			busy.Measure(t, func() error {
+				longestStall := watchStalls(t)
 				to, r := limitedRun(t, tc.bucket, tc.limit, append(tc.flags, "--json")...)
+				stall := longestStall()
 				if d := r.want(t, 0).document(t); d.Bytes["copied"] != tc.bytes {
 					t.Errorf("%d bytes copied, want %d", d.Bytes["copied"], tc.bytes)
 				}
@@ -67,8 +90,9 @@ func TestBandwidthLimit(t *testing.T) {
 					t.Errorf("%.0f bytes a second, the limit is %.0f", rate, tc.rate)
 				}
 				// What TCP buffers hold makes the way uneven, the headers of small objects are not counted against the limit.
-				if most := to.Busiest(3 * time.Second); most > 1.25*tc.rate {
-					t.Errorf("%.0f bytes a second within 3 s, the limit is %.0f", most, tc.rate)
+				// What is sent while the server stands still waits in those buffers, and is counted all at once.
+				if most := to.Busiest(3 * time.Second); most > (1.25+stall.Seconds()/3)*tc.rate {
+					t.Errorf("%.0f bytes a second within 3 s, the limit is %.0f; the server stood still for %v", most, tc.rate, stall)
 				}
 				return usesLimit(rate, tc.rate)
 			})
