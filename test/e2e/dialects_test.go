@@ -21,7 +21,7 @@ func TestDialects(t *testing.T) {
 	src := t.TempDir()
 	writeFiles(t, src, 60, 100)
 	writeFile(t, filepath.Join(src, "stream.bin"), 9<<20, 1)
-	writeFile(t, filepath.Join(src, "parts.bin"), 65<<20, 2)
+	writeFile(t, filepath.Join(src, "parts.bin"), 17<<20, 2)
 	for name, habits := range map[string]s3.Habits{
 		"Amazon":               {},
 		"Amazon, Object Lock":  {WantsSum: true},
@@ -42,15 +42,16 @@ func TestDialects(t *testing.T) {
 			server, at := s3.Start(t, habits)
 			c := command{env: envOf("a", "b", []string{"SRC", "DST"})}
 			there := fmt.Sprintf("s3://bucket/x/?endpoint=%s&region=us-east-1", url.QueryEscape(at))
-			c.run(t, "import", src, there).want(t, 0)
+			const parts = "--set=multipart.threshold=16MiB"
+			c.run(t, "import", parts, src, there).want(t, 0)
 			learned(t, server, 1)
-			if again := c.run(t, "import", "--json", src, there).want(t, 0).document(t); again.Objects["skipped"] != 62 {
+			if again := c.run(t, "import", parts, "--json", src, there).want(t, 0).document(t); again.Objects["skipped"] != 62 {
 				t.Errorf("a second pass copied again: %v", again.Objects)
 			}
 			learned(t, server, 2)
 			c.run(t, "import", "--type", "verify", src, there).want(t, 0)
 			back := t.TempDir()
-			c.run(t, "import", there, back).want(t, 0)
+			c.run(t, "import", parts, there, back).want(t, 0)
 			diff(t, src, back)
 		})
 	}

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -160,8 +159,8 @@ func resumed(t *testing.T, b vendor, isLast, isAny func(*http.Request) bool, arr
 			return false
 		}
 		_, _ = io.Copy(io.Discard, r.Body) // what it ends with shows below
-		for !arrived() && r.Context().Err() == nil {
-			runtime.Gosched()
+		for tick := time.Tick(5 * time.Millisecond); !arrived() && r.Context().Err() == nil; {
+			<-tick
 		}
 		once.Do(func() { close(stuck) })
 		select {
