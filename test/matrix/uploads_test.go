@@ -2,14 +2,20 @@ package matrix_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/fakes/fakehttp"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -42,12 +48,13 @@ func TestInterruptedUploads(t *testing.T) {
 func interrupt(t *testing.T, s *stand, dst store.Destination, m store.Multiparter, folder string, content []byte) {
 	foreign := openForeign(t, m)
 	before := openUploads(t, s, m)
-	args := []string{"--set", "limits.bandwidth=24M", folder, s.location("parts").String()}
+	endpoint, release := takesTwoParts(t, s.options.Get("endpoint"))
+	args := []string{folder, s.location("parts", "endpoint", endpoint).String()}
 	state := filepath.Join(t.TempDir(), "state")
 	first := start(t, state, s.env("DST"), args...)
 	ours, held := waitForParts(t, s, m, before)
 	first.kill()
-	args[1] = "limits.bandwidth=off"
+	release()
 	out := start(t, state, s.env("DST"), args...).wait(t)
 	if out.code != 0 || out.Objects["copied"] != 1 {
 		t.Fatalf("exit %d, %v\n%s", out.code, out.Objects, tail(out.stderr))
@@ -75,6 +82,27 @@ func interrupt(t *testing.T, s *stand, dst store.Destination, m store.Multiparte
 	if parts, err := m.ListParts(t.Context(), partsKey, foreign); err != nil || len(parts) != 1 {
 		t.Errorf("somebody else's upload has parts %v, %v", parts, err)
 	}
+}
+
+// takesTwoParts stands before a server and holds back all parts but the first two until release, so that an upload cannot be completed before
+// its run is killed. What was held back never arrives.
+func takesTwoParts(t *testing.T, server string) (endpoint string, release func()) {
+	t.Helper()
+	to, err := url.Parse(server)
+	if err != nil {
+		t.Fatal(err)
+	}
+	forward := httputil.NewSingleHostReverseProxy(to) // the Host header stays, and so do signatures
+	forward.ErrorHandler = func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }
+	holding, release := context.WithCancel(t.Context())
+	var parts atomic.Int64
+	return fakehttp.Start(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.ContentLength >= 1<<20 && holding.Err() == nil && parts.Add(1) > 2 {
+			<-holding.Done()
+			panic(http.ErrAbortHandler)
+		}
+		forward.ServeHTTP(w, r)
+	})), release
 }
 
 // openForeign opens an upload that is none of the job's and sends one part.
