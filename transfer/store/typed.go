@@ -44,6 +44,9 @@ var (
 	// optionOrName is such an option, or a folder such as "year=2024&region=eu".
 	optionOrName = regexp.MustCompile(`[&＆](?:region|account|profile)=`)
 	keyInside    = regexp.MustCompile(`[，,;；]\s*(access_key|secret_key|session_token|region|endpoint)\s*[:：=]`)
+	// userInfo is KEY:SECRET@ where a slash or question mark in the secret hides it from Parse. Ceph has buckets such as tenant:photos, and keys may
+	// have an @, so it takes what no bucket has: a capital letter, or the length and alphabet of a secret key.
+	userInfo = regexp.MustCompile(`^\w+://(?:[^/:@]*[A-Z][^/:@]*:|[^/:@]*:[^/@]*[A-Z?])[^@]*@|^\w+://[^/:@]*:[A-Za-z0-9+/=]{40,}@`)
 	// badSeparator stands between the options of a URL that was copied from a web page, or written like a connection string.
 	badSeparator = regexp.MustCompile(`^[a-z0-9]+://[^?]*\?.*(?:&amp;|;(?:region|endpoint)=)`)
 	// secretInside needs no comma: YAML joins a line that is indented too far to the one above, with a blank.
@@ -54,6 +57,9 @@ var (
 // beside it. What was given is not repeated where a secret may be in it. "./NAME" is a folder of that name, unless it ends with something that
 // nobody sees, as the lines of a script from Windows do. Odd signs in names that exist are no slip.
 func CheckTyped(raw string) error {
+	if userInfo.MatchString(raw) {
+		return errors.New("credentials do not go into URLs: give them as access_key and secret_key, or in variables")
+	}
 	if badSeparator.MatchString(raw) {
 		return errors.New(`options are separated by a plain "&", not by ";" or "&amp;"`)
 	}

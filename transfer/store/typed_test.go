@@ -38,6 +38,24 @@ func TestCheckTyped(t *testing.T) {
 	}
 }
 
+// TestCredentialsInURLs: half of all secret keys have a slash, which would end the bucket's name.
+func TestCredentialsInURLs(t *testing.T) {
+	t.Parallel()
+	for _, raw := range []string{
+		"s3://AKIAEXAMPLE:hush/hush@b/x/?endpoint=http://h", "s3://AKIAEXAMPLE:/hush@b", "s3://admin:Hush/hush@b/", "s3://admin:hush?hush@b/",
+		"azblob://account:" + strings.Repeat("hush/", 17) + "a==@container/",
+	} {
+		if err := CheckTyped(raw); err == nil || strings.Contains(err.Error(), "hush") {
+			t.Errorf("%q: %v", raw, err)
+		}
+	}
+	for _, raw := range []string{"s3://tenant:photos/Users/ann@example.com/", "s3://Photos/a:b@c", "file:///C:/Users/ann@home", "urllist:https://H:8443/a@b"} {
+		if err := CheckTyped(raw); err != nil {
+			t.Errorf("%q: %v", raw, err)
+		}
+	}
+}
+
 // TestOptionSeparators: the cure is an ampersand. What follows the URL of a list belongs to its server.
 func TestOptionSeparators(t *testing.T) {
 	t.Parallel()
