@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -131,6 +132,9 @@ func listSettings(set map[string]string) []Setting {
 	return all
 }
 
+// hasPassword matches USER:PASSWORD@HOST, and ADDRESS:PASSWORD as the old tools take a sender.
+var hasPassword = regexp.MustCompile(`:.*@|@.*:`)
+
 // checkSettings refuses names and values that mean nothing.
 func checkSettings(change map[string]string) error {
 	if len(change) == 0 {
@@ -143,9 +147,7 @@ func checkSettings(change map[string]string) error {
 			return unknownSetting(name)
 		case value == MaskedSetting && IsSecretSetting(name):
 			return fmt.Errorf("setting %s: %s is what is shown in place of the secret; give the secret itself", name, value)
-		case value != "" && !k.valid(value) && IsSecretSetting(name):
-			return fmt.Errorf("setting %s: what is given is not %s", name, k.allowed)
-		case value != "" && !k.valid(value) && len(value) > 100:
+		case value != "" && !k.valid(value) && (IsSecretSetting(name) || len(value) > 100 || hasPassword.MatchString(value)):
 			return fmt.Errorf("setting %s: what is given is not %s", name, k.allowed)
 		case value != "" && !k.valid(value):
 			return fmt.Errorf("setting %s: %q is not %s", name, value, k.allowed)
@@ -161,7 +163,15 @@ func unknownSetting(name string) error {
 		names = append(names, k.name)
 	}
 	shown := clean(name, maxTarget)
-	if near := suggest.Nearest(name, names); near != "" && suggest.Distance(strings.ToLower(name), near) <= 2 { // names share long prefixes
+	like := slices.Clone(names)
+	if parts := strings.Split(name, "."); len(parts) == 3 {
+		for _, k := range append(endpointKinds(parts[1]), webhookKinds(parts[1])...) {
+			if _, known := kindOfSetting(k.name); known {
+				like = append(like, k.name)
+			}
+		}
+	}
+	if near := suggest.Nearest(name, like); near != "" && suggest.Distance(strings.ToLower(name), near) <= 2 { // names share long prefixes
 		return fmt.Errorf("setting %q is not known; did you mean %q?", shown, near)
 	}
 	return fmt.Errorf("setting %q is not known; known are %s, endpoint.NAME.bandwidth, .requests, .url, webhook.NAME.kind, .private, .secret, .url",

@@ -1,6 +1,9 @@
 package conf
 
-import "strings"
+import (
+	"regexp"
+	"strings"
+)
 
 // Assign applies one key=value of the flag --set.
 func (j *Job) Assign(assignment string) error {
@@ -9,8 +12,16 @@ func (j *Job) Assign(assignment string) error {
 	if !ok || path == "" {
 		return at.fail("", &problem{"an assignment has no \"=\"", "key=value, such as compare=size"})
 	}
+	if err := secretInKey(path); err != nil {
+		return err
+	}
 	return j.set(path, at, value{at: at, kind: scalar, text: text, flag: true})
 }
+
+var leadingName = regexp.MustCompile(`^[\w.-]*`)
+
+// LeadingName returns the key that a malformed assignment begins with. Errors repeat no more of it, for the rest may be a secret.
+func LeadingName(assignment string) string { return leadingName.FindString(assignment) }
 
 // SetFlag gives a key the value of its own flag, such as --compare.
 func (j *Job) SetFlag(flag, path, text string) error {
@@ -29,7 +40,20 @@ func (j *Job) SetFlagList(flag, path string, texts []string) error {
 }
 
 // CheckKey reports what is wrong with a key, by its dotted path, that the flag --set names: it is unknown.
-func CheckKey(path string) error { return keyAt(path).check(path, position{origin: "flag --set"}) }
+func CheckKey(path string) error {
+	if err := secretInKey(path); err != nil {
+		return err
+	}
+	return keyAt(path).check(path, position{origin: "flag --set"})
+}
+
+// secretInKey refuses "secret_key:VALUE=", which looks like an assignment where the value ends as base64 does.
+func secretInKey(path string) error {
+	if name := LeadingName(path); name != path && IsSecret(name) {
+		return position{origin: "flag --set"}.fail(name, &problem{`is not followed by "="`, "key=env:NAME, key=file:PATH"})
+	}
+	return nil
+}
 
 // SetSecret gives a key that holds a secret the value that somebody typed when asked for it.
 func (j *Job) SetSecret(path, text string) error {

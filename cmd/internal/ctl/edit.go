@@ -94,7 +94,8 @@ func (a *app) askedFor(set []string) (map[string]string, error) {
 			continue
 		}
 		if !conf.IsSecret(key) {
-			return nil, term.Misuse(fmt.Errorf("flag --set: %q has no value; allowed: key=value, such as compare=size, or the name alone of a secret, which is then asked for", key))
+			return nil, term.Misuse(fmt.Errorf("flag --set: %q has no value behind an \"=\"; allowed: key=value, such as compare=size, or the name alone of a secret, which is then asked for",
+				conf.LeadingName(key)))
 		}
 		keys = append(keys, key)
 	}

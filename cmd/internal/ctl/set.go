@@ -64,13 +64,18 @@ mail.ca_file=PATH sends what is in the file.`,
 func (a *app) settingsOf(cmd *cobra.Command, s *setFlags, args []string) (map[string]string, error) {
 	change := map[string]string{}
 	var ask []string
-	for _, arg := range args {
+	for i, arg := range args {
 		key, value, ok := strings.Cut(arg, "=")
 		if !ok && api.IsSecretSetting(key) {
 			ask = append(ask, key)
 			continue
 		}
-		if !ok || key == "" {
+		switch name := conf.LeadingName(key); {
+		case !ok && i > 0 && api.IsSecretSetting(args[i-1]):
+			return nil, term.Misuse(fmt.Errorf("what follows %s is not KEY=VALUE; see %s --help", args[i-1], cmd.CommandPath()))
+		case name != key:
+			return nil, term.Misuse(fmt.Errorf("what begins with %q is not KEY=VALUE; see %s --help", name, cmd.CommandPath()))
+		case !ok || key == "":
 			return nil, term.Misuse(fmt.Errorf("%q is not KEY=VALUE; see %s --help", arg, cmd.CommandPath()))
 		}
 		value, err := settingOf(key, value)
