@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -282,6 +283,9 @@ func (a *app) printEdited(cmd *cobra.Command, done *api.Edited) error {
 		return err
 	}
 	var hints []string
+	if slices.Contains(done.Changed, "destination.url") {
+		hints = append(hints, "warning: unlike ctl add, edit does not look at the new destination; a copy may overwrite objects that are there")
+	}
 	if done.State == fsm.Paused {
 		hints = append(hints, "it is paused; brigade ctl continue "+done.ID+" lets it go on")
 	}

@@ -179,6 +179,8 @@ func TestCtlEditRefusesSlips(t *testing.T) {
 	if !strings.Contains(errs, "an option stands in the prefix") || strings.Contains(errs, "hunter2") {
 		t.Errorf("said %q", errs)
 	}
+	_, errs = n.Run(term.CodeDone, "ctl", "edit", "odd", "--set", "destination.url="+n.Dir+"/new", "--set", "destination.access_key=", "--set", "destination.secret_key=")
+	output.Contains(t, "a new destination", errs, "may overwrite objects")
 }
 
 // TestCtlEditFile puts a job file in the place of the configuration.
