@@ -90,22 +90,19 @@ func (f *Filter) patternReason(key string) (reason string) {
 			}
 		}
 	}
-	if reason != "" || len(f.Include) == 0 {
-		return reason
-	}
-	passes := false
+	decided := reason != "" || len(f.Include) == 0 // an include that matches an excluded key is not idle
 	for i, p := range f.Include {
-		if at := len(f.Exclude) + i; f.used.lacks(at) || !passes {
+		if at := len(f.Exclude) + i; f.used.lacks(at) || !decided {
 			if matches(p, key) {
 				f.used.add(at)
-				passes = true
+				decided = true
 			}
 		}
 	}
-	if !passes {
+	if !decided {
 		return "not included"
 	}
-	return ""
+	return reason
 }
 
 // typed shows a pattern that stands for a folder at any depth as people write it.

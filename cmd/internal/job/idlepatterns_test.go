@@ -14,7 +14,7 @@ func TestIdlePatternsOverPages(t *testing.T) {
 	t.Parallel()
 	filter := fsm.FilterSpec{Include: []string{"*.jpg", "*.png", "*.gfi"}, Exclude: conf.WithFolders([]string{"tmp/", "cahce/"})}
 	sum := NewEvidence(fsm.FilterSpec{})
-	for _, keys := range [][]string{{"a.jpg"}, {}, {"tmp/b.gfi", "c.png"}, {"cache/d.jpg"}} {
+	for _, keys := range [][]string{{"a.jpg"}, {}, {"tmp/b.png", "c.gif"}, {"cache/d.jpg"}} {
 		page := NewEvidence(filter)
 		for _, key := range keys {
 			if err := page.AddLine(fmt.Appendf(nil, `{"key":%q,"outcome":"skipped","size":1}`+"\n", key)); err != nil {
