@@ -49,7 +49,10 @@ func TestCredentialsInURLs(t *testing.T) {
 			t.Errorf("%q: %v", raw, err)
 		}
 	}
-	for _, raw := range []string{"s3://tenant:photos/Users/ann@example.com/", "s3://Photos/a:b@c", "file:///C:/Users/ann@home", "urllist:https://H:8443/a@b"} {
+	for _, raw := range []string{
+		"s3://tenant:photos/Users/ann@example.com/", "s3://Photos/a:b@c", "file:///C:/Users/ann@home", "urllist:https://H:8443/a@b",
+		"s3://b?region=EU&endpoint=http://h&profile=ann@work",
+	} {
 		if err := CheckTyped(raw); err != nil {
 			t.Errorf("%q: %v", raw, err)
 		}
