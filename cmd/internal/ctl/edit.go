@@ -95,8 +95,8 @@ func (a *app) askedFor(set []string) (map[string]string, error) {
 			continue
 		}
 		if !conf.IsSecret(key) {
-			return nil, term.Misuse(fmt.Errorf("flag --set: %q has no value behind an \"=\"; allowed: key=value, such as compare=size, or the name alone of a secret, which is then asked for",
-				conf.LeadingName(key)))
+			return nil, term.Misuse(fmt.Errorf("flag --set: %q has no value behind an \"=\"; allowed: key=value, such as compare=size, "+
+				"or the name alone of a secret, which is then asked for", conf.LeadingName(key)))
 		}
 		keys = append(keys, key)
 	}
