@@ -50,22 +50,23 @@ func TestLeaderLowOnDiskStepsDown(t *testing.T) {
 	if got := c.leader().Term(); got > terms+4 {
 		t.Errorf("leadership went about for %d terms", got-terms)
 	}
-	for _, n := range c.running() {
-		if n != low {
-			if err := n.SetDiskLow(true); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
+	// The leader's disk fills last: while it knows of a voter with room, it is right to step down.
 	second := c.leader()
-	eventually(t, "everybody knows that all are low", func() bool {
-		for _, m := range second.Members() {
-			if !m.DiskLow {
-				return false
-			}
+	for _, n := range c.running() {
+		if n == second {
+			continue
 		}
-		return true
-	})
+		if err := n.SetDiskLow(true); err != nil {
+			t.Fatal(err)
+		}
+		eventually(t, "the leader knows that "+n.name+" is low", func() bool {
+			m, _ := second.net.table.get(n.name)
+			return m.DiskLow
+		})
+	}
+	if err := second.SetDiskLow(true); err != nil {
+		t.Fatal(err)
+	}
 	for range 3 {
 		newReconcilerRound(t, second)
 	}

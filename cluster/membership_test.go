@@ -320,7 +320,7 @@ func TestRecover(t *testing.T) {
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
-	c.apply("one")
+	tries := c.apply("one")
 	c.everywhere("one")
 	id := c.leader().machine.id()
 	for _, n := range c.nodes {
@@ -342,9 +342,9 @@ func TestRecover(t *testing.T) {
 	left.conf.Network.Join = nil
 	c.start(left)
 	c.voters(1, 1)
-	c.apply("two")
-	if d := cmp.Diff([]string{"one", "two"}, left.machine.commands()); d != "" {
-		t.Error(d)
+	tries += c.apply("two")
+	if got := left.machine.commands(); len(got) > tries || !slices.Equal(slices.Compact(slices.Clone(got)), []string{"one", "two"}) {
+		t.Errorf("after %d proposals the state has %q", tries, got)
 	}
 	if left.machine.id() != id {
 		t.Error("the cluster has another ID")

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
@@ -114,6 +115,7 @@ type testCluster struct {
 	wires *wires
 	key   Key
 	nodes []*testNode
+	ports map[int]bool // given to nodes so far; nil where they take any
 }
 
 type testNode struct {
@@ -148,6 +150,14 @@ func newTestCluster(t *testing.T) *testCluster {
 	return &testCluster{t: t, wires: newWires(), key: makeKey(t)}
 }
 
+// newSettledCluster is a cluster whose nodes start again on the ports that they had.
+func newSettledCluster(t *testing.T) *testCluster {
+	t.Helper()
+	c := newTestCluster(t)
+	c.ports = map[int]bool{}
+	return c
+}
+
 // prepare makes a node that is not started.
 func (c *testCluster) prepare(name string, expect int, join ...string) *testNode {
 	n := &testNode{name: name, dir: c.t.TempDir()}
@@ -162,6 +172,9 @@ func (c *testCluster) prepare(name string, expect int, join ...string) *testNode
 				FailedVoter: time.Hour,
 			},
 		},
+	}
+	if c.ports != nil {
+		n.conf.Network.PeerPort, n.conf.Network.GossipPort = c.lowPort(), c.lowPort()
 	}
 	c.nodes = append(c.nodes, n)
 	return n
@@ -254,15 +267,17 @@ func (c *testCluster) leader() (leader *testNode) {
 	return leader
 }
 
-// apply commits a command on whoever leads, again and again until it is known to be done.
-func (c *testCluster) apply(command string) {
+// apply commits a command on whoever leads, again and again until it is known to be done. Each try may have been committed.
+func (c *testCluster) apply(command string) (tries int) {
 	c.t.Helper()
 	eventually(c.t, "apply "+command, func() bool {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
+		tries++
 		_, err := c.leader().Apply(ctx, []byte(command))
 		return err == nil
 	})
+	return tries
 }
 
 // everywhere waits until all nodes that run have seen a command.
@@ -381,12 +396,11 @@ func TestFollowerLeaves(t *testing.T) {
 
 // TestWipedNode starts a node with an empty directory, hence another ID, on the ports of one that is gone.
 func TestWipedNode(t *testing.T) {
-	c := newTestCluster(t)
+	c := newSettledCluster(t)
 	c.form("a", "b", "c")
 	c.apply("one")
 	c.voters(3, 3)
 	gone := c.nodes[2]
-	gone.keepPorts(t)
 	c.stop(gone)
 	fresh := c.prepare("z", 3, c.nodes[0].GossipAddr())
 	fresh.conf.Network.PeerPort, fresh.conf.Network.GossipPort = gone.conf.Network.PeerPort, gone.conf.Network.GossipPort
@@ -400,6 +414,7 @@ func TestWipedNode(t *testing.T) {
 
 // TestIsolation cuts a node off for long enough to be forgotten, and to forget everybody.
 func TestIsolation(t *testing.T) {
+	t.Parallel()
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -433,14 +448,13 @@ func TestIsolation(t *testing.T) {
 }
 
 func TestRestartOfAll(t *testing.T) {
-	c := newTestCluster(t)
+	c := newSettledCluster(t)
 	c.form("a", "b", "c")
 	c.apply("one")
 	c.everywhere("one")
 	id := c.leader().machine.id()
 	for _, n := range c.nodes {
 		n.conf.Network.Join = nil // the file of the last members has to do
-		n.keepPorts(t)
 		c.stop(n)
 	}
 	for _, n := range c.nodes {
@@ -454,18 +468,31 @@ func TestRestartOfAll(t *testing.T) {
 	}
 }
 
-// keepPorts makes the next start listen where the node listens now.
-func (n *testNode) keepPorts(t *testing.T) {
-	t.Helper()
-	for address, port := range map[string]*int{n.PeerAddr().String(): &n.conf.Network.PeerPort, n.GossipAddr(): &n.conf.Network.GossipPort} {
-		_, text, err := net.SplitHostPort(address)
+// lowPort finds a port that is free for TCP and UDP. It lies below those that the system hands out, so no other process gets it
+// while its node is stopped, and above those of test/cluster.
+func (c *testCluster) lowPort() int {
+	c.t.Helper()
+	for range 100 {
+		port := 30000 + rand.IntN(2768)
+		if c.ports[port] {
+			continue
+		}
+		address := "127.0.0.1:" + strconv.Itoa(port)
+		tcp, err := net.Listen("tcp", address)
 		if err != nil {
-			t.Fatal(err)
+			continue
 		}
-		if *port, err = strconv.Atoi(text); err != nil {
-			t.Fatal(err)
+		udp, err := net.ListenPacket("udp", address)
+		tcp.Close()
+		if err != nil {
+			continue
 		}
+		udp.Close()
+		c.ports[port] = true
+		return port
 	}
+	c.t.Fatal("no free port found")
+	return 0
 }
 
 func TestOtherKey(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,6 +37,7 @@ type recorder struct {
 	last     uint64
 	restored int
 	block    chan struct{} // if set, Apply waits for its closing
+	blocked  atomic.Bool   // Apply has come that far
 	level    int           // is raised by entries "level N"
 }
 
@@ -47,6 +49,7 @@ func (r *recorder) Level() int {
 
 func (r *recorder) Apply(index uint64, entry []byte) any {
 	if r.block != nil {
+		r.blocked.Store(true)
 		<-r.block
 	}
 	r.mu.Lock()
@@ -322,7 +325,12 @@ func TestApplyOfFollower(t *testing.T) {
 func TestApplyHeedsContext(t *testing.T) {
 	m := &recorder{block: make(chan struct{})}
 	stuck := make(chan error, 10)
-	n := start(t, Config{Dir: t.TempDir(), Machine: m, StuckAfter: 50 * time.Millisecond, OnStuck: func(err error) { stuck <- err }})
+	report := func(err error) {
+		if !strings.Contains(err.Error(), "barrier has been outstanding") { // that of lead, on a busy machine
+			stuck <- err
+		}
+	}
+	n := start(t, Config{Dir: t.TempDir(), Machine: m, StuckAfter: 50 * time.Millisecond, OnStuck: report})
 	var once sync.Once
 	unblock := func() { once.Do(func() { close(m.block) }) }
 	t.Cleanup(unblock)
@@ -342,6 +350,7 @@ func TestApplyHeedsContext(t *testing.T) {
 	case <-deadline(t).Done():
 		t.Fatal("the watchdog did not bark")
 	}
+	eventually(t, "the entry has reached the state machine", m.blocked.Load)
 	cancel()
 	select {
 	case err := <-answered:

@@ -162,7 +162,7 @@ func TestPortClosesWhatItDoesNotKnow(t *testing.T) {
 	}
 	closed("unknown kind", unknown)
 	anonymous := id.client("server")
-	anonymous.Certificates = nil
+	anonymous.GetClientCertificate = nil
 	if c, err := tls.Dial("tcp", address, anonymous); err == nil { // it hears of its refusal with the first read
 		closed("no certificate", c)
 	}

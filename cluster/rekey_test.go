@@ -44,6 +44,9 @@ func TestChangeOfKeys(t *testing.T) {
 	c.voters(3, 3)
 
 	c.stop(last) // is away when the change ends
+	for _, n := range []*testNode{a, b} {
+		eventually(t, n.name+" knows that it has stopped", func() bool { m, _ := n.net.table.get(last.name); return !m.Alive })
+	}
 	setKeys(t, []Key{after}, a, b)
 	c.apply("changed")
 	for _, n := range []*testNode{a, b} { // those of the old key are closed by now, and forgotten by whoever used them

@@ -63,7 +63,7 @@ func (c *tended) everythingTwice() {
 
 // TestSecondCopiesAreMadeAgain wipes one of three nodes, then takes another away for good: nothing is missing.
 func TestSecondCopiesAreMadeAgain(t *testing.T) {
-	c := &tended{testCluster: newTestCluster(t), spools: map[*testNode]*SharedSpool{}, used: map[[32]byte]bool{}}
+	c := &tended{testCluster: newSettledCluster(t), spools: map[*testNode]*SharedSpool{}, used: map[[32]byte]bool{}}
 	const segments = 24
 	var contents []string
 	for i := range segments {
@@ -96,7 +96,6 @@ func TestSecondCopiesAreMadeAgain(t *testing.T) {
 		t.Fatalf("%d copies of what is not used yet", got)
 	}
 
-	wiped.keepPorts(t)
 	c.lose(wiped)
 	if err := os.RemoveAll(wiped.dir); err != nil {
 		t.Fatal(err)
