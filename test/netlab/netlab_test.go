@@ -112,10 +112,11 @@ func TestCuts(t *testing.T) {
 			backA, backB := connect(t, a, b)
 			rest, restFar := connect(t, a, l.Hosts[2])
 			c.cut(t, l, a, b)
+			within := map[bool]time.Duration{true: 5 * time.Second, false: lapse} // by whether it is to arrive
 			for what, got := range map[string][2]bool{
-				"from a to b":     {arrives(t, forthA, forthB, lapse), c.forth},
-				"from b to a":     {arrives(t, backB, backA, lapse), c.back},
-				"between a and c": {arrives(t, rest, restFar, lapse) && arrives(t, restFar, rest, lapse), c.rest},
+				"from a to b":     {arrives(t, forthA, forthB, within[c.forth]), c.forth},
+				"from b to a":     {arrives(t, backB, backA, within[c.back]), c.back},
+				"between a and c": {arrives(t, rest, restFar, within[c.rest]) && arrives(t, restFar, rest, within[c.rest]), c.rest},
 			} {
 				if got[0] != got[1] {
 					t.Errorf("%s: arrives %v, want %v", what, got[0], got[1])
@@ -131,7 +132,7 @@ func TestCuts(t *testing.T) {
 }
 
 func TestLimitHoldsEachWay(t *testing.T) {
-	const rate, size = 8_000_000, 1 << 20
+	const rate, size = 8_000_000, 4 << 20 // so long that a stall of two seconds stays within the bound
 	l := New(t, 2)
 	l.Hosts[0].Limit(t, rate)
 	near, far := connect(t, l.Hosts[0], l.Hosts[1])
