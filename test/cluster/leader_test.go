@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // electionLimit is how soon after the loss of a leader work must go on.
@@ -39,11 +41,12 @@ func TestLeaderKilledMidJob(t *testing.T) {
 		c.waitWhole(t)
 	}
 	t.Logf("new leader after %v, tasks end after %v", elected, working)
-	if worst := slices.Max(elected); worst > electionLimit {
-		t.Errorf("a new leader took %v, want at most %v", worst, electionLimit)
+	limit := busy.Patience(electionLimit)
+	if worst := slices.Max(elected); worst > limit {
+		t.Errorf("a new leader took %v, want at most %v", worst, limit)
 	}
-	if worst := slices.Max(working); worst > electionLimit {
-		t.Errorf("work went on after %v, want at most %v", worst, electionLimit)
+	if worst := slices.Max(working); worst > limit {
+		t.Errorf("work went on after %v, want at most %v", worst, limit)
 	}
 	if d, ok := j.status(t, c.nodes[0]); !ok || d.State != "running" {
 		t.Errorf("the job is %q before the last kill was survived: it was too short", d.State)

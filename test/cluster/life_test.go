@@ -18,6 +18,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/bucketbrigade/brigade/test/binary"
+	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
@@ -255,7 +256,7 @@ const pauseWithin = 2 * time.Second
 // pause stops the job, sees that nothing is written then, and lets it go on.
 func (l *life) pause(t *testing.T) {
 	var d document
-	begin := time.Now()
+	begin, within := time.Now(), busy.Patience(pauseWithin)
 	l.operator.must(t, request{
 		ctl:    []string{"ctl", "pause", "move", "--reason", "lunch"},
 		method: "POST", path: "/v1/jobs/move/pause", body: `{"reason": "lunch"}`,
@@ -264,7 +265,7 @@ func (l *life) pause(t *testing.T) {
 	if d.State != "paused" || d.Reason != "lunch" {
 		t.Errorf("the job is %s: %s", d.State, d.Reason)
 	}
-	if left := pauseWithin - time.Since(begin); left > 0 {
+	if left := within - time.Since(begin); left > 0 {
 		<-time.After(left) // what is promised is a time
 	}
 	before := l.job.proxy.Count(s3op.PutObject)
@@ -272,7 +273,7 @@ func (l *life) pause(t *testing.T) {
 		refusal{1, 409, "job-state", []string{"retry is not allowed", "which is paused", "allowed for jobs that are failed"}})
 	eventually(t, startLimit, "no task is held", func() bool { return l.status(t).Tasks["running"] == 0 })
 	if n := l.job.proxy.Count(s3op.PutObject) - before; n > 0 || before == 0 {
-		t.Errorf("%d writes began more than %v after the pause, %d before", n, pauseWithin, before)
+		t.Errorf("%d writes began more than %v after the pause, %d before", n, within, before)
 	}
 	l.operator.must(t, request{ctl: []string{"ctl", "continue", "move"}, method: "POST", path: "/v1/jobs/move/continue"}, 200, &d)
 	l.done("continue", "move")

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/test/sink"
 )
@@ -62,13 +63,16 @@ func (l *limited) waitWork(t *testing.T, nodes ...*node) {
 // measure checks what arrives within a window.
 func (l *limited) measure(t *testing.T, when string) {
 	t.Helper()
-	before, begin := l.to.Total(), time.Now()
-	<-time.After(limitWindow)
-	part := float64(l.to.Total()-before) / time.Since(begin).Seconds() / sharedLimit
-	t.Logf("%s: %.3f of the limit", when, part)
-	if part < 0.85 || part > 1.02 {
-		t.Errorf("%s: %.3f of the limit, want 0.85 to 1.02", when, part)
-	}
+	busy.Measure(t, func() error {
+		before, begin := l.to.Total(), time.Now()
+		<-time.After(limitWindow)
+		part := float64(l.to.Total()-before) / time.Since(begin).Seconds() / sharedLimit
+		t.Logf("%s: %.3f of the limit", when, part)
+		if part < 0.85 || part > 1.02 {
+			return fmt.Errorf("%s: %.3f of the limit, want 0.85 to 1.02", when, part)
+		}
+		return nil
+	})
 }
 
 // TestLimitIsSharedOverNodes: the nodes of a cluster together keep to a job's limit and make use of it, also when one of

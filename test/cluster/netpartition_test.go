@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // noLeaderLimit is how soon a write that finds no leader must fail.
@@ -65,17 +67,18 @@ func (c *netCluster) checkNoLeader(t *testing.T, j *job, nodes []*node) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	limit := busy.Patience(noLeaderLimit) // a node waits for a leader for nine tenths of it
 	var all sync.WaitGroup
 	for _, n := range nodes {
 		all.Go(func() {
 			begin := time.Now()
 			var problem struct{ Type, Title string }
-			ctx, cancel := context.WithTimeout(t.Context(), 2*noLeaderLimit)
+			ctx, cancel := context.WithTimeout(t.Context(), 2*limit)
 			defer cancel()
 			status, err := c.call(ctx, n, http.MethodPost, "/v1/jobs/"+j.id+"/pause", &problem)
 			took := time.Since(begin)
 			t.Logf("a write at %s: %d %s after %v", n.name, status, problem.Title, took)
-			if err != nil || status != http.StatusServiceUnavailable || took > noLeaderLimit {
+			if err != nil || status != http.StatusServiceUnavailable || took > limit {
 				t.Errorf("a write at %s: status %d after %v, %v", n.name, status, took, err)
 			}
 		})

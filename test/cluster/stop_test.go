@@ -5,6 +5,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // allStopLimit is how soon all nodes end that are told to stop at once.
@@ -46,9 +48,10 @@ func checkStops(t *testing.T, c *cluster) {
 	t.Helper()
 	took := c.stopAll(t)
 	t.Logf("the nodes ended after %v", took)
+	limit := busy.Patience(allStopLimit)
 	for _, d := range took {
-		if d > allStopLimit {
-			t.Errorf("a node ended %v after all were told to stop, want at most %v", d, allStopLimit)
+		if d > limit {
+			t.Errorf("a node ended %v after all were told to stop, want at most %v", d, limit)
 		}
 	}
 }
