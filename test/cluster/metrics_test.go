@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/faults"
+	"github.com/bucketbrigade/brigade/test/s3op"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -178,12 +180,13 @@ func TestPrometheus(t *testing.T) {
 
 	j := newJob(t)
 	j.files(t, newRandom(t), 60)
-	j.slow(40 * time.Second) // less than a store may be silent
+	flows := make(chan struct{})
+	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Until: flows}})
 	j.add(t, others[0], 20)
 	pager.waitFor(t, "BrigadeJobStalled", j.id, "firing")
 	waitValue(t, prometheus, `max(brigade_job_state{job_id="move", state="running"})`, 1)
 	waitValue(t, prometheus, `sum(brigade_slots_used) > bool 0`, 1)
-	j.proxy.Clear()
+	close(flows)
 	pager.waitFor(t, "BrigadeJobStalled", j.id, "resolved")
 	j.finish(t, others[0], monitorLimit)
 	j.checkMetrics(t, prometheus)

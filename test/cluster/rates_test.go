@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -154,6 +155,7 @@ func TestLogsTellWhatHappened(t *testing.T) {
 	j.waitWrites(t, 20, startLimit)
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.ListObjects}, Times: 2, Fault: faults.Fault{Status: 400, Code: "InvalidRequest"}})
 	leader, others := c.leader(t)
+	j.waitHolds(t, leader, others[0], true)
 	others[0].kill(t)
 	eventually(t, time.Minute, "tasks of the dead node are taken back", func() bool {
 		text, err := os.ReadFile(logOf(leader))
@@ -163,6 +165,12 @@ func TestLogsTellWhatHappened(t *testing.T) {
 	eventually(t, time.Minute, "the pass ends", func() bool {
 		d, ok := j.status(t, leader)
 		return ok && (d.State == "failed" || d.State == "succeeded")
+	})
+	eventually(t, startLimit, "the end is logged, which follows the change of the state", func() bool {
+		return slices.ContainsFunc(c.nodes, func(n *node) bool {
+			text, err := os.ReadFile(logOf(n))
+			return err == nil && strings.Contains(string(text), `"pass ended"`)
+		})
 	})
 
 	seen := map[string]bool{}
