@@ -133,7 +133,7 @@ type machines struct {
 // machines asks a node; false if it does not answer now.
 func (n *node) machines(t *testing.T) (m machines, ok bool) {
 	t.Helper()
-	out, err := n.poll("--machine", func(ctx context.Context, c *api.Client) (any, error) { return c.Machines(ctx) })
+	out, err := n.poll("--machine", "/v1/machines", func(ctx context.Context, c *api.Client) (any, error) { return c.Machines(ctx) })
 	if err != nil {
 		return m, false
 	}

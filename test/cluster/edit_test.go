@@ -114,10 +114,10 @@ func (j *job) waitSettledParts(t *testing.T) {
 func TestCredentialsEndMidJob(t *testing.T) {
 	beside(t)
 	j := newJob(t)
-	j.files(t, newRandom(t), 1500)
+	j.files(t, newRandom(t), 700)
 	first, second := j.gateway.NewUser(t), j.gateway.NewUser(t)
 	c := startCluster(t, 3)
-	j.slow(100 * time.Millisecond)
+	j.slow(400 * time.Millisecond)
 	j.as(t, first, c.nodes[0], 10)
 	j.waitWrites(t, 60, startLimit)
 
@@ -167,12 +167,12 @@ func (j *job) outlive(t *testing.T, c *cluster, side string, first, second serve
 func TestSourceCredentialsEndMidJob(t *testing.T) {
 	beside(t)
 	j := newJob(t)
-	j.files(t, newRandom(t), 1500)
+	j.files(t, newRandom(t), 700)
 	j.fill(t)
 	first, second := j.gateway.NewUser(t), j.gateway.NewUser(t)
 	c := startCluster(t, 3)
 	_, others := c.leader(t)
-	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.GetObject}, Fault: faults.Fault{Latency: 100 * time.Millisecond}})
+	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.GetObject}, Fault: faults.Fault{Latency: 400 * time.Millisecond}})
 	to := t.TempDir()
 	path := filepath.Join(t.TempDir(), "job.yaml")
 	text := fmt.Sprintf("id: %s\nsource: {url: \"s3://%s/?endpoint=%s&region=%s\", access_key: %q, secret_key: %q}\ndestination: {url: \"file://%s/\"}\ntask: {objects: 10}\n",

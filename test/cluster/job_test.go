@@ -168,7 +168,7 @@ type document struct {
 // status asks a node for the job; false if it does not answer now.
 func (j *job) status(t *testing.T, at *node) (d document, ok bool) {
 	t.Helper()
-	out, err := at.poll("--jobID="+j.id, func(ctx context.Context, c *api.Client) (any, error) { return c.Job(ctx, j.id) })
+	out, err := at.poll("--jobID="+j.id, "/v1/jobs/"+j.id, func(ctx context.Context, c *api.Client) (any, error) { return c.Job(ctx, j.id) })
 	if err != nil {
 		return d, false
 	}

@@ -1,7 +1,6 @@
 package cluster_test
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -120,7 +119,7 @@ func (l *listing) run(t *testing.T, nodes int) listed {
 	begin := time.Now()
 	stop := l.watch(t)
 	l.submit(t, c.nodes[0])
-	d := l.wait(t, c.nodes[0])
+	d := (&job{id: "list"}).ends(t, c.nodes[0], 10*time.Minute)
 	r := listed{took: time.Since(begin), requests: l.requests() - before}
 	stop()
 	o := d.Objects
@@ -169,20 +168,4 @@ func (l *listing) submit(t *testing.T, at *node) {
 		t.Fatal(err)
 	}
 	at.must(t, "ctl", "add", path, "--yes") // with both sides, the destination is full
-}
-
-// wait waits for the end of the job.
-func (l *listing) wait(t *testing.T, at *node) (d document) {
-	t.Helper()
-	eventually(t, 10*time.Minute, "the job ends", func() bool {
-		out, err := at.brigade("ctl", "status", "--jobID=list", "--json")
-		if err != nil {
-			return false
-		}
-		if err := json.Unmarshal(out, &d); err != nil {
-			t.Fatalf("read job: %v: %s", err, out)
-		}
-		return d.State == "succeeded" || d.State == "failed" || d.State == "paused"
-	})
-	return d
 }

@@ -194,12 +194,12 @@ func TestSourceUnmountedMidJob(t *testing.T) {
 	beside(t)
 	s, j := newShare(t), newJob(t)
 	j.source = s.folder
-	j.files(t, newRandom(t), 4000)
+	j.files(t, newRandom(t), 1500)
 	j.source = s.point
 	c := s.mounted(t, false)
 	victim, witness := c.nodes[2], c.nodes[0]
-	j.slow(300 * time.Millisecond)
-	j.add(t, witness, 10)
+	j.slow(time.Second)
+	j.add(t, witness, 4)
 	j.waitHolds(t, witness, victim, true)
 	j.waitWrites(t, 30, startLimit)
 	s.unmount(t, victim)
@@ -331,11 +331,11 @@ func TestNodeWithoutDestinationMount(t *testing.T) {
 // to the directory under the mount point.
 func TestDestinationUnmountedMidJob(t *testing.T) {
 	beside(t)
-	in := newInbound(t, "made/later", 4000)
+	in := newInbound(t, "made/later", 1500)
 	c := in.share.mounted(t, false)
 	victim, witness := c.nodes[2], c.nodes[0]
-	in.slow(300 * time.Millisecond)
-	in.add(t, witness, 10)
+	in.slow(time.Second)
+	in.add(t, witness, 4)
 	in.waitHolds(t, witness, victim, true)
 	eventually(t, startLimit, "files arrive", func() bool {
 		return len(folder(t, in.share.folder)) > 30

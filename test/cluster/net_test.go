@@ -53,6 +53,7 @@ func startNetCluster(t *testing.T, n int, args ...string) *netCluster {
 			name: name, data: filepath.Join(c.dir, name), log: filepath.Join(c.dir, name+".log"),
 			http: netHTTP, peer: netPeer, gossip: netGossip, prefix: h.Prefix(),
 		}
+		node.get = func(ctx context.Context, path string) ([]byte, error) { return c.get(ctx, node, path) }
 		node.args = append([]string{
 			"node", "start", "--data", node.data, "--cluster-key-file", c.keyFile, "--bootstrap-expect", fmt.Sprint(n),
 		}, args...)
@@ -124,6 +125,16 @@ func (c *netCluster) call(ctx context.Context, n *node, method, path string, int
 		return 0, err
 	}
 	return resp.StatusCode, json.Unmarshal(text, into)
+}
+
+// get returns a document of a node's API.
+func (c *netCluster) get(ctx context.Context, n *node, path string) ([]byte, error) {
+	var d json.RawMessage
+	status, err := c.call(ctx, n, http.MethodGet, path, &d)
+	if err == nil && status != http.StatusOK {
+		err = fmt.Errorf("get %s at %s: status %d", path, n.name, status)
+	}
+	return d, err
 }
 
 // state asks a node for the hash of its own state. It fails the test where another node had another at the same index.
@@ -219,14 +230,14 @@ func (c *netCluster) waitVoters(t *testing.T, n int) {
 	})
 }
 
-// troubled is a job under way in a cluster whose network is about to have trouble.
+// troubled is a job under way in a cluster whose network is about to have trouble. Each node writes at most eight files a second.
 func troubled(t *testing.T, nodes, files int) (*netCluster, *job) {
 	t.Helper()
 	c := startNetCluster(t, nodes, "--concurrency", "8")
 	j := newJob(t)
 	j.proxy.URL = c.serve(t, j.proxy)
 	j.files(t, newRandom(t), files)
-	j.slow(400 * time.Millisecond)
+	j.slow(time.Second)
 	j.add(t, c.nodes[0], 4)
 	j.waitWrites(t, 40, startLimit)
 	return c, j

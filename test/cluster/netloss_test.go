@@ -31,7 +31,7 @@ func TestNetOneWayLoss(t *testing.T) {
 			continue
 		}
 		t.Run(c.name, func(t *testing.T) {
-			lasts, files := lossLasts/4, 1000
+			lasts, files := lossLasts/4, 700
 			if shared.long {
 				lasts, files = lossLasts, 3000
 			}
@@ -56,7 +56,7 @@ func (c *netCluster) worksFor(t *testing.T, j *job, witness *node, lasts time.Du
 // TestNetIsolation cuts one node off from everybody, which forget it meanwhile, as it forgets them.
 func TestNetIsolation(t *testing.T) {
 	beside(t)
-	lasts, files := 10*time.Second, 1500
+	lasts, files := 10*time.Second, 1000
 	if shared.long {
 		lasts, files = 30*time.Second, 4000
 	}

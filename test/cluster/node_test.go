@@ -35,6 +35,8 @@ type node struct {
 	wrap               []string // what starts the node itself inside, besides: such as a mount namespace
 	cmd                *exec.Cmd
 	exited             chan struct{} // closed when the process ended and was waited for
+
+	get func(ctx context.Context, path string) ([]byte, error) // asks the API of a node in another network
 }
 
 // start runs the node.
@@ -173,9 +175,15 @@ func (n *node) brigade(args ...string) ([]byte, error) {
 }
 
 // poll returns what `ctl status FLAG --json` prints. Starting a process twenty times a second takes half a processor, so it calls ctl's
-// client in this process, except for nodes in another network, of another version, or with TLS, whose token file ctl keeps current.
-func (n *node) poll(flag string, ask func(context.Context, *api.Client) (any, error)) ([]byte, error) {
-	if len(n.prefix) > 0 || n.program != "" || slices.Contains(n.args, "--http-tls") {
+// client in this process, or gets the path from a node in another network. Only nodes of another version need ctl, and those with TLS,
+// whose token file it keeps current.
+func (n *node) poll(flag, path string, ask func(context.Context, *api.Client) (any, error)) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), answerLimit)
+	defer cancel()
+	if n.get != nil {
+		return n.get(ctx, path)
+	}
+	if n.program != "" || slices.Contains(n.args, "--http-tls") {
 		return n.brigade("ctl", "status", flag, "--json")
 	}
 	addr, err := api.ReadAddr(n.data)
@@ -191,8 +199,6 @@ func (n *node) poll(flag string, ask func(context.Context, *api.Client) (any, er
 		return nil, err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), answerLimit)
-	defer cancel()
 	doc, err := ask(ctx, client)
 	if err != nil {
 		return nil, err

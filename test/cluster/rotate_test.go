@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
@@ -116,10 +117,11 @@ func (g *gaps) take() time.Duration {
 	return longest
 }
 
-// watchers measure, until the test ends, when each node answers over a new connection, and when objects are written.
+// watchers measure, until they are stopped, when each node answers over a new connection, and when objects are written.
 type watchers struct {
 	answers map[string]*gaps // by node
 	writes  gaps
+	stop    func()
 }
 
 func (c *cluster) watch(t *testing.T, j *job) *watchers {
@@ -127,10 +129,11 @@ func (c *cluster) watch(t *testing.T, j *job) *watchers {
 	w := &watchers{answers: map[string]*gaps{}}
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
-	t.Cleanup(func() { cancel(); running.Wait() })
+	w.stop = func() { cancel(); running.Wait() }
+	t.Cleanup(w.stop)
 	every := func(do func()) {
 		running.Go(func() {
-			tick := time.NewTicker(20 * time.Millisecond)
+			tick := time.NewTicker(100 * time.Millisecond) // each look is a TLS handshake
 			defer tick.Stop()
 			for ctx.Err() == nil {
 				do()
@@ -183,7 +186,7 @@ func TestKeyRotation(t *testing.T) {
 	j, later := newJob(t), newJob(t)
 	later.id = "later"
 	random := newRandom(t)
-	j.files(t, random, 4000)
+	j.files(t, random, 2700)
 	later.files(t, random, 50)
 	c := newCluster(t, 3)
 	files := c.ownKeyFiles(t)
@@ -197,7 +200,7 @@ func TestKeyRotation(t *testing.T) {
 	later.slow(time.Hour) // nothing of it is done before the key has changed
 	later.add(t, n2, 10)
 	n2.must(t, "ctl", "pause", later.id)
-	j.slow(200 * time.Millisecond)
+	j.slow(400 * time.Millisecond)
 	j.add(t, n1, 20)
 	j.waitWrites(t, 100, startLimit)
 
@@ -237,8 +240,9 @@ func TestKeyRotation(t *testing.T) {
 	}
 	j.waitWrites(t, 100, startLimit)
 	answers, writes := w.take()
+	w.stop()
 	t.Logf("longest time without an answer of a node, without a write: restart of a node %v, %v; change of the key %v, %v", restart, restartWrites, answers, writes)
-	const least = 2 * time.Second // so long a restart may take that was lucky here
+	least := busy.Patience(2 * time.Second) // so long a restart may take that was lucky here
 	if answers > max(restart, least) || writes > max(restart, restartWrites, least) {
 		t.Errorf("the change of the key interrupts for longer than the restart of a node")
 	}
@@ -382,15 +386,15 @@ func TestKeyRotationLosesItsLeader(t *testing.T) {
 func TestKeyRotationPassesANodeBy(t *testing.T) {
 	beside(t)
 	j := newJob(t)
-	j.files(t, newRandom(t), 1500)
+	j.files(t, newRandom(t), 1200)
 	c := newCluster(t, 3)
 	files := c.ownKeyFiles(t)
 	for _, n := range c.nodes {
 		n.start(t)
 	}
 	c.waitWhole(t)
-	j.slow(300 * time.Millisecond)
-	j.add(t, c.nodes[0], 20)
+	j.slow(time.Second) // the job outlasts four restarts
+	j.add(t, c.nodes[0], 10)
 	j.waitWrites(t, 50, startLimit)
 	n1, n2, away := c.nodes[0], c.nodes[1], c.nodes[2]
 	away.stop(t)

@@ -12,11 +12,11 @@ const elsewhereLimit = 20 * time.Second
 func TestKilledWorkersTasksMoveOn(t *testing.T) {
 	beside(t)
 	j := newJob(t)
-	j.files(t, newRandom(t), 3000)
+	j.files(t, newRandom(t), 1200)
 	c := startCluster(t, 3)
-	j.slow(300 * time.Millisecond)
+	j.slow(750 * time.Millisecond)
 	// So few tasks that the others take all that comes free, and the job cannot end without those of the dead.
-	j.add(t, c.nodes[0], 150)
+	j.add(t, c.nodes[0], 60)
 	j.waitWrites(t, 30, startLimit)
 	leader, others := c.leader(t)
 	dead := others[0]
