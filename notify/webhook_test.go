@@ -34,7 +34,7 @@ func hookServer(t *testing.T, status int, answer string) (string, *received) {
 		}
 		*got = received{r.URL.Query(), r.Header, body}
 		if status >= 300 && status < 400 {
-			w.Header().Set("Location", "http://169.254.169.254/latest")
+			w.Header().Set("Location", "/elsewhere")
 		}
 		w.WriteHeader(status)
 		_, _ = io.WriteString(w, answer) // the client may have gone
@@ -180,7 +180,12 @@ func TestHookAddresses(t *testing.T) {
 	target, got := hookServer(t, http.StatusOK, "")
 	_, port, _ := strings.Cut(strings.TrimPrefix(target, "http://"), ":")
 	msg := render(t, "en", example(Test, 1))
-	for _, bad := range []string{target, "https://127.0.0.1:" + port, "http://example.com/", "ftp://example.com/", "https://u:p@example.com/", "https:///", "nonsense"} {
+	for _, bad := range []string{"http://example.com/", "ftp://example.com/", "https://u:p@example.com/"} {
+		if h := (&Webhook{Name: "x", Kind: "json", URL: bad}); h.Validate() == nil {
+			t.Errorf("%s is valid", bad)
+		}
+	}
+	for _, bad := range []string{target, "https://127.0.0.1:" + port, "https:///", "nonsense"} {
 		h := &Webhook{Name: "x", Kind: "json", URL: bad, Now: time.Now}
 		if err := h.Send(t.Context(), msg); err == nil {
 			t.Errorf("sent to %s", bad)

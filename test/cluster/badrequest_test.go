@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // door is a node and those who come to it, by what they have. They use ctl.
@@ -163,7 +165,7 @@ func TestWrongAddresses(t *testing.T) {
 		{"https://" + strings.TrimPrefix(gateway.URL, "http://"), 1, "does not speak TLS; use " + gateway.URL},
 		{fmt.Sprintf("https://127.0.0.1:%d", d.node.peer), 1, "not of the cluster that the token is for"},
 		{"https://" + nobody, 1, "no node answers at https://" + nobody},
-		{"http://192.0.2.1:7460", 2, "would send the token over the network in clear"},
+		{"http://" + ports.NoHost + ":7460", 2, "would send the token over the network in clear"},
 		{"ftp://" + api, 2, "is not HOST:PORT, http://HOST:PORT or https://HOST:PORT"},
 		{"127.0.0.1", 2, `address "127.0.0.1" has no port`},
 	} {

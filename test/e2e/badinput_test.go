@@ -200,8 +200,8 @@ func TestBadPlaces(t *testing.T) {
 			return to(t, c, newBucket(t), func(b *bucket) { b.url = "http://" + closedPort(t) })
 		}, 1, `connection refused`},
 		{"unknown host", func(t *testing.T, c *command) []string {
-			return to(t, c, newBucket(t), func(b *bucket) { b.url = "http://no-such-host.invalid" })
-		}, 1, `no-such-host[.]invalid`},
+			return to(t, c, newBucket(t), func(b *bucket) { b.url = "http://" + ports.NoHost })
+		}, 1, `too-long[.]invalid`},
 		{"no S3 server", func(t *testing.T, c *command) []string {
 			web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set("Content-Type", "text/html")

@@ -76,16 +76,13 @@ func TestHostsReachEachOtherOnly(t *testing.T) {
 		t.Errorf("a command on the second host sees %q, %v", out, err)
 	}
 	listener := one.Hosts[1].Listen(t, 0)
-	for name, dial := range map[string]func(context.Context, string, string) (net.Conn, error){
-		"a host of another lab": other.Hosts[0].Dial, "the machine itself": (&net.Dialer{}).DialContext,
-	} {
-		ctx, cancel := context.WithTimeout(t.Context(), lapse)
-		if conn, err := dial(ctx, "tcp", listener.Addr().String()); err == nil {
-			conn.Close()
-			t.Errorf("%s reaches into the lab", name)
-		}
-		cancel()
+	ctx, cancel := context.WithTimeout(t.Context(), lapse)
+	defer cancel()
+	if conn, err := other.Hosts[0].Dial(ctx, "tcp", listener.Addr().String()); err == nil {
+		conn.Close()
+		t.Error("a host of another lab reaches into the lab")
 	}
+	// The machine's own network is only looked at: a call from there would leave by its default route.
 	if links, err := exec.Command("ip", "-o", "link").CombinedOutput(); err != nil || strings.Contains(string(links), "br0") {
 		t.Errorf("the machine's own network has %s, %v", links, err)
 	}

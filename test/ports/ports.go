@@ -8,6 +8,9 @@ import (
 	"net"
 )
 
+// NoHost is a name that does not resolve. Its first label is too long for DNS, so no resolver is asked about it.
+const NoHost = "no-such-host-and-no-question-to-any-resolver-for-this-label-is-too-long.invalid"
+
 // Reserve returns a port that is free for TCP and UDP. For the next minute the system gives it to nobody who asks for any TCP port, as other
 // tests do all the time, while a server that names it can listen there.
 func Reserve() (int, error) {

@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/test/output"
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // TestWrongAddresses: whatever is at an address, one line says which address was tried, where it came from, and what to do.
@@ -38,7 +39,7 @@ func TestWrongAddresses(t *testing.T) {
 		"HTTP to TLS":    {"http://" + host(tls), 1, []string{"speaks TLS", "https://" + host(tls), "(from --addr)"}},
 		"TLS to HTTP":    {"https://" + host(other), 1, []string{"does not speak TLS", "http://" + host(other)}},
 		"not HTTP":       {mute, 1, []string{mute, "does not speak HTTP", "7460"}},
-		"unknown name":   {"http://localhost.invalid:1", 2, []string{"localhost.invalid"}},
+		"unknown name":   {"http://localhost." + ports.NoHost + ":1", 2, []string{ports.NoHost}},
 		"a path":         {"http://127.0.0.1:1/v1", 2, []string{"HOST:PORT"}},
 		"secret in it":   {"http://user:word@127.0.0.1:1", 2, []string{"HOST:PORT"}},
 		"without a port": {"127.0.0.1", 2, []string{"has no port", "7460"}},

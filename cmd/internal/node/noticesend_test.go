@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/notify"
 	"github.com/bucketbrigade/brigade/scheduler"
+	"github.com/bucketbrigade/brigade/test/ports"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -117,7 +118,7 @@ func TestSenderKeepsWhatSettingsAreToBlameFor(t *testing.T) {
 	}
 	for name, wrong := range map[string]string{
 		api.MailPassword: fsm.SealedSetting(b.sealer.Seal([]byte("wrong"), api.SettingBinding(api.MailPassword))),
-		api.MailCA:       "", api.MailPort: "1", api.MailHost: "nowhere.invalid",
+		api.MailCA:       "", api.MailPort: "1", api.MailHost: ports.NoHost,
 	} {
 		var before string
 		b.machine.Read(func(s *fsm.State) { before = s.Setting(name) })

@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/test/output"
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // startSecured starts a node with a cluster key, whose API is at an address.
@@ -261,8 +262,8 @@ func TestTokenBadInput(t *testing.T) {
 		"no folder":        {1, []string{"ctl", "token", "add", "x", "--role", "viewer", "--out", filepath.Join(n.Dir, "none", "f")}, []string{"none"}},
 		"unknown verb":     {2, []string{"ctl", "token", "ad"}, []string{"did you mean add"}},
 		"newer token":      {1, []string{"ctl", "status", "--token-file", other}, []string{"does not hold a token that this version reads"}},
-		"clear off a node": {2, []string{"ctl", "status", "--addr", "http://192.0.2.1:7460"}, []string{"in clear"}},
-		"no authority":     {2, []string{"ctl", "status", "--addr", "192.0.2.1:7460"}, []string{"brigade ctl token add"}},
+		"clear off a node": {2, []string{"ctl", "status", "--addr", "http://" + ports.NoHost + ":7460"}, []string{"in clear"}},
+		"no authority":     {2, []string{"ctl", "status", "--addr", ports.NoHost + ":7460"}, []string{"brigade ctl token add"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, errs := n.As(t).Run(test.code, test.args...)

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/ports"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -98,7 +99,7 @@ func TestBoundDomains(t *testing.T) {
 		"no host":      {`["a/b","u:p@h"]`, store.Misconfigured, "no domain to read from"},
 		"one of them":  {fmt.Sprintf(`[".example.com",%q]`, host), "", ""},
 		"without TLS":  {fmt.Sprintf(`[%q]`, "https://"+host), store.Misconfigured, "are written domain=http://"},
-		"no such host": {`["none.invalid"]`, store.Misconfigured, "none.invalid"},
+		"no such host": {fmt.Sprintf(`[%q]`, ports.NoHost), store.Misconfigured, ports.NoHost},
 	} {
 		server.OnRequest(func(w http.ResponseWriter, r *http.Request) bool {
 			switch r.URL.Path {
