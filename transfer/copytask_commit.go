@@ -3,15 +3,21 @@ package transfer
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
+
+// advanceStopping is how often a task advances while it waits for objects in flight to stop. It may be cut off before they end, and
+// the next owner would have to prove again what was not counted.
+const advanceStopping = 3 * time.Second
 
 // settleAll takes finished keys from the front of the queue, in order, and advances when it is time. After a failure
 // what is settled is advanced still, so that the next attempt starts behind it.
 func (p *pipeline) settleAll(ctx context.Context) error {
 	ticker := newTicker(advanceEvery)
-	defer ticker.stop()
+	defer func() { ticker.stop() }()
+	stopping := p.lease.Stopping()
 	for {
 		taken, over, full := p.takeFront()
 		for i, s := range taken {
@@ -34,9 +40,12 @@ func (p *pipeline) settleAll(ctx context.Context) error {
 		}
 		select {
 		case <-p.wake:
+		case <-stopping:
+			ticker.stop()
+			stopping, ticker = nil, newTicker(advanceStopping)
 		case <-ticker.c:
 			p.stayAlive(ctx)
-			if p.batch.due(advanceKeys, p.n.Now()) {
+			if p.batch.due(advanceKeys, p.n.Now()) || p.stopping() && !p.batch.empty() {
 				if err := p.commit(ctx, false); err != nil {
 					p.fail(err)
 					return err

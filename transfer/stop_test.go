@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -105,4 +107,32 @@ func TestRefusalsInARow(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestStopThatIsCutShort: what was done before an object that outlasts the stop is counted, or the next owner would have to prove it again.
+func TestStopThatIsCutShort(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		src, dst := newMemStore(), newMemStore()
+		b := newBench(t, src, dst)
+		for _, key := range []string{"a1", "a2", "slow"} {
+			src.set(key, content(50, 1))
+		}
+		if _, err := b.one(&Task{ID: 1000, Kind: Scan}); err != nil {
+			t.Fatal(err)
+		}
+		task := b.todo[0]
+		dst.line = func(ctx context.Context, op, key string) error {
+			if op != "put" || key != "slow" {
+				return nil
+			}
+			close(b.stop)
+			<-ctx.Done()
+			return canceled(ctx.Err())
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		if err := b.n.Run(ctx, b.job, task, b, &benchLedger{bench: b, task: &task}); err == nil || b.totals.Copied != 2 {
+			t.Errorf("%d objects counted, want 2; %v", b.totals.Copied, err)
+		}
+	})
 }
