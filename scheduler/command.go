@@ -46,6 +46,7 @@ func (r *leadership) commit(ctx context.Context, s *session, req *SyncRequest) (
 	services := r.servicesOf(cmds)
 	defer r.committed(services)
 	assignees := r.assignees(failing(cmds))
+	r.noteSteps(s, cmds)
 	scanAdvanced := false
 	for i, o := range r.propose(ctx, cmds...) {
 		if o.err != nil {

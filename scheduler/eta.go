@@ -6,6 +6,15 @@ import "time"
 // move about 100 MB a second, and faster ones both alike.
 const costOfObject = 100_000
 
+// timeOfObject is what an object takes by the same measure.
+const timeOfObject = time.Millisecond
+
+// A limit begins to set the pace where this share of it is used, and does so alone from the second share on.
+const (
+	limitFelt  = 0.5
+	limitBinds = 0.9
+)
+
 // longestETA is the longest time that is told: what is further away nobody knows.
 const longestETA = 365 * 24 * time.Hour
 
@@ -37,6 +46,12 @@ func TimeLeft(rest, done Work, in time.Duration, limit int64) (left time.Duratio
 	}
 	takes := rest.units() / done.units() * float64(in)
 	if limit > 0 {
+		// A pace that the limit sets says nothing of objects: they do not count against it. The change is gradual, so that the time does not jump.
+		used := float64(done.Bytes) / in.Seconds() / float64(limit)
+		if weight := min((used-limitFelt)/(limitBinds-limitFelt), 1); weight > 0 {
+			limited := max(float64(rest.Bytes)/float64(done.Bytes)*float64(in), float64(rest.Objects)*float64(timeOfObject))
+			takes -= weight * max(takes-limited, 0)
+		}
 		takes = max(takes, float64(rest.Bytes)/float64(limit)*float64(time.Second))
 	}
 	return time.Duration(min(takes, float64(longestETA))), true

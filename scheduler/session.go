@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"bytes"
 	"fmt"
 	"iter"
 	"time"
@@ -41,8 +40,9 @@ type session struct {
 	dropTold   map[fsm.TaskEpoch]bool
 	yieldTold  map[fsm.TaskEpoch]bool
 	sharesTold []shareMark
-	renewTold  map[JobKey]uint64        // revision of the description that the worker was told last
-	marks      map[fsm.TaskEpoch]*mark  // of what the latest poll reported as running
+	renewTold  map[JobKey]uint64       // revision of the description that the worker was told last
+	marks      map[fsm.TaskEpoch]*mark // of what the latest poll reported as running
+	steps      map[fsm.TaskEpoch]steps
 	asked      map[JobKey]time.Duration // when a pre-flight was asked for
 	preflights map[JobKey]preflightAt
 
@@ -63,7 +63,7 @@ func newSession(node, instance string, deadline time.Duration) *session {
 	return &session{
 		node: node, news: make(chan struct{}), instance: instance, deadline: deadline, running: map[uint64]Holding{},
 		delivered: map[fsm.TaskEpoch]uint64{}, dropTold: map[fsm.TaskEpoch]bool{}, yieldTold: map[fsm.TaskEpoch]bool{},
-		marks: map[fsm.TaskEpoch]*mark{},
+		marks: map[fsm.TaskEpoch]*mark{}, steps: map[fsm.TaskEpoch]steps{},
 		asked: map[JobKey]time.Duration{}, preflights: map[JobKey]preflightAt{}, renewTold: map[JobKey]uint64{},
 	}
 }
@@ -149,6 +149,7 @@ func (r *leadership) takePoll(s *session, req *SyncRequest) (lost []fsm.TaskEpoc
 			s.running[h.Task] = h
 		}
 	}
+	s.forgetSteps()
 	s.tell() // an older poll of this session that still waits has no one to answer to
 	r.tellCapped()
 	r.cfg.Machine.Read(func(state *fsm.State) {
@@ -238,17 +239,6 @@ func (r *leadership) lateWriter(state *fsm.State, now time.Duration) (node strin
 		}
 	}
 	return "", false
-}
-
-// live sums what a job's running tasks did and have not settled. Progress that counts from a lower bound other than the
-// task's is left out: an Advance settled it.
-func (r *leadership) live(state *fsm.State, job string) (c fsm.Counts) {
-	for t, h := range r.reported(state, job) {
-		if bytes.Equal(t.From, h.From) && t.Line == h.Line {
-			c = c.Add(h.Progress)
-		}
-	}
-	return c
 }
 
 // moved sums what a job's running tasks took and gave.

@@ -122,6 +122,15 @@ func TestETA(t *testing.T) {
 		"a large object is left under a limit": {
 			now: fsm.Counts{Listed: 301, Copied: 300, BytesListed: 15 * mb, BytesFound: mb}, flow: mb, limit: mb, want: 14 * time.Second,
 		},
+		"small objects follow a large one under a limit": {
+			now: fsm.Counts{Listed: 501, BytesListed: 40 * mb}, flow: 10 * mb, inFlight: 10 * mb, limit: mb, want: 30 * time.Second,
+		},
+		"a great many empty objects follow a large one under a limit": {
+			now: fsm.Counts{Listed: 100_001, BytesListed: 40 * mb}, flow: 10 * mb, inFlight: 10 * mb, limit: mb, want: 100 * time.Second,
+		},
+		"objects are slower than the limit": {
+			now: fsm.Counts{Listed: 1010, Copied: 10, BytesListed: mb, BytesFound: 1000}, flow: 1000, limit: mb, want: 1000 * time.Second,
+		},
 		"most is skipped under a limit": {
 			now: fsm.Counts{Listed: 20, Skipped: 10, BytesListed: 2000 * mb, BytesFound: 1000 * mb}, flow: mb, limit: mb, want: 10 * time.Second,
 		},
@@ -195,5 +204,36 @@ func TestBytesInFlight(t *testing.T) {
 		if st, _ := r.leader.Status("a"); st.InFlight != 500 || st.Rate.Bytes == 0 {
 			t.Errorf("%d bytes in flight at %v", st.InFlight, st.Rate)
 		}
+	})
+}
+
+// TestProgressOutlastsAdvances: what is done behind a large object still counts when only that one is settled, also by a poll that left before.
+func TestProgressOutlastsAdvances(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		p := r.puppet("n", 1)
+		copying(r, p, 1)
+		h := &p.running[0]
+		h.Progress = fsm.Counts{Copied: 220, BytesFound: 4}
+		p.poll()
+		advance := func(c fsm.Counts) {
+			task := r.task(h.Task)
+			if err := p.do(fsm.AdvanceTask{Task: task.ID, Epoch: task.Epoch, From: task.From, To: append(bytes.Clone(task.From), '/'), Counts: c}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		check := func(when string, copied, found int64) {
+			if st, _ := r.leader.Status("a"); st.Counts.Copied != copied || st.Counts.BytesFound != found {
+				t.Errorf("%s: %d objects of %d bytes, want %d of %d", when, st.Counts.Copied, st.Counts.BytesFound, copied, found)
+			}
+		}
+		advance(fsm.Counts{Copied: 1, BytesFound: 6})
+		check("after one advance", 220, 6)
+		advance(fsm.Counts{Copied: 100, BytesFound: 2})
+		check("after two", 220, 8)
+		p.poll()
+		check("after a late poll", 220, 8)
+		h.From, h.Progress = r.task(h.Task).From, fsm.Counts{Copied: 120, BytesFound: 2}
+		p.poll()
+		check("after the next poll", 221, 10)
 	})
 }

@@ -169,7 +169,7 @@ func (t *taskRun) Advance(ctx context.Context, a transfer.Advance) (yield bool, 
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.progress = fsm.Counts{}
+	t.progress = t.progress.Beyond(a.Counts)
 	t.done = t.done || a.Done
 	if t.task.Kind == fsm.ListTask {
 		t.line = a.ToLine

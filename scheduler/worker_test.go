@@ -443,3 +443,23 @@ func TestOpenFails(t *testing.T) {
 		n.end(t)
 	})
 }
+
+// TestAdvanceLeavesTheRestOfProgress: a poll may leave before the engine has told its progress anew.
+func TestAdvanceLeavesTheRestOfProgress(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		b, rest := newBlocked(), make(chan fsm.Counts, 1)
+		n := r.node("n", 1, runFunc(func(ctx context.Context, job *transfer.Job, task transfer.Task, lease transfer.Lease, l transfer.Ledger) error {
+			l.Progress(transfer.Counts{Listed: 7, Skipped: 7})
+			if _, err := l.Advance(ctx, transfer.Advance{To: "b", Counts: transfer.Counts{Listed: 2, Skipped: 2}}); err != nil {
+				t.Error(err)
+			}
+			rest <- l.(*taskRun).holding().Progress
+			return b.Run(ctx, job, task, lease, l)
+		}))
+		r.submit("a", 0)
+		if got := <-rest; got != (fsm.Counts{Listed: 5, Skipped: 5}) {
+			t.Errorf("not settled: %+v", got)
+		}
+		n.end(t)
+	})
+}

@@ -64,6 +64,32 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	return c
 }
 
+// Beyond returns what is left of the differences c once d is taken out. Where d has more, nothing is left: no counter changes its sign.
+func (c Counts) Beyond(d Counts) Counts {
+	rest := func(all, taken int64) int64 { return min(max(all-taken, min(all, 0)), max(all, 0)) }
+	c.Listed = rest(c.Listed, d.Listed)
+	c.Copied = rest(c.Copied, d.Copied)
+	c.Skipped = rest(c.Skipped, d.Skipped)
+	c.Filtered = rest(c.Filtered, d.Filtered)
+	c.Vanished = rest(c.Vanished, d.Vanished)
+	c.Changed = rest(c.Changed, d.Changed)
+	c.Failed = rest(c.Failed, d.Failed)
+	c.Recovered = rest(c.Recovered, d.Recovered)
+	c.Verified = rest(c.Verified, d.Verified)
+	c.Extra = rest(c.Extra, d.Extra)
+	c.Deleted = rest(c.Deleted, d.Deleted)
+	c.Lossy = rest(c.Lossy, d.Lossy)
+	c.ToDelete = rest(c.ToDelete, d.ToDelete)
+	c.Undeleted = rest(c.Undeleted, d.Undeleted)
+	c.Held = rest(c.Held, d.Held)
+	c.BytesListed = rest(c.BytesListed, d.BytesListed)
+	c.BytesFound = rest(c.BytesFound, d.BytesFound)
+	c.BytesCopied = rest(c.BytesCopied, d.BytesCopied)
+	c.BytesSkipped = rest(c.BytesSkipped, d.BytesSkipped)
+	c.BytesMoved = rest(c.BytesMoved, d.BytesMoved)
+	return c
+}
+
 // Within reports whether every counter lies in [low, high].
 func (c Counts) Within(low, high int64) bool {
 	for _, n := range []int64{

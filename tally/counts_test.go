@@ -12,7 +12,7 @@ func TestEveryCounterTakesPart(t *testing.T) {
 		var five, two Counts
 		reflect.ValueOf(&five).Elem().Field(i).SetInt(5)
 		reflect.ValueOf(&two).Elem().Field(i).SetInt(2)
-		for want, got := range map[int64]Counts{7: five.Add(two), 3: five.Sub(two)} {
+		for want, got := range map[int64]Counts{7: five.Add(two), 3: five.Sub(two), 0: two.Beyond(five), 1: five.Beyond(two.Add(two)), -3: two.Sub(five).Beyond(Counts{})} {
 			if n := reflect.ValueOf(got).Field(i).Int(); n != want {
 				t.Errorf("%s: %d, want %d", name, n, want)
 			}

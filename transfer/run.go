@@ -80,19 +80,17 @@ func stopped(lease Lease) bool {
 func (t *taskRun) progress(c Counts) {
 	t.job.Traffic.settled(c)
 	t.mu.Lock()
+	defer t.mu.Unlock() // or an older sum could be told last
 	t.live = t.live.Add(c)
-	live := t.live
-	t.mu.Unlock()
-	t.ledger.Progress(live)
+	t.ledger.Progress(t.live)
 }
 
 // settledLive takes what an advance committed out of the live counts.
 func (t *taskRun) settledLive(c Counts) {
 	t.mu.Lock()
+	defer t.mu.Unlock()
 	t.live = t.live.Sub(c)
-	live := t.live
-	t.mu.Unlock()
-	t.ledger.Progress(live)
+	t.ledger.Progress(t.live)
 }
 
 // relist lists a range once more and reports what it holds.

@@ -189,8 +189,8 @@ type Ledger interface {
 	// Split hands [at, To) of a range or scan, or lines (or parts) [atLine, EndLine), to others; the task ends there from
 	// then on. An error that wraps ErrSplitRefused means that nothing changed; after any other it is not known.
 	Split(ctx context.Context, at string, atLine int64) error
-	// Progress tells what the task did since its last Advance and has not settled: absolute, replaced by the next call
-	// and by an Advance. It is cheap and never blocks; call it as often as there is news.
+	// Progress tells what the task did since its last Advance and has not settled: absolute, replaced by the next call;
+	// an Advance takes out what it settles. It is cheap and never blocks; call it as often as there is news.
 	Progress(c Counts)
 }
 

@@ -1,0 +1,77 @@
+package scheduler
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// step is an advance of a task: the lower bound that it began at, and what it settled.
+type step struct {
+	from   []byte
+	line   int64
+	counts fsm.Counts
+}
+
+// steps are the advances of a task that its latest poll does not know of, in order. The last one may not be committed yet.
+type steps []step
+
+// index returns which step begins at a lower bound, and len(s) if none does.
+func (s steps) index(from []byte, line int64) int {
+	if i := slices.IndexFunc(s, func(st step) bool { return st.line == line && bytes.Equal(st.from, from) }); i >= 0 {
+		return i
+	}
+	return len(s)
+}
+
+// noteSteps remembers the advances among a worker's commands. It comes before their commit, so that no status sees them committed and not noted.
+func (r *leadership) noteSteps(s *session, cmds []fsm.Command) {
+	for _, cmd := range cmds {
+		c, ok := cmd.(fsm.AdvanceTask)
+		if !ok || c.Done {
+			continue
+		}
+		te := fsm.TaskEpoch{Task: c.Task, Epoch: c.Epoch}
+		r.mu.Lock()
+		known := s.steps[te]
+		s.steps[te] = append(known[:known.index(c.From, c.FromLine)], step{c.From, c.FromLine, c.Counts}) // it may be sent again
+		r.mu.Unlock()
+	}
+}
+
+// forgetSteps drops the advances that the latest poll knew of, and those of tasks that have ended.
+func (s *session) forgetSteps() {
+	for te, known := range s.steps {
+		h := s.running[te.Task]
+		if i := known.index(h.From, h.Line); h.Epoch == te.Epoch && i < len(known) {
+			s.steps[te] = known[i:]
+		} else {
+			delete(s.steps, te)
+		}
+	}
+}
+
+// settledSince sums what a task has settled since its holder reported h; ok is false if that is not known.
+func (s *session) settledSince(t *fsm.Task, h *Holding) (c fsm.Counts, ok bool) {
+	if bytes.Equal(t.From, h.From) && t.Line == h.Line {
+		return c, true
+	}
+	known := s.steps[holdingOf(t)]
+	first, end := known.index(h.From, h.Line), known.index(t.From, t.Line)
+	for i := first; i < end; i++ {
+		c = c.Add(known[i].counts)
+	}
+	return c, first < end
+}
+
+// live sums what a job's running tasks did and have not settled. An advance may settle only some of what a poll told: keys are settled in
+// order, and many may be done behind a large object.
+func (r *leadership) live(state *fsm.State, job string) (c fsm.Counts) {
+	for t, h := range r.reported(state, job) {
+		if settled, ok := r.sessions[t.Node].settledSince(t, &h); ok {
+			c = c.Add(h.Progress.Beyond(settled))
+		}
+	}
+	return c
+}
