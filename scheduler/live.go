@@ -75,3 +75,13 @@ func (r *leadership) live(state *fsm.State, job string) (c fsm.Counts) {
 	}
 	return c
 }
+
+// kept sums what earlier owners sent of the objects that a job's tasks have in flight. Bytes that were settled after a poll may be these.
+func (r *leadership) kept(state *fsm.State, job string) (sum int64) {
+	for t, h := range r.reported(state, job) {
+		if settled, ok := r.sessions[t.Node].settledSince(t, &h); ok {
+			sum += max(0, h.Kept-settled.Beyond(h.Progress).BytesFound)
+		}
+	}
+	return sum
+}

@@ -25,6 +25,7 @@ type Status struct {
 	Nodes                   []Standing // of a job that is to be worked on, by node; nil where this node does not lead
 
 	InFlight int64 // bytes that have moved of objects that are not done
+	Kept     int64 // bytes of such objects that had arrived before their tasks were interrupted; not in InFlight
 }
 
 // TaskNumbers count the tasks of a pass.
@@ -56,7 +57,7 @@ func (l *Leader) Status(id string) (Status, bool) {
 		if r != nil {
 			st.Counts = st.Counts.Add(r.live(state, id))
 			st.Nodes = r.standings(state, st.Job)
-			st.Moved, st.InFlight = r.moved(state, id), r.inFlight(state, id)
+			st.Moved, st.InFlight, st.Kept = r.moved(state, id), r.inFlight(state, id), r.kept(state, id)
 			st.Bottleneck = r.bottleneckOf(state, st.Job)
 			st.Outages = r.outagesOf(st.Job)
 		}
@@ -126,7 +127,7 @@ func (l *Leader) addRates(r *leadership, st *Status) {
 		st.Rate.Bytes = min(st.Rate.Bytes, float64(st.Bandwidth))
 	}
 	if st.ListingDone && len(st.Outages) == 0 {
-		st.ETA = eta(first, st.Counts, flow, st.InFlight, st.Bandwidth, span)
+		st.ETA = eta(first, st.Counts, flow, st.InFlight+st.Kept, st.Bandwidth, span)
 	}
 }
 

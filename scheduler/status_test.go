@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // TestStatus: settled sums and live progress together, nothing twice.
@@ -235,5 +236,34 @@ func TestProgressOutlastsAdvances(t *testing.T) {
 		h.From, h.Progress = r.task(h.Task).From, fsm.Counts{Copied: 120, BytesFound: 2}
 		p.poll()
 		check("after the next poll", 221, 10)
+	})
+}
+
+// TestKeptBytes: parts of an earlier owner shorten the time left, are no part of the rate, and count no more once they may be settled.
+func TestKeptBytes(t *testing.T) {
+	run := &taskRun{}
+	transfer.KeptLedger(run).Kept(6)
+	bubble(t, func(t *testing.T, r *rig) {
+		p := r.puppet("n", 1)
+		copying(r, p, 1)
+		h := &p.running[0]
+		h.InFlight = 2
+		p.poll()
+		before, _ := r.leader.Status("a")
+		h.Kept = run.holding().Kept
+		if _, err := r.leader.Sync(t.Context(), SyncRequest{Node: p.node, Instance: p.instance, News: []Holding{*h}}); err != nil {
+			t.Fatal(err)
+		}
+		if st, _ := r.leader.Status("a"); st.Kept != 6 || st.Rate != before.Rate || st.ETA == nil || *st.ETA >= *before.ETA {
+			t.Errorf("%d bytes kept at %v, %v left; before %v, %v", st.Kept, st.Rate, st.ETA, before.Rate, before.ETA)
+		}
+		task := r.task(h.Task)
+		c := fsm.Counts{Copied: 1, BytesFound: 10}
+		if err := p.do(fsm.AdvanceTask{Task: task.ID, Epoch: task.Epoch, From: task.From, To: append(bytes.Clone(task.From), '/'), Counts: c}); err != nil {
+			t.Fatal(err)
+		}
+		if st, _ := r.leader.Status("a"); st.Kept != 0 {
+			t.Errorf("%d bytes kept of an object that is settled", st.Kept)
+		}
 	})
 }

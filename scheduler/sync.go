@@ -79,6 +79,7 @@ type Holding struct {
 	Progress fsm.Counts `json:"p"`           // done and not settled
 	Moved    int64      `json:"m,omitempty"` // bytes either side took or gave, and pages listed, so far
 	InFlight int64      `json:"i,omitempty"` // bytes copied of objects that are not done, about
+	Kept     int64      `json:"k,omitempty"` // bytes of such objects that earlier owners sent
 	Splits   bool       `json:"s,omitempty"` // it can be asked to split
 	Left     int64      `json:"r,omitempty"` // requests that the rest of a listing takes, about; 0 while that is not known
 	Declined bool       `json:"d,omitempty"` // no more comes of what it was asked to split; only in News

@@ -27,6 +27,7 @@ type taskRun struct {
 	lost   atomic.Bool // dropped by the leader or fenced; never taken back
 	yield  atomic.Bool
 	moved  atomic.Int64
+	kept   atomic.Int64
 	splits atomic.Bool     // the engine said that it can
 	split  chan struct{}   // requests that the engine has not taken
 	left   atomic.Int64    // requests, as the engine estimated
@@ -63,7 +64,7 @@ func (t *taskRun) holding() Holding {
 	defer t.mu.Unlock()
 	return Holding{
 		Task: t.held.Task, Epoch: t.held.Epoch, From: t.from, Line: t.line, Progress: t.progress,
-		Moved: t.moved.Load(), InFlight: t.copied() - t.landed, Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
+		Moved: t.moved.Load(), InFlight: t.copied() - t.landed, Kept: t.kept.Load(), Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
 	}
 }
 
@@ -141,6 +142,9 @@ func (t *taskRun) askSplit() {
 
 // Moved implements transfer.MovedLease.
 func (t *taskRun) Moved(n int64) { t.moved.Add(n) }
+
+// Kept implements transfer.KeptLedger.
+func (t *taskRun) Kept(n int64) { t.kept.Add(n) }
 
 // Limiter implements transfer.LimitedLease.
 func (t *taskRun) Limiter() *transfer.Limiter { return t.limits.bytes }

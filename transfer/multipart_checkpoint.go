@@ -70,11 +70,7 @@ type checkpointer struct {
 
 // checkpointLedger returns nil if the ledger keeps no checkpoints.
 func (m *multipart) checkpointLedger() CheckpointLedger {
-	inner := m.ledger
-	if l, ok := inner.(uploadLedger); ok {
-		inner = l.SharingLedger
-	}
-	if l, ok := inner.(CheckpointLedger); ok && l.KeepsCheckpoints() {
+	if l, ok := m.taskLedger().(CheckpointLedger); ok && l.KeepsCheckpoints() {
 		return l
 	}
 	return nil
@@ -212,6 +208,7 @@ func (c *checkpointer) restore(ctx context.Context) error {
 		sums.QBlocks = string(p.QBlocks)
 		if held := m.held[p.Index]; held.Number != 0 && samePart(held, p.ETag, sums) {
 			m.accept(p.Index, held, sums, p.By)
+			m.noteKept(p.Index)
 		}
 	}
 	c.saved = c.progress()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,6 +21,8 @@ type windowBench struct {
 	stop     chan struct{}
 	latest   *Checkpoint
 	result   *PartsResult
+
+	kept, takenBack atomic.Int64
 }
 
 const windowObject = 3000 // bytes
@@ -45,6 +48,11 @@ func (w *windowBench) CheckpointUpload(_ context.Context, _, _ string, c *Checkp
 func (w *windowBench) Advance(_ context.Context, a Advance) (bool, error) {
 	w.result = a.Parts
 	return false, nil
+}
+
+func (w *windowBench) Kept(n int64) {
+	w.kept.Add(max(n, 0))
+	w.takenBack.Add(max(-n, 0))
 }
 
 // openFor opens a window that closes when so many parts were read, or fetched by the destination.
@@ -117,6 +125,25 @@ func TestShortWindowsProveAsMuchAsOneRun(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestEarlierPartsCountAsProgress: each once, whatever shows that it may stay, and only while its object is in flight.
+func TestEarlierPartsCountAsProgress(t *testing.T) {
+	for _, by := range []string{"checkpoint", "checksum", "size"} {
+		w := newWindowBench(t, newMemDisk().memStore)
+		if by == "size" {
+			w.job.Verify = by
+		}
+		w.window(7)
+		if by != "checkpoint" {
+			w.latest = nil
+		}
+		want := int64(w.dst.count("part")) * w.left()[0].PartSize
+		w.copied(w.window(1000), w.src, w.dst, "k")
+		if kept, back := w.kept.Load(), w.takenBack.Load(); want == 0 || kept != want || back != want {
+			t.Errorf("by %s: %d bytes kept and %d taken back, want %d", by, kept, back, want)
+		}
 	}
 }
 

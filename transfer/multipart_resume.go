@@ -254,6 +254,9 @@ func (m *multipart) keep(ctx context.Context, i int) (bool, error) {
 	if m.trust {
 		_, _, by := held.Sums.Match(held.Sums)
 		m.parts[i], m.sums[i], m.shown[i] = held, held.Sums, by
+		if m.job.Verify != "checksum" { // else it may yet have to be read
+			m.noteKept(i)
+		}
 		return true, nil
 	}
 	if m.by != nil { // fetching it again costs less than reading it here
@@ -271,6 +274,7 @@ func (m *multipart) keep(ctx context.Context, i int) (bool, error) {
 	}
 	if kept {
 		m.accept(i, held, read, by)
+		m.noteKept(i)
 	} else {
 		m.parts[i], m.held[i] = store.Part{}, store.Part{}
 	}

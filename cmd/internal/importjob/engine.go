@@ -244,7 +244,7 @@ func (e *engine) job(id string) (job *fsm.Job) {
 func (e *engine) tally(id string) tally {
 	t := tally{listing: true, written: e.mover.Meter.BytesWritten.Load()}
 	if st, ok := e.leader.Status(id); ok {
-		t.counts, t.listing, t.limit = st.Counts, !st.ListingDone, st.Bandwidth
+		t.counts, t.kept, t.listing, t.limit = st.Counts, st.Kept, !st.ListingDone, st.Bandwidth
 		t.outages, t.bottleneck = st.Outages, api.NewBottleneck(st.Bottleneck)
 	}
 	if j := e.job(id); j != nil {

@@ -40,6 +40,7 @@ type tally struct {
 	listing bool       // totals are lower bounds
 	compare bool       // it only compares: what fails is a difference
 	written int64      // bytes sent in this run, those of objects in flight too
+	kept    int64      // bytes that earlier runs sent of objects in flight
 	limit   int64      // bytes a second that the job may take now; 0 for no limit
 	outages []scheduler.Outage
 
@@ -97,12 +98,12 @@ func (s *sampler) view(now time.Time, t tally) view {
 		verified: c.Verified, failed: c.Failed, atLeast: t.listing, compare: t.compare, eta: -1,
 		limit: t.limit, waits: job.OutageText(t.outages), bottleneck: t.bottleneck,
 	}
-	v.bytes = min(c.BytesFound+inFlight, v.totalBytes)
+	v.bytes = min(c.BytesFound+inFlight+t.kept, v.totalBytes)
 	if t.suspended {
 		v.waits, s.history = "outside its window", nil // the pace is measured anew afterwards
 		return v
 	}
-	done := scheduler.Work{Objects: v.objects, Bytes: v.bytes}
+	done := scheduler.Work{Objects: v.objects, Bytes: min(c.BytesFound+inFlight, v.totalBytes)} // what was kept says nothing of the pace
 	s.remember(sample{now, t.written, done})
 	first := s.since(now, rateWindow)
 	v.rate = job.PerSecond(t.written-first.written, now.Sub(first.at))

@@ -190,3 +190,13 @@ func TestNarrowProgress(t *testing.T) {
 		}
 	}
 }
+
+// TestProgressOfAResumedUpload: the parts of an earlier run are done, and raise neither the rate nor the pace.
+func TestProgressOfAResumedUpload(t *testing.T) {
+	s, start, c := &sampler{}, time.Unix(1000, 0), fsm.Counts{Listed: 1, BytesListed: 160e6}
+	s.view(start, tally{counts: c})
+	v := s.view(start.Add(5*time.Second), tally{counts: c, written: 20e6, kept: 80e6})
+	if got, want := v.String(), "0 of 1 object, 100 MB of 160 MB, 4.0 MB/s, ETA 15s"; got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
