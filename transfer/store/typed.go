@@ -44,9 +44,9 @@ var (
 	// optionOrName is such an option, or a folder such as "year=2024&region=eu".
 	optionOrName = regexp.MustCompile(`[&＆](?:region|account|profile)=`)
 	keyInside    = regexp.MustCompile(`[，,;；]\s*(access_key|secret_key|session_token|region|endpoint)\s*[:：=]`)
-	// userInfo is KEY:SECRET@ where a slash or question mark in the secret hides it from Parse. Ceph has buckets such as tenant:photos, and keys may
-	// have an @, so it takes what no bucket has: a capital letter, or the length and alphabet of a secret key.
-	userInfo = regexp.MustCompile(`^\w+://(?:[^/:@?]*[A-Z][^/:@?]*:|[^/:@?]*:[^/@]*[A-Z?])[^@]*@|^\w+://[^/:@?]*:[A-Za-z0-9+/=]{40,}@`)
+	// userInfo is KEY:SECRET@ where a slash or question mark in the secret hides it from Parse. Ceph has buckets such as tenant:photos, and names may
+	// have an @, so only the forms of generated keys count: an access key of capitals and digits, or a secret of AWS's or Azure's length.
+	userInfo = regexp.MustCompile(`^\w+://(?:[A-Z0-9]{16,}:[^@]*|[^/:@?]*:(?:[A-Za-z0-9+/]{40}|[A-Za-z0-9+/]{86}==|[^/@?]*\?[^=@]*))@`)
 	// badSeparator stands between the options of a URL that was copied from a web page, or written like a connection string.
 	badSeparator = regexp.MustCompile(`^[a-z0-9]+://[^?]*\?.*(?:&amp;|;(?:region|endpoint)=)`)
 	// secretInside needs no comma: YAML joins a line that is indented too far to the one above, with a blank.

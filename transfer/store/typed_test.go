@@ -42,7 +42,8 @@ func TestCheckTyped(t *testing.T) {
 func TestCredentialsInURLs(t *testing.T) {
 	t.Parallel()
 	for _, raw := range []string{
-		"s3://AKIAEXAMPLE:hush/hush@b/x/?endpoint=http://h", "s3://AKIAEXAMPLE:/hush@b", "s3://admin:Hush/hush@b/", "s3://admin:hush?hush@b/",
+		"s3://AKIAIOSFODNN7EXAMPLE:hush/hush@b/x/?endpoint=http://h", "s3://AKIAIOSFODNN7EXAMPLE:/hush@b", "s3://admin:" + strings.Repeat("hush/", 8) + "@b/",
+		"s3://admin:hush?hush@b/",
 		"azblob://account:" + strings.Repeat("hush/", 17) + "a==@container/",
 	} {
 		if err := CheckTyped(raw); err == nil || strings.Contains(err.Error(), "hush") {
@@ -51,7 +52,7 @@ func TestCredentialsInURLs(t *testing.T) {
 	}
 	for _, raw := range []string{
 		"s3://tenant:photos/Users/ann@example.com/", "s3://Photos/a:b@c", "file:///C:/Users/ann@home", "urllist:https://H:8443/a@b",
-		"s3://b?region=EU&endpoint=http://h&profile=ann@work",
+		"s3://b?region=EU&endpoint=http://h&profile=ann@work", "s3://Tenant:Photos/img@2x/", "s3://tenant:photos?profile=ann@work",
 	} {
 		if err := CheckTyped(raw); err != nil {
 			t.Errorf("%q: %v", raw, err)

@@ -26,7 +26,7 @@ func TestMistypedSecretsAreNotRepeated(t *testing.T) {
 		{term.CodeRefused, []string{"set", "mail.from=ann@example.com:hunter2"}},
 		{term.CodeMisuse, []string{"edit", "photos", "--set", "source.secret_key:hunter2"}},
 		{term.CodeMisuse, []string{"edit", "photos", "--set", "source.secret_key:hunter2="}},
-		{term.CodeMisuse, []string{"edit", "photos", "--set", "destination.url=s3://KEY:hunter2/x@bucket/"}},
+		{term.CodeMisuse, []string{"edit", "photos", "--set", "destination.url=s3://AKIAIOSFODNN7EXAMPLE:hunter2/x@bucket/?endpoint=http://" + treetest.ClosedPort(t)}},
 		{term.CodeMisuse, []string{"add", file, "--set", "source.secret_key:hunter2=="}},
 	} {
 		if out, errs := n.Run(c.code, append([]string{"ctl"}, c.args...)...); strings.Contains(out+errs, "hunter2") {
