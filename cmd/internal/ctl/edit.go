@@ -272,6 +272,9 @@ func isOutdated(err error) bool {
 
 // printEdited tells what changed, and what is left to do.
 func (a *app) printEdited(cmd *cobra.Command, done *api.Edited) error {
+	if slices.Contains(done.Changed, "destination.url") {
+		fmt.Fprintln(a.Err, "warning: unlike ctl add, edit does not look at the new destination; a copy may overwrite objects that are there")
+	}
 	if term.WantsJSON(cmd) {
 		return a.PrintJSON(done)
 	}
@@ -283,9 +286,6 @@ func (a *app) printEdited(cmd *cobra.Command, done *api.Edited) error {
 		return err
 	}
 	var hints []string
-	if slices.Contains(done.Changed, "destination.url") {
-		hints = append(hints, "warning: unlike ctl add, edit does not look at the new destination; a copy may overwrite objects that are there")
-	}
 	if done.State == fsm.Paused {
 		hints = append(hints, "it is paused; brigade ctl continue "+done.ID+" lets it go on")
 	}

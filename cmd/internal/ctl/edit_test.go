@@ -179,7 +179,10 @@ func TestCtlEditRefusesSlips(t *testing.T) {
 	if !strings.Contains(errs, "an option stands in the prefix") || strings.Contains(errs, "hunter2") {
 		t.Errorf("said %q", errs)
 	}
-	_, errs = n.Run(term.CodeDone, "ctl", "edit", "odd", "--set", "destination.url="+n.Dir+"/new", "--set", "destination.access_key=", "--set", "destination.secret_key=")
+	_, errs = n.Run(term.CodeDone, "ctl", "edit", "odd", "--set", "destination.url=s3://bucket/year=2024&region=eu/?"+endpoint)
+	output.Contains(t, "a name that may exist", errs, "destination.url is taken as it is, though an option stands in the prefix")
+	_, errs = n.Run(term.CodeDone, "ctl", "edit", "odd", "--json", "--set", "destination.url="+n.Dir+"/new",
+		"--set", "destination.access_key=", "--set", "destination.secret_key=")
 	output.Contains(t, "a new destination", errs, "may overwrite objects")
 }
 

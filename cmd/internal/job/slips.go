@@ -39,6 +39,10 @@ func (a *Env) LocateTyped(ctx context.Context, job *conf.Job, credentials Creden
 		if errors.As(slip, &odd) && (err != nil || s.side != nil && a.hasObjects(ctx, odd.URL, s.side.Credentials)) {
 			continue
 		}
+		if odd != nil && s.side != nil && masked(s.side.Credentials) { // the store cannot be asked
+			fmt.Fprintf(a.Err, "warning: %s is taken as it is, though %v\n", s.key, odd)
+			continue
+		}
 		if slip != nil {
 			return Sides{}, term.Misuse(job.Fail(s.key, slip.Error(), ""))
 		}
@@ -62,12 +66,17 @@ func (a *Env) warnOfUncleanPrefix(ctx context.Context, s *Side) {
 	}
 }
 
+// masked reports whether credentials are those of a stored job, which only nodes can read.
+func masked(c store.Credentials) bool {
+	return c.AccessKey == MaskedSecret || c.SecretKey == MaskedSecret
+}
+
 // hasObjects reports whether a URL names an object, or a folder with objects. It only reads.
 func (a *Env) hasObjects(ctx context.Context, url string, credentials store.Credentials) bool {
 	ctx, cancel := context.WithTimeout(ctx, oddNamePatience)
 	defer cancel()
 	at, err := store.Parse(url)
-	if err != nil {
+	if err != nil || masked(credentials) {
 		return false
 	}
 	nonce, err := NewNonce()
