@@ -90,7 +90,10 @@ func (a *app) editKeys(cmd *cobra.Command, f *clientFlags, id string, set []stri
 // askedFor gives the secrets that are named without a value.
 func (a *app) askedFor(set []string) (map[string]string, error) {
 	var keys []string
-	for _, key := range set {
+	for i, key := range set {
+		if i > 0 && conf.IsSecret(set[i-1]) && !conf.IsSecret(key) && mayBeSecret(key) {
+			return nil, term.Misuse(fmt.Errorf("flag --set: what follows %s is not key=value; a secret is given as key=env:NAME or key=file:PATH", set[i-1]))
+		}
 		if strings.Contains(key, "=") {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -71,7 +72,7 @@ func (a *app) settingsOf(cmd *cobra.Command, s *setFlags, args []string) (map[st
 			continue
 		}
 		switch name := conf.LeadingName(key); {
-		case !ok && i > 0 && api.IsSecretSetting(args[i-1]):
+		case i > 0 && api.IsSecretSetting(args[i-1]) && mayBeSecret(arg):
 			return nil, term.Misuse(fmt.Errorf("what follows %s is not KEY=VALUE; see %s --help", args[i-1], cmd.CommandPath()))
 		case name != key:
 			return nil, term.Misuse(fmt.Errorf("what begins with %q is not KEY=VALUE; see %s --help", name, cmd.CommandPath()))
@@ -102,6 +103,12 @@ func (a *app) settingsOf(cmd *cobra.Command, s *setFlags, args []string) (map[st
 	}
 	return change, err
 }
+
+// padded is base64 that ends in "=". No key has a capital letter unless it has a dot too.
+var padded = regexp.MustCompile(`^[A-Za-z0-9+/]*[A-Z][A-Za-z0-9+/]*==?$`)
+
+// mayBeSecret reports whether an argument that follows the bare name of a secret is its value rather than an assignment.
+func mayBeSecret(arg string) bool { return !strings.Contains(arg, "=") || padded.MatchString(arg) }
 
 // settingOf is the value of a setting that is given on the command line.
 func settingOf(key, value string) (string, error) {
