@@ -24,7 +24,7 @@ func (im *importer) finish(j *fsm.Job, run job.RunStats) (retry bool, err error)
 	}
 	inOneRun := run.Objects == j.Counts.Found() // then the filter of this process knows its idle patterns, and no record need be tried
 	var patterns fsm.FilterSpec
-	if !inOneRun {
+	if !inOneRun && r.SawAllKeys() {
 		patterns = im.want.Filter
 	}
 	if r.Evidence, r.Records, err = job.CollectEvidence(ctx, im.engine.spool, j, patterns, im.paths.dir); err != nil {
