@@ -22,7 +22,7 @@ import (
 // client speaks to a node as its machine's user does.
 func (n *node) client(t *testing.T) *api.Client {
 	t.Helper()
-	token, err := api.LocalToken(n.data)
+	token, err := api.ReadToken(api.LocalTokenFile(n.data))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -55,7 +55,7 @@ func (n *Node) start(data, addr string) error {
 		_ = n.cmd.Wait() // its log says how it ended
 	}()
 	return n.await("the node answers", func() (bool, error) {
-		token, err := api.LocalToken(data)
+		token, err := api.ReadToken(api.LocalTokenFile(data))
 		if err != nil {
 			return false, nil // it is still to be made
 		}
