@@ -69,6 +69,7 @@ func Start(path, dir string, flags ...string) (b *Browser, err error) {
 	b.cmd = exec.Command(path, append([]string{
 		"--headless=new", "--remote-debugging-pipe", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-background-networking",
 		"--disable-component-update", "--disable-sync", "--no-proxy-server", "--user-data-dir=" + dir,
+		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost", // it calls its makers in spite of the flags above
 	}, flags...)...)
 	b.cmd.Env = append(os.Environ(), "HOME="+dir)
 	b.cmd.ExtraFiles = []*os.File{theirIn, theirOut} // its descriptors 3 and 4
