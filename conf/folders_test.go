@@ -15,13 +15,14 @@ func TestFolderNames(t *testing.T) {
 		pattern string
 		in, out []string
 	}{
-		{".ssh", []string{".ssh/id", "home/.ssh/id", ".ssh"}, []string{".sshd/x", "a.ssh"}},
+		{".ssh", []string{".ssh/id", "home/.ssh/id", ".ssh", "home/.ssh/"}, []string{".sshd/x", "a.ssh"}},
 		{"node_modules/", []string{"node_modules/a/b", "x/node_modules/a", "node_modules/"}, []string{"node_modules", "my_node_modules/a"}},
 		{"tmp/", []string{"tmp/t.jpg", "a/tmp/t.jpg"}, []string{"tmp.jpg"}},
 		{"build-*/", []string{"build-1/a", "x/build-2/b/c"}, []string{"build-1"}},
-		{"photos/2019", []string{"photos/2019/a.jpg", "photos/2019"}, []string{"x/photos/2019/a.jpg", "photos/2019a/b"}},
-		{"/top", []string{"top/a", "top"}, []string{"x/top"}},
-		{"**/cache", []string{"cache/a", "x/cache/a/b", "x/cache"}, []string{"caches/a"}},
+		{"photos/2019", []string{"photos/2019/a.jpg", "photos/2019", "photos/2019/"}, []string{"x/photos/2019/a.jpg", "photos/2019a/b"}},
+		{"/top", []string{"top/a", "top", "top/"}, []string{"x/top", "x/top/"}},
+		{"/top/", []string{"top/a", "top/"}, []string{"top", "x/top/", "x/top/a"}},
+		{"**/cache", []string{"cache/a", "x/cache/a/b", "x/cache", "x/cache/"}, []string{"caches/a"}},
 		{"users/*/.ssh", []string{"users/a/.ssh/id"}, []string{"users/a/b/.ssh/id"}},
 		{"{core}", []string{"core", "x/core"}, []string{"core/a", "x/core/a"}},
 		{"{a,b/c}", nil, []string{"a/x", "b/c/x"}},

@@ -60,11 +60,17 @@ func WithFolders(patterns []string) []string {
 		if strings.ContainsAny(last, "*?[]{}\\") && !folder || name == "" {
 			continue
 		}
-		if !strings.Contains(strings.TrimSuffix(p, "/"), "/") {
+		// The folder may have a key of its own, which ends in a slash.
+		switch anchored := strings.Contains(strings.TrimSuffix(p, "/"), "/"); {
+		case anchored && !strings.Contains(name, "/"):
+			add("/" + name + "/") // without its anchor it would be read again as a folder at any depth
+		case anchored:
+			add(name + "/")
+		case folder:
 			name = "**/" + name // at any depth
-		}
-		if folder {
-			add(name + "/") // the marker of the folder itself
+			add(name + "/")
+		default:
+			name = "**/" + name // p matches the folder's key by its last part
 		}
 		add(name + "/**/*")
 	}
