@@ -113,11 +113,10 @@ func TestLimitIsSharedOverNodes(t *testing.T) {
 	if d.Bytes["copied"] != limitedNumber*limitedSize {
 		t.Errorf("%d bytes copied, want %d", d.Bytes["copied"], limitedNumber*limitedSize)
 	}
-	// The promise is 5 % in any 10 s. What a starved process has paid for arrives late and all at once, so the margin grows with the load.
-	most, bound := l.to.Busiest(10*time.Second)/sharedLimit, 1+0.05*busy.Times()
-	t.Logf("within any 10 s at most %.3f of the limit", most)
-	if most > bound {
-		t.Errorf("within 10 s %.3f of the limit, want %.2f at most", most, bound)
+	most := l.to.Busiest(5*time.Second) / sharedLimit
+	t.Logf("within any 5 s at most %.3f of the limit", most)
+	if most > 1.05 {
+		t.Errorf("within 5 s %.3f of the limit", most)
 	}
 }
 
