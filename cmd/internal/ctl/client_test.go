@@ -107,3 +107,11 @@ func TestPeerPortIsNotTheAPI(t *testing.T) {
 		output.Contains(t, addr, errs, addr, "does not speak HTTP", "7460")
 	}
 }
+
+// TestMachineVerbsTakeNoAddress: who names another node does not mean this machine's.
+func TestMachineVerbsTakeNoAddress(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	_, errs := b.Run(term.CodeMisuse, "ctl", "stop", "--data", b.Dir, "--addr", treetest.ClosedPort(t))
+	output.Contains(t, "stderr", errs, "flag --addr", "--ip HOST", "brigade node stop --addr")
+}

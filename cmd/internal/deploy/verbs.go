@@ -50,6 +50,13 @@ With --hosts, --machine or --ip it is done by SSH on the machines of a list; bri
 	cmd.Flags().BoolVar(&listed, "machine", false, "all machines of the usual list, conf/workers or machines_ip.cfg")
 	cmd.Flags().StringVar(&data, "data", "", "data directory of this machine's node (or BRIGADE_DATA)")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		// These come with every verb of ctl. Whoever gives one means another node than the one that would be stopped here.
+		for _, flag := range []string{"addr", "token-file"} {
+			if cmd.Flags().Changed(flag) {
+				return term.BadFlag(flag, "ctl %s does not go by a node's API; --ip HOST names a machine of the list, "+
+					"and brigade node stop --addr stops a node by its API", v.name)
+			}
+		}
 		if listed || o.hosts != "" || len(o.only) > 0 {
 			return a.onHosts(cmd, o, func(ctx context.Context, r *rollout, hosts []*host) error {
 				v.there(r, ctx, hosts)
