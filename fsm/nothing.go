@@ -20,11 +20,10 @@ func (j *Job) FoundNothing() bool {
 
 // NothingReason says why a job failed that found nothing.
 func (j *Job) NothingReason() string {
-	objects := "objects"
 	if j.Counts.Vanished == 1 {
-		objects = "object"
+		return "the source does not have the only object that the list names"
 	}
-	return fmt.Sprintf("the source has none of the %d %s that the list names", j.Counts.Vanished, objects)
+	return fmt.Sprintf("the source has none of the %d objects that the list names", j.Counts.Vanished)
 }
 
 // byList reports whether a list names the objects of a job.

@@ -54,3 +54,10 @@ func TestListOfSomethingElse(t *testing.T) {
 		})
 	}
 }
+
+func TestNothingReasonOfOneObject(t *testing.T) {
+	j := Job{Counts: Counts{Listed: 1, Vanished: 1}}
+	if got := j.NothingReason(); got != "the source does not have the only object that the list names" {
+		t.Error(got)
+	}
+}
