@@ -75,6 +75,9 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 				if err != nil {
 					return err
 				}
+				if len(jobs) == len(files) { // else they are the two places of one job
+					d.file = files[i]
+				}
 				all = append(all, d)
 				if plan {
 					if forecasts[i], err = a.local.Plan(cmd.Context(), a.Env, j); err != nil {
@@ -196,7 +199,7 @@ func (a *app) foresee(ctx context.Context, cmd *cobra.Command, c *api.Client, d 
 	case p.Same:
 		said = fmt.Sprintf("%s was added before, with the same description, and %s", p.ID, job.StateSentence(fsm.JobState(p.State), ""))
 	case p.Exists:
-		said = fmt.Sprintf("%s would be refused: a job of this ID exists, with another description; brigade ctl edit %s -f JOBFILE changes it", p.ID, p.ID)
+		said = fmt.Sprintf("%s would be refused: a job of this ID exists, with another description; %s changes it", p.ID, d.editCommand(p.ID))
 	case p.Objects > 0:
 		said += fmt.Sprintf("; %s already holds %s", place, standingObjects(p))
 	case p.Problem != "":
@@ -237,9 +240,14 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *api.Client, d *des
 	})
 	var refusal *api.Problem
 	if errors.As(err, &refusal) && refusal.Code() == api.CodeJobExists {
-		if p, perr := d.preview(ctx, c); perr == nil && p.Same {
+		p, perr := d.preview(ctx, c)
+		switch {
+		case perr != nil:
+			return err
+		case p.Same:
 			return a.addedBefore(cmd, p)
 		}
+		return fmt.Errorf("%w; to change it: %s", err, d.editCommand(p.ID))
 	}
 	if err != nil {
 		return err
@@ -250,6 +258,14 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *api.Client, d *des
 	}
 	_, err = fmt.Fprintf(a.Out, "%s is added\n", id)
 	return err
+}
+
+// editCommand is the command that changes the job which has the ID already.
+func (d *described) editCommand(id string) string {
+	if d.file == "" {
+		return "brigade ctl edit " + id + " --set KEY=VALUE"
+	}
+	return "brigade ctl edit " + id + " -f " + term.Printable(d.file)
 }
 
 // addedBefore says that there is nothing to do.

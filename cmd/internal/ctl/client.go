@@ -52,9 +52,6 @@ func (a *app) withClient(parent context.Context, f *clientFlags, do func(context
 	if errors.As(err, &p) && p.Code() == api.CodeNoJob {
 		return term.Refused(fmt.Errorf("%w; brigade ctl status shows those there are", err))
 	}
-	if errors.As(err, &p) && p.Code() == api.CodeJobExists {
-		return term.Refused(fmt.Errorf("%w; to change it: brigade ctl edit JOB -f JOBFILE", err))
-	}
 	var unanswered *api.CallError
 	if errors.As(err, &unanswered) {
 		return term.Refused(found.explain(err))
@@ -138,14 +135,28 @@ func (a *app) findNode(f *clientFlags) (n foundNode, err error) {
 	}
 	if n.addr == "" {
 		n.origin = api.AddrFile(data)
-		if n.addr, err = api.ReadAddr(data); errors.Is(err, fs.ErrNotExist) {
-			return n, term.Refused(fmt.Errorf("%w with the data directory %s; start one with brigade ctl start, or name one with --addr", errNoNode, data))
-		} else if err != nil {
-			return n, term.Refused(err)
+		if n.addr, err = api.ReadAddr(data); err != nil {
+			return n, term.Refused(whyNoAddress(err, data, f.data == "" && a.Getenv("BRIGADE_DATA") == ""))
 		}
 	}
 	if n.tokenFile == "" {
 		n.tokenFile = api.LocalTokenFile(data)
 	}
 	return n, nil
+}
+
+// whyNoAddress explains why a data directory does not tell where its node is. Who named none may mean the node of the service, which only root
+// finds by itself; to start another one beside it would be wrong advice.
+func whyNoAddress(err error, data string, byDefault bool) error {
+	const cure = "run this as root, or give --addr and --token-file"
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return fmt.Errorf("this user may not read the data directory %s; %s", data, cure)
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	}
+	if _, err := api.ReadAddr(term.SystemDataDir); byDefault && errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w with the data directory %s; for the service's node in %s %s", errNoNode, data, term.SystemDataDir, cure)
+	}
+	return fmt.Errorf("%w with the data directory %s; start one with brigade ctl start, or name one with --addr", errNoNode, data)
 }

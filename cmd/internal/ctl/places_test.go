@@ -28,7 +28,12 @@ func TestAddPlaces(t *testing.T) {
 	output.Contains(t, "status", out, "10 found: 10 copied")
 	n.Run(term.CodeMisuse, "ctl", "status", "photos", "--jobID", "others")
 	_, errs := n.Run(term.CodeRefused, "ctl", "add", n.Src, n.Dst+"2", "--set", "id=photos", "--yes")
-	output.Contains(t, "another job of the ID", errs, "brigade ctl edit JOB -f JOBFILE")
+	output.Contains(t, "another job of the ID", errs, "brigade ctl edit photos --set KEY=VALUE")
+	file := n.JobFile("photos", "compare: size")
+	_, errs = n.Run(term.CodeRefused, "ctl", "add", file)
+	output.Contains(t, "an edited job file", errs, "brigade ctl edit photos -f "+file)
+	out, _ = n.Run(term.CodeDone, "ctl", "add", file, "--dry-run")
+	output.Contains(t, "its dry run", out, "would be refused", "brigade ctl edit photos -f "+file)
 }
 
 // TestNodeNames: a node is known by its name, and the only one is not taken out.

@@ -17,6 +17,7 @@ import (
 // described is a job as it is sent to a node.
 type described struct {
 	text []byte
+	file string // "" for a job of the command line
 	list *job.LocalList
 	// older is the same without what a file of an old tool brought and nodes of the version before do not know; nil where there is nothing like that.
 	older   []byte

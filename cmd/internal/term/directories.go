@@ -7,6 +7,9 @@ import (
 	"runtime"
 )
 
+// SystemDataDir is the data directory of root's node, and of the service.
+const SystemDataDir = "/var/lib/brigade"
+
 // StateHome is where state goes by default: $XDG_STATE_HOME/brigade, as the XDG base directory specification has it.
 func (a *App) StateHome() (string, error) {
 	if dir := a.Getenv("XDG_STATE_HOME"); filepath.IsAbs(dir) {
@@ -30,7 +33,7 @@ func (a *App) DataDir(given string) (string, error) {
 		given = a.Getenv("BRIGADE_DATA")
 	}
 	if given == "" && runtime.GOOS != "windows" && os.Geteuid() == 0 {
-		return "/var/lib/brigade", nil
+		return SystemDataDir, nil
 	}
 	if given == "" {
 		home, err := a.StateHome()
