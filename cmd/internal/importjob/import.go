@@ -121,7 +121,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	fs.DurationVar(&f.patience, "patience", defaultPatience, "how long to wait for a side that answered before and stops answering")
 	fs.Var(term.NonEmpty(&f.retries), "retries", "try again by itself what failed, where time may help, up to `N` times: after 1, 5, then every 15 minutes (default 0)")
 	fs.BoolVar(&f.follow, "follow", false, "go on after the end: look for what is new or changed, again and again, until a signal comes")
-	fs.DurationVar(&f.every, "every", 0, "the same, and how long to rest between two passes (default what a job.cfg says, else 24h)")
+	fs.DurationVar(&f.every, "every", 0, "as --follow, and rest this long between two passes (default what a job.cfg says, else 24h)")
 	fs.BoolVar(&f.settle, "settle", false, "make pass after pass until they get no shorter, and say how long the last one takes")
 	fs.StringVar(&f.memory, "memory", machine.Auto, machine.MemoryUsage)
 	term.CompleteFlag(cmd, "set", job.CompleteJobKeys)
