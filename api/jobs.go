@@ -231,7 +231,7 @@ func warningOf(left error) string {
 	return clean("unfinished uploads may be left at the destination, to be aborted there: "+strings.ReplaceAll(left.Error(), "\n", "; "), reasonLength)
 }
 
-// notAllowed names the states that allow a verb.
+// notAllowed names the states that allow a verb. Installed copies of deploy/oldtools/console.sh look for ", which is succeeded".
 func notAllowed(v verb, job *fsm.Job) error {
 	names := make([]string, len(v.allowed))
 	for i, state := range v.allowed {
