@@ -9,7 +9,8 @@ export PATH := $(CURDIR)/bin/tools:$(PATH)
 
 SHELL   := bash
 HEAD    := $(shell git rev-parse --short=12 HEAD 2>/dev/null)
-VERSION := $(or $(shell git describe --tags --match 'v*' --dirty 2>/dev/null | sed 's/^v//'),0.4.0$(HEAD:%=+%))
+RELEASE := $(shell sed -n 's/^const Release = "\(.*\)"/\1/p' cmd/internal/term/version.go)
+VERSION := $(or $(shell git describe --tags --exact-match --match 'v*' --dirty 2>/dev/null | sed 's/^v//'),$(RELEASE)$(HEAD:%=+%))
 LDFLAGS := -s -w -X main.version=$(VERSION)
 BIN     := bin/brigade
 TOOLS   := bin/tools
