@@ -8,8 +8,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/test/binary"
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 const (
@@ -38,7 +40,26 @@ func TestGoInstall(t *testing.T) {
 	if got := run(t, dir, program, "version"); !strings.HasPrefix(got, "brigade "+strings.TrimPrefix(tag, "v")+" ") {
 		t.Errorf("the version of %s is: %s", tag, got)
 	}
-	copies(t, program)
+	withinAMinute(t, func() { // now that nothing is left to compile
+		again := exec.Command(install.Path, install.Args[1:]...)
+		again.Dir, again.Env = install.Dir, install.Env
+		if out, err := again.CombinedOutput(); err != nil {
+			t.Fatalf("go install: %v\n%s", err, out)
+		}
+		copies(t, program)
+	})
+}
+
+// withinAMinute holds an installation and a first copy to the time that they may take.
+func withinAMinute(t *testing.T, do func()) {
+	t.Helper()
+	began := time.Now()
+	do()
+	took := time.Since(began)
+	t.Logf("installed and copied in %v", took.Round(time.Millisecond))
+	if most := busy.Patience(time.Minute); took > most {
+		t.Errorf("that is more than %v", most)
+	}
 }
 
 // tagged makes a bare repository of the files of this checkout as they are now, with a tag, and returns its path.
@@ -47,8 +68,8 @@ func tagged(t *testing.T, repo string) string {
 	root := strings.TrimSpace(run(t, ".", "git", "rev-parse", "--show-toplevel"))
 	run(t, root, "git", "init", "--quiet", "--bare", "--initial-branch=main", repo)
 	git := func(args ...string) {
-		run(t, root, "git", append([]string{"--git-dir=" + repo, "--work-tree=" + root, "-c", "user.name=test", "-c", "user.email=test@example.com",
-			"-c", "core.bare=false", "-c", "core.compression=1", "-c", "commit.gpgSign=false", "-c", "tag.gpgSign=false"}, args...)...)
+		options := append(anonymous(), "--git-dir="+repo, "--work-tree="+root, "-c", "core.bare=false", "-c", "core.compression=1")
+		run(t, root, "git", append(options, args...)...)
 	}
 	git("add", "--all")
 	git("commit", "--quiet", "--message=snapshot")
@@ -82,7 +103,7 @@ func modules(t *testing.T, dir string) string {
 	return own
 }
 
-// copies has a program copy a file, without a home and with a state folder of its own.
+// copies has a program copy a file. For root it does so in a root of its own, with nothing else in it: no library, no /etc, /proc or /tmp.
 func copies(t *testing.T, program string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -93,7 +114,12 @@ func copies(t *testing.T, program string) {
 	if err := os.WriteFile(filepath.Join(src, "a.txt"), []byte("one"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(t, dir, program, "import", src, dst, "--state-dir", filepath.Join(dir, "state"))
+	args := []string{"import", "src", "dst", "--state-dir", "state"}
+	if os.Getuid() == 0 {
+		run(t, dir, "cp", program, "brigade")
+		program, args = "chroot", append([]string{dir, "/brigade"}, args...)
+	}
+	run(t, dir, program, args...)
 	if got, err := os.ReadFile(filepath.Join(dst, "a.txt")); err != nil || string(got) != "one" {
 		t.Errorf("the copy is %q: %v", got, err)
 	}

@@ -35,15 +35,22 @@ func TestPackages(t *testing.T) {
 	name := "brigade-0.99.1-linux-" + runtime.GOARCH
 	t.Run("archive", func(t *testing.T) {
 		dir := t.TempDir()
-		run(t, dir, "tar", "-xzf", filepath.Join(out, name+".tar.gz"))
 		program := filepath.Join(dir, name, "brigade")
+		withinAMinute(t, func() {
+			run(t, dir, "tar", "-xzf", filepath.Join(out, name+".tar.gz"))
+			copies(t, program)
+		})
 		if got := run(t, dir, program, "version"); !strings.HasPrefix(got, "brigade 0.99.1 ") {
 			t.Errorf("version: %s", got)
 		}
-		copies(t, program)
+	})
+	t.Run("first hour", func(t *testing.T) {
+		t.Parallel()
+		firstHour(t, filepath.Join(out, name+".tar.gz"))
 	})
 	t.Run("image", func(t *testing.T) { checkImage(t, filepath.Join(out, "brigade-0.99.1-image.tar")) })
 	t.Run("deb", func(t *testing.T) {
+		t.Parallel()
 		for _, tool := range []string{"dpkg", "unshare", "setpriv"} {
 			if _, err := exec.LookPath(tool); err != nil || os.Getuid() != 0 {
 				needs.Lacks(t, "it takes root, and %s to install a package in a root of its own", tool)
@@ -53,7 +60,9 @@ func TestPackages(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		run(t, out, "unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", script, t.TempDir(), filepath.Join(out, "brigade-0.99.1-"+runtime.GOARCH+".deb"))
+		withinAMinute(t, func() {
+			run(t, out, "unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", script, t.TempDir(), "brigade-0.99.1-"+runtime.GOARCH+".deb")
+		})
 	})
 }
 
