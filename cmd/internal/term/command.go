@@ -36,11 +36,29 @@ func KnownCommand(cmd *cobra.Command, args []string) error {
 	if own, known := otherNames()[strings.ToLower(args[0])]; known {
 		return Misuse(fmt.Errorf("there is no command %q; %s", args[0], own))
 	}
-	hint := ""
-	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
-		hint = fmt.Sprintf("; did you mean %s?", strings.Join(near, " or "))
+	meant := commandsCalled(cmd.Root(), args[0])
+	if len(meant) == 0 {
+		meant = cmd.SuggestionsFor(args[0])
 	}
-	return Misuse(fmt.Errorf("unknown command %q%s; see %s --help", args[0], hint, cmd.CommandPath()))
+	if len(meant) == 0 {
+		return Misuse(fmt.Errorf("unknown command %q; see %s --help", args[0], cmd.CommandPath()))
+	}
+	return Misuse(fmt.Errorf("unknown command %q; did you mean %s?", args[0], strings.Join(meant, " or ")))
+}
+
+// commandsCalled returns the commands of a name that stand nearest to the root, each as it is typed.
+func commandsCalled(root *cobra.Command, name string) (paths []string) {
+	for level := root.Commands(); len(level) > 0 && len(paths) == 0; {
+		var below []*cobra.Command
+		for _, c := range level {
+			if c.Name() == name && !c.Hidden {
+				paths = append(paths, c.CommandPath())
+			}
+			below = append(below, c.Commands()...)
+		}
+		level = below
+	}
+	return paths
 }
 
 // ArgCount bounds the number of arguments, as misuse.

@@ -131,6 +131,18 @@ func TestWordsOfOthers(t *testing.T) {
 	}
 }
 
+// TestVerbsInTheWrongGroup: osstransfer has all its verbs on one level.
+func TestVerbsInTheWrongGroup(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"add job.cfg": "brigade ctl add", "redo photos": "brigade ctl redo", "rm photos": "brigade ctl rm or brigade node rm",
+		"ctl import a b": "brigade import", "ctl drain": "brigade node drain",
+	} {
+		_, errs := treetest.NewBench(t).Run(term.CodeMisuse, strings.Fields(line)...)
+		output.Contains(t, line, errs, "did you mean "+want+"?")
+	}
+}
+
 // TestCompletionScripts: every shell has a script, which its shell can read where it is installed.
 func TestCompletionScripts(t *testing.T) {
 	t.Parallel()
