@@ -149,13 +149,10 @@ func (s *scanRun) read(ctx context.Context, j *joiner) (stretch []look, more boo
 
 func (t *taskRun) look(p pair) look {
 	l := look{src: p.src, dst: p.dst}
-	switch {
-	case p.src.Err != nil:
+	if p.src.Err != nil {
 		l.reason = "unreadable"
-	case p.src.Kind == store.KindSkipped:
-		l.reason = p.src.Reason
-	default:
-		l.reason = t.job.Filter.Reason(p.src)
+	} else {
+		l.reason = t.job.leftOut(p.src)
 	}
 	if l.reason == "" && t.job.Destination != nil {
 		l.verdict = t.compare(p.src, p.dst)

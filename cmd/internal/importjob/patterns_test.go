@@ -1,6 +1,8 @@
 package importjob_test
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -40,5 +42,19 @@ func TestReplacedPatternsAreNamed(t *testing.T) {
 	_, errs = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--dry-run", "--set", "filter.exclude=*.a,*.b", "--exclude", "*.a, *.b, *.c")
 	if errs != "" {
 		t.Errorf("nothing is lost, and it says %q", errs)
+	}
+}
+
+// TestPatternOfSkippedLink: a link is left out anyway, and yet the pattern that names it is no slip.
+func TestPatternOfSkippedLink(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	if err := os.Symlink("d", filepath.Join(b.Src, "latest")); err != nil {
+		t.Skip(err)
+	}
+	for _, more := range []string{"--dry-run", "--yes"} {
+		if out, _ := b.Run(term.CodeDone, "import", b.Src, b.Dst, "--exclude", "latest", more); strings.Contains(out, "matched nothing") {
+			t.Errorf("%s:\n%s", more, out)
+		}
 	}
 }
