@@ -49,3 +49,19 @@ func TestCtlAddOfNoPlace(t *testing.T) {
 	_, errs := b.Run(term.CodeMisuse, "ctl", "add", b.Src+"x", b.Dst)
 	output.Contains(t, "add", errs, b.Src+"x is neither a job file nor a folder")
 }
+
+// TestIdlePatternsAfterEdit: a pass is not judged by patterns that it did not have.
+func TestIdlePatternsAfterEdit(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	n.Run(term.CodeDone, "ctl", "add", n.JobFile("photos", "filter: {exclude: [old]}"))
+	n.Reaches("photos", fsm.Succeeded)
+	n.Run(term.CodeDone, "ctl", "edit", "photos", "--set", "filter.exclude=new")
+	if out, _ := n.Run(term.CodeDone, "ctl", "report", "photos"); strings.Contains(out, "matched nothing") {
+		t.Errorf("the pass had another filter:\n%s", out)
+	}
+	n.Run(term.CodeDone, "ctl", "run", "photos")
+	n.Eventually("the second pass ends", func() bool { j := n.Status("photos"); return j.Pass == 2 && j.State == fsm.Succeeded })
+	out, _ := n.Run(term.CodeDone, "ctl", "report", "photos")
+	output.Contains(t, "the next pass", out, "matched nothing: exclude new\n")
+}

@@ -338,8 +338,8 @@ func (d *jobSpecs) Totals(ctx context.Context, j *fsm.Job, from string) (*api.To
 	if err != nil {
 		return nil, err
 	}
-	if w.job.Finished == 0 {
-		spec.Filter = fsm.FilterSpec{} // no pattern is idle yet, so none need be tried
+	if w.job.Finished == 0 || w.job.Unseen {
+		spec.Filter = fsm.FilterSpec{} // no pattern is idle yet, or the pass may have gone by other ones
 	}
 	e, p := job.NewEvidence(spec.Filter), d.newPage(0)
 	err = p.Lines(ctx, job.LinesFrom(w.job.Audit, c.at), e.AddLine)
