@@ -34,7 +34,12 @@ var (
 	address = regexp.MustCompile(`^(?:[\w.-]+@)?[0-9]+(?:\.[0-9]+){3}\s*[:：]`)
 	// storeHost is the address of a store without a scheme before it, as consoles show it.
 	storeHost = regexp.MustCompile(`(?i)^[a-z0-9.-]+\.(?:amazonaws\.com(?:\.cn)?|aliyuncs\.com|myqcloud\.com|bcebos\.com|myhuaweicloud\.com|qiniucs\.com|googleapis\.com|windows\.net)(?:[:/]|$)`)
-	variable  = regexp.MustCompile(`^[$＄]|\$\{|^%[A-Za-z_]+%|/\$[A-Z][A-Z_]+(?:/|$)`)
+	// variable is what a shell would have replaced: a variable, or a command whose output was meant.
+	variable = regexp.MustCompile(`^[$＄]|\$[{(]|(?:^|/)%[A-Za-z_]{3,}%|^%[A-Za-z_]+%|(?:/\$[A-Za-z][A-Za-z_]+|[-_.]\$[A-Z][A-Z_]+)(?:/|$)|\x60[a-z][^\x60]*\x60`)
+	// halfQuoted has one of a pair of quotes left. Behind a digit it stands for inches.
+	halfQuoted = regexp.MustCompile(`^["“][^"”]*$|^[^"“]*[^"“0-9]["”]$`)
+	// wildcard is what shells and other tools expand, besides the star.
+	wildcard = regexp.MustCompile(`＊|\{[^{}]*(?:,|\.\.)[^{}]*\}|\[[^\[\]]+\]`)
 	// placeholder is what a manual or a template has where a name belongs.
 	placeholder = regexp.MustCompile(`(?:^|/)<[^/<>]+>(?:/|$)|\{\{[^/]+\}\}`)
 	// pathOption is an option of URLs behind a path, which has none.
@@ -58,7 +63,7 @@ var (
 // nobody sees, as the lines of a script from Windows do. Odd signs in names that exist are no slip.
 func CheckTyped(raw string) error {
 	if userInfo.MatchString(raw) {
-		return errors.New("credentials do not go into URLs: give them as access_key and secret_key, or in variables")
+		return errors.New(userInURL)
 	}
 	if badSeparator.MatchString(raw) {
 		return errors.New(`options are separated by a plain "&", not by ";" or "&amp;"`)
@@ -91,7 +96,7 @@ func CheckTyped(raw string) error {
 	switch {
 	case raw == "" || strings.HasPrefix(raw, ListScheme+":") || strings.HasPrefix(raw, "./") && !unseen(last):
 		return nil
-	case strings.ContainsRune(typedQuotes, first) && strings.ContainsRune(typedQuotes, last):
+	case strings.ContainsRune(typedQuotes, first) && strings.ContainsRune(typedQuotes, last), missing != "" && halfQuoted.MatchString(raw):
 		return odd("its quotes are part of it")
 	case unseen(first) || unseen(last):
 		return odd("it begins or ends with a blank, or a sign that nobody sees")
@@ -101,8 +106,6 @@ func CheckTyped(raw string) error {
 		return odd("options go with URLs, such as s3://BUCKET/PREFIX/?region=NAME or file:///data/?links=keep")
 	case raw == "-":
 		return odd("standard input and output are no places")
-	case first == '／' || first == '＼':
-		return odd("it begins with a full-width slash")
 	case strings.HasPrefix(raw, "arn:"):
 		return odd("a bucket is written s3://BUCKET/PREFIX/")
 	case raw[0] == '~' || first == '～':
@@ -128,6 +131,8 @@ func CheckTyped(raw string) error {
 		return odd("another machine's folder has to be mounted here")
 	case m == nil && runtime.GOOS != "windows" && backslash && !strings.Contains(folder, "/"):
 		return odd("folders are separated by / on this machine")
+	case m == nil && strings.ContainsAny(missing, "／＼"):
+		return odd("it has a full-width slash")
 	case m == nil:
 		return nil
 	case len(m[1]) == 1 && runtime.GOOS == "windows":
@@ -159,6 +164,7 @@ func missingPart(path string) string {
 // OddNameError is a name in a prefix that looks like a slip. It is none if the store has objects there.
 type OddNameError struct {
 	URL    string // ends with that name, and has the options
+	Secret bool   // the rest of the prefix may be a secret, which no other error must repeat; URL ends with the bucket
 	reason string
 }
 
@@ -166,8 +172,20 @@ type OddNameError struct {
 func (e *OddNameError) Error() string { return e.reason }
 
 // CheckPrefix refuses the URL of a store whose prefix holds what was meant as an option or a variable, or what came along when it was pasted.
-// It is for what people type: in canonical form, a URL may have lost the escapes that the errors offer.
-func CheckPrefix(raw string) error {
+// It is for what people type, and for Location.Literal: in canonical form, a URL may have lost the escapes that the errors offer.
+func CheckPrefix(raw string) error { return checkNames(raw, oddName) }
+
+// CheckSourcePrefix is CheckPrefix for a source, where a name may also have been meant as a pattern.
+func CheckSourcePrefix(raw string) error {
+	return checkNames(raw, func(name string, isBucket, isLast bool) string {
+		if reason := oddName(name, isBucket, isLast); reason != "" || !wildcard.MatchString(name) {
+			return reason
+		}
+		return fmt.Sprintf("%q looks like a pattern, and a location has no wildcards: give the folder above it, and the pattern by --include", clip(name))
+	})
+}
+
+func checkNames(raw string, odd func(name string, isBucket, isLast bool) string) error {
 	place, _, _ := strings.Cut(raw, "?")
 	scheme, rest, isURL := strings.Cut(place, "://")
 	if !isURL || strings.EqualFold(scheme, "file") || strings.HasPrefix(raw, ListScheme+":") {
@@ -177,8 +195,11 @@ func CheckPrefix(raw string) error {
 		return errors.New(optionInPrefix)
 	}
 	names := strings.Split(rest, "/")
+	if bucket := names[0]; strings.Contains(bucket, ":") && !strings.Contains(bucket, "@") && strings.Contains(rest, "@") { // KEY:SEC/RET@, or a tenant's bucket
+		return &OddNameError{URL: scheme + "://" + bucket + raw[len(place):], Secret: true, reason: userInURL + " (an @ that is part of a name is written %40)"}
+	}
 	for i, name := range slices.Backward(names) {
-		switch reason := oddName(name, i == 0, i == len(names)-1); {
+		switch reason := odd(name, i == 0, i == len(names)-1); {
 		case reason != "" && i == 0:
 			return errors.New(reason)
 		case reason != "":
@@ -188,7 +209,20 @@ func CheckPrefix(raw string) error {
 	return nil
 }
 
-const optionInPrefix = `an option stands in the prefix: the first one follows a plain "?", as in s3://BUCKET/PREFIX/?endpoint=URL&region=NAME`
+const (
+	optionInPrefix = `an option stands in the prefix: the first one follows a plain "?", as in s3://BUCKET/PREFIX/?endpoint=URL&region=NAME`
+	userInURL      = "credentials do not go into URLs: give them as access_key and secret_key, or in variables"
+)
+
+// Literal is String with those signs of the path escaped too by which the checks here know a slip. It is for a folder or bucket that has
+// passed them.
+func (l Location) Literal() string {
+	path := (&url.URL{Path: l.Path}).EscapedPath()
+	place, _, _ := strings.Cut(l.String(), "?")
+	return strings.TrimSuffix(place, path) + slipSigns.Replace(path) + l.String()[len(place):]
+}
+
+var slipSigns = strings.NewReplacer("$", "%24", "&", "%26", ",", "%2C", ";", "%3B", "@", "%40")
 
 // oddName says why one of the names between the slashes of a URL looks like a slip; "" if it does not.
 func oddName(name string, isBucket, isLast bool) string {
@@ -200,6 +234,9 @@ func oddName(name string, isBucket, isLast bool) string {
 		return "the prefix has a variable, and variables are only known to shells (a $ that is part of a name is written %24)"
 	case placeholder.MatchString(name):
 		return "the URL has a placeholder where a name belongs (a < that is part of a name is written %3C, a { %7B)"
+	case !isBucket && strings.ContainsAny(name, `\／＼`):
+		sign, _ := utf8.DecodeRuneInString(name[strings.IndexAny(name, `\／＼`):])
+		return fmt.Sprintf("the prefix has a %c, and folders are separated by / (where that is part of a name, it is written %s)", sign, url.PathEscape(string(sign)))
 	case isLast && (unseen(last) || strings.ContainsRune(wideStops+`"”`, last)):
 		return fmt.Sprintf("the prefix ends with %q (where that is part of a name, it is written %s)", string(last), url.PathEscape(string(last)))
 	}

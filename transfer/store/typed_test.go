@@ -17,6 +17,7 @@ func TestCheckTyped(t *testing.T) {
 		`.\out`, `..\out`, "<DST>", "s3://b/x secret_key:hush", "out secret_key=hush", "s3://b/x、session_token：hush",
 		"/home/$USER/x", "out/$DATE", "{{dest}}", "/data/{{ day }}/x", "b/x?region=eu-1", "/data?links=follow", `backup\photos`, "out，", "/data/out。",
 		"\u202a/data/x", "\ufeffout", "out\u200b", "./out\r",
+		"`pwd`/x", "/backup/`date +%F`", "/backup/db-$(date +%F)", "/backup/db_$DATE", "/backup/$date/x", "/backup/%DATE%", `"out`, `out"`, "out／x",
 		"-", "／data/x", "arn:aws:s3:::bkt/x", "http:/h/x",
 		"s3://bkt/photos/， access_key: AKTEST， secret_key: hush", "s3://b/x,secret_key=hush",
 	} {
@@ -30,6 +31,7 @@ func TestCheckTyped(t *testing.T) {
 	for _, raw := range []string{
 		"/data/photos", "photos", "./s3:b", "/data/a:b", "../x", "a b/c", "s3://b/x", "urllist:/a", "照片：一", "/data/$x", "2024-01-01", "x~", "", "./-", "-x", ".", "照片/一，二", "s3://b/a,b",
 		"s3/b", "files//b", "s3-backup//x", "12:30 photos", "/data//x", "10.0.0.5/x", "aliyuncs.com", "100%/x", "/data/by region=eu", "<a>b",
+		"teachers'", "'90s", `disks 3.5"`, "Outer$Inner", "US$100", "50%-60%", "「通知」",
 		"/mnt/$RECYCLE.BIN", "/data/what?", "/data/a?b=c", `/data/a\b`, "./out/$DATE", "./${DATE}", "file:///home/$USER",
 	} {
 		if err := CheckTyped(raw); err != nil {
@@ -143,6 +145,7 @@ func TestCheckPrefix(t *testing.T) {
 		"s3://b/x？endpoint=http://h": `"?"`, "s3://b/x&region=eu": `"?"`, "s3://b/x endpoint=http://h": `"?"`, "s3://b/x？secret_key=hush": `"?"`,
 		"s3://b/${DAY}/": "variables", "s3://b/$DAY/x?region=r": "variables", "s3://b/{{ day }}": "placeholder", "s3://b/<prefix>/": "placeholder",
 		"s3://b/x\r": "ends with", "s3://b/x/ ?region=r": "ends with", "s3://b/x/\u200b": "ends with", `s3://b/x/"`: "ends with", "s3://b/x/，": "ends with",
+		`s3://b/photos\2019`: "%5C", "s3://b/photos／2019": "%EF%BC%8F", "s3://b/db-$(date)/": "variables", "s3://t:b/a%40b": "", "s3://b/a@b": "",
 		"s3://b/x/": "", "s3://b/a=1&b=2/": "", "s3://b/region=eu/": "", "s3://b/%24DAY/": "", "s3://b/x%20": "", "azblob://$web/": "", "s3://b/为什么？": "",
 		"s3://b/x&region=eu&secret_key=hush": `"?"`, "s3://b/teachers'": "", "file:///home/$USER": "", "/data/x": "", "urllist:https://h/$LIST": "",
 	} {

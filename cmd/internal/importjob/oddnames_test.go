@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
 )
@@ -59,4 +60,42 @@ func TestOddNamesThatExist(t *testing.T) {
 	}
 	b.Run(term.CodeMisuse, "import", "--dry-run", plain, filepath.Join(b.Src, "$AVG", "$DATE"))
 	b.Run(term.CodeMisuse, "import", "--dry-run", plain, "s3://bkt/$AVG/$DATE")
+}
+
+// TestWildcardsInSource: braces and brackets are part of a name where the store has it, and of any new one at a destination.
+func TestWildcardsInSource(t *testing.T) {
+	t.Parallel()
+	b := withBucket(t)
+	for _, name := range []string{"{a,b}.jpg", "[0-9]", "＊.jpg"} {
+		_, errs := b.Run(term.CodeMisuse, "import", "--dry-run", "s3://bkt/"+name, b.Dst)
+		output.Contains(t, name, errs, "--include")
+		b.Run(term.CodeDone, "import", "--dry-run", filepath.Join(b.Src, "d"), "s3://bkt/"+name)
+		b.Write(name+"/a", "content")
+		b.Run(term.CodeDone, "import", "--dry-run", "s3://bkt/"+name, b.Dst)
+	}
+}
+
+// TestShortSecretInURL: KEY:SEC/RET@BUCKET has the form of a folder in a bucket of a tenant of Ceph. Only the store can tell them apart.
+func TestShortSecretInURL(t *testing.T) {
+	t.Parallel()
+	b := withBucket(t)
+	s3 := b.App.Stores["s3"]
+	b.App.Stores["s3"] = store.Provider{Validate: s3.Validate, Open: func(ctx context.Context, cfg store.Config) (store.Destination, error) {
+		if strings.Contains(cfg.Location.Path, "hush") {
+			t.Errorf("the store is asked for %s", cfg.Location)
+		}
+		if cfg.Location.Bucket != "tenant:photos" {
+			return nil, os.ErrNotExist
+		}
+		return s3.Open(ctx, cfg)
+	}}
+	for _, url := range []string{"s3://key:a/hush@bkt", "s3://key:/hush@bkt/x/", "s3://key:a/hush/*@bkt/", "s3://key:a/hush%@bkt/", "oss://key:a/hush@bkt"} {
+		for _, args := range [][]string{{url, b.Dst}, {b.Src, url}} {
+			out, errs := b.Run(term.CodeMisuse, append([]string{"import", "--json"}, args...)...)
+			if strings.Contains(out+errs, "hush") || !strings.Contains(errs, "%40") {
+				t.Errorf("%q: %s%s", args, out, errs)
+			}
+		}
+	}
+	b.Run(term.CodeDone, "import", "--dry-run", t.TempDir(), "s3://tenant:photos/ann@example.com/")
 }

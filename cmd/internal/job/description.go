@@ -121,11 +121,15 @@ func describeSide(s *fsm.Side) sideDescription {
 }
 
 // DescribeForNode is the description of a job file, with the secrets themselves and with URLs that mean the same on every
-// machine.
+// machine, and in which the node takes nothing for a slip.
 func DescribeForNode(job *conf.Job, ends Sides) Description {
 	d := Describe(SpecOf(job, ends))
 	d.Source.reveal(ends.Source.Credentials)
+	if ends.Source.At.Scheme != store.ListScheme {
+		d.Source.URL = ends.Source.At.Literal()
+	}
 	if ends.Destination != nil {
+		d.Destination.URL = ends.Destination.At.Literal()
 		d.Destination.reveal(ends.Destination.Credentials)
 	}
 	return d

@@ -26,31 +26,49 @@ func (a *Env) Locate(ctx context.Context, job *conf.Job) (Sides, error) {
 // LocateTyped reads both URLs as somebody typed them. A prefix that looks like a slip is refused, unless the store has objects there or it is
 // among the accepted URLs, which are in canonical form.
 func (a *Env) LocateTyped(ctx context.Context, job *conf.Job, credentials CredentialSource, accepted ...string) (Sides, error) {
+	return a.locateChecked(ctx, job, credentials, true, accepted)
+}
+
+// LocateSent is LocateTyped for a node, which has nobody to warn.
+func (a *Env) LocateSent(ctx context.Context, job *conf.Job, credentials CredentialSource, accepted ...string) (Sides, error) {
+	return a.locateChecked(ctx, job, credentials, false, accepted)
+}
+
+func (a *Env) locateChecked(ctx context.Context, job *conf.Job, credentials CredentialSource, warn bool, accepted []string) (Sides, error) {
+	job = withLiteralURLs(*job, accepted)
 	ends, err := a.LocateWith(job, credentials)
 	for _, s := range []struct {
-		key, url string
-		side     *Side
-	}{{"source.url", job.Source.URL, ends.Source}, {"destination.url", job.Destination.URL, ends.Destination}} {
-		if s.side != nil && slices.Contains(accepted, s.side.At.String()) {
-			continue
-		}
-		slip := store.CheckPrefix(s.url)
-		var odd *store.OddNameError
-		if errors.As(slip, &odd) && (err != nil || s.side != nil && a.hasObjects(ctx, odd.URL, s.side.Credentials)) {
-			continue
-		}
-		if odd != nil && s.side != nil && masked(s.side.Credentials) { // the store cannot be asked
+		key  string
+		slip error
+		side *Side
+	}{
+		{"source.url", store.CheckSourcePrefix(job.Source.URL), ends.Source},
+		{"destination.url", store.CheckPrefix(job.Destination.URL), ends.Destination},
+	} {
+		odd, isOdd := errors.AsType[*store.OddNameError](s.slip)
+		switch {
+		case s.side != nil && slices.Contains(accepted, s.side.At.String()):
+		case isOdd && err != nil && !odd.Secret:
+		case isOdd && s.side != nil && a.hasObjects(ctx, odd.URL, s.side.Credentials):
+		case isOdd && s.side != nil && masked(s.side.Credentials) && warn && !odd.Secret: // the store cannot be asked
 			fmt.Fprintf(a.Err, "warning: %s is taken as it is, though %v\n", s.key, odd)
-			continue
-		}
-		if slip != nil {
-			return Sides{}, term.Misuse(job.Fail(s.key, slip.Error(), ""))
-		}
-		if s.side != nil {
+		case s.slip != nil:
+			return Sides{}, term.Misuse(job.Fail(s.key, s.slip.Error(), ""))
+		case s.side != nil && warn:
 			a.warnOfUncleanPrefix(ctx, s.side)
 		}
 	}
 	return ends, err
+}
+
+// withLiteralURLs gives accepted URLs back the escapes that their canonical form has lost.
+func withLiteralURLs(job conf.Job, accepted []string) *conf.Job {
+	for _, side := range []*conf.Side{&job.Source, &job.Destination} {
+		if at, err := store.Parse(side.URL); err == nil && at.Scheme != store.ListScheme && slices.Contains(accepted, side.URL) {
+			side.URL = at.Literal()
+		}
+	}
+	return &job
 }
 
 // warnOfUncleanPrefix points out "//", "." and ".." in the prefix of a bucket that has no objects there. An unset variable leaves such a prefix

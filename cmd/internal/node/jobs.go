@@ -82,7 +82,7 @@ func (d *jobSpecs) parse(ctx context.Context, text []byte, before *fsm.Spec) (*c
 			return nil, job.Sides{}, j.Fail(key, fmt.Sprintf("%q is relative to a directory that a node does not know", url), "an absolute path, or a URL")
 		}
 	}
-	ends, err := d.app.LocateWith(j, literalCredentials)
+	ends, err := d.app.LocateSent(ctx, j, literalCredentials, urlsOf(before)...)
 	if err != nil {
 		return nil, job.Sides{}, err
 	}
@@ -104,6 +104,17 @@ func (d *jobSpecs) parse(ctx context.Context, text []byte, before *fsm.Spec) (*c
 		j.ID = "job-" + strings.TrimPrefix(j.ID, "import-")
 	}
 	return j, ends, nil
+}
+
+// urlsOf lists the URLs of a stored job, which may be nil.
+func urlsOf(spec *fsm.Spec) []string {
+	switch {
+	case spec == nil:
+		return nil
+	case spec.Destination == nil:
+		return []string{spec.Source.URL}
+	}
+	return []string{spec.Source.URL, spec.Destination.URL}
 }
 
 // refuseURLsAsKeys refuses a list of keys that was uploaded as a list of URLs for another job: they may be signed, and as keys they would
