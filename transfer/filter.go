@@ -105,6 +105,19 @@ func (f *Filter) patternReason(key string) (reason string) {
 	return reason
 }
 
+// folderReason returns why a key is left out together with all that could be below it, or "" if it is not.
+func (f *Filter) folderReason(key string) string {
+	if f == nil || f.patternReason(key) == "" {
+		return ""
+	}
+	for _, p := range f.Exclude {
+		if whole := strings.TrimSuffix(p, "/*"); strings.HasSuffix(whole, "/**") && matches(whole, strings.TrimSuffix(key, "/")) {
+			return "excluded by " + typed(p)
+		}
+	}
+	return ""
+}
+
 // typed shows a pattern that stands for a folder at any depth as people write it.
 func typed(pattern string) string {
 	if name, ok := strings.CutPrefix(pattern, "**/"); ok {

@@ -150,6 +150,11 @@ func (s *scanRun) read(ctx context.Context, j *joiner) (stretch []look, more boo
 func (t *taskRun) look(p pair) look {
 	l := look{src: p.src, dst: p.dst}
 	if p.src.Err != nil {
+		if reason := t.job.Filter.folderReason(p.src.Key); reason != "" { // as lost+found: nothing in it is wanted
+			p.src.Kind, p.src.Reason, p.src.Err = store.KindSkipped, reason, nil
+		}
+	}
+	if p.src.Err != nil {
 		l.reason = "unreadable"
 	} else {
 		l.reason = t.job.leftOut(p.src)
