@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // jobPaths are the places on disk that belong to one job.
@@ -20,6 +21,12 @@ type jobPaths struct {
 func (a *app) pathsOf(base, id string) (jobPaths, error) {
 	if strings.HasSuffix(id, job.KeySuffix) {
 		return jobPaths{}, term.Misuse(fmt.Errorf("id %q: IDs that end in %q are kept for key files", id, job.KeySuffix))
+	}
+	if err := store.CheckTyped(base); err != nil {
+		return jobPaths{}, term.BadFlag("state-dir", "%w", err)
+	}
+	if strings.Contains(base, "://") {
+		return jobPaths{}, term.BadFlag("state-dir", "is a URL; allowed: a folder of this machine")
 	}
 	if base == "" {
 		var err error

@@ -88,6 +88,10 @@ func checkTyped(flag *pflag.Flag, value string) error {
 	switch {
 	case isPath && runtime.GOOS != "windows" && windowsPath.MatchString(value):
 		return bad("%.100s looks like a path of Windows; allowed: a path of this machine, such as /srv/brigade", value)
+	case isPath && strings.IndexAny(value, `"'`) == 0:
+		return bad("%.100q begins with a quote, which would be part of it; allowed: the path alone", value)
+	case isPath && strings.Contains(value, "://"):
+		return bad("is a URL; allowed: a path of this machine, such as /srv/brigade")
 	case flag.Name == "join" && strings.Contains(value, "://"):
 		return bad("%.100q is a URL; allowed: HOST[:PORT], or a file that names a machine a line", value)
 	case isPath && onlyShells.MatchString(value):

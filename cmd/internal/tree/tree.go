@@ -39,11 +39,14 @@ func Run(ctx context.Context, a *job.Env, args []string) int {
 		a = a.With(func(t *term.App) { t.Out = out })
 	}
 	root := New(a)
-	root.SetArgs(args)
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
-	err := root.ExecuteContext(ctx)
+	args, err := asTyped(root, args)
+	if err == nil {
+		root.SetArgs(args)
+		err = root.ExecuteContext(ctx)
+	}
 	if err == nil {
 		return term.CodeDone
 	}
