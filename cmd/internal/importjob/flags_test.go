@@ -112,6 +112,8 @@ func TestBlankInBraces(t *testing.T) {
 	b := treetest.NewBench(t)
 	_, errs := b.Run(term.CodeDone, "import", b.Src, b.Dst, "--dry-run", "--exclude", "*.{bin, txt}")
 	output.Contains(t, "stderr", errs, "a blank in braces is part of the extension")
+	_, errs = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--dry-run", "--exclude", "{*.bin,./tmp/**}")
+	output.Contains(t, "stderr", errs, "./ and / are part of the key")
 }
 
 // TestOptionInPrefix: without its question mark, the endpoint would be part of the keys.

@@ -1,18 +1,12 @@
 package importjob
 
 import (
-	"regexp"
-	"slices"
-
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // idleNotes names what an import is given and does nothing with.
 func idleNotes(j *conf.Job) (notes []conf.Note) {
-	if slices.ContainsFunc(slices.Concat(j.Filter.Include, j.Filter.Exclude), spacedExtension.MatchString) {
-		notes = append(notes, conf.Note{Key: "filter", Text: "a blank in braces is part of the extension: write *.{a,b}, not *.{a, b}"})
-	}
 	if j.Type == "list" && j.Filter.KeysFrom != "" {
 		notes = append(notes, conf.Note{Key: "filter.keys_from", Text: "a job of type list prints the lines of this list, and does not ask the source whether it has them"})
 	}
@@ -24,6 +18,3 @@ func idleNotes(j *conf.Job) (notes []conf.Note) {
 	}
 	return notes
 }
-
-// spacedExtension is *.{bin, txt}. Its first alternative matches, so no report would name it.
-var spacedExtension = regexp.MustCompile(`\*\.\{[\w,]+, [\w, ]+\}$`)
