@@ -35,6 +35,7 @@ type Job struct {
 
 	written map[string]position // keys that were given, by dotted path
 	start   position            // where keys that are missing are reported
+	stored  []string            // patterns of the job that is edited
 }
 
 // Side is a source or destination.
@@ -95,7 +96,11 @@ func Load(name string) ([]byte, error) {
 }
 
 // Parse reads a job file's content; name goes into errors.
-func Parse(name string, data []byte) (*Job, error) {
+func Parse(name string, data []byte) (*Job, error) { return ParseEdited(name, data, nil) }
+
+// ParseEdited is Parse for the description of a job that has patterns already. A list of nothing but these is taken as it stands: an older
+// version may have stored what is read otherwise today, or refused.
+func ParseEdited(name string, data []byte, stored []string) (*Job, error) {
 	if len(data) > MaxFile {
 		return nil, &Error{Origin: name, Problem: "is too large for a job file", Allowed: fmt.Sprintf("%d bytes", MaxFile)}
 	}
@@ -113,7 +118,7 @@ func Parse(name string, data []byte) (*Job, error) {
 		return nil, explainTypo(name, data, names(), err)
 	}
 	j := New(name)
-	j.start = root.at
+	j.start, j.stored = root.at, stored
 	if err := j.apply("", root); err != nil {
 		return nil, explainTypo(name, data, names(), err)
 	}

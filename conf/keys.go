@@ -30,8 +30,8 @@ func keys() []key {
 		identity(word("type", func(j *Job) *string { return &j.Type }, "copy", "verify", "list")),
 	}, sideKeys("source", func(j *Job) *Side { return &j.Source }), sideKeys("destination", func(j *Job) *Side { return &j.Destination }), []key{
 		{path: "filter"},
-		{path: "filter.include", set: func(j *Job, v value) *problem { return setPatterns(&j.Filter.Include, v) }},
-		{path: "filter.exclude", set: func(j *Job, v value) *problem { return setPatterns(&j.Filter.Exclude, v) }},
+		{path: "filter.include", set: func(j *Job, v value) *problem { return j.setPatterns(&j.Filter.Include, v) }},
+		{path: "filter.exclude", set: func(j *Job, v value) *problem { return j.setPatterns(&j.Filter.Exclude, v) }},
 		reads("filter.since", func(j *Job) *time.Time { return &j.Filter.Since }, value.time),
 		reads("filter.min_size", func(j *Job) *int64 { return &j.Filter.MinSize }, sizeFrom(0)),
 		reads("filter.keys_from", func(j *Job) *string { return &j.Filter.KeysFrom }, textOf("a file of keys, or its URL")),
@@ -273,6 +273,9 @@ func (j *Job) apply(parent string, m value) error {
 		path := f.name
 		if parent != "" {
 			path = parent + "." + f.name
+		}
+		if (parent == "source" || parent == "destination") && f.val.kind == null && keyAt(path).path == "" { // it may be a secret, or the rest of one
+			return f.at.fail(parent, &problem{"a word that is no key stands alone", "key: value, and quotes around a value that has a comma"})
 		}
 		if seen[path] {
 			return f.at.fail(path, &problem{"is given twice", ""})

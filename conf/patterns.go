@@ -15,7 +15,11 @@ const maxPatterns = 16 << 10
 // them. The days of ten years are 3720.
 const maxAlternatives = 5000
 
-func setPatterns(to *[]string, v value) *problem {
+func (j *Job) setPatterns(to *[]string, v value) *problem {
+	if kept := j.storedPatterns(v); kept != nil {
+		*to = kept
+		return nil
+	}
 	const allowed = `patterns such as "*.jpg", "2024/**", "{a,b}/*.txt"`
 	patterns, bad := v.patterns()
 	if bad != nil {
@@ -39,6 +43,17 @@ func setPatterns(to *[]string, v value) *problem {
 	}
 	*to = patterns
 	return nil
+}
+
+// storedPatterns returns the entries of a list if the job has all of them already, else nil.
+func (j *Job) storedPatterns(v value) (kept []string) {
+	for _, item := range v.items {
+		if item.kind != scalar || !slices.Contains(j.stored, item.text) {
+			return nil
+		}
+		kept = append(kept, item.text)
+	}
+	return kept
 }
 
 // WithFolders adds to patterns that name a folder, as "tmp/" does and as one may that ends in a plain name, patterns for all that is in it.

@@ -1,6 +1,7 @@
 package conf
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -63,6 +64,9 @@ func (s Secret) Reveal() (string, error) {
 	if name, ok := strings.CutPrefix(s.ref, "env:"); ok {
 		name = strings.TrimSpace(name)
 		v := TrimSecret(os.Getenv(name))
+		if v == "" && !variableName.MatchString(name) {
+			return "", errors.New("the environment variable is not set; " + nameWanted)
+		}
 		if v == "" {
 			return "", fmt.Errorf("environment variable %s is not set", name)
 		}
@@ -74,8 +78,19 @@ func (s Secret) Reveal() (string, error) {
 	return s.ref, nil
 }
 
+// After env:$KEY or file:$KEY a shell puts the secret where its name belongs. Errors repeat only what looks like a name.
+var (
+	variableName = regexp.MustCompile(`^[${]*(?:[A-Z][A-Z0-9_]*|[a-z]+(?:_[a-z0-9]+)+)\}?$`)
+	generatedKey = regexp.MustCompile(`^[A-Za-z0-9+][A-Za-z0-9+/]{29,}=*$`)
+)
+
+const nameWanted = "its name is not repeated, for it may be the secret itself"
+
 func readSecret(path string) (string, error) {
 	f, err := os.Open(path)
+	if err != nil && generatedKey.MatchString(path) {
+		return "", fmt.Errorf("open secret: %w; %s", errors.Unwrap(err), nameWanted)
+	}
 	if err != nil {
 		return "", fmt.Errorf("open secret: %w", err)
 	}

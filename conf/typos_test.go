@@ -79,6 +79,7 @@ func TestPatternsReadAlike(t *testing.T) {
 	for text, want := range map[string][]string{
 		"*.bin, *.txt": {"*.bin", "*.txt"}, "big.bin,readme.txt": {"big.bin", "readme.txt"}, "*.bin,*.txt": {"*.bin", "*.txt"},
 		"{a,b}/*.png": {"{a,b}/*.png"}, "./tmp/**": {"tmp/**"}, "tmp/": {"tmp/"},
+		"*.bin, tmp": {"*.bin", "tmp"}, "tmp/,cache": {"tmp/", "cache"}, "node_modules, .git": {"node_modules", ".git"}, ".git,build": {".git", "build"},
 		"*.bin, ": {"*.bin"}, "a b/*.txt": {"a b/*.txt"}, "a;b/*.txt": {"a;b/*.txt"}, "a|*.b": {"a|*.b"},
 		"照片，2019/**": {"照片，2019/**"}, "[,]x": {"[,]x"}, "[ab]": {"[ab]"}, "–a": {"–a"}, "[a]/[b]": {"[a]/[b]"},
 	} {
@@ -95,6 +96,37 @@ func TestPatternsReadAlike(t *testing.T) {
 			if d := cmp.Diff(want, got); d != "" {
 				t.Errorf("%s (-want +got):\n%s", text, d)
 			}
+		}
+	}
+}
+
+// TestCommasInPatterns: outside --set a comma may be part of a name. What can be read both ways with equal right is refused.
+func TestCommasInPatterns(t *testing.T) {
+	for text, want := range map[string][]string{
+		"Smith, John/**": {"Smith, John/**"}, "*.c,v": {"*.c,v"}, "a,b": {"a,b"}, ",*": {",*"}, `Invoice\, *.pdf`: {`Invoice\, *.pdf`}, "*, final": {"*, final"},
+		"tmp, *.bin": nil, "*.bin,,*.txt": nil, "– tmp": nil, `-"*.bin"`: nil,
+	} {
+		j := New("x")
+		if err := j.SetFlagList("exclude", "filter.exclude", []string{text}); (err != nil) != (want == nil) || !cmp.Equal(want, j.Filter.Exclude) {
+			t.Errorf("%s: %q, %v; want %q", text, j.Filter.Exclude, err, want)
+		}
+	}
+}
+
+// TestStraySecrets: a secret that lands where a key or the name of a variable or file belongs is not shown.
+func TestStraySecrets(t *testing.T) {
+	for _, side := range []string{"{url: a, access_key: k, hush}", "{url: a, secret_key: ab,hush}"} {
+		if _, err := Parse("f", []byte("source: "+side+"\n")); err == nil || strings.Contains(err.Error(), "hush") {
+			t.Errorf("%q: %v", side, err)
+		}
+	}
+	for ref, shown := range map[string]bool{
+		"env:hush123": false, "env:wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY": false, "file:wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY": false,
+		"env:NO_SUCH_KEY": true, "env:no_such_key": true, "env:$NO_SUCH_KEY": true, "file:/run/secrets/NoSuchKey2024": true, "file:nokey": true,
+	} {
+		_, name, _ := strings.Cut(ref, ":")
+		if _, err := (Secret{ref}).Reveal(); err == nil || strings.Contains(err.Error(), name) != shown {
+			t.Errorf("%q: %v", ref, err)
 		}
 	}
 }

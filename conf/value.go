@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -88,7 +89,11 @@ func (v value) patterns() ([]string, *problem) {
 		if v.flag {
 			return plainPatterns(splitPatterns(text))
 		}
-		return plainPatterns(severalPatterns(text))
+		items, bad := severalPatterns(text)
+		if bad != nil {
+			return nil, bad
+		}
+		return plainPatterns(items)
 	case v.kind != list:
 		return nil, &problem{"is " + v.kind.String() + ", a list is wanted", allowed}
 	}
@@ -102,7 +107,10 @@ func (v value) patterns() ([]string, *problem) {
 		case items != nil:
 			out = append(out, items...)
 		case item.flag:
-			out = append(out, severalPatterns(text)...)
+			if items, bad = severalPatterns(text); bad != nil {
+				return nil, bad
+			}
+			out = append(out, items...)
 		default:
 			out = append(out, text)
 		}
@@ -132,9 +140,12 @@ func plainPatterns(texts []string) ([]string, *problem) {
 		if sign := wrongSeparator(text); sign != "" {
 			return nil, &problem{fmt.Sprintf("%s stands in %q", sign, shorten(text)), `"," between patterns; a \ before the sign where it is part of a name`}
 		}
-		if dash, size := utf8.DecodeRuneInString(text); strings.ContainsRune("–—－−", dash) && looksWhole(text[size:]) {
+		if dash, size := utf8.DecodeRuneInString(text); strings.ContainsRune("–—－−", dash) && (looksWhole(text[size:]) || strings.HasPrefix(text[size:], " ")) {
 			return nil, &problem{fmt.Sprintf("a dash that is no \"-\" stands before %q", shorten(text[size:])),
 				`"- " before each entry of a list; a \ before the sign where it is part of a name`}
+		}
+		if len(text) > 3 && text[0] == '-' && (text[1] == '"' || text[1] == '\'') && text[len(text)-1] == text[1] {
+			return nil, &problem{"a blank is missing after the dash of " + shorten(text), `"- " before each entry of a list`}
 		}
 		if noClass.MatchString(text) {
 			return nil, &problem{fmt.Sprintf("%q is a set of signs to patterns, and no key has a / there", shorten(text)), "patterns without brackets around them"}
@@ -192,23 +203,35 @@ func looksWhole(piece string) bool {
 	return !strings.HasSuffix(piece, "\\") && strings.ContainsAny(piece, "*?./")
 }
 
+// Commas that no name is likely to have, though a plain word stands on one side.
+var (
+	// endsPattern follows an extension, a hidden name or a folder, or comes before a hidden name or "**/". "*.c,v" is a file of RCS.
+	endsPattern = regexp.MustCompile(`(?:(?:^|, *)\*?\.\w+|/|/\*\*), *[^,]{2}|[^\\], *(?:\.\w|\*\*/)`)
+	// beforeExtension is as much "tmp, *.bin" as "Invoice, *.pdf".
+	beforeExtension = regexp.MustCompile(`^ *\*\.\w`)
+)
+
 // severalPatterns splits a string only where it can be nothing but several patterns.
-func severalPatterns(text string) []string {
+func severalPatterns(text string) ([]string, *problem) {
 	parts := splitPatterns(text)
-	for _, part := range parts {
-		if !looksWhole(strings.TrimSpace(part)) {
-			return []string{text}
-		}
+	isWord := func(part string) bool { return strings.TrimSpace(part) != "" && !looksWhole(strings.TrimSpace(part)) }
+	switch {
+	case parts[0] != "" && !slices.ContainsFunc(parts, isWord), len(parts) > 1 && endsPattern.MatchString(text):
+		return parts, nil
+	case slices.ContainsFunc(parts[1:], beforeExtension.MatchString):
+		return nil, &problem{fmt.Sprintf("%q may be one pattern or several", shorten(text)), `a list, or the flag once for each; a \ before a comma that is part of a name`}
 	}
-	return parts
+	return []string{text}, nil
 }
 
 // splitPatterns splits at commas outside braces and brackets, which are part of a pattern.
 func splitPatterns(s string) []string {
 	var out []string
 	depth, start := 0, 0
-	for i := range len(s) {
+	for i := 0; i < len(s); i++ {
 		switch s[i] {
+		case '\\':
+			i++
 		case '{', '[':
 			depth++
 		case '}', ']':

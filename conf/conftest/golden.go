@@ -74,7 +74,7 @@ func check(t *testing.T, f *conf.Foreign) string {
 	}
 	options := cmp.Options{cmp.FilterPath(func(p cmp.Path) bool { return strings.HasSuffix(p.String(), "Key") }, cmp.Ignore()),
 		cmp.FilterPath(func(p cmp.Path) bool {
-			return p.String() == "written" || p.String() == "start" || p.String() == "Notes" || strings.HasSuffix(p.String(), "SessionToken")
+			return p.String() == "written" || p.String() == "start" || p.String() == "stored" || p.String() == "Notes" || strings.HasSuffix(p.String(), "SessionToken")
 		}, cmp.Ignore())}
 	if diff := cmp.Diff(j, again, options); diff != "" {
 		t.Errorf("the job file means something else (-read +converted):\n%s", diff)

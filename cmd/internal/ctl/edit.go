@@ -125,7 +125,7 @@ func (a *app) withKeys(ctx context.Context, was json.RawMessage, set []string, a
 			return nil, err
 		}
 	}
-	j, err := conf.Parse("the job", before)
+	j, err := job.ParseEdited("the job", before, was)
 	if err != nil {
 		return nil, term.Misuse(err)
 	}
@@ -242,7 +242,7 @@ func (e *edited) send(ctx context.Context, c *api.Client, id, revision string) (
 
 // describeEdited makes what a node understands of a description that was another one before.
 func (a *app) describeEdited(ctx context.Context, j *conf.Job, before json.RawMessage, credentials job.CredentialSource) (*edited, error) {
-	was, err := conf.Parse("the job", before)
+	was, err := job.ParseEdited("the job", before, before)
 	if err != nil {
 		return nil, term.Refused(err)
 	}

@@ -140,7 +140,7 @@ func (e *textEdit) edit() ([]byte, error) {
 
 // send hands an edited text to the node.
 func (e *textEdit) send(text []byte) error {
-	j, err := conf.Parse(e.path, text)
+	j, err := job.ParseEdited(e.path, text, e.before)
 	if err != nil {
 		return term.Misuse(err)
 	}

@@ -64,7 +64,7 @@ func (d *jobSpecs) Submission(ctx context.Context, text, nonce []byte) (fsm.Subm
 // parse reads and checks a description as it was sent. What it leaves hidden of the URLs of lists comes from before, the job as it was, if
 // there is one.
 func (d *jobSpecs) parse(ctx context.Context, text []byte, before *fsm.Spec) (*conf.Job, job.Sides, error) {
-	j, err := conf.Parse("job", text)
+	j, err := conf.ParseEdited("job", text, job.StoredPatterns(before))
 	if err == nil {
 		err = unhideLists(j, before)
 	}
