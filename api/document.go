@@ -19,6 +19,7 @@ type Job struct {
 	ListingDone bool         `json:"listing_done"` // Objects.Listed is the total; before, a lower bound
 	Objects     Objects      `json:"objects"`
 	Bytes       Bytes        `json:"bytes"`
+	Done        *Done        `json:"done,omitempty"` // absent where that is no more than Objects.Found and Bytes.Found
 	Rate        Rate         `json:"rate"`
 	Limits      *Limits      `json:"limits,omitempty"` // what holds now; absent where nothing is limited
 	ETASeconds  *int64       `json:"eta_seconds"`
@@ -78,7 +79,7 @@ type Bytes struct {
 	Copied  int64 `json:"copied"`
 	Skipped int64 `json:"skipped"`
 	Moved   int64 `json:"moved"`
-	// InFlight is about how much has been copied of objects that are not done. Moved has it once they are.
+	// InFlight is how much has arrived of objects that are not done.
 	InFlight int64 `json:"in_flight,omitempty"`
 }
 
@@ -86,6 +87,8 @@ type Bytes struct {
 type Rate struct {
 	BytesPerSecond   float64 `json:"bytes_per_second"`
 	ObjectsPerSecond float64 `json:"objects_per_second"`
+	// ReadBytesPerSecond is the bytes that are read, where none go to the destination just now: as to compare them.
+	ReadBytesPerSecond float64 `json:"read_bytes_per_second,omitempty"`
 }
 
 // Limits are what a job may take now, all nodes together, and whose limits these are: job, cluster, nodes, or an endpoint by its name.
@@ -176,12 +179,15 @@ func jobOf(st scheduler.Status) Job {
 	if st.Job.Type == "copy" {
 		d.Bytes.InFlight = st.InFlight
 	}
+	if st.Done.Objects > d.Objects.Found || st.Done.Bytes > d.Bytes.Found {
+		d.Done = &Done{st.Done.Objects, st.Done.Bytes}
+	}
 	d.Tasks = Tasks{Pending: st.Tasks.Pending, Running: st.Tasks.Running, Failed: st.Tasks.Failed, Done: st.Tasks.Done}
 	rate := st.Rate
 	if st.Job.State != fsm.Running {
 		rate = st.Overall
 	}
-	d.Rate = Rate{BytesPerSecond: rate.Bytes, ObjectsPerSecond: rate.Objects}
+	d.Rate = Rate{BytesPerSecond: rate.Bytes, ObjectsPerSecond: rate.Objects, ReadBytesPerSecond: rate.Read}
 	if st.Bandwidth > 0 || st.Requests > 0 {
 		d.Limits = &Limits{st.Bandwidth, st.BandwidthOf, st.Requests, st.RequestsOf}
 	}

@@ -27,6 +27,8 @@ func (w Work) units() float64 {
 	return float64(max(0, w.Bytes)) + costOfObject*float64(max(0, w.Objects))
 }
 
+func (w Work) less(d Work) Work { return Work{w.Objects - d.Objects, w.Bytes - d.Bytes} }
+
 // Share is which part of all the work this is.
 func (w Work) Share(all Work) float64 {
 	if all.units() == 0 {
@@ -35,9 +37,9 @@ func (w Work) Share(all Work) float64 {
 	return w.units() / all.units()
 }
 
-// TimeLeft is how long the rest takes at the pace at which done was done; ok is false where nothing was. Under a limit of
+// timeLeft is how long the rest takes at the pace at which done was done; ok is false where nothing was. Under a limit of
 // bandwidth, in bytes a second, it is no less than the bytes take, however fast the small objects went.
-func TimeLeft(rest, done Work, in time.Duration, limit int64) (left time.Duration, ok bool) {
+func timeLeft(rest, done Work, in time.Duration, limit int64) (left time.Duration, ok bool) {
 	if rest.units() == 0 {
 		return 0, true
 	}

@@ -276,6 +276,7 @@ type puppet struct {
 
 	source, destination *store.Identity // what both sides are on this node
 	stalled             []string
+	flows               map[string]Flow // that each poll reports
 }
 
 func (r *rig) puppet(node string, slots int) *puppet {
@@ -286,7 +287,7 @@ func (p *puppet) request() SyncRequest {
 	p.seq++
 	return SyncRequest{
 		Node: p.node, Instance: p.instance, Term: 1, Seq: p.seq, Level: p.level, Slots: p.slots, Want: p.slots, Running: p.running,
-		Opened: p.opened, Wait: maxSyncWait, Shares: p.shares, Stalled: p.stalled,
+		Opened: p.opened, Wait: maxSyncWait, Shares: p.shares, Stalled: p.stalled, Flows: p.flows,
 	}
 }
 

@@ -65,23 +65,22 @@ func (s *session) settledSince(t *fsm.Task, h *Holding) (c fsm.Counts, ok bool) 
 	return c, first < end
 }
 
-// live sums what a job's running tasks did and have not settled. An advance may settle only some of what a poll told: keys are settled in
-// order, and many may be done behind a large object.
-func (r *leadership) live(state *fsm.State, job string) (c fsm.Counts) {
-	for t, h := range r.reported(state, job) {
-		if settled, ok := r.sessions[t.Node].settledSince(t, &h); ok {
-			c = c.Add(h.Progress.Beyond(settled))
-		}
+// live is what a task did and has not settled: Progress, InFlight and Kept. An advance may settle only some of what a poll told: keys are
+// settled in order, and many may be done behind a large object. Only a leader knows; r is nil on other nodes.
+func (r *leadership) live(t *fsm.Task) Holding {
+	if r == nil {
+		return Holding{}
 	}
-	return c
-}
-
-// kept sums what earlier owners sent of the objects that a job's tasks have in flight. Bytes that were settled after a poll may be these.
-func (r *leadership) kept(state *fsm.State, job string) (sum int64) {
-	for t, h := range r.reported(state, job) {
-		if settled, ok := r.sessions[t.Node].settledSince(t, &h); ok {
-			sum += max(0, h.Kept-settled.Beyond(h.Progress).BytesFound)
-		}
+	s := r.sessions[t.Node]
+	if s == nil || s.running[t.ID].Epoch != t.Epoch {
+		return Holding{}
 	}
-	return sum
+	h := s.running[t.ID]
+	settled, ok := s.settledSince(t, &h)
+	if !ok {
+		return Holding{}
+	}
+	landed := max(0, settled.Beyond(h.Progress).BytesFound) // objects that were in flight at the poll
+	kept := max(0, h.Kept-landed)
+	return Holding{Progress: h.Progress.Beyond(settled), Kept: kept, InFlight: max(0, h.InFlight+h.Kept-landed-kept)}
 }

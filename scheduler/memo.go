@@ -26,6 +26,7 @@ type jobMemo struct {
 	places     *places        // decoded from the state
 	endpoints  *jobEnds       // decoded from its description
 	heldBack   *heldBack      // of its latest pass
+	reached    reached        // likewise
 
 	// Only while it runs:
 	account *account // its share of the cluster

@@ -36,7 +36,9 @@ type openJob struct {
 	spec     []byte // that it was opened by, or took over since
 	revision uint64 // of spec
 	users    int
-	retired  bool // out of the map: closed by its last user
+	retired  bool              // out of the map: closed by its last user
+	traffic  *transfer.Traffic // of job, once that is open
+	told     Flow              // how much of it the leader has been told
 }
 
 // forPass returns the job that all tasks of its pass share. It may have been opened before the pass began.
@@ -69,14 +71,17 @@ func (o *openJobs) acquire(ctx context.Context, key JobKey, job *fsm.Job) (*open
 	o.mu.Unlock()
 
 	e.job, e.preflight, e.err = o.open(ctx, job)
-	close(e.ready)
-	if e.err != nil {
-		o.mu.Lock()
-		if o.entries[key] == e {
-			o.drop(key, e)
-		}
-		o.mu.Unlock()
+	if e.err == nil && e.job.Traffic == nil {
+		e.job.Traffic = &transfer.Traffic{}
 	}
+	close(e.ready)
+	o.mu.Lock()
+	if e.err == nil {
+		e.traffic, e.told = e.job.Traffic, flowOf(e.job.Traffic)
+	} else if o.entries[key] == e {
+		o.drop(key, e)
+	}
+	o.mu.Unlock()
 	return o.await(ctx, e)
 }
 

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"fmt"
-	"iter"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -134,10 +133,7 @@ func (r *leadership) sessionOf(req *SyncRequest, now time.Duration) (*session, e
 func (r *leadership) takePoll(s *session, req *SyncRequest) (lost []fsm.TaskEpoch) {
 	s.seq, s.level, s.slots, s.want = req.Seq, req.Level, req.Slots, req.Want
 	s.setOpened(req)
-	if s.unheard {
-		r.forgetRates(req.Running)
-	}
-	r.flow(s, req.Running)
+	r.hearFlows(s, req)
 	clear(s.running)
 	s.unheard = false
 	s.watch(req.Running, r.cfg.Clock.Monotonic())
@@ -243,19 +239,10 @@ func (r *leadership) lateWriter(state *fsm.State, now time.Duration) (node strin
 
 // moved sums what a job's running tasks took and gave.
 func (r *leadership) moved(state *fsm.State, job string) (sum int64) {
-	for _, h := range r.reported(state, job) {
-		sum += h.Moved
-	}
-	return sum
-}
-
-// reported yields the tasks of a job that their holders say they run, and what they say.
-func (r *leadership) reported(state *fsm.State, job string) iter.Seq2[*fsm.Task, Holding] {
-	return func(yield func(*fsm.Task, Holding) bool) {
-		for t := range state.LeasedOf(job) {
-			if s := r.sessions[t.Node]; s != nil && s.running[t.ID].Epoch == t.Epoch && !yield(t, s.running[t.ID]) {
-				return
-			}
+	for t := range state.LeasedOf(job) {
+		if s := r.sessions[t.Node]; s != nil && s.running[t.ID].Epoch == t.Epoch {
+			sum += s.running[t.ID].Moved
 		}
 	}
+	return sum
 }

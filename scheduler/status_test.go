@@ -54,6 +54,7 @@ func TestRates(t *testing.T) {
 		p := r.puppet("n", 1)
 		copying(r, p, 1)
 		step := func(moved int64) {
+			p.flows = map[string]Flow{"a": {Sent: moved - p.running[0].Progress.BytesMoved}}
 			p.running[0].Progress = fsm.Counts{BytesMoved: moved}
 			p.poll() // 2 s
 		}
@@ -81,73 +82,33 @@ func TestRates(t *testing.T) {
 	})
 }
 
-// TestRateOfOneLargeObject: nothing is done yet, and yet it goes on, at the pace at which bytes flow.
-func TestRateOfOneLargeObject(t *testing.T) {
-	bubble(t, func(t *testing.T, r *rig) {
-		p := r.puppet("n", 1)
-		copying(r, p, 1)
-		for range 20 {
-			p.running[0].Moved += 2 * 2000 // read and written, in 2 s
-			p.poll()
-		}
-		if st, _ := r.leader.Status("a"); st.Rate.Bytes < 800 || st.Rate.Bytes > 1200 {
-			t.Errorf("recent rate %v, want about 1000", st.Rate.Bytes)
-		}
-	})
-}
-
-func TestETA(t *testing.T) {
-	const mb = 1_000_000
-	for name, test := range map[string]struct {
-		first, now            fsm.Counts
-		flow, inFlight, limit int64
-		want                  time.Duration // about; -1: nobody can tell
-	}{
-		"nothing known": {now: fsm.Counts{Listed: 5, BytesListed: 50}, want: -1},
-		"done":          {now: fsm.Counts{Listed: 5, Copied: 5, BytesListed: 50, BytesFound: 50}, want: 0},
-		"objects take longer": {
-			now: fsm.Counts{Listed: 40, Copied: 10, BytesListed: 200, BytesFound: 100}, want: 30 * time.Second,
-		},
-		"bytes take longer": {
-			now: fsm.Counts{Listed: 20, Copied: 10, BytesListed: 500 * mb, BytesFound: 100 * mb}, want: 40 * time.Second,
-		},
-		"a large object moves long before it is found": {
-			now: fsm.Counts{Listed: 10, Copied: 10, BytesListed: 500 * mb, BytesMoved: 100 * mb}, want: 50 * time.Second,
-		},
-		"nothing but one large object": {
-			now: fsm.Counts{Listed: 1, BytesListed: 500 * mb}, flow: 100 * mb, want: 50 * time.Second,
-		},
-		"most of a large object has arrived": {
-			now: fsm.Counts{Listed: 1, BytesListed: 500 * mb}, flow: 100 * mb, inFlight: 400 * mb, want: 10 * time.Second,
-		},
-		"a large object is left under a limit": {
-			now: fsm.Counts{Listed: 301, Copied: 300, BytesListed: 15 * mb, BytesFound: mb}, flow: mb, limit: mb, want: 14 * time.Second,
-		},
-		"small objects follow a large one under a limit": {
-			now: fsm.Counts{Listed: 501, BytesListed: 40 * mb}, flow: 10 * mb, inFlight: 10 * mb, limit: mb, want: 30 * time.Second,
-		},
-		"a great many empty objects follow a large one under a limit": {
-			now: fsm.Counts{Listed: 100_001, BytesListed: 40 * mb}, flow: 10 * mb, inFlight: 10 * mb, limit: mb, want: 100 * time.Second,
-		},
-		"objects are slower than the limit": {
-			now: fsm.Counts{Listed: 1010, Copied: 10, BytesListed: mb, BytesFound: 1000}, flow: 1000, limit: mb, want: 1000 * time.Second,
-		},
-		"most is skipped under a limit": {
-			now: fsm.Counts{Listed: 20, Skipped: 10, BytesListed: 2000 * mb, BytesFound: 1000 * mb}, flow: mb, limit: mb, want: 10 * time.Second,
-		},
-		"the store copies by itself under a limit": {
-			now: fsm.Counts{Listed: 20, Copied: 10, BytesListed: 200 * mb, BytesFound: 100 * mb}, limit: mb, want: 10 * time.Second,
-		},
-		"all is counted, and the pass does not end": {first: fsm.Counts{Copied: 10}, now: fsm.Counts{Listed: 10, Copied: 10}, want: -1},
-		"nothing moves": {
-			first: fsm.Counts{Copied: 10}, now: fsm.Counts{Listed: 20, Copied: 10}, want: -1,
-		},
-	} {
+// TestRateOfLargeObjects: it is that at which bytes flow, also between two polls, and does not leap when an object is done.
+func TestRateOfLargeObjects(t *testing.T) {
+	for name, level := range map[string]int{"this version": fsm.MaxLevel, "the first release": 0} {
 		t.Run(name, func(t *testing.T) {
-			got := eta(test.first, test.now, test.flow, test.inFlight, test.limit, 10*time.Second)
-			if known := got != nil; known != (test.want >= 0) || known && (*got-test.want).Abs() > test.want/50 {
-				t.Errorf("%v, want about %v", got, test.want)
-			}
+			bubble(t, func(t *testing.T, r *rig) {
+				p := r.puppet("n", 1)
+				p.level = level
+				copying(r, p, 1)
+				h := &p.running[0]
+				if level > 0 {
+					p.flows = map[string]Flow{"a": {Sent: 2000, Read: 2000}} // in 2 s
+				}
+				for i := range 40 {
+					if h.Moved += 2 * 2000; i%15 == 14 {
+						h.Progress.BytesMoved += 15 * 2000
+					}
+					polled := make(chan struct{})
+					go func() { defer close(polled); p.poll() }()
+					for range 3 {
+						after(600 * time.Millisecond)
+						if st, _ := r.leader.Status("a"); i > 6 && (st.Rate.Bytes < 990 || st.Rate.Bytes > 1010) {
+							t.Errorf("after %d polls the rate is %v, want 1000", i, st.Rate.Bytes)
+						}
+					}
+					<-polled
+				}
+			})
 		})
 	}
 }
@@ -155,7 +116,6 @@ func TestETA(t *testing.T) {
 // TestRatesOfANewLeader: what was done before it led is not counted as done since.
 func TestRatesOfANewLeader(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
-		const mb = 1_000_000
 		p := r.puppet("n", 1)
 		scan := scanning(r, p)
 		if err := p.do(cutsOf(scan, 0, 1, true)); err != nil {
@@ -167,7 +127,7 @@ func TestRatesOfANewLeader(t *testing.T) {
 		moved := int64(0)
 		step := func() {
 			moved += 2 * mb // 1 MB a second
-			p.running[0].Progress, p.running[0].Moved = fsm.Counts{BytesMoved: moved}, 2*moved
+			p.running[0].Progress, p.flows = fsm.Counts{BytesMoved: moved}, map[string]Flow{"a": {Sent: 2 * mb}}
 			p.poll() // 2 s
 		}
 		for range 100 {
@@ -188,22 +148,6 @@ func TestRatesOfANewLeader(t *testing.T) {
 		}
 		if st, _ := r.leader.Status("a"); st.Rate.Bytes < 0.5*mb || st.Rate.Bytes > 1.5*mb {
 			t.Errorf("at the end the rate is %.1f MB/s, want about 1", st.Rate.Bytes/mb)
-		}
-	})
-}
-
-// TestBytesInFlight count from the first poll on, and no more once their object is done.
-func TestBytesInFlight(t *testing.T) {
-	run := &taskRun{}
-	run.Moved(2 * 700)
-	run.Progress(fsm.Counts{Copied: 1, BytesFound: 200})
-	bubble(t, func(t *testing.T, r *rig) {
-		p := r.puppet("n", 1)
-		copying(r, p, 1)
-		p.running[0].InFlight = run.holding().InFlight
-		p.poll()
-		if st, _ := r.leader.Status("a"); st.InFlight != 500 || st.Rate.Bytes == 0 {
-			t.Errorf("%d bytes in flight at %v", st.InFlight, st.Rate)
 		}
 	})
 }
@@ -239,31 +183,92 @@ func TestProgressOutlastsAdvances(t *testing.T) {
 	})
 }
 
-// TestKeptBytes: parts of an earlier owner shorten the time left, are no part of the rate, and count no more once they may be settled.
-func TestKeptBytes(t *testing.T) {
+// TestBytesInFlight count from the first poll on, and no more once their object may be settled.
+func TestBytesInFlight(t *testing.T) {
 	run := &taskRun{}
-	transfer.KeptLedger(run).Kept(6)
+	transfer.UnderwayLedger(run).Underway(2, 6)
 	bubble(t, func(t *testing.T, r *rig) {
 		p := r.puppet("n", 1)
-		copying(r, p, 1)
+		copying(r, p, 2)
 		h := &p.running[0]
-		h.InFlight = 2
+		h.InFlight, h.Kept = run.holding().InFlight, run.holding().Kept
 		p.poll()
-		before, _ := r.leader.Status("a")
-		h.Kept = run.holding().Kept
-		if _, err := r.leader.Sync(t.Context(), SyncRequest{Node: p.node, Instance: p.instance, News: []Holding{*h}}); err != nil {
-			t.Fatal(err)
-		}
-		if st, _ := r.leader.Status("a"); st.Kept != 6 || st.Rate != before.Rate || st.ETA == nil || *st.ETA >= *before.ETA {
-			t.Errorf("%d bytes kept at %v, %v left; before %v, %v", st.Kept, st.Rate, st.ETA, before.Rate, before.ETA)
+		if st, _ := r.leader.Status("a"); st.InFlight != 8 || st.Kept != 6 || st.Done != (Work{0, 8}) {
+			t.Errorf("%d bytes in flight, %d of them kept, %+v done", st.InFlight, st.Kept, st.Done)
 		}
 		task := r.task(h.Task)
 		c := fsm.Counts{Copied: 1, BytesFound: 10}
 		if err := p.do(fsm.AdvanceTask{Task: task.ID, Epoch: task.Epoch, From: task.From, To: append(bytes.Clone(task.From), '/'), Counts: c}); err != nil {
 			t.Fatal(err)
 		}
-		if st, _ := r.leader.Status("a"); st.Kept != 0 {
-			t.Errorf("%d bytes kept of an object that is settled", st.Kept)
+		if st, _ := r.leader.Status("a"); st.InFlight != 0 || st.Kept != 0 || st.Done != (Work{1, 10}) {
+			t.Errorf("once it is settled: %d bytes in flight, %d of them kept, %+v done", st.InFlight, st.Kept, st.Done)
+		}
+	})
+}
+
+// TestDoneOutlastsAPause: objects that were done and not settled stay done, as do checkpointed parts. The rest of what was in flight does not.
+func TestDoneOutlastsAPause(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		p := r.puppet("n", 1)
+		r.submitWithin(fsm.JobLimits{})
+		if err := p.do(cutsOf(&p.work()[0].Task, 0, 9, true)); err != nil {
+			t.Fatal(err)
+		}
+		p.work()
+		h := &p.running[0]
+		check := func(when string, want Work) {
+			t.Helper()
+			if st, _ := r.leader.Status("a"); st.Done != want {
+				t.Errorf("%s: %+v done, want %+v", when, st.Done, want)
+			}
+		}
+		r.must(fsm.PlanUpload{Task: h.Task, Epoch: h.Epoch, Key: key(0), Planned: 1})
+		r.must(fsm.OpenUpload{Task: h.Task, Epoch: h.Epoch, Key: key(0), ID: "u", Part: 2})
+		r.must(fsm.CheckpointUpload{
+			Task: h.Task, Epoch: h.Epoch, Key: key(0), ID: "u", Checkpoint: &fsm.Checkpoint{Segment: *segmentFrom(&transfer.Segment{Name: [32]byte{7}, Lines: 1}), Bytes: 4},
+		})
+		h.Progress, h.InFlight = fsm.Counts{Copied: 5, BytesFound: 50}, 7
+		p.poll()
+		check("running", Work{5, 57})
+		r.must(fsm.PauseJob{Job: "a", Nonce: nonceOf("a")})
+		check("paused", Work{5, 54})
+		p.running = nil
+		r.goOn()
+		p.work()
+		check("continued", Work{5, 54})
+		h = &p.running[0]
+		h.Progress, h.InFlight, h.Kept = fsm.Counts{Copied: 6, Recovered: 5, BytesFound: 60}, 1, 4
+		p.poll()
+		check("found again", Work{6, 65})
+		r.must(fsm.PauseJob{Job: "a", Nonce: nonceOf("a")})
+		r.must(fsm.RedoJob{Job: "a", Nonce: nonceOf("a"), Paused: true})
+		check("started afresh", Work{})
+	})
+}
+
+// TestSharedPartsStayDone: the task that sends parts for another ends long before their object does.
+func TestSharedPartsStayDone(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		p, q := r.puppet("n", 1), r.puppet("m", 1)
+		copying(r, p, 1)
+		owner := r.task(p.running[0].Task)
+		r.must(fsm.PlanUpload{Task: owner.ID, Epoch: owner.Epoch, Key: key(0), Planned: 1})
+		r.must(fsm.OpenUpload{Task: owner.ID, Epoch: owner.Epoch, Key: key(0), ID: "u", Version: "v", Part: 10})
+		r.must(share(owner, 50, 100))
+		defer p.idle()()
+		helper := q.work()[0].Task
+		q.running[0].InFlight = 300
+		q.poll()
+		if st, _ := r.leader.Status("a"); st.InFlight != 300 {
+			t.Errorf("%d bytes in flight while the parts are sent", st.InFlight)
+		}
+		done := fsm.AdvanceTask{Task: helper.ID, Epoch: helper.Epoch, FromLine: 50, ToLine: 100, Done: true, Parts: &fsm.PartsResult{Tags: make([]byte, 32)}}
+		if err := q.do(done); err != nil {
+			t.Fatal(err)
+		}
+		if st, _ := r.leader.Status("a"); st.InFlight != 500 {
+			t.Errorf("%d bytes in flight once they are", st.InFlight)
 		}
 	})
 }

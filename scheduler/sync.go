@@ -62,6 +62,7 @@ type SyncRequest struct {
 
 	Bottlenecks map[string]Bottleneck `json:"bottlenecks,omitempty"` // by job ID
 	Stalled     []string              `json:"stalled,omitempty"`     // IDs of jobs that move nothing here, and wait for no limit
+	Flows       map[string]Flow       `json:"flows,omitempty"`       // by job ID: bytes since the poll before
 
 	Commands   [][]byte    `json:"commands,omitempty"` // encoded, independent of each other
 	Preflights []Preflight `json:"preflights,omitempty"`
@@ -78,7 +79,7 @@ type Holding struct {
 	Line     int64      `json:"l,omitempty"` // of a list task
 	Progress fsm.Counts `json:"p"`           // done and not settled
 	Moved    int64      `json:"m,omitempty"` // bytes either side took or gave, and pages listed, so far
-	InFlight int64      `json:"i,omitempty"` // bytes copied of objects that are not done, about
+	InFlight int64      `json:"i,omitempty"` // bytes that it copied or verified of objects that are not done
 	Kept     int64      `json:"k,omitempty"` // bytes of such objects that earlier owners sent
 	Splits   bool       `json:"s,omitempty"` // it can be asked to split
 	Left     int64      `json:"r,omitempty"` // requests that the rest of a listing takes, about; 0 while that is not known
@@ -176,7 +177,8 @@ func (r *SyncRequest) validate() error {
 	case r.Slots < 0 || r.Slots > maxSlots || r.Want < 0 || r.Want > maxSlots:
 		return fmt.Errorf("%w: slots out of bounds", ErrRefused)
 	case len(r.Running) > maxSyncRunning || len(r.Opened) > maxSyncRunning || len(r.Preflights) > maxSyncRunning,
-		len(r.Shares) > maxSyncRunning, len(r.News) > maxSyncRunning, len(r.Stalled) > maxSyncRunning, !validBottlenecks(r.Bottlenecks):
+		len(r.Shares) > maxSyncRunning, len(r.News) > maxSyncRunning, len(r.Stalled) > maxSyncRunning, len(r.Flows) > maxSyncRunning,
+		!validBottlenecks(r.Bottlenecks):
 		return fmt.Errorf("%w: too many tasks or jobs in one call", ErrRefused)
 	case len(r.Commands) > maxSyncCommands:
 		return fmt.Errorf("%w: more than %d commands in one call", ErrRefused, maxSyncCommands)

@@ -27,7 +27,8 @@ type taskRun struct {
 	lost   atomic.Bool // dropped by the leader or fenced; never taken back
 	yield  atomic.Bool
 	moved  atomic.Int64
-	kept   atomic.Int64
+	worked atomic.Int64    // bytes of objects in flight
+	kept   atomic.Int64    // likewise
 	splits atomic.Bool     // the engine said that it can
 	split  chan struct{}   // requests that the engine has not taken
 	left   atomic.Int64    // requests, as the engine estimated
@@ -44,7 +45,6 @@ type taskRun struct {
 	from     []byte // lower bound as the leader last confirmed it
 	line     int64
 	progress fsm.Counts // since then
-	landed   int64      // the part of copied that belongs to objects that are done
 	done     bool       // an Advance with Done was confirmed
 }
 
@@ -64,12 +64,9 @@ func (t *taskRun) holding() Holding {
 	defer t.mu.Unlock()
 	return Holding{
 		Task: t.held.Task, Epoch: t.held.Epoch, From: t.from, Line: t.line, Progress: t.progress,
-		Moved: t.moved.Load(), InFlight: t.copied() - t.landed, Kept: t.kept.Load(), Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
+		Moved: t.moved.Load(), InFlight: t.worked.Load(), Kept: t.kept.Load(), Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
 	}
 }
-
-// copied is about how many bytes the task has copied: each is moved twice, read and written.
-func (t *taskRun) copied() int64 { return t.moved.Load() / 2 }
 
 // lose ends the task: it is someone else's now, or may be.
 func (t *taskRun) lose() {
@@ -143,8 +140,11 @@ func (t *taskRun) askSplit() {
 // Moved implements transfer.MovedLease.
 func (t *taskRun) Moved(n int64) { t.moved.Add(n) }
 
-// Kept implements transfer.KeptLedger.
-func (t *taskRun) Kept(n int64) { t.kept.Add(n) }
+// Underway implements transfer.UnderwayLedger.
+func (t *taskRun) Underway(worked, kept int64) {
+	t.worked.Add(worked)
+	t.kept.Add(kept)
+}
 
 // Limiter implements transfer.LimitedLease.
 func (t *taskRun) Limiter() *transfer.Limiter { return t.limits.bytes }
@@ -242,7 +242,6 @@ func (t *taskRun) Split(ctx context.Context, at string, atLine int64) error {
 func (t *taskRun) Progress(c transfer.Counts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.landed = min(t.copied(), t.landed+max(0, c.BytesFound-t.progress.BytesFound))
 	t.progress = c
 }
 

@@ -250,7 +250,7 @@ func (w *Worker) poll(parent context.Context) (SyncResponse, error) {
 	w.mu.Unlock()
 	req.Busy = len(req.Running)
 	req.Shares, req.Outages = w.limits.uses(w.level.Load() >= 1), w.outages()
-	req.Bottlenecks, req.Stalled = w.bottlenecks(), w.stalledJobs()
+	req.Bottlenecks, req.Stalled, req.Flows = w.bottlenecks(), w.stalledJobs(), w.jobs.flows()
 	resp, err := w.sync(ctx, req)
 	w.listed = resp.OpenedVersion
 	return resp, err

@@ -53,6 +53,7 @@ type copier struct {
 	mayReplace   func(context.Context, *store.Object) error // asked before another's object is overwritten; may be nil
 	beforeCommit func() error                               // takes the place of the lease's check before a rename; may be nil
 
+	underway *underway
 	sent     atomic.Int64
 	attempts atomic.Int64
 	res      Result
@@ -64,6 +65,7 @@ type copier struct {
 func (n *Node) copyObject(ctx context.Context, job *Job, task *Task, src store.Object, dst *store.Object, lease Lease,
 	ledger Ledger) Result {
 	c := n.newCopier(job, task, src, dst, lease, ledger)
+	c.underway = underwayOf(ctx)
 	return c.result(c.copy(ctx))
 }
 
@@ -137,6 +139,7 @@ func (c *copier) copyVersion(ctx context.Context) error {
 
 // send chooses the way that the object takes.
 func (c *copier) send(ctx context.Context) error {
+	c.underway.restart()
 	switch c.src.Kind {
 	case store.KindDir:
 		if err := c.detailed(ctx); err != nil {

@@ -160,6 +160,7 @@ func (c *copier) wrote(n int) {
 	c.sent.Add(int64(n))
 	c.n.wroteTo(c.job.Destination, n)
 	c.job.Traffic.wrote(n)
+	c.underway.add(int64(n), 0)
 	moved(c.lease, n)
 }
 

@@ -161,6 +161,8 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	defer p.workers.Done()
 	began := time.Now()
 	defer s.item.turn.pass()
+	ctx, progress := p.follow(ctx, s.item.bytes())
+	defer progress.end()
 	var done *settled
 	err := store.Safely(func() (err error) {
 		done, err = p.settleItem(s.item.admission.within(ctx), &s.item)
@@ -183,6 +185,7 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	if err != nil {
 		return
 	}
+	progress.end() // first, so that its bytes never count twice
 	p.progress(done.counts)
 	s.item = item{}
 	p.mu.Lock()

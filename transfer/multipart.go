@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -35,7 +34,6 @@ type multipart struct {
 	inherited       *Checkpoint // of an earlier owner; may be nil
 	inheritedShares []Share     // handed out by earlier owners
 	verified        verifiedParts
-	kept            atomic.Int64 // bytes told by noteKept
 
 	division
 	pieces   map[int]piece // by first index: what others sent
@@ -107,7 +105,7 @@ func (m *multipart) layOut(plan partPlan) {
 // upload carries on or starts an upload, sends its parts and completes it. An upload of an object that failed is aborted;
 // one whose task ended is left for the next owner.
 func (m *multipart) upload(ctx context.Context) error {
-	defer m.forgetKept()
+	m.underway.restart()
 	found, err := m.begin(ctx)
 	if found {
 		return err
@@ -368,6 +366,7 @@ func (m *multipart) fetchOnce(ctx context.Context, i int) error {
 		return err
 	}
 	m.accept(i, part, part.Sums, "")
+	m.underway.add(length, 0)
 	return nil
 }
 

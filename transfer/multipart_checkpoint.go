@@ -76,6 +76,14 @@ func (m *multipart) checkpointLedger() CheckpointLedger {
 	return nil
 }
 
+// taskLedger is the ledger that the task was given.
+func (m *multipart) taskLedger() Ledger {
+	if l, ok := m.ledger.(uploadLedger); ok {
+		return l.SharingLedger
+	}
+	return m.ledger
+}
+
 // newCheckpointer returns nil where parts are not compared anyway, or a change of the source might not show in its version.
 func (m *multipart) newCheckpointer() *checkpointer {
 	ledger := m.checkpointLedger()
@@ -208,7 +216,7 @@ func (c *checkpointer) restore(ctx context.Context) error {
 		sums.QBlocks = string(p.QBlocks)
 		if held := m.held[p.Index]; held.Number != 0 && samePart(held, p.ETag, sums) {
 			m.accept(p.Index, held, sums, p.By)
-			m.noteKept(p.Index)
+			m.underway.add(0, held.Size)
 		}
 	}
 	c.saved = c.progress()

@@ -22,7 +22,7 @@ type windowBench struct {
 	latest   *Checkpoint
 	result   *PartsResult
 
-	kept, takenBack atomic.Int64
+	kept, underway atomic.Int64
 }
 
 const windowObject = 3000 // bytes
@@ -50,9 +50,9 @@ func (w *windowBench) Advance(_ context.Context, a Advance) (bool, error) {
 	return false, nil
 }
 
-func (w *windowBench) Kept(n int64) {
-	w.kept.Add(max(n, 0))
-	w.takenBack.Add(max(-n, 0))
+func (w *windowBench) Underway(worked, kept int64) {
+	w.kept.Add(max(kept, 0))
+	w.underway.Add(worked + kept)
 }
 
 // openFor opens a window that closes when so many parts were read, or fetched by the destination.
@@ -71,7 +71,9 @@ func (w *windowBench) window(parts int) Result {
 	}
 	w.n.Slots.Overdraw(w.job.ID)
 	defer w.n.Slots.Release(w.job.ID)
-	return w.n.copyObject(w.t.Context(), w.job, w.task, w.src.listed("k"), nil, w, w)
+	w.underway.Store(0)
+	ctx, _ := (&taskRun{n: w.n, ledger: w}).follow(w.t.Context(), windowObject)
+	return w.n.copyObject(ctx, w.job, w.task, w.src.listed("k"), nil, w, w)
 }
 
 // finish runs short windows until the object has arrived.
@@ -128,7 +130,7 @@ func TestShortWindowsProveAsMuchAsOneRun(t *testing.T) {
 	}
 }
 
-// TestEarlierPartsCountAsProgress: each once, whatever shows that it may stay, and only while its object is in flight.
+// TestEarlierPartsCountAsProgress: each once, whatever shows that it may stay. Only those that had to be read for that took time.
 func TestEarlierPartsCountAsProgress(t *testing.T) {
 	for _, by := range []string{"checkpoint", "checksum", "size"} {
 		w := newWindowBench(t, newMemDisk().memStore)
@@ -140,9 +142,15 @@ func TestEarlierPartsCountAsProgress(t *testing.T) {
 			w.latest = nil
 		}
 		want := int64(w.dst.count("part")) * w.left()[0].PartSize
+		if want == 0 {
+			t.Fatal("no part was sent")
+		}
+		if by == "checksum" {
+			want = 0
+		}
 		w.copied(w.window(1000), w.src, w.dst, "k")
-		if kept, back := w.kept.Load(), w.takenBack.Load(); want == 0 || kept != want || back != want {
-			t.Errorf("by %s: %d bytes kept and %d taken back, want %d", by, kept, back, want)
+		if kept, all := w.kept.Load(), w.underway.Load(); kept != want || all != windowObject {
+			t.Errorf("by %s: %d of %d bytes are kept, want %d of %d", by, kept, all, want, windowObject)
 		}
 	}
 }

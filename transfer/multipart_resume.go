@@ -255,7 +255,7 @@ func (m *multipart) keep(ctx context.Context, i int) (bool, error) {
 		_, _, by := held.Sums.Match(held.Sums)
 		m.parts[i], m.sums[i], m.shown[i] = held, held.Sums, by
 		if m.job.Verify != "checksum" { // else it may yet have to be read
-			m.noteKept(i)
+			m.underway.add(0, held.Size)
 		}
 		return true, nil
 	}
@@ -264,7 +264,7 @@ func (m *multipart) keep(ctx context.Context, i int) (bool, error) {
 		return false, nil
 	}
 	kept, read, by := false, store.Checksums{}, ""
-	err := m.readInTurn(ctx, i, m.want.and(wantedOf(held.Sums)), func(sums store.Checksums) bool {
+	err := m.readInTurn(ctx, i, m.want.and(wantedOf(held.Sums)), m.underway, func(sums store.Checksums) bool {
 		equal, known, name := sums.Match(held.Sums)
 		kept, read, by = known && equal, sums, name
 		return kept
@@ -274,7 +274,6 @@ func (m *multipart) keep(ctx context.Context, i int) (bool, error) {
 	}
 	if kept {
 		m.accept(i, held, read, by)
-		m.noteKept(i)
 	} else {
 		m.parts[i], m.held[i] = store.Part{}, store.Part{}
 	}

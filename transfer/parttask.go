@@ -17,6 +17,8 @@ func (t *taskRun) sendShared(ctx context.Context) error {
 	defer t.n.Slots.Release(t.job.ID)
 	p := t.task.Parts
 	c := &copier{n: t.n, job: t.job, task: t.task, lease: t.lease, ledger: t.ledger, key: p.Key, src: store.Object{Key: p.Key}}
+	ctx, c.underway = t.follow(ctx, p.Size)
+	defer c.underway.end()
 	m := &multipart{copier: c, id: p.UploadID, onPart: func() { t.ledger.Progress(Counts{BytesMoved: c.sent.Load()}) }}
 	r, err := t.sendRange(ctx, m)
 	switch {

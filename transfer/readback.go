@@ -63,7 +63,7 @@ func (n *Node) readInto(
 	}
 	defer n.Memory.Put(buf)
 	var size int64
-	waits := n.waitsAt(s)
+	waits, progress := n.waitsAt(s), underwayOf(ctx)
 	for {
 		waits.add(1)
 		m, err := body.Read(buf)
@@ -72,6 +72,7 @@ func (n *Node) readInto(
 		size += int64(m)
 		n.readFrom(s, m)
 		count(m)
+		progress.read(m)
 		moved(lease, m)
 		if stop := pay(ctx, lease, int64(m)); stop != nil {
 			return canceled(stop)

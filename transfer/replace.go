@@ -22,6 +22,7 @@ func (job *Job) minds() bool { return job.Update || job.BackupDir != "" }
 // replaceObject is copyObject for such a job.
 func (t *taskRun) replaceObject(ctx context.Context, it *item, lease Lease, ledger Ledger) Result {
 	c := t.n.newCopier(t.job, t.task, *it.src, it.dst, lease, ledger)
+	c.underway = underwayOf(ctx)
 	r := &replacer{taskRun: t, c: c, failed: it.undo}
 	c.mayReplace = r.mayReplace
 	c.beforeCommit = func() error { return r.stillSeen(ctx) }

@@ -114,6 +114,7 @@ func (n *Node) readRange(
 			return sum, &otherByte{off + h.size + int64(firstOther(mine.buf[:want], theirs.buf[:want]))}, nil
 		}
 		h.add(mine.buf[:want])
+		underwayOf(ctx).read(want)
 	}
 	return store.Part{Size: length, Sums: h.sums()}, nil, nil
 }

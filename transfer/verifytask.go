@@ -112,6 +112,7 @@ func (p *pipeline) sameContent(ctx context.Context, src, dst *store.Object) (ver
 	case how == verifySize || how == verifyNone || src.Kind != store.KindObject || src.Size == 0:
 		return verified{by: "size"}, nil
 	case how == verifyReread:
+		underwayOf(ctx).verifying(1) // both at once
 		return p.reread(ctx, src, dst)
 	}
 	src.Sums = withRecordedMD5(src)
@@ -122,6 +123,11 @@ func (p *pipeline) sameContent(ctx context.Context, src, dst *store.Object) (ver
 	case p.job.sampling():
 		return verified{by: "size"}, nil
 	default:
+		sides := int64(2)
+		if readable(src.Sums) || readable(dst.Sums) {
+			sides = 1
+		}
+		underwayOf(ctx).verifying(sides)
 		equal, by, err = p.n.sameBytes(ctx, p.job, src, dst, p.lease)
 	}
 	if err != nil || equal {

@@ -304,21 +304,25 @@ func (m *multipart) inTurn(ctx context.Context, i int) (to *hasher, err error) {
 	return to, err
 }
 
-// readInTurn reads part i of the source without sending it, and returns its sums. keep decides whether it counts as read.
-func (m *multipart) readInTurn(ctx context.Context, i int, want wanted, keep func(store.Checksums) bool) error {
+// readInTurn reads part i of the source without sending it, and returns its sums. keep decides whether it counts as read. A part that does is
+// added to progress, which may be nil, as it is read.
+func (m *multipart) readInTurn(ctx context.Context, i int, want wanted, progress *underway, keep func(store.Checksums) bool) error {
 	return m.n.retry(reading(ctx), m.lease, func() error {
 		sum, err := m.inTurn(ctx, i)
 		if err != nil {
 			return err
 		}
 		off, length := m.plan.span(i)
+		read := int64(0)
 		sums, err := m.hashRange(ctx, off, length, m.wantInOrder(want), func(p []byte, _ int64) error {
+			read += progress.add(int64(len(p)), 0)
 			if sum != nil {
 				sum.add(p)
 			}
 			return nil
 		})
 		if err != nil || !keep(sums) {
+			progress.add(-read, 0)
 			return err
 		}
 		return m.whole.add(i, sum, sums.CRC64NVME)
@@ -342,7 +346,7 @@ func (m *multipart) sumRest(ctx context.Context) error {
 // sumAgain reads part i, which was sent, for the sum of the whole.
 func (m *multipart) sumAgain(ctx context.Context, i int) error {
 	differs := false
-	err := m.readInTurn(ctx, i, wantedOf(m.sums[i]), func(sums store.Checksums) bool {
+	err := m.readInTurn(ctx, i, wantedOf(m.sums[i]), nil, func(sums store.Checksums) bool {
 		equal, known, _ := sums.Match(m.sums[i])
 		differs = !known || !equal
 		return !differs

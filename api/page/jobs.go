@@ -55,19 +55,25 @@ func newRow(j *api.Job) jobRow {
 	return jobRow{Job: j, Bar: outcomes(j), Percent: percent(j), Look: lookOf(j)}
 }
 
-// percent is how much of what is listed is settled.
+// Progress is Bar at the length that Percent says: with large objects that is not their share by number.
+func (r jobRow) Progress() bar {
+	if r.Objects.Found == 0 {
+		return bar{{Name: "copied", W: float64(max(r.Percent, 0))}}
+	}
+	parts := slices.Clone(r.Bar)
+	scale := float64(max(r.Percent, 0)) / 100 * float64(max(r.Objects.Listed, r.Objects.Found)) / float64(r.Objects.Found)
+	for i := range parts {
+		parts[i].X, parts[i].W = parts[i].X*scale, parts[i].W*scale
+	}
+	return parts
+}
+
+// percent is how much of what is listed is done.
 func percent(j *api.Job) int {
-	switch {
-	case j.Pass == 0 || !j.ListingDone && j.State == fsm.Running && j.Objects.Listed == 0:
+	if j.Pass == 0 || !j.ListingDone && j.State == fsm.Running && j.Objects.Listed == 0 {
 		return -1
-	case j.Objects.Listed <= 0:
-		return 100
 	}
-	done := int(min(100, j.Objects.Found*100/j.Objects.Listed))
-	if !j.ListingDone {
-		return min(99, done) // there may be more
-	}
-	return done
+	return j.Percent()
 }
 
 // lookOf is which of a few looks a state has.

@@ -91,12 +91,29 @@ func (a *app) printState(cmd *cobra.Command, job *api.Job) error {
 	return err
 }
 
+// sayCutOff says how much a pause has cost, for status goes back by that.
+func (a *app) sayCutOff(ctx context.Context, c *api.Client, before *api.Job) {
+	const worthSaying = 1_000_000 // bytes
+	if before.Bytes.InFlight < worthSaying {
+		return
+	}
+	if now, err := c.Job(ctx, before.ID); err == nil && now.WorkDone().Bytes+worthSaying <= before.WorkDone().Bytes {
+		lost := term.Bytes(before.WorkDone().Bytes - now.WorkDone().Bytes)
+		_, _ = fmt.Fprintf(a.Err, "%s: %s of unfinished objects will be compared or sent again when it goes on\n", before.ID, lost)
+	}
+}
+
 func newCtlPause(a *app, f *clientFlags) *cobra.Command {
 	var reason string
 	cmd := newCtlVerb(a, f, "pause", "Stop jobs; they keep what they did", `Pause stops jobs that run or wait to run: within seconds nothing
-is written any more. What was copied stays. Counts go back to what is settled, which is done every 30 seconds: what was copied
-since is found again by brigade ctl continue, and counted as recovered.`, func(c *api.Client, ctx context.Context, id string) (*api.Job, error) {
-		return c.Pause(ctx, id, reason)
+is written any more. What was copied stays; what of it was not settled yet is counted when the job goes on. Objects that were under way
+go on from their last checkpoint, or begin again.`, func(c *api.Client, ctx context.Context, id string) (*api.Job, error) {
+		before, unknown := c.Job(ctx, id)
+		paused, err := c.Pause(ctx, id, reason)
+		if err == nil && unknown == nil {
+			a.sayCutOff(ctx, c, before)
+		}
+		return paused, err
 	})
 	cmd.Flags().StringVar(&reason, "reason", "", "what status shows as the reason")
 	return cmd

@@ -190,9 +190,9 @@ func (a *app) reportTotals(ctx context.Context, c *api.Client, id string) error 
 	if err != nil {
 		return err
 	}
-	// Only the leader knows the bottleneck, and the report is complete without it.
+	// Only the leader knows these, and the report is complete without them.
 	if now, err := c.Job(ctx, id); err == nil && now.Pass == t.Job.Pass {
-		t.Job.Bottleneck = now.Bottleneck
+		t.Job.Bottleneck, t.Job.Done = now.Bottleneck, now.Done
 	}
 	r := &job.Report{
 		Job: t.Job, Type: t.Type, Classes: t.Classes, Run: wholePass(&t.Job), Span: "the pass", Failures: failed.Sum(), Evidence: &job.Evidence{Evidence: t.Evidence},

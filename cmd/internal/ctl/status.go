@@ -214,8 +214,7 @@ func jobTable(list *api.JobList, paint painter) string {
 	g := term.Table{Header: []string{"job", "state", "pass", "settled", "failed", "moved", "rate", "eta"}, Right: []int{3, 4, 5, 6, 7, 8}, Shrink: []int{1}}
 	for i := range list.Jobs {
 		j := &list.Jobs[i]
-		g.Add(j.ID, paint(string(j.State)), fmt.Sprint(j.Pass), settled(j), humanize.Comma(j.Objects.Failed), term.Bytes(j.Bytes.Moved+j.Bytes.InFlight),
-			term.Bytes(int64(j.Rate.BytesPerSecond))+"/s", remaining(j))
+		g.Add(j.ID, paint(string(j.State)), fmt.Sprint(j.Pass), settled(j), humanize.Comma(j.Objects.Failed), term.Bytes(j.Bytes.Arrived()), rateNow(j), remaining(j))
 	}
 	return strings.Join(append([]string{g.String()}, standstills(list.Jobs)...), "\n")
 }
@@ -263,17 +262,23 @@ func settledLines(j *api.Job) (lines [][2]string) {
 	return append(lines, [2]string{"forecast", takes})
 }
 
-// settled is the share of the objects that is done, of a total that may still grow.
+// settled is the share of the work that is done, or the objects that are while the total may still grow.
 func settled(j *api.Job) string {
 	switch {
 	case j.Pass == 0:
 		return "-"
 	case !j.ListingDone:
-		return strings.TrimSpace(humanize.SIWithDigits(float64(j.Objects.Found), 1, "")) + "…"
-	case j.Objects.Listed == 0:
-		return "100%"
+		return strings.TrimSpace(humanize.SIWithDigits(float64(j.WorkDone().Objects), 1, "")) + "…"
 	}
-	return fmt.Sprintf("%d%%", min(100, j.Objects.Found*100/j.Objects.Listed))
+	return fmt.Sprintf("%d%%", j.Percent())
+}
+
+// rateNow is how fast a job goes, or went if its pass has ended. One that stands still has no rate.
+func rateNow(j *api.Job) string {
+	if j.State == fsm.Paused || j.State == fsm.Pending {
+		return "-"
+	}
+	return job.SpeedText(j.Rate.BytesPerSecond, j.Rate.ReadBytesPerSecond)
 }
 
 func remaining(j *api.Job) string {
@@ -352,16 +357,24 @@ func jobText(j *api.Job, history ...string) string {
 	n := humanize.Comma
 	o := j.Objects
 	objects, size, toGo := o.Found, j.Bytes.Found, ""
+	done := j.WorkDone().Objects
 	if j.FinishedAt == nil && o.Listed > o.Found { // Found counts only what is settled
-		objects, size, toGo = o.Listed, max(size, j.Bytes.Listed), ", "+n(o.Listed-o.Found)+" to go"
+		objects, size, toGo = o.Listed, max(size, j.Bytes.Listed), ", "+n(o.Listed-done)+" to go"
 	}
 	row("objects", "%s found: %s copied, %s skipped, %s filtered, %s vanished,", n(objects), n(o.Copied), n(o.Skipped), n(o.Filtered), n(o.Vanished))
 	row("", "%s changed, %s failed%s", n(o.Changed), n(o.Failed), toGo)
+	if done > o.Found {
+		row("", "%s more were done before an interruption, and will be counted", n(done-o.Found))
+	}
 	if o.Lossy > 0 {
 		row("", "%s copied in full, except for metadata that could not be kept", n(o.Lossy))
 	}
-	row("bytes", "%s found, %s moved", term.Bytes(size), term.Bytes(j.Bytes.Moved+j.Bytes.InFlight))
-	row("rate", "%s/s, %s objects/s", term.Bytes(int64(j.Rate.BytesPerSecond)), humanize.CommafWithDigits(j.Rate.ObjectsPerSecond, 1))
+	row("bytes", "%s found, %s moved", term.Bytes(size), term.Bytes(j.Bytes.Arrived()))
+	mean := ""
+	if j.State != fsm.Running && j.Pass > 0 {
+		mean = ", on average while it ran"
+	}
+	row("rate", "%s, %s objects/s%s", job.SpeedText(j.Rate.BytesPerSecond, j.Rate.ReadBytesPerSecond), humanize.CommafWithDigits(j.Rate.ObjectsPerSecond, 1), mean)
 	for i, line := range history {
 		name := ""
 		if i == 0 {

@@ -220,8 +220,10 @@ var errDifference = errors.New("the sides differ")
 // jobLine is where a job stands, in one line.
 func jobLine(j *api.Job) string {
 	line := j.ID + " " + job.StateSentence(j.State, j.Reason)
-	line += fmt.Sprintf(", pass %d, %s settled, %s copied, %s failed, %s/s", j.Pass, settled(j), humanize.Comma(j.Objects.Copied),
-		humanize.Comma(j.Objects.Failed), term.Bytes(int64(j.Rate.BytesPerSecond)))
+	line += fmt.Sprintf(", pass %d, %s settled, %s copied, %s failed", j.Pass, settled(j), humanize.Comma(j.Objects.Copied), humanize.Comma(j.Objects.Failed))
+	if rate := rateNow(j); rate != "-" {
+		line += ", " + rate
+	}
 	switch {
 	case len(j.Outages) > 0:
 		line += ", " + waitsFor(j)

@@ -242,9 +242,10 @@ func (e *engine) job(id string) (job *fsm.Job) {
 
 // tally returns where a job stands now.
 func (e *engine) tally(id string) tally {
-	t := tally{listing: true, written: e.mover.Meter.BytesWritten.Load()}
+	t := tally{listing: true}
+	t.Flow = scheduler.Flow{Sent: e.mover.Meter.BytesWritten.Load(), Read: e.mover.Meter.BytesRead.Load()}
 	if st, ok := e.leader.Status(id); ok {
-		t.counts, t.kept, t.listing, t.limit = st.Counts, st.Kept, !st.ListingDone, st.Bandwidth
+		t.Counts, t.Done, t.Kept, t.Limit, t.listing = st.Counts, st.Done, st.Kept, st.Bandwidth, !st.ListingDone
 		t.outages, t.bottleneck = st.Outages, api.NewBottleneck(st.Bottleneck)
 	}
 	if j := e.job(id); j != nil {

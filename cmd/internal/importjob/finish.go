@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
@@ -42,10 +43,20 @@ func (im *importer) finish(j *fsm.Job, run job.RunStats) (retry bool, err error)
 	if j.State == fsm.Paused {
 		return false, im.paused(j)
 	}
+	im.sayHowOld(j)
 	if im.wantsRetry(j) {
 		return true, nil
 	}
 	return false, term.Ended(exitOf(j))
+}
+
+// sayHowOld warns that a resumed pass does not look again at what it listed before the interruption, which may be long ago.
+func (im *importer) sayHowOld(j *fsm.Job) {
+	if j.Pass != im.resumed || j.Started == 0 {
+		return
+	}
+	im.say("this pass began at %s, before an interruption: what has changed at the source since then may be missing from it; the same command begins the next",
+		time.Unix(0, j.Started).Format(time.DateTime))
 }
 
 func (im *importer) hashedBefore() bool {

@@ -17,31 +17,22 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
-	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
 
 const (
 	barEvery       = 200 * time.Millisecond
 	barColumns     = 24
+	barSteps       = 10_000
 	unknownColumns = 120 // of a terminal that does not tell its size
-
-	rateWindow    = 10 * time.Second // that the rate shown is an average of
-	longestWindow = 5 * time.Minute  // that the time left is told by, which is a third of the run before
-
-	// The time left is told once a run has done a hundredth of what there was, or took a while: its first moments say nothing of the rest.
-	tellingShare = 0.01
-	tellingTime  = time.Minute
 )
 
 // tally is what a job and its running tasks did so far.
 type tally struct {
-	counts  fsm.Counts // settled, and what running tasks did since
-	listing bool       // totals are lower bounds
-	compare bool       // it only compares: what fails is a difference
-	written int64      // bytes sent in this run, those of objects in flight too
-	kept    int64      // bytes that earlier runs sent of objects in flight
-	limit   int64      // bytes a second that the job may take now; 0 for no limit
+	scheduler.Reading // as the worker's last poll had it, but for Flow
+
+	listing bool // totals are lower bounds
+	compare bool // it only compares: what fails is a difference
 	outages []scheduler.Outage
 
 	suspended  bool // it waits for its window
@@ -53,9 +44,9 @@ type view struct {
 	objects, totalObjects int64
 	bytes, totalBytes     int64
 	verified, failed      int64
-	atLeast               bool          // totals are lower bounds
-	compare               bool          // what failed are differences
-	rate                  float64       // bytes a second
+	atLeast               bool // totals are lower bounds
+	compare               bool // what failed are differences
+	rate                  scheduler.Rate
 	limit                 int64         // bytes a second; 0 for none
 	eta                   time.Duration // negative: not known
 	waits                 string        // what the run waits for; "" for nothing
@@ -63,85 +54,47 @@ type view struct {
 	brief                 bool // there is little room
 }
 
-// sampler makes views of tallies: it remembers the last seconds for the rate.
+// sampler makes views of tallies.
 type sampler struct {
-	moved   int64 // bytes that were settled before this run
-	began   time.Time
-	before  scheduler.Work // what was done then
-	history []sample
-}
-
-type sample struct {
-	at      time.Time
-	written int64
-	done    scheduler.Work
-}
-
-// since is the last sample that is as old as the window, else the first.
-func (s *sampler) since(now time.Time, window time.Duration) sample {
-	first := s.history[0]
-	for _, h := range s.history[1:] {
-		if now.Sub(h.at) < window {
-			break
-		}
-		first = h
-	}
-	return first
+	moved int64 // bytes that were settled before this run
+	began time.Time
+	gauge scheduler.Gauge
 }
 
 // view takes one tally.
 func (s *sampler) view(now time.Time, t tally) view {
-	c := t.counts
-	inFlight := max(0, t.written-(c.BytesMoved-s.moved))
+	c := t.Counts
 	v := view{
-		objects: c.Found(), totalObjects: max(c.Listed, c.Found()), totalBytes: max(c.BytesListed, c.BytesFound),
+		objects: t.Done.Objects, totalObjects: max(c.Listed, c.Found()), totalBytes: max(c.BytesListed, c.BytesFound),
 		verified: c.Verified, failed: c.Failed, atLeast: t.listing, compare: t.compare, eta: -1,
-		limit: t.limit, waits: job.OutageText(t.outages), bottleneck: t.bottleneck,
+		limit: t.Limit, waits: job.OutageText(t.outages), bottleneck: t.bottleneck,
 	}
-	v.bytes = min(c.BytesFound+inFlight+t.kept, v.totalBytes)
+	inFlight := max(0, t.Flow.Sent-(c.BytesMoved-s.moved)) // polls are seconds apart, and the bar is to move between them
+	v.bytes = min(max(t.Done.Bytes, c.BytesFound+inFlight+t.Kept), v.totalBytes)
 	if t.suspended {
-		v.waits, s.history = "outside its window", nil // the pace is measured anew afterwards
+		// What was sent of objects that were cut off is never settled. The pace is measured anew afterwards.
+		v.waits, v.bytes, *s = "outside its window", t.Done.Bytes, sampler{moved: c.BytesMoved - t.Flow.Sent}
 		return v
 	}
-	done := scheduler.Work{Objects: v.objects, Bytes: min(c.BytesFound+inFlight, v.totalBytes)} // what was kept says nothing of the pace
-	s.remember(sample{now, t.written, done})
-	first := s.since(now, rateWindow)
-	v.rate = job.PerSecond(t.written-first.written, now.Sub(first.at))
-	if !v.atLeast && s.tells(now, v) {
-		first = s.since(now, min(max(rateWindow, now.Sub(s.began)/3), longestWindow))
-		v.eta = etaOf(v, scheduler.Work{Objects: done.Objects - first.done.Objects, Bytes: done.Bytes - first.done.Bytes}, now.Sub(first.at))
+	if s.began.IsZero() {
+		s.began = now
+	}
+	t.Done.Bytes = v.bytes
+	s.gauge.Add(now.Sub(s.began), t.Reading)
+	v.rate = s.gauge.Rate()
+	if left, ok := s.gauge.TimeLeft(); ok && !v.atLeast && left <= 1000*time.Hour {
+		v.eta = left
 	}
 	return v
 }
 
-// tells reports whether the run did enough to tell the time left by it.
-func (s *sampler) tells(now time.Time, v view) bool {
-	done := scheduler.Work{Objects: v.objects - s.before.Objects, Bytes: v.bytes - s.before.Bytes}
-	all := scheduler.Work{Objects: v.totalObjects - s.before.Objects, Bytes: v.totalBytes - s.before.Bytes}
-	return done.Share(all) >= tellingShare || now.Sub(s.began) >= tellingTime
-}
-
-// remember keeps a sample, and of the older ones a second apart.
-func (s *sampler) remember(h sample) {
-	if len(s.history) == 0 {
-		s.began, s.before = h.at, h.done
+// share is how much of the work is done, from 0 to 1.
+func (v view) share() float64 {
+	all := scheduler.Work{Objects: v.totalObjects, Bytes: v.totalBytes}
+	if all == (scheduler.Work{}) {
+		return 0
 	}
-	if n := len(s.history); n > 1 && s.history[n-1].at.Sub(s.history[n-2].at) < time.Second {
-		s.history = s.history[:n-1]
-	}
-	s.history = append(s.history, h)
-	for len(s.history) > 2 && h.at.Sub(s.history[1].at) > longestWindow {
-		s.history = s.history[1:]
-	}
-}
-
-// etaOf is how long the rest takes, at the pace at which done was done in that time.
-func etaOf(v view, done scheduler.Work, in time.Duration) time.Duration {
-	eta, ok := scheduler.TimeLeft(scheduler.Work{Objects: v.totalObjects - v.objects, Bytes: v.totalBytes - v.bytes}, done, in, v.limit)
-	if !ok || eta > 1000*time.Hour {
-		return -1
-	}
-	return eta
+	return scheduler.Work{Objects: v.objects, Bytes: v.bytes}.Share(all)
 }
 
 // within is the view in a width: what can be missed best gives way, the time left never.
@@ -179,7 +132,7 @@ func (v view) String() string {
 		term.Bytes(v.bytes) + " " + of + term.Bytes(v.totalBytes),
 	}
 	if v.waits == "" {
-		parts = append(parts, term.Bytes(int64(v.rate))+"/s")
+		parts = append(parts, job.SpeedText(v.rate.Bytes, v.rate.Read))
 	}
 	if v.limit > 0 && v.waits == "" {
 		parts[len(parts)-1] += " (limit " + job.RateOf(v.limit) + ")"
@@ -202,15 +155,11 @@ func (v view) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// short is the share of the bytes that is done, and what comes of it.
+// short is the share that is done, and what comes of it.
 func (v view) short() string {
-	done, total := v.bytes, v.totalBytes
-	if total == 0 {
-		done, total = v.objects, v.totalObjects
-	}
 	parts := []string{term.Bytes(v.bytes)}
-	if total > 0 && !v.atLeast {
-		parts[0] = fmt.Sprintf("%d%%", int64(float64(done)/float64(total)*100))
+	if v.totalObjects > 0 && !v.atLeast {
+		parts[0] = fmt.Sprintf("%d%%", int(v.share()*100))
 	}
 	if v.failed > 0 {
 		parts = append(parts, v.failures())
@@ -218,7 +167,7 @@ func (v view) short() string {
 	if v.waits != "" {
 		return strings.Join(append(parts, v.waits), ", ")
 	}
-	parts = append(parts, term.Bytes(int64(v.rate))+"/s")
+	parts = append(parts, job.SpeedText(v.rate.Bytes, v.rate.Read))
 	if v.eta >= 0 {
 		parts = append(parts, "ETA "+etaText(v.eta))
 	}
@@ -280,7 +229,7 @@ func sized(w io.Writer) io.Writer {
 	return struct{ io.Writer }{w}
 }
 
-// drawBar draws a bar that goes by bytes, or by objects where these are empty.
+// drawBar draws a bar that goes by bytes and objects together.
 func drawBar(ctx context.Context, w io.Writer, s *sampler, now func() tally) {
 	var mu sync.Mutex
 	v := s.view(time.Now(), now())
@@ -292,12 +241,8 @@ func drawBar(ctx context.Context, w io.Writer, s *sampler, now func() tally) {
 	bars := mpb.New(mpb.WithOutput(sized(w)), mpb.WithWidth(unknownColumns), mpb.WithRefreshRate(barEvery), mpb.WithAutoRefresh())
 	bar := bars.AddBar(0, mpb.BarWidth(barColumns), mpb.BarRemoveOnComplete(), mpb.AppendDecorators(decor.Any(text)))
 	draw := func() {
-		total, done := v.totalBytes, v.bytes
-		if total == 0 {
-			total, done = v.totalObjects, v.objects
-		}
-		bar.SetTotal(total, false)
-		bar.SetCurrent(done)
+		bar.SetTotal(barSteps, false)
+		bar.SetCurrent(int64(v.share() * barSteps))
 	}
 	draw() // a run that goes on begins where the last one stopped
 	ticks := time.NewTicker(barEvery)

@@ -16,16 +16,20 @@ import (
 	"github.com/bucketbrigade/brigade/test/output"
 )
 
+// tallyOf is a tally with nothing in flight but what was sent beyond the counts.
+func tallyOf(c fsm.Counts, sent, limit int64) tally {
+	return tally{Reading: scheduler.Reading{Counts: c, Done: scheduler.Work{Objects: c.Found(), Bytes: c.BytesFound}, Flow: scheduler.Flow{Sent: sent}, Limit: limit}}
+}
+
 // TestProgressShowsOutages: the progress says which side does not answer, since when and why, and tells neither a rate nor a time left.
 func TestProgressShowsOutages(t *testing.T) {
 	since := time.Now().Add(-time.Minute)
 	want := "destination does not answer since " + since.Format(time.TimeOnly) + " (connection refused)"
 	s := &sampler{}
 	s.view(since, tally{})
-	line := s.view(time.Now(), tally{
-		counts: fsm.Counts{Listed: 10, Copied: 5, BytesListed: 100, BytesFound: 50}, written: 50, limit: 2048,
-		outages: []scheduler.Outage{{Side: "destination", Since: since, Reason: "connection refused", Nodes: []string{"n"}}},
-	}).String()
+	now := tallyOf(fsm.Counts{Listed: 10, Copied: 5, BytesListed: 100, BytesFound: 50}, 50, 2048)
+	now.outages = []scheduler.Outage{{Side: "destination", Since: since, Reason: "connection refused", Nodes: []string{"n"}}}
+	line := s.view(time.Now(), now).String()
 	if !strings.HasSuffix(line, ", "+want) || strings.Contains(line, "/s") || strings.Contains(line, "ETA") {
 		t.Errorf("progress: %s", line)
 	}
@@ -35,30 +39,31 @@ func TestProgressViews(t *testing.T) {
 	start := time.Unix(1000, 0)
 	s := &sampler{}
 	s.view(start, tally{listing: true})
-	v := s.view(start.Add(time.Second), tally{
-		counts: fsm.Counts{Listed: 2000, Copied: 900, Failed: 100, BytesListed: 20e6, BytesFound: 10e6, BytesMoved: 9e6}, listing: true, written: 10e6,
-	})
+	listing := tallyOf(fsm.Counts{Listed: 2000, Copied: 900, Failed: 100, BytesListed: 20e6, BytesFound: 10e6, BytesMoved: 9e6}, 10e6, 0)
+	listing.listing = true
+	v := s.view(start.Add(time.Second), listing)
 	if got, want := v.String(), "1,000 of at least 2,000 objects, 11 MB of at least 20 MB, 10 MB/s, 100 failed"; got != want {
 		t.Errorf("while listing: got  %s\nwant %s", got, want)
 	}
-	v = s.view(start.Add(2*time.Second), tally{
-		counts: fsm.Counts{Listed: 2000, Copied: 1000, Verified: 7, BytesListed: 20e6, BytesFound: 20e6, BytesMoved: 20e6}, written: 20e6,
-	})
-	if got, want := v.String(), "1,000 of 2,000 objects, 20 MB of 20 MB, 10 MB/s, 7 verified, ETA 2s"; got != want {
+	v = s.view(start.Add(2*time.Second), tallyOf(fsm.Counts{Listed: 2000, Copied: 1900, Verified: 7, BytesListed: 40e6, BytesFound: 20e6, BytesMoved: 20e6}, 20e6, 0))
+	if got, want := v.String(), "1,900 of 2,000 objects, 20 MB of 40 MB, 10 MB/s, 7 verified, ETA <1s"; got != want {
 		t.Errorf("afterwards: got  %s\nwant %s", got, want)
 	}
-	v = s.view(start.Add(3*time.Second), tally{
-		counts: fsm.Counts{Listed: 2000, Copied: 1000, BytesListed: 40e6, BytesFound: 20e6, BytesMoved: 20e6}, written: 20e6, limit: 1e6,
-	})
-	if got, want := v.String(), "1,000 of 2,000 objects, 20 MB of 40 MB, 6.7 MB/s (limit 1 MB/s), ETA 20s"; got != want {
+	for i := int64(3); i < 5; i++ {
+		sent := 18e6 + i*1e6
+		v = s.view(start.Add(time.Duration(i)*time.Second), tallyOf(fsm.Counts{Listed: 2000, Copied: 1900, BytesListed: 42e6, BytesFound: 20e6, BytesMoved: 20e6}, sent, 1e6))
+	}
+	if got, want := v.String(), "1,900 of 2,000 objects, 22 MB of 42 MB, 5.5 MB/s (limit 1 MB/s), ETA 20s"; got != want {
 		t.Errorf("with a limit: got  %s\nwant %s", got, want)
 	}
-	// The rate is that of the last seconds only.
-	for i := 4; i < 21; i++ {
-		v = s.view(start.Add(time.Duration(i)*time.Second), tally{written: 20e6})
+	// The rate is that of the last seconds only, and of what is read where nothing is sent.
+	for i := int64(5); i < 21; i++ {
+		reading := tallyOf(fsm.Counts{Listed: 1}, 22e6, 0)
+		reading.Flow.Read = i * 3e6
+		v = s.view(start.Add(time.Duration(i)*time.Second), reading)
 	}
-	if v.rate != 0 {
-		t.Errorf("after 17 idle seconds the rate is %f", v.rate)
+	if v.rate.Bytes != 0 || !strings.Contains(v.String(), ", 3.0 MB/s read") {
+		t.Errorf("after 16 seconds of reading: %+v, %s", v.rate, v)
 	}
 }
 
@@ -78,7 +83,7 @@ func TestBarMovesAndEndsWithItsContext(t *testing.T) {
 			case <-ctx.Done():
 			}
 			n++
-			return tally{counts: fsm.Counts{Listed: 1e6, Copied: n, BytesListed: 1e6, BytesFound: n}}
+			return tallyOf(fsm.Counts{Listed: 1e6, Copied: n, BytesListed: 1e6, BytesFound: n}, 0, 0)
 		})
 	}()
 	frames := regexp.MustCompile(`(\d+) of 1,000,000 objects`)
@@ -108,7 +113,7 @@ func TestBarBeginsWhereTheRunDoes(t *testing.T) {
 			}
 			cancel()
 		}
-		return tally{counts: fsm.Counts{Listed: 3, Copied: 3, BytesListed: 9, BytesFound: 9}}
+		return tallyOf(fsm.Counts{Listed: 3, Copied: 3, BytesListed: 9, BytesFound: 9}, 0, 0)
 	})
 	if !full.MatchString(out.String()) {
 		t.Errorf("the bar is empty where all is done: %q", out.String())
@@ -123,8 +128,8 @@ func TestLinesLookAtTheStart(t *testing.T) {
 	s := &sampler{}
 	cancelled := func() tally { looks++; cancel(); return tally{} }
 	a.showProgress(ctx, s, cancelled)
-	if looks != 1 || len(s.history) != 1 {
-		t.Errorf("%d looks, %d samples", looks, len(s.history))
+	if looks != 1 || s.began.IsZero() {
+		t.Errorf("%d looks, the first sample at %v", looks, s.began)
 	}
 }
 
@@ -150,7 +155,7 @@ func TestTimeLeftIsCalm(t *testing.T) {
 			if of == large {
 				c.Copied, c.BytesFound, c.BytesMoved = n+1, n*size+large, n*size+large
 			}
-			v := s.view(start.Add(time.Duration(at)*time.Second), tally{counts: c, written: n*size + of})
+			v := s.view(start.Add(time.Duration(at)*time.Second), tallyOf(c, n*size+of, 0))
 			if at < settled {
 				continue
 			}
@@ -168,7 +173,9 @@ func TestFirstMoments(t *testing.T) {
 		t.Errorf("before anything is listed: %s", got)
 	}
 	for at := range 20 {
-		v := s.view(start.Add(time.Duration(at)*time.Second), tally{compare: true, limit: 1e6, counts: fsm.Counts{Listed: 302, Failed: 1, BytesListed: 80e6, BytesFound: 1}})
+		now := tallyOf(fsm.Counts{Listed: 302, Failed: 1, BytesListed: 80e6, BytesFound: 1}, 0, 1e6)
+		now.compare = true
+		v := s.view(start.Add(time.Duration(at)*time.Second), now)
 		if got, want := v.String(), "1 of 302 objects, 1 B of 80 MB, 0 B/s (limit 1 MB/s), 1 differs"; got != want {
 			t.Fatalf("after %d s: got  %s\nwant %s", at, got, want)
 		}
@@ -177,7 +184,7 @@ func TestFirstMoments(t *testing.T) {
 
 func TestNarrowProgress(t *testing.T) {
 	v := view{
-		objects: 1500, totalObjects: 3000, bytes: 2e9, totalBytes: 4e9, verified: 7, failed: 2, rate: 1e6, limit: 1 << 20, eta: time.Minute,
+		objects: 1500, totalObjects: 3000, bytes: 2e9, totalBytes: 4e9, verified: 7, failed: 2, rate: scheduler.Rate{Bytes: 1e6}, limit: 1 << 20, eta: time.Minute,
 	}
 	for columns, want := range map[int]string{
 		200: "1,500 of 3,000 objects, 2.0 GB of 4.0 GB, 1.0 MB/s (limit 1 MiB/s), 7 verified, 2 failed, ETA 1m0s",
@@ -194,8 +201,11 @@ func TestNarrowProgress(t *testing.T) {
 // TestProgressOfAResumedUpload: the parts of an earlier run are done, and raise neither the rate nor the pace.
 func TestProgressOfAResumedUpload(t *testing.T) {
 	s, start, c := &sampler{}, time.Unix(1000, 0), fsm.Counts{Listed: 1, BytesListed: 160e6}
-	s.view(start, tally{counts: c})
-	v := s.view(start.Add(5*time.Second), tally{counts: c, written: 20e6, kept: 80e6})
+	s.view(start, tallyOf(c, 0, 0))
+	s.view(start.Add(time.Second), tallyOf(c, 4e6, 0))
+	now := tallyOf(c, 20e6, 0)
+	now.Kept = 80e6
+	v := s.view(start.Add(5*time.Second), now)
 	if got, want := v.String(), "0 of 1 object, 100 MB of 160 MB, 4.0 MB/s, ETA 15s"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}

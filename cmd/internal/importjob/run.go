@@ -34,9 +34,10 @@ type importer struct {
 	want  fsm.Spec
 	list  *job.LocalList // nil where no file of this machine names the keys
 
-	engine *engine
-	stop   *term.Stopper
-	began  bool // a pass is under way or done: the state is worth keeping
+	engine  *engine
+	stop    *term.Stopper
+	began   bool   // a pass is under way or done: the state is worth keeping
+	resumed uint64 // the pass that an earlier run began; 0 for none
 
 	doubted int64                           // see fsm.SubmitJob
 	held    fsm.DeleteLimits                // what the destination held before passes of a job that is forgotten
@@ -172,6 +173,7 @@ func (im *importer) begin(ctx context.Context) error {
 		last = job.Pass
 	case resume, unpause:
 		im.sayResuming(job)
+		im.resumed = job.Pass
 		return term.RefusedOr(im.goOn(ctx, job))
 	case resubmit:
 		im.doubt(job)

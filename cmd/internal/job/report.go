@@ -60,6 +60,8 @@ func (r *Report) Write(w io.Writer) error {
 	p.Line("%s: %s", r.Job.ID, r.headline())
 	if r.Job.State == fsm.Running && r.Job.WaitsUntil == nil {
 		p.Line("running tasks report in batches; brigade ctl status %s shows how far they are", r.Job.ID)
+	} else if more := r.Job.WorkDone().Objects - r.Job.Objects.Found; more > 0 {
+		p.Line("%s done, and will be counted when the job goes on", term.Count(more, "more object is", "more objects are"))
 	}
 	if r.Job.Objects.Found > 0 || r.Job.Objects.Listed > 0 {
 		p.Line("")
@@ -301,7 +303,7 @@ func (r *Report) color(row outcomeRow) string {
 func (r *Report) rateLine() string {
 	moved, recovered, span := r.Job.Bytes.Moved, r.Job.Objects.Recovered, cmp.Or(r.Span, "this run")
 	took := "took"
-	if r.Job.State == fsm.Running {
+	if r.Job.State == fsm.Running || r.Span != "" && r.Job.State == fsm.Paused {
 		took = "has taken"
 	}
 	if r.Type != "copy" {
@@ -539,13 +541,21 @@ type RunStats struct {
 }
 
 // BytesPerSecond is the average of the run.
-func (r RunStats) BytesPerSecond() float64 { return PerSecond(r.Bytes, r.Elapsed) }
+func (r RunStats) BytesPerSecond() float64 { return perSecond(r.Bytes, r.Elapsed) }
 
 // ObjectsPerSecond is the average of the run.
-func (r RunStats) ObjectsPerSecond() float64 { return PerSecond(r.Objects, r.Elapsed) }
+func (r RunStats) ObjectsPerSecond() float64 { return perSecond(r.Objects, r.Elapsed) }
 
-// PerSecond is an average; 0 where no time passed.
-func PerSecond(n int64, d time.Duration) float64 {
+// SpeedText is the bytes a second that go to the destination, or those that are read while none do.
+func SpeedText(sent, read float64) string {
+	if read >= 1 {
+		return term.Bytes(int64(read)) + "/s read"
+	}
+	return term.Bytes(int64(sent)) + "/s"
+}
+
+// perSecond is an average; 0 where no time passed.
+func perSecond(n int64, d time.Duration) float64 {
 	if d <= 0 || n <= 0 {
 		return 0
 	}

@@ -1,0 +1,32 @@
+package api
+
+import "github.com/bucketbrigade/brigade/scheduler"
+
+// Done is what needs no more work: the objects that are found, the bytes that have arrived of those in flight, and the objects that
+// interrupted tasks did, which are counted when they are found again.
+type Done struct {
+	Objects int64 `json:"objects"`
+	Bytes   int64 `json:"bytes"`
+}
+
+// WorkDone is Done, also where the document leaves that out.
+func (j *Job) WorkDone() Done {
+	if j.Done != nil {
+		return *j.Done
+	}
+	return Done{j.Objects.Found, j.Bytes.Found}
+}
+
+// Percent is how much of what is listed is done, by bytes and objects together. It is 100 only where nothing is left.
+func (j *Job) Percent() int {
+	done := j.WorkDone()
+	if j.ListingDone && done.Objects >= j.Objects.Listed {
+		return 100
+	}
+	all := scheduler.Work{Objects: j.Objects.Listed, Bytes: j.Bytes.Listed}
+	return min(99, int(100*scheduler.Work(done).Share(all)))
+}
+
+// Arrived is what people are shown as moved. Moved alone lacks objects in flight, what a store copied by itself, and what was sent before
+// an interruption.
+func (b Bytes) Arrived() int64 { return max(b.Moved, b.Copied+b.InFlight) }

@@ -1,0 +1,153 @@
+package scheduler
+
+import (
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
+)
+
+// window is what a leader has seen of a running pass.
+type window struct {
+	pass    uint64
+	gauge   Gauge
+	flow    Flow          // so far
+	heard   time.Duration // when the last of it was reported
+	sampled time.Duration
+}
+
+// reached is the most that a pass was seen to have done of whole objects. A task that is interrupted forgets what it has not settled,
+// and its next holder finds that done.
+type reached struct {
+	pass JobKey
+	Work
+}
+
+// flows returns what each open job moved since the call before.
+func (o *openJobs) flows() (byJob map[string]Flow) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for key, e := range o.entries {
+		if e.traffic == nil {
+			continue
+		}
+		if now := flowOf(e.traffic); now != e.told {
+			if byJob == nil {
+				byJob = map[string]Flow{}
+			}
+			byJob[key.ID], e.told = Flow{now.Sent - e.told.Sent, now.Read - e.told.Read}, now
+		}
+	}
+	return byJob
+}
+
+func flowOf(t *transfer.Traffic) Flow {
+	return Flow{Sent: t.BytesWritten.Load(), Read: t.BytesRead.Load() + t.ReadBack.Load()}
+}
+
+// hearFlows takes what a poll says that jobs moved, before the session forgets the poll before. The caller holds mu.
+func (r *leadership) hearFlows(s *session, req *SyncRequest) {
+	add := func(job string, f Flow) {
+		if memo := r.jobs[job]; memo != nil && memo.window != nil {
+			w := memo.window
+			w.flow, w.heard = Flow{w.flow.Sent + max(0, f.Sent), w.flow.Read + max(0, f.Read)}, r.cfg.Clock.Monotonic()
+		}
+	}
+	if !s.unheard {
+		for job, f := range req.Flows {
+			add(job, f)
+		}
+		if req.Level > 0 {
+			return
+		}
+	}
+	r.cfg.Machine.Read(func(state *fsm.State) {
+		for _, h := range req.Running {
+			t, before := state.Task(h.Task), s.running[h.Task]
+			switch {
+			case t == nil:
+			case s.unheard: // what its tasks did under another leader was not done since the samples began
+				r.jobs.of(t.Job).window = nil
+			case t.Kind == fsm.ScanTask || t.Kind == fsm.RelistTask:
+			case before.Epoch == h.Epoch: // the first release reports no flows, and counts each byte twice: read and written
+				add(t.Job, Flow{Sent: (h.Moved - before.Moved) / 2})
+			}
+		}
+	})
+}
+
+// sample notes where a running job stands, once per sampleStep.
+func (r *leadership) sample(state *fsm.State, job *fsm.Job, now time.Duration) {
+	if job.State != fsm.Running {
+		return
+	}
+	memo := r.jobs.of(job.ID)
+	if w := memo.window; w == nil || w.pass != job.Pass {
+		memo.window = &window{pass: job.Pass, heard: now}
+	} else if now-w.sampled < sampleStep {
+		return
+	}
+	memo.window.sampled = now
+	r.sampleBottleneck(state, job, now)
+	st := Status{Job: job}
+	r.addProgress(state, &st)
+	st.addLimits(state, r.cfg.Clock.Now())
+	memo.window.take(&st, now)
+}
+
+// take gives the gauge a reading. Its time is that of the last poll: by the clock, rates would sink between two polls and leap with each.
+func (w *window) take(st *Status, now time.Duration) {
+	if now-w.heard > maxSyncWait+sampleStep {
+		w.heard = now // nothing flows
+	}
+	w.gauge.Add(w.heard, Reading{Counts: st.Counts, Done: st.Done, Kept: st.Kept, Flow: w.flow, Limit: st.Bandwidth})
+}
+
+// addProgress fills in what a job has done, settled or not. The caller holds mu.
+func (r *leadership) addProgress(state *fsm.State, st *Status) {
+	job := st.Job
+	st.Counts = job.Counts
+	if job.State != fsm.Running && job.State != fsm.Paused {
+		st.Done = Work{job.Counts.Found(), job.Counts.BytesFound}
+		return
+	}
+	for t := range state.TasksOf(job.ID) {
+		live := r.live(t)
+		kept := max(live.Kept, checkpointed(t)-live.InFlight) // its holder may not have come to the checkpoints yet
+		st.Counts = st.Counts.Add(live.Progress)
+		st.InFlight, st.Kept = st.InFlight+live.InFlight+kept+sentByOthers(t), st.Kept+kept
+	}
+	st.Done = Work{st.Counts.Found(), st.Counts.BytesFound}
+	if r != nil {
+		most := &r.jobs.of(job.ID).reached
+		if pass := keyOf(job, job.Pass); most.pass != pass {
+			*most = reached{pass: pass}
+		}
+		most.Work = Work{max(most.Objects, st.Done.Objects), max(most.Bytes, st.Done.Bytes)}
+		st.Done = most.Work
+	}
+	st.Done = Work{
+		Objects: min(st.Done.Objects, max(st.Counts.Listed, st.Counts.Found())),
+		Bytes:   min(st.Done.Bytes+st.InFlight, max(st.Counts.BytesListed, st.Counts.BytesFound)),
+	}
+}
+
+// checkpointed sums the verified parts of a task's uploads.
+func checkpointed(t *fsm.Task) (sum int64) {
+	for _, c := range t.Checkpoints() {
+		sum += c.Bytes
+	}
+	return sum
+}
+
+// sentByOthers sums the parts of a task's uploads that other tasks have sent. The last part of an object counts as a whole one.
+func sentByOthers(t *fsm.Task) (sum int64) {
+	for _, u := range t.Uploads {
+		for _, s := range u.Shares {
+			if s.Result != nil && s.Result.Class == "" {
+				sum += (s.End - s.First) * u.Part
+			}
+		}
+	}
+	return sum
+}
