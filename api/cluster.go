@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"os"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -42,6 +43,9 @@ func (s *Server) listMachines(ctx context.Context, _ *call) (*reply, error) {
 	if m, ok := s.cfg.Members.(interface{ KeptOut() []string }); ok {
 		d.KeptOut = m.KeptOut()
 	}
+	if m, ok := s.cfg.Members.(interface{ Waiting() string }); ok {
+		d.Waiting = m.Waiting()
+	}
 	s.cfg.State.Read(func(state *fsm.State) {
 		for i := range d.Nodes {
 			n := &d.Nodes[i]
@@ -60,6 +64,11 @@ func (s *Server) listMachines(ctx context.Context, _ *call) (*reply, error) {
 			}
 		}
 	})
+	if !slices.ContainsFunc(d.Nodes, func(n Machine) bool { return n.Busy > 0 }) {
+		for i := range d.Nodes {
+			d.Nodes[i].BytesPerSecond = 0 // it is a mean of the last seconds, and would outlast the work
+		}
+	}
 	if d.Nodes == nil {
 		d.Nodes = []Machine{}
 	}

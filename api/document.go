@@ -254,6 +254,7 @@ type Machines struct {
 	Nodes  []Machine `json:"nodes"`
 	// KeptOut are the gossip addresses of nodes with the same key that belong to another cluster, as the node that answers met them lately.
 	KeptOut []string `json:"kept_out,omitempty"`
+	Waiting string   `json:"waiting,omitempty"` // what the node that answers waits for, where it has no cluster yet
 	Freshness
 }
 

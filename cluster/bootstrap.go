@@ -28,8 +28,6 @@ type bootstrap struct {
 	list   []string // pledged to
 	until  time.Time
 	silent time.Time // until when a pledge of the life before may hold
-
-	said string // what this node last said that it waits for
 }
 
 type pledgeRequest struct {
@@ -167,10 +165,18 @@ func (b *bootstrap) say(c Network, members []Member) {
 	default:
 		text = fmt.Sprintf("waiting for nodes to make a cluster with: %d of %d are here", seen, c.Expect)
 	}
-	if alone := c.Expect == 1 && len(c.Join) == 0; text != b.said && !alone {
-		b.said = text
+	if alone := c.Expect == 1 && len(c.Join) == 0; !alone && b.net.awaited.Swap(text) != text {
 		b.net.log.Info(text)
 	}
+}
+
+// Waiting says what a node waits for that has no cluster yet; "" once it has one.
+func (n *Node) Waiting() string {
+	if n.net == nil || n.raft.LastIndex() > 0 {
+		return ""
+	}
+	text, _ := n.net.awaited.Load().(string)
+	return text
 }
 
 func (b *bootstrap) try(ctx context.Context, n *Node) error {

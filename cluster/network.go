@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -103,6 +104,8 @@ type network struct {
 	conf   Network
 	nodeID string
 	log    *slog.Logger
+
+	awaited atomic.Value // string: what this node last said that it waits for, to have a cluster
 
 	table  *table
 	origin *origin

@@ -104,7 +104,7 @@ func firstCluster(s *shell) {
 	}
 	s.await(machines, `(?s)( alive +(leader|voter) .*){3}`)
 	s.run(0, machines)
-	s.run(0, `brigade ctl add photos/ "s3://archive/again/?endpoint=$S3" --set id=photos`)
+	s.run(0, `brigade ctl add photos/ "s3://archive/again/?endpoint=$S3" --id photos`)
 	s.run(0, "brigade ctl status photos --watch")
 	s.run(0, "brigade ctl report photos")
 	if err := last.Kill(); err != nil {

@@ -48,7 +48,7 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
   brigade ctl add photos.yaml --dry-run
   brigade ctl add photos.yaml --plan --prices prices.yaml
   brigade ctl submit conf/job.cfg
-  brigade ctl add photos.yaml --set id=photos-again --set compare=size`,
+  brigade ctl add photos.yaml --id photos-again --set compare=size`,
 		Args: term.ArgCount(1, maxIDs),
 		RunE: func(cmd *cobra.Command, files []string) error {
 			if given := cmd.Flags().Changed; !plan && (given("prices") || given("rate") || given("concurrency")) {
@@ -108,6 +108,9 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "add nothing, and say what adding would meet")
 	cmd.Flags().BoolVar(&plan, "plan", false, "add nothing, and tell what the job would do, take and cost")
 	a.local.PlanFlags(cmd)
+	cmd.Flags().Var(term.NonEmpty(&own.id), "id", "ID of the job (default: that of its file, or derived from type, SRC and DST)")
+	cmd.Flags().Var(term.NonEmpty(&own.kind), "type", "copy, verify or list (default copy)")
+	term.CompleteFlag(cmd, "type", term.OneOf(conf.Words("type")...))
 	cmd.Flags().Var(term.NonEmpty(&own.since), "since", "only objects modified after this time, or within the last 24h, 7d, …")
 	cmd.Flags().Var(term.NonEmpty(&own.bandwidth), "bandwidth", "bytes a second that the job may take over all nodes (10M)")
 	cmd.Flags().Var(term.NonEmpty(&own.every), "every", "look for what is new or changed again and again, so long after the end of each pass (24h)")
@@ -121,10 +124,10 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 
 // ownFlags are keys of the job that have a flag of their own; "" for what is not given.
 type ownFlags struct {
-	since, bandwidth, every string
-	patterns                job.PatternFlags
-	keep                    job.KeepFlags
-	stops                   job.StopFlags
+	id, kind, since, bandwidth, every string
+	patterns                          job.PatternFlags
+	keep                              job.KeepFlags
+	stops                             job.StopFlags
 }
 
 // assign gives a job what the command line says of it. A flag of its own wins over --set.
@@ -134,7 +137,8 @@ func assign(j *conf.Job, set []string, own ownFlags) ([]conf.Note, error) {
 		return nil, err
 	}
 	for _, s := range []struct{ flag, key, value string }{
-		{"since", "filter.since", own.since}, {"bandwidth", "limits.bandwidth", own.bandwidth}, {"every", "schedule.every", own.every},
+		{"id", "id", own.id}, {"type", "type", own.kind}, {"since", "filter.since", own.since},
+		{"bandwidth", "limits.bandwidth", own.bandwidth}, {"every", "schedule.every", own.every},
 	} {
 		if s.value == "" {
 			continue

@@ -84,8 +84,11 @@ func (a *app) printState(cmd *cobra.Command, job *api.Job) error {
 		return a.PrintJSON(job)
 	}
 	said := "is " + string(job.State)
-	if job.WaitsUntil != nil {
+	switch {
+	case job.WaitsUntil != nil:
 		said = "waits: " + term.Printable(job.Reason)
+	case cmd.Name() == "run" && job.State == fsm.Waiting:
+		said = fmt.Sprint("begins pass ", job.Pass+1)
 	}
 	_, err := fmt.Fprintln(a.Out, job.ID, said)
 	return err

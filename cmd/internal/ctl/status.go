@@ -164,9 +164,24 @@ func (a *app) look(ctx context.Context, c *api.Client, s *statusFlags) (views []
 		if err != nil {
 			return nil, err
 		}
+		if text := waitingText(ctx, c, list); text != "" {
+			return append(views, statusView{list, text, text, nil}), nil
+		}
 		show(statusView{list, jobTable(list, a.painter()), jobsLine(list.Jobs), nil}, list.Freshness)
 	}
 	return views, nil
+}
+
+// waitingText says what a node without jobs waits for, where that is because it has no cluster yet.
+func waitingText(ctx context.Context, c *api.Client, list *api.JobList) string {
+	if !list.Stale || len(list.Jobs) > 0 {
+		return ""
+	}
+	m, err := c.Machines(ctx)
+	if err != nil || m.Waiting == "" {
+		return ""
+	}
+	return "no leader is known; " + term.Printable(m.Waiting)
 }
 
 // pastRates draws how fast the job went; nothing where that is not wanted, or the node does not remember.
@@ -273,6 +288,14 @@ func settled(j *api.Job) string {
 	return fmt.Sprintf("%d%%", j.Percent())
 }
 
+// passText is the number of a job's pass, and how far that is.
+func passText(j *api.Job) string {
+	if !j.ListingDone && j.FinishedAt == nil {
+		return fmt.Sprintf("%d, %s settled of at least %s", j.Pass, humanize.Comma(j.WorkDone().Objects), humanize.Comma(j.Objects.Listed))
+	}
+	return fmt.Sprintf("%d, %s settled", j.Pass, settled(j))
+}
+
 // rateNow is how fast a job goes, or went if its pass has ended. One that stands still has no rate.
 func rateNow(j *api.Job) string {
 	if j.State == fsm.Paused || j.State == fsm.Pending {
@@ -304,8 +327,17 @@ func shortTime(d time.Duration) string {
 func machineTable(m *api.Machines, paint painter) string {
 	g := term.Table{Header: []string{"node", "address", "state", "role", "busy", "rate", "version"}, Right: []int{5, 6}, Shrink: []int{2, 3, 7}, Wrap: []int{3}}
 	for _, n := range slices.SortedStableFunc(slices.Values(m.Nodes), func(a, b api.Machine) int { return cmp.Compare(a.Name, b.Name) }) {
-		g.Add(term.Printable(calledIn(m.Nodes, n)), term.Printable(n.Address), paint(machineState(n)), machineRole(n), fmt.Sprintf("%d/%d", n.Busy, n.Slots),
-			term.Bytes(int64(n.BytesPerSecond))+"/s", term.Printable(n.Version))
+		role, busy, rate := machineRole(n), fmt.Sprintf("%d/%d", n.Busy, n.Slots), term.Bytes(int64(n.BytesPerSecond))+"/s"
+		if n.State == api.Left || m.Waiting != "" { // a dead voter keeps its role, and is missed for a quorum
+			role = "-"
+		}
+		if n.State == api.Left || n.State == api.Dead || n.State == api.Stopped {
+			busy, rate = "-", "-"
+		}
+		g.Add(term.Printable(calledIn(m.Nodes, n)), term.Printable(n.Address), paint(machineState(n)), role, busy, rate, term.Printable(n.Version))
+	}
+	if m.Waiting != "" && len(m.KeptOut) == 0 {
+		return g.String() + "\n" + term.Printable(m.Waiting)
 	}
 	if len(m.KeptOut) > 0 {
 		return g.String() + "\nof another cluster, and kept out: " + term.Printable(strings.Join(m.KeptOut, ", ")) +
@@ -352,7 +384,7 @@ func jobText(j *api.Job, history ...string) string {
 	if j.Pass == 0 {
 		row("pass", "none has begun")
 	} else {
-		row("pass", "%d, %s settled", j.Pass, settled(j))
+		row("pass", "%s", passText(j))
 	}
 	n := humanize.Comma
 	o := j.Objects
@@ -364,7 +396,7 @@ func jobText(j *api.Job, history ...string) string {
 	row("objects", "%s found: %s copied, %s skipped, %s filtered, %s vanished,", n(objects), n(o.Copied), n(o.Skipped), n(o.Filtered), n(o.Vanished))
 	row("", "%s changed, %s failed%s", n(o.Changed), n(o.Failed), toGo)
 	if done > o.Found {
-		row("", "%s more were done before an interruption, and will be counted", n(done-o.Found))
+		row("", "%s done before an interruption, and will be counted", term.Count(done-o.Found, "more was", "more were"))
 	}
 	if o.Lossy > 0 {
 		row("", "%s copied in full, except for metadata that could not be kept", n(o.Lossy))

@@ -37,6 +37,16 @@ func longMachines() *api.Machines {
 	}}
 }
 
+// TestMachinesThatAreGone show no work, and those that left no role.
+func TestMachinesThatAreGone(t *testing.T) {
+	got := machineTable(&api.Machines{Nodes: []api.Machine{
+		{Name: "a", State: api.Dead, Role: "voter", Busy: 8}, {Name: "b", State: api.Left, Role: "nonvoter", Busy: 8},
+	}}, plain)
+	if want := "NODE ADDRESS STATE ROLE BUSY RATE VERSION a dead voter - - b left - - -"; strings.Join(strings.Fields(got), " ") != want {
+		t.Error(got)
+	}
+}
+
 // TestTablesFit: whatever is in them, tables fit a terminal of 80 columns, and show all of it.
 func TestTablesFit(t *testing.T) {
 	jobs := jobTable(longJobs(), plain)

@@ -220,7 +220,13 @@ var errDifference = errors.New("the sides differ")
 // jobLine is where a job stands, in one line.
 func jobLine(j *api.Job) string {
 	line := j.ID + " " + job.StateSentence(j.State, j.Reason)
-	line += fmt.Sprintf(", pass %d, %s settled, %s copied, %s failed", j.Pass, settled(j), humanize.Comma(j.Objects.Copied), humanize.Comma(j.Objects.Failed))
+	switch {
+	case j.Pass == 0 && len(j.Outages) == 0:
+		return line + ", no pass has begun"
+	case j.State == fsm.Running && !j.ListingDone && j.Objects.Listed == 0 && len(j.Outages) == 0:
+		return fmt.Sprintf("%s, pass %d, listing", line, j.Pass)
+	}
+	line += fmt.Sprintf(", pass %s, %s copied, %s failed", passText(j), humanize.Comma(j.Objects.Copied), humanize.Comma(j.Objects.Failed))
 	if rate := rateNow(j); rate != "-" {
 		line += ", " + rate
 	}

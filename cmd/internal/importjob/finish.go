@@ -55,7 +55,7 @@ func (im *importer) sayHowOld(j *fsm.Job) {
 	if j.Pass != im.resumed || j.Started == 0 {
 		return
 	}
-	im.say("this pass began at %s, before an interruption: what has changed at the source since then may be missing from it; the same command begins the next",
+	im.say("this pass began at %s and was resumed: later changes at the source may need another run",
 		time.Unix(0, j.Started).Format(time.DateTime))
 }
 

@@ -276,7 +276,7 @@ func TestInterruptAndResume(t *testing.T) {
 	output.Contains(t, "stderr", errs, "interrupted; the same command goes on where it stopped")
 	b.Put = nil
 	out, errs := b.Run(term.CodeDone, "import", b.Src, b.Dst)
-	output.Contains(t, "stderr", errs, "resuming pass 1", "what has changed at the source since then may be missing")
+	output.Contains(t, "stderr", errs, "resuming pass 1", "later changes at the source may need another run")
 	output.Contains(t, "stdout", out, "pass 1 done, every object is accounted for")
 	b.CheckCopied()
 }

@@ -151,6 +151,9 @@ func (m *manyMembers) nodes() (all []nodeNow) {
 // KeptOut tells the API of nodes that belong to another cluster.
 func (m *manyMembers) KeptOut() []string { return m.member.KeptOut() }
 
+// Waiting tells the API what this node waits for, before it has a cluster.
+func (m *manyMembers) Waiting() string { return m.member.Waiting() }
+
 // roles tells the role of a node, and whether it works without a copy of the state.
 func (m *manyMembers) roles() func(cluster.Member) (role string, stateless bool) {
 	leader, voters := m.member.LeaderID(), map[string]bool{}

@@ -169,6 +169,13 @@ func TestReadyMeansUsable(t *testing.T) {
 		t.Errorf("said %q after %q", status, before)
 	}
 	first.Eventually("it says its gossip address", func() bool { return strings.Contains(first.Log.String(), "gossip=") })
+	first.Eventually("it answers, and has counted the founders", func() bool {
+		return strings.Contains(first.Log.String(), "node started") && strings.Contains(first.Log.String(), "1 of 2 are here")
+	})
+	for _, status := range [][]string{{"ctl", "status"}, {"ctl", "status", "--machine"}} {
+		out, _ := first.Run(term.CodeDone, status...)
+		output.Contains(t, "status", out, "waiting for nodes to make a cluster with: 1 of 2 are here")
+	}
 	second := supervise(t, nil, append(args, "--join", first.Gossip())...)
 	if _, before = first.hears("READY=1"); len(before) > 0 {
 		t.Errorf("before it was ready it said %q", before)
