@@ -33,8 +33,8 @@ func TestSlipsOverTheAPI(t *testing.T) {
 	describe := func(url string) []byte {
 		return fmt.Appendf(nil, "{id: new, source: {url: %q}, destination: {url: %q}}", n.Src, url)
 	}
-	for url, want := range map[string]string{
-		"s3://bkt/$DATE/": "variable", "s3://bkt/x&region=eu": "an option", "s3://bkt/x ": "ends with", "s3://key:a/hush@bkt/": "credentials",
+	for want, url := range map[string]string{
+		"variable": "s3://bkt/$DATE/", "an option": "s3://bkt/x&region=eu", "ends with": "s3://bkt/x ", "credentials": "s3://key:a/hush@bkt/",
 	} {
 		_, added := c.Submit(t.Context(), describe(url), nil)
 		_, previewed := c.Preview(t.Context(), describe(url))

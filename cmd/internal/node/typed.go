@@ -96,6 +96,8 @@ func checkTyped(flag *pflag.Flag, value string) error {
 		return bad("%.100q is a URL; allowed: HOST[:PORT], or a file that names a machine a line", value)
 	case isPath && onlyShells.MatchString(value):
 		return bad("%.100q: ~ and variables are only known to shells; allowed: the path in full, such as /home/NAME/brigade, or ./~ for a folder of that name", value)
+	case flag.Name == "paths" && len(splitList(value)) == 0: // an unset variable, or meant to allow nothing
+		return bad("is empty, which would open all folders to jobs; name those that they may use, or leave it out")
 	case flag.Name == "paths" && strings.Contains(value, ":/"):
 		return bad("%.100q: a colon separates nothing here; allowed: /DIR,/DIR", value)
 	case flag.Name == "advertise" && strings.ContainsAny(value, "/ ,") || flag.Name == "advertise" && hasPort(value):
