@@ -102,8 +102,12 @@ func firstCluster(s *shell) {
 			s.await(machines, ` leader `)
 		}
 	}
+	// A node that is slow to answer is suspect for a moment, so what is shown is the very answer that was waited for.
+	showMachines := func(third string) {
+		s.show(machines, s.await(machines, `^NODE .*\n(n[12] +\S+ +alive +(leader|voter|nonvoter) .*\n){2}n3 +\S+ +`+third+` .*\n$`), 0)
+	}
 	s.await(machines, `(?s)( alive +(leader|voter) .*){3}`)
-	s.run(0, machines)
+	showMachines("alive +(leader|voter)")
 	s.run(0, `brigade ctl add photos/ "s3://archive/again/?endpoint=$S3" --id photos`)
 	s.run(0, "brigade ctl status photos --watch")
 	s.run(0, "brigade ctl report photos")
@@ -111,11 +115,9 @@ func firstCluster(s *shell) {
 		s.t.Fatal(err)
 	}
 	s.show("kill -9 %3", "", 0)
-	s.await(machines, `n3 +\S+ +dead `)
-	s.run(0, machines)
+	showMachines("dead")
 	s.runOnceItWorks("brigade node rm n3")
-	s.await(machines, `n3 +\S+ +left `)
-	s.run(0, machines)
+	showMachines("left")
 }
 
 var (

@@ -3,6 +3,7 @@ package install_test
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -53,13 +54,16 @@ func TestGoInstall(t *testing.T) {
 // withinAMinute holds an installation and a first copy to the time that they may take.
 func withinAMinute(t *testing.T, do func()) {
 	t.Helper()
-	began := time.Now()
-	do()
-	took := time.Since(began)
-	t.Logf("installed and copied in %v", took.Round(time.Millisecond))
-	if most := busy.Patience(time.Minute); took > most {
-		t.Errorf("that is more than %v", most)
-	}
+	busy.Measure(t, func() error {
+		began := time.Now()
+		do()
+		took := time.Since(began)
+		t.Logf("installed and copied in %v", took.Round(time.Millisecond))
+		if most := busy.Patience(time.Minute); took > most {
+			return fmt.Errorf("installing and copying took %v, more than %v", took, most)
+		}
+		return nil
+	})
 }
 
 // tagged makes a bare repository of the files of this checkout as they are now, with a tag, and returns its path.

@@ -116,14 +116,15 @@ func (s *shell) background(line string) *os.Process {
 	return cmd.Process
 }
 
-// await waits until a command prints a pattern.
-func (s *shell) await(line, pattern string) {
+// await waits until a command prints a pattern, and returns what it printed.
+func (s *shell) await(line, pattern string) (out string) {
 	s.t.Helper()
 	want := regexp.MustCompile(pattern)
 	s.until(pattern, func() bool {
-		out, _ := s.try(line)
+		out, _ = s.try(line)
 		return want.MatchString(out)
 	})
+	return out
 }
 
 func (s *shell) until(what string, holds func() bool) {

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
@@ -50,5 +51,7 @@ func TestProgressOfALargeObject(t *testing.T) {
 	out, _ = n.Run(term.CodeDone, "ctl", "status", "big")
 	output.Contains(t, "status", out, "100% settled", "105 MB found, 105 MB moved")
 	out, _ = n.Run(term.CodeDone, "ctl", "run", "big")
-	output.Contains(t, "run", out, "big begins pass 2")
+	if strings.Contains(out, "waiting") { // it may have begun already
+		t.Errorf("a pass that is asked for: %s", out)
+	}
 }
