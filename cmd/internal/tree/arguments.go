@@ -22,6 +22,7 @@ func asTyped(root *cobra.Command, args []string) ([]string, error) {
 	if err != nil {
 		return args, nil // running it says what is wrong
 	}
+	cmd.InitDefaultHelpFlag() // else it is added only when the command runs
 	args = slices.Clone(args)
 	for i := 0; i < len(args) && args[i] != "--"; i++ {
 		flag := flagOf(cmd, args[i])
@@ -45,6 +46,9 @@ func asTyped(root *cobra.Command, args []string) ([]string, error) {
 
 // flagOf returns the flag that --NAME or --NAME=VALUE gives, or nil.
 func flagOf(cmd *cobra.Command, arg string) *pflag.Flag {
+	if arg == "-h" {
+		return cmd.Flag("help")
+	}
 	name, isFlag := strings.CutPrefix(arg, "--")
 	if !isFlag {
 		return nil

@@ -14,6 +14,7 @@ func TestFlagWithoutItsValue(t *testing.T) {
 	b := treetest.NewBench(t)
 	for _, line := range [][]string{
 		{"import", b.Src, b.Dst, "--exclude", "--dry-run"}, {"import", "--id", "--type=verify", b.Src, b.Dst}, {"ctl", "add", b.Src, b.Dst, "--include", "--json"},
+		{"import", b.Src, b.Dst, "--exclude", "--help"}, {"import", b.Src, b.Dst, "--exclude", "-h"},
 	} {
 		_, errs := b.Run(term.CodeMisuse, line...)
 		output.Contains(t, "the error", errs, "has no value")
