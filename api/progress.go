@@ -1,6 +1,9 @@
 package api
 
-import "github.com/bucketbrigade/brigade/scheduler"
+import (
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler"
+)
 
 // Done is what needs no more work: the objects that are found, the bytes that have arrived of those in flight, and the objects that
 // interrupted tasks did, which are counted when they are found again.
@@ -17,10 +20,11 @@ func (j *Job) WorkDone() Done {
 	return Done{j.Objects.Found, j.Bytes.Found}
 }
 
-// Percent is how much of what is listed is done, by bytes and objects together. It is 100 only where nothing is left.
+// Percent is how much of what is listed is done, by bytes and objects together. It is 100 only where nothing is left: a pass that
+// runs may have counted all, and still retry or delete.
 func (j *Job) Percent() int {
 	done := j.WorkDone()
-	if j.ListingDone && done.Objects >= j.Objects.Listed {
+	if j.ListingDone && done.Objects >= j.Objects.Listed && j.State != fsm.Running {
 		return 100
 	}
 	all := scheduler.Work{Objects: j.Objects.Listed, Bytes: j.Bytes.Listed}

@@ -37,13 +37,10 @@ func (w Work) Share(all Work) float64 {
 	return w.units() / all.units()
 }
 
-// timeLeft is how long the rest takes at the pace at which done was done; ok is false where nothing was. Under a limit of
+// timeLeft is how long the rest takes at the pace at which done was done; ok is false where either is nothing. Under a limit of
 // bandwidth, in bytes a second, it is no less than the bytes take, however fast the small objects went.
 func timeLeft(rest, done Work, in time.Duration, limit int64) (left time.Duration, ok bool) {
-	if rest.units() == 0 {
-		return 0, true
-	}
-	if done.units() == 0 || in <= 0 {
+	if rest.units() == 0 || done.units() == 0 || in <= 0 {
 		return 0, false
 	}
 	takes := rest.units() / done.units() * float64(in)

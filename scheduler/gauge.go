@@ -119,7 +119,8 @@ func (g *Gauge) Rate() Rate {
 	return rate
 }
 
-// TimeLeft is how long the rest takes, once all is listed; ok is false where nothing moves, or too little did so far.
+// TimeLeft is how long the rest takes, once all is listed; ok is false where nothing moves, too little did so far, or all is
+// counted and the pass goes on, as with a retry.
 func (g *Gauge) TimeLeft() (left time.Duration, ok bool) {
 	r := g.last
 	all := Work{r.Counts.Listed, r.Counts.BytesListed}
@@ -134,8 +135,7 @@ func (g *Gauge) TimeLeft() (left time.Duration, ok bool) {
 	if d.flow.Sent > 0 {
 		limit = int64(min(float64(r.Limit)*float64(d.done.Bytes)/float64(d.flow.Sent), 1<<62))
 	}
-	left, ok = timeLeft(all.less(r.Done), d.done, d.at, limit)
-	return left, ok && d.done.units() > 0
+	return timeLeft(all.less(r.Done), d.done, d.at, limit)
 }
 
 func perSecond(n int64, span time.Duration) float64 {

@@ -16,8 +16,8 @@ func TestGaugeTellsTimeLeft(t *testing.T) {
 		sent, kept, limit int64
 		want              time.Duration // about; -1: nobody can tell
 	}{
-		"nothing moves":                                 {rest: Work{5, 50}, want: -1},
-		"done":                                          {done: Work{5, 50}, want: 0},
+		"nothing moves": {rest: Work{5, 50}, want: -1},
+		"all is counted, and the pass does not end":     {done: Work{5, 50}, want: -1},
 		"objects take longer":                           {done: Work{10, 100}, rest: Work{30, 100}, want: 30 * time.Second},
 		"bytes take longer":                             {done: Work{10, 100 * mb}, rest: Work{10, 400 * mb}, want: 40 * time.Second},
 		"one large object":                              {done: Work{0, 100 * mb}, rest: Work{1, 400 * mb}, sent: 100 * mb, want: 40 * time.Second},
