@@ -38,6 +38,8 @@ var (
 	variable = regexp.MustCompile(`^[$＄]|\$[{(]|(?:^|/)%[A-Za-z_]{3,}%|^%[A-Za-z_]+%|(?:/\$[A-Za-z][A-Za-z_]+|[-_.]\$[A-Z][A-Z_]+)(?:/|$)|\x60[a-z][^\x60]*\x60`)
 	// halfQuoted has one of a pair of quotes left. Behind a digit it stands for inches.
 	halfQuoted = regexp.MustCompile(`^["“][^"”]*$|^[^"“]*[^"“0-9]["”]$`)
+	// tenantsBucket is what Ceph allows for TENANT:BUCKET (https://docs.ceph.com/en/latest/radosgw/multitenancy/), with a bucket named as S3 wants it.
+	tenantsBucket = regexp.MustCompile(`^\w*:[a-z0-9][a-z0-9.-]{2,62}$`)
 	// wildcard is what shells and other tools expand, besides the star.
 	wildcard = regexp.MustCompile(`＊|\{[^{}]*(?:,|\.\.)[^{}]*\}|\[[^\[\]]+\]`)
 	// placeholder is what a manual or a template has where a name belongs.
@@ -181,7 +183,8 @@ func CheckSourcePrefix(raw string) error {
 		if reason := oddName(name, isBucket, isLast); reason != "" || !wildcard.MatchString(name) {
 			return reason
 		}
-		return fmt.Sprintf("%q looks like a pattern, and a location has no wildcards: give the folder above it, and the pattern by --include", clip(name))
+		return fmt.Sprintf("%q looks like a pattern, and a location has no wildcards: give the folder above it, and the pattern by --include "+
+			"(a [ that is part of a name is written %%5B, a { %%7B)", clip(name))
 	})
 }
 
@@ -196,7 +199,11 @@ func checkNames(raw string, odd func(name string, isBucket, isLast bool) string)
 	}
 	names := strings.Split(rest, "/")
 	if bucket := names[0]; strings.Contains(bucket, ":") && !strings.Contains(bucket, "@") && strings.Contains(rest, "@") { // KEY:SEC/RET@, or a tenant's bucket
-		return &OddNameError{URL: scheme + "://" + bucket + raw[len(place):], Secret: true, reason: userInURL + " (an @ that is part of a name is written %40)"}
+		const reason = userInURL + " (an @ that is part of a name is written %40)"
+		if !tenantsBucket.MatchString(bucket) {
+			return errors.New(reason) // asking the store would put a piece of the secret into its log
+		}
+		return &OddNameError{URL: scheme + "://" + bucket + raw[len(place):], Secret: true, reason: reason}
 	}
 	for i, name := range slices.Backward(names) {
 		switch reason := odd(name, i == 0, i == len(names)-1); {

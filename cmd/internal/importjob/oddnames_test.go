@@ -2,6 +2,7 @@ package importjob_test
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -22,6 +23,9 @@ func withBucket(t *testing.T) *treetest.Bench {
 		Validate: func(store.Location) error { return nil },
 		Open: func(ctx context.Context, cfg store.Config) (store.Destination, error) {
 			cfg.Location = store.Location{Scheme: "file", Path: filepath.Join(b.Src, cfg.Location.Path)}
+			if _, err := os.Stat(cfg.Location.Path); err != nil && cfg.Role == store.RoleSource {
+				cfg.Location.Path = t.TempDir() // a bucket has every prefix, most of them empty
+			}
 			return file.Open(ctx, cfg)
 		},
 	}
@@ -75,13 +79,24 @@ func TestWildcardsInSource(t *testing.T) {
 	}
 }
 
+// TestOddSourceWithWrongKeys: what is said is that the store refuses, not that the name is a slip.
+func TestOddSourceWithWrongKeys(t *testing.T) {
+	t.Parallel()
+	b := withBucket(t)
+	b.App.Stores["s3"] = store.Provider{Validate: b.App.Stores["s3"].Validate, Open: func(context.Context, store.Config) (store.Destination, error) {
+		return nil, &store.Error{Op: "list", Class: store.Auth, Err: errors.New("wrong signature")}
+	}}
+	_, errs := b.Run(term.CodeRefused, "import", "s3://bkt/movies [HD]/", b.Dst)
+	output.Contains(t, "stderr", errs, "wrong signature")
+}
+
 // TestShortSecretInURL: KEY:SEC/RET@BUCKET has the form of a folder in a bucket of a tenant of Ceph. Only the store can tell them apart.
 func TestShortSecretInURL(t *testing.T) {
 	t.Parallel()
 	b := withBucket(t)
 	s3 := b.App.Stores["s3"]
 	b.App.Stores["s3"] = store.Provider{Validate: s3.Validate, Open: func(ctx context.Context, cfg store.Config) (store.Destination, error) {
-		if strings.Contains(cfg.Location.Path, "hush") {
+		if strings.Contains(strings.ToLower(cfg.Location.String()), "hush") {
 			t.Errorf("the store is asked for %s", cfg.Location)
 		}
 		if cfg.Location.Bucket != "tenant:photos" {
@@ -89,7 +104,7 @@ func TestShortSecretInURL(t *testing.T) {
 		}
 		return s3.Open(ctx, cfg)
 	}}
-	for _, url := range []string{"s3://key:a/hush@bkt", "s3://key:/hush@bkt/x/", "s3://key:a/hush/*@bkt/", "s3://key:a/hush%@bkt/", "oss://key:a/hush@bkt"} {
+	for _, url := range []string{"s3://key:Hush/x@bkt", "s3://key:a/hush@bkt", "s3://key:/hush@bkt/x/", "s3://key:a/hush/*@bkt/", "s3://key:a/hush%@bkt/", "oss://key:a/hush@bkt"} {
 		for _, args := range [][]string{{url, b.Dst}, {b.Src, url}} {
 			out, errs := b.Run(term.CodeMisuse, append([]string{"import", "--json"}, args...)...)
 			if strings.Contains(out+errs, "hush") || !strings.Contains(errs, "%40") {

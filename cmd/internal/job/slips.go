@@ -29,7 +29,8 @@ func (a *Env) LocateTyped(ctx context.Context, job *conf.Job, credentials Creden
 	return a.locateChecked(ctx, job, credentials, true, accepted)
 }
 
-// LocateSent is LocateTyped for a node, which has nobody to warn.
+// LocateSent is LocateTyped for a node, which has nobody to warn. A URL in canonical form passes unless it may hold a secret: the ctl of the
+// first release sends that form, which has lost the escapes by which its user said that a name is meant.
 func (a *Env) LocateSent(ctx context.Context, job *conf.Job, credentials CredentialSource, accepted ...string) (Sides, error) {
 	return a.locateChecked(ctx, job, credentials, false, accepted)
 }
@@ -38,20 +39,27 @@ func (a *Env) locateChecked(ctx context.Context, job *conf.Job, credentials Cred
 	job = withLiteralURLs(*job, accepted)
 	ends, err := a.LocateWith(job, credentials)
 	for _, s := range []struct {
-		key  string
-		slip error
-		side *Side
+		key, url string
+		slip     error
+		side     *Side
 	}{
-		{"source.url", store.CheckSourcePrefix(job.Source.URL), ends.Source},
-		{"destination.url", store.CheckPrefix(job.Destination.URL), ends.Destination},
+		{"source.url", job.Source.URL, store.CheckSourcePrefix(job.Source.URL), ends.Source},
+		{"destination.url", job.Destination.URL, store.CheckPrefix(job.Destination.URL), ends.Destination},
 	} {
 		odd, isOdd := errors.AsType[*store.OddNameError](s.slip)
 		switch {
 		case s.side != nil && slices.Contains(accepted, s.side.At.String()):
-		case isOdd && err != nil && !odd.Secret:
-		case isOdd && s.side != nil && a.hasObjects(ctx, odd.URL, s.side.Credentials):
+		case isOdd && !odd.Secret && (err != nil || !warn && s.side != nil && s.side.At.String() == s.url):
 		case isOdd && s.side != nil && masked(s.side.Credentials) && warn && !odd.Secret: // the store cannot be asked
 			fmt.Fprintf(a.Err, "warning: %s is taken as it is, though %v\n", s.key, odd)
+		case isOdd && s.side != nil:
+			has, err := a.hasObjects(ctx, odd.URL, s.side)
+			if class := store.ClassOf(err); !odd.Secret && s.side.Role == store.RoleSource && (class == store.Auth || class == store.Misconfigured) {
+				return Sides{}, term.Refused(err) // the name may be right, and nothing could be read under any other
+			}
+			if !has {
+				return Sides{}, term.Misuse(job.Fail(s.key, s.slip.Error(), ""))
+			}
 		case s.slip != nil:
 			return Sides{}, term.Misuse(job.Fail(s.key, s.slip.Error(), ""))
 		case s.side != nil && warn:
@@ -79,7 +87,10 @@ func (a *Env) warnOfUncleanPrefix(ctx context.Context, s *Side) {
 	}
 	names := strings.Split(strings.TrimSuffix(s.At.Path, "/"), "/")
 	unclean := s.At.Path != "" && slices.ContainsFunc(names, func(name string) bool { return name == "" || name == "." || name == ".." })
-	if unclean && !a.hasObjects(ctx, s.At.String(), s.Credentials) {
+	if !unclean {
+		return
+	}
+	if has, _ := a.hasObjects(ctx, s.At.String(), s); !has { // opening the side says what else is wrong
 		fmt.Fprintf(a.Err, "warning: the %s's prefix %.100q is taken as it is: in a bucket, \"//\", \".\" and \"..\" are part of the keys\n", s.Role, s.At.Path)
 	}
 }
@@ -89,22 +100,25 @@ func masked(c store.Credentials) bool {
 	return c.AccessKey == MaskedSecret || c.SecretKey == MaskedSecret
 }
 
-// hasObjects reports whether a URL names an object, or a folder with objects. It only reads.
-func (a *Env) hasObjects(ctx context.Context, url string, credentials store.Credentials) bool {
+// hasObjects reports whether a URL names an object, or a folder with objects, as far as the credentials of a side show. It only reads.
+func (a *Env) hasObjects(ctx context.Context, url string, side *Side) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, oddNamePatience)
 	defer cancel()
 	at, err := store.Parse(url)
-	if err != nil || masked(credentials) {
-		return false
+	if err != nil || masked(side.Credentials) {
+		return false, err
 	}
 	nonce, err := NewNonce()
 	if err != nil {
-		return false
+		return false, err
 	}
-	o, err := a.OpenSide(ctx, &Side{Role: store.RoleSource, At: at, Credentials: credentials}, hex.EncodeToString(nonce), 1)
+	o, err := a.OpenSide(ctx, &Side{Role: store.RoleSource, At: at, Credentials: side.Credentials}, hex.EncodeToString(nonce), 1)
 	if err != nil {
-		return false
+		return false, err
 	}
 	defer func() { _ = o.Store.Close() }() // it was only read
-	return errors.Is(transfer.Walk(ctx, o.Store, func(*store.Object) error { return ErrStopReading }), ErrStopReading)
+	if err = transfer.Walk(ctx, o.Store, func(*store.Object) error { return ErrStopReading }); errors.Is(err, ErrStopReading) {
+		return true, nil
+	}
+	return false, err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// TestSlipsOverTheAPI: a node refuses the prefixes that ctl refuses, and takes those that ctl was told to take.
+// TestSlipsOverTheAPI: a node refuses the prefixes that ctl refuses, and takes those that ctl was told to take, also by the ctl of the first release.
 func TestSlipsOverTheAPI(t *testing.T) {
 	t.Parallel()
 	n := &treetest.Node{Bench: treetest.NewBench(t)}
@@ -34,7 +34,7 @@ func TestSlipsOverTheAPI(t *testing.T) {
 		return fmt.Appendf(nil, "{id: new, source: {url: %q}, destination: {url: %q}}", n.Src, url)
 	}
 	for want, url := range map[string]string{
-		"variable": "s3://bkt/$DATE/", "an option": "s3://bkt/x&region=eu", "ends with": "s3://bkt/x ", "credentials": "s3://key:a/hush@bkt/",
+		"variable": "s3://bkt/${DATE}/", "ends with": "s3://bkt/x ", "credentials": "s3://key:a/hush@bkt/",
 	} {
 		_, added := c.Submit(t.Context(), describe(url), nil)
 		_, previewed := c.Preview(t.Context(), describe(url))
@@ -44,13 +44,16 @@ func TestSlipsOverTheAPI(t *testing.T) {
 			}
 		}
 	}
+	if _, err := c.Preview(t.Context(), describe("s3://bkt/$DATE/")); err != nil {
+		t.Errorf("%%24DATE as the first release sends it: %v", err)
+	}
 	n.Run(term.CodeDone, "ctl", "add", n.Src, "s3://tenant:bkt/%24DATE/a%40b%26region=eu%2Cendpoint=x/", "--set", "id=new", "--exclude", "**")
 	n.Run(term.CodeDone, "ctl", "edit", "new", "--set", "retries=1")
 	stored, revision, err := c.Description(t.Context(), "new")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Edit(t.Context(), "new", revision, describe("s3://bkt/$DAY/")); err == nil || !strings.Contains(err.Error(), "variable") {
+	if _, err := c.Edit(t.Context(), "new", revision, describe("s3://bkt/${DAY}/")); err == nil || !strings.Contains(err.Error(), "variable") {
 		t.Errorf("another destination: %v", err)
 	}
 	if _, err := c.Edit(t.Context(), "new", revision, stored); err != nil {
