@@ -123,7 +123,10 @@ func payWhole(ctx context.Context, lease Lease, n int64) (end func(), err error)
 
 // prepaidFor returns the prepaid lease of an item whose work moves bytes through this node, else nil.
 func (p *pipeline) prepaidFor(it *item) *prepaidLease {
-	if it.src == nil || it.src.Kind != store.KindObject || it.src.Size == 0 || p.byStore {
+	if it.src == nil || it.src.Kind != store.KindObject || p.byStore {
+		return nil
+	}
+	if unsized := it.named != nil && it.named.size < 0; it.src.Size == 0 && !unsized {
 		return nil
 	}
 	return newPrepaidLease(p.lease)

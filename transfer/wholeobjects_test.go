@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -125,6 +126,29 @@ func TestPartsPayForTheirMemory(t *testing.T) {
 		lease.paid.Add(size)
 		if res := copyForAnHour(); res.Outcome != Copied {
 			t.Errorf("what was paid for was not copied: %v", res.Err)
+		}
+	})
+}
+
+// TestListedObjectsPayInTurn: objects whose list tells no size do not pay side by side, to leave all at once in the end.
+func TestListedObjectsPayInTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const objects, size = 16, 1_000_000
+		src := newMemStore()
+		for i := range objects {
+			src.set(fmt.Sprint("k", i), content(size, 1))
+		}
+		b := newBench(t, src, newMemStore())
+		task, ended := b.named(src), make(chan error)
+		go func() {
+			ended <- b.n.Run(t.Context(), b.job, task, &limitLease{limiter: NewLimiter(4 * size)}, &benchLedger{bench: b, task: &task})
+		}()
+		time.Sleep(2 * time.Second) // half of what it takes, in simulated time
+		if sent := b.n.Meter.BytesWritten.Load(); sent < 6*size || sent > 10*size {
+			t.Errorf("%d of %d bytes were sent in half of the time", sent, objects*size)
+		}
+		if err := <-ended; err != nil {
+			t.Fatal(err)
 		}
 	})
 }
