@@ -239,3 +239,36 @@ func TestPartsOfTask(t *testing.T) {
 		t.Error(d)
 	}
 }
+
+// TestPartsUnderALimitGoToIdleNodesOnly: more tasks on a node would only have more parts in flight, each of them slower.
+func TestPartsUnderALimitGoToIdleNodesOnly(t *testing.T) {
+	for name, limit := range map[string][]fsm.RateSlot{"no limit": nil, "a limit": {{Rate: 4 << 20}}} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(t *testing.T, r *rig) {
+				p, q := r.puppet("n", 1), r.puppet("m", 8)
+				r.submitWithin(fsm.JobLimits{Bandwidth: limit})
+				if err := p.do(cutsOf(&p.work()[0].Task, 0, 1, true)); err != nil {
+					t.Fatal(err)
+				}
+				owner := p.work()[0].Task
+				r.must(fsm.PlanUpload{Task: owner.ID, Epoch: owner.Epoch, Key: key(0), Planned: 1})
+				r.must(fsm.OpenUpload{Task: owner.ID, Epoch: owner.Epoch, Key: key(0), ID: "u", Version: "v", Part: 10})
+				defer q.idle()()
+				p.able()
+				if _, asked := p.untilSplit(); (len(asked) == 1) != (limit != nil) {
+					t.Errorf("%d parts are asked for", len(asked))
+				}
+				if err := p.do(share(&owner, 50, 100)); err != nil {
+					t.Fatal(err)
+				}
+				again := false
+				for range 10 {
+					again = again || len(p.poll().Split) > 0
+				}
+				if again != (limit == nil) {
+					t.Errorf("asked again while the other node sends parts: %v", again)
+				}
+			})
+		})
+	}
+}

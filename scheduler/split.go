@@ -39,8 +39,9 @@ type candidate struct {
 	vain    int
 	left    int64 // requests of a listing; 0 where not known
 	since   time.Duration
-	idle    int // free slots that would do for its parts
-	parts   int // to be asked for
+	paced   bool // it sends parts under a limit of bandwidth
+	idle    int  // free slots that would do for its parts
+	parts   int  // to be asked for
 }
 
 // askSplits asks tasks to hand out as many parts as the plan left slots free: one each, those with most left, and of
@@ -208,6 +209,11 @@ func (r *leadership) candidates(b *board, now time.Duration) (out []candidate) {
 				if c.scan {
 					c.left = h.Left // how soon its listing ends says nothing about a copy
 				}
+				if t.Parts != nil || len(t.Uploads) > 0 {
+					st := Status{Job: state.Job(t.Job)}
+					st.addLimits(state, r.cfg.Clock.Now())
+					c.paced = st.Bandwidth > 0
+				}
 				if rests, running := resting[t.Job]; running && !(c.scan && rests) && r.mayAsk(&c, now) {
 					out = append(out, c)
 				}
@@ -241,11 +247,16 @@ func (r *leadership) mayAsk(c *candidate, now time.Duration) bool {
 }
 
 // idleFor counts the free slots that would do for a part of a task, up to maxParts. A copy keeps its whole node busy: only another
-// node is of use. Scans wait for one answer at a time, so they are worth splitting among the slots of one node.
+// node is of use. Scans wait for one answer at a time, so they are worth splitting among the slots of one node. Under a limit of bandwidth one
+// task on a node is enough: each has a part in flight, and many would share the limit so that none arrives before a window closes.
 func (b *board) idleFor(c candidate) (free int) {
 	for i := 0; i < len(b.nodes) && free < maxParts; i++ {
-		if n := &b.nodes[i]; n.room(c.scan) > 0 && n.ready[c.job] && (c.scan || n.id != c.node) {
+		switch n := &b.nodes[i]; {
+		case n.room(c.scan) == 0 || !n.ready[c.job] || !c.scan && n.id == c.node:
+		case !c.paced:
 			free += n.room(c.scan)
+		case n.copies[c.job] == 0:
+			free++
 		}
 	}
 	return min(free, maxParts)
