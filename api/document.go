@@ -19,7 +19,7 @@ type Job struct {
 	ListingDone bool         `json:"listing_done"` // Objects.Listed is the total; before, a lower bound
 	Objects     Objects      `json:"objects"`
 	Bytes       Bytes        `json:"bytes"`
-	Done        *Done        `json:"done,omitempty"` // absent where that is no more than Objects.Found and Bytes.Found
+	Done        *Done        `json:"done,omitempty"` // absent where Objects.Found, Bytes.Found and Bytes.Listed say the same
 	Rate        Rate         `json:"rate"`
 	Limits      *Limits      `json:"limits,omitempty"` // what holds now; absent where nothing is limited
 	ETASeconds  *int64       `json:"eta_seconds"`
@@ -87,7 +87,7 @@ type Bytes struct {
 type Rate struct {
 	BytesPerSecond   float64 `json:"bytes_per_second"`
 	ObjectsPerSecond float64 `json:"objects_per_second"`
-	// ReadBytesPerSecond is the bytes that are read, where none go to the destination just now: as to compare them.
+	// ReadBytesPerSecond is the bytes that are read, where few or none go to the destination just now: as to compare them.
 	ReadBytesPerSecond float64 `json:"read_bytes_per_second,omitempty"`
 }
 
@@ -179,8 +179,8 @@ func jobOf(st scheduler.Status) Job {
 	if st.Job.Type == "copy" {
 		d.Bytes.InFlight = st.InFlight
 	}
-	if st.Done.Objects > d.Objects.Found || st.Done.Bytes > d.Bytes.Found {
-		d.Done = &Done{st.Done.Objects, st.Done.Bytes}
+	if done := (Done{st.Done.Objects, st.Done.Bytes, st.All.Bytes, st.Guessed}); done != d.WorkDone() {
+		d.Done = &done
 	}
 	d.Tasks = Tasks{Pending: st.Tasks.Pending, Running: st.Tasks.Running, Failed: st.Tasks.Failed, Done: st.Tasks.Done}
 	rate := st.Rate

@@ -1,10 +1,6 @@
 package scheduler
 
-import (
-	"time"
-
-	"github.com/bucketbrigade/brigade/fsm"
-)
+import "time"
 
 const (
 	rateSpan    = 10 * time.Second // that a rate is the mean of
@@ -24,28 +20,22 @@ type Flow struct {
 // Rate is what is done per second.
 type Rate struct {
 	Bytes, Objects float64 // bytes that went to the destination, and objects that were done
-	Read           float64 // bytes that were read, where none go there just now: as to compare them
+	Read           float64 // bytes that were read, where few or none go there just now: as to compare them
 }
 
-// Reading is how far a pass is at one moment.
-type Reading struct {
-	Counts fsm.Counts
-	Done   Work  // see Status
-	Kept   int64 // likewise
-	Flow   Flow  // since any moment before the first reading
-	Limit  int64 // bytes a second; 0 for none
-}
-
-// Gauge tells rate and time left from the readings of one run. The zero value has none yet.
-type Gauge struct {
-	began time.Duration // time of the first reading
-	// steady is the time of the first reading under the present limit that showed work. Up to it a run starts up, and finds what was done before.
+// gauge tells rate and time left from the statuses of one run. The zero value has seen none yet.
+type gauge struct {
+	began time.Duration // time of the first status
+	// steady is the time from which the pace says something of the rest: the run had started up and found what was done before, the limit
+	// was the present one, and the listing skipped nothing any more.
 	steady  time.Duration
 	working bool
-	before  Work // done at the first reading
+	before  Work // done at the first status
 	samples []sample
-	last    Reading
-	free    int64 // bytes that became done by being kept: they say nothing of the pace
+	free    int64 // bytes that became done by being kept, which took no time
+
+	kept, limit, skipped int64 // as the last status had them
+	listing              bool
 }
 
 // sample is what had been done at one time, or between two.
@@ -57,29 +47,30 @@ type sample struct {
 	recovered int64
 }
 
-// Add takes a reading. Times are monotonic.
-func (g *Gauge) Add(at time.Duration, r Reading) {
+// add takes a status, and what has flowed so far. Times are monotonic.
+func (g *gauge) add(at time.Duration, st *Status, flow Flow) {
+	skipped := st.Counts.BytesFound - st.Counts.BytesCopied
 	if len(g.samples) == 0 {
-		g.began, g.steady, g.before, g.last = at, at, r.Done, r
+		g.began, g.before, g.kept = at, st.Done, st.Kept
 	}
-	if r.Limit != g.last.Limit || !g.working {
+	if !g.working || st.Bandwidth != g.limit || g.listing && skipped != g.skipped {
 		g.steady = at
 	}
-	g.working = g.working || r.Done != g.last.Done || r.Flow != g.last.Flow
-	g.free += max(0, r.Kept-g.last.Kept)
-	g.last = r
+	g.working = g.working || st.Done != g.before || flow != Flow{}
+	g.free += max(0, st.Kept-g.kept)
+	g.kept, g.limit, g.skipped, g.listing = st.Kept, st.Bandwidth, skipped, !st.ListingDone
 	if n := len(g.samples); n > 1 && (g.samples[n-1].at-g.samples[n-2].at < sampleStep && g.samples[n-1].at != g.steady || g.samples[n-1].at >= at) {
 		g.samples = g.samples[:n-1] // the latest, and of the older ones one a step
 	}
-	worked := r.Done.Bytes - g.free
-	g.samples = append(g.samples, sample{at, Work{r.Done.Objects, worked}, r.Flow, worked - (r.Counts.BytesFound - r.Counts.BytesCopied), r.Counts.Recovered})
+	worked := st.Done.Bytes - g.free
+	g.samples = append(g.samples, sample{at, Work{st.Done.Objects, worked}, flow, worked - skipped, st.Counts.Recovered})
 	for len(g.samples) > 2 && at-g.samples[1].at > longestSpan {
 		g.samples = g.samples[1:]
 	}
 }
 
-// Age is the time from the first reading to the last.
-func (g *Gauge) Age() time.Duration {
+// age is the time from the first status to the last.
+func (g *gauge) age() time.Duration {
 	if len(g.samples) == 0 {
 		return 0
 	}
@@ -87,7 +78,7 @@ func (g *Gauge) Age() time.Duration {
 }
 
 // recent is what was done since the last sample that is as old as span, or else since the first.
-func (g *Gauge) recent(span time.Duration) sample {
+func (g *gauge) recent(span time.Duration) sample {
 	if len(g.samples) == 0 {
 		return sample{}
 	}
@@ -106,26 +97,31 @@ func (g *Gauge) recent(span time.Duration) sample {
 	}
 }
 
-// Rate is the mean of the last seconds.
-func (g *Gauge) Rate() Rate {
+// rate is the mean of the last seconds.
+func (g *gauge) rate() Rate {
 	d := g.recent(rateSpan)
 	rate := Rate{Bytes: perSecond(d.flow.Sent, d.at), Objects: perSecond(d.done.Objects, d.at)}
 	switch latest := g.recent(maxSyncWait); {
-	case latest.flow.Sent == 0 && latest.flow.Read > 0:
+	case latest.flow.Read > 4*latest.flow.Sent:
 		rate.Read = perSecond(d.flow.Read, d.at)
-	case g.last.Flow.Sent == 0 && d.flow.Read == 0 && d.recovered == 0: // what is copied and passes no node, the store copies by itself
+	case len(g.samples) > 0 && g.samples[len(g.samples)-1].flow.Sent == 0 && d.flow.Read == 0 && d.recovered == 0: // what is copied and passes no node, the store copies by itself
 		rate.Bytes = perSecond(d.copied, d.at)
 	}
 	return rate
 }
 
-// TimeLeft is how long the rest takes, once all is listed; ok is false where nothing moves, too little did so far, or all is
-// counted and the pass goes on, as with a retry.
-func (g *Gauge) TimeLeft() (left time.Duration, ok bool) {
-	r := g.last
-	all := Work{r.Counts.Listed, r.Counts.BytesListed}
-	steady := g.began + g.Age() - g.steady
-	if steady < sampleStep || steady < rateSpan && r.Done.less(g.before).Share(all.less(g.before)) < tellingShare {
+// timeLeft is how long the rest of the last status takes. It is not known while the listing goes on, where nothing moves or too little did so far,
+// nor where all is done and yet the pass goes on.
+func (g *gauge) timeLeft(st *Status) (left time.Duration, ok bool) {
+	if !st.ListingDone || st.Guessed && st.Done.Objects == 0 {
+		return 0, false
+	}
+	steady := g.began + g.age() - g.steady
+	least := sampleStep
+	if g.skipped > 0 {
+		least = maxSyncWait + sampleStep // skipping comes in spurts
+	}
+	if steady < least || steady < rateSpan && st.Done.less(g.before).Share(st.All.less(g.before)) < tellingShare {
 		return 0, false
 	}
 	d := g.recent(min(max(rateSpan, steady/3), longestSpan, steady))
@@ -133,9 +129,9 @@ func (g *Gauge) TimeLeft() (left time.Duration, ok bool) {
 	// Bytes that are skipped, or that a store copies by itself, are not limited. Their share of the rest is taken to be as it was.
 	limit := int64(0)
 	if d.flow.Sent > 0 {
-		limit = int64(min(float64(r.Limit)*float64(d.done.Bytes)/float64(d.flow.Sent), 1<<62))
+		limit = int64(min(float64(st.Bandwidth)*float64(d.done.Bytes)/float64(d.flow.Sent), 1<<62))
 	}
-	return timeLeft(all.less(r.Done), d.done, d.at, limit)
+	return timeLeft(st.All.less(st.Done), d.done, d.at, limit)
 }
 
 func perSecond(n int64, span time.Duration) float64 {

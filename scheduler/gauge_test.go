@@ -30,12 +30,14 @@ func TestGaugeTellsTimeLeft(t *testing.T) {
 		"the store copies by itself under a limit":      {done: Work{10, 100 * mb}, rest: Work{10, 100 * mb}, limit: mb, want: 10 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var g Gauge
-			c := fsm.Counts{Listed: 1 + test.done.Objects + test.rest.Objects, BytesListed: test.done.Bytes + test.rest.Bytes}
-			g.Add(0, Reading{Counts: c, Limit: test.limit})
-			g.Add(time.Second, Reading{Counts: c, Done: Work{Objects: 1}, Limit: test.limit})
-			g.Add(11*time.Second, Reading{Counts: c, Done: Work{1 + test.done.Objects, test.done.Bytes}, Kept: test.kept, Flow: Flow{Sent: test.sent}, Limit: test.limit})
-			if got, ok := g.TimeLeft(); ok != (test.want >= 0) || ok && (got-test.want).Abs() > test.want/50 {
+			var g gauge
+			st := Status{ListingDone: true, Bandwidth: test.limit, All: Work{1 + test.done.Objects + test.rest.Objects, test.done.Bytes + test.rest.Bytes}}
+			g.add(0, &st, Flow{})
+			st.Done.Objects = 1
+			g.add(time.Second, &st, Flow{})
+			st.Done, st.Kept = Work{1 + test.done.Objects, test.done.Bytes}, test.kept
+			g.add(11*time.Second, &st, Flow{Sent: test.sent})
+			if got, ok := g.timeLeft(&st); ok != (test.want >= 0) || ok && (got-test.want).Abs() > test.want/50 {
 				t.Errorf("%v (%v), want about %v", got, ok, test.want)
 			}
 		})
@@ -44,16 +46,57 @@ func TestGaugeTellsTimeLeft(t *testing.T) {
 
 // TestGaugeLeavesOutTheStart: neither the wait for the first task nor what a resumed run finds at once is taken for the pace.
 func TestGaugeLeavesOutTheStart(t *testing.T) {
-	var g Gauge
-	c := fsm.Counts{Listed: 200, BytesListed: 100 * mb}
+	var g gauge
+	st, flow := Status{ListingDone: true, All: Work{200, 100 * mb}}, Flow{}
 	for at := range int64(40) {
-		r := Reading{Counts: c}
 		if at >= 5 {
-			r.Done, r.Flow.Sent = Work{199, 50*mb + (at-5)*mb}, (at-5)*mb
+			st.Done, flow.Sent = Work{199, 50*mb + (at-5)*mb}, (at-5)*mb
 		}
-		g.Add(time.Duration(at)*time.Second, r)
-		if got, ok := g.TimeLeft(); ok != (at > 5) || ok && (got-time.Duration(55-at)*time.Second).Abs() > time.Second {
+		g.add(time.Duration(at)*time.Second, &st, flow)
+		if got, ok := g.timeLeft(&st); ok != (at > 5) || ok && (got-time.Duration(55-at)*time.Second).Abs() > time.Second {
 			t.Errorf("%d s before the end: %v (%v)", 55-at, got, ok)
+		}
+	}
+}
+
+// TestGaugeLeavesOutWhatTheListingSkips: in a second pass that is most of the bytes, and says nothing of those that are left to copy.
+func TestGaugeLeavesOutWhatTheListingSkips(t *testing.T) {
+	var g gauge
+	st := Status{Bandwidth: mb, All: Work{101, 530 * mb}}
+	for at := range int64(29) {
+		skipped := min(at, 5) * 100 * mb
+		st.ListingDone, st.Counts.BytesFound, st.Done = at >= 5, skipped, Work{min(at, 5) * 20, skipped + at*mb}
+		g.add(time.Duration(at)*time.Second, &st, Flow{Sent: at * mb})
+		if got, ok := g.timeLeft(&st); ok != (at >= 8) || ok && (got-time.Duration(30-at)*time.Second).Abs() > time.Second {
+			t.Errorf("%d s before the end: %v (%v)", 30-at, got, ok)
+		}
+	}
+}
+
+// TestTimeLeftIsCalm: a large object among small ones does not have the time left jump, whenever its turn comes.
+func TestTimeLeftIsCalm(t *testing.T) {
+	const (
+		small, size   = 20_000, 10_000        // objects, and bytes of each
+		large         = int64(10_000_000_000) // bytes
+		perSec, pace  = 1000, 100_000_000     // objects, and bytes of the large one, a second
+		smallTakes    = small / perSec
+		largeTakes    = int(large / pace)
+		most, settled = 3, 5 // times the true end, seconds at the start that do not count
+	)
+	for name, begins := range map[string]struct{ small, large int }{
+		"large first": {largeTakes, 0}, "large last": {0, smallTakes}, "together": {0, 0},
+	} {
+		var g gauge
+		end := max(begins.small+smallTakes, begins.large+largeTakes)
+		for at := range end {
+			n := int64(min(max(at-begins.small, 0), smallTakes)) * perSec
+			of := min(int64(max(at-begins.large, 0))*pace, large)
+			st := Status{ListingDone: true, All: Work{small + 1, small*size + large}, Done: Work{n + of/large, n*size + of}}
+			g.add(time.Duration(at)*time.Second, &st, Flow{Sent: st.Done.Bytes})
+			left, ok := g.timeLeft(&st)
+			if told := at + int(left/time.Second); at >= settled && (!ok || told > most*end || told*most < end) {
+				t.Errorf("%s: after %d of %d s the end is said to be at %d s", name, at, end, told)
+			}
 		}
 	}
 }
@@ -63,20 +106,22 @@ func TestGaugeTellsRates(t *testing.T) {
 	recovered := copied
 	recovered.Recovered = 10
 	for name, test := range map[string]struct {
-		Reading
+		st   Status
+		flow Flow
 		want Rate
 	}{
-		"sent":                {Reading{Flow: Flow{Sent: 10 * mb, Read: 10 * mb}}, Rate{Bytes: mb}},
-		"compared":            {Reading{Flow: Flow{Read: 20 * mb}, Done: Work{Bytes: 10 * mb}}, Rate{Read: 2 * mb}},
-		"copied by the store": {Reading{Counts: copied, Done: Work{10, 10 * mb}}, Rate{Bytes: mb, Objects: 1}},
-		"found again":         {Reading{Counts: recovered, Done: Work{10, 10 * mb}}, Rate{Objects: 1}},
-		"kept":                {Reading{Done: Work{Bytes: 10 * mb}, Kept: 10 * mb}, Rate{}},
-		"skipped":             {Reading{Counts: fsm.Counts{Skipped: 10, BytesFound: 10 * mb}, Done: Work{10, 10 * mb}}, Rate{Objects: 1}},
+		"sent":                {Status{}, Flow{Sent: 10 * mb, Read: 10 * mb}, Rate{Bytes: mb}},
+		"compared":            {Status{Done: Work{Bytes: 10 * mb}}, Flow{Read: 20 * mb}, Rate{Read: 2 * mb}},
+		"mostly compared":     {Status{}, Flow{Sent: 10, Read: 20 * mb}, Rate{Bytes: 1, Read: 2 * mb}},
+		"copied by the store": {Status{Counts: copied, Done: Work{10, 10 * mb}}, Flow{}, Rate{Bytes: mb, Objects: 1}},
+		"found again":         {Status{Counts: recovered, Done: Work{10, 10 * mb}}, Flow{}, Rate{Objects: 1}},
+		"kept":                {Status{Done: Work{Bytes: 10 * mb}, Kept: 10 * mb}, Flow{}, Rate{}},
+		"skipped":             {Status{Counts: fsm.Counts{Skipped: 10, BytesFound: 10 * mb}, Done: Work{10, 10 * mb}}, Flow{}, Rate{Objects: 1}},
 	} {
-		var g Gauge
-		g.Add(0, Reading{})
-		if g.Add(10*time.Second, test.Reading); g.Rate() != test.want {
-			t.Errorf("%s: %+v, want %+v", name, g.Rate(), test.want)
+		var g gauge
+		g.add(0, &Status{}, Flow{})
+		if g.add(10*time.Second, &test.st, test.flow); g.rate() != test.want {
+			t.Errorf("%s: %+v, want %+v", name, g.rate(), test.want)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // step is an advance of a task: the lower bound that it began at, and what it settled.
@@ -65,22 +66,28 @@ func (s *session) settledSince(t *fsm.Task, h *Holding) (c fsm.Counts, ok bool) 
 	return c, first < end
 }
 
-// live is what a task did and has not settled: Progress, InFlight and Kept. An advance may settle only some of what a poll told: keys are
+// live is what a task did and has not settled, and what it has under way. An advance may settle only some of what a poll told: keys are
 // settled in order, and many may be done behind a large object. Only a leader knows; r is nil on other nodes.
-func (r *leadership) live(t *fsm.Task) Holding {
+func (r *leadership) live(t *fsm.Task) (c fsm.Counts, u transfer.Underway) {
+	if t.Retry {
+		u.Redo = t.EndLine - t.Line // until its holder has read them
+	}
 	if r == nil {
-		return Holding{}
+		return c, u
 	}
 	s := r.sessions[t.Node]
 	if s == nil || s.running[t.ID].Epoch != t.Epoch {
-		return Holding{}
+		return c, u
 	}
 	h := s.running[t.ID]
 	settled, ok := s.settledSince(t, &h)
-	if !ok {
-		return Holding{}
+	if !ok || h.Underway == (transfer.Underway{}) && h.Progress == c {
+		return c, u
 	}
-	landed := max(0, settled.Beyond(h.Progress).BytesFound) // objects that were in flight at the poll
-	kept := max(0, h.Kept-landed)
-	return Holding{Progress: h.Progress.Beyond(settled), Kept: kept, InFlight: max(0, h.InFlight+h.Kept-landed-kept)}
+	u = h.Underway
+	if landed := settled.Beyond(h.Progress).BytesFound; landed > 0 { // objects that were in flight at the poll
+		u.Kept, u.UnsizedBytes = max(0, h.Kept-landed), max(0, h.UnsizedBytes-landed)
+		u.Worked = max(0, h.Worked+h.Kept-landed-u.Kept)
+	}
+	return h.Progress.Beyond(settled), u
 }

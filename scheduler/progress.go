@@ -10,7 +10,7 @@ import (
 // window is what a leader has seen of a running pass.
 type window struct {
 	pass    uint64
-	gauge   Gauge
+	gauge   gauge
 	flow    Flow          // so far
 	heard   time.Duration // when the last of it was reported
 	sampled time.Duration
@@ -100,36 +100,50 @@ func (w *window) take(st *Status, now time.Duration) {
 	if now-w.heard > maxSyncWait+sampleStep {
 		w.heard = now // nothing flows
 	}
-	w.gauge.Add(w.heard, Reading{Counts: st.Counts, Done: st.Done, Kept: st.Kept, Flow: w.flow, Limit: st.Bandwidth})
+	w.gauge.add(w.heard, st, w.flow)
 }
 
-// addProgress fills in what a job has done, settled or not. The caller holds mu.
+// addProgress fills in what a job has done, settled or not, and of how much. The caller holds mu.
 func (r *leadership) addProgress(state *fsm.State, st *Status) {
 	job := st.Job
-	st.Counts = job.Counts
-	if job.State != fsm.Running && job.State != fsm.Paused {
-		st.Done = Work{job.Counts.Found(), job.Counts.BytesFound}
-		return
-	}
-	for t := range state.TasksOf(job.ID) {
-		live := r.live(t)
-		kept := max(live.Kept, checkpointed(t)-live.InFlight) // its holder may not have come to the checkpoints yet
-		st.Counts = st.Counts.Add(live.Progress)
-		st.InFlight, st.Kept = st.InFlight+live.InFlight+kept+sentByOthers(t), st.Kept+kept
-	}
-	st.Done = Work{st.Counts.Found(), st.Counts.BytesFound}
-	if r != nil {
-		most := &r.jobs.of(job.ID).reached
-		if pass := keyOf(job, job.Pass); most.pass != pass {
-			*most = reached{pass: pass}
+	st.Counts, st.ListingDone = job.Counts, job.Pass > 0 && job.Listing == 0
+	var underway transfer.Underway
+	listed := false // some keys come from a list
+	if job.State == fsm.Running || job.State == fsm.Paused {
+		for t := range state.TasksOf(job.ID) {
+			counts, u := r.live(t)
+			u.Kept = max(u.Kept, checkpointed(t)-u.Worked) // its holder may not have come to the checkpoints yet
+			u.Worked += sentByOthers(t)
+			st.Counts, underway = st.Counts.Add(counts), underway.Add(u)
+			listed = listed || t.Kind == fsm.ListTask && !t.Retry && !t.Delete
 		}
-		most.Work = Work{max(most.Objects, st.Done.Objects), max(most.Bytes, st.Done.Bytes)}
-		st.Done = most.Work
+	}
+	c := st.Counts
+	st.InFlight, st.Kept = underway.Worked+underway.Kept, underway.Kept
+	st.All = Work{max(c.Listed, c.Found()), max(c.BytesListed+underway.UnsizedBytes, c.BytesFound)}
+	done := r.mostDone(job, Work{c.Found(), c.BytesFound})
+	// A list that tells sizes has more bytes than are found. Of another, the objects to come are taken to be as those that are done.
+	if listed && job.Counts.BytesListed <= job.Counts.BytesFound && done.Objects+underway.Unsized < st.All.Objects {
+		st.Guessed = true
+		st.All.Bytes = max(st.All.Bytes, int64(min(float64(done.Bytes)/float64(max(done.Objects, 1))*float64(st.All.Objects), 1<<62)))
 	}
 	st.Done = Work{
-		Objects: min(st.Done.Objects, max(st.Counts.Listed, st.Counts.Found())),
-		Bytes:   min(st.Done.Bytes+st.InFlight, max(st.Counts.BytesListed, st.Counts.BytesFound)),
+		Objects: max(0, min(done.Objects, st.All.Objects)-underway.Redo),
+		Bytes:   max(0, min(done.Bytes-underway.RedoBytes+st.InFlight, st.All.Bytes)),
 	}
+}
+
+// mostDone is what a pass has done of whole objects, or the most that it was seen to have done while it is not over.
+func (r *leadership) mostDone(job *fsm.Job, now Work) Work {
+	if r == nil || job.State != fsm.Running && job.State != fsm.Paused {
+		return now
+	}
+	most := &r.jobs.of(job.ID).reached
+	if pass := keyOf(job, job.Pass); most.pass != pass {
+		*most = reached{pass: pass}
+	}
+	most.Work = Work{max(most.Objects, now.Objects), max(most.Bytes, now.Bytes)}
+	return most.Work
 }
 
 // checkpointed sums the verified parts of a task's uploads.

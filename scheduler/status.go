@@ -25,9 +25,11 @@ type Status struct {
 	Nodes                   []Standing // of a job that is to be worked on, by node; nil where this node does not lead
 
 	// Done needs no more work. Besides Counts it has InFlight, and the objects that interrupted tasks did and their next holders have yet to find.
-	Done     Work
-	InFlight int64 // bytes that are copied or verified of objects that are not done
-	Kept     int64 // of these, those that had arrived before their tasks were interrupted
+	// What a retry has yet to try is not in it.
+	Done, All Work
+	Guessed   bool  // All.Bytes is an estimate, for a list tells no sizes
+	InFlight  int64 // bytes that are copied or verified of objects that are not done
+	Kept      int64 // of these, those that had arrived before their tasks were interrupted
 }
 
 // TaskNumbers count the tasks of a pass.
@@ -67,7 +69,6 @@ func (l *Leader) Status(id string) (Status, bool) {
 		return Status{}, false
 	}
 	l.cfg.Machine.Read(func(state *fsm.State) { st.addLimits(state, l.cfg.Clock.Now()) })
-	st.ListingDone = st.Job.Pass > 0 && st.Job.Listing == 0
 	l.addRates(r, &st)
 	return st, true
 }
@@ -78,15 +79,15 @@ func (l *Leader) addRates(r *leadership, st *Status) {
 		return
 	}
 	overall := st.Job.RunTime(l.cfg.Clock.Now().UnixNano())
-	st.Overall = Rate{Bytes: perSecond(st.Counts.BytesMoved, overall), Objects: perSecond(st.Counts.Found(), overall)}
+	st.Overall = Rate{Bytes: perSecond(max(st.Counts.BytesMoved, st.Counts.BytesCopied), overall), Objects: perSecond(st.Counts.Found(), overall)}
 	if st.Job.State != fsm.Running {
 		return
 	}
 	if r != nil {
 		if w := r.jobs.of(st.Job.ID).window; w != nil && w.pass == st.Job.Pass {
-			if w.take(st, l.cfg.Clock.Monotonic()); w.gauge.Age() >= sampleStep {
-				st.Rate = w.gauge.Rate()
-				if left, ok := w.gauge.TimeLeft(); ok && st.ListingDone && len(st.Outages) == 0 {
+			if w.take(st, l.cfg.Clock.Monotonic()); w.gauge.age() >= sampleStep {
+				st.Rate = w.gauge.rate()
+				if left, ok := w.gauge.timeLeft(st); ok && len(st.Outages) == 0 {
 					st.ETA = &left
 				}
 				return

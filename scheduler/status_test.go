@@ -186,12 +186,12 @@ func TestProgressOutlastsAdvances(t *testing.T) {
 // TestBytesInFlight count from the first poll on, and no more once their object may be settled.
 func TestBytesInFlight(t *testing.T) {
 	run := &taskRun{}
-	transfer.UnderwayLedger(run).Underway(2, 6)
+	transfer.UnderwayLedger(run).Underway(transfer.Underway{Worked: 2, Kept: 6})
 	bubble(t, func(t *testing.T, r *rig) {
 		p := r.puppet("n", 1)
 		copying(r, p, 2)
 		h := &p.running[0]
-		h.InFlight, h.Kept = run.holding().InFlight, run.holding().Kept
+		h.Underway = run.holding().Underway
 		p.poll()
 		if st, _ := r.leader.Status("a"); st.InFlight != 8 || st.Kept != 6 || st.Done != (Work{0, 8}) {
 			t.Errorf("%d bytes in flight, %d of them kept, %+v done", st.InFlight, st.Kept, st.Done)
@@ -228,7 +228,7 @@ func TestDoneOutlastsAPause(t *testing.T) {
 		r.must(fsm.CheckpointUpload{
 			Task: h.Task, Epoch: h.Epoch, Key: key(0), ID: "u", Checkpoint: &fsm.Checkpoint{Segment: *segmentFrom(&transfer.Segment{Name: [32]byte{7}, Lines: 1}), Bytes: 4},
 		})
-		h.Progress, h.InFlight = fsm.Counts{Copied: 5, BytesFound: 50}, 7
+		h.Progress, h.Worked = fsm.Counts{Copied: 5, BytesFound: 50}, 7
 		p.poll()
 		check("running", Work{5, 57})
 		r.must(fsm.PauseJob{Job: "a", Nonce: nonceOf("a")})
@@ -238,7 +238,7 @@ func TestDoneOutlastsAPause(t *testing.T) {
 		p.work()
 		check("continued", Work{5, 54})
 		h = &p.running[0]
-		h.Progress, h.InFlight, h.Kept = fsm.Counts{Copied: 6, Recovered: 5, BytesFound: 60}, 1, 4
+		h.Progress, h.Worked, h.Kept = fsm.Counts{Copied: 6, Recovered: 5, BytesFound: 60}, 1, 4
 		p.poll()
 		check("found again", Work{6, 65})
 		r.must(fsm.PauseJob{Job: "a", Nonce: nonceOf("a")})
@@ -258,7 +258,7 @@ func TestSharedPartsStayDone(t *testing.T) {
 		r.must(share(owner, 50, 100))
 		defer p.idle()()
 		helper := q.work()[0].Task
-		q.running[0].InFlight = 300
+		q.running[0].Worked = 300
 		q.poll()
 		if st, _ := r.leader.Status("a"); st.InFlight != 300 {
 			t.Errorf("%d bytes in flight while the parts are sent", st.InFlight)
@@ -269,6 +269,54 @@ func TestSharedPartsStayDone(t *testing.T) {
 		}
 		if st, _ := r.leader.Status("a"); st.InFlight != 500 {
 			t.Errorf("%d bytes in flight once they are", st.InFlight)
+		}
+	})
+}
+
+// TestListWithoutSizes: its bytes are guessed by the objects that are done, until all are looked at.
+func TestListWithoutSizes(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		p := r.puppet("n", 1)
+		scan := scanning(r, p)
+		cut := fsm.NewCut{Segment: segmentFrom(&transfer.Segment{Name: [32]byte{7}, Lines: 10}), Objects: 10}
+		if err := p.do(fsm.AdvanceTask{Task: scan.ID, Epoch: scan.Epoch, Done: true, Cuts: []fsm.NewCut{cut}, Counts: fsm.Counts{Listed: 10}}); err != nil {
+			t.Fatal(err)
+		}
+		p.work()
+		h := &p.running[0]
+		h.Progress = fsm.Counts{Copied: 2, BytesListed: 200, BytesFound: 200}
+		p.poll()
+		if st, _ := r.leader.Status("a"); !st.Guessed || st.All != (Work{10, 1000}) {
+			t.Errorf("with two objects done: %+v in all, guessed: %v", st.All, st.Guessed)
+		}
+		h.Underway = transfer.Underway{Worked: 50, Unsized: 8, UnsizedBytes: 5000}
+		p.poll()
+		if st, _ := r.leader.Status("a"); st.Guessed || st.All != (Work{10, 5200}) || st.Done != (Work{2, 250}) {
+			t.Errorf("with the others in flight: %+v of %+v, guessed: %v", st.Done, st.All, st.Guessed)
+		}
+	})
+}
+
+// TestRetryIsNotDone, though its objects are counted.
+func TestRetryIsNotDone(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		p := r.puppet("n", 1)
+		failed := failure(scanning(r, p), "permanent")
+		failed.Counts.BytesListed, failed.Counts.BytesFound = 10, 10
+		if err := p.do(failed); err != nil {
+			t.Fatal(err)
+		}
+		r.eventually("the pass failed", func() bool { return r.job("a").State == fsm.Failed })
+		r.must(fsm.RetryJob{Job: "a", Nonce: nonceOf("a"), At: time.Now().UnixNano()})
+		waiting, _ := r.leader.Status("a")
+		if waiting.Done.Objects != waiting.All.Objects-waiting.Counts.Failed {
+			t.Errorf("before it begins: %+v of %+v", waiting.Done, waiting.All)
+		}
+		p.work()
+		p.running[0].Underway = transfer.Underway{Worked: 4, Redo: 1, RedoBytes: 10}
+		p.poll()
+		if st, _ := r.leader.Status("a"); st.All.less(st.Done) != (Work{1, 6}) {
+			t.Errorf("under way: %+v of %+v", st.Done, st.All)
 		}
 	})
 }

@@ -79,12 +79,12 @@ type Holding struct {
 	Line     int64      `json:"l,omitempty"` // of a list task
 	Progress fsm.Counts `json:"p"`           // done and not settled
 	Moved    int64      `json:"m,omitempty"` // bytes either side took or gave, and pages listed, so far
-	InFlight int64      `json:"i,omitempty"` // bytes that it copied or verified of objects that are not done
-	Kept     int64      `json:"k,omitempty"` // bytes of such objects that earlier owners sent
 	Splits   bool       `json:"s,omitempty"` // it can be asked to split
 	Left     int64      `json:"r,omitempty"` // requests that the rest of a listing takes, about; 0 while that is not known
 	Declined bool       `json:"d,omitempty"` // no more comes of what it was asked to split; only in News
 	Lost     bool       `json:"x,omitempty"` // dropped or fenced: it begins nothing any more, but has not ended
+
+	transfer.Underway
 }
 
 // JobKey names one pass of one job; a job removed and submitted again under its ID has another nonce, a job started

@@ -27,8 +27,6 @@ type taskRun struct {
 	lost   atomic.Bool // dropped by the leader or fenced; never taken back
 	yield  atomic.Bool
 	moved  atomic.Int64
-	worked atomic.Int64    // bytes of objects in flight
-	kept   atomic.Int64    // likewise
 	splits atomic.Bool     // the engine said that it can
 	split  chan struct{}   // requests that the engine has not taken
 	left   atomic.Int64    // requests, as the engine estimated
@@ -45,7 +43,8 @@ type taskRun struct {
 	from     []byte // lower bound as the leader last confirmed it
 	line     int64
 	progress fsm.Counts // since then
-	done     bool       // an Advance with Done was confirmed
+	underway transfer.Underway
+	done     bool // an Advance with Done was confirmed
 }
 
 func newTaskRun(w *Worker, a *Assignment, cancel context.CancelCauseFunc) *taskRun {
@@ -64,7 +63,7 @@ func (t *taskRun) holding() Holding {
 	defer t.mu.Unlock()
 	return Holding{
 		Task: t.held.Task, Epoch: t.held.Epoch, From: t.from, Line: t.line, Progress: t.progress,
-		Moved: t.moved.Load(), InFlight: t.worked.Load(), Kept: t.kept.Load(), Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
+		Moved: t.moved.Load(), Underway: t.underway, Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
 	}
 }
 
@@ -141,9 +140,10 @@ func (t *taskRun) askSplit() {
 func (t *taskRun) Moved(n int64) { t.moved.Add(n) }
 
 // Underway implements transfer.UnderwayLedger.
-func (t *taskRun) Underway(worked, kept int64) {
-	t.worked.Add(worked)
-	t.kept.Add(kept)
+func (t *taskRun) Underway(d transfer.Underway) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.underway = t.underway.Add(d)
 }
 
 // Limiter implements transfer.LimitedLease.

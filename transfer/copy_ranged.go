@@ -63,14 +63,19 @@ func (c *copier) writeRanges(ctx context.Context, to store.RangeWriter, plan *pa
 	err = c.n.inParallel(ctx, c.lease, c.job.ID, plan.n, func(ctx context.Context, i int) error {
 		off, length := plan.span(i)
 		return c.n.retry(ctx, c.lease, func() error {
+			written := int64(0)
 			sums, err := c.hashRange(ctx, off, length, want, func(p []byte, off int64) error {
 				waits := c.n.waitsAt(c.job.Destination)
 				waits.add(1)
 				n, err := out.WriteAt(p, off)
 				waits.add(-1)
 				c.wrote(n)
+				written += int64(n)
 				return err
 			})
+			if err != nil {
+				c.underway.add(-written, 0)
+			}
 			parts[i] = store.Part{Number: i + 1, Size: length, Sums: sums}
 			return err
 		})

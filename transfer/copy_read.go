@@ -202,6 +202,7 @@ type body struct {
 	source     io.ReadCloser
 	reader     io.Reader // source behind the fence
 	left       int64     // bytes still to come from the source
+	handed     int64     // bytes that Read gave
 	buf        []byte
 	head, tail int
 	hash       *hasher
@@ -242,6 +243,7 @@ func (b *body) Read(p []byte) (int, error) {
 	}
 	n := copy(p, b.buf[b.head:b.tail])
 	b.head += n
+	b.handed += int64(n)
 	b.c.wrote(n)
 	return n, nil
 }

@@ -119,6 +119,7 @@ func (c *copier) putBytes(ctx context.Context, content []byte, sums store.Checks
 	c.res.How, c.res.Sums = "put", sums
 	return c.n.retry(ctx, c.lease, resending(ctx, c.lease, len(content), func() error {
 		c.attempts.Add(1)
+		c.underway.restart()
 		opts.Condition = c.cond
 		size := int64(len(content))
 		ended := c.n.began(c.job.Destination, opPut)
@@ -144,6 +145,7 @@ func (c *copier) streamOnce(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c.attempts.Add(1)
+	c.underway.restart()
 	want := func(now *store.Object) wanted {
 		c.learn(now)
 		return wantedSums(c.job, c.src.Sums, summedAfter)

@@ -161,8 +161,6 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	defer p.workers.Done()
 	began := time.Now()
 	defer s.item.turn.pass()
-	ctx, progress := p.follow(ctx, s.item.bytes())
-	defer progress.end()
 	var done *settled
 	err := store.Safely(func() (err error) {
 		done, err = p.settleItem(s.item.admission.within(ctx), &s.item)
@@ -182,11 +180,11 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	}
 	s.item.admission.leave()
 	s.item.prepaid.end()
+	s.item.underway.end() // first, so that its bytes never count twice
 	if err != nil {
 		return
 	}
-	progress.end() // first, so that its bytes never count twice
-	p.progress(done.counts)
+	p.finished(done)
 	s.item = item{}
 	p.mu.Lock()
 	s.done = done

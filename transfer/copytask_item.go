@@ -22,6 +22,7 @@ type item struct {
 	named    *named // a list named it, and neither side was looked at
 	toDelete bool   // dst is to be deleted
 
+	underway  *underway     // nil where it is not followed
 	prepaid   *prepaidLease // what was paid for its bytes; nil where nothing limits the job
 	admission *admission    // where it holds its permit
 	slotless  bool          // its slot of the node was given back
@@ -78,8 +79,17 @@ func (p *pipeline) settleAtOnce(it *item) *settled {
 		return nil
 	}
 	p.account(it, done)
-	p.progress(done.counts)
+	p.finished(done)
 	return done
+}
+
+// finished adds a key to the live counts, as its batch will count it.
+func (p *pipeline) finished(done *settled) {
+	p.progress(done.counts)
+	if done.undo != "" {
+		p.progress(Counts{Failed: -1, BytesFound: -done.undone})
+	}
+	p.redo(-1, done.undone)
 }
 
 // account adds what the task's own listing and an earlier failure mean for the sums.
@@ -141,6 +151,7 @@ func (p *pipeline) settleWork(ctx context.Context, it *item) (*settled, error) {
 			return done, err
 		}
 	}
+	ctx = p.followItem(ctx, it)
 	if p.job.Type == "verify" {
 		return p.verify(ctx, it)
 	}

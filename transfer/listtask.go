@@ -50,6 +50,7 @@ func (t *taskRun) copyList(ctx context.Context) error {
 	if err := t.removeTemp(ctx, lines); err != nil {
 		return err
 	}
+	t.redo(1, lines.sizes...)
 	find := t.finder(lines)
 	defer find.close()
 	return t.newPipeline(true, t.newListSplitter(lines)).run(ctx, func(ctx context.Context) (item, bool, error) {

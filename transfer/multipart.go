@@ -269,6 +269,7 @@ func (m *multipart) sendFromMemory(ctx context.Context, i int, content []byte) e
 		part, err := m.to.UploadPart(ctx, m.key, m.id, i+1, store.Body{Bytes: content, Size: int64(len(content)), Sums: sums})
 		m.wrote(len(content))
 		if ended(err) != nil {
+			m.underway.add(-int64(len(content)), 0)
 			return err
 		}
 		if _, known, _ := sums.Match(part.Sums); !known && m.job.Verify == "checksum" {
@@ -320,6 +321,9 @@ func (m *multipart) sendOnce(ctx context.Context, i int, known store.Checksums) 
 	cancel()
 	sums, failure := b.stop()
 	_ = ended(blamed(err, failure))
+	if failure != nil || err != nil {
+		m.underway.add(-b.handed, 0)
+	}
 	switch {
 	case failure != nil:
 		return failure

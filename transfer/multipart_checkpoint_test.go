@@ -50,9 +50,9 @@ func (w *windowBench) Advance(_ context.Context, a Advance) (bool, error) {
 	return false, nil
 }
 
-func (w *windowBench) Underway(worked, kept int64) {
-	w.kept.Add(max(kept, 0))
-	w.underway.Add(worked + kept)
+func (w *windowBench) Underway(d Underway) {
+	w.kept.Add(max(d.Kept, 0))
+	w.underway.Add(d.Worked + d.Kept)
 }
 
 // openFor opens a window that closes when so many parts were read, or fetched by the destination.

@@ -301,6 +301,7 @@ func (t *taskRun) newListSplitter(lines *taskLines) *splitter {
 				return made, err
 			}
 			made++
+			t.redo(-1, lines.sizes[keep:]...)
 			lines.sizes = lines.sizes[:keep]
 			t.task.EndLine = at
 		}

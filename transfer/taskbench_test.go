@@ -59,7 +59,8 @@ type bench struct {
 	yields   int // advances that shall answer with yield
 	refuse   int // advances from which on the ledger fails; 0 is never
 
-	underway, mostUnderway int64 // bytes of objects in flight
+	underway, mostUnderway Underway
+	takenBack              int64 // of Worked
 }
 
 func newBench(t *testing.T, src store.Source, dst store.Destination) *bench {

@@ -5,12 +5,39 @@ import (
 	"sync"
 )
 
+// Underway is what a task's counts do not tell of its progress.
+type Underway struct {
+	Worked int64 `json:"i,omitempty"` // bytes that it copied or verified of objects in flight
+	Kept   int64 `json:"k,omitempty"` // bytes of them that stay as an earlier owner sent them, which took no time
+	// Objects in flight whose size their list did not tell, and their bytes.
+	Unsized      int64 `json:"u,omitempty"`
+	UnsizedBytes int64 `json:"ub,omitempty"`
+	// Objects that are counted as failed and have yet to be tried again, and their bytes.
+	Redo      int64 `json:"ro,omitempty"`
+	RedoBytes int64 `json:"rb,omitempty"`
+}
+
+// Add returns the sum of both.
+func (u Underway) Add(d Underway) Underway {
+	return Underway{u.Worked + d.Worked, u.Kept + d.Kept, u.Unsized + d.Unsized, u.UnsizedBytes + d.UnsizedBytes, u.Redo + d.Redo, u.RedoBytes + d.RedoBytes}
+}
+
 // UnderwayLedger is a Ledger that is told how far the objects in flight are, so that progress need not wait for their end. It commits nothing.
 type UnderwayLedger interface {
 	Ledger
-	// Underway adds bytes that this task copied or verified, and bytes that are kept as an earlier owner sent them, which took no time.
-	// Both are taken back, by negative numbers, when their object ends or starts over.
-	Underway(worked, kept int64)
+	// Underway adds a difference. What was added for an object is taken back when that ends.
+	Underway(d Underway)
+}
+
+// redo adds objects of these sizes to those that a retry has left, or with a sign of -1 takes them away.
+func (t *taskRun) redo(sign int64, sizes ...int64) {
+	if l, ok := t.ledger.(UnderwayLedger); ok && t.task.Retry {
+		d := Underway{Redo: sign * int64(len(sizes))}
+		for _, size := range sizes {
+			d.RedoBytes += sign * size
+		}
+		l.Underway(d)
+	}
 }
 
 // underwayMin is the size from which an object is followed. Smaller ones are counted soon enough by their end.
@@ -23,6 +50,7 @@ type underway struct {
 
 	mu                 sync.Mutex
 	size, worked, kept int64
+	unsized            bool // its list did not tell the size
 }
 
 type underwayKey struct{}
@@ -35,6 +63,16 @@ func (t *taskRun) follow(ctx context.Context, size int64) (context.Context, *und
 	}
 	u := &underway{ledger: l, size: size}
 	return context.WithValue(ctx, underwayKey{}, u), u
+}
+
+// followItem follows an item once its size is known.
+func (t *taskRun) followItem(ctx context.Context, it *item) context.Context {
+	ctx, it.underway = t.follow(ctx, it.bytes())
+	if u := it.underway; u != nil && it.named != nil && it.named.size < 0 && it.undo == "" {
+		u.unsized = true
+		u.ledger.Underway(Underway{Unsized: 1, UnsizedBytes: u.size})
+	}
+	return ctx
 }
 
 // followedFrom is underwayMin, but every object that goes in parts is followed.
@@ -56,7 +94,7 @@ func (u *underway) add(worked, kept int64) int64 {
 	kept = min(kept, room)
 	worked = max(min(worked, room-kept), -u.worked)
 	u.worked, u.kept = u.worked+worked, u.kept+kept
-	u.ledger.Underway(worked, kept)
+	u.ledger.Underway(Underway{Worked: worked, Kept: kept})
 	return worked
 }
 
@@ -81,7 +119,7 @@ func (u *underway) restart() {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.ledger.Underway(-u.worked, -u.kept)
+	u.ledger.Underway(Underway{Worked: -u.worked, Kept: -u.kept})
 	u.worked, u.kept = 0, 0
 }
 
@@ -92,6 +130,9 @@ func (u *underway) end() {
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	u.ledger.Underway(-u.worked, -u.kept)
-	u.size, u.worked, u.kept = 0, 0, 0
+	u.ledger.Underway(Underway{Worked: -u.worked, Kept: -u.kept})
+	if u.unsized {
+		u.ledger.Underway(Underway{Unsized: -1, UnsizedBytes: -u.size})
+	}
+	u.size, u.worked, u.kept, u.unsized = 0, 0, 0, false
 }

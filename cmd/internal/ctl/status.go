@@ -311,11 +311,13 @@ func remaining(j *api.Job) string {
 	return shortTime(time.Duration(*j.ETASeconds) * time.Second)
 }
 
-// shortTime gives a duration in at most six characters: 45s, 12m, 3h20m, 12d.
+// shortTime gives a duration in at most six characters: 45s, 1m35s, 12m, 3h20m, 12d.
 func shortTime(d time.Duration) string {
 	switch {
 	case d < time.Minute:
 		return fmt.Sprintf("%ds", d/time.Second)
+	case d < 10*time.Minute && d%time.Minute >= time.Second:
+		return fmt.Sprintf("%dm%02ds", d/time.Minute, d%time.Minute/time.Second)
 	case d < time.Hour:
 		return fmt.Sprintf("%dm", d/time.Minute)
 	case d < 48*time.Hour:
@@ -388,20 +390,20 @@ func jobText(j *api.Job, history ...string) string {
 	}
 	n := humanize.Comma
 	o := j.Objects
-	objects, size, toGo := o.Found, j.Bytes.Found, ""
-	done := j.WorkDone().Objects
-	if j.FinishedAt == nil && o.Listed > o.Found { // Found counts only what is settled
-		objects, size, toGo = o.Listed, max(size, j.Bytes.Listed), ", "+n(o.Listed-done)+" to go"
+	objects, size, toGo := o.Found, term.Bytes(j.Bytes.Found), ""
+	done := j.WorkDone()
+	if j.FinishedAt == nil && o.Listed > min(o.Found, done.Objects) { // Found counts only what is settled
+		objects, size, toGo = o.Listed, job.TotalText(done.OfBytes, done.Guessed), ", "+n(o.Listed-done.Objects)+" to go"
 	}
 	row("objects", "%s found: %s copied, %s skipped, %s filtered, %s vanished,", n(objects), n(o.Copied), n(o.Skipped), n(o.Filtered), n(o.Vanished))
 	row("", "%s changed, %s failed%s", n(o.Changed), n(o.Failed), toGo)
-	if done > o.Found {
-		row("", "%s done before an interruption, and will be counted", term.Count(done-o.Found, "more was", "more were"))
+	if done.Objects > o.Found {
+		row("", "%s done before an interruption, and will be counted", term.Count(done.Objects-o.Found, "more was", "more were"))
 	}
 	if o.Lossy > 0 {
 		row("", "%s copied in full, except for metadata that could not be kept", n(o.Lossy))
 	}
-	row("bytes", "%s found, %s moved", term.Bytes(size), term.Bytes(j.Bytes.Arrived()))
+	row("bytes", "%s found, %s moved", size, term.Bytes(j.Bytes.Arrived()))
 	mean := ""
 	if j.State != fsm.Running && j.Pass > 0 {
 		mean = ", on average while it ran"

@@ -14,7 +14,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/machine"
@@ -242,16 +241,8 @@ func (e *engine) job(id string) (job *fsm.Job) {
 
 // tally returns where a job stands now.
 func (e *engine) tally(id string) tally {
-	t := tally{listing: true}
-	t.Flow = scheduler.Flow{Sent: e.mover.Meter.BytesWritten.Load(), Read: e.mover.Meter.BytesRead.Load()}
-	if st, ok := e.leader.Status(id); ok {
-		t.Counts, t.Done, t.Kept, t.Limit, t.listing = st.Counts, st.Done, st.Kept, st.Bandwidth, !st.ListingDone
-		t.outages, t.bottleneck = st.Outages, api.NewBottleneck(st.Bottleneck)
-	}
-	if j := e.job(id); j != nil {
-		t.compare, t.suspended = j.Type == "verify", j.Suspended()
-	}
-	return t
+	st, _ := e.leader.Status(id)
+	return tally{st, e.mover.Meter.BytesWritten.Load()}
 }
 
 // propose commits a command and returns why the state refused it.

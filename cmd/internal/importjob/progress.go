@@ -24,19 +24,14 @@ const (
 	barEvery       = 200 * time.Millisecond
 	barColumns     = 24
 	barSteps       = 10_000
-	unknownColumns = 120 // of a terminal that does not tell its size
+	firstPoll      = 3 * time.Second // by then the status has a rate of this run
+	unknownColumns = 120             // of a terminal that does not tell its size
 )
 
 // tally is what a job and its running tasks did so far.
 type tally struct {
-	scheduler.Reading // as the worker's last poll had it, but for Flow
-
-	listing bool // totals are lower bounds
-	compare bool // it only compares: what fails is a difference
-	outages []scheduler.Outage
-
-	suspended  bool // it waits for its window
-	bottleneck *api.Bottleneck
+	scheduler.Status       // as of the worker's last poll
+	sent             int64 // bytes, by this process up to now
 }
 
 // view is one moment of a run, ready to be shown.
@@ -45,6 +40,7 @@ type view struct {
 	bytes, totalBytes     int64
 	verified, failed      int64
 	atLeast               bool // totals are lower bounds
+	guessed               bool // totalBytes is an estimate
 	compare               bool // what failed are differences
 	rate                  scheduler.Rate
 	limit                 int64         // bytes a second; 0 for none
@@ -54,39 +50,43 @@ type view struct {
 	brief                 bool // there is little room
 }
 
-// sampler makes views of tallies.
+// sampler makes views of tallies. Polls are seconds apart: in between, it adds what was sent since the last one.
 type sampler struct {
-	moved int64 // bytes that were settled before this run
-	began time.Time
-	gauge scheduler.Gauge
+	began         time.Time
+	first, polled tally // the first one, and the first with the status of the last poll
+	shown         int64 // bytes
 }
 
 // view takes one tally.
 func (s *sampler) view(now time.Time, t tally) view {
-	c := t.Counts
-	v := view{
-		objects: t.Done.Objects, totalObjects: max(c.Listed, c.Found()), totalBytes: max(c.BytesListed, c.BytesFound),
-		verified: c.Verified, failed: c.Failed, atLeast: t.listing, compare: t.compare, eta: -1,
-		limit: t.Limit, waits: job.OutageText(t.outages), bottleneck: t.bottleneck,
-	}
-	inFlight := max(0, t.Flow.Sent-(c.BytesMoved-s.moved)) // polls are seconds apart, and the bar is to move between them
-	v.bytes = min(max(t.Done.Bytes, c.BytesFound+inFlight+t.Kept), v.totalBytes)
-	if t.suspended {
-		// What was sent of objects that were cut off is never settled. The pace is measured anew afterwards.
-		v.waits, v.bytes, *s = "outside its window", t.Done.Bytes, sampler{moved: c.BytesMoved - t.Flow.Sent}
-		return v
-	}
 	if s.began.IsZero() {
-		s.began = now
+		s.began, s.first, s.polled = now, t, t
 	}
-	t.Done.Bytes = v.bytes
-	s.gauge.Add(now.Sub(s.began), t.Reading)
-	v.rate = s.gauge.Rate()
-	if left, ok := s.gauge.TimeLeft(); ok && !v.atLeast && left <= 1000*time.Hour {
-		v.eta = left
+	if t.Done.Bytes < s.polled.Done.Bytes {
+		s.shown = 0 // something has to be sent again
+	}
+	if t.Done != s.polled.Done || t.Moved != s.polled.Moved {
+		s.polled = t
+	}
+	s.shown = min(max(s.shown, t.Done.Bytes+t.sent-s.polled.sent), t.All.Bytes)
+	v := view{
+		objects: t.Done.Objects, totalObjects: t.All.Objects, bytes: s.shown, totalBytes: t.All.Bytes, guessed: t.Guessed,
+		verified: t.Counts.Verified, failed: t.Counts.Failed, atLeast: !t.ListingDone, compare: t.Job != nil && t.Job.Type == "verify",
+		rate: t.Rate, limit: t.Bandwidth, eta: -1, waits: job.OutageText(t.Outages), bottleneck: api.NewBottleneck(t.Bottleneck),
+	}
+	if run := now.Sub(s.began); run > 0 && run < firstPoll && t.sent > s.first.sent {
+		v.rate = scheduler.Rate{Bytes: float64(t.sent-s.first.sent) / run.Seconds()}
+	}
+	if t.suspended() {
+		v.waits = "outside its window"
+	}
+	if t.ETA != nil && *t.ETA <= 1000*time.Hour {
+		v.eta = *t.ETA
 	}
 	return v
 }
+
+func (t *tally) suspended() bool { return t.Job != nil && t.Job.Suspended() }
 
 // share is how much of the work is done, from 0 to 1.
 func (v view) share() float64 {
@@ -129,7 +129,10 @@ func (v view) String() string {
 	}
 	parts := []string{
 		humanize.Comma(v.objects) + " " + of + term.Count(v.totalObjects, "object", "objects"),
-		term.Bytes(v.bytes) + " " + of + term.Bytes(v.totalBytes),
+		term.Bytes(v.bytes) + " " + of + job.TotalText(v.totalBytes, v.guessed && !v.atLeast),
+	}
+	if v.guessed && v.objects == 0 { // nothing to guess by
+		parts[1] = term.Bytes(v.bytes) + " of at least " + term.Bytes(v.totalBytes)
 	}
 	if v.waits == "" {
 		parts = append(parts, job.SpeedText(v.rate.Bytes, v.rate.Read))
@@ -198,7 +201,7 @@ func (a *app) showProgress(ctx context.Context, s *sampler, now func() tally) {
 		drawBar(ctx, a.Err, s, now)
 		return
 	}
-	s.view(time.Now(), now()) // from here the first line's rate counts
+	s.view(time.Now(), now()) // from here the run counts
 	ticks := time.NewTicker(term.ProgressEvery)
 	defer ticks.Stop()
 	for {
@@ -206,7 +209,7 @@ func (a *app) showProgress(ctx context.Context, s *sampler, now func() tally) {
 		case t := <-ticks.C:
 			current := now()
 			v := s.view(t, current)
-			if current.suspended {
+			if current.suspended() {
 				continue // it was said until when
 			}
 			if _, err := fmt.Fprintln(a.Err, v.String()); err != nil {

@@ -16,9 +16,11 @@ import (
 	"github.com/bucketbrigade/brigade/test/output"
 )
 
-// tallyOf is a tally with nothing in flight but what was sent beyond the counts.
-func tallyOf(c fsm.Counts, sent, limit int64) tally {
-	return tally{Reading: scheduler.Reading{Counts: c, Done: scheduler.Work{Objects: c.Found(), Bytes: c.BytesFound}, Flow: scheduler.Flow{Sent: sent}, Limit: limit}}
+// tallyOf is a tally with nothing in flight.
+func tallyOf(c fsm.Counts, sent int64) tally {
+	return tally{scheduler.Status{
+		Counts: c, ListingDone: true, Done: scheduler.Work{Objects: c.Found(), Bytes: c.BytesFound}, All: scheduler.Work{Objects: c.Listed, Bytes: c.BytesListed},
+	}, sent}
 }
 
 // TestProgressShowsOutages: the progress says which side does not answer, since when and why, and tells neither a rate nor a time left.
@@ -27,8 +29,9 @@ func TestProgressShowsOutages(t *testing.T) {
 	want := "destination does not answer since " + since.Format(time.TimeOnly) + " (connection refused)"
 	s := &sampler{}
 	s.view(since, tally{})
-	now := tallyOf(fsm.Counts{Listed: 10, Copied: 5, BytesListed: 100, BytesFound: 50}, 50, 2048)
-	now.outages = []scheduler.Outage{{Side: "destination", Since: since, Reason: "connection refused", Nodes: []string{"n"}}}
+	now := tallyOf(fsm.Counts{Listed: 10, Copied: 5, BytesListed: 100, BytesFound: 50}, 50)
+	now.Bandwidth = 2048
+	now.Outages = []scheduler.Outage{{Side: "destination", Since: since, Reason: "connection refused", Nodes: []string{"n"}}}
 	line := s.view(time.Now(), now).String()
 	if !strings.HasSuffix(line, ", "+want) || strings.Contains(line, "/s") || strings.Contains(line, "ETA") {
 		t.Errorf("progress: %s", line)
@@ -36,34 +39,36 @@ func TestProgressShowsOutages(t *testing.T) {
 }
 
 func TestProgressViews(t *testing.T) {
-	start := time.Unix(1000, 0)
+	left := 2 * time.Second
+	for want, change := range map[string]func(*tally){
+		"1,000 of 2,000 objects, 10 MB of 20 MB, 9.0 MB/s, 100 failed":                   func(*tally) {},
+		"1,000 of at least 2,000 objects, 10 MB of at least 20 MB, 9.0 MB/s, 100 failed": func(t *tally) { t.ListingDone = false },
+		"1,000 of 2,000 objects, 10 MB of about 20 MB, 9.0 MB/s, 100 failed":             func(t *tally) { t.Guessed = true },
+		"0 of 2,000 objects, 10 MB of at least 20 MB, 9.0 MB/s, 100 failed":              func(t *tally) { t.Guessed, t.Done.Objects = true, 0 },
+		"1,000 of 2,000 objects, 10 MB of 20 MB, 9.0 MB/s (limit 10 MB/s), 7 verified, 100 failed, ETA 2s": func(t *tally) {
+			t.Bandwidth, t.Counts.Verified, t.ETA = 10e6, 7, &left
+		},
+		"1,000 of 2,000 objects, 10 MB of 20 MB, 3.0 MB/s read, 100 differ": func(t *tally) { t.Job, t.Rate = &fsm.Job{Type: "verify"}, scheduler.Rate{Read: 3e6} },
+		"listing": func(t *tally) { *t = tally{} },
+	} {
+		now := tallyOf(fsm.Counts{Listed: 2000, Copied: 900, Failed: 100, BytesListed: 20e6, BytesFound: 10e6}, 0)
+		now.Rate.Bytes = 9e6
+		change(&now)
+		if got := new(sampler).view(time.Unix(1000, 0), now).String(); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+}
+
+// TestBytesBetweenPolls go on by what is sent, and go back only where a poll says that something has to be sent again.
+func TestBytesBetweenPolls(t *testing.T) {
 	s := &sampler{}
-	s.view(start, tally{listing: true})
-	listing := tallyOf(fsm.Counts{Listed: 2000, Copied: 900, Failed: 100, BytesListed: 20e6, BytesFound: 10e6, BytesMoved: 9e6}, 10e6, 0)
-	listing.listing = true
-	v := s.view(start.Add(time.Second), listing)
-	if got, want := v.String(), "1,000 of at least 2,000 objects, 11 MB of at least 20 MB, 10 MB/s, 100 failed"; got != want {
-		t.Errorf("while listing: got  %s\nwant %s", got, want)
-	}
-	v = s.view(start.Add(2*time.Second), tallyOf(fsm.Counts{Listed: 2000, Copied: 1900, Verified: 7, BytesListed: 40e6, BytesFound: 20e6, BytesMoved: 20e6}, 20e6, 0))
-	if got, want := v.String(), "1,900 of 2,000 objects, 20 MB of 40 MB, 10 MB/s, 7 verified, ETA <1s"; got != want {
-		t.Errorf("afterwards: got  %s\nwant %s", got, want)
-	}
-	for i := int64(3); i < 5; i++ {
-		sent := 18e6 + i*1e6
-		v = s.view(start.Add(time.Duration(i)*time.Second), tallyOf(fsm.Counts{Listed: 2000, Copied: 1900, BytesListed: 42e6, BytesFound: 20e6, BytesMoved: 20e6}, sent, 1e6))
-	}
-	if got, want := v.String(), "1,900 of 2,000 objects, 22 MB of 42 MB, 5.5 MB/s (limit 1 MB/s), ETA 20s"; got != want {
-		t.Errorf("with a limit: got  %s\nwant %s", got, want)
-	}
-	// The rate is that of the last seconds only, and of what is read where nothing is sent.
-	for i := int64(5); i < 21; i++ {
-		reading := tallyOf(fsm.Counts{Listed: 1}, 22e6, 0)
-		reading.Flow.Read = i * 3e6
-		v = s.view(start.Add(time.Duration(i)*time.Second), reading)
-	}
-	if v.rate.Bytes != 0 || !strings.Contains(v.String(), ", 3.0 MB/s read") {
-		t.Errorf("after 16 seconds of reading: %+v, %s", v.rate, v)
+	for i, step := range []struct{ done, sent, want int64 }{
+		{50, 0, 50}, {50, 5, 55}, {50, 10, 60}, {58, 11, 60}, {58, 15, 62}, {20, 16, 20}, {20, 18, 22}, {20, 500, 100},
+	} {
+		if v := s.view(time.Unix(int64(1000+i), 0), tallyOf(fsm.Counts{Listed: 1, BytesListed: 100, BytesFound: step.done}, step.sent)); v.bytes != step.want {
+			t.Errorf("step %d: %d bytes, want %d", i, v.bytes, step.want)
+		}
 	}
 }
 
@@ -83,7 +88,7 @@ func TestBarMovesAndEndsWithItsContext(t *testing.T) {
 			case <-ctx.Done():
 			}
 			n++
-			return tallyOf(fsm.Counts{Listed: 1e6, Copied: n, BytesListed: 1e6, BytesFound: n}, 0, 0)
+			return tallyOf(fsm.Counts{Listed: 1e6, Copied: n, BytesListed: 1e6, BytesFound: n}, 0)
 		})
 	}()
 	frames := regexp.MustCompile(`(\d+) of 1,000,000 objects`)
@@ -113,7 +118,7 @@ func TestBarBeginsWhereTheRunDoes(t *testing.T) {
 			}
 			cancel()
 		}
-		return tallyOf(fsm.Counts{Listed: 3, Copied: 3, BytesListed: 9, BytesFound: 9}, 0, 0)
+		return tallyOf(fsm.Counts{Listed: 3, Copied: 3, BytesListed: 9, BytesFound: 9}, 0)
 	})
 	if !full.MatchString(out.String()) {
 		t.Errorf("the bar is empty where all is done: %q", out.String())
@@ -133,55 +138,6 @@ func TestLinesLookAtTheStart(t *testing.T) {
 	}
 }
 
-// TestTimeLeftIsCalm: a large object among small ones does not have the time left jump, whenever its turn comes.
-func TestTimeLeftIsCalm(t *testing.T) {
-	const (
-		small, size   = 20_000, 10_000        // objects, and bytes of each
-		large         = int64(10_000_000_000) // bytes
-		perSec, pace  = 1000, 100_000_000     // objects, and bytes of the large one, a second
-		smallTakes    = small / perSec
-		largeTakes    = int(large / pace)
-		most, settled = 3, 5 // times the true end, seconds at the start that do not count
-	)
-	for name, begins := range map[string]struct{ small, large int }{
-		"large first": {largeTakes, 0}, "large last": {0, smallTakes}, "together": {0, 0},
-	} {
-		end := max(begins.small+smallTakes, begins.large+largeTakes)
-		s, start := &sampler{}, time.Unix(1000, 0)
-		for at := range end {
-			n := int64(min(max(at-begins.small, 0), smallTakes)) * perSec
-			of := min(int64(max(at-begins.large, 0))*pace, large)
-			c := fsm.Counts{Listed: small + 1, BytesListed: small*size + large, Copied: n, BytesFound: n * size, BytesMoved: n * size}
-			if of == large {
-				c.Copied, c.BytesFound, c.BytesMoved = n+1, n*size+large, n*size+large
-			}
-			v := s.view(start.Add(time.Duration(at)*time.Second), tallyOf(c, n*size+of, 0))
-			if at < settled {
-				continue
-			}
-			if told := at + int(v.eta/time.Second); v.eta < 0 || told > most*end || told*most < end {
-				t.Errorf("%s: after %d of %d s the end is said to be at %d s", name, at, end, told)
-			}
-		}
-	}
-}
-
-// TestFirstMoments: a run that has hardly begun tells no time left, for that would grow with each look.
-func TestFirstMoments(t *testing.T) {
-	s, start := &sampler{}, time.Unix(1000, 0)
-	if got := s.view(start, tally{listing: true}).String(); got != "listing" {
-		t.Errorf("before anything is listed: %s", got)
-	}
-	for at := range 20 {
-		now := tallyOf(fsm.Counts{Listed: 302, Failed: 1, BytesListed: 80e6, BytesFound: 1}, 0, 1e6)
-		now.compare = true
-		v := s.view(start.Add(time.Duration(at)*time.Second), now)
-		if got, want := v.String(), "1 of 302 objects, 1 B of 80 MB, 0 B/s (limit 1 MB/s), 1 differs"; got != want {
-			t.Fatalf("after %d s: got  %s\nwant %s", at, got, want)
-		}
-	}
-}
-
 func TestNarrowProgress(t *testing.T) {
 	v := view{
 		objects: 1500, totalObjects: 3000, bytes: 2e9, totalBytes: 4e9, verified: 7, failed: 2, rate: scheduler.Rate{Bytes: 1e6}, limit: 1 << 20, eta: time.Minute,
@@ -195,18 +151,5 @@ func TestNarrowProgress(t *testing.T) {
 		if got := v.within(columns); got != want {
 			t.Errorf("%d columns: got  %s\nwant %s", columns, got, want)
 		}
-	}
-}
-
-// TestProgressOfAResumedUpload: the parts of an earlier run are done, and raise neither the rate nor the pace.
-func TestProgressOfAResumedUpload(t *testing.T) {
-	s, start, c := &sampler{}, time.Unix(1000, 0), fsm.Counts{Listed: 1, BytesListed: 160e6}
-	s.view(start, tallyOf(c, 0, 0))
-	s.view(start.Add(time.Second), tallyOf(c, 4e6, 0))
-	now := tallyOf(c, 20e6, 0)
-	now.Kept = 80e6
-	v := s.view(start.Add(5*time.Second), now)
-	if got, want := v.String(), "0 of 1 object, 100 MB of 160 MB, 4.0 MB/s, ETA 15s"; got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
 	}
 }

@@ -350,13 +350,13 @@ func (im *importer) passes() error {
 	for {
 		start := time.Now()
 		before := im.engine.job(im.want.ID).Counts
-		j, err := im.wait(before)
+		j, err := im.wait()
 		if err != nil {
 			return err
 		}
 		run := job.RunStats{
 			Elapsed: time.Since(start), Bytes: j.Counts.BytesMoved - before.BytesMoved,
-			Objects: j.Counts.Found() - before.Found(), Bottleneck: im.engine.tally(j.ID).bottleneck,
+			Objects: j.Counts.Found() - before.Found(), Bottleneck: api.NewBottleneck(im.engine.tally(j.ID).Bottleneck),
 		}
 		retry, err := im.finish(j, run)
 		if err != nil || !retry {
@@ -380,13 +380,12 @@ func standsStill(job *fsm.Job) bool {
 }
 
 // wait shows progress until the job stands still, or a signal comes: then tasks settle what is in flight.
-func (im *importer) wait(before fsm.Counts) (*fsm.Job, error) {
+func (im *importer) wait() (*fsm.Job, error) {
 	ctx, cancel := context.WithCancelCause(im.stop.Soft)
 	defer cancel(nil)
 	var watchers sync.WaitGroup
 	if !im.flags.json {
-		s := &sampler{moved: before.BytesMoved - im.engine.mover.Meter.BytesWritten.Load()}
-		watchers.Go(func() { im.app.showProgress(ctx, s, func() tally { return im.engine.tally(im.want.ID) }) })
+		watchers.Go(func() { im.app.showProgress(ctx, &sampler{}, func() tally { return im.engine.tally(im.want.ID) }) })
 	}
 	watchers.Go(func() {
 		select {

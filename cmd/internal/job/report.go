@@ -546,7 +546,15 @@ func (r RunStats) BytesPerSecond() float64 { return perSecond(r.Bytes, r.Elapsed
 // ObjectsPerSecond is the average of the run.
 func (r RunStats) ObjectsPerSecond() float64 { return perSecond(r.Objects, r.Elapsed) }
 
-// SpeedText is the bytes a second that go to the destination, or those that are read while none do.
+// TotalText is the bytes that a pass has in all.
+func TotalText(bytes int64, guessed bool) string {
+	if guessed {
+		return "about " + term.Bytes(bytes)
+	}
+	return term.Bytes(bytes)
+}
+
+// SpeedText is the bytes a second that go to the destination, or those that are read while hardly any do.
 func SpeedText(sent, read float64) string {
 	if read >= 1 {
 		return term.Bytes(int64(read)) + "/s read"
