@@ -26,16 +26,17 @@ type Rate struct {
 // gauge tells rate and time left from the statuses of one run. The zero value has seen none yet.
 type gauge struct {
 	began time.Duration // time of the first status
-	// steady is the time from which the pace says something of the rest: the run had started up and found what was done before, the limit
-	// was the present one, and the listing skipped nothing any more.
+	// steady is the time from which the pace says something of the rest: the run had started up and found what was done before, both sides
+	// answered, the limit was the present one, and the listing skipped nothing any more.
 	steady  time.Duration
 	working bool
-	before  Work // done at the first status
+	before  Work // done at that time
+	flowed  Flow // likewise
 	samples []sample
 	free    int64 // bytes that became done by being kept, which took no time
 
 	kept, limit, skipped int64 // as the last status had them
-	listing              bool
+	listing, sends       bool
 }
 
 // sample is what had been done at one time, or between two.
@@ -53,12 +54,13 @@ func (g *gauge) add(at time.Duration, st *Status, flow Flow) {
 	if len(g.samples) == 0 {
 		g.began, g.before, g.kept = at, st.Done, st.Kept
 	}
-	if !g.working || st.Bandwidth != g.limit || g.listing && skipped != g.skipped {
-		g.steady = at
+	works := len(st.Outages) == 0 && (g.working || st.Done != g.before || flow != g.flowed)
+	if !g.working || !works || st.Bandwidth != g.limit || g.listing && skipped != g.skipped {
+		g.steady, g.before, g.flowed = at, st.Done, flow
 	}
-	g.working = g.working || st.Done != g.before || flow != Flow{}
+	g.working = works
 	g.free += max(0, st.Kept-g.kept)
-	g.kept, g.limit, g.skipped, g.listing = st.Kept, st.Bandwidth, skipped, !st.ListingDone
+	g.kept, g.limit, g.skipped, g.listing, g.sends = st.Kept, st.Bandwidth, skipped, !st.ListingDone, flow.Sent > 0
 	if n := len(g.samples); n > 1 && (g.samples[n-1].at-g.samples[n-2].at < sampleStep && g.samples[n-1].at != g.steady || g.samples[n-1].at >= at) {
 		g.samples = g.samples[:n-1] // the latest, and of the older ones one a step
 	}
@@ -104,7 +106,7 @@ func (g *gauge) rate() Rate {
 	switch latest := g.recent(maxSyncWait); {
 	case latest.flow.Read > 4*latest.flow.Sent:
 		rate.Read = perSecond(d.flow.Read, d.at)
-	case len(g.samples) > 0 && g.samples[len(g.samples)-1].flow.Sent == 0 && d.flow.Read == 0 && d.recovered == 0: // what is copied and passes no node, the store copies by itself
+	case !g.sends && d.flow.Read == 0 && d.recovered == 0: // what is copied and passes no node, the store copies by itself
 		rate.Bytes = perSecond(d.copied, d.at)
 	}
 	return rate
@@ -113,7 +115,7 @@ func (g *gauge) rate() Rate {
 // timeLeft is how long the rest of the last status takes. It is not known while the listing goes on, where nothing moves or too little did so far,
 // nor where all is done and yet the pass goes on.
 func (g *gauge) timeLeft(st *Status) (left time.Duration, ok bool) {
-	if !st.ListingDone || st.Guessed && st.Done.Objects == 0 {
+	if !st.ListingDone || !g.working || st.Guessed && st.Done.Objects == 0 {
 		return 0, false
 	}
 	steady := g.began + g.age() - g.steady

@@ -59,6 +59,26 @@ func TestGaugeLeavesOutTheStart(t *testing.T) {
 	}
 }
 
+// TestGaugeLeavesOutOutages, also where the object in flight begins again after one.
+func TestGaugeLeavesOutOutages(t *testing.T) {
+	var g gauge
+	st, flow := Status{ListingDone: true, All: Work{1, 40 * mb}}, Flow{}
+	for at := range int64(119) {
+		switch st.Outages = nil; {
+		case at < 20:
+			st.Done.Bytes, flow.Sent = at*mb, at*mb
+		case at < 80:
+			st.Outages = []Outage{{Side: "destination"}}
+		default:
+			st.Done.Bytes, flow.Sent = (at-80)*mb, (at-60)*mb
+		}
+		g.add(time.Duration(at)*time.Second, &st, flow)
+		if got, ok := g.timeLeft(&st); at >= 20 && (ok != (at > 80) || ok && (got-time.Duration(120-at)*time.Second).Abs() > time.Second) {
+			t.Errorf("%d s before the end: %v (%v)", 120-at, got, ok)
+		}
+	}
+}
+
 // TestGaugeLeavesOutWhatTheListingSkips: in a second pass that is most of the bytes, and says nothing of those that are left to copy.
 func TestGaugeLeavesOutWhatTheListingSkips(t *testing.T) {
 	var g gauge

@@ -87,7 +87,7 @@ func (l *Leader) addRates(r *leadership, st *Status) {
 		if w := r.jobs.of(st.Job.ID).window; w != nil && w.pass == st.Job.Pass {
 			if w.take(st, l.cfg.Clock.Monotonic()); w.gauge.age() >= sampleStep {
 				st.Rate = w.gauge.rate()
-				if left, ok := w.gauge.timeLeft(st); ok && len(st.Outages) == 0 {
+				if left, ok := w.gauge.timeLeft(st); ok {
 					st.ETA = &left
 				}
 				return
