@@ -126,7 +126,8 @@ func (p *pipeline) prepaidFor(it *item) *prepaidLease {
 	if it.src == nil || it.src.Kind != store.KindObject || p.byStore {
 		return nil
 	}
-	if unsized := it.named != nil && it.named.size < 0; it.src.Size == 0 && !unsized {
+	// A copy pays once its size is looked up. A verification would pay before, and keep the lookups of others waiting.
+	if unsized := it.named != nil && it.named.size < 0 && p.job.Type == "copy"; it.src.Size == 0 && !unsized {
 		return nil
 	}
 	return newPrepaidLease(p.lease)
@@ -156,7 +157,8 @@ func (p *pipeline) prepayInSlot(ctx context.Context, it *item) error {
 	at := it.admission
 	at.leave() // a body that has entered under the limit may wait for this permit
 	it.slotless, it.admission = true, nil
-	if err := it.prepaid.pay(ctx, p.n, it.src.Size, false); err != nil {
+	// Thousands may wait here, and a task that stops is not to copy them all.
+	if err := untilStopping(ctx, p.lease, func(ctx context.Context) error { return it.prepaid.pay(ctx, p.n, it.src.Size, false) }); err != nil {
 		return err
 	}
 	at.reenter()

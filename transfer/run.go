@@ -85,6 +85,20 @@ func (t *taskRun) progress(c Counts) {
 	t.ledger.Progress(t.live)
 }
 
+// untilStopping runs a wait under a context that ends, with ErrStopped, when the task is asked to.
+func untilStopping(ctx context.Context, lease Lease, wait func(context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() {
+		select {
+		case <-lease.Stopping():
+			cancel(ErrStopped)
+		case <-ctx.Done():
+		}
+	}()
+	return wait(ctx)
+}
+
 // settledLive takes what an advance committed out of the live counts.
 func (t *taskRun) settledLive(c Counts) {
 	t.mu.Lock()

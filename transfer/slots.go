@@ -65,16 +65,7 @@ func (s *Slots) AcquireFor(ctx context.Context, lease Lease, job string) error {
 	if s.TryAcquire(job) {
 		return nil
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	go func() {
-		select {
-		case <-lease.Stopping():
-			cancel(ErrStopped)
-		case <-ctx.Done():
-		}
-	}()
-	return s.Acquire(ctx, job)
+	return untilStopping(ctx, lease, func(ctx context.Context) error { return s.Acquire(ctx, job) })
 }
 
 // Overdraw takes a slot at once, free or not, for what ends now and gives a slot back in any case.

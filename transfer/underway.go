@@ -68,7 +68,7 @@ func (t *taskRun) follow(ctx context.Context, size int64) (context.Context, *und
 // followItem follows an item once its size is known.
 func (t *taskRun) followItem(ctx context.Context, it *item) context.Context {
 	ctx, it.underway = t.follow(ctx, it.bytes())
-	if u := it.underway; u != nil && it.named != nil && it.named.size < 0 && it.undo == "" {
+	if u := it.underway; u != nil && it.named != nil && it.named.size < 0 && it.undone == 0 {
 		u.unsized = true
 		u.ledger.Underway(Underway{Unsized: 1, UnsizedBytes: u.size})
 	}

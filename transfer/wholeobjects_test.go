@@ -152,3 +152,30 @@ func TestListedObjectsPayInTurn(t *testing.T) {
 		}
 	})
 }
+
+type stoppingLease struct {
+	*limitLease
+	stop chan struct{}
+}
+
+func (l stoppingLease) Stopping() <-chan struct{} { return l.stop }
+
+// TestListedObjectsStopWaiting for the limit when their task is to stop.
+func TestListedObjectsStopWaiting(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const objects, size = 100, 100_000
+		src := newMemStore()
+		for i := range objects {
+			src.set(fmt.Sprint("k", i), content(size, 1))
+		}
+		b := newBench(t, src, newMemStore())
+		task, lease, began := b.named(src), stoppingLease{&limitLease{limiter: NewLimiter(4 * size)}, make(chan struct{})}, time.Now()
+		time.AfterFunc(time.Second, func() { close(lease.stop) })
+		if err := b.n.Run(t.Context(), b.job, task, lease, &benchLedger{bench: b, task: &task}); !errors.Is(err, ErrStopped) || time.Since(began) > 2*time.Second {
+			t.Errorf("asked to stop after a second, it ended after %v: %v", time.Since(began), err)
+		}
+		if b.totals.Failed > 0 {
+			t.Errorf("%d objects failed by it", b.totals.Failed)
+		}
+	})
+}
