@@ -15,7 +15,7 @@ func TestPercent(t *testing.T) {
 		"nothing to do":               {Job{ListingDone: true}, 100},
 		"empty objects":               {Job{ListingDone: true, Objects: Objects{Listed: 4, Found: 1}}, 25},
 		"a large one is left":         {Job{ListingDone: true, Objects: Objects{Listed: 100, Found: 99}, Bytes: Bytes{Listed: 990 * mb, Found: mb}}, 1},
-		"half of it has arrived":      {Job{ListingDone: true, Objects: Objects{Listed: 100, Found: 99}, Bytes: Bytes{Listed: 990 * mb}, Done: &Done{Objects: 99, Bytes: 495 * mb, OfBytes: 990 * mb}}, 50},
+		"half of it has arrived":      {Job{ListingDone: true, Objects: Objects{Listed: 100, Found: 99}, Done: &Done{Objects: 99, Bytes: 495 * mb, OfBytes: 990 * mb}}, 50},
 		"all of it, not proven":       {Job{ListingDone: true, Objects: Objects{Listed: 1}, Bytes: Bytes{Listed: 990 * mb}, Done: &Done{Bytes: 990 * mb, OfBytes: 990 * mb}}, 99},
 		"all is counted, and retried": {Job{State: fsm.Running, ListingDone: true, Objects: Objects{Listed: 4, Found: 4}}, 99},
 		"more may be listed":          {Job{Objects: Objects{Listed: 4, Found: 4}}, 99},

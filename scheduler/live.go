@@ -69,9 +69,6 @@ func (s *session) settledSince(t *fsm.Task, h *Holding) (c fsm.Counts, ok bool) 
 // live is what a task did and has not settled, and what it has under way. An advance may settle only some of what a poll told: keys are
 // settled in order, and many may be done behind a large object. Only a leader knows; r is nil on other nodes.
 func (r *leadership) live(t *fsm.Task) (c fsm.Counts, u transfer.Underway) {
-	if t.Retry {
-		u.Redo = t.EndLine - t.Line // until its holder has read them
-	}
 	if r == nil {
 		return c, u
 	}
@@ -81,7 +78,7 @@ func (r *leadership) live(t *fsm.Task) (c fsm.Counts, u transfer.Underway) {
 	}
 	h := s.running[t.ID]
 	settled, ok := s.settledSince(t, &h)
-	if !ok || h.Underway == (transfer.Underway{}) && h.Progress == c {
+	if !ok {
 		return c, u
 	}
 	u = h.Underway

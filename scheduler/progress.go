@@ -114,23 +114,34 @@ func (r *leadership) addProgress(state *fsm.State, st *Status) {
 			counts, u := r.live(t)
 			u.Kept = max(u.Kept, checkpointed(t)-u.Worked) // its holder may not have come to the checkpoints yet
 			u.Worked += sentByOthers(t)
+			// The holder of a retry tells what is left once it has read its keys, and of a manifest only what one segment has.
+			if t.Retry && (t.Segment.Manifest || u.Redo == 0 && counts == fsm.Counts{}) {
+				u.Redo = t.EndLine - t.Line
+				u.RedoBytes = times(job.Counts.BytesFound-job.Counts.BytesCopied-job.Counts.BytesSkipped, u.Redo, job.Counts.Failed+job.Counts.Filtered+job.Counts.Vanished)
+			}
 			st.Counts, underway = st.Counts.Add(counts), underway.Add(u)
-			listed = listed || t.Kind == fsm.ListTask && !t.Retry && !t.Delete
+			listed = listed || t.Kind == fsm.ListTask && !t.Delete && u.RedoBytes == 0
 		}
 	}
 	c := st.Counts
 	st.InFlight, st.Kept = underway.Worked+underway.Kept, underway.Kept
 	st.All = Work{max(c.Listed, c.Found()), max(c.BytesListed+underway.UnsizedBytes, c.BytesFound)}
 	done := r.mostDone(job, Work{c.Found(), c.BytesFound})
-	// A list that tells sizes has more bytes than are found. Of another, the objects to come are taken to be as those that are done.
-	if listed && job.Counts.BytesListed <= job.Counts.BytesFound && done.Objects+underway.Unsized < st.All.Objects {
+	done = Work{max(0, min(done.Objects, st.All.Objects)-underway.Redo), max(0, done.Bytes-underway.RedoBytes)}
+	// A list that tells sizes has more bytes than are found. Of another, the objects to come are taken to be as those that were looked at.
+	seen := Work{done.Objects + underway.Unsized, done.Bytes + underway.UnsizedBytes}
+	if listed && job.Counts.BytesListed <= job.Counts.BytesFound && seen.Objects < st.All.Objects {
 		st.Guessed = true
-		st.All.Bytes = max(st.All.Bytes, int64(min(float64(done.Bytes)/float64(max(done.Objects, 1))*float64(st.All.Objects), 1<<62)))
+		if done.Objects > 0 { // else only large ones are seen
+			st.All.Bytes = max(st.All.Bytes, times(seen.Bytes, st.All.Objects, seen.Objects))
+		}
 	}
-	st.Done = Work{
-		Objects: max(0, min(done.Objects, st.All.Objects)-underway.Redo),
-		Bytes:   max(0, min(done.Bytes-underway.RedoBytes+st.InFlight, st.All.Bytes)),
-	}
+	st.Done = Work{done.Objects, min(done.Bytes+st.InFlight, st.All.Bytes)}
+}
+
+// times is the bytes of n objects, where so many others have that many.
+func times(bytes, n, others int64) int64 {
+	return int64(min(float64(bytes)/float64(max(others, 1))*float64(n), 1<<62))
 }
 
 // mostDone is what a pass has done of whole objects, or the most that it was seen to have done while it is not over.

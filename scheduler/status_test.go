@@ -309,7 +309,7 @@ func TestRetryIsNotDone(t *testing.T) {
 		r.eventually("the pass failed", func() bool { return r.job("a").State == fsm.Failed })
 		r.must(fsm.RetryJob{Job: "a", Nonce: nonceOf("a"), At: time.Now().UnixNano()})
 		waiting, _ := r.leader.Status("a")
-		if waiting.Done.Objects != waiting.All.Objects-waiting.Counts.Failed {
+		if waiting.All.less(waiting.Done) != (Work{1, 10}) {
 			t.Errorf("before it begins: %+v of %+v", waiting.Done, waiting.All)
 		}
 		p.work()

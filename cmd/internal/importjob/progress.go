@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
 
@@ -68,7 +69,10 @@ func (s *sampler) view(now time.Time, t tally) view {
 	if t.Done != s.polled.Done || t.Moved != s.polled.Moved {
 		s.polled = t
 	}
-	s.shown = min(max(s.shown, t.Done.Bytes+t.sent-s.polled.sent), t.All.Bytes)
+	if s.shown = max(s.shown, t.Done.Bytes+t.sent-s.polled.sent); t.Guessed {
+		t.All.Bytes = max(t.All.Bytes, s.shown)
+	}
+	s.shown = min(s.shown, t.All.Bytes)
 	v := view{
 		objects: t.Done.Objects, totalObjects: t.All.Objects, bytes: s.shown, totalBytes: t.All.Bytes, guessed: t.Guessed,
 		verified: t.Counts.Verified, failed: t.Counts.Failed, atLeast: !t.ListingDone, compare: t.Job != nil && t.Job.Type == "verify",
@@ -79,6 +83,8 @@ func (s *sampler) view(now time.Time, t tally) view {
 	}
 	if t.suspended() {
 		v.waits = "outside its window"
+	} else if t.Job != nil && t.Job.State == fsm.Failed && t.Job.RetryAt != 0 {
+		v.waits = "waits to retry"
 	}
 	if t.ETA != nil && *t.ETA <= 1000*time.Hour {
 		v.eta = *t.ETA

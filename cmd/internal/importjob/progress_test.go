@@ -48,7 +48,8 @@ func TestProgressViews(t *testing.T) {
 		"1,000 of 2,000 objects, 10 MB of 20 MB, 9.0 MB/s (limit 10 MB/s), 7 verified, 100 failed, ETA 2s": func(t *tally) {
 			t.Bandwidth, t.Counts.Verified, t.ETA = 10e6, 7, &left
 		},
-		"1,000 of 2,000 objects, 10 MB of 20 MB, 3.0 MB/s read, 100 differ": func(t *tally) { t.Job, t.Rate = &fsm.Job{Type: "verify"}, scheduler.Rate{Read: 3e6} },
+		"1,000 of 2,000 objects, 10 MB of 20 MB, 3.0 MB/s read, 100 differ":  func(t *tally) { t.Job, t.Rate = &fsm.Job{Type: "verify"}, scheduler.Rate{Read: 3e6} },
+		"1,000 of 2,000 objects, 10 MB of 20 MB, 100 failed, waits to retry": func(t *tally) { t.Job = &fsm.Job{State: fsm.Failed, RetryAt: 1} },
 		"listing": func(t *tally) { *t = tally{} },
 	} {
 		now := tallyOf(fsm.Counts{Listed: 2000, Copied: 900, Failed: 100, BytesListed: 20e6, BytesFound: 10e6}, 0)
