@@ -171,6 +171,7 @@ func (b *bench) Status(id string) (scheduler.Status, bool) {
 		return st, false
 	}
 	st.Counts, st.ListingDone = st.Job.Counts, st.Job.Pass > 0 && st.Job.Listing == 0
+	st.Done, st.All = scheduler.Work{Objects: st.Counts.Found(), Bytes: st.Counts.BytesFound}, scheduler.Work{Objects: st.Counts.Listed, Bytes: st.Counts.BytesListed}
 	return st, true
 }
 
