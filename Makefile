@@ -48,10 +48,11 @@ packages: go-check $(TOOLS)/nfpm ## make archives, packages for Debian and Red H
 	@echo "building for six platforms; ten minutes or more the first time"
 	@go run ./test/packages -version '$(VERSION)' -nfpm $(TOOLS)/nfpm -out dist
 
-# The compiler is faster where it collects less garbage, and makes the same code.
+# The compiler is faster where it collects less garbage, and makes the same code. It begins with Go's own packages while the others are fetched.
 demo: go-check ## a cluster copies Go's source tree to an S3 server while a node joins and the leader is killed
 	@echo "building brigade and its demo: a minute or two the first time, seconds after that"
-	@GOGC=400 GOMEMLIMIT=1GiB go build -ldflags='$(LDFLAGS)' -o bin/ ./cmd/brigade ./test/demo
+	@export GOGC=400 GOMEMLIMIT=1GiB; go build net/http & go list -deps ./cmd/brigade ./test/demo >/dev/null; wait; \
+	  go build -ldflags='$(LDFLAGS)' -o bin/ ./cmd/brigade ./test/demo
 	@bin/demo -brigade $(BIN) -out demo-out
 
 test: go-check ## run all tests, under the race detector but for those that drive the program or only compute, in about 20 minutes

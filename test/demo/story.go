@@ -146,7 +146,7 @@ func (d *demo) watch(ctx context.Context) error {
 	if err := d.join(ctx); err != nil {
 		return err
 	}
-	if err := d.follow(ctx, 15); err != nil {
+	if err := d.follow(ctx, 5); err != nil {
 		return err
 	}
 	if err := d.killLeader(ctx); err != nil {
