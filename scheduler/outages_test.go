@@ -147,3 +147,25 @@ type timeout struct{}
 func (timeout) Error() string   { return "no answer" }
 func (timeout) Timeout() bool   { return true }
 func (timeout) Temporary() bool { return true }
+
+// TestPaceIsMeasuredAnewAfterAnOutage, also where nobody asked for the status while it lasted.
+func TestPaceIsMeasuredAnewAfterAnOutage(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		p := r.puppet("n", 1)
+		copying(r, p, 50)
+		work := func(polls int) {
+			for range polls {
+				p.running[0].Progress.Copied++ // one in 2 s
+				p.poll()
+			}
+		}
+		work(5)
+		for since := time.Now(); time.Since(since) < 2*time.Minute; {
+			p.pollSilent(silentFor(since, "a"))
+		}
+		work(5)
+		if st, _ := r.leader.Status("a"); st.ETA == nil || (*st.ETA-80*time.Second).Abs() > 5*time.Second {
+			t.Errorf("40 objects take 80 s, and are said to take %v", st.ETA)
+		}
+	})
+}

@@ -12,7 +12,7 @@ type window struct {
 	pass    uint64
 	gauge   gauge
 	flow    Flow          // so far
-	heard   time.Duration // when the last of it was reported
+	heard   time.Duration // when a poll last told of the job
 	sampled time.Duration
 }
 
@@ -57,9 +57,6 @@ func (r *leadership) hearFlows(s *session, req *SyncRequest) {
 		for job, f := range req.Flows {
 			add(job, f)
 		}
-		if req.Level > 0 {
-			return
-		}
 	}
 	r.cfg.Machine.Read(func(state *fsm.State) {
 		for _, h := range req.Running {
@@ -68,8 +65,9 @@ func (r *leadership) hearFlows(s *session, req *SyncRequest) {
 			case t == nil:
 			case s.unheard: // what its tasks did under another leader was not done since the samples began
 				r.jobs.of(t.Job).window = nil
-			case t.Kind == fsm.ScanTask || t.Kind == fsm.RelistTask:
-			case before.Epoch == h.Epoch: // the first release reports no flows, and counts each byte twice: read and written
+			case req.Level > 0 || t.Kind == fsm.ScanTask || t.Kind == fsm.RelistTask || before.Epoch != h.Epoch:
+				add(t.Job, Flow{}) // counts come with polls too, where no byte flows
+			default: // the first release reports no flows, and counts each byte twice: read and written
 				add(t.Job, Flow{Sent: (h.Moved - before.Moved) / 2})
 			}
 		}
@@ -89,7 +87,7 @@ func (r *leadership) sample(state *fsm.State, job *fsm.Job, now time.Duration) {
 	}
 	memo.window.sampled = now
 	r.sampleBottleneck(state, job, now)
-	st := Status{Job: job}
+	st := Status{Job: job, Outages: r.outagesOf(job)}
 	r.addProgress(state, &st)
 	st.addLimits(state, r.cfg.Clock.Now())
 	memo.window.take(&st, now)
@@ -98,7 +96,7 @@ func (r *leadership) sample(state *fsm.State, job *fsm.Job, now time.Duration) {
 // take gives the gauge a reading. Its time is that of the last poll: by the clock, rates would sink between two polls and leap with each.
 func (w *window) take(st *Status, now time.Duration) {
 	if now-w.heard > maxSyncWait+sampleStep {
-		w.heard = now // nothing flows
+		w.heard = now // no task runs
 	}
 	w.gauge.add(w.heard, st, w.flow)
 }

@@ -85,10 +85,10 @@ func (p *pipeline) settleAtOnce(it *item) *settled {
 
 // finished adds a key to the live counts, as its batch will count it.
 func (p *pipeline) finished(done *settled) {
-	p.progress(done.counts)
-	if done.undo != "" {
+	if done.undo != "" { // first: the leader remembers the most that it sees
 		p.progress(Counts{Failed: -1, BytesFound: -done.undone})
 	}
+	p.progress(done.counts)
 	p.redo(-1, done.undone)
 }
 

@@ -130,16 +130,22 @@ func TestPartsPayForTheirMemory(t *testing.T) {
 	})
 }
 
+// listing returns a task whose list names so many objects, and not their size.
+func listing(t *testing.T, objects, size int) (*bench, Task) {
+	src := newMemStore()
+	for i := range objects {
+		src.set(fmt.Sprint("k", i), content(size, 1))
+	}
+	b := newBench(t, src, newMemStore())
+	return b, b.named(src)
+}
+
 // TestListedObjectsPayInTurn: objects whose list tells no size do not pay side by side, to leave all at once in the end.
 func TestListedObjectsPayInTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const objects, size = 16, 1_000_000
-		src := newMemStore()
-		for i := range objects {
-			src.set(fmt.Sprint("k", i), content(size, 1))
-		}
-		b := newBench(t, src, newMemStore())
-		task, ended := b.named(src), make(chan error)
+		b, task := listing(t, objects, size)
+		ended := make(chan error)
 		go func() {
 			ended <- b.n.Run(t.Context(), b.job, task, &limitLease{limiter: NewLimiter(4 * size)}, &benchLedger{bench: b, task: &task})
 		}()
@@ -164,12 +170,8 @@ func (l stoppingLease) Stopping() <-chan struct{} { return l.stop }
 func TestListedObjectsStopWaiting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const objects, size = 100, 100_000
-		src := newMemStore()
-		for i := range objects {
-			src.set(fmt.Sprint("k", i), content(size, 1))
-		}
-		b := newBench(t, src, newMemStore())
-		task, lease, began := b.named(src), stoppingLease{&limitLease{limiter: NewLimiter(4 * size)}, make(chan struct{})}, time.Now()
+		b, task := listing(t, objects, size)
+		lease, began := stoppingLease{&limitLease{limiter: NewLimiter(4 * size)}, make(chan struct{})}, time.Now()
 		time.AfterFunc(time.Second, func() { close(lease.stop) })
 		if err := b.n.Run(t.Context(), b.job, task, lease, &benchLedger{bench: b, task: &task}); !errors.Is(err, ErrStopped) || time.Since(began) > 2*time.Second {
 			t.Errorf("asked to stop after a second, it ended after %v: %v", time.Since(began), err)

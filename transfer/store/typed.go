@@ -38,7 +38,7 @@ var (
 	variable = regexp.MustCompile(`^[$＄]|\$[{(]|(?:^|/)%[A-Za-z_]{3,}%|^%[A-Za-z_]+%|(?:/\$[A-Za-z][A-Za-z_]+|[-_.]\$[A-Z][A-Z_]+)(?:/|$)|\x60[a-z][^\x60]*\x60`)
 	// halfQuoted has one of a pair of quotes left. Behind a digit it stands for inches.
 	halfQuoted = regexp.MustCompile(`^["“][^"”]*$|^[^"“]*[^"“0-9]["”]$`)
-	// tenantsBucket is what Ceph allows for TENANT:BUCKET (https://docs.ceph.com/en/latest/radosgw/multitenancy/), with a bucket named as S3 wants it.
+	// tenantsBucket is what we believe that Ceph allows for TENANT:BUCKET, with a bucket named as S3 wants it.
 	tenantsBucket = regexp.MustCompile(`^\w*:[a-z0-9][a-z0-9.-]{2,62}$`)
 	// wildcard is what shells and other tools expand, besides the star.
 	wildcard = regexp.MustCompile(`＊|\{[^{}]*(?:,|\.\.)[^{}]*\}|\[[^\[\]]+\]`)

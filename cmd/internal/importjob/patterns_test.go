@@ -50,7 +50,7 @@ func TestPatternOfSkippedLink(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
 	if err := os.Symlink("d", filepath.Join(b.Src, "latest")); err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	for _, more := range []string{"--dry-run", "--yes"} {
 		if out, _ := b.Run(term.CodeDone, "import", b.Src, b.Dst, "--exclude", "latest", more); strings.Contains(out, "matched nothing") {
