@@ -53,7 +53,7 @@ var (
 	keyInside    = regexp.MustCompile(`[，,;；]\s*(access_key|secret_key|session_token|region|endpoint)\s*[:：=]`)
 	// userInfo is KEY:SECRET@ where a slash or question mark in the secret hides it from Parse. Ceph has buckets such as tenant:photos, and names may
 	// have an @, so only the forms of generated keys count: an access key of capitals and digits, or a secret of AWS's or Azure's length.
-	userInfo = regexp.MustCompile(`^\w+://(?:[A-Z0-9]{16,}:[^@]*|[^/:@?]*:(?:[A-Za-z0-9+/]{40}|[A-Za-z0-9+/]{86}==|[^/@?]*\?[^=@]*))@`)
+	userInfo = regexp.MustCompile(`^\w+://(?:[A-Z0-9]{16,}:[^@]*|[^/:@?]*:(?:[A-Za-z0-9+/]{40}|[A-Za-z0-9+/]{86}==|[^/@?]*\?[^=@]*|[^/@?]*%2[Ff][^/@?]*))@`)
 	// badSeparator stands between the options of a URL that was copied from a web page, or written like a connection string.
 	badSeparator = regexp.MustCompile(`^[a-z0-9]+://[^?]*\?.*(?:&amp;|;(?:region|endpoint)=)`)
 	// secretInside needs no comma: YAML joins a line that is indented too far to the one above, with a blank.
@@ -186,6 +186,20 @@ func CheckSourcePrefix(raw string) error {
 		return fmt.Sprintf("%q looks like a pattern, and a location has no wildcards: give the folder above it, and the pattern by --include "+
 			"(a [ that is part of a name is written %%5B, a { %%7B)", clip(name))
 	})
+}
+
+// CheckNoCredentials refuses the URL of an object in a store where it has KEY:SECRET@ before the bucket, for URLs that no other check here sees.
+func CheckNoCredentials(raw string) error {
+	scheme, rest, _ := strings.Cut(raw, "://")
+	if scheme = strings.ToLower(scheme); !slices.Contains(stores, scheme) || strings.HasPrefix(scheme, "http") { // there a colon comes before a port
+		return nil
+	}
+	place, _, _ := strings.Cut(rest, "?")
+	bucket, _, _ := strings.Cut(place, "/")
+	if userInfo.MatchString(raw) || strings.Contains(bucket, ":") && strings.Contains(place, "@") && !tenantsBucket.MatchString(bucket) {
+		return errors.New(userInURL)
+	}
+	return nil
 }
 
 func checkNames(raw string, odd func(name string, isBucket, isLast bool) string) error {

@@ -112,5 +112,12 @@ func TestShortSecretInURL(t *testing.T) {
 			}
 		}
 	}
+	for _, args := range [][]string{
+		{b.Src, "s3://key:Hush%2Fx@bkt/"}, {b.Src, b.Dst, "--set", "filter.keys_from=s3://key:Hush/x@bkt/keys.txt"},
+	} {
+		if out, errs := b.Run(term.CodeMisuse, append([]string{"import", "--json"}, args...)...); strings.Contains(out+errs, "Hush") {
+			t.Errorf("%q: %s%s", args, out, errs)
+		}
+	}
 	b.Run(term.CodeDone, "import", "--dry-run", t.TempDir(), "s3://tenant:photos/ann@example.com/")
 }

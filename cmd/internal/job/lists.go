@@ -51,6 +51,9 @@ func ListOf(job *conf.Job, ends Sides) (*KeyList, error) {
 	}
 	l := &KeyList{ref: job.Filter.KeysFrom, Key: "filter.keys_from"}
 	if !l.Local() {
+		if err := store.CheckNoCredentials(l.ref); err != nil {
+			return nil, term.Misuse(job.Fail("filter.keys_from", err.Error(), ""))
+		}
 		if _, err := store.Parse(l.ref); err != nil {
 			return nil, term.Misuse(job.Fail("filter.keys_from", err.Error(), "a file, or a URL"))
 		}
