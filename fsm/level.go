@@ -12,7 +12,7 @@ import (
 
 // MaxLevel is the highest level of the state that this program knows. A level stands for all that a version added to
 // commands, stored fields and rules of apply.
-const MaxLevel = 1
+const MaxLevel = 2
 
 // fieldTag marks a field that came after level 0: `level:"1"`.
 const fieldTag = "level"
