@@ -59,10 +59,10 @@ func (it *item) bytes() int64 {
 func (p *pipeline) settleAtOnce(it *item) *settled {
 	var done *settled
 	switch {
-	case it.toDelete:
+	case it.toDelete, it.src == nil && p.job.needsStat(it.dst):
 		return nil
 	case it.src == nil:
-		done = p.extraRecord(it.dst)
+		done = p.extraRecord(it.dst, "")
 	case it.src.Err != nil:
 		done = p.taskRun.fail(it.src, string(store.ClassOf(it.src.Err)), it.src.Err.Error())
 	case it.gone:
@@ -142,6 +142,9 @@ func (p *pipeline) settleItem(ctx context.Context, it *item) (*settled, error) {
 func (p *pipeline) settleWork(ctx context.Context, it *item) (*settled, error) {
 	if it.toDelete {
 		return p.remove(ctx, it.dst)
+	}
+	if it.src == nil {
+		return p.settleExtra(ctx, it.dst)
 	}
 	if it.gone {
 		return p.settle(it.src, Vanished, it.reason), nil

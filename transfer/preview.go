@@ -47,7 +47,11 @@ type Preview struct {
 func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error) error {
 	if p.src == nil {
 		if p.extra(t.job) {
-			r := t.extraRecord(p.dst).record
+			done, err := t.settleExtra(ctx, p.dst)
+			if err != nil {
+				return err
+			}
+			r := done.record
 			v := Preview{Key: p.dst.Key, Size: p.dst.Size, Action: "extra", Reason: cmp.Or(r.Reason, "not at the source")}
 			if r.ToDelete() {
 				v.ToDelete, v.SavedIn, v.Effort = true, t.job.trash(), t.deleteEffort(p.dst)

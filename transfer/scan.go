@@ -176,6 +176,9 @@ func (s *scanRun) take(ctx context.Context, stretch []look) error {
 	}
 	s.n.Meter.Listed.Add(c.Listed)
 	s.progress(c)
+	if err := s.statExtras(ctx, stretch); err != nil {
+		return err
+	}
 	if err := s.cut(ctx, stretch, s.dense(stretch)); err != nil {
 		return err
 	}
@@ -215,7 +218,7 @@ func (s *scanRun) cut(ctx context.Context, stretch []look, dense bool) error {
 	for i := range stretch {
 		l := &stretch[i]
 		if l.src == nil {
-			s.takeExtra(l.dst)
+			s.takeExtra(l)
 			continue
 		}
 		// Counted key by key: an advance may fall into the middle of a stretch.
@@ -242,12 +245,12 @@ func (s *scanRun) cut(ctx context.Context, stretch []look, dense bool) error {
 }
 
 // takeExtra counts a key that only the destination has, unless it lies in a range that a copy task will list again.
-func (s *scanRun) takeExtra(o *store.Object) {
-	s.seen = store.Next(o.Key)
+func (s *scanRun) takeExtra(l *look) {
+	s.seen = store.Next(l.dst.Key)
 	if s.open != nil && s.open.isRange {
 		return
 	}
-	done := s.extraRecord(o)
+	done := s.extraRecord(l.dst, l.reason)
 	s.batch.add(done)
 	s.progress(done.counts)
 }

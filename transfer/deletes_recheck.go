@@ -1,0 +1,142 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// removable looks at both sides right before an object is deleted, and at the destination once more: the source may take its time. now is nil
+// where it is not there any more, why is what speaks for it.
+func (t *taskRun) removable(ctx context.Context, listed *store.Object) (now *store.Object, why string, err error) {
+	now, why, err = t.unchanged(ctx, listed)
+	if now == nil || why != "" || err != nil {
+		return now, why, err
+	}
+	if why, err := t.doubt(ctx, listed.Key); why != "" || err != nil {
+		return now, why, err
+	}
+	if own, err := t.isSources(ctx, now); own || err != nil {
+		if err != nil {
+			return now, "", err
+		}
+		return now, "it is an object of the source, which lies inside the destination", nil
+	}
+	if why, err := t.hiddenAtSource(ctx, listed.Key); why != "" || err != nil {
+		return now, why, err
+	}
+	at, err := t.statOnce(ctx, t.job.Source, listed.Key)
+	if at != nil {
+		return now, "the source has it", nil
+	}
+	if err != nil {
+		return now, "", err
+	}
+	if unmounted, err := t.maybeUnmounted(ctx, now); unmounted || err != nil {
+		return now, "its folder at the source is empty, and did not change since this was copied: a disk may be missing there", err
+	}
+	return t.unchanged(ctx, listed)
+}
+
+// maybeUnmounted reports whether an object was stored after its folder at the source had become empty. What was copied from there cannot have been
+// removed since, for that changes the folder: it is another one, on which a disk was mounted then, or is on another node.
+func (t *taskRun) maybeUnmounted(ctx context.Context, o *store.Object) (bool, error) {
+	by, ok := t.job.Source.(store.EmptyFolderSource)
+	if !ok {
+		return false, nil
+	}
+	ended := t.n.began(t.job.Source, opStat)
+	since, empty, err := by.EmptySince(ctx, o.Key)
+	if ended(err) != nil || !empty {
+		return false, err
+	}
+	written, known := t.job.writtenSince(o, since.Add(time.Second))
+	return written && known, nil
+}
+
+// unchanged looks at an object that was listed; nil means that it is gone. why is what speaks for it by itself.
+func (t *taskRun) unchanged(ctx context.Context, listed *store.Object) (now *store.Object, why string, err error) {
+	now, err = t.statOnce(ctx, t.job.Destination, listed.Key)
+	if now == nil || err != nil {
+		return nil, "", err
+	}
+	if t.task.Spares != "" {
+		return now, t.task.Spares, nil
+	}
+	if now.Size != listed.Size || now.ETag != listed.ETag || !sameTime(now.ModTime, listed.ModTime, unitOf(t.job.Destination)) {
+		why = "it has changed since it was listed"
+	}
+	return now, cmp.Or(t.job.spares(now), t.job.sparesByRecordedTime(now), why), nil
+}
+
+// doubt is what the destination's place says for an object.
+func (t *taskRun) doubt(ctx context.Context, key string) (why string, err error) {
+	by, ok := t.job.Destination.(store.DeleteChecker)
+	if !ok {
+		return "", nil
+	}
+	ended := t.n.began(t.job.Destination, opStat)
+	why, err = by.Doubt(ctx, key, t.job.arrivalsSince(), t.job.Filter.leavesOut())
+	return why, ended(err)
+}
+
+// isSources reports whether an object of the destination is one of the source's own. Another host name, a mount or a server that offers a folder can
+// hide that the source lies in a folder of the destination: then each of its objects seems to be one that only the destination has.
+func (t *taskRun) isSources(ctx context.Context, o *store.Object) (bool, error) {
+	for i := range len(o.Key) - 1 {
+		if o.Key[i] != '/' {
+			continue
+		}
+		at, err := t.statOnce(ctx, t.job.Source, o.Key[i+1:])
+		if class := store.ClassOf(err); err != nil && class != store.Permanent && class != store.Misconfigured { // these say that it is no key there
+			return false, err
+		}
+		if at == nil || at.Size != o.Size {
+			continue
+		}
+		if own, err := t.holdsSource(ctx, o.Key[:i+1]); own || err != nil {
+			return own, err
+		}
+	}
+	return false, nil
+}
+
+// hiddenAtSource returns why the source may have a key that its listing does not show, or "". A
+// symbolic link in place of one of the key's directories may lead to a file of that name. A
+// regular file in that place hides nothing.
+func (t *taskRun) hiddenAtSource(ctx context.Context, key string) (why string, err error) {
+	if !t.job.Source.Abilities().ExactModTime {
+		return "", nil
+	}
+	for i := range len(key) {
+		if key[i] != '/' {
+			continue
+		}
+		above, err := t.statOnce(ctx, t.job.Source, key[:i])
+		if err != nil {
+			return "", err
+		}
+		if above != nil && above.Kind != store.KindObject {
+			return fmt.Sprintf("at the source %q is no folder, so nobody knows what is behind it", strings.ToValidUTF8(key[:i], "?")), nil
+		}
+	}
+	return "", nil
+}
+
+// statOnce returns an object as it is now, or nil if there is none. It does not retry.
+func (t *taskRun) statOnce(ctx context.Context, s store.Source, key string) (*store.Object, error) {
+	ended := t.n.began(s, opStat)
+	o, err := s.Stat(ctx, key)
+	if err = ended(err); store.ClassOf(err) == store.NotFound {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	o.Key = key
+	return &o, nil
+}

@@ -1,0 +1,173 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// maxExtraStats is how many extra objects a scan stats at once.
+const maxExtraStats = 16
+
+// extraRecord settles a destination key that the source lacks, and records whether the job is to
+// delete it. byTime is the result of statExtra, or "" if the object does not need one.
+func (t *taskRun) extraRecord(o *store.Object, byTime string) *settled {
+	s := &settled{record: t.record(o), counts: Counts{Extra: 1}}
+	s.record.Outcome = outcomeExtra
+	if !t.job.selectsDeletions() {
+		return s
+	}
+	if why := cmp.Or(byTime, t.job.spares(o)); why != "" {
+		s.record.Reason = staysFor + why
+		return s
+	}
+	s.record.Reason, s.counts.ToDelete = toBeDeleted, 1
+	return s
+}
+
+// selectsDeletions reports whether a pass looks for objects to delete, in plan or apply mode.
+func (job *Job) selectsDeletions() bool { return job.Deletes != nil && job.Type == "copy" }
+
+// filtersByRecordedTime reports whether the filter depends on a time that the destination's
+// listing does not show. A bucket lists the upload time and keeps the mtime in metadata.
+func (job *Job) filtersByRecordedTime() bool {
+	return job.Filter.limitsTime() && !job.Destination.Abilities().ExactModTime
+}
+
+// needsStat reports whether only its metadata can decide if a listed extra object is deleted.
+func (job *Job) needsStat(o *store.Object) bool {
+	return job.selectsDeletions() && job.filtersByRecordedTime() && job.spares(o) == ""
+}
+
+// sparesByRecordedTime returns why the filter protects an object that Stat described, or "".
+func (job *Job) sparesByRecordedTime(o *store.Object) string {
+	if !job.filtersByRecordedTime() {
+		return ""
+	}
+	mtime, ok := recordedTime(o.Meta)
+	if !ok {
+		return "it has no recorded modification time to compare with since"
+	}
+	return job.Filter.protectsTime(mtime)
+}
+
+// statExtra returns why the recorded time of an extra object protects it, or "". It sends a
+// request only if needsStat is true. An object that cannot be examined stays, so an error means
+// that the task must end.
+func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error) {
+	if !t.job.needsStat(o) {
+		return "", nil
+	}
+	now, err := t.atDestination(ctx, o.Key)
+	switch {
+	case ctx.Err() != nil:
+		return "", context.Cause(ctx)
+	case isEnd(err):
+		return "", err
+	case err != nil:
+		return "cannot read its recorded modification time: " + err.Error(), nil
+	case now == nil:
+		return "it was removed after it was listed", nil
+	}
+	return t.job.sparesByRecordedTime(now), nil
+}
+
+// statExtras calls statExtra for the extra objects of a stretch, several at a time, and stores
+// each result in the key's reason.
+func (t *taskRun) statExtras(ctx context.Context, stretch []look) error {
+	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() {
+		return nil
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var workers sync.WaitGroup
+	inFlight := make(chan struct{}, maxExtraStats)
+	for i := range stretch {
+		l := &stretch[i]
+		if l.src != nil || ctx.Err() != nil || !t.job.needsStat(l.dst) {
+			continue
+		}
+		inFlight <- struct{}{}
+		workers.Go(func() {
+			defer func() { <-inFlight }()
+			err := store.Safely(func() (err error) {
+				l.reason, err = t.statExtra(ctx, l.dst)
+				return err
+			})
+			if err != nil {
+				cancel(err)
+			}
+		})
+	}
+	workers.Wait()
+	return context.Cause(ctx)
+}
+
+// settleExtra settles one extra object, with a Stat if it needs one.
+func (t *taskRun) settleExtra(ctx context.Context, o *store.Object) (*settled, error) {
+	byTime, err := t.statExtra(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+	return t.extraRecord(o, byTime), nil
+}
+
+// held counts a settled object if the destination had one at its key that is no work of this pass. What a pass deletes is held against these: its
+// own copies would let a wrong source have everything else deleted.
+func (job *Job) held(dst *store.Object, v Verdict, done *settled) int64 {
+	switch {
+	case job.Deletes == nil || done.counts.Copied+done.counts.Skipped == 0:
+		return 0
+	case done.record.Recovered && done.record.SavedIn() != "": // the backup shows what an earlier holder overwrote
+		return 1
+	case dst == nil && v != Equal && v != Differs: // a list tells of some only that they differ
+		return 0
+	case dst != nil && job.writtenThisPass(dst):
+		return 0
+	}
+	return 1
+}
+
+// arrivalDoubt is how much earlier than a pass something may seem to have come that came after its start: file systems date changes by a
+// clock that ticks every few milliseconds, and a store's clock is measured over a network.
+const arrivalDoubt = 200 * time.Millisecond
+
+// spares returns why an extra object must stay, or "", judging by what a listing shows of it.
+func (job *Job) spares(o *store.Object) string {
+	switch a := job.Source.Abilities(); {
+	case job.List != nil || job.SingleKey != nil:
+		return "the job is not about all that the source has"
+	case a.Order != store.OrderBytes || !a.ListsByKeys && !a.ExactModTime:
+		return "the source does not list in order, so nothing shows that its listing was whole"
+	case o.Err != nil || o.Kind == store.KindSkipped:
+		return "it is no object"
+	case o.Kind == store.KindSymlink:
+		return "it is a symbolic link"
+	}
+	if why := job.Filter.protects(o); why != "" {
+		return why
+	}
+	if job.Deletes != nil && job.Deletes.Others != nil {
+		if why := job.Deletes.Others(o.Key); why != "" {
+			return why
+		}
+	}
+	switch written, known := job.writtenSince(o, job.PassStart.Add(-arrivalDoubt)); {
+	case !known:
+		return "the destination does not tell when it was written"
+	case written:
+		return "it was written after this pass began, or right before"
+	}
+	return ""
+}
+
+// arrivalsSince is from when on what comes to the destination stays there, by its clock; zero where all stays.
+func (job *Job) arrivalsSince() time.Time {
+	if job.Deletes == nil {
+		return time.Time{}
+	}
+	return job.PassStart.Add(job.Skew - arrivalDoubt)
+}

@@ -1,0 +1,148 @@
+package transfer
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// sourceLook is after how many objects to be deleted the source is looked at again.
+const sourceLook = 1000
+
+// deleteList deletes the objects that the lines of a segment name.
+func (t *taskRun) deleteList(ctx context.Context) error {
+	lines, err := t.readList(ctx)
+	if err == nil {
+		err = t.spareAll(ctx)
+	}
+	if err == nil && t.job.trash() != "" {
+		err = t.removeTemp(ctx, lines)
+	}
+	if err != nil {
+		return err
+	}
+	taken := 0
+	return t.newPipeline(true, t.newListSplitter(lines)).run(ctx, func(ctx context.Context) (item, bool, error) {
+		if taken%sourceLook == 0 && t.task.Spares == "" {
+			if err := t.sourceStands(ctx); err != nil {
+				return item{}, false, err
+			}
+		}
+		taken++
+		return lines.take()
+	})
+}
+
+// spareAll finds out whether anything speaks for all objects of a task. What its last holder has deleted is still to be told then, so the task goes
+// through all lines.
+func (t *taskRun) spareAll(ctx context.Context) error {
+	if t.task.Spares == "" && !t.job.Deletes.applied() {
+		t.task.Spares = "the job does not delete any more"
+	}
+	if by, ok := t.job.Destination.(store.OverlapChecker); ok && t.task.Spares == "" {
+		how, err := by.Shares(t.job.Source)
+		if t.task.Spares = how; err != nil || how != "" {
+			return err
+		}
+	}
+	if t.task.Spares == "" {
+		within, err := t.withinSource(ctx)
+		if within {
+			t.task.Spares = "the destination is a folder of the source, under another name"
+		}
+		return err
+	}
+	return nil
+}
+
+// deletionItem reads the record of an object that is to be deleted.
+func deletionItem(line string) (item, error) {
+	var r Record
+	if err := json.Unmarshal([]byte(line), &r); err != nil {
+		return item{}, fmt.Errorf("decode record: %w", err)
+	}
+	if !r.ToDelete() {
+		return item{}, fmt.Errorf("the record of %q does not say that it is to be deleted", r.Key)
+	}
+	listed := &store.Object{Key: r.ExactKey(), Size: r.Size, ModTime: r.ModTime, ETag: r.Version}
+	return item{dst: listed, verdict: Undecided, toDelete: true}, nil
+}
+
+// sourceStands proves that the source lists something still. One that lists nothing but folders, or whose own folder is gone, lacks every key, and
+// that says nothing of any of them.
+func (t *taskRun) sourceStands(ctx context.Context) error {
+	p := t.n.newPager(t.job.Source, store.ListOptions{First: 1}, t.lease)
+	defer p.close()
+	o, err := p.peek(ctx)
+	for err == nil && o != nil && (o.Kind == store.KindDir || o.Size == 0 && strings.HasSuffix(o.Key, "/")) {
+		p.take()
+		o, err = p.peek(ctx)
+	}
+	if err == nil && o == nil {
+		err = &store.Error{Op: "delete", Class: store.Misconfigured, Err: errors.New("it lists nothing any more, so nothing is deleted at the destination")}
+	}
+	if err != nil {
+		return fmt.Errorf("source: %w", err)
+	}
+	return nil
+}
+
+// remove deletes an object that only the destination has, unless something has come to speak for it.
+func (p *pipeline) remove(ctx context.Context, listed *store.Object) (*settled, error) {
+	asked := p.task.Takeover // somebody may have deleted it in the name of this task
+	saved, gone, why, err := p.toTrash(ctx, listed)
+	if !gone && why == "" && err == nil {
+		err = p.n.retry(ctx, p.lease, func() error {
+			now, reason, err := p.removable(ctx, listed)
+			if gone, why = now == nil, reason; gone || why != "" || err != nil {
+				return err
+			}
+			if err := p.lease.Check(); err != nil {
+				return err
+			}
+			asked = true
+			return p.n.began(p.job.Destination, opDelete)(p.delete(ctx, listed))
+		})
+	}
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	if isEnd(err) {
+		return nil, err
+	}
+	s := &settled{record: p.record(listed)}
+	r := &s.record
+	switch {
+	case store.ClassOf(err) == store.Precondition:
+		r.Outcome, r.Reason = Kept, "it has changed since it was listed"
+	case err != nil:
+		r.Outcome, r.Class, r.Reason = Kept, string(store.ClassOf(err)), "not deleted: "+err.Error()
+		s.counts.Undeleted = 1
+	case gone && !asked:
+		r.Outcome, r.Reason = Kept, "somebody else has deleted it"
+	case gone && p.job.trash() != "" && saved == "":
+		r.Outcome, r.Reason = Deleted, "not at the source; no copy is in "+p.job.trash()+": it went before the job had that trash, or somebody else deleted it"
+		s.counts.Deleted = 1
+	case why != "":
+		r.Outcome, r.Reason = Kept, why
+		if p.task.Spares != "" {
+			s.counts.Undeleted = 1
+		}
+	default:
+		r.Outcome, r.Reason = Deleted, withSaved("not at the source", saved)
+		s.counts.Deleted = 1
+	}
+	return s, nil
+}
+
+// delete deletes the object that was looked at and, where the store can tell, no other one that has taken its place since.
+func (p *pipeline) delete(ctx context.Context, o *store.Object) error {
+	if by, ok := p.job.Destination.(store.ConditionalDeleter); ok && o.ETag != "" {
+		return by.DeleteIf(ctx, o.Key, o.ETag)
+	}
+	return p.job.Destination.Delete(ctx, o.Key)
+}

@@ -1,0 +1,69 @@
+package transfer
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// protects returns why the filter keeps a destination object from being deleted, or "". It covers
+// every key that the filter leaves out at the source, and also everything below a directory that
+// an exclude pattern matches.
+func (f *Filter) protects(o *store.Object) string {
+	if reason := f.keyReason(o.Key); f == nil || reason != "" {
+		return reason
+	}
+	if reason := f.excludedDirectory(o.Key); reason != "" {
+		return reason
+	}
+	if reason := f.protectsTime(o.ModTime); reason != "" {
+		return reason
+	}
+	if o.Size < f.MinSize {
+		return fmt.Sprintf("smaller than %d bytes", f.MinSize)
+	}
+	return ""
+}
+
+// limitsTime reports whether the filter selects by modification time.
+func (f *Filter) limitsTime() bool { return f != nil && !(f.Since.IsZero() && f.Until.IsZero()) }
+
+// protectsTime returns why a destination object with this modification time is protected, or "".
+func (f *Filter) protectsTime(mtime time.Time) string {
+	if !f.Since.IsZero() && !mtime.After(f.Since) {
+		return "not modified since " + f.Since.UTC().Format(time.RFC3339)
+	}
+	return f.tooNew(&store.Object{ModTime: mtime})
+}
+
+// excludedDirectory returns a reason if an exclude pattern matches a directory above key, or "".
+func (f *Filter) excludedDirectory(key string) string {
+	if f == nil || !strings.Contains(key, "/") {
+		return ""
+	}
+	for i, pattern := range f.Exclude {
+		if strings.HasSuffix(pattern, "}") && filesOnly.MatchString(pattern) {
+			continue
+		}
+		for end := range len(key) {
+			if key[end] == '/' && matchesDirectory(pattern, key[:end]) {
+				f.used.add(i)
+				return "in a directory excluded by " + typed(pattern)
+			}
+		}
+	}
+	return ""
+}
+
+// filesOnly matches a pattern whose last element is one literal name in braces, such as {core}.
+// That form is documented to match files and not directories.
+var filesOnly = regexp.MustCompile(`(?s)(^|/)\{([^\\*?\[{},/]|\\.)+\}$`)
+
+// matchesDirectory reports whether a pattern matches a directory, given without its final slash.
+// Stored patterns may name a directory with or without that slash.
+func matchesDirectory(pattern, dir string) bool {
+	return matches(strings.TrimSuffix(pattern, "/"), dir) || strings.Contains(pattern, "/") && matches(pattern, dir+"/")
+}
