@@ -135,7 +135,7 @@ func (r *leadership) board() *board {
 				b.slots += slots
 			}
 			b.nodes = append(b.nodes, n)
-			if state.Level() < fsm.MaxLevel && s.level < fsm.MaxLevel {
+			if state.Level() < retryLevel && s.level < retryLevel {
 				b.isOld(s.node)
 			}
 		}

@@ -26,3 +26,17 @@ func TestRetriesAvoidOlderNodes(t *testing.T) {
 		}
 	})
 }
+
+// TestRetriesGoToNodesOfLevelOne checks that only the first release is excluded from retries.
+func TestRetriesGoToNodesOfLevelOne(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		node := r.puppet("a", 2)
+		node.level = 1
+		r.submit("a", 0)
+		r.fails(node, "mismatch")
+		r.must(fsm.RetryJob{Job: "a", Nonce: nonceOf("a")})
+		if as := node.work(); !as[0].Task.Retry {
+			t.Errorf("the node was assigned %+v, want the retry", as[0].Task)
+		}
+	})
+}

@@ -188,6 +188,9 @@ func (r *leadership) gave(task uint64, node string, now time.Duration) {
 	memo.givers[node] = now
 }
 
+// retryLevel is the lowest level whose nodes can be trusted to retry failed objects.
+const retryLevel = 1
+
 func (b *board) isOld(node string) {
 	if b.old == nil {
 		b.old = map[string]bool{}
