@@ -1,4 +1,4 @@
-# An image with nothing but the program: docker build -f deploy/Dockerfile --build-arg VERSION=0.4.0 -t brigade .
+# An image with nothing but the program: docker build -f deploy/Dockerfile --build-arg VERSION=0.5.0 -t brigade .
 # `make packages` makes the same image without Docker.
 FROM golang:1.26 AS build
 ARG VERSION=

@@ -44,7 +44,7 @@ spec:
       automountServiceAccountToken: false
       containers:
         - name: brigade
-          image: brigade:0.4.0
+          image: brigade:0.5.0
           args:
             - node
             - start

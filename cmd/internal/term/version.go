@@ -7,7 +7,7 @@ import (
 )
 
 // Release is the version of this source tree, for binaries built without a stamp.
-const Release = "0.4.0"
+const Release = "0.5.0"
 
 // pseudo is the end of a version that Go makes of a commit without a tag: its time and 12 digits of its hash.
 var pseudo = regexp.MustCompile(`[.-]\d{14}-([0-9a-f]{12})$`)
