@@ -266,9 +266,6 @@ func relay(near net.Conn, dial func() (net.Conn, error)) {
 	<-over
 }
 
-// firstRelease is the commit that was released first.
-const firstRelease = "cb03c3d4586a4b1cb143f7fa4638b5dd6e610be2"
-
 // newNodes describes the nodes of a cluster, one on each host.
 func newNodes(t *testing.T, hosts []*netlab.Host, old bool) (nodes []*node) {
 	t.Helper()
@@ -278,7 +275,7 @@ func newNodes(t *testing.T, hosts []*netlab.Host, old bool) (nodes []*node) {
 	begins := program
 	if old {
 		var err error
-		if begins, err = binary.Released(firstRelease); err != nil {
+		if begins, err = binary.Released(binary.Releases[0].Commit); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,27 +1,38 @@
 package cluster_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/test/binary"
 )
-
-// firstRelease is the commit that was released first. Clusters of it are upgraded node by node.
-const firstRelease = "cb03c3d4586a4b1cb143f7fa4638b5dd6e610be2"
 
 // leaderless bounds how long an upgrade may leave the cluster without a leader, on an overloaded machine.
 const leaderless = 20 * time.Second
 
-// TestRollingUpgrade gives the nodes of a cluster the new program one by one, while a job runs. Until the last one has it, the old ones
-// read all that is written; from then on an old program is kept out, with its folder and without.
+// currentFormat is the version of a data directory after the upgrade.
+const currentFormat = fsm.MaxLevel + 1
+
+// TestRollingUpgrade upgrades a cluster of each release node by node while a job runs. Until the
+// last node is upgraded, the old nodes can read everything that is written. After that the old
+// program is rejected, both on an upgraded data directory and as a new member.
 func TestRollingUpgrade(t *testing.T) {
 	beside(t)
-	old, err := binary.Released(firstRelease)
+	for _, release := range binary.Releases {
+		t.Run(release.Version, func(t *testing.T) { testRollingUpgrade(t, release) })
+	}
+}
+
+func testRollingUpgrade(t *testing.T, release binary.Release) {
+	beside(t)
+	old, err := binary.Released(release.Commit)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,10 +47,14 @@ func TestRollingUpgrade(t *testing.T) {
 	j.slow(time.Second)
 	j.add(t, c.nodes[0], 4)
 	j.waitWrites(t, 20, startLimit)
+	for _, n := range c.nodes {
+		eventually(t, startLimit, n.name+" reaches its release's level", func() bool { return n.version(t) == release.Format })
+	}
 	for i, n := range c.nodes {
 		for _, n := range c.nodes {
-			if got := n.version(t); got != "1" {
-				t.Fatalf("%d nodes are new, and the folder of %s has version %s", i, n.name, got)
+			if got := n.version(t); got != release.Format {
+				t.Fatalf("with %d nodes upgraded, the data directory of %s has version %d, want %d",
+					i, n.name, got, release.Format)
 			}
 		}
 		n.stop(t)
@@ -52,7 +67,7 @@ func TestRollingUpgrade(t *testing.T) {
 		t.Fatalf("the job did not run all the time: %+v", d)
 	}
 	for _, n := range c.nodes {
-		eventually(t, startLimit, n.name+" records the new level", func() bool { return n.version(t) == "2" })
+		eventually(t, startLimit, n.name+" records the new level", func() bool { return n.version(t) == currentFormat })
 		if said := n.said(t); strings.Contains(said, "too old for this cluster") || strings.Contains(said, "panic") {
 			t.Errorf("%s kept others out, or panicked, during the upgrade", n.name)
 		}
@@ -64,11 +79,11 @@ func TestRollingUpgrade(t *testing.T) {
 	if t.Logf("the longest time without a leader was %v", longest); longest > leaderless {
 		t.Errorf("without a leader for %v, want at most %v", longest, leaderless)
 	}
-	c.refuseOld(t, old)
+	c.refuseOld(t, old, release.Format)
 }
 
 // refuseOld starts the old program on a folder of the new one, and on a folder of its own.
-func (c *cluster) refuseOld(t *testing.T, old string) {
+func (c *cluster) refuseOld(t *testing.T, old string, format int) {
 	t.Helper()
 	back := c.nodes[2]
 	back.stop(t)
@@ -77,8 +92,9 @@ func (c *cluster) refuseOld(t *testing.T, old string) {
 	back.start(t)
 	back.waitExit(t, 1)
 	line := strings.TrimSpace(back.said(t)[before:])
-	if strings.Contains(line, "\n") || !strings.Contains(line, "written by a newer version: version 2, this binary reads 1") {
-		t.Errorf("the old program says: %s", line)
+	want := fmt.Sprintf("written by a newer version: version %d, this binary reads %d", currentFormat, format)
+	if strings.Contains(line, "\n") || !strings.Contains(line, want) {
+		t.Errorf("the old program printed %q, want one line with %q", line, want)
 	}
 	late := c.addNode(t)
 	late.program = old
@@ -88,14 +104,18 @@ func (c *cluster) refuseOld(t *testing.T, old string) {
 	c.nodes[0].waitSaid(t, words, "kept out")
 }
 
-// version is what the data directory says of itself.
-func (n *node) version(t *testing.T) string {
+// version returns the format version of the node's data directory.
+func (n *node) version(t *testing.T) int {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(n.data, "version"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.TrimSpace(string(text))
+	version, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return version
 }
 
 // longestWithoutLeader reads in the logs when nodes began and ended to lead. All of them were stopped in order.

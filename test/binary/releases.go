@@ -1,0 +1,14 @@
+package binary
+
+// Release is a published version of the program. Later versions must stay compatible with it.
+type Release struct {
+	Version string
+	Commit  string // the full hash, as Released takes it
+	Format  int    // the version of the data directories it writes: its state level plus one
+}
+
+// Releases lists every release, oldest first.
+var Releases = []Release{
+	{Version: "0.4.0", Commit: "cb03c3d4586a4b1cb143f7fa4638b5dd6e610be2", Format: 1},
+	{Version: "0.5.0", Commit: "574b61caaf51210e9fe8ce3428ea03bbb5da04b4", Format: 2},
+}
