@@ -16,6 +16,8 @@ BIN     := bin/brigade
 TOOLS   := bin/tools
 FIGURES := ^TestFigure
 TIMES   := bin/test-times
+# The release whose exported Go names must keep compiling (0.5.0).
+API_BASE := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4
 # make lint has the checks of go vet. A bundle of certificates would be parsed for every store that is opened; tests of trust name their own.
 TEST    := env -u AWS_CA_BUNDLE go run ./test/times -file $(TIMES) -- -vet=off
 # Tests that drive the program in processes of its own. What they are made of is tested elsewhere under the race detector, which they
@@ -30,7 +32,7 @@ HEAVY   := ^TestHeavy
 tool_build = go -C $(1) build -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
 
 .DEFAULT_GOAL := help
-.PHONY: help build man packages demo test quick chaos clusters limits oracle swarm soak planted conformance live race minio lint bench figures released tools clean go-check cross
+.PHONY: help build man packages demo test quick chaos clusters limits oracle swarm soak planted conformance live race minio lint bench figures released tools clean go-check cross apidiff
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-9s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -117,12 +119,15 @@ live: go-check ## run the conformance suite in real buckets that BRIGADE_LIVE_S3
 minio: build $(TOOLS)/minio ## hold the S3 provider against MinIO, a second real server that is too long to build for every run
 	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags minio -count 1 -timeout 20m -run MinIO -v ./transfer/store/s3 ./test/e2e
 
-lint: go-check $(TOOLS)/golangci-lint cross ## check format, vet, linters, go.mod, and that other platforms build
+lint: go-check $(TOOLS)/golangci-lint cross apidiff ## check format, vet, linters, go.mod, the released Go API, and that other platforms build
 	@bad=$$(git ls-files '*.go' | xargs -r gofmt -l); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }
 	$(TOOLS)/golangci-lint run ./...
 	@test/setup.sh sdks
 	bin/tools/sdks/node_modules/.bin/tsc -p test/clients
 	go mod tidy -diff
+
+apidiff: go-check $(TOOLS)/apidiff
+	test/apidiff.sh $(API_BASE)
 
 cross: go-check
 	@for p in linux/arm64 windows/amd64 darwin/arm64; do \
@@ -142,7 +147,7 @@ figures: build $(if $(filter ^TestFigure,$(FIGURES)),bench) $(TOOLS)/versitygw #
 released: go-check ## store what the program of COMMIT offers and leaves behind, for tests to hold later versions to (as root)
 	@go run ./test/released/make -commit '$(COMMIT)'
 
-tools: go-check $(TOOLS)/nfpm $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob $(TOOLS)/golangci-lint $(TOOLS)/rclone ## build the pinned tools that tests, lint and bench use
+tools: go-check $(TOOLS)/nfpm $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob $(TOOLS)/golangci-lint $(TOOLS)/apidiff $(TOOLS)/rclone ## build the pinned tools that tests, lint and bench use
 
 $(TOOLS)/versitygw: test/tools/go.mod test/tools/go.sum
 	@echo "building versitygw, the S3 server of the tests (once; a minute or two)"
@@ -172,6 +177,11 @@ $(TOOLS)/azurite-blob: test/tools/azurite/package.json test/tools/azurite/packag
 $(TOOLS)/golangci-lint: test/tools/lint/go.mod test/tools/lint/go.sum
 	@echo "building golangci-lint (once; two or three minutes)"
 	@$(call tool_build,test/tools/lint,github.com/golangci/golangci-lint/v2/cmd/golangci-lint)
+	@touch $@
+
+$(TOOLS)/apidiff: test/tools/apidiff/go.mod test/tools/apidiff/go.sum
+	@echo "building apidiff (once; a few seconds)"
+	@$(call tool_build,test/tools/apidiff,golang.org/x/exp/cmd/apidiff)
 	@touch $@
 
 $(TOOLS)/rclone: test/tools/rclone/go.mod test/tools/rclone/go.sum

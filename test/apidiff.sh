@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# Usage: apidiff.sh COMMIT
+#
+# Fails if the working tree changes an exported Go name of COMMIT incompatibly. Every importable
+# package outside test/ is checked. The apidiff program must be on PATH; make lint provides it.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+commit=$1
+module=$(go list -m)
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+
+# A shallow clone lacks the release.
+git cat-file -e "$commit^{commit}" 2>/dev/null || git fetch --quiet --depth=1 origin "$commit"
+mkdir "$scratch/release"
+git archive "$commit" | tar -x -C "$scratch/release"
+# test/ is not covered by the compatibility promise, and nothing in cmd/ is importable.
+rm -r "$scratch/release/test" "$scratch/release/cmd"
+
+(cd "$scratch/release" && apidiff -m -w "$scratch/old" "$module")
+apidiff -m -w "$scratch/new" "$module"
+apidiff -m -incompatible "$scratch/old" "$scratch/new" >"$scratch/report" 2>"$scratch/log" || {
+  cat "$scratch/log" >&2
+  exit 1
+}
+
+# fsm.MaxLevel is meant to increase with every release that extends the replicated state.
+if grep -v '^- \./fsm\.MaxLevel: value changed ' "$scratch/report"; then
+  echo "these changes break programs written against ${commit:0:7}; keep the old names and signatures" >&2
+  exit 1
+fi
