@@ -34,7 +34,7 @@ type copier struct {
 	cond    store.Condition // what the next write depends on
 	byStore bool            // the destination may copy by itself; false once it refused
 	grows   bool            // the source grows while it is read: src is what it was when it was opened
-	guarded bool            // the source is summed up before and after it is copied
+	guarded bool            // the file is hashed while it is read, so that it can be compared with a second reading
 	record  time.Time       // of a file: what its record said before this version was read; see notice
 	noticed time.Time       // when that was
 	resumed bool            // the upload that the task brought along was dealt with
@@ -49,6 +49,9 @@ type copier struct {
 	trusted bool            // sums that the destination does not tell were no news when the version at hand was sent
 
 	identity int64 // the source's Identity, noticed along with record
+
+	baseline     string // the CRC64NVME that the copy of a growing file must have; see takeBaseline
+	previousETag string // the ETag of the object that this copy replaces; "" if there is none
 
 	mayReplace   func(context.Context, *store.Object) error // asked before another's object is overwritten; may be nil
 	beforeCommit func() error                               // takes the place of the lease's check before a rename; may be nil
@@ -71,6 +74,9 @@ func (n *Node) copyObject(ctx context.Context, job *Job, task *Task, src store.O
 
 func (n *Node) newCopier(job *Job, task *Task, src store.Object, dst *store.Object, lease Lease, ledger Ledger) *copier {
 	c := &copier{n: n, job: job, task: task, lease: lease, ledger: ledger, key: src.Key, src: src, cond: conditionOn(job, dst)}
+	if dst != nil {
+		c.previousETag = dst.ETag
+	}
 	if from, ok := job.Destination.(store.Copier); ok {
 		c.byStore = from.CanCopyFrom(job.Source)
 	}
@@ -92,11 +98,7 @@ func (c *copier) run(ctx context.Context) error {
 		return err
 	}
 	for round := 1; ; round++ {
-		copyRound := c.copyVersion
-		if c.grows || c.guarded {
-			copyRound = c.copyGrowing
-		}
-		failure := copyRound(ctx)
+		failure := c.copyRound(ctx)
 		if store.ClassOf(failure) != store.Changed || round == rounds {
 			return failure
 		}
@@ -106,9 +108,24 @@ func (c *copier) run(ctx context.Context) error {
 		}
 		c.grows = c.growing(&fresh, failure, round)
 		c.guarded = c.guarded || errors.Is(failure, errUnproven)
-		c.src, c.record, c.head, c.ahead = fresh, time.Time{}, nil, nil
-		c.notice(&fresh)
+		c.setVersion(fresh)
 	}
+}
+
+// setVersion makes src the version to copy, and forgets what was read of the previous one.
+func (c *copier) setVersion(src store.Object) {
+	c.src, c.record, c.head, c.ahead = src, time.Time{}, nil, nil
+	c.notice(&src)
+}
+
+// copyRound copies one version of the source.
+func (c *copier) copyRound(ctx context.Context) error {
+	if c.grows {
+		if err := c.takeBaseline(ctx); err != nil {
+			return err
+		}
+	}
+	return c.copyVersion(ctx)
 }
 
 // copyVersion copies the version at hand, again whenever the destination was changed by someone else meanwhile, or has other bytes.
@@ -299,36 +316,6 @@ func (c *copier) holds(ctx context.Context, now *store.Object) (by string, equal
 		return "", false, nil // it is written again
 	}
 	return by, equal, err
-}
-
-// overwrite makes the next write depend on what this copy has just written wrongly.
-func (c *copier) overwrite(dst store.Object) {
-	c.wrong = &dst
-	c.cond = conditionOn(c.job, &dst)
-}
-
-// discardWrong deletes what this copy has written wrongly, if it still stands there: a key that is absent is copied by
-// the next pass, one of the right size with wrong content may pass for equal. The error says so.
-func (c *copier) discardWrong(ctx context.Context, failure error) error {
-	if c.wrong == nil || c.doubted {
-		return failure
-	}
-	now, err := c.n.stat(ctx, c.job.Destination, c.key, c.lease)
-	switch {
-	case store.ClassOf(err) == store.NotFound:
-		return failure
-	case err != nil:
-		return errors.Join(failure, fmt.Errorf("look at what arrived wrong: %w", err))
-	case !sameVersion(c.wrong, &now):
-		return failure // written again by someone else
-	}
-	err = c.n.retry(ctx, c.lease, func() error {
-		return c.n.began(c.job.Destination, opDelete)(c.job.Destination.Delete(ctx, c.key))
-	})
-	if err != nil {
-		return errors.Join(failure, fmt.Errorf("delete what arrived wrong: %w", err))
-	}
-	return fmt.Errorf("%w; what arrived was wrong, and was removed", failure)
 }
 
 // acknowledged holds the destination's answer against what was sent.

@@ -8,58 +8,75 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// errStale is what a source shows whose listing was made before its latest change: nothing was read yet.
+// A file that is appended to all the time never passes the usual recheck. It is copied up to the
+// length that it had at one moment instead. Its content is hashed before that length is taken and
+// again while it is copied. If the two agree, the copy is the whole file as it was at that moment.
+
+// errStale means that the source changed after it was listed and before anything was read.
 var errStale = errors.New("another version than listed")
 
-// onlyGrew reports whether a file may have done nothing but grow since it was looked at, as logs do. copyGrowing finds out.
+// errRewritten means that a growing file was also modified in place, as a database is.
+var errRewritten = errors.New("it is being modified in place, not only appended to; copy a snapshot of it")
+
+// onlyGrew reports whether a file may only have been appended to since it was last seen.
+// matchesBaseline finds out.
 func (c *copier) onlyGrew(now *store.Object) bool {
 	return c.job.Source.Abilities().ExactModTime && !c.pinned() && c.src.Kind == store.KindObject && now.Kind == store.KindObject &&
 		now.Size > c.src.Size
 }
 
-// growing reports whether the next round is to copy what a file has now, whatever is added meanwhile. A file that was only listed
-// long ago may have come to rest.
+// growing reports whether the next round copies a file as one that keeps growing. A file that
+// merely grew after it was listed may be at rest by now.
 func (c *copier) growing(now *store.Object, failure error, round int) bool {
 	return c.onlyGrew(now) && (c.grows || !errors.Is(failure, errStale) || c.sent.Load() > 0 || round == rounds-1)
 }
 
-// copyGrowing copies a file to which others add, or whose record keeps changing: as many bytes as it had when it was looked at. They are the file as it was at that
-// moment if they read the same before the copy and after it.
-func (c *copier) copyGrowing(ctx context.Context) error {
-	before, err := c.begins(ctx)
+// takeBaseline hashes a growing file and then fixes the version to copy. The order matters: with a
+// length taken first, a database could commit once more before it is read, and the copy would have
+// the new header without the new pages.
+func (c *copier) takeBaseline(ctx context.Context) error {
+	head, err := c.baselinePart(ctx, 0)
 	if err != nil {
-		return err
-	}
-	if err := c.copyVersion(ctx); err != nil {
 		return err
 	}
 	now, err := c.statSource(ctx)
-	if err == nil && c.isVersion(&now) && !c.touched(&now) {
-		return nil // it has come to rest
-	}
-	var after store.Checksums
-	if err == nil {
-		after, err = c.begins(ctx)
-	}
-	if err == nil && after == before {
-		c.res.Grew = c.grows
-		return nil
-	}
-	c.overwrite(c.res.Destination)
 	if err != nil {
 		return err
 	}
-	return c.changed(errors.New("it did not only grow: what was read before has changed as well"))
+	if now.Kind != c.src.Kind || now.Size < c.src.Size {
+		return c.changed(errRewritten)
+	}
+	c.setVersion(now)
+	tail, err := c.baselinePart(ctx, head.Size)
+	if err != nil {
+		return err
+	}
+	c.baseline = combineParts([]store.Part{head, tail}).CRC64NVME
+	return nil
 }
 
-// begins sums up what the source has up to the size at hand.
-func (c *copier) begins(ctx context.Context) (sums store.Checksums, err error) {
-	err = c.n.retry(ctx, c.lease, func() (err error) {
-		sums, err = c.hashRange(ctx, 0, c.src.Size, wanted{crc64: true}, func([]byte, int64) error { return nil })
+// baselinePart hashes the version being copied from off to its end.
+func (c *copier) baselinePart(ctx context.Context, off int64) (store.Part, error) {
+	part := store.Part{Size: c.src.Size - off}
+	err := c.n.retry(ctx, c.lease, func() (err error) {
+		part.Sums, err = c.hashRange(ctx, off, part.Size, wanted{crc64: true}, func([]byte, int64) error { return nil })
 		return err
 	})
 	if err != nil {
-		return sums, fmt.Errorf("read a file that grows: %w", err)
+		return part, fmt.Errorf("read a growing file: %w", err)
 	}
-	return sums, nil
+	return part, nil
+}
+
+// matchesBaseline returns an error of class Changed unless pieces, which cover the whole copy in
+// order, have the content that takeBaseline saw.
+func (c *copier) matchesBaseline(pieces []readPiece) error {
+	parts := make([]store.Part, len(pieces))
+	for i, p := range pieces {
+		parts[i] = store.Part{Size: p.length, Sums: store.Checksums{CRC64NVME: p.sums.CRC64NVME}}
+	}
+	if combineParts(parts).CRC64NVME != c.baseline {
+		return c.changed(errRewritten)
+	}
+	return nil
 }

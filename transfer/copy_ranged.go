@@ -58,7 +58,7 @@ func (c *copier) writeRanges(ctx context.Context, to store.RangeWriter, plan *pa
 			err = errors.Join(err, abortErr)
 		}
 	}()
-	want := wantedOfParts(c.job, c.src.Sums, plan, summedAfter)
+	want := c.forConfirming(wantedOfParts(c.job, c.src.Sums, plan, summedAfter))
 	parts := make([]store.Part, plan.n)
 	err = c.n.inParallel(ctx, c.lease, c.job.ID, plan.n, func(ctx context.Context, i int) error {
 		off, length := plan.span(i)
@@ -84,15 +84,12 @@ func (c *copier) writeRanges(ctx context.Context, to store.RangeWriter, plan *pa
 		return err
 	}
 	sums := combineParts(parts)
-	if err := c.sourceChecked(sums); err != nil {
-		return err
-	}
 	read := make([]readPiece, plan.n)
 	for i := range read {
 		off, length := plan.span(i)
 		read[i] = readPiece{off, length, parts[i].Sums}
 	}
-	if err := c.recheckRead(ctx, read...); err != nil {
+	if err := c.confirmSource(ctx, sums, read...); err != nil {
 		return err
 	}
 	ended := c.n.began(c.job.Destination, opCommit)

@@ -131,9 +131,6 @@ func (c *copier) statSource(ctx context.Context) (store.Object, error) {
 	return now, atSource(err)
 }
 
-// recheck proves that an unpinned source is still the version at hand, after it was read.
-func (c *copier) recheck(ctx context.Context) error { return c.recheckRead(ctx) }
-
 // learn adds to the version at hand what opening or looking at it told.
 func (c *copier) learn(now *store.Object) {
 	c.notice(now)

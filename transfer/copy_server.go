@@ -27,6 +27,9 @@ func (c *copier) copyByStore(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := c.confirmBeforeServerCopy(ctx, by); err != nil {
+		return err
+	}
 	opts := c.options(c.listsAgree(), nil)
 	return c.n.retry(ctx, c.lease, func() error { return c.copyOnce(ctx, by, opts) })
 }
@@ -62,7 +65,7 @@ func (c *copier) copyOnce(ctx context.Context, by store.Copier, opts store.PutOp
 	if err != nil {
 		return err
 	}
-	return c.fetched(ctx, dst)
+	return c.blameChangedSource(ctx, c.fetched(ctx, dst))
 }
 
 // fetched holds what the destination made by itself against what the source reports: no byte passed here. Where the

@@ -103,15 +103,12 @@ func (c *copier) readWhole(ctx context.Context, content []byte) (store.Checksums
 		return store.Checksums{}, c.readFailure(ctx, err)
 	}
 	c.learn(&now)
-	sums := sumsOf(wantedSums(c.job, c.src.Sums, summedBefore), content)
-	if err := c.readChecked(ctx, sums); err != nil {
-		return sums, err
-	}
+	sums := sumsOf(c.forConfirming(wantedSums(c.job, c.src.Sums, summedBefore)), content)
 	read := sums
 	if wantedOf(read).none() && !c.record.IsZero() { // content that is in memory can be summed up after all
 		read = sumsOf(wanted{crc64: true}, content)
 	}
-	return sums, c.recheckRead(ctx, readPiece{0, int64(len(content)), read})
+	return sums, c.confirmSource(ctx, sums, readPiece{0, int64(len(content)), read})
 }
 
 // putBytes writes content that is in memory.
@@ -148,13 +145,10 @@ func (c *copier) streamOnce(ctx context.Context) error {
 	c.underway.restart()
 	want := func(now *store.Object) wanted {
 		c.learn(now)
-		return wantedSums(c.job, c.src.Sums, summedAfter)
+		return c.forConfirming(wantedSums(c.job, c.src.Sums, summedAfter))
 	}
 	b, err := c.newBody(ctx, 0, c.src.Size, want, func(ctx context.Context, sums store.Checksums) error {
-		if err := c.readChecked(ctx, sums); err != nil {
-			return err
-		}
-		return c.recheckRead(ctx, readPiece{0, c.src.Size, sums})
+		return c.confirmSource(ctx, sums, readPiece{0, c.src.Size, sums})
 	})
 	if err != nil {
 		return err

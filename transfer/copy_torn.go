@@ -45,26 +45,9 @@ func (c *copier) touched(now *store.Object) bool {
 	return !now.Written.Equal(c.record) || now.Identity != c.identity || c.record.After(c.noticed.Add(-step))
 }
 
-// recheckRead is recheck for content that was read in pieces. Where only the file's record changed they are read once more, and that decides.
-func (c *copier) recheckRead(ctx context.Context, pieces ...readPiece) error {
-	if c.pinned() {
-		return nil
-	}
-	if c.src.OneStream && len(pieces) > 0 { // another look may read all of it again, while the destination waits for the last bytes
-		if c.res.SourceChecked != "" {
-			return nil // the checksum has shown that it is the version at hand
-		}
-		ctx = store.Unmetered(ctx)
-	}
-	now, err := c.statSource(ctx)
-	switch {
-	case err != nil:
-		return err
-	case !c.sameVersion(&now):
-		return c.changed(errors.New("size or time differ after reading"))
-	case len(pieces) == 0 || c.grows || c.guarded || !c.touched(&now):
-		return nil
-	}
+// confirmByRereading decides about a file whose ctime or inode changed while its size and
+// modification time did not. The pieces must read the same a second time.
+func (c *copier) confirmByRereading(ctx context.Context, now *store.Object, pieces []readPiece) error {
 	looked := c.n.Now()
 	if err := c.readsTheSame(ctx, pieces); err != nil {
 		return err

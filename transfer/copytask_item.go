@@ -29,6 +29,7 @@ type item struct {
 	turn      *turn         // nil where the job has no quota
 	kept      *Result       // set if it took no quota because the destination is newer
 	resumed   bool          // see Result
+	damage    string        // in a retry, the damageNote of the failed attempt
 }
 
 // key is the key that the item is about.
@@ -113,6 +114,8 @@ func (p *pipeline) settleItem(ctx context.Context, it *item) (*settled, error) {
 	done, err := p.settleWork(ctx, it)
 	switch {
 	case err != nil:
+	case done.record.Outcome == Vanished && it.damage != "":
+		done = p.taskRun.fail(it.src, string(store.Mismatch), goneAfterDamage(it.damage))
 	case done.record.Outcome == Vanished:
 		if done, err = p.missing(ctx, it, done); err == nil && done.record.Outcome == Vanished {
 			done, err = p.onlyThere(ctx, it, done)

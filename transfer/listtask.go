@@ -170,6 +170,7 @@ func (t *taskRun) failedItem(line string) (item, error) {
 	}
 	src := &store.Object{Key: r.ExactKey(), Size: r.Size, ModTime: r.ModTime, ETag: r.Version, Origin: r.Origin}
 	it := item{src: src, verdict: Undecided, undo: r.Class, undone: r.Size}
+	it.damage = damageNote(r.Reason)
 	if t.job.List != nil {
 		it.named = namedBy(&r)
 	}

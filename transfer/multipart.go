@@ -89,7 +89,7 @@ func (m *multipart) planNew() (partPlan, error) {
 // layOut makes room for the parts of an upload.
 func (m *multipart) layOut(plan partPlan) {
 	m.plan = plan
-	m.want = wantedOfParts(m.job, m.src.Sums, &m.plan, summedAfter)
+	m.want = m.forConfirming(wantedOfParts(m.job, m.src.Sums, &m.plan, summedAfter))
 	m.opts = m.options(m.plan.sameParts || m.plan.part == qetagBlock && m.listQETags(), nil)
 	m.opts.Size, m.opts.PartSize = plan.size, plan.part
 	m.held = make([]store.Part, m.plan.n)
@@ -145,22 +145,24 @@ func (m *multipart) sendAll(ctx context.Context) error {
 	}
 	m.res.Sums = m.combined().Merge(m.wholeSums())
 	if m.by != nil {
-		return m.fetchedAll()
+		return m.fetchedAll(ctx)
 	}
-	if err := m.sourceChecked(m.res.Sums); err != nil {
-		return err
-	}
-	return m.recheckRead(ctx, m.readPieces()...)
+	return m.confirmSource(ctx, m.res.Sums, m.readPieces()...)
 }
 
-// fetchedAll holds what the destination reports of the parts that it fetched against what the source reports.
-func (m *multipart) fetchedAll() error {
+// fetchedAll is confirmSource for parts that the destination copied itself. It compares the
+// checksums that the destination reported for them with the source's.
+func (m *multipart) fetchedAll(ctx context.Context) error {
 	equal, known, by := m.res.Sums.Match(m.src.Sums)
 	if known && !equal && m.job.Verify == "checksum" {
 		return mismatch(m.key, by, "the parts", m.res.Sums, "the source", m.src.Sums)
 	}
 	m.proof = by
-	return nil
+	if equal || !m.replaces() {
+		return nil
+	}
+	_, err := m.statSameVersion(ctx) // the store may have ignored the condition on the source
+	return err
 }
 
 // combined returns the sums of the whole as far as the parts' sums tell them.
@@ -262,7 +264,7 @@ func (m *multipart) sendFromMemory(ctx context.Context, i int, content []byte) e
 	if err := m.n.retry(reading(ctx), m.lease, resending(ctx, m.lease, len(content), func() error { return m.fillPart(ctx, i, content) })); err != nil {
 		return err
 	}
-	sums := sumsOf(wantedOfParts(m.job, m.src.Sums, &m.plan, summedBefore), content)
+	sums := sumsOf(m.forConfirming(wantedOfParts(m.job, m.src.Sums, &m.plan, summedBefore)), content)
 	added := m.addBeside(ctx, i, content)
 	err = m.n.retry(ctx, m.lease, resending(ctx, m.lease, len(content), func() error {
 		ended := m.n.began(m.job.Destination, opUploadPart)

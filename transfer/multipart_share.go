@@ -282,6 +282,9 @@ func (m *multipart) offer() (withdraw func()) {
 // shareable reports whether other nodes can help: bytes pass here, in any order, are many, and are of a version that can be named.
 func (m *multipart) shareable() bool {
 	t := &m.n.Tuning
+	if m.grows || m.guarded {
+		return false // a helper would find another version, or not hash what it reads
+	}
 	return m.by == nil && m.whole == nil && m.src.Origin == "" && t.ShareMin > 0 && m.src.Size > t.ShareMin &&
 		(m.src.ETag != "" || m.job.Source.Abilities().ExactModTime)
 }
@@ -369,7 +372,7 @@ func (m *multipart) learnOf(ctx context.Context, l SharingLedger, sh Share) erro
 }
 
 // mayBeStale reports whether a finished share may hold content that the source had before this owner first looked at it.
-// Later changes are found by recheckRead.
+// Later changes are found by confirmSource.
 func (m *multipart) mayBeStale(sh Share) bool {
 	inherited := slices.ContainsFunc(m.inheritedShares, func(old Share) bool { return old.First < sh.End && sh.First < old.End })
 	unchanged := sh.Result.ChangeTime != 0 && m.record.Equal(time.Unix(0, sh.Result.ChangeTime)) && sh.Result.Identity == m.identity

@@ -1,0 +1,77 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// These notes end the failure reason of a key whose copy arrived damaged. A retry reads them back
+// from the record, so the texts must not change.
+const (
+	wrongRemoved = "what arrived was wrong, and was removed"
+	wrongKept    = "the copy failed its check and may be damaged, but was kept"
+)
+
+// damageNote returns the note of a damaged copy in a failure reason, or "" if there is none. Such a
+// key stays failed when its source vanishes, because no good copy is left on either side.
+func damageNote(reason string) string {
+	for _, note := range []string{wrongRemoved, wrongKept} {
+		if strings.Contains(reason, note) {
+			return note
+		}
+	}
+	return ""
+}
+
+// goneAfterDamage is the failure reason of such a key.
+func goneAfterDamage(note string) string { return "gone from the source; " + note }
+
+// overwrite records that the destination stored dst differently from what was sent, and makes the
+// next write conditional on it. A fault of the source is never a reason to call it: those are found
+// before the write becomes visible, see confirmSource.
+func (c *copier) overwrite(dst store.Object) {
+	c.wrong = &dst
+	c.cond = conditionOn(c.job, &dst)
+}
+
+// discardWrong deletes an object that the destination damaged in this copy, because a later pass
+// copies a missing key but might take one of the right size for equal. It returns failure with a
+// note of what it did. It never deletes the previous copy, or the last copy of a vanished source.
+func (c *copier) discardWrong(ctx context.Context, failure error) error {
+	if c.wrong == nil {
+		return failure
+	}
+	if errors.Is(failure, errVanished) {
+		return &store.Error{Op: "verify", Key: c.key, Class: store.Mismatch, Err: errors.New(goneAfterDamage(wrongKept))}
+	}
+	if c.doubted {
+		return failure
+	}
+	now, err := c.n.stat(ctx, c.job.Destination, c.key, c.lease)
+	switch {
+	case store.ClassOf(err) == store.NotFound:
+		return failure
+	case err != nil:
+		return errors.Join(failure, fmt.Errorf("look at what arrived wrong: %w", err))
+	case !sameVersion(c.wrong, &now):
+		return failure // someone else has written the key since
+	case c.isPrevious(&now):
+		return failure // the destination acknowledged a write that it did not make
+	}
+	err = c.n.retry(ctx, c.lease, func() error {
+		return c.n.began(c.job.Destination, opDelete)(c.job.Destination.Delete(ctx, c.key))
+	})
+	if err != nil {
+		return errors.Join(failure, fmt.Errorf("delete what arrived wrong: %w", err))
+	}
+	return fmt.Errorf("%w; %s", failure, wrongRemoved)
+}
+
+// isPrevious reports whether now has the ETag that the key had before this copy began.
+func (c *copier) isPrevious(now *store.Object) bool {
+	return now.ETag != "" && now.ETag == c.previousETag
+}

@@ -1,0 +1,118 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"math"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// A server-side copy in one request has no step before which confirmSource could run. Where it
+// would replace an object, the source's content is therefore compared with its checksum first.
+
+// maxConfirmRead is the size in bytes up to which the source is read for that. For larger objects
+// the requests of a trial upload cost less than the traffic.
+const maxConfirmRead = 256 << 10
+
+// confirmBeforeServerCopy returns an error of class Mismatch if the copy would replace an object
+// with content that does not match the source's own checksum.
+func (c *copier) confirmBeforeServerCopy(ctx context.Context, by store.Copier) error {
+	if !c.replaces() || c.job.Verify != "checksum" || c.src.Size == 0 || wantedOf(c.src.Sums).none() {
+		return nil
+	}
+	if c.src.Size > min(maxConfirmRead, c.n.Tuning.BufferedMax) {
+		to, ok := c.job.Destination.(store.Multiparter)
+		if !ok || by.CopyLimit() == math.MaxInt64 {
+			return nil // the store cannot copy into a part
+		}
+		err := c.trialCopy(ctx, to, by)
+		if err == nil || isEnd(err) || isAtSource(err) {
+			return err
+		}
+		// The checksums differ, or the store refused the trial. Reading decides.
+	}
+	return c.confirmByReading(ctx)
+}
+
+// trialCopy has the store copy the source into an upload that is never completed, and compares the
+// checksum that the store computed on the way with the source's.
+func (c *copier) trialCopy(ctx context.Context, to store.Multiparter, by store.Copier) error {
+	if err := c.lookAtSource(ctx); err != nil {
+		return err
+	}
+	if !readable(c.src.Sums) {
+		return nil // the listed ETag was not an MD5
+	}
+	saved := c.res
+	defer func() { c.res = saved }()
+	m := &multipart{copier: c, to: to, by: by}
+	if prev := m.takeCommitted(); prev != nil {
+		if err := c.n.retryAbort(ctx, c.lease, func() error { return abortRecorded(ctx, to, *prev) }); err != nil {
+			return err
+		}
+	}
+	m.layOut(cutParts(c.src.Size, c.src.Size))
+	err := m.create(ctx)
+	if err == nil {
+		err = m.movePart(ctx, 0)
+		c.underway.restart()
+	}
+	if m.id != "" && !isEnd(err) {
+		err = errors.Join(err, m.abort(ctx, m.id))
+	}
+	if equal, known, name := m.sums[0].Match(c.src.Sums); err == nil && known && !equal {
+		return mismatch(c.key, name, "the trial copy", m.sums[0], "the source", c.src.Sums)
+	}
+	return err
+}
+
+// confirmByReading reads the source and compares it with its checksum.
+func (c *copier) confirmByReading(ctx context.Context) error {
+	return c.n.retry(reading(ctx), c.lease, func() error {
+		sums, err := c.readAgain(ctx, 0, c.src.Size, wantedOf(c.src.Sums))
+		if err != nil {
+			return err
+		}
+		if equal, _, _ := sums.Match(c.src.Sums); equal {
+			return nil
+		}
+		// Unlike a listing, a Stat shows whether the ETag is an MD5 at all.
+		now, err := c.statSameVersion(ctx)
+		if err != nil {
+			return err
+		}
+		equal, known, by := sums.Match(now.Sums)
+		if equal || !known || by == "md5" && c.hasOpaqueETags(ctx) {
+			return nil
+		}
+		return atSource(mismatch(c.key, by, "what was read", sums, "the source", now.Sums))
+	})
+}
+
+// hasOpaqueETags reports whether the object to be replaced does not match its ETag either. Then the
+// store's ETags only look like MD5s, or the previous copy is damaged as well.
+func (c *copier) hasOpaqueETags(ctx context.Context) bool {
+	old, err := c.n.stat(ctx, c.job.Destination, c.key, c.lease)
+	if err != nil || old.Sums.MD5 == "" {
+		return false
+	}
+	old.Key = c.key
+	read, err := c.n.readBack(ctx, c.job, &old, store.Checksums{}, c.lease)
+	return err == nil && read.MD5 != old.Sums.MD5
+}
+
+// blameChangedSource explains a server-side copy that does not match the version it was to copy.
+// If the source has changed or is gone, the store may have ignored the condition and copied a later
+// version. That object is complete, so it must not be discarded as damaged.
+func (c *copier) blameChangedSource(ctx context.Context, failure error) error {
+	if store.ClassOf(failure) != store.Mismatch {
+		return failure
+	}
+	_, err := c.statSameVersion(ctx)
+	if store.ClassOf(err) != store.Changed && !errors.Is(err, errVanished) {
+		return failure
+	}
+	c.wrong, c.doubted = nil, false
+	return err
+}
