@@ -42,6 +42,9 @@ func (s *Server) putSegment(ctx context.Context, in *call) (*reply, error) {
 	if len(in.body) == 0 {
 		return nil, problemf(http.StatusBadRequest, CodeBadRequest, "bad request", "the segment is empty")
 	}
+	if err := checkUnpackedSize(in.body); err != nil {
+		return nil, err
+	}
 	name, err := s.cfg.Spool.Put(ctx, in.body)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,40 @@
+package api
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"sync"
+
+	"github.com/klauspost/compress/zstd"
+)
+
+// maxSegmentText is the maximum size of a segment after it has been unpacked, in bytes. Nodes
+// enforce the same limit when they read a segment.
+const maxSegmentText = 64 << 20
+
+// unpacking admits one checkUnpackedSize at a time, because the sender chooses the size of the
+// decoder's window.
+var unpacking sync.Mutex
+
+// checkUnpackedSize rejects a segment that unpacks to more than maxSegmentText bytes. Data that is
+// not valid zstd passes: the spool stores opaque bytes, and a job that refers to them fails.
+func checkUnpackedSize(data []byte) error {
+	unpacking.Lock()
+	defer unpacking.Unlock()
+	dec, err := zstd.NewReader(bytes.NewReader(data), zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true),
+		zstd.WithDecoderMaxMemory(maxSegmentText), zstd.WithDecoderMaxWindow(maxSegmentText))
+	if err != nil {
+		return fmt.Errorf("start zstd: %w", err)
+	}
+	defer dec.Close()
+	n, err := io.CopyN(io.Discard, dec, maxSegmentText+1)
+	if n > maxSegmentText || errors.Is(err, zstd.ErrDecoderSizeExceeded) || errors.Is(err, zstd.ErrWindowSizeExceeded) {
+		return problemf(http.StatusRequestEntityTooLarge, CodeTooLarge, "segment too large",
+			"the segment or its zstd window unpacks to more than %d bytes; split the list into smaller segments",
+			maxSegmentText)
+	}
+	return nil
+}
