@@ -14,6 +14,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/bucketbrigade/brigade/transfer/listformat"
 )
 
 // ListSummary is what a list holds.
@@ -58,8 +60,13 @@ func (l *KeyList) Check(ctx context.Context, dir string) (sum ListSummary, err e
 		return sum, err
 	}
 	defer func() { err = errors.Join(err, keys.close()) }()
-	if _, sum.Version, err = l.Text.Stat(ctx); err != nil {
+	size, version, err := l.Text.Stat(ctx)
+	if err != nil {
 		return sum, err
+	}
+	sum.Version = version
+	if err := listformat.CheckSize(size); err != nil {
+		return sum, misread(err)
 	}
 	r, err := l.Text.Open(ctx, sum.Version, 0)
 	if err != nil {
@@ -67,7 +74,7 @@ func (l *KeyList) Check(ctx context.Context, dir string) (sum ListSummary, err e
 	}
 	defer r.Close()
 	bad := &ListError{}
-	lines := newLineReader(r, 0)
+	lines, verbatim := newLineReader(r, 0), false
 	for number := int64(1); ; number++ {
 		text, err := lines.next()
 		if errors.Is(err, io.EOF) {
@@ -80,7 +87,10 @@ func (l *KeyList) Check(ctx context.Context, dir string) (sum ListSummary, err e
 		if err != nil {
 			return sum, fmt.Errorf("read the list: %w", err)
 		}
-		if err := l.checkLine(text, number, keys, &sum, bad); err != nil {
+		verbatim = verbatim || number == 1 && listformat.IsVerbatim(text)
+		if err := l.checkIntent(text, verbatim); err != nil {
+			bad.add(number, "%v", err)
+		} else if err := l.checkLine(text, number, keys, &sum, bad); err != nil {
 			return sum, err
 		}
 		if number%1024 == 0 && ctx.Err() != nil {
@@ -94,6 +104,18 @@ func (l *KeyList) Check(ctx context.Context, dir string) (sum ListSummary, err e
 		return sum, bad
 	}
 	return sum, nil
+}
+
+// checkIntent rejects a line that parses, but not as its author is likely to have meant it. The scan
+// does not repeat this check, so a list that is already stored in a job stays readable.
+func (l *KeyList) checkIntent(text string, verbatim bool) error {
+	switch kind := listformat.KindOf(text, l.URLs); {
+	case kind == listformat.Comment && strings.Contains(strings.TrimRight(text, "\r"), "\r"):
+		return errors.New("a carriage return hides the rest of the line in a comment; end every line with LF or CRLF")
+	case kind == listformat.Entry && l.URLs && !verbatim:
+		return listformat.CheckURLLine(text)
+	}
+	return nil
 }
 
 func (l *KeyList) checkLine(text string, number int64, keys *repeats, sum *ListSummary, bad *ListError) error {

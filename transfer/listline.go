@@ -12,6 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/bucketbrigade/brigade/transfer/listformat"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -34,7 +35,7 @@ var errNotUTF8 = errors.New(`is not UTF-8; save the list as UTF-8 (a key that is
 // ParseKeyLine reads a line of a key list, without its end: KEY, or KEY TAB SIZE. ok is false for blank lines and comments.
 // Keys are written as EncodeKey does.
 func ParseKeyLine(text string) (l ListLine, ok bool, err error) {
-	if text == "" || text[0] == '#' {
+	if listformat.KindOf(text, false) != listformat.Entry {
 		return ListLine{}, false, nil
 	}
 	if !utf8.ValidString(text) {
@@ -74,7 +75,7 @@ func signedURL(key string) (shown string, is bool) {
 // MD5 in hexadecimal, separated by TAB; all but the URL may be empty or missing. Without a key it is the URL's path.
 // ok is false for blank lines and comments.
 func ParseURLLine(text string) (l ListLine, ok bool, err error) {
-	if strings.Trim(text, " ") == "" || text[0] == '#' {
+	if listformat.KindOf(text, true) != listformat.Entry {
 		return ListLine{}, false, nil
 	}
 	if !utf8.ValidString(text) {

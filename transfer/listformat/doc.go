@@ -2,5 +2,8 @@
 // UTF-16, tables and bucket inventories. Unambiguous input is converted to Brigade's list format. Input that merely resembles
 // another format is rejected, because each line would be read as a key that does not exist.
 //
+// Conversion never drops or merges lines: each line of the file becomes one line of the list, which
+// KindOf classifies, or causes an error that names it.
+//
 // A list whose first line is "# keys" is read verbatim.
 package listformat

@@ -1,7 +1,6 @@
 package listformat
 
 import (
-	"bufio"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -77,31 +76,20 @@ func NewFormed(file io.Reader, f Form) (r io.Reader, plain bool, err error) {
 	if f.Prefix == 0 && f.Cut == "" {
 		return New(file)
 	}
-	text, _, err := decode(file)
+	text, _, err := openText(file)
 	if err != nil {
 		return nil, false, err
 	}
-	scanner := bufio.NewScanner(text)
-	scanner.Buffer(make([]byte, maxLine), maxLine)
-	number := int64(0)
-	return &rows{next: func() (string, error) {
-		if !scanner.Scan() {
-			if err := scanner.Err(); err != nil {
-				return "", fmt.Errorf("read line %d of the list: %w", number+1, err)
-			}
-			return "", io.EOF
+	return convertLines(text, maxLine, func(line string) (string, error) {
+		line = strings.Trim(line, blanks)
+		switch {
+		case line == "" || line[0] == '#':
+			return line, nil
+		case strings.Contains(line, "\r"):
+			return "", errCarriageReturn
 		}
-		number++
-		line := strings.Trim(scanner.Text(), blanks)
-		if line == "" || line[0] == '#' {
-			return "", nil
-		}
-		line, err := f.line(line)
-		if err != nil {
-			return "", refuse(number, "%v", err)
-		}
-		return line, nil
-	}}, false, nil
+		return f.line(line)
+	}), false, nil
 }
 
 // line gives a line of the list format.

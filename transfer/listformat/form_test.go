@@ -13,7 +13,7 @@ func TestForms(t *testing.T) {
 		options, in, want string
 		line              int64 // of the refusal; 0 for none
 	}{
-		"two columns": {"columns=1,2", "http://h/aa/   bb.jpg\r\nhttp://h/\taa/bb.jpg\n\n# no more\n", "http://h/aa/bb.jpg\tbb.jpg\nhttp://h/aa/bb.jpg\taa/bb.jpg\n\n\n", 0},
+		"two columns": {"columns=1,2", "http://h/aa/   bb.jpg\r\nhttp://h/\taa/bb.jpg\n\n# no more\n", "http://h/aa/bb.jpg\tbb.jpg\nhttp://h/aa/bb.jpg\taa/bb.jpg\n\n# no more\n", 0},
 		"far columns": {"columns=1,4", "h/aa/ bb/cc dd/ee ff.jpg\n", "http://h/aa/ff.jpg\tff.jpg\n", 0},
 		"odd names": {"columns=1,2", "http://h/ 100%.jpg\nhttp://h/ a%20b#1.jpg\nhttp://h /c.jpg\n",
 			"http://h/100%25.jpg\t100%.jpg\nhttp://h/a%20b%231.jpg\ta b#1.jpg\nhttp://h/c.jpg\tc.jpg\n", 0},

@@ -74,7 +74,7 @@ func TestLists(t *testing.T) {
 		"URLs, sizes as keys":     {"http://h/a.jpg\t3\n", "", "looks like a size"},
 		"workbook":                {"PK\x03\x04rest", "", "workbook"},
 		"a title above a table":   {"Photos of 2019\n\nKey,Size\n2019/a.jpg,3\n", "", "names of the columns"},
-		"separator named first":   {"sep=;\r\nKey;Size\n2019/a.jpg;3\n", "# key, size\n2019/a.jpg\t3\n", ""},
+		"separator named first":   {"sep=;\r\nKey;Size\n2019/a.jpg;3\n", "# key, size\n# key, size\n2019/a.jpg\t3\n", ""},
 		"a name beside the path":  {"Name,Path,Size\na.jpg,2019/a.jpg,3\n", "# key, size\n2019/a.jpg\t3\n", ""},
 		"URLs, some cells quoted": {"http://h/a\t\"x,y.jpg\"\t3\n\"http://h/b\"\tz\n", "http://h/a\tx,y.jpg\t3\nhttp://h/b\tz\n", ""},
 		"URLs, MD5s as keys":      {"http://h/a.jpg\t9e107d9d372bb6826bd81d3542a419d6\n", "", "looks like an MD5"},

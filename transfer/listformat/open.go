@@ -30,45 +30,69 @@ func refuse(line int64, format string, args ...any) error {
 }
 
 // New reads a list. plain reports that it needs no changes: then r gives what is in the file.
+// Otherwise r yields one line for each line of the file.
 func New(file io.Reader) (r io.Reader, plain bool, err error) {
-	text, plain, err := decode(file)
+	text, plain, err := openText(file)
 	if err != nil {
 		return nil, false, err
 	}
-	buffered := bufio.NewReaderSize(text, sampled)
-	head, err := buffered.Peek(sampled)
-	whole := err != nil // the sample is all there is
-	if err != nil && err != io.EOF {
-		return nil, false, fmt.Errorf("read the list: %w", err)
+	head, err := peek(text, sampled)
+	if err != nil {
+		return nil, false, err
 	}
-	if bytes.IndexByte(head, '\n') < 0 && bytes.IndexByte(head, '\r') >= 0 {
-		buffered = bufio.NewReaderSize(&oldLines{buffered}, sampled)
-		if head, err = buffered.Peek(sampled); err != nil && err != io.EOF {
-			return nil, false, fmt.Errorf("read the list: %w", err)
-		}
-		whole, plain = err != nil, false
-	}
-	convert, err := recognize(sampleOf(head, whole))
+	convert, err := recognize(sampleOf(head, len(head) < sampled))
 	if err != nil || convert == nil {
-		return buffered, plain, err
+		return text, plain, err
 	}
-	return convert(buffered), false, nil
+	return convert(text), false, nil
 }
 
-// decode gives the text of a file that may be packed or in UTF-16.
-func decode(file io.Reader) (r io.Reader, plain bool, err error) {
-	b := bufio.NewReaderSize(file, sampled)
-	head, err := b.Peek(4)
+// openText returns the text of a file in UTF-8, with lines that end in LF or CRLF. plain reports
+// whether the text is identical to the file.
+func openText(file io.Reader) (text *bufio.Reader, plain bool, err error) {
+	counted := &countingReader{r: file}
+	r, plain, err := decode(counted, counted, 0)
+	if err != nil {
+		return nil, false, err
+	}
+	text = bufio.NewReaderSize(r, sampled)
+	head, err := peek(text, sampled)
+	if err != nil {
+		return nil, false, err
+	}
+	if bytes.IndexByte(head, '\n') < 0 && bytes.IndexByte(head, '\r') >= 0 {
+		return bufio.NewReaderSize(&oldLines{text}, sampled), false, nil
+	}
+	return text, plain, nil
+}
+
+// peek returns the next n bytes of r, or fewer at the end of the input.
+func peek(r *bufio.Reader, n int) ([]byte, error) {
+	head, err := r.Peek(n)
 	if err != nil && err != io.EOF {
-		return nil, false, fmt.Errorf("read the list: %w", err)
+		return nil, fmt.Errorf("read the list: %w", err)
+	}
+	return head, nil
+}
+
+// decode unpacks gzip and converts UTF-16. in is the content of file after the given number of gzip
+// layers has been removed.
+func decode(in io.Reader, file *countingReader, layers int) (r io.Reader, plain bool, err error) {
+	b := bufio.NewReaderSize(in, sampled)
+	head, err := peek(b, 4)
+	if err != nil {
+		return nil, false, err
 	}
 	switch {
 	case bytes.HasPrefix(head, []byte{0x1f, 0x8b}):
+		if layers == maxLayers {
+			return nil, false, refuse(0, "the list is compressed more than %d times; unpack it first", maxLayers)
+		}
 		z, err := gzip.NewReader(b)
 		if err != nil {
 			return nil, false, refuse(0, "begins like a file packed by gzip, and is none: %v", err)
 		}
-		r, _, err := decode(&packed{z})
+		r, _, err := decode(&gzipReader{z: z, file: file}, file, layers+1)
 		return r, false, err
 	case bytes.HasPrefix(head, []byte("PK\x03\x04")):
 		return nil, false, refuse(0, "is a workbook or a zip archive; save the sheet as CSV in UTF-8")
@@ -87,18 +111,6 @@ func decode(file io.Reader) (r io.Reader, plain bool, err error) {
 		return transform.NewReader(b, unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewDecoder()), false, nil
 	}
 	return b, true, nil
-}
-
-// packed says what is wrong with a file that gzip cannot read to its end.
-type packed struct{ z *gzip.Reader }
-
-// Read reads what was packed.
-func (p *packed) Read(b []byte) (int, error) {
-	n, err := p.z.Read(b)
-	if err != nil && err != io.EOF {
-		err = refuse(0, "is packed by gzip and damaged: %v", err)
-	}
-	return n, err
 }
 
 // oldLines makes line feeds of carriage returns, which some spreadsheets for the Mac still write alone.
@@ -130,7 +142,7 @@ func sampleOf(head []byte, whole bool) sample {
 	for line := range strings.Lines(string(head)) {
 		number++
 		line = strings.TrimRight(line, "\r\n")
-		if number == 1 && strings.TrimSpace(line) == "# keys" {
+		if number == 1 && IsVerbatim(line) {
 			return sample{}
 		}
 		if strings.Trim(line, blanks) == "" || line[0] == '#' || strings.HasPrefix(line, `\b64:`) || !utf8.ValidString(line) {

@@ -1,31 +1,57 @@
 package listformat
 
 import (
-	"fmt"
+	"bufio"
 	"io"
 	"net/url"
 	"strings"
 )
 
-// CheckPaths refuses a list for a folder whose lines are absolute paths, or name its files in another spelling; has reports whether the folder
-// holds a key. The text alone cannot tell: keys of a bucket may begin with a slash, and names of files may contain backslashes and blanks.
+// CheckPaths rejects a list for a directory if its lines are absolute paths, misspell a file's name,
+// or name a file but would be read as a comment. has reports whether the directory holds a key. The
+// text alone is not enough: a bucket's keys may start with a slash, and file names may contain
+// backslashes and spaces.
 func CheckPaths(list io.Reader, has func(key string) bool) error {
-	head, err := io.ReadAll(io.LimitReader(list, sampled))
+	text := bufio.NewReaderSize(list, sampled)
+	head, err := peek(text, sampled)
 	if err != nil {
-		return fmt.Errorf("read the list: %w", err)
+		return err
 	}
 	s := sampleOf(head, len(head) < sampled)
 	if s.all(func(line string) bool { return strings.HasPrefix(line, "/") }) {
 		return s.refuse(looksLike, "absolute paths", "?cut=/FOLDER/ after the name of the list, with the source's folder, or ?cut=/ to drop the slash alone")
 	}
-	for i, line := range s.lines {
+	scanner, verbatim := newLineScanner(text, maxLine), false
+	for {
+		line, err := scanner.next()
+		if err == io.EOF {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
 		key, _, _ := strings.Cut(line, "\t")
-		if slashed := strings.ReplaceAll(key, `\`, "/"); slashed != key && !has(key) && has(slashed) {
-			return refuse(s.numbers[i], looksLike, "paths of Windows", `"/" between folders`)
+		switch kind := KindOf(line, false); {
+		case scanner.number == 1 && IsVerbatim(line):
+			verbatim = true
+		case kind == Comment && has(key):
+			return refuse(scanner.number, "the line is a comment, but the source has a file named %.100q; "+
+				"write it as %s, or remove the line", key, encoded(key))
+		case kind == Entry && !verbatim && !strings.HasPrefix(key, `\b64:`):
+			if err := checkSpelling(scanner.number, key, has); err != nil {
+				return err
+			}
 		}
-		if meant := respelled(key); meant != key && !has(key) && has(meant) {
-			return refuse(s.numbers[i], `the source has no %.100q, but %.100q; wanted: each key exactly as it is`+asItStands, key, meant)
-		}
+	}
+}
+
+// checkSpelling rejects a key that does not exist if it is another spelling of one that does.
+func checkSpelling(line int64, key string, has func(key string) bool) error {
+	if slashed := strings.ReplaceAll(key, `\`, "/"); slashed != key && !has(key) && has(slashed) {
+		return refuse(line, looksLike, "paths of Windows", `"/" between folders`)
+	}
+	if meant := respelled(key); meant != key && meant != "" && !has(key) && has(meant) {
+		return refuse(line, `the source has no %.100q, but %.100q; wanted: each key exactly as it is`+asItStands, key, meant)
 	}
 	return nil
 }

@@ -68,12 +68,12 @@ func recognize(s sample) (converter, error) {
 	if len(s.lines) == 0 {
 		return nil, nil
 	}
-	if table := header(s.lines[0]); table != nil {
-		return table, nil
+	if t := parseHeader(s.lines[0]); t != nil {
+		return t.convert, nil
 	}
 	if len(s.lines) > 1 && s.numbers[0] == 1 && separatorLine.MatchString(s.lines[0]) {
-		if table := header(s.lines[1]); table != nil {
-			return func(r io.Reader) io.Reader { return table(withoutSeparatorLine(r)) }, nil
+		if t := parseHeader(s.lines[1]); t != nil {
+			return t.convert, nil
 		}
 	}
 	if n := lateHeader(s.lines); n > 0 {
@@ -111,7 +111,7 @@ func recognize(s sample) (converter, error) {
 func lateHeader(lines []string) int {
 	const most = 5 // lines above it
 	for i := 1; i <= most && i+1 < len(lines); i++ {
-		if header(lines[i]) != nil && !strings.Contains(lines[i], "\t") {
+		if parseHeader(lines[i]) != nil && !strings.Contains(lines[i], "\t") {
 			return i
 		}
 	}

@@ -3,6 +3,7 @@ package importjob_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
@@ -17,6 +18,7 @@ func TestListedPaths(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(b.Src, `d\0`), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
+	b.Write("#1 hits.mp3", "x")
 	list := filepath.Join(b.Dir, "keys.txt")
 	for _, c := range []struct {
 		keys, says string
@@ -31,6 +33,9 @@ func TestListedPaths(t *testing.T) {
 		{"d/2\nd%2F1\t9\n", `, but "d/1"`, term.CodeMisuse},
 		{"# keys\nd/2\nd/1 \n", "1 of those left out is in the list, but not at the source", term.CodeDone},
 		{"e/1\ne/2\n", "2 of those left out are in the list, but not at the source", term.CodeFailed},
+		{"d/2\n#1 hits.mp3\n", `line 2: the line is a comment, but the source has a file named "#1 hits.mp3"`, term.CodeMisuse},
+		{"./d/2\n./#1 hits.mp3\n", "2 objects", term.CodeDone},
+		{"d/2\n" + strings.Repeat("\n", 70_000) + " d/1\n", `line 70002: the source has no " d/1"`, term.CodeMisuse},
 		{"/d/1\n", "?cut=/", term.CodeMisuse},
 		{"d\\0\n", "1 object", term.CodeDone},
 	} {

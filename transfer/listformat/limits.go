@@ -1,0 +1,74 @@
+package listformat
+
+import (
+	"compress/gzip"
+	"errors"
+	"io"
+)
+
+// Limits on a list, in bytes. docs/input-limits.md lists them.
+const (
+	// MaxSize is the maximum size of a list's text after it has been unpacked. It allows a billion
+	// lines of 250 bytes.
+	MaxSize = 256 << 30
+
+	// maxLine is the maximum length of a line, including its end. It equals transfer.MaxLine.
+	maxLine = 16 << 10
+
+	// maxRow is the maximum length of a table's row, including unused columns and line breaks.
+	maxRow = 1 << 20
+)
+
+// A compressed list may unpack to ratioGrace bytes plus maxRatio times its compressed size. Keys
+// are unique, so real lists compress by a factor of 5 to 60, while repeated text reaches 1,000.
+const (
+	maxRatio   = 200
+	ratioGrace = 32 << 20
+	maxLayers  = 3 // nested gzip streams
+)
+
+// CheckSize returns an *Error if a list of size bytes exceeds MaxSize.
+func CheckSize(size int64) error {
+	if size > MaxSize {
+		return refuse(0, "the list is larger than %d GiB; split it into several jobs", MaxSize>>30)
+	}
+	return nil
+}
+
+// countingReader counts the bytes read through it.
+type countingReader struct {
+	r io.Reader
+	n int64
+}
+
+// Read implements io.Reader.
+func (c *countingReader) Read(p []byte) (int, error) {
+	n, err := c.r.Read(p)
+	c.n += int64(n)
+	return n, err
+}
+
+// gzipReader unpacks one gzip layer and enforces the limits on its size.
+type gzipReader struct {
+	z        *gzip.Reader
+	file     *countingReader // the outermost layer, so that nested layers cannot multiply the ratio
+	unpacked int64
+}
+
+// Read implements io.Reader.
+func (g *gzipReader) Read(p []byte) (int, error) {
+	n, err := g.z.Read(p)
+	g.unpacked += int64(n)
+	if g.unpacked > ratioGrace+maxRatio*g.file.n {
+		return 0, refuse(0, "the list unpacks to more than %d times its size; "+
+			"if that is expected, unpack it with gunzip first", maxRatio)
+	}
+	if err := CheckSize(g.unpacked); err != nil {
+		return 0, err
+	}
+	var outer *Error
+	if err != nil && err != io.EOF && !errors.As(err, &outer) {
+		err = refuse(0, "is packed by gzip and damaged: %v", err)
+	}
+	return n, err
+}

@@ -1,0 +1,79 @@
+package listformat
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// Kind classifies a line of a converted list.
+type Kind int
+
+// Every line of a list has exactly one kind.
+const (
+	Entry     Kind = iota // names an object, or is malformed
+	Blank                 // is empty
+	Comment               // starts with "#"
+	Header                // names the columns of a table, or their separator
+	Continued             // continues a quoted cell of the row above
+)
+
+// Conversion yields one line for each line of the file, so that errors and counts refer to the
+// user's lines. These comments replace the lines of a table that do not start a row.
+const (
+	keyHeader     = "# key, size"
+	urlHeader     = "# url, key, size, md5"
+	continuedLine = "# (continues the row above)"
+)
+
+// KindOf classifies a line of a converted list, given without its end. A line of spaces is blank
+// only in a list of URLs, because it is a valid key.
+func KindOf(line string, urls bool) Kind {
+	switch {
+	case line == "" || urls && strings.Trim(line, " \t") == "":
+		return Blank
+	case line[0] != '#':
+		return Entry
+	case line == keyHeader || line == urlHeader:
+		return Header
+	case line == continuedLine:
+		return Continued
+	}
+	return Comment
+}
+
+// IsVerbatim reports whether a list's first line turns off the detection of other formats.
+func IsVerbatim(firstLine string) bool { return strings.TrimSpace(firstLine) == "# keys" }
+
+// lineScanner reads numbered lines of limited length.
+type lineScanner struct {
+	r      *bufio.Reader
+	limit  int
+	number int64 // of the line that was read last, from 1
+}
+
+func newLineScanner(r io.Reader, limit int) *lineScanner {
+	// The wrapper keeps bufio from adopting a reader that has a larger buffer.
+	return &lineScanner{r: bufio.NewReaderSize(struct{ io.Reader }{r}, limit), limit: limit}
+}
+
+// next returns the next line without its LF or CRLF, or io.EOF after the last line.
+func (s *lineScanner) next() (string, error) {
+	line, err := s.r.ReadSlice('\n')
+	switch {
+	case errors.Is(err, bufio.ErrBufferFull):
+		return "", refuse(s.number+1, "longer than %d bytes", s.limit)
+	case err == io.EOF && len(line) == 0:
+		return "", io.EOF
+	case err != nil && err != io.EOF:
+		return "", fmt.Errorf("read the list: %w", err)
+	}
+	s.number++
+	return string(bytes.TrimRight(line, "\r\n")), nil // Python on Windows may end rows with CR CR LF.
+}
+
+// errCarriageReturn rejects mixed line ends, which would hide rows in a column that is ignored.
+var errCarriageReturn = errors.New("the line contains a carriage return; end every line with LF or CRLF")

@@ -1,0 +1,246 @@
+package listformat
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// columnNames maps each column to the names that a header may use for it, in lower case and without
+// spaces or punctuation. If a header has several of them, the earliest in this list wins.
+var columnNames = map[string][]string{
+	"url": {"url", "link", "sourceurl", "链接", "网址"},
+	"key": {
+		"key", "objectkey", "objectname", "object", "path", "filepath", "对象名", "对象名称", "文件路径", "路径",
+		"filename", "name", "文件名", "文件名称",
+	},
+	"size": {"size", "bytes", "filesize", "objectsize", "contentlength", "大小", "文件大小", "对象大小"},
+	"md5":  {"md5"},
+	// These columns are not used, but they identify a line as a header.
+	"other": {
+		"bucket", "etag", "lastmodified", "modified", "date", "storageclass", "class", "owner", "versionid",
+		"contenttype", "type",
+	},
+}
+
+// formulaError matches the value that a spreadsheet exports for a formula that failed.
+var formulaError = regexp.MustCompile(`^#(N/A|[A-Z/0]+[!?])$`)
+
+// table describes a CSV or TSV file by its header.
+type table struct {
+	dialect
+	header  string         // the header line
+	names   []cell         // the cells of the header
+	columns map[string]int // the position of each column that the header has
+	urls    bool           // whether the table has a URL column
+}
+
+// parseHeader returns the table that line is the header of, or nil if it is not a header.
+func parseHeader(line string) *table {
+	for _, separator := range []string{",", ";", "\t"} {
+		d := dialect{separator: separator, quotesAll: strings.HasPrefix(line, `"`)}
+		names, err := d.split(line, noMoreLines)
+		if err != nil {
+			continue
+		}
+		columns := findColumns(names)
+		_, keys := columns["key"]
+		_, urls := columns["url"]
+		if (keys || urls) && len(columns) >= 2 { // A single known word may be an object's name.
+			return &table{dialect: d, header: line, names: names, columns: columns, urls: urls}
+		}
+	}
+	return nil
+}
+
+func findColumns(names []cell) map[string]int {
+	columns, ranks := map[string]int{}, map[string]int{}
+	for i, c := range names {
+		name := strings.Map(func(r rune) rune {
+			if strings.ContainsRune(" _-.", r) {
+				return -1
+			}
+			return r
+		}, strings.ToLower(c.text))
+		for column, words := range columnNames {
+			best, seen := ranks[column]
+			if rank := slices.Index(words, name); rank >= 0 && (!seen || rank < best) {
+				columns[column], ranks[column] = i, rank
+			}
+		}
+	}
+	return columns
+}
+
+// convert is the table's converter.
+func (t *table) convert(r io.Reader) io.Reader {
+	lines := newLineScanner(r, maxRow)
+	marker, inBody := keyHeader, false
+	if t.urls {
+		marker = urlHeader
+	}
+	return &rows{next: func() (string, error) {
+		line, err := lines.next()
+		switch {
+		case err != nil:
+			return "", err
+		case line == t.header: // Concatenated files repeat it.
+			inBody = true
+			return marker, nil
+		case strings.Trim(line, blanks) == "":
+			return "", nil
+		case !inBody && line[0] == '#': // Below the header, "#" starts a key.
+			return line, nil
+		case !inBody && separatorLine.MatchString(line):
+			return marker, nil
+		}
+		first := lines.number
+		text, err := t.readRow(line, lines)
+		var located *Error
+		if err != nil && !errors.As(err, &located) {
+			err = refuse(first, "%v", err)
+		}
+		return text + strings.Repeat("\n"+continuedLine, int(lines.number-first)), err
+	}}
+}
+
+// readRow converts the row that starts with line, and reads further lines if a quoted cell spans
+// them. Two stray quotes form a valid cell as well, and would swallow every row between them, so a
+// row is rejected if more than one of its lines is a plausible row by itself.
+func (t *table) readRow(line string, lines *lineScanner) (string, error) {
+	size, plausible := len(line), 0
+	cells, err := t.split(line, func() (string, error) {
+		if size == len(line) && t.resemblesRow(line) {
+			plausible++
+		}
+		more, err := lines.next()
+		if err != nil {
+			return "", err
+		}
+		size += 1 + len(more)
+		if size > maxRow {
+			return "", quoteError("a quote is still open after %d bytes", maxRow)
+		}
+		if t.resemblesRow(more) {
+			plausible++
+		}
+		if plausible > 1 {
+			return "", quoteError("a quote is still open in line %d, which looks like another row", lines.number)
+		}
+		return more, nil
+	})
+	if err != nil {
+		return "", err
+	}
+	return t.format(cells)
+}
+
+// resemblesRow reports whether line would be a plausible row if its quotes were ordinary text.
+func (t *table) resemblesRow(line string) bool {
+	cells := strings.Split(line, t.separator)
+	extra := len(cells) - len(t.names) // Separators within the text shift the later columns.
+	text := func(i int) string { return strings.Trim(cells[i], `" `) }
+	if t.urls {
+		i := t.columns["url"]
+		return i < len(cells) && slices.ContainsFunc(cells[i:], func(c string) bool {
+			return beginsWithURL(strings.TrimLeft(c, " "))
+		})
+	}
+	i, sized := t.columns["size"]
+	switch {
+	case !sized:
+		return extra >= 0
+	case extra < 0:
+		return max(i, t.columns["key"]) < len(cells) && text(i) != "" && isDigits(text(i))
+	}
+	return isDigits(text(i)) || isDigits(text(i+extra))
+}
+
+// isDigits reports whether text has no other characters than digits. It may be empty.
+func isDigits(text string) bool { return strings.Trim(text, "0123456789") == "" }
+
+// format returns the line of the list format for a row, or "" if all its cells are empty.
+func (t *table) format(cells []cell) (string, error) {
+	filled := func(c cell) bool { return strings.Trim(c.text, blanks) != "" }
+	if !slices.ContainsFunc(cells, filled) {
+		return "", nil
+	}
+	order := []string{"key", "size"}
+	if t.urls {
+		order = []string{"url", "key", "size", "md5"}
+	}
+	out := make([]string, len(order))
+	for i, column := range order {
+		j, ok := t.columns[column]
+		if !ok || j >= len(cells) {
+			continue
+		}
+		isName := column == "key" || column == "url"
+		if isName && j == len(t.names)-1 && slices.ContainsFunc(cells[j+1:], filled) {
+			return "", fmt.Errorf("the row has more cells than the header; put a %s that contains %q in double quotes",
+				column, t.separator)
+		}
+		if column == "key" {
+			out[i] = t.key(cells[j], t.names[j].text)
+			continue
+		}
+		out[i] = strings.TrimSpace(cells[j].text)
+		if strings.ContainsAny(out[i], "\t\r\n") {
+			return "", fmt.Errorf("the %s contains a tab or line break; check the row's quotes", column)
+		}
+	}
+	switch {
+	case out[0] == "":
+		return "", fmt.Errorf("has nothing in the column %s", order[0])
+	case t.urls && formulaError.MatchString(out[0]):
+		return "", fmt.Errorf("the URL is %s; correct the spreadsheet's formula", out[0])
+	case t.urls && out[0][0] == '#':
+		return out[0], nil // No URL starts with "#", so the row is commented out.
+	}
+	return strings.TrimRight(strings.Join(out, "\t"), "\t"), nil
+}
+
+// key returns a key cell in the list format. If the column's name is padded, as in "size, key",
+// then padding on the same side of an unquoted key is layout too.
+func (t *table) key(c cell, name string) string {
+	key := c.text
+	if !c.quoted && strings.HasPrefix(name, " ") {
+		key = strings.TrimLeftFunc(key, unicode.IsSpace)
+	}
+	if !c.quoted && strings.HasSuffix(name, " ") {
+		key = strings.TrimRightFunc(key, unicode.IsSpace)
+	}
+	switch {
+	case key == "":
+		return ""
+	case t.urls && c.quoted:
+		return quotedURLKey(key)
+	}
+	return escaped(key)
+}
+
+// inventory converts an inventory of S3 or OSS. Its keys are URL-encoded, so a row is one line.
+func inventory(r io.Reader) io.Reader {
+	return convertLines(r, maxRow, func(line string) (string, error) {
+		if strings.Trim(line, blanks) == "" {
+			return "", nil
+		}
+		cells, err := dialect{separator: ","}.split(line, noMoreLines)
+		if err != nil {
+			return "", err
+		}
+		if len(cells) < 2 {
+			return "", errors.New("has no second cell with a key")
+		}
+		key, err := url.QueryUnescape(cells[1].text)
+		if err != nil {
+			return "", fmt.Errorf("key %q: %w", cells[1].text, err)
+		}
+		return escaped(key), nil
+	})
+}
