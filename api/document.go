@@ -32,6 +32,9 @@ type Job struct {
 
 	FailedBy map[string]int64 `json:"failed_by,omitempty"` // failed objects of one job by class of errors
 
+	// List accounts for the lines of the job's list. It is absent without a list and below state level 2.
+	List *ListLines `json:"list,omitempty"`
+
 	Clocks *Clocks `json:"clocks,omitempty"` // of the stores, where one is ten seconds off or more
 
 	StartedAt  *time.Time `json:"started_at"`
@@ -158,7 +161,7 @@ func NewJob(job *fsm.Job) Job {
 		Errors:    []KeyError{},
 		StartedAt: timeOf(job.Started), FinishedAt: timeOf(job.Finished),
 		Retries: job.Retries, NextRetryAt: timeOf(job.RetryAt), NextPassAt: timeOf(job.NextAt),
-		Settled: job.Settled, Clocks: clocksOf(job),
+		Settled: job.Settled, Clocks: clocksOf(job), List: NewListLines(job.Counts),
 	}
 	d.addWindow(job, time.Now())
 	if job.InStep() {
@@ -175,7 +178,7 @@ func NewJob(job *fsm.Job) Job {
 func jobOf(st scheduler.Status) Job {
 	d := NewJob(st.Job)
 	d.ListingDone = st.ListingDone
-	d.Objects, d.Bytes = objectsOf(st.Counts), bytesOf(st.Counts)
+	d.Objects, d.Bytes, d.List = objectsOf(st.Counts), bytesOf(st.Counts), NewListLines(st.Counts)
 	if st.Job.Type == "copy" {
 		d.Bytes.InFlight = st.InFlight
 	}

@@ -168,6 +168,9 @@ func (t *taskRun) Advance(ctx context.Context, a transfer.Advance) (yield bool, 
 	if t.w.level.Load() < 1 {
 		cmd.Newest = 0
 	}
+	if t.w.level.Load() < 2 {
+		cmd.Counts = cmd.Counts.WithoutLines()
+	}
 	if err := t.commit(ctx, cmd); err != nil {
 		return false, fmt.Errorf("advance task %d: %w", t.held.Task, err)
 	}

@@ -22,6 +22,14 @@ type Counts struct {
 	// Of Copied and Skipped: those that the destination had when the pass came to them.
 	Held int64 `json:"h,omitempty" level:"1"`
 
+	// Lines counts the lines read from a job's list of keys or URLs. Each one is also counted in
+	// Listed or in one of the next four fields.
+	Lines     int64 `json:"ll,omitempty" level:"2"`
+	Comments  int64 `json:"lc,omitempty" level:"2"`
+	Blanks    int64 `json:"lb,omitempty" level:"2"`
+	Headers   int64 `json:"lh,omitempty" level:"2"`
+	Continued int64 `json:"lx,omitempty" level:"2"` // further lines of a table's multi-line rows
+
 	BytesListed  int64 `json:"bl,omitempty"`
 	BytesFound   int64 `json:"bf,omitempty"`
 	BytesCopied  int64 `json:"bc,omitempty"`
@@ -56,6 +64,11 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.ToDelete += sign * d.ToDelete
 	c.Undeleted += sign * d.Undeleted
 	c.Held += sign * d.Held
+	c.Lines += sign * d.Lines
+	c.Comments += sign * d.Comments
+	c.Blanks += sign * d.Blanks
+	c.Headers += sign * d.Headers
+	c.Continued += sign * d.Continued
 	c.BytesListed += sign * d.BytesListed
 	c.BytesFound += sign * d.BytesFound
 	c.BytesCopied += sign * d.BytesCopied
@@ -82,6 +95,11 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.ToDelete = rest(c.ToDelete, d.ToDelete)
 	c.Undeleted = rest(c.Undeleted, d.Undeleted)
 	c.Held = rest(c.Held, d.Held)
+	c.Lines = rest(c.Lines, d.Lines)
+	c.Comments = rest(c.Comments, d.Comments)
+	c.Blanks = rest(c.Blanks, d.Blanks)
+	c.Headers = rest(c.Headers, d.Headers)
+	c.Continued = rest(c.Continued, d.Continued)
 	c.BytesListed = rest(c.BytesListed, d.BytesListed)
 	c.BytesFound = rest(c.BytesFound, d.BytesFound)
 	c.BytesCopied = rest(c.BytesCopied, d.BytesCopied)
@@ -90,11 +108,18 @@ func (c Counts) Beyond(d Counts) Counts {
 	return c
 }
 
+// WithoutLines returns c without the counts of a list's lines, which need state level 2.
+func (c Counts) WithoutLines() Counts {
+	c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued = 0, 0, 0, 0, 0
+	return c
+}
+
 // Within reports whether every counter lies in [low, high].
 func (c Counts) Within(low, high int64) bool {
 	for _, n := range []int64{
 		c.Listed, c.Copied, c.Skipped, c.Filtered, c.Vanished, c.Changed, c.Failed, c.Recovered, c.Verified, c.Extra, c.Deleted, c.Lossy, c.ToDelete,
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
+		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued,
 	} {
 		if n < low || n > high {
 			return false

@@ -80,6 +80,11 @@ func TestHeavyListScansCountOnce(t *testing.T) {
 			if c.Listed != keys+missing || c.Copied != keys || c.Vanished != missing {
 				t.Errorf("%+v", c)
 			}
+			text := strings.Join(lines, "")
+			all, comments := int64(strings.Count(text, "\n")), int64(strings.Count(text, "# a comment"))
+			if c.Lines != all || c.Comments != comments || c.Blanks != all-comments-c.Listed {
+				t.Errorf("the pass counted %+v, want %d lines with %d comments, and the rest keys or blank", c, all, comments)
+			}
 			if dst.data("not/listed") != nil || len(dst.objects) != keys {
 				t.Errorf("%d objects at the destination", len(dst.objects))
 			}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/transfer/listformat"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -16,6 +17,8 @@ import (
 type KeyList struct {
 	Text Text
 	URLs bool // lines as ParseURLLine reads them, else as ParseKeyLine does
+	// Previewed holds Listed and the line counts after Node.Preview has read the list.
+	Previewed Counts
 }
 
 func (l *KeyList) parse(text string) (ListLine, bool, error) {
@@ -56,6 +59,7 @@ type listScan struct {
 	lines   *lineReader
 	body    io.Closer // of lines; nil while none is open
 	pos     int64     // of the next line
+	counted Counts    // the line counts of the line that was read last
 }
 
 // listWorth is what a part of a list must be worth that others are given to cut, in bytes.
@@ -106,6 +110,9 @@ func (s *listScan) locate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := listformat.CheckSize(s.end); err != nil { // An uploaded list has not been checked here.
+		return &store.Error{Op: "read list", Class: store.Permanent, Err: err}
+	}
 	if s.task.From != "" {
 		if s.pos, err = listPlace(s.task.From, s.version); err != nil {
 			return err
@@ -133,6 +140,8 @@ func (s *listScan) stretch(ctx context.Context) (more bool, err error) {
 		}
 		more = true
 		s.seen = listBound(s.pos, s.version)
+		c = c.Add(s.counted)
+		s.batch.counts = s.batch.counts.Add(s.counted)
 		if !ok {
 			continue
 		}
@@ -184,7 +193,7 @@ func (s *listScan) line(ctx context.Context) (line ListLine, ok bool, err error)
 		return line, false, s.malformed(err)
 	}
 	moved(s.lease, int(s.lines.off-s.pos))
-	s.pos = s.lines.off
+	s.pos, s.counted = s.lines.off, s.job.List.lineCounts(text)
 	return line, ok, nil
 }
 
@@ -266,18 +275,22 @@ func (t *taskRun) previewList(ctx context.Context, visit func(Preview) error) er
 		return err
 	}
 	defer s.close()
+	var total Counts
 	for s.pos < s.end {
 		line, ok, err := s.line(ctx)
 		if err != nil {
 			return err
 		}
+		total = total.Add(s.counted)
 		if !ok {
 			continue
 		}
+		total.Listed++
 		if err := t.previewLine(ctx, &line, visit); err != nil {
 			return err
 		}
 	}
+	t.job.List.Previewed = total
 	return nil
 }
 

@@ -403,6 +403,9 @@ func jobText(j *api.Job, history ...string) string {
 	if o.Lossy > 0 {
 		row("", "%s copied in full, except for metadata that could not be kept", n(o.Lossy))
 	}
+	if j.List != nil {
+		row("list", "%s", job.ListLinesText(j.List))
+	}
 	row("bytes", "%s found, %s moved", size, term.Bytes(j.Bytes.Arrived()))
 	mean := ""
 	if j.State != fsm.Running && j.Pass > 0 {

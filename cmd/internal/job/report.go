@@ -72,6 +72,9 @@ func (r *Report) Write(w io.Writer) error {
 			p.Line("held back by %s", BottleneckText(b))
 		}
 	}
+	if r.Job.List != nil {
+		p.Line("the list has %s", ListLinesText(r.Job.List))
+	}
 	r.shown(p)
 	r.sampled(p)
 	r.lost(p)
