@@ -17,7 +17,7 @@ import (
 // DirVersion is the highest version of a data directory that this program reads. It follows the level of the state in it: a
 // directory begins with version 1, and has the level plus one when the state was raised, so that a program which cannot read the
 // log refuses to start.
-const DirVersion = 2
+const DirVersion = 3
 
 // What OpenDir refuses.
 var (

@@ -57,7 +57,7 @@ func TestOpenDirRefuses(t *testing.T) {
 		want          error
 		names         string
 	}{
-		"newer version":   {"version", "3\n", ErrNewerVersion, "version 3, this binary reads 2"},
+		"newer version":   {"version", "4\n", ErrNewerVersion, "version 4, this binary reads 3"},
 		"broken version":  {"version", "two\n", nil, "not a number"},
 		"version zero":    {"version", "0\n", nil, "not a number"},
 		"broken node ID":  {"node.json", "{", nil, "node.json"},
