@@ -75,7 +75,10 @@ func ofBucket(method string, q url.Values) Operation {
 		return ListMultipartUploads
 	}
 	// Every other question about a bucket is a sub-resource.
-	for _, sub := range []string{"location", "versioning", "acl", "policy", "tagging", "object-lock", "versions", "encryption"} {
+	for _, sub := range []string{
+		"location", "versioning", "acl", "policy", "tagging", "object-lock", "versions", "encryption", "website",
+		"worm", "objectWorm", "objectlock",
+	} {
 		if q.Has(sub) {
 			return Other
 		}

@@ -287,6 +287,9 @@ type Object struct {
 	// Identity distinguishes objects with the same key, size and times: a file's inode number, or a hash of a weak ETag; 0 if unknown.
 	// It may also differ for the same content, as between two mounts.
 	Identity int64
+	// Features holds the properties that a copy leaves behind, as far as this listing, Stat or Open
+	// revealed them without another request.
+	Features Features
 }
 
 // Name returns what the object's source calls it.

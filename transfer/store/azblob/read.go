@@ -14,6 +14,7 @@ func (s *Store) objectOf(key string, h http.Header, size int64, part bool) store
 		Key: key, Kind: wire.KindOf(s.Prefix+key, size), Size: size, ETag: wire.Unquote(h.Get("Etag")),
 		ModTime: wire.Date(h.Get("Last-Modified")), Meta: metaOf(h), Archived: h.Get("X-Ms-Access-Tier") == tierArchive,
 	}
+	o.Features = featureHeaders.Read(h)
 	md5 := h.Get("Content-Md5")
 	if part {
 		md5 = h.Get("X-Ms-Blob-Content-Md5") // the other is that of the range

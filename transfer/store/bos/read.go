@@ -16,6 +16,7 @@ func (s *Store) objectOf(key string, h http.Header, size int64, _ bool) store.Ob
 	}
 	o.Archived = o.Meta.Class.Tier.Archived() && !isRestored(h)
 	o.ModTime = wire.Date(h.Get("Last-Modified"))
+	o.Features = featureHeaders.Read(h)
 	return o
 }
 

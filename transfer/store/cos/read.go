@@ -44,5 +44,6 @@ func (s *Store) objectOf(key string, h http.Header, size int64, _ bool) store.Ob
 		Meta: s.metaOf(h), Archived: isArchived(h),
 	}
 	o.ModTime = wire.Date(h.Get("Last-Modified"))
+	o.Features = featureHeaders.Read(h)
 	return o
 }

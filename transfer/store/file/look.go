@@ -79,7 +79,10 @@ func (d *disk) lookLink(dir *os.Root, key, name string, info fs.FileInfo) (store
 func describeFile(key string, info fs.FileInfo) (store.Object, fs.FileInfo, error) {
 	switch mode := info.Mode(); {
 	case mode.IsRegular():
-		return store.Object{Key: key, Size: info.Size(), ModTime: info.ModTime().UTC(), Written: changeTime(info), Identity: inodeNumber(info)}, info, nil
+		return store.Object{
+			Key: key, Size: info.Size(), ModTime: info.ModTime().UTC(), Written: changeTime(info),
+			Identity: inodeNumber(info), Features: store.FeatureHardLink.If(hasHardLinks(info)),
+		}, info, nil
 	case mode.IsDir():
 		return store.Object{}, info, errIsDir
 	case mode&fs.ModeSocket != 0:

@@ -43,6 +43,7 @@ func (d *disk) Open(ctx context.Context, key string, opts store.OpenOptions) (io
 	}
 	o, _, err := describeFile(key, info)
 	o.Meta = &store.Metadata{}
+	o.Features |= store.FeatureXattrs.If(d.role == store.RoleSource && hasXattrs(f))
 	return body, o, err
 }
 

@@ -33,7 +33,7 @@ type resource struct {
 // The fields that are asked for: of a listing, and of one object.
 const (
 	listedFields = "name,size,generation,updated,md5Hash,crc32c,storageClass"
-	objectFields = listedFields + ",kmsKeyName,contentType,cacheControl,contentDisposition,contentEncoding,contentLanguage,metadata"
+	objectFields = listedFields + ",kmsKeyName,contentType,cacheControl,contentDisposition,contentEncoding,contentLanguage,metadata," + lockFields
 )
 
 // describe fills in an object from its description.

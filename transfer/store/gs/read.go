@@ -26,17 +26,20 @@ func (s *Store) stat(ctx context.Context, op, key string) (store.Object, error) 
 	if err != nil {
 		return store.Object{}, err
 	}
-	var doc resource
+	var doc struct {
+		resource
+		objectLocks
+	}
 	r := request{op: op, method: http.MethodGet, key: key, path: s.objectPath(full), query: "fields=" + wire.EscapeQuery(objectFields)}
 	h, err := s.readJSON(ctx, r, &doc)
 	if err != nil {
 		return store.Object{}, err
 	}
-	o, err := s.describe(key, &doc)
+	o, err := s.describe(key, &doc.resource)
 	if err != nil {
 		return store.Object{}, nonsense(&r, h, err)
 	}
-	o.Meta = s.metadataOf(&doc)
+	o.Meta, o.Features = s.metadataOf(&doc.resource), doc.features()
 	return o, nil
 }
 
@@ -107,6 +110,7 @@ func (s *Store) opened(ctx context.Context, key string, opts store.OpenOptions, 
 	// The sums are those of the whole object, whatever part of it is read.
 	o := store.Object{Key: key, Kind: wire.KindOf(s.Prefix+key, found.Size), Size: found.Size, ETag: generation, Sums: sumsOf(h)}
 	o.ModTime = wire.Date(h.Get("Last-Modified"))
+	o.Features = featureHeaders.Read(h)
 	meta, sure := s.metadataIn(h)
 	if o.Meta = meta; sure {
 		return o, found.Length, nil
@@ -118,6 +122,6 @@ func (s *Store) opened(ctx context.Context, key string, opts store.OpenOptions, 
 	case known.ETag != generation:
 		return bad(store.Precondition, errors.New("the object changed while it was opened"))
 	}
-	o.Meta = known.Meta
+	o.Meta, o.Features = known.Meta, known.Features
 	return o, found.Length, nil
 }

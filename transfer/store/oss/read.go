@@ -44,6 +44,7 @@ func (s *Store) objectOf(key string, h http.Header, size int64, _ bool) store.Ob
 		o.Meta.Class = classes().Named(wire.Clip(class, 64))
 	}
 	o.ModTime = wire.Date(h.Get("Last-Modified"))
+	o.Features = featureHeaders.Read(h)
 	if kind == typeSymlink && s.skipsLinks() {
 		o.Kind, o.Reason = store.KindSkipped, reasonLink
 	}

@@ -66,6 +66,7 @@ func (s *signer) sign(req *http.Request, key string, creds store.Credentials, no
 func (s *signer) signV1(req *http.Request, key string, creds store.Credentials, now time.Time) error {
 	return new(vendor.SignerV1).Sign(req.Context(), &vendor.SigningContext{
 		Request: req, Bucket: &s.bucket, Key: &key, Time: now,
+		SubResource: []string{"worm", "objectWorm", "website"}, // the signer does not know these by itself
 		Credentials: &signing.Credentials{AccessKeyID: creds.AccessKey, AccessKeySecret: creds.SecretKey, SecurityToken: creds.SessionToken},
 	})
 }

@@ -40,6 +40,7 @@ func (s *Store) objectOf(key string, h http.Header, size int64) store.Object {
 	if t, err := http.ParseTime(h.Get("Last-Modified")); err == nil {
 		o.ModTime = t.UTC()
 	}
+	o.Features = featureHeaders.Read(h)
 	o.Meta = userMetadata().Get(h)
 	o.Meta.ContentEncoding = storedEncoding(o.Meta.ContentEncoding)
 	o.Meta.Class, o.Meta.Encryption = s.classOf(h.Get("X-Amz-Storage-Class")), detailHeaders().EncryptionOf(h)

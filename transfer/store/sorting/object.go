@@ -47,7 +47,7 @@ func appendObject(b []byte, o *store.Object) []byte {
 		}
 	}
 	flags := flagsOf(o)
-	b = append(b, byte(o.Kind), flags)
+	b = append(b, byte(o.Kind), flags, byte(o.Features))
 	b = binary.AppendVarint(binary.AppendUvarint(b, mask), o.Size)
 	b = binary.AppendVarint(b, o.Identity)
 	for _, f := range fields {
@@ -144,6 +144,7 @@ func decodeObject(key string, b []byte) (store.Object, error) {
 	o := store.Object{Key: key}
 	o.Kind = store.Kind(r.octet())
 	flags := r.octet()
+	o.Features = store.Features(r.octet())
 	mask := r.unsigned()
 	o.Size = r.signed()
 	o.Identity = r.signed()
