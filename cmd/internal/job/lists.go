@@ -239,6 +239,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		err := fmt.Errorf("filter: the braces of pattern %q stand for too many patterns to get through with; give the job fewer (ctl edit)", pattern)
 		return nil, &sideError{ends.Source, &store.Error{Op: "open", Class: store.Misconfigured, Err: err}}
 	}
+	if err := checkOverlapHere(ends, &spec); err != nil {
+		return nil, err
+	}
 	job := newTransferJob(open, spec)
 	if open.Destination != nil && spec.Type == "copy" {
 		if err := checkFit(ends.Destination, open.Destination.Store, job.Keep.Class, job.PartSize); err != nil {

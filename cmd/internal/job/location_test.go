@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -53,7 +54,7 @@ func TestOverlapOfURLs(t *testing.T) {
 		{"uss://b/x/", "uss://b/?endpoint=v1.api.upyun.com", "lies inside the destination"},
 		{"bos://b/?region=bj", "bos://c/?region=bj", ""},
 	} {
-		err := overlap(parse(t, tc.src), parse(t, tc.dst))
+		err := overlap(parse(t, tc.src), parse(t, tc.dst), &fsm.Spec{Type: "copy"})
 		checkError(t, tc.src+" to "+tc.dst, err, tc.want)
 	}
 }
@@ -87,7 +88,7 @@ func TestOverlapOfFiles(t *testing.T) {
 		{"src/file", "src", "the same place"},
 		{"src/file", "src/file", "lies inside the source"},
 	} {
-		err := overlap(parse(t, filepath.Join(dir, tc.src)), parse(t, filepath.Join(dir, tc.dst)))
+		err := overlap(parse(t, filepath.Join(dir, tc.src)), parse(t, filepath.Join(dir, tc.dst)), &fsm.Spec{Type: "copy"})
 		checkError(t, tc.src+" to "+tc.dst, err, tc.want)
 	}
 }

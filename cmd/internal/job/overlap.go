@@ -5,11 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"os"
 	"path/filepath"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
@@ -18,13 +17,13 @@ import (
 var errSourceInside = errors.New("lies inside the destination")
 
 // overlap reports a source inside the destination, the reverse, or both the same: a copy would meet its own output.
-func overlap(src, dst store.Location) error {
+func overlap(src, dst store.Location, spec *fsm.Spec) error {
 	a, b := s3.Place(src), s3.Place(dst)
 	if a.Scheme != b.Scheme {
 		return nil
 	}
 	if a.Scheme == "file" {
-		return overlapFiles(nativePath(src.Path), nativePath(dst.Path))
+		return overlapFiles(nativePath(src.Path), nativePath(dst.Path), spec)
 	}
 	if !Providers().SameBucket(a, b) {
 		return nil
@@ -34,14 +33,14 @@ func overlap(src, dst store.Location) error {
 
 // restores reports whether a job whose source lies inside its destination copies saved objects back. It cannot meet its own output: the folder of a
 // pass has a unique name, which no key saved in it contains. With deletes it would remove all that the pass did not save.
-func restores(job *conf.Job, s Sides) bool {
+func restores(spec *fsm.Spec, s Sides) bool {
 	saved := func(at store.Location) bool {
 		if at.Scheme == "file" {
 			at.Path = filepath.ToSlash(store.ResolvePath(nativePath(at.Path)))
 		}
 		return transfer.IsSaved(at.Path + "/")
 	}
-	return job.Delete.Mode == "" && saved(s.Source.At) && !saved(s.Destination.At) && !transfer.IsSaved(job.BackupDir)
+	return spec.Delete.Mode == "" && saved(s.Source.At) && !saved(s.Destination.At) && !transfer.IsSaved(spec.BackupDir)
 }
 
 // keepingLinks makes links=keep the default of a folder. Symbolic links are saved like files, so a restore must not skip them.
@@ -71,34 +70,4 @@ func within(inner, outer string) bool {
 	outer = strings.TrimSuffix(outer, "/") + "/"
 	inner = strings.TrimSuffix(inner, "/") + "/"
 	return outer == "/" || strings.HasPrefix(inner, outer)
-}
-
-// overlapFiles compares paths as the file system sees them: through symlinks, and whatever the spelling.
-func overlapFiles(src, dst string) error {
-	s, d := store.ResolvePath(src), store.ResolvePath(dst)
-	info, err := os.Stat(s)
-	if err == nil && !info.IsDir() {
-		// One file: only writing it onto itself, or a tree below it, is in the way.
-		target := filepath.Join(d, filepath.Base(s))
-		return overlapError(src, dst, sameFile(s, target), sameFile(s, target) || inside(d, s))
-	}
-	return overlapError(src, dst, inside(s, d), inside(d, s))
-}
-
-// inside reports whether a path is another one or lies below it.
-func inside(inner, outer string) bool {
-	for p := inner; ; p = filepath.Dir(p) {
-		if p == outer || sameFile(p, outer) {
-			return true
-		}
-		if p == filepath.Dir(p) {
-			return false
-		}
-	}
-}
-
-func sameFile(a, b string) bool {
-	x, errX := os.Stat(a)
-	y, errY := os.Stat(b)
-	return errX == nil && errY == nil && os.SameFile(x, y)
 }

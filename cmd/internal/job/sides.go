@@ -45,8 +45,9 @@ func (a *Env) LocateWith(job *conf.Job, credentials CredentialSource) (Sides, er
 	if s.Destination, err = a.sideOf(job, store.RoleDestination, job.Destination, "BRIGADE_DST_", credentials); err != nil {
 		return Sides{}, err
 	}
-	switch err := overlap(s.Source.At, s.Destination.At); {
-	case errors.Is(err, errSourceInside) && restores(job, s):
+	spec := SpecOf(job, s)
+	switch err := overlap(s.Source.At, s.Destination.At, &spec); {
+	case errors.Is(err, errSourceInside) && restores(&spec, s):
 		s.Source.At = keepingLinks(s.Source.At)
 	case err != nil:
 		return Sides{}, term.Misuse(err)

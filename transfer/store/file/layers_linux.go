@@ -10,7 +10,7 @@ import (
 )
 
 // unknown is a folder that nobody can tell: a file system was made of it by a name that says nothing here.
-var unknown = region{"?", "?"}
+var unknown = region{system: "?", path: "?"}
 
 // mostLayers bounds how often file systems are looked through that stand on top of others.
 const mostLayers = 8
@@ -51,6 +51,11 @@ func behind(all []mountinfo.Mount, m mountinfo.Mount, below string, written bool
 		rest := strings.TrimPrefix(folder, strings.TrimSuffix(under.Point, "/"))
 		found = append(found, regionOf(under, rest))
 		found = append(found, behind(all, under, rest, written, depth-1)...)
+	}
+	for i := range found {
+		if r := &found[i]; *r != unknown {
+			r.visibleAt, r.mount, r.layer = path.Join(m.Point, below), m.ID, true
+		}
 	}
 	return found
 }

@@ -2,6 +2,7 @@ package file
 
 import (
 	"fmt"
+	"iter"
 	"os"
 	"path"
 	"strings"
@@ -11,19 +12,26 @@ import (
 )
 
 // region is a folder of a file system with all that is below it, wherever it is mounted.
-type region struct{ system, path string }
+type region struct {
+	system, path string
 
-// holds reports whether b lies in a.
-func (a region) holds(b region) bool {
-	return a.system == b.system && strings.HasPrefix(strings.TrimSuffix(b.path, "/")+"/", strings.TrimSuffix(a.path, "/")+"/")
+	visibleAt string // the path at which this process reaches the region
+	mount     uint64 // the ID of the mount that holds visibleAt
+	layer     bool   // that mount is a union or FUSE file system built on top of the region
+}
+
+// holds reports whether b lies in r.
+func (r region) holds(b region) bool {
+	return r.system == b.system && strings.HasPrefix(strings.TrimSuffix(b.path, "/")+"/", strings.TrimSuffix(r.path, "/")+"/")
 }
 
 // regionOf is what a mount shows of its file system at a path below it. Two mounts of one NFS server may count as two devices.
 func regionOf(m mountinfo.Mount, below string) region {
+	r := region{system: m.Device, path: path.Join(m.Root, below), visibleAt: path.Join(m.Point, below), mount: m.ID}
 	if host, export, ok := strings.Cut(m.Source, ":/"); ok && strings.HasPrefix(m.Type, "nfs") {
-		return region{host, path.Join("/", export, m.Root, below)}
+		r.system, r.path = host, path.Join("/", export, m.Root, below)
 	}
-	return region{m.Device, path.Join(m.Root, below)}
+	return r
 }
 
 // regionsOf lists what a folder shows: its own part of a file system, and those mounted below it.
@@ -92,14 +100,24 @@ func (d *disk) shown() (shown, error) {
 
 // shares reports whether what is deleted in one folder may be gone from another one.
 func shares(all []mountinfo.Mount, to, from shown) bool {
+	for range sharedRegions(all, to, from) {
+		return true
+	}
+	return false
+}
+
+// sharedRegions yields each pair of a region written through to and a region read through from in
+// which one holds the other, or one is unknown.
+func sharedRegions(all []mountinfo.Mount, to, from shown) iter.Seq2[region, region] {
 	written := append(regionsOf(all, to.mount, to.folder), layersOf(all, to, true)...)
 	read := append(regionsOf(all, from.mount, from.folder), layersOf(all, from, false)...)
-	for _, a := range written {
-		for _, b := range read {
-			if a.holds(b) || b.holds(a) || a == unknown || b == unknown {
-				return true
+	return func(yield func(written, read region) bool) {
+		for _, a := range written {
+			for _, b := range read {
+				if (a.holds(b) || b.holds(a) || a == unknown || b == unknown) && !yield(a, b) {
+					return
+				}
 			}
 		}
 	}
-	return false
 }

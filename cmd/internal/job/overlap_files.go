@@ -1,0 +1,82 @@
+package job
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file"
+)
+
+// overlapFiles returns an error if a job between two local paths could change its own source.
+func overlapFiles(src, dst string, spec *fsm.Spec) error {
+	var sourceInside error
+	for _, o := range file.Overlaps(src, dst) {
+		if o.Mounted && isHarmless(o, src, spec) {
+			continue
+		}
+		err := describeOverlap(o, src, dst)
+		if !errors.Is(err, errSourceInside) {
+			return err
+		}
+		sourceInside = err // a restore may still go ahead, unless there is another overlap
+	}
+	return sourceInside
+}
+
+// isHarmless reports whether a job stays clear of an overlap that mounts create.
+func isHarmless(o file.Overlap, src string, spec *fsm.Spec) bool {
+	if spec.Type != "copy" {
+		return true
+	}
+	if o.Source == "" && transfer.IsSaved(o.Destination+"/") && !transfer.IsSaved(spec.BackupDir) {
+		return true // the job restores saved objects, whose keys never contain their own directory
+	}
+	filter := filterOf(spec.Filter)
+	skips := filter.SkipsDirectory
+	if info, err := os.Stat(filepath.Join(src, o.Source)); err == nil && !info.IsDir() {
+		skips = filter.SkipsKey
+	}
+	if o.Source != "" && skips(o.Source) {
+		return true // the shared part does not belong to the job's source
+	}
+	for _, saved := range []string{spec.Delete.Trash, spec.BackupDir} {
+		if saved != "" && (within(saved, o.Destination) || within(o.Destination, saved)) {
+			return false // saved objects are written regardless of the filter
+		}
+	}
+	return o.Destination != "" && skips(o.Destination)
+}
+
+func describeOverlap(o file.Overlap, src, dst string) error {
+	err := overlapError(src, dst, o.Source == "", o.Destination == "")
+	if !o.Mounted {
+		return err
+	}
+	if err == nil {
+		err = fmt.Errorf("the source %s and the destination %s overlap", src, dst)
+	}
+	remedy := "choose a destination outside the source"
+	if o.Source != "" {
+		remedy += fmt.Sprintf(", or exclude %q", "/"+o.Source)
+	}
+	return fmt.Errorf("%w: %s and %s are mounts of the same files; %s",
+		err, filepath.Join(src, o.Source), filepath.Join(dst, o.Destination), remedy)
+}
+
+// checkOverlapHere repeats the overlap check on the machine that opens a copy job. Its mounts and
+// symbolic links may differ from those where the job was submitted, and may have changed since.
+func checkOverlapHere(ends Sides, spec *fsm.Spec) error {
+	if spec.Type != "copy" || ends.Source.At.Scheme != "file" || ends.Destination.At.Scheme != "file" {
+		return nil
+	}
+	err := overlap(ends.Source.At, ends.Destination.At, spec)
+	if err == nil || errors.Is(err, errSourceInside) && restores(spec, ends) {
+		return nil
+	}
+	return &sideError{ends.Destination, &store.Error{Op: "open", Class: store.Misconfigured, Err: err}}
+}

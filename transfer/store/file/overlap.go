@@ -1,0 +1,65 @@
+package file
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Overlap is a directory or file that is reachable from both a job's source and its destination.
+type Overlap struct {
+	// Source and Destination are its slash-separated paths relative to each side's root.
+	// The root itself is "".
+	Source, Destination string
+	// Mounted is set if only the mount table reveals the overlap, not the two paths.
+	Mounted bool
+}
+
+// Overlaps returns the places where a write below the path dst would change the source at the path
+// src. The destination need not exist, and the source may be a single file. Overlaps writes nothing.
+//
+// It compares the inodes along both paths and, on Linux, the parts of file systems that are mounted
+// at or below them. It does not search the source for symbolic links.
+func Overlaps(src, dst string) []Overlap {
+	name := filepath.Base(src)
+	src, dst = store.ResolvePath(src), store.ResolvePath(dst)
+	if info, err := os.Stat(src); err == nil && !info.IsDir() {
+		// The job writes a single key, so the rest of the destination does not matter. A mount
+		// does not change a file's inode.
+		if sameFile(src, filepath.Join(dst, name)) {
+			return []Overlap{{}}
+		}
+		if _, ok := relativeByInode(src, dst); ok {
+			return []Overlap{{Source: name}}
+		}
+		return nil
+	}
+	if rel, ok := relativeByInode(src, dst); ok {
+		return []Overlap{{Source: rel}}
+	}
+	if rel, ok := relativeByInode(dst, src); ok {
+		return []Overlap{{Destination: rel}}
+	}
+	return mountedOverlaps(src, dst)
+}
+
+// relativeByInode returns the path of inner relative to outer, if outer has the inode of inner or
+// of one of its parents.
+func relativeByInode(outer, inner string) (rel string, ok bool) {
+	for dir := inner; ; dir = filepath.Dir(dir) {
+		if dir == outer || sameFile(dir, outer) {
+			return strings.Trim(filepath.ToSlash(inner[len(dir):]), "/"), true
+		}
+		if dir == filepath.Dir(dir) {
+			return "", false
+		}
+	}
+}
+
+func sameFile(a, b string) bool {
+	x, errX := os.Stat(a)
+	y, errY := os.Stat(b)
+	return errX == nil && errY == nil && os.SameFile(x, y)
+}

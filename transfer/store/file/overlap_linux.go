@@ -1,0 +1,78 @@
+package file
+
+import (
+	"os"
+	"path"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
+)
+
+// mountedOverlaps returns the overlaps between two resolved paths that the mount table reveals.
+//
+// It starts from the same regions as disk.Shares. Shares only holds back deletions and so reports
+// every doubt, but an overlap stops the job, so harmless and unproven ones are left out here.
+func mountedOverlaps(src, dst string) (found []Overlap) {
+	all, err := mountinfo.Read()
+	if err != nil {
+		return nil // without /proc, only inodes are compared
+	}
+	for written, read := range sharedRegions(all, shown{mountAt(all, dst), dst}, shown{mountAt(all, src), src}) {
+		if written == unknown || read == unknown {
+			continue
+		}
+		inner := written
+		if written.holds(read) {
+			inner = read
+		}
+		atSrc, atDst := read.pathTo(inner), written.pathTo(inner)
+		if mountAt(all, atSrc) != read.mount || mountAt(all, atDst) != written.mount {
+			continue // another mount hides it from one side
+		}
+		o := Overlap{Source: relative(src, atSrc), Destination: relative(dst, atDst), Mounted: true}
+		if (written.layer || read.layer) && o.Source == o.Destination {
+			continue // a copy between a union and one of its branches leaves each key as it is
+		}
+		if !isReadOnly(atDst) {
+			found = append(found, o)
+		}
+	}
+	return found
+}
+
+// pathTo returns the path at which r shows inner, which it must hold.
+func (r region) pathTo(inner region) string {
+	return path.Join(r.visibleAt, strings.TrimPrefix(inner.path, r.path))
+}
+
+// relative returns the path of inner below outer, or "" if they are equal.
+func relative(outer, inner string) string {
+	return strings.TrimPrefix(strings.TrimPrefix(inner, outer), "/")
+}
+
+// mountAt returns the ID of the mount that holds a path, or would hold it once it is created.
+func mountAt(all []mountinfo.Mount, name string) uint64 {
+	for dir := name; ; dir = path.Dir(dir) {
+		f, err := os.OpenFile(dir, unix.O_PATH, 0)
+		if err == nil {
+			id := mountinfo.IDOf(f)
+			_ = f.Close() // nothing was read
+			if id != 0 {
+				return id
+			}
+		}
+		if !isMissing(err) || dir == path.Dir(dir) {
+			break
+		}
+	}
+	m, _ := mountAbove(all, name)
+	return m.ID
+}
+
+// isReadOnly reports whether a path exists on a read-only mount.
+func isReadOnly(name string) bool {
+	var s unix.Statfs_t
+	return unix.Statfs(name, &s) == nil && s.Flags&unix.ST_RDONLY != 0
+}
