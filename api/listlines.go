@@ -1,6 +1,6 @@
 package api
 
-import "github.com/bucketbrigade/brigade/tally"
+import "github.com/bucketbrigade/brigade/fsm"
 
 // ListLines accounts for the lines of a job's list of keys or URLs that the pass has read.
 type ListLines struct {
@@ -15,7 +15,7 @@ type ListLines struct {
 
 // NewListLines returns the line counts in c. It returns nil if the job has no list, or if part of the
 // list was read at a state level that does not store these counts.
-func NewListLines(c tally.Counts) *ListLines {
+func NewListLines(c fsm.Counts) *ListLines {
 	if c.Lines == 0 || c.Lines != c.Listed+c.Comments+c.Blanks+c.Headers+c.Continued {
 		return nil
 	}

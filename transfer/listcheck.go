@@ -43,6 +43,10 @@ func (e *ListError) Error() string {
 
 const maxListProblems = 5
 
+// abandonAfter is the number of bad or repeated lines after which Check stops reading, so that a
+// large file that is not a list is rejected quickly.
+const abandonAfter = 100_000
+
 func (e *ListError) add(line int64, format string, args ...any) {
 	if len(e.Problems) == maxListProblems {
 		e.More++
@@ -75,7 +79,7 @@ func (l *KeyList) Check(ctx context.Context, dir string) (sum ListSummary, err e
 	defer r.Close()
 	bad := &ListError{}
 	lines, verbatim := newLineReader(r, 0), false
-	for number := int64(1); ; number++ {
+	for number := int64(1); bad.More+keys.found < abandonAfter; number++ {
 		text, err := lines.next()
 		if errors.Is(err, io.EOF) {
 			break
@@ -138,6 +142,7 @@ type repeats struct {
 	most  int // marks that are sorted in memory
 	chunk []mark
 	runs  []*os.File
+	found int64 // repeats within the runs written so far
 }
 
 // mark is a key's hash and the number of its line.
@@ -194,6 +199,9 @@ func (r *repeats) spill() error {
 	w := bufio.NewWriterSize(f, 256<<10)
 	var b [markSize]byte
 	for i := range r.chunk {
+		if i > 0 && r.chunk[i].hash == r.chunk[i-1].hash {
+			r.found++
+		}
 		copy(b[:], r.chunk[i].hash[:])
 		binary.BigEndian.PutUint64(b[16:], uint64(r.chunk[i].line))
 		if _, err := w.Write(b[:]); err != nil {

@@ -318,6 +318,7 @@ func TestAwkwardLists(t *testing.T) {
 		"short rows in quotes":     {keys, "key,size,note\na,1,\"x\nb,2\nc,3\"\n", "line 2: is no row"},
 		"unquoted comma in a key":  {keys, "size,key\n1,a,b.jpg\n", "line 2: the row has more cells"},
 		"concatenated tables":      {keys, "key,size\na,1\nkey,size\nb,2\n", "a|b"},
+		"size with a point":        {keys, "key,size\na,3.0\nb,\nc,3.000\n", `line 4: "3.000" is not a size`},
 		"CR CR LF":                 {keys, "size,key\r\r\n1,a\r\r\n", "a"},
 		"mixed line ends":          {keys, "key,size,note\na,1,x\rb,1,y\n", "line 2: the line contains a carriage"},
 		"mixed ends in a comment":  {keys, "a\n# x\rb\n", "line 2: a carriage return"},
@@ -348,6 +349,16 @@ func TestAwkwardLists(t *testing.T) {
 		got := strings.Join(read, "|")
 		if err == nil && got != test.want || err != nil && !strings.HasPrefix(err.Error(), test.want) {
 			t.Errorf("%s: reading %.80q = %q, %v; want %q", name, test.text, got, err, test.want)
+		}
+	}
+}
+
+func TestCheckAbandonsHopelessLists(t *testing.T) {
+	for _, line := range []string{"a\n", "\t\n"} {
+		_, _, err := readListFile(t, t.TempDir(), []byte(strings.Repeat(line, 4*markChunk)), listformat.Form{})
+		var bad *ListError
+		if !errors.As(err, &bad) || bad.More > markChunk {
+			t.Errorf("checking %q repeated = %v, want an error after at most %d lines", line, err, markChunk)
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"net/url"
 	"strings"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // CheckPaths rejects a list for a directory if its lines are absolute paths, misspell a file's name,
@@ -52,6 +54,12 @@ func checkSpelling(line int64, key string, has func(key string) bool) error {
 	}
 	if meant := respelled(key); meant != key && meant != "" && !has(key) && has(meant) {
 		return refuse(line, `the source has no %.100q, but %.100q; wanted: each key exactly as it is`+asItStands, key, meant)
+	}
+	for _, form := range []norm.Form{norm.NFC, norm.NFD} {
+		if meant := form.String(key); meant != key && !has(key) && has(meant) {
+			return refuse(line, "the source has no %+.100q, but %+.100q; the names differ in Unicode normalization, "+
+				"so make the list from the source itself"+asItStands, key, meant)
+		}
 	}
 	return nil
 }

@@ -190,6 +190,9 @@ func (t *table) format(cells []cell) (string, error) {
 			continue
 		}
 		out[i] = strings.TrimSpace(cells[j].text)
+		if whole, fraction, ok := strings.Cut(out[i], "."); column == "size" && ok && fraction == "0" {
+			out[i] = whole // pandas writes a column of integers this way if it has an empty cell.
+		}
 		if strings.ContainsAny(out[i], "\t\r\n") {
 			return "", fmt.Errorf("the %s contains a tab or line break; check the row's quotes", column)
 		}

@@ -19,6 +19,7 @@ func TestListedPaths(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.Write("#1 hits.mp3", "x")
+	b.Write("caf\u00e9", "x")
 	list := filepath.Join(b.Dir, "keys.txt")
 	for _, c := range []struct {
 		keys, says string
@@ -36,6 +37,7 @@ func TestListedPaths(t *testing.T) {
 		{"d/2\n#1 hits.mp3\n", `line 2: the line is a comment, but the source has a file named "#1 hits.mp3"`, term.CodeMisuse},
 		{"./d/2\n./#1 hits.mp3\n", "2 objects", term.CodeDone},
 		{"d/2\n" + strings.Repeat("\n", 70_000) + " d/1\n", `line 70002: the source has no " d/1"`, term.CodeMisuse},
+		{"d/2\ncafe\u0301\n", "differ in Unicode normalization", term.CodeMisuse},
 		{"/d/1\n", "?cut=/", term.CodeMisuse},
 		{"d\\0\n", "1 object", term.CodeDone},
 	} {
