@@ -56,7 +56,7 @@ func (a *app) readConfig(name string) ([]byte, error) {
 
 // threadsOf is how many files ossimport copied at once on each machine, 0 where nothing says so.
 func threadsOf(properties string) (int64, error) {
-	text, err := os.ReadFile(properties)
+	text, err := readLimited(properties, conf.MaxFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}

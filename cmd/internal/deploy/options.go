@@ -87,7 +87,7 @@ func (o *options) targets() (all []target, login ossimport.Login, err error) {
 		return nil, login, term.Misuse(err)
 	}
 	beside := filepath.Join(filepath.Dir(name), "sys.properties")
-	if data, err := os.ReadFile(beside); err == nil {
+	if data, err := readLimited(beside, conf.MaxFile); err == nil {
 		if login, err = ossimport.ReadLogin(beside, data); err != nil {
 			return nil, login, term.Misuse(err)
 		}
@@ -219,7 +219,7 @@ func (a *app) password(o *options, login ossimport.Login) (string, error) {
 		}
 		var text []byte
 		if err == nil {
-			text, err = os.ReadFile(o.passwordFile)
+			text, err = readLimited(o.passwordFile, maxPassword)
 		}
 		if err != nil {
 			return "", term.BadFlag("password-file", "%w", err)

@@ -3,6 +3,7 @@ package remote
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"strings"
@@ -80,11 +81,22 @@ func (id *Identity) askAgent(socket string) {
 	id.tried = append(id.tried, fmt.Sprintf("%d keys of the agent", len(signers)))
 }
 
+// maxKeyFile is the maximum size of a private key's file, in bytes.
+const maxKeyFile = 1 << 20
+
 // readKey reads a private key. One that has a passphrase is an error where nobody can be asked for it.
 func readKey(file string, passphrase func(string) (string, error)) (ssh.Signer, error) {
-	text, err := os.ReadFile(file)
+	f, err := os.Open(file)
 	if err != nil {
 		return nil, fmt.Errorf("read key: %w", err)
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, maxKeyFile+1))
+	if err != nil {
+		return nil, fmt.Errorf("read key: %w", err)
+	}
+	if len(text) > maxKeyFile {
+		return nil, fmt.Errorf("read key: %s is larger than %d bytes", file, maxKeyFile)
 	}
 	signer, err := ssh.ParsePrivateKey(text)
 	var sealed *ssh.PassphraseMissingError

@@ -51,7 +51,7 @@ func Tune(t *http.Transport, concurrency int) {
 func NewTransport(concurrency int) (*http.Transport, error) {
 	var roots *x509.CertPool // nil: the system's, which crypto/tls loads when it first needs them
 	if bundle := os.Getenv("AWS_CA_BUNDLE"); bundle != "" {
-		pem, err := os.ReadFile(bundle)
+		pem, err := readLimited(bundle, maxCABundle)
 		if err != nil {
 			return nil, fmt.Errorf("AWS_CA_BUNDLE: %w", err)
 		}

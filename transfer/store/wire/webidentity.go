@@ -38,7 +38,7 @@ func (w *WebIdentity) isSet() bool {
 func (w WebIdentity) keys(clock *Clock) KeySource {
 	return func(ctx context.Context) (keys store.Credentials, ends time.Time, err error) {
 		hint := "check " + w.Role + ", " + w.Provider + " and " + w.File
-		token, err := os.ReadFile(os.Getenv(w.File))
+		token, err := readLimited(os.Getenv(w.File), maxTokenFile)
 		if err != nil {
 			return keys, ends, keyError(store.Auth, hint, err)
 		}
