@@ -17,7 +17,7 @@ func (c *copier) copyByStore(ctx context.Context) error {
 	large := c.src.Size > by.CopyLimit()
 	switch {
 	case parts && (large || c.composed(to)):
-		return c.putParts(ctx, to, by)
+		return c.copyPartsWithTags(ctx, to, by)
 	case large:
 		return &store.Error{Op: "copy", Key: c.key, Class: store.Permanent, Err: fmt.Errorf("not possible in one request")}
 	}

@@ -74,6 +74,9 @@ func (m *multipart) partsEffort() Effort {
 	}
 	const framing = 4 // the clock is read, open uploads are listed, one is created, and completed
 	e := Effort{Reads: 1, Writes: int64(plan.n) + framing, Parts: int64(plan.n)}
+	if _, hasTags := m.job.Source.(store.Detailer); hasTags && m.by != nil && !m.job.Keep.Tags {
+		e.Reads++ // see copyPartsWithTags
+	}
 	if m.by == nil {
 		e.Reads, e.Bytes, e.Buffer = 1+e.Parts, plan.size, min(plan.part, plan.size)
 	}

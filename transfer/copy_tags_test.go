@@ -1,0 +1,74 @@
+package transfer
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// tagDenier is a source whose credentials may not read tags.
+type tagDenier struct{ memKeeper }
+
+func (tagDenier) Detail(_ context.Context, key string, _ store.Details, _ *store.Metadata) ([]store.Loss, error) {
+	return nil, memErr("get tags", key, store.Auth, "access denied")
+}
+
+// tagRefuser is a destination that refuses uploads with tags, unless refusal is empty.
+type tagRefuser struct {
+	keepingCopier
+	from    store.Source
+	refusal store.Class
+}
+
+func (tagRefuser) CanCopyFrom(store.Source) bool { return true }
+
+func (s tagRefuser) CopyPart(ctx context.Context, c store.PartCopy) (store.Part, error) {
+	c.Source = s.from
+	return s.keepingCopier.CopyPart(ctx, c)
+}
+
+func (s tagRefuser) CreateUpload(ctx context.Context, key string, opts store.PutOptions) (string, error) {
+	if len(opts.Meta.Tags) > 0 && s.refusal != "" {
+		return "", memErr("create upload", key, s.refusal, "no tags")
+	}
+	return s.keepingCopier.CreateUpload(ctx, key, opts)
+}
+
+func TestMultipartServerSideCopyKeepsTags(t *testing.T) {
+	for name, tc := range map[string]struct {
+		unreadable bool
+		refusal    store.Class
+		tags       map[string]string
+		lost       []string
+	}{
+		"allowed":      {tags: map[string]string{"t": "v"}},
+		"read denied":  {unreadable: true, lost: []string{"tag: the source's tags, if any, could not be read: auth"}},
+		"write denied": {refusal: store.Auth, lost: []string{`tag "t": the destination refused it: auth`}},
+		"invalid":      {refusal: store.Permanent, lost: []string{`tag "t": the destination refused it: permanent`}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			src, dst := newMemStore(), newMemStore()
+			rich(src, 1500)
+			var from store.Source = memKeeper{memMultipart{src}}
+			if tc.unreadable {
+				from = tagDenier{memKeeper{memMultipart{src}}}
+			}
+			to := keepingCopier{memCopier{memMultipart{dst}, 1000}, memKeeper{memMultipart{dst}}}
+			b := newCopyBench(t, from, tagRefuser{to, src, tc.refusal})
+			res := b.copy(t.Context(), src.listed("k"), nil)
+			b.copied(res, src, dst, "k")
+			if res.How != "server-side" || res.Parts == 0 {
+				t.Fatalf("copied as %q in %d parts, want a multipart server-side copy", res.How, res.Parts)
+			}
+			if got := dst.objects["k"].Meta.Tags; !maps.Equal(got, tc.tags) {
+				t.Errorf("the copy has tags %v, want %v", got, tc.tags)
+			}
+			if got := lossLines(res.Lost); !slices.Equal(got, tc.lost) {
+				t.Errorf("the copy lost %q, want %q", got, tc.lost)
+			}
+		})
+	}
+}
