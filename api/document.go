@@ -32,6 +32,12 @@ type Job struct {
 
 	FailedBy map[string]int64 `json:"failed_by,omitempty"` // failed objects of one job by class of errors
 
+	// LeftBehind names the features of the source bucket that this pass does not copy: older versions,
+	// retention, legal hold, website redirect. It is absent below state level 2.
+	LeftBehind []string `json:"left_behind,omitempty"`
+	// Lost counts the losses of Objects.Lossy by kind. Only import sets it; a cluster reports it in Evidence.
+	Lost map[string]int64 `json:"lost,omitempty"`
+
 	// List accounts for the lines of the job's list. It is absent without a list and below state level 2.
 	List *ListLines `json:"list,omitempty"`
 

@@ -78,6 +78,7 @@ func (r *Report) Write(w io.Writer) error {
 	r.shown(p)
 	r.sampled(p)
 	r.lost(p)
+	r.leftBehind(p)
 	r.leftOut(p)
 	if len(r.Idle) > 0 {
 		p.Line("")
