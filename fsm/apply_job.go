@@ -34,6 +34,9 @@ func (s *State) submitJob(c SubmitJob) error {
 	}
 	if c.Doubted != 0 {
 		job.Carried = []Undone{{Since: c.Doubted}}
+		if s.level >= 2 { // The filter of the new job may leave the doubtful keys out.
+			job.Carried[0].Kept = keptNext
+		}
 	}
 	s.putJob(job)
 	return nil
@@ -310,7 +313,7 @@ func (s *State) retryJob(c RetryJob) error {
 	if old.Retried == c.At && old.Retried != 0 {
 		return nil
 	}
-	if old.State != Failed || c.Auto && old.RetryAt == 0 {
+	if old.State != Failed || old.Abandoned || c.Auto && old.RetryAt == 0 {
 		return ErrJobState
 	}
 	job := clone(old)

@@ -41,6 +41,7 @@ func everyCommand() []Command {
 		FoldSegments{Job: "j", Nonce: testNonce, Failed: true, ToDelete: true, First: []byte("f"), Count: 2, Manifest: Segment{Name: []byte("n"), Lines: 1, Manifest: true}},
 		RemoveJob{Job: "j", Nonce: testNonce},
 		RedoJob{Job: "j", Nonce: testNonce, Paused: true, At: 1},
+		AbandonPass{Job: "j", Nonce: testNonce, At: 1},
 		EditJob{Job: "j", Nonce: testNonce, Base: digest(1), Spec: []byte(`{}`), Kind: "copy", Limits: JobLimits{MaxFailures: 3}, Scope: EditLive, Renews: true, At: 5, Priority: 6},
 		SetJobLimits{Job: "j", Nonce: testNonce, Spec: []byte(`{}`),
 			Limits: JobLimits{MaxFailures: 3, Bandwidth: []RateSlot{{0, 5}}, Delete: DeleteLimits{Apply: true, Max: 1, Percent: 2.5}}},

@@ -49,6 +49,10 @@ func (g *generator) one(s *State) Command {
 		return g.fixPlaces(pick(g, s.Jobs()))
 	}
 	if g.chance(12) {
+		if s.level >= 2 && g.chance(3) {
+			j := pick(g, s.Jobs())
+			return AbandonPass{Job: j.ID, Nonce: j.Nonce, At: g.stamp}
+		}
 		if s.level >= 1 && g.chance(40) {
 			return g.scheduled(pick(g, s.Jobs()))
 		}

@@ -67,6 +67,9 @@ type Job struct {
 	ToDelete []Segment `json:"doomed,omitempty" level:"1"`
 	Deleting int64     `json:"deleting,omitempty" level:"1"` // when this pass began to delete; 0 for not
 
+	// Abandoned is set if AbandonPass ended this pass.
+	Abandoned bool `json:"abandoned,omitempty" level:"2"`
+
 	// Carried is what the passes before left undone, and redo with them; at most MaxUndone.
 	Carried []Undone `json:"carried,omitempty" level:"1"`
 

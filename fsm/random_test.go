@@ -152,6 +152,10 @@ func (l *ledger) note(c Command, before map[uint64]*Task, s *State) {
 		}
 	case RemoveJob:
 		delete(l.sums, c.Job)
+	case AbandonPass:
+		if s.Job(c.Job).Abandoned {
+			l.sums[c.Job] = Counts{}
+		}
 	case RedoJob:
 		if s.Job(c.Job).Pass == 0 {
 			l.sums[c.Job] = Counts{}

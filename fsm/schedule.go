@@ -64,7 +64,7 @@ type Held struct {
 func (j *Job) Rests() bool { return j.State == Waiting || j.State == Succeeded || j.State == Failed }
 
 // through reports whether the last pass of a job came to its end.
-func (j *Job) through() bool { return j.Rests() || j.Held != nil }
+func (j *Job) through() bool { return !j.Abandoned && (j.Rests() || j.Held != nil) }
 
 // Scheduled reports whether the leader begins another pass of a job that rests, or is to say when.
 func (j *Job) Scheduled() bool {

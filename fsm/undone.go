@@ -20,6 +20,11 @@ type Undone struct {
 	Window   int64  `json:"w,omitempty" level:"1"` // PrevStart of that pass
 	Ended    int64  `json:"b,omitempty" level:"1"` // PrevEnd of that pass
 	Kept     int    `json:"k,omitempty" level:"1"` // 0, or where a piece stands that outlives passes
+
+	// Selection is, for a kept piece, the Spec.Selection of the pass that left it. A pass that
+	// visits all of those keys settles the piece for good. If it is empty, only a pass without any
+	// filter does.
+	Selection string `json:"s,omitempty" level:"2"`
 }
 
 // Where a piece stands that was there when the filter changed. A pass that gets through did not look at keys that its filter leaves out, so
@@ -40,7 +45,7 @@ const (
 func UndoneSize(list []Undone) (n int) {
 	for i := range list {
 		u := &list[i]
-		n += 128 + (len(u.Segment)+len(u.From)+len(u.To))*4/3
+		n += 128 + len(u.Selection) + (len(u.Segment)+len(u.From)+len(u.To))*4/3
 	}
 	return n
 }
@@ -79,7 +84,11 @@ func (s *State) refilter(old, job *Job) {
 		return
 	}
 	job.Carried = s.undone(old, false)
+	selection, _ := old.selection()
 	for i := range job.Carried {
+		if s.level >= 2 && job.Carried[i].Kept == 0 {
+			job.Carried[i].Selection = selection
+		}
 		job.Carried[i].Kept = keptNext
 	}
 }
@@ -119,9 +128,11 @@ func (s *State) undone(job *Job, ends bool) []Undone {
 		list[i].Since, list[i].Window, list[i].Ended = job.PassClock, job.PrevStart, job.PrevEnd
 	}
 	through := job.TasksLost == 0 && job.through() // else it may not have come to all that was carried
+	selection, anyAge := job.selection()
 	for _, u := range job.Carried {
+		visited := s.level >= 2 && u.Kept != keptNext && anyAge && (selection == "" || selection == u.Selection)
 		switch {
-		case through && u.Kept == 0:
+		case through && (u.Kept == 0 || visited):
 			continue
 		case through && u.Kept == keptNow:
 			u.Kept = keptIdle
@@ -131,10 +142,18 @@ func (s *State) undone(job *Job, ends bool) []Undone {
 		if i := slices.IndexFunc(list, u.within); i < 0 {
 			list = append(list, u)
 		} else if u.Kept != 0 {
-			list[i].Kept = keptNow
+			list[i].keepFor(u)
 		}
 	}
 	return joined(list)
+}
+
+// keepFor marks u as kept because it replaces the kept piece other.
+func (u *Undone) keepFor(other Undone) {
+	if u.Kept != 0 && u.Selection != other.Selection {
+		other.Selection = ""
+	}
+	u.Kept, u.Selection = keptNow, other.Selection
 }
 
 // undoneOf is what a task leaves that does not get to its end.
@@ -159,9 +178,12 @@ func joined(list []Undone) []Undone {
 	all := Undone{Since: list[0].Since, Window: list[0].Window, Ended: list[0].Ended}
 	for _, u := range list {
 		if u.Kept != 0 {
-			all.Kept = keptNow
+			all.keepFor(u)
 		}
 		all.Since, all.Window, all.Ended = min(all.Since, u.Since), min(all.Window, u.Window), min(all.Ended, u.Ended)
+	}
+	if slices.ContainsFunc(list, func(u Undone) bool { return u.Kept == 0 }) {
+		all.Selection = "" // Pieces that are not kept belong to the current filter, which may be another.
 	}
 	return []Undone{all}
 }

@@ -69,6 +69,9 @@ func TestSourceNotMounted(t *testing.T) {
 	same(t, b.holdings(t, ""), holdings(t, folder))
 
 	bare.run(t, args...).told(t, "source")
+	for _, changed := range []string{"--since=24h", "--exclude=*.tmp", "--compare=size"} {
+		bare.run(t, append(args, changed)...).told(t, "source")
+	}
 	bare.seeing(folder, point).run(t, args...).want(t, 0)
 	doc = bare.run(t, append(args, "--restart")...).want(t, 0).document(t)
 	if doc.Objects["found"] != 0 {

@@ -11,9 +11,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// cleanUp removes what a job that is forgotten left at its destination and that is no object: the multipart uploads that the state records,
-// and temporary files. Once the nonce is gone with the state, nobody knows them for the job's. What cannot be removed is logged:
-// starting over must not depend on it.
+// cleanUp removes the stored job's multipart uploads and temporary files from its destination. It
+// must run before the tasks or the nonce that identify them are dropped. Errors are only logged,
+// because the next pass does not depend on the removal.
 func (im *importer) cleanUp() {
 	j := im.engine.job(im.want.ID)
 	spec, err := job.DecodeSpec(j)

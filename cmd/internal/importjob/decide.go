@@ -15,7 +15,7 @@ type action int
 
 const (
 	submit    action = iota // there is no such job yet
-	resubmit                // it is finished, and its options changed: forget it and submit it anew
+	edit                    // its options changed, or it never started: edit it, then start a pass
 	resume                  // it is unfinished
 	unpause                 // it was paused
 	startPass               // it is finished: the next pass
@@ -23,7 +23,7 @@ const (
 )
 
 // decide compares what is wanted with the job that the state holds and its description, nil if it holds none. Differences come back with
-// startOver and resubmit.
+// startOver and edit.
 func decide(j *fsm.Job, before, want fsm.Spec) (action, []job.Difference) {
 	if j == nil {
 		return submit, nil
@@ -37,16 +37,11 @@ func decide(j *fsm.Job, before, want fsm.Spec) (action, []job.Difference) {
 			return startOver, diffs
 		}
 	}
-	finished := j.State == fsm.Succeeded || j.State == fsm.Failed || j.State == fsm.Waiting || j.State == fsm.Canceled
 	switch {
-	case finished && (len(diffs) > 0 || j.State == fsm.Canceled):
-		return resubmit, diffs
-	case finished:
+	case len(diffs) > 0 || j.Pass == 0 || j.State == fsm.Canceled:
+		return edit, diffs
+	case j.Rests():
 		return startPass, nil
-	case j.Pass == 0:
-		return resubmit, diffs // neither side was ready when it was submitted: nothing happened yet
-	case len(diffs) > 0:
-		return startOver, diffs
 	case j.State == fsm.Paused:
 		return unpause, nil
 	}

@@ -72,22 +72,22 @@ func TestDecide(t *testing.T) {
 		diffs  string
 	}{
 		{"none", nil, nil, submit, ""},
-		{"pending", j(fsm.Pending, 0), nil, resubmit, ""},
-		{"paused before it began", j(fsm.Paused, 0), nil, resubmit, ""},
+		{"pending", j(fsm.Pending, 0), nil, edit, ""},
+		{"paused before it began", j(fsm.Paused, 0), nil, edit, ""},
 		{"running", j(fsm.Running, 1), nil, resume, ""},
 		{"paused", j(fsm.Paused, 1), nil, unpause, ""},
 		{"succeeded", j(fsm.Succeeded, 1), nil, startPass, ""},
 		{"failed", j(fsm.Failed, 2), nil, startPass, ""},
-		{"canceled", j(fsm.Canceled, 1), nil, resubmit, ""},
-		{"finished, other options", j(fsm.Succeeded, 1), options, resubmit, "verify was checksum, now size"},
+		{"canceled", j(fsm.Canceled, 1), nil, edit, ""},
+		{"finished, other options", j(fsm.Succeeded, 1), options, edit, "verify was checksum, now size"},
 		{"running, other limits", j(fsm.Running, 1), func(s *fsm.Spec) { s.Limits.Bandwidth = "1M" }, resume, ""},
 		{"finished, other limits", j(fsm.Succeeded, 1), func(s *fsm.Spec) { s.Limits.Bandwidth = "1M" }, startPass, ""},
-		{"running, other options", j(fsm.Running, 1), options, startOver, "verify was checksum, now size"},
+		{"running, other options", j(fsm.Running, 1), options, edit, "verify was checksum, now size"},
 		{"running, other source", j(fsm.Running, 1), source, startOver, "source was file:///a, now file:///c"},
 		{"finished, other source", j(fsm.Succeeded, 1), source, startOver, "source was file:///a, now file:///c"},
 		{"other type", j(fsm.Succeeded, 1), func(s *fsm.Spec) { s.Type, s.Destination = "list", nil }, startOver,
 			"type was copy, now list; destination was s3://b/, now none"},
-		{"other filter", j(fsm.Running, 1), func(s *fsm.Spec) { s.Filter.Include = []string{"*.jpg"} }, startOver,
+		{"other filter", j(fsm.Running, 1), func(s *fsm.Spec) { s.Filter.Include = []string{"*.jpg"} }, edit,
 			`filter.include was none, now ["*.jpg"]`},
 	} {
 		got, diffs := decide(tc.job, specFor(t, nil), specFor(t, tc.change))

@@ -34,6 +34,10 @@ type engine struct {
 	worker  *scheduler.Worker
 	mover   *transfer.Node
 
+	// startWorker starts running tasks. Until then nothing is copied or deleted, so the job can be
+	// edited before a task runs with the options of an earlier run.
+	startWorker func()
+
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 	failed  chan error // the worker's end, if it is not in order
@@ -111,7 +115,7 @@ func (a *app) openEngine(ctx context.Context, cfg engineConfig) (*engine, error)
 	return e, nil
 }
 
-// start starts the cluster of one, then leader and worker.
+// start starts the cluster of one, then its leader.
 func (e *engine) start(ctx context.Context, cfg engineConfig) error {
 	if err := e.open(ctx); err != nil {
 		return err
@@ -134,7 +138,7 @@ func (e *engine) open(ctx context.Context) (err error) {
 	return nil
 }
 
-// lead runs leader and worker until close; the worker once there is a leader to call.
+// lead runs the leader until close, and prepares the worker.
 func (e *engine) lead(ctx context.Context, cfg engineConfig) error {
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	e.cancel = cancel
@@ -161,7 +165,7 @@ func (e *engine) lead(ctx context.Context, cfg engineConfig) error {
 	if err := job.SweepSpool(ctx, e.machine, e.spool, e.log); err != nil {
 		return err
 	}
-	e.running.Go(func() { e.report(e.worker.Run(life)) })
+	e.startWorker = func() { e.running.Go(func() { e.report(e.worker.Run(life)) }) }
 	return nil
 }
 

@@ -36,12 +36,12 @@ func TestImportAndAgain(t *testing.T) {
 	}
 }
 
-func TestOtherOptionsBeginAnew(t *testing.T) {
+func TestOtherOptionsStartTheNextPass(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
 	b.Run(term.CodeDone, "import", "--id", "x", b.Src, b.Dst)
 	d := b.Document(term.CodeDone, "import", "--id", "x", b.Src, b.Dst, "--exclude", "*1")
-	if d.Pass != 1 || d.Objects.Filtered != 1 || d.Objects.Skipped != 9 {
+	if d.Pass != 2 || d.Objects.Filtered != 1 || d.Objects.Skipped != 9 {
 		t.Errorf("with a filter: %+v", d)
 	}
 }
@@ -223,8 +223,8 @@ func TestOptionsChangedWhileTheSourceIsMissing(t *testing.T) {
 		t.Fatal(err)
 	}
 	d := b.Document(term.CodeDone, "import", "--id", "x", b.Src, b.Dst, "--verify", "size")
-	if d.Pass != 1 || d.Objects.Found != 10 {
-		t.Errorf("a job that never began was not begun: %+v", d)
+	if d.Pass != 2 || d.Objects.Found != 10 {
+		t.Errorf("pass %d found %d objects, want pass 2 to find 10", d.Pass, d.Objects.Found)
 	}
 }
 

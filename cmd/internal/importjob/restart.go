@@ -1,9 +1,73 @@
 package importjob
 
 import (
+	"context"
+	"fmt"
 	"os"
 	"path/filepath"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/fsm"
 )
+
+// canRedo reports whether the stored job has the wanted type and locations, and its description
+// and key file are readable.
+func (im *importer) canRedo(j *fsm.Job) bool {
+	before, err := im.whole(j)
+	if err != nil {
+		return false
+	}
+	_, err = job.SealerAt(im.paths.key)
+	act, _ := decide(j, before, im.want)
+	return err == nil && act != startOver
+}
+
+// redo resets the job as "ctl redo" does. The job forgets its mounts and its passes, but not its
+// delete bounds or the keys that must be copied again.
+func (im *importer) redo(ctx context.Context, j *fsm.Job) error {
+	im.cleanUp()
+	if err := im.abandonPass(ctx, j); err != nil {
+		return err
+	}
+	if im.engine.job(j.ID).State == fsm.Pending { // RedoJob refuses a pending job.
+		if err := im.engine.propose(ctx, fsm.PauseJob{Job: j.ID, Nonce: j.Nonce}); err != nil {
+			return err
+		}
+	}
+	return im.engine.propose(ctx, fsm.RedoJob{Job: j.ID, Nonce: j.Nonce})
+}
+
+// startOver removes the job's temporary files and uploads, then its state, and restarts the engine.
+func (im *importer) startOver() error {
+	if err := im.paths.beginRestart(); err != nil {
+		return term.Refused(fmt.Errorf("start over: %w", err))
+	}
+	im.inherit(im.engine.job(im.want.ID))
+	im.cleanUp()
+	if err := im.engine.discard(im.paths); err != nil {
+		return term.Refused(err)
+	}
+	return im.startEngine()
+}
+
+// inherit saves, from a job that is about to be removed, its delete bounds and the time of its
+// earliest write that may be wrong. The new job compares everything written since by content.
+func (im *importer) inherit(j *fsm.Job) {
+	im.held = j.HeldUntilNow()
+	if j.Type != "copy" {
+		return
+	}
+	if j.State != fsm.Succeeded {
+		im.doubted = j.PassClock
+	}
+	for _, u := range j.Carried {
+		open := j.State != fsm.Succeeded || u.Kept != 0
+		if open && u.Since != 0 && (im.doubted == 0 || u.Since < im.doubted) {
+			im.doubted = u.Since
+		}
+	}
+}
 
 // restartName is a file in a job's state that says that the state is being forgotten. Whoever is killed in the middle of that goes on with it.
 const restartName = "restart"

@@ -3,7 +3,6 @@ package importjob
 import (
 	"context"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"sync"
@@ -84,17 +83,22 @@ func (im *importer) throughEngine() (err error) {
 	return im.passes()
 }
 
-// start starts the engine; with --restart on an empty state.
+// start starts the engine, and with --restart resets the job.
 func (im *importer) start() error {
-	im.flags.restart = im.flags.restart || im.paths.restarting()
+	halfRemoved := im.paths.restarting()
+	im.flags.restart = im.flags.restart || halfRemoved
 	err := im.startEngine()
 	if err != nil || !im.flags.restart {
 		return err
 	}
-	if im.engine.job(im.want.ID) == nil {
+	j := im.engine.job(im.want.ID)
+	switch {
+	case j == nil:
 		return nil
+	case halfRemoved || !im.canRedo(j):
+		return im.startOver()
 	}
-	return im.startOver()
+	return term.RefusedOr(im.redo(im.stop.Soft, j))
 }
 
 func (im *importer) startEngine() (err error) {
@@ -112,36 +116,6 @@ func (im *importer) startEngine() (err error) {
 	}
 	im.began = im.engine.job(im.want.ID) != nil
 	return nil
-}
-
-// startOver removes what the job left at its destination, then its state, and starts the engine anew.
-func (im *importer) startOver() error {
-	if err := im.paths.beginRestart(); err != nil {
-		return term.Refused(fmt.Errorf("start over: %w", err))
-	}
-	im.doubt(im.engine.job(im.want.ID))
-	im.cleanUp()
-	if err := im.engine.discard(im.paths); err != nil {
-		return term.Refused(err)
-	}
-	return im.startEngine()
-}
-
-// doubt remembers when a pass began that did not end well: what it wrote is compared by content, though the job is forgotten. Nor does it count as
-// held by the destination, where deletes are bounded by that.
-func (im *importer) doubt(job *fsm.Job) {
-	if job != nil {
-		im.held = job.HeldUntilNow()
-	}
-	if job == nil || job.Type != "copy" || job.Pass == 0 || job.State == fsm.Succeeded {
-		return
-	}
-	im.doubted = job.PassClock
-	for i := range job.Carried {
-		if since := job.Carried[i].Since; since != 0 {
-			im.doubted = min(im.doubted, since)
-		}
-	}
 }
 
 // begin brings the job to where a pass is running.
@@ -174,18 +148,21 @@ func (im *importer) begin(ctx context.Context) error {
 	case resume, unpause:
 		im.sayResuming(job)
 		im.resumed = job.Pass
-		return term.RefusedOr(im.goOn(ctx, job))
-	case resubmit:
-		im.doubt(job)
-		if err := im.engine.propose(ctx, fsm.RemoveJob{Job: job.ID, Nonce: job.Nonce}); err != nil {
+		if err := im.goOn(ctx, job); err != nil {
 			return term.Refused(err)
 		}
-		fallthrough
+		im.engine.startWorker()
+		return nil
+	case edit:
+		im.sayAbandoning(job, diffs)
+		last, err = job.Pass, im.edit(ctx, job)
 	case submit:
-		if err := im.submit(ctx); err != nil {
-			return err
-		}
+		err = im.submit(ctx)
 	}
+	if err != nil {
+		return err
+	}
+	im.engine.startWorker()
 	_, err = im.engine.leader.RequestPass(ctx, im.want.ID, last)
 	if now := im.engine.job(im.want.ID); errors.Is(err, fsm.ErrJobState) && now != nil && (now.State == fsm.Running || now.State == fsm.Paused && now.Pass > 0) {
 		err = nil // the leader was quicker: a retry that was due has begun
@@ -228,6 +205,13 @@ func (im *importer) mayStartOver(diffs []job.Difference) bool {
 		im.want.ID, job.Clauses(diffs)))
 }
 
+func (im *importer) sayAbandoning(j *fsm.Job, diffs []job.Difference) {
+	if j.Pass > 0 && !j.Rests() && len(diffs) > 0 {
+		im.say("options changed (%s): starting pass %d instead of resuming pass %d; finished copies are kept",
+			term.Printable(job.Clauses(diffs)), j.Pass+1, j.Pass)
+	}
+}
+
 func (im *importer) sayResuming(job *fsm.Job) {
 	c := job.Counts
 	if c.Found() == 0 { // objects are settled in groups: "0 of 302" would read as if all were lost
@@ -240,54 +224,6 @@ func (im *importer) sayResuming(job *fsm.Job) {
 	}
 	im.say("resuming pass %d: %s of %s%s settled; what else has arrived is found there, and not copied again", job.Pass, humanize.Comma(c.Found()), atLeast,
 		term.Count(c.Listed, "object", "objects"))
-}
-
-// submit puts the job into the state, credentials sealed.
-func (im *importer) submit(ctx context.Context) error {
-	if err := im.list.Keep(ctx, im.engine.spool.Put); err != nil {
-		return term.Refused(err)
-	}
-	nonce, err := job.NewNonce()
-	if err != nil {
-		return term.Refused(err)
-	}
-	spec, err := im.sealed(nonce)
-	if err != nil {
-		return term.Refused(err)
-	}
-	text, err := json.Marshal(spec)
-	if err != nil {
-		return term.Refused(fmt.Errorf("encode spec: %w", err))
-	}
-	limits := job.LimitsOf(spec)
-	limits.Delete = limits.Delete.After(im.held)
-	cmd := fsm.SubmitJob{ID: spec.ID, Nonce: nonce, Kind: spec.Type, Spec: text, Limits: limits, Doubted: im.doubted}
-	if err := im.engine.propose(ctx, cmd); errors.Is(err, fsm.ErrTooLarge) {
-		return term.Misuse(fmt.Errorf("the job's description with its credentials is too large: %w", err))
-	} else if err != nil {
-		return term.Refused(err)
-	}
-	return nil
-}
-
-// sealed is the spec with credentials encrypted.
-func (im *importer) sealed(nonce []byte) (fsm.Spec, error) {
-	spec := im.want
-	sealer, err := job.SealerAt(im.paths.key)
-	if err != nil {
-		return fsm.Spec{}, err
-	}
-	seal := func(s *job.Side) map[string][]byte {
-		return job.Sealing{Sealer: sealer, Job: spec.ID, Nonce: nonce, Side: s}.Seal(s.Credentials)
-	}
-	spec.Source.Sealed = seal(im.ends.Source)
-	if im.ends.Destination != nil {
-		d := *spec.Destination
-		d.Sealed = seal(im.ends.Destination)
-		spec.Destination = &d
-	}
-	job.Sealing{Sealer: sealer, Job: spec.ID, Nonce: nonce, Side: im.ends.Source}.Hide(&spec, &fsm.Spec{})
-	return spec, nil
 }
 
 // whole reads the description of a job with its URLs as they were given; of none where there is no job.

@@ -24,6 +24,15 @@ type passList struct {
 	Version string `json:"version"`
 }
 
+// forgetList lets the next pass use any version of the list.
+func (im *importer) forgetList() error {
+	err := os.Remove(filepath.Join(im.paths.dir, listName))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
 // sameList refuses to go on with a pass whose list at a URL is another one now.
 func (im *importer) sameList(version string) error {
 	j := im.engine.job(im.want.ID)
