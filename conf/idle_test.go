@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestKeysWithoutEffect: what the command line gives and the job has no use for is refused by its name; the same key in a job file is not.
+// TestKeysWithoutEffect checks that an unused key is reported if it comes from the command line, and
+// not if it comes from a job file.
 func TestKeysWithoutEffect(t *testing.T) {
 	const sides = "source: {url: /a}\ndestination: {url: /b}\n"
 	for _, c := range []struct{ file, set, want string }{
@@ -25,6 +26,9 @@ func TestKeysWithoutEffect(t *testing.T) {
 		}
 		if err := j.Assign(c.set); err != nil {
 			t.Fatal(err)
+		}
+		if got := j.Warnings(); (len(got) == 0) != (c.want == "") || len(got) > 0 && got[0].In("") != c.want {
+			t.Errorf("%q with --set %s: Warnings() = %v, want %q", c.file, c.set, got, c.want)
 		}
 		err = j.CheckFlags()
 		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {

@@ -36,6 +36,8 @@ type Job struct {
 	written map[string]position // keys that were given, by dotted path
 	start   position            // where keys that are missing are reported
 	stored  []string            // patterns of the job that is edited
+
+	parseWarnings map[string][]string // warnings about the text of a filter list, by dotted path
 }
 
 // Side is a source or destination.

@@ -30,8 +30,8 @@ func keys() []key {
 		identity(word("type", func(j *Job) *string { return &j.Type }, "copy", "verify", "list")),
 	}, sideKeys("source", func(j *Job) *Side { return &j.Source }), sideKeys("destination", func(j *Job) *Side { return &j.Destination }), []key{
 		{path: "filter"},
-		{path: "filter.include", set: func(j *Job, v value) *problem { return j.setPatterns(&j.Filter.Include, v) }},
-		{path: "filter.exclude", set: func(j *Job, v value) *problem { return j.setPatterns(&j.Filter.Exclude, v) }},
+		{path: "filter.include", set: func(j *Job, v value) *problem { return j.setPatterns("filter.include", &j.Filter.Include, v) }},
+		{path: "filter.exclude", set: func(j *Job, v value) *problem { return j.setPatterns("filter.exclude", &j.Filter.Exclude, v) }},
 		reads("filter.since", func(j *Job) *time.Time { return &j.Filter.Since }, value.time),
 		reads("filter.min_size", func(j *Job) *int64 { return &j.Filter.MinSize }, sizeFrom(0)),
 		reads("filter.keys_from", func(j *Job) *string { return &j.Filter.KeysFrom }, textOf("a file of keys, or its URL")),
@@ -210,15 +210,20 @@ const (
 
 func setAddresses(to *[]string, v value) *problem {
 	const allowed = "a list of mail addresses, such as [ops@example.com]"
-	texts, bad := v.patterns()
-	if bad != nil {
-		return &problem{bad.what, allowed}
+	if v.kind == scalar && strings.TrimSpace(v.text) == "" {
+		*to = nil // an empty value removes all addresses
+		return nil
 	}
-	var all []string
+	entries, bad := v.entries(allowed)
+	if bad != nil {
+		return bad
+	}
+	var texts, all []string
+	for _, e := range entries {
+		texts = append(texts, e.split(e.text)...)
+	}
 	for _, text := range texts {
-		if text == "" && len(texts) == 1 {
-			break // nobody any more
-		}
+		text = strings.TrimSpace(text)
 		a, err := mail.ParseAddress(text)
 		if err != nil || len(a.Address) > maxAddress || strings.ContainsAny(text, "\r\n") {
 			return &problem{fmt.Sprintf("%.100q is no mail address", text), allowed}

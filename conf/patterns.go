@@ -15,23 +15,21 @@ const maxPatterns = 16 << 10
 // them. The days of ten years are 3720.
 const maxAlternatives = 5000
 
-func (j *Job) setPatterns(to *[]string, v value) *problem {
+func (j *Job) setPatterns(key string, to *[]string, v value) *problem {
+	delete(j.parseWarnings, key)
 	if kept := j.storedPatterns(v); kept != nil {
 		*to = kept
 		return nil
 	}
 	const allowed = `patterns such as "*.jpg", "2024/**", "{a,b}/*.txt"`
-	patterns, bad := v.patterns()
+	text, bad := readPatterns(v)
 	if bad != nil {
 		return bad
 	}
 	total, alternatives := 0, 0
-	for _, p := range patterns {
+	for _, p := range text.patterns {
 		if p == "" || !doublestar.ValidatePattern(p) {
 			return &problem{fmt.Sprintf("malformed pattern %q", p), allowed}
-		}
-		if one, other, several := strings.Cut(p, "\n"); several && looksWhole(one) && looksWhole(other) {
-			return &problem{fmt.Sprintf("a line end stands in %q", shorten(p)), `"," between patterns, or a list of them`}
 		}
 		total += len(p)
 		if alternatives += alternativesOf(p) - 1; alternatives > maxAlternatives {
@@ -41,7 +39,13 @@ func (j *Job) setPatterns(to *[]string, v value) *problem {
 	if total > maxPatterns {
 		return &problem{"the patterns are too long", fmt.Sprintf("%d bytes together", maxPatterns)}
 	}
-	*to = patterns
+	*to = text.patterns
+	if len(text.warnings) > 0 {
+		if j.parseWarnings == nil {
+			j.parseWarnings = map[string][]string{}
+		}
+		j.parseWarnings[key] = text.warnings
+	}
 	return nil
 }
 

@@ -71,6 +71,7 @@ func runTogether(name string, data []byte, known []string) error {
 		if strings.HasPrefix(strings.TrimSpace(line), "#") {
 			continue
 		}
+		line, _, _ = strings.Cut(line, " #") // a comment may contain anything
 		for _, m := range wideComma.FindAllStringSubmatchIndex(line, -1) {
 			if !slices.Contains(known, line[m[2]:m[3]]) {
 				continue

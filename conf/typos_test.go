@@ -28,7 +28,6 @@ func TestSlips(t *testing.T) {
 		"source: {url: a}\ndestination: {url: b}\nfilter:\n  exclude: [“*.txt”]\n":               "typographic quotes",
 		"source: {url: a}\ndestination: {url: b}\nfilter: {exclude: \"\"}\n":                     "filter.exclude",
 		"source: {url: a}\ndestination: {url: b}\nnonsense: 1\n":                                 "nonsense",
-		"source: {url: a}\ndestination: {url: b}\nfilter:\n  exclude: |\n    *.bin\n    *.txt\n": "a line end stands in",
 		"source: {url: a}\ndestination: {url: b}\nfilter: {exclude: [\"*.{bin，txt}\"]}\n":        "a full-width comma stands in",
 		"source: {url: a}\ndestination: {url: b}\nfilter:\n  exclude:\n    – \"*.bin\"\n":        "a dash that is no",
 		"source: {url: a}\ndestination: {url: b}\nfilter:\n  exclude:\n    -*.bin\n    -*.txt\n": "a blank stands in",
@@ -100,11 +99,11 @@ func TestPatternsReadAlike(t *testing.T) {
 	}
 }
 
-// TestCommasInPatterns: outside --set a comma may be part of a name. What can be read both ways with equal right is refused.
+// TestCommasInPatterns: outside --set a comma may be part of a name.
 func TestCommasInPatterns(t *testing.T) {
 	for text, want := range map[string][]string{
 		"Smith, John/**": {"Smith, John/**"}, "*.c,v": {"*.c,v"}, "a,b": {"a,b"}, ",*": {",*"}, `Invoice\, *.pdf`: {`Invoice\, *.pdf`}, "*, final": {"*, final"},
-		"tmp, *.bin": nil, "*.bin,,*.txt": nil, "– tmp": nil, `-"*.bin"`: nil,
+		"tmp, *.bin": {"tmp, *.bin"}, "*.bin,,*.txt": nil, "– tmp": nil, `-"*.bin"`: nil,
 	} {
 		j := New("x")
 		if err := j.SetFlagList("exclude", "filter.exclude", []string{text}); (err != nil) != (want == nil) || !cmp.Equal(want, j.Filter.Exclude) {

@@ -3,12 +3,9 @@ package conf
 import (
 	"fmt"
 	"math"
-	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/dustin/go-humanize"
 
@@ -73,49 +70,45 @@ func (v value) oneOf(words []string) (string, *problem) {
 	return "", &problem{fmt.Sprintf("%q is not known%s", text, suggest.DidYouMean(text, words)), allowed}
 }
 
-// patterns reads a list of patterns. Several of them in one string are separated by commas: always with --set, elsewhere where each by
-// itself is plainly a pattern, for "a,b" is a name as well.
-func (v value) patterns() ([]string, *problem) {
-	const allowed = `a list of patterns, such as ["*.jpg", "2024/**"]`
-	switch {
-	case v.kind == scalar:
-		text, bad := v.scalar(allowed)
-		if bad != nil {
-			return nil, bad
-		}
-		if items := listInFlag(v); items != nil {
-			return plainPatterns(items)
-		}
-		if v.flag {
-			return plainPatterns(splitPatterns(text))
-		}
-		items, bad := severalPatterns(text)
-		if bad != nil {
-			return nil, bad
-		}
-		return plainPatterns(items)
-	case v.kind != list:
+// entry is one text of a list value.
+type entry struct {
+	text  string
+	split func(string) []string // returns the items that one line of text stands for
+}
+
+// entries returns the texts of a value that is a list or a single string.
+func (v value) entries(allowed string) (all []entry, bad *problem) {
+	items := v.items
+	switch v.kind {
+	case scalar:
+		items = []value{v}
+	case list:
+	default:
 		return nil, &problem{"is " + v.kind.String() + ", a list is wanted", allowed}
 	}
-	out := make([]string, 0, len(v.items))
-	for _, item := range v.items {
+	whole := func(text string) []string { return []string{text} }
+	for _, item := range items {
 		text, bad := item.scalar(allowed)
-		if bad != nil {
-			return nil, &problem{"an entry " + bad.what, allowed}
+		if bad != nil && v.kind == list {
+			bad.what = "an entry " + bad.what
 		}
-		switch items := listInFlag(item); {
-		case items != nil:
-			out = append(out, items...)
-		case item.flag:
-			if items, bad = severalPatterns(text); bad != nil {
-				return nil, bad
+		if bad != nil {
+			return nil, bad
+		}
+		switch listed := listInFlag(item); {
+		case listed != nil:
+			for _, text := range listed {
+				all = append(all, entry{text, whole})
 			}
-			out = append(out, items...)
+		case v.kind == scalar && v.flag:
+			all = append(all, entry{text, splitPatterns})
+		case v.kind == scalar || item.flag:
+			all = append(all, entry{text, splitCommas})
 		default:
-			out = append(out, text)
+			all = append(all, entry{text, whole})
 		}
 	}
-	return plainPatterns(out)
+	return all, nil
 }
 
 // listInFlag reads a list as job files have it, with quotes, from a flag; nil if it is none.
@@ -131,122 +124,6 @@ func listInFlag(v value) (items []string) {
 		items = append(items, item.text)
 	}
 	return items
-}
-
-// plainPatterns drops what people type around patterns and no key has, and refuses several patterns that another sign than a comma makes one.
-func plainPatterns(texts []string) ([]string, *problem) {
-	for i, text := range texts {
-		text = strings.TrimSpace(text)
-		if sign := wrongSeparator(text); sign != "" {
-			return nil, &problem{fmt.Sprintf("%s stands in %q", sign, shorten(text)), `"," between patterns; a \ before the sign where it is part of a name`}
-		}
-		if dash, size := utf8.DecodeRuneInString(text); strings.ContainsRune("–—－−", dash) && (looksWhole(text[size:]) || strings.HasPrefix(text[size:], " ")) {
-			return nil, &problem{fmt.Sprintf("a dash that is no \"-\" stands before %q", shorten(text[size:])),
-				`"- " before each entry of a list; a \ before the sign where it is part of a name`}
-		}
-		if len(text) > 3 && text[0] == '-' && (text[1] == '"' || text[1] == '\'') && text[len(text)-1] == text[1] {
-			return nil, &problem{"a blank is missing after the dash of " + shorten(text), `"- " before each entry of a list`}
-		}
-		if noClass.MatchString(text) {
-			return nil, &problem{fmt.Sprintf("%q is a set of signs to patterns, and no key has a / there", shorten(text)), "patterns without brackets around them"}
-		}
-		if bareList.MatchString(text) {
-			return nil, &problem{fmt.Sprintf("%q would match names of one character", shorten(text)), "patterns without brackets around them"}
-		}
-		if n := len(text); n > 2 && text[0] == text[n-1] && (text[0] == '"' || text[0] == '\'') {
-			return nil, &problem{fmt.Sprintf("the quotes are part of the pattern %s", shorten(text)), `no quotes within quotes; a \ before the first where it is part of a name`}
-		}
-		if rest, ok := strings.CutPrefix(text, "./"); ok {
-			text = rest
-		}
-		texts[i] = text
-	}
-	return texts, nil
-}
-
-var (
-	// extensions are several patterns such as "*.bin" with anything but a comma between them.
-	extensions = regexp.MustCompile(`^-?\*\.\w+(?:(?: *([;|]) *| +)-?\*\.\w+)+$`)
-	// oneBrace has a single alternative, for its comma is another sign.
-	oneBrace = regexp.MustCompile(`\{[^{},]*(，|；|、)[^{},]*\}`)
-	// bareList is a list without quotes, such as [*.bin, *.txt].
-	bareList = regexp.MustCompile(`^\[[^\[\]]*\*\.\w[^\[\]]*\]$`)
-	// noClass is a list in brackets that nothing reads as a list: as a set of signs it matches one, which is never a /.
-	noClass = regexp.MustCompile(`^\[[^\[\]]*/[^\[\]]*\]$`)
-)
-
-// wideSigns are what is typed for a comma.
-var wideSigns = map[string]string{"，": "a full-width comma", "；": "a full-width semicolon", "、": "an enumeration comma"}
-
-// wrongSeparator names the sign that somebody typed between patterns instead of a comma.
-func wrongSeparator(text string) string {
-	if m := oneBrace.FindStringSubmatch(text); m != nil && !strings.Contains(text, `\`) {
-		return wideSigns[m[1]]
-	}
-	for sign, name := range wideSigns {
-		if one, other, found := strings.Cut(text, sign); found && looksWhole(one) && looksWhole(other) {
-			return name
-		}
-	}
-	switch m := extensions.FindStringSubmatch(text); {
-	case m == nil:
-		return ""
-	case m[1] == "":
-		return "a blank"
-	default:
-		return fmt.Sprintf("%q", m[1])
-	}
-}
-
-// looksWhole reports whether a piece of a pattern is likely a pattern by itself: it has a wildcard, an extension or a folder.
-func looksWhole(piece string) bool {
-	return !strings.HasSuffix(piece, "\\") && strings.ContainsAny(piece, "*?./")
-}
-
-// Commas that no name is likely to have, though a plain word stands on one side.
-var (
-	// endsPattern follows an extension, a hidden name or a folder, or comes before a hidden name or "**/". "*.c,v" is a file of RCS.
-	endsPattern = regexp.MustCompile(`(?:(?:^|, *)\*?\.\w+|/|/\*\*), *[^,]{2}|[^\\], *(?:\.\w|\*\*/)`)
-	// beforeExtension is as much "tmp, *.bin" as "Invoice, *.pdf".
-	beforeExtension = regexp.MustCompile(`^ *\*\.\w`)
-)
-
-// severalPatterns splits a string only where it can be nothing but several patterns.
-func severalPatterns(text string) ([]string, *problem) {
-	parts := splitPatterns(text)
-	isWord := func(part string) bool { return strings.TrimSpace(part) != "" && !looksWhole(strings.TrimSpace(part)) }
-	switch {
-	case parts[0] != "" && !slices.ContainsFunc(parts, isWord), len(parts) > 1 && endsPattern.MatchString(text):
-		return parts, nil
-	case slices.ContainsFunc(parts[1:], beforeExtension.MatchString):
-		return nil, &problem{fmt.Sprintf("%q may be one pattern or several", shorten(text)), `a list, or the flag once for each; a \ before a comma that is part of a name`}
-	}
-	return []string{text}, nil
-}
-
-// splitPatterns splits at commas outside braces and brackets, which are part of a pattern.
-func splitPatterns(s string) []string {
-	var out []string
-	depth, start := 0, 0
-	for i := 0; i < len(s); i++ {
-		switch s[i] {
-		case '\\':
-			i++
-		case '{', '[':
-			depth++
-		case '}', ']':
-			depth--
-		case ',':
-			if depth == 0 {
-				out = append(out, s[start:i])
-				start = i + 1
-			}
-		}
-	}
-	if rest := s[start:]; len(out) == 0 || strings.TrimSpace(rest) != "" { // else the string ends with a comma
-		out = append(out, rest)
-	}
-	return out
 }
 
 func (v value) boolean() (bool, *problem) {

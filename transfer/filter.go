@@ -22,6 +22,9 @@ type Filter struct {
 	MinSize          int64     // bytes
 	Reserved         []string  // the job's trash and backup folders, where no key of the source may go; "" stands for none
 
+	// Protect holds patterns for keys that are never deleted. It does not affect what is copied.
+	Protect []string
+
 	used numbers // patterns that matched something: excludes, then includes
 }
 

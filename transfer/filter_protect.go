@@ -3,6 +3,7 @@ package transfer
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,9 @@ func (f *Filter) protects(o *store.Object) string {
 	}
 	if reason := f.excludedDirectory(o.Key); reason != "" {
 		return reason
+	}
+	if slices.ContainsFunc(f.Protect, func(p string) bool { return matches(p, o.Key) || matchesParent(p, o.Key) }) {
+		return "matched by part of an ambiguous pattern"
 	}
 	if reason := f.protectsTime(o.ModTime); reason != "" {
 		return reason
@@ -45,17 +49,25 @@ func (f *Filter) excludedDirectory(key string) string {
 		return ""
 	}
 	for i, pattern := range f.Exclude {
-		if strings.HasSuffix(pattern, "}") && filesOnly.MatchString(pattern) {
-			continue
-		}
-		for end := range len(key) {
-			if key[end] == '/' && matchesDirectory(pattern, key[:end]) {
-				f.used.add(i)
-				return "in a directory excluded by " + typed(pattern)
-			}
+		if matchesParent(pattern, key) {
+			f.used.add(i)
+			return "in a directory excluded by " + typed(pattern)
 		}
 	}
 	return ""
+}
+
+// matchesParent reports whether a pattern matches a directory above key.
+func matchesParent(pattern, key string) bool {
+	if strings.HasSuffix(pattern, "}") && filesOnly.MatchString(pattern) {
+		return false
+	}
+	for end := range len(key) {
+		if key[end] == '/' && matchesDirectory(pattern, key[:end]) {
+			return true
+		}
+	}
+	return false
 }
 
 // filesOnly matches a pattern whose last element is one literal name in braces, such as {core}.

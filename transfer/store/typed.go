@@ -34,8 +34,11 @@ var (
 	address = regexp.MustCompile(`^(?:[\w.-]+@)?[0-9]+(?:\.[0-9]+){3}\s*[:：]`)
 	// storeHost is the address of a store without a scheme before it, as consoles show it.
 	storeHost = regexp.MustCompile(`(?i)^[a-z0-9.-]+\.(?:amazonaws\.com(?:\.cn)?|aliyuncs\.com|myqcloud\.com|bcebos\.com|myhuaweicloud\.com|qiniucs\.com|googleapis\.com|windows\.net)(?:[:/]|$)`)
-	// variable is what a shell would have replaced: a variable, or a command whose output was meant.
-	variable = regexp.MustCompile(`^[$＄]|\$[{(]|(?:^|/)%[A-Za-z_]{3,}%|^%[A-Za-z_]+%|(?:/\$[A-Za-z][A-Za-z_]+|[-_.]\$[A-Z][A-Z_]+)(?:/|$)|\x60[a-z][^\x60]*\x60`)
+	// variable matches a variable or command substitution that no shell expanded. Without braces,
+	// only a name in capitals counts, because $web and $RECYCLE.BIN are real names.
+	variable = regexp.MustCompile(`\$[{(]|(?:^|/)%[A-Za-z_]{3,}%|^%[A-Za-z_]+%|^[$＄][A-Z_][A-Z0-9_]*(?:[-/\\]|$)|[-_./]\$[A-Z][A-Z_]+(?:/|$)|\x60[a-z][^\x60]*\x60`)
+	// variableOrName matches the other forms that may be a variable.
+	variableOrName = regexp.MustCompile(`^[$＄]|/\$[A-Za-z][A-Za-z_]+(?:/|$)`)
 	// halfQuoted has one of a pair of quotes left. Behind a digit it stands for inches.
 	halfQuoted = regexp.MustCompile(`^["“][^"”]*$|^[^"“]*[^"“0-9]["”]$`)
 	// tenantsBucket is what we believe that Ceph allows for TENANT:BUCKET, with a bucket named as S3 wants it.
@@ -43,7 +46,7 @@ var (
 	// wildcard is what shells and other tools expand, besides the star.
 	wildcard = regexp.MustCompile(`＊|\{[^{}]*(?:,|\.\.)[^{}]*\}|\[[^\[\]]+\]`)
 	// placeholder is what a manual or a template has where a name belongs.
-	placeholder = regexp.MustCompile(`(?:^|/)<[^/<>]+>(?:/|$)|\{\{[^/]+\}\}`)
+	placeholder = regexp.MustCompile(`(?:^|/)<[^/<>]+>(?:/|$)`)
 	// pathOption is an option of URLs behind a path, which has none.
 	pathOption = regexp.MustCompile(`[?？](?:endpoint|region|account|links|empty_dirs)=`)
 	// strayOption is an option without its question mark. No store is asked about it: it would be the wrong one, or be sent a secret.
@@ -60,9 +63,10 @@ var (
 	secretInside = regexp.MustCompile(`[\s\p{Zs}、](access_key|secret_key|session_token)\s*[:：=]`)
 )
 
-// CheckTyped refuses a location that is taken for a folder of that odd name only because it is no URL, or that holds what was meant to stand
-// beside it. What was given is not repeated where a secret may be in it. "./NAME" is a folder of that name, unless it ends with something that
-// nobody sees, as the lines of a script from Windows do. Odd signs in names that exist are no slip.
+// CheckTyped returns an error for a location that looks like a typo: a mistyped URL, an unexpanded
+// variable or "~", or a new directory with an unusual name. In the last case IsWarning reports true,
+// and the location can be used. Errors never repeat text that may be a secret. "./NAME" always names
+// a directory, unless it ends in an invisible character, as the lines of a script with CRLF do.
 func CheckTyped(raw string) error {
 	if userInfo.MatchString(raw) {
 		return errors.New(userInURL)
@@ -70,10 +74,8 @@ func CheckTyped(raw string) error {
 	if badSeparator.MatchString(raw) {
 		return errors.New(`options are separated by a plain "&", not by ";" or "&amp;"`)
 	}
-	for _, inside := range []*regexp.Regexp{keyInside, secretInside} {
-		if m := inside.FindStringSubmatch(raw); m != nil {
-			return fmt.Errorf("%s stands in the location; it is a key of its own, separated by a plain comma", m[1])
-		}
+	if key := jobKeyIn(raw); key != "" {
+		return fmt.Errorf("%s stands in the location; it is a key of its own, separated by a plain comma", key)
 	}
 	place, options, _ := strings.Cut(raw, "?")
 	if strings.Contains(place, "://") {
@@ -82,75 +84,158 @@ func CheckTyped(raw string) error {
 	if strings.Contains(options, "://") { // "s3:/b/?endpoint=http://h" is no URL, though its endpoint is one
 		raw = place
 	}
+	last, _ := utf8.DecodeLastRuneInString(raw)
+	if _, ok := fileURL(raw); ok || raw == "" || strings.HasPrefix(raw, ListScheme+":") {
+		return nil
+	}
+	if strings.HasPrefix(raw, "./") && !unseen(last) {
+		return nil
+	}
 	missing := missingPart(raw)
-	first, _ := utf8.DecodeRuneInString(missing)
-	last, _ := utf8.DecodeLastRuneInString(missing)
-	odd := func(format string, args ...any) error {
+	if reason := pathError(raw, missing); reason != "" {
 		forced := "./" + raw
 		if at, err := Parse(raw); err == nil && (raw[0] == '/' || unseen(last)) {
 			forced = at.String()
 		}
-		return fmt.Errorf("%s is no URL and no usual path: %s; %s would be a folder of that name", asTyped(raw), fmt.Sprintf(format, args...), asTyped(forced))
+		return fmt.Errorf("%s is no URL and no usual path: %s; %s would be a folder of that name", asTyped(raw), reason, asTyped(forced))
 	}
-	if _, ok := fileURL(raw); ok {
-		return nil
+	if reason := pathWarning(missing); reason != "" {
+		return &OddNameError{Warning: true, reason: fmt.Sprintf("%s is taken as a directory name, though %s", asTyped(raw), reason)}
 	}
+	return nil
+}
+
+// jobKeyIn returns a key of a job file that ended up inside a location, or "". A directory such as
+// "year=2024,region=eu" is a name, so region and endpoint count only elsewhere in a store's URL.
+func jobKeyIn(raw string) string {
+	if m := secretInside.FindStringSubmatch(raw); m != nil {
+		return m[1]
+	}
+	place, _, _ := strings.Cut(raw, "?")
+	isStore := strings.Contains(place, "://") && !strings.HasPrefix(place, "file:")
+	for _, m := range keyInside.FindAllStringSubmatchIndex(raw, -1) {
+		before, key := raw[:m[0]], raw[m[2]:m[3]]
+		inPartition := m[0] < len(place) && strings.Contains(before[strings.LastIndexByte(before, '/')+1:], "=")
+		if key != "region" && key != "endpoint" || isStore && !inPartition {
+			return key
+		}
+	}
+	return ""
+}
+
+// pathError returns why a path cannot have been meant as a local directory, or "". The argument
+// missing is the part of the path that does not exist.
+func pathError(raw, missing string) string {
+	first, _ := utf8.DecodeRuneInString(missing)
+	last, _ := utf8.DecodeLastRuneInString(missing)
+	top, _, nested := strings.Cut(raw, "/")
+	isNew := missing == raw // not even the first directory exists
 	switch {
-	case raw == "" || strings.HasPrefix(raw, ListScheme+":") || strings.HasPrefix(raw, "./") && !unseen(last):
-		return nil
-	case strings.ContainsRune(typedQuotes, first) && strings.ContainsRune(typedQuotes, last), missing != "" && halfQuoted.MatchString(raw):
-		return odd("its quotes are part of it")
-	case unseen(first) || unseen(last):
-		return odd("it begins or ends with a blank, or a sign that nobody sees")
-	case strings.ContainsRune(wideStops, last):
-		return odd("it ends with a full-width sign")
+	case isNew && nested && strings.ContainsRune(typedQuotes, first) && hasQuotes(raw):
+		return "its quotes are part of it"
+	case unseen(first) && (first != ' ' || strings.TrimSpace(top) == ""), unseen(last) && last != ' ':
+		return "it begins or ends with a blank, or a sign that nobody sees"
 	case pathOption.MatchString(missing):
-		return odd("options go with URLs, such as s3://BUCKET/PREFIX/?region=NAME or file:///data/?links=keep")
+		return "options go with URLs, such as s3://BUCKET/PREFIX/?region=NAME or file:///data/?links=keep"
 	case raw == "-":
-		return odd("standard input and output are no places")
+		return "standard input and output are no places"
 	case strings.HasPrefix(raw, "arn:"):
-		return odd("a bucket is written s3://BUCKET/PREFIX/")
-	case raw[0] == '~' || first == '～':
-		return odd("~ is only known to shells; write the folder in full, such as /home/NAME/photos")
+		return "a bucket is written s3://BUCKET/PREFIX/"
+	case top == "~" || top == "～" || strings.HasPrefix(raw, `~\`):
+		return "~ is only known to shells; write the folder in full, such as /home/NAME/photos"
 	case variable.MatchString(missing):
-		return odd("variables are only known to shells")
-	case strings.ContainsRune("–—−", first):
-		return odd("it begins with a dash that a word processor made; options begin with --")
+		return "variables are only known to shells"
 	case strings.HasPrefix(raw, `\\`):
-		return odd("give the folder where that share is mounted")
-	case placeholder.MatchString(missing):
-		return odd("it looks like a placeholder")
-	case storeHost.MatchString(raw):
-		return odd("it looks like the address of a store, which is written s3://BUCKET/PREFIX/ or with the scheme of its vendor")
+		return "give the folder where that share is mounted"
+	case isTemplate(missing):
+		return "it looks like a placeholder"
+	case isNew && storeHost.MatchString(raw):
+		return "it looks like the address of a store, which is written s3://BUCKET/PREFIX/ or with the scheme of its vendor"
 	}
+	return remoteError(raw, isNew)
+}
+
+// remoteError returns why a path looks like a mistyped URL or another machine's directory, or "".
+func remoteError(raw string, isNew bool) string {
+	const remote = "another machine's folder has to be mounted here"
 	m := noColon.FindStringSubmatch(raw)
 	if m == nil || !slices.Contains(stores, strings.ToLower(m[1])) && !strings.EqualFold(m[1], "file") {
 		m = beforeColon.FindStringSubmatch(raw)
 	}
-	folder, _, backslash := strings.Cut(missing, `\`)
+	if m == nil {
+		if isNew && address.MatchString(raw) {
+			return remote
+		}
+		return ""
+	}
+	switch word := strings.ToLower(m[1]); {
+	case word == "file":
+		return "a file URL has three slashes, as file:///data/photos/"
+	case word == "http" || word == "https":
+		return webAddress
+	case slices.Contains(stores, word):
+		return fmt.Sprintf("a store is written %s://BUCKET/PREFIX/", word)
+	case !isNew || !isRemotePath(m[0], raw[len(m[0]):]), len(word) == 1 && runtime.GOOS == "windows":
+		return ""
+	case len(word) == 1:
+		return "it looks like a folder of Windows; this machine has none"
+	}
+	return remote
+}
+
+// isRemotePath reports whether a host with its colon and the rest of a path have the form HOST:PATH
+// or HOST:PORT/BUCKET. A colon in a time of day or a title does not.
+func isRemotePath(host, rest string) bool {
+	if strings.HasSuffix(host, "：") { // the usual colon in Chinese names
+		return strings.HasPrefix(rest, "/")
+	}
+	afterPort := strings.TrimLeft(rest, "0123456789")
+	if afterPort == rest {
+		return !strings.HasPrefix(rest, " ")
+	}
+	return len(rest)-len(afterPort) >= 4 && len(afterPort) > 1 && afterPort[0] == '/'
+}
+
+// pathWarning returns why the missing part of a path may be a typo, or "".
+func pathWarning(missing string) string {
+	first, _ := utf8.DecodeRuneInString(missing)
+	last, _ := utf8.DecodeLastRuneInString(missing)
+	top, _, _ := strings.Cut(missing, "/")
+	host, port, _ := strings.Cut(top, ":")
 	switch {
-	case address.MatchString(raw):
-		return odd("another machine's folder has to be mounted here")
-	case m == nil && runtime.GOOS != "windows" && backslash && !strings.Contains(folder, "/"):
-		return odd("folders are separated by / on this machine")
-	case m == nil && strings.ContainsAny(missing, "／＼"):
-		return odd("it has a full-width slash")
-	case m == nil:
-		return nil
-	case len(m[1]) == 1 && runtime.GOOS == "windows":
-		return nil
-	case len(m[1]) == 1:
-		return odd("it looks like a folder of Windows; this machine has none")
-	case strings.EqualFold(m[1], "file"):
-		return odd("a file URL has three slashes, as file:///data/photos/")
+	case hasQuotes(missing):
+		return "its quotes are part of the name"
+	case first == ' ' || last == ' ':
+		return "it begins or ends with a space"
+	case strings.ContainsRune(wideStops, last):
+		return "it ends with full-width punctuation"
+	case first == '~' || first == '～':
+		return "a shell would read ~NAME as a home directory"
+	case variableOrName.MatchString(missing):
+		return "it may contain an unexpanded variable"
+	case strings.ContainsRune("–—−", first):
+		return "it begins with a typographic dash, and options begin with --"
+	case placeholder.MatchString(missing):
+		return "it looks like a placeholder"
+	case host != "" && len(port) >= 4 && strings.Trim(port, "0123456789") == "":
+		return "it looks like HOST:PORT"
+	case runtime.GOOS != "windows" && strings.Contains(top, `\`), strings.ContainsAny(missing, "／＼"):
+		return "directories are separated by / on this machine"
 	}
-	if strings.HasPrefix(strings.ToLower(m[1]), "http") {
-		return odd("%s", webAddress)
-	}
-	if slices.Contains(stores, strings.ToLower(m[1])) {
-		return odd("a store is written %s://BUCKET/PREFIX/", strings.ToLower(m[1]))
-	}
-	return odd("another machine's folder has to be mounted here")
+	return ""
+}
+
+// hasQuotes reports whether a path is enclosed in quotes, or has one quote of a pair at either end.
+func hasQuotes(path string) bool {
+	first, _ := utf8.DecodeRuneInString(path)
+	last, _ := utf8.DecodeLastRuneInString(path)
+	return strings.ContainsRune(typedQuotes, first) && strings.ContainsRune(typedQuotes, last) || halfQuoted.MatchString(path)
+}
+
+// isTemplate reports whether a path contains an unexpanded {{variable}}.
+func isTemplate(path string) bool {
+	_, rest, _ := strings.Cut(path, "{{")
+	return strings.Contains(rest, "}}")
 }
 
 // missingPart returns a path from its first name that does not exist, with the slash before that name; "" where all of it exists.
@@ -163,8 +248,13 @@ func missingPart(path string) string {
 	return path
 }
 
-// OddNameError is a name in a prefix that looks like a slip. It is none if the store has objects there.
+// OddNameError describes a name in a path or prefix that looks like a typo. The name is valid if
+// the store has objects there.
 type OddNameError struct {
+	// Warning is set if the name is plausible for a new directory too. Callers should print the
+	// error as a warning and use the location.
+	Warning bool
+
 	URL    string // ends with that name, and has the options
 	Secret bool   // the rest of the prefix may be a secret, which no other error must repeat; URL ends with the bucket
 	reason string
@@ -173,18 +263,31 @@ type OddNameError struct {
 // Error says what the name looks like, and how it is written if it is meant.
 func (e *OddNameError) Error() string { return e.reason }
 
+// IsWarning reports whether err is an OddNameError that does not prevent the use of the location.
+func IsWarning(err error) bool {
+	odd, ok := errors.AsType[*OddNameError](err)
+	return ok && odd.Warning
+}
+
 // CheckPrefix refuses the URL of a store whose prefix holds what was meant as an option or a variable, or what came along when it was pasted.
 // It is for what people type, and for Location.Literal: in canonical form, a URL may have lost the escapes that the errors offer.
 func CheckPrefix(raw string) error { return checkNames(raw, oddName) }
 
 // CheckSourcePrefix is CheckPrefix for a source, where a name may also have been meant as a pattern.
 func CheckSourcePrefix(raw string) error {
-	return checkNames(raw, func(name string, isBucket, isLast bool) string {
-		if reason := oddName(name, isBucket, isLast); reason != "" || !wildcard.MatchString(name) {
-			return reason
+	return checkNames(raw, func(name string, isBucket, isLast bool) (string, bool) {
+		reason, warning := oddName(name, isBucket, isLast)
+		switch {
+		case reason != "" && !warning:
+		case strings.Contains(name, "*"):
+			if err := CheckPattern(raw); err != nil {
+				return err.Error(), false
+			}
+		case wildcard.MatchString(name):
+			return fmt.Sprintf("%q looks like a pattern, and a location has no wildcards: give the folder above it, and the pattern by --include "+
+				"(a [ that is part of a name is written %%5B, a { %%7B)", clip(name)), false
 		}
-		return fmt.Sprintf("%q looks like a pattern, and a location has no wildcards: give the folder above it, and the pattern by --include "+
-			"(a [ that is part of a name is written %%5B, a { %%7B)", clip(name))
+		return reason, warning
 	})
 }
 
@@ -202,7 +305,7 @@ func CheckNoCredentials(raw string) error {
 	return nil
 }
 
-func checkNames(raw string, odd func(name string, isBucket, isLast bool) string) error {
+func checkNames(raw string, odd func(name string, isBucket, isLast bool) (reason string, warning bool)) error {
 	place, _, _ := strings.Cut(raw, "?")
 	scheme, rest, isURL := strings.Cut(place, "://")
 	if !isURL || strings.EqualFold(scheme, "file") || strings.HasPrefix(raw, ListScheme+":") {
@@ -219,15 +322,24 @@ func checkNames(raw string, odd func(name string, isBucket, isLast bool) string)
 		}
 		return &OddNameError{URL: scheme + "://" + bucket + raw[len(place):], Secret: true, reason: reason}
 	}
+	var warned error // an error in an earlier name takes precedence
 	for i, name := range slices.Backward(names) {
-		switch reason := odd(name, i == 0, i == len(names)-1); {
-		case reason != "" && i == 0:
+		reason, warning := odd(name, i == 0, i == len(names)-1)
+		if reason == "" {
+			continue
+		}
+		if i == 0 {
 			return errors.New(reason)
-		case reason != "":
-			return &OddNameError{URL: scheme + "://" + strings.Join(names[:i+1], "/") + raw[len(place):], reason: reason}
+		}
+		err := &OddNameError{URL: scheme + "://" + strings.Join(names[:i+1], "/") + raw[len(place):], Warning: warning, reason: reason}
+		if !warning {
+			return err
+		}
+		if warned == nil {
+			warned = err
 		}
 	}
-	return nil
+	return warned
 }
 
 const (
@@ -245,23 +357,35 @@ func (l Location) Literal() string {
 
 var slipSigns = strings.NewReplacer("$", "%24", "&", "%26", ",", "%2C", ";", "%3B", "@", "%40")
 
-// oddName says why one of the names between the slashes of a URL looks like a slip; "" if it does not.
-func oddName(name string, isBucket, isLast bool) string {
+// oddName returns why one name of a URL's path looks like a typo, or "". The result warning is
+// true if the name is plausible for a new prefix too.
+func oddName(name string, isBucket, isLast bool) (reason string, warning bool) {
+	const (
+		hasVariable    = "the prefix has a variable, and variables are only known to shells (a $ that is part of a name is written %24)"
+		hasPlaceholder = "the URL has a placeholder where a name belongs (a < that is part of a name is written %3C, a { %7B)"
+	)
 	last, _ := utf8.DecodeLastRuneInString(name)
-	switch {
-	case optionOrName.MatchString(name):
-		return optionInPrefix
+	endsWith := fmt.Sprintf("the prefix ends with %q (where that is part of a name, it is written %s)", string(last), url.PathEscape(string(last)))
+	switch option := optionOrName.FindStringIndex(name); {
 	case !isBucket && variable.MatchString("/"+name): // Azure has the container $web
-		return "the prefix has a variable, and variables are only known to shells (a $ that is part of a name is written %24)"
+		return hasVariable, false
+	case isTemplate(name):
+		return hasPlaceholder, false
+	case isLast && unseen(last) && last != ' ':
+		return endsWith, false
+	case option != nil:
+		return optionInPrefix, strings.Contains(name[:option[0]], "=") // a partition such as year=2024&region=eu
+	case !isBucket && variableOrName.MatchString("/"+name):
+		return "the prefix may contain an unexpanded variable (a $ that is part of a name is written %24)", true
 	case placeholder.MatchString(name):
-		return "the URL has a placeholder where a name belongs (a < that is part of a name is written %3C, a { %7B)"
+		return hasPlaceholder, true
 	case !isBucket && strings.ContainsAny(name, `\／＼`):
 		sign, _ := utf8.DecodeRuneInString(name[strings.IndexAny(name, `\／＼`):])
-		return fmt.Sprintf("the prefix has a %c, and folders are separated by / (where that is part of a name, it is written %s)", sign, url.PathEscape(string(sign)))
-	case isLast && (unseen(last) || strings.ContainsRune(wideStops+`"”`, last)):
-		return fmt.Sprintf("the prefix ends with %q (where that is part of a name, it is written %s)", string(last), url.PathEscape(string(last)))
+		return fmt.Sprintf("the prefix has a %c, and folders are separated by / (where that is part of a name, it is written %s)", sign, url.PathEscape(string(sign))), true
+	case isLast && strings.ContainsRune(wideStops+` "”`, last):
+		return endsWith, true
 	}
-	return ""
+	return "", false
 }
 
 // unseen reports whether a sign shows as a blank, or not at all.
@@ -292,20 +416,34 @@ func CheckPattern(raw string) error {
 	return fmt.Errorf("a location has no wildcards: give %s://%s and --include %q (a * that is part of a name is written %%2A)", scheme, clip(folder), clip(pattern))
 }
 
-// CheckTarget refuses a destination with a wildcard, which a shell leaves as it is where nothing matches. A folder that has such a name is one.
+// CheckTarget returns an error for a new destination with a "*", which a shell leaves in place when
+// nothing matches. IsWarning reports true for the error unless HasGlob does for the path.
 func CheckTarget(raw string) error {
 	scheme, rest, isURL := strings.Cut(raw, "://")
-	if !isURL {
+	if isURL {
+		rest, _, _ = strings.Cut(rest, "?")
+	} else {
 		scheme, rest = "file", raw
 	}
-	rest, _, _ = strings.Cut(rest, "?")
+	if scheme == "file" {
+		rest = missingPart(rest)
+	}
 	if !strings.Contains(rest, "*") || strings.HasPrefix(raw, "./") {
 		return nil
 	}
-	if _, err := os.Lstat(rest); scheme == "file" && err == nil {
-		return nil
+	const escape = " (a * that is part of a name is written %2A in a URL)"
+	if HasGlob(rest) {
+		return errors.New("a destination has no wildcards: objects keep their names below it" + escape)
 	}
-	return errors.New("a destination has no wildcards: objects keep their names below it (a * that is part of a name is written %2A in a URL)")
+	return &OddNameError{Warning: true, reason: "the * is taken as part of a name, not as a wildcard" + escape}
+}
+
+// HasGlob reports whether an element of path is "*", "**" or "*.EXT". Unlike "5* hotels", such an
+// element is never meant as a name.
+func HasGlob(path string) bool {
+	return slices.ContainsFunc(strings.Split(path, "/"), func(name string) bool {
+		return name == "*" || name == "**" || strings.HasPrefix(name, "*.")
+	})
 }
 
 // webAddress says where addresses of the web belong.

@@ -126,7 +126,7 @@ func TestCheckPattern(t *testing.T) {
 func TestForcedPaths(t *testing.T) {
 	t.Parallel()
 	for raw, forced := range map[string]string{
-		"~/x": "./~/x", "out/${DAY}": "./out/${DAY}", "/data/${DAY}": "file:///data/$%7BDAY%7D", "/data ": "file:///data%20", //nolint:gocritic // the blank is the slip
+		"~/x": "./~/x", "out/${DAY}": "./out/${DAY}", "/data/${DAY}": "file:///data/$%7BDAY%7D", "/data\r": "file:///data%0D",
 	} {
 		if err := CheckTyped(raw); err == nil || !strings.Contains(err.Error(), `"`+forced+`" would be`) {
 			t.Errorf("%q: %v, want %q", raw, err, forced)
@@ -152,6 +152,43 @@ func TestCheckPrefix(t *testing.T) {
 		err := CheckPrefix(raw)
 		if (err != nil) != (want != "") || err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hush")) {
 			t.Errorf("%q: %v, want %q", raw, err, want)
+		}
+	}
+}
+
+func TestOnlyCertainTyposAreErrors(t *testing.T) {
+	t.Parallel()
+	for want, locations := range map[string][]string{
+		"accepted": {
+			"backup-2026-12-26T04:00:00/", "T04:00/x", "Re: invoices", "run:1", "Project：一", "out/year=2024,region=eu",
+			"s3://b/year=2024,region=eu/", "s3://b/04:00:00/", "https-logs-04:00", "a, region: north",
+		},
+		"warning": {
+			"out/$web", "$web/", "$RECYCLE.BIN", "5* hotels", "out/v*", "~backup", "~backup/x", `"best of"`, "out ", "out。",
+			`a\b`, "<unknown>", "—draft", "backup:2026", "s3://b/$web/", "s3://b/5* hotels/", `s3://b/a\b/`, "s3://b/x ",
+			"s3://b/year=2024&region=eu/",
+		},
+		"error": {
+			"$HOME", "$HOME/x", "$S3_DIR/x", "${x}", "out/${VAR}", "out/$DATE", "out/$(date)", "~", "~/x", "{{dest}}",
+			"s3:/b", "s3:b", "s3//b", "s3: b", "http:/h", "nas:/x", "nas:", "remote:bucket/x", "u@h:x", "minio:9000/bucket",
+			`C:\x`, "10.0.0.5:/x", `"/data"`, " /data", "out\r", "out/*", "*.jpg", "-", "out?region=eu",
+			"s3://b/${VAR}/$web/", "s3://b/$DATE/", "s3://b/x&region=eu", "s3://b/x, region: eu", "s3://b/*",
+			"s3://b/?endpoint=http://h,region=eu", "out/a=1,secret_key=x",
+		},
+	} {
+		for _, raw := range locations {
+			got := "accepted"
+			results := []error{CheckTyped(raw), CheckTarget(raw), CheckPrefix(raw)}
+			for _, err := range results {
+				if err != nil && !IsWarning(err) {
+					got = "error"
+				} else if err != nil && got != "error" {
+					got = "warning"
+				}
+			}
+			if got != want {
+				t.Errorf("checks of destination %q = %s %v, want %s", raw, got, results, want)
+			}
 		}
 	}
 }

@@ -70,7 +70,7 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
 				if err != nil {
 					return term.Misuse(err)
 				}
-				a.TellNotes("", notes)
+				a.Warn(notes)
 				d, err := a.descriptionOf(cmd.Context(), j)
 				if err != nil {
 					return err
@@ -331,9 +331,7 @@ func (a *app) descriptionOf(ctx context.Context, j *conf.Job) (*described, error
 	if err := j.Validate(); err != nil {
 		return nil, term.Misuse(err)
 	}
-	if err := j.CheckFlags(); err != nil {
-		return nil, term.Misuse(err)
-	}
+	a.Warn(j.Warnings())
 	ends, err := a.Locate(ctx, j)
 	if err != nil {
 		return nil, err

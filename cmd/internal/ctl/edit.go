@@ -141,9 +141,6 @@ func (a *app) withKeys(ctx context.Context, was json.RawMessage, set []string, a
 			return nil, term.Misuse(err)
 		}
 	}
-	if err := j.CheckFlags(); err != nil {
-		return nil, term.Misuse(err)
-	}
 	if job.NamesList(set) {
 		j.List = "" // what the file has in it now is meant, also where its name is the same
 	}
@@ -250,6 +247,7 @@ func (a *app) describeEdited(ctx context.Context, j *conf.Job, before json.RawMe
 	if err := j.Validate(); err != nil {
 		return nil, term.Misuse(err)
 	}
+	a.Warn(j.Warnings())
 	ends, err := a.LocateTyped(ctx, j, credentials, was.Source.URL, was.Destination.URL)
 	if err != nil {
 		return nil, err

@@ -64,7 +64,7 @@ func TestListTakesNoDestination(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
 	for _, args := range [][]string{{"--type", "list"}, {"--set", "type=list"}} {
-		_, errs := b.Run(term.CodeMisuse, append([]string{"import", b.Src, b.Dst}, args...)...)
-		output.Contains(t, "stderr", errs, "takes no DST", b.Dst)
+		_, errs := b.Run(term.CodeDone, append([]string{"import", b.Src, b.Dst}, args...)...)
+		output.Contains(t, "stderr", errs, "warning: DST is ignored")
 	}
 }

@@ -27,11 +27,9 @@ func describe(args []string, f *importFlags) (*conf.Job, error) {
 	if err := job.Validate(); err != nil {
 		return nil, term.Misuse(err)
 	}
-	if err := job.CheckFlags(); err != nil {
-		return nil, term.Misuse(err)
-	}
+	f.notes = append(f.notes, job.Warnings()...)
 	if job.Type == "list" && len(args) == 2 {
-		return nil, term.Misuse(fmt.Errorf("a list only reads SRC, and takes no DST (%s)", args[1]))
+		f.notes = append(f.notes, conf.Note{Text: "DST is ignored: a list job only reads SRC and prints its keys"})
 	}
 	return job, nil
 }

@@ -68,6 +68,7 @@ func (a *app) preview(ctx context.Context, f *importFlags, j *conf.Job, ends job
 	} else {
 		err = p.write(&term.Printer{W: a.Out}, j.Type)
 	}
+	a.warnUnmatched(f, p.idle)
 	if err == nil && p.Objects.Missing > 0 && p.Objects.Missing == p.Objects.Listed {
 		return term.Ended(term.CodeFailed) // as the run itself would end
 	}

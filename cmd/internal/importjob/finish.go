@@ -40,6 +40,7 @@ func (im *importer) finish(j *fsm.Job, run job.RunStats) (retry bool, err error)
 	if err := im.print(ctx, j, r); err != nil {
 		return false, term.Refused(fmt.Errorf("print report: %w", err))
 	}
+	im.app.warnUnmatched(im.flags, r.Idle)
 	if j.State == fsm.Paused {
 		return false, im.paused(j)
 	}

@@ -116,7 +116,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	fs.StringVar(&f.stateDir, "state-dir", "", "where state is kept (default $XDG_STATE_HOME/brigade)")
 	fs.BoolVar(&f.dryRun, "dry-run", false, "list and compare only, tell what would be copied, write nothing")
 	fs.BoolVar(&f.restart, "restart", false, "forget the job's state and start over")
-	fs.BoolVar(&f.quiet, "quiet", false, "print nothing where all goes well")
+	fs.BoolVar(&f.quiet, "quiet", false, "print only warnings and what went wrong")
 	fs.BoolVar(&f.yes, "yes", false, "never ask")
 	fs.DurationVar(&f.patience, "patience", defaultPatience, "how long to wait for a side that answered before and stops answering")
 	fs.Var(term.NonEmpty(&f.retries), "retries", "try again by itself what failed, where time may help, up to `N` times: after 1, 5, then every 15 minutes (default 0)")
@@ -144,7 +144,8 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 	}
 	f.keepSchedule(j)
 	a.TellNotes(args[0], j.Notes)
-	a.TellNotes("", append(f.notes, idleNotes(j)...))
+	a.TellNotes("", idleNotes(j))
+	a.Warn(f.notes)
 	a.ProtectOwn()
 	ends, err := a.Locate(ctx, j)
 	if err != nil {

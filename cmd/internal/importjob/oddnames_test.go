@@ -45,21 +45,29 @@ func TestUncleanPrefixes(t *testing.T) {
 	}
 }
 
-// TestOddNamesThatExist: a name that looks like a slip is refused only as long as nothing has it.
+// TestOddNamesThatExist: a name that looks like a typo gets an error or a warning until it exists.
 func TestOddNamesThatExist(t *testing.T) {
 	t.Parallel()
 	b := withBucket(t)
 	plain := filepath.Join(b.Src, "d")
-	for _, name := range []string{"$AVG", "{{cookiecutter.name}}", "<unknown>", "第一章。", "end ", "关于“通知”", "year=2024&region=eu"} {
+	for name, code := range map[string]int{
+		"$AVG": term.CodeMisuse, "{{cookiecutter.name}}": term.CodeMisuse, "a&region=eu": term.CodeMisuse,
+		"<unknown>": term.CodeDone, "第一章。": term.CodeDone, "end\x20": term.CodeDone, "关于“通知”": term.CodeDone,
+		"year=2024&region=eu": term.CodeDone, "$web": term.CodeDone,
+	} {
 		if err := os.Mkdir(filepath.Join(b.Src, name), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		b.Run(term.CodeMisuse, "import", "--dry-run", "s3://bkt/"+name, b.Dst)
-		b.Run(term.CodeMisuse, "import", "--dry-run", plain, "s3://bkt/"+name)
+		for _, sides := range [][]string{{"s3://bkt/" + name, b.Dst}, {plain, "s3://bkt/" + name}} {
+			_, errs := b.Run(code, "import", "--dry-run", "--quiet", sides[0], sides[1])
+			output.Contains(t, name, errs, ".url")
+		}
 		b.Write(name+"/a", "content")
 		for _, place := range []string{"s3://bkt/" + name, filepath.Join(b.Src, name)} {
 			b.Run(term.CodeDone, "import", "--dry-run", place, b.Dst)
-			b.Run(term.CodeDone, "import", "--dry-run", plain, place+"/new/")
+			if _, errs := b.Run(term.CodeDone, "import", "--dry-run", plain, place+"/new/"); errs != "" {
+				t.Errorf("import to %s/new/ printed %q, want nothing", place, errs)
+			}
 		}
 	}
 	b.Run(term.CodeMisuse, "import", "--dry-run", plain, filepath.Join(b.Src, "$AVG", "$DATE"))
@@ -70,7 +78,7 @@ func TestOddNamesThatExist(t *testing.T) {
 func TestWildcardsInSource(t *testing.T) {
 	t.Parallel()
 	b := withBucket(t)
-	for _, name := range []string{"{a,b}.jpg", "[0-9]", "＊.jpg"} {
+	for _, name := range []string{"{a,b}.jpg", "[0-9]", "＊.jpg", "5* hotels"} {
 		_, errs := b.Run(term.CodeMisuse, "import", "--dry-run", "s3://bkt/"+name, b.Dst)
 		output.Contains(t, name, errs, "--include")
 		b.Run(term.CodeDone, "import", "--dry-run", filepath.Join(b.Src, "d"), "s3://bkt/"+name)

@@ -22,7 +22,9 @@ func (a *app) pathsOf(base, id string) (jobPaths, error) {
 	if strings.HasSuffix(id, job.KeySuffix) {
 		return jobPaths{}, term.Misuse(fmt.Errorf("id %q: IDs that end in %q are kept for key files", id, job.KeySuffix))
 	}
-	if err := store.CheckTyped(base); err != nil {
+	if err := store.CheckTyped(base); store.IsWarning(err) {
+		a.Warnf("flag --state-dir: %v", err)
+	} else if err != nil {
 		return jobPaths{}, term.BadFlag("state-dir", "%w", err)
 	}
 	if strings.Contains(base, "://") {

@@ -40,7 +40,7 @@ func TestReplacedPatternsAreNamed(t *testing.T) {
 	_, errs := b.Run(term.CodeDone, "import", b.Src, b.Dst, "--dry-run", "--set", "filter.exclude=1", "--set", "filter.exclude=2")
 	output.Contains(t, "--set twice", errs, "filter.exclude: --set takes the place of 1;")
 	_, errs = b.Run(term.CodeDone, "import", b.Src, b.Dst, "--dry-run", "--set", "filter.exclude=*.a,*.b", "--exclude", "*.a, *.b, *.c")
-	if errs != "" {
+	if strings.Contains(errs, "takes the place") {
 		t.Errorf("nothing is lost, and it says %q", errs)
 	}
 }

@@ -48,11 +48,13 @@ Exit codes: 0 done, 1 a side refuses, 2 wrong usage, a wrong job file or a wrong
   brigade plan s3://photos/ /mnt/archive --rate 100M`,
 		Args: term.ArgCount(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			j, err := describe(args, &importFlags{set: set})
+			f := &importFlags{set: set}
+			j, err := describe(args, f)
 			if err != nil {
 				return err
 			}
 			env.TellNotes(args[0], j.Notes)
+			env.Warn(f.notes)
 			forecast, err := planner.Plan(cmd.Context(), env, j)
 			if err != nil {
 				return err

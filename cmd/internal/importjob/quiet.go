@@ -11,7 +11,7 @@ import (
 )
 
 // quietly runs an import that says nothing where all goes well: neither progress nor notes, and the report only where it tells what went wrong. What
-// was asked for, keys or a document, is printed all the same.
+// was asked for, keys or a document, is printed all the same, and so are warnings.
 func (a *app) quietly(ctx context.Context, f *importFlags, args []string) error {
 	var report bytes.Buffer
 	asked := f.json || f.dryRun || f.isList()
@@ -21,6 +21,7 @@ func (a *app) quietly(ctx context.Context, f *importFlags, args []string) error 
 			t.Out = &report
 		}
 	})
+	quiet.Warnings = a.Err
 	err := (&app{Env: quiet}).runImport(ctx, f, args)
 	var exit *term.ExitError
 	failed := errors.As(err, &exit) && exit.Err == nil

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"io"
 	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
@@ -14,6 +15,8 @@ type Env struct {
 	*term.App
 	Stores store.Registry
 	Own    *store.Guard // what of this machine no job may touch; set by ProtectOwn
+	// Warnings receives the output of Warnf. If it is nil, Err does.
+	Warnings io.Writer
 	// ArchivedEvery is how often import looks for archived objects that are being restored, at first; 0 means 5 min.
 	ArchivedEvery time.Duration
 	RetryAfter    time.Duration          // how long import waits before it retries what failed, at first; 0 means 1 min

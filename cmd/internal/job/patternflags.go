@@ -2,7 +2,6 @@ package job
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -43,21 +42,8 @@ func (p *PatternFlags) Apply(j *conf.Job, set []string) (notes []conf.Note, err 
 		}
 		notes = append(notes, replaced(before, j.Filter, f.name, "--"+f.name+" again for each that shall hold too")...)
 	}
-	all := slices.Concat(j.Filter.Include, j.Filter.Exclude)
-	if slices.ContainsFunc(all, spacedExtension.MatchString) {
-		notes = append(notes, conf.Note{Key: "filter", Text: "a blank in braces is part of the extension: write *.{a,b}, not *.{a, b}"})
-	}
-	if slices.ContainsFunc(all, rootedAlternative.MatchString) {
-		notes = append(notes, conf.Note{Key: "filter", Text: "in braces, ./ and / are part of the key: write {a/**,b/**}, not {./a/**,/b/**}"})
-	}
 	return notes, nil
 }
-
-// Braces with an alternative that matches nothing. Another one may match, and then no report names the pattern.
-var (
-	spacedExtension   = regexp.MustCompile(`\*\.\{[\w,]+, [\w, ]+\}$`)
-	rootedAlternative = regexp.MustCompile(`^\{(?:[^{}]*,)?\.?/`)
-)
 
 // replaced notes the patterns that a flag took from a filter.
 func replaced(before, now conf.Filter, flag, cure string) (notes []conf.Note) {

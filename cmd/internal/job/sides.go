@@ -79,17 +79,12 @@ func (a *Env) sideOf(job *conf.Job, role store.Role, c conf.Side, prefix string,
 	return &Side{Role: role, At: Canonical(at), Credentials: creds}, nil
 }
 
-// parsePlace reads a location as people type it.
+// parsePlace parses a location that the user typed. It ignores warnings, which LocateTyped prints.
 func parsePlace(role store.Role, text string) (store.Location, error) {
-	if err := store.CheckTyped(text); err != nil {
-		return store.Location{}, err
-	}
-	check := store.CheckTarget
-	if role == store.RoleSource {
-		check = store.CheckPattern
-	}
-	if err := check(text); err != nil {
-		return store.Location{}, err
+	for _, err := range checkLocation(role, text) {
+		if err != nil && !store.IsWarning(err) {
+			return store.Location{}, err
+		}
 	}
 	return store.Parse(text)
 }

@@ -23,8 +23,8 @@ func (a *Env) Locate(ctx context.Context, job *conf.Job) (Sides, error) {
 	return a.LocateTyped(ctx, job, a.CredentialsOf)
 }
 
-// LocateTyped reads both URLs as somebody typed them. A prefix that looks like a slip is refused, unless the store has objects there or it is
-// among the accepted URLs, which are in canonical form.
+// LocateTyped parses both URLs as the user typed them. A prefix that looks like a typo gets an error
+// or a warning, unless the store has objects there or it is one of the accepted, canonical URLs.
 func (a *Env) LocateTyped(ctx context.Context, job *conf.Job, credentials CredentialSource, accepted ...string) (Sides, error) {
 	return a.locateChecked(ctx, job, credentials, true, accepted)
 }
@@ -49,9 +49,13 @@ func (a *Env) locateChecked(ctx context.Context, job *conf.Job, credentials Cred
 		odd, isOdd := errors.AsType[*store.OddNameError](s.slip)
 		switch {
 		case s.side != nil && slices.Contains(accepted, s.side.At.String()):
+		case isOdd && odd.Warning:
+			if s.side != nil && warn {
+				a.warnOfOddPrefix(ctx, s.key, odd, s.side)
+			}
 		case isOdd && !odd.Secret && (err != nil || !warn && s.side != nil && s.side.At.String() == s.url):
 		case isOdd && s.side != nil && masked(s.side.Credentials) && warn && !odd.Secret: // the store cannot be asked
-			fmt.Fprintf(a.Err, "warning: %s is taken as it is, though %v\n", s.key, odd)
+			a.Warnf("%s is taken as it is, though %v", s.key, odd)
 		case isOdd && s.side != nil:
 			has, err := a.hasObjects(ctx, odd.URL, s.side)
 			if class := store.ClassOf(err); !odd.Secret && s.side.Role == store.RoleSource && (class == store.Auth || class == store.Misconfigured) {
@@ -63,10 +67,27 @@ func (a *Env) locateChecked(ctx context.Context, job *conf.Job, credentials Cred
 		case s.slip != nil:
 			return Sides{}, term.Misuse(job.Fail(s.key, s.slip.Error(), ""))
 		case s.side != nil && warn:
+			for _, err := range checkLocation(s.side.Role, s.url) {
+				if store.IsWarning(err) {
+					a.Warnf("%s: %v", s.key, err)
+				}
+			}
 			a.warnOfUncleanPrefix(ctx, s.side)
 		}
 	}
 	return ends, err
+}
+
+// checkLocation returns the results of the typo checks that need no request to a store.
+func checkLocation(role store.Role, text string) []error {
+	place, _, _ := strings.Cut(text, "?")
+	switch {
+	case role == store.RoleDestination:
+		return []error{store.CheckTyped(text), store.CheckTarget(text)}
+	case strings.HasPrefix(text, store.ListScheme+":") || store.HasGlob(place):
+		return []error{store.CheckTyped(text), store.CheckPattern(text)}
+	}
+	return []error{store.CheckTyped(text)} // any other * is part of a name if the store has it
 }
 
 // withLiteralURLs gives accepted URLs back the escapes that their canonical form has lost.
@@ -77,6 +98,13 @@ func withLiteralURLs(job conf.Job, accepted []string) *conf.Job {
 		}
 	}
 	return &job
+}
+
+// warnOfOddPrefix warns about an unusual name in a prefix, unless the store has objects there.
+func (a *Env) warnOfOddPrefix(ctx context.Context, key string, odd *store.OddNameError, s *Side) {
+	if has, _ := a.hasObjects(ctx, odd.URL, s); !has { // opening the side reports any error
+		a.Warnf("%s is taken as it is, though %v", key, odd)
+	}
 }
 
 // warnOfUncleanPrefix points out "//", "." and ".." in the prefix of a bucket that has no objects there. An unset variable leaves such a prefix

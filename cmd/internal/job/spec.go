@@ -115,6 +115,7 @@ func deletesOf(d fsm.DeleteSpec) *transfer.Deletes {
 // filterOf makes the engine's filter of a job's.
 func filterOf(f fsm.FilterSpec) *transfer.Filter {
 	filter := &transfer.Filter{Include: f.Include, Exclude: f.Exclude, MinSize: f.MinSize}
+	filter.Protect = conf.ProtectedPatterns(f.Include, f.Exclude)
 	if f.Since != 0 {
 		filter.Since = time.Unix(0, f.Since)
 	}

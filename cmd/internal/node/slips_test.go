@@ -34,7 +34,7 @@ func TestSlipsOverTheAPI(t *testing.T) {
 		return fmt.Appendf(nil, "{id: new, source: {url: %q}, destination: {url: %q}}", n.Src, url)
 	}
 	for want, url := range map[string]string{
-		"variable": "s3://bkt/${DATE}/", "ends with": "s3://bkt/x ", "credentials": "s3://key:a/hush@bkt/",
+		"variable": "s3://bkt/${DATE}/", "ends with": "s3://bkt/x\r", "credentials": "s3://key:a/hush@bkt/",
 	} {
 		_, added := c.Submit(t.Context(), describe(url), nil)
 		_, previewed := c.Preview(t.Context(), describe(url))

@@ -1,0 +1,58 @@
+package importjob_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/test/output"
+)
+
+func TestFilterWarningsReachStderr(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	for _, mode := range [][]string{nil, {"--quiet"}, {"--json"}, {"--quiet", "--json"}, {"--quiet", "--dry-run"}, {"--json", "--dry-run"}} {
+		args := []string{"import", b.Src, b.Dst, "--exclude", "*.pme", "--exclude", "tmp, *.bin", "--set", "filter.exclude=old"}
+		_, errs := b.Run(term.CodeDone, append(args, mode...)...)
+		output.Contains(t, "stderr", errs, "warning: matched nothing: exclude *.pme\n",
+			`warning: filter.exclude: "tmp, *.bin" is read as one pattern`, "takes the place of old")
+	}
+}
+
+func TestAmbiguousCommaNeverDeletesMore(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ flag, pattern, kept, deleted string }{
+		{"--exclude", "tmp, *.bin", "x/a.bin", "stale"},
+		{"--exclude", "cache,tmp", "x/tmp/a", "stale"},
+		{"--exclude", "x/old, backup-*", "backup-1/a", "stale"},
+		{"--exclude", "x/a,b.csv", "x/a,b.csv", "stale"},
+		{"--exclude", `tmp\, *.bin`, "tmp, a.bin", "a.bin"},
+		{"--exclude", "*,*", "a,b", "stale"},
+		{"--include", "Invoice, *.pdf", "other.pdf", "Invoice, 1.pdf"},
+		{"--include", "x/a,*.csv", "other.csv", ""},
+		{"--include", "*.jpg,*.png", "stale", "a.png"},
+	} {
+		t.Run(c.flag+" "+c.pattern, func(t *testing.T) {
+			t.Parallel()
+			b := treetest.NewBench(t)
+			b.Write("../dst/"+c.kept, "old")
+			if c.deleted != "" {
+				b.Write("../dst/"+c.deleted, "old")
+			}
+			aged(t)
+			args := []string{"import", b.Src, b.Dst, c.flag, c.pattern, "--delete", "--set", "delete.max_share=100%"}
+			if c.flag == "--include" {
+				args = append(args, "--include", "d/**") // a job that selects no source object deletes nothing
+			}
+			b.Run(term.CodeDone, args...)
+			if _, err := os.Stat(filepath.Join(b.Dst, c.kept)); err != nil {
+				t.Errorf("Stat(%q) = %v, want the file kept", c.kept, err)
+			}
+			if _, err := os.Stat(filepath.Join(b.Dst, c.deleted)); c.deleted != "" && !os.IsNotExist(err) {
+				t.Errorf("Stat(%q) = %v, want the file deleted", c.deleted, err)
+			}
+		})
+	}
+}

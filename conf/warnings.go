@@ -1,0 +1,61 @@
+package conf
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// These match braces with an alternative that can match nothing. Another alternative may match, and
+// then no report names the pattern.
+var (
+	spacedExtension   = regexp.MustCompile(`\*\.\{[\w,]+, [\w, ]+\}$`)
+	rootedAlternative = regexp.MustCompile(`^\{(?:[^{}]*,)?\.?/`)
+)
+
+// Warnings returns a note for each part of the job that is valid but may not do what its author
+// meant. Call it after all keys are set.
+func (j *Job) Warnings() []Note {
+	notes := slices.Concat(
+		j.patternWarnings("filter.include", j.Filter.Include), j.patternWarnings("filter.exclude", j.Filter.Exclude))
+	for _, key := range j.idleFlags() {
+		notes = append(notes, Note{Key: key, Text: j.noEffect()})
+	}
+	return notes
+}
+
+// patternWarnings returns the warnings about one filter list.
+func (j *Job) patternWarnings(key string, patterns []string) (notes []Note) {
+	texts := slices.Clone(j.parseWarnings[key])
+	for _, p := range patterns {
+		if possibleList(p) != nil {
+			texts = append(texts, j.commaWarning(key, p, readBothWays(p, patterns)))
+		}
+	}
+	if slices.ContainsFunc(patterns, spacedExtension.MatchString) {
+		texts = append(texts, "a blank in braces is part of the extension: write *.{a,b}, not *.{a, b}")
+	}
+	if slices.ContainsFunc(patterns, rootedAlternative.MatchString) {
+		texts = append(texts, "in braces, ./ and / are part of the key: write {a/**,b/**}, not {./a/**,/b/**}")
+	}
+	for _, text := range texts {
+		notes = append(notes, Note{Key: key, Text: text})
+	}
+	return notes
+}
+
+// commaWarning explains how a pattern that could also be a list is read.
+func (j *Job) commaWarning(key, pattern string, bothWays bool) string {
+	var b strings.Builder
+	if bothWays {
+		fmt.Fprintf(&b, "%q is read both as one pattern and as a list", shorten(pattern))
+	} else {
+		fmt.Fprintf(&b, "%q is read as one pattern", shorten(pattern))
+	}
+	if j.Delete.Mode != "" && (bothWays || key == "filter.exclude") {
+		b.WriteString(", and keys that match one of its parts are not deleted")
+	}
+	b.WriteString(`; give several patterns separately, or write \, for a comma in a name and end a directory with /`)
+	return b.String()
+}
