@@ -1,0 +1,154 @@
+package released
+
+// inputFiles is the working directory of every command line.
+var inputFiles = map[string]string{
+	"src/a.jpg": "photo", "src/a,b.csv": "1,2", "src/Invoice, 1.pdf": "invoice", "src/other.pdf": "another document",
+	"src/key.pem": "secret", "src/x.tmp": "scratch", "src/lib/core/x.c": "code", "src/lib/run.log": "log",
+	"src/docs/Smith, John/cv.txt": "career",
+
+	"in/keys": "a.jpg\nlib/run.log\n", "in/keys-crlf": "a.jpg\r\n\r\nlib/run.log\r\n",
+	"in/keys-some": "a.jpg\nmissing\n", "in/keys-none": "missing\n",
+
+	"in/plain.yaml":    jobFile + "id: plain\ncompare: size\ntask: {objects: 2}\n",
+	"in/filter.yaml":   jobFile + "filter: {include: ['*.pdf', 'lib/**'], exclude: ['*.log'], min_size: 5}\n",
+	"in/entry.yaml":    jobFile + "filter: {include: ['Invoice, *.pdf']}\n",
+	"in/string.yaml":   jobFile + "filter: {exclude: '*,*'}\n",
+	"in/comment.yaml":  jobFile + "verify: size # 只比大小，compare：默认\n",
+	"in/nomail.yaml":   jobFile + "notify: {mail: ''}\n",
+	"in/odd-name.yaml": "source: {url: src}\ndestination: {url: out/$web}\n",
+	"in/unknown.yaml":  jobFile + "filters: {}\n",
+}
+
+const jobFile = "source: {url: src}\ndestination: {url: dst}\n"
+
+// once returns the steps of a single import.
+func once(args ...string) [][]string { return [][]string{args} }
+
+// copyWith returns the steps of a single import from src to dst.
+func copyWith(flags ...string) [][]string { return once(append([]string{"src", "dst"}, flags...)...) }
+
+// copyThen returns the steps of a plain copy, followed by an import with flags.
+func copyThen(flags ...string) [][]string { return append(copyWith(), copyWith(flags...)...) }
+
+// Reasons for differences that several rows share.
+var (
+	refusedIn05     = map[string]string{"0.5.0": "0.5.0 rejected this valid input"}
+	splitIn05       = map[string]string{"0.5.0": "0.5.0 split the pattern at the comma"}
+	literalIn04     = map[string]string{"0.4.0": "0.4.0 read the list as one pattern, which matched nothing"}
+	directoryIn04   = map[string]string{"0.4.0": "0.4.0 created a directory with this name"}
+	noDeleteIn04    = map[string]string{"0.4.0": "0.4.0 has no --delete"}
+	nothingIsCopied = []string{}
+)
+
+// bothIgnored returns the differences for a filter that neither release applied.
+func bothIgnored() map[string]string {
+	const reason = "the filter matched nothing, and the excluded files were copied"
+	return map[string]string{"0.4.0": reason, "0.5.0": reason}
+}
+
+var (
+	sourceChanges = map[string]string{"src/a.jpg": "edited photo", "src/new.txt": "new", "src/x.tmp": ""}
+	sameSizeEdit  = map[string]string{"src/a.jpg": "PHOTO"}
+)
+
+var commandLines = []commandLine{
+	// Locations.
+	{name: "directory", steps: copyWith()},
+	{name: "trailing slashes", steps: once("src/", "dst/")},
+	{name: "one file", steps: once("src/a.jpg", "dst"), files: []string{"dst/a.jpg"}},
+	{name: "missing source", steps: once("none", "dst"), code: 1},
+	{name: "time in destination", steps: once("src/lib", "backup-2026-12-26T04:00:00/"), differs: refusedIn05},
+	{name: "title in destination", steps: once("src/lib", "Re: invoices"), differs: refusedIn05},
+	{name: "dollar in destination", steps: once("src/lib", "out/$web"), differs: refusedIn05},
+	{name: "star in destination", steps: once("src/lib", "5* hotels"), differs: refusedIn05},
+	{name: "tilde in destination", steps: once("src/lib", "~backup"), differs: refusedIn05},
+	{name: "partition in destination", steps: once("src/lib", "out/year=2024,region=eu"), differs: refusedIn05},
+	{name: "odd source", steps: [][]string{{"src/lib", "./~v1:2"}, {"~v1:2", "dst"}}, differs: refusedIn05},
+	{name: "forced name", steps: once("src/lib", "./$HOME")},
+	{name: "variable", steps: once("src", "$HOME/x"), code: 2, differs: directoryIn04},
+	{name: "variable in braces", steps: once("src", "out/${DAY}"), code: 2, differs: directoryIn04},
+	{name: "home", steps: once("src", "~/x"), code: 2, differs: directoryIn04},
+	{name: "mistyped URL", steps: once("src", "s3:/bucket"), code: 2, differs: directoryIn04},
+	{name: "remote directory", steps: once("src", "nas:/volume1"), code: 2, differs: directoryIn04},
+	{name: "bucket and back", steps: [][]string{{"src", "BUCKET/p/"}, {"BUCKET/p", "dst"}}},
+	{name: "time in prefix", steps: once("src/lib", "BUCKET/2026-12-26T04:00:00/")},
+	{name: "dollar in prefix", steps: once("src/lib", "BUCKET/$web/"), differs: refusedIn05},
+	{name: "star in prefix", steps: [][]string{{"src/lib", "BUCKET/5* hotels/"}, {"BUCKET/5* hotels/", "dst"}}, differs: refusedIn05},
+	{name: "variable in prefix", steps: once("src/lib", "BUCKET/${DAY}/"), code: 2, differs: directoryIn04},
+
+	// Filters.
+	{name: "include", steps: copyWith("--include", "*.jpg"), files: []string{"dst/a.jpg"}},
+	{name: "repeated exclude", steps: copyWith("--exclude", "*.tmp", "--exclude", "lib/**")},
+	{name: "braces", steps: copyWith("--include", "*.{jpg,pem}"), files: []string{"dst/a.jpg", "dst/key.pem"}},
+	{name: "include and exclude", steps: copyWith("--include", "lib/**", "--exclude", "*.log")},
+	{name: "minimum size", steps: copyWith("--min-size", "7")},
+	{name: "malformed pattern", steps: copyWith("--exclude", "["), code: 2},
+	{name: "comma between words", steps: copyWith("--exclude", "a,b.csv")},
+	{name: "any name with a comma", steps: copyWith("--exclude", "*,*"), differs: splitIn05},
+	{name: "comma before an extension", steps: copyWith("--include", "*,*.csv"), differs: splitIn05},
+	{name: "comma in a directory", steps: copyWith("--include", "docs/Smith, John/**"), differs: splitIn05},
+	{name: "comma after a word", steps: copyWith("--include", "Invoice, *.pdf"), differs: refusedIn05},
+	{name: "escaped comma", steps: copyWith("--include", `Invoice\, *.pdf`), files: []string{"dst/Invoice, 1.pdf"}},
+	{name: "list in a flag", steps: copyWith("--exclude", "*.tmp,*.log"), differs: literalIn04},
+	{name: "list with a word", steps: copyWith("--exclude", "*.tmp, key.pem, docs"), differs: literalIn04},
+	{name: "names that end in a space", steps: copyWith("--exclude", "* "),
+		differs: map[string]string{"0.5.0": "0.5.0 trimmed the pattern and excluded everything"}},
+	{name: "directory name", steps: copyWith("--exclude", "core"),
+		differs: map[string]string{"0.4.0": "a directory name covers its contents"}},
+	{name: "pattern file", steps: copyWith("--include", "*.p??", "--exclude", "# private\r\n*.pem\r\n\r\nInvoice*\r"),
+		files: []string{"dst/other.pdf"}, differs: bothIgnored()},
+	{name: "rclone rule", steps: copyWith("--exclude", "- *.pem"), code: 2, files: nothingIsCopied, differs: bothIgnored()},
+	{name: "wrong separator", steps: copyWith("--exclude", "*.tmp;*.log"), code: 2, differs: literalIn04},
+
+	// Flags and --set.
+	{name: "set a list", steps: copyWith("--set", "filter.exclude=*.tmp,key.pem")},
+	{name: "set several keys", steps: copyWith("--set", "verify=size", "--set", "task.objects=2", "--id", "x")},
+	{name: "set no mail", steps: copyWith("--set", "notify.mail="), differs: refusedIn05},
+	{name: "set an unknown key", steps: copyWith("--set", "filter.exlude=x"), code: 2},
+	{name: "set without effect", steps: copyThen("--type", "verify", "--set", "preserve.tags=true"), differs: refusedIn05},
+	{name: "empty flag", steps: copyWith("--since", ""), code: 2,
+		differs: map[string]string{"0.4.0": "an empty value is taken for an unset variable"}},
+	{name: "dry run", steps: copyWith("--dry-run"), files: nothingIsCopied},
+	{name: "json", steps: copyWith("--json", "--concurrency", "2", "--verify", "none")},
+	{name: "file modes", steps: copyWith(), modes: true, differs: map[string]string{"0.4.0": "file modes are kept"}},
+
+	// Key lists.
+	{name: "key list", steps: copyWith("--set", "filter.keys_from=in/keys"), files: []string{"dst/a.jpg", "dst/lib/run.log"}},
+	{name: "key list with CRLF", steps: copyWith("--set", "filter.keys_from=in/keys-crlf")},
+	{name: "key list and filter", steps: copyWith("--set", "filter.keys_from=in/keys", "--exclude", "*.log")},
+	{name: "key list with a missing key", steps: copyWith("--set", "filter.keys_from=in/keys-some")},
+	{name: "key list of missing keys", steps: copyWith("--set", "filter.keys_from=in/keys-none"), code: 3,
+		differs: map[string]string{"0.4.0": "a list with no existing key fails"}},
+
+	// Verify and list jobs.
+	{name: "verify", steps: copyThen("--type", "verify")},
+	{name: "verify after changes", steps: copyThen("--type", "verify"), between: sourceChanges, code: 4},
+	{name: "list", steps: once("--type", "list", "src"), stdout: true},
+	{name: "list with a filter", steps: once("--type", "list", "src", "--include", "*.pdf"), stdout: true},
+	{name: "list with a destination", steps: copyWith("--type", "list"), stdout: true, differs: refusedIn05},
+	{name: "list with a bandwidth", steps: once("--type", "list", "src", "--set", "limits.bandwidth=1M"), stdout: true,
+		differs: refusedIn05},
+
+	// Job files.
+	{name: "job file", steps: once("in/plain.yaml")},
+	{name: "job file with a filter", steps: once("in/filter.yaml")},
+	{name: "job file and flags", steps: once("in/filter.yaml", "--exclude", "other.pdf", "--set", "destination.url=out")},
+	{name: "comma in a list entry", steps: once("in/entry.yaml"), files: []string{"dst/Invoice, 1.pdf"}},
+	{name: "comma in a string", steps: once("in/string.yaml"), differs: splitIn05},
+	{name: "Chinese comment", steps: once("in/comment.yaml"), differs: refusedIn05},
+	{name: "empty mail address", steps: once("in/nomail.yaml"), differs: refusedIn05},
+	{name: "odd name in a job file", steps: once("in/odd-name.yaml"), differs: refusedIn05},
+	{name: "unknown key in a job file", steps: once("in/unknown.yaml"), code: 2},
+
+	// Second passes.
+	{name: "second pass", steps: copyThen(), between: sourceChanges},
+	{name: "second pass after a same-size edit", steps: copyThen(), between: sameSizeEdit},
+	{name: "second pass by size", steps: copyThen("--compare", "size"), between: sameSizeEdit},
+	{name: "second pass for missing keys", steps: copyThen("--compare", "missing"), between: sourceChanges},
+	{name: "second pass since a date", steps: copyThen("--since", "2022-01-01"), between: sourceChanges},
+	{name: "second pass with a wider filter", steps: append(copyWith("--include", "*.jpg"), copyWith()...)},
+	{name: "restart", steps: copyThen("--restart"), between: sourceChanges},
+	{name: "delete", steps: copyThen("--delete", "--set", "delete.max_share=50%"), between: sourceChanges, differs: noDeleteIn04},
+	{name: "delete with a list of excludes", between: sourceChanges, differs: noDeleteIn04,
+		steps: copyThen("--delete", "--set", "delete.max_share=50%", "--exclude", "*.tmp,*.log")},
+}

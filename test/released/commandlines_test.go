@@ -1,0 +1,167 @@
+package released
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	gocmp "github.com/google/go-cmp/cmp"
+
+	"github.com/bucketbrigade/brigade/test/binary"
+	"github.com/bucketbrigade/brigade/test/servers"
+)
+
+// TestReleasedCommandLines runs each of commandLines through the current program and every release.
+// The results must be equal, except where the table gives a reason why they differ.
+func TestReleasedCommandLines(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs the program")
+	}
+	t.Parallel()
+	current, err := binary.Find(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	programs := map[string]string{}
+	for _, release := range binary.Releases {
+		if programs[release.Version], err = binary.Released(release.Commit); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s3 := servers.StartVersityGW(t)
+	for _, c := range commandLines {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			got := c.run(t, current, s3)
+			if code := got.Codes[len(got.Codes)-1]; code != c.code {
+				t.Errorf("%q exited with %d, want %d", c.steps, code, c.code)
+			}
+			if names := slices.Sorted(maps.Keys(got.Files)); c.files != nil && !slices.Equal(names, c.files) {
+				t.Errorf("%q wrote %q, want %q", c.steps, names, c.files)
+			}
+			for version, program := range programs {
+				diff := gocmp.Diff(c.run(t, program, s3), got)
+				switch reason := c.differs[version]; {
+				case diff != "" && reason == "":
+					t.Errorf("%q has another result than in %s (-released +current):\n%s", c.steps, version, diff)
+				case diff == "" && reason != "":
+					t.Errorf("%q has the same result as in %s, want a difference: %s", c.steps, version, reason)
+				}
+			}
+		})
+	}
+}
+
+// commandLine is one use of brigade import, in a directory that holds inputFiles.
+type commandLine struct {
+	name string
+	// steps holds the arguments of consecutive imports. BUCKET stands for a new S3 bucket.
+	steps [][]string
+	// between holds the files to write after the first step. An empty content removes the file.
+	between map[string]string
+	stdout  bool              // also compare the standard output of the last step
+	modes   bool              // also compare file modes
+	code    int               // the exit code of the current program in the last step
+	files   []string          // the sorted files that the current program writes; nil is not checked
+	differs map[string]string // the reason for a different result, by release version
+}
+
+// commandResult is what a commandLine leaves behind.
+type commandResult struct {
+	Codes  []int
+	Stdout string
+	Files  map[string]string // the content of each new file or object, by path
+}
+
+func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) commandResult {
+	t.Helper()
+	dir, bucket := t.TempDir(), ""
+	writeInput(t, dir, inputFiles, time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC))
+	p := &Program{Path: program, Dir: dir, Env: []string{"HOME=" + t.TempDir(), "XDG_STATE_HOME=" + t.TempDir()}}
+	for _, side := range []string{"SRC", "DST"} {
+		p.Env = append(p.Env, "BRIGADE_"+side+"_ACCESS_KEY="+s3.AccessKey, "BRIGADE_"+side+"_SECRET_KEY="+s3.SecretKey)
+	}
+	result := commandResult{Files: map[string]string{}}
+	for i, step := range c.steps {
+		args := []string{"import"}
+		for _, arg := range step {
+			if prefix, ok := strings.CutPrefix(arg, "BUCKET/"); ok {
+				if bucket == "" {
+					bucket = s3.NewBucket(t)
+				}
+				arg = "s3://" + bucket + "/" + prefix + "?" + url.Values{"endpoint": {s3.URL}, "region": {s3.Region}}.Encode()
+			}
+			args = append(args, arg)
+		}
+		cmd := p.command(t.Context(), args)
+		var stderr strings.Builder
+		cmd.Stderr = &stderr
+		stdout, err := cmd.Output()
+		if cmd.ProcessState == nil {
+			t.Fatalf("run %s: %v", program, err)
+		}
+		t.Logf("%s %q: %v\n%s", filepath.Base(program), args, cmd.ProcessState, stderr.String())
+		result.Codes = append(result.Codes, cmd.ProcessState.ExitCode())
+		if c.stdout {
+			result.Stdout = string(stdout)
+		}
+		if i == 0 {
+			writeInput(t, dir, c.between, time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC))
+		}
+	}
+	c.readOutput(t, dir, "", result.Files)
+	if bucket != "" {
+		c.readOutput(t, filepath.Join(s3.Dir, bucket), "BUCKET/", result.Files)
+	}
+	return result
+}
+
+func writeInput(t *testing.T, dir string, files map[string]string, mtime time.Time) {
+	t.Helper()
+	for name, content := range files {
+		path := filepath.Join(dir, name)
+		err := os.MkdirAll(filepath.Dir(path), 0o755)
+		if content == "" {
+			err = cmp.Or(err, os.Remove(path))
+		} else {
+			err = cmp.Or(err, os.WriteFile(path, []byte(content), 0o700), os.Chtimes(path, mtime, mtime))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// readOutput adds the files below dir to files, except for the input and versitygw's own files.
+func (c *commandLine) readOutput(t *testing.T, dir, prefix string, files map[string]string) {
+	t.Helper()
+	root := os.DirFS(dir)
+	err := fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case name == "src" || name == "in" || name == ".sgwtmp":
+			return fs.SkipDir
+		case d.IsDir():
+			return nil
+		}
+		content, readErr := fs.ReadFile(root, name)
+		info, statErr := d.Info()
+		if c.modes && statErr == nil {
+			content = fmt.Appendf(content, " %v", info.Mode())
+		}
+		files[prefix+name] = string(content)
+		return cmp.Or(readErr, statErr)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
