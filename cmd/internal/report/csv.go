@@ -1,6 +1,7 @@
 package report
 
 import (
+	"bufio"
 	"encoding/csv"
 	"encoding/hex"
 	"encoding/json"
@@ -10,10 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
-	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
@@ -53,25 +52,8 @@ func timeText(t time.Time) string {
 	return t.UTC().Format(time.RFC3339Nano)
 }
 
-// cell is a text that every spreadsheet shows as it is. What begins like a formula gets an apostrophe before it.
-func cell(text string) string {
-	text = term.EscapeControls(text)
-	if first, _ := utf8.DecodeRuneInString(text); strings.ContainsRune("=+-@＝＋－＠", first) {
-		return "'" + text
-	}
-	return text
-}
-
-// cellsOf spreads a record over the columns.
-func cellsOf(r *transfer.Record) (cells []string) {
-	for _, c := range columns() {
-		cells = append(cells, cell(c.of(r)))
-	}
-	return cells
-}
-
 // csvSheet writes comma-separated values.
-type csvSheet struct{ out *csv.Writer }
+type csvSheet struct{ out *bufio.Writer }
 
 func headOf() []string {
 	head := []string{"n", "hash"}
@@ -85,8 +67,24 @@ func newCSVSheet(out io.Writer) (*csvSheet, error) {
 	if _, err := io.WriteString(out, byteOrderMark); err != nil {
 		return nil, err
 	}
-	s := &csvSheet{csv.NewWriter(out)}
-	return s, s.out.Write(headOf())
+	s := &csvSheet{bufio.NewWriter(out)}
+	return s, s.write(headOf())
+}
+
+// write writes a row. Unlike csv.Writer, it also quotes cells that contain a semicolon or a tab.
+func (s *csvSheet) write(cells []string) error {
+	row := s.out.AvailableBuffer()
+	for i, text := range cells {
+		if i > 0 {
+			row = append(row, ',')
+		}
+		if strings.ContainsAny(text, ",;\t\"\r\n") || strings.HasPrefix(text, " ") {
+			text = `"` + strings.ReplaceAll(text, `"`, `""`) + `"`
+		}
+		row = append(row, text...)
+	}
+	_, err := s.out.Write(append(row, '\n'))
+	return err
 }
 
 func (s *csvSheet) add(n int64, leaf hash, text []byte) error {
@@ -94,8 +92,11 @@ func (s *csvSheet) add(n int64, leaf hash, text []byte) error {
 	if err != nil {
 		return err
 	}
-	cells := append([]string{strconv.FormatInt(n, 10), hex.EncodeToString(leaf[:shortHash])}, cellsOf(r)...)
-	return s.out.Write(append(cells, string(text)))
+	cells := []string{strconv.FormatInt(n, 10), hex.EncodeToString(leaf[:shortHash])}
+	for _, c := range columns() {
+		cells = append(cells, textCell(c.of(r)))
+	}
+	return s.write(append(cells, jsonCell(string(text))))
 }
 
 func (s *csvSheet) end(seal *Seal) error {
@@ -104,12 +105,11 @@ func (s *csvSheet) end(seal *Seal) error {
 		return fmt.Errorf("encode seal: %w", err)
 	}
 	cells := make([]string, len(headOf()))
-	cells[0], cells[len(cells)-1] = sealedRow, string(text)
-	if err := s.out.Write(cells); err != nil {
+	cells[0], cells[len(cells)-1] = sealedRow, jsonCell(string(text))
+	if err := s.write(cells); err != nil {
 		return err
 	}
-	s.out.Flush()
-	return s.out.Error()
+	return s.out.Flush()
 }
 
 // csvRows reads comma-separated values.
@@ -177,14 +177,14 @@ func (c *csvRows) next() (*row, error) {
 	if err != nil {
 		return nil, errNoRecord
 	}
-	found := &row{n: n, hash: cells[1], text: []byte(cells[len(cells)-1])}
+	found := &row{n: n, hash: cells[1], text: []byte(jsonOfCell(cells[len(cells)-1]))}
 	r, err := job.DecodeRecord(found.text)
 	if err != nil {
 		return found, nil //nolint:nilerr // whoever reads the text says so, with its number
 	}
-	for i, want := range cellsOf(r) {
-		if cells[i+2] != want {
-			found.disagrees = columns()[i].name
+	for i, c := range columns() {
+		if !isCellOf(cells[i+2], c.of(r)) {
+			found.disagrees = c.name
 			break
 		}
 	}
