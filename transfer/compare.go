@@ -87,7 +87,7 @@ func compareVerified(job *Job, src, dst *store.Object) Verdict {
 	case how == verifyReread:
 		return Equal
 	}
-	if equal, known, _ := src.Sums.Match(dst.Sums); known {
+	if equal, known, _ := job.matchProven(src, dst); known {
 		return equalIf(equal)
 	}
 	if job.sampling() && (src.Sums.MD5 == "" || dst.Sums.MD5 == "") {
@@ -155,21 +155,6 @@ func (job *Job) cameBefore(start time.Time, src, dst *store.Object) bool {
 	return src.Written.Before(start.Add(-clockDoubt)) && !dst.ModTime.Before(src.Written.Add(job.Skew))
 }
 
-// compareTimes holds modification times against each other at the coarser precision. Where one side is an object store
-// the listed time is only when the object was stored; the recorded time decides then.
-func compareTimes(job *Job, src, dst *store.Object) Verdict {
-	if src.ModTime.IsZero() {
-		return Undecided
-	}
-	if job.hasTime(dst.ModTime, src.ModTime, max(unitOf(job.Source), unitOf(job.Destination))) {
-		return Equal
-	}
-	if job.Source.Abilities().ExactModTime && job.Destination.Abilities().ExactModTime {
-		return Differs
-	}
-	return Undecided
-}
-
 func compareLinks(src, dst *store.Object) Verdict {
 	if src.Kind == dst.Kind {
 		return equalIf(src.Target == dst.Target)
@@ -182,51 +167,6 @@ func equalIf(equal bool) Verdict {
 		return Equal
 	}
 	return Differs
-}
-
-// unitOf is the precision of the times that a store lists.
-func unitOf(s interface{ Abilities() store.Abilities }) time.Duration {
-	return max(s.Abilities().ModTimeUnit, 1)
-}
-
-// coarsestTime is the precision of FAT.
-const coarsestTime = 2 * time.Second
-
-// copiedTime reports whether an object of the destination has the time that a copy writes: on disks as its own, elsewhere recorded in its
-// metadata. The destination's listed times say nothing about how precise a record is.
-func (job *Job) copiedTime(dst *store.Object, want time.Time, unit time.Duration) bool {
-	if job.Destination.Abilities().ExactModTime {
-		return job.hasTime(dst.ModTime, want, unit)
-	}
-	have, ok := recordedTime(dst.Meta)
-	return ok && sameTime(have, want, unit)
-}
-
-// hasTime reports whether a listed time of the destination is another one, or what the destination makes of that.
-func (job *Job) hasTime(have, want time.Time, unit time.Duration) bool {
-	if sameTime(want, have, unit) {
-		return true
-	}
-	keeper, ok := job.Destination.(store.TimeKeeper)
-	if !ok || store.UsualTime(want) && want.Sub(have).Abs() > coarsestTime {
-		return false
-	}
-	return keeper.KeptTime(want).Equal(have)
-}
-
-// sameTime compares at a precision, or at that which the digits of one of the times show: many tools record whole seconds or milliseconds.
-func sameTime(a, b time.Time, unit time.Duration) bool {
-	unit = max(unit, stepOf(a), stepOf(b))
-	return a.Truncate(unit).Equal(b.Truncate(unit))
-}
-
-func stepOf(t time.Time) time.Duration {
-	for _, step := range []time.Duration{time.Second, time.Millisecond, time.Microsecond} {
-		if t.Nanosecond()%int(step) == 0 {
-			return step
-		}
-	}
-	return time.Nanosecond
 }
 
 // recordedTime reads the modification time that user metadata records.
@@ -304,17 +244,18 @@ func (n *Node) compareStats(ctx context.Context, job *Job, src, dst *store.Objec
 	if src.Size != dst.Size {
 		return Differs, nil
 	}
-	unit := unitOf(job.Source)
+	unit := job.listedUnit(src)
 	byTime := job.Compare != "etag" && job.Compare != "checksum" && !src.ModTime.IsZero() // some sources tell no time
 	if equal, known, _ := src.Sums.Match(dst.Sums); known {
 		return equalIf(equal), nil
 	}
 	// Two MD5s that differ, one of them from a listing, are no proof yet, but nothing that a time could outweigh: the source is asked.
 	differ := src.Sums.MD5 != "" && dst.Sums.MD5 != ""
-	if t, ok := recordedTime(dst.Meta); byTime && !differ && ok && sameTime(t, src.ModTime, unit) {
-		return Equal, nil
+	fromDisk := job.Source.Abilities().ExactModTime
+	if byTime && !differ && (fromDisk || job.copiedTime(dst, src.ModTime, unit)) {
+		return n.compareTimeOrContent(ctx, job, src, dst, src.ModTime, unit, lease)
 	}
-	if job.Source.Abilities().ExactModTime {
+	if fromDisk {
 		return Differs, nil
 	}
 	full, err := n.statSource(ctx, job, src, lease)
@@ -324,16 +265,19 @@ func (n *Node) compareStats(ctx context.Context, job *Job, src, dst *store.Objec
 	if equal, known, _ := full.Sums.Match(dst.Sums); known {
 		return equalIf(equal && full.Size == dst.Size), nil
 	}
-	if !byTime {
+	if !byTime || full.Size != dst.Size {
 		return Differs, nil
 	}
-	want, ok := recordedTime(full.Meta)
-	if ok {
+	if sameTime(full.ModTime, src.ModTime, unitOf(job.Source)) {
+		full.ModTime = src.ModTime // the listing may have more digits
+	}
+	want, recorded := recordedTime(full.Meta)
+	if recorded {
 		unit = time.Nanosecond
 	} else {
 		want = full.ModTime
 	}
-	return equalIf(job.copiedTime(dst, want, unit) && full.Size == dst.Size), nil
+	return n.compareTimeOrContent(ctx, job, &full, dst, want, unit, lease)
 }
 
 // compareLinkStats compares a link with a link, or with the object that a link is kept as.

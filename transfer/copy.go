@@ -237,7 +237,7 @@ func (c *copier) result(err error) Result {
 	case errors.Is(err, errNewer):
 		r.Outcome, r.Err = Filtered, errNewer
 	case errors.Is(err, errNewerEqual):
-		r.Outcome = Skipped
+		r.Outcome, r.SentChecked = Skipped, byContent
 	case errors.Is(err, errVanished):
 		r.Outcome = Vanished
 	case store.ClassOf(err) == store.Changed:

@@ -50,7 +50,7 @@ func (c *copier) distrustsPin(pieces int) bool {
 	return c.replaces() && (pieces > 1 || c.job.Source.Abilities().Scheme == store.ListScheme)
 }
 
-// recheck returns an error if an unpinned source is no longer the version being copied. It looks at
+// recheck returns an error if an unpinned source is no longer the version being copied. It compares
 // size and time only.
 func (c *copier) recheck(ctx context.Context) error {
 	if c.pinned() {

@@ -56,7 +56,7 @@ func (c *copier) discardWrong(ctx context.Context, failure error) error {
 	case store.ClassOf(err) == store.NotFound:
 		return failure
 	case err != nil:
-		return errors.Join(failure, fmt.Errorf("look at what arrived wrong: %w", err))
+		return errors.Join(failure, fmt.Errorf("stat the damaged copy: %w", err))
 	case !sameVersion(c.wrong, &now):
 		return failure // someone else has written the key since
 	case c.isPrevious(&now):

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -123,7 +124,7 @@ func (c *Recheck) compare(ctx context.Context, r *Record, listed *store.Object) 
 	if found, by := c.compareTold(r, want, &now); found != "" {
 		return found, by, nil
 	}
-	if r.sameETag(&now) {
+	if r.sameETag(&now) && !readable(want) && r.destinationStandsIn() {
 		want = want.Merge(now.Sums) // they are those of the version that the pass saw
 	}
 	if now.Key = r.ExactKey(); now.Kind == store.KindObject && !want.IsZero() {
@@ -143,13 +144,15 @@ func (c *Recheck) compare(ctx context.Context, r *Record, listed *store.Object) 
 func (c *Recheck) compareVersions(r *Record, want store.Checksums, o *store.Object) (Finding, string) {
 	same := r.sameETag(o)
 	if c.Destination.Abilities().ExactModTime {
-		same = sameTime(r.ModTime, o.ModTime, unitOf(c.Destination))
+		same = hasTime(c.Destination, o, r.ModTime, unitOf(c.Destination))
 	} else if !same && o.ETag != "" && (r.ETag != "" || !want.IsZero()) {
 		return FoundDiffers, "it has another ETag, and no checksum shows it equal"
 	}
 	switch {
 	case o.Kind == store.KindSymlink:
 		return FoundUnproven, "the record does not say where the link pointed"
+	case want.MD5 != "" && !r.destinationStandsIn():
+		return FoundUnproven, "its MD5 is not the source's ETag: it has other content, or that ETag was no MD5"
 	case want.MD5 != "":
 		return FoundUnproven, "its MD5 is not the recorded ETag: it is damaged, or that ETag was no MD5"
 	case !same:
@@ -178,10 +181,14 @@ func (c *Recheck) compareTold(r *Record, want store.Checksums, o *store.Object) 
 	if c.Reread {
 		return "", ""
 	}
-	if found, by := compareSums(want, o.Sums); found != "" {
+	told := o.Sums
+	if !r.sameETag(o) { // someone else wrote it
+		told = provenSums(c.Destination, o)
+	}
+	if found, by := compareSums(want, told); found != "" {
 		return found, by
 	}
-	if r.sameETag(o) {
+	if r.sameETag(o) && (want.MD5 == "" || told.MD5 == "") { // with two different MD5s, the content decides
 		return FoundUnchanged, ""
 	}
 	return "", ""
@@ -212,14 +219,37 @@ func (r *Record) sameETag(o *store.Object) bool {
 	return o.ETag != "" && o.ETag == cmp.Or(r.ETag, r.Version)
 }
 
-// checksums returns what a record knows of the content. Where no byte passed through a node that is only an ETag, which may be no MD5.
+// checksums returns the checksums of the source's content. If no byte passed through a node, the
+// record has only ETags, which may not be MD5s.
 func (r *Record) checksums() store.Checksums {
 	sums := store.SumsOfHex(r.Sums)
 	if sums.IsZero() {
-		sums = cmp.Or(store.SumsOfETag(r.ETag), store.SumsOfETag(r.Version))
+		sums = store.SumsOfETag(r.Version)
+		if r.destinationStandsIn() {
+			sums = cmp.Or(store.SumsOfETag(r.ETag), sums)
+		}
 		sums.Provisional = sums.MD5 != ""
 	}
 	return sums
+}
+
+// byContent is the Record.Sent of an object that Job.Update found newer and compared by content.
+const byContent = "content"
+
+// destinationStandsIn reports whether the checksums of the destination's version may be used as the
+// record's. They may not if the source had another checksum, unless the pass compared the content:
+// an object that was skipped by its size or time would only be compared with itself. A match by
+// "md5" does not count, because a record may owe it to user metadata.
+func (r *Record) destinationStandsIn() bool {
+	if r.ETag == "" || r.ETag == r.Version || len(r.Sums) == 0 && store.SumsOfETag(r.Version).IsZero() {
+		return true
+	}
+	name, _, _ := strings.Cut(r.Sent, " ")
+	switch name {
+	case "", "size", "headers", "md5":
+		return strings.HasSuffix(r.Sent, "of both sides' content")
+	}
+	return true
 }
 
 // noteETag records which version stood at the destination of a skipped object, for a later Recheck. Between buckets it is mostly the

@@ -48,7 +48,7 @@ func (job *Job) otherTime(src, dst *store.Object) []string {
 	switch {
 	case want.IsZero():
 		return nil
-	case told && !(exact && job.hasTime(have, want, max(unit, unitOf(job.Destination))) || !exact && sameTime(have, want, unit)):
+	case told && !job.copiedTime(dst, want, unit) && (exact || !sameDigits(have, want)): // tools drop digits
 		return []string{fmt.Sprintf("modification time %s at the source, %s at the destination", timeText(want), timeText(have))}
 	case told:
 		return nil

@@ -2,8 +2,6 @@ package transfer
 
 import (
 	"context"
-	"crypto/md5"
-	"encoding/base64"
 	"fmt"
 	"strings"
 
@@ -34,7 +32,7 @@ func (t *taskRun) settleVerified(src, dst *store.Object, v Verdict) *settled {
 	case Equal:
 		done := t.settle(src, Skipped, "")
 		if job := t.job; job.Verify == verifyChecksum || job.sampling() {
-			_, _, done.record.Sent = src.Sums.Match(dst.Sums)
+			_, _, done.record.Sent = job.matchProven(src, dst)
 		}
 		done.record.Listed, done.record.ETag, done.counts.Verified = true, dst.ETag, 1
 		return done
@@ -115,14 +113,14 @@ func (p *pipeline) sameContent(ctx context.Context, src, dst *store.Object) (ver
 		underwayOf(ctx).verifying(1) // both at once
 		return p.reread(ctx, src, dst)
 	}
-	src.Sums = withRecordedMD5(src)
-	equal, known, by := src.Sums.Match(dst.Sums)
+	equal, known, by := p.job.matchProven(src, dst)
 	var err error
 	switch {
 	case known:
 	case p.job.sampling():
 		return verified{by: "size"}, nil
 	default:
+		src.Sums, dst.Sums = provenSums(p.job.Source, src), provenSums(p.job.Destination, dst)
 		sides := int64(2)
 		if readable(src.Sums) || readable(dst.Sums) {
 			sides = 1
@@ -149,18 +147,21 @@ func (p *pipeline) reread(ctx context.Context, src, dst *store.Object) (verified
 	return verified{how: Reread, by: byBoth, sums: sums}, nil
 }
 
-// withRecordedMD5 adds the MD5 that the source's metadata records, where the source tells no sum of the whole content. An equal one proves
-// equality. Another one proves nothing, for metadata may be older than content. What the destination's metadata says was written by whoever
-// copied, before anything arrived, and proves nothing at all.
-func withRecordedMD5(src *store.Object) store.Checksums {
-	if !wantedOf(src.Sums).none() || src.Meta == nil {
-		return src.Sums
+// provenSums returns the checksums of o that its store computed from the content. A checksum that
+// the writer declared, in user metadata or elsewhere, may be that of an earlier version.
+func provenSums(s store.Source, o *store.Object) store.Checksums {
+	sums := o.Sums
+	if d, ok := s.(store.MD5Declarer); ok && d.DeclaresMD5() {
+		sums.MD5 = ""
 	}
-	sum, err := base64.StdEncoding.DecodeString(src.Meta.User[md5Key])
-	if err != nil || len(sum) != md5.Size {
-		return src.Sums
-	}
-	sums := src.Sums
-	sums.MD5, sums.Provisional = string(sum), true
 	return sums
+}
+
+// matchProven is Checksums.Match for a verify job: a declared checksum never shows equality.
+func (job *Job) matchProven(src, dst *store.Object) (equal, known bool, by string) {
+	equal, known, by = src.Sums.Match(dst.Sums)
+	if equal {
+		return provenSums(job.Source, src).Match(provenSums(job.Destination, dst))
+	}
+	return equal, known, by
 }

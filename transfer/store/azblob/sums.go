@@ -61,3 +61,9 @@ func md5Of(text string) string {
 	}
 	return string(raw)
 }
+
+var _ store.MD5Declarer = (*Store)(nil)
+
+// DeclaresMD5 implements store.MD5Declarer. Put Block List and Set Blob Properties store any
+// Content-MD5 that they are given.
+func (s *Store) DeclaresMD5() bool { return true }

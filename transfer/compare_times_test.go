@@ -1,0 +1,121 @@
+package transfer
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+var wholeSecond = time.Date(2024, 1, 1, 10, 0, 0, 0, time.UTC)
+
+// modified sets an object's listed time.
+func modified(at time.Time) func(*store.Object) { return func(o *store.Object) { o.ModTime = at } }
+
+// secondsStore returns a store that, like S3, has a precision of seconds and reports no checksums
+// that could be compared with another store's.
+func secondsStore() *memStore {
+	s := newMemStore()
+	s.ab.ModTimeUnit, s.reports = time.Second, false
+	return s
+}
+
+// copiedByNextPass runs another pass and returns how many objects it copied.
+func (b *bench) copiedByNextPass() int64 {
+	b.t.Helper()
+	b.again()
+	b.pass()
+	return b.totals.Copied
+}
+
+func TestEditWithinAWholeSecond(t *testing.T) {
+	stores := map[string]func() testStore{
+		"disk": func() testStore { return newMemDisk() }, "store": func() testStore { return secondsStore() },
+	}
+	fraction := wholeSecond.Add(900 * time.Millisecond)
+	for from, source := range stores {
+		for to, destination := range stores {
+			for _, rule := range []string{"default", "mtime"} {
+				for _, times := range [][2]time.Time{{wholeSecond, fraction}, {fraction, wholeSecond}} {
+					t.Run(fmt.Sprintf("%s to %s/%s/%s", from, to, rule, times[0].Format("05.0")), func(t *testing.T) {
+						src, dst := source(), destination()
+						src.mem().set("k", []byte("A"), modified(times[0]))
+						b := newBench(t, src, dst)
+						b.job.Compare = rule
+						b.pass()
+						src.mem().set("k", []byte("B"), modified(times[1]))
+						b.copiedByNextPass()
+						if string(dst.mem().data("k")) != "B" {
+							t.Errorf("after the edit the destination has %q, want B", dst.mem().data("k"))
+						}
+						if n := b.copiedByNextPass(); n != 0 {
+							t.Errorf("the next pass copied %d objects, want 0", n)
+						}
+					})
+				}
+			}
+		}
+	}
+}
+
+// TestOverwriteInTheSecondOfTheCopy replaces an object so soon that only its ETag changes.
+func TestOverwriteInTheSecondOfTheCopy(t *testing.T) {
+	for name, dst := range map[string]testStore{"disk": newMemDisk(), "store": secondsStore()} {
+		src := secondsStore()
+		src.reports = name == "disk"
+		dst.mem().now = func() time.Time { return wholeSecond }
+		for _, key := range []string{"k", "same"} {
+			src.set(key, []byte("A"), modified(wholeSecond))
+		}
+		b := newBench(t, src, dst)
+		b.pass()
+		for _, o := range dst.mem().objects {
+			o.Written = wholeSecond.Add(123456789)
+		}
+		src.set("k", []byte("B"), modified(wholeSecond))
+		b.job.PrevStart = wholeSecond
+		if n := b.copiedByNextPass(); n != 1 || string(dst.mem().data("k")) != "B" {
+			t.Errorf("%s: pass 2 copied %d objects and left %q, want 1 and B", name, n, dst.mem().data("k"))
+		}
+		b.job.PrevStart = wholeSecond.Add(time.Minute)
+		reads := dst.mem().count("open")
+		if n := b.copiedByNextPass(); n != 0 || dst.mem().count("open") != reads {
+			t.Errorf("%s: pass 3 copied %d objects and read %d, want 0 and 0", name, n, dst.mem().count("open")-reads)
+		}
+	}
+}
+
+// TestRoundedTimesAreNotRecopied covers destinations that hold fewer digits than the source.
+func TestRoundedTimesAreNotRecopied(t *testing.T) {
+	exact := wholeSecond.Add(123456789)
+	bucket := newMemStore()
+	bucket.set("k", []byte("A"), func(o *store.Object) { o.Meta.User[store.MTimeKey] = formatTime(wholeSecond) })
+	destinations := map[string]testStore{"metadata of another tool": bucket}
+	for _, unit := range []time.Duration{100, time.Second} {
+		disk := newMemDisk()
+		disk.set("k", []byte("A"), func(o *store.Object) {
+			o.ModTime, o.Written = exact.Truncate(unit), exact.Add(time.Hour).Truncate(unit)
+		})
+		destinations[fmt.Sprintf("read-only disk with steps of %v", unit)] = disk
+	}
+	for name, dst := range destinations {
+		src := newMemDisk()
+		src.set("k", []byte("A"), modified(exact))
+		if n := newBench(t, src, dst).copiedByNextPass(); n != 0 {
+			t.Errorf("%s: the pass copied %d objects, want 0", name, n)
+		}
+	}
+}
+
+func TestUpdateKeepsEditWithinAWholeSecond(t *testing.T) {
+	src, dst := newMemDisk(), newMemDisk()
+	src.set("k", []byte("A"), modified(wholeSecond))
+	dst.set("k", []byte("B"), modified(wholeSecond.Add(900*time.Millisecond)))
+	b := newBench(t, src, dst)
+	b.job.Update = true
+	b.pass()
+	if b.record("k").Reason != KeptNewer || string(dst.data("k")) != "B" {
+		t.Errorf("record %+v, destination has %q; want B kept as newer", b.record("k"), dst.data("k"))
+	}
+}

@@ -1,0 +1,95 @@
+package transfer
+
+import (
+	"encoding/base64"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// multipartETag gives an object the ETag of an upload in parts, and no other checksum.
+func multipartETag(o *store.Object) {
+	o.ETag = "0123456789abcdef0123456789abcdef-1"
+	o.Sums = store.SumsOfETag(o.ETag)
+}
+
+// declaringStore is a store whose MD5s may be set by writers, as Azure's are.
+type declaringStore struct {
+	*memStore
+	declares bool
+}
+
+func (s *declaringStore) DeclaresMD5() bool { return s.declares }
+
+func TestDeclaredMD5IsNoProof(t *testing.T) {
+	old := memSums([]byte("old")).MD5
+	declare := map[string]func(s *declaringStore, o *store.Object){
+		"user metadata": func(_ *declaringStore, o *store.Object) {
+			multipartETag(o)
+			o.Meta.User[md5Key] = base64.StdEncoding.EncodeToString([]byte(old))
+		},
+		"property": func(s *declaringStore, o *store.Object) {
+			s.declares, o.Sums = true, store.Checksums{MD5: old}
+		},
+	}
+	for how, set := range declare {
+		for side := range 2 {
+			for data, want := range map[string]Outcome{"old": Skipped, "new": Failed} {
+				sides := [2]*declaringStore{{memStore: newMemStore()}, {memStore: newMemStore()}}
+				sides[side].set("k", []byte(data), func(o *store.Object) { set(sides[side], o) })
+				sides[1-side].set("k", []byte("old"))
+				b := newBench(t, sides[0], sides[1])
+				b.job.Type = "verify"
+				b.pass()
+				if r := b.record("k"); r.Outcome != want {
+					t.Errorf("%s on side %d with content %q: outcome %s (%s), want %s", how, side, data, r.Outcome, r.Reason, want)
+				}
+			}
+		}
+	}
+}
+
+func TestCompareChecksumIgnoresUserMetadata(t *testing.T) {
+	src, dst := newMemStore(), newMemStore()
+	old := dst.set("k", []byte("old"))
+	src.set("k", []byte("new"), multipartETag, func(o *store.Object) {
+		o.Meta.User[md5Key] = base64.StdEncoding.EncodeToString([]byte(old.Sums.MD5))
+	})
+	b := newBench(t, src, dst)
+	b.job.Compare = "checksum"
+	b.pass()
+	if got := dst.data("k"); string(got) != "new" {
+		t.Errorf("the destination has %q, want new", got)
+	}
+}
+
+func TestRecheckComparesWithTheSource(t *testing.T) {
+	dst := newMemStore()
+	old, source := dst.set("k", []byte("old")), newMemStore().set("k", []byte("new"))
+	parts := source
+	multipartETag(&parts)
+	for _, c := range []struct {
+		name         string
+		record       Record
+		told, reread Finding
+	}{
+		{"two MD5s", Record{Version: source.ETag}, FoundUnproven, FoundUnproven},
+		{"source in parts", Record{Version: parts.ETag}, FoundUnchanged, FoundUnproven},
+		{"equal by metadata", Record{Version: parts.ETag, Sent: "md5"}, FoundUnchanged, FoundUnproven},
+		{"CRC of what was read", Record{Sums: store.Checksums{CRC64NVME: source.Sums.CRC64NVME}.Hex()}, FoundDiffers, FoundDiffers},
+		{"compared by content", Record{Version: parts.ETag, Sent: "md5 of both sides' content"}, FoundEqual, FoundEqual},
+	} {
+		for reread, want := range map[bool]Finding{false: c.told, true: c.reread} {
+			r := c.record
+			r.Key, r.Outcome, r.Size, r.ETag = "k", Skipped, old.Size, old.ETag
+			var got Finding
+			check := Recheck{Destination: dst, Concurrency: 1, Reread: reread, Found: func(_ string, f Finding, _ string) { got = f }}
+			if err := check.Run(t.Context(), func(visit func(*Record) error) error { return visit(&r) }); err != nil {
+				t.Fatal(err)
+			}
+			if got != want {
+				t.Errorf("%s, reread %v: found %q, want %q", c.name, reread, got, want)
+			}
+		}
+	}
+}
