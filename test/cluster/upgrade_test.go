@@ -79,6 +79,10 @@ func testRollingUpgrade(t *testing.T, release binary.Release) {
 	if t.Logf("the longest time without a leader was %v", longest); longest > leaderless {
 		t.Errorf("without a leader for %v, want at most %v", longest, leaderless)
 	}
+	// The new program must be able to reopen the directory that it upgraded.
+	c.nodes[1].stop(t)
+	c.nodes[1].start(t)
+	c.waitWhole(t)
 	c.refuseOld(t, old, release.Format)
 }
 
