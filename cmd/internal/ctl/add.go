@@ -150,7 +150,8 @@ func assign(j *conf.Job, set []string, own ownFlags) ([]conf.Note, error) {
 	if err := own.stops.Apply(j); err != nil {
 		return nil, err
 	}
-	return notes, own.keep.Apply(j)
+	warnings, err := own.keep.Apply(j, set)
+	return append(notes, warnings...), err
 }
 
 // jobsOf reads the job files, or makes a job of two places.
@@ -213,6 +214,9 @@ func (a *app) foresee(ctx context.Context, cmd *cobra.Command, c *api.Client, d 
 	}
 	out := &term.Printer{W: a.Out}
 	out.Line("%s", said)
+	if d.deletes && plan == nil {
+		out.Line("the job deletes objects that the source lacks; --plan lists them")
+	}
 	if plan != nil && plan.Print(out) == nil {
 		out.Line("more nodes, other jobs and the cluster's own limits are not part of this estimate")
 	}
@@ -345,6 +349,6 @@ func (a *app) descriptionOf(ctx context.Context, j *conf.Job) (*described, error
 	if err != nil {
 		return nil, term.Refused(fmt.Errorf("encode job: %w", err))
 	}
-	d := &described{text: text, list: list}
+	d := &described{text: text, list: list, deletes: j.Delete.Mode == conf.DeleteApply}
 	return d, d.forOlder(j)
 }

@@ -23,6 +23,8 @@ type described struct {
 	older   []byte
 	brought []string // what that lacks, as --set takes it
 	lacking bool     // the older one was sent
+
+	deletes bool // delete.mode is apply
 }
 
 // forOlder prepares a job of an old tool's file for a cluster that is being updated: whoever brings it has not asked for new keys, so that it can begin

@@ -67,7 +67,9 @@ func applyFlags(job *conf.Job, f *importFlags) error {
 	if err := f.stops.Apply(job); err != nil {
 		return err
 	}
-	return f.keep.Apply(job)
+	warnings, err := f.keep.Apply(job, f.set)
+	f.notes = append(f.notes, warnings...)
+	return err
 }
 
 // validate checks what flags carry besides keys of the job.
