@@ -81,6 +81,10 @@ func (r *leadership) logEndOfPass(c fsm.FinishPass) {
 	if job == nil || job.Pass != c.Pass {
 		return // removed, or begun again, by now
 	}
+	if job.State == fsm.Running && job.Retried > job.Deleting {
+		r.cfg.Logger.Info("the pass retries keys that stale paths blocked", "job", job.ID, "pass", job.Pass)
+		return
+	}
 	if job.State == fsm.Running {
 		r.cfg.Logger.Info("the pass deletes what only the destination has", "job", job.ID, "pass", job.Pass, "objects", job.Counts.ToDelete)
 		return

@@ -8,6 +8,11 @@ import (
 
 // copyItem copies one object and settles its outcome.
 func (p *pipeline) copyItem(ctx context.Context, it *item) (*settled, error) {
+	if it.undo == classBlocked {
+		if err := p.removeEmptyDirectories(ctx, it.key()); err != nil {
+			return nil, err
+		}
+	}
 	lease := p.lease
 	if it.prepaid != nil {
 		lease = it.prepaid
@@ -33,7 +38,7 @@ func (p *pipeline) copyItem(ctx context.Context, it *item) (*settled, error) {
 	if done.record.Outcome != Filtered { // their reasons are counted
 		done.record.Reason = withSaved(done.record.Reason, res.Saved)
 	}
-	return done, nil
+	return done, p.classifyBlocked(ctx, it.key(), done)
 }
 
 // whySkipped is why a listing of now would leave an object out that was to be copied; "" where it would not.

@@ -10,9 +10,25 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// removable looks at both sides right before an object is deleted, and at the destination once more: the source may take its time. now is nil
-// where it is not there any more, why is what speaks for it.
+// removable checks both sides right before an object is deleted. It returns the object as it is
+// now, or nil if it is gone, and the reason to keep it, if there is one.
 func (t *taskRun) removable(ctx context.Context, listed *store.Object) (now *store.Object, why string, err error) {
+	return t.recheckExtra(ctx, listed, true)
+}
+
+// whyKept returns the reason that removable would give, except that it writes no probe to find out
+// whether the source lies inside the destination.
+func (t *taskRun) whyKept(ctx context.Context, listed *store.Object) (why string, err error) {
+	err = t.n.retry(ctx, t.lease, func() (err error) {
+		_, why, err = t.recheckExtra(ctx, listed, false)
+		return err
+	})
+	return why, err
+}
+
+// recheckExtra implements removable and whyKept. It checks the destination a second time at the
+// end, because the source may be slow to respond.
+func (t *taskRun) recheckExtra(ctx context.Context, listed *store.Object, mayProbe bool) (now *store.Object, why string, err error) {
 	now, why, err = t.unchanged(ctx, listed)
 	if now == nil || why != "" || err != nil {
 		return now, why, err
@@ -20,11 +36,14 @@ func (t *taskRun) removable(ctx context.Context, listed *store.Object) (now *sto
 	if why, err := t.doubt(ctx, listed.Key); why != "" || err != nil {
 		return now, why, err
 	}
-	if own, err := t.isSources(ctx, now); own || err != nil {
+	if mayProbe {
+		own, err := t.isSources(ctx, now)
 		if err != nil {
 			return now, "", err
 		}
-		return now, "it is an object of the source, which lies inside the destination", nil
+		if own {
+			return now, "it is an object of the source, which lies inside the destination", nil
+		}
 	}
 	if why, err := t.hiddenAtSource(ctx, listed.Key); why != "" || err != nil {
 		return now, why, err

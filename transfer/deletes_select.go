@@ -9,7 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// maxExtraStats is how many extra objects a scan stats at once.
+// maxExtraStats is how many extra objects a scan or a preview examines at once.
 const maxExtraStats = 16
 
 // extraRecord settles a destination key that the source lacks, and records whether the job is to
@@ -81,23 +81,27 @@ func (t *taskRun) statExtras(ctx context.Context, stretch []look) error {
 	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() {
 		return nil
 	}
+	return forEachExtra(ctx, stretch, func(ctx context.Context, i int) (err error) {
+		stretch[i].reason, err = t.statExtra(ctx, stretch[i].dst)
+		return err
+	})
+}
+
+// forEachExtra calls do concurrently with the index of each extra object of a stretch. It stops at
+// the first error and returns it.
+func forEachExtra(ctx context.Context, stretch []look, do func(ctx context.Context, i int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var workers sync.WaitGroup
 	inFlight := make(chan struct{}, maxExtraStats)
 	for i := range stretch {
-		l := &stretch[i]
-		if l.src != nil || ctx.Err() != nil || !t.job.needsStat(l.dst) {
+		if stretch[i].src != nil || ctx.Err() != nil {
 			continue
 		}
 		inFlight <- struct{}{}
 		workers.Go(func() {
 			defer func() { <-inFlight }()
-			err := store.Safely(func() (err error) {
-				l.reason, err = t.statExtra(ctx, l.dst)
-				return err
-			})
-			if err != nil {
+			if err := store.Safely(func() error { return do(ctx, i) }); err != nil {
 				cancel(err)
 			}
 		})

@@ -128,3 +128,20 @@ func TestKeysBelowADirectoryThatBecameAFileAreDeleted(t *testing.T) {
 	d.apply(d.planned())
 	d.stand("a/1", "f", "z")
 }
+
+func TestPreviewSelectsWhatThePassSelects(t *testing.T) {
+	d := newSinceBench(t)
+	var got []string
+	err := d.n.Preview(t.Context(), d.job, func(v Preview) error {
+		if v.ToDelete && v.Kept == "" {
+			got = append(got, v.Key)
+		}
+		return nil
+	})
+	if err != nil || len(got) != 1 || got[0] != "m/recent" {
+		t.Errorf("Preview would delete %q (error %v), want only m/recent", got, err)
+	}
+	if n := d.dst.count("put") + d.dst.count("delete"); n != 0 {
+		t.Errorf("Preview made %d writes, want 0", n)
+	}
+}

@@ -43,9 +43,10 @@ func (t *taskRun) spareAll(ctx context.Context) error {
 	if t.task.Spares == "" && !t.job.Deletes.applied() {
 		t.task.Spares = "the job does not delete any more"
 	}
-	if by, ok := t.job.Destination.(store.OverlapChecker); ok && t.task.Spares == "" {
-		how, err := by.Shares(t.job.Source)
-		if t.task.Spares = how; err != nil || how != "" {
+	if t.task.Spares == "" {
+		how, err := t.sharesWithSource()
+		t.task.Spares = how
+		if err != nil || how != "" {
 			return err
 		}
 	}
@@ -57,6 +58,15 @@ func (t *taskRun) spareAll(ctx context.Context) error {
 		return err
 	}
 	return nil
+}
+
+// sharesWithSource describes how a deletion could also change the source, or returns "".
+func (t *taskRun) sharesWithSource() (string, error) {
+	by, ok := t.job.Destination.(store.OverlapChecker)
+	if !ok {
+		return "", nil
+	}
+	return by.Shares(t.job.Source)
 }
 
 // deletionItem reads the record of an object that is to be deleted.

@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -17,12 +16,27 @@ func (n *Node) Preview(ctx context.Context, job *Job, visit func(Preview) error)
 	}
 	j := n.newJoiner(job, store.ListOptions{Whole: true, Since: job.sourceSince()}, t.lease)
 	defer j.close()
+	previews := t.newPreviewer(ctx)
+	var stretch []look
 	for {
 		p, ok, err := j.next(ctx)
-		if err != nil || !ok {
-			return err
+		switch {
+		case err != nil:
+		case !ok:
+			return previews.previewStretch(ctx, stretch, visit)
+		case p.src == nil && !p.extra(job):
+		case job.selectsDeletions():
+			stretch = append(stretch, look{src: p.src, dst: p.dst})
+		case p.src == nil:
+			err = visit(Preview{Key: p.dst.Key, Size: p.dst.Size, Action: "extra", Reason: "not at the source"})
+		default:
+			err = t.preview(ctx, p, visit)
 		}
-		if err := t.preview(ctx, p, visit); err != nil {
+		if len(stretch) == stretchKeys {
+			err = previews.previewStretch(ctx, stretch, visit)
+			stretch = stretch[:0]
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -42,28 +56,17 @@ type Preview struct {
 	Present  bool   // both sides have the key
 	ToDelete bool   // an extra object that the job is to delete, if the bounds of the pass allow
 	SavedIn  string // the trash or backup folder that would get what stands at the destination; "" for none
+
+	Kept    string // with ToDelete: why the checks before the removal would keep the object; "" if not
+	Blocked bool   // only a stale file or directory that the job may delete is in the way of the copy
+	Fails   bool   // the pass would fail on this key, because one side cannot be read
 }
 
 func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error) error {
-	if p.src == nil {
-		if p.extra(t.job) {
-			done, err := t.settleExtra(ctx, p.dst)
-			if err != nil {
-				return err
-			}
-			r := done.record
-			v := Preview{Key: p.dst.Key, Size: p.dst.Size, Action: "extra", Reason: cmp.Or(r.Reason, "not at the source")}
-			if r.ToDelete() {
-				v.ToDelete, v.SavedIn, v.Effort = true, t.job.trash(), t.deleteEffort(p.dst)
-			}
-			return visit(v)
-		}
-		return nil
-	}
 	l := t.look(p)
 	v := Preview{Key: p.src.Key, Size: p.src.Size, Action: "copy", Reason: l.reason, Archived: p.src.Archived, Name: p.src.Name(), Present: p.dst != nil}
 	if l.reason != "" {
-		v.Action = "filter"
+		v.Action, v.Fails = "filter", p.src.Err != nil
 		return visit(v)
 	}
 	if t.job.Destination == nil {
@@ -81,7 +84,7 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 			if err = t.n.asOwnFault(ctx, t.job.Destination, err); !isOwnFault(err) {
 				return err
 			}
-			v.Reason = "cannot be compared: " + err.Error()
+			v.Reason, v.Fails = "cannot be compared: "+err.Error(), true
 			return visit(v)
 		}
 	}
@@ -91,6 +94,9 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 		v.Action = "skip"
 	case Absent:
 		v.Reason = "not at the destination"
+		if err := t.previewBlocked(ctx, &v); err != nil {
+			return err
+		}
 	default:
 		v.Reason = differs(p.src, p.dst)
 		if v.Reason == anotherTime && (t.job.Type == "verify" || slices.Contains([]string{"always", "etag", "checksum"}, t.job.Compare)) {

@@ -97,7 +97,7 @@ func (job *Job) stopAt(done *settled) error {
 	class := store.Class(done.class)
 	switch {
 	case !job.StopOnError, class == "", class == classMissing, class == classDiffers, class.MayPass(),
-		class == store.Archived && job.Archived == restoreArchived:
+		class == store.Archived && job.Archived == restoreArchived, class == classBlocked && job.Deletes.applied():
 		return nil
 	}
 	return &JobError{Class: class, Err: fmt.Errorf("%q failed, and on_error is stop: %s", done.record.ExactKey(), done.record.Reason)}

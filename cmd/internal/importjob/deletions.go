@@ -9,22 +9,33 @@ import (
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
-// Deletions are what a survey found to delete.
+// Deletions are the objects that a survey found to delete.
 type Deletions struct {
 	Portion
 	First   []api.ObjectKey `json:"first"`             // at most maxPlanned
 	Refused string          `json:"refused,omitempty"` // why the pass would delete none of them
+	// Kept counts the objects that the checks before a removal would keep. They count toward the
+	// bounds, as in a pass, but are not part of Objects.
+	Kept      int64          `json:"kept,omitempty"`
+	FirstKept []api.KeyError `json:"first_kept,omitempty"` // at most maxPlanned, with the reasons
 
-	counts fsm.Counts // as far as the bounds go by them
-	trash  string     // the folder that would get them; "" for none
+	counts  fsm.Counts // the counts that the bounds depend on
+	blocked int64      // copies that have to wait for the deletions
+	trash   string     // the folder that would get them; "" for none
 }
 
 // IsZero reports whether there is nothing to delete, which JSON leaves out.
-func (d *Deletions) IsZero() bool { return d.Objects == 0 }
+func (d *Deletions) IsZero() bool { return d.counts.ToDelete == 0 && d.Objects == 0 }
 
 // visit counts one key of either side.
 func (d *Deletions) visit(k transfer.Preview) {
 	switch {
+	case k.ToDelete && k.Kept != "":
+		d.counts.ToDelete++
+		d.Kept++
+		if len(d.FirstKept) < maxPlanned {
+			d.FirstKept = append(d.FirstKept, api.NewKeyError(k.Key, k.Action, k.Kept))
+		}
 	case k.ToDelete:
 		d.add(k.Size)
 		d.counts.ToDelete++
@@ -32,6 +43,11 @@ func (d *Deletions) visit(k transfer.Preview) {
 		if len(d.First) < maxPlanned {
 			d.First = append(d.First, api.NewKey(k.Key))
 		}
+	case k.Blocked:
+		d.counts.Copied++
+		d.blocked++
+	case k.Refused || k.Fails:
+		d.counts.Failed++
 	case k.Action == "copy" || k.Action == "skip":
 		d.counts.Copied++
 		if k.Present {
@@ -40,13 +56,21 @@ func (d *Deletions) visit(k transfer.Preview) {
 	}
 }
 
-// decide applies the rule by which a pass deletes all or nothing.
-func (d *Deletions) decide(spec fsm.DeleteSpec) {
+// decide applies the rule by which a pass deletes all or nothing. stored is the job as earlier
+// passes left it, or nil.
+func (d *Deletions) decide(spec fsm.DeleteSpec, stored *fsm.Job) {
 	mode := spec.Mode
 	spec.Mode = conf.DeleteApply // a plan is held against the same bounds
 	pass := fsm.Job{Counts: d.counts, Limits: job.LimitsOf(fsm.Spec{Delete: spec})}
-	if d.Refused = pass.SparesAll(); d.Refused == "" && mode == conf.DeletePlan {
+	if stored != nil {
+		pass.Limits.Delete = pass.Limits.Delete.After(stored.HeldUntilNow())
+	}
+	d.Refused = pass.SparesAll()
+	if d.Refused == "" && mode == conf.DeletePlan {
 		d.Refused = "delete.mode is plan"
+	}
+	if d.First == nil {
+		d.First = []api.ObjectKey{}
 	}
 }
 
@@ -66,9 +90,21 @@ func (d *Deletions) write(out *term.Printer) {
 	if d.Refused != "" {
 		verdict = "to delete, but the pass would delete nothing (" + d.Refused + ")"
 	}
-	out.Line("%s, %s %s:", term.Count(d.Objects, "object", "objects"), term.Bytes(d.Bytes), verdict)
+	if d.Objects > 0 || d.Refused != "" {
+		out.Line("%s, %s %s:", term.Count(d.Objects, "object", "objects"), term.Bytes(d.Bytes), verdict)
+	}
 	for _, k := range d.First {
 		out.Line("  %s", term.Printable(k.Key))
 	}
 	term.PrintMore(out, d.Objects-int64(len(d.First)))
+	if d.Refused != "" && d.blocked > 0 {
+		out.Line("%s would fail, because a stale file or directory stays in the way", term.Count(d.blocked, "copy", "copies"))
+	}
+	if d.Kept > 0 {
+		out.Line("%s that the source lacks would be kept:", term.Count(d.Kept, "object", "objects"))
+	}
+	for _, k := range d.FirstKept {
+		out.Line("  %s  %s", term.Printable(k.Key), term.Printable(k.Reason))
+	}
+	term.PrintMore(out, d.Kept-int64(len(d.FirstKept)))
 }

@@ -195,7 +195,7 @@ func (f *forecaster) end(ctx context.Context) error {
 		}
 		sorted.Take()
 	}
-	f.Delete.decide(f.deletes)
+	f.Delete.decide(f.deletes, nil)
 	if n := f.Delete.saved(); n > 0 {
 		f.Why[savedFirst+f.Delete.trash] += n
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Doubt implements store.DeleteChecker.
+// Doubt implements store.DeleteChecker. A key that ends in "/" names a directory.
 func (d *disk) Doubt(ctx context.Context, key string, since time.Time, partly bool) (why string, err error) {
 	if err := stopped(ctx, "stat", key); err != nil {
 		return "", err
@@ -29,8 +29,8 @@ func (d *disk) Doubt(ctx context.Context, key string, since time.Time, partly bo
 			return "", nil
 		}
 		if err == nil {
-			why, err = d.doubtIn(dir, name, since, partly)
-			if why == "" && err == nil && !below && d.isKept(dir, key, name) {
+			why, err = d.doubtIn(dir, name, since, partly && name != "")
+			if why == "" && err == nil && !below && name != "" && d.isKept(dir, key, name) {
 				why = "it belongs to a Brigade node or cluster"
 			}
 			dir.close()

@@ -1,0 +1,176 @@
+package transfer
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// A file system cannot have a file and a directory of the same name, so after one has replaced the
+// other at the source, the stale one blocks the copy. The copy never deletes the obstacle itself,
+// because that would bypass the bounds and the trash. It fails with classBlocked if the pass is
+// going to delete the obstacle. The state machine does not hold that class against the deletions,
+// and retries the blocked keys after them.
+
+// classBlocked is the class of a copy that failed only because of stale keys or empty directories
+// that the job may delete. It must equal fsm.BlockedClass.
+const classBlocked = "blocked"
+
+// obstacle describes what occupies the path of a key at the destination.
+type obstacle struct {
+	path  string // a file above the key, or a directory (ending in "/") in its place; "" for none
+	stays string // why the job will not remove it; "" if it will
+}
+
+// hasDirectories reports whether the destination is a file system.
+func (job *Job) hasDirectories() bool {
+	return job.Destination != nil && job.Destination.Abilities().ExactModTime
+}
+
+// findObstacle returns what prevents the destination from having a key. It writes nothing.
+func (t *taskRun) findObstacle(ctx context.Context, key string) (obstacle, error) {
+	dir := key + "/"
+	for i := range len(key) {
+		if key[i] != '/' {
+			continue
+		}
+		file, err := t.atDestination(ctx, key[:i])
+		if err != nil {
+			return obstacle{}, err
+		}
+		if file != nil {
+			stays, err := t.whyObstacleStays(ctx, file)
+			return obstacle{file.Key, stays}, err
+		}
+	}
+	if strings.HasSuffix(key, "/") {
+		return obstacle{}, nil
+	}
+	found, err := t.atDestination(ctx, dir)
+	if found == nil || err != nil {
+		return obstacle{}, err
+	}
+	in := obstacle{path: dir}
+	err = t.walkDirectory(ctx, dir, func(o *store.Object) (more bool, err error) {
+		in.stays, err = t.whyObstacleStays(ctx, o)
+		return in.stays == "", err
+	})
+	return in, err
+}
+
+// walkDirectory visits a directory of the destination and everything below it, in key order.
+func (t *taskRun) walkDirectory(ctx context.Context, dir string, visit func(*store.Object) (more bool, err error)) error {
+	end := strings.TrimSuffix(dir, "/") + "0" // the byte after the slash
+	p := t.n.newPager(t.job.Destination, store.ListOptions{From: dir, To: end, Since: t.job.arrivalsSince()}, t.lease)
+	defer p.close()
+	for {
+		o, err := p.peek(ctx)
+		if o == nil || err != nil || !strings.HasPrefix(o.Key, dir) {
+			return err
+		}
+		p.take()
+		if more, err := visit(o); !more || err != nil {
+			return err
+		}
+	}
+}
+
+// whyObstacleStays returns why the job will not remove a file or directory, or "" if it will.
+func (t *taskRun) whyObstacleStays(ctx context.Context, o *store.Object) (why string, err error) {
+	switch {
+	case !t.job.selectsDeletions():
+		return "the job does not delete", nil
+	case o.Kind == store.KindDir:
+		why, err = t.whyDirectoryStays(ctx, o)
+	default:
+		why, err = t.whyKept(ctx, o)
+	}
+	if why != "" {
+		why = fmt.Sprintf("%q is not deleted: %s", o.Key, why)
+	}
+	return why, err
+}
+
+// whyDirectoryStays returns why a directory must not be removed even when it is empty, or "".
+func (t *taskRun) whyDirectoryStays(ctx context.Context, dir *store.Object) (string, error) {
+	if dir.Err != nil {
+		return "it cannot be read", nil
+	}
+	if t.job.Filter.reserves(dir.Key) {
+		return "it belongs to the trash or backup directory", nil
+	}
+	if why := t.job.Filter.excludedDirectory(dir.Key); why != "" {
+		return why, nil
+	}
+	if others := t.job.Deletes.Others; others != nil && others(dir.Key) != "" {
+		return others(dir.Key), nil
+	}
+	if why, err := t.doubt(ctx, dir.Key); why != "" || err != nil {
+		return why, err
+	}
+	if why, err := t.hiddenAtSource(ctx, dir.Key); why != "" || err != nil {
+		return why, err
+	}
+	marker, err := t.statOnce(ctx, t.job.Source, dir.Key)
+	if marker != nil {
+		return "the source has it", nil
+	}
+	return "", err
+}
+
+// classifyBlocked gives classBlocked to a failed copy whose obstacle the job may delete. If the
+// obstacle stays, the record says why. An error means that the task must end.
+func (t *taskRun) classifyBlocked(ctx context.Context, key string, done *settled) error {
+	if done.class != string(store.Permanent) || !t.job.selectsDeletions() || !t.job.hasDirectories() {
+		return nil
+	}
+	in, err := t.findObstacle(ctx, key)
+	switch {
+	case isEnd(err):
+		return err
+	case err != nil || in.path == "": // the failure keeps its class
+	case in.stays != "":
+		done.record.Reason += "; " + in.stays
+	default:
+		done.class, done.record.Class = classBlocked, classBlocked
+	}
+	return nil
+}
+
+// removeEmptyDirectories removes the directory in the place of a blocked key, if nothing but
+// directories is left in it. Other failures are left for the copy to report, so an error means
+// that the task must end.
+func (t *taskRun) removeEmptyDirectories(ctx context.Context, key string) error {
+	if !t.job.Deletes.applied() || strings.HasSuffix(key, "/") {
+		return nil
+	}
+	var dirs []string
+	empty := true
+	err := t.walkDirectory(ctx, key+"/", func(o *store.Object) (bool, error) {
+		if o.Kind != store.KindDir {
+			empty = false
+			return false, nil
+		}
+		why, err := t.whyDirectoryStays(ctx, o)
+		dirs, empty = append(dirs, o.Key), why == ""
+		return empty, err
+	})
+	for _, dir := range slices.Backward(dirs) {
+		if !empty || err != nil {
+			break
+		}
+		err = t.n.retry(ctx, t.lease, func() error {
+			if err := t.lease.Check(); err != nil {
+				return err
+			}
+			return t.n.began(t.job.Destination, opDelete)(t.job.Destination.Delete(ctx, dir))
+		})
+	}
+	if isEnd(err) {
+		return err
+	}
+	return nil
+}

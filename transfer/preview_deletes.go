@@ -1,0 +1,92 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// previewer previews the keys of one job.
+type previewer struct {
+	*taskRun
+	// allKept returns why a task that deletes would keep every object, or "". It runs once.
+	allKept func() (string, error)
+}
+
+func (t *taskRun) newPreviewer(ctx context.Context) *previewer {
+	return &previewer{taskRun: t, allKept: sync.OnceValues(func() (string, error) {
+		if how, err := t.sharesWithSource(); how != "" || err != nil {
+			return how, err
+		}
+		err := t.sourceStands(ctx)
+		if store.ClassOf(err) == store.Misconfigured {
+			return err.Error(), nil
+		}
+		return "", err
+	})}
+}
+
+// previewStretch previews consecutive keys in order. Extra objects may need several requests each,
+// so they are examined in parallel first.
+func (p *previewer) previewStretch(ctx context.Context, stretch []look, visit func(Preview) error) error {
+	extras := make([]Preview, len(stretch))
+	err := forEachExtra(ctx, stretch, func(ctx context.Context, i int) (err error) {
+		extras[i], err = p.previewExtra(ctx, stretch[i].dst)
+		return err
+	})
+	for i := 0; i < len(stretch) && err == nil; i++ {
+		if l := &stretch[i]; l.src == nil {
+			err = visit(extras[i])
+		} else {
+			err = p.preview(ctx, pair{l.src, l.dst}, visit)
+		}
+	}
+	return err
+}
+
+// previewExtra decides about an extra object as a pass does, and then makes the checks that
+// precede its removal.
+func (p *previewer) previewExtra(ctx context.Context, o *store.Object) (Preview, error) {
+	done, err := p.settleExtra(ctx, o)
+	if err != nil {
+		return Preview{}, err
+	}
+	v := Preview{Key: o.Key, Size: o.Size, Action: "extra", Reason: cmp.Or(done.record.Reason, "not at the source")}
+	if !done.record.ToDelete() {
+		return v, nil
+	}
+	v.ToDelete, v.SavedIn, v.Effort = true, p.job.trash(), p.deleteEffort(o)
+	v.Kept, err = p.allKept()
+	if v.Kept == "" && err == nil {
+		v.Kept, err = p.whyKept(ctx, o)
+	}
+	if err != nil && !isEnd(err) { // a pass keeps an object that it cannot check
+		v.Kept, err = "not deleted: "+err.Error(), nil
+	}
+	return v, err
+}
+
+// previewBlocked marks a key that a file or directory at the destination is in the way of.
+func (t *taskRun) previewBlocked(ctx context.Context, v *Preview) error {
+	if !t.job.selectsDeletions() || !t.job.hasDirectories() {
+		return nil
+	}
+	in, err := t.findObstacle(ctx, v.Key)
+	if isEnd(err) {
+		return err
+	}
+	if err != nil || in.path == "" {
+		return nil
+	}
+	v.Blocked = in.stays == ""
+	if v.Blocked && t.job.Deletes.applied() {
+		v.Reason = "replaces a file or directory that has to be deleted first"
+		return nil
+	}
+	v.Refused = true
+	v.Reason = fmt.Sprintf("refused: %q is in the way, and %s", in.path, cmp.Or(in.stays, "delete.mode is plan"))
+	return nil
+}
