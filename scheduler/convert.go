@@ -104,7 +104,11 @@ func stampPass(opened *transfer.Job, j *fsm.Job) {
 	opened.PassStart, opened.PrevStart, opened.PrevEnd = timeOf(j.PassClock), timeOf(j.PrevStart), timeOf(j.PrevEnd)
 	opened.PrevWrote, opened.Skew = timeOf(j.PrevWrote), time.Duration(j.SkewNanos)
 	if f := opened.Filter; f != nil && !f.Since.IsZero() && j.PassClock != 0 {
-		f.Since = f.Since.Add(min(0, time.Duration(j.PassClock-j.Started)))
+		behind := min(0, time.Duration(j.PassClock-j.Started))
+		f.Since = f.Since.Add(behind)
+		if !f.CatchUp.Modified.IsZero() {
+			f.CatchUp.Modified = f.CatchUp.Modified.Add(behind)
+		}
 	}
 }
 

@@ -115,7 +115,7 @@ func compareDefault(job *Job, src, dst *store.Object) Verdict {
 
 // sourceSince is from when on a change at the source came after the pass before, or may have; zero where there was none.
 func (job *Job) sourceSince() time.Time {
-	if job.PrevStart.IsZero() {
+	if job.PrevStart.IsZero() || job.Filter.selectsArrivals() {
 		return time.Time{}
 	}
 	return job.PrevStart.Add(-sourceWindow)
@@ -126,7 +126,7 @@ func (job *Job) sourceSince() time.Time {
 // than the file is at its place; the time that its file system keeps is not.
 func (job *Job) untouched(src, dst *store.Object) bool {
 	start, end := job.Carried.window(src.Key, job.PrevStart, job.PrevEnd)
-	if start.IsZero() || src.ModTime.IsZero() || job.List != nil { // a list may name others than it did
+	if start.IsZero() || src.ModTime.IsZero() || job.List != nil || job.Filter.selectsArrivals() { // A list may have changed.
 		return false
 	}
 	if !src.ModTime.Before(start.Add(-sourceWindow)) || dst.ModTime.Before(src.ModTime.Add(job.Skew)) {

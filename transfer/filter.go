@@ -25,6 +25,8 @@ type Filter struct {
 	// Protect holds patterns for keys that are never deleted. It does not affect what is copied.
 	Protect []string
 
+	CatchUp CatchUp // source objects that are exempt from Since
+
 	used numbers // patterns that matched something: excludes, then includes
 }
 

@@ -100,7 +100,7 @@ func (p *pipeline) prepayNamed(ctx context.Context, it *item) error {
 
 // leftOut is why an object that was looked at is not to be copied; "" if it is.
 func (job *Job) leftOut(o *store.Object) string {
-	reason := job.Filter.Reason(o) // of what is skipped too: a pattern that matches it is not idle
+	reason := job.Filter.sourceReason(o) // of what is skipped too: a pattern that matches it is not idle
 	if o.Kind == store.KindSkipped {
 		return o.Reason
 	}

@@ -217,7 +217,7 @@ func (f *finder) refresh(ctx context.Context, it *item) error {
 		it.reason = f.t.job.Filter.keyReason(it.src.Key)
 		return nil
 	}
-	if it.reason = f.t.job.Filter.Reason(it.src); it.reason != "" || f.dst == nil {
+	if it.reason = f.t.job.Filter.sourceReason(it.src); it.reason != "" || f.dst == nil {
 		return nil
 	}
 	dst, err := f.dst.find(ctx, it.src.Key)

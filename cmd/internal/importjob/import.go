@@ -34,6 +34,7 @@ type importFlags struct {
 	settle                                    bool
 	schedule                                  fsm.Schedule // of passes, as the job has it
 	ended                                     *fsm.Job     // as the pass left it
+	stored                                    *fsm.Job     // in a dry run, the job in the state; nil if there is none
 	noneIncluded                              bool         // the pass found no key that its patterns include
 
 	json        bool
@@ -103,7 +104,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	fs.StringVar(&f.id, "id", "", "ID of the job (default: derived from type, SRC and DST)")
 	fs.Var(term.NonEmpty(&f.kind), "type", "copy, verify or list (default copy)")
 	f.patterns.Register(cmd)
-	fs.Var(term.NonEmpty(&f.since), "since", "only objects modified after this time (2024-01-31T12:00:00Z) or date, or within the last 24h, 7d, …")
+	fs.Var(term.NonEmpty(&f.since), "since", "only objects modified after this time (2024-01-31T12:00:00Z) or date, or within the last 24h, 7d, … and since the last run")
 	fs.Var(term.NonEmpty(&f.minSize), "min-size", "only objects of at least this size (64KiB, 1GB)")
 	fs.Var(term.NonEmpty(&f.compare), "compare", "what counts as already there: default, always, missing, size, mtime, etag, checksum")
 	fs.Var(term.NonEmpty(&f.verify), "verify", "how arrival is proven: none, size, checksum (default); with --type verify also headers, sample:1%, reread")
@@ -164,7 +165,7 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 		a.protectStates(paths)
 	}
 	if f.dryRun {
-		return a.preview(ctx, f, j, ends)
+		return a.previewFromState(ctx, f, j, ends, paths)
 	}
 	if err == nil {
 		err = writable(filepath.Dir(paths.dir), "--state-dir")
@@ -176,6 +177,7 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 		return err
 	}
 	im := &importer{app: a, flags: f, job: j, ends: ends, paths: paths, want: job.SpecOf(j, ends), list: list}
-	a.Filtering, a.ListVersion = im.filter.Store, im.sameList
+	a.Filtering, a.ListVersion = im.useFilter, im.sameList
+	defer func() { a.Filtering, a.ListVersion = nil, nil }()
 	return im.run(ctx)
 }

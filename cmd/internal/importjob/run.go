@@ -33,6 +33,8 @@ type importer struct {
 	want  fsm.Spec
 	list  *job.LocalList // nil where no file of this machine names the keys
 
+	since *sincePlan // set before the worker starts
+
 	engine  *engine
 	stop    *term.Stopper
 	began   bool   // a pass is under way or done: the state is worth keeping
@@ -120,58 +122,88 @@ func (im *importer) startEngine() (err error) {
 
 // begin brings the job to where a pass is running.
 func (im *importer) begin(ctx context.Context) error {
-	job := im.engine.job(im.want.ID)
-	before, err := im.whole(job)
+	j, before, err := im.storedJob()
+	if err != nil {
+		return err
+	}
+	im.since, err = planSince(ctx, im.flags, im.paths, im.ends, j, im.want)
 	if err != nil {
 		return term.Refused(err)
 	}
-	im.keepSince(job, before)
-	act, diffs := decide(job, before, im.want)
-	if act == startOver {
-		if !im.mayStartOver(diffs) {
-			return startOverError(im.want.ID, diffs)
-		}
-		if err := im.startOver(); err != nil {
-			return err
-		}
-		act = submit
-	}
-	if act == resume || act == unpause || act == startPass {
-		if err := im.newLimits(ctx, job); err != nil {
-			return term.Refused(err)
-		}
-	}
-	var last uint64 // the pass before the one to start
+	im.want.Filter.Since = im.since.pass.Since
+	act, diffs := decide(j, before, im.want)
 	switch act {
-	case startPass:
-		last = job.Pass
 	case resume, unpause:
-		im.sayResuming(job)
-		im.resumed = job.Pass
-		if err := im.goOn(ctx, job); err != nil {
-			return term.Refused(err)
-		}
-		im.engine.startWorker()
-		return nil
+		return term.RefusedOr(im.resume(ctx, j))
+	case startPass:
+		err = term.RefusedOr(im.newLimits(ctx, j))
 	case edit:
-		im.sayAbandoning(job, diffs)
-		last, err = job.Pass, im.edit(ctx, job)
+		im.sayAbandoning(j, diffs)
+		err = im.edit(ctx, j)
 	case submit:
 		err = im.submit(ctx)
 	}
 	if err != nil {
 		return err
 	}
+	return term.RefusedOr(im.startPass(ctx))
+}
+
+// storedJob returns the job in the state and its description, or nil if there is none. A job with
+// another type or other locations is removed if the user agrees, and is an error otherwise.
+func (im *importer) storedJob() (*fsm.Job, fsm.Spec, error) {
+	j := im.engine.job(im.want.ID)
+	before, err := im.whole(j)
+	if err != nil {
+		return nil, fsm.Spec{}, term.Refused(err)
+	}
+	act, diffs := decide(j, before, im.want)
+	switch {
+	case act != startOver:
+		return j, before, nil
+	case !im.mayStartOver(diffs):
+		return nil, fsm.Spec{}, startOverError(im.want.ID, diffs)
+	}
+	return nil, fsm.Spec{}, im.startOver()
+}
+
+// resume continues the job's unfinished pass.
+func (im *importer) resume(ctx context.Context, j *fsm.Job) error {
+	if err := im.newLimits(ctx, j); err != nil {
+		return err
+	}
+	im.sayResuming(j)
+	im.resumed = j.Pass
+	if err := im.goOn(ctx, j); err != nil {
+		return err
+	}
 	im.engine.startWorker()
-	_, err = im.engine.leader.RequestPass(ctx, im.want.ID, last)
-	if now := im.engine.job(im.want.ID); errors.Is(err, fsm.ErrJobState) && now != nil && (now.State == fsm.Running || now.State == fsm.Paused && now.Pass > 0) {
-		err = nil // the leader was quicker: a retry that was due has begun
+	return nil
+}
+
+// startPass starts the job's next pass.
+func (im *importer) startPass(ctx context.Context) error {
+	j := im.engine.job(im.want.ID)
+	if err := im.since.saveHistory(j); err != nil {
+		return err
+	}
+	im.engine.startWorker()
+	_, err := im.engine.leader.RequestPass(ctx, j.ID, j.Pass)
+	now := im.engine.job(j.ID)
+	if errors.Is(err, fsm.ErrJobState) && (now.State == fsm.Running || now.State == fsm.Paused && now.Pass > 0) {
+		return nil // The leader has already started a retry that was due.
 	}
 	if err != nil {
-		return term.Refused(err)
+		return err
 	}
 	im.began = true
-	return nil
+	return im.since.saveDirs()
+}
+
+// useFilter completes the filter of an opened job, and keeps it for the report.
+func (im *importer) useFilter(f *transfer.Filter) {
+	im.since.apply(f)
+	im.filter.Store(f)
 }
 
 // goOn continues an unfinished job. stop_after counts for each run, though the leader may have paused the job just now by the count of the last.

@@ -1,10 +1,17 @@
 package importjob
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // countBack makes a time of a --since that counts back from now.
@@ -13,23 +20,107 @@ func (f *importFlags) countBack(now time.Time) (err error) {
 	return err
 }
 
-// overlap is how long before a pass a time may be that objects have which the pass did not see: stores list some of them late.
-const overlap = 5 * time.Minute
+// sincePlan is what a run selects by time. A relative --since takes the objects modified within
+// that time, and also everything that changed or arrived since the job last covered the source.
+// The real run and the dry run use the same plan.
+type sincePlan struct {
+	paths   jobPaths
+	history *history
+	dirs    dirIndex   // current index of the source; nil if the job keeps none
+	pass    passRecord // the pass to start; its Since goes into the job's description
 
-// keepSince lets no time fall between two runs of the same command, which means a later one each time. A job that is not done goes on with the
-// time that it began with. One that is done was listed when its pass began, which is long ago where it was interrupted: the next goes back to that.
-func (im *importer) keepSince(j *fsm.Job, before fsm.Spec) {
-	if j == nil || !im.flags.sinceBack || before.Filter.Since == 0 {
-		return
-	}
-	seen := before.Filter.Since
-	if allWentWell(j) {
-		seen = j.PassClock - int64(overlap)
-	}
-	im.want.Filter.Since = min(im.want.Filter.Since, seen)
+	typed   time.Time // the time that a relative --since stands for; zero without one
+	catchUp transfer.CatchUp
 }
 
-// allWentWell reports whether a job succeeded and left no object behind.
-func allWentWell(j *fsm.Job) bool {
-	return j.State == fsm.Succeeded && j.Counts.Failed+j.Counts.Changed == 0 && j.TasksLost == 0
+// planSince makes the plan of a run that wants the given description. stored is the job in the
+// state, or nil. It writes nothing.
+func planSince(ctx context.Context, f *importFlags, paths jobPaths, ends job.Sides, stored *fsm.Job, want fsm.Spec) (
+	p *sincePlan, err error,
+) {
+	p = &sincePlan{paths: paths, pass: passRecord{
+		Pass: 1, Began: time.Now().UnixNano(), Selection: selectionOf(&want), Since: want.Filter.Since, Relative: f.sinceBack,
+	}}
+	var before fsm.Spec
+	if stored != nil {
+		p.pass.Pass = stored.Pass + 1
+		if before, err = job.DecodeSpec(stored); err != nil {
+			return nil, err
+		}
+	}
+	if p.history, err = readHistory(filepath.Join(paths.dir, historyName), stored, &before); err != nil {
+		return nil, err
+	}
+	if f.sinceBack && p.history.First != 0 {
+		p.widen(stored)
+	}
+	if ends.Source.At.Scheme != "file" {
+		p.catchUp.Arrived = time.Time{} // Object stores list the time of arrival as the modification time.
+		return p, nil
+	}
+	return p, p.findMoved(ctx, ends.Source)
+}
+
+// widen extends a relative --since back to the point that earlier passes have covered.
+func (p *sincePlan) widen(stored *fsm.Job) {
+	modified, arrived := p.history.reach(p.pass.Selection)
+	last := p.history.Last
+	if last.Relative && last.Pass == stored.Pass && last.Selection == p.pass.Selection && !allWentWell(stored) {
+		modified = last.Since // The description stays the same, so an interrupted pass is resumed.
+	}
+	p.typed = time.Unix(0, p.pass.Since)
+	p.pass.Since = min(p.pass.Since, modified)
+	p.catchUp = transfer.CatchUp{Modified: time.Unix(0, p.pass.Since), Arrived: time.Unix(0, arrived)}
+}
+
+// findMoved looks for directories that were moved into the source. A job keeps an index of them
+// from its first relative --since on, and then updates it in every run.
+func (p *sincePlan) findMoved(ctx context.Context, source *job.Side) (err error) {
+	var known dirIndex
+	if p.history.First != 0 {
+		if known, err = readDirIndex(filepath.Join(p.paths.dir, dirIndexName)); err != nil {
+			return err
+		}
+	}
+	if known == nil && !p.pass.Relative {
+		return nil
+	}
+	after := p.pass.Began
+	if !p.catchUp.Arrived.IsZero() {
+		after = p.catchUp.Arrived.UnixNano()
+	}
+	p.dirs, p.catchUp.Moved, err = known.refresh(ctx, source.At, p.history, after)
+	return err
+}
+
+// apply adds the plan to the filter of an opened job. Since, which also limits deletions, is set to
+// the time that the user asked for.
+func (p *sincePlan) apply(f *transfer.Filter) {
+	if !p.typed.IsZero() {
+		f.Since, f.CatchUp = p.typed, p.catchUp
+	}
+}
+
+// saveHistory records the planned pass of j. It must be called before the pass can start.
+func (p *sincePlan) saveHistory(j *fsm.Job) error {
+	p.history.Last = p.pass
+	if err := p.history.write(filepath.Join(p.paths.dir, historyName), j); err != nil {
+		return fmt.Errorf("save the job's history: %w", err)
+	}
+	return nil
+}
+
+// saveDirs stores the index of the source. It must be called only after the pass has started, which
+// proves that the index is not that of an empty mount point.
+func (p *sincePlan) saveDirs() (err error) {
+	path := filepath.Join(p.paths.dir, dirIndexName)
+	if p.dirs == nil {
+		err = os.Remove(path)
+	} else {
+		err = p.dirs.write(path)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("save the index of source directories: %w", err)
+	}
+	return nil
 }
