@@ -5,6 +5,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -74,7 +75,8 @@ func check(t *testing.T, f *conf.Foreign) string {
 	}
 	options := cmp.Options{cmp.FilterPath(func(p cmp.Path) bool { return strings.HasSuffix(p.String(), "Key") }, cmp.Ignore()),
 		cmp.FilterPath(func(p cmp.Path) bool {
-			return p.String() == "written" || p.String() == "start" || p.String() == "stored" || p.String() == "Notes" || strings.HasSuffix(p.String(), "SessionToken")
+			ignored := []string{"written", "start", "stored", "parseWarnings", "Notes"}
+			return slices.Contains(ignored, p.String()) || strings.HasSuffix(p.String(), "SessionToken")
 		}, cmp.Ignore())}
 	if diff := cmp.Diff(j, again, options); diff != "" {
 		t.Errorf("the job file means something else (-read +converted):\n%s", diff)

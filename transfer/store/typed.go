@@ -134,7 +134,7 @@ func pathError(raw, missing string) string {
 	case isNew && nested && strings.ContainsRune(typedQuotes, first) && hasQuotes(raw):
 		return "its quotes are part of it"
 	case unseen(first) && (first != ' ' || strings.TrimSpace(top) == ""), unseen(last) && last != ' ':
-		return "it begins or ends with a blank, or a sign that nobody sees"
+		return "it begins or ends with white space or an invisible character"
 	case pathOption.MatchString(missing):
 		return "options go with URLs, such as s3://BUCKET/PREFIX/?region=NAME or file:///data/?links=keep"
 	case raw == "-":
