@@ -167,7 +167,7 @@ func NewJob(job *fsm.Job) Job {
 		Errors:    []KeyError{},
 		StartedAt: timeOf(job.Started), FinishedAt: timeOf(job.Finished),
 		Retries: job.Retries, NextRetryAt: timeOf(job.RetryAt), NextPassAt: timeOf(job.NextAt),
-		Settled: job.Settled, Clocks: clocksOf(job), List: NewListLines(job.Counts),
+		Settled: job.Settled, Clocks: clocksOf(job), LeftBehind: job.LeftBehind, List: NewListLines(job.Counts),
 	}
 	d.addWindow(job, time.Now())
 	if job.InStep() {

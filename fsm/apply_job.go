@@ -63,6 +63,7 @@ func (s *State) startPass(c StartPass) error {
 		Revision: old.Revision, Submitted: old.Submitted, State: Running, Pass: c.Pass, Started: c.At, PassClock: c.Clock, SkewNanos: c.SkewNanos,
 		PrevStart: old.PrevStart, Places: old.Places, Incarnation: old.Incarnation, Redone: old.Redone,
 	}
+	job.LeftBehind = c.LeftBehind
 	if !job.Limits.Schedule.IsZero() {
 		job.follow(old)
 	}

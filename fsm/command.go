@@ -41,6 +41,8 @@ type StartPass struct {
 	At        int64  `json:"at"`
 	Clock     int64  `json:"clock"` // the source's clock
 	SkewNanos int64  `json:"skew_nanos,omitempty"`
+
+	LeftBehind []string `json:"left_behind,omitempty" level:"2"` // see Job.LeftBehind
 }
 
 // FinishPass ends a pass that has no task outstanding: succeeded, or failed where objects or ranges failed. RetryAt is when

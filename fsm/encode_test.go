@@ -17,7 +17,7 @@ func everyCommand() []Command {
 	return []Command{
 		SubmitJob{ID: "j", Nonce: testNonce, Kind: "copy", Spec: []byte(`{}`),
 			Limits: JobLimits{MaxFailures: 1, MaxFailuresPercent: 2.5, Bandwidth: []RateSlot{{480, 1 << 20}, {1140, 0}}}, Priority: 3, At: 4, Doubted: 5},
-		StartPass{Job: "j", Nonce: testNonce, Pass: 1, At: 2, Clock: 3, SkewNanos: -4},
+		StartPass{Job: "j", Nonce: testNonce, Pass: 1, At: 2, Clock: 3, SkewNanos: -4, LeftBehind: []string{"retention"}},
 		FinishPass{Job: "j", Nonce: testNonce, Pass: 1, RetryAt: 3, NextAt: 4, Settled: true, At: 2},
 		PauseJob{Job: "j", Nonce: testNonce, Reason: "<&>", Class: "c", At: 1},
 		ContinueJob{Job: "j", Nonce: testNonce, At: 1, Window: true, Renew: true},

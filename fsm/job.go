@@ -93,6 +93,9 @@ type Job struct {
 
 	Awaiting int64 `json:"awaiting,omitempty"` // since when the pass has been waiting for archived objects alone; 0 for not at all
 
+	// LeftBehind names the features of the source bucket that this pass does not copy, such as older versions.
+	LeftBehind []string `json:"left_behind,omitempty" level:"2"`
+
 	Places *Places `json:"places,omitempty"` // what both sides are, kept over passes; nil where nothing can be said
 
 	Incarnation uint64 `json:"incarnation,omitempty"` // times the job was started afresh

@@ -74,6 +74,9 @@ func (o *openJobs) acquire(ctx context.Context, key JobKey, job *fsm.Job) (*open
 	if e.err == nil && e.job.Traffic == nil {
 		e.job.Traffic = &transfer.Traffic{}
 	}
+	if e.err == nil {
+		e.preflight.LeftBehind = e.job.SourceFeatures(ctx)
+	}
 	close(e.ready)
 	o.mu.Lock()
 	if e.err == nil {

@@ -207,11 +207,15 @@ func (r *leadership) jobCommand(state *fsm.State, job *fsm.Job, key JobKey) fsm.
 	}
 	switch {
 	case passed != nil && job.State != fsm.Running:
-		return fsm.StartPass{
+		start := fsm.StartPass{
 			Job: job.ID, Nonce: job.Nonce, Pass: job.Pass + 1, At: stamp,
 			Clock:     stamp + int64(passed.SourceClockOffset),
 			SkewNanos: int64(passed.DestinationClockOffset - passed.SourceClockOffset),
 		}
+		if state.Level() >= 2 {
+			start.LeftBehind = passed.LeftBehind.Names()
+		}
+		return start
 	case failed == nil:
 		return nil
 	case job.State == fsm.Running || job.State == fsm.Pending:

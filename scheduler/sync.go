@@ -127,6 +127,8 @@ type Preflight struct {
 	// What to add to the node's clock to get the store's.
 	SourceClockOffset      time.Duration `json:"source_clock_offset,omitempty"`
 	DestinationClockOffset time.Duration `json:"destination_clock_offset,omitempty"`
+	// LeftBehind holds the features of the source bucket that the job does not copy.
+	LeftBehind store.Features `json:"left_behind,omitempty"`
 }
 
 // SyncResponse is the leader's answer.

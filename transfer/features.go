@@ -1,0 +1,78 @@
+package transfer
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+const (
+	// inspectTimeout bounds all requests of SourceFeatures together.
+	inspectTimeout = 5 * time.Second
+	// versionSamplePage is the number of keys among which sampleVersions picks the newest.
+	versionSamplePage = 100
+)
+
+// SourceFeatures returns the features of the source bucket that a copy job leaves behind. It sends
+// a few requests without retries, and omits any feature that it cannot read in time.
+func (j *Job) SourceFeatures(ctx context.Context) store.Features {
+	bucket, ok := j.Source.(store.BucketInspector)
+	if !ok || j.Type != "copy" {
+		return 0
+	}
+	ctx, cancel := context.WithTimeout(ctx, inspectTimeout)
+	defer cancel()
+	found, versioningHidden := bucket.BucketFeatures(ctx)
+	if versioningHidden {
+		found |= j.sampleVersions(ctx)
+	}
+	return found
+}
+
+// sampleVersions returns FeatureVersions if one sample object has a version ID. It picks a recent
+// object, because those written before versioning was enabled have none.
+func (j *Job) sampleVersions(ctx context.Context) store.Features {
+	var newest store.Object
+	switch {
+	case j.SingleKey != nil:
+		newest.Key = *j.SingleKey
+	case j.Source.Abilities().Order == store.OrderBytes: // an unordered listing has to be read in full
+		lister := j.Source.List(store.ListOptions{Page: versionSamplePage})
+		defer lister.Close()
+		page, _ := lister.Next(ctx) // the pass itself reports listing errors
+		for _, o := range page {
+			if o.Kind == store.KindObject && !o.ModTime.Before(newest.ModTime) {
+				newest = o
+			}
+		}
+	}
+	if newest.Key == "" {
+		return 0
+	}
+	o, err := j.Source.Stat(ctx, newest.Key)
+	return (o.Features & store.FeatureVersions).If(err == nil)
+}
+
+// seenFeatures collects the store.Features of one source object from the responses that its copy
+// receives anyway. It is safe for concurrent use, because parts are read in parallel.
+type seenFeatures struct{ bits atomic.Uint32 }
+
+func (s *seenFeatures) add(o *store.Object) { s.bits.Or(uint32(o.Features)) }
+
+// losses returns one loss for each feature seen. Versions are reported for the whole bucket,
+// because a version ID does not prove that the object has older versions.
+func (s *seenFeatures) losses() (lost []store.Loss) {
+	for feature, name := range (store.Features(s.bits.Load()) &^ store.FeatureVersions).All() {
+		reason := "Brigade does not copy it"
+		switch feature {
+		case store.FeatureHardLink:
+			reason = "the file was copied as a separate object"
+		case store.FeatureXattrs:
+			reason = "Brigade does not copy extended attributes"
+		}
+		lost = append(lost, store.Loss{What: name, Reason: reason})
+	}
+	return lost
+}
