@@ -56,6 +56,7 @@ type copier struct {
 	mayReplace   func(context.Context, *store.Object) error // asked before another's object is overwritten; may be nil
 	beforeCommit func() error                               // takes the place of the lease's check before a rename; may be nil
 
+	features seenFeatures
 	underway *underway
 	sent     atomic.Int64
 	attempts atomic.Int64
@@ -231,6 +232,7 @@ func (c *copier) result(err error) Result {
 	case err == nil:
 		r.Outcome = Copied
 		r.Lost = append(r.Lost, c.lostTime(&r.Destination)...)
+		r.Lost = append(c.features.losses(), r.Lost...) // first, because a record holds only maxLosses
 		c.n.Meter.Objects.Add(1)
 	case isEnd(err): // whatever else it is
 		r.Outcome, r.Err = Failed, canceled(err)

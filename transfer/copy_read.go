@@ -67,6 +67,7 @@ func (c *copier) openSource(ctx context.Context, off, length int64) (io.ReadClos
 	if (whole && now.Size != c.src.Size && !c.grows) || (!c.pinned() && !c.sameVersion(&now)) || c.otherTime(&now) {
 		return nil, now, errors.Join(c.changed(errStale), r.Close())
 	}
+	c.features.add(&now)
 	return r, now, nil
 }
 
@@ -134,6 +135,7 @@ func (c *copier) statSource(ctx context.Context) (store.Object, error) {
 // learn adds to the version at hand what opening or looking at it told.
 func (c *copier) learn(now *store.Object) {
 	c.notice(now)
+	c.features.add(now)
 	if now.Meta != nil {
 		c.src.Meta = now.Meta
 	}

@@ -37,12 +37,12 @@ const (
 
 // detailed asks the source for what of the version at hand costs a request of its own.
 func (c *copier) detailed(ctx context.Context) error {
+	c.details, c.lost = store.Metadata{}, nil
 	want := store.Details{Tags: c.job.Keep.Tags, Access: c.job.Keep.Access}
 	from, ok := c.job.Source.(store.Detailer)
 	if !ok || want == (store.Details{}) || c.src.Kind == store.KindSymlink || c.src.Kind == store.KindSkipped {
 		return nil
 	}
-	c.details, c.lost = store.Metadata{}, nil
 	err := c.n.retry(reading(ctx), c.lease, func() (err error) {
 		c.lost, err = from.Detail(ctx, c.src.Name(), want, &c.details)
 		return err

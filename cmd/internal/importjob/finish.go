@@ -74,7 +74,9 @@ func (im *importer) print(ctx context.Context, j *fsm.Job, r *job.Report) error 
 		}
 	}
 	if im.flags.json {
-		return term.NewEncoder(im.app.Out).Encode(documentOf(j, r.Run, r.Failures.Errors))
+		d := documentOf(j, r.Run, r.Failures.Errors)
+		d.Lost = r.Evidence.Lost
+		return term.NewEncoder(im.app.Out).Encode(d)
 	}
 	to := im.app.Out
 	if j.Type == "list" {
