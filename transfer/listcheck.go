@@ -64,7 +64,7 @@ func (l *KeyList) Check(ctx context.Context, dir string) (sum ListSummary, err e
 		return sum, err
 	}
 	defer func() { err = errors.Join(err, keys.close()) }()
-	size, version, err := l.Text.Stat(ctx)
+	size, version, err := StatStored(ctx, l.Text)
 	if err != nil {
 		return sum, err
 	}
@@ -89,7 +89,10 @@ func (l *KeyList) Check(ctx context.Context, dir string) (sum ListSummary, err e
 			return sum, bad // what follows cannot be told apart
 		}
 		if err != nil {
-			return sum, fmt.Errorf("read the list: %w", err)
+			return sum, readError(err)
+		}
+		if err := listformat.CheckSize(lines.off); err != nil { // Conversion may have enlarged the text.
+			return sum, misread(err)
 		}
 		verbatim = verbatim || number == 1 && listformat.IsVerbatim(text)
 		if err := l.checkIntent(text, verbatim); err != nil {
@@ -108,6 +111,15 @@ func (l *KeyList) Check(ctx context.Context, dir string) (sum ListSummary, err e
 		return sum, bad
 	}
 	return sum, nil
+}
+
+// readError returns a problem found during conversion as it is, and adds context to other errors.
+func readError(err error) error {
+	var bad *ListError
+	if errors.As(err, &bad) {
+		return bad
+	}
+	return fmt.Errorf("read the list: %w", err)
 }
 
 // checkIntent rejects a line that parses, but not as its author is likely to have meant it. The scan

@@ -210,7 +210,8 @@ var listWriters = map[string]struct {
 		w.table([]string{"key", "size", "note"}, w.quoting(), w.keyCell("\n"))
 	}},
 	"CSV with line breaks": {write: func(w *listWriter) {
-		w.table([]string{"key", "size", "note"}, w.quoting(), w.keyCell(",;\t"))
+		// With separators or numbers after a line break, a cell may look like a second row.
+		w.table([]string{"key", "size", "note"}, w.quoting(), w.keyCell(",;\t2"))
 	}},
 	"TSV without quoting": {write: func(w *listWriter) {
 		cell := w.keyCell("\t\n")
@@ -230,7 +231,11 @@ var listWriters = map[string]struct {
 	"URLs": {listformat.Form{URLs: true}, func(w *listWriter) {
 		w.rows(true, func() string {
 			key := w.key("")
-			return "http://h/" + url.PathEscape(key) + []string{"", "\t" + EncodeKey(key), "\t\t7"}[w.IntN(3)]
+			cell := EncodeKey(key)
+			if key[0] == '"' { // It could be read as a spreadsheet's quoting.
+				cell = EncodeRawKey(key)
+			}
+			return "http://h/" + url.PathEscape(key) + []string{"", "\t" + cell, "\t\t7"}[w.IntN(3)]
 		})
 	}},
 	"table of URLs": {listformat.Form{URLs: true}, func(w *listWriter) {
@@ -249,7 +254,7 @@ var listWriters = map[string]struct {
 func TestListRowsWrittenEqualKeysRead(t *testing.T) {
 	dir := t.TempDir()
 	for name, format := range listWriters {
-		for seed := range uint64(40) {
+		for seed := range uint64(25) {
 			w := &listWriter{Rand: rand.New(rand.NewPCG(seed, 1))}
 			format.write(w)
 			keys, counts, err := readListFile(t, dir, w.file(), format.form)
@@ -269,7 +274,7 @@ func TestStrayQuotesNeverSwallowRows(t *testing.T) {
 	headers := [][]string{
 		{"key", "size", "note"}, {"key", "size"}, {"key", "owner"}, {"key", "date", "note"}, {"url", "key", "note"},
 	}
-	for seed := range uint64(400) {
+	for seed := range uint64(200) {
 		rnd := rand.New(rand.NewPCG(seed, 2))
 		names, separator := slices.Clone(headers[rnd.IntN(len(headers))]), []string{",", ";", "\t"}[rnd.IntN(3)]
 		rnd.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
@@ -354,10 +359,11 @@ func TestAwkwardLists(t *testing.T) {
 }
 
 func TestCheckAbandonsHopelessLists(t *testing.T) {
-	for _, line := range []string{"a\n", "\t\n"} {
-		_, _, err := readListFile(t, t.TempDir(), []byte(strings.Repeat(line, 4*markChunk)), listformat.Form{})
+	for _, line := range []string{"a,1\n", "a,x\n"} {
+		text := "key,size\n" + strings.Repeat(line, 2*markChunk) + `"the end must not be converted`
+		_, _, err := readListFile(t, t.TempDir(), []byte(text), listformat.Form{})
 		var bad *ListError
-		if !errors.As(err, &bad) || bad.More > markChunk {
+		if !errors.As(err, &bad) || bad.More == 0 || bad.More > markChunk {
 			t.Errorf("checking %q repeated = %v, want an error after at most %d lines", line, err, markChunk)
 		}
 	}

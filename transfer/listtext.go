@@ -79,7 +79,16 @@ type fileText struct {
 	form listformat.Form
 }
 
-func (t fileText) Stat(context.Context) (int64, string, error) {
+// StatStored is like t.Stat, but returns the size of a local file as it is stored. Stat has to unpack
+// and convert the whole file to find the size of its text.
+func StatStored(ctx context.Context, t Text) (size int64, version string, err error) {
+	if file, ok := t.(fileText); ok {
+		return file.statFile()
+	}
+	return t.Stat(ctx)
+}
+
+func (t fileText) statFile() (size int64, version string, err error) {
 	info, err := os.Stat(t.path)
 	if err != nil {
 		return 0, "", fmt.Errorf("open the list: %w", err)
@@ -87,17 +96,24 @@ func (t fileText) Stat(context.Context) (int64, string, error) {
 	if !info.Mode().IsRegular() {
 		return 0, "", fmt.Errorf("open the list: %s is not a file", t.path)
 	}
+	return info.Size(), fileVersion(info), nil
+}
+
+func (t fileText) Stat(context.Context) (int64, string, error) {
+	size, version, err := t.statFile()
+	if err != nil {
+		return 0, "", err
+	}
 	f, err := os.Open(t.path)
 	if err != nil {
 		return 0, "", fmt.Errorf("open the list: %w", err)
 	}
 	defer f.Close()
 	text, plain, err := listformat.NewFormed(f, t.form)
-	size := info.Size()
 	if err == nil && !plain {
 		size, err = io.Copy(io.Discard, text)
 	}
-	return size, fileVersion(info), misread(err)
+	return size, version, misread(err)
 }
 
 // misread makes what is wrong with the format of a list a problem of the list.

@@ -30,10 +30,9 @@ func quoteError(format string, args ...any) error {
 // noMoreLines confines split to a single line.
 func noMoreLines() (string, error) { return "", io.EOF }
 
-// split returns the cells of the row that starts with line. It calls more for the next line
-// whenever a line ends within a quoted cell.
-func (d dialect) split(line string, more func() (string, error)) ([]cell, error) {
-	var cells []cell
+// split appends the cells of the row that starts with line to cells. It calls more for the next
+// line whenever a line ends within a quoted cell.
+func (d dialect) split(cells []cell, line string, more func() (string, error)) ([]cell, error) {
 	for {
 		var c cell
 		var err error

@@ -103,9 +103,19 @@ func unquotedCells(r io.Reader) io.Reader {
 
 func unquote(cell string) string { return strings.ReplaceAll(cell[1:len(cell)-1], `""`, `"`) }
 
+// hasBreak reports whether text contains a tab or a line break.
+func hasBreak(text string) bool {
+	return strings.IndexByte(text, '\t') >= 0 || strings.IndexByte(text, '\n') >= 0 || strings.IndexByte(text, '\r') >= 0
+}
+
+// isBlank reports whether text consists of blanks only. It does not scan text that starts otherwise.
+func isBlank(text string) bool {
+	return text == "" || text[0] <= ' ' && strings.Trim(text, blanks) == ""
+}
+
 // escaped writes a key as the list format has it where it cannot stand raw.
 func escaped(key string) string {
-	if key != "" && key[0] != '#' && key[0] != '\\' && !strings.ContainsAny(key, "\t\r\n") {
+	if key != "" && key[0] != '#' && key[0] != '\\' && !hasBreak(key) {
 		return key
 	}
 	return encoded(key)

@@ -1,6 +1,7 @@
 package listformat
 
 import (
+	"bufio"
 	"compress/gzip"
 	"errors"
 	"io"
@@ -23,7 +24,7 @@ const (
 // are unique, so real lists compress by a factor of 5 to 60, while repeated text reaches 1,000.
 const (
 	maxRatio   = 200
-	ratioGrace = 32 << 20
+	ratioGrace = 8 << 20
 	maxLayers  = 3 // nested gzip streams
 )
 
@@ -51,6 +52,7 @@ func (c *countingReader) Read(p []byte) (int, error) {
 // gzipReader unpacks one gzip layer and enforces the limits on its size.
 type gzipReader struct {
 	z        *gzip.Reader
+	in       *bufio.Reader   // the input of z, or nil if that is another layer
 	file     *countingReader // the outermost layer, so that nested layers cannot multiply the ratio
 	unpacked int64
 }
@@ -59,7 +61,11 @@ type gzipReader struct {
 func (g *gzipReader) Read(p []byte) (int, error) {
 	n, err := g.z.Read(p)
 	g.unpacked += int64(n)
-	if g.unpacked > ratioGrace+maxRatio*g.file.n {
+	packed := g.file.n
+	if g.in != nil {
+		packed -= int64(g.in.Buffered())
+	}
+	if g.unpacked > ratioGrace+maxRatio*packed {
 		return 0, refuse(0, "the list unpacks to more than %d times its size; "+
 			"if that is expected, unpack it with gunzip first", maxRatio)
 	}

@@ -92,7 +92,11 @@ func decode(in io.Reader, file *countingReader, layers int) (r io.Reader, plain 
 		if err != nil {
 			return nil, false, refuse(0, "begins like a file packed by gzip, and is none: %v", err)
 		}
-		r, _, err := decode(&gzipReader{z: z, file: file}, file, layers+1)
+		unpacked := &gzipReader{z: z, file: file}
+		if layers == 0 {
+			unpacked.in = b
+		}
+		r, _, err := decode(unpacked, file, layers+1)
 		return r, false, err
 	case bytes.HasPrefix(head, []byte("PK\x03\x04")):
 		return nil, false, refuse(0, "is a workbook or a zip archive; save the sheet as CSV in UTF-8")

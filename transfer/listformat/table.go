@@ -38,13 +38,35 @@ type table struct {
 	names   []cell         // the cells of the header
 	columns map[string]int // the position of each column that the header has
 	urls    bool           // whether the table has a URL column
+	used    []column       // the columns of the list format, in its order
+}
+
+// column is a column of the list format.
+type column struct {
+	name  string
+	index int // the position in the table, or -1 if the table lacks the column
+}
+
+func usedColumns(columns map[string]int, urls bool) (used []column) {
+	names := []string{"key", "size"}
+	if urls {
+		names = []string{"url", "key", "size", "md5"}
+	}
+	for _, name := range names {
+		index, ok := columns[name]
+		if !ok {
+			index = -1
+		}
+		used = append(used, column{name, index})
+	}
+	return used
 }
 
 // parseHeader returns the table that line is the header of, or nil if it is not a header.
 func parseHeader(line string) *table {
 	for _, separator := range []string{",", ";", "\t"} {
 		d := dialect{separator: separator, quotesAll: strings.HasPrefix(line, `"`)}
-		names, err := d.split(line, noMoreLines)
+		names, err := d.split(nil, line, noMoreLines)
 		if err != nil {
 			continue
 		}
@@ -52,7 +74,7 @@ func parseHeader(line string) *table {
 		_, keys := columns["key"]
 		_, urls := columns["url"]
 		if (keys || urls) && len(columns) >= 2 { // A single known word may be an object's name.
-			return &table{dialect: d, header: line, names: names, columns: columns, urls: urls}
+			return &table{dialect: d, header: line, names: names, columns: columns, urls: urls, used: usedColumns(columns, urls)}
 		}
 	}
 	return nil
@@ -92,7 +114,7 @@ func (t *table) convert(r io.Reader) io.Reader {
 		case line == t.header: // Concatenated files repeat it.
 			inBody = true
 			return marker, nil
-		case strings.Trim(line, blanks) == "":
+		case isBlank(line):
 			return "", nil
 		case !inBody && line[0] == '#': // Below the header, "#" starts a key.
 			return line, nil
@@ -101,20 +123,28 @@ func (t *table) convert(r io.Reader) io.Reader {
 		}
 		first := lines.number
 		text, err := t.readRow(line, lines)
-		var located *Error
-		if err != nil && !errors.As(err, &located) {
-			err = refuse(first, "%v", err)
+		if err != nil {
+			return "", locate(first, err)
 		}
-		return text + strings.Repeat("\n"+continuedLine, int(lines.number-first)), err
+		return text + strings.Repeat("\n"+continuedLine, int(lines.number-first)), nil
 	}}
+}
+
+// locate attributes err to a line, unless it is an *Error already.
+func locate(line int64, err error) error {
+	var located *Error
+	if errors.As(err, &located) {
+		return err
+	}
+	return refuse(line, "%v", err)
 }
 
 // readRow converts the row that starts with line, and reads further lines if a quoted cell spans
 // them. Two stray quotes form a valid cell as well, and would swallow every row between them, so a
-// row is rejected if more than one of its lines is a plausible row by itself.
+// row is rejected if more than one of its lines is a plausible row when read alone.
 func (t *table) readRow(line string, lines *lineScanner) (string, error) {
 	size, plausible := len(line), 0
-	cells, err := t.split(line, func() (string, error) {
+	cells, err := t.split(make([]cell, 0, 16), line, func() (string, error) {
 		if size == len(line) && t.resemblesRow(line) {
 			plausible++
 		}
@@ -166,18 +196,15 @@ func isDigits(text string) bool { return strings.Trim(text, "0123456789") == "" 
 
 // format returns the line of the list format for a row, or "" if all its cells are empty.
 func (t *table) format(cells []cell) (string, error) {
-	filled := func(c cell) bool { return strings.Trim(c.text, blanks) != "" }
+	filled := func(c cell) bool { return !isBlank(c.text) }
 	if !slices.ContainsFunc(cells, filled) {
 		return "", nil
 	}
-	order := []string{"key", "size"}
-	if t.urls {
-		order = []string{"url", "key", "size", "md5"}
-	}
-	out := make([]string, len(order))
-	for i, column := range order {
-		j, ok := t.columns[column]
-		if !ok || j >= len(cells) {
+	var buffer [4]string
+	out := buffer[:len(t.used)]
+	for i, c := range t.used {
+		column, j := c.name, c.index
+		if j < 0 || j >= len(cells) {
 			continue
 		}
 		isName := column == "key" || column == "url"
@@ -193,13 +220,13 @@ func (t *table) format(cells []cell) (string, error) {
 		if whole, fraction, ok := strings.Cut(out[i], "."); column == "size" && ok && fraction == "0" {
 			out[i] = whole // pandas writes a column of integers this way if it has an empty cell.
 		}
-		if strings.ContainsAny(out[i], "\t\r\n") {
+		if hasBreak(out[i]) {
 			return "", fmt.Errorf("the %s contains a tab or line break; check the row's quotes", column)
 		}
 	}
 	switch {
 	case out[0] == "":
-		return "", fmt.Errorf("has nothing in the column %s", order[0])
+		return "", fmt.Errorf("has nothing in the column %s", t.used[0].name)
 	case t.urls && formulaError.MatchString(out[0]):
 		return "", fmt.Errorf("the URL is %s; correct the spreadsheet's formula", out[0])
 	case t.urls && out[0][0] == '#':
@@ -230,10 +257,10 @@ func (t *table) key(c cell, name string) string {
 // inventory converts an inventory of S3 or OSS. Its keys are URL-encoded, so a row is one line.
 func inventory(r io.Reader) io.Reader {
 	return convertLines(r, maxRow, func(line string) (string, error) {
-		if strings.Trim(line, blanks) == "" {
+		if isBlank(line) {
 			return "", nil
 		}
-		cells, err := dialect{separator: ","}.split(line, noMoreLines)
+		cells, err := dialect{separator: ","}.split(make([]cell, 0, 16), line, noMoreLines)
 		if err != nil {
 			return "", err
 		}

@@ -137,7 +137,7 @@ func ReadList(ctx context.Context, job *conf.Job, ends Sides) (*LocalList, error
 
 func (l *LocalList) pack(ctx context.Context, put func(context.Context, []byte) ([32]byte, error)) (name [32]byte, err error) {
 	text := l.from.text()
-	_, version, err := text.Stat(ctx)
+	_, version, err := transfer.StatStored(ctx, text)
 	if err != nil {
 		return name, err
 	}
