@@ -34,7 +34,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 	} else {
 		s.putTask(t)
 	}
-	if c.Counts.Failed > 0 && tooManyFailures(job) {
+	if c.Counts.Failed > 0 && tooManyFailures(job, s.level) {
 		s.pause(job, fmt.Sprintf("%d objects failed", job.Counts.Failed), failuresClass, c.At)
 		s.tellPause(job, c.At)
 	}
@@ -172,7 +172,7 @@ func addClasses(sums, more map[string]int64) map[string]int64 {
 }
 
 // tooManyFailures reports whether both limits are exceeded, the number and the share of what was found.
-func tooManyFailures(j *Job) bool {
+func tooManyFailures(j *Job, level int) bool {
 	limit, percent := j.Limits.MaxFailures, j.Limits.MaxFailuresPercent
 	if limit == 0 {
 		limit = 10000
@@ -181,5 +181,8 @@ func tooManyFailures(j *Job) bool {
 		percent = 1
 	}
 	failed := j.Counts.Failed - j.Awaited() - j.Tolerated
+	if j.Limits.Delete.Apply {
+		failed -= j.blocked(level)
+	}
 	return failed > limit && float64(failed) > float64(j.Counts.Found())*percent/100
 }

@@ -72,7 +72,7 @@ func (s *State) startPass(c StartPass) error {
 	}
 	if s.level >= 1 {
 		job.Past, job.Settled = old.past(), old.Settled
-		job.Limits.Delete = old.HeldUntilNow()
+		job.Limits.Delete = old.heldUntilNow(s.level)
 		job.Carried = s.undone(old, true)
 		job.PrevStart, job.PrevEnd, job.PrevWrote = old.lastLook()
 	}
@@ -123,7 +123,7 @@ func (s *State) finishPass(c FinishPass) error {
 	if job.emptied() {
 		job.State, job.Reason = Failed, fmt.Sprintf("the source lists nothing any more, where it listed %d objects before; nothing was changed at the destination", job.PrevListed)
 	}
-	job.endDeletes()
+	job.endDeletes(s.level)
 	job.NextAt, job.Settled = max(c.NextAt, 0), job.Settled || c.Settled
 	job.rest()
 	s.putJob(job)
@@ -284,7 +284,7 @@ func (s *State) redoJob(c RedoJob) error {
 	}
 	if s.level >= 1 {
 		job.Carried = s.undone(old, true)
-		job.Limits.Delete = old.HeldUntilNow()
+		job.Limits.Delete = old.heldUntilNow(s.level)
 	}
 	s.dropTasks(old.ID)
 	if c.Paused {

@@ -33,11 +33,32 @@ func (l DeleteLimits) check() error {
 	return nil
 }
 
-// beginDeletes makes tasks of all that a pass found to be deleted, once it has looked at everything, and if nothing speaks against the whole
-// of it. It reports whether there is something to do now.
+// BlockedClass is the class of copies that failed only because a stale file or directory, which the
+// pass may delete, is in their way. From level 2 on they do not prevent the deletions, and are
+// retried once after them.
+const BlockedClass = "blocked"
+
+// blocked returns how many failures are of BlockedClass. Levels below 2 do not know that class.
+func (j *Job) blocked(level int) int64 {
+	if level < 2 {
+		return 0
+	}
+	return j.Classes[BlockedClass]
+}
+
+// beginDeletes creates the tasks that follow the copies of a pass: first the deletions, if they are
+// allowed as a whole, and then the retry of blocked keys. It reports whether it created any.
 func (s *State) beginDeletes(job *Job, at int64) bool {
-	if !job.Limits.Delete.Apply || job.Deleting != 0 || job.Counts.ToDelete == 0 || job.WhyNotDeleted() != "" {
+	switch {
+	case !job.Limits.Delete.Apply:
 		return false
+	case job.Deleting != 0 || job.Counts.ToDelete == 0:
+		return s.retryBlocked(job, at)
+	case job.whyNotDeleted(s.level) != "":
+		return false
+	}
+	if job.blocked(s.level) > 0 {
+		at = max(at, job.Retried) // retryBlocked compares the two, and a new leader's clock may be behind
 	}
 	job.Deleting = at
 	for _, seg := range job.ToDelete {
@@ -47,9 +68,27 @@ func (s *State) beginDeletes(job *Job, at int64) bool {
 	return true
 }
 
-// WhyNotDeleted is why a pass that found objects to be deleted deletes none of them; "" where it does. A pass that has not seen everything as it
-// should does not know what the source lacks, and one that would delete much is more likely wrong than right.
-func (j *Job) WhyNotDeleted() string {
+// retryBlocked retries the failed keys of a pass if all of them are blocked, unless that was done
+// since the deletions began. A pass without deletions can be blocked too, by empty directories.
+func (s *State) retryBlocked(job *Job, at int64) bool {
+	n := job.blocked(s.level)
+	if n == 0 || n != job.Counts.Failed || job.TasksLost > 0 || len(job.Failed) == 0 || job.Retried > job.Deleting {
+		return false
+	}
+	job.Retried = max(at, job.Deleting+1)
+	for _, seg := range job.Failed {
+		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Retry: true})
+	}
+	job.Failed = nil
+	return true
+}
+
+// WhyNotDeleted returns why a pass that found objects to delete deletes none of them, or "". A pass
+// with failures does not know what the source lacks, and one that would delete much is more likely
+// wrong than right.
+func (j *Job) WhyNotDeleted() string { return j.whyNotDeleted(MaxLevel) }
+
+func (j *Job) whyNotDeleted(level int) string {
 	c, l := j.Counts, j.Limits.Delete
 	if !l.Apply || c.ToDelete == 0 || j.Deleting != 0 {
 		return ""
@@ -58,7 +97,7 @@ func (j *Job) WhyNotDeleted() string {
 	for _, seg := range j.ToDelete {
 		listed += seg.Lines
 	}
-	if why := j.SparesAll(); why != "" {
+	if why := j.sparesAll(level); why != "" {
 		return why
 	}
 	if listed != c.ToDelete {
@@ -67,29 +106,36 @@ func (j *Job) WhyNotDeleted() string {
 	return ""
 }
 
-// SparesAll is what speaks against all that a pass would delete, also where it only plans; "" for nothing.
-func (j *Job) SparesAll() string {
+// SparesAll returns why none of the objects that a pass found may be deleted, or "". It also
+// applies to a pass that only plans.
+func (j *Job) SparesAll() string { return j.sparesAll(MaxLevel) }
+
+func (j *Job) sparesAll(level int) string {
 	c := j.Counts
 	switch {
 	case c.ToDelete == 0 || j.Deleting != 0:
 		return ""
-	case c.Failed+c.Changed+j.TasksLost > 0:
+	case c.Failed-j.blocked(level)+c.Changed+j.TasksLost > 0:
 		return "the pass has failures, so what it found is not certain"
 	case c.Found() == c.Filtered+c.Vanished:
 		return "the source has no object that the job is about"
 	}
-	return j.beyondBounds()
+	return j.beyondBounds(level)
 }
 
 // beyondBounds is which bound a pass exceeds, with all that it found to be deleted; "" for none.
-func (j *Job) beyondBounds() string {
+func (j *Job) beyondBounds(level int) string {
 	c, l := j.Counts, j.Limits.Delete
 	there := j.heldBefore()
 	switch {
 	case c.ToDelete > l.Max:
 		return fmt.Sprintf("%d objects would go, more than delete.max: %d", c.ToDelete, l.Max)
 	case float64(c.ToDelete)*100 > l.Percent*float64(there):
-		return fmt.Sprintf("%d of %d objects at the destination would go, more than delete.max_share: %g%%", c.ToDelete, there, l.Percent)
+		why := fmt.Sprintf("%d of %d objects at the destination would go, more than delete.max_share: %g%%", c.ToDelete, there, l.Percent)
+		if n := min(l.Brought, c.Held); n > 0 && level >= 2 {
+			why += fmt.Sprintf("; %d more do not count, because they were copied by passes whose deletions were not carried out", n)
+		}
+		return why
 	}
 	return ""
 }
@@ -100,8 +146,10 @@ func (j *Job) heldBefore() int64 {
 	return max(j.Counts.Held-j.Limits.Delete.Brought, 0) + j.Counts.ToDelete
 }
 
-// HeldUntilNow are the bounds of what is deleted for whatever comes after this pass: the next one, or a job that takes the place of this one.
-func (j *Job) HeldUntilNow() DeleteLimits {
+// HeldUntilNow returns the delete limits for the next pass, or for a job that replaces this one.
+func (j *Job) HeldUntilNow() DeleteLimits { return j.heldUntilNow(MaxLevel) }
+
+func (j *Job) heldUntilNow(level int) DeleteLimits {
 	c, l := j.Counts, j.Limits.Delete
 	stopped := (j.State == Paused || j.State == Canceled || j.State == Running) && (j.Ended == 0 || j.Retried != 0)
 	switch {
@@ -110,7 +158,7 @@ func (j *Job) HeldUntilNow() DeleteLimits {
 		l.Brought += max(c.Listed-(c.Found()-c.Copied-c.Skipped)-c.Held, 0)
 	case c.ToDelete > 0 || l.Apply && j.TasksLost > 0: // what was not listed may hide what would go
 		l.Brought += max(c.Copied+c.Skipped-c.Held, 0)
-	case c.Extra > 0 && c.Held == 0: // it may have been made without delete, which is turned on since
+	case level < 2 && c.Extra > 0 && c.Held == 0: // level 1 also discounts a first pass that had nothing to delete
 		l.Brought += c.Copied
 	}
 	return l
@@ -122,11 +170,11 @@ func (j *Job) WhyNoMoreDeleted() string {
 	if !j.Limits.Delete.Apply {
 		return "the job does not delete any more"
 	}
-	return j.beyondBounds()
+	return j.beyondBounds(MaxLevel)
 }
 
 // endDeletes has a pass fail that did not delete what it should have.
-func (j *Job) endDeletes() {
+func (j *Job) endDeletes(level int) {
 	if !j.Limits.Delete.Apply {
 		return // also where it was turned off meanwhile
 	}
@@ -136,11 +184,11 @@ func (j *Job) endDeletes() {
 		}
 	}()
 	why := ""
-	if reason := j.WhyNotDeleted(); reason != "" {
+	if reason := j.whyNotDeleted(level); reason != "" {
 		why = "nothing was deleted: " + reason
 	} else if n := j.Counts.Undeleted; n > 0 {
 		why = fmt.Sprintf("%d objects could not be deleted, and need another pass", n)
-		if reason := j.beyondBounds(); reason != "" {
+		if reason := j.beyondBounds(level); reason != "" {
 			why = fmt.Sprintf("%d objects were deleted, and no more: %s", j.Counts.Deleted, reason)
 		}
 	}

@@ -131,6 +131,9 @@ func TestWrongSourceStaysRefused(t *testing.T) {
 			if between != nil {
 				b.Run(term.CodeDone, append([]string{"import", b.Src, b.Dst}, between...)...)
 			}
+			out, _ := b.Run(term.CodeDone, "import", b.Src, b.Dst, "--delete", "--dry-run")
+			output.Contains(t, "dry run", out, "the pass would delete nothing (1 of 1 objects", "310 more do not count")
+			b.Run(term.CodeDone, "import", b.Src, b.Dst, "--delete", "--exclude", "precious")
 			for _, more := range [][]string{nil, nil, {"--set", "delete.max_share=2%"}, {"--restart"}} {
 				out, _ := b.Run(term.CodeFailed, append([]string{"import", b.Src, b.Dst, "--delete", "--yes"}, more...)...)
 				output.Contains(t, fmt.Sprintf("pass with %q", more), out, "nothing was deleted: 1 of 1 objects at the destination would go", "but nothing is deleted (1 of 1 objects")
@@ -143,21 +146,21 @@ func TestWrongSourceStaysRefused(t *testing.T) {
 	}
 }
 
-// TestCopiesMadeWithoutDelete: who copies first and deletes later, or looks at a part in between, is held to what stood there before.
+// TestCopiesMadeWithoutDelete: objects that plain passes copied count as held by the destination.
 func TestCopiesMadeWithoutDelete(t *testing.T) {
+	t.Parallel()
 	b := treetest.NewBench(t)
-	for i := range 300 {
-		b.Write(fmt.Sprintf("wrong/%d", i), "text")
-	}
-	if err := errors.Join(os.MkdirAll(b.Dst, 0o755), os.WriteFile(filepath.Join(b.Dst, "precious"), []byte("text"), 0o600)); err != nil {
+	stray := filepath.Join(b.Dst, "stray")
+	if err := errors.Join(os.MkdirAll(b.Dst, 0o755), os.WriteFile(stray, []byte("text"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	aged(t)
 	b.Run(term.CodeDone, "import", b.Src, b.Dst)
-	for range 2 {
-		out, _ := b.Run(term.CodeFailed, "import", b.Src, b.Dst, "--delete")
-		output.Contains(t, "pass", out, "nothing was deleted: 1 of 1 objects at the destination would go")
-		b.Run(term.CodeDone, "import", b.Src, b.Dst, "--delete", "--exclude", "precious")
+	awaitDeletable(b, 1)
+	out, _ := b.Run(term.CodeFailed, "import", b.Src, b.Dst, "--delete")
+	output.Contains(t, "pass", out, "nothing was deleted: 1 of 11 objects at the destination would go")
+	b.Run(term.CodeDone, "import", b.Src, b.Dst, "--delete", "--set", "delete.max_share=10%")
+	if _, err := os.Lstat(stray); !os.IsNotExist(err) {
+		t.Errorf("Lstat(stray) = %v, want that it does not exist", err)
 	}
 }
 

@@ -61,7 +61,7 @@ func (a *app) preview(ctx context.Context, f *importFlags, j *conf.Job, ends job
 	if err != nil {
 		return err
 	}
-	p.Delete.decide(j.Delete, nil)
+	p.Delete.decide(j.Delete, f.stored)
 	p.Objects.Saved += p.Delete.saved()
 	if f.json {
 		err = term.NewEncoder(a.Out).Encode(p)
