@@ -38,6 +38,7 @@ type Forecast struct {
 	Sizes    []Below          `json:"sizes"`    // of what would be copied
 	// Delete is the part of Extra that the job is to delete.
 	Delete Deletions `json:"delete,omitzero"`
+	Omissions
 	// SameNames are names that differ in case only: a destination that ignores it keeps one of them.
 	SameNames struct {
 		Count int64      `json:"count"`
@@ -105,6 +106,7 @@ func newForecaster(j *conf.Job, source, destination string, c capacity) *forecas
 // add takes one key.
 func (f *forecaster) add(k transfer.Preview) error {
 	f.Delete.visit(k)
+	f.consider(k)
 	if k.SavedIn != "" && !k.ToDelete {
 		f.because(savedFirst + k.SavedIn)
 	}

@@ -121,7 +121,8 @@ func (p *Planner) Plan(ctx context.Context, env *job.Env, j *conf.Job) (*Forecas
 	c.Concurrency, c.Memory = f.concurrency, f.memoryBytes
 	defer c.names.Discard()
 	measure := func(ctx context.Context, work *transfer.Job) {
-		c.Measured, c.splits = c.probe.measure(ctx, work, speed == 0), work.List == nil && work.RangeCuts()
+		c.inspect(ctx, work)
+		c.Measured, c.splits = c.probe.measure(ctx, work, speed == 0, &c.Omissions), work.List == nil && work.RangeCuts()
 	}
 	if err := a.surveyThen(ctx, f, j, ends, c.add, measure); err != nil {
 		return nil, err
@@ -190,6 +191,7 @@ func (f *Forecast) Print(p *term.Printer) error {
 		}
 	}
 	f.Delete.write(p)
+	f.Omissions.print(p)
 	f.writeSizes(p)
 	if f.SameNames.Count > 0 {
 		p.Line("%s in case only; a destination that ignores case keeps one of each:", term.Count(f.SameNames.Count, "name differs", "names differ"))

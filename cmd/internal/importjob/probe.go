@@ -44,15 +44,16 @@ func (p *probe) add(k transfer.Preview) {
 }
 
 // measure only reads. What fails is left unmeasured: the survey has shown that both sides answer.
-func (p *probe) measure(ctx context.Context, job *transfer.Job, withRate bool) (m Measured) {
+// The requests that time the source also inspect a few of the objects that o has sampled.
+func (p *probe) measure(ctx context.Context, job *transfer.Job, withRate bool, o *Omissions) (m Measured) {
 	if p.any.Key == "" {
 		return m
 	}
 	var both sync.WaitGroup
 	if job.Destination != nil {
-		both.Go(func() { m.DestinationLatency = latencyOf(ctx, job.Destination, p.any.Key) })
+		both.Go(func() { m.DestinationLatency = latencyOf(ctx, job.Destination, p.any.Key, nil, nil) })
 	}
-	m.SourceLatency = latencyOf(ctx, job.Source, p.any.Name)
+	m.SourceLatency = latencyOf(ctx, job.Source, p.any.Name, spread(o.sample, probeLooks), o.count)
 	both.Wait()
 	if withRate {
 		m.ReadRate = p.readRate(ctx, job.Source)
@@ -60,15 +61,24 @@ func (p *probe) measure(ctx context.Context, job *transfer.Job, withRate bool) (
 	return m
 }
 
-// latencyOf is the median time that a store takes to tell of a key, there or not.
-func latencyOf(ctx context.Context, s store.Source, key string) float64 {
+// latencyOf is the median time that a store takes to tell of a key, there or not. It stats
+// each key of sample once and passes the result to inspect, and uses key for the remaining requests.
+func latencyOf(ctx context.Context, s store.Source, key string, sample []string, inspect func(*store.Object)) float64 {
 	ctx, cancel := context.WithTimeout(ctx, probeLooks*probePatience)
 	defer cancel()
 	var took []time.Duration
-	for range probeLooks {
+	for i := range probeLooks {
+		name := key
+		if i < len(sample) {
+			name = sample[i]
+		}
 		began := time.Now()
-		if _, err := s.Stat(ctx, key); err == nil || store.ClassOf(err) == store.NotFound {
+		object, err := s.Stat(ctx, name)
+		if err == nil || store.ClassOf(err) == store.NotFound {
 			took = append(took, time.Since(began))
+		}
+		if err == nil && i < len(sample) {
+			inspect(&object)
 		}
 	}
 	if len(took) == 0 {

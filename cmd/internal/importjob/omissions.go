@@ -1,0 +1,102 @@
+package importjob
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// maxSampled bounds the files that a plan or dry run opens to find hard links and xattrs.
+const maxSampled = 4096
+
+// Omissions describes the properties of the source that a copy would leave behind.
+type Omissions struct {
+	// LeftBehind names the features of the source bucket that are not copied.
+	LeftBehind []string `json:"left_behind,omitempty"`
+	// Lost counts the inspected objects that would lose a property, by its name.
+	Lost map[string]int64 `json:"lost,omitempty"`
+	// Inspected is the number of objects that were inspected for Lost.
+	Inspected int64 `json:"inspected,omitempty"`
+
+	sample   []string // source names, evenly spread over the objects that would be copied
+	halvings int      // sample holds every 2^halvings-th object
+	copies   int64    // the number of objects that would be copied
+}
+
+// consider adds a key to the sample if it would be copied.
+func (o *Omissions) consider(k transfer.Preview) {
+	if k.Action != "copy" || k.Refused {
+		return
+	}
+	if len(o.sample) == maxSampled && o.copies%(1<<o.halvings) == 0 {
+		o.sample = spread(o.sample, maxSampled/2)
+		o.halvings++
+	}
+	if o.copies%(1<<o.halvings) == 0 {
+		o.sample = append(o.sample, k.Name)
+	}
+	o.copies++
+}
+
+// spread returns at most n evenly spaced names.
+func spread(names []string, n int) []string {
+	picked := make([]string, min(n, len(names)))
+	for i := range picked {
+		picked[i] = names[i*len(names)/len(picked)]
+	}
+	return picked
+}
+
+// inspect reads the configuration of a source bucket, or opens the sampled files of a local source.
+func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
+	if work.Type != "copy" {
+		o.sample = nil
+		return
+	}
+	o.LeftBehind = work.SourceFeatures(ctx).Names()
+	if work.Source.Abilities().Scheme != "file" {
+		return
+	}
+	for _, name := range o.sample {
+		body, object, err := work.Source.Open(ctx, name, store.OpenOptions{})
+		if err != nil {
+			continue // the copy reports it
+		}
+		_ = body.Close() // nothing was read
+		o.count(&object)
+	}
+	o.sample = nil
+}
+
+// count adds one inspected object.
+func (o *Omissions) count(object *store.Object) {
+	o.Inspected++
+	for _, name := range (object.Features &^ store.FeatureVersions).All() {
+		if o.Lost == nil {
+			o.Lost = map[string]int64{}
+		}
+		o.Lost[name]++
+	}
+}
+
+func (o *Omissions) print(p *term.Printer) {
+	job.WriteLeftBehind(p, o.LeftBehind)
+	if len(o.Lost) == 0 {
+		return
+	}
+	if o.Inspected < o.copies {
+		p.Line("metadata that would not be kept, in a sample of %s:", term.Count(o.Inspected, "object", "objects"))
+	} else {
+		p.Line("metadata that would not be kept:")
+	}
+	for _, name := range slices.Sorted(maps.Keys(o.Lost)) {
+		p.Line("  %s  %s", humanize.Comma(o.Lost[name]), name)
+	}
+}
