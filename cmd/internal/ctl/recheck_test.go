@@ -67,7 +67,8 @@ func TestVerifyUntil(t *testing.T) {
 		t.Fatal(err)
 	}
 	key := "verify_until: " + limit.Format(time.RFC3339)
-	n.Run(term.CodeMisuse, "ctl", "add", n.JobFile("copy"), "--set", "verify_until=2024-01-31")
+	_, warning := n.Run(term.CodeDone, "ctl", "add", n.JobFile("copy"), "--set", "verify_until=2024-01-31", "--dry-run")
+	output.Contains(t, "ctl add", warning, "warning: verify_until: has no effect on a job of type copy")
 	n.Run(term.CodeDone, "ctl", "add", n.JobFile("copy", key))
 	n.Reaches("copy", fsm.Succeeded)
 	if err := os.Remove(filepath.Join(n.Dst, "d/3")); err != nil {
