@@ -63,6 +63,9 @@ func OpenSpool(dir string) (*Spool, error) {
 	return s, nil
 }
 
+// ViewSpool returns the spool in dir without changing it or needing its lock. Only Get may be called.
+func ViewSpool(dir string) *Spool { return &Spool{dir: dir} }
+
 // Put stores data of at most MaxSegment bytes durably and returns its name. Storing the same again is no error. Errors
 // wrap ErrTooLarge or ErrSpoolFull where these are the cause.
 func (s *Spool) Put(ctx context.Context, data []byte) ([32]byte, error) {

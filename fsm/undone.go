@@ -59,6 +59,21 @@ func (j *Job) Doubts() []Undone {
 	return slices.DeleteFunc(slices.Clone(j.Carried), idle)
 }
 
+// NextDoubts returns the pieces that would count in the job's next pass at MaxLevel, if that pass
+// had the given description. tasks are the job's outstanding tasks.
+func (j *Job) NextDoubts(tasks []*Task, spec []byte) []Undone {
+	s := newState()
+	s.level = MaxLevel
+	for _, t := range tasks {
+		s.putTask(t)
+	}
+	next := Job{Carried: s.undone(j, true)}
+	if sameKeys(j.Spec, spec, "filter", "list") {
+		return next.Doubts()
+	}
+	return next.Carried
+}
+
 // lastLook is what the next pass takes for the pass before: its start and its end by the source's clock, and the last write until then by
 // the destination's; 0 for none.
 func (j *Job) lastLook() (start, end, wrote int64) {

@@ -18,12 +18,8 @@ func (e *openJob) carry(ctx context.Context, spool transfer.Spool, job *fsm.Job,
 		return nil
 	}
 	var lost []error
-	unread := func(err error) { lost = append(lost, err) }
-	undone, err := undoneOf(ctx, spool, job.Carried, unread)
+	err := Carry(ctx, spool, e.job, job.Carried, func(err error) { lost = append(lost, err) })
 	if err != nil {
-		return err
-	}
-	if e.job.Carried, err = transfer.LoadCarried(ctx, spool, e.job, undone, unread); err != nil {
 		return err
 	}
 	if len(lost) > 0 {
@@ -32,6 +28,17 @@ func (e *openJob) carry(ctx context.Context, spool transfer.Spool, job *fsm.Job,
 	}
 	e.carried = true
 	return nil
+}
+
+// Carry sets job.Carried to the keys of the given pieces. It calls unread for each segment that it
+// cannot read, and then doubts all keys. It fails only if ctx ends.
+func Carry(ctx context.Context, spool transfer.Spool, job *transfer.Job, pieces []fsm.Undone, unread func(error)) error {
+	undone, err := undoneOf(ctx, spool, pieces, unread)
+	if err != nil {
+		return err
+	}
+	job.Carried, err = transfer.LoadCarried(ctx, spool, job, undone, unread)
+	return err
 }
 
 // undoneOf makes the engine's form, with the segments that manifests name in the place of the manifests.

@@ -102,6 +102,9 @@ func (t *taskRun) preview(ctx context.Context, p pair, visit func(Preview) error
 		if v.Reason == anotherTime && (t.job.Type == "verify" || slices.Contains([]string{"always", "etag", "checksum"}, t.job.Compare)) {
 			v.Reason = "no checksum that both sides tell shows that it is equal" // times mean nothing to the job
 		}
+		if t.job.Carried.failed(p.src.Key) {
+			v.Reason = copiedAgain
+		}
 		t.previewReplace(ctx, p, &v)
 	}
 	return visit(v)

@@ -22,7 +22,7 @@ const dirIndexName = "directories"
 // dirIndex records when each directory of a file source came to its path. It is sorted by ID.
 //
 // Renaming a directory changes no time of the files in it. It changes the directory's own ctime, but
-// so does creating a file there. Only the inode that a path had before tells the two apart.
+// so does creating a file there. Only the inode that a path had before distinguishes the two.
 type dirIndex []dirEntry
 
 type dirEntry struct {

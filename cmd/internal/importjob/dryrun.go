@@ -103,6 +103,11 @@ func (a *app) surveyThen(
 	if err != nil {
 		return stop.Or(term.Refused(err))
 	}
+	if f.applyState != nil {
+		if err := f.applyState(stop.Soft, work); err != nil {
+			return stop.Or(term.Refused(err))
+		}
+	}
 	node := transfer.NewNode("preview", nil, slog.New(slog.DiscardHandler), f.concurrency, f.memoryBytes)
 	if err := node.Preview(stop.Soft, work, visit); err != nil {
 		return stop.Or(term.Refused(fmt.Errorf("compare source and destination: %w", err)))

@@ -60,6 +60,8 @@ func TestChangedOptionsRememberBadCopy(t *testing.T) {
 				flags[len(flags)-1] = strings.Replace(flags[len(flags)-1], "LIST", list, 1)
 				b.Run(term.CodeDone, slices.Concat(args, flags)...)
 			}
+			out, _ := b.Run(term.CodeDone, append(args, "--dry-run")...)
+			output.Contains(t, "dry run", out, "d/1  9 B  failed in the pass before")
 			b.Run(term.CodeDone, args...)
 			b.CheckCopied()
 			if d := b.Document(term.CodeDone, append(args, "--exclude", "d/2")...); d.Objects.Copied != 0 {

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // importFlags are the flags of import.
@@ -36,6 +37,9 @@ type importFlags struct {
 	ended                                     *fsm.Job     // as the pass left it
 	stored                                    *fsm.Job     // in a dry run, the job in the state; nil if there is none
 	noneIncluded                              bool         // the pass found no key that its patterns include
+
+	// applyState adds the job's state to the opened job of a dry run. It is nil if there is no state.
+	applyState func(context.Context, *transfer.Job) error
 
 	json        bool
 	memoryBytes int64

@@ -73,7 +73,7 @@ func (p *sincePlan) widen(stored *fsm.Job) {
 	p.catchUp = transfer.CatchUp{Modified: time.Unix(0, p.pass.Since), Arrived: time.Unix(0, arrived)}
 }
 
-// findMoved looks for directories that were moved into the source. A job keeps an index of them
+// findMoved finds the directories that were moved into the source. A job keeps an index of them
 // from its first relative --since on, and then updates it in every run.
 func (p *sincePlan) findMoved(ctx context.Context, source *job.Side) (err error) {
 	var known dirIndex

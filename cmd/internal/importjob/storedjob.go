@@ -2,6 +2,7 @@ package importjob
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io/fs"
 	"os"
@@ -9,35 +10,40 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
-	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler"
+	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // previewFromState makes a dry run that takes the job's state into account, as the real run would.
 func (a *app) previewFromState(ctx context.Context, f *importFlags, j *conf.Job, ends job.Sides, paths jobPaths) error {
 	want := job.SpecOf(j, ends)
-	stored, err := a.peekJob(ctx, paths, j.ID)
+	stored, tasks, err := a.peekJob(ctx, paths, j.ID)
 	if err != nil {
 		text := "cannot read the job's state, so the real run may differ: " + err.Error()
 		a.Warn([]conf.Note{{Key: "--dry-run", Text: text}})
 	}
 	f.stored = stored
-	if f.restart || stored != nil && !samePlaces(stored, want) {
-		stored = nil
-	}
-	if !f.sinceBack || stored == nil {
+	if stored == nil || !samePlaces(stored, want) {
 		return a.preview(ctx, f, j, ends)
 	}
-	stop := term.WatchSignals(ctx, a.Signals)
-	plan, err := planSince(stop.Soft, f, paths, ends, stored, want)
-	err = stop.Or(term.RefusedOr(err))
-	stop.Close()
-	if err != nil {
-		return err
+	f.applyState = func(ctx context.Context, work *transfer.Job) error {
+		if f.sinceBack && !f.restart {
+			plan, err := planSince(ctx, f, paths, ends, stored, want)
+			if err != nil {
+				return err
+			}
+			plan.apply(work.Filter)
+			want.Filter.Since = plan.pass.Since
+		}
+		spec, err := json.Marshal(want)
+		if err != nil {
+			return err
+		}
+		spool := cluster.ViewSpool((&cluster.Dir{Path: paths.dir}).Spool())
+		return scheduler.Carry(ctx, spool, work, stored.NextDoubts(tasks, spec), func(error) {})
 	}
-	a.Filtering = plan.apply
-	defer func() { a.Filtering = nil }()
 	return a.preview(ctx, f, j, ends)
 }
 
@@ -51,28 +57,28 @@ func samePlaces(stored *fsm.Job, want fsm.Spec) bool {
 	return err == nil && act != startOver
 }
 
-// peekJob returns the stored job, or nil if there is none. Opening a state writes to it and locks
-// it, so peekJob opens a temporary copy of the log instead.
-func (a *app) peekJob(ctx context.Context, paths jobPaths, id string) (j *fsm.Job, err error) {
+// peekJob returns the stored job and its tasks, or nil if there is none. Opening a state writes to
+// it and locks it, so peekJob opens a temporary copy of the log instead.
+func (a *app) peekJob(ctx context.Context, paths jobPaths, id string) (j *fsm.Job, tasks []*fsm.Task, err error) {
 	if _, err := os.Stat(filepath.Join(paths.dir, "raft")); paths.dir == "" || err != nil {
-		return nil, nil
+		return nil, nil, nil
 	}
 	base, err := os.MkdirTemp("", "brigade-state-")
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(base)) }()
 	if err := os.CopyFS(filepath.Join(base, "jobs", id), logFiles{os.DirFS(paths.dir)}); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	err = ReadState(ctx, a.Env, base, id, func(s job.ImportState) error {
-		j = s.Job
+		j, tasks = s.Job, s.Tasks
 		return nil
 	})
 	if errors.Is(err, job.ErrNoState) {
-		return nil, nil
+		return nil, nil, nil
 	}
-	return j, err
+	return j, tasks, err
 }
 
 // logFiles is a state directory without its spool, reports and logs, which may be large.
