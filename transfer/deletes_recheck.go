@@ -61,8 +61,9 @@ func (t *taskRun) recheckExtra(ctx context.Context, listed *store.Object, mayPro
 	return t.unchanged(ctx, listed)
 }
 
-// maybeUnmounted reports whether an object was stored after its folder at the source had become empty. What was copied from there cannot have been
-// removed since, for that changes the folder: it is another one, on which a disk was mounted then, or is on another node.
+// maybeUnmounted reports whether an object was stored after its directory at the source became
+// empty. Removing its original would have changed the directory later than that, so the directory
+// is probably a mount point whose disk is missing on this node.
 func (t *taskRun) maybeUnmounted(ctx context.Context, o *store.Object) (bool, error) {
 	by, ok := t.job.Source.(store.EmptyFolderSource)
 	if !ok {
@@ -77,7 +78,8 @@ func (t *taskRun) maybeUnmounted(ctx context.Context, o *store.Object) (bool, er
 	return written && known, nil
 }
 
-// unchanged looks at an object that was listed; nil means that it is gone. why is what speaks for it by itself.
+// unchanged stats a listed object and returns nil if it is gone. why is a reason to keep it that
+// does not depend on the source.
 func (t *taskRun) unchanged(ctx context.Context, listed *store.Object) (now *store.Object, why string, err error) {
 	now, err = t.statOnce(ctx, t.job.Destination, listed.Key)
 	if now == nil || err != nil {
@@ -92,7 +94,7 @@ func (t *taskRun) unchanged(ctx context.Context, listed *store.Object) (now *sto
 	return now, cmp.Or(t.job.spares(now), t.job.sparesByRecordedTime(now), why), nil
 }
 
-// doubt is what the destination's place says for an object.
+// doubt returns the destination's own reason to keep an object, such as a mount above it.
 func (t *taskRun) doubt(ctx context.Context, key string) (why string, err error) {
 	by, ok := t.job.Destination.(store.DeleteChecker)
 	if !ok {
@@ -103,8 +105,9 @@ func (t *taskRun) doubt(ctx context.Context, key string) (why string, err error)
 	return why, ended(err)
 }
 
-// isSources reports whether an object of the destination is one of the source's own. Another host name, a mount or a server that offers a folder can
-// hide that the source lies in a folder of the destination: then each of its objects seems to be one that only the destination has.
+// isSources reports whether a destination object is really one of the source's. A second host name,
+// a mount or a gateway can hide that the source is a directory of the destination, and each of its
+// objects then appears to be extra.
 func (t *taskRun) isSources(ctx context.Context, o *store.Object) (bool, error) {
 	for i := range len(o.Key) - 1 {
 		if o.Key[i] != '/' {

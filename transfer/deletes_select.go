@@ -28,7 +28,7 @@ func (t *taskRun) extraRecord(o *store.Object, byTime string) *settled {
 	return s
 }
 
-// selectsDeletions reports whether a pass looks for objects to delete, in plan or apply mode.
+// selectsDeletions reports whether a pass selects objects to delete, in plan or apply mode.
 func (job *Job) selectsDeletions() bool { return job.Deletes != nil && job.Type == "copy" }
 
 // filtersByRecordedTime reports whether the filter depends on a time that the destination's
@@ -119,8 +119,9 @@ func (t *taskRun) settleExtra(ctx context.Context, o *store.Object) (*settled, e
 	return t.extraRecord(o, byTime), nil
 }
 
-// held counts a settled object if the destination had one at its key that is no work of this pass. What a pass deletes is held against these: its
-// own copies would let a wrong source have everything else deleted.
+// held returns 1 if the destination had a settled object before this pass, and otherwise 0.
+// max_share is a share of these objects. If the copies of the pass counted too, a wrong source
+// could have everything else deleted.
 func (job *Job) held(dst *store.Object, v Verdict, done *settled) int64 {
 	switch {
 	case job.Deletes == nil || done.counts.Copied+done.counts.Skipped == 0:
@@ -135,7 +136,7 @@ func (job *Job) held(dst *store.Object, v Verdict, done *settled) int64 {
 	return 1
 }
 
-// arrivalDoubt is how much earlier than a pass something may seem to have come that came after its start: file systems date changes by a
+// arrivalDoubt is how much earlier than its true time a write may be dated. File systems use a
 // clock that ticks every few milliseconds, and a store's clock is measured over a network.
 const arrivalDoubt = 200 * time.Millisecond
 
@@ -168,7 +169,8 @@ func (job *Job) spares(o *store.Object) string {
 	return ""
 }
 
-// arrivalsSince is from when on what comes to the destination stays there, by its clock; zero where all stays.
+// arrivalsSince returns the time, by the destination's clock, from which new objects are protected
+// from deletion. It is zero if the job does not delete.
 func (job *Job) arrivalsSince() time.Time {
 	if job.Deletes == nil {
 		return time.Time{}

@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// sourceLook is after how many objects to be deleted the source is looked at again.
+// sourceLook is the number of deletions between two checks that the source is not empty.
 const sourceLook = 1000
 
 // deleteList deletes the objects that the lines of a segment name.
@@ -37,8 +37,8 @@ func (t *taskRun) deleteList(ctx context.Context) error {
 	})
 }
 
-// spareAll finds out whether anything speaks for all objects of a task. What its last holder has deleted is still to be told then, so the task goes
-// through all lines.
+// spareAll sets task.Spares if there is a reason to keep all objects of the task. The task still
+// goes through every line, to record the deletions that its previous holder made.
 func (t *taskRun) spareAll(ctx context.Context) error {
 	if t.task.Spares == "" && !t.job.Deletes.applied() {
 		t.task.Spares = "the job does not delete any more"
@@ -82,8 +82,8 @@ func deletionItem(line string) (item, error) {
 	return item{dst: listed, verdict: Undecided, toDelete: true}, nil
 }
 
-// sourceStands proves that the source lists something still. One that lists nothing but folders, or whose own folder is gone, lacks every key, and
-// that says nothing of any of them.
+// sourceStands returns an error unless the source still lists an object. A source that is missing
+// or has only directories lacks every key, which proves nothing about any of them.
 func (t *taskRun) sourceStands(ctx context.Context) error {
 	p := t.n.newPager(t.job.Source, store.ListOptions{First: 1}, t.lease)
 	defer p.close()
@@ -101,9 +101,9 @@ func (t *taskRun) sourceStands(ctx context.Context) error {
 	return nil
 }
 
-// remove deletes an object that only the destination has, unless something has come to speak for it.
+// remove deletes an extra object, unless the final checks find a reason to keep it.
 func (p *pipeline) remove(ctx context.Context, listed *store.Object) (*settled, error) {
-	asked := p.task.Takeover // somebody may have deleted it in the name of this task
+	asked := p.task.Takeover // the task's previous holder may have deleted it
 	saved, gone, why, err := p.toTrash(ctx, listed)
 	if !gone && why == "" && err == nil {
 		err = p.n.retry(ctx, p.lease, func() error {
@@ -149,7 +149,8 @@ func (p *pipeline) remove(ctx context.Context, listed *store.Object) (*settled, 
 	return s, nil
 }
 
-// delete deletes the object that was looked at and, where the store can tell, no other one that has taken its place since.
+// delete deletes an object. Where the store supports it, the request fails if the object has been
+// replaced since it was listed.
 func (p *pipeline) delete(ctx context.Context, o *store.Object) error {
 	if by, ok := p.job.Destination.(store.ConditionalDeleter); ok && o.ETag != "" {
 		return by.DeleteIf(ctx, o.Key, o.ETag)
