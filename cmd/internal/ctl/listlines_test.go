@@ -33,7 +33,7 @@ func TestReportsCountTheLinesOfAList(t *testing.T) {
 		n.Run(term.CodeDone, "ctl", "add", "--yes", n.JobFile(id, "filter: {keys_from: '"+test.list+"'}"))
 		n.Reaches(id, fsm.Succeeded)
 		local := []string{"import", n.Src, t.TempDir(), "--yes", "--set", "filter.keys_from=" + test.list}
-		for _, args := range [][]string{{"ctl", "status", id}, {"ctl", "report", id}, local} {
+		for _, args := range [][]string{{"ctl", "status", id}, {"ctl", "report", id}, local, append(local, "--dry-run")} {
 			out, _ := n.Run(term.CodeDone, args...)
 			output.Contains(t, strings.Join(args, " "), out, test.text)
 		}

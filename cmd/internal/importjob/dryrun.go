@@ -24,6 +24,7 @@ type Plan struct {
 	First   []plannedKey   `json:"first"`             // keys that would be copied, at most maxPlanned
 	Refused []plannedKey   `json:"refused,omitempty"` // keys that would be refused, at most maxPlanned
 	Delete  Deletions      `json:"delete,omitzero"`
+	List    *api.ListLines `json:"list,omitempty"` // nil if the job has no list
 
 	idle []string // patterns that matched nothing
 }
@@ -57,7 +58,12 @@ const maxPlanned = 20
 // preview scans and compares both sides and tells what a run would do. It writes nothing, state neither.
 func (a *app) preview(ctx context.Context, f *importFlags, j *conf.Job, ends job.Sides) error {
 	p := Plan{ID: j.ID, DryRun: true, First: []plannedKey{}}
-	err := a.surveyThen(ctx, f, j, ends, p.add, func(_ context.Context, work *transfer.Job) { p.idle = job.IdlePatterns(work.Filter) })
+	err := a.surveyThen(ctx, f, j, ends, p.add, func(_ context.Context, work *transfer.Job) {
+		p.idle = job.IdlePatterns(work.Filter)
+		if work.List != nil {
+			p.List = api.NewListLines(work.List.Previewed)
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -169,6 +175,9 @@ func (p *Plan) write(out *term.Printer, kind string) error {
 	if kind != "list" {
 		out.Line("%s already there, %s left out, %s at the destination only", humanize.Comma(p.Objects.Skip),
 			humanize.Comma(p.Objects.Filter), humanize.Comma(p.Objects.Extra))
+	}
+	if p.List != nil {
+		out.Line("the list has %s", job.ListLinesText(p.List))
 	}
 	for _, pattern := range p.idle {
 		out.Line("matched nothing: %s", term.Printable(pattern))
