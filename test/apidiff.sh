@@ -25,8 +25,8 @@ apidiff -m -incompatible "$scratch/old" "$scratch/new" >"$scratch/report" 2>"$sc
   exit 1
 }
 
-# fsm.MaxLevel is meant to increase with every release that extends the replicated state.
-if grep -v '^- \./fsm\.MaxLevel: value changed ' "$scratch/report"; then
+# These two constants are meant to increase with every release that extends the replicated state.
+if grep -Ev '^- \./(fsm\.MaxLevel|cluster\.DirVersion): value changed ' "$scratch/report"; then
   echo "these changes break programs written against ${commit:0:7}; keep the old names and signatures" >&2
   exit 1
 fi
