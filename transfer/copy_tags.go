@@ -10,7 +10,7 @@ import (
 )
 
 // copyPartsWithTags makes a multipart server-side copy that keeps the source's tags. A store copies
-// tags by itself in a single-request copy, but a multipart upload only has those it was created with.
+// tags implicitly in a single-request copy, but a multipart upload only has those it was created with.
 //
 // If the job did not ask for tags, credentials that cannot read or write them still copy the
 // object, and the tags are reported as lost.

@@ -24,6 +24,7 @@ type Plan struct {
 	First   []plannedKey   `json:"first"`             // keys that would be copied, at most maxPlanned
 	Refused []plannedKey   `json:"refused,omitempty"` // keys that would be refused, at most maxPlanned
 	Delete  Deletions      `json:"delete,omitzero"`
+	Omissions
 	List    *api.ListLines `json:"list,omitempty"` // nil if the job has no list
 
 	idle []string // patterns that matched nothing
@@ -125,6 +126,7 @@ func (a *app) surveyThen(
 // add counts one key.
 func (p *Plan) add(k transfer.Preview) error {
 	p.Delete.visit(k)
+	p.consider(k)
 	if k.SavedIn != "" && !k.ToDelete {
 		p.Objects.Saved++
 	}
@@ -191,6 +193,7 @@ func (p *Plan) write(out *term.Printer, kind string) error {
 	if n := p.Objects.Reserved; n > 0 {
 		out.Line("%s of those left out would land in the trash or backup folder; name another folder to have them copied", humanize.Comma(n))
 	}
+	p.Omissions.print(out)
 	p.Delete.write(out)
 	if n := p.Objects.Saved; n > 0 {
 		out.Line("%s would be saved before being overwritten or deleted", term.Count(n, "object", "objects"))

@@ -61,7 +61,7 @@ func (p *probe) measure(ctx context.Context, job *transfer.Job, withRate bool, o
 	return m
 }
 
-// latencyOf is the median time that a store takes to tell of a key, there or not. It stats
+// latencyOf is the median time that a store takes to stat a key, present or not. It stats
 // each key of sample once and passes the result to inspect, and uses key for the remaining requests.
 func latencyOf(ctx context.Context, s store.Source, key string, sample []string, inspect func(*store.Object)) float64 {
 	ctx, cancel := context.WithTimeout(ctx, probeLooks*probePatience)

@@ -12,7 +12,7 @@ import (
 
 // mountedOverlaps returns the overlaps between two resolved paths that the mount table reveals.
 //
-// It starts from the same regions as disk.Shares. Shares only holds back deletions and so reports
+// It starts from the same regions as disk.Shares. Shares only prevents deletions and so reports
 // every doubt, but an overlap stops the job, so harmless and unproven ones are left out here.
 func mountedOverlaps(src, dst string) (found []Overlap) {
 	all, err := mountinfo.Read()
