@@ -24,8 +24,9 @@ type Plan struct {
 	First   []plannedKey   `json:"first"`             // keys that would be copied, at most maxPlanned
 	Refused []plannedKey   `json:"refused,omitempty"` // keys that would be refused, at most maxPlanned
 	Delete  Deletions      `json:"delete,omitzero"`
-	Omissions
 	List    *api.ListLines `json:"list,omitempty"` // nil if the job has no list
+
+	Omissions
 
 	idle []string // patterns that matched nothing
 }
@@ -59,7 +60,8 @@ const maxPlanned = 20
 // preview scans and compares both sides and tells what a run would do. It writes nothing, state neither.
 func (a *app) preview(ctx context.Context, f *importFlags, j *conf.Job, ends job.Sides) error {
 	p := Plan{ID: j.ID, DryRun: true, First: []plannedKey{}}
-	err := a.surveyThen(ctx, f, j, ends, p.add, func(_ context.Context, work *transfer.Job) {
+	err := a.surveyThen(ctx, f, j, ends, p.add, func(ctx context.Context, work *transfer.Job) {
+		p.inspect(ctx, work)
 		p.idle = job.IdlePatterns(work.Filter)
 		if work.List != nil {
 			p.List = api.NewListLines(work.List.Previewed)
