@@ -108,7 +108,7 @@ func (f *forecaster) listings() (source, destination int64) {
 // countRequests adds the listings to what the keys need. A folder takes no requests.
 func (f *forecaster) countRequests(source, destination int64) {
 	if !f.ofFiles {
-		f.Requests = Requests{List: source, Read: f.load.Reads}
+		f.Requests = Requests{List: source, Read: f.load.Reads + f.settingRequests}
 	}
 	if !f.toFiles && f.Type != "list" {
 		f.Requests = Requests{f.Requests.List + destination, f.Requests.Read + f.load.Looks, f.load.Writes}

@@ -16,6 +16,9 @@ import (
 // maxSampled bounds the files that a plan or dry run opens to find hard links and xattrs.
 const maxSampled = 4096
 
+// maxSettingRequests is the most requests that any provider needs to read a bucket's settings.
+const maxSettingRequests = 4
+
 // Omissions describes the properties of the source that a copy would leave behind.
 type Omissions struct {
 	// LeftBehind names the features of the source bucket that are not copied.
@@ -28,6 +31,8 @@ type Omissions struct {
 	sample   []string // source names, evenly spread over the objects that would be copied
 	halvings int      // sample holds every 2^halvings-th object
 	copies   int64    // the number of objects that would be copied
+
+	settingRequests int64 // the requests that a pass spends on the source bucket's settings
 }
 
 // consider adds a key to the sample if it would be copied.
@@ -61,6 +66,9 @@ func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
 		return
 	}
 	o.LeftBehind = work.SourceFeatures(ctx).Names()
+	if _, ok := work.Source.(store.BucketInspector); ok {
+		o.settingRequests = maxSettingRequests
+	}
 	if work.Source.Abilities().Scheme != "file" {
 		return
 	}
