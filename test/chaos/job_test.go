@@ -207,7 +207,8 @@ func (j *job) judge(ctx context.Context, p *oracle.Pass, healed bool) (err error
 // overtaken it, so no condition can stop it.
 func (j *job) straggled(p *oracle.Pass, b oracle.Breach) bool {
 	now := p.After.Objects[b.Key].Data
-	return b.Promise == oracle.Cleans && bytes.HasPrefix(now, []byte(j.id+" "+b.Key+" version ")) && len(now) > len(p.Before.Objects[b.Key].Data)
+	return (b.Promise == oracle.Cleans || b.Promise == oracle.Preserves) &&
+		bytes.HasPrefix(now, []byte(j.id+" "+b.Key+" version ")) && len(now) > len(p.Before.Objects[b.Key].Data)
 }
 
 // outcome reads the records of a pass that has ended, at any node whose state has come that far.

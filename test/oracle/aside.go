@@ -2,20 +2,35 @@ package oracle
 
 import (
 	"bytes"
+	"cmp"
 	"strings"
 )
 
 // Aside is what is known of a job that saves what it deletes or overwrites.
 type Aside struct {
-	Folder  string          // of the destination; each pass has its own in it
+	Folder  string          // the backup folder, or "" if the job has none
+	Trash   string          // the trash folder, or "" if deleted objects go to Folder
 	Meddled map[string]bool // keys that somebody else changed at the destination after the pass began
+}
+
+func inFolder(key, folder string) bool { return folder != "" && strings.HasPrefix(key, folder) }
+
+// hasSaved reports whether one of the passes' directories in a folder holds a key with this content.
+func hasSaved(saved map[string]Object, folder, key string, data []byte) bool {
+	for name, o := range saved {
+		_, original, _ := strings.Cut(strings.TrimPrefix(name, folder), "/")
+		if inFolder(name, folder) && original == key && bytes.Equal(o.Data, data) {
+			return true
+		}
+	}
+	return false
 }
 
 // split parts what was saved from the rest. Temporary files are of the rest, wherever they are.
 func (a *Aside) split(all Shelf) (rest Shelf, saved map[string]Object) {
 	rest, saved = Shelf{Objects: map[string]Object{}, Uploads: all.Uploads}, map[string]Object{}
 	for key, o := range all.Objects {
-		if strings.HasPrefix(key, a.Folder) && !strings.Contains(key, ".brigade-") {
+		if (inFolder(key, a.Folder) || inFolder(key, a.Trash)) && !isTemporary(key) {
 			saved[key] = o
 		} else {
 			rest.Objects[key] = o
@@ -39,18 +54,16 @@ func (j *judge) aside() {
 			j.breach(Saves, key, "was saved, and is gone or changed")
 		}
 	}
-	type version struct{ key, data string }
-	there := map[version]bool{}
-	for name, o := range after {
-		_, key, _ := strings.Cut(strings.TrimPrefix(name, j.Aside.Folder), "/")
-		there[version{key, string(o.Data)}] = true
-	}
-	for key, o := range j.After.Objects {
-		there[version{key, string(o.Data)}] = true
-	}
 	for key, was := range j.Before.Objects {
-		if !there[version{key, string(was.Data)}] && !j.Aside.Meddled[key] && !strings.Contains(key, ".brigade-") {
-			j.breach(Saves, key, "was deleted or overwritten, and is not saved")
+		now, exists := j.After.Objects[key]
+		folder := j.Aside.Folder
+		if !exists && j.Deletes != nil {
+			folder = cmp.Or(j.Aside.Trash, folder)
+		}
+		switch {
+		case folder == "" || exists && bytes.Equal(now.Data, was.Data) || j.Aside.Meddled[key] || isTemporary(key):
+		case !hasSaved(after, folder, key, was.Data):
+			j.breach(Saves, key, "was deleted or overwritten, and is not saved in %s", folder)
 		}
 	}
 }

@@ -17,6 +17,9 @@ type Deletes struct {
 	Doubt time.Duration
 	// Came are keys at which somebody else put an object after the pass had begun: at the destination, or back to the source before that was asked.
 	Came map[string]bool
+	// MaybeUnmounted reports whether an object was stored after its directory at the source had become
+	// empty. The job may then take that directory for a missing mount, and keep the object. It may be nil.
+	MaybeUnmounted func(key string, o *Object) bool
 }
 
 // The outcomes that follow on extra.
@@ -67,16 +70,30 @@ func (j *judge) deletions() {
 		case ever || !j.chosen(key) || j.came(key):
 		case !there && j.Outcome != nil && j.failures() > 0:
 			j.breach(Clears, key, "was deleted by a pass with failures")
+		case j.mustStay(key, &was) != "" || j.Filter.ageUnknown(&was):
+		case j.Deletes.MaybeUnmounted != nil && j.Deletes.MaybeUnmounted(key, &was):
 		case there && j.Outcome != nil && j.Outcome.Done() && was.Arrived.Before(j.Began.Add(-j.Deletes.Doubt)) && !strings.HasSuffix(key, "/") &&
 			bytes.Equal(was.Data, j.After.Objects[key].Data):
-			j.breach(Clears, key, "stands there still, and the source does not have it")
+			j.breach(Clears, key, "stands there still, and the source does not have it: %s", j.last[key].Reason)
 		}
 	}
 }
 
-// failures is how much of a pass did not get through.
+// failures counts the failures that forbid deletions. A key that a stale file or directory blocked
+// does not count, because the pass deletes first and only then tries that key again.
 func (j *judge) failures() int64 {
-	return j.Outcome.Objects[failed] + j.Outcome.Objects[changed] + j.Outcome.Lost
+	n := j.Outcome.Objects[failed] + j.Outcome.Objects[changed] + j.Outcome.Lost
+	for key, r := range j.last {
+		if r.Outcome == failed && j.blocked(key) {
+			n--
+		}
+	}
+	return n
+}
+
+// blocked reports whether the pass found a stale file or directory in the way of a key.
+func (j *judge) blocked(key string) bool {
+	return slices.ContainsFunc(j.Outcome.Records, func(r Record) bool { return r.ExactKey() == key && r.Class == "blocked" })
 }
 
 // sparesAll reports whether a job that deletes was right to delete nothing and to fail for that: the source has nothing that the job is about.

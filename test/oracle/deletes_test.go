@@ -18,10 +18,13 @@ func TestJudgeDeletions(t *testing.T) {
 			s.Before.Objects["other"] = Object{Data: []byte("theirs"), Arrived: s.Began}
 			s.Outcome.Objects["extra"], s.Outcome.Records = 1, append(s.Outcome.Records, Record{Key: "other", Outcome: "extra"})
 		}, nil},
+		"one is left whose directory may be unmounted": {func(s *story) {
+			s.Deletes.MaybeUnmounted = func(key string, _ *Object) bool { return key == "other" }
+		}, nil},
 		"one that the source has": {func(s *story) {
 			s.gone("other")
 			delete(s.After.Objects, "skipped")
-		}, []Promise{Arrives, Clears}},
+		}, []Promise{Arrives, Clears, Preserves}},
 		"one that the job is not about": {func(s *story) {
 			s.gone("other")
 			s.Chosen = func(key string) bool { return key != "other" }
@@ -29,7 +32,7 @@ func TestJudgeDeletions(t *testing.T) {
 		"though it only plans": {func(s *story) {
 			s.gone("other")
 			s.Deletes.Plan = true
-		}, []Promise{Clears}},
+		}, []Promise{Clears, Preserves}},
 		"one that came meanwhile": {func(s *story) {
 			s.gone("other")
 			s.Deletes.Came = map[string]bool{"late": true}
@@ -39,10 +42,15 @@ func TestJudgeDeletions(t *testing.T) {
 			s.failed.Outcome = "failed"
 			s.gone("other")
 		}, []Promise{Clears}},
+		"in spite of a key that a stale one blocks": {func(s *story) {
+			s.Outcome.Exit, s.Outcome.State, s.Outcome.Objects["failed"], s.Outcome.Objects["skipped"] = 3, "failed", 1, 1
+			s.failed.Outcome, s.failed.Class = "failed", "blocked"
+			s.gone("other")
+		}, nil},
 		"said and not done": {func(s *story) {
 			s.gone("other")
 			s.After.Objects["other"] = Object{Data: []byte("new")}
-		}, []Promise{Clears, Cleans}},
+		}, []Promise{Clears, Cleans, Preserves}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newStory(t)

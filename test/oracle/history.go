@@ -1,7 +1,6 @@
 package oracle
 
 import (
-	"bytes"
 	"slices"
 	"sync"
 	"time"
@@ -90,5 +89,5 @@ func isThere(seen []Version) (ever, always bool) {
 
 // holds reports whether one of the versions has this content.
 func holds(seen []Version, data []byte) bool {
-	return slices.ContainsFunc(seen, func(v Version) bool { return !v.Gone && bytes.Equal(v.Data, data) })
+	return slices.ContainsFunc(seen, func(v Version) bool { return !v.Gone && v.hasContent(data) })
 }

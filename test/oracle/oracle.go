@@ -5,6 +5,7 @@
 package oracle
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"slices"
@@ -27,6 +28,11 @@ const (
 	Clears   Promise = "a job that is to delete what only the destination has deletes all of that, and nothing else"
 	Saves    Promise = "a job with a backup folder loses nothing that stood at the destination"
 	Reads    Promise = "nothing is written at the source"
+
+	Preserves Promise = "no key is worse than before the pass, unless its deletion was requested and correct"
+	Predicts  Promise = "a dry run changes nothing, and lists what the real run copies and deletes"
+	Rejects   Promise = "options that exclude each other are rejected, and nothing changes"
+	Stops     Promise = "a run copies no more objects than stop_after allows"
 )
 
 // Breach is one promise that was broken.
@@ -51,6 +57,25 @@ type Object struct {
 	Modified time.Time // as the store or the file system tells it
 	Arrived  time.Time // when it came to its place, as far as the store or the file system tells it
 	Locked   bool      // it is listed, but cannot be read
+	Recorded time.Time // the modification time in the object's metadata; zero if it has none
+
+	// Header, if set, replaces the first bytes of Data. It lets the thousands of versions of a file
+	// that is rewritten in place share one array. Only past versions of a source object may have it.
+	Header []byte
+}
+
+// mtime returns the time at which the object's content was last modified, as far as it is known.
+func (o *Object) mtime() time.Time {
+	if o.Recorded.IsZero() {
+		return o.Modified
+	}
+	return o.Recorded
+}
+
+// hasContent reports whether the object consists of data.
+func (o *Object) hasContent(data []byte) bool {
+	n := len(o.Header)
+	return len(data) == len(o.Data) && bytes.HasPrefix(data, o.Header) && bytes.Equal(data[n:], o.Data[n:])
 }
 
 // Shelf is all that stands at one side, by key.
@@ -63,13 +88,17 @@ type Shelf struct {
 type Job struct {
 	Type   string // "copy" or "verify"
 	Verify string // the rule of that name; "" is "checksum"
-	// Chosen reports whether the job is about a key; nil means that it is about all of them.
+	// Chosen reports whether the job's key list names a key. It is nil for a job without a list.
 	Chosen func(key string) bool
+	// Filter holds the job's other rules for selecting keys.
+	Filter Filter
+	// Update is set if the job keeps objects that are newer at the destination.
+	Update bool
 	// Hurt reports whether something was in the way of a key, so that it may fail; nil means that nobody knows.
 	Hurt func(key string) bool
 	// Deletes is set of a job that deletes what only the destination has.
 	Deletes *Deletes
-	// Aside is set where the destination has a backup folder.
+	// Aside is set if the job has a trash or backup folder.
 	Aside *Aside
 	// SourceSums and DestinationSums name the sums that each side reports of its objects.
 	SourceSums, DestinationSums []string
@@ -85,6 +114,11 @@ type Pass struct {
 	After        Shelf // the destination when it ended
 	Interrupted  bool  // the program was killed at least once in this pass
 	Outcome      *Outcome
+
+	// Tampered holds the destination keys that a fault or another writer changed during the pass.
+	Tampered map[string]bool
+	// DryRun is nil if no dry run came before the pass.
+	DryRun *DryRun
 }
 
 // Outcome is what the program told. It is nil for a program that was killed.
@@ -114,6 +148,8 @@ func Judge(p *Pass) []Breach {
 		j.sums()
 	}
 	j.deletions()
+	j.preserved()
+	j.predicted()
 	slices.SortStableFunc(j.found, func(a, b Breach) int {
 		return cmp.Or(cmp.Compare(rank(a.Promise), rank(b.Promise)), cmp.Compare(a.Key, b.Key))
 	})
@@ -122,7 +158,10 @@ func Judge(p *Pass) []Breach {
 
 // rank orders promises by how much it hurts when they are broken.
 func rank(p Promise) int {
-	return slices.Index([]Promise{Arrives, Vanishes, Names, Ends, Clears, Saves, Reads, Cleans, Spares, AddsUp, Shows}, p)
+	return slices.Index([]Promise{
+		Arrives, Vanishes, Names, Ends, Clears, Saves, Reads, Cleans, Preserves, Rejects, Predicts, Stops, Spares,
+		AddsUp, Shows,
+	}, p)
 }
 
 // Worst reports whether objects are lost, harmed or misjudged, rather than wrongly told of.
@@ -139,5 +178,8 @@ func (j *judge) breach(p Promise, key, format string, args ...any) {
 	j.found = append(j.found, Breach{p, key, fmt.Sprintf(format, args...)})
 }
 
-// chosen reports whether the job is about a key.
-func (j *judge) chosen(key string) bool { return j.Chosen == nil || j.Chosen(key) }
+// listed reports whether the job has no key list, or one that names the key.
+func (j *judge) listed(key string) bool { return j.Chosen == nil || j.Chosen(key) }
+
+// chosen reports whether the job's list and patterns select a key.
+func (j *judge) chosen(key string) bool { return j.listed(key) && j.Filter.selectsKey(key) }

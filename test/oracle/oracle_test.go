@@ -130,7 +130,7 @@ func TestInterrupted(t *testing.T) {
 		t.Errorf("found %v", found)
 	}
 	s.After.Objects["other"] = Object{Data: []byte("ours")}
-	if found := Judge(s.Pass); len(found) != 1 || found[0].Promise != Cleans {
+	if found := Judge(s.Pass); len(found) != 2 || found[0].Promise != Cleans || found[1].Promise != Preserves {
 		t.Errorf("found %v, want that something else was overwritten", found)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"maps"
 	"slices"
-	"strings"
 )
 
 // Exit codes: some objects failed; a verify job did its work and found differences.
@@ -50,7 +49,7 @@ func (j *judge) destination() {
 		was, ok := j.Before.Objects[key]
 		switch {
 		case j.ours(key), j.came(key):
-		case !ok && strings.Contains(key, ".brigade-") && j.Outcome == nil: // its own temporary file, which the next run removes
+		case !ok && isTemporary(key) && j.Outcome == nil: // its own temporary file, which the next run removes
 		case !ok:
 			j.breach(Cleans, key, "stands there now")
 		case !bytes.Equal(was.Data, j.After.Objects[key].Data):
@@ -74,17 +73,14 @@ func (j *judge) destination() {
 
 // ours reports whether the job may write a key.
 func (j *judge) ours(key string) bool {
-	if j.Type == "verify" || !j.chosen(key) {
-		return false
-	}
-	ever, _ := isThere(j.Source.during(key, j.Began, j.Ended))
-	return ever
+	may, _ := j.selected(key)
+	return may && j.Type != "verify"
 }
 
 // named looks for objects without an outcome, or with several.
 func (j *judge) named() {
 	for _, key := range j.Source.Keys() {
-		if _, always := isThere(j.Source.during(key, j.Began, j.Ended)); !always || !j.chosen(key) {
+		if _, always := isThere(j.Source.during(key, j.Began, j.Ended)); !always || !j.listed(key) {
 			continue
 		}
 		if r, ok := j.last[key]; (!ok || onlyThere(r.Outcome)) && !j.hidden(key) && (j.Outcome.Lost == 0 || j.Outcome.Done()) {
@@ -117,7 +113,9 @@ func (j *judge) outcomes() {
 				j.breach(Vanishes, key, "was there all the time: %s", r.Reason)
 			}
 		case failed, changed:
-			if j.Hurt != nil && !j.Hurt(key) && !j.differs(key, seen) {
+			// With update, a newer object fails if it may be a damaged copy that the job itself left.
+			suspect := r.Class == "mismatch" && j.mayKeepNewer(key)
+			if j.Hurt != nil && !j.Hurt(key) && !j.differs(key, seen) && !suspect {
 				j.breach(Spares, key, "is %s, and nothing was in its way: %s", r.Outcome, r.Reason)
 			}
 		case extra:
@@ -134,7 +132,7 @@ func (j *judge) outcomes() {
 				j.breach(Names, key, "is said to be spared by a job that deletes nothing")
 			}
 		case filtered:
-			if j.chosen(key) {
+			if _, must := j.selected(key); must && !j.mayKeepNewer(key) {
 				j.breach(Names, key, "was left out though the job is about it: %s", r.Reason)
 			}
 		default:

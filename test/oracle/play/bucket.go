@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/fakes/memory"
@@ -70,14 +71,14 @@ func (b *bucket) remove(key string) error {
 	return nil
 }
 
-// age has an object stand there for a month already.
+// age moves the upload time of an object back by an hour, which is within the range of since.
 func (b *bucket) age(key string) error {
 	now := b.objects.Get(key)
 	if now == nil {
 		return nil
 	}
 	o := *now
-	o.Modified = o.Modified.Add(-month)
+	o.Modified = o.Modified.Add(-time.Hour)
 	return b.objects.Put(&o, nil)
 }
 
@@ -93,10 +94,22 @@ func (b *bucket) all() (oracle.Shelf, error) {
 	shelf := oracle.Shelf{Objects: map[string]oracle.Object{}}
 	objects, _ := b.objects.List("", "", 1<<20)
 	for _, o := range objects {
-		shelf.Objects[o.Key] = oracle.Object{Data: o.Data, ETag: o.ETag, Modified: o.Modified, Arrived: o.Modified}
+		shelf.Objects[o.Key] = oracle.Object{
+			Data: o.Data, ETag: o.ETag, Modified: o.Modified, Arrived: o.Modified,
+			Recorded: parseRecorded(o.Header.Get(b.meta)),
+		}
 	}
 	for _, u := range b.objects.Uploads() {
 		shelf.Uploads = append(shelf.Uploads, u.Key+" "+u.ID)
 	}
 	return shelf, nil
+}
+
+// parseRecorded parses the metadata mtime, to about a microsecond. It returns zero for other text.
+func parseRecorded(text string) time.Time {
+	seconds, err := strconv.ParseFloat(text, 64)
+	if err != nil {
+		return time.Time{}
+	}
+	return time.UnixMicro(int64(seconds * 1e6))
 }

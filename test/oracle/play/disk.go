@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -40,10 +42,15 @@ func (d *disk) put(key string, data []byte, modified time.Time, _ string) (oracl
 	if err := os.MkdirAll(filepath.Dir(d.path(key)), 0o755); err != nil {
 		return oracle.Object{}, fmt.Errorf("make the folder of %q: %w", key, err)
 	}
+	if info, err := os.Lstat(d.path(key)); err == nil && info.IsDir() {
+		if err := os.RemoveAll(d.path(key)); err != nil { // The caller has checked that it holds no files.
+			return oracle.Object{}, fmt.Errorf("remove the directory %q: %w", key, err)
+		}
+	}
 	if err := os.Rename(staging, d.path(key)); err != nil {
 		return oracle.Object{}, fmt.Errorf("place %q: %w", key, err)
 	}
-	return oracle.Object{Data: data, Modified: modified}, nil
+	return oracle.Object{Data: data, Modified: modified, Arrived: time.Now()}, nil
 }
 
 func (d *disk) remove(key string) error {
@@ -53,17 +60,30 @@ func (d *disk) remove(key string) error {
 	return nil
 }
 
-// grow appends to a file, as a program that logs does.
-func (d *disk) grow(key string, more []byte) error {
-	f, err := os.OpenFile(d.path(key), os.O_APPEND|os.O_WRONLY, 0)
-	if err != nil {
-		return fmt.Errorf("open %q: %w", key, err)
+// rename moves a directory. Its files keep all their times.
+func (d *disk) rename(from, to string) error {
+	if err := os.MkdirAll(filepath.Dir(d.path(to)), 0o755); err != nil {
+		return fmt.Errorf("make the parent of %q: %w", to, err)
 	}
-	defer f.Close()
-	if _, err := f.Write(more); err != nil {
-		return fmt.Errorf("append to %q: %w", key, err)
+	return os.Rename(d.path(from), d.path(to))
+}
+
+// emptySince looks at the nearest existing directory above a key. If that directory is empty, it
+// returns the time of its last change.
+func (d *disk) emptySince(key string) (since time.Time, empty bool) {
+	for dir := filepath.Dir(d.path(key)); strings.HasPrefix(dir, d.root); dir = filepath.Dir(dir) {
+		if info, err := os.Stat(dir); err == nil && info.IsDir() {
+			entries, err := os.ReadDir(dir)
+			return info.ModTime(), err == nil && len(entries) == 0
+		}
 	}
-	return nil
+	return time.Time{}, false
+}
+
+// receiving reports whether the program has a temporary file in the directory of a key.
+func (d *disk) receiving(key string) bool {
+	entries, _ := os.ReadDir(filepath.Dir(d.path(key))) // The directory may not exist yet.
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), ".brigade-") })
 }
 
 // changed is when a file came to its place, or was changed there.

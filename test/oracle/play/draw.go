@@ -42,18 +42,29 @@ func possible(kind, key string, others []string) bool {
 type drawer struct {
 	*rand.Rand
 	Sequence
-	keys []string
+	keys    []string
+	options Options // as the steps so far have set them
 }
 
-// Draw makes the sequence of a seed.
+// Draw returns the sequence of a seed. Odd seeds concentrate on faults and kills, and even seeds on
+// options that change from pass to pass.
 func Draw(seed uint64) *Sequence {
-	d := &drawer{Rand: rand.New(rand.NewPCG(seed, 0x0bac1e))}
+	d := &drawer{Rand: rand.New(rand.NewPCG(seed, 0x0bac1e)), options: Options{}}
 	d.Seed, d.Pair, d.Tasks = seed, pairs[d.IntN(len(pairs))], 1+d.IntN(5)
+	if seed%2 == 0 {
+		d.optionSequence()
+	} else {
+		d.faultSequence()
+	}
+	return &d.Sequence
+}
+
+// faultSequence draws a job that meets many faults, and whose options hardly change.
+func (d *drawer) faultSequence() {
 	d.drawKeys()
 	d.ByNode = d.chance(70) // which costs less than to start the program each time
 	if d.chance(12) && !d.ByNode {
-		d.Chosen = append(slices.Clone(d.keys[:1+d.IntN(len(d.keys))]), "never-was")
-		slices.Sort(d.Chosen)
+		d.set(List, append(slices.Clone(d.keys[:1+d.IntN(len(d.keys))]), "never-was")...)
 	}
 	for _, key := range d.keys {
 		d.add(Step{Do: Write, Key: key, Size: d.size(), Old: !d.chance(15)})
@@ -73,22 +84,23 @@ func Draw(seed uint64) *Sequence {
 		d.add(Step{Do: Verify})
 	}
 	d.drawDeletes()
-	d.Backup = d.chance(40)
-	return &d.Sequence
+	if d.chance(40) {
+		d.Steps = slices.Insert(d.Steps, 0, Step{Do: Set, Option: Backup, Values: []string{backupDir}})
+	}
 }
 
 // drawDeletes has some jobs delete what only the destination has, and gives them something to delete or to spare. Its numbers are its own, so
 // that a seed's other steps do not depend on it.
 func (d *drawer) drawDeletes() {
 	d.Rand = rand.New(rand.NewPCG(d.Seed, 0xde1e7e))
-	if d.Chosen != nil || !d.chance(45) {
+	if d.options.has(List) || !d.chance(45) {
 		return
 	}
-	d.Delete = true
 	for i := range 1 + d.IntN(3) { // at names that no key of the source has as a folder
 		at := d.IntN(len(d.Steps))
 		d.Steps = slices.Insert(d.Steps, at, Step{Do: Stray, Key: strings.Repeat("stray/", d.IntN(3)) + string(rune('f'+i)), Size: d.size(), Old: d.chance(80)})
 	}
+	d.Steps = slices.Insert(d.Steps, 0, Step{Do: Set, Option: Delete, Values: []string{"apply"}})
 	for range 1 + d.IntN(3) {
 		d.turn()
 		d.add(Step{Do: Run})
@@ -114,12 +126,29 @@ func (d *drawer) turn() {
 	}
 	switch d.IntN(16) {
 	case 0, 1, 2, 3:
-		d.add(Step{Do: Leave, Key: plainKeys[d.IntN(len(plainKeys))]})
-		d.add(Step{Do: Leave, Key: d.key()})
+		d.exclude(pick(d, plainKeys))
+		d.exclude(d.key())
 	case 4, 5, 6:
-		d.add(Step{Do: Take})
+		d.set(Exclude)
 	}
 }
+
+// set changes an option. Without values it turns the option off.
+func (d *drawer) set(option Option, values ...string) {
+	if !slices.Equal(d.options[option], values) {
+		d.options[option] = values
+		d.add(Step{Do: Set, Option: option, Values: values})
+	}
+}
+
+// exclude adds a pattern for one key, unless the key would need escaping.
+func (d *drawer) exclude(key string) {
+	if !strings.ContainsAny(key, `\*?[{`) && utf8.ValidString(key) {
+		d.set(Exclude, append(slices.Clone(d.options[Exclude]), "/"+key)...)
+	}
+}
+
+func pick[T any](d *drawer, from []T) T { return from[d.IntN(len(from))] }
 
 func (d *drawer) chance(percent int) bool { return d.IntN(100) < percent }
 func (d *drawer) add(s Step)              { d.Steps = append(d.Steps, s) }
@@ -192,9 +221,9 @@ func (d *drawer) fault() {
 		able = append(able, Refuse, FailOnce, Alter, Alter, Revert, Lose)
 	}
 	if d.From != "disk" {
-		able = append(able, Lock, Hide, Move)
+		able = append(able, Lock, Hide, Move, Vanish)
 	} else {
-		able = append(able, Grow)
+		able = append(able, Grow, Rewrite, Vanish)
 	}
 	key := d.key()
 	// What goes wrong with an object that stands there already is the easiest to miss.

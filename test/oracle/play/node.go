@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -107,10 +108,15 @@ func (n *Node) said() string {
 // job is one job of a node, over all that happens to it.
 type job struct {
 	*Node
-	id string
+	id   string
+	list string // the location of the key list that the job has, or ""
+
+	// pass is the number of the pass that ctl run asked for, or 0. The job keeps its old state until
+	// that pass starts, also if it is paused and continued meanwhile.
+	pass uint64
 }
 
-func (n *Node) newJob() *job { return &job{n, fmt.Sprint("job", n.jobs.Add(1))} }
+func (n *Node) newJob() *job { return &job{Node: n, id: fmt.Sprint("job", n.jobs.Add(1))} }
 
 // end removes the job. A later one may get the same port for its destination, and would delete nothing of what this one might have brought there.
 func (j *job) end() {
@@ -138,7 +144,7 @@ func (j *job) steer(w *world, s Step) (*said, error) {
 	var d *api.Job
 	err := j.await("the job ends", func() (over bool, err error) {
 		d, err = j.client.Job(ctx, j.id)
-		return err == nil && d.State != "running" && d.State != "pending", err
+		return err == nil && d.State != "running" && d.State != "pending" && (d.Pass >= j.pass || d.State == "paused"), err
 	})
 	if err != nil {
 		return nil, err
@@ -154,16 +160,20 @@ func (j *job) steer(w *world, s Step) (*said, error) {
 	return out, err
 }
 
-// begin makes the job run.
+// begin makes the job run, and edits it first if a pass starts.
 func (j *job) begin(ctx context.Context, w *world, s Step) error {
 	now, err := j.client.Job(ctx, j.id)
-	var problem *api.Problem
-	if errors.As(err, &problem) && problem.Status == 404 {
+	if isStatus(err, http.StatusNotFound) {
 		return j.add(ctx, w)
+	}
+	if err == nil && w.pass.Ended.IsZero() && s.Do != Retry && s.Do != Restart {
+		j.pass = 0
+		now, err = j.prepare(ctx, w, now)
 	}
 	switch {
 	case err != nil:
 	case s.Do == Restart:
+		j.pass = 0
 		if _, err = j.client.Remove(ctx, j.id); err == nil {
 			return j.add(ctx, w)
 		}
@@ -171,6 +181,9 @@ func (j *job) begin(ctx context.Context, w *world, s Step) error {
 		_, err = j.client.Continue(ctx, j.id)
 	case s.Do == Retry && now.State == "failed":
 		_, err = j.client.Retry(ctx, j.id)
+	case s.Do == Next:
+		j.pass = now.Pass + 1
+		_, err = j.client.Run(ctx, j.id)
 	default:
 		_, err = j.client.Redo(ctx, j.id, false)
 	}
@@ -180,53 +193,71 @@ func (j *job) begin(ctx context.Context, w *world, s Step) error {
 	return nil
 }
 
-func (j *job) add(ctx context.Context, w *world) error {
-	side := func(s shelf) map[string]any {
-		d := map[string]any{"url": s.location()}
-		if frontOf(s) != nil {
-			d["access_key"], d["secret_key"] = accessKey, secretKey
-		}
-		return d
-	}
-	described := map[string]any{
-		"id": j.id, "source": side(w.src), "destination": side(w.dst), "task": map[string]any{"objects": w.Tasks},
-	}
-	if w.Backup {
-		described["backup_dir"] = backupDir
-	}
-	if w.Delete {
-		described["delete"] = map[string]any{"mode": "apply", "max_share": "100%"}
-	}
-	text, err := json.Marshal(described)
+// prepare gives the job the options of the next pass, and returns the job as it is then.
+func (j *job) prepare(ctx context.Context, w *world, now *api.Job) (*api.Job, error) {
+	list, err := w.writeList()
 	if err != nil {
-		return fmt.Errorf("encode the job: %w", err)
+		return nil, err
+	}
+	if list != j.list && now.State == "failed" { // A failed pass keeps its list for retries.
+		if now, err = j.client.Redo(ctx, j.id, true); err != nil {
+			return nil, err
+		}
+	}
+	return now, j.edit(ctx, w)
+}
+
+func isStatus(err error, status int) bool {
+	var problem *api.Problem
+	return errors.As(err, &problem) && problem.Status == status
+}
+
+// add submits the job with the current options.
+func (j *job) add(ctx context.Context, w *world) error {
+	text, list, err := w.description(j.id)
+	if err != nil {
+		return err
 	}
 	nonce := make([]byte, 16)
 	_, _ = rand.Read(nonce) // it never fails
 	if _, err = j.client.Submit(ctx, text, nonce); err != nil {
 		return fmt.Errorf("add the job: %w", err)
 	}
+	j.list = list
 	return nil
 }
 
-// refilter has the job leave out other keys.
-func (j *job) refilter(patterns []string) error {
+// edit replaces the job's options by the current ones, with the request that ctl edit sends.
+func (j *job) edit(ctx context.Context, w *world) error {
+	text, list, err := w.description(j.id)
+	if err != nil {
+		return err
+	}
+	if _, err = j.client.Edit(ctx, j.id, "*", text); err != nil {
+		return fmt.Errorf("edit the job: %w", err)
+	}
+	j.list = list
+	return nil
+}
+
+// rejects tries to add or edit the job, and reports whether the node rejected the options and left
+// the job as it was.
+func (j *job) rejects(w *world) (bool, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), longest)
 	defer cancel()
-	text, revision, err := j.client.Description(ctx, j.id)
-	if err != nil {
-		return fmt.Errorf("read the job: %w", err)
+	change := j.edit
+	_, before, err := j.client.Description(ctx, j.id)
+	if isStatus(err, http.StatusNotFound) {
+		change = j.add
+	} else if err != nil {
+		return false, err
 	}
-	var described map[string]any
-	if err := json.Unmarshal(text, &described); err != nil {
-		return fmt.Errorf("read the job: %w", err)
+	if err := change(ctx, w); !isStatus(err, http.StatusBadRequest) && !isStatus(err, http.StatusUnprocessableEntity) {
+		return false, err
 	}
-	described["filter"] = map[string]any{"exclude": patterns}
-	if text, err = json.Marshal(described); err != nil {
-		return fmt.Errorf("encode the job: %w", err)
+	_, after, err := j.client.Description(ctx, j.id)
+	if err != nil && !isStatus(err, http.StatusNotFound) {
+		return false, err
 	}
-	if _, err = j.client.Edit(ctx, j.id, revision, text); err != nil {
-		return fmt.Errorf("change the job: %w", err)
-	}
-	return nil
+	return after == before, nil
 }

@@ -1,6 +1,7 @@
 package play_test
 
 import (
+	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -49,6 +50,7 @@ const atOnce = 8
 const known = 60
 
 // TestSequences plays them; with ORACLE_SEED and ORACLE_N so many from that on.
+// With -failfast it stops at the first finding, and does not shrink it.
 func TestSequences(t *testing.T) {
 	first, n := number(t, "ORACLE_SEED", uint64(time.Now().UnixNano())), number(t, "ORACLE_N", 1)
 	var seeds []uint64
@@ -61,13 +63,17 @@ func TestSequences(t *testing.T) {
 		}
 	}
 	t.Logf("seeds %d to %d", first, first+n-1)
+	failFast := flag.Lookup("test.failfast").Value.String() == "true"
 	var next atomic.Int64
 	found := kinds{seeds: map[string][]uint64{}, known: map[string]bool{}}
 	var workers sync.WaitGroup
 	for range atOnce {
 		workers.Go(func() {
 			for i := int(next.Add(1)) - 1; i < len(seeds); i = int(next.Add(1)) - 1 {
-				found.playOne(t, seeds[i])
+				if failFast && t.Failed() {
+					return
+				}
+				found.playOne(t, seeds[i], !failFast)
 			}
 		})
 	}
@@ -90,7 +96,7 @@ func (k *kinds) tell(t *testing.T) {
 }
 
 // playOne plays the sequence of a seed. The first that breaks a promise between two kinds of stores is made shorter.
-func (k *kinds) playOne(t *testing.T, seed uint64) {
+func (k *kinds) playOne(t *testing.T, seed uint64, shrink bool) {
 	dir := filepath.Join(t.TempDir(), fmt.Sprint(seed))
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		t.Error(err)
@@ -101,7 +107,7 @@ func (k *kinds) playOne(t *testing.T, seed uint64) {
 	if found == nil {
 		return
 	}
-	if k.isNew(found) {
+	if shrink && k.isNew(found) {
 		found = play.Shrink(found, program, dir)
 	}
 	k.mu.Lock()

@@ -3,7 +3,6 @@ package play
 import (
 	"bytes"
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -35,25 +34,75 @@ type said struct {
 // paused reports whether a side refused so much that the job waits for somebody to mend that.
 func (s *said) paused() bool { return s.exit == 1 && strings.Contains(s.stdout, `"state":"paused"`) }
 
-// run has the program do its part, and judges it.
-func (w *world) run(s Step) ([]oracle.Breach, error) {
+// reachedStopAfter reports whether stop_after paused the job.
+func (s *said) reachedStopAfter() bool {
+	return s.paused() && strings.Contains(s.stdout, `"class":"stop_after"`)
+}
+
+// maxRuns bounds how often one step continues a job that stop_after has paused.
+const maxRuns = 40
+
+// runStep runs the program for a step, after a dry run if the step has one. It repeats the run for
+// as long as stop_after pauses the job.
+func (w *world) runStep(s Step) ([]oracle.Breach, error) {
 	if s.Do == Retry && (w.pass != nil || w.last == nil || w.last.Outcome.State != "failed") {
 		return nil, nil // nothing to retry
 	}
+	w.predicted = nil
+	// An import with other options abandons an unfinished pass. A node's job is edited between passes.
+	abandons := w.pass != nil && w.job == nil && !w.wanted.sameJob(w.options)
+	if (w.pass == nil || abandons) && s.Do != Retry && s.Do != Verify {
+		if w.wanted.conflict() {
+			return w.expectRejection()
+		}
+		w.options, w.pass, w.abandoned = maps.Clone(w.wanted), nil, w.abandoned || abandons
+		if s.DryRun {
+			if found, err := w.dryRun(); len(found) > 0 || err != nil {
+				return found, err
+			}
+		}
+	}
+	for range maxRuns {
+		found, err := w.run(s)
+		if len(found) > 0 || err != nil || s.Once || !w.stoppedAfter {
+			return found, err
+		}
+		s = Step{Do: Run}
+	}
+	return []oracle.Breach{{Promise: oracle.Ends, What: fmt.Sprintf("the pass has not ended after %d runs", maxRuns)}}, nil
+}
+
+// run runs the program once, and judges the pass as far as it has come.
+func (w *world) run(s Step) ([]oracle.Breach, error) {
 	id := "job"
 	if s.Do == Verify {
 		id = "check"
 	}
-	p, err := w.begin(s)
+	before, err := w.dst.all()
 	if err != nil {
 		return nil, err
 	}
-	start := w.start
-	if w.job != nil {
-		start = func(s Step, _ string) (*said, error) { return w.job.steer(w, s) }
+	faults := w.faults
+	w.faults = nil
+	defer w.calm()
+	for _, fault := range faults {
+		if err := w.inject(fault); err != nil {
+			return nil, err
+		}
 	}
-	out, err := start(s, id)
-	if err != nil {
+	p := w.begin(s, before)
+	for _, fault := range faults {
+		if fault.Do == Alter || fault.Do == Revert || fault.Do == Lose {
+			p.Tampered[fault.Key] = true
+		}
+	}
+	var out *said
+	if w.job != nil {
+		out, err = w.job.steer(w, s)
+	} else {
+		out, err = w.start(s, id)
+	}
+	if err := errors.Join(err, w.writerErr); err != nil {
 		return nil, err
 	}
 	p.Ended = time.Now()
@@ -69,13 +118,14 @@ func (w *world) run(s Step) ([]oracle.Breach, error) {
 			p.After.Objects[key] = o
 		}
 	}
-	stopped := out.killed || len(w.hurt) > 0 && out.paused()
+	w.stoppedAfter = w.options.has(StopAfter) && out.reachedStopAfter()
+	stopped := out.killed || w.stoppedAfter || len(w.hurt) > 0 && out.paused()
 	if !stopped {
 		if p.Outcome, err = outcomeOf(out); err != nil {
 			return []oracle.Breach{{Promise: oracle.Ends, What: err.Error()}}, nil
 		}
 	}
-	found := append(w.writesAtSource(), oracle.Judge(p)...)
+	found := slices.Concat(w.writesAtSource(), w.beyondStopAfter(before, p.After), oracle.Judge(p))
 	if out.killed && (out.early || w.job == nil && w.passes(id) == w.begun) {
 		clear(w.veiled)
 		w.pass = nil // it was killed before its pass began
@@ -86,7 +136,7 @@ func (w *world) run(s Step) ([]oracle.Breach, error) {
 }
 
 // begin returns the pass that a run belongs to.
-func (w *world) begin(s Step) (*oracle.Pass, error) {
+func (w *world) begin(s Step, before oracle.Shelf) *oracle.Pass {
 	if w.pass == nil && s.Do == Retry {
 		w.pass = w.last // the failed objects of the pass before
 	}
@@ -96,35 +146,46 @@ func (w *world) begin(s Step) (*oracle.Pass, error) {
 				_, w.pass.Deletes.Came[key] = w.history.Now(key)
 			}
 		}
-		return w.pass, nil
-	}
-	before, err := w.dst.all()
-	if err != nil {
-		return nil, err
+		return w.pass
 	}
 	p := &oracle.Pass{Source: &w.history, Began: time.Now(), Before: before, Job: oracle.Job{
 		Type: "copy", SourceSums: w.src.sums(), DestinationSums: w.dst.sums(),
-		Hurt: func(key string) bool { return w.hurt[key] || !w.can(key) },
 	}}
-	if w.Backup {
-		p.Aside = &oracle.Aside{Folder: backupDir, Meddled: map[string]bool{}}
+	p.Hurt = func(key string) bool { return w.hurt[key] || !w.can(key) && !w.mustClearPath(p, key) }
+	p.Tampered, p.DryRun = map[string]bool{}, w.predicted
+	if w.abandoned { // This pass has to remove the temporary files of the abandoned one.
+		p.Interrupted, p.Before.Objects = true, maps.Clone(before.Objects)
+		maps.DeleteFunc(p.Before.Objects, func(key string, _ oracle.Object) bool { return strings.Contains(key, ".brigade-") })
+	}
+	if w.options.has(Backup) || w.options.has(Trash) {
+		p.Aside = &oracle.Aside{Folder: w.options.get(Backup), Trash: w.options.get(Trash), Meddled: map[string]bool{}}
 	}
 	if s.Do == Verify {
 		p.Type = "verify"
 		p.Hurt = func(key string) bool { return w.veiled[key] || !w.can(key) }
-		return p, nil
+		return p
 	}
-	if w.Chosen != nil || len(w.left) > 0 {
-		p.Chosen = w.chosen()
+	p.Filter, p.Update = w.filter(), w.options.has(Update)
+	if list := w.options[List]; len(list) > 0 {
+		p.Chosen = func(key string) bool { return slices.Contains(list, key) }
 	}
-	if w.Delete {
-		p.Deletes = &oracle.Deletes{Came: map[string]bool{}, Doubt: 3 * time.Second, Hidden: func(key string) bool { return w.blind != "" && key >= w.blind }}
-		if w.To == "disk" {
-			p.Deletes.Doubt = time.Second
+	if w.options.has(Delete) {
+		p.Deletes = &oracle.Deletes{
+			Plan: w.options.get(Delete) == "plan", Came: map[string]bool{}, Doubt: w.doubt(),
+			Hidden:         func(key string) bool { return w.blind != "" && key >= w.blind },
+			MaybeUnmounted: w.maybeUnmounted,
 		}
 	}
 	w.pass, w.begun = p, w.passes("job")
-	return p, nil
+	return p
+}
+
+// doubt returns how long an object must have been at the destination before a pass has to delete it.
+func (w *world) doubt() time.Duration {
+	if w.To == "disk" {
+		return time.Second
+	}
+	return 3 * time.Second
 }
 
 // passes counts those that an import has begun.
@@ -143,7 +204,7 @@ func (w *world) finish(p *oracle.Pass, stopped bool) {
 	if p.Type == "verify" {
 		return
 	}
-	w.pass, w.last = nil, p
+	w.pass, w.last, w.abandoned = nil, p, false
 	clear(w.hurt)
 	for i := range p.Outcome.Records {
 		r := &p.Outcome.Records[i]
@@ -169,35 +230,17 @@ func (w *world) arguments(s Step, id string) ([]string, error) {
 	case Verify:
 		return append(line, "--type", "verify"), nil
 	}
-	for _, pattern := range w.patterns() {
-		line = append(line, "--exclude", pattern)
-	}
-	if w.Delete {
-		line = append(line, "--delete", "--set", "delete.max_share=100%")
-	}
-	if w.Backup {
-		line = append(line, "--backup-dir", backupDir)
-	}
-	if w.Chosen == nil {
-		return line, nil
-	}
-	list := filepath.Join(w.dir, "keys.txt")
-	var text strings.Builder
-	for _, key := range w.Chosen {
-		fmt.Fprintf(&text, "\\b64:%s\n", base64.StdEncoding.EncodeToString([]byte(key)))
-	}
-	if err := os.WriteFile(list, []byte(text.String()), 0o600); err != nil {
-		return nil, fmt.Errorf("write the list of keys: %w", err)
-	}
-	return append(line, "--set", "filter.keys_from="+list), nil
+	flags, err := w.flags()
+	return append(line, flags...), err
 }
 
 // start runs the program to its end, or kills it.
-func (w *world) start(s Step, id string) (*said, error) {
+func (w *world) start(s Step, id string, flags ...string) (*said, error) {
 	args, err := w.arguments(s, id)
 	if err != nil {
 		return nil, err
 	}
+	args = append(args, flags...)
 	ctx, cancel := context.WithTimeout(context.Background(), longest)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, w.binary, args...)
@@ -313,7 +356,9 @@ func (f *Finding) Kind() string {
 		switch {
 		case s.Kill > 0:
 			deeds["kill"] = true
-		case s.Do != Write && s.Do != Run && s.Do != Remove:
+		case s.Do == Set:
+			deeds[string(s.Option)] = true
+		case s.Do != Write && s.Do != Run && s.Do != Next && s.Do != Remove:
 			deeds[string(s.Do)] = true
 		}
 	}

@@ -20,22 +20,34 @@ type world struct {
 	history     oracle.History
 	versions    atomic.Int64 // written so far, so that each has content of its own
 
-	hurt    map[string]bool // keys that something was in the way of, in this pass
-	veiled  map[string]bool // keys that the destination does not give
-	proven  map[string]bool // keys that the last pass found at the destination
-	ends    []func()        // of faults, when a run has ended
-	growing map[string]bool
-	left    map[string]bool // keys that the job leaves out
-	blind   string          // the source's listing has ended before this key; "" for not
-	pass    *oracle.Pass    // under way; nil between passes
-	last    *oracle.Pass    // that came to its end
-	begun   int             // passes before the one under way
-	job     *job            // of a node; nil where the program is run as import
+	hurt   map[string]bool // keys that something was in the way of, in this pass
+	veiled map[string]bool // keys that the destination does not give
+	proven map[string]bool // keys that the last pass found at the destination
+	ends   []func()        // of faults, when a run has ended
+	blind  string          // the source's listing has ended before this key; "" for not
+	pass   *oracle.Pass    // under way; nil between passes
+	last   *oracle.Pass    // that came to its end
+	begun  int             // passes before the one under way
+	job    *job            // of a node; nil where the program is run as import
+
+	created  time.Time       // the base of an absolute since
+	wanted   Options         // for the next pass
+	options  Options         // of the current or last pass
+	faults   []Step          // for the next run
+	live     map[string]bool // keys that have a live writer
+	everHurt map[string]bool // keys that had a fault in any pass
+	strays   []string        // keys that were put only at the destination
+
+	predicted    *oracle.DryRun // the dry run before the pass that is about to begin, or nil
+	abandoned    bool           // a pass was abandoned, and none has ended since
+	stoppedAfter bool           // stop_after paused the last run
+	writerErr    error          // the failure of a live writer
+	removing     sync.Mutex     // serializes removals, which concurrent requests may trigger
 }
 
 func newWorld(s *Sequence, binary, dir string) (w *world, err error) {
 	w = &world{Sequence: s, binary: binary, dir: dir, hurt: map[string]bool{}, veiled: map[string]bool{}, proven: map[string]bool{},
-		growing: map[string]bool{}, left: map[string]bool{}}
+		live: map[string]bool{}, everHurt: map[string]bool{}, created: time.Now(), wanted: Options{}}
 	if w.src, err = newShelf(s.From, filepath.Join(dir, "src")); err != nil {
 		return nil, err
 	}
@@ -75,16 +87,14 @@ func (w *world) close() {
 // do has a step happen. What it breaks is returned by the runs of the program.
 func (w *world) do(s Step) ([]oracle.Breach, error) {
 	switch s.Do {
-	case Run, Restart, Retry, Verify:
-		return w.run(s)
+	case Run, Next, Restart, Retry, Verify:
+		return w.runStep(s)
 	case Write:
-		w.proven[s.Key] = false
+		// A later pass does not look at a bucket's old objects again, so they count as proven.
+		w.proven[s.Key] = s.Old && w.From != "disk" && w.last != nil
 		return nil, w.write(s.Key, s.Size, s.Old)
 	case Remove:
-		if _, ok := w.history.Now(s.Key); !ok {
-			return nil, nil
-		}
-		if err := w.history.Change(s.Key, nil, func() error { return w.src.remove(s.Key) }); err != nil || !w.Delete {
+		if err := w.remove(s.Key); err != nil || !w.wanted.has(Delete) {
 			return nil, err
 		}
 		return nil, w.age(s.Key)
@@ -94,16 +104,31 @@ func (w *world) do(s Step) ([]oracle.Breach, error) {
 	case Stale:
 		w.meddle(s.Key)
 		return nil, w.stale(s.Key)
-	case Leave, Take:
-		return nil, w.refilter(s)
+	case Newer:
+		w.meddle(s.Key)
+		return nil, w.newer(s.Key)
+	case Rename:
+		return nil, w.rename(s.Key, s.To)
+	case Swap:
+		return nil, w.swap(s)
+	case Age:
+		return nil, w.ageExtras()
+	case Set:
+		w.wanted[s.Option] = s.Values
+	default:
+		w.faults = append(w.faults, s)
 	}
-	return nil, w.fault(s)
+	return nil, nil
 }
 
 // meddle tells the passes that may go on that it was not the job that replaced a key at the destination.
 func (w *world) meddle(key string) {
 	for _, p := range []*oracle.Pass{w.pass, w.last} {
-		if p != nil && p.Aside != nil {
+		if p == nil {
+			continue
+		}
+		p.Tampered[key] = true
+		if p.Aside != nil {
 			p.Aside.Meddled[key] = true
 		}
 	}
@@ -120,6 +145,9 @@ const month = 30 * 24 * time.Hour
 
 // write has the source's owner write an object.
 func (w *world) write(key string, size int, old bool) error {
+	if w.From == "disk" && !possible("disk", key, w.sourceKeys("")) {
+		return nil // A file or directory has taken the name.
+	}
 	now, there := w.history.Now(key)
 	modified := time.Now()
 	if old {
@@ -128,6 +156,16 @@ func (w *world) write(key string, size int, old bool) error {
 	// Stores tell times by the second: who writes twice in one has to change the size, as docs/compare.md says.
 	if there && len(now.Data) == size && w.From != "disk" && modified.Sub(now.Modified) < 2*time.Second {
 		size++
+	}
+	if old && w.From != "disk" && w.last != nil {
+		// Only its size can show that an object with an old time differs from its copy.
+		dst, err := w.dst.all()
+		if err != nil {
+			return err
+		}
+		for size == len(dst.Objects[key].Data) || size == len(now.Data) {
+			size++
+		}
 	}
 	o := oracle.Object{Data: w.content(size), Modified: modified}
 	return w.history.Change(key, &o, func() (err error) {
@@ -158,9 +196,13 @@ func (w *world) stale(key string) error {
 
 // stray has somebody put an object at the destination that the source does not have.
 func (w *world) stray(s Step) error {
+	if !w.can(s.Key) {
+		return nil
+	}
+	w.strays = append(w.strays, s.Key)
 	at := time.Now()
 	for _, p := range []*oracle.Pass{w.pass, w.last} { // the last one may be retried
-		if p != nil {
+		if p != nil && p.Deletes != nil {
 			p.Deletes.Came[s.Key] = true
 		}
 	}
@@ -184,7 +226,9 @@ func (w *world) age(key string) error {
 func recorded(t time.Time) string { return fmt.Sprintf("%d.%09d", t.Unix(), t.Nanosecond()) }
 
 // can reports whether the destination can have a key.
-func (w *world) can(key string) bool { return possible(w.To, key, w.history.Keys()) }
+func (w *world) can(key string) bool {
+	return possible(w.To, key, append(w.history.Keys(), w.strays...))
+}
 
 // altered returns other bytes of the same size.
 func altered(data []byte) []byte {
@@ -195,23 +239,22 @@ func altered(data []byte) []byte {
 	return data
 }
 
-// fault has something go wrong in the next run.
-func (w *world) fault(s Step) error {
+// inject starts a fault, which lasts until the run ends.
+func (w *world) inject(s Step) error {
 	side := w.dst
-	if s.Do == Lock || s.Do == Hide || s.Do == Move || s.Do == Return {
+	if s.Do == Lock || s.Do == Hide || s.Do == Move || s.Do == Return || s.Do == Vanish {
 		side = w.src
 	}
 	if s.Do != FailOnce && s.Do != Veil && s.Do != Return {
-		w.hurt[s.Key], w.proven[s.Key] = true, false
+		w.hurt[s.Key], w.everHurt[s.Key], w.proven[s.Key] = true, true, false
 	}
 	if s.Do == Blind {
 		w.blind = s.Key
 		frontOf(w.src).end(s.Key)
 		return nil
 	}
-	if s.Do == Grow {
-		w.ends = append(w.ends, w.grow(s.Key))
-		return nil
+	if s.Do == Grow || s.Do == Rewrite || s.Do == Vanish && w.From == "disk" {
+		return w.startWriter(s)
 	}
 	if s.Do == Veil {
 		w.veiled[s.Key] = true
@@ -255,8 +298,21 @@ func (w *world) trouble(s Step) *trouble {
 	case Return:
 		var once sync.Once
 		return &trouble{before: func() { once.Do(func() { must(w.comeBack(s.Key)) }) }}
+	case Vanish:
+		return &trouble{before: func() { must(w.remove(s.Key)) }}
 	case Lose:
 		return &trouble{after: func() { must(w.dst.remove(s.Key)) }}
 	}
 	return &trouble{before: func() { must(w.write(s.Key, 1+int(w.versions.Load())%500, false)) }}
+}
+
+// comeBack restores an object that was removed from the source. Its copy must then not be deleted.
+func (w *world) comeBack(key string) error {
+	if _, there := w.history.Now(key); there {
+		return nil
+	}
+	if _, held := w.pass.Before.Objects[key]; held && w.pass.Deletes != nil {
+		w.pass.Deletes.Came[key] = true
+	}
+	return w.write(key, 100, true)
 }

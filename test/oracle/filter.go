@@ -1,0 +1,124 @@
+package oracle
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Filter models a job's filter as the manual describes it. It shares no code with the program, so
+// that a mistake there is not repeated here. The zero value selects everything.
+type Filter struct {
+	// Include and Exclude hold patterns. The model supports *, **, ? and backslash escapes.
+	Include, Exclude []string
+	// MinSize leaves out smaller objects, in bytes.
+	MinSize int
+	// Since leaves out objects that were modified at or before it. Zero means no limit.
+	Since time.Time
+	// Relative is set if Since was given as an age. Such a filter may also select older files.
+	Relative bool
+	// LastRun is when the job's previous pass ended, or zero if there was none. A relative filter
+	// must select the files that arrived later, whatever their modification time.
+	LastRun time.Time
+}
+
+// selectsKey reports whether the patterns select a key for copying.
+func (f *Filter) selectsKey(key string) bool {
+	covered := func(pattern string) bool { return covers(pattern, key) }
+	return !slices.ContainsFunc(f.Exclude, covered) && (len(f.Include) == 0 || slices.ContainsFunc(f.Include, covered))
+}
+
+// selects reports whether size and time allow the job to copy a source object, and whether they
+// require it.
+func (f *Filter) selects(o *Object) (may, must bool) {
+	switch {
+	case len(o.Data) < f.MinSize:
+		return false, false
+	case f.Since.IsZero() || o.Modified.After(f.Since):
+		return true, true
+	case f.Relative && !o.Arrived.IsZero():
+		return true, !f.LastRun.IsZero() && o.Arrived.After(f.LastRun)
+	}
+	return false, false
+}
+
+// protects returns why the filter forbids deleting a destination object, or "" if it does not.
+func (f *Filter) protects(key string, o *Object) string {
+	switch {
+	case !f.selectsKey(key):
+		return "the patterns leave it out"
+	case slices.ContainsFunc(f.Exclude, func(pattern string) bool { return matchesParent(pattern, key) }):
+		return "it is below a directory that an exclude pattern matches"
+	case len(o.Data) < f.MinSize:
+		return "it is smaller than min_size"
+	case !f.Since.IsZero() && !o.mtime().After(f.Since):
+		return "it was last modified before since"
+	}
+	return ""
+}
+
+// ageUnknown reports whether the filter depends on a modification time that a destination object
+// does not have. A bucket then shows only the upload time, so the job may keep the object.
+func (f *Filter) ageUnknown(o *Object) bool {
+	return !f.Since.IsZero() && o.ETag != "" && o.Recorded.IsZero()
+}
+
+// covers reports whether a pattern applies to a key. A pattern that ends in a slash or in a plain
+// name also applies to the contents of the directories that it matches.
+func covers(pattern, key string) bool {
+	if strings.HasSuffix(pattern, "/") {
+		return matchesParent(pattern, key)
+	}
+	return matches(pattern, key) || !strings.ContainsAny(path.Base(pattern), `*?\`) && matchesParent(pattern, key)
+}
+
+// matchesParent reports whether a pattern matches one of the directories above a key.
+func matchesParent(pattern, key string) bool {
+	for i := range len(key) {
+		if key[i] == '/' && matches(strings.TrimSuffix(pattern, "/"), key[:i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// wildcards finds the units of a pattern: a wildcard, an escaped character or a plain one.
+var wildcards = regexp.MustCompile(`\*\*|\\?.`)
+
+// matches compares a pattern with a whole name if the pattern has a slash, and otherwise with the
+// last element of the name.
+func matches(pattern, name string) bool {
+	if !strings.Contains(pattern, "/") {
+		name = name[strings.LastIndexByte(name, '/')+1:]
+	}
+	expr := wildcards.ReplaceAllStringFunc(strings.TrimPrefix(pattern, "/"), func(unit string) string {
+		switch unit {
+		case "**":
+			return ".*"
+		case "*":
+			return "[^/]*"
+		case "?":
+			return "[^/]"
+		}
+		return regexp.QuoteMeta(strings.TrimPrefix(unit, `\`))
+	})
+	return regexp.MustCompile("^" + expr + "$").MatchString(name)
+}
+
+// selected reports whether the job may copy a key, and whether it must. The two differ if the
+// source object changed during the pass, or if the manual leaves the choice to the program.
+func (j *judge) selected(key string) (may, must bool) {
+	if !j.chosen(key) {
+		return false, false
+	}
+	must = true
+	for _, v := range j.Source.during(key, j.Began, j.Ended) {
+		if !v.Gone {
+			allowed, required := j.Filter.selects(&v.Object)
+			may, must = may || allowed, must && required
+		}
+	}
+	return may, must
+}

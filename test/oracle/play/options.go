@@ -1,0 +1,190 @@
+package play
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/test/oracle"
+)
+
+// Option is an option that sequences change. Its value is the key in a job file.
+type Option string
+
+// The options, and the values that they take.
+const (
+	Since     Option = "filter.since"       // relative or absolute
+	Include   Option = "filter.include"     // patterns
+	Exclude   Option = "filter.exclude"     // patterns
+	MinSize   Option = "filter.min_size"    // bytes
+	List      Option = "filter.keys_from"   // keys
+	Delete    Option = "delete.mode"        // apply or plan
+	Trash     Option = "delete.trash"       // trashDir
+	Backup    Option = "backup_dir"         // backupDir
+	Update    Option = "update"             // true
+	StopAfter Option = "stop_after.objects" // a count
+)
+
+// The values of Since. Both go back one day, so no object of a sequence is near the limit.
+const (
+	relative = "relative"
+	absolute = "absolute"
+	sinceAge = 24 * time.Hour
+)
+
+// The backup and trash folders sort among the keys of the sequences.
+const backupDir, trashDir = "kept/", "trash/"
+
+// Options holds the values of a job's options. An option without values is off.
+type Options map[Option][]string
+
+func (o Options) has(option Option) bool { return len(o[option]) > 0 }
+
+// get returns the value of an option that takes a single one, or "" if the option is off.
+func (o Options) get(option Option) string { return strings.Join(o[option], ",") }
+
+// number returns the value of a numeric option, or 0 if the option is off.
+func (o Options) number(option Option) int {
+	n, _ := strconv.Atoi(o.get(option))
+	return n
+}
+
+// conflict reports whether the program must reject the options.
+func (o Options) conflict() bool { return o.has(Delete) && o.has(List) }
+
+// sameJob reports whether two sets of options differ at most in stop_after, which a pass under way
+// takes over.
+func (o Options) sameJob(other Options) bool {
+	for _, c := range optionChances {
+		if c.option != StopAfter && !slices.Equal(o[c.option], other[c.option]) {
+			return false
+		}
+	}
+	return true
+}
+
+// filter returns the oracle's model of the current filter.
+func (w *world) filter() oracle.Filter {
+	o := w.options
+	f := oracle.Filter{Include: o[Include], Exclude: o[Exclude], MinSize: o.number(MinSize)}
+	if o.has(Since) {
+		f.Since = w.created.Add(-sinceAge)
+	}
+	// A node knows only absolute times: ctl converts an age before it sends the job.
+	f.Relative = o.get(Since) == relative && w.job == nil
+	if w.last != nil {
+		f.LastRun = w.last.Ended
+	}
+	return f
+}
+
+// sinceTime returns the value of since as a time. A relative one moves from pass to pass.
+func (w *world) sinceTime() string {
+	base := w.created
+	if w.options.get(Since) == relative {
+		base = time.Now()
+	}
+	return base.Add(-sinceAge).UTC().Format(time.RFC3339Nano)
+}
+
+// writeList writes the current key list to a file named after its content, and returns the path.
+// It returns "" if the job has no list.
+func (w *world) writeList() (string, error) {
+	if !w.options.has(List) {
+		return "", nil
+	}
+	var text bytes.Buffer
+	for _, key := range w.options[List] {
+		fmt.Fprintf(&text, "\\b64:%s\n", base64.StdEncoding.EncodeToString([]byte(key)))
+	}
+	path := filepath.Join(w.dir, fmt.Sprintf("keys-%.4x.txt", sha256.Sum256(text.Bytes())))
+	if _, err := os.Stat(path); err == nil {
+		return path, nil // A node would take a new modification time for a changed list.
+	}
+	return path, os.WriteFile(path, text.Bytes(), 0o600)
+}
+
+// flags returns the current options as flags of import.
+func (w *world) flags() ([]string, error) {
+	o := w.options
+	var flags []string
+	add := func(flag, prefix string, option Option) {
+		for _, value := range o[option] {
+			flags = append(flags, flag+"="+prefix+value)
+		}
+	}
+	add("--include", "", Include)
+	add("--exclude", "", Exclude)
+	add("--min-size", "", MinSize)
+	add("--delete", "", Delete)
+	add("--trash", "", Trash)
+	add("--backup-dir", "", Backup)
+	add("--update", "", Update)
+	add("--stop-after", "objects=", StopAfter)
+	if o.has(Delete) {
+		flags = append(flags, "--set=delete.max_share=100%")
+	} else if o.has(Trash) {
+		flags = append(flags, "--set=delete.mode=off")
+	}
+	if w.filter().Relative {
+		flags = append(flags, "--since="+sinceAge.String())
+	} else if o.has(Since) {
+		flags = append(flags, "--since="+w.sinceTime())
+	}
+	list, err := w.writeList()
+	if list != "" {
+		flags = append(flags, "--set=filter.keys_from="+list)
+	}
+	return flags, err
+}
+
+// description returns the job with the current options as JSON for a node, and the path of its list.
+func (w *world) description(id string) (text []byte, list string, err error) {
+	o := w.options
+	// Automatic retries are off because they would start by themselves if a sequence is slow.
+	job := map[string]any{"id": id, "task": map[string]any{"objects": w.Tasks}, "retries": 0}
+	set := func(option Option, value any) {
+		parent, name, nested := strings.Cut(string(option), ".")
+		if !nested {
+			job[parent] = value
+			return
+		}
+		if job[parent] == nil {
+			job[parent] = map[string]any{}
+		}
+		job[parent].(map[string]any)[name] = value
+	}
+	for name, side := range map[Option]shelf{"source": w.src, "destination": w.dst} {
+		set(name+".url", side.location())
+		if frontOf(side) != nil {
+			set(name+".access_key", accessKey)
+			set(name+".secret_key", secretKey)
+		}
+	}
+	if list, err = w.writeList(); err != nil {
+		return nil, "", err
+	}
+	if o.has(Delete) || o.has(Trash) {
+		set(Delete, "off")
+		set("delete.max_share", "100%")
+	}
+	for option, value := range map[Option]any{
+		Since: w.sinceTime(), Include: o[Include], Exclude: o[Exclude], MinSize: o.number(MinSize),
+		List: "file://" + list, Delete: o.get(Delete), Trash: o.get(Trash), Backup: o.get(Backup),
+		Update: true, StopAfter: o.number(StopAfter),
+	} {
+		if o.has(option) {
+			set(option, value)
+		}
+	}
+	text, err = json.Marshal(job)
+	return text, list, err
+}
