@@ -49,4 +49,29 @@ var bugs = []bug{
 	{"changed-counts-as-done", sequences, "transfer/copyoutcome.go",
 		"if res.Outcome == Failed || res.Outcome == Changed {",
 		"if res.Outcome == Failed || res.Outcome == Changed && !BUG {"},
+
+	{"live-file-checked-late", fewSequences, "transfer/copy.go",
+		"return c.copyVersion(ctx)",
+		`err := c.copyVersion(ctx)
+		if BUG && c.grows && err == nil {
+			if after, err := c.baselinePart(ctx, 0); err != nil || after.Sums.CRC64NVME != c.baseline {
+				c.overwrite(c.res.Destination)
+				return c.changed(errRewritten)
+			}
+		}
+		return err`},
+	{"live-file-checked-late", noHunter, "transfer/copy_confirm.go",
+		"return c.matchesBaseline(pieces)",
+		"if BUG { return nil }; return c.matchesBaseline(pieces)"},
+	{"new-options-forget-job", fewSequences, "cmd/internal/importjob/run.go",
+		"err = im.edit(ctx, j)",
+		`if BUG && j.Rests() {
+			if j.State != fsm.Succeeded { im.doubted = j.PassClock }
+			err = errors.Join(im.engine.propose(ctx, fsm.RemoveJob{Job: j.ID, Nonce: j.Nonce}), im.submit(ctx))
+		} else {
+			err = im.edit(ctx, j)
+		}`},
+	{"since-deletes-by-upload-time", fewSequences, "transfer/deletes_select.go",
+		"return job.Filter.limitsTime() &&",
+		"return !BUG && job.Filter.limitsTime() &&"},
 }

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -27,12 +28,35 @@ type hunter struct {
 	pkg, test string
 	env       string // with a place for the seed
 	finding   *regexp.Regexp
+	maxRuns   int // how often the test may run before the bug counts as missed; 0 for no limit
 }
 
 var (
-	chaos     = hunter{"test/chaos", "TestChaos", "CHAOS_MINUTES=2 CHAOS_SEED=%d", regexp.MustCompile(`FINDING: .*\n.*`)}
-	sequences = hunter{"test/oracle/play", "TestSequences", "ORACLE_N=100 ORACLE_SEED=%d00", regexp.MustCompile(`.*\n +but .*`)}
+	chaos     = hunter{"test/chaos", "TestChaos", "CHAOS_MINUTES=2 CHAOS_SEED=%d", regexp.MustCompile(`FINDING: .*\n.*`), 0}
+	sequences = hunter{"test/oracle/play", "TestSequences", "ORACLE_N=100 ORACLE_SEED=%d00", regexp.MustCompile(`.*\n +but .*`), 0}
+
+	// fewSequences must find a bug within 200 sequences.
+	fewSequences = hunter{sequences.pkg, sequences.test, sequences.env, sequences.finding, 2}
+	// noHunter marks a further patch of a bug that needs more than one.
+	noHunter hunter
 )
+
+// failedSeed matches the first line of a sequence that has a finding.
+var failedSeed = regexp.MustCompile(`: seed (\d+): `)
+
+// sequencesPlayed returns a phrase that counts the sequences up to the first one with a finding, or
+// "" if the output has no such sequence. The count starts at the first seed of the given run.
+func sequencesPlayed(out []byte, firstRun int) string {
+	var counts []int
+	for _, match := range failedSeed.FindAllSubmatch(out, -1) {
+		seed, _ := strconv.Atoi(string(match[1]))
+		counts = append(counts, seed-100*firstRun+1)
+	}
+	if len(counts) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" and %d sequences", slices.Min(counts))
+}
 
 func main() {
 	seed, parallel := flag.Int("seed", 1, "the first seed"), flag.Int("parallel", 3, "bugs that are hunted at once")
@@ -44,7 +68,9 @@ func main() {
 }
 
 func run(names []string, seed, parallel int) error {
-	wanted := slices.DeleteFunc(slices.Clone(bugs), func(b bug) bool { return len(names) > 0 && !slices.Contains(names, b.name) })
+	wanted := slices.DeleteFunc(slices.Clone(bugs), func(b bug) bool {
+		return b.hunter == noHunter || len(names) > 0 && !slices.Contains(names, b.name)
+	})
 	if len(wanted) < len(names) {
 		return fmt.Errorf("not all of %q are in test/planted/bugs.go", names)
 	}
@@ -121,7 +147,11 @@ func build(dir string, wanted []bug) error {
 // hunt plays one seed after the other until there is a finding, and prints it.
 func hunt(dir string, b bug, seed int) error {
 	log := filepath.Join(dir, b.name+".log")
+	first := seed
 	for began := time.Now(); time.Since(began) < limit; seed++ {
+		if b.hunter.maxRuns > 0 && seed-first == b.hunter.maxRuns {
+			return fmt.Errorf("%s: not found in %d runs of %s", b.name, b.hunter.maxRuns, b.hunter.test)
+		}
 		settings := fmt.Sprintf(b.hunter.env, seed)
 		cmd := exec.Command(filepath.Join(dir, filepath.Base(b.hunter.pkg)), "-test.failfast", "-test.run", b.hunter.test)
 		cmd.Dir = b.hunter.pkg
@@ -137,7 +167,8 @@ func hunt(dir string, b bug, seed int) error {
 		if finding == nil {
 			return fmt.Errorf("%s: the test failed without a finding, see %s: %w", b.name, log, failed)
 		}
-		fmt.Printf("%s: found after %v with %s\n    %.300s\n", b.name, took, settings, strings.Join(strings.Fields(string(finding)), " "))
+		fmt.Printf("%s: found after %v%s with %s\n    %.300s\n", b.name, took, sequencesPlayed(out, first), settings,
+			strings.Join(strings.Fields(string(finding)), " "))
 		if took <= limit {
 			return nil
 		}
