@@ -81,7 +81,7 @@ func (g *Guard) ProtectFor(why error, paths ...string) {
 		if path == "" {
 			continue
 		}
-		if abs, err := filepath.Abs(path); err == nil && !slices.ContainsFunc(g.paths, func(own guarded) bool { return own.path == abs }) {
+		if abs, err := AbsPath(path); err == nil && !slices.ContainsFunc(g.paths, func(own guarded) bool { return own.path == abs }) {
 			g.paths = append(g.paths, guarded{abs, why})
 		}
 	}

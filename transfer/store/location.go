@@ -18,7 +18,7 @@ type Location struct {
 }
 
 // Parse reads a store URL or a plain file path. In URLs percent escapes are decoded and "?" starts the options; a
-// plain path is taken literally and made absolute.
+// plain path is taken literally and made absolute. AbsPath resolves ".." in local paths of either form.
 func Parse(raw string) (Location, error) {
 	if ref, isList := strings.CutPrefix(raw, ListScheme+":"); isList {
 		return parseList(ref)
@@ -31,12 +31,9 @@ func Parse(raw string) (Location, error) {
 		if raw == "" {
 			return Location{}, fmt.Errorf("empty location")
 		}
-		abs, err := filepath.Abs(raw)
+		abs, err := absLocation(raw)
 		if err != nil {
-			return Location{}, fmt.Errorf("make %q absolute: %w", raw, err)
-		}
-		if strings.HasSuffix(raw, "/") && !strings.HasSuffix(abs, "/") {
-			abs += "/"
+			return Location{}, err
 		}
 		return Location{Scheme: "file", Path: abs, Options: url.Values{}}, nil
 	}
@@ -58,6 +55,11 @@ func Parse(raw string) (Location, error) {
 	if loc.Scheme == "file" {
 		if !strings.HasPrefix(path, "/") {
 			return Location{}, fmt.Errorf("%q: a file URL needs three slashes, file:///dir/", hideUser(raw))
+		}
+		if hasDotDot(path) {
+			if path, err = absLocation(path); err != nil {
+				return Location{}, err
+			}
 		}
 		loc.Path = path
 		return loc, nil
@@ -116,7 +118,7 @@ func parseList(ref string) (Location, error) {
 	if ref == "" || isURL {
 		return loc, nil
 	}
-	abs, err := filepath.Abs(ref)
+	abs, err := AbsPath(ref)
 	if err != nil {
 		return Location{}, fmt.Errorf("make %q absolute: %w", ref, err)
 	}

@@ -36,12 +36,29 @@ func (a *app) pathsOf(base, id string) (jobPaths, error) {
 			return jobPaths{}, term.Refused(fmt.Errorf("%w, or give --state-dir", err))
 		}
 	}
-	base, err := filepath.Abs(base)
+	base, err := absStateDir(base)
 	if err != nil {
 		return jobPaths{}, term.Refused(fmt.Errorf("find state directory: %w", err))
 	}
 	jobs := filepath.Join(base, "jobs")
 	return jobPaths{dir: filepath.Join(jobs, id), key: filepath.Join(jobs, id+job.KeySuffix)}, nil
+}
+
+// absStateDir is store.AbsPath for a state directory. Releases up to 0.5.0 removed ".." as text. If
+// only that reading of the path leads to jobs, it is kept, so that they do not lose their state.
+func absStateDir(given string) (string, error) {
+	hasJobs := func(dir string) bool {
+		_, err := os.Stat(filepath.Join(dir, "jobs"))
+		return err == nil
+	}
+	path, err := store.AbsPath(given)
+	if err != nil {
+		return "", err
+	}
+	if lexical, err := filepath.Abs(given); err == nil && lexical != path && hasJobs(lexical) && !hasJobs(path) {
+		return lexical, nil
+	}
+	return path, nil
 }
 
 // protectStates does the same for the states of imports in a folder that the user chose. Other files may be there as well.

@@ -60,7 +60,7 @@ func ListOf(job *conf.Job, ends Sides) (*KeyList, error) {
 		return l, nil
 	}
 	l.ref, l.form = listformat.SplitCut(l.ref)
-	abs, err := filepath.Abs(l.ref)
+	abs, err := store.AbsPath(l.ref)
 	if err != nil {
 		return nil, term.Refused(fmt.Errorf("make %q absolute: %w", l.ref, err))
 	}

@@ -31,7 +31,7 @@ func findLists(f *conf.Foreign, jobFile string) {
 			continue
 		}
 		for _, folder := range []string{beside, filepath.Join(beside, ".."), "."} {
-			found, err := filepath.Abs(filepath.Join(folder, name))
+			found, err := store.AbsPath(filepath.Join(folder, name))
 			if err != nil {
 				continue
 			}

@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/machine"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // Ports of a node, unless others are given.
@@ -177,7 +178,7 @@ func (c *nodeConfig) checkLog(f *nodeFlags) (err error) {
 		return term.BadFlag("log-format", "%q is not known; allowed: text, json", f.logFormat)
 	}
 	if f.logFile != "" {
-		if c.logFile, err = filepath.Abs(f.logFile); err != nil {
+		if c.logFile, err = store.AbsPath(f.logFile); err != nil {
 			return term.Refused(fmt.Errorf("find the log file: %w", err))
 		}
 	}
