@@ -216,7 +216,7 @@ func (p *pipeline) refused(ctx context.Context, src *store.Object, err error) (*
 func (p *pipeline) present(src, dst *store.Object) *settled {
 	if !p.task.Takeover || !p.job.writtenThisPass(dst) {
 		done := p.settle(src, Skipped, "")
-		done.record.noteETag(dst)
+		done.record.noteSkipped(src, dst)
 		return done
 	}
 	done := p.settle(src, Copied, "")

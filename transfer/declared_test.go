@@ -74,6 +74,11 @@ func TestRecheckComparesWithTheSource(t *testing.T) {
 		told, reread Finding
 	}{
 		{"two MD5s", Record{Version: source.ETag}, FoundUnproven, FoundUnproven},
+		{"only the destination's ETag", Record{}, FoundUnchanged, FoundUnproven},
+		{"opaque version", Record{Version: "0x8D"}, FoundUnchanged, FoundUnproven},
+		{"verified by size", Record{Sent: "size"}, FoundUnchanged, FoundUnproven},
+		{"file verified by content", Record{Sent: "md5"}, FoundEqual, FoundEqual},
+		{"same ETag", Record{Version: old.ETag}, FoundEqual, FoundEqual},
 		{"source in parts", Record{Version: parts.ETag}, FoundUnchanged, FoundUnproven},
 		{"equal by metadata", Record{Version: parts.ETag, Sent: "md5"}, FoundUnchanged, FoundUnproven},
 		{"CRC of what was read", Record{Sums: store.Checksums{CRC64NVME: source.Sums.CRC64NVME}.Hex()}, FoundDiffers, FoundDiffers},
@@ -91,5 +96,23 @@ func TestRecheckComparesWithTheSource(t *testing.T) {
 				t.Errorf("%s, reread %v: found %q, want %q", c.name, reread, got, want)
 			}
 		}
+	}
+}
+
+// TestRecheckOfSkippedWithEqualChecksums covers a source whose ETags are not its checksums.
+func TestRecheckOfSkippedWithEqualChecksums(t *testing.T) {
+	src, dst := newMemStore(), newMemStore()
+	src.set("k", []byte("same"), func(o *store.Object) { o.ETag = "0x8D" })
+	dst.set("k", []byte("same"))
+	b := newBench(t, src, dst)
+	b.pass()
+	r := b.record("k")
+	var got Finding
+	check := Recheck{Destination: dst, Concurrency: 1, Reread: true, Found: func(_ string, f Finding, _ string) { got = f }}
+	if err := check.Run(t.Context(), func(visit func(*Record) error) error { return visit(&r) }); err != nil {
+		t.Fatal(err)
+	}
+	if r.Outcome != Skipped || got != FoundEqual {
+		t.Errorf("Recheck of %+v found %q, want a skipped object that is equal", r, got)
 	}
 }

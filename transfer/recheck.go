@@ -18,8 +18,8 @@ type Finding string
 
 // The findings.
 const (
-	FoundEqual      Finding = "equal"      // it has the checksum that was recorded
-	FoundUnchanged  Finding = "unchanged"  // it has the recorded ETag, or a file its time; no checksum could be compared
+	FoundEqual      Finding = "equal"      // it has the checksum that was recorded of the source
+	FoundUnchanged  Finding = "unchanged"  // it has the recorded ETag, or a file its time; no checksum of the source could be compared
 	FoundUnproven   Finding = "unproven"   // nothing shows whether its content is the same
 	FoundUnreadable Finding = "unreadable" // it could not be looked at
 	FoundFailed     Finding = "failed"     // the record itself says that it did not arrive
@@ -104,6 +104,11 @@ func (c *Recheck) check(ctx context.Context, r *Record, listed *store.Object) er
 		found, by = FoundMissing, ""
 	case err != nil:
 		found, by = FoundUnreadable, err.Error()
+	case found == FoundEqual && r.describesOnlyDestination():
+		found, by = FoundUnchanged, ""
+		if c.Reread {
+			found, by = FoundUnproven, "it is unchanged since the report, but the record has no checksum of the source"
+		}
 	}
 	c.tell(r.ExactKey(), found, by)
 	return nil
@@ -241,7 +246,7 @@ const byContent = "content"
 // an object that was skipped by its size or time would only be compared with itself. A match by
 // "md5" does not count, because a record may owe it to user metadata.
 func (r *Record) destinationStandsIn() bool {
-	if r.ETag == "" || r.ETag == r.Version || len(r.Sums) == 0 && store.SumsOfETag(r.Version).IsZero() {
+	if r.ETag == "" || r.ETag == r.Version || !r.hasSourceChecksum() {
 		return true
 	}
 	name, _, _ := strings.Cut(r.Sent, " ")
@@ -252,10 +257,34 @@ func (r *Record) destinationStandsIn() bool {
 	return true
 }
 
-// noteETag records which version stood at the destination of a skipped object, for a later Recheck. Between buckets it is mostly the
-// source's, and is not repeated.
-func (r *Record) noteETag(dst *store.Object) {
-	if dst != nil && dst.ETag != r.Version {
-		r.ETag = dst.ETag
+// describesOnlyDestination reports whether the record's only checksum is that of an object which
+// the pass found at the destination and skipped by its size or time. Such a checksum can reveal
+// later damage, but a match does not show that the content is the source's.
+func (r *Record) describesOnlyDestination() bool {
+	if r.Outcome != Skipped || r.Size == 0 || r.ETag == "" || r.ETag == r.Version || r.hasSourceChecksum() {
+		return false
+	}
+	return r.Sent == "" || r.Sent == verifySize || r.Sent == verifyHeaders
+}
+
+// hasSourceChecksum reports whether the record has a checksum or a checksum-like ETag of the source.
+func (r *Record) hasSourceChecksum() bool {
+	return len(r.Sums) > 0 || !store.SumsOfETag(r.Version).IsZero()
+}
+
+// noteSkipped records the destination's version of a skipped object for a later Recheck. An ETag
+// that equals the source's is not repeated. If the ETags differ, as between two providers, it also
+// records the source's checksums, provided that they match the destination's.
+func (r *Record) noteSkipped(src, dst *store.Object) {
+	if dst == nil || dst.ETag == r.Version {
+		return
+	}
+	r.ETag = dst.ETag
+	sums := src.Sums
+	if sums.Provisional {
+		sums.MD5 = "" // Version already has this ETag, which may not be an MD5
+	}
+	if equal, known, _ := sums.Match(dst.Sums); known && equal {
+		r.Sums = sums.Hex()
 	}
 }

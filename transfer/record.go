@@ -18,7 +18,7 @@ type Record struct {
 	Size      int64             `json:"size"`
 	ModTime   time.Time         `json:"mtime,omitzero"`
 	Version   string            `json:"version,omitempty"` // source version or ETag
-	Sums      map[string]string `json:"sums,omitempty"`    // of the bytes that passed through the node
+	Sums      map[string]string `json:"sums,omitempty"`    // of the bytes read; if skipped, see noteSkipped
 	ETag      string            `json:"etag,omitempty"`    // at the destination
 	Source    string            `json:"source_checked,omitempty"`
 	Sent      string            `json:"sent_checked,omitempty"`

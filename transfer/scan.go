@@ -269,7 +269,7 @@ func (s *scanRun) settleLook(l *look) error {
 		done = s.settleVerified(l.src, l.dst, l.verdict)
 	default:
 		done = s.settle(l.src, Skipped, "")
-		done.record.noteETag(l.dst)
+		done.record.noteSkipped(l.src, l.dst)
 		done.counts.Held = s.job.held(l.dst, l.verdict, done)
 	}
 	s.batch.add(done)

@@ -90,7 +90,7 @@ func (r *Rechecked) Groups() (groups []Group) {
 		{transfer.FoundUnreadable, "could not be checked"},
 		{transfer.FoundFailed, "had failed in that pass; not checked"},
 		{transfer.FoundUnproven, "same size, content unknown"},
-		{transfer.FoundUnchanged, "same ETag (of files: size and time); content not compared"},
+		{transfer.FoundUnchanged, "same ETag (of files: size and time); content not compared with the source's"},
 		{transfer.FoundEqual, "same checksum"},
 		{transfer.FoundExtra, "not from this job's source; no difference"},
 	} {
