@@ -98,8 +98,8 @@ func stepOf(t time.Time) time.Duration {
 
 // copyMayBeOlder reports whether dst may be a copy of an earlier version of an object in a bucket,
 // although the times are equal. That is so if the object may have been uploaded after the copy
-// began: within the same second, or with the same recorded time. A pass that began after the upload
-// has settled the question for all later ones.
+// began: within the same second, or with the same recorded time. A pass with the same selection and
+// rule that began after the upload has settled the question for all later ones.
 func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
 	from := job.Source.Abilities()
 	if job.Compare == "mtime" || src.ETag == "" || from.ExactModTime || from.Scheme == store.ListScheme {
@@ -112,12 +112,17 @@ func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
 	if later || !known {
 		return false
 	}
-	if start, _ := job.Carried.window(src.Key, job.PrevStart, job.PrevEnd); !start.IsZero() {
-		return start.Before(uploaded)
+	start, _ := job.Carried.window(src.Key, job.PrevStart, job.PrevEnd)
+	if start.Before(uploaded) { // also if there is no previous pass
+		return true
 	}
-	// A first pass trusts the times of older objects, or it might read a whole existing replica.
-	recent, _ := job.writtenSince(dst, src.ModTime.Add(-skewNoise))
-	return recent
+	if job.List == nil && !job.Filter.selectsArrivals() {
+		return false
+	}
+	// The previous pass may not have selected this key. Only a copy that clearly predates the upload
+	// is compared, because nothing would end the comparisons of one that followed it closely.
+	followed, _ := job.writtenSince(dst, src.ModTime.Add(-skewNoise))
+	return !followed
 }
 
 // compareTimeOrContent decides by the time that dst was copied with, and by content where that time

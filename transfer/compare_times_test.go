@@ -119,3 +119,26 @@ func TestUpdateKeepsEditWithinAWholeSecond(t *testing.T) {
 		t.Errorf("record %+v, destination has %q; want B kept as newer", b.record("k"), dst.data("k"))
 	}
 }
+
+// TestReplacedObjectWithTheSameRecordedTime replaces an object an hour after it was copied. A job
+// has no previous pass after a restart or a change of its filter or rule.
+func TestReplacedObjectWithTheSameRecordedTime(t *testing.T) {
+	copied, replaced := wholeSecond.Add(time.Hour+123456789), wholeSecond.Add(2*time.Hour)
+	recorded := func(o *store.Object) { o.Meta.User[store.MTimeKey] = formatTime(wholeSecond) }
+	src, dst := secondsStore(), newMemDisk()
+	src.reports = true
+	for key, data := range map[string]string{"k": "B", "same": "A"} {
+		src.set(key, []byte(data), recorded, modified(replaced))
+		dst.set(key, []byte("A"), func(o *store.Object) { o.ModTime, o.Written = wholeSecond, copied })
+	}
+	b := newBench(t, src, dst)
+	b.pass()
+	if b.totals.Copied != 1 || string(dst.data("k")) != "B" {
+		t.Errorf("the first pass copied %d objects and left %q, want 1 and B", b.totals.Copied, dst.data("k"))
+	}
+	b.job.PrevStart = replaced.Add(time.Minute)
+	reads := dst.count("open")
+	if n := b.copiedByNextPass(); n != 0 || dst.count("open") != reads {
+		t.Errorf("the next pass copied %d objects and read %d, want 0 and 0", n, dst.count("open")-reads)
+	}
+}
