@@ -15,6 +15,7 @@ func TestOverlapThroughBindMount(t *testing.T) {
 		mount, at string // data/backup is mounted at dst unless these are set
 		args      string
 		refused   bool
+		advice    string
 	}{
 		"destination inside":  {args: "import data dst", refused: true},
 		"source inside":       {args: "import dst data", refused: true},
@@ -26,6 +27,11 @@ func TestOverlapThroughBindMount(t *testing.T) {
 		"trash": {
 			at: "dst/old", args: "import data dst --delete --set delete.trash=old/ --exclude /old", refused: true,
 		},
+		"excluded only under the source's name": {
+			at: "dst/sub", args: "import data dst --exclude /backup", refused: true, advice: `exclude "/sub"`,
+		},
+		"excluded as advised":         {at: "dst/sub", args: "import data dst --exclude /sub"},
+		"no key leads to the mount":   {at: "dst/old", args: "import data dst --exclude /backup"},
 		"excluded at the source":      {args: "import data dst --exclude backup"},
 		"excluded at the destination": {at: "dst/old", args: "import data dst --exclude /old"},
 		"separate directories":        {mount: "data", args: "import data/backup dst/other"},
@@ -33,7 +39,7 @@ func TestOverlapThroughBindMount(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			root := t.TempDir()
-			for _, file := range []string{"data/f", "data/backup/f", "dst/old/f"} {
+			for _, file := range []string{"data/f", "data/backup/f", "data/sub/f", "dst/old/f", "dst/sub/f"} {
 				if err := os.MkdirAll(filepath.Dir(filepath.Join(root, file)), 0o755); err != nil {
 					t.Fatal(err)
 				}
@@ -48,11 +54,17 @@ func TestOverlapThroughBindMount(t *testing.T) {
 			r := command{}.seeing(mount, at).run(t, args...)
 			if !tc.refused {
 				r.want(t, 0)
+				if got, err := os.ReadFile(filepath.Join(root, "data/backup/f")); tc.at != "" && string(got) != "data/backup/f" {
+					t.Errorf("after brigade %s, data/backup/f has %q, %v; want it unchanged", tc.args, got, err)
+				}
 				return
 			}
 			r.want(t, 2)
 			if !strings.Contains(r.stderr, "mounts of the same files") {
 				t.Errorf("brigade %s printed %q, want it to name the mounts", tc.args, r.stderr)
+			}
+			if !strings.Contains(r.stderr, tc.advice) {
+				t.Errorf("brigade %s printed %q, want the advice %s", tc.args, r.stderr, tc.advice)
 			}
 			same(t, holdings(t, root), before)
 		})

@@ -3,8 +3,10 @@ package job
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -19,7 +21,7 @@ func overlapFiles(src, dst string, spec *fsm.Spec) error {
 		if o.Mounted && isHarmless(o, src, spec) {
 			continue
 		}
-		err := describeOverlap(o, src, dst)
+		err := describeOverlap(o, src, dst, spec)
 		if !errors.Is(err, errSourceInside) {
 			return err
 		}
@@ -41,18 +43,28 @@ func isHarmless(o file.Overlap, src string, spec *fsm.Spec) bool {
 	if info, err := os.Stat(filepath.Join(src, o.Source)); err == nil && !info.IsDir() {
 		skips = filter.SkipsKey
 	}
-	if o.Source != "" && skips(o.Source) {
-		return true // the shared part does not belong to the job's source
+	unread := o.Source != "" && skips(o.Source)
+	switch {
+	case o.Destination == "":
+		return unread // the destination is a directory that the job leaves out of its source
+	case unread:
+		// Keys are written under their own names, so excluding the source's name for the shared part
+		// does not stop writes to the destination's name for it.
+		_, err := os.Lstat(filepath.Join(src, o.Destination))
+		return skips(o.Destination) || errors.Is(err, fs.ErrNotExist)
 	}
-	for _, saved := range []string{spec.Delete.Trash, spec.BackupDir} {
-		if saved != "" && (within(saved, o.Destination) || within(o.Destination, saved)) {
-			return false // saved objects are written regardless of the filter
-		}
-	}
-	return o.Destination != "" && skips(o.Destination)
+	return skips(o.Destination) && !savesInto(o.Destination, spec)
 }
 
-func describeOverlap(o file.Overlap, src, dst string) error {
+// savesInto reports whether a job may save replaced or deleted objects in a directory of its
+// destination. Saved objects are written regardless of the filter.
+func savesInto(dir string, spec *fsm.Spec) bool {
+	return slices.ContainsFunc([]string{spec.Delete.Trash, spec.BackupDir}, func(saved string) bool {
+		return saved != "" && (within(saved, dir) || within(dir, saved))
+	})
+}
+
+func describeOverlap(o file.Overlap, src, dst string, spec *fsm.Spec) error {
 	err := overlapError(src, dst, o.Source == "", o.Destination == "")
 	if !o.Mounted {
 		return err
@@ -61,7 +73,12 @@ func describeOverlap(o file.Overlap, src, dst string) error {
 		err = fmt.Errorf("the source %s and the destination %s overlap", src, dst)
 	}
 	remedy := "choose a destination outside the source"
-	if o.Source != "" {
+	switch {
+	case o.Destination != "" && savesInto(o.Destination, spec):
+		remedy += ", and a trash and backup directory outside the mount"
+	case o.Destination != "":
+		remedy += fmt.Sprintf(", or exclude %q", "/"+o.Destination)
+	case o.Source != "":
 		remedy += fmt.Sprintf(", or exclude %q", "/"+o.Source)
 	}
 	return fmt.Errorf("%w: %s and %s are mounts of the same files; %s",
