@@ -46,17 +46,28 @@ func guardSemicolons(text, guard string) string {
 // textCell returns text with an apostrophe before everything that a spreadsheet might evaluate.
 func textCell(text string) string { return guardSemicolons(guardStart(text), ";'") }
 
-// guardStart escapes control characters, and puts an apostrophe before a leading formula.
+// guardStart escapes control characters, and puts an apostrophe before a leading formula. A
+// spreadsheet may trim the spaces before it.
 func guardStart(text string) string {
 	text = term.EscapeControls(text)
-	if startsFormula(text) {
+	if startsFormula(strings.TrimSpace(text)) {
 		return "'" + text
 	}
 	return text
 }
 
-// isCellOf reports whether cell shows text. Reports of release 0.5.0 guard only the start of a cell.
-func isCellOf(cell, text string) bool { return cell == textCell(text) || cell == guardStart(text) }
+// isCellOf reports whether cell shows text. Reports of release 0.5.0 guard only a formula in the
+// first character of a cell.
+func isCellOf(cell, text string) bool {
+	if cell == textCell(text) {
+		return true
+	}
+	text = term.EscapeControls(text)
+	if startsFormula(text) {
+		text = "'" + text
+	}
+	return cell == text
+}
 
 // jsonCell returns equivalent JSON in which no formula follows a semicolon.
 func jsonCell(text string) string { return guardSemicolons(text, escapedSemicolon) }

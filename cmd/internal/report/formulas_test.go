@@ -60,3 +60,14 @@ func TestUnguardedReportVerifies(t *testing.T) {
 		t.Errorf("Verify of a changed key found %q, want %q", v.Problems, want)
 	}
 }
+
+func TestNoFormulaAfterLeadingSpaces(t *testing.T) {
+	for text, want := range map[string]string{" =1+1": "' =1+1", "  @a": "'  @a", " plain": " plain"} {
+		if got := textCell(text); got != want {
+			t.Errorf("textCell(%q) = %q, want %q", text, got, want)
+		}
+		if !isCellOf(want, text) || !isCellOf(text, text) {
+			t.Errorf("isCellOf rejects %q or release 0.5.0's %q, want both accepted", want, text)
+		}
+	}
+}
