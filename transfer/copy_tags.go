@@ -37,13 +37,15 @@ func (c *copier) copyPartsWithTags(ctx context.Context, to store.Multiparter, by
 // a later attempt is likely to get them, because the next pass would skip a copy that lacks them.
 func (c *copier) readOptionalTags(ctx context.Context, from store.Detailer) error {
 	var read store.Metadata
-	err := c.n.retry(reading(ctx), c.lease, func() error {
-		_, err := from.Detail(ctx, c.src.Name(), store.Details{Tags: true}, &read)
+	var lost []store.Loss
+	err := c.n.retry(reading(ctx), c.lease, func() (err error) {
+		lost, err = from.Detail(ctx, c.src.Name(), store.Details{Tags: true}, &read)
 		return err
 	})
 	switch {
 	case err == nil:
 		c.details.Tags = read.Tags
+		c.lost = append(c.lost, lost...)
 	case isEnd(err), unreached(err), store.ClassOf(err) == store.Throttled:
 		return atSource(err)
 	default:

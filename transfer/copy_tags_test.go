@@ -16,6 +16,13 @@ func (tagDenier) Detail(_ context.Context, key string, _ store.Details, _ *store
 	return nil, memErr("get tags", key, store.Auth, "access denied")
 }
 
+// tagCounter is a source that knows of tags, but cannot list them.
+type tagCounter struct{ memKeeper }
+
+func (tagCounter) Detail(context.Context, string, store.Details, *store.Metadata) ([]store.Loss, error) {
+	return []store.Loss{{What: "tag", Reason: "unsupported"}}, nil
+}
+
 // tagRefuser is a destination that refuses uploads with tags, unless refusal is empty.
 type tagRefuser struct {
 	keepingCopier
@@ -40,12 +47,14 @@ func (s tagRefuser) CreateUpload(ctx context.Context, key string, opts store.Put
 func TestMultipartServerSideCopyKeepsTags(t *testing.T) {
 	for name, tc := range map[string]struct {
 		unreadable bool
+		unlisted   bool
 		refusal    store.Class
 		tags       map[string]string
 		lost       []string
 	}{
 		"allowed":      {tags: map[string]string{"t": "v"}},
 		"read denied":  {unreadable: true, lost: []string{"tag: the source's tags, if any, could not be read: auth"}},
+		"not listed":   {unlisted: true, lost: []string{"tag: unsupported"}},
 		"write denied": {refusal: store.Auth, lost: []string{`tag "t": the destination refused it: auth`}},
 		"invalid":      {refusal: store.Permanent, lost: []string{`tag "t": the destination refused it: permanent`}},
 	} {
@@ -55,6 +64,9 @@ func TestMultipartServerSideCopyKeepsTags(t *testing.T) {
 			var from store.Source = memKeeper{memMultipart{src}}
 			if tc.unreadable {
 				from = tagDenier{memKeeper{memMultipart{src}}}
+			}
+			if tc.unlisted {
+				from = tagCounter{memKeeper{memMultipart{src}}}
 			}
 			to := keepingCopier{memCopier{memMultipart{dst}, 1000}, memKeeper{memMultipart{dst}}}
 			b := newCopyBench(t, from, tagRefuser{to, src, tc.refusal})

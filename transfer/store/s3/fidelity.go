@@ -90,47 +90,75 @@ func isArchived(h http.Header, class store.StorageClass) bool {
 
 // Detail implements store.Detailer. A server that knows no tags or ACLs has none to lose.
 func (s *Store) Detail(ctx context.Context, key string, want store.Details, m *store.Metadata) ([]store.Loss, error) {
+	var lost []store.Loss
 	if want.Tags {
-		resp, err := s.ask(ctx, "get tags", key, "tagging=")
-		if err != nil {
+		var err error
+		if lost, err = s.readTags(ctx, key, m); err != nil {
 			return nil, err
-		}
-		if resp != nil {
-			if m.Tags, err = wire.ReadTags(resp); err != nil {
-				return nil, s.wrap(ctx, "get tags", key, err)
-			}
 		}
 	}
 	if !want.Access {
-		return nil, nil
+		return lost, nil
 	}
-	resp, err := s.ask(ctx, "get ACL", key, "acl=")
+	resp, _, err := s.ask(ctx, "get ACL", key, "acl=")
 	if err != nil || resp == nil {
-		return nil, err
+		return lost, err
 	}
 	var doc acl
 	if err := wire.ReadXML(resp, &doc); err != nil {
 		return nil, s.wrap(ctx, "get ACL", key, err)
 	}
-	access, lost := doc.canned()
+	access, grants := doc.canned()
 	m.Access = access
-	return lost, nil
+	return append(lost, grants...), nil
 }
 
-// ask gets something about an object; nil where the server has no such thing.
-func (s *Store) ask(ctx context.Context, op, key, query string) (*http.Response, error) {
+// readTags reads an object's tags into m. A gateway may lack GetObjectTagging although the object
+// has tags. HEAD then still counts them, and they are returned as a loss.
+func (s *Store) readTags(ctx context.Context, key string, m *store.Metadata) ([]store.Loss, error) {
+	resp, unsupported, err := s.ask(ctx, "get tags", key, "tagging=")
+	if resp != nil && err == nil {
+		m.Tags, err = wire.ReadTags(resp)
+		return nil, s.wrap(ctx, "get tags", key, err)
+	}
+	if !unsupported {
+		return nil, err
+	}
+	resp, refused, err := s.exchange(ctx, request{op: "count tags", method: http.MethodHead, key: key})
+	switch {
+	case refused != nil && refused.isUnsupported():
+		return nil, nil
+	case refused != nil:
+		return nil, s.fault("count tags", key, refused)
+	case err != nil:
+		return nil, s.wrap(ctx, "count tags", key, err)
+	}
+	_ = resp.Body.Close() // a response to HEAD has no body
+	if count := resp.Header.Get("X-Amz-Tagging-Count"); count == "" || count == "0" {
+		return nil, nil
+	}
+	return []store.Loss{{What: "tag", Reason: "the object has tags, but the source does not support GetObjectTagging"}}, nil
+}
+
+// ask gets a subresource of an object. The response is nil if the object has no such subresource,
+// or if the server does not support the request.
+func (s *Store) ask(ctx context.Context, op, key, query string) (resp *http.Response, unsupported bool, err error) {
 	resp, refused, err := s.exchange(ctx, request{op: op, method: http.MethodGet, key: key, query: query})
 	switch {
 	case refused == nil:
-		return resp, s.wrap(ctx, op, key, err)
-	case refused.status == http.StatusNotImplemented, refused.status == http.StatusMethodNotAllowed:
-		return nil, nil
+		return resp, false, s.wrap(ctx, op, key, err)
+	case refused.isUnsupported():
+		return nil, true, nil
+	case refused.code == "NoSuchTagSet", refused.code == "NoSuchTagSetError":
+		return nil, false, nil
 	}
-	switch refused.code {
-	case "NoSuchTagSet", "NoSuchTagSetError", "NotImplemented", "MethodNotAllowed":
-		return nil, nil
-	}
-	return nil, s.fault(op, key, refused)
+	return nil, false, s.fault(op, key, refused)
+}
+
+// isUnsupported reports whether the server does not implement the request at all.
+func (r *refusal) isUnsupported() bool {
+	return r.status == http.StatusNotImplemented || r.status == http.StatusMethodNotAllowed ||
+		r.code == "NotImplemented" || r.code == "MethodNotAllowed"
 }
 
 // acl is an answer of GetObjectAcl (https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObjectAcl.html).
