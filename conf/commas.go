@@ -38,6 +38,10 @@ func readCommas(text string) commaReading {
 	reading := patternList
 	for i, part := range parts[1:] {
 		switch {
+		case joinsClasses(parts[i], part):
+			return onePattern
+		case path.Ext(parts[i]) == "" && strings.TrimRight(parts[i], "]}?") != parts[i]:
+			reading = eitherReading
 		case !endsInWord(parts[i]):
 		case strings.HasPrefix(part, " "): // as in prose: "docs/Smith, John/**"
 			return onePattern
@@ -46,6 +50,18 @@ func readCommas(text string) commaReading {
 		}
 	}
 	return reading
+}
+
+// classComma matches a comma between two character classes, or between a class and a digit.
+var classComma = regexp.MustCompile(`\],[\[\d]|\d,\[`)
+
+// joinsClasses reports whether the comma between two parts is inside a name, as in "*[0-9],[0-9]*".
+// It is not if it follows an extension, as in "*.sw[op],[Tt]humbs.db".
+func joinsClasses(before, after string) bool {
+	if before == "" || after == "" || strings.ContainsFunc(path.Ext(before), unicode.IsLetter) {
+		return false
+	}
+	return classComma.MatchString(before[len(before)-1:] + "," + after[:1])
 }
 
 // splitCommas returns the patterns that text stands for.
@@ -126,15 +142,24 @@ func readBothWays(pattern string, patterns []string) bool {
 }
 
 // ProtectedPatterns takes the stored patterns of a job and returns patterns for the keys that only
-// one reading of an ambiguous comma would delete. The job must not delete those keys.
+// one reading of an ambiguous pattern would delete. The job must not delete those keys.
 func ProtectedPatterns(include, exclude []string) (protected []string) {
 	for _, p := range WithoutFolders(exclude) {
-		protected = append(protected, possibleList(p)...)
+		parts := possibleList(p)
+		protected = append(protected, parts...)
+		for _, reading := range append(parts, p) {
+			if intended := intendedBraces(reading); intended != reading {
+				protected = append(protected, intended)
+			}
+		}
 	}
 	include = WithoutFolders(include)
 	for _, p := range include {
 		if readBothWays(p, include) {
 			protected = append(append(protected, p), possibleList(p)...)
+		}
+		if withoutPadding(p) != p {
+			protected = append(protected, onlyPadded(p))
 		}
 	}
 	return WithFolders(protected)

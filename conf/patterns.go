@@ -22,7 +22,7 @@ func (j *Job) setPatterns(key string, to *[]string, v value) *problem {
 		return nil
 	}
 	const allowed = `patterns such as "*.jpg", "2024/**", "{a,b}/*.txt"`
-	text, bad := readPatterns(v)
+	text, bad := readPatterns(v, key == "filter.exclude")
 	if bad != nil {
 		return bad
 	}

@@ -5,22 +5,25 @@ import (
 	"regexp"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/bmatcuk/doublestar/v4"
 )
 
 // patternText collects the patterns of one filter list from the texts that the user wrote.
 type patternText struct {
+	excludes bool // whether the list is filter.exclude
 	patterns []string
 	warnings []string
 }
 
 // readPatterns reads the value of filter.include or filter.exclude. The entries of a YAML list are
 // never split at commas, the value of --set always is, and readCommas decides for other texts.
-func readPatterns(v value) (*patternText, *problem) {
+func readPatterns(v value, excludes bool) (*patternText, *problem) {
 	entries, bad := v.entries(`a list of patterns, such as ["*.jpg", "2024/**"]`)
 	if bad != nil {
 		return nil, bad
 	}
-	t := &patternText{}
+	t := &patternText{excludes: excludes}
 	for _, e := range entries {
 		if bad := t.add(e); bad != nil {
 			return nil, bad
@@ -32,20 +35,17 @@ func readPatterns(v value) (*patternText, *problem) {
 // add reads one entry. An entry of several lines is the text of a pattern file.
 func (t *patternText) add(e entry) *problem {
 	text := strings.TrimPrefix(e.text, "\ufeff")
-	isFile := strings.ContainsAny(strings.TrimRight(text, "\r\n"), "\r\n")
-	if !isFile || strings.Trim(text, "*?/[]\r\n") == "" { // "*\n*" matches names with a newline
+	lines := patternLines(text)
+	if len(lines) < 2 || strings.Trim(text, "*?/[]\r\n") == "" { // "*\n*" matches names with a newline
 		return t.addLine(text, e.split)
 	}
-	before := len(t.patterns)
-	for line := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\r' || r == '\n' }) {
+	onlyComments := true
+	for _, line := range lines {
 		line = trimSpace(line)
 		switch {
 		case line == "":
 		case line[0] == '#' || line[0] == ';':
-			if strings.Trim(line, "#;-=") != "" && !strings.ContainsAny(line, " \t") { // such as #recycle
-				t.warnings = append(t.warnings,
-					fmt.Sprintf(`the line %q is a comment; begin it with **/ if it is a pattern`, shorten(line)))
-			}
+			t.addComment(line)
 		case line[0] == '!':
 			return &problem{fmt.Sprintf("negated patterns such as %q are not supported", shorten(line)),
 				`separate include and exclude patterns; **/ before a name that begins with !`}
@@ -53,15 +53,59 @@ func (t *patternText) add(e entry) *problem {
 			return &problem{fmt.Sprintf("a comment follows the pattern in %q", shorten(line)),
 				`comments on their own lines; \# where a name contains #`}
 		default:
+			onlyComments = false
 			if bad := t.addLine(line, e.split); bad != nil {
 				return bad
 			}
 		}
 	}
-	if len(t.patterns) == before {
+	if onlyComments {
 		return &problem{"contains only comments and blank lines", "at least one pattern"}
 	}
 	return nil
+}
+
+// iconFile is the name of the file in which macOS keeps a directory's icon.
+const iconFile = "Icon\r"
+
+// patternLines splits text at LF, CRLF and CR, and drops the empty lines at its end. A CR does not
+// end a line where it is part of a pattern: in "[\r]", and in iconFile unless lines end that way.
+func patternLines(text string) (lines []string) {
+	endsInCR := strings.Count(text, "\r") > strings.Count(text, iconFile)
+	start := 0
+	for i := range len(text) {
+		before, rest := text[start:i+1], text[i+1:]
+		switch {
+		case text[i] != '\r' && text[i] != '\n':
+		case strings.HasSuffix(before, "[\r") && strings.HasPrefix(rest, "]"):
+		case strings.HasSuffix(before, iconFile) && (!endsInCR || strings.HasPrefix(rest, "\r")):
+		default:
+			lines, start = append(lines, text[start:i]), i+1
+		}
+	}
+	lines = append(lines, text[start:])
+	for len(lines) > 0 && lines[len(lines)-1] == "" {
+		lines = lines[:len(lines)-1]
+	}
+	return lines
+}
+
+// addComment handles a comment line. One that may be a name, such as "#recycle/", gets the reading
+// that selects and deletes fewer keys: it is a pattern among excludes and a comment among includes.
+// It is never split at commas, so it only matches names that begin with the comment character.
+func (t *patternText) addComment(line string) {
+	text := strings.TrimLeft(line, "#;")
+	isProse := strings.IndexAny(text, " \t") == 0 || strings.ContainsAny(text, " \t") && !looksLikePattern(text)
+	if isProse || strings.Trim(text, "#;-=") == "" {
+		return
+	}
+	format := `the line %q is a comment; begin it with **/ if it is a pattern`
+	if t.excludes && doublestar.ValidatePattern(line) && checkPattern(line) == nil {
+		t.patterns = append(t.patterns, line)
+		format = `the line %q may be a comment, but is read as a pattern; put a space after the # or ; of a comment, ` +
+			`and **/ before a pattern`
+	}
+	t.warnings = append(t.warnings, fmt.Sprintf(format, shorten(line)))
 }
 
 // addLine splits one line into patterns and checks each.
@@ -77,11 +121,15 @@ func (t *patternText) addLine(line string, split func(string) []string) *problem
 
 // trimSpace removes the white space around a pattern, unless it is escaped or is all that the
 // pattern selects by: "* " matches the names that end in a space, and "*" would match every name.
+// The CR of iconFile is kept too.
 func trimSpace(text string) string {
 	trimmed := strings.TrimSpace(text)
 	backslashes := len(trimmed) - len(strings.TrimRight(trimmed, `\`))
 	if onlyWildcards(trimmed) || backslashes%2 == 1 {
 		return strings.TrimSuffix(text, "\n")
+	}
+	if strings.HasSuffix(trimmed+"\r", iconFile) && strings.Contains(text, trimmed+"\r") {
+		return trimmed + "\r"
 	}
 	return trimmed
 }

@@ -2,16 +2,8 @@ package conf
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-)
-
-// These match braces with an alternative that can match nothing. Another alternative may match, and
-// then no report names the pattern.
-var (
-	spacedExtension   = regexp.MustCompile(`\*\.\{[\w,]+, [\w, ]+\}$`)
-	rootedAlternative = regexp.MustCompile(`^\{(?:[^{}]*,)?\.?/`)
 )
 
 // Warnings returns a note for each part of the job that is valid but may not do what its author
@@ -33,8 +25,8 @@ func (j *Job) patternWarnings(key string, patterns []string) (notes []Note) {
 			texts = append(texts, j.commaWarning(key, p, readBothWays(p, patterns)))
 		}
 	}
-	if slices.ContainsFunc(patterns, spacedExtension.MatchString) {
-		texts = append(texts, "a blank in braces is part of the extension: write *.{a,b}, not *.{a, b}")
+	if slices.ContainsFunc(patterns, func(p string) bool { return withoutPadding(p) != p }) {
+		texts = append(texts, "a blank in braces is part of the extension or name: write *.{a,b}, not *.{a, b}")
 	}
 	if slices.ContainsFunc(patterns, rootedAlternative.MatchString) {
 		texts = append(texts, "in braces, ./ and / are part of the key: write {a/**,b/**}, not {./a/**,/b/**}")

@@ -23,6 +23,9 @@ func (f *Filter) protects(o *store.Object) string {
 	if slices.ContainsFunc(f.Protect, func(p string) bool { return matches(p, o.Key) || matchesParent(p, o.Key) }) {
 		return "matched by part of an ambiguous pattern"
 	}
+	if f.excludesTrimmed(o.Key) {
+		return "matched by an exclude pattern, apart from white space"
+	}
 	if reason := f.protectsTime(o.ModTime); reason != "" {
 		return reason
 	}
@@ -30,6 +33,21 @@ func (f *Filter) protects(o *store.Object) string {
 		return fmt.Sprintf("smaller than %d bytes", f.MinSize)
 	}
 	return ""
+}
+
+// excludesTrimmed reports whether key has white space around a name, and is excluded without it.
+// Patterns are trimmed when they are read, so the user may have typed that white space.
+func (f *Filter) excludesTrimmed(key string) bool {
+	if len(f.Exclude) == 0 {
+		return false
+	}
+	names := strings.Split(key, "/")
+	for i, name := range names {
+		names[i] = strings.TrimSpace(name)
+	}
+	trimmed := strings.Join(names, "/")
+	return trimmed != key &&
+		slices.ContainsFunc(f.Exclude, func(p string) bool { return matches(p, trimmed) || matchesParent(p, trimmed) })
 }
 
 // limitsTime reports whether the filter selects by modification time.

@@ -21,7 +21,7 @@ func TestFilterWarningsReachStderr(t *testing.T) {
 	}
 }
 
-func TestAmbiguousCommaNeverDeletesMore(t *testing.T) {
+func TestAmbiguousPatternNeverDeletesMore(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ flag, pattern, kept, deleted string }{
 		{"--exclude", "tmp, *.bin", "x/a.bin", "stale"},
@@ -30,6 +30,15 @@ func TestAmbiguousCommaNeverDeletesMore(t *testing.T) {
 		{"--exclude", "x/a,b.csv", "x/a,b.csv", "stale"},
 		{"--exclude", `tmp\, *.bin`, "tmp, a.bin", "a.bin"},
 		{"--exclude", "*,*", "a,b", "stale"},
+		{"--exclude", "#recycle/\n*.pem", "#recycle/a", "stale"},
+		{"--exclude", "#Old Photos/\n*.pem", "#Old Photos/a", "stale"},
+		{"--exclude", "*.{key, pem}", "old.pem", "stale"},
+		{"--exclude", "{tmp, cache}", "x/cache/a", "stale"},
+		{"--exclude", "{./a/**,/b/**}", "b/a", "stale"},
+		{"--exclude", "Old ", "Old /a", "stale"},
+		{"--include", "#recycle/\n*.pem", "#recycle/a", "a.pem"},
+		{"--include", "*.{key, pem}", "a. pem", "a.key"},
+		{"--include", "*[0-9],[0-9]*", "2020.pdf", "1,000.txt"},
 		{"--include", "Invoice, *.pdf", "other.pdf", "Invoice, 1.pdf"},
 		{"--include", "x/a,*.csv", "other.csv", ""},
 		{"--include", "*.jpg,*.png", "stale", "a.png"},
