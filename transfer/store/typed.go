@@ -99,6 +99,11 @@ func CheckTyped(raw string) error {
 		}
 		return fmt.Errorf("%s is no URL and no usual path: %s; %s would be a folder of that name", asTyped(raw), reason, asTyped(forced))
 	}
+	if m := beforeColon.FindString(raw); missing == raw && m != "" && mayBeRemote(m, raw[len(m):]) {
+		return &OddNameError{Warning: true, reason: fmt.Sprintf("%s is taken as a local directory, not as an rclone remote "+
+			"or another machine; write %s for the directory, or a URL such as s3://BUCKET/PREFIX/",
+			asTyped(raw), asTyped("./"+raw))}
+	}
 	if reason := pathWarning(missing); reason != "" {
 		return &OddNameError{Warning: true, reason: fmt.Sprintf("%s is taken as a directory name, though %s", asTyped(raw), reason)}
 	}
@@ -183,9 +188,18 @@ func remoteError(raw string, isNew bool) string {
 	return remote
 }
 
-// isRemotePath reports whether a host with its colon and the rest of a path have the form HOST:PATH
-// or HOST:PORT/BUCKET. A colon in a time of day or a title does not.
+// isRemotePath reports whether a host with its colon and the rest of a path have a form that no
+// directory name has: USER@HOST:PATH, HOST:/PATH, HOST:~, HOST:PORT/BUCKET or HOST: alone.
 func isRemotePath(host, rest string) bool {
+	if !mayBeRemote(host, rest) {
+		return false
+	}
+	return rest == "" || strings.Contains(host, "@") || strings.ContainsAny(rest[:1], `/\~0123456789`)
+}
+
+// mayBeRemote reports whether a host with its colon and the rest of a path have the form HOST:PATH
+// or HOST:PORT/BUCKET. A colon in a time of day or before a space does not.
+func mayBeRemote(host, rest string) bool {
 	if strings.HasSuffix(host, "：") { // the usual colon in Chinese names
 		return strings.HasPrefix(rest, "/")
 	}
