@@ -24,6 +24,8 @@ type ListSummary struct {
 	Bytes int64 // the sizes that lines give
 	// Version is that of the text that was read, as Text.Stat gives it.
 	Version string
+	// Doubts holds the lines that name no object, but may have been meant to.
+	Doubts listformat.Doubts
 }
 
 // ListError tells what is wrong with a list.
@@ -94,6 +96,7 @@ func (l *KeyList) Check(ctx context.Context, dir string) (sum ListSummary, err e
 		if err := listformat.CheckSize(lines.off); err != nil { // Conversion may have enlarged the text.
 			return sum, misread(err)
 		}
+		sum.Doubts.Note(number, text)
 		verbatim = verbatim || number == 1 && listformat.IsVerbatim(text)
 		if err := l.checkIntent(text, verbatim); err != nil {
 			bad.add(number, "%v", err)

@@ -4,10 +4,11 @@ package released
 var inputFiles = map[string]string{
 	"src/a.jpg": "photo", "src/a,b.csv": "1,2", "src/Invoice, 1.pdf": "invoice", "src/other.pdf": "another document",
 	"src/key.pem": "secret", "src/x.tmp": "scratch", "src/lib/core/x.c": "code", "src/lib/run.log": "log",
-	"src/docs/Smith, John/cv.txt": "career",
+	"src/docs/Smith, John/cv.txt": "career", "src/Icon\r": "icon",
 
 	"in/keys": "a.jpg\nlib/run.log\n", "in/keys-crlf": "a.jpg\r\n\r\nlib/run.log\r\n",
 	"in/keys-some": "a.jpg\nmissing\n", "in/keys-none": "missing\n",
+	"in/keys.csv": "key,size,note\r\na.jpg,5,\"{\n \"\"b\"\": [1,2,3]\n}\"\r\nkey.pem,6,x\r\n",
 
 	"in/plain.yaml":    jobFile + "id: plain\ncompare: size\ntask: {objects: 2}\n",
 	"in/filter.yaml":   jobFile + "filter: {include: ['*.pdf', 'lib/**'], exclude: ['*.log'], min_size: 5}\n",
@@ -59,6 +60,7 @@ var commandLines = []commandLine{
 	{name: "missing source", steps: once("none", "dst"), code: 1},
 	{name: "time in destination", steps: once("src/lib", "backup-2026-12-26T04:00:00/"), differs: refusedIn05},
 	{name: "title in destination", steps: once("src/lib", "Re: invoices"), differs: refusedIn05},
+	{name: "colon in destination", steps: once("src/lib", "Chapter1:Intro"), differs: refusedIn05},
 	{name: "dollar in destination", steps: once("src/lib", "out/$web"), differs: refusedIn05},
 	{name: "star in destination", steps: once("src/lib", "5* hotels"), differs: refusedIn05},
 	{name: "tilde in destination", steps: once("src/lib", "~backup"), differs: refusedIn05},
@@ -70,6 +72,7 @@ var commandLines = []commandLine{
 	{name: "home", steps: once("src", "~/x"), code: 2, differs: directoryIn04},
 	{name: "mistyped URL", steps: once("src", "s3:/bucket"), code: 2, differs: directoryIn04},
 	{name: "remote directory", steps: once("src", "nas:/volume1"), code: 2, differs: directoryIn04},
+	{name: "remote user", steps: once("src", "ann@nas:backup"), code: 2, differs: directoryIn04},
 	{name: "bucket and back", steps: [][]string{{"src", "BUCKET/p/"}, {"BUCKET/p", "dst"}}},
 	{name: "time in prefix", steps: once("src/lib", "BUCKET/2026-12-26T04:00:00/")},
 	{name: "dollar in prefix", steps: once("src/lib", "BUCKET/$web/"), differs: refusedIn05},
@@ -88,6 +91,10 @@ var commandLines = []commandLine{
 	{name: "comma before an extension", steps: copyWith("--include", "*,*.csv"), differs: splitIn05},
 	{name: "comma in a directory", steps: copyWith("--include", "docs/Smith, John/**"), differs: splitIn05},
 	{name: "comma after a word", steps: copyWith("--include", "Invoice, *.pdf"), differs: refusedIn05},
+	{name: "comma between classes", steps: copyWith("--include", "*[a-z],[a-z]*"), files: []string{"dst/a,b.csv"},
+		differs: splitIn05},
+	{name: "macOS icon file", steps: copyWith("--include", "Icon\r"), files: []string{"dst/Icon\r"},
+		differs: map[string]string{"0.5.0": "0.5.0 trimmed the pattern"}},
 	{name: "escaped comma", steps: copyWith("--include", `Invoice\, *.pdf`), files: []string{"dst/Invoice, 1.pdf"}},
 	{name: "list in a flag", steps: copyWith("--exclude", "*.tmp,*.log"), differs: literalIn04},
 	{name: "list with a word", steps: copyWith("--exclude", "*.tmp, key.pem, docs"), differs: literalIn04},
@@ -115,6 +122,8 @@ var commandLines = []commandLine{
 	// Key lists.
 	{name: "key list", steps: copyWith("--set", "filter.keys_from=in/keys"), files: []string{"dst/a.jpg", "dst/lib/run.log"}},
 	{name: "key list with CRLF", steps: copyWith("--set", "filter.keys_from=in/keys-crlf")},
+	{name: "table with a cell of several lines", steps: copyWith("--set", "filter.keys_from=in/keys.csv"),
+		files: []string{"dst/a.jpg", "dst/key.pem"}, differs: map[string]string{"0.4.0": "0.4.0 does not read tables"}},
 	{name: "key list and filter", steps: copyWith("--set", "filter.keys_from=in/keys", "--exclude", "*.log")},
 	{name: "key list with a missing key", steps: copyWith("--set", "filter.keys_from=in/keys-some")},
 	{name: "key list of missing keys", steps: copyWith("--set", "filter.keys_from=in/keys-none"), code: 3,

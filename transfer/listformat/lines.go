@@ -27,6 +27,7 @@ const (
 	keyHeader     = "# key, size"
 	urlHeader     = "# url, key, size, md5"
 	continuedLine = "# (continues the row above)"
+	doubtfulLine  = "# (continues the row above, but may be a row)"
 )
 
 // KindOf classifies a line of a converted list, given without its end. A line of spaces is blank
@@ -39,7 +40,7 @@ func KindOf(line string, urls bool) Kind {
 		return Entry
 	case line == keyHeader || line == urlHeader:
 		return Header
-	case line == continuedLine:
+	case line == continuedLine || line == doubtfulLine:
 		return Continued
 	}
 	return Comment

@@ -16,6 +16,8 @@ import (
 // sampled is how much of a list decides what it is, in bytes.
 const sampled = 64 << 10
 
+const byteOrderMark = "\ufeff"
+
 // Error is a list that cannot be what it should be.
 type Error struct {
 	Line int64  // the first that shows it, from 1; 0 for the file as a whole
@@ -104,8 +106,8 @@ func decode(in io.Reader, file *countingReader, layers int) (r io.Reader, plain 
 		return nil, false, refuse(0, "is packed; unpack it, or pack it with gzip")
 	case bytes.HasPrefix(head, []byte("PAR1")):
 		return nil, false, refuse(0, "is an inventory in Parquet; have it made as CSV")
-	case bytes.HasPrefix(head, []byte{0xef, 0xbb, 0xbf}):
-		_, _ = b.Discard(3)
+	case bytes.HasPrefix(head, []byte(byteOrderMark)):
+		_, _ = b.Discard(len(byteOrderMark))
 		return b, false, nil
 	case bytes.HasPrefix(head, []byte{0xff, 0xfe}), bytes.HasPrefix(head, []byte{0xfe, 0xff}):
 		return transform.NewReader(b, unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder()), false, nil

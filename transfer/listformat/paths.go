@@ -15,6 +15,9 @@ import (
 // backslashes and spaces.
 func CheckPaths(list io.Reader, has func(key string) bool) error {
 	text := bufio.NewReaderSize(list, sampled)
+	if mark, _ := text.Peek(len(byteOrderMark)); string(mark) == byteOrderMark { // A list at a URL still has it.
+		_, _ = text.Discard(len(mark))
+	}
 	head, err := peek(text, sampled)
 	if err != nil {
 		return err

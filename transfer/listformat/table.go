@@ -126,7 +126,7 @@ func (t *table) convert(r io.Reader) io.Reader {
 		if err != nil {
 			return "", locate(first, err)
 		}
-		return text + strings.Repeat("\n"+continuedLine, int(lines.number-first)), nil
+		return text, nil
 	}}
 }
 
@@ -140,14 +140,11 @@ func locate(line int64, err error) error {
 }
 
 // readRow converts the row that starts with line, and reads further lines if a quoted cell spans
-// them. Two stray quotes form a valid cell as well, and would swallow every row between them, so a
-// row is rejected if more than one of its lines is a plausible row when read alone.
+// them. The result has one line for each line read.
 func (t *table) readRow(line string, lines *lineScanner) (string, error) {
-	size, plausible := len(line), 0
+	size := len(line)
+	var further []string
 	cells, err := t.split(make([]cell, 0, 16), line, func() (string, error) {
-		if size == len(line) && t.resemblesRow(line) {
-			plausible++
-		}
 		more, err := lines.next()
 		if err != nil {
 			return "", err
@@ -156,43 +153,24 @@ func (t *table) readRow(line string, lines *lineScanner) (string, error) {
 		if size > maxRow {
 			return "", quoteError("a quote is still open after %d bytes", maxRow)
 		}
-		if t.resemblesRow(more) {
-			plausible++
-		}
-		if plausible > 1 {
-			return "", quoteError("a quote is still open in line %d, which looks like another row", lines.number)
-		}
+		further = append(further, more)
 		return more, nil
 	})
 	if err != nil {
 		return "", err
 	}
-	return t.format(cells)
-}
-
-// resemblesRow reports whether line would be a plausible row if its quotes were ordinary text.
-func (t *table) resemblesRow(line string) bool {
-	cells := strings.Split(line, t.separator)
-	extra := len(cells) - len(t.names) // Separators within the text shift the later columns.
-	text := func(i int) string { return strings.Trim(cells[i], `" `) }
-	if t.urls {
-		i := t.columns["url"]
-		return i < len(cells) && slices.ContainsFunc(cells[i:], func(c string) bool {
-			return beginsWithURL(strings.TrimLeft(c, " "))
-		})
+	marker := continuedLine
+	if len(further) > 0 {
+		switch t.judgeSpan(cells, append([]string{line}, further...)) {
+		case severalRows:
+			return "", quoteError("a quote is open until line %d, across lines that look like rows", lines.number)
+		case maybeRows:
+			marker = doubtfulLine
+		}
 	}
-	i, sized := t.columns["size"]
-	switch {
-	case !sized:
-		return extra >= 0
-	case extra < 0:
-		return max(i, t.columns["key"]) < len(cells) && text(i) != "" && isDigits(text(i))
-	}
-	return isDigits(text(i)) || isDigits(text(i+extra))
+	text, err := t.format(cells)
+	return text + strings.Repeat("\n"+marker, len(further)), err
 }
-
-// isDigits reports whether text has no other characters than digits. It may be empty.
-func isDigits(text string) bool { return strings.Trim(text, "0123456789") == "" }
 
 // format returns the line of the list format for a row, or "" if all its cells are empty.
 func (t *table) format(cells []cell) (string, error) {
