@@ -95,3 +95,43 @@ func TestKeptPiecesEndWithACoveringPass(t *testing.T) {
 		}
 	}
 }
+
+// A pass that may have accepted a doubtful copy leaves the doubt to the next pass with other options.
+func TestLenientPassKeepsDoubts(t *testing.T) {
+	const remote = `{"filter":{"keys_from":"https://example.com/keys"}}`
+	for _, c := range []struct {
+		level          int
+		first, between string
+		want           int
+	}{
+		{2, `{}`, `{"compare":"missing"}`, 1},
+		{2, `{}`, `{"update":true}`, 1},
+		{2, `{}`, `{"verify":"none"}`, 1},
+		{2, `{}`, `{"archived":"skip"}`, 1},
+		{2, remote, remote, 1},
+		{2, `{}`, `{"compare":"size"}`, 0}, // This rule does not apply to doubtful keys.
+		{2, `{"update":true}`, `{"update":true}`, 0},
+		{1, `{}`, `{"compare":"missing"}`, 0},
+	} {
+		b, list, keys := undoneBench(t, c.level)
+		b.must(PauseJob{Job: "j", Nonce: testNonce})
+		b.editTo(c.first)
+		b.must(ContinueJob{Job: "j", Nonce: testNonce})
+		b.work(list, fails)
+		b.work(keys, settles)
+		b.must(FinishPass{Job: "j", Nonce: testNonce, Pass: 1, At: 190})
+		b.editTo(c.between)
+		b.emptyPass()
+		if got := b.emptyPass(); len(got) != 0 {
+			t.Errorf("%+v: a second pass with the same options rechecks %+v, want nothing", c, got)
+		}
+		b.editTo(`{}`)
+		if got := b.emptyPass(); len(got) != c.want {
+			t.Errorf("%+v: the default pass rechecks %d pieces, want %d", c, len(got), c.want)
+		}
+		b.editTo(`{"update":true}`)
+		if got := b.emptyPass(); len(got) != 0 {
+			t.Errorf("%+v: the pass after the default pass rechecks %+v, want nothing", c, got)
+		}
+	}
+}

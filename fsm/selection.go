@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"strings"
 )
 
 // Selection returns a short hash of the patterns, minimum size and list of a description. It is
@@ -19,12 +20,62 @@ func (s *Spec) Selection() string {
 	return hex.EncodeToString(sum[:12])
 }
 
-// selection returns the Selection of the job's description, and whether its passes visit all of
-// those keys, whatever their age.
-func (j *Job) selection() (hash string, anyAge bool) {
-	var spec Spec
-	if json.Unmarshal(j.Spec, &spec) != nil {
-		return "", false
+// exemptions names the options under which a pass may accept a doubtful copy without replacing
+// and verifying it. It is empty if there are none. The result is stored, so the names must not change.
+func (s *Spec) exemptions() string {
+	var names []string
+	if s.Compare == "missing" {
+		names = append(names, "missing")
 	}
-	return spec.Selection(), spec.Filter.Since == 0
+	if s.Update {
+		names = append(names, "update")
+	}
+	if s.Archived == "skip" {
+		names = append(names, "unarchived")
+	}
+	if s.Verify == "none" || s.Verify == "size" {
+		names = append(names, "unverified")
+	}
+	return strings.Join(names, ",")
+}
+
+// coverage describes which doubtful copies the passes of a description recheck.
+type coverage struct {
+	keys       string // see Spec.Selection
+	exemptions string // see Spec.exemptions
+	anyAge     bool   // whether passes visit keys of any age
+	remoteList bool   // whether a list at a URL names the keys, which may differ in every pass
+}
+
+func coverageOf(description []byte) coverage {
+	var s Spec
+	if json.Unmarshal(description, &s) != nil {
+		return coverage{}
+	}
+	return coverage{
+		keys: s.Selection(), exemptions: s.exemptions(), anyAge: s.Filter.Since == 0,
+		remoteList: s.Filter.KeysFrom != "" && len(s.List) == 0,
+	}
+}
+
+// selection returns the value of Undone.Selection for the pieces that such a pass leaves.
+func (c coverage) selection() string {
+	if c.exemptions == "" {
+		return c.keys
+	}
+	return c.keys + "+" + c.exemptions
+}
+
+// settles reports whether a complete pass visits every key of a kept piece, and checks it at least
+// as strictly as the pass that left the piece.
+func (c coverage) settles(u Undone) bool {
+	keys, exemptions, _ := strings.Cut(u.Selection, "+")
+	return c.anyAge && !c.remoteList &&
+		(c.keys == "" || c.keys == keys) && (c.exemptions == "" || c.exemptions == exemptions)
+}
+
+// sameCoverage reports whether passes under two descriptions recheck the same doubtful copies.
+// Levels below 2 consider only the filter and the list.
+func (s *State) sameCoverage(a, b []byte) bool {
+	return sameKeys(a, b, "filter", "list") && (s.level < 2 || coverageOf(a) == coverageOf(b))
 }

@@ -21,9 +21,9 @@ type Undone struct {
 	Ended    int64  `json:"b,omitempty" level:"1"` // PrevEnd of that pass
 	Kept     int    `json:"k,omitempty" level:"1"` // 0, or where a piece stands that outlives passes
 
-	// Selection is, for a kept piece, the Spec.Selection of the pass that left it. A pass that
-	// visits all of those keys settles the piece for good. If it is empty, only a pass without any
-	// filter does.
+	// Selection is, for a kept piece, the keys and exemptions of the pass that left it (see
+	// coverage). A pass that covers as much settles the piece for good. If it is empty, only a pass
+	// without any filter or exemption does.
 	Selection string `json:"s,omitempty" level:"2"`
 }
 
@@ -68,7 +68,7 @@ func (j *Job) NextDoubts(tasks []*Task, spec []byte) []Undone {
 		s.putTask(t)
 	}
 	next := Job{Carried: s.undone(j, true)}
-	if sameKeys(j.Spec, spec, "filter", "list") {
+	if s.sameCoverage(j.Spec, spec) {
 		return next.Doubts()
 	}
 	return next.Carried
@@ -95,11 +95,11 @@ func (s *State) refilter(old, job *Job) {
 	if !sameKeys(old.Spec, job.Spec, "filter", "list", "compare", "archived", "update") {
 		job.PrevStart, job.PrevEnd, job.PrevWrote, job.Unseen = 0, 0, 0, job.Pass > 0
 	}
-	if sameKeys(old.Spec, job.Spec, "filter", "list") {
+	if s.sameCoverage(old.Spec, job.Spec) {
 		return
 	}
 	job.Carried = s.undone(old, false)
-	selection, _ := old.selection()
+	selection := coverageOf(old.Spec).selection()
 	for i := range job.Carried {
 		if s.level >= 2 && job.Carried[i].Kept == 0 {
 			job.Carried[i].Selection = selection
@@ -143,10 +143,12 @@ func (s *State) undone(job *Job, ends bool) []Undone {
 		list[i].Since, list[i].Window, list[i].Ended = job.PassClock, job.PrevStart, job.PrevEnd
 	}
 	through := job.TasksLost == 0 && job.through() // else it may not have come to all that was carried
-	selection, anyAge := job.selection()
+	covered := coverageOf(job.Spec)
 	for _, u := range job.Carried {
-		visited := s.level >= 2 && u.Kept != keptNext && anyAge && (selection == "" || selection == u.Selection)
+		visited := s.level >= 2 && u.Kept != keptNext && covered.settles(u)
 		switch {
+		case through && u.Kept == 0 && s.level >= 2 && covered.remoteList: // The list may have dropped the keys.
+			u.Kept, u.Selection = keptIdle, covered.selection()
 		case through && (u.Kept == 0 || visited):
 			continue
 		case through && u.Kept == keptNow:
