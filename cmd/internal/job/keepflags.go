@@ -17,6 +17,8 @@ import (
 type KeepFlags struct {
 	flags *pflag.FlagSet
 	modes *modeFlag
+
+	repeated map[string]*repeatedFlag // the command's filter flags that take one value, by name
 }
 
 // modeFlag is the value of --delete. It keeps every occurrence, because they may disagree.
@@ -30,9 +32,16 @@ func (m *modeFlag) Set(mode string) error {
 func (m *modeFlag) String() string { return strings.Join(*m, ",") }
 func (m *modeFlag) Type() string   { return "string" }
 
-// Register gives a command the flags.
+// Register gives a command the flags. The command's filter flags must be registered first.
 func (k *KeepFlags) Register(cmd *cobra.Command) {
 	k.flags, k.modes = cmd.Flags(), new(modeFlag)
+	k.repeated = map[string]*repeatedFlag{}
+	for _, name := range []string{"since", "min-size"} {
+		if f := k.flags.Lookup(name); f != nil {
+			k.repeated[name] = &repeatedFlag{Value: f.Value}
+			f.Value = k.repeated[name]
+		}
+	}
 	k.flags.Var(k.modes, "delete", "delete at DST what SRC has no more, 1000 objects or 1% at most; =plan copies, and lists what would go")
 	k.flags.Lookup("delete").NoOptDefVal = conf.DeleteApply
 	k.flags.String("trash", "", "with --delete: move objects to this `FOLDER` below DST instead")
@@ -45,11 +54,11 @@ func (k *KeepFlags) Register(cmd *cobra.Command) {
 
 // Apply sets the keys whose flags were given, on a job that already has the assignments in set. If
 // the command line gives delete.mode or update different values, the safest one holds and a
-// warning is returned. An empty value is an error: a script's unset variable must not turn the
-// trash off.
+// warning is returned; see resolveLimits for bounds and filters. An empty value is an error: a
+// script's unset variable must not turn the trash off.
 func (k *KeepFlags) Apply(j *conf.Job, set []string) (warnings []conf.Note, err error) {
 	if k.flags == nil {
-		return nil, nil
+		return k.resolveLimits(j, set)
 	}
 	for _, f := range []struct{ name, key string }{{"trash", "delete.trash"}, {"backup-dir", "backup_dir"}} {
 		if !k.flags.Changed(f.name) {
@@ -77,6 +86,11 @@ func (k *KeepFlags) Apply(j *conf.Job, set []string) (warnings []conf.Note, err 
 		}
 		warnings = append(warnings, conflict...)
 	}
+	conflicts, err := k.resolveLimits(j, set)
+	if err != nil {
+		return nil, err
+	}
+	warnings = append(warnings, conflicts...)
 	mode := deleteMode(j)
 	if mode == conf.DeleteApply && fileMode != "" && fileMode != mode {
 		text := fmt.Sprintf("--delete overrides %s in the job file, so objects are deleted", fileMode)
