@@ -121,7 +121,7 @@ func (r *Report) headline() string {
 		return pass + " done, nothing matched: the source has no objects"
 	case r.caveats() != "" && r.Job.State != fsm.Failed && c.Failed+r.Job.Tasks.Failed == 0:
 		return pass + " done, but " + r.caveats()
-	case c.Filtered == c.Found && r.Job.Tasks.Failed == 0:
+	case c.Filtered == c.Found && r.Job.Tasks.Failed == 0 && r.Job.State != fsm.Failed:
 		return pass + " done, nothing matched: " + allLeftOut(c.Filtered)
 	case c.Failed > 0 || r.Job.Tasks.Failed > 0:
 		text := pass + " done, " + term.Count(c.Failed, "object", "objects") + " failed"

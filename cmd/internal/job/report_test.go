@@ -207,6 +207,8 @@ func TestHeadlines(t *testing.T) {
 	}{
 		{fsm.Job{Type: "copy", State: fsm.Succeeded}, "pass 1 done, nothing matched: the source has no objects"},
 		{fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Filtered: 1}}, "pass 1 done, nothing matched: the only object was left out"},
+		{fsm.Job{Type: "copy", State: fsm.Failed, Reason: "nothing was deleted: why", Counts: fsm.Counts{Filtered: 1}},
+			"pass 1 done, but nothing was deleted: why"},
 		{fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Copied: 1, Vanished: 2}}, "pass 1 done, but 2 of 3 objects were not found at the source"},
 		{fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Copied: 1, Vanished: 1, Deleted: 4}},
 			"pass 1 done, but 1 of 2 objects was not found at the source; 4 objects were deleted at the destination"},
