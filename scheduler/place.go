@@ -102,6 +102,19 @@ func rightPlace(job *fsm.Job, found *Preflight) bool {
 	return side == ""
 }
 
+// CheckPlaces returns the error with which the given pass of a job would be refused because a side
+// is not the recorded one, for example because a disk is not mounted. Otherwise it returns nil.
+func CheckPlaces(job *fsm.Job, pass uint64, found Preflight) error {
+	recorded, err := readPlaces(job.Places)
+	if err != nil {
+		return fmt.Errorf("read the job's recorded mounts: %w", err)
+	}
+	if side, how := recorded.differs(keyOf(job, pass), &found); side != "" {
+		return fmt.Errorf("%s%s", how, placeHint)
+	}
+	return nil
+}
+
 // openInPlace opens a job, or opens it anew where a side's path leads elsewhere than when it was opened. Tasks under way keep
 // what they have open.
 func (w *Worker) openInPlace(ctx context.Context, key JobKey, job *fsm.Job) (*openJob, error) {

@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -69,13 +70,29 @@ func TestSourceNotMounted(t *testing.T) {
 	same(t, b.holdings(t, ""), holdings(t, folder))
 
 	bare.run(t, args...).told(t, "source")
-	for _, changed := range []string{"--since=24h", "--exclude=*.tmp", "--compare=size"} {
+	for _, changed := range []string{"--since=24h", "--exclude=*.tmp", "--compare=size", "--dry-run"} {
 		bare.run(t, append(args, changed)...).told(t, "source")
 	}
 	bare.seeing(folder, point).run(t, args...).want(t, 0)
 	doc = bare.run(t, append(args, "--restart")...).want(t, 0).document(t)
 	if doc.Objects["found"] != 0 {
 		t.Errorf("started over with the bare directory, which is empty, it found %v", doc.Objects)
+	}
+}
+
+// Mounting a disk below the source changes no time, but a relative --since must take its files.
+func TestSinceNoticesLateMount(t *testing.T) {
+	folder, source := mountPoint(t)
+	point, dst := filepath.Join(source, "disk"), filepath.Join(t.TempDir(), "dst")
+	file, old := filepath.Join(folder, "old"), time.Now().AddDate(-1, 0, 0)
+	if err := errors.Join(os.Mkdir(point, 0o755), os.WriteFile(file, nil, 0o600), os.Chtimes(file, old, old)); err != nil {
+		t.Fatal(err)
+	}
+	bare := command{state: filepath.Join(t.TempDir(), "state")}
+	bare.run(t, "import", source, dst).want(t, 0)
+	bare.seeing(folder, point).run(t, "import", source, dst, "--since", "24h").want(t, 0)
+	if _, err := os.Stat(filepath.Join(dst, "disk", "old")); err != nil {
+		t.Errorf("after import --since 24h: %v, want a copy of the mounted file", err)
 	}
 }
 

@@ -27,6 +27,12 @@ func writeOld(t *testing.T, b *treetest.Bench, keys ...string) {
 // copiesAsPlanned runs an import, first dry, and checks that both copy exactly the wanted keys.
 func copiesAsPlanned(t *testing.T, b *treetest.Bench, flags string, want ...string) {
 	t.Helper()
+	copiesWithWarning(t, b, flags, "", want...)
+}
+
+// copiesWithWarning is copiesAsPlanned for a run that prints the given warning, or none if it is "".
+func copiesWithWarning(t *testing.T, b *treetest.Bench, flags, warning string, want ...string) {
+	t.Helper()
 	args := append([]string{"import", b.Src, b.Dst}, strings.Fields(flags)...)
 	out, errs := b.Run(term.CodeDone, append(args, "--dry-run", "--json")...)
 	var plan importjob.Plan
@@ -38,7 +44,13 @@ func copiesAsPlanned(t *testing.T, b *treetest.Bench, flags string, want ...stri
 	if !slices.Equal(planned, want) {
 		t.Errorf("%s --dry-run would copy %q, want %q\n%s", flags, planned, want, errs)
 	}
-	if d := b.Document(term.CodeDone, args...); d.Objects.Copied != int64(len(want)) {
+	out, errs = b.Run(term.CodeDone, append(args, "--json")...)
+	if !strings.Contains(errs, warning) || warning == "" && errs != "" {
+		t.Errorf("%s: stderr = %q, want %q", flags, errs, warning)
+	}
+	var d struct{ Objects struct{ Copied int64 } }
+	mustSucceed(t, json.Unmarshal([]byte(out), &d))
+	if d.Objects.Copied != int64(len(want)) {
 		t.Errorf("%s copied %d objects, want %q", flags, d.Objects.Copied, want)
 	}
 }
@@ -58,14 +70,15 @@ func TestSinceCatchesUpAfterFullRun(t *testing.T) {
 				os.Rename(filepath.Join(b.Src, "album"), filepath.Join(b.Src, "renamed")))
 			b.Write("renamed/added", "hides the rename in the directory's times")
 			aged(t)
+			warning := ""
 			if between != "" {
 				code := term.CodeDone
 				if strings.Contains(between, "stop-after") {
-					code = term.CodeRefused
+					code, warning = term.CodeRefused, "repeat that run"
 				}
 				b.Run(code, append([]string{"import", b.Src, b.Dst}, strings.Fields(between)...)...)
 			}
-			copiesAsPlanned(t, b, "--since 1ms", "dir/deep/b", "file", "new", "renamed/a", "renamed/added")
+			copiesWithWarning(t, b, "--since 1ms", warning, "dir/deep/b", "file", "new", "renamed/a", "renamed/added")
 		})
 	}
 }

@@ -14,6 +14,9 @@ type Deletions struct {
 	Portion
 	First   []api.ObjectKey `json:"first"`             // at most maxPlanned
 	Refused string          `json:"refused,omitempty"` // why the pass would delete none of them
+	// Uncertain replaces Refused if an unfinished pass would be resumed. That pass decides by the
+	// keys that it has listed, so it may delete although a new pass would not.
+	Uncertain string `json:"uncertain,omitempty"`
 	// Kept counts the objects that the checks before a removal would keep. They count toward the
 	// bounds, as in a pass, but are not part of Objects.
 	Kept      int64          `json:"kept,omitempty"`
@@ -89,6 +92,9 @@ func (d *Deletions) write(out *term.Printer) {
 	verdict := "would be deleted"
 	if d.Refused != "" {
 		verdict = "to delete, but the pass would delete nothing (" + d.Refused + ")"
+	}
+	if d.Uncertain != "" {
+		verdict = "may be deleted by the resumed pass, although a new pass would refuse (" + d.Uncertain + ")"
 	}
 	if d.Objects > 0 || d.Refused != "" {
 		out.Line("%s, %s %s:", term.Count(d.Objects, "object", "objects"), term.Bytes(d.Bytes), verdict)

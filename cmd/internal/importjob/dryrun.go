@@ -27,6 +27,7 @@ type Plan struct {
 	List    *api.ListLines `json:"list,omitempty"` // nil if the job has no list
 
 	Omissions
+	Resumes *resumedPass `json:"resumes,omitempty"` // nil if the real run would start a new pass
 
 	idle []string // patterns that matched nothing
 }
@@ -71,6 +72,10 @@ func (a *app) preview(ctx context.Context, f *importFlags, j *conf.Job, ends job
 		return err
 	}
 	p.Delete.decide(j.Delete, f.stored)
+	p.Resumes = f.resumes
+	if p.Resumes != nil && j.Delete.Mode == conf.DeleteApply {
+		p.Delete.Uncertain, p.Delete.Refused = p.Delete.Refused, ""
+	}
 	p.Objects.Saved += p.Delete.saved()
 	if f.json {
 		err = term.NewEncoder(a.Out).Encode(p)
@@ -113,7 +118,7 @@ func (a *app) surveyThen(
 		return stop.Or(term.Refused(err))
 	}
 	if f.applyState != nil {
-		if err := f.applyState(stop.Soft, work); err != nil {
+		if err := f.applyState(stop.Soft, work, open.Preflight()); err != nil {
 			return stop.Or(term.Refused(err))
 		}
 	}
@@ -170,6 +175,7 @@ func (p *Plan) add(k transfer.Preview) error {
 func (p *Plan) write(out *term.Printer, kind string) error {
 	verb := map[string]string{"copy": "would be copied", "verify": "differ, or have to be read to tell", "list": "would be listed"}[kind]
 	out.Line("%s: dry run, nothing was written", p.ID)
+	p.Resumes.write(out)
 	out.Line("%s, %s %s", term.Count(p.Objects.Copy, "object", "objects"), term.Bytes(p.Bytes.Copy), verb)
 	writePlanned(out, p.First, p.Objects.Copy)
 	if n := p.Objects.Refused; n > 0 {

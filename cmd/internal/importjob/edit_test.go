@@ -45,7 +45,7 @@ func leaveBadCopy(t *testing.T, b *treetest.Bench) {
 func TestChangedOptionsRememberBadCopy(t *testing.T) {
 	t.Parallel()
 	for _, between := range []string{
-		"--since 24h", "--exclude d/1", "--set filter.keys_from=LIST", "--restart --exclude d/1",
+		"--since 2021-01-01", "--exclude d/1", "--set filter.keys_from=LIST", "--restart --exclude d/1",
 		"--exclude d/1; --restart --verify size --since 24h",
 	} {
 		t.Run(between, func(t *testing.T) {

@@ -35,6 +35,9 @@ type history struct {
 	Complete   []passRecord `json:"complete"`   // per selection, the latest pass that missed nothing
 	Incomplete []passRecord `json:"incomplete"` // passes with a since that failed or were interrupted
 	Last       passRecord   `json:"last"`       // the pass that was requested last
+
+	Unfinished []passRecord `json:"unfinished"` // per selection, a copy of objects of any age that left some behind
+	Anchors    []anchor     `json:"anchors"`    // of a file source, when the last pass started
 }
 
 // passRecord describes what one pass selected.
@@ -103,6 +106,9 @@ func (h *history) add(j *fsm.Job, spec *fsm.Spec) {
 		}
 	}
 	h.AnyAge = h.AnyAge || last.Since == 0
+	if last.Since == 0 && j.Type == "copy" {
+		h.addFullCopy(last, copiedAll(j))
+	}
 	switch ok := allWentWell(j); {
 	case ok && (last.Since == 0 || last.Relative) && !strings.HasSuffix(last.Selection, remoteList):
 		h.Complete = slices.DeleteFunc(h.Complete, func(p passRecord) bool { return p.Selection == last.Selection })
@@ -115,6 +121,31 @@ func (h *history) add(j *fsm.Job, spec *fsm.Spec) {
 			h.Incomplete = h.Incomplete[1:]
 		}
 	}
+}
+
+// addFullCopy records whether a pass over objects of any age copied them all.
+func (h *history) addFullCopy(pass passRecord, finished bool) {
+	h.Unfinished = slices.DeleteFunc(h.Unfinished, func(p passRecord) bool {
+		return p.Selection == pass.Selection || finished && pass.Selection == ""
+	})
+	if !finished {
+		h.Unfinished = append(h.Unfinished[max(0, len(h.Unfinished)+1-maxHistory):], pass)
+	}
+}
+
+// owesOldObjects reports whether an unfinished copy wanted all objects of a selection, of any age.
+func (h *history) owesOldObjects(selection string) bool {
+	wanted := func(p passRecord) bool { return p.Selection == selection || p.Selection == "" }
+	madeUp := func(p passRecord) bool {
+		return slices.ContainsFunc(h.Complete, func(c passRecord) bool { return c.Selection == selection && c.Pass > p.Pass })
+	}
+	return slices.ContainsFunc(h.Unfinished, func(p passRecord) bool { return wanted(p) && !madeUp(p) })
+}
+
+// copiedAll reports whether a pass ended and left no object behind, even if its deletions failed.
+func copiedAll(j *fsm.Job) bool {
+	ended := j.State == fsm.Succeeded || j.State == fsm.Failed && !j.Abandoned && j.Counts.ToDelete > 0
+	return ended && j.Counts.Failed+j.Counts.Changed == 0 && j.TasksLost == 0
 }
 
 // allWentWell reports whether a job succeeded and left no object behind.

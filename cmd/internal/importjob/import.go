@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
@@ -38,8 +39,10 @@ type importFlags struct {
 	stored                                    *fsm.Job     // in a dry run, the job in the state; nil if there is none
 	noneIncluded                              bool         // the pass found no key that its patterns include
 
-	// applyState adds the job's state to the opened job of a dry run. It is nil if there is no state.
-	applyState func(context.Context, *transfer.Job) error
+	// applyState adds the job's state to the opened job of a dry run, and fails where the state would
+	// make the real run fail. It is nil if there is no state.
+	applyState func(context.Context, *transfer.Job, scheduler.Preflight) error
+	resumes    *resumedPass // set by applyState if the real run would resume a pass
 
 	json        bool
 	memoryBytes int64

@@ -130,6 +130,9 @@ func (im *importer) begin(ctx context.Context) error {
 	if err != nil {
 		return term.Refused(err)
 	}
+	if text := im.since.warning(); text != "" {
+		im.app.Warnf("%s", text)
+	}
 	im.want.Filter.Since = im.since.pass.Since
 	act, diffs := decide(j, before, im.want)
 	switch act {
@@ -197,7 +200,7 @@ func (im *importer) startPass(ctx context.Context) error {
 		return err
 	}
 	im.began = true
-	return im.since.saveDirs()
+	return im.since.saveDirs(j)
 }
 
 // useFilter completes the filter of an opened job, and keeps it for the report.

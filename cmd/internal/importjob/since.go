@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store/file"
 )
 
 // countBack makes a time of a --since that counts back from now.
@@ -27,6 +29,7 @@ type sincePlan struct {
 	paths   jobPaths
 	history *history
 	dirs    dirIndex   // current index of the source; nil if the job keeps none
+	anchors []anchor   // current anchors of a file source
 	pass    passRecord // the pass to start; its Since goes into the job's description
 
 	typed   time.Time // the time that a relative --since stands for; zero without one
@@ -61,14 +64,32 @@ func planSince(ctx context.Context, f *importFlags, paths jobPaths, ends job.Sid
 	return p, p.findMoved(ctx, ends.Source)
 }
 
+// warning returns what the user must know about an earlier copy that is incomplete, or "".
+func (p *sincePlan) warning() string {
+	switch {
+	case p.pass.Relative && p.pass.Since == 0:
+		return "an earlier run without --since did not copy everything, so this run takes objects of any age; " +
+			"use --restart to take only recent ones"
+	case p.pass.Since != 0 && len(p.history.Unfinished) > 0:
+		return "an earlier run without --since did not copy everything, and this run leaves old objects out; " +
+			"repeat that run to complete the copy"
+	}
+	return ""
+}
+
 // widen extends a relative --since back to the point that earlier passes have covered.
 func (p *sincePlan) widen(stored *fsm.Job) {
+	p.typed = time.Unix(0, p.pass.Since)
+	if p.history.owesOldObjects(p.pass.Selection) {
+		p.pass.Since, p.catchUp.Moved = 0, map[string]bool{"": true}
+		return
+	}
 	modified, arrived := p.history.reach(p.pass.Selection)
 	last := p.history.Last
-	if last.Relative && last.Pass == stored.Pass && last.Selection == p.pass.Selection && !allWentWell(stored) {
+	sameRun := last.Relative && last.Since != 0 && last.Pass == stored.Pass && last.Selection == p.pass.Selection
+	if sameRun && !allWentWell(stored) {
 		modified = last.Since // The description stays the same, so an interrupted pass is resumed.
 	}
-	p.typed = time.Unix(0, p.pass.Since)
 	p.pass.Since = min(p.pass.Since, modified)
 	p.catchUp = transfer.CatchUp{Modified: time.Unix(0, p.pass.Since), Arrived: time.Unix(0, arrived)}
 }
@@ -76,6 +97,7 @@ func (p *sincePlan) widen(stored *fsm.Job) {
 // findMoved finds the directories that were moved into the source. A job keeps an index of them
 // from its first relative --since on, and then updates it in every run.
 func (p *sincePlan) findMoved(ctx context.Context, source *job.Side) (err error) {
+	p.anchors = p.history.nextAnchors(file.Anchors(source.At))
 	var known dirIndex
 	if p.history.First != 0 {
 		if known, err = readDirIndex(filepath.Join(p.paths.dir, dirIndexName)); err != nil {
@@ -89,8 +111,18 @@ func (p *sincePlan) findMoved(ctx context.Context, source *job.Side) (err error)
 	if !p.catchUp.Arrived.IsZero() {
 		after = p.catchUp.Arrived.UnixNano()
 	}
-	p.dirs, p.catchUp.Moved, err = known.refresh(ctx, source.At, p.history, after)
-	return err
+	var moved map[string]bool
+	if p.dirs, moved, err = known.refresh(ctx, source.At, p.history, after); err != nil {
+		return err
+	}
+	for _, a := range p.anchors {
+		if a.Placed > after {
+			moved[string(a.Path)] = true
+		}
+	}
+	maps.Copy(moved, p.catchUp.Moved)
+	p.catchUp.Moved = moved
+	return nil
 }
 
 // apply adds the plan to the filter of an opened job. Since, which also limits deletions, is set to
@@ -110,9 +142,15 @@ func (p *sincePlan) saveHistory(j *fsm.Job) error {
 	return nil
 }
 
-// saveDirs stores the index of the source. It must be called only after the pass has started, which
-// proves that the index is not that of an empty mount point.
-func (p *sincePlan) saveDirs() (err error) {
+// saveDirs stores the anchors and the index of the source. It must be called only after the pass of
+// j has started, which proves that they are not those of an empty mount point.
+func (p *sincePlan) saveDirs(j *fsm.Job) (err error) {
+	if p.anchors != nil {
+		p.history.Anchors = p.anchors
+		if err := p.saveHistory(j); err != nil {
+			return err
+		}
+	}
 	path := filepath.Join(p.paths.dir, dirIndexName)
 	if p.dirs == nil {
 		err = os.Remove(path)

@@ -25,17 +25,29 @@ func (a *app) previewFromState(ctx context.Context, f *importFlags, j *conf.Job,
 		a.Warn([]conf.Note{{Key: "--dry-run", Text: text}})
 	}
 	f.stored = stored
-	if stored == nil || !samePlaces(stored, want) {
+	if stored == nil || nextAction(stored, want) == startOver {
 		return a.preview(ctx, f, j, ends)
 	}
-	f.applyState = func(ctx context.Context, work *transfer.Job) error {
-		if f.sinceBack && !f.restart {
+	f.applyState = func(ctx context.Context, work *transfer.Job, found scheduler.Preflight) error {
+		if want.Filter.Since != 0 && !f.restart {
 			plan, err := planSince(ctx, f, paths, ends, stored, want)
 			if err != nil {
 				return err
 			}
+			if text := plan.warning(); text != "" {
+				a.Warnf("%s", text)
+			}
 			plan.apply(work.Filter)
 			want.Filter.Since = plan.pass.Since
+		}
+		if !f.restart {
+			pass := stored.Pass + 1
+			if act := nextAction(stored, want); act == resume || act == unpause {
+				pass, f.resumes = stored.Pass, newResumedPass(stored)
+			}
+			if err := scheduler.CheckPlaces(stored, pass, found); err != nil {
+				return err
+			}
 		}
 		spec, err := json.Marshal(want)
 		if err != nil {
@@ -47,14 +59,17 @@ func (a *app) previewFromState(ctx context.Context, f *importFlags, j *conf.Job,
 	return a.preview(ctx, f, j, ends)
 }
 
-// samePlaces reports whether the stored job has the wanted type and locations.
-func samePlaces(stored *fsm.Job, want fsm.Spec) bool {
+// nextAction returns how a run that wants the given description would continue from the stored job.
+func nextAction(stored *fsm.Job, want fsm.Spec) action {
 	before, err := job.DecodeSpec(stored)
+	if err != nil {
+		return startOver
+	}
 	if before.Source.Hidden {
 		want.Source.URL = job.ShownURL(want.Source.URL)
 	}
 	act, _ := decide(stored, before, want)
-	return err == nil && act != startOver
+	return act
 }
 
 // peekJob returns the stored job and its tasks, or nil if there is none. Opening a state writes to
