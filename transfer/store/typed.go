@@ -188,13 +188,16 @@ func remoteError(raw string, isNew bool) string {
 	return remote
 }
 
-// isRemotePath reports whether a host with its colon and the rest of a path have a form that no
-// directory name has: USER@HOST:PATH, HOST:/PATH, HOST:~, HOST:PORT/BUCKET or HOST: alone.
+// isRemotePath reports whether a host with its colon and the rest of a path are far more likely to
+// name another machine than a new directory: USER@HOST:PATH, HOST:/PATH, HOST:~, HOST:PORT/BUCKET,
+// HOST: alone, or rclone's REMOTE:BUCKET.
 func isRemotePath(host, rest string) bool {
 	if !mayBeRemote(host, rest) {
 		return false
 	}
-	return rest == "" || strings.Contains(host, "@") || strings.ContainsAny(rest[:1], `/\~0123456789`)
+	bucket, _, _ := strings.Cut(rest, "/")
+	isBucket := len(bucket) >= 3 && strings.Trim(bucket, "abcdefghijklmnopqrstuvwxyz0123456789.-") == ""
+	return rest == "" || isBucket || strings.Contains(host, "@") || strings.ContainsAny(rest[:1], `/\~0123456789`)
 }
 
 // mayBeRemote reports whether a host with its colon and the rest of a path have the form HOST:PATH

@@ -166,11 +166,11 @@ func TestOnlyCertainTyposAreErrors(t *testing.T) {
 		"warning": {
 			"out/$web", "$web/", "$RECYCLE.BIN", "5* hotels", "out/v*", "~backup", "~backup/x", `"best of"`, "out ", "out。",
 			`a\b`, "<unknown>", "—draft", "backup:2026", "s3://b/$web/", "s3://b/5* hotels/", `s3://b/a\b/`, "s3://b/x ",
-			"s3://b/year=2024&region=eu/", "Chapter1:Intro", "project:alpha", "remote:bucket/x", "a:b",
+			"s3://b/year=2024&region=eu/", "Chapter1:Intro", "notes:第一章", "a:b",
 		},
 		"error": {
 			"$HOME", "$HOME/x", "$S3_DIR/x", "${x}", "out/${VAR}", "out/$DATE", "out/$(date)", "~", "~/x", "{{dest}}",
-			"s3:/b", "s3:b", "s3//b", "s3: b", "http:/h", "nas:/x", "nas:", "nas:~/x", "u@h:x", "minio:9000/bucket",
+			"s3:/b", "s3:b", "s3//b", "s3: b", "http:/h", "nas:/x", "nas:", "nas:~/x", "remote:bucket/x", "r2:my-bucket", "u@h:x", "minio:9000/bucket",
 			`C:\x`, "10.0.0.5:/x", `"/data"`, " /data", "out\r", "out/*", "*.jpg", "-", "out?region=eu",
 			"s3://b/${VAR}/$web/", "s3://b/$DATE/", "s3://b/x&region=eu", "s3://b/x, region: eu", "s3://b/*",
 			"s3://b/?endpoint=http://h,region=eu", "out/a=1,secret_key=x",
