@@ -18,7 +18,8 @@ type Deletes struct {
 	// Came are keys at which somebody else put an object after the pass had begun: at the destination, or back to the source before that was asked.
 	Came map[string]bool
 	// MaybeUnmounted reports whether an object was stored after its directory at the source had become
-	// empty. The job may then take that directory for a missing mount, and keep the object. It may be nil.
+	// empty. The job may then take that directory for a missing mount, and keep the object.
+	// It may be nil.
 	MaybeUnmounted func(key string, o *Object) bool
 }
 
@@ -74,7 +75,7 @@ func (j *judge) deletions() {
 		case j.Deletes.MaybeUnmounted != nil && j.Deletes.MaybeUnmounted(key, &was):
 		case there && j.Outcome != nil && j.Outcome.Done() && was.Arrived.Before(j.Began.Add(-j.Deletes.Doubt)) && !strings.HasSuffix(key, "/") &&
 			bytes.Equal(was.Data, j.After.Objects[key].Data):
-			j.breach(Clears, key, "stands there still, and the source does not have it: %s", j.last[key].Reason)
+			j.breach(Clears, key, "was not deleted, and the source does not have it: %s", j.last[key].Reason)
 		}
 	}
 }
@@ -93,7 +94,9 @@ func (j *judge) failures() int64 {
 
 // blocked reports whether the pass found a stale file or directory in the way of a key.
 func (j *judge) blocked(key string) bool {
-	return slices.ContainsFunc(j.Outcome.Records, func(r Record) bool { return r.ExactKey() == key && r.Class == "blocked" })
+	return slices.ContainsFunc(j.Outcome.Records, func(r Record) bool {
+		return r.ExactKey() == key && r.Class == "blocked"
+	})
 }
 
 // sparesAll reports whether a job that deletes was right to delete nothing and to fail for that: the source has nothing that the job is about.

@@ -32,7 +32,7 @@ const (
 	Preserves Promise = "no key is worse than before the pass, unless its deletion was requested and correct"
 	Predicts  Promise = "a dry run changes nothing, and lists what the real run copies and deletes"
 	Rejects   Promise = "options that exclude each other are rejected, and nothing changes"
-	Stops     Promise = "a run copies no more objects than stop_after allows"
+	Stops     Promise = "a run copies at most as many objects as stop_after allows"
 )
 
 // Breach is one promise that was broken.

@@ -51,6 +51,7 @@ func TestNoKeyIsWorse(t *testing.T) {
 			p.record(age)
 		}
 	}
+	tampered := func(p *Pass) { p.Tampered = map[string]bool{testKey: true} }
 	rewritten := func(p *Pass) { p.change(t, testKey, &Object{Header: []byte("N"), Data: []byte("new!")}) }
 	for _, c := range []struct {
 		name                  string
@@ -67,7 +68,7 @@ func TestNoKeyIsWorse(t *testing.T) {
 		{"replaced though too old", "new", "old", "new", func(p *Pass) { p.Filter.Since = time.Now() }, true},
 		{"replaced though newer", "new", "old", "new", func(p *Pass) { p.Update = true; p.record(0) }, true},
 		{"replaced and older", "new", "old", "new", func(p *Pass) { p.Update = true; p.record(day) }, false},
-		{"damaged by a fault", "new", "old", "nXw", func(p *Pass) { p.Tampered = map[string]bool{testKey: true} }, false},
+		{"damaged by a fault", "new", "old", "nXw", tampered, false},
 		{"lost in a failed copy", "new", "old", "", func(p *Pass) { p.Hurt = func(string) bool { return true } }, true},
 		{"lost with its source", "new", "old", "", func(p *Pass) { p.change(t, testKey, nil) }, true},
 		{"new and partial", "new", "", "ne", func(p *Pass) { p.Outcome = &Outcome{} }, true},

@@ -127,7 +127,8 @@ func (w *world) mustClearPath(p *oracle.Pass, key string) bool {
 			return false
 		}
 	}
-	return len(p.Deletes.Came) == 0 && !slices.ContainsFunc(keys, func(k string) bool { return !possible(w.To, k, keys) })
+	impossible := func(k string) bool { return !possible(w.To, k, keys) }
+	return len(p.Deletes.Came) == 0 && !slices.ContainsFunc(keys, impossible)
 }
 
 // maybeUnmounted implements oracle.Deletes.MaybeUnmounted.

@@ -89,7 +89,8 @@ func (w *world) beyondStopAfter(before, after oracle.Shelf) []oracle.Breach {
 		return existed && bytes.Equal(was.Data, now.Data) || strings.Contains(key, "brigade-")
 	})
 	if limit := w.options.number(StopAfter); limit > 0 && len(written) > limit {
-		return []oracle.Breach{{Promise: oracle.Stops, What: fmt.Sprintf("it wrote %d, want at most %d", len(written), limit)}}
+		what := fmt.Sprintf("it wrote %d, want at most %d", len(written), limit)
+		return []oracle.Breach{{Promise: oracle.Stops, What: what}}
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ func (d *disk) rename(from, to string) error {
 	return os.Rename(d.path(from), d.path(to))
 }
 
-// emptySince looks at the nearest existing directory above a key. If that directory is empty, it
+// emptySince finds the nearest existing directory above a key. If that directory is empty, it
 // returns the time of its last change.
 func (d *disk) emptySince(key string) (since time.Time, empty bool) {
 	for dir := filepath.Dir(d.path(key)); strings.HasPrefix(dir, d.root); dir = filepath.Dir(dir) {

@@ -22,7 +22,7 @@ var (
 	excludes  = []string{"backup-*", `Photos \[2019\]`, "tmp", "tmp/", "*.log", "/b", "m/*", "b/e", "?", "moved-*"}
 	includes  = []string{"b", "m/**", "*.log", "db*", "tmp/"}
 
-	// optionChances holds the chance in percent that an option is on after it was drawn anew.
+	// optionChances holds the chance in percent that an option is on after it was redrawn.
 	optionChances = []struct {
 		option  Option
 		percent int
@@ -61,7 +61,7 @@ func (d *drawer) optionSequence() {
 	}
 }
 
-// drawOptions draws about two thirds of the options anew.
+// drawOptions redraws about two thirds of the options.
 func (d *drawer) drawOptions() {
 	for _, c := range optionChances {
 		switch {
@@ -96,7 +96,8 @@ func (d *drawer) values(option Option) []string {
 	case MinSize:
 		return []string{strconv.Itoa(100 + d.IntN(300))}
 	case List:
-		return append(slices.DeleteFunc(slices.Clone(d.keys), func(string) bool { return d.chance(30) }), anchor, "never-was")
+		some := slices.DeleteFunc(slices.Clone(d.keys), func(string) bool { return d.chance(30) })
+		return append(some, anchor, "never-was")
 	case StopAfter:
 		return []string{strconv.Itoa(2 + d.IntN(4))}
 	}
@@ -156,7 +157,8 @@ func (d *drawer) pass() (damaged string) {
 	if d.options.has(Delete) && (d.To != "disk" || d.chance(50)) {
 		d.add(Step{Do: Age})
 	}
-	run := Step{Do: pick(d, []Deed{Next, Next, Next, Run}), DryRun: d.chance(30) || d.options.has(Delete) && d.chance(50)}
+	run := Step{Do: pick(d, []Deed{Next, Next, Next, Run})}
+	run.DryRun = d.chance(30) || d.options.has(Delete) && d.chance(50)
 	if d.chance(10) {
 		run.Kill = 1 + d.IntN(6+3*len(d.keys))
 	}

@@ -57,7 +57,8 @@ func TestDrawCoversEveryPairOfOptions(t *testing.T) {
 		for i, a := range all {
 			for _, b := range all[max(i+1, 2):] { // A job has only one kind of since.
 				if !covered[name(byNode, a, b)] {
-					t.Errorf("Draw(1) to Draw(%d) have no run of %s, want at least one", coverageSeeds, name(byNode, a, b))
+					t.Errorf("Draw(1) to Draw(%d) have no run of %s, want at least one",
+						coverageSeeds, name(byNode, a, b))
 				}
 			}
 		}

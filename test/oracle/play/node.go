@@ -144,7 +144,10 @@ func (j *job) steer(w *world, s Step) (*said, error) {
 	var d *api.Job
 	err := j.await("the job ends", func() (over bool, err error) {
 		d, err = j.client.Job(ctx, j.id)
-		return err == nil && d.State != "running" && d.State != "pending" && (d.Pass >= j.pass || d.State == "paused"), err
+		if err != nil {
+			return false, err
+		}
+		return d.State == "paused" || d.State != "running" && d.State != "pending" && d.Pass >= j.pass, nil
 	})
 	if err != nil {
 		return nil, err

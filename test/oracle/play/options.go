@@ -149,7 +149,7 @@ func (w *world) flags() ([]string, error) {
 // description returns the job with the current options as JSON for a node, and the path of its list.
 func (w *world) description(id string) (text []byte, list string, err error) {
 	o := w.options
-	// Automatic retries are off because they would start by themselves if a sequence is slow.
+	// Automatic retries are off because one would start in the middle of a slow sequence.
 	job := map[string]any{"id": id, "task": map[string]any{"objects": w.Tasks}, "retries": 0}
 	set := func(option Option, value any) {
 		parent, name, nested := strings.Cut(string(option), ".")

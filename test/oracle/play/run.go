@@ -69,7 +69,8 @@ func (w *world) runStep(s Step) ([]oracle.Breach, error) {
 		}
 		s = Step{Do: Run}
 	}
-	return []oracle.Breach{{Promise: oracle.Ends, What: fmt.Sprintf("the pass has not ended after %d runs", maxRuns)}}, nil
+	what := fmt.Sprintf("the pass has not ended after %d runs", maxRuns)
+	return []oracle.Breach{{Promise: oracle.Ends, What: what}}, nil
 }
 
 // run runs the program once, and judges the pass as far as it has come.
@@ -155,7 +156,9 @@ func (w *world) begin(s Step, before oracle.Shelf) *oracle.Pass {
 	p.Tampered, p.DryRun = map[string]bool{}, w.predicted
 	if w.abandoned { // This pass has to remove the temporary files of the abandoned one.
 		p.Interrupted, p.Before.Objects = true, maps.Clone(before.Objects)
-		maps.DeleteFunc(p.Before.Objects, func(key string, _ oracle.Object) bool { return strings.Contains(key, ".brigade-") })
+		maps.DeleteFunc(p.Before.Objects, func(key string, _ oracle.Object) bool {
+			return strings.Contains(key, ".brigade-")
+		})
 	}
 	if w.options.has(Backup) || w.options.has(Trash) {
 		p.Aside = &oracle.Aside{Folder: w.options.get(Backup), Trash: w.options.get(Trash), Meddled: map[string]bool{}}

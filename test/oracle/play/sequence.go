@@ -18,7 +18,7 @@ const (
 	Remove Deed = "remove" // or removes it
 	Stray  Deed = "stray"  // somebody puts an object at the destination that the source does not have
 	Stale  Deed = "stale"  // somebody puts an older version of the same size at the destination
-	Newer  Deed = "newer"  // somebody puts a newer version at the destination
+	Newer  Deed = "newer"  // another client puts a newer version at the destination
 	Rename Deed = "rename" // the source's owner renames a directory
 	Swap   Deed = "swap"   // the source's owner replaces a file by a directory, or a directory by a file
 	Age    Deed = "age"    // the objects that only the destination has become old enough to be deleted

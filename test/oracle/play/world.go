@@ -90,7 +90,7 @@ func (w *world) do(s Step) ([]oracle.Breach, error) {
 	case Run, Next, Restart, Retry, Verify:
 		return w.runStep(s)
 	case Write:
-		// A later pass does not look at a bucket's old objects again, so they count as proven.
+		// A later pass does not check a bucket's old objects again, so they count as proven.
 		w.proven[s.Key] = s.Old && w.From != "disk" && w.last != nil
 		return nil, w.write(s.Key, s.Size, s.Old)
 	case Remove:
