@@ -7,7 +7,7 @@ import (
 )
 
 // Two stray quotes in different rows form a valid quoted cell, which swallows the rows between
-// them. The syntax cannot tell that from a cell with line breaks, so this file judges by content.
+// them. A cell with line breaks has the same syntax, so this file judges by content.
 
 // spanVerdict classifies a row that spans several lines.
 type spanVerdict int

@@ -341,7 +341,7 @@ func (a *app) descriptionOf(ctx context.Context, j *conf.Job) (*described, error
 		return nil, err
 	}
 	a.tellMissing(ends.Source)
-	list, err := job.ReadList(ctx, j, ends)
+	list, err := a.ReadList(ctx, j, ends)
 	if err != nil {
 		return nil, err
 	}

@@ -252,7 +252,7 @@ func (a *app) describeEdited(ctx context.Context, j *conf.Job, before json.RawMe
 	if err != nil {
 		return nil, err
 	}
-	list, err := job.ReadList(ctx, j, ends)
+	list, err := a.ReadList(ctx, j, ends)
 	if err != nil {
 		return nil, err
 	}

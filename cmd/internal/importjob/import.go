@@ -3,6 +3,7 @@ package importjob
 import (
 	"context"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -163,7 +164,7 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 		return err
 	}
 	job.NameJob(j, ends)
-	list, err := job.ReadList(ctx, j, ends)
+	list, err := a.ReadList(ctx, j, ends)
 	if err != nil {
 		return err
 	}
@@ -185,6 +186,12 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 	}
 	im := &importer{app: a, flags: f, job: j, ends: ends, paths: paths, want: job.SpecOf(j, ends), list: list}
 	a.Filtering, a.ListVersion = im.useFilter, im.sameList
-	defer func() { a.Filtering, a.ListVersion = nil, nil }()
+	var warned sync.Map // A run may open its list several times.
+	a.ListWarning = func(text string) {
+		if _, again := warned.LoadOrStore(text, true); !again {
+			a.Warnf("%s", text)
+		}
+	}
+	defer func() { a.Filtering, a.ListVersion, a.ListWarning = nil, nil, nil }()
 	return im.run(ctx)
 }

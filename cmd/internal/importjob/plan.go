@@ -109,7 +109,7 @@ func (p *Planner) Plan(ctx context.Context, env *job.Env, j *conf.Job) (*Forecas
 		return nil, err
 	}
 	job.NameJob(j, ends)
-	if _, err := job.ReadList(ctx, j, ends); err != nil {
+	if _, err := a.ReadList(ctx, j, ends); err != nil {
 		return nil, err
 	}
 	destination := ""

@@ -22,6 +22,7 @@ type Env struct {
 	RetryAfter    time.Duration          // how long import waits before it retries what failed, at first; 0 means 1 min
 	WorksOnly     bool                   // its nodes never hold the state, as those beyond cluster.MaxServers; for tests
 	Filtering     func(*transfer.Filter) // is told the filter of a job that is opened; nil where nobody asks
+	ListWarning   func(string)           // receives the warnings about a list at a URL; if it is nil, Warnf does
 	ListVersion   func(string) error     // is told the version of a list at a URL that is opened, and may refuse it; nil where nobody asks
 }
 

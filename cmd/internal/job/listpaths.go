@@ -4,38 +4,72 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// checkPaths refuses a list that names the files of a folder by paths that are not their keys. In a bucket any such path may be a key.
-func (l *KeyList) checkPaths(ctx context.Context, version string, source store.Location) error {
-	if source.Scheme != "file" {
-		return nil
+// check reads a whole list and returns its summary and any warnings. The error is a
+// *transfer.ListError if the list itself is at fault.
+func (l *KeyList) check(
+	ctx context.Context, text transfer.Text, source store.Location,
+) (sum transfer.ListSummary, warnings []string, err error) {
+	sum, err = (&transfer.KeyList{Text: text, URLs: l.URLs}).Check(ctx, "")
+	if err == nil && !l.Local() {
+		err = inspectList(ctx, text, sum.Version, func(r io.Reader) error {
+			doubtful, err := listformat.CheckUnconverted(r, l.URLs)
+			if doubtful {
+				warnings = append(warnings, "the list looks like the output of another program, but every line is read "+
+					`as a key; download it and name the file, or start it with the line "# keys"`)
+			}
+			return err
+		})
 	}
-	r, err := l.text().Open(ctx, version, 0)
+	isDirectory := source.Scheme == "file" // In a bucket, any path may be a key.
+	if err == nil && isDirectory {
+		err = inspectList(ctx, text, sum.Version, func(r io.Reader) error {
+			return listformat.CheckPaths(r, func(key string) bool { return hasFile(source.Path, key) })
+		})
+	}
+	if lines := sum.Doubts.Spanned.String(); lines != "" {
+		warnings = append(warnings, lines+": read as part of a quoted cell that starts above; "+
+			"if rows are missing, remove the stray quotes")
+	}
+	if lines := sum.Doubts.Comments.String(); lines != "" && !isDirectory && !l.URLs {
+		warnings = append(warnings, lines+`: skipped as a comment, but may be a key; `+
+			`write such a key as \b64:BASE64, or put a space after the # of a comment`)
+	}
+	return sum, warnings, err
+}
+
+// inspectList passes the text of a list to inspect, and turns its verdict into a *transfer.ListError.
+func inspectList(ctx context.Context, text transfer.Text, version string, inspect func(io.Reader) error) error {
+	r, err := text.Open(ctx, version, 0)
 	if err != nil {
-		return term.Refused(err)
+		return err
 	}
 	defer r.Close()
-	err = listformat.CheckPaths(r, func(key string) bool {
-		if !filepath.IsLocal(key) || strings.HasPrefix(key, "./") { // the file is there, but this is not its key
-			return false
-		}
-		_, err := os.Lstat(filepath.Join(source.Path, key))
-		return err == nil
-	})
-	var bad *listformat.Error
+	err = inspect(r)
+	bad, ok := errors.AsType[*listformat.Error](err)
 	switch {
-	case errors.As(err, &bad):
-		return term.Misuse(fmt.Errorf("%s: line %d: %w", l.ref, bad.Line, bad))
-	case err != nil:
-		return term.Refused(err)
+	case !ok:
+		return err
+	case bad.Line == 0:
+		return &transfer.ListError{Problems: []string{bad.Text}}
 	}
-	return nil
+	return &transfer.ListError{Problems: []string{fmt.Sprintf("line %d: %s", bad.Line, bad.Text)}}
+}
+
+// hasFile reports whether key is the key of a file in dir.
+func hasFile(dir, key string) bool {
+	if !filepath.IsLocal(key) || strings.HasPrefix(key, "./") { // The file may exist, but under another key.
+		return false
+	}
+	_, err := os.Lstat(filepath.Join(dir, key))
+	return err == nil
 }

@@ -104,7 +104,7 @@ type LocalList struct {
 }
 
 // ReadList checks a list that is a file of this machine, and notes in the job what it will be called once it is uploaded.
-func ReadList(ctx context.Context, job *conf.Job, ends Sides) (*LocalList, error) {
+func (a *Env) ReadList(ctx context.Context, job *conf.Job, ends Sides) (*LocalList, error) {
 	list, err := ListOf(job, ends)
 	if err != nil || list == nil || !list.Local() || job.List != "" {
 		return nil, err
@@ -112,8 +112,7 @@ func ReadList(ctx context.Context, job *conf.Job, ends Sides) (*LocalList, error
 	if job.Filter.KeysFrom != "" {
 		job.Filter.KeysFrom = list.form.JoinCut(list.ref)
 	}
-	text := &transfer.KeyList{Text: list.text(), URLs: list.URLs}
-	sum, err := text.Check(ctx, "")
+	sum, warnings, err := list.check(ctx, list.text(), ends.Source.At)
 	var bad *transfer.ListError
 	switch {
 	case errors.As(err, &bad):
@@ -123,8 +122,8 @@ func ReadList(ctx context.Context, job *conf.Job, ends Sides) (*LocalList, error
 	case sum.Lines == 0:
 		return nil, term.Misuse(fmt.Errorf("%s: the list names nothing", list.ref))
 	}
-	if err := list.checkPaths(ctx, sum.Version, ends.Source.At); err != nil {
-		return nil, err
+	for _, warning := range warnings {
+		a.Warnf("%s: %s", list.ref, warning)
 	}
 	l := &LocalList{from: list}
 	l.name, err = l.pack(ctx, func(_ context.Context, data []byte) ([32]byte, error) { return sha256.Sum256(data), nil })
@@ -280,8 +279,9 @@ func (a *Env) openList(ctx context.Context, to *transfer.KeyList, list *KeyList,
 	}
 	to.Text = text
 	var sum transfer.ListSummary
+	var warnings []string
 	err = transfer.Retry(ctx, func() (err error) {
-		sum, err = to.Check(ctx, "")
+		sum, warnings, err = list.check(ctx, text, source.At)
 		var bad *transfer.ListError
 		if errors.As(err, &bad) {
 			err = &store.Error{Op: "check", Class: store.Misconfigured, Err: fmt.Errorf("list %s: %w", list.ref, bad),
@@ -297,6 +297,14 @@ func (a *Env) openList(ctx context.Context, to *transfer.KeyList, list *KeyList,
 	}
 	if err != nil {
 		return fail(errors.Join(err, text.Close()))
+	}
+	for _, warning := range warnings {
+		warning = store.HideSecrets(list.ref) + ": " + warning
+		if a.ListWarning != nil {
+			a.ListWarning(warning)
+		} else {
+			a.Warnf("%s", warning)
+		}
 	}
 	return nil
 }

@@ -89,6 +89,7 @@ func (a *app) runNode(parent context.Context, source nodeSource, cfg *settledCon
 		machine: fsm.NewMachine(), stop: make(chan struct{}, 1), failed: make(chan error, 1), left: make(chan struct{}), cancel: func() {},
 	}
 	n.supervisor = newSupervisor(a, n.logger)
+	a.ListWarning = func(text string) { n.logger.Warn("a list may not be read as intended", "reason", text) }
 	if err := a.Harden(cfg.coreDumps); err != nil {
 		return term.Refused(err)
 	}

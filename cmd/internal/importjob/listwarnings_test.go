@@ -1,0 +1,51 @@
+package importjob_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+)
+
+// TestListsAreNeverMisreadSilently runs with --quiet, and expects each message exactly once.
+func TestListsAreNeverMisreadSilently(t *testing.T) {
+	t.Parallel()
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	_, _ = z.Write([]byte("d/1\n"))
+	_ = z.Close()
+	for name, c := range map[string]struct {
+		scheme, list string
+		code         int
+		want         string
+	}{
+		"doubtful cell":    {"", "key,date,note\nd/1,,\"x\n1,2,3\n4,5,6\"\n", term.CodeDone, "lines 3-4: read as part of a quoted cell"},
+		"comment at a URL": {"file://", "d/1\n#1 hits.mp3\n", term.CodeRefused, "line 2: the line is a comment"},
+		"padding at a URL": {"file://", "\ufeffd/1\nd/2 \n", term.CodeRefused, `line 2: the source has no "d/2 "`},
+		"CSV at a URL":     {"file://", "key,size\nd/1\nd/2,1\n", term.CodeRefused, "line 1: the list is a table"},
+		"TSV at a URL":     {"file://", "key\tsize\nd/1\t1\n", term.CodeRefused, "only then is it converted"},
+		"gzip at a URL":    {"file://", packed.String(), term.CodeRefused, "only then is it converted"},
+		"UTF-16 at a URL":  {"file://", "d\x00/\x001\x00\n\x00", term.CodeRefused, "not plain UTF-8"},
+		"literal at a URL": {"file://", "a,1\n", term.CodeDone, "every line is read as a key"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := treetest.NewBench(t)
+			b.Write("#1 hits.mp3", "x")
+			b.Write("a,1", "x")
+			list := filepath.Join(b.Dir, "keys")
+			if err := os.WriteFile(list, []byte(c.list), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			out, errs := b.Run(c.code, "import", b.Src, b.Dst, "--quiet", "--set", "filter.keys_from="+c.scheme+list)
+			if n := strings.Count(errs, c.want); n != 1 {
+				t.Errorf("import of %q printed %q and on stderr %q, want %q there once", c.list, out, errs, c.want)
+			}
+		})
+	}
+}
