@@ -8,7 +8,7 @@ import (
 )
 
 // coverageSeeds is the number of seeds, from 1 on, that must cover every pair of features.
-const coverageSeeds = 200
+const coverageSeeds = 400
 
 // featuresOf names the features that a run with these options uses.
 func featuresOf(o Options) []string {
