@@ -136,6 +136,7 @@ func serve(t *testing.T, objects []thing) *source {
 	web := servers.StartNginx(t)
 	src := &source{stand: &stand{place: place{scheme: store.ListScheme}}, holds: map[string]held{}, skips: map[string]string{}}
 	var lines strings.Builder
+	lines.WriteString("# keys\n") // Some keys end in a space, which is otherwise rejected as padding.
 	for i := range objects {
 		o := &objects[i]
 		content := o.content()
