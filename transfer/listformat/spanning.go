@@ -68,13 +68,14 @@ func (t *table) resemblesRow(line string) (complete, named bool) {
 	isSize := func(i int) bool { return i < len(cells) && text(i) != "" && strings.Trim(text(i), "0123456789") == "" }
 	size, sized := t.columns["size"]
 	extra := len(cells) - len(t.names)
+	named = fileName.MatchString(text(first))
 	switch {
 	case text(first) == "":
 	case t.separator != "\t" && strings.HasPrefix(cells[1], " ") && !strings.HasPrefix(t.names[1].text, " "): // prose
 	case sized && (isSize(size) || extra > 0 && isSize(size+extra)):
 		complete = true
 	case extra == 0:
-		complete = !sized || text(size) == "" || t.separator == "\t"
+		complete = !sized || text(size) == "" || t.separator == "\t" || named
 	}
-	return complete, fileName.MatchString(text(first))
+	return complete, named
 }
