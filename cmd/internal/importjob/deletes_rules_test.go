@@ -160,6 +160,7 @@ func TestContradictoryDeleteOptionsChooseTheSafeOne(t *testing.T) {
 		{[]string{"--set", "delete.mode=plan", "--set", "delete.mode=apply"}, "using plan"},
 		{[]string{"--delete=plan", "--trash", "trash"}, "nothing is moved to the trash"},
 		{[]string{"--delete=off", "--update=false", "--set", "update=true"}, "using true"},
+		{[]string{"--delete=off", "--update=1", "--update=false"}, "using true"},
 	} {
 		args := slices.Concat([]string{"import", b.Src, b.Dst, "--quiet", "--set", "delete.max_share=100%"}, c.flags)
 		_, warnings := b.Run(term.CodeDone, args...)

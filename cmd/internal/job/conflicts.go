@@ -18,8 +18,9 @@ type repeatedFlag struct {
 }
 
 func (r *repeatedFlag) Set(text string) error {
-	r.values = append(r.values, text)
-	return r.Value.Set(text)
+	err := r.Value.Set(text)
+	r.values = append(r.values, r.String()) // String normalizes booleans such as "1".
+	return err
 }
 
 // deleteLimit is a job key that limits which objects are deleted.

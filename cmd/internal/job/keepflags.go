@@ -18,7 +18,7 @@ type KeepFlags struct {
 	flags *pflag.FlagSet
 	modes *modeFlag
 
-	repeated map[string]*repeatedFlag // the command's filter flags that take one value, by name
+	repeated map[string]*repeatedFlag // the flags that keep only their last value, by name
 }
 
 // modeFlag is the value of --delete. It keeps every occurrence, because they may disagree.
@@ -35,18 +35,18 @@ func (m *modeFlag) Type() string   { return "string" }
 // Register gives a command the flags. The command's filter flags must be registered first.
 func (k *KeepFlags) Register(cmd *cobra.Command) {
 	k.flags, k.modes = cmd.Flags(), new(modeFlag)
-	k.repeated = map[string]*repeatedFlag{}
-	for _, name := range []string{"since", "min-size"} {
-		if f := k.flags.Lookup(name); f != nil {
-			k.repeated[name] = &repeatedFlag{Value: f.Value}
-			f.Value = k.repeated[name]
-		}
-	}
 	k.flags.Var(k.modes, "delete", "delete at DST what SRC has no more, 1000 objects or 1% at most; =plan copies, and lists what would go")
 	k.flags.Lookup("delete").NoOptDefVal = conf.DeleteApply
 	k.flags.String("trash", "", "with --delete: move objects to this `FOLDER` below DST instead")
 	k.flags.Bool("update", false, "keep objects that are newer at DST")
 	k.flags.String("backup-dir", "", "save what is overwritten or deleted in this `FOLDER` below DST")
+	k.repeated = map[string]*repeatedFlag{}
+	for _, name := range []string{"since", "min-size", "update"} {
+		if f := k.flags.Lookup(name); f != nil {
+			k.repeated[name] = &repeatedFlag{Value: f.Value}
+			f.Value = k.repeated[name]
+		}
+	}
 	term.CompleteFlag(cmd, "delete", term.OneOf(conf.Words("delete.mode")...))
 	term.CompleteFlag(cmd, "trash", cobra.NoFileCompletions)
 	term.CompleteFlag(cmd, "backup-dir", cobra.NoFileCompletions)
@@ -68,10 +68,7 @@ func (k *KeepFlags) Apply(j *conf.Job, set []string) (warnings []conf.Note, err 
 			return nil, err
 		}
 	}
-	var updates []string
-	if k.flags.Changed("update") {
-		updates = []string{k.flags.Lookup("update").Value.String()}
-	}
+	updates := k.repeated["update"].values
 	fileMode := ""
 	if j.Written("delete.mode") && len(assignmentsOf("delete.mode", set)) == 0 {
 		fileMode = deleteMode(j)
