@@ -201,7 +201,7 @@ func (p *Plan) write(out *term.Printer, kind string) error {
 	if n := p.Objects.Reserved; n > 0 {
 		out.Line("%s of those left out would land in the trash or backup folder; name another folder to have them copied", humanize.Comma(n))
 	}
-	p.Omissions.print(out)
+	p.printOmissions(out)
 	p.Delete.write(out)
 	if n := p.Objects.Saved; n > 0 {
 		out.Line("%s would be saved before being overwritten or deleted", term.Count(n, "object", "objects"))

@@ -94,7 +94,7 @@ func (o *Omissions) count(object *store.Object) {
 	}
 }
 
-func (o *Omissions) print(p *term.Printer) {
+func (o *Omissions) printOmissions(p *term.Printer) {
 	job.WriteLeftBehind(p, o.LeftBehind)
 	if len(o.Lost) == 0 {
 		return

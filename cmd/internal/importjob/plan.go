@@ -191,7 +191,7 @@ func (f *Forecast) Print(p *term.Printer) error {
 		}
 	}
 	f.Delete.write(p)
-	f.Omissions.print(p)
+	f.printOmissions(p)
 	f.writeSizes(p)
 	if f.SameNames.Count > 0 {
 		p.Line("%s in case only; a destination that ignores case keeps one of each:", term.Count(f.SameNames.Count, "name differs", "names differ"))
