@@ -79,6 +79,20 @@ func (l *limited) measure(t *testing.T, when string) {
 // them dies, one joins, and the leader is killed.
 func TestLimitIsSharedOverNodes(t *testing.T) {
 	beside(t)
+	// If the counting server stalls, bytes that were sent within the limit reach it in a burst.
+	busy.Measure(t, func() error {
+		var peak float64
+		t.Run("attempt", func(t *testing.T) { peak = runLimitedJob(t) })
+		if peak > 1.05 {
+			return fmt.Errorf("the busiest 5 s had %.3f of the limit, want at most 1.05", peak)
+		}
+		return nil
+	})
+}
+
+// runLimitedJob runs a job with a bandwidth limit while nodes leave and join. It returns the rate
+// of the busiest five seconds as a fraction of the limit.
+func runLimitedJob(t *testing.T) float64 {
 	c := startCluster(t, 3)
 	leader, others := c.leader(t)
 	l := addLimited(t, leader)
@@ -113,11 +127,9 @@ func TestLimitIsSharedOverNodes(t *testing.T) {
 	if d.Bytes["copied"] != limitedNumber*limitedSize {
 		t.Errorf("%d bytes copied, want %d", d.Bytes["copied"], limitedNumber*limitedSize)
 	}
-	most := l.to.Busiest(5*time.Second) / sharedLimit
-	t.Logf("within any 5 s at most %.3f of the limit", most)
-	if most > 1.05 {
-		t.Errorf("within 5 s %.3f of the limit", most)
-	}
+	peak := l.to.Busiest(5*time.Second) / sharedLimit
+	t.Logf("within any 5 s at most %.3f of the limit", peak)
+	return peak
 }
 
 // TestLimitOutlivesItsLeader: the next leader gives out nothing that may still be in use, and then all of it.
