@@ -22,6 +22,9 @@ type Filter struct {
 	// LastRun is when the job's previous pass ended, or zero if there was none. A relative filter
 	// must select the files that arrived later, whatever their modification time.
 	LastRun time.Time
+	// Unfinished is set if an earlier pass without Since failed or was abandoned. A relative filter
+	// may then select objects of any age, to complete that copy.
+	Unfinished bool
 }
 
 // selectsKey reports whether the patterns select a key for copying.
@@ -41,7 +44,7 @@ func (f *Filter) selects(o *Object) (may, must bool) {
 	case f.Relative && !o.Arrived.IsZero():
 		return true, !f.LastRun.IsZero() && o.Arrived.After(f.LastRun)
 	}
-	return false, false
+	return f.Relative && f.Unfinished, false
 }
 
 // protects returns why the filter forbids deleting a destination object, or "" if it does not.

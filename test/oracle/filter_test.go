@@ -49,6 +49,7 @@ func TestFilterSelectsBySizeAndTime(t *testing.T) {
 		"recent":                      {Filter{Since: since}, Object{Modified: now}, true, true},
 		"old, absolute":               {Filter{Since: since}, Object{Modified: old, Arrived: now}, false, false},
 		"old object in a bucket":      {relative, Object{Modified: old}, false, false},
+		"after an unfinished copy":    {Filter{Since: since, Relative: true, Unfinished: true}, Object{Modified: old}, true, false},
 		"moved in since the last run": {relative, Object{Modified: old, Arrived: now}, true, true},
 		"moved in before that":        {relative, Object{Modified: old, Arrived: since}, true, false},
 	} {

@@ -80,6 +80,7 @@ func (w *world) filter() oracle.Filter {
 	}
 	// A node knows only absolute times: ctl converts an age before it sends the job.
 	f.Relative = o.get(Since) == relative && w.job == nil
+	f.Unfinished = w.unfinished
 	if w.last != nil {
 		f.LastRun = w.last.Ended
 	}

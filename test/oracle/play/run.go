@@ -55,6 +55,7 @@ func (w *world) runStep(s Step) ([]oracle.Breach, error) {
 		if w.wanted.conflict() {
 			return w.expectRejection()
 		}
+		w.unfinished = w.unfinished || abandons && !w.options.has(Since)
 		w.options, w.pass, w.abandoned = maps.Clone(w.wanted), nil, w.abandoned || abandons
 		if s.DryRun {
 			if found, err := w.dryRun(); len(found) > 0 || err != nil {
@@ -208,6 +209,7 @@ func (w *world) finish(p *oracle.Pass, stopped bool) {
 		return
 	}
 	w.pass, w.last, w.abandoned = nil, p, false
+	w.unfinished = w.unfinished || p.Outcome.State != "succeeded" && !w.options.has(Since)
 	clear(w.hurt)
 	for i := range p.Outcome.Records {
 		r := &p.Outcome.Records[i]

@@ -40,6 +40,7 @@ type world struct {
 
 	predicted    *oracle.DryRun // the dry run before the pass that is about to begin, or nil
 	abandoned    bool           // a pass was abandoned, and none has ended since
+	unfinished   bool           // a pass without since failed or was abandoned
 	stoppedAfter bool           // stop_after paused the last run
 	writerErr    error          // the failure of a live writer
 	removing     sync.Mutex     // serializes removals, which concurrent requests may trigger
