@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/bucketbrigade/brigade/test/faults"
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
@@ -133,7 +134,7 @@ func TestHardLinksAndXattrsAreReported(t *testing.T) {
 			continue
 		}
 		if err := unix.Setxattr(path, "user.color", []byte("blue"), 0); err != nil {
-			t.Skipf("set an extended attribute: %v", err)
+			needs.Lacks(t, "set an extended attribute: %v", err)
 		}
 	}
 	if err := os.Link(filepath.Join(src, "linked"), filepath.Join(src, "second")); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/importjob"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
@@ -130,7 +131,7 @@ func TestDryRunKeepsWhatIsBehindASourceLink(t *testing.T) {
 	b := swapped(t)
 	x := filepath.Join(b.Src, "x")
 	if err := errors.Join(os.Remove(x), os.Symlink(b.Dir, x)); err != nil {
-		t.Skipf("cannot create a symbolic link: %v", err)
+		needs.Lacks(t, "cannot create a symbolic link: %v", err)
 	}
 	if d := dryRun(b, deleteAll...).Delete; d.Objects != 1 || d.First[0].Key != "y" || d.Kept != 2 {
 		t.Errorf("dry run = %+v, want y deleted and 2 objects kept", d)

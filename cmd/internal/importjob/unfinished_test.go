@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/output"
 )
 
@@ -77,7 +78,7 @@ func TestSinceNoticesSwitchedSourceLink(t *testing.T) {
 	writeOld(t, b, "../r1/a", "../r2/lib/b")
 	b.Src = filepath.Join(b.Dir, "current")
 	if err := os.Symlink("r1", b.Src); err != nil {
-		t.Skipf("cannot create a symbolic link: %v", err)
+		needs.Lacks(t, "cannot create a symbolic link: %v", err)
 	}
 	aged(t)
 	copiesAsPlanned(t, b, "", "a")

@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -16,7 +17,7 @@ func TestOpenReportsFeatures(t *testing.T) {
 	write(t, dir, "plain", "linked", "marked", "long")
 	must(t, os.Link(filepath.Join(dir, "linked"), filepath.Join(dir, "second")))
 	if err := unix.Setxattr(filepath.Join(dir, "marked"), "user.color", []byte("blue"), 0); err != nil {
-		t.Skipf("set an extended attribute: %v", err)
+		needs.Lacks(t, "set an extended attribute: %v", err)
 	}
 	for _, letter := range []string{"a", "b"} { // the names exceed the buffer of hasXattrs
 		must(t, unix.Setxattr(filepath.Join(dir, "long"), "user."+strings.Repeat(letter, 200), nil, 0))

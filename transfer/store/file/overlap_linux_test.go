@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -27,7 +28,7 @@ func mountAll(t *testing.T, dir string, mounts []string) {
 			lower, upper, _ := strings.Cut(fields[1], ",")
 			options := fmt.Sprintf("lowerdir=%s/%s,upperdir=%[1]s/%[3]s,workdir=%[1]s/work", dir, lower, upper)
 			if err := unix.Mount("overlay", point, "overlay", 0, options); err != nil {
-				t.Skipf("mount an overlay: %v", err)
+				needs.Lacks(t, "mount an overlay: %v", err)
 			}
 		default:
 			must(t, unix.Mount(from, point, "", unix.MS_BIND, ""))
