@@ -63,7 +63,7 @@ func (job *Job) copiedTime(dst *store.Object, want time.Time, unit time.Duration
 // hasTime reports whether the ModTime of o is want, or what its store s makes of want.
 func hasTime(s store.Source, o *store.Object, want time.Time, unit time.Duration) bool {
 	if !o.Written.IsZero() {
-		// Nobody can set a ctime, so its digits show the precision of the file system. This also
+		// A ctime cannot be set, so its digits show the precision of the file system. This also
 		// works on read-only file systems, and on others that are mounted below the root.
 		unit = max(unit, min(stepOf(o.ModTime), stepOf(o.Written)))
 	}

@@ -128,7 +128,7 @@ func (job *Job) held(dst *store.Object, v Verdict, done *settled) int64 {
 		return 0
 	case done.record.Recovered && done.record.SavedIn() != "": // the backup shows what an earlier holder overwrote
 		return 1
-	case dst == nil && v != Equal && v != Differs: // a list tells of some only that they differ
+	case dst == nil && v != Equal && v != Differs: // a list may record only that the two sides differ
 		return 0
 	case dst != nil && job.writtenThisPass(dst):
 		return 0

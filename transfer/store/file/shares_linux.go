@@ -20,7 +20,7 @@ type region struct {
 	layer     bool   // that mount is a union or FUSE file system built on top of the region
 }
 
-// holds reports whether b lies in r.
+// holds reports whether b is inside r.
 func (r region) holds(b region) bool {
 	return r.system == b.system && strings.HasPrefix(strings.TrimSuffix(b.path, "/")+"/", strings.TrimSuffix(r.path, "/")+"/")
 }
