@@ -51,6 +51,9 @@ type holder struct {
 	inUse  int64         // the most that the node may be going by: what it reported last, or was told since
 	target int64         // what it shall have
 	seen   time.Duration // when it held a task last
+	// reported is set if the node's latest poll named this share. The node then has a limiter for
+	// it, which keeps its rate until a response changes it, even if the limit no longer exists.
+	reported bool
 
 	told   int64 // latest rate that woke it, and when
 	toldAt time.Duration
@@ -82,7 +85,7 @@ func (r *leadership) hearShares(s *session, uses []ShareUse) {
 	}
 	for key, c := range r.caps {
 		if h := c.holders[s.node]; h != nil && !reported[key] {
-			h.inUse, h.since = 0, 0
+			h.inUse, h.since, h.reported = 0, 0, false
 		}
 	}
 }
@@ -119,7 +122,7 @@ func (h *holder) hear(u ShareUse, now time.Duration) {
 	if rate < 0 {
 		rate = unlimited
 	}
-	h.inUse = rate
+	h.inUse, h.reported = rate, true
 	if h.since == 0 || u.Used < h.used {
 		h.since, h.used, h.least, h.demands = now, u.Used, rate, nil
 		return
@@ -141,6 +144,10 @@ func (h *holder) hear(u ShareUse, now time.Duration) {
 	h.since, h.used, h.least = now, u.Used, rate
 }
 
+// idle reports whether the node has no limiter for the share. A share of zero does not show that: it
+// is also the share of a node whose tasks are all waiting for one.
+func (h *holder) idle() bool { return h.inUse == 0 && !h.reported }
+
 // demand is what the node could do with: all there is until it has shown otherwise for a while.
 func (h *holder) demand() int64 {
 	if len(h.demands) < shareSpans {
@@ -158,8 +165,8 @@ func (r *leadership) sharesOf(state *fsm.State, s *session) (shares []Share, urg
 	}
 	for id, c := range r.caps {
 		h := c.holders[s.node]
-		if h == nil || h.seen < r.sharePlan.at && h.inUse == 0 {
-			continue // it has no task of the job
+		if h == nil || h.seen < r.sharePlan.at && h.idle() {
+			continue // the node has no task that the limit applies to
 		}
 		rate := r.nextShare(c, h)
 		if rate == h.inUse && c.limit == unlimited {
@@ -291,7 +298,7 @@ func (r *leadership) limited(state *fsm.State) (jobs []*fsm.Job) {
 // forgetHolders drops the nodes whose lease ended, and those that need the job's bandwidth no more.
 func (r *leadership) forgetHolders(c *capped, now time.Duration) {
 	for node, h := range c.holders {
-		if r.sessions[node] == nil || h.inUse == 0 && now-h.seen >= shareGrace {
+		if r.sessions[node] == nil || h.idle() && now-h.seen >= shareGrace {
 			delete(c.holders, node)
 		}
 	}
