@@ -151,7 +151,8 @@ func (n *network) addresses() []Member {
 		if m.Alive {
 			since = time.Time{}
 		}
-		all[i] = Member{ID: m.ID, Start: m.Start, Gossip: m.Gossip, Peer: m.Peer, Cluster: m.Cluster, Level: m.Level, Since: since}
+		all[i] = Member{ID: m.ID, Start: m.Start, Gossip: m.Gossip, Peer: m.Peer, Cluster: m.Cluster, Level: m.Level,
+			Name: m.Name, Since: since}
 	}
 	return all
 }
@@ -191,7 +192,9 @@ func (n *network) loadMembers() error {
 			n.twins.remember(m.Peer)
 			continue
 		}
-		n.table.put(Member{ID: m.ID, Start: m.Start, Gossip: m.Gossip, Peer: m.Peer, Cluster: m.Cluster, Level: m.Level}, orNow(m.Since, now))
+		// Without a quorum the state is not loaded, so this file is the only source of names.
+		last := Member{ID: m.ID, Start: m.Start, Gossip: m.Gossip, Peer: m.Peer, Cluster: m.Cluster, Level: m.Level, Name: m.Name}
+		n.table.put(last, orNow(m.Since, now))
 	}
 	return nil
 }

@@ -57,6 +57,7 @@ func (PlanPass) Type() Type         { return 44 }
 func (Reserve) Type() Type          { return 47 }
 func (CheckpointUpload) Type() Type { return 48 }
 func (AbandonPass) Type() Type      { return 49 }
+func (NameNodes) Type() Type        { return 50 }
 
 // kind describes one type of command: its number, the level that introduced it, and how it is decoded and applied.
 type kind struct {
@@ -106,6 +107,7 @@ var commands = byNumber([]kind{
 	since(1, (*State).reserve),
 	since(1, (*State).checkpointUpload),
 	since(2, (*State).abandonPass),
+	since(2, (*State).nameNodes),
 })
 
 func byNumber(kinds []kind) map[Type]kind {

@@ -47,6 +47,7 @@ func everyCommand() []Command {
 			Limits: JobLimits{MaxFailures: 3, Bandwidth: []RateSlot{{0, 5}}, Delete: DeleteLimits{Apply: true, Max: 1, Percent: 2.5}}},
 		SetSettings{Settings: map[string]string{"a": "b"}},
 		SetNode{Node: "n", Draining: true},
+		NameNodes{Names: []NodeName{{"n", "nas-1"}}},
 		SetClusterID{ID: "i"},
 		FixPlaces{Job: "j", Nonce: testNonce, Pass: 1, Source: []byte(`{"a":1}`), Destination: []byte(`{"b":2}`), Moved: true},
 		ShareParts{Task: 1, Epoch: 2, Key: []byte("k"), First: 3, End: 4, Size: 5, Back: true},

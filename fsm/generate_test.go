@@ -77,6 +77,9 @@ func (g *generator) clusterCommand(s *State) Command {
 	if g.chance(60) {
 		return g.keyCommand(s)
 	}
+	if s.level >= 2 && g.chance(30) {
+		return NameNodes{Names: []NodeName{{g.node(), pick(g, []string{"", "nas-1", "nas-2"})}}}
+	}
 	name := pick(g, []string{"a", "b.c", "d-e", "not valid"})
 	switch g.r.IntN(8) {
 	case 0:

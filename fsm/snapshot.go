@@ -36,6 +36,8 @@ type snapshotHeader struct {
 	Told           map[string]Told `json:"told,omitempty"`
 
 	Level int `json:"level,omitempty" level:"1"`
+
+	NodeNames []NodeName `json:"node_names,omitempty" level:"2"`
 }
 
 type savedCut struct {
@@ -58,7 +60,7 @@ func (s *State) snapshot() *snapshot {
 			Index: s.index, LastTask: s.lastTask, ClusterID: s.clusterID, Settings: s.settings, Draining: s.draining, Keys: s.keys,
 			Tokens: s.tokens, History: s.history, LastEvent: s.lastEvent, Done: s.done,
 			Notices: s.notices, LastNotice: s.lastNotice, DroppedNotices: s.droppedNotices, Told: s.told,
-			Level: s.level,
+			Level: s.level, NodeNames: s.nodeNames,
 		},
 		jobs: make([]*Job, 0, len(s.jobs)), tasks: make([]*Task, 0, len(s.tasks)),
 	}
@@ -147,7 +149,7 @@ func readSnapshot(r io.Reader) (*State, error) {
 	s := newState()
 	s.index, s.lastTask, s.level = h.Index, h.LastTask, h.Level
 	s.clusterID, s.settings, s.draining = h.ClusterID, h.Settings, h.Draining
-	s.keys = h.Keys
+	s.keys, s.nodeNames = h.Keys, h.NodeNames
 	s.tokens, s.history, s.lastEvent, s.done = h.Tokens, h.History, h.LastEvent, h.Done
 	s.notices, s.lastNotice, s.droppedNotices, s.told = h.Notices, h.LastNotice, h.DroppedNotices, h.Told
 	if err := s.readJobs(dec, h.Jobs); err != nil {

@@ -22,6 +22,7 @@ type State struct {
 	settings  map[string]string
 	draining  map[string]bool // nodes that get no work
 	keys      Keys
+	nodeNames []NodeName // oldest first
 
 	// Of those who use it. Tokens are replaced, events are never changed.
 	tokens    map[string]*Token // by ID

@@ -2,31 +2,75 @@ package node
 
 import (
 	"log/slog"
+	"slices"
 	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/fsm"
 )
 
 // idKey is the attribute of a log line that keeps an ID where all others show the name of the node.
 const idKey = "id"
 
-// nodeNames are what people call the nodes, by ID. Names that several nodes share are none.
+// nodeNames maps node IDs to names. Its methods take no lock, so they may be called while logging
+// or reading the state.
 type nodeNames struct {
-	known atomic.Pointer[map[string]string]
+	members  atomic.Pointer[memberNames]
+	recorded atomic.Pointer[recordedNames]
 }
 
-// learn takes over the names of the members.
+// memberNames holds the names of the current members.
+type memberNames struct {
+	byID  map[string]string
+	count map[string]int // number of members with each name
+}
+
+// recordedNames holds the names in the replicated state, which include those of former members.
+type recordedNames struct {
+	list []fsm.NodeName
+	byID map[string]string
+}
+
+// learn replaces the names of the members.
 func (n *nodeNames) learn(nodes []nodeNow) {
-	names, times := make(map[string]string, len(nodes)), make(map[string]int, len(nodes))
+	m := &memberNames{byID: make(map[string]string, len(nodes)), count: make(map[string]int, len(nodes))}
 	for _, node := range nodes {
-		times[node.name]++
+		m.byID[node.id] = node.name
+		m.count[node.name]++
 	}
-	for _, node := range nodes {
-		if node.name != "" && times[node.name] == 1 {
-			names[node.id] = node.name
+	n.members.Store(m)
+}
+
+// setRecorded replaces the names from the replicated state.
+func (n *nodeNames) setRecorded(list []fsm.NodeName) {
+	if old := n.recorded.Load(); old != nil && slices.Equal(old.list, list) {
+		return
+	}
+	r := &recordedNames{list: list, byID: make(map[string]string, len(list))}
+	for _, name := range list {
+		r.byID[name.ID] = name.Name
+	}
+	n.recorded.Store(r)
+}
+
+// recordedName returns the name that the replicated state has for a node, or "".
+func (n *nodeNames) recordedName(id string) string {
+	if r := n.recorded.Load(); r != nil {
+		return r.byID[id]
+	}
+	return ""
+}
+
+// unrecorded returns the names of members that the replicated state lacks or has differently. It
+// considers only as many members as the state can hold, so that they do not evict each other forever.
+func (n *nodeNames) unrecorded(nodes []nodeNow) (missing []fsm.NodeName) {
+	for _, node := range nodes[:min(len(nodes), fsm.MaxNodeNames)] {
+		name := fsm.NodeName{ID: node.id, Name: node.name}
+		if name.Valid() && n.recordedName(node.id) != node.name {
+			missing = append(missing, name)
 		}
 	}
-	n.known.Store(&names)
+	return missing
 }
 
 // of is the name of a node, else the beginning of its ID.
@@ -37,14 +81,26 @@ func (n *nodeNames) of(id string) string {
 	return term.ShortID(id)
 }
 
+// lookUp returns the name of a member or a former member. It returns "" if there is none, or if
+// another member has the same name.
 func (n *nodeNames) lookUp(id string) string {
 	if n == nil {
 		return ""
 	}
-	if names := n.known.Load(); names != nil {
-		return (*names)[id]
+	members := n.members.Load()
+	if members == nil {
+		return ""
 	}
-	return ""
+	name, isMember := members.byID[id]
+	others := members.count[name] - 1
+	if !isMember {
+		name = n.recordedName(id)
+		others = members.count[name]
+	}
+	if others > 0 {
+		return ""
+	}
+	return name
 }
 
 // inLog has a line of the log name nodes and not their IDs.

@@ -2,8 +2,11 @@ package node
 
 import (
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/fsm"
 )
 
 // TestLogNamesNodes: lines have the names of nodes, and IDs where two share a name or a line is about the ID.
@@ -22,5 +25,23 @@ func TestLogNamesNodes(t *testing.T) {
 		if got := names.of(id); got != want {
 			t.Errorf("%s is called %s, want %s", id, got, want)
 		}
+	}
+}
+
+func TestFormerMembersKeepTheirNames(t *testing.T) {
+	members := []nodeNow{{id: "a", name: "nas-1"}, {id: "b", name: "renamed"}, {id: "c", name: "reused"}, {id: "d"}}
+	names := &nodeNames{}
+	names.learn(members)
+	names.setRecorded([]fsm.NodeName{
+		{ID: "a", Name: "nas-1"}, {ID: "b", Name: "nas-2"}, {ID: "left", Name: "nas-0"}, {ID: "replaced", Name: "reused"},
+	})
+	for id, want := range map[string]string{"b": "renamed", "c": "reused", "d": "d", "left": "nas-0", "replaced": "replaced"} {
+		if got := names.of(id); got != want {
+			t.Errorf("of(%q) = %q, want %q", id, got, want)
+		}
+	}
+	want := []fsm.NodeName{{ID: "b", Name: "renamed"}, {ID: "c", Name: "reused"}}
+	if got := names.unrecorded(members); !slices.Equal(got, want) {
+		t.Errorf("unrecorded() = %v, want %v", got, want)
 	}
 }

@@ -109,7 +109,7 @@ func (m *manyMembers) States() map[string]string {
 // shown without.
 func (m *manyMembers) Machines(ctx context.Context) []api.Machine {
 	roles := m.roles()
-	members := m.member.Members()
+	members := m.namedMembers()
 	machines := make([]api.Machine, len(members))
 	var asking sync.WaitGroup
 	others := memory{gone: map[string]goneNode{}}
@@ -132,7 +132,7 @@ func (m *manyMembers) Machines(ctx context.Context) []api.Machine {
 // nodes are the members, and the voters that gossip knows nothing of: those have not been heard of since this node started.
 func (m *manyMembers) nodes() (all []nodeNow) {
 	known := map[string]bool{}
-	for _, member := range m.member.Members() {
+	for _, member := range m.namedMembers() {
 		known[member.ID] = true
 		all = append(all, nodeNow{id: member.ID, name: member.Name, address: member.Peer, state: stateOf(member), diskLow: member.DiskLow})
 	}
@@ -142,10 +142,22 @@ func (m *manyMembers) nodes() (all []nodeNow) {
 	}
 	for _, s := range servers {
 		if !known[s.ID] {
-			all = append(all, nodeNow{id: s.ID, state: api.Dead})
+			all = append(all, nodeNow{id: s.ID, name: m.node.log.names.recordedName(s.ID), state: api.Dead})
 		}
 	}
 	return all
+}
+
+// namedMembers returns the members. The name of a member that is not alive comes from the replicated
+// state if that has one, since this node may never have seen the member, or its latest name.
+func (m *manyMembers) namedMembers() []cluster.Member {
+	members := m.member.Members()
+	for i := range members {
+		if name := m.node.log.names.recordedName(members[i].ID); name != "" && !members[i].Alive {
+			members[i].Name = name
+		}
+	}
+	return members
 }
 
 // KeptOut tells the API of nodes that belong to another cluster.

@@ -195,6 +195,7 @@ func (n *node) work(ctx context.Context) {
 	n.running.Go(func() { n.newNoticeWatcher().run(ctx) })
 	n.running.Go(func() { n.hideStoredURLs(ctx) })
 	n.running.Go(func() { n.forgetEnded(ctx) })
+	n.running.Go(func() { n.recordNames(ctx) })
 	if n.keys != nil {
 		n.running.Go(func() { n.followKeys(ctx) })
 		n.running.Go(func() { n.resealJobs(ctx) })
