@@ -5,91 +5,89 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
-	"strings"
 	"time"
 )
 
 const (
-	havePath       = "/spool-have"
-	haveAtOnce     = 1000                   // names in one question
-	replenishPause = 100 * time.Millisecond // between two copies made: the cluster has other work
-	appliedLook    = 20 * time.Millisecond
+	// repairGrace is how long after gossip gave up a member its copies are replaced. It is short,
+	// because a surplus copy costs little and the next crash may take the last one.
+	repairGrace = 5 * time.Second
+	repairTick  = time.Second
+	usedTimeout = 10 * time.Second // for learning which segments are in use
+	appliedLook = 20 * time.Millisecond
 )
 
-// haveRequest asks which of some segments a node has.
-type haveRequest struct {
-	Names []string `json:"names"` // hex
-}
-
-// haveAnswer lists the names that it lacks.
-type haveAnswer struct {
-	Lacks []string `json:"lacks,omitempty"`
-}
-
-func (s *SharedSpool) serveHave(_ context.Context, in haveRequest) (out haveAnswer, err error) {
-	if len(in.Names) > haveAtOnce {
-		return out, &PeerError{Status: http.StatusBadRequest, Code: "bad_request", Message: "too many names at once"}
-	}
-	for _, text := range in.Names {
-		name, ok := parseName(text)
-		if !ok {
-			return out, &PeerError{Status: http.StatusBadRequest, Code: codeBadSegment, Message: "that is no name of a segment"}
-		}
-		if !s.local.has(name) {
-			out.Lacks = append(out.Lacks, text)
-		}
-	}
-	return out, nil
-}
-
-// Tend keeps two copies of the segments in use until ctx ends: after a node is lost for good, those that only this node
-// has left get a second one. used tells which are in use. Every node tends what it has itself.
+// Tend keeps a second copy of this node's segments until ctx ends. The function used returns the
+// segments in use. If it fails, as it does without a quorum, all local segments count as in use.
+//
+// Tend checks seconds after a peer is lost, and once more a little later for the segments whose
+// commands were still on the way. Otherwise it checks every Timing.Replenish.
 func (s *SharedSpool) Tend(ctx context.Context, used func(context.Context) (map[[32]byte]bool, error)) {
 	every := s.node.net.conf.Timing.Replenish
-	tick := time.NewTicker(every / 10)
+	soon := every / 10
+	interval := min(repairTick, soon)
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
-	var last string // who was there at the last look that ended well
-	var at time.Time
+	var peers []string
+	due, retry, followUp := time.Now().Add(soon), interval, false
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
-		there := s.whoIsThere()
-		if there == last && time.Since(at) < every || !s.settled(time.Now()) {
+		before := peers
+		peers = s.peerProcesses()
+		lost := slices.ContainsFunc(before, func(p string) bool { return !slices.Contains(peers, p) })
+		if lost || len(before) == 0 && len(peers) > 0 {
+			due, retry, followUp = time.Now(), interval, true
+		}
+		if time.Now().Before(due) || len(peers) == 0 || s.closed() || !s.settled(time.Now()) {
 			continue
 		}
-		names, err := used(ctx)
-		if err == nil {
-			var made int
-			if made, err = s.Replenish(ctx, names); made > 0 {
-				s.log.Info("second copies made again", "segments", made)
-			}
-		}
-		if err == nil {
-			last, at = there, time.Now()
-		} else if ctx.Err() == nil {
+		switch err := s.repair(ctx, used); {
+		case ctx.Err() != nil:
+		case err != nil:
 			s.log.Warn("segments may have one copy only", "error", err)
+			due, retry = time.Now().Add(retry), min(2*retry, soon)
+		case followUp:
+			due, retry, followUp = time.Now().Add(soon), interval, false
+		default:
+			due, retry = time.Now().Add(every), interval
 		}
 	}
 }
 
-// whoIsThere names the other nodes alive.
-func (s *SharedSpool) whoIsThere() string {
-	var ids []string
+// repair is one check of Tend.
+func (s *SharedSpool) repair(ctx context.Context, used func(context.Context) (map[[32]byte]bool, error)) error {
+	asking, cancel := context.WithTimeout(ctx, usedTimeout)
+	names, unknown := used(asking)
+	cancel()
+	if unknown != nil {
+		s.log.Debug("treating all segments as in use", "reason", unknown)
+	}
+	made, err := s.replenish(ctx, func(name [32]byte) bool { return unknown != nil || names[name] })
+	if made > 0 {
+		s.log.Info("second copies made again", "segments", made)
+	}
+	return err
+}
+
+// peerProcesses returns the gossip names of the other nodes that are alive and are not leaving. A
+// node that restarts gets a new name.
+func (s *SharedSpool) peerProcesses() []string {
+	var names []string
 	for _, m := range s.node.net.table.alive() {
-		if !m.Leaving {
-			ids = append(ids, m.ID)
+		if m.Cluster == s.node.net.origin.cluster() && !m.Leaving {
+			names = append(names, gossipName(m.ID, m.Start))
 		}
 	}
-	return strings.Join(ids, " ")
+	return names
 }
 
-// settled reports whether every node that is not there is lost for good, as far as can be known: one that restarts comes
-// back with its segments.
+// settled reports whether every absent member has been away for repairGrace. One that restarts at
+// once comes back with its segments.
 func (s *SharedSpool) settled(now time.Time) bool {
 	servers, _, err := s.node.configuration()
 	if err != nil {
@@ -97,109 +95,34 @@ func (s *SharedSpool) settled(now time.Time) bool {
 	}
 	for _, m := range s.node.net.table.all() {
 		member := slices.ContainsFunc(servers, func(v Server) bool { return v.ID == m.ID })
-		if !m.Alive && !m.Leaving && member && now.Sub(m.Since) < s.node.net.conf.Timing.FailedVoter {
+		if !m.Alive && !m.Leaving && member && now.Sub(m.Since) < repairGrace {
 			return false
 		}
 	}
 	return true
 }
 
-// Replenish makes second copies of the segments in use that no node alive has but this one, one at a time, and tells how
-// many. It makes none where nobody else is alive.
+// Replenish sends each local segment in used to a peer, unless a peer that stays already has it, and
+// returns the number sent. It sends nothing if no peer is alive.
 func (s *SharedSpool) Replenish(ctx context.Context, used map[[32]byte]bool) (made int, err error) {
-	var own [][32]byte
-	for e, err := range s.local.List(ctx) {
-		if err != nil {
-			return 0, fmt.Errorf("replenish: %w", err)
-		}
-		if used[e.Name] {
-			own = append(own, e.Name)
-		}
-	}
-	for some := range slices.Chunk(own, haveAtOnce) {
-		single, err := s.singlesOf(ctx, some)
-		if err != nil {
-			return made, fmt.Errorf("replenish: %w", err)
-		}
-		for _, name := range single {
-			if err := s.replenishOne(ctx, name); err != nil {
-				return made, fmt.Errorf("replenish: %w", err)
-			}
-			made++
-		}
-	}
-	return made, nil
+	return s.replenish(ctx, func(name [32]byte) bool { return used[name] })
 }
 
-// singlesOf are those of some segments that no other node alive has.
-func (s *SharedSpool) singlesOf(ctx context.Context, names [][32]byte) ([][32]byte, error) {
-	others := s.others(names[0])
-	if len(others) == 0 {
-		return nil, nil
+func (s *SharedSpool) replenish(ctx context.Context, inUse func(name [32]byte) bool) (made int, err error) {
+	segments, err := s.listLocal(ctx, inUse)
+	if err != nil {
+		return 0, fmt.Errorf("replenish: %w", err)
 	}
-	for _, id := range others {
-		req := haveRequest{}
-		for _, name := range names {
-			req.Names = append(req.Names, hex.EncodeToString(name[:]))
-		}
-		lacks, err := s.askLacks(ctx, id, req)
-		if err != nil {
-			return nil, err // it may have them
-		}
-		names = slices.DeleteFunc(slices.Clone(names), func(name [32]byte) bool { return !lacks[name] })
-		if len(names) == 0 {
-			break
-		}
+	if len(segments) == 0 {
+		return 0, nil
 	}
-	return names, nil
-}
-
-func (s *SharedSpool) askLacks(ctx context.Context, id string, req haveRequest) (map[[32]byte]bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, copyPatience)
-	defer cancel()
-	var answer haveAnswer
-	if err := s.node.net.calls.callJSON(ctx, id, havePath, req, &answer); err != nil {
-		return nil, err
+	p := &spread{spool: s, segments: segments}
+	p.survey(ctx, spoolCopies-1)
+	p.fill(ctx)
+	if err := errors.Join(ctx.Err(), p.err()); err != nil && p.backlog.Segments > 0 {
+		return p.sent, fmt.Errorf("replenish: %w", err)
 	}
-	lacks := map[[32]byte]bool{}
-	for _, text := range answer.Lacks {
-		if name, ok := parseName(text); ok {
-			lacks[name] = true
-		}
-	}
-	return lacks, nil
-}
-
-// replenishOne sends a segment of this node to another, then rests. One that was swept meanwhile needs no copy; one that is
-// corrupt here has no copy that could be sent, and is told of.
-func (s *SharedSpool) replenishOne(ctx context.Context, name [32]byte) error {
-	data, err := s.local.Get(ctx, name)
-	switch {
-	case errors.Is(err, ErrNoSegment):
-		return nil
-	case errors.Is(err, ErrCorrupt):
-		s.log.Error("the only copy of a segment is corrupt", "segment", hex.EncodeToString(name[:]))
-		return nil
-	case err != nil:
-		return err
-	}
-	others := s.others(name)
-	if len(others) == 0 {
-		s.note(name)
-		return nil
-	}
-	if err := s.sendAny(ctx, others, name, data); err != nil {
-		return err
-	}
-	s.done(name)
-	rest := time.NewTimer(replenishPause)
-	defer rest.Stop()
-	select {
-	case <-rest.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return p.sent, nil
 }
 
 func parseName(text string) (name [32]byte, ok bool) {

@@ -23,6 +23,8 @@ const (
 	maxSingle      = 100_000     // names remembered as having one copy
 	codeNoSegment  = "no_segment"
 	codeSpoolFull  = "spool_full"
+	codeClosed     = "spool_closed"
+	spoolCopies    = 2 // nodes that should have each segment
 	codeBadSegment = "bad_segment"
 )
 
@@ -31,6 +33,11 @@ type SharedSpool struct {
 	local *Spool
 	node  *Node
 	log   *slog.Logger
+
+	// closing guards handOvers. Writes to the local spool hold it for reading, so that a hand-over
+	// lists every segment that was stored while the spool was open.
+	closing   sync.RWMutex
+	handOvers []*SpoolHandOver // the spool is closed while there are any
 
 	mu     sync.Mutex
 	single map[[32]byte]struct{} // stored here only, since nobody else was alive
@@ -50,36 +57,45 @@ func (n *Node) ShareSpool(local *Spool) *SharedSpool {
 	return s
 }
 
-// Put stores data on this node, and on a second one where another is alive, durably on both, and returns its name. It
-// waits for nodes that gossip takes for alive, a minute at most. Errors are those of Spool.Put; ErrSpoolFull also where
-// every other node is full.
+// Put stores data durably on this node and, if another node is alive, on a second one, and returns
+// its name. During a hand-over it stores data on two other nodes. It waits up to a minute for nodes
+// that gossip lists as alive. Errors are those of Spool.Put, and also wrap ErrSpoolFull if every
+// other node is full.
 func (s *SharedSpool) Put(ctx context.Context, data []byte) ([32]byte, error) {
+	s.closing.RLock()
 	name, err := s.local.Put(ctx, data)
+	closed := len(s.handOvers) > 0
+	leaving := slices.ContainsFunc(s.handOvers, func(h *SpoolHandOver) bool { return h.leaving })
+	s.closing.RUnlock()
 	if err != nil || s.node.net == nil {
 		return name, err
 	}
-	if err := s.second(ctx, name, data); err != nil {
+	copies := spoolCopies - 1
+	if closed {
+		copies = spoolCopies
+	}
+	err = s.copyToPeers(ctx, name, data, copies)
+	if err != nil && (leaving || !errors.Is(err, ErrNoSuccessor)) {
 		return name, fmt.Errorf("put segment: second copy: %w", err)
 	}
 	return name, nil
 }
 
-// second stores a segment on another node, as long as there is one alive.
-func (s *SharedSpool) second(ctx context.Context, name [32]byte, data []byte) error {
+// copyToPeers stores a segment on up to copies other nodes, and retries until one has taken it. If
+// no other node stays, it remembers the segment for copySingles and returns ErrNoSuccessor.
+func (s *SharedSpool) copyToPeers(ctx context.Context, name [32]byte, data []byte, copies int) error {
 	ctx, cancel := context.WithTimeout(ctx, copyGiveUp)
 	defer cancel()
 	for {
-		others := s.others(name)
-		if len(others) == 0 {
-			s.note(name)
-			return nil
-		}
-		err := s.sendAny(ctx, others, name, data)
-		if err == nil {
+		err := s.sendToFirst(ctx, name, data, copies)
+		switch {
+		case err == nil:
 			s.done(name)
 			return nil
-		}
-		if errors.Is(err, ErrSpoolFull) {
+		case errors.Is(err, ErrNoSuccessor):
+			s.note(name)
+			return err
+		case errors.Is(err, ErrSpoolFull):
 			return err
 		}
 		select {
@@ -90,25 +106,36 @@ func (s *SharedSpool) second(ctx context.Context, name [32]byte, data []byte) er
 	}
 }
 
-// sendAny stores a segment on the first of some nodes that takes it. It fails with ErrSpoolFull only if all are full.
-func (s *SharedSpool) sendAny(ctx context.Context, to []string, name [32]byte, data []byte) error {
-	var all error
-	full := 0
-	for _, id := range to {
-		err := s.send(ctx, id, name, data)
-		if err == nil {
-			return nil
-		}
+// sendToFirst stores a segment on the first copies nodes that accept it, and succeeds if any did. It
+// returns ErrNoSuccessor if no node stays, and wraps ErrSpoolFull only if all that stay are full.
+func (s *SharedSpool) sendToFirst(ctx context.Context, name [32]byte, data []byte, copies int) error {
+	var failures []error
+	stored, full := 0, 0
+	for _, id := range s.others(name) {
 		var refusal *PeerError
-		if errors.As(err, &refusal) && refusal.Code == codeSpoolFull {
+		switch err := s.send(ctx, id, name, data); {
+		case err == nil:
+			stored++
+		case errors.As(err, &refusal) && refusal.Code == codeClosed:
+		case refusal != nil && refusal.Code == codeSpoolFull:
 			full++
+			fallthrough
+		default:
+			failures = append(failures, err)
 		}
-		all = errors.Join(all, err)
+		if stored == copies {
+			break
+		}
 	}
-	if full == len(to) {
-		return fmt.Errorf("%w: on every other node: %w", ErrSpoolFull, all)
+	switch {
+	case stored > 0:
+		return nil
+	case len(failures) == 0:
+		return ErrNoSuccessor
+	case full == len(failures):
+		return fmt.Errorf("%w: on every other node: %w", ErrSpoolFull, errors.Join(failures...))
 	}
-	return all
+	return errors.Join(failures...)
 }
 
 func (s *SharedSpool) send(ctx context.Context, nodeID string, name [32]byte, data []byte) error {
@@ -173,13 +200,17 @@ func (s *SharedSpool) Replicate(ctx context.Context, name [32]byte) error {
 	if err != nil || s.node.net == nil {
 		return err
 	}
+	req := haveRequest{Names: []string{hex.EncodeToString(name[:])}, Verify: true}
 	for _, id := range s.others(name) {
-		if _, err := s.node.net.calls.call(ctx, id, http.MethodHead, spoolPath+hex.EncodeToString(name[:]), nil); err == nil {
+		if lacks, err := s.askLacks(ctx, id, req); err == nil && !lacks[name] {
 			s.done(name)
 			return nil
 		}
 	}
-	return s.second(ctx, name, data)
+	if err := s.copyToPeers(ctx, name, data, 1); !errors.Is(err, ErrNoSuccessor) {
+		return err
+	}
+	return nil
 }
 
 // Singles is the number of segments stored since the start of which there is no second copy yet.
@@ -208,7 +239,7 @@ func (s *SharedSpool) copySingles(ctx context.Context) {
 	for {
 		changed := s.node.net.table.wait()
 		for _, name := range s.names() {
-			if ctx.Err() != nil || len(s.others(name)) == 0 {
+			if ctx.Err() != nil || s.closed() || len(s.others(name)) == 0 {
 				break
 			}
 			err := s.Replicate(ctx, name)
@@ -244,22 +275,23 @@ func (s *SharedSpool) names() (names [][32]byte) {
 // others are the other nodes alive, in an order that depends on the segment: every node looks for it at the same places,
 // and segments spread over all.
 func (s *SharedSpool) others(name [32]byte) []string {
-	type ranked struct {
-		id   string
-		rank [32]byte
-	}
-	var nodes []ranked
+	var ids []string
 	for _, m := range s.node.net.table.alive() {
 		if m.Cluster == s.node.net.origin.cluster() && !m.Leaving {
-			nodes = append(nodes, ranked{m.ID, sha256.Sum256(append([]byte(m.ID), name[:]...))})
+			ids = append(ids, m.ID)
 		}
 	}
-	slices.SortFunc(nodes, func(a, b ranked) int { return bytes.Compare(a.rank[:], b.rank[:]) })
-	ids := make([]string, len(nodes))
-	for i, n := range nodes {
-		ids[i] = n.id
+	return hashOrder(ids, name)
+}
+
+// hashOrder returns the node IDs in the rendezvous hash order of a segment.
+func hashOrder(ids []string, name [32]byte) []string {
+	ranks := make(map[string][]byte, len(ids))
+	for _, id := range ids {
+		rank := sha256.Sum256(append([]byte(id), name[:]...))
+		ranks[id] = rank[:]
 	}
-	return ids
+	return slices.SortedFunc(slices.Values(ids), func(a, b string) int { return bytes.Compare(ranks[a], ranks[b]) })
 }
 
 // Sweep removes the segments of this node that were stored before a time and that keep does not want. A segment is stored
@@ -295,7 +327,9 @@ func (s *SharedSpool) servePut(w http.ResponseWriter, r *http.Request) {
 	case sha256.Sum256(data) != name:
 		s.refuse(w, http.StatusBadRequest, codeBadSegment, ErrCorrupt.Error())
 	default:
-		switch _, err := s.local.Put(r.Context(), data); {
+		switch err := s.accept(r.Context(), data); {
+		case errors.Is(err, errSpoolClosed):
+			s.refuse(w, http.StatusServiceUnavailable, codeClosed, err.Error())
 		case errors.Is(err, ErrSpoolFull):
 			s.refuse(w, http.StatusInsufficientStorage, codeSpoolFull, err.Error())
 		case err != nil:
@@ -304,6 +338,17 @@ func (s *SharedSpool) servePut(w http.ResponseWriter, r *http.Request) {
 			w.WriteHeader(http.StatusNoContent)
 		}
 	}
+}
+
+// accept stores a peer's segment, unless the spool is closed.
+func (s *SharedSpool) accept(ctx context.Context, data []byte) error {
+	s.closing.RLock()
+	defer s.closing.RUnlock()
+	if len(s.handOvers) > 0 {
+		return errSpoolClosed
+	}
+	_, err := s.local.Put(ctx, data)
+	return err
 }
 
 func (s *SharedSpool) serveGet(w http.ResponseWriter, r *http.Request) {

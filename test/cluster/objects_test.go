@@ -118,10 +118,6 @@ func TestAnswersFromTheSecondCopy(t *testing.T) {
 			}
 		}
 	}
-	for _, n := range c.nodes {
-		check(n)
-	}
-
 	leader, others := c.leader(t)
 	victim, witness := others[0], others[1]
 	held, near, far := victim.spooled(t), witness.spooled(t), leader.spooled(t)
@@ -135,14 +131,24 @@ func TestAnswersFromTheSecondCopy(t *testing.T) {
 	if remote == 0 {
 		t.Fatal("no segment has its second copy elsewhere: the test shows nothing")
 	}
-	victim.kill(t)
-	check(witness)
-	check(leader)
+	for _, n := range c.nodes {
+		check(n)
+	}
 	if after := witness.spooled(t); len(after) != len(near) {
 		t.Errorf("%s had %d segments before it was asked, and has %d", witness.name, len(near), len(after))
 	}
+	victim.kill(t)
+	check(witness)
+	check(leader)
 
 	leader.kill(t)
+	for _, path := range witness.segments(t) { // undo the repair, which begins seconds after the first kill
+		if !near[filepath.Base(path)] {
+			if err := os.Remove(path); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
 	for _, args := range [][]string{{"report", j.id, "--json"}, {"why", j.id, "d001/g"}} {
 		_, err := witness.brigade(append([]string{"ctl"}, args...)...)
 		if err == nil || !holdsAll(err.Error(), []string{"exit status 1", "this is not all: ", "records missing (node", leader.id(t)[:12]}) {
