@@ -79,7 +79,7 @@ func TestLeaderLowOnDiskStepsDown(t *testing.T) {
 // newReconcilerRound has the leader look at the members once more.
 func newReconcilerRound(t *testing.T, n *testNode) {
 	t.Helper()
-	if err := newReconciler(n.Node).round(deadline(t)); err != nil && n.IsLeader() {
+	if err := newReconciler(n.Node).round(deadline(t)).err; err != nil && n.IsLeader() {
 		t.Error(err)
 	}
 }

@@ -7,14 +7,9 @@ import (
 	"net/http"
 	"slices"
 	"time"
-
-	"github.com/hashicorp/raft"
 )
 
-const (
-	handOverPatience = 3 * time.Second
-	leaveEvery       = 200 * time.Millisecond
-)
+const leaveEvery = 200 * time.Millisecond
 
 type leaveRequest struct {
 	ID string `json:"id"`
@@ -63,7 +58,7 @@ func (n *Node) leaveOnce(ctx context.Context) (bool, error) {
 		return true, nil
 	}
 	if n.IsLeader() {
-		return false, n.handOver(ctx) // as soon as the plan has made another voter
+		return false, n.transferLeadership(ctx) // as soon as the plan has made another voter
 	}
 	leader := n.LeaderID()
 	if leader == "" {
@@ -76,24 +71,6 @@ func (n *Node) leaveOnce(ctx context.Context) (bool, error) {
 	return !slices.ContainsFunc(out.Servers, func(s Server) bool { return s.ID == n.net.nodeID }), nil
 }
 
-// handOver makes another voter leader. It is for the end of this node only: leadership lost in the middle of it leaves raft
-// refusing every write if it ever leads again.
-func (n *Node) handOver(ctx context.Context) error {
-	servers, _, err := n.configuration()
-	if err != nil {
-		return err
-	}
-	if !slices.ContainsFunc(servers, func(s Server) bool { m, _ := n.net.table.get(s.ID); return s.Voter && m.Alive && !m.Self }) {
-		return errors.New("there is no other voter yet")
-	}
-	ctx, cancel := context.WithTimeout(ctx, handOverPatience)
-	defer cancel()
-	if _, err := await(ctx, n, "leadership transfer", func() raft.Future { return n.raft.LeadershipTransfer() }); err != nil {
-		return fmt.Errorf("hand over: %w", err)
-	}
-	return nil
-}
-
 // letLeave notes that a node leaves and answers who is still a member.
 func (n *Node) letLeave(ctx context.Context, in leaveRequest) (memberStatus, error) {
 	if in.ID != Caller(ctx) {
@@ -103,6 +80,9 @@ func (n *Node) letLeave(ctx context.Context, in leaveRequest) (memberStatus, err
 		return memberStatus{}, &PeerError{Status: http.StatusConflict, Code: CodeNotLeader, Message: "this node is not the leader"}
 	}
 	n.net.table.update(in.ID, func(m *Member) { m.Leaving = true })
+	if _, err := n.reconciler.await(ctx); err != nil { // the caller stays until its successor votes
+		return memberStatus{}, err
+	}
 	return n.status(ctx, struct{}{})
 }
 

@@ -71,6 +71,7 @@ func (n *network) guardLevel(next http.Handler) http.Handler {
 			n.logWrite(WritePeerError(w, http.StatusConflict, codeOutdated, err.Error()))
 			return
 		}
+		n.noteCaller(Caller(r.Context()))
 		next.ServeHTTP(w, r)
 	})
 }

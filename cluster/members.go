@@ -45,6 +45,8 @@ type Member struct {
 	Name string `json:"name,omitempty"`
 	// Stopped: it said that it stops, and is expected back.
 	Stopped bool `json:"stopped,omitempty"`
+	// Stopping is true from the moment the node begins to shut down until it starts again.
+	Stopping bool `json:"stopping,omitempty"`
 	// Since is when Alive changed last, as seen here.
 	Since time.Time `json:"since"`
 }
@@ -66,6 +68,7 @@ type meta struct {
 	Token      string `json:"i,omitempty"`
 	Name       string `json:"h,omitempty"`
 	Stopped    bool   `json:"b,omitempty"`
+	Stopping   bool   `json:"x,omitempty"`
 }
 
 // encode refuses what gossip cannot carry.
@@ -115,7 +118,7 @@ func readMember(name, gossip string, text []byte) (Member, error) {
 	return Member{
 		ID: id, Start: start, Gossip: gossip, Peer: m.Peer, API: m.API, Version: m.Version, Cluster: m.Cluster, Expect: m.Expect,
 		HasState: m.HasState, WorkerOnly: m.WorkerOnly, Draining: m.Draining, Leaving: m.Leaving, DiskLow: m.DiskLow, Term: m.Term,
-		Level: m.Level, Token: m.Token, Name: m.Name, Stopped: m.Stopped,
+		Level: m.Level, Token: m.Token, Name: m.Name, Stopped: m.Stopped, Stopping: m.Stopping,
 	}, nil
 }
 
@@ -142,6 +145,7 @@ func (t *table) put(m Member, now time.Time) {
 	}
 	// A node that was removed while nobody heard of it, and is there again, was only cut off.
 	m.Leaving = m.Leaving || old.Leaving && old.Start == m.Start && (old.Alive || !m.Alive)
+	m.Stopping = m.Stopping || old.Stopping && (old.Start == m.Start || m.Self)
 	if m != old {
 		t.members[m.ID] = m
 		t.signal()

@@ -69,6 +69,8 @@ type Timing struct {
 	FailedVoter time.Duration // Policy.FailedVoter, 2 min
 	Forget      time.Duration // Policy.Forget, 72 h
 	Replenish   time.Duration // between looks for segments without a second copy, 10 min; a tenth of it between looks who is there
+
+	ReplaceVoter time.Duration // Policy.ReplaceVoter, 5 s
 }
 
 func (t Timing) withDefaults() Timing {
@@ -78,6 +80,7 @@ func (t Timing) withDefaults() Timing {
 	}{
 		{&t.Probe, time.Second}, {&t.Rejoin, 15 * time.Second}, {&t.Plan, time.Second}, {&t.Stable, 10 * time.Second},
 		{&t.FailedVoter, 2 * time.Minute}, {&t.Forget, 72 * time.Hour}, {&t.Replenish, 10 * time.Minute},
+		{&t.ReplaceVoter, 5 * time.Second},
 	} {
 		if *d.value <= 0 {
 			*d.value = d.is
@@ -122,6 +125,8 @@ type network struct {
 	level        int        // of the state, the highest that this program knows
 	stateLevel   func() int // the one that the state has
 	toldOutdated sync.Map   // starts of nodes that were kept out for what they know, by node ID
+
+	stranger stranger
 
 	flags   flags
 	life    context.Context
@@ -296,7 +301,7 @@ func (n *network) meta(hasState bool, term uint64) meta {
 	return meta{
 		Peer: self.Peer, API: n.conf.API, Version: n.conf.Version, Cluster: n.origin.cluster(), Expect: n.conf.Expect,
 		HasState: hasState, WorkerOnly: n.conf.WorkerOnly, Draining: draining, Leaving: leaving, DiskLow: diskLow,
-		Term: term, Level: n.level, Token: n.twins.token, Name: n.conf.Name,
+		Term: term, Level: n.level, Token: n.twins.token, Name: n.conf.Name, Stopping: self.Stopping,
 	}
 }
 

@@ -83,6 +83,8 @@ type Node struct {
 	started time.Time
 	net     *network // nil in a cluster of one
 
+	reconciler *reconciler // nil in a cluster of one
+
 	stop     context.CancelFunc // of the watchdog
 	watchdog sync.WaitGroup
 	once     sync.Once
@@ -151,19 +153,21 @@ func (n *Node) join() error {
 	if err := n.look(); err != nil {
 		return err
 	}
+	n.reconciler = newReconciler(n)
 	b := newBootstrap(n.net, n.net.gossip.currentStart() > 1)
 	n.Handle("POST "+bootstrapPath, handleJSON(n.net.logWrite, func(_ context.Context, in pledgeRequest) (struct{}, error) {
 		return struct{}{}, b.pledge(in.Founders)
 	}))
 	n.Handle("POST "+statusPath, handleJSON(n.net.logWrite, n.status))
 	n.Handle("POST "+leavePath, handleJSON(n.net.logWrite, n.letLeave))
+	n.Handle("POST "+stoppingPath, handleJSON(n.net.logWrite, n.serveStopping))
 	n.Handle("POST "+removePath, handleJSON(n.net.logWrite, n.letGo))
 	n.net.run(func(ctx context.Context) { n.net.twins.watch(ctx, n.stuck) })
 	n.net.run(n.watch)
 	n.net.run(n.net.rejoin)
 	n.net.run(n.net.unshadow)
 	n.net.run(func(ctx context.Context) { b.run(ctx, n) })
-	n.net.run(newReconciler(n).run)
+	n.net.run(n.reconciler.run)
 	return nil
 }
 
@@ -395,7 +399,7 @@ func (n *Node) shutdown() {
 	defer close(n.down)
 	if n.net != nil && n.IsLeader() {
 		// Without it the others would notice after an election's time only. There may be nobody, which is fine.
-		if err := n.handOver(context.Background()); err != nil {
+		if err := n.transferLeadership(context.Background()); err != nil {
 			n.net.log.Debug("leadership is not handed over", "reason", err)
 		}
 	}

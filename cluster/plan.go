@@ -29,6 +29,10 @@ type Standing struct {
 	DiskLow    bool // its disk is nearly full
 	// CaughtUp is since when, without a break, it has been alive and has had all but the newest entries; zero: it has not.
 	CaughtUp time.Time
+	// Stopping is when the leader learned that the node is shutting down, or zero if it is not.
+	Stopping time.Time
+	Stopped  bool // the node shut down cleanly
+	Joining  bool // the node has not announced this cluster's ID yet, so it cannot be added
 }
 
 // ChangeKind is a change of raft's configuration.
@@ -64,11 +68,16 @@ type Change struct {
 	Reason string
 }
 
-// Policy is how patient a plan is.
+// Policy holds the delays of a plan.
 type Policy struct {
-	Stable      time.Duration // for which a node is caught up before it becomes voter
-	FailedVoter time.Duration // after which a voter is replaced by a spare
-	Forget      time.Duration // after which a node that failed is removed
+	Stable      time.Duration // how long a node must be caught up before it becomes a voter
+	FailedVoter time.Duration // how long a dead node still counts as a member and keeps its seat
+	Forget      time.Duration // how long a dead node stays in the configuration
+	// ReplaceVoter is how long a voter must be dead before a spare replaces it. Zero means FailedVoter.
+	ReplaceVoter time.Duration
+	// Settle is how long a stopping voter keeps its vote, so that the leader first learns of other
+	// nodes that were told to stop at the same time.
+	Settle time.Duration
 }
 
 // Voters is the number of voters for a number of members.
@@ -86,18 +95,28 @@ func Voters(members int) int {
 // planned again. It follows who is a member, not who is alive: a partition makes no voter. A server that standings do not
 // name is left alone.
 func (p Policy) Plan(config []Server, standings []Standing, now time.Time) []Change {
-	pl := &plan{policy: p, now: now, by: make(map[string]Standing, len(standings))}
-	for _, s := range standings {
-		pl.by[s.ID] = s
-	}
-	pl.servers = slices.SortedFunc(slices.Values(config), func(a, b Server) int { return cmp.Compare(a.ID, b.ID) })
-	pl.budget = max(1, (pl.count(isVoter)-1)/2)
+	pl := p.newPlan(config, standings, now)
 	pl.removeGone()
 	pl.addNew(standings)
-	if !pl.stepDown() {
+	if !pl.handOver() && !pl.stepDown() {
 		pl.adjustVoters()
 	}
 	return pl.changes
+}
+
+func (p Policy) newPlan(config []Server, standings []Standing, now time.Time) *plan {
+	p.ReplaceVoter = cmp.Or(p.ReplaceVoter, p.FailedVoter)
+	pl := &plan{policy: p, now: now, by: make(map[string]Standing, len(standings))}
+	for _, s := range standings {
+		pl.by[s.ID] = s
+		if s.Self {
+			pl.leader = s
+		}
+	}
+	pl.servers = slices.SortedFunc(slices.Values(config), func(a, b Server) int { return cmp.Compare(a.ID, b.ID) })
+	pl.budget = max(1, (pl.count(isVoter)-1)/2)
+	pl.urgent = pl.count(func(s Server) bool { return s.Voter && pl.by[s.ID].Left || pl.stoppingVoter(s) }) > 0
+	return pl
 }
 
 // plan is a plan being made: servers is the configuration after the changes.
@@ -108,6 +127,10 @@ type plan struct {
 	servers []Server
 	budget  int // voters that may still be taken away
 	changes []Change
+
+	leader   Standing
+	urgent   bool // a voter is leaving or stopping, so spares need not be stable
+	released int  // voters that this plan has removed
 }
 
 func isVoter(s Server) bool { return s.Voter }
@@ -129,15 +152,24 @@ func (p *plan) failed(s Server, d time.Duration) bool {
 
 func (p *plan) alive(s Server) bool { return p.by[s.ID].Alive || p.by[s.ID].Self }
 
-// mayLose reports whether the voters could go on without one: the others alive are a majority of the others, and neither
-// more than a minority goes at once.
+// replaceable reports whether a voter has been dead for long enough to lose its vote.
+func (p *plan) replaceable(s Server) bool { return s.Voter && p.failed(s, p.policy.ReplaceVoter) }
+
+// mayLose reports whether the cluster can do without a server's vote: a majority of the other voters
+// is alive, and one plan takes away at most a minority. A stopping voter counts only if the server is
+// dead, because the quorum already depends on the stopping one then.
 func (p *plan) mayLose(s Server) bool {
 	if !s.Voter {
 		return true
 	}
+	counts := func(o Server) bool { return p.alive(o) && (!p.alive(s) || !p.by[o.ID].stopping()) }
+	return p.budget > 0 && p.majorityWithout(s, counts)
+}
+
+// majorityWithout reports whether f holds for a majority of the voters other than s.
+func (p *plan) majorityWithout(s Server, f func(Server) bool) bool {
 	others := p.count(isVoter) - 1
-	alive := p.count(func(o Server) bool { return o.Voter && o.ID != s.ID && p.alive(o) })
-	return p.budget > 0 && alive >= others/2+1
+	return p.count(func(o Server) bool { return o.Voter && o.ID != s.ID && f(o) }) > others/2
 }
 
 func (p *plan) add(kind ChangeKind, id, reason string) {
@@ -154,6 +186,7 @@ func (p *plan) add(kind ChangeKind, id, reason string) {
 	case Remove:
 		if p.servers[i].Voter {
 			p.budget--
+			p.released++
 		}
 		p.servers = slices.Delete(p.servers, i, i+1)
 	}
@@ -163,7 +196,7 @@ func (p *plan) add(kind ChangeKind, id, reason string) {
 // never removes itself: it hands over first.
 func (p *plan) removeGone() {
 	for _, s := range slices.Clone(p.servers) {
-		if reason := p.gone(s); reason != "" && p.mayLose(s) {
+		if reason := p.gone(s); reason != "" && p.mayLose(s) && !p.awaitsSuccessor(s) {
 			p.add(Remove, s.ID, reason)
 		}
 	}
@@ -203,7 +236,7 @@ func (p *plan) successor(gone Standing) string {
 func (p *plan) addNew(standings []Standing) {
 	for _, st := range standings {
 		known := slices.ContainsFunc(p.servers, func(s Server) bool { return s.ID == st.ID })
-		if known || !st.Alive || st.Left || st.WorkerOnly {
+		if known || !st.steady() || st.Joining || st.WorkerOnly {
 			continue
 		}
 		if !p.makeRoom() {
@@ -229,7 +262,7 @@ func (p *plan) makeRoom() bool {
 	return true
 }
 
-// failedSpare reports whether a server without a vote has been dead for as long as it takes a voter to be replaced.
+// failedSpare reports whether a server without a vote has been dead for too long to count as a member.
 func (p *plan) failedSpare(s Server) bool { return !s.Voter && p.failed(s, p.policy.FailedVoter) }
 
 // stepDown takes the leader's own vote when its disk is nearly full: raft then ends its leadership, once that is committed.
@@ -240,7 +273,7 @@ func (p *plan) stepDown() bool {
 	if i < 0 {
 		return false
 	}
-	others := func(s Server) bool { return s.Voter && !p.by[s.ID].Self && p.by[s.ID].Alive && !p.by[s.ID].Left }
+	others := func(s Server) bool { return s.Voter && !p.by[s.ID].Self && p.by[s.ID].steady() }
 	healthy := p.count(func(s Server) bool { return others(s) && !p.by[s.ID].DiskLow })
 	if healthy == 0 || p.count(others) < p.count(isVoter)/2+1 || !p.mayLose(p.servers[i]) {
 		return false
@@ -249,31 +282,36 @@ func (p *plan) stepDown() bool {
 	return true
 }
 
-// adjustVoters brings the number of voters to its target, or replaces one that failed. It never does both, and it takes
-// a failed voter away before its replacement comes: the other way round the majority would grow first. Nonvoters that failed
-// do not raise the target: they cannot be promoted, and a majority of more voters needs more machines than there are.
+// adjustVoters brings the number of voters to its target, or replaces one that failed. It never does
+// both. A failed voter is demoted before its replacement is promoted, or the majority would grow
+// first. Only running nodes raise the target, but a dead node lowers it only after FailedVoter, so
+// that neither replaced machines nor restarts change the number of voters.
 func (p *plan) adjustVoters() {
 	staying := func(s Server) bool { return !p.by[s.ID].Left }
-	target := Voters(p.count(func(s Server) bool { return staying(s) && !p.failedSpare(s) }))
 	voters := p.count(func(s Server) bool { return s.Voter && staying(s) })
+	running := p.count(func(s Server) bool { return p.by[s.ID].steady() })
+	members := p.count(func(s Server) bool { return staying(s) && !p.failedSpare(s) })
+	odd := voters + 1 - voters%2
+	target := min(max(Voters(running), odd), Voters(members))
 	switch {
-	case voters < target:
-		p.promote(target - voters)
 	case voters > target:
 		p.demote(voters - target)
-	case len(p.spares()) > 0:
+	case len(p.spares()) == 0:
+		p.shrink()
+	case voters < target:
+		p.promote(target - voters)
+	default:
 		p.replace()
 	}
 }
 
-// spares are the nonvoters fit to vote, the best first. Where a voter leaves, whoever is caught up will do.
+// spares returns the nonvoters that are fit to vote, the best first.
 func (p *plan) spares() []Server {
-	leaving := p.count(func(s Server) bool { return s.Voter && p.by[s.ID].Left }) > 0
 	fit := slices.DeleteFunc(slices.Clone(p.servers), func(s Server) bool {
 		st := p.by[s.ID]
-		stable := !st.CaughtUp.IsZero() && (leaving || p.now.Sub(st.CaughtUp) >= p.policy.Stable)
+		stable := !st.CaughtUp.IsZero() && (p.urgent || p.now.Sub(st.CaughtUp) >= p.policy.Stable)
 		// A leader without a vote has just stepped down.
-		return s.Voter || !st.Alive || st.Self || st.Left || st.WorkerOnly || !stable
+		return s.Voter || !st.steady() || st.Self || st.WorkerOnly || !stable
 	})
 	slices.SortStableFunc(fit, func(a, b Server) int {
 		return cmp.Or(order(p.by[a.ID].DiskLow, p.by[b.ID].DiskLow), order(p.by[a.ID].Draining, p.by[b.ID].Draining))
@@ -319,8 +357,8 @@ func (p *plan) demote(n int) {
 
 func (p *plan) replace() {
 	for _, s := range p.servers {
-		if s.Voter && p.failed(s, p.policy.FailedVoter) && p.mayLose(s) {
-			p.add(Demote, s.ID, fmt.Sprintf("it failed more than %v ago and a spare is ready", p.policy.FailedVoter))
+		if p.replaceable(s) && p.mayLose(s) {
+			p.add(Demote, s.ID, fmt.Sprintf("it failed more than %v ago and a spare is ready", p.policy.ReplaceVoter))
 			return
 		}
 	}

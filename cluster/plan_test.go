@@ -48,6 +48,18 @@ func standingsOf(t *testing.T, text string) (all []Standing) {
 				st.CaughtUp = time.Time{}
 			case "fresh":
 				st.CaughtUp = planNow.Add(-time.Second)
+			case "new":
+				st.Since = planNow.Add(-time.Second)
+			case "joining":
+				st.Joining = true
+			case "stopped":
+				st.Stopped = true
+			case "stopping":
+				d, err := time.ParseDuration(value)
+				if err != nil {
+					t.Fatal(err)
+				}
+				st.Stopping = planNow.Add(-d)
 			case "at":
 				st.Address = value
 			case "dead":

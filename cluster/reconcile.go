@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -26,6 +27,13 @@ type memberStatus struct {
 	Leader  string `json:"leader,omitempty"`
 	// Servers are the members that hold the state, as this node's configuration has them.
 	Servers []Server `json:"servers,omitempty"`
+	// Stopping is true once the node has begun to shut down. Releases up to 0.5.0 never set it.
+	Stopping bool `json:"stopping,omitempty"`
+}
+
+// caughtUp reports whether the node has received the log, except for its newest entries.
+func (s memberStatus) caughtUp(commit uint64) bool {
+	return s.Applied > 0 && s.Applied+caughtUpLag >= commit
 }
 
 // reconciler keeps raft's configuration in step with the members while this node is leader.
@@ -35,53 +43,109 @@ type reconciler struct {
 	policy   Policy
 	caughtUp map[string]time.Time
 	term     uint64 // that caughtUp is of
+
+	stopping map[string]time.Time    // when each stopping member was first seen to stop
+	requests chan chan<- roundResult // of callers that wait for the next round
+}
+
+// roundResult is the outcome of one round of the reconciler.
+type roundResult struct {
+	waiting map[string]bool // the stopping voters whose votes can still move
+	changed bool            // the round changed the configuration
+	err     error
 }
 
 func newReconciler(n *Node) *reconciler {
 	t := n.net.conf.Timing
-	return &reconciler{node: n, net: n.net, policy: Policy{Stable: t.Stable, FailedVoter: t.FailedVoter, Forget: t.Forget}}
+	policy := Policy{
+		Stable: t.Stable, FailedVoter: t.FailedVoter, Forget: t.Forget, ReplaceVoter: t.ReplaceVoter, Settle: t.Probe / 2,
+	}
+	return &reconciler{node: n, net: n.net, policy: policy, requests: make(chan chan<- roundResult, MaxServers)}
 }
 
 func (l *reconciler) run(ctx context.Context) {
 	tick := time.NewTicker(l.net.conf.Timing.Plan)
 	defer tick.Stop()
-	for {
+	var callers []chan<- roundResult
+	for ctx.Err() == nil {
 		changed := l.net.table.wait()
-		if err := l.round(ctx); err != nil && ctx.Err() == nil && l.node.IsLeader() {
-			l.net.log.Warn("the members are not in order yet", "error", err)
+		for len(l.requests) > 0 {
+			callers = append(callers, <-l.requests)
 		}
+		result := l.round(ctx)
+		if result.err != nil && ctx.Err() == nil && l.node.IsLeader() {
+			l.net.log.Warn("the members are not in order yet", "error", result.err)
+		}
+		if result.changed && result.err == nil {
+			continue // a replacement takes several plans, and the cluster is weaker between them
+		}
+		for _, c := range callers {
+			c <- result
+		}
+		callers = nil
 		select {
 		case <-ctx.Done():
-			return
 		case <-tick.C:
 		case <-changed:
+		case c := <-l.requests:
+			callers = append(callers, c)
 		}
 	}
 }
 
+// await starts a round and waits until there is nothing more to change. It returns the stopping
+// voters whose votes can still move, or an error if this node is not the leader.
+func (l *reconciler) await(ctx context.Context) (map[string]bool, error) {
+	done := make(chan roundResult, 1)
+	select {
+	case l.requests <- done:
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	select {
+	case result := <-done:
+		return result.waiting, result.err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
 // round plans once and applies the plan.
-func (l *reconciler) round(ctx context.Context) error {
+func (l *reconciler) round(ctx context.Context) roundResult {
 	if !l.node.IsLeader() {
-		return nil
+		return roundResult{err: &PeerError{Status: http.StatusConflict, Code: CodeNotLeader, Message: "this node is not the leader"}}
 	}
 	if term := l.node.Term(); term != l.term {
 		l.term, l.caughtUp = term, map[string]time.Time{}
 	}
 	if err := l.found(ctx); err != nil {
-		return err
+		return roundResult{err: err}
 	}
 	config, _, err := l.node.configuration()
 	if err != nil {
-		return err
+		return roundResult{err: err}
 	}
 	l.ask(ctx, config)
-	for _, c := range l.policy.Plan(config, l.standings(config), time.Now()) {
+	standings, now := l.standings(config), time.Now()
+	changes := l.policy.Plan(config, standings, now)
+	for _, c := range changes {
 		if err := l.apply(ctx, c); err != nil {
-			return fmt.Errorf("%v node %s: %w", c.Kind, c.ID, err)
+			return roundResult{err: fmt.Errorf("%v node %s: %w", c.Kind, c.ID, err)}
 		}
 		l.net.log.Info("members: "+c.Kind.String(), "node", c.ID, "reason", c.Reason)
 	}
-	return nil
+	if len(changes) > 0 {
+		return roundResult{changed: true}
+	}
+	result := roundResult{waiting: map[string]bool{}}
+	for id := range l.stopping {
+		result.waiting[id] = l.policy.mustWait(id, config, standings, now)
+	}
+	if result.waiting[l.net.nodeID] && len(l.node.VoterHealth())%2 == 0 {
+		// This node's successor has its vote. Only another leader can demote this node safely.
+		result.err = l.node.transferLeadership(ctx)
+	}
+	return result
 }
 
 // found puts the cluster's ID in the state, once.
@@ -126,7 +190,7 @@ func (l *reconciler) ask(ctx context.Context, config []Server) {
 		asks.Go(func() {
 			var status memberStatus
 			err := l.net.calls.callJSON(ctx, s.ID, statusPath, struct{}{}, &status)
-			good[i] = err == nil && status.Applied+caughtUpLag >= commit
+			good[i] = err == nil && status.caughtUp(commit) && !status.Stopping
 		})
 	}
 	asks.Wait()
@@ -144,21 +208,32 @@ func (l *reconciler) ask(ctx context.Context, config []Server) {
 func (l *reconciler) standings(config []Server) []Standing {
 	own := l.net.origin.cluster()
 	var all []Standing
+	stopping := map[string]time.Time{}
 	for _, m := range l.net.table.all() {
 		// A node without this cluster's ID could yet take another's: see origin.
 		server := slices.ContainsFunc(config, func(s Server) bool { return s.ID == m.ID })
 		if !server && (own == "" || m.Cluster != own) {
+			if m.steady() && m.Cluster == "" && !m.HasState {
+				all = append(all, Standing{ID: m.ID, Alive: true, Joining: true, Since: m.Since, WorkerOnly: m.WorkerOnly})
+			}
 			continue
+		}
+		if m.Alive && (m.Stopping || m.Stopped) {
+			stopping[m.ID] = orNow(l.stopping[m.ID], time.Now())
 		}
 		all = append(all, Standing{
 			ID: m.ID, Address: m.Peer, Self: m.Self, Alive: m.Alive, Since: m.Since, Left: m.Leaving, WorkerOnly: m.WorkerOnly,
-			Draining: m.Draining, DiskLow: m.DiskLow, CaughtUp: l.caughtUp[m.ID],
+			Draining: m.Draining, DiskLow: m.DiskLow, CaughtUp: l.caughtUp[m.ID], Stopping: stopping[m.ID], Stopped: m.Stopped,
 		})
 	}
+	l.stopping = stopping
 	for _, s := range config {
 		if !slices.ContainsFunc(all, func(st Standing) bool { return st.ID == s.ID }) {
 			all = append(all, Standing{ID: s.ID, Self: s.ID == l.net.nodeID, Since: l.node.started})
 		}
+	}
+	if s, ok := l.net.joiningStranger(); ok && !slices.ContainsFunc(all, func(st Standing) bool { return st.ID == s.ID }) {
+		all = append(all, s)
 	}
 	return all
 }
@@ -245,5 +320,6 @@ func (n *Node) configuration() ([]Server, uint64, error) {
 // status answers what the leader and those who leave ask.
 func (n *Node) status(context.Context, struct{}) (memberStatus, error) {
 	servers, _, err := n.configuration()
-	return memberStatus{Applied: n.raft.AppliedIndex(), Leader: n.LeaderID(), Servers: servers}, err
+	self, _ := n.net.table.get(n.net.nodeID)
+	return memberStatus{Applied: n.raft.AppliedIndex(), Leader: n.LeaderID(), Servers: servers, Stopping: self.Stopping}, err
 }

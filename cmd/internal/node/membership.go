@@ -16,25 +16,26 @@ import (
 
 // membership is a node's place in its cluster: what it replicates through, and how it reaches the others.
 type membership struct {
-	log       scheduler.Log
-	measured  measured
-	spool     transfer.Spool
-	syncer    scheduler.Syncer // whoever leads
-	members   api.Members
-	keys      api.Keys                        // nil: there is no cluster key
-	forwarder api.Forwarder                   // nil: there are no others
-	serve     func(http.Handler)              // takes requests that others pass on; nil: there are no others
-	prepare   func(ctx context.Context) error // comes before the first task
-	tend      func(ctx context.Context)       // runs beside all else; nil: nothing does
-	draining  func(on bool) error             // tells the others; nil: there are none
-	diskLow   func(on bool) error             // tells the others; nil: there are none
-	setKeys   func([]cluster.Key) error       // changes the cluster keys; nil: there are none
-	lowDisk   func() (bool, error)            // looks at the data directory's disk
-	quorate   func() bool                     // whether there can be a leader; nil: this node is
-	mayLeave  func() error                    // refuses what would be the end of the cluster
-	nodes     func() []nodeNow                // this one included
-	leave     func(ctx context.Context) error
-	shutdown  func(ctx context.Context) error
+	log          scheduler.Log
+	measured     measured
+	spool        transfer.Spool
+	syncer       scheduler.Syncer // whoever leads
+	members      api.Members
+	keys         api.Keys                        // nil: there is no cluster key
+	forwarder    api.Forwarder                   // nil: there are no others
+	serve        func(http.Handler)              // takes requests that others pass on; nil: there are no others
+	prepare      func(ctx context.Context) error // comes before the first task
+	tend         func(ctx context.Context)       // runs beside all else; nil: nothing does
+	draining     func(on bool) error             // tells the others; nil: there are none
+	diskLow      func(on bool) error             // tells the others; nil: there are none
+	setKeys      func([]cluster.Key) error       // changes the cluster keys; nil: there are none
+	lowDisk      func() (bool, error)            // looks at the data directory's disk
+	quorate      func() bool                     // whether there can be a leader; nil: this node is
+	mayLeave     func() error                    // refuses what would be the end of the cluster
+	nodes        func() []nodeNow                // this one included
+	leave        func(ctx context.Context) error
+	handOverVote func(ctx context.Context) error // begins a clean stop
+	shutdown     func(ctx context.Context) error
 }
 
 // openMembership makes the node one of several where it has a key that others can know it by, else a cluster of one.
@@ -72,8 +73,9 @@ func (n *node) alone(ctx context.Context) (*membership, error) {
 		nodes: func() []nodeNow {
 			return []nodeNow{{id: n.dir.NodeID, name: n.cfg.name, address: n.address, state: api.Alive, diskLow: n.disk.isLow()}}
 		},
-		mayLeave: errOnlyMember,
-		shutdown: member.Shutdown,
+		mayLeave:     errOnlyMember,
+		handOverVote: member.HandOverVote,
+		shutdown:     member.Shutdown,
 	}, nil
 }
 

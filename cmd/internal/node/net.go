@@ -70,7 +70,7 @@ func (n *node) among(ctx context.Context) (*membership, error) {
 		prepare:  func(context.Context) error { return nil },
 		tend:     func(ctx context.Context) { m.tendShared(ctx) },
 		draining: member.SetDraining, diskLow: member.SetDiskLow, setKeys: member.SetKeys, lowDisk: local.Low,
-		quorate: member.Quorate, nodes: m.nodes,
+		quorate: member.Quorate, handOverVote: member.HandOverVote, nodes: m.nodes,
 		mayLeave: m.mayLeave, leave: member.Leave, shutdown: member.Shutdown,
 	}, nil
 }

@@ -1,0 +1,230 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+const (
+	stoppingPath    = "/cluster/stopping"
+	stoppingTimeout = 2 * time.Second // for one call to the leader
+	transferTimeout = 3 * time.Second // for one transfer of leadership
+	maxElections    = 5               // election timeouts for which a stopping voter waits for a leader
+	strangerProbes  = 3               // probe intervals in which gossip should report a node that has called
+)
+
+// stoppingResponse is the leader's response to a node that is shutting down.
+type stoppingResponse struct {
+	Wait bool `json:"wait"` // the node still has a vote that can be moved
+}
+
+// HandOverVote announces that this node is shutting down and moves its vote, if it has one, to a
+// healthy nonvoter. The node remains a member and is never promoted again while it runs. The call
+// returns nil once the vote has moved, and at once if no node can take it. Shutdown comes next,
+// whatever the result.
+func (n *Node) HandOverVote(ctx context.Context) error {
+	if n.net == nil {
+		return nil
+	}
+	n.net.markStopping(n.net.nodeID) // the next look gossips it
+	tick := time.NewTicker(min(leaveEvery, n.net.conf.Timing.Plan))
+	defer tick.Stop()
+	leaderTimeout := maxElections * n.raft.ReloadableConfig().ElectionTimeout
+	wait, answered := false, time.Now()
+	for {
+		resp, err := n.tellStopping(ctx)
+		var refusal *PeerError
+		switch {
+		case err == nil && !resp.Wait:
+			return nil
+		case err == nil:
+			wait, answered = true, time.Now()
+		case errors.As(err, &refusal) && refusal.Status == http.StatusNotFound:
+			if !n.mayHaveSuccessor() {
+				return nil
+			}
+			return errors.New("hand over the vote: the leader runs an older release, which moves it after two minutes")
+		case !n.mayHaveSuccessor() && (!wait || !n.Quorate()):
+			return nil
+		case time.Since(answered) > leaderTimeout:
+			return fmt.Errorf("hand over the vote: %w", err)
+		}
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("hand over the vote: %w", errors.Join(ctx.Err(), err))
+		case <-tick.C:
+		}
+	}
+}
+
+// tellStopping reports this node's shutdown to the leader, which may be this node.
+func (n *Node) tellStopping(ctx context.Context) (resp stoppingResponse, err error) {
+	ctx, cancel := context.WithTimeout(ctx, stoppingTimeout)
+	defer cancel()
+	switch leader := n.LeaderID(); leader {
+	case "":
+		return resp, errors.New("there is no leader")
+	case n.net.nodeID:
+		return n.planStop(ctx, leader)
+	default:
+		err = n.Call(ctx, leader, stoppingPath, struct{}{}, &resp)
+		return resp, err
+	}
+}
+
+// serveStopping handles the call of a node that is shutting down. A node speaks only for itself.
+func (n *Node) serveStopping(ctx context.Context, _ struct{}) (stoppingResponse, error) {
+	return n.planStop(ctx, Caller(ctx))
+}
+
+// planStop responds only after a whole round of the reconciler that knows of the shutdown. So a
+// promotion of that node that was under way has either failed, or is reflected in the response.
+func (n *Node) planStop(ctx context.Context, id string) (stoppingResponse, error) {
+	n.net.markStopping(id)
+	waiting, err := n.reconciler.await(ctx)
+	return stoppingResponse{Wait: waiting[id]}, err
+}
+
+// markStopping records that a member is shutting down. The mark lasts until the member starts again.
+func (n *network) markStopping(id string) {
+	n.table.update(id, func(m *Member) { m.Stopping = true })
+}
+
+// mayHaveSuccessor estimates, without asking the leader, whether this node's vote can be moved.
+func (n *Node) mayHaveSuccessor() bool {
+	voters := n.VoterHealth()
+	if _, votes := voters[n.net.nodeID]; !votes || !n.Quorate() {
+		return false
+	}
+	return slices.ContainsFunc(n.net.table.alive(), func(m Member) bool {
+		_, votes := voters[m.ID]
+		return m.steady() && !m.WorkerOnly && (!votes || len(voters)%2 == 0)
+	})
+}
+
+// steady reports whether the member is running and is expected to keep running.
+func (m Member) steady() bool { return m.Alive && !m.Stopping && !m.Stopped && !m.Leaving }
+
+// VoterHealth returns the IDs of the voters, each with whether it is alive and neither stopping nor
+// leaving. It is empty on a node that does not know the current voters.
+func (n *Node) VoterHealth() map[string]bool {
+	servers, err := n.Servers()
+	if err != nil || n.Apart() {
+		return nil
+	}
+	voters := map[string]bool{}
+	for _, s := range servers {
+		switch {
+		case !s.Voter:
+		case n.net == nil:
+			voters[s.ID] = true
+		default:
+			m, _ := n.net.table.get(s.ID)
+			voters[s.ID] = m.steady()
+		}
+	}
+	return voters
+}
+
+// transferLeadership makes another voter the leader. It is only for a node that is about to exit:
+// if leadership is lost during a transfer, Raft refuses every write should it ever lead again.
+func (n *Node) transferLeadership(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
+	defer cancel()
+	id, err := n.nextLeader(ctx)
+	if err != nil {
+		return err
+	}
+	_, err = await(ctx, n, "leadership transfer", func() raft.Future {
+		return n.raft.LeadershipTransferToServer(raft.ServerID(id), raft.ServerAddress(id))
+	})
+	if err != nil {
+		return fmt.Errorf("transfer leadership: %w", err)
+	}
+	return nil
+}
+
+// nextLeader chooses a voter that responds now. It prefers one that is not stopping, then one that
+// is caught up, has disk space and runs a release as new as this node's.
+func (n *Node) nextLeader(ctx context.Context) (string, error) {
+	const stays, fit = 2, 1 // parts of a rank
+	type candidate struct {
+		id   string
+		rank int
+	}
+	var asks sync.WaitGroup
+	defer asks.Wait()
+	ctx, cancel := context.WithTimeout(ctx, askPatience)
+	defer cancel()
+	voters, commit := n.VoterHealth(), n.raft.CommitIndex()
+	others := slices.DeleteFunc(n.net.table.alive(), func(m Member) bool { _, votes := voters[m.ID]; return !votes })
+	results := make(chan candidate, len(others))
+	for _, m := range others {
+		asks.Go(func() {
+			var status memberStatus
+			if n.Call(ctx, m.ID, statusPath, struct{}{}, &status) != nil {
+				results <- candidate{rank: -1}
+				return
+			}
+			c := candidate{id: m.ID}
+			if m.steady() && !status.Stopping {
+				c.rank += stays
+			}
+			if status.caughtUp(commit) && !m.DiskLow && m.Level >= n.level {
+				c.rank += fit
+			}
+			results <- c
+		})
+	}
+	best := candidate{rank: -1}
+	for range others {
+		if c := <-results; c.rank > best.rank {
+			best = c
+		}
+		if best.rank == stays+fit {
+			break
+		}
+	}
+	if best.id == "" {
+		return "", errors.New("no other voter responds")
+	}
+	return best.id, nil
+}
+
+// stranger is the latest node that called this one before gossip reported it. A new node is ready as
+// soon as the leader has responded to it, so an operator may stop a voter before gossip catches up.
+type stranger struct {
+	mu          sync.Mutex
+	id          string
+	first, last time.Time // of its calls
+}
+
+// noteCaller remembers a caller that is missing from the table of members.
+func (n *network) noteCaller(id string) {
+	if _, known := n.table.get(id); known {
+		return
+	}
+	s := &n.stranger
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.last = time.Now()
+	if s.id != id {
+		s.id, s.first = id, s.last
+	}
+}
+
+// joiningStranger returns the standing of a recent caller that gossip has not reported yet.
+func (n *network) joiningStranger() (Standing, bool) {
+	s := &n.stranger
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	recent := time.Since(s.last) < strangerProbes*n.conf.Timing.Probe
+	return Standing{ID: s.id, Alive: true, Joining: true, Since: s.first}, recent
+}

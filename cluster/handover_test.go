@@ -1,0 +1,212 @@
+package cluster
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+)
+
+func TestPlanMovesVotes(t *testing.T) {
+	policy := testPolicy
+	policy.ReplaceVoter, policy.Settle = 5*time.Second, time.Second/2
+	// wait lists the stopping nodes that must keep running once the changes are applied.
+	tests := []struct{ name, config, members, want, wait string }{
+		{"a spare that is not stable yet", "a b c d-", "a:self b c:stopping=1s d:fresh", "promote d, demote c", ""},
+		{"others may be about to stop", "a b c d-", "a:self b c:stopping=1ms d", "", "c"},
+		{"no spare", "a b c", "a:self b c:stopping=1s", "", ""},
+		{"a spare catches up", "a b c d-", "a:self b c:stopping=1s d:behind,new", "", "c"},
+		{"a spare never catches up", "a b c d-", "a:self b c:stopping=1s d:behind", "", ""},
+		{"a node is joining", "a b c", "a:self b c:stopping=1s d:behind,new,joining", "", "c"},
+		{"a worker is no spare", "a b c", "a:self b c:stopping=1s d:behind,new,worker", "", ""},
+		{"the spare stops too", "a b c d-", "a:self b c:stopping=1s d:stopping=1ms", "", ""},
+		{"a stopping node replaces nobody", "a b c d-", "a:self b c:dead=1h d:stopping=1s", "", ""},
+		{"the leader", "a b c d-", "a:self,stopping=1s b c d", "promote d", "a"},
+		{"the next leader", "a b c d", "a:stopping=1ms b:self c d", "demote a", ""},
+		{"the only voter", "a b-", "a:self,stopping=1s b:fresh", "promote b", "a"},
+		{"its successor keeps the vote", "a b", "a:self,stopping=1s b", "", "a"},
+		{"two stop, two spares", "a b c d- e-", "a:self b:stopping=1s c:stopping=1s d e", "promote d, demote b", "c"},
+		{"two stop, one spare", "a b c d-", "a:self b:stopping=1s c:stopping=1s d", "promote d, demote b", ""},
+		{"no quorum can remain", "a b c d-", "a:self,stopping=1s b:stopping=1s c:stopping=1s d", "", ""},
+		{"a dead voter first", "a b c d-", "a:self b:dead=1s c:stopping=1s d:fresh", "demote b, promote d", ""},
+		{"leaving waits for a stopping voter", "a b c", "a:self b:left c:stopping=1s", "", ""},
+		{"leaving waits for a newcomer", "a b c", "a:self b c:left d:behind,new", "add nonvoter d", ""},
+		{"which need not be stable", "a b c d-", "a:self b c:left d:fresh", "remove c, promote d", ""},
+		{"a crash", "a b c d-", "a:self b c:dead=5s d", "demote c", ""},
+		{"a short outage", "a b c d-", "a:self b c:dead=4s d", "", ""},
+		{"replaced machines add no voters", "a- b c d e-", "a:dead=9s b:self c d e", "", ""},
+		{"a restart removes no voter", "a b c d e", "a:self b c d:dead=1m,stopped e:dead=1m,stopped", "", ""},
+		{"two of five were stopped", "a b c d e", "a:self b c d:dead=3m,stopped e:dead=3m,stopped", "demote d", ""},
+		{"four voters, one dead", "a b c d e-", "a:self b c d:dead=9s e:dead=9s", "demote d", ""},
+	}
+	for _, test := range tests {
+		t.Run(test.name, func(t *testing.T) {
+			config, standings := configOf(test.config), standingsOf(t, test.members)
+			var changes, waiting []string
+			for _, c := range policy.Plan(config, standings, planNow) {
+				changes, config = append(changes, c.Kind.String()+" "+c.ID), applied(config, c)
+			}
+			for _, st := range standings {
+				if st.stopping() && policy.mustWait(st.ID, config, standings, planNow) {
+					waiting = append(waiting, st.ID)
+				}
+			}
+			if got := strings.Join(changes, ", "); got != test.want {
+				t.Errorf("Plan(%q, %q) = %q, want %q", test.config, test.members, got, test.want)
+			}
+			if got := strings.Join(waiting, " "); got != test.wait {
+				t.Errorf("mustWait holds for %q, want %q", got, test.wait)
+			}
+		})
+	}
+}
+
+// TestPlanWithStoppingNodesIsSafe also checks that planning ends, because the reconciler repeats it
+// without a pause.
+func TestPlanWithStoppingNodesIsSafe(t *testing.T) {
+	for seed := range uint64(5000) {
+		r := rand.New(rand.NewPCG(seed, 2))
+		config, standings := randomCluster(r)
+		stopping := map[string]bool{}
+		for i := range standings {
+			if st := &standings[i]; r.IntN(3) == 0 {
+				st.Stopping, st.Stopped, stopping[st.ID] = planNow.Add(-time.Second), !st.Alive, true
+			}
+		}
+		for round := 0; ; round++ {
+			changes := testPolicy.Plan(config, standings, planNow)
+			if len(changes) == 0 {
+				break
+			}
+			for _, c := range changes {
+				if err := fits(config, c); err != nil || c.Kind == Promote && stopping[c.ID] || round > 40 {
+					t.Fatalf("seed %d, round %d: invalid change %+v of %v among %+v", seed, round, c, config, standings)
+				}
+				config = applied(config, c)
+				if !quorate(config, standings) {
+					t.Fatalf("seed %d: %+v leaves no majority: %v among %+v", seed, c, config, standings)
+				}
+			}
+		}
+	}
+}
+
+// stopCleanly stops nodes at the same time, as SIGTERM does.
+func (c *testCluster) stopCleanly(nodes ...*testNode) {
+	c.t.Helper()
+	var stops sync.WaitGroup
+	for _, n := range nodes {
+		stops.Go(func() {
+			if err := n.HandOverVote(deadline(c.t)); err != nil {
+				c.t.Errorf("HandOverVote of %s: %v", n.name, err)
+			}
+			if err := n.Shutdown(deadline(c.t)); err != nil {
+				c.t.Errorf("Shutdown of %s: %v", n.name, err)
+			}
+		})
+	}
+	stops.Wait()
+	for _, n := range nodes {
+		n.Node = nil
+	}
+}
+
+// addNewcomer starts a node that will not become stable, and returns once the leader has responded
+// to it, which is all that readiness requires.
+func (c *testCluster) addNewcomer() {
+	c.t.Helper()
+	n := c.prepare(fmt.Sprint("new", len(c.nodes)), 0, c.running()[0].GossipAddr())
+	n.conf.Network.Timing.Stable = time.Hour
+	c.start(n)
+	eventually(c.t, n.name+" reaches the leader", func() bool {
+		return n.Call(deadline(c.t), n.LeaderID(), statusPath, struct{}{}, nil) == nil
+	})
+}
+
+// checkVoters checks, without waiting for the configuration to change, that the running nodes vote.
+func (c *testCluster) checkVoters(want int) {
+	c.t.Helper()
+	voters := c.leader().VoterHealth()
+	running := slices.DeleteFunc(c.running(), func(n *testNode) bool { _, votes := voters[n.name]; return !votes })
+	if len(voters) != want || len(running) != want {
+		c.t.Fatalf("the voters are %v, of which %d run; want %d, all running", voters, len(running), want)
+	}
+}
+
+// formUnhurried forms a cluster in which only a hand-over promotes a node.
+func formUnhurried(c *testCluster, size int) {
+	var seeds []string
+	for i := range size {
+		n := c.prepare(fmt.Sprint("old", i), size, seeds...)
+		n.conf.Network.Timing.Stable = time.Hour
+		c.start(n)
+		seeds = append(seeds, n.GossipAddr())
+	}
+	c.apply("formed")
+	c.everywhere("formed")
+}
+
+func TestStoppingVotersHandOver(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		size, atOnce int
+		leader       bool
+	}{{1, 1, true}, {3, 1, true}, {3, 1, false}, {3, 2, true}, {3, 2, false}, {3, 3, true}, {5, 2, true}} {
+		t.Run(fmt.Sprintf("%+v", test), func(t *testing.T) {
+			c := newTestCluster(t)
+			formUnhurried(c, test.size)
+			for range 2 {
+				leader := c.leader()
+				old := slices.DeleteFunc(c.running(), func(n *testNode) bool { return n == leader })
+				if test.leader {
+					old = slices.Insert(old, 0, leader)
+				}
+				for range test.atOnce {
+					c.addNewcomer()
+				}
+				c.stopCleanly(old[:test.atOnce]...)
+				c.checkVoters(test.size)
+			}
+			c.apply("replaced")
+		})
+	}
+}
+
+func TestLeavingVoterWaitsForANewcomer(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t)
+	formUnhurried(c, 3)
+	for _, old := range c.running() {
+		c.addNewcomer()
+		if err := old.Leave(deadline(t)); err != nil {
+			t.Fatal(err)
+		}
+		c.stopCleanly(old)
+		c.checkVoters(3)
+	}
+}
+
+// TestStoppingAllKeepsTheVoters restarts only two of the three voters after all four nodes stopped.
+func TestStoppingAllKeepsTheVoters(t *testing.T) {
+	c := newSettledCluster(t)
+	formUnhurried(c, 3)
+	c.addNewcomer()
+	c.voters(3, 4)
+	c.stopCleanly(c.running()...)
+	c.start(c.nodes[0])
+	c.start(c.nodes[1])
+	c.apply("restarted")
+}
+
+func TestStoppingWithoutSpareOrLeader(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t)
+	formUnhurried(c, 3)
+	c.stopCleanly(c.leader())
+	c.voters(3, 3)
+	c.stopCleanly(c.leader())
+	c.stopCleanly(c.running()...)
+}

@@ -1,0 +1,109 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+)
+
+// stopping reports whether the node is still running but has begun to shut down.
+func (s Standing) stopping() bool { return s.Alive && !s.Stopping.IsZero() }
+
+// steady reports whether the node is running and is expected to keep running.
+func (s Standing) steady() bool { return s.Alive && !s.Left && s.Stopping.IsZero() }
+
+// stoppingVoter reports whether a voter is shutting down but remains a member.
+func (p *plan) stoppingVoter(s Server) bool {
+	return s.Voter && p.by[s.ID].stopping() && !p.by[s.ID].Left
+}
+
+// successors returns the number of nodes that can take a vote now or are expected to soon. A node
+// that has not caught up within FailedVoter of its arrival is no longer waited for.
+func (p *plan) successors() (n int) {
+	for _, st := range p.by {
+		votes := slices.Contains(p.servers, Server{ID: st.ID, Voter: true})
+		expected := !st.CaughtUp.IsZero() || p.now.Sub(st.Since) < p.policy.FailedVoter
+		if st.steady() && !st.Self && !st.WorkerOnly && !votes && expected {
+			n++
+		}
+	}
+	return n
+}
+
+// survives reports whether a quorum remains after the stopping voters exit, if that many spares
+// take over votes. An even number of voters is first reduced by one.
+func (p *plan) survives(spares int) bool {
+	steady := p.count(func(s Server) bool { return s.Voter && p.by[s.ID].steady() })
+	return steady+spares >= (p.count(isVoter)+1)/2
+}
+
+// handOver plans one step of moving the votes of stopping nodes. It reports whether the rest of the
+// plan must leave the voters alone. If no quorum can remain, the whole cluster is being stopped, and
+// the voters stay as they are so that any majority of them can start it again.
+func (p *plan) handOver() bool {
+	if p.count(p.stoppingVoter) == 0 || p.leader.Left {
+		return false
+	}
+	spares := p.spares()
+	if !p.survives(len(spares)) {
+		return true
+	}
+	if p.count(isVoter)%2 == 0 {
+		return p.demoteStopping() || p.leader.stopping()
+	}
+	settling := func(s Server) bool { return p.stoppingVoter(s) && p.now.Sub(p.by[s.ID].Stopping) < p.policy.Settle }
+	if len(spares) == 0 || p.count(settling) == p.count(p.stoppingVoter) {
+		return true
+	}
+	// A dead voter goes first: the stopping one may return, and until it exits it still votes.
+	if i := slices.IndexFunc(p.servers, func(s Server) bool { return s.Voter && p.failed(s, 0) && p.mayLose(s) }); i >= 0 {
+		p.add(Demote, p.servers[i].ID, "it is down and another voter is stopping")
+		p.add(Promote, spares[0].ID, "it replaces a voter that is down")
+		return true
+	}
+	// Promoting first keeps the quorum even if a stopping voter exits between the two changes.
+	p.add(Promote, spares[0].ID, "a voter is stopping")
+	p.demoteStopping()
+	return true
+}
+
+// demoteStopping demotes one stopping voter other than the leader, and reports whether it did. The
+// other stopping voters count towards the majority, because they wait for their turn.
+func (p *plan) demoteStopping() bool {
+	for _, s := range p.servers {
+		if p.stoppingVoter(s) && !p.by[s.ID].Self && p.majorityWithout(s, p.alive) {
+			p.add(Demote, s.ID, "it is stopping")
+			return true
+		}
+	}
+	return false
+}
+
+// mustWait reports whether a stopping node should keep running because its vote can still move.
+func (p Policy) mustWait(id string, config []Server, standings []Standing, now time.Time) bool {
+	pl := p.newPlan(config, standings, now)
+	if !slices.Contains(config, Server{ID: id, Voter: true}) || !pl.survives(pl.successors()) {
+		return false
+	}
+	return pl.successors() > 0 || pl.count(isVoter)%2 == 0
+}
+
+// awaitsSuccessor reports whether a leaving voter should keep its vote until a new node catches up.
+func (p *plan) awaitsSuccessor(s Server) bool {
+	st, spares := p.by[s.ID], len(p.spares())
+	return s.Voter && st.Alive && st.Left && spares <= p.released && p.successors() > spares
+}
+
+// shrink demotes an absent voter that no spare can replace, where fewer voters tolerate more
+// failures: three of four voters tolerate none, and neither do three of five. Five voters shrink
+// only if two were stopped on purpose, because a partition must not change the number of voters.
+func (p *plan) shrink() {
+	voters := p.count(isVoter)
+	stopped := func(s Server) bool { return s.Voter && p.by[s.ID].Stopped && p.failed(s, p.policy.FailedVoter) }
+	for _, s := range p.servers {
+		surplus := voters%2 == 0 && p.replaceable(s)
+		if (surplus || stopped(s) && p.count(stopped) >= 2) && p.mayLose(s) {
+			p.add(Demote, s.ID, "it is down and there is no spare")
+			return
+		}
+	}
+}
