@@ -46,6 +46,9 @@ func (s *Server) listMachines(ctx context.Context, _ *call) (*reply, error) {
 	if m, ok := s.cfg.Members.(interface{ Waiting() string }); ok {
 		d.Waiting = m.Waiting()
 	}
+	if m, ok := s.cfg.Members.(interface{ VoterHealth() map[string]bool }); ok {
+		d.setTolerance(m.VoterHealth())
+	}
 	s.cfg.State.Read(func(state *fsm.State) {
 		for i := range d.Nodes {
 			n := &d.Nodes[i]

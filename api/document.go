@@ -264,6 +264,11 @@ type Machines struct {
 	// KeptOut are the gossip addresses of nodes with the same key that belong to another cluster, as the node that answers met them lately.
 	KeptOut []string `json:"kept_out,omitempty"`
 	Waiting string   `json:"waiting,omitempty"` // what the node that answers waits for, where it has no cluster yet
+	// FailureTolerance is how many more voters can fail without the cluster losing its quorum. It is
+	// nil, and the counts are zero, if the responding node does not know the voters.
+	FailureTolerance *int `json:"failure_tolerance,omitempty"`
+	Voters           int  `json:"voters,omitempty"`
+	HealthyVoters    int  `json:"healthy_voters,omitempty"` // voters that respond and are not stopping or leaving
 	Freshness
 }
 

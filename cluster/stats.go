@@ -26,6 +26,7 @@ type RaftStats struct {
 	Snapshot                 uint64        // index that the last snapshot is of; 0 while there is none
 	LastContact              time.Duration // since the leader was last heard of; 0 for the leader, negative if never
 	Voters, Servers          int           // of the configuration; 0 where it is not known
+	HealthyVoters            int           // voters that are alive and neither stopping nor leaving
 }
 
 // RaftStats looks at consensus. It waits for nothing.
@@ -48,6 +49,11 @@ func (n *Node) RaftStats() RaftStats {
 			if server.Voter {
 				s.Voters++
 			}
+		}
+	}
+	for _, healthy := range n.VoterHealth() {
+		if healthy {
+			s.HealthyVoters++
 		}
 	}
 	return s

@@ -118,6 +118,9 @@ func (c *collector) collectRaft(out output, r cluster.RaftStats) {
 	out.put(&raftApplied, float64(r.Applied))
 	out.put(&raftSnapshot, float64(r.Snapshot))
 	out.put(&raftVoters, float64(r.Voters))
+	if r.Voters > 0 {
+		out.put(&raftTolerance, float64(max(0, r.HealthyVoters-(r.Voters/2+1))))
+	}
 	if r.LastContact >= 0 {
 		out.put(&raftContact, r.LastContact.Seconds())
 	}

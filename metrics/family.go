@@ -76,6 +76,7 @@ var (
 	raftSnapshot   = Family{"brigade_raft_snapshot_index", Gauge, nil, "Index that the last snapshot is of."}
 	raftContact    = Family{"brigade_raft_leader_contact_seconds", Gauge, nil, "Seconds since the leader was last heard of, 0 for the leader; absent where it never was."}
 	raftVoters     = Family{"brigade_raft_voters", Gauge, nil, "Members that vote."}
+	raftTolerance  = Family{"brigade_raft_failure_tolerance", Gauge, nil, "Voters that can still fail without the cluster losing its quorum."}
 	commitTime     = Family{"brigade_raft_commit_duration_seconds", Histogram, nil, "How long entries that this node proposed take to be applied here."}
 	commitFailures = Family{"brigade_raft_commit_failures_total", Counter, nil, "Entries that this node proposed, and that failed or whose outcome is unknown."}
 
@@ -100,7 +101,7 @@ func Families() []Family {
 		jobByteRate, jobObjectRate, jobLeft, otherJobs, otherObjects, otherBytes, tasks, leases,
 		noticesWaiting, noticesOldest, noticesDropped, deliveries,
 		requestTime, requests, retries, outages, bytesRead, bytesWritten, memory, memoryUsed, slots, slotsUsed,
-		raftTerm, raftLeads, raftHasLeader, raftLast, raftCommitted, raftApplied, raftSnapshot, raftContact, raftVoters,
+		raftTerm, raftLeads, raftHasLeader, raftLast, raftCommitted, raftApplied, raftSnapshot, raftContact, raftVoters, raftTolerance,
 		commitTime, commitFailures, members, peerTime, peerCalls,
 		spoolSegments, spoolBytes, spoolSingles, diskFree, diskSize, diskLow,
 	}

@@ -104,7 +104,7 @@ func firstCluster(s *shell) {
 	}
 	// A node that is slow to answer is suspect for a moment, so what is shown is the very answer that was waited for.
 	showMachines := func(third string) {
-		s.show(machines, s.await(machines, `^NODE .*\n(n[12] +\S+ +alive +(leader|voter|nonvoter) .*\n){2}n3 +\S+ +`+third+` .*\n$`), 0)
+		s.show(machines, s.await(machines, `^NODE .*\n(n[12] +\S+ +alive +(leader|voter|nonvoter) .*\n){2}n3 +\S+ +`+third+` .*\nfailure tolerance: .*\n$`), 0)
 	}
 	s.await(machines, `(?s)( alive +(leader|voter) .*){3}`)
 	showMachines("alive +(leader|voter)")

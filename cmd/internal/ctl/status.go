@@ -342,10 +342,10 @@ func machineTable(m *api.Machines, paint painter) string {
 		return g.String() + "\n" + term.Printable(m.Waiting)
 	}
 	if len(m.KeptOut) > 0 {
-		return g.String() + "\nof another cluster, and kept out: " + term.Printable(strings.Join(m.KeptOut, ", ")) +
+		return g.String() + toleranceLine(m) + "\nof another cluster, and kept out: " + term.Printable(strings.Join(m.KeptOut, ", ")) +
 			"\nA node that once ran alone is a cluster of its own. To have it join, stop it, move its data directory away, and start it again; its jobs stay behind."
 	}
-	return g.String()
+	return g.String() + toleranceLine(m)
 }
 
 // machineRole tells a node that only works from the nonvoters that hold the state.

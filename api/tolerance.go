@@ -1,0 +1,17 @@
+package api
+
+// setTolerance fills in the counts of voters. voters maps each voter's ID to its health in gossip. A
+// voter that did not respond to this request is not counted as healthy either.
+func (d *Machines) setTolerance(voters map[string]bool) {
+	if len(voters) == 0 {
+		return
+	}
+	d.Voters = len(voters)
+	for _, n := range d.Nodes {
+		if voters[n.ID] && (n.State == Alive || n.State == Draining) {
+			d.HealthyVoters++
+		}
+	}
+	tolerance := max(0, d.HealthyVoters-(d.Voters/2+1))
+	d.FailureTolerance = &tolerance
+}

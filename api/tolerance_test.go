@@ -1,0 +1,29 @@
+package api
+
+import "testing"
+
+func TestFailureTolerance(t *testing.T) {
+	nodes := []Machine{
+		{ID: "a", State: Alive}, {ID: "b", State: Draining}, {ID: "c", State: Alive}, {ID: "hung", State: Suspect},
+	}
+	for _, test := range []struct {
+		voters map[string]bool
+		want   int // -1 means unknown
+	}{
+		{nil, -1},
+		{map[string]bool{"a": true}, 0},
+		{map[string]bool{"a": true, "b": true, "c": true}, 1},
+		{map[string]bool{"a": true, "b": true, "c": false}, 0},
+		{map[string]bool{"a": true, "b": true, "hung": true}, 0},
+		{map[string]bool{"a": true, "hung": true, "unlisted": false}, 0},
+	} {
+		d, got := Machines{Nodes: nodes}, -1
+		d.setTolerance(test.voters)
+		if d.FailureTolerance != nil {
+			got = *d.FailureTolerance
+		}
+		if got != test.want {
+			t.Errorf("setTolerance(%v) gave a tolerance of %d, want %d", test.voters, got, test.want)
+		}
+	}
+}
