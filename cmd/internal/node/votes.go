@@ -1,10 +1,17 @@
 package node
 
-import "context"
+import (
+	"context"
+	"time"
+)
+
+// voteReserve is the part of --stop-timeout that is kept for closing the node after the hand-over.
+const voteReserve = 6 * time.Second
 
 // handOverVote moves this node's vote to a spare while the node gives its work back.
 func (n *node) handOverVote(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, n.givingBack())
+	within := n.live.current.Load().stopTimeout
+	ctx, cancel := context.WithTimeout(ctx, max(within/2, within-voteReserve))
 	defer cancel()
 	if err := n.membership.handOverVote(ctx); err != nil {
 		n.logger.Warn("stopping with a vote; check ctl status --machine before stopping another node", "error", err)
