@@ -22,8 +22,10 @@ later one. Alone it is a cluster of one; with --join it joins others, which take
 Each flag is a key of the file that --config names (data: /srv/brigade), and a variable (BRIGADE_DATA). The command line wins
 over the environment, and that over the file. --print-config shows what holds and where it comes from, and ends.
 
-SIGTERM and SIGINT stop the node in order, within --stop-timeout: it gives its work back and stays a member. A second one stops
-it at once. SIGHUP has it open the log file anew and read file and environment again; --log-level, --memory and --stop-timeout
+SIGTERM and SIGINT stop the node in order, within --stop-timeout: it gives its work back, hands its vote to a node that has
+none, and stays a member. A second one stops it at once.
+
+SIGHUP has it open the log file anew and read file and environment again; --log-level, --memory and --stop-timeout
 change at once, of what else changed the log says that it takes a restart. Run by systemd, the node tells it when it is ready,
 and that it is alive.
 
