@@ -10,10 +10,11 @@ import (
 func commandImports() map[string][]string {
 	const term, job = "cmd/internal/term", "cmd/internal/job"
 	return map[string][]string{
-		term:                  nil,
-		"cmd/internal/remote": nil,
+		term:                    nil,
+		"cmd/internal/remote":   nil,
+		"cmd/internal/snapshot": nil,
 		// The client asks nodes. What needs the engine on this machine is handed to it as a ctl.Local.
-		"cmd/internal/ctl": {"api", "conf", "fsm", term, job, "cmd/internal/export", "cmd/internal/report"},
+		"cmd/internal/ctl": {"api", "conf", "fsm", term, job, "cmd/internal/export", "cmd/internal/report", "cmd/internal/snapshot"},
 	}
 }
 
@@ -22,7 +23,7 @@ func commandImports() map[string][]string {
 func TestCommandsDependDownwards(t *testing.T) {
 	rank := map[string]int{
 		"cmd/internal/term": 0, "cmd/internal/machine": 0, "cmd/internal/job": 1,
-		"cmd/internal/remote": 1, "cmd/internal/deploy": 2,
+		"cmd/internal/remote": 1, "cmd/internal/deploy": 2, "cmd/internal/snapshot": 0, "cmd/internal/backup": 2,
 		"cmd/internal/importjob": 2, "cmd/internal/report": 2, "cmd/internal/node": 3, "cmd/internal/export": 2,
 		"cmd/internal/convert": 2, "cmd/internal/ctl": 3, "cmd/internal/tree": 4, "cmd/brigade": 5,
 		"cmd/internal/tree/treetest": 5, "cmd/internal/tree/allocs": 5,
