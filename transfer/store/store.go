@@ -145,10 +145,15 @@ type Single interface {
 	Single(ctx context.Context) (key string, ok bool, err error)
 }
 
+// TaskGeneration separates the task IDs of a cluster that was restored from a snapshot from those
+// of the former cluster. A task's generation is its ID divided by TaskGeneration, and no task of an
+// earlier generation runs again.
+const TaskGeneration = 1 << 40
+
 // TempCleaner is a Destination that keeps temporary files beside its objects.
 type TempCleaner interface {
 	// RemoveTemp removes temporary files of this job's nonce and this task that a dead owner left in the directories
-	// of these keys. Other tasks' files are not touched.
+	// of these keys. It also removes those of earlier generations. Other tasks' files are not touched.
 	RemoveTemp(ctx context.Context, task uint64, keys []string) error
 }
 

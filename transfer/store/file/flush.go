@@ -163,7 +163,8 @@ func (d *disk) removeTempIn(dir folder, task uint64) error {
 	for {
 		names, err := f.Readdirnames(1024)
 		for _, name := range names {
-			if t, ours := d.tempTask(name); !ours || t != task {
+			t, ours := d.tempTask(name)
+			if !ours || t != task && t/store.TaskGeneration >= task/store.TaskGeneration {
 				continue
 			}
 			if err := dir.Remove(name); err != nil && !isMissing(err) {

@@ -1,0 +1,136 @@
+package fsm
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// Clone returns a machine with the same state that later entries of m do not change. The two share
+// their immutable values, so this costs about as much as Snapshot.
+func (m *Machine) Clone() *Machine {
+	m.mu.RLock()
+	s, values, halted := *m.state, m.state.snapshot(), m.halted
+	m.mu.RUnlock()
+
+	empty := newState()
+	s.jobs, s.tasks, s.cuts = empty.jobs, empty.tasks, empty.cuts
+	s.byJob, s.byNode, s.byKind, s.active, s.lastChange = empty.byJob, empty.byNode, empty.byKind, nil, empty.lastChange
+	s.history = slices.Clip(s.history)
+	for _, job := range values.jobs {
+		s.putJob(job)
+	}
+	for _, c := range values.cuts {
+		s.putCut(c.Job, c.ID, c.Cut)
+	}
+	slices.SortFunc(values.tasks, func(a, b *Task) int { return cmp.Compare(a.ID, b.ID) })
+	for _, t := range values.tasks {
+		s.putTask(t)
+	}
+	return &Machine{state: &s, changed: make(chan struct{}), halted: halted}
+}
+
+// Restoration describes the new cluster that is created from a saved state.
+type Restoration struct {
+	ClusterID string
+	Index     uint64 // Raft index at which the new cluster starts; higher than the state's
+	Saved     int64  // time at which the state was saved, in Unix nanoseconds
+	Reason    string // shown for the jobs that are paused
+	Event     Event  // added to the history
+}
+
+// PrepareRestored turns a saved state into the first state of a new cluster, and returns the IDs of
+// the jobs that it paused. It is not a command: no log may be feeding m. After an error, m must be
+// discarded.
+//
+// Tokens, settings, keys, idempotency keys and undelivered notices stay. Leases and everything else
+// about the former nodes are dropped.
+func (m *Machine) PrepareRestored(r Restoration) (paused []string, err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	s := m.state
+	if r.Index <= s.index {
+		return nil, invalid("index %d is not after %d", r.Index, s.index)
+	}
+	s.index, s.clusterID, s.draining, s.told = r.Index, "", nil, nil
+	// The new cluster's only node knows MaxLevel, so its leader would do the same at once.
+	s.level = max(s.level, min(s.LevelAllowed(), MaxLevel))
+	if err := s.setClusterID(SetClusterID{ID: r.ClusterID}); err != nil {
+		return nil, err
+	}
+	s.renumberTasks()
+	for _, id := range slices.Sorted(maps.Keys(s.jobs)) {
+		job := clone(s.jobs[id])
+		s.distrustDestination(job, r.Saved)
+		if s.pauseRestored(job, r) {
+			paused = append(paused, id)
+		}
+		s.putJob(job)
+	}
+	return paused, s.recorded(Recorded{Event: r.Event})
+}
+
+// TaskGeneration is added to all task IDs by a restore. Temporary files on a disk carry the ID of
+// their task, and the former cluster may have left some under IDs that the saved state never gave
+// out. The store recognizes them by their lower generation (see store.TaskGeneration).
+const TaskGeneration = 1 << 40
+
+// renumberTasks moves all tasks to the next generation of IDs. It drops their leases, and marks
+// them as assigned before, because the former cluster may have run any of them.
+func (s *State) renumberTasks() {
+	s.lastTask += TaskGeneration
+	for _, id := range slices.Sorted(maps.Keys(s.tasks)) {
+		t := clone(s.tasks[id])
+		s.dropTask(s.tasks[id])
+		t.ID, t.Node, t.Epoch, t.Grants = id+TaskGeneration, "", 0, max(t.Grants, 1)
+		if t.Parts != nil {
+			t.Parts = clone(t.Parts)
+			t.Parts.Owner += TaskGeneration
+		}
+		t.Uploads = slices.Clone(t.Uploads)
+		for i, u := range t.Uploads {
+			u = clone(u)
+			u.Shares = slices.Clone(u.Shares)
+			for k := range u.Shares {
+				if u.Shares[k].Task != 0 {
+					u.Shares[k].Task += TaskGeneration
+				}
+			}
+			t.Uploads[i] = u
+		}
+		s.putTask(t)
+	}
+}
+
+// distrustDestination accounts for the work that the former cluster did after the state was saved.
+// It may have run further passes, and died between a write and its verification.
+func (s *State) distrustDestination(job *Job, saved int64) {
+	if job.State == Canceled || job.State == Succeeded && !job.Scheduled() {
+		return
+	}
+	morePasses := job.Pass == 0 || job.NextAt != 0 || !job.Limits.Schedule.IsZero()
+	if s.level < 1 || job.Type != "copy" || !morePasses {
+		return
+	}
+	doubt := Undone{Since: saved + job.PassClock - job.Started, Window: job.PrevStart, Ended: job.PrevEnd, Kept: keptNext}
+	if job.through() {
+		doubt.Window, doubt.Ended, _ = job.lastLook()
+	}
+	job.Carried = joined(append(slices.Clip(job.Carried), doubt))
+}
+
+// pauseRestored pauses a job that would do anything by itself, and reports whether it did.
+func (s *State) pauseRestored(job *Job, r Restoration) bool {
+	switch {
+	case job.State == Running, job.State == Pending, job.Suspended():
+	case !job.Scheduled() && (job.State != Failed || job.RetryAt == 0):
+		return false
+	case s.level < 1: // A job cannot be paused between passes, so its retry is left to the operator.
+		job.RetryAt = 0
+		return false
+	default:
+		job.Held, job.RetryAt = &Held{job.State, job.Reason, job.Class, job.RetryAt}, 0
+	}
+	s.pause(job, r.Reason, OperatorClass, r.Saved)
+	return true
+}
