@@ -118,6 +118,9 @@ func (d *Dir) checkVersion() error {
 	if err != nil {
 		return fmt.Errorf("read version: %w", err)
 	}
+	if string(bytes.TrimSpace(text)) == restoringVersion {
+		return ErrRestoreInterrupted
+	}
 	version, err := strconv.Atoi(string(bytes.TrimSpace(text)))
 	if err != nil || version < 1 {
 		return fmt.Errorf("read version: %s holds %q, not a number", path, text)

@@ -1,0 +1,180 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/raft"
+)
+
+// restoringVersion is in a data directory's version file until a restore is complete. It is not a
+// number, so every release refuses to start there.
+const restoringVersion = "restoring"
+
+// originName is the file in a data directory that holds the cluster's ID.
+const originName = "cluster.json"
+
+// Errors about the directory of a restore.
+var (
+	ErrNotEmpty           = errors.New("the directory is not empty")
+	ErrRestoreInterrupted = errors.New("a restore into it was interrupted; run brigade raft restore again")
+)
+
+// restoredNames are the entries of a data directory that a restore creates, besides lock and version.
+func restoredNames() []string {
+	return []string{raftName, "spool", StateFile, KeysFile, markFile, originName}
+}
+
+// NewClusterID returns a random ID for a cluster.
+func NewClusterID() string { return newClusterID() }
+
+// Seed is the first state of a cluster that is restored from a backup.
+type Seed struct {
+	ClusterID   string // the ID that Machine holds
+	Index, Term uint64 // Raft position of Machine's state; neither may be 0
+	Machine     StateMachine
+	// Fill stores the segments, and KeysFile if the node needs one.
+	Fill func(dir string, spool *Spool) error
+}
+
+// CheckRestorable returns the error with which Restore would refuse a directory. It changes nothing.
+// The directory must be absent, empty, or left by an interrupted restore.
+func CheckRestorable(path string) error {
+	if lock, err := os.Open(filepath.Join(path, "lock")); err == nil {
+		defer lock.Close()
+		if errors.Is(lockFile(lock), errLockHeld) {
+			return fmt.Errorf("%w, process ID %s", ErrLocked, holder(lock))
+		}
+	}
+	return checkEmpty(path)
+}
+
+func checkEmpty(path string) error {
+	entries, err := os.ReadDir(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	allowed := []string{"lock", "lost+found"}
+	if isRestoring(path) {
+		allowed = append(append(allowed, "version"), restoredNames()...)
+	}
+	for _, e := range entries {
+		if !slices.Contains(allowed, e.Name()) && !strings.HasPrefix(e.Name(), tempPrefix) {
+			return fmt.Errorf("%w: it contains %q", ErrNotEmpty, e.Name())
+		}
+	}
+	return nil
+}
+
+func isRestoring(path string) bool {
+	text, err := readSmall(filepath.Join(path, "version"))
+	return err == nil && strings.TrimSpace(string(text)) == restoringVersion
+}
+
+// Restore creates the data directory of a new node that is the only member of its cluster, and
+// returns the node's ID. If it fails, it removes what it created. If the process is killed, no node
+// starts in the directory, and Restore accepts it again.
+func Restore(ctx context.Context, path string, seed Seed) (nodeID string, err error) {
+	if err := CheckRestorable(path); err != nil {
+		return "", err
+	}
+	var created []string // the innermost first
+	for p := filepath.Join(path, "lock"); !there(p) && p != filepath.Dir(p); p = filepath.Dir(p) {
+		created = append(created, p)
+	}
+	defer func() {
+		if err == nil || errors.Is(err, ErrLocked) || errors.Is(err, ErrNotEmpty) {
+			return // In the last two cases, another process took the directory first.
+		}
+		for _, p := range created {
+			_ = os.Remove(p) // It may not have been created, or be in use by others now.
+		}
+	}()
+	if err := makeDir(path); err != nil {
+		return "", err
+	}
+	lock, err := takeLock(filepath.Join(path, "lock"))
+	if err != nil {
+		return "", err
+	}
+	d := &Dir{Path: path, lock: lock}
+	defer func() { err = errors.Join(err, d.Close()) }()
+	if err := checkEmpty(path); err != nil {
+		return "", err
+	}
+	if err := d.restore(ctx, seed); err != nil {
+		return "", errors.Join(err, d.undoRestore())
+	}
+	return d.NodeID, nil
+}
+
+func (d *Dir) restore(ctx context.Context, seed Seed) error {
+	if err := WriteFile(filepath.Join(d.Path, "version"), []byte(restoringVersion+"\n")); err != nil {
+		return err
+	}
+	if err := removeUnfinished(d.Path, restoredNames()...); err != nil {
+		return err
+	}
+	spool, err := OpenSpool(d.Spool())
+	if err != nil {
+		return err
+	}
+	if err := seed.Fill(d.Path, spool); err != nil {
+		return err
+	}
+	if err := d.makeNodeID(filepath.Join(d.Path, StateFile)); err != nil {
+		return err
+	}
+	// With the ID on disk, gossip rejects the former cluster's nodes before the state is loaded.
+	if err := (&origin{path: filepath.Join(d.Path, originName)}).learn(seed.ClusterID); err != nil {
+		return err
+	}
+	if err := errors.Join(d.seedRaft(seed), ctx.Err()); err != nil {
+		return err
+	}
+	return d.Raise(seed.Machine.Level())
+}
+
+// undoRestore removes the version file last, so that a kill cannot leave a part without it.
+func (d *Dir) undoRestore() error {
+	return removeUnfinished(d.Path, append(restoredNames(), "version")...)
+}
+
+// seedRaft writes a Raft snapshot in which this node is the only voter, and an empty log.
+func (d *Dir) seedRaft(seed Seed) (err error) {
+	if err := makeDir(d.Raft()); err != nil {
+		return err
+	}
+	store, err := openLog(filepath.Join(d.Raft(), logName))
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	if err := store.SetUint64([]byte(termName), seed.Term); err != nil {
+		return fmt.Errorf("store term: %w", err)
+	}
+	snapshots, err := raft.NewFileSnapshotStoreWithLogger(d.Raft(), snapshotsKept, raftLogger(slog.New(slog.DiscardHandler)))
+	if err != nil {
+		return fmt.Errorf("open snapshots: %w", err)
+	}
+	_, transport := raft.NewInmemTransport(raft.ServerAddress(d.NodeID))
+	members := survivors([]string{d.NodeID})
+	sink, err := snapshots.Create(raft.SnapshotVersionMax, seed.Index, seed.Term, members, seed.Index, transport)
+	if err != nil {
+		return fmt.Errorf("create snapshot: %w", err)
+	}
+	if err := snapshot(seed.Machine.Snapshot()).Persist(sink); err != nil {
+		return err
+	}
+	return syncDir(d.Raft())
+}
