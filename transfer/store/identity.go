@@ -29,6 +29,15 @@ type Identity struct {
 	Inode      uint64 `json:"inode,omitempty"`       // of the store's root; 0 while a destination's does not exist
 	Born       int64  `json:"born,omitempty"`        // its birth, Unix nanoseconds
 	Empty      bool   `json:"empty,omitempty"`       // it held nothing when it was opened; not compared
+
+	// Volume identifies a local file system by the machine's boot ID and the device number. It tells
+	// clones of one image apart, but changes with a reboot, so Same and SameMount ignore it.
+	Volume string `json:"volume,omitempty"`
+	// Path is a hash of the root's path below the mount point, with symbolic links resolved. Same and
+	// SameMount ignore it.
+	Path string `json:"path,omitempty"`
+	// Missing is the number of directories that must be created for a destination's root to exist.
+	Missing int `json:"missing,omitempty"`
 }
 
 // SameMount reports whether both lie in the same mounted part of the same file system.

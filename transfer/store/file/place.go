@@ -2,6 +2,8 @@ package file
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -117,13 +119,23 @@ func (d *disk) Identity(ctx context.Context) (store.Identity, error) {
 	_, err := d.openRoot()
 	switch {
 	case err == nil:
-		return d.root.identity, nil
+		return d.withPath(d.root.identity), nil
 	case isMissing(err) && d.above != nil:
 		id := d.above.identity
 		id.Inode, id.Born, id.Empty = 0, 0, true
-		return id, nil
+		id.Missing = strings.Count(d.below(), string(filepath.Separator)) + 1
+		return d.withPath(id), nil
 	}
 	return store.Identity{}, atRoot("identify", d.path, err)
+}
+
+// withPath sets the Path of the root's identity, if the mount point is known.
+func (d *disk) withPath(id store.Identity) store.Identity {
+	if below, err := filepath.Rel(id.MountPoint, d.path); err == nil {
+		sum := sha256.Sum256([]byte(below))
+		id.Path = hex.EncodeToString(sum[:8])
+	}
+	return id
 }
 
 // SamePlace proves that the path still leads to the directory that is held.

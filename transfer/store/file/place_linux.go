@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 
@@ -30,7 +31,7 @@ func identify(f *os.File, at dirID) (store.Identity, error) {
 	id.Type, id.MountRoot, id.MountPoint = m.Type, clean(m.Root), clean(m.Point)
 	id.MountInode, id.MountBorn = inodeOf(unix.AT_FDCWD, m.Point, unix.AT_SYMLINK_NOFOLLOW)
 	if isLocal(m.Type) {
-		id.Machine = machine()
+		id.Machine, id.Volume = machine(), volumeOf(at)
 	} else {
 		id.Source = clean(m.Source)
 	}
@@ -67,6 +68,16 @@ func machine() string {
 		return ""
 	}
 	return clean(strings.TrimSpace(string(text)))
+}
+
+// volumeOf returns a directory's store.Identity.Volume, or "" if the boot ID is not available.
+func volumeOf(at dirID) string {
+	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	stat, ok := at.info.Sys().(*syscall.Stat_t)
+	if err != nil || !ok {
+		return ""
+	}
+	return fmt.Sprintf("%s/%d", clean(strings.TrimSpace(string(boot))), stat.Dev)
 }
 
 // pathOf is a path to an open directory that leads there whatever is mounted or unmounted meanwhile, for calls that
