@@ -103,6 +103,7 @@ func mayImport() []importRule {
 		{"tally", nil},
 		{"redact", nil},
 		{"suggest", nil},
+		{"placement", nil},
 		{"fsm", []string{"tally"}},
 		{"transfer/store/storetest", []string{"transfer/store"}},
 		// Providers, and what they share; store itself would import itself.
@@ -113,9 +114,9 @@ func mayImport() []importRule {
 		{"notify", []string{"redact", "tally"}},
 		{"throughput", nil},
 		{"schedule", []string{"fsm"}},
-		{"conf", []string{"conf", "fsm", "schedule", "suggest"}}, // one folder for each foreign format
-		{"scheduler", []string{"fsm", "schedule", "transfer", "transfer/store"}},
-		{"api", []string{"fsm", "schedule", "scheduler", "notify", "throughput", "suggest", "api"}},
+		{"conf", []string{"conf", "fsm", "placement", "schedule", "suggest"}}, // one folder for each foreign format
+		{"scheduler", []string{"fsm", "placement", "schedule", "transfer", "transfer/store"}},
+		{"api", []string{"fsm", "placement", "schedule", "scheduler", "notify", "throughput", "suggest", "api"}},
 		{"metrics", []string{"cluster", "fsm", "scheduler", "transfer", "transfer/store"}},
 	}
 }
