@@ -50,6 +50,17 @@ type Missing struct {
 	Records int64             `json:"records"`
 	Nodes   []string          `json:"nodes,omitempty"` // members that do not answer now, and may have them; none: they are lost
 	Names   map[string]string `json:"names,omitempty"` // of those nodes that have one, by ID
+
+	// Ranges enclose the keys of the missing records, in key order. Records that were written below
+	// state level 2 are in none of them.
+	Ranges []MissingRange `json:"ranges,omitempty"`
+}
+
+// MissingRange is a range of keys in which records are missing. Other keys in it may have records.
+type MissingRange struct {
+	First   string `json:"first"` // the lowest key, truncated after 100 bytes
+	Last    string `json:"last"`  // the highest key, truncated after 100 bytes
+	Records int64  `json:"records"`
 }
 
 // RecordList is a page of the records of a job's objects. An object has one: what became of it last.

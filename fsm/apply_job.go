@@ -95,6 +95,9 @@ func (s *State) finishPass(c FinishPass) error {
 	case old.Unfinished > 0:
 		return ErrUnfinished
 	}
+	if goesOn, err := s.recoverLostSegments(old, c.At); goesOn {
+		return err
+	}
 	job := clone(old)
 	if s.beginDeletes(job, c.At) {
 		s.putJob(job)
@@ -320,6 +323,7 @@ func (s *State) retryJob(c RetryJob) error {
 	job := clone(old)
 	job.State, job.Reason, job.Class, job.Finished, job.Retried = Running, "", "", 0, c.At
 	job.Retries, job.RetryAt, job.NextAt = 0, 0, 0
+	job.LostRetried = false
 	if s.level >= 1 {
 		job.Idle += max(0, c.At-old.Finished)
 	}

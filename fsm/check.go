@@ -56,6 +56,9 @@ func checkSegment(s *Segment) error {
 	if len(s.Name) != nameSize || s.Lines <= 0 {
 		return invalid("segment of %d name bytes and %d lines", len(s.Name), s.Lines)
 	}
+	if max(len(s.From), len(s.To)) > maxKey+1 || max(len(s.First), len(s.Last)) > maxName || checkDigest(s.Keys) != nil {
+		return invalid("segment with an invalid key range")
+	}
 	return nil
 }
 

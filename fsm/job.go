@@ -70,6 +70,11 @@ type Job struct {
 	// Abandoned is set if AbandonPass ended this pass.
 	Abandoned bool `json:"abandoned,omitempty" level:"2"`
 
+	// LostRetried is set once the tasks that were given up for lost segments have been tried again.
+	LostRetried bool `json:"lost_retried,omitempty" level:"2"`
+	// Relisted counts the passes in a row, up to this one, that started because segments were lost.
+	Relisted int `json:"relisted,omitempty" level:"2"`
+
 	// Carried is what the passes before left undone, and redo with them; at most MaxUndone.
 	Carried []Undone `json:"carried,omitempty" level:"1"`
 
@@ -152,6 +157,17 @@ type Segment struct {
 	Name     []byte `json:"n"`           // SHA-256 of its content, 32 bytes
 	Lines    int64  `json:"l,omitempty"` // lines in it
 	Manifest bool   `json:"m,omitempty"` // its lines name other segments, as "hex TAB lines"
+
+	// From and To are the bounds of the scan within which a list cut was made, and Keys is a digest of
+	// its keys. With them a task can derive a lost list again. Keys is nil for other segments.
+	From []byte `json:"f,omitempty" level:"2"`
+	To   []byte `json:"t,omitempty" level:"2"`
+	Keys []byte `json:"k,omitempty" level:"2"`
+
+	// First and Last enclose the keys of a segment of records, so that a report can name what a lost
+	// one held. They are for display: long keys are truncated and secrets masked. Empty means unknown.
+	First string `json:"a,omitempty" level:"2"`
+	Last  string `json:"z,omitempty" level:"2"`
 }
 
 // LostRange is a key range whose task was given up, kept for the report and for retry.

@@ -24,6 +24,7 @@ type failedAttempts struct {
 	from     []byte
 	line     int64
 	attempts int
+	since    time.Duration // monotonic time of the first of them that this leader saw
 }
 
 // commit checks, stamps and commits the commands of one call. An error means that an outcome is not known; the worker
@@ -97,7 +98,11 @@ func (r *leadership) stampWork(cmd fsm.Command) fsm.Command {
 	if !failed {
 		return cmd
 	}
-	attempts := r.failedAgain(c.Task)
+	failures := r.failedAgain(c.Task)
+	if isLoss(c.Class) {
+		return r.stampLoss(c, failures)
+	}
+	attempts := failures.attempts
 	c.NotBefore = now + int64(backoff(attempts, r.cfg.Jitter()))
 	// Missing credentials or permissions affect every task of the job, and only an operator can supply them.
 	c.Pause = c.Pause || attempts >= maxAttempts && (c.Class == string(store.Auth) || r.stopsAt(&c))
@@ -118,25 +123,26 @@ func (r *leadership) stopsAt(c *fsm.FailTask) (stops bool) {
 	return stops
 }
 
-// failedAgain counts one more failed attempt and returns how many there were in a row without anything settled.
-func (r *leadership) failedAgain(task uint64) int {
+// failedAgain counts one more failed attempt and returns those in a row that settled nothing.
+func (r *leadership) failedAgain(task uint64) failedAttempts {
 	var t *fsm.Task
 	r.cfg.Machine.Read(func(state *fsm.State) { t = state.Task(task) })
 	if t == nil {
-		return 1
+		return failedAttempts{attempts: 1}
 	}
+	now := r.cfg.Clock.Monotonic()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	memo := r.tasks.of(task)
 	switch last := memo.failures; {
 	case last == nil:
 		// Attempts under earlier leaders count as long as nothing shows that they settled something.
-		memo.failures = &failedAttempts{t.From, t.Line, min(t.Attempt, maxAttempts-2)}
+		memo.failures = &failedAttempts{t.From, t.Line, min(t.Attempt, maxAttempts-2), now}
 	case last.line != t.Line || !bytes.Equal(last.from, t.From):
-		memo.failures = &failedAttempts{t.From, t.Line, 0}
+		memo.failures = &failedAttempts{t.From, t.Line, 0, now}
 	}
 	memo.failures.attempts++
-	return memo.failures.attempts
+	return *memo.failures
 }
 
 // backoff is the time that a task rests after n failed attempts: 1 s, 8 s, then a minute, half as much or as much again

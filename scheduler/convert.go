@@ -41,7 +41,7 @@ func taskOf(t *fsm.Task) (transfer.Task, error) {
 }
 
 func segmentOf(s fsm.Segment) (transfer.Segment, error) {
-	seg := transfer.Segment{Lines: s.Lines}
+	seg := transfer.Segment{Lines: s.Lines, From: string(s.From), To: string(s.To), Keys: string(s.Keys)}
 	if len(s.Name) != len(seg.Name) {
 		return seg, fmt.Errorf("segment name of %d bytes, not %d", len(s.Name), len(seg.Name))
 	}
@@ -53,7 +53,10 @@ func segmentFrom(s *transfer.Segment) *fsm.Segment {
 	if s == nil {
 		return nil
 	}
-	return &fsm.Segment{Name: append([]byte(nil), s.Name[:]...), Lines: s.Lines}
+	return &fsm.Segment{
+		Name: append([]byte(nil), s.Name[:]...), Lines: s.Lines,
+		From: bound(s.From), To: bound(s.To), Keys: bound(s.Keys), First: s.First, Last: s.Last,
+	}
 }
 
 func checkpointOf(c *fsm.Checkpoint) *transfer.Checkpoint {

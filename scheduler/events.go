@@ -78,8 +78,16 @@ func (r *leadership) logJob(cmd fsm.Command) {
 func (r *leadership) logEndOfPass(c fsm.FinishPass) {
 	var job *fsm.Job
 	r.cfg.Machine.Read(func(state *fsm.State) { job = state.Job(c.Job) })
+	if job != nil && job.Pass == c.Pass+1 && job.Relisted > 0 {
+		r.cfg.Logger.Warn("lists of keys are lost; a new pass finds their keys by listing", "job", job.ID, "pass", job.Pass)
+		return
+	}
 	if job == nil || job.Pass != c.Pass {
 		return // removed, or begun again, by now
+	}
+	if job.State == fsm.Running && job.LostRetried {
+		r.cfg.Logger.Info("the pass continues after segments were missing", "job", job.ID, "pass", job.Pass)
+		return
 	}
 	if job.State == fsm.Running && job.Retried > job.Deleting {
 		r.cfg.Logger.Info("the pass retries keys that stale paths blocked", "job", job.ID, "pass", job.Pass)

@@ -22,13 +22,17 @@ const maxManifestText = 64 << 20
 const manifestMark = "\tm"
 
 // EncodeManifest packs the names of segments as the lines "hex TAB lines" of a new segment. Lines that name a manifest end with "TAB m",
-// which programs that do not know of them refuse to read.
+// which programs that do not know of them refuse to read. From level 2 on, a segment's first and last key follow,
+// each quoted and after a TAB.
 func EncodeManifest(segments []fsm.Segment) ([]byte, error) {
 	var text bytes.Buffer
 	for _, s := range segments {
 		mark := ""
 		if s.Manifest {
 			mark = manifestMark
+		}
+		if s.Last != "" {
+			mark += fmt.Sprintf("\t%q\t%q", s.First, s.Last)
 		}
 		fmt.Fprintf(&text, "%x\t%d%s\n", s.Name, s.Lines, mark)
 	}
@@ -105,6 +109,13 @@ func manifestLine(line string) (fsm.Segment, error) {
 	if !ok {
 		return fsm.Segment{}, fmt.Errorf("no TAB")
 	}
+	count, keys, hasKeys := strings.Cut(count, "\t\"")
+	var first, last string
+	if hasKeys {
+		if _, err := fmt.Sscanf(`"`+keys, "%q\t%q", &first, &last); err != nil {
+			return fsm.Segment{}, fmt.Errorf("bad key range: %w", err)
+		}
+	}
 	count, manifest := strings.CutSuffix(count, manifestMark)
 	raw, err := hex.DecodeString(name)
 	if err != nil || len(raw) != 32 {
@@ -114,5 +125,5 @@ func manifestLine(line string) (fsm.Segment, error) {
 	if err != nil || n < 0 {
 		return fsm.Segment{}, fmt.Errorf("bad number of lines %q", count)
 	}
-	return fsm.Segment{Name: raw, Lines: n, Manifest: manifest}, nil
+	return fsm.Segment{Name: raw, Lines: n, Manifest: manifest, First: first, Last: last}, nil
 }

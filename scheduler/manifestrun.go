@@ -23,7 +23,7 @@ func (w *Worker) runEngine(ctx context.Context, job *transfer.Job, t *taskRun) e
 	}
 	segments, err := readManifest(ctx, w.cfg.Spool, *t.task.Segment)
 	if err != nil {
-		return err
+		return unreadManifest(ctx, err)
 	}
 	total := int64(0)
 	for _, s := range segments {

@@ -19,6 +19,9 @@ const (
 // bind makes one manifest of a list of segments that begins with the manifest of the fold before, if there was one. What that names is
 // not written again: only the end of it is, with what is new. So a fold costs the same however long the list has become, and the list may
 // have hundreds of millions of segments.
+//
+// A manifest that cannot be read is named as it is, so that its loss does not stop all folding, and
+// its records count again if it returns.
 func bind(ctx context.Context, spool transfer.Spool, list []fsm.Segment) (fsm.Segment, error) {
 	var leaves, rest []fsm.Segment
 	for _, seg := range list {
@@ -27,7 +30,7 @@ func bind(ctx context.Context, spool transfer.Spool, list []fsm.Segment) (fsm.Se
 			continue
 		}
 		inner, err := readOneManifest(ctx, spool, seg)
-		if err != nil {
+		if err != nil && ctx.Err() != nil {
 			return fsm.Segment{}, err
 		}
 		if leaves, err = bindLeaves(ctx, spool, leaves, rest); err != nil {
@@ -53,10 +56,10 @@ func bind(ctx context.Context, spool transfer.Spool, list []fsm.Segment) (fsm.Se
 func bindLeaves(ctx context.Context, spool transfer.Spool, leaves, segments []fsm.Segment) ([]fsm.Segment, error) {
 	if n := len(leaves); n > 0 && len(segments) > 0 {
 		last, err := readOneManifest(ctx, spool, leaves[n-1])
-		if err != nil {
+		if err != nil && ctx.Err() != nil {
 			return nil, err
 		}
-		if len(last) < leafSegments {
+		if len(last) > 0 && len(last) < leafSegments && !last[0].Manifest {
 			leaves, segments = leaves[:n-1], append(last, segments...)
 		}
 	}
@@ -84,5 +87,21 @@ func putManifest(ctx context.Context, spool transfer.Spool, segments []fsm.Segme
 	for _, s := range segments {
 		m.Lines += s.Lines
 	}
+	m.First, m.Last = keyRangeOf(segments)
 	return m, nil
+}
+
+// keyRangeOf returns the range that encloses the keys of all segments, or nothing if that of any
+// segment is unknown.
+func keyRangeOf(segments []fsm.Segment) (first, last string) {
+	for i, s := range segments {
+		if s.Last == "" {
+			return "", ""
+		}
+		if i == 0 {
+			first = s.First
+		}
+		first, last = min(first, s.First), max(last, s.Last)
+	}
+	return first, last
 }

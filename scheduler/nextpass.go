@@ -26,6 +26,9 @@ func (r *leadership) finish(state *fsm.State, job *fsm.Job, now int64) fsm.Comma
 	if !c.Settled {
 		c.NextAt = nextAt(job, now)
 	}
+	if level := state.Level(); level >= 1 && level < lostLevel && job.LostSegments() {
+		c.RetryAt, c.NextAt = 0, now // At this level FinishPass does not start the next pass by itself.
+	}
 	return c
 }
 

@@ -169,9 +169,14 @@ func (t *taskRun) Advance(ctx context.Context, a transfer.Advance) (yield bool, 
 		cmd.Newest = 0
 	}
 	if t.w.level.Load() < 2 {
+		cmd = cmd.WithoutKeyRanges()
 		cmd.Counts = cmd.Counts.WithoutLines()
 	}
-	if err := t.commit(ctx, cmd); err != nil {
+	err = t.commit(ctx, cmd)
+	if errors.Is(err, fsm.ErrTooLarge) { // Key ranges are optional, and very long keys leave no room for them.
+		err = t.commit(ctx, cmd.WithoutKeyRanges())
+	}
+	if err != nil {
 		return false, fmt.Errorf("advance task %d: %w", t.held.Task, err)
 	}
 	t.mu.Lock()

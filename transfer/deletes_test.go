@@ -381,7 +381,7 @@ func TestDeletionTakesOnlyRecordsMarkedForIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.one(&Task{ID: 1, Kind: List, Delete: true, Segment: Segment{name, 1}, EndLine: 1}); err == nil {
+	if _, err := d.one(&Task{ID: 1, Kind: List, Delete: true, Segment: Segment{Name: name, Lines: 1}, EndLine: 1}); err == nil {
 		t.Error("no error")
 	}
 	d.stand("a/1", "z")

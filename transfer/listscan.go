@@ -134,6 +134,7 @@ func (s *listScan) stretch(ctx context.Context) (more bool, err error) {
 			more = false
 			break
 		}
+		start := s.pos
 		line, ok, err := s.line(ctx)
 		if err != nil {
 			return false, err
@@ -147,7 +148,7 @@ func (s *listScan) stretch(ctx context.Context) (more bool, err error) {
 		}
 		c.Listed++
 		c.BytesListed += max(0, line.Size)
-		if err := s.takeLine(ctx, &line); err != nil {
+		if err := s.takeLine(ctx, &line, start); err != nil {
 			return false, err
 		}
 	}
@@ -209,16 +210,25 @@ func (s *listScan) close() {
 	}
 }
 
-// takeLine counts a line and hands it to the open cut, or settles it.
-func (s *listScan) takeLine(ctx context.Context, line *ListLine) error {
+// lookAtLine returns what is known of a line's object without a request.
+func (t *taskRun) lookAtLine(line *ListLine) look {
 	l := look{src: line.object(), verdict: Unseen, size: line.Size}
-	l.reason = s.job.Filter.keyReason(l.src.Key)
+	l.reason = t.job.Filter.keyReason(l.src.Key)
+	return l
+}
+
+// takeLine counts the line at offset start and hands it to the open cut, or settles it.
+func (s *listScan) takeLine(ctx context.Context, line *ListLine, start int64) error {
+	l := s.lookAtLine(line)
 	s.batch.counts.Listed++
 	s.batch.counts.BytesListed += l.src.Size
 	if l.reason != "" || s.job.Destination == nil {
 		return s.settleLook(&l)
 	}
-	s.openAt(false).addEntry(&l, false) // what a task wrote is looked for in key order
+	if s.open == nil {
+		s.open = &openCut{from: listBound(start, s.version)}
+	}
+	s.open.addEntry(&l, false) // what a task wrote is looked for in key order
 	if s.full() {
 		return s.closeCut(ctx)
 	}

@@ -91,13 +91,12 @@ func (l *taskLines) take() (it item, ok bool, err error) {
 
 // readList reads the task's lines that are not settled.
 func (t *taskRun) readList(ctx context.Context) (*taskLines, error) {
-	data, err := t.n.Spool.Get(ctx, t.task.Segment.Name)
-	if err != nil {
-		return nil, fmt.Errorf("read the task's list: %w", err)
+	if t.task.Line == t.task.EndLine {
+		return &taskLines{next: t.task.Line}, nil
 	}
-	text, err := decompress(data)
+	text, err := t.listText(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("read the task's list: %w", err)
+		return nil, err
 	}
 	l := &taskLines{text: string(text), parse: t.listedItem}
 	switch {

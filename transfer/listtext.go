@@ -249,7 +249,7 @@ func TextSegments(ctx context.Context, s Spool, name [32]byte) ([][32]byte, erro
 func (t *spoolText) pieces(ctx context.Context) ([]textPart, error) {
 	data, err := t.spool.Get(ctx, t.name)
 	if err != nil {
-		return nil, fmt.Errorf("read the list: %w", err)
+		return nil, lostError(ctx, "read the list", ListLost, err)
 	}
 	text, err := decompress(data)
 	if err != nil {
@@ -313,7 +313,7 @@ func (r *spoolReader) Read(p []byte) (int, error) {
 		}
 		data, err := r.spool.Get(r.ctx, r.pieces[0].name)
 		if err != nil {
-			return 0, fmt.Errorf("read the list: %w", err)
+			return 0, lostError(r.ctx, "read the list", ListLost, err)
 		}
 		text, err := decompress(data)
 		if err != nil {

@@ -145,7 +145,7 @@ func TestRetryWritesAgain(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				task := Task{ID: 9, Kind: List, Segment: Segment{name, 1}, EndLine: 1, Retry: true}
+				task := Task{ID: 9, Kind: List, Segment: Segment{Name: name, Lines: 1}, EndLine: 1, Retry: true}
 				if done, err := b.one(&task); err != nil || !done {
 					t.Fatal(done, err)
 				}

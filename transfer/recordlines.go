@@ -14,6 +14,8 @@ type recordLines struct {
 	lines   []recordLine
 	changed map[int][]byte // lines that were changed since
 	line    bytes.Buffer   // reused
+
+	first, last string // the lowest and the highest key
 }
 
 // recordLine is what is known of a record without reading it.
@@ -37,6 +39,11 @@ func (l *recordLines) add(r *Record) error {
 	if cap(l.text)-len(l.text) < l.line.Len() { // append grows by a quarter, which would copy each line five times
 		l.text = slices.Grow(l.text, max(l.line.Len(), min(2*len(l.text), advanceText-len(l.text))))
 	}
+	key := r.ExactKey()
+	if len(l.lines) == 0 {
+		l.first, l.last = key, key
+	}
+	l.first, l.last = min(l.first, key), max(l.last, key)
 	l.text = append(l.text, l.line.Bytes()...)
 	l.lines = append(l.lines, recordLine{end: len(l.text), failed: r.Outcome == Failed, toDelete: r.ToDelete()})
 	return nil

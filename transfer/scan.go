@@ -345,7 +345,8 @@ func (s *scanRun) closeCut(ctx context.Context) error {
 	if c.isRange {
 		cut.From, cut.To, cut.Digest = c.from, s.bound(), c.digest
 	} else {
-		data, err := compress(c.lines())
+		lines := c.lines()
+		data, err := compress(lines)
 		if err != nil {
 			return err
 		}
@@ -353,7 +354,7 @@ func (s *scanRun) closeCut(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		cut.Segment = &Segment{Name: name, Lines: c.objects}
+		cut.Segment = &Segment{Name: name, Lines: c.objects, From: c.from, To: s.bound(), Keys: keysDigest(lines)}
 	}
 	s.cuts = append(s.cuts, cut)
 	s.open = nil

@@ -176,5 +176,5 @@ func (t *taskRun) putRecords(ctx context.Context, records *recordLines, wanted f
 	if err != nil {
 		return nil, err
 	}
-	return &Segment{Name: name, Lines: lines}, nil
+	return &Segment{Name: name, Lines: lines, First: shownBound(records.first), Last: shownBound(records.last)}, nil
 }

@@ -97,6 +97,12 @@ type Task struct {
 type Segment struct {
 	Name  [32]byte // SHA-256 of the content
 	Lines int64
+
+	// From and To are the bounds within which a scan made a list cut, and Keys is the digest of its
+	// keys. Keys is empty if the segment cannot be derived again.
+	From, To, Keys string
+	// First and Last enclose the keys of a segment of records. They are for display only.
+	First, Last string
 }
 
 // Upload is a committed multipart upload of a key.

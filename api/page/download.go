@@ -113,13 +113,16 @@ func (p *Page) signed(r *http.Request, who *visitor) (func(*http.Request, *visit
 	}, nil
 }
 
-// writePages writes what the pages of a list hold, a document a line.
+// writePages writes what the pages of a list hold, a document a line. If records could not be read,
+// a last line with the key "missing" names them.
 func (p *Page) writePages(list string) func(*http.Request, *visitor, io.Writer) error {
 	return func(r *http.Request, who *visitor, w io.Writer) error {
+		var missing api.Missing
 		for from := ""; ; {
 			var page struct {
 				Records, Errors []json.RawMessage
 				Continue        string
+				Missing         *api.Missing
 			}
 			query := url.Values{"limit": {recordsAtOnce}}
 			if list == "errors" {
@@ -136,7 +139,13 @@ func (p *Page) writePages(list string) func(*http.Request, *visitor, io.Writer) 
 					return err
 				}
 			}
-			if from = page.Continue; from == "" {
+			missing.Add(page.Missing)
+			from = page.Continue
+			switch {
+			case from != "":
+			case missing.Records > 0:
+				return json.NewEncoder(w).Encode(map[string]any{"missing": missing})
+			default:
 				return nil
 			}
 		}
@@ -146,15 +155,22 @@ func (p *Page) writePages(list string) func(*http.Request, *visitor, io.Writer) 
 // writeReport writes the sums of a job, with what all of its records show.
 func (p *Page) writeReport(r *http.Request, who *visitor, w io.Writer) error {
 	shows := map[string]any{}
+	var missing api.Missing
 	for from := ""; ; {
 		var page map[string]any
 		query := url.Values{}
 		if from != "" {
 			query.Set("continue", from)
 		}
-		if err := p.ask(r, who, jobPath(r.PathValue("id"))+"/report?"+query.Encode(), &page); err != nil {
+		var text json.RawMessage
+		if err := p.ask(r, who, jobPath(r.PathValue("id"))+"/report?"+query.Encode(), &text); err != nil {
 			return err
 		}
+		var unread struct{ Missing *api.Missing }
+		if err := errors.Join(json.Unmarshal(text, &page), json.Unmarshal(text, &unread)); err != nil {
+			return err
+		}
+		missing.Add(unread.Missing)
 		sum, _ := added(shows, page["evidence"]).(map[string]any)
 		if shows = sum; shows == nil {
 			shows = map[string]any{}
@@ -163,6 +179,9 @@ func (p *Page) writeReport(r *http.Request, who *visitor, w io.Writer) error {
 			continue
 		}
 		page["evidence"] = shows
+		if missing.Records > 0 {
+			page["missing"] = missing
+		}
 		enc := json.NewEncoder(w)
 		enc.SetIndent("", "  ")
 		enc.SetEscapeHTML(false)

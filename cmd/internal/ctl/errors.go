@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 )
 
@@ -96,13 +97,7 @@ func eachError(ctx context.Context, c *api.Client, id string, visit func(*api.Ke
 // lostRecords are the records that pages could not read.
 type lostRecords struct{ api.Missing }
 
-func (l *lostRecords) add(m *api.Missing) {
-	if m == nil {
-		return
-	}
-	l.Records += m.Records
-	l.Nodes, l.Names = m.Nodes, m.Names
-}
+func (l *lostRecords) add(m *api.Missing) { l.Add(m) }
 
 // String says how many there are and who may have them: "12 records missing (node storage-3)".
 func (l *lostRecords) String() string {
@@ -125,9 +120,9 @@ func (l *lostRecords) err() error {
 	if l.Records == 0 {
 		return nil
 	}
-	hint := ""
+	hint := job.MissingRemedy
 	if len(l.Nodes) > 0 {
-		hint = "; ask again when the nodes that are away are back"
+		hint = "ask again when the nodes that are away are back, or, " + hint
 	}
-	return term.Refused(fmt.Errorf("this is not all: %s%s", l, hint))
+	return term.Refused(fmt.Errorf("this is not all: %s%s; %s", l, job.MissingKeysText(l.Ranges), hint))
 }

@@ -86,7 +86,7 @@ func (a *app) export(cmd *cobra.Command, dir, format string, j *export.Job) erro
 		err = p.Err
 	}
 	if err == nil && done.Missing > 0 {
-		return fmt.Errorf("this is not all: %s missing", term.Count(done.Missing, "record is", "records are"))
+		return fmt.Errorf("this is not all: %s missing; %s", term.Count(done.Missing, "record is", "records are"), job.MissingRemedy)
 	}
 	return err
 }
@@ -112,18 +112,18 @@ func (a *app) exportOfCluster(ctx context.Context, f *clientFlags, id string, wr
 				j.Hosts[m.ID] = host
 			}
 		}
-		j.Records = func(visit func(*job.Record) error) (int64, error) { return eachRecord(ctx, c, id, visit) }
+		j.Records = func(visit func(*job.Record) error) (api.Missing, error) { return eachRecord(ctx, c, id, visit) }
 		return write(j)
 	})
 }
 
 // eachRecord visits the record of each object of a job, page by page.
-func eachRecord(ctx context.Context, c *api.Client, id string, visit func(*job.Record) error) (int64, error) {
+func eachRecord(ctx context.Context, c *api.Client, id string, visit func(*job.Record) error) (api.Missing, error) {
 	var missing lostRecords
 	for from := ""; ; {
 		page, err := c.Records(ctx, id, from, recordsAtOnce)
 		if err != nil {
-			return missing.Records, err
+			return missing.Missing, err
 		}
 		for _, line := range page.Records {
 			r, err := job.DecodeRecord(line)
@@ -131,12 +131,12 @@ func eachRecord(ctx context.Context, c *api.Client, id string, visit func(*job.R
 				err = visit(r)
 			}
 			if err != nil {
-				return missing.Records, err
+				return missing.Missing, err
 			}
 		}
 		missing.add(page.Missing)
 		if from = page.Continue; from == "" {
-			return missing.Records, nil
+			return missing.Missing, nil
 		}
 	}
 }
@@ -151,7 +151,7 @@ func (a *app) exportOfImport(ctx context.Context, stateDir, id string, write fun
 			return err
 		}
 		j := &export.Job{Job: api.NewJob(p.Job), Type: p.Job.Type, Source: spec.Source.URL, Hosts: map[string]string{p.Node: "localhost"}}
-		j.Records = func(visit func(*job.Record) error) (int64, error) { return p.Records(stopper.Soft, visit) }
+		j.Records = func(visit func(*job.Record) error) (api.Missing, error) { return p.Records(stopper.Soft, visit) }
 		return write(j)
 	})
 	return stopper.Or(term.RefusedOr(err))

@@ -130,14 +130,16 @@ func (a *app) handOverImport(ctx context.Context, stateDir, id string, to handov
 			return err
 		}
 		about := report.About(p.Job, spec)
-		read := func(records *report.Collector) (missing int64, err error) {
+		read := func(records *report.Collector) (missing api.Missing, err error) {
 			return p.Lines(stopper.Soft, func(line []byte) error { return records.Add(job.ShownRecord(line)) })
 		}
 		summary := report.NewSummary(&about)
 		defer summary.Close()
-		if about.Unread, err = read(summary); err != nil {
+		missing, err := read(summary)
+		if err != nil {
 			return err
 		}
+		about.AddMissing(&missing)
 		if err := summary.State(stopper.Soft, &about); err != nil {
 			return err
 		}

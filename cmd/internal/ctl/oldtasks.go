@@ -21,7 +21,10 @@ func countTasks(ctx context.Context, c *api.Client, j *api.Job) {
 		return
 	}
 	if j.Objects.Found <= countedObjects {
-		well, bad, missing, err := export.Tasks(j, func(visit func(*job.Record) error) (int64, error) { return eachRecord(ctx, c, j.ID, visit) })
+		well, bad, missing, err := export.Tasks(j, func(visit func(*job.Record) error) (int64, error) {
+			unread, err := eachRecord(ctx, c, j.ID, visit)
+			return unread.Records, err
+		})
 		if err == nil && missing == 0 {
 			j.Tasks.Done, j.Tasks.Failed = well, j.Tasks.Failed+bad
 			return

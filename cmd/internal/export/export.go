@@ -29,8 +29,8 @@ type Job struct {
 	Type   string            // copy, verify or list
 	Source string            // its URL
 	Hosts  map[string]string // addresses of nodes by their IDs, as far as they are known
-	// Records visits what became of each object, once. It returns how many records could not be read.
-	Records func(visit func(*job.Record) error) (missing int64, err error)
+	// Records visits what became of each object, once. It returns the records that could not be read.
+	Records func(visit func(*job.Record) error) (missing api.Missing, err error)
 }
 
 // Result tells what was written.
@@ -93,7 +93,7 @@ func fill(dir, format string, j *Job) (*Result, error) {
 		return nil, err
 	}
 	result := &Result{ID: j.ID}
-	result.Missing, err = j.Records(func(r *job.Record) error {
+	missing, err := j.Records(func(r *job.Record) error {
 		if r.Outcome == transfer.Deleted || r.Outcome == transfer.Kept {
 			return nil // it has a record as an extra one besides, and no other tool knows more
 		}
@@ -103,13 +103,14 @@ func fill(dir, format string, j *Job) (*Result, error) {
 		}
 		return w.add(r)
 	})
-	notes, endErr := w.end(unsettled(j, result.Missing))
+	result.Missing = missing.Records
+	notes, endErr := w.end(unsettled(j, missing))
 	result.Notes = slices.Concat(notes, n.notes())
 	return result, errors.Join(err, endErr)
 }
 
 // unsettled says which objects the files do not name.
-func unsettled(j *Job, missing int64) (notes []string) {
+func unsettled(j *Job, missing api.Missing) (notes []string) {
 	switch j.State {
 	case fsm.Succeeded, fsm.Failed, fsm.Waiting:
 	default:
@@ -118,8 +119,9 @@ func unsettled(j *Job, missing int64) (notes []string) {
 	if n := j.Tasks.Failed; n > 0 {
 		notes = append(notes, term.Count(n, "range of keys was", "ranges of keys were")+" given up as a whole, whose objects are not named")
 	}
-	if missing > 0 {
-		notes = append(notes, term.Count(missing, "record", "records")+" cannot be read, whose objects are not named")
+	if missing.Records > 0 {
+		notes = append(notes, term.Count(missing.Records, "record", "records")+" cannot be read, whose objects are not named"+
+			job.MissingKeysText(missing.Ranges))
 	}
 	return notes
 }

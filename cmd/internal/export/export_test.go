@@ -34,13 +34,13 @@ func sample() *Job {
 	return &Job{
 		Job:  api.Job{ID: "photos", State: fsm.Failed, Pass: 3, Objects: api.Objects{Found: 5}, Tasks: api.Tasks{Failed: 1}},
 		Type: "copy", Source: "s3://bucket/2019?region=eu-1", Hosts: map[string]string{"n1": "10.0.0.1"},
-		Records: func(visit func(*job.Record) error) (int64, error) {
+		Records: func(visit func(*job.Record) error) (api.Missing, error) {
 			for _, r := range records {
 				if err := visit(r); err != nil {
-					return 0, err
+					return api.Missing{}, err
 				}
 			}
-			return 0, nil
+			return api.Missing{}, nil
 		},
 	}
 }
@@ -131,9 +131,9 @@ func TestWriteNothingHalf(t *testing.T) {
 		dir, away := t.TempDir(), errors.New("the node went away")
 		j := sample()
 		all := j.Records
-		j.Records = func(visit func(*job.Record) error) (int64, error) {
+		j.Records = func(visit func(*job.Record) error) (api.Missing, error) {
 			_, err := all(visit)
-			return 0, errors.Join(err, away)
+			return api.Missing{}, errors.Join(err, away)
 		}
 		if _, err := Write(dir, format, j); !errors.Is(err, away) {
 			t.Errorf("%s: %v", format, err)
@@ -149,14 +149,14 @@ func TestSucceededTasks(t *testing.T) {
 	t.Parallel()
 	dir, j := t.TempDir(), sample()
 	all := j.Records
-	j.Records = func(visit func(*job.Record) error) (int64, error) {
+	j.Records = func(visit func(*job.Record) error) (api.Missing, error) {
 		_, err := all(func(r *job.Record) error {
 			if r.Outcome == transfer.Failed {
 				return nil
 			}
 			return visit(r)
 		})
-		return 3, err
+		return api.Missing{Records: 3}, err
 	}
 	done, err := Write(dir, Ossimport, j)
 	if err != nil || done.Missing != 3 || !strings.Contains(strings.Join(done.Notes, "\n"), "3 records cannot be read") {

@@ -159,9 +159,6 @@ func (e *engine) lead(ctx context.Context, cfg engineConfig) error {
 	if err := e.leader.Ready(ctx); err != nil {
 		return err
 	}
-	if err := job.CheckSpool(ctx, e.machine, e.spool); err != nil {
-		return err
-	}
 	if err := job.SweepSpool(ctx, e.machine, e.spool, e.log); err != nil {
 		return err
 	}

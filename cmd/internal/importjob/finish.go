@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -31,7 +32,11 @@ func (im *importer) finish(j *fsm.Job, run job.RunStats) (retry bool, err error)
 	if r.Evidence, r.Records, err = job.CollectEvidence(ctx, im.engine.spool, j, patterns, im.paths.dir); err != nil {
 		return false, term.Refused(err)
 	}
-	if r.SawAllKeys() {
+	r.Missing = r.Evidence.Missing
+	if r.Missing.Records == 0 {
+		r.Missing = r.Failures.Missing
+	}
+	if r.SawAllKeys() && r.Missing.Records == 0 {
 		if r.Idle = r.Evidence.Idle; inOneRun {
 			r.Idle = job.IdlePatterns(im.filter.Load())
 		}
@@ -43,6 +48,9 @@ func (im *importer) finish(j *fsm.Job, run job.RunStats) (retry bool, err error)
 	im.app.warnUnmatched(im.flags, r.Idle)
 	if j.State == fsm.Paused {
 		return false, im.paused(j)
+	}
+	if r.Missing.Records > 0 {
+		return false, incomplete(r)
 	}
 	im.sayHowOld(j)
 	if im.wantsRetry(j) {
@@ -96,7 +104,7 @@ type ListedKey struct {
 func (im *importer) printKeys(ctx context.Context, j *fsm.Job) error {
 	out := bufio.NewWriterSize(im.app.Out, 64<<10)
 	printKey := im.app.keyPrinter(out, im.flags.json)
-	records := job.RecordReader{Get: im.engine.spool.Get}
+	records := job.RecordReader{Get: im.engine.spool.Get, Lost: func(*api.Missing) {}} // finish reports them
 	err := records.Lines(ctx, job.LinesFrom(j.Audit, 0), func(line []byte) error {
 		r, err := transfer.DecodeRecordHead(line)
 		if err != nil || r.Outcome != transfer.Skipped {

@@ -94,6 +94,9 @@ func (h *history) add(j *fsm.Job, spec *fsm.Spec) {
 	if h.Last.Pass > j.Pass {
 		return // The pass was added before the next one was requested, and that one never started.
 	}
+	if h.Last.Pass != 0 && h.Last.Pass+uint64(j.Relisted) >= j.Pass {
+		h.Last.Pass = j.Pass // Passes that follow a loss of segments select what the requested one did.
+	}
 	if h.Last.Pass < j.Pass { // The pass was run by a release that keeps no history.
 		since := spec.Filter.Since
 		h.Last = passRecord{Pass: j.Pass, Began: j.Started, Selection: selectionOf(spec), Since: since, Relative: since != 0}

@@ -135,6 +135,10 @@ func (im *importer) begin(ctx context.Context) error {
 	}
 	im.want.Filter.Since = im.since.pass.Since
 	act, diffs := decide(j, before, im.want)
+	act, err = im.repairSpool(ctx, j, act)
+	if err != nil {
+		return err
+	}
 	switch act {
 	case resume, unpause:
 		return term.RefusedOr(im.resume(ctx, j))
@@ -320,10 +324,14 @@ func (im *importer) withCredentials(j *fsm.Job, spec fsm.Spec) (ends job.Sides, 
 func (im *importer) passes() error {
 	for {
 		start := time.Now()
-		before := im.engine.job(im.want.ID).Counts
+		began := im.engine.job(im.want.ID)
 		j, err := im.wait()
 		if err != nil {
 			return err
+		}
+		before := began.Counts
+		if j.Pass != began.Pass { // Segments were lost, and the counts started again.
+			before = fsm.Counts{}
 		}
 		run := job.RunStats{
 			Elapsed: time.Since(start), Bytes: j.Counts.BytesMoved - before.BytesMoved,

@@ -25,6 +25,7 @@ const maxSegmentText = 64 << 20
 // Evidence is what the audit records of a pass show.
 type Evidence struct {
 	api.Evidence
+	Missing  api.Missing      // records that CollectEvidence could not read
 	losses   io.Writer        // takes the losses of copied objects, a line each; may be nil
 	patterns *transfer.Filter // notes which patterns the keys match; may be nil
 	paged    bool             // Plus was called
@@ -65,8 +66,13 @@ func CollectEvidence(ctx context.Context, spool transfer.Spool, job *fsm.Job, fi
 	var text []byte
 	err = writeLosses(dir, e, func() error {
 		return WriteFile(name, func(w io.Writer) error {
-			return segmentsOf(ctx, spool, job.Audit, func(segment [32]byte) error {
-				data, err := spool.Get(ctx, segment)
+			r, all := RecordReader{Get: spool.Get, Lost: e.Missing.Add}, LinesFrom(job.Audit, 0)
+			return r.segments(ctx, all, func(s fsm.Segment, at int64) error {
+				data, err := spool.Get(ctx, [32]byte(s.Name))
+				if r.TakesLoss(err) {
+					r.miss(s, at, all)
+					return nil
+				}
 				if err != nil {
 					return fmt.Errorf("read segment: %w", err)
 				}
@@ -87,7 +93,7 @@ func CollectEvidence(ctx context.Context, spool transfer.Spool, job *fsm.Job, fi
 	if err != nil {
 		return nil, "", fmt.Errorf("write report: %w", err)
 	}
-	return &Evidence{Evidence: e.Sum()}, name, nil
+	return &Evidence{Evidence: e.Sum(), Missing: e.Missing}, name, nil
 }
 
 // LostList is the file beside the state that lists what copied objects lost; it is there only where some did.

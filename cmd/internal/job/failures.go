@@ -36,6 +36,8 @@ type failureGroup struct {
 type Failures struct {
 	Errors []api.KeyError  // at most maxErrors
 	groups []*failureGroup // most frequent first
+
+	Missing api.Missing // failed keys that CollectFailures could not read
 }
 
 // FailureFiles are the lists of failed keys on disk.
@@ -58,11 +60,13 @@ func CollectFailures(ctx context.Context, spool transfer.Spool, job *fsm.Job, di
 		return Failures{}, FailureFiles{}, files.remove()
 	}
 	c := FailureCollector{byClass: map[string]*failureGroup{}}
+	var missing api.Missing
+	reader := RecordReader{Get: spool.Get, Lost: missing.Add}
 	err := WriteFile(files.Records, func(lines io.Writer) error {
 		return WriteFile(files.List, func(keys io.Writer) error {
 			enc := json.NewEncoder(lines)
 			enc.SetEscapeHTML(false)
-			return EachRecord(ctx, spool, job.Failed, func(r *transfer.Record) error {
+			return reader.records(ctx, job.Failed, func(r *transfer.Record) error {
 				c.Add(api.NewKeyError(store.ShownKey(r.ExactKey()), r.Class, r.Reason))
 				shown := *r
 				shown.Origin = store.HideSecrets(r.Origin) // people pass the file on
@@ -80,7 +84,9 @@ func CollectFailures(ctx context.Context, spool transfer.Spool, job *fsm.Job, di
 	for _, l := range job.LostRanges {
 		c.Add(api.NewKeyError(store.ShownKey(string(l.Task.From)), l.Class, RangeReason(l)))
 	}
-	return c.Sum(), files, nil
+	failures := c.Sum()
+	failures.Missing = missing
+	return failures, files, nil
 }
 
 // RangeReason words why a range was given up.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -21,8 +22,8 @@ type ImportState struct {
 	Spool   *cluster.Spool
 }
 
-// Records visits the record of each object, once: what became of it last. It returns how many are lost.
-func (s ImportState) Records(ctx context.Context, visit func(*Record) error) (missing int64, err error) {
+// Records visits the record of each object, once: what became of it last. It returns those that are lost.
+func (s ImportState) Records(ctx context.Context, visit func(*Record) error) (missing api.Missing, err error) {
 	return s.Lines(ctx, func(line []byte) error {
 		record, err := DecodeRecord(line)
 		if err != nil {
@@ -33,8 +34,8 @@ func (s ImportState) Records(ctx context.Context, visit func(*Record) error) (mi
 }
 
 // Lines visits the same records as they were written.
-func (s ImportState) Lines(ctx context.Context, take func(line []byte) error) (missing int64, err error) {
-	r := RecordReader{Get: s.Spool.Get, Lost: func(n int64) { missing += n }}
+func (s ImportState) Lines(ctx context.Context, take func(line []byte) error) (missing api.Missing, err error) {
+	r := RecordReader{Get: s.Spool.Get, Lost: missing.Add}
 	err = r.Lines(ctx, LinesFrom(s.Job.Audit, 0), func(line []byte) error {
 		if bytes.Contains(line, []byte(MarkFailed)) {
 			return nil // it stands in the lists below, unless something else became of it

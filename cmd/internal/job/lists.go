@@ -2,6 +2,7 @@ package job
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -207,29 +208,26 @@ func UploadedList(reference string) []byte {
 	return name
 }
 
-// listSegments adds the segments of uploaded lists to those in use.
-func listSegments(ctx context.Context, machine *fsm.Machine, spool transfer.Spool, used map[[32]byte]bool) error {
+// listSegments adds the segments of uploaded lists to those in use. It goes through all jobs, and
+// then returns the first error.
+func listSegments(ctx context.Context, machine *fsm.Machine, spool transfer.Spool, used map[[32]byte]bool) (first error) {
 	var jobs []*fsm.Job
 	machine.Read(func(s *fsm.State) { jobs = s.Jobs() })
 	for _, job := range jobs {
 		spec, err := DecodeSpec(job)
-		if err != nil {
-			return err
-		}
+		first = cmp.Or(first, err)
 		if len(spec.List) != sha256.Size {
 			continue
 		}
 		name := [32]byte(spec.List)
 		parts, err := transfer.TextSegments(ctx, spool, name)
-		if err != nil {
-			return err
-		}
+		first = cmp.Or(first, err)
 		used[name] = true
 		for _, part := range parts {
 			used[part] = true
 		}
 	}
-	return nil
+	return first
 }
 
 // TransferJob is the job as the engine works on it, with its list.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler"
@@ -19,10 +20,10 @@ var ErrStopReading = errors.New("enough")
 // records before it, which stays the same when segments are folded into a manifest.
 type RecordReader struct {
 	Get  func(ctx context.Context, name [32]byte) ([]byte, error)
-	Lost func(records int64) // told of records that no node alive has; nil: they are an error
-	Rest func() bool         // tells, before each segment but the first, whether it was enough for now; nil: never
-	Next int64               // place of the next record, kept by lines
-	Any  bool                // a segment was read
+	Lost func(*api.Missing) // is called for records that no live node has; if nil, they are an error
+	Rest func() bool        // tells, before each segment but the first, whether it was enough for now; nil: never
+	Next int64              // place of the next record, kept by lines
+	Any  bool               // a segment was read
 	// Manifest hears of each manifest that is read; nil: nobody does.
 	Manifest func(name [32]byte)
 }
@@ -64,7 +65,7 @@ func (r *RecordReader) oneOrMore(ctx context.Context, s fsm.Segment, at int64, i
 	}
 	data, err := r.Get(ctx, [32]byte(s.Name))
 	if r.TakesLoss(err) {
-		r.miss(at+s.Lines, in)
+		r.miss(s, at, in)
 		return nil
 	}
 	if err != nil {
@@ -82,11 +83,15 @@ func (r *RecordReader) TakesLoss(err error) bool {
 	return r.Lost != nil && (errors.Is(err, cluster.ErrNoSegment) || errors.Is(err, cluster.ErrCorrupt))
 }
 
-// miss notes that the records up to end cannot be read.
-func (r *RecordReader) miss(end int64, in LineRange) {
-	end = min(end, in.To)
-	r.Lost(end - r.Next)
-	r.Next = end
+// miss reports the records of a segment that cannot be read. at is the place of its first record
+// in the list of in, which may be a manifest's.
+func (r *RecordReader) miss(s fsm.Segment, at int64, in LineRange) {
+	m := &api.Missing{Records: min(at+s.Lines, in.To) - max(at, in.From)}
+	if s.Last != "" {
+		m.Ranges = []api.MissingRange{{First: s.First, Last: s.Last, Records: m.Records}}
+	}
+	r.Lost(m)
+	r.Next += m.Records
 }
 
 // Lines visits the JSON of each record of a stretch. Where visit returns an error, next is the record it was called with. It
@@ -102,7 +107,7 @@ func (r *RecordReader) Lines(ctx context.Context, in LineRange, visit func(line 
 		r.Any = true
 		data, err := r.Get(ctx, [32]byte(s.Name))
 		if r.TakesLoss(err) {
-			r.miss(at+s.Lines, in)
+			r.miss(s, at, in)
 			return nil
 		}
 		if err != nil {
@@ -124,15 +129,13 @@ func (r *RecordReader) Lines(ctx context.Context, in LineRange, visit func(line 
 	})
 }
 
-// segmentsOf yields the names of segments, with those that manifests name in the manifests' places.
-func segmentsOf(ctx context.Context, spool transfer.Spool, list []fsm.Segment, visit func(name [32]byte) error) error {
-	r := RecordReader{Get: spool.Get}
-	return r.segments(ctx, LinesFrom(list, 0), func(s fsm.Segment, _ int64) error { return visit([32]byte(s.Name)) })
-}
-
 // EachRecord visits the records of segments, in order.
 func EachRecord(ctx context.Context, spool transfer.Spool, list []fsm.Segment, visit func(*transfer.Record) error) error {
 	r := RecordReader{Get: spool.Get}
+	return r.records(ctx, list, visit)
+}
+
+func (r *RecordReader) records(ctx context.Context, list []fsm.Segment, visit func(*transfer.Record) error) error {
 	return r.Lines(ctx, LinesFrom(list, 0), func(line []byte) error {
 		record, err := DecodeRecord(line)
 		if err != nil {

@@ -31,9 +31,10 @@ type Report struct {
 	Failures Failures
 	Files    FailureFiles
 	Evidence *Evidence
-	Records  string   // file with the record of every object
-	LostBy   string   // command that lists what was lost
-	Idle     []string // patterns that matched nothing
+	Missing  api.Missing // records that could not be read
+	Records  string      // file with the record of every object
+	LostBy   string      // command that lists what was lost
+	Idle     []string    // patterns that matched nothing
 	// hashedBefore: the destination's sums were taken before the write, nothing was read back.
 	HashedBefore bool
 	Colored      bool
@@ -75,6 +76,7 @@ func (r *Report) Write(w io.Writer) error {
 	if r.Job.List != nil {
 		p.Line("the list has %s", ListLinesText(r.Job.List))
 	}
+	r.missingRecords(p)
 	r.shown(p)
 	r.sampled(p)
 	r.lost(p)
@@ -181,6 +183,9 @@ func StateSentence(state fsm.JobState, reason string) string {
 // caveats words where a pass left the destination unlike the source though nothing failed and no filter said so; "" for nowhere.
 func (r *Report) caveats() string {
 	var parts []string
+	if n := r.Missing.Records; n > 0 {
+		parts = append(parts, term.Count(n, "record is", "records are")+" missing from this report")
+	}
 	if r.Job.Objects.Vanished > 0 {
 		parts = append(parts, r.notFound())
 	}

@@ -1,31 +1,40 @@
 package job
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
-// CheckSpool proves that every segment that the state refers to is there. A run that goes on could not end without one: its report is made
-// of them. After a pass that succeeded nothing is needed any more. Checkpoints may be missing: that only costs a comparison.
-func CheckSpool(ctx context.Context, machine *fsm.Machine, spool *cluster.Spool) error {
-	var done bool
-	machine.Read(func(s *fsm.State) {
-		done = !slices.ContainsFunc(s.Jobs(), func(job *fsm.Job) bool { return job.State != fsm.Succeeded })
-	})
-	if done {
+var _ scheduler.SharedSpool = (*cluster.SharedSpool)(nil)
+
+// ErrSegmentsUnknown means that a manifest or the index of a list cannot be read, so that the
+// segments which it names are unknown.
+var ErrSegmentsUnknown = errors.New("some segments in use are unknown")
+
+// CheckRecords returns an error that wraps cluster.ErrNoSegment or cluster.ErrCorrupt if a segment
+// with records of the job's pass is absent or empty. Other segments are not checked, because a pass
+// can do without them.
+func CheckRecords(ctx context.Context, job *fsm.Job, spool *cluster.Spool) error {
+	missing := map[[32]byte]bool{}
+	r := RecordReader{Get: spool.Get}
+	records := LinesFrom(slices.Concat(job.Audit, job.Failed, job.ToDelete), 0)
+	err := r.segments(ctx, records, func(s fsm.Segment, _ int64) error {
+		missing[[32]byte(s.Name)] = true
 		return nil
-	}
-	missing, err := UsedSegments(ctx, machine, spool)
+	})
 	if err != nil {
 		return err
 	}
-	machine.Read(func(s *fsm.State) { dropCheckpoints(s, missing) })
 	for entry, err := range spool.List(ctx) {
 		if err != nil {
 			return err
@@ -39,22 +48,6 @@ func CheckSpool(ctx context.Context, machine *fsm.Machine, spool *cluster.Spool)
 		return err
 	}
 	return nil
-}
-
-func dropCheckpoints(s *fsm.State, names map[[32]byte]bool) {
-	drop := func(t *fsm.Task) {
-		for _, c := range t.Checkpoints() {
-			delete(names, [32]byte(c.Segment.Name))
-		}
-	}
-	for _, job := range s.Jobs() {
-		for _, lost := range job.LostRanges {
-			drop(&lost.Task)
-		}
-		for t := range s.TasksOf(job.ID) {
-			drop(t)
-		}
-	}
 }
 
 // SweepSpool removes the segments that nothing refers to any more: those of earlier passes, and those whose command never
@@ -84,6 +77,8 @@ func SweepSpool(ctx context.Context, machine *fsm.Machine, spool *cluster.Spool,
 }
 
 // UsedSegments are the names of all segments that the state refers to, those that manifests name included.
+// With an error that wraps ErrSegmentsUnknown it also returns all names that it could find. They are
+// enough to decide what to copy, but not what to remove.
 func UsedSegments(ctx context.Context, machine *fsm.Machine, spool transfer.Spool) (map[[32]byte]bool, error) {
 	var list []fsm.Segment
 	owners := map[string]string{}
@@ -96,20 +91,30 @@ func UsedSegments(ctx context.Context, machine *fsm.Machine, spool transfer.Spoo
 		}
 	})
 	used := map[[32]byte]bool{}
+	use := func(name [32]byte) { used[name] = true }
+	var unknown error
 	for _, s := range list {
-		used[[32]byte(s.Name)] = true
+		use([32]byte(s.Name))
 		if !s.Manifest {
 			continue
 		}
-		use := func(name [32]byte) { used[name] = true }
-		r := RecordReader{Get: spool.Get, Manifest: use}
-		err := r.segments(ctx, LinesFrom([]fsm.Segment{s}, 0), func(s fsm.Segment, _ int64) error { use([32]byte(s.Name)); return nil })
-		if err != nil {
-			return nil, fmt.Errorf("find what job %s keeps: %w", owners[string(s.Name)], err)
+		get := func(ctx context.Context, name [32]byte) ([]byte, error) {
+			data, err := spool.Get(ctx, name)
+			if err != nil {
+				unknown = cmp.Or(unknown, fmt.Errorf("find what job %s keeps: %w", owners[string(s.Name)], err))
+			}
+			return data, err
 		}
+		r := RecordReader{Get: get, Manifest: use, Lost: func(*api.Missing) {}}
+		err := r.segments(ctx, LinesFrom([]fsm.Segment{s}, 0), func(s fsm.Segment, _ int64) error { use([32]byte(s.Name)); return nil })
+		unknown = cmp.Or(unknown, err)
 	}
-	if err := listSegments(ctx, machine, spool, used); err != nil {
-		return nil, err
+	unknown = cmp.Or(unknown, listSegments(ctx, machine, spool, used))
+	switch {
+	case unknown == nil:
+		return used, nil
+	case ctx.Err() != nil:
+		return nil, unknown
 	}
-	return used, nil
+	return used, fmt.Errorf("%w: %w", ErrSegmentsUnknown, unknown)
 }

@@ -1,17 +1,19 @@
 package job
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-func TestOnlyCheckpointsMayBeMissing(t *testing.T) {
+func TestCheckRecordsIgnoresCheckpoints(t *testing.T) {
 	spool, err := cluster.OpenSpool(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -39,11 +41,16 @@ func TestOnlyCheckpointsMayBeMissing(t *testing.T) {
 	apply(fsm.PlanUpload{Task: 2, Epoch: epoch, Key: key})
 	apply(fsm.OpenUpload{Task: 2, Epoch: epoch, Key: key, ID: "u", Part: 1})
 	apply(fsm.CheckpointUpload{Task: 2, Epoch: epoch, Key: key, ID: "u", Checkpoint: &fsm.Checkpoint{Segment: fsm.Segment{Name: checkpoint[:], Lines: 1}}})
-	if err := CheckSpool(t.Context(), machine, spool); err != nil {
+	check := func() error {
+		var job *fsm.Job
+		machine.Read(func(s *fsm.State) { job = s.Job("j") })
+		return CheckRecords(t.Context(), job, spool)
+	}
+	if err := check(); err != nil {
 		t.Errorf("without a checkpoint: %v", err)
 	}
 	apply(fsm.AdvanceTask{Task: 2, Epoch: epoch, To: []byte("b"), Audit: &fsm.Segment{Name: audit[:], Lines: 1}})
-	if err := CheckSpool(t.Context(), machine, spool); !errors.Is(err, cluster.ErrNoSegment) {
+	if err := check(); !errors.Is(err, cluster.ErrNoSegment) {
 		t.Errorf("without records: %v", err)
 	}
 }
@@ -94,4 +101,28 @@ func TestManifestsInManifestsAreUsed(t *testing.T) {
 			t.Errorf("segment %x would be swept", name)
 		}
 	}
+
+	delete(spool, [32]byte(leaves[0]))
+	used, err = UsedSegments(t.Context(), machine, lossySpool{spool})
+	if !errors.Is(err, ErrSegmentsUnknown) || !used[[32]byte(leaves[0])] || !used[[32]byte(records[2])] {
+		t.Errorf("UsedSegments without a manifest = %d names, %v; want the 4 that can be found and ErrSegmentsUnknown", len(used), err)
+	}
+	var missing api.Missing
+	r, read := RecordReader{Get: lossySpool{spool}.Get, Lost: missing.Add}, 0
+	delete(spool, [32]byte(leaves[1]))
+	list := []fsm.Segment{{Name: records[0], Lines: 1}, {Name: top, Lines: 3, Manifest: true}}
+	err = r.Lines(t.Context(), LinesFrom(list, 0), func([]byte) error { read++; return nil })
+	if err != nil || read != 1 || missing.Records != 3 || r.Next != 4 {
+		t.Errorf("Lines read %d, missed %d and ended at %d with %v; want 1, 3 and 4", read, missing.Records, r.Next, err)
+	}
+}
+
+// lossySpool returns the cluster's error for a segment that it lacks.
+type lossySpool struct{ memSpool }
+
+func (s lossySpool) Get(ctx context.Context, name [32]byte) ([]byte, error) {
+	if _, ok := s.memSpool[name]; !ok {
+		return nil, cluster.ErrNoSegment
+	}
+	return s.memSpool.Get(ctx, name)
 }

@@ -73,6 +73,9 @@ func TestDamagedState(t *testing.T) {
 	b := treetest.NewBench(t)
 	dir := filepath.Join(b.Env["XDG_STATE_HOME"], "brigade", "jobs", "x")
 	for name, damage := range damages() {
+		if damage.names == "spool" {
+			continue // such an import goes on: see TestImportWithoutItsSpool
+		}
 		t.Run(name, func(t *testing.T) {
 			outer, b := b, b.As(t)
 			defer func() { outer.Put = nil }()

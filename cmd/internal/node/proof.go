@@ -125,10 +125,7 @@ func (d *jobSpecs) prove(ctx context.Context, j *fsm.Job, read *atomic.Int64) (s
 			}
 		}
 		read.Store(records.Len())
-		if m := page.Missing; m != nil {
-			about.Unread += m.Records
-			about.NodesAway = m.Nodes
-		}
+		about.AddMissing(page.Missing)
 		if from = page.Continue; from == "" {
 			break
 		}

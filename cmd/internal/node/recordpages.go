@@ -123,7 +123,7 @@ func (d *jobSpecs) work(job *fsm.Job) (w work, err error) {
 // recordPage is a page being filled.
 type recordPage struct {
 	job.RecordReader
-	missing int64
+	missing api.Missing
 	left    int // records that there is room for
 	text    int // bytes of those taken
 }
@@ -132,7 +132,7 @@ func (d *jobSpecs) newPage(limit int) *recordPage {
 	p := &recordPage{left: limit}
 	over := time.Now().Add(pagePatience)
 	p.Get = d.peek
-	p.Lost = func(n int64) { p.missing += n }
+	p.Lost = p.missing.Add
 	p.Rest = func() bool { return time.Now().After(over) }
 	return p
 }
@@ -250,11 +250,11 @@ func linesOf(t *fsm.Task) job.LineRange {
 }
 
 // missed tells of the records that a page could not read, and who may have them.
-func (d *jobSpecs) missed(ctx context.Context, records int64) *api.Missing {
-	if records == 0 {
+func (d *jobSpecs) missed(ctx context.Context, unread api.Missing) *api.Missing {
+	if unread.Records == 0 {
 		return nil
 	}
-	m := &api.Missing{Records: records}
+	m := &unread
 	if d.away != nil {
 		m.Nodes = d.away(ctx)
 	}

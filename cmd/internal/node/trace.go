@@ -59,7 +59,7 @@ func (d *jobSpecs) Trace(ctx context.Context, j *fsm.Job, key, from string) (*ap
 	} else {
 		s.judge(w)
 	}
-	s.trace.Missing = d.missed(ctx, s.lost)
+	s.trace.Missing = d.missed(ctx, api.Missing{Records: s.lost})
 	return s.trace, nil
 }
 
@@ -70,7 +70,7 @@ func (d *jobSpecs) newSearch(w work, key, from string) (*search, error) {
 		ObjectKey: api.NewKey(key), Job: w.job.ID, Pass: w.job.Pass, State: w.job.ShownState(),
 		StartedAt: started.StartedAt, FinishedAt: started.FinishedAt, Records: []json.RawMessage{},
 	}
-	s.page.Lost = func(n int64) { s.lost += n }
+	s.page.Lost = func(m *api.Missing) { s.lost += m.Records }
 	if from == "" {
 		return s, nil
 	}

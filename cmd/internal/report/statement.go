@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -39,6 +40,9 @@ type Statement struct {
 	NodesAway    []string `json:"nodes_away,omitempty"`    // that did not answer then, and may have them
 	HashedBefore bool     `json:"hashed_before,omitempty"` // sums were taken before the write, and nothing was read back
 
+	// UnreadKeys enclose the keys of the Unread records, as far as they are known.
+	UnreadKeys []api.MissingRange `json:"unread_keys,omitempty"`
+
 	Records int64  `json:"records"`
 	Root    string `json:"root"`
 	Blocks  Blocks `json:"blocks"`
@@ -64,6 +68,13 @@ func About(j *fsm.Job, spec fsm.Spec) Statement {
 	return s
 }
 
+// AddMissing notes records that could not be read. m may be nil.
+func (s *Statement) AddMissing(m *api.Missing) {
+	sum := api.Missing{Records: s.Unread, Nodes: s.NodesAway, Ranges: s.UnreadKeys}
+	sum.Add(m)
+	s.Unread, s.NodesAway, s.UnreadKeys = sum.Records, sum.Nodes, sum.Ranges
+}
+
 // Lacks names what the records do not tell. A report that lacks nothing has every object that the job found.
 func (s *Statement) Lacks() (lacks []string) {
 	if s.Unread > 0 {
@@ -71,7 +82,7 @@ func (s *Statement) Lacks() (lacks []string) {
 		if len(s.NodesAway) > 0 {
 			text += fmt.Sprintf(" (away: %v)", s.NodesAway)
 		}
-		lacks = append(lacks, text)
+		lacks = append(lacks, text+job.MissingKeysText(s.UnreadKeys)+"; "+job.MissingRemedy)
 	}
 	if n := s.Settled - s.Sums.found() - s.Unread; n > 0 {
 		lacks = append(lacks, term.Count(n, "object", "objects")+" that the job counted without a record")

@@ -1,0 +1,56 @@
+package importjob
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+
+	"github.com/bucketbrigade/brigade/cluster"
+	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer"
+)
+
+// repairSpool prepares a stored job whose spool files may have been deleted or damaged, and returns
+// the action to take instead of act. The list of keys is stored again. A pass that has lost records
+// is abandoned, because its report could never be complete and no other node can return them.
+func (im *importer) repairSpool(ctx context.Context, j *fsm.Job, act action) (action, error) {
+	if act != resume && act != unpause && act != startPass {
+		return act, nil
+	}
+	if !im.listIsStored(ctx) {
+		if err := im.list.Keep(ctx, im.engine.spool.Put); err != nil {
+			return act, term.Refused(err)
+		}
+	}
+	if j.Rests() && j.RetryAt == 0 {
+		return act, nil
+	}
+	err := job.CheckRecords(ctx, j, im.engine.spool)
+	if !errors.Is(err, cluster.ErrNoSegment) && !errors.Is(err, cluster.ErrCorrupt) {
+		return act, term.RefusedOr(err)
+	}
+	im.say("records of pass %d are missing from %s: starting pass %d instead of resuming; finished copies are kept",
+		j.Pass, im.engine.dir.Spool(), j.Pass+1)
+	return edit, nil
+}
+
+// listIsStored reports whether the spool has all of the job's list, or the job needs none there.
+func (im *importer) listIsStored(ctx context.Context) bool {
+	if len(im.want.List) != sha256.Size {
+		return true
+	}
+	parts, err := transfer.TextSegments(ctx, im.engine.spool, [32]byte(im.want.List))
+	for i := 0; err == nil && i < len(parts); i++ {
+		_, err = im.engine.spool.Get(ctx, parts[i])
+	}
+	return err == nil
+}
+
+// incomplete is the error of a run whose records were lost while it ran.
+func incomplete(r *job.Report) error {
+	return term.Refused(fmt.Errorf("the report is incomplete: %s missing%s; run the same command again for a complete one",
+		term.Count(r.Missing.Records, "record is", "records are"), job.MissingKeysText(r.Missing.Ranges)))
+}

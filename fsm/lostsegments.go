@@ -1,0 +1,110 @@
+package fsm
+
+import (
+	"bytes"
+	"slices"
+)
+
+// SegmentLostClass is the class of a task that no node can supply with its segment, and whose lines
+// cannot be derived again.
+const SegmentLostClass = "segment lost"
+
+// maxRelists is the number of passes in a row that may start because the previous one lost
+// segments. It ends the loop on a disk that corrupts everything it stores.
+const maxRelists = 3
+
+// WithoutKeyRanges returns c without the key ranges of its segments, which need level 2.
+func (c AdvanceTask) WithoutKeyRanges() AdvanceTask {
+	bare := func(s *Segment) *Segment {
+		if s == nil {
+			return nil
+		}
+		return &Segment{Name: s.Name, Lines: s.Lines, Manifest: s.Manifest}
+	}
+	c.Audit, c.Failed, c.ToDelete = bare(c.Audit), bare(c.Failed), bare(c.ToDelete)
+	c.Cuts = slices.Clone(c.Cuts)
+	for i := range c.Cuts {
+		c.Cuts[i].Segment = bare(c.Cuts[i].Segment)
+	}
+	return c
+}
+
+func (l LostRange) segmentLost() bool { return l.Class == SegmentLostClass }
+
+// LostSegments reports whether the current pass gave up a task because its segment was lost.
+func (j *Job) LostSegments() bool { return slices.ContainsFunc(j.LostRanges, LostRange.segmentLost) }
+
+// recoverLostSegments keeps a pass from ending with tasks whose segments were lost, and reports
+// whether the job goes on. The tasks first get one more try, because a node that has their segments
+// may have returned. If they fail again, the next pass finds their keys by listing.
+func (s *State) recoverLostSegments(old *Job, at int64) (bool, error) {
+	switch {
+	case s.level < 2 || !old.LostSegments():
+		return false, nil
+	case !old.LostRetried:
+		s.retryLostSegments(old)
+		return true, nil
+	case old.Relisted < maxRelists:
+		return true, s.relist(old, at)
+	}
+	return false, nil
+}
+
+func (s *State) retryLostSegments(old *Job) {
+	job := clone(old)
+	job.LostRetried, job.LostRanges = true, nil
+	for _, lost := range old.LostRanges {
+		if !lost.segmentLost() {
+			job.LostRanges = append(job.LostRanges, lost)
+			continue
+		}
+		job.TasksLost--
+		s.retryRange(job, lost.Task)
+	}
+	s.putJob(job)
+}
+
+// relist ends a pass as failed and starts the next one in the same step, so that the job never
+// appears to have ended. The new pass continues the old one's stop_after and keeps its places.
+func (s *State) relist(old *Job, at int64) error {
+	ended := clone(old)
+	ended.State, ended.Finished = Failed, at
+	s.putJob(ended)
+	err := s.startPass(StartPass{
+		Job: old.ID, Nonce: old.Nonce, Pass: old.Pass + 1, At: at, Clock: at + old.PassClock - old.Started,
+		SkewNanos: old.SkewNanos, LeftBehind: old.LeftBehind,
+	})
+	if err != nil {
+		s.putJob(old)
+		return err
+	}
+	job := clone(s.jobs[old.ID])
+	job.Relisted = old.Relisted + 1
+	job.Reserved, job.TimedFrom = old.Reserved, old.TimedFrom-int64(old.RunTime(at))
+	if old.Places != nil {
+		job.Places = clone(old.Places)
+		job.Places.Pass = job.Pass
+	}
+	for i := range old.LostRanges {
+		s.addAbortTask(job, &old.LostRanges[i].Task)
+	}
+	s.putJob(job)
+	return nil
+}
+
+// addAbortTask hands the open uploads of a task that was given up to a list task without lines,
+// whose holder aborts them. Uploads that were only planned are left out: they cannot be told from
+// those that the new pass begins.
+func (s *State) addAbortTask(job *Job, lost *Task) {
+	var open []*Upload
+	for _, u := range lost.Uploads {
+		if u.ID != "" {
+			open = append(open, &Upload{Key: u.Key, Planned: u.Planned, ID: u.ID, Part: u.Part})
+		}
+	}
+	if len(open) == 0 || lost.Segment == nil {
+		return
+	}
+	unread := &Segment{Name: bytes.Clone(lost.Segment.Name), Lines: lost.Segment.Lines}
+	s.addTask(job, &Task{Kind: ListTask, Segment: unread, Line: unread.Lines, EndLine: unread.Lines, Uploads: open})
+}

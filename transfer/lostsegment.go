@@ -1,0 +1,152 @@
+package transfer
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Classes of failures that are caused by the spool.
+const (
+	// SegmentLost means that a task's segment cannot be read, and its lines cannot be derived again.
+	SegmentLost store.Class = "segment lost"
+	// ListLost means that the list of keys or URLs that was uploaded with the job cannot be read.
+	ListLost store.Class = "list lost"
+)
+
+// maxShownKey bounds Segment.First and Segment.Last, in bytes.
+const maxShownKey = 100
+
+// shownBound returns a key in the form of Segment.First and Segment.Last.
+func shownBound(key string) string {
+	key = store.ShownKey(key)
+	if len(key) > maxShownKey {
+		key = key[:maxShownKey] + "…"
+	}
+	return strings.ToValidUTF8(key, "?")
+}
+
+// keysDigest identifies the keys of a list cut and their order.
+func keysDigest(lines []byte) string {
+	h := sha256.New()
+	for line := range bytes.Lines(lines) {
+		h.Write(line[:bytes.IndexByte(line, '\t')+1])
+	}
+	return string(h.Sum(nil)[:16])
+}
+
+// lostError classifies an error of the spool, unless the task was interrupted.
+func lostError(ctx context.Context, op string, class store.Class, err error) error {
+	if ctx.Err() != nil {
+		return fmt.Errorf("%s: %w", op, err)
+	}
+	return &store.Error{Op: op, Class: class, Err: err}
+}
+
+// listText returns all lines of the task's segment. If the spool cannot supply a list cut, its
+// lines are derived again from the cut's range. That changes nothing in the state, so it is safe
+// even if the segment's holders are only briefly away.
+func (t *taskRun) listText(ctx context.Context) ([]byte, error) {
+	const op = "read the task's list"
+	seg := &t.task.Segment
+	data, lost := t.n.Spool.Get(ctx, seg.Name)
+	if lost == nil {
+		text, err := decompress(data)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", op, err)
+		}
+		return text, nil
+	}
+	if seg.Keys == "" || ctx.Err() != nil {
+		return nil, lostError(ctx, op, SegmentLost, lost)
+	}
+	derive := t.deriveFromListing
+	if t.job.List != nil {
+		derive = t.deriveFromKeyList
+	}
+	candidates, err := derive(ctx)
+	if err != nil && store.ClassOf(err) != store.Changed {
+		return nil, fmt.Errorf("derive the task's lost list: %w", err)
+	}
+	// Only the same keys in the same order keep the task's line numbers, and so count each key once.
+	for _, c := range candidates {
+		if text := c.lines(); c.objects == seg.Lines && keysDigest(text) == seg.Keys {
+			t.n.Log.Info("no node supplied a task's list; it was derived again", "job", t.job.ID, "task", t.task.ID)
+			return text, nil
+		}
+	}
+	return nil, lostError(ctx, op, SegmentLost, fmt.Errorf("its key range has changed since the scan: %w", lost))
+}
+
+// deriveFromListing lists the range of the task's cut and returns guesses at the cut. A listing
+// does not show which keys needed work when the scan saw them, nor which had not yet arrived at the
+// source, so there is one guess for each way to decide that.
+func (t *taskRun) deriveFromListing(ctx context.Context) ([]*openCut, error) {
+	seg := &t.task.Segment
+	opts := store.ListOptions{From: seg.From, To: seg.To, Whole: true, Since: t.job.sourceSince()}
+	j := t.n.newJoiner(t.job, opts, t.lease)
+	defer j.close()
+	scan := &taskRun{n: t.n, job: t.job, task: &Task{Kind: Scan}, lease: t.lease} // compares as the scan did
+	var all, allOld, work, oldWork openCut
+	for {
+		p, ok, err := j.next(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if !ok {
+			return []*openCut{&all, &work, &allOld, &oldWork}, nil
+		}
+		if t.stopping() {
+			return nil, ErrStopped
+		}
+		if p.src == nil {
+			continue
+		}
+		l := scan.look(p)
+		if l.reason != "" {
+			continue
+		}
+		needed := l.work(t.job) || t.job.Type == "copy" && p.dst != nil && t.job.writtenThisPass(p.dst)
+		old := p.src.ModTime.Before(t.job.PassStart) && p.src.Written.Before(t.job.PassStart)
+		if l.verdict == Equal {
+			l.verdict = Undecided // The task decides whether this pass copied it.
+		}
+		add := func(c *openCut, wanted bool) {
+			if wanted && c.objects <= seg.Lines {
+				c.addEntry(&l, true)
+			}
+		}
+		add(&all, true)
+		add(&allOld, old)
+		add(&work, needed)
+		add(&oldWork, needed && old)
+	}
+}
+
+// deriveFromKeyList reads the part of the job's list from which the task's cut was made.
+func (t *taskRun) deriveFromKeyList(ctx context.Context) ([]*openCut, error) {
+	part := &Task{Kind: Scan, From: t.task.Segment.From, To: t.task.Segment.To}
+	s := &listScan{scanRun: &scanRun{taskRun: &taskRun{n: t.n, job: t.job, task: part, lease: t.lease}}}
+	if err := s.locate(ctx); err != nil {
+		return nil, err
+	}
+	defer s.close()
+	cut := &openCut{}
+	for s.pos < s.end {
+		line, ok, err := s.line(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if !ok {
+			continue
+		}
+		if l := t.lookAtLine(&line); l.reason == "" {
+			cut.addEntry(&l, false)
+		}
+	}
+	return []*openCut{cut}, nil
+}

@@ -1,0 +1,108 @@
+package transfer
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// scanAndLose runs the scan of a job, and then deletes the segments of its list cuts.
+func (b *bench) scanAndLose() {
+	b.t.Helper()
+	b.job.CutObjects = 7
+	if _, err := b.one(&Task{ID: 1000, Kind: Scan}); err != nil {
+		b.t.Fatal(err)
+	}
+	if len(b.todo) < 2 {
+		b.t.Fatalf("the scan made %d tasks, want at least 2", len(b.todo))
+	}
+	for _, task := range b.todo {
+		if task.Kind != List {
+			b.t.Fatalf("the scan made a %s task, want only lists", task.Kind)
+		}
+		delete(b.n.Spool.(*memSpool).data, task.Segment.Name)
+	}
+}
+
+func lostKey(i int) string { return fmt.Sprintf("k%03d", i) }
+
+// sparseBench returns a job over 100 keys, of which every fourth must be copied.
+func sparseBench(t *testing.T) (b *bench, src, dst *memStore) {
+	src, dst = newMemStore(), newMemStore()
+	for i := range 100 {
+		src.set(lostKey(i), []byte(lostKey(i)))
+		if i%4 != 0 {
+			old := dst.now().AddDate(0, 0, -1)
+			dst.set(lostKey(i), []byte(lostKey(i)), func(o *store.Object) { o.ModTime = old })
+		}
+	}
+	b = newBench(t, src, dst)
+	b.job.PassStart = dst.now()
+	return b, src, dst
+}
+
+func TestLostListIsDerivedFromAListing(t *testing.T) {
+	b, src, dst := sparseBench(t)
+	b.job.Filter.Exclude = []string{lostKey(8)}
+	dst.set("k004-extra", nil)
+	b.scanAndLose()
+	dst.set(lostKey(4), src.data(lostKey(4))) // An earlier holder copied it, and did not advance.
+	first, rest := b.todo[0], b.todo[0]
+	first.EndLine, first.Takeover, rest.Line = 3, true, 3
+	b.todo = append(b.todo[1:], first, rest)
+	b.drain()
+	if c := b.totals; c.Copied != 24 || c.Recovered != 1 || c.Skipped != 75 || c.Filtered != 1 || c.Extra != 1 {
+		t.Errorf("counts = %+v, want 24 copied (1 recovered), 75 skipped, 1 filtered and 1 extra", c)
+	}
+}
+
+func TestLostListOfAChangedRangeIsNotGuessed(t *testing.T) {
+	b, src, dst := sparseBench(t)
+	b.scanAndLose()
+	src.remove(lostKey(4))
+	src.set(lostKey(5), []byte("rewritten")) // The scan has counted it, so it must not take the other's place.
+	_, err := b.one(&b.todo[0])
+	if store.ClassOf(err) != SegmentLost || dst.count("put") != 0 {
+		t.Errorf("Run = %v after %d writes, want class %q and none", err, dst.count("put"), SegmentLost)
+	}
+}
+
+func TestLostListIsDerivedFromTheKeyList(t *testing.T) {
+	b, _, _ := sparseBench(t)
+	var text strings.Builder
+	for i := range 40 {
+		fmt.Fprintf(&text, "%s\n# comment\n", lostKey(i*7%100))
+	}
+	b.job.List = &KeyList{Text: pack(t, b.n.Spool, text.String())}
+	b.scanAndLose()
+	task := b.todo[0]
+	b.drain()
+	if c := b.totals; c.Copied != 10 || c.Skipped != 30 {
+		t.Errorf("counts = %+v, want 10 copied and 30 skipped", c)
+	}
+	clear(b.n.Spool.(*memSpool).data)
+	for _, task := range []Task{task, {Kind: Scan}} {
+		if _, err := b.one(&task); store.ClassOf(err) != ListLost {
+			t.Errorf("Run of a %s task without the key list = %v, want class %q", task.Kind, err, ListLost)
+		}
+	}
+}
+
+func TestLostDeleteListDeletesNothing(t *testing.T) {
+	b, _, dst := sparseBench(t)
+	_, err := b.one(&Task{Kind: List, Delete: true, Segment: Segment{Lines: 2}, EndLine: 2})
+	if store.ClassOf(err) != SegmentLost || dst.count("delete") != 0 {
+		t.Errorf("Run = %v after %d deletions, want class %q and none", err, dst.count("delete"), SegmentLost)
+	}
+}
+
+func TestShownBoundIsShortAndMasked(t *testing.T) {
+	for _, key := range []string{strings.Repeat("日", 500), "\xff\xfe", "https://example.test/a?X-Amz-Signature=secret"} {
+		got := shownBound(key)
+		if len(got) > maxShownKey+len("?…") || strings.Contains(got, "secret") || strings.ToValidUTF8(got, "") != got {
+			t.Errorf("shownBound(%q) = %q, want short, valid text without secrets", key, got)
+		}
+	}
+}
