@@ -40,6 +40,8 @@ func TestPlanMovesVotes(t *testing.T) {
 		{"replaced machines add no voters", "a- b c d e-", "a:dead=9s b:self c d e", "", ""},
 		{"a restart removes no voter", "a b c d e", "a:self b c d:dead=1m,stopped e:dead=1m,stopped", "", ""},
 		{"two of five were stopped", "a b c d e", "a:self b c d:dead=3m,stopped e:dead=3m,stopped", "demote d", ""},
+		{"two voters and no third in sight", "a b c-", "a:self b c:dead=9s", "demote b", ""},
+		{"two voters and a newcomer", "a b c-", "a:self b c:dead=9s d:behind,new", "add nonvoter d", ""},
 		{"four voters, one dead", "a b c d e-", "a:self b c d:dead=9s e:dead=9s", "demote d", ""},
 	}
 	for _, test := range tests {

@@ -93,9 +93,9 @@ func (p *plan) awaitsSuccessor(s Server) bool {
 	return s.Voter && st.Alive && st.Left && spares <= p.released && p.successors() > spares
 }
 
-// shrink demotes an absent voter that no spare can replace, where fewer voters tolerate more
-// failures: three of four voters tolerate none, and neither do three of five. Five voters shrink
-// only if two were stopped on purpose, because a partition must not change the number of voters.
+// shrink demotes a voter that no spare can replace or match, where fewer voters tolerate more failures.
+// An even number tolerates no more than one voter fewer. Five voters shrink only if two were stopped
+// on purpose, because a partition must not change the number of voters.
 func (p *plan) shrink() {
 	voters := p.count(isVoter)
 	stopped := func(s Server) bool { return s.Voter && p.by[s.ID].Stopped && p.failed(s, p.policy.FailedVoter) }
@@ -105,5 +105,10 @@ func (p *plan) shrink() {
 			p.add(Demote, s.ID, "it is down and there is no spare")
 			return
 		}
+	}
+	steady := p.count(func(s Server) bool { return p.by[s.ID].steady() })
+	steadyVoters := p.count(func(s Server) bool { return s.Voter && p.by[s.ID].steady() })
+	if voters%2 == 0 && steadyVoters == voters && steady == voters && p.successors() == 0 {
+		p.demote(1)
 	}
 }
