@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"bytes"
-	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -192,9 +191,11 @@ func parseNodeID(text []byte) (string, error) {
 }
 
 func (d *Dir) makeNodeID(path string) error {
-	var id [16]byte
-	rand.Read(id[:]) // never fails, says its documentation
-	d.NodeID = hex.EncodeToString(id[:])
+	d.NodeID = NewID()
+	return d.writeNodeID(path)
+}
+
+func (d *Dir) writeNodeID(path string) error {
 	text, err := json.Marshal(nodeFile{d.NodeID})
 	if err != nil {
 		return fmt.Errorf("encode node ID: %w", err)

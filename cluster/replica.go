@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -39,6 +40,8 @@ type SharedSpool struct {
 	closing   sync.RWMutex
 	handOvers []*SpoolHandOver // the spool is closed while there are any
 
+	holds atomic.Int32 // see Hold
+
 	mu     sync.Mutex
 	single map[[32]byte]struct{} // stored here only, since nobody else was alive
 }
@@ -53,6 +56,7 @@ func (n *Node) ShareSpool(local *Spool) *SharedSpool {
 	n.Handle("PUT "+spoolPath+"{name}", http.HandlerFunc(s.servePut))
 	n.Handle("GET "+spoolPath+"{name}", http.HandlerFunc(s.serveGet)) // HEAD, too
 	n.Handle("POST "+havePath, handleJSON(n.net.logWrite, s.serveHave))
+	n.Handle("POST "+heldPath, handleJSON(n.net.logWrite, s.serveHeld))
 	n.net.run(s.copySingles)
 	return s
 }
@@ -295,8 +299,11 @@ func hashOrder(ids []string, name [32]byte) []string {
 }
 
 // Sweep removes the segments of this node that were stored before a time and that keep does not want. A segment is stored
-// before the command that names it, so that before lies well back.
+// before the command that names it, so that before lies well back. It removes nothing while a node has a Hold.
 func (s *SharedSpool) Sweep(ctx context.Context, before time.Time, keep func(name [32]byte) bool) (removed int, err error) {
+	if s.held(ctx) {
+		return 0, nil
+	}
 	for e, err := range s.local.List(ctx) {
 		if err != nil {
 			return removed, err

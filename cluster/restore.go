@@ -32,11 +32,12 @@ func restoredNames() []string {
 	return []string{raftName, "spool", StateFile, KeysFile, markFile, originName}
 }
 
-// NewClusterID returns a random ID for a cluster.
-func NewClusterID() string { return newClusterID() }
+// NewID returns a random ID for a cluster or a node.
+func NewID() string { return newClusterID() }
 
 // Seed is the first state of a cluster that is restored from a backup.
 type Seed struct {
+	NodeID      string
 	ClusterID   string // the ID that Machine holds
 	Index, Term uint64 // Raft position of Machine's state; neither may be 0
 	Machine     StateMachine
@@ -81,12 +82,12 @@ func isRestoring(path string) bool {
 	return err == nil && strings.TrimSpace(string(text)) == restoringVersion
 }
 
-// Restore creates the data directory of a new node that is the only member of its cluster, and
-// returns the node's ID. If it fails, it removes what it created. If the process is killed, no node
-// starts in the directory, and Restore accepts it again.
-func Restore(ctx context.Context, path string, seed Seed) (nodeID string, err error) {
+// Restore creates the data directory of a new node that is the only member of its cluster. If it
+// fails, it removes what it created. If the process is killed, no node starts in the directory, and
+// Restore accepts it again.
+func Restore(ctx context.Context, path string, seed Seed) (err error) {
 	if err := CheckRestorable(path); err != nil {
-		return "", err
+		return err
 	}
 	var created []string // the innermost first
 	for p := filepath.Join(path, "lock"); !there(p) && p != filepath.Dir(p); p = filepath.Dir(p) {
@@ -101,21 +102,21 @@ func Restore(ctx context.Context, path string, seed Seed) (nodeID string, err er
 		}
 	}()
 	if err := makeDir(path); err != nil {
-		return "", err
+		return err
 	}
 	lock, err := takeLock(filepath.Join(path, "lock"))
 	if err != nil {
-		return "", err
+		return err
 	}
-	d := &Dir{Path: path, lock: lock}
+	d := &Dir{Path: path, NodeID: seed.NodeID, lock: lock}
 	defer func() { err = errors.Join(err, d.Close()) }()
 	if err := checkEmpty(path); err != nil {
-		return "", err
+		return err
 	}
 	if err := d.restore(ctx, seed); err != nil {
-		return "", errors.Join(err, d.undoRestore())
+		return errors.Join(err, d.undoRestore())
 	}
-	return d.NodeID, nil
+	return nil
 }
 
 func (d *Dir) restore(ctx context.Context, seed Seed) error {
@@ -132,7 +133,7 @@ func (d *Dir) restore(ctx context.Context, seed Seed) error {
 	if err := seed.Fill(d.Path, spool); err != nil {
 		return err
 	}
-	if err := d.makeNodeID(filepath.Join(d.Path, StateFile)); err != nil {
+	if err := d.writeNodeID(filepath.Join(d.Path, StateFile)); err != nil {
 		return err
 	}
 	// With the ID on disk, gossip rejects the former cluster's nodes before the state is loaded.

@@ -64,6 +64,9 @@ func (s *State) startPass(c StartPass) error {
 		PrevStart: old.PrevStart, Places: old.Places, Incarnation: old.Incarnation, Redone: old.Redone,
 	}
 	job.LeftBehind = c.LeftBehind
+	if old.RestoredPass >= c.Pass {
+		job.RestoredPass = old.RestoredPass
+	}
 	if !job.Limits.Schedule.IsZero() {
 		job.follow(old)
 	}
@@ -394,6 +397,9 @@ func (s *State) foldSegments(c FoldSegments) error {
 func (s *State) addTask(job *Job, t *Task) {
 	s.lastTask++
 	t.ID, t.Job = s.lastTask, job.ID
+	if job.RestoredPass != 0 {
+		t.Grants = max(t.Grants, 1)
+	}
 	job.Unfinished++
 	if t.Kind == ScanTask {
 		job.Listing++

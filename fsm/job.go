@@ -75,6 +75,10 @@ type Job struct {
 	// Relisted counts the passes in a row, up to this one, that started because segments were lost.
 	Relisted int `json:"relisted,omitempty" level:"2"`
 
+	// RestoredPass is the last pass that may meet writes of the cluster that this one was restored
+	// from. Its tasks are created as if they had been assigned before.
+	RestoredPass uint64 `json:"restored_pass,omitempty" level:"2"`
+
 	// Carried is what the passes before left undone, and redo with them; at most MaxUndone.
 	Carried []Undone `json:"carried,omitempty" level:"1"`
 

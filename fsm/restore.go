@@ -37,6 +37,8 @@ type Restoration struct {
 	Saved     int64  // time at which the state was saved, in Unix nanoseconds
 	Reason    string // shown for the jobs that are paused
 	Event     Event  // added to the history
+	// Places returns the places that a job has in the new cluster. If it is nil, they are unchanged.
+	Places func(*Places) *Places
 }
 
 // PrepareRestored turns a saved state into the first state of a new cluster, and returns the IDs of
@@ -61,6 +63,9 @@ func (m *Machine) PrepareRestored(r Restoration) (paused []string, err error) {
 	s.renumberTasks()
 	for _, id := range slices.Sorted(maps.Keys(s.jobs)) {
 		job := clone(s.jobs[id])
+		if job.Places != nil && r.Places != nil {
+			job.Places = r.Places(job.Places)
+		}
 		s.distrustDestination(job, r.Saved)
 		if s.pauseRestored(job, r) {
 			paused = append(paused, id)
@@ -109,6 +114,12 @@ func (s *State) distrustDestination(job *Job, saved int64) {
 		return
 	}
 	morePasses := job.Pass == 0 || job.NextAt != 0 || !job.Limits.Schedule.IsZero()
+	if s.level >= 2 {
+		job.RestoredPass = job.Pass
+		if morePasses {
+			job.RestoredPass++
+		}
+	}
 	if s.level < 1 || job.Type != "copy" || !morePasses {
 		return
 	}

@@ -140,3 +140,16 @@ func TestRestoreKeepsSharedUploadsLinked(t *testing.T) {
 		}
 	}
 }
+
+func TestTasksOfRestoredPassAreTakeovers(t *testing.T) {
+	b := following(t)
+	b.restore()
+	b.must(ContinueJob{Job: "j", Nonce: testNonce})
+	for pass, want := range []int{1, 0} { // The former cluster may have begun pass 2.
+		b.passes(Counts{}, 9000)
+		b.must(StartPass{Job: "j", Nonce: testNonce, Pass: uint64(pass) + 2, At: 9000})
+		if got := b.task(b.pending("j")).Grants; got != want {
+			t.Errorf("the scan of pass %d has %d grants, want %d", pass+2, got, want)
+		}
+	}
+}
