@@ -49,7 +49,11 @@ func (s *Server) listMachines(ctx context.Context, _ *call) (*reply, error) {
 	if m, ok := s.cfg.Members.(interface{ VoterHealth() map[string]bool }); ok {
 		d.setTolerance(m.VoterHealth())
 	}
+	d.StateUnavailable = s.lacksState(ctx)
 	s.cfg.State.Read(func(state *fsm.State) {
+		if !s.caughtUp() {
+			state = &fsm.State{} // the tasks and settings of an old snapshot would mislead
+		}
 		for i := range d.Nodes {
 			n := &d.Nodes[i]
 			if limit := state.Limit(MaxTasks); limit > 0 {

@@ -40,7 +40,7 @@ func (s *Server) current(ctx context.Context, patience time.Duration) error {
 		case <-time.After(leaderPoll):
 		case <-ctx.Done():
 			s.cfg.Logger.Debug("this node's state is not up to date", "reason", err)
-			return problemf(http.StatusServiceUnavailable, CodeNotReady, "not ready",
+			return stateUnavailable(CodeNotReady,
 				"this node has just started and does not know yet which tokens hold; try again, or ask another node")
 		}
 	}

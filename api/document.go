@@ -30,6 +30,10 @@ type Job struct {
 
 	Bottleneck *Bottleneck `json:"bottleneck,omitempty"` // absent where it is not clear, or no leader that saw it answers
 
+	// Failing lists the nodes on which the latest objects all failed. While it is present there is no ETA and no
+	// bottleneck, and the rate leaves out the bytes of those nodes.
+	Failing []Failing `json:"failing,omitempty"`
+
 	FailedBy map[string]int64 `json:"failed_by,omitempty"` // failed objects of one job by class of errors
 
 	// LeftBehind names the features of the source bucket that this pass does not copy: older versions,
@@ -200,7 +204,7 @@ func jobOf(st scheduler.Status) Job {
 	if st.Bandwidth > 0 || st.Requests > 0 {
 		d.Limits = &Limits{st.Bandwidth, st.BandwidthOf, st.Requests, st.RequestsOf}
 	}
-	d.Bottleneck = NewBottleneck(st.Bottleneck)
+	d.Bottleneck, d.Failing = NewBottleneck(st.Bottleneck), NewFailing(st.Failing)
 	for _, o := range st.Outages {
 		d.Outages = append(d.Outages, Outage{Side: o.Side, Endpoint: o.Endpoint, Since: o.Since.UTC(), Reason: o.Reason, Nodes: o.Nodes})
 	}
@@ -264,6 +268,9 @@ type Machines struct {
 	// KeptOut are the gossip addresses of nodes with the same key that belong to another cluster, as the node that answers met them lately.
 	KeptOut []string `json:"kept_out,omitempty"`
 	Waiting string   `json:"waiting,omitempty"` // what the node that answers waits for, where it has no cluster yet
+	// StateUnavailable is set if the node that answers has no current state. It then does not know which tasks
+	// the nodes hold.
+	StateUnavailable bool `json:"state_unavailable,omitempty"`
 	// FailureTolerance is how many more voters can fail without the cluster losing its quorum. It is
 	// nil, and the counts are zero, if the responding node does not know the voters.
 	FailureTolerance *int `json:"failure_tolerance,omitempty"`

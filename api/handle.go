@@ -78,16 +78,46 @@ func (s *Server) handle(rt route) http.Handler {
 			s.fail(w, r, err)
 			return
 		}
-		switch {
-		case rt.where == leader:
+		if rt.where == leader {
 			s.write(w, in, rt)
-		case rt.needsState() && s.stateless():
-			s.readAtLeader(w, in, rt)
-		case rt.where == preferred && s.passesOn(r) && s.readElsewhere(w, in):
-		default:
-			s.serve(w, in, rt)
+		} else {
+			s.answerRead(w, in, rt)
 		}
 	})
+}
+
+// answerRead answers a request that does not change the state: through the leader if the route
+// prefers that, and otherwise here, once this node has a state to answer from.
+func (s *Server) answerRead(w http.ResponseWriter, in *call, rt route) {
+	behind := rt.readsState() && !s.caughtUp()
+	if s.readThroughLeader(w, in, rt) {
+		return
+	}
+	if behind {
+		if err := s.requireState(in.Context()); err != nil {
+			s.fail(w, in.Request, err)
+			return
+		}
+		// There is a leader now, and this node may have received only a view, which has no jobs.
+		if s.readThroughLeader(w, in, rt) {
+			return
+		}
+	}
+	s.serve(w, in, rt)
+}
+
+// readThroughLeader forwards a read if it should be, and reports whether the client has its response.
+func (s *Server) readThroughLeader(w http.ResponseWriter, in *call, rt route) bool {
+	switch {
+	case rt.needsState() && s.stateless():
+		s.readAtLeader(w, in, rt)
+		return true
+	case rt.where != preferred || !s.passesOn(in.Request):
+		return false
+	}
+	answered := s.readElsewhere(w, in)
+	in.stale = !answered && rt.readsState()
+	return answered
 }
 
 // read takes in a request that its caller may send.
@@ -188,21 +218,13 @@ func (s *Server) catchUpTo(ctx context.Context, resp *http.Response) {
 	}
 }
 
-// catchUp waits, for a while, until the state has what was committed: a node that has just started or been elected may
-// not have applied its log yet, and would deny that there is a job.
+// catchUp waits, for a while, until a node that was just elected has applied all committed entries.
 func (s *Server) catchUp(ctx context.Context) {
+	if !s.leads() {
+		return
+	}
 	ctx, cancel := context.WithTimeout(ctx, readPatience)
 	defer cancel()
-	for !s.leads() {
-		if s.freshness().Index > 0 {
-			return
-		}
-		select {
-		case <-time.After(leaderPoll):
-		case <-ctx.Done():
-			return
-		}
-	}
 	if err := s.cfg.Leader.Ready(ctx); err != nil {
 		s.cfg.Logger.Debug("answering before the log is applied", "reason", err)
 	}

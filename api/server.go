@@ -96,6 +96,9 @@ type Config struct {
 	MetricsOpen bool
 	Heartbeat   time.Duration // of streams of events, where nothing happens; 0: 15 s
 	Patience    time.Duration // with a client of such a stream that does not read; 0: 10 s
+	// RequireState makes reads of the state fail until the node has caught up with a leader once. A
+	// caller that sets it must also run AwaitState.
+	RequireState bool
 }
 
 // Headers of requests and answers.
@@ -138,7 +141,7 @@ type Server struct {
 // New returns a server.
 func New(cfg Config) *Server {
 	scheduler.RequireFields(cfg, "Forwarder", "Keys", "Spool", "Notices", "Rates", "Authority", "Now", "Sealer", "Version", "Metrics", "MetricsOpen",
-		"Heartbeat", "Patience")
+		"Heartbeat", "Patience", "RequireState")
 	s := &Server{
 		cfg: cfg, mux: http.NewServeMux(), failures: newAllowances(failuresAtOnce, failuresEvery),
 		probes: newAllowances(probesAtOnce, probesEvery), calls: newAllowances(callsAtOnce, callsEvery),

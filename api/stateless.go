@@ -38,8 +38,8 @@ func (s *Server) readAtLeader(w http.ResponseWriter, in *call, rt route) {
 		}
 		s.cfg.Logger.Debug("leader does not answer a read", "path", in.URL.Path, "error", err)
 	}
-	s.fail(w, in.Request, problemf(http.StatusServiceUnavailable, CodeNoLeader, "no leader",
-		"this node cannot know: it holds no copy of the cluster's state, and no leader answers; try again, or ask another node"))
+	s.fail(w, in.Request, stateUnavailable(CodeNoLeader,
+		"this node holds no copy of it and cannot know it while no leader answers; try again, or ask another node"))
 }
 
 // leaderAnswers asks the leader itself. A node without the state has its name from gossip, which lags.

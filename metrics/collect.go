@@ -14,7 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
-// Sources are where a node's metrics are read from when somebody asks. All but Outages are required.
+// Sources are where a node's metrics are read from when somebody asks. All but Outages and HasState are required.
 type Sources struct {
 	State   interface{ Read(func(*fsm.State)) }
 	Status  func(job string) (scheduler.Status, bool) // as scheduler.Leader has it
@@ -26,6 +26,9 @@ type Sources struct {
 	DiskLow func() bool
 	Now     func() time.Time
 	Outages func() []transfer.Outage // nil: as Mover has them
+	// HasState reports whether State is the cluster's, rather than the empty or old state of a node that
+	// has just started, or a view. If it is nil, State always is.
+	HasState func() bool
 }
 
 // Spool is the part of cluster.Spool that is looked at.
@@ -70,7 +73,11 @@ func (c *collector) Describe(chan<- *prometheus.Desc) {}
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(to chan<- prometheus.Metric) {
 	out, raft := output{to, c.descs}, c.Raft()
-	c.collectState(out, raft.Leads)
+	hasState := c.HasState == nil || c.HasState()
+	out.is(&stateAvailable, hasState)
+	if hasState {
+		c.collectState(out, raft.Leads)
+	}
 	c.collectRaft(out, raft)
 	c.collectOwn(out)
 }

@@ -24,6 +24,9 @@ type Family struct {
 var (
 	buildInfo = Family{"brigade_build_info", Gauge, []string{"version", "goversion"}, "1; the labels say what runs."}
 
+	stateAvailable = Family{"brigade_state_available", Gauge, nil,
+		"1 if this node holds the cluster's state and has caught up since it started. At 0 it has no metrics of jobs, tasks, leases or waiting notices."}
+
 	jobs        = Family{"brigade_jobs", Gauge, []string{"state"}, "Jobs of the cluster by state."}
 	jobState    = Family{"brigade_job_state", Gauge, []string{"job_id", "state"}, "1 for the state that a job is in."}
 	jobStarted  = Family{"brigade_job_start_timestamp_seconds", Gauge, []string{"job_id"}, "When the current pass of a job began."}
@@ -96,7 +99,7 @@ var (
 // Families lists all metrics of Brigade's own. Those of the process and of Go's runtime come on top.
 func Families() []Family {
 	return []Family{
-		buildInfo,
+		buildInfo, stateAvailable,
 		jobs, jobState, jobStarted, jobFinished, jobObjects, jobListed, jobVerified, jobBytes, jobMoved, jobListedSize, jobFailures,
 		jobByteRate, jobObjectRate, jobLeft, otherJobs, otherObjects, otherBytes, tasks, leases,
 		noticesWaiting, noticesOldest, noticesDropped, deliveries,

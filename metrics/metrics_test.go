@@ -34,6 +34,7 @@ type bench struct {
 	raft    cluster.RaftStats
 	now     time.Time
 	spool   *fewSegments
+	noState bool
 }
 
 func newBench(t testing.TB) *bench {
@@ -53,6 +54,7 @@ func newBench(t testing.TB) *bench {
 		Members: func() map[string]string { return map[string]string{"a": "alive", "b": "alive", "c": "dead"} },
 		Mover:   transfer.NewNode("a", nil, slog.New(slog.DiscardHandler), 8, 32<<20),
 		Spool:   b.spool, Singles: func() int { return 4 }, DiskLow: func() bool { return true },
+		HasState: func() bool { return !b.noState },
 		Outages: func() []transfer.Outage {
 			return []transfer.Outage{{Endpoint: "s3://photos", Since: b.now.Add(-time.Minute), Reason: "connection refused"}}
 		},

@@ -38,8 +38,12 @@ type heldBack struct {
 	by     map[Bottleneck]time.Duration
 }
 
-// bottleneckNow is what most of the nodes that hold tasks of a job name. The caller holds mu.
+// bottleneckNow is what most of the nodes that hold tasks of a job name. A job that fails
+// somewhere has none, since a limit would be blamed for the time that the failures take. The caller holds mu.
 func (r *leadership) bottleneckNow(state *fsm.State, job *fsm.Job) Bottleneck {
+	if failing, _ := r.failingOf(state, job); len(failing) > 0 {
+		return Bottleneck{}
+	}
 	nodes, votes := map[string]bool{}, map[Bottleneck]int{}
 	for t := range state.LeasedOf(job.ID) {
 		if s := r.sessions[t.Node]; s != nil && !nodes[t.Node] && !s.waitsFor(job.ID) {

@@ -54,7 +54,7 @@ func (g *gauge) add(at time.Duration, st *Status, flow Flow) {
 	if len(g.samples) == 0 {
 		g.began, g.before, g.kept = at, st.Done, st.Kept
 	}
-	works := len(st.Outages) == 0 && (g.working || st.Done != g.before || flow != g.flowed)
+	works := len(st.Outages) == 0 && len(st.Failing) == 0 && (g.working || st.Done != g.before || flow != g.flowed)
 	if !g.working || !works || st.Bandwidth != g.limit || g.listing && skipped != g.skipped {
 		g.steady, g.before, g.flowed = at, st.Done, flow
 	}

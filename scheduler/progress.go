@@ -55,6 +55,9 @@ func (r *leadership) hearFlows(s *session, req *SyncRequest) {
 	}
 	if !s.unheard {
 		for job, f := range req.Flows {
+			if _, failing := req.Failing[job]; failing {
+				f = Flow{} // these bytes did not arrive
+			}
 			add(job, f)
 		}
 	}
@@ -88,6 +91,7 @@ func (r *leadership) sample(state *fsm.State, job *fsm.Job, now time.Duration) {
 	memo.window.sampled = now
 	r.sampleBottleneck(state, job, now)
 	st := Status{Job: job, Outages: r.outagesOf(job)}
+	st.Failing, st.FailingEverywhere = r.failingOf(state, job)
 	r.addProgress(state, &st)
 	st.addLimits(state, r.cfg.Clock.Now())
 	memo.window.take(&st, now)

@@ -28,10 +28,11 @@ type session struct {
 	want        int
 	running     map[uint64]Holding // as the latest poll said, less what ended since
 	opened      openedJobs
-	shares      []ShareUse            // as the latest poll said
-	outages     []transfer.Outage     // likewise
-	bottlenecks map[string]Bottleneck // likewise
-	stalled     []string              // likewise
+	shares      []ShareUse                  // as the latest poll said
+	outages     []transfer.Outage           // likewise
+	bottlenecks map[string]Bottleneck       // likewise
+	stalled     []string                    // likewise
+	failing     map[string]transfer.Failing // by job ID, as the latest poll said
 
 	// Granted tasks that the worker was told of, with the poll that carried them. A task that a later poll does not
 	// report as running got lost on the way, or its process did.
@@ -138,7 +139,7 @@ func (r *leadership) takePoll(s *session, req *SyncRequest) (lost []fsm.TaskEpoc
 	s.unheard = false
 	s.watch(req.Running, r.cfg.Clock.Monotonic())
 	r.hearShares(s, req.Shares)
-	s.outages, s.bottlenecks, s.stalled = req.Outages, req.Bottlenecks, req.Stalled
+	s.outages, s.bottlenecks, s.stalled, s.failing = req.Outages, req.Bottlenecks, req.Stalled, req.Failing
 	for _, h := range req.Running {
 		// A task given back and granted again may be there twice for a moment: the older one is ending.
 		if h.Epoch > s.running[h.Task].Epoch {

@@ -24,6 +24,12 @@ type Status struct {
 	Bottleneck              Bottleneck // now, or for most of a pass that is over
 	Nodes                   []Standing // of a job that is to be worked on, by node; nil where this node does not lead
 
+	// Failing lists the nodes on which the latest objects all failed; it is nil where this node does not lead. While
+	// there are any, ETA and Bottleneck are unset, and Rate leaves out their bytes.
+	Failing []Failing
+	// FailingEverywhere is set if no other node makes progress. Rate is then zero.
+	FailingEverywhere bool
+
 	// Done needs no more work. Besides Counts it has InFlight, and the objects that interrupted tasks did and their next holders have yet to find.
 	// What a retry has yet to try is not in it.
 	Done, All Work
@@ -58,6 +64,7 @@ func (l *Leader) Status(id string) (Status, bool) {
 			st.Moved = r.moved(state, id)
 			st.Bottleneck = r.bottleneckOf(state, st.Job)
 			st.Outages = r.outagesOf(st.Job)
+			st.Failing, st.FailingEverywhere = r.failingOf(state, st.Job)
 		}
 		counts := state.TaskCounts(id)
 		st.Tasks = TaskNumbers{
@@ -70,6 +77,7 @@ func (l *Leader) Status(id string) (Status, bool) {
 	}
 	l.cfg.Machine.Read(func(state *fsm.State) { st.addLimits(state, l.cfg.Clock.Now()) })
 	l.addRates(r, &st)
+	st.discountFailures()
 	return st, true
 }
 

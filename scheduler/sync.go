@@ -64,6 +64,8 @@ type SyncRequest struct {
 	Stalled     []string              `json:"stalled,omitempty"`     // IDs of jobs that move nothing here, and wait for no limit
 	Flows       map[string]Flow       `json:"flows,omitempty"`       // by job ID: bytes since the poll before
 
+	Failing map[string]transfer.Failing `json:"failing,omitempty"` // by job ID: jobs whose latest objects all failed here
+
 	Commands   [][]byte    `json:"commands,omitempty"` // encoded, independent of each other
 	Preflights []Preflight `json:"preflights,omitempty"`
 	// News are tasks of which a poll would tell too late that they can be split, have more left or declined. Of a call with
@@ -180,7 +182,7 @@ func (r *SyncRequest) validate() error {
 		return fmt.Errorf("%w: slots out of bounds", ErrRefused)
 	case len(r.Running) > maxSyncRunning || len(r.Opened) > maxSyncRunning || len(r.Preflights) > maxSyncRunning,
 		len(r.Shares) > maxSyncRunning, len(r.News) > maxSyncRunning, len(r.Stalled) > maxSyncRunning, len(r.Flows) > maxSyncRunning,
-		!validBottlenecks(r.Bottlenecks):
+		!validBottlenecks(r.Bottlenecks), !validFailing(r.Failing):
 		return fmt.Errorf("%w: too many tasks or jobs in one call", ErrRefused)
 	case len(r.Commands) > maxSyncCommands:
 		return fmt.Errorf("%w: more than %d commands in one call", ErrRefused, maxSyncCommands)

@@ -251,6 +251,7 @@ func (w *Worker) poll(parent context.Context) (SyncResponse, error) {
 	req.Busy = len(req.Running)
 	req.Shares, req.Outages = w.limits.uses(w.level.Load() >= 1), w.outages()
 	req.Bottlenecks, req.Stalled, req.Flows = w.bottlenecks(), w.stalledJobs(), w.jobs.flows()
+	req.Failing = w.failingJobs()
 	resp, err := w.sync(ctx, req)
 	w.listed = resp.OpenedVersion
 	return resp, err

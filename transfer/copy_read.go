@@ -13,11 +13,14 @@ import (
 // errBodyOver is what a body answers after its request has ended.
 var errBodyOver = errors.New("the request that this body was for is over")
 
+// sourcePrefix starts the text of a sourceError, and so the reason of an object that failed with one.
+const sourcePrefix = "source: "
+
 // sourceError is a failure at the source, so that it is not blamed on the destination. Its class is the cause's.
 type sourceError struct{ err error }
 
 // Error gives the cause.
-func (e *sourceError) Error() string { return "source: " + e.err.Error() }
+func (e *sourceError) Error() string { return sourcePrefix + e.err.Error() }
 
 // Unwrap gives the cause.
 func (e *sourceError) Unwrap() error { return e.err }

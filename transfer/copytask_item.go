@@ -133,6 +133,7 @@ func (p *pipeline) settleItem(ctx context.Context, it *item) (*settled, error) {
 		err = p.dropUploads(ctx, it.key())
 	}
 	if err == nil {
+		p.job.writes.streak.note(p.job, it, done)
 		err = p.job.stopAt(done)
 	}
 	if err != nil {

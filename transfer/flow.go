@@ -39,7 +39,8 @@ type route struct {
 type flow struct {
 	flowKey
 	n            *Node
-	tasks        int // under flows.mu
+	tasks        int            // under flows.mu
+	streak       *failureStreak // of the latest task's Job; under flows.mu
 	small, large admission
 
 	at        [2]gauge // requests and reads under way, by side
@@ -86,6 +87,7 @@ func (n *Node) joinFlow(job *Job) (f *flow, leave func()) {
 	}
 	r.tasks++
 	f.tasks++
+	f.streak = &job.writes.streak
 	return f, func() {
 		all.mu.Lock()
 		defer all.mu.Unlock()

@@ -19,6 +19,8 @@ type writes struct {
 	took    int64 // objects that the destination took
 	refused row   // writes refused for want of permission
 	unread  row   // reads refused by a store for want of permission
+
+	streak failureStreak // for status; it has its own lock
 }
 
 // row counts refusals in a row. Copies overlap: one that began before the first refusal of the row came, and ends well after

@@ -60,6 +60,8 @@ type endpoint struct {
 	breaker  *breaker  // nil for what is no server, such as a file system
 	activity *activity // of the job
 	waits    *gauge    // what of the job waits for it
+	side     store.Role
+	streak   *failureStreak // of the job
 }
 
 // use names the stores of a job until the function that it returns is called. Its requests go through the line.
@@ -72,8 +74,12 @@ func (n *Node) use(job *Job) (through line, end func()) {
 	}
 	activity, leave := n.Slots.join(job.ID)
 	f, leaveFlow := n.joinFlow(job)
-	e.add(job.Source, job.SourceEndpoint, activity, &f.at[0])
-	e.add(job.Destination, job.DestinationEndpoint, activity, &f.at[1])
+	e.add(job.Source, endpoint{
+		name: job.SourceEndpoint, activity: activity, waits: &f.at[0], side: store.RoleSource, streak: &job.writes.streak,
+	})
+	e.add(job.Destination, endpoint{
+		name: job.DestinationEndpoint, activity: activity, waits: &f.at[1], side: store.RoleDestination, streak: &job.writes.streak,
+	})
 	return through, func() {
 		e.drop(job.Source)
 		e.drop(job.Destination)
@@ -115,7 +121,7 @@ func (e *endpoints) breakers() []*breaker {
 	return slices.Collect(maps.Values(e.state))
 }
 
-func (e *endpoints) add(s store.Source, name string, activity *activity, waits *gauge) {
+func (e *endpoints) add(s store.Source, at endpoint) {
 	if !nameable(s) {
 		return
 	}
@@ -125,7 +131,8 @@ func (e *endpoints) add(s store.Source, name string, activity *activity, waits *
 		e.named = map[store.Source]*endpoint{}
 	}
 	if e.named[s] == nil {
-		e.named[s] = &endpoint{name: name, breaker: e.state[name], activity: activity, waits: waits}
+		at.breaker = e.state[at.name]
+		e.named[s] = &at
 	}
 	e.named[s].users++
 }
@@ -169,7 +176,7 @@ func (n *Node) began(s store.Source, operation string) (ended func(error) error)
 	if n.Watcher == nil && at.breaker == nil {
 		return func(err error) error {
 			at.waits.add(-1)
-			at.activity.ended(operation, err)
+			at.ended(operation, err)
 			return err
 		}
 	}
@@ -183,7 +190,7 @@ func (n *Node) began(s store.Source, operation string) (ended func(error) error)
 			return err
 		}
 		at.breaker.end(operation, err, took)
-		at.activity.ended(operation, err)
+		at.ended(operation, err)
 		if n.Watcher == nil {
 			return err
 		}
@@ -196,6 +203,14 @@ func (n *Node) began(s store.Source, operation string) (ended func(error) error)
 		}
 		n.Watcher.Requested(at.name, operation, class, took)
 		return err
+	}
+}
+
+// ended tells the job that uses the store how a request ended.
+func (at endpoint) ended(operation string, err error) {
+	at.activity.ended(operation, err)
+	if err == nil {
+		at.streak.requestSucceeded(at.side, operation)
 	}
 }
 

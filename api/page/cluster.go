@@ -18,6 +18,7 @@ type machineList struct {
 	Leader          string
 	Operates, Rules bool
 	Stale, Lively   bool
+	NoState         bool // the node cannot tell which tasks the machines hold
 }
 
 type machineRow struct {
@@ -43,7 +44,7 @@ func readMachines(p *Page, r *http.Request, who *visitor) (any, error) {
 	slices.SortFunc(all.Nodes, func(a, b api.Machine) int {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.ID, b.ID))
 	})
-	d := &machineList{Operates: who.Operates(), Rules: who.Rules(), Stale: all.Stale}
+	d := &machineList{Operates: who.Operates(), Rules: who.Rules(), Stale: all.Stale, NoState: all.StateUnavailable}
 	for _, m := range all.Nodes {
 		row := machineRow{Machine: m, Called: calledIn(all.Nodes, m), Leads: m.ID == all.Leader, Look: lookOfMachine(m.State), Gone: m.State == api.Dead || m.State == api.Stopped}
 		if row.Leads {

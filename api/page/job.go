@@ -146,6 +146,13 @@ func holds(j *api.Job) (all []hold) {
 	for _, o := range j.Outages {
 		all = append(all, hold{"No answer from", cmp.Or(o.Endpoint, o.Side), o.Reason})
 	}
+	for _, f := range j.Failing {
+		text := "The latest objects all failed at the destination, on"
+		if f.Side == "source" {
+			text = "The latest objects all failed at the source, on"
+		}
+		all = append(all, hold{text, strings.Join(f.Names, ", "), f.Reason})
+	}
 	if j.State == fsm.Paused || j.State == fsm.Failed || j.State == fsm.Canceled || j.WaitsUntil != nil {
 		all = append(all, hold{"The job stands still", "", j.Reason})
 	}
@@ -165,6 +172,9 @@ func holds(j *api.Job) (all []hold) {
 			}
 		}
 		all = append(all, hold{"Cannot work on it:", strings.Join(names, ", "), n.Reason})
+	}
+	if len(j.Failing) > 0 {
+		return all
 	}
 	if j.Limits != nil && j.Limits.Bandwidth > 0 && j.Rate.BytesPerSecond > 0.85*float64(j.Limits.Bandwidth) {
 		all = append(all, hold{"It goes as fast as its limit allows:", sizeOf(j.Limits.Bandwidth) + "/s", ""})

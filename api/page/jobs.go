@@ -79,7 +79,7 @@ func percent(j *api.Job) int {
 // lookOf is which of a few looks a state has.
 func lookOf(j *api.Job) string {
 	switch {
-	case len(j.Outages) > 0 && j.State == fsm.Running:
+	case len(j.Outages)+len(j.Failing) > 0 && j.State == fsm.Running:
 		return "held"
 	case j.State == fsm.Running:
 		return "running"

@@ -159,14 +159,26 @@ func (p *Page) problem(w http.ResponseWriter, r *http.Request, who *visitor, err
 	lang := p.words.language(r)
 	status, text := http.StatusInternalServerError, p.words.say(lang, "The page could not be made; the node's log says more.")
 	var wrong *api.Problem
-	if errors.As(err, &wrong) {
+	title, more := "Not there", []string(nil)
+	switch {
+	case errors.As(err, &wrong) && wrong.Title == api.StateUnavailableTitle:
+		status, title, more = wrong.Status, "State unavailable", []string{shown(wrong.Error())}
+		text = p.words.say(lang, "The cluster's state is unavailable on this node. The page reloads when it is back.")
+		w.Header().Set(unavailableHeader, "true")
+		if r.Method == http.MethodGet {
+			w.Header().Set("Refresh", "5")
+		}
+	case wrong != nil:
 		status, text = wrong.Status, shown(wrong.Error())
-	} else {
+	default:
 		p.cfg.Logger.Error("page not made", "path", r.URL.Path, "error", err)
 	}
 	if r.Header.Get(partHeader) != "" {
 		http.Error(w, text, status)
 		return
 	}
-	p.whole(w, r, status, &look{Lang: lang, Title: p.words.say(lang, "Not there"), Who: who, Notice: &notice{Bad: true, Text: text}})
+	p.whole(w, r, status, &look{Lang: lang, Title: p.words.say(lang, title), Who: who, Notice: &notice{Bad: true, Text: text, More: more}})
 }
+
+// unavailableHeader tells the script that the node is running, but has no state to show.
+const unavailableHeader = "Brigade-State-Unavailable"

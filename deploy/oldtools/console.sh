@@ -5,7 +5,7 @@ brigade=${BRIGADE:-brigade}
 config=$home/conf/local_job.cfg
 [ -f "$config" ] || config=$home/conf/job.cfg
 
-answers() { "$brigade" ctl status >/dev/null 2>&1; }
+answers() { "$brigade" ctl status --machine >/dev/null 2>&1; }
 
 # node starts or stops this machine's node, or those of conf/workers, as they were deployed.
 node() {

@@ -128,12 +128,14 @@
     timer = 0;
     if (document.hidden || asking) return;
     asking = true;
+    let unavailable = "";
     try {
       const answer = await fetch(location.pathname + location.search, {
         headers: { "Brigade-Part": "live", Accept: "text/html", ...(tag && { "If-None-Match": tag }) }, cache: "no-store", signal: AbortSignal.timeout(20000),
       });
       if (answer.status === 401) return ended();
       if (answer.status === 404 || answer.status === 403) return location.reload(); // which tells why
+      if (answer.headers.has("Brigade-State-Unavailable")) unavailable = (await answer.text()).trim();
       if (answer.status >= 500) throw new Error(answer.statusText);
       if (answer.ok) {
         tag = answer.headers.get("Etag") || "";
@@ -141,14 +143,15 @@
         localise(now);
         become(live, now);
       }
+      if (lost) say("");
       lost = 0;
-      if (said === body.dataset.lost) say("");
       if (!stream) follow();
     } catch {
       stream?.close();
       stream = null;
-      if (++lost > 1) say(body.dataset.lost);
-      if (lost > 2) await elsewhere();
+      lost++;
+      if (unavailable || lost > 1) say(unavailable || body.dataset.lost);
+      if (lost > 2 && !unavailable) await elsewhere();
     } finally {
       asking = false;
     }

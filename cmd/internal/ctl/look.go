@@ -28,6 +28,9 @@ default and which side has no credentials of its own. With --json the same witho
 				if err != nil {
 					return err
 				}
+				if self, err := c.Self(ctx); err == nil { // a description has no field for this
+					a.warnIfNoLeader(self.Stale)
+				}
 				if term.WantsJSON(cmd) {
 					return a.PrintJSON(spec)
 				}

@@ -61,7 +61,7 @@ func (a *app) oldStatus(ctx context.Context, cmd *cobra.Command, c *api.Client, 
 		_, err = io.WriteString(a.Out, osstransferMachines(machines))
 		return err
 	}
-	jobs, err := jobsAsked(ctx, cmd, c, ids)
+	jobs, err := a.jobsAsked(ctx, cmd, c, ids)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (a *app) oldStatus(ctx context.Context, cmd *cobra.Command, c *api.Client, 
 }
 
 // jobsAsked are the jobs that a command line names, or all.
-func jobsAsked(ctx context.Context, cmd *cobra.Command, c *api.Client, ids []string) (jobs []api.Job, err error) {
+func (a *app) jobsAsked(ctx context.Context, cmd *cobra.Command, c *api.Client, ids []string) (jobs []api.Job, err error) {
 	if id := cmd.Flag("jobID"); id.Changed {
 		ids = append(ids, id.Value.String())
 	}
@@ -93,6 +93,7 @@ func jobsAsked(ctx context.Context, cmd *cobra.Command, c *api.Client, ids []str
 		if err != nil {
 			return nil, err
 		}
+		a.warnIfNoLeader(job.Stale && len(jobs) == 0)
 		jobs = append(jobs, *job)
 	}
 	if len(ids) > 0 {
@@ -102,6 +103,7 @@ func jobsAsked(ctx context.Context, cmd *cobra.Command, c *api.Client, ids []str
 	if err != nil {
 		return nil, err
 	}
+	a.warnIfNoLeader(list.Stale)
 	return list.Jobs, nil
 }
 

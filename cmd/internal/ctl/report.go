@@ -72,6 +72,13 @@ func (a *app) warnIfStale(stale bool) {
 	}
 }
 
+// warnIfNoLeader warns that the output comes from a node that has lost its leader.
+func (a *app) warnIfNoLeader(stale bool) {
+	if stale {
+		fmt.Fprintln(a.Err, "warning: no leader is known: this may be old")
+	}
+}
+
 // reportLost prints what copied objects lost, a line each: key TAB loss; with --json their records.
 func (a *app) reportLost(ctx context.Context, c *api.Client, id string, asJSON bool) error {
 	out := bufio.NewWriterSize(a.Out, 64<<10)

@@ -192,6 +192,7 @@ func (a *app) set(ctx context.Context, cmd *cobra.Command, c *api.Client, change
 			return err
 		}
 	}
+	a.warnIfNoLeader(now.Stale)
 	if term.WantsJSON(cmd) {
 		return a.PrintJSON(now)
 	}

@@ -143,7 +143,12 @@ func (a *app) look(ctx context.Context, c *api.Client, s *statusFlags) (views []
 		if err != nil {
 			return nil, err
 		}
-		show(statusView{machines, machineTable(machines, a.painter()), machineLine(machines.Nodes), nil}, machines.Freshness)
+		v := statusView{machines, machineTable(machines, a.painter()), machineLine(machines.Nodes), nil}
+		if machines.StateUnavailable {
+			const note = "the cluster's state is unavailable on this node, so it does not know which nodes are busy"
+			v.text, v.line = v.text+"\n"+note, v.line+" ("+note+")"
+		}
+		show(v, machines.Freshness)
 	}
 	if s.ip != "" {
 		at, err := machinesAt(ctx, c, s.ip)
@@ -164,24 +169,12 @@ func (a *app) look(ctx context.Context, c *api.Client, s *statusFlags) (views []
 		if err != nil {
 			return nil, err
 		}
-		if text := waitingText(ctx, c, list); text != "" {
-			return append(views, statusView{list, text, text, nil}), nil
+		if list.Stale && list.Index == 0 { // nodes of earlier releases answer from an empty state
+			return nil, errors.New("the cluster's state is unavailable: the node has found no leader since it started")
 		}
 		show(statusView{list, jobTable(list, a.painter()), jobsLine(list.Jobs), nil}, list.Freshness)
 	}
 	return views, nil
-}
-
-// waitingText says what a node without jobs waits for, where that is because it has no cluster yet.
-func waitingText(ctx context.Context, c *api.Client, list *api.JobList) string {
-	if !list.Stale || len(list.Jobs) > 0 {
-		return ""
-	}
-	m, err := c.Machines(ctx)
-	if err != nil || m.Waiting == "" {
-		return ""
-	}
-	return "no leader is known; " + term.Printable(m.Waiting)
 }
 
 // pastRates draws how fast the job went; nothing where that is not wanted, or the node does not remember.
@@ -240,6 +233,8 @@ func standstills(jobs []api.Job) (lines []string) {
 		switch j := &jobs[i]; {
 		case len(j.Outages) > 0:
 			lines = append(lines, j.ID+" waits: "+waitsFor(j))
+		case len(j.Failing) > 0:
+			lines = append(lines, j.ID+" is failing: "+job.FailingText(j.Failing, true))
 		case j.WaitsUntil != nil:
 			lines = append(lines, j.ID+" waits: "+term.Printable(j.Reason))
 		case j.State == fsm.Paused && j.Reason != "":
@@ -333,7 +328,7 @@ func machineTable(m *api.Machines, paint painter) string {
 		if n.State == api.Left || m.Waiting != "" { // a dead voter keeps its role, and is missed for a quorum
 			role = "-"
 		}
-		if n.State == api.Left || n.State == api.Dead || n.State == api.Stopped {
+		if m.StateUnavailable || n.State == api.Left || n.State == api.Dead || n.State == api.Stopped {
 			busy, rate = "-", "-"
 		}
 		g.Add(term.Printable(calledIn(m.Nodes, n)), term.Printable(n.Address), paint(machineState(n)), role, busy, rate, term.Printable(n.Version))
@@ -382,6 +377,12 @@ func jobText(j *api.Job, history ...string) string {
 	row("state", "%s", job.StateText(j.State, j.Reason))
 	if len(j.Outages) > 0 {
 		row("waits", "%s", waitsFor(j))
+	}
+	for i := range j.Failing {
+		row("failing", "%s", job.FailingText(j.Failing[i:i+1], true))
+	}
+	if len(j.Failing) > 0 {
+		history = nil // it counts the bytes of failed attempts
 	}
 	if j.Pass == 0 {
 		row("pass", "none has begun")

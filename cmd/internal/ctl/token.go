@@ -166,6 +166,7 @@ The tokens themselves are kept by nobody but those they were made for.`,
 				if err != nil {
 					return err
 				}
+				a.warnIfNoLeader(list.Stale)
 				if term.WantsJSON(cmd) {
 					return a.PrintJSON(list)
 				}

@@ -93,7 +93,7 @@ func (w *watcher) look(ctx context.Context) (code int, over bool, err error) {
 // passes reports whether an error may pass: the node is started again, or a leader is elected.
 func passes(err error) bool {
 	var p *api.Problem
-	return errors.Is(err, api.ErrUnreachable) || errors.As(err, &p) && p.Code() == api.CodeNoLeader
+	return errors.Is(err, api.ErrUnreachable) || errors.As(err, &p) && (p.Code() == api.CodeNoLeader || p.Code() == api.CodeNotReady)
 }
 
 // show draws on a terminal each time. Elsewhere it prints every ten seconds, and when a state changed.
@@ -233,6 +233,8 @@ func jobLine(j *api.Job) string {
 	switch {
 	case len(j.Outages) > 0:
 		line += ", " + waitsFor(j)
+	case len(j.Failing) > 0:
+		line += ", " + job.FailingText(j.Failing, true)
 	case j.ETASeconds != nil:
 		line += ", ETA " + remaining(j)
 	}
@@ -244,7 +246,11 @@ func jobsLine(jobs []api.Job) string {
 	states := map[string]int{}
 	rate, failed := 0.0, int64(0)
 	for i := range jobs {
-		states[string(jobs[i].State)]++
+		state := string(jobs[i].State)
+		if len(jobs[i].Failing) > 0 {
+			state += " but failing"
+		}
+		states[state]++
 		failed += jobs[i].Objects.Failed
 		if jobs[i].State == fsm.Running {
 			rate += jobs[i].Rate.BytesPerSecond
@@ -282,7 +288,7 @@ func statesOf(views []statusView) string {
 	for _, v := range views {
 		switch d := v.document.(type) {
 		case *api.Job:
-			fmt.Fprintf(&b, "%s %s %d;", d.ID, d.State, d.Pass)
+			fmt.Fprintf(&b, "%s %s %d %d;", d.ID, d.State, d.Pass, len(d.Failing))
 		case *api.JobList:
 			for i := range d.Jobs {
 				fmt.Fprintf(&b, "%s %s %d;", d.Jobs[i].ID, d.Jobs[i].State, d.Jobs[i].Pass)

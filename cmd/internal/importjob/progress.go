@@ -46,7 +46,7 @@ type view struct {
 	rate                  scheduler.Rate
 	limit                 int64         // bytes a second; 0 for none
 	eta                   time.Duration // negative: not known
-	waits                 string        // what the run waits for; "" for nothing
+	waits                 string        // what the run waits for, or why it fails; "" for nothing
 	bottleneck            *api.Bottleneck
 	brief                 bool // there is little room
 }
@@ -80,6 +80,9 @@ func (s *sampler) view(now time.Time, t tally) view {
 	}
 	if run := now.Sub(s.began); run > 0 && run < firstPoll && t.sent > s.first.sent {
 		v.rate = scheduler.Rate{Bytes: float64(t.sent-s.first.sent) / run.Seconds()}
+	}
+	if len(t.Failing) > 0 && v.waits == "" {
+		v.waits = job.FailingText(api.NewFailing(t.Failing), false)
 	}
 	if t.suspended() {
 		v.waits = "outside its window"

@@ -18,7 +18,7 @@ type measured struct {
 // observe has metrics read what the node knows.
 func (n *node) observe() {
 	n.metrics.Observe(metrics.Sources{
-		State: n.machine, Status: n.leader.Status, Mover: n.mover, DiskLow: n.disk.isLow, Now: time.Now,
+		State: n.machine, Status: n.leader.Status, Mover: n.mover, DiskLow: n.disk.isLow, Now: time.Now, HasState: n.hasState,
 		Raft: n.membership.measured.raft, Members: n.membership.measured.members, Spool: n.membership.measured.spool, Singles: n.membership.measured.singles,
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -61,6 +62,7 @@ type node struct {
 	rates      *rateKeeper
 	metrics    *metrics.Metrics
 	server     *http.Server
+	api        atomic.Pointer[api.Server] // nil until the node serves requests
 
 	supervisor *supervisor
 
@@ -212,12 +214,14 @@ func (n *node) serve(listener net.Listener, access *nodeAccess) error {
 		Node: n.dir.NodeID, Token: access.token, State: n.machine, Leader: n.leader, Jobs: n.specs, Members: n.membership.members,
 		Control: n, Forwarder: n.membership.forwarder, Logger: n.logger, Authority: access.authority, Spool: n.membership.spool,
 		Sealer: n.specs.sealer, Version: term.Version(), Notices: notices{n.sender}, Rates: n.rates,
-		Metrics: n.metrics.Handler(), MetricsOpen: n.cfg.metricsOpen,
+		Metrics: n.metrics.Handler(), MetricsOpen: n.cfg.metricsOpen, RequireState: true,
 	}
 	if n.keys != nil {
 		cfg.Keys = n.membership.keys
 	}
 	server := api.New(cfg)
+	n.api.Store(server)
+	n.running.Go(func() { server.AwaitState(n.life) })
 	if n.membership.serve != nil {
 		n.membership.serve(server.PeerHandler())
 	}
@@ -234,6 +238,12 @@ func (n *node) serve(listener net.Listener, access *nodeAccess) error {
 		}
 	})
 	return nil
+}
+
+// hasState reports whether this node holds the whole state and has caught up since it started.
+func (n *node) hasState() bool {
+	server := n.api.Load()
+	return server != nil && server.HasState()
 }
 
 // wait returns when the node is to stop. Until then it reloads when asked to.

@@ -123,6 +123,9 @@ func (n *node) condition() (ready bool, status string) {
 	work := fmt.Sprintf("%s; %s", n.localAddress(), term.Count(int64(jobs), "job runs", "jobs run"))
 	switch n.membership.members.Leader() {
 	case "":
+		if !n.hasState() {
+			work = n.localAddress() + "; the cluster's state is unavailable"
+		}
 		return false, "waits for a leader, " + work
 	case n.dir.NodeID:
 		return true, "leads, " + work

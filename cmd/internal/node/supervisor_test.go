@@ -172,10 +172,11 @@ func TestReadyMeansUsable(t *testing.T) {
 	first.Eventually("it answers, and has counted the founders", func() bool {
 		return strings.Contains(first.Log.String(), "node started") && strings.Contains(first.Log.String(), "1 of 2 are here")
 	})
-	for _, status := range [][]string{{"ctl", "status"}, {"ctl", "status", "--machine"}} {
-		out, _ := first.Run(term.CodeDone, status...)
-		output.Contains(t, "status", out, "waiting for nodes to make a cluster with: 1 of 2 are here")
-	}
+	const waiting = "waiting for nodes to make a cluster with: 1 of 2 are here"
+	_, refusal := first.Run(term.CodeRefused, "ctl", "status")
+	output.Contains(t, "status", refusal, waiting)
+	machines, _ := first.Run(term.CodeDone, "ctl", "status", "--machine")
+	output.Contains(t, "status --machine", machines, waiting)
 	second := supervise(t, nil, append(args, "--join", first.Gossip())...)
 	if _, before = first.hears("READY=1"); len(before) > 0 {
 		t.Errorf("before it was ready it said %q", before)

@@ -1,0 +1,34 @@
+package page
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func TestFailingJobShowsOnlyItsErrors(t *testing.T) {
+	j := &api.Job{
+		State: fsm.Running, Tasks: api.Tasks{Running: 2}, Limits: &api.Limits{Bandwidth: 100}, Rate: api.Rate{BytesPerSecond: 100},
+		Failing: []api.Failing{{Side: "source", Reason: "403", Names: []string{"n1", "n2"}}},
+	}
+	want := []hold{{"The latest objects all failed at the source, on", "n1, n2", "403"}}
+	if got := holds(j); !slices.Equal(got, want) || lookOf(j) != "held" {
+		t.Errorf("holds() = %v and lookOf() = %q, want %v and held", got, lookOf(j), want)
+	}
+}
+
+func TestUnavailableStateIsShownAndReloaded(t *testing.T) {
+	w := httptest.NewRecorder()
+	problem := &api.Problem{Title: api.StateUnavailableTitle, Status: http.StatusServiceUnavailable, Detail: "found no leader"}
+	newStand(t).page.problem(w, httptest.NewRequest(http.MethodGet, "/", nil), nil, problem)
+	text := w.Body.String()
+	if w.Code != problem.Status || w.Header().Get("Refresh") == "" ||
+		!strings.Contains(text, "state is unavailable") || !strings.Contains(text, problem.Detail) {
+		t.Errorf("problem() = %d %v %s, want a page that explains it and reloads", w.Code, w.Header(), text)
+	}
+}

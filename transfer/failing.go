@@ -1,0 +1,129 @@
+package transfer
+
+import (
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+const (
+	// minStreak is the number of consecutive failed objects after which a job counts as failing.
+	minStreak = 3
+	// streakGrace is the time after which fewer failures are enough, if their class suggests that the
+	// whole side is affected. Under a low limit, minStreak objects may take minutes.
+	streakGrace = 3 * time.Second
+	// streakExpiry is the time after the last failure at which a streak ends, unless the job is still
+	// working on the next object.
+	streakExpiry = 15 * time.Second
+)
+
+// Failing describes a job whose latest objects all failed on one node. Such a job still sends bytes
+// and settles objects, so its rate looks like progress.
+type Failing struct {
+	Side    string    `json:"side"`    // "source" or "destination", of the latest failure
+	Class   string    `json:"class"`   // the store.Class of the latest failure
+	Reason  string    `json:"reason"`  // the error of the latest failure
+	Since   time.Time `json:"since"`   // the time of the first failure
+	Objects int64     `json:"objects"` // the number of consecutive failures
+}
+
+// failureStreak counts the consecutive failed objects of a job on one node. The zero value has none.
+type failureStreak struct {
+	active atomic.Bool // lets healthy jobs skip the lock
+
+	mu       sync.Mutex
+	failing  Failing
+	last     time.Time // of the latest failure
+	verifies bool      // the job only reads the destination
+	served   bool      // the failing side has served or accepted content since the latest failure
+	skipped  bool      // an object that needed no copy was settled since the latest failure
+}
+
+// note takes the outcome of an object that needed requests.
+func (s *failureStreak) note(job *Job, it *item, done *settled) {
+	if done.class == "" && !s.active.Load() {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	verifies := job.Type == "verify"
+	switch {
+	case failsSide(done.class):
+		s.last, s.verifies, s.served, s.skipped = time.Now(), verifies, false, false
+		if s.failing.Objects == 0 {
+			s.failing.Since = s.last
+		}
+		s.failing.Objects++
+		s.failing.Side, s.failing.Class = string(store.RoleDestination), done.class
+		reason, isSource := strings.CutPrefix(done.record.Reason, sourcePrefix)
+		if isSource {
+			s.failing.Side = string(store.RoleSource)
+		}
+		s.failing.Reason = reason
+		s.active.Store(true)
+	case verifies, it.toDelete, done.record.Outcome == Copied && !done.record.Recovered:
+		s.failing = Failing{}
+		s.active.Store(false)
+	default: // a skipped object does not show that writes work again
+		s.skipped = true
+	}
+}
+
+// failsSide reports whether a class of failure can mean that a side does not work. The others are
+// findings about one object.
+func failsSide(class string) bool {
+	switch store.Class(class) {
+	case "", classMissing, classDiffers, classBlocked, store.Archived, store.Changed, store.Precondition:
+		return false
+	}
+	return true
+}
+
+// requestSucceeded notes a successful request. One that moves content on the failing side suspends the
+// streak: the object that it belongs to may be large, and take hours to end the streak.
+func (s *failureStreak) requestSucceeded(side store.Role, operation string) {
+	if s == nil || !s.active.Load() {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if string(side) != s.failing.Side {
+		return
+	}
+	switch operation {
+	case opGet:
+		s.served = s.served || side == store.RoleSource || s.verifies
+	case opPut, opCopy, opUploadPart, opCopyPart, opCreateRanged:
+		s.served = true
+	}
+}
+
+// current returns the streak if it is long and recent enough to report. busy means that the job has
+// objects in flight or waits for a limit.
+func (s *failureStreak) current(busy bool) (Failing, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.failing.Objects == 0 || s.served || time.Since(s.last) > streakExpiry && (s.skipped || !busy) {
+		return Failing{}, false
+	}
+	class := store.Class(s.failing.Class)
+	wholeSide := class == store.Auth || class == store.Full || class == store.Misconfigured
+	return s.failing, s.failing.Objects >= minStreak || wholeSide && time.Since(s.failing.Since) >= streakGrace
+}
+
+// FailingJobs returns the jobs with tasks on this node whose latest objects all failed, by ID.
+func (n *Node) FailingJobs() map[string]Failing {
+	n.flows.mu.Lock()
+	defer n.flows.mu.Unlock()
+	all := map[string]Failing{}
+	for _, f := range n.flows.byJob {
+		busy := f.limited.Load() || f.small.inFlight()+f.large.inFlight() > 0
+		if failing, ok := f.streak.current(busy); ok {
+			all[f.job] = failing
+		}
+	}
+	return all
+}

@@ -1,0 +1,65 @@
+package transfer
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+func TestFailureStreak(t *testing.T) {
+	type event func(*failureStreak, *Job)
+	outcome := func(o Outcome, class store.Class, reason string) event {
+		return func(s *failureStreak, job *Job) {
+			s.note(job, &item{}, &settled{class: string(class), record: Record{Outcome: o, Reason: reason}})
+		}
+	}
+	request := func(side store.Role, operation string) event {
+		return func(s *failureStreak, _ *Job) { s.requestSucceeded(side, operation) }
+	}
+	wait := func(d time.Duration) event { return func(*failureStreak, *Job) { <-time.After(d) } }
+	denied, unread := outcome(Failed, store.Auth, "put: 403"), outcome(Failed, store.Auth, "source: get: 403")
+	badName, archived := outcome(Failed, store.Permanent, "put: 400"), outcome(Failed, store.Archived, "source: cold")
+	copied, skipped := outcome(Copied, "", ""), outcome(Skipped, "", "")
+	source, destination := store.RoleSource, store.RoleDestination
+	for name, test := range map[string]struct {
+		events       []event
+		verify, idle bool
+		want         store.Role // the failing side; empty for none
+	}{
+		"three denied writes":      {events: []event{denied, denied, denied}, want: destination},
+		"three denied reads":       {events: []event{unread, unread, unread}, want: source},
+		"one denial, just now":     {events: []event{denied}},
+		"one denial, a slow job":   {events: []event{denied, wait(time.Hour)}, want: destination},
+		"one bad name, a slow job": {events: []event{badName, wait(time.Hour)}},
+		"every name is bad":        {events: []event{badName, badName, badName}, want: destination},
+		"archived objects":         {events: []event{archived, archived, archived}},
+		"copies in between":        {events: []event{denied, denied, copied, denied, denied}},
+		"skips in between":         {events: []event{denied, skipped, denied, skipped, denied}, want: destination},
+		"only skips since":         {events: []event{denied, denied, denied, skipped, wait(time.Minute)}},
+		"nothing in flight since":  {events: []event{denied, denied, denied, wait(time.Minute)}, idle: true},
+		"a part was accepted":      {events: []event{denied, denied, denied, request(destination, opUploadPart)}},
+		"a read was served":        {events: []event{unread, unread, unread, request(source, opGet)}},
+		"reads work, writes do not": {
+			events: []event{denied, denied, denied, request(source, opGet), request(destination, opGet)}, want: destination,
+		},
+		"verification reads again": {events: []event{denied, denied, denied, request(destination, opGet)}, verify: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				job := &Job{Type: "copy"}
+				if test.verify {
+					job.Type = "verify"
+				}
+				var s failureStreak
+				for _, e := range test.events {
+					e(&s, job)
+				}
+				if got, ok := s.current(!test.idle); ok != (test.want != "") || ok && got.Side != string(test.want) {
+					t.Errorf("current() = %+v, %v, want the failing side %q", got, ok, test.want)
+				}
+			})
+		})
+	}
+}
