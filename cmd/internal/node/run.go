@@ -302,11 +302,15 @@ func (n *node) giveBackAndClose(ctx context.Context, err error) error {
 	default:
 	}
 	if err == nil {
+		var vote sync.WaitGroup
+		voteCtx := ctx
+		vote.Go(func() { n.handOverVote(voteCtx) })
 		ctx, cancel := context.WithTimeout(ctx, n.givingBack())
 		stopWatching := n.watchQuorum(ctx, cancel)
 		n.worker.stop(ctx)
 		stopWatching()
 		cancel()
+		vote.Wait()
 	}
 	return errors.Join(err, n.close())
 }
