@@ -23,7 +23,7 @@ func newCtlAdd(a *app, f *clientFlags) *cobra.Command {
 	var yes, dryRun, plan bool
 	var own ownFlags
 	cmd := &cobra.Command{
-		Use: "add JOBFILE... | SRC DST", Aliases: []string{"submit"},
+		Use: "add [job] JOBFILE... | SRC DST", Aliases: []string{"submit"},
 		Short: "Add jobs to the cluster; they start at once",
 		Long: `Add reads job files and hands the jobs to the cluster. A job.cfg of ossimport or osstransfer is taken as it is.
 With SRC and DST, paths or URLs, it takes no file; --set gives all else. --dry-run adds nothing, and says what adding would meet.
@@ -50,7 +50,8 @@ Exit codes: 0 added, or there already and the same; 1 refused, by the answer as 
   brigade ctl submit conf/job.cfg
   brigade ctl add photos.yaml --id photos-again --set compare=size`,
 		Args: term.ArgCount(1, maxIDs),
-		RunE: func(cmd *cobra.Command, files []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			files := sourcesNamed(args)
 			if given := cmd.Flags().Changed; !plan && (given("prices") || given("rate") || given("concurrency")) {
 				return term.Misuse(errors.New("flags --prices, --rate and --concurrency go with --plan; --bandwidth limits a job"))
 			}

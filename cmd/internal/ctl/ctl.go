@@ -50,11 +50,15 @@ type jobVerb func(c *api.Client, ctx context.Context, id string) (*api.Job, erro
 // newCtlVerb makes a command that takes IDs of jobs and prints where each stands then.
 func newCtlVerb(a *app, f *clientFlags, name, short, long string, do jobVerb) *cobra.Command {
 	return &cobra.Command{
-		Use: name + " JOB...", Short: short, Long: long,
+		Use: name + " [job] JOB...", Short: short, Long: long,
 		Example: "  brigade ctl " + name + " photos",
 		Args:    jobIDs(1, maxIDs), ValidArgsFunction: a.completeJobs(f, maxIDs),
-		RunE: func(cmd *cobra.Command, ids []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withClient(cmd.Context(), f, func(ctx context.Context, c *api.Client) error {
+				ids, err := a.jobsNamed(ctx, c, args)
+				if err != nil {
+					return err
+				}
 				return each(ids, func(id string) error {
 					job, err := do(c, ctx, id)
 					if err != nil {
@@ -138,7 +142,7 @@ edited before it is continued. To run only what failed, retry is enough.`, func(
 func newCtlRemove(a *app, f *clientFlags) *cobra.Command {
 	var ended bool
 	cmd := &cobra.Command{
-		Use: "rm {JOB... | --ended}", Aliases: []string{"clean"},
+		Use: "rm {[job] JOB... | --ended}", Aliases: []string{"clean"},
 		Short: "Forget jobs that are not running; no object is deleted",
 		Long: `Rm forgets jobs and aborts the uploads that they left unfinished. Objects at the destination stay. A running job is paused
 first: brigade ctl pause JOB. With --ended all jobs go that succeeded, failed or were canceled, with their reports and lists of
@@ -155,10 +159,13 @@ remove these by name.`,
 			return jobIDs(1, maxIDs)(cmd, ids)
 		},
 		ValidArgsFunction: a.completeJobs(f, maxIDs),
-		RunE: func(cmd *cobra.Command, ids []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withClient(cmd.Context(), f, func(ctx context.Context, c *api.Client) error {
+				ids, err := a.jobsNamed(ctx, c, args)
+				if err != nil {
+					return err
+				}
 				if ended {
-					var err error
 					if ids, err = endedJobs(ctx, c); err != nil {
 						return err
 					}
@@ -209,17 +216,20 @@ func endedForGood(job *api.Job) bool {
 
 func newCtlRetry(a *app, f *clientFlags) *cobra.Command {
 	return &cobra.Command{
-		Use:   "retry [JOB...]",
+		Use:   "retry [[job] JOB...]",
 		Short: "Run the failed objects of jobs again; of every job with failures if none is named",
 		Long: `Retry runs the objects again that a job failed to copy, and nothing else. A job that failed for reasons that may pass is retried
 after 1, 5 and 15 minutes anyway; retry does it at once and starts that count again. Where the source had none of the objects that a
 job's list names, retry goes through the whole list. A job that trouble paused, such as credentials without a right, goes on.`,
 		Example: "  brigade ctl retry photos\n  brigade ctl retry",
 		Args:    jobIDs(0, maxIDs), ValidArgsFunction: a.completeJobs(f, maxIDs),
-		RunE: func(cmd *cobra.Command, ids []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			return a.withClient(cmd.Context(), f, func(ctx context.Context, c *api.Client) error {
+				ids, err := a.jobsNamed(ctx, c, args)
+				if err != nil {
+					return err
+				}
 				if len(ids) == 0 {
-					var err error
 					if ids, err = failedJobs(ctx, c); err != nil {
 						return err
 					}

@@ -1,0 +1,64 @@
+package ctl_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/test/output"
+)
+
+func TestVerbsAcceptTheWordJob(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	run := func(want string, args ...string) (stderr string) {
+		t.Helper()
+		out, stderr := n.Run(term.CodeDone, append([]string{"ctl"}, args...)...)
+		if out != want {
+			t.Errorf("ctl %q printed %q, want %q", args, out, want)
+		}
+		return stderr
+	}
+	add := func(id string) {
+		t.Helper()
+		run(id+" is added\n", "add", "job", n.JobFile(id), "--yes")
+		n.Reaches(id, fsm.Succeeded)
+	}
+	add("photos")
+	run("photos is paused\n", "redo", "job", "photos", "--paused")
+	run("photos is paused\n", "pause", "job", "photos")
+	n.Run(term.CodeDone, "ctl", "continue", "job", "photos")
+	n.Reaches("photos", fsm.Succeeded)
+	run("photos is removed\n", "rm", "job", "photos")
+	n.Run(term.CodeRefused, "ctl", "pause", "job")
+
+	add("job")
+	add("photos")
+	run("job is paused\n", "redo", "job", "--paused")
+	run("job is paused\n", "pause", "job", "job")
+	stderr := run("job is removed\nphotos is removed\n", "rm", "job", "photos")
+	output.Contains(t, "rm of both jobs", stderr, `a job is named "job"`)
+}
+
+func TestAddOfAPathNamedJob(t *testing.T) {
+	n := treetest.StartNode(t)
+	t.Chdir(t.TempDir())
+	if err := os.Rename(n.JobFile("first"), "job"); err != nil {
+		t.Fatal(err)
+	}
+	out, _ := n.Run(term.CodeDone, "ctl", "add", "job", n.JobFile("second"), "--dry-run")
+	output.Contains(t, "two job files", out, "first would be added", "second would be added")
+
+	if err := os.Remove("job"); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Mkdir("job", 0o755); err != nil {
+		t.Fatal(err)
+	}
+	out, _ = n.Run(term.CodeDone, "ctl", "add", "job", t.TempDir(), "--id", "copy", "--dry-run")
+	output.Contains(t, "a source directory", out, "copy would be added")
+	out, _ = n.Run(term.CodeDone, "ctl", "add", "job", n.JobFile("third"), "--dry-run")
+	output.Contains(t, "the word beside a directory", out, "third would be added")
+}
