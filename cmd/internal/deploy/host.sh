@@ -94,6 +94,13 @@ user) # the user that the service runs as, described by standard input
 serve) # has the service started, now and with the machine
   # The key of a node that root ran here before; its data is given to the service by systemd.
   [ ! -f /var/lib/brigade.key ] || chown -h brigade:brigade /var/lib/brigade.key
+  # Before version 235, systemd does not change the owner of existing directories.
+  version=$(systemctl --version 2>/dev/null | sed -n '1s/^systemd \([0-9]*\).*/\1/p')
+  if [ "${version:-235}" -lt 235 ]; then
+    for folder in /var/lib/brigade /var/log/brigade; do
+      [ "$(stat -c %u "$folder" 2>/dev/null)" != 0 ] || chown -hR brigade:brigade "$folder"
+    done
+  fi
   systemctl daemon-reload
   systemctl enable --quiet brigade
   systemctl restart --no-block brigade

@@ -115,6 +115,28 @@ func TestUnit(t *testing.T) {
 	}
 }
 
+// TestUnitOnOldSystemd rejects the settings that keep systemd 219 and 237 from starting the node. The
+// versions are those of systemd's NEWS file.
+func TestUnitOnOldSystemd(t *testing.T) {
+	unit := deployFile(t, "brigade.service")
+	for pattern, why := range map[string]string{
+		`SystemCallFilter=[^~\n]*@.*`: "unknown groups are ignored, so an allow list of groups denies every call",
+		`\w+=.*%[SCL].*`:              "these specifiers need version 236",
+		`Timeout\w+=infinity`:         "infinity needs version 229",
+		`Exec\w+=-?[+!:].*`:           "these prefixes need version 231 or later",
+		`Type=(exec|notify-reload)`:   "these types need version 240 or later",
+	} {
+		if line := regexp.MustCompile(`(?m)^` + pattern).FindString(unit); line != "" {
+			t.Errorf("the unit has %q, but %s", line, why)
+		}
+	}
+	for _, dir := range []string{"/var/lib/brigade", "/var/cache/brigade", "/var/log/brigade"} {
+		if !regexp.MustCompile(`(?m)^ExecStartPre=.*install -d -o brigade .*` + dir).MatchString(unit) {
+			t.Errorf("no ExecStartPre creates %s, and systemd does that only from version 235 on", dir)
+		}
+	}
+}
+
 // TestSysusers has systemd read the user that the unit runs as.
 func TestSysusers(t *testing.T) {
 	sysusers := needs.Tool(t, "systemd-sysusers", "systemd")
