@@ -22,7 +22,7 @@ kind: PodDisruptionBudget
 metadata:
   name: brigade
 spec:
-  maxUnavailable: 1
+  maxUnavailable: 1   # a drain evicts one pod at a time, so the other two keep the quorum
   selector:
     matchLabels: {app: brigade}
 ---
@@ -42,6 +42,21 @@ spec:
     spec:
       terminationGracePeriodSeconds: 45   # longer than --stop-timeout
       automountServiceAccountToken: false
+      # Pods go to different machines and zones where possible, so that one failure cannot take the quorum. If you have three or
+      # more machines, consider requiredDuringSchedulingIgnoredDuringExecution for the first rule.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app: brigade}
+            - weight: 50
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector:
+                  matchLabels: {app: brigade}
       containers:
         - name: brigade
           image: brigade:0.5.0
@@ -57,6 +72,10 @@ spec:
             - {containerPort: 7460}
             - {containerPort: 7461}
             - {containerPort: 7462}
+          resources:
+            # Copy buffers take a quarter of the memory limit. There is no CPU limit, because throttling delays Raft's heartbeats.
+            requests: {cpu: 500m, memory: 2Gi}
+            limits: {memory: 2Gi}
           readinessProbe:
             httpGet: {path: /readyz, port: 7460, scheme: HTTPS}
           livenessProbe:

@@ -2,6 +2,7 @@ package install_test
 
 import (
 	"bytes"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -16,10 +17,24 @@ import (
 type manifest struct {
 	Kind string
 	Spec struct {
-		Ports    []struct{ Port int }
-		Template struct {
-			Spec struct {
+		Ports          []struct{ Port int }
+		Selector       selector
+		MaxUnavailable int `yaml:"maxUnavailable"`
+		Template       struct {
+			Metadata struct{ Labels map[string]string }
+			Spec     struct {
+				Affinity struct {
+					Anti struct {
+						Preferred []struct {
+							Term struct {
+								Key      string   `yaml:"topologyKey"`
+								Selector selector `yaml:"labelSelector"`
+							} `yaml:"podAffinityTerm"`
+						} `yaml:"preferredDuringSchedulingIgnoredDuringExecution"`
+					} `yaml:"podAntiAffinity"`
+				}
 				Containers []struct {
+					Resources struct{ Requests map[string]string }
 					Args      []string
 					Ports     []containerPort
 					Readiness probe `yaml:"readinessProbe"`
@@ -28,6 +43,10 @@ type manifest struct {
 			}
 		}
 	}
+}
+
+type selector struct {
+	Labels map[string]string `yaml:"matchLabels"`
 }
 
 type containerPort struct {
@@ -61,6 +80,7 @@ func TestManifests(t *testing.T) {
 		t.Fatalf("no service, or %d containers", len(containers))
 	}
 	c := containers[0]
+	checkAvailability(t, kinds["StatefulSet"], kinds["PodDisruptionBudget"])
 	program, err := binary.Find(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -79,5 +99,22 @@ func TestManifests(t *testing.T) {
 	}
 	if ready, alive := c.Readiness.Get, c.Liveness.Get; ready.Path != "/readyz" || alive.Path != "/healthz" || ready.Port != 7460 || alive.Port != 7460 {
 		t.Errorf("the probes are %v and %v", ready, alive)
+	}
+}
+
+// checkAvailability checks the settings that keep a quorum of pods running.
+func checkAvailability(t *testing.T, set, budget manifest) {
+	t.Helper()
+	pod := set.Spec.Template
+	if budget.Spec.MaxUnavailable != 1 || !maps.Equal(budget.Spec.Selector.Labels, pod.Metadata.Labels) {
+		t.Errorf("the disruption budget allows %d of the pods %v, want 1 of %v",
+			budget.Spec.MaxUnavailable, budget.Spec.Selector.Labels, pod.Metadata.Labels)
+	}
+	rules := pod.Spec.Affinity.Anti.Preferred
+	if len(rules) == 0 || rules[0].Term.Key != "kubernetes.io/hostname" || !maps.Equal(rules[0].Term.Selector.Labels, pod.Metadata.Labels) {
+		t.Errorf("anti-affinity = %+v, want the pods %v on different hosts", rules, pod.Metadata.Labels)
+	}
+	if requests := pod.Spec.Containers[0].Resources.Requests; requests["cpu"] == "" || requests["memory"] == "" {
+		t.Errorf("resource requests = %v, want cpu and memory", requests)
 	}
 }
