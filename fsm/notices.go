@@ -8,7 +8,7 @@ import (
 
 // Bounds of the outbox.
 const (
-	MaxNotices   = 500 // waiting to be told; past it the oldest is dropped
+	MaxNotices   = 500 // notices that can wait for delivery; each further one displaces an old one
 	maxKeysTold  = 1000
 	maxReceivers = 100 // that one notice is told to
 	maxReceiver  = 256 // bytes of a receiver's name
@@ -83,11 +83,26 @@ func (s *State) addNotice(n *Notice) {
 	s.lastNotice++
 	n.ID = s.lastNotice
 	all := append(slices.Clip(s.notices), n) // a snapshot may hold the old one
-	if over := len(all) - MaxNotices; over > 0 {
-		all = all[over:]
-		s.droppedNotices += uint64(over)
+	for len(all) > MaxNotices {
+		drop := 0
+		if s.level >= 2 {
+			drop = oldestOfCommonestKind(all)
+		}
+		all = slices.Delete(all, drop, drop+1)
+		s.droppedNotices++
 	}
 	s.notices = all
+}
+
+// oldestOfCommonestKind returns the index of the notice that a full outbox drops. A flood of one kind
+// thus displaces only that kind, and not the one alert that a node is dead.
+func oldestOfCommonestKind(notices []*Notice) int {
+	counts, largest := map[string]int{}, 0
+	for _, n := range notices {
+		counts[n.Kind]++
+		largest = max(largest, counts[n.Kind])
+	}
+	return slices.IndexFunc(notices, func(n *Notice) bool { return counts[n.Kind] == largest })
 }
 
 // tellEnd tells of a finished pass, unless the leader goes on with it by itself.

@@ -146,3 +146,21 @@ func TestOutboxIsBounded(t *testing.T) {
 		t.Errorf("%d noted", len(s.told))
 	}
 }
+
+func TestFullOutboxKeepsRareKinds(t *testing.T) {
+	for level, want := range []string{"job-done", "job-done", "node-dead"} {
+		b := newBench(t)
+		for l := 1; l <= level; l++ {
+			b.must(RaiseLevel{Level: l})
+		}
+		b.must(PostNotice{Kind: "node-dead"})
+		for range MaxNotices + 7 {
+			b.must(PostNotice{Kind: "job-done"})
+		}
+		s := b.m.state
+		if got := s.Notices(); got[0].Kind != want || len(got) != MaxNotices || s.NoticesDropped() != 8 {
+			t.Errorf("level %d: the oldest of %d notices is %s and %d were dropped, want %d, %s and 8",
+				level, len(got), got[0].Kind, s.NoticesDropped(), MaxNotices, want)
+		}
+	}
+}
