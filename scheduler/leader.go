@@ -60,6 +60,8 @@ type LeaderConfig struct {
 	ArchivedEvery time.Duration
 	// Notifier delivers what waits in the outbox; nil leaves it there.
 	Notifier Notifier
+	// Critical reports whether a notice is exempt from the hourly cap on messages. If it is nil, none is.
+	Critical func(*fsm.Notice) bool
 	// TaskStall is how long a task may do nothing before it is given to another holder; 0 means 5 min.
 	TaskStall time.Duration
 }

@@ -78,7 +78,7 @@ func (r *leadership) run(ctx context.Context) {
 	wg.Go(func() { r.dispatch(ctx) })
 	wg.Go(func() { r.watchState(ctx) })
 	wg.Go(func() { r.fold(ctx) })
-	wg.Go(func() { r.tellAll(ctx) })
+	wg.Go(func() { r.runOutbox(ctx) })
 	wg.Go(func() { r.watchLevel(ctx) })
 	wg.Wait()
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -67,7 +68,12 @@ func (m *mouth) heard() []string {
 	return all
 }
 
-func with(m *mouth) func(*LeaderConfig) { return func(c *LeaderConfig) { c.Notifier = m } }
+func with(m *mouth) func(*LeaderConfig) {
+	return func(c *LeaderConfig) {
+		c.Notifier = m
+		c.Critical = func(n *fsm.Notice) bool { return strings.HasPrefix(n.Kind, "urgent") }
+	}
+}
 
 func (r *rig) waiting() (n int) {
 	r.log.machine.Read(func(s *fsm.State) { n = len(s.Notices()) })
@@ -114,7 +120,7 @@ func TestOutboxOutlivesServers(t *testing.T) {
 			t.Errorf("%d wait", got)
 		}
 		m.set("a", nil)
-		after(tellLongest)
+		after(maxDeliveryBackoff)
 		r.eventually("a told", func() bool { return r.waiting() == 0 })
 		if got := m.heard(); len(got) != 8 || !slices.IsSorted(got) {
 			t.Errorf("told %v", got)
@@ -155,22 +161,69 @@ func TestOutboxGathers(t *testing.T) {
 	}, with(m))
 }
 
-// TestOutboxLimitsMessages: more than an hour's worth waits for the next hour, and is not lost.
-func TestOutboxLimitsMessages(t *testing.T) {
+func TestOutboxCombinesABurstOfRoutineNotices(t *testing.T) {
 	m := &mouth{to: []string{"a"}}
 	bubble(t, func(t *testing.T, r *rig) {
-		for range tellHourly + 20 {
-			r.post("urgent")
-		}
+		r.post(slices.Repeat([]string{"calm"}, 80)...)
 		after(time.Minute)
 		synctest.Wait()
-		if got := len(m.heard()); got != tellHourly {
-			t.Errorf("%d messages in an hour", got)
+		heard := m.heard()
+		if got := strings.Count(strings.Join(heard, ""), "calm"); got != 80 || len(heard) != hourlySingles+1 {
+			t.Errorf("a minute after 80 notices, %d were delivered in %d messages, want 80 in %d", got, len(heard), hourlySingles+1)
 		}
-		after(time.Hour)
-		r.eventually("told", func() bool { return r.waiting() == 0 })
-		if got := len(m.heard()); got != tellHourly+20 {
-			t.Errorf("%d messages", got)
+	}, with(m))
+}
+
+// TestLaneKeepsTheHourlyCap feeds a lane a notice per second for three hours.
+func TestLaneKeepsTheHourlyCap(t *testing.T) {
+	var l lane
+	var sent []time.Time
+	for now := time.Unix(0, 0); now.Unix() < 3*3600; now = now.Add(time.Second) {
+		if !l.readyAt(now).After(now) {
+			l.finish(now, true)
+			sent = append(sent, now)
+		}
+	}
+	for i := 1; i < len(sent); i++ {
+		if gap := sent[i].Sub(sent[i-1]); gap > maxDigestGap {
+			t.Errorf("message %d came %v after the one before, want at most %v", i, gap, maxDigestGap)
+		}
+		if i >= hourlyCap && sent[i].Sub(sent[i-hourlyCap]) < time.Hour {
+			t.Errorf("%d messages within %v, want at most %d in an hour", hourlyCap+1, sent[i].Sub(sent[i-hourlyCap]), hourlyCap)
+		}
+	}
+}
+
+func TestOutboxSendsCriticalAlertsFirst(t *testing.T) {
+	for name, wait := range map[string]time.Duration{"slow routine messages are queued": 0, "the cap is reached": 20 * time.Minute} {
+		t.Run(name, func(t *testing.T) {
+			m := &mouth{to: []string{"a"}, takes: 5 * time.Second}
+			bubble(t, func(t *testing.T, r *rig) {
+				r.post(slices.Repeat([]string{"calm"}, 80)...)
+				after(wait)
+				r.post("calm", "urgent")
+				after(m.takes + time.Second)
+				synctest.Wait()
+				if !slices.Contains(m.heard(), "a: urgent82") {
+					t.Errorf("delivered %q, want the critical alert among them", m.heard())
+				}
+			}, with(m))
+		})
+	}
+}
+
+func TestOutboxNeverCapsCriticalAlerts(t *testing.T) {
+	m := &mouth{to: []string{"a"}, takes: time.Second}
+	bubble(t, func(t *testing.T, r *rig) {
+		for range 2 * hourlyCap {
+			r.post("urgent")
+			r.eventually("the alert is delivered", func() bool { return r.waiting() == 0 })
+		}
+		r.post(append(slices.Repeat([]string{"urgent"}, 100), "urgent-other")...)
+		after(5 * time.Second)
+		synctest.Wait()
+		if heard := m.heard(); r.waiting() > 0 || !slices.Contains(heard, "a: urgent-other221") {
+			t.Errorf("%d alerts wait after 5 s, want none, and the other kind in a message of its own: %q", r.waiting(), heard)
 		}
 	}, with(m))
 }
@@ -201,7 +254,7 @@ func TestHeavyOutboxGivesUp(t *testing.T) {
 	m.set("a", errors.New("connection refused"))
 	bubble(t, func(t *testing.T, r *rig) {
 		r.post("urgent")
-		after(tellGiveUp + time.Hour)
+		after(deliveryGiveUp + time.Hour)
 		r.eventually("given up", func() bool { return r.waiting() == 0 })
 	}, with(m))
 }
