@@ -276,3 +276,37 @@ func (n *node) waitSilent(t *testing.T, m *servers.Mail, d time.Duration) {
 		t.Errorf("%d messages more within %v", after-before, d)
 	}
 }
+
+// TestNoLeaderAlertAfterRestart restarts one node of three, beside a new node with a lower ID and
+// no settings. Without a quorum the restarted node cannot replay its log, yet it must send the alert.
+func TestNoLeaderAlertAfterRestart(t *testing.T) {
+	beside(t)
+	m := servers.StartMail(t)
+	c := startCluster(t, 3)
+	c.sendBy(t, m, "ops@test.local", "notify.severity=critical", "notify.no_leader=5s", "notify.node_dead=1h")
+	survivor := slices.MaxFunc(c.nodes, func(a, b *node) int { return strings.Compare(a.id(t), b.id(t)) })
+	eventually(t, startLimit, "the node has saved the settings", func() bool {
+		text, _ := os.ReadFile(filepath.Join(survivor.data, "notify.json"))
+		return strings.Contains(string(text), "ops@test.local")
+	})
+	id := survivor.id(t)
+	for _, n := range c.nodes {
+		n.kill(t)
+	}
+	fresh := c.addNode(t)
+	if err := os.Mkdir(fresh.data, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(fresh.data, "node.json"), fmt.Appendf(nil, `{"id":"%032d"}`, 1), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	fresh.start(t)
+	survivor.start(t)
+	e := waitMail(t, m, "no-leader", "The cluster has no leader")
+	if !fresh.running() {
+		t.Errorf("the new node has exited:\n%s", fresh.said(t))
+	}
+	if text := unfolded(&e); !strings.Contains(text, id[:12]) {
+		t.Errorf("the alert does not name its sender %s:\n%s", id[:12], text)
+	}
+}

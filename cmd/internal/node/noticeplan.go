@@ -164,6 +164,7 @@ type noticePlans struct {
 	sealer  api.Sealer
 	node    string
 	now     func() time.Time
+	saved   *savedNoticeSettings // nil if only the state is used
 
 	mu   sync.Mutex
 	last *noticePlan
@@ -171,8 +172,7 @@ type noticePlans struct {
 
 // plan is how things are set now.
 func (p *noticePlans) plan() *noticePlan {
-	var set map[string]string
-	p.machine.Read(func(s *fsm.State) { set = s.Settings() })
+	set := p.saved.current(p.machine).Values
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.last == nil || p.last.broken() || !maps.Equal(set, p.last.set) {

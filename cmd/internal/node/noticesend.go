@@ -24,7 +24,7 @@ const (
 	examplePatience = 3 * time.Second
 	mostClasses     = 10 // of failures that a message shows
 	testMail        = 20 * time.Second
-	directMail      = time.Minute
+	maxCharts       = 10 // in one message
 	maxProblems     = 500
 )
 
@@ -42,10 +42,8 @@ type noticeSender struct {
 	prove prover         // nil: messages do not tell what reports are signed with
 	names *nodeNames     // nil: nodes go by their IDs
 
-	problemsMu sync.Mutex               // also of directly
+	problemsMu sync.Mutex
 	problems   map[string]noticeProblem // of receivers that could not be told last, by name
-
-	directly map[string]string // what receivers were told last without the outbox
 }
 
 // noticeProblem is why a receiver could not be told.
@@ -57,8 +55,11 @@ type noticeProblem struct {
 // newNoticeSender makes this node's.
 func (n *node) newNoticeSender(sealer api.Sealer) *noticeSender {
 	return &noticeSender{
-		noticePlans: noticePlans{machine: n.machine, sealer: sealer, node: n.dir.NodeID, now: time.Now},
-		problems:    map[string]noticeProblem{}, directly: map[string]string{}, names: n.log.names,
+		noticePlans: noticePlans{
+			machine: n.machine, sealer: sealer, node: n.dir.NodeID, now: time.Now,
+			saved: loadNoticeSettings(n.dir.Path, n.logger),
+		},
+		problems: map[string]noticeProblem{}, names: n.log.names,
 	}
 }
 
@@ -84,9 +85,11 @@ func (t *noticeSender) Receivers(n *fsm.Notice) []string {
 	return names
 }
 
+func isCritical(n *fsm.Notice) bool { return notify.SeverityOf(notify.Kind(n.Kind)) >= notify.Critical }
+
 // Window implements scheduler.Notifier.
 func (t *noticeSender) Window(n *fsm.Notice) time.Duration {
-	if notify.SeverityOf(notify.Kind(n.Kind)) >= notify.Critical {
+	if isCritical(n) {
 		return 0
 	}
 	return t.plan().digest
@@ -97,6 +100,9 @@ func (t *noticeSender) Notify(ctx context.Context, receiver string, notices []*f
 	all := make([]notify.Notice, len(notices))
 	for i, n := range notices {
 		all[i] = t.notice(ctx, n)
+		if i >= maxCharts && all[i].Job != nil {
+			all[i].Job.Rates = nil
+		}
 	}
 	err := t.send(ctx, t.plan(), receiver, all)
 	t.note(receiver, err)
@@ -138,11 +144,9 @@ func (t *noticeSender) send(ctx context.Context, p *noticePlan, receiver string,
 // cluster is who tells.
 func (t *noticeSender) cluster() notify.Cluster {
 	name := "brigade"
-	t.machine.Read(func(s *fsm.State) {
-		if id := s.ClusterID(); len(id) >= 8 {
-			name += "-" + id[:8]
-		}
-	})
+	if id := t.saved.current(t.machine).ClusterID; len(id) >= 8 {
+		name += "-" + id[:8]
+	}
 	return notify.Cluster{Name: name}
 }
 
@@ -242,37 +246,6 @@ func (t *noticeSender) note(receiver string, err error) {
 		clear(t.problems) // addresses of jobs that are long gone; those that are used come again
 	}
 	t.problems[receiver] = noticeProblem{term.OneLine(err.Error()), t.now()}
-}
-
-// direct tells the cluster's receivers at once, without the outbox. Those that took it are not told again.
-func (t *noticeSender) direct(ctx context.Context, n notify.Notice) error {
-	ctx, cancel := context.WithTimeout(ctx, directMail)
-	defer cancel()
-	p := t.plan()
-	if !p.tells(n.Kind) {
-		return nil
-	}
-	id := fmt.Sprint(n.Kind, n.At.UnixNano())
-	var errs []error
-	var telling sync.WaitGroup
-	left := p.receivers()
-	t.problemsMu.Lock()
-	left = slices.DeleteFunc(left, func(name string) bool { return t.directly[name] == id })
-	t.problemsMu.Unlock()
-	for _, name := range left {
-		telling.Go(func() {
-			err := t.send(ctx, p, name, []notify.Notice{n})
-			t.note(name, err)
-			t.problemsMu.Lock()
-			defer t.problemsMu.Unlock()
-			if err == nil {
-				t.directly[name] = id
-			}
-			errs = append(errs, err)
-		})
-	}
-	telling.Wait()
-	return errors.Join(errs...)
 }
 
 // notices shows the sender to the API.

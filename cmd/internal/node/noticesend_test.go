@@ -32,7 +32,7 @@ func newSenderBench(t *testing.T, more map[string]string) *senderBench {
 	mail, sealer := servers.StartMail(t), testSealer(t)
 	n := &noticeSender{
 		noticePlans: noticePlans{machine: fsm.NewMachine(), sealer: sealer, node: "node", now: time.Now},
-		problems:    map[string]noticeProblem{}, directly: map[string]string{},
+		problems:    map[string]noticeProblem{},
 	}
 	b := &senderBench{t: t, noticeSender: n, mail: mail}
 	pem, err := os.ReadFile(mail.CAFile)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"log/slog"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -24,9 +23,6 @@ const (
 	stalledAgain  = 24 * time.Hour
 	leastForShare = 50 // settled objects, before their share of failures means anything
 	readyPatience = 10 * time.Second
-	afterwards    = time.Minute     // in which a node that was held for alive may turn out to be dead: then the next one tells
-	directPause   = 5 * time.Second // until the second try to tell that there is no leader; later ones come after longer
-	longestPause  = 2 * time.Minute
 	toldLeader    = "leader"
 	toldNode      = "node/"
 	toldDisk      = "disk/"
@@ -61,16 +57,12 @@ type noticeWatcher struct {
 	nodes   func() []nodeNow
 	status  func(job string) (scheduler.Status, bool)
 	post    func(ctx context.Context, n fsm.PostNotice) error
-	direct  func(ctx context.Context, n notify.Notice) error // tells the cluster's receivers without the outbox
 	logger  *slog.Logger
 
 	leads    bool
 	fresh    bool                // nobody was told of any leader before
 	progress map[string]progress // of running jobs, by name
 	gone     map[string]time.Time
-	without  time.Time // since when there is no leader
-	decided  bool      // who tells of that
-	telling  sync.WaitGroup
 }
 
 // progress is what a job had done when it did something last.
@@ -83,7 +75,7 @@ type progress struct {
 func (n *node) newNoticeWatcher() *noticeWatcher {
 	return &noticeWatcher{
 		self: n.dir.NodeID, machine: n.machine, plan: n.sender.plan, now: time.Now, leader: n.membership.members.Leader, ready: n.leader.Ready,
-		nodes: n.membership.nodes, status: n.leader.Status, direct: n.sender.direct, logger: n.logger,
+		nodes: n.membership.nodes, status: n.leader.Status, logger: n.logger,
 		post: func(ctx context.Context, p fsm.PostNotice) error {
 			result, err := n.leader.Propose(ctx, p)
 			return errors.Join(err, result.Err)
@@ -93,7 +85,6 @@ func (n *node) newNoticeWatcher() *noticeWatcher {
 
 // run watches until ctx ends.
 func (w *noticeWatcher) run(ctx context.Context) {
-	defer w.telling.Wait()
 	for range ticks(ctx, noticeEvery) {
 		w.look(ctx)
 	}
@@ -101,13 +92,7 @@ func (w *noticeWatcher) run(ctx context.Context) {
 
 // look looks once.
 func (w *noticeWatcher) look(ctx context.Context) {
-	leader := w.leader()
-	if leader == "" {
-		w.leaderless(ctx)
-	} else {
-		w.without, w.decided = time.Time{}, false
-	}
-	if leader != w.self {
+	if w.leader() != w.self {
 		w.leads = false
 		return
 	}
@@ -276,58 +261,4 @@ func (w *noticeWatcher) watchErrors(ctx context.Context, job *fsm.Job, c fsm.Cou
 		Reason: fmt.Sprintf("%s of %s objects so far failed, %.1f%%; allowed: %.4g%%", humanize.Comma(c.Failed), humanize.Comma(found),
 			100*float64(c.Failed)/float64(found), 100*most),
 	})
-}
-
-// leaderless has the node with the lowest ID of those that are alive tell, once, that there is no leader.
-func (w *noticeWatcher) leaderless(ctx context.Context) {
-	if w.without.IsZero() {
-		w.without = w.now()
-	}
-	p := w.plan()
-	since := w.now().Sub(w.without) - p.noLeader
-	if w.decided || since < 0 {
-		return
-	}
-	if since > afterwards {
-		w.decided = true // another one told, whatever became of it since
-		return
-	}
-	alive, all := 0, 0
-	for _, n := range w.nodes() {
-		switch n.state {
-		case api.Left:
-			continue
-		case api.Alive:
-			if alive++; n.id < w.self {
-				return // it tells; or it is dead, which will soon be noticed
-			}
-		}
-		all++
-	}
-	w.decided = true
-	n := notify.Notice{
-		Kind: notify.NoLeader, At: w.now(), Node: w.called(w.self),
-		Reason: fmt.Sprintf("none has been heard of for %s; %d of %d nodes answer", p.noLeader, alive, all),
-	}
-	w.logger.Error("there is no leader, people are told", "for", p.noLeader, "alive", alive, "nodes", all)
-	w.telling.Go(func() { w.tellDirectly(ctx, n) })
-}
-
-// tellDirectly tries until it was told, or there is a leader again.
-func (w *noticeWatcher) tellDirectly(ctx context.Context, n notify.Notice) {
-	for pause := directPause; ; pause = min(2*pause, longestPause) {
-		err := w.direct(ctx, n)
-		if err == nil {
-			return
-		}
-		w.logger.Warn("not told that there is no leader, will retry", "in", pause, "error", err)
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return
-		}
-		if w.leader() != "" {
-			return
-		}
-	}
 }

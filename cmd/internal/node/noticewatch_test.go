@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -24,12 +23,10 @@ const selfID, otherID = "222222222222aaaa", "333333333333bbbb"
 type watcherBench struct {
 	t *testing.T
 	*noticeWatcher
-	index  uint64
-	leads  string
-	seen   []nodeNow
-	stand  scheduler.Status
-	direct []notify.Notice
-	fails  int // of what is told directly
+	index uint64
+	leads string
+	seen  []nodeNow
+	stand scheduler.Status
 }
 
 // watching runs a test with a watcher of its own, in a time of its own.
@@ -47,16 +44,8 @@ func watching(t *testing.T, do func(t *testing.T, b *watcherBench)) {
 				p.At = time.Now().UnixNano()
 				return b.apply(p)
 			},
-			direct: func(_ context.Context, n notify.Notice) error {
-				if b.fails--; b.fails >= 0 {
-					return errors.New("refused")
-				}
-				b.direct = append(b.direct, n)
-				return nil
-			},
 		}
 		do(t, b)
-		b.telling.Wait()
 	})
 }
 
@@ -208,41 +197,6 @@ func TestWatchOfFailures(t *testing.T) {
 				t.Errorf("the reason is %q", n.Reason)
 			}
 		})
-	})
-}
-
-// TestWatchWithoutLeader: the lowest node that is alive tells, once in each time without a leader, and until it was heard.
-func TestWatchWithoutLeader(t *testing.T) {
-	watching(t, func(t *testing.T, b *watcherBench) {
-		told := func(d time.Duration, want int) {
-			t.Helper()
-			b.after(d)
-			synctest.Wait()
-			if len(b.direct) != want {
-				t.Errorf("told %d times, want %d", len(b.direct), want)
-			}
-		}
-		b.leads = ""
-		told(59*time.Second, 0)
-		b.fails = 2
-		told(30*time.Second, 1)
-		told(time.Hour, 1)
-		if n := b.direct[0]; n.Kind != notify.NoLeader || n.Node != "222222222222" || !strings.Contains(n.Reason, "2 of 2 nodes answer") {
-			t.Errorf("told %+v", n)
-		}
-		b.leads = otherID
-		told(2*time.Second, 1)
-		b.leads = ""
-		b.seen = append(b.seen, nodeNow{id: "111111111111dddd", state: api.Alive})
-		told(62*time.Second, 1)
-		b.seen[2].state = api.Dead // it was dead for long, as turns out now
-		told(5*time.Second, 2)
-		b.leads = otherID
-		told(2*time.Second, 2)
-		b.leads, b.seen[2].state = "", api.Alive
-		told(3*time.Minute, 2)
-		b.seen[2].state = api.Dead // it told before
-		told(time.Hour, 2)
 	})
 }
 

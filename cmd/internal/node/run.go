@@ -178,7 +178,7 @@ func (n *node) newLeader(log scheduler.Log, spool transfer.Spool) *scheduler.Lea
 	n.sender.spool = spool
 	return scheduler.NewLeader(scheduler.LeaderConfig{
 		Log: log, Machine: n.machine, Spool: spool, Logger: n.logger, Jitter: mathrand.Float64, Node: n.dir.NodeID, Alive: n.aliveNodes, Called: n.log.names.of,
-		Retries: scheduler.DefaultRetries, Notifier: n.metrics.Notifier(n.sender),
+		Retries: scheduler.DefaultRetries, Notifier: n.metrics.Notifier(n.sender), Critical: isCritical,
 	})
 }
 
@@ -195,6 +195,7 @@ func (n *node) work(ctx context.Context) {
 	n.running.Go(func() { n.followSettings(ctx) })
 	n.running.Go(func() { n.beReported(ctx) })
 	n.running.Go(func() { n.newNoticeWatcher().run(ctx) })
+	n.running.Go(func() { n.watchForNoLeader(ctx) })
 	n.running.Go(func() { n.hideStoredURLs(ctx) })
 	n.running.Go(func() { n.forgetEnded(ctx) })
 	n.running.Go(func() { n.recordNames(ctx) })

@@ -1,0 +1,130 @@
+package noleader
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// peer is a node of a simulated cluster.
+type peer struct {
+	*Alerter
+	id          string
+	receivers   []string
+	unreachable string        // receiver that this node cannot deliver to
+	lag         time.Duration // how much later than the others it notices the outage
+	diesAfter   time.Duration // 0 if it stays alive
+}
+
+// play simulates an hour without a leader, and returns the messages as "sender>receiver", sorted.
+func play(t *testing.T, peers []*peer) (sent []string) {
+	t.Helper()
+	var mu sync.Mutex
+	start := time.Now()
+	alive := func(p *peer) bool { return p.diesAfter == 0 || time.Since(start) < p.diesAfter }
+	for _, p := range peers {
+		p.Alerter = New(Config{
+			Self: p.id, Logger: slog.New(slog.DiscardHandler),
+			Settings: func() (time.Duration, []string) { return time.Minute, p.receivers },
+			Peers: func(context.Context) map[string]Status {
+				all := map[string]Status{}
+				for _, other := range peers {
+					if other != p && alive(other) {
+						all[other.id] = other.Status()
+					}
+				}
+				return all
+			},
+			Send: func(_ context.Context, receiver string, _ time.Time) error {
+				<-time.After(3500 * time.Millisecond)
+				if receiver == p.unreachable || !alive(p) {
+					return errors.New("connection refused")
+				}
+				if took := time.Since(start); took < time.Minute || took > 90*time.Second {
+					t.Errorf("%s got the alert after %v, want 60 to 90 s", receiver, took)
+				}
+				mu.Lock()
+				defer mu.Unlock()
+				sent = append(sent, p.id+">"+receiver)
+				return nil
+			},
+		})
+	}
+	for time.Since(start) < time.Hour {
+		for _, p := range peers {
+			if alive(p) {
+				p.Tick(t.Context(), time.Since(start) < p.lag)
+			}
+		}
+		<-time.After(time.Second)
+	}
+	for _, p := range peers {
+		p.Wait()
+	}
+	slices.Sort(sent)
+	return sent
+}
+
+func TestEveryReceiverGetsOneAlert(t *testing.T) {
+	mail, both := []string{"mail"}, []string{"hook", "mail"}
+	for name, test := range map[string]struct {
+		lowest peer
+		want   []string
+	}{
+		"the lowest ID sends":                {peer{receivers: both}, []string{"a>hook", "a>mail"}},
+		"it has no settings":                 {peer{}, []string{"b>hook", "b>mail"}},
+		"its settings are old":               {peer{receivers: mail}, []string{"a>mail", "b>hook"}},
+		"it cannot reach the mail server":    {peer{receivers: both, unreachable: "mail"}, []string{"a>hook", "b>mail"}},
+		"it notices the outage a bit later":  {peer{receivers: both, lag: 4 * time.Second}, []string{"a>hook", "a>mail"}},
+		"it notices the outage much later":   {peer{receivers: both, lag: 5 * time.Minute}, []string{"b>hook", "b>mail"}},
+		"it dies while the message is sent":  {peer{receivers: both, diesAfter: 62 * time.Second}, []string{"b>hook", "b>mail"}},
+		"it dies after the message was sent": {peer{receivers: both, diesAfter: 70 * time.Second}, []string{"a>hook", "a>mail"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				test.lowest.id = "a"
+				got := play(t, []*peer{{id: "c", receivers: both}, {id: "b", receivers: both}, &test.lowest})
+				if !slices.Equal(got, test.want) {
+					t.Errorf("messages = %q, want %q", got, test.want)
+				}
+			})
+		})
+	}
+}
+
+func TestAlertIsRetriedAndRepeatedForTheNextOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		failures, delivered := 2, 0
+		a := New(Config{
+			Logger:   slog.New(slog.DiscardHandler),
+			Settings: func() (time.Duration, []string) { return time.Minute, []string{"mail"} },
+			Peers:    func(context.Context) map[string]Status { return nil },
+			Send: func(context.Context, string, time.Time) error {
+				failures--
+				if failures >= 0 {
+					return errors.New("connection refused")
+				}
+				delivered++
+				return nil
+			},
+		})
+		for i, step := range []struct {
+			hasLeader     bool
+			seconds, want int
+		}{{false, 59, 0}, {false, 30, 1}, {false, 3600, 1}, {true, 1, 1}, {false, 59, 1}, {true, 1, 1}, {false, 62, 2}} {
+			for range step.seconds {
+				a.Tick(t.Context(), step.hasLeader)
+				a.Wait()
+				<-time.After(time.Second)
+			}
+			if delivered != step.want {
+				t.Fatalf("after step %d, %d alerts were delivered, want %d", i, delivered, step.want)
+			}
+		}
+	})
+}
