@@ -35,7 +35,35 @@ type Self struct {
 	ID   string `json:"id"`
 	Host string `json:"host,omitempty"` // name of the machine that it runs on
 	PID  int    `json:"pid,omitempty"`  // of its process there
+	// Leave is set once the node has been asked to leave the cluster.
+	Leave *LeaveProgress `json:"leave,omitempty"`
 	Freshness
+}
+
+// LeaveOptions is the optional body of POST /v1/node/leave.
+type LeaveOptions struct {
+	// Force has the node leave even if it cannot hand over all of its segments.
+	Force bool `json:"force,omitempty"`
+	// Detach has the node respond at once. GET /v1/node then shows the progress.
+	Detach bool `json:"detach,omitempty"`
+}
+
+// The phases of a leave, in order. A leave ends with LeaveDone or LeaveCancelled.
+const (
+	LeaveDraining    = "draining"     // the node gives back its tasks
+	LeaveHandingOver = "handing-over" // it copies its segments to the nodes that stay
+	LeaveRemoving    = "removing"     // it waits for the leader to remove it; this is never cancelled
+	LeaveDone        = "done"
+	LeaveCancelled   = "cancelled" // the node stays a member
+)
+
+// LeaveProgress describes a node's latest attempt to leave the cluster.
+type LeaveProgress struct {
+	Phase    string `json:"phase"`             // draining, handing-over, removing, done, cancelled
+	Segments int    `json:"segments"`          // segments that have too few copies on other nodes
+	Bytes    int64  `json:"bytes"`             // total size of those segments
+	Sole     int    `json:"sole"`              // those of them with no confirmed copy on another node
+	Problem  string `json:"problem,omitempty"` // why the hand-over is stalled or has failed
 }
 
 func (s *Server) listMachines(ctx context.Context, _ *call) (*reply, error) {
@@ -102,7 +130,7 @@ func (s *Server) showNode(context.Context, *call) (*reply, error) {
 	if err != nil {
 		host = "" // nobody can know its process then
 	}
-	return &reply{document: &Self{ID: s.cfg.Node, Host: host, PID: os.Getpid()}}, nil
+	return &reply{document: &Self{ID: s.cfg.Node, Host: host, PID: os.Getpid(), Leave: s.leaveProgress()}}, nil
 }
 
 func (s *Server) stopNode(ctx context.Context, in *call) (*reply, error) {
@@ -112,23 +140,6 @@ func (s *Server) stopNode(ctx context.Context, in *call) (*reply, error) {
 	s.cfg.Logger.Info("stop asked for", "by", in.caller)
 	s.tell(ctx, in, "stop")
 	s.cfg.Control.Stop()
-	return &reply{status: http.StatusAccepted, document: &Self{ID: s.cfg.Node}}, nil
-}
-
-func (s *Server) leaveNode(ctx context.Context, in *call) (*reply, error) {
-	if in.done != nil {
-		return &reply{status: http.StatusAccepted, document: &Self{ID: s.cfg.Node}}, nil
-	}
-	s.cfg.Logger.Info("leave asked for", "by", in.caller)
-	if c, ok := s.cfg.Control.(leaveChecker); ok {
-		if err := c.MayLeave(); err != nil {
-			return nil, err
-		}
-	}
-	s.tell(ctx, in, "leave") // first, for afterwards there is nobody to tell
-	if err := s.cfg.Control.Leave(ctx); err != nil {
-		return nil, err
-	}
 	return &reply{status: http.StatusAccepted, document: &Self{ID: s.cfg.Node}}, nil
 }
 

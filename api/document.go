@@ -307,6 +307,8 @@ type Machine struct {
 	Disk           string  `json:"disk,omitempty"`      // low: nearly full, so that the node works and leads no more; else empty
 	Stateless      bool    `json:"stateless,omitempty"` // a live nonvoter that holds no copy of the state, and asks the leader
 	SaidBye        bool    `json:"-"`                   // before it was dead
+	// Leave is set while the node is leaving the cluster.
+	Leave *LeaveProgress `json:"leave,omitempty"`
 }
 
 // Removed is what a removal answers.

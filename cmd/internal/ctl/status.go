@@ -143,7 +143,7 @@ func (a *app) look(ctx context.Context, c *api.Client, s *statusFlags) (views []
 		if err != nil {
 			return nil, err
 		}
-		v := statusView{machines, machineTable(machines, a.painter()), machineLine(machines.Nodes), nil}
+		v := statusView{machines, machineTable(machines, a.painter()) + leaveLines(machines.Nodes), machineLine(machines.Nodes), nil}
 		if machines.StateUnavailable {
 			const note = "the cluster's state is unavailable on this node, so it does not know which nodes are busy"
 			v.text, v.line = v.text+"\n"+note, v.line+" ("+note+")"

@@ -36,6 +36,9 @@ type membership struct {
 	leave        func(ctx context.Context) error
 	handOverVote func(ctx context.Context) error // begins a clean stop
 	shutdown     func(ctx context.Context) error
+
+	// handOverSpool closes the spool for a stop or a leave. It is nil on a standalone node.
+	handOverSpool func(leaving bool) *cluster.SpoolHandOver
 }
 
 // openMembership makes the node one of several where it has a key that others can know it by, else a cluster of one.
@@ -118,7 +121,7 @@ const (
 func (n *node) self() api.Machine {
 	m := api.Machine{
 		ID: n.dir.NodeID, Name: n.cfg.name, Address: n.address, API: n.address, State: api.Alive, Role: roleVoter, Slots: job.TaskSlots,
-		BytesPerSecond: n.written.bytesPerSecond(), Version: term.Version(),
+		BytesPerSecond: n.written.bytesPerSecond(), Version: term.Version(), Leave: n.activeLeave(),
 	}
 	if n.disk.isLow() {
 		m.Disk = api.DiskLow

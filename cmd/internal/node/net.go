@@ -71,7 +71,8 @@ func (n *node) among(ctx context.Context) (*membership, error) {
 		tend:     func(ctx context.Context) { m.tendShared(ctx) },
 		draining: member.SetDraining, diskLow: member.SetDiskLow, setKeys: member.SetKeys, lowDisk: local.Low,
 		quorate: member.Quorate, handOverVote: member.HandOverVote, nodes: m.nodes,
-		mayLeave: m.mayLeave, leave: member.Leave, shutdown: member.Shutdown,
+		handOverSpool: spool.BeginHandOver,
+		mayLeave:      m.mayLeave, leave: member.Leave, shutdown: member.Shutdown,
 	}, nil
 }
 
@@ -203,6 +204,7 @@ func stateOf(m cluster.Member) string {
 func (m *manyMembers) ask(ctx context.Context, machine *api.Machine, remember func(map[string]goneNode)) {
 	self := selfAnswer{Machine: m.node.self()}
 	if machine.ID != self.ID {
+		self = selfAnswer{} // a field that the response omits must not keep this node's value
 		ctx, cancel := context.WithTimeout(ctx, selfPatience)
 		defer cancel()
 		if err := m.member.Call(ctx, machine.ID, selfPath, struct{}{}, &self); err != nil {
@@ -214,6 +216,7 @@ func (m *manyMembers) ask(ctx context.Context, machine *api.Machine, remember fu
 		}
 	}
 	machine.Slots, machine.BytesPerSecond = self.Slots, self.BytesPerSecond
+	machine.Leave = self.Leave
 	remember(self.Gone)
 }
 

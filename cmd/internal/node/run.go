@@ -71,10 +71,9 @@ type node struct {
 	life    context.Context // ends in close
 	cancel  context.CancelFunc
 	running sync.WaitGroup
-	leaving sync.Once
-	left    chan struct{} // closed when the attempt to leave is over
-	stop    chan struct{} // room for one: the API asked for a stop
-	failed  chan error    // room for one: what ends the node
+	leaving atomic.Pointer[leaveAttempt] // the latest attempt to leave; nil if there was none
+	stop    chan struct{}                // room for one: the API asked for a stop
+	failed  chan error                   // room for one: what ends the node
 }
 
 // runNode runs a node until it is told to stop, or cannot go on.
@@ -88,7 +87,7 @@ func (a *app) runNode(parent context.Context, source nodeSource, cfg *settledCon
 	n := &node{
 		app: a, cfg: cfg.nodeConfig, source: source, started: cfg, live: newLiveConfig(cfg),
 		log: log, level: log.level, logger: log.logger,
-		machine: fsm.NewMachine(), stop: make(chan struct{}, 1), failed: make(chan error, 1), left: make(chan struct{}), cancel: func() {},
+		machine: fsm.NewMachine(), stop: make(chan struct{}, 1), failed: make(chan error, 1), cancel: func() {},
 	}
 	n.supervisor = newSupervisor(a, n.logger)
 	a.ListWarning = func(text string) { n.logger.Warn("a list may not be read as intended", "reason", text) }
@@ -306,11 +305,13 @@ func (n *node) giveBackAndClose(ctx context.Context, err error) error {
 		var vote sync.WaitGroup
 		voteCtx := ctx
 		vote.Go(func() { n.handOverVote(voteCtx) })
+		awaitSegments := n.startSegmentHandOver(ctx)
 		ctx, cancel := context.WithTimeout(ctx, n.givingBack())
 		stopWatching := n.watchQuorum(ctx, cancel)
 		n.worker.stop(ctx)
 		stopWatching()
 		cancel()
+		awaitSegments()
 		vote.Wait()
 	}
 	return errors.Join(err, n.close())
@@ -381,36 +382,4 @@ func (n *node) Stop() {
 	case n.stop <- struct{}{}:
 	default: // asked for already
 	}
-}
-
-// Leave implements api.Control: work is given back first. A leave takes as long as the others need to do without this node;
-// when ctx ends, it goes on.
-func (n *node) Leave(ctx context.Context) error {
-	if err := n.membership.mayLeave(); err != nil {
-		return err
-	}
-	n.leaving.Do(func() {
-		n.running.Go(func() {
-			defer close(n.left)
-			n.leave()
-		})
-	})
-	select {
-	case <-n.left:
-	case <-ctx.Done():
-	}
-	return nil
-}
-
-// leave takes the node out of the cluster, then stops it.
-func (n *node) leave() {
-	stop, cancel := context.WithTimeout(n.life, n.givingBack())
-	n.worker.stop(stop)
-	cancel()
-	if err := n.membership.leave(n.life); err != nil {
-		n.fail(fmt.Errorf("leave the cluster: %w", err))
-		return
-	}
-	n.logger.Info("the node has left the cluster")
-	n.Stop()
 }

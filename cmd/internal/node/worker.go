@@ -16,10 +16,15 @@ type workerLoop struct {
 	leaving context.Context // ends when stop is called
 	leave   context.CancelFunc
 	ended   chan struct{} // closed when run returned
+	working chan struct{} // capacity 1: full while a worker runs
+
+	mu           sync.Mutex
+	paused       bool
+	pauseChanged chan struct{} // closed and replaced when paused changes
 }
 
 func newWorkerLoop(n *node) *workerLoop {
-	c := &workerLoop{node: n, ended: make(chan struct{})}
+	c := &workerLoop{node: n, ended: make(chan struct{}), working: make(chan struct{}, 1), pauseChanged: make(chan struct{})}
 	c.leaving, c.leave = context.WithCancel(context.Background())
 	return c
 }
@@ -42,6 +47,8 @@ func (c *workerLoop) run(ctx context.Context) error {
 
 // runWorker runs one worker until the node drains, has no room or stops, and lets it give its work back.
 func (c *workerLoop) runWorker(ctx context.Context) error {
+	c.working <- struct{}{}
+	defer func() { <-c.working }()
 	n := c.node
 	w := scheduler.NewWorker(scheduler.WorkerConfig{
 		Node: n.dir.NodeID, Runner: n.mover, Leader: n.membership.syncer, Open: n.specs.open, Renew: n.specs.renew, Spool: n.membership.spool,
@@ -81,24 +88,54 @@ func (c *workerLoop) drains() (yes bool) {
 	return yes
 }
 
-// await waits until the node rests, for it drains or has no room, or until it does not. It returns false when ctx ends or
-// the node stops.
+// await waits until the node rests (it is paused, drains or has no room) or, with resting false, until
+// it does not. It returns false when ctx ends or the node stops.
 func (c *workerLoop) await(ctx context.Context, resting bool) bool {
 	for {
 		changed, diskChanged := c.node.machine.Changed(), c.node.disk.wait()
+		paused, pauseChanged := c.pauseState()
 		if c.leaving.Err() != nil || ctx.Err() != nil {
 			return false
 		}
-		if (c.drains() || c.node.disk.isLow()) == resting {
+		if (paused || c.drains() || c.node.disk.isLow()) == resting {
 			return true
 		}
 		select {
 		case <-changed:
 		case <-diskChanged:
+		case <-pauseChanged:
 		case <-c.leaving.Done():
 		case <-ctx.Done():
 		}
 	}
+}
+
+// pause has the worker give back its work and take no more until resume. It returns when the worker
+// has ended, or when ctx ends.
+func (c *workerLoop) pause(ctx context.Context) {
+	c.setPaused(true)
+	select {
+	case c.working <- struct{}{}:
+		<-c.working
+	case <-ctx.Done():
+	}
+}
+
+// resume undoes pause.
+func (c *workerLoop) resume() { c.setPaused(false) }
+
+func (c *workerLoop) setPaused(paused bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.paused = paused
+	close(c.pauseChanged)
+	c.pauseChanged = make(chan struct{})
+}
+
+func (c *workerLoop) pauseState() (paused bool, changed <-chan struct{}) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.paused, c.pauseChanged
 }
 
 // stop lets the worker give its work back, and returns when it did, or when ctx ended.

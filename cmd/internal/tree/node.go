@@ -38,15 +38,10 @@ brigade ctl status --machine shows it as draining and busy with 0 tasks, before 
 		ctl.NewNodeVerb(a, "undrain", "Let this machine's node have work again",
 			`Undrain ends what drain began: the node is given work again within seconds.`, "  brigade node undrain",
 			func(ctx context.Context, c *api.Client) (string, error) { return ctl.DrainSelf(ctx, c, false) }),
-		ctl.NewNodeVerb(a, "leave", "Take this machine's node out of the cluster, and stop it",
-			`Leave has the node give its work back, takes it out of the cluster for good, and ends it. Its data directory is of no use
-then: a node that is to come back starts with an empty one. The only node of a cluster cannot leave it.`, "  brigade node leave",
-			func(ctx context.Context, c *api.Client) (string, error) {
-				return "the node leaves the cluster", c.Leave(ctx)
-			}),
+		ctl.NewNodeLeave(a),
 		ctl.NewNodeVerb(a, "stop", "Stop this machine's node; it stays a member of the cluster",
-			`Stop has the node give its work back and end, as SIGTERM does. It stays a member, and goes on where it was when it is started
-again. The command returns when the node is gone, which is within its --stop-timeout.`, "  brigade node stop",
+			`Stop has the node give back its work, copy its records and key lists to other nodes, and exit, as SIGTERM does. It stays a
+member, and resumes when it is started again. The command returns when the node is gone, within its --stop-timeout.`, "  brigade node stop",
 			ctl.StopSelf))
 	return cmd
 }

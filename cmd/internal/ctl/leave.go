@@ -1,0 +1,128 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/cmd/internal/job"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+)
+
+const (
+	leavePollEvery  = 100 * time.Millisecond
+	leavePrintEvery = time.Second
+	// leaveWaitLimit bounds the wait for the node's removal, which needs a quorum, and for a node that
+	// has stopped responding.
+	leaveWaitLimit = 20 * time.Second
+)
+
+// NewNodeLeave returns the command that takes the local node out of its cluster.
+func NewNodeLeave(env *job.Env) *cobra.Command {
+	var force bool
+	cmd := NewNodeVerb(env, "leave", "Take this machine's node out of the cluster, and stop it",
+		`Leave has the node give back its work, copy its records and key lists to the nodes that stay, leave the
+cluster for good, and exit. The command shows the progress. Interrupting it does not stop the leave.
+
+If the other nodes are full, unreachable or leaving too, the leave is cancelled: the command exits with 1
+and the node resumes work. With --force the node leaves anyway, and what only it holds is lost.
+
+A node that has left can only come back with an empty data directory. The last node cannot leave.`,
+		"  brigade node leave",
+		func(ctx context.Context, c *api.Client) (string, error) {
+			return "the node leaves the cluster", (&app{Env: env}).leave(ctx, c, force)
+		})
+	cmd.Flags().BoolVar(&force, "force", false, "leave even if some segments cannot be handed over; those with no other copy are lost")
+	return cmd
+}
+
+// leave starts a leave and follows it until the node is out or the leave is cancelled.
+func (a *app) leave(ctx context.Context, c *api.Client, force bool) error {
+	p, err := c.LeaveWith(ctx, api.LeaveOptions{Force: force, Detach: true})
+	if err != nil || p == nil { // a node of an earlier release reports no progress
+		return err
+	}
+	if p, err = a.followLeave(ctx, c, p); err != nil {
+		return err
+	}
+	switch {
+	case p.Phase == api.LeaveCancelled:
+		return term.Refused(errors.New(term.Printable(p.Problem)))
+	case p.Segments > 0:
+		fmt.Fprintf(a.Err, "warning: %s; keep the node's data directory if they matter\n", segmentsLeft(p))
+	case p.Problem != "":
+		fmt.Fprintf(a.Err, "warning: the hand-over was not confirmed: %s\n", term.Printable(p.Problem))
+	default:
+		fmt.Fprintln(a.Err, "all segments are handed over")
+	}
+	return nil
+}
+
+// followLeave polls the node, prints its progress, and returns the last progress that it saw.
+func (a *app) followLeave(ctx context.Context, c *api.Client, p *api.LeaveProgress) (*api.LeaveProgress, error) {
+	var printed string
+	var printedAt time.Time
+	heardAt := time.Now() // of the last response before the removal began
+	for p.Phase != api.LeaveDone && p.Phase != api.LeaveCancelled {
+		if line := leaveText(p); line != printed && time.Since(printedAt) >= leavePrintEvery {
+			fmt.Fprintln(a.Err, line)
+			printed, printedAt = line, time.Now()
+		}
+		select {
+		case <-time.After(leavePollEvery):
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+		self, err := c.Self(ctx)
+		overdue := time.Since(heardAt) > leaveWaitLimit
+		switch {
+		case ctx.Err() != nil:
+			return nil, context.Cause(ctx)
+		case p.Phase == api.LeaveRemoving && (err != nil || overdue):
+			return p, nil // the segments are safe, and the node finishes by itself
+		case err == nil && self.Leave != nil:
+			p = self.Leave
+			if p.Phase != api.LeaveRemoving {
+				heardAt = time.Now()
+			}
+		case err == nil || overdue || errors.Is(err, api.ErrUnreachable):
+			return nil, term.Refused(errors.New("lost contact with the node before it confirmed the hand-over; " +
+				"check its log, and keep its data directory until brigade node leave succeeds"))
+		}
+	}
+	return p, nil
+}
+
+// leaveText describes a leave that is under way.
+func leaveText(p *api.LeaveProgress) string {
+	switch {
+	case p.Phase == api.LeaveDraining:
+		return "giving back work"
+	case p.Phase != api.LeaveHandingOver:
+		return "waiting to be removed from the cluster"
+	case p.Problem != "":
+		return "handing over: " + segmentsLeft(p) + "; " + term.Printable(p.Problem)
+	}
+	return "handing over: " + segmentsLeft(p)
+}
+
+func segmentsLeft(p *api.LeaveProgress) string {
+	return fmt.Sprintf("%s (%s) left, %d with no other copy",
+		term.Count(int64(p.Segments), "segment", "segments"), term.Bytes(p.Bytes), p.Sole)
+}
+
+// leaveLines returns a line, after a newline, for each node that is leaving.
+func leaveLines(nodes []api.Machine) string {
+	var lines strings.Builder
+	for _, n := range nodes {
+		if n.Leave != nil {
+			fmt.Fprintf(&lines, "\n%s is leaving, %s", term.Printable(calledIn(nodes, n)), leaveText(n.Leave))
+		}
+	}
+	return lines.String()
+}

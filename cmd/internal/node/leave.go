@@ -1,0 +1,194 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/cluster"
+)
+
+const (
+	// leaveStallTimeout is how long a leave may send nothing before it is cancelled. It outlasts a
+	// peer's restart, and the time that gossip takes to give up a dead peer.
+	leaveStallTimeout = 15 * time.Second
+	// leaveLinger is how long a node that has left waits for a detached caller to read the result.
+	leaveLinger = 2 * time.Second
+)
+
+// A leaveAttempt is one attempt to take this node out of the cluster.
+type leaveAttempt struct {
+	force    atomic.Bool
+	detached atomic.Bool   // a caller polls for the result
+	polled   chan struct{} // capacity 1: a caller has seen api.LeaveDone
+	ended    chan struct{} // closed when the attempt is done or cancelled
+
+	mu       sync.Mutex
+	phase    string
+	handOver *cluster.SpoolHandOver // nil until the work is given back
+	reason   string                 // why the attempt was cancelled
+}
+
+func (a *leaveAttempt) set(phase string, change func()) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.phase = phase
+	if change != nil {
+		change()
+	}
+}
+
+// progress returns nil for a nil attempt.
+func (a *leaveAttempt) progress() *api.LeaveProgress {
+	if a == nil {
+		return nil
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	p := &api.LeaveProgress{Phase: a.phase, Problem: a.reason}
+	if a.handOver == nil {
+		return p
+	}
+	left, problem := a.handOver.Progress()
+	p.Segments, p.Bytes, p.Sole = left.Segments, left.Bytes, left.Sole
+	if problem != nil && p.Problem == "" {
+		p.Problem = problem.Error()
+	}
+	return p
+}
+
+// LeaveProgress returns the progress of the latest leave for the API, or nil if there was none.
+func (n *node) LeaveProgress() *api.LeaveProgress {
+	a := n.leaving.Load()
+	p := a.progress()
+	if p != nil && p.Phase == api.LeaveDone {
+		select {
+		case a.polled <- struct{}{}:
+		default:
+		}
+	}
+	return p
+}
+
+// activeLeave returns the progress of the leave that is under way, or nil.
+func (n *node) activeLeave() *api.LeaveProgress {
+	if p := n.leaving.Load().progress(); p != nil && p.Phase != api.LeaveCancelled {
+		return p
+	}
+	return nil
+}
+
+// Leave implements api.Control.
+func (n *node) Leave(ctx context.Context) error { return n.LeaveWith(ctx, api.LeaveOptions{}) }
+
+// LeaveWith starts a leave, or joins the one under way. Unless opts.Detach is set, it waits for the
+// result. If ctx ends first, it returns nil and the leave continues.
+func (n *node) LeaveWith(ctx context.Context, opts api.LeaveOptions) error {
+	if err := n.membership.mayLeave(); err != nil {
+		return err
+	}
+	a, isNew := n.currentLeave()
+	if opts.Force {
+		a.force.Store(true)
+	}
+	if opts.Detach {
+		a.detached.Store(true)
+	}
+	if isNew {
+		n.running.Go(func() { n.leave(a) })
+	}
+	if opts.Detach {
+		return nil
+	}
+	select {
+	case <-a.ended:
+	case <-ctx.Done():
+	}
+	if p := a.progress(); p.Phase == api.LeaveCancelled {
+		return &api.Problem{
+			Type: "urn:brigade:problem:" + api.CodeConflict, Title: "the node cannot leave", Status: http.StatusConflict,
+			Detail: p.Problem,
+		}
+	}
+	return nil
+}
+
+// currentLeave returns the attempt under way, or a new one that the caller must run.
+func (n *node) currentLeave() (a *leaveAttempt, isNew bool) {
+	last := n.leaving.Load()
+	if last != nil && last.progress().Phase != api.LeaveCancelled {
+		return last, false
+	}
+	a = &leaveAttempt{phase: api.LeaveDraining, polled: make(chan struct{}, 1), ended: make(chan struct{})}
+	isNew = n.leaving.CompareAndSwap(last, a)
+	return n.leaving.Load(), isNew
+}
+
+// leave gives back the work, hands over the segments, takes the node out of the cluster and stops it.
+// If the hand-over fails, the node goes back into service.
+func (n *node) leave(a *leaveAttempt) {
+	defer close(a.ended)
+	if err := n.prepareToLeave(a); err != nil {
+		n.logger.Warn("leave cancelled; the node stays a member", "reason", err)
+		n.worker.resume()
+		a.set(api.LeaveCancelled, func() { a.reason = "the node stays in the cluster: " + err.Error() })
+		return
+	}
+	a.set(api.LeaveRemoving, nil)
+	if err := n.membership.leave(n.life); err != nil {
+		n.fail(fmt.Errorf("leave the cluster: %w", err))
+		return
+	}
+	n.logger.Info("the node has left the cluster")
+	a.set(api.LeaveDone, nil)
+	if a.detached.Load() {
+		select {
+		case <-a.polled:
+		case <-time.After(leaveLinger):
+		case <-n.life.Done():
+		}
+	}
+	n.Stop()
+}
+
+// prepareToLeave pauses the worker and hands over the segments. The spool stays closed unless it fails.
+func (n *node) prepareToLeave(a *leaveAttempt) error {
+	// A stop interrupts the leave, and runs a hand-over of its own.
+	ctx, cancel := context.WithCancel(n.life)
+	defer cancel()
+	defer context.AfterFunc(n.worker.leaving, cancel)()
+
+	givingBack, cancelGivingBack := context.WithTimeout(ctx, n.givingBack())
+	n.worker.pause(givingBack)
+	cancelGivingBack()
+
+	h := n.membership.handOverSpool(true)
+	a.set(api.LeaveHandingOver, func() { a.handOver = h })
+	stallTimeout := leaveStallTimeout
+	if a.force.Load() {
+		stallTimeout = stopStallTimeout
+	}
+	err := n.runHandOver(ctx, h, stallTimeout)
+	left, _ := h.Progress()
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil:
+		err = errors.New("it was stopped during the hand-over; start it and run brigade node leave again")
+	case errors.Is(err, cluster.ErrNoSuccessor):
+		err = fmt.Errorf("%w; start another node first, or stop this one with brigade node stop", err)
+	case a.force.Load():
+		return nil
+	default:
+		err = fmt.Errorf("%d segments could not be handed over, %d of them with no other copy: %w; "+
+			"fix that or add a node and try again, or accept the loss with brigade node leave --force",
+			left.Segments, left.Sole, err)
+	}
+	h.Cancel()
+	return err
+}
