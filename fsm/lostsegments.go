@@ -1,9 +1,6 @@
 package fsm
 
-import (
-	"bytes"
-	"slices"
-)
+import "slices"
 
 // SegmentLostClass is the class of a task that no node can supply with its segment, and whose lines
 // cannot be derived again.
@@ -35,11 +32,12 @@ func (l LostRange) segmentLost() bool { return l.Class == SegmentLostClass }
 func (j *Job) LostSegments() bool { return slices.ContainsFunc(j.LostRanges, LostRange.segmentLost) }
 
 // recoverLostSegments keeps a pass from ending with tasks whose segments were lost, and reports
-// whether the job goes on. The tasks first get one more try, because a node that has their segments
+// whether the job continues. The tasks first get one more try, because a node that has their segments
 // may have returned. If they fail again, the next pass finds their keys by listing.
 func (s *State) recoverLostSegments(old *Job, at int64) (bool, error) {
+	unrecorded := old.LostRetried && old.TasksLost > int64(len(old.LostRanges)) // These could not be retried.
 	switch {
-	case s.level < 2 || !old.LostSegments():
+	case s.level < 2 || !old.LostSegments() && !unrecorded:
 		return false, nil
 	case !old.LostRetried:
 		s.retryLostSegments(old)
@@ -93,7 +91,7 @@ func (s *State) relist(old *Job, at int64) error {
 }
 
 // addAbortTask hands the open uploads of a task that was given up to a list task without lines,
-// whose holder aborts them. Uploads that were only planned are left out: they cannot be told from
+// whose holder aborts them. Uploads that were only planned are left out: they look the same as
 // those that the new pass begins.
 func (s *State) addAbortTask(job *Job, lost *Task) {
 	var open []*Upload
@@ -105,6 +103,6 @@ func (s *State) addAbortTask(job *Job, lost *Task) {
 	if len(open) == 0 || lost.Segment == nil {
 		return
 	}
-	unread := &Segment{Name: bytes.Clone(lost.Segment.Name), Lines: lost.Segment.Lines}
+	unread := &Segment{Name: lost.Segment.Name, Lines: lost.Segment.Lines}
 	s.addTask(job, &Task{Kind: ListTask, Segment: unread, Line: unread.Lines, EndLine: unread.Lines, Uploads: open})
 }

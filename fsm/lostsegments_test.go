@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 )
@@ -63,5 +64,26 @@ func TestLostSegmentStartsTheNextPass(t *testing.T) {
 	}
 	if j := b.job("j"); j.State != Failed || j.Pass != 1+maxRelists {
 		t.Errorf("after losses in every pass, pass %d is %s; want pass %d failed", j.Pass, j.State, 1+maxRelists)
+	}
+}
+
+func TestLostSegmentsBeyondTheRecordedOnesStartTheNextPass(t *testing.T) {
+	b := running(t)
+	b.must(RaiseLevel{Level: 2})
+	e := b.lease(1)
+	var from []byte
+	for i := range MaxLostRanges + 1 {
+		to := fmt.Appendf(nil, "%05d", i)
+		b.must(AdvanceTask{Task: 1, Epoch: e, From: from, To: to, Cuts: []NewCut{{Segment: segment('s', 1), Objects: 1}}})
+		from = to
+	}
+	b.must(AdvanceTask{Task: 1, Epoch: e, From: from, Done: true})
+	b.loseAll()
+	for id := uint64(MaxLostRanges + 3); b.job("j").Unfinished > 0; id++ {
+		b.must(AdvanceTask{Task: id, Epoch: b.lease(id), ToLine: 1, Done: true})
+	}
+	b.must(FinishPass{Job: "j", Nonce: testNonce, Pass: 1, At: 400})
+	if j := b.job("j"); j.State != Running || j.Pass != 2 {
+		t.Errorf("pass %d is %s, want pass 2 running", j.Pass, j.State)
 	}
 }

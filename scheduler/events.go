@@ -85,7 +85,7 @@ func (r *leadership) logEndOfPass(c fsm.FinishPass) {
 	if job == nil || job.Pass != c.Pass {
 		return // removed, or begun again, by now
 	}
-	if job.State == fsm.Running && job.LostRetried {
+	if job.State == fsm.Running && job.LostRetried && job.Deleting == 0 {
 		r.cfg.Logger.Info("the pass continues after segments were missing", "job", job.ID, "pass", job.Pass)
 		return
 	}

@@ -38,7 +38,7 @@ func isLoss(class string) bool {
 	return class == string(transfer.SegmentLost) || class == string(transfer.ListLost)
 }
 
-// stampLoss decides what becomes of a task that could not read a segment. A lost uploaded list
+// stampLoss decides the outcome of a task that could not read a segment. A lost uploaded list
 // pauses the job, because only its owner can replace it. Any other task is given up, and FinishPass
 // recovers from that. Both wait for absent nodes first, unless the task will get another try anyway.
 func (r *leadership) stampLoss(c fsm.FailTask, failed failedAttempts) fsm.FailTask {

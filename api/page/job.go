@@ -196,6 +196,7 @@ func classNames() map[string]string {
 		"transient": "passing faults", "throttled": "the store asked for fewer requests", "auth": "no permission", "not found": "not there", "permanent": "not possible there",
 		"precondition": "changed meanwhile", "full": "no room", "config": "wrong settings", "mismatch": "arrived otherwise than sent", "changed": "changed while read",
 		"archived": "archived: to be restored first", "listing": "listings that disagree", "blocked": "a stale file or directory is in the way",
+		"segment lost": "no node has the list of these keys",
 	}
 }
 

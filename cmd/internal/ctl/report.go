@@ -37,7 +37,7 @@ With --output it writes the record of every object into a file for others, sorte
 cluster's: brigade verify-report finds what was changed in it since, without the cluster. The job has to have ended, or be paused. Where no
 node knows the job, it is one of brigade import on this machine.
 
-Exit codes: 0 done; 1 refused, or some records are missing, for the nodes that have them are away: it says how many.`,
+Exit codes: 0 done; 1 refused, or some records are missing, because their nodes are away or lost: it says how many, and among which keys.`,
 		Example: `  brigade ctl report photos
   brigade ctl report photos --lost
   brigade ctl report photos --json | zstd > photos.jsonl.zst
@@ -210,10 +210,13 @@ func (a *app) reportTotals(ctx context.Context, c *api.Client, id string) error 
 	if r.SawAllKeys() && t.Missing == nil { // a missing record may be the one that matches
 		r.Idle = t.Evidence.Idle
 	}
+	if t.Missing != nil { // These include the records of failed objects.
+		missing = lostRecords{*t.Missing}
+	}
+	r.Missing = missing.Missing
 	if err := r.Write(a.Out); err != nil {
 		return err
 	}
-	missing.add(t.Missing)
 	return missing.err()
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 )
 
-// MissingRemedy tells how to replace a report whose records are lost for good.
+// MissingRemedy explains how to replace a report whose records are lost for good.
 const MissingRemedy = "for a complete report, run another pass (brigade ctl run JOB, or repeat the import)"
 
 // rangesInLine is the number of key ranges that MissingKeysText names.

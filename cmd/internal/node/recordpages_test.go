@@ -112,7 +112,7 @@ func (b *recordBench) pages(start, limit int, between func(page int)) (keys []st
 		if err != nil || took > limit || page > 1000 {
 			b.t.Fatalf("page %d has %d of %d: %v", page, took, limit, err)
 		}
-		missing += p.missing
+		missing += p.missing.Records
 		between(page)
 	}
 	return keys, missing
@@ -193,11 +193,11 @@ func TestMissingRecords(t *testing.T) {
 	if got, missing := b.pages(stageAudit, 1, func(int) {}); len(got) != 0 || missing != 2 {
 		t.Errorf("two lines of a list that is lost: %q, %d missing", got, missing)
 	}
-	if got := b.specs.missed(t.Context(), 6); got.Records != 6 || !slices.Equal(got.Nodes, []string{"node-away"}) {
+	if got := b.specs.missed(t.Context(), api.Missing{Records: 6}); got.Records != 6 || !slices.Equal(got.Nodes, []string{"node-away"}) {
 		t.Errorf("%+v", got)
 	}
 	b.specs.away = nil
-	if got := b.specs.missed(t.Context(), 1); got.Records != 1 || len(got.Nodes) > 0 {
+	if got := b.specs.missed(t.Context(), api.Missing{Records: 1}); got.Records != 1 || len(got.Nodes) > 0 {
 		t.Errorf("%+v", got)
 	}
 }
