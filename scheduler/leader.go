@@ -104,7 +104,7 @@ func NewLeader(cfg LeaderConfig) *Leader {
 	if cfg.TaskStall <= 0 {
 		cfg.TaskStall = defaultTaskStall
 	}
-	RequireFields(cfg, "Node", "Alive", "Called", "Retries", "Notifier")
+	RequireFields(cfg, "Node", "Alive", "Called", "Retries", "Notifier", "Critical")
 	return &Leader{cfg: cfg, turned: make(chan struct{})}
 }
 
