@@ -15,7 +15,7 @@ import (
 // requests and answers hold are named here.
 //
 //go:embed changes.go clocks.go cluster.go document.go edit.go events.go history.go jobs.go keys.go keyspace.go links.go machine.go notices.go objects.go openapi.go
-//go:embed bottleneck.go listlines.go preview.go problem.go progress.go proof.go rates.go segments.go settings.go statehash.go tokens.go
+//go:embed bottleneck.go listlines.go preview.go problem.go progress.go proof.go rates.go segments.go settings.go snapshot.go statehash.go tokens.go
 var source embed.FS
 
 // readComments finds the comments on types and their fields, the latter by the names that they have in JSON.

@@ -78,7 +78,7 @@ func FuzzRequest(f *testing.F) {
 			return // to the same path, written shorter
 		}
 		media := rec.Header().Get("Content-Type")
-		if media == "text/event-stream" || rec.Code == http.StatusOK && path == metricsPath {
+		if media == "text/event-stream" || rec.Code == http.StatusOK && (path == metricsPath || path == snapshotPath) {
 			return
 		}
 		if rec.Code == http.StatusInternalServerError || !json.Valid(rec.Body.Bytes()) || (media == problemMedia) != (rec.Code >= 400) {

@@ -180,6 +180,8 @@ func (d *describer) responses(rt route) map[string]any {
 		media = eventMedia
 	case Exposition(""):
 		media = textMedia
+	case SnapshotFile(""):
+		media = bytesMedia
 	default:
 		names = append(names, IndexHeader, StaleHeader)
 	}
@@ -235,6 +237,7 @@ func (d *describer) schema(t reflect.Type) *jsonschema.Schema {
 		reflect.TypeFor[time.Time]():         {Type: "string", Format: "date-time"},
 		reflect.TypeFor[json.RawMessage]():   {},
 		reflect.TypeFor[Segment]():           {Type: "string", Format: "binary"},
+		reflect.TypeFor[SnapshotFile]():      {Type: "string", Format: "binary"},
 		reflect.TypeFor[fsm.Role]():          oneOf(fsm.Viewer, fsm.Operator, fsm.Admin),
 		reflect.TypeFor[fsm.JobState](): oneOf(fsm.Pending, fsm.Running, fsm.Paused, fsm.Waiting, fsm.Succeeded, fsm.Failed,
 			fsm.Canceled),

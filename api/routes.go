@@ -82,6 +82,9 @@ func (s *Server) routes() []route {
 			gives(Self{}).as(http.StatusAccepted).fails(conflict)},
 		{"GET /v1/settings", here, fsm.Viewer, s.showSettings, about("showSettings", "The settings of the cluster").gives(SettingList{})},
 		{"GET /v1/state", here, fsm.Viewer, s.hashState, about("hashState", "A hash of the state as this node has it").gives(StateHash{})},
+		{"GET " + snapshotPath, here, fsm.Admin, s.saveSnapshot, about("saveSnapshot", "A backup of the state and all records, encrypted with the cluster key").
+			with("stale", "query", "boolean", "Without a leader, send the state that this node has instead of failing.").
+			gives(SnapshotFile("")).fails(absent, conflict)},
 		{"PUT /v1/settings", leader, fsm.Admin, s.changeSettings, about("changeSettings", "Change settings").takes(SettingChange{}).gives(SettingList{})},
 		{"GET /v1/notices", preferred, fsm.Viewer, s.showNotices, about("showNotices", "How people are told of what happens, and what waits to be told").gives(NoticeStatus{})},
 		{"POST /v1/notices/test", leader, fsm.Admin, s.testNotices, about("testNotices", "Send a test message at once, by mail or to a webhook").

@@ -22,6 +22,8 @@ func (rt *route) readsState() bool {
 	switch rt.pattern {
 	case "GET /v1/machines", "GET /v1/node", "GET /v1/rates", "GET /v1/token":
 		return false
+	case "GET " + snapshotPath: // It asks the leader itself, and may be allowed to do without one.
+		return false
 	}
 	return strings.HasPrefix(rt.pattern, "GET /v1/")
 }

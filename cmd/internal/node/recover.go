@@ -18,13 +18,18 @@ import (
 func NewRaft(env *job.Env) *cobra.Command {
 	a := &app{env}
 	cmd := &cobra.Command{
-		Use: "raft", Short: "Repair a cluster's consensus", Example: "  brigade raft recover", Args: term.KnownCommand,
-		Long: `What is here is for clusters that lost more than half of their voters for good. All else a cluster repairs by itself.`,
+		Use: "raft", Short: "Repair a cluster, or restore it from a snapshot", Args: term.KnownCommand,
+		Long: `These commands are for clusters that lost more than half of their voters for good. A cluster repairs
+lesser failures by itself. Inspect shows which of the remaining states is the newest. Recover continues
+from a node's data directory, and restore from a file of brigade ctl snapshot save.`,
+		Example: `  brigade raft inspect
+  brigade raft recover
+  brigade raft restore monday.snap --data /srv/brigade --cluster-key-file cluster.key --yes`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 
 		SuggestionsMinimumDistance: 2,
 	}
-	cmd.AddCommand(newRaftRecover(a))
+	cmd.AddCommand(newRaftRecover(a), newRaftRestore(a), newRaftInspect(a))
 	return cmd
 }
 

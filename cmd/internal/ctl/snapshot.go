@@ -1,0 +1,141 @@
+package ctl
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/cmd/internal/snapshot"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+)
+
+func newCtlSnapshot(a *app, f *clientFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "snapshot", Short: "Back up the cluster's state and records",
+		Long: `A snapshot is one file with the jobs, settings, tokens and records of a cluster.
+brigade raft inspect describes it, and brigade raft restore creates a new cluster from it.`,
+		Example: "  brigade ctl snapshot save monday.snap",
+		Args:    term.KnownCommand,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+
+		SuggestionsMinimumDistance: 2,
+	}
+	cmd.AddCommand(newCtlSnapshotSave(a, f))
+	return cmd
+}
+
+func newCtlSnapshotSave(a *app, f *clientFlags) *cobra.Command {
+	var stale bool
+	cmd := &cobra.Command{
+		Use:   "save FILE",
+		Short: "Write the cluster's state and all records to a file",
+		Long: `Save writes the current replicated state, and every segment of records and key lists that it refers to.
+Jobs keep running. It works on any node and needs the role admin.
+
+The file has mode 0600 and is encrypted with the cluster key, which it does not contain: back up the
+key file separately. An older snapshot at FILE is replaced only after the new one has been verified.
+
+Exit codes: 0 saved, 1 not saved, 2 wrong usage, 3 saved without segments that no reachable node has.`,
+		Example: `  brigade ctl snapshot save monday.snap
+  brigade ctl snapshot save rescue.snap --stale`,
+		Args: term.ArgCount(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if args[0] == "" || args[0] == "-" {
+				return term.Misuse(errors.New("save needs the name of a file; it does not write to standard output"))
+			}
+			return a.withClient(cmd.Context(), f, func(ctx context.Context, c *api.Client) error {
+				saved, err := saveSnapshot(ctx, c, args[0], stale)
+				if err != nil {
+					return fmt.Errorf("snapshot not saved: %w", err)
+				}
+				return a.printSaved(cmd, args[0], saved)
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&stale, "stale", false, "without a quorum, save the state that this node has")
+	return cmd
+}
+
+// saveSnapshot downloads a snapshot beside path, and renames it once it is verified and durable.
+func saveSnapshot(ctx context.Context, c *api.Client, path string, stale bool) (saved *snapshot.Summary, err error) {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	if err := checkReplaceable(path); err != nil {
+		return nil, err
+	}
+	dir := filepath.Dir(path)
+	temp, err := os.CreateTemp(dir, ".brigade-snapshot-*")
+	if err != nil {
+		return nil, fmt.Errorf("cannot create a file in %s: %w", dir, errors.Unwrap(err))
+	}
+	defer func() {
+		if err != nil {
+			_ = os.Remove(temp.Name()) // The first error is the one to report.
+		}
+	}()
+	err = c.Snapshot(ctx, stale, func(r io.Reader) (err error) {
+		saved, err = snapshot.Check(io.TeeReader(r, temp))
+		return err
+	})
+	if err == nil {
+		err = temp.Sync()
+	}
+	if err := errors.Join(err, temp.Close()); err != nil {
+		return nil, err
+	}
+	if err := os.Rename(temp.Name(), path); err != nil {
+		return nil, err
+	}
+	if d, err := os.Open(dir); err == nil {
+		_ = d.Sync() // Not every system can sync a directory.
+		_ = d.Close()
+	}
+	return saved, nil
+}
+
+// checkReplaceable refuses a path that is a directory or a device, which a rename must not replace.
+func checkReplaceable(path string) error {
+	info, err := os.Stat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case !info.Mode().IsRegular():
+		return fmt.Errorf("%s is not a regular file; give the name of a file", path)
+	}
+	return nil
+}
+
+func (a *app) printSaved(cmd *cobra.Command, path string, s *snapshot.Summary) (err error) {
+	if term.WantsJSON(cmd) {
+		err = a.PrintJSON(struct {
+			Path string `json:"path"`
+			*snapshot.Summary
+		}{path, s})
+	} else {
+		p := &term.Printer{W: a.Out}
+		p.Line("saved %s: index %d, %s, %s, %s", term.Printable(path), s.Index,
+			term.Count(int64(len(s.Jobs)), "job", "jobs"), term.Count(s.Segments, "segment", "segments"), term.Bytes(s.Size))
+		p.Line("restoring it needs the cluster key %s; back up the key file separately", term.Printable(strings.Join(s.Keys, " and ")))
+		err = p.Err
+	}
+	if s.Stale {
+		fmt.Fprintln(a.Err, "warning: saved without a quorum; other nodes may have a newer state")
+	}
+	if err != nil || s.Missing == 0 {
+		return err
+	}
+	return &term.ExitError{Code: term.CodeFailed, Err: fmt.Errorf(
+		"the snapshot is incomplete: %s missing from all reachable nodes; it can be restored, but if nodes are down, save again when they are back",
+		term.Count(s.Missing, "segment is", "segments are"))}
+}
