@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/api"
@@ -112,8 +113,8 @@ func leaveText(p *api.LeaveProgress) string {
 }
 
 func segmentsLeft(p *api.LeaveProgress) string {
-	return fmt.Sprintf("%s (%s) left, %d with no other copy",
-		term.Count(int64(p.Segments), "segment", "segments"), term.Bytes(p.Bytes), p.Sole)
+	return fmt.Sprintf("%s (%s) left, %s with no other copy",
+		term.Count(int64(p.Segments), "segment", "segments"), term.Bytes(p.Bytes), humanize.Comma(int64(p.Sole)))
 }
 
 // leaveLines returns a line, after a newline, for each node that is leaving.
