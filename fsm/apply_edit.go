@@ -30,6 +30,9 @@ func (s *State) editJob(c EditJob) error {
 	if err := c.Limits.check(); err != nil {
 		return err
 	}
+	if err := c.Origin.check(); err != nil {
+		return err
+	}
 	var spec bytes.Buffer
 	if err := json.Compact(&spec, c.Spec); err != nil {
 		return invalid("spec is not JSON")
@@ -57,6 +60,7 @@ func (s *State) editJob(c EditJob) error {
 	job.reschedule(old)
 	s.changeStopAfter(job, old.Limits.StopAfter, c.At)
 	s.refilter(old, job)
+	job.editOrigin(&c)
 	if c.Scope == EditPlaces {
 		job.Places, job.Carried = nil, nil // they are of the sides that it had
 	}

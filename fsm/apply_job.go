@@ -14,6 +14,9 @@ func (s *State) submitJob(c SubmitJob) error {
 	if err := c.Limits.check(); err != nil {
 		return err
 	}
+	if err := c.Origin.check(); err != nil {
+		return err
+	}
 	// Compact, as it comes back from a snapshot.
 	var spec bytes.Buffer
 	if err := json.Compact(&spec, c.Spec); err != nil {
@@ -30,7 +33,7 @@ func (s *State) submitJob(c SubmitJob) error {
 	}
 	job := &Job{
 		ID: c.ID, Nonce: c.Nonce, Spec: spec.Bytes(), Limits: c.Limits, Type: c.Kind, Priority: c.Priority,
-		State: Pending, Submitted: c.At,
+		State: Pending, Submitted: c.At, Origin: c.Origin,
 	}
 	if c.Doubted != 0 {
 		job.Carried = []Undone{{Since: c.Doubted}}
@@ -61,7 +64,7 @@ func (s *State) startPass(c StartPass) error {
 	job := &Job{
 		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority,
 		Revision: old.Revision, Submitted: old.Submitted, State: Running, Pass: c.Pass, Started: c.At, PassClock: c.Clock, SkewNanos: c.SkewNanos,
-		PrevStart: old.PrevStart, Places: old.Places, Incarnation: old.Incarnation, Redone: old.Redone,
+		PrevStart: old.PrevStart, Places: old.Places, Origin: old.Origin, Incarnation: old.Incarnation, Redone: old.Redone,
 	}
 	job.LeftBehind = c.LeftBehind
 	if old.RestoredPass >= c.Pass {
@@ -286,7 +289,7 @@ func (s *State) redoJob(c RedoJob) error {
 	}
 	job := &Job{
 		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority, Revision: old.Revision,
-		State: Pending, Submitted: old.Submitted, Incarnation: old.Incarnation + 1, Redone: c.At,
+		State: Pending, Submitted: old.Submitted, Incarnation: old.Incarnation + 1, Redone: c.At, Origin: old.Origin,
 	}
 	if s.level >= 1 {
 		job.Carried = s.undone(old, true)

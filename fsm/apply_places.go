@@ -10,7 +10,7 @@ func (s *State) fixPlaces(c FixPlaces) error {
 	if err != nil {
 		return err
 	}
-	for _, place := range []json.RawMessage{c.Source, c.Destination} {
+	for _, place := range []json.RawMessage{c.Source, c.Destination, c.List} {
 		if len(place) > maxPlace {
 			return invalid("place of %d bytes", len(place))
 		}
@@ -26,7 +26,7 @@ func (s *State) fixPlaces(c FixPlaces) error {
 	if c.Pass != pass {
 		return invalid("places of pass %d, when pass %d is due", c.Pass, pass)
 	}
-	places := &Places{Pass: c.Pass, Source: c.Source, Destination: c.Destination}
+	places := &Places{Pass: c.Pass, Source: c.Source, Destination: c.Destination, List: c.List}
 	if old.State == Running && old.Places != nil && old.Places.Pass == pass {
 		if places.equal(old.Places) {
 			return nil
@@ -43,5 +43,6 @@ func (s *State) fixPlaces(c FixPlaces) error {
 }
 
 func (p *Places) equal(q *Places) bool {
-	return p.Pass == q.Pass && bytes.Equal(p.Source, q.Source) && bytes.Equal(p.Destination, q.Destination)
+	return p.Pass == q.Pass && bytes.Equal(p.Source, q.Source) && bytes.Equal(p.Destination, q.Destination) &&
+		bytes.Equal(p.List, q.List)
 }

@@ -14,6 +14,9 @@ func (s *State) assignTasks(c AssignTasks) error {
 		t.Node, t.Epoch, t.Reserved, t.Used = g.Node, s.index, Quota{}, Quota{}
 		t.Grants++
 		s.putTask(t)
+		if s.level >= 2 {
+			s.addWorker(t.Job, g.Node)
+		}
 	}
 	return nil
 }

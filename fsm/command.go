@@ -30,6 +30,8 @@ type SubmitJob struct {
 	// Doubted is when the pass of an earlier job began, by the source's clock, that this one takes the place of: what that pass wrote
 	// may not have been checked.
 	Doubted int64 `json:"doubted,omitempty" level:"1"`
+
+	Origin *Origin `json:"origin,omitempty" level:"2"`
 }
 
 // StartPass begins the next pass of a job that is pending, waiting, succeeded or failed: sums start at zero and one scan
@@ -133,6 +135,11 @@ type EditJob struct {
 	At     int64     `json:"at"`
 
 	Priority int `json:"priority,omitempty"`
+
+	// Origin replaces the job's origin, unless it is nil.
+	Origin *Origin `json:"origin,omitempty" level:"2"`
+	// NewList is set if the job reads its list from another location now, so that Places.List is void.
+	NewList bool `json:"new_list,omitempty" level:"2"`
 }
 
 // FixPlaces records what both sides of a job are in a pass that is to start or runs, as JSON of the scheduler's, which is
@@ -143,6 +150,7 @@ type FixPlaces struct {
 	Pass        uint64          `json:"pass"`
 	Source      json.RawMessage `json:"source,omitempty"`
 	Destination json.RawMessage `json:"destination,omitempty"`
+	List        json.RawMessage `json:"list,omitempty" level:"2"`
 	// Moved says that a side is another directory than in the pass before, whose times prove nothing about this one.
 	Moved bool `json:"moved,omitempty" level:"1"`
 }

@@ -107,6 +107,11 @@ type Job struct {
 
 	Places *Places `json:"places,omitempty"` // what both sides are, kept over passes; nil where nothing can be said
 
+	// Origin is set for a job with local paths that was submitted to a cluster at level 2 or later.
+	Origin *Origin `json:"origin,omitempty" level:"2"`
+	// Workers holds the sorted IDs of the nodes that were assigned tasks of this pass.
+	Workers []string `json:"workers,omitempty" level:"2"`
+
 	Incarnation uint64 `json:"incarnation,omitempty"` // times the job was started afresh
 	Redone      int64  `json:"redone,omitempty"`      // time of the last RedoJob, to recognise a repeat
 }
@@ -116,6 +121,7 @@ type Places struct {
 	Pass        uint64          `json:"pass"` // for which this was recorded
 	Source      json.RawMessage `json:"source,omitempty"`
 	Destination json.RawMessage `json:"destination,omitempty"`
+	List        json.RawMessage `json:"list,omitempty" level:"2"` // the directory of a list that nodes read from a file
 }
 
 // JobLimits are the parts of a job's description that Apply and the leader need.
@@ -134,6 +140,8 @@ type JobLimits struct {
 
 	Window    string    `json:"window,omitempty" level:"1"` // when the job may run; "" is always
 	StopAfter StopAfter `json:"stop_after,omitzero" level:"1"`
+
+	Placement Placement `json:"placement,omitzero" level:"2"`
 }
 
 // ArchivedClass is the class of failures of objects that must be restored before they can be read.

@@ -71,7 +71,12 @@ func TestRestorePausesJobsThatWouldRun(t *testing.T) {
 	}{
 		"pending": {func(t *testing.T) *bench { b := newBench(t); b.must(submit("j")); return b }, true, Pending, true},
 		"running": {func(t *testing.T) *bench { return running(t) }, true, Running, false},
-		"waiting": {func(t *testing.T) *bench { b := following(t); b.passes(Counts{}, 9000); b.job("j").State = Waiting; return b }, true, Waiting, true},
+		"waiting": {func(t *testing.T) *bench {
+			b := following(t)
+			b.passes(Counts{}, 9000)
+			b.job("j").State = Waiting
+			return b
+		}, true, Waiting, true},
 		"outside its window": {func(t *testing.T) *bench {
 			b := running(t)
 			b.must(PauseJob{Job: "j", Nonce: testNonce, Class: WindowClass})

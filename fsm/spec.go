@@ -31,6 +31,7 @@ type Spec struct {
 	Update      bool        `json:"update,omitempty" level:"1"`     // what is newer at the destination stays
 	BackupDir   string      `json:"backup_dir,omitempty" level:"1"` // folder below the destination for what is overwritten
 	Multipart   PartsSpec   `json:"multipart,omitzero" level:"1"`
+	Placement   Placement   `json:"placement,omitzero" level:"2"`
 	List        []byte      `json:"list,omitempty"` // name of the segment that lists the segments of an uploaded list
 }
 

@@ -49,7 +49,7 @@ func (r *leadership) restAfterRound() time.Duration {
 
 // round takes back what is due (leases that expired, tasks that stand still), starts, pauses and finishes passes, and fills free slots.
 func (r *leadership) round(ctx context.Context) {
-	if err := r.release(ctx, append(r.expire(), r.stalled()...)); err != nil {
+	if err := r.release(ctx, slices.Concat(r.expire(), r.stalled(), r.excludedTasks())); err != nil {
 		return // the leadership ends, or the next round finds them again
 	}
 	r.jobRound(ctx)

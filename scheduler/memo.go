@@ -28,6 +28,11 @@ type jobMemo struct {
 	heldBack   *heldBack      // of its latest pass
 	reached    reached        // likewise
 
+	placesAt  uint64          // the job's revision when places was decoded
+	volumes   [3]string       // the current volume of each of its paths; see learnVolumes
+	unstored  *unstoredOrigin // its origin, if the state cannot store that
+	keepUntil time.Duration   // until then the memo is kept without a job, which is being submitted
+
 	// Only while it runs:
 	account *account // its share of the cluster
 	window  *window  // samples for its rate
@@ -35,8 +40,9 @@ type jobMemo struct {
 
 // passMemo lives as long as its pass is active.
 type passMemo struct {
-	announced  bool // the nodes were told that it is due
-	waitLogged bool // the log says that it waits for late writes
+	announced  bool    // the nodes were told that it is due
+	waitLogged bool    // the log says that it waits for late writes
+	dispute    dispute // the latest disagreement about its paths
 }
 
 // taskMemo lives as long as its task, whoever holds that.
@@ -51,7 +57,9 @@ func (r *leadership) forgetJobs(state *fsm.State, active map[JobKey]bool) {
 	for id, memo := range r.jobs {
 		job := state.Job(id)
 		if job == nil {
-			delete(r.jobs, id)
+			if r.cfg.Clock.Monotonic() >= memo.keepUntil {
+				delete(r.jobs, id)
+			}
 			continue
 		}
 		if !r.begins(job) {
@@ -80,13 +88,13 @@ func (r *leadership) sweepPreflights(state *fsm.State) {
 		}
 		asked := map[JobKey]time.Duration{} // a new one: maps do not shrink
 		for key, at := range s.asked {
-			if _, ok := active[key]; ok {
+			if _, ok := active[key]; ok && !s.excluded(state.Job(key.ID)) {
 				asked[key] = at
 			}
 		}
 		s.asked, s.swept = asked, true
 		for key, p := range s.preflights {
-			if revision, ok := active[key]; !ok {
+			if revision, ok := active[key]; !ok || s.excluded(state.Job(key.ID)) {
 				delete(s.preflights, key)
 			} else if p.Revision < revision && (!p.OK || state.Job(key.ID).Pass == 0) {
 				delete(s.preflights, key)

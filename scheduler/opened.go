@@ -28,13 +28,16 @@ func (s *session) setOpened(req *SyncRequest) {
 }
 
 // reviewOpened returns the open jobs that need no more work, and the running ones whose description has changed since they were opened.
-func (r *leadership) reviewOpened(state *fsm.State, o *openedJobs) (finished []JobKey, outdated []fsm.Job) {
+func (r *leadership) reviewOpened(state *fsm.State, s *session) (finished []JobKey, outdated []fsm.Job) {
+	o := &s.opened
 	if o.currentAt != 0 && o.currentAt == state.JobsChangedAt() {
 		return nil, nil
 	}
 	current := 0
 	for i, key := range o.keys {
 		switch job := state.Job(key.ID); {
+		case job != nil && !s.eligible(job):
+			finished = append(finished, key)
 		case !key.runs(job):
 			if !r.isActive(job, key) {
 				finished = append(finished, key)

@@ -198,6 +198,10 @@ func (r *leadership) jobCommand(state *fsm.State, job *fsm.Job, key JobKey) fsm.
 	if fix != nil || wait {
 		return fix
 	}
+	if r.waitReason(job, key) != "" {
+		r.jobs.of(job.ID).stuckSince = nil
+		return nil
+	}
 	passed, failed := r.preflights(job, key)
 	if none != nil {
 		passed, failed = nil, none

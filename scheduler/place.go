@@ -4,17 +4,50 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// places are what both sides of a job are; nil where nothing is recorded.
+// Indexes of paths.
+const (
+	sourcePath = iota
+	destinationPath
+	listPath
+)
+
+// paths holds the directories of a job's source, destination and list. An entry is nil if it is not
+// a local path, or not known.
+type paths [3]*store.Identity
+
+// pathNames holds the name of each entry of paths.
+var pathNames = [...]string{"source", "destination", "list"}
+
+func (p *Preflight) paths() paths { return paths{p.Source, p.Destination, p.List} }
+
+// places are the directories that a job uses; nil where nothing is recorded.
 type places struct {
 	from        *fsm.Places // what they were read from
 	pass        uint64
+	node        string // on which they were identified; "" for an import and for earlier releases
 	source      *store.Identity
 	destination *store.Identity
+	list        *store.Identity
+}
+
+func (p places) paths() paths { return paths{p.source, p.destination, p.list} }
+
+// isPath reports whether a failure of the given side may be that of a recorded directory. Failures of
+// the list count as the source's.
+func (p places) isPath(side string) bool {
+	return side == "source" && (p.source != nil || p.list != nil) || side == "destination" && p.destination != nil
+}
+
+// storedPlace is a directory in the state. Earlier releases ignore the node.
+type storedPlace struct {
+	store.Identity
+	Node string `json:"node,omitempty"`
 }
 
 // readPlaces reads what the state has of a job's places.
@@ -23,66 +56,140 @@ func readPlaces(p *fsm.Places) (places, error) {
 	if p == nil {
 		return out, nil
 	}
-	out.pass = p.Pass
-	var err error
-	if out.source, err = readPlace(p.Source); err != nil {
-		return places{}, err
+	var ids paths
+	for i, text := range []json.RawMessage{p.Source, p.Destination, p.List} {
+		if len(text) == 0 {
+			continue
+		}
+		var stored storedPlace
+		if err := json.Unmarshal(text, &stored); err != nil {
+			return places{}, fmt.Errorf("read place: %w", err)
+		}
+		ids[i], out.node = &stored.Identity, stored.Node
 	}
-	out.destination, err = readPlace(p.Destination)
-	return out, err
+	out.pass, out.source, out.destination, out.list = p.Pass, ids[sourcePath], ids[destinationPath], ids[listPath]
+	return out, nil
 }
 
-func readPlace(text json.RawMessage) (*store.Identity, error) {
-	if len(text) == 0 {
-		return nil, nil
+// encodePlaces encodes the directories that a node sees.
+func encodePlaces(node string, ids paths) (p fsm.Places, err error) {
+	for i, to := range []*json.RawMessage{&p.Source, &p.Destination, &p.List} {
+		if ids[i] == nil {
+			continue
+		}
+		*to, err = json.Marshal(storedPlace{*ids[i], node})
+		if err != nil {
+			return fsm.Places{}, fmt.Errorf("encode place: %w", err)
+		}
 	}
-	id := new(store.Identity)
-	if err := json.Unmarshal(text, id); err != nil {
-		return nil, fmt.Errorf("read place: %w", err)
-	}
-	return id, nil
+	return p, nil
 }
 
 // fixPlaces makes the command that records what a node reported.
 func fixPlaces(job *fsm.Job, key JobKey, p *Preflight, moved bool) (fsm.Command, error) {
-	cmd := fsm.FixPlaces{Job: job.ID, Nonce: job.Nonce, Pass: key.Pass, Moved: moved}
-	for _, side := range []struct {
-		from *store.Identity
-		to   *json.RawMessage
-	}{{p.Source, &cmd.Source}, {p.Destination, &cmd.Destination}} {
-		if side.from == nil {
-			continue
-		}
-		text, err := json.Marshal(side.from)
-		if err != nil {
-			return nil, fmt.Errorf("encode place: %w", err)
-		}
-		*side.to = text
+	encoded, err := encodePlaces(p.node, p.paths())
+	if err != nil {
+		return nil, err
 	}
-	return cmd, nil
+	return fsm.FixPlaces{
+		Job: job.ID, Nonce: job.Nonce, Pass: key.Pass, Moved: moved,
+		Source: encoded.Source, Destination: encoded.Destination, List: encoded.List,
+	}, nil
 }
 
-// differs names the first side that is not what is recorded, "" if both are: the same directory in the pass that the
-// record was made for, in another one any directory of the same mount, for users may replace a directory between passes.
+// differs names the first path that is not the recorded directory, and returns "" if all are. In the
+// pass of the record it must be the same directory. In another pass any directory of the same mount
+// will do, because users may replace a directory between passes.
 func (p places) differs(key JobKey, found *Preflight) (side, how string) {
 	same := (*store.Identity).SameMount
 	if p.pass == key.Pass {
 		same = (*store.Identity).Same
 	}
-	for _, s := range []struct {
-		name       string
-		want, have *store.Identity
-	}{{"source", p.source, found.Source}, {"destination", p.destination, found.Destination}} {
-		if s.want == nil || s.have == nil || same(s.want, s.have) {
+	for i, want := range p.paths() {
+		have := found.paths()[i]
+		if want == nil || have == nil || same(want, have) {
 			continue
 		}
-		how = fmt.Sprintf("%s: the node has %s, but the job works with %s", s.name, s.have, s.want)
-		if s.have.Machine != s.want.Machine && s.have.Type == s.want.Type {
+		how = fmt.Sprintf("%s: the node has %s, but the job works with %s", pathNames[i], have, want)
+		if have.Machine != want.Machine && have.Type == want.Type {
 			how += " of another machine"
 		}
-		return s.name, how
+		return pathNames[i], how
 	}
 	return "", ""
+}
+
+// foreign names the first path at which a node other than p.node has a look-alike of the recorded
+// directory, and returns "" if there is none. A look-alike passes differs, but is on a clone of the
+// file system, or is reached through a symbolic link that leads elsewhere in the mount. aliases
+// holds the current volume of each path, if that has changed since it was recorded.
+func (p places) foreign(found *Preflight, aliases *[3]string) (side string) {
+	if p.node == "" || p.node == found.node {
+		return ""
+	}
+	for i, want := range p.paths() {
+		have := found.paths()[i]
+		if want == nil || have == nil {
+			continue
+		}
+		if !sameVolume(want, have) && (aliases == nil || aliases[i] != have.Volume) {
+			return pathNames[i]
+		}
+		identical := want.Inode != 0 && have.Inode != 0 && want.Same(have)
+		if !identical && want.Path != have.Path && want.Path != "" && have.Path != "" {
+			return pathNames[i]
+		}
+	}
+	return ""
+}
+
+// vouched reports whether a node is known to have had a job's directories. Such a node keeps them
+// through a reboot, which changes their volumes.
+func vouched(job *fsm.Job, recorded places, node string) bool {
+	_, worked := slices.BinarySearch(job.Workers, node)
+	return worked || node == recorded.node
+}
+
+// differs names the first path at which a node does not see the job's directory, and explains the
+// difference. The caller holds mu.
+func (r *leadership) differs(job *fsm.Job, recorded places, key JobKey, p *Preflight) (side, how string) {
+	side, how = recorded.differs(key, p)
+	if side != "" || vouched(job, recorded, p.node) {
+		return side, how
+	}
+	side = recorded.foreign(p, &r.jobs.of(job.ID).volumes)
+	if side == "" {
+		return "", ""
+	}
+	return side, fmt.Sprintf("%s: the path leads to another directory than on %s", side, r.called(recorded.node))
+}
+
+// learnVolumes notes the current volumes of a job's directories from the pre-flight of a vouched
+// node, so that the other nodes on its machine are recognized after a reboot. The caller holds mu.
+func (r *leadership) learnVolumes(p *Preflight) {
+	if !p.OK || p.paths() == (paths{}) {
+		return
+	}
+	job := readJob(r.cfg.Machine, p.Job.ID)
+	if job == nil || job.Places == nil || keyOf(job, p.Job.Pass) != p.Job {
+		return
+	}
+	recorded := r.placesOf(job)
+	if side, _ := recorded.differs(p.Job, p); side != "" || !vouched(job, recorded, p.node) {
+		return
+	}
+	var volumes [3]string
+	for i, id := range p.paths() {
+		if id != nil {
+			volumes[i] = id.Volume
+		}
+	}
+	if memo := r.jobs.of(job.ID); memo.volumes != volumes {
+		memo.volumes = volumes
+		for _, s := range r.sessions {
+			s.ready = nil
+		}
+	}
 }
 
 // moved reports whether a side is another directory than in the pass that was recorded.

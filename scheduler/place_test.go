@@ -28,36 +28,43 @@ func bare(inode uint64) *store.Identity {
 
 func full(id *store.Identity) *store.Identity { id.Empty = false; return id }
 
+// TestChoose covers jobs whose submitting node is not known. Nodes that remain must agree.
 func TestChoose(t *testing.T) {
 	other := mounted(7)
 	other.Source = "srv:/other"
+	const ambiguous = "ambiguous"
 	for name, test := range map[string]struct {
 		sides [][2]*store.Identity // of nodes n0, n1, ...
 		want  string
 	}{
-		"one node":                          {[][2]*store.Identity{{bare(1), nil}}, "n0"},
-		"a mount beats the bare ones":       {[][2]*store.Identity{{bare(1), nil}, {bare(1), nil}, {mounted(5), nil}}, "n2"},
-		"also where it is empty":            {[][2]*store.Identity{{full(bare(1)), nil}, {&store.Identity{Type: "tmpfs", MountPoint: "/mnt", Inode: 1, Empty: true}, nil}}, "n1"},
-		"most of the mounted":               {[][2]*store.Identity{{mounted(5), nil}, {other, nil}, {other, nil}}, "n1"},
-		"as many: not empty":                {[][2]*store.Identity{{bare(1), nil}, {full(bare(2)), nil}}, "n1"},
-		"as many, all alike: the lowest":    {[][2]*store.Identity{{full(bare(1)), nil}, {full(bare(2)), nil}}, "n0"},
-		"destination missing on all":        {[][2]*store.Identity{{nil, bare(0)}, {nil, bare(0)}, {nil, mounted(0)}}, "n2"},
-		"both sides on one node":            {[][2]*store.Identity{{mounted(5), bare(1)}, {bare(1), mounted(6)}, {mounted(5), mounted(6)}}, "n2"},
-		"each side on another node":         {[][2]*store.Identity{{mounted(5), bare(1)}, {bare(1), mounted(6)}}, ""},
-		"a source of one, the destinations": {[][2]*store.Identity{{bare(1), full(bare(4))}, {full(bare(2)), bare(5)}}, "n1"},
+		"one node":                    {[][2]*store.Identity{{bare(1), nil}}, "n0"},
+		"a mount beats the bare ones": {[][2]*store.Identity{{bare(1), nil}, {bare(1), nil}, {mounted(5), nil}}, "n2"},
+		"files against a mount":       {[][2]*store.Identity{{full(bare(1)), nil}, {&store.Identity{Type: "tmpfs", MountPoint: "/mnt", Inode: 1, Empty: true}, nil}}, ambiguous},
+		"a majority":                  {[][2]*store.Identity{{mounted(5), nil}, {other, nil}, {other, nil}}, ambiguous},
+		"one is empty":                {[][2]*store.Identity{{bare(1), nil}, {full(bare(2)), nil}}, ambiguous},
+		"both have files":             {[][2]*store.Identity{{full(bare(1)), nil}, {full(bare(2)), nil}}, ambiguous},
+		"destination missing on all":  {[][2]*store.Identity{{nil, bare(0)}, {nil, bare(0)}, {nil, mounted(0)}}, "n2"},
+		"both sides on one node":      {[][2]*store.Identity{{mounted(5), bare(1)}, {bare(1), mounted(6)}, {mounted(5), mounted(6)}}, "n2"},
+		"each side on another node":   {[][2]*store.Identity{{mounted(5), bare(1)}, {bare(1), mounted(6)}}, ""},
+		"one has the destination":     {[][2]*store.Identity{{full(bare(1)), full(bare(4))}, {full(bare(2)), bare(0)}}, ambiguous},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var found []finding
+			key := JobKey{Pass: 1}
 			for i, s := range test.sides {
-				p := Preflight{Job: JobKey{Pass: 1}, OK: true, Source: s[0], Destination: s[1]}
+				p := Preflight{Job: key, OK: true, Source: s[0], Destination: s[1]}
 				found = append(found, finding{preflightAt{Preflight: p}, fmt.Sprintf("n%d", i)})
 			}
+			r := &leadership{cfg: &LeaderConfig{}, jobs: memos[string, jobMemo]{}, passes: memos[JobKey, passMemo]{}}
 			got := ""
-			if best := choose(found); best != nil {
-				got = best.node
+			switch c := r.chooseFirst(&fsm.Job{}, key, found, true, 0); {
+			case c.best != nil:
+				got = c.best.node
+			case c.waits != "":
+				got = ambiguous
 			}
 			if got != test.want {
-				t.Errorf("chose what %q has, want %q", got, test.want)
+				t.Errorf("chooseFirst = %q, want %q", got, test.want)
 			}
 		})
 	}

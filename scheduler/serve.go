@@ -138,7 +138,7 @@ func (r *leadership) answer(s *session, req *SyncRequest, resp *SyncResponse, fi
 		a.Assignments = r.assignmentsOf(state, s)
 		a.Drop = r.dropsOf(state, s)
 		a.Preflight = r.preflightsFor(state, s)
-		a.Close, a.Renew = r.reviewOpened(state, &s.opened)
+		a.Close, a.Renew = r.reviewOpened(state, s)
 		a.Shares, shared = r.sharesOf(state, s)
 		a.Shared = sharedBy(state, s)
 	})
@@ -260,7 +260,7 @@ func (r *leadership) preflightsFor(state *fsm.State, s *session) (out []Prefligh
 		jobs = r.active(state)
 	}
 	for _, job := range jobs {
-		if ready[job.ID] {
+		if ready[job.ID] || !s.eligible(job) {
 			continue
 		}
 		key, active := r.activeKey(job)
@@ -270,7 +270,7 @@ func (r *leadership) preflightsFor(state *fsm.State, s *session) (out []Prefligh
 		if at, asked := s.asked[key]; asked && now-at < preflightPatience {
 			continue
 		}
-		if p, known := s.preflights[key]; known && (now-p.at < p.pause() || r.judge(job, key, &p.Preflight).verdict != unable) {
+		if p, known := s.preflights[key]; known && (now-p.at < p.pause() || r.judge(job, key, &p.Preflight).verdict == able) {
 			continue
 		}
 		out = append(out, PreflightTask{Job: jobInfo(job), Key: key})

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
@@ -18,6 +19,9 @@ type session struct {
 	started   int64         // of that instance
 	previous  string        // instance that was superseded
 	deadline  time.Duration
+
+	name   string           // as the latest call reported it
+	labels placement.Labels // as the latest call reported them
 
 	seq         uint64 // of the latest poll
 	waiting     bool   // that poll is in flight
@@ -80,7 +84,12 @@ func (r *leadership) admit(req *SyncRequest) (s *session, lost []fsm.TaskEpoch, 
 	}
 	s.started, s.deadline = req.Started, now+LeaseTTL
 	s.leaving = s.leaving || req.Stopping
+	s.name, s.labels = req.Name, req.Labels
 	for _, p := range req.Preflights {
+		if r.cfg.Node != "" {
+			p.node = s.node
+		}
+		r.learnVolumes(&p)
 		s.preflights[p.Job] = s.heard(p, now, r.cfg.Clock.Now())
 		delete(s.asked, p.Job)
 		s.ready, s.swept = nil, false

@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -15,6 +14,9 @@ import (
 const (
 	// placeWindow is how long after the first pre-flight the others are waited for before a pass's places are fixed.
 	placeWindow = 2 * time.Second
+	// originWindow replaces placeWindow if the submitting node lacks a path. A slow node may then be
+	// the one that disagrees with the others.
+	originWindow = 10 * time.Second
 	// settleTime is how long after the start of a leadership that is, for all workers of a cluster to have called.
 	settleTime = 3 * time.Second
 	// stuckPatience is how long a running job of a cluster may have no node that can work on it: the one that could may
@@ -54,11 +56,11 @@ func (r *leadership) judge(job *fsm.Job, key JobKey, p *Preflight) Standing {
 	switch {
 	case !p.OK:
 		return Standing{Side: p.Side, Class: p.Class, Reason: p.Reason}
-	case p.Source == nil && p.Destination == nil:
+	case p.paths() == (paths{}):
 		return Standing{Ready: true, verdict: able}
 	}
 	recorded := r.placesOf(job)
-	if side, how := recorded.differs(key, p); side != "" {
+	if side, how := r.differs(job, recorded, key, p); side != "" {
 		return Standing{Side: side, Class: string(store.Misconfigured), Reason: how, lost: true}
 	}
 	if recorded.pass != key.Pass {
@@ -71,7 +73,7 @@ func (r *leadership) judge(job *fsm.Job, key JobKey, p *Preflight) Standing {
 func (r *leadership) ready(job *fsm.Job, s *session) bool {
 	key := keyOf(job, job.Pass)
 	p, known := s.preflights[key]
-	return known && r.judge(job, key, &p.Preflight).Ready
+	return known && s.eligible(job) && r.judge(job, key, &p.Preflight).Ready
 }
 
 // anyReady reports whether some node may get tasks of a running job. The caller holds mu.
@@ -92,7 +94,7 @@ func (r *leadership) readyJobs(state *fsm.State, s *session) map[string]bool {
 	}
 	s.ready, s.readyAt = make(map[string]bool, len(s.preflights)), state.JobsChangedAt()
 	for key, p := range s.preflights {
-		if job := state.Job(key.ID); key.runs(job) && r.judge(job, key, &p.Preflight).Ready {
+		if job := state.Job(key.ID); key.runs(job) && s.eligible(job) && r.judge(job, key, &p.Preflight).Ready {
 			s.ready[job.ID] = true
 		}
 	}
@@ -102,7 +104,7 @@ func (r *leadership) readyJobs(state *fsm.State, s *session) map[string]bool {
 // placesOf reads a job's places, once for each change. The caller holds mu.
 func (r *leadership) placesOf(job *fsm.Job) places {
 	memo := r.jobs.of(job.ID)
-	if memo.places != nil && memo.places.from == job.Places {
+	if memo.places != nil && memo.places.from == job.Places && memo.placesAt == job.Revision {
 		return *memo.places
 	}
 	p, err := readPlaces(job.Places)
@@ -110,7 +112,10 @@ func (r *leadership) placesOf(job *fsm.Job) places {
 		r.cfg.Logger.Error("places of a job not read", "job", job.ID, "error", err)
 	}
 	p.from = job.Places
-	memo.places = &p
+	if p.list == nil && job.Places != nil {
+		p.list = r.originPlaces(job).list // An edit has given the job another list.
+	}
+	memo.places, memo.placesAt = &p, job.Revision
 	return p
 }
 
@@ -125,6 +130,9 @@ func (r *leadership) preflights(job *fsm.Job, key JobKey) (passed, failed *Prefl
 	lost := false
 	for _, node := range slices.Sorted(maps.Keys(r.sessions)) {
 		s := r.sessions[node]
+		if s.excluded(job) {
+			continue
+		}
 		p, known := s.preflights[key]
 		if !known {
 			if s.takesWork() {
@@ -158,7 +166,8 @@ func (r *leadership) preflights(job *fsm.Job, key JobKey) (passed, failed *Prefl
 // firstAble returns a pre-flight that passed, nil if there is none.
 func (r *leadership) firstAble(job *fsm.Job, key JobKey) *Preflight {
 	for _, node := range slices.Sorted(maps.Keys(r.sessions)) {
-		if p, known := r.sessions[node].preflights[key]; known && r.judge(job, key, &p.Preflight).Ready {
+		s := r.sessions[node]
+		if p, known := s.preflights[key]; known && s.eligible(job) && r.judge(job, key, &p.Preflight).Ready {
 			return &p.Preflight
 		}
 	}
@@ -228,127 +237,18 @@ func (r *leadership) maySolveItself(job *fsm.Job, failed *Preflight) bool {
 	return now-*memo.stuckSince < stuckPatience
 }
 
-// placeCommand fixes what both sides are in a pass, when enough nodes have said what they have. wait tells that it is too
-// early; none is why no node can be right.
-func (r *leadership) placeCommand(state *fsm.State, job *fsm.Job, key JobKey) (fix fsm.Command, wait bool, none *Preflight) {
-	recorded := r.placesOf(job)
-	found, all := r.found(key)
-	if len(found) == 0 || recorded.pass == key.Pass && (job.State == fsm.Running || r.firstAble(job, key) != nil) {
-		return nil, false, nil
-	}
-	now := r.cfg.Clock.Monotonic()
-	first := slices.MinFunc(found, func(a, b finding) int { return cmp.Compare(a.at, b.at) })
-	if !all && now-first.at < placeWindow || r.cfg.Node != "" && now-r.began < settleTime {
-		return nil, true, nil
-	}
-	recorded.pass = 0 // what was fixed for a pass that did not start binds it to the mounts only
-	found = slices.DeleteFunc(found, func(f finding) bool {
-		side, _ := recorded.differs(key, &f.Preflight)
-		return side != ""
-	})
-	if len(found) == 0 {
-		return nil, false, nil // every node's standing says why
-	}
-	best := choose(found)
-	if best == nil {
-		return nil, false, &Preflight{Class: string(store.Misconfigured),
-			Reason: "no node has what is mounted for the source and what is mounted for the destination; mount both on one node at least"}
-	}
-	moved := state.Level() >= movedLevel && recorded.moved(&best.Preflight)
-	fix, err := fixPlaces(job, key, &best.Preflight, moved)
-	if err != nil {
-		r.cfg.Logger.Error("places of a job not recorded", "job", job.ID, "error", err)
-	}
-	return fix, fix == nil, nil
-}
-
-// finding is a pre-flight that passed on a node and says what the sides are there.
-type finding struct {
-	preflightAt
-	node string
-}
-
-// found collects what nodes have, ordered by node; all tells that no live node is waited for.
-func (r *leadership) found(key JobKey) (found []finding, all bool) {
-	all = true
-	for _, node := range slices.Sorted(maps.Keys(r.sessions)) {
-		s := r.sessions[node]
-		p, known := s.preflights[key]
-		switch {
-		case known && p.OK && (p.Source != nil || p.Destination != nil):
-			found = append(found, finding{p, node})
-		case !known && s.takesWork():
-			all = false
-		}
-	}
-	return found, all
-}
-
-// choose picks what a pass works with, nil if no node can be right. Where nodes have different things, those are wrong
-// that lie in a mount further up than another node's: a mount is missing there. Of the others, most nodes decide, then
-// that a source is not empty, then that a destination is not, then the lowest node ID.
-func choose(found []finding) *finding {
-	source := deepest(found, func(f *finding) *store.Identity { return f.Source })
-	destination := deepest(found, func(f *finding) *store.Identity { return f.Destination })
-	found = slices.DeleteFunc(found, func(f finding) bool { return !source[f.node] || !destination[f.node] })
-	var best *finding
-	var most score
-	for i := range found {
-		if s := scoreOf(found, &found[i]); best == nil || s.above(most) {
-			best, most = &found[i], s
-		}
-	}
-	return best
-}
-
-// deepest names the nodes on which a side does not lie in a mount further up than on another.
-func deepest(found []finding, side func(*finding) *store.Identity) map[string]bool {
-	fit := map[string]bool{}
-	deep := 0
-	for i := range found {
-		if id := side(&found[i]); id != nil {
-			deep = max(deep, id.Depth())
-		}
-	}
-	for i := range found {
-		if id := side(&found[i]); id == nil || id.Depth() == deep {
-			fit[found[i].node] = true
-		}
-	}
-	return fit
-}
-
-// score is what speaks for a finding, the weightiest first.
-type score struct{ nodes, source, destination int }
-
-func (s score) above(t score) bool {
-	return cmp.Or(cmp.Compare(s.nodes, t.nodes), cmp.Compare(s.source, t.source), cmp.Compare(s.destination, t.destination)) > 0
-}
-
-func scoreOf(found []finding, f *finding) (s score) {
-	mine := places{pass: f.Job.Pass, source: f.Source, destination: f.Destination}
-	for i := range found {
-		if side, _ := mine.differs(f.Job, &found[i].Preflight); side == "" {
-			s.nodes++
-		}
-	}
-	if f.Source != nil && !f.Source.Empty {
-		s.source = 1
-	}
-	if f.Destination != nil && !f.Destination.Empty {
-		s.destination = 1
-	}
-	return s
-}
-
 // standings tell of every node whether it can work on a job, ordered by node; nil for a job that rests.
-func (r *leadership) standings(state *fsm.State, job *fsm.Job) (out []Standing) {
+// waits reports whether the job has a waitReason.
+func (r *leadership) standings(state *fsm.State, job *fsm.Job, waits bool) (out []Standing) {
 	key, active := r.activeKey(job)
 	if !active {
 		return nil
 	}
 	for _, node := range slices.Sorted(maps.Keys(r.sessions)) {
 		st := r.standing(state, job, key, r.sessions[node])
+		if st.verdict == undecided && waits {
+			st.Reason = "it is not known to see the job's directories"
+		}
 		st.Node, st.Name = node, r.called(node)
 		out = append(out, st)
 	}
@@ -364,6 +264,8 @@ func (r *leadership) standing(state *fsm.State, job *fsm.Job, key JobKey, s *ses
 		return Standing{Reason: "it stops"}
 	case s.instance == "":
 		return Standing{Reason: "it has not called since the leader changed"}
+	case !s.eligible(job):
+		return Standing{Reason: ruleOf(job).Explain(s.member())}
 	case !known:
 		return Standing{Reason: "its pre-flight is not done yet"}
 	}

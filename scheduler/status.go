@@ -30,6 +30,12 @@ type Status struct {
 	// FailingEverywhere is set if no other node makes progress. Rate is then zero.
 	FailingEverywhere bool
 
+	// Waits is the reason why the job waits for an eligible node, for the node that has its
+	// directories, or for a placement. It is "" otherwise, and where this node does not lead.
+	Waits string
+	// Workers holds the nodes of a cluster that were assigned tasks of this pass, sorted by name.
+	Workers []NamedNode
+
 	// Done needs no more work. Besides Counts it has InFlight, and the objects that interrupted tasks did and their next holders have yet to find.
 	// What a retry has yet to try is not in it.
 	Done, All Work
@@ -60,7 +66,10 @@ func (l *Leader) Status(id string) (Status, bool) {
 		}
 		r.addProgress(state, &st)
 		if r != nil {
-			st.Nodes = r.standings(state, st.Job)
+			if key, active := r.activeKey(st.Job); active {
+				st.Waits = r.waitReason(st.Job, key)
+			}
+			st.Nodes = r.standings(state, st.Job, st.Waits != "")
 			st.Moved = r.moved(state, id)
 			st.Bottleneck = r.bottleneckOf(state, st.Job)
 			st.Outages = r.outagesOf(st.Job)
@@ -77,6 +86,9 @@ func (l *Leader) Status(id string) (Status, bool) {
 	}
 	l.cfg.Machine.Read(func(state *fsm.State) { st.addLimits(state, l.cfg.Clock.Now()) })
 	l.addRates(r, &st)
+	if l.cfg.Called != nil { // An import has no nodes to name.
+		st.Workers = WorkersOf(st.Job, l.cfg.Called)
+	}
 	st.discountFailures()
 	return st, true
 }

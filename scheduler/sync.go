@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -43,6 +44,9 @@ type SyncRequest struct {
 	Started int64 `json:"started,omitempty"`
 	// Stopping: give this process no more tasks. A poll that says so and runs nothing is its last call.
 	Stopping bool `json:"stopping,omitempty"`
+	// Name and Labels are matched against the placement of jobs. Earlier releases send neither.
+	Name   string           `json:"name,omitempty"`
+	Labels placement.Labels `json:"labels,omitempty"`
 
 	Level   int       `json:"level,omitempty"` // highest level of the state that it knows the rules of; of a poll
 	Slots   int       `json:"slots,omitempty"` // tasks this worker runs at once
@@ -126,11 +130,15 @@ type Preflight struct {
 	// What the sides are on this node, where that can differ between machines.
 	Source      *store.Identity `json:"source,omitempty"`
 	Destination *store.Identity `json:"destination,omitempty"`
+	// List is the directory of the job's list, if the node reads that from a file.
+	List *store.Identity `json:"list,omitempty"`
 	// What to add to the node's clock to get the store's.
 	SourceClockOffset      time.Duration `json:"source_clock_offset,omitempty"`
 	DestinationClockOffset time.Duration `json:"destination_clock_offset,omitempty"`
 	// LeftBehind holds the features of the source bucket that the job does not copy.
 	LeftBehind store.Features `json:"left_behind,omitempty"`
+
+	node string // ID of the sender; set by the leader of a cluster
 }
 
 // SyncResponse is the leader's answer.
@@ -176,6 +184,8 @@ func (r *SyncRequest) validate() error {
 	switch {
 	case r.Node == "" || len(r.Node) > maxNodeName:
 		return fmt.Errorf("%w: bad node name", ErrRefused)
+	case len(r.Name) > maxNodeName || r.Labels.Check() != nil:
+		return fmt.Errorf("%w: invalid name or labels", ErrRefused)
 	case r.Instance == "" || len(r.Instance) > maxInstance:
 		return fmt.Errorf("%w: bad instance", ErrRefused)
 	case r.Slots < 0 || r.Slots > maxSlots || r.Want < 0 || r.Want > maxSlots:
@@ -201,5 +211,6 @@ const maxCarried = 2 << 20
 func jobInfo(j *fsm.Job) fsm.Job {
 	info := *j
 	info.Failed, info.Audit, info.ToDelete, info.LostRanges, info.Classes, info.Carried = nil, nil, nil, nil, nil, nil
+	info.Origin, info.Workers = nil, nil
 	return info
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
@@ -52,7 +53,7 @@ const (
 	BlameJob               // the node cannot work on the job now; the leader asks again in a while
 )
 
-// WorkerConfig is what a worker works with. Everything but Clock, Renew and Unable is required.
+// WorkerConfig is what a worker works with. Name, Labels, Clock, Renew and Unable are optional.
 type WorkerConfig struct {
 	Node   string // this node's ID
 	Runner Runner
@@ -66,6 +67,9 @@ type WorkerConfig struct {
 	Unable func(err error) Blame
 	Clock  Clock
 	Logger *slog.Logger
+	// Name and Labels decide, with Node, for which jobs the node is eligible.
+	Name   string
+	Labels placement.Labels
 }
 
 // Worker runs granted tasks.
@@ -98,7 +102,7 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	if cfg.Clock == nil {
 		cfg.Clock = SystemClock{}
 	}
-	RequireFields(cfg, "Renew", "Unable")
+	RequireFields(cfg, "Renew", "Unable", "Name", "Labels")
 	cfg.safe()
 	var random [instanceBytes]byte
 	rand.Read(random[:]) // never fails
@@ -263,6 +267,7 @@ func (w *Worker) sync(ctx context.Context, req SyncRequest) (SyncResponse, error
 	defer cancel()
 	req.Node, req.Instance, req.Term = w.cfg.Node, w.instance, w.term.Load()
 	req.Started, req.Stopping = w.started, w.stopCtx.Err() != nil
+	req.Name, req.Labels = w.cfg.Name, w.cfg.Labels
 	sent := w.cfg.Clock.Monotonic()
 	resp, err := w.cfg.Leader.Sync(ctx, req)
 	switch {

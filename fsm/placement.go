@@ -1,0 +1,70 @@
+package fsm
+
+import (
+	"encoding/json"
+	"slices"
+)
+
+// MaxWorkers bounds Job.Workers. Further nodes are not recorded.
+const MaxWorkers = 1024
+
+// Placement restricts a job to some nodes. Package placement defines what it means.
+type Placement struct {
+	Labels []string `json:"labels,omitempty" level:"2"` // KEY=VALUE, sorted by key
+	Nodes  []string `json:"nodes,omitempty" level:"2"`  // names or IDs, sorted
+}
+
+// Equal reports whether both placements have the same labels and nodes.
+func (p Placement) Equal(q Placement) bool {
+	return slices.Equal(p.Labels, q.Labels) && slices.Equal(p.Nodes, q.Nodes)
+}
+
+// Origin identifies the node on which a job with local paths was submitted, and the directories
+// that the paths led to there. Unlike Places, it survives RedoJob.
+type Origin struct {
+	Node string `json:"node,omitempty" level:"2"`
+	// Source, Destination and List are in the scheduler's format, as in Places. Each is empty if the
+	// job has no such path, the node lacks it, or the node is not eligible for the job.
+	Source      json.RawMessage `json:"source,omitempty" level:"2"`
+	Destination json.RawMessage `json:"destination,omitempty" level:"2"`
+	List        json.RawMessage `json:"list,omitempty" level:"2"`
+	// Unknown is set if the node could not examine the paths in time.
+	Unknown bool `json:"unknown,omitempty" level:"2"`
+}
+
+// check validates an origin that came with a command. A nil origin is valid.
+func (o *Origin) check() error {
+	if o == nil {
+		return nil
+	}
+	if o.Node == "" || len(o.Node) > maxName || max(len(o.Source), len(o.Destination), len(o.List)) > maxPlace {
+		return invalid("origin on node %q", short(o.Node))
+	}
+	return nil
+}
+
+// editOrigin applies the parts of an edit that concern the job's paths. The caller puts the job back.
+func (j *Job) editOrigin(c *EditJob) {
+	if c.Origin != nil {
+		j.Origin = c.Origin
+		if j.Pass == 0 {
+			j.Places = nil // They were chosen under the previous origin, and nothing has used them.
+		}
+	}
+	if c.NewList && j.Places != nil {
+		j.Places = clone(j.Places)
+		j.Places.List = nil
+	}
+}
+
+// addWorker records that a node was assigned a task of a job.
+func (s *State) addWorker(id, node string) {
+	old := s.jobs[id]
+	i, found := slices.BinarySearch(old.Workers, node)
+	if found || len(old.Workers) >= MaxWorkers {
+		return
+	}
+	job := clone(old)
+	job.Workers = slices.Insert(slices.Clone(old.Workers), i, node)
+	s.putJob(job)
+}

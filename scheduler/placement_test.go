@@ -1,0 +1,315 @@
+package scheduler
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// host is a real worker whose tasks never finish, on a machine with the given directories.
+type host struct {
+	id     string
+	labels placement.Labels
+	paths  paths
+	lacks  bool // the source does not exist
+
+	opened, running atomic.Int64
+	stop            func()
+}
+
+type missingSource struct{ error }
+
+func (missingSource) Side() string { return "source" }
+
+func (h *host) start(r *rig) *host {
+	open := func(_ context.Context, job *fsm.Job) (*transfer.Job, Preflight, error) {
+		h.opened.Add(1)
+		if h.lacks {
+			return nil, Preflight{}, missingSource{errors.New("source directory missing")}
+		}
+		return &transfer.Job{ID: job.ID}, Preflight{Source: h.paths[0], Destination: h.paths[1], List: h.paths[2]}, nil
+	}
+	run := runnerFunc(func(ctx context.Context, _ *transfer.Job, _ transfer.Task, lease transfer.Lease, _ transfer.Ledger) error {
+		h.running.Add(1)
+		defer h.running.Add(-1)
+		select {
+		case <-ctx.Done():
+		case <-lease.Stopping():
+		}
+		return transfer.ErrStopped
+	})
+	w := NewWorker(WorkerConfig{
+		Node: h.id, Name: "name-" + h.id, Labels: h.labels, Runner: run, Leader: r.leader, Open: open, Slots: 1,
+		Clock: bubbleClock{}, Spool: r.spool, Logger: slog.New(slog.DiscardHandler),
+	})
+	done := make(chan error, 1)
+	go func() { done <- w.Run(context.Background()) }()
+	after(10 * time.Millisecond)
+	h.stop = func() {
+		w.Stop(context.Background())
+		if err := <-done; err != nil {
+			r.t.Errorf("worker %s: %v", h.id, err)
+		}
+		h.stop = func() {}
+	}
+	return h
+}
+
+// fleet is a cluster of hosts with one job, a.
+type fleet struct {
+	*rig
+	hosts []*host
+	edits int
+}
+
+func withFleet(t *testing.T, level int, test func(f *fleet)) {
+	t.Helper()
+	bubble(t, func(_ *testing.T, r *rig) {
+		r.must(fsm.RaiseLevel{Level: level})
+		f := &fleet{rig: r}
+		defer func() {
+			for _, h := range f.hosts {
+				h.stop()
+			}
+		}()
+		test(f)
+	}, func(cfg *LeaderConfig) { cfg.Node = "leader" })
+}
+
+func (f *fleet) add(h *host) *host {
+	f.hosts = append(f.hosts, h.start(f.rig))
+	return h
+}
+
+func (f *fleet) originOn(h *host) *fsm.Origin {
+	origin, err := NewOrigin(h.id, h.paths[0], h.paths[1], h.paths[2])
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	return origin
+}
+
+func (f *fleet) submitWith(origin *fsm.Origin, p fsm.Placement) {
+	f.must(fsm.SubmitJob{
+		ID: "a", Nonce: nonceOf("a"), Kind: "copy", Spec: []byte(`{"version":1}`), Origin: origin, Limits: fsm.JobLimits{Placement: p},
+	})
+}
+
+func (f *fleet) place(origin *fsm.Origin, p fsm.Placement) {
+	f.edits++
+	base := f.job("a").SpecHash()
+	f.must(fsm.EditJob{
+		Job: "a", Nonce: nonceOf("a"), Kind: "copy", Base: base[:], Spec: fmt.Appendf(nil, `{"version":1,"priority":%d}`, f.edits),
+		Scope: fsm.EditLive, Origin: origin, Limits: fsm.JobLimits{Placement: p},
+	})
+}
+
+func (f *fleet) redo() {
+	f.must(fsm.PauseJob{Job: "a", Nonce: nonceOf("a"), Class: fsm.OperatorClass})
+	f.must(fsm.RedoJob{Job: "a", Nonce: nonceOf("a")})
+}
+
+// expect waits for longer than any timeout of the leader, then checks which nodes may have tasks. If
+// there are none, the job must wait with a reason that contains the given text.
+func (f *fleet) expect(ready, reason string) {
+	f.t.Helper()
+	after(3 * stuckPatience)
+	st, _ := f.leader.Status("a")
+	var got []string
+	for _, n := range st.Nodes {
+		if n.Ready {
+			got = append(got, n.Node)
+		}
+	}
+	if strings.Join(got, " ") != ready || !strings.Contains(st.Waits, reason) || (st.Waits == "") != (ready != "") {
+		f.t.Errorf("job is %s (%s), ready on %q and waits with %q; want it ready on %q, waiting with %q",
+			st.Job.State, st.Job.Reason, got, st.Waits, ready, reason)
+	}
+	running := int64(0)
+	for _, h := range f.hosts {
+		running += h.running.Load()
+		if h.running.Load() > 0 && !slices.Contains(got, h.id) {
+			f.t.Errorf("%s runs a task, but only %q are ready", h.id, got)
+		}
+	}
+	if (running > 0) != (ready != "") {
+		f.t.Errorf("%d tasks are running while %q are ready", running, got)
+	}
+}
+
+// onDisk returns a directory on a machine's own disk. All machines are clones: only the boot differs.
+func onDisk(boot string) *store.Identity {
+	return &store.Identity{Type: "ext4", Machine: "image", MountRoot: "/", MountPoint: "/", MountInode: 2, Inode: 7, Volume: boot, Path: "data"}
+}
+
+func altered(id *store.Identity, change func(*store.Identity)) *store.Identity {
+	change(id)
+	return id
+}
+
+func TestPathsBelongToTheSubmitter(t *testing.T) {
+	empty := func(id *store.Identity) { id.Empty = true }
+	absent := func(n int) func(*store.Identity) {
+		return func(id *store.Identity) { id.Inode, id.Empty, id.Missing = 0, true, n }
+	}
+	ownMount := func(id *store.Identity) { id.MountPoint, id.MountInode = "/data", 9 }
+	linked := func(id *store.Identity) { id.Inode, id.Path = 8, "other" }
+	a, b, c := func() *store.Identity { return onDisk("a") }, func() *store.Identity { return onDisk("b") }, func() *store.Identity { return onDisk("c") }
+	for name, test := range map[string]struct {
+		sees          [3]paths // of n0, n1 and the submitter n2; a node without paths lacks the source
+		ready, reason string
+	}{
+		"clones":                     {[3]paths{{a()}, {b()}, {c()}}, "n2", ""},
+		"against a majority":         {[3]paths{{a()}, {a()}, {c()}}, "n2", ""},
+		"against a share":            {[3]paths{{mounted(5)}, {mounted(5)}, {c()}}, "n2", ""},
+		"shared with one":            {[3]paths{{mounted(5)}, {b()}, {mounted(5)}}, "n0 n2", ""},
+		"link within the mount":      {[3]paths{{altered(c(), linked)}, {c()}, {c()}}, "n1 n2", ""},
+		"list":                       {[3]paths{{2: a()}, {2: b()}, {2: c()}}, "n2", ""},
+		"new destination":            {[3]paths{{1: a()}, {1: altered(b(), absent(1))}, {1: altered(c(), absent(1))}}, "n2", ""},
+		"destination only elsewhere": {[3]paths{{1: altered(a(), absent(2))}, {1: b()}, {1: altered(c(), absent(2))}}, "n1", ""},
+		"deep new destination":       {[3]paths{{a(), a()}, {b(), b()}, {c(), altered(c(), absent(2))}}, "n2", ""},
+		"bare mount point":           {[3]paths{{mounted(5)}, {altered(b(), empty)}, {altered(c(), empty)}}, "n0", ""},
+		"empty against own disks":    {[3]paths{{altered(a(), ownMount)}, {altered(b(), ownMount)}, {altered(c(), empty)}}, "n2", ""},
+		"lacking, one has it":        {[3]paths{{}, {b()}, {}}, "n1", ""},
+		"lacking, two agree":         {[3]paths{{mounted(5)}, {mounted(5)}, {}}, "n0 n1", ""},
+		"lacking, two disagree":      {[3]paths{{a()}, {b()}, {}}, "", "different directories on n0, n1"},
+		"lacking, mount against own": {[3]paths{{mounted(5)}, {b()}, {}}, "", "placement.nodes"},
+	} {
+		for _, level := range []int{1, 2} {
+			if level == 1 && name == "list" {
+				continue // Level 1 cannot record the directory of a list.
+			}
+			t.Run(fmt.Sprintf("%s at level %d", name, level), func(t *testing.T) {
+				withFleet(t, level, func(f *fleet) {
+					for i, sees := range test.sees {
+						f.add(&host{id: fmt.Sprint("n", i), paths: sees, lacks: sees == paths{}})
+					}
+					origin := f.originOn(f.hosts[2])
+					if level == 1 {
+						f.leader.RememberOrigin("a", nonceOf("a"), origin)
+						after(time.Second)
+						origin = nil
+					}
+					f.submitWith(origin, fsm.Placement{})
+					f.expect(test.ready, test.reason)
+				})
+			})
+		}
+	}
+}
+
+func TestJobWaitsForItsSubmitter(t *testing.T) {
+	withFleet(t, 2, func(f *fleet) {
+		f.add(&host{id: "clone", paths: paths{onDisk("b")}})
+		f.add(&host{id: "lacking", lacks: true})
+		own := f.add(&host{id: "own", paths: paths{onDisk("a")}})
+		own.stop()
+		f.submitWith(f.originOn(own), fsm.Placement{})
+		f.expect("", "directories on own, which is down")
+
+		own = f.add(&host{id: "own", paths: paths{onDisk("a")}})
+		f.expect("own", "")
+		own.stop()
+		f.expect("", "bring own back")
+
+		// After a reboot the node is recognized by its ID, and its neighbor on the machine through it.
+		neighbor := f.add(&host{id: "neighbor", paths: paths{onDisk("rebooted")}})
+		own = f.add(&host{id: "own", paths: paths{onDisk("rebooted")}})
+		f.expect("neighbor own", "")
+		own.stop()
+		f.expect("neighbor", "")
+		neighbor.stop()
+
+		// Neither a placement nor a redo alone moves the job to another directory.
+		f.redo()
+		f.expect("", "placement.nodes=NAME")
+		f.place(&fsm.Origin{Node: "own"}, fsm.Placement{Nodes: []string{"name-clone"}})
+		f.expect("clone", "")
+	})
+}
+
+func TestRunningJobKeepsItsDirectoryUnderANewPlacement(t *testing.T) {
+	withFleet(t, 2, func(f *fleet) {
+		f.add(&host{id: "clone", paths: paths{onDisk("b")}})
+		own := f.add(&host{id: "own", paths: paths{onDisk("a")}})
+		f.submitWith(f.originOn(own), fsm.Placement{})
+		f.expect("own", "")
+		f.place(&fsm.Origin{Node: "own"}, fsm.Placement{Nodes: []string{"clone"}})
+		f.expect("", "which its placement excludes")
+		f.redo()
+		f.expect("clone", "")
+	})
+}
+
+func TestSharedDirectoryOutlivesEveryNode(t *testing.T) {
+	withFleet(t, 2, func(f *fleet) {
+		nas := func(inode uint64) paths {
+			return paths{altered(mounted(inode), func(id *store.Identity) { id.Path = "data" })}
+		}
+		f.add(&host{id: "stranger", paths: paths{onDisk("b")}})
+		old := f.add(&host{id: "n0", paths: nas(5)})
+		f.submitWith(f.originOn(old), fsm.Placement{})
+		for _, id := range []string{"n1", "n2"} {
+			next := f.add(&host{id: id, paths: nas(5)})
+			old.stop()
+			f.expect(id, "")
+			old = next
+		}
+		if got := f.job("a").Workers; !slices.Equal(got, []string{"n1", "n2"}) {
+			t.Errorf("Workers = %q, want n1 and n2", got)
+		}
+		old.stop()
+		f.add(&host{id: "n3", paths: nas(6)}) // The directory was removed and created again.
+		f.redo()
+		f.expect("n3", "")
+	})
+}
+
+func TestDisagreementOutlastsARestart(t *testing.T) {
+	withFleet(t, 2, func(f *fleet) {
+		f.add(&host{id: "n0", paths: paths{onDisk("a")}})
+		other := f.add(&host{id: "n1", paths: paths{onDisk("b")}})
+		f.submitWith(nil, fsm.Placement{}) // as an earlier release stored it
+		f.expect("", "different directories")
+		other.stop()
+		f.expect("", "different directories")
+		f.place(nil, fsm.Placement{Nodes: []string{"n0"}})
+		f.expect("n0", "")
+	})
+}
+
+func TestIneligibleNodesNeverOpenAJob(t *testing.T) {
+	withFleet(t, 2, func(f *fleet) {
+		plain := f.add(&host{id: "plain"})
+		dc1 := f.add(&host{id: "dc1", labels: placement.Labels{"site": "dc1"}})
+		f.submitWith(nil, fsm.Placement{Labels: []string{"site=dc2"}})
+		f.expect("", "placement.labels site=dc2")
+		if got := f.standingOf("dc1").Reason; !strings.Contains(got, "lacks the label site=dc2") {
+			t.Errorf("reason for dc1 = %q, want the missing label", got)
+		}
+		dc2 := f.add(&host{id: "dc2", labels: placement.Labels{"site": "dc2", "disk": "ssd"}})
+		f.expect("dc2", "")
+		dc2.stop()
+		f.expect("", "no eligible node")
+		if n := plain.opened.Load() + dc1.opened.Load(); n != 0 {
+			t.Errorf("ineligible nodes opened the job %d times, want 0", n)
+		}
+
+		// An edit takes the running task from a node that it excludes.
+		f.place(nil, fsm.Placement{Nodes: []string{"name-plain"}})
+		f.expect("plain", "")
+		f.place(nil, fsm.Placement{Labels: []string{"site=dc1"}})
+		f.expect("dc1", "")
+	})
+}
