@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/schedule"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
@@ -27,6 +28,9 @@ type Job struct {
 	Outages     []Outage     `json:"outages,omitempty"` // endpoints that a running job waits for; empty where no leader answers
 	Nodes       []Node       `json:"nodes,omitempty"`   // of one job that is to be worked on, by ID; empty where no leader answers
 	Errors      []KeyError   `json:"errors"`
+
+	// WorkedBy holds the nodes that were assigned tasks of this pass. It is absent below state level 2.
+	WorkedBy []Worker `json:"worked_by,omitempty"`
 
 	Bottleneck *Bottleneck `json:"bottleneck,omitempty"` // absent where it is not clear, or no leader that saw it answers
 
@@ -187,6 +191,7 @@ func NewJob(job *fsm.Job) Job {
 // jobOf describes a job with what its running tasks did.
 func jobOf(st scheduler.Status) Job {
 	d := NewJob(st.Job)
+	d.addPlacement(&st)
 	d.ListingDone = st.ListingDone
 	d.Objects, d.Bytes, d.List = objectsOf(st.Counts), bytesOf(st.Counts), NewListLines(st.Counts)
 	if st.Job.Type == "copy" {
@@ -307,6 +312,9 @@ type Machine struct {
 	Disk           string  `json:"disk,omitempty"`      // low: nearly full, so that the node works and leads no more; else empty
 	Stateless      bool    `json:"stateless,omitempty"` // a live nonvoter that holds no copy of the state, and asks the leader
 	SaidBye        bool    `json:"-"`                   // before it was dead
+
+	// Labels is nil for a node that has none or does not respond. The pointer keeps Machine comparable.
+	Labels *placement.Labels `json:"labels,omitempty"`
 	// Leave is set while the node is leaving the cluster.
 	Leave *LeaveProgress `json:"leave,omitempty"`
 }

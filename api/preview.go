@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/bucketbrigade/brigade/placement"
 )
 
 // What bounds the questions to other nodes about a destination.
@@ -31,7 +33,31 @@ type Preview struct {
 	Problem     string      `json:"problem,omitempty"` // why no node could look at the destination
 	Class       string      `json:"class,omitempty"`   // of that problem, where a store reported it
 	Node        string      `json:"node"`              // that looked
+	// Ineligible is set if the job's placement excludes the node, so that it did not list the destination.
+	Ineligible bool `json:"ineligible,omitempty"`
+	// MountDepth is the number of path elements in the mount point of a local destination.
+	MountDepth int `json:"mount_depth,omitempty"`
+	// Decisive is set if a job submitted on the node would write to the node's own directory.
+	Decisive bool `json:"-"`
+	// Eligible reports whether the job's placement allows a node. If it is nil, all nodes are eligible.
+	Eligible func(placement.Node) bool `json:"-"`
 	Freshness
+}
+
+// replaces reports whether another node's preview says more about a job than best, the most telling
+// one so far. own is the preview of the node that received the request.
+func (p *Preview) replaces(best, own *Preview) bool {
+	switch {
+	case p.Ineligible:
+		return false
+	case best.Ineligible:
+		return true
+	case p.Problem != "":
+		return false
+	case own.Decisive && (own.Objects > 0 || p.MountDepth <= own.MountDepth):
+		return false // Only an empty mount point yields to another node's directory.
+	}
+	return best.Problem != "" || p.Objects > best.Objects
 }
 
 // nodeForwarder is a Forwarder that reaches every node.
@@ -51,21 +77,22 @@ func (s *Server) preview(ctx context.Context, in *call) (*reply, error) {
 		return nil, err
 	}
 	own.Node = s.cfg.Node
-	if to, ok := s.cfg.Forwarder.(nodeForwarder); ok && (own.Local || own.Problem != "") && in.Header.Get(ForwardedHeader) == "" {
+	if to, ok := s.cfg.Forwarder.(nodeForwarder); ok && (own.Local || own.Problem != "" || own.Ineligible) && in.Header.Get(ForwardedHeader) == "" {
 		own = s.askOthers(ctx, in, to, own)
 	}
 	return &reply{document: own}, nil
 }
 
 // askOthers lets other nodes look as well, and returns the answer of the one that saw most.
-func (s *Server) askOthers(ctx context.Context, in *call, to nodeForwarder, best *Preview) *Preview {
+func (s *Server) askOthers(ctx context.Context, in *call, to nodeForwarder, own *Preview) *Preview {
+	best := own
 	ctx, cancel := context.WithTimeout(ctx, askedLimit)
 	defer cancel()
 	var asking sync.WaitGroup
 	var mu sync.Mutex
 	asked := 0
 	for _, n := range s.cfg.Members.Machines(ctx) {
-		if n.ID == s.cfg.Node || n.State != Alive || asked == maxAsked {
+		if n.ID == s.cfg.Node || n.State != Alive || asked == maxAsked || own.Eligible != nil && !own.Eligible(n.Member()) {
 			continue
 		}
 		asked++
@@ -77,7 +104,7 @@ func (s *Server) askOthers(ctx context.Context, in *call, to nodeForwarder, best
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			if saw.Problem == "" && (best.Problem != "" || saw.Objects > best.Objects) {
+			if saw.replaces(best, own) {
 				best = saw
 			}
 		})

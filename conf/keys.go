@@ -65,7 +65,7 @@ func keys() []key {
 		reads("restore.days", func(j *Job) *int { return &j.Restore.Days }, whole[int](1, 365)),
 		{path: "restore.speed", set: setSpeed},
 		live(reads("max_failures", func(j *Job) *int64 { return &j.MaxFailures }, whole[int64](1, 1<<53))),
-	}, scheduleKeys(), stopKeys(), deleteKeys(), overwriteKeys(), multipartKeys(), failureKeys(), []key{
+	}, scheduleKeys(), stopKeys(), deleteKeys(), overwriteKeys(), multipartKeys(), failureKeys(), placementKeys(), []key{
 		{path: "limits"},
 		live(reads("limits.bandwidth", func(j *Job) *string { return &j.Limits.Bandwidth }, value.rates)),
 		live(reads("limits.requests", func(j *Job) *string { return &j.Limits.Requests }, value.requestRates)),
@@ -295,6 +295,9 @@ func (j *Job) apply(parent string, m value) error {
 
 // set gives one key its value; a mapping's value sets the keys in it.
 func (j *Job) set(path string, at position, v value) error {
+	if label, ok := strings.CutPrefix(path, labelsKey+"."); ok {
+		return j.set(labelsKey, at, j.withLabel(label, v))
+	}
 	k := keyAt(path)
 	if err := k.check(path, at); err != nil {
 		return err

@@ -33,6 +33,9 @@
 #paths: [/srv/photos, /mnt/archive]
 #token-hosts: [storage.example.com]
 
+# Labels by which jobs select nodes (placement.labels).
+#label: [site=dc2, disk=ssd]
+
 # The process.
 #log-level: info       # live; the setting `log.level` of the cluster goes before it
 #log-format: text      # or json, a document a line

@@ -153,7 +153,8 @@ func holds(j *api.Job) (all []hold) {
 		}
 		all = append(all, hold{text, strings.Join(f.Names, ", "), f.Reason})
 	}
-	if j.State == fsm.Paused || j.State == fsm.Failed || j.State == fsm.Canceled || j.WaitsUntil != nil {
+	if j.State == fsm.Paused || j.State == fsm.Failed || j.State == fsm.Canceled || j.WaitsUntil != nil ||
+		j.Class == api.PlacementClass {
 		all = append(all, hold{"The job stands still", "", j.Reason})
 	}
 	all = append(all, bottleneckHolds(j.Bottleneck)...)

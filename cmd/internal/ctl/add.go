@@ -208,6 +208,8 @@ func (a *app) foresee(ctx context.Context, cmd *cobra.Command, c *api.Client, d 
 		said = fmt.Sprintf("%s would be refused: a job of this ID exists, with another description; %s changes it", p.ID, d.editCommand(p.ID))
 	case p.Objects > 0:
 		said += fmt.Sprintf("; %s already holds %s", place, standingObjects(p))
+	case p.Ineligible:
+		said += "; it would wait for an eligible node, and its destination was not checked"
 	case p.Problem != "":
 		said += "; what stands at its destination could not be seen: " + term.Printable(p.Problem)
 	case p.Destination != "":
@@ -233,6 +235,9 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *api.Client, d *des
 		}
 		if p.Same {
 			return a.addedBefore(cmd, p)
+		}
+		if p.Ineligible {
+			a.Warnf("no live node matches the placement of %s: it will wait for one, and its destination was not checked for existing objects", p.ID)
 		}
 		if err := a.agreeTo(p, a.Interactive() && !term.WantsJSON(cmd)); err != nil {
 			return err

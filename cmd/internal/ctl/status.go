@@ -235,7 +235,7 @@ func standstills(jobs []api.Job) (lines []string) {
 			lines = append(lines, j.ID+" waits: "+waitsFor(j))
 		case len(j.Failing) > 0:
 			lines = append(lines, j.ID+" is failing: "+job.FailingText(j.Failing, true))
-		case j.WaitsUntil != nil:
+		case j.WaitsUntil != nil, j.Class == api.PlacementClass:
 			lines = append(lines, j.ID+" waits: "+term.Printable(j.Reason))
 		case j.State == fsm.Paused && j.Reason != "":
 			lines = append(lines, j.ID+" "+job.StateSentence(j.State, j.Reason))
@@ -338,9 +338,10 @@ func machineTable(m *api.Machines, paint painter) string {
 	}
 	if len(m.KeptOut) > 0 {
 		return g.String() + toleranceLine(m) + "\nof another cluster, and kept out: " + term.Printable(strings.Join(m.KeptOut, ", ")) +
-			"\nA node that once ran alone is a cluster of its own. To have it join, stop it, move its data directory away, and start it again; its jobs stay behind."
+			"\nA node that once ran alone is a cluster of its own. To have it join, stop it, move its data directory away, and start it again; its jobs stay behind." +
+			labelTable(m.Nodes)
 	}
-	return g.String() + toleranceLine(m)
+	return g.String() + toleranceLine(m) + labelTable(m.Nodes)
 }
 
 // machineRole tells a node that only works from the nonvoters that hold the state.
@@ -429,6 +430,9 @@ func jobText(j *api.Job, history ...string) string {
 		row("held back", "by %s", job.BottleneckText(j.Bottleneck))
 	}
 	row("tasks", "%d running, %d pending, %d done, %d given up", j.Tasks.Running, j.Tasks.Pending, j.Tasks.Done, j.Tasks.Failed)
+	if len(j.WorkedBy) > 0 {
+		row("worked by", "%s", term.Printable(strings.Join(j.WorkerNames(), ", ")))
+	}
 	if j.ETASeconds != nil {
 		row("eta", "%s", remaining(j))
 	}

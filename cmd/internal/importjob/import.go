@@ -154,6 +154,7 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 	f.keepSchedule(j)
 	a.TellNotes(args[0], j.Notes)
 	a.TellNotes("", idleNotes(j))
+	j.Placement = fsm.Placement{}
 	a.Warn(f.notes)
 	a.ProtectOwn()
 	ends, err := a.Locate(ctx, j)

@@ -2,6 +2,7 @@ package importjob
 
 import (
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -12,6 +13,9 @@ func idleNotes(j *conf.Job) (notes []conf.Note) {
 	}
 	if len(j.Notify.Mail) > 0 {
 		notes = append(notes, conf.Note{Key: "notify.mail", Text: "has no effect on an import: only the nodes of a cluster send mail"})
+	}
+	if !j.Placement.Equal(fsm.Placement{}) {
+		notes = append(notes, conf.Note{Key: "placement", Text: "has no effect on an import, which runs on this machine; ctl add honors it"})
 	}
 	if at, err := store.Parse(j.Destination.URL); err == nil && at.Options.Get("links") == "follow" {
 		notes = append(notes, conf.Note{Key: "destination.url", Text: "links=follow has no effect on what is written; it belongs to the source"})

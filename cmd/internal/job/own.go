@@ -11,6 +11,9 @@ import (
 
 // openStore opens a store that does without the program's own files.
 func (a *Env) openStore(ctx context.Context, cfg store.Config) (store.Destination, error) {
+	if ctx.Value(noStoresKey{}) != nil {
+		return nil, errNoStores
+	}
 	cfg.Guard = a.Own
 	return a.Stores.Open(ctx, cfg)
 }

@@ -73,6 +73,9 @@ func (r *Report) Write(w io.Writer) error {
 			p.Line("held back by %s", BottleneckText(b))
 		}
 	}
+	if len(r.Job.WorkedBy) > 0 {
+		p.Line("worked on by %s", term.Printable(strings.Join(r.Job.WorkerNames(), ", ")))
+	}
 	if r.Job.List != nil {
 		p.Line("the list has %s", ListLinesText(r.Job.List))
 	}

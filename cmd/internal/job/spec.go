@@ -78,6 +78,7 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 	limits.Retries, limits.StopOnError = spec.Retries, spec.OnError == conf.OnErrorStop
 	limits.AwaitArchived, limits.Schedule = spec.Archived == "restore", spec.Schedule
 	limits.Window, limits.StopAfter = spec.Window, spec.StopAfter
+	limits.Placement = spec.Placement
 	if spec.Delete.Mode == conf.DeleteApply {
 		percent, _ := conf.ParseShare(spec.Delete.MaxShare) // it was read without an error when the job was described; 0 deletes nothing
 		limits.Delete = fsm.DeleteLimits{Apply: true, Max: spec.Delete.Max, Percent: percent}

@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/machine"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -44,6 +45,7 @@ type nodeFlags struct {
 	coreDumps                         bool
 	metricsOpen                       bool
 	paths, tokenHosts                 string
+	labels                            labelFlag
 }
 
 // nodeConfig is what a node runs with.
@@ -71,11 +73,13 @@ type nodeConfig struct {
 	metricsOpen     bool     // /metrics takes no token
 	paths           []string // folders that jobs may use, absolute; none: all
 	tokenHosts      []string // that get this machine's own tokens besides their vendors'
+	labels          placement.Labels
 }
 
 func (f *nodeFlags) register(fs *pflag.FlagSet) {
 	fs.StringVar(&f.data, "data", "", "data directory (default /var/lib/brigade for root, else $XDG_STATE_HOME/brigade/node)")
 	fs.StringVar(&f.name, "name", "", "what people call the node (default: the name of this machine)")
+	fs.Var(&f.labels, "label", "label for the placement of jobs, KEY=VALUE; may be repeated")
 	fs.StringVar(&f.join, "join", "", "gossip addresses of nodes to join, HOST[:PORT],..., or a file with one a line")
 	fs.StringVar(&f.bind, "bind", "", "IP address of the peer and gossip ports (default all with a cluster key, else 127.0.0.1)")
 	fs.StringVar(&f.advertise, "advertise", "", "address at which the other nodes reach this one (default: found out)")
@@ -132,6 +136,10 @@ func (a *app) nodeConfigOf(f *nodeFlags) (nodeConfig, error) {
 	}
 	if c.name, err = nameOf(f.name); err != nil {
 		return nodeConfig{}, err
+	}
+	c.labels, err = placement.ParseLabels(f.labels.texts...)
+	if err != nil {
+		return nodeConfig{}, term.BadFlag("label", "%w", err)
 	}
 	if err := c.logLevel.UnmarshalText([]byte(f.logLevel)); err != nil {
 		return nodeConfig{}, term.BadFlag("log-level", "%q is not known; allowed: debug, info, warn, error", f.logLevel)

@@ -60,6 +60,9 @@ func (d *jobSpecs) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chang
 	c := api.Change{Fields: fields, Command: fsm.EditJob{
 		Job: j.ID, Nonce: j.Nonce, Spec: encoded, Kind: spec.Type, Limits: job.LimitsOf(spec), Priority: spec.Priority, Renews: len(renewed) > 0,
 	}}
+	if err := d.editOrigin(ctx, &c.Command, j, &before, &spec); err != nil {
+		return api.Change{}, err
+	}
 	bound := goesByList(j) && job.ListChanged(before, spec)
 	for _, f := range fields {
 		if !conf.IsLive(f) {

@@ -34,6 +34,7 @@ type jobSpecs struct {
 	rates       *rateKeeper                        // nil: what jobs move is not counted
 	names       *nodeNames                         // nil: nodes go by their IDs
 	proofs      proofKeeper
+	placer
 }
 
 // Submission makes the command of a description, credentials sealed.
@@ -58,7 +59,9 @@ func (d *jobSpecs) Submission(ctx context.Context, text, nonce []byte) (fsm.Subm
 	if err != nil {
 		return fsm.SubmitJob{}, fmt.Errorf("encode spec: %w", err)
 	}
-	return fsm.SubmitJob{ID: spec.ID, Nonce: nonce, Kind: spec.Type, Spec: encoded, Limits: job.LimitsOf(spec), Priority: spec.Priority}, nil
+	cmd := fsm.SubmitJob{ID: spec.ID, Nonce: nonce, Kind: spec.Type, Spec: encoded, Limits: job.LimitsOf(spec), Priority: spec.Priority}
+	err = d.setOrigin(ctx, &cmd, &spec)
+	return cmd, err
 }
 
 // parse reads and checks a description as it was sent. What it leaves hidden of the URLs of lists comes from before, the job as it was, if
@@ -82,6 +85,7 @@ func (d *jobSpecs) parse(ctx context.Context, text []byte, before *fsm.Spec) (*c
 			return nil, job.Sides{}, j.Fail(key, fmt.Sprintf("%q is relative to a directory that a node does not know", url), "an absolute path, or a URL")
 		}
 	}
+	ctx = d.restrict(ctx, j.Placement)
 	ends, err := d.app.LocateSent(ctx, j, literalCredentials, urlsOf(before)...)
 	if err != nil {
 		return nil, job.Sides{}, err
@@ -191,6 +195,14 @@ func (d *jobSpecs) AbortUploads(ctx context.Context, j *fsm.Job) error {
 	if len(uploads) == 0 {
 		return nil
 	}
+	if !d.eligible(j.Limits.Placement) {
+		return d.abortElsewhere(ctx, j, uploads)
+	}
+	return d.abortHere(ctx, j, uploads)
+}
+
+// abortHere aborts uploads of a job with requests from this node.
+func (d *jobSpecs) abortHere(ctx context.Context, j *fsm.Job, uploads []*fsm.Upload) error {
 	ends, _, err := d.sidesOf(j)
 	if err != nil {
 		return err
@@ -242,12 +254,12 @@ func (d *jobSpecs) Openable(j *fsm.Job) error {
 }
 
 // open opens both sides of a job and proves that this node can use them.
-func (d *jobSpecs) open(ctx context.Context, job *fsm.Job) (*transfer.Job, scheduler.Preflight, error) {
-	ends, spec, err := d.sidesOf(job)
+func (d *jobSpecs) open(ctx context.Context, j *fsm.Job) (*transfer.Job, scheduler.Preflight, error) {
+	ends, spec, err := d.sidesOf(j)
 	if err != nil {
 		return nil, scheduler.Preflight{}, err
 	}
-	open, err := d.app.OpenSides(ctx, ends, hex.EncodeToString(job.Nonce), d.concurrency)
+	open, err := d.app.OpenSides(ctx, ends, hex.EncodeToString(j.Nonce), d.concurrency)
 	if err != nil {
 		return nil, scheduler.Preflight{}, err
 	}
@@ -255,9 +267,11 @@ func (d *jobSpecs) open(ctx context.Context, job *fsm.Job) (*transfer.Job, sched
 	if err != nil {
 		return nil, scheduler.Preflight{}, errors.Join(err, open.Close())
 	}
-	work.Traffic = d.rates.follow(job, ends)
+	work.Traffic = d.rates.follow(j, ends)
 	d.spareOthers(work, spec)
-	return work, open.Preflight(), nil
+	preflight := open.Preflight()
+	preflight.List = d.app.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&spec).List}).List
+	return work, preflight, nil
 }
 
 // neighborsKept is how long it holds which other jobs copy to a job's destination.

@@ -123,6 +123,9 @@ func (n *node) self() api.Machine {
 		ID: n.dir.NodeID, Name: n.cfg.name, Address: n.address, API: n.address, State: api.Alive, Role: roleVoter, Slots: job.TaskSlots,
 		BytesPerSecond: n.written.bytesPerSecond(), Version: term.Version(), Leave: n.activeLeave(),
 	}
+	if len(n.cfg.labels) > 0 {
+		m.Labels = &n.cfg.labels
+	}
 	if n.disk.isLow() {
 		m.Disk = api.DiskLow
 	}

@@ -216,7 +216,7 @@ func (m *manyMembers) ask(ctx context.Context, machine *api.Machine, remember fu
 		}
 	}
 	machine.Slots, machine.BytesPerSecond = self.Slots, self.BytesPerSecond
-	machine.Leave = self.Leave
+	machine.Leave, machine.Labels = self.Leave, self.Labels
 	remember(self.Gone)
 }
 

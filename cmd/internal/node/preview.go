@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -26,21 +27,25 @@ const (
 // Preview implements api.Jobs: it reports whether there is a job of that ID, and if not, what stands at the destination of a job
 // that would write to it.
 func (d *jobSpecs) Preview(ctx context.Context, text []byte) (*api.Preview, error) {
-	job, ends, err := d.parse(ctx, text, nil)
+	j, ends, err := d.parse(ctx, text, nil)
 	if err != nil {
 		return nil, api.InvalidJob(err)
 	}
-	p := &api.Preview{ID: job.ID}
+	p := &api.Preview{ID: j.ID, Eligible: placement.Rule(j.Placement).Allows}
 	var known *fsm.Job
-	d.machine.Read(func(s *fsm.State) { known = s.Job(job.ID) })
+	d.machine.Read(func(s *fsm.State) { known = s.Job(j.ID) })
 	switch {
 	case known != nil:
-		p.Exists, p.State, p.Same = true, string(known.State), d.same(known, job, ends)
+		p.Exists, p.State, p.Same = true, string(known.State), d.same(known, j, ends)
 		return p, nil
-	case job.Type != "copy":
+	case j.Type != "copy":
 		return p, nil
 	}
 	p.Destination = ends.Destination.At.String()
+	if !d.eligible(j.Placement) {
+		p.Ineligible = true
+		return p, nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, lookPatience)
 	defer cancel()
 	if err := d.look(ctx, ends.Destination, p); err != nil {
@@ -49,6 +54,11 @@ func (d *jobSpecs) Preview(ctx context.Context, text []byte) (*api.Preview, erro
 		if errors.As(err, &cause) {
 			p.Class = string(cause.Class)
 		}
+	}
+	if p.Local {
+		spec := job.SpecOf(j, ends)
+		dirs := d.app.Identify(ctx, job.LocalPathsOf(&spec))
+		p.Decisive = dirs.Destination != nil && (dirs.Destination.Missing <= 1 || dirs.Source != nil)
 	}
 	return p, nil
 }
@@ -77,7 +87,9 @@ func (d *jobSpecs) look(ctx context.Context, s *job.Side, p *api.Preview) (err e
 		return err
 	}
 	defer func() { err = errors.Join(err, o.Store.Close()) }()
-	p.Local = o.Place != nil
+	if o.Place != nil {
+		p.Local, p.MountDepth = true, o.Place.Depth()
+	}
 	err = transfer.Walk(ctx, o.Store, func(o *store.Object) error {
 		if p.Objects == lookObjects {
 			return job.ErrStopReading

@@ -112,6 +112,7 @@ func (d *jobSpecs) prove(ctx context.Context, j *fsm.Job, read *atomic.Int64) (s
 		return nil, false, err
 	}
 	about := report.About(j, spec)
+	about.WorkedBy = (&api.Job{WorkedBy: d.workersOf(j)}).WorkerNames()
 	records := report.NewSummary(&about)
 	defer records.Close()
 	for from := ""; ; {

@@ -350,6 +350,7 @@ func (d *jobSpecs) Totals(ctx context.Context, j *fsm.Job, from string) (*api.To
 		Job: api.NewJob(w.job), Type: w.job.Type, Classes: w.job.Classes, Evidence: e.Sum(),
 		Verify: spec.Verify, HashedBefore: spec.Destination != nil && strings.HasPrefix(spec.Destination.URL, "file:"), Missing: d.missed(ctx, p.missing),
 	}
+	t.Job.WorkedBy = d.workersOf(w.job)
 	if err != nil {
 		t.Continue = cursor{at: p.Next}.token(listing)
 	}

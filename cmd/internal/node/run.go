@@ -151,8 +151,9 @@ func (n *node) start(ctx context.Context, listener net.Listener) (err error) {
 	n.observe()
 	n.specs = &jobSpecs{
 		app: n.app, sealer: sealer, machine: n.machine, spool: n.membership.spool, concurrency: n.cfg.concurrency, away: n.awayNodes,
-		rates: n.rates, names: n.log.names,
+		rates: n.rates, names: n.log.names, placer: n.newPlacer(),
 	}
+	n.servePlacement()
 	n.sender.prove = n.specs.rootOf
 	n.worker = newWorkerLoop(n)
 	if n.keys != nil {

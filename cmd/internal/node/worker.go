@@ -52,7 +52,7 @@ func (c *workerLoop) runWorker(ctx context.Context) error {
 	n := c.node
 	w := scheduler.NewWorker(scheduler.WorkerConfig{
 		Node: n.dir.NodeID, Runner: n.mover, Leader: n.membership.syncer, Open: n.specs.open, Renew: n.specs.renew, Spool: n.membership.spool,
-		Slots: job.TaskSlots, Unable: n.unable, Logger: n.logger,
+		Slots: job.TaskSlots, Unable: n.unable, Logger: n.logger, Name: n.cfg.name, Labels: n.cfg.labels,
 	})
 	over, cancel := context.WithCancel(ctx)
 	defer cancel()

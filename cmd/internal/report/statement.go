@@ -33,6 +33,7 @@ type Statement struct {
 	Verify      string       `json:"verify,omitempty"` // what was checked, as the job says it
 	Started     time.Time    `json:"started,omitzero"`
 	Finished    time.Time    `json:"finished,omitzero"`
+	WorkedBy    []string     `json:"worked_by,omitempty"` // names of the cluster's nodes that were assigned tasks
 
 	Settled      int64    `json:"settled"`                 // objects, by the books of the cluster
 	GivenUp      int64    `json:"given_up"`                // ranges of keys, whose objects have no records

@@ -72,10 +72,26 @@ func (d *drawer) drawOptions() {
 			d.set(c.option)
 		}
 	}
+	d.drawPlacement()
 	if d.options.conflict() {
 		d.add(Step{Do: Run})
 		d.set(pick(d, []Option{Delete, List}))
 	}
+}
+
+// drawPlacement changes the placement, which must have no effect on what is copied. It derives the
+// choice from the number of steps, so that recorded seeds keep their other options.
+func (d *drawer) drawPlacement() {
+	n := len(d.Steps)
+	var labels, nodes []string
+	if n%2 == 0 {
+		labels = []string{nodeLabel}
+	}
+	if n%3 == 0 {
+		nodes = []string{"absent", nodeName}
+	}
+	d.set(PlaceLabels, labels...)
+	d.set(PlaceNodes, nodes...)
 }
 
 // values draws the values that turn an option on.

@@ -13,7 +13,7 @@ const coverageSeeds = 400
 // featuresOf names the features that a run with these options uses.
 func featuresOf(o Options) []string {
 	var features []string
-	for _, option := range []Option{Delete, Trash, Backup, Update, List, StopAfter} {
+	for _, option := range []Option{Delete, Trash, Backup, Update, List, StopAfter, PlaceLabels, PlaceNodes} {
 		if o.has(option) {
 			features = append(features, string(option))
 		}
@@ -51,7 +51,7 @@ func TestDrawCoversEveryPairOfOptions(t *testing.T) {
 	}
 	all := []string{
 		relative, absolute, "patterns", string(Delete), string(Trash), string(Backup), string(Update), string(List),
-		string(StopAfter),
+		string(StopAfter), string(PlaceLabels), string(PlaceNodes),
 	}
 	for _, byNode := range []bool{false, true} {
 		for i, a := range all {

@@ -42,7 +42,7 @@ func StartNode(program, dir string) (*Node, error) {
 	n := &Node{log: filepath.Join(dir, "node.log"), ended: make(chan struct{})}
 	data, addr := filepath.Join(dir, "node"), fmt.Sprintf("127.0.0.1:%d", free[0])
 	n.cmd = exec.Command(program, "node", "start", "--data", data, "--log-file", n.log, "--http", addr,
-		"--peer-port", fmt.Sprint(free[1]), "--gossip-port", fmt.Sprint(free[2]))
+		"--peer-port", fmt.Sprint(free[1]), "--gossip-port", fmt.Sprint(free[2]), "--name", nodeName, "--label", nodeLabel)
 	n.cmd.Env = binary.Environment()
 	return n, n.start(data, addr)
 }

@@ -31,7 +31,13 @@ const (
 	Backup    Option = "backup_dir"         // backupDir
 	Update    Option = "update"             // true
 	StopAfter Option = "stop_after.objects" // a count
+
+	PlaceLabels Option = "placement.labels" // nodeLabel
+	PlaceNodes  Option = "placement.nodes"  // names, among them nodeName
 )
+
+// The name and the label of the node. Every placement that sequences draw selects it.
+const nodeName, nodeLabel = "oracle", "site=here"
 
 // The values of Since. Both go back one day, so no object of a sequence is near the limit.
 const (
@@ -130,6 +136,11 @@ func (w *world) flags() ([]string, error) {
 	add("--backup-dir", "", Backup)
 	add("--update", "", Update)
 	add("--stop-after", "objects=", StopAfter)
+	for _, option := range []Option{PlaceLabels, PlaceNodes} { // An import ignores both.
+		if o.has(option) {
+			flags = append(flags, "--set="+string(option)+"="+o.get(option))
+		}
+	}
 	if o.has(Delete) {
 		flags = append(flags, "--set=delete.max_share=100%")
 	} else if o.has(Trash) {
@@ -180,7 +191,7 @@ func (w *world) description(id string) (text []byte, list string, err error) {
 	for option, value := range map[Option]any{
 		Since: w.sinceTime(), Include: o[Include], Exclude: o[Exclude], MinSize: o.number(MinSize),
 		List: "file://" + list, Delete: o.get(Delete), Trash: o.get(Trash), Backup: o.get(Backup),
-		Update: true, StopAfter: o.number(StopAfter),
+		Update: true, StopAfter: o.number(StopAfter), PlaceLabels: o[PlaceLabels], PlaceNodes: o[PlaceNodes],
 	} {
 		if o.has(option) {
 			set(option, value)

@@ -1,0 +1,25 @@
+package ctl
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+)
+
+// labelTable returns the labels of the nodes as a table that follows a blank line, or "" if there are
+// none. The table of machines has no room for another column.
+func labelTable(nodes []api.Machine) string {
+	labeled := slices.DeleteFunc(slices.Clone(nodes), func(n api.Machine) bool { return n.Labels == nil })
+	if len(labeled) == 0 {
+		return ""
+	}
+	slices.SortStableFunc(labeled, func(a, b api.Machine) int { return cmp.Compare(a.Name, b.Name) })
+	g := term.Table{Header: []string{"node", "labels"}, Shrink: []int{2}, Wrap: []int{2}}
+	for _, n := range labeled {
+		g.Add(term.Printable(calledIn(nodes, n)), term.Printable(strings.Join(n.Labels.List(), " ")))
+	}
+	return "\n\n" + g.String()
+}

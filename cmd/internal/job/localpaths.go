@@ -1,0 +1,110 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"path"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// LocalPaths holds the file:// URLs that a job names. A field is "" if the job has no such path.
+type LocalPaths struct {
+	Source      string `json:"source,omitempty"`
+	Destination string `json:"destination,omitempty"`
+	List        string `json:"list,omitempty"` // a list that nodes read themselves, not an uploaded one
+}
+
+// LocalPathsOf returns the locations of a job that depend on the machine that opens them.
+func LocalPathsOf(spec *fsm.Spec) LocalPaths {
+	local := func(url string) string {
+		if !strings.HasPrefix(strings.ToLower(url), "file://") {
+			return ""
+		}
+		return url
+	}
+	paths := LocalPaths{Source: local(spec.Source.URL)}
+	if spec.Destination != nil {
+		paths.Destination = local(spec.Destination.URL)
+	}
+	if len(spec.List) > 0 {
+		return paths
+	}
+	paths.List = local(spec.Filter.KeysFrom)
+	if at, err := store.Parse(spec.Source.URL); err == nil && at.Scheme == store.ListScheme {
+		paths.List = local(at.Path)
+	}
+	return paths
+}
+
+// Directories holds the directories that LocalPaths lead to on one machine. A field is nil if the job
+// has no such path or the machine lacks it.
+type Directories struct {
+	Source      *store.Identity `json:"source,omitempty"`
+	Destination *store.Identity `json:"destination,omitempty"`
+	List        *store.Identity `json:"list,omitempty"`
+}
+
+// Identify returns the directories that paths lead to on this machine. A destination that does not
+// exist yet has the identity of the mount that it would be created on, unless the machine lacks
+// another of the paths: the job then runs elsewhere, and would never create it here.
+func (a *Env) Identify(ctx context.Context, paths LocalPaths) Directories {
+	d := Directories{
+		Source:      a.identify(ctx, paths.Source, store.RoleSource),
+		Destination: a.identify(ctx, paths.Destination, store.RoleDestination),
+		List:        a.identify(ctx, paths.List, store.RoleSource),
+	}
+	lacksInput := paths.Source != "" && d.Source == nil || paths.List != "" && d.List == nil
+	if lacksInput && d.Destination != nil && d.Destination.Missing > 0 {
+		d.Destination = nil
+	}
+	return d
+}
+
+// identify returns the directory at a file:// URL, or nil if it is missing or closed to jobs. A
+// directory that the process may not read still belongs to this machine, and is identified by the
+// mount of its nearest readable ancestor.
+func (a *Env) identify(ctx context.Context, url string, role store.Role) *store.Identity {
+	at, err := store.Parse(url)
+	if url == "" || err != nil {
+		return nil
+	}
+	at = Canonical(at)
+	id, err := a.identityAt(ctx, at, role)
+	for errors.Is(err, fs.ErrPermission) && at.Path != "/" {
+		at.Path = path.Dir(path.Clean(at.Path))
+		id, err = a.identityAt(ctx, at, store.RoleSource)
+		id.Inode, id.Born, id.Empty, id.Path = 0, 0, false, ""
+	}
+	if err != nil || role == store.RoleSource && id.Missing > 0 {
+		return nil
+	}
+	return &id
+}
+
+func (a *Env) identityAt(ctx context.Context, at store.Location, role store.Role) (store.Identity, error) {
+	s, err := a.openStore(ctx, store.Config{Location: at, Role: role, Concurrency: 1})
+	if err != nil {
+		return store.Identity{}, err
+	}
+	identifier, ok := s.(store.Identifier)
+	if !ok {
+		return store.Identity{}, errors.Join(errors.ErrUnsupported, s.Close())
+	}
+	id, err := identifier.Identity(ctx)
+	return id, errors.Join(err, s.Close())
+}
+
+// errNoStores is the error of opening a store under a context from WithoutStores.
+var errNoStores = errors.New("the job's placement excludes this node")
+
+type noStoresKey struct{}
+
+// WithoutStores returns a context under which no store can be opened. A node uses it to validate a
+// job for which it is not eligible.
+func WithoutStores(ctx context.Context) context.Context {
+	return context.WithValue(ctx, noStoresKey{}, true)
+}

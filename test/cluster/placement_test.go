@@ -1,0 +1,181 @@
+package cluster_test
+
+import (
+	"encoding/json"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/test/s3op"
+)
+
+// awaitJob waits until a job's status satisfies a condition, and returns it.
+func (n *node) awaitJob(t *testing.T, id, what string, holds func(*api.Job) bool) (d api.Job) {
+	t.Helper()
+	eventually(t, time.Minute, "job "+id+" "+what, func() bool {
+		out, err := n.brigade("ctl", "status", "--json", "--jobID="+id)
+		d = api.Job{}
+		return err == nil && json.Unmarshal(out, &d) == nil && holds(&d)
+	})
+	return d
+}
+
+func (n *node) awaitPlacementWait(t *testing.T, id, reason string) {
+	t.Helper()
+	n.awaitJob(t, id, "waits with "+reason, func(d *api.Job) bool {
+		return d.Class == api.PlacementClass && strings.Contains(d.Reason, reason)
+	})
+}
+
+// awaitWorkers waits until a job succeeds, and checks which nodes worked on it.
+func (n *node) awaitWorkers(t *testing.T, id string, want ...string) {
+	t.Helper()
+	d := n.awaitJob(t, id, "succeeds", func(d *api.Job) bool { return d.State == "succeeded" })
+	if got := d.WorkerNames(); !slices.Equal(got, want) {
+		t.Errorf("job %s was worked on by %q, want %q", id, got, want)
+	}
+}
+
+func wantFiles(t *testing.T, dir string, want ...string) {
+	t.Helper()
+	if got := slices.Sorted(maps.Keys(folder(t, dir))); !slices.Equal(got, want) {
+		t.Errorf("%s holds %q, want %q", dir, got, want)
+	}
+}
+
+func writeText(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// TestPathMeansTheSubmittersDirectory gives each of three nodes a directory of its own at one path.
+func TestPathMeansTheSubmittersDirectory(t *testing.T) {
+	beside(t)
+	s, c, common := newShare(t), newCluster(t, 3), t.TempDir()
+	for _, n := range c.nodes {
+		own := filepath.Join(s.folder, n.name)
+		writeText(t, filepath.Join(own, "in", "from-"+n.name), n.name)
+		writeText(t, filepath.Join(own, "keys.txt"), n.name+"\n")
+		writeText(t, filepath.Join(common, "in", n.name), n.name)
+		(&share{folder: own, point: s.point}).given(n, true)
+		n.args = append(n.args, "--name", n.name)
+		n.start(t)
+	}
+	c.waitWhole(t)
+	leader, followers := c.leader(t)
+	own := func(path string) string { return "file://" + s.point + "/" + path }
+	shared := func(path string) string { return "file://" + common + "/" + path }
+	for _, n := range c.nodes {
+		n.must(t, "ctl", "add", own("in/"), shared("source-"+n.name+"/"), "--id", "source-"+n.name)
+		n.must(t, "ctl", "add", shared("in/"), shared("list-"+n.name+"/"), "--id", "list-"+n.name, "--set", "filter.keys_from="+own("keys.txt"))
+	}
+	for _, n := range c.nodes {
+		// The destinations that other nodes have filled at this path must not get in the way.
+		n.must(t, "ctl", "add", shared("in/"), own("out/"), "--id", "destination-"+n.name)
+		for _, kind := range []string{"source-", "list-", "destination-"} {
+			leader.awaitJob(t, kind+n.name, "succeeds", func(d *api.Job) bool { return d.State == "succeeded" })
+		}
+		wantFiles(t, filepath.Join(common, "source-"+n.name), "from-"+n.name)
+		wantFiles(t, filepath.Join(common, "list-"+n.name), n.name)
+		wantFiles(t, filepath.Join(s.folder, n.name, "out"), "n1", "n2", "n3")
+	}
+
+	first, second := followers[0], followers[1]
+	id := "source-" + first.name
+	second.must(t, "ctl", "redo", id, "--paused")
+	second.must(t, "ctl", "edit", id, "--set", "destination.url="+shared("edited/"))
+	second.must(t, "ctl", "continue", id)
+	leader.awaitWorkers(t, id, first.name)
+	wantFiles(t, filepath.Join(common, "edited"), "from-"+first.name)
+	for _, args := range [][]string{{"ctl", "status", "--jobID", id}, {"ctl", "report", id}} {
+		if out := string(second.must(t, args...)); !strings.Contains(out, " by "+first.name) && !strings.Contains(out, " by  "+first.name) {
+			t.Errorf("%v does not name %s:\n%s", args, first.name, out)
+		}
+	}
+
+	// The submitting node lacks these sources.
+	writeText(t, filepath.Join(s.folder, second.name, "single", "f"), "")
+	for _, n := range followers {
+		writeText(t, filepath.Join(s.folder, n.name, "double", n.name), "")
+	}
+	leader.must(t, "ctl", "add", own("single/"), shared("single/"), "--id", "single")
+	leader.must(t, "ctl", "add", own("double/"), shared("double/"), "--id", "double")
+	leader.awaitWorkers(t, "single", second.name)
+	leader.awaitPlacementWait(t, "double", "placement.nodes")
+	leader.must(t, "ctl", "edit", "double", "--set", "placement.nodes="+second.name)
+	leader.awaitWorkers(t, "double", second.name)
+	wantFiles(t, filepath.Join(common, "double"), second.name)
+
+	// Without the submitting node, only a placement moves the job.
+	first.stop(t)
+	leader.must(t, "ctl", "redo", id)
+	leader.awaitPlacementWait(t, id, "directories on "+first.name)
+	leader.must(t, "ctl", "edit", id, "--set", "placement.nodes="+second.name)
+	leader.awaitWorkers(t, id, second.name)
+}
+
+// TestPlacementKeepsNodesFromTheStores follows a job from having no eligible node to its removal by
+// a leader that is not eligible.
+func TestPlacementKeepsNodesFromTheStores(t *testing.T) {
+	beside(t)
+	c, j := newCluster(t, 1), newJob(t)
+	leader := c.nodes[0]
+	late := c.addNode(t)
+	leader.args = append(leader.args, "--name", "plain")
+	late.args = append(late.args, "--name", "late", "--label", "site=dc2", "--label", "disk=ssd")
+	leader.start(t)
+	eventually(t, startLimit, "a leader is elected", func() bool {
+		_, err := leader.brigade("ctl", "add", "--dry-run", j.source+"/", t.TempDir()+"/")
+		return err == nil
+	})
+	j.file(t, newRandom(t), "large", 12<<20)
+	before := j.proxy.Counts()
+	leader.must(t, "ctl", "add", j.jobFile(t, 10), "--set", "placement.labels=site=dc2", "--bandwidth", "100K",
+		"--set", "multipart.threshold=5MiB", "--set", "multipart.part_size=5MiB")
+	leader.awaitPlacementWait(t, j.id, "no eligible node")
+	if out := string(leader.must(t, "ctl", "status")); !strings.Contains(out, "site=dc2") {
+		t.Errorf("the list of jobs does not say what the job waits for:\n%s", out)
+	}
+	if got := j.proxy.Counts(); !maps.Equal(got, before) {
+		t.Errorf("requests without an eligible node: %v, want %v", got, before)
+	}
+
+	late.start(t)
+	d := leader.awaitJob(t, j.id, "uploads a part", func(*api.Job) bool { return j.proxy.Count(s3op.UploadPart) > 0 })
+	if got := d.WorkerNames(); len(got) > 1 || len(got) == 1 && got[0] != "late" {
+		t.Errorf("the job was worked on by %q, want only late", got)
+	}
+	for _, at := range c.nodes {
+		var machines api.Machines
+		if err := json.Unmarshal(at.must(t, "ctl", "status", "--machine", "--json"), &machines); err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range machines.Nodes {
+			if got, want := m.Member().Labels.String(), map[string]string{"late": "disk=ssd,site=dc2"}[m.Name]; got != want {
+				t.Errorf("%s shows the labels %q for %s, want %q", at.name, got, m.Name, want)
+			}
+		}
+	}
+	if out := string(leader.must(t, "ctl", "status", "--machine")); !strings.Contains(out, "disk=ssd site=dc2") {
+		t.Errorf("ctl status --machine lacks the labels:\n%s", out)
+	}
+
+	leader.must(t, "ctl", "edit", j.id, "--set", "placement.labels=site=dc3")
+	leader.awaitJob(t, j.id, "has no running task", func(d *api.Job) bool { return d.Class == api.PlacementClass && d.Tasks.Running == 0 })
+	leader.must(t, "ctl", "pause", j.id)
+	leader.must(t, "ctl", "edit", j.id, "--set", "placement.labels=", "--set", "placement.nodes=late")
+	leader.must(t, "ctl", "rm", j.id)
+	if j.proxy.Count(s3op.AbortMultipartUpload) == 0 {
+		t.Error("ctl rm at an ineligible leader left the upload open")
+	}
+}
