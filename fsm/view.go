@@ -25,7 +25,13 @@ func (m *Machine) EncodeView() ([]byte, error) {
 
 // Adopt has Read show a view for as long as it is newer than what came by the log, which goes on where it was. An older view changes
 // nothing.
-func (m *Machine) Adopt(text []byte) error {
+func (m *Machine) Adopt(text []byte) error { return m.adopt(text, false) }
+
+// ReplaceView is like Adopt, but also accepts a view that is older than the previous one. It is meant
+// for the first view from a new leader, whose log is shorter if the cluster was recovered.
+func (m *Machine) ReplaceView(text []byte) error { return m.adopt(text, true) }
+
+func (m *Machine) adopt(text []byte, replace bool) error {
 	var v View
 	if err := json.Unmarshal(text, &v); err != nil {
 		return err
@@ -37,7 +43,7 @@ func (m *Machine) Adopt(text []byte) error {
 	s.index, s.level, s.clusterID, s.settings, s.draining, s.keys, s.tokens = v.Index, v.Level, v.ClusterID, v.Settings, v.Draining, v.Keys, v.Tokens
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if v.Index > m.shown().index {
+	if replace || v.Index > m.shown().index {
 		m.view = s
 		m.signal()
 	}

@@ -1,6 +1,7 @@
 package importjob
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -47,6 +48,7 @@ type view struct {
 	limit                 int64         // bytes a second; 0 for none
 	eta                   time.Duration // negative: not known
 	waits                 string        // what the run waits for, or why it fails; "" for nothing
+	briefWaits            string        // a shorter form of waits; "" if there is none
 	bottleneck            *api.Bottleneck
 	brief                 bool // there is little room
 }
@@ -82,7 +84,8 @@ func (s *sampler) view(now time.Time, t tally) view {
 		v.rate = scheduler.Rate{Bytes: float64(t.sent-s.first.sent) / run.Seconds()}
 	}
 	if len(t.Failing) > 0 && v.waits == "" {
-		v.waits = job.FailingText(api.NewFailing(t.Failing), false)
+		failing := api.NewFailing(t.Failing)
+		v.waits, v.briefWaits = job.FailingText(failing, false), job.BriefFailingText(failing[0])
 	}
 	if t.suspended() {
 		v.waits = "outside its window"
@@ -177,7 +180,7 @@ func (v view) short() string {
 		parts = append(parts, v.failures())
 	}
 	if v.waits != "" {
-		return strings.Join(append(parts, v.waits), ", ")
+		return strings.Join(append(parts, cmp.Or(v.briefWaits, v.waits)), ", ")
 	}
 	parts = append(parts, job.SpeedText(v.rate.Bytes, v.rate.Read))
 	if v.eta >= 0 {

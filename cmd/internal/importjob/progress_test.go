@@ -156,15 +156,16 @@ func TestNarrowProgress(t *testing.T) {
 }
 
 func TestProgressShowsFailingObjects(t *testing.T) {
-	const want = "the last 5 objects failed at the destination: 403"
 	s := &sampler{}
 	s.view(time.Now().Add(-time.Second), tally{})
 	now := tallyOf(fsm.Counts{Listed: 10, Failed: 5, BytesListed: 100, BytesFound: 50}, 50)
 	now.Bandwidth, now.Failing = 2048, make([]scheduler.Failing, 1)
 	f := &now.Failing[0]
-	f.Side, f.Reason, f.Objects = "destination", "403", 5
+	f.Side, f.Reason, f.Objects = "destination", `put "a/b": 403`, 5
 	v := s.view(time.Now(), now)
-	for _, line := range []string{v.String(), v.within(70)} {
+	for line, want := range map[string]string{
+		v.String(): `the last 5 objects failed at the destination: put "a/b": 403`, v.within(50): "5 failed, destination: 403",
+	} {
 		if !strings.HasSuffix(line, want) || strings.Contains(line, "/s") || strings.Contains(line, "ETA") {
 			t.Errorf("progress = %q, want it to end in %q, without a rate or an ETA", line, want)
 		}

@@ -31,3 +31,13 @@ func FailingText(all []api.Failing, withNodes bool) string {
 	}
 	return term.Printable(strings.Join(texts, "; "))
 }
+
+// BriefFailingText is FailingText for a narrow terminal. It leaves out the operation and the key, which
+// would push the cause off the line.
+func BriefFailingText(f api.Failing) string {
+	cause := f.Reason
+	if _, rest, ok := strings.Cut(cause, `": `); ok {
+		cause = rest
+	}
+	return term.Printable(f.Side + ": " + cause)
+}

@@ -39,9 +39,14 @@ func (m *manyMembers) Stateless() bool { return m.node.machine.ShowsView() || m.
 
 // followView keeps what this node knows of tokens, keys and settings up to date while it does not hold the state: only 32 nodes do.
 func (m *manyMembers) followView(ctx context.Context) {
+	term := uint64(0) // the highest term of a leader that sent a view
 	for {
 		if m.member.Apart() {
-			if err := m.takeView(ctx); err != nil && ctx.Err() == nil {
+			now := m.leadersTerm()
+			err := m.takeView(ctx, now > term)
+			if err == nil {
+				term = max(term, now)
+			} else if ctx.Err() == nil {
 				m.log.Debug("no view of the state yet", "reason", err)
 			}
 		}
@@ -53,10 +58,25 @@ func (m *manyMembers) followView(ctx context.Context) {
 	}
 }
 
-func (m *manyMembers) takeView(ctx context.Context) error {
+// leadersTerm returns the highest term that a live member claims to lead, or 0.
+func (m *manyMembers) leadersTerm() (term uint64) {
+	for _, member := range m.member.Members() {
+		if member.Alive {
+			term = max(term, member.Term)
+		}
+	}
+	return term
+}
+
+// takeView fetches the leader's view. That of a new leader replaces the previous view even if its
+// index is lower.
+func (m *manyMembers) takeView(ctx context.Context, newLeader bool) error {
 	text, err := m.askLeader(ctx, viewPath)
 	if err != nil {
 		return err
+	}
+	if newLeader {
+		return m.node.machine.ReplaceView(text)
 	}
 	return m.node.machine.Adopt(text)
 }
