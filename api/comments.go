@@ -14,7 +14,7 @@ import (
 // What fields mean stands in comments on them and nowhere else. The document takes it from there. Files that declare what
 // requests and answers hold are named here.
 //
-//go:embed changes.go clocks.go cluster.go document.go edit.go events.go history.go jobs.go keys.go keyspace.go links.go machine.go notices.go objects.go openapi.go
+//go:embed changes.go clocks.go cluster.go document.go edit.go events.go history.go jobs.go keys.go keyspace.go links.go machine.go notices.go objects.go openapi.go placement.go
 //go:embed bottleneck.go listlines.go preview.go problem.go progress.go proof.go rates.go segments.go settings.go snapshot.go statehash.go tokens.go
 var source embed.FS
 
