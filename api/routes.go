@@ -79,7 +79,7 @@ func (s *Server) routes() []route {
 		{"GET /v1/node", here, fsm.Viewer, s.showNode, about("showNode", "Which node answers").gives(Self{})},
 		{"POST /v1/node/stop", here, fsm.Admin, s.stopNode, about("stopNode", "Stop the node that answers; it stays a member").gives(Self{}).as(http.StatusAccepted)},
 		{"POST /v1/node/leave", here, fsm.Admin, s.leaveNode, about("leaveNode", "Have the node that answers leave the cluster and stop").
-			gives(Self{}).as(http.StatusAccepted).fails(conflict)},
+			mayTake(LeaveOptions{}).gives(Self{}).as(http.StatusAccepted).fails(conflict)},
 		{"GET /v1/settings", here, fsm.Viewer, s.showSettings, about("showSettings", "The settings of the cluster").gives(SettingList{})},
 		{"GET /v1/state", here, fsm.Viewer, s.hashState, about("hashState", "A hash of the state as this node has it").gives(StateHash{})},
 		{"GET " + snapshotPath, here, fsm.Admin, s.saveSnapshot, about("saveSnapshot", "A backup of the state and all records, encrypted with the cluster key").

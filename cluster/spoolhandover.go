@@ -109,7 +109,7 @@ func (h *SpoolHandOver) Run(ctx context.Context, stallTimeout time.Duration) err
 
 // attempt surveys the peers and sends what they lack. It reports done only if the survey found
 // nothing missing, so that a peer that was lost during a long transfer does not count. It skips the
-// segments in gone, and adds to gone those that cannot be read any more.
+// segments in gone, and adds to gone those that can no longer be read.
 func (h *SpoolHandOver) attempt(ctx context.Context, gone map[[32]byte]bool, first bool) (done, progressed bool, err error) {
 	segments, err := h.spool.listLocal(ctx, func(name [32]byte) bool { return !gone[name] })
 	if err != nil {

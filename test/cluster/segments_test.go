@@ -93,7 +93,6 @@ func TestReplacingAllNodesKeepsSegments(t *testing.T) {
 
 	leaveAtOnce(t, old[0], old[1])
 	old[2].stop(t)
-	old[2].waitSaid(t, "all segments are handed over")
 	fresh := c.nodes[len(old):]
 	for name := range old[2].spooled(t) {
 		holders := slices.DeleteFunc(slices.Clone(fresh), func(n *node) bool { return !n.spooled(t)[name] })
@@ -101,6 +100,7 @@ func TestReplacingAllNodesKeepsSegments(t *testing.T) {
 			t.Fatalf("after SIGTERM, segment %s is on %d of the new nodes, want at least 2", name, len(holders))
 		}
 	}
+	old[2].waitSaid(t, "all segments are handed over")
 	c.waitWhole(t)
 	if d, ok := listed.status(t, fresh[0]); ok && d.State != "running" {
 		t.Errorf("the job with the key list is %s after the replacement, want running", d.State)

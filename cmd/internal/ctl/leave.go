@@ -85,7 +85,7 @@ func (a *app) followLeave(ctx context.Context, c *api.Client, p *api.LeaveProgre
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
 		case p.Phase == api.LeaveRemoving && (err != nil || overdue):
-			return p, nil // the segments are safe, and the node finishes by itself
+			return p, nil // the segments are safe, and the node finishes unattended
 		case err == nil && self.Leave != nil:
 			p = self.Leave
 			if p.Phase != api.LeaveRemoving {
