@@ -212,3 +212,20 @@ func TestStoppingWithoutSpareOrLeader(t *testing.T) {
 	c.stopCleanly(c.leader())
 	c.stopCleanly(c.running()...)
 }
+
+// TestUnreachableVoterIsReplaced cuts only the peer port of a voter, so gossip keeps it alive.
+func TestUnreachableVoterIsReplaced(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t)
+	c.form("a", "b", "c")
+	c.start(c.prepare("d", 0, c.nodes[0].GossipAddr()))
+	c.voters(3, 4)
+	silent := c.nodes[slices.IndexFunc(c.nodes, func(n *testNode) bool { return !n.IsLeader() })]
+	c.wires.own(silent.PeerAddr().String(), "closed port")
+	c.wires.isolate("closed port", true)
+	eventually(t, "d votes instead of "+silent.name, func() bool {
+		voters := c.leader().VoterHealth()
+		_, votes := voters[silent.name]
+		return voters["d"] && !votes
+	})
+}

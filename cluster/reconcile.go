@@ -41,11 +41,18 @@ type reconciler struct {
 	node     *Node
 	net      *network
 	policy   Policy
-	caughtUp map[string]time.Time
-	term     uint64 // that caughtUp is of
+	caughtUp map[string]catchUp // by the ID of a nonvoter
+	term     uint64             // that caughtUp is of
 
-	stopping map[string]time.Time    // when each stopping member was first seen to stop
-	requests chan chan<- roundResult // of callers that wait for the next round
+	heartbeats heartbeats
+	stopping   map[string]time.Time    // when each stopping member was first seen to stop
+	requests   chan chan<- roundResult // of callers that wait for the next round
+}
+
+// catchUp records a nonvoter's responses.
+type catchUp struct {
+	since, last time.Time // the first and the latest response of an unbroken series that was caught up
+	current     bool      // the node responded in the latest round
 }
 
 // roundResult is the outcome of one round of the reconciler.
@@ -66,6 +73,9 @@ func newReconciler(n *Node) *reconciler {
 func (l *reconciler) run(ctx context.Context) {
 	tick := time.NewTicker(l.net.conf.Timing.Plan)
 	defer tick.Stop()
+	observer := raft.NewObserver(nil, false, l.heartbeats.observe)
+	l.node.raft.RegisterObserver(observer)
+	defer l.node.raft.DeregisterObserver(observer)
 	var callers []chan<- roundResult
 	for ctx.Err() == nil {
 		changed := l.net.table.wait()
@@ -116,7 +126,7 @@ func (l *reconciler) round(ctx context.Context) roundResult {
 		return roundResult{err: &PeerError{Status: http.StatusConflict, Code: CodeNotLeader, Message: "this node is not the leader"}}
 	}
 	if term := l.node.Term(); term != l.term {
-		l.term, l.caughtUp = term, map[string]time.Time{}
+		l.term, l.caughtUp = term, nil
 	}
 	if err := l.found(ctx); err != nil {
 		return roundResult{err: err}
@@ -182,6 +192,7 @@ func (l *reconciler) ask(ctx context.Context, config []Server) {
 	defer cancel()
 	commit := l.node.raft.CommitIndex()
 	good := make([]bool, len(config)) // each asker has its own element
+	late := make([]bool, len(config))
 	var asks sync.WaitGroup
 	for i, s := range config {
 		if m, known := l.net.table.get(s.ID); s.Voter || !known || !m.Alive {
@@ -191,13 +202,19 @@ func (l *reconciler) ask(ctx context.Context, config []Server) {
 			var status memberStatus
 			err := l.net.calls.callJSON(ctx, s.ID, statusPath, struct{}{}, &status)
 			good[i] = err == nil && status.caughtUp(commit) && !status.Stopping
+			late[i] = err != nil && ctx.Err() != nil
 		})
 	}
 	asks.Wait()
-	caughtUp := map[string]time.Time{}
+	caughtUp, now := map[string]catchUp{}, time.Now()
 	for i, s := range config {
-		if good[i] {
-			caughtUp[s.ID] = orNow(l.caughtUp[s.ID], time.Now())
+		c := l.caughtUp[s.ID]
+		switch {
+		case good[i]:
+			caughtUp[s.ID] = catchUp{since: orNow(c.since, now), last: now, current: true}
+		case late[i] && now.Sub(c.last) < l.policy.Stable/2: // a busy node need not become stable again
+			c.current = false
+			caughtUp[s.ID] = c
 		}
 	}
 	l.caughtUp = caughtUp
@@ -221,10 +238,17 @@ func (l *reconciler) standings(config []Server) []Standing {
 		if m.Alive && (m.Stopping || m.Stopped) {
 			stopping[m.ID] = orNow(l.stopping[m.ID], time.Now())
 		}
-		all = append(all, Standing{
+		st := Standing{
 			ID: m.ID, Address: m.Peer, Self: m.Self, Alive: m.Alive, Since: m.Since, Left: m.Leaving, WorkerOnly: m.WorkerOnly,
-			Draining: m.Draining, DiskLow: m.DiskLow, CaughtUp: l.caughtUp[m.ID], Stopping: stopping[m.ID], Stopped: m.Stopped,
-		})
+			Draining: m.Draining, DiskLow: m.DiskLow, Stopping: stopping[m.ID], Stopped: m.Stopped,
+		}
+		if c := l.caughtUp[m.ID]; c.current {
+			st.CaughtUp = c.since
+		}
+		if slices.Contains(config, Server{ID: m.ID, Voter: true}) {
+			l.heartbeats.markSilent(&st, silentProbes*l.net.conf.Timing.Probe, time.Now())
+		}
+		all = append(all, st)
 	}
 	l.stopping = stopping
 	for _, s := range config {
