@@ -46,6 +46,10 @@ type Job struct {
 	// Lost counts the losses of Objects.Lossy by kind. Only import sets it; a cluster reports it in Evidence.
 	Lost map[string]int64 `json:"lost,omitempty"`
 
+	// Relisted counts the passes in a row, up to this one, that started by themselves because no node
+	// had a list of keys that the pass before needed.
+	Relisted int `json:"relisted,omitempty"`
+
 	// List accounts for the lines of the job's list. It is absent without a list and below state level 2.
 	List *ListLines `json:"list,omitempty"`
 
@@ -174,7 +178,7 @@ func NewJob(job *fsm.Job) Job {
 		Tasks:     Tasks{Failed: job.TasksLost, Done: job.TasksDone},
 		Errors:    []KeyError{},
 		StartedAt: timeOf(job.Started), FinishedAt: timeOf(job.Finished),
-		Retries: job.Retries, NextRetryAt: timeOf(job.RetryAt), NextPassAt: timeOf(job.NextAt),
+		Relisted: job.Relisted, Retries: job.Retries, NextRetryAt: timeOf(job.RetryAt), NextPassAt: timeOf(job.NextAt),
 		Settled: job.Settled, Clocks: clocksOf(job), LeftBehind: job.LeftBehind, List: NewListLines(job.Counts),
 	}
 	d.addWindow(job, time.Now())

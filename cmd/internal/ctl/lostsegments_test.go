@@ -90,10 +90,12 @@ func TestRetryAfterFailedKeysAreLost(t *testing.T) {
 	allowed.Store(true)
 	n.Run(term.CodeDone, "ctl", "retry", "j")
 	n.Eventually("the job ends", func() bool { return n.Status("j").State != fsm.Running })
-	if d := n.Status("j"); d.State != fsm.Succeeded || d.Objects.Found != 10 || d.Objects.Copied != 1 {
+	if d := n.Status("j"); d.State != fsm.Succeeded || d.Objects.Found != 10 || d.Objects.Copied != 1 || d.Relisted != 1 {
 		t.Errorf("status = %+v, want a new pass that succeeded with 10 objects, 1 of them copied", d)
 	}
 	n.CheckCopied()
+	out, _ := n.Run(term.CodeDone, "ctl", "report", "j")
+	output.Contains(t, "report", out, "lists of keys of pass 1 were lost")
 }
 
 func TestLostDeleteListIsDecidedAgain(t *testing.T) {

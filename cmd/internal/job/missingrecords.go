@@ -38,6 +38,11 @@ func rangeText(r api.MissingRange) string {
 
 // missingRecords prints what the report lacks because segments are lost.
 func (r *Report) missingRecords(p *term.Printer) {
+	if r.Job.Relisted > 0 {
+		p.Line("")
+		p.Line("this pass started because lists of keys of pass %d were lost; objects that were copied before count as skipped",
+			r.Job.Pass-1)
+	}
 	if r.Missing.Records == 0 {
 		return
 	}
