@@ -81,14 +81,14 @@ func (s *Server) handle(rt route) http.Handler {
 		if rt.where == leader {
 			s.write(w, in, rt)
 		} else {
-			s.answerRead(w, in, rt)
+			s.serveRead(w, in, rt)
 		}
 	})
 }
 
-// answerRead answers a request that does not change the state: through the leader if the route
-// prefers that, and otherwise here, once this node has a state to answer from.
-func (s *Server) answerRead(w http.ResponseWriter, in *call, rt route) {
+// serveRead serves a request that does not change the state: through the leader if the route
+// prefers that, and otherwise here, once this node has a current state.
+func (s *Server) serveRead(w http.ResponseWriter, in *call, rt route) {
 	behind := rt.readsState() && !s.caughtUp()
 	if s.readThroughLeader(w, in, rt) {
 		return

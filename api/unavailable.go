@@ -8,7 +8,7 @@ import (
 )
 
 // StateUnavailableTitle is the title of the problem that a node returns for a read that it cannot
-// answer because it has no current state. The code is CodeNoLeader or CodeNotReady.
+// serve because it has no current state. The code is CodeNoLeader or CodeNotReady.
 const StateUnavailableTitle = "state unavailable"
 
 func stateUnavailable(code, reason string) *Problem {
@@ -29,7 +29,7 @@ func (rt *route) readsState() bool {
 }
 
 // AwaitState returns when this node has caught up with a leader for the first time, or ctx ends. A
-// node calls it when it starts, so that it can answer reads if it loses the leader before the first
+// node calls it when it starts, so that it can serve reads if it loses the leader before the first
 // request arrives.
 func (s *Server) AwaitState(ctx context.Context) {
 	for ctx.Err() == nil {
