@@ -16,7 +16,8 @@ func Encode(c Command) ([]byte, error) { return EncodeAt(0, c) }
 // what came after the state's level, for a node of the cluster might not know it; with ErrTooLarge what exceeds MaxEntry, and
 // an AdvanceTask beyond MaxAdvance (MaxScanAdvance with cuts).
 func EncodeAt(level int, c Command) ([]byte, error) {
-	if err := cmp.Or(allowed(level, c), specAllowed(level, c)); err != nil {
+	// The description comes first, so that the error names a key as the user wrote it.
+	if err := cmp.Or(specAllowed(level, c), allowed(level, c)); err != nil {
 		return nil, fmt.Errorf("encode %T: %w", c, err)
 	}
 	return encode(c)

@@ -10,8 +10,10 @@ import (
 func TestPlacementNeedsLevel2(t *testing.T) {
 	c := submit("j")
 	c.Spec = []byte(`{"version":1,"placement":{"labels":["site=dc2"]}}`)
-	if _, err := EncodeAt(1, c); !errors.Is(err, ErrLevel) {
-		t.Errorf("EncodeAt(1) of a job with a placement: %v, want ErrLevel", err)
+	c.Limits.Placement.Labels = []string{"site=dc2"}
+	_, err := EncodeAt(1, c)
+	if refusal, ok := errors.AsType[*LevelError](err); !ok || refusal.What != "placement" {
+		t.Errorf("EncodeAt(1) of a job with a placement: %v, want a LevelError for the key placement", err)
 	}
 	if _, err := EncodeAt(2, c); err != nil {
 		t.Errorf("EncodeAt(2) of a job with a placement: %v", err)

@@ -75,7 +75,7 @@ func (r *leadership) absent(node string) bool {
 func (r *leadership) ownerAway(job *fsm.Job, owner string) string {
 	remedy := "name another node (ctl edit --set placement.nodes=NAME)"
 	if job.Places != nil {
-		remedy += " and start afresh with its directories (ctl pause, ctl redo)"
+		remedy += " and start over with its directories (ctl pause, ctl redo)"
 	}
 	name := r.called(owner)
 	if s := r.sessions[owner]; s != nil && s.excluded(job) {
