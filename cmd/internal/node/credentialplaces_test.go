@@ -196,6 +196,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"max_failures", "retries", "on_error", "limits.bandwidth", "limits.requests", "priority",
 		"schedule.every", "schedule.cron", "schedule.zone", "schedule.until_settled",
 		"window", "stop_after.bytes", "stop_after.objects", "stop_after.duration",
+		"placement.labels", "placement.nodes",
 		"list",        // an uploaded text; credentials go to the hosts of auth_host only, whatever URLs it has
 		"notify.mail", // reports name no secrets
 	}
