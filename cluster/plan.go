@@ -76,7 +76,7 @@ type Policy struct {
 	// ReplaceVoter is how long a voter must be dead before a spare replaces it. Zero means FailedVoter.
 	ReplaceVoter time.Duration
 	// Settle is how long a stopping voter keeps its vote, so that the leader first learns of other
-	// nodes that were told to stop at the same time.
+	// nodes that are stopping at the same time.
 	Settle time.Duration
 }
 
