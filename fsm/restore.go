@@ -37,8 +37,8 @@ type Restoration struct {
 	Saved     int64  // time at which the state was saved, in Unix nanoseconds
 	Reason    string // shown for the jobs that are paused
 	Event     Event  // added to the history
-	// Places returns the places that a job has in the new cluster. If it is nil, they are unchanged.
-	Places func(*Places) *Places
+	// Relocate returns a job's places and origin in the new cluster. If it is nil, they are unchanged.
+	Relocate func(*Job) (*Places, *Origin)
 }
 
 // PrepareRestored turns a saved state into the first state of a new cluster, and returns the IDs of
@@ -63,8 +63,8 @@ func (m *Machine) PrepareRestored(r Restoration) (paused []string, err error) {
 	s.renumberTasks()
 	for _, id := range slices.Sorted(maps.Keys(s.jobs)) {
 		job := clone(s.jobs[id])
-		if job.Places != nil && r.Places != nil {
-			job.Places = r.Places(job.Places)
+		if r.Relocate != nil {
+			job.Places, job.Origin = r.Relocate(job)
 		}
 		s.distrustDestination(job, r.Saved)
 		if s.pauseRestored(job, r) {
@@ -130,7 +130,7 @@ func (s *State) distrustDestination(job *Job, saved int64) {
 	job.Carried = joined(append(slices.Clip(job.Carried), doubt))
 }
 
-// pauseRestored pauses a job that would do anything by itself, and reports whether it did.
+// pauseRestored pauses a job that would run automatically, and reports whether it did.
 func (s *State) pauseRestored(job *Job, r Restoration) bool {
 	switch {
 	case job.State == Running, job.State == Pending, job.Suspended():

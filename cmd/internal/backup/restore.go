@@ -11,21 +11,27 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster"
+	"github.com/bucketbrigade/brigade/cmd/internal/job"
 	"github.com/bucketbrigade/brigade/cmd/internal/snapshot"
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// The former cluster kept running after the snapshot. The new one skips so many indexes and terms
-// that no epoch, revision or event ID that the former one gave out is used again.
+// The former cluster kept running after the snapshot. The new one skips these numbers of indexes
+// and terms, so that no epoch, revision or event ID that the former one gave out is used again.
 const (
 	indexGap = 1 << 32
 	termGap  = 1 << 20
 )
 
+// identifyTimeout bounds the time that a restore spends on the directories of all jobs.
+const identifyTimeout = 30 * time.Second
+
 // Target is where a snapshot is restored.
 type Target struct {
 	Dir     string
 	KeyFile string
+	// Identify returns the directories that a job's paths lead to on this machine. It may be nil.
+	Identify func(context.Context, job.LocalPaths) job.Directories
 	// PinKey records in Dir which key is current, so that the node refuses to start without it.
 	PinKey func(dir string, keys fsm.Keys) error
 }
@@ -76,13 +82,20 @@ func create(ctx context.Context, file string, to Target, sealer *cluster.Sealer,
 		Index: saved.Index + indexGap, Term: saved.Term + termGap, Machine: machine,
 	}
 	when := saved.Time.UTC().Format(time.RFC3339)
-	paused, err := machine.PrepareRestored(fsm.Restoration{
+	restoration := fsm.Restoration{
 		ClusterID: seed.ClusterID, Index: seed.Index, Saved: saved.Time.UnixNano(),
 		Reason: "restored from a snapshot of " + when + "; continue the job once the former cluster is stopped",
 		Event: fsm.Event{
 			At: time.Now().UnixNano(), Actor: "local", Role: fsm.Admin, Verb: "restore", Target: "snapshot of " + when,
 		},
-	})
+	}
+	if to.Identify != nil {
+		ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
+		defer cancel()
+		r := relocator{node: seed.NodeID, saved: restoration.Saved, identify: to.Identify}
+		restoration.Relocate = func(j *fsm.Job) (*fsm.Places, *fsm.Origin) { return r.relocate(ctx, j) }
+	}
+	paused, err := machine.PrepareRestored(restoration)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}

@@ -52,7 +52,7 @@ A damaged file, a wrong key or a directory that is not empty is refused, and not
 			}
 			stopper := term.WatchSignals(cmd.Context(), a.Signals)
 			defer stopper.Close()
-			target := backup.Target{Dir: dir, KeyFile: keyFile, PinKey: pinKey}
+			target := backup.Target{Dir: dir, KeyFile: keyFile, Identify: a.Identify, PinKey: pinKey}
 			standalone := isOwnKeyFile(keyFile, dir)
 			if standalone {
 				target.PinKey = func(string, fsm.Keys) error { return nil }
@@ -89,7 +89,7 @@ func pinKey(dir string, keys fsm.Keys) error {
 	return (&nodeKeys{memo: filepath.Join(dir, keyMemo), known: keyMemory{Keys: keys}}).keep()
 }
 
-// isOwnKeyFile reports whether keyFile is where a standalone node in dir finds its key by itself.
+// isOwnKeyFile reports whether keyFile is the key file of a standalone node in dir.
 func isOwnKeyFile(keyFile, dir string) bool {
 	beside, _ := OwnKeyFiles(dir)
 	path, err := filepath.Abs(keyFile)
