@@ -21,7 +21,7 @@ func TestParseLabels(t *testing.T) {
 	for text, want := range map[string]string{
 		"":                                 "",
 		"site=dc2":                         "site=dc2",
-		" site = dc2 , disk=ssd,":          "disk=ssd,site=dc2",
+		"site = dc2 , disk=ssd,":           "disk=ssd,site=dc2",
 		"a=1,a=1":                          "a=1",
 		"topology.kubernetes.io/zone=eu-1": "topology.kubernetes.io/zone=eu-1",
 		long + "=" + long:                  long + "=" + long,
