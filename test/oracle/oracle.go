@@ -129,6 +129,7 @@ type Outcome struct {
 	Bytes   map[string]int64
 	Lost    int64 // tasks that were given up
 	Records []Record
+	Missing int64 // how many records the program reports as lost; they are not in Records
 }
 
 // Done reports whether the program called the pass a success.
@@ -146,6 +147,7 @@ func Judge(p *Pass) []Breach {
 		j.outcomes()
 		j.end()
 		j.sums()
+		j.unrecorded()
 	}
 	j.deletions()
 	j.preserved()

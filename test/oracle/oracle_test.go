@@ -153,3 +153,33 @@ func TestVerifyFindsDifferences(t *testing.T) {
 		t.Errorf("found %v, want that an equal object is called different", found)
 	}
 }
+
+func TestJudgeWithLostRecords(t *testing.T) {
+	// The pass succeeds, and the records of the objects "copied" and "failed" are lost.
+	lose := func() *story {
+		s := newStory(t)
+		s.succeed()
+		s.After.Objects["failed"] = Object{Data: []byte("4444")}
+		o := s.Outcome
+		o.Objects["failed"], o.Objects["copied"], o.Bytes["copied"] = 0, 2, 5
+		o.Records, o.Missing = o.Records[1:3], 2
+		return s
+	}
+	if found := Judge(lose().Pass); len(found) > 0 {
+		t.Fatalf("Judge(a pass that reports its lost records) = %v, want no breach", found)
+	}
+	for what, c := range map[string]struct {
+		spoil func(*story)
+		want  Promise
+	}{
+		"too few are reported lost":        {func(s *story) { s.Outcome.Missing = 1 }, Names},
+		"an object without record is gone": {func(s *story) { delete(s.After.Objects, "copied") }, Arrives},
+		"more are counted than are lost":   {func(s *story) { s.Outcome.Objects["extra"] = 1 }, AddsUp},
+	} {
+		s := lose()
+		c.spoil(s)
+		if found := Judge(s.Pass); !slices.ContainsFunc(found, func(b Breach) bool { return b.Promise == c.want }) {
+			t.Errorf("Judge(%s) = %v, want a breach of %q", what, found, c.want)
+		}
+	}
+}

@@ -79,11 +79,9 @@ func (j *judge) ours(key string) bool {
 
 // named looks for objects without an outcome, or with several.
 func (j *judge) named() {
-	for _, key := range j.Source.Keys() {
-		if _, always := isThere(j.Source.during(key, j.Began, j.Ended)); !always || !j.listed(key) {
-			continue
-		}
-		if r, ok := j.last[key]; (!ok || onlyThere(r.Outcome)) && !j.hidden(key) && (j.Outcome.Lost == 0 || j.Outcome.Done()) {
+	keys := j.keysWithoutRecord()
+	if int64(len(keys)) > j.Outcome.Missing && (j.Outcome.Lost == 0 || j.Outcome.Done()) {
+		for _, key := range keys {
 			j.breach(Names, key, "has none")
 		}
 	}
@@ -96,6 +94,32 @@ func (j *judge) named() {
 			j.breach(Names, key, "is %s, and then %s", was, r.Outcome)
 		}
 		seen[key] = r.Outcome
+	}
+}
+
+// keysWithoutRecord returns the keys that existed at the source throughout the pass, and for which
+// the program reports no outcome.
+func (j *judge) keysWithoutRecord() (keys []string) {
+	for _, key := range j.Source.Keys() {
+		if _, always := isThere(j.Source.during(key, j.Began, j.Ended)); !always || !j.listed(key) {
+			continue
+		}
+		if r, ok := j.last[key]; (!ok || onlyThere(r.Outcome)) && !j.hidden(key) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// unrecorded checks that a successful pass also delivered the objects whose records are lost.
+func (j *judge) unrecorded() {
+	if j.Outcome.Missing == 0 || !j.Outcome.Done() {
+		return
+	}
+	for _, key := range j.keysWithoutRecord() {
+		if _, must := j.selected(key); must && !j.mayKeepNewer(key) {
+			j.arrived(key, &Record{Outcome: "counted as done"}, j.Source.during(key, j.Began, j.Ended))
+		}
 	}
 }
 
@@ -165,7 +189,7 @@ func (j *judge) arrived(key string, r *Record, seen []Version) {
 // end holds the exit code against the outcomes.
 func (j *judge) end() {
 	o := j.Outcome
-	bad := o.Lost
+	bad := o.Lost + min(o.Missing, o.Objects[failed]+o.Objects[changed])
 	for key, r := range j.last {
 		if r.Outcome == failed || r.Outcome == changed || r.Outcome == extra && j.Type == "verify" {
 			bad++

@@ -22,16 +22,21 @@ func (j *judge) sums() {
 		least[r.Outcome] += from
 		most[r.Outcome] += to
 	}
-	var found, leastFound, mostFound int64
+	var found, recorded, leastFound, mostFound int64
 	for _, name := range []string{copied, skipped, filtered, vanished, changed, failed} {
 		found += o.Objects[name]
+		recorded += objects[name]
 		leastFound += least[name]
 		mostFound += most[name]
-		j.same("objects "+name, o.Objects[name], "of the records", objects[name])
+		j.matchesRecords("objects "+name, o.Objects[name], objects[name])
 	}
 	j.same("objects found", o.Objects["found"], "of all outcomes", found)
-	j.same("objects at the destination alone", o.Objects[extra], "of the records", objects[extra]+objects[deleted]+objects[kept])
-	j.same("objects deleted", o.Objects[deleted], "of the records", objects[deleted])
+	extras := objects[extra] + objects[deleted] + objects[kept]
+	if o.Missing > 0 {
+		j.matchesRecords("objects on both sides", found+o.Objects[extra], recorded+extras)
+	}
+	j.matchesRecords("objects at the destination alone", o.Objects[extra], extras)
+	j.matchesRecords("objects deleted", o.Objects[deleted], objects[deleted])
 	j.between("bytes found", o.Bytes["found"], leastFound, mostFound)
 	j.between("bytes copied", o.Bytes[copied], least[copied], most[copied])
 	j.between("bytes skipped", o.Bytes[skipped], least[skipped], most[skipped])
@@ -39,11 +44,11 @@ func (j *judge) sums() {
 		j.same("objects listed", o.Objects["listed"], "found", o.Objects["found"])
 		j.same("bytes listed", o.Bytes["listed"], "found", o.Bytes["found"])
 	}
-	j.same("objects recovered", o.Objects["recovered"], "of the records", count(j.last, func(r *Record) bool { return r.Recovered }))
+	j.matchesRecords("objects recovered", o.Objects["recovered"], count(j.last, func(r *Record) bool { return r.Recovered }))
 	checked := func(r *Record) bool {
 		return r.Outcome == copied && r.Source+r.Sent != "" || r.Outcome == skipped && j.Type == "verify"
 	}
-	j.same("objects verified", o.Objects["verified"], "of the records", count(j.last, checked))
+	j.matchesRecords("objects verified", o.Objects["verified"], count(j.last, checked))
 }
 
 // counted is what an object may count in bytes: its record has the size of the version that was read, the sums that of the version that
@@ -61,8 +66,15 @@ func (j *judge) counted(key string, size int64) (least, most int64) {
 }
 
 func (j *judge) between(what string, n, least, most int64) {
-	if n < least || n > most {
+	if n < least || n > most && j.Outcome.Missing == 0 { // Lost records have unknown sizes.
 		j.breach(AddsUp, "", "%s are %d, and %d to %d of the records", what, n, least, most)
+	}
+}
+
+// matchesRecords checks that a counter exceeds the number of its records by at most the lost ones.
+func (j *judge) matchesRecords(what string, n, records int64) {
+	if n < records || n > records+j.Outcome.Missing {
+		j.breach(AddsUp, "", "%s are %d, and %d of the records", what, n, records)
 	}
 }
 

@@ -2,6 +2,7 @@
 package told
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -12,16 +13,32 @@ import (
 
 // Outcome is what a node tells of a pass that has ended: the job as it was read, and all of its records.
 func Outcome(ctx context.Context, node *api.Client, d *api.Job) (*oracle.Outcome, error) {
+	o, missing, err := PartialOutcome(ctx, node, d)
+	if err == nil && missing != nil {
+		return nil, missingError(missing)
+	}
+	return o, err
+}
+
+// PartialOutcome is like Outcome, but accepts that records are missing. It returns the node's
+// account of them, or nil if there are none.
+func PartialOutcome(ctx context.Context, node *api.Client, d *api.Job) (*oracle.Outcome, *api.Missing, error) {
 	text, err := json.Marshal(d)
 	if err != nil {
-		return nil, fmt.Errorf("encode the job: %w", err)
+		return nil, nil, fmt.Errorf("encode the job: %w", err)
 	}
-	records, err := Records(ctx, node, d.ID)
+	records, missing, err := readRecords(ctx, node, d.ID)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return oracle.NewOutcome(Exit(d), text, records)
+	o, err := oracle.NewOutcome(Exit(d), text, records)
+	if err == nil && missing != nil {
+		o.Missing = missing.Records
+	}
+	return o, missing, err
 }
+
+func missingError(m *api.Missing) error { return fmt.Errorf("the node misses records: %v", *m) }
 
 // Exit is the exit code that import gives such an end.
 func Exit(d *api.Job) int {
@@ -35,24 +52,34 @@ func Exit(d *api.Job) int {
 }
 
 // Records are those of a job's last pass. It is an error where some are missing.
-func Records(ctx context.Context, node *api.Client, job string) (all []oracle.Record, err error) {
+func Records(ctx context.Context, node *api.Client, job string) ([]oracle.Record, error) {
+	all, missing, err := readRecords(ctx, node, job)
+	if missing != nil {
+		return nil, missingError(missing)
+	}
+	return all, err
+}
+
+func readRecords(ctx context.Context, node *api.Client, job string) (all []oracle.Record, missing *api.Missing, err error) {
 	for from := ""; ; {
 		page, err := node.Records(ctx, job, from, 0)
 		if err != nil {
-			return nil, fmt.Errorf("read the records: %w", err)
+			return nil, nil, fmt.Errorf("read the records: %w", err)
 		}
 		for _, text := range page.Records {
 			var r oracle.Record
 			if err := json.Unmarshal(text, &r); err != nil {
-				return nil, fmt.Errorf("read a record: %w", err)
+				return nil, nil, fmt.Errorf("read a record: %w", err)
 			}
 			all = append(all, r)
 		}
 		if page.Missing != nil {
-			return nil, fmt.Errorf("the node misses records: %v", *page.Missing)
+			missing = cmp.Or(missing, &api.Missing{})
+			missing.Records += page.Missing.Records
+			missing.Nodes = append(missing.Nodes, page.Missing.Nodes...)
 		}
 		if from = page.Continue; from == "" {
-			return all, nil
+			return all, missing, nil
 		}
 	}
 }
