@@ -30,7 +30,9 @@ func sleep(ctx context.Context, d time.Duration) bool {
 func (w *world) ask(ctx context.Context, r *rand.Rand, what string, call func(context.Context, *caller) (bool, error)) error {
 	var last error
 	for since := time.Now(); time.Since(since) < longest; {
-		ok, err := w.askOne(ctx, pick(r, w.nodes...), call)
+		w.requests.RLock()
+		ok, err := w.askOne(ctx, w.anyNode(r), call)
+		w.requests.RUnlock()
 		if ok {
 			return nil
 		}
@@ -80,6 +82,16 @@ func (w *world) add(ctx context.Context, r *rand.Rand, description []byte) error
 	return w.insist(ctx, r, request{method: http.MethodPost, path: "/v1/jobs", body: description})
 }
 
+// awaitUpgrade waits until no node runs the released program.
+func (w *world) awaitUpgrade(ctx context.Context) error {
+	select {
+	case <-w.upgraded:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
 // await waits, while there are no faults, until check has no objection.
 func (w *world) await(t *testing.T, what string, check func(context.Context) error) {
 	t.Helper()
@@ -96,6 +108,18 @@ func (w *world) await(t *testing.T, what string, check func(context.Context) err
 			t.Fatalf(finding+" waited in vain until %s: %v", what, err)
 		}
 	}
+}
+
+// awaitNode waits until check succeeds at one given node.
+func (w *world) awaitNode(t *testing.T, n *node, what string, check func(context.Context, *caller) error) {
+	t.Helper()
+	w.await(t, what, func(ctx context.Context) error { return w.call(ctx, n, check) })
+}
+
+// call runs f once with a client of n.
+func (w *world) call(ctx context.Context, n *node, f func(context.Context, *caller) error) error {
+	_, err := w.askOne(ctx, n, func(ctx context.Context, c *caller) (bool, error) { return true, f(ctx, c) })
+	return err
 }
 
 // awaitEach waits until check has no objection to any node, in their order.

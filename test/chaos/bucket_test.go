@@ -74,14 +74,21 @@ func (b *bucket) all(ctx context.Context) (oracle.Shelf, error) {
 		}
 	}
 	b.known = shelf.Objects
-	uploads, err := b.client.ListMultipartUploads(ctx, &s3.ListMultipartUploadsInput{Bucket: &b.name})
+	var err error
+	shelf.Uploads, err = b.uploads(ctx)
+	return shelf, err
+}
+
+// uploads returns the open multipart uploads, each as its key, a space and its ID.
+func (b *bucket) uploads(ctx context.Context) (open []string, err error) {
+	list, err := b.client.ListMultipartUploads(ctx, &s3.ListMultipartUploadsInput{Bucket: &b.name})
 	if err != nil {
-		return shelf, fmt.Errorf("list uploads: %w", err)
+		return nil, fmt.Errorf("list uploads: %w", err)
 	}
-	for _, u := range uploads.Uploads {
-		shelf.Uploads = append(shelf.Uploads, aws.ToString(u.Key)+" "+aws.ToString(u.UploadId))
+	for _, u := range list.Uploads {
+		open = append(open, aws.ToString(u.Key)+" "+aws.ToString(u.UploadId))
 	}
-	return shelf, nil
+	return open, nil
 }
 
 func (b *bucket) read(ctx context.Context, key string) (oracle.Object, error) {

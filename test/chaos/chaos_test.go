@@ -8,6 +8,8 @@ import (
 	"hash/crc32"
 	"os"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -33,7 +35,24 @@ func TestChaos(t *testing.T) {
 	if minutes == 0 {
 		seed = number(t, "CHAOS_SEED", known)
 	}
-	run(t, draw(seed, max(short, time.Duration(minutes)*time.Minute)))
+	run(t, draw(seed, max(short, time.Duration(minutes)*time.Minute), chosenOperations(t)...))
+}
+
+// chosenOperations returns the operations whose names match the regular expression in
+// CHAOS_OPERATIONS, or nil if that is not set.
+func chosenOperations(t *testing.T) []fault {
+	t.Helper()
+	text := os.Getenv("CHAOS_OPERATIONS")
+	if text == "" {
+		return nil
+	}
+	pattern, err := regexp.Compile(text)
+	must(t, err)
+	chosen := slices.DeleteFunc(slices.Clone(allOperations), func(f fault) bool { return !pattern.MatchString(string(f)) })
+	if len(chosen) == 0 {
+		t.Fatalf("CHAOS_OPERATIONS=%s matches none of %q", text, allOperations)
+	}
+	return chosen
 }
 
 // TestSeedOfTheCommit plays a new seed for every commit. A second run of the same commit plays the same one, so a finding does not go away by itself.
@@ -89,19 +108,24 @@ func run(t *testing.T, p *plan) {
 		}
 		judges = append(judges, c.judge)
 	}
-	if p.has(noMail) {
-		mail := newPost(t, w)
-		operate(&others, mail.order)
-		judges = append(judges, mail.judge)
+	operate(&others, w.mail.order)
+	judges = append(judges, w.mail.judge)
+	operate(&others, w.changeLimits)
+	for _, a := range jobAlerts {
+		operate(&owners, func(ctx context.Context) error { return w.causeJobAlert(ctx, a) })
 	}
+	defer w.logPerformed(t)
 	w.play(t)
 	w.superviseUntil(t, others.Wait)
 	for _, judge := range judges { // first, for an owner whose verb was lost waits for minutes
 		judge(t)
 	}
 	w.superviseUntil(t, owners.Wait)
+	w.judgePlacement(t)
+	w.mail.judgeAlerts(t)
+	w.removeDestroyed(t)
 	w.judgeNodes(t)
-	w.judgeLog(t)
+	judgeLog(t, w.nodes[0])
 }
 
 // superviseUntil keeps the nodes running until wait has returned.

@@ -10,15 +10,16 @@ import (
 	"fmt"
 	mathrand "math/rand/v2"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/test/oracle"
-	"github.com/bucketbrigade/brigade/test/oracle/told"
 )
 
 // job is a job and its operator, who also owns both of its sides.
@@ -35,6 +36,10 @@ type job struct {
 	arrived  map[string][]byte // what the last pass has vouched for, by key
 
 	wipesBefore atomic.Int64 // machines that were replaced before this pass
+
+	recoveriesBefore int64    // how often raft recover had run before this pass
+	reportFile       string   // where the signed report of each pass is written
+	orphans          sync.Map // has as keys the uploads that a rollback made the cluster forget
 }
 
 // sums are those that the server may tell of its objects.
@@ -44,6 +49,7 @@ func newJob(t *testing.T, w *world, i int) *job {
 	t.Helper()
 	id := fmt.Sprintf("job%d", i+1)
 	j := &job{world: w, id: id, rand: w.random(id), from: newBucket(t, w.gateway), to: newBucket(t, w.gateway), versions: map[string]int{}}
+	j.reportFile = filepath.Join(t.TempDir(), "report.jsonl")
 	if i == jobs-1 && !w.old {
 		j.folder = t.TempDir()
 	}
@@ -133,6 +139,7 @@ func (j *job) pass(ctx context.Context, t *testing.T, healed bool) (err error) {
 	}
 	j.passes++
 	j.wipesBefore.Store(j.wipes.Load())
+	j.recoveriesBefore = j.recoveries.Load()
 	p := &oracle.Pass{Source: &j.history, Interrupted: true, Job: oracle.Job{Type: "copy", SourceSums: sums, DestinationSums: sums}}
 	if j.folder != "" {
 		p.DestinationSums = nil
@@ -168,6 +175,9 @@ func (j *job) pass(ctx context.Context, t *testing.T, healed bool) (err error) {
 	if p.Outcome, err = j.outcome(ctx, d); err != nil {
 		return err
 	}
+	if err := j.judgeReport(ctx, d, p.Outcome); err != nil {
+		return err
+	}
 	return j.judge(ctx, p, healed)
 }
 
@@ -186,6 +196,7 @@ func (j *job) judge(ctx context.Context, p *oracle.Pass, healed bool) (err error
 	if p.Before.Uploads = nil; !healed {
 		p.After.Uploads = nil
 	}
+	p.After.Uploads = slices.DeleteFunc(p.After.Uploads, j.isOrphan)
 	if breaches := slices.DeleteFunc(oracle.Judge(p), func(b oracle.Breach) bool { return j.straggled(p, b) }); len(breaches) > 0 {
 		return fmt.Errorf("healed: %v: %v", healed, breaches)
 	}
@@ -209,18 +220,6 @@ func (j *job) straggled(p *oracle.Pass, b oracle.Breach) bool {
 	now := p.After.Objects[b.Key].Data
 	return (b.Promise == oracle.Cleans || b.Promise == oracle.Preserves) &&
 		bytes.HasPrefix(now, []byte(j.id+" "+b.Key+" version ")) && len(now) > len(p.Before.Objects[b.Key].Data)
-}
-
-// outcome reads the records of a pass that has ended, at any node whose state has come that far.
-func (j *job) outcome(ctx context.Context, ended *api.Job) (o *oracle.Outcome, err error) {
-	err = j.ask(ctx, j.rand, "the records are there", func(ctx context.Context, c *caller) (bool, error) {
-		if state, err := c.StateHash(ctx); err != nil || state.Index < ended.Index {
-			return false, err
-		}
-		o, err = told.Outcome(ctx, c.Client, ended)
-		return err == nil, err
-	})
-	return o, err
 }
 
 func newKey() []byte {
@@ -252,6 +251,9 @@ func (j *job) begin(ctx context.Context) error {
 		j.spec["destination"] = map[string]any{"url": "file://" + j.folder + "/"}
 	} else if !j.old {
 		j.spec["multipart"] = map[string]any{"threshold": "5MiB", "part_size": "5MiB"}
+	}
+	if j.isPlaced() {
+		j.spec["placement"] = map[string]any{"labels": map[string]string{"site": placedSite}}
 	}
 	return j.add(ctx, j.rand, encode(j.spec))
 }

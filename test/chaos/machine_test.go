@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/api"
 )
 
 // Bandwidths in bits a second.
@@ -37,6 +39,10 @@ func cutPower(t *testing.T, nodes ...*node) {
 func (w *world) wipe(t *testing.T, n *node) {
 	t.Helper()
 	w.awaitWhole(t)
+	if w.singleCopies { // Those records are as exposed as after a wipe.
+		w.singleCopies = false
+		w.wipes.Add(1)
+	}
 	// Records have two copies, so those of a pass are sure to survive one machine, not two.
 	w.await(t, "every job has ended a pass since the last machine was replaced", func(context.Context) error {
 		for _, j := range w.jobs {
@@ -46,34 +52,68 @@ func (w *world) wipe(t *testing.T, n *node) {
 		}
 		return nil
 	})
-	w.await(t, "the machine tells its ID", func(ctx context.Context) error {
-		_, err := w.askOne(ctx, n, func(ctx context.Context, c *caller) (bool, error) {
-			self, err := c.Self(ctx)
-			if err == nil {
-				w.wiped = self.ID
-			}
-			return true, err
-		})
-		return err
-	})
-	n.kill(t)
-	n.disk.format(t)
-	if wipes := int(w.wipes.Add(1)); wipes%2 == 1 && wipes < 150 {
-		n.host.SetAddress(t, 100+wipes)
+	w.wiped = n.id
+	w.discard(t, n)
+	w.wipes.Add(1)
+	if earlier := w.performed[replace]; earlier%2 == 0 && earlier < 150 {
+		n.host.SetAddress(t, 101+earlier)
 	}
 }
+
+// discard destroys machines for good. Each one's host is left with an empty disk.
+func (w *world) discard(t *testing.T, nodes ...*node) {
+	t.Helper()
+	for _, n := range nodes {
+		n.kill(t)
+		w.destroyed.Store(n.id, true)
+		n.disk.format(t)
+		n.disks++
+		n.id, n.released = "", false
+	}
+}
+
+func (w *world) isDestroyed(id string) bool {
+	_, ok := w.destroyed.Load(id)
+	return ok
+}
+
+// removeDestroyed runs node rm for the destroyed machines that are still members. Until then the
+// leader rightly keeps goroutines for them.
+func (w *world) removeDestroyed(t *testing.T) {
+	t.Helper()
+	w.awaitNode(t, w.nodes[0], "the destroyed machines are removed", func(ctx context.Context, c *caller) error {
+		m, err := c.Machines(ctx)
+		if err != nil {
+			return err
+		}
+		for _, other := range m.Nodes {
+			if w.isDestroyed(other.ID) && other.State != api.Left {
+				_, err := c.RemoveMachine(ctx, other.ID)
+				return errors.Join(fmt.Errorf("%s is still listed as %s", other.Name, other.State), err)
+			}
+		}
+		return nil
+	})
+}
+
+func votes(m api.Machine) bool { return m.Role == "voter" || m.Role == "leader" }
 
 // awaitWhole waits until every node sees a leader, and the votes are with the nodes that run and no others.
 func (w *world) awaitWhole(t *testing.T) {
 	t.Helper()
-	w.awaitEach(t, "the cluster is whole", func(ctx context.Context, _ *node, c *caller) error {
+	w.awaitEach(t, "the cluster is whole", func(ctx context.Context, n *node, c *caller) error {
+		self, err := c.Self(ctx)
+		if err != nil {
+			return err
+		}
+		n.id = self.ID
 		m, err := c.Machines(ctx)
 		if err != nil {
 			return err
 		}
 		voters, alive := 0, 0
 		for _, other := range m.Nodes {
-			if other.Role == "voter" || other.Role == "leader" {
+			if votes(other) {
 				if other.ID == w.wiped { // left alone it would keep its vote for two minutes
 					_, err := c.RemoveMachine(ctx, other.ID)
 					return errors.Join(errors.New("the replaced machine has a vote"), err)
@@ -120,7 +160,7 @@ func (w *world) clone(t *testing.T, n *node) {
 	w.awaitWhole(t)
 	dir := t.TempDir()
 	c := &node{name: n.name + "-copy", data: filepath.Join(dir, "data"), log: filepath.Join(dir, "log"), program: n.program,
-		host: w.lab.Hosts[len(w.nodes)+1], key: n.key, peers: n.peers}
+		host: w.cloneHost, key: n.key, peers: n.peers, site: n.site}
 	n.freeze(t)
 	execute(t, "cp", "-a", n.data, c.data)
 	n.signal(t, syscall.SIGCONT)

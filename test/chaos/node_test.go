@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -28,14 +29,20 @@ import (
 type node struct {
 	name, data, log string
 	program         string
+	site            string // the value of its label
 	host            *netlab.Host
 	released        bool // it began with the released program
 	disk            *disk
-	key             string // file of the cluster key
-	peers           []*netlab.Host
-	door            string // where this process reaches its API
+	key             string         // file of the cluster key
+	peers           []*netlab.Host // the hosts to join; all nodes share one slice
+	door            string         // where this process reaches its API
 
-	// Of the latest process. Only the goroutine that plays the plan uses these.
+	// Only the goroutine that plays the plan uses the fields from here on.
+	id        string   // the node ID, once awaitWhole has asked for it
+	disks     int      // how often the machine was replaced
+	addresses []string // every address at which the node has run
+
+	// These fields describe the latest process.
 	cmd      *exec.Cmd
 	exited   chan struct{} // closed when it has ended
 	logged   int64         // size of the log when it began
@@ -64,6 +71,12 @@ func (n *node) start(t *testing.T) {
 	}
 	cmd := n.host.Command(n.program, "node", "start", "--data", n.data, "--cluster-key-file", n.key, "--bootstrap-expect", fmt.Sprint(len(join)),
 		"--join", strings.Join(join, ","), "--concurrency", "4")
+	if n.program == program { // The release lacks these flags.
+		cmd.Args = append(cmd.Args, "--name", n.machineName(), "--label", "site="+n.site)
+	}
+	if !slices.Contains(n.addresses, n.host.Address()) {
+		n.addresses = append(n.addresses, n.host.Address())
+	}
 	cmd.Dir = filepath.Dir(n.log) // for core files
 	cmd.Env = binary.Environment()
 	cmd.Stdout, cmd.Stderr = log, log
@@ -76,6 +89,16 @@ func (n *node) start(t *testing.T) {
 		_ = cmd.Wait() // how it ended is told by its state and its log
 	}()
 	n.cmd, n.exited, n.ended, n.injected = cmd, exited, false, false
+}
+
+// machineName returns the name that the cluster knows the node by. No two machines share one.
+func (n *node) machineName() string { return fmt.Sprintf("%s-gen%03d", n.name, n.disks) }
+
+func hostsOf(nodes []*node) (hosts []*netlab.Host) {
+	for _, n := range nodes {
+		hosts = append(hosts, n.host)
+	}
+	return hosts
 }
 
 // running reports whether the process has not ended.
@@ -169,7 +192,7 @@ func (n *node) close(t *testing.T) {
 // caller calls the API of a node as a program on its host would.
 type caller struct {
 	*api.Client
-	door, token string
+	door, token, tokenFile string
 }
 
 func (n *node) client() (*caller, error) {
@@ -183,7 +206,7 @@ func (n *node) client() (*caller, error) {
 		return nil, fmt.Errorf("call %s: %w", n.name, err)
 	}
 	client, err := api.NewClient(n.door, token)
-	return &caller{client, n.door, strings.TrimSpace(string(text))}, err
+	return &caller{client, n.door, strings.TrimSpace(string(text)), path}, err
 }
 
 // request takes effect once, however often it is made and at whichever node: answers get lost.
@@ -266,7 +289,7 @@ func relay(near net.Conn, dial func() (net.Conn, error)) {
 	<-over
 }
 
-// newNodes describes the nodes of a cluster, one on each host.
+// newNodes describes one node on each host. The last is a spare, which no node tries to join.
 func newNodes(t *testing.T, hosts []*netlab.Host, old bool) (nodes []*node) {
 	t.Helper()
 	dir := memoryDir(t)
@@ -279,12 +302,15 @@ func newNodes(t *testing.T, hosts []*netlab.Host, old bool) (nodes []*node) {
 			t.Fatal(err)
 		}
 	}
+	peers := slices.Clone(hosts[:len(hosts)-1])
 	for i, h := range hosts {
 		name := fmt.Sprintf("n%d", i+1)
 		n := &node{name: name, disk: newDisk(t, filepath.Join(dir, name)), data: filepath.Join(dir, name, "data"), log: filepath.Join(dir, name+".log"),
-			program: begins, released: old, host: h, key: key, peers: hosts, door: open(t, h)}
+			program: begins, released: old, host: h, key: key, peers: peers, door: open(t, h), site: sites[i%len(sites)]}
 		nodes = append(nodes, n)
 		t.Cleanup(func() { n.close(t) })
 	}
+	spare := nodes[len(nodes)-1]
+	spare.program, spare.released = program, false
 	return nodes
 }

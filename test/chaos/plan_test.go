@@ -36,6 +36,9 @@ const (
 	upgrade fault = "given the new program"
 )
 
+// limited is a cluster limit that is set, possibly changed, and removed again.
+const limited fault = "limited"
+
 // The faults of stores, each of which befalls some of the requests.
 const (
 	throttle fault = "answers 429"
@@ -61,10 +64,12 @@ var (
 type event struct {
 	at, until time.Duration
 	do        fault
-	node      int    // that it befalls
-	source    bool   // of a store: it is the one that jobs read
-	share     int    // of a store: in a hundred requests
-	injection string // of strace
+	node      int      // that it befalls
+	source    bool     // of a store: it is the one that jobs read
+	share     int      // of a store: in a hundred requests
+	injection string   // of strace
+	setting   string   // the name of the cluster limit, for limited
+	values    []string // the values that setting takes in turn
 }
 
 func (e event) String() string {
@@ -72,10 +77,14 @@ func (e event) String() string {
 	if e.share > 0 {
 		who = map[bool]string{true: "source", false: "destination"}[e.source] + fmt.Sprintf(", %d in 100 requests,", e.share)
 	}
-	if e.do == noMail || e.do == outage {
+	if e.do == noMail || e.do == outage || e.do == limited {
 		who = "for all,"
 	}
-	return fmt.Sprintf("%5.1f to %5.1f s: %s %s %s", e.at.Seconds(), e.until.Seconds(), who, e.do, e.injection)
+	detail := e.injection
+	if e.setting != "" {
+		detail = e.setting + "=" + strings.Join(e.values, ", then ")
+	}
+	return fmt.Sprintf("%5.1f to %5.1f s: %s %s %s", e.at.Seconds(), e.until.Seconds(), who, e.do, detail)
 }
 
 // plan is what goes wrong in a run, and with how many nodes.
@@ -90,18 +99,26 @@ type plan struct {
 // gap is the mean time between two faults.
 const gap = 2500 * time.Millisecond
 
-// draw makes the plan of a seed.
-func draw(seed uint64, lasts time.Duration) *plan {
+// draw makes the plan of a seed. If only is given, it replaces the set of cluster operations.
+func draw(seed uint64, lasts time.Duration, only ...fault) *plan {
 	r := rand.New(rand.NewPCG(seed, 0xc4a05))
 	p := &plan{seed: seed, nodes: pick(r, 3, 3, 3, 5), lasts: lasts, old: r.IntN(5) == 0}
-	able := ofNodes
+	able, upgraded := ofNodes, time.Duration(0)
 	if p.old {
 		able = ofOld
 		for i := range p.nodes {
-			p.schedule(upgrade, i, time.Duration(r.Int64N(int64(lasts))), 0)
+			at := time.Duration(r.Int64N(int64(lasts * 2 / 3))) // The rest is left for operations.
+			p.schedule(upgrade, i, at, 0)
+			upgraded = max(upgraded, at)
 		}
 	}
+	operations := newOperationPlanner(p, upgraded, only)
+	defer operations.finish()
 	for at := gap; at < lasts; at += time.Duration(r.Int64N(int64(2 * gap))) {
+		at = operations.insert(at)
+		if at >= lasts {
+			break
+		}
 		do, node, long := able[r.IntN(len(able))], r.IntN(p.nodes), time.Second+time.Duration(r.Int64N(int64(8*time.Second)))
 		switch {
 		case r.IntN(3) == 0:
@@ -134,10 +151,6 @@ func pick[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }
 // random returns the seed's generator for one purpose.
 func (p *plan) random(purpose string) *rand.Rand {
 	return rand.New(rand.NewPCG(p.seed, uint64(crc32.ChecksumIEEE([]byte(purpose)))))
-}
-
-func (p *plan) has(f fault) bool {
-	return slices.ContainsFunc(p.events, func(e event) bool { return e.do == f })
 }
 
 // flapping is how often a line that flaps is lost.

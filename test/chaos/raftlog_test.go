@@ -4,7 +4,10 @@ package chaos_test
 
 import (
 	"errors"
+	"io"
+	"math"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -15,19 +18,19 @@ import (
 
 // judgeLog ends a node and replays its log: a result may count only under the epoch that its task has. That cannot be seen from outside as
 // long as former holders report what is true.
-func (w *world) judgeLog(t *testing.T) {
+func judgeLog(t *testing.T, n *node) {
 	t.Helper()
-	n := w.nodes[0]
 	n.kill(t)
 	log, err := raftboltdb.NewBoltStore(filepath.Join(n.data, "raft", "raft.db"))
 	must(t, err)
 	defer log.Close()
-	machine, stale := fsm.NewMachine(), 0
-	for index := uint64(1); ; index++ {
+	machine, first := oldestState(t, n, log)
+	stale := 0
+	for index := first; ; index++ {
 		var entry raft.Log
 		err := log.GetLog(index, &entry)
-		if errors.Is(err, raft.ErrLogNotFound) { // at once, if a snapshot has replaced the beginning
-			t.Logf("%d entries replayed, with %d results of former holders", index-1, stale)
+		if errors.Is(err, raft.ErrLogNotFound) {
+			t.Logf("%d entries replayed from entry %d, with %d results of former holders", index-first, first, stale)
 			return
 		}
 		must(t, err)
@@ -35,6 +38,33 @@ func (w *world) judgeLog(t *testing.T) {
 			stale += replay(t, machine, &entry)
 		}
 	}
+}
+
+// oldestState returns the oldest state from which the log can be replayed, and the index of the
+// next entry. After a restore or a recovery, that state is a snapshot.
+func oldestState(t *testing.T, n *node, log raft.LogStore) (*fsm.Machine, uint64) {
+	t.Helper()
+	machine := fsm.NewMachine()
+	first, err := log.FirstIndex()
+	must(t, err)
+	if first == 1 {
+		return machine, 1
+	}
+	snapshots, err := raft.NewFileSnapshotStore(filepath.Join(n.data, "raft"), math.MaxInt, io.Discard)
+	must(t, err)
+	newestFirst, err := snapshots.List()
+	must(t, err)
+	for _, s := range slices.Backward(newestFirst) {
+		if s.Index+1 < first {
+			continue
+		}
+		_, content, err := snapshots.Open(s.ID)
+		must(t, err)
+		must(t, errors.Join(machine.Restore(content), content.Close()))
+		return machine, s.Index + 1
+	}
+	t.Fatalf(finding+" the log of %s begins at entry %d, and no snapshot reaches that far", n.name, first)
+	return nil, 0
 }
 
 // replay applies an entry, and returns how many of its commands were results of former holders.

@@ -134,7 +134,7 @@ func (c *contest) send(ctx context.Context, r *rand.Rand, id string, v verb) err
 // read returns the priority and revision of a job as some node has it, else ones that no job has. Reads may be stale, and are not judged.
 func (c *contest) read(ctx context.Context, r *rand.Rand, id string) (priority int, revision string) {
 	var spec struct{ Priority int }
-	_, err := c.askOne(ctx, pick(r, c.nodes...), func(ctx context.Context, node *caller) (_ bool, err error) {
+	_, err := c.askOne(ctx, c.anyNode(r), func(ctx context.Context, node *caller) (_ bool, err error) {
 		var text []byte
 		if text, revision, err = node.Description(ctx, id); err != nil {
 			return false, err

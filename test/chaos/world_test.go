@@ -5,6 +5,7 @@ package chaos_test
 import (
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"slices"
 	"sync"
@@ -32,16 +33,34 @@ type side struct {
 type world struct {
 	*plan
 	lab                 *netlab.Lab
-	nodes               []*node
+	nodes               []*node // the nodes that should run; only for the goroutine that plays the plan
+	spare               *node   // an empty machine that does not run
+	storeHost           *netlab.Host
+	cloneHost           *netlab.Host
 	gateway             *servers.S3Server
 	source, destination *side
+	faultless           *side
 	cut                 map[int]bool  // events that the network has now
 	direct              *faults.Proxy // to the gateway, without faults
 	empty               *bucket
+	sample              *bucket // a few objects under from/, for the jobs that the test adds as probes
+	mail                *post
 	jobs                []*job
 	wiped               string // ID of the node that was replaced last
 	began               time.Time
 	calm                chan struct{} // closed when everything is healed
+	upgraded            chan struct{} // closed when no node runs the released program
+	limitChanges        chan map[string]string
+	performed           map[fault]int // how often each fault and operation took place
+	singleCopies        bool          // an operation since the last wipe may have left records on one node only
+
+	// requests is held for reading during each request of an operator. An operation that rolls the
+	// state back holds it for writing, so that no acknowledged request is rolled back.
+	requests    sync.RWMutex
+	reachable   atomic.Pointer[[]*node] // the nodes that operators call
+	destroyed   sync.Map                // has the IDs of the machines that are gone for good as keys
+	recoveries  atomic.Int64            // how often raft recover has run
+	fingerprint atomic.Pointer[string]  // of the key that signed the first report
 
 	wipes, mailOutages atomic.Int64 // so far
 	mailDown           atomic.Int64 // outages that last
@@ -52,17 +71,36 @@ const usualLatency = time.Second
 
 func newWorld(t *testing.T, p *plan) *world {
 	t.Helper()
-	w := &world{plan: p, lab: netlab.New(t, p.nodes+2), gateway: servers.StartVersityGW(t), cut: map[int]bool{},
-		calm: make(chan struct{})}
-	w.nodes = newNodes(t, w.lab.Hosts[:p.nodes], p.old)
+	w := &world{plan: p, lab: netlab.New(t, p.nodes+3), gateway: servers.StartVersityGW(t), cut: map[int]bool{},
+		calm: make(chan struct{}), upgraded: make(chan struct{}), performed: map[fault]int{},
+		limitChanges: make(chan map[string]string, 3*len(p.events))}
+	machines := newNodes(t, w.lab.Hosts[:p.nodes+1], p.old)
+	w.setNodes(machines[:p.nodes])
+	w.spare, w.storeHost, w.cloneHost = machines[p.nodes], w.lab.Hosts[p.nodes+1], w.lab.Hosts[p.nodes+2]
+	if !p.old {
+		close(w.upgraded)
+	}
+	w.sample, w.mail = newSample(t, w.gateway), newPost(t, w)
 	w.direct, w.empty, w.began = w.proxy(t), newBucket(t, w.gateway), time.Now()
 	w.source = w.serve(t, faults.Rule{Ops: []s3op.Operation{s3op.GetObject}, Fault: faults.Fault{Latency: usualLatency}})
-	w.destination = w.serve(t, faults.Rule{Ops: []s3op.Operation{s3op.PutObject, s3op.UploadPart}, Fault: faults.Fault{Latency: usualLatency}})
+	w.faultless = w.serve(t)
+	w.destination = w.serve(t, refuseOneKey,
+		faults.Rule{Ops: []s3op.Operation{s3op.PutObject, s3op.UploadPart}, Fault: faults.Fault{Latency: usualLatency}})
 	for _, n := range w.nodes {
 		n.start(t)
 	}
 	return w
 }
+
+// setNodes sets the nodes that should run, and that operators call.
+func (w *world) setNodes(nodes []*node) {
+	nodes = slices.Clone(nodes)
+	w.nodes = nodes
+	w.reachable.Store(&nodes)
+}
+
+// anyNode returns a random node for an operator to call.
+func (w *world) anyNode(r *rand.Rand) *node { return pick(r, *w.reachable.Load()...) }
 
 func (w *world) proxy(t *testing.T) *faults.Proxy {
 	gw := w.gateway
@@ -75,7 +113,7 @@ func (w *world) serve(t *testing.T, usual ...faults.Rule) *side {
 	s := &side{proxy: w.proxy(t), rules: map[int]faults.Rule{}, usual: usual}
 	s.echo = &echo{next: s.proxy}
 	s.renew()
-	listener := w.lab.Hosts[w.plan.nodes].Listen(t, 0)
+	listener := w.storeHost.Listen(t, 0)
 	server := &http.Server{Handler: s.echo}
 	var running sync.WaitGroup
 	running.Go(func() { _ = server.Serve(listener) }) // it ends when it is closed
@@ -105,16 +143,22 @@ func (w *world) play(t *testing.T) {
 		if !sleep(t.Context(), min(m.at-now, time.Until(end))) || t.Failed() {
 			t.FailNow()
 		}
-		now = m.at
+		now = max(now, m.at)
 		switch e := w.events[m.event]; {
 		case m.ends && heal[m.event] != nil:
 			heal[m.event]()
-		case !m.ends && (time.Now().Before(end) || e.do == upgrade):
+		case m.ends, time.Now().After(end) && !e.do.isRequired():
+		case e.do.isOperation():
+			w.perform(t, e)
+			now = e.until
+		default:
 			heal[m.event] = w.cause(t, m.event)
+			w.performed[e.do]++
 			t.Logf("%s %v", time.Now().Format(time.TimeOnly), e)
 		}
 	}
 	sleep(t.Context(), time.Until(end))
+	close(w.limitChanges)
 	close(w.calm)
 }
 
@@ -146,6 +190,11 @@ func (w *world) cause(t *testing.T, i int) (heal func()) {
 		w.clone(t, n)
 	case upgrade:
 		n.upgrade(t)
+		if w.performed[upgrade] == len(w.nodes)-1 {
+			close(w.upgraded)
+		}
+	case limited:
+		return w.limit(e)
 	case outage:
 		cutPower(t, w.nodes...)
 		return func() { w.supervise(t) }
@@ -199,7 +248,7 @@ func (w *world) disturbNetwork(t *testing.T, i int) (heal func()) {
 
 func (w *world) cutLines(t *testing.T, e event) {
 	t.Helper()
-	at := w.lab.Hosts[e.node]
+	at := w.nodes[e.node].host
 	switch e.do {
 	case isolate:
 		w.lab.Isolate(t, at)
@@ -208,9 +257,9 @@ func (w *world) cutLines(t *testing.T, e event) {
 	case deafen:
 		w.lab.Deafen(t, at)
 	case split:
-		w.lab.Split(t, w.lab.Hosts[:e.node+1], w.lab.Hosts[e.node+1:w.plan.nodes])
+		w.lab.Split(t, hostsOf(w.nodes[:e.node+1]), hostsOf(w.nodes[e.node+1:]))
 	case oneWay:
-		w.lab.CutOneWay(t, at, w.lab.Hosts[(e.node+1)%w.plan.nodes])
+		w.lab.CutOneWay(t, at, w.nodes[(e.node+1)%w.plan.nodes].host)
 	}
 }
 

@@ -39,6 +39,12 @@ var bugs = []bug{
 	{"task-leaks-goroutine", chaos, "scheduler/worker.go",
 		"defer t.end()",
 		"if BUG { go func() { <-t.stop.Done() }() } else { defer t.end() }"},
+	{"leave-keeps-segments", chaos, "cmd/internal/node/segmenthandover.go",
+		"stallTimeout time.Duration) error {",
+		"stallTimeout time.Duration) error { if BUG { return nil }"},
+	{"stop-keeps-vote", chaos, "cluster/handover.go",
+		"func (n *Node) HandOverVote(ctx context.Context) error {",
+		"func (n *Node) HandOverVote(ctx context.Context) error { if BUG { return nil }"},
 
 	{"retry-forgives-mismatch", sequences, "transfer/proof.go",
 		`return job.Compare != "missing" || class == string(store.Mismatch)`,
