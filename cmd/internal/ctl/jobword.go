@@ -10,14 +10,14 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 )
 
-// jobWord may follow a verb, as in "ctl pause job photos". It is also a valid job ID and file name,
+// jobWord may follow a command, as in "ctl pause job photos". It is also a valid job ID and file name,
 // and keeps that meaning if such a job or file exists.
 const jobWord = "job"
 
 func startsWithJobWord(args []string) bool { return len(args) > 1 && args[0] == jobWord }
 
-// jobsNamed returns the IDs among a verb's arguments, without the optional word. If a job is really
-// named "job", then "job photos" means both jobs, as it did in release 0.5.0, and a warning says so.
+// jobsNamed returns the IDs among a command's arguments, without the optional word. If a job is really
+// named "job", then "job photos" means both jobs, as it did in release 0.5.0, with a warning.
 func (a *app) jobsNamed(ctx context.Context, c *api.Client, args []string) ([]string, error) {
 	if !startsWithJobWord(args) {
 		return args, nil

@@ -45,6 +45,10 @@ lost nodes had decided and this one had not heard of is gone: choose the node wi
 are left start with empty data directories and --join this one. To keep several nodes, name all their IDs with --keep, and
 run the same command on each of them.
 
+Key lists and records that only the lost nodes had are gone too. Running jobs find their keys again by listing, and
+finish. Their reports name the missing records; brigade ctl run JOB makes a complete report. A job whose uploaded list
+is lost is paused until you upload the list again.
+
 A cluster that lost half of its voters or fewer repairs itself. Nodes that are only away are better waited for: coming
 back after a recovery, they would be of another cluster.`,
 		Example: `  brigade raft recover
