@@ -28,7 +28,7 @@ func (j *job) mayHaveLostRecords() bool { return j.recoveries.Load() > j.recover
 
 // outcome reads the records of a pass that has ended, at any node whose state has come that far.
 func (j *job) outcome(ctx context.Context, ended *api.Job) (o *oracle.Outcome, err error) {
-	if i := slices.IndexFunc(ended.Errors, lacksSegment); i >= 0 && !j.mayHaveLostRecords() {
+	if i := slices.IndexFunc(ended.Errors, lacksSegment); i >= 0 {
 		return nil, fmt.Errorf("work was given up because a segment is lost: %+v", ended.Errors[i])
 	}
 	var lost error
