@@ -18,6 +18,7 @@ func startsWithJobWord(args []string) bool { return len(args) > 1 && args[0] == 
 
 // jobsNamed returns the IDs among a command's arguments, without the optional word. If a job is really
 // named "job", then "job photos" means both jobs, as it did in release 0.5.0, with a warning.
+// At a terminal the user is asked instead.
 func (a *app) jobsNamed(ctx context.Context, c *api.Client, args []string) ([]string, error) {
 	if !startsWithJobWord(args) {
 		return args, nil
@@ -32,6 +33,12 @@ func (a *app) jobsNamed(ctx context.Context, c *api.Client, args []string) ([]st
 	}
 	if err != nil {
 		return nil, err
+	}
+	if a.Interactive() {
+		if a.Confirm(`A job is named "job". Apply the command to it too?`) {
+			return args, nil
+		}
+		return args[1:], nil
 	}
 	fmt.Fprintln(a.Err, `warning: a job is named "job", so the command applies to it too; to leave it out, omit the word`)
 	return args, nil

@@ -40,6 +40,11 @@ func TestVerbsAcceptTheWordJob(t *testing.T) {
 	run("job is paused\n", "pause", "job", "job")
 	stderr := run("job is removed\nphotos is removed\n", "rm", "job", "photos")
 	output.Contains(t, "rm of both jobs", stderr, `a job is named "job"`)
+
+	add("job")
+	add("photos")
+	answers(n, "n")
+	run("photos is removed\n", "rm", "job", "photos")
 }
 
 func TestAddOfAPathNamedJob(t *testing.T) {
