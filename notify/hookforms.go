@@ -29,6 +29,7 @@ type jsonNotice struct {
 	Failed   int64     `json:"failed,omitempty"`
 	Deleted  int64     `json:"deleted,omitempty"`
 	Next     time.Time `json:"next_pass_at,omitzero"`
+	Missing  int64     `json:"missing_records,omitempty"`
 }
 
 // jsonMessage is the body of generic webhooks.
@@ -48,6 +49,7 @@ func jsonRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
 		one := jsonNotice{ID: n.ID, Kind: n.Kind, Severity: SeverityOf(n.Kind).String(), At: n.At.UTC(), Node: n.Node, Reason: n.Reason}
 		if n.Job != nil {
 			one.Job, one.State = n.Job.ID, n.Job.State
+			one.Missing = n.Job.MissingRecords
 			c := &n.Job.Counts
 			one.Found, one.Copied, one.Failed, one.Deleted = c.Found(), c.Copied, c.Failed, c.Deleted
 			if !n.Job.Next.IsZero() {

@@ -33,6 +33,8 @@ type Job struct {
 	Rates       []Rate // oldest first, evenly spaced; fewer than two draw no chart
 	Root        string // over the records of all objects, as reports have it; "" where it is not known
 	SignedBy    string // fingerprint of the key that signs reports
+	// MissingRecords counts the records that the job's report lacks. It is 0 if Root is not known.
+	MissingRecords int64
 }
 
 // Failures are the failed objects of one class.

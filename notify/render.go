@@ -236,6 +236,9 @@ func (r *Renderer) facts(j *Job) []row {
 	if j.Root != "" {
 		rows = append(rows, row{Name: r.word("root"), Value: j.Root}, row{Name: r.word("signed by"), Value: j.SignedBy})
 	}
+	if j.MissingRecords > 0 {
+		rows = append(rows, row{Name: r.word("report"), Value: r.wordOf("incomplete", count(j.MissingRecords)), Bad: true})
+	}
 	for i := range rows {
 		rows[i].Value = line(rows[i].Value, 500)
 	}

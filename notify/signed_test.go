@@ -18,3 +18,14 @@ func TestRootOfReport(t *testing.T) {
 		}
 	}
 }
+
+func TestMessageNamesMissingRecords(t *testing.T) {
+	for lang, want := range map[string]string{"en": "missing records: 4,321", "zh": "缺少 4,321 条记录"} {
+		n := example(JobDone, 1)
+		n.Job.MissingRecords = 4321
+		m := render(t, lang, n)
+		if !strings.Contains(m.Text, want) || !strings.Contains(m.HTML, want) || strings.Contains(m.Text, "accounted for") {
+			t.Errorf("%s: want %q and no claim of completeness in:\n%s", lang, want, m.Text)
+		}
+	}
+}

@@ -71,6 +71,10 @@ func TestReportNamesMissingRecords(t *testing.T) {
 		out, _ = n.Run(term.CodeFailed, "verify-report", file)
 		output.Contains(t, "verify-report "+name, out, keys, remedy)
 	}
+	file := filepath.Join(t.TempDir(), "j.csv")
+	n.Run(term.CodeRefused, "ctl", "report", "j", "-o", file)
+	out, _ = n.Run(term.CodeFailed, "verify-report", file, "--against", n.Dst)
+	output.Contains(t, "verify-report --against", out, "origin unknown")
 
 	restore()
 	n.Run(term.CodeDone, "ctl", "report", "j")
@@ -78,6 +82,18 @@ func TestReportNamesMissingRecords(t *testing.T) {
 	n.Run(term.CodeDone, "ctl", "run", "j")
 	n.Eventually("pass 2 succeeds", func() bool { d := n.Status("j"); return d.Pass == 2 && d.State == fsm.Succeeded })
 	n.Run(term.CodeDone, "ctl", "report", "j", "-o", filepath.Join(t.TempDir(), "j.csv"))
+}
+
+func TestVerifyJobKeepsItsExitCodeWithoutRecords(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	if err := os.MkdirAll(n.Dst, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	n.Run(term.CodeDone, "ctl", "add", n.JobFile("j"), "--type", "verify")
+	n.Run(term.CodeDiffers, "ctl", "status", "--watch", "--jobID", "j")
+	damageSpool(t, n.Data)
+	n.Run(term.CodeDiffers, "ctl", "status", "--watch", "--jobID", "j")
 }
 
 func TestRetryAfterFailedKeysAreLost(t *testing.T) {

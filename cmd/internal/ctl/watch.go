@@ -199,7 +199,8 @@ func foundDifferences(ctx context.Context, c *api.Client, j *api.Job, kind strin
 	if kind != "verify" {
 		return false, nil
 	}
-	if j.Objects.Extra > 0 {
+	// The counts survive the loss of records.
+	if j.Objects.Extra+j.FailedBy[job.ClassMissing]+j.FailedBy[job.ClassDiffers] > 0 {
 		return true, nil
 	}
 	_, err := eachError(ctx, c, j.ID, func(e *api.KeyError) error {

@@ -189,7 +189,7 @@ func (t *noticeSender) notice(ctx context.Context, n *fsm.Notice) notify.Notice 
 	}
 	out.Job.Failures = t.failures(ctx, j)
 	if t.prove != nil && !out.Job.Ended.IsZero() {
-		out.Job.Root, out.Job.SignedBy = t.prove(ctx, j)
+		out.Job.Root, out.Job.SignedBy, out.Job.MissingRecords = t.prove(ctx, j)
 	}
 	if t.rates != nil {
 		out.Job.Rates = t.rates.chart(ctx, j.ID)

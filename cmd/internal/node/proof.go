@@ -141,28 +141,29 @@ func (d *jobSpecs) prove(ctx context.Context, j *fsm.Job, read *atomic.Int64) (s
 	return seal, about.Unread == 0, err
 }
 
-// prover tells the root over a job's records, and the key that signs it; nothing where that is not known in time.
-type prover func(ctx context.Context, j *fsm.Job) (root, signedBy string)
+// prover returns the root hash of a job's records, the key that signs it, and the number of records
+// that are missing. It returns zero values if the report is not ready in time.
+type prover func(ctx context.Context, j *fsm.Job) (root, signedBy string, missing int64)
 
-// rootOf is the node's prover. Other notices wait as well meanwhile.
-func (d *jobSpecs) rootOf(ctx context.Context, j *fsm.Job) (root, signedBy string) {
+// rootOf is the node's prover.
+func (d *jobSpecs) rootOf(ctx context.Context, j *fsm.Job) (root, signedBy string, missing int64) {
 	p, err := d.proofs.of(d, j)
 	if err != nil {
-		return "", ""
+		return "", "", 0
 	}
 	select {
 	case <-p.done:
 	case <-time.After(noticePatience):
-		return "", ""
+		return "", "", 0
 	case <-ctx.Done():
-		return "", ""
+		return "", "", 0
 	}
 	if p.err != nil {
-		return "", ""
+		return "", "", 0
 	}
 	s, err := p.seal.Open()
 	if err != nil {
-		return "", ""
+		return "", "", 0
 	}
-	return s.Root, p.seal.Fingerprint()
+	return s.Root, p.seal.Fingerprint(), s.Unread
 }

@@ -22,6 +22,8 @@ type Rechecked struct {
 	URL      string                     `json:"url"`
 	Reread   bool                       `json:"reread"`
 	Findings map[transfer.Finding]Group `json:"findings"`
+
+	incomplete bool // the report lacks records, so an extra object may have been copied by the job
 }
 
 // Group is the objects of one finding. Those that are as recorded are not named.
@@ -42,6 +44,7 @@ func (v *Verdict) Recheck(ctx context.Context, env *job.Env, destination *job.Si
 		return nil, err
 	}
 	r := &Rechecked{URL: destination.At.Plain(), Reread: reread, Findings: map[transfer.Finding]Group{}}
+	r.incomplete = v.Statement != nil && v.Statement.Unread > 0
 	check := transfer.Recheck{Destination: side.Store, Concurrency: recheckAtOnce, Reread: reread, Found: r.add}
 	err = check.Run(ctx, v.eachRecord)
 	for _, g := range r.Findings {
@@ -81,6 +84,10 @@ func (r *Rechecked) Proven() bool {
 
 // Groups returns what was found, the worst first.
 func (r *Rechecked) Groups() (groups []Group) {
+	extra := "not from this job's source; no difference"
+	if r.incomplete {
+		extra = "origin unknown: the report lacks records, so the job may have copied them"
+	}
 	for _, row := range []struct {
 		finding transfer.Finding
 		meaning string
@@ -92,7 +99,7 @@ func (r *Rechecked) Groups() (groups []Group) {
 		{transfer.FoundUnproven, "same size, content unknown"},
 		{transfer.FoundUnchanged, "same ETag (of files: size and time); content not compared with the source's"},
 		{transfer.FoundEqual, "same checksum"},
-		{transfer.FoundExtra, "not from this job's source; no difference"},
+		{transfer.FoundExtra, extra},
 	} {
 		if g := r.Findings[row.finding]; g.Objects > 0 || row.finding == transfer.FoundEqual {
 			g.Name, g.Meaning = string(row.finding), row.meaning
