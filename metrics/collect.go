@@ -101,12 +101,12 @@ func (o output) put(f *Family, value float64, labels ...string) {
 	o.to <- metric
 }
 
-func (o output) is(f *Family, yes bool, labels ...string) {
+func (o output) is(f *Family, yes bool) {
 	value := 0.0
 	if yes {
 		value = 1
 	}
-	o.put(f, value, labels...)
+	o.put(f, value)
 }
 
 // time puts a time of the state, unless there is none.

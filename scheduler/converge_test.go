@@ -39,9 +39,9 @@ type limitRig struct {
 func newLimitRig(r *rig, nodes int) *limitRig {
 	r.must(fsm.RaiseLevel{Level: 1})
 	l := &limitRig{capRig: newCapRig(r, 1_000_000, fsm.JobLimits{}), clock: &tickingClock{}, rates: map[capID]int64{}}
-	l.capRig.mu.Lock()
+	l.mu.Lock()
 	l.limit = 0 // the limits change, so checkConverged is the oracle
-	l.capRig.mu.Unlock()
+	l.mu.Unlock()
 	l.engine.pause, l.engine.cut = 2*time.Second, 1000
 	l.engine.move = func(ctx context.Context, node string, lease transfer.Lease) error {
 		if err := lease.(transfer.PacedLease).Pace(ctx, "s3://to"); err != nil {
