@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -33,12 +34,21 @@ type Preview struct {
 	Problem     string      `json:"problem,omitempty"` // why no node could look at the destination
 	Class       string      `json:"class,omitempty"`   // of that problem, where a store reported it
 	Node        string      `json:"node"`              // that looked
+	// NodeName is the name of Node if the destination is a path on another node than the one that was asked.
+	NodeName string `json:"node_name,omitempty"`
+	// Owner is the name of the node whose directories the existing job uses. It is set only if Same is,
+	// and the paths lead to other directories on the node that was asked.
+	Owner string `json:"owner,omitempty"`
 	// Ineligible is set if the job's placement excludes the node, so that it did not list the destination.
 	Ineligible bool `json:"ineligible,omitempty"`
 	// MountDepth is the number of path elements in the mount point of a local destination.
 	MountDepth int `json:"mount_depth,omitempty"`
 	// Decisive is set if a job submitted on the node would write to the node's own directory.
 	Decisive bool `json:"-"`
+	// Runnable is set if the node has all paths of the job, or can create them.
+	Runnable bool `json:"-"`
+	// Candidate reports whether the job may write to another node's directory. If it is nil, all may.
+	Candidate func(ctx context.Context, node string) bool `json:"-"`
 	// Eligible reports whether the job's placement allows a node. If it is nil, all nodes are eligible.
 	Eligible func(placement.Node) bool `json:"-"`
 	Freshness
@@ -56,6 +66,8 @@ func (p *Preview) replaces(best, own *Preview) bool {
 		return false
 	case own.Decisive && (own.Objects > 0 || p.MountDepth <= own.MountDepth):
 		return false // Only an empty mount point yields to another node's directory.
+	case best == own && own.Candidate != nil && !own.Decisive && own.Objects == 0:
+		return true // The node lacks the destination.
 	}
 	return best.Problem != "" || p.Objects > best.Objects
 }
@@ -83,9 +95,10 @@ func (s *Server) preview(ctx context.Context, in *call) (*reply, error) {
 	return &reply{document: own}, nil
 }
 
-// askOthers lets other nodes look as well, and returns the answer of the one that saw most.
+// askOthers has the other nodes list the destination too. Among the directories that the job may use,
+// it returns the preview of the one with the most objects.
 func (s *Server) askOthers(ctx context.Context, in *call, to nodeForwarder, own *Preview) *Preview {
-	best := own
+	best, fallback := own, own
 	ctx, cancel := context.WithTimeout(ctx, askedLimit)
 	defer cancel()
 	var asking sync.WaitGroup
@@ -102,14 +115,24 @@ func (s *Server) askOthers(ctx context.Context, in *call, to nodeForwarder, own 
 				s.cfg.Logger.Debug("a node does not tell what is at a destination", "node", n.ID, "error", err)
 				return
 			}
+			if saw.Local {
+				saw.NodeName = cmp.Or(n.Name, n.ID)
+			}
+			candidate := own.Candidate == nil || own.Candidate(ctx, n.ID)
 			mu.Lock()
 			defer mu.Unlock()
-			if saw.replaces(best, own) {
+			if candidate && saw.replaces(best, own) {
 				best = saw
+			}
+			if saw.replaces(fallback, own) {
+				fallback = saw
 			}
 		})
 	}
 	asking.Wait()
+	if best == own && !own.Runnable {
+		return fallback // No node can run the job now, so it may end up on any of them.
+	}
 	return best
 }
 

@@ -15,6 +15,9 @@ func (s *State) fixPlaces(c FixPlaces) error {
 			return invalid("place of %d bytes", len(place))
 		}
 	}
+	if len(c.Node) > maxName {
+		return invalid("places on node %q", short(c.Node))
+	}
 	pass := old.Pass + 1
 	switch old.State {
 	case Pending, Waiting, Succeeded, Failed:
@@ -34,7 +37,7 @@ func (s *State) fixPlaces(c FixPlaces) error {
 		return invalid("the places of pass %d are recorded", pass)
 	}
 	job := clone(old)
-	job.Places = places
+	job.Places, job.Origin = places, old.Origin.choose(c.Node, places)
 	if c.Moved && old.State != Running {
 		job.Unseen = old.Pass > 0
 	}

@@ -153,6 +153,8 @@ type FixPlaces struct {
 	List        json.RawMessage `json:"list,omitempty" level:"2"`
 	// Moved says that a side is another directory than in the pass before, whose times prove nothing about this one.
 	Moved bool `json:"moved,omitempty" level:"1"`
+	// Node is the node that reported the directories. If it is set, they are also kept in the job's origin.
+	Node string `json:"node,omitempty" level:"2"`
 }
 
 // SetSettings changes settings of the cluster. An empty value takes a setting back to its default.

@@ -17,7 +17,7 @@ func everyCommand() []Command {
 	return []Command{
 		SubmitJob{ID: "j", Nonce: testNonce, Kind: "copy", Spec: []byte(`{}`),
 			Limits: JobLimits{MaxFailures: 1, MaxFailuresPercent: 2.5, Bandwidth: []RateSlot{{480, 1 << 20}, {1140, 0}}}, Priority: 3, At: 4, Doubted: 5,
-			Origin: &Origin{Node: "n", Source: []byte(`{"a":1}`), Destination: []byte(`{"b":2}`), List: []byte(`{"c":3}`), Unknown: true}},
+			Origin: &Origin{Node: "n", Chosen: "m", Source: []byte(`{"a":1}`), Destination: []byte(`{"b":2}`), List: []byte(`{"c":3}`), Unknown: true}},
 		StartPass{Job: "j", Nonce: testNonce, Pass: 1, At: 2, Clock: 3, SkewNanos: -4, LeftBehind: []string{"retention"}},
 		FinishPass{Job: "j", Nonce: testNonce, Pass: 1, RetryAt: 3, NextAt: 4, Settled: true, At: 2},
 		PauseJob{Job: "j", Nonce: testNonce, Reason: "<&>", Class: "c", At: 1},
@@ -51,7 +51,8 @@ func everyCommand() []Command {
 		SetNode{Node: "n", Draining: true},
 		NameNodes{Names: []NodeName{{"n", "nas-1"}}},
 		SetClusterID{ID: "i"},
-		FixPlaces{Job: "j", Nonce: testNonce, Pass: 1, Source: []byte(`{"a":1}`), Destination: []byte(`{"b":2}`), List: []byte(`{"c":3}`), Moved: true},
+		FixPlaces{Job: "j", Nonce: testNonce, Pass: 1, Source: []byte(`{"a":1}`), Destination: []byte(`{"b":2}`), List: []byte(`{"c":3}`), Moved: true,
+			Node: "n"},
 		ShareParts{Task: 1, Epoch: 2, Key: []byte("k"), First: 3, End: 4, Size: 5, Back: true},
 		PutToken{ID: "i", Name: "n", Role: Viewer, Hash: digest(1), Lifetime: 2, At: 3},
 		RemoveToken{ID: "i"},

@@ -20,9 +20,13 @@ func (p Placement) Equal(q Placement) bool {
 }
 
 // Origin identifies the node on which a job with local paths was submitted, and the directories
-// that the paths led to there. Unlike Places, it survives RedoJob.
+// that the paths led to there, until FixPlaces replaces those with the chosen ones. Unlike Places,
+// it survives RedoJob.
 type Origin struct {
 	Node string `json:"node,omitempty" level:"2"`
+	// Chosen is the node on which the job's directories were chosen. If it is set, Source, Destination
+	// and List are that node's.
+	Chosen string `json:"chosen,omitempty" level:"2"`
 	// Source, Destination and List are in the scheduler's format, as in Places. Each is empty if the
 	// job has no such path, the node lacks it, or the node is not eligible for the job.
 	Source      json.RawMessage `json:"source,omitempty" level:"2"`
@@ -37,10 +41,19 @@ func (o *Origin) check() error {
 	if o == nil {
 		return nil
 	}
-	if o.Node == "" || len(o.Node) > maxName || max(len(o.Source), len(o.Destination), len(o.List)) > maxPlace {
+	if o.Node == "" || max(len(o.Node), len(o.Chosen)) > maxName ||
+		max(len(o.Source), len(o.Destination), len(o.List)) > maxPlace {
 		return invalid("origin on node %q", short(o.Node))
 	}
 	return nil
+}
+
+// choose returns the origin with the directories that were chosen on a node.
+func (o *Origin) choose(node string, p *Places) *Origin {
+	if o == nil || node == "" {
+		return o
+	}
+	return &Origin{Node: o.Node, Chosen: node, Source: p.Source, Destination: p.Destination, List: p.List}
 }
 
 // editOrigin applies the parts of an edit that concern the job's paths. The caller puts the job back.

@@ -54,6 +54,10 @@ func (r *leadership) placeCommand(state *fsm.State, job *fsm.Job, key JobKey) (f
 	if err != nil {
 		r.cfg.Logger.Error("places of a job not recorded", "job", job.ID, "error", err)
 	}
+	if places, ok := fix.(fsm.FixPlaces); ok && state.Level() >= 2 && job.Origin != nil {
+		places.Node = c.best.node
+		fix = places
+	}
 	return fix, fix == nil, nil
 }
 
@@ -89,7 +93,35 @@ func (r *leadership) choosePlaces(job *fsm.Job, key JobKey) choice {
 	if job.Places != nil {
 		return choice{best: r.chooseAgain(job, key, found)}
 	}
+	if kept := r.chooseKept(job, key, found); kept != nil {
+		return choice{best: kept}
+	}
 	return r.chooseFirst(job, key, found, all, waited)
+}
+
+// chooseKept picks the directories that were chosen before a redo. It returns nil if there are none,
+// no node sees them, or an edit has changed one of the paths.
+func (r *leadership) chooseKept(job *fsm.Job, key JobKey, found []finding) *finding {
+	if job.Origin == nil || job.Origin.Chosen == "" {
+		return nil
+	}
+	kept := r.originPlaces(job)
+	matching := kept.matching(key, found)
+	if len(matching) == 0 || kept.leavesOpen(&matching[0]) {
+		return nil
+	}
+	i := slices.IndexFunc(matching, func(f finding) bool { return f.node == kept.node })
+	return &matching[max(i, 0)]
+}
+
+// leavesOpen reports whether a finding has a path for which p has no directory.
+func (p places) leavesOpen(f *finding) bool {
+	for i, id := range f.paths() {
+		if id != nil && p.paths()[i] == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // chooseAgain picks the directories of a later pass among those that continue the recorded ones. It
@@ -143,7 +175,10 @@ func (r *leadership) chooseFirst(job *fsm.Job, key JobKey, found []finding, all 
 		return choice{early: true}
 	}
 	if len(matching) == 0 {
-		if !reported && !r.absent(anchor.node) && !r.sessions[anchor.node].excluded(job) {
+		if r.absent(anchor.node) || r.sessions[anchor.node].excluded(job) {
+			return choice{waits: r.ownerAway(job, anchor.node)}
+		}
+		if !reported {
 			return choice{early: true}
 		}
 		reason := fmt.Sprintf("the job's paths are directories on %s, and no other node sees them", r.called(anchor.node))
@@ -225,10 +260,7 @@ func (p places) matching(key JobKey, found []finding) []finding {
 // whether the job has a path that the submitting node does not decide.
 func matchAnchor(anchor places, key JobKey, found []finding) (matching []finding, guessed bool) {
 	anchor = anchor.narrowed(key, found)
-	for i, id := range found[0].paths() {
-		guessed = guessed || id != nil && anchor.paths()[i] == nil
-	}
-	return anchor.matching(key, found), guessed
+	return anchor.matching(key, found), anchor.leavesOpen(&found[0])
 }
 
 // narrowed returns the submitting node's directories without those that it lacks in effect: the

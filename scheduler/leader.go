@@ -50,6 +50,8 @@ type LeaderConfig struct {
 	Alive func() []string
 	// Called is what people call a node; nil: the beginning of its ID.
 	Called func(id string) string
+	// Departed reports whether a node is known to be no member of the cluster any more. It may be nil.
+	Departed func(id string) bool
 	// OutstandingLimit is the number of unfinished copy tasks of a job beyond which its scans rest; 0 means 2,000.
 	OutstandingLimit int
 	// Retries is how often a pass that failed for reasons that may pass is retried without being asked, where its job does not say; 0 means never.
@@ -104,7 +106,7 @@ func NewLeader(cfg LeaderConfig) *Leader {
 	if cfg.TaskStall <= 0 {
 		cfg.TaskStall = defaultTaskStall
 	}
-	RequireFields(cfg, "Node", "Alive", "Called", "Retries", "Notifier", "Critical")
+	RequireFields(cfg, "Node", "Alive", "Called", "Departed", "Retries", "Notifier", "Critical")
 	return &Leader{cfg: cfg, turned: make(chan struct{})}
 }
 

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -16,6 +17,87 @@ func NewOrigin(node string, source, destination, list *store.Identity) (*fsm.Ori
 		return nil, err
 	}
 	return &fsm.Origin{Node: node, Source: encoded.Source, Destination: encoded.Destination, List: encoded.List}, nil
+}
+
+// ChosenOrigin returns a job's origin with the directories that were last chosen for it. It returns
+// nil if the job has no origin, or none have been chosen.
+func ChosenOrigin(job *fsm.Job) *fsm.Origin {
+	if job.Origin == nil {
+		return nil
+	}
+	origin := *job.Origin
+	if origin.Chosen != "" {
+		return &origin
+	}
+	// A placement that excluded the node has cleared the choice, but the job has not been redone.
+	recorded, err := readPlaces(job.Places)
+	if err != nil || recorded.node == "" {
+		return nil
+	}
+	return &fsm.Origin{
+		Node: origin.Node, Chosen: recorded.node,
+		Source: job.Places.Source, Destination: job.Places.Destination, List: job.Places.List,
+	}
+}
+
+// Sees reports whether the node of have has every directory that want records.
+func Sees(have, want *fsm.Origin) bool {
+	h, herr := readOrigin(have)
+	w, werr := readOrigin(want)
+	if herr != nil || werr != nil {
+		return false
+	}
+	for i, id := range w.paths() {
+		if id != nil && h.paths()[i] == nil {
+			return false
+		}
+	}
+	return w.seenBy(h.node, h.paths())
+}
+
+// seenBy reports whether none of a node's directories contradicts p. As between passes, a directory
+// may have been replaced within its mount.
+func (p places) seenBy(node string, ids paths) bool {
+	found := Preflight{node: node, Source: ids[sourcePath], Destination: ids[destinationPath], List: ids[listPath]}
+	p.pass = 0
+	side, _ := p.differs(JobKey{Pass: 1}, &found)
+	return side == "" && p.foreign(&found, nil) == ""
+}
+
+// OtherOwner returns the node whose directories a job uses, if one of them is provably not the
+// directory that the given node has at that path. Otherwise it returns "". A path that the node
+// lacks proves nothing, and neither does an empty mount point.
+func OtherOwner(job *fsm.Job, node string, source, destination, list *store.Identity) string {
+	bound, err := readPlaces(job.Places)
+	if job.Places == nil && job.Origin != nil {
+		bound, err = readOrigin(job.Origin)
+	}
+	if err != nil || vouched(job, bound, node) {
+		return ""
+	}
+	ids := paths{source, destination, list}
+	for i, want := range bound.paths() {
+		have := ids[i]
+		if want == nil || have == nil {
+			continue
+		}
+		bare := have.Empty && have.Depth() < want.Depth() || want.Empty && want.Depth() < have.Depth()
+		undecided := want.Missing > 1 && job.Places == nil && job.Origin.Chosen == ""
+		if have.Missing > 0 || bare || undecided {
+			ids[i] = nil
+		}
+	}
+	if bound.seenBy(node, ids) {
+		return ""
+	}
+	return bound.node
+}
+
+// readOrigin decodes the directories in an origin.
+func readOrigin(origin *fsm.Origin) (places, error) {
+	p, err := readPlaces(&fsm.Places{Source: origin.Source, Destination: origin.Destination, List: origin.List})
+	p.node = cmp.Or(origin.Chosen, origin.Node)
+	return p, err
 }
 
 // RememberOrigin gives the leader the origin of a job that is about to be submitted, for a state
@@ -57,11 +139,10 @@ func (r *leadership) originPlaces(job *fsm.Job) places {
 	if origin == nil {
 		return places{}
 	}
-	p, err := readPlaces(&fsm.Places{Source: origin.Source, Destination: origin.Destination, List: origin.List})
+	p, err := readOrigin(origin)
 	if err != nil {
 		r.cfg.Logger.Error("cannot read the origin of a job", "job", job.ID, "error", err)
 	}
-	p.node = origin.Node
 	return p
 }
 
@@ -78,6 +159,10 @@ func (r *leadership) ownerAway(job *fsm.Job, owner string) string {
 		remedy += " and start over with its directories (ctl pause, ctl redo)"
 	}
 	name := r.called(owner)
+	if r.cfg.Departed != nil && r.cfg.Departed(owner) {
+		return fmt.Sprintf("the job's paths are directories on %s, which is no longer in the cluster, and no other node "+
+			"sees them; %s", name, remedy)
+	}
 	if s := r.sessions[owner]; s != nil && s.excluded(job) {
 		return fmt.Sprintf("the job's paths are directories on %s, which its placement excludes, and no eligible node "+
 			"sees them; let %s take part again, or %s", name, name, remedy)

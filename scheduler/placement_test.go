@@ -22,7 +22,8 @@ type host struct {
 	id     string
 	labels placement.Labels
 	paths  paths
-	lacks  bool // the source does not exist
+	lacks  bool          // the source does not exist
+	delay  time.Duration // of the pre-flight
 
 	opened, running atomic.Int64
 	stop            func()
@@ -35,6 +36,7 @@ func (missingSource) Side() string { return "source" }
 func (h *host) start(r *rig) *host {
 	open := func(_ context.Context, job *fsm.Job) (*transfer.Job, Preflight, error) {
 		h.opened.Add(1)
+		time.Sleep(h.delay)
 		if h.lacks {
 			return nil, Preflight{}, missingSource{errors.New("source directory missing")}
 		}
@@ -311,5 +313,45 @@ func TestIneligibleNodesNeverOpenAJob(t *testing.T) {
 		f.expect("plain", "")
 		f.place(nil, fsm.Placement{Labels: []string{"site=dc1"}})
 		f.expect("dc1", "")
+	})
+}
+
+func TestChosenDirectorySurvivesRedo(t *testing.T) {
+	withFleet(t, 2, func(f *fleet) {
+		submitter := f.add(&host{id: "n1", lacks: true})
+		chosen := f.add(&host{id: "n3", paths: paths{onDisk("c")}})
+		f.submitWith(f.originOn(submitter), fsm.Placement{})
+		f.expect("n3", "")
+		submitter.stop()
+		f.add(&host{id: "n1", paths: paths{onDisk("a")}})
+		f.redo()
+		f.expect("n3", "")
+
+		chosen.stop()
+		f.redo()
+		f.expect("", "bring n3 back")
+		f.add(&host{id: "n3", paths: paths{onDisk("rebooted")}})
+		f.expect("n3", "")
+	})
+}
+
+func TestRedoRecreatesTheChosenDestination(t *testing.T) {
+	withFleet(t, 2, func(f *fleet) {
+		missing := altered(onDisk("a"), func(id *store.Identity) { id.Inode, id.Empty, id.Missing = 0, true, 2 })
+		f.submitWith(f.originOn(f.add(&host{id: "own", paths: paths{1: missing}})), fsm.Placement{})
+		f.expect("own", "")
+		f.add(&host{id: "other", paths: paths{1: onDisk("b")}})
+		f.redo()
+		f.expect("own", "")
+	})
+}
+
+func TestJobKeepsWaitingWhenANodeJoins(t *testing.T) {
+	withFleet(t, 2, func(f *fleet) {
+		f.add(&host{id: "clone", paths: paths{onDisk("b")}})
+		f.submitWith(f.originOn(&host{id: "gone", paths: paths{onDisk("a")}}), fsm.Placement{})
+		f.expect("", "placement.nodes=NAME")
+		f.add(&host{id: "slow", paths: paths{onDisk("c")}, delay: 2 * originWindow})
+		f.expect("", "placement.nodes=NAME")
 	})
 }

@@ -90,6 +90,9 @@ func (l *Leader) Status(id string) (Status, bool) {
 		st.Workers = WorkersOf(st.Job, l.cfg.Called)
 	}
 	st.discountFailures()
+	if st.Waits != "" {
+		st.ETA, st.Rate = nil, Rate{}
+	}
 	return st, true
 }
 

@@ -179,3 +179,82 @@ func TestPlacementKeepsNodesFromTheStores(t *testing.T) {
 		t.Error("ctl rm at an ineligible leader left the upload open")
 	}
 }
+
+// TestChosenDirectoryIsPreviewedAndKept covers jobs that use another node's directory than the
+// submitting node's.
+func TestChosenDirectoryIsPreviewedAndKept(t *testing.T) {
+	beside(t)
+	s, c, common := newShare(t), newCluster(t, 3), t.TempDir()
+	for _, n := range c.nodes {
+		dir := filepath.Join(s.folder, n.name)
+		writeText(t, filepath.Join(dir, "in", n.name), n.name)
+		(&share{folder: dir, point: s.point}).given(n, true)
+		n.args = append(n.args, "--name", n.name)
+		n.start(t)
+	}
+	c.waitWhole(t)
+	leader, followers := c.leader(t)
+	submitter, holder := followers[0], followers[1]
+	own := func(path string) string { return "file://" + s.point + "/" + path }
+	shared := func(path string) string { return "file://" + common + "/" + path }
+	wantRefusal := func(n *node, want string, args ...string) {
+		t.Helper()
+		out, err := n.brigade(args...)
+		if err == nil || !strings.Contains(string(out)+err.Error(), want) {
+			t.Errorf("%v on %s = %q, %v; want a refusal with %q", args, n.name, out, err, want)
+		}
+	}
+
+	// The destination exists only on another node, which counts if it sees the same source.
+	writeText(t, filepath.Join(common, "in", "f"), "new")
+	writeText(t, filepath.Join(s.folder, holder.name, "deep", "out", "f"), "precious")
+	wantRefusal(submitter, "on "+holder.name+" already holds 1 object", "ctl", "add", shared("in/"), own("deep/out/"))
+	if out := string(submitter.must(t, "ctl", "add", "--dry-run", own("in/"), own("deep/out/"))); !strings.Contains(out, "out is empty") {
+		t.Errorf("ctl add --dry-run with the node's own source = %q, want an empty destination", out)
+	}
+
+	// The same description is another job on a node with other directories.
+	writeText(t, filepath.Join(s.folder, holder.name, "single", holder.name), "")
+	single := []string{"ctl", "add", own("single/"), shared("single/"), "--id", "single"}
+	everywhere := []string{"ctl", "add", shared("in/"), shared("out/"), "--id", "everywhere"}
+	submitter.must(t, single...)
+	submitter.must(t, everywhere...)
+	leader.awaitWorkers(t, "single", holder.name)
+	for _, n := range c.nodes {
+		n.must(t, single...)
+		n.must(t, everywhere...)
+	}
+	writeText(t, filepath.Join(s.folder, submitter.name, "single", submitter.name), "")
+	wantRefusal(submitter, "--id", single...)
+	wantRefusal(submitter, "--id", append(single, "--yes")...)
+
+	// The submitting node now has the source too, but the job keeps its directory.
+	redo := func(want *node, edits ...string) {
+		t.Helper()
+		leader.must(t, "ctl", "redo", "single", "--paused")
+		for _, edit := range edits {
+			leader.must(t, "ctl", "edit", "single", "--set", edit)
+		}
+		leader.must(t, "ctl", "continue", "single")
+		leader.awaitWorkers(t, "single", want.name)
+	}
+	redo(holder)
+	redo(holder, "placement.nodes="+submitter.name+","+holder.name, "destination.url="+shared("edited/"))
+	wantFiles(t, filepath.Join(common, "edited"), holder.name)
+	redo(submitter, "placement.nodes="+submitter.name)
+
+	// A job whose node has left has neither an ETA nor the advice to bring the node back.
+	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
+		writeText(t, filepath.Join(s.folder, holder.name, "slow", name), strings.Repeat("x", 100_000))
+	}
+	holder.must(t, "ctl", "add", own("slow/"), shared("slow/"), "--id", "slow", "--bandwidth", "30K")
+	leader.awaitJob(t, "slow", "has an ETA", func(d *api.Job) bool { return d.ETASeconds != nil })
+	holder.leave(t)
+	holder.waitExit(t, 0)
+	d := leader.awaitJob(t, "slow", "waits for a node that has left", func(d *api.Job) bool {
+		return strings.Contains(d.Reason, "no longer in the cluster")
+	})
+	if d.ETASeconds != nil || !strings.Contains(d.Reason, "placement.nodes=NAME") {
+		t.Errorf("the job has the ETA %v and the reason %q; want no ETA, and a remedy", d.ETASeconds, d.Reason)
+	}
+}

@@ -39,6 +39,7 @@ has as well, with other content, are overwritten. With --yes it does not ask; wh
 The nodes look, with the job's credentials or their own. Verify and list jobs write nothing, and are added without a question.
 
 A job file that was added already is left as it is; another one of the same ID is refused.
+So is the same job if its paths lead to other directories on this node than the existing job uses.
 
 Exit codes: 0 added, or there already and the same; 1 refused, by the answer as well; 2 the job file is wrong.`,
 		Example: `  brigade ctl add photos.yaml
@@ -201,7 +202,9 @@ func (a *app) foresee(ctx context.Context, cmd *cobra.Command, c *api.Client, d 
 		}{p, plan})
 	}
 	said := p.ID + " would be added"
-	switch place := term.Printable(job.PlainURL(p.Destination)); {
+	switch place := destinationOf(p); {
+	case p.Owner != "":
+		said = p.ID + " would be refused: " + ownedElsewhere(p)
 	case p.Same:
 		said = fmt.Sprintf("%s was added before, with the same description, and %s", p.ID, job.StateSentence(fsm.JobState(p.State), ""))
 	case p.Exists:
@@ -282,8 +285,26 @@ func (d *described) editCommand(id string) string {
 	return "brigade ctl edit " + id + " -f " + term.Printable(d.file)
 }
 
-// addedBefore says that there is nothing to do.
+// destinationOf returns the destination of a preview, with its node if that is not the one that was asked.
+func destinationOf(p *api.Preview) string {
+	place := job.PlainURL(p.Destination)
+	if p.NodeName != "" {
+		place += " on " + p.NodeName
+	}
+	return term.Printable(place)
+}
+
+// ownedElsewhere explains why an existing job with the same description is not the job that is meant.
+func ownedElsewhere(p *api.Preview) string {
+	return fmt.Sprintf("a job with this ID and description exists, but it uses the directories on %s, and this node has "+
+		"different ones; use --id to add a separate job", term.Printable(p.Owner))
+}
+
+// addedBefore reports that there is nothing to do, unless the job uses another node's directories.
 func (a *app) addedBefore(cmd *cobra.Command, p *api.Preview) error {
+	if p.Owner != "" {
+		return term.Refused(fmt.Errorf("%s is not added: %s", p.ID, ownedElsewhere(p)))
+	}
 	if term.WantsJSON(cmd) {
 		return a.PrintJSON(api.Created{ID: p.ID})
 	}
@@ -300,7 +321,7 @@ func (a *app) agreeTo(p *api.Preview, somebody bool) error {
 	case p.Objects == 0:
 		return term.Refused(fmt.Errorf("%w; %s is not added, as its destination could not be seen; --yes adds it all the same", unseen(p), p.ID))
 	}
-	what := fmt.Sprintf("%s already holds %s", term.Printable(job.PlainURL(p.Destination)), standingObjects(p))
+	what := fmt.Sprintf("%s already holds %s", destinationOf(p), standingObjects(p))
 	if !somebody {
 		return term.Refused(fmt.Errorf("%s is not added: %s; --yes adds it all the same", p.ID, what))
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -23,6 +24,7 @@ type nodeNames struct {
 type memberNames struct {
 	byID  map[string]string
 	count map[string]int // number of members with each name
+	left  []string       // IDs of those that have left, which gossip lists for a while
 }
 
 // recordedNames holds the names in the replicated state, which include those of former members.
@@ -37,6 +39,9 @@ func (n *nodeNames) learn(nodes []nodeNow) {
 	for _, node := range nodes {
 		m.byID[node.id] = node.name
 		m.count[node.name]++
+		if node.state == api.Left {
+			m.left = append(m.left, node.id)
+		}
 	}
 	n.members.Store(m)
 }
@@ -101,6 +106,19 @@ func (n *nodeNames) lookUp(id string) string {
 		return ""
 	}
 	return name
+}
+
+// departed reports whether a node is known to have left the cluster, or to have been removed.
+func (n *nodeNames) departed(id string) bool {
+	if n == nil {
+		return false
+	}
+	members := n.members.Load()
+	if members == nil || len(members.byID) == 0 {
+		return false
+	}
+	_, isMember := members.byID[id]
+	return !isMember || slices.Contains(members.left, id)
 }
 
 // inLog has a line of the log name nodes and not their IDs.

@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -32,11 +33,15 @@ func (d *jobSpecs) Preview(ctx context.Context, text []byte) (*api.Preview, erro
 		return nil, api.InvalidJob(err)
 	}
 	p := &api.Preview{ID: j.ID, Eligible: placement.Rule(j.Placement).Allows}
+	spec := job.SpecOf(j, ends)
 	var known *fsm.Job
 	d.machine.Read(func(s *fsm.State) { known = s.Job(j.ID) })
 	switch {
 	case known != nil:
 		p.Exists, p.State, p.Same = true, string(known.State), d.same(known, j, ends)
+		if p.Same {
+			p.Owner = d.otherOwner(ctx, known, &spec)
+		}
 		return p, nil
 	case j.Type != "copy":
 		return p, nil
@@ -44,6 +49,7 @@ func (d *jobSpecs) Preview(ctx context.Context, text []byte) (*api.Preview, erro
 	p.Destination = ends.Destination.At.String()
 	if !d.eligible(j.Placement) {
 		p.Ineligible = true
+		d.addCandidates(ctx, p, &spec)
 		return p, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookPatience)
@@ -56,11 +62,62 @@ func (d *jobSpecs) Preview(ctx context.Context, text []byte) (*api.Preview, erro
 		}
 	}
 	if p.Local {
-		spec := job.SpecOf(j, ends)
-		dirs := d.app.Identify(ctx, job.LocalPathsOf(&spec))
-		p.Decisive = dirs.Destination != nil && (dirs.Destination.Missing <= 1 || dirs.Source != nil)
+		d.addCandidates(context.WithoutCancel(ctx), p, &spec)
 	}
 	return p, nil
+}
+
+// otherOwner returns the name of the node whose directories an existing job uses, if they are provably
+// not this node's. Otherwise it returns "".
+func (d *jobSpecs) otherOwner(ctx context.Context, known *fsm.Job, spec *fsm.Spec) string {
+	dirs, err := d.identifyAt(ctx, d.self.ID, identifyRequest{job.LocalPathsOf(spec), spec.Placement})
+	if err != nil {
+		return ""
+	}
+	owner := scheduler.OtherOwner(known, d.self.ID, dirs.Source, dirs.Destination, dirs.List)
+	if owner == "" {
+		return ""
+	}
+	return d.names.of(owner)
+}
+
+// addCandidates tells a preview which nodes' directories a job with a local destination may write to
+// if it is submitted on this node. It follows the scheduler's choice, and in doubt counts a node.
+func (d *jobSpecs) addCandidates(ctx context.Context, p *api.Preview, spec *fsm.Spec) {
+	req := identifyRequest{job.LocalPathsOf(spec), spec.Placement}
+	if req.Paths.Destination == "" {
+		return
+	}
+	own, err := d.identifyAt(ctx, d.self.ID, req)
+	if err != nil {
+		return
+	}
+	hasInputs := func(dirs identifyResponse) bool {
+		return (req.Paths.Source == "" || dirs.Source != nil) && (req.Paths.List == "" || dirs.List != nil)
+	}
+	p.Decisive = own.Destination != nil && own.Destination.Missing <= 1
+	p.Runnable = own.Destination != nil && hasInputs(own)
+	if own.Source != nil && own.Source.Empty {
+		own.Source = nil // It may be an unused mount point.
+	}
+	inputs, err := scheduler.NewOrigin(d.self.ID, own.Source, nil, own.List)
+	if err != nil {
+		return
+	}
+	runnable := p.Runnable
+	p.Candidate = func(ctx context.Context, node string) bool {
+		dirs, err := d.identifyAt(ctx, node, req)
+		if err != nil {
+			return true
+		}
+		// A destination that this node can create yields only to one that exists, or to a mount.
+		if !hasInputs(dirs) || dirs.Destination == nil ||
+			runnable && dirs.Destination.Missing > 0 && dirs.Destination.Depth() <= own.Destination.Depth() {
+			return false
+		}
+		other, err := scheduler.NewOrigin(node, dirs.Source, nil, dirs.List)
+		return err != nil || scheduler.Sees(other, inputs)
+	}
 }
 
 // same reports whether a description is the one that a job was submitted with, credentials included. One that cannot be opened

@@ -178,7 +178,8 @@ func (n *node) newLeader(log scheduler.Log, spool transfer.Spool) *scheduler.Lea
 	n.sender.spool = spool
 	return scheduler.NewLeader(scheduler.LeaderConfig{
 		Log: log, Machine: n.machine, Spool: spool, Logger: n.logger, Jitter: mathrand.Float64, Node: n.dir.NodeID, Alive: n.aliveNodes, Called: n.log.names.of,
-		Retries: scheduler.DefaultRetries, Notifier: n.metrics.Notifier(n.sender), Critical: isCritical,
+		Departed: n.log.names.departed,
+		Retries:  scheduler.DefaultRetries, Notifier: n.metrics.Notifier(n.sender), Critical: isCritical,
 	})
 }
 
