@@ -82,6 +82,9 @@ func (s *State) startPass(c StartPass) error {
 		job.Carried = s.undone(old, true)
 		job.PrevStart, job.PrevEnd, job.PrevWrote = old.lastLook()
 	}
+	if s.level >= 2 && job.Limits.Delete.Apply {
+		job.PrevHeld = old.knownHeld(job.Limits.Delete.Brought)
+	}
 	delete(s.cuts, job.ID)
 	s.addTask(job, &Task{Kind: ScanTask})
 	s.putJob(job)

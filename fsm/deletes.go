@@ -18,16 +18,22 @@ type DeleteLimits struct {
 	// Brought is how many objects passes have copied that left undecided what is deleted. They are there before the next one: a wrong source would
 	// need only two passes to have everything else deleted.
 	Brought int64 `json:"brought,omitempty" level:"1"`
+	// MaxHeld caps the number of objects that Percent is a share of; 0 for no cap. After a restore it
+	// stands in for Brought, which misses the passes that the former cluster ran after the snapshot.
+	MaxHeld int64 `json:"max_held,omitempty" level:"2"`
+	// Restored is set from a restore until the next pass starts, which derives MaxHeld from the pass
+	// that was saved.
+	Restored bool `json:"restored,omitempty" level:"2"`
 }
 
 // After is these limits for a job that had others: what passes have brought is no matter of what the user wants.
 func (l DeleteLimits) After(old DeleteLimits) DeleteLimits {
-	l.Brought = old.Brought
+	l.Brought, l.MaxHeld, l.Restored = old.Brought, old.MaxHeld, old.Restored
 	return l
 }
 
 func (l DeleteLimits) check() error {
-	if l.Max < 0 || l.Brought < 0 || !(l.Percent >= 0 && l.Percent <= 100) || !l.Apply && l.After(DeleteLimits{}) != (DeleteLimits{}) {
+	if l.Max < 0 || l.Brought < 0 || l.MaxHeld < 0 || !(l.Percent >= 0 && l.Percent <= 100) || !l.Apply && l.After(DeleteLimits{}) != (DeleteLimits{}) {
 		return invalid("%d objects and %g%% to be deleted at most", l.Max, l.Percent)
 	}
 	return nil
@@ -127,6 +133,9 @@ func (j *Job) sparesAll(level int) string {
 func (j *Job) beyondBounds(level int) string {
 	c, l := j.Counts, j.Limits.Delete
 	there := j.heldBefore()
+	if l.MaxHeld > 0 {
+		there = min(there, max(l.MaxHeld, c.ToDelete))
+	}
 	switch {
 	case c.ToDelete > l.Max:
 		return fmt.Sprintf("%d objects would go, more than delete.max: %d", c.ToDelete, l.Max)
@@ -134,6 +143,9 @@ func (j *Job) beyondBounds(level int) string {
 		why := fmt.Sprintf("%d of %d objects at the destination would go, more than delete.max_share: %g%%", c.ToDelete, there, l.Percent)
 		if n := min(l.Brought, c.Held); n > 0 && level >= 2 {
 			why += fmt.Sprintf("; %d more do not count, because they were copied by passes whose deletions were not carried out", n)
+		}
+		if n := j.heldBefore() - there; n > 0 {
+			why += fmt.Sprintf("; %d more do not count, because the restored snapshot did not know them", n)
 		}
 		return why
 	}
@@ -161,7 +173,26 @@ func (j *Job) heldUntilNow(level int) DeleteLimits {
 	case level < 2 && c.Extra > 0 && c.Held == 0: // level 1 also discounts a first pass that had nothing to delete
 		l.Brought += c.Copied
 	}
+	if l.Restored {
+		l.Restored = false
+		l.capHeld(j.knownHeld(l.Brought))
+	}
 	return l
+}
+
+// knownHeld returns how many objects the pass has found or left at the destination that count
+// toward max_share. brought is the value of DeleteLimits.Brought for the next pass.
+func (j *Job) knownHeld(brought int64) int64 {
+	c := j.Counts
+	return max(c.Held-j.Limits.Delete.Brought, c.Copied+c.Skipped-brought, 0) + max(c.ToDelete-c.Deleted, 0)
+}
+
+// capHeld lowers MaxHeld to n. A cap of 1 has the effect of 0 known objects, because the objects
+// that would be deleted always count.
+func (l *DeleteLimits) capHeld(n int64) {
+	if l.MaxHeld == 0 || n < l.MaxHeld {
+		l.MaxHeld = max(n, 1)
+	}
 }
 
 // WhyNoMoreDeleted is why a pass that has begun to delete stops with that: its job was changed since. The bounds are for all that it found, so what
@@ -180,7 +211,7 @@ func (j *Job) endDeletes(level int) {
 	}
 	defer func() {
 		if j.State == Succeeded && (j.Deleting != 0 || j.Counts.Extra == 0) { // else its filter may have left out what would go
-			j.Limits.Delete.Brought = 0
+			j.Limits.Delete.Brought, j.Limits.Delete.MaxHeld = 0, 0
 		}
 	}()
 	why := ""

@@ -78,6 +78,9 @@ type Job struct {
 	// RestoredPass is the last pass that may meet writes of the cluster that this one was restored
 	// from. Its tasks are created as if they had been assigned before.
 	RestoredPass uint64 `json:"restored_pass,omitempty" level:"2"`
+	// PrevHeld is the number of objects that the previous pass left at the destination and that count
+	// toward max_share. It is 0 if that is unknown or the job does not delete. Only a restore uses it.
+	PrevHeld int64 `json:"prev_held,omitempty" level:"2"`
 
 	// Carried is what the passes before left undone, and redo with them; at most MaxUndone.
 	Carried []Undone `json:"carried,omitempty" level:"1"`

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
 	"slices"
 )
@@ -67,6 +68,7 @@ func (m *Machine) PrepareRestored(r Restoration) (paused []string, err error) {
 			job.Places, job.Origin = r.Relocate(job)
 		}
 		s.distrustDestination(job, r.Saved)
+		s.capDeleteShare(job)
 		if s.pauseRestored(job, r) {
 			paused = append(paused, id)
 		}
@@ -128,6 +130,24 @@ func (s *State) distrustDestination(job *Job, saved int64) {
 		doubt.Window, doubt.Ended, _ = job.lastLook()
 	}
 	job.Carried = joined(append(slices.Clip(job.Carried), doubt))
+}
+
+// capDeleteShare keeps objects that the former cluster copied after the snapshot from counting
+// toward max_share. They may have come from a wrong source, in passes that refused to delete.
+//
+// Later passes get their cap when the saved pass has ended, because its counts may be partial now.
+// The saved pass itself does not count objects that were written after it began, but cannot always
+// tell, so it is capped too if an earlier pass has counted the destination.
+func (s *State) capDeleteShare(job *Job) {
+	var spec Spec
+	_ = json.Unmarshal(job.Spec, &spec) // Only the mode plan depends on the spec; apply is in the limits.
+	if s.level < 2 || !job.Limits.Delete.Apply && spec.Delete.Mode != "plan" {
+		return
+	}
+	job.Limits.Delete.Restored = true
+	if job.PrevHeld > 0 && job.Deleting == 0 && !job.through() {
+		job.Limits.Delete.capHeld(max(job.PrevHeld, job.heldBefore()))
+	}
 }
 
 // pauseRestored pauses a job that would run automatically, and reports whether it did.

@@ -40,7 +40,8 @@ type Target struct {
 type Restored struct {
 	Node     string            `json:"node"`
 	Cluster  string            `json:"cluster"`
-	Paused   []string          `json:"paused"` // IDs of the jobs that the restore paused
+	Paused   []string          `json:"paused"`   // IDs of the jobs that the restore paused
+	Deleting []string          `json:"deleting"` // IDs of the jobs that delete at their destinations
 	Snapshot *snapshot.Summary `json:"snapshot"`
 }
 
@@ -122,7 +123,22 @@ func create(ctx context.Context, file string, to Target, sealer *cluster.Sealer,
 	if err := cluster.Restore(ctx, to.Dir, seed); err != nil {
 		return nil, directoryError(to.Dir, err)
 	}
-	return &Restored{Node: seed.NodeID, Cluster: seed.ClusterID, Paused: append([]string{}, paused...), Snapshot: saved}, nil
+	return &Restored{
+		Node: seed.NodeID, Cluster: seed.ClusterID, Snapshot: saved,
+		Paused: append([]string{}, paused...), Deleting: deletingJobs(machine),
+	}, nil
+}
+
+func deletingJobs(machine *fsm.Machine) []string {
+	ids := []string{}
+	machine.Read(func(s *fsm.State) {
+		for _, j := range s.Jobs() {
+			if j.Limits.Delete.Apply {
+				ids = append(ids, j.ID)
+			}
+		}
+	})
+	return ids
 }
 
 func directoryError(dir string, err error) error {

@@ -101,6 +101,9 @@ func (a *app) printRestored(r *backup.Restored, start string) error {
 	p.Line("restored the snapshot of %s: index %d, %s", r.Snapshot.Time.Format(time.RFC3339), r.Snapshot.Index,
 		term.Count(int64(len(r.Snapshot.Jobs)), "job", "jobs"))
 	p.Line("tokens that were removed after that time are valid again")
+	if len(r.Deleting) > 0 {
+		p.Line("these jobs delete at their destinations, so check their sources before they run: %s", strings.Join(r.Deleting, " "))
+	}
 	p.Line("stop any node of the former cluster, then start this one:")
 	p.Line("  %s", term.Printable(start))
 	if len(r.Paused) > 0 {
