@@ -131,12 +131,13 @@ func TestStandaloneNodeIsRestored(t *testing.T) {
 	n.Run(term.CodeDone, set...)
 	token := filepath.Join(n.Dir, "ann.token")
 	n.Run(term.CodeDone, "ctl", "token", "add", "ann", "--role", "operator", "--out", token)
-	file := writeFile(t, filepath.Join(t.TempDir(), "backup.snap"), []byte("older"))
+	const older = "brigade snapshot 1\nolder"
+	file := writeFile(t, filepath.Join(t.TempDir(), "backup.snap"), []byte(older))
 	must(t, os.Chmod(file, 0o644))
 
 	_, errs := n.Run(term.CodeRefused, "ctl", "snapshot", "save", file, "--token-file", token)
 	wantText(t, "save as an operator", errs, "role admin")
-	if got := readFile(t, file); string(got) != "older" {
+	if got := readFile(t, file); string(got) != older {
 		t.Errorf("a refused save left %q, want the older file", got)
 	}
 	n.Run(term.CodeDone, "ctl", "snapshot", "save", file)
@@ -253,16 +254,7 @@ func TestRefusedRestoreChangesNothing(t *testing.T) {
 // newerSnapshot returns a file whose state has a level that this program does not know.
 func newerSnapshot(t *testing.T, keyFile string) []byte {
 	t.Helper()
-	key, err := cluster.ReadKeyFile(keyFile)
-	must(t, err)
-	sealer, err := key.Sealer()
-	must(t, err)
-	var file bytes.Buffer
-	w, err := snapshot.NewWriter(&file, snapshot.Header{Level: fsm.MaxLevel + 1, Keys: []string{key.ID()}}, sealer)
-	must(t, err)
-	must(t, w.WriteState(fsm.NewMachine().Snapshot()))
-	must(t, w.Finish(0))
-	return file.Bytes()
+	return snapshotWith(t, keyFile, snapshot.Header{Level: fsm.MaxLevel + 1})
 }
 
 // TestInterruptedRestoreNeverStarts copies the directory in the middle of a restore, which is what a
@@ -298,6 +290,7 @@ func TestSaveReportsMissingSegments(t *testing.T) {
 	must(t, os.RemoveAll(filepath.Join(n.Data, "spool")))
 	_, errs := n.Run(term.CodeFailed, "ctl", "snapshot", "save", file)
 	wantText(t, "save", errs, "incomplete", "missing")
+	file += ".new" // The complete snapshot is kept.
 	if got := inspect(n.Bench, file); got.Missing == 0 {
 		t.Errorf("inspect = %+v, want missing segments", got.Trailer)
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
@@ -42,8 +41,11 @@ Jobs keep running. It works on any node and needs the role admin.
 
 The file has mode 0600 and is encrypted with the cluster key, which it does not contain: back up the
 key file separately. An older snapshot at FILE is replaced only after the new one has been verified.
+If it lacks fewer segments, has a newer state or is of another cluster, it is kept, and the new one is
+written to FILE.new. A file that is not a snapshot is never replaced, unless it is empty.
 
-Exit codes: 0 saved, 1 not saved, 2 wrong usage, 3 saved without segments that no reachable node has.`,
+Exit codes: 0 saved, 1 not saved, 2 wrong usage, 3 saved under another name, or without segments that
+no reachable node has.`,
 		Example: `  brigade ctl snapshot save monday.snap
   brigade ctl snapshot save rescue.snap --stale`,
 		Args: term.ArgCount(1, 1),
@@ -56,7 +58,7 @@ Exit codes: 0 saved, 1 not saved, 2 wrong usage, 3 saved without segments that n
 				if err != nil {
 					return fmt.Errorf("snapshot not saved: %w", err)
 				}
-				return a.printSaved(cmd, args[0], saved)
+				return a.printSaved(cmd, saved)
 			})
 		},
 	}
@@ -64,8 +66,16 @@ Exit codes: 0 saved, 1 not saved, 2 wrong usage, 3 saved without segments that n
 	return cmd
 }
 
+// savedSnapshot describes the file that a save wrote.
+type savedSnapshot struct {
+	Path string `json:"path"`
+	Kept string `json:"kept,omitempty"` // why the requested file was kept; empty if Path is that file
+	*snapshot.Summary
+}
+
 // saveSnapshot downloads a snapshot beside path, and renames it once it is verified and durable.
-func saveSnapshot(ctx context.Context, c *api.Client, path string, stale bool) (saved *snapshot.Summary, err error) {
+func saveSnapshot(ctx context.Context, c *api.Client, path string, stale bool) (saved *savedSnapshot, err error) {
+	saved = &savedSnapshot{Path: path}
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
@@ -83,7 +93,7 @@ func saveSnapshot(ctx context.Context, c *api.Client, path string, stale bool) (
 		}
 	}()
 	err = c.Snapshot(ctx, stale, func(r io.Reader) (err error) {
-		saved, err = snapshot.Check(io.TeeReader(r, temp))
+		saved.Summary, err = snapshot.Check(io.TeeReader(r, temp))
 		return err
 	})
 	if err == nil {
@@ -91,6 +101,14 @@ func saveSnapshot(ctx context.Context, c *api.Client, path string, stale bool) (
 	}
 	if err := errors.Join(err, temp.Close()); err != nil {
 		return nil, err
+	}
+	if why := whyKeep(path, saved.Summary); why != "" {
+		saved.Kept = fmt.Sprintf("%s was kept, because %s", saved.Path, why)
+		path, err = nameBeside(path, saved.Summary)
+		if err != nil {
+			return nil, fmt.Errorf("%s; %w", saved.Kept, err)
+		}
+		saved.Path = path
 	}
 	if err := os.Rename(temp.Name(), path); err != nil {
 		return nil, err
@@ -102,29 +120,12 @@ func saveSnapshot(ctx context.Context, c *api.Client, path string, stale bool) (
 	return saved, nil
 }
 
-// checkReplaceable refuses a path that is a directory or a device, which a rename must not replace.
-func checkReplaceable(path string) error {
-	info, err := os.Stat(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil
-	case err != nil:
-		return err
-	case !info.Mode().IsRegular():
-		return fmt.Errorf("%s is not a regular file; give the name of a file", path)
-	}
-	return nil
-}
-
-func (a *app) printSaved(cmd *cobra.Command, path string, s *snapshot.Summary) (err error) {
+func (a *app) printSaved(cmd *cobra.Command, s *savedSnapshot) (err error) {
 	if term.WantsJSON(cmd) {
-		err = a.PrintJSON(struct {
-			Path string `json:"path"`
-			*snapshot.Summary
-		}{path, s})
+		err = a.PrintJSON(s)
 	} else {
 		p := &term.Printer{W: a.Out}
-		p.Line("saved %s: index %d, %s, %s, %s", term.Printable(path), s.Index,
+		p.Line("saved %s: index %d, %s, %s, %s", term.Printable(s.Path), s.Index,
 			term.Count(int64(len(s.Jobs)), "job", "jobs"), term.Count(s.Segments, "segment", "segments"), term.Bytes(s.Size))
 		p.Line("restoring it needs the cluster key %s; back up the key file separately", term.Printable(strings.Join(s.Keys, " and ")))
 		err = p.Err
@@ -132,10 +133,17 @@ func (a *app) printSaved(cmd *cobra.Command, path string, s *snapshot.Summary) (
 	if s.Stale {
 		fmt.Fprintln(a.Err, "warning: saved without a quorum; other nodes may have a newer state")
 	}
-	if err != nil || s.Missing == 0 {
+	var problems []string
+	if s.Missing > 0 {
+		problems = append(problems, fmt.Sprintf("the snapshot is incomplete: %s missing from all reachable nodes; "+
+			"it can be restored, but if nodes are down, save again when they are back",
+			term.Count(s.Missing, "segment is", "segments are")))
+	}
+	if s.Kept != "" {
+		problems = append(problems, term.Printable(s.Kept+"; the new snapshot is "+s.Path))
+	}
+	if err != nil || len(problems) == 0 {
 		return err
 	}
-	return &term.ExitError{Code: term.CodeFailed, Err: fmt.Errorf(
-		"the snapshot is incomplete: %s missing from all reachable nodes; it can be restored, but if nodes are down, save again when they are back",
-		term.Count(s.Missing, "segment is", "segments are"))}
+	return &term.ExitError{Code: term.CodeFailed, Err: errors.New(strings.Join(problems, "; "))}
 }

@@ -14,6 +14,12 @@ import (
 	"strings"
 )
 
+// HasMagic reports whether r starts like a snapshot of any format. The rest may be damaged.
+func HasMagic(r io.Reader) (bool, error) {
+	start, err := io.ReadAll(io.LimitReader(r, int64(len(magic))))
+	return string(start) == magic, err
+}
+
 // Check reads a whole file and verifies its structure and checksum. It needs no key, so it detects
 // damage but not forgery.
 func Check(r io.Reader) (*Summary, error) {
