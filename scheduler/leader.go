@@ -50,7 +50,7 @@ type LeaderConfig struct {
 	Alive func() []string
 	// Called is what people call a node; nil: the beginning of its ID.
 	Called func(id string) string
-	// Departed reports whether a node is known to be no member of the cluster any more. It may be nil.
+	// Departed reports whether a node is known to have left the cluster. It may be nil.
 	Departed func(id string) bool
 	// OutstandingLimit is the number of unfinished copy tasks of a job beyond which its scans rest; 0 means 2,000.
 	OutstandingLimit int

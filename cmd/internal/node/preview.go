@@ -81,7 +81,7 @@ func (d *jobSpecs) otherOwner(ctx context.Context, known *fsm.Job, spec *fsm.Spe
 	return d.names.of(owner)
 }
 
-// addCandidates tells a preview which nodes' directories a job with a local destination may write to
+// addCandidates records in p which nodes' directories a job with a local destination may write to
 // if it is submitted on this node. It follows the scheduler's choice, and in doubt counts a node.
 func (d *jobSpecs) addCandidates(ctx context.Context, p *api.Preview, spec *fsm.Spec) {
 	req := identifyRequest{job.LocalPathsOf(spec), spec.Placement}
