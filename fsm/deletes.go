@@ -19,7 +19,7 @@ type DeleteLimits struct {
 	// need only two passes to have everything else deleted.
 	Brought int64 `json:"brought,omitempty" level:"1"`
 	// MaxHeld caps the number of objects that Percent is a share of; 0 for no cap. After a restore it
-	// stands in for Brought, which misses the passes that the former cluster ran after the snapshot.
+	// supplements Brought, which misses the passes that the former cluster ran after the snapshot.
 	MaxHeld int64 `json:"max_held,omitempty" level:"2"`
 	// Restored is set from a restore until the next pass starts, which derives MaxHeld from the pass
 	// that was saved.

@@ -137,7 +137,7 @@ func (s *State) distrustDestination(job *Job, saved int64) {
 //
 // Later passes get their cap when the saved pass has ended, because its counts may be partial now.
 // The saved pass itself does not count objects that were written after it began, but cannot always
-// tell, so it is capped too if an earlier pass has counted the destination.
+// date them, so it is capped too if an earlier pass has counted the destination.
 func (s *State) capDeleteShare(job *Job) {
 	var spec Spec
 	_ = json.Unmarshal(job.Spec, &spec) // Only the mode plan depends on the spec; apply is in the limits.
