@@ -119,6 +119,11 @@ func problemOf(err error) *Problem {
 		return problemf(http.StatusConflict, CodeConflict, "a node is not updated yet", "%s is not known to all nodes: some run an older version, which "+
 			"would leave it out without a word. Update them first; brigade ctl status --machine shows the versions", early.What)
 	}
+	if errors.Is(err, ErrNoLeader) || errors.Is(err, scheduler.ErrNotLeader) {
+		return problemf(http.StatusServiceUnavailable, CodeNoLeader, "no leader",
+			"no leader; if this persists, start a majority of the voters, which brigade ctl status --machine lists; "+
+				"if they are gone for good, see brigade raft recover --help")
+	}
 	for _, k := range []struct {
 		err    error
 		status int
@@ -137,8 +142,6 @@ func problemOf(err error) *Problem {
 		{fsm.ErrTooLarge, http.StatusRequestEntityTooLarge, CodeTooLarge, "the job's description is too large"},
 		{fsm.ErrInvalid, http.StatusBadRequest, CodeBadRequest, "refused by the state machine"},
 		{fsm.ErrKeyUsed, http.StatusUnprocessableEntity, CodeKeyReused, "idempotency key used before"},
-		{ErrNoLeader, http.StatusServiceUnavailable, CodeNoLeader, "no leader"},
-		{scheduler.ErrNotLeader, http.StatusServiceUnavailable, CodeNoLeader, "no leader"},
 		{context.DeadlineExceeded, http.StatusServiceUnavailable, CodeNoLeader, "no leader answered in time; what was asked may still happen"},
 	} {
 		if errors.Is(err, k.err) {

@@ -21,8 +21,32 @@ type machineRemover interface {
 
 // machineID finds a node by its ID, the beginning of that, or its name.
 func (s *Server) machineID(ctx context.Context, called string) (string, error) {
+	return findMachine(s.cfg.Members.Machines(ctx), called)
+}
+
+// machineToRemove is like findMachine, but if several nodes have the name and only one of them is
+// down, it returns that one. A wiped machine that rejoins shares its name with its former self.
+func machineToRemove(all []Machine, called string) (string, error) {
+	id, err := findMachine(all, called)
+	if err == nil {
+		return id, nil
+	}
+	var down []string
+	for _, n := range all {
+		if n.Name == called && (n.State == Dead || n.State == Suspect) {
+			down = append(down, n.ID)
+		}
+	}
+	if len(down) == 1 {
+		return down[0], nil
+	}
+	return id, err
+}
+
+// findMachine returns the ID of the only node that has the given ID, ID prefix or name.
+func findMachine(all []Machine, called string) (string, error) {
 	var found []string
-	for _, n := range s.cfg.Members.Machines(ctx) {
+	for _, n := range all {
 		if n.ID == called {
 			return called, nil
 		}
@@ -44,7 +68,7 @@ func (s *Server) removeMachine(ctx context.Context, in *call) (*reply, error) {
 	if in.done != nil {
 		return s.listMachines(ctx, in)
 	}
-	id, err := s.machineID(ctx, in.PathValue("id"))
+	id, err := machineToRemove(s.cfg.Members.Machines(ctx), in.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}

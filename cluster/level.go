@@ -13,12 +13,15 @@ const codeOutdated = "outdated_node"
 
 // Level returns the highest level of the state that every member knows, and who keeps it from being higher: the members
 // that hold the state, and all that are alive. Those that are away count by what they said last.
+// No member counts as lower than the state's level, not even one that this node has never met.
 func (n *Node) Level() (level int, held string) {
 	if n.net == nil {
 		return n.level, ""
 	}
 	level = n.level
+	state := n.net.stateLevel()
 	consider := func(id string, of int) {
+		of = max(of, state)
 		if of < level {
 			level, held = of, id
 		}

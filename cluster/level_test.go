@@ -57,6 +57,30 @@ func TestOldNodesAreKeptOut(t *testing.T) {
 	c.voters(3, 3)
 }
 
+// TestUnknownMemberCountsAtTheLevelOfTheState has a member in Raft's configuration that gossip never
+// reported. It holds the level where it is until it is removed.
+func TestUnknownMemberCountsAtTheLevelOfTheState(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t)
+	n := c.prepare("a", 1)
+	n.conf.Level = 2
+	c.start(n)
+	c.leader()
+	c.apply("level 1")
+	if err := n.raft.AddNonvoter("gone", "gone", 0, 0).Error(); err != nil {
+		t.Fatal(err)
+	}
+	if level, held := n.Level(); level != 1 || held != "gone" {
+		t.Errorf("Level() = %d, %q, want 1, gone", level, held)
+	}
+	if err := n.RemoveMember(deadline(t), "gone"); err != nil {
+		t.Fatalf("RemoveMember(gone) = %v, want nil", err)
+	}
+	if level, held := n.Level(); level != 2 || held != "" {
+		t.Errorf("after the removal, Level() = %d, %q, want 2 and no node", level, held)
+	}
+}
+
 // TestLevelIsRecorded keeps programs out of the directory that could not read its log.
 func TestLevelIsRecorded(t *testing.T) {
 	path := t.TempDir()

@@ -2,7 +2,11 @@
 #   brigade keygen cluster.key && kubectl create secret generic brigade-key --from-file=cluster.key
 #   kubectl apply -f kubernetes.yaml
 #   kubectl exec brigade-0 -- /usr/local/bin/brigade ctl status --machine
-# Before the number of replicas is lowered, the last node leaves: kubectl exec brigade-2 -- /usr/local/bin/brigade node leave
+# Scale down one replica at a time, and remove each node before the next step. Otherwise the cluster loses its quorum.
+#   kubectl scale statefulset brigade --replicas=2 && kubectl wait --for=delete pod/brigade-2 --timeout=60s
+#   kubectl exec brigade-0 -- /usr/local/bin/brigade node rm brigade-2
+# If node rm reports that the node was heard of a moment ago, repeat it. Do not use node leave: the kubelet restarts the
+# container, and the node joins again.
 apiVersion: v1
 kind: Service
 metadata:

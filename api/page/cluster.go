@@ -75,10 +75,14 @@ func workOf(tasks []api.HeldTask) (all []workOn) {
 	return all
 }
 
-// calledIn is the name of a machine, or the beginning of its ID where it has none, or shares it with another.
+// calledIn returns a machine's name, its short ID if it has no name, or both if the name is shared.
 func calledIn(all []api.Machine, m api.Machine) string {
-	if m.Name == "" || slices.ContainsFunc(all, func(o api.Machine) bool { return o.Name == m.Name && o.ID != m.ID }) {
-		return m.ID[:min(8, len(m.ID))]
+	id := m.ID[:min(8, len(m.ID))]
+	if m.Name == "" {
+		return id
+	}
+	if slices.ContainsFunc(all, func(o api.Machine) bool { return o.Name == m.Name && o.ID != m.ID }) {
+		return m.Name + " (" + id + ")"
 	}
 	return m.Name
 }

@@ -28,12 +28,14 @@ func NewNodeLeave(env *job.Env) *cobra.Command {
 	var force bool
 	cmd := NewNodeVerb(env, "leave", "Take this machine's node out of the cluster, and stop it",
 		`Leave has the node give back its work, copy its records and key lists to the nodes that stay, leave the
-cluster for good, and exit. The command shows the progress. Interrupting it does not stop the leave.
+cluster, and exit. The command shows the progress. Interrupting it does not stop the leave.
 
 If the other nodes are full, unreachable or leaving too, the leave is cancelled: the command exits with 1
 and the node resumes work. With --force the node leaves anyway, and what only it holds is lost.
 
-A node that has left can only come back with an empty data directory. The last node cannot leave.`,
+A node that has left joins again if it is started on its data directory, so a supervisor that restarts the
+process undoes the leave. Under such a supervisor, stop the node there and run brigade node rm on another
+node instead. The last node cannot leave.`,
 		"  brigade node leave",
 		func(ctx context.Context, c *api.Client) (string, error) {
 			return "the node leaves the cluster", (&app{Env: env}).leave(ctx, c, force)

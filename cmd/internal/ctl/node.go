@@ -44,7 +44,8 @@ func NewNodeRemove(env *job.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rm NODE", Short: "Take a machine out of the cluster that will never come back",
 		Long: `Rm has the other nodes stop waiting for one that is dead or stopped: no vote and no copy of the state is expected of it any more. It is
-named by its name or ID, as brigade ctl status --machine shows them. A node that is alive is taken out by brigade node leave, on its own machine.`,
+named by its name or ID, as brigade ctl status --machine shows them. A node that is alive is taken out by brigade node leave, on its own machine.
+If several nodes have the name, rm removes the one that is down; if more than one is down, give the ID.`,
 		Example: "  brigade node rm storage-3",
 		Args:    term.ArgCount(1, 1), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {

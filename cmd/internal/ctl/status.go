@@ -331,7 +331,7 @@ func machineTable(m *api.Machines, paint painter) string {
 		if m.StateUnavailable || n.State == api.Left || n.State == api.Dead || n.State == api.Stopped {
 			busy, rate = "-", "-"
 		}
-		g.Add(term.Printable(calledIn(m.Nodes, n)), term.Printable(n.Address), paint(machineState(n)), role, busy, rate, term.Printable(n.Version))
+		g.Add(term.Printable(calledIn(m.Nodes, n)), term.Printable(cmp.Or(n.Address, "-")), paint(machineState(n)), role, busy, rate, term.Printable(n.Version))
 	}
 	if m.Waiting != "" && len(m.KeptOut) == 0 {
 		return g.String() + "\n" + term.Printable(m.Waiting)
@@ -352,10 +352,13 @@ func machineRole(n api.Machine) string {
 	return n.Role
 }
 
-// calledIn is the name of a machine, or the beginning of its ID where it has none, or shares it with another.
+// calledIn returns a machine's name, its short ID if it has no name, or both if the name is shared.
 func calledIn(all []api.Machine, n api.Machine) string {
-	if n.Name == "" || slices.ContainsFunc(all, func(o api.Machine) bool { return o.Name == n.Name && o.ID != n.ID }) {
+	if n.Name == "" {
 		return term.ShortID(n.ID)
+	}
+	if slices.ContainsFunc(all, func(o api.Machine) bool { return o.Name == n.Name && o.ID != n.ID }) {
+		return n.Name + " (" + term.ShortID(n.ID) + ")"
 	}
 	return n.Name
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -19,6 +21,8 @@ const (
 	leaveStallTimeout = 15 * time.Second
 	// leaveLinger is how long a node that has left waits for a detached caller to read the result.
 	leaveLinger = 2 * time.Second
+	// leftFile exists in the data directory from the end of a leave until the next start.
+	leftFile = "left"
 )
 
 // A leaveAttempt is one attempt to take this node out of the cluster.
@@ -77,7 +81,7 @@ func (n *node) LeaveProgress() *api.LeaveProgress {
 
 // activeLeave returns the progress of the leave that is under way, or nil.
 func (n *node) activeLeave() *api.LeaveProgress {
-	if p := n.leaving.Load().progress(); p != nil && p.Phase != api.LeaveCancelled {
+	if p := n.leaving.Load().progress(); p != nil && p.Phase != api.LeaveCancelled && p.Phase != api.LeaveDone {
 		return p
 	}
 	return nil
@@ -145,6 +149,9 @@ func (n *node) leave(a *leaveAttempt) {
 		return
 	}
 	n.logger.Info("the node has left the cluster")
+	if err := cluster.WriteFile(filepath.Join(n.dir.Path, leftFile), nil); err != nil {
+		n.logger.Warn("cannot record the leave in the data directory", "error", err)
+	}
 	a.set(api.LeaveDone, nil)
 	if a.detached.Load() {
 		select {
@@ -154,6 +161,15 @@ func (n *node) leave(a *leaveAttempt) {
 		}
 	}
 	n.Stop()
+}
+
+// warnIfLeft logs a warning on the first start after a leave. A supervisor that restarts the process
+// undoes the leave, which the operator may not expect.
+func (n *node) warnIfLeft() {
+	if os.Remove(filepath.Join(n.dir.Path, leftFile)) == nil {
+		n.logger.Warn("this node left the cluster and is joining it again; " +
+			"if that is not intended, stop it for good and run brigade node rm on another node")
+	}
 }
 
 // prepareToLeave pauses the worker and hands over the segments. The spool stays closed unless it fails.

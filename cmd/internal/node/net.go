@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,6 +9,8 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -52,6 +55,7 @@ func (n *node) among(ctx context.Context) (*membership, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the cluster: %w", cluster.WithRecoveryHint(nameFlag(err, n.cfg.bind)))
 	}
+	n.warnIfLeft()
 	spool := member.ShareSpool(local)
 	n.leader = n.newLeader(member, spool)
 	m := &manyMembers{node: n, member: member, log: n.logger, spool: spool}
@@ -100,7 +104,7 @@ func (m *manyMembers) Leader() string { return m.member.LeaderID() }
 // States implements api.Presence.
 func (m *manyMembers) States() map[string]string {
 	states := map[string]string{}
-	for _, member := range m.member.Members() {
+	for _, member := range m.namedMembers() {
 		states[member.ID] = stateOf(member)
 	}
 	return states
@@ -130,29 +134,26 @@ func (m *manyMembers) Machines(ctx context.Context) []api.Machine {
 	return machines
 }
 
-// nodes are the members, and the voters that gossip knows nothing of: those have not been heard of since this node started.
+// nodes returns the current state of every member.
 func (m *manyMembers) nodes() (all []nodeNow) {
-	known := map[string]bool{}
 	for _, member := range m.namedMembers() {
-		known[member.ID] = true
 		all = append(all, nodeNow{id: member.ID, name: member.Name, address: member.Peer, state: stateOf(member), diskLow: member.DiskLow})
-	}
-	servers, err := m.member.Servers()
-	if err != nil {
-		return all
-	}
-	for _, s := range servers {
-		if !known[s.ID] {
-			all = append(all, nodeNow{id: s.ID, name: m.node.log.names.recordedName(s.ID), state: api.Dead})
-		}
 	}
 	return all
 }
 
-// namedMembers returns the members. The name of a member that is not alive comes from the replicated
-// state if that has one, since this node may never have seen the member, or its latest name.
+// namedMembers returns the members that gossip knows, followed by the rest of Raft's configuration:
+// gossip does not report a node that went down before this one joined. The name of a member that is
+// not alive comes from the replicated state if that has one.
 func (m *manyMembers) namedMembers() []cluster.Member {
 	members := m.member.Members()
+	if servers, err := m.member.Servers(); err == nil {
+		for _, s := range servers {
+			if !slices.ContainsFunc(members, func(known cluster.Member) bool { return known.ID == s.ID }) {
+				members = append(members, cluster.Member{ID: s.ID})
+			}
+		}
+	}
 	for i := range members {
 		if name := m.node.log.names.recordedName(members[i].ID); name != "" && !members[i].Alive {
 			members[i].Name = name
@@ -229,13 +230,14 @@ type selfAnswer struct {
 type goneNode struct {
 	Name    string `json:"name,omitempty"`
 	Stopped bool   `json:"stopped,omitempty"`
+	Address string `json:"address,omitempty"` // host:port of the peer port
 }
 
 func (m *manyMembers) serveSelf(w http.ResponseWriter, _ *http.Request) {
 	a := selfAnswer{Machine: m.node.self(), Gone: map[string]goneNode{}}
 	for _, member := range m.member.Members() {
 		if !member.Alive && member.Name != "" {
-			a.Gone[member.ID] = goneNode{member.Name, member.Stopped}
+			a.Gone[member.ID] = goneNode{member.Name, member.Stopped, member.Peer}
 		}
 	}
 	m.answer(w, a)
@@ -256,8 +258,10 @@ func (k *memory) add(gone map[string]goneNode) {
 // complete fills in what this node does not know itself.
 func (k *memory) complete(machines []api.Machine) {
 	for i := range machines {
-		if n := &machines[i]; n.Name == "" && n.State == api.Dead {
-			n.Name, n.SaidBye = k.gone[n.ID].Name, k.gone[n.ID].Stopped
+		n := &machines[i]
+		gone, known := k.gone[n.ID]
+		if known && (n.Name == "" || n.Address == "") && (n.State == api.Dead || n.State == api.Left) {
+			n.Name, n.Address, n.SaidBye = cmp.Or(n.Name, gone.Name), cmp.Or(n.Address, gone.Address), gone.Stopped
 		}
 	}
 }
@@ -312,12 +316,25 @@ func (m *manyMembers) answer(w http.ResponseWriter, v any) {
 
 // mayLeave refuses where no other node is alive.
 func (m *manyMembers) mayLeave() error {
-	for _, member := range m.member.Members() {
-		if member.Alive && !member.Self && !member.Leaving {
+	var down []string
+	for _, member := range m.namedMembers() {
+		switch {
+		case member.Self || member.Leaving:
+		case member.Alive:
 			return nil
+		default:
+			down = append(down, cmp.Or(member.Name, term.ShortID(member.ID)))
 		}
 	}
-	return errOnlyMember()
+	if len(down) == 0 {
+		return errOnlyMember()
+	}
+	slices.Sort(down)
+	return &api.Problem{
+		Type: "urn:brigade:problem:" + api.CodeConflict, Title: "the node cannot leave", Status: http.StatusConflict,
+		Detail: "this node cannot leave while all other nodes are down (" + strings.Join(down, ", ") + "); " +
+			"start them first, or stop this one with brigade node stop",
+	}
 }
 
 // RemoveMachine takes a node out that will never come back.

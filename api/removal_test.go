@@ -1,0 +1,40 @@
+package api
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/scheduler"
+)
+
+// TestNoLeaderGivesTheRemedy covers the error of node rm, and of any other change, without a quorum.
+func TestNoLeaderGivesTheRemedy(t *testing.T) {
+	const want = "start a majority of the voters"
+	for _, err := range []error{ErrNoLeader, scheduler.ErrNotLeader} {
+		if p := problemOf(err); p.Code() != CodeNoLeader || p.Title != "no leader" || !strings.Contains(p.Error(), want) {
+			t.Errorf("problemOf(%v) = %#v, want a no-leader problem with %q", err, p, want)
+		}
+	}
+}
+
+func TestMachineToRemove(t *testing.T) {
+	for _, test := range []struct {
+		first, second string // the states of two nodes named n1
+		want          string // "" if the name is ambiguous
+	}{
+		{Alive, Dead, "second"}, {Suspect, Alive, "first"}, {Left, Dead, "second"},
+		{Alive, Alive, ""}, {Dead, Dead, ""}, {Dead, Suspect, ""}, {Left, Alive, ""},
+	} {
+		all := []Machine{
+			{ID: "first", Name: "n1", State: test.first}, {ID: "second", Name: "n1", State: test.second},
+			{ID: "other", Name: "n2", State: Dead},
+		}
+		got, err := machineToRemove(all, "n1")
+		if err != nil {
+			got = ""
+		}
+		if got != test.want {
+			t.Errorf("machineToRemove(%+v, n1) = %q, %v, want %q", all, got, err, test.want)
+		}
+	}
+}
