@@ -331,7 +331,7 @@ func machineTable(m *api.Machines, paint painter) string {
 		if m.StateUnavailable || n.State == api.Left || n.State == api.Dead || n.State == api.Stopped {
 			busy, rate = "-", "-"
 		}
-		g.Add(term.Printable(calledIn(m.Nodes, n)), term.Printable(cmp.Or(n.Address, "-")), paint(machineState(n)), role, busy, rate, term.Printable(n.Version))
+		g.Add(term.Printable(calledIn(m.Nodes, n)), term.Printable(n.Address), paint(machineState(n)), role, busy, rate, term.Printable(n.Version))
 	}
 	if m.Waiting != "" && len(m.KeptOut) == 0 {
 		return g.String() + "\n" + term.Printable(m.Waiting)
