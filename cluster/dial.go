@@ -144,17 +144,23 @@ func (d *dialer) connectTo(ctx context.Context, nodeID, address string, kind byt
 type raftStream struct {
 	*lane
 	dialer *dialer
+	admit  func(nodeID string) error // an error refuses the connection, in either direction
 }
 
 var _ raft.StreamLayer = raftStream{}
 
 // Accept implements net.Listener.
 func (s raftStream) Accept() (net.Conn, error) {
-	c, err := s.lane.Accept()
-	if err != nil {
-		return nil, err
+	for {
+		c, err := s.lane.Accept()
+		if err != nil {
+			return nil, err
+		}
+		if p, ok := c.(*peerConn); ok && s.admit(p.peer) == nil {
+			return raftConn{c}, nil
+		}
+		c.Close()
 	}
-	return raftConn{c}, nil
 }
 
 // raftConn ends quietly: to raft every end of a connection but io.EOF is an error to be logged, and connections end
@@ -172,6 +178,9 @@ func (c raftConn) Read(p []byte) (int, error) {
 
 // Dial implements raft.StreamLayer.
 func (s raftStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	if err := s.admit(string(address)); err != nil {
+		return nil, fmt.Errorf("call node %s: %w", address, err)
+	}
 	ctx := context.Background() // raft's interface has none
 	if timeout > 0 {
 		var cancel context.CancelFunc

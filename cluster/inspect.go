@@ -125,7 +125,7 @@ func storedSnapshots(raftDir string) (all []storedSnapshot) {
 		all = append(all, s)
 	}
 	slices.SortFunc(all, func(a, b storedSnapshot) int {
-		return cmp.Or(cmp.Compare(b.Term, a.Term), cmp.Compare(b.Index, a.Index))
+		return cmp.Or(cmp.Compare(b.Term, a.Term), cmp.Compare(b.Index, a.Index), b.written.Compare(a.written))
 	})
 	return all
 }

@@ -47,6 +47,8 @@ type Member struct {
 	Stopped bool `json:"stopped,omitempty"`
 	// Stopping is true from the moment the node begins to shut down until it starts again.
 	Stopping bool `json:"stopping,omitempty"`
+	// Former is the ID of the cluster that the node's cluster was recovered from, if any.
+	Former string `json:"-"`
 	// Since is when Alive changed last, as seen here.
 	Since time.Time `json:"since"`
 }
@@ -69,6 +71,7 @@ type meta struct {
 	Name       string `json:"h,omitempty"`
 	Stopped    bool   `json:"b,omitempty"`
 	Stopping   bool   `json:"x,omitempty"`
+	Former     string `json:"o,omitempty"`
 }
 
 // encode refuses what gossip cannot carry.
@@ -118,7 +121,7 @@ func readMember(name, gossip string, text []byte) (Member, error) {
 	return Member{
 		ID: id, Start: start, Gossip: gossip, Peer: m.Peer, API: m.API, Version: m.Version, Cluster: m.Cluster, Expect: m.Expect,
 		HasState: m.HasState, WorkerOnly: m.WorkerOnly, Draining: m.Draining, Leaving: m.Leaving, DiskLow: m.DiskLow, Term: m.Term,
-		Level: m.Level, Token: m.Token, Name: m.Name, Stopped: m.Stopped, Stopping: m.Stopping,
+		Level: m.Level, Token: m.Token, Name: m.Name, Stopped: m.Stopped, Stopping: m.Stopping, Former: m.Former,
 	}, nil
 }
 

@@ -336,7 +336,7 @@ func TestRecover(t *testing.T) {
 	if err := Recover(deadline(t), empty, &recorder{}, []string{"x"}, log); !errors.Is(err, ErrNoState) {
 		t.Errorf("got %v", err)
 	}
-	if err := Recover(deadline(t), dir, &recorder{}, []string{"b", "b"}, log); err != nil {
+	if err := Recover(deadline(t), dir, &founded{}, []string{"b", "b"}, log); err != nil {
 		t.Fatal(err)
 	}
 	left.conf.Network.Join = nil
@@ -346,8 +346,8 @@ func TestRecover(t *testing.T) {
 	if got := left.machine.commands(); len(got) > tries || !slices.Equal(slices.Compact(slices.Clone(got)), []string{"one", "two"}) {
 		t.Errorf("after %d proposals the state has %q", tries, got)
 	}
-	if left.machine.id() != id {
-		t.Error("the cluster has another ID")
+	if got := left.machine.id(); got == id || got == "" {
+		t.Errorf("the cluster's ID after Recover is %q, want a new one", got)
 	}
 	c.start(c.prepare("d", 0, left.GossipAddr()))
 	c.voters(1, 2)

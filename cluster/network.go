@@ -203,6 +203,7 @@ func openNetwork(node Config) (*network, error) {
 	if err := n.loadMembers(); err != nil {
 		return nil, err
 	}
+	n.doubtFormerMembers()
 	l, err := net.Listen("tcp", net.JoinHostPort(c.Bind, strconv.Itoa(c.PeerPort)))
 	if err != nil {
 		return nil, &PortError{Port: "peer", Number: c.PeerPort, Err: err}
@@ -263,7 +264,7 @@ func (n *network) disconnect() error {
 // transport is raft's way to the others.
 func (n *network) transport(conf *raft.Config) *raft.NetworkTransport {
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: raftStream{n.mux.raft, n.dialer}, MaxPool: raftConns, Logger: conf.Logger,
+		Stream: raftStream{n.mux.raft, n.dialer, n.admitRaft}, MaxPool: raftConns, Logger: conf.Logger,
 		// With requests in flight beside each other, a follower whose disk stalls can block replication to it until the
 		// leader restarts.
 		MaxRPCsInFlight: 1,
@@ -271,6 +272,12 @@ func (n *network) transport(conf *raft.Config) *raft.NetworkTransport {
 		Timeout:                 max(10*conf.HeartbeatTimeout, time.Second),
 		MsgpackUseNewTimeFormat: true,
 	})
+}
+
+// admitRaft returns an error if Raft must not talk to a node.
+func (n *network) admitRaft(nodeID string) error {
+	m, _ := n.table.get(nodeID)
+	return n.origin.admitRaft(m.Cluster)
 }
 
 // peerAddress is where a node is now, or was last.
@@ -302,6 +309,7 @@ func (n *network) meta(hasState bool, term uint64) meta {
 		Peer: self.Peer, API: n.conf.API, Version: n.conf.Version, Cluster: n.origin.cluster(), Expect: n.conf.Expect,
 		HasState: hasState, WorkerOnly: n.conf.WorkerOnly, Draining: draining, Leaving: leaving, DiskLow: diskLow,
 		Term: term, Level: n.level, Token: n.twins.token, Name: n.conf.Name, Stopping: self.Stopping,
+		Former: n.origin.recoveredFrom(),
 	}
 }
 
@@ -320,10 +328,21 @@ func (n *network) accept(m Member) error {
 		n.table.remove(m.ID) // it was taken up before both knew their clusters
 	}
 	if err != nil && first {
-		n.log.Warn("a node of another cluster is kept out; a node that once ran alone is a cluster of its own, and joins another only on an empty data directory",
+		n.log.Warn("a node of another cluster is kept out; "+n.keptOutAdvice(m),
 			"node", m.ID, "address", m.Gossip, "its_cluster", m.Cluster, "this_cluster", n.origin.cluster())
 	}
 	return err
+}
+
+// keptOutAdvice explains why a member belongs to another cluster, and what to do about it.
+func (n *network) keptOutAdvice(m Member) string {
+	switch {
+	case m.Cluster == n.origin.recoveredFrom():
+		return "it is from before brigade raft recover: if it has a log, stop it and start it with an empty data directory"
+	case m.Former != "" && m.Former == n.origin.cluster():
+		return "brigade raft recover has replaced this node's cluster: stop this node and start it with an empty data directory"
+	}
+	return "a node that once ran alone is a cluster of its own, and joins another only on an empty data directory"
 }
 
 // logWrite logs an answer that could not be written: its caller is gone.

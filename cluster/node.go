@@ -137,7 +137,7 @@ func (n *Node) open(ctx context.Context, c Config, conf *raft.Config) (err error
 	transport := n.net.transport(conf)
 	last, err := n.store.LastIndex()
 	if err == nil {
-		err = n.net.start(ctx, last > 0)
+		err = n.net.start(ctx, last > 0 || len(storedSnapshots(c.Dir)) > 0)
 	}
 	if err == nil {
 		n.raft, err = startRaft(c, conf, n.store, transport)
@@ -257,11 +257,15 @@ func startRaft(c Config, conf *raft.Config, store *raftboltdb.BoltStore, transpo
 			return nil, err
 		}
 	}
+	superseding, err := withSurvivorSnapshots(c, snapshots)
+	if err != nil {
+		return nil, err
+	}
 	logger := &memberLogger{Logger: conf.Logger}
 	conf.Logger = logger
 	var r *raft.Raft
 	err = guardState(c.Dir, func() error {
-		r, err = raft.NewRaft(conf, newMachine(c), logs, store, snapshots, transport)
+		r, err = raft.NewRaft(conf, newMachine(c), logs, store, superseding, transport)
 		return err
 	})
 	if err != nil {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"encoding/json"
@@ -28,6 +29,11 @@ type origin struct {
 	state    bool
 	promised time.Time          // until when a bootstrap may begin anywhere, so that no ID is taken
 	refused  map[string]refusal // by node
+
+	former      string // ID of the cluster that this one was recovered from, if any
+	savedFormer string // former as it is in the file
+	left        string // ID that this process gave up to follow a recovery
+	contacted   bool   // Raft has had a connection, so a log may be arriving
 }
 
 // refusal is where and when a node of another cluster was last met.
@@ -37,24 +43,46 @@ type refusal struct {
 }
 
 type originFile struct {
-	ID string `json:"cluster"`
+	ID     string `json:"cluster"`
+	Former string `json:"former,omitempty"` // ID of the cluster that this one was recovered from
+	// Recovery is written by Recover, and lets it be repeated.
+	Recovery *recovery `json:"recovery,omitempty"`
+}
+
+// readOrigin returns the zero value if the file does not exist.
+func readOrigin(path string) (f originFile, err error) {
+	text, err := readSmall(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return f, nil
+	}
+	if err != nil {
+		return f, fmt.Errorf("read cluster ID: %w", err)
+	}
+	if err := json.Unmarshal(text, &f); err != nil {
+		return f, fmt.Errorf("read cluster ID from %s: %w", path, err)
+	}
+	return f, nil
+}
+
+func (f originFile) write(path string) error {
+	text, err := json.Marshal(f)
+	if err != nil {
+		return fmt.Errorf("encode cluster ID: %w", err)
+	}
+	if err := WriteFile(path, append(text, '\n')); err != nil {
+		return fmt.Errorf("keep cluster ID: %w", err)
+	}
+	return nil
 }
 
 func openOrigin(path string) (*origin, error) {
-	o := &origin{path: path, refused: map[string]refusal{}}
-	text, err := readSmall(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return o, nil
-	}
+	f, err := readOrigin(path)
 	if err != nil {
-		return nil, fmt.Errorf("read cluster ID: %w", err)
+		return nil, err
 	}
-	var f originFile
-	if err := json.Unmarshal(text, &f); err != nil {
-		return nil, fmt.Errorf("read cluster ID from %s: %w", path, err)
-	}
-	o.id, o.saved = f.ID, f.ID
-	return o, nil
+	return &origin{
+		path: path, id: f.ID, saved: f.ID, former: f.Former, savedFormer: f.Former, refused: map[string]refusal{},
+	}, nil
 }
 
 // cluster returns the ID as it may be told, "" if there is none.
@@ -62,6 +90,26 @@ func (o *origin) cluster() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.saved
+}
+
+// recoveredFrom returns the ID of the cluster that this one was recovered from, or "".
+func (o *origin) recoveredFrom() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.savedFormer
+}
+
+// admitRaft returns an error if Raft must not talk to a node that last announced the given cluster.
+// Nodes from before a recovery have valid certificates and know the survivors' addresses, so a
+// recovered cluster admits only nodes that have announced its own ID.
+func (o *origin) admitRaft(cluster string) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.former != "" && cluster != o.id {
+		return errors.New("it has not announced the ID of the recovered cluster")
+	}
+	o.contacted = true
+	return nil
 }
 
 // hasState notes that there is a log.
@@ -76,13 +124,20 @@ func (o *origin) accept(m Member) (first bool, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch {
-	case m.Cluster == "" || m.Cluster == o.id:
+	case m.Cluster == "":
+		return false, nil
+	case m.Cluster == o.id:
+		o.former = cmp.Or(o.former, m.Former)
 		return false, nil
 	case o.id == "" && !o.state && time.Now().After(o.promised):
-		o.id = m.Cluster
+		o.id, o.former = m.Cluster, m.Former
 		return false, nil
 	case o.id == "":
 		return false, nil // the state is about to tell; see learn
+	case m.Former == o.id && !o.state && !o.contacted:
+		// A node without a log has no history of its own, so it follows the recovery.
+		o.id, o.former, o.left = m.Cluster, m.Former, m.Former
+		return false, nil
 	}
 	first = o.refused[m.ID].at.IsZero()
 	if len(o.refused) < maxMembers {
@@ -122,23 +177,26 @@ func (o *origin) promise(until time.Time) bool {
 func (o *origin) learn(id string) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if id == o.left {
+		id = "" // The program still shows the former leader's view.
+	}
+	if id != "" && id == o.savedFormer {
+		return fmt.Errorf("the state is from before a recovery that was interrupted: %w; run brigade raft recover again",
+			ErrOtherCluster)
+	}
 	if id != "" && o.saved != "" && id != o.saved {
 		return fmt.Errorf("the state is of cluster %s, %s says %s: %w", id, o.path, o.saved, ErrOtherCluster)
 	}
 	if id != "" {
 		o.id = id
 	}
-	if o.id == o.saved {
+	if o.id == o.saved && o.former == o.savedFormer {
 		return nil
 	}
-	text, err := json.Marshal(originFile{o.id})
-	if err != nil {
-		return fmt.Errorf("encode cluster ID: %w", err)
+	if err := (originFile{ID: o.id, Former: o.former}).write(o.path); err != nil {
+		return err
 	}
-	if err := WriteFile(o.path, append(text, '\n')); err != nil {
-		return fmt.Errorf("keep cluster ID: %w", err)
-	}
-	o.saved = o.id
+	o.saved, o.savedFormer = o.id, o.former
 	return nil
 }
 

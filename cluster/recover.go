@@ -1,15 +1,23 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
+
+// recoveryTermGap is the number of terms that a recovery skips.
+const recoveryTermGap = 1 << 20
 
 // ErrNoState is what Recover fails with where there is nothing to recover from.
 var ErrNoState = errors.New("there is no state in this data directory")
@@ -18,6 +26,8 @@ var ErrNoState = errors.New("there is no state in this data directory")
 // good. The node must not run, and each node in keep needs it with the same list. Entries that were never known to be
 // committed are applied, so that what the nodes kept can differ: the one with the newest state is to be kept, the others
 // are better started with empty directories. sm is thrown away.
+//
+// If sm is a Renamer, the recovered cluster gets a new ID, which keeps out every other node that has a log.
 func Recover(ctx context.Context, dir *Dir, sm StateMachine, keep []string, log *slog.Logger) (err error) {
 	if err := ctx.Err(); err != nil {
 		return fmt.Errorf("recover: %w", err)
@@ -52,8 +62,146 @@ func Recover(ctx context.Context, dir *Dir, sm StateMachine, keep []string, log 
 	if !exists {
 		return ErrNoState
 	}
+	r := &recoveringMachine{machine: newMachine(Config{Machine: sm}), path: filepath.Join(dir.Path, originName)}
+	r.keep = slices.Compact(slices.Sorted(slices.Values(keep)))
+	if err := r.prepare(store, snapshots); err != nil {
+		return err
+	}
+	for _, id := range keep {
+		if id != dir.NodeID && !slices.Contains(r.recovery.Members, id) {
+			return fmt.Errorf("cannot keep %q: it is not a member that holds the state; choose from %s",
+				id, strings.Join(r.recovery.Members, ", "))
+		}
+	}
 	_, transport := raft.NewInmemTransport(raft.ServerAddress(dir.NodeID))
-	return raft.RecoverCluster(conf, newMachine(Config{Machine: sm}), store, store, snapshots, transport, survivors(keep))
+	if err := skipTerms(store); err != nil {
+		return err
+	}
+	if err := raft.RecoverCluster(conf, r, store, store, snapshots, transport, survivors(keep)); err != nil {
+		return err
+	}
+	// The log is empty now, so older snapshots are of no use. See survivorSnapshots.
+	all := storedSnapshots(dir.Raft())
+	return removeSnapshots(dir.Raft(), all[min(1, len(all)):])
+}
+
+// skipTerms raises the current term so far that no new entry can match one that another survivor
+// has from before the recovery.
+func skipTerms(store raft.StableStore) error {
+	term, err := store.GetUint64([]byte(termName))
+	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return fmt.Errorf("read term: %w", err)
+	}
+	if err := store.SetUint64([]byte(termName), term+recoveryTermGap); err != nil {
+		return fmt.Errorf("store term: %w", err)
+	}
+	return nil
+}
+
+// Renamer is a StateMachine that holds the cluster's ID and lets Recover replace it.
+type Renamer interface {
+	// ClusterID returns the ID in the state, or "" if there is none.
+	ClusterID() string
+	// Rename replaces the ID in the state.
+	Rename(id string) error
+}
+
+// recovery describes the log that Recover started from.
+type recovery struct {
+	Index   uint64   `json:"index"`   // of the last entry
+	Term    uint64   `json:"term"`    // of the last entry
+	Members []string `json:"members"` // IDs in the newest configuration, sorted
+}
+
+// at reports whether the log ended at the given position.
+func (r *recovery) at(index, term uint64) bool { return r.Index == index && r.Term == term }
+
+// recoveringMachine gives the cluster a new ID before raft.RecoverCluster writes its snapshot.
+type recoveringMachine struct {
+	*machine
+	path     string   // of the origin file
+	keep     []string // sorted, without duplicates
+	recovery recovery
+	former   string // the ID to recover from, if a recovery is being repeated
+	saved    string // the ID in the origin file
+}
+
+// prepare reads the log's members. If the log has not grown since an earlier recovery, this one
+// replaces it, so that the command can be repeated after a kill or with another list.
+func (r *recoveringMachine) prepare(logs raft.LogStore, snapshots raft.SnapshotStore) error {
+	file, err := readOrigin(r.path)
+	if err != nil {
+		return err
+	}
+	r.saved = file.ID
+	r.recovery, err = readMembership(logs, snapshots)
+	if err == nil && file.Recovery != nil && file.Recovery.at(r.recovery.Index, r.recovery.Term) {
+		r.recovery, r.former = *file.Recovery, file.Former
+	}
+	return err
+}
+
+// Snapshot implements raft.FSM. It writes the origin file first, so that a node whose recovery was
+// killed never announces the former ID with the new configuration.
+func (r *recoveringMachine) Snapshot() (raft.FSMSnapshot, error) {
+	state, ok := r.StateMachine.(Renamer)
+	if !ok {
+		return r.machine.Snapshot()
+	}
+	former := cmp.Or(r.former, state.ClusterID(), r.saved)
+	if former == "" { // The node has always run alone.
+		return r.machine.Snapshot()
+	}
+	file := originFile{ID: recoveredID(former, r.keep), Former: former, Recovery: &r.recovery}
+	if err := state.Rename(file.ID); err != nil {
+		return nil, err
+	}
+	if err := file.write(r.path); err != nil {
+		return nil, err
+	}
+	return r.machine.Snapshot()
+}
+
+// recoveredID returns the ID of a recovered cluster. Several survivors are recovered separately, so
+// they derive it from the only things they are sure to share.
+func recoveredID(former string, keep []string) string {
+	if len(keep) == 1 {
+		return newClusterID()
+	}
+	sum := sha256.Sum256([]byte(former + " " + strings.Join(keep, " ")))
+	return hex.EncodeToString(sum[:16])
+}
+
+// readMembership returns the last position and the newest configuration of a log, committed or not.
+func readMembership(logs raft.LogStore, snapshots raft.SnapshotStore) (r recovery, err error) {
+	stored, err := snapshots.List()
+	if err != nil {
+		return r, fmt.Errorf("list snapshots: %w", err)
+	}
+	var config raft.Configuration
+	if len(stored) > 0 {
+		r.Index, r.Term, config = stored[0].Index, stored[0].Term, stored[0].Configuration
+	}
+	last, err := logs.LastIndex()
+	if err != nil {
+		return r, fmt.Errorf("read log: %w", err)
+	}
+	for r.Index < last {
+		r.Index++
+		var entry raft.Log
+		if err := logs.GetLog(r.Index, &entry); err != nil {
+			return r, fmt.Errorf("read entry %d of the log: %w", r.Index, err)
+		}
+		r.Term = entry.Term
+		if entry.Type == raft.LogConfiguration {
+			config = raft.DecodeConfiguration(entry.Data)
+		}
+	}
+	for _, s := range config.Servers {
+		r.Members = append(r.Members, string(s.ID))
+	}
+	slices.Sort(r.Members)
+	return r, nil
 }
 
 // survivors lets all vote, whatever their number, so that the one with the newest state wins; the plan sees to the rest.

@@ -110,7 +110,8 @@ func (n *Node) look() error {
 // dropStrangers forgets members of other clusters that were taken up before this node knew its own.
 func (n *network) dropStrangers(cluster string) {
 	for _, m := range n.table.all() {
-		if cluster != "" && m.Cluster != "" && m.Cluster != cluster {
+		// A member that was recovered from this cluster is in the table only if this node is about to follow it.
+		if cluster != "" && m.Cluster != "" && m.Cluster != cluster && m.Former != cluster {
 			n.table.remove(m.ID)
 		}
 	}
@@ -197,6 +198,17 @@ func (n *network) loadMembers() error {
 		n.table.put(last, orNow(m.Since, now))
 	}
 	return nil
+}
+
+// doubtFormerMembers clears the cluster of saved members that were last seen before a recovery. They
+// may have been recovered too, so dropStrangers must not forget their addresses.
+func (n *network) doubtFormerMembers() {
+	former := n.origin.recoveredFrom()
+	for _, m := range n.table.all() {
+		if m.Cluster == former {
+			n.table.update(m.ID, func(m *Member) { m.Cluster = "" })
+		}
+	}
 }
 
 // orNow returns t, or now where it is not set or has not come yet.

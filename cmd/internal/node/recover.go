@@ -43,14 +43,16 @@ func newRaftRecover(a *app) *cobra.Command {
 		Long: `Recover makes this machine's node, which must not run, the only member of its cluster, with the state that it has. What the
 lost nodes had decided and this one had not heard of is gone: choose the node with the newest state. The other nodes that
 are left start with empty data directories and --join this one. To keep several nodes, name all their IDs with --keep, and
-run the same command on each of them.
+run the same command, with the same version of brigade, on each of them. Non-voters can be kept too.
 
 Key lists and records that only the lost nodes had are gone too. Running jobs find their keys again by listing, and
 finish. Their reports name the missing records; brigade ctl run JOB makes a complete report. A job whose uploaded list
 is lost is paused until you upload the list again.
 
-A cluster that lost half of its voters or fewer repairs itself. Nodes that are only away are better waited for: coming
-back after a recovery, they would be of another cluster.`,
+A cluster that lost half of its voters or fewer repairs itself. Nodes that are only away are better waited for. The
+recovered cluster has a new ID, so a node that returns with its old state is kept out until it starts with an empty data
+directory. If a majority of the old voters returns, they run the same jobs as a separate cluster: stop them. Workers that
+hold no state join the recovered cluster automatically. Tokens and keys stay valid.`,
 		Example: `  brigade raft recover
   brigade raft recover --data /srv/brigade --yes`,
 		Args: term.ArgCount(0, 0),
@@ -78,6 +80,9 @@ back after a recovery, they would be of another cluster.`,
 	cmd.Flags().BoolVar(&yes, "yes", false, "never ask")
 	return cmd
 }
+
+// Without this interface, a recovery would keep the cluster's ID.
+var _ cluster.Renamer = (*fsm.Machine)(nil)
 
 // recoverRaft rewrites who is in the cluster, in the state of a node that does not run.
 func (a *app) recoverRaft(ctx context.Context, path string, keep []string) (id string, err error) {

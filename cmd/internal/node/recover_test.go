@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -26,12 +27,23 @@ func TestRaftRecover(t *testing.T) {
 	output.Contains(t, "recover of a running node", errs, "in use by another process")
 	_, errs = left.Run(term.CodeMisuse, "raft", "recover")
 	output.Contains(t, "recover without a yes", errs, "--yes")
+	var ids []string
 	for _, n := range c.nodes {
 		n.Kill <- os.Interrupt
 		if code := <-n.End; code != term.CodeDone {
 			t.Fatalf("exit %d:\n%s", code, n.Log.String())
 		}
 		n.End <- term.CodeDone
+		id, _, err := cluster.Inspect(n.Data, fsm.NewMachine())
+		if err != nil {
+			t.Fatal(err)
+		}
+		ids = append(ids, id)
+	}
+	_, errs = left.Run(term.CodeRefused, "raft", "recover", "--yes", "--keep", ids[2]+",typo")
+	output.Contains(t, "recover with an unknown ID", errs, `cannot keep "typo"`)
+	for _, id := range ids {
+		output.Contains(t, "recover with an unknown ID", errs, id)
 	}
 	out, _ := left.Run(term.CodeDone, "raft", "recover", "--yes")
 	output.Contains(t, "recover", out, "is recovered")
