@@ -1,8 +1,11 @@
 package node_test
 
 import (
+	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api"
@@ -54,4 +57,33 @@ func TestRaftRecover(t *testing.T) {
 	}
 	left.Run(term.CodeDone, "ctl", "redo", "photos")
 	left.Reaches("photos", fsm.Succeeded)
+}
+
+// TestWorkerFollowsRaftRecover keeps a node without the state running through a recovery.
+func TestWorkerFollowsRaftRecover(t *testing.T) {
+	t.Parallel() // it mostly waits
+	c := newTeam(t, 1)
+	first, worker := c.nodes[0], &treetest.Node{Bench: treetest.NewBench(t)}
+	worker.Data = filepath.Join(worker.Dir, "data")
+	worker.Env["BRIGADE_DATA"], worker.App.WorksOnly = worker.Data, true
+	worker.Src, worker.Dst, worker.Dir = first.Src, first.Dst, first.Dir
+	c.start(worker)
+	file := filepath.Join(t.TempDir(), "viewer.token")
+	first.Run(term.CodeDone, "ctl", "token", "add", "viewer", "--role", "viewer", "--expires", "30d", "--out", file)
+	worker.Eventually("the worker is ready", func() bool {
+		resp := get(worker, "/readyz")
+		defer resp.Body.Close()
+		return resp.StatusCode == http.StatusOK
+	})
+	alive(first, 2)
+
+	first.Run(term.CodeDone, "node", "stop")
+	first.End <- <-first.End
+	first.Run(term.CodeDone, "raft", "recover", "--yes")
+	c.nodes = append(c.nodes, worker)
+	c.start(first)
+	alive(first, 2)
+	first.Run(term.CodeDone, "ctl", "set", "log.level=debug")
+	worker.Eventually("the worker has the setting", func() bool { return strings.Contains(worker.Log.String(), "level=DEBUG") })
+	visitor(t, worker, file).Run(term.CodeDone, "ctl", "status")
 }
