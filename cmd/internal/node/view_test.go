@@ -31,9 +31,10 @@ func TestNodeWithoutTheState(t *testing.T) {
 		defer resp.Body.Close()
 		return resp.StatusCode == http.StatusOK
 	})
-	visitor(t, worker, file).Run(term.CodeDone, "ctl", "status")
 	first.Run(term.CodeDone, "ctl", "set", "log.level=debug")
 	worker.Eventually("the worker has the setting", func() bool { return strings.Contains(worker.Log.String(), "level=DEBUG") })
+	// The view that brought the setting also has the token, which is older.
+	visitor(t, worker, file).Run(term.CodeDone, "ctl", "status")
 
 	first.Run(term.CodeDone, "keygen", "--add", c.key)
 	ids := strings.Fields(keygen(first, "--show", c.key))
