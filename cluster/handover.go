@@ -16,7 +16,7 @@ const (
 	stoppingPath    = "/cluster/stopping"
 	stoppingTimeout = 2 * time.Second // for one call to the leader
 	transferTimeout = 3 * time.Second // for one transfer of leadership
-	maxElections    = 5               // election timeouts for which a stopping voter waits for a leader
+	maxElections    = 5               // election timeouts for which a voter with no successor in sight waits for a leader
 	strangerProbes  = 3               // probe intervals in which gossip should report a node that has called
 )
 
@@ -28,7 +28,7 @@ type stoppingResponse struct {
 // HandOverVote announces that this node is shutting down and moves its vote, if it has one, to a
 // healthy nonvoter. The node remains a member and is never promoted again while it runs. The call
 // returns nil once the vote has moved, and at once if no node can take it. Shutdown comes next,
-// whatever the result.
+// whatever the result. While a successor is in sight, only ctx limits the wait for a leader.
 func (n *Node) HandOverVote(ctx context.Context) error {
 	if n.net == nil {
 		return nil
@@ -53,7 +53,7 @@ func (n *Node) HandOverVote(ctx context.Context) error {
 			return errors.New("hand over the vote: the leader runs an older release, which moves it after two minutes")
 		case !n.mayHaveSuccessor() && (!wait || !n.Quorate()):
 			return nil
-		case time.Since(answered) > leaderTimeout:
+		case !n.mayHaveSuccessor() && time.Since(answered) > leaderTimeout:
 			return fmt.Errorf("hand over the vote: %w", err)
 		}
 		select {

@@ -116,12 +116,21 @@ func (c *testCluster) stopCleanly(nodes ...*testNode) {
 	}
 }
 
+// prepareUnhurried prepares a node that promotes nobody for being stable. It has Raft's real timeouts
+// and slower probes: a stop gets one attempt, so a busy machine must not look like a lost quorum.
+func (c *testCluster) prepareUnhurried(name string, expect int, join ...string) *testNode {
+	n := c.prepare(name, expect, join...)
+	n.conf.Multiplier = 1
+	n.conf.Network.Timing.Stable = time.Hour
+	n.conf.Network.Timing.Probe = max(n.conf.Network.Timing.Probe, 500*time.Millisecond)
+	return n
+}
+
 // addNewcomer starts a node that will not become stable, and returns once the leader has responded
 // to it, which is all that readiness requires.
 func (c *testCluster) addNewcomer() {
 	c.t.Helper()
-	n := c.prepare(fmt.Sprint("new", len(c.nodes)), 0, c.running()[0].GossipAddr())
-	n.conf.Network.Timing.Stable = time.Hour
+	n := c.prepareUnhurried(fmt.Sprint("new", len(c.nodes)), 0, c.running()[0].GossipAddr())
 	c.start(n)
 	eventually(c.t, n.name+" reaches the leader", func() bool {
 		return n.Call(deadline(c.t), n.LeaderID(), statusPath, struct{}{}, nil) == nil
@@ -142,8 +151,7 @@ func (c *testCluster) checkVoters(want int) {
 func formUnhurried(c *testCluster, size int) {
 	var seeds []string
 	for i := range size {
-		n := c.prepare(fmt.Sprint("old", i), size, seeds...)
-		n.conf.Network.Timing.Stable = time.Hour
+		n := c.prepareUnhurried(fmt.Sprint("old", i), size, seeds...)
 		c.start(n)
 		seeds = append(seeds, n.GossipAddr())
 	}
