@@ -134,8 +134,10 @@ func TestAnswersFromTheSecondCopy(t *testing.T) {
 	for _, n := range c.nodes {
 		check(n)
 	}
-	if after := witness.spooled(t); len(after) != len(near) {
-		t.Errorf("%s had %d segments before it was asked, and has %d", witness.name, len(near), len(after))
+	for name := range witness.spooled(t) { // The leader may still store new segments, such as the job's rates.
+		if !near[name] && held[name] && far[name] {
+			t.Errorf("%s kept a copy of segment %s after reading it, want only the two original copies", witness.name, name)
+		}
 	}
 	victim.kill(t)
 	check(witness)
