@@ -70,7 +70,7 @@ func (d *Dir) load(logPath string, sm StateMachine) (Position, error) {
 	if err != nil {
 		return Position{}, cmp.Or(checkLog(logPath), fmt.Errorf("open log %s: %w", logPath, err))
 	}
-	defer func() { _ = store.Close() }() // read-only
+	defer func() { _ = store.Close() }()      // read-only
 	if err := checkLog(logPath); err != nil { // Only the lock keeps a node from writing meanwhile.
 		return Position{}, err
 	}
