@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"encoding/json"
 	"maps"
 	"slices"
 )
@@ -139,9 +138,7 @@ func (s *State) distrustDestination(job *Job, saved int64) {
 // The saved pass itself does not count objects that were written after it began, but cannot always
 // date them, so it is capped too if an earlier pass has counted the destination.
 func (s *State) capDeleteShare(job *Job) {
-	var spec Spec
-	_ = json.Unmarshal(job.Spec, &spec) // Only the mode plan depends on the spec; apply is in the limits.
-	if s.level < 2 || !job.Limits.Delete.Apply && spec.Delete.Mode != "plan" {
+	if s.level < 2 || job.Type != "copy" { // A job that does not delete yet may be edited to do so.
 		return
 	}
 	job.Limits.Delete.Restored = true

@@ -46,6 +46,12 @@ func TestShareAfterRestore(t *testing.T) {
 			b.next(2, wrong)
 			share(b, 10)
 		}, false},
+		"no deletes when saved": {func(b *bench) {
+			b.must(SetJobLimits{Job: "j", Nonce: testNonce, Spec: []byte(`{}`)})
+			b.finds(inSync)
+			b.restore()
+			share(b, 10)
+		}, false},
 		"accepted":      {func(b *bench) { b.finds(inSync); b.restore(); b.next(2, wrong); share(b, 100) }, true},
 		"within bounds": {func(b *bench) { b.finds(Counts{Listed: 90, Copied: 90}); b.restore() }, true},
 		"in sync since": {func(b *bench) {
