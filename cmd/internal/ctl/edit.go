@@ -252,6 +252,10 @@ func (a *app) describeEdited(ctx context.Context, j *conf.Job, before json.RawMe
 	if err != nil {
 		return nil, err
 	}
+	if !j.Placement.Equal(was.Placement) && ends.Destination != nil && ends.Destination.At.Scheme == "file" {
+		fmt.Fprintln(a.Err, "warning: the destination is a path, and edit does not check it on other nodes; "+
+			"if the job moves to another machine, it may overwrite or delete files there")
+	}
 	list, err := a.ReadList(ctx, j, ends)
 	if err != nil {
 		return nil, err

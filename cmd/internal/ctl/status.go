@@ -338,7 +338,8 @@ func machineTable(m *api.Machines, paint painter) string {
 	}
 	if len(m.KeptOut) > 0 {
 		return g.String() + toleranceLine(m) + "\nof another cluster, and kept out: " + term.Printable(strings.Join(m.KeptOut, ", ")) +
-			"\nA node that once ran alone, or that raft recover left out, is a cluster of its own. " +
+			"\nAfter raft recover, keep the data of the recovered nodes and empty only the others, which may include this one; the log says which." +
+			"\nA node that once ran alone is a cluster of its own. " +
 			"To have it join, stop it, move its data directory away, and start it again; its jobs stay behind." +
 			labelTable(m.Nodes)
 	}

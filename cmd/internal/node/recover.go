@@ -43,7 +43,8 @@ func newRaftRecover(a *app) *cobra.Command {
 		Long: `Recover makes this machine's node, which must not run, the only member of its cluster, with the state that it has. What the
 lost nodes had decided and this one had not heard of is gone: choose the node with the newest state. The other nodes that
 are left start with empty data directories and --join this one. To keep several nodes, name all their IDs with --keep, and
-run the same command, with the same version of brigade, on each of them. Non-voters can be kept too.
+run the same command, with the same version of brigade, on each of them before you start any. If they then do not find
+each other, start one with --join and the address of another. Non-voters can be kept too.
 
 Key lists and records that only the lost nodes had are gone too. Running jobs find their keys again by listing, and
 finish. Their reports name the missing records; brigade ctl run JOB makes a complete report. A job whose uploaded list
