@@ -84,7 +84,7 @@ func newWorld(t *testing.T, p *plan) *world {
 	w.direct, w.empty, w.began = w.proxy(t), newBucket(t, w.gateway), time.Now()
 	w.source = w.serve(t, faults.Rule{Ops: []s3op.Operation{s3op.GetObject}, Fault: faults.Fault{Latency: usualLatency}})
 	w.faultless = w.serve(t)
-	w.destination = w.serve(t, refuseOneKey,
+	w.destination = w.serve(t,
 		faults.Rule{Ops: []s3op.Operation{s3op.PutObject, s3op.UploadPart}, Fault: faults.Fault{Latency: usualLatency}})
 	for _, n := range w.nodes {
 		n.start(t)
@@ -127,7 +127,7 @@ func (w *world) serve(t *testing.T, usual ...faults.Rule) *side {
 
 // renew has the faults of now befall the requests.
 func (s *side) renew() {
-	var rules []faults.Rule
+	rules := []faults.Rule{refuseOneKey} // The first matching rule applies, and some faults let the write through.
 	for _, r := range s.rules {
 		rules = append(rules, r)
 	}
