@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
@@ -134,9 +135,16 @@ func TestAnswersFromTheSecondCopy(t *testing.T) {
 	for _, n := range c.nodes {
 		check(n)
 	}
-	for name := range witness.spooled(t) { // The leader may still store new segments, such as the job's rates.
-		if !near[name] && held[name] && far[name] {
-			t.Errorf("%s kept a copy of segment %s after reading it, want only the two original copies", witness.name, name)
+	for _, path := range witness.segments(t) {
+		if near[filepath.Base(path)] || !held[filepath.Base(path)] {
+			continue
+		}
+		data, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := scheduler.DecodeManifest(data); err != nil { // The repair of copies reads manifests, and keeps them.
+			t.Errorf("%s kept a copy of the records %s after reading them, want only the two original copies", witness.name, path)
 		}
 	}
 	victim.kill(t)
