@@ -175,6 +175,7 @@ func (j *job) pass(ctx context.Context, t *testing.T, healed bool) (err error) {
 	if p.Outcome, err = j.outcome(ctx, d); err != nil {
 		return err
 	}
+	p.Outcome.Rederived = j.mayHaveLostRecords()
 	if err := j.judgeReport(ctx, d, p.Outcome); err != nil {
 		return err
 	}

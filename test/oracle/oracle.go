@@ -130,6 +130,8 @@ type Outcome struct {
 	Lost    int64 // tasks that were given up
 	Records []Record
 	Missing int64 // how many records the program reports as lost; they are not in Records
+	// Rederived is set if tasks may have listed their keys again, and so have seen later sizes than the scan.
+	Rederived bool
 }
 
 // Done reports whether the program called the pass a success.

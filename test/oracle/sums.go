@@ -42,7 +42,11 @@ func (j *judge) sums() {
 	j.between("bytes skipped", o.Bytes[skipped], least[skipped], most[skipped])
 	if o.Lost == 0 {
 		j.same("objects listed", o.Objects["listed"], "found", o.Objects["found"])
-		j.same("bytes listed", o.Bytes["listed"], "found", o.Bytes["found"])
+		if o.Rederived {
+			j.between("bytes listed", o.Bytes["listed"], leastFound, mostFound)
+		} else {
+			j.same("bytes listed", o.Bytes["listed"], "found", o.Bytes["found"])
+		}
 	}
 	j.matchesRecords("objects recovered", o.Objects["recovered"], count(j.last, func(r *Record) bool { return r.Recovered }))
 	checked := func(r *Record) bool {
