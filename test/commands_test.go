@@ -23,7 +23,7 @@ func commandImports() map[string][]string {
 func TestCommandsDependDownwards(t *testing.T) {
 	rank := map[string]int{
 		"cmd/internal/term": 0, "cmd/internal/machine": 0, "cmd/internal/job": 1,
-		"cmd/internal/remote": 1, "cmd/internal/deploy": 2, "cmd/internal/snapshot": 0, "cmd/internal/backup": 2,
+		"cmd/internal/remote": 1, "cmd/internal/deploy": 2, "cmd/internal/snapshot": 0, "cmd/internal/node/noleader": 0, "cmd/internal/backup": 2,
 		"cmd/internal/importjob": 2, "cmd/internal/report": 2, "cmd/internal/node": 3, "cmd/internal/export": 2,
 		"cmd/internal/convert": 2, "cmd/internal/ctl": 3, "cmd/internal/tree": 4, "cmd/brigade": 5,
 		"cmd/internal/tree/treetest": 5, "cmd/internal/tree/allocs": 5,
