@@ -121,6 +121,7 @@ func TestAnswersFromTheSecondCopy(t *testing.T) {
 	}
 	leader, others := c.leader(t)
 	victim, witness := others[0], others[1]
+	witness.must(t, "ctl", "errors", j.id) // A node keeps the segments of failed keys, unlike other records.
 	held, near, far := victim.spooled(t), witness.spooled(t), leader.spooled(t)
 	remote := 0
 	for name := range held {
