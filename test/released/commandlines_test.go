@@ -81,6 +81,10 @@ type commandResult struct {
 	Files  map[string]string // the content of each new file or object, by path
 }
 
+// deletableAge is an age at which a file may be deleted. A pass spares files that were written less
+// than 200 ms before it began.
+const deletableAge = time.Second
+
 func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) commandResult {
 	t.Helper()
 	dir, bucket := t.TempDir(), ""
@@ -90,6 +94,7 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 		p.Env = append(p.Env, "BRIGADE_"+side+"_ACCESS_KEY="+s3.AccessKey, "BRIGADE_"+side+"_SECRET_KEY="+s3.SecretKey)
 	}
 	result := commandResult{Files: map[string]string{}}
+	lastWrite := time.Now()
 	for i, step := range c.steps {
 		args := []string{"import"}
 		for _, arg := range step {
@@ -100,6 +105,9 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 				arg = "s3://" + bucket + "/" + prefix + "?" + url.Values{"endpoint": {s3.URL}, "region": {s3.Region}}.Encode()
 			}
 			args = append(args, arg)
+		}
+		if strings.Contains(strings.Join(step, " "), "delete") {
+			<-time.After(time.Until(lastWrite.Add(deletableAge)))
 		}
 		cmd := p.command(t.Context(), args)
 		var stderr strings.Builder
@@ -116,6 +124,7 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 		if i == 0 {
 			writeInput(t, dir, c.between, time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC))
 		}
+		lastWrite = time.Now()
 	}
 	c.readOutput(t, dir, "", result.Files)
 	if bucket != "" {
