@@ -46,7 +46,7 @@ type Job struct {
 	// Lost counts the losses of Objects.Lossy by kind. Only import sets it; a cluster reports it in Evidence.
 	Lost map[string]int64 `json:"lost,omitempty"`
 
-	// Relisted counts the passes in a row, up to this one, that started by themselves because no node
+	// Relisted counts the passes in a row, up to this one, that started automatically because no node
 	// had a list of keys that the pass before needed.
 	Relisted int `json:"relisted,omitempty"`
 

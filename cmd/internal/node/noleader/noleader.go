@@ -1,8 +1,8 @@
 // Package noleader sends the alert that a cluster has no leader.
 //
 // Other notices wait in the replicated state for the leader to send them. This one cannot, so the
-// nodes that reach each other agree on a sender. For each receiver, it is the node with the lowest ID
-// that knows the receiver and has not just failed to deliver to it. A node defers only to a peer that
+// nodes that reach each other agree on a sender. For each recipient, it is the node with the lowest ID
+// that knows the recipient and has not just failed to deliver to it. A node defers only to a peer that
 // responds and offers to send. A new node without settings, a hung node and a node that cannot
 // reach the mail server therefore never hold the alert back.
 package noleader
@@ -25,24 +25,24 @@ const (
 
 // Status is a node's part in the current alert. It is empty while the node knows a leader.
 type Status struct {
-	Offered   []string `json:"offered,omitempty"`   // receivers that the node is about to send to
-	Sending   []string `json:"sending,omitempty"`   // receivers with a message in flight from the node
-	Delivered []string `json:"delivered,omitempty"` // receivers known to have the alert, from any node
+	Offered   []string `json:"offered,omitempty"`   // recipients that the node is about to send to
+	Sending   []string `json:"sending,omitempty"`   // recipients with a message in flight from the node
+	Delivered []string `json:"delivered,omitempty"` // recipients known to have the alert, from any node
 }
 
 // Config connects an Alerter to its node.
 type Config struct {
 	Self string // ID of this node
-	// Settings returns how long the cluster may be without a leader, and the alert's receivers.
+	// Settings returns how long the cluster may be without a leader, and the alert's recipients.
 	Settings func() (timeout time.Duration, receivers []string)
 	// Peers returns the Status of each other node that responds, by ID.
 	Peers func(ctx context.Context) map[string]Status
-	// Send delivers the alert to one receiver. The leader was lost at since.
+	// Send delivers the alert to one recipient. The leader was lost at since.
 	Send   func(ctx context.Context, receiver string, since time.Time) error
 	Logger *slog.Logger
 }
 
-// Alerter sends the alert to each receiver once per outage. Status may be called concurrently with Tick.
+// Alerter sends the alert to each recipient once per outage. Status may be called concurrently with Tick.
 type Alerter struct {
 	cfg     Config
 	sending sync.WaitGroup
@@ -55,10 +55,10 @@ type Alerter struct {
 type outage struct {
 	since      time.Time
 	logged     bool
-	deliveries map[string]*delivery // by receiver
+	deliveries map[string]*delivery // by recipient
 }
 
-// delivery is the progress of the alert towards one receiver.
+// delivery is the progress of the alert towards one recipient.
 type delivery struct {
 	sending, done bool
 	backoff       time.Duration
