@@ -29,7 +29,7 @@ func keyTable() []key {
 	return slices.Concat([]key{
 		fieldKey("id", func(j *Job) *string { return &j.ID }, value.jobID),
 		markIdentity(enumKey("type", func(j *Job) *string { return &j.Type }, fsm.TypeCopy, fsm.TypeVerify, fsm.TypeList)),
-	}, sideKeys("source", func(j *Job) *Side { return &j.Source }), sideKeys("destination", func(j *Job) *Side { return &j.Destination }), []key{
+	}, sideKeys("source", func(j *Job) *Side { return &j.Source }), sideKeys("destination", func(j *Job) *Side { return &j.Destination }), bucketKeys(), versionKeys(), []key{
 		{path: "filter"},
 		{path: "filter.include", set: func(j *Job, v value) *problem { return j.setPatterns("filter.include", &j.Filter.Include, v) }},
 		{path: "filter.exclude", set: func(j *Job, v value) *problem { return j.setPatterns("filter.exclude", &j.Filter.Exclude, v) }},
@@ -58,6 +58,7 @@ func keyTable() []key {
 		fieldKey("preserve.hard_links", func(j *Job) *bool { return &j.Preserve.HardLinks }, value.boolean),
 		fieldKey("preserve.xattrs", func(j *Job) *bool { return &j.Preserve.Xattrs }, value.boolean),
 		fieldKey("preserve.dir_times", func(j *Job) *bool { return &j.Preserve.DirTimes }, value.boolean),
+		fieldKey("preserve.object_lock", func(j *Job) *bool { return &j.Preserve.ObjectLock }, value.boolean),
 		{path: "preserve.content_type", set: func(j *Job, v value) *problem {
 			found, bad := v.boolean()
 			j.Preserve.NoContentType = !found
@@ -297,7 +298,10 @@ func (j *Job) apply(parent string, m value) error {
 // set assigns v to the key at path. If the key is a mapping, set assigns each key in it.
 func (j *Job) set(path string, at position, v value) error {
 	if label, ok := strings.CutPrefix(path, labelsKey+"."); ok {
-		return j.set(labelsKey, at, j.withLabel(label, v))
+		return j.set(labelsKey, at, withPair(j.Placement.Labels, label, v))
+	}
+	if bucket, ok := strings.CutPrefix(path, renameKey+"."); ok {
+		return j.set(renameKey, at, withPair(j.Buckets.Rename, bucket, v))
 	}
 	k := keyAt(path)
 	if err := k.check(path, at); err != nil {

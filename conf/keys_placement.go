@@ -51,16 +51,16 @@ func setNodes(j *Job, v value) *problem {
 	return nil
 }
 
-// withLabel returns the job's labels as a mapping, with the named label set to v. It implements
-// keys such as placement.labels.site.
-func (j *Job) withLabel(name string, v value) value {
-	labels := value{at: v.at, kind: mapping, fields: []field{{name: name, val: v}}}
-	for _, label := range j.Placement.Labels {
-		if key, text, _ := strings.Cut(label, "="); key != name {
-			labels.fields = append(labels.fields, field{name: key, val: value{text: text}})
+// withPair returns KEY=VALUE pairs as a mapping, with the named key set to v. It implements keys
+// such as placement.labels.site.
+func withPair(pairs []string, name string, v value) value {
+	all := value{at: v.at, kind: mapping, fields: []field{{name: name, val: v}}}
+	for _, pair := range pairs {
+		if key, text, _ := strings.Cut(pair, "="); key != name {
+			all.fields = append(all.fields, field{name: key, val: value{text: text}})
 		}
 	}
-	return labels
+	return all
 }
 
 // pairs returns the fields of a mapping as KEY=VALUE.

@@ -48,6 +48,11 @@ type Spec struct {
 	Placement Placement `json:"placement,omitzero" level:"2"`
 	// NoServerSideCopy makes all content pass through a node, even within one store.
 	NoServerSideCopy bool `json:"no_server_side_copy,omitempty" level:"2"`
+	// Buckets selects the buckets of a job over a whole server, and says how buckets are created.
+	Buckets  BucketsSpec `json:"buckets,omitzero" level:"2"`
+	Versions string      `json:"versions,omitempty" level:"2"` // VersionsAll, or "" for current versions
+	// At is the time, in Unix nanoseconds, at which a versioned source is read. 0 means now.
+	At int64 `json:"at,omitempty" level:"2"`
 	// List is set if a key list was uploaded with the job. It is the name of an index segment,
 	// which refers to the segments that hold the list's text.
 	List []byte `json:"list,omitempty"`
@@ -143,6 +148,8 @@ type Preserve struct {
 	HardLinks bool `json:"hard_links,omitempty" level:"2"` // whether names of one file stay linked
 	Xattrs    bool `json:"xattrs,omitempty" level:"2"`     // extended attributes, including POSIX ACLs
 	DirTimes  bool `json:"dir_times,omitempty" level:"2"`  // the modification times of directories
+
+	ObjectLock bool `json:"object_lock,omitempty" level:"2"` // the retention and legal hold of each version
 }
 
 // RestoreSpec holds the parameters of requests to restore archived objects.

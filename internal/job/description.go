@@ -21,6 +21,8 @@ type Description struct {
 	Type        string              `json:"type"`
 	Source      sideDescription     `json:"source"`
 	Destination *sideDescription    `json:"destination,omitempty"`
+	Buckets     *bucketsDescription `json:"buckets,omitempty"`
+	At          string              `json:"at,omitempty"`
 	Filter      filterDescription   `json:"filter,omitzero"`
 	Compare     string              `json:"compare,omitempty"`
 	Verify      string              `json:"verify,omitempty"`
@@ -58,6 +60,20 @@ type filterDescription struct {
 	KeysFrom string `json:"keys_from,omitempty"`
 }
 
+// bucketsDescription always has the keys whose defaults depend on other keys.
+type bucketsDescription struct {
+	fsm.BucketsSpec
+	Create   bool     `json:"create"`
+	Settings []string `json:"settings"`
+}
+
+func describeBuckets(b fsm.BucketsSpec) *bucketsDescription {
+	if !b.All && !b.Create && len(b.Settings) == 0 {
+		return nil
+	}
+	return &bucketsDescription{b, b.Create, append([]string{}, b.Settings...)}
+}
+
 // preserveDescription is fsm.Preserve with content_type in place of the stored NoContentType.
 type preserveDescription struct {
 	fsm.Preserve
@@ -80,7 +96,7 @@ const MaskedSecret = "***"
 func Describe(spec fsm.Spec) Description {
 	d := Description{
 		Spec: spec, ID: spec.ID, Type: spec.Type, Compare: spec.Compare, Verify: spec.Verify, Task: spec.Task,
-		Source: describeSide(&spec.Source),
+		Source: describeSide(&spec.Source), Buckets: describeBuckets(spec.Buckets), At: conf.TimeText(spec.At),
 		Filter: filterDescription{
 			Include: conf.WithoutFolders(spec.Filter.Include), Exclude: conf.WithoutFolders(spec.Filter.Exclude),
 			MinSize: spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom, Rules: spec.Filter.Rules,

@@ -15,6 +15,7 @@ import (
 func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	spec := job.Spec
 	spec.Version, spec.List = fsm.SpecVersion, UploadedList(job.List)
+	spec.Buckets = job.BucketsWithDefaults()
 	spec.Source = fsm.Side{URL: storedURL(s.Source, job.List != ""), Remote: s.Source.Remote}
 	spec.Filter = fsm.FilterSpec{
 		Include: conf.WithFolders(job.Filter.Include), Exclude: conf.WithFolders(job.Filter.Exclude),

@@ -25,6 +25,7 @@ type JobFlags struct {
 	rclone  rcloneFlags
 	keep    keepFlags
 	stops   stopFlags
+	buckets bucketFlags
 }
 
 // Register adds the flags that are identical in all commands that describe a job.
@@ -35,6 +36,7 @@ func (f *JobFlags) Register(cmd *cobra.Command) {
 	f.rclone.register(cmd)
 	f.keep.register(cmd)
 	f.stops.register(cmd)
+	f.buckets.register(cmd)
 	f.RegisterSet(cmd)
 }
 
@@ -68,7 +70,7 @@ func (f *JobFlags) Apply(j *conf.Job) ([]conf.Note, error) {
 			return nil, err
 		}
 	}
-	if err := cmp.Or(f.applyChecksum(j), f.stops.apply(j)); err != nil {
+	if err := cmp.Or(f.applyChecksum(j), f.stops.apply(j), f.buckets.apply(j)); err != nil {
 		return nil, err
 	}
 	warnings, err := f.keep.apply(j, f.Set)

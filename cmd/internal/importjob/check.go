@@ -44,7 +44,7 @@ Exit codes:
   brigade check photos.yaml`,
 	}
 	f := &importFlags{command: checkCommand}
-	(&app{env}).runsJob(cmd, f, "type", "compare", "delete", "delete-excluded", "prune-dirs", "trash", "settle")
+	(&app{env}).runsJob(cmd, f, "type", "compare", "delete", "delete-excluded", "prune-dirs", "trash", "settle", "create-bucket")
 	cmd.Flags().BoolVar(&f.repair, "repair", false, "copy the missing and different objects again, and verify them")
 	cmd.Flag("verify").Usage = "`MODE` of comparison: size, checksum (default), sample:1%, reread or headers"
 	cmd.Flag("checksum").Usage = "same as --verify checksum"

@@ -1,0 +1,59 @@
+package conf
+
+import (
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func versionKeys() []key {
+	return []key{
+		defaultedEnumKey("versions", func(j *Job) *string { return &j.Versions }, "current", fsm.VersionsAll),
+		fieldKey("at", func(j *Job) *int64 { return &j.At }, value.pointInTime),
+	}
+}
+
+// pointInTime parses a time into Unix nanoseconds, or "now" into 0.
+func (v value) pointInTime() (int64, *problem) {
+	if v.kind == scalar && v.text == "now" {
+		return 0, nil
+	}
+	t, bad := v.time()
+	if bad != nil {
+		return 0, bad
+	}
+	return max(1, t.UnixNano()), nil
+}
+
+// TimeText formats Unix nanoseconds for a job file. It returns "" for 0.
+func TimeText(nanos int64) string {
+	if nanos == 0 {
+		return ""
+	}
+	return time.Unix(0, nanos).UTC().Format(time.RFC3339Nano)
+}
+
+// checkVersions rejects the keys that would copy only part of a history, or change one that exists.
+func (j *Job) checkVersions() error {
+	if j.Versions != fsm.VersionsAll {
+		return nil
+	}
+	const (
+		whole = "a history is copied whole or not at all"
+		added = "versions are only added, and never replaced or deleted"
+	)
+	f := &j.Filter
+	return j.reject("versions: all",
+		conflict{"type", j.Type == fsm.TypeList, "a list job lists only current versions"},
+		conflict{"at", j.At != 0, whole},
+		conflict{"verify_until", !j.VerifyUntil.IsZero() && j.Type == fsm.TypeVerify, "a history is compared whole"},
+		conflict{"filter.since", !f.Since.IsZero(), whole},
+		conflict{"filter.min_size", f.MinSize > 0, whole},
+		conflict{"filter.max_size", f.MaxSize != nil, whole},
+		conflict{"filter.min_age", f.MinAge != fsm.Age{}, whole},
+		conflict{"filter.max_age", f.MaxAge != fsm.Age{}, whole},
+		conflict{"compare", j.Compare != "default", "histories are compared version by version"},
+		conflict{"delete.mode", j.Delete.Mode != "", "deletions are copied as delete markers"},
+		conflict{"update", j.Update, added},
+		conflict{"backup_dir", j.BackupDir != "", added})
+}

@@ -1,0 +1,71 @@
+package fsm
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// VersionsAll is the value of Spec.Versions that copies the whole history of each key.
+const VersionsAll = "all"
+
+// The names of bucket settings. The first five are copied before the objects. The others can delete
+// or expose data, so they are applied after the last pass.
+const (
+	SettingVersioning = "versioning"
+	SettingObjectLock = "object_lock"
+	SettingEncryption = "encryption"
+	SettingCORS       = "cors"
+	SettingTags       = "tags"
+
+	SettingLifecycle = "lifecycle"
+	SettingRetention = "retention" // the default retention of Object Lock
+	SettingPolicy    = "policy"
+	SettingWebsite   = "website"
+)
+
+// EarlySettings returns the bucket settings that are copied before the objects.
+func EarlySettings() []string {
+	return []string{SettingVersioning, SettingObjectLock, SettingEncryption, SettingCORS, SettingTags}
+}
+
+// LateSettings returns the bucket settings that are applied after the last pass.
+func LateSettings() []string {
+	return []string{SettingLifecycle, SettingRetention, SettingPolicy, SettingWebsite}
+}
+
+// BucketsSpec selects the buckets of a job, and says how missing ones are created.
+type BucketsSpec struct {
+	// All makes the job the parent of one job for each selected bucket. Its URLs name no bucket.
+	All     bool     `json:"all,omitempty" level:"2"`
+	Include []string `json:"include,omitempty" level:"2"` // patterns for path.Match; empty means all
+	Exclude []string `json:"exclude,omitempty" level:"2"`
+	// Rename holds sorted entries of the form SOURCE=DESTINATION.
+	Rename []string `json:"rename,omitempty" level:"2"`
+	Create bool     `json:"create,omitempty" level:"2"` // whether a missing destination bucket is created
+	// Settings names the settings that a created bucket receives, or that a verify job compares.
+	Settings []string `json:"settings,omitempty" level:"2"`
+}
+
+// Selects reports whether Include and Exclude select the named source bucket.
+func (b BucketsSpec) Selects(name string) bool {
+	matches := func(pattern string) bool {
+		ok, _ := path.Match(pattern, name) // Patterns are validated at submission.
+		return ok
+	}
+	return (len(b.Include) == 0 || slices.ContainsFunc(b.Include, matches)) && !slices.ContainsFunc(b.Exclude, matches)
+}
+
+// Target returns the name that the named source bucket has at the destination.
+func (b BucketsSpec) Target(name string) string {
+	i, _ := slices.BinarySearch(b.Rename, name+"=")
+	if i < len(b.Rename) {
+		if target, ok := strings.CutPrefix(b.Rename[i], name+"="); ok {
+			return target
+		}
+	}
+	return name
+}
+
+// Wants reports whether Settings names the given setting.
+func (b BucketsSpec) Wants(setting string) bool { return slices.Contains(b.Settings, setting) }
