@@ -50,6 +50,9 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	if !old.Allows(c.Scope) {
 		return ErrJobState
 	}
+	if s.level >= 2 && bucketsOf(text).All != old.IsParent() {
+		return invalid("buckets.all cannot be changed; submit a new job instead")
+	}
 	job := clone(old)
 	job.Spec, job.Limits, job.Priority, job.Type, job.Revision = text, c.Limits, c.Priority, c.Kind, s.index
 	if c.Renews {
@@ -65,6 +68,9 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	}
 	if job.Ledger != nil && c.Scope == EditPlaces && (job.Type != old.Type || !sameLocations(old.Spec, job.Spec)) {
 		job.Ledger = nil
+	}
+	if job.IsParent() {
+		s.editParent(old, job, c.Scope)
 	}
 	s.putJob(job)
 	return nil
@@ -101,9 +107,14 @@ func (s *State) abandonPass(old *Job, c AbandonPass) error {
 		Pass: old.Pass, Started: old.Started, PassClock: old.PassClock, Finished: c.At,
 		State: Failed, Reason: "the pass was abandoned", Abandoned: true, Unseen: true,
 		Places: old.Places, Origin: old.Origin, Past: old.pastPasses(), Carried: s.backlog(old, true), Ledger: s.nextLedger(old),
+		Buckets: old.newBuckets(), Parent: old.Parent, Child: old.Child,
 	}
 	job.Limits.Delete = old.HeldUntilNow()
 	s.dropTasks(old.ID)
+	if job.IsParent() {
+		s.abandonParent(job, c.At)
+		return nil
+	}
 	s.putJob(job)
 	return nil
 }

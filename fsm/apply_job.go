@@ -38,6 +38,9 @@ func (s *State) submitJob(c SubmitJob) error {
 		ID: c.ID, Nonce: c.Nonce, Spec: text, Limits: c.Limits, Type: c.Kind, Priority: c.Priority,
 		State: Pending, Submitted: c.At, Origin: c.Origin,
 	}
+	if s.level >= 2 && bucketsOf(text).All {
+		job.Buckets = &Buckets{}
+	}
 	if c.Doubted != 0 {
 		job.Carried = []BacklogEntry{{Since: c.Doubted}}
 		// Keep the entry across passes, because the new job's filter may exclude the unverified
@@ -62,6 +65,9 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	if c.Pass != old.Pass+1 {
 		return invalid("pass %d cannot follow pass %d", c.Pass, old.Pass)
 	}
+	if old.IsParent() {
+		return s.startParent(old, c)
+	}
 	job := &Job{
 		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority,
 		Revision: old.Revision, Submitted: old.Submitted, State: Running, Pass: c.Pass, Started: c.At, PassClock: c.Clock, SkewNanos: c.SkewNanos,
@@ -69,6 +75,9 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	}
 	job.LeftBehind, job.Ledger = c.LeftBehind, s.nextLedger(old)
 	job.Unordered = old.Unordered.next()
+	if old.Parent != "" {
+		job.Parent, job.Child = old.Parent, &Child{Bucket: old.Child.Bucket, State: BucketRunning, Began: true}
+	}
 	if old.RestoredPass >= c.Pass {
 		job.RestoredPass = old.RestoredPass
 	}
@@ -101,8 +110,13 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 		return ErrJobState
 	case old.Unfinished > 0:
 		return ErrUnfinished
+	case old.IsParent():
+		s.finishParent(old, c)
+		return nil
 	case old.Unordered.Misled:
 		return s.restartMisled(old, c.At)
+	case old.Parent != "" && (c.RetryAt != 0 || c.NextAt != 0):
+		return ErrChildJob
 	}
 	if goesOn, err := s.recoverLostSegments(old, c.At); goesOn {
 		return err
@@ -219,7 +233,7 @@ func (s *State) continueJob(old *Job, c ContinueJob) error {
 		return nil
 	}
 	job.State, job.Reason, job.Class = Running, "", ""
-	if job.Pass == 0 {
+	if job.Pass == 0 || job.IsParent() && job.Buckets.Stale {
 		job.State = Pending
 	}
 	if job.IdleSince != 0 {
@@ -248,6 +262,10 @@ func (s *State) cancelJob(old *Job, c CancelJob) error {
 		job.Carried = s.backlog(old, true)
 	}
 	job.State, job.Reason, job.Class, job.Finished = Canceled, truncate(c.Reason), "", c.At
+	if job.IsParent() {
+		s.cancelParent(job, c.At)
+		return nil
+	}
 	job.Listing, job.Unfinished = 0, 0
 	s.dropTasks(job.ID)
 	s.putJob(job)
@@ -258,6 +276,7 @@ func (s *State) removeJob(old *Job, c RemoveJob) error {
 	if old.State == Running {
 		return ErrJobState
 	}
+	s.dropChildren(old.ID)
 	s.dropTasks(old.ID)
 	s.dropJob(old.ID)
 	return nil
@@ -270,21 +289,31 @@ func (s *State) redoJob(old *Job, c RedoJob) error {
 	if old.State == Running || old.State == Pending {
 		return ErrJobState
 	}
+	job := s.redone(old, c.At)
+	if c.Paused {
+		job.State, job.Reason, job.Class = Paused, "started afresh, to begin when it is continued", OperatorClass
+	}
+	if job.IsParent() {
+		s.redoParent(job)
+		return nil
+	}
+	s.putJob(job)
+	return nil
+}
+
+// redone drops the tasks of a job and returns its next incarnation, which the caller must store.
+func (s *State) redone(old *Job, at int64) *Job {
 	job := &Job{
 		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority, Revision: old.Revision,
-		State: Pending, Submitted: old.Submitted, Incarnation: old.Incarnation + 1, Redone: c.At, Origin: old.Origin,
-		Ledger: s.nextLedger(old),
+		State: Pending, Submitted: old.Submitted, Incarnation: old.Incarnation + 1, Redone: at, Origin: old.Origin,
+		Ledger: s.nextLedger(old), Buckets: old.newBuckets(), Parent: old.Parent, Child: old.Child,
 	}
 	if s.level >= 1 {
 		job.Carried = s.backlog(old, true)
 		job.Limits.Delete = old.heldUntilNow(s.level)
 	}
 	s.dropTasks(old.ID)
-	if c.Paused {
-		job.State, job.Reason, job.Class = Paused, "started afresh, to begin when it is continued", OperatorClass
-	}
-	s.putJob(job)
-	return nil
+	return job
 }
 
 // dropTasks removes all tasks and cuts of a job.
@@ -293,52 +322,6 @@ func (s *State) dropTasks(job string) {
 		s.dropTask(t)
 	}
 	delete(s.cuts, job)
-}
-
-func (s *State) retryJob(old *Job, c RetryJob) error {
-	if old.Retried == c.At && old.Retried != 0 {
-		return nil
-	}
-	if old.State != Failed || old.Abandoned || c.Auto && old.RetryAt == 0 {
-		return ErrJobState
-	}
-	job := clone(old)
-	job.State, job.Reason, job.Class, job.Finished, job.Retried = Running, "", "", 0, c.At
-	job.Retries, job.RetryAt, job.NextAt = 0, 0, 0
-	job.LostRetried = false
-	if s.level >= 1 {
-		job.Idle += max(0, c.At-old.Finished)
-	}
-	if c.Auto {
-		job.Retries = old.Retries + 1
-	} else {
-		job.Awaiting = 0
-	}
-	job.Tolerated = job.Counts.Failed - job.Awaited()
-	if s.level >= 1 && (old.FoundNothing() || old.sourceEmptied()) {
-		s.rescan(job)
-	}
-	for _, seg := range job.Failed {
-		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Retry: true})
-	}
-	for _, lost := range job.LostRanges {
-		s.retryRange(job, lost.Task)
-	}
-	job.TasksLost -= int64(len(job.LostRanges))
-	job.Failed, job.LostRanges = nil, nil
-	s.putJob(job)
-	return nil
-}
-
-// retryRange recreates an abandoned task. The new task resumes where the old one stopped.
-func (s *State) retryRange(job *Job, lost Task) {
-	if lost.Kind == FinishTask {
-		job.Finishing = false // beginFinishing creates it again after all other tasks
-		return
-	}
-	lost.Attempt, lost.NotBefore, lost.Grants = 0, 0, max(lost.Grants, 1)
-	s.addTask(job, &lost)
-	s.countCut(job.ID, lost.Cut, 1, -1)
 }
 
 func (s *State) foldSegments(old *Job, c FoldSegments) error {

@@ -92,7 +92,7 @@ func (j *Job) NextDoubts(tasks []*Task, spec []byte) []BacklogEntry {
 // start and end of the current pass by the source's clock, and the time of the latest write by the
 // destination's clock. All are 0 if the next pass cannot rely on this one.
 func (j *Job) passWindow() (start, end, wrote int64) {
-	if j.State == Pending || j.Unseen {
+	if j.State == Pending && j.Held == nil || j.Unseen { // A queued child keeps its last state in Held.
 		return 0, 0, 0
 	}
 	ended := j.Ended

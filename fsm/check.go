@@ -38,9 +38,10 @@ func invalid(format string, args ...any) error {
 // validJobID reports whether id consists of 1 to 128 ASCII letters, digits, dots, underscores and
 // hyphens.
 func validJobID(id string) bool {
-	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
-	return id != "" && len(id) <= 128 && strings.Trim(id, allowed) == ""
+	return id != "" && len(id) <= 128 && strings.Trim(id, idCharacters) == ""
 }
+
+const idCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
 
 func validType(t string) bool { return t == TypeCopy || t == TypeVerify || t == TypeList }
 

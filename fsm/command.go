@@ -50,6 +50,9 @@ type StartPass struct {
 	SkewNanos int64  `json:"skew_nanos,omitempty"`
 
 	LeftBehind []string `json:"left_behind,omitempty" level:"2"` // see Job.LeftBehind
+
+	// Buckets is required for a parent job, whose pass has children instead of a scan.
+	Buckets *StartBuckets `json:"buckets,omitempty" level:"2"`
 }
 
 // FinishPass ends a pass that has no outstanding tasks. The pass fails if any object or range

@@ -65,6 +65,7 @@ func (PutRemote) Type() Type        { return 51 }
 func (RemoveRemote) Type() Type     { return 52 }
 func (ResealRemote) Type() Type     { return 53 }
 func (CarryEvidence) Type() Type    { return 54 }
+func (ListBuckets) Type() Type      { return 55 }
 
 // commandKind describes one type of command: its number, the level that introduced it, and how to
 // decode and apply it.
@@ -122,6 +123,7 @@ var commands = byNumber([]commandKind{
 	sinceLevel(2, (*State).removeRemote),
 	sinceLevel(2, (*State).resealRemote),
 	sinceLevel(2, onJob((*State).carryEvidence)),
+	sinceLevel(2, onJob((*State).listBuckets)),
 })
 
 func byNumber(kinds []commandKind) map[Type]commandKind {
@@ -157,6 +159,7 @@ func (c EditJob) target() (string, []byte)      { return c.Job, c.Nonce }
 func (c FinishPass) target() (string, []byte)   { return c.Job, c.Nonce }
 func (c FixPlaces) target() (string, []byte)    { return c.Job, c.Nonce }
 func (c FoldSegments) target() (string, []byte) { return c.Job, c.Nonce }
+func (c ListBuckets) target() (string, []byte)  { return c.Job, c.Nonce }
 func (c PauseJob) target() (string, []byte)     { return c.Job, c.Nonce }
 func (c PlanPass) target() (string, []byte)     { return c.Job, c.Nonce }
 func (c RedoJob) target() (string, []byte)      { return c.Job, c.Nonce }
@@ -176,6 +179,11 @@ func onJob[C jobCommand](apply func(*State, *Job, C) error) func(*State, C) erro
 		job := s.jobs[id]
 		if job == nil || !bytes.Equal(job.Nonce, nonce) {
 			return ErrNoJob
+		}
+		if job.Parent != "" {
+			if err := checkChildCommand(job, c); err != nil {
+				return err
+			}
 		}
 		return apply(s, job, c)
 	}

@@ -18,6 +18,7 @@ var (
 	ErrInvalid    = errors.New("invalid command")
 	ErrLevel      = errors.New("not supported at the cluster's feature level")
 	ErrQuota      = errors.New("the reservation exceeds the job's remaining stop_after quota")
+	ErrChildJob   = errors.New("the job copies one bucket of another job; change that job instead")
 
 	ErrNoToken       = errors.New("no such token")
 	ErrTokenExists   = errors.New("a token with this name already exists")

@@ -171,6 +171,16 @@ type Job struct {
 	// number of times the job was restarted from scratch
 	Incarnation uint64 `json:"incarnation,omitempty"`
 	Redone      int64  `json:"redone,omitempty"` // time of the last RedoJob, used to detect a duplicate
+
+	// Buckets is set for a parent job, which has no tasks, but one child job per bucket. Its Counts,
+	// Classes, TasksDone and TasksLost are the sums of its children's. Unfinished is the number of
+	// children that have not ended, and Listing the number that have not finished listing.
+	Buckets *Buckets `json:"buckets,omitempty" level:"2"`
+	// NextBuckets holds the buckets that have been listed for a parent's next pass.
+	NextBuckets *BucketList `json:"next_buckets,omitempty" level:"2"`
+	// Parent and Child are set for a child job. Parent is the ID of its parent, whose nonce it shares.
+	Parent string `json:"parent,omitempty" level:"2"`
+	Child  *Child `json:"child,omitempty" level:"2"`
 }
 
 // Places identifies the directories that a job uses. It is needed for paths, which may resolve

@@ -157,5 +157,7 @@ func (s *State) apply(c Command) error {
 	case Once:
 		return s.applyOnce(c)
 	}
-	return commands[c.Type()].apply(s, c)
+	err := commands[c.Type()].apply(s, c)
+	s.reconcileFamilies(c)
+	return err
 }

@@ -77,8 +77,11 @@ func (s *State) Notices() []*Notice { return s.notices }
 // NoticesDropped returns the number of notices that were dropped because the outbox was full.
 func (s *State) NoticesDropped() uint64 { return s.droppedNotices }
 
-// notify adds a notice about a job to the outbox.
+// notify adds a notice about a job to the outbox. A child has no notices of its own.
 func (s *State) notify(kind string, j *Job, at int64) {
+	if j.Parent != "" {
+		return
+	}
 	s.addNotice(&Notice{
 		Kind: kind, At: at, Job: j.ID, Nonce: j.Nonce, Pass: j.Pass, State: j.State, Reason: j.Reason, Counts: j.Counts, Next: j.NextAt,
 	})

@@ -16,9 +16,11 @@ func (m *Machine) Clone() *Machine {
 	empty := newState()
 	s.jobs, s.tasks, s.cuts = empty.jobs, empty.tasks, empty.cuts
 	s.byJob, s.byNode, s.byKind, s.active, s.lastChange = empty.byJob, empty.byNode, empty.byKind, nil, empty.lastChange
+	s.families, s.changedFamilies = empty.families, empty.changedFamilies
 	s.history = slices.Clip(s.history)
+	slices.SortFunc(values.jobs, func(a, b *Job) int { return cmp.Compare(a.ID, b.ID) })
 	for _, job := range values.jobs {
-		s.putJob(job)
+		s.storeJob(job)
 	}
 	for _, c := range values.cuts {
 		s.putCut(c.Job, c.ID, c.Cut)
@@ -63,8 +65,10 @@ func (m *Machine) PrepareRestored(r Restoration) (paused []string, err error) {
 		return nil, err
 	}
 	s.renumberTasks()
-	for _, id := range slices.Sorted(maps.Keys(s.jobs)) {
-		job := clone(s.jobs[id])
+	for _, job := range s.Jobs() {
+		s.restoreChildren(job, r.Saved)
+		id := job.ID
+		job = clone(s.jobs[id])
 		if r.Relocate != nil {
 			job.Places, job.Origin = r.Relocate(job)
 		}
@@ -75,6 +79,7 @@ func (m *Machine) PrepareRestored(r Restoration) (paused []string, err error) {
 		}
 		s.putJob(job)
 	}
+	clear(s.changedFamilies) // No parent is running, and all children have been stopped.
 	return paused, s.applyRecorded(Recorded{Event: r.Event})
 }
 
@@ -111,6 +116,20 @@ func (s *State) renumberTasks() {
 	}
 }
 
+// restoreChildren stops the children of a restored job, and prepares each of them as the job itself.
+// The former cluster may have run any child's next pass, unless the parent had ended for good.
+func (s *State) restoreChildren(parent *Job, saved int64) {
+	s.stopChildren(parent, saved)
+	for _, child := range s.allChildren(parent.ID) {
+		child = clone(child)
+		if parent.State != Canceled && (parent.State != Succeeded || parent.Scheduled()) {
+			s.distrustPasses(child, saved, true)
+		}
+		s.capDeleteShare(child)
+		s.storeJob(child)
+	}
+}
+
 // distrustDestination accounts for the work that the former cluster did after the state was saved.
 // That cluster may have run further passes, and may have stopped between a write and its
 // verification.
@@ -118,7 +137,12 @@ func (s *State) distrustDestination(job *Job, saved int64) {
 	if job.State == Canceled || job.State == Succeeded && !job.Scheduled() {
 		return
 	}
-	morePasses := job.Pass == 0 || job.NextAt != 0 || !job.Limits.Schedule.IsZero()
+	s.distrustPasses(job, saved, job.Pass == 0 || job.NextAt != 0 || !job.Limits.Schedule.IsZero())
+}
+
+// distrustPasses implements distrustDestination. morePasses is set if the former cluster may have
+// started another pass.
+func (s *State) distrustPasses(job *Job, saved int64, morePasses bool) {
 	if s.level >= 2 {
 		job.RestoredPass = job.Pass
 		if morePasses {

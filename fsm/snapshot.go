@@ -182,7 +182,15 @@ func (s *State) readJobs(dec *json.Decoder, n int) error {
 		if err := dec.Decode(j); err != nil {
 			return fmt.Errorf("read job: %w", err)
 		}
-		s.putJob(j)
+		if (j.Parent == "") != (j.Child == nil) {
+			return fmt.Errorf("read job %q: %w: it is an incomplete child job", j.ID, ErrInvalid)
+		}
+		s.storeJob(j)
+	}
+	for id := range s.families {
+		if parent := s.jobs[id]; parent == nil || !parent.IsParent() {
+			return fmt.Errorf("read jobs: %w: the parent job %q does not exist", ErrInvalid, id)
+		}
 	}
 	return nil
 }

@@ -44,6 +44,11 @@ type State struct {
 	byKind     map[KindHeld]int
 	active     []string // sorted IDs of the active jobs; see Active
 	lastChange lastChange
+	families   map[string]*family // by the ID of the parent
+
+	// changedFamilies holds the parents that the current command has affected, and whether it changed
+	// their spec. It is empty between commands.
+	changedFamilies map[string]bool
 }
 
 // KindHeld groups outstanding tasks by their kind and by whether they are leased.
@@ -63,6 +68,7 @@ func newState() *State {
 		jobs: map[string]*Job{}, tasks: map[uint64]*Task{}, cuts: map[string]map[uint64]*Cut{},
 		byJob: map[string]*jobTasks{}, byNode: map[string]*idSet{}, byKind: map[KindHeld]int{},
 		lastChange: lastChange{nodes: map[string]uint64{}},
+		families:   map[string]*family{}, changedFamilies: map[string]bool{},
 	}
 }
 
@@ -84,12 +90,15 @@ func (s *State) Draining(node string) bool { return s.draining[node] }
 // Job returns the job with the given ID, or nil if there is none.
 func (s *State) Job(id string) *Job { return s.jobs[id] }
 
-// Jobs returns all jobs ordered by ID.
+// Jobs returns the jobs that users have submitted, ordered by ID. It omits child jobs; see AllJobs.
 func (s *State) Jobs() []*Job {
-	jobs := make([]*Job, 0, len(s.jobs))
-	for _, id := range slices.Sorted(maps.Keys(s.jobs)) {
-		jobs = append(jobs, s.jobs[id])
+	jobs := []*Job{}
+	for _, job := range s.jobs {
+		if job.Parent == "" {
+			jobs = append(jobs, job)
+		}
 	}
+	slices.SortFunc(jobs, func(a, b *Job) int { return cmp.Compare(a.ID, b.ID) })
 	return jobs
 }
 
@@ -198,7 +207,7 @@ func (s *State) LeaseCounts() map[string]int {
 // not expand manifests.
 func (s *State) Segments() iter.Seq[Segment] {
 	return func(yield func(Segment) bool) {
-		for _, j := range s.Jobs() {
+		for _, j := range s.AllJobs("") {
 			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Ledger.Segments()) {
 				if !yield(seg) {
 					return

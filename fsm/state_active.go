@@ -20,14 +20,25 @@ func (s *State) Active() []*Job {
 func (s *State) CountActive() int { return len(s.active) }
 
 func (j *Job) active() bool {
-	return j.State == Pending || j.State == Running || j.Suspended() || j.State == Failed && j.RetryAt != 0 || j.Scheduled() ||
+	pending := j.State == Pending && (j.Child == nil || j.Child.State == BucketRunning)
+	return pending || j.State == Running || j.Suspended() || j.State == Failed && j.RetryAt != 0 || j.Scheduled() ||
 		len(j.Audit) > MaxSegments || len(j.Failed) > MaxSegments
 }
 
 // putJob adds a job, or replaces the job with the same ID.
 func (s *State) putJob(job *Job) {
 	old := s.jobs[job.ID]
+	s.storeJob(job)
+	s.trackFamily(old, job)
+}
+
+// storeJob is like putJob, but leaves the job's parent and children as they are.
+func (s *State) storeJob(job *Job) {
+	old := s.jobs[job.ID]
 	s.jobs[job.ID] = job
+	if job.Child != nil && (old == nil || old.Child != job.Child) {
+		s.indexChild(job, true)
+	}
 	i, is := slices.BinarySearch(s.active, job.ID)
 	switch {
 	case is && !job.active():
@@ -42,6 +53,9 @@ func (s *State) putJob(job *Job) {
 
 // dropJob removes a job.
 func (s *State) dropJob(id string) {
+	if job := s.jobs[id]; job.Child != nil {
+		s.indexChild(job, false)
+	}
 	delete(s.jobs, id)
 	if i, is := slices.BinarySearch(s.active, id); is {
 		s.active = slices.Delete(s.active, i, i+1)

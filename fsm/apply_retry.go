@@ -1,0 +1,58 @@
+package fsm
+
+func (s *State) retryJob(old *Job, c RetryJob) error {
+	if old.Retried == c.At && old.Retried != 0 {
+		return nil
+	}
+	if old.State != Failed || old.Abandoned || c.Auto && old.RetryAt == 0 {
+		return ErrJobState
+	}
+	job := s.retried(old, c)
+	if job.IsParent() {
+		s.retryParent(job)
+		return nil
+	}
+	s.putJob(job)
+	return nil
+}
+
+// retried creates the tasks that retry a failed job and returns the running job, which the caller
+// must store.
+func (s *State) retried(old *Job, c RetryJob) *Job {
+	job := clone(old)
+	job.State, job.Reason, job.Class, job.Finished, job.Retried = Running, "", "", 0, c.At
+	job.Retries, job.RetryAt, job.NextAt = 0, 0, 0
+	job.LostRetried = false
+	if s.level >= 1 {
+		job.Idle += max(0, c.At-old.Finished)
+	}
+	if c.Auto {
+		job.Retries = old.Retries + 1
+	} else {
+		job.Awaiting = 0
+	}
+	job.Tolerated = job.Counts.Failed - job.Awaited()
+	if s.level >= 1 && !old.IsParent() && (old.FoundNothing() || old.sourceEmptied()) {
+		s.rescan(job)
+	}
+	for _, seg := range job.Failed {
+		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Retry: true})
+	}
+	for _, lost := range job.LostRanges {
+		s.retryRange(job, lost.Task)
+	}
+	job.TasksLost -= int64(len(job.LostRanges))
+	job.Failed, job.LostRanges = nil, nil
+	return job
+}
+
+// retryRange recreates an abandoned task. The new task resumes where the old one stopped.
+func (s *State) retryRange(job *Job, lost Task) {
+	if lost.Kind == FinishTask {
+		job.Finishing = false // beginFinishing creates it again after all other tasks
+		return
+	}
+	lost.Attempt, lost.NotBefore, lost.Grants = 0, 0, max(lost.Grants, 1)
+	s.addTask(job, &lost)
+	s.countCut(job.ID, lost.Cut, 1, -1)
+}

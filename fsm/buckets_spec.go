@@ -1,0 +1,107 @@
+package fsm
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// rawObject is a JSON object whose values are not decoded. Specs are edited in this form, so that
+// the result does not depend on the fields that this version knows.
+type rawObject map[string]json.RawMessage
+
+// objectOf decodes a JSON object. It returns an empty one for any other value.
+func objectOf(text []byte) rawObject {
+	var o rawObject
+	if json.Unmarshal(text, &o) != nil || o == nil {
+		return rawObject{}
+	}
+	return o
+}
+
+// marshal encodes a string or a rawObject, which cannot fail.
+func marshal[T string | rawObject](v T) json.RawMessage {
+	text, _ := json.Marshal(v)
+	return text
+}
+
+// bucketsOf returns the buckets key of a spec. An unreadable spec has none.
+func bucketsOf(spec []byte) BucketsSpec {
+	var s struct {
+		Buckets BucketsSpec `json:"buckets"`
+	}
+	if json.Unmarshal(spec, &s) != nil {
+		return BucketsSpec{}
+	}
+	return s.Buckets
+}
+
+func sameSelection(a, b BucketsSpec) bool {
+	return slices.Equal(a.Include, b.Include) && slices.Equal(a.Exclude, b.Exclude) && slices.Equal(a.Rename, b.Rename)
+}
+
+// specTemplate derives the specs of children from the spec of their parent.
+type specTemplate struct{ fields, source, destination rawObject }
+
+func newSpecTemplate(parent []byte) specTemplate {
+	fields := objectOf(parent)
+	buckets := objectOf(fields["buckets"])
+	for _, key := range []string{"all", "include", "exclude", "rename"} {
+		delete(buckets, key)
+	}
+	fields["buckets"] = marshal(buckets)
+	return specTemplate{fields, objectOf(fields["source"]), objectOf(fields["destination"])}
+}
+
+// child returns the spec of the child with the given ID and buckets.
+func (t specTemplate) child(id string, pair BucketPair) json.RawMessage {
+	fields := maps.Clone(t.fields)
+	fields["id"], fields["source"] = marshal(id), sideWithBucket(t.source, pair.Source)
+	if len(t.destination) > 0 {
+		fields["destination"] = sideWithBucket(t.destination, pair.Destination)
+	}
+	return marshal(fields)
+}
+
+func sideWithBucket(side rawObject, bucket string) json.RawMessage {
+	var url string
+	_ = json.Unmarshal(side["url"], &url) // Opening the child reports an invalid URL.
+	side = maps.Clone(side)
+	side["url"] = marshal(strings.Replace(url, "://", "://"+bucket+"/", 1))
+	return marshal(side)
+}
+
+// withoutSecrets returns a spec without its sealed values. Only running children hold a copy of
+// their parent's secrets, so the cost of an edit or a key rotation does not grow with the number of
+// buckets.
+func withoutSecrets(spec []byte) json.RawMessage {
+	fields := objectOf(spec)
+	for _, name := range []string{"source", "destination"} {
+		if side := objectOf(fields[name]); len(side) > 0 {
+			delete(side, "sealed")
+			delete(side, "remote_sealed")
+			fields[name] = marshal(side)
+		}
+	}
+	return marshal(fields)
+}
+
+// WithSecrets returns a copy of a child whose spec is derived from its parent's current one, so that
+// its stores can be opened even if it is not running. It returns any other job unchanged.
+func (s *State) WithSecrets(job *Job) *Job {
+	parent := s.jobs[job.Parent]
+	if parent == nil {
+		return job
+	}
+	job = clone(job)
+	job.Spec = newSpecTemplate(parent.Spec).child(job.ID, job.Child.Bucket)
+	return job
+}
+
+// childLimits returns the limits of a child. Its parent decides when it runs and is retried.
+func childLimits(parent *Job) JobLimits {
+	limits := parent.Limits
+	limits.Schedule, limits.StopAfter, limits.Delete = Schedule{}, StopAfter{}, limits.Delete.After(DeleteLimits{})
+	return limits
+}
