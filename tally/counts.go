@@ -40,6 +40,16 @@ type Counts struct {
 	// because listings read ahead, so only whether it is 0 is reported.
 	EmptyDirs int64 `json:"ed,omitempty" level:"2"`
 
+	// Versions and Markers count the versions and delete markers that the destination is known to
+	// have, in a job that copies or compares histories. The other counters of such a job count keys.
+	Versions int64 `json:"vn,omitempty" level:"2"`
+	Markers  int64 `json:"mn,omitempty" level:"2"`
+	// VersionsCopied and MarkersCopied count those among them that the pass wrote.
+	VersionsCopied int64 `json:"vc,omitempty" level:"2"`
+	MarkersCopied  int64 `json:"mc,omitempty" level:"2"`
+	// Locked counts the versions whose retention or legal hold was confirmed at the destination.
+	Locked int64 `json:"lk,omitempty" level:"2"`
+
 	BytesListed  int64 `json:"bl,omitempty"`
 	BytesFound   int64 `json:"bf,omitempty"`
 	BytesCopied  int64 `json:"bc,omitempty"`
@@ -80,6 +90,11 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Headers += sign * d.Headers
 	c.Continued += sign * d.Continued
 	c.EmptyDirs += sign * d.EmptyDirs
+	c.Versions += sign * d.Versions
+	c.Markers += sign * d.Markers
+	c.VersionsCopied += sign * d.VersionsCopied
+	c.MarkersCopied += sign * d.MarkersCopied
+	c.Locked += sign * d.Locked
 	c.BytesListed += sign * d.BytesListed
 	c.BytesFound += sign * d.BytesFound
 	c.BytesCopied += sign * d.BytesCopied
@@ -113,6 +128,11 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.Headers = rest(c.Headers, d.Headers)
 	c.Continued = rest(c.Continued, d.Continued)
 	c.EmptyDirs = rest(c.EmptyDirs, d.EmptyDirs)
+	c.Versions = rest(c.Versions, d.Versions)
+	c.Markers = rest(c.Markers, d.Markers)
+	c.VersionsCopied = rest(c.VersionsCopied, d.VersionsCopied)
+	c.MarkersCopied = rest(c.MarkersCopied, d.MarkersCopied)
+	c.Locked = rest(c.Locked, d.Locked)
 	c.BytesListed = rest(c.BytesListed, d.BytesListed)
 	c.BytesFound = rest(c.BytesFound, d.BytesFound)
 	c.BytesCopied = rest(c.BytesCopied, d.BytesCopied)
@@ -133,6 +153,7 @@ func (c Counts) Within(low, high int64) bool {
 		c.Listed, c.Copied, c.Skipped, c.Filtered, c.Vanished, c.Changed, c.Failed, c.Recovered, c.Verified, c.Extra, c.Deleted, c.Lossy, c.ToDelete,
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
 		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs,
+		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked,
 	} {
 		if n < low || n > high {
 			return false

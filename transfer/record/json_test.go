@@ -116,6 +116,10 @@ func randomRecord(t *testing.T, random *rand.Rand) *Record {
 				r.Evidence = EvidenceOf(randomRecord(t, random), random.Uint64N(1000))
 				r.Evidence.BeforeRestart = random.IntN(2) == 0
 			}
+		case *History:
+			r.History = &History{Versions: random.Int64N(100), Deleted: random.IntN(2) == 0}
+		case *Entry:
+			r.Entry = &Entry{Index: random.Int64N(100), State: EntryCopied, SourceID: text(), Lock: &Lock{LegalHold: true}}
 		case *int64:
 			n := random.Int64()
 			f.Set(reflect.ValueOf(&n))

@@ -50,6 +50,10 @@ type Record struct {
 	// StoredAt is when the destination object was last written, according to the destination. For a
 	// file it is the ctime. It is zero if the pass did not see the object there.
 	StoredAt time.Time `json:"stored_at,omitzero"`
+	// History is set in the record of a key whose whole history was copied or compared.
+	History *History `json:"history,omitempty"`
+	// Entry is set if Outcome is Version.
+	Entry *Entry `json:"entry,omitempty"`
 	// Evidence is set if an earlier pass copied this skipped or filtered object.
 	Evidence *Evidence `json:"evidence,omitempty"`
 }

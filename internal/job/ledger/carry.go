@@ -126,6 +126,9 @@ func (c *carrier) collectPass(ctx context.Context, index byte, p fsm.PassRecords
 			if err != nil {
 				return err
 			}
+			if r.Outcome == record.Version {
+				continue // the key's own record stands for its history
+			}
 			if value, err = appendEvent(value[:0], r, &p); err != nil {
 				return err
 			}
