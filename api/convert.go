@@ -32,6 +32,7 @@ func NewJob(job *fsm.Job) client.Job {
 		Settled: job.Settled, Clocks: clocksOf(job), LeftBehind: job.LeftBehind, List: NewListLines(job.Counts),
 		SkippedEmptyDirs: job.Type == fsm.TypeCopy && job.Counts.EmptyDirs > 0,
 	}
+	d.Parent, d.Buckets, d.Bucket = job.Parent, countBuckets(job), NewBucket(job)
 	d.Unordered, d.Reordered = job.Unordered.Sides(), job.Unordered.Restarted
 	if d.Reordered {
 		d.Relisted = 0

@@ -69,7 +69,9 @@ func (h *jobHandlers) list(_ context.Context, in *request) (*response, error) {
 			break
 		}
 		if st, ok := h.leader.Status(id); ok {
-			list.Jobs = append(list.Jobs, jobOf(st))
+			d := jobOf(st)
+			d.Buckets = h.state.summarizeBuckets(st.Job)
+			list.Jobs = append(list.Jobs, d)
 		}
 	}
 	return &response{document: list}, nil
@@ -86,7 +88,7 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 		return nil, errors.Join(err, fsm.ErrNoJob)
 	}
 	d := jobOf(st)
-	d.Nodes, d.FailedBy = nodesOf(st), st.Job.Classes
+	d.Nodes, d.FailedBy, d.Buckets = nodesOf(st), st.Job.Classes, h.state.summarizeBuckets(st.Job)
 	found, err := h.jobs.Errors(ctx, st.Job, "", defaultErrorsPage)
 	if err != nil {
 		// The rest of the document is still useful. The errors have their own endpoint, which will
@@ -136,6 +138,9 @@ func (h *jobHandlers) edit(ctx context.Context, in *request) (*response, error) 
 	}
 	job, err := h.state.job(in.PathValue("id"))
 	if err != nil {
+		return nil, err
+	}
+	if err := rejectChild("edit", job); err != nil {
 		return nil, err
 	}
 	if in.replay != nil {

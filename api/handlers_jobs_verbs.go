@@ -110,6 +110,9 @@ func (h *jobHandlers) act(ctx context.Context, in *request, v verb) (left, err e
 	if err != nil {
 		return nil, err
 	}
+	if err := rejectChild(v.name, job); err != nil {
+		return nil, err
+	}
 	if !v.permits(job) {
 		return nil, verbNotAllowed(v, job)
 	}

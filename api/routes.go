@@ -88,6 +88,9 @@ func (h *handlers) routes(metricsOpen bool) []route {
 			Returns(client.JobRates{}).Errors(missing)},
 		{"GET /v1/jobs/{id}/ranges", preferLeader, fsm.Viewer, h.reports.showKeySpace, op("showKeySpace", "Get a job's progress by key range, in key order").
 			Returns(client.KeySpace{}).Errors(missing)},
+		{"GET /v1/jobs/{id}/buckets", preferLeader, fsm.Viewer, h.reports.listBuckets,
+			op("listBuckets", "List a job's buckets with their states and settings, ordered by name").
+				PagedByKey("string").Returns(client.BucketList{}).Errors(missing)},
 		{"GET /v1/jobs/{id}/spec", preferLeader, fsm.Viewer, h.jobs.showSpec, op("showSpec", "Get a job's configuration, with secrets masked").
 			Returns(JobDescription{}, "Etag").Errors(missing)},
 		{"PUT /v1/jobs/{id}/spec", atLeader, fsm.Operator, h.jobs.edit, op("editJob", "Replace a job's configuration; masked secrets keep their current values").
@@ -192,7 +195,7 @@ type JobDescription map[string]any
 // descriptions in the OpenAPI document.
 //
 //go:embed client/access.go client/events.go client/jobs.go client/nodes.go client/problem.go client/protocol.go
-//go:embed client/evidence.go client/rates.go client/records.go client/remotes.go client/settings.go
+//go:embed client/buckets.go client/evidence.go client/rates.go client/records.go client/remotes.go client/settings.go
 var documentSource embed.FS
 
 // openAPI returns the OpenAPI document of routes. It omits those that only other nodes may call.

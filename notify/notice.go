@@ -38,6 +38,23 @@ type Job struct {
 	// MissingRecords is the number of records missing from the job's report. It is 0 if Root is
 	// unknown.
 	MissingRecords int64
+	Buckets        *Buckets // nil unless the job copies all buckets or handles a bucket's settings
+}
+
+// Buckets summarizes the buckets of a job.
+type Buckets struct {
+	Total, Succeeded, Failed int64
+	NotCopied                int64 // buckets with a setting that was not copied
+	// Problems holds examples of failed buckets, followed by examples of settings that were not
+	// copied. The sender limits its length.
+	Problems []BucketProblem
+}
+
+// BucketProblem is a bucket that failed, or a setting that was not copied.
+type BucketProblem struct {
+	Bucket  string `json:"bucket"`
+	Setting string `json:"setting,omitempty"` // empty if the bucket failed
+	Reason  string `json:"reason"`
 }
 
 // Failures summarizes the failed objects of one error class.

@@ -3,6 +3,7 @@ package notify
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
@@ -116,7 +117,7 @@ func (r *Renderer) readKind(k Kind) error {
 
 func (r *Renderer) readLayouts() error {
 	funcs := map[string]any{
-		"word": r.word, "wordOf": r.wordWith, "time": formatTime, "facts": r.facts, "totals": r.totals, "count": count, "clip": clip.Runes, "color": color,
+		"word": r.word, "wordOf": r.wordWith, "time": formatTime, "facts": r.facts, "totals": r.totals, "buckets": r.buckets, "count": count, "clip": clip.Runes, "color": color,
 		"pad": runewidth.FillRight, "right": runewidth.FillLeft, "code": code,
 	}
 	var err error
@@ -274,6 +275,21 @@ func (r *Renderer) totals(j *Job) []row {
 	}
 	return append(rows, row{Name: r.word("bytes"), Value: humanize.Bytes(nonNegative(c.BytesFound)), Strong: true},
 		row{Name: r.word("bytes copied"), Value: humanize.Bytes(nonNegative(c.BytesCopied))})
+}
+
+// buckets returns the table rows for a job's buckets: the counts, and then the problems.
+func (r *Renderer) buckets(b *Buckets) []row {
+	rows := []row{{Name: r.word("total"), Value: count(b.Total)}, {Name: r.word("succeeded"), Value: count(b.Succeeded)}}
+	if b.Failed > 0 {
+		rows = append(rows, row{Name: r.word("failed"), Value: count(b.Failed), Bad: true})
+	}
+	if b.NotCopied > 0 {
+		rows = append(rows, row{Name: r.word("settings not copied"), Value: count(b.NotCopied), Bad: true})
+	}
+	for _, p := range b.Problems {
+		rows = append(rows, row{Name: oneLine(p.Bucket, 120), Value: oneLine(cmp.Or(p.Setting, r.word("failed"))+": "+p.Reason, 200)})
+	}
+	return rows
 }
 
 func nonNegative(n int64) uint64 { return uint64(max(n, 0)) }

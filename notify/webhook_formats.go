@@ -32,6 +32,10 @@ type jsonNotice struct {
 	Deleted  int64     `json:"deleted,omitempty"`
 	Next     time.Time `json:"next_pass_at,omitzero"`
 	Missing  int64     `json:"missing_records,omitempty"`
+
+	Buckets        int64           `json:"buckets,omitempty"`
+	FailedBuckets  int64           `json:"failed_buckets,omitempty"`
+	BucketProblems []BucketProblem `json:"bucket_problems,omitempty"`
 }
 
 // jsonMessage is the request body of the generic JSON format.
@@ -53,6 +57,9 @@ func jsonRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
 		if n.Job != nil {
 			one.Job, one.State, one.Next = n.Job.ID, n.Job.State, n.Job.Next.UTC()
 			one.Missing = n.Job.MissingRecords
+			if b := n.Job.Buckets; b != nil {
+				one.Buckets, one.FailedBuckets, one.BucketProblems = b.Total, b.Failed, b.Problems
+			}
 			c := &n.Job.Counts
 			one.Found, one.Copied, one.Failed, one.Deleted = c.Found(), c.Copied, c.Failed, c.Deleted
 		}

@@ -44,6 +44,15 @@ type Job struct {
 	Nodes  []Node     `json:"nodes,omitempty"`
 	Errors []KeyError `json:"errors"`
 
+	// Parent is the ID of the job that created this job for one of its buckets.
+	Parent string `json:"parent,omitempty"`
+	// Buckets is set for a job that copies all buckets. Its other counts are the sums of all buckets.
+	Buckets *BucketSummary `json:"buckets,omitempty"`
+	// Bucket is set for a single-bucket job that has created its bucket or handled its settings.
+	Bucket *Bucket `json:"bucket,omitempty"`
+	// Versions is set once the job has processed the history of a key.
+	Versions *Versions `json:"versions,omitempty"`
+
 	// WorkedBy lists the nodes that were assigned tasks in this pass. It is absent below feature
 	// level 2.
 	WorkedBy []Worker `json:"worked_by,omitempty"`

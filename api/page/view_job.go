@@ -32,7 +32,8 @@ type jobDetail struct {
 	Map                 *keyMap
 	Holds               []blocker
 	Groups              []failureGroup
-	Lasted              int64 // in seconds
+	BucketPage          *bucketPage // nil if the job has no buckets to show
+	Lasted              int64       // in seconds
 	Limited             bool
 	Key                 string // the key being looked up, escaped for display
 	Exact               string // the key in base64, if escaping changed it
@@ -98,11 +99,16 @@ func readJob(p *Page, r *http.Request, who *visitor) (any, error) {
 	}
 	names := namesOf(p.machines(r, who))
 	var space client.KeySpace
-	if err := p.get(r, who, path+"/ranges", &space); err == nil {
+	if err := p.get(r, who, path+"/ranges", &space); err == nil && j.Buckets == nil {
 		d.Map = drawKeys(&space, &j, names)
 	}
 	d.Holds, d.Groups = blockersOf(&j), groupFailures(&j)
-	d.Can = allowedVerbs(&j)
+	if d.BucketPage, err = readBuckets(p, r, who, &j); err != nil {
+		return nil, err
+	}
+	if j.Parent == "" { // A child is controlled through its parent.
+		d.Can = allowedVerbs(&j)
+	}
 	d.Unmade = max(0, j.Objects.Listed-j.Objects.Found)
 	d.setDuration(p.cfg.Now())
 	return d, d.traceKey(p, r, who)

@@ -10,6 +10,7 @@ import (
 // Queries looks up a job's records. *client.Client implements it for the jobs of a cluster, and
 // documents the methods.
 type Queries interface {
+	Buckets(ctx context.Context, id, after string, limit int) (*client.BucketList, error)
 	Errors(ctx context.Context, id, from string, limit int) (*client.ErrorList, error)
 	Records(ctx context.Context, id, from string, limit int) (*client.RecordList, error)
 	Totals(ctx context.Context, id, from string) (*client.Totals, error)

@@ -24,21 +24,22 @@ import (
 
 // Report holds the data for the summary that is printed at the end of a run.
 type Report struct {
-	Job        client.Job
-	Type       string           // copy, verify or list
-	Verify     string           // the job's verify mode; "" means checksum
-	Classes    map[string]int64 // number of failed objects by error class
-	Run        audit.RunStats
-	Span       string // the period that Run covers; "" means "this run"
-	Failures   audit.Failures
-	Files      audit.FailureFiles
-	Summary    *audit.Summary
-	Missing    client.Missing // records that could not be read
-	Records    string         // the file or command that provides the record of every object
-	LossesHint string         // the file or command that lists metadata that was not preserved
-	Unmatched  []string       // patterns that matched no keys
-	RereadFlag string         // the flag that makes a verify job read all content; "" means --verify reread
-	Repair     []string       // the commands that repair the differences that a verify job found
+	Job         client.Job
+	Type        string           // copy, verify or list
+	Verify      string           // the job's verify mode; "" means checksum
+	Classes     map[string]int64 // number of failed objects by error class
+	Run         audit.RunStats
+	Span        string // the period that Run covers; "" means "this run"
+	Failures    audit.Failures
+	Files       audit.FailureFiles
+	Summary     *audit.Summary
+	Missing     client.Missing // records that could not be read
+	Records     string         // the file or command that provides the record of every object
+	LossesHint  string         // the file or command that lists metadata that was not preserved
+	Unmatched   []string       // patterns that matched no keys
+	BucketsHint string         // the command that lists all buckets
+	RereadFlag  string         // the flag that makes a verify job read all content; "" means --verify reread
+	Repair      []string       // the commands that repair the differences that a verify job found
 	// HashedBefore reports that the destination computed checksums before writing, and did not read
 	// the data back.
 	HashedBefore  bool
@@ -64,7 +65,7 @@ func NewReport(j *fsm.Job) *Report {
 // Write prints the report as text.
 func (r *Report) Write(w io.Writer) error {
 	p := &Printer{W: w}
-	p.Line("%s: %s", r.Job.ID, r.headline())
+	p.Line("%s: %s", r.Job.ID, r.headline()+r.settingsCaveat())
 	if r.Job.State == fsm.Running && r.Job.WaitsUntil == nil && !r.Local {
 		p.Line("running tasks report their results in batches; run brigade ctl status %s for live progress", r.Job.ID)
 	} else if more := r.Job.WorkDone().Objects - r.Job.Objects.Found; more > 0 {
@@ -85,6 +86,7 @@ func (r *Report) Write(w io.Writer) error {
 	if r.Job.List != nil {
 		p.Line("the list has %s", ListLinesText(r.Job.List))
 	}
+	r.printBuckets(p)
 	r.printMissing(p)
 	r.printChecks(p)
 	r.printMatches(p)
@@ -125,6 +127,8 @@ func (r *Report) headline() string {
 		return pass + " is " + StateText(r.Job.State, r.Job.Reason)
 	case r.Job.State == fsm.Canceled:
 		return pass + " was canceled: " + display.Printable(r.Job.Reason)
+	case r.bucketsHeadline() != "":
+		return pass + " finished, " + r.bucketsHeadline()
 	case job.FoundNothing(&r.Job):
 		lacks := "has none of the " + n(c.Vanished) + " objects"
 		if c.Vanished == 1 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
@@ -70,6 +71,10 @@ Exit codes:
 				}
 				return a.export(cmd, args[1], format, j)
 			}, a.withState(local, func(ctx context.Context, s job.ImportState, spec fsm.Spec) error {
+				if s.Job.IsParent() {
+					return fmt.Errorf("job %s copies all buckets, but the %s format describes one bucket; use %s --output FILE instead",
+						s.Job.ID, format, cli.LocalJobCommand("report", s.Job.ID, local.stateDir))
+				}
 				return a.export(cmd, args[1], format, &export.Job{
 					Job: api.NewJob(s.Job), Type: s.Job.Type, Source: spec.Source.URL, Hosts: map[string]string{s.Node: "localhost"},
 					Records: func(visit func(*record.Record) error) (client.Missing, error) {
@@ -113,6 +118,9 @@ func exportedJob(ctx context.Context, c *client.Client, id string) (*export.Job,
 	if err != nil {
 		return nil, err
 	}
+	if d.Buckets != nil {
+		return nil, exportParentError(ctx, c, id)
+	}
 	spec, err := fetchSpecHeader(ctx, c, id)
 	if err != nil {
 		return nil, err
@@ -129,4 +137,14 @@ func exportedJob(ctx context.Context, c *client.Client, id string) (*export.Job,
 	}
 	j.Records = func(visit func(*record.Record) error) (client.Missing, error) { return eachRecord(ctx, c, id, visit) }
 	return j, nil
+}
+
+// exportParentError returns the error for an attempt to export a job that copies all buckets.
+func exportParentError(ctx context.Context, c *client.Client, id string) error {
+	example := ""
+	if page, err := c.Buckets(ctx, id, "", 1); err == nil && len(page.Buckets) > 0 && page.Buckets[0].Job != "" {
+		example = ", such as " + page.Buckets[0].Job
+	}
+	return fmt.Errorf("job %s copies all buckets, but an export describes one bucket; export the job of a bucket%s "+
+		"(brigade ctl buckets %s lists them)", id, example, id)
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -339,7 +340,7 @@ func jobIDs(minArgs, maxArgs int) cobra.PositionalArgs {
 
 // checkID returns a usage error if id is not a valid job ID.
 func checkID(id string) error {
-	if conf.ValidID(id) {
+	if conf.ValidID(id) || conf.ValidID(strings.ReplaceAll(id, fsm.ChildSeparator, "-")) {
 		return nil
 	}
 	return exitcode.UsageError(fmt.Errorf("invalid job ID %q; allowed: 1 to 128 characters from a-z A-Z 0-9 . _ -", id))

@@ -204,8 +204,8 @@ func (a *app) reportTotals(ctx context.Context, j *queriedJob) error {
 	r := &render.Report{
 		Job: t.Job, Type: t.Type, Classes: t.Classes, Run: passStats(&t.Job, until), Span: "the pass", Failures: failed.Sum(), Summary: &audit.Summary{Evidence: t.Evidence},
 		Verify: t.Verify, HashedBefore: t.HashedBefore, Colored: a.Colored(), Local: j.local != nil, Records: j.command("report") + " --json",
-		LossesHint: j.command("report") + " --lost",
-		Files:      audit.FailureFiles{Records: j.command("errors"), List: j.command("errors") + " --list"},
+		LossesHint: j.command("report") + " --lost", BucketsHint: j.command("buckets"),
+		Files: audit.FailureFiles{Records: j.command("errors"), List: j.command("errors") + " --list"},
 	}
 	if audit.SawAllKeys(&r.Job) && t.Missing == nil { // a missing record might have matched a pattern
 		r.Unmatched = t.Evidence.Idle

@@ -15,6 +15,10 @@ func (j *queriedJob) adviseVerify(ctx context.Context, r *render.Report) {
 	if r.Type != fsm.TypeVerify {
 		return
 	}
+	if r.Job.Buckets != nil {
+		r.Repair = []string{"repair each bucket on its own; " + j.command("buckets") + " lists the buckets that differ"}
+		return
+	}
 	if j.local != nil {
 		r.Repair = []string{"run brigade check with the job's source, destination and options, and add --repair"}
 		return

@@ -362,6 +362,9 @@ func jobText(j *client.Job, history ...string) string {
 		fmt.Fprintf(&b, "%-10s %s\n", name, fmt.Sprintf(format, args...))
 	}
 	row("job", "%s", j.ID)
+	if j.Parent != "" {
+		row("parent", "%s", j.Parent)
+	}
 	row("state", "%s", render.StateText(j.State, j.Reason))
 	if len(j.Outages) > 0 {
 		row("waiting", "%s", waitsFor(j))
@@ -394,6 +397,14 @@ func jobText(j *client.Job, history ...string) string {
 	}
 	if o.Lossy > 0 {
 		row("", "%s copied with some metadata not preserved", n(o.Lossy))
+	}
+	if j.Versions != nil {
+		row("versions", "%s", render.VersionsText(j.Versions, j.Type))
+	}
+	name := "buckets"
+	for _, line := range render.BucketLines(j, "brigade ctl buckets "+j.ID) {
+		row(name, "%s", line)
+		name = ""
 	}
 	if j.List != nil {
 		row("list", "%s", render.ListLinesText(j.List))

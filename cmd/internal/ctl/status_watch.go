@@ -200,6 +200,8 @@ func exitCodeOf(ctx context.Context, c *client.Client, j *client.Job) (int, erro
 	switch {
 	case j.State == fsm.Paused || j.State == fsm.Canceled:
 		return exitcode.Fatal, nil
+	case j.Type == fsm.TypeVerify && render.SettingsNotCopied(j):
+		return exitcode.Differs, nil
 	case (j.State == fsm.Succeeded || j.State == fsm.Waiting) && j.Objects.Vanished == 0 && j.Objects.Failed+j.Objects.Changed == 0 && j.Objects.Extra == 0 && j.Tasks.Failed == 0:
 		return exitcode.OK, nil
 	case job.FoundNothing(j):
@@ -255,6 +257,9 @@ func jobLine(j *client.Job) string {
 		return fmt.Sprintf("%s, pass %d, listing", line, j.Pass)
 	}
 	line += fmt.Sprintf(", pass %s, %s", passText(j), render.BriefOutcomes(j))
+	if j.Buckets != nil {
+		line += " (" + render.BucketStatesText(j.Buckets) + ")"
+	}
 	if rate := rateNow(j); rate != "-" {
 		line += ", " + rate
 	}

@@ -123,6 +123,15 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 		amount := s.Sums.Outcomes[outcome]
 		p.Line("  %-9s %s, %s", display.Printable(outcome), display.Plural(amount.Objects, "object", "objects"), display.Bytes(amount.Bytes))
 	}
+	if s.Buckets != nil {
+		p.Line("%s", render.BucketStatesText(s.Buckets.Summary()))
+		if n := s.Buckets.NotCopied; n > 0 {
+			p.Line("settings of %s were not copied; the report gives the reasons", display.Plural(n, "bucket", "buckets"))
+		}
+	}
+	if s.Bucket != nil {
+		p.Line("%s", strings.Join(render.OneBucketLines(s.Bucket), "\n"))
+	}
 	render.PrintMatchRows(p, render.DeniedHeading, s.DeniedRows())
 	render.PrintMatchRows(p, render.UnchangedHeading, s.UnchangedRows())
 	render.PrintMatchRows(p, render.ComparedHeading, s.ComparedRows())

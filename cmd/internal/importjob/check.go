@@ -69,7 +69,7 @@ func (c *console) adviseRepair(p *render.Printer, j *fsm.Job) {
 		p.Line("a repair keeps the objects that exist only at the destination; brigade sync deletes them,")
 		p.Line("except for symbolic links and other protected objects, which you must remove yourself")
 	}
-	if n := importer.Repairable(j); n > 0 && !c.flags.repair {
+	if n := importer.Repairable(j); n > 0 && !c.flags.repair && !j.IsParent() {
 		p.Line("")
 		p.Line("to copy the %s again, run %s", display.Plural(n, "missing or different object", "missing or different objects"), c.CommandWith("--repair"))
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
@@ -74,6 +75,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	r.Run, r.HashedBefore, r.Colored = result.Run, result.HashedBeforeWrite, c.Colored()
 	r.Summary, r.Failures, r.Missing, r.Unmatched = result.Summary, result.Failures, result.Missing, result.Unmatched
 	r.Files, r.Records, r.LossesHint = result.FailureFiles, result.RecordsFile, result.LossesFile
+	r.Job.Buckets, r.BucketsHint = result.Buckets, cli.LocalJobCommand("buckets", j.ID, c.flags.stateDir)
 	if j.State == fsm.Paused {
 		r.Job.Reason = "" // The error that ends the run gives the reason.
 	}
@@ -107,6 +109,9 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	if !result.Stopping() && c.confirmRetry(j) {
 		return true, nil
 	}
+	if j.Type == fsm.TypeVerify && render.SettingsNotCopied(&r.Job) && exitCodeOf(j) != exitcode.Fatal {
+		return false, exitcode.Reported(exitcode.Differs)
+	}
 	if c.flags.namesLeftOut && exitCodeOf(j) == exitcode.OK {
 		return false, exitcode.Reported(exitcode.Failed)
 	}
@@ -134,7 +139,7 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 	}
 	d := documentOf(result.Job, r.Run, r.Failures.Errors)
 	d.Lost, d.Unchanged, d.Compared = r.Summary.Lost, r.Summary.Unchanged, audit.ComparedIn(r.Verify, r.Summary.Compared)
-	d.Denied = r.Summary.Denied
+	d.Denied, d.Buckets = r.Summary.Denied, result.Buckets
 	return c.PrintJSON(d)
 }
 

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/atomicfile"
@@ -59,20 +60,20 @@ func (f FailureFiles) remove() error {
 }
 
 // CollectFailures reads a job's failed keys, writes them to files in dir, and returns a summary
-// along with the files' paths.
-func CollectFailures(ctx context.Context, spool transfer.Spool, job *fsm.Job, dir string) (Failures, FailureFiles, error) {
+// along with the files' paths. For a parent, buckets must hold its buckets.
+func CollectFailures(ctx context.Context, spool transfer.Spool, job *fsm.Job, dir string, buckets ...api.BucketJob) (Failures, FailureFiles, error) {
 	files := FailureFiles{filepath.Join(dir, "failed.jsonl"), filepath.Join(dir, "failed.list")}
-	if len(job.Failed) == 0 && len(job.LostRanges) == 0 {
+	parts := PartsOf(job, buckets)
+	if !slices.ContainsFunc(parts, func(p Part) bool { return len(p.Job.Failed)+len(p.Job.LostRanges) > 0 }) {
 		return Failures{}, FailureFiles{}, files.remove()
 	}
 	c := NewFailureCollector()
 	var missing client.Missing
-	reader := Reader{Get: spool.Get, Lost: missing.Add}
 	err := atomicfile.Write(files.Records, func(lines io.Writer) error {
 		return atomicfile.Write(files.List, func(keys io.Writer) error {
 			enc := json.NewEncoder(lines)
 			enc.SetEscapeHTML(false)
-			return reader.Lines(ctx, LinesFrom(job.Failed, 0), Decoding(func(r *record.Record) error {
+			return EachFailed(ctx, spool, parts, missing.Add, func(r *record.Record) error {
 				c.Add(client.NewKeyError(store.RedactKey(r.RawKey()), r.Class, r.Reason))
 				shown := *r
 				shown.Origin = store.RedactURLs(r.Origin) // users may share this file
@@ -81,14 +82,16 @@ func CollectFailures(ctx context.Context, spool transfer.Spool, job *fsm.Job, di
 				}
 				_, err := fmt.Fprintln(keys, keylist.EncodeKey(r.RawKey()))
 				return err
-			}))
+			})
 		})
 	})
 	if err != nil {
 		return Failures{}, FailureFiles{}, fmt.Errorf("list failed keys: %w", err)
 	}
-	for _, l := range job.LostRanges {
-		c.Add(client.NewKeyError(store.RedactKey(string(l.Task.From)), l.Class, RangeReason(l)))
+	for _, part := range parts {
+		for _, l := range part.Job.LostRanges {
+			c.Add(client.NewKeyError(KeyInBucket(part.Bucket, store.RedactKey(string(l.Task.From))), l.Class, RangeReason(l)))
+		}
 	}
 	failures := c.Sum()
 	failures.Missing = missing

@@ -14,6 +14,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -33,6 +34,7 @@ const maxSegmentText = 64 << 20
 type Summary struct {
 	client.Evidence
 	Missing  client.Missing // records that CollectSummary could not read
+	Bucket   string         // the bucket to put before the keys of the next records; "" for none
 	losses   io.Writer      // receives one line per piece of lost metadata; may be nil
 	patterns *filter.Filter // tracks which patterns have matched a key; may be nil
 	paged    bool           // whether Merge has been called
@@ -55,16 +57,18 @@ func (e *Summary) Sum() client.Evidence {
 }
 
 // addKey counts a key in g, and retains it if it is among the first MaxExamples.
-func addKey(g *client.KeyGroup, key string) {
+func (e *Summary) addKey(g *client.KeyGroup, key string) {
 	g.Count++
 	if len(g.First) < MaxExamples {
-		g.First = append(g.First, client.NewKey(key))
+		g.First = append(g.First, client.NewKey(KeyInBucket(e.Bucket, key)))
 	}
 }
 
 // CollectSummary concatenates a job's audit segments into one file in dir. It returns their summary
-// and the file's path.
-func CollectSummary(ctx context.Context, spool transfer.Spool, job *fsm.Job, filter fsm.FilterSpec, dir string) (*Summary, string, error) {
+// and the file's path. For a parent, buckets must hold its buckets.
+func CollectSummary(
+	ctx context.Context, spool transfer.Spool, job *fsm.Job, filter fsm.FilterSpec, dir string, buckets ...api.BucketJob,
+) (*Summary, string, error) {
 	name := filepath.Join(dir, "report.jsonl.zst")
 	e := NewSummary(filter)
 	dec, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxSegmentText))
@@ -72,39 +76,55 @@ func CollectSummary(ctx context.Context, spool transfer.Spool, job *fsm.Job, fil
 		return nil, "", fmt.Errorf("start zstd: %w", err)
 	}
 	defer dec.Close()
-	var text []byte
 	err = withLossesFile(dir, e, func() error {
 		return atomicfile.Write(name, func(w io.Writer) error {
-			r, all := Reader{Get: spool.Get, Lost: e.Missing.Add}, LinesFrom(job.Audit, 0)
-			return r.Segments(ctx, all, func(s fsm.Segment, at int64) error {
-				data, err := spool.Get(ctx, [32]byte(s.Name))
-				if r.TakesLoss(err) {
-					r.reportMissing(s, at, all)
-					return nil
+			for _, part := range PartsOf(job, buckets) {
+				if err := e.collect(ctx, spool, dec, part, w); err != nil {
+					return err
 				}
-				if err != nil {
-					return fmt.Errorf("read segment: %w", err)
-				}
-				if text, err = dec.DecodeAll(data, text[:0]); err != nil {
-					return fmt.Errorf("decompress segment: %w", err)
-				}
-				for line := range bytes.Lines(text) {
-					if err := e.AddLine(line); err != nil {
-						return err
-					}
-				}
-				if data, err = redactSegment(data, text); err != nil {
-					return fmt.Errorf("compress segment: %w", err)
-				}
-				_, err = w.Write(data) // concatenated zstd frames are a valid stream
-				return err
-			})
+			}
+			return nil
 		})
 	})
 	if err != nil {
 		return nil, "", fmt.Errorf("write report: %w", err)
 	}
 	return &Summary{Evidence: e.Sum(), Missing: e.Missing}, name, nil
+}
+
+// collect adds the records of one job to e, and writes them to w as compressed segments.
+func (e *Summary) collect(ctx context.Context, spool transfer.Spool, dec *zstd.Decoder, part Part, w io.Writer) error {
+	var text []byte
+	e.Bucket = part.Bucket
+	r, all := Reader{Get: spool.Get, Lost: LostInBucket(part.Bucket, e.Missing.Add)}, LinesFrom(part.Job.Audit, 0)
+	return r.Segments(ctx, all, func(s fsm.Segment, at int64) error {
+		data, err := spool.Get(ctx, [32]byte(s.Name))
+		if r.TakesLoss(err) {
+			r.reportMissing(s, at, all)
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("read segment: %w", err)
+		}
+		if text, err = dec.DecodeAll(data, text[:0]); err != nil {
+			return fmt.Errorf("decompress segment: %w", err)
+		}
+		for line := range bytes.Lines(text) {
+			if err := e.AddLine(line); err != nil {
+				return err
+			}
+		}
+		if part.Bucket == "" {
+			data, err = redactSegment(data, text)
+		} else {
+			data, err = segmentInBucket(part.Bucket, text)
+		}
+		if err != nil {
+			return fmt.Errorf("compress segment: %w", err)
+		}
+		_, err = w.Write(data) // concatenated zstd frames are a valid stream
+		return err
+	})
 }
 
 // LossesFile is the name of the file in a job's state directory that lists metadata that was not
@@ -175,7 +195,7 @@ func (e *Summary) AddLine(line []byte) error {
 			return err
 		}
 		if grew {
-			addKey(&e.Grew, r.RawKey())
+			e.addKey(&e.Grew, r.RawKey())
 		}
 		if !lossy {
 			return nil
@@ -192,19 +212,19 @@ func (e *Summary) AddLine(line []byte) error {
 	}
 	switch r.Outcome {
 	case record.Vanished:
-		addKey(&e.Vanished, r.RawKey())
+		e.addKey(&e.Vanished, r.RawKey())
 	case record.Changed:
-		addKey(&e.Changed, r.RawKey())
+		e.addKey(&e.Changed, r.RawKey())
 	case record.Filtered:
 		e.addFiltered(r.Reason, 1)
 		CountMatch(r, &e.Unchanged, &e.Compared)
 		if r.Reason == transfer.KeptNewer {
-			addKey(&e.Newer, r.RawKey())
+			e.addKey(&e.Newer, r.RawKey())
 		}
 	case record.Deleted:
-		addKey(&e.Deleted, r.RawKey())
+		e.addKey(&e.Deleted, r.RawKey())
 	case record.Kept:
-		addKey(&e.Kept, r.RawKey())
+		e.addKey(&e.Kept, r.RawKey())
 		// remove the key, so that identical errors are grouped
 		e.addKept(strings.ReplaceAll(r.Reason, " "+strconv.Quote(r.RawKey()), ""), 1)
 	case record.Incomplete:
@@ -221,10 +241,10 @@ func (e *Summary) addExtra(r *record.Record) {
 		e.Excluded++
 	}
 	if r.ToDelete() {
-		addKey(&e.ToDelete, r.RawKey())
+		e.addKey(&e.ToDelete, r.RawKey())
 		return
 	}
-	addKey(&e.Extra, r.RawKey())
+	e.addKey(&e.Extra, r.RawKey())
 	if why, ok := strings.CutPrefix(r.Reason, "kept: "); ok {
 		e.addExtraReason(strings.ReplaceAll(why, " "+strconv.Quote(r.RawKey()), ""), 1)
 	}
@@ -265,14 +285,14 @@ func fromMark(text []byte, mark string) []byte {
 
 // addLossy counts a copied object whose metadata was not fully preserved, and each kind of loss.
 func (e *Summary) addLossy(r *record.Record) error {
-	addKey(&e.Lossy, r.RawKey())
+	e.addKey(&e.Lossy, r.RawKey())
 	for _, line := range r.Lost {
 		e.addLost(record.LossKind(line), 1)
 	}
 	if e.losses == nil {
 		return nil
 	}
-	return WriteLosses(e.losses, r, keylist.EncodeKey)
+	return WriteLosses(e.losses, r, func(key string) string { return keylist.EncodeKey(KeyInBucket(e.Bucket, key)) })
 }
 
 // WriteLosses writes one line for each metadata loss in r: the key as encoded by the function

@@ -19,6 +19,8 @@ type Result struct {
 	// read the data back.
 	HashedBeforeWrite bool
 
+	Buckets *client.BucketSummary // nil unless the job is a parent
+
 	Summary   *audit.Summary
 	Failures  audit.Failures
 	Missing   client.Missing // records that could not be read
@@ -38,7 +40,10 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 		LossesFile: filepath.Join(im.paths.dir, audit.LossesFile), im: im,
 	}
 	ctx, spool := im.stop.Hard, im.engine.spool
-	if r.Failures, r.FailureFiles, err = audit.CollectFailures(ctx, spool, j, im.paths.dir); err != nil {
+	var buckets []api.BucketJob
+	im.engine.machine.Read(func(s *fsm.State) { buckets = api.BucketsOf(s, j) })
+	r.Buckets = api.SummarizeBuckets(j, buckets)
+	if r.Failures, r.FailureFiles, err = audit.CollectFailures(ctx, spool, j, im.paths.dir, buckets...); err != nil {
 		return nil, err
 	}
 	if j.Rests() && j.Ledger != nil && j.Counts.Skipped+j.Counts.Filtered > j.Ledger.Checked {
@@ -48,12 +53,13 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 	sawAllKeys := audit.SawAllKeys(&status)
 	// If the pass took a single run, this process's filter has seen every key and already knows the
 	// unmatched patterns, so there is no need to match them against each record.
-	inOneRun := run.Objects == j.Counts.Found()
+	// Each child of a parent has a filter of its own.
+	inOneRun := run.Objects == j.Counts.Found() && !j.IsParent()
 	var patterns fsm.FilterSpec
 	if !inOneRun && sawAllKeys {
 		patterns = im.want.Filter
 	}
-	if r.Summary, r.RecordsFile, err = audit.CollectSummary(ctx, spool, j, patterns, im.paths.dir); err != nil {
+	if r.Summary, r.RecordsFile, err = audit.CollectSummary(ctx, spool, j, patterns, im.paths.dir, buckets...); err != nil {
 		return nil, err
 	}
 	r.Missing = r.Summary.Missing

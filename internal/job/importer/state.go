@@ -9,8 +9,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
@@ -145,6 +147,10 @@ func ReadState(ctx context.Context, env *job.Env, stateDir, id string, read func
 	e.machine.Read(func(s *fsm.State) {
 		for t := range s.TasksOf(id) {
 			p.Tasks = append(p.Tasks, t)
+		}
+		p.Buckets = api.BucketsOf(s, p.Job)
+		for _, child := range s.Children(id) {
+			p.Tasks = slices.AppendSeq(p.Tasks, s.TasksOf(child.ID))
 		}
 	})
 	return read(p)

@@ -5,7 +5,9 @@ package localrecords
 import (
 	"context"
 	"encoding/json"
+	"math"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -29,6 +31,12 @@ func Open(env *job.Env, stateDir, id string) (*job.LocalQueries, error) {
 type queries struct {
 	reader *records.Reader
 	job    *fsm.Job
+}
+
+// Buckets implements job.Queries. It returns all buckets in one page.
+func (q *queries) Buckets(_ context.Context, _, after string, _ int) (list *client.BucketList, err error) {
+	q.reader.Machine.Read(func(s *fsm.State) { list = api.ListBuckets(s, q.job, after, math.MaxInt) })
+	return list, nil
 }
 
 // Errors implements job.Queries.

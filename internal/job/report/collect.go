@@ -14,9 +14,10 @@ const sortMemory = 16 << 20
 
 // Collector sorts records by key, using a bounded amount of memory.
 type Collector struct {
-	sorter *sorting.Sorter
-	sums   *aggregator // nil if totals are not needed
-	texts  bool        // keep the records, not just their hashes
+	sorter  *sorting.Sorter
+	sums    *aggregator  // nil if totals are not needed
+	buckets *bucketTally // nil unless the totals of a parent are needed
+	texts   bool         // keep the records, not just their hashes
 }
 
 // NewCollector returns a Collector that keeps the records, for writing a report whose statement is
@@ -26,7 +27,11 @@ func NewCollector() *Collector { return &Collector{sorter: sorting.New(sortMemor
 // NewSummary returns a Collector that computes the totals and hashes for a statement, without
 // keeping the records.
 func NewSummary(about *Statement) *Collector {
-	return &Collector{sorter: sorting.New(sortMemory), sums: newAggregator(about.Started, about.Finished)}
+	c := &Collector{sorter: sorting.New(sortMemory), sums: newAggregator(about.Started, about.Finished)}
+	if about.Buckets != nil {
+		c.buckets = &bucketTally{found: map[string]int64{}}
+	}
+	return c
 }
 
 // Add adds the JSON of one record.
@@ -37,6 +42,11 @@ func (c *Collector) Add(text []byte) error {
 	}
 	if c.sums != nil {
 		c.sums.add(r)
+	}
+	if c.buckets != nil {
+		if err := c.buckets.add(r, text); err != nil {
+			return err
+		}
 	}
 	leaf := leafHash(text)
 	if !c.texts {
@@ -90,6 +100,9 @@ func (c *Collector) State(ctx context.Context, s *Statement) error {
 		return nil
 	})
 	s.complete(t, c.sums)
+	if err == nil && c.buckets != nil {
+		s.Buckets, err = c.buckets.sum()
+	}
 	return err
 }
 

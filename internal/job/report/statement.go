@@ -12,6 +12,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/buildinfo"
@@ -23,6 +24,10 @@ import (
 // Format identifies the statement format. It is part of the signed data, so that a signature cannot
 // be reused for another purpose.
 const Format = "brigade-report-1"
+
+// Format2 replaces Format in reports that have records of buckets or versions. A program that knows
+// only Format would mistake those for objects, and overlook failed buckets, so it must reject them.
+const Format2 = "brigade-report-2"
 
 // Statement is the signed part of a report. It identifies the job, and contains the totals of its
 // outcomes and the Merkle root of its records. Messages call it the signed summary.
@@ -63,6 +68,15 @@ type Statement struct {
 	Unchanged client.Unchanged `json:"unchanged,omitzero"`
 	Compared  client.Compared  `json:"compared,omitzero"`
 	Denied    client.Denied    `json:"denied,omitzero"`
+
+	// Buckets is set for a job with buckets.all, whose keys have the form BUCKET/KEY.
+	Buckets *Buckets `json:"buckets,omitempty"`
+	// Bucket is set for a single-bucket job that creates its bucket or handles its settings.
+	Bucket *client.Bucket `json:"bucket,omitempty"`
+	// Versions is "all" if the job handled the history of each key.
+	Versions string `json:"versions,omitempty"`
+	// At is the time as of which the job read the source. It is zero for the current objects.
+	At time.Time `json:"at,omitzero"`
 
 	// Layout selects the variant of the HTML page, so that older reports still render as they did.
 	// Layout 1 shows "not applicable" for a check that applied to no object.
@@ -106,6 +120,16 @@ func About(j *fsm.Job, spec fsm.Spec) Statement {
 		s.Destination = job.PlainURL(job.RedactedURL(spec.Destination.URL))
 		s.HashedBefore = strings.HasPrefix(spec.Destination.URL, "file:")
 	}
+	s.Bucket, s.Versions = api.NewBucket(j), spec.Versions
+	if j.IsParent() {
+		s.Buckets = &Buckets{}
+	}
+	if s.Buckets != nil || s.Versions != "" {
+		s.Format = Format2
+	}
+	if spec.At != 0 {
+		s.At = time.Unix(0, spec.At).UTC()
+	}
 	if j.Started != 0 {
 		s.Started = time.Unix(0, j.Started).UTC()
 	}
@@ -141,7 +165,7 @@ func (s *Statement) Lacks() (lacks []string) {
 	if s.State != fsm.Succeeded && s.State != fsm.Failed && s.State != fsm.Waiting {
 		lacks = append(lacks, fmt.Sprintf("the job is %s, so objects that were not processed have no records", s.State))
 	}
-	return lacks
+	return append(lacks, s.bucketsLack()...)
 }
 
 // Seal is a signed statement, together with its signature and public key.
@@ -178,8 +202,8 @@ func (s *Seal) Open() (*Statement, error) {
 	if err := json.Unmarshal([]byte(s.Statement), &st); err != nil {
 		return nil, fmt.Errorf("read the signed summary: %w", err)
 	}
-	if st.Format != Format {
-		return nil, fmt.Errorf("unsupported report format %.40q; this version reads %s", st.Format, Format)
+	if st.Format != Format && st.Format != Format2 {
+		return nil, fmt.Errorf("unsupported report format %.40q; this version reads %s and %s", st.Format, Format, Format2)
 	}
 	return &st, nil
 }

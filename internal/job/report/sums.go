@@ -85,6 +85,9 @@ func newAggregator(start, end time.Time) *aggregator {
 }
 
 func (s *aggregator) add(r *record.Record) {
+	if r.Outcome == audit.OutcomeBucket {
+		return
+	}
 	outcome := nameOf(s.Outcomes, clip.Runes(string(r.Outcome), maxText), func(a, b Amount) Amount { return Amount{a.Objects + b.Objects, a.Bytes + b.Bytes} })
 	a := s.Outcomes[outcome]
 	a.add(r.Size)
@@ -163,9 +166,12 @@ func (e Example) compare(f Example) int {
 	return slices.Compare([]string{e.Key, e.Class, e.Reason}, []string{f.Key, f.Class, f.Reason})
 }
 
+// foundOutcomes holds the outcomes of source objects, each of which has exactly one such record.
+var foundOutcomes = []record.Outcome{record.Copied, record.Skipped, record.Filtered, record.Vanished, record.Changed, record.Failed}
+
 // found returns the number of source objects that have a record.
 func (s *Sums) found() (n int64) {
-	for _, o := range []record.Outcome{record.Copied, record.Skipped, record.Filtered, record.Vanished, record.Changed, record.Failed} {
+	for _, o := range foundOutcomes {
 		n += s.Outcomes[string(o)].Objects
 	}
 	return n

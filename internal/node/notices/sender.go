@@ -37,6 +37,7 @@ const (
 	testTimeout       = 20 * time.Second
 	maxCharts         = 10 // maximum number of charts in a message
 	maxProblems       = 500
+	maxBucketProblems = 20 // maximum number of failed buckets and settings in a message
 )
 
 // Sender renders notifications and delivers them to the configured recipients.
@@ -199,7 +200,9 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	if j.Finished != 0 && n.State != fsm.Running && n.State != fsm.Paused {
 		out.Job.Ended = time.Unix(0, j.Finished)
 	}
-	out.Job.Failures = s.failures(ctx, j)
+	var buckets []api.BucketJob
+	s.machine.Read(func(state *fsm.State) { buckets = api.BucketsOf(state, j) })
+	out.Job.Failures, out.Job.Buckets = s.failures(ctx, j, buckets), bucketsOf(j, buckets)
 	if s.RootHash != nil && !out.Job.Ended.IsZero() {
 		out.Job.Root, out.Job.SignedBy, out.Job.MissingRecords = s.RootHash(ctx, j)
 	}
@@ -209,9 +212,35 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	return out
 }
 
+// bucketsOf summarizes the buckets of a job. It returns nil if the job has none to report.
+func bucketsOf(j *fsm.Job, buckets []api.BucketJob) *notify.Buckets {
+	sum := api.SummarizeBuckets(j, buckets)
+	if own := api.NewBucket(j); own != nil {
+		sum = &client.BucketSummary{}
+		sum.Add(own)
+	}
+	if sum == nil {
+		return nil
+	}
+	out := &notify.Buckets{
+		Total: sum.Total, Succeeded: sum.States[string(fsm.BucketSucceeded)],
+		Failed: sum.Failed, NotCopied: sum.NotCopied,
+	}
+	for _, b := range sum.FirstFailed {
+		out.Problems = append(out.Problems, notify.BucketProblem{Bucket: b.Name, Reason: b.Reason})
+	}
+	for _, b := range sum.FirstNotCopied {
+		for _, s := range b.NotCopied() {
+			out.Problems = append(out.Problems, notify.BucketProblem{Bucket: b.Name, Setting: s.Name, Reason: s.Reason})
+		}
+	}
+	out.Problems = out.Problems[:min(len(out.Problems), maxBucketProblems)]
+	return out
+}
+
 // failures returns a job's failure counts by error class, most frequent first. It includes an
 // example for each class if one can be found quickly.
-func (s *Sender) failures(ctx context.Context, j *fsm.Job) (all []notify.Failures) {
+func (s *Sender) failures(ctx context.Context, j *fsm.Job, buckets []api.BucketJob) (all []notify.Failures) {
 	byClass := map[string]int{}
 	for class, count := range j.Classes {
 		if count > 0 {
@@ -232,7 +261,7 @@ func (s *Sender) failures(ctx context.Context, j *fsm.Job) (all []notify.Failure
 	defer cancel()
 	seen, found := 0, 0
 	// On an error, the message is sent without examples.
-	_ = audit.EachRecord(ctx, s.Spool, j.Failed, func(r *record.Record) error {
+	_ = audit.EachFailed(ctx, s.Spool, audit.PartsOf(j, buckets), nil, func(r *record.Record) error {
 		if i, ok := byClass[r.Class]; ok && all[i].Key == "" {
 			all[i].Key, all[i].Cause = r.Key, r.Reason
 			found++

@@ -222,21 +222,21 @@ func linesOf(t *fsm.Task) audit.LineRange {
 // is empty, at the given stage. It returns the token for the next page, or "" after the last one.
 func (rd *Reader) readPage(ctx context.Context, p *page, job *fsm.Job, from string, start int,
 	take func(line []byte) error, lost func(fsm.LostRange) error,
-) (rest string, missing *client.Missing, err error) {
+) (rest string, err error) {
 	w, err := rd.jobView(job)
 	if err != nil {
-		return "", nil, err
+		return "", err
 	}
 	listing := listingID(w.job, true)
 	c, err := parseCursor(from, listing, start)
 	if err != nil {
-		return "", nil, err
+		return "", err
 	}
 	if c, err = p.fill(ctx, w, c, take, lost); err != nil {
-		return "", nil, fmt.Errorf("read records of job %s: %w", job.ID, err)
+		return "", fmt.Errorf("read records of job %s: %w", job.ID, err)
 	}
 	if c.stage < stageEnd {
 		rest = c.token(listing)
 	}
-	return rest, rd.describeMissing(ctx, p.missing), nil
+	return rest, nil
 }

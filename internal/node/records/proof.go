@@ -43,10 +43,29 @@ type proof struct {
 	err      error
 }
 
-// proofKey returns a cache key that changes whenever the job's records do.
-func proofKey(j *fsm.Job) ([32]byte, error) {
-	text, err := json.Marshal([]any{listingID(j, true), j.State, j.Counts, j.Finished, j.TasksLost, j.TasksDone, j.Audit, j.Failed, j.LostRanges})
-	return sha256.Sum256(text), err
+// proofKey returns a cache key that changes whenever the records of the job or its children do.
+func (rd *Reader) proofKey(j *fsm.Job) (key [32]byte, err error) {
+	var buckets []api.BucketJob
+	if j.IsParent() {
+		if _, buckets, err = rd.buckets(j); err != nil {
+			return key, err
+		}
+	}
+	h := sha256.New()
+	enc := json.NewEncoder(h)
+	add := func(j *fsm.Job) error {
+		return enc.Encode([]any{
+			listingID(j, true), j.State, j.Counts, j.Finished, j.TasksLost, j.TasksDone, j.Audit, j.Failed, j.LostRanges, api.NewBucket(j),
+		})
+	}
+	err = add(j)
+	for i := range buckets {
+		err = cmp.Or(err, enc.Encode(&buckets[i].Bucket))
+		if buckets[i].Child != nil {
+			err = cmp.Or(err, add(buckets[i].Child))
+		}
+	}
+	return [32]byte(h.Sum(nil)), err
 }
 
 // Proof returns the signed proof of a job for the API. While the proof is being computed, the
@@ -69,7 +88,7 @@ func (rd *Reader) Proof(_ context.Context, j *fsm.Job) (*client.Proof, error) {
 
 // get returns the proof for the job's current state, and starts computing it if it is not cached.
 func (c *proofCache) get(rd *Reader, j *fsm.Job) (*proof, error) {
-	key, err := proofKey(j)
+	key, err := rd.proofKey(j)
 	if err != nil {
 		return nil, fmt.Errorf("create proof for job %s: %w", j.ID, err)
 	}
@@ -116,6 +135,10 @@ func (rd *Reader) prove(ctx context.Context, j *fsm.Job, read *atomic.Int64) (se
 	if err != nil {
 		return nil, false, err
 	}
+	before, err := rd.proofKey(j)
+	if err != nil {
+		return nil, false, err
+	}
 	about := report.About(j, spec)
 	about.WorkedBy = (&client.Job{WorkedBy: rd.workersOf(j)}).WorkerNames()
 	records := report.NewSummary(&about)
@@ -138,6 +161,10 @@ func (rd *Reader) prove(ctx context.Context, j *fsm.Job, read *atomic.Int64) (se
 	}
 	if w, err := rd.jobView(j); err != nil || listingID(w.job, true) != listingID(j, true) {
 		// The records that were read belong to a later pass.
+		return nil, false, cmp.Or[error](err, api.StaleToken())
+	}
+	if after, err := rd.proofKey(j); err != nil || after != before {
+		// A child changed, so its bucket's record may not describe the records that were read.
 		return nil, false, cmp.Or[error](err, api.StaleToken())
 	}
 	if err := records.State(ctx, &about); err != nil {

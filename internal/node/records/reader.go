@@ -95,73 +95,116 @@ func (rd *Reader) describeMissing(ctx context.Context, unread client.Missing) *c
 
 // Errors implements api.Inquiries. It lists the failed keys, followed by the abandoned key ranges.
 func (rd *Reader) Errors(ctx context.Context, j *fsm.Job, from string, limit int) (*client.ErrorList, error) {
+	if j.IsParent() {
+		return rd.parentErrors(ctx, j, from, limit)
+	}
 	list := &client.ErrorList{Errors: []client.KeyError{}}
+	p := rd.newErrorPage(limit)
 	var err error
+	list.Continue, err = rd.readErrors(ctx, p, j, "", from, list)
+	list.Missing = rd.describeMissing(ctx, p.missing)
+	return list, err
+}
+
+// newErrorPage returns a page that keeps local copies of the segments that it reads, because there
+// are few and every status request reads them.
+func (rd *Reader) newErrorPage(limit int) *page {
 	p := rd.newPage(limit)
-	// Keep local copies of these segments, because there are few and every status request reads
-	// them.
 	p.Get = rd.Spool.Get
-	list.Continue, list.Missing, err = rd.readPage(ctx, p, j, from, stageRetry, func(line []byte) error {
+	return p
+}
+
+// readErrors appends a job's errors to list until p is full. bucket is "" unless the list is that
+// of the job's parent.
+func (rd *Reader) readErrors(ctx context.Context, p *page, j *fsm.Job, bucket, from string, list *client.ErrorList) (string, error) {
+	shown := func(key string) string { return audit.KeyInBucket(bucket, store.RedactKey(key)) }
+	return rd.readPage(ctx, p, j, from, stageRetry, func(line []byte) error {
 		r, err := record.Decode(line)
 		if err == nil {
-			list.Errors = append(list.Errors, client.NewKeyError(store.RedactKey(r.RawKey()), r.Class, r.Reason))
+			list.Errors = append(list.Errors, client.NewKeyError(shown(r.RawKey()), r.Class, r.Reason))
 		}
 		return err
 	}, func(l fsm.LostRange) error {
-		e := client.NewKeyError(store.RedactKey(string(l.Task.From)), l.Class, audit.RangeReason(l))
+		e := client.NewKeyError(shown(string(l.Task.From)), l.Class, audit.RangeReason(l))
 		e.GivenUp = true
 		list.Errors = append(list.Errors, e)
 		return nil
 	})
-	return list, err
 }
 
 // Records implements api.Inquiries.
 func (rd *Reader) Records(ctx context.Context, j *fsm.Job, from string, limit int) (*client.RecordList, error) {
+	if j.IsParent() {
+		return rd.parentRecords(ctx, j, from, limit)
+	}
 	list := &client.RecordList{Records: []json.RawMessage{}}
+	p := rd.newPage(limit)
 	var err error
-	list.Continue, list.Missing, err = rd.readPage(ctx, rd.newPage(limit), j, from, stageAudit, func(line []byte) error {
-		list.Records = append(list.Records, audit.RedactRecord(line))
-		return nil
-	}, nil)
+	list.Continue, err = rd.readRecords(ctx, p, j, "", from, list)
+	list.Missing = rd.describeMissing(ctx, p.missing)
 	return list, err
+}
+
+// readRecords is like readErrors, but for all records.
+func (rd *Reader) readRecords(ctx context.Context, p *page, j *fsm.Job, bucket, from string, list *client.RecordList) (string, error) {
+	return rd.readPage(ctx, p, j, from, stageAudit, func(line []byte) error {
+		line, err := audit.InBucket(bucket, audit.RedactRecord(line))
+		if err == nil {
+			list.Records = append(list.Records, line)
+		}
+		return err
+	}, nil)
 }
 
 // Totals implements api.Inquiries.
 func (rd *Reader) Totals(ctx context.Context, j *fsm.Job, from string) (*client.Totals, error) {
-	w, err := rd.jobView(j)
+	j, buckets, err := rd.buckets(j)
 	if err != nil {
 		return nil, err
 	}
-	spec, err := job.DecodeSpec(w.job)
+	spec, err := job.DecodeSpec(j)
 	if err != nil {
 		return nil, err
 	}
-	listing := listingID(w.job, false)
-	c, err := parseCursor(from, listing, stageAudit)
-	if err != nil {
-		return nil, err
-	}
-	if w.job.Finished == 0 || w.job.Unseen {
+	if j.Finished == 0 || j.Unseen {
 		// Do not report unused patterns if the pass is unfinished or may have used other patterns.
 		spec.Filter = fsm.FilterSpec{}
 	}
 	e, p := audit.NewSummary(spec.Filter), rd.newPage(0)
-	err = p.Lines(ctx, audit.LinesFrom(w.job.Audit, c.at), e.AddLine)
-	if err != nil && !errors.Is(err, audit.ErrStopReading) {
-		return nil, fmt.Errorf("summarize records of job %s: %w", j.ID, err)
+	var rest string
+	if j.IsParent() {
+		rest, err = rd.summarizeParent(ctx, p, j, from, e)
+	} else {
+		rest, err = summarize(ctx, p, j, from, e)
+	}
+	if err != nil {
+		return nil, err
 	}
 	t := &client.Totals{
-		Job: api.NewJob(w.job), Type: w.job.Type, Classes: w.job.Classes, Evidence: e.Sum(),
+		Job: api.NewJob(j), Type: j.Type, Classes: j.Classes, Evidence: e.Sum(), Continue: rest,
 		Verify: spec.Verify, HashedBefore: spec.Destination != nil && strings.HasPrefix(spec.Destination.URL, "file:"), Missing: rd.describeMissing(ctx, p.missing),
 	}
 	t.Evidence.Filtered, t.Evidence.KeptFor = audit.StableKeys(e.Filtered), audit.StableKeys(e.KeptFor)
 	t.Evidence.Compared = audit.ComparedIn(spec.Verify, e.Compared)
-	t.Job.WorkedBy = rd.workersOf(w.job)
-	if err != nil {
-		t.Continue = cursor{at: p.Next}.token(listing)
-	}
+	t.Job.WorkedBy, t.Job.Buckets = rd.workersOf(j), api.SummarizeBuckets(j, buckets)
 	return t, nil
+}
+
+// summarize adds a job's records to e until p ends, and returns the token for the next page.
+func summarize(ctx context.Context, p *page, j *fsm.Job, from string, e *audit.Summary) (rest string, err error) {
+	listing := listingID(j, false)
+	c, err := parseCursor(from, listing, stageAudit)
+	if err != nil {
+		return "", err
+	}
+	err = p.Lines(ctx, audit.LinesFrom(j.Audit, c.at), e.AddLine)
+	if errors.Is(err, audit.ErrStopReading) {
+		return cursor{at: p.Next}.token(listing), nil
+	}
+	if err != nil {
+		return "", fmt.Errorf("summarize records of job %s: %w", j.ID, err)
+	}
+	return "", nil
 }
 
 // workersOf returns the nodes that worked on a job's current pass.

@@ -52,6 +52,9 @@ const searchFields = 7
 
 // Trace implements api.Inquiries.
 func (rd *Reader) Trace(ctx context.Context, j *fsm.Job, key, from string) (*client.Trace, error) {
+	if j.IsParent() {
+		return rd.parentTrace(ctx, j, key, from)
+	}
 	w, err := rd.jobView(j)
 	if err != nil {
 		return nil, err
@@ -72,13 +75,18 @@ func (rd *Reader) Trace(ctx context.Context, j *fsm.Job, key, from string) (*cli
 	return s.trace, nil
 }
 
+// newTrace returns a trace of a key that has no findings yet.
+func newTrace(j *fsm.Job, key string) *client.Trace {
+	d := api.NewJob(j)
+	return &client.Trace{
+		ObjectKey: client.NewKey(key), Job: j.ID, Pass: j.Pass, State: j.ShownState(),
+		StartedAt: d.StartedAt, FinishedAt: d.FinishedAt, Records: []json.RawMessage{},
+	}
+}
+
 func (rd *Reader) newSearch(w jobView, key, from string) (*search, error) {
 	s := &search{key: key, mark: keyMarker(key), page: rd.newPage(0), names: rd.Names, local: rd.Local}
-	started := api.NewJob(w.job)
-	s.trace = &client.Trace{
-		ObjectKey: client.NewKey(key), Job: w.job.ID, Pass: w.job.Pass, State: w.job.ShownState(),
-		StartedAt: started.StartedAt, FinishedAt: started.FinishedAt, Records: []json.RawMessage{},
-	}
+	s.trace = newTrace(w.job, key)
 	s.page.Lost = func(m *client.Missing) { s.lost += m.Records }
 	if from == "" {
 		return s, nil

@@ -1,0 +1,147 @@
+package client
+
+import (
+	"context"
+	"net/url"
+	"strconv"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// Values of BucketSetting.Outcome.
+const (
+	SettingCopied    = "copied"     // the destination has an equivalent setting
+	SettingAdapted   = "adapted"    // the destination has a similar setting; the reason gives the change
+	SettingNotCopied = "not copied" // the destination's setting differs from the source's
+)
+
+// BucketSetting is the outcome of one bucket setting.
+type BucketSetting struct {
+	Name    string `json:"name"`             // For example versioning or cors.
+	Outcome string `json:"outcome"`          // One of "copied", "adapted" and "not copied".
+	Reason  string `json:"reason,omitempty"` // Why the setting was adapted or not copied.
+}
+
+// Bucket is the outcome of one bucket in a job's current or most recent pass.
+type Bucket struct {
+	Name        string `json:"name"`        // The bucket's name at the source.
+	Destination string `json:"destination"` // The bucket's name at the destination.
+	Job         string `json:"job"`         // ID of the job that copies the bucket.
+	// One of queued, running, succeeded, failed, canceled and vanished. A vanished bucket was in the
+	// previous pass, but no longer exists at the source.
+	State    fsm.BucketState `json:"state"`
+	Class    string          `json:"class,omitempty"`   // Error class of the reason.
+	Reason   string          `json:"reason,omitempty"`  // Why the bucket failed.
+	Created  bool            `json:"created,omitempty"` // Whether the job created the destination bucket.
+	Settings []BucketSetting `json:"settings,omitempty"`
+	Found    int64           `json:"found"`  // Number of objects processed.
+	Copied   int64           `json:"copied"` // Number of objects copied.
+	Failed   int64           `json:"failed"` // Number of objects that failed.
+	Bytes    int64           `json:"bytes"`  // Total size of the objects processed.
+}
+
+// NotCopied returns the settings that were not copied.
+func (b *Bucket) NotCopied() (settings []BucketSetting) {
+	for _, s := range b.Settings {
+		if s.Outcome == SettingNotCopied {
+			settings = append(settings, s)
+		}
+	}
+	return settings
+}
+
+// maxBucketExamples is the maximum length of each list in a BucketSummary.
+const maxBucketExamples = 10
+
+// BucketSummary summarizes the buckets of a job that copies all buckets.
+type BucketSummary struct {
+	Total       int64            `json:"total"`             // Number of buckets, excluding those that have vanished.
+	States      map[string]int64 `json:"states"`            // Number of buckets in each state.
+	Created     int64            `json:"created,omitempty"` // Number of destination buckets that the job created.
+	Failed      int64            `json:"failed"`
+	FirstFailed []Bucket         `json:"first_failed,omitempty"` // The first 10 failed buckets, by name.
+	// NotCopied is the number of buckets with a setting that was not copied.
+	NotCopied      int64    `json:"settings_not_copied,omitempty"`
+	FirstNotCopied []Bucket `json:"first_settings_not_copied,omitempty"` // The first 10 of those buckets, by name.
+	Adapted        int64    `json:"settings_adapted,omitempty"`          // Number of buckets with a setting that was adapted.
+	// Warnings describes the entries of buckets.include and buckets.rename that matched no bucket.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// Add counts one bucket.
+func (s *BucketSummary) Add(b *Bucket) {
+	if s.States == nil {
+		s.States = map[string]int64{}
+	}
+	s.States[string(b.State)]++
+	if b.State == fsm.BucketVanished {
+		return
+	}
+	s.Total++
+	if b.Created {
+		s.Created++
+	}
+	count := func(n *int64, first *[]Bucket) {
+		*n++
+		if len(*first) < maxBucketExamples {
+			*first = append(*first, *b)
+		}
+	}
+	if b.State == fsm.BucketFailed {
+		count(&s.Failed, &s.FirstFailed)
+	}
+	if len(b.NotCopied()) > 0 {
+		count(&s.NotCopied, &s.FirstNotCopied)
+	}
+	for _, setting := range b.Settings {
+		if setting.Outcome == SettingAdapted {
+			s.Adapted++
+			break
+		}
+	}
+}
+
+// StateCount is the number of buckets in one state.
+type StateCount struct {
+	State   fsm.BucketState
+	Buckets int64
+}
+
+// ByState returns the states that have buckets, in the order in which they are displayed.
+func (s *BucketSummary) ByState() (counts []StateCount) {
+	for _, state := range []fsm.BucketState{
+		fsm.BucketSucceeded, fsm.BucketFailed, fsm.BucketCanceled, fsm.BucketRunning, fsm.BucketQueued, fsm.BucketVanished,
+	} {
+		if n := s.States[string(state)]; n > 0 {
+			counts = append(counts, StateCount{state, n})
+		}
+	}
+	return counts
+}
+
+// BucketList is the response to GET /v1/jobs/ID/buckets. Buckets are ordered by their names at the
+// source.
+type BucketList struct {
+	Buckets []Bucket `json:"buckets"`
+	Next    string   `json:"next,omitempty"` // The `after` value for the next page; empty on the last page.
+	Freshness
+}
+
+// Buckets returns a page of a job's buckets, starting after the given name. If limit is 0, the node
+// chooses the page size.
+func (c *Client) Buckets(ctx context.Context, id, after string, limit int) (*BucketList, error) {
+	query := url.Values{"after": {after}}
+	if limit > 0 {
+		query.Set("limit", strconv.Itoa(limit))
+	}
+	return get[BucketList](ctx, c, jobPath(id)+"/buckets?"+query.Encode())
+}
+
+// Versions counts the object versions of a job that copies or compares histories.
+type Versions struct {
+	Versions       int64 `json:"versions"`        // Versions confirmed at the destination, excluding delete markers.
+	Markers        int64 `json:"markers"`         // Delete markers confirmed at the destination.
+	VersionsCopied int64 `json:"versions_copied"` // Versions that this pass wrote.
+	MarkersCopied  int64 `json:"markers_copied"`  // Delete markers that this pass wrote.
+	Locked         int64 `json:"locked"`          // Versions with a retention period or a legal hold.
+}

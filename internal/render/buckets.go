@@ -1,0 +1,161 @@
+package render
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
+)
+
+// BucketStatesText formats the number of buckets by state, such as "3 buckets: 2 succeeded, 1
+// failed".
+func BucketStatesText(s *client.BucketSummary) string {
+	text := display.Plural(s.Total, "bucket", "buckets")
+	var states []string
+	for _, c := range s.ByState() {
+		states = append(states, humanize.Comma(c.Buckets)+" "+string(c.State))
+	}
+	if len(states) > 0 {
+		text += ": " + strings.Join(states, ", ")
+	}
+	if s.Created > 0 {
+		text += "; " + humanize.Comma(s.Created) + " created"
+	}
+	return text
+}
+
+// BucketName formats a bucket's name, followed by its name at the destination if that differs.
+func BucketName(source, destination string) string {
+	if destination == "" || destination == source {
+		return display.Printable(source)
+	}
+	return display.Printable(source) + " -> " + display.Printable(destination)
+}
+
+// BucketLines describes the buckets of a job, or returns nil if it has nothing to report about
+// buckets. The first line is a summary. listCommand is the command that lists all buckets.
+func BucketLines(j *client.Job, listCommand string) (lines []string) {
+	if j.Bucket != nil {
+		return OneBucketLines(j.Bucket)
+	}
+	s := j.Buckets
+	if s == nil {
+		return nil
+	}
+	lines = []string{BucketStatesText(s)}
+	for i := range s.FirstFailed {
+		b := &s.FirstFailed[i]
+		lines = append(lines, "  "+BucketName(b.Name, b.Destination)+"  "+StateText(fsm.JobState(b.State), b.Reason))
+	}
+	lines = appendMore(lines, s.Failed-int64(len(s.FirstFailed)))
+	if s.NotCopied > 0 {
+		what := " not copied:"
+		if j.Type == fsm.TypeVerify {
+			what = " different:"
+		}
+		lines = append(lines, "settings of "+display.Plural(s.NotCopied, "bucket are", "buckets are")+what)
+	}
+	for i := range s.FirstNotCopied {
+		b := &s.FirstNotCopied[i]
+		for _, setting := range b.NotCopied() {
+			lines = append(lines, "  "+display.Printable(b.Name)+"  "+display.Printable(setting.Name+": "+setting.Reason))
+		}
+	}
+	lines = appendMore(lines, s.NotCopied-int64(len(s.FirstNotCopied)))
+	if s.Adapted > 0 {
+		lines = append(lines, "settings of "+display.Plural(s.Adapted, "bucket", "buckets")+" were adapted")
+	}
+	for _, warning := range s.Warnings {
+		lines = append(lines, "warning: "+display.Printable(warning))
+	}
+	if s.Failed+s.NotCopied+s.Adapted > 0 && listCommand != "" {
+		lines = append(lines, "to list all buckets: "+listCommand)
+	}
+	return lines
+}
+
+func appendMore(lines []string, n int64) []string {
+	if n <= 0 {
+		return lines
+	}
+	return append(lines, "  … and "+humanize.Comma(n)+" more")
+}
+
+// OneBucketLines describes the destination bucket of a job, followed by a line for each setting.
+func OneBucketLines(b *client.Bucket) []string {
+	lines := []string{"bucket " + display.Printable(b.Destination) + " already existed"}
+	if b.Created {
+		lines[0] = "bucket " + display.Printable(b.Destination) + " was created"
+	}
+	for _, s := range b.Settings {
+		lines = append(lines, "  "+display.Printable(audit.SettingText(s)))
+	}
+	return lines
+}
+
+// VersionsText formats the versions and delete markers of a job that handles histories.
+func VersionsText(v *client.Versions, jobType string) string {
+	text := fmt.Sprintf("%s and %s confirmed at the destination", display.Plural(v.Versions, "version", "versions"),
+		display.Plural(v.Markers, "delete marker", "delete markers"))
+	if cmp.Or(jobType, fsm.TypeCopy) == fsm.TypeCopy {
+		text += fmt.Sprintf(", of which %s and %s were copied", humanize.Comma(v.VersionsCopied), humanize.Comma(v.MarkersCopied))
+	}
+	if v.Locked > 0 {
+		text += "; " + humanize.Comma(v.Locked) + " locked"
+	}
+	return text
+}
+
+// printBuckets prints the job's versions, and the outcome of its bucket or buckets.
+func (r *Report) printBuckets(p *Printer) {
+	if v := r.Job.Versions; v != nil {
+		p.Line("%s", VersionsText(v, r.Type))
+	}
+	for i, line := range BucketLines(&r.Job, r.BucketsHint) {
+		if i == 0 {
+			p.Line("")
+		}
+		p.Line("%s", line)
+	}
+}
+
+// bucketsHeadline returns the end of the headline for a finished job whose buckets did not all
+// succeed, or are all empty. It returns "" for any other job.
+func (r *Report) bucketsHeadline() string {
+	s := r.Job.Buckets
+	switch {
+	case s == nil:
+		return ""
+	case s.Failed > 0 && r.Type == fsm.TypeVerify:
+		return fmt.Sprintf("%s of %s did not pass the check", humanize.Comma(s.Failed), display.Plural(s.Total, "bucket", "buckets"))
+	case s.Failed > 0:
+		return fmt.Sprintf("%s of %s failed", humanize.Comma(s.Failed), display.Plural(s.Total, "bucket", "buckets"))
+	case r.Job.State == fsm.Failed:
+		return "but " + display.Printable(r.Job.Reason)
+	case r.Job.Objects.Found+r.Job.Objects.Extra == 0:
+		return "the selected buckets have no objects"
+	}
+	return ""
+}
+
+// settingsCaveat returns a suffix for the headline if bucket settings were not copied, or "".
+func (r *Report) settingsCaveat() string {
+	if r.Job.FinishedAt == nil || !SettingsNotCopied(&r.Job) {
+		return ""
+	}
+	if r.Type == fsm.TypeVerify {
+		return "; some bucket settings differ"
+	}
+	return "; some bucket settings were not copied"
+}
+
+// SettingsNotCopied reports whether any bucket of j has a setting that differs from the source's.
+func SettingsNotCopied(j *client.Job) bool {
+	return j.Buckets != nil && j.Buckets.NotCopied > 0 || j.Bucket != nil && len(j.Bucket.NotCopied()) > 0
+}
