@@ -87,7 +87,7 @@ func withoutSecrets(spec []byte) json.RawMessage {
 	return marshal(fields)
 }
 
-// WithSecrets returns a copy of a child whose spec is derived from its parent's current one, so that
+// WithSecrets returns a copy of a child with its parent's current spec and limits, so that
 // its stores can be opened even if it is not running. It returns any other job unchanged.
 func (s *State) WithSecrets(job *Job) *Job {
 	parent := s.jobs[job.Parent]
@@ -95,7 +95,7 @@ func (s *State) WithSecrets(job *Job) *Job {
 		return job
 	}
 	job = clone(job)
-	job.Spec = newSpecTemplate(parent.Spec).child(job.ID, job.Child.Bucket)
+	job.Spec, job.Limits = newSpecTemplate(parent.Spec).child(job.ID, job.Child.Bucket), childLimits(parent)
 	return job
 }
 

@@ -41,6 +41,7 @@ func everyCommand() []Command {
 		CloseUpload{Task: 1, Epoch: 2, Key: []byte("k")},
 		FoldSegments{Job: "j", Nonce: testNonce, Failed: true, ToDelete: true, First: []byte("f"), Count: 2, Manifest: Segment{Name: []byte("n"), Lines: 1, Manifest: true}},
 		CarryEvidence{Job: "j", Nonce: testNonce, Incarnation: 1, Pass: 2, Audit: *segment('a', 3), Merge: true, Merged: segment('m', 4)},
+		ListBuckets{Job: "j", Nonce: testNonce, Revision: 1, Offset: 2, Buckets: []BucketPair{{"a", "b", "r"}}},
 		RemoveJob{Job: "j", Nonce: testNonce},
 		RedoJob{Job: "j", Nonce: testNonce, Paused: true, At: 1},
 		AbandonPass{Job: "j", Nonce: testNonce, At: 1},

@@ -113,9 +113,10 @@ func (as *assigner) planInput() *planInput {
 	return b
 }
 
-// runningJobs returns the jobs that are running a pass, ordered by ID.
+// runningJobs returns the jobs that are running a pass, ordered by ID. It omits parents, which have
+// no tasks.
 func runningJobs(state *fsm.State) []*fsm.Job {
-	return slices.DeleteFunc(state.Active(), func(job *fsm.Job) bool { return job.State != fsm.Running })
+	return slices.DeleteFunc(state.Active(), func(job *fsm.Job) bool { return job.State != fsm.Running || job.IsParent() })
 }
 
 // nodeView builds the planner's view of a node. The node has free slots only if it has a waiting

@@ -46,7 +46,7 @@ func (pt *preflightTracker) requestsFor(state *fsm.State, s *session) (out []pro
 		jobs = pt.activeJobs.list(state)
 	}
 	for _, job := range jobs {
-		if ready[job.ID] || !s.eligible(job) {
+		if ready[job.ID] || !s.eligible(job) || job.IsParent() && job.State == fsm.Running {
 			continue
 		}
 		key, active := pt.activeJobs.activeKey(job)
@@ -56,7 +56,9 @@ func (pt *preflightTracker) requestsFor(state *fsm.State, s *session) (out []pro
 		if at, asked := s.preflightAsked[key]; asked && now-at < preflightTimeout {
 			continue
 		}
-		if p, known := s.preflights[key]; known && (now-p.at < p.retryDelay() || pt.evaluate(job, key, &p.Preflight).verdict == able) {
+		p, known := s.preflights[key]
+		known = known && (p.Listing == nil || now-p.at < maxListingAge)
+		if known && (now-p.at < p.retryDelay() || pt.evaluate(job, key, &p.Preflight).verdict == able) {
 			continue
 		}
 		out = append(out, protocol.PreflightTask{Job: jobInfo(job), Key: key})
@@ -84,8 +86,8 @@ func (s *session) stampPreflight(p protocol.Preflight, mono time.Duration, now t
 
 // sweep drops the preflights of passes that are no longer active, so that a job is checked again
 // when it is resumed. It also drops preflights for an older revision of a job if an edit could
-// change the result: either the preflight failed, or the job has not started and may now have a
-// different source or destination.
+// change the result: the preflight failed or selected buckets, or the job has not started and may
+// now have a different source or destination.
 func (pt *preflightTracker) sweep(state *fsm.State) {
 	active := map[protocol.JobKey]uint64{}
 	for _, job := range pt.activeJobs.list(state) {
@@ -109,7 +111,7 @@ func (pt *preflightTracker) sweep(state *fsm.State) {
 		for key, p := range s.preflights {
 			if revision, ok := active[key]; !ok || s.excluded(state.Job(key.ID)) {
 				delete(s.preflights, key)
-			} else if p.Revision < revision && (!p.OK || state.Job(key.ID).Pass == 0) {
+			} else if p.Revision < revision && (!p.OK || p.Listing != nil || state.Job(key.ID).Pass == 0) {
 				delete(s.preflights, key)
 				delete(s.preflightAsked, key)
 				// Wake the poll again, because the edit may have woken it before this sweep dropped
@@ -266,6 +268,9 @@ func (pt *preflightTracker) joinReasons(reasons []Eligibility) string {
 // eligibilities returns each node's eligibility for a job, ordered by node ID, or nil if the job
 // has no active pass. The parameter waits is true if waitReason returned a reason for the job.
 func (pt *preflightTracker) eligibilities(state *fsm.State, job *fsm.Job, waits bool) (out []Eligibility) {
+	if children := state.RunningChildren(job.ID); len(children) > 0 {
+		job = children[0] // A running parent has no preflights of its own.
+	}
 	key, active := pt.activeJobs.activeKey(job)
 	if !active {
 		return nil

@@ -66,6 +66,9 @@ type LeaderConfig struct {
 	// CarryEvidence prepares the command for a job whose EvidenceDue is true. If it is nil, passes
 	// finish without the evidence of earlier ones.
 	CarryEvidence func(ctx context.Context, job *fsm.Job) (fsm.CarryEvidence, error)
+	// AbortUploads aborts the multipart uploads of a parent's children, before its next pass abandons
+	// their unfinished passes. It may be nil.
+	AbortUploads func(ctx context.Context, parent *fsm.Job) error
 	// OutstandingLimit is the number of unfinished copy tasks above which a job's scans are paused.
 	// The default is 2,000.
 	OutstandingLimit int
@@ -134,7 +137,7 @@ func NewLeader(cfg LeaderConfig) *Leader {
 	cfg.RetryAfter = positiveOr(cfg.RetryAfter, time.Minute)
 	cfg.ArchivedEvery = positiveOr(cfg.ArchivedEvery, defaultArchivedEvery)
 	cfg.TaskStall = positiveOr(cfg.TaskStall, defaultTaskStall)
-	protocol.RequireFields(cfg, "Node", "Alive", "Called", "Departed", "Retries", "Notifier", "Critical", "Hold", "CarryEvidence")
+	protocol.RequireFields(cfg, "Node", "Alive", "Called", "Departed", "Retries", "Notifier", "Critical", "Hold", "CarryEvidence", "AbortUploads")
 	return &Leader{cfg: cfg, changed: make(chan struct{})}
 }
 

@@ -74,6 +74,7 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 		cfg: cfg, mu: mu, began: began, batch: r.batch, sessions: sessions, yielding: yielding, policy: policy, evidence: r.evidence,
 		activeJobs: r.activeJobs, preflight: r.preflight, chooser: r.chooser, progress: r.progress, afterRound: r.forgetJobs,
 		memos: memos[protocol.JobKey, passMemo]{}, retryAfter: map[string]time.Duration{}, stuckSince: map[string]time.Duration{},
+		parents: &parentStarter{cfg: cfg, wake: r.wake, sessions: sessions, aborts: map[protocol.JobKey]chan struct{}{}},
 	}
 
 	r.fair = &fairShare{
@@ -110,6 +111,7 @@ func (r *leadership) run(ctx context.Context) {
 	wg.Go(func() { r.runOutbox(ctx) })
 	wg.Go(func() { r.watchLevel(ctx) })
 	wg.Wait()
+	r.passes.parents.aborting.Wait()
 }
 
 // runOutbox delivers notices until ctx is canceled. It does nothing if there is no Notifier.

@@ -37,6 +37,7 @@ type passController struct {
 	chooser    *placeChooser
 	progress   *progressTracker
 	evidence   *evidenceCarrier
+	parents    *parentStarter
 	afterRound func(state *fsm.State, active map[protocol.JobKey]bool) // called with mu held
 
 	memos memos[protocol.JobKey, passMemo]
@@ -54,6 +55,7 @@ type passMemo struct {
 
 func (ctl *passController) forget(state *fsm.State, active map[protocol.JobKey]bool, gone func(id string) bool) {
 	deleteKeys(ctl.memos, func(key protocol.JobKey) bool { return !active[key] })
+	deleteKeys(ctl.parents.aborts, func(key protocol.JobKey) bool { return !active[key] })
 	deleteKeys(ctl.retryAfter, gone)
 	deleteKeys(ctl.stuckSince, func(id string) bool {
 		job := state.Job(id)
@@ -63,7 +65,7 @@ func (ctl *passController) forget(state *fsm.State, active map[protocol.JobKey]b
 
 // round proposes the job-level commands that are due, such as starting or finishing a pass.
 func (ctl *passController) round(ctx context.Context) {
-	cmds, jobs := ctl.commands()
+	cmds, jobs := ctl.commands(ctx)
 	for i, o := range ctl.batch.propose(ctx, cmds...) {
 		err := cmp.Or(o.err, o.result.Err)
 		if err == nil {
@@ -81,7 +83,7 @@ func (ctl *passController) round(ctx context.Context) {
 
 // commands returns the command that is due for each active job, if any, along with the jobs' IDs.
 // It also samples the progress of running jobs.
-func (ctl *passController) commands() (cmds []fsm.Command, jobs []string) {
+func (ctl *passController) commands(ctx context.Context) (cmds []fsm.Command, jobs []string) {
 	ctl.mu.Lock()
 	defer ctl.mu.Unlock()
 	now := ctl.cfg.Clock.Monotonic()
@@ -107,11 +109,11 @@ func (ctl *passController) commands() (cmds []fsm.Command, jobs []string) {
 			switch {
 			case cmd != nil:
 			case ok:
-				cmd = ctl.commandFor(state, job, key)
+				cmd = ctl.commandFor(ctx, state, job, key)
 			default:
 				cmd = ctl.policy.retryCommand(state, job)
 			}
-			if startsJob(cmd) {
+			if startsJob(cmd) && job.Parent == "" { // a child is covered by its parent's turn
 				if room == 0 || job.Pass == 0 && ctl.awaitsLateWrites(state, key, now) {
 					continue
 				}
@@ -144,7 +146,12 @@ func freeJobSlots(state *fsm.State) int {
 	if limit == 0 {
 		return -1
 	}
-	return max(limit-len(runningJobs(state)), 0)
+	for _, job := range state.Active() {
+		if job.State == fsm.Running && job.Parent == "" {
+			limit--
+		}
+	}
+	return max(limit, 0)
 }
 
 // sortByStartOrder sorts jobs into the order in which they start: highest priority first, then
@@ -157,7 +164,7 @@ func sortByStartOrder(jobs []*fsm.Job) []*fsm.Job {
 }
 
 // commandFor returns the command that is due for a job, or nil if there is none.
-func (ctl *passController) commandFor(state *fsm.State, job *fsm.Job, key protocol.JobKey) fsm.Command {
+func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job *fsm.Job, key protocol.JobKey) fsm.Command {
 	if job.State == fsm.Running && job.Unfinished > 0 && ctl.policy.isStopping(job) {
 		return ctl.stopCommand(state, job)
 	}
@@ -171,7 +178,7 @@ func (ctl *passController) commandFor(state *fsm.State, job *fsm.Job, key protoc
 		}
 		return ctl.policy.finishCommand(state, job, stamp)
 	}
-	if job.State == fsm.Running && ctl.preflight.anyReady(job) {
+	if job.State == fsm.Running && (job.IsParent() || ctl.preflight.anyReady(job)) {
 		delete(ctl.stuckSince, job.ID)
 		return nil
 	}
@@ -191,6 +198,8 @@ func (ctl *passController) commandFor(state *fsm.State, job *fsm.Job, key protoc
 		return nil
 	}
 	switch {
+	case passed != nil && job.IsParent():
+		return ctl.parents.command(ctx, job, *cmp.Or(passed.Listing, &protocol.BucketListing{}), stamp)
 	case passed != nil && job.State != fsm.Running:
 		start := fsm.StartPass{
 			Job: job.ID, Nonce: job.Nonce, Pass: job.Pass + 1, At: stamp,
@@ -272,11 +281,14 @@ const stopGrace = 30 * time.Second
 // stopCommand winds down a stopping job, and returns the command that pauses it once its tasks have
 // been released. If the job is out of time, its tasks are asked to yield, and are revoked after
 // stopGrace. If its quota is used up, copy tasks stop on their own after copying what they
-// reserved. The caller must hold mu.
+// reserved. A parent winds down its children. The caller must hold mu.
 func (ctl *passController) stopCommand(state *fsm.State, job *fsm.Job) fsm.Command {
+	if job.Parent != "" {
+		return nil
+	}
 	now := ctl.cfg.Clock.Now()
 	late, held := timeUp(job, now), false
-	for t := range state.LeasedOf(job.ID) {
+	for t := range familyTasks(state, job, state.LeasedOf) {
 		held = true
 		if _, asked := ctl.yielding[protocol.TaskEpochOf(t)]; !asked && (late || t.Kind == fsm.ScanTask) {
 			ctl.yielding[protocol.TaskEpochOf(t)] = t.Node

@@ -80,7 +80,11 @@ func nextPassAt(job *fsm.Job, end int64) int64 {
 // finishCommand returns the command that finishes the job's pass and plans any retry and the next
 // pass.
 func (pp *passPolicy) finishCommand(state *fsm.State, job *fsm.Job, now int64) fsm.Command {
-	c := fsm.FinishPass{Job: job.ID, Nonce: job.Nonce, Pass: job.Pass, RetryAt: pp.retryAt(state, job, now), At: now}
+	c := fsm.FinishPass{Job: job.ID, Nonce: job.Nonce, Pass: job.Pass, At: now}
+	if job.Parent != "" {
+		return c // the parent plans retries and passes
+	}
+	c.RetryAt = pp.retryAt(state, withChildFailures(state, job), now)
 	c.Settled = job.Limits.Schedule.UntilSettled && !job.Settled && schedule.Settles(job, time.Unix(0, now))
 	if !c.Settled {
 		c.NextAt = nextPassAt(job, now)

@@ -62,15 +62,19 @@ func (pg *progressTracker) recordFlows(s *session, req *protocol.SyncRequest) {
 			w.flow, w.reportedAt = protocol.Flow{Sent: w.flow.Sent + max(0, f.Sent), Read: w.flow.Read + max(0, f.Read)}, pg.cfg.Clock.Monotonic()
 		}
 	}
-	if !s.unheard {
-		for job, f := range req.Flows {
-			if _, failing := req.Failing[job]; failing {
+	pg.cfg.Machine.Read(func(state *fsm.State) {
+		for id, f := range req.Flows {
+			if _, failing := req.Failing[id]; failing {
 				f = protocol.Flow{} // these bytes belong to failed objects
 			}
-			add(job, f)
+			if s.unheard {
+				continue
+			}
+			add(id, f)
+			if job := state.Job(id); job != nil && job.Parent != "" {
+				add(job.Parent, f)
+			}
 		}
-	}
-	pg.cfg.Machine.Read(func(state *fsm.State) {
 		for _, h := range req.Running {
 			t, before := state.Task(h.Task), s.running[h.Task]
 			switch {
@@ -104,7 +108,7 @@ func (pg *progressTracker) sample(state *fsm.State, job *fsm.Job, now time.Durat
 	}
 	memo.current.sampledAt = now
 	pg.sampleBottleneck(state, job, now)
-	st := Status{Job: job, Outages: pg.sessions.outagesOf(job)}
+	st := Status{Job: job, Outages: pg.sessions.familyOutages(state, job)}
 	st.Failing, st.FailingEverywhere = pg.failingOf(state, job)
 	pg.addProgress(state, &st)
 	st.addLimits(state, pg.cfg.Clock.Now())
@@ -133,7 +137,7 @@ func (pg *progressTracker) addProgress(state *fsm.State, st *Status) {
 	var underway transfer.InFlight
 	listed := false // whether any remaining keys come from a list
 	if job.State == fsm.Running || job.State == fsm.Paused {
-		for t := range state.TasksOf(job.ID) {
+		for t := range familyTasks(state, job, state.TasksOf) {
 			counts, u := sessions.liveProgress(t)
 			// the holder may not have read the checkpoints yet
 			u.Kept = max(u.Kept, checkpointedBytes(t)-u.Worked)
@@ -303,6 +307,9 @@ func (pg *progressTracker) failingOf(state *fsm.State, job *fsm.Job) (out []Fail
 	if job.State != fsm.Running {
 		return nil, false
 	}
+	if job.IsParent() {
+		return pg.childrenFailing(state, job)
+	}
 	failing, progress := map[string]transfer.Failing{}, false
 	for t := range state.LeasedOf(job.ID) {
 		s := pg.sessions[t.Node]
@@ -349,6 +356,9 @@ type bottleneckTimes struct {
 // tasks. A job that is failing on any node has no bottleneck, because the time spent on failures
 // would be blamed on a limit. The caller must hold mu.
 func (pg *progressTracker) bottleneckNow(state *fsm.State, job *fsm.Job) Bottleneck {
+	if job.IsParent() {
+		return pg.childrenBottleneck(state, job)
+	}
 	if failing, _ := pg.failingOf(state, job); len(failing) > 0 {
 		return Bottleneck{}
 	}

@@ -59,7 +59,7 @@ func (c *crowd) applied(ctx context.Context, jobs uint64) (woken int, changedAt 
 		default:
 		}
 	}
-	c.r.passes.commands()
+	c.r.passes.commands(context.Background())
 	c.r.assigner.plan()
 	c.r.compactor.overlong()
 	return woken, changedAt

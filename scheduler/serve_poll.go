@@ -115,7 +115,7 @@ const maxBacklogBytes = 2 << 20
 func jobInfo(j *fsm.Job) fsm.Job {
 	info := *j
 	info.Failed, info.Audit, info.ToDelete, info.LostRanges, info.Classes, info.Carried = nil, nil, nil, nil, nil, nil
-	info.Origin, info.Workers, info.Ledger = nil, nil, nil
+	info.Origin, info.Workers, info.Ledger, info.NextBuckets = nil, nil, nil, nil
 	return info
 }
 

@@ -86,15 +86,18 @@ func (l *Leader) Status(id string) (Status, bool) {
 				st.Waits = r.chooser.waitReason(st.Job, key)
 			}
 			st.Nodes = r.preflight.eligibilities(state, st.Job, st.Waits != "")
-			st.Moved = r.sessions.movedBytes(state, id)
+			for _, owner := range taskOwners(state, st.Job) {
+				st.Moved += r.sessions.movedBytes(state, owner.ID)
+			}
 			st.Bottleneck = r.progress.bottleneckOf(state, st.Job)
-			st.Outages = r.sessions.outagesOf(st.Job)
+			st.Outages = r.sessions.familyOutages(state, st.Job)
 			st.Failing, st.FailingEverywhere = r.progress.failingOf(state, st.Job)
 		}
-		counts := state.TaskCounts(id)
-		st.Tasks = TaskNumbers{
-			Pending: int64(counts.Pending + counts.PendingScans), Running: int64(counts.Leased + counts.LeasedScans),
-			Failed: st.Job.TasksLost, Done: st.Job.TasksDone,
+		st.Tasks = TaskNumbers{Failed: st.Job.TasksLost, Done: st.Job.TasksDone}
+		for _, owner := range taskOwners(state, st.Job) {
+			counts := state.TaskCounts(owner.ID)
+			st.Tasks.Pending += int64(counts.Pending + counts.PendingScans)
+			st.Tasks.Running += int64(counts.Leased + counts.LeasedScans)
 		}
 	})
 	if st.Job == nil {

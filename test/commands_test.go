@@ -32,7 +32,7 @@ func applicationLayers() [][]string {
 
 		{"internal/job/inventory"},
 
-		{"internal/process", "internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger"},
+		{"internal/process", "internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger", "internal/job/selection"},
 
 		{"internal/remote", "internal/replica", "internal/sshhost"},
 

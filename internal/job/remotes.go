@@ -100,14 +100,14 @@ func (a *Env) remoteSideOf(job *conf.Job, role store.Role, c conf.Side, prefix s
 		return nil, fail("url", err.Error(), "")
 	case s == nil:
 		return nil, nil
-	case s.At.Bucket == "":
-		return nil, fail("url", "the bucket is missing after "+s.Remote+":", s.Remote+":BUCKET/PREFIX/")
+	case s.At.Bucket == "" && !job.Buckets.All:
+		return nil, fail("url", "the bucket is missing after "+s.Remote+":", s.Remote+":BUCKET/PREFIX/, or --all-buckets")
 	case role == store.RoleDestination && store.HasGlob(s.At.Path):
 		return nil, fail("url", "wildcards are not supported in a destination: objects keep their source names", "")
 	case !c.AccessKey.IsZero() || !c.SecretKey.IsZero() || !c.SessionToken.IsZero():
 		return nil, fail(FieldAccessKey, "cannot be used with remote "+s.Remote+", which supplies the credentials; remove it, or use a URL", "")
 	}
-	if err := a.Stores.Validate(s.At); err != nil {
+	if err := a.validateSide(job, role, s.At); err != nil {
 		return nil, fail("url", err.Error(), "")
 	}
 	if a.Getenv(prefix+"ACCESS_KEY") != "" {

@@ -37,6 +37,16 @@ type Sealing struct {
 	Side   *Side
 }
 
+// SealingOf returns the Sealing for one side of a stored job. A child has its parent's ciphertexts,
+// which are bound to the parent and to no bucket.
+func SealingOf(sealer *keyring.Sealer, j *fsm.Job, side *Side) Sealing {
+	if j.Parent != "" {
+		server := *side
+		server.At.Bucket, side = "", &server
+	}
+	return Sealing{Sealer: sealer, Job: j.Root(), Nonce: j.Nonce, Side: side}
+}
+
 // Binding returns the associated data that ties an encrypted field to its job and store. Each part
 // is prefixed with its length, so that the encoding is unambiguous.
 func (s Sealing) Binding(field string) []byte {

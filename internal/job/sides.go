@@ -86,6 +86,9 @@ func (a *Env) ParseSides(job *conf.Job, credentials CredentialSource) (Sides, er
 	if s.Destination, err = a.sideOf(job, store.RoleDestination, job.Destination, "BRIGADE_DST_", credentials); err != nil {
 		return Sides{}, err
 	}
+	if job.Buckets.All {
+		return s, checkServers(job, s)
+	}
 	spec := SpecOf(job, s)
 	switch err := overlap(s.Source.At, s.Destination.At, &spec); {
 	case errors.Is(err, errSourceInside) && isRestore(&spec, s):
@@ -121,7 +124,7 @@ func (a *Env) sideOf(job *conf.Job, role store.Role, c conf.Side, prefix string,
 	if why := a.remoteLookalike(c.URL, at); why != "" && a.RejectLookalikes {
 		return nil, exitcode.UsageError(job.Fail(key, lookalikeText(c.URL, why), ""))
 	}
-	if err := a.Stores.Validate(at); err != nil {
+	if err := a.validateSide(job, role, at); err != nil {
 		return nil, exitcode.UsageError(job.Fail(key, err.Error(), ""))
 	}
 	if role == store.RoleDestination && a.Stores[at.Scheme].SourceOnly {

@@ -82,6 +82,9 @@ func (a *Env) CheckSupported(ctx context.Context, job *conf.Job, ends Sides) err
 	if class == "" && job.Multipart.PartSize == 0 || ends.Destination == nil || job.Type != fsm.TypeCopy {
 		return nil
 	}
+	if job.Buckets.All {
+		return nil // each child checks its own destination
+	}
 	d := ends.Destination
 	cfg := d.Config()
 	cfg.Concurrency = 1

@@ -235,6 +235,8 @@ func (n *node) startReplica(ctx context.Context, network *cluster.Network) (err 
 			Node: n.dir.NodeID, Called: n.log.names.Display, Departed: n.log.names.Departed,
 			Alive:   func() []string { return peers.Alive(n.members) },
 			Retries: scheduler.DefaultRetries, Notifier: n.metrics.Notifier(n.notices), Critical: notices.IsCritical,
+			// The job service is created later, but before the leader runs.
+			AbortUploads: func(ctx context.Context, j *fsm.Job) error { return n.jobs.AbortUploads(ctx, j) },
 		},
 		WrapError: func(err error) error {
 			return fmt.Errorf("start the cluster: %w", cluster.WithRecoveryHint(explainPortError(err, n.cfg.Bind)))

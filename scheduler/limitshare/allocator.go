@@ -231,7 +231,7 @@ func (a *Allocator) Plan(state *fsm.State, now time.Duration) {
 			if limits[id] = rateAt(l.Table, wall); limits[id] != unlimited {
 				limits[id] *= l.Units
 			}
-			works[id] = a.jobs.IsActive(job)
+			works[id] = works[id] || a.jobs.IsActive(job) // a parent and its children have the same limit
 			c := a.limitOf(id, now)
 			for t := range state.LeasedOf(job.ID) {
 				if a.cluster.HasSession(t.Node) {

@@ -47,6 +47,7 @@ var errorCodes = []struct {
 	{"canceled", context.Canceled},
 	{"deadline", context.DeadlineExceeded},
 	{"quota", fsm.ErrQuota},
+	{"child_job", fsm.ErrChildJob},
 }
 
 // ErrorResult converts an error from the leader to its wire form. The result's Err method returns

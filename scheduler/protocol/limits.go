@@ -66,8 +66,10 @@ const (
 const RequestUnits = 1000
 
 // LimitKeyOf returns the key under which a job's limits are shared. It is the same for all
-// incarnations and passes.
-func LimitKeyOf(job *fsm.Job) JobKey { return JobKey{ID: job.ID, Nonce: hex.EncodeToString(job.Nonce)} }
+// incarnations and passes, and for a parent and all of its children.
+func LimitKeyOf(job *fsm.Job) JobKey {
+	return JobKey{ID: job.Root(), Nonce: hex.EncodeToString(job.Nonce)}
+}
 
 // JobLimit is a job's bandwidth or request limit.
 type JobLimit struct {

@@ -29,9 +29,17 @@ type Preflight struct {
 	DestinationClockOffset time.Duration `json:"destination_clock_offset,omitempty"`
 	// LeftBehind holds the features of the source bucket that the job does not copy.
 	LeftBehind store.Features `json:"left_behind,omitempty"`
+	// Listing is the result of the preflight of a parent job, which lists buckets instead of opening them.
+	Listing *BucketListing `json:"listing,omitempty"`
 
 	// Sender is the ID of the node that sent the report. Only the leader of a cluster sets it.
 	Sender string `json:"-"`
+}
+
+// BucketListing holds the buckets that a parent job selects for its next pass.
+type BucketListing struct {
+	Buckets  []fsm.BucketPair `json:"buckets,omitempty"`  // ordered by source
+	Warnings []string         `json:"warnings,omitempty"` // see fsm.Buckets
 }
 
 // PreflightTask asks a node to open a job for a pass.

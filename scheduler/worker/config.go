@@ -41,8 +41,8 @@ const (
 	BlameJob               // the node cannot work on this job now; the leader checks again later
 )
 
-// Config holds the dependencies and options of a Worker. Name, Labels, Clock, Renew and Unable are
-// optional.
+// Config holds the dependencies and options of a Worker. Name, Labels, Clock, Renew, ListBuckets
+// and Unable are optional.
 type Config struct {
 	Node   string // this node's ID
 	Runner Runner
@@ -51,6 +51,10 @@ type Config struct {
 	// Renew applies a changed spec to an open job. If it is nil, the job is reopened for new tasks
 	// instead.
 	Renew Renew
+	// ListBuckets returns the buckets for the next pass of a parent job. If it is nil, the node cannot
+	// start such a pass.
+	ListBuckets func(ctx context.Context, job *fsm.Job) (protocol.BucketListing, error)
+
 	Spool transfer.Spool
 	Slots int // maximum number of concurrent tasks
 	// Unable reports whether a task's error was caused by the node. If it is nil, all errors are

@@ -69,7 +69,7 @@ func New(cfg Config) *Worker {
 	if cfg.Unable == nil {
 		cfg.Unable = func(error) Blame { return BlameTask }
 	}
-	protocol.RequireFields(cfg, "Renew", "Name", "Labels")
+	protocol.RequireFields(cfg, "Renew", "ListBuckets", "Name", "Labels")
 	cfg.catchPanics()
 	var random [instanceBytes]byte
 	rand.Read(random[:]) // never fails
@@ -427,27 +427,5 @@ func (w *Worker) releaseUnwanted(ctx context.Context, unwanted []*protocol.Assig
 	}
 	for _, a := range unwanted {
 		w.cfg.Logger.Warn("cannot return a task to the leader", "job", a.Job.ID, "task", a.Task.ID, "error", err)
-	}
-}
-
-// preflight opens a job and reports the result to the leader. It retries the report until it
-// succeeds or ctx is canceled.
-func (w *Worker) preflight(ctx context.Context, p protocol.PreflightTask) {
-	var report protocol.Preflight
-	opened, err := w.open(ctx, p.Key, &p.Job)
-	if err != nil {
-		if ctx.Err() != nil {
-			return
-		}
-		report = protocol.FailedPreflight(p.Key, p.Job.Revision, err)
-	} else {
-		report = opened.preflightReport(p.Key, p.Job.Revision)
-		defer w.jobs.release(opened)
-	}
-	for retry := firstRetry; ; retry = min(2*retry, maxRetry) {
-		_, err := w.sync(ctx, protocol.SyncRequest{Preflights: []protocol.Preflight{report}})
-		if err == nil || !w.sleep(ctx, retry) {
-			return
-		}
 	}
 }

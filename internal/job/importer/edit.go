@@ -43,7 +43,7 @@ func (im *Importer) edit(ctx context.Context, j *fsm.Job) error {
 	if err != nil {
 		return exitcode.FatalError(err)
 	}
-	if j.Pass > 0 && !j.Rests() {
+	if j.Pass > 0 && (!j.Rests() || j.IsParent()) { // A failed parent may have unfinished children.
 		im.cleanUp()
 	}
 	if err := im.abandonPass(ctx, j); err != nil {

@@ -98,6 +98,10 @@ func (im *Importer) openEngine(ctx context.Context) error {
 		return fmt.Errorf("create state directory: %w", err)
 	}
 	leader := scheduler.LeaderConfig{ArchivedEvery: im.opts.ArchivedEvery, RetryAfter: im.opts.RetryAfter, Hold: im.gate.holds}
+	leader.AbortUploads = func(context.Context, *fsm.Job) error {
+		im.cleanUp()
+		return nil
+	}
 	e, err := openState(ctx, im.env, im.paths, leader)
 	if err != nil {
 		return err
@@ -114,6 +118,7 @@ func (im *Importer) openEngine(ctx context.Context) error {
 		Open: func(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol.Preflight, error) {
 			return im.open(ctx, j, e.spool)
 		},
+		ListBuckets: im.listBuckets,
 	})
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	e.cancel = cancel

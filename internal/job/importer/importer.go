@@ -103,6 +103,9 @@ type Importer struct {
 // New resolves and validates a job, and assigns it the default ID if it has none. The Importer
 // takes ownership of env. New does not open the job's state.
 func New(ctx context.Context, env *job.Env, j *conf.Job, opts Options) (*Importer, error) {
+	if err := checkParent(j, opts); err != nil {
+		return nil, err
+	}
 	env.ProtectOwn()
 	ends, err := env.ResolveSides(ctx, j)
 	if err != nil {

@@ -102,6 +102,16 @@ func (p jobPaths) restarting() bool {
 // because the next pass does not depend on the removal.
 func (im *Importer) cleanUp() {
 	j := im.engine.job(im.want.ID)
+	if !j.IsParent() {
+		im.cleanUpJob(j)
+		return
+	}
+	for _, child := range job.JobsWithUploads(im.engine.machine, j) {
+		im.cleanUpJob(child)
+	}
+}
+
+func (im *Importer) cleanUpJob(j *fsm.Job) {
 	spec, err := job.DecodeSpec(j)
 	if err == nil && spec.Destination == nil {
 		return
@@ -135,7 +145,7 @@ func (im *Importer) cleanDestination(j *fsm.Job, spec fsm.Spec) error {
 // storedDestination returns the stored job's destination, which may have a different location and
 // credentials than the one wanted now.
 func (im *Importer) storedDestination(j *fsm.Job, spec fsm.Spec) (*job.Side, error) {
-	if now := im.sides.Destination; now != nil && now.At.String() == spec.Destination.URL {
+	if now := im.sides.Of(j).Destination; now != nil && now.At.String() == spec.Destination.URL {
 		ends, err := im.withCredentials(j, spec)
 		return ends.Destination, err
 	}

@@ -268,10 +268,11 @@ func (im *Importer) open(ctx context.Context, job *fsm.Job, spool *spool.Local) 
 // withCredentials returns the job's sides, using the stored credentials for any side that has none
 // in this run.
 func (im *Importer) withCredentials(j *fsm.Job, spec fsm.Spec) (ends job.Sides, err error) {
-	if ends.Source, err = im.unseal(j, im.sides.Source, &spec.Source); err != nil {
+	given := im.sides.Of(j)
+	if ends.Source, err = im.unseal(j, given.Source, &spec.Source); err != nil {
 		return job.Sides{}, err
 	}
-	ends.Destination, err = im.unseal(j, im.sides.Destination, spec.Destination)
+	ends.Destination, err = im.unseal(j, given.Destination, spec.Destination)
 	return ends, err
 }
 
@@ -289,7 +290,7 @@ func (im *Importer) unseal(j *fsm.Job, s *job.Side, stored *fsm.Side) (*job.Side
 		return nil, err
 	}
 	own := *s
-	own.Credentials, err = job.Sealing{Sealer: sealer, Job: j.ID, Nonce: j.Nonce, Side: s}.Open(*stored)
+	own.Credentials, err = job.SealingOf(sealer, j, s).Open(*stored)
 	return &own, err
 }
 

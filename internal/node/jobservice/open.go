@@ -35,11 +35,11 @@ func (svc *Service) unsealSides(j *fsm.Job) (job.Sides, fsm.Spec, error) {
 		if err != nil {
 			return nil, err
 		}
-		side.ClusterJob = j.ID
+		side.ClusterJob = j.Root()
 		if kept.Remote != "" {
 			return side, svc.useRemote(side, kept)
 		}
-		if side.Credentials, err = (job.Sealing{Sealer: svc.Sealer, Job: j.ID, Nonce: j.Nonce, Side: side}).Open(*kept); err != nil {
+		if side.Credentials, err = job.SealingOf(svc.Sealer, j, side).Open(*kept); err != nil {
 			return nil, err
 		}
 		return side, nil
@@ -84,7 +84,7 @@ func (svc *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protoc
 	}
 	env.AllowSorting(work, sides)
 	work.Traffic = svc.Rates.Track(j, sides)
-	svc.protectNeighbors(work, spec)
+	svc.protectNeighbors(work, spec, j.Parent)
 	preflight := open.Preflight()
 	preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&spec).List}).List
 	return work, preflight, nil
@@ -95,8 +95,9 @@ const neighborsTTL = time.Second
 
 // protectNeighbors prevents a job from deleting objects that other jobs in the cluster copy to its
 // destination. This includes jobs that are submitted while it is open, because they skip objects
-// that are already there and would not copy them again.
-func (svc *Service) protectNeighbors(work *transfer.Job, spec fsm.Spec) {
+// that are already there and would not copy them again. The children of the job's parent, if
+// it has one, never share a destination.
+func (svc *Service) protectNeighbors(work *transfer.Job, spec fsm.Spec, parent string) {
 	if work.Deletes == nil {
 		return
 	}
@@ -108,7 +109,7 @@ func (svc *Service) protectNeighbors(work *transfer.Job, spec fsm.Spec) {
 		defer mu.Unlock()
 		if checked.IsZero() || time.Since(checked) >= neighborsTTL {
 			var jobs []*fsm.Job
-			svc.Machine.Read(func(s *fsm.State) { jobs = s.Jobs() })
+			svc.Machine.Read(func(s *fsm.State) { jobs = s.AllJobs(parent) })
 			found, checked = job.NeighborsOf(spec, jobs), time.Now()
 		}
 		return found.Spares(key)

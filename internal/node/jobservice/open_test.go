@@ -30,7 +30,7 @@ func TestNeighborsThatComeLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &Service{Machine: fsm.NewMachine()}
 		work := &transfer.Job{Deletes: &transfer.Deletes{Apply: true}}
-		d.protectNeighbors(work, spec("all", "/a", "/to"))
+		d.protectNeighbors(work, spec("all", "/a", "/to"), "")
 		if why := work.Deletes.Others("team/1"); why != "" {
 			t.Errorf("nobody copies there yet: %s", why)
 		}

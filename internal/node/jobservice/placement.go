@@ -24,16 +24,18 @@ const abortPath = "/uploads/abort"
 // eligible reports whether placement p allows this node to send requests to a job's stores.
 func (svc *Service) eligible(p fsm.Placement) bool { return placement.Rule(p).Allows(svc.Self) }
 
-// AbortUploads aborts the multipart uploads that are recorded in the state for a job.
+// AbortUploads aborts the multipart uploads that are recorded in the state for a job and its
+// children.
 func (svc *Service) AbortUploads(ctx context.Context, j *fsm.Job) error {
-	uploads := job.UploadsOf(svc.Machine, j.ID)
-	if len(uploads) == 0 {
-		return nil
-	}
+	abort := svc.abortHere
 	if !svc.eligible(j.Limits.Placement) {
-		return svc.abortElsewhere(ctx, j, uploads)
+		abort = svc.abortElsewhere
 	}
-	return svc.abortHere(ctx, j, uploads)
+	var errs []error
+	for _, owner := range job.JobsWithUploads(svc.Machine, j) {
+		errs = append(errs, abort(ctx, owner, job.UploadsOf(svc.Machine, owner.ID)))
+	}
+	return errors.Join(errs...)
 }
 
 // abortHere aborts a job's uploads by sending the requests from this node.
@@ -61,7 +63,7 @@ type abortRequest struct {
 // abortElsewhere asks an eligible node to abort a job's uploads.
 func (svc *Service) abortElsewhere(ctx context.Context, j *fsm.Job, uploads []*fsm.Upload) error {
 	rule := placement.Rule(j.Limits.Placement)
-	req := abortRequest{Job: fsm.Job{ID: j.ID, Nonce: j.Nonce, Spec: j.Spec, Limits: j.Limits}, Uploads: uploads}
+	req := abortRequest{Job: fsm.Job{ID: j.ID, Nonce: j.Nonce, Spec: j.Spec, Limits: j.Limits, Parent: j.Parent}, Uploads: uploads}
 	err := fmt.Errorf("no live node matches %.200s", rule)
 	for _, m := range svc.Members.Machines(ctx) {
 		if svc.cluster == nil || m.State != client.Alive || !rule.Allows(m.Member()) {

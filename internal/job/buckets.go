@@ -1,0 +1,136 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job/selection"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/s3"
+)
+
+// anyBucket stands in for the bucket when a location without one is validated. It has the form that
+// COS requires, which all other stores accept too.
+const anyBucket = "bucket-1250000000"
+
+// validateSide checks the location of a job's source or destination. With buckets.all, that must
+// be a whole server.
+func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) error {
+	if !job.Buckets.All {
+		return a.Stores.Validate(at)
+	}
+	provider, known := a.Stores[at.Scheme]
+	switch {
+	case at.Scheme == "file" || at.Scheme == store.ListScheme:
+		return errors.New("buckets.all (--all-buckets) requires an object store, such as s3://?endpoint=HOST or REMOTE:")
+	case at.Bucket != "" || at.Path != "":
+		return errors.New("buckets.all (--all-buckets) requires a location without a bucket; select buckets with buckets.include")
+	case known && role == store.RoleSource && provider.ListBuckets == nil:
+		return fmt.Errorf("the buckets of %s locations cannot be listed; copy each bucket with a job of its own", at.Scheme)
+	}
+	at.Bucket = anyBucket
+	return a.Stores.Validate(at)
+}
+
+// sameServer reports whether a bucket name means the same bucket at the source and the destination.
+func (s Sides) sameServer() bool {
+	if s.Destination == nil {
+		return false
+	}
+	both := s.Bucket(fsm.BucketPair{Source: anyBucket, Destination: anyBucket})
+	return Providers().SameBucket(s3.Place(both.Source.At), s3.Place(both.Destination.At))
+}
+
+// checkServers rejects a job with buckets.all that could only copy each bucket onto itself.
+func checkServers(job *conf.Job, s Sides) error {
+	if !s.sameServer() || len(job.Buckets.Rename) > 0 {
+		return nil
+	}
+	return exitcode.UsageError(errors.New("source and destination are the same server; " +
+		"use another destination, or give each bucket a new name with buckets.rename"))
+}
+
+// Bucket returns the source and destination of the child that copies one bucket. s must be the
+// sides of a job with buckets.all.
+func (s Sides) Bucket(pair fsm.BucketPair) Sides {
+	source := *s.Source
+	source.At.Bucket, s.Source = pair.Source, &source
+	if s.Destination != nil {
+		destination := *s.Destination
+		destination.At.Bucket, s.Destination = pair.Destination, &destination
+	}
+	return s
+}
+
+// Of returns the sides of j, which is either the job that s belongs to or one of its children.
+func (s Sides) Of(j *fsm.Job) Sides {
+	if j.Child == nil {
+		return s
+	}
+	return s.Bucket(j.Child.Bucket)
+}
+
+// ChildSpec returns the spec that the state machine gives the child for one bucket of a parent.
+func ChildSpec(parent fsm.Spec, pair fsm.BucketPair) fsm.Spec {
+	withBucket := func(side fsm.Side, bucket string) *fsm.Side {
+		side.URL = strings.Replace(side.URL, "://", "://"+bucket+"/", 1)
+		return &side
+	}
+	spec := parent
+	spec.ID, spec.Source = fsm.ChildID(parent.ID, pair.Source), *withBucket(parent.Source, pair.Source)
+	if parent.Destination != nil {
+		spec.Destination = withBucket(*parent.Destination, pair.Destination)
+	}
+	spec.Buckets.All, spec.Buckets.Include, spec.Buckets.Exclude, spec.Buckets.Rename = false, nil, nil, nil
+	return spec
+}
+
+// SelectBuckets lists the buckets of the source of a job with buckets.all, and returns those that
+// the job selects. It fails if there are none, or if the job would copy two buckets to the same
+// destination or a bucket onto itself.
+func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protocol.BucketListing, error) {
+	listed, err := a.listBuckets(ctx, s.Source)
+	if err != nil {
+		return protocol.BucketListing{}, s.Source.WrapError(err)
+	}
+	pairs, warnings, err := selection.Select(listed, spec.Buckets, s.sameServer())
+	if err != nil {
+		return protocol.BucketListing{}, s.Source.WrapError(&store.Error{Op: "select buckets", Class: store.Misconfigured, Err: err})
+	}
+	return protocol.BucketListing{Buckets: pairs, Warnings: warnings}, nil
+}
+
+func (a *Env) listBuckets(ctx context.Context, s *Side) (buckets []store.Bucket, err error) {
+	if ctx.Value(noStoresKey{}) != nil {
+		return nil, errNoStores
+	}
+	cfg := s.Config()
+	cfg.Guard, cfg.Concurrency, cfg.Endpoint = a.Own, 1, s.endpoint()
+	cfg.Diagnostics = a.StoreDiagnostics(cfg)
+	err = a.retry(ctx, func() (err error) {
+		buckets, err = a.Stores.ListBuckets(ctx, cfg)
+		return err
+	})
+	return buckets, err
+}
+
+// JobsWithUploads returns those of a job and its children for which the state records multipart
+// uploads. The children have their parent's secrets, so that their destinations can be opened.
+func JobsWithUploads(machine *fsm.Machine, j *fsm.Job) []*fsm.Job {
+	jobs := []*fsm.Job{j}
+	machine.Read(func(s *fsm.State) { jobs = append(jobs, s.Children(j.ID)...) })
+	jobs = slices.DeleteFunc(jobs, func(j *fsm.Job) bool { return len(UploadsOf(machine, j.ID)) == 0 })
+	machine.Read(func(s *fsm.State) {
+		for i := range jobs {
+			jobs[i] = s.WithSecrets(jobs[i])
+		}
+	})
+	return jobs
+}

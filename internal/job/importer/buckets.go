@@ -1,0 +1,34 @@
+package importer
+
+import (
+	"context"
+	"errors"
+
+	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
+)
+
+// checkParent rejects a job with buckets.all whose deletions the user would have to confirm. The
+// buckets reach that point one by one, so there is never a complete list to show.
+func checkParent(j *conf.Job, opts Options) error {
+	if !j.Buckets.All || j.Delete.Mode != conf.DeleteApply || opts.ConfirmDeletions == nil {
+		return nil
+	}
+	return exitcode.UsageError(errors.New("deletions in all buckets cannot be confirmed interactively; " +
+		"review them with --dry-run, then use --yes"))
+}
+
+// listBuckets returns the buckets for the next pass of a parent job. The worker calls it.
+func (im *Importer) listBuckets(ctx context.Context, j *fsm.Job) (protocol.BucketListing, error) {
+	spec, err := im.unsealSpec(j)
+	if err != nil {
+		return protocol.BucketListing{}, err
+	}
+	ends, err := im.withCredentials(j, spec)
+	if err != nil {
+		return protocol.BucketListing{}, err
+	}
+	return im.env.SelectBuckets(ctx, ends, spec)
+}
