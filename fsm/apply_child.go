@@ -14,7 +14,7 @@ const parentClass = "parent"
 // the leader's commands for the pass of a running child are allowed.
 func checkChildCommand(child *Job, c jobCommand) error {
 	switch c := c.(type) {
-	case FoldSegments, CarryEvidence, FinishPass:
+	case FoldSegments, CarryEvidence, FinishPass, SetBucket:
 		return nil
 	case StartPass, FixPlaces:
 	case PauseJob:

@@ -66,8 +66,8 @@ func (s *State) editJob(old *Job, c EditJob) error {
 		// The recorded directories and the backlog belong to the old source and destination.
 		job.Places, job.Carried = nil, nil
 	}
-	if job.Ledger != nil && c.Scope == EditPlaces && (job.Type != old.Type || !sameLocations(old.Spec, job.Spec)) {
-		job.Ledger = nil
+	if c.Scope == EditPlaces && (job.Type != old.Type || !sameLocations(old.Spec, job.Spec)) {
+		job.Ledger, job.Bucket = nil, nil
 	}
 	if job.IsParent() {
 		s.editParent(old, job, c.Scope)
@@ -107,7 +107,7 @@ func (s *State) abandonPass(old *Job, c AbandonPass) error {
 		Pass: old.Pass, Started: old.Started, PassClock: old.PassClock, Finished: c.At,
 		State: Failed, Reason: "the pass was abandoned", Abandoned: true, Unseen: true,
 		Places: old.Places, Origin: old.Origin, Past: old.pastPasses(), Carried: s.backlog(old, true), Ledger: s.nextLedger(old),
-		Buckets: old.newBuckets(), Parent: old.Parent, Child: old.Child,
+		Buckets: old.newBuckets(), Parent: old.Parent, Child: old.Child, Bucket: s.nextBucket(old),
 	}
 	job.Limits.Delete = old.HeldUntilNow()
 	s.dropTasks(old.ID)

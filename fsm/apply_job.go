@@ -74,7 +74,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 		PrevStart: old.PrevStart, Places: old.Places, Origin: old.Origin, Incarnation: old.Incarnation, Redone: old.Redone,
 	}
 	job.LeftBehind, job.Ledger = c.LeftBehind, s.nextLedger(old)
-	job.Unordered = old.Unordered.next()
+	job.Unordered, job.Bucket = old.Unordered.next(), s.nextBucket(old)
 	if old.Parent != "" {
 		job.Parent, job.Child = old.Parent, &Child{Bucket: old.Child.Bucket, State: BucketRunning, Began: true}
 	}
@@ -152,6 +152,10 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	}
 	job.endDeletes(s.level)
 	job.NextAt, job.Settled = max(c.NextAt, 0), job.Settled || c.Settled
+	if s.beginClosing(old, job) {
+		return nil
+	}
+	s.endClosing(job)
 	job.updateRestState()
 	s.putJob(job)
 	s.notifyPassEnd(job)
@@ -307,6 +311,7 @@ func (s *State) redone(old *Job, at int64) *Job {
 		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority, Revision: old.Revision,
 		State: Pending, Submitted: old.Submitted, Incarnation: old.Incarnation + 1, Redone: at, Origin: old.Origin,
 		Ledger: s.nextLedger(old), Buckets: old.newBuckets(), Parent: old.Parent, Child: old.Child,
+		Bucket: s.nextBucket(old),
 	}
 	if s.level >= 1 {
 		job.Carried = s.backlog(old, true)

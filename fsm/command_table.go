@@ -66,6 +66,7 @@ func (RemoveRemote) Type() Type     { return 52 }
 func (ResealRemote) Type() Type     { return 53 }
 func (CarryEvidence) Type() Type    { return 54 }
 func (ListBuckets) Type() Type      { return 55 }
+func (SetBucket) Type() Type        { return 56 }
 
 // commandKind describes one type of command: its number, the level that introduced it, and how to
 // decode and apply it.
@@ -124,6 +125,7 @@ var commands = byNumber([]commandKind{
 	sinceLevel(2, (*State).resealRemote),
 	sinceLevel(2, onJob((*State).carryEvidence)),
 	sinceLevel(2, onJob((*State).listBuckets)),
+	sinceLevel(2, onJob((*State).setBucket)),
 })
 
 func byNumber(kinds []commandKind) map[Type]commandKind {

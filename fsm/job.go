@@ -181,6 +181,9 @@ type Job struct {
 	// Parent and Child are set for a child job. Parent is the ID of its parent, whose nonce it shares.
 	Parent string `json:"parent,omitempty" level:"2"`
 	Child  *Child `json:"child,omitempty" level:"2"`
+
+	// Bucket is set once a job with buckets.create or buckets.settings has examined its destination bucket.
+	Bucket *Bucket `json:"bucket,omitempty" level:"2"`
 }
 
 // Places identifies the directories that a job uses. It is needed for paths, which may resolve

@@ -1,0 +1,220 @@
+package fsm
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+)
+
+// BucketStage is the progress of the work on a job's destination bucket.
+type BucketStage string
+
+// The stages of a bucket. The zero value means that the bucket has not been examined.
+const (
+	// StageCreating records the intention to create the bucket, before the request is sent.
+	StageCreating BucketStage = "creating"
+	// StageReady means that the bucket exists, and has the settings that precede the objects.
+	StageReady BucketStage = "ready"
+	// StageClosing means that the pass has no other work left, and waits for a SetBucket.
+	StageClosing BucketStage = "closing"
+	// StageClosed means that the pass may finish.
+	StageClosed BucketStage = "closed"
+)
+
+// The outcomes of a bucket setting in a copy job.
+const (
+	OutcomeCopied    = "copied"
+	OutcomeAdapted   = "adapted"
+	OutcomeNotCopied = "not copied"
+	OutcomePending   = "pending" // to be applied after the last pass
+)
+
+// The outcomes of a bucket setting in a verify job.
+const (
+	OutcomeSame        = "same"
+	OutcomeDiffers     = "differs"      // fails the job
+	OutcomeUnreadable  = "unreadable"   // fails the job
+	OutcomeNotCompared = "not compared" // Brigade cannot read the setting from this kind of store
+)
+
+// maxBucketSettings is the maximum length of Bucket.Settings.
+const maxBucketSettings = 32
+
+// Bucket is the state of a job's destination bucket. It survives passes and RedoJob, because it is
+// the only proof that the job created the bucket. A Bucket is immutable.
+type Bucket struct {
+	// Index is the Raft index of the last change.
+	Index uint64      `json:"index,omitempty" level:"2"`
+	Stage BucketStage `json:"stage,omitempty" level:"2"`
+	// Pass and Revision identify the pass and the spec for which the bucket was last prepared.
+	Pass     uint64 `json:"pass,omitempty" level:"2"`
+	Revision uint64 `json:"revision,omitempty" level:"2"`
+	// Intent is when the job decided to create the bucket, by the clock of the node that did so.
+	Intent int64 `json:"intent,omitempty" level:"2"`
+	// Created is set if the job created the bucket. Only then does it write any setting.
+	Created bool `json:"created,omitempty" level:"2"`
+	// CreatedBy is the latest creation time, by the destination's clock, that the job's bucket can
+	// have. A bucket with a later time has replaced it. 0 means unknown.
+	CreatedBy int64 `json:"created_by,omitempty" level:"2"`
+	// Final is set in StageClosing if the pass has succeeded and no further pass is planned.
+	Final bool `json:"final,omitempty" level:"2"`
+	// Settings omits the settings that neither bucket has.
+	Settings []BucketSetting `json:"settings,omitempty" level:"2"`
+}
+
+// BucketSetting is the outcome of one bucket setting.
+type BucketSetting struct {
+	Name    string `json:"name,omitempty" level:"2"`
+	Outcome string `json:"outcome,omitempty" level:"2"`
+	Reason  string `json:"reason,omitempty" level:"2"`
+	// Digest identifies the value that the job wrote, or that the destination does not support.
+	Digest string `json:"digest,omitempty" level:"2"`
+	// Retry is set if a later pass must examine the setting again even if the source's is unchanged.
+	Retry bool `json:"retry,omitempty" level:"2"`
+}
+
+// SetBucket replaces the state of a job's destination bucket.
+type SetBucket struct {
+	Job   string `json:"job,omitempty" level:"2"`
+	Nonce []byte `json:"nonce,omitempty" level:"2"`
+	// Bucket is the new state. Its Index must be that of the state that it replaces, or 0 if there
+	// is none.
+	Bucket Bucket `json:"bucket,omitzero" level:"2"`
+}
+
+func (c SetBucket) target() (string, []byte) { return c.Job, c.Nonce }
+
+func (s *State) setBucket(old *Job, c SetBucket) error {
+	b := c.Bucket
+	stages := []BucketStage{"", StageCreating, StageReady, StageClosed}
+	if !slices.Contains(stages, b.Stage) || len(b.Settings) > maxBucketSettings {
+		return invalid("invalid bucket stage %q or number of settings %d", truncate(string(b.Stage)), len(b.Settings))
+	}
+	switch {
+	case old.IsParent(), b.Stage == StageClosed && !old.BucketClosing():
+		return ErrJobState
+	case old.Bucket != nil && old.Bucket.Index != b.Index:
+		return ErrOutdated
+	case old.Bucket == nil && (b.Index != 0 || b.Revision != old.Revision): // The destination may have been edited.
+		return ErrOutdated
+	}
+	b.Index, b.Settings = s.index, nil
+	for _, v := range c.Bucket.Settings {
+		v.Name, v.Outcome, v.Reason, v.Digest = truncate(v.Name), truncate(v.Outcome), truncate(v.Reason), truncate(v.Digest)
+		b.Settings = append(b.Settings, v)
+	}
+	job := clone(old)
+	job.Bucket = &b
+	s.putJob(job)
+	return nil
+}
+
+// BucketClosing reports whether the job's pass waits for the last work on its bucket.
+func (j *Job) BucketClosing() bool { return j.Bucket != nil && j.Bucket.Stage == StageClosing }
+
+// BucketUnprepared reports whether the job's next pass must wait until its bucket has been prepared.
+func (j *Job) BucketUnprepared() bool {
+	if j.State == Running || j.Type != TypeCopy || j.IsParent() {
+		return false
+	}
+	if b := j.Bucket; b != nil && b.Stage == StageReady && b.Pass == j.Pass+1 && b.Revision == j.Revision {
+		return false
+	}
+	return j.wantsBucket()
+}
+
+// wantsBucket reports whether the spec asks to create the bucket or to handle its settings.
+func (j *Job) wantsBucket() bool {
+	if !bytes.Contains(j.Spec, []byte(`"buckets"`)) { // Most specs need not be decoded.
+		return false
+	}
+	spec := bucketsOf(j.Spec)
+	return spec.Create || len(spec.Settings) > 0
+}
+
+// nextBucket returns the state of the bucket once the job's current pass is over.
+func (s *State) nextBucket(old *Job) *Bucket {
+	if old.Bucket == nil || old.Type != TypeCopy {
+		return nil
+	}
+	b := clone(old.Bucket)
+	b.Index, b.Pass, b.Final = s.index, 0, false
+	if b.Stage == StageClosing || b.Stage == StageClosed {
+		b.Stage = StageReady
+	}
+	return b
+}
+
+// beginClosing keeps a pass running if its bucket needs more work, and reports whether it did.
+// ended is the job as FinishPass would leave it.
+func (s *State) beginClosing(old, ended *Job) bool {
+	if s.level < 2 || !old.wantsBucket() || old.Bucket != nil && old.Bucket.Stage == StageClosed {
+		return false
+	}
+	if old.BucketClosing() {
+		return true
+	}
+	root := ended
+	if ended.Parent != "" {
+		root = s.jobs[ended.Parent]
+	}
+	b := &Bucket{}
+	if old.Bucket != nil {
+		b = clone(old.Bucket)
+	}
+	b.Index, b.Stage = s.index, StageClosing
+	b.Final = ended.State == Succeeded && (root.Limits.Schedule.IsZero() || root.Settled)
+	if !b.needsClosing(old.Type, bucketsOf(old.Spec)) {
+		return false
+	}
+	job := clone(old)
+	job.Bucket, job.Settled = b, ended.Settled // The time that closing takes must not add a pass.
+	s.putJob(job)
+	return true
+}
+
+// needsClosing reports whether there are settings to compare or to apply, or whether a later pass
+// will write settings and needs the bucket's creation time for that.
+func (b *Bucket) needsClosing(jobType string, spec BucketsSpec) bool {
+	if jobType == TypeVerify {
+		return len(spec.Settings) > 0
+	}
+	if jobType != TypeCopy || !b.Created {
+		return false
+	}
+	late := slices.ContainsFunc(LateSettings(), spec.Wants)
+	retry := slices.ContainsFunc(b.Settings, func(v BucketSetting) bool { return v.Retry })
+	return b.Final && late || b.CreatedBy == 0 && (late || retry)
+}
+
+// endClosing fails a verify job whose bucket settings differ. It also resets the stage, so that a
+// retry of the pass closes the bucket again. The caller must own job.
+func (s *State) endClosing(job *Job) {
+	if job.Bucket == nil || job.Bucket.Stage != StageClosed {
+		return
+	}
+	job.Bucket = clone(job.Bucket)
+	job.Bucket.Index, job.Bucket.Stage, job.Bucket.Final = s.index, StageReady, false
+	names := job.DifferingSettings()
+	if len(names) == 0 {
+		return
+	}
+	reason := "bucket settings differ or cannot be read: " + strings.Join(names, ", ")
+	if job.State == Failed {
+		reason = job.Reason + "; " + reason
+	}
+	job.State, job.Reason = Failed, truncate(reason)
+}
+
+// DifferingSettings returns the names of the bucket settings that fail a verify job.
+func (j *Job) DifferingSettings() (names []string) {
+	if j.Bucket == nil {
+		return nil
+	}
+	for _, v := range j.Bucket.Settings {
+		if v.Outcome == OutcomeDiffers || v.Outcome == OutcomeUnreadable {
+			names = append(names, v.Name)
+		}
+	}
+	return names
+}
