@@ -45,6 +45,7 @@ type Proxy struct {
 	seen    map[s3op.Operation]int
 	keys    map[opKey]int
 	body    int64 // total bytes of request bodies
+	writes  int   // requests other than GET and HEAD
 	changed chan struct{}
 }
 
@@ -159,6 +160,14 @@ func (p *Proxy) Counts() map[s3op.Operation]int {
 	return c
 }
 
+// Writes returns the number of requests that could change the server, which are all but GET and
+// HEAD.
+func (p *Proxy) Writes() int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.writes
+}
+
 // KeyCount returns the number of requests for an operation on one key, in any bucket.
 func (p *Proxy) KeyCount(op s3op.Operation, key string) int {
 	p.mu.Lock()
@@ -209,7 +218,7 @@ func (p *Proxy) news() {
 // ServeHTTP forwards a request and applies the fault of the first matching rule.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	q := s3op.Parse(r)
-	rule := p.note(q)
+	rule := p.note(r.Method, q)
 	r.Body = &countingBody{ReadCloser: r.Body, proxy: p}
 	if rule == nil {
 		p.forward.ServeHTTP(w, r)
@@ -219,10 +228,13 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // note counts a request and returns the first matching rule, or nil.
-func (p *Proxy) note(q s3op.Request) *Rule {
+func (p *Proxy) note(method string, q s3op.Request) *Rule {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.seen[q.Op]++
+	if method != http.MethodGet && method != http.MethodHead {
+		p.writes++
+	}
 	p.keys[opKey{q.Op, q.Key}]++
 	p.news()
 	for _, r := range p.rules {

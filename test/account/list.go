@@ -1,0 +1,121 @@
+package account
+
+import (
+	"context"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+)
+
+// NullID is the ID of a version that was written while versioning was off or suspended.
+const NullID = "null"
+
+// versionPage is a ListObjectVersions response. The SDK's own type loses the order between versions
+// and delete markers.
+type versionPage struct {
+	IsTruncated   bool
+	NextKeyMarker string
+	NextIDMarker  string `xml:"NextVersionIdMarker"`
+	Elements      []struct {
+		XMLName      xml.Name
+		Key          string
+		ID           string `xml:"VersionId"`
+		IsLatest     bool
+		LastModified time.Time
+		Size         int64
+	} `xml:",any"`
+}
+
+// List returns the history of each key in a bucket, oldest first. It sets only the fields of
+// Version that a listing has: ID, Modified, Marker and Size.
+func (c *Client) List(ctx context.Context, bucket string) (map[string][]Version, error) {
+	keys, latest := map[string][]Version{}, map[string]string{}
+	seen := map[[2]string]bool{} // versitygw repeats entries
+	query := url.Values{"versions": {""}}
+	for {
+		page, err := c.listPage(ctx, bucket, query)
+		if err != nil {
+			return nil, fmt.Errorf("list versions of %s: %w", bucket, err)
+		}
+		before := len(seen)
+		for _, e := range page.Elements {
+			marker := e.XMLName.Local == "DeleteMarker"
+			if !marker && e.XMLName.Local != "Version" || seen[[2]string{e.Key, e.ID}] {
+				continue
+			}
+			seen[[2]string{e.Key, e.ID}] = true
+			keys[e.Key] = append(keys[e.Key], Version{ID: e.ID, Modified: e.LastModified, Marker: marker, Size: e.Size})
+			if e.IsLatest {
+				latest[e.Key] = e.ID
+			}
+		}
+		if !page.IsTruncated {
+			break
+		}
+		if len(seen) == before {
+			return nil, fmt.Errorf("list versions of %s: the listing does not advance", bucket)
+		}
+		query.Set("key-marker", page.NextKeyMarker)
+		query.Set("version-id-marker", page.NextIDMarker)
+	}
+	for key, history := range keys {
+		slices.Reverse(history)
+		keys[key] = orderByULID(history, latest[key])
+	}
+	return keys, nil
+}
+
+func (c *Client) listPage(ctx context.Context, bucket string, query url.Values) (*versionPage, error) {
+	const emptySHA256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.server.URL+"/"+bucket+"?"+query.Encode(), nil)
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("X-Amz-Content-Sha256", emptySHA256)
+	keys := aws.Credentials{AccessKeyID: c.server.AccessKey, SecretAccessKey: c.server.SecretKey}
+	if err := v4.NewSigner().SignHTTP(ctx, keys, req, emptySHA256, "s3", c.server.Region, time.Now()); err != nil {
+		return nil, err
+	}
+	resp, err := c.http.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if err != nil {
+		return nil, err
+	}
+	if resp.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: %s", resp.Status, body)
+	}
+	page := new(versionPage)
+	return page, xml.Unmarshal(body, page)
+}
+
+// orderByULID restores the order of a history from versitygw, which lists markers and versions
+// separately. Its IDs are ULIDs, which sort by time. Histories with other IDs are left unchanged.
+//
+// A null version that is not the latest is placed by its time. versitygw lists times in whole
+// seconds, so the version is taken to be the oldest of its second.
+func orderByULID(history []Version, latest string) []Version {
+	const ulidLength = 26
+	if slices.ContainsFunc(history, func(v Version) bool { return v.ID != NullID && len(v.ID) != ulidLength }) {
+		return history
+	}
+	slices.SortFunc(history, func(a, b Version) int { return strings.Compare(a.ID, b.ID) }) // NullID is last
+	null, others := history[len(history)-1], history[:len(history)-1]
+	if null.ID != NullID || latest == NullID {
+		return history
+	}
+	second := null.Modified.Truncate(time.Second)
+	at := slices.IndexFunc(others, func(v Version) bool { return v.ID == latest || !v.Modified.Before(second) })
+	return slices.Insert(others, max(at, 0), null)
+}

@@ -1,0 +1,13 @@
+//go:build minio
+
+package account
+
+import (
+	"testing"
+
+	"github.com/bucketbrigade/brigade/test/servers"
+)
+
+func TestDiffFindsChangesOnMinIO(t *testing.T) {
+	testDiffFindsChanges(t, servers.StartMinIO, false)
+}
