@@ -29,7 +29,7 @@ func keyTable() []key {
 	return slices.Concat([]key{
 		fieldKey("id", func(j *Job) *string { return &j.ID }, value.jobID),
 		markIdentity(enumKey("type", func(j *Job) *string { return &j.Type }, fsm.TypeCopy, fsm.TypeVerify, fsm.TypeList)),
-	}, sideKeys("source", func(j *Job) *Side { return &j.Source }), sideKeys("destination", func(j *Job) *Side { return &j.Destination }), bucketKeys(), versionKeys(), []key{
+	}, sideKeys("source", func(j *Job) *Side { return &j.Source }), sideKeys("destination", func(j *Job) *Side { return &j.Destination }), []key{
 		{path: "filter"},
 		{path: "filter.include", set: func(j *Job, v value) *problem { return j.setPatterns("filter.include", &j.Filter.Include, v) }},
 		{path: "filter.exclude", set: func(j *Job, v value) *problem { return j.setPatterns("filter.exclude", &j.Filter.Exclude, v) }},
@@ -69,7 +69,7 @@ func keyTable() []key {
 		fieldKey("restore.days", func(j *Job) *int { return &j.Restore.Days }, intRange[int](1, 365)),
 		fieldKey("restore.speed", func(j *Job) *string { return &j.Restore.Speed }, value.restoreSpeed),
 		markLive(fieldKey("max_failures", func(j *Job) *int64 { return &j.MaxFailures }, intRange[int64](1, 1<<53))),
-	}, scheduleKeys(), stopKeys(), deleteKeys(), overwriteKeys(), multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys(), []key{
+	}, scheduleKeys(), stopKeys(), deleteKeys(), overwriteKeys(), multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys(), bucketKeys(), versionKeys(), []key{
 		{path: "limits"},
 		markLive(fieldKey("limits.bandwidth", func(j *Job) *string { return &j.Limits.Bandwidth }, value.rates)),
 		markLive(fieldKey("limits.requests", func(j *Job) *string { return &j.Limits.Requests }, value.requestRates)),

@@ -160,9 +160,13 @@ func (j *Job) checkBuckets() error {
 		return j.Fail("buckets.settings", "requires buckets.create, because the settings of an existing bucket are never changed", "")
 	}
 	if b.All {
+		const uncounted = "the limit cannot be shared among buckets"
 		return j.reject("buckets.all",
 			conflict{"type", j.Type == fsm.TypeList, "brigade ls lists the buckets of a remote"},
-			conflict{"filter.keys_from", j.Filter.KeysFrom != "" || j.List != "", "a key list belongs to one bucket"})
+			conflict{"filter.keys_from", j.Filter.KeysFrom != "" || j.List != "", "a key list belongs to one bucket"},
+			conflict{"stop_after.bytes", j.StopAfter.Bytes != 0, uncounted},
+			conflict{"stop_after.objects", j.StopAfter.Objects != 0, uncounted},
+			conflict{"stop_after.duration", j.StopAfter.Duration != 0, "use window instead"})
 	}
 	for _, k := range []conflict{
 		{key: "buckets.include", set: len(b.Include) > 0}, {key: "buckets.exclude", set: len(b.Exclude) > 0},

@@ -35,8 +35,14 @@ func TimeText(nanos int64) string {
 
 // checkVersions rejects the keys that would copy only part of a history, or change one that exists.
 func (j *Job) checkVersions() error {
+	if j.Preserve.ObjectLock && j.Versions != fsm.VersionsAll {
+		return j.Fail("preserve.object_lock", "requires versions: all (--versions all), because a lock belongs to a version", "")
+	}
 	if j.Versions != fsm.VersionsAll {
 		return nil
+	}
+	if j.Preserve.ObjectLock && j.Type == fsm.TypeCopy && j.Verify != "checksum" {
+		return j.Fail("verify", "cannot be used with preserve.object_lock: only a verified version is locked", "checksum")
 	}
 	const (
 		whole = "a history is copied whole or not at all"
@@ -52,6 +58,8 @@ func (j *Job) checkVersions() error {
 		conflict{"filter.max_size", f.MaxSize != nil, whole},
 		conflict{"filter.min_age", f.MinAge != fsm.Age{}, whole},
 		conflict{"filter.max_age", f.MaxAge != fsm.Age{}, whole},
+		conflict{"filter.keys_from", f.KeysFrom != "" || j.List != "", "select keys with filter.include instead"},
+		conflict{"archived", j.Archived == "restore", "restore the archived versions first"},
 		conflict{"compare", j.Compare != "default", "histories are compared version by version"},
 		conflict{"delete.mode", j.Delete.Mode != "", "deletions are copied as delete markers"},
 		conflict{"update", j.Update, added},

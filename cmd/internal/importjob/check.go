@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
@@ -69,7 +70,10 @@ func (c *console) adviseRepair(p *render.Printer, j *fsm.Job) {
 		p.Line("a repair keeps the objects that exist only at the destination; brigade sync deletes them,")
 		p.Line("except for symbolic links and other protected objects, which you must remove yourself")
 	}
-	if n := importer.Repairable(j); n > 0 && !c.flags.repair && !j.IsParent() {
+	if spec, err := job.DecodeSpec(j); err != nil || !canRepair(&spec) {
+		return
+	}
+	if n := importer.Repairable(j); n > 0 && !c.flags.repair {
 		p.Line("")
 		p.Line("to copy the %s again, run %s", display.Plural(n, "missing or different object", "missing or different objects"), c.CommandWith("--repair"))
 	}
@@ -117,3 +121,10 @@ func (a *app) announce(f *importFlags, text string) {
 
 // errNotVerify is returned if --set changes the type of a check.
 var errNotVerify = errors.New("check always runs a job of type verify; use brigade import for other types")
+
+// canRepair reports whether a job's differences can be repaired by copying a list of keys.
+func canRepair(spec *fsm.Spec) bool { return !spec.Buckets.All && spec.Versions != fsm.VersionsAll }
+
+// errNoRepair is returned for --repair with a job for which canRepair is false.
+var errNoRepair = errors.New("--repair cannot be used with --all-buckets or --versions all; " +
+	"run the copy again, or repair the current versions of one bucket at a time")

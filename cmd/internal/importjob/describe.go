@@ -59,6 +59,8 @@ func (f *importFlags) configure(j *conf.Job) (_ *conf.Job, err error) {
 		return j, checkSyncable(j)
 	case f.command == checkCommand && j.Type != fsm.TypeVerify:
 		return nil, errNotVerify
+	case f.repair && !canRepair(&j.Spec):
+		return nil, errNoRepair
 	case f.command == checkCommand:
 		f.repairBase = *j
 		return importer.AsCheck(*j), nil
