@@ -20,6 +20,11 @@ type Permissions struct {
 	// The steps of a multipart upload. Each defaults to Write.
 	CreateUpload, UploadPart, CompleteUpload, AbortUpload, ListUploads, ListParts string
 
+	// ReadVersion is needed instead of Read to read an object by its version ID.
+	ListVersions, ReadVersion, ReadVersioning string
+	// The permissions for Object Lock.
+	ReadObjectLock, ReadRetention, WriteRetention, ReadLegalHold, WriteLegalHold string
+
 	ReadTags, ReadACL string
 	// A write that sets tags, an ACL or KMS encryption needs these in addition to Write.
 	WriteTags, WriteACL, UseKey string
@@ -99,6 +104,8 @@ func (p *Permissions) neededFor(op string) string {
 		return p.toRead(cmp.Or(p.Stat, p.Read))
 	case "open", "read", "get":
 		return p.toRead(p.Read)
+	case "read version":
+		return cmp.Or(p.ReadVersion, p.Read)
 	case "copy", "copy part":
 		return p.Read + " on the source and " + p.Write + " on the destination"
 	}
@@ -110,6 +117,9 @@ func (p *Permissions) neededFor(op string) string {
 	}
 	return map[string]string{
 		"list": p.List, "list buckets": p.ListBuckets, "delete": p.Delete, "restore": p.Restore,
+		"list versions": p.ListVersions, "get versioning": p.ReadVersioning, "get object lock": p.ReadObjectLock,
+		"get retention": p.ReadRetention, "set retention": p.WriteRetention,
+		"get legal hold": p.ReadLegalHold, "set legal hold": p.WriteLegalHold,
 		"get tags": p.ReadTags, "read tags": p.ReadTags, "tags": p.ReadTags,
 		"get ACL": p.ReadACL, "get access": p.ReadACL, "read access": p.ReadACL,
 		"get bucket": p.BucketSettings, "get bucket setting": p.BucketSettings, "get container properties": p.BucketSettings,

@@ -9,5 +9,6 @@ var permissions = &store.Permissions{
 	BucketSettings: "name/cos:GetBucketVersioning, name/cos:GetBucketObjectLock or name/cos:GetBucketWebsite",
 	CreateUpload:   "name/cos:InitiateMultipartUpload", UploadPart: "name/cos:UploadPart", CompleteUpload: "name/cos:CompleteMultipartUpload",
 	AbortUpload: "name/cos:AbortMultipartUpload", ListUploads: "name/cos:ListMultipartUploads", ListParts: "name/cos:ListParts",
+	ListVersions: "name/cos:GetBucketObjectVersions", ReadVersioning: "name/cos:GetBucketVersioning",
 	ReadTags: "name/cos:GetObjectTagging", WriteTags: "name/cos:PutObjectTagging", ReadACL: "name/cos:GetObjectACL", WriteACL: "name/cos:PutObjectACL",
 }

@@ -9,5 +9,6 @@ var permissions = &store.Permissions{
 	BucketSettings: "oss:GetBucketVersioning, oss:GetBucketWorm or oss:GetBucketWebsite",
 	AbortUpload:    "oss:AbortMultipartUpload", ListUploads: "oss:ListMultipartUploads", ListParts: "oss:ListParts",
 	ReadTags: "oss:GetObjectTagging", WriteTags: "oss:PutObjectTagging", ReadACL: "oss:GetObjectAcl", WriteACL: "oss:PutObjectAcl",
+	ListVersions: "oss:ListObjectVersions", ReadVersion: "oss:GetObjectVersion", ReadVersioning: "oss:GetBucketVersioning",
 	UseKey: "kms:GenerateDataKey and kms:Decrypt",
 }

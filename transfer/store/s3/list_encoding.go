@@ -23,7 +23,7 @@ func (s *Store) detectKeyEncoding(ctx context.Context, page *wire.Page) error {
 		return nil
 	}
 	if s.reads.keyEncoding.Load() == keysUnknown {
-		found, err := s.probeKeyEncoding(ctx, page)
+		found, err := s.probeKeyEncoding(ctx, page, s.listsFirst)
 		if err != nil {
 			return err
 		}
@@ -37,7 +37,9 @@ func (s *Store) detectKeyEncoding(ctx context.Context, page *wire.Page) error {
 
 // probeKeyEncoding takes a key whose meaning depends on the encoding, and lists each reading of it
 // as a prefix. The right reading returns the same text again.
-func (s *Store) probeKeyEncoding(ctx context.Context, page *wire.Page) (uint32, error) {
+func (s *Store) probeKeyEncoding(
+	ctx context.Context, page *wire.Page, listsFirst func(ctx context.Context, prefix, text string) (bool, error),
+) (uint32, error) {
 	var text, decoded string
 	for i := range page.Entries {
 		key := page.Entries[i].Key
@@ -52,13 +54,13 @@ func (s *Store) probeKeyEncoding(ctx context.Context, page *wire.Page) (uint32, 
 	if text == "" {
 		return keysUnknown, nil
 	}
-	switch found, err := s.listsFirst(ctx, text, text); {
+	switch found, err := listsFirst(ctx, text, text); {
 	case err != nil:
 		return keysUnknown, err
 	case found:
 		return keysPlain, nil
 	}
-	found, err := s.listsFirst(ctx, decoded, text)
+	found, err := listsFirst(ctx, decoded, text)
 	if !found {
 		return keysUnknown, err // the object may have been deleted since it was listed
 	}

@@ -48,7 +48,8 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 	// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/checking-object-integrity-upload.html),
 	// and sending that checksum with each part is optional.
 	in := &s3.CreateMultipartUploadInput{Bucket: &s.bucket, Key: aws.String(s.prefix + key)}
-	out, err := s.api.CreateMultipartUpload(ctx, in, withHeader(header))
+	query := stampRequest(header, s.client.StampOf(ctx))
+	out, err := s.api.CreateMultipartUpload(ctx, in, withHeader(header), withQuery(query))
 	if err = s.wrap(ctx, op, key, err); lacksMultipart(err) {
 		s.noParts.Store(true)
 		return "", withoutParts(op, key)
@@ -218,6 +219,7 @@ func (s *Store) CompleteUpload(ctx context.Context, key, id string, parts []stor
 	err := s.onCondition(ctx, op, key, opts.Condition, true, func(c store.Condition) (err error) {
 		header := make(http.Header)
 		wire.SetCondition(header, c)
+		stampRequest(header, s.client.StampOf(ctx)) // the upload already has the ID
 		out, err = s.api.CompleteMultipartUpload(ctx, in, withHeader(header))
 		return s.wrap(ctx, op, key, err)
 	})

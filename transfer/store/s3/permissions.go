@@ -16,6 +16,10 @@ func (s *Store) permissions() *store.Permissions {
 		BucketSettings: prefix + "GetBucketVersioning, " + prefix + "GetBucketObjectLockConfiguration or " + prefix + "GetBucketWebsite",
 		AbortUpload:    prefix + "AbortMultipartUpload", ListUploads: prefix + "ListBucketMultipartUploads", ListParts: prefix + "ListMultipartUploadParts",
 		ReadTags: prefix + "GetObjectTagging", WriteTags: prefix + "PutObjectTagging", ReadACL: prefix + "GetObjectAcl", WriteACL: prefix + "PutObjectAcl",
+		ListVersions: prefix + "ListBucketVersions", ReadVersion: prefix + "GetObjectVersion",
+		ReadVersioning: prefix + "GetBucketVersioning", ReadObjectLock: prefix + "GetBucketObjectLockConfiguration",
+		ReadRetention: prefix + "GetObjectRetention", WriteRetention: prefix + "PutObjectRetention",
+		ReadLegalHold: prefix + "GetObjectLegalHold", WriteLegalHold: prefix + "PutObjectLegalHold",
 		UseKey: useKey, HidesMissing: true,
 	}
 }

@@ -26,13 +26,14 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 	if err != nil {
 		return store.Object{}, wire.Permanent(op, key, err)
 	}
+	query := stampRequest(header, s.client.StampOf(ctx))
 	var resp *http.Response
 	repeats := body.Bytes != nil || body.Size == 0
 	err = s.onCondition(ctx, op, key, opts.Condition, repeats, func(c store.Condition) (err error) {
 		delete(header, "If-None-Match") // remove the condition of the previous attempt
 		delete(header, "If-Match")
 		wire.SetCondition(header, c)
-		resp, err = s.sendBody(ctx, request{op: op, method: http.MethodPut, key: key, header: header}, body)
+		resp, err = s.sendBody(ctx, request{op: op, method: http.MethodPut, key: key, query: query, header: header}, body)
 		return err
 	})
 	if err != nil {

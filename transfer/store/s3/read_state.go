@@ -30,6 +30,10 @@ type readState struct {
 	firstVersion atomic.Bool
 	// keyEncoding records how to read the keys of a listing that declares no EncodingType.
 	keyEncoding atomic.Uint32
+	// versionEncoding is like keyEncoding, for version listings.
+	versionEncoding atomic.Uint32
+	// stamps tracks whether a write can choose the ID and time of its version.
+	stamps atomic.Uint32
 	// noUploads is set if the server cannot list multipart uploads.
 	noUploads atomic.Bool
 	// forGood is set if the last successful restore request omitted the Days element. The next

@@ -74,6 +74,7 @@ func (s *Store) newRequest(ctx context.Context, r request) (*http.Request, error
 		}
 		return nil, &store.Error{Op: r.op, Key: r.key, Class: class, Err: err}
 	}
+	u.RawQuery = s.client.VersionedQuery(ctx, r.key, r.query)
 	u.Path += "/" + full
 	u.RawPath = wire.EscapePath(u.Path)
 	return s.sign(ctx, r, &u)

@@ -99,6 +99,9 @@ func (c *Caller) newRequest(ctx context.Context, r *Request) (*http.Request, err
 	if err != nil {
 		return nil, BadKey(r.Op, r.Key, r.Reads(), err)
 	}
+	if !r.Bucket {
+		u.RawQuery = c.Client.VersionedQuery(ctx, r.Key, u.RawQuery)
+	}
 	if r.Header == nil {
 		r.Header = make(http.Header, 8)
 	}

@@ -86,6 +86,8 @@ type Client struct {
 	connection *store.Connection // the settings that Transport obeys; nil if there are none
 
 	watch *keyWatch // see WatchKeys; may be nil
+
+	hasViews atomic.Bool // set once the store has returned a view of one version
 }
 
 // NewClient returns a Client that uses t. It modifies t so that closing a connection sends a TCP
@@ -127,8 +129,10 @@ func (c *Client) Send(ctx context.Context, req *http.Request, limit time.Duratio
 		return nil, err
 	}
 	return store.Paced(ctx, c.Endpoint, func() (*http.Response, error) {
-		sent = true
-		return c.send(ctx, req, limit)
+		return c.sendInScope(ctx, req, func() (*http.Response, error) {
+			sent = true
+			return c.send(ctx, req, limit)
+		})
 	})
 }
 

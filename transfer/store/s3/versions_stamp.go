@@ -1,0 +1,139 @@
+package s3
+
+import (
+	"context"
+	"encoding/xml"
+	"fmt"
+	"net/http"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/smithy-go/middleware"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/wire"
+)
+
+// The headers with which MinIO's replication keeps the time of a version and the ID of a delete
+// marker (cmd/object-api-options.go in https://github.com/minio/minio). The ID is the query
+// parameter versionId.
+const (
+	headerSourceTime   = "X-Minio-Source-Mtime"
+	headerSourceMarker = "X-Minio-Source-Deletemarker"
+)
+
+// The states of an endpoint's support for a store.VersionStamp.
+const (
+	stampsUnknown uint32 = iota
+	stampsHonored
+	stampsIgnored
+)
+
+// stampProbeKey is the key of the upload that CanStamp tries to start.
+const stampProbeKey = ".brigade-version-probe"
+
+// CanStamp implements store.VersionStamper. It starts a multipart upload with an invalid time. A
+// server that honors stamps rejects the request and names the header. Any other server starts the
+// upload, which is aborted and never becomes a version.
+func (s *Store) CanStamp(ctx context.Context) (bool, error) {
+	if s.aws {
+		return false, nil
+	}
+	if state := s.reads.stamps.Load(); state != stampsUnknown {
+		return state == stampsHonored, nil
+	}
+	r := request{
+		op: "create upload", method: http.MethodPost, key: stampProbeKey, query: "uploads=",
+		header: http.Header{headerSourceTime: {"probe"}},
+	}
+	resp, refused, err := s.exchange(ctx, r)
+	state := stampsIgnored
+	switch {
+	case err != nil:
+		return false, s.wrap(ctx, r.op, r.key, err)
+	case refused == nil:
+		if err := s.abortProbe(ctx, resp); err != nil {
+			return false, err
+		}
+	case refused.status == http.StatusBadRequest && refused.mentions(strings.ToLower(headerSourceTime)):
+		state = stampsHonored
+	default:
+		if err := s.classify(r.op, r.key, refused); err.Class != store.Permanent {
+			return false, err
+		}
+	}
+	s.reads.stamps.Store(state)
+	return state == stampsHonored, nil
+}
+
+// abortProbe aborts the upload that resp reports. A missing permission to do so is not an error,
+// because the upload is empty.
+func (s *Store) abortProbe(ctx context.Context, resp *http.Response) error {
+	var upload wire.XMLUploadID
+	data, err := wire.ReadDocument(resp)
+	if err == nil {
+		err = xml.Unmarshal(data, &upload)
+	}
+	if err != nil {
+		return s.wrap(ctx, "create upload", stampProbeKey, err)
+	}
+	if err := s.AbortUpload(ctx, stampProbeKey, upload.ID); !store.IsDenied(err) {
+		return err
+	}
+	return nil
+}
+
+var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+
+// ValidVersionID implements store.VersionStamper. MinIO accepts UUIDs and the null version. It
+// stores the null version as the zero UUID.
+func (s *Store) ValidVersionID(id string) bool {
+	return id == store.NullVersion || uuidPattern.MatchString(id) && strings.Trim(id, "0-") != ""
+}
+
+// checkStamp returns an error unless the server would honor stamp.
+func (s *Store) checkStamp(ctx context.Context, stamp store.VersionStamp) error {
+	if stamp.ID != "" && !s.ValidVersionID(stamp.ID) {
+		return wire.Permanent("put", "", fmt.Errorf("%w: %q is not a UUID", wire.ErrNoStamps, wire.Truncate(stamp.ID, 200)))
+	}
+	ok, err := s.CanStamp(ctx)
+	if err == nil && !ok {
+		return wire.Permanent("put", "", wire.ErrNoStamps)
+	}
+	return err
+}
+
+// stampRequest adds the time of a stamp to h, and returns the query with its ID, or "".
+func stampRequest(h http.Header, stamp store.VersionStamp) (query string) {
+	if !stamp.Time.IsZero() {
+		h[headerSourceTime] = []string{stamp.Time.UTC().Format(time.RFC3339Nano)}
+	}
+	if stamp.ID == "" {
+		return ""
+	}
+	return wire.WithVersionID("", stamp.ID)
+}
+
+// withQuery returns an option that adds encoded parameters to an SDK request before it is signed.
+func withQuery(query string) func(*s3.Options) {
+	return func(o *s3.Options) {
+		if query == "" {
+			return
+		}
+		o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
+			return stack.Build.Add(middleware.BuildMiddlewareFunc("brigadeQuery", func(
+				ctx context.Context, in middleware.BuildInput, next middleware.BuildHandler,
+			) (middleware.BuildOutput, middleware.Metadata, error) {
+				req, ok := in.Request.(*smithyhttp.Request)
+				if !ok {
+					return middleware.BuildOutput{}, middleware.Metadata{}, fmt.Errorf("unexpected request %T", in.Request)
+				}
+				req.URL.RawQuery += "&" + query
+				return next.HandleBuild(ctx, in)
+			}), middleware.After)
+		})
+	}
+}
