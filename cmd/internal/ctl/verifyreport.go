@@ -21,6 +21,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/report"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/internal/render"
+	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
 // NewVerifyReport returns the `brigade verify-report` command.
@@ -121,7 +122,11 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	}
 	for _, outcome := range s.Sums.Names() {
 		amount := s.Sums.Outcomes[outcome]
-		p.Line("  %-9s %s, %s", display.Printable(outcome), display.Plural(amount.Objects, "object", "objects"), display.Bytes(amount.Bytes))
+		count := display.Plural(amount.Objects, "object", "objects")
+		if outcome == string(record.Version) {
+			count = display.Plural(amount.Objects, "entry", "entries") + " in the histories of these objects"
+		}
+		p.Line("  %-9s %s, %s", display.Printable(outcome), count, display.Bytes(amount.Bytes))
 	}
 	if s.Buckets != nil {
 		p.Line("%s", render.BucketStatesText(s.Buckets.Summary()))

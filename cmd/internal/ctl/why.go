@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -215,7 +216,34 @@ func recordRows(row func(name, format string, args ...any), r *record.Record) {
 	} else if r.Outcome != record.Incomplete {
 		row("source", "%s", size)
 	}
+	historyRows(row, r)
 	copyRows(row, r)
+}
+
+// historyRows prints the summary of a key's history, or one of its entries.
+func historyRows(row func(name, format string, args ...any), r *record.Record) {
+	if h := r.History; h != nil {
+		row("history", "%s and %s; %d written, %d locked; this output has the oldest 100 entries at most",
+			display.Plural(h.Versions, "version", "versions"), display.Plural(h.Markers, "delete marker", "delete markers"), h.Written, h.Locked)
+	}
+	e := r.Entry
+	if e == nil {
+		return
+	}
+	kind := "version"
+	if e.Marker {
+		kind = "delete marker"
+	}
+	row("entry", "%d, %s, %s", e.Index+1, kind, e.State)
+	if e.SourceID != "" {
+		row("source ID", "%s, %s", display.Printable(e.SourceID), e.SourceTime.Format(time.RFC3339Nano))
+	}
+	if e.DestinationID != "" {
+		row("copy ID", "%s, %s", display.Printable(e.DestinationID), e.DestinationTime.Format(time.RFC3339Nano))
+	}
+	if text := audit.LockText(e.Lock); text != "" {
+		row("lock", "%s", display.Printable(text))
+	}
 }
 
 // evidenceRows prints the evidence that r carries from an earlier pass.

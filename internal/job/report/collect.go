@@ -2,6 +2,7 @@ package report
 
 import (
 	"context"
+	"encoding/binary"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/internal/job/audit"
@@ -52,7 +53,7 @@ func (c *Collector) Add(text []byte) error {
 	if !c.texts {
 		text = nil
 	}
-	return c.sorter.Add(sortKey(r.RawKey(), leaf), text)
+	return c.sorter.Add(sortKey(r, leaf), text)
 }
 
 // Len returns the number of records added so far.
@@ -62,9 +63,15 @@ func (c *Collector) Len() int64 { return c.sorter.Len() }
 func (c *Collector) Close() { c.sorter.Discard() }
 
 // sortKey returns a string that orders records bytewise by key, and records with the same key by
-// hash.
-func sortKey(key string, leaf hash) string {
-	return strings.ReplaceAll(key, "\x00", "\x00\xff") + "\x00\x00" + string(leaf[:])
+// hash. The record of a history comes first, and is followed by those of its entries, oldest first.
+func sortKey(r *record.Record, leaf hash) string {
+	var position []byte
+	if r.Entry != nil {
+		position = binary.BigEndian.AppendUint64(nil, uint64(r.Entry.Index)+1) //nolint:gosec // never negative
+	} else if r.History != nil {
+		position = make([]byte, 8)
+	}
+	return strings.ReplaceAll(r.RawKey(), "\x00", "\x00\xff") + "\x00\x00" + string(position) + string(leaf[:])
 }
 
 // leafOf extracts the leaf hash from a sort key.

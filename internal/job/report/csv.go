@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -46,6 +47,30 @@ func columns() []column {
 	}
 }
 
+// columnsOf returns the columns of a report in the given statement format.
+func columnsOf(format string) []column {
+	if format != Format2 {
+		return columns()
+	}
+	entry := func(name string, of func(*record.Entry) string) column {
+		return column{name, func(r *record.Record) string {
+			if r.Entry == nil {
+				return ""
+			}
+			return of(r.Entry)
+		}}
+	}
+	return append(columns(),
+		entry("version_state", func(e *record.Entry) string { return string(e.State) }),
+		entry("delete_marker", func(e *record.Entry) string { return strconv.FormatBool(e.Marker) }),
+		entry("source_version", func(e *record.Entry) string { return e.SourceID }),
+		entry("source_time", func(e *record.Entry) string { return timeText(e.SourceTime) }),
+		entry("destination_version", func(e *record.Entry) string { return e.DestinationID }),
+		entry("destination_time", func(e *record.Entry) string { return timeText(e.DestinationTime) }),
+		entry("lock", func(e *record.Entry) string { return audit.LockText(e.Lock) }),
+	)
+}
+
 func timeText(t time.Time) string {
 	if t.IsZero() {
 		return ""
@@ -54,22 +79,25 @@ func timeText(t time.Time) string {
 }
 
 // csvEncoder writes a report as CSV.
-type csvEncoder struct{ out *bufio.Writer }
+type csvEncoder struct {
+	out     *bufio.Writer
+	columns []column
+}
 
-func headOf() []string {
+func headOf(columns []column) []string {
 	head := []string{"n", "hash"}
-	for _, c := range columns() {
+	for _, c := range columns {
 		head = append(head, c.name)
 	}
 	return append(head, "record")
 }
 
-func newCSVEncoder(out io.Writer) (*csvEncoder, error) {
+func newCSVEncoder(out io.Writer, columns []column) (*csvEncoder, error) {
 	if _, err := io.WriteString(out, byteOrderMark); err != nil {
 		return nil, err
 	}
-	s := &csvEncoder{bufio.NewWriter(out)}
-	return s, s.write(headOf())
+	s := &csvEncoder{bufio.NewWriter(out), columns}
+	return s, s.write(headOf(columns))
 }
 
 // write writes a row. Unlike csv.Writer, it also quotes cells that contain a semicolon or a tab.
@@ -94,7 +122,7 @@ func (s *csvEncoder) add(n int64, leaf hash, text []byte) error {
 		return err
 	}
 	cells := []string{strconv.FormatInt(n, 10), hex.EncodeToString(leaf[:shortHash])}
-	for _, c := range columns() {
+	for _, c := range s.columns {
 		cells = append(cells, textCell(c.of(r)))
 	}
 	return s.write(append(cells, jsonCell(string(text))))
@@ -105,7 +133,7 @@ func (s *csvEncoder) end(seal *Seal) error {
 	if err != nil {
 		return fmt.Errorf("encode seal: %w", err)
 	}
-	cells := make([]string, len(headOf()))
+	cells := make([]string, len(headOf(s.columns)))
 	cells[0], cells[len(cells)-1] = sealedRow, jsonCell(string(text))
 	if err := s.write(cells); err != nil {
 		return err
@@ -115,8 +143,9 @@ func (s *csvEncoder) end(seal *Seal) error {
 
 // csvRows reads a CSV report.
 type csvRows struct {
-	in    *csv.Reader
-	bound *boundedReader
+	in      *csv.Reader
+	bound   *boundedReader
+	columns []column
 }
 
 // boundedReader returns errTooLong after a set number of bytes. Without it, an unclosed quote would
@@ -148,14 +177,17 @@ func (c *csvRows) read() ([]string, error) {
 
 func newCSVRows(in io.Reader) (*csvRows, error) {
 	b := &boundedReader{in, maxRowSize}
-	c := &csvRows{csv.NewReader(b), b}
+	c := &csvRows{in: csv.NewReader(b), bound: b}
 	c.in.ReuseRecord = true
 	c.in.FieldsPerRecord = -1
 	head, err := c.in.Read()
-	if err != nil || strings.TrimPrefix(strings.Join(head, ","), byteOrderMark) != strings.Join(headOf(), ",") {
-		return nil, errors.New("the file does not start with the header row of a report")
+	for _, format := range []string{Format, Format2} {
+		c.columns = columnsOf(format)
+		if err == nil && strings.TrimPrefix(strings.Join(head, ","), byteOrderMark) == strings.Join(headOf(c.columns), ",") {
+			return c, nil
+		}
 	}
-	return c, nil
+	return nil, errors.New("the file does not start with the header row of a report")
 }
 
 func (c *csvRows) next() (*row, error) {
@@ -172,7 +204,7 @@ func (c *csvRows) next() (*row, error) {
 		}
 		return nil, io.EOF
 	}
-	if len(cells) != len(headOf()) {
+	if len(cells) != len(c.columns)+3 {
 		return nil, errNoRecord
 	}
 	n, err := strconv.ParseInt(cells[0], 10, 64)
@@ -184,7 +216,7 @@ func (c *csvRows) next() (*row, error) {
 	if err != nil {
 		return found, nil //nolint:nilerr // the checker reports the malformed record, with its number
 	}
-	for i, c := range columns() {
+	for i, c := range c.columns {
 		if !isCellOf(cells[i+2], c.of(r)) {
 			found.disagrees = c.name
 			break

@@ -92,6 +92,9 @@ func (s *aggregator) add(r *record.Record) {
 	a := s.Outcomes[outcome]
 	a.add(r.Size)
 	s.Outcomes[outcome] = a
+	if r.Outcome == record.Version {
+		return // The record of its key counts as the object.
+	}
 	at := slices.IndexFunc(s.Sizes, func(c SizeClass) bool { return r.Size < c.Below || c.Below == 0 })
 	s.Sizes[at].add(r.Size)
 	audit.CountMatch(r, &s.unchanged, &s.compared)

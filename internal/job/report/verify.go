@@ -88,7 +88,7 @@ func open(f *os.File) (*openedReport, error) {
 	case bytes.HasPrefix(start, []byte(lineStart)), bytes.HasPrefix(start, []byte(sealStart)):
 		o.rows = &lineRows{in}
 		o.seal = sealOfLines(tail)
-	case bytes.HasPrefix(bytes.TrimPrefix(start, []byte(byteOrderMark)), []byte(strings.Join(headOf()[:3], ","))):
+	case bytes.HasPrefix(bytes.TrimPrefix(start, []byte(byteOrderMark)), []byte(strings.Join(headOf(columns())[:3], ","))):
 		if o.rows, err = newCSVRows(in); err == nil {
 			o.seal = sealOfCSV(tail)
 		}

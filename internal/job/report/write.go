@@ -50,12 +50,12 @@ type encoder interface {
 	end(seal *Seal) error
 }
 
-func newEncoder(format string, out io.Writer) (encoder, error) {
+func newEncoder(format string, s *Statement, out io.Writer) (encoder, error) {
 	switch format {
 	case JSONLines:
 		return &lineEncoder{out}, nil
 	case CSV:
-		return newCSVEncoder(out)
+		return newCSVEncoder(out, columnsOf(s.Format))
 	case Parquet:
 		return newParquetEncoder(out), nil
 	case HTML:
@@ -75,7 +75,7 @@ func (c *Collector) Write(ctx context.Context, name, format string, seal *Seal) 
 		return err
 	}
 	return atomicfile.Write(name, func(out io.Writer) error {
-		w, err := newEncoder(format, out)
+		w, err := newEncoder(format, s, out)
 		if err != nil {
 			return err
 		}

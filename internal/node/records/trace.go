@@ -50,6 +50,10 @@ func outcomes() []record.Outcome {
 
 const searchFields = 7
 
+// maxTracedVersions is the number of a key's oldest versions that a trace includes. A history can
+// have millions.
+const maxTracedVersions = 100
+
 // Trace implements api.Inquiries.
 func (rd *Reader) Trace(ctx context.Context, j *fsm.Job, key, from string) (*client.Trace, error) {
 	if j.IsParent() {
@@ -182,11 +186,17 @@ func (s *search) visit(line []byte) error {
 	if err != nil || r.RawKey() != s.key {
 		return err
 	}
+	if r.Entry != nil && r.Entry.Index >= maxTracedVersions {
+		return nil
+	}
 	shown := audit.RedactRecord(line)
 	if slices.ContainsFunc(s.trace.Records, func(known json.RawMessage) bool { return bytes.Equal(known, shown) }) {
 		return nil
 	}
 	s.trace.Records = append(s.trace.Records, shown)
+	if r.Outcome == record.Version {
+		return nil
+	}
 	if r.Outcome != record.Incomplete || s.lastOutcome == 0 { // that record only adds to the key's own
 		s.lastOutcome = int64(max(0, slices.Index(outcomes(), r.Outcome)))
 	}
