@@ -1,8 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"net/http"
+	"net/url"
 	"slices"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -42,6 +45,9 @@ func childBucket(job *fsm.Job) client.Bucket {
 	if c.Began {
 		addBucketCounts(&b, job)
 	}
+	if c.Began || job.Type == fsm.TypeCopy { // The findings of an earlier check may be out of date.
+		addBucketSetup(&b, job.Bucket)
+	}
 	return b
 }
 
@@ -53,7 +59,63 @@ func addBucketCounts(b *client.Bucket, job *fsm.Job) {
 // NewBucket returns the bucket of a single-bucket job, or nil if the job has neither created its
 // bucket nor handled its settings.
 func NewBucket(job *fsm.Job) *client.Bucket {
-	return nil
+	if job.Bucket == nil || !job.Bucket.Created && job.Bucket.Stage == fsm.StageCreating {
+		return nil
+	}
+	if job.Child != nil {
+		return new(childBucket(job))
+	}
+	b := &client.Bucket{Job: job.ID, State: bucketStateOf(job.ShownState())}
+	if b.State == fsm.BucketFailed {
+		b.Class, b.Reason = job.Class, fsm.DisplayReason(job.Reason)
+	}
+	var spec fsm.Spec
+	if json.Unmarshal(job.Spec, &spec) == nil && spec.Destination != nil {
+		b.Destination = bucketOfURL(spec.Destination.URL)
+		b.Name = cmp.Or(bucketOfURL(spec.Source.URL), b.Destination)
+	}
+	addBucketCounts(b, job)
+	addBucketSetup(b, job.Bucket)
+	return b
+}
+
+// bucketOfURL returns the bucket in a stored URL, or "" if it has none.
+func bucketOfURL(text string) string {
+	u, err := url.Parse(text)
+	if err != nil {
+		return ""
+	}
+	return u.Host
+}
+
+// bucketStateOf returns the state to show for the bucket of a job without a parent.
+func bucketStateOf(state fsm.JobState) fsm.BucketState {
+	switch state {
+	case fsm.Succeeded, fsm.Waiting:
+		return fsm.BucketSucceeded
+	case fsm.Failed:
+		return fsm.BucketFailed
+	case fsm.Canceled:
+		return fsm.BucketCanceled
+	case fsm.Running:
+		return fsm.BucketRunning
+	}
+	return fsm.BucketQueued
+}
+
+// addBucketSetup adds the creation and the settings of a bucket. setup may be nil.
+func addBucketSetup(b *client.Bucket, setup *fsm.Bucket) {
+	if setup != nil {
+		b.Created, b.Settings = setup.Created, NewBucketSettings(setup.Settings)
+	}
+}
+
+// NewBucketSettings converts the outcomes of a bucket's settings to their API documents.
+func NewBucketSettings(stored []fsm.BucketSetting) (settings []client.BucketSetting) {
+	for _, s := range stored {
+		settings = append(settings, client.BucketSetting{Name: s.Name, Outcome: s.Outcome, Reason: s.Reason})
+	}
+	return settings
 }
 
 // SummarizeBuckets summarizes the result of BucketsOf. It returns nil unless job is a parent.

@@ -5,13 +5,14 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Settled is the outcome of one key, for Engine.OnSettled. Its fields are those of the key's record.
+// Settled is the outcome of one key, for Engine.OnSettled. Most fields are those of its record.
 type Settled struct {
 	Key     string // the key's exact bytes
 	Size    int64
 	Outcome record.Outcome
 	Class   string // the error class; "" if there was no error
 	Reason  string
+	Job     string // the ID of the job
 }
 
 func settledOf(r *record.Record) Settled {
@@ -21,6 +22,7 @@ func settledOf(r *record.Record) Settled {
 // announce passes an outcome to Engine.OnSettled, and logs it at debug level if it is a failure.
 func (e *taskEnv) announce(s Settled) {
 	if e.engine.OnSettled != nil {
+		s.Job = e.job.ID
 		e.engine.OnSettled(s)
 	}
 	failed := s.Class != "" || s.Outcome == record.Failed || s.Outcome == record.Changed

@@ -3,23 +3,19 @@ package client
 import (
 	"context"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// Values of BucketSetting.Outcome.
-const (
-	SettingCopied    = "copied"     // the destination has an equivalent setting
-	SettingAdapted   = "adapted"    // the destination has a similar setting; the reason gives the change
-	SettingNotCopied = "not copied" // the destination's setting differs from the source's
-)
-
 // BucketSetting is the outcome of one bucket setting.
 type BucketSetting struct {
-	Name    string `json:"name"`             // For example versioning or cors.
-	Outcome string `json:"outcome"`          // One of "copied", "adapted" and "not copied".
-	Reason  string `json:"reason,omitempty"` // Why the setting was adapted or not copied.
+	Name string `json:"name"` // For example versioning or cors.
+	// In a copy job: copied, adapted, "not copied", or pending until the last pass. In a verify job:
+	// same, differs, unreadable or "not compared".
+	Outcome string `json:"outcome"`
+	Reason  string `json:"reason,omitempty"` // The reason for the outcome, if there is one.
 }
 
 // Bucket is the outcome of one bucket in a job's current or most recent pass.
@@ -40,14 +36,20 @@ type Bucket struct {
 	Bytes    int64           `json:"bytes"`  // Total size of the objects processed.
 }
 
-// NotCopied returns the settings that were not copied.
+// NotCopied returns the settings that were not copied or, in a verify job, that differ or could not
+// be read.
 func (b *Bucket) NotCopied() (settings []BucketSetting) {
 	for _, s := range b.Settings {
-		if s.Outcome == SettingNotCopied {
+		if s.Outcome == fsm.OutcomeNotCopied || s.Outcome == fsm.OutcomeDiffers || s.Outcome == fsm.OutcomeUnreadable {
 			settings = append(settings, s)
 		}
 	}
 	return settings
+}
+
+// HasSetting reports whether any setting has the given outcome.
+func (b *Bucket) HasSetting(outcome string) bool {
+	return slices.ContainsFunc(b.Settings, func(s BucketSetting) bool { return s.Outcome == outcome })
 }
 
 // maxBucketExamples is the maximum length of each list in a BucketSummary.
@@ -60,10 +62,12 @@ type BucketSummary struct {
 	Created     int64            `json:"created,omitempty"` // Number of destination buckets that the job created.
 	Failed      int64            `json:"failed"`
 	FirstFailed []Bucket         `json:"first_failed,omitempty"` // The first 10 failed buckets, by name.
-	// NotCopied is the number of buckets with a setting that was not copied.
+	// NotCopied is the number of buckets with a setting that was not copied or, in a verify job,
+	// that differs or could not be read.
 	NotCopied      int64    `json:"settings_not_copied,omitempty"`
 	FirstNotCopied []Bucket `json:"first_settings_not_copied,omitempty"` // The first 10 of those buckets, by name.
 	Adapted        int64    `json:"settings_adapted,omitempty"`          // Number of buckets with a setting that was adapted.
+	Differing      int64    `json:"settings_differ,omitempty"`           // In a verify job, the number of buckets with a setting that differs.
 	// Warnings describes the entries of buckets.include and buckets.rename that matched no bucket.
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -93,11 +97,11 @@ func (s *BucketSummary) Add(b *Bucket) {
 	if len(b.NotCopied()) > 0 {
 		count(&s.NotCopied, &s.FirstNotCopied)
 	}
-	for _, setting := range b.Settings {
-		if setting.Outcome == SettingAdapted {
-			s.Adapted++
-			break
-		}
+	if b.HasSetting(fsm.OutcomeAdapted) {
+		s.Adapted++
+	}
+	if b.HasSetting(fsm.OutcomeDiffers) {
+		s.Differing++
 	}
 }
 

@@ -57,7 +57,7 @@ func BucketLines(j *client.Job, listCommand string) (lines []string) {
 	if s.NotCopied > 0 {
 		what := " not copied:"
 		if j.Type == fsm.TypeVerify {
-			what = " different:"
+			what = " different or unreadable:"
 		}
 		lines = append(lines, "settings of "+display.Plural(s.NotCopied, "bucket are", "buckets are")+what)
 	}
@@ -126,10 +126,12 @@ func (r *Report) printBuckets(p *Printer) {
 }
 
 // bucketsHeadline returns the end of the headline for a finished job whose buckets did not all
-// succeed, or are all empty. It returns "" for any other job.
+// pass, or are all empty. It returns "" for any other job.
 func (r *Report) bucketsHeadline() string {
 	s := r.Job.Buckets
 	switch {
+	case s == nil && r.Type == fsm.TypeVerify && settingsNotCopied(&r.Job):
+		return "objects: " + r.verdict()
 	case s == nil:
 		return ""
 	case s.Failed > 0 && r.Type == fsm.TypeVerify:
@@ -146,16 +148,20 @@ func (r *Report) bucketsHeadline() string {
 
 // settingsCaveat returns a suffix for the headline if bucket settings were not copied, or "".
 func (r *Report) settingsCaveat() string {
-	if r.Job.FinishedAt == nil || !SettingsNotCopied(&r.Job) {
+	if r.Job.FinishedAt == nil || !settingsNotCopied(&r.Job) {
 		return ""
 	}
 	if r.Type == fsm.TypeVerify {
-		return "; some bucket settings differ"
+		return "; some bucket settings differ or could not be read"
 	}
 	return "; some bucket settings were not copied"
 }
 
-// SettingsNotCopied reports whether any bucket of j has a setting that differs from the source's.
-func SettingsNotCopied(j *client.Job) bool {
+// SettingsDiffer reports whether j is a verify job that found a bucket setting that differs.
+func SettingsDiffer(j *client.Job) bool {
+	return j.Buckets != nil && j.Buckets.Differing > 0 || j.Bucket != nil && j.Bucket.HasSetting(fsm.OutcomeDiffers)
+}
+
+func settingsNotCopied(j *client.Job) bool {
 	return j.Buckets != nil && j.Buckets.NotCopied > 0 || j.Bucket != nil && len(j.Bucket.NotCopied()) > 0
 }

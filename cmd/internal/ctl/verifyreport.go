@@ -170,6 +170,7 @@ func (a *app) recheck(ctx context.Context, v *report.Verdict, place string, rere
 			return nil, err
 		}
 	}
+	j.Buckets.All = v.Statement.Buckets != nil
 	side, err := a.Jobs().ResolveDestination(j)
 	if err != nil {
 		return nil, err

@@ -99,7 +99,7 @@ func (a *app) repair(ctx context.Context, f *importFlags, r *importer.Repair) (e
 	switch code := exitcode.Of(err); {
 	case code != exitcode.OK && code != exitcode.Failed:
 		return err
-	case checked.Counts.Extra > 0:
+	case checked.Counts.Extra > 0 || len(checked.DifferingSettings()) > 0:
 		err = exitcode.Reported(exitcode.Differs)
 	case checked.Counts.Failed > importer.Repairable(checked) || checked.Counts.Changed+checked.TasksLost > 0 || f.namesLeftOut:
 		err = exitcode.Reported(exitcode.Failed)

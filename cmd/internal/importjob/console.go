@@ -109,7 +109,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	if !result.Stopping() && c.confirmRetry(j) {
 		return true, nil
 	}
-	if j.Type == fsm.TypeVerify && render.SettingsNotCopied(&r.Job) && exitCodeOf(j) != exitcode.Fatal {
+	if render.SettingsDiffer(&r.Job) && exitCodeOf(j) != exitcode.Fatal {
 		return false, exitcode.Reported(exitcode.Differs)
 	}
 	if c.flags.namesLeftOut && exitCodeOf(j) == exitcode.OK {

@@ -7,7 +7,9 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // checkParent rejects a job with buckets.all whose deletions the user would have to confirm. The
@@ -31,4 +33,18 @@ func (im *Importer) listBuckets(ctx context.Context, j *fsm.Job) (protocol.Bucke
 		return protocol.BucketListing{}, err
 	}
 	return im.env.SelectBuckets(ctx, ends, spec)
+}
+
+// withBuckets returns a function that calls onSettled with the bucket before the key of each
+// child's object. It returns nil if onSettled is nil.
+func (e *engine) withBuckets(onSettled func(transfer.Settled)) func(transfer.Settled) {
+	if onSettled == nil {
+		return nil
+	}
+	return func(s transfer.Settled) {
+		if j := e.job(s.Job); j != nil && j.Child != nil {
+			s.Key = audit.KeyInBucket(j.Child.Bucket.Source, s.Key)
+		}
+		onSettled(s)
+	}
 }

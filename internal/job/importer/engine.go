@@ -111,7 +111,7 @@ func (im *Importer) openEngine(ctx context.Context) error {
 		slots = min(max(im.opts.Limits.Concurrency, slots), 2*slots)
 	}
 	e.copier = machine.NewEngine(e.dir.NodeID, e.spool, e.log, im.opts.Limits)
-	e.copier.OnSettled = im.opts.OnSettled
+	e.copier.OnSettled = e.withBuckets(im.opts.OnSettled)
 	e.copier.Tuning.FirstCuts = 1 // there are no other nodes to keep busy
 	e.worker = worker.New(worker.Config{
 		Node: e.dir.NodeID, Runner: e.copier, Leader: e.leader, Spool: e.spool, Slots: slots, Logger: e.log,

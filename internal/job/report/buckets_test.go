@@ -49,7 +49,7 @@ func parentReport(t *testing.T, format string, state fsm.JobState, buckets []cli
 func twoBuckets() []client.Bucket {
 	return []client.Bucket{
 		{Name: "logs", Destination: "new-logs", State: fsm.BucketSucceeded, Created: true, Settings: []client.BucketSetting{
-			{Name: "cors", Outcome: client.SettingNotCopied, Reason: "<script>x</script>;=1+1"},
+			{Name: "cors", Outcome: fsm.OutcomeNotCopied, Reason: "<script>x</script>;=1+1"},
 		}},
 		{Name: "logs-2", Destination: "logs-2", State: fsm.BucketSucceeded},
 	}

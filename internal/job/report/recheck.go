@@ -12,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -41,31 +42,46 @@ type Group struct {
 	First         []client.KeyError `json:"first,omitempty"`
 }
 
-// Recheck compares a destination with the records of a report that passed verification.
+// Recheck compares a destination with the records of a report that passed verification. For the
+// report of a job with buckets.all, destination must have no bucket.
 func (v *Verdict) Recheck(ctx context.Context, env *job.Env, destination *job.Side, reread bool) (*Rechecked, error) {
-	nonce, err := job.NewNonce()
-	if err != nil {
-		return nil, err
-	}
-	side, err := env.OpenSide(ctx, destination, hex.EncodeToString(nonce), recheckBatch)
-	if err != nil {
-		return nil, err
-	}
 	r := &Rechecked{URL: destination.At.Plain(), Reread: reread, Findings: map[transfer.Finding]Group{}}
 	r.incomplete = v.Statement != nil && v.Statement.Unread > 0
-	check := transfer.Recheck{Destination: side.Store, Concurrency: recheckBatch, Reread: reread, Found: r.add}
-	err = check.Run(ctx, v.eachRecord)
-	if errors.Is(err, store.ErrListOrder) && env.MaySort(destination) {
-		env.WarnUnordered(store.RoleDestination)
-		if err := side.Store.Close(); err != nil {
+	var err error
+	if v.Statement != nil && v.Statement.Buckets != nil {
+		err = v.recheckBuckets(ctx, env, destination, r)
+	} else {
+		var side *job.OpenedSide
+		if side, err = openDestination(ctx, env, destination); err != nil {
 			return nil, err
 		}
+		err = r.check(ctx, side, "", func(visit func(*record.Record) error) error {
+			return v.eachRecord(func(r *record.Record, _ []byte) error { return visit(r) })
+		})
+	}
+	if errors.Is(err, store.ErrListOrder) && env.MaySort(destination) {
+		env.WarnUnordered(store.RoleDestination)
 		return v.Recheck(ctx, env, destination.Sorted(), reread)
 	}
 	for _, g := range r.Findings {
 		slices.SortFunc(g.First, func(a, b client.KeyError) int { return strings.Compare(a.Key, b.Key) })
 	}
-	return r, errors.Join(err, side.Store.Close())
+	return r, err
+}
+
+func openDestination(ctx context.Context, env *job.Env, destination *job.Side) (*job.OpenedSide, error) {
+	nonce, err := job.NewNonce()
+	if err != nil {
+		return nil, err
+	}
+	return env.OpenSide(ctx, destination, hex.EncodeToString(nonce), recheckBatch)
+}
+
+// check compares one store with its records and closes it. Findings get bucket before their keys.
+func (r *Rechecked) check(ctx context.Context, side *job.OpenedSide, bucket string, records func(func(*record.Record) error) error) error {
+	found := func(key string, f transfer.Finding, by string) { r.add(audit.KeyInBucket(bucket, key), f, by) }
+	check := transfer.Recheck{Destination: side.Store, Concurrency: recheckBatch, Reread: r.Reread, Found: found}
+	return errors.Join(check.Run(ctx, records), side.Store.Close())
 }
 
 func (r *Rechecked) add(key string, f transfer.Finding, by string) {
@@ -127,7 +143,7 @@ func (r *Rechecked) Groups() (groups []Group) {
 
 // eachRecord calls visit for each record of a verified report, in key order. After the last record,
 // it returns an error if the file has changed since it was verified.
-func (v *Verdict) eachRecord(visit func(*record.Record) error) error {
+func (v *Verdict) eachRecord(visit func(r *record.Record, text []byte) error) error {
 	f, err := os.Open(v.File)
 	if err != nil {
 		return fmt.Errorf("read report: %w", err)
@@ -151,7 +167,7 @@ func (v *Verdict) eachRecord(visit func(*record.Record) error) error {
 		if err != nil {
 			return err
 		}
-		if err := visit(record); err != nil {
+		if err := visit(record, r.text); err != nil {
 			return err
 		}
 	}
