@@ -167,6 +167,8 @@ type rig struct {
 	spool  *memSpool
 	leader *Leader
 	stop   func()
+
+	buckets []fsm.BucketPair // what new nodes list for a parent job
 }
 
 // bubble runs a test with a leader in a synctest bubble. Nothing may be left running at its end.

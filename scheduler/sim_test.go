@@ -289,6 +289,8 @@ type node struct {
 	kill   context.CancelFunc // as kill -9 would, but for its goroutines
 	result chan error
 
+	buckets []fsm.BucketPair // what ListBuckets returns
+
 	mu      sync.Mutex
 	opened  atomic.Int64
 	closed  atomic.Int64
@@ -299,6 +301,7 @@ type node struct {
 // node starts a worker.
 func (r *rig) node(name string, slots int, run worker.Runner) *node {
 	n := &node{wire: &wire{to: func() protocol.Syncer { return r.leader }}, spool: r.spool, result: make(chan error, 1)}
+	n.buckets = r.buckets
 	n.launch(name, slots, run)
 	return n
 }
@@ -307,7 +310,7 @@ func (n *node) launch(name string, slots int, run worker.Runner) {
 	n.name = name
 	n.Worker = worker.New(worker.Config{
 		Node: name, Runner: run, Leader: n.wire, Open: n.open, Slots: slots, Clock: bubbleClock{}, Spool: n.spool,
-		Logger: slog.New(slog.DiscardHandler),
+		Logger: slog.New(slog.DiscardHandler), ListBuckets: n.listBuckets,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	n.kill = cancel
