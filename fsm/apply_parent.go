@@ -180,6 +180,9 @@ func (s *State) dropChildren(parent string) {
 // finishParent ends the pass of a parent whose children have all ended.
 func (s *State) finishParent(old *Job, c FinishPass) {
 	job := clone(old)
+	if c.Settled && !old.Settled && s.queueClosing(job) {
+		return
+	}
 	job.Finished, job.Ended = c.At, cmp.Or(old.Ended, c.At)
 	job.State, job.Reason, job.Class = Succeeded, "", ""
 	switch {
@@ -197,6 +200,27 @@ func (s *State) finishParent(old *Job, c FinishPass) {
 	job.updateRestState()
 	s.putJob(job)
 	s.notifyPassEnd(job)
+}
+
+// queueClosing is called when a parent's passes have settled, which its children could not know
+// when they ended. It queues those that have late settings to apply, so that they finish their pass
+// again, and reports whether there were any.
+func (s *State) queueClosing(job *Job) bool {
+	if !slices.ContainsFunc(LateSettings(), bucketsOf(job.Spec).Wants) {
+		return false
+	}
+	queued := false
+	for _, child := range s.Children(job.ID) {
+		if child.Child.State == BucketSucceeded && child.Bucket != nil && child.Bucket.Created {
+			s.storeJob(child.withChild(BucketQueued, true))
+			queued = true
+		}
+	}
+	if queued {
+		job.Settled = true
+		s.putParent(job)
+	}
+	return queued
 }
 
 // maxNamedBuckets is the number of failed buckets that a parent's reason names.

@@ -395,3 +395,29 @@ func (b *bench) checkFamily() {
 		b.tb.Fatalf("parent is %s with %+v", p.State, p.Buckets)
 	}
 }
+
+func TestSettledParentLetsItsChildrenApplyLateSettings(t *testing.T) {
+	b := newBench(t)
+	spec := parentSpec(func(s *Spec) { s.Buckets.Settings = []string{SettingPolicy} })
+	limits := JobLimits{Schedule: Schedule{UntilSettled: true}}
+	b.must(RaiseLevel{Level: 2}, SubmitJob{ID: "p", Nonce: testNonce, Kind: TypeCopy, Spec: spec, Limits: limits})
+	b.startBuckets(2, "created", "existed")
+	b.must(SetBucket{Job: "p~created", Nonce: testNonce, Bucket: Bucket{Stage: StageReady, Revision: b.index, Created: true, CreatedBy: 1}})
+	b.finishChild("created", 1)
+	b.finishChild("existed", 1)
+	b.checkBuckets("created:succeeded existed:succeeded")
+
+	b.must(FinishPass{Job: "p", Nonce: testNonce, Pass: 1, Settled: true, At: b.now()})
+	b.checkBuckets("created:running existed:succeeded")
+	b.finishChild("created", 0)
+	closing := *b.child("created").Bucket
+	if closing.Stage != StageClosing || !closing.Final {
+		t.Fatalf("bucket of the child = %+v, want it to close for the last time", closing)
+	}
+	closing.Stage = StageClosed
+	b.must(SetBucket{Job: "p~created", Nonce: testNonce, Bucket: closing})
+	b.finishChild("created", 0)
+	if p := b.finishParent(); !p.Done() || p.State != Succeeded || p.Counts.Skipped != 2 {
+		t.Errorf("parent is %s with %d skipped objects and done = %t, want succeeded, 2 and true", p.State, p.Counts.Skipped, p.Done())
+	}
+}

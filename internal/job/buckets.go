@@ -96,7 +96,7 @@ func ChildSpec(parent fsm.Spec, pair fsm.BucketPair) fsm.Spec {
 // the job selects. It fails if there are none, or if the job would copy two buckets to the same
 // destination or a bucket onto itself.
 func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protocol.BucketListing, error) {
-	listed, err := a.listBuckets(ctx, s.Source)
+	listed, err := a.ListBuckets(ctx, s.Source)
 	if err != nil {
 		return protocol.BucketListing{}, s.Source.WrapError(err)
 	}
@@ -107,7 +107,8 @@ func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protoc
 	return protocol.BucketListing{Buckets: pairs, Warnings: warnings}, nil
 }
 
-func (a *Env) listBuckets(ctx context.Context, s *Side) (buckets []store.Bucket, err error) {
+// ListBuckets returns the buckets on the server of a side, sorted by name.
+func (a *Env) ListBuckets(ctx context.Context, s *Side) (buckets []store.Bucket, err error) {
 	if ctx.Value(noStoresKey{}) != nil {
 		return nil, errNoStores
 	}

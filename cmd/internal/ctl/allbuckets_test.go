@@ -142,8 +142,9 @@ func TestCopyOfAllBucketsRejectsMistakes(t *testing.T) {
 }
 
 func TestInterruptedCopyOfAllBucketsResumes(t *testing.T) {
+	t.Parallel()
 	s := newDirServers(treetest.NewBench(t), "aaa", "bbb", "ccc")
-	var interrupted atomic.Bool
+	var interrupted atomic.Bool // The write that is interrupted hangs until job.StopTimeout.
 	s.Put = func(ctx context.Context, key string) error {
 		if key != "key-bbb" || interrupted.Swap(true) {
 			return nil
@@ -175,14 +176,20 @@ func TestNodeRunsAParentJob(t *testing.T) {
 	n.Env["BRIGADE_DATA"] = n.Data
 	n.Start()
 	s.check(os.Remove(s.path("new.test", "bbb")))
+	s.Write("new.test/aaa/key-old", "old")
+	if _, errs := n.Run(exitcode.Fatal, allBuckets("ctl add")...); !strings.Contains(errs, "aaa/key-old") {
+		t.Errorf("stderr of ctl add = %q, want it to name the object at the destination", errs)
+	}
+	s.check(os.Remove(s.path("new.test", "aaa", "key-old")))
 	n.Run(exitcode.OK, allBuckets("ctl add", "--id", "all")...)
 	n.Reaches("all", fsm.Failed)
 	s.checkObjects("aaa/key-aaa")
 
 	s.add("bbb")
 	s.secret.Store("second")
-	n.Env["SECRET"] = "second"
-	n.Run(exitcode.OK, "ctl", "edit", "all", "--set", "source.secret_key=env:SECRET", "--set", "destination.secret_key=env:SECRET")
+	s.Write("secret", "second")
+	secret := "file:" + s.path("secret")
+	n.Run(exitcode.OK, "ctl", "edit", "all", "--set", "source.secret_key="+secret, "--set", "destination.secret_key="+secret)
 	n.Run(exitcode.OK, "ctl", "retry", "all")
 	n.Reaches("all", fsm.Succeeded)
 	s.checkObjects("aaa/key-aaa bbb/key-bbb")

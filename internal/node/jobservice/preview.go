@@ -56,7 +56,12 @@ func (svc *Service) Preview(ctx context.Context, text []byte) (*client.Preview, 
 	}
 	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
 	defer cancel()
-	if err := svc.listDestination(ctx, sides.For(spec).Destination, p); err != nil {
+	if spec.Buckets.All {
+		err = svc.listDestinations(ctx, sides, spec, p)
+	} else {
+		err = svc.listDestination(ctx, sides.For(spec).Destination, p)
+	}
+	if err != nil {
 		p.Problem = display.OneLine(err.Error())
 		if cause, ok := errors.AsType[*store.Error](err); ok {
 			p.Class = string(cause.Class)
