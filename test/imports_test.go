@@ -126,6 +126,7 @@ func mayImport() []importRule {
 		{"transfer/concurrency", []string{"transfer/limit"}},
 		{"transfer/request", []string{"transfer/breaker", "transfer/concurrency", "transfer/limit", "transfer/store"}},
 		{"transfer/listing", []string{"transfer/keyspace", "transfer/limit", "transfer/request", "transfer/store"}},
+		{"transfer/versions", []string{"transfer/request", "transfer/store"}},
 		{"transfer/hardlink", []string{"transfer/limit", "transfer/store"}},
 		{"transfer/finish", []string{
 			"transfer/compare", "transfer/filter", "transfer/hardlink", "transfer/limit", "transfer/listing", "transfer/record", "transfer/request",

@@ -1,0 +1,159 @@
+package versions
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// maxProbe is the largest page that is requested to find which of two entries comes first. It
+// allows for a server that repeats the marker's entry and the null version.
+const maxProbe = 4
+
+func isNull(v store.Version) bool { return v.ID == store.NullVersion }
+
+// latestTime returns the latest time at which an entry may have been written. A time without a
+// fraction may have been truncated to the second.
+func latestTime(v *store.Version) time.Time {
+	if v.ModTime.Nanosecond() == 0 {
+		return v.ModTime.Add(time.Second - 1)
+	}
+	return v.ModTime
+}
+
+// isLater reports whether the times prove that a was written after b.
+func isLater(a, b *store.Version) bool { return a.ModTime.After(latestTime(b)) }
+
+// distinct removes all but the first entry with each ID.
+func distinct(entries []store.Version) []store.Version {
+	if len(entries) < 2 {
+		return entries
+	}
+	seen := make(map[string]bool, len(entries))
+	return slices.DeleteFunc(entries, func(v store.Version) bool {
+		repeated := seen[v.ID]
+		seen[v.ID] = true
+		return repeated
+	})
+}
+
+// order returns one page of a key's distinct entries from the newest to the oldest. The page
+// follows the version after, or is the first if that is "".
+func (c *client) order(ctx context.Context, entries []store.Version, after string) ([]store.Version, error) {
+	if len(entries) == 0 {
+		return nil, nil
+	}
+	entries, moved, err := placeNull(entries)
+	if err == nil && !moved && mayBeGrouped(entries) {
+		entries, err = c.merge(ctx, entries, after)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i := range entries {
+		v, first := &entries[i], i == 0 && after == ""
+		switch {
+		case first && !v.Latest:
+			return nil, untrusted(v.Key, store.Changed, "the latest version is missing or out of order")
+		// A server that misplaces the null version reports it, and the newest other one, as latest.
+		case !first && v.Latest && !(moved && (isNull(*v) || i == 1 && isNull(entries[0]))):
+			return nil, untrusted(v.Key, store.Changed, "version %q is reported as the latest, but is not listed first", v.ID)
+		}
+		v.Latest = first
+	}
+	return entries, nil
+}
+
+// placeNull moves the null version to the position that its time shows, if the server lists it last
+// whatever its age, as SeaweedFS does. It reports whether the server showed that fault.
+func placeNull(entries []store.Version) (placed []store.Version, faulty bool, err error) {
+	last := len(entries) - 1
+	null, others := entries[last], entries[:last]
+	if !isNull(null) {
+		return entries, false, nil
+	}
+	faulty = slices.ContainsFunc(others, func(v store.Version) bool {
+		return null.Latest && v.Latest || !v.Marker && !null.Marker && isLater(&null, &v)
+	})
+	if !faulty {
+		return entries, false, nil
+	}
+	at := 0
+	for at < last && isLater(&others[at], &null) {
+		at++
+	}
+	for i := at; i < last; i++ {
+		if !isLater(&null, &others[i]) {
+			return nil, true, untrusted(null.Key, store.Permanent, "the order of the null version and %q is unknown", others[i].ID)
+		}
+	}
+	return slices.Insert(others, at, null), true, nil
+}
+
+// mayBeGrouped reports whether the order of entries may only result from listing delete markers and
+// versions separately, as versitygw does.
+func mayBeGrouped(entries []store.Version) bool {
+	changes, proven := 0, true
+	for i := 1; i < len(entries); i++ {
+		if entries[i].Marker != entries[i-1].Marker {
+			changes++
+			proven = isLater(&entries[i-1], &entries[i])
+		}
+	}
+	return changes == 1 && !proven
+}
+
+// merge interleaves delete markers and versions, each of which are already in order. Times are too
+// coarse for that, so it asks the server which entry comes next.
+func (c *client) merge(ctx context.Context, entries []store.Version, after string) ([]store.Version, error) {
+	var markers, objects []store.Version
+	for _, v := range entries {
+		if v.Marker {
+			markers = append(markers, v)
+		} else {
+			objects = append(objects, v)
+		}
+	}
+	merged := make([]store.Version, 0, len(entries))
+	for len(markers) > 0 && len(objects) > 0 {
+		markerFirst, err := c.comesFirst(ctx, &markers[0], &objects[0], after)
+		if err != nil {
+			return nil, err
+		}
+		from := &objects
+		if markerFirst {
+			from = &markers
+		}
+		next := (*from)[0]
+		merged, *from = append(merged, next), (*from)[1:]
+		if !isNull(next) {
+			after = next.ID
+		}
+	}
+	return append(append(merged, markers...), objects...), nil
+}
+
+// comesFirst reports whether a is newer than b, given that one of them is the next entry after the
+// version after. It requests longer and longer pages until one has either entry.
+func (c *client) comesFirst(ctx context.Context, a, b *store.Version, after string) (bool, error) {
+	if a.Latest != b.Latest {
+		return a.Latest, nil
+	}
+	for n := 1; n <= maxProbe; n++ {
+		entries, _, err := c.listKey(ctx, a.Key, after, n)
+		if err != nil {
+			return false, err
+		}
+		hasA := slices.ContainsFunc(entries, func(v store.Version) bool { return v.ID == a.ID })
+		hasB := slices.ContainsFunc(entries, func(v store.Version) bool { return v.ID == b.ID })
+		if hasA != hasB {
+			return hasA, nil
+		}
+		if hasA {
+			break
+		}
+	}
+	return false, untrusted(a.Key, store.Changed, "the order of the delete marker %q and the version %q is unknown", a.ID, b.ID)
+}
