@@ -202,11 +202,11 @@ func TestNodeRunsAParentJob(t *testing.T) {
 	})
 	s.checkObjects("aaa/key-aaa bbb/key-bbb ccc/key-ccc")
 
-	n.Run(exitcode.OK, "ctl", "redo", "all", "--yes")
+	n.Run(exitcode.OK, "ctl", "redo", "all")
 	n.Reaches("all", fsm.Succeeded)
 	if d := n.Status("all"); d.Pass != 1 || d.Objects.Skipped != 3 {
 		t.Errorf("after redo, pass %d skipped %d objects, want pass 1 and 3", d.Pass, d.Objects.Skipped)
 	}
-	n.Run(exitcode.OK, "ctl", "rm", "all", "--yes")
+	n.Run(exitcode.OK, "ctl", "rm", "all")
 	n.Run(exitcode.Fatal, "ctl", "status", "all~aaa")
 }
