@@ -68,7 +68,9 @@ func TestMinIOBucketsAreCopiedTwiceAsFast(t *testing.T) {
 			}
 		}
 	}
-	median := func(name string) float64 { return slices.Sorted(slices.Values(took[name]))[len(took[name])/2].Seconds() }
+	median := func(name string) float64 {
+		return slices.Sorted(slices.Values(took[name]))[len(took[name])/2].Seconds()
+	}
 	ratio := median("rclone") / median("brigade")
 	t.Logf("%d buckets of %d objects: %v; brigade is %.1f times as fast", buckets, objectsPerBucket, took, ratio)
 	if ratio < 2 {
