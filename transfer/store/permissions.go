@@ -16,6 +16,7 @@ type Permissions struct {
 	Delete            string
 	Restore           string
 	BucketSettings    string
+	CreateBucket      string
 
 	// The steps of a multipart upload. Each defaults to Write.
 	CreateUpload, UploadPart, CompleteUpload, AbortUpload, ListUploads, ListParts string
@@ -30,6 +31,9 @@ type Permissions struct {
 	WriteTags, WriteACL, UseKey string
 	// Overwrite is needed in addition to Write to replace an object on a condition.
 	Overwrite string
+
+	// ByOp returns the permissions for configuring a bucket, by Error.Op. It may be nil.
+	ByOp func() map[string]string
 
 	// HidesMissing is set if the provider denies reads of keys that do not exist, unless the
 	// credentials may list the bucket.
@@ -99,6 +103,11 @@ func (d *denial) describe(op string) string {
 
 // neededFor returns the permissions for an Error.Op, or "" if the provider has no name for them.
 func (p *Permissions) neededFor(op string) string {
+	if p.ByOp != nil {
+		if name := p.ByOp()[op]; name != "" {
+			return name
+		}
+	}
 	switch op {
 	case "stat", "count tags":
 		return p.toRead(cmp.Or(p.Stat, p.Read))
@@ -116,7 +125,7 @@ func (p *Permissions) neededFor(op string) string {
 		return cmp.Or(name, p.Write)
 	}
 	return map[string]string{
-		"list": p.List, "list buckets": p.ListBuckets, "delete": p.Delete, "restore": p.Restore,
+		"list": p.List, "list buckets": p.ListBuckets, "delete": p.Delete, "restore": p.Restore, OpCreateBucket: p.CreateBucket,
 		"list versions": p.ListVersions, "get versioning": p.ReadVersioning, "get object lock": p.ReadObjectLock,
 		"get retention": p.ReadRetention, "set retention": p.WriteRetention,
 		"get legal hold": p.ReadLegalHold, "set legal hold": p.WriteLegalHold,

@@ -11,4 +11,5 @@ var permissions = &store.Permissions{
 	AbortUpload: "name/cos:AbortMultipartUpload", ListUploads: "name/cos:ListMultipartUploads", ListParts: "name/cos:ListParts",
 	ListVersions: "name/cos:GetBucketObjectVersions", ReadVersioning: "name/cos:GetBucketVersioning",
 	ReadTags: "name/cos:GetObjectTagging", WriteTags: "name/cos:PutObjectTagging", ReadACL: "name/cos:GetObjectACL", WriteACL: "name/cos:PutObjectACL",
+	CreateBucket: "name/cos:PutBucket",
 }

@@ -22,16 +22,11 @@ func listBuckets(ctx context.Context, cfg store.Config) ([]store.Bucket, error) 
 		return nil, err
 	}
 	defer s.Client.Transport.CloseIdleConnections()
-	var key struct {
-		Project string `json:"project_id"`
-	}
-	_ = json.Unmarshal([]byte(cfg.Credentials.SecretKey), &key) // other kinds of credentials name no project
-	project := cmp.Or(s.opts.project, key.Project, os.Getenv("GOOGLE_CLOUD_PROJECT"))
-	if project == "" {
+	if s.owner == "" {
 		return nil, wire.NoBucketList("without a project", "set user_project or GOOGLE_CLOUD_PROJECT, or name a bucket")
 	}
 	return wire.ListBuckets(func(token string) (page []store.Bucket, next string, err error) {
-		query := "project=" + wire.EscapeQuery(project)
+		query := "project=" + wire.EscapeQuery(s.owner)
 		if token != "" {
 			query += "&pageToken=" + wire.EscapeQuery(token)
 		}
@@ -45,4 +40,13 @@ func listBuckets(ctx context.Context, cfg store.Config) ([]store.Bucket, error) 
 		}
 		return page, doc.NextPageToken, err
 	})
+}
+
+// ownerProject returns the project in which buckets are listed and created, or "" if it is unknown.
+func ownerProject(cfg store.Config, opts options) string {
+	var key struct {
+		Project string `json:"project_id"`
+	}
+	_ = json.Unmarshal([]byte(cfg.Credentials.SecretKey), &key) // other kinds of credentials name no project
+	return cmp.Or(opts.project, key.Project, os.Getenv("GOOGLE_CLOUD_PROJECT"))
 }

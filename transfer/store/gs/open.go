@@ -31,6 +31,7 @@ type Store struct {
 	// local is set if the endpoint comes from STORAGE_EMULATOR_HOST. Default credentials are not
 	// used then, because they are not meant for an emulator.
 	local bool
+	owner string // see ownerProject
 
 	base   url.URL
 	tokens atomic.Pointer[tokens]
@@ -75,6 +76,7 @@ func open(cfg store.Config) (*Store, error) {
 	}
 	s := &Store{
 		Base: common, opts: opts, local: emulated, base: *endpoint, now: time.Now, guard: cfg.Guard, files: cfg.CredentialFiles,
+		owner: ownerProject(cfg, opts),
 	}
 	s.Look = s.statObject
 	s.Pages = wire.Listing{PageSize: pageSize, Order: opts.listOrder, Fetch: s.fetchPage}

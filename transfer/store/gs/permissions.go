@@ -9,6 +9,7 @@ var permissions = &store.Permissions{
 	CreateUpload: multipartWrite, UploadPart: multipartWrite, CompleteUpload: multipartWrite,
 	AbortUpload: "storage.multipartUploads.abort", ListUploads: "storage.multipartUploads.list", ListParts: "storage.multipartUploads.listParts",
 	ReadACL: "storage.objects.getIamPolicy", WriteACL: "storage.objects.setIamPolicy",
+	CreateBucket: "storage.buckets.create",
 }
 
 const multipartWrite = "storage.objects.create and storage.multipartUploads.create"

@@ -10,5 +10,6 @@ var permissions = &store.Permissions{
 	AbortUpload:    "oss:AbortMultipartUpload", ListUploads: "oss:ListMultipartUploads", ListParts: "oss:ListParts",
 	ReadTags: "oss:GetObjectTagging", WriteTags: "oss:PutObjectTagging", ReadACL: "oss:GetObjectAcl", WriteACL: "oss:PutObjectAcl",
 	ListVersions: "oss:ListObjectVersions", ReadVersion: "oss:GetObjectVersion", ReadVersioning: "oss:GetBucketVersioning",
-	UseKey: "kms:GenerateDataKey and kms:Decrypt",
+	UseKey:       "kms:GenerateDataKey and kms:Decrypt",
+	CreateBucket: "oss:PutBucket",
 }

@@ -20,6 +20,8 @@ func (s *Store) permissions() *store.Permissions {
 		ReadVersioning: prefix + "GetBucketVersioning", ReadObjectLock: prefix + "GetBucketObjectLockConfiguration",
 		ReadRetention: prefix + "GetObjectRetention", WriteRetention: prefix + "PutObjectRetention",
 		ReadLegalHold: prefix + "GetObjectLegalHold", WriteLegalHold: prefix + "PutObjectLegalHold",
-		UseKey: useKey, HidesMissing: true,
+		CreateBucket: prefix + "CreateBucket (with Object Lock, also " + prefix + "PutBucketObjectLockConfiguration and " + prefix + "PutBucketVersioning)",
+		ByOp:         func() map[string]string { return configPermissions(prefix) },
+		UseKey:       useKey, HidesMissing: true,
 	}
 }

@@ -1,0 +1,91 @@
+package s3
+
+import (
+	"context"
+	"crypto/md5"
+	"encoding/base64"
+	"net/http"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/wire"
+)
+
+var _ store.BucketConfigurer = (*Store)(nil)
+
+// configActions holds the policy action for each document, without the leading Get or Put
+// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/using-with-s3-policy-actions.html).
+var configActions = map[store.BucketConfig]string{
+	store.ConfigVersioning: "BucketVersioning", store.ConfigObjectLock: "BucketObjectLockConfiguration",
+	store.ConfigEncryption: "EncryptionConfiguration", store.ConfigCORS: "BucketCORS", store.ConfigTags: "BucketTagging",
+	store.ConfigLifecycle: "LifecycleConfiguration", store.ConfigPolicy: "BucketPolicy", store.ConfigWebsite: "BucketWebsite",
+}
+
+// configPermissions returns the value of store.Permissions.ByOp. prefix precedes each action.
+func configPermissions(prefix string) map[string]string {
+	byOp := map[string]string{}
+	for name, action := range configActions {
+		byOp["get "+string(name)] = prefix + "Get" + action
+		byOp["set "+string(name)] = prefix + "Put" + action
+	}
+	return byOp
+}
+
+// HandlesConfig implements store.BucketConfigurer.
+func (s *Store) HandlesConfig(name store.BucketConfig) bool { return configActions[name] != "" }
+
+// ReadConfig implements store.BucketConfigurer.
+func (s *Store) ReadConfig(ctx context.Context, name store.BucketConfig) ([]byte, error) {
+	op := "get " + string(name)
+	resp, refused, err := s.exchange(ctx, request{op: op, method: http.MethodGet, bucket: true, query: string(name) + "="})
+	switch {
+	case refused != nil && refused.meansNoConfig():
+		return nil, nil
+	case refused != nil:
+		return nil, s.classify(op, "", refused)
+	case err != nil:
+		return nil, s.wrap(ctx, op, "", err)
+	}
+	document, err := wire.ReadDocument(resp)
+	return document, s.wrap(ctx, op, "", err)
+}
+
+// meansNoConfig reports whether an error response states that an existing bucket lacks a document.
+// Each document has its own code for a 404. A 405 proves nothing: Amazon sends it if the bucket's
+// policy is requested from another account.
+func (r *responseError) meansNoConfig() bool {
+	return r.status == http.StatusNotFound && r.code != "NoSuchBucket" ||
+		r.status == http.StatusNotImplemented || r.code == "NotImplemented" || r.code == "VersioningNotConfigured"
+}
+
+// WriteConfig implements store.BucketConfigurer.
+func (s *Store) WriteConfig(ctx context.Context, name store.BucketConfig, document []byte) error {
+	r := request{op: "set " + string(name), query: string(name) + "=", header: http.Header{}}
+	switch {
+	case document == nil:
+		r.op, r.method, r.bucket = "delete "+string(name), http.MethodDelete, true
+		resp, err := s.do(ctx, r)
+		if err == nil {
+			wire.DrainAndClose(resp.Body)
+		}
+		return err
+	case name == store.ConfigPolicy:
+		return s.putToBucket(ctx, r, "application/json", document)
+	}
+	return s.putToBucket(ctx, r, "application/xml", document)
+}
+
+// putToBucket sends r as a PUT request for the bucket. The document may be empty.
+func (s *Store) putToBucket(ctx context.Context, r request, contentType string, document []byte) error {
+	body, err := wire.NewPayload(ctx, store.Body{Bytes: document, Size: int64(len(document))})
+	if err != nil {
+		return s.wrap(ctx, r.op, "", err)
+	}
+	if len(document) > 0 {
+		sum := md5.Sum(document)
+		r.header.Set("Content-Type", contentType)
+		r.header.Set(headerMD5, base64.StdEncoding.EncodeToString(sum[:]))
+	}
+	r.method, r.bucket, r.body = http.MethodPut, true, body
+	_, err = s.do(ctx, r) // The response to a request with a payload is already closed.
+	return err
+}
