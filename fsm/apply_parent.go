@@ -242,9 +242,10 @@ func (s *State) failedBucketsReason(parent *Job) string {
 }
 
 // retryParent queues the failed children of a parent again. job is the parent as RetryJob has left
-// it, and has not been stored yet.
+// it, and has not been stored yet. A parent without failed children found its source empty, which
+// only a new pass can correct.
 func (s *State) retryParent(job *Job) {
-	if job.Buckets.Stale {
+	if job.Buckets.Stale || job.Buckets.Failed == 0 {
 		job.State = Pending
 		s.putJob(job)
 		return

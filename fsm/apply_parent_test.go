@@ -421,3 +421,27 @@ func TestSettledParentLetsItsChildrenApplyLateSettings(t *testing.T) {
 		t.Errorf("parent is %s with %d skipped objects and done = %t, want succeeded, 2 and true", p.State, p.Counts.Skipped, p.Done())
 	}
 }
+
+func TestRetryOfAParentWithAnEmptiedSourceListsAgain(t *testing.T) {
+	b := newBench(t)
+	limits := JobLimits{Schedule: Schedule{UntilSettled: true}}
+	b.must(RaiseLevel{Level: 2}, SubmitJob{ID: "p", Nonce: testNonce, Kind: TypeCopy, Spec: parentSpec(nil), Limits: limits})
+	for _, objects := range []int64{1, 0} {
+		b.startBuckets(1, "a")
+		b.finishChild("a", objects)
+		b.finishParent()
+	}
+	b.must(RetryJob{Job: "p", Nonce: testNonce, At: b.now()})
+	b.startBuckets(1, "a")
+	b.finishChild("a", 1)
+	if p := b.finishParent(); p.State == Failed {
+		t.Errorf("the retried parent failed with %q, want it to find the object", p.Reason)
+	}
+}
+
+func TestParentCopiesAzureSystemContainers(t *testing.T) {
+	b := newParent(t)
+	b.startBuckets(1, "$web", "web")
+	b.finishChild("$web", 1)
+	b.checkBuckets("$web:succeeded web:running")
+}

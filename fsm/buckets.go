@@ -114,9 +114,9 @@ func ChildID(parent, bucket string) string {
 }
 
 // ValidBucketName reports whether a name can be used as the bucket in a URL. Stores have stricter
-// rules of their own.
+// rules of their own. Azure has containers named $root and $web.
 func ValidBucketName(name string) bool {
-	return len(name) <= MaxBucketName && strings.Trim(name, ".") != "" && strings.Trim(name, idCharacters) == ""
+	return len(name) <= MaxBucketName && strings.Trim(name, ".") != "" && strings.Trim(name, idCharacters+"$") == ""
 }
 
 // Children returns the children in a parent's current pass, including those whose bucket has
