@@ -33,6 +33,7 @@ func NewJob(job *fsm.Job) client.Job {
 		SkippedEmptyDirs: job.Type == fsm.TypeCopy && job.Counts.EmptyDirs > 0,
 	}
 	d.Parent, d.Buckets, d.Bucket = job.Parent, countBuckets(job), NewBucket(job)
+	d.Versions = versionsOf(job.Counts)
 	d.Unordered, d.Reordered = job.Unordered.Sides(), job.Unordered.Restarted
 	if d.Reordered {
 		d.Relisted = 0
@@ -66,11 +67,22 @@ func onlyExtraReason(job *fsm.Job) string {
 	return lead + objects + " only at the destination"
 }
 
+// versionsOf returns the counts of versions, or nil if no history has been processed.
+func versionsOf(c fsm.Counts) *client.Versions {
+	if c.Versions+c.Markers == 0 {
+		return nil
+	}
+	return &client.Versions{
+		Versions: c.Versions, Markers: c.Markers, Locked: c.Locked,
+		VersionsCopied: c.VersionsCopied, MarkersCopied: c.MarkersCopied,
+	}
+}
+
 // jobOf converts a job's status to its API document, including the progress of running tasks.
 func jobOf(st scheduler.Status) client.Job {
 	d := NewJob(st.Job)
 	addPlacement(&d, &st)
-	d.ListingDone = st.ListingDone
+	d.ListingDone, d.Versions = st.ListingDone, versionsOf(st.Counts)
 	d.Objects, d.Bytes, d.List = objectsOf(st.Counts), bytesOf(st.Counts), NewListLines(st.Counts)
 	if st.Job.Type == fsm.TypeCopy {
 		d.Bytes.InFlight = st.InFlight

@@ -50,14 +50,14 @@ type History struct {
 	self       string
 
 	mu      sync.Mutex
-	traffic map[throughput.Job]*request.Traffic
+	traffic map[throughput.Job]*trafficSet
 }
 
 // Open returns a History, initialized from the file in the data directory if there is one.
 func Open(data, self string, machine *fsm.Machine, log *slog.Logger, now func() time.Time) *History {
 	h := &History{
 		book: throughput.NewBook(), file: filepath.Join(data, fileName), log: log, now: now, machine: machine, self: self,
-		traffic: map[throughput.Job]*request.Traffic{},
+		traffic: map[throughput.Job]*trafficSet{},
 	}
 	if err := h.load(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		log.Warn("cannot load the throughput history", "file", h.file, "error", err)
@@ -119,23 +119,22 @@ func (h *History) Track(job *fsm.Job, ends job.Sides) *request.Traffic {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	name := api.RatedJob(job)
+	if job.Parent != "" { // All children add to one history, which is their parent's.
+		name.ID, ends = job.Parent, ends.Bucket(fsm.BucketPair{})
+	}
 	if len(h.traffic) >= throughput.MaxJobs {
 		h.untrackEnded()
 	}
-	maps.DeleteFunc(h.traffic, func(j throughput.Job, _ *request.Traffic) bool { return j != name && !h.book.Follows(j) })
+	maps.DeleteFunc(h.traffic, func(j throughput.Job, _ *trafficSet) bool { return j != name && !h.book.Follows(j) })
 	t := h.traffic[name]
 	if t == nil {
-		t = &request.Traffic{}
+		t = &trafficSet{}
 		h.traffic[name] = t
 	}
 	from := throughput.Source{Job: name, Source: endpointName(ends.Source), Destination: endpointName(ends.Destination)}
-	from.Totals = func() throughput.Totals {
-		return throughput.Totals{
-			Written: t.BytesWritten.Load(), Read: t.BytesRead.Load(), ReadBack: t.ReadBack.Load(), Objects: t.Objects.Load(),
-		}
-	}
+	from.Totals = t.totals
 	h.book.Follow(h.now(), from)
-	return t
+	return t.of(job.ID)
 }
 
 // untrackEnded stops tracking finished jobs, to make room for running ones. Failed jobs stay
