@@ -25,6 +25,8 @@ type ImportState struct {
 
 	// Buckets holds the buckets of a parent. Tasks then holds the tasks of its children.
 	Buckets []api.BucketJob
+	// Children holds all children of a parent by ID, including those outside its current pass.
+	Children map[string]*fsm.Job
 }
 
 // Lines calls the function take with the latest record of each object, unmodified except that a

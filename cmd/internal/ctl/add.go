@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -125,6 +126,9 @@ Exit codes:
 					if err := a.add(ctx, cmd, c, d, yes); err != nil {
 						return err
 					}
+				}
+				if plan && slices.ContainsFunc(forecasts, func(p Plan) bool { return p.FailingBuckets() > 0 }) {
+					return exitcode.Reported(exitcode.Fatal)
 				}
 				return nil
 			})

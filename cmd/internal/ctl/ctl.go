@@ -79,6 +79,8 @@ type Local struct {
 // Plan is a job's forecast. With --json, the value is marshaled directly.
 type Plan interface {
 	Print(*render.Printer) error
+	// FailingBuckets returns the number of buckets that would fail in a job with buckets.all.
+	FailingBuckets() int64
 }
 
 // print prints document as JSON if --json was given, and a formatted line otherwise.

@@ -244,7 +244,7 @@ func (a *app) dryRun(ctx context.Context, f *importFlags, im *importer.Importer,
 	}
 	a.warnUnmatched(f, p.Unmatched)
 	leftOut := a.warnLeftOut(f, p.Objects.Missing, p.Symlinks)
-	if err == nil && (leftOut || p.Objects.Missing > 0 && p.Objects.Missing == p.Objects.Listed) {
+	if err == nil && (leftOut || p.FailingBuckets() > 0 || p.Objects.Missing > 0 && p.Objects.Missing == p.Objects.Listed) {
 		return exitcode.Reported(exitcode.Failed) // the real run would fail too
 	}
 	return err

@@ -94,9 +94,14 @@ func (a *app) plan(ctx context.Context, f *importFlags, planner Planner, args []
 		return err
 	}
 	if f.json {
-		return a.PrintJSON(forecast)
+		err = a.PrintJSON(forecast)
+	} else {
+		err = forecast.Print(&render.Printer{W: a.Out})
 	}
-	return forecast.Print(&render.Printer{W: a.Out})
+	if err == nil && forecast.FailingBuckets() > 0 {
+		return exitcode.Reported(exitcode.Fatal)
+	}
+	return err
 }
 
 // Planner produces forecasts. It holds the flags that `brigade plan` and `ctl add --plan` share.

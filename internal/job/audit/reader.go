@@ -13,6 +13,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -172,11 +173,15 @@ func Decoding(visit func(*record.Record) error) func(line []byte) error {
 // CheckRecords returns an error that wraps spool.ErrNoSegment or spool.ErrCorrupt if a segment that
 // holds records of the job's pass is missing or empty. It does not check other segments, because a
 // pass can recover from their loss.
-func CheckRecords(ctx context.Context, job *fsm.Job, spool *spool.Local) error {
+// For a parent, buckets must hold its buckets.
+func CheckRecords(ctx context.Context, job *fsm.Job, spool *spool.Local, buckets ...api.BucketJob) error {
 	missing := map[[32]byte]bool{}
 	r := Reader{Get: spool.Get}
-	records := LinesFrom(slices.Concat(job.Audit, job.Failed, job.ToDelete), 0)
-	err := r.Segments(ctx, records, func(s fsm.Segment, _ int64) error {
+	var segments []fsm.Segment
+	for _, p := range PartsOf(job, buckets) {
+		segments = append(segments, slices.Concat(p.Job.Audit, p.Job.Failed, p.Job.ToDelete)...)
+	}
+	err := r.Segments(ctx, LinesFrom(segments, 0), func(s fsm.Segment, _ int64) error {
 		missing[[32]byte(s.Name)] = true
 		return nil
 	})

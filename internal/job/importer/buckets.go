@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
@@ -47,4 +48,10 @@ func (e *engine) withBuckets(onSettled func(transfer.Settled)) func(transfer.Set
 		}
 		onSettled(s)
 	}
+}
+
+// buckets returns the buckets of a parent, or nil for any other job.
+func (e *engine) buckets(j *fsm.Job) (buckets []api.BucketJob) {
+	e.machine.Read(func(s *fsm.State) { buckets = api.BucketsOf(s, j) })
+	return buckets
 }

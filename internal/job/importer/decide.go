@@ -80,7 +80,7 @@ func (im *Importer) repairSpool(ctx context.Context, j *fsm.Job, act action) (ac
 	if j.Rests() && j.RetryAt == 0 {
 		return act, nil
 	}
-	err := audit.CheckRecords(ctx, j, im.engine.spool)
+	err := audit.CheckRecords(ctx, j, im.engine.spool, im.engine.buckets(j)...)
 	if !errors.Is(err, spool.ErrNoSegment) && !errors.Is(err, spool.ErrCorrupt) {
 		return act, exitcode.FatalOrNil(err)
 	}

@@ -7,11 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/scheduler/place"
@@ -30,7 +32,8 @@ func (im *Importer) Survey() *plan.Survey {
 
 // DryRun returns what Run would do, taking the job's state into account. It writes nothing.
 func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
-	stored, tasks, err := peekJob(ctx, im.env, im.paths, im.job.ID)
+	state, err := peekJob(ctx, im.env, im.paths, im.job.ID)
+	stored := state.Job
 	if err != nil {
 		note := conf.Note{Key: "--dry-run", Text: "cannot read the job's state, so the real run may differ: " + err.Error()}
 		im.env.Warnf("%s", note.In(""))
@@ -41,6 +44,9 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 		}
 	}
 	s := im.Survey()
+	if im.want.Buckets.All {
+		return im.dryRunBuckets(ctx, s, state)
+	}
 	if stored == nil || nextAction(stored, im.want) == startOver {
 		return s.DryRun(ctx, stored)
 	}
@@ -62,14 +68,62 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 				return err
 			}
 		}
-		spec, err := json.Marshal(im.want)
-		if err != nil {
-			return err
-		}
-		spool := spool.View((&cluster.Dir{Path: im.paths.dir}).Spool())
-		return worker.LoadBacklog(ctx, spool, work, stored.NextDoubts(tasks, spec), func(error) {})
+		return im.loadBacklog(ctx, work, stored, state.Tasks, im.want)
 	}
 	return s.DryRun(ctx, stored)
+}
+
+// dryRunBuckets implements DryRun for a parent. Each bucket is surveyed with the state of its child.
+func (im *Importer) dryRunBuckets(ctx context.Context, s *plan.Survey, state job.ImportState) (*plan.DryRun, error) {
+	act := startOver
+	if state.Job != nil {
+		act = nextAction(state.Job, im.want)
+	}
+	if act == startOver {
+		return s.DryRunBuckets(ctx, func(*plan.Survey, fsm.Spec) *fsm.Job { return nil })
+	}
+	catchesUp := im.want.Filter.Since != 0 && !im.opts.Restart
+	if catchesUp {
+		if err := im.planSince(ctx, state.Job); err != nil {
+			return nil, exitcode.FatalError(err)
+		}
+	}
+	resumes := !im.opts.Restart && (act == resume || act == unpause)
+	p, err := s.DryRunBuckets(ctx, func(s *plan.Survey, want fsm.Spec) *fsm.Job {
+		child := state.Children[want.ID]
+		if child != nil && child.Child.Bucket.Destination != s.Sides.Destination.At.Bucket {
+			child = nil // A renamed bucket starts from scratch.
+		}
+		s.Resumes = resumes && child != nil && child.Child.Began && !child.Rests()
+		s.Prepare = func(ctx context.Context, work *transfer.Job, _ protocol.Preflight) error {
+			if catchesUp {
+				im.since.apply(work.Filter)
+			}
+			if child == nil {
+				return nil
+			}
+			tasks := slices.DeleteFunc(slices.Clone(state.Tasks), func(t *fsm.Task) bool { return t.Job != child.ID })
+			return im.loadBacklog(ctx, work, child, tasks, want)
+		}
+		return child
+	})
+	if err == nil && resumes {
+		c := state.Job.Counts
+		p.Resumes = &plan.ResumedPass{Pass: state.Job.Pass, ToDelete: max(c.ToDelete-c.Deleted, 0)}
+	}
+	return p, err
+}
+
+// loadBacklog gives an opened job the keys that the next pass of the stored job must copy again.
+func (im *Importer) loadBacklog(
+	ctx context.Context, work *transfer.Job, stored *fsm.Job, tasks []*fsm.Task, want fsm.Spec,
+) error {
+	spec, err := json.Marshal(want)
+	if err != nil {
+		return err
+	}
+	spool := spool.View((&cluster.Dir{Path: im.paths.dir}).Spool())
+	return worker.LoadBacklog(ctx, spool, work, stored.NextDoubts(tasks, spec), func(error) {})
 }
 
 // nextAction returns the action that a run with the wanted spec would take on the stored job.
@@ -85,30 +139,30 @@ func nextAction(stored *fsm.Job, want fsm.Spec) action {
 	return act
 }
 
-// peekJob returns the stored job and its tasks, or nil if there is no job. Opening a state
+// peekJob returns the stored job, if there is one, with its children and tasks. Opening a state
 // directory locks and modifies it, so peekJob opens a temporary copy of the log instead.
-func peekJob(ctx context.Context, env *job.Env, paths jobPaths, id string) (j *fsm.Job, tasks []*fsm.Task, err error) {
+func peekJob(ctx context.Context, env *job.Env, paths jobPaths, id string) (state job.ImportState, err error) {
 	if _, err := os.Stat(filepath.Join(paths.dir, "raft")); paths.dir == "" || err != nil {
-		return nil, nil, nil
+		return state, nil
 	}
 	base, err := os.MkdirTemp("", "brigade-state-")
 	if err != nil {
-		return nil, nil, err
+		return state, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(base)) }()
 	if err := os.CopyFS(filepath.Join(base, "jobs", id), logFiles{os.DirFS(paths.dir)}); err != nil {
-		return nil, nil, err
+		return state, err
 	}
 	unlogged := *env
 	unlogged.Log = nil // the messages of the temporary replica would only confuse
 	err = ReadState(ctx, &unlogged, base, id, func(s job.ImportState) error {
-		j, tasks = s.Job, s.Tasks
+		state = job.ImportState{Job: s.Job, Tasks: s.Tasks, Children: s.Children}
 		return nil
 	})
 	if errors.Is(err, job.ErrNoState) {
-		return nil, nil, nil
+		return state, nil
 	}
-	return j, tasks, err
+	return state, err
 }
 
 // logFiles is a view of a state directory that omits its spool, reports and logs, which may be

@@ -40,8 +40,10 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 		LossesFile: filepath.Join(im.paths.dir, audit.LossesFile), im: im,
 	}
 	ctx, spool := im.stop.Hard, im.engine.spool
-	var buckets []api.BucketJob
-	im.engine.machine.Read(func(s *fsm.State) { buckets = api.BucketsOf(s, j) })
+	buckets := im.engine.buckets(j)
+	for _, part := range audit.PartsOf(j, buckets) {
+		im.warnUnordered(part.Job)
+	}
 	r.Buckets = api.SummarizeBuckets(j, buckets)
 	if r.Failures, r.FailureFiles, err = audit.CollectFailures(ctx, spool, j, im.paths.dir, buckets...); err != nil {
 		return nil, err

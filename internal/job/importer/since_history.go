@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -71,6 +72,12 @@ func selectionOf(spec *fsm.Spec) string {
 	}
 	if spec.Archived == "skip" {
 		s += "+unarchived"
+	}
+	if spec.At != 0 {
+		s += fmt.Sprintf("+at%d", spec.At)
+	}
+	if b := spec.Buckets; len(b.Include)+len(b.Exclude)+len(b.Rename) > 0 {
+		s += fmt.Sprintf("+buckets%.12x", sha256.Sum256(fmt.Append(nil, b.Include, b.Exclude, b.Rename)))
 	}
 	if spec.Filter.KeysFrom != "" && len(spec.List) == 0 {
 		s += remoteList

@@ -149,8 +149,12 @@ func ReadState(ctx context.Context, env *job.Env, stateDir, id string, read func
 			p.Tasks = append(p.Tasks, t)
 		}
 		p.Buckets = api.BucketsOf(s, p.Job)
-		for _, child := range s.Children(id) {
-			p.Tasks = slices.AppendSeq(p.Tasks, s.TasksOf(child.ID))
+		p.Children = map[string]*fsm.Job{}
+		for _, child := range s.AllJobs("") {
+			if child.Parent == id {
+				p.Children[child.ID] = child
+				p.Tasks = slices.AppendSeq(p.Tasks, s.TasksOf(child.ID))
+			}
 		}
 	})
 	return read(p)

@@ -1,12 +1,18 @@
 package plan
 
 import (
+	"cmp"
+
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/transfer"
 )
+
+// onlyPlanned is the value of Deletions.Refused for deletions that are within their limits, in a
+// job that does not apply them.
+const onlyPlanned = "delete.mode is plan"
 
 // Deletions describes the objects that a pass would select for deletion.
 type Deletions struct {
@@ -74,11 +80,28 @@ func (d *Deletions) decide(spec fsm.Spec, stored *fsm.Job) {
 	}
 	d.Refused = pass.SparesAll()
 	if d.Refused == "" && mode == conf.DeletePlan {
-		d.Refused = "delete.mode is plan"
+		d.Refused = onlyPlanned
 	}
 	if d.First == nil {
 		d.First = []client.ObjectKey{}
 	}
+}
+
+// merge adds the deletions of one bucket to d, unless they exceed the limits, which apply to each
+// bucket separately.
+func (d *Deletions) merge(more *Deletions) {
+	if more.IsZero() || more.Refused != "" && more.Refused != onlyPlanned {
+		return
+	}
+	if d.First == nil {
+		d.First = []client.ObjectKey{}
+	}
+	d.Amount.merge(more.Amount)
+	d.Kept += more.Kept
+	d.counts = d.counts.Add(more.counts)
+	d.Refused, d.Uncertain = more.Refused, cmp.Or(d.Uncertain, more.Uncertain)
+	d.First = appendUpTo(d.First, more.First, maxExamples)
+	d.FirstKept = appendUpTo(d.FirstKept, more.FirstKept, maxExamples)
 }
 
 // saved returns the number of objects that would be moved to the trash.

@@ -7,7 +7,6 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/filter"
@@ -24,6 +23,7 @@ type DryRun struct {
 	Delete  Deletions         `json:"delete,omitzero"`
 	List    *client.ListLines `json:"list,omitempty"` // nil if the job has no list
 
+	BucketPlan
 	Omissions
 	Resumes *ResumedPass `json:"resumes,omitempty"` // nil if the real run would start a new pass
 
@@ -117,17 +117,20 @@ func (s *Survey) DryRun(ctx context.Context, stored *fsm.Job) (*DryRun, error) {
 	p := new(DryRun)
 	reset := func() { *p = DryRun{ID: s.Job.ID, DryRun: true, First: []Key{}} }
 	reset()
-	err := s.run(ctx, p.Add, reset, func(ctx context.Context, work *transfer.Job) {
+	err := s.run(ctx, p.Add, reset, func(ctx context.Context, work *transfer.Job) error {
 		p.inspect(ctx, work)
+		p.sample = nil // Only a forecast uses the sample of a bucket.
 		p.Unmatched = audit.UnmatchedPatterns(work.Filter)
 		if work.List != nil {
 			p.List = api.NewListLines(work.List.Previewed)
 		}
+		return nil
 	})
 	if err != nil {
 		return nil, err
 	}
-	p.Delete.decide(job.SpecOf(s.Job, s.Sides), stored)
+	p.CreateBucket = s.creates
+	p.Delete.decide(s.spec(), stored)
 	if s.Resumes {
 		p.Resumes = &ResumedPass{Pass: stored.Pass, ToDelete: max(stored.Counts.ToDelete-stored.Counts.Deleted, 0)}
 		if s.Job.Delete.Mode == conf.DeleteApply {

@@ -181,11 +181,16 @@ func (f *forecaster) estimate() {
 	if f.toFiles {
 		bound("disk", float64(l.Writes), filesPerSecond)
 	}
-	trips := int64(tripsOfPass)
-	if l.keys > 0 {
-		trips += tripsOfTask + l.chain
-	}
+	trips := max(f.fixedTrips(), f.bucketTrips/job.TaskSlots)
 	f.Seconds = max(1, int64(math.Ceil(seconds+float64(trips)*(m.SourceLatency+m.DestinationLatency)/2)))
+}
+
+// fixedTrips returns the number of sequential round trips at the start and end of a pass.
+func (f *forecaster) fixedTrips() int64 {
+	if f.load.keys == 0 {
+		return tripsOfPass
+	}
+	return tripsOfPass + tripsOfTask + f.load.chain
 }
 
 // maxRate returns the highest rate in a timetable, or 0 if any period is unlimited.

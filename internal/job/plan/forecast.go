@@ -44,6 +44,7 @@ type Forecast struct {
 	Sizes    []SizeBucket `json:"sizes"`    // size histogram of the objects in Copy
 	// Delete describes the destination-only objects that the job would delete.
 	Delete Deletions `json:"delete,omitzero"`
+	BucketPlan
 	Omissions
 	// SameNames lists names that differ only in case. A case-insensitive destination keeps just one
 	// name of each group.
@@ -88,6 +89,11 @@ type Amount struct {
 
 func (p *Amount) add(size int64) { p.Objects++; p.Bytes += size }
 
+func (p *Amount) merge(more Amount) {
+	p.Objects += more.Objects
+	p.Bytes += more.Bytes
+}
+
 // SizeBucket counts the objects that are smaller than Below and too large for the previous bucket.
 type SizeBucket struct {
 	Below int64 `json:"below"` // in bytes; 0 means no upper limit
@@ -115,34 +121,51 @@ func (s *Survey) Forecast(ctx context.Context, opts Options) (*Forecast, error) 
 	if limit := maxRate(limits.Bandwidth); rate == 0 || limit > 0 && limit < rate {
 		rate = limit
 	}
-	destination := ""
-	if s.Sides.Destination != nil {
-		destination = s.Sides.Destination.At.String()
+	forecast := s.forecast
+	if s.Job.Buckets.All {
+		forecast = s.forecastBuckets
 	}
-	c := capacity{s.Concurrency, s.Memory, rate, maxRate(limits.Requests), opts.Grows}
-	f := newForecaster(s.Job, s.Sides.Source.At.String(), destination, c)
-	defer func() { f.names.Discard() }()
-	reset := func() {
-		f.names.Discard()
-		f = newForecaster(s.Job, s.Sides.Source.At.String(), destination, c)
-	}
-	add := func(k transfer.Preview) error { return f.add(k) }
-	err := s.run(ctx, add, reset, func(ctx context.Context, work *transfer.Job) {
-		f.Concurrency, f.Memory = s.Concurrency, s.Memory
-		f.inspect(ctx, work)
-		f.Measured = f.probe.measure(ctx, work, rate == 0, &f.Omissions)
-		f.splits = work.List == nil && work.RangeCuts()
-	})
+	f, err := forecast(ctx, capacity{s.Concurrency, s.Memory, rate, maxRate(limits.Requests), opts.Grows})
 	if err != nil {
 		return nil, err
 	}
-	if err := f.finish(ctx); err != nil {
-		return nil, exitcode.FatalError(err)
-	}
+	f.Concurrency, f.Memory = s.Concurrency, s.Memory
 	if opts.Prices != nil {
 		f.Cost = f.costOf(opts.Prices)
 	}
 	return &f.Forecast, nil
+}
+
+// forecast surveys one bucket or directory. It measures the stores unless s is the survey of a child.
+func (s *Survey) forecast(ctx context.Context, c capacity) (*forecaster, error) {
+	f := s.newForecaster(c)
+	defer func() { f.names.Discard() }()
+	reset := func() {
+		f.names.Discard()
+		f = s.newForecaster(c)
+	}
+	add := func(k transfer.Preview) error { return f.add(k) }
+	err := s.run(ctx, add, reset, func(ctx context.Context, work *transfer.Job) error {
+		f.inspect(ctx, work)
+		if s.childSpec == nil {
+			f.Measured = f.probe.measure(ctx, work, c.bytes == 0, &f.Omissions)
+		}
+		f.splits = work.List == nil && work.RangeCuts()
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	f.CreateBucket = s.creates
+	return f, exitcode.FatalOrNil(f.finish(ctx))
+}
+
+func (s *Survey) newForecaster(c capacity) *forecaster {
+	destination := ""
+	if s.Sides.Destination != nil {
+		destination = s.Sides.Destination.At.String()
+	}
+	return newForecaster(s.Job, s.Sides.Source.At.String(), destination, c)
 }
 
 // forecaster accumulates the keys of a survey into a Forecast.
@@ -151,6 +174,7 @@ type forecaster struct {
 	work
 	deleting      work  // counted only if the deletions are within their limits
 	atDestination int64 // number of objects at the destination
+	bucketTrips   int64 // for a parent job, the sum of the fixed round trips of its buckets
 	capacity      capacity
 	task          fsm.TaskSpec
 	deletes       fsm.DeleteSpec
@@ -237,11 +261,14 @@ func (f *Forecast) Verb() string {
 	}[f.Type]
 }
 
-func (f *forecaster) countReason(why string) {
+func (f *forecaster) countReason(why string) { f.Why[f.reasonKey(why)]++ }
+
+// reasonKey returns the key in f.Why that counts a reason.
+func (f *forecaster) reasonKey(why string) string {
 	if _, known := f.Why[why]; !known && len(f.Why) >= maxReasons {
-		why = "other reasons"
+		return "other reasons"
 	}
-	f.Why[why]++
+	return why
 }
 
 // finish computes the parts of the forecast that depend on all keys.

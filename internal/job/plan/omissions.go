@@ -2,6 +2,7 @@ package plan
 
 import (
 	"context"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -90,6 +91,17 @@ func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
 		o.count(&object)
 	}
 	o.sample = nil
+}
+
+// merge adds the omissions of one bucket to o. No objects of a bucket have been inspected yet.
+func (o *Omissions) merge(more *Omissions) {
+	o.Symlinks += more.Symlinks
+	o.copies += more.copies
+	for _, name := range more.LeftBehind {
+		if !slices.Contains(o.LeftBehind, name) {
+			o.LeftBehind = append(o.LeftBehind, name)
+		}
+	}
 }
 
 // count adds one inspected object.

@@ -10,11 +10,13 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"sync"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -38,31 +40,45 @@ type Survey struct {
 	Resumes bool
 
 	unordered store.Role // the store whose listing order ended the last walk; "" if none did
+	creates   string     // the destination bucket, if it is missing and the job would create it
+
+	// These fields are set only in the survey of one bucket of a job with buckets.all.
+	childSpec *fsm.Spec
+	bucket    string      // the name of the source bucket
+	output    *sync.Mutex // serializes the output of concurrent surveys
+}
+
+// spec returns the spec of the job that is surveyed.
+func (s *Survey) spec() fsm.Spec {
+	if s.childSpec != nil {
+		return *s.childSpec
+	}
+	return job.SpecOf(s.Job, s.Sides)
 }
 
 // Walk calls visit for each key, with the action that a run would take.
 func (s *Survey) Walk(ctx context.Context, visit func(transfer.Preview) error) error {
-	return s.run(ctx, visit, nil, func(context.Context, *transfer.Job) {})
+	return s.run(ctx, visit, nil, func(context.Context, *transfer.Job) error { return nil })
 }
 
 // run is like Walk, but also calls its last argument after the walk, while both stores are still
 // open. If a store lists out of order, the walk starts over with a sorted listing. If keys have
 // been visited by then, that requires the function reset, which discards their results.
 func (s *Survey) run(
-	ctx context.Context, visit func(transfer.Preview) error, reset func(), then func(context.Context, *transfer.Job),
+	ctx context.Context, visit func(transfer.Preview) error, reset func(), then func(context.Context, *transfer.Job) error,
 ) error {
 	for {
 		visited := false
 		err := s.walk(ctx, func(k transfer.Preview) error {
 			visited = true
+			k.Key = audit.KeyInBucket(s.bucket, k.Key)
 			return visit(k)
 		}, then)
 		if err == nil || s.unordered == "" || visited && reset == nil {
 			return err
 		}
-		s.Env.WarnUnordered(s.unordered)
+		s.warnUnordered(visited)
 		if visited {
-			s.Env.Warnf("starting over; disregard any objects shown so far")
 			reset()
 		}
 		s.Sides = s.Sides.Sorted(fsm.Unordered{Source: s.unordered == store.RoleSource, Destination: s.unordered == store.RoleDestination})
@@ -70,18 +86,45 @@ func (s *Survey) run(
 	}
 }
 
-// walk opens the stores and makes one attempt at run.
+// warnUnordered warns that a walk starts over. visited is set if the walk has visited keys.
+func (s *Survey) warnUnordered(visited bool) {
+	where := ""
+	if s.childSpec != nil {
+		s.output.Lock()
+		defer s.output.Unlock()
+		where = " for bucket " + s.bucket
+	}
+	s.Env.WarnUnordered(s.unordered)
+	if visited {
+		s.Env.Warnf("starting over; disregard any objects shown so far%s", where)
+	}
+}
+
+// walk makes one attempt at run.
 func (s *Survey) walk(
-	ctx context.Context, visit func(transfer.Preview) error, then func(context.Context, *transfer.Job),
-) (err error) {
+	ctx context.Context, visit func(transfer.Preview) error, then func(context.Context, *transfer.Job) error,
+) error {
+	return s.withJob(ctx, func(ctx context.Context, work *transfer.Job) error {
+		engine := transfer.NewEngine("preview", nil, cmp.Or(s.Env.Log, slog.New(slog.DiscardHandler)), s.Concurrency, s.Memory)
+		if err := engine.Preview(ctx, work, rejectCollisions(work, s.withOnKey(visit))); err != nil {
+			s.unordered = work.Order.Side(err)
+			return fmt.Errorf("compare source and destination: %w", err)
+		}
+		return then(ctx, work)
+	})
+}
+
+// withJob opens the stores, calls use and closes them again.
+func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfer.Job) error) (err error) {
 	stop := process.WatchSignals(ctx, s.Signals)
 	defer stop.Close()
 	nonce, err := job.NewNonce()
 	if err != nil {
 		return exitcode.FatalError(err)
 	}
-	env := s.Env.ForJob(s.Job.ID)
-	open, err := env.OpenSides(stop.Soft, s.Sides.For(job.SpecOf(s.Job, s.Sides)), hex.EncodeToString(nonce), s.Concurrency)
+	spec := s.spec()
+	env := s.Env.ForJob(spec.ID)
+	open, err := env.OpenSides(stop.Soft, s.Sides.For(spec), hex.EncodeToString(nonce), s.Concurrency)
 	if err != nil {
 		return stop.WrapError(exitcode.FatalError(err))
 	}
@@ -90,7 +133,7 @@ func (s *Survey) walk(
 			err = exitcode.FatalError(fmt.Errorf("close stores: %w", closeErr))
 		}
 	}()
-	work, err := env.TransferJob(stop.Soft, open, s.Sides, job.SpecOf(s.Job, s.Sides), nil)
+	work, err := env.TransferJob(stop.Soft, open, s.Sides, spec, nil)
 	if err == nil && s.Prepare != nil {
 		err = s.Prepare(stop.Soft, work, open.Preflight())
 	}
@@ -98,12 +141,9 @@ func (s *Survey) walk(
 		return stop.WrapError(exitcode.FatalError(err))
 	}
 	env.AllowSorting(work, s.Sides)
-	engine := transfer.NewEngine("preview", nil, cmp.Or(env.Log, slog.New(slog.DiscardHandler)), s.Concurrency, s.Memory)
-	if err := engine.Preview(stop.Soft, work, rejectCollisions(work, s.withOnKey(visit))); err != nil {
-		s.unordered = work.Order.Side(err)
-		return stop.WrapError(exitcode.FatalError(fmt.Errorf("compare source and destination: %w", err)))
+	if err := use(stop.Soft, work); err != nil {
+		return stop.WrapError(exitcode.FatalError(err))
 	}
-	then(stop.Soft, work)
 	return stop.WrapError(stop.Soft.Err())
 }
 

@@ -24,6 +24,7 @@ func PrintDryRun(out *render.Printer, p *plan.DryRun, kind string) error {
 	}[kind]
 	out.Line("%s: dry run, nothing was written", p.ID)
 	printResumed(out, p.Resumes)
+	printBuckets(out, &p.BucketPlan, kind)
 	out.Line("%s, %s %s", display.Plural(p.Objects.Copy, "object", "objects"), display.Bytes(p.Bytes.Copy), verb)
 	printPlanned(out, p.First, p.Objects.Copy)
 	if n := p.Objects.Refused; n > 0 {
@@ -55,6 +56,7 @@ func PrintDryRun(out *render.Printer, p *plan.DryRun, kind string) error {
 	if n := p.Objects.Saved; n > 0 {
 		out.Line("%s would be backed up before being overwritten or deleted", display.Plural(n, "object", "objects"))
 	}
+	printBucketProblems(out, &p.BucketPlan)
 	return out.Err
 }
 
@@ -146,6 +148,7 @@ type Forecast struct{ *plan.Forecast }
 // Print writes the forecast as text.
 func (f *Forecast) Print(p *render.Printer) error {
 	p.Line("%s: plan only, nothing was written", f.ID)
+	printBuckets(p, &f.BucketPlan, f.Type)
 	p.Line("%s at the source, %s", display.Plural(f.Objects, "object", "objects"), display.Bytes(f.Bytes))
 	for _, row := range []struct {
 		name string
@@ -183,6 +186,7 @@ func (f *Forecast) Print(p *render.Printer) error {
 			p.Line("prices: %s", origin)
 		}
 	}
+	printBucketProblems(p, &f.BucketPlan)
 	return p.Err
 }
 
