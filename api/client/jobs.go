@@ -356,6 +356,8 @@ type Preview struct {
 	Bytes   int64       `json:"bytes"`
 	More    bool        `json:"more,omitempty"`
 	First   []ObjectKey `json:"first,omitempty"`
+	// Number of destination buckets that are missing, and that the job would create.
+	CreateBuckets int64 `json:"create_buckets,omitempty"`
 	// Whether the destination is a local path, which may differ between nodes.
 	Local   bool   `json:"local,omitempty"`
 	Problem string `json:"problem,omitempty"` // Why no node could list the destination.

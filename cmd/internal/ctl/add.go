@@ -237,11 +237,17 @@ func (a *app) printPreview(ctx context.Context, cmd *cobra.Command, c *client.Cl
 		message += "; it would wait for an eligible node, and its destination was not checked"
 	case p.Problem != "":
 		message += "; its destination could not be checked: " + display.Printable(p.Problem)
-	case p.Destination != "":
+	case p.Destination != "" && p.CreateBuckets == 0:
 		message += fmt.Sprintf("; %s is empty", place)
 	}
 	out := &render.Printer{W: a.Out}
 	out.Line("%s", message)
+	if p.Objects > 0 && p.Problem != "" {
+		out.Line("part of its destination could not be checked: %s", display.Printable(p.Problem))
+	}
+	if p.CreateBuckets > 0 && plan == nil {
+		out.Line("%s would be created", display.Plural(p.CreateBuckets, "bucket", "buckets"))
+	}
 	if d.deletes && plan == nil {
 		out.Line("the job deletes objects that are not at the source; use --plan to list them")
 	}

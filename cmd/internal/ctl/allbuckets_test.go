@@ -181,7 +181,7 @@ func TestNodeRunsAParentJob(t *testing.T) {
 		t.Errorf("stderr of ctl add = %q, want it to name the object at the destination", errs)
 	}
 	s.check(os.Remove(s.path("new.test", "aaa", "key-old")))
-	n.Run(exitcode.OK, allBuckets("ctl add", "--id", "all")...)
+	n.Run(exitcode.OK, allBuckets("ctl add", "--id", "all", "--yes")...)
 	n.Reaches("all", fsm.Failed)
 	s.checkObjects("aaa/key-aaa")
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"io"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -78,7 +79,7 @@ func latencyOf(ctx context.Context, s store.Source, key string, sample []string,
 		}
 		began := time.Now()
 		object, err := s.Stat(ctx, name)
-		if err == nil || store.ClassOf(err) == store.NotFound {
+		if err == nil || store.ClassOf(err) == store.NotFound || store.StatusOf(err) == http.StatusNotFound {
 			took = append(took, time.Since(began))
 		}
 		if err == nil && i < len(sample) {

@@ -106,7 +106,7 @@ func (s *Survey) walk(
 ) error {
 	return s.withJob(ctx, func(ctx context.Context, work *transfer.Job) error {
 		engine := transfer.NewEngine("preview", nil, cmp.Or(s.Env.Log, slog.New(slog.DiscardHandler)), s.Concurrency, s.Memory)
-		if err := engine.Preview(ctx, work, rejectCollisions(work, s.withOnKey(visit))); err != nil {
+		if err := engine.Preview(ctx, work, rejectCollisions(work, s.withMissingBucket(s.withOnKey(visit)))); err != nil {
 			s.unordered = work.Order.Side(err)
 			return fmt.Errorf("compare source and destination: %w", err)
 		}
@@ -124,7 +124,7 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 	}
 	spec := s.spec()
 	env := s.Env.ForJob(spec.ID)
-	open, err := env.OpenSides(stop.Soft, s.Sides.For(spec), hex.EncodeToString(nonce), s.Concurrency)
+	open, err := s.open(stop.Soft, env, spec, hex.EncodeToString(nonce))
 	if err != nil {
 		return stop.WrapError(exitcode.FatalError(err))
 	}
@@ -145,6 +145,31 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 		return stop.WrapError(exitcode.FatalError(err))
 	}
 	return stop.WrapError(stop.Soft.Err())
+}
+
+// open opens the stores, and sets s.creates.
+func (s *Survey) open(ctx context.Context, env *job.Env, spec fsm.Spec, nonce string) (*job.OpenedSides, error) {
+	sides := s.Sides.For(spec)
+	missing, err := env.WouldCreateBucket(ctx, sides.Destination, spec, s.childSpec != nil)
+	if err != nil {
+		return nil, err
+	}
+	if !missing {
+		return env.OpenSides(ctx, sides, nonce, s.Concurrency)
+	}
+	s.creates = sides.Destination.At.Bucket
+	return env.OpenBeforeCreation(ctx, sides, nonce, s.Concurrency)
+}
+
+// withMissingBucket wraps visit so that it gets the right reason for copies to a bucket that would
+// be created. To the engine, that bucket is one that cannot be listed.
+func (s *Survey) withMissingBucket(visit func(transfer.Preview) error) func(transfer.Preview) error {
+	return func(k transfer.Preview) error {
+		if s.creates != "" && k.Action == "copy" && !k.Refused && !k.Fails {
+			k.Reason = "not at the destination"
+		}
+		return visit(k)
+	}
 }
 
 // withOnKey returns a function that calls s.OnKey and then visit.

@@ -1,14 +1,20 @@
 package jobservice
 
 import (
+	"cmp"
 	"context"
-	"slices"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // ListBuckets returns the buckets for the next pass of a parent job.
@@ -20,30 +26,68 @@ func (svc *Service) ListBuckets(ctx context.Context, j *fsm.Job) (protocol.Bucke
 	return svc.Env.ForJob(j.ID).SelectBuckets(ctx, sides, spec)
 }
 
-// listDestinations is like listDestination for a job with buckets.all. It counts the objects in
-// those of the job's destination buckets that exist, and prefixes each key with its bucket.
+// parallelPreviews is the number of destination buckets that a preview examines at a time.
+const parallelPreviews = 32
+
+// previewBucket is like listDestination, but accepts a missing bucket if the job would create it.
+func (svc *Service) previewBucket(ctx context.Context, sides job.Sides, spec fsm.Spec, p *client.Preview) error {
+	destination := sides.For(spec).Destination
+	missing, err := svc.Env.WouldCreateBucket(ctx, destination, spec, spec.Buckets.All)
+	if err != nil {
+		return err
+	}
+	if missing {
+		p.CreateBuckets++
+		return nil
+	}
+	return svc.listDestination(ctx, destination, p)
+}
+
+// listDestinations is like previewBucket for a job with buckets.all. It prefixes each key with its
+// bucket. Its error describes the first bucket that could not be checked.
 func (svc *Service) listDestinations(ctx context.Context, sides job.Sides, spec fsm.Spec, p *client.Preview) error {
 	listing, err := svc.Env.SelectBuckets(ctx, sides, spec)
 	if err != nil {
 		return err
 	}
-	existing, err := svc.Env.ListBuckets(ctx, sides.Destination)
-	if err != nil {
-		return sides.Destination.WrapError(err)
+	found, errs := make([]client.Preview, len(listing.Buckets)), make([]error, len(listing.Buckets))
+	var objects atomic.Int64
+	var group errgroup.Group
+	group.SetLimit(parallelPreviews)
+	for i, pair := range listing.Buckets {
+		if ctx.Err() != nil || objects.Load() >= maxPreviewObjects {
+			p.More = true
+			break
+		}
+		group.Go(func() error {
+			errs[i] = svc.previewBucket(ctx, sides.Bucket(pair), spec, &found[i])
+			objects.Add(found[i].Objects)
+			return nil
+		})
 	}
-	for _, pair := range listing.Buckets {
-		if !slices.ContainsFunc(existing, func(b store.Bucket) bool { return b.Name == pair.Destination }) {
-			continue
-		}
-		named := len(p.First)
-		err := svc.listDestination(ctx, sides.Bucket(pair).For(spec).Destination, p)
-		for i := named; i < len(p.First); i++ {
-			p.First[i] = client.NewKey(pair.Destination + "/" + p.First[i].Exact())
-		}
-		if err != nil || p.More {
-			p.More = p.Objects > 0
-			return err
-		}
+	_ = group.Wait() // The errors are in errs.
+	for i, pair := range listing.Buckets {
+		mergePreview(p, &found[i], pair.Destination)
+	}
+	p.More = p.More && p.Objects > 0
+	if ctx.Err() != nil {
+		return fmt.Errorf("checking %s took longer than %v; brigade plan has no time limit",
+			display.Plural(int64(len(found)), "bucket", "buckets"), previewTimeout)
+	}
+	if err := cmp.Or(errs...); err != nil {
+		// Without the error's class, ctl add offers --yes, which lets the other buckets be copied.
+		return errors.New(err.Error())
 	}
 	return nil
+}
+
+// mergePreview adds the preview of one bucket to p.
+func mergePreview(p, more *client.Preview, bucket string) {
+	p.Objects += more.Objects
+	p.Bytes += more.Bytes
+	p.CreateBuckets += more.CreateBuckets
+	p.More = p.More || more.More
+	for _, key := range more.First[:min(len(more.First), audit.MaxExamples-len(p.First))] {
+		p.First = append(p.First, client.NewKey(audit.KeyInBucket(bucket, key.Exact())))
+	}
 }

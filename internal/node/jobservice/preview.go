@@ -59,7 +59,7 @@ func (svc *Service) Preview(ctx context.Context, text []byte) (*client.Preview, 
 	if spec.Buckets.All {
 		err = svc.listDestinations(ctx, sides, spec, p)
 	} else {
-		err = svc.listDestination(ctx, sides.For(spec).Destination, p)
+		err = svc.previewBucket(ctx, sides, spec, p)
 	}
 	if err != nil {
 		p.Problem = display.OneLine(err.Error())
