@@ -52,7 +52,7 @@ func (s *State) listBuckets(old *Job, c ListBuckets) error {
 	}
 	for i := c.Offset; i < len(list); i++ {
 		b := list[i]
-		valid := ValidBucketName(b.Source) && ValidBucketName(b.Destination) && len(b.Region) <= maxName
+		valid := ValidBucketName(b.Source) && ValidBucketName(b.Destination) && max(len(b.Region), len(b.DestinationRegion)) <= maxName
 		if !valid || i > 0 && list[i-1].Source >= b.Source {
 			return invalid("bucket %q is invalid or out of order", truncate(b.Source))
 		}

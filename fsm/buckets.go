@@ -38,6 +38,8 @@ type BucketPair struct {
 	Destination string `json:"d,omitempty" level:"2"`
 	// Region is the source bucket's region, or "" if the listing did not report it.
 	Region string `json:"r,omitempty" level:"2"`
+	// DestinationRegion is the region of a destination bucket that already exists, or "" if unknown.
+	DestinationRegion string `json:"dr,omitempty" level:"2"`
 }
 
 // Child holds a child job's part in the current pass of its parent.

@@ -67,10 +67,10 @@ func storedPrefix(job *fsm.Job, buckets []fsm.BucketPair) int {
 
 // firstPart returns as many of the buckets as fit into one command.
 func firstPart(buckets []fsm.BucketPair) []fsm.BucketPair {
-	const overhead, escaped = 24, 6 // bytes of JSON per bucket, and at most per byte of a region
+	const overhead, escaped = 32, 6 // bytes of JSON per bucket, and at most per byte of a region
 	size := 0
 	for i, b := range buckets {
-		size += overhead + len(b.Source) + len(b.Destination) + escaped*len(b.Region)
+		size += overhead + len(b.Source) + len(b.Destination) + escaped*(len(b.Region)+len(b.DestinationRegion))
 		if size > maxListPart {
 			return buckets[:i]
 		}

@@ -61,10 +61,10 @@ func checkServers(job *conf.Job, s Sides) error {
 // sides of a job with buckets.all.
 func (s Sides) Bucket(pair fsm.BucketPair) Sides {
 	source := *s.Source
-	source.At.Bucket, s.Source = pair.Source, &source
+	source.At.Bucket, source.Region, s.Source = pair.Source, pair.Region, &source
 	if s.Destination != nil {
 		destination := *s.Destination
-		destination.At.Bucket, s.Destination = pair.Destination, &destination
+		destination.At.Bucket, destination.Region, s.Destination = pair.Destination, pair.DestinationRegion, &destination
 	}
 	return s
 }
@@ -103,6 +103,13 @@ func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protoc
 	pairs, warnings, err := selection.Select(listed, spec.Buckets, s.sameServer())
 	if err != nil {
 		return protocol.BucketListing{}, s.Source.WrapError(&store.Error{Op: "select buckets", Class: store.Misconfigured, Err: err})
+	}
+	regions, err := a.BucketRegions(ctx, s.Destination)
+	if err != nil {
+		return protocol.BucketListing{}, err
+	}
+	for i := range pairs {
+		pairs[i].DestinationRegion = regions[pairs[i].Destination]
 	}
 	return protocol.BucketListing{Buckets: pairs, Warnings: warnings}, nil
 }

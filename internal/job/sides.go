@@ -28,6 +28,9 @@ type Side struct {
 	// ClusterJob is the ID of the cluster's job that the side belongs to, or "". Errors use it to
 	// give advice.
 	ClusterJob string
+	// Region is the region in which the server lists the bucket of a child job, or "". It may differ
+	// from that of At, which stays as the user wrote it, because credentials are bound to it.
+	Region string
 
 	// Remote is the name of the remote that At was resolved from, or "". A remote supplies the
 	// credentials and the fields below, and none of them is stored with the job.
@@ -41,7 +44,7 @@ type Side struct {
 // Config returns the part of a store's configuration that the side determines.
 func (s *Side) Config() store.Config {
 	return store.Config{
-		Location: s.At, Role: s.Role, Credentials: s.Credentials, CredentialFiles: s.CredentialFiles, Connection: s.Connection, AssumeRole: s.AssumeRole,
+		Location: s.located(), Role: s.Role, Credentials: s.Credentials, CredentialFiles: s.CredentialFiles, Connection: s.Connection, AssumeRole: s.AssumeRole,
 	}
 }
 
@@ -385,7 +388,13 @@ func StoredSide(job *fsm.Job, role store.Role, kept *fsm.Side) (*Side, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s of job %s: %w", role, job.ID, err)
 	}
-	return &Side{Role: role, At: Canonical(at), Remote: kept.Remote}, nil
+	side := &Side{Role: role, At: Canonical(at), Remote: kept.Remote}
+	if c := job.Child; c != nil && role == store.RoleSource {
+		side.Region = c.Bucket.Region
+	} else if c != nil {
+		side.Region = c.Bucket.DestinationRegion
+	}
+	return side, nil
 }
 
 // endpoint returns the name that identifies the store in metrics, or "" if s is nil.
@@ -393,7 +402,7 @@ func (s *Side) endpoint() string {
 	if s == nil {
 		return ""
 	}
-	return s.At.Endpoint()
+	return s.located().Endpoint()
 }
 
 // PreflightError returns the error for a store that a node could not check, with the error class

@@ -237,6 +237,8 @@ type Provider struct {
 	Namespace func(Location) string
 	// ListBuckets is nil if the service has no way to list buckets.
 	ListBuckets BucketLister
+	// LocateRegion is nil if a location reaches the buckets of all regions.
+	LocateRegion RegionLocator
 }
 
 // Registry maps schemes to providers.

@@ -42,6 +42,10 @@ func (c *recordCursor) eachObject(bucket string, visit func(*record.Record) erro
 
 // recheckBuckets compares each bucket of a server with its records, and adds the findings to r.
 func (v *Verdict) recheckBuckets(ctx context.Context, env *job.Env, server *job.Side, r *Rechecked) error {
+	regions, err := env.BucketRegions(ctx, server)
+	if err != nil {
+		return err
+	}
 	var readErr error
 	pull, stop := iter.Pull2(func(yield func(*record.Record, []byte) bool) {
 		readErr = v.eachRecord(func(r *record.Record, text []byte) error {
@@ -63,7 +67,9 @@ func (v *Verdict) recheckBuckets(ctx context.Context, env *job.Env, server *job.
 			return fmt.Errorf("the record of %s does not name a valid destination bucket", displayKey(c.record))
 		}
 		c.advance()
-		if err := r.checkBucket(ctx, env, server, b, c); err != nil {
+		destination := *server
+		destination.At.Bucket, destination.Region = b.Destination, regions[b.Destination]
+		if err := r.checkBucket(ctx, env, &destination, b, c); err != nil {
 			return fmt.Errorf("bucket %s: %w", b.Destination, err)
 		}
 	}
@@ -72,7 +78,7 @@ func (v *Verdict) recheckBuckets(ctx context.Context, env *job.Env, server *job.
 
 // checkBucket compares one bucket with the records at c. A bucket that cannot be checked is a
 // finding, so that the other buckets are still checked.
-func (r *Rechecked) checkBucket(ctx context.Context, env *job.Env, server *job.Side, b *client.Bucket, c *recordCursor) error {
+func (r *Rechecked) checkBucket(ctx context.Context, env *job.Env, destination *job.Side, b *client.Bucket, c *recordCursor) error {
 	records := func(visit func(*record.Record) error) error { return c.eachObject(b.Name, visit) }
 	if b.State != fsm.BucketSucceeded && b.State != fsm.BucketVanished {
 		r.add(b.Name+"/", transfer.FoundFailed, "the bucket's state is "+string(b.State))
@@ -80,9 +86,7 @@ func (r *Rechecked) checkBucket(ctx context.Context, env *job.Env, server *job.S
 	if b.State != fsm.BucketSucceeded && (c.record == nil || c.record.Outcome == audit.OutcomeBucket) {
 		return nil
 	}
-	destination := *server
-	destination.At.Bucket = b.Destination
-	side, err := openDestination(ctx, env, &destination)
+	side, err := openDestination(ctx, env, destination)
 	finding := transfer.FoundUnreadable
 	if err == nil {
 		err = r.check(ctx, side, b.Name, records)

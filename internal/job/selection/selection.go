@@ -13,6 +13,14 @@ import (
 // maxRegion is the length in bytes above which a listed region is ignored.
 const maxRegion = 64
 
+// Region returns the region of a listed bucket in a form that the replicated state can store.
+func Region(b store.Bucket) string {
+	if len(b.Region) > maxRegion {
+		return ""
+	}
+	return strings.ToValidUTF8(b.Region, "")
+}
+
 // Select returns the selected buckets and their destinations in order of their names, and warnings
 // about the entries of spec that had no effect. sameServer is set if the destination is the server
 // that listed the buckets. The targets of buckets.rename are then never selected, because they are
@@ -33,11 +41,7 @@ func Select(listed []store.Bucket, spec fsm.BucketsSpec, sameServer bool) (pairs
 		if !spec.Selects(b.Name) || output[b.Name] {
 			continue
 		}
-		pair := fsm.BucketPair{Source: b.Name, Destination: spec.Target(b.Name)}
-		if len(b.Region) <= maxRegion {
-			pair.Region = strings.ToValidUTF8(b.Region, "")
-		}
-		pairs = append(pairs, pair)
+		pairs = append(pairs, fsm.BucketPair{Source: b.Name, Destination: spec.Target(b.Name), Region: Region(b)})
 	}
 	switch {
 	case len(pairs) == 0:

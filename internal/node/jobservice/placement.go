@@ -63,7 +63,7 @@ type abortRequest struct {
 // abortElsewhere asks an eligible node to abort a job's uploads.
 func (svc *Service) abortElsewhere(ctx context.Context, j *fsm.Job, uploads []*fsm.Upload) error {
 	rule := placement.Rule(j.Limits.Placement)
-	req := abortRequest{Job: fsm.Job{ID: j.ID, Nonce: j.Nonce, Spec: j.Spec, Limits: j.Limits, Parent: j.Parent}, Uploads: uploads}
+	req := abortRequest{Job: fsm.Job{ID: j.ID, Nonce: j.Nonce, Spec: j.Spec, Limits: j.Limits, Parent: j.Parent, Child: j.Child}, Uploads: uploads}
 	err := fmt.Errorf("no live node matches %.200s", rule)
 	for _, m := range svc.Members.Machines(ctx) {
 		if svc.cluster == nil || m.State != client.Alive || !rule.Allows(m.Member()) {

@@ -43,7 +43,10 @@ type Store struct {
 // Provider describes this store for a store.Registry. Bucket names are globally unique, because
 // they include the APPID.
 func Provider() store.Provider {
-	return store.Provider{Open: Open, Validate: Validate, Options: Options(), ListBuckets: listBuckets, Namespace: store.GlobalNamespace(".myqcloud.com", ".tencentcos.cn")}
+	return store.Provider{
+		Open: Open, Validate: Validate, Options: Options(), ListBuckets: listBuckets, LocateRegion: locateRegion,
+		Namespace: store.GlobalNamespace(".myqcloud.com", ".tencentcos.cn"),
+	}
 }
 
 // Open opens the store that cfg describes. It sends no requests.

@@ -40,7 +40,10 @@ type Store struct {
 // Provider describes this store for a store.Registry. Bucket names are globally unique
 // (https://www.alibabacloud.com/help/en/oss/user-guide/bucket-naming-conventions).
 func Provider() store.Provider {
-	return store.Provider{Open: Open, Validate: Validate, Options: Options(), ListBuckets: listBuckets, Namespace: store.GlobalNamespace(".aliyuncs.com")}
+	return store.Provider{
+		Open: Open, Validate: Validate, Options: Options(), ListBuckets: listBuckets, LocateRegion: locateRegion,
+		Namespace: store.GlobalNamespace(".aliyuncs.com"),
+	}
 }
 
 // Open opens the store that cfg describes. It sends no requests.

@@ -86,7 +86,7 @@ type identity struct{ endpoint, region, profile, role string }
 
 // Provider describes this store for a store.Registry.
 func Provider() store.Provider {
-	return store.Provider{Open: Open, Validate: Validate, Options: Options(), ListBuckets: listBuckets}
+	return store.Provider{Open: Open, Validate: Validate, Options: Options(), ListBuckets: listBuckets, LocateRegion: locateRegion}
 }
 
 // Open opens the store that cfg describes. It reads the AWS configuration, but sends no requests.
