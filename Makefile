@@ -24,7 +24,7 @@ API_BASE := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4
 TEST    := env -u AWS_CA_BUNDLE go run ./tools/times -file $(TIMES) -- -vet=off
 # These tests run the program as child processes. The race detector would only slow them down, and
 # other packages already test the same code with it. make race runs them with the race detector.
-DRIVERS := ./test/chaos ./test/cluster ./test/deploy ./test/e2e ./test/install ./test/matrix ./test/oracle/play ./test/rclone ./test/released
+DRIVERS := ./test/chaos ./test/cluster ./test/deploy ./test/e2e ./test/histories ./test/install ./test/matrix ./test/oracle/play ./test/rclone ./test/released
 # Packages that start no goroutines, and CPU-bound tests named TestHeavy..., most of which run in
 # simulated time. The race detector would make them up to 30 times slower.
 SERIAL  := ./cmd/internal/tree/allocs ./conf/... ./fsm ./notify ./tally ./transfer/listformat
@@ -128,7 +128,7 @@ live: go-check ## run the conformance suite against real buckets set in BRIGADE_
 	go test -tags live -count 1 -timeout 1h -run TestLive -v ./test/matrix
 
 minio: build $(TOOLS)/minio $(TOOLS)/versitygw ## test the S3 provider and whole-server copies against MinIO, which takes too long to build for make test
-	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags minio -count 1 -p 1 -timeout 20m -run MinIO -v ./transfer/store/s3 ./test/e2e ./test/account ./test/oracle/play ./test/cluster
+	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags minio -count 1 -p 1 -timeout 20m -run MinIO -v ./transfer/store/s3 ./test/e2e ./test/histories ./test/account ./test/oracle/play ./test/cluster
 
 lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## check formatting, vet, linters, go.mod, Go API compatibility and cross-compilation
 	@bad=$$(git ls-files '*.go' | xargs -r gofmt -l); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }

@@ -127,6 +127,9 @@ func mayImport() []importRule {
 		{"transfer/request", []string{"transfer/breaker", "transfer/concurrency", "transfer/limit", "transfer/store"}},
 		{"transfer/listing", []string{"transfer/keyspace", "transfer/limit", "transfer/request", "transfer/store"}},
 		{"transfer/versions", []string{"transfer/request", "transfer/store"}},
+		{"transfer/history", []string{
+			"transfer/limit", "transfer/listing", "transfer/record", "transfer/request", "transfer/store", "transfer/store/sorting", "transfer/versions",
+		}},
 		{"transfer/hardlink", []string{"transfer/limit", "transfer/store"}},
 		{"transfer/finish", []string{
 			"transfer/compare", "transfer/filter", "transfer/hardlink", "transfer/limit", "transfer/listing", "transfer/record", "transfer/request",
@@ -135,7 +138,7 @@ func mayImport() []importRule {
 		{"transfer/readahead", []string{"transfer/limit", "transfer/request", "transfer/store"}},
 		{"transfer/access", []string{"transfer/checksum", "transfer/compare", "transfer/listing", "transfer/request", "transfer/store"}},
 		{"transfer", []string{
-			"transfer/access", "transfer/finish", "transfer/hardlink", "transfer/readahead",
+			"transfer/access", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/readahead",
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"tally", "transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -30,6 +31,8 @@ type keyResult struct {
 
 	// excluded is the record of the key's copy, if the key is filtered and the copy is to be deleted.
 	excluded *record.Record
+	// entries holds the records of the key's versions and delete markers, if the job has histories.
+	entries *history.Log
 }
 
 // batch accumulates the keys in [from, to) that are settled but not yet advanced.
@@ -41,6 +44,7 @@ type batch struct {
 	digest           Digest
 	classes          map[string]int64
 	records          record.Buffer
+	overflow         []Segment // see Advance.Overflow
 	wrote            []written
 	inherited        []string  // the keys that the task's previous owner may have written but not flushed
 	demoted          []Settled // the copies that failed the check against the destination's listing
@@ -147,7 +151,7 @@ func (t *taskRun) advance(ctx context.Context, b *batch, done bool, cuts []Cut) 
 	a := Advance{
 		From: b.from, To: b.to, FromLine: b.fromLine, ToLine: b.toLine, Done: done, Counts: b.counts,
 		Objects: b.objects, Bytes: b.bytes, Digest: b.digest, Cuts: cuts, Newest: b.newest,
-		Unordered: t.job.Order.ConfirmsByStat(),
+		Unordered: t.job.Order.ConfirmsByStat(), Overflow: b.overflow,
 	}
 	for class, n := range b.classes {
 		if n != 0 {

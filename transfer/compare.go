@@ -15,6 +15,9 @@ const sourceWindow = 300 * time.Second
 // compare decides from the listings whether a key must be copied. It overrules compareListed for a
 // key that failed in an earlier pass, or whose copy may never have been verified.
 func (t *taskRun) compare(src, dst *store.Object) compare.Result {
+	if t.job.Histories != nil {
+		return compare.Undecided // every history gets a replay, which records its entries
+	}
 	if t.job.wouldEmptyMarker(src, dst) {
 		return compare.Equal
 	}

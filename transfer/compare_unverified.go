@@ -18,7 +18,7 @@ import (
 // key's earlier failure.
 func (t *taskRun) compareForRetry(src, dst *store.Object, class string) compare.Result {
 	v := t.compare(src, dst)
-	if !t.task.Retry || t.job.Type != TypeCopy || dst == nil || src.Kind == store.KindDir || !t.job.distrusts(class) {
+	if !t.task.Retry || t.job.Type != TypeCopy || t.job.Histories != nil || dst == nil || src.Kind == store.KindDir || !t.job.distrusts(class) {
 		return v
 	}
 	if equal, known, _ := src.Sums.Match(dst.Sums); known && equal && class != string(store.Mismatch) && v == compare.Equal {

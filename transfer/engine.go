@@ -88,7 +88,7 @@ func (e *Engine) requestConfig() request.Config {
 
 // requestJob returns the description of the job's stores that package request needs.
 func (job *Job) requestJob() request.Job {
-	streak := &job.history.streak
+	streak := &job.copies.streak
 	return request.Job{
 		ID: job.ID, Key: job, Writes: job.Type == TypeCopy, Traffic: job.Traffic,
 		Source: request.Side{Store: job.Source, Endpoint: job.SourceEndpoint, Layer: streakLayer{streak, store.RoleSource}},
@@ -107,7 +107,7 @@ func Retry(ctx context.Context, operation func() error) error {
 // the node's tasks.
 func (e *Engine) detachedEnv(job *Job, task *Task, lease Lease) *taskEnv {
 	requests := request.NewClient(e.requestConfig(), job.requestJob(), lease)
-	return &taskEnv{engine: e, job: job, task: task, lease: lease, requests: requests}
+	return &taskEnv{engine: e, job: job, task: task, lease: lease, requests: job.withHistories(requests)}
 }
 
 // Walk calls visit for each object in s, in key order. It runs outside of any task but uses the

@@ -13,8 +13,8 @@ import (
 // maxRejections is the number of consecutive denied reads or writes after which the job stops.
 const maxRejections = 100
 
-// copyHistory tracks the results of one job's copies on this node.
-type copyHistory struct {
+// copyTracker tracks the results of one job's copies on this node.
+type copyTracker struct {
 	mu           sync.Mutex
 	started      int64           // the number of copies started
 	accepted     int64           // the number of objects that the destination accepted
@@ -48,7 +48,7 @@ func (r *rejectionStreak) end(began int64) {
 }
 
 // begin records the start of a copy and returns the sequence number to pass to stop.
-func (w *copyHistory) begin() int64 {
+func (w *copyTracker) begin() int64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.started++
@@ -58,7 +58,7 @@ func (w *copyHistory) begin() int64 {
 // stop returns a *JobError if the result of one copy shows that no other copy can succeed. That is
 // the case if the destination is full, read-only or misconfigured, if it denies writes, or if the
 // source denies reads.
-func (w *copyHistory) stop(began int64, res *Result) error {
+func (w *copyTracker) stop(began int64, res *Result) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if res.Err == nil {
@@ -87,7 +87,7 @@ func (w *copyHistory) stop(began int64, res *Result) error {
 // stopReading returns a *JobError if the source has denied too many reads in a row, which suggests
 // that its credentials have expired. This does not apply to files, which have individual
 // permissions. Their errors are recognized by the lack of a provider code.
-func (w *copyHistory) stopReading(err error) error {
+func (w *copyTracker) stopReading(err error) error {
 	var e *store.Error
 	if store.ClassOf(err) != store.Auth || !errors.As(err, &e) || e.Code == "" {
 		return nil

@@ -88,7 +88,7 @@ func TestRefusalsInARow(t *testing.T) {
 	refused := &store.Error{Class: store.Auth, Code: "AccessDenied", Err: errors.New("no")}
 	for name, err := range map[string]error{"read": sourceErr(refused), "write": refused} {
 		t.Run(name, func(t *testing.T) {
-			var w copyHistory
+			var w copyTracker
 			copied, failed := Result{Outcome: record.Copied}, Result{Outcome: record.Failed, Err: err}
 			early := w.begin()
 			if err := w.stop(w.begin(), &copied); err != nil {

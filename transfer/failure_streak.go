@@ -133,7 +133,7 @@ func (e *Engine) FailingJobs() map[string]Failing {
 	all := map[string]Failing{}
 	for _, status := range e.hub.Jobs() {
 		busy := status.RateLimited || status.InFlight > 0
-		if failing, ok := status.Key.(*Job).history.streak.current(busy); ok {
+		if failing, ok := status.Key.(*Job).copies.streak.current(busy); ok {
 			all[status.ID] = failing
 		}
 	}

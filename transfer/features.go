@@ -28,7 +28,7 @@ func (job *Job) SourceFeatures(ctx context.Context) store.Features {
 	if versioningHidden {
 		found |= job.sampleVersions(ctx)
 	}
-	return found
+	return found &^ job.Histories.Features()
 }
 
 // sampleVersions returns FeatureVersions if one sample object has a version ID. It picks a recent
@@ -62,14 +62,16 @@ type seenFeatures struct{ bits atomic.Uint32 }
 
 func (s *seenFeatures) add(o *store.Object) { s.bits.Or(uint32(o.Features)) }
 
-// losses returns one loss for each feature seen. Versions are reported for the whole bucket,
-// because a version ID does not prove that the object has older versions.
-func (s *seenFeatures) losses() (lost []store.Loss) {
-	for feature, name := range (store.Features(s.bits.Load()) &^ store.FeatureVersions).All() {
+// losses returns one loss for each feature seen that is not in kept. Versions are reported for the
+// whole bucket, because a version ID does not prove that the object has older versions.
+func (s *seenFeatures) losses(kept store.Features) (lost []store.Loss) {
+	for feature, name := range (store.Features(s.bits.Load()) &^ (kept | store.FeatureVersions)).All() {
 		reason := "Brigade does not copy it"
 		switch feature {
 		case store.FeatureHardLink:
 			reason = "the file was copied as a separate object; keeping links requires preserve.hard_links=true and a file system as the destination"
+		case store.FeatureRetention, store.FeatureLegalHold:
+			reason = "locks are copied only with versions: all and preserve.object_lock"
 		case store.FeatureXattrs:
 			reason = "extended attributes are copied only with preserve.xattrs"
 		}

@@ -157,7 +157,7 @@ func (w *keyWorker) settleItem(ctx context.Context, it *item) (*keyResult, error
 		err = w.dropUploads(ctx, it.key())
 	}
 	if err == nil {
-		w.job.history.streak.note(w.job, it, done)
+		w.job.copies.streak.note(w.job, it, done)
 		err = w.job.stopAt(done)
 	}
 	if err != nil {
@@ -183,6 +183,9 @@ func (w *keyWorker) settleWork(ctx context.Context, it *item) (*keyResult, error
 		}
 	}
 	w.trackItem(it)
+	if w.job.Histories != nil {
+		return w.settleHistory(ctx, it)
+	}
 	if w.job.Type == TypeVerify {
 		return w.verify(ctx, it)
 	}

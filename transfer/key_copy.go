@@ -41,7 +41,7 @@ func (w *keyWorker) copyItem(ctx context.Context, it *item) (*keyResult, error) 
 		return nil, err
 	}
 	defer c.link.Leave()
-	began := w.job.history.begin()
+	began := w.job.copies.begin()
 	var res Result
 	if w.job.checksBeforeOverwrite() {
 		res = w.replaceObject(ctx, c, it.failedClass)
@@ -54,7 +54,7 @@ func (w *keyWorker) copyItem(ctx context.Context, it *item) (*keyResult, error) 
 	if request.IsAborted(res.Err) {
 		return nil, res.Err // the error is not about this object
 	}
-	if err := w.job.history.stop(began, &res); err != nil {
+	if err := w.job.copies.stop(began, &res); err != nil {
 		return nil, err
 	}
 	it.resumed = res.resumed

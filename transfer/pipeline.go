@@ -58,7 +58,11 @@ type queuedKey struct {
 }
 
 func (t *taskRun) newPipeline(lines bool, split *splitter) *pipeline {
-	p := &pipeline{taskRun: t, lines: lines, split: split, wake: make(chan struct{}, 1), room: make(chan struct{}, maxPendingKeys)}
+	room := maxPendingKeys
+	if t.job.Histories != nil {
+		room = maxPendingHistories
+	}
+	p := &pipeline{taskRun: t, lines: lines, split: split, wake: make(chan struct{}, 1), room: make(chan struct{}, room)}
 	p.batch = newBatch(t.task.From, t.task.Line, t.engine.Now())
 	p.serverSide = t.job.Type == TypeCopy && t.job.copiesServerSide()
 	t.job.keepPermissions()

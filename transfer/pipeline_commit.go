@@ -34,6 +34,9 @@ func (p *pipeline) settleAll(ctx context.Context) error {
 				}
 			}
 			p.batch.addItem(s)
+			if s.done.entries != nil {
+				p.batch.note(p.addEntries(p.outer, s.done))
+			}
 			if p.mayBeUnflushed(s.done) {
 				p.batch.inherited = append(p.batch.inherited, s.key)
 			}

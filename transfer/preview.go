@@ -91,6 +91,12 @@ func (t *taskRun) preview(ctx context.Context, p listing.Pair, visit func(Previe
 		v.Refused, v.Reason = true, "rejected: "+err.Error()
 		return visit(v)
 	}
+	if t.job.Histories != nil {
+		if err := t.previewHistory(ctx, p, &v); err != nil {
+			return err
+		}
+		return visit(v)
+	}
 	verdict := l.verdict
 	var check contentCheck
 	if verdict == compare.Undecided {

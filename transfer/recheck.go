@@ -40,7 +40,7 @@ type Recheck struct {
 	Destination store.Source
 	Concurrency int
 	Reread      bool                                   // read all content, ignoring the store's checksums
-	Found       func(key string, f Finding, by string) // called once per key, never concurrently
+	Found       func(key string, f Finding, by string) // called once per key or version, never concurrently
 
 	env *taskEnv
 	mu  sync.Mutex
@@ -60,7 +60,9 @@ func (c *Recheck) Run(ctx context.Context, records func(visit func(*record.Recor
 		if r.Outcome == record.Extra || r.Outcome == record.Deleted || r.Outcome == record.Kept || r.Outcome == record.Incomplete {
 			return nil
 		}
-		r = r.AsCopied()
+		if r.History == nil {
+			r = r.AsCopied()
+		}
 		key := r.RawKey()
 		listed, err := c.seek(ctx, listing, &key)
 		switch {
@@ -68,6 +70,8 @@ func (c *Recheck) Run(ctx context.Context, records func(visit func(*record.Recor
 			return err
 		case r.Outcome == record.Failed || r.Outcome == record.Changed:
 			c.report(key, FoundFailed, r.Reason)
+		case r.History != nil || r.Entry != nil:
+			looks.Go(func() error { return store.CatchPanic(func() error { return c.checkHistory(ctx, r) }) })
 		case r.Outcome == record.Copied || r.Outcome == record.Skipped:
 			looks.Go(func() error { return store.CatchPanic(func() error { return c.check(ctx, r, listed) }) })
 		}

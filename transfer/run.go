@@ -64,7 +64,7 @@ func (e *Engine) Run(ctx context.Context, job *Job, task Task, lease Lease, comm
 	requests, release := e.hub.Open(e.requestConfig(), job.requestJob(), lease)
 	defer release()
 	began := time.Now()
-	err := newTaskRun(&taskEnv{e, job, &task, lease, committer, requests}).run(ctx)
+	err := newTaskRun(&taskEnv{e, job, &task, lease, committer, job.withHistories(requests)}).run(ctx)
 	if request.IsUnavailable(err) && requests.HadOutage(began) {
 		// an outage is not the task's fault; it resumes later
 		return fmt.Errorf("%w: %w", ErrStopped, err)

@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -73,6 +74,9 @@ type Job struct {
 	StopOnError         bool // stop the job at the first failure that retrying cannot fix
 	NoServerSideCopy    bool // never ask the destination to copy an object itself
 
+	// Histories is set if the job copies or compares all versions of each key.
+	Histories *history.Stores
+
 	// WriteOnly is set if the destination denies listing, so that nothing is looked up there. It
 	// requires Compare "always", and excludes Deletes, Update and BackupDir.
 	WriteOnly bool
@@ -98,7 +102,7 @@ type Job struct {
 	// Order holds the stores that may be switched to list_order=none.
 	Order listing.Fallback
 
-	history         copyHistory
+	copies          copyTracker
 	access          access.Destination
 	parked          parkedListing
 	rejectedClasses rejectedClasses
@@ -206,7 +210,8 @@ type Advance struct {
 	Digest           Digest // the digest of those entries
 	Classes          map[string]int64
 	Failed, Audit    *Segment
-	ToDelete         *Segment // records of destination-only objects to delete once the whole pass has finished
+	Overflow         []Segment // further audit records: the entries of a history that did not fit in Audit
+	ToDelete         *Segment  // records of destination-only objects to delete once the whole pass has finished
 	Cuts             []Cut
 	Newest           time.Time    // the latest listed time of a confirmed write; zero if none
 	Parts            *PartsResult // set by a Parts task, whose Counts contain only BytesMoved

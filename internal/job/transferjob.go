@@ -59,6 +59,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 			return nil, err
 		}
 	}
+	if err := a.openHistories(ctx, job, ends, spec); err != nil {
+		return nil, err
+	}
 	if a.OnFilter != nil {
 		a.OnFilter(job.Filter)
 	}

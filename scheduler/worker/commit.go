@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/manifest"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 )
@@ -21,6 +22,12 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 		}
 	}
 	cmd := protocol.AdvanceCommand(t.lease, a)
+	if len(a.Overflow) > 0 {
+		cmd.Audit, err = t.joinAudit(ctx, a)
+		if err != nil {
+			return false, err
+		}
+	}
 	if t.w.level.Load() < 1 {
 		cmd.Newest = 0
 	}
@@ -47,6 +54,16 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 		t.from = bytes.Clone(cmd.To)
 	}
 	return t.yield.Load(), nil
+}
+
+// joinAudit returns a manifest of all audit segments of an advance, whose command has room for one.
+func (t *leasedTask) joinAudit(ctx context.Context, a transfer.Advance) (*fsm.Segment, error) {
+	segments := []fsm.Segment{*protocol.StateSegment(a.Audit)}
+	for i := range a.Overflow {
+		segments = append(segments, *protocol.StateSegment(&a.Overflow[i]))
+	}
+	joined, err := manifest.Append(ctx, t.w.cfg.Spool, segments)
+	return &joined, err
 }
 
 // PlanUpload implements transfer.Committer.

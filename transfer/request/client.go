@@ -55,10 +55,14 @@ type Client struct {
 	reservation *Reservation           // bandwidth reserved in advance; may be nil
 	// The operations within RetryHoldingMemory share this log of outages. It is nil elsewhere.
 	outages     *outageLog
-	holdsMemory bool // operations fail with errRelease instead of waiting for an outage
-	unmetered   bool // see Unmetered
-	inPlace     bool // see WithinDestination
+	holdsMemory bool   // operations fail with errRelease instead of waiting for an outage
+	unmetered   bool   // see Unmetered
+	inPlace     bool   // see WithinDestination
+	views       *views // see WithStores; may be nil
 }
+
+// views holds the stores that replace those of a job.
+type views struct{ source, destination store.Source }
 
 // task is the state that all copies of a Client share.
 type task struct {
@@ -98,6 +102,9 @@ func Logged(source store.Source, log *slog.Logger) Client {
 
 // Source returns the job's source.
 func (c Client) Source() Store {
+	if c.views != nil {
+		return Store{Raw: c.views.source, client: c, stack: &c.task.source}
+	}
 	if c.inPlace {
 		return Store{Raw: c.task.job.Destination.Store, client: c, stack: &c.task.destination}
 	}
@@ -106,7 +113,18 @@ func (c Client) Source() Store {
 
 // Destination returns the job's destination.
 func (c Client) Destination() Store {
-	return Store{Raw: c.task.job.Destination.Store, client: c, stack: &c.task.destination, readsBack: true}
+	raw := c.task.job.Destination.Store
+	if c.views != nil {
+		raw = c.views.destination
+	}
+	return Store{Raw: raw, client: c, stack: &c.task.destination, readsBack: true}
+}
+
+// WithStores returns a client that calls the given views of the job's stores, such as those of a
+// single version. The calls pass through the same layers.
+func (c Client) WithStores(source, destination store.Source) Client {
+	c.views = &views{source, destination}
+	return c
 }
 
 // WithinDestination returns a client whose source is the job's destination, for making backups.

@@ -203,7 +203,7 @@ func (e *Summary) AddLine(line []byte) error {
 		return e.addLossy(r)
 	}
 	e.Reread += countMark(line, markReread)
-	if skipped {
+	if skipped && (reason == nil || countMark(line, MarkLost) == 0) {
 		return e.addMatch(line)
 	}
 	r, err := record.Decode(line)
@@ -227,6 +227,9 @@ func (e *Summary) AddLine(line []byte) error {
 		e.addKey(&e.Kept, r.RawKey())
 		// remove the key, so that identical errors are grouped
 		e.addKept(strings.ReplaceAll(r.Reason, " "+strconv.Quote(r.RawKey()), ""), 1)
+	case record.Skipped: // a history whose copy has a stricter lock
+		CountMatch(r, &e.Unchanged, &e.Compared)
+		return e.addLossy(r)
 	case record.Incomplete:
 		return e.addLossy(r)
 	case "extra":

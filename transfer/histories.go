@@ -1,0 +1,195 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// maxPendingHistories replaces maxPendingKeys in a job with histories, each of which keeps the
+// records of its entries until it is settled.
+const maxPendingHistories = 500
+
+// withHistories returns a client whose stores show each history as one object, if the job has
+// histories.
+func (job *Job) withHistories(requests request.Client) request.Client {
+	if job.Histories == nil {
+		return requests
+	}
+	return requests.WithStores(history.NewKeys(job.Histories.Source), history.NewKeys(job.Histories.Destination))
+}
+
+func (e *taskEnv) newReplay(engine *versionEngine) *history.Replay {
+	return &history.Replay{
+		Stores: e.job.Histories, Engine: engine, Requests: e.requests, Verify: e.job.Type == TypeVerify, Skew: e.job.Skew,
+	}
+}
+
+// settleHistory copies or compares the history of one key.
+func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, error) {
+	engine := &versionEngine{taskRun: w.with(w.requests.WithReservation(it.reservation)), progress: it.progress}
+	replay := w.newReplay(engine)
+	defer replay.Close()
+	began := w.job.copies.begin()
+	pending, err := replay.Align(ctx, it.src, it.dst)
+	if err == nil && pending.Any() {
+		if err := w.admitHistory(ctx, it, pending); err != nil {
+			return nil, err
+		}
+		err = replay.Append(ctx, pending)
+	}
+	it.turn.Pass()
+	var res *history.Result
+	if err == nil {
+		res, err = replay.Finish(ctx)
+	}
+	it.resumed = engine.resumed
+	var done *keyResult
+	switch {
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	case request.IsAborted(err):
+		return nil, err
+	case err != nil:
+		done = w.failHistory(it.src, err)
+	default:
+		done = w.settleReplay(it.src, res)
+	}
+	done.counts.BytesMoved = engine.moved
+	return done, w.job.copies.stop(began, &Result{Outcome: done.record.Outcome, Err: err})
+}
+
+// admitHistory charges the pending entries of a history to the job's quota and bandwidth limit.
+func (w *keyWorker) admitHistory(ctx context.Context, it *item, pending history.Pending) error {
+	if w.job.Type == TypeVerify || pending.Optional {
+		return nil
+	}
+	whole := it.src
+	defer func() { it.src = whole }()
+	it.progress.add(0, max(0, whole.Size-pending.Bytes))
+	it.src = &store.Object{Key: whole.Key, Size: pending.Bytes}
+	return w.reserveInSlot(ctx, it)
+}
+
+// failHistory settles a key whose replay ended with err.
+func (t *taskRun) failHistory(src *store.Object, err error) *keyResult {
+	difference, differs := errors.AsType[*history.Difference](err)
+	switch {
+	case differs && difference.Missing:
+		return t.fail(src, classMissing, err.Error())
+	case differs && t.job.Type == TypeVerify:
+		return t.fail(src, classDiffers, err.Error())
+	case differs:
+		return t.fail(src, string(store.Mismatch), err.Error()+"; nothing was deleted")
+	case errors.Is(err, history.ErrNoVersions):
+		return t.settle(src, record.Vanished, errVanished.Error())
+	case isSourceErr(err) && store.ClassOf(err) == store.NotFound: // one version was deleted
+		return t.fail(src, string(store.Changed), err.Error())
+	}
+	return t.fail(src, string(store.ClassOf(err)), err.Error())
+}
+
+// settleReplay converts the result of a replay into counts and a record.
+func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResult {
+	verifies := t.job.Type == TypeVerify
+	done := t.settle(src, record.Skipped, replayNote(res))
+	c, r := &done.counts, &done.record
+	if res.Written+res.LocksSet > 0 {
+		r.Outcome, c.Copied, c.Skipped = record.Copied, 1, 0
+		c.BytesCopied = min(res.BytesCopied, src.Size)
+		c.BytesSkipped -= c.BytesCopied
+	}
+	if verifies || r.Outcome == record.Copied {
+		r.Source, r.Sent, r.Listed = res.SourceChecked, res.SentChecked, true
+	}
+	if verifies || r.Sent != "" {
+		c.Verified = 1
+	}
+	if !verifies {
+		r.StoredAt = storedAt(&res.Destination)
+	} else if r.Sent == byBoth {
+		r.How = Reread
+	}
+	if len(res.Lost) > 0 {
+		r.Lost, c.Lossy = res.Lost, 1
+	}
+	r.Size, r.ModTime = res.Source.Size, record.ValidTime(res.Source.ModTime)
+	r.Version, r.ETag, r.History = res.Source.ETag, res.Destination.ETag, &res.History
+	c.Versions, c.Markers, c.Locked = res.Versions, res.Markers, res.Locked
+	c.VersionsCopied, c.MarkersCopied = res.VersionsCopied, res.MarkersCopied
+	done.entries = res.Entries
+	return done
+}
+
+// replayNote describes the accepted differences between two histories, or returns "".
+func replayNote(res *history.Result) string {
+	switch {
+	case res.Surplus > 0:
+		return "the destination also has entries that have expired or been replaced at the source"
+	case res.Omitted > 0:
+		return "the destination does not store delete markers that hide no version"
+	case len(res.Lost) > 0:
+		return "some properties differ at the destination"
+	}
+	return ""
+}
+
+// addEntries adds the records of a history's entries to the batch. Those that do not fit in its
+// segment get segments of their own.
+func (p *pipeline) addEntries(ctx context.Context, done *keyResult) error {
+	b := p.batch
+	var overflow record.Buffer
+	spool := func() error {
+		segment, err := overflow.Spool(ctx, p.engine.Spool, record.AnyLine)
+		if segment != nil {
+			b.overflow = append(b.overflow, *segment)
+		}
+		overflow = overflow.Emptied()
+		return err
+	}
+	err := done.entries.Drain(ctx, func(r *record.Record) error {
+		r.Key, r.KeyBase64 = done.record.Key, done.record.KeyBase64
+		if b.records.Size() < record.MaxText {
+			return b.records.Add(r)
+		}
+		if overflow.Size() >= record.MaxText {
+			if err := spool(); err != nil {
+				return err
+			}
+		}
+		return overflow.Add(r)
+	})
+	if err == nil {
+		err = spool()
+	}
+	if err != nil {
+		return fmt.Errorf("store the records of a history: %w", err)
+	}
+	return nil
+}
+
+// previewHistory fills in what a pass would do with a history. It does not compare locks.
+func (t *taskRun) previewHistory(ctx context.Context, p listing.Pair, v *Preview) error {
+	replay := t.newReplay(&versionEngine{taskRun: t})
+	defer replay.Close()
+	pending, err := replay.Preview(ctx, p.Src, p.Dst)
+	switch {
+	case request.IsAborted(err):
+		return err
+	case err != nil:
+		v.Reason, v.Fails = err.Error(), true
+	case !pending.Any() || pending.Optional:
+		v.Action = "skip"
+	default:
+		const looks = 3 // a listing before and after the writes, and a Stat
+		v.Size, v.Reason = pending.Bytes, pending.String()
+		v.Effort = Cost{Reads: pending.Versions, Looks: looks, Writes: pending.Versions + pending.Markers, Bytes: pending.Bytes}
+	}
+	return nil
+}

@@ -1,0 +1,151 @@
+package history
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// ByTime is the result of an Engine.Compare that relied on a recorded time, and so proves nothing
+// about the content.
+const ByTime = ""
+
+// syncLock gives the copy of a version the lock of its source or, in a verify job, compares the two.
+// It never shortens a retention or releases a hold. It reports whether it changed the lock.
+func (r *Replay) syncLock(ctx context.Context, entry *record.Record) (changed bool, err error) {
+	if err := r.step(ctx); err != nil {
+		return false, err
+	}
+	e := entry.Entry
+	want, err := readLock(ctx, r.Requests.Source(), r.Stores.Source, r.key, e.SourceID)
+	if err != nil {
+		return false, r.Engine.SourceError(err)
+	}
+	have, err := readLock(ctx, r.Requests.Destination(), r.Stores.Destination, r.key, e.DestinationID)
+	changed = err == nil && !r.Verify && !covers(have, want)
+	if changed {
+		have, err = r.raiseLock(ctx, entry, have, want)
+	}
+	if err != nil {
+		return false, err
+	}
+	want, have = active(want), active(have) // a retention may have ended in the meantime
+	if !covers(have, want) || r.Verify && !covers(want, have) {
+		return false, &Difference{Reason: fmt.Sprintf("the lock of version %.100q differs: %s at the source, %s at the destination",
+			e.SourceID, lockText(want), lockText(have))}
+	}
+	if !covers(want, have) {
+		loss := store.Loss{What: "lock", Reason: "the copy has a stricter lock than its source, and Brigade never weakens one"}
+		entry.Lost = append(entry.Lost, record.LossLines([]store.Loss{loss})...)
+	}
+	if have != (store.VersionLock{}) {
+		e.Lock = (*record.Lock)(&have)
+	}
+	return changed, nil
+}
+
+// raiseLock sets the parts of want that have lacks, and reads the lock back.
+func (r *Replay) raiseLock(ctx context.Context, entry *record.Record, have, want store.VersionLock) (store.VersionLock, error) {
+	if err := r.prove(ctx, entry); err != nil {
+		return have, err
+	}
+	locker, id := r.Stores.Destination.(store.VersionLocker), entry.Entry.DestinationID
+	set := func(call func(context.Context) error) error {
+		return r.Requests.Retry(ctx, func() error { return r.Requests.Destination().Call(ctx, request.OpPut, call) })
+	}
+	if want.LegalHold && !have.LegalHold {
+		if err := set(func(ctx context.Context) error { return locker.SetLegalHold(ctx, r.key, id, true) }); err != nil {
+			return have, err
+		}
+	}
+	if !retains(have, want) {
+		err := set(func(ctx context.Context) error { return locker.SetRetention(ctx, r.key, id, want.Mode, want.Until) })
+		if err != nil {
+			// Some servers refuse to set a retention twice, as a retry after a lost response does.
+			now, readErr := readLock(ctx, r.Requests.Destination(), r.Stores.Destination, r.key, id)
+			if readErr != nil || !retains(now, active(want)) {
+				return have, err
+			}
+		}
+	}
+	return readLock(ctx, r.Requests.Destination(), r.Stores.Destination, r.key, id)
+}
+
+// prove verifies the content of a copy, unless a checksum already has. A lock may be irreversible.
+func (r *Replay) prove(ctx context.Context, entry *record.Record) error {
+	if entry.Sent != ByTime {
+		return nil
+	}
+	object := store.Object{Key: r.key, Size: entry.Size}
+	src := &store.Version{Object: object, ID: entry.Entry.SourceID}
+	dst := &store.Version{Object: object, ID: entry.Entry.DestinationID}
+	by, difference, err := r.Engine.Compare(ctx, src, dst, true)
+	if err == nil && difference != "" {
+		return differs("its %s was not locked, because the %s", describe(dst), difference)
+	}
+	entry.Sent = by
+	return err
+}
+
+// readLock returns the lock that a version of s has now. The requests pass through the layers of via.
+func readLock(ctx context.Context, via request.Store, s store.VersionSource, key, id string) (lock store.VersionLock, err error) {
+	err = via.Client().RetryRead(ctx, func() error {
+		return via.Call(ctx, request.OpStat, func(ctx context.Context) (err error) {
+			lock, err = s.(store.VersionLocker).ReadLock(ctx, key, id)
+			return err
+		})
+	})
+	return active(lock), err
+}
+
+// active returns l without its retention if that has ended.
+func active(l store.VersionLock) store.VersionLock {
+	if !l.Until.After(time.Now()) {
+		return store.VersionLock{LegalHold: l.LegalHold}
+	}
+	return l
+}
+
+// covers reports whether lock a is at least as strict as b.
+func covers(a, b store.VersionLock) bool { return retains(a, b) && (a.LegalHold || !b.LegalHold) }
+
+// retains reports whether the retention of a is at least as strict as that of b. Some servers store
+// the date only to the second.
+func retains(a, b store.VersionLock) bool {
+	return b.Mode == "" || (a.Mode == b.Mode || a.Mode == store.LockCompliance) && b.Until.Sub(a.Until) < time.Second
+}
+
+func lockText(l store.VersionLock) string {
+	var parts []string
+	if l.Mode != "" {
+		parts = append(parts, l.Mode+" until "+l.Until.Format(time.RFC3339))
+	}
+	if l.LegalHold {
+		parts = append(parts, "a legal hold")
+	}
+	if parts == nil {
+		return "none"
+	}
+	return strings.Join(parts, " and ")
+}
+
+// CheckLock returns a *Difference if a version of s no longer has the lock in its record. The
+// requests pass through the layers of via.
+func CheckLock(ctx context.Context, via request.Store, s store.VersionSource, r *record.Record) error {
+	if r.Entry.Lock == nil {
+		return nil
+	}
+	if _, ok := s.(store.VersionLocker); !ok {
+		return unsupported(s, "locks", "S3")
+	}
+	have, err := readLock(ctx, via, s, r.RawKey(), r.Entry.DestinationID)
+	if want := active(store.VersionLock(*r.Entry.Lock)); err == nil && !covers(have, want) {
+		return &Difference{Reason: fmt.Sprintf("the lock is %s, but the record has %s", lockText(have), lockText(want))}
+	}
+	return err
+}

@@ -1,0 +1,267 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/limit"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/versions"
+)
+
+// Engine copies and compares single versions for a Replay.
+type Engine interface {
+	// Copy writes the source version v through to, and fills in the evidence in r.
+	Copy(ctx context.Context, v *store.Version, to store.VersionWriter, r *record.Record) error
+	// Compare returns the name of the check that showed two versions to be equal, or else a
+	// description of their difference. If strict is set, only checksums or content count.
+	Compare(ctx context.Context, src, dst *store.Version, strict bool) (by, difference string, err error)
+	// SourceError marks an error as coming from the source. It returns nil if err is nil.
+	SourceError(err error) error
+}
+
+// Difference is the error for a destination history that differs from the source's.
+type Difference struct {
+	Missing bool // the destination only lacks the newest entries, which a copy would add
+	Reason  string
+}
+
+// Error returns the reason.
+func (d *Difference) Error() string { return d.Reason }
+
+func differs(format string, args ...any) error {
+	return &Difference{Reason: "the history differs at the destination: " + fmt.Sprintf(format, args...)}
+}
+
+// Replay copies or compares the history of one key. Call Align, then Append if anything is pending,
+// then Finish, and in any case Close.
+type Replay struct {
+	Stores *Stores
+	Engine Engine
+	// Requests is the task's client. Its source and destination must be of type *Keys.
+	Requests request.Client
+	Verify   bool          // the job only compares
+	Skew     time.Duration // the destination's clock minus the source's
+
+	key      string
+	src, dst *versions.History
+	log      *Log // the entries so far
+	tail     tail
+}
+
+// Pending describes the newest entries of the source, which the destination lacks.
+type Pending struct {
+	Versions, Markers int64
+	Bytes             int64
+	// Optional is set if the entries are only delete markers that hide no version, which some
+	// servers do not store.
+	Optional bool
+}
+
+// Any reports whether there is an entry to write.
+func (p Pending) Any() bool { return p.Versions+p.Markers > 0 }
+
+// String describes the entries as the reason for a copy or a difference.
+func (p Pending) String() string {
+	return fmt.Sprintf("not at the destination: %d of the versions and %d of the delete markers", p.Versions, p.Markers)
+}
+
+// Align compares the histories that the objects src and dst represent; dst may be nil. The error is a
+// *Difference unless appending entries would make them equal.
+func (r *Replay) Align(ctx context.Context, src, dst *store.Object) (Pending, error) {
+	r.key = src.Key
+	if err := r.loadSource(ctx, src); err != nil {
+		return Pending{}, r.Engine.SourceError(err)
+	}
+	r.dst = r.Requests.Destination().Raw.(*Keys).cached(dst)
+	// The task's listing is enough to show that nothing is missing, but it may be too old to decide
+	// on a write.
+	if r.dst != nil && r.dst.Len >= r.src.Len {
+		pending, err := r.align(ctx)
+		if err != nil || !pending.Any() {
+			return pending, err
+		}
+	}
+	if err := r.listDestination(ctx); err != nil {
+		return Pending{}, err
+	}
+	return r.align(ctx)
+}
+
+// Preview is like Align, but sends no request to the destination if dst is nil. It must not be
+// followed by Append.
+func (r *Replay) Preview(ctx context.Context, src, dst *store.Object) (Pending, error) {
+	if dst != nil {
+		return r.Align(ctx, src, dst)
+	}
+	r.key = src.Key
+	if err := r.loadSource(ctx, src); err != nil {
+		return Pending{}, r.Engine.SourceError(err)
+	}
+	return Pending{Versions: r.src.Len - r.src.Markers, Markers: r.src.Markers, Bytes: r.src.Bytes}, nil
+}
+
+func (r *Replay) loadSource(ctx context.Context, listed *store.Object) (err error) {
+	r.src = r.Requests.Source().Raw.(*Keys).cached(listed)
+	if r.src != nil {
+		return nil
+	}
+	r.src, err = versions.Read(ctx, r.Stores.Source, r.key, versions.Options{Call: versions.Through(r.Requests.Source())})
+	if err != nil {
+		return err
+	}
+	if r.src.Err == nil && r.src.Len == 0 {
+		return errNoVersions(r.key)
+	}
+	return r.src.Err
+}
+
+// listDestination reads the destination's history again.
+func (r *Replay) listDestination(ctx context.Context) (err error) {
+	// A full page would also return every key that has this one as its prefix.
+	const spare = 32
+	opts := versions.Options{Page: int(r.src.Len + spare), Call: versions.Through(r.Requests.Destination())}
+	r.dst, err = versions.Read(ctx, r.Stores.Destination, r.key, opts)
+	if err != nil {
+		return err
+	}
+	return r.dst.Err
+}
+
+// step must precede the work on each entry. It keeps a long history from looking like a stalled
+// task, and returns an error if the task was asked to stop.
+func (r *Replay) step(ctx context.Context) error {
+	limit.ReportProgress(r.Requests.Lease(), 1)
+	select {
+	case <-r.Requests.Lease().Stopping():
+		return limit.ErrStopped
+	default:
+		return r.Requests.CheckLease(ctx)
+	}
+}
+
+// Result describes a history that the destination has completely.
+type Result struct {
+	record.History
+	VersionsCopied, MarkersCopied, BytesCopied int64
+	LocksSet                                   int64 // versions whose lock was changed
+
+	// Source and Destination represent the two histories, as in a listing of Keys.
+	Source, Destination store.Object
+	// SourceChecked names a check of the versions that were read, and SentChecked one of all versions
+	// at the destination. Each is "" if any of those versions had no such check.
+	SourceChecked, SentChecked string
+	Lost                       []string // the distinct losses of the versions
+	Entries                    *Log     // must be drained or discarded
+}
+
+// Finish copies or compares the locks, and returns the result.
+func (r *Replay) Finish(ctx context.Context) (*Result, error) {
+	res := &Result{History: record.History{Deleted: r.src.Latest.Marker}, SentChecked: bySize}
+	err := r.log.update(ctx, func(entry *record.Record) error {
+		if r.Stores.Locks && isPaired(entry.Entry) && !entry.Entry.Marker {
+			changed, err := r.syncLock(ctx, entry)
+			if err != nil {
+				return err
+			}
+			if changed {
+				res.LocksSet++
+			}
+		}
+		res.count(entry)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	res.Source, err = objectOf(ctx, r.src)
+	if err != nil {
+		return nil, r.Engine.SourceError(err)
+	}
+	res.Destination, err = objectOf(ctx, r.dst)
+	if err != nil {
+		return nil, err
+	}
+	res.Entries, r.log = r.log, nil
+	return res, nil
+}
+
+// Close releases the replay's temporary file, unless Finish has passed it on.
+func (r *Replay) Close() { r.log.Discard() }
+
+// bySize is the name of the check for entries without content.
+const bySize = "size"
+
+func isPaired(e *record.Entry) bool {
+	return e.State == record.EntryCopied || e.State == record.EntryPresent
+}
+
+func (res *Result) count(r *record.Record) {
+	e := r.Entry
+	copied := e.State == record.EntryCopied
+	if copied {
+		res.Written++
+	}
+	switch {
+	case e.State == record.EntrySurplus:
+		res.Surplus++
+	case e.State == record.EntryOmitted:
+		res.Omitted++
+	case e.Marker:
+		res.Markers++
+		if copied {
+			res.MarkersCopied++
+		}
+	default:
+		res.countVersion(r, copied)
+	}
+}
+
+func (res *Result) countVersion(r *record.Record, copied bool) {
+	res.Versions++
+	if r.Entry.Lock != nil {
+		res.Locked++
+	}
+	if r.Size > 0 && res.SentChecked != "" {
+		res.SentChecked = r.Sent
+	}
+	if copied {
+		if res.BytesCopied == 0 || r.Size > 0 && res.SourceChecked != "" {
+			res.SourceChecked = r.Source
+		}
+		res.VersionsCopied++
+		res.BytesCopied += r.Size
+	}
+	for _, loss := range r.Lost {
+		if len(res.Lost) < record.MaxLosses && !slices.Contains(res.Lost, loss) {
+			res.Lost = append(res.Lost, loss)
+		}
+	}
+}
+
+// newEntry returns the record that maps src to dst, one of which may be nil.
+func newEntry(state record.EntryState, src, dst *store.Version) *record.Record {
+	v := cmp.Or(src, dst)
+	e := &record.Entry{State: state, Marker: v.Marker}
+	r := &record.Record{Outcome: record.Version, Size: v.Size, Entry: e}
+	if src != nil {
+		r.Version, e.SourceID, e.SourceTime = src.ETag, src.ID, record.ValidTime(src.ModTime)
+	}
+	if dst != nil {
+		r.ETag, e.DestinationID, e.DestinationTime = dst.ETag, dst.ID, record.ValidTime(dst.ModTime)
+	}
+	return r
+}
+
+// describe names an entry in a message.
+func describe(v *store.Version) string {
+	if v.Marker {
+		return fmt.Sprintf("delete marker %.100q", v.ID)
+	}
+	return fmt.Sprintf("version %.100q", v.ID)
+}
