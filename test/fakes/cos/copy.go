@@ -30,7 +30,7 @@ func (c *call) copySource() (*memory.Object, *fault) {
 	if bad != nil {
 		return nil, bad
 	}
-	o, bad := c.shown(b, t.key)
+	o, bad := c.shown(b, b.Get(t.key))
 	if bad != nil {
 		return nil, bad
 	}
@@ -110,7 +110,7 @@ func (c *call) copyObject() *fault {
 	dst := &memory.Object{
 		Key: c.Key, Data: from.Data, ETag: etagOf(from.Data, header), Header: header, Type: typeNormal, Class: class, Modified: c.Now(),
 	}
-	if bad := fakehttp.As[*fault](c.Bucket.Put(dst, c.forbidsOverwrite)); bad != nil {
+	if bad := c.Store(dst, c.forbidsOverwrite); bad != nil {
 		return bad
 	}
 	return c.answer(struct {

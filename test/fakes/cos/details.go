@@ -7,9 +7,6 @@ import (
 	"net/url"
 	"slices"
 	"time"
-
-	"github.com/bucketbrigade/brigade/test/fakes/fakehttp"
-	"github.com/bucketbrigade/brigade/test/fakes/memory"
 )
 
 // tagging is the XML document that holds an object's tags.
@@ -22,7 +19,7 @@ type tag struct{ Key, Value string }
 
 // getTags handles GET Object tagging (https://www.tencentcloud.com/document/product/436/35710).
 func (c *call) getTags() *fault {
-	o := c.Bucket.Get(c.Key)
+	o := c.Object()
 	if o == nil {
 		return noSuchKey()
 	}
@@ -55,14 +52,15 @@ func (c *call) putTags() *fault {
 
 // change replaces one of the object's stored headers.
 func (c *call) change(name, value string) *fault {
-	o := c.Bucket.Get(c.Key)
+	o := c.Object()
 	if o == nil {
 		return noSuchKey()
 	}
 	changed := *o
 	changed.Header = maps.Clone(o.Header)
 	changed.Header.Set(name, value)
-	return fakehttp.As[*fault](c.Bucket.Put(&changed, nil))
+	c.Bucket.Replace(o, &changed)
+	return nil
 }
 
 // putACL handles PUT Object acl (https://www.tencentcloud.com/document/product/436/7748).
@@ -90,7 +88,7 @@ type grant struct {
 // getACL responds with the grants that correspond to the object's canned ACL
 // (https://www.tencentcloud.com/document/product/436/30583).
 func (c *call) getACL() *fault {
-	o := c.Bucket.Get(c.Key)
+	o := c.Object()
 	if o == nil {
 		return noSuchKey()
 	}
@@ -123,7 +121,7 @@ func (c *call) restore() *fault {
 	if bad := c.document(&doc); bad != nil {
 		return bad
 	}
-	o := c.Bucket.Get(c.Key)
+	o := c.Object()
 	switch {
 	case o == nil:
 		return noSuchKey()
@@ -155,10 +153,5 @@ func (s *Server) FinishRestore(bucket, key string) bool {
 	done := *o
 	done.Header = maps.Clone(o.Header)
 	done.Header.Set(headerRestore, `ongoing-request="false", expiry-date="`+s.opts.Now().Add(24*time.Hour).UTC().Format(http.TimeFormat)+`"`)
-	return b.Put(&done, func(now *memory.Object) error {
-		if now != o {
-			return noSuchKey() // the object was replaced concurrently
-		}
-		return nil
-	}) == nil
+	return b.Replace(o, &done)
 }

@@ -18,6 +18,7 @@ var dialect = &fakehttp.Dialect[*fault]{
 	MinPartSize: smallestPart,
 	PartETag:    md5Of,
 	Escape:      encode,
+	Versions:    versionDialect,
 	BadPageSize: func(name string) *fault {
 		return &fault{400, "InvalidArgument", name + " must be an integer between 1 and 1000."}
 	},

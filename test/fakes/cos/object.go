@@ -146,7 +146,7 @@ func (c *call) class() (string, *fault) {
 // forbidsOverwrite enforces x-cos-forbid-overwrite, the only write precondition that COS supports.
 // Versioned buckets ignore it (https://www.tencentcloud.com/document/product/436/7749).
 func (c *call) forbidsOverwrite(now *memory.Object) error {
-	if now != nil && !c.b.Kind.Versioned && c.R.Header.Get("X-Cos-Forbid-Overwrite") == "true" {
+	if now != nil && now.Version == "" && c.R.Header.Get("X-Cos-Forbid-Overwrite") == "true" {
 		return &fault{409, "FileAlreadyExists", "The object you specified already exists and can not be overwritten."}
 	}
 	return nil
@@ -175,7 +175,7 @@ func (c *call) put() *fault {
 	o := &memory.Object{
 		Key: c.Key, Data: data, ETag: etagOf(data, header), Header: header, Type: typeNormal, Class: class, Modified: c.Now(),
 	}
-	if bad := fakehttp.As[*fault](c.Bucket.Put(o, c.forbidsOverwrite)); bad != nil {
+	if bad := c.Store(o, c.forbidsOverwrite); bad != nil {
 		return bad
 	}
 	c.acknowledge(o.ETag, data, header)
@@ -211,7 +211,7 @@ func (c *call) putLink() *fault {
 // getLink responds with the target of a symlink
 // (https://cloud.tencent.com/document/product/436/109082).
 func (c *call) getLink() *fault {
-	o := c.Bucket.Get(c.Key)
+	o := c.Object()
 	switch {
 	case o == nil:
 		return noSuchKey()
@@ -225,10 +225,9 @@ func (c *call) getLink() *fault {
 
 func noSuchKey() *fault { return &fault{404, "NoSuchKey", "The specified key does not exist."} }
 
-// shown returns the object that a read of key sees. For a symlink, that is the target's content
+// shown returns the object that a read of o sees. For a symlink, that is the target's content
 // with the link's ETag and headers.
-func (c *call) shown(b *bucket, key string) (*memory.Object, *fault) {
-	o := b.Get(key)
+func (c *call) shown(b *bucket, o *memory.Object) (*memory.Object, *fault) {
 	if o == nil {
 		return nil, noSuchKey()
 	}
@@ -256,7 +255,7 @@ func archived() *fault {
 // get handles GET Object and HEAD Object (https://www.tencentcloud.com/document/product/436/7753,
 // https://www.tencentcloud.com/document/product/436/7745).
 func (c *call) get() *fault {
-	o, bad := c.shown(c.b, c.Key)
+	o, bad := c.shown(c.b, c.Object())
 	if bad != nil {
 		return bad
 	}
@@ -282,6 +281,7 @@ func (c *call) get() *fault {
 	}
 	h.Set("Etag", `"`+o.ETag+`"`)
 	h.Set("Last-Modified", o.Modified.UTC().Format(http.TimeFormat))
+	c.ReportVersion(o)
 	h.Set("Accept-Ranges", "bytes")
 	if o.Type == typeSymlink {
 		h.Set("X-Cos-Object-Type", typeSymlink)
@@ -308,7 +308,6 @@ func readCondition(h http.Header, o *memory.Object) *fault {
 }
 
 func (c *call) delete() *fault {
-	c.Bucket.Delete(c.Key)
-	c.W.WriteHeader(http.StatusNoContent)
+	c.DeleteObject()
 	return nil
 }

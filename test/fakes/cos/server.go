@@ -3,7 +3,7 @@
 // vendor's XML, headers and error codes (https://www.tencentcloud.com/document/product/436/10111).
 //
 // It supports what copying needs: objects, listings, multipart uploads, server-side copies, tags,
-// ACLs, storage classes, restores and symbolic links. It rejects other requests with
+// ACLs, versions, storage classes, restores and symbolic links. It rejects other requests with
 // NotImplemented. It is stricter than the real service in one respect: the signature must cover the
 // host, all query parameters and all x-cos- headers, as it does in the vendor's SDKs.
 package cos
@@ -54,7 +54,7 @@ type bucket = fakehttp.Bucket[Kind]
 // Kind is the configuration of a bucket.
 type Kind struct {
 	Foreign   bool // owned by another account, which denies all access
-	Versioned bool // ignores write preconditions; the fake keeps no versions
+	Versioned bool // starts with versioning enabled
 	ManyZones bool // multi-zone; accepts only the MAZ_ storage classes
 	// Since2024 marks a bucket created on or after 2024-01-01. Through the vendor's domains, such a
 	// bucket serves every object as an attachment and refuses to serve app packages. It also
@@ -89,7 +89,11 @@ func (s *Server) NewBucket(name string) *memory.Bucket { return s.NewBucketOf(na
 
 // NewBucketOf returns the named bucket, creating it with the given configuration if necessary.
 func (s *Server) NewBucketOf(name string, kind Kind) *memory.Bucket {
-	return s.buckets.Make(name, kind)
+	b := s.buckets.Make(name, kind)
+	if kind.Versioned {
+		b.SetVersioning(memory.Enabled)
+	}
+	return b
 }
 
 // target is the bucket and key that a request addresses.
@@ -237,11 +241,15 @@ func (c *call) onBucket() *fault {
 	switch {
 	case c.R.Method == http.MethodHead:
 		return nil
+	case c.Query.Has("versioning"):
+		return c.versioning()
+	case c.R.Method == http.MethodGet && c.Query.Has("versions"):
+		return c.listVersions()
 	case c.R.Method == http.MethodGet && c.Query.Has("uploads"):
 		return c.listUploads()
 	case c.R.Method == http.MethodGet && c.Query.Has("encryption"):
 		return &fault{404, "NoSuchEncryptionConfiguration", "The specified bucket does not have an encryption configuration."}
-	case c.R.Method == http.MethodGet && !c.Query.Has("versions") && !c.Query.Has("acl") && !c.Query.Has("list-type"):
+	case c.R.Method == http.MethodGet && !c.Query.Has("acl") && !c.Query.Has("list-type"):
 		return c.listObjects()
 	case c.R.Method == http.MethodPost && c.Query.Has("delete"):
 		return c.deleteMany()
@@ -251,6 +259,9 @@ func (c *call) onBucket() *fault {
 
 func (c *call) onObject() *fault {
 	if bad := checkKey(c.Key); bad != nil {
+		return bad
+	}
+	if bad := c.CheckVersion(); bad != nil {
 		return bad
 	}
 	return fakehttp.ObjectRoutes[*fault]{

@@ -33,6 +33,8 @@ type Dialect[F Fault] struct {
 	BadPartNumber F
 	NoSuchUpload  F
 	BadParts      memory.Refusals
+
+	Versions VersionDialect[F] // the zero value if the fake has no versioning
 }
 
 // Call is one authenticated request for a bucket or an object. Its methods implement the parts of
@@ -135,6 +137,9 @@ func (c *Call[F]) JoinParts(chosen []memory.Chosen, finish func(*memory.Object),
 	}, allow)
 	if !open {
 		return nil, c.Dialect.NoSuchUpload
+	}
+	if err == nil {
+		c.ReportVersion(o)
 	}
 	return o, As[F](err)
 }

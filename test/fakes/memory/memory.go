@@ -25,6 +25,9 @@ type Object struct {
 	Tags     string      // in the format of the protocol's tagging header
 	ACL      string      // canned; "" is the default
 	Modified time.Time
+	// Version is the version ID, which the bucket assigns. It is "" if the bucket never had versioning.
+	Version string
+	Marker  bool // the entry is a delete marker, which has only a key, a version ID and a time
 }
 
 // Part is one part of an upload.
@@ -61,6 +64,9 @@ type Bucket struct {
 	sorted  []string // sorted keys; nil if they must be sorted again
 	uploads map[string]*Upload
 	lastID  int
+
+	versioning string               // "", Enabled or Suspended
+	histories  map[string][]*Object // by key, newest first; nil until versioning is set
 }
 
 // NewBucket returns an empty bucket.
@@ -94,14 +100,21 @@ func (b *Bucket) put(o *Object, allow func(now *Object) error) error {
 		b.sorted = nil
 	}
 	b.objects[o.Key] = o
+	if b.versioning != "" {
+		b.addVersion(o)
+	}
 	return nil
 }
 
-// Delete removes an object and reports whether there was one.
+// Delete removes an object and reports whether there was one. A bucket with versioning gets a
+// delete marker.
 func (b *Bucket) Delete(key string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	_, ok := b.objects[key]
+	if b.versioning != "" {
+		b.addVersion(&Object{Key: key, Marker: true, Modified: time.Now()})
+	}
 	if ok {
 		delete(b.objects, key)
 		b.sorted = nil

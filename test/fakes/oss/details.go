@@ -63,7 +63,7 @@ func details(h http.Header) (class, tags, access string, bad *fault) {
 // getTags handles GetObjectTagging
 // (https://www.alibabacloud.com/help/en/oss/developer-reference/getobjecttagging).
 func (c *call) getTags() *fault {
-	o := c.Bucket.Get(c.Key)
+	o := c.Object()
 	if o == nil {
 		return noSuchKey()
 	}
@@ -80,7 +80,7 @@ func (c *call) getTags() *fault {
 // getACL handles GetObjectACL
 // (https://www.alibabacloud.com/help/en/oss/developer-reference/getobjectacl).
 func (c *call) getACL() *fault {
-	o := c.Bucket.Get(c.Key)
+	o := c.Object()
 	if o == nil {
 		return noSuchKey()
 	}
@@ -129,7 +129,7 @@ func (s *Server) frozen(bucket string, o *memory.Object) bool {
 // restore handles RestoreObject
 // (https://www.alibabacloud.com/help/en/oss/developer-reference/restoreobject).
 func (c *call) restore() *fault {
-	o := c.Bucket.Get(c.Key)
+	o := c.Object()
 	if o == nil {
 		return noSuchKey()
 	}

@@ -21,6 +21,7 @@ var dialect = &fakehttp.Dialect[*fault]{
 	MinPartSize: smallestPart,
 	PartETag:    etagOf,
 	Escape:      url.QueryEscape,
+	Versions:    versionDialect,
 	BadPageSize: func(name string) *fault {
 		return &fault{400, "InvalidArgument", "Argument " + name + " must be an integer between 1 and 1000.", "0017-00000251", ""}
 	},
@@ -135,7 +136,7 @@ func (c *call) copySource() (*memory.Object, *fault) {
 	if bad != nil {
 		return nil, bad
 	}
-	o, bad := followed(b.Bucket, key)
+	o, bad := followed(b.Bucket, b.Get(key))
 	if bad != nil {
 		return nil, bad
 	}

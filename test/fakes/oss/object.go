@@ -78,10 +78,11 @@ func classOf(h http.Header) string {
 	return "Standard"
 }
 
-// forbidsOverwrite enforces x-oss-forbid-overwrite, the only write precondition that OSS supports
+// forbidsOverwrite enforces x-oss-forbid-overwrite, the only write precondition that OSS supports.
+// Versioned buckets ignore it
 // (https://www.alibabacloud.com/help/en/oss/developer-reference/putobject).
 func (c *call) forbidsOverwrite(now *memory.Object) error {
-	if now != nil && c.R.Header.Get("X-Oss-Forbid-Overwrite") == "true" {
+	if now != nil && now.Version == "" && c.R.Header.Get("X-Oss-Forbid-Overwrite") == "true" {
 		return &fault{409, "FileAlreadyExists", "The object you specified already exists and can not be overwritten.", "0026-00000001", ""}
 	}
 	return nil
@@ -90,7 +91,7 @@ func (c *call) forbidsOverwrite(now *memory.Object) error {
 // keep stores an object. It returns a fault if a precondition fails.
 func (c *call) keep(o *memory.Object) *fault {
 	o.Key, o.Modified = c.Key, c.Now()
-	return fakehttp.As[*fault](c.Bucket.Put(o, c.forbidsOverwrite))
+	return c.Store(o, c.forbidsOverwrite)
 }
 
 // put handles PutObject (https://www.alibabacloud.com/help/en/oss/developer-reference/putobject).
@@ -164,7 +165,7 @@ func (c *call) putLink() *fault {
 // getLink handles GetSymlink
 // (https://www.alibabacloud.com/help/en/oss/developer-reference/getsymlink).
 func (c *call) getLink() *fault {
-	o := c.Bucket.Get(c.Key)
+	o := c.Object()
 	switch {
 	case o == nil:
 		return noSuchKey()
@@ -180,10 +181,9 @@ func noSuchKey() *fault {
 	return &fault{404, "NoSuchKey", "The specified key does not exist.", "0026-00000001", ""}
 }
 
-// followed returns the object that a read of key sees. For a symlink, that is the target's content
+// followed returns the object that a read of o sees. For a symlink, that is the target's content
 // with the link's type and headers.
-func followed(b *memory.Bucket, key string) (*memory.Object, *fault) {
-	o := b.Get(key)
+func followed(b *memory.Bucket, o *memory.Object) (*memory.Object, *fault) {
 	if o == nil {
 		return nil, noSuchKey()
 	}
@@ -198,7 +198,7 @@ func followed(b *memory.Bucket, key string) (*memory.Object, *fault) {
 		return nil, &fault{400, "InvalidTargetType", "The symlink's target object type is invalid", "0026-00000012", ""}
 	}
 	shown := *to
-	shown.Type, shown.Header = typeSymlink, o.Header
+	shown.Type, shown.Header, shown.Version = typeSymlink, o.Header, o.Version
 	return &shown, nil
 }
 
@@ -214,7 +214,7 @@ func archived() *fault {
 // get handles GetObject and HeadObject
 // (https://www.alibabacloud.com/help/en/oss/developer-reference/getobject, headobject).
 func (c *call) get() *fault {
-	o, bad := followed(c.Bucket, c.Key)
+	o, bad := followed(c.Bucket, c.Object())
 	if bad != nil {
 		return bad
 	}
@@ -235,6 +235,7 @@ func (c *call) get() *fault {
 	}
 	h.Set("Etag", `"`+o.ETag+`"`)
 	h.Set("Last-Modified", o.Modified.UTC().Format(http.TimeFormat))
+	c.ReportVersion(o)
 	h.Set("Accept-Ranges", "bytes")
 	h.Set("X-Oss-Object-Type", o.Type)
 	h.Set("X-Oss-Storage-Class", o.Class)
@@ -280,7 +281,6 @@ func rangeOf(text string, size int64, standard bool) (from, to int64, status int
 }
 
 func (c *call) delete() *fault {
-	c.Bucket.Delete(c.Key)
-	c.W.WriteHeader(http.StatusNoContent)
+	c.DeleteObject()
 	return nil
 }

@@ -4,7 +4,7 @@
 // (https://www.alibabacloud.com/help/en/oss/developer-reference/list-of-operations-by-function).
 //
 // It supports what copying needs: objects, listings, multipart uploads, server-side copies,
-// appendable objects and symbolic links. It rejects other requests with NotImplemented.
+// versions, appendable objects and symbolic links. It rejects other requests with NotImplemented.
 package oss
 
 import (
@@ -191,6 +191,10 @@ type call struct {
 
 func (c *call) onBucket() *fault {
 	switch {
+	case c.Query.Has("versioning"):
+		return c.versioning()
+	case c.R.Method == http.MethodGet && c.Query.Has("versions"):
+		return c.listVersions()
 	case c.R.Method == http.MethodGet && c.Query.Has("uploads"):
 		return c.listUploads()
 	case c.R.Method == http.MethodGet && (c.Query.Get("list-type") == "2" || !c.Query.Has("list-type")):
@@ -203,6 +207,9 @@ func (c *call) onBucket() *fault {
 
 func (c *call) onObject() *fault {
 	if bad := checkKey(c.Key); bad != nil {
+		return bad
+	}
+	if bad := c.CheckVersion(); bad != nil {
 		return bad
 	}
 	return fakehttp.ObjectRoutes[*fault]{
