@@ -62,6 +62,13 @@ type VersionSource interface {
 	AtVersion(key, id string) Source
 }
 
+// SingleVersionSource is a VersionSource whose location may name an object that no longer exists.
+type SingleVersionSource interface {
+	// SingleIf is like SingleObjectSource.Single, but calls stat to look for the object. stat returns
+	// an error of class NotFound if there is none.
+	SingleIf(stat func(key string) error) (key string, ok bool, err error)
+}
+
 // VersionStamp is the ID and time for a new version or delete marker. A zero field leaves the choice
 // to the server. Only a VersionStamper whose CanStamp returns true accepts other values.
 type VersionStamp struct {

@@ -73,7 +73,7 @@ func (c *client) listKey(ctx context.Context, key, after string, n int) (entries
 	if err != nil {
 		return nil, false, err
 	}
-	more = page.Truncated
+	more = page.Truncated || len(page.Entries) >= n // a full page may wrongly claim to be the last
 	for i := range page.Entries {
 		if page.Entries[i].Key == key {
 			entries = append(entries, page.Entries[i])

@@ -117,7 +117,14 @@ func (c *client) merge(ctx context.Context, entries []store.Version, after strin
 		}
 	}
 	merged := make([]store.Version, 0, len(entries))
+	checked := false
 	for len(markers) > 0 && len(objects) > 0 {
+		if after != "" && !checked {
+			if err := c.checkFollow(ctx, &markers[0], &objects[0], after); err != nil {
+				return nil, err
+			}
+			checked = true
+		}
 		markerFirst, err := c.comesFirst(ctx, &markers[0], &objects[0], after)
 		if err != nil {
 			return nil, err
@@ -135,6 +142,20 @@ func (c *client) merge(ctx context.Context, entries []store.Version, after strin
 	return append(append(merged, markers...), objects...), nil
 }
 
+// checkFollow returns an error unless the page after the version after has both a and b. A server
+// that loses entries after an ID marker would otherwise mislead comesFirst.
+func (c *client) checkFollow(ctx context.Context, a, b *store.Version, after string) error {
+	entries, _, err := c.listKey(ctx, a.Key, after, maxPage)
+	if err == nil && !(contains(entries, a) && contains(entries, b)) {
+		return untrusted(a.Key, store.Changed, "%q or %q is missing from the page after %q", a.ID, b.ID, after)
+	}
+	return err
+}
+
+func contains(entries []store.Version, v *store.Version) bool {
+	return slices.ContainsFunc(entries, func(e store.Version) bool { return e.ID == v.ID })
+}
+
 // comesFirst reports whether a is newer than b, given that one of them is the next entry after the
 // version after. It requests longer and longer pages until one has either entry.
 func (c *client) comesFirst(ctx context.Context, a, b *store.Version, after string) (bool, error) {
@@ -146,8 +167,7 @@ func (c *client) comesFirst(ctx context.Context, a, b *store.Version, after stri
 		if err != nil {
 			return false, err
 		}
-		hasA := slices.ContainsFunc(entries, func(v store.Version) bool { return v.ID == a.ID })
-		hasB := slices.ContainsFunc(entries, func(v store.Version) bool { return v.ID == b.ID })
+		hasA, hasB := contains(entries, a), contains(entries, b)
 		if hasA != hasB {
 			return hasA, nil
 		}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -20,12 +19,12 @@ const cacheSize = 20000
 // newest version that is not later than that time, unless that is a delete marker. It reads by
 // version ID, and no store.Copier can copy from it. A key whose version cannot be determined is
 // listed with Object.Err.
+//
+// The server's times decide (see Written). If it truncates them to seconds, the snapshot includes
+// the whole second of its time.
 type Snapshot struct {
 	source store.VersionSource
 	at     time.Time
-	// precise is set once a version's time has had a fraction, which shows that the server does not
-	// truncate times to the second.
-	precise atomic.Bool
 
 	mu         sync.Mutex
 	young, old map[string]choice // recently listed keys, which saves a listing for each read
@@ -54,6 +53,19 @@ func (s *Snapshot) Check(ctx context.Context) (time.Time, error) { return s.sour
 // Close implements store.Source. It closes the underlying store.
 func (s *Snapshot) Close() error { return s.source.Close() }
 
+// Single implements store.SingleObjectSource. The location names an object if that existed at the
+// snapshot's time, whether or not it still does.
+func (s *Snapshot) Single(ctx context.Context) (key string, ok bool, err error) {
+	source, ok := s.source.(store.SingleVersionSource)
+	if !ok {
+		return "", false, nil
+	}
+	return source.SingleIf(func(key string) error {
+		_, err := s.find(ctx, "stat", key)
+		return err
+	})
+}
+
 // Renew implements store.Renewer.
 func (s *Snapshot) Renew(ctx context.Context, c store.Credentials) error {
 	if r, ok := s.source.(store.Renewer); ok {
@@ -74,35 +86,26 @@ func (s *Snapshot) BucketFeatures(ctx context.Context) (found store.Features, ve
 // be determined.
 var ErrUnknownVersion = errors.New("the version at the chosen time is unknown")
 
-func unknownVersion(key, hint, format string, args ...any) error {
+func unknownVersion(key, format string, args ...any) error {
 	err := fmt.Errorf("%w: %s", ErrUnknownVersion, fmt.Sprintf(format, args...))
-	return &store.Error{Op: "find version", Key: key, Class: store.Permanent, Hint: hint, Err: err}
+	return &store.Error{Op: "find version", Key: key, Class: store.Permanent, Err: err}
 }
 
 // choose returns the version of a key at the snapshot's time, or false if the key did not exist.
 func (s *Snapshot) choose(ctx context.Context, h *History) (store.Version, bool, error) {
-	for i := range h.head {
-		if v := &h.head[i]; !v.Marker && v.ModTime.Nanosecond() != 0 {
-			s.precise.Store(true)
-			break
-		}
-	}
 	for v, err := range h.Newest(ctx) {
 		switch {
 		case err != nil:
 			return v, false, err
 		case v.ModTime.IsZero():
-			return v, false, unknownVersion(h.Key, "", "version %q has no time", v.ID)
-		case !v.ModTime.After(s.at) && latestTime(&v).After(s.at) && !s.precise.Load():
-			hint := "to include that whole second, use the time " + latestTime(&v).Format(time.RFC3339Nano)
-			return v, false, unknownVersion(h.Key, hint, "version %q is from the same second, and the server lists no fractions", v.ID)
-		case !v.ModTime.After(s.at):
+			return v, false, unknownVersion(h.Key, "version %q has no time", v.ID)
+		case !Written(&v).After(s.at):
 			if !v.Marker {
 				s.remember(&v)
 			}
 			return v, !v.Marker, nil
 		case isNull(v) && v.Kind != store.KindDir: // some servers never version directory markers
-			return v, false, unknownVersion(h.Key, "", "the key was written at %s while versioning was off, which may have replaced that version",
+			return v, false, unknownVersion(h.Key, "the key was written at %s while versioning was off, which may have replaced that version",
 				v.ModTime.Format(time.RFC3339))
 		}
 	}
@@ -145,18 +148,22 @@ func (s *Snapshot) find(ctx context.Context, op, key string) (choice, error) {
 func (c choice) confirm(key string, o *store.Object, err error) error {
 	class := store.ClassOf(err)
 	if class == store.NotFound {
-		return unknownVersion(key, "", "version %q was deleted after it was listed", c.id)
+		return unknownVersion(key, "version %q was deleted after it was listed", c.id)
 	}
 	replaced := class == store.Precondition || err == nil && (o.ETag != c.etag || o.ModTime.Sub(c.written).Abs() >= time.Second)
 	if replaced && c.id == store.NullVersion {
-		return unknownVersion(key, "", "the null version was replaced after it was listed")
+		return unknownVersion(key, "the null version was replaced after it was listed")
 	}
 	return err
 }
 
-// Stat implements store.Source.
+// Stat implements store.Source. It also finds Brigade's current temporary objects, because a job
+// that deletes writes one to detect that its source and destination overlap.
 func (s *Snapshot) Stat(ctx context.Context, key string) (store.Object, error) {
 	c, err := s.find(ctx, "stat", key)
+	if err != nil && store.IsTemporary(key) {
+		return s.source.Stat(ctx, key)
+	}
 	if err != nil {
 		return store.Object{}, err
 	}

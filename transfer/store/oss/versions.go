@@ -21,6 +21,11 @@ func (s *Store) ListVersions(ctx context.Context, q store.VersionQuery) (store.V
 	return s.VersionsInXML(ctx, q)
 }
 
+// SingleIf implements store.SingleVersionSource.
+func (s *Store) SingleIf(stat func(key string) error) (key string, ok bool, err error) {
+	return wire.Single(s.Path, &s.Prefix, stat)
+}
+
 func (s *Store) views() wire.VersionViews {
 	return wire.VersionViews{Store: s, Client: s.Client, Header: featureHeaders.VersionID}
 }

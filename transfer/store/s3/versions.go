@@ -90,6 +90,11 @@ func (s *Store) listsVersionFirst(ctx context.Context, prefix, text string) (boo
 	return len(doc.Entries) > 0 && doc.Entries[0].Key == text, nil
 }
 
+// SingleIf implements store.SingleVersionSource.
+func (s *Store) SingleIf(stat func(key string) error) (key string, ok bool, err error) {
+	return wire.Single(s.path, &s.prefix, stat)
+}
+
 func (s *Store) views() wire.VersionViews {
 	return wire.VersionViews{Store: s, Client: s.client, Header: featureHeaders.VersionID, CheckStamp: s.checkStamp}
 }

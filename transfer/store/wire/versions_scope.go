@@ -15,11 +15,12 @@ import (
 // requests, some of them from inside a vendor's SDK, so the scope travels in the context, as
 // store.Hooks do. Only the views in this package create one.
 type versionScope struct {
-	key    string
-	header string             // the vendor's response header for the version ID
-	read   string             // the version that requests for key address; "" in a write
-	stamp  store.VersionStamp // the ID and time that a write requests
-	commit *commitLog         // set if the call makes a version visible
+	key     string
+	header  string             // the vendor's response header for the version ID
+	read    string             // the version that requests for key address; "" in a write
+	current bool               // requests omit the ID, and succeed only if read is the current version
+	stamp   store.VersionStamp // the ID and time that a write requests
+	commit  *commitLog         // set if the call makes a version visible
 }
 
 type versionScopeKey struct{}
@@ -37,7 +38,7 @@ func (c *Client) scopeOf(ctx context.Context) *versionScope {
 // made on a view of one version.
 func (c *Client) VersionedQuery(ctx context.Context, key, query string) string {
 	scope := c.scopeOf(ctx)
-	if scope == nil || scope.read == "" || scope.key != key {
+	if scope == nil || scope.read == "" || scope.current || scope.key != key {
 		return query
 	}
 	return WithVersionID(query, scope.read)
@@ -80,13 +81,16 @@ func (c *Client) sendInScope(ctx context.Context, req *http.Request, send func()
 	}
 	resp, err := send()
 	isRead := req.Method == http.MethodGet || req.Method == http.MethodHead
-	if err != nil || !isRead || resp.StatusCode >= 300 || scope.read == "" || req.URL.RawQuery != WithVersionID("", scope.read) {
+	if err != nil || !isRead || resp.StatusCode >= 300 || scope.read == "" || req.URL.RawQuery != c.VersionedQuery(ctx, scope.key, "") {
 		return resp, err
 	}
 	// Servers omit the header for the null version.
 	if got := resp.Header.Get(scope.header); got != scope.read && (got != "" || scope.read != store.NullVersion) {
 		_ = resp.Body.Close() // the wrong version
 		err := fmt.Errorf("requested version %q, but the server responded with version %q", scope.read, Truncate(got, 200))
+		if scope.current {
+			return nil, &store.Error{Op: "read", Key: scope.key, Class: store.NotFound, Err: err}
+		}
 		return nil, Permanent("read", scope.key, err)
 	}
 	return resp, nil

@@ -81,6 +81,16 @@ func (r *versionReader) checkOwn(op, key string) error {
 	return nil
 }
 
+// asCurrent returns the context in which to repeat a read that failed with err, or false if it
+// should not be repeated. versitygw finds a current null version by its ID only for GetObject.
+func (r *versionReader) asCurrent(ctx context.Context, err error) (context.Context, bool) {
+	if store.ClassOf(err) != store.NotFound || r.id() != store.NullVersion {
+		return nil, false
+	}
+	scope := &versionScope{key: r.key, header: r.views.Header, read: store.NullVersion, current: true}
+	return context.WithValue(ctx, versionScopeKey{}, scope), true
+}
+
 // versionReadError adapts the error of a read by version ID. Such a read needs its own permission,
 // and gets status 405 if the version is a delete marker
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/DeleteMarker.html).
@@ -120,6 +130,9 @@ func (r *versionReader) Stat(ctx context.Context, key string) (store.Object, err
 		return store.Object{}, err
 	}
 	o, err := r.views.Store.Stat(ctx, key)
+	if ctx, ok := r.asCurrent(ctx, err); ok {
+		o, err = r.views.Store.Stat(ctx, key)
+	}
 	return o, versionReadError(err)
 }
 
@@ -130,6 +143,9 @@ func (r *versionReader) Open(ctx context.Context, key string, opts store.OpenOpt
 		return nil, store.Object{}, err
 	}
 	body, o, err := r.views.Store.Open(ctx, key, opts)
+	if ctx, ok := r.asCurrent(ctx, err); ok { // an empty range is read with HEAD
+		body, o, err = r.views.Store.Open(ctx, key, opts)
+	}
 	return body, o, versionReadError(err)
 }
 
@@ -139,7 +155,14 @@ func (r *versionReader) Detail(ctx context.Context, key string, want store.Detai
 	if err != nil {
 		return nil, err
 	}
-	return r.views.Store.Detail(ctx, key, want, m)
+	lost, err := r.views.Store.Detail(ctx, key, want, m)
+	if ctx, ok := r.asCurrent(ctx, err); ok {
+		lost, err = r.views.Store.Detail(ctx, key, want, m)
+		if err == nil { // The response does not show which version it describes.
+			_, err = r.views.Store.Stat(ctx, key)
+		}
+	}
+	return lost, err
 }
 
 // Restore implements store.Restorer.
@@ -163,7 +186,11 @@ func (r *versionReader) FirstPartSize(ctx context.Context, key, etag string) (in
 	if err != nil {
 		return 0, err
 	}
-	return sizer.FirstPartSize(ctx, key, etag)
+	size, err := sizer.FirstPartSize(ctx, key, etag)
+	if ctx, ok := r.asCurrent(ctx, err); ok { // etag identifies the content
+		return sizer.FirstPartSize(ctx, key, etag)
+	}
+	return size, err
 }
 
 // versionWriter implements store.VersionWriter.
