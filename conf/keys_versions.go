@@ -9,7 +9,8 @@ import (
 func versionKeys() []key {
 	return []key{
 		defaultedEnumKey("versions", func(j *Job) *string { return &j.Versions }, "current", fsm.VersionsAll),
-		fieldKey("at", func(j *Job) *int64 { return &j.At }, value.pointInTime),
+		// A pass that is resumed or retried must not mix two points in time.
+		markIdentity(fieldKey("at", func(j *Job) *int64 { return &j.At }, value.pointInTime)),
 	}
 }
 

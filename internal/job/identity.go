@@ -69,7 +69,8 @@ func endpointSpellings(text string) (all []string) {
 // is the case if they have different types, or refer to different places.
 func (d Difference) ChangesIdentity() bool {
 	if d.Key != "source.url" && d.Key != "destination.url" {
-		return conf.IsIdentity(d.Key)
+		// An import starts a new pass after each edit, so no pass mixes two points in time.
+		return conf.IsIdentity(d.Key) && d.Key != "at"
 	}
 	placeOf := func(value string) string {
 		var text string

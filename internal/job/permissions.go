@@ -15,12 +15,13 @@ type sideNeeds struct {
 	noListing bool   // the job works even if the store denies listing
 	deletes   bool   // the job deletes objects that the source's listing lacks
 	advice    string // how to do without listing; "" if there is no way
+	at        int64  // the time at which the job reads the store, in Unix nanoseconds; 0 means now
 }
 
 // For returns a copy of s that can be opened with only the permissions that the given job needs.
 func (s Sides) For(spec fsm.Spec) Sides {
 	source := *s.Source
-	source.needs = sideNeeds{deletes: spec.Delete.Mode != ""}
+	source.needs = sideNeeds{deletes: spec.Delete.Mode != "", at: spec.At}
 	source.needs.noListing = spec.Filter.KeysFrom != "" && !source.needs.deletes
 	if !source.needs.deletes && spec.Type != fsm.TypeList {
 		source.needs.advice = "without that permission, name a single object, or list the keys with --files-from (job key filter.keys_from)"
@@ -75,7 +76,7 @@ func (o *OpenedSide) tryDirectory(ctx context.Context, err error, needs sideNeed
 	}
 	var page []store.Object
 	listErr := o.retry(ctx, func() (err error) {
-		l := o.Store.List(store.ListOptions{Page: 1})
+		l := o.Reader().List(store.ListOptions{Page: 1})
 		page, err = l.Next(ctx)
 		return errors.Join(ignoreEOF(err), l.Close())
 	})

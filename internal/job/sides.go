@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
 // Side is a job's source or destination, with its location and credentials.
@@ -81,6 +82,9 @@ func (a *Env) ParseSides(job *conf.Job, credentials CredentialSource) (Sides, er
 		return Sides{}, err
 	}
 	if err := a.addSourceOptions(job, s.Source); err != nil {
+		return Sides{}, err
+	}
+	if err := checkPointInTime(job, s.Source); err != nil {
 		return Sides{}, err
 	}
 	if job.Type == fsm.TypeList {
@@ -153,11 +157,12 @@ func parseLocation(role store.Role, text string) (store.Location, error) {
 // OpenedSide is a source or destination whose store has been opened and checked.
 type OpenedSide struct {
 	Store    store.Destination
-	clock    time.Time       // the store's time; zero if it does not report one
-	askedAt  time.Time       // local time at the midpoint of the request that returned clock
-	single   *string         // the object's key, if the source is a single object
-	Place    *store.Identity // nil if the location is the same on every machine
-	unlisted bool            // the store denies listing
+	clock    time.Time          // the store's time; zero if it does not report one
+	askedAt  time.Time          // local time at the midpoint of the request that returned clock
+	single   *string            // the object's key, if the source is a single object
+	Place    *store.Identity    // nil if the location is the same on every machine
+	unlisted bool               // the store denies listing
+	snapshot *versions.Snapshot // the source at the time that the job key at gives; nil without that key
 	retry    func(ctx context.Context, operation func() error) error
 }
 
@@ -239,7 +244,12 @@ func (a *Env) OpenSide(ctx context.Context, s *Side, nonce string, concurrency i
 }
 
 func (o *OpenedSide) check(ctx context.Context, role store.Role, needs sideNeeds) error {
-	if s, ok := o.Store.(store.SingleObjectSource); ok && role == store.RoleSource {
+	if needs.at != 0 {
+		if err := o.openSnapshot(ctx, time.Unix(0, needs.at)); err != nil {
+			return err
+		}
+	}
+	if s, ok := o.Reader().(store.SingleObjectSource); ok && role == store.RoleSource {
 		var key string
 		var single bool
 		err := o.retry(ctx, func() (err error) {
@@ -280,7 +290,7 @@ func (o *OpenedSide) check(ctx context.Context, role store.Role, needs sideNeeds
 func (o *OpenedSide) rejectFolderMarker(ctx context.Context, key string) error {
 	var object store.Object
 	err := o.retry(ctx, func() (err error) {
-		object, err = o.Store.Stat(ctx, key)
+		object, err = o.Reader().Stat(ctx, key)
 		return err
 	})
 	if err != nil || object.Size != 0 || object.Kind != store.KindObject || o.Store.Abilities().ExactModTime {
@@ -289,7 +299,7 @@ func (o *OpenedSide) rejectFolderMarker(ctx context.Context, key string) error {
 	folder := key + "/"
 	var page []store.Object
 	err = o.retry(ctx, func() (err error) {
-		l := o.Store.List(store.ListOptions{From: store.Next(folder), To: key + "0", Page: 1}) // "0" comes after "/"
+		l := o.Reader().List(store.ListOptions{From: store.Next(folder), To: key + "0", Page: 1}) // "0" comes after "/"
 		page, err = l.Next(ctx)
 		return errors.Join(ignoreEOF(err), l.Close())
 	})

@@ -20,9 +20,9 @@ import (
 // state.
 func newTransferJob(open *OpenedSides, spec fsm.Spec) *transfer.Job {
 	job := &transfer.Job{
-		ID: spec.ID, Type: spec.Type, Source: open.source.Store, SingleKey: open.source.single,
+		ID: spec.ID, Type: spec.Type, Source: open.source.Reader(), SingleKey: open.source.single,
 		Filter:  filterOf(spec.Filter),
-		Compare: spec.Compare, Verify: spec.Verify, Metadata: spec.Preserve.Metadata,
+		Compare: compareRule(&spec), Verify: spec.Verify, Metadata: spec.Preserve.Metadata,
 		Keep: preserveOf(spec.Preserve), Archived: spec.Archived, RestoreDays: spec.Restore.Days, RestoreSpeed: spec.Restore.Speed,
 		PartsFrom: spec.Multipart.Threshold, PartSize: spec.Multipart.PartSize, NoServerSideCopy: spec.NoServerSideCopy,
 		StopOnError: spec.OnError == conf.OnErrorStop,
@@ -52,6 +52,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	}
 	if err := checkOverlapHere(ends, &spec); err != nil {
 		return nil, err
+	}
+	if spec.At != 0 && open.source.snapshot == nil {
+		return nil, errNoSnapshot
 	}
 	job := newTransferJob(open, spec)
 	if open.Destination != nil && spec.Type == fsm.TypeCopy {

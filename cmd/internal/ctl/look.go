@@ -84,6 +84,7 @@ func remarksOn(doc json.RawMessage) (map[string]string, error) {
 
 // specHeader holds the few fields of a job's configuration that other commands need.
 type specHeader struct {
+	At     string `json:"at"`
 	Type   string `json:"type"`
 	Source struct {
 		URL string `json:"url"`

@@ -37,8 +37,10 @@ func (j *queriedJob) adviseVerify(ctx context.Context, r *render.Report) {
 		r.Repair = []string{"add a copy job with --set compare=always and a list of the URLs of the keys in " + r.Files.List}
 		return
 	}
-	r.Repair = []string{
-		r.Files.List + " > " + id + ".list",
-		cli.CommandLine("ctl", "add", spec.Source.URL, spec.Destination.URL, "--id", id, "--set", "compare=always", "--set", "filter.keys_from="+id+".list"),
+	add := []string{"ctl", "add", spec.Source.URL, spec.Destination.URL, "--id", id}
+	if spec.At != "" {
+		add = append(add, "--at", spec.At)
 	}
+	add = append(add, "--set", "compare=always", "--set", "filter.keys_from="+id+".list")
+	r.Repair = []string{r.Files.List + " > " + id + ".list", cli.CommandLine(add...)}
 }

@@ -86,7 +86,7 @@ func NewSize(env *cli.Env) *cobra.Command {
 // browseFlags are the flags of import that also apply to a listing.
 var browseFlags = []string{
 	"include", "exclude", "include-from", "exclude-from", "files-from", "since", "min-size", "max-size", "min-age", "max-age",
-	"links", "copy-links", "empty-dirs", "set", "log-level", "log-file", "log-format", "dump",
+	"links", "copy-links", "empty-dirs", "at", "set", "log-level", "log-file", "log-format", "dump",
 }
 
 // register adds the shared flags to cmd, and makes it call run with the list job that its command

@@ -53,6 +53,9 @@ func Open(ctx context.Context, env *job.Env, j *conf.Job, emptyDirs bool) (*Loca
 	if err != nil {
 		return nil, err
 	}
+	if j.At != 0 {
+		ends = ends.For(job.SpecOf(j, ends))
+	}
 	sides, err := env.OpenSides(ctx, ends, hex.EncodeToString(nonce), 1)
 	if err != nil {
 		return nil, err

@@ -16,7 +16,7 @@ func (l *Location) switchOrder(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	l.sorted, l.requests = sorted.Store, l.env.Requests(sorted.Store)
+	l.sorted, l.requests = sorted.Reader(), l.env.Requests(sorted.Reader())
 	return nil
 }
 
