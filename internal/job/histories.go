@@ -24,7 +24,12 @@ func (a *Env) openHistories(ctx context.Context, job *transfer.Job, ends Sides, 
 	if err != nil {
 		return ends.Source.WrapError(err)
 	}
-	err = a.retry(ctx, func() error { return stores.SetDestination(ctx, job.Destination, spec.Type == fsm.TypeCopy) })
+	if versioned, ok := job.Destination.(store.VersionDestination); ok && job.WriteOnly {
+		// Only OpenBeforeCreation leads here, because versions: all excludes compare: always.
+		stores.Destination, stores.DestinationState.Enabled = versioned, stores.SourceState.HasHistory()
+	} else {
+		err = a.retry(ctx, func() error { return stores.SetDestination(ctx, job.Destination, spec.Type == fsm.TypeCopy) })
+	}
 	if err == nil && stores.HasHistories() {
 		job.Histories, job.NoServerSideCopy = stores, true
 	}

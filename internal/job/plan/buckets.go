@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/history"
 )
 
 // parallelSurveys is the maximum number of buckets that are surveyed at a time.
@@ -31,6 +32,8 @@ type Bucket struct {
 	// of them would be deleted, or "".
 	Delete        Amount `json:"delete,omitzero"`
 	DeleteRefused string `json:"delete_refused,omitempty"`
+
+	Histories *history.Survey `json:"histories,omitempty"` // nil unless the job handles versions in this bucket
 }
 
 // BucketPlan is the part of a dry run or a forecast that concerns whole buckets.
@@ -39,6 +42,8 @@ type BucketPlan struct {
 	Buckets []Bucket `json:"buckets,omitempty"`
 	// CreateBucket is the destination bucket that a single-bucket job would create, or "".
 	CreateBucket string `json:"create_bucket,omitempty"`
+	// Histories counts the versions and locks in all buckets. It is nil if the job handles no versions.
+	Histories *history.Survey `json:"histories,omitempty"`
 }
 
 // FailingBuckets returns the number of buckets that have a problem.
@@ -49,6 +54,18 @@ func (p *BucketPlan) FailingBuckets() (n int64) {
 		}
 	}
 	return n
+}
+
+// addHistories records the histories of the bucket with the given index. s may be nil.
+func (p *BucketPlan) addHistories(bucket int, s *history.Survey) {
+	if s == nil {
+		return
+	}
+	if p.Histories == nil {
+		p.Histories = &history.Survey{}
+	}
+	p.Buckets[bucket].Histories = s
+	p.Histories.Add(*s)
 }
 
 // setDeletions copies the outcome of a bucket's deletions.

@@ -117,14 +117,15 @@ func (s *Survey) DryRun(ctx context.Context, stored *fsm.Job) (*DryRun, error) {
 	p := new(DryRun)
 	reset := func() { *p = DryRun{ID: s.Job.ID, DryRun: true, First: []Key{}} }
 	reset()
-	err := s.run(ctx, p.Add, reset, func(ctx context.Context, work *transfer.Job) error {
+	err := s.run(ctx, p.Add, reset, func(ctx context.Context, work *transfer.Job) (err error) {
 		p.inspect(ctx, work)
 		p.sample = nil // Only a forecast uses the sample of a bucket.
 		p.Unmatched = audit.UnmatchedPatterns(work.Filter)
 		if work.List != nil {
 			p.List = api.NewListLines(work.List.Previewed)
 		}
-		return nil
+		p.Histories, err = s.Env.SurveyHistories(ctx, work)
+		return s.Sides.Source.WrapError(err)
 	})
 	if err != nil {
 		return nil, err

@@ -27,6 +27,7 @@ func (s *Survey) DryRunBuckets(ctx context.Context, prepare func(*Survey, fsm.Sp
 		}
 		buckets[i].Source, buckets[i].Copy = Amount{p.Objects.Listed, p.Bytes.Listed}, Amount{p.Objects.Copy, p.Bytes.Copy}
 		buckets[i].setDeletions(&p.Delete)
+		total.addHistories(i, p.Histories)
 		total.merge(p)
 	}
 	if total.FailingBuckets() == 0 { // A pattern might match in a bucket that could not be listed.

@@ -145,13 +145,14 @@ func (s *Survey) forecast(ctx context.Context, c capacity) (*forecaster, error) 
 		f = s.newForecaster(c)
 	}
 	add := func(k transfer.Preview) error { return f.add(k) }
-	err := s.run(ctx, add, reset, func(ctx context.Context, work *transfer.Job) error {
+	err := s.run(ctx, add, reset, func(ctx context.Context, work *transfer.Job) (err error) {
 		f.inspect(ctx, work)
 		if s.childSpec == nil {
 			f.Measured = f.probe.measure(ctx, work, c.bytes == 0, &f.Omissions)
 		}
 		f.splits = work.List == nil && work.RangeCuts()
-		return nil
+		f.Histories, err = s.Env.SurveyHistories(ctx, work)
+		return s.Sides.Source.WrapError(err)
 	})
 	if err != nil {
 		return nil, err

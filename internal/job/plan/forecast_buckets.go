@@ -36,6 +36,7 @@ func (s *Survey) forecastBuckets(ctx context.Context, c capacity) (*forecaster, 
 		}
 		buckets[i].Source, buckets[i].Copy = Amount{f.Objects, f.Bytes}, f.Copy
 		buckets[i].setDeletions(&f.Delete)
+		total.addHistories(i, f.Histories)
 		total.merge(f)
 	}
 	if largest.survey != nil {

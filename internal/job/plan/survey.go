@@ -106,7 +106,7 @@ func (s *Survey) walk(
 ) error {
 	return s.withJob(ctx, func(ctx context.Context, work *transfer.Job) error {
 		engine := transfer.NewEngine("preview", nil, cmp.Or(s.Env.Log, slog.New(slog.DiscardHandler)), s.Concurrency, s.Memory)
-		if err := engine.Preview(ctx, work, rejectCollisions(work, s.withMissingBucket(s.withOnKey(visit)))); err != nil {
+		if err := engine.Preview(ctx, work, rejectCollisions(work, s.withMissingBucket(work, s.withOnKey(visit)))); err != nil {
 			s.unordered = work.Order.Side(err)
 			return fmt.Errorf("compare source and destination: %w", err)
 		}
@@ -163,9 +163,9 @@ func (s *Survey) open(ctx context.Context, env *job.Env, spec fsm.Spec, nonce st
 
 // withMissingBucket wraps visit so that it gets the right reason for copies to a bucket that would
 // be created. To the engine, that bucket is one that cannot be listed.
-func (s *Survey) withMissingBucket(visit func(transfer.Preview) error) func(transfer.Preview) error {
+func (s *Survey) withMissingBucket(work *transfer.Job, visit func(transfer.Preview) error) func(transfer.Preview) error {
 	return func(k transfer.Preview) error {
-		if s.creates != "" && k.Action == "copy" && !k.Refused && !k.Fails {
+		if s.creates != "" && work.Histories == nil && k.Action == "copy" && !k.Refused && !k.Fails {
 			k.Reason = "not at the destination"
 		}
 		return visit(k)

@@ -51,6 +51,7 @@ func PrintDryRun(out *render.Printer, p *plan.DryRun, kind string) error {
 		out.Line("%s of the filtered objects would be written into the trash or backup directory; choose a different "+
 			"directory to copy them", humanize.Comma(n))
 	}
+	printHistories(out, p.Histories, kind)
 	printOmissions(out, &p.Omissions)
 	printDeletions(out, &p.Delete)
 	if n := p.Objects.Saved; n > 0 {
@@ -167,6 +168,7 @@ func (f *Forecast) Print(p *render.Printer) error {
 			p.Line("  %12s  %s", humanize.Comma(f.Why[why]), display.Printable(why))
 		}
 	}
+	printHistories(p, f.Histories, f.Type)
 	printDeletions(p, &f.Delete)
 	printOmissions(p, &f.Omissions)
 	f.printSizes(p)

@@ -1,0 +1,37 @@
+package plantext
+
+import (
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/render"
+	"github.com/bucketbrigade/brigade/transfer/history"
+)
+
+// printHistories prints the versions and locks that a job of the given type selects. s may be nil.
+func printHistories(out *render.Printer, s *history.Survey, kind string) {
+	if s == nil {
+		return
+	}
+	out.Line("histories at the source: %s and %s", display.Plural(s.Versions, "version", "versions"),
+		display.Plural(s.Markers, "delete marker", "delete markers"))
+	if kind != fsm.TypeCopy || s.Compliance.Versions+s.Governance.Versions+s.LegalHold.Versions == 0 {
+		return
+	}
+	out.Line("would be locked at the destination:")
+	row := func(name string, l history.Locked, note string) {
+		if l.Versions == 0 {
+			return
+		}
+		until := "the hold is removed"
+		if !l.Until.IsZero() {
+			until = l.Until.UTC().Format(time.RFC3339) + " at the latest"
+		}
+		out.Line("  %s  %s, %s, until %s%s", name, display.Plural(l.Versions, "version", "versions"),
+			display.Bytes(l.Bytes), until, note)
+	}
+	row("compliance", s.Compliance, "; this cannot be undone")
+	row("governance", s.Governance, "")
+	row("legal hold", s.LegalHold, "")
+}
