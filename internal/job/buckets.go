@@ -24,7 +24,11 @@ const anyBucket = "bucket-1250000000"
 // be a whole server.
 func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) error {
 	if !job.Buckets.All {
-		return a.Stores.Validate(at)
+		err := a.Stores.Validate(at)
+		if err != nil && role == store.RoleSource && at.Bucket+at.Path == "" && a.Stores[at.Scheme].ListBuckets != nil {
+			return fmt.Errorf("%w; to process every bucket, use --all-buckets", err)
+		}
+		return err
 	}
 	provider, known := a.Stores[at.Scheme]
 	switch {

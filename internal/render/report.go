@@ -52,7 +52,7 @@ type Report struct {
 func NewReport(j *fsm.Job) *Report {
 	spec, _ := job.DecodeSpec(j) // an unreadable spec leaves the defaults in effect
 	r := &Report{Job: api.NewJob(j), Type: j.Type, Verify: spec.Verify, Classes: j.Classes}
-	if spec.Delete.Mode != "" {
+	if spec.Delete.Mode != "" && !j.IsParent() { // The limits apply to each bucket, not to the totals.
 		spec.Delete.Mode = conf.DeleteApply // delete.mode plan is checked against the same limits
 		planned := *j
 		planned.Limits = job.LimitsOf(spec)

@@ -114,10 +114,10 @@ func (a *app) confirmDeletions(ctx context.Context, d *importer.Deletions) (bool
 // printRaiseLimits prints the command that carries out deletions that exceeded the limits. That
 // command still cannot delete more objects than this pass selected.
 func (c *console) printRaiseLimits(p *render.Printer, result *importer.Result) {
-	if c.flags.command != syncCommand || !result.ExceedsDeleteLimits() {
+	if c.flags.command != syncCommand || result.NeededDeleteMax() == 0 {
 		return
 	}
 	p.Line("")
 	p.Line("if the source is complete and these objects should be deleted, run %s",
-		c.CommandWith("--set", fmt.Sprintf("delete.max=%d", result.Job.Counts.ToDelete), "--set", "delete.max_share=100%"))
+		c.CommandWith("--set", fmt.Sprintf("delete.max=%d", result.NeededDeleteMax()), "--set", "delete.max_share=100%"))
 }

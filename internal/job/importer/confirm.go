@@ -96,10 +96,20 @@ func (im *Importer) waitConfirming() (*fsm.Job, error) {
 	}
 }
 
-// ExceedsDeleteLimits reports whether delete.max or delete.max_share is the only reason why a pass
+// NeededDeleteMax returns the delete.max that permits the deletions which only their limits prevented,
+// or 0 if there are none. For a parent, that is the largest number in any bucket.
+func (r *Result) NeededDeleteMax() (needed int64) {
+	for _, part := range audit.PartsOf(r.Job, r.im.engine.buckets(r.Job)) {
+		if exceedsDeleteLimits(*part.Job) {
+			needed = max(needed, part.Job.Counts.ToDelete)
+		}
+	}
+	return needed
+}
+
+// exceedsDeleteLimits reports whether delete.max or delete.max_share is the only reason why a pass
 // has not deleted the objects that it selected.
-func (r *Result) ExceedsDeleteLimits() bool {
-	j := *r.Job
+func exceedsDeleteLimits(j fsm.Job) bool {
 	if j.State != fsm.Failed || !j.Limits.Delete.Apply || j.SparesAll() == "" {
 		return false
 	}
