@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -209,4 +210,15 @@ func TestNodeRunsAParentJob(t *testing.T) {
 	}
 	n.Run(exitcode.OK, "ctl", "rm", "all")
 	n.Run(exitcode.Fatal, "ctl", "status", "all~aaa")
+}
+
+func TestPassOverSomeBucketsDoesNotCompleteAnEarlierCopy(t *testing.T) {
+	s := newDirServers(treetest.NewBench(t), "aaa", "bbb")
+	old := time.Now().Add(-48 * time.Hour)
+	s.check(errors.Join(os.Chtimes(s.path("old.test", "bbb", "key-bbb"), old, old), os.Remove(s.path("new.test", "bbb"))))
+	s.Run(exitcode.Failed, allBuckets("copy")...)
+	s.Run(exitcode.OK, allBuckets("copy", "--set", "buckets.include=aaa")...)
+	s.check(os.Mkdir(s.path("new.test", "bbb"), 0o755))
+	s.Run(exitcode.OK, allBuckets("copy", "--since", "1h")...)
+	s.checkObjects("aaa/key-aaa bbb/key-bbb")
 }
