@@ -42,7 +42,7 @@ func everyCommand() []Command {
 		CloseUpload{Task: 1, Epoch: 2, Key: []byte("k")},
 		FoldSegments{Job: "j", Nonce: testNonce, Failed: true, ToDelete: true, First: []byte("f"), Count: 2, Manifest: Segment{Name: []byte("n"), Lines: 1, Manifest: true}},
 		CarryEvidence{Job: "j", Nonce: testNonce, Incarnation: 1, Pass: 2, Audit: *segment('a', 3), Merge: true, Merged: segment('m', 4)},
-		ListBuckets{Job: "j", Nonce: testNonce, Revision: 1, Offset: 2, Buckets: []BucketPair{{"a", "b", "r"}}},
+		ListBuckets{Job: "j", Nonce: testNonce, Revision: 1, Offset: 2, Buckets: []BucketPair{{"a", "b", "r", ""}}},
 		SetBucket{Job: "j", Nonce: testNonce, Bucket: Bucket{Index: 1, Stage: StageReady, Pass: 2, Revision: 3, Intent: 4, Created: true, CreatedBy: 5,
 			Final: true, Settings: []BucketSetting{{"cors", OutcomeNotCopied, "why", "d", true}}}},
 		RemoveJob{Job: "j", Nonce: testNonce},
