@@ -31,7 +31,8 @@ type preflightTracker struct {
 	activeJobs *activeJobs
 	places     *placeRegistry
 
-	swept map[protocol.JobKey]uint64 // revision of each pass that was active at the last sweep
+	swept  map[protocol.JobKey]uint64 // revision of each pass that was active at the last sweep
+	claims map[protocol.JobKey]bucketClaim
 }
 
 // requestsFor returns the preflights that the node should run now.
@@ -42,15 +43,21 @@ func (pt *preflightTracker) requestsFor(state *fsm.State, s *session) (out []pro
 	now := pt.cfg.Clock.Monotonic()
 	ready := pt.readyJobs(state, s)
 	jobs := pt.activeJobs.index(state).notRunning
-	if len(pt.activeJobs.requested) > 0 || len(ready)+len(jobs) < state.CountActive() {
+	if len(pt.activeJobs.requested) > 0 || pt.activeJobs.index(state).closing || len(ready)+len(jobs) < state.CountActive() {
 		jobs = pt.activeJobs.list(state)
 	}
 	for _, job := range jobs {
-		if ready[job.ID] || !s.eligible(job) || job.IsParent() && job.State == fsm.Running {
+		if ready[job.ID] && !job.BucketClosing() || !s.eligible(job) || job.IsParent() && job.State == fsm.Running {
 			continue
 		}
 		key, active := pt.activeJobs.activeKey(job)
 		if !active {
+			continue
+		}
+		if awaitsBucket(job) {
+			if pt.claimBucket(s, key) {
+				out = append(out, protocol.PreflightTask{Job: jobInfo(job), Key: key, Bucket: true})
+			}
 			continue
 		}
 		if at, asked := s.preflightAsked[key]; asked && now-at < preflightTimeout {
@@ -95,6 +102,7 @@ func (pt *preflightTracker) sweep(state *fsm.State) {
 			active[key] = job.Revision
 		}
 	}
+	deleteKeys(pt.claims, func(key protocol.JobKey) bool { return !pt.isLive(pt.claims[key]) })
 	same := maps.Equal(active, pt.swept)
 	pt.swept = active
 	for _, s := range pt.sessions {

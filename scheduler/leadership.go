@@ -64,7 +64,7 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 	r.leases = &leaseKeeper{cfg: cfg, mu: mu, batch: r.batch, sessions: sessions, limits: r.limits}
 
 	r.places = &placeRegistry{cfg: cfg, sessions: sessions, memos: memos[string, placeMemo]{}}
-	r.preflight = &preflightTracker{cfg: cfg, sessions: sessions, activeJobs: r.activeJobs, places: r.places}
+	r.preflight = &preflightTracker{cfg: cfg, sessions: sessions, activeJobs: r.activeJobs, places: r.places, claims: map[protocol.JobKey]bucketClaim{}}
 	r.chooser = &placeChooser{
 		cfg: cfg, began: began, sessions: sessions, places: r.places, preflight: r.preflight,
 		disputes: memos[protocol.JobKey, dispute]{},

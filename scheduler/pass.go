@@ -169,6 +169,13 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 		return ctl.stopCommand(state, job)
 	}
 	stamp := ctl.cfg.Clock.Now().UnixNano()
+	if awaitsBucket(job) {
+		failed := ctl.preflight.bucketFailure(job, key)
+		if ctl.inGracePeriod(job, failed) {
+			return nil
+		}
+		return ctl.failureCommand(job, key, failed, stamp)
+	}
 	if job.State == fsm.Running && job.Unfinished == 0 {
 		if ctl.cfg.Hold != nil && ctl.cfg.Hold(job) {
 			return nil
@@ -210,6 +217,14 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 			start.LeftBehind = passed.LeftBehind.Names()
 		}
 		return start
+	}
+	return ctl.failureCommand(job, key, failed, stamp)
+}
+
+// failureCommand returns the command, if any, for a job that no node can work on. failed is nil if
+// that is not known yet.
+func (ctl *passController) failureCommand(job *fsm.Job, key protocol.JobKey, failed *protocol.Preflight, stamp int64) fsm.Command {
+	switch {
 	case failed == nil:
 		return nil
 	case job.State == fsm.Running || job.State == fsm.Pending:
@@ -340,6 +355,8 @@ func (ctl *passController) logEndOfPass(c fsm.FinishPass) {
 	case job != nil && job.Pass == c.Pass+1 && job.Relisted > 0:
 		ctl.cfg.Logger.Warn("key lists were lost, starting a new pass to find their keys by listing the source", "job", job.ID, "pass", job.Pass)
 	case job == nil || job.Pass != c.Pass: // The job has been removed or restarted in the meantime.
+	case job.BucketClosing():
+		ctl.cfg.Logger.Info("finishing bucket settings", "job", job.ID, "pass", job.Pass)
 	case job.State == fsm.Running && job.Finishing:
 		ctl.cfg.Logger.Info("finishing hard links and directories", "job", job.ID, "pass", job.Pass)
 	case job.State == fsm.Running && job.LostRetried && job.Deleting == 0:

@@ -89,6 +89,12 @@ func (sv *syncServer) admit(req *protocol.SyncRequest) (s *session, lost []fsm.T
 	s.leaving = s.leaving || req.Stopping
 	s.name, s.labels = req.Name, req.Labels
 	for _, p := range req.Preflights {
+		if p.Bucket {
+			sv.preflight.releaseBucket(s, &p)
+			if p.OK {
+				continue
+			}
+		}
 		if sv.cfg.Node != "" {
 			p.Sender = s.node
 		}
@@ -197,6 +203,9 @@ func (sv *syncServer) decodeCommand(node string, data []byte) (fsm.Command, erro
 	cmd, err := fsm.Decode(data)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", protocol.ErrRefused, err)
+	}
+	if _, ok := cmd.(fsm.SetBucket); ok {
+		return cmd, nil // It is fenced by its index instead of a lease.
 	}
 	work, ok := cmd.(fsm.WorkerCommand)
 	if !ok {

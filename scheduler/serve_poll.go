@@ -102,7 +102,9 @@ func (sv *syncServer) markSent(s *session, a *protocol.SyncResponse, yields []fs
 	sv.limits.MarkSent(s.node, a.Shares)
 	now := sv.cfg.Clock.Monotonic()
 	for _, p := range a.Preflight {
-		s.preflightAsked[p.Key], s.swept = now, false
+		if !p.Bucket {
+			s.preflightAsked[p.Key], s.swept = now, false
+		}
 	}
 }
 

@@ -46,6 +46,7 @@ var errorCodes = []struct {
 	{"level", fsm.ErrLevel},
 	{"canceled", context.Canceled},
 	{"deadline", context.DeadlineExceeded},
+	{"outdated", fsm.ErrOutdated},
 	{"quota", fsm.ErrQuota},
 	{"child_job", fsm.ErrChildJob},
 }

@@ -31,6 +31,9 @@ type Preflight struct {
 	LeftBehind store.Features `json:"left_behind,omitempty"`
 	// Listing is the result of the preflight of a parent job, which lists buckets instead of opening them.
 	Listing *BucketListing `json:"listing,omitempty"`
+	// Bucket is set in the response to a task with Bucket. If OK is set too, the report only ends
+	// that task, and the job has not been opened.
+	Bucket bool `json:"bucket,omitempty"`
 
 	// Sender is the ID of the node that sent the report. Only the leader of a cluster sets it.
 	Sender string `json:"-"`
@@ -46,6 +49,8 @@ type BucketListing struct {
 type PreflightTask struct {
 	Job fsm.Job `json:"job"`
 	Key JobKey  `json:"key"`
+	// Bucket asks the node to set up the job's destination bucket instead.
+	Bucket bool `json:"bucket,omitempty"`
 }
 
 // ClassOutage is the error class of a preflight that could not reach a store that was reachable

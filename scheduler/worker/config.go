@@ -41,8 +41,8 @@ const (
 	BlameJob               // the node cannot work on this job now; the leader checks again later
 )
 
-// Config holds the dependencies and options of a Worker. Name, Labels, Clock, Renew, ListBuckets
-// and Unable are optional.
+// Config holds the dependencies and options of a Worker. Name, Labels, Clock, Renew, ListBuckets,
+// SetUpBucket and Unable are optional.
 type Config struct {
 	Node   string // this node's ID
 	Runner Runner
@@ -54,6 +54,9 @@ type Config struct {
 	// ListBuckets returns the buckets for the next pass of a parent job. If it is nil, the node cannot
 	// start such a pass.
 	ListBuckets func(ctx context.Context, job *fsm.Job) (protocol.BucketListing, error)
+	// SetUpBucket does the work that a job's destination bucket is waiting for, and commits
+	// fsm.StageReady or fsm.StageClosed. If it is nil, the node cannot do that work.
+	SetUpBucket func(ctx context.Context, job *fsm.Job, commit protocol.CommitBucket) error
 
 	Spool transfer.Spool
 	Slots int // maximum number of concurrent tasks

@@ -7,8 +7,13 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 
-// preflight opens a job, or lists the buckets of a parent job, and reports the result to the leader.
+// preflight opens a job, sets up its bucket or lists the buckets of a parent job, and reports the
+// result to the leader.
 func (w *Worker) preflight(ctx context.Context, p protocol.PreflightTask) {
+	if p.Bucket {
+		w.reportPreflight(ctx, w.setUpBucket(ctx, &p))
+		return
+	}
 	if p.Job.IsParent() {
 		w.reportPreflight(ctx, w.listBuckets(ctx, &p))
 		return

@@ -69,7 +69,7 @@ func New(cfg Config) *Worker {
 	if cfg.Unable == nil {
 		cfg.Unable = func(error) Blame { return BlameTask }
 	}
-	protocol.RequireFields(cfg, "Renew", "ListBuckets", "Name", "Labels")
+	protocol.RequireFields(cfg, "Renew", "ListBuckets", "SetUpBucket", "Name", "Labels")
 	cfg.catchPanics()
 	var random [instanceBytes]byte
 	rand.Read(random[:]) // never fails

@@ -118,7 +118,7 @@ func (im *Importer) openEngine(ctx context.Context) error {
 		Open: func(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol.Preflight, error) {
 			return im.open(ctx, j, e.spool)
 		},
-		ListBuckets: im.listBuckets,
+		ListBuckets: im.listBuckets, SetUpBucket: im.setUpBucket,
 	})
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	e.cancel = cancel

@@ -1,0 +1,146 @@
+package ctl_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/servers"
+)
+
+// setupServer is a real S3 server on one side of a bench's jobs.
+type setupServer struct {
+	*account.Client
+	t      *testing.T
+	server *servers.S3Server
+}
+
+// useServer gives a bench the credentials of a server. side is SRC or DST.
+func useServer(b *treetest.Bench, side string, s *servers.S3Server) setupServer {
+	b.Env["BRIGADE_"+side+"_ACCESS_KEY"], b.Env["BRIGADE_"+side+"_SECRET_KEY"] = s.AccessKey, s.SecretKey
+	return setupServer{account.New(s), b.T, s}
+}
+
+func (s setupServer) url(bucket string) string {
+	return fmt.Sprintf("s3://%s?endpoint=%s&region=%s", bucket, s.server.URL, s.server.Region)
+}
+
+func (s setupServer) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// add creates a bucket with one object and the given settings, as far as the server supports them.
+func (s setupServer) add(bucket string, kind account.Kind, settings ...string) {
+	s.t.Helper()
+	s.must(s.CreateBucket(s.t.Context(), bucket, kind))
+	_, err := s.Put(s.t.Context(), bucket, "key", account.Object{})
+	s.must(err)
+	for _, name := range settings {
+		s.must(s.SetSetting(s.t.Context(), bucket, name, 1))
+	}
+}
+
+func (s setupServer) settings(bucket string) map[string]string {
+	s.t.Helper()
+	settings, err := s.ReadSettings(s.t.Context(), bucket)
+	s.must(err)
+	return settings
+}
+
+func checkOutcomes(t *testing.T, d client.Job, want string) {
+	t.Helper()
+	var got []string
+	for _, s := range d.Bucket.Settings {
+		got = append(got, s.Name+":"+s.Outcome)
+	}
+	if strings.Join(got, ", ") != want {
+		t.Errorf("settings = %+v, want %s", d.Bucket.Settings, want)
+	}
+}
+
+func TestAllBucketsAreCreatedWithTheirSettings(t *testing.T) {
+	testAllBucketsAreCreated(t, servers.StartVersityGW)
+}
+
+func testAllBucketsAreCreated(t *testing.T, start func(testing.TB) *servers.S3Server) {
+	b := treetest.NewBench(t)
+	src, dst := useServer(b, "SRC", start(t)), useServer(b, "DST", start(t))
+	src.add("locked", account.Locked, account.AllSettings()...)
+	src.add("paused", account.Suspended, account.Tags)
+	src.add("plain", account.Unversioned, account.Policy)
+	src.add("there", account.Enabled, account.Tags, account.Policy)
+	dst.add("there", account.Unversioned)
+	args := func(command string, more ...string) []string {
+		return slices.Concat([]string{command, src.url(""), dst.url(""), "--all-buckets", "--set", "buckets.settings=all"}, more)
+	}
+
+	d := b.Document(exitcode.Failed, args("copy", "--set", "buckets.rename=plain=Not_Valid")...)
+	if !strings.Contains(d.Reason, "1 of 4 buckets failed") || !strings.Contains(d.Reason, "buckets.rename") {
+		t.Errorf("with an invalid name, the reason is %q, want one failure that mentions buckets.rename", d.Reason)
+	}
+	const rename = "--set=buckets.rename=plain=renamed"
+	if got := b.Document(exitcode.OK, args("copy", rename)...).Buckets; got.Created != 3 || got.NotCopied != 1 || got.Adapted != 1 {
+		t.Errorf("buckets = %+v, want 3 created, 1 adapted and 1 with settings that were not copied", got)
+	}
+	for from, to := range map[string]string{"locked": "locked", "paused": "paused", "plain": "renamed"} {
+		if diff := cmp.Diff(src.settings(from), dst.settings(to)); diff != "" {
+			t.Errorf("settings of %s (-source +destination):\n%s", from, diff)
+		}
+	}
+	if got := dst.settings("there"); len(got) > 0 {
+		t.Errorf("the bucket that existed has the settings %v, want none", got)
+	}
+	if got := b.Document(exitcode.Failed, args("check", rename)...).Buckets; got.Differing != 1 || got.Failed != 1 {
+		t.Errorf("check found %+v, want only the bucket that existed to differ", got)
+	}
+}
+
+func TestCreateBucketAppliesLateSettingsOnlyOnRequest(t *testing.T) {
+	b, server := treetest.NewBench(t), servers.StartVersityGW(t)
+	src, dst := useServer(b, "SRC", server), useServer(b, "DST", server)
+	src.add("old", account.Unversioned, account.Tags, account.Policy)
+	args := []string{"copy", src.url("old"), dst.url("new"), "--create-bucket"}
+
+	b.Run(exitcode.Fatal, args[:3]...)
+	b.Run(exitcode.Fatal, "copy", src.url("misspelled"), dst.url("new"), "--create-bucket")
+	b.Run(exitcode.OK, append(args, "--dry-run")...)
+	b.Run(exitcode.OK, append([]string{"plan"}, args[1:]...)...)
+	if state, err := dst.Read(t.Context(), ""); err != nil || len(state) != 1 {
+		t.Fatalf("before the copy, the server has %d buckets (error %v), want only the source", len(state), err)
+	}
+
+	checkOutcomes(t, b.Document(exitcode.OK, args...), "tags:copied, policy:not copied")
+	if got := dst.settings("new")[account.Policy]; got != "" {
+		t.Errorf("the new bucket has the policy %s, want none", got)
+	}
+	checkOutcomes(t, b.Document(exitcode.OK, append(args, "--set", "buckets.settings=all")...), "tags:copied, policy:adapted")
+
+	check := []string{"check", args[1], args[2], "--set", "buckets.settings=all"}
+	checkOutcomes(t, b.Document(exitcode.OK, check...), "tags:same, policy:same")
+	dst.must(dst.SetSetting(t.Context(), "new", account.Tags, 2))
+	checkOutcomes(t, b.Document(exitcode.Failed, check...), "tags:differs, policy:same")
+}
+
+func TestNodeCreatesTheBucketOfADirectory(t *testing.T) {
+	n := treetest.StartNode(t)
+	dst := useServer(n.Bench, "DST", servers.StartVersityGW(t))
+	out, errs := n.Run(exitcode.OK, "ctl", "add", n.Src, dst.url("new"), "--create-bucket", "--set", "id=a")
+	if strings.Contains(out+errs, "NoSuchBucket") {
+		t.Errorf("ctl add printed %q, want no warning about the missing bucket", out+errs)
+	}
+	n.Reaches("a", fsm.Succeeded)
+	if d := n.Status("a"); d.Objects.Copied != 10 || !d.Bucket.Created {
+		t.Errorf("the job has %+v and %+v, want 10 copies in a created bucket", d.Objects, d.Bucket)
+	}
+}

@@ -1,0 +1,48 @@
+package job
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/bucketsetup"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// SetUpBucket does the work that the destination bucket of j is waiting for. It checks the source
+// first, so that a job which cannot run creates nothing.
+func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spec, commit protocol.CommitBucket) error {
+	s = s.Sorted(j.Unordered).For(spec)
+	src, err := a.OpenSide(ctx, s.Source, hex.EncodeToString(j.Nonce), 1)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = src.Store.Close() }() // nothing was written
+	to := s.Destination
+	unusable := func(problem error) error {
+		return to.WrapError(&store.Error{Op: store.OpCreateBucket, Class: store.Misconfigured, Hint: bucketsetup.RenameHint(j), Err: problem})
+	}
+	if err := a.Stores.Validate(to.At); err != nil {
+		return unusable(err)
+	}
+	dst, err := a.openUnchecked(ctx, to)
+	if err != nil {
+		return to.WrapError(err)
+	}
+	defer func() { _ = dst.Close() }() // no object was written
+	return bucketsetup.Run(ctx, bucketsetup.Config{
+		Job: j, Spec: spec, Retry: a.retry, Commit: commit,
+		Source:      bucketsetup.Side{Store: src.Store, At: s.Source.At, WrapError: s.Source.WrapError},
+		Destination: bucketsetup.Side{Store: dst, At: to.At, WrapError: to.WrapError},
+		ListBuckets: func(ctx context.Context) ([]store.Bucket, error) { return a.ListBuckets(ctx, to) },
+		Exists: func(ctx context.Context) (bool, error) {
+			status, err := a.statusOf(ctx, to, dst)
+			if status.Problem != "" {
+				return false, unusable(errors.New(status.Problem))
+			}
+			return status.State == BucketExists, to.WrapError(err)
+		},
+	})
+}

@@ -1,0 +1,223 @@
+package bucketsetup
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+const (
+	sourceUnreadable      = "cannot read it at the source"
+	destinationUnreadable = "cannot read it at the destination"
+)
+
+// Amazon S3 may return an old configuration after a write. A setting is therefore read back
+// repeatedly, with a delay that doubles up to the maximum.
+const (
+	firstReadBackDelay = 250 * time.Millisecond
+	maxReadBackDelay   = 2 * time.Second
+)
+
+// copySettings copies the settings that are due, and returns the outcomes of all. final is set after
+// the last pass.
+func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.BucketSetting, err error) {
+	if s.Source.At.Bucket == "" {
+		return nil, nil
+	}
+	// The policy is last, because it may deny the job's own requests.
+	names := append(fsm.EarlySettings(), fsm.SettingLifecycle, fsm.SettingRetention, fsm.SettingWebsite, fsm.SettingPolicy)
+	for _, name := range names {
+		c := &settingCopy{setup: s, name: name, due: final || !isLate(name)}
+		if i := slices.IndexFunc(s.state.Settings, func(v fsm.BucketSetting) bool { return v.Name == name }); i >= 0 {
+			c.last = s.state.Settings[i]
+		}
+		outcome := c.last
+		switch {
+		case final && !(isLate(name) && s.wants(name)):
+		case s.wants(name):
+			outcome, err = c.run(ctx)
+		case c.last.Digest == "":
+			outcome = c.unrequested(ctx)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if outcome.Outcome != "" {
+			outcomes = append(outcomes, outcome)
+		}
+	}
+	return outcomes, nil
+}
+
+// settingCopy copies one setting. Its methods return the zero outcome if there is nothing to report,
+// and an error only if the whole attempt must end.
+type settingCopy struct {
+	*setup
+	name   string
+	due    bool              // whether the setting may be written now
+	last   fsm.BucketSetting // the previous outcome; zero if there is none
+	want   setting.Value     // the value that the destination should have
+	change string            // how want differs from the source's value; "" if it does not
+}
+
+// outcome returns an outcome that leaves the destination as it was.
+func (c *settingCopy) outcome(outcome, reason string) fsm.BucketSetting {
+	return fsm.BucketSetting{Name: c.name, Outcome: outcome, Reason: reason, Digest: c.last.Digest}
+}
+
+// failed returns the outcome of a failed request, which the next pass repeats.
+func (c *settingCopy) failed(summary string, err error) (fsm.BucketSetting, error) {
+	if interrupts(err) {
+		return fsm.BucketSetting{}, err
+	}
+	v := c.outcome(fsm.OutcomeNotCopied, reasonOf(summary, err))
+	v.Retry = true
+	return v, nil
+}
+
+// unsupported returns the outcome of a value that is not sent again.
+func (c *settingCopy) unsupported(reason string) fsm.BucketSetting {
+	return fsm.BucketSetting{Name: c.name, Outcome: fsm.OutcomeNotCopied, Reason: reason, Digest: c.want.Digest}
+}
+
+// matched returns the outcome for a destination that has the wanted value.
+func (c *settingCopy) matched() fsm.BucketSetting {
+	v := fsm.BucketSetting{Name: c.name, Outcome: fsm.OutcomeCopied, Reason: c.change, Digest: c.want.Digest}
+	switch {
+	case !c.want.IsSet() && c.change == "":
+		return fsm.BucketSetting{}
+	case !c.state.Created:
+		v.Outcome, v.Digest = fsm.OutcomeSame, ""
+	case c.change != "":
+		v.Outcome = fsm.OutcomeAdapted
+	}
+	return v
+}
+
+// unrequested reports a setting that is copied only on request, so that it is not lost unnoticed.
+func (c *settingCopy) unrequested(ctx context.Context) fsm.BucketSetting {
+	if !c.state.Created || !isLate(c.name) || len(c.Spec.Buckets.Settings) == 0 || !c.Source.handles(c.name) {
+		return fsm.BucketSetting{}
+	}
+	if v, err := c.readSource(ctx, c.name); err != nil || !v.IsSet() { // The job does not need the permission.
+		return fsm.BucketSetting{}
+	}
+	return c.outcome(fsm.OutcomeNotCopied, "not requested; add "+c.name+" to buckets.settings")
+}
+
+func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
+	if !c.Source.handles(c.name) {
+		return c.outcome(fsm.OutcomeNotCopied, c.Source.unhandled()), nil
+	}
+	source, err := c.readSource(ctx, c.name)
+	if err != nil {
+		return c.failed(sourceUnreadable, err)
+	}
+	if !source.IsSet() && c.last.Digest == "" {
+		return fsm.BucketSetting{}, nil
+	}
+	if !c.Destination.handles(c.name) {
+		return c.outcome(fsm.OutcomeNotCopied, c.Destination.unhandled()), nil
+	}
+	c.want, c.change, err = c.adapt(c.name, source)
+	if err != nil {
+		return c.outcome(fsm.OutcomeNotCopied, err.Error()), nil
+	}
+	got, err := c.readDestination(ctx, c.name)
+	if err != nil {
+		return c.failed(destinationUnreadable, err)
+	}
+	if got.Digest == c.want.Digest {
+		return c.matched(), nil
+	}
+	return c.update(ctx, got)
+}
+
+// update replaces the destination's value got, if the job may do so.
+func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.BucketSetting, error) {
+	sent := c.want.IsSet() && c.last.Digest == c.want.Digest && !c.last.Retry
+	if sent && c.last.Outcome == fsm.OutcomeNotCopied {
+		return c.last, nil
+	}
+	if err := c.checkOwner(ctx); err != nil {
+		return fsm.BucketSetting{}, err
+	}
+	_, removable := setting.Removal(c.name)
+	var reason string
+	switch {
+	case !c.state.Created && c.state.Intent != 0:
+		reason = "the bucket may not be the one that this job created"
+	case !c.state.Created:
+		reason = "the bucket already existed"
+	case sent || got.IsSet() && got.Digest != c.last.Digest:
+		reason = "it was changed at the destination"
+	case !c.want.IsSet() && !removable:
+		reason = "the source no longer has it, but it cannot be removed"
+	case c.name == fsm.SettingRetention && !c.wants(fsm.SettingObjectLock):
+		reason = "requires object_lock in buckets.settings" // Writing it would enable Object Lock for good.
+	case !c.due:
+		v := c.outcome(fsm.OutcomePending, "applied after the last pass")
+		v.Retry = c.last.Retry
+		return v, nil
+	default:
+		return c.replace(ctx, got)
+	}
+	return c.outcome(fsm.OutcomeNotCopied, reason), nil
+}
+
+// replace writes the wanted value over old, and reads it back.
+func (c *settingCopy) replace(ctx context.Context, old setting.Value) (fsm.BucketSetting, error) {
+	const rejected = "the destination rejected it"
+	if err := c.write(ctx, c.want); err != nil {
+		if interrupts(err) || store.IsDenied(err) || old.IsSet() {
+			return c.failed(rejected, err)
+		}
+		return c.unsupported(reasonOf(rejected, err)), nil
+	}
+	got, err := c.readBack(ctx, old)
+	switch {
+	case err != nil:
+		return c.failed("it was written, but cannot be read back", err)
+	case got.Digest == c.want.Digest:
+		return c.matched(), nil
+	case got.Digest == old.Digest:
+		return c.unsupported("the destination accepted it, but does not return it"), nil
+	case !isLate(c.name) || !got.IsSet():
+		return c.unsupported("the destination stored a different value"), nil
+	}
+	// A rule that has lost a condition could delete or expose more than the source's does.
+	if err := c.write(ctx, setting.Value{}); err != nil {
+		return c.unsupported(reasonOf("the destination stored a different value, which you must remove", err)), nil
+	}
+	return c.unsupported("the destination stored a different value, which was removed again"), nil
+}
+
+// write sets the setting at the destination, or removes it if v is not set.
+func (c *settingCopy) write(ctx context.Context, v setting.Value) error {
+	document := v.Document
+	if !v.IsSet() {
+		document, _ = setting.Removal(c.name)
+	}
+	return c.Destination.WrapError(c.Retry(ctx, func() error {
+		return c.Destination.Store.(store.BucketConfigurer).WriteConfig(ctx, setting.ConfigOf(c.name), document)
+	}))
+}
+
+// readBack returns the destination's value once it differs from old, or when the wait is over.
+func (c *settingCopy) readBack(ctx context.Context, old setting.Value) (setting.Value, error) {
+	for delay := firstReadBackDelay; ; delay *= 2 {
+		got, err := c.readDestination(ctx, c.name)
+		if err != nil || got.Digest != old.Digest || delay > maxReadBackDelay {
+			return got, err
+		}
+		select {
+		case <-time.After(delay):
+		case <-ctx.Done():
+			return got, context.Cause(ctx)
+		}
+	}
+}

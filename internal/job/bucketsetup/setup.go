@@ -1,0 +1,145 @@
+// Package bucketsetup creates a job's destination bucket, and copies or compares its settings.
+//
+// The work happens before a pass and, if the state machine asks for it, at the end of one. It can be
+// interrupted at any point and repeated on another node. Settings are written only to a bucket that
+// the job created, and only over values that the job wrote. See "Bucket setup" in fsm/DESIGN.md.
+package bucketsetup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Side is the open source or destination of a job.
+type Side struct {
+	Store store.Destination
+	At    store.Location
+	// WrapError adds the side's name to an error. It returns nil for nil.
+	WrapError func(error) error
+}
+
+// Config holds the inputs of Run. All fields are required.
+type Config struct {
+	Job                 *fsm.Job
+	Spec                fsm.Spec
+	Source, Destination Side
+	// Exists reports whether the destination bucket exists. It fails if the name cannot be used.
+	Exists func(context.Context) (bool, error)
+	// ListBuckets lists the buckets of the destination's account.
+	ListBuckets func(context.Context) ([]store.Bucket, error)
+	// Retry repeats an operation while its error is retryable.
+	Retry func(ctx context.Context, operation func() error) error
+	// Commit stores the bucket's state and returns its new index.
+	Commit func(context.Context, fsm.Bucket) (uint64, error)
+}
+
+// setup is one call of Run.
+type setup struct {
+	Config
+	state fsm.Bucket
+	// ownerChecked is set once state.Created is known to describe the bucket that exists now.
+	ownerChecked bool
+	documents    map[store.BucketConfig][]byte // the source's documents that have been read
+}
+
+// Run does the work that the job's bucket is waiting for, and commits the result.
+func Run(ctx context.Context, cfg Config) error {
+	s := &setup{Config: cfg, documents: map[store.BucketConfig][]byte{}}
+	if cfg.Job.Bucket != nil {
+		s.state = *cfg.Job.Bucket
+	}
+	s.state.Revision = cfg.Job.Revision
+	work, next := s.prepare, fsm.StageReady
+	switch {
+	case cfg.Job.Type == fsm.TypeVerify:
+		work, next = s.compareSettings, fsm.StageClosed
+	case cfg.Job.BucketClosing():
+		work, next = s.close, fsm.StageClosed
+	}
+	if err := work(ctx); err != nil {
+		return err
+	}
+	s.state.Stage = next
+	return s.commit(ctx)
+}
+
+func (s *setup) commit(ctx context.Context) (err error) {
+	s.state.Index, err = s.Commit(ctx, s.state)
+	return err
+}
+
+// prepare creates the bucket if it is missing, and copies the settings that precede the objects.
+func (s *setup) prepare(ctx context.Context) error {
+	if err := s.ensureBucket(ctx); err != nil {
+		return err
+	}
+	retries := slices.ContainsFunc(s.state.Settings, func(v fsm.BucketSetting) bool { return v.Retry })
+	if retries || slices.ContainsFunc(fsm.LateSettings(), s.Spec.Buckets.Wants) {
+		if err := s.checkOwner(ctx); err != nil {
+			return err
+		}
+		// versitygw reports the time of the last write as the creation time, so the limit is recorded
+		// again after the pass.
+		s.state.CreatedBy = 0
+	}
+	outcomes, err := s.copySettings(ctx, false)
+	if err == nil {
+		err = s.checkRequired(outcomes)
+	}
+	if err != nil {
+		if s.state.Stage == fsm.StageCreating && s.state.Created {
+			return errors.Join(err, s.commit(ctx)) // The next attempt need not guess who created it.
+		}
+		return err
+	}
+	s.state.Settings, s.state.Pass = outcomes, s.Job.Pass+1
+	return nil
+}
+
+// checkRequired returns an error if the job's bucket lacks a setting that the job cannot run
+// without, and that another attempt may be able to write.
+func (s *setup) checkRequired(outcomes []fsm.BucketSetting) error {
+	for _, v := range outcomes {
+		fixable := s.state.Created && (v.Retry || s.state.Stage == fsm.StageCreating)
+		if fixable && s.requires(v.Name) && v.Outcome == fsm.OutcomeNotCopied {
+			err := fmt.Errorf("the job needs the bucket setting %s: %s", v.Name, v.Reason)
+			return s.Destination.WrapError(&store.Error{Op: "configure bucket", Class: store.Misconfigured, Err: err})
+		}
+	}
+	return nil
+}
+
+// close ends a pass of a copy job. After the last pass, it applies the remaining settings.
+func (s *setup) close(ctx context.Context) (err error) {
+	if s.state.Final {
+		s.ownerChecked = true // by prepare, before this pass
+		s.state.Settings, err = s.copySettings(ctx, true)
+		if err != nil {
+			return err
+		}
+	}
+	return s.recordCreationLimit(ctx)
+}
+
+// requires reports whether the job's objects depend on a setting, whatever buckets.settings says.
+func (s *setup) requires(name string) bool {
+	return name == fsm.SettingVersioning && s.Spec.Versions == fsm.VersionsAll ||
+		name == fsm.SettingObjectLock && s.Spec.Preserve.ObjectLock
+}
+
+func (s *setup) wants(name string) bool { return s.Spec.Buckets.Wants(name) || s.requires(name) }
+
+// interrupts reports whether an error ends the attempt. Any other error concerns a single request,
+// which the server has denied or rejected.
+func interrupts(err error) bool {
+	switch store.ClassOf(err) {
+	case "", store.Permanent, store.NotFound:
+		return false
+	}
+	return !store.IsDenied(err) && store.CodeOf(err) != "InvalidBucketState"
+}
