@@ -46,7 +46,8 @@ func (s *State) storeJob(job *Job) {
 	case !is && job.active():
 		s.active = slices.Insert(s.active, i, job.ID)
 	}
-	if old == nil || old.State != job.State || old.Pass != job.Pass || old.Revision != job.Revision || old.Places != job.Places {
+	if old == nil || old.State != job.State || old.Pass != job.Pass || old.Revision != job.Revision || old.Places != job.Places ||
+		old.Bucket != job.Bucket {
 		s.lastChange.jobs = s.index
 	}
 }
@@ -70,7 +71,7 @@ type lastChange struct {
 }
 
 // JobsChangedAt returns the index of the last entry that added or removed a job, or changed its
-// state, pass, spec or recorded directories.
+// state, pass, spec, bucket or recorded directories.
 func (s *State) JobsChangedAt() uint64 { return s.lastChange.jobs }
 
 // TasksChangedAt returns the index of the last entry that changed a task leased to the node, or any

@@ -169,6 +169,7 @@ type rig struct {
 	stop   func()
 
 	buckets []fsm.BucketPair // what new nodes list for a parent job
+	setUp   setUpFunc        // how new nodes set up a bucket
 }
 
 // bubble runs a test with a leader in a synctest bubble. Nothing may be left running at its end.

@@ -290,6 +290,7 @@ type node struct {
 	result chan error
 
 	buckets []fsm.BucketPair // what ListBuckets returns
+	setUp   setUpFunc
 
 	mu      sync.Mutex
 	opened  atomic.Int64
@@ -301,7 +302,7 @@ type node struct {
 // node starts a worker.
 func (r *rig) node(name string, slots int, run worker.Runner) *node {
 	n := &node{wire: &wire{to: func() protocol.Syncer { return r.leader }}, spool: r.spool, result: make(chan error, 1)}
-	n.buckets = r.buckets
+	n.buckets, n.setUp = r.buckets, r.setUp
 	n.launch(name, slots, run)
 	return n
 }
@@ -310,7 +311,7 @@ func (n *node) launch(name string, slots int, run worker.Runner) {
 	n.name = name
 	n.Worker = worker.New(worker.Config{
 		Node: name, Runner: run, Leader: n.wire, Open: n.open, Slots: slots, Clock: bubbleClock{}, Spool: n.spool,
-		Logger: slog.New(slog.DiscardHandler), ListBuckets: n.listBuckets,
+		Logger: slog.New(slog.DiscardHandler), ListBuckets: n.listBuckets, SetUpBucket: n.setUp,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	n.kill = cancel

@@ -101,7 +101,7 @@ func testAllBucketsAreCreated(t *testing.T, start func(testing.TB) *servers.S3Se
 	if got := dst.settings("there"); len(got) > 0 {
 		t.Errorf("the bucket that existed has the settings %v, want none", got)
 	}
-	if got := b.Document(exitcode.Failed, args("check", rename)...).Buckets; got.Differing != 1 || got.Failed != 1 {
+	if got := b.Document(exitcode.Differs, args("check", rename)...).Buckets; got.Differing != 1 || got.Failed != 1 {
 		t.Errorf("check found %+v, want only the bucket that existed to differ", got)
 	}
 }
@@ -129,7 +129,7 @@ func TestCreateBucketAppliesLateSettingsOnlyOnRequest(t *testing.T) {
 	check := []string{"check", args[1], args[2], "--set", "buckets.settings=all"}
 	checkOutcomes(t, b.Document(exitcode.OK, check...), "tags:same, policy:same")
 	dst.must(dst.SetSetting(t.Context(), "new", account.Tags, 2))
-	checkOutcomes(t, b.Document(exitcode.Failed, check...), "tags:differs, policy:same")
+	checkOutcomes(t, b.Document(exitcode.Differs, check...), "tags:differs, policy:same")
 }
 
 func TestNodeCreatesTheBucketOfADirectory(t *testing.T) {

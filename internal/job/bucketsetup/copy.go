@@ -2,6 +2,7 @@ package bucketsetup
 
 import (
 	"context"
+	"net/http"
 	"slices"
 	"time"
 
@@ -173,7 +174,9 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 func (c *settingCopy) replace(ctx context.Context, old setting.Value) (fsm.BucketSetting, error) {
 	const rejected = "the destination rejected it"
 	if err := c.write(ctx, c.want); err != nil {
-		if interrupts(err) || store.IsDenied(err) || old.IsSet() {
+		// These two name users and storage tiers, which may be added to the destination later.
+		fixable := (c.name == fsm.SettingPolicy || c.name == fsm.SettingLifecycle) && store.StatusOf(err) == http.StatusBadRequest
+		if interrupts(err) || store.IsDenied(err) || fixable || old.IsSet() {
 			return c.failed(rejected, err)
 		}
 		return c.unsupported(reasonOf(rejected, err)), nil

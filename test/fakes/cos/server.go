@@ -194,6 +194,11 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) *fault {
 	if t.bucket == "" {
 		return notImplemented(r)
 	}
+	// PUT Bucket, as sent by BucketService.Put in bucket.go of the vendor's Go SDK.
+	if t.key == "" && r.Method == http.MethodPut && r.URL.RawQuery == "" && s.buckets.Find(t.bucket) == nil {
+		s.NewBucket(t.bucket)
+		return nil
+	}
 	b, bad := s.find(t.bucket)
 	if bad != nil {
 		return bad

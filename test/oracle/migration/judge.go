@@ -169,7 +169,8 @@ func (b *bucketJudge) judgeSettings(succeeded bool) {
 				claim = s
 			}
 		}
-		requested := slices.Contains(b.Job.Settings, name)
+		requested := slices.Contains(b.Job.Settings, name) ||
+			want != "" && (name == account.Versioning && b.Job.Versions || name == account.ObjectLock && b.Job.Locks)
 		switch {
 		case foreign && got != was:
 			b.breach(Preserves, "", "%s of an existing bucket changed from %q to %q", name, was, got)
