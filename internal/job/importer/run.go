@@ -420,11 +420,19 @@ func (e *outageError) Error() string {
 }
 
 // awaitOutage returns an error once an endpoint has been unavailable for longer than
-// Options.OutageTimeout. It returns nil when ctx is done.
+// Options.OutageTimeout. A parent must also have made no progress for that long, because the outage
+// may affect only some of its buckets. awaitOutage returns nil when ctx is done.
 func (im *Importer) awaitOutage(ctx context.Context) error {
+	var done [3]int64        // the most tasks, objects and bytes that a parent has had done
+	var progressed time.Time // when one of them last grew
 	for now := range tick.Every(ctx, 200*time.Millisecond) {
 		st, _ := im.engine.leader.Status(im.want.ID)
-		if len(st.Outages) > 0 && now.Sub(st.Outages[0].Since) >= im.opts.OutageTimeout {
+		for i, n := range [3]int64{st.Tasks.Done, st.Done.Objects, st.Done.Bytes} {
+			if im.want.Buckets.All && n > done[i] {
+				done[i], progressed = n, now
+			}
+		}
+		if len(st.Outages) > 0 && min(now.Sub(st.Outages[0].Since), now.Sub(progressed)) >= im.opts.OutageTimeout {
 			return &outageError{im.want.ID, st.Outages, im.opts.OutageTimeout}
 		}
 	}
