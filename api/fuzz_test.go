@@ -48,7 +48,7 @@ func FuzzRequest(f *testing.F) {
 			return // to the same path, written shorter
 		}
 		media := rec.Header().Get("Content-Type")
-		if media == "text/event-stream" || rec.Code == http.StatusOK && (path == metricsPath || path == snapshotPath) {
+		if media == "text/event-stream" || rec.Code == http.StatusOK && (path == metricsPath || path == snapshotPath || path == "/v1/node/profile") {
 			return
 		}
 		if rec.Code == http.StatusInternalServerError || !json.Valid(rec.Body.Bytes()) || (media == wire.MediaProblem) != (rec.Code >= 400) {

@@ -8,7 +8,7 @@ import (
 )
 
 // TestEngineGetsAllThatIsPreserved: each field of what a job preserves says something to the engine. Metadata has a field of
-// its own in the engine's job.
+// its own in the engine's job, and ObjectLock is part of its Histories.
 func TestEngineGetsAllThatIsPreserved(t *testing.T) {
 	nothing := preserveOf(fsm.Preserve{})
 	kind := reflect.TypeFor[fsm.Preserve]()
@@ -22,7 +22,7 @@ func TestEngineGetsAllThatIsPreserved(t *testing.T) {
 		default:
 			t.Fatalf("%s is of a kind that this test does not know", kind.Field(i).Name)
 		}
-		if name := kind.Field(i).Name; preserveOf(p) == nothing && name != "Metadata" {
+		if name := kind.Field(i).Name; preserveOf(p) == nothing && name != "Metadata" && name != "ObjectLock" {
 			t.Errorf("%s is stored and shown, and the engine does not get it", name)
 		}
 	}
