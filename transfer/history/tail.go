@@ -47,7 +47,7 @@ func (t *tail) add(e *record.Entry) {
 }
 
 // mayOmitMarker reports whether the destination may ignore a delete marker at this point, because it
-// would hide no version. A server that keeps IDs stores every marker.
+// would hide no version. A server that keeps IDs stores every marker after the first version.
 func (t *tail) mayOmitMarker() bool { return !t.visible && !t.sameIDs }
 
 // stamp returns the ID and time for the copy of v on a server that accepts them.

@@ -1,0 +1,159 @@
+package history
+
+import (
+	"errors"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/limit"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+func ignore(*record.Entry) {}
+
+func TestReplayAppendsOnlyToAMatchingHistory(t *testing.T) {
+	for _, c := range []struct {
+		name, src, dst string
+		suspended      bool
+		older          bool   // the destination was written before the source's entries
+		want           string // the first letter of each entry's state; "" for a difference
+	}{
+		{name: "empty destination", src: "a-b", want: "ccc"},
+		{name: "equal contents", src: "aaa", dst: "aa", want: "ppc"},
+		{name: "expired versions", src: "bc", dst: "a-b", want: "sspc"},
+		{name: "expired up to a marker", src: "-c", dst: "a-b-c", want: "ssspp"},
+		{name: "only the marker remains", src: "-", dst: "ab-", want: "ssp"},
+		{name: "omitted markers", src: "-a--b", dst: "a-b", want: "oppop"},
+		{name: "replaced null version", src: "aM", dst: "an", suspended: true, older: true, want: "psc"},
+		{name: "replaced null version that kept its ID", src: "aM", dst: "Na", older: true, want: "spc"},
+		{name: "replacement already copied", src: "aM", dst: "anm", want: "psp"},
+
+		{name: "foreign version", src: "ab", dst: "x"},
+		{name: "older foreign version", src: "Ab", dst: "X", older: true},
+		{name: "newer foreign version", src: "aM", dst: "ax", suspended: true},
+		{name: "duplicate first version", src: "ab", dst: "aab"},
+		{name: "duplicate before a null version", src: "aM", dst: "aam", suspended: true},
+		{name: "late duplicate", src: "ab", dst: "aba"},
+		{name: "duplicate marker", src: "a-b", dst: "a--b"},
+		{name: "missing marker", src: "a-b", dst: "ab"},
+		{name: "missing version", src: "abc", dst: "ac"},
+		{name: "marker removed at the source", src: "a", dst: "a-"},
+	} {
+		m := newModel(c.src, c.dst)
+		m.suspended = c.suspended
+		if c.older {
+			m.dst.start = m.src.start.AddDate(-1, 0, 0)
+		}
+		got := ""
+		err := m.replay(t.Context(), func(e *record.Entry) { got += string(e.State[0]) })
+		if got != c.want || errors.As(err, new(*Difference)) != (c.want == "") {
+			t.Errorf("%s: replay of %q onto %q = %q, %v; want %q", c.name, c.src, c.dst, got, err, c.want)
+		}
+		if c.want == "" && string(m.dst.entries) != c.dst {
+			t.Errorf("%s: the destination changed from %q to %q, want no write", c.name, c.dst, m.dst.entries)
+		}
+	}
+}
+
+func TestFailedWritesNeverAddADuplicate(t *testing.T) {
+	seed := rand.Uint64()
+	t.Logf("seed %d", seed)
+	random := rand.New(rand.NewPCG(seed, 0))
+	timeout := &store.Error{Class: store.Transient, Err: errors.New("timeout")}
+	for range 300 {
+		m := newModel("", "")
+		for range 1 + random.IntN(12) {
+			m.src.entries = append(m.src.entries, "aab-"[random.IntN(4)])
+		}
+		m.dst.fault = func() (bool, error) {
+			err := []error{nil, nil, timeout, limit.ErrFenced}[random.IntN(4)]
+			return err == nil || random.IntN(2) == 0, err
+		}
+		for {
+			err := m.replay(t.Context(), ignore)
+			src, dst := string(m.src.entries), string(m.dst.entries)
+			if !strings.HasPrefix(src, dst) || err == nil && src != dst || errors.As(err, new(*Difference)) {
+				t.Fatalf("replay of %q left %q and returned %v", src, dst, err)
+			}
+			if err == nil {
+				break
+			}
+		}
+	}
+}
+
+func TestCorruptCopyIsRemoved(t *testing.T) {
+	m := newModel("ab", "a")
+	m.corrupt = 6
+	if err := m.replay(t.Context(), ignore); store.ClassOf(err) != store.Mismatch || string(m.dst.entries) != "a" {
+		t.Errorf("replay with only corrupt copies left %q and returned %v, want \"a\" and a mismatch", m.dst.entries, err)
+	}
+	if err := m.replay(t.Context(), ignore); err != nil || string(m.dst.entries) != "ab" {
+		t.Errorf("replay with one corrupt copy left %q and returned %v, want \"ab\"", m.dst.entries, err)
+	}
+}
+
+type anyID struct{ store.VersionStamper }
+
+func (anyID) ValidVersionID(string) bool { return true }
+
+func TestStampsKeepTheOrderAndNeverReuseAnID(t *testing.T) {
+	var end tail
+	var previous time.Time
+	for _, c := range []struct {
+		id, stored, wantID string
+		millis, wantMillis int64
+	}{
+		{"null", "null", "null", 10, 10},
+		{"a", "a", "a", 10, 10},
+		{"null", "x", "", 10, 10},
+		{"b", "y", "b", 5, 11},
+		{"c", "z", "", 20, 20},
+	} {
+		stamp := end.stamp(&store.Version{ID: c.id, Object: store.Object{ModTime: time.UnixMilli(c.millis)}}, anyID{})
+		if stamp.ID != c.wantID || stamp.Time.UnixMilli() != c.wantMillis || !stamp.Time.After(previous) {
+			t.Errorf("stamp for %+v = %+v, want it after %v", c, stamp, previous)
+		}
+		previous = stamp.Time
+		end.add(&record.Entry{State: record.EntryCopied, SourceID: c.id, DestinationID: c.stored, DestinationTime: stamp.Time})
+	}
+}
+
+// With BRIGADE_FIGURES=1, the history has a million entries, which takes over a minute.
+func TestHeavyLongHistoryNeedsLittleMemory(t *testing.T) {
+	const maxHeap = 10 << 20
+	entries := 80_000
+	if os.Getenv("BRIGADE_FIGURES") != "" {
+		entries = 1_000_000
+	}
+	m := newModel(strings.Repeat("abc-", entries/4), strings.Repeat("abc-", entries/8))
+	var calls, logged int
+	var peak uint64
+	sample := func() {
+		calls++
+		if calls%(entries/10) == 0 {
+			var stats runtime.MemStats
+			runtime.GC()
+			runtime.ReadMemStats(&stats)
+			peak = max(peak, stats.HeapAlloc)
+		}
+	}
+	m.dst.fault = func() (bool, error) {
+		sample()
+		return true, nil
+	}
+	err := m.replay(t.Context(), func(*record.Entry) {
+		sample()
+		logged++
+	})
+	t.Logf("peak heap: %d KiB", peak>>10)
+	if err != nil || logged != entries || string(m.src.entries) != string(m.dst.entries) || peak > maxHeap {
+		t.Errorf("replay logged %d entries with a heap of %d B and returned %v, want an equal history of %d within %d B",
+			logged, peak, err, entries, maxHeap)
+	}
+}
