@@ -128,11 +128,15 @@ func (t *taskRun) destinationKeepReason(ctx context.Context, key string) (why st
 // name, a mount or a gateway can hide the fact that the source is a directory inside the
 // destination. Every source object would then appear to exist only at the destination.
 func (t *taskRun) belongsToSource(ctx context.Context, o *store.Object) (bool, error) {
+	source := t.requests.Source()
+	if past, ok := source.Raw.(interface{ Unwrap() store.Source }); ok {
+		source.Raw = past.Unwrap() // a view of an earlier time hides the newer source objects
+	}
 	for i := range len(o.Key) - 1 {
 		if o.Key[i] != '/' {
 			continue
 		}
-		at, err := statOnce(ctx, t.requests.Source(), o.Key[i+1:])
+		at, err := statOnce(ctx, source, o.Key[i+1:])
 		// Permanent and Misconfigured mean that the key is not valid at the source.
 		if class := store.ClassOf(err); err != nil && class != store.Permanent && class != store.Misconfigured {
 			return false, err

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -295,5 +296,23 @@ func filtersAndLimits(w *world) {
 	w.run(0, "copy", flags...)
 	if got := w.dst.read().Keys; len(got) != 3 || got["d.tmp"] != nil {
 		w.Errorf("the resumed run left %v, want a, b and c", got)
+	}
+}
+
+// The proxy gives the bucket a second address, which hides that the source is inside the destination.
+func TestSyncAtATimeKeepsNewerSourceObjects(t *testing.T) {
+	server := servers.StartVersityGW(t)
+	w := newWorld(t, server, server)
+	w.create(account.Enabled, account.Enabled)
+	w.dst.write("inner/old", "a")
+	at := account.PointInTime()
+	w.dst.write("inner/new", "b")
+	time.Sleep(4 * time.Second) // a pass never deletes an object that may be newer than the pass
+	source := strings.Replace(w.dst.url(server.URL), "/?", "/inner/?", 1)
+	res, err := w.program.Run(t.Context(), "sync", source, w.dst.url(w.proxy.URL), "--yes",
+		"--at", at.Format(time.RFC3339Nano), "--set", "delete.max_share=100%")
+	must(t, err)
+	if keys := w.dst.read().Keys; len(keys["old"]) != 1 || len(keys["inner/new"]) != 1 {
+		t.Errorf("sync left %v, want old copied and inner/new untouched: %+v", keys, res)
 	}
 }
