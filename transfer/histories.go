@@ -188,7 +188,10 @@ func (t *taskRun) previewHistory(ctx context.Context, p listing.Pair, v *Preview
 		v.Action = "skip"
 	default:
 		const looks = 3 // a listing before and after the writes, and a Stat
-		v.Size, v.Reason = pending.Bytes, pending.String()
+		v.Size, v.Reason = pending.Bytes, "not at the destination"
+		if p.Dst != nil {
+			v.Reason = "newer versions or delete markers at the source"
+		}
 		v.Effort = Cost{Reads: pending.Versions, Looks: looks, Writes: pending.Versions + pending.Markers, Bytes: pending.Bytes}
 	}
 	return nil

@@ -32,3 +32,7 @@ func TestMinIOOmitsRepeatedMarkers(t *testing.T) {
 	w.wantStates("key", "present present omitted present present omitted")
 	w.run(0, "check")
 }
+
+func TestGuideMigratesMinIO(t *testing.T) {
+	followGuide(t, servers.StartMinIO(t), servers.StartMinIO(t))
+}

@@ -51,10 +51,6 @@ type aligner struct {
 	replaced map[string]bool // the IDs of the entries that are taken to be replaced null versions
 	// unexplained is the difference to report if it turns out that no null version was replaced.
 	unexplained error
-	// undated is set if such an entry is listed as newer than the source's null entry. versitygw gives
-	// a version a new time when it stops being current.
-	undated  bool
-	previous store.Version // the destination's latest paired entry
 	// equal holds the IDs of the latest pair of equal versions, and equalBy the check that showed it.
 	equal   [2]string
 	equalBy string
@@ -181,14 +177,14 @@ func (a *aligner) wasReplaced(d *store.Version) bool {
 	// The offset between the clocks is measured only to the second. It does not apply to a time that
 	// the destination took from the source.
 	const noise = 2 * time.Second
-	latest := a.null.ModTime
+	latest := versions.Written(a.null)
 	if a.Skew > noise {
 		latest = latest.Add(a.Skew)
 	}
 	if a.null.ModTime.Nanosecond() == 0 { // the time may have been truncated
 		latest = latest.Add(time.Second)
 	}
-	return d.ModTime.Before(latest)
+	return versions.Written(d).Before(latest)
 }
 
 // pair logs the next entry, and advances one or both cursors.
@@ -210,7 +206,6 @@ func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 		if s.ID == store.NullVersion {
 			a.null = nil
 		}
-		a.previous = *d
 		src.next()
 		dst.next()
 		return a.add(entry)
@@ -222,15 +217,8 @@ func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 	if a.unexplained == nil || a.null == nil {
 		a.unexplained = differs("it has %s where the source has %s (%s)", describe(d), describe(s), difference)
 	}
-	if a.null == nil || len(a.replaced) == maxReplaced {
+	if !a.wasReplaced(d) || len(a.replaced) == maxReplaced {
 		return a.unexplained
-	}
-	if !a.wasReplaced(d) {
-		isDuplicate := d.Marker == a.previous.Marker && d.ETag == a.previous.ETag
-		if isDuplicate || a.tail.sameIDs {
-			return a.unexplained
-		}
-		a.undated = true
 	}
 	a.replaced[d.ID] = true
 	dst.next()
@@ -239,10 +227,10 @@ func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 
 // countPending counts the source's remaining entries.
 func (a *aligner) countPending(src *cursor) (p Pending, err error) {
-	// Until the source's null entry has been copied, a replacement needs more evidence: the right
-	// time, and either a source whose versioning is off or a copy that is itself the null version.
+	// A null version can be replaced only while versioning is off. Otherwise an entry counts as
+	// replaced only if it is itself a null version, or if its successor has been copied too.
 	onlyNull := len(a.replaced) == 1 && a.replaced[store.NullVersion] && a.tail.paired > 0
-	if a.unexplained != nil && a.null != nil && (a.undated || a.Stores.SourceState.Enabled && !onlyNull) {
+	if a.unexplained != nil && a.null != nil && a.Stores.SourceState.Enabled && !onlyNull {
 		return p, a.unexplained
 	}
 	for ; src.entry != nil; src.next() {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -119,7 +120,7 @@ func (r *Replay) write(ctx context.Context, v *store.Version, stamp store.Versio
 		entry := newEntry(record.EntryCopied, v, nil)
 		entry.Entry.DestinationTime = stamp.Time
 		err := writeOnce(ctx, v, stamp, entry)
-		if err == nil && entry.Entry.DestinationID == store.NullVersion && stamp.ID != store.NullVersion && !isDirectory(v) {
+		if err == nil && entry.Entry.DestinationID == store.NullVersion && stamp.ID != store.NullVersion && !isDirectory(r.key) {
 			return errUnversioned() // versioning was suspended during the pass
 		}
 		if err == nil {
@@ -132,8 +133,8 @@ func (r *Replay) write(ctx context.Context, v *store.Version, stamp store.Versio
 	}
 }
 
-// isDirectory reports whether v belongs to a directory marker, which some servers never version.
-func isDirectory(v *store.Version) bool { return v.Key == "" || v.Key[len(v.Key)-1] == '/' }
+// isDirectory reports whether key names a directory marker, which some servers never version.
+func isDirectory(key string) bool { return key == "" || strings.HasSuffix(key, "/") }
 
 func (r *Replay) writeVersion(ctx context.Context, v *store.Version, stamp store.VersionStamp, entry *record.Record) error {
 	writer := r.Stores.Destination.NewVersion(r.key, stamp)
@@ -282,7 +283,7 @@ func (r *Replay) confirm(ctx context.Context) error {
 			return dst.err
 		case d.ID != e.DestinationID || d.Marker != e.Marker:
 			return differs("it lists %s where %.100q was expected", describe(d), e.DestinationID)
-		case d.Size != entry.Size || entry.ETag != "" && d.ETag != entry.ETag && !isDirectory(d):
+		case d.Size != entry.Size || entry.ETag != "" && d.ETag != entry.ETag && !isDirectory(r.key):
 			return differs("its %s is listed with another size or ETag than was written", describe(d))
 		}
 		entry.ETag, entry.Listed, e.DestinationTime = d.ETag, true, record.ValidTime(d.ModTime)

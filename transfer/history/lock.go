@@ -100,6 +100,9 @@ func readLock(ctx context.Context, via request.Store, s store.VersionSource, key
 			return err
 		})
 	})
+	if store.ClassOf(err) == store.NotFound && id == store.NullVersion && isDirectory(key) {
+		return store.VersionLock{}, nil // versitygw lists a directory as a version, but keeps none to lock
+	}
 	return active(lock), err
 }
 

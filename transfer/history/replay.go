@@ -66,7 +66,7 @@ type Pending struct {
 // Any reports whether there is an entry to write.
 func (p Pending) Any() bool { return p.Versions+p.Markers > 0 }
 
-// String describes the entries as the reason for a copy or a difference.
+// String describes the entries as the reason for a difference.
 func (p Pending) String() string {
 	return fmt.Sprintf("not at the destination: %d of the versions and %d of the delete markers", p.Versions, p.Markers)
 }

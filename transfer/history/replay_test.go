@@ -31,7 +31,7 @@ func TestReplayAppendsOnlyToAMatchingHistory(t *testing.T) {
 		{name: "omitted markers", src: "-a--b", dst: "a-b", want: "oppop"},
 		{name: "replaced null version", src: "aM", dst: "an", suspended: true, older: true, want: "psc"},
 		{name: "replaced null version that kept its ID", src: "aM", dst: "Na", older: true, want: "spc"},
-		{name: "replacement already copied", src: "aM", dst: "anm", want: "psp"},
+		{name: "replacement already copied", src: "aM", dst: "anm", older: true, want: "psp"},
 
 		{name: "foreign version", src: "ab", dst: "x"},
 		{name: "older foreign version", src: "Ab", dst: "X", older: true},

@@ -5,6 +5,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
 // tail summarizes the logged entries of a history, as far as the next write depends on them.
@@ -53,7 +54,7 @@ func (t *tail) mayOmitMarker() bool { return !t.visible && !t.sameIDs }
 // stamp returns the ID and time for the copy of v on a server that accepts them.
 func (t *tail) stamp(v *store.Version, server store.VersionStamper) store.VersionStamp {
 	// The server orders a history by time, and lists times to the millisecond.
-	stamp := store.VersionStamp{Time: v.ModTime.Truncate(time.Millisecond)}
+	stamp := store.VersionStamp{Time: versions.Written(v).Truncate(time.Millisecond)}
 	switch {
 	case v.ModTime.IsZero():
 	case stamp.Time.Equal(t.newest):
