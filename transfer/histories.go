@@ -36,6 +36,9 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 	engine := &versionEngine{taskRun: w.with(w.requests.WithReservation(it.reservation)), progress: it.progress}
 	replay := w.newReplay(engine)
 	defer replay.Close()
+	if !w.job.Carried.Failed(it.key()) {
+		replay.Offered, _ = w.job.Carried.Window(it.key(), w.job.PrevStart, w.job.PrevEnd)
+	}
 	began := w.job.copies.begin()
 	pending, err := replay.Align(ctx, it.src, it.dst)
 	if err == nil && pending.Any() {

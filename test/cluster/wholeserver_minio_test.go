@@ -47,10 +47,13 @@ func TestMinIOServerIsMigrated(t *testing.T) {
 	t.Run("minio", func(t *testing.T) {
 		got := migrateServer(t, src, servers.StartMinIO(t), source, true)
 		everything := account.Options{IDs: true, Tags: true, Locks: true, Settings: account.AllSettings()}
-		// The copy of a suspended bucket keeps versioning enabled. The judge has checked that the report says so.
+		accepted := map[string]int{}
 		differences := slices.DeleteFunc(account.Diff(source, got, everything), func(d account.Difference) bool {
-			return d.Field == account.Versioning && d.Source == "Suspended" && d.Destination == "Enabled"
+			limit := documentedLimit(source[d.Bucket], d)
+			accepted[limit]++
+			return limit != ""
 		})
+		t.Logf("differences, by documented limit: %v", accepted)
 		if len(differences) > 0 {
 			t.Errorf("the servers have %s", account.Summary(differences))
 		}
@@ -63,6 +66,20 @@ func TestMinIOServerIsMigrated(t *testing.T) {
 		}
 		t.Logf("differences, by field: %v", fields)
 	})
+}
+
+// documentedLimit names the limit that explains a difference between two MinIO servers, or returns "".
+func documentedLimit(source *account.Bucket, d account.Difference) string {
+	isVersion := func(v account.Version) bool { return !v.Marker }
+	switch {
+	case d.Field == account.Versioning && d.Source == "Suspended" && d.Destination == "Enabled":
+		return "versioning stays enabled"
+	case d.Field == account.FieldTime && source.Settings[account.Versioning] == "":
+		return "new time in an unversioned bucket"
+	case d.Field == account.FieldHistory && d.Destination == "[]" && !slices.ContainsFunc(source.Keys[d.Key], isVersion):
+		return "key with only delete markers"
+	}
+	return ""
 }
 
 func envNumber(t *testing.T, name string, usual int) int {

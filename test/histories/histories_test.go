@@ -184,7 +184,11 @@ func markersInARow(w *world) {
 	w.run(0, "copy")
 	if w.keepsIDs {
 		w.wantStates("double", "copied copied copied copied")
-		w.wantStates("leading", "omitted copied")
+		w.wantStates("leading", "copied copied")
+		w.wantStates("only", "omitted")
+		w.dst.remove("leading", 0) // as after a crash that followed the first version
+		w.run(0, "copy")
+		w.wantStates("leading", "copied present")
 	}
 	first := w.dst.read()
 	w.run(0, "copy")

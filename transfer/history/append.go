@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
 // listingTries is the number of listings that must lack a write before it counts as not made. The
@@ -28,7 +29,8 @@ func (r *Replay) Append(ctx context.Context, pending Pending) error {
 	if r.Verify && !pending.Optional {
 		return &Difference{Missing: true, Reason: pending.String()}
 	}
-	if r.Verify || pending.Optional && !r.Stores.DestinationState.Enabled {
+	ignored := versions.Written(&r.src.Latest).Before(r.Offered)
+	if r.Verify || pending.Optional && (ignored || !r.Stores.DestinationState.Enabled) {
 		return r.eachPending(ctx, func(v *store.Version) error { return r.add(newEntry(record.EntryOmitted, v, nil)) })
 	}
 	if err := r.checkWritable(ctx); err != nil {
@@ -45,6 +47,9 @@ func (r *Replay) Append(ctx context.Context, pending Pending) error {
 		}
 		return r.write(ctx, v, stamp)
 	})
+	if err == nil && stamper != nil && r.canBackfill() {
+		err = r.backfill(ctx, stamper)
+	}
 	if err != nil {
 		return err
 	}
@@ -113,21 +118,30 @@ func (r *Replay) write(ctx context.Context, v *store.Version, stamp store.Versio
 	if v.Marker {
 		writeOnce = r.writeMarker
 	}
+	var entry *record.Record
+	err := r.repeatUnwritten(ctx, func() error {
+		entry = newEntry(record.EntryCopied, v, nil)
+		entry.Entry.DestinationTime = stamp.Time
+		return writeOnce(ctx, v, stamp, entry)
+	})
+	if err != nil {
+		return fmt.Errorf("%w (%s)", err, describe(v))
+	}
+	if entry.Entry.DestinationID == store.NullVersion && stamp.ID != store.NullVersion && !isDirectory(r.key) {
+		return errUnversioned() // versioning was suspended during the pass
+	}
+	return r.add(entry)
+}
+
+// repeatUnwritten calls write until it returns anything but an unwrittenError, or runs out of attempts.
+func (r *Replay) repeatUnwritten(ctx context.Context, write func() error) error {
 	for attempt := 1; ; attempt++ {
 		if err := r.step(ctx); err != nil {
 			return err
 		}
-		entry := newEntry(record.EntryCopied, v, nil)
-		entry.Entry.DestinationTime = stamp.Time
-		err := writeOnce(ctx, v, stamp, entry)
-		if err == nil && entry.Entry.DestinationID == store.NullVersion && stamp.ID != store.NullVersion && !isDirectory(r.key) {
-			return errUnversioned() // versioning was suspended during the pass
-		}
-		if err == nil {
-			return r.add(entry)
-		}
+		err := write()
 		if !errors.As(err, new(unwrittenError)) || attempt == request.MaxAttempts {
-			return fmt.Errorf("%w (%s)", err, describe(v))
+			return err
 		}
 		r.Requests.CountRetry(err)
 	}
@@ -170,10 +184,10 @@ func (r *Replay) recheckWrite(ctx context.Context, v *store.Version, writer stor
 	return unwrittenError{&store.Error{Op: "verify", Key: r.key, Class: store.Mismatch, Err: err}}
 }
 
-func (r *Replay) writeMarker(ctx context.Context, v *store.Version, stamp store.VersionStamp, entry *record.Record) error {
-	var id string
-	var uncertain error
-	err := r.Requests.Retry(ctx, func() error {
+// sendMarker requests a delete marker, and retries only if the server has rejected the request. The
+// result uncertain is the error of a request that may have succeeded.
+func (r *Replay) sendMarker(ctx context.Context, stamp store.VersionStamp) (id string, uncertain, err error) {
+	err = r.Requests.Retry(ctx, func() error {
 		if uncertain != nil {
 			return nil // Retry has waited for the server, but the request must not be repeated
 		}
@@ -185,6 +199,11 @@ func (r *Replay) writeMarker(ctx context.Context, v *store.Version, stamp store.
 			return err
 		})
 	})
+	return id, uncertain, err
+}
+
+func (r *Replay) writeMarker(ctx context.Context, v *store.Version, stamp store.VersionStamp, entry *record.Record) error {
+	id, uncertain, err := r.sendMarker(ctx, stamp)
 	switch {
 	case err != nil:
 		return err
@@ -211,13 +230,22 @@ func (r *Replay) writeMarker(ctx context.Context, v *store.Version, stamp store.
 
 // findWrite finds out whether a write that ended with failure has added an entry after all.
 func (r *Replay) findWrite(ctx context.Context, v *store.Version, entry *record.Record, failure error) error {
+	if err := r.awaitWrite(ctx, failure); err != nil {
+		return err
+	}
+	return r.adoptLatest(ctx, v, entry)
+}
+
+// awaitWrite returns an unwrittenError unless the history has changed after a write that ended with
+// failure.
+func (r *Replay) awaitWrite(ctx context.Context, failure error) error {
 	if err := r.awaitLength(ctx, r.tail.stored+1); err != nil {
 		return err
 	}
 	if r.dst.Len == r.tail.stored {
 		return unwrittenError{&store.Error{Op: "copy", Key: r.key, Class: store.Transient, Err: errors.New(failure.Error())}}
 	}
-	return r.adoptLatest(ctx, v, entry)
+	return nil
 }
 
 // adoptLatest accepts the destination's newest entry as the copy of v, if it is the only new one.

@@ -47,6 +47,9 @@ type Replay struct {
 	Requests request.Client
 	Verify   bool          // the job only compares
 	Skew     time.Duration // the destination's clock minus the source's
+	// Offered is the time, by the source's clock, up to which an earlier pass has offered the key's
+	// entries to the destination. It is zero if no pass has.
+	Offered time.Time
 
 	key      string
 	src, dst *versions.History
