@@ -70,14 +70,11 @@ func TestMinIOServerIsMigrated(t *testing.T) {
 
 // documentedLimit names the limit that explains a difference between two MinIO servers, or returns "".
 func documentedLimit(source *account.Bucket, d account.Difference) string {
-	isVersion := func(v account.Version) bool { return !v.Marker }
 	switch {
 	case d.Field == account.Versioning && d.Source == "Suspended" && d.Destination == "Enabled":
 		return "versioning stays enabled"
 	case d.Field == account.FieldTime && source.Settings[account.Versioning] == "":
 		return "new time in an unversioned bucket"
-	case d.Field == account.FieldHistory && d.Destination == "[]" && !slices.ContainsFunc(source.Keys[d.Key], isVersion):
-		return "key with only delete markers"
 	}
 	return ""
 }

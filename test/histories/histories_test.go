@@ -183,12 +183,7 @@ func markersInARow(w *world) {
 	w.src.remove("double", 2)
 	w.run(0, "copy")
 	if w.keepsIDs {
-		w.wantStates("double", "copied copied copied copied")
-		w.wantStates("leading", "copied copied")
-		w.wantStates("only", "omitted")
-		w.dst.remove("leading", 0) // as after a crash that followed the first version
-		w.run(0, "copy")
-		w.wantStates("leading", "copied present")
+		w.wantEqual()
 	}
 	first := w.dst.read()
 	w.run(0, "copy")

@@ -246,8 +246,5 @@ func (a *aligner) countPending(src *cursor) (p Pending, err error) {
 		}
 	}
 	p.Optional = p.Versions == 0 && a.tail.mayOmitMarker()
-	if a.canBackfill() {
-		p.Markers, p.Optional = p.Markers+a.tail.leading, false
-	}
 	return p, a.Engine.SourceError(src.err)
 }

@@ -47,9 +47,6 @@ func (r *Replay) Append(ctx context.Context, pending Pending) error {
 		}
 		return r.write(ctx, v, stamp)
 	})
-	if err == nil && stamper != nil && r.canBackfill() {
-		err = r.backfill(ctx, stamper)
-	}
 	if err != nil {
 		return err
 	}
@@ -118,30 +115,21 @@ func (r *Replay) write(ctx context.Context, v *store.Version, stamp store.Versio
 	if v.Marker {
 		writeOnce = r.writeMarker
 	}
-	var entry *record.Record
-	err := r.repeatUnwritten(ctx, func() error {
-		entry = newEntry(record.EntryCopied, v, nil)
-		entry.Entry.DestinationTime = stamp.Time
-		return writeOnce(ctx, v, stamp, entry)
-	})
-	if err != nil {
-		return fmt.Errorf("%w (%s)", err, describe(v))
-	}
-	if entry.Entry.DestinationID == store.NullVersion && stamp.ID != store.NullVersion && !isDirectory(r.key) {
-		return errUnversioned() // versioning was suspended during the pass
-	}
-	return r.add(entry)
-}
-
-// repeatUnwritten calls write until it returns anything but an unwrittenError, or runs out of attempts.
-func (r *Replay) repeatUnwritten(ctx context.Context, write func() error) error {
 	for attempt := 1; ; attempt++ {
 		if err := r.step(ctx); err != nil {
 			return err
 		}
-		err := write()
+		entry := newEntry(record.EntryCopied, v, nil)
+		entry.Entry.DestinationTime = stamp.Time
+		err := writeOnce(ctx, v, stamp, entry)
+		if err == nil && entry.Entry.DestinationID == store.NullVersion && stamp.ID != store.NullVersion && !isDirectory(r.key) {
+			return errUnversioned() // versioning was suspended during the pass
+		}
+		if err == nil {
+			return r.add(entry)
+		}
 		if !errors.As(err, new(unwrittenError)) || attempt == request.MaxAttempts {
-			return err
+			return fmt.Errorf("%w (%s)", err, describe(v))
 		}
 		r.Requests.CountRetry(err)
 	}
@@ -184,10 +172,10 @@ func (r *Replay) recheckWrite(ctx context.Context, v *store.Version, writer stor
 	return unwrittenError{&store.Error{Op: "verify", Key: r.key, Class: store.Mismatch, Err: err}}
 }
 
-// sendMarker requests a delete marker, and retries only if the server has rejected the request. The
-// result uncertain is the error of a request that may have succeeded.
-func (r *Replay) sendMarker(ctx context.Context, stamp store.VersionStamp) (id string, uncertain, err error) {
-	err = r.Requests.Retry(ctx, func() error {
+func (r *Replay) writeMarker(ctx context.Context, v *store.Version, stamp store.VersionStamp, entry *record.Record) error {
+	var id string
+	var uncertain error
+	err := r.Requests.Retry(ctx, func() error {
 		if uncertain != nil {
 			return nil // Retry has waited for the server, but the request must not be repeated
 		}
@@ -199,11 +187,6 @@ func (r *Replay) sendMarker(ctx context.Context, stamp store.VersionStamp) (id s
 			return err
 		})
 	})
-	return id, uncertain, err
-}
-
-func (r *Replay) writeMarker(ctx context.Context, v *store.Version, stamp store.VersionStamp, entry *record.Record) error {
-	id, uncertain, err := r.sendMarker(ctx, stamp)
 	switch {
 	case err != nil:
 		return err
@@ -230,22 +213,13 @@ func (r *Replay) writeMarker(ctx context.Context, v *store.Version, stamp store.
 
 // findWrite finds out whether a write that ended with failure has added an entry after all.
 func (r *Replay) findWrite(ctx context.Context, v *store.Version, entry *record.Record, failure error) error {
-	if err := r.awaitWrite(ctx, failure); err != nil {
-		return err
-	}
-	return r.adoptLatest(ctx, v, entry)
-}
-
-// awaitWrite returns an unwrittenError unless the history has changed after a write that ended with
-// failure.
-func (r *Replay) awaitWrite(ctx context.Context, failure error) error {
 	if err := r.awaitLength(ctx, r.tail.stored+1); err != nil {
 		return err
 	}
 	if r.dst.Len == r.tail.stored {
 		return unwrittenError{&store.Error{Op: "copy", Key: r.key, Class: store.Transient, Err: errors.New(failure.Error())}}
 	}
-	return nil
+	return r.adoptLatest(ctx, v, entry)
 }
 
 // adoptLatest accepts the destination's newest entry as the copy of v, if it is the only new one.

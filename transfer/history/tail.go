@@ -17,11 +17,6 @@ type tail struct {
 	// sameIDs and otherIDs are set if a copy has, or does not have, the ID of its source entry.
 	sameIDs, otherIDs bool
 
-	hasVersion bool      // a source version has a copy
-	leading    int64     // the markers that were omitted before that version
-	first      time.Time // the time of its copy
-	firstKept  bool      // its copy has the same ID and time
-
 	newest time.Time // the time of the destination's newest entry, to the millisecond
 	ties   int       // the number of entries with that time
 }
@@ -37,14 +32,7 @@ func (t *tail) add(e *record.Entry) {
 		t.paired++
 	}
 	if e.State == record.EntryOmitted {
-		if !t.hasVersion {
-			t.leading++
-		}
 		return
-	}
-	if isPaired(e) && !e.Marker && !t.hasVersion {
-		t.hasVersion, t.first = true, e.DestinationTime
-		t.firstKept = e.DestinationID == e.SourceID && e.DestinationTime.Equal(e.SourceTime)
 	}
 	t.stored++
 	t.visible = !e.Marker
@@ -60,8 +48,8 @@ func (t *tail) add(e *record.Entry) {
 }
 
 // mayOmitMarker reports whether the destination may ignore a delete marker at this point, because it
-// would hide no version. A server that keeps IDs stores every marker after the first version.
-func (t *tail) mayOmitMarker() bool { return !t.visible && !(t.sameIDs && t.hasVersion) }
+// would hide no version. A server that keeps IDs stores every marker.
+func (t *tail) mayOmitMarker() bool { return !t.visible && !t.sameIDs }
 
 // stamp returns the ID and time for the copy of v on a server that accepts them.
 func (t *tail) stamp(v *store.Version, server store.VersionStamper) store.VersionStamp {
@@ -77,7 +65,7 @@ func (t *tail) stamp(v *store.Version, server store.VersionStamper) store.Versio
 	// A write with an existing ID would replace that entry. Once IDs differ, any of them may be in use.
 	taken := t.otherIDs || v.ID == store.NullVersion && t.hasNull
 	if !taken && server.ValidVersionID(v.ID) {
-		stamp.ID = v.ID
+		stamp.ID, stamp.First = v.ID, t.stored == 0
 	}
 	return stamp
 }

@@ -76,6 +76,8 @@ type VersionStamp struct {
 	// Time also determines the position in the history, whatever the order of the writes. Give the
 	// versions of a key distinct times.
 	Time time.Time
+	// First is set, together with ID, if the key has no entry yet.
+	First bool
 }
 
 // VersionDestination is a Destination that can add entries to a key's history. It never resends a

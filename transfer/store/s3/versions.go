@@ -120,6 +120,9 @@ func (s *Store) PutMarker(ctx context.Context, key string, stamp store.VersionSt
 	if stamp.ID != "" {
 		r.header[headerSourceMarker] = []string{"true"}
 	}
+	if stamp.First {
+		r.header[headerReplication] = []string{"true"}
+	}
 	resp, err := s.do(ctx, r)
 	if err != nil {
 		return "", wire.IgnoreNotFound(err)

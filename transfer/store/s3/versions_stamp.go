@@ -23,6 +23,8 @@ import (
 const (
 	headerSourceTime   = "X-Minio-Source-Mtime"
 	headerSourceMarker = "X-Minio-Source-Deletemarker"
+	// Without this header, MinIO ignores a marker for a key that has no entries.
+	headerReplication = "X-Minio-Source-Replication-Request"
 )
 
 // The states of an endpoint's support for a store.VersionStamp.
