@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/x509"
@@ -233,8 +234,14 @@ func loadConfig(ctx context.Context, cfg store.Config, opts options) (aws.Config
 		load = append(load, config.WithCredentialsProvider(
 			credentials.NewStaticCredentialsProvider(c.AccessKey, c.SecretKey, c.SessionToken)))
 	}
+	bundle := environmentBundle()
+	if bundle != nil {
+		// The SDK parses the whole file again unless it is given another bundle, and adds that to the pool.
+		load = append(load, config.WithHTTPClient(newBuildable(cfg, bundle.roots.Clone())),
+			config.WithCustomCABundle(bytes.NewReader(bundle.first)))
+	}
 	conf, err := config.LoadDefaultConfig(ctx, load...)
-	if c, ok := conf.HTTPClient.(*awshttp.BuildableClient); err == nil && ok && c.GetTransport().TLSClientConfig.RootCAs != nil {
+	if c, ok := conf.HTTPClient.(*awshttp.BuildableClient); err == nil && ok && bundle == nil && c.GetTransport().TLSClientConfig.RootCAs != nil {
 		// A CA bundle should extend the system roots rather than replace them. Loading the system
 		// roots takes 50 ms, so do it only if there is a bundle.
 		if roots, missing := x509.SystemCertPool(); missing == nil {
