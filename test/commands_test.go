@@ -32,9 +32,9 @@ func applicationLayers() [][]string {
 
 		{"internal/job/inventory"},
 
-		{"internal/process", "internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger", "internal/job/selection"},
+		{"internal/process", "internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger", "internal/job/bucketsetup/setting", "internal/job/selection"},
 
-		{"internal/remote", "internal/replica", "internal/sshhost"},
+		{"internal/job/bucketsetup", "internal/remote", "internal/replica", "internal/sshhost"},
 
 		{"internal/job", "internal/remote/foreign", "internal/remote/probe"},
 

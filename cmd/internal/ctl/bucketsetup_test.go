@@ -2,9 +2,12 @@ package ctl_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -143,4 +146,22 @@ func TestNodeCreatesTheBucketOfADirectory(t *testing.T) {
 	if d := n.Status("a"); d.Objects.Copied != 10 || !d.Bucket.Created {
 		t.Errorf("the job has %+v and %+v, want 10 copies in a created bucket", d.Objects, d.Bucket)
 	}
+}
+
+func TestLateSettingsFollowDeletionsAndSnapshots(t *testing.T) {
+	b, server := treetest.NewBench(t), servers.StartVersityGW(t)
+	src, dst := useServer(b, "SRC", server), useServer(b, "DST", server)
+	src.add("old", account.Enabled, account.Policy)
+	flags := []string{"--create-bucket", "--set", "buckets.settings=policy"}
+	sync := append([]string{"sync", src.url("old"), dst.url("new"), "--yes", "--set", "delete.max_share=100%"}, flags...)
+	b.Document(exitcode.OK, sync...)
+	_, err := dst.Put(t.Context(), "new", "extra", account.Object{})
+	dst.must(err)
+	old := time.Now().Add(-time.Hour) // A recent object would be spared.
+	dst.must(os.Chtimes(filepath.Join(server.Dir, "new", "extra"), old, old))
+	if got := b.Document(exitcode.OK, sync...).Objects; got.Deleted != 1 {
+		t.Errorf("the second sync counted %+v, want 1 deletion", got)
+	}
+	snapshot := append([]string{"copy", src.url("old"), dst.url("past"), "--at", "2020-01-01T00:00:00Z"}, flags...)
+	checkOutcomes(t, b.Document(exitcode.OK, snapshot...), "policy:adapted")
 }
