@@ -107,8 +107,8 @@ clusters: build $(TOOLS)/versitygw ## run the long cluster tests, which kill, su
 limits: build ## measure how three nodes enforce rate limits and respond to a throttling server
 	BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags figures -count 1 -v -timeout 1h -run Measured ./test/cluster
 
-oracle: go-check ## run N random fault sequences (default 100), starting at SEED (default: the time)
-	ORACLE_SEED=$(SEED) ORACLE_N=$(or $(N),100) go test -count 1 -timeout 2h -v -run TestSequences ./test/oracle/play
+oracle: go-check $(TOOLS)/versitygw ## run N random fault sequences (default 100), starting at SEED (default: the time)
+	ORACLE_SEED=$(SEED) ORACLE_N=$(or $(N),100) go test -count 1 -timeout 2h -v -p 1 -run TestSequences ./test/oracle/play ./test/oracle/buckets
 
 swarm: go-check ## simulate a year of membership changes, and a cluster of NODES (1000) with JOBS (100), MILLIONS of objects (1000) and a BANDWIDTH limit (none)
 	BRIGADE_SWARM_BANDWIDTH=$(BANDWIDTH) BRIGADE_SWARM="$(or $(NODES),1000) $(or $(JOBS),100) $(or $(MILLIONS),1000)" go test -count 1 -timeout 2h -v -run 'TestSwarm|TestYearOfMembership' ./scheduler ./cluster
@@ -128,7 +128,7 @@ live: go-check ## run the conformance suite against real buckets set in BRIGADE_
 	go test -tags live -count 1 -timeout 1h -run TestLive -v ./test/matrix
 
 minio: build $(TOOLS)/minio $(TOOLS)/versitygw ## test the S3 provider and whole-server copies against MinIO, which takes too long to build for make test
-	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags minio -count 1 -p 1 -timeout 20m -run MinIO -v ./transfer/store/s3 ./transfer/versions ./test/e2e ./test/histories ./cmd/internal/ctl ./test/account ./test/oracle/play ./test/cluster
+	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags minio -count 1 -p 1 -timeout 20m -run MinIO -v ./transfer/store/s3 ./transfer/versions ./test/e2e ./test/histories ./cmd/internal/ctl ./test/account ./test/oracle/buckets ./test/cluster
 
 lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## check formatting, vet, linters, go.mod, Go API compatibility and cross-compilation
 	@bad=$$(git ls-files '*.go' | xargs -r gofmt -l); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }

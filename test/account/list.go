@@ -100,13 +100,14 @@ func (c *Client) listPage(ctx context.Context, bucket string, query url.Values) 
 	return page, xml.Unmarshal(body, page)
 }
 
+const ulidLength = 26
+
 // orderByULID restores the order of a history from versitygw, which lists markers and versions
 // separately. Its IDs are ULIDs, which sort by time. Histories with other IDs are left unchanged.
 //
 // A null version that is not the latest is placed by its time. versitygw lists times in whole
 // seconds, so the version is taken to be the oldest of its second.
 func orderByULID(history []Version, latest string) []Version {
-	const ulidLength = 26
 	if slices.ContainsFunc(history, func(v Version) bool { return v.ID != NullID && len(v.ID) != ulidLength }) {
 		return history
 	}
@@ -118,4 +119,17 @@ func orderByULID(history []Version, latest string) []Version {
 	second := null.Modified.Truncate(time.Second)
 	at := slices.IndexFunc(others, func(v Version) bool { return v.ID == latest || !v.Modified.Before(second) })
 	return slices.Insert(others, max(at, 0), null)
+}
+
+// Written returns the time at which an entry was written. versitygw changes Modified when an entry
+// is superseded, but the first ten digits of its IDs are the time in milliseconds.
+func (v Version) Written() time.Time {
+	if len(v.ID) != ulidLength {
+		return v.Modified
+	}
+	var millis int64
+	for _, digit := range v.ID[:10] {
+		millis = 32*millis + int64(strings.IndexRune("0123456789ABCDEFGHJKMNPQRSTVWXYZ", digit))
+	}
+	return time.UnixMilli(millis)
 }

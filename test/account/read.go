@@ -69,7 +69,7 @@ func (b *Bucket) At(t time.Time) *Bucket {
 	then := &Bucket{Settings: b.Settings, Keys: map[string][]Version{}}
 	for key, history := range b.Keys {
 		for _, v := range slices.Backward(history) {
-			if !t.IsZero() && v.Modified.After(t) {
+			if !t.IsZero() && v.Written().After(t) {
 				continue
 			}
 			if !v.Marker {
@@ -126,7 +126,8 @@ func (c *Client) ReadBucket(ctx context.Context, name string) (*Bucket, error) {
 				continue
 			}
 			id := &v.ID
-			if settings[Versioning] == "" {
+			// versitygw does not find the tags of a current null version by its ID.
+			if v.ID == NullID && i == len(history)-1 && settings[ObjectLock] == "" {
 				id = nil
 			}
 			err := c.readVersion(ctx, &name, &key, id, v)

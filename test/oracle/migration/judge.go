@@ -16,6 +16,7 @@ type Job struct {
 	Bucket           string   // the source bucket of a single-bucket job; "" for all buckets
 	Include, Exclude []string // patterns for bucket names
 	Rename           map[string]string
+	ExcludeDir       string    // a filter excludes the keys with this prefix, unless it is ""
 	Settings         []string  // the settings that are copied to the buckets that the job creates
 	Versions         bool      // whole histories are copied
 	At               time.Time // the zero time selects the current versions
@@ -32,6 +33,17 @@ func (j Job) Selects(bucket string) bool {
 		return ok
 	}
 	return (j.Include == nil || slices.ContainsFunc(j.Include, matches)) && !slices.ContainsFunc(j.Exclude, matches)
+}
+
+func (j Job) excludes(key string) bool {
+	return j.ExcludeDir != "" && strings.HasPrefix(key, j.ExcludeDir)
+}
+
+// selectedKeys returns a bucket without the keys that the job excludes.
+func (j Job) selectedKeys(b *account.Bucket) *account.Bucket {
+	keys := maps.Clone(b.Keys)
+	maps.DeleteFunc(keys, func(key string, _ []account.Version) bool { return j.excludes(key) })
+	return &account.Bucket{Settings: b.Settings, Keys: keys}
 }
 
 // Target returns the name of a source bucket at the destination.
@@ -66,7 +78,7 @@ const (
 	Preserves Promise = "preserves"
 	// AddsOnce: no pass writes an entry that the source never had, or writes one twice or out of order.
 	AddsOnce Promise = "adds once"
-	// Restrains: a setting or a lock is copied only on request.
+	// Restrains: a key, a setting or a lock is copied only on request.
 	Restrains Promise = "restrains"
 	// Completes: after a bucket has succeeded, its report names every difference from the source.
 	Completes Promise = "completes"
@@ -110,7 +122,7 @@ func Judge(p Pass) []Breach {
 		target := p.Job.Target(name)
 		delete(otherBefore, target)
 		delete(otherAfter, target)
-		b := &bucketJudge{Pass: &p, name: name, source: p.Source[name], before: p.Before[target], after: p.After[target]}
+		b := &bucketJudge{Pass: &p, name: name, source: p.Job.selectedKeys(p.Source[name]), before: p.Before[target], after: p.After[target]}
 		b.judge()
 		breaches = append(breaches, b.breaches...)
 	}
@@ -170,7 +182,7 @@ func (b *bucketJudge) judgeSettings(succeeded bool) {
 			}
 		}
 		requested := slices.Contains(b.Job.Settings, name) ||
-			want != "" && (name == account.Versioning && b.Job.Versions || name == account.ObjectLock && b.Job.Locks)
+			!foreign && want != "" && (name == account.Versioning && b.Job.Versions || name == account.ObjectLock && b.Job.Locks)
 		switch {
 		case foreign && got != was:
 			b.breach(Preserves, "", "%s of an existing bucket changed from %q to %q", name, was, got)
@@ -203,6 +215,9 @@ func (b *bucketJudge) judgeWrites() {
 	for key, got := range b.after.Keys {
 		if slices.EqualFunc(b.before.Keys[key], got, sameEntry) {
 			continue
+		}
+		if b.Job.excludes(key) {
+			b.breach(Restrains, key, "the key is excluded, but the pass wrote %v", got)
 		}
 		written := got
 		if !b.copiesHistories() {

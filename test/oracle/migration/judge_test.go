@@ -44,6 +44,7 @@ func TestJudgeFindsEachBreach(t *testing.T) {
 		"deleted version":            {func(p *Pass) { p.Before = server("x") }, []Promise{Preserves}},
 		"missing bucket":             {func(p *Pass) { p.After = nil }, []Promise{Completes}},
 		"excluded bucket":            {func(p *Pass) { p.Job.Exclude = []string{"*"} }, []Promise{Preserves}},
+		"excluded key":               {func(p *Pass) { p.Job.ExcludeDir = "k" }, []Promise{Restrains}},
 		"unrequested lock":           {lock, []Promise{Restrains}},
 		"wrong lock":                 {func(p *Pass) { lock(p); p.Job.Locks = true }, []Promise{Completes}},
 		"named lock": {func(p *Pass) {

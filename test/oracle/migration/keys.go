@@ -110,5 +110,5 @@ func take(history, kept *[]account.Version, id string, at time.Time, marker bool
 	if kept != nil {
 		*kept = append(*kept, v)
 	}
-	return v.ID == id && v.Marker == marker && (at.IsZero() || v.Modified.Sub(at).Abs() < time.Second)
+	return v.ID == id && v.Marker == marker && (at.IsZero() || min(v.Modified.Sub(at).Abs(), v.Written().Sub(at).Abs()) < time.Second)
 }

@@ -26,7 +26,7 @@ func (p Past) Add(source account.State) {
 
 // sameEntry reports whether two reads from one server returned the same entry.
 func sameEntry(a, b account.Version) bool {
-	return a.ID == b.ID && a.Modified.Equal(b.Modified) && sameContent(a, b)
+	return a.ID == b.ID && a.Written().Equal(b.Written()) && sameContent(a, b)
 }
 
 func sameContent(a, b account.Version) bool { return a.Marker == b.Marker && a.SHA256 == b.SHA256 }

@@ -54,16 +54,35 @@ func ReadReport(path, bucket string) (*Report, error) {
 	defer f.Close()
 	report := &Report{Buckets: map[string]*BucketClaim{}}
 	for decoder := json.NewDecoder(f); ; {
-		var line struct{ Record *record }
+		var line struct {
+			Record *record
+			Signed struct{ Statement string } // only in the last line
+		}
 		if err := decoder.Decode(&line); errors.Is(err, io.EOF) {
 			return report, nil
 		} else if err != nil {
 			return nil, fmt.Errorf("read %s: %w", path, err)
 		}
-		if line.Record != nil { // The last line has the signature instead.
+		if line.Record != nil {
 			report.add(bucket, line.Record)
+		} else if err := report.addStatement(bucket, line.Signed.Statement); err != nil {
+			return nil, fmt.Errorf("read the statement of %s: %w", path, err)
 		}
 	}
+}
+
+// addStatement adds the outcome of a single-bucket job, which has no record for its bucket.
+func (r *Report) addStatement(bucket, text string) error {
+	var statement struct {
+		State  string
+		Bucket BucketClaim
+	}
+	if err := json.Unmarshal([]byte(text), &statement); err != nil || bucket == "" {
+		return err
+	}
+	b := r.Bucket(bucket)
+	b.State, b.Settings = statement.State, statement.Bucket.Settings
+	return nil
 }
 
 type record struct {
@@ -101,4 +120,12 @@ func (r *Report) add(bucket string, rec *record) {
 	}
 	at, _ := slices.BinarySearchFunc(k.Entries, rec.Entry.Index, func(e Entry, index int) int { return e.Index - index })
 	k.Entries = slices.Insert(k.Entries, at, *rec.Entry)
+}
+
+// Outcome returns the outcome of a key, or "" if the report has no record of it.
+func (r *Report) Outcome(bucket, key string) string {
+	if claim := r.Bucket(bucket).Keys[key]; claim != nil {
+		return claim.Outcome
+	}
+	return ""
 }

@@ -1,0 +1,66 @@
+// Package buckets_test runs random sequences of jobs that copy many buckets, histories or a point in
+// time between real servers. Package migration checks each pass.
+package buckets_test
+
+import (
+	"fmt"
+	"os"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/test/binary"
+	"github.com/bucketbrigade/brigade/test/servers"
+)
+
+// brigade is the path of the program.
+var brigade string
+
+func TestMain(m *testing.M) {
+	binary.Main(func(path, _ string) (int, error) {
+		brigade = path
+		if err := binary.UseScratch(); err != nil {
+			return 1, err
+		}
+		return m.Run(), nil
+	})
+}
+
+// usualSeeds is the number of sequences, from seed 1 on, that run unless ORACLE_N is set.
+const usualSeeds = 6
+
+var versityGW = server{start: servers.StartVersityGW}
+
+// TestSequences runs ORACLE_N sequences, starting at ORACLE_SEED.
+func TestSequences(t *testing.T) { playSeeds(t, versityGW, versityGW) }
+
+func playSeeds(t *testing.T, from, to server) {
+	first := uint64(1)
+	if os.Getenv("ORACLE_N") != "" {
+		first = uint64(time.Now().UnixNano())
+	}
+	first = number(t, "ORACLE_SEED", first)
+	for i := range number(t, "ORACLE_N", usualSeeds) {
+		t.Run(fmt.Sprint("seed=", first+i), func(t *testing.T) {
+			t.Parallel()
+			newWorld(t, first+i, from, to).play()
+		})
+	}
+}
+
+// number returns the value of an environment variable, or usual if it is not set.
+func number(t *testing.T, name string, usual uint64) uint64 {
+	if os.Getenv(name) == "" {
+		return usual
+	}
+	n, err := strconv.ParseUint(os.Getenv(name), 10, 64)
+	must(t, err)
+	return n
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
