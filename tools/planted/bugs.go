@@ -1,7 +1,8 @@
 package main
 
 // bug is a small patch that replaces before with after in a source file. In after, BUG is a
-// placeholder for a condition that is true when this bug is enabled.
+// placeholder for a condition that is true when this bug is enabled. An entry without a file names a
+// second hunter for a bug.
 type bug struct {
 	name          string
 	hunter        hunter
@@ -97,4 +98,13 @@ var bugs = []bug{
 	{"since-deletes-by-upload-time", fewSequences, "transfer/deletes_select.go",
 		"return job.protectingFilter().LimitsTime() &&",
 		"return !BUG && job.protectingFilter().LimitsTime() &&"},
+
+	{"version-duplicated", bucketSequences, "transfer/history/append.go",
+		"case uncertain:",
+		"case uncertain && BUG: return unwrittenError{failure}; case uncertain:"},
+	{name: "version-duplicated", hunter: shortChaos},
+	{"marker-dropped", bucketSequences, "transfer/history/append.go",
+		"writeOnce = r.writeMarker",
+		"writeOnce = r.writeMarker; if BUG && !v.Latest { return r.add(newEntry(record.EntryOmitted, v, nil)) }"},
+	{name: "marker-dropped", hunter: shortChaos},
 }

@@ -42,6 +42,10 @@ var (
 	powerLoss = hunter{chaos.pkg, "TestPowerLoss", "CHAOS_SEED=%d", chaos.finding, 1}
 	// fewSequences must find a bug within 200 sequences.
 	fewSequences = hunter{sequences.pkg, sequences.test, sequences.env, sequences.finding, 2}
+	// bucketSequences must find a bug within 20 sequences.
+	bucketSequences = hunter{"test/oracle/buckets", sequences.test, "ORACLE_N=5 ORACLE_SEED=%d0", chaos.finding, 4}
+	// shortChaos suits a bug that the checks at the end of a run find, whatever its faults.
+	shortChaos = hunter{chaos.pkg, chaos.test, "CHAOS_SEED=%d", chaos.finding, 0}
 	// noHunter marks an additional patch for a bug that needs more than one.
 	noHunter hunter
 )
@@ -76,8 +80,10 @@ func run(names []string, seed, parallel int) error {
 	wanted := slices.DeleteFunc(slices.Clone(bugs), func(b bug) bool {
 		return b.hunter == noHunter || len(names) > 0 && !slices.Contains(names, b.name)
 	})
-	if len(wanted) < len(names) {
-		return fmt.Errorf("unknown bug in %q; see tools/planted/bugs.go", names)
+	for _, name := range names {
+		if !slices.ContainsFunc(wanted, func(b bug) bool { return b.name == name }) {
+			return fmt.Errorf("unknown bug %q; see tools/planted/bugs.go", name)
+		}
 	}
 	dir, err := filepath.Abs("bin/planted-bugs")
 	if err != nil {
@@ -103,6 +109,9 @@ func run(names []string, seed, parallel int) error {
 func patch() (map[string]string, error) {
 	files := map[string]string{}
 	for _, b := range bugs {
+		if b.file == "" {
+			continue
+		}
 		if files[b.file] == "" {
 			text, err := os.ReadFile(b.file)
 			if err != nil {
@@ -153,7 +162,7 @@ func build(dir string, wanted []bug) error {
 // hunt runs the bug's test with successive seeds until it reports a finding, and prints the
 // finding.
 func hunt(dir string, b bug, seed int) error {
-	log := filepath.Join(dir, b.name+".log")
+	log := filepath.Join(dir, b.name+"-"+filepath.Base(b.hunter.pkg)+".log")
 	first := seed
 	for began := time.Now(); time.Since(began) < limit; seed++ {
 		if b.hunter.maxRuns > 0 && seed-first == b.hunter.maxRuns {
