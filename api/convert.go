@@ -69,11 +69,11 @@ func onlyExtraReason(job *fsm.Job) string {
 
 // versionsOf returns the counts of versions, or nil if no history has been processed.
 func versionsOf(c fsm.Counts) *client.Versions {
-	if c.Versions+c.Markers == 0 {
+	if c.Versions+c.Markers+c.Omitted == 0 {
 		return nil
 	}
 	return &client.Versions{
-		Versions: c.Versions, Markers: c.Markers, Locked: c.Locked,
+		Versions: c.Versions, Markers: c.Markers, Locked: c.Locked, Surplus: c.Surplus, Omitted: c.Omitted,
 		VersionsCopied: c.VersionsCopied, MarkersCopied: c.MarkersCopied,
 	}
 }

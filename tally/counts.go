@@ -49,6 +49,10 @@ type Counts struct {
 	MarkersCopied  int64 `json:"mc,omitempty" level:"2"`
 	// Locked counts the versions whose retention or legal hold was confirmed at the destination.
 	Locked int64 `json:"lk,omitempty" level:"2"`
+	// Surplus counts the entries of such histories that only the destination has, and Omitted the delete
+	// markers that it does not store.
+	Surplus int64 `json:"vs,omitempty" level:"2"`
+	Omitted int64 `json:"mo,omitempty" level:"2"`
 
 	BytesListed  int64 `json:"bl,omitempty"`
 	BytesFound   int64 `json:"bf,omitempty"`
@@ -95,6 +99,8 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.VersionsCopied += sign * d.VersionsCopied
 	c.MarkersCopied += sign * d.MarkersCopied
 	c.Locked += sign * d.Locked
+	c.Surplus += sign * d.Surplus
+	c.Omitted += sign * d.Omitted
 	c.BytesListed += sign * d.BytesListed
 	c.BytesFound += sign * d.BytesFound
 	c.BytesCopied += sign * d.BytesCopied
@@ -133,6 +139,8 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.VersionsCopied = rest(c.VersionsCopied, d.VersionsCopied)
 	c.MarkersCopied = rest(c.MarkersCopied, d.MarkersCopied)
 	c.Locked = rest(c.Locked, d.Locked)
+	c.Surplus = rest(c.Surplus, d.Surplus)
+	c.Omitted = rest(c.Omitted, d.Omitted)
 	c.BytesListed = rest(c.BytesListed, d.BytesListed)
 	c.BytesFound = rest(c.BytesFound, d.BytesFound)
 	c.BytesCopied = rest(c.BytesCopied, d.BytesCopied)
@@ -153,7 +161,7 @@ func (c Counts) Within(low, high int64) bool {
 		c.Listed, c.Copied, c.Skipped, c.Filtered, c.Vanished, c.Changed, c.Failed, c.Recovered, c.Verified, c.Extra, c.Deleted, c.Lossy, c.ToDelete,
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
 		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs,
-		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked,
+		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted,
 	} {
 		if n < low || n > high {
 			return false

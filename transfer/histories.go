@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -23,6 +24,15 @@ func (job *Job) withHistories(requests request.Client) request.Client {
 		return requests
 	}
 	return requests.WithStores(history.NewKeys(job.Histories.Source), history.NewKeys(job.Histories.Destination))
+}
+
+// awaitLateWrites delays a task that replays histories and had a previous owner.
+func (e *taskEnv) awaitLateWrites(ctx context.Context) error {
+	writes := e.job.Type == TypeCopy && (e.task.Kind == Range || e.task.Kind == List)
+	if e.job.Histories == nil || !e.task.Takeover || !writes {
+		return nil
+	}
+	return limit.UntilStopping(ctx, e.lease, func(ctx context.Context) error { return e.engine.Sleep(ctx, history.TakeoverDelay) })
 }
 
 func (e *taskEnv) newReplay(engine *versionEngine) *history.Replay {
@@ -126,6 +136,7 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 	r.Version, r.ETag, r.History = res.Source.ETag, res.Destination.ETag, &res.History
 	c.Versions, c.Markers, c.Locked = res.Versions, res.Markers, res.Locked
 	c.VersionsCopied, c.MarkersCopied = res.VersionsCopied, res.MarkersCopied
+	c.Surplus, c.Omitted = res.Surplus, res.Omitted
 	done.entries = res.Entries
 	return done
 }
@@ -185,8 +196,10 @@ func (t *taskRun) previewHistory(ctx context.Context, p listing.Pair, v *Preview
 	switch {
 	case request.IsAborted(err):
 		return err
+	case errors.As(err, new(*history.Difference)):
+		v.Reason, v.Refused = "rejected: the history differs at the destination", true
 	case err != nil:
-		v.Reason, v.Fails = err.Error(), true
+		v.Reason, v.Refused = "rejected: comparison failed: "+err.Error(), true
 	case !pending.Any() || pending.Optional:
 		v.Action = "skip"
 	default:

@@ -70,13 +70,7 @@ func (e *versionEngine) Compare(ctx context.Context, src, dst *store.Version, st
 	case !verifies && equal:
 		return by, "", nil
 	}
-	stores := e.job.Histories
-	t := e.with(e.requests.WithStores(stores.Source.AtVersion(src.Key, src.ID), stores.Destination.AtVersion(dst.Key, dst.ID)))
-	from, err := t.requests.Source().Stat(ctx, src.Key)
-	if err != nil {
-		return "", "", sourceErr(err)
-	}
-	to, err := t.requests.Destination().Stat(ctx, dst.Key)
+	t, from, to, err := e.statVersions(ctx, src, dst)
 	if err != nil {
 		return "", "", err
 	}
@@ -100,6 +94,27 @@ func (e *versionEngine) Compare(ctx context.Context, src, dst *store.Version, st
 		return "", "content differs", nil
 	}
 	return by, "", err
+}
+
+// CompareMetadata implements history.Engine.
+func (e *versionEngine) CompareMetadata(ctx context.Context, src, dst *store.Version) (string, error) {
+	_, from, to, err := e.statVersions(ctx, src, dst)
+	if err != nil {
+		return "", err
+	}
+	return joinDiffs(e.job.metadataDiffs(&from, &to)), nil
+}
+
+// statVersions stats two versions. It also returns a view of the task whose stores address them.
+func (e *versionEngine) statVersions(ctx context.Context, src, dst *store.Version) (t *taskRun, from, to store.Object, err error) {
+	stores := e.job.Histories
+	t = e.with(e.requests.WithStores(stores.Source.AtVersion(src.Key, src.ID), stores.Destination.AtVersion(dst.Key, dst.ID)))
+	from, err = t.requests.Source().Stat(ctx, src.Key)
+	if err != nil {
+		return t, from, to, sourceErr(err)
+	}
+	to, err = t.requests.Destination().Stat(ctx, dst.Key)
+	return t, from, to, err
 }
 
 // recordsTime reports whether the metadata of o identifies it as the copy of a version from the time at.

@@ -73,6 +73,9 @@ func (e *Engine) Run(ctx context.Context, job *Job, task Task, lease Lease, comm
 }
 
 func (t *taskRun) run(ctx context.Context) error {
+	if err := t.awaitLateWrites(ctx); err != nil {
+		return err
+	}
 	switch t.task.Kind {
 	case Scan:
 		return t.scan(ctx)

@@ -16,7 +16,10 @@ const maxHeaderDiffs = 5
 // objects, or returns "" if there are none. It ignores metadata that the destination cannot store
 // or that a copy adds.
 func (job *Job) headerDiffs(src, dst *store.Object) string {
-	found := job.timeDiffs(src, dst)
+	return joinDiffs(append(job.timeDiffs(src, dst), job.metadataDiffs(src, dst)...))
+}
+
+func (job *Job) metadataDiffs(src, dst *store.Object) (found []string) {
 	if job.Metadata && src.Meta != nil && dst.Meta != nil && job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata {
 		want := *src.Meta
 		if f, ok := job.Destination.(store.MetadataAdapter); ok {
@@ -25,6 +28,10 @@ func (job *Job) headerDiffs(src, dst *store.Object) string {
 		found = append(found, compare.HeaderDiffs(&want, dst.Meta)...)
 		found = append(found, compare.UserMetadataDiffs(want.User, dst.Meta.User)...)
 	}
+	return found
+}
+
+func joinDiffs(found []string) string {
 	if len(found) > maxHeaderDiffs {
 		found = append(found[:maxHeaderDiffs], fmt.Sprintf("and %d more", len(found)-maxHeaderDiffs))
 	}

@@ -143,9 +143,11 @@ func (c *Client) Buckets(ctx context.Context, id, after string, limit int) (*Buc
 
 // Versions counts the object versions of a job that copies or compares histories.
 type Versions struct {
-	Versions       int64 `json:"versions"`        // Versions confirmed at the destination, excluding delete markers.
-	Markers        int64 `json:"markers"`         // Delete markers confirmed at the destination.
-	VersionsCopied int64 `json:"versions_copied"` // Versions that this pass wrote.
-	MarkersCopied  int64 `json:"markers_copied"`  // Delete markers that this pass wrote.
-	Locked         int64 `json:"locked"`          // Versions with a retention period or a legal hold.
+	Versions       int64 `json:"versions"`          // Versions confirmed at the destination, excluding delete markers.
+	Markers        int64 `json:"markers"`           // Delete markers confirmed at the destination.
+	VersionsCopied int64 `json:"versions_copied"`   // Versions that this pass wrote.
+	MarkersCopied  int64 `json:"markers_copied"`    // Delete markers that this pass wrote.
+	Locked         int64 `json:"locked"`            // Versions with a retention period or a legal hold.
+	Surplus        int64 `json:"surplus,omitempty"` // Versions and markers that have expired or been replaced at the source.
+	Omitted        int64 `json:"omitted,omitempty"` // Delete markers that hide no version and that the destination ignores.
 }

@@ -36,6 +36,17 @@ func (a *Env) openHistories(ctx context.Context, job *transfer.Job, ends Sides, 
 	return ends.Destination.WrapError(err)
 }
 
+// findDeletedSingle sets o.single if the location names a deleted object that has a history.
+func (o *OpenedSide) findDeletedSingle(ctx context.Context) error {
+	return o.retry(ctx, func() error {
+		key, ok, err := history.DeletedSingle(ctx, o.Store)
+		if ok {
+			o.single = &key
+		}
+		return err
+	})
+}
+
 // SurveyHistories counts the versions, delete markers and locks that a job selects at its source. It
 // returns nil if the job has no histories.
 func (a *Env) SurveyHistories(ctx context.Context, job *transfer.Job) (*history.Survey, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -16,12 +17,14 @@ type sideNeeds struct {
 	deletes   bool   // the job deletes objects that the source's listing lacks
 	advice    string // how to do without listing; "" if there is no way
 	at        int64  // the time at which the job reads the store, in Unix nanoseconds; 0 means now
+	deleted   bool   // the location may name a deleted object, whose history the job reads
 }
 
 // For returns a copy of s that can be opened with only the permissions that the given job needs.
 func (s Sides) For(spec fsm.Spec) Sides {
 	source := *s.Source
 	source.needs = sideNeeds{deletes: spec.Delete.Mode != "", at: spec.At}
+	source.needs.deleted = spec.Versions == fsm.VersionsAll && source.At.Path != "" && !strings.HasSuffix(source.At.Path, "/")
 	source.needs.noListing = spec.Filter.KeysFrom != "" && !source.needs.deletes
 	if !source.needs.deletes && spec.Type != fsm.TypeList {
 		source.needs.advice = "without that permission, name a single object, or list the keys with --files-from (job key filter.keys_from)"

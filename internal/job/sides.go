@@ -264,9 +264,12 @@ func (o *OpenedSide) check(ctx context.Context, role store.Role, needs sideNeeds
 		}
 		if single {
 			o.single = &key
-			if err := o.rejectFolderMarker(ctx, key); err != nil {
-				return err
-			}
+			err = o.rejectFolderMarker(ctx, key)
+		} else if needs.deleted {
+			err = o.findDeletedSingle(ctx)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	err := o.retry(ctx, func() error {

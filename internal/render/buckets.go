@@ -109,6 +109,12 @@ func VersionsText(v *client.Versions, jobType string) string {
 	if v.Locked > 0 {
 		text += "; " + humanize.Comma(v.Locked) + " locked"
 	}
+	if v.Surplus > 0 {
+		text += "; " + display.Plural(v.Surplus, "older entry exists", "older entries exist") + " only at the destination"
+	}
+	if v.Omitted > 0 {
+		text += "; the destination does not store " + display.Plural(v.Omitted, "marker that hides", "markers that hide") + " no version"
+	}
 	return text
 }
 

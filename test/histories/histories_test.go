@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/s3op"
 	"github.com/bucketbrigade/brigade/test/servers"
+	"github.com/bucketbrigade/brigade/transfer/history"
 )
 
 var locks = []string{"--set", "preserve.object_lock=true"}
@@ -25,19 +26,22 @@ func TestVersityGW(t *testing.T) {
 
 func runCases(t *testing.T, src, dst *servers.S3Server, keepsIDs bool) {
 	cases := map[string]func(*world){
-		"later passes append":      laterPassesAppend,
-		"lost responses":           lostResponses,
-		"kill during an upload":    killDuringUpload,
-		"late write":               lateWrite,
-		"differing history":        differingHistory,
-		"expired versions":         expiredVersions,
-		"markers in a row":         markersInARow,
-		"null versions":            nullVersions,
-		"unversioned destination":  unversionedDestination,
-		"destination without lock": destinationWithoutLock,
-		"locks":                    locksOnlyTighten,
-		"report against changes":   reportAgainstChanges,
-		"filters and limits":       filtersAndLimits,
+		"later passes append":       laterPassesAppend,
+		"lost responses":            lostResponses,
+		"kill during an upload":     killDuringUpload,
+		"late write":                lateWrite,
+		"differing history":         differingHistory,
+		"expired versions":          expiredVersions,
+		"equal content":             equalContent,
+		"write in flight at a kill": writeInFlight,
+		"single deleted object":     singleDeletedObject,
+		"markers in a row":          markersInARow,
+		"null versions":             nullVersions,
+		"unversioned destination":   unversionedDestination,
+		"destination without lock":  destinationWithoutLock,
+		"locks":                     locksOnlyTighten,
+		"report against changes":    reportAgainstChanges,
+		"filters and limits":        filtersAndLimits,
 	}
 	for _, name := range slices.Sorted(maps.Keys(cases)) {
 		t.Run(name, func(t *testing.T) {
@@ -150,6 +154,7 @@ func differingHistory(w *world) {
 		w.src.write(key, "a-b")
 		w.dst.write(key, entries)
 	}
+	w.wantText(w.runReadOnly(0, "copy", "--dry-run"), "5 objects would be rejected")
 	w.wantText(w.runReadOnly(3, "copy"), "the history differs")
 	output := w.runReadOnly(4, "check", "-v")
 	for key := range histories {
@@ -171,6 +176,43 @@ func expiredVersions(w *world) {
 	w.run(0, "copy")
 	w.wantStates("key", "surplus present present present copied")
 	w.runReadOnly(0, "check")
+}
+
+func equalContent(w *world) {
+	w.create(account.Enabled, account.Enabled)
+	put := func(revision string) {
+		w.src.put("key", account.Object{Data: []byte("a"), Metadata: map[string]string{"revision": revision}})
+	}
+	put("1")
+	put("2")
+	w.run(0, "copy")
+	put("3")
+	w.src.remove("key", 0)
+	w.wantText(w.run(0, "copy"), "1 older entry exists only at the destination")
+	w.wantStates("key", "surplus present copied")
+}
+
+func writeInFlight(w *world) {
+	w.create(account.Enabled, account.Enabled)
+	w.src.write("key", "a-")
+	run, release := w.startBlocked(s3op.DeleteObject, faults.Fault{Reset: true})
+	run.Kill()
+	close(release)
+	began := time.Now()
+	w.run(0, "copy")
+	if took := time.Since(began); took < history.TakeoverDelay {
+		w.Errorf("the resumed copy took %v, want it to wait %v for the killed one's writes", took, history.TakeoverDelay)
+	}
+	w.wantEqual()
+}
+
+func singleDeletedObject(w *world) {
+	w.create(account.Enabled, account.Enabled)
+	w.src.write("key", "a-")
+	args := w.args("copy")
+	args[1] = strings.Replace(args[1], "/?", "/key?", 1)
+	w.exec(0, args...)
+	w.wantEqual()
 }
 
 func markersInARow(w *world) {
@@ -196,6 +238,7 @@ func markersInARow(w *world) {
 func nullVersions(w *world) {
 	w.create(account.Unversioned, account.Enabled)
 	w.src.write("old", "n")
+	w.src.write("only", "n")
 	w.src.put("folder/", account.Object{ContentType: "application/x-directory"})
 	must(w.T, w.src.SetVersioning(w.Context(), w.src.name, account.Enabled))
 	w.src.write("old", "a")
@@ -211,6 +254,11 @@ func nullVersions(w *world) {
 	w.src.write("new", "m")
 	w.run(0, "copy")
 	w.wantStates("new", "present surplus copied")
+	if w.keepsIDs { // versitygw does not show when a null marker was written, so the key would fail
+		w.src.write("only", "-")
+		w.run(0, "copy")
+		w.wantStates("only", "surplus copied")
+	}
 	w.runReadOnly(0, "copy")
 	w.runReadOnly(0, "check")
 }

@@ -22,14 +22,13 @@ func TestVersityGWToMinIO(t *testing.T) {
 }
 
 // MinIO adds no marker on top of another unless it is given an ID, and it rejects those of versitygw.
-func TestMinIOOmitsRepeatedMarkers(t *testing.T) {
+func TestMinIOStoresRepeatedMarkers(t *testing.T) {
 	w := newWorld(t, servers.StartVersityGW(t), servers.StartMinIO(t))
 	w.create(account.Enabled, account.Enabled)
 	w.src.write("key", "a--b--")
 	w.run(0, "copy")
-	w.wantStates("key", "copied copied omitted copied copied omitted")
-	w.run(0, "copy")
-	w.wantStates("key", "present present omitted present present omitted")
+	w.wantEqual()
+	w.runReadOnly(0, "copy")
 	w.run(0, "check")
 }
 

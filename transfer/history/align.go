@@ -3,7 +3,6 @@ package history
 import (
 	"context"
 	"iter"
-	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -95,20 +94,42 @@ func (a *aligner) countExpired(ctx context.Context) (int64, error) {
 	if err := a.inspectSource(ctx); err != nil {
 		return 0, a.Engine.SourceError(err)
 	}
-	at, markers, err := a.find(ctx, func(d *store.Version) (bool, error) {
-		return d.ID == a.first.ID && d.ID != store.NullVersion, nil
-	})
-	if err == nil && at == a.dst.Len {
-		at, markers, err = a.find(ctx, func(d *store.Version) (bool, error) {
-			difference, err := a.compare(ctx, a.first, d)
-			return difference == "", err
-		})
-	}
+	at, markers, err := a.findFirst(ctx)
 	markers = min(markers, a.leading)
 	if at == a.dst.Len && markers == 0 {
 		return 0, err // the histories have nothing in common
 	}
 	return at - markers, err
+}
+
+// findFirst calls find with the strongest test that any version passes.
+func (a *aligner) findFirst(ctx context.Context) (at, markers int64, err error) {
+	candidates := 0
+	sameID := func(d *store.Version) (bool, error) {
+		if d.ETag == a.first.ETag {
+			candidates++
+		}
+		return d.ID == a.first.ID && d.ID != store.NullVersion, nil
+	}
+	sameContent := func(d *store.Version) (bool, error) {
+		difference, err := a.compare(ctx, a.first, d)
+		return difference == "", err
+	}
+	sameMetadata := func(d *store.Version) (bool, error) {
+		if same, err := sameContent(d); !same || err != nil {
+			return false, err
+		}
+		difference, err := a.Engine.CompareMetadata(ctx, a.first, d)
+		return difference == "", err
+	}
+	at, markers, err = a.find(ctx, sameID)
+	if err == nil && at == a.dst.Len && candidates > 1 {
+		at, markers, err = a.find(ctx, sameMetadata)
+	}
+	if err == nil && at == a.dst.Len {
+		return a.find(ctx, sameContent)
+	}
+	return at, markers, err
 }
 
 func (a *aligner) inspectSource(ctx context.Context) error {
@@ -148,45 +169,6 @@ func (a *aligner) find(ctx context.Context, isCopy func(*store.Version) (bool, e
 	return at, markers, nil
 }
 
-// compare returns the reason why d is not a copy of s, or "" if it is one.
-func (a *aligner) compare(ctx context.Context, s, d *store.Version) (difference string, err error) {
-	switch {
-	case s.Marker != d.Marker:
-		return "only one is a delete marker", nil
-	case d.ID == store.NullVersion && s.ID != d.ID && a.wasReplaced(d):
-		return "only one is a null version", nil
-	case s.Marker, a.equal == [2]string{s.ID, d.ID}:
-		return "", nil
-	}
-	if err := a.step(ctx); err != nil {
-		return "", err
-	}
-	by, difference, err := a.Engine.Compare(ctx, s, d, false)
-	if err == nil && difference == "" {
-		a.equal, a.equalBy = [2]string{s.ID, d.ID}, by
-	}
-	return difference, err
-}
-
-// wasReplaced reports whether d may be the copy of a null version that the source has replaced. The
-// source's present null entry must then be the newer one.
-func (a *aligner) wasReplaced(d *store.Version) bool {
-	if a.null == nil {
-		return false
-	}
-	// The offset between the clocks is measured only to the second. It does not apply to a time that
-	// the destination took from the source.
-	const noise = 2 * time.Second
-	latest := versions.Written(a.null)
-	if a.Skew > noise {
-		latest = latest.Add(a.Skew)
-	}
-	if a.null.ModTime.Nanosecond() == 0 { // the time may have been truncated
-		latest = latest.Add(time.Second)
-	}
-	return versions.Written(d).Before(latest)
-}
-
 // pair logs the next entry, and advances one or both cursors.
 func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 	s, d := src.entry, dst.entry
@@ -210,7 +192,9 @@ func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 		dst.next()
 		return a.add(entry)
 	}
-	if s.Marker && a.tail.mayOmitMarker() {
+	// A marker that is the source's last entry, or newer than d, comes after d instead of being omitted.
+	follows := a.wasReplaced(d) && (s.Latest || a.lead(d, s) > 0)
+	if s.Marker && a.tail.mayOmitMarker() && !follows {
 		src.next()
 		return a.add(newEntry(record.EntryOmitted, s, nil))
 	}

@@ -18,6 +18,10 @@ import (
 // server may still be processing the request, and listings may lag behind writes.
 const listingTries = 4
 
+// TakeoverDelay is how long the new owner of a task waits before it lists the destination, so that
+// the writes that the previous owner had in flight can finish.
+const TakeoverDelay = 5 * time.Second
+
 // unwrittenError is the failure of a write that is known to have left no entry, and may be repeated.
 type unwrittenError struct{ error }
 

@@ -68,7 +68,12 @@ func (r *Replay) raiseLock(ctx context.Context, entry *record.Record, have, want
 		if err != nil {
 			// Some servers refuse to set a retention twice, as a retry after a lost response does.
 			now, readErr := readLock(ctx, r.Requests.Destination(), r.Stores.Destination, r.key, id)
-			if readErr != nil || !retains(now, active(want)) {
+			switch {
+			case readErr == nil && retains(now, active(want)):
+			case readErr == nil && store.IsRejected(err) && now.Mode != "" && now.Mode != want.Mode:
+				return have, &Difference{Reason: fmt.Sprintf("the destination refuses to change the retention of version %.100q "+
+					"from %s to %s; Brigade never bypasses a lock, so change it by hand", id, now.Mode, want.Mode)}
+			default:
 				return have, err
 			}
 		}

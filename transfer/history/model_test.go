@@ -22,6 +22,7 @@ type modelStore struct {
 	name    string // the start of its version IDs
 	entries []byte
 	start   time.Time // the time of the first entry
+	old     int       // the number of entries that are two years older than start implies
 	// fault is called before each write, and decides whether it takes effect and what it returns.
 	fault func() (applied bool, err error)
 }
@@ -29,6 +30,9 @@ type modelStore struct {
 func (s *modelStore) version(i int) store.Version {
 	v := store.Version{ID: s.name + strconv.Itoa(i), Marker: s.entries[i] == marker, Latest: i == len(s.entries)-1}
 	v.Key, v.ModTime = "key", s.start.Add(time.Duration(i)*time.Second+time.Millisecond)
+	if i < s.old {
+		v.ModTime = v.ModTime.AddDate(-2, 0, 0)
+	}
 	if !v.Marker {
 		v.Size, v.ETag = 1, strings.ToLower(string(s.entries[i]))
 		if v.ETag[0] != s.entries[i] {
@@ -108,6 +112,10 @@ func newModel(src, dst string) *model {
 }
 
 func (m *model) SourceError(err error) error { return err }
+
+func (m *model) CompareMetadata(_ context.Context, _, _ *store.Version) (string, error) {
+	return "", nil
+}
 
 func (m *model) Copy(_ context.Context, v *store.Version, to store.VersionWriter, r *record.Record) error {
 	w := to.(*modelWriter)

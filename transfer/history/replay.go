@@ -21,6 +21,8 @@ type Engine interface {
 	// Compare returns the name of the check that showed two versions to be equal, or else a
 	// description of their difference. If strict is set, only checksums or content count.
 	Compare(ctx context.Context, src, dst *store.Version, strict bool) (by, difference string, err error)
+	// CompareMetadata describes the differences in the metadata that the job copies, or returns "".
+	CompareMetadata(ctx context.Context, src, dst *store.Version) (difference string, err error)
 	// SourceError marks an error as coming from the source. It returns nil if err is nil.
 	SourceError(err error) error
 }

@@ -20,7 +20,7 @@ func TestReplayAppendsOnlyToAMatchingHistory(t *testing.T) {
 	for _, c := range []struct {
 		name, src, dst string
 		suspended      bool
-		older          bool   // the destination was written before the source's entries
+		old            [2]int // how many entries of each side were written before all others
 		want           string // the first letter of each entry's state; "" for a difference
 	}{
 		{name: "empty destination", src: "a-b", want: "ccc"},
@@ -29,12 +29,15 @@ func TestReplayAppendsOnlyToAMatchingHistory(t *testing.T) {
 		{name: "expired up to a marker", src: "-c", dst: "a-b-c", want: "ssspp"},
 		{name: "only the marker remains", src: "-", dst: "ab-", want: "ssp"},
 		{name: "omitted markers", src: "-a--b", dst: "a-b", want: "oppop"},
-		{name: "replaced null version", src: "aM", dst: "an", suspended: true, older: true, want: "psc"},
-		{name: "replaced null version that kept its ID", src: "aM", dst: "Na", older: true, want: "spc"},
-		{name: "replacement already copied", src: "aM", dst: "anm", older: true, want: "psp"},
+		{name: "replaced null version", src: "aM", dst: "an", suspended: true, old: [2]int{1, 2}, want: "psc"},
+		{name: "replaced null version that kept its ID", src: "aM", dst: "Na", old: [2]int{1, 2}, want: "spc"},
+		{name: "replacement already copied", src: "aM", dst: "anm", old: [2]int{1, 2}, want: "psp"},
+		{name: "null version with its earlier content", src: "A", dst: "ab", suspended: true, old: [2]int{0, 2}, want: "ssc"},
+		{name: "expired version with equal content", src: "a", dst: "aba", old: [2]int{0, 2}, want: "ssp"},
 
+		{name: "copy older than its source", src: "aa", dst: "aa", old: [2]int{1, 2}},
 		{name: "foreign version", src: "ab", dst: "x"},
-		{name: "older foreign version", src: "Ab", dst: "X", older: true},
+		{name: "older foreign version", src: "Ab", dst: "X", old: [2]int{0, 1}},
 		{name: "newer foreign version", src: "aM", dst: "ax", suspended: true},
 		{name: "duplicate first version", src: "ab", dst: "aab"},
 		{name: "duplicate before a null version", src: "aM", dst: "aam", suspended: true},
@@ -46,9 +49,7 @@ func TestReplayAppendsOnlyToAMatchingHistory(t *testing.T) {
 	} {
 		m := newModel(c.src, c.dst)
 		m.suspended = c.suspended
-		if c.older {
-			m.dst.start = m.src.start.AddDate(-1, 0, 0)
-		}
+		m.src.old, m.dst.old = c.old[0], c.old[1]
 		got := ""
 		err := m.replay(t.Context(), func(e *record.Entry) { got += string(e.State[0]) })
 		if got != c.want || errors.As(err, new(*Difference)) != (c.want == "") {

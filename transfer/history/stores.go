@@ -67,6 +67,24 @@ func (s *Stores) SetDestination(ctx context.Context, destination store.Source, w
 	return err
 }
 
+// DeletedSingle is like store.SingleObjectSource.Single, for a location that names no current
+// object. The location names a deleted one if that has a history, and no key is below it.
+func DeletedSingle(ctx context.Context, s store.Source) (key string, ok bool, err error) {
+	versioned, lists := s.(store.VersionSource)
+	single, ok := s.(store.SingleVersionSource)
+	if !ok || !lists {
+		return "", false, nil
+	}
+	below, err := versioned.ListVersions(ctx, store.VersionQuery{Max: 1})
+	if err != nil || len(below.Entries) > 0 {
+		return "", false, err
+	}
+	return single.SingleIf(func(key string) error {
+		_, err := NewKeys(versioned).Stat(ctx, key)
+		return err
+	})
+}
+
 // HasHistories reports whether either bucket has ever had versioning. If not, each key has a single
 // version, and the job is an ordinary one.
 func (s *Stores) HasHistories() bool {

@@ -64,8 +64,12 @@ func (t *tail) stamp(v *store.Version, server store.VersionStamper) store.Versio
 	}
 	// A write with an existing ID would replace that entry. Once IDs differ, any of them may be in use.
 	taken := t.otherIDs || v.ID == store.NullVersion && t.hasNull
-	if !taken && server.ValidVersionID(v.ID) {
-		stamp.ID, stamp.First = v.ID, t.stored == 0
+	switch {
+	case !taken && server.ValidVersionID(v.ID):
+		stamp.ID = v.ID
+	case v.Marker && !t.visible: // the server would ignore this marker if it had no ID
+		stamp.ID = server.NewVersionID()
 	}
+	stamp.First = stamp.ID != "" && t.stored == 0
 	return stamp
 }

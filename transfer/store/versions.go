@@ -121,13 +121,13 @@ var (
 // effect. Timeouts and most 5xx responses leave that open.
 func IsRejected(err error) bool {
 	e, ok := errors.AsType[*Error](err)
-	return ok && IsRejection(e.Status, e.Code)
+	return ok && IsRejection(e.Status)
 }
 
-// IsRejection is like IsRejected for the HTTP status and error code of a response.
-func IsRejection(status int, code string) bool {
+// IsRejection is like IsRejected for the HTTP status of a response.
+func IsRejection(status int) bool {
 	// Proxies send 408 and 499 for requests that they may have forwarded.
-	return status >= 300 && status < 499 && status != 408 || status == 501 || status == 503 && code == "SlowDown"
+	return status >= 300 && status < 499 && status != 408 || status == 501
 }
 
 // VersionStamper is a VersionDestination that may let the writer choose IDs and times.
@@ -137,6 +137,8 @@ type VersionStamper interface {
 	CanStamp(ctx context.Context) (bool, error)
 	// ValidVersionID reports whether such a server accepts id in a VersionStamp.
 	ValidVersionID(id string) bool
+	// NewVersionID returns a random ID that such a server accepts.
+	NewVersionID() string
 }
 
 // The retention modes of Object Lock.

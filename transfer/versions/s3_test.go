@@ -34,7 +34,8 @@ func testRepeatedWrites(t *testing.T, s store.VersionDestination, proxy *faults.
 	}{
 		"lost":      {faults.Fault{DropAnswer: true}, store.ErrUncertainWrite, 1},
 		"gateway":   {faults.Fault{Status: 502}, store.ErrUncertainWrite, 0},
-		"throttled": {faults.Fault{Status: 503, Code: "SlowDown"}, nil, 1},
+		"throttled": {faults.Fault{Status: 503, Code: "SlowDown"}, store.ErrUncertainWrite, 0},
+		"rejected":  {faults.Fault{Status: 429}, nil, 1},
 	} {
 		proxy.Replace(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Times: 1, Fault: c.fault})
 		w := s.NewVersion(key, unstamped)

@@ -36,7 +36,8 @@ type Omissions struct {
 	halvings int
 	copies   int64 // the number of objects that would be copied
 
-	settingRequests int64 // requests that a pass needs to read the source bucket's settings
+	kept            store.Features // the features that the job copies
+	settingRequests int64          // requests that a pass needs to read the source bucket's settings
 }
 
 // offer adds a key to the sample if it would be copied, and counts it if it is a skipped link.
@@ -72,7 +73,7 @@ func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
 		o.sample, o.Symlinks = nil, 0
 		return
 	}
-	o.EmptyDirs = work.PreviewedEmptyDirs
+	o.EmptyDirs, o.kept = work.PreviewedEmptyDirs, work.Histories.Features()
 	o.LeftBehind = work.SourceFeatures(ctx).Names()
 	if _, ok := work.Source.(store.BucketInspector); ok {
 		o.settingRequests = maxSettingRequests
@@ -97,6 +98,7 @@ func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
 func (o *Omissions) merge(more *Omissions) {
 	o.Symlinks += more.Symlinks
 	o.copies += more.copies
+	o.kept |= more.kept
 	for _, name := range more.LeftBehind {
 		if !slices.Contains(o.LeftBehind, name) {
 			o.LeftBehind = append(o.LeftBehind, name)
@@ -107,7 +109,7 @@ func (o *Omissions) merge(more *Omissions) {
 // count adds one inspected object.
 func (o *Omissions) count(object *store.Object) {
 	o.Inspected++
-	for _, name := range (object.Features &^ store.FeatureVersions).All() {
+	for _, name := range (object.Features &^ (o.kept | store.FeatureVersions)).All() {
 		if o.Lost == nil {
 			o.Lost = map[string]int64{}
 		}

@@ -2,6 +2,7 @@ package s3
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/xml"
 	"fmt"
 	"net/http"
@@ -94,6 +95,13 @@ var uuidPattern = regexp.MustCompile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}
 // stores the null version as the zero UUID.
 func (s *Store) ValidVersionID(id string) bool {
 	return id == store.NullVersion || uuidPattern.MatchString(id) && strings.Trim(id, "0-") != ""
+}
+
+// NewVersionID implements store.VersionStamper.
+func (s *Store) NewVersionID() string {
+	var b [16]byte
+	_, _ = rand.Read(b[:]) // never fails
+	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
 // checkStamp returns an error unless the server would honor stamp.

@@ -108,7 +108,7 @@ func (s *versionScope) sendCommit(send func() (*http.Response, error)) (*http.Re
 		s.commit.sent = !ok || dial.Op != "dial"
 		return nil, err
 	}
-	s.commit.sent = !store.IsRejection(resp.StatusCode, "")
+	s.commit.sent = !store.IsRejection(resp.StatusCode)
 	s.commit.id = resp.Header.Get(s.header)
 	return resp, nil
 }
