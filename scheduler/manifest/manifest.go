@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -29,12 +28,6 @@ const maxManifestText = 64 << 20
 
 // manifestMark is appended to a line that refers to another manifest.
 const manifestMark = "\tm"
-
-// sharedEncoder returns the encoder of all manifests. Creating one allocates megabytes, which a job
-// with thousands of buckets would otherwise do several times for each bucket.
-var sharedEncoder = sync.OnceValues(func() (*zstd.Encoder, error) {
-	return zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1))
-})
 
 // Encode returns the compressed content of a manifest that lists the given segments, one "hex TAB
 // lines" entry per line. An entry for another manifest continues with "TAB m", which versions
@@ -52,11 +45,10 @@ func Encode(segments []fsm.Segment) ([]byte, error) {
 		}
 		fmt.Fprintf(&text, "%x\t%d%s\n", s.Name, s.Lines, mark)
 	}
-	enc, err := sharedEncoder()
+	data, err := record.Compress(text.Bytes())
 	if err != nil {
-		return nil, fmt.Errorf("start zstd: %w", err)
+		return nil, err
 	}
-	data := enc.EncodeAll(text.Bytes(), nil)
 	if len(data) > record.MaxSegment {
 		return nil, fmt.Errorf("encode manifest of %d segments: %d bytes exceeds the maximum segment size", len(segments), len(data))
 	}
