@@ -85,7 +85,24 @@ func ChangedCredentialTarget(role store.Role, before, now *fsm.Spec) (string, er
 		}
 		return place.changeFrom(old), nil
 	}
-	return "", nil
+	return widenedSelection(role, before.Buckets, now.Buckets), nil
+}
+
+// widenedSelection returns the key whose change may let a parent job use a side's credentials for
+// other buckets than before, or "" if there is none.
+func widenedSelection(role store.Role, before, now fsm.BucketsSpec) string {
+	subset := func(some, all []string) bool {
+		return !slices.ContainsFunc(some, func(pattern string) bool { return !slices.Contains(all, pattern) })
+	}
+	switch {
+	case len(before.Include) > 0 && (len(now.Include) == 0 || !subset(now.Include, before.Include)):
+		return "buckets.include"
+	case !subset(before.Exclude, now.Exclude):
+		return "buckets.exclude"
+	case role == store.RoleDestination && !slices.Equal(before.Rename, now.Rename):
+		return "buckets.rename"
+	}
+	return ""
 }
 
 // changeFrom returns the names of the targets that differ between p and old.

@@ -166,6 +166,7 @@ func TestDeleteLimitsApplyToEachBucket(t *testing.T) {
 	for _, name := range []string{"aaa/key-1", "bbb/key-1", "bbb/key-2"} {
 		s.Write("new.test/"+name, "extra")
 	}
+	time.Sleep(300 * time.Millisecond) // A pass never deletes what was written in the 200 ms before it.
 	s.Run(exitcode.Failed, allBuckets("import", "--set", "delete.mode=apply", "--set", "delete.max=1", "--set", "delete.max_share=100%")...)
 	s.checkObjects("aaa/key-aaa bbb/key-1 bbb/key-2 bbb/key-bbb")
 }
@@ -207,6 +208,14 @@ func TestNodeRunsAParentJob(t *testing.T) {
 	n.Reaches("all", fsm.Succeeded)
 	if d := n.Status("all"); d.Pass != 1 || d.Objects.Skipped != 3 {
 		t.Errorf("after redo, pass %d skipped %d objects, want pass 1 and 3", d.Pass, d.Objects.Skipped)
+	}
+
+	// Stored credentials stay valid for fewer buckets, but not for other ones.
+	n.Run(exitcode.OK, "ctl", "edit", "all", "--set", "buckets.include=aaa,bbb", "--set", "buckets.exclude=bbb")
+	for key, value := range map[string]string{"buckets.include": "ccc", "buckets.exclude": "[]", "buckets.rename": "aaa=zzz"} {
+		if _, errs := n.Run(exitcode.Usage, "ctl", "edit", "all", "--set", key+"="+value); !strings.Contains(errs, key+" changes") {
+			t.Errorf("stderr of the edit of %s = %q, want it to ask for the credentials", key, errs)
+		}
 	}
 	n.Run(exitcode.OK, "ctl", "rm", "all")
 	n.Run(exitcode.Fatal, "ctl", "status", "all~aaa")
