@@ -177,3 +177,17 @@ func TestParentCopiesBucketsInDifferentRegions(t *testing.T) {
 	n.Run(exitcode.OK, "ctl", "report", "all", "--output", filepath.Join(n.Dir, "all.csv"))
 	n.Run(exitcode.OK, "verify-report", filepath.Join(n.Dir, "all.csv"), "--against", server)
 }
+
+func TestRepeatedLocalPassesDoNotApplyLateSettings(t *testing.T) {
+	t.Parallel()
+	p := newRemotePair(t)
+	p.fill(p.src, "aaa", "1")
+	p.check(p.src.SetSetting(t.Context(), "aaa", account.Policy, 1))
+	for _, flag := range []string{"--settle", ""} {
+		p.prints(exitcode.OK, "import old: new: --all-buckets --set buckets.settings=policy "+flag)
+		settings, err := p.dst.ReadSettings(t.Context(), "aaa")
+		if got, want := settings[account.Policy] != "", flag == ""; err != nil || got != want {
+			t.Errorf("after a run with the flag %q, the bucket has a policy: %t (%v), want %t", flag, got, err, want)
+		}
+	}
+}

@@ -188,6 +188,7 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 		return err
 	}
 	f.takeSchedule(j)
+	f.withholdLateSettings(j)
 	a.PrintNotes(args[0], j.Notes)
 	a.PrintNotes("", ignoredKeyNotes(j, f.command))
 	j.Placement = fsm.Placement{}
