@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
@@ -102,6 +103,8 @@ func TestRemoteIsALocationInEveryCommand(t *testing.T) {
 	if err := os.Remove(filepath.Join(m.Src, "d", "9")); err != nil {
 		t.Fatal(err)
 	}
+	// A pass never deletes an object that was just written. The server's times are in whole seconds.
+	time.Sleep(2200 * time.Millisecond)
 	m.Run(exitcode.OK, "sync", m.Src, at, "--yes", "--trash", ".trash/", "--set", "delete.max_share=100%")
 	if out, _ := m.Run(exitcode.OK, "ls", at+"d/"); strings.Contains(out, "9") {
 		t.Errorf("after sync, the remote still has d/9:\n%s", out)
