@@ -29,6 +29,10 @@ const maxManifestText = 64 << 20
 // manifestMark is appended to a line that refers to another manifest.
 const manifestMark = "\tm"
 
+// encodeWindow is the zstd window size in bytes. The default would allocate many megabytes for each
+// manifest, and a parent job writes several for each bucket.
+const encodeWindow = 256 << 10
+
 // Encode returns the compressed content of a manifest that lists the given segments, one "hex TAB
 // lines" entry per line. An entry for another manifest continues with "TAB m", which versions
 // without nested manifests reject. At level 2 and above, the segment's first and last keys follow,
@@ -45,10 +49,12 @@ func Encode(segments []fsm.Segment) ([]byte, error) {
 		}
 		fmt.Fprintf(&text, "%x\t%d%s\n", s.Name, s.Lines, mark)
 	}
-	data, err := record.Compress(text.Bytes())
+	enc, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(encodeWindow))
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("start zstd: %w", err)
 	}
+	defer enc.Close()
+	data := enc.EncodeAll(text.Bytes(), nil)
 	if len(data) > record.MaxSegment {
 		return nil, fmt.Errorf("encode manifest of %d segments: %d bytes exceeds the maximum segment size", len(segments), len(data))
 	}
