@@ -56,6 +56,9 @@ func (g *generator) one(s *State) Command {
 			j := pick(g, s.Jobs())
 			return AbandonPass{Job: j.ID, Nonce: j.Nonce, At: g.stamp}
 		}
+		if s.level >= 2 && g.chance(3) {
+			return g.setBucket(pick(g, s.Jobs()))
+		}
 		if s.level >= 1 && g.chance(40) {
 			return g.scheduled(pick(g, s.Jobs()))
 		}
@@ -147,6 +150,16 @@ func (g *generator) jobCommand(j *Job) Command {
 	limits := SetJobLimits{Job: j.ID, Nonce: nonce, Spec: []byte(`{"version": 2}`), Limits: JobLimits{MaxFailures: int64(g.r.IntN(200)), Bandwidth: g.timetable()}}
 	return pick(g, []Command{start, finish, goOn, retry, g.fold(j), limits,
 		PauseJob{Job: j.ID, Nonce: nonce, Reason: "r", Class: "c", At: g.stamp}})
+}
+
+// setBucket returns a change to the state of a job's destination bucket.
+func (g *generator) setBucket(j *Job) Command {
+	stage := pick(g, []BucketStage{StageCreating, StageReady, StageClosed})
+	b := Bucket{Stage: stage, Revision: j.Revision, Created: g.chance(50)}
+	if j.Bucket != nil {
+		b.Index = j.Bucket.Index
+	}
+	return SetBucket{Job: j.ID, Nonce: j.Nonce, Bucket: b}
 }
 
 // scheduled makes what jobs with schedules see besides.
