@@ -183,7 +183,11 @@ func hunt(dir string, b bug, seed int) error {
 		if finding == nil {
 			return fmt.Errorf("%s: the test failed without a finding, see %s: %w", b.name, log, failed)
 		}
-		fmt.Printf("%s: found after %v%s with %s\n    %.300s\n", b.name, took, sequencesPlayed(out, first), settings,
+		played := ""
+		if b.hunter.pkg == sequences.pkg {
+			played = sequencesPlayed(out, first)
+		}
+		fmt.Printf("%s: found after %v%s with %s\n    %.300s\n", b.name, took, played, settings,
 			strings.Join(strings.Fields(string(finding)), " "))
 		if took <= limit {
 			return nil

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/faults"
+	"github.com/bucketbrigade/brigade/test/s3op"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -25,6 +26,7 @@ type front struct {
 	mu     sync.Mutex // held during each write
 	events events
 	writes int // since the last call of expect
+	puts   int // the writes among those that stored a whole object
 }
 
 func startFront(t *testing.T, s *servers.S3Server) *front {
@@ -40,7 +42,7 @@ func startFront(t *testing.T, s *servers.S3Server) *front {
 func (f *front) expect(e events) (writes int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	writes, f.writes, f.events = f.writes, 0, e
+	writes, f.writes, f.puts, f.events = f.writes, 0, 0, e
 	return writes
 }
 
@@ -76,7 +78,14 @@ func (f *front) write(r *http.Request) *httptest.ResponseRecorder {
 		f.killed <- struct{}{}
 		return nil
 	}
-	if slices.Contains(f.events.lose, f.writes) {
+	// Many writes only set a lock or a setting, so a pass that loses any response also loses the
+	// response to its first object.
+	q := s3op.Parse(r)
+	isPut := q.Op == s3op.PutObject && !q.Query.Has("retention") && !q.Query.Has("legal-hold")
+	if isPut {
+		f.puts++
+	}
+	if slices.Contains(f.events.lose, f.writes) || f.events.lose != nil && isPut && f.puts == 1 {
 		return nil
 	}
 	return response
