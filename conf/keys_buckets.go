@@ -41,12 +41,36 @@ func bucketKeys() []key {
 	}
 }
 
+// flowList matches a list in YAML flow syntax, but not a pattern such as [a-c]*-[0-9].
+var flowList = regexp.MustCompile(`^\[([^\[\]]|\[[^\[\]]*\])*\]$`)
+
+// expandFlow converts a flag's value in YAML flow syntax to a list. An entry of a mapping becomes
+// KEY=VALUE. The YAML parser is not used, because it would take the pattern *-tmp for an alias.
+func (v value) expandFlow() value {
+	text := strings.TrimSpace(v.text)
+	isMapping := strings.HasPrefix(text, "{") && strings.HasSuffix(text, "}")
+	if !v.flag || !isMapping && !flowList.MatchString(text) {
+		v.flag = false
+		return v
+	}
+	expanded := value{at: v.at, kind: list}
+	text = strings.TrimSpace(text[1 : len(text)-1])
+	if text == "" {
+		return expanded
+	}
+	unquote := func(s string) string { return strings.Trim(strings.TrimSpace(s), `"'`) }
+	for item := range strings.SplitSeq(text, ",") {
+		if from, to, ok := strings.Cut(item, ":"); ok && isMapping {
+			item = unquote(from) + "=" + unquote(to)
+		}
+		expanded.items = append(expanded.items, value{at: v.at, text: unquote(item)})
+	}
+	return expanded
+}
+
 // words returns the entries of a list, or the parts of a comma-separated value.
 func (v value) words(allowed string) (words []string, bad *problem) {
-	if v.flag && v.text == "[]" {
-		return nil, nil
-	}
-	texts, bad := v.texts(allowed)
+	texts, bad := v.expandFlow().texts(allowed)
 	for _, text := range texts {
 		for word := range strings.SplitSeq(text, ",") {
 			word = strings.TrimSpace(word)

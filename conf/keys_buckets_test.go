@@ -135,3 +135,23 @@ func TestRandomRenamesAreFound(t *testing.T) {
 		}
 	}
 }
+
+func TestBucketFlagsAcceptFlowSyntax(t *testing.T) {
+	for set, want := range map[string]string{
+		`include=["logs-*"]`:             "logs-*",
+		`exclude=[*-tmp, 'a[0-9]']`:      "*-tmp a[0-9]",
+		`exclude=[a-c]*-[0-9]`:           "[a-c]*-[0-9]",
+		`rename={photos: acme, "a":"b"}`: "a=b photos=acme",
+		`rename={}`:                      "",
+		`settings=["cors", lifecycle]`:   "cors lifecycle",
+	} {
+		j, err := assigned("buckets.all=true", "buckets."+set)
+		if err != nil {
+			t.Fatalf("--set buckets.%s: %v, want no error", set, err)
+		}
+		b := j.Buckets
+		if got := strings.Join(slices.Concat(b.Include, b.Exclude, b.Rename, b.Settings), " "); got != want {
+			t.Errorf("--set buckets.%s gives %q, want %q", set, got, want)
+		}
+	}
+}

@@ -37,6 +37,14 @@ const (
 	OutcomeNotCompared = "not compared" // Brigade cannot read the setting from this kind of store
 )
 
+// Parts of BucketSetting.Reason that summaries recognize.
+const (
+	// ReasonNotRequested starts the reason of a setting that the job was never asked to copy.
+	ReasonNotRequested = "not requested"
+	// ReasonPublic ends the reason of a copied policy that allows requests from anyone.
+	ReasonPublic = "grants public access"
+)
+
 // maxBucketSettings is the maximum length of Bucket.Settings.
 const maxBucketSettings = 32
 
@@ -56,6 +64,8 @@ type Bucket struct {
 	// CreatedBy is the latest creation time, by the destination's clock, that the job's bucket can
 	// have. A bucket with a later time has replaced it. 0 means unknown.
 	CreatedBy int64 `json:"created_by,omitempty" level:"2"`
+	// Untagged is set once the job has run without preserve.tags since it created the bucket.
+	Untagged bool `json:"untagged,omitempty" level:"2"`
 	// Final is set in StageClosing if the pass has succeeded and no further pass is planned.
 	Final bool `json:"final,omitempty" level:"2"`
 	// Settings omits the settings that neither bucket has.
@@ -99,6 +109,9 @@ func (s *State) setBucket(old *Job, c SetBucket) error {
 		return ErrOutdated
 	}
 	b.Index, b.Settings = s.index, nil
+	if old.Bucket != nil && old.Bucket.Intent == b.Intent {
+		b.Untagged = old.Bucket.Untagged
+	}
 	for _, v := range c.Bucket.Settings {
 		v.Name, v.Outcome, v.Reason, v.Digest = truncate(v.Name), truncate(v.Outcome), truncate(v.Reason), truncate(v.Digest)
 		b.Settings = append(b.Settings, v)
@@ -107,6 +120,21 @@ func (s *State) setBucket(old *Job, c SetBucket) error {
 	job.Bucket = &b
 	s.putJob(job)
 	return nil
+}
+
+// markUntagged sets Bucket.Untagged if a job starts or resumes without preserve.tags. The caller
+// must own job. old is its previous state, or nil.
+func markUntagged(old, job *Job) {
+	if old == nil || job.State != Running || job.Bucket == nil || !job.Bucket.Created || job.Bucket.Untagged {
+		return
+	}
+	if old.State == Running && old.Revision == job.Revision {
+		return
+	}
+	if string(objectOf(objectOf(job.Spec)["preserve"])["tags"]) != "true" {
+		job.Bucket = clone(job.Bucket)
+		job.Bucket.Untagged = true
+	}
 }
 
 // BucketClosing reports whether the job's pass waits for the last work on its bucket.
@@ -174,17 +202,12 @@ func (s *State) beginClosing(old, ended *Job) bool {
 }
 
 // needsClosing reports whether there are settings to compare or to apply, or whether a later pass
-// will write settings and needs the bucket's creation time for that.
+// may write settings and needs the bucket's creation time for that.
 func (b *Bucket) needsClosing(jobType string, spec BucketsSpec) bool {
 	if jobType == TypeVerify {
 		return len(spec.Settings) > 0
 	}
-	if jobType != TypeCopy || !b.Created {
-		return false
-	}
-	late := slices.ContainsFunc(LateSettings(), spec.Wants)
-	retry := slices.ContainsFunc(b.Settings, func(v BucketSetting) bool { return v.Retry })
-	return b.Final && late || b.CreatedBy == 0 && (late || retry)
+	return jobType == TypeCopy && b.Created
 }
 
 // endClosing fails a verify job whose bucket settings differ. It also resets the stage, so that a

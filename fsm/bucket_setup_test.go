@@ -58,12 +58,13 @@ func TestBucketIsPreparedBeforeEachPass(t *testing.T) {
 		got = append(got, b.job("j").BucketUnprepared())
 	}
 	b.runBucketPass(false)
+	b.must(b.setBucketTo(Bucket{Stage: StageClosed, Pass: 1, Created: true}), FinishPass{Job: "j", Nonce: testNonce, Pass: 1, At: b.now()})
 	got = append(got, b.job("j").BucketUnprepared())
 	if want := []bool{true, true, false, true}; !slices.Equal(got, want) {
 		t.Errorf("BucketUnprepared() when submitted, creating, ready and finished = %v, want %v", got, want)
 	}
-	if j := b.job("j"); j.State != Succeeded || !j.Bucket.Created {
-		t.Errorf("job is %s with %+v, want succeeded with a created bucket", j.State, j.Bucket)
+	if j := b.job("j"); j.State != Succeeded || !j.Bucket.Created || !j.Bucket.Untagged {
+		t.Errorf("job is %s with %+v, want succeeded with a created, untagged bucket", j.State, j.Bucket)
 	}
 }
 

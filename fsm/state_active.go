@@ -35,6 +35,7 @@ func (s *State) putJob(job *Job) {
 // storeJob is like putJob, but leaves the job's parent and children as they are.
 func (s *State) storeJob(job *Job) {
 	old := s.jobs[job.ID]
+	markUntagged(old, job)
 	s.jobs[job.ID] = job
 	if job.Child != nil && (old == nil || old.Child != job.Child) {
 		s.indexChild(job, true)

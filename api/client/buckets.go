@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
 )
@@ -55,6 +56,19 @@ func (b *Bucket) HasSetting(outcome string) bool {
 // maxBucketExamples is the maximum length of each list in a BucketSummary.
 const maxBucketExamples = 10
 
+// BucketNames counts the buckets that have some property.
+type BucketNames struct {
+	Count int64    `json:"count"`
+	First []string `json:"first"` // The first 10 names at the source.
+}
+
+func (n *BucketNames) add(b *Bucket) {
+	n.Count++
+	if len(n.First) < maxBucketExamples {
+		n.First = append(n.First, b.Name)
+	}
+}
+
 // BucketSummary summarizes the buckets of a job that copies all buckets.
 type BucketSummary struct {
 	Total       int64            `json:"total"`             // Number of buckets, excluding those that have vanished.
@@ -68,6 +82,12 @@ type BucketSummary struct {
 	FirstNotCopied []Bucket `json:"first_settings_not_copied,omitempty"` // The first 10 of those buckets, by name.
 	Adapted        int64    `json:"settings_adapted,omitempty"`          // Number of buckets with a setting that was adapted.
 	Differing      int64    `json:"settings_differ,omitempty"`           // In a verify job, the number of buckets with a setting that differs.
+
+	Pending BucketNames `json:"settings_pending,omitzero"` // Buckets with a setting that waits for the last pass.
+	// Unmatched is like NotCopied, but ignores the settings that the job was never asked to copy.
+	Unmatched BucketNames `json:"settings_unmatched,omitzero"`
+	Public    BucketNames `json:"public,omitzero"`   // Buckets to which the job has copied a public policy.
+	Vanished  BucketNames `json:"vanished,omitzero"` // Buckets that no longer exist at the source.
 	// Warnings describes the entries of buckets.include and buckets.rename that matched no bucket.
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -79,6 +99,7 @@ func (s *BucketSummary) Add(b *Bucket) {
 	}
 	s.States[string(b.State)]++
 	if b.State == fsm.BucketVanished {
+		s.Vanished.add(b)
 		return
 	}
 	s.Total++
@@ -102,6 +123,15 @@ func (s *BucketSummary) Add(b *Bucket) {
 	}
 	if b.HasSetting(fsm.OutcomeDiffers) {
 		s.Differing++
+	}
+	if b.HasSetting(fsm.OutcomePending) {
+		s.Pending.add(b)
+	}
+	if slices.ContainsFunc(b.NotCopied(), func(v BucketSetting) bool { return !strings.HasPrefix(v.Reason, fsm.ReasonNotRequested) }) {
+		s.Unmatched.add(b)
+	}
+	if slices.ContainsFunc(b.Settings, func(v BucketSetting) bool { return strings.HasSuffix(v.Reason, fsm.ReasonPublic) }) {
+		s.Public.add(b)
 	}
 }
 

@@ -36,7 +36,9 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 		Job: j, Spec: spec, Retry: a.retry, Commit: commit,
 		Source:      bucketsetup.Side{Store: src.Store, At: s.Source.At, WrapError: s.Source.WrapError},
 		Destination: bucketsetup.Side{Store: dst, At: to.At, WrapError: to.WrapError},
-		ListBuckets: func(ctx context.Context) ([]store.Bucket, error) { return a.ListBuckets(ctx, to) },
+		ListBuckets: func(ctx context.Context) ([]store.Bucket, error) {
+			return a.BucketLists.List(ctx, j, func() ([]store.Bucket, error) { return a.ListBuckets(ctx, to) })
+		},
 		Exists: func(ctx context.Context) (bool, error) {
 			status, err := a.statusOf(ctx, to, dst)
 			if status.Problem != "" {
@@ -45,4 +47,19 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 			return status.State == BucketExists, to.WrapError(err)
 		},
 	})
+}
+
+// BucketListCache is the type of Env.BucketLists.
+type BucketListCache = bucketsetup.ListCache
+
+// PreviewSettings calls bucketsetup.Preview for the open stores of a job that creates buckets.
+func (a *Env) PreviewSettings(ctx context.Context, open *OpenedSides, s Sides, spec fsm.Spec, creates bool) []string {
+	if !spec.Buckets.Create {
+		return nil
+	}
+	return bucketsetup.Preview(ctx, bucketsetup.Config{
+		Spec: spec, Retry: a.retry,
+		Source:      bucketsetup.Side{Store: open.source.Store, At: s.Source.At, WrapError: s.Source.WrapError},
+		Destination: bucketsetup.Side{Store: open.Destination.Store, At: s.Destination.At, WrapError: s.Destination.WrapError},
+	}, creates)
 }

@@ -60,16 +60,20 @@ type filterDescription struct {
 	KeysFrom string `json:"keys_from,omitempty"`
 }
 
-// bucketsDescription always has the keys whose defaults depend on other keys.
+// bucketsDescription always has create, whose default depends on other keys. It omits settings
+// that have their default, so that they follow an edit of create.
 type bucketsDescription struct {
 	fsm.BucketsSpec
 	Create   bool     `json:"create"`
-	Settings []string `json:"settings"`
+	Settings []string `json:"settings,omitzero"`
 }
 
 func describeBuckets(b fsm.BucketsSpec) *bucketsDescription {
 	if !b.All && !b.Create && len(b.Settings) == 0 {
 		return nil
+	}
+	if b.Create && slices.Equal(b.Settings, fsm.EarlySettings()) || !b.Create && len(b.Settings) == 0 {
+		return &bucketsDescription{b, b.Create, nil}
 	}
 	return &bucketsDescription{b, b.Create, append([]string{}, b.Settings...)}
 }

@@ -28,6 +28,8 @@ type Env struct {
 	Remotes Remotes
 	// RejectLookalikes turns the warning about a new local path that looks like a remote into an error.
 	RejectLookalikes bool
+	// BucketLists saves requests when many buckets are set up. It may be nil.
+	BucketLists *BucketListCache
 	Diagnostics
 
 	Warnings io.Writer // receives warnings about likely mistakes; nil discards them

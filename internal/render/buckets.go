@@ -71,13 +71,40 @@ func BucketLines(j *client.Job, listCommand string) (lines []string) {
 	if s.Adapted > 0 {
 		lines = append(lines, "settings of "+display.Plural(s.Adapted, "bucket", "buckets")+" were adapted")
 	}
+	lines = appendNames(lines, "settings are pending until the last pass", s.Pending)
+	lines = appendNames(lines, "now public at the destination", s.Public)
+	lines = appendNames(lines, "vanished from the source, and kept at the destination", s.Vanished)
 	for _, warning := range s.Warnings {
 		lines = append(lines, "warning: "+display.Printable(warning))
 	}
-	if s.Failed+s.NotCopied+s.Adapted > 0 && listCommand != "" {
+	if s.Failed+s.NotCopied+s.Adapted+s.Pending.Count > 0 && listCommand != "" {
 		lines = append(lines, "to list all buckets: "+listCommand)
 	}
 	return lines
+}
+
+// SettingsWarnings returns the warnings about bucket settings for a user who does not see the report.
+func SettingsWarnings(j *client.Job, listCommand string) []string {
+	s := j.Buckets
+	if s == nil {
+		s = &client.BucketSummary{}
+		if j.Bucket != nil {
+			s.Add(j.Bucket)
+		}
+	}
+	return appendNames(nil, "bucket settings were not copied (see "+listCommand+")", s.Unmatched)
+}
+
+// appendNames appends a line that names some buckets, unless there are none.
+func appendNames(lines []string, label string, names client.BucketNames) []string {
+	if names.Count == 0 {
+		return lines
+	}
+	line := label + ": " + display.Printable(strings.Join(names.First, ", "))
+	if more := names.Count - int64(len(names.First)); more > 0 {
+		line += " and " + humanize.Comma(more) + " more"
+	}
+	return append(lines, line)
 }
 
 func appendMore(lines []string, n int64) []string {

@@ -116,7 +116,7 @@ var leftBehindText = map[string]string{
 	"older versions":   "the source has versioning enabled, but only the current version of each object is copied",
 	"retention":        "the source supports object locking, but retention periods are not copied",
 	"legal hold":       "the source supports legal holds, but holds are not copied",
-	"website redirect": "the source hosts a website, but its configuration and redirects are not copied",
+	"website redirect": "the source hosts a website, but the redirects of individual objects are not copied",
 }
 
 // PrintLeftBehind prints the features of the source bucket that a job does not copy.

@@ -50,6 +50,7 @@ func (e *Env) With(change func(*term.App)) *Env {
 // prints warnings to its terminal.
 func (e *Env) Jobs() *job.Env {
 	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.Remotes(), Warnings: cmp.Or(e.Warnings, e.Err), Notes: e.Err}
+	env.BucketLists = &job.BucketListCache{}
 	env.Diagnostics = e.diagnostics
 	if e.logFile != "" {
 		env.Own = &store.Guard{}

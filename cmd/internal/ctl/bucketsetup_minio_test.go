@@ -32,3 +32,23 @@ func TestSettingsMoveBetweenMinIOAndVersityGW(t *testing.T) {
 		checkOutcomes(t, d, "versioning:copied, object_lock:copied, "+c.want)
 	}
 }
+
+func TestMinIOPolicyThatUsesTagsNeedsThemInEveryPass(t *testing.T) {
+	b, server := treetest.NewBench(t), servers.StartMinIO(t)
+	src, dst := useServer(b, "SRC", server), useServer(b, "DST", server)
+	src.add("old", account.Unversioned)
+	src.publish("old", `"Condition":{"StringNotEquals":{"s3:ExistingObjectTag/class":"secret"}},`)
+	const tags, policy = "--set=preserve.tags=true", "--set=buckets.settings=policy"
+	args := func(to string, more ...string) []string {
+		return append([]string{"copy", src.url("old"), dst.url(to), "--create-bucket"}, more...)
+	}
+	checkOutcomes(t, b.Document(exitcode.OK, args("untagged", policy)...), "policy:not copied")
+	checkOutcomes(t, b.Document(exitcode.OK, args("untagged", policy, tags)...), "policy:not copied")
+	if got := dst.settings("untagged")[account.Policy]; got != "" {
+		t.Errorf("the bucket with untagged copies has the policy %s, want none", got)
+	}
+	b.Run(exitcode.OK, args("tagged", tags)...)
+	checkOutcomes(t, b.Document(exitcode.OK, args("tagged", policy, tags)...), "policy:adapted")
+	b.Run(exitcode.Fatal, args("tagged")...)
+	checkOutcomes(t, b.Document(exitcode.OK, args("tagged", tags)...), "policy:adapted")
+}

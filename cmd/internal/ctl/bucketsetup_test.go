@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -164,4 +165,65 @@ func TestLateSettingsFollowDeletionsAndSnapshots(t *testing.T) {
 	}
 	snapshot := append([]string{"copy", src.url("old"), dst.url("past"), "--at", "2020-01-01T00:00:00Z"}, flags...)
 	checkOutcomes(t, b.Document(exitcode.OK, snapshot...), "policy:adapted")
+}
+
+// publish lets anyone read a bucket. condition holds further fields of the statement, or is "".
+func (s setupServer) publish(bucket, condition string) {
+	s.t.Helper()
+	policy := `{"Version":"2012-10-17","Statement":[{` + condition +
+		`"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::` + bucket + `/*"}]}`
+	_, err := s.S3.PutBucketPolicy(s.t.Context(), &s3.PutBucketPolicyInput{Bucket: &bucket, Policy: &policy})
+	s.must(err)
+}
+
+func TestPublicPoliciesAreReported(t *testing.T) {
+	b := treetest.NewBench(t)
+	src, dst := useServer(b, "SRC", servers.StartVersityGW(t)), useServer(b, "DST", servers.StartVersityGW(t))
+	src.add("open", account.Unversioned)
+	src.publish("open", "")
+	src.must(src.CreateBucket(t.Context(), "there", account.Unversioned))
+	dst.add("there", account.Unversioned)
+	dst.publish("there", "")
+	expect := func(command string, parts ...string) {
+		t.Helper()
+		out, errs := b.Run(exitcode.OK, append(strings.Fields(command), src.url(""), dst.url(""), "--all-buckets")...)
+		for _, part := range parts {
+			if !strings.Contains(out+errs, part) {
+				t.Errorf("%s printed\n%s\nwant %q in it", command, out+errs, part)
+			}
+		}
+	}
+	const all = " --set=buckets.settings=all"
+	expect("plan"+all, "open: would get a public policy", "there: the destination bucket has a public policy")
+	expect("copy -q", "warning: bucket settings were not copied", "): there\n")
+	expect("copy --settle"+all, "pending until the last pass: open")
+	if got := dst.settings("open")[account.Policy]; got != "" {
+		t.Errorf("after --settle, the bucket has the policy %s, want none", got)
+	}
+	expect("copy"+all, "now public at the destination: open")
+
+	_, err := src.S3.DeleteBucketPolicy(t.Context(), &s3.DeleteBucketPolicyInput{Bucket: new("open")})
+	src.must(err)
+	_, err = src.S3.DeleteBucket(t.Context(), &s3.DeleteBucketInput{Bucket: new("there")})
+	src.must(err)
+	expect("copy", "open  policy: it differs", "kept at the destination: there")
+	expect("copy" + all)
+	if got := dst.settings("open")[account.Policy]; got != "" {
+		t.Errorf("after its removal at the source, the policy is %s, want none", got)
+	}
+}
+
+func TestDefaultSettingsFollowAnEditOfCreate(t *testing.T) {
+	n := treetest.StartNode(t)
+	src, dst := useServer(n.Bench, "SRC", servers.StartVersityGW(t)), useServer(n.Bench, "DST", servers.StartVersityGW(t))
+	src.add("locked", account.Locked, account.Tags)
+	n.Run(exitcode.OK, "ctl", "add", src.url(""), dst.url(""), "--all-buckets", "--set=id=a", "--set=buckets.create=false", "-y")
+	n.Reaches("a", fsm.Failed)
+	n.Run(exitcode.OK, "ctl", "edit", "a", "--set=buckets.create=true")
+	n.Run(exitcode.OK, "ctl", "retry", "a")
+	n.Reaches("a", fsm.Succeeded)
+	if diff := cmp.Diff(src.settings("locked"), dst.settings("locked")); diff != "" {
+		t.Errorf("settings (-source +destination):\n%s", diff)
+	}
+	n.Run(exitcode.OK, "ctl", "edit", "a", "--set=buckets.create=false")
 }

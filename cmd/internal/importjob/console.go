@@ -85,6 +85,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	}
 	c.warnUnmatched(c.flags, r.Unmatched)
 	c.flags.namesLeftOut = c.warnLeftOut(c.flags, result.NonObjects(), r.Summary.Filtered[store.ReasonSymlink])
+	c.warnSettings(r)
 	c.hintAtFailures(result)
 	if j.State == fsm.Paused {
 		const format = "%s is paused: %s; its state is saved, so run the same command to resume"
@@ -116,6 +117,16 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 		return false, exitcode.Reported(exitcode.Failed)
 	}
 	return false, exitcode.Reported(exitCodeOf(j))
+}
+
+// warnSettings warns about bucket settings that were not copied, if --quiet hides the report.
+func (c *console) warnSettings(r *render.Report) {
+	if !c.flags.quiet || r.Type != fsm.TypeCopy {
+		return
+	}
+	for _, warning := range render.SettingsWarnings(&r.Job, r.BucketsHint) {
+		c.Warnf("%s", warning)
+	}
 }
 
 // print writes the keys of a list job, followed by the report as JSON or text.

@@ -143,18 +143,6 @@ func (f *importFlags) takeSchedule(j *conf.Job) {
 	}
 }
 
-// withholdLateSettings removes the bucket settings that belong after the last pass from a copy that
-// repeats. Such a job has no schedule in its state, so each pass would count as the last.
-func (f *importFlags) withholdLateSettings(j *conf.Job) {
-	isLate := func(name string) bool { return slices.Contains(fsm.LateSettings(), name) }
-	if !f.repeats() || j.Type != fsm.TypeCopy || !slices.ContainsFunc(j.Buckets.Settings, isLate) {
-		return
-	}
-	j.Buckets.Settings = slices.DeleteFunc(slices.Clone(j.Buckets.Settings), isLate)
-	f.notes = append(f.notes, conf.Note{Key: "buckets.settings", Text: "lifecycle, retention, policy and website " +
-		"are not applied while passes repeat; a final run with a single pass applies them"})
-}
-
 // repeats reports whether the flags ask for more than one pass.
 func (f *importFlags) repeats() bool { return f.follow || f.every != 0 || f.settle }
 

@@ -188,7 +188,6 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 		return err
 	}
 	f.takeSchedule(j)
-	f.withholdLateSettings(j)
 	a.PrintNotes(args[0], j.Notes)
 	a.PrintNotes("", ignoredKeyNotes(j, f.command))
 	j.Placement = fsm.Placement{}
@@ -207,6 +206,7 @@ func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 	im, err := importer.New(ctx, env, j, f.withTrail(j.Type, importer.Options{
 		StateDir: f.stateDir, Restart: f.restart, RelativeSince: f.relativeSince, OutageTimeout: f.outageTimeout,
 		Signals: a.Signals, ArchivedEvery: a.ArchivedEvery, RetryAfter: a.RetryAfter, ConfirmDeletions: f.confirm,
+		Repeats: f.repeats(),
 		Limits: machine.Limits{
 			Concurrency: f.concurrency, ExplicitConcurrency: f.changed("concurrency") || f.changed("transfers"),
 			Memory: f.memoryBytes, AutoMemory: f.memory == machine.Auto,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -32,17 +33,18 @@ func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.Bu
 	// The policy is last, because it may deny the job's own requests.
 	names := append(fsm.EarlySettings(), fsm.SettingLifecycle, fsm.SettingRetention, fsm.SettingWebsite, fsm.SettingPolicy)
 	for _, name := range names {
-		c := &settingCopy{setup: s, name: name, due: final || !isLate(name)}
-		if i := slices.IndexFunc(s.state.Settings, func(v fsm.BucketSetting) bool { return v.Name == name }); i >= 0 {
-			c.last = s.state.Settings[i]
-		}
+		c := &settingCopy{setup: s, name: name, due: final || !isLate(name), last: s.lastOutcome(name)}
 		outcome := c.last
 		switch {
 		case final && !(isLate(name) && s.wants(name)):
+		case name == fsm.SettingPolicy && !s.state.Created && s.exposesSource(ctx):
+			outcome = c.outcome(fsm.OutcomeNotCopied, onlyDestinationPublic)
 		case s.wants(name):
 			outcome, err = c.run(ctx)
 		case c.last.Digest == "":
 			outcome = c.unrequested(ctx)
+		default:
+			outcome, err = c.recheck(ctx)
 		}
 		if err != nil {
 			return nil, err
@@ -52,6 +54,14 @@ func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.Bu
 		}
 	}
 	return outcomes, nil
+}
+
+// lastOutcome returns the stored outcome of a setting, or the zero value if there is none.
+func (s *setup) lastOutcome(name string) fsm.BucketSetting {
+	if i := slices.IndexFunc(s.state.Settings, func(v fsm.BucketSetting) bool { return v.Name == name }); i >= 0 {
+		return s.state.Settings[i]
+	}
+	return fsm.BucketSetting{}
 }
 
 // settingCopy copies one setting. Its methods return the zero outcome if there is nothing to report,
@@ -96,6 +106,9 @@ func (c *settingCopy) matched() fsm.BucketSetting {
 	case c.change != "":
 		v.Outcome = fsm.OutcomeAdapted
 	}
+	if c.state.Created && c.name == fsm.SettingPolicy && setting.IsPublic(c.want) {
+		v.Reason = strings.TrimPrefix(v.Reason+"; "+fsm.ReasonPublic, "; ")
+	}
 	return v
 }
 
@@ -107,7 +120,35 @@ func (c *settingCopy) unrequested(ctx context.Context) fsm.BucketSetting {
 	if v, err := c.readSource(ctx, c.name); err != nil || !v.IsSet() { // The job does not need the permission.
 		return fsm.BucketSetting{}
 	}
-	return c.outcome(fsm.OutcomeNotCopied, "not requested; add "+c.name+" to buckets.settings")
+	return c.outcome(fsm.OutcomeNotCopied, fsm.ReasonNotRequested+"; add "+c.name+" to buckets.settings")
+}
+
+// recheck compares a setting that an earlier pass wrote and that this pass does not request.
+func (c *settingCopy) recheck(ctx context.Context) (fsm.BucketSetting, error) {
+	source, err := c.readSource(ctx, c.name)
+	if err != nil {
+		return c.failed(sourceUnreadable, err)
+	}
+	got, err := c.readDestination(ctx, c.name)
+	if err != nil {
+		return c.failed(destinationUnreadable, err)
+	}
+	c.want, c.change, err = c.adapt(c.name, source)
+	reason := "it differs from the source's"
+	switch {
+	case err == nil && got.Digest == c.want.Digest:
+		return c.matched(), nil
+	case !got.IsSet():
+		reason = "only the source has it"
+	case !source.IsSet():
+		reason = "it differs: it was removed at the source, but still applies at the destination"
+	}
+	if got.Digest == c.last.Digest && c.state.Created {
+		reason += "; add " + c.name + " to buckets.settings to update it"
+	}
+	v := c.outcome(fsm.OutcomeNotCopied, reason)
+	v.Retry = c.last.Retry
+	return v, nil
 }
 
 func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
@@ -144,10 +185,8 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 	if sent && c.last.Outcome == fsm.OutcomeNotCopied {
 		return c.last, nil
 	}
-	if err := c.checkOwner(ctx); err != nil {
-		return fsm.BucketSetting{}, err
-	}
 	_, removable := setting.Removal(c.name)
+	untagged := c.checkTags(c.name, c.want)
 	var reason string
 	switch {
 	case !c.state.Created && c.state.Intent != 0:
@@ -160,6 +199,8 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 		reason = "the source no longer has it, but it cannot be removed"
 	case c.name == fsm.SettingRetention && !c.wants(fsm.SettingObjectLock):
 		reason = "requires object_lock in buckets.settings" // Writing it would enable Object Lock for good.
+	case untagged != nil:
+		reason = untagged.Error()
 	case !c.due:
 		v := c.outcome(fsm.OutcomePending, "applied after the last pass")
 		v.Retry = c.last.Retry

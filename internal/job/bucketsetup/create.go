@@ -156,8 +156,14 @@ func (s *setup) checkOwner(ctx context.Context) error {
 	return nil
 }
 
-// recordCreationLimit sets state.CreatedBy to the destination's current time, if that is known.
+// recordCreationLimit sets state.CreatedBy to the destination's current time, if that is known. It
+// follows all of the job's writes, because the listed creation time changes with the objects at
+// versitygw, and with the settings at Amazon S3
+// (https://docs.aws.amazon.com/goto/WebAPI/s3-2006-03-01/Bucket).
 func (s *setup) recordCreationLimit(ctx context.Context) error {
+	if !s.state.Created {
+		return nil
+	}
 	var now time.Time
 	err := s.Retry(ctx, func() (err error) {
 		now, err = s.Destination.Store.Check(ctx)

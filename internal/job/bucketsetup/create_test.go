@@ -4,6 +4,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -143,4 +145,15 @@ func TestOtherProvidersCreateBuckets(t *testing.T) {
 			r.checkState(bucket, job.BucketExists)
 		})
 	}
+}
+
+func TestBucketThatIsReplacedWithinSecondsIsNotConfigured(t *testing.T) {
+	r := newRig(t, account.Unversioned, "policy")
+	r.spec.Buckets.Settings = nil
+	r.expect("PUT", "")
+	later := time.Now().Add(4 * time.Second) // versitygw lists this as the creation time.
+	r.must(os.Chtimes(filepath.Join(r.server.Dir, "new"), later, later))
+	r.expect("", "")
+	r.spec.Buckets.Settings = []string{"policy"}
+	r.expect("", "policy:not copied")
 }

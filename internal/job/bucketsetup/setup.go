@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -78,27 +77,24 @@ func (s *setup) prepare(ctx context.Context) error {
 	if err := s.ensureBucket(ctx); err != nil {
 		return err
 	}
-	retries := slices.ContainsFunc(s.state.Settings, func(v fsm.BucketSetting) bool { return v.Retry })
-	if retries || slices.ContainsFunc(fsm.LateSettings(), s.Spec.Buckets.Wants) {
-		if err := s.checkOwner(ctx); err != nil {
-			return err
-		}
-		// versitygw reports the time of the last write as the creation time, so the limit is recorded
-		// again after the pass.
-		s.state.CreatedBy = 0
+	if err := s.checkOwner(ctx); err != nil {
+		return err
+	}
+	if err := s.checkInstalledPolicy(ctx); err != nil {
+		return err
 	}
 	outcomes, err := s.copySettings(ctx, false)
 	if err == nil {
 		err = s.checkRequired(outcomes)
 	}
 	if err != nil {
-		if s.state.Stage == fsm.StageCreating && s.state.Created {
-			return errors.Join(err, s.commit(ctx)) // The next attempt need not guess who created it.
+		if s.state.Stage == fsm.StageCreating && s.state.Created { // The next attempt need not guess who created it.
+			return errors.Join(err, s.recordCreationLimit(ctx), s.commit(ctx))
 		}
 		return err
 	}
 	s.state.Settings, s.state.Pass = outcomes, s.Job.Pass+1
-	return nil
+	return s.recordCreationLimit(ctx)
 }
 
 // checkRequired returns an error if the job's bucket lacks a setting that the job cannot run
@@ -117,7 +113,6 @@ func (s *setup) checkRequired(outcomes []fsm.BucketSetting) error {
 // close ends a pass of a copy job. After the last pass, it applies the remaining settings.
 func (s *setup) close(ctx context.Context) (err error) {
 	if s.state.Final {
-		s.ownerChecked = true // by prepare, before this pass
 		s.state.Settings, err = s.copySettings(ctx, true)
 		if err != nil {
 			return err

@@ -17,6 +17,11 @@ func (im *Importer) setUpBucket(ctx context.Context, j *fsm.Job, commit protocol
 	if err != nil {
 		return err
 	}
+	if im.opts.Repeats && j.BucketClosing() { // The state has no schedule, so it takes each pass for the last.
+		j = new(*j)
+		j.Bucket = new(*j.Bucket)
+		j.Bucket.Final = false
+	}
 	return im.env.SetUpBucket(ctx, j, ends, spec, commit)
 }
 

@@ -26,6 +26,9 @@ import (
 
 // Options configures an Importer.
 type Options struct {
+	// Repeats is set if further passes will follow. Late bucket settings then stay pending.
+	Repeats bool
+
 	StateDir      string // "" means the user's state directory
 	Limits        machine.Limits
 	Restart       bool             // discard the job's state and restart from scratch

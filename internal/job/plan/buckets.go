@@ -25,6 +25,8 @@ type Bucket struct {
 	Create      bool   `json:"create"` // the job would create the destination bucket
 	// Problem is the reason why the bucket would fail. Its objects are then not counted.
 	Problem string `json:"problem,omitempty"`
+	// Notes describes the settings that would expose or delete the copied objects.
+	Notes []string `json:"notes,omitempty"`
 
 	Source Amount `json:"source"` // all objects in the source bucket
 	Copy   Amount `json:"copy"`
@@ -42,6 +44,8 @@ type BucketPlan struct {
 	Buckets []Bucket `json:"buckets,omitempty"`
 	// CreateBucket is the destination bucket that a single-bucket job would create, or "".
 	CreateBucket string `json:"create_bucket,omitempty"`
+	// BucketNotes is Bucket.Notes for a single-bucket job.
+	BucketNotes []string `json:"bucket_notes,omitempty"`
 	// Histories counts the versions and locks in all buckets. It is nil if the job handles no versions.
 	Histories *history.Survey `json:"histories,omitempty"`
 }
@@ -104,7 +108,7 @@ func surveyBuckets[T any](
 			if err != nil {
 				buckets[i].Problem = display.OneLine(err.Error())
 			} else {
-				buckets[i].Create, results[i] = child.creates != "", result
+				buckets[i].Create, buckets[i].Notes, results[i] = child.creates != "", child.notes, result
 			}
 			return context.Cause(ctx)
 		})

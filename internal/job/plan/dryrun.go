@@ -130,7 +130,7 @@ func (s *Survey) DryRun(ctx context.Context, stored *fsm.Job) (*DryRun, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.CreateBucket = s.creates
+	p.CreateBucket, p.BucketNotes = s.creates, s.notes
 	p.Delete.decide(s.spec(), stored)
 	if s.Resumes {
 		p.Resumes = &ResumedPass{Pass: stored.Pass, ToDelete: max(stored.Counts.ToDelete-stored.Counts.Deleted, 0)}

@@ -157,7 +157,7 @@ func (s *Survey) forecast(ctx context.Context, c capacity) (*forecaster, error) 
 	if err != nil {
 		return nil, err
 	}
-	f.CreateBucket = s.creates
+	f.CreateBucket, f.BucketNotes = s.creates, s.notes
 	return f, exitcode.FatalOrNil(f.finish(ctx))
 }
 

@@ -41,6 +41,7 @@ type Survey struct {
 
 	unordered store.Role // the store whose listing order ended the last walk; "" if none did
 	creates   string     // the destination bucket, if it is missing and the job would create it
+	notes     []string   // see Bucket.Notes
 
 	// These fields are set only in the survey of one bucket of a job with buckets.all.
 	childSpec *fsm.Spec
@@ -133,6 +134,7 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 			err = exitcode.FatalError(fmt.Errorf("close stores: %w", closeErr))
 		}
 	}()
+	s.notes = env.PreviewSettings(stop.Soft, open, s.Sides, spec, s.creates != "")
 	work, err := env.TransferJob(stop.Soft, open, s.Sides, spec, nil)
 	if err == nil && s.Prepare != nil {
 		err = s.Prepare(stop.Soft, work, open.Preflight())

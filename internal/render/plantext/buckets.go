@@ -18,6 +18,9 @@ func printBuckets(out *render.Printer, p *plan.BucketPlan, kind string) {
 	if p.CreateBucket != "" {
 		out.Line("bucket %s would be created", display.Printable(p.CreateBucket))
 	}
+	for _, note := range p.BucketNotes {
+		out.Line("bucket: %s", display.Printable(note))
+	}
 	if len(p.Buckets) == 0 {
 		return
 	}
@@ -56,6 +59,11 @@ func printBuckets(out *render.Printer, p *plan.BucketPlan, kind string) {
 		summary += ", of which " + humanize.Comma(created) + " would be created"
 	}
 	out.Line("%s", summary)
+	for _, b := range p.Buckets {
+		for _, note := range b.Notes {
+			out.Line("  %s: %s", render.BucketName(b.Name, b.Destination), display.Printable(note))
+		}
+	}
 }
 
 // printBucketProblems lists the buckets that would fail.

@@ -17,7 +17,7 @@ func (s *Store) BucketExists(ctx context.Context) (bool, error) {
 }
 
 // CreateBucket implements store.BucketCreator (see BucketService.Put in bucket.go of Tencent's SDK).
-// The endpoint determines the region.
+// We believe that the endpoint determines the region.
 func (s *Store) CreateBucket(ctx context.Context, _ store.BucketOptions) error {
 	r := wire.Request{Op: store.OpCreateBucket, Method: http.MethodPut, Bucket: true}
 	if s.opts.manyZones {

@@ -21,7 +21,8 @@ func (s *Store) BucketExists(ctx context.Context) (bool, error) {
 }
 
 // CheckBucketName implements store.BucketNameChecker
-// (https://cloud.google.com/storage/docs/buckets#naming).
+// (https://cloud.google.com/storage/docs/buckets#naming). The rules are our belief, and have not
+// been checked against that page or the service.
 func (s *Store) CheckBucketName() error {
 	if strings.HasPrefix(s.Bucket, "goog") || strings.Contains(s.Bucket, "google") {
 		return fmt.Errorf(`invalid bucket name %q: it cannot start with "goog" or contain "google"`, s.Bucket)

@@ -17,7 +17,7 @@ func (s *Store) BucketExists(ctx context.Context) (bool, error) {
 }
 
 // CreateBucket implements store.BucketCreator (see PutBucket in oss/api_op_bucket.go of Alibaba's
-// SDK). The endpoint determines the region.
+// SDK). We believe that the endpoint determines the region.
 func (s *Store) CreateBucket(ctx context.Context, _ store.BucketOptions) error {
 	_, err := s.Calls.Discard(ctx, wire.Request{Op: store.OpCreateBucket, Method: http.MethodPut, Bucket: true})
 	return err

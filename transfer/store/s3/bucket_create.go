@@ -16,7 +16,8 @@ import (
 var _ store.BucketCreator = (*Store)(nil)
 
 // The rules for the names of new buckets
-// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucketnamingrules.html).
+// (https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucketnamingrules.html). We believe, but
+// have not confirmed, that --table-s3 is reserved and that servers reject a hyphen next to a dot.
 var (
 	newBucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
 	reservedByAWS = regexp.MustCompile(`^(xn--|sthree-|amzn-s3-demo-)|(-s3alias|--ol-s3|\.mrap|--table-s3)$`)
@@ -69,7 +70,7 @@ func (s *Store) CreateBucket(ctx context.Context, opts store.BucketOptions) erro
 	err := create(`<CreateBucketConfiguration xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><LocationConstraint>` +
 		html.EscapeString(s.region) + `</LocationConstraint></CreateBucketConfiguration>`)
 	if !s.aws && store.CodeOf(err) == "InvalidLocationConstraint" {
-		// The server's locations are not named like its signing region, so the endpoint decides.
+		// We believe that such a server takes the location from the endpoint.
 		return create("")
 	}
 	return err
