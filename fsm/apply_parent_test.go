@@ -404,6 +404,10 @@ func TestSettledParentLetsItsChildrenApplyLateSettings(t *testing.T) {
 	b.startBuckets(2, "created", "existed")
 	b.must(SetBucket{Job: "p~created", Nonce: testNonce, Bucket: Bucket{Stage: StageReady, Revision: b.index, Created: true, CreatedBy: 1}})
 	b.finishChild("created", 1)
+	closed := *b.child("created").Bucket
+	closed.Stage = StageClosed
+	b.must(SetBucket{Job: "p~created", Nonce: testNonce, Bucket: closed})
+	b.finishChild("created", 0)
 	b.finishChild("existed", 1)
 	b.checkBuckets("created:succeeded existed:succeeded")
 

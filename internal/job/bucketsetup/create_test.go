@@ -80,6 +80,7 @@ func TestBucketIsCreatedInTheRegionOfItsURL(t *testing.T) {
 	r := newRig(t, account.Unversioned)
 	r.sides.Destination.At.Options.Set("region", "eu-west-1")
 	r.once("HEAD", http.NotFound)
+	r.once("GET encoding-type=url&list-type=2&max-keys=1&prefix", refuse(http.StatusForbidden, "AccessDenied"))
 	r.once("PUT", func(_ http.ResponseWriter, req *http.Request) {
 		const want = "<LocationConstraint>eu-west-1</LocationConstraint>"
 		if body, _ := io.ReadAll(req.Body); !strings.Contains(string(body), want) {
