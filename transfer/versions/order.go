@@ -99,7 +99,8 @@ func mayBeGrouped(entries []store.Version) bool {
 	for i := 1; i < len(entries); i++ {
 		if entries[i].Marker != entries[i-1].Marker {
 			changes++
-			proven = isLater(&entries[i-1], &entries[i])
+			// The listed time of a superseded entry may be later than that of its successor.
+			proven = !entries[i].Latest && Written(&entries[i-1]).After(latestTime(&entries[i]))
 		}
 	}
 	return changes == 1 && !proven
