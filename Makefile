@@ -24,7 +24,7 @@ API_BASE := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4
 TEST    := env -u AWS_CA_BUNDLE go run ./tools/times -file $(TIMES) -- -vet=off
 # These tests run the program as child processes. The race detector would only slow them down, and
 # other packages already test the same code with it. make race runs them with the race detector.
-DRIVERS := ./test/chaos ./test/cluster ./test/deploy ./test/e2e ./test/histories ./test/install ./test/matrix ./test/oracle/play ./test/rclone ./test/released
+DRIVERS := ./test/chaos ./test/cluster ./test/deploy ./test/e2e ./test/histories ./test/install ./test/matrix ./test/oracle/buckets ./test/oracle/play ./test/rclone ./test/released
 # Packages that start no goroutines, and CPU-bound tests named TestHeavy..., most of which run in
 # simulated time. The race detector would make them up to 30 times slower.
 SERIAL  := ./cmd/internal/tree/allocs ./conf/... ./fsm ./notify ./tally ./transfer/listformat

@@ -32,7 +32,8 @@ func applicationLayers() [][]string {
 
 		{"internal/job/inventory"},
 
-		{"internal/process", "internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger", "internal/job/bucketsetup/setting", "internal/job/selection"},
+		{"internal/process", "internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger",
+			"internal/job/bucketsetup/setting", "internal/job/selection"},
 
 		{"internal/job/bucketsetup", "internal/remote", "internal/replica", "internal/sshhost"},
 

@@ -33,7 +33,7 @@ func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) er
 	provider, known := a.Stores[at.Scheme]
 	switch {
 	case at.Scheme == "file" || at.Scheme == store.ListScheme:
-		return errors.New("buckets.all (--all-buckets) requires an object store, such as s3://?endpoint=HOST or REMOTE:")
+		return errors.New("buckets.all (--all-buckets) requires an object store, such as REMOTE: or s3://?endpoint=HOST")
 	case at.Bucket != "" || at.Path != "":
 		return errors.New("buckets.all (--all-buckets) requires a location without a bucket; select buckets with buckets.include")
 	case known && role == store.RoleSource && provider.ListBuckets == nil:

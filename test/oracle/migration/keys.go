@@ -74,7 +74,7 @@ func (b *bucketJudge) pairEntries(key string, entries []Entry, source, destinati
 	expired := len(b.Past[[2]string{b.name, key}]) - len(source)
 	for _, e := range entries {
 		hidesVersion := len(from) > 0 && !from[len(from)-1].Marker
-		valid := true
+		var valid bool
 		switch e.State {
 		case "surplus":
 			expired--
