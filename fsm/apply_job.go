@@ -295,7 +295,7 @@ func (s *State) redoJob(old *Job, c RedoJob) error {
 	}
 	job := s.redone(old, c.At)
 	if c.Paused {
-		job.State, job.Reason, job.Class = Paused, "started from scratch, to begin when it is continued", OperatorClass
+		job.State, job.Reason, job.Class = Paused, "started afresh, to begin when it is continued", OperatorClass
 	}
 	if job.IsParent() {
 		s.redoParent(job)
