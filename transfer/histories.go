@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/limit"
@@ -26,13 +27,18 @@ func (job *Job) withHistories(requests request.Client) request.Client {
 	return requests.WithStores(history.NewKeys(job.Histories.Source), history.NewKeys(job.Histories.Destination))
 }
 
-// awaitLateWrites delays a task that replays histories and had a previous owner.
+// awaitLateWrites delays a task that replays histories if its previous owner, or an unfinished pass,
+// may still have writes in flight.
 func (e *taskEnv) awaitLateWrites(ctx context.Context) error {
 	writes := e.job.Type == TypeCopy && (e.task.Kind == Range || e.task.Kind == List)
-	if e.job.Histories == nil || !e.task.Takeover || !writes {
+	if e.job.Histories == nil || !writes || !e.task.Takeover && e.job.Carried == nil {
 		return nil
 	}
-	return limit.UntilStopping(ctx, e.lease, func(ctx context.Context) error { return e.engine.Sleep(ctx, history.TakeoverDelay) })
+	delay := history.TakeoverDelay
+	if !e.task.Takeover {
+		delay -= time.Since(e.job.Histories.Opened)
+	}
+	return limit.UntilStopping(ctx, e.lease, func(ctx context.Context) error { return e.engine.Sleep(ctx, delay) })
 }
 
 func (e *taskEnv) newReplay(engine *versionEngine) *history.Replay {

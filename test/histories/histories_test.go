@@ -33,7 +33,8 @@ func runCases(t *testing.T, src, dst *servers.S3Server, keepsIDs bool) {
 		"differing history":         differingHistory,
 		"expired versions":          expiredVersions,
 		"equal content":             equalContent,
-		"write in flight at a kill": writeInFlight,
+		"write in flight at a kill": func(w *world) { writeInFlight(w) },
+		"restart after a kill":      func(w *world) { writeInFlight(w, "--restart") },
 		"single deleted object":     singleDeletedObject,
 		"markers in a row":          markersInARow,
 		"null versions":             nullVersions,
@@ -192,14 +193,14 @@ func equalContent(w *world) {
 	w.wantStates("key", "surplus present copied")
 }
 
-func writeInFlight(w *world) {
+func writeInFlight(w *world, flags ...string) {
 	w.create(account.Enabled, account.Enabled)
 	w.src.write("key", "a-")
 	run, release := w.startBlocked(s3op.DeleteObject, faults.Fault{Reset: true})
 	run.Kill()
 	close(release)
 	began := time.Now()
-	w.run(0, "copy")
+	w.run(0, "copy", flags...)
 	if took := time.Since(began); took < history.TakeoverDelay {
 		w.Errorf("the resumed copy took %v, want it to wait %v for the killed one's writes", took, history.TakeoverDelay)
 	}

@@ -48,8 +48,10 @@ func (a *aligner) compare(ctx context.Context, s, d *store.Version) (difference 
 // is not positive if d may be the later one.
 func (a *aligner) lead(d, s *store.Version) time.Duration {
 	from, to := versions.Written(s).Truncate(time.Millisecond), versions.Written(d)
-	// versitygw gives a null version a new time when it stops being current.
-	if s.ID == store.NullVersion && !s.Latest || from.IsZero() || to.IsZero() {
+	// versitygw, which lists versions in whole seconds, gives a null entry a new time when it stops
+	// being current.
+	redated := s.ID == store.NullVersion && !s.Latest && (s.Marker || s.ModTime.Nanosecond() == 0)
+	if redated || from.IsZero() || to.IsZero() {
 		return 0
 	}
 	lead := from.Sub(to)

@@ -33,6 +33,7 @@ func TestReplayAppendsOnlyToAMatchingHistory(t *testing.T) {
 		{name: "replaced null version that kept its ID", src: "aM", dst: "Na", old: [2]int{1, 2}, want: "spc"},
 		{name: "replacement already copied", src: "aM", dst: "anm", old: [2]int{1, 2}, want: "psp"},
 		{name: "null version with its earlier content", src: "A", dst: "ab", suspended: true, old: [2]int{0, 2}, want: "ssc"},
+		{name: "the same after versioning was enabled", src: "Az", dst: "aba", old: [2]int{0, 2}, want: "sspc"},
 		{name: "expired version with equal content", src: "a", dst: "aba", old: [2]int{0, 2}, want: "ssp"},
 
 		{name: "copy older than its source", src: "aa", dst: "aa", old: [2]int{1, 2}},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -18,6 +19,8 @@ type Stores struct {
 	// Locks is set if the job preserves locks and the source bucket has Object Lock. Both stores
 	// then implement store.VersionLocker.
 	Locks bool
+	// Opened is when this node opened the stores, which it does for each pass.
+	Opened time.Time
 
 	probing sync.Mutex // held while the destination is asked whether it keeps version IDs
 }
@@ -32,7 +35,7 @@ func OpenSource(ctx context.Context, source store.Source, locks bool) (*Stores, 
 	if err != nil {
 		return nil, err
 	}
-	s := &Stores{Source: versioned, SourceState: state}
+	s := &Stores{Source: versioned, SourceState: state, Opened: time.Now()}
 	if locks {
 		s.Locks, err = hasObjectLock(ctx, source)
 	}
