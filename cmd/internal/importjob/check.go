@@ -65,12 +65,13 @@ func (c *console) adviseRepair(p *render.Printer, j *fsm.Job) {
 	if c.flags.command != checkCommand || j.State == fsm.Paused {
 		return
 	}
-	if j.Counts.Extra > 0 {
+	spec, err := job.DecodeSpec(j)
+	if j.Counts.Extra > 0 && spec.Versions != fsm.VersionsAll {
 		p.Line("")
 		p.Line("a repair keeps the objects that exist only at the destination; brigade sync deletes them,")
 		p.Line("except for symbolic links and other protected objects, which you must remove yourself")
 	}
-	if spec, err := job.DecodeSpec(j); err != nil || !canRepair(&spec) {
+	if err != nil || !canRepair(&spec) {
 		return
 	}
 	if n := importer.Repairable(j); n > 0 && !c.flags.repair {
