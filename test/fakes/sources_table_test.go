@@ -21,7 +21,7 @@ var sources = map[string]map[string]string{
 		"https://www.alibabacloud.com/help/en/oss/developer-reference/getobject": "304 NotModified, 400 InvalidTargetType, 403 InvalidObjectState, 404 SymlinkTargetNotExist",
 		"https://www.alibabacloud.com/help/en/oss/developer-reference/putobject": "400 InvalidEncryptionAlgorithmError",
 		"https://www.alibabacloud.com/help/en/oss/user-guide/0048-00000401":      "400 PublicEndpointForbidden",
-		believed: "400 IncompleteBody, 400 InvalidTag, 400 NotSymlink, 403 InvalidSecurityToken",
+		believed: "400 IncompleteBody, 400 InvalidTag, 400 NotSymlink, 403 InvalidSecurityToken, 404 NoSuchVersion, 405 MethodNotAllowed",
 		own:      "500 InternalError, 501 NotImplemented",
 	},
 	"cos": {
@@ -33,7 +33,7 @@ var sources = map[string]map[string]string{
 			"404 NoSuchTagSet, 404 NoSuchUpload, 405 RestoreNonArchiveObject, 409 RestoreAlreadyInProgress, 412 PreconditionFailed, any InvalidRange",
 		"https://www.tencentcloud.com/document/product/436/57456": "403 DownloadForbidden",
 		"https://cloud.tencent.com/document/product/436/102489":   "403 PathStyleDomainForbidden",
-		believed: "404 NoSuchEncryptionConfiguration, 409 FileAlreadyExists",
+		believed: "404 NoSuchEncryptionConfiguration, 404 NoSuchVersion, 405 MethodNotAllowed, 409 FileAlreadyExists",
 		own:      "500 InternalError, 501 NotImplemented",
 	},
 	"bos": {
