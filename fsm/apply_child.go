@@ -14,11 +14,11 @@ const parentClass = "parent"
 // the leader's commands for the pass of a running child are allowed.
 func checkChildCommand(child *Job, c jobCommand) error {
 	switch c := c.(type) {
-	case FoldSegments, CarryEvidence, FinishPass, SetBucket:
+	case FoldSegments, CarryEvidence, FinishPass, SetBucket, DispatchChanges:
 		return nil
 	case StartPass, FixPlaces:
 	case PauseJob:
-		if c.Class == "" || c.Class == OperatorClass || c.Class == WindowClass {
+		if !c.isFailure() {
 			return ErrChildJob
 		}
 	default:
@@ -28,6 +28,11 @@ func checkChildCommand(child *Job, c jobCommand) error {
 		return ErrJobState
 	}
 	return nil
+}
+
+// isFailure reports whether a pause is caused by an error, and not by an operator or a time window.
+func (c PauseJob) isFailure() bool {
+	return c.Class != "" && c.Class != OperatorClass && c.Class != WindowClass
 }
 
 // withChild returns a copy of a child with the given part in its parent's pass.
@@ -97,12 +102,18 @@ func (s *State) putParent(job *Job) {
 }
 
 // trackFamily is called when job has replaced old. It keeps a parent's totals equal to the sums of
-// its children, and notes the parents whose children may have to be started, stopped or updated.
+// its children, and notes the jobs whose children or followers may have to be started, stopped or
+// updated.
 func (s *State) trackFamily(old, job *Job) {
 	switch {
+	case job.IsFollower():
 	case old == nil:
-	case job.IsParent():
-		if edited := !bytes.Equal(old.Spec, job.Spec); edited || old.State != job.State {
+		if job.Limits.Watch.Enabled() {
+			s.markFamily(job.Root(), false)
+		}
+	case job.IsParent(), job.Parent == "" && (job.Watch != nil || job.Limits.Watch.Enabled()):
+		edited := !bytes.Equal(old.Spec, job.Spec)
+		if edited || old.State != job.State || old.Pass != job.Pass || old.Incarnation != job.Incarnation {
 			s.markFamily(job.ID, edited)
 		}
 	case job.Parent != "":
@@ -134,6 +145,7 @@ func (s *State) reconcileFamilies(c Command) {
 	for _, id := range slices.Sorted(maps.Keys(s.changedFamilies)) {
 		if parent := s.jobs[id]; parent != nil {
 			s.reconcile(parent, s.changedFamilies[id], at)
+			s.reconcileWatch(s.jobs[id], at)
 		}
 	}
 	clear(s.changedFamilies)

@@ -103,13 +103,13 @@ func (s *State) finishTask(job *Job, t *Task) {
 // finishRelist resolves a cut after its range has been listed again. If the new listing matches the
 // objects that the cut's tasks saw, the source changed after the scan, and the scan's count is
 // corrected. Otherwise the listings are unreliable, and the range is abandoned and recorded as a
-// LostRange.
+// LostRange. The listings of a watched source that keeps changing are not expected to agree.
 func (s *State) finishRelist(job *Job, t *Task, cut *Cut) {
 	if cut == nil {
 		job.TasksDone++
 		return
 	}
-	if sameListing(cut, t.Objects, t.Bytes, t.Digest) {
+	if sameListing(cut, t.Objects, t.Bytes, t.Digest) || s.sourceIsLive(job) {
 		job.TasksDone++
 		// Clamp the totals at zero, in case the scan put more into its cuts than it reported as
 		// listed.

@@ -108,6 +108,7 @@ func (s *State) abandonPass(old *Job, c AbandonPass) error {
 		State: Failed, Reason: "the pass was abandoned", Abandoned: true, Unseen: true,
 		Places: old.Places, Origin: old.Origin, Past: old.pastPasses(), Carried: s.backlog(old, true), Ledger: s.nextLedger(old),
 		Buckets: old.newBuckets(), Parent: old.Parent, Child: old.Child, Bucket: s.nextBucket(old),
+		Watch: old.Watch, Deletions: old.Deletions,
 	}
 	job.Limits.Delete = old.HeldUntilNow()
 	s.dropTasks(old.ID)

@@ -75,13 +75,14 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	}
 	job.LeftBehind, job.Ledger = c.LeftBehind, s.nextLedger(old)
 	job.Unordered, job.Bucket = old.Unordered.next(), s.nextBucket(old)
+	job.Watch, job.Deletions, job.ProtectSince = old.Watch, old.Deletions, s.jobs[old.Root()].Cutover().Ready
 	if old.Parent != "" {
 		job.Parent, job.Child = old.Parent, &Child{Bucket: old.Child.Bucket, State: BucketRunning, Began: true}
 	}
 	if old.RestoredPass >= c.Pass {
 		job.RestoredPass = old.RestoredPass
 	}
-	if !job.Limits.Schedule.IsZero() {
+	if job.Limits.recurs() && job.Parent == "" {
 		job.inheritPassStats(old)
 	}
 	if old.State != Pending {
@@ -122,6 +123,7 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 		return err
 	}
 	job := clone(old)
+	job.Live = s.sourceIsLive(job)
 	if s.beginDeletes(job, c.At) || s.beginFinishing(job, c) {
 		s.putJob(job)
 		return nil
@@ -133,7 +135,7 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	job.State, job.Reason, job.Class = Succeeded, "", ""
 	// Below level 1, objects that changed every time they were read are counted separately and do
 	// not fail the pass.
-	changed := s.level >= 1 && job.Counts.Changed > 0
+	changed := s.level >= 1 && job.missedChanges() > 0
 	if job.Counts.Failed > 0 || job.TasksLost > 0 || changed {
 		job.State, job.RetryAt = Failed, max(c.RetryAt, 0)
 		if job.Awaited() > 0 && job.Awaiting == 0 {
@@ -156,6 +158,7 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 		return nil
 	}
 	s.endClosing(job)
+	job.endWatchedPass()
 	job.updateRestState()
 	s.putJob(job)
 	s.notifyPassEnd(job)
@@ -280,6 +283,9 @@ func (s *State) removeJob(old *Job, c RemoveJob) error {
 	if old.State == Running {
 		return ErrJobState
 	}
+	for _, follower := range s.Followers(old) {
+		s.dropFollower(follower)
+	}
 	s.dropChildren(old.ID)
 	s.dropTasks(old.ID)
 	s.dropJob(old.ID)
@@ -311,7 +317,7 @@ func (s *State) redone(old *Job, at int64) *Job {
 		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority, Revision: old.Revision,
 		State: Pending, Submitted: old.Submitted, Incarnation: old.Incarnation + 1, Redone: at, Origin: old.Origin,
 		Ledger: s.nextLedger(old), Buckets: old.newBuckets(), Parent: old.Parent, Child: old.Child,
-		Bucket: s.nextBucket(old),
+		Bucket: s.nextBucket(old), Watch: old.restartedWatch(0, at), Deletions: old.Deletions,
 	}
 	if s.level >= 1 {
 		job.Carried = s.backlog(old, true)

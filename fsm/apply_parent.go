@@ -93,12 +93,12 @@ func (s *State) startParent(old *Job, c StartPass) error {
 		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority,
 		Revision: old.Revision, Submitted: old.Submitted, Incarnation: old.Incarnation, Redone: old.Redone,
 		State: Running, Pass: c.Pass, Started: c.At, PassClock: c.At, Past: old.pastPasses(), Settled: old.Settled,
-		Buckets: &Buckets{Parallel: c.Buckets.Parallel},
+		Buckets: &Buckets{Parallel: c.Buckets.Parallel}, Watch: old.Watch, ProtectSince: old.Cutover().Ready,
 	}
 	for _, warning := range c.Buckets.Warnings {
 		job.Buckets.Warnings = append(job.Buckets.Warnings, truncate(warning))
 	}
-	if !job.Limits.Schedule.IsZero() {
+	if job.Limits.recurs() {
 		job.inheritPassStats(old)
 	}
 	s.retireChildren(old, c.At)
@@ -197,6 +197,7 @@ func (s *State) finishParent(old *Job, c FinishPass) {
 		job.Reason = fmt.Sprintf("all source buckets are empty, although an earlier pass listed %d objects", job.PrevListed)
 	}
 	job.NextAt, job.Settled = max(c.NextAt, 0), job.Settled || c.Settled
+	job.endWatchedPass()
 	job.updateRestState()
 	s.putJob(job)
 	s.notifyPassEnd(job)

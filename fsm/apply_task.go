@@ -8,7 +8,7 @@ import (
 func (s *State) assignTasks(c AssignTasks) error {
 	for _, g := range c.Grants {
 		t := s.tasks[g.Task]
-		if t == nil || t.Leased() || g.Node == "" || len(g.Node) > maxName || s.jobs[t.Job].State != Running {
+		if t == nil || t.Leased() || g.Node == "" || len(g.Node) > maxName || s.jobs[t.Job].State != Running || s.WaitsForChanges(t) {
 			// The leader can tell from the epochs which grants took effect.
 			continue
 		}
@@ -44,7 +44,7 @@ func (s *State) failTask(c FailTask) error {
 	if err != nil {
 		return err
 	}
-	if s.level >= 2 && (c.Class == SourceOrderClass || c.Class == DestinationOrderClass) {
+	if s.level >= 2 && (c.Class == SourceOrderClass || c.Class == DestinationOrderClass) && t.Changes == nil {
 		s.failUnordered(t, c)
 		return nil
 	}
@@ -97,7 +97,7 @@ func (s *State) splitTask(c SplitTask) error {
 		// The new task inherits the earlier grants. The current lease holder has not worked past
 		// the split point, but earlier holders may have.
 		Grants: t.Grants - 1,
-		Parts:  t.Parts.withCheckpoint(nil),
+		Parts:  t.Parts.withCheckpoint(nil), Changes: t.Changes,
 	}
 	switch t.Kind {
 	case ListTask, PartsTask:

@@ -153,7 +153,7 @@ func (j *Job) BucketUnprepared() bool {
 
 // wantsBucket reports whether the spec asks to create the bucket or to handle its settings.
 func (j *Job) wantsBucket() bool {
-	if !bytes.Contains(j.Spec, []byte(`"buckets"`)) { // Most specs need not be decoded.
+	if j.IsFollower() || !bytes.Contains(j.Spec, []byte(`"buckets"`)) { // Most specs need not be decoded.
 		return false
 	}
 	spec := bucketsOf(j.Spec)
@@ -191,7 +191,7 @@ func (s *State) beginClosing(old, ended *Job) bool {
 		b = clone(old.Bucket)
 	}
 	b.Index, b.Stage = s.index, StageClosing
-	b.Final = ended.State == Succeeded && (root.Limits.Schedule.IsZero() || root.Settled)
+	b.Final = ended.State == Succeeded && root.inLastPass()
 	if !b.needsClosing(old.Type, bucketsOf(old.Spec)) {
 		return false
 	}

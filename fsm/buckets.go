@@ -143,7 +143,8 @@ func (s *State) allChildren(parent string) []*Job {
 	return nil
 }
 
-// AllJobs returns the jobs and their children. It omits the children of the job named except.
+// AllJobs returns the jobs and their children. It omits followers, and the children of the job named
+// except.
 func (s *State) AllJobs(except string) []*Job {
 	var all []*Job
 	for _, job := range s.Jobs() {
@@ -186,6 +187,9 @@ func (set *memberSet) update(m member, present bool) {
 
 // indexChild updates the index for a child that was stored or, if exists is false, removed.
 func (s *State) indexChild(job *Job, exists bool) {
+	if job.IsFollower() {
+		return
+	}
 	f := s.families[job.Parent]
 	if f == nil {
 		f = &family{}

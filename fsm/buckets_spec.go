@@ -91,7 +91,7 @@ func withoutSecrets(spec []byte) json.RawMessage {
 // its stores can be opened even if it is not running. It returns any other job unchanged.
 func (s *State) WithSecrets(job *Job) *Job {
 	parent := s.jobs[job.Parent]
-	if parent == nil {
+	if parent == nil || job.IsFollower() {
 		return job
 	}
 	job = clone(job)

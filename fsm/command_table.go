@@ -67,6 +67,12 @@ func (ResealRemote) Type() Type     { return 53 }
 func (CarryEvidence) Type() Type    { return 54 }
 func (ListBuckets) Type() Type      { return 55 }
 func (SetBucket) Type() Type        { return 56 }
+func (SetFeed) Type() Type          { return 57 }
+func (QueueChanges) Type() Type     { return 58 }
+func (TrimChanges) Type() Type      { return 59 }
+func (DispatchChanges) Type() Type  { return 60 }
+func (CollectChanges) Type() Type   { return 61 }
+func (StepCutover) Type() Type      { return 62 }
 
 // commandKind describes one type of command: its number, the level that introduced it, and how to
 // decode and apply it.
@@ -126,6 +132,12 @@ var commands = byNumber([]commandKind{
 	sinceLevel(2, onJob((*State).carryEvidence)),
 	sinceLevel(2, onJob((*State).listBuckets)),
 	sinceLevel(2, onJob((*State).setBucket)),
+	sinceLevel(2, onJob((*State).setFeed)),
+	sinceLevel(2, onJob((*State).queueChanges)),
+	sinceLevel(2, onJob((*State).trimChanges)),
+	sinceLevel(2, onJob((*State).dispatchChanges)),
+	sinceLevel(2, onJob((*State).collectChanges)),
+	sinceLevel(2, onJob((*State).stepCutover)),
 })
 
 func byNumber(kinds []commandKind) map[Type]commandKind {
@@ -171,7 +183,13 @@ func (c RetryJob) target() (string, []byte)     { return c.Job, c.Nonce }
 func (c SetJobLimits) target() (string, []byte) { return c.Job, c.Nonce }
 func (c StartPass) target() (string, []byte)    { return c.Job, c.Nonce }
 
-func (c CarryEvidence) target() (string, []byte) { return c.Job, c.Nonce }
+func (c SetFeed) target() (string, []byte)         { return c.Job, c.Nonce }
+func (c QueueChanges) target() (string, []byte)    { return c.Job, c.Nonce }
+func (c TrimChanges) target() (string, []byte)     { return c.Job, c.Nonce }
+func (c DispatchChanges) target() (string, []byte) { return c.Job, c.Nonce }
+func (c CollectChanges) target() (string, []byte)  { return c.Job, c.Nonce }
+func (c StepCutover) target() (string, []byte)     { return c.Job, c.Nonce }
+func (c CarryEvidence) target() (string, []byte)   { return c.Job, c.Nonce }
 
 // onJob looks up a command's job and passes it to apply. A job with the same ID but a different
 // nonce does not match.
@@ -182,10 +200,15 @@ func onJob[C jobCommand](apply func(*State, *Job, C) error) func(*State, C) erro
 		if job == nil || !bytes.Equal(job.Nonce, nonce) {
 			return ErrNoJob
 		}
-		if job.Parent != "" {
-			if err := checkChildCommand(job, c); err != nil {
-				return err
-			}
+		var err error
+		switch {
+		case job.IsFollower():
+			err = s.checkFollowerCommand(job, c)
+		case job.Parent != "":
+			err = checkChildCommand(job, c)
+		}
+		if err != nil {
+			return err
 		}
 		return apply(s, job, c)
 	}

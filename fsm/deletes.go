@@ -81,6 +81,9 @@ func (j *Job) blocked(level int) int64 {
 // created any. The first call creates the deletion tasks, provided that all deletions are allowed.
 // A later call creates tasks that retry the keys that failed with BlockedClass.
 func (s *State) beginDeletes(job *Job, at int64) bool {
+	if job.Deleting == 0 {
+		job.RecentDeletions = s.recentDeletions(job, at)
+	}
 	switch {
 	case !job.Limits.Delete.Apply:
 		return false
@@ -95,6 +98,7 @@ func (s *State) beginDeletes(job *Job, at int64) bool {
 		at = max(at, job.Retried)
 	}
 	job.Deleting = at
+	job.countDeletions(job.Counts.ToDelete, at)
 	for _, seg := range job.ToDelete {
 		s.addTask(job, &Task{Kind: ListTask, Segment: &seg, EndLine: seg.Lines, Delete: true})
 	}
@@ -152,7 +156,7 @@ func (j *Job) whyNoneMayBeDeleted(level int) string {
 	switch {
 	case c.ToDelete == 0 || j.Deleting != 0:
 		return ""
-	case c.Failed-j.blocked(level)+c.Changed+j.TasksLost > 0:
+	case c.Failed-j.blocked(level)+j.missedChanges()+j.TasksLost > 0:
 		return "the pass has failures, so what it found is not certain"
 	case c.Found() == c.Filtered+c.Vanished:
 		return "the source has no object that the job is about"
@@ -169,6 +173,8 @@ func (j *Job) exceededDeleteBound(level int) string {
 		held = min(held, max(l.MaxHeld, c.ToDelete))
 	}
 	switch {
+	case j.RecentDeletions > 0 && l.Apply:
+		return DeleteBudget{l, j.RecentDeletions, held + j.RecentDeletions}.Exceeded(c.ToDelete)
 	case c.ToDelete > l.Max:
 		return fmt.Sprintf("%d objects would go, more than delete.max: %d", c.ToDelete, l.Max)
 	case float64(c.ToDelete)*100 > l.Percent*float64(held):

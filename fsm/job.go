@@ -184,6 +184,23 @@ type Job struct {
 
 	// Bucket is set once a job with buckets.create or buckets.settings has examined its destination bucket.
 	Bucket *Bucket `json:"bucket,omitempty" level:"2"`
+
+	// Watch is set for a submitted job that watches its source, or once did.
+	Watch *Watch `json:"watch,omitempty" level:"2"`
+	// Owner is set for a follower, whose Parent is the watching job. It is the ID of the job whose
+	// changes the follower applies: the watching job or one of its children.
+	Owner string `json:"owner,omitempty" level:"2"`
+	// ChangeRecords holds the records of the changes that were applied since this pass began, oldest
+	// first. The next pass adds them to the Ledger.
+	ChangeRecords []Segment `json:"change_records,omitempty" level:"2"`
+	// Deletions counts the recent deletions of a watching job, by passes and by its follower.
+	Deletions []HourCount `json:"deletions,omitempty" level:"2"`
+	// RecentDeletions is the number of earlier deletions that count against this pass's limits.
+	RecentDeletions int64 `json:"recent_deletions,omitempty" level:"2"`
+	// Live is set if the objects in Counts.Changed are left to the job's watch.
+	Live bool `json:"live,omitempty" level:"2"`
+	// ProtectSince is Cutover.Ready for a pass that started after it, and 0 otherwise.
+	ProtectSince int64 `json:"protect_since,omitempty" level:"2"`
 }
 
 // Places identifies the directories that a job uses. It is needed for paths, which may resolve
@@ -224,6 +241,15 @@ type JobLimits struct {
 	StopAfter StopAfter `json:"stop_after,omitzero" level:"1"`
 
 	Placement Placement `json:"placement,omitzero" level:"2"`
+	Watch     WatchSpec `json:"watch,omitzero" level:"2"`
+}
+
+// missedChanges returns the number of objects that kept changing, and that need another pass.
+func (j *Job) missedChanges() int64 {
+	if j.Live {
+		return 0
+	}
+	return j.Counts.Changed
 }
 
 // ArchivedClass is the error class of objects that must be restored from an archive before they can

@@ -77,7 +77,9 @@ func (m *Machine) PrepareRestored(r Restoration) (paused []string, err error) {
 		if s.pauseRestored(job, r) {
 			paused = append(paused, id)
 		}
+		job.Watch = job.restartedWatch(job.Pass, r.Saved)
 		s.putJob(job)
+		s.reconcileWatch(job, r.Saved)
 	}
 	clear(s.changedFamilies) // No parent is running, and all children have been stopped.
 	return paused, s.applyRecorded(Recorded{Event: r.Event})
@@ -137,7 +139,7 @@ func (s *State) distrustDestination(job *Job, saved int64) {
 	if job.State == Canceled || job.State == Succeeded && !job.Scheduled() {
 		return
 	}
-	s.distrustPasses(job, saved, job.Pass == 0 || job.NextAt != 0 || !job.Limits.Schedule.IsZero())
+	s.distrustPasses(job, saved, job.Pass == 0 || job.NextAt != 0 || job.Limits.recurs())
 }
 
 // distrustPasses implements distrustDestination. morePasses is set if the former cluster may have

@@ -73,10 +73,13 @@ func (j *Job) Rests() bool { return j.State == Waiting || j.State == Succeeded |
 func (j *Job) passCompleted() bool { return !j.Abandoned && (j.Rests() || j.Held != nil) }
 
 // Scheduled reports whether the job is between passes and has another pass coming, even if the
-// leader has not set its start time yet.
+// leader has not set its start time yet. A watching job always has.
 func (j *Job) Scheduled() bool {
-	return j.Rests() && (j.NextAt != 0 || !j.Limits.Schedule.IsZero() && !j.Settled)
+	return j.Rests() && (j.NextAt != 0 || j.Watching() || !j.Limits.Schedule.IsZero() && !j.ScheduleEnded())
 }
+
+// ScheduleEnded reports whether the job's schedule starts no more passes.
+func (j *Job) ScheduleEnded() bool { return j.Settled || j.Cutover().Stage != "" }
 
 // PastPass summarizes a completed pass. It is used to forecast the duration of later passes.
 type PastPass struct {
@@ -145,12 +148,12 @@ func (s *State) planPass(old *Job, c PlanPass) error {
 }
 
 // updateRestState switches a successful job between Succeeded and Waiting, depending on whether
-// another pass is planned.
+// another pass is planned or the job is watching.
 func (j *Job) updateRestState() {
 	switch {
-	case j.State == Succeeded && j.NextAt != 0:
+	case j.State == Succeeded && (j.NextAt != 0 || j.Watching()):
 		j.State = Waiting
-	case j.State == Waiting && j.NextAt == 0:
+	case j.State == Waiting && j.NextAt == 0 && !j.Watching():
 		j.State = Succeeded
 	}
 }
@@ -176,8 +179,12 @@ func (j *Job) inheritPassStats(old *Job) {
 }
 
 // isRoutinePass reports whether a scheduled pass needs no notification: it succeeded without
-// copying or deleting anything, and the previous pass did not fail.
+// copying or deleting anything, and the previous pass did not fail. A watching job is expected to
+// find changes.
 func (j *Job) isRoutinePass() bool {
+	if j.Watching() {
+		return j.State == Waiting && j.Pass > 1 && !j.PrevFailed && !j.inLastPass()
+	}
 	return j.State == Waiting && j.PrevListed > 0 && !j.PrevFailed && j.Counts.Copied+j.Counts.Deleted == 0
 }
 
@@ -185,7 +192,7 @@ func (j *Job) isRoutinePass() bool {
 // found objects in it. Scheduled jobs run unattended, so a missing mount or a renamed prefix could
 // otherwise go unnoticed.
 func (j *Job) sourceEmptied() bool {
-	return !j.Limits.Schedule.IsZero() && j.Counts.Listed == 0 && j.PrevListed > 0 && j.TasksLost == 0
+	return j.Limits.recurs() && j.Counts.Listed == 0 && j.PrevListed > 0 && j.TasksLost == 0
 }
 
 // WindowClass is the class of the pause in which a job waits for its time window. The leader starts

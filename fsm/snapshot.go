@@ -182,7 +182,7 @@ func (s *State) readJobs(dec *json.Decoder, n int) error {
 		if err := dec.Decode(j); err != nil {
 			return fmt.Errorf("read job: %w", err)
 		}
-		if (j.Parent == "") != (j.Child == nil) {
+		if (j.Parent == "") != (j.Child == nil && !j.IsFollower()) {
 			return fmt.Errorf("read job %q: %w: it is an incomplete child job", j.ID, ErrInvalid)
 		}
 		s.storeJob(j)
@@ -190,6 +190,18 @@ func (s *State) readJobs(dec *json.Decoder, n int) error {
 	for id := range s.families {
 		if parent := s.jobs[id]; parent == nil || !parent.IsParent() {
 			return fmt.Errorf("read jobs: %w: the parent job %q does not exist", ErrInvalid, id)
+		}
+	}
+	return s.checkFollowers()
+}
+
+// checkFollowers returns an error unless followers and their jobs refer to each other.
+func (s *State) checkFollowers() error {
+	for _, j := range s.jobs {
+		root := s.jobs[j.Root()]
+		orphan := j.IsFollower() && (root == nil || s.jobs[j.Owner] == nil || !slices.Contains(s.Followers(root), j))
+		if orphan || slices.ContainsFunc(s.Followers(j), func(f *Job) bool { return f == nil || !f.IsFollower() }) {
+			return fmt.Errorf("read jobs: %w: a follower or its job does not exist", ErrInvalid)
 		}
 	}
 	return nil

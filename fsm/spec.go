@@ -53,6 +53,8 @@ type Spec struct {
 	Versions string      `json:"versions,omitempty" level:"2"` // VersionsAll, or "" for current versions
 	// At is the time, in Unix nanoseconds, at which a versioned source is read. 0 means now.
 	At int64 `json:"at,omitempty" level:"2"`
+	// Watch makes the job follow the changes at its source.
+	Watch WatchSpec `json:"watch,omitzero" level:"2"`
 	// List is set if a key list was uploaded with the job. It is the name of an index segment,
 	// which refers to the segments that hold the list's text.
 	List []byte `json:"list,omitempty"`

@@ -207,8 +207,9 @@ func (s *State) LeaseCounts() map[string]int {
 // not expand manifests.
 func (s *State) Segments() iter.Seq[Segment] {
 	return func(yield func(Segment) bool) {
-		for _, j := range s.AllJobs("") {
-			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Ledger.Segments()) {
+		for _, id := range slices.Sorted(maps.Keys(s.jobs)) {
+			j := s.jobs[id]
+			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Ledger.Segments(), j.watchSegments()) {
 				if !yield(seg) {
 					return
 				}

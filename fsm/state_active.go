@@ -6,8 +6,8 @@ import (
 )
 
 // Active returns the jobs that need the leader's attention now or later, ordered by ID. These are
-// jobs that are running, pending or suspended, have a retry or another pass coming, or have segment
-// lists to compact. Finished jobs therefore cost the leader nothing.
+// jobs that are running, pending, suspended or watching, have a retry or another pass coming, or have
+// segment lists to compact. Finished jobs therefore cost the leader nothing.
 func (s *State) Active() []*Job {
 	jobs := make([]*Job, len(s.active))
 	for i, id := range s.active {
@@ -22,7 +22,7 @@ func (s *State) CountActive() int { return len(s.active) }
 func (j *Job) active() bool {
 	pending := j.State == Pending && (j.Child == nil || j.Child.State == BucketRunning)
 	return pending || j.State == Running || j.Suspended() || j.State == Failed && j.RetryAt != 0 || j.Scheduled() ||
-		len(j.Audit) > MaxSegments || len(j.Failed) > MaxSegments
+		j.Watching() || len(j.Audit) > MaxSegments || len(j.Failed) > MaxSegments
 }
 
 // putJob adds a job, or replaces the job with the same ID.
@@ -48,7 +48,7 @@ func (s *State) storeJob(job *Job) {
 		s.active = slices.Insert(s.active, i, job.ID)
 	}
 	if old == nil || old.State != job.State || old.Pass != job.Pass || old.Revision != job.Revision || old.Places != job.Places ||
-		old.Bucket != job.Bucket {
+		old.Bucket != job.Bucket || old.feedEpoch() != job.feedEpoch() {
 		s.lastChange.jobs = s.index
 	}
 }
@@ -72,7 +72,7 @@ type lastChange struct {
 }
 
 // JobsChangedAt returns the index of the last entry that added or removed a job, or changed its
-// state, pass, spec, bucket or recorded directories.
+// state, pass, spec, bucket, subscription or recorded directories.
 func (s *State) JobsChangedAt() uint64 { return s.lastChange.jobs }
 
 // TasksChangedAt returns the index of the last entry that changed a task leased to the node, or any

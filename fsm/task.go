@@ -35,6 +35,8 @@ type Task struct {
 	Delete  bool      `json:"delete,omitempty" level:"1"`
 	Uploads []*Upload `json:"uploads,omitempty"` // planned or open multipart uploads, ordered by key
 	Parts   *Parts    `json:"parts,omitempty"`   // set only for a PartsTask
+	// Changes is set for the list tasks of a follower.
+	Changes *Changes `json:"changes,omitempty" level:"2"`
 
 	Objects int64  `json:"objects,omitempty"` // objects that this task has listed and settled so far
 	Bytes   int64  `json:"bytes,omitempty"`

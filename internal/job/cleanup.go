@@ -122,10 +122,13 @@ func AbortUploads(ctx context.Context, dst store.Destination, uploads []*fsm.Upl
 }
 
 // UploadsOf returns the multipart uploads that the state records for a job, including those of
-// abandoned key ranges.
+// its follower and of abandoned key ranges.
 func UploadsOf(machine *fsm.Machine, id string) (uploads []*fsm.Upload) {
 	machine.Read(func(s *fsm.State) {
 		for t := range s.TasksOf(id) {
+			uploads = append(uploads, t.Uploads...)
+		}
+		for t := range s.TasksOf(fsm.FollowerID(id)) {
 			uploads = append(uploads, t.Uploads...)
 		}
 		if job := s.Job(id); job != nil {

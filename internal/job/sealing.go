@@ -40,7 +40,7 @@ type Sealing struct {
 // SealingOf returns the Sealing for one side of a stored job. A child has its parent's ciphertexts,
 // which are bound to the parent and to no bucket.
 func SealingOf(sealer *keyring.Sealer, j *fsm.Job, side *Side) Sealing {
-	if j.Parent != "" {
+	if j.Child != nil {
 		server := *side
 		server.At.Bucket, side = "", &server
 	}

@@ -70,7 +70,7 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 	limits.Retries, limits.StopOnError = spec.Retries, spec.OnError == conf.OnErrorStop
 	limits.AwaitArchived, limits.Schedule = spec.Archived == "restore", spec.Schedule
 	limits.Window, limits.StopAfter = spec.Window, spec.StopAfter
-	limits.Placement = spec.Placement
+	limits.Placement, limits.Watch = spec.Placement, spec.Watch
 	if spec.Delete.Mode == conf.DeleteApply {
 		// The value was validated at submission. If it were invalid, the result 0 would delete
 		// nothing.

@@ -119,8 +119,9 @@ func (h *History) Track(job *fsm.Job, ends job.Sides) *request.Traffic {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	name := api.RatedJob(job)
-	if job.Parent != "" { // All children add to one history, which is their parent's.
-		name.ID, ends = job.Parent, ends.Bucket(fsm.BucketPair{})
+	name.ID = job.Root() // Children and followers add to their parent's history.
+	if job.Child != nil {
+		ends = ends.Bucket(fsm.BucketPair{})
 	}
 	if len(h.traffic) >= throughput.MaxJobs {
 		h.untrackEnded()

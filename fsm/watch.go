@@ -1,0 +1,289 @@
+package fsm
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"time"
+)
+
+// The values of WatchSpec.Source.
+const (
+	WatchAuto    = "auto"
+	WatchMinIO   = "minio"
+	WatchSQS     = "sqs"
+	WatchWebhook = "webhook" // events or keys are sent to the API
+	WatchFiles   = "files"
+	WatchPoll    = "poll" // repeated passes
+)
+
+// The defaults of WatchSpec.
+const (
+	DefaultWatchInterval = time.Minute
+	DefaultMaxLag        = 5 * time.Minute
+)
+
+// WatchSpec configures how a job follows the changes at its source. See docs/dev/watch.md.
+type WatchSpec struct {
+	Source string `json:"source,omitempty" level:"2"` // "" if the job does not watch
+	Queue  string `json:"queue,omitempty" level:"2"`  // URL of the SQS queue
+	// Interval is the time in nanoseconds between passes while there are no events. 0 means
+	// DefaultWatchInterval.
+	Interval int64 `json:"interval,omitempty" level:"2"`
+	// MaxLag is the lag in nanoseconds above which an alert is sent. 0 means DefaultMaxLag.
+	MaxLag int64 `json:"max_lag,omitempty" level:"2"`
+}
+
+// Enabled reports whether the job watches its source.
+func (w WatchSpec) Enabled() bool { return w.Source != "" }
+
+// Watch is the state of a job that follows changes. It outlives passes, and is immutable. All times
+// are Unix nanoseconds by the leader's clock.
+type Watch struct {
+	Feed Feed `json:"feed,omitzero" level:"2"`
+	// Gap is set while changes may have been missed.
+	Gap     *Gap    `json:"gap,omitempty" level:"2"`
+	Cutover Cutover `json:"cutover,omitzero" level:"2"`
+
+	// Batches holds the batches that have an unsettled key, in ascending order of ID.
+	Batches   []ChangeBatch `json:"batches,omitempty" level:"2"`
+	LastBatch uint64        `json:"last_batch,omitempty" level:"2"` // highest batch ID so far
+	Queue     QueueSummary  `json:"queue,omitzero" level:"2"`
+	Followers []string      `json:"followers,omitempty" level:"2"` // sorted job IDs
+
+	Received   int64 `json:"received,omitempty" level:"2"`    // number of changes that were queued
+	Dropped    int64 `json:"dropped,omitempty" level:"2"`     // number of unusable events
+	LastChange int64 `json:"last_change,omitempty" level:"2"` // when the latest change was queued
+	// Counts holds the outcomes of all attempts to apply a change. Passes are not included.
+	Counts Counts `json:"counts,omitzero" level:"2"`
+	// LastPass is the most recent successful pass.
+	LastPass PastPass `json:"last_pass,omitzero" level:"2"`
+}
+
+// FeedState is the state of a job's subscription.
+type FeedState string
+
+// The feed states.
+const (
+	FeedConnecting FeedState = ""
+	FeedLive       FeedState = "live"
+	FeedDown       FeedState = "down"    // the subscription failed and is being retried
+	FeedPolling    FeedState = "polling" // the source has no events
+)
+
+// Feed is a job's subscription to the events of its source.
+type Feed struct {
+	Node string `json:"node,omitempty" level:"2"` // the node that subscribes; "" if there is none
+	// Epoch is the Raft index of the assignment to Node. It fences the reports of earlier nodes.
+	Epoch  uint64    `json:"epoch,omitempty" level:"2"`
+	State  FeedState `json:"state,omitempty" level:"2"`
+	Since  int64     `json:"since,omitempty" level:"2"`  // when State or Node last changed
+	Kind   string    `json:"kind,omitempty" level:"2"`   // the WatchSpec.Source in use while live
+	Detail string    `json:"detail,omitempty" level:"2"` // an error, or advice on what to configure
+	// Config is a digest of the keys of the spec that the subscription depends on.
+	Config string `json:"config,omitempty" level:"2"`
+}
+
+// MaxFeedDetail is the maximum length in bytes of Feed.Detail.
+const MaxFeedDetail = 4096
+
+// Gap is a period in which changes may have been missed. Only a full pass closes it.
+type Gap struct {
+	// Since is the time of the oldest change that may have been missed.
+	Since  int64  `json:"since,omitempty" level:"2"`
+	Reason string `json:"reason,omitempty" level:"2"`
+	Pass   uint64 `json:"pass,omitempty" level:"2"` // the first pass that can close the gap
+	// Failures is the number of consecutive passes and retries that failed.
+	Failures int `json:"failures,omitempty" level:"2"`
+}
+
+// Watching reports whether the job watches its source, and has been neither canceled nor cut over.
+func (j *Job) Watching() bool {
+	return j.Watch != nil && j.Limits.Watch.Enabled() && j.State != Canceled && j.Watch.Cutover.Stage != CutoverDone
+}
+
+// Following reports whether the job accepts changes. It stops when it is safe to switch.
+func (j *Job) Following() bool { return j.Watching() && j.Watch.Cutover.Ready == 0 }
+
+// InSync reports whether a watching job has applied every change and has no gap.
+func (j *Job) InSync() bool {
+	w := j.Watch
+	return j.Following() && j.State != Paused && w.Feed.State == FeedLive && w.Gap == nil && len(w.Batches) == 0
+}
+
+// OldestChange returns the arrival time of the oldest pending change, or 0 if there is none.
+func (w *Watch) OldestChange() int64 {
+	if len(w.Batches) == 0 {
+		return 0
+	}
+	return slices.MinFunc(w.Batches, func(a, b ChangeBatch) int { return cmp.Compare(a.Since, b.Since) }).Since
+}
+
+// recurs reports whether passes run unattended.
+func (l *JobLimits) recurs() bool { return !l.Schedule.IsZero() || l.Watch.Enabled() }
+
+// withOwnWatch returns a copy of a job whose Watch may be modified.
+func (j *Job) withOwnWatch() *Job {
+	job := clone(j)
+	job.Watch = clone(j.Watch)
+	return job
+}
+
+// openGap requires a pass that starts after now. The caller must own j and j.Watch.
+func (j *Job) openGap(reason string, since int64) {
+	gap := Gap{Since: since, Reason: truncate(reason), Pass: j.Pass + 1}
+	if old := j.Watch.Gap; old != nil {
+		gap.Since, gap.Failures = min(old.Since, since), old.Failures
+		if old.Pass == gap.Pass {
+			gap.Reason = old.Reason // the first cause explains the most
+		}
+	}
+	j.Watch.Gap = &gap
+}
+
+// endWatchedPass updates the gap and the cutover of a job whose pass has just ended. The caller must
+// own j.
+func (j *Job) endWatchedPass() {
+	if !j.Watching() {
+		return
+	}
+	j.Watch = clone(j.Watch)
+	w := j.Watch
+	gap := clone(cmp.Or(w.Gap, &Gap{Since: j.Started, Reason: "the last pass failed", Pass: j.Pass}))
+	w.Gap = gap
+	if j.State == Failed {
+		gap.Failures++
+		return
+	}
+	w.LastPass, _ = j.LastPass()
+	gap.Since, gap.Failures = max(gap.Since, j.Started), 0
+	// Without events, only a source that is no longer written to can be in sync.
+	if j.Pass < gap.Pass || w.Feed.State != FeedLive && w.Cutover.Stage == "" {
+		return
+	}
+	w.Gap = nil
+	if w.Cutover.Switched != 0 {
+		w.Cutover.Stage, w.Cutover.Done = CutoverDone, j.Finished
+	}
+}
+
+// sourceIsLive reports whether the source of a job's pass is known to be changing, and those changes
+// will be applied later. Objects that changed under the pass do not fail it then.
+func (s *State) sourceIsLive(job *Job) bool {
+	root := s.jobs[job.Root()]
+	if !root.Following() {
+		return false
+	}
+	w := root.Watch
+	return w.LastChange >= job.Started || w.Feed.State != FeedLive && w.Cutover.Stage == ""
+}
+
+// SetFeed assigns a job's subscription to a node, or records its state.
+type SetFeed struct {
+	Job   string `json:"job,omitempty" level:"2"`
+	Nonce []byte `json:"nonce,omitempty" level:"2"`
+	Epoch uint64 `json:"epoch,omitempty" level:"2"` // must equal Feed.Epoch
+	// Assign starts a new epoch on Node, which is "" if no node can subscribe.
+	Assign bool      `json:"assign,omitempty" level:"2"`
+	Node   string    `json:"node,omitempty" level:"2"`
+	State  FeedState `json:"state,omitempty" level:"2"`
+	Kind   string    `json:"kind,omitempty" level:"2"`
+	Detail string    `json:"detail,omitempty" level:"2"`
+	At     int64     `json:"at,omitempty" level:"2"`
+}
+
+func (s *State) setFeed(old *Job, c SetFeed) error {
+	known := slices.Contains([]FeedState{FeedConnecting, FeedLive, FeedDown, FeedPolling}, c.State)
+	switch {
+	case !known || max(len(c.Node), len(c.Kind)) > maxName || len(c.Detail) > MaxFeedDetail:
+		return invalid("invalid state, node or detail of a subscription")
+	case !old.Following():
+		return ErrJobState
+	case old.Watch.Feed.Epoch != c.Epoch:
+		return ErrStaleEpoch
+	}
+	job := old.withOwnWatch()
+	feed := &job.Watch.Feed
+	switch {
+	case feed.State == FeedLive:
+		job.openGap("the subscription was interrupted", c.At)
+	case c.State == FeedLive:
+		job.openGap("changes before the subscription are unknown", c.At)
+	}
+	if c.Assign {
+		feed.Node, feed.Epoch = c.Node, s.index
+	}
+	if c.Assign || feed.State != c.State {
+		feed.Since = c.At
+	}
+	feed.State, feed.Kind, feed.Detail = c.State, c.Kind, c.Detail
+	s.putJob(job)
+	return nil
+}
+
+// feedEpoch returns the epoch of the subscription that a node should hold, or 0 if there is none.
+func (j *Job) feedEpoch() uint64 {
+	if !j.Following() {
+		return 0
+	}
+	return j.Watch.Feed.Epoch
+}
+
+// feedConfig returns the value of Feed.Config for the job's current spec.
+func (j *Job) feedConfig() string {
+	fields := objectOf(j.Spec)
+	sum := sha256.Sum256(slices.Concat(
+		fields["source"], fields["buckets"], objectOf(fields["delete"])["mode"], []byte(j.Limits.Watch.Source+" "+j.Limits.Watch.Queue),
+	))
+	return hex.EncodeToString(sum[:8])
+}
+
+// reconcileWatch makes a job's Watch and its followers match the job, after a command has changed
+// its spec or its state. The argument at is 0 if that command has no time.
+func (s *State) reconcileWatch(old *Job, at int64) {
+	if old.Watch == nil && !old.Limits.Watch.Enabled() {
+		return
+	}
+	job := clone(old)
+	job.Watch = clone(cmp.Or(old.Watch, &Watch{}))
+	w := job.Watch
+	at = max(at, job.Submitted, job.Started, job.Finished, w.LastChange)
+	switch {
+	case !job.Following():
+		w.Feed, w.Batches, w.Queue = Feed{}, nil, QueueSummary{}
+	case w.Feed.Config == "":
+		w.Feed = Feed{Epoch: s.index, Since: at, Config: job.feedConfig()}
+		job.openGap("changes before the subscription are unknown", at)
+	case w.Feed.Config != job.feedConfig():
+		w.Feed = Feed{Epoch: s.index, Since: at, Config: job.feedConfig()}
+		job.openGap("the job was edited", at)
+	case job.Unseen:
+		job.openGap("the last pass did not cover everything that the job now selects", at)
+	case job.State == Failed && w.Gap == nil:
+		job.openGap("the last pass failed", at)
+	}
+	if !job.Limits.Watch.Enabled() && w.Cutover.Ready == 0 {
+		w.Cutover = Cutover{}
+	}
+	job.updateRestState()
+	s.storeJob(job)
+	s.reconcileFollowers(job, at)
+}
+
+// restartedWatch returns the Watch of a job that is restarted from scratch or restored. It keeps a
+// cutover that protects the destination.
+func (j *Job) restartedWatch(pass uint64, at int64) *Watch {
+	if j.Watch == nil {
+		return nil
+	}
+	w := clone(j.Watch)
+	w.Feed, w.Gap = Feed{}, nil
+	if w.Cutover.Ready == 0 {
+		w.Cutover = Cutover{}
+	}
+	if w.Cutover.Stage == "" || w.Cutover.Stage == CutoverComparing {
+		w.Gap = &Gap{Since: at, Reason: "the job was restarted", Pass: pass + 1}
+	}
+	return w
+}

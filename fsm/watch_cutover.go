@@ -1,0 +1,139 @@
+package fsm
+
+// CutoverStage is a step of a cutover. It is "" if no cutover is in progress.
+type CutoverStage string
+
+// The stages of a cutover, in order. A strict cutover compares before it is ready instead.
+const (
+	CutoverDraining  CutoverStage = "draining" // writes have stopped; the last changes are applied
+	CutoverReady     CutoverStage = "ready"    // it is safe to switch; changes are no longer followed
+	CutoverComparing CutoverStage = "comparing"
+	CutoverDone      CutoverStage = "done"
+)
+
+// Cutover is the progress of the switch from a job's source to its destination. Each time is in
+// Unix nanoseconds by the leader's clock, and is 0 until that step has been taken.
+type Cutover struct {
+	Stage   CutoverStage `json:"stage,omitempty" level:"2"`
+	Strict  bool         `json:"strict,omitempty" level:"2"`
+	Stopped int64        `json:"stopped,omitempty" level:"2"` // the operator has stopped writes
+	Drained int64        `json:"drained,omitempty" level:"2"`
+	// Ready is the earliest time of the switch. No later pass overwrites or deletes an object that
+	// was written at the destination since then.
+	Ready    int64 `json:"ready,omitempty" level:"2"`
+	Switched int64 `json:"switched,omitempty" level:"2"` // the operator has confirmed the switch
+	Done     int64 `json:"done,omitempty" level:"2"`
+}
+
+// CutoverStep is an event that advances a cutover.
+type CutoverStep string
+
+// The steps. The leader takes StepDrained, and the operator the others.
+const (
+	StepStopped  CutoverStep = "stopped" // requires a job that is following changes
+	StepDrained  CutoverStep = "drained"
+	StepSwitched CutoverStep = "switched" // requires CutoverReady
+	StepAbort    CutoverStep = "abort"    // allowed until StepSwitched
+)
+
+// StepCutover advances the cutover of a watching job. Repeating an operator's step has no effect.
+type StepCutover struct {
+	Job    string      `json:"job,omitempty" level:"2"`
+	Nonce  []byte      `json:"nonce,omitempty" level:"2"`
+	Step   CutoverStep `json:"step,omitempty" level:"2"`
+	Strict bool        `json:"strict,omitempty" level:"2"` // only for StepStopped
+	At     int64       `json:"at,omitempty" level:"2"`
+}
+
+// Cutover returns the job's cutover, which is zero if it has none.
+func (j *Job) Cutover() Cutover {
+	if j.Watch == nil {
+		return Cutover{}
+	}
+	return j.Watch.Cutover
+}
+
+// Drained reports whether a job in a cutover has applied all known changes, and has no gap.
+func (s *State) Drained(job *Job) bool {
+	for _, follower := range s.Followers(job) {
+		if follower.Unfinished > 0 || len(follower.Audit) > 0 {
+			return false
+		}
+	}
+	w := job.Watch
+	return job.Following() && w.Cutover.Stage != "" && job.State == Waiting && w.Gap == nil && len(w.Batches) == 0
+}
+
+func (s *State) stepCutover(old *Job, c StepCutover) error {
+	was := old.Cutover()
+	switch {
+	case c.Step == StepStopped && was.Stopped != 0, c.Step == StepSwitched && was.Switched != 0:
+		return nil
+	case !old.Watching():
+		return ErrJobState
+	case c.At <= 0:
+		return invalid("a cutover step needs a time")
+	}
+	job := old.withOwnWatch()
+	switch {
+	case c.Step == StepStopped:
+		job.beginCutover(c)
+	case c.Step == StepDrained && s.Drained(old):
+		job.endDraining(c.At)
+	case c.Step == StepSwitched && was.Stage == CutoverReady:
+		job.confirmSwitch(c.At)
+	case c.Step == StepAbort && was.Switched == 0:
+		job.Watch.Cutover = Cutover{}
+		if job.Watch.Feed.State != FeedLive {
+			job.openGap("the cutover was aborted", c.At)
+		}
+	default:
+		return ErrJobState
+	}
+	s.putJob(job)
+	s.markFamily(job.ID, false)
+	return nil
+}
+
+// beginCutover ends the job's schedule. Without events, only a pass can find the last changes.
+func (j *Job) beginCutover(c StepCutover) {
+	j.Watch.Cutover, j.NextAt = Cutover{Stage: CutoverDraining, Strict: c.Strict, Stopped: c.At}, 0
+	if j.Watch.Feed.State != FeedLive {
+		j.openGap("the source sends no events", c.At)
+	}
+}
+
+// endDraining declares that it is safe to switch. A strict cutover first needs a pass during which
+// nothing changed.
+func (j *Job) endDraining(at int64) {
+	c := &j.Watch.Cutover
+	if c.Strict && (c.Stage == CutoverDraining || j.Watch.LastChange > c.Drained) {
+		c.Stage, c.Drained = CutoverComparing, at
+		j.openGap("the final comparison has not finished", at)
+		return
+	}
+	c.Stage, c.Ready, j.NextAt = CutoverReady, at, 0
+	if !c.Strict {
+		c.Drained = at
+	}
+}
+
+func (j *Job) confirmSwitch(at int64) {
+	c := &j.Watch.Cutover
+	c.Switched = at
+	if c.Strict {
+		c.Stage, c.Done = CutoverDone, at
+		return
+	}
+	c.Stage = CutoverComparing
+	j.openGap("the final comparison has not finished", at)
+}
+
+// inLastPass reports whether no automatic pass follows the current one if it succeeds.
+func (j *Job) inLastPass() bool {
+	if j.Limits.Watch.Enabled() {
+		stage := j.Cutover().Stage
+		return stage == CutoverComparing || stage == CutoverDone
+	}
+	return j.Limits.Schedule.IsZero() || j.Settled
+}

@@ -1,0 +1,96 @@
+package fsm
+
+import (
+	"fmt"
+	"time"
+)
+
+// deleteWindowHours is the period over which a watching job's deletions count against its limits.
+const deleteWindowHours = 24
+
+// HourCount is a number of objects in one hour.
+type HourCount struct {
+	Hour    int64 `json:"h,omitempty" level:"2"` // hours since the Unix epoch
+	Objects int64 `json:"n,omitempty" level:"2"`
+}
+
+func hourOf(at int64) int64 { return at / int64(time.Hour) }
+
+// countDeletions adds n deletions to a watching job's window. The caller must own j.
+func (j *Job) countDeletions(n, at int64) {
+	if n == 0 || !j.Limits.Watch.Enabled() {
+		return
+	}
+	now := HourCount{hourOf(at), n}
+	var kept []HourCount
+	for _, c := range j.Deletions {
+		switch {
+		case c.Hour >= now.Hour: // also after the clock was set back
+			now.Objects += c.Objects
+		case c.Hour >= now.Hour-deleteWindowHours:
+			kept = append(kept, c)
+		}
+	}
+	kept = append(kept, now)
+	j.Deletions = kept
+}
+
+// recentDeletions returns the number of objects that a watching job has deleted within the window,
+// or that its follower has been allowed to delete.
+func (s *State) recentDeletions(owner *Job, at int64) (n int64) {
+	if !owner.Limits.Watch.Enabled() {
+		return 0
+	}
+	for _, c := range owner.Deletions {
+		if c.Hour >= hourOf(at)-deleteWindowHours {
+			n += c.Objects
+		}
+	}
+	if follower := s.jobs[FollowerID(owner.ID)]; follower != nil {
+		n += follower.Counts.Deleted
+	}
+	for t := range s.TasksOf(FollowerID(owner.ID)) {
+		if t.Changes != nil && t.Changes.MayDelete {
+			n += t.EndLine - t.Line
+		}
+	}
+	return n
+}
+
+// DeleteBudget decides whether a watching job may delete more objects.
+type DeleteBudget struct {
+	limits   DeleteLimits
+	recent   int64 // deletions within the window
+	baseline int64 // the number of objects that limits.Percent refers to
+}
+
+// DeleteBudget returns the budget of the owner of a follower. The baseline comes from its last
+// complete pass.
+func (s *State) DeleteBudget(owner *Job, at int64) DeleteBudget {
+	b := DeleteBudget{s.jobs[owner.Root()].Limits.Delete, s.recentDeletions(owner, at), owner.PrevHeld}
+	limits := owner.Limits.Delete
+	if owner.passCompleted() {
+		limits = owner.HeldUntilNow()
+		// The objects that were deleted within the window existed when it began.
+		b.baseline = owner.knownHeld(limits.Brought) + min(b.recent, owner.RecentDeletions+owner.Counts.Deleted)
+	}
+	if limits.MaxHeld > 0 {
+		b.baseline = min(b.baseline, limits.MaxHeld)
+	}
+	return b
+}
+
+// Exceeded describes the limit that n more deletions would exceed, or returns "" if they are
+// allowed. The text is stored in Job.Reason and must not change.
+func (b DeleteBudget) Exceeded(n int64) string {
+	total := b.recent + n
+	switch {
+	case !b.limits.Apply:
+		return "the job is not configured to delete objects"
+	case total > b.limits.Max:
+		return fmt.Sprintf("%d deletions in 24 hours would exceed delete.max: %d", total, b.limits.Max)
+	case b.limits.Percent < 100 && float64(total)*100 > b.limits.Percent*float64(b.baseline):
+		return fmt.Sprintf("deleting %d of %d objects in 24 hours would exceed delete.max_share: %g%%", total, b.baseline, b.limits.Percent)
+	}
+	return ""
+}
