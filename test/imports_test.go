@@ -100,7 +100,7 @@ type importRule struct {
 // mayImport lists the rules. The first whose tree holds a package decides; cmd and test may import everything.
 func mayImport() []importRule {
 	return []importRule{
-		{"change", nil},
+		{"change", []string{"change", "change/event"}},
 		{"clip", nil},
 		{"tally", nil},
 		{"redact", nil},

@@ -1,0 +1,95 @@
+// Package event parses the notifications of object stores, and selects those that concern a job.
+// See docs/reference/events.md.
+//
+// This package is not a supported API; only api/client is.
+package event
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// MaxMessage is the maximum size of a message in bytes.
+const MaxMessage = 1 << 20
+
+// The senders, which differ in how they encode keys.
+const (
+	AWS         = "aws"
+	Ceph        = "ceph"
+	COS         = "cos"
+	MinIO       = "minio"        // MinIO's webhook
+	MinIOStream = "minio-stream" // one line of MinIO's listen stream
+	OSS         = "oss"
+	Versitygw   = "versitygw"
+)
+
+// Senders returns the names that Parse accepts in addition to "", in sorted order.
+func Senders() []string { return []string{AWS, Ceph, COS, MinIO, MinIOStream, OSS, Versitygw} }
+
+// Message is a parsed notification. A test message or a ping has no records.
+type Message struct {
+	Records []Record
+	// Malformed is the number of records that were left out because they name no object.
+	Malformed int64
+}
+
+// Kind classifies a record.
+type Kind int
+
+// The kinds of records.
+const (
+	ObjectChanged Kind = iota // written, deleted, tagged and so on
+	BucketCreated
+	BucketRemoved
+)
+
+// Record is one event.
+type Record struct {
+	Kind   Kind
+	Bucket string
+	// Keys holds the object's full key, or both of its readings if the encoding is not known. It is
+	// empty for the events of a bucket.
+	Keys []string
+}
+
+var errFormat = errors.New("the message is not an event notification in a known format")
+
+// Parse parses one message. The format is detected, and the sender determines only how keys are
+// decoded. If sender is "", an ambiguous key yields both readings. Events that change nothing, such
+// as downloads, are left out. Errors never quote the body, which may contain signatures.
+func Parse(sender string, body []byte) (Message, error) {
+	if sender != "" && !slices.Contains(Senders(), sender) {
+		return Message{}, fmt.Errorf("unknown sender %.40q: expected one of %s", sender, strings.Join(Senders(), ", "))
+	}
+	if len(body) > MaxMessage {
+		return Message{}, fmt.Errorf("the message is larger than %d bytes", MaxMessage)
+	}
+	doc, err := unwrap(body)
+	if err != nil {
+		return Message{}, err
+	}
+	return doc.message(sender)
+}
+
+// noChange lists parts of the names of events that leave every object as it was. An unknown event
+// counts as a change, because a needless lookup is harmless.
+var noChange = []string{"ObjectAccessed:", "ObjectDownloaded:", ":InitiateMultipartUpload", ":UploadPart", ":AbortMultipartUpload"}
+
+// add appends the record for an event with the given name.
+func (m *Message) add(name, bucket, key string, e encoding) {
+	switch {
+	case slices.ContainsFunc(noChange, func(part string) bool { return strings.Contains(name, part) }):
+	case bucket == "":
+		m.Malformed++
+	case strings.HasPrefix(name, "s3:BucketCreated"):
+		m.Records = append(m.Records, Record{Kind: BucketCreated, Bucket: bucket})
+	case strings.HasPrefix(name, "s3:BucketRemoved"):
+		m.Records = append(m.Records, Record{Kind: BucketRemoved, Bucket: bucket})
+	case key == "":
+		m.Malformed++
+	default:
+		m.Records = append(m.Records, Record{Bucket: bucket, Keys: e.readings(key)})
+	}
+}

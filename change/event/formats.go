@@ -1,0 +1,100 @@
+package event
+
+import (
+	"encoding/json"
+	"strings"
+)
+
+// document has the top-level fields of all formats. JSON names match in any case.
+type document struct {
+	Message string // the content of an envelope
+	Event   string // "s3:TestEvent" in the first message of Amazon S3 and versitygw
+	Key     string // BUCKET/KEY, which only MinIO's webhook sends
+
+	Records json.RawMessage // S3 and COS; null in MinIO's pings
+	Events  json.RawMessage // OSS
+
+	// EventBridge: https://docs.aws.amazon.com/AmazonS3/latest/userguide/ev-events.html
+	Source     string
+	DetailType string `json:"detail-type"`
+	Detail     entity
+}
+
+// entity names an object in the formats of S3, EventBridge and OSS.
+type entity struct {
+	Bucket struct{ Name string }
+	Object struct{ Key string }
+}
+
+// entry is an element of Records or Events.
+type entry struct {
+	EventName string
+	S3        entity
+	// https://alibabacloud.com/help/en/mns/user-guide/create-a-rule-to-generate-oss-event-notifications
+	OSS *entity
+	// https://tencentcloud.com/document/product/583/9707
+	COS   *cosEntity
+	Event struct{ EventName string } // COS only
+}
+
+type cosEntity struct {
+	COSBucket struct{ Name, AppID string }
+	COSObject struct{ Key string }
+}
+
+// object returns the bucket as NAME-APPID, and the key. COS writes "/APPID/NAME/KEY", and its older
+// examples have "/KEY".
+func (c *cosEntity) object() (bucket, key string) {
+	b := c.COSBucket
+	key, found := strings.CutPrefix(c.COSObject.Key, "/"+b.AppID+"/"+b.Name+"/")
+	if !found {
+		key = strings.TrimPrefix(key, "/")
+	}
+	if b.Name == "" || b.AppID == "" {
+		return b.Name, key
+	}
+	return b.Name + "-" + b.AppID, key
+}
+
+// message extracts the records. We have not confirmed how EventBridge, OSS and COS encode keys, so
+// their keys are always read both ways.
+func (d *document) message(sender string) (Message, error) {
+	var m Message
+	switch {
+	case d.Event == "s3:TestEvent":
+		return m, nil
+	case d.Source == "aws.s3":
+		m.add(d.DetailType, d.Detail.Bucket.Name, d.Detail.Object.Key, unknown)
+		return m, nil
+	case d.Events != nil:
+		return parseEntries(d.Events, unknown)
+	case sender == "" && d.Key != "":
+		sender = MinIO
+	}
+	return parseEntries(d.Records, encodingOf(sender))
+}
+
+// parseEntries parses a JSON array, in which a malformed element does not affect the others.
+func parseEntries(array json.RawMessage, s3 encoding) (Message, error) {
+	var m Message
+	var elements []json.RawMessage
+	if json.Unmarshal(array, &elements) != nil {
+		return m, errFormat
+	}
+	for _, element := range elements {
+		var e entry
+		err := json.Unmarshal(element, &e)
+		switch {
+		case err != nil:
+			m.Malformed++
+		case e.COS != nil:
+			bucket, key := e.COS.object()
+			m.add(e.Event.EventName, bucket, key, unknown)
+		case e.OSS != nil:
+			m.add(e.EventName, e.OSS.Bucket.Name, e.OSS.Object.Key, unknown)
+		default:
+			m.add(e.EventName, e.S3.Bucket.Name, e.S3.Object.Key, s3)
+		}
+	}
+	return m, nil
+}

@@ -1,0 +1,53 @@
+package event
+
+import (
+	"strings"
+
+	"github.com/bucketbrigade/brigade/change"
+)
+
+// Scope is the part of a server that a job copies. The zero value contains nothing.
+type Scope struct {
+	Bucket string // the source bucket; "" if the job copies all buckets or a directory
+	Prefix string // "" or ending in "/"
+	// Selects reports whether a job over all buckets copies a bucket. It is nil for other jobs.
+	Selects func(bucket string) bool
+}
+
+// HasBucket reports whether the job copies from a bucket.
+func (s Scope) HasBucket(name string) bool {
+	if s.Selects != nil {
+		return s.Selects(name)
+	}
+	return name != "" && name == s.Bucket
+}
+
+// Changes returns the changes that a message means for the job, and the number of its records that
+// are malformed, oversized or meant for another bucket. Keys outside the prefix are not counted,
+// because a correctly configured bucket sends them. There may be more than change.MaxBatch changes.
+func (s Scope) Changes(m Message) (changes []change.Change, dropped int64) {
+	dropped = m.Malformed
+	for _, r := range m.Records {
+		if !s.HasBucket(r.Bucket) {
+			dropped++
+			continue
+		}
+		bucket := ""
+		if s.Selects != nil {
+			bucket = r.Bucket
+		}
+		if r.Kind == BucketCreated && bucket != "" {
+			changes = append(changes, change.Change{Bucket: bucket})
+		}
+		for _, full := range r.Keys {
+			key, inside := strings.CutPrefix(full, s.Prefix)
+			switch {
+			case len(key) > change.MaxKey:
+				dropped++
+			case inside && key != "":
+				changes = append(changes, change.Change{Bucket: bucket, Key: key})
+			}
+		}
+	}
+	return changes, dropped
+}

@@ -1,0 +1,49 @@
+package job
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/change/event"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/wire"
+)
+
+// EventScope returns the buckets and the prefix whose events concern a job. It needs no credentials.
+// The scope of a local directory is empty.
+func EventScope(j *fsm.Job) (event.Scope, error) {
+	spec, err := DecodeSpec(j)
+	if err != nil {
+		return event.Scope{}, err
+	}
+	var sides Sides
+	sides.Source, err = StoredSide(j, store.RoleSource, &spec.Source)
+	if err == nil && spec.Destination != nil {
+		sides.Destination, err = StoredSide(j, store.RoleDestination, spec.Destination)
+	}
+	if err != nil {
+		return event.Scope{}, err
+	}
+	return eventScope(sides, spec.Buckets), nil
+}
+
+func eventScope(sides Sides, buckets fsm.BucketsSpec) event.Scope {
+	at := sides.Source.At
+	if at.Bucket != "" {
+		return event.Scope{Bucket: at.Bucket, Prefix: wire.Folder(at.Path)}
+	}
+	if !buckets.All {
+		return event.Scope{}
+	}
+	var output []string // the job's own destinations, which selection.Select also leaves out
+	if sides.sameServer() {
+		for _, entry := range buckets.Rename {
+			_, target, _ := strings.Cut(entry, "=")
+			output = append(output, target)
+		}
+	}
+	return event.Scope{Selects: func(name string) bool {
+		return fsm.ValidBucketName(name) && buckets.Selects(name) && !slices.Contains(output, name)
+	}}
+}
