@@ -42,6 +42,12 @@ func NewJob(job *fsm.Job) client.Job {
 		d.Type = job.Type
 	}
 	addWindow(&d, job, time.Now())
+	d.Watch = NewWatch(job, time.Now())
+	if job.Limits.Watch.Enabled() || job.ProtectSince != 0 {
+		// One pass does not show whether such a job is in sync, and the forecast assumes that passes copy
+		// all changes.
+		return d
+	}
 	if job.InStep() {
 		d.InStepSince = d.StartedAt
 	}
@@ -165,7 +171,7 @@ func addWindow(d *client.Job, job *fsm.Job, now time.Time) {
 		// If the window is open, a suspended job waits for its turn like a pending job.
 		d.State, d.Reason, d.Class = job.ShownState(), "", ""
 	}
-	if d.State != fsm.Pending && d.State != fsm.Running || w.Open(now) {
+	if d.State != fsm.Pending && d.State != fsm.Running && !hasPendingWork(job) || w.Open(now) {
 		return
 	}
 	d.Reason, d.Class = "outside its time window", fsm.WindowClass

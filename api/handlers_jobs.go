@@ -83,7 +83,7 @@ func (h *jobHandlers) show(ctx context.Context, in *request) (*response, error) 
 
 func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error) {
 	st, ok := h.leader.Status(id)
-	if !ok {
+	if !ok || st.Job.IsFollower() {
 		_, err := h.state.job(id)
 		return nil, errors.Join(err, fsm.ErrNoJob)
 	}

@@ -117,6 +117,7 @@ func (h *machineHandlers) tasksOf(node string) *client.MachineTasks {
 	h.state.Read(func(state *fsm.State) {
 		for t := range state.LeasedBy(node) {
 			task := newHeldTask(t)
+			task.Job = shownJobID(state, t.Job)
 			if w, known := held[t.ID]; known {
 				task.Objects, task.Bytes, task.AllObjects, task.AllBytes = w.Done.Objects, w.Done.Bytes, w.All.Objects, w.All.Bytes
 			}

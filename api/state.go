@@ -51,10 +51,10 @@ func (s *localState) freshness() client.Freshness {
 	return f
 }
 
-// job returns the job with the given ID, or a not-found problem.
+// job returns the job with the given ID, or a not-found problem. Followers are not found.
 func (s *localState) job(id string) (job *fsm.Job, err error) {
 	s.Read(func(state *fsm.State) { job = state.Job(id) })
-	if job == nil {
+	if job == nil || job.IsFollower() {
 		return nil, problemf(http.StatusNotFound, client.CodeNoJob, "no such job", "job %q not found", id)
 	}
 	return job, nil

@@ -52,6 +52,9 @@ type Job struct {
 	Bucket *Bucket `json:"bucket,omitempty"`
 	// Versions is set once the job has processed the history of a key.
 	Versions *Versions `json:"versions,omitempty"`
+	// Watch is set for a job that follows the changes at its source. The other fields of such a job
+	// describe its latest full pass.
+	Watch *Watch `json:"watch,omitempty"`
 
 	// WorkedBy lists the nodes that were assigned tasks in this pass. It is absent below feature
 	// level 2.
@@ -108,7 +111,7 @@ type Job struct {
 	// WaitsUntil is when the job's time window opens, if the job is waiting for it.
 	WaitsUntil *time.Time `json:"waits_until,omitempty"`
 	// InStepSince is the start time of the last pass. It is set only if the destination has
-	// everything that the source had at that time.
+	// everything that the source had at that time. A watching job has Watch.InSync instead.
 	InStepSince *time.Time `json:"in_step_since,omitempty"`
 	// Whether passes have converged (stopped getting shorter), which ends the schedule.
 	Settled bool `json:"settled,omitempty"`

@@ -47,13 +47,20 @@ func Open(cfg Config, stderr io.Writer) (*Log, error) {
 		}
 		to, l.File = file, file
 	}
-	options := &slog.HandlerOptions{Level: l.Level, ReplaceAttr: cfg.ReplaceAttr}
+	options := &slog.HandlerOptions{Level: l.Level, ReplaceAttr: cfg.replaceAttr}
 	if cfg.JSON {
 		l.Logger = slog.New(slog.NewJSONHandler(to, options))
 	} else {
 		l.Logger = slog.New(slog.NewTextHandler(to, options))
 	}
 	return l, nil
+}
+
+func (cfg Config) replaceAttr(groups []string, a slog.Attr) slog.Attr {
+	if cfg.ReplaceAttr != nil {
+		a = cfg.ReplaceAttr(groups, a)
+	}
+	return hideFollower(a)
 }
 
 func openFile(cfg Config) (io.WriteCloser, error) {

@@ -50,7 +50,8 @@ the screen every two seconds. Otherwise it prints a line every ten seconds, or a
 JSON document with --json. It exits if the node does not respond for 30 seconds.
 
 When watching a single job, the command exits once the job finishes or is
-paused. A job that will be retried automatically does not count as finished.
+paused. A job that will be retried automatically does not count as finished, and
+a job that follows changes finishes only with its cutover.
 
 Exit codes when watching a single job (the same as for "brigade import"):
   0  the job succeeded
@@ -262,6 +263,8 @@ func waitReasons(jobs []client.Job) (lines []string) {
 			lines = append(lines, j.ID+" is waiting: "+display.Printable(j.Reason))
 		case j.State == fsm.Paused && j.Reason != "":
 			lines = append(lines, j.ID+" "+render.StateSentence(j.State, j.Reason))
+		case j.Watching():
+			lines = append(lines, j.ID+": "+watchSummary(j.Watch))
 		case j.Settled && j.State != fsm.Running:
 			for _, line := range settledLines(j) {
 				separator := ": "
@@ -365,7 +368,10 @@ func jobText(j *client.Job, history ...string) string {
 	if j.Parent != "" {
 		row("parent", "%s", j.Parent)
 	}
-	row("state", "%s", render.StateText(j.State, j.Reason))
+	row("state", "%s", render.JobStateText(j))
+	for _, line := range render.WatchRows(j.Watch, j.ID) {
+		row(line[0], "%s", line[1])
+	}
 	if len(j.Outages) > 0 {
 		row("waiting", "%s", waitsFor(j))
 	}

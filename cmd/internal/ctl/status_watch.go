@@ -175,6 +175,9 @@ func (w *watcher) draw(shown string) error {
 
 // isOver reports whether a job has finished or needs an operator to resume it.
 func isOver(j *client.Job) bool {
+	if j.Watching() {
+		return j.State == fsm.Paused
+	}
 	if beginsNow(j) {
 		return false
 	}
@@ -189,9 +192,13 @@ func isOver(j *client.Job) bool {
 }
 
 // beginsNow reports whether a job's next pass is about to start, as after `ctl run`, in which case
-// the user wants to watch that pass. It allows for some clock skew.
+// the user wants to watch that pass. It allows for some clock skew. The status of a watching job
+// is of interest between passes too.
 func beginsNow(j *client.Job) bool {
 	const soon = 10 * time.Second
+	if j.Watching() {
+		return false
+	}
 	return (j.State == fsm.Waiting || j.State == fsm.Failed) && j.NextPassAt != nil && time.Until(*j.NextPassAt) < soon
 }
 
@@ -249,6 +256,29 @@ var errDifference = errors.New("the source and destination differ")
 
 // jobLine summarizes a job's status in one line.
 func jobLine(j *client.Job) string {
+	switch {
+	case !j.Watching():
+		return passLine(j)
+	case j.State == fsm.Waiting && j.Reason == "":
+		return j.ID + ": " + watchSummary(j.Watch) + "; " + render.ChangesText(j.Watch)
+	}
+	return passLine(j) + "; " + watchSummary(j.Watch)
+}
+
+// watchSummary describes a job's watch and its cutover in one line.
+func watchSummary(w *client.Watch) string {
+	text := render.WatchText(w)
+	if w.Problem != "" {
+		text += "; " + display.Printable(w.Problem)
+	}
+	if w.Cutover != nil {
+		text += "; cutover: " + render.CutoverText(w.Cutover)
+	}
+	return text
+}
+
+// passLine summarizes a job's state and its current pass in one line.
+func passLine(j *client.Job) string {
 	line := j.ID + " " + render.StateSentence(j.State, j.Reason)
 	switch {
 	case j.Pass == 0 && len(j.Outages) == 0:
@@ -325,6 +355,10 @@ func statesOf(views []statusView) string {
 		switch d := v.document.(type) {
 		case *client.Job:
 			fmt.Fprintf(&b, "%s %s %d %d;", d.ID, d.State, d.Pass, len(d.Failing))
+			if w := d.Watch; w != nil {
+				// A busy job alternates between in_sync and applying, which is not worth a line.
+				fmt.Fprintln(&b, strings.Replace(w.State, client.WatchApplying, client.WatchInSync, 1), w.Stage(), w.Problem != "")
+			}
 		case *client.JobList:
 			for i := range d.Jobs {
 				fmt.Fprintf(&b, "%s %s %d;", d.Jobs[i].ID, d.Jobs[i].State, d.Jobs[i].Pass)

@@ -1,0 +1,84 @@
+package api
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// NewWatch returns the status of a job's watch at the given time. It returns nil if the job does not
+// watch its source. NewJob calls it.
+func NewWatch(job *fsm.Job, now time.Time) *client.Watch {
+	w, spec := job.Watch, job.Limits.Watch
+	if w == nil || !spec.Enabled() {
+		return nil
+	}
+	d := &client.Watch{
+		State: watchStateOf(job), InSync: job.InSync(), Source: cmp.Or(w.Feed.Kind, spec.Source),
+		Node: w.Feed.Node, Since: timeOf(w.Feed.Since), Detail: w.Feed.Detail,
+		MaxLagSeconds: cmp.Or(time.Duration(spec.MaxLag), fsm.DefaultMaxLag).Seconds(),
+		Backlog:       w.Queue.Keys, Failing: w.Queue.Failing, Held: w.Queue.Held, Problem: w.Queue.Problem,
+		Received: w.Received, Dropped: w.Dropped, LastChangeAt: timeOf(w.LastChange),
+		Objects: objectsOf(w.Counts), Bytes: bytesOf(w.Counts), Cutover: cutoverOf(w.Cutover),
+	}
+	if oldest := w.OldestChange(); oldest != 0 {
+		// This node's clock may be behind the leader's.
+		d.LagSeconds = float64(max(0, now.Sub(time.Unix(0, oldest)).Milliseconds())) / 1000
+	}
+	if gap := w.Gap; gap != nil && job.Watching() {
+		d.Gap = &client.Gap{Since: time.Unix(0, gap.Since).UTC(), Reason: gap.Reason, Pass: gap.Pass, Failures: gap.Failures}
+	}
+	if last := w.LastPass; last.Ended != 0 {
+		d.LastFullPass = &client.FullPass{
+			StartedAt: time.Unix(0, last.Started).UTC(), FinishedAt: time.Unix(0, last.Ended).UTC(),
+			Copied: last.Copied, Bytes: last.Bytes,
+		}
+	}
+	return d
+}
+
+func watchStateOf(job *fsm.Job) string {
+	switch feed := job.Watch.Feed.State; {
+	case job.InSync():
+		return client.WatchInSync
+	case !job.Following():
+		return client.WatchEnded
+	case job.State == fsm.Paused:
+		return client.WatchPaused
+	case feed == fsm.FeedDown:
+		return client.WatchDown
+	case feed == fsm.FeedPolling:
+		return client.WatchPolling
+	case feed != fsm.FeedLive:
+		return client.WatchConnecting
+	case job.Watch.Gap != nil:
+		return client.WatchCatchingUp
+	}
+	return client.WatchApplying
+}
+
+func cutoverOf(c fsm.Cutover) *client.Cutover {
+	if c.Stage == "" {
+		return nil
+	}
+	return &client.Cutover{
+		Stage: string(c.Stage), Strict: c.Strict, StoppedAt: timeOf(c.Stopped), DrainedAt: timeOf(c.Drained),
+		ReadyAt: timeOf(c.Ready), SwitchedAt: timeOf(c.Switched), DoneAt: timeOf(c.Done),
+	}
+}
+
+// hasPendingWork reports whether a job between passes has changes to apply or a gap to close, which
+// it does only within its time window.
+func hasPendingWork(job *fsm.Job) bool {
+	return job.Watching() && job.State == fsm.Waiting && (len(job.Watch.Batches) > 0 || job.Watch.Gap != nil)
+}
+
+// shownJobID returns the ID under which a job's tasks are shown. Users never see a follower.
+func shownJobID(s *fsm.State, id string) string {
+	if job := s.Job(id); job != nil && job.IsFollower() {
+		return job.Root()
+	}
+	return id
+}

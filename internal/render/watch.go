@@ -1,0 +1,190 @@
+package render
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/display"
+)
+
+// WatchText summarizes a watch in one line, such as "applying changes; 12 keys pending, lag 1.4s".
+// The words "in sync" appear only if w.InSync is set.
+func WatchText(w *client.Watch) string {
+	text := watchStateText(w)
+	if w.Backlog > 0 {
+		text += "; " + BacklogText(w)
+	}
+	return text
+}
+
+func watchStateText(w *client.Watch) string {
+	if w.InSync {
+		return "in sync"
+	}
+	switch w.State {
+	case client.WatchConnecting:
+		return "subscribing to the source's events"
+	case client.WatchCatchingUp:
+		return "catching up with a full pass"
+	case client.WatchApplying:
+		return "applying changes"
+	case client.WatchDown:
+		return "the subscription is down and is being retried"
+	case client.WatchPolling:
+		return "repeating full passes instead of following events"
+	case client.WatchPaused:
+		return "not applying changes until the job resumes"
+	case client.WatchEnded:
+		return "no longer following changes"
+	}
+	return display.Printable(w.State) // a state reported by a newer node
+}
+
+// BacklogText describes the pending changes, such as "12 keys pending (2 failing), lag 1.4s".
+func BacklogText(w *client.Watch) string {
+	var stuck []string
+	if w.Failing > 0 {
+		stuck = append(stuck, humanize.Comma(w.Failing)+" failing")
+	}
+	if w.Held > 0 {
+		stuck = append(stuck, humanize.Comma(w.Held)+" held")
+	}
+	text := display.Plural(w.Backlog, "key", "keys") + " pending"
+	if len(stuck) > 0 {
+		text += " (" + strings.Join(stuck, ", ") + ")"
+	}
+	return text + ", lag " + display.RoundDuration(w.Lag()).String()
+}
+
+// WatchRows returns the detailed status of a watch, or nil if w is nil. Each row is a label and a
+// text, and an empty label continues the previous row. The argument id names the job in suggested
+// ctl commands, and is "" for a local copy.
+func WatchRows(w *client.Watch, id string) (rows [][2]string) {
+	if w == nil {
+		return nil
+	}
+	add := func(label string, lines ...string) {
+		for _, line := range lines {
+			rows = append(rows, [2]string{label, line})
+			label = ""
+		}
+	}
+	add("watch", watchStateText(w))
+	if w.State != client.WatchEnded {
+		add("events", append([]string{display.Printable(w.Source)}, FeedAdvice(w)...)...)
+		add("backlog", BacklogText(w))
+	}
+	add("problem", WatchProblems(w, id)...)
+	if w.Gap != nil && w.Stage() != client.CutoverComparing {
+		add("gap", GapText(w))
+	}
+	if last := w.LastFullPass; last != nil {
+		add("full pass", fmt.Sprintf("last succeeded at %s, took %v and copied %s", last.FinishedAt.Format(time.RFC3339),
+			display.RoundDuration(last.FinishedAt.Sub(last.StartedAt)), display.Plural(last.Copied, "object", "objects")))
+	}
+	add("changes", ChangesText(w))
+	if w.Cutover != nil {
+		add("cutover", CutoverText(w.Cutover))
+	}
+	return rows
+}
+
+// FeedAdvice returns the lines of the subscription's error, or of its advice on what to configure.
+func FeedAdvice(w *client.Watch) (lines []string) {
+	for line := range strings.Lines(w.Detail) {
+		lines = append(lines, display.EscapeControls(strings.TrimRight(line, "\r\n")))
+	}
+	return lines
+}
+
+// WatchProblems returns lines that say why changes are not being applied, and what to do about it.
+// The argument id is as for WatchRows.
+func WatchProblems(w *client.Watch, id string) (lines []string) {
+	if w.Problem != "" {
+		lines = append(lines, display.Printable(w.Problem))
+	}
+	if w.Failing > 0 {
+		lines = append(lines, display.Plural(w.Failing, "key is", "keys are")+
+			" failing and will be retried; fix the cause, or exclude such keys from the job")
+	}
+	if w.Held > 0 {
+		remedy := "raise that limit and run the command again"
+		if id != "" {
+			remedy = "raise delete.max or delete.max_share with: brigade ctl edit " + id
+		}
+		lines = append(lines, display.Plural(w.Held, "deletion is", "deletions are")+
+			" held by a delete limit; if the source is correct, "+remedy)
+	}
+	return lines
+}
+
+// GapText describes the gap of a watch, which must have one.
+func GapText(w *client.Watch) string {
+	gap := w.Gap
+	since := "changes since " + gap.Since.Format(time.RFC3339) + " may be missing"
+	if w.LastFullPass == nil {
+		since = "no full pass has succeeded yet"
+	}
+	switch {
+	case gap.Failures > 0:
+		return since + "; " + display.Plural(int64(gap.Failures), "attempt", "attempts") + " at a full pass failed"
+	case w.LastFullPass == nil:
+		return since
+	case w.State == client.WatchPolling || w.State == client.WatchDown:
+		return since + " until the next full pass"
+	}
+	return fmt.Sprintf("%s until pass %d succeeds: %s", since, gap.Pass, display.Printable(gap.Reason))
+}
+
+// ChangesText formats the counts of the changes that a watch has received and applied.
+func ChangesText(w *client.Watch) string {
+	n, o := humanize.Comma, w.Objects
+	text := fmt.Sprintf("%s received, %s copied (%s), %s deleted", n(w.Received), n(o.Copied),
+		display.Bytes(w.Bytes.Copied), n(o.Deleted))
+	if o.Failed > 0 {
+		text += ", " + display.Plural(o.Failed, "failed attempt", "failed attempts")
+	}
+	if w.Dropped > 0 {
+		text += "; " + display.Plural(w.Dropped, "unusable event", "unusable events") + " dropped"
+	}
+	return text
+}
+
+// CutoverText describes the stage of a cutover.
+func CutoverText(c *client.Cutover) string {
+	switch c.Stage {
+	case client.CutoverDraining:
+		return "draining the last changes; do not switch yet"
+	case client.CutoverReady:
+		return "ready; it is safe to switch to the destination"
+	case client.CutoverComparing:
+		if c.Strict {
+			return "comparing both sides; do not switch yet"
+		}
+		return "switched; the final comparison has not finished"
+	}
+	return display.Printable(c.Stage)
+}
+
+// JobStateText is like StateText, but says what a watching job does between passes.
+func JobStateText(j *client.Job) string {
+	text := StateText(j.State, j.Reason)
+	switch {
+	case !j.Watching():
+	case j.State == fsm.Failed:
+		return text + " (only the last pass; the job will try again)"
+	case j.State != fsm.Waiting || j.Reason != "":
+	case j.Watch.Stage() == client.CutoverReady:
+		return text + " for the switch"
+	case j.Watch.Gap != nil:
+		return text + " for the next pass"
+	default:
+		return text + " for changes"
+	}
+	return text
+}
