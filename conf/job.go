@@ -164,7 +164,7 @@ func (j *Job) Validate() error {
 	if j.Source.URL == "" {
 		return j.Fail("source.url", "is missing", "a store URL such as s3://bucket/prefix, or a path")
 	}
-	if err := cmp.Or(j.checkBuckets(), j.checkVersions()); err != nil {
+	if err := cmp.Or(j.checkBuckets(), j.checkVersions(), j.checkWatch()); err != nil {
 		return err
 	}
 	if err := cmp.Or(j.checkFilter(), j.checkSchedule(), j.checkStopAfter(), j.checkDeletes(), j.checkOverwrites(), j.checkVerify()); err != nil {

@@ -69,7 +69,7 @@ func keyTable() []key {
 		fieldKey("restore.days", func(j *Job) *int { return &j.Restore.Days }, intRange[int](1, 365)),
 		fieldKey("restore.speed", func(j *Job) *string { return &j.Restore.Speed }, value.restoreSpeed),
 		markLive(fieldKey("max_failures", func(j *Job) *int64 { return &j.MaxFailures }, intRange[int64](1, 1<<53))),
-	}, scheduleKeys(), stopKeys(), deleteKeys(), overwriteKeys(), multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys(), bucketKeys(), versionKeys(), []key{
+	}, scheduleKeys(), watchKeys(), stopKeys(), deleteKeys(), overwriteKeys(), multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys(), bucketKeys(), versionKeys(), []key{
 		{path: "limits"},
 		markLive(fieldKey("limits.bandwidth", func(j *Job) *string { return &j.Limits.Bandwidth }, value.rates)),
 		markLive(fieldKey("limits.requests", func(j *Job) *string { return &j.Limits.Requests }, value.requestRates)),
@@ -308,6 +308,8 @@ func (j *Job) set(path string, at position, v value) error {
 		return err
 	}
 	switch {
+	case path == watchKey && v.kind == mapping:
+		j.enableWatch()
 	case k.set != nil:
 		if bad := k.set(j, v); bad != nil {
 			return at.fail(path, bad)

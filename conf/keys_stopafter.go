@@ -17,7 +17,7 @@ func stopKeys() []key {
 		{path: "stop_after"},
 		markLive(fieldKey("stop_after.bytes", func(j *Job) *int64 { return &j.StopAfter.Bytes }, orOff(sizeFrom(1)))),
 		markLive(fieldKey("stop_after.objects", func(j *Job) *int64 { return &j.StopAfter.Objects }, orOff(intRange[int64](1, 1<<53)))),
-		markLive(fieldKey("stop_after.duration", func(j *Job) *int64 { return &j.StopAfter.Duration }, orOff(value.runTime))),
+		markLive(fieldKey("stop_after.duration", func(j *Job) *int64 { return &j.StopAfter.Duration }, orOff(durationFrom(time.Second)))),
 	}
 }
 
@@ -42,14 +42,17 @@ func (v value) window() (string, *problem) {
 	})
 }
 
-func (v value) runTime() (int64, *problem) {
-	return parseScalar(v, "a duration from 1s to 366d, such as 90m, 8h or 7d", func(text string) (int64, error) {
-		d, ok := ParseInterval(text)
-		if !ok || d < time.Second || d > maxEvery {
-			return 0, fmt.Errorf("%.100q is not a valid duration", text)
-		}
-		return int64(d), nil
-	})
+// durationFrom returns a parser for durations from shortest to maxEvery, in nanoseconds.
+func durationFrom(shortest time.Duration) func(value) (int64, *problem) {
+	return func(v value) (int64, *problem) {
+		return parseScalar(v, "a duration from "+shortest.String()+" to 366d, such as 90m, 8h or 7d", func(text string) (int64, error) {
+			d, ok := ParseInterval(text)
+			if !ok || d < shortest || d > maxEvery {
+				return 0, fmt.Errorf("%.100q is not a valid duration", text)
+			}
+			return int64(d), nil
+		})
+	}
 }
 
 // checkStopAfter rejects byte and object limits on jobs that copy nothing and so would never reach

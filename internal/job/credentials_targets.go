@@ -85,6 +85,9 @@ func ChangedCredentialTarget(role store.Role, before, now *fsm.Spec) (string, er
 		}
 		return place.changeFrom(old), nil
 	}
+	if role == store.RoleSource && now.Watch.Queue != "" && now.Watch.Queue != before.Watch.Queue {
+		return "watch.queue", nil
+	}
 	return widenedSelection(role, before.Buckets, now.Buckets), nil
 }
 

@@ -30,6 +30,7 @@ type Description struct {
 	Task        fsm.TaskSpec        `json:"task"`
 	Preserve    preserveDescription `json:"preserve"`
 	Schedule    scheduleDescription `json:"schedule,omitzero"`
+	Watch       watchDescription    `json:"watch,omitzero"`
 	StopAfter   stopDescription     `json:"stop_after,omitzero"`
 
 	fsm.Spec
@@ -108,6 +109,7 @@ func Describe(spec fsm.Spec) Description {
 		},
 		Preserve: describePreserve(spec.Preserve), Schedule: describeSchedule(spec.Schedule), StopAfter: describeStop(spec.StopAfter), List: ListReference(spec.List),
 	}
+	d.Watch = describeWatch(spec.Watch)
 	if d.Delete.Trash != "" {
 		d.Delete.Mode = cmp.Or(d.Delete.Mode, conf.DeleteOff)
 	}
@@ -200,6 +202,18 @@ func describeSchedule(s fsm.Schedule) (d scheduleDescription) {
 	d.Every, d.Cron, d.Zone = conf.ScheduleText(s)
 	d.UntilSettled = s.UntilSettled
 	return d
+}
+
+// watchDescription is fsm.WatchSpec in job file form.
+type watchDescription struct {
+	Source   string `json:"source,omitempty"`
+	Queue    string `json:"queue,omitempty"`
+	Interval string `json:"interval,omitempty"`
+	MaxLag   string `json:"max_lag,omitempty"`
+}
+
+func describeWatch(w fsm.WatchSpec) watchDescription {
+	return watchDescription{w.Source, w.Queue, conf.DurationText(w.Interval), conf.DurationText(w.MaxLag)}
 }
 
 // ParseEdited parses text, which is an edited version of the configuration that was shown to the

@@ -30,6 +30,9 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	if spec.Archived == "fail" {
 		spec.Archived = ""
 	}
+	if !spec.Watch.Enabled() {
+		spec.Watch = fsm.WatchSpec{}
+	}
 	if spec.Delete.Mode == "" {
 		// Keep the trash directory, so that the job does not copy into it even while deletion is
 		// off.

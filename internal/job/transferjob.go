@@ -56,6 +56,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	if spec.At != 0 && open.source.snapshot == nil {
 		return nil, errNoSnapshot
 	}
+	if spec.Watch.Enabled() && open.source.single != nil {
+		return nil, errWatchesObject
+	}
 	job := newTransferJob(open, spec)
 	if open.Destination != nil && spec.Type == fsm.TypeCopy {
 		if err := checkSupported(ends.Destination, open.Destination.Store, job.Keep.Class, job.PartSize); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 )
 
@@ -26,6 +27,7 @@ type JobFlags struct {
 	keep    keepFlags
 	stops   stopFlags
 	buckets bucketFlags
+	watch   watchFlag
 }
 
 // Register adds the flags that are identical in all commands that describe a job.
@@ -37,6 +39,7 @@ func (f *JobFlags) Register(cmd *cobra.Command) {
 	f.keep.register(cmd)
 	f.stops.register(cmd)
 	f.buckets.register(cmd)
+	f.watch.register(cmd)
 	f.RegisterSet(cmd)
 }
 
@@ -51,6 +54,9 @@ func (f *JobFlags) RegisterSet(cmd *cobra.Command) {
 func (f *JobFlags) Apply(j *conf.Job) ([]conf.Note, error) {
 	if err := f.checkSpellings(); err != nil {
 		return nil, err
+	}
+	if f.Type != "" && f.Type != fsm.TypeCopy {
+		j.Watch = fsm.WatchSpec{} // The file of a watching job can be used to verify or list it.
 	}
 	notes, err := f.filters.apply(j, f.Set)
 	if err != nil {
@@ -70,7 +76,7 @@ func (f *JobFlags) Apply(j *conf.Job) ([]conf.Note, error) {
 			return nil, err
 		}
 	}
-	if err := cmp.Or(f.applyChecksum(j), f.stops.apply(j), f.buckets.apply(j)); err != nil {
+	if err := cmp.Or(f.applyChecksum(j), f.stops.apply(j), f.buckets.apply(j), f.watch.apply(j)); err != nil {
 		return nil, err
 	}
 	warnings, err := f.keep.apply(j, f.Set)

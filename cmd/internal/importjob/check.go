@@ -45,7 +45,7 @@ Exit codes:
   brigade check photos.yaml`,
 	}
 	f := &importFlags{command: checkCommand}
-	(&app{env}).runsJob(cmd, f, "type", "compare", "delete", "delete-excluded", "prune-dirs", "trash", "settle", "create-bucket")
+	(&app{env}).runsJob(cmd, f, "type", "compare", "delete", "delete-excluded", "prune-dirs", "trash", "settle", "create-bucket", "watch")
 	cmd.Flags().BoolVar(&f.repair, "repair", false, "copy the missing and different objects again, and verify them")
 	cmd.Flag("verify").Usage = "`MODE` of comparison: size, checksum (default), sample:1%, reread or headers"
 	cmd.Flag("checksum").Usage = "same as --verify checksum"
@@ -56,7 +56,7 @@ Exit codes:
 // not replace that job's state.
 func setCheckDefaults(j *conf.Job) {
 	if j.Type != fsm.TypeVerify {
-		j.ID, j.Type = "", fsm.TypeVerify
+		j.ID, j.Type, j.Watch = "", fsm.TypeVerify, fsm.WatchSpec{}
 	}
 }
 

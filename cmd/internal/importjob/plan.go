@@ -73,6 +73,7 @@ Exit codes:
 	planner.Register(cmd)
 	f.diagnosis.register(cmd)
 	f.Register(cmd)
+	cmd.Flag("watch").Hidden = true // The forecast covers the first pass.
 	acceptOutputFlags(cmd)
 	cmd.Flags().Var(term.NonEmpty(&f.Bandwidth), "bandwidth", "limit bandwidth to `RATE` bytes per second (10M), or follow a timetable (\"08:00,10M 19:00,off\")")
 	return cmd

@@ -68,7 +68,7 @@ func (svc *Service) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chan
 	}
 	bound := dependsOnList(j) && job.ListChanged(before, spec)
 	for _, f := range fields {
-		if !conf.IsLive(f) {
+		if !job.EditableWhileRunning(f, &spec) {
 			c.Rest = append(c.Rest, f)
 		}
 		if conf.IsIdentity(f) || bound && job.IsListKey(f) {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/keyring"
-	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -132,7 +131,7 @@ func (svc *Service) Renew(before []byte, j *fsm.Job, opened *transfer.Job) error
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(job.DiffSpecs(old, spec), func(diff job.Difference) bool { return !conf.IsLive(diff.Key) }) {
+	if slices.ContainsFunc(job.DiffSpecs(old, spec), func(diff job.Difference) bool { return !job.EditableWhileRunning(diff.Key, &spec) }) {
 		return errMustReopen
 	}
 	if !sameSecrets(&old.Source, &spec.Source) {
