@@ -51,6 +51,9 @@ type Child struct {
 	Began bool `json:"began,omitempty" level:"2"`
 }
 
+// Listed reports whether the parent's current pass includes the child's bucket.
+func (c *Child) Listed() bool { return c.State != BucketUnselected && c.State != BucketVanished }
+
 // Buckets summarizes the children in the current pass of a parent job.
 type Buckets struct {
 	// The number of children in each BucketState.
@@ -92,6 +95,9 @@ func (b *Buckets) count(state BucketState, n int) {
 
 // IsParent reports whether the job has no tasks of its own, but runs one child job per bucket.
 func (j *Job) IsParent() bool { return j.Buckets != nil }
+
+// SelectsBucket reports whether a parent copies the source bucket with the given name.
+func (j *Job) SelectsBucket(name string) bool { return name != "" && bucketsOf(j.Spec).Selects(name) }
 
 // Root returns the ID of the job that a user submitted: the parent's for a child, and otherwise the
 // job's own.

@@ -22,6 +22,9 @@ func FollowerID(owner string) string { return owner + ChildSeparator + "+changes
 // IsFollower reports whether the job applies changes for another job.
 func (j *Job) IsFollower() bool { return j.Owner != "" }
 
+// PausedByError reports whether a follower is paused although its job applies changes.
+func (j *Job) PausedByError() bool { return j.State == Paused && j.Class != parentClass }
+
 // Followers returns the followers of a job that a user submitted.
 func (s *State) Followers(root *Job) (followers []*Job) {
 	if root.Watch != nil {
@@ -127,8 +130,7 @@ func (s *State) dispatchChanges(owner *Job, c DispatchChanges) error {
 
 // CanOwnFollower reports whether a pass has prepared the job's stores, and the job still has them.
 func (j *Job) CanOwnFollower() bool {
-	selected := j.Child == nil || j.Child.State != BucketUnselected && j.Child.State != BucketVanished
-	return j.Pass > 0 && selected && !j.IsParent() && !j.IsFollower()
+	return j.Pass > 0 && (j.Child == nil || j.Child.Listed()) && !j.IsParent() && !j.IsFollower()
 }
 
 // newFollower registers a follower with its root and returns it. The caller must store it.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/follow"
 	"github.com/bucketbrigade/brigade/scheduler/limitshare"
 	"github.com/bucketbrigade/brigade/scheduler/outbox"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -43,6 +44,7 @@ type leadership struct {
 	server     *syncServer
 	compactor  *compactor
 	evidence   *evidenceCarrier
+	watches    *follow.Manager
 }
 
 // newLeadership builds the components in dependency order.
@@ -91,10 +93,11 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 			yieldedBy: map[uint64]map[string]time.Duration{},
 		},
 	}
+	r.watches = r.newWatches()
 	r.server = &syncServer{
 		cfg: cfg, mu: mu, term: r.term, wake: r.wake, batch: r.batch, sessions: sessions, yielding: yielding, leases: r.leases,
 		activeJobs: r.activeJobs, limits: r.limits, places: r.places, preflight: r.preflight, progress: r.progress,
-		fair: r.fair, failures: failures, splitter: splits, assigner: r.assigner,
+		fair: r.fair, failures: failures, splitter: splits, assigner: r.assigner, watches: r.watches,
 	}
 	r.leases.restore()
 	return r
@@ -108,6 +111,7 @@ func (r *leadership) run(ctx context.Context) {
 	wg.Go(func() { r.watchState(ctx) })
 	wg.Go(func() { r.compactor.run(ctx) })
 	wg.Go(func() { r.evidence.run(ctx) })
+	wg.Go(func() { r.watches.Run(ctx) })
 	wg.Go(func() { r.runOutbox(ctx) })
 	wg.Go(func() { r.watchLevel(ctx) })
 	wg.Wait()

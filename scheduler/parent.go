@@ -147,10 +147,11 @@ func familyTasks(state *fsm.State, job *fsm.Job, of func(id string) iter.Seq[*fs
 	}
 }
 
-// familyOutages is like outagesOf, but includes the outages that a parent's children wait for.
+// familyOutages is like outagesOf, but includes the outages that a job's children and
+// followers wait for.
 func (tab sessionTable) familyOutages(state *fsm.State, job *fsm.Job) []Outage {
 	all := tab.outagesOf(job)
-	for _, child := range state.RunningChildren(job.ID) {
+	for _, child := range append(state.RunningChildren(job.ID), state.Followers(job)...) {
 		all = append(all, tab.outagesOf(child)...)
 	}
 	slices.SortStableFunc(all, func(a, b Outage) int { return a.Since.Compare(b.Since) })

@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/follow"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 
@@ -177,7 +178,7 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 		return ctl.failureCommand(job, key, failed, stamp)
 	}
 	if job.State == fsm.Running && job.Unfinished == 0 {
-		if ctl.cfg.Hold != nil && ctl.cfg.Hold(job) {
+		if job.IsFollower() || ctl.cfg.Hold != nil && ctl.cfg.Hold(job) {
 			return nil
 		}
 		if ctl.evidence.blocks(job) {
@@ -205,6 +206,8 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 		return nil
 	}
 	switch {
+	case passed != nil && follow.AwaitsFeed(job):
+		return nil
 	case passed != nil && job.IsParent():
 		return ctl.parents.command(ctx, job, *cmp.Or(passed.Listing, &protocol.BucketListing{}), stamp)
 	case passed != nil && job.State != fsm.Running:

@@ -47,6 +47,7 @@ type jobIndex struct {
 	at         uint64 // Raft index at which the cache was built
 	notRunning []*fsm.Job
 	limited    []*fsm.Job // jobs with a bandwidth or request limit
+	following  []*fsm.Job // jobs that need a subscription
 	closing    bool       // whether any job waits for the last work on its bucket
 }
 
@@ -59,6 +60,9 @@ func (aj *activeJobs) index(state *fsm.State) *jobIndex {
 	*x = jobIndex{at: state.Index()}
 	for _, job := range state.Active() {
 		x.closing = x.closing || job.BucketClosing()
+		if job.Following() {
+			x.following = append(x.following, job)
+		}
 		if job.State != fsm.Running {
 			x.notRunning = append(x.notRunning, job)
 		}

@@ -67,7 +67,7 @@ func (pp *passPolicy) resumeCommand(job *fsm.Job) fsm.Command {
 // nextPassAt returns the start time of the job's next pass, given the time at which the current one
 // ends. It returns 0 if no further pass is scheduled.
 func nextPassAt(job *fsm.Job, end int64) int64 {
-	if job.Settled {
+	if job.ScheduleEnded() {
 		return 0
 	}
 	next := schedule.Next(job.Limits.Schedule, time.Unix(0, scheduleBase(job, end)))

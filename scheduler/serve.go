@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/follow"
 	"github.com/bucketbrigade/brigade/scheduler/limitshare"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
@@ -45,6 +46,7 @@ type syncServer struct {
 	failures   *failurePolicy
 	splitter   *splitter
 	assigner   *assigner
+	watches    *follow.Manager
 }
 
 func (sv *syncServer) serve(ctx context.Context, req *protocol.SyncRequest) (protocol.SyncResponse, error) {
@@ -54,6 +56,11 @@ func (sv *syncServer) serve(ctx context.Context, req *protocol.SyncRequest) (pro
 	}
 	if err := sv.leases.release(ctx, lost); err != nil {
 		return protocol.SyncResponse{}, err
+	}
+	if req.Feed != nil {
+		if err := sv.watches.Report(ctx, req.Node, req.Feed); err != nil {
+			return protocol.SyncResponse{}, err
+		}
 	}
 	resp := protocol.SyncResponse{Term: sv.term, Level: levelOf(sv.cfg.Machine)}
 	if resp.Results, err = sv.commit(ctx, s, req); err != nil {
@@ -125,7 +132,7 @@ func (sv *syncServer) applyPoll(s *session, req *protocol.SyncRequest) (lost []f
 	clear(s.running)
 	s.unheard = false
 	s.trackActivity(req.Running, sv.cfg.Clock.Monotonic())
-	s.shares = req.Shares
+	s.shares, s.feeds, s.polledAt = req.Shares, req.Feeds, sv.cfg.Clock.Monotonic()
 	sv.limits.Observe(s.node, req.Shares)
 	s.outages, s.bottlenecks, s.stalled, s.failing = req.Outages, req.Bottlenecks, req.Stalled, req.Failing
 	for _, h := range req.Running {

@@ -64,6 +64,7 @@ func (sv *syncServer) respond(s *session, req *protocol.SyncRequest, resp *proto
 		a.Preflight = sv.preflight.requestsFor(state, s)
 		a.Close, a.Renew = sv.reviewOpened(state, s)
 		a.Shares, shared = sv.limits.SharesFor(state, s.node)
+		a.StartFeeds, a.StopFeeds = sv.reviewFeeds(state, s)
 		a.Shared = sharedUploadsOf(state, s)
 	})
 	if !final && !shared && resp.OpenedVersion == req.OpenedVersion && !s.hasNews(&a, yields) {
@@ -76,7 +77,7 @@ func (sv *syncServer) respond(s *session, req *protocol.SyncRequest, resp *proto
 }
 
 func (s *session) hasNews(a *protocol.SyncResponse, yields []fsm.TaskEpoch) bool {
-	return len(a.Assignments) > 0 || len(a.Preflight) > 0 || len(a.Split) > 0 ||
+	return len(a.Assignments) > 0 || len(a.Preflight) > 0 || len(a.Split) > 0 || len(a.StartFeeds)+len(a.StopFeeds) > 0 ||
 		!slices.Equal(s.uploadsSent, summarizeUploads(a.Shared)) ||
 		slices.ContainsFunc(a.Renew, func(j fsm.Job) bool { return s.renewSent[protocol.KeyOf(&j, j.Pass)] < j.Revision }) ||
 		slices.ContainsFunc(a.Drop, func(te fsm.TaskEpoch) bool { return !s.dropSent[te] }) ||
@@ -117,7 +118,10 @@ const maxBacklogBytes = 2 << 20
 func jobInfo(j *fsm.Job) fsm.Job {
 	info := *j
 	info.Failed, info.Audit, info.ToDelete, info.LostRanges, info.Classes, info.Carried = nil, nil, nil, nil, nil, nil
-	info.Origin, info.Workers, info.Ledger, info.NextBuckets = nil, nil, nil, nil
+	info.Origin, info.Workers, info.Ledger, info.NextBuckets, info.ChangeRecords = nil, nil, nil, nil, nil
+	if j.Watch != nil {
+		info.Watch = &fsm.Watch{Feed: j.Watch.Feed, Cutover: j.Watch.Cutover}
+	}
 	return info
 }
 

@@ -42,6 +42,8 @@ type session struct {
 	bottlenecks map[string]Bottleneck       // by job ID, from the latest poll
 	stalled     []string                    // IDs of the stalled jobs in the latest poll
 	failing     map[string]transfer.Failing // by job ID, from the latest poll
+	feeds       []protocol.RunningFeed      // subscriptions in the latest poll
+	polledAt    time.Duration               // arrival time of the latest poll
 
 	// delivered maps each lease that was sent to the worker to the sequence number of the poll that
 	// carried it. If a later poll does not report the task as running, either the response was lost

@@ -154,18 +154,19 @@ func mayImport() []importRule {
 		{"schedule", []string{"fsm"}},
 		{"conf", []string{"conf", "fsm", "placement", "schedule", "suggest"}}, // one folder for each foreign format
 		// The leader imports the worker only for its deprecated names. No other package here imports the leader.
-		{"scheduler/protocol", []string{"fsm", "placement", "transfer", "transfer/breaker", "transfer/request", "transfer/store"}},
+		{"scheduler/follow", []string{"change", "fsm", "internal/tick", "schedule", "scheduler/manifest", "scheduler/protocol", "transfer/record", "transfer/store"}},
+		{"scheduler/protocol", []string{"change", "fsm", "placement", "transfer", "transfer/breaker", "transfer/request", "transfer/store"}},
 		{"scheduler/outbox", []string{"fsm"}},
 		{"scheduler/limitshare", []string{"fsm", "scheduler/protocol", "transfer/limit"}},
 		{"scheduler/manifest", []string{"fsm", "scheduler/protocol", "transfer", "transfer/record"}},
 		{"scheduler/place", []string{"fsm", "scheduler/protocol", "transfer/store"}},
 		{"scheduler/worker", []string{
-			"fsm", "internal/tick", "placement", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
+			"change", "fsm", "internal/tick", "placement", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
 			"transfer", "transfer/backlog", "transfer/breaker", "transfer/limit", "transfer/record",
 			"transfer/request", "transfer/store",
 		}},
 		{"scheduler", []string{
-			"fsm", "internal/tick", "placement", "schedule", "scheduler/limitshare", "scheduler/manifest",
+			"fsm", "internal/tick", "placement", "schedule", "scheduler/follow", "scheduler/limitshare", "scheduler/manifest",
 			"scheduler/outbox", "scheduler/place", "scheduler/protocol", "scheduler/worker", "transfer",
 			"transfer/breaker", "transfer/record", "transfer/request", "transfer/store",
 		}},

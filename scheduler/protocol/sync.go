@@ -34,7 +34,7 @@ type Syncer interface {
 //
 // A request with Seq above 0 is a poll. It describes the worker's whole state, and the response may
 // assign tasks. A worker has only one poll in flight at a time. A request with Seq 0 carries only
-// Commands, Preflights or News. It gets an immediate response, and any number may be in flight.
+// Commands, Preflights, News or Feed. It does not wait for work, and any number may be in flight.
 // Both kinds renew the leases.
 type SyncRequest struct {
 	Node     string `json:"node"`
@@ -86,6 +86,9 @@ type SyncRequest struct {
 	// News holds task updates that cannot wait for the next poll: a task has become splittable, has
 	// more work left than it reported, or has declined to split. It is used only when Seq is 0.
 	News []RunningTask `json:"news,omitempty"`
+
+	Feeds []RunningFeed `json:"feeds,omitempty"` // the node's subscriptions; polls only
+	Feed  *FeedReport   `json:"feed,omitempty"`  // only when Seq is 0
 }
 
 // RunningTask is the status of a task that a worker is running.
@@ -154,6 +157,9 @@ type SyncResponse struct {
 	Close     []JobKey        `json:"close,omitempty"`     // open jobs that have no more work
 	Renew     []fsm.Job       `json:"renew,omitempty"`     // open jobs whose spec has changed
 	Shares    []Share         `json:"shares,omitempty"`    // new rates for the node's shares of rate limits
+
+	StartFeeds []fsm.Job `json:"start_feeds,omitempty"` // jobs whose source the node must watch
+	StopFeeds  []FeedID  `json:"stop_feeds,omitempty"`
 
 	// OpenedVersion is the version of the list of open jobs that the leader has. Leaders of the
 	// first release never set it, and therefore always receive the list.
@@ -241,6 +247,8 @@ func (r *SyncRequest) Validate() error {
 		return fmt.Errorf("%w: more than %d commands in one call", ErrRefused, MaxCommands)
 	case len(r.Outages) > maxOutages || slices.ContainsFunc(r.Outages, isOversized):
 		return fmt.Errorf("%w: too many outages in one call", ErrRefused)
+	case len(r.Feeds) > MaxRunning || !r.Feed.valid():
+		return fmt.Errorf("%w: too many subscriptions or changes in one call", ErrRefused)
 	case r.Wait < 0 || r.Wait > MaxWait:
 		return fmt.Errorf("%w: the wait time is out of range", ErrRefused)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -42,7 +43,7 @@ const (
 )
 
 // Config holds the dependencies and options of a Worker. Name, Labels, Clock, Renew, ListBuckets,
-// SetUpBucket and Unable are optional.
+// SetUpBucket, Watch and Unable are optional.
 type Config struct {
 	Node   string // this node's ID
 	Runner Runner
@@ -57,6 +58,9 @@ type Config struct {
 	// SetUpBucket does the work that a job's destination bucket is waiting for, and commits
 	// fsm.StageReady or fsm.StageClosed. If it is nil, the node cannot do that work.
 	SetUpBucket func(ctx context.Context, job *fsm.Job, commit protocol.CommitBucket) error
+	// Watch subscribes to the changes at a job's source, and blocks until ctx is canceled or the
+	// subscription fails. If it is nil, the node reports that the source has no events.
+	Watch func(ctx context.Context, job *fsm.Job, sink change.Sink) error
 
 	Spool transfer.Spool
 	Slots int // maximum number of concurrent tasks

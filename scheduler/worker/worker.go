@@ -48,6 +48,7 @@ type Worker struct {
 	openedAcked uint64        // OpenedVersion in the last response; used only by the poll loop
 	jobs        *openJobs
 	limits      *jobLimits
+	feeds       map[protocol.FeedID]*feed // used only by the poll loop
 
 	stopCtx  context.Context // canceled when Stop is called
 	stop     context.CancelFunc
@@ -69,13 +70,14 @@ func New(cfg Config) *Worker {
 	if cfg.Unable == nil {
 		cfg.Unable = func(error) Blame { return BlameTask }
 	}
-	protocol.RequireFields(cfg, "Renew", "ListBuckets", "SetUpBucket", "Name", "Labels")
+	protocol.RequireFields(cfg, "Renew", "ListBuckets", "SetUpBucket", "Watch", "Name", "Labels")
 	cfg.catchPanics()
 	var random [instanceBytes]byte
 	rand.Read(random[:]) // never fails
 	w := &Worker{
 		cfg: cfg, instance: hex.EncodeToString(random[:]), started: cfg.Clock.Now().UnixNano(), tasks: map[fsm.TaskEpoch]*leasedTask{},
 		jobs: newOpenJobs(cfg.Open, cfg.Renew), limits: &jobLimits{held: map[protocol.LimitID]*heldLimit{}}, ended: make(chan struct{}),
+		feeds: map[protocol.FeedID]*feed{},
 	}
 	w.stopCtx, w.stop = context.WithCancel(context.Background())
 	w.drainCtx, w.drained = context.WithCancel(context.Background())
@@ -228,6 +230,9 @@ func (w *Worker) poll(parent context.Context) (protocol.SyncResponse, error) {
 	req.Shares = w.Shares(w.level.Load() >= 1)
 	w.describeEngine(&req)
 	req.Flows = w.jobs.flows()
+	for _, f := range w.feeds {
+		req.Feeds = append(req.Feeds, f.buffer.status())
+	}
 	resp, err := w.sync(ctx, req)
 	w.openedAcked = resp.OpenedVersion
 	return resp, err
@@ -352,6 +357,7 @@ func (w *Worker) handleResponse(ctx context.Context, resp *protocol.SyncResponse
 		}
 	}
 	w.mu.Unlock()
+	w.updateFeeds(ctx, resp)
 	w.jobs.retire(resp.Close)
 	for i := range resp.Renew {
 		w.updateJob(&resp.Renew[i])

@@ -1,0 +1,212 @@
+package follow
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// The delay before a key is retried doubles between these values.
+const minRetry, maxRetry = time.Second, time.Minute
+
+// arrival says when a change arrived and where it is stored. The zero value means no change.
+type arrival struct {
+	batch uint64
+	since int64 // Unix nanoseconds
+}
+
+// entry is a key with a pending change.
+type entry struct {
+	key    string
+	oldest arrival
+	// again is the first change that arrived while the key was in a task, which may have missed it.
+	again arrival
+	// task is the name of the segment of the key's task, or "" if the key is waiting.
+	task string
+
+	retries   int
+	notBefore time.Duration // monotonic time of the next attempt
+	class     string        // error class of the last failed attempt; "" if none failed
+	reason    string        // its error message
+	// extra is set if the last attempt, at the monotonic time notBefore, found the key only at the
+	// destination.
+	extra bool
+}
+
+// queue holds the pending keys of a job, each once.
+type queue struct {
+	buckets map[string]map[string]*entry // by bucket and key
+	// batches counts the arrivals that refer to each batch that has been read.
+	batches map[uint64]int
+	through uint64 // highest ID in batches so far
+	bytes   int64  // total length of the keys
+	// damaged is set if a key may have a corrupt copy, and its batch does not record that yet.
+	damaged bool
+}
+
+func newQueue() *queue {
+	return &queue{buckets: map[string]map[string]*entry{}, batches: map[uint64]int{}}
+}
+
+// entryOf returns a key's entry, which it creates if necessary.
+func (q *queue) entryOf(bucket, key string) *entry {
+	if q.buckets[bucket] == nil {
+		q.buckets[bucket] = map[string]*entry{}
+	}
+	if q.buckets[bucket][key] == nil {
+		q.buckets[bucket][key] = &entry{key: key}
+		q.bytes += int64(len(key))
+	}
+	return q.buckets[bucket][key]
+}
+
+// add queues a line of a batch. A change to a key that is still waiting needs no arrival of its own.
+func (q *queue) add(batch uint64, line *batchLine) {
+	e := q.entryOf(line.Bucket, string(line.Key))
+	e.class = cmp.Or(e.class, line.Class)
+	slot := &e.again
+	if e.task == "" {
+		slot, e.extra, e.notBefore = &e.oldest, false, 0
+	}
+	if slot.batch != 0 && slot.since <= line.Since {
+		return
+	}
+	q.release(slot)
+	*slot = arrival{batch, line.Since}
+	q.batches[batch]++
+}
+
+func (q *queue) release(a *arrival) {
+	if a.batch != 0 {
+		q.batches[a.batch]--
+	}
+	*a = arrival{}
+}
+
+// settle marks a key's oldest change as applied. The key is removed unless it has changed again.
+func (q *queue) settle(bucket string, e *entry) {
+	q.release(&e.oldest)
+	*e = entry{key: e.key, oldest: e.again}
+	if e.oldest.batch != 0 {
+		return
+	}
+	q.bytes -= int64(len(e.key))
+	delete(q.buckets[bucket], e.key)
+	if len(q.buckets[bucket]) == 0 {
+		delete(q.buckets, bucket)
+	}
+}
+
+// requeue makes a key wait for another attempt.
+func (q *queue) requeue(bucket string, e *entry, notBefore time.Duration) {
+	if e.oldest.batch == 0 { // an earlier leader created the task
+		q.settle(bucket, e)
+		return
+	}
+	q.release(&e.again)
+	e.task, e.notBefore = "", notBefore
+}
+
+// fail requeues a key with backoff. The class is "" if the object only changed while it was read.
+func (q *queue) fail(bucket string, e *entry, class, reason string, now time.Duration) {
+	const mismatch = string(store.Mismatch)
+	e.retries++
+	e.extra = false
+	q.requeue(bucket, e, now+backoff(minRetry, maxRetry, e.retries))
+	if e.class != mismatch { // later errors do not make a corrupt copy trustworthy
+		q.damaged = q.damaged || class == mismatch
+		e.class = cmp.Or(class, e.class)
+	}
+	e.reason = reason
+}
+
+// applyRecord ends the attempt that a record describes.
+func (q *queue) applyRecord(bucket string, r *record.Record, now time.Duration) {
+	e := q.buckets[bucket][r.RawKey()]
+	switch {
+	case e == nil || e.task == "" || r.Outcome == record.Version:
+	case r.Outcome == record.Changed && e.again.batch != 0:
+		e.extra = false
+		q.requeue(bucket, e, now+minRetry)
+	case r.Outcome == record.Changed:
+		q.fail(bucket, e, "", r.Reason, now)
+	case r.Outcome == record.Failed, r.Outcome == record.Kept && r.Class != "":
+		q.fail(bucket, e, r.Class, r.Reason, now)
+	case r.ToDelete():
+		e.extra = e.again.batch == 0
+		q.requeue(bucket, e, now)
+	default:
+		q.settle(bucket, e)
+	}
+}
+
+// retryNow ends the backoff of all keys.
+func (q *queue) retryNow() {
+	for _, keys := range q.buckets {
+		for _, e := range keys {
+			e.notBefore, e.retries = 0, 0
+		}
+	}
+}
+
+// lines returns the pending changes, oldest first.
+func (q *queue) lines() (lines []batchLine) {
+	for bucket, keys := range q.buckets {
+		for _, e := range keys {
+			if a := cmp.Or(e.oldest, e.again); a.batch != 0 {
+				lines = append(lines, batchLine{bucket, []byte(e.key), a.since, e.class})
+			}
+		}
+	}
+	slices.SortFunc(lines, func(a, b batchLine) int { return cmp.Compare(a.Since, b.Since) })
+	return lines
+}
+
+// move makes the arrivals of keys refer to the batch that their lines have been copied to.
+func (q *queue) move(batch uint64, lines []batchLine) {
+	for i := range lines {
+		e := q.buckets[lines[i].Bucket][string(lines[i].Key)]
+		for _, a := range []*arrival{&e.oldest, &e.again} {
+			if a.batch != 0 {
+				a.batch = batch
+				q.batches[batch]++
+			}
+		}
+	}
+}
+
+// batchIDs returns the sorted IDs of all batches, or only of those without a pending key.
+func (q *queue) batchIDs(all bool) []uint64 {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(q.batches)), func(id uint64) bool { return !all && q.batches[id] > 0 })
+}
+
+// summary counts the keys, and describes the oldest one that is failing.
+func (q *queue) summary() (sum fsm.QueueSummary) {
+	var first *entry
+	for bucket, keys := range q.buckets {
+		sum.Keys += int64(len(keys))
+		for _, e := range keys {
+			if e.class == "" {
+				continue
+			}
+			sum.Failing++
+			if first == nil || cmp.Or(cmp.Compare(e.oldest.since, first.oldest.since), cmp.Compare(e.key, first.key)) < 0 {
+				first, sum.Problem = e, inBucket(bucket, fmt.Sprintf("%.200q failed: %s", e.key, cmp.Or(e.reason, e.class)))
+			}
+		}
+	}
+	return sum
+}
+
+func inBucket(bucket, problem string) string {
+	if bucket == "" {
+		return problem
+	}
+	return "bucket " + bucket + ": " + problem
+}

@@ -1,0 +1,191 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
+)
+
+const (
+	// silentAfter is how long a node may go without a poll before it loses its subscriptions.
+	silentAfter = 4 * protocol.MaxWait
+	// subscribeTimeout is how long a node may fail to subscribe before the next one tries.
+	subscribeTimeout = 30 * time.Second
+	// minPassDelay keeps a stream of gaps from causing back-to-back passes.
+	minPassDelay = 2 * time.Second
+	// The delay after a failed pass doubles between these values.
+	minPassRetry, maxPassRetry = 5 * time.Second, time.Hour
+	// quietPeriod is how long a drained job must be idle before it is safe to switch. Stores report
+	// whole seconds, and the job's last write must be older than the switch.
+	quietPeriod = 3 * time.Second
+)
+
+// Node is the leader's view of a node.
+type Node struct {
+	ID       string
+	Instance string        // ID of the node's process
+	Eligible bool          // whether the node accepts work and matches the job's placement
+	PolledAt time.Duration // monotonic arrival time of the latest poll
+	Feeds    []protocol.RunningFeed
+}
+
+// supervisor assigns a job's subscription, starts its passes after gaps, and ends its draining. All
+// of its times are monotonic.
+type supervisor struct {
+	*jobEnv
+	began     time.Duration
+	feed      fsm.Feed // as of the last round
+	feedSince time.Duration
+	instances []string // the processes that could receive webhooks in the last round
+
+	restingSince time.Duration    // when the last pass ended or could not start
+	revision     uint64           // the job's revision at that time
+	stage        fsm.CutoverStage // its stage when the last pass was planned
+
+	quietSince time.Duration // since when the job has been drained
+	activity   [3]uint64     // changes with every batch, pass and cutover step
+}
+
+func newSupervisor(env *jobEnv) *supervisor {
+	now := env.Clock.Monotonic()
+	return &supervisor{jobEnv: env, began: now, feedSince: now, restingSince: now, quietSince: now}
+}
+
+func (sv *supervisor) round(ctx context.Context) error {
+	var job *fsm.Job
+	var drained bool
+	sv.read(func(s *fsm.State, root *fsm.Job) { job, drained = root, s.Drained(root) })
+	if job == nil {
+		return nil
+	}
+	if !job.Following() {
+		return sv.planPass(ctx, job)
+	}
+	now := sv.Clock.Monotonic()
+	nodes := slices.DeleteFunc(sv.Nodes(job), func(n Node) bool { return now-n.PolledAt >= silentAfter })
+	return errors.Join(sv.checkWebhook(ctx, job, nodes), sv.assignFeed(ctx, job, nodes), sv.planPass(ctx, job), sv.endDraining(ctx, job, nodes, drained))
+}
+
+// checkWebhook opens a gap when a node or the leader has changed, because a sender may have failed
+// to reach it, and some senders do not retry.
+func (sv *supervisor) checkWebhook(ctx context.Context, job *fsm.Job, nodes []Node) error {
+	instances := make([]string, len(nodes))
+	for i := range nodes {
+		instances[i] = nodes[i].Instance
+	}
+	if job.Watch.Feed.Kind == fsm.WatchWebhook && !slices.Equal(instances, sv.instances) {
+		if err := sv.openGap(ctx, "events may have been sent to a node that was unavailable"); err != nil {
+			return err
+		}
+	}
+	sv.instances = instances
+	return nil
+}
+
+// assignFeed moves the subscription if its node is gone or cannot subscribe.
+func (sv *supervisor) assignFeed(ctx context.Context, job *fsm.Job, nodes []Node) error {
+	feed, now := job.Watch.Feed, sv.Clock.Monotonic()
+	if feed.Epoch != sv.feed.Epoch || feed.State != sv.feed.State {
+		sv.feed, sv.feedSince = feed, now
+	}
+	candidates := feedCandidates(job, nodes)
+	current := slices.Index(candidates, feed.Node)
+	failing := (feed.State == fsm.FeedConnecting || feed.State == fsm.FeedDown) && now-sv.feedSince >= subscribeTimeout
+	cmd := fsm.SetFeed{Job: sv.id, Nonce: sv.nonce, Epoch: feed.Epoch, Assign: true}
+	switch {
+	case current >= 0 && !failing:
+		return nil
+	case current >= 0:
+		cmd.Assign, cmd.Node = len(candidates) > 1, candidates[(current+1)%len(candidates)]
+		cmd.State, cmd.Detail = fsm.FeedDown, cmp.Or(feed.Detail, "the source has not accepted the subscription yet")
+		sv.feedSince = now
+	case feed.Node != "" && now-sv.began < silentAfter:
+		return nil // the node may not have found this leader yet
+	case len(candidates) > 0:
+		cmd.Node = candidates[int(sv.nonce[0])%len(candidates)]
+	case feed.Node == "" && (!failing || feed.State == fsm.FeedDown):
+		return nil
+	default:
+		cmd.State, cmd.Detail = fsm.FeedDown, "no node that can watch the source is available"
+	}
+	return sv.Propose(ctx, cmd)
+}
+
+// feedCandidates returns the nodes that may subscribe. Events for a directory arrive only on the
+// machine that has it.
+func feedCandidates(job *fsm.Job, nodes []Node) (ids []string) {
+	local := job.Origin != nil && (job.Places == nil || len(job.Places.Source) > 0)
+	for i := range nodes {
+		if n := &nodes[i]; n.Eligible && (!local || n.ID == job.Origin.Chosen) {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
+}
+
+// planPass starts a pass if a gap is open and the previous pass ended long enough ago.
+func (sv *supervisor) planPass(ctx context.Context, job *fsm.Job) error {
+	now, gap := sv.Clock.Monotonic(), job.Watch.Gap
+	if !job.Rests() || job.NextAt != 0 && job.NextAt <= sv.now() {
+		sv.restingSince, sv.revision = now, job.Revision
+		return nil
+	}
+	// An edit may have fixed the cause of a failure, and a cutover should not wait out a long backoff.
+	urgent := job.Revision != sv.revision || job.Cutover().Stage != sv.stage
+	switch {
+	case gap == nil:
+		return nil
+	case job.RetryAt != 0 && gap.Pass <= job.Pass && job.Cutover().Stage == "":
+		return nil // the retry can close the gap without listing
+	case !urgent && now-sv.restingSince < passDelay(job):
+		return nil
+	}
+	sv.restingSince, sv.revision, sv.stage = now, job.Revision, job.Cutover().Stage
+	sv.Logger.Info("starting a full pass", "job", sv.id, "reason", gap.Reason)
+	return sv.Propose(ctx, fsm.PlanPass{Job: sv.id, Nonce: sv.nonce, Pass: job.Pass, Now: true})
+}
+
+// passDelay returns the time between the passes of a job with a gap.
+func passDelay(job *fsm.Job) time.Duration {
+	w, delay := job.Watch, minPassDelay
+	if w.Feed.State != fsm.FeedLive && w.Cutover.Stage == "" {
+		delay = cmp.Or(time.Duration(job.Limits.Watch.Interval), fsm.DefaultWatchInterval)
+	}
+	switch {
+	case job.State != fsm.Failed:
+		return delay
+	case job.Class != "": // the pass could not start
+		return max(delay, fsm.MinEvery)
+	}
+	return max(delay, backoff(minPassRetry, maxPassRetry, w.Gap.Failures))
+}
+
+// endDraining advances a cutover once the job has been drained for quietPeriod, and its
+// subscription has proved that it is still working.
+func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Node, drained bool) error {
+	w, now := job.Watch, sv.Clock.Monotonic()
+	if activity := [3]uint64{w.LastBatch, job.Pass, uint64(w.Cutover.Stopped)}; !drained || activity != sv.activity {
+		sv.quietSince, sv.activity = now+roundInterval, activity // the job may stay busy until the next round
+		return nil
+	}
+	confirms := func(n Node) bool {
+		return slices.ContainsFunc(n.Feeds, func(f protocol.RunningFeed) bool {
+			return f.FeedID == protocol.FeedOf(job) && f.Idle && n.PolledAt-f.Behind >= sv.quietSince
+		})
+	}
+	if now-sv.quietSince < quietPeriod || w.Feed.State == fsm.FeedLive && !slices.ContainsFunc(nodes, confirms) {
+		return nil
+	}
+	return sv.Propose(ctx, fsm.StepCutover{Job: sv.id, Nonce: sv.nonce, Step: fsm.StepDrained})
+}
+
+// AwaitsFeed reports whether a job's next pass must wait, because changes during its listing could
+// not be noticed yet.
+func AwaitsFeed(job *fsm.Job) bool {
+	return job.Following() && job.Watch.Feed.State == fsm.FeedConnecting
+}
