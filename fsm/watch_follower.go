@@ -49,6 +49,8 @@ type Changes struct {
 	After uint64 `json:"after,omitempty" level:"2"`
 	// MayDelete allows the task to delete the keys that the source does not have.
 	MayDelete bool `json:"may_delete,omitempty" level:"2"`
+	// Created is the DispatchChanges.At of the task. It names the directory of the task's backups.
+	Created int64 `json:"created,omitempty" level:"2"`
 }
 
 // LastTask returns the highest task ID allocated so far.
@@ -123,6 +125,7 @@ func (s *State) dispatchChanges(owner *Job, c DispatchChanges) error {
 		follower = s.newFollower(root, owner, c.At)
 	}
 	follower = clone(follower)
+	c.Changes.Created = c.At
 	s.addTask(follower, &Task{Kind: ListTask, Segment: &c.Segment, EndLine: c.Segment.Lines, Changes: &c.Changes})
 	s.putJob(follower)
 	return nil

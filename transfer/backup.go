@@ -40,7 +40,7 @@ func (t *taskRun) backUp(ctx context.Context, prefix string, o *store.Object) (f
 		}
 	}
 	for version := 1; version <= maxVersions; version++ {
-		folder = t.job.backupFolder(prefix, version)
+		folder = t.backupFolder(prefix, version)
 		if err = t.saveAs(ctx, o, folder+o.Key); err == nil {
 			return folder, nil
 		}
@@ -164,7 +164,7 @@ func (t *taskRun) statDestination(ctx context.Context, key string) (*store.Objec
 // or "" if it finds none. The result is only used in the audit record.
 func (t *taskRun) findEarlierBackup(ctx context.Context, prefix, key string) (folder string) {
 	for version := 1; prefix != "" && version <= maxVersions; version++ {
-		next := t.job.backupFolder(prefix, version)
+		next := t.backupFolder(prefix, version)
 		if o, err := t.statDestination(ctx, next+key); o == nil || err != nil {
 			break
 		}

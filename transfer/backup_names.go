@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -14,8 +15,22 @@ import (
 // are numbered from 1. Every owner of a task computes the same name, and the name is unique to the
 // job and pass.
 func (job *Job) backupFolder(prefix string, version int) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d", job.Nonce, job.Pass))
-	name := fmt.Sprintf("%sbrigade-%s-%x", prefix, job.PassStart.UTC().Format("20060102T150405Z"), sum[:4])
+	return backupFolderName(prefix, fmt.Sprintf("%s %d", job.Nonce, job.Pass), job.PassStart, version)
+}
+
+// backupFolder is like Job.backupFolder, but gives each task for changed keys its own directory,
+// because a follower may overwrite one key any number of times.
+func (t *taskRun) backupFolder(prefix string, version int) string {
+	c := t.task.Changes
+	if c == nil {
+		return t.job.backupFolder(prefix, version)
+	}
+	return backupFolderName(prefix, fmt.Sprintf("%s %d", t.job.Nonce, c.Created.UnixNano()), t.startTime(), version)
+}
+
+func backupFolderName(prefix, id string, at time.Time, version int) string {
+	sum := sha256.Sum256([]byte(id))
+	name := fmt.Sprintf("%sbrigade-%s-%x", prefix, at.UTC().Format("20060102T150405Z"), sum[:4])
 	if version > 1 {
 		name += fmt.Sprint("-", version)
 	}
@@ -26,13 +41,13 @@ func (job *Job) backupFolder(prefix string, version int) string {
 // backups.
 func (t *taskRun) withBackupKeys(keys []string) []string {
 	prefix := t.job.BackupDir
-	if t.task.Delete {
+	if t.task.Delete || t.task.Changes != nil && t.task.Changes.MayDelete {
 		prefix = t.job.trash()
 	}
 	if prefix == "" {
 		return keys
 	}
-	folder, all := t.job.backupFolder(prefix, 1), slices.Clone(keys)
+	folder, all := t.backupFolder(prefix, 1), slices.Clone(keys)
 	for _, key := range keys {
 		all = append(all, folder+key)
 	}

@@ -194,8 +194,8 @@ func (job *Job) arrivedBefore(start time.Time, src, dst *store.Object) bool {
 // the check that decided the comparison. Otherwise that result is zero.
 func (t *taskRun) compareByStat(ctx context.Context, src, dst *store.Object) (v compare.Result, check contentCheck, now *store.Object, err error) {
 	found := *dst
-	// A key from a key list has just been looked up with Stat, so it needs no second request.
-	if t.job.List == nil || dst.Meta == nil {
+	// A changed key, or one from a key list, has just been looked up, so it needs no second request.
+	if t.job.List == nil && !t.job.Follower || dst.Meta == nil {
 		found, err = t.requests.Destination().Stat(ctx, dst.Key)
 	}
 	if store.ClassOf(err) == store.NotFound {

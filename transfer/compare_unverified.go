@@ -18,7 +18,8 @@ import (
 // key's earlier failure.
 func (t *taskRun) compareForRetry(src, dst *store.Object, class string) compare.Result {
 	v := t.compare(src, dst)
-	if !t.task.Retry || t.job.Type != TypeCopy || t.job.Histories != nil || dst == nil || src.Kind == store.KindDir || !t.job.distrusts(class) {
+	failed := t.task.Retry || class != ""
+	if !failed || t.job.Type != TypeCopy || t.job.Histories != nil || dst == nil || src.Kind == store.KindDir || !t.job.distrusts(class) {
 		return v
 	}
 	if equal, known, _ := src.Sums.Match(dst.Sums); known && equal && class != string(store.Mismatch) && v == compare.Equal {
@@ -45,7 +46,7 @@ func (t *taskRun) mayBeUnverified(key string, dst *store.Object) bool {
 	}
 	since, doubted := t.job.Carried.Since(key)
 	if t.task.Takeover && !doubted {
-		since, doubted = t.job.PassStart, true
+		since, doubted = t.startTime(), true
 	}
 	if !doubted {
 		return false

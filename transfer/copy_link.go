@@ -23,7 +23,11 @@ func (w *keyWorker) enterLinks(ctx context.Context, it *item) (*hardlink.Turn, e
 	if !ok || !w.job.KeepsHardLinks() || it.src.Kind != store.KindObject {
 		return nil, nil
 	}
-	return w.job.copies.links.Enter(ctx, w.lease, from, w.job.Destination.(store.FileSystem), it.key(), it.reservation.Release)
+	links := &w.job.copies.links
+	if w.task.Changes != nil {
+		links = &w.task.Changes.links
+	}
+	return links.Enter(ctx, w.lease, from, w.job.Destination.(store.FileSystem), it.key(), it.reservation.Release)
 }
 
 // putHardLink links the key to this node's copy of another name of the same file. If done is false,

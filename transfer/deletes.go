@@ -24,3 +24,10 @@ func (d *Deletes) applied() bool { return d != nil && d.Apply }
 
 // staysFor is the prefix of the reason recorded for a destination-only object that is not deleted.
 const staysFor = "kept: "
+
+// These reasons to keep an object may no longer apply when its key is checked again.
+const (
+	keptChanged   = "it changed after it was listed"
+	keptAtSource  = "it exists at the source"
+	keptUnmounted = "its source directory is empty and has not changed since the object was copied; a disk may not be mounted there"
+)

@@ -11,6 +11,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
+// maxOverlaps is the maximum number of prefixes whose results are cached.
+const maxOverlaps = 1 << 16
+
 // overlaps caches, for each destination prefix, whether it is really the source under another name.
 // That can happen with a server that exposes a directory as objects, with a second host name, or
 // with a mount. No object property shows this reliably, so the check writes a temporary probe
@@ -34,7 +37,7 @@ type overlap struct {
 func (o *overlaps) of(pass uint64, prefix string) (at *overlap, first bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.pass != pass || o.inner == nil {
+	if o.pass != pass || o.inner == nil || o.inner[prefix] == nil && len(o.inner) >= maxOverlaps {
 		o.pass, o.inner = pass, map[string]*overlap{}
 	}
 	at = o.inner[prefix]

@@ -63,7 +63,7 @@ func (t *taskRun) recheckExtra(ctx context.Context, listed *store.Object, mayPro
 		return now, why, err
 	}
 	if unmounted, err := t.maybeUnmounted(ctx, now); unmounted || err != nil {
-		return now, "its source directory is empty and has not changed since the object was copied; a disk may not be mounted there", err
+		return now, keptUnmounted, err
 	}
 	return t.statUnchanged(ctx, listed)
 }
@@ -102,7 +102,7 @@ func (t *taskRun) statUnchanged(ctx context.Context, listed *store.Object) (now 
 		return now, t.task.Spares, nil
 	}
 	if now.Size != listed.Size || now.ETag != listed.ETag || !compare.SameTime(now.ModTime, listed.ModTime, compare.UnitOf(t.job.Destination)) {
-		why = "it changed after it was listed"
+		why = keptChanged
 	} else if t.job.Keep.HardLinks && listed.Features&store.FeatureHardLink != 0 {
 		// Deleting or replacing another name of the file has changed its ctime since the listing.
 		now.Written = listed.Written

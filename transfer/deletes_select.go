@@ -194,6 +194,7 @@ func (job *Job) keepReason(o *store.Object) string {
 		}
 	}
 	switch written, known := job.writtenSince(o, job.PassStart.Add(-arrivalSlack)); {
+	case job.Follower: // an object may be created and deleted within a second
 	case !known:
 		return "the destination does not report when it was written"
 	case written:
@@ -207,6 +208,9 @@ func (job *Job) keepReason(o *store.Object) string {
 func (job *Job) arrivalsSince() time.Time {
 	if job.Deletes == nil {
 		return time.Time{}
+	}
+	if job.Follower {
+		return job.PassStart.AddDate(100, 0, 0) // never
 	}
 	return job.PassStart.Add(job.Skew - arrivalSlack)
 }

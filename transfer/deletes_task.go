@@ -104,6 +104,7 @@ func (t *taskRun) checkSourceNotEmpty(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("source: %w", err)
 	}
+	t.job.deleteChecks.noteSource(o)
 	return nil
 }
 
@@ -153,7 +154,7 @@ func (w *keyWorker) removalResult(listed *store.Object, m removal) *keyResult {
 	r := &s.record
 	switch {
 	case store.ClassOf(m.err) == store.Precondition:
-		r.Outcome, r.Reason = record.Kept, "it changed after it was listed"
+		r.Outcome, r.Reason = record.Kept, keptChanged
 	case m.err != nil:
 		r.Outcome, r.Class, r.Reason = record.Kept, string(store.ClassOf(m.err)), "not deleted: "+m.err.Error()
 		s.counts.Undeleted = 1

@@ -140,7 +140,7 @@ func (w *keyWorker) settleItem(ctx context.Context, it *item) (*keyResult, error
 	case err != nil:
 	case done.record.Outcome == record.Vanished && it.damage != "":
 		done = w.fail(it.src, string(store.Mismatch), goneAfterDamage(it.damage))
-	case done.record.Outcome == record.Vanished:
+	case done.record.Outcome == record.Vanished && w.task.Changes == nil:
 		if done, err = w.confirmVanished(ctx, it, done); err == nil && done.record.Outcome == record.Vanished {
 			done, err = w.checkDestinationOnly(ctx, it, done)
 		}
@@ -168,6 +168,9 @@ func (w *keyWorker) settleItem(ctx context.Context, it *item) (*keyResult, error
 }
 
 func (w *keyWorker) settleWork(ctx context.Context, it *item) (*keyResult, error) {
+	if w.task.Changes != nil {
+		return w.settleChange(ctx, it)
+	}
 	if it.toDelete {
 		return w.remove(ctx, it.dst, it.reason)
 	}
@@ -261,7 +264,7 @@ func (w *keyWorker) settleError(ctx context.Context, src *store.Object, err erro
 // settlePresent settles a key that already exists at the destination. An object that a previous
 // owner of the task wrote during this pass counts as copied.
 func (t *taskRun) settlePresent(src, dst *store.Object) *keyResult {
-	if !t.task.Takeover || !t.job.writtenThisPass(dst) {
+	if !t.task.Takeover || !t.mayHaveWritten(dst) {
 		done := t.settle(src, record.Skipped, "")
 		noteSkipped(&done.record, src, dst)
 		t.job.noteVersions(&done.record, src, dst)
@@ -275,6 +278,12 @@ func (t *taskRun) settlePresent(src, dst *store.Object) *keyResult {
 		done.record.Sent, done.counts.Verified = by, 1
 	}
 	return done
+}
+
+// mayHaveWritten reports whether dst is recent enough to come from a previous owner of the task.
+func (t *taskRun) mayHaveWritten(dst *store.Object) bool {
+	written, _ := t.job.writtenSince(dst, t.startTime())
+	return written
 }
 
 // writtenThisPass reports whether dst was stored after this pass began, by the destination's clock.

@@ -19,7 +19,8 @@ func (p *pipeline) reservationFor(it *item) *request.Reservation {
 	}
 	// A copy of unknown size reserves bandwidth once its size has been looked up. A verification
 	// would reserve before the lookup and delay other lookups, so it gets no reservation.
-	if unsized := it.listEntry != nil && it.listEntry.size < 0 && p.job.Type == TypeCopy; it.src.Size == 0 && !unsized {
+	unsized := p.task.Changes != nil || it.listEntry != nil && it.listEntry.size < 0 && p.job.Type == TypeCopy
+	if it.src.Size == 0 && !unsized {
 		return nil
 	}
 	return p.requests.NewReservation()

@@ -11,6 +11,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
+// reasonRecreated is the reason recorded for a key that vanished and then existed again.
+const reasonRecreated = "the object was deleted and created again while it was being copied"
+
 // confirmVanished settles a key that appeared in a listing or key list but was not found by Stat or
 // Open. If the source still lists the key, it has not vanished, and it fails instead. Either the
 // listing shows a name under which the object cannot be read, for example because characters were
@@ -48,7 +51,15 @@ func (w *keyWorker) confirmVanished(ctx context.Context, it *item, gone *keyResu
 			return w.fail(src, string(store.ClassOf(err)), "cannot confirm that the object was deleted from the source: "+sourceErr(err).Error()), nil
 		case !listed:
 			return gone, nil
+		case w.job.Watched && w.existsAtSource(ctx, src.Key):
+			return w.fail(src, string(store.Changed), reasonRecreated), nil
 		}
 	}
 	return w.fail(src, string(store.Mismatch), reason), nil
+}
+
+// existsAtSource reports whether a single Stat finds key at the source.
+func (t *taskRun) existsAtSource(ctx context.Context, key string) bool {
+	_, err := t.requests.Source().StatOnce(ctx, key)
+	return err == nil
 }

@@ -75,6 +75,8 @@ func (t *taskRun) readList(ctx context.Context) (*taskLines, error) {
 	}
 	l := &taskLines{text: string(text), parse: t.listedItem}
 	switch {
+	case t.task.Changes != nil:
+		l.parse = changedItem
 	case t.task.Delete:
 		l.parse = deletionItem
 	case t.task.Retry:

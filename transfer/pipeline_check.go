@@ -50,7 +50,9 @@ func (p *pipeline) findWritten(ctx context.Context, b *batch, wrote []written) (
 	for i := range wrote {
 		keys[i] = wrote[i].key
 	}
-	l := listing.NewLookup(p.requests.Destination(), keys, p.job.SingleKey == nil && !p.job.Order.ConfirmsByStat())
+	// Changed keys are scattered, so a listing would return mostly other keys.
+	mayList := p.job.SingleKey == nil && !p.job.Follower && !p.job.Order.ConfirmsByStat()
+	l := listing.NewLookup(p.requests.Destination(), keys, mayList)
 	defer func() { l.Close() }()
 	for i := range wrote {
 		w := &wrote[i]

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"sync"
 	"time"
 
@@ -82,6 +83,9 @@ func (t *taskRun) run(ctx context.Context) error {
 	case Range:
 		return t.copyRange(ctx)
 	case List:
+		if t.task.Changes != nil {
+			return t.applyChanges(ctx)
+		}
 		if t.task.Delete {
 			return t.deleteList(ctx)
 		}
@@ -181,9 +185,17 @@ func (t *taskRun) settleInto(s *keyResult, o *store.Object, outcome record.Outco
 
 // fail returns the result for a failed key.
 func (t *taskRun) fail(o *store.Object, class, reason string) *keyResult {
+	if t.job.Watched && isSourceChange(store.Class(class), reason) {
+		return t.settle(o, record.Changed, reason)
+	}
 	s := t.settle(o, record.Failed, reason)
 	s.record.Class, s.class = class, class
 	return s
+}
+
+// isSourceChange reports whether a key failed only because its source object changed.
+func isSourceChange(class store.Class, reason string) bool {
+	return class == store.Changed || class == store.Precondition && strings.HasPrefix(reason, sourcePrefix)
 }
 
 func (t *taskRun) record(o *store.Object) record.Record {

@@ -99,11 +99,20 @@ type Job struct {
 	Carried *backlog.Backlog // the work that earlier passes left undone; nil if there is none
 	Traffic *request.Traffic // counts the job's traffic on this node; may be nil
 
+	// Watched is set if the job follows the changes at its source. An object that keeps changing
+	// then has the outcome Changed instead of Failed.
+	Watched bool
+	// Follower is set if the job runs tasks for changed keys instead of a pass. Its PassStart may be
+	// months ago.
+	Follower     bool
+	SourceOffset time.Duration // the source's clock minus the leader's
+
 	// Order holds the stores that may be switched to list_order=none.
 	Order listing.Fallback
 
 	copies          copyTracker
 	access          access.Destination
+	deleteChecks    deleteChecks
 	parked          parkedListing
 	rejectedClasses rejectedClasses
 	dirXattrs       xattr.DirLosses
@@ -144,6 +153,7 @@ type Task struct {
 	Takeover bool // the task had a previous owner, which may have written to the destination
 	Uploads  []Upload
 	Parts    *PartsOf // set only for a Parts task
+	Changes  *Changes // set only for a List task of changed keys
 }
 
 // Upload is a multipart upload as recorded in the replicated state.

@@ -30,6 +30,9 @@ func EngineTask(t *fsm.Task) (transfer.Task, error) {
 		}
 		task.Segment = seg
 	}
+	if c := t.Changes; c != nil {
+		task.Changes = &transfer.Changes{Created: time.Unix(0, c.Created), MayDelete: c.MayDelete}
+	}
 	for _, u := range t.Uploads {
 		task.Uploads = append(task.Uploads, EngineUpload(u))
 	}

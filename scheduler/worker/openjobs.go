@@ -291,6 +291,7 @@ func stampPass(opened *transfer.Job, j *fsm.Job) {
 	opened.Pass, opened.Edited = j.Pass, j.Unseen
 	opened.PassStart, opened.PrevStart, opened.PrevEnd = timeOf(j.PassClock), timeOf(j.PrevStart), timeOf(j.PrevEnd)
 	opened.PrevWrote, opened.Skew = timeOf(j.PrevWrote), time.Duration(j.SkewNanos)
+	stampWatch(opened, j)
 	if opened.Filter != nil {
 		opened.Filter.PassStart = timeOf(cmp.Or(j.PassClock, j.Started))
 	}
@@ -300,6 +301,18 @@ func stampPass(opened *transfer.Job, j *fsm.Job) {
 		if !f.CatchUp.Modified.IsZero() {
 			f.CatchUp.Modified = f.CatchUp.Modified.Add(behind)
 		}
+	}
+}
+
+// stampWatch is the part of stampPass for jobs that follow changes.
+func stampWatch(opened *transfer.Job, j *fsm.Job) {
+	opened.Follower = j.IsFollower()
+	opened.Watched = opened.Follower || j.Limits.Watch.Enabled()
+	if j.PassClock != 0 {
+		opened.SourceOffset = time.Duration(j.PassClock - j.Started)
+	}
+	if opened.Follower && opened.Filter != nil {
+		opened.Filter.Now = func() time.Time { return time.Now().Add(opened.SourceOffset) }
 	}
 }
 

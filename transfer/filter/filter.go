@@ -34,6 +34,8 @@ type Filter struct {
 	// source's clock, so that all tasks of a pass select the same objects.
 	MinAge, MaxAge Age
 	PassStart      time.Time
+	// Now, if not nil, replaces PassStart for work that belongs to no pass.
+	Now func() time.Time
 
 	// the job's trash and backup directories, which source keys may not map to; "" is ignored
 	Reserved []string

@@ -24,17 +24,25 @@ func (a Age) cutoff(now time.Time) time.Time {
 	return now.Add(-a.Duration)
 }
 
+// agesAt returns the time at which ages are measured.
+func (f *Filter) agesAt() time.Time {
+	if f.Now != nil {
+		return f.Now()
+	}
+	return f.PassStart
+}
+
 // ageReason is like Reason, but considers only MinAge and MaxAge.
 func (f *Filter) ageReason(mtime time.Time) string {
-	if f.MaxAge.isSet() && mtime.Before(f.MaxAge.cutoff(f.PassStart)) {
-		return "above the maximum age: modified before " + f.MaxAge.cutoff(f.PassStart).UTC().Format(time.RFC3339)
+	if f.MaxAge.isSet() && mtime.Before(f.MaxAge.cutoff(f.agesAt())) {
+		return "above the maximum age: modified before " + f.MaxAge.cutoff(f.agesAt()).UTC().Format(time.RFC3339)
 	}
 	return f.minAgeReason(mtime)
 }
 
 func (f *Filter) minAgeReason(mtime time.Time) string {
-	if f.TooYoung(mtime, f.PassStart) {
-		return "below the minimum age: modified after " + f.MinAge.cutoff(f.PassStart).UTC().Format(time.RFC3339)
+	if f.TooYoung(mtime, f.agesAt()) {
+		return "below the minimum age: modified after " + f.MinAge.cutoff(f.agesAt()).UTC().Format(time.RFC3339)
 	}
 	return ""
 }

@@ -1,0 +1,143 @@
+package transfer
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/hardlink"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Changes marks a List task whose lines are keys that may have changed. Its job must have Follower
+// set. Each key gets exactly one record, apart from those of its versions. The key needs another
+// attempt if the outcome is Failed, Changed, or Kept with a class.
+type Changes struct {
+	Created time.Time // when the task was created, by the leader's clock
+	// MayDelete allows the task to delete objects. Otherwise it only marks them for deletion.
+	MayDelete bool
+
+	// links replaces the job's tracker, which forgets a file only once it has seen all of its names.
+	links hardlink.Tracker
+}
+
+// startTime returns the earliest time, by the source's clock, at which the task may have written.
+func (t *taskRun) startTime() time.Time {
+	if c := t.task.Changes; c != nil {
+		return c.Created.Add(t.job.SourceOffset)
+	}
+	return t.job.PassStart
+}
+
+// applyChanges runs a task for changed keys. The workers look the keys up, so that the requests
+// are concurrent and each result is fresh when it is used.
+func (t *taskRun) applyChanges(ctx context.Context) error {
+	lines, err := t.readList(ctx)
+	if err == nil {
+		err = t.removeTemp(ctx, lines)
+	}
+	if err == nil && t.task.Changes.MayDelete {
+		err = t.checkChangeDeletes(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	next := func(context.Context) (item, bool, error) { return lines.take() }
+	return t.newPipeline(true, t.newListSplitter(lines)).run(ctx, next)
+}
+
+// changedItem parses the line of a changed key.
+func changedItem(line string) (item, error) {
+	var r record.Record
+	if err := json.Unmarshal([]byte(line), &r); err != nil {
+		return item{}, fmt.Errorf("decode record: %w", err)
+	}
+	return item{src: &store.Object{Key: r.RawKey()}, verdict: compare.Undecided, failedClass: r.Class}, nil
+}
+
+// settleChange brings one key of the destination up to date.
+func (w *keyWorker) settleChange(ctx context.Context, it *item) (*keyResult, error) {
+	defer func() { it.failedClass = "" }() // unlike in a retry, the earlier failure stays counted
+	if reason := w.job.ignoreReason(it.key()); reason != "" {
+		return w.settle(it.src, record.Filtered, reason), nil
+	}
+	src, lookupErr := w.findChanged(ctx, w.requests.Source(), it.key())
+	if lookupErr == nil && src != nil {
+		it.src = src
+		w.job.deleteChecks.noteSource(src)
+		done, err := w.settleExisting(ctx, it)
+		if err != nil || done.record.Outcome != record.Vanished {
+			return done, err
+		}
+		src, lookupErr = w.findChanged(ctx, w.requests.Source(), it.key())
+	}
+	switch {
+	case lookupErr != nil:
+		return w.settleLookupError(ctx, it.src, sourceErr(lookupErr))
+	case src == nil:
+		return w.settleUnwanted(ctx, it, nil)
+	}
+	return w.settle(it.src, record.Changed, reasonRecreated), nil
+}
+
+// ignoreReason returns why a changed key needs no request, or "" if it must be looked up.
+func (job *Job) ignoreReason(key string) string {
+	if job.List != nil || job.SingleKey != nil && key != *job.SingleKey {
+		return "the job covers only part of the source"
+	}
+	return job.protectingFilter().KeyReason(key)
+}
+
+// settleExisting settles a changed key whose current source object is it.src.
+func (w *keyWorker) settleExisting(ctx context.Context, it *item) (done *keyResult, err error) {
+	if w.job.disowns(it.src) {
+		return w.settleUnwanted(ctx, it, it.src)
+	}
+	if reason := w.job.excludeReason(it.src); reason != "" {
+		return w.settle(it.src, record.Filtered, reason), nil
+	}
+	w.trackItem(it)
+	if w.job.Histories != nil {
+		return w.settleHistory(ctx, it)
+	}
+	it.dst, err = w.findCopy(ctx, it.key())
+	if err != nil {
+		return w.settleError(ctx, it.src, err)
+	}
+	check, err := w.compareChange(ctx, it)
+	if store.ClassOf(err) == store.NotFound { // a comparison returns NotFound only for the source
+		err = sourceErr(err)
+	}
+	if err != nil {
+		return w.settleError(ctx, it.src, err)
+	}
+	if it.verdict == compare.Equal {
+		return w.settleCompared(ctx, it.src, it.dst, check), nil
+	}
+	if err := w.reserveInSlot(ctx, it); err != nil {
+		return nil, err
+	}
+	if it.kept != nil {
+		return w.settleCopy(it.src, it.kept), nil
+	}
+	return w.copyItem(ctx, it)
+}
+
+// compareChange decides it.verdict. An object can be rewritten with the same size within one tick
+// of its store's clock, so only a checksum or the content proves that a changed key is equal.
+func (w *keyWorker) compareChange(ctx context.Context, it *item) (check contentCheck, err error) {
+	it.verdict = w.compareForRetry(it.src, it.dst, it.failedClass)
+	if it.verdict == compare.Undecided {
+		it.verdict, check, it.dst, err = w.compareByStat(ctx, it.src, it.dst)
+	}
+	if err != nil || it.verdict != compare.Equal || check.by != "" || w.job.Compare == "missing" {
+		return check, err
+	}
+	if it.src.Kind == store.KindObject && it.dst.Kind == store.KindObject {
+		it.verdict, check, err = w.compareUnverified(ctx, it.src, it.dst)
+	}
+	return check, err
+}
