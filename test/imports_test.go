@@ -100,6 +100,9 @@ type importRule struct {
 // mayImport lists the rules. The first whose tree holds a package decides; cmd and test may import everything.
 func mayImport() []importRule {
 	return []importRule{
+		{"change/files", []string{"change", "fsm", "transfer/store", "transfer/store/escape", "transfer/store/file", "transfer/store/mountinfo"}},
+		{"change/minio", []string{"change", "change/event", "fsm"}},
+		{"change/sqs", []string{"change", "change/event", "fsm", "transfer/store"}},
 		{"change", []string{"change", "change/event"}},
 		{"clip", nil},
 		{"tally", nil},

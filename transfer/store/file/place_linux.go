@@ -31,7 +31,7 @@ func identify(f *os.File, at dirID) (store.Identity, error) {
 	}
 	id.Type, id.MountRoot, id.MountPoint = m.Type, sanitizeName(m.Root), sanitizeName(m.Point)
 	id.MountInode, id.MountBorn = inodeOf(unix.AT_FDCWD, m.Point, unix.AT_SYMLINK_NOFOLLOW)
-	if isLocal(m.Type) {
+	if mountinfo.IsLocal(m.Type) {
 		id.Machine, id.Volume = machineID(), volumeOf(at)
 	} else {
 		id.Source = sanitizeName(m.Source)
@@ -50,18 +50,6 @@ func inodeOf(dir int, name string, flags int) (inode uint64, born int64) {
 		born = s.Btime.Sec*1e9 + int64(s.Btime.Nsec)
 	}
 	return s.Ino, born
-}
-
-// isLocal reports whether a file system type is local to one machine. Such file systems need the
-// machine ID to identify them: machines cloned from one image may have equal inode numbers, and
-// device names can change.
-func isLocal(kind string) bool {
-	switch kind {
-	case "ext2", "ext3", "ext4", "xfs", "btrfs", "bcachefs", "f2fs", "jfs", "reiserfs", "zfs", "tmpfs", "ramfs", "rootfs", "overlay",
-		"aufs", "squashfs", "erofs", "iso9660", "udf", "vfat", "exfat", "ntfs", "ntfs3", "hfsplus":
-		return true
-	}
-	return false
 }
 
 // machineID returns the contents of /etc/machine-id, or "" if it cannot be read.

@@ -105,3 +105,15 @@ func unescape(s string) string {
 	}
 	return b.String()
 }
+
+// IsLocal reports whether a file system type is local to one machine. Such file systems need the
+// machine ID to identify them: machines cloned from one image may have equal inode numbers, and
+// device names can change.
+func IsLocal(kind string) bool {
+	switch kind {
+	case "ext2", "ext3", "ext4", "xfs", "btrfs", "bcachefs", "f2fs", "jfs", "reiserfs", "zfs", "tmpfs", "ramfs", "rootfs", "overlay",
+		"aufs", "squashfs", "erofs", "iso9660", "udf", "vfat", "exfat", "ntfs", "ntfs3", "hfsplus":
+		return true
+	}
+	return false
+}

@@ -1,0 +1,85 @@
+package files
+
+import (
+	"context"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/change"
+	"github.com/bucketbrigade/brigade/transfer/store/escape"
+)
+
+// A file is reported when it has had no event for quietTime, so that it is rarely copied while it is
+// being written. A file that keeps changing is reported after maxDelay.
+const (
+	quietTime = 250 * time.Millisecond
+	maxDelay  = 5 * time.Second
+)
+
+// activity holds the times of a name's unreported events.
+type activity struct{ first, last time.Time }
+
+// touch records an event for a name.
+func (f *feed) touch(ctx context.Context, name string) error {
+	if !f.live {
+		return nil
+	}
+	a, known := f.pending[name]
+	if !known && f.Guard.Covers(f.path(name)) != nil {
+		return nil
+	}
+	a.last = time.Now()
+	if !known {
+		a.first = a.last
+	}
+	f.pending[name] = a
+	if len(f.pending) < change.MaxBatch {
+		return nil
+	}
+	return f.release(ctx, 0)
+}
+
+// touchMarker records that a directory may be empty or gone, if the job copies empty directories.
+func (f *feed) touchMarker(ctx context.Context, name string) error {
+	if name == "." || f.Location.Options.Get("empty_dirs") != "true" {
+		return nil
+	}
+	return f.touch(ctx, name+"/")
+}
+
+// release reports the names that are overdue, or have had no event for the given time.
+func (f *feed) release(ctx context.Context, quiet time.Duration) error {
+	var changes []change.Change
+	now := time.Now()
+	for name, a := range f.pending {
+		if now.Sub(a.last) < quiet && now.Sub(a.first) < maxDelay {
+			continue
+		}
+		delete(f.pending, name)
+		key := name
+		if f.Location.Options.Get("names") == "escape" {
+			key = escape.Key(name)
+		}
+		switch {
+		case len(key) > change.MaxKey:
+			f.sink.Dropped(1)
+		case !strings.HasSuffix(name, "/") || f.emptyOrGone(name):
+			changes = append(changes, change.Change{Key: key})
+		}
+	}
+	if len(changes) == 0 {
+		return nil
+	}
+	return f.sink.Add(ctx, changes...)
+}
+
+func (f *feed) emptyOrGone(name string) bool {
+	dir, err := f.openDir(name)
+	if err != nil {
+		return isGone(err)
+	}
+	defer dir.Close()
+	_, err = dir.Readdirnames(1)
+	return err == io.EOF
+}

@@ -1,0 +1,212 @@
+// Package sqs follows the events in an SQS queue. It deletes a message only after the message's keys
+// are stored in the cluster.
+//
+// This package is not a supported API; only api/client is.
+package sqs
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cenkalti/backoff/v5"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/bucketbrigade/brigade/change"
+	"github.com/bucketbrigade/brigade/change/event"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Concurrency is the maximum number of requests in flight.
+const Concurrency = receivers + deleters
+
+const (
+	receivers  = 16 // all but one rest while the queue is empty
+	deleters   = 16
+	batchSize  = 10   // SQS's limit on the messages in one request
+	maxWaiting = 4000 // messages that wait for the next flush
+	pollWait   = 2 * time.Second
+	// quietTime is how long the queue must have been without a backlog and without changes for the
+	// job before the feed has caught up. Other prefixes may keep it from ever being empty.
+	quietTime = time.Second
+	// retryTime is how long temporary failures are retried. The queue keeps the events meanwhile,
+	// whereas ending the subscription costs a full pass.
+	retryTime = 30 * time.Second
+)
+
+// Queue is the part of SQS that the feed uses. Its errors are classified as in package store.
+type Queue interface {
+	Receive(ctx context.Context, limit int, wait time.Duration) (bodies, receipts []string, err error)
+	Delete(ctx context.Context, receipts []string) error
+}
+
+type feed struct {
+	queue Queue
+	scope event.Scope
+	sink  change.Sink
+
+	subscribe sync.Once
+	wake      chan struct{} // starts a resting receiver
+	receipts  chan string   // of the messages that have been reported
+
+	mu        sync.Mutex
+	reporting int       // receivers that hold unreported messages
+	lastBusy  time.Time // of the latest response that was full or had a change
+}
+
+// Follow reports the events in a queue until ctx ends or the queue fails, and always returns an
+// error. Unusable messages are counted and deleted.
+func Follow(ctx context.Context, queue Queue, scope event.Scope, sink change.Sink) error {
+	f := &feed{
+		queue: queue, scope: scope, sink: sink, lastBusy: time.Now(),
+		wake: make(chan struct{}), receipts: make(chan string, maxWaiting),
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return f.acknowledge(ctx) })
+	group.Go(func() error { return f.poll(ctx) })
+	for range receivers - 1 {
+		group.Go(func() error { return f.assist(ctx) })
+	}
+	return group.Wait()
+}
+
+// poll is the receiver that never rests.
+func (f *feed) poll(ctx context.Context) error {
+	for {
+		earliest := time.After(pollWait / 2) // in case the server does not support long polling
+		if err := f.drain(ctx); err != nil {
+			return err
+		}
+		select {
+		case <-earliest:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// assist is a receiver that starts when another one has received messages.
+func (f *feed) assist(ctx context.Context) error {
+	for {
+		select {
+		case <-f.wake:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if err := f.drain(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// drain receives messages until a response is empty.
+func (f *feed) drain(ctx context.Context) error {
+	for {
+		var bodies, receipts []string
+		err := retry(ctx, func() (err error) {
+			bodies, receipts, err = f.queue.Receive(ctx, batchSize, pollWait)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		f.subscribe.Do(func() { f.sink.Subscribed(fsm.WatchSQS, "") })
+		if err := f.report(ctx, bodies); err != nil || len(bodies) == 0 {
+			return err
+		}
+		for _, receipt := range receipts {
+			select {
+			case f.receipts <- receipt:
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		}
+		select {
+		case f.wake <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// report passes the messages of one response, which may be empty, to the sink.
+func (f *feed) report(ctx context.Context, bodies []string) error {
+	f.mu.Lock()
+	f.reporting++
+	f.mu.Unlock()
+	changes := f.parse(bodies)
+	if len(changes) > 0 {
+		if err := f.sink.Add(ctx, changes...); err != nil {
+			return err
+		}
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.reporting--
+	if len(changes) > 0 || len(bodies) >= batchSize {
+		f.lastBusy = time.Now()
+	}
+	if f.reporting == 0 && time.Since(f.lastBusy) >= quietTime {
+		f.sink.CaughtUp()
+	}
+	return nil
+}
+
+// parse returns the changes in some messages, and counts the unusable events.
+func (f *feed) parse(bodies []string) (all []change.Change) {
+	for _, body := range bodies {
+		message, err := event.Parse(event.AWS, []byte(body))
+		if err != nil {
+			message.Malformed = 1
+		}
+		changes, dropped := f.scope.Changes(message)
+		if dropped > 0 {
+			f.sink.Dropped(dropped)
+		}
+		all = append(all, changes...)
+	}
+	return all
+}
+
+// acknowledge deletes the reported messages. All that are waiting share one flush.
+func (f *feed) acknowledge(ctx context.Context) error {
+	for {
+		var receipts []string
+		select {
+		case first := <-f.receipts:
+			receipts = append(receipts, first)
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		for range len(f.receipts) {
+			receipts = append(receipts, <-f.receipts)
+		}
+		if err := f.sink.Flush(ctx); err != nil {
+			return err
+		}
+		if err := f.delete(ctx, receipts); err != nil {
+			return err
+		}
+	}
+}
+
+func (f *feed) delete(ctx context.Context, receipts []string) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(deleters)
+	for batch := range slices.Chunk(receipts, batchSize) {
+		group.Go(func() error { return retry(ctx, func() error { return f.queue.Delete(ctx, batch) }) })
+	}
+	return group.Wait()
+}
+
+func retry(ctx context.Context, request func() error) error {
+	_, err := backoff.Retry(ctx, func() (struct{}, error) {
+		err := request()
+		if err != nil && !store.ClassOf(err).MayPass() {
+			err = backoff.Permanent(err)
+		}
+		return struct{}{}, err
+	}, backoff.WithMaxElapsedTime(retryTime))
+	return err
+}

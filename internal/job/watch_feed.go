@@ -1,0 +1,129 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/change"
+	"github.com/bucketbrigade/brigade/change/event"
+	"github.com/bucketbrigade/brigade/change/files"
+	"github.com/bucketbrigade/brigade/change/minio"
+	"github.com/bucketbrigade/brigade/change/sqs"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/tick"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/s3"
+)
+
+// relistenInterval is how often a job that may not listen to MinIO tries again.
+const relistenInterval = time.Minute
+
+// subscription is one call of Env.Watch.
+type subscription struct {
+	env    *Env
+	job    *fsm.Job
+	source *Side
+	scope  event.Scope
+	sink   change.Sink
+}
+
+// Watch subscribes to the changes at a job's source, and blocks until ctx ends or the subscription
+// breaks. It always returns an error. The source in sides must have its credentials.
+func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Sink) error {
+	spec, err := DecodeSpec(j)
+	if err != nil {
+		return err
+	}
+	s := subscription{env: a, job: j, source: sides.Source, scope: eventScope(sides, spec.Buckets), sink: sink}
+	watch, at := j.Limits.Watch, s.source.At
+	switch {
+	case watch.Source == fsm.WatchPoll:
+		return s.unavailable(ctx, "watch.source is poll")
+	case watch.Source == fsm.WatchWebhook:
+		return s.awaitWebhook(ctx)
+	case at.Scheme == "file":
+		return s.followFiles(ctx, spec.Delete.Mode != "")
+	case !slices.Contains(s3.Schemes(), at.Scheme):
+		return s.unavailable(ctx, eventAdvice(j.ID, at, ""))
+	case watch.Source == fsm.WatchSQS || watch.Source == fsm.WatchAuto && watch.Queue != "":
+		return s.followQueue(ctx, watch.Queue)
+	}
+	return s.followMinIO(ctx)
+}
+
+func (s subscription) unavailable(ctx context.Context, advice string) error {
+	s.sink.Unavailable(advice)
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+// awaitWebhook only keeps the feed live, because the API submits the changes.
+func (s subscription) awaitWebhook(ctx context.Context) error {
+	s.sink.Subscribed(fsm.WatchWebhook, webhookDetail(s.job.ID, s.source.At))
+	s.sink.CaughtUp()
+	for range tick.Every(ctx, time.Second) {
+		s.sink.CaughtUp()
+	}
+	return ctx.Err()
+}
+
+func (s subscription) followFiles(ctx context.Context, deletes bool) error {
+	err := files.Follow(ctx, files.Config{Location: s.source.At, Guard: s.env.Own, Deletes: deletes}, s.sink)
+	if reason, ok := errors.AsType[files.UnavailableError](err); ok {
+		return s.unavailable(ctx, reason.Error())
+	}
+	return err
+}
+
+func (s subscription) storeConfig(concurrency int) store.Config {
+	cfg := s.source.Config()
+	cfg.Guard, cfg.Concurrency, cfg.Endpoint = s.env.Own, concurrency, s.source.endpoint()
+	cfg.Diagnostics = s.env.StoreDiagnostics(cfg)
+	return cfg
+}
+
+func (s subscription) followQueue(ctx context.Context, url string) error {
+	queue, err := s3.OpenQueue(ctx, s.storeConfig(sqs.Concurrency), url)
+	if err != nil {
+		return s.source.WrapError(err)
+	}
+	defer queue.Close()
+	// The author of a job may use a remote, but may not choose where its credentials are sent.
+	if s.source.Remote != "" && !queue.SharesProvider() {
+		return s.unavailable(ctx, fmt.Sprintf("refusing to send the credentials of remote %s to watch.queue, which is on another server; "+
+			"give the source as a URL with its own credentials", s.source.Remote))
+	}
+	return sqs.Follow(ctx, queue, s.scope, s.sink)
+}
+
+func (s subscription) followMinIO(ctx context.Context) error {
+	for reported := false; ; reported = true {
+		err := s.listen(ctx)
+		missing, ok := errors.AsType[*s3.NoStreamError](err)
+		switch {
+		case !ok:
+			return s.source.WrapError(err)
+		case !missing.Denied:
+			return s.unavailable(ctx, eventAdvice(s.job.ID, s.source.At, missing.Server))
+		case !reported:
+			s.sink.Unavailable(expandAdvice(adviceListen, s.job.ID, s.source.At))
+		}
+		select {
+		case <-time.After(relistenInterval):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+func (s subscription) listen(ctx context.Context) error {
+	stream, err := s3.Listen(ctx, s.storeConfig(1))
+	if err != nil {
+		return err
+	}
+	defer stream.Close()
+	return minio.Follow(ctx, stream, s.scope, s.sink)
+}
