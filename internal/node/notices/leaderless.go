@@ -36,6 +36,7 @@ func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Mem
 	}
 	if clustered {
 		cfg.Peers = func(ctx context.Context) map[string]noleader.Status { return noLeaderStatuses(ctx, c) }
+		cfg.ConfirmLeader = func(ctx context.Context) bool { return !r.Raft.Apart() || confirmLeader(ctx, c, r.LeaderID()) }
 	}
 	alerter := noleader.New(cfg)
 	defer alerter.Wait()
@@ -73,6 +74,21 @@ func (s *Sender) sendNoLeaderAlert(ctx context.Context, receiver string, since t
 	}})
 	s.recordResult(receiver, err)
 	return err
+}
+
+// confirmLeader asks a node that is known as the leader only through gossip. When most nodes die at
+// once, gossip can take half a minute to report that the leader has stepped down or died. Nodes below
+// level 2 cannot be asked.
+func confirmLeader(ctx context.Context, c *peers.Cluster, leader string) bool {
+	ctx, cancel := context.WithTimeout(ctx, peers.CallTimeout)
+	defer cancel()
+	for _, member := range c.Peers() {
+		if member.ID == leader {
+			var status noleader.Status
+			return member.Level < 2 || c.Call(ctx, leader, noLeaderPath, struct{}{}, &status) == nil && !status.Leaderless
+		}
+	}
+	return false
 }
 
 // noLeaderStatuses queries the other live nodes for their alert status. It omits nodes that do not

@@ -27,9 +27,10 @@ const (
 // Status describes a node's progress in sending the current alert. It is empty while the node knows
 // a leader.
 type Status struct {
-	Offered   []string `json:"offered,omitempty"`   // recipients that the node is about to send to
-	Sending   []string `json:"sending,omitempty"`   // recipients with a message in flight from the node
-	Delivered []string `json:"delivered,omitempty"` // recipients known to have the alert, from any node
+	Leaderless bool     `json:"leaderless,omitempty"`
+	Offered    []string `json:"offered,omitempty"`   // recipients that the node is about to send to
+	Sending    []string `json:"sending,omitempty"`   // recipients with a message in flight from the node
+	Delivered  []string `json:"delivered,omitempty"` // recipients known to have the alert, from any node
 }
 
 // Config connects an Alerter to its node.
@@ -39,6 +40,8 @@ type Config struct {
 	Settings func() (timeout time.Duration, receivers []string)
 	// Peers returns the Status of each other node that responds, by ID.
 	Peers func(ctx context.Context) map[string]Status
+	// ConfirmLeader reports whether the leader that would end an outage really is one. It may be nil.
+	ConfirmLeader func(ctx context.Context) bool
 	// Send delivers the alert to one recipient. The argument since is the time when the leader was
 	// lost.
 	Send   func(ctx context.Context, receiver string, since time.Time) error
@@ -87,6 +90,7 @@ func (a *Alerter) Status() Status {
 	if a.outage == nil {
 		return s
 	}
+	s.Leaderless = true
 	for name, d := range a.outage.deliveries {
 		if d.done {
 			s.Delivered = append(s.Delivered, name)
@@ -108,6 +112,9 @@ func (a *Alerter) Status() Status {
 // Tick starts the deliveries that this node is responsible for. It should be called about once per
 // second.
 func (a *Alerter) Tick(ctx context.Context, hasLeader bool) {
+	if hasLeader && a.cfg.ConfirmLeader != nil && a.Status().Leaderless {
+		hasLeader = a.cfg.ConfirmLeader(ctx)
+	}
 	o := a.overdue(hasLeader)
 	if o == nil {
 		return

@@ -128,3 +128,18 @@ func TestAlertIsRetriedAndRepeatedForTheNextOutage(t *testing.T) {
 		}
 	})
 }
+
+func TestUnconfirmedLeaderDoesNotEndAnOutage(t *testing.T) {
+	confirmed := false
+	a := New(Config{
+		Settings:      func() (time.Duration, []string) { return time.Hour, nil },
+		ConfirmLeader: func(context.Context) bool { return confirmed },
+	})
+	a.Tick(t.Context(), false)
+	for _, confirmed = range []bool{false, true} {
+		a.Tick(t.Context(), true)
+		if got := a.Status().Leaderless; got == confirmed {
+			t.Errorf("Leaderless = %v after ConfirmLeader returned %v", got, confirmed)
+		}
+	}
+}
