@@ -183,7 +183,7 @@ func (s *State) sourceIsLive(job *Job) bool {
 type SetFeed struct {
 	Job   string `json:"job,omitempty" level:"2"`
 	Nonce []byte `json:"nonce,omitempty" level:"2"`
-	Epoch uint64 `json:"epoch,omitempty" level:"2"` // must equal Feed.Epoch
+	Feed  uint64 `json:"feed,omitempty" level:"2"` // must equal Feed.Epoch
 	// Assign starts a new epoch on Node, which is "" if no node can subscribe.
 	Assign bool      `json:"assign,omitempty" level:"2"`
 	Node   string    `json:"node,omitempty" level:"2"`
@@ -200,7 +200,7 @@ func (s *State) setFeed(old *Job, c SetFeed) error {
 		return invalid("invalid state, node or detail of a subscription")
 	case !old.Following():
 		return ErrJobState
-	case old.Watch.Feed.Epoch != c.Epoch:
+	case old.Watch.Feed.Epoch != c.Feed:
 		return ErrStaleEpoch
 	}
 	job := old.withOwnWatch()

@@ -22,7 +22,8 @@ type QueueSummary struct {
 	Problem string `json:"problem,omitempty" level:"2"`
 }
 
-// QueueChanges records what a job's feed or the API has received.
+// QueueChanges records what a job's feed or the API has received. A job that has stopped following
+// still counts dropped events.
 type QueueChanges struct {
 	Job     string        `json:"job,omitempty" level:"2"`
 	Nonce   []byte        `json:"nonce,omitempty" level:"2"`
@@ -47,7 +48,8 @@ type TrimChanges struct {
 }
 
 func (s *State) queueChanges(old *Job, c QueueChanges) error {
-	if !old.Following() {
+	onlyCounts := old.Watch != nil && len(c.Batches) == 0 && c.Gap == ""
+	if !old.Following() && !onlyCounts {
 		return ErrJobState
 	}
 	if c.Dropped < 0 || c.Dropped > maxCount {

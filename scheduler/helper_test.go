@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -170,6 +171,7 @@ type rig struct {
 
 	buckets []fsm.BucketPair // what new nodes list for a parent job
 	setUp   setUpFunc        // how new nodes set up a bucket
+	watch   func(context.Context, *fsm.Job, change.Sink) error
 }
 
 // bubble runs a test with a leader in a synctest bubble. Nothing may be left running at its end.

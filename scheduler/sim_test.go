@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/scheduler/worker"
@@ -291,6 +292,7 @@ type node struct {
 
 	buckets []fsm.BucketPair // what ListBuckets returns
 	setUp   setUpFunc
+	watch   func(context.Context, *fsm.Job, change.Sink) error
 
 	mu      sync.Mutex
 	opened  atomic.Int64
@@ -302,7 +304,7 @@ type node struct {
 // node starts a worker.
 func (r *rig) node(name string, slots int, run worker.Runner) *node {
 	n := &node{wire: &wire{to: func() protocol.Syncer { return r.leader }}, spool: r.spool, result: make(chan error, 1)}
-	n.buckets, n.setUp = r.buckets, r.setUp
+	n.buckets, n.setUp, n.watch = r.buckets, r.setUp, r.watch
 	n.launch(name, slots, run)
 	return n
 }
@@ -311,7 +313,7 @@ func (n *node) launch(name string, slots int, run worker.Runner) {
 	n.name = name
 	n.Worker = worker.New(worker.Config{
 		Node: name, Runner: run, Leader: n.wire, Open: n.open, Slots: slots, Clock: bubbleClock{}, Spool: n.spool,
-		Logger: slog.New(slog.DiscardHandler), ListBuckets: n.listBuckets, SetUpBucket: n.setUp,
+		Logger: slog.New(slog.DiscardHandler), ListBuckets: n.listBuckets, SetUpBucket: n.setUp, Watch: n.watch,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	n.kill = cancel

@@ -150,7 +150,7 @@ func (m *Manager) Report(ctx context.Context, node string, r *protocol.FeedRepor
 		return fsm.ErrStaleEpoch
 	}
 	if s := r.Status; s != nil {
-		cmd := fsm.SetFeed{Job: job.ID, Nonce: job.Nonce, Epoch: r.Epoch, State: s.State, Kind: s.Kind, Detail: s.Detail}
+		cmd := fsm.SetFeed{Job: job.ID, Nonce: job.Nonce, Feed: r.Epoch, State: s.State, Kind: s.Kind, Detail: s.Detail}
 		if err := m.cfg.Propose(ctx, cmd); err != nil {
 			return err
 		}

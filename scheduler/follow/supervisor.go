@@ -96,7 +96,7 @@ func (sv *supervisor) assignFeed(ctx context.Context, job *fsm.Job, nodes []Node
 	candidates := feedCandidates(job, nodes)
 	current := slices.Index(candidates, feed.Node)
 	failing := (feed.State == fsm.FeedConnecting || feed.State == fsm.FeedDown) && now-sv.feedSince >= subscribeTimeout
-	cmd := fsm.SetFeed{Job: sv.id, Nonce: sv.nonce, Epoch: feed.Epoch, Assign: true}
+	cmd := fsm.SetFeed{Job: sv.id, Nonce: sv.nonce, Feed: feed.Epoch, Assign: true}
 	switch {
 	case current >= 0 && !failing:
 		return nil

@@ -1,0 +1,194 @@
+package fsm
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+var watchLimits = JobLimits{Watch: WatchSpec{Source: WatchAuto}, Delete: DeleteLimits{Apply: true, Max: 10, Percent: 100}}
+
+// watching returns a bench whose job p has a live subscription, and has not started a pass.
+func watching(tb testing.TB, allBuckets bool) *bench {
+	b := newBench(tb)
+	spec := parentSpec(func(s *Spec) { s.Buckets = BucketsSpec{All: allBuckets} })
+	b.must(RaiseLevel{Level: 2}, SubmitJob{ID: "p", Nonce: testNonce, Kind: TypeCopy, Spec: spec, Limits: watchLimits, At: 1})
+	b.must(b.feed(FeedLive))
+	return b
+}
+
+func (b *bench) feed(state FeedState) SetFeed {
+	return SetFeed{Job: "p", Nonce: testNonce, Feed: b.job("p").Watch.Feed.Epoch, State: state, At: b.now()}
+}
+
+func (b *bench) cutover(step CutoverStep, strict bool) StepCutover {
+	return StepCutover{Job: "p", Nonce: testNonce, Step: step, Strict: strict, At: b.now()}
+}
+
+func (b *bench) dispatch(owner, from, to string, deletions int64) DispatchChanges {
+	changes := Changes{KeyRange{[]byte(from), []byte(to)}, b.m.state.LastTask(), deletions > 0}
+	return DispatchChanges{Job: owner, Nonce: testNonce, Segment: *segment('c', max(deletions, 1)), Changes: changes, At: b.now()}
+}
+
+// endTask finishes a task with the given counts.
+func (b *bench) endTask(id uint64, c Counts) {
+	b.tb.Helper()
+	end := AdvanceTask{Task: id, Epoch: b.lease(id), ToLine: b.task(id).EndLine, Done: true, Counts: c}
+	if c.ToDelete > 0 {
+		end.ToDelete = segment('d', c.ToDelete)
+	}
+	b.must(end)
+}
+
+// watchedPass runs a pass of p, during which it applies the given commands.
+func (b *bench) watchedPass(c Counts, during ...Command) *Job {
+	b.tb.Helper()
+	b.must(StartPass{Job: "p", Nonce: testNonce, Pass: b.job("p").Pass + 1, At: b.now(), Clock: b.now()})
+	b.endTask(b.m.state.LastTask(), c.Add(Counts{Listed: 100, Skipped: 100, Held: 100}))
+	for _, c := range during {
+		b.must(Stamp(c, b.now()))
+	}
+	return b.finishParent()
+}
+
+// oneChange returns the commands that queue and settle a change.
+func (b *bench) oneChange() []Command {
+	return []Command{
+		QueueChanges{Job: "p", Nonce: testNonce, Batches: []ChangeBatch{{Segment: *segment('b', 1)}}},
+		TrimChanges{Job: "p", Nonce: testNonce, Remove: []uint64{b.job("p").Watch.LastBatch + 1}},
+	}
+}
+
+func TestOnlyALaterSuccessfulPassClosesAGap(t *testing.T) {
+	b := watching(t, false)
+	for i, step := range []struct {
+		counts Counts
+		during []Command
+		inSync bool
+	}{
+		{inSync: true},
+		{during: []Command{b.feed(FeedDown)}},
+		{},
+		{during: []Command{b.feed(FeedLive)}},
+		{counts: Counts{Changed: 1}},
+		{counts: Counts{Changed: 1}, during: b.oneChange(), inSync: true},
+		{counts: Counts{Failed: 1}},
+		{inSync: true},
+	} {
+		if job := b.watchedPass(step.counts, step.during...); job.InSync() != step.inSync || !job.Scheduled() {
+			t.Errorf("after pass %d, InSync = %v with the gap %+v, want %v", i+1, job.InSync(), job.Watch.Gap, step.inSync)
+		}
+	}
+}
+
+func TestPassAndFollowerNeverShareAKey(t *testing.T) {
+	b := watching(t, false)
+	b.refuses(b.dispatch("p", "c", "e", 0), ErrJobState)
+	b.must(StartPass{Job: "p", Nonce: testNonce, Pass: 1, At: b.now()})
+	b.must(b.dispatch("p", "c", "e", 0)) // task 2
+	late := b.dispatch("p", "x", "y", 0)
+	b.must(AdvanceTask{Task: 1, Epoch: b.lease(1), Done: true, Cuts: []NewCut{{To: []byte("e")}, {From: []byte("e")}}})
+	b.refuses(late, ErrOutdated)
+	b.unchanged(AssignTasks{Grants: []Grant{{3, "n"}}})
+	b.lease(4)
+	b.endTask(2, Counts{Copied: 1})
+	b.lease(3)
+	if n := b.job("p").Counts.Copied; n != 0 {
+		t.Errorf("the pass counts %d copies of its follower", n)
+	}
+}
+
+func TestPassesAndChangesShareTheDeleteLimits(t *testing.T) {
+	b := watching(t, false)
+	b.watchedPass(Counts{Extra: 4, ToDelete: 4})
+	b.endTask(2, Counts{Deleted: 4})
+	b.finishParent()
+	b.refuses(b.dispatch("p", "a", "b", 7), ErrOutdated)
+	b.must(b.dispatch("p", "a", "b", 6))
+	b.refuses(b.dispatch("p", "c", "d", 1), ErrOutdated)
+	b.endTask(3, Counts{Deleted: 5})
+	b.must(CollectChanges{Job: FollowerID("p"), Nonce: testNonce, Retire: true, At: b.now()})
+	if job := b.watchedPass(Counts{Extra: 2, ToDelete: 2}); job.State != Failed || !strings.Contains(job.Reason, "11 deletions in 24 hours") {
+		t.Errorf("the pass is %s (%s), want it to exceed the limit", job.State, job.Reason)
+	}
+	b.refuses(Stamp(b.dispatch("p", "a", "b", 10), int64(24*time.Hour)), ErrOutdated)
+	b.must(Stamp(b.dispatch("p", "a", "b", 10), int64(25*time.Hour)))
+}
+
+func TestStrictCutoverComparesUntilNothingChanges(t *testing.T) {
+	b := watching(t, false)
+	b.must(b.cutover(StepStopped, true))
+	b.refuses(b.cutover(StepDrained, false), ErrJobState)
+	for _, during := range [][]Command{nil, b.oneChange(), nil} {
+		b.refuses(b.cutover(StepSwitched, false), ErrJobState)
+		b.watchedPass(Counts{}, during...)
+		b.must(b.cutover(StepDrained, false))
+	}
+	b.refuses(b.oneChange()[0], ErrJobState)
+	b.must(b.cutover(StepSwitched, false))
+	b.unchanged(b.cutover(StepSwitched, false))
+	b.refuses(b.cutover(StepAbort, false), ErrJobState)
+	b.must(RedoJob{Job: "p", Nonce: testNonce, At: b.now()})
+	if job := b.watchedPass(Counts{}); job.State != Succeeded || job.ProtectSince == 0 {
+		t.Errorf("a pass after the cutover is %s with ProtectSince = %d, want a protected success", job.State, job.ProtectSince)
+	}
+}
+
+// randomWatchCommand returns a command for p or one of its children or followers.
+func (b *bench) randomWatchCommand(rnd *rand.Rand) Command {
+	s, p := b.m.state, b.job("p")
+	jobs := append(s.AllJobs(""), s.Followers(p)...)
+	j := jobs[rnd.IntN(len(jobs))]
+	if tasks := slices.Collect(s.TasksOf(j.ID)); len(tasks) > 0 && rnd.IntN(2) == 0 {
+		if t := tasks[0]; t.Leased() {
+			return AdvanceTask{Task: t.ID, Epoch: t.Epoch, ToLine: t.EndLine, Done: true}
+		}
+		return AssignTasks{Grants: []Grant{{tasks[0].ID, "n"}}}
+	}
+	edit := b.editParent(EditLive, func(s *Spec) { s.Buckets, s.Priority = BucketsSpec{All: p.IsParent()}, rnd.IntN(100) }).(EditJob)
+	if rnd.IntN(4) > 0 {
+		edit.Limits = watchLimits
+	}
+	bucket := []string{"a", "a", "b"}[rnd.IntN(3)]
+	all := []Command{
+		StartPass{Job: j.ID, Nonce: testNonce, Pass: j.Pass + 1, Buckets: &StartBuckets{Count: 1, Parallel: 1}},
+		ListBuckets{Job: "p", Nonce: testNonce, Revision: p.Revision, Buckets: []BucketPair{{Source: bucket, Destination: bucket}}},
+		FinishPass{Job: j.ID, Nonce: testNonce, Pass: j.Pass}, b.dispatch(j.ID, "a", "b", 0), ContinueJob{Job: j.ID, Nonce: testNonce},
+		CollectChanges{Job: j.ID, Nonce: testNonce, Retire: true}, b.cutover(StepDrained, false), RedoJob{Job: j.ID, Nonce: testNonce},
+		edit, b.feed(FeedLive), PauseJob{Job: j.ID, Nonce: testNonce, Class: "auth"}, b.cutover(StepStopped, false),
+		b.cutover(StepSwitched, false), b.cutover(StepAbort, false), AbandonPass{Job: j.ID, Nonce: testNonce}, CancelJob{Job: j.ID, Nonce: testNonce},
+	}
+	return all[min(rnd.IntN(len(all)), rnd.IntN(len(all)))]
+}
+
+func TestFollowersMatchTheirJobAfterAnyCommand(t *testing.T) {
+	for seed := range uint64(20) {
+		rnd, b := rand.New(rand.NewPCG(seed, 0)), watching(t, seed%2 == 0)
+		for range 400 {
+			c, before := Stamp(b.randomWatchCommand(rnd), b.now()), b.encoded()
+			if b.apply(c).Err != nil && !bytes.Equal(before, b.encoded()) {
+				t.Fatalf("seed %d: %#v was rejected and changed the state", seed, c)
+			}
+			if err := b.m.Restore(bytes.NewReader(b.encoded())); err != nil {
+				t.Fatalf("seed %d: after %#v: %v", seed, c, err)
+			}
+			s, p := b.m.state, b.job("p")
+			for _, f := range s.Followers(p) {
+				if f.State == Running && !p.AppliesChanges() || !bytes.Equal(f.Spec, s.WithSecrets(b.job(f.Owner)).Spec) {
+					t.Fatalf("seed %d: after %#v, the follower is %s with the spec %s", seed, c, f.State, f.Spec)
+				}
+			}
+			if p.Watching() && (p.State == Succeeded || p.Cutover().Switched != 0 && p.Watch.Gap == nil) {
+				t.Fatalf("seed %d: after %#v, the job is %s with %+v", seed, c, p.State, p.Watch)
+			}
+		}
+		b.apply(CancelJob{Job: "p", Nonce: testNonce})
+		b.must(RemoveJob{Job: "p", Nonce: testNonce})
+		if s := b.m.state; len(s.jobs)+len(s.tasks) > 0 {
+			t.Errorf("seed %d: removing the job left %d jobs and %d tasks", seed, len(s.jobs), len(s.tasks))
+		}
+	}
+}
