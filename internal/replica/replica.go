@@ -20,9 +20,6 @@ import (
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
-// standaloneMultiplier shortens Raft's timers on a standalone node, which has no peer to wait for.
-const standaloneMultiplier = 0.05
-
 // Config configures a Replica.
 type Config struct {
 	Dir     *cluster.Dir // open and locked; the caller closes it
@@ -64,9 +61,6 @@ func Start(ctx context.Context, cfg Config) (*Replica, error) {
 		Dir: cfg.Dir.Raft(), NodeID: cfg.Dir.NodeID, Machine: cfg.Machine, Logger: cfg.Logger, OnStuck: cfg.OnStuck,
 		Watcher: cfg.Watcher, Network: cfg.Network, Level: fsm.MaxLevel, Raised: cfg.Dir.Raise,
 	}
-	if cfg.Network == nil {
-		raft.Multiplier = standaloneMultiplier
-	}
 	r := &Replica{ID: cfg.Dir.NodeID, Machine: cfg.Machine, Logger: cfg.Logger, Local: local, Spool: local, swept: make(chan struct{})}
 	r.Raft, err = cluster.Start(ctx, raft)
 	if err != nil {
@@ -75,6 +69,8 @@ func Start(ctx context.Context, cfg Config) (*Replica, error) {
 	if cfg.Network != nil {
 		r.Shared = r.Raft.ShareSpool(local)
 		r.Spool = r.Shared
+	} else if err := r.Raft.ElectNow(); err != nil {
+		return nil, errors.Join(cfg.WrapError(err), r.Raft.Shutdown(ctx))
 	}
 	leader := cfg.Leader
 	leader.Log, leader.Machine, leader.Spool = r.Raft, r.Machine, r.Spool

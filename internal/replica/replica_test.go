@@ -54,3 +54,19 @@ func TestLeaderTicksWaitForCurrentState(t *testing.T) {
 	}
 	t.Error("LeaderTicks yielded nothing within a minute of starting the leader, want a tick")
 }
+
+// Raft's own timer never fires in less than a second. One quick election is enough, because a busy
+// machine can delay the others.
+func TestStandaloneElectsWithoutWaiting(t *testing.T) {
+	for range 20 {
+		began := time.Now()
+		r := startStandalone(t)
+		for !r.Raft.IsLeader() {
+			time.Sleep(time.Millisecond)
+		}
+		if time.Since(began) < time.Second {
+			return
+		}
+	}
+	t.Error("each of 20 elections took a second or more, want none to wait for the heartbeat timeout")
+}
