@@ -86,13 +86,14 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 	return limits
 }
 
-// LimitsCommand returns the command that applies want's limits, retries, on_error, window and
-// stop_after to job. changes is false if the job already has these values.
+// LimitsCommand returns the command that applies want's limits, retries, on_error, window,
+// stop_after, watch and schedule to job. changes is false if the job already has these values.
 func LimitsCommand(job *fsm.Job, want fsm.Spec) (cmd fsm.SetJobLimits, changes bool, err error) {
 	spec, err := DecodeSpec(job)
 	before := spec
 	spec.Limits, spec.Retries, spec.OnError = want.Limits, want.Retries, want.OnError
 	spec.Window, spec.StopAfter = want.Window, want.StopAfter
+	spec.Watch, spec.Schedule = want.Watch, want.Schedule
 	if err != nil || reflect.DeepEqual(spec, before) {
 		return cmd, false, err
 	}

@@ -79,6 +79,9 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	if j.State == fsm.Paused {
 		r.Job.Reason = "" // The error that ends the run gives the reason.
 	}
+	if j.State == fsm.Waiting {
+		r.Job.State = fsm.Succeeded // The report is about the pass, although the job keeps watching.
+	}
 	c.flags.noneIncluded = r.NoneIncluded()
 	if err := c.print(result, r); err != nil {
 		return false, exitcode.FatalError(fmt.Errorf("print report: %w", err))
@@ -95,7 +98,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 		return false, incompleteError(r)
 	}
 	// A resumed pass does not list keys again, so it misses changes to those it has already listed.
-	if result.Resumed && j.Started != 0 {
+	if result.Resumed && j.Started != 0 && !j.Watching() {
 		c.Notef("this pass started at %s and was resumed; run the command again to pick up changes made at the source since then",
 			time.Unix(0, j.Started).Format(time.DateTime))
 	}
@@ -158,7 +161,7 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 // cannot be prompted.
 func (c *console) confirmRetry(j *fsm.Job) bool {
 	failed := j.State == fsm.Failed && !j.FoundNothing() && j.Counts.Failed+j.TasksLost > 0
-	if !failed || j.Type != fsm.TypeCopy || !c.canAsk() {
+	if !failed || j.Type != fsm.TypeCopy || j.Watching() || !c.canAsk() {
 		return false
 	}
 	what := display.Plural(j.Counts.Failed, "failed object", "failed objects")
@@ -179,7 +182,7 @@ func exitCodeOf(j *fsm.Job) int {
 		return exitcode.Differs
 	case j.State == fsm.Failed || j.Counts.Failed+j.Counts.Changed > 0 || j.TasksLost > 0:
 		return exitcode.Failed
-	case j.State == fsm.Succeeded:
+	case j.State == fsm.Succeeded || j.State == fsm.Waiting:
 		return exitcode.OK
 	}
 	return exitcode.Fatal

@@ -51,6 +51,9 @@ func (f *importFlags) configure(j *conf.Job) (_ *conf.Job, err error) {
 	if f.notes, err = f.Apply(j); err != nil {
 		return nil, err
 	}
+	if err := f.configureWatch(j); err != nil {
+		return nil, err
+	}
 	if j.Delete.Mode != conf.DeleteApply {
 		f.notes = append(f.notes, defaults...)
 	}

@@ -134,8 +134,11 @@ func (a *app) sleepUntil(ctx context.Context, until time.Time) bool {
 }
 
 // takeSchedule moves the schedule from j to f. An import runs a single pass unless a flag such as
-// --follow asks for more.
+// --follow asks for more. A watching job keeps its schedule.
 func (f *importFlags) takeSchedule(j *conf.Job) {
+	if j.Watch.Enabled() {
+		return
+	}
 	f.schedule, j.Schedule = j.Schedule, fsm.Schedule{}
 	// A job converted from another tool's file already has a note about its schedule.
 	if !f.schedule.IsZero() && !f.repeats() && len(j.Notes) == 0 {

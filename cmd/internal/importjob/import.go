@@ -188,6 +188,9 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 		return err
 	}
 	f.takeSchedule(j)
+	if f.dryRun {
+		j.Watch = fsm.WatchSpec{} // A dry run previews the first pass.
+	}
 	a.PrintNotes(args[0], j.Notes)
 	a.PrintNotes("", ignoredKeyNotes(j, f.command))
 	j.Placement = fsm.Placement{}
@@ -203,7 +206,8 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 	env := a.Jobs()
 	env.RejectLookalikes = f.isFrontEnd() // import has always accepted such paths
-	im, err := importer.New(ctx, env, j, f.withTrail(j.Type, importer.Options{
+	ui := &console{a, f}
+	opts := f.withTrail(j.Type, importer.Options{
 		StateDir: f.stateDir, Restart: f.restart, RelativeSince: f.relativeSince, OutageTimeout: f.outageTimeout,
 		Signals: a.Signals, ArchivedEvery: a.ArchivedEvery, RetryAfter: a.RetryAfter, ConfirmDeletions: f.confirm,
 		Repeats: f.repeats(),
@@ -211,8 +215,15 @@ func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 			Concurrency: f.concurrency, ExplicitConcurrency: f.changed("concurrency") || f.changed("transfers"),
 			Memory: f.memoryBytes, AutoMemory: f.memory == machine.Auto,
 		},
-	}))
+	})
+	if j.Watch.Enabled() {
+		opts.Watch, opts.ConfirmDeletions = newWatchConsole(ui), nil
+	}
+	im, err := importer.New(ctx, env, j, opts)
 	if err != nil {
+		return err
+	}
+	if err := a.confirmWatch(ctx, f, j); err != nil {
 		return err
 	}
 	if f.dryRun {
@@ -225,7 +236,7 @@ func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 	if err != nil {
 		return err
 	}
-	f.ended, err = im.Run(ctx, &console{a, f})
+	f.ended, err = im.Run(ctx, ui)
 	return err
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
@@ -140,6 +141,10 @@ func (p *Planner) Plan(ctx context.Context, env *cli.Env, j *conf.Job) (*plantex
 		if opts.Prices, err = plan.ReadPrices(p.prices); err != nil {
 			return nil, exitcode.UsageError(err)
 		}
+	}
+	if j.Watch.Enabled() {
+		j = new(*j) // ctl add keeps using the job
+		j.Watch = fsm.WatchSpec{}
 	}
 	s := &plan.Survey{Env: env.Jobs(), Job: j, Concurrency: f.concurrency, Memory: f.memoryBytes, Signals: env.Signals, OnKey: p.onKey}
 	if s.Sides, err = s.Env.ResolveSides(ctx, j); err != nil {

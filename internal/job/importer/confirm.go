@@ -101,7 +101,7 @@ func (im *Importer) waitConfirming() (*fsm.Job, error) {
 func (r *Result) NeededDeleteMax() (needed int64) {
 	for _, part := range audit.PartsOf(r.Job, r.im.engine.buckets(r.Job)) {
 		if exceedsDeleteLimits(*part.Job) {
-			needed = max(needed, part.Job.Counts.ToDelete)
+			needed = max(needed, part.Job.Counts.ToDelete+part.Job.RecentDeletions)
 		}
 	}
 	return needed
@@ -113,6 +113,6 @@ func exceedsDeleteLimits(j fsm.Job) bool {
 	if j.State != fsm.Failed || !j.Limits.Delete.Apply || j.SparesAll() == "" {
 		return false
 	}
-	j.Limits.Delete.Max, j.Limits.Delete.Percent = j.Counts.ToDelete, 100
+	j.Limits.Delete.Max, j.Limits.Delete.Percent = j.Counts.ToDelete+j.RecentDeletions, 100
 	return j.SparesAll() == ""
 }

@@ -35,6 +35,7 @@ func decide(j *fsm.Job, before, want fsm.Spec) (action, []job.Difference) {
 	if j == nil {
 		return submit, nil
 	}
+	want.Watch, want.Schedule = before.Watch, before.Schedule // They do not affect what a pass copies.
 	diffs := job.CompareSpecs(before, want)
 	for _, d := range diffs {
 		if d.Key == "type" {

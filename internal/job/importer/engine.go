@@ -38,7 +38,7 @@ type engine struct {
 	leader  *scheduler.Leader
 	worker  *worker.Worker
 	copier  *transfer.Engine
-	swept   func() // see replica.Replica.Swept
+	replica *replica.Replica
 
 	// startWorker starts running tasks. Nothing is copied or deleted until it is called, so the job
 	// can be edited before any task runs with the options of an earlier run.
@@ -118,7 +118,7 @@ func (im *Importer) openEngine(ctx context.Context) error {
 		Open: func(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol.Preflight, error) {
 			return im.open(ctx, j, e.spool)
 		},
-		ListBuckets: im.listBuckets, SetUpBucket: im.setUpBucket,
+		ListBuckets: im.listBuckets, SetUpBucket: im.setUpBucket, Watch: im.subscribe,
 	})
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	e.cancel = cancel
@@ -127,7 +127,7 @@ func (im *Importer) openEngine(ctx context.Context) error {
 	err = e.leader.Ready(ctx)
 	if err == nil {
 		err = job.SweepSpool(ctx, e.machine, e.spool, e.log)
-		e.swept()
+		e.replica.Swept()
 	}
 	if err != nil {
 		return errors.Join(err, e.close())
@@ -153,7 +153,7 @@ func openState(ctx context.Context, env *job.Env, paths jobPaths, leader schedul
 	if err != nil {
 		return nil, errors.Join(err, e.close())
 	}
-	e.node, e.spool, e.leader, e.swept = r.Raft, r.Local, r.Leader, r.Swept
+	e.node, e.spool, e.leader, e.replica = r.Raft, r.Local, r.Leader, r
 	return e, nil
 }
 
@@ -251,23 +251,14 @@ func (e *engine) propose(ctx context.Context, cmd fsm.Command) error {
 	return nil
 }
 
-// maxLog is the size in bytes above which the log file is rotated. One old file is kept.
-const maxLog = 16 << 20
-
 // openLog returns a logger that writes to a file in a job's state directory, and also to env.Log if
 // that is set. The file has the level in BRIGADE_LOG, or info.
 func openLog(env *job.Env, dir string) (*slog.Logger, io.Closer, error) {
 	var level slog.Level
 	_ = level.UnmarshalText([]byte(env.Getenv("BRIGADE_LOG"))) // the commands that log report an invalid level
-	name := filepath.Join(dir, "brigade.log")
-	if info, err := os.Stat(name); err == nil && info.Size() > maxLog {
-		if err := os.Rename(name, name+".old"); err != nil {
-			return nil, nil, fmt.Errorf("rotate log file: %w", err)
-		}
-	}
-	f, err := os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return nil, nil, fmt.Errorf("open log: %w", err)
+	f := &logFile{name: filepath.Join(dir, "brigade.log"), limit: maxLog}
+	if err := f.open(); err != nil {
+		return nil, nil, err
 	}
 	var h slog.Handler = slog.NewTextHandler(f, &slog.HandlerOptions{Level: level})
 	if env.Log != nil {

@@ -4,7 +4,8 @@
 //
 // Each run compares the wanted job with the stored one (decide.go), then submits, edits, resumes or
 // restarts it (run.go). The files named since*.go record what earlier passes have covered, so that
-// a relative --since does not miss any objects.
+// a relative --since does not miss any objects. A job with the key watch runs until a signal arrives
+// (watch.go).
 package importer
 
 import (
@@ -14,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -42,6 +44,9 @@ type Options struct {
 	// ConfirmDeletions, if not nil, is called before a pass deletes anything. If it returns false,
 	// the pass keeps the objects. It must return when its context is done.
 	ConfirmDeletions func(context.Context, *Deletions) (bool, error)
+
+	// Watch is required for a job with the key watch, which must not have ConfirmDeletions.
+	Watch WatchUI
 
 	ArchivedEvery time.Duration // see scheduler.LeaderConfig; 0 means its default
 	RetryAfter    time.Duration // see scheduler.LeaderConfig; 0 means its default
@@ -97,6 +102,8 @@ type Importer struct {
 
 	unordered []string // the sides whose listing order the user has been warned about
 
+	caughtUp chan change.Sink // see observedSink
+
 	filter atomic.Pointer[filter.Filter] // the filter of the current pass
 	gate   deleteGate
 	single atomic.Bool // the source is a single object
@@ -128,6 +135,7 @@ func New(ctx context.Context, env *job.Env, j *conf.Job, opts Options) (*Importe
 		return nil, err
 	}
 	im := &Importer{env: env, opts: opts, job: j, sides: ends, want: job.SpecOf(j, ends), list: list}
+	im.caughtUp = make(chan change.Sink)
 	im.gate.enabled = opts.ConfirmDeletions != nil
 	im.paths, im.pathsErr = pathsOf(env, opts.StateDir, j.ID)
 	if im.pathsErr == nil {

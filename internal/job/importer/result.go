@@ -55,8 +55,8 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 	sawAllKeys := audit.SawAllKeys(&status)
 	// If the pass took a single run, this process's filter has seen every key and already knows the
 	// unmatched patterns, so there is no need to match them against each record.
-	// Each child of a parent has a filter of its own.
-	inOneRun := run.Objects == j.Counts.Found() && !j.IsParent()
+	// Each child of a parent has a filter of its own, and so have the changes of a watching job.
+	inOneRun := run.Objects == j.Counts.Found() && !j.IsParent() && !j.Watching()
 	var patterns fsm.FilterSpec
 	if !inOneRun && sawAllKeys {
 		patterns = im.want.Filter

@@ -42,6 +42,12 @@ func (im *Importer) run() (err error) {
 		}
 	}()
 	im.markRun()
+	if err := im.endEarlierWatch(im.stop.Soft); err != nil {
+		return exitcode.FatalError(err)
+	}
+	if im.want.Watch.Enabled() {
+		return im.watch()
+	}
 	if err := im.begin(im.stop.Soft); err != nil {
 		return err
 	}
@@ -298,24 +304,13 @@ func (im *Importer) unseal(j *fsm.Job, s *job.Side, stored *fsm.Side) (*job.Side
 // user asks to retry failures.
 func (im *Importer) runPasses() error {
 	for {
-		start := time.Now()
-		began := im.engine.job(im.want.ID)
-		serverSide := im.engine.copier.Meter.ServerSide.Load()
+		meter := im.measurePass()
 		j, err := im.waitConfirming()
 		if err != nil {
 			return err
 		}
-		before := began.Counts
-		if j.Pass != began.Pass { // The pass was replaced by a new one with fresh counts.
-			before = fsm.Counts{}
-		}
-		serverSide = im.engine.copier.Meter.ServerSide.Load() - serverSide
-		run := audit.RunStats{
-			Elapsed: time.Since(start), Bytes: bytesOfRun(j.Counts.Sub(before), j.Pass == im.resumed, serverSide),
-			Objects: j.Counts.Found() - before.Found(), Bottleneck: api.NewBottleneck(im.engine.progress(j.ID).Bottleneck),
-		}
 		im.ended = j
-		result, err := im.collect(j, run)
+		result, err := im.collect(j, im.statsSince(meter, j))
 		if err != nil {
 			return exitcode.FatalError(err)
 		}
@@ -326,6 +321,30 @@ func (im *Importer) runPasses() error {
 		if err := im.engine.propose(im.stop.Soft, fsm.RetryJob{Job: j.ID, Nonce: j.Nonce}); err != nil {
 			return exitcode.FatalError(err)
 		}
+	}
+}
+
+// passMeter holds the values from which the work of one run on a pass is measured.
+type passMeter struct {
+	start      time.Time
+	began      *fsm.Job
+	serverSide int64 // bytes that this process had copied server-side
+}
+
+func (im *Importer) measurePass() passMeter {
+	return passMeter{time.Now(), im.engine.job(im.want.ID), im.engine.copier.Meter.ServerSide.Load()}
+}
+
+// statsSince returns the work that was done on j's pass since m was taken.
+func (im *Importer) statsSince(m passMeter, j *fsm.Job) audit.RunStats {
+	before := m.began.Counts
+	if j.Pass != m.began.Pass { // The pass was replaced by a new one with fresh counts.
+		before = fsm.Counts{}
+	}
+	serverSide := im.engine.copier.Meter.ServerSide.Load() - m.serverSide
+	return audit.RunStats{
+		Elapsed: time.Since(m.start), Bytes: bytesOfRun(j.Counts.Sub(before), j.Pass == im.resumed, serverSide),
+		Objects: j.Counts.Found() - before.Found(), Bottleneck: api.NewBottleneck(im.engine.progress(j.ID).Bottleneck),
 	}
 }
 

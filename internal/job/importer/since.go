@@ -55,6 +55,10 @@ func (im *Importer) planSince(ctx context.Context, stored *fsm.Job) (err error) 
 	}
 	if p.pass.Relative && p.history.First != 0 {
 		p.widen(stored, im.want.Filter.MinAge.Nanos)
+	} else if p.pass.Relative && im.want.Watch.Enabled() {
+		// Include the old files that arrive during the run, as a second run would.
+		p.requested = time.Unix(0, p.pass.Since)
+		p.catchUp = filter.CatchUp{Modified: p.requested, Arrived: time.Unix(0, p.pass.Began)}
 	}
 	if im.sides.Source.At.Scheme != "file" {
 		// An object store reports the upload time as the modification time.

@@ -108,8 +108,9 @@ func (h *history) add(j *fsm.Job, spec *fsm.Spec) {
 	if h.Last.Pass > j.Pass {
 		return // This pass was already added. The next one was requested but never started.
 	}
-	if h.Last.Pass != 0 && h.Last.Pass+uint64(j.Relisted) >= j.Pass {
-		h.Last.Pass = j.Pass // Passes that restart after lost segments select the same objects.
+	if h.Last.Pass != 0 && (h.Last.Pass+uint64(j.Relisted) >= j.Pass || j.Watch != nil) {
+		// The passes that the leader starts, after lost segments or while watching, select the same objects.
+		h.Last.Pass = j.Pass
 	}
 	if h.Last.Pass < j.Pass { // The pass was run by a release that did not keep a history.
 		since := spec.Filter.Since
@@ -165,16 +166,19 @@ func (h *history) owesOldObjects(selection string) bool {
 	return slices.ContainsFunc(h.Unfinished, func(p passRecord) bool { return wanted(p) && !madeUp(p) })
 }
 
+// passSucceeded reports whether the job's latest pass succeeded. A watching job then waits.
+func passSucceeded(j *fsm.Job) bool { return j.State == fsm.Succeeded || j.State == fsm.Waiting }
+
 // copiedAll reports whether a pass finished and copied every object, even if its deletions failed.
 func copiedAll(j *fsm.Job) bool {
-	ended := j.State == fsm.Succeeded || j.State == fsm.Failed && !j.Abandoned && j.Counts.ToDelete > 0
+	ended := passSucceeded(j) || j.State == fsm.Failed && !j.Abandoned && j.Counts.ToDelete > 0
 	return ended && j.Counts.Failed+j.Counts.Changed == 0 && j.TasksLost == 0
 }
 
 // fullySucceeded reports whether a job succeeded with no failed or changed objects and no abandoned
 // key ranges.
 func fullySucceeded(j *fsm.Job) bool {
-	return j.State == fsm.Succeeded && j.Counts.Failed+j.Counts.Changed == 0 && j.TasksLost == 0
+	return passSucceeded(j) && j.Counts.Failed+j.Counts.Changed == 0 && j.TasksLost == 0
 }
 
 // reach returns how far back a pass with the given selection must look, by modification time and by

@@ -54,6 +54,7 @@ func (q *queries) Totals(ctx context.Context, _, from string) (*client.Totals, e
 	t, err := q.reader.Totals(ctx, q.job, from)
 	if err == nil {
 		t.Job.WorkedBy = nil // a local job's node ID means nothing to the user
+		t.Job.Watch = nil    // the state may say "in sync" although the process has exited
 	}
 	return t, err
 }

@@ -1,0 +1,45 @@
+package importjob
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/importer"
+)
+
+// Each case simulates an hour with one update a second.
+func TestWatchPrintsFewLines(t *testing.T) {
+	for name, test := range map[string]struct {
+		step func(w *fsm.Watch, now time.Time)
+		text string
+		want int
+	}{
+		"idle": {func(*fsm.Watch, time.Time) {}, "\n", 1},
+		"busy": {func(w *fsm.Watch, now time.Time) {
+			w.Batches = []fsm.ChangeBatch{{Since: now.UnixNano()}}[:w.Received%2]
+			w.Received++
+		}, "\n", 60},
+		"polling": {func(w *fsm.Watch, _ time.Time) { w.Feed = fsm.Feed{State: fsm.FeedPolling, Detail: "advice"} }, "advice", 1},
+		"down":    {func(w *fsm.Watch, now time.Time) { w.Feed = fsm.Feed{State: fsm.FeedDown, Detail: now.String()} }, "warning", 4},
+		"lagging": {func(w *fsm.Watch, _ time.Time) { w.Batches = []fsm.ChangeBatch{{Since: 1}} }, "max_lag", 4},
+	} {
+		var log strings.Builder
+		now := time.Now()
+		c := newWatchConsole(&console{flags: &importFlags{}})
+		c.log, c.passEnded, c.now = &log, true, func() time.Time { return now }
+		j := &fsm.Job{State: fsm.Waiting, Watch: &fsm.Watch{Feed: fsm.Feed{State: fsm.FeedLive}}}
+		j.Limits.Watch.Source = fsm.WatchAuto
+		for range 3600 {
+			test.step(j.Watch, now)
+			if err := c.Update(importer.WatchStatus{Job: j}); err != nil {
+				t.Fatal(err)
+			}
+			now = now.Add(time.Second)
+		}
+		if got := strings.Count(log.String(), test.text); got != test.want {
+			t.Errorf("%s: printed %q %d times, want %d:\n%.1000s", name, test.text, got, test.want, &log)
+		}
+	}
+}
