@@ -81,6 +81,9 @@ func (a *Env) resolveSides(ctx context.Context, job *conf.Job, credentials Crede
 			a.warnOfUncleanPrefix(ctx, s.side)
 		}
 	}
+	if err == nil {
+		err = a.checkQueue(ctx, job, ends.Source)
+	}
 	if warn && err == nil {
 		a.noteUploadAges(job, ends.Source)
 	}

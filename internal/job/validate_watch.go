@@ -1,6 +1,7 @@
 package job
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -31,6 +32,24 @@ func checkWatchedSource(job *conf.Job, source *Side) error {
 		return nil
 	}
 	return exitcode.UsageError(job.Fail(key, fmt.Sprintf("%s as the source, but its scheme is %s", needs, scheme), ""))
+}
+
+// checkQueue rejects a queue that would receive a remote's credentials although it is on another
+// server. It sends no requests. The subscription checks again, because the remote can be edited.
+func (a *Env) checkQueue(ctx context.Context, job *conf.Job, source *Side) error {
+	if !job.Watch.Enabled() || job.Watch.Queue == "" || source.Remote == "" {
+		return nil
+	}
+	queue, err := s3.OpenQueue(ctx, subscription{env: a, source: source}.storeConfig(1), job.Watch.Queue)
+	if err != nil {
+		return nil // The node that subscribes reports the error, if it has the same one.
+	}
+	defer queue.Close()
+	if queue.SharesProvider() {
+		return nil
+	}
+	return exitcode.UsageError(job.Fail("watch.queue", "is on another server, which must not receive the credentials of remote "+
+		source.Remote+"; give the source as a URL with its own credentials", ""))
 }
 
 // EditableWhileRunning reports whether an edit that results in spec may change key during a pass.

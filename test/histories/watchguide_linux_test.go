@@ -142,7 +142,7 @@ func watchServer(t *testing.T, src *servers.S3Server, state string) *example {
 		_, err := source.Put(ctx, bucket, key, account.Object{Data: []byte(text), ContentType: "text/plain"})
 		must(t, err)
 	}
-	must(t, source.CreateBucket(ctx, "first", account.Versioned))
+	must(t, source.CreateBucket(ctx, "first", account.Enabled))
 	put("first", "a", "one")
 	put("first", "b", "one")
 
@@ -150,7 +150,7 @@ func watchServer(t *testing.T, src *servers.S3Server, state string) *example {
 	e.awaitText(state)
 	put("first", "a", "two")
 	must(t, source.Delete(ctx, "first", "b", ""))
-	must(t, source.CreateBucket(ctx, "second", account.Versioned))
+	must(t, source.CreateBucket(ctx, "second", account.Enabled))
 	put("second", "c", "one")
 	want, err := source.Read(ctx, "")
 	must(t, err)

@@ -84,7 +84,7 @@ func TestWatchAppliesChangesAndSharesItsState(t *testing.T) {
 	b.Write("x.tmp", "text")
 	b.Write("last", "written just before the signal")
 	removeFromSource(b, "a")
-	output.Contains(t, "output", w.interrupt(exitcode.OK), "succeeded", "last", "stopped in sync", "1 copied")
+	output.Contains(t, "output", w.interrupt(exitcode.OK), "pass 2 finished", "copied    last", "stopped in sync", "1 copied")
 	wantTree(b, "a", "last")
 
 	b.Write("missed", "written while nothing watches")
@@ -210,6 +210,21 @@ func TestWatchExplainsMistakes(t *testing.T) {
 	}
 	_, stderr := b.Run(exitcode.Fatal, "copy", filepath.Join(b.Src, "d", "1"), b.Dst, "--watch")
 	output.Contains(t, "error", stderr, "single object")
+}
+
+func TestWatchKeepsCredentialsFromOtherQueues(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	server, queue := "http://"+treetest.ClosedPort(t), "watch.queue=http://"+treetest.ClosedPort(t)+"/1/events"
+	n.Env["KEY"] = "not-a-real-key"
+	n.Run(exitcode.OK, "ctl", "remote", "add", "old", "--endpoint", server, "--access-key", "env:KEY", "--secret-key", "env:KEY")
+	_, stderr := n.Run(exitcode.Usage, "ctl", "add", "old:bucket/", n.Dst, "--set", queue)
+	output.Contains(t, "error", stderr, "credentials of remote old")
+
+	n.Run(exitcode.OK, "ctl", "add", "s3://bucket/?endpoint="+server, n.Dst, "--id", "j",
+		"--set", "source.access_key=env:KEY", "--set", "source.secret_key=env:KEY")
+	_, stderr = n.Run(exitcode.Usage, "ctl", "edit", "j", "--set", queue)
+	output.Contains(t, "error", stderr, "because watch.queue changes")
 }
 
 func TestJobsDerivedFromAWatchRunOnce(t *testing.T) {

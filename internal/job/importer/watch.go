@@ -134,7 +134,7 @@ func (w *watchRun) follow() error {
 	var outages []scheduler.Outage
 	for {
 		changed := w.engine.machine.Changed()
-		if err := w.reportPass(w.engine.job(w.want.ID)); err != nil {
+		if err := w.reportPass(w.current()); err != nil {
 			return err
 		}
 		if err := w.display.Update(WatchStatus{Job: w.current(), Outages: outages}); err != nil {
