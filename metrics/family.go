@@ -51,6 +51,31 @@ var (
 	otherObjects = Family{"brigade_other_jobs_objects", Gauge, []string{"outcome"}, "Objects processed by the jobs that have no per-job metrics, by outcome."}
 	otherBytes   = Family{"brigade_other_jobs_bytes", Gauge, []string{"outcome"}, "Total size of the objects copied or skipped by the jobs that have no per-job metrics, by outcome."}
 
+	watchInSync = Family{"brigade_watch_in_sync", Gauge, []string{"job_id"},
+		"1 if a watching job has a working subscription, no gap and no pending change, otherwise 0."}
+	watchLag = Family{"brigade_watch_lag_seconds", Gauge, []string{"job_id"},
+		"Age of the job's oldest pending change, or 0 if there is none."}
+	watchMaxLag = Family{"brigade_watch_max_lag_seconds", Gauge, []string{"job_id"},
+		"Value of the job key watch.max_lag."}
+	watchDown = Family{"brigade_watch_down_seconds", Gauge, []string{"job_id"},
+		"How long the job's subscription has been down or connecting, or 0."}
+	watchGap = Family{"brigade_watch_gap_seconds", Gauge, []string{"job_id"},
+		"Age of the oldest change that the job may have missed, or 0 if no gap is open."}
+	watchBacklog = Family{"brigade_watch_backlog_keys", Gauge, []string{"job_id"},
+		"Number of keys with a pending change."}
+	watchBlocked = Family{"brigade_watch_blocked_keys", Gauge, []string{"job_id", "cause"},
+		"Pending keys that cannot be applied, by cause: failing, or held by a delete limit."}
+	watchLastPass = Family{"brigade_watch_last_full_pass_timestamp_seconds", Gauge, []string{"job_id"},
+		"End time of the job's last successful pass, in Unix seconds."}
+	watchReceived = Family{"brigade_watch_changes_total", Counter, []string{"job_id"},
+		"Changes that the job has queued."}
+	watchDropped = Family{"brigade_watch_dropped_events_total", Counter, []string{"job_id"},
+		"Events that the job could not use, such as malformed, oversized or foreign ones."}
+	watchObjects = Family{"brigade_watch_objects_total", Counter, []string{"job_id", "outcome"},
+		"Attempts to apply a change, by outcome. Passes are not included."}
+	watchBytes = Family{"brigade_watch_copied_bytes_total", Counter, []string{"job_id"},
+		"Total size of the objects copied for changes. Passes are not included."}
+
 	tasks  = Family{"brigade_tasks", Gauge, []string{"kind", "state"}, "Number of unfinished tasks in the cluster, by kind and state."}
 	leases = Family{"brigade_leases", Gauge, []string{"node"}, "Number of tasks leased to each node."}
 
@@ -111,6 +136,8 @@ func Families() []Family {
 		buildInfo, stateAvailable,
 		jobs, jobState, jobStarted, jobFinished, jobObjects, jobListed, jobVerified, jobBytes, jobMoved, jobListedSize, jobFailures,
 		jobByteRate, jobObjectRate, jobLeft, otherJobs, otherObjects, otherBytes, tasks, leases,
+		watchInSync, watchLag, watchMaxLag, watchDown, watchGap, watchBacklog, watchBlocked,
+		watchLastPass, watchReceived, watchDropped, watchObjects, watchBytes,
 		noticesWaiting, noticesOldest, noticesDropped, deliveries,
 		requestTime, requests, retries, outages, bytesRead, bytesWritten, memory, memoryUsed, slots, slotsUsed,
 		raftTerm, raftLeads, raftHasLeader, raftLast, raftCommitted, raftApplied, raftSnapshot, raftContact, raftVoters, raftTolerance,

@@ -85,6 +85,7 @@ func (c *collector) collectJobs(out output, all []*fsm.Job, leads bool) {
 	shown, others := selectJobs(all)
 	for _, job := range shown {
 		collectJob(out, job)
+		collectWatch(out, job, c.Now())
 		if leads && job.State == fsm.Running {
 			c.collectRates(out, job.ID)
 		}
@@ -119,6 +120,9 @@ func selectJobs(all []*fsm.Job) (shown, others []*fsm.Job) {
 const finished = 3
 
 func urgency(j *fsm.Job) int {
+	if j.Watching() {
+		return 0
+	}
 	switch j.State {
 	case fsm.Running:
 		return 0

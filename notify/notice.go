@@ -89,6 +89,7 @@ const (
 	JobFailed         Kind = "job-failed"
 	JobPaused         Kind = "job-paused" // automatically, not by a user
 	JobStalled        Kind = "job-stalled"
+	JobLagging        Kind = "job-lagging" // a watching job has exceeded watch.max_lag
 	Mismatch          Kind = "mismatch"
 	ErrorShare        Kind = "error-share"
 	CredentialRefused Kind = "credential-refused"
@@ -143,6 +144,7 @@ var kinds = []kindInfo{
 	{JobFailed, Critical, true},
 	{JobPaused, Critical, true},
 	{JobStalled, Warning, true},
+	{JobLagging, Warning, true},
 	{Mismatch, Critical, true},
 	{ErrorShare, Warning, true},
 	{CredentialRefused, Critical, true},

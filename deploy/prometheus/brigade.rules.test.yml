@@ -264,3 +264,40 @@ tests:
             exp_annotations:
               summary: "The cluster is running 2 different versions"
               description: "Finish the upgrade. Mixed versions are only supported during a rolling upgrade."
+
+  - name: a watching job falls behind, and one node has a stale state
+    interval: 30s
+    input_series:
+      - series: 'brigade_raft_is_leader{instance="a:7460", cluster="main"}'
+        values: "1x40"
+      - series: 'brigade_raft_is_leader{instance="b:7460", cluster="main"}'
+        values: "0x40"
+      - series: 'brigade_watch_max_lag_seconds{instance="a:7460", cluster="main", job_id="photos"}'
+        values: "300x40"
+      - series: 'brigade_watch_max_lag_seconds{instance="b:7460", cluster="main", job_id="photos"}'
+        values: "300x40"
+      - series: 'brigade_watch_lag_seconds{instance="a:7460", cluster="main", job_id="photos"}'
+        values: "0+30x20 0x20"
+      - series: 'brigade_watch_lag_seconds{instance="b:7460", cluster="main", job_id="photos"}'
+        values: "900x40"
+      - series: 'brigade_watch_down_seconds{instance="a:7460", cluster="main", job_id="photos"}'
+        values: "0+30x20 0x20"
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BrigadeWatchLagging, exp_alerts: []}
+      - eval_time: 8m
+        alertname: BrigadeWatchLagging
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: main, job_id: photos}
+            exp_annotations:
+              summary: "Job photos is 8m 0s behind its source"
+              description: "The lag exceeds watch.max_lag. Run brigade ctl status photos to see the backlog and its cause."
+      - {eval_time: 14m, alertname: BrigadeWatchLagging, exp_alerts: []}
+      - {eval_time: 4m, alertname: BrigadeWatchDown, exp_alerts: []}
+      - eval_time: 8m
+        alertname: BrigadeWatchDown
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: main, job_id: photos}
+            exp_annotations:
+              summary: "The subscription of job photos has been down for 8m 0s"
+              description: "Only full passes find changes until it recovers. Run brigade ctl status photos to see the error."
+      - {eval_time: 14m, alertname: BrigadeWatchDown, exp_alerts: []}

@@ -61,6 +61,27 @@ groups:
           summary: "Job {{ $labels.job_id }} is stalled"
           description: "The job is running, but is not transferring data or processing objects. Run brigade ctl status --jobID={{ $labels.job_id }} to see why."
 
+      # Only the leader's values count, because the lag also grows on a node whose state is stale.
+      - alert: BrigadeWatchLagging
+        expr: >-
+          max by (cluster, job_id) (brigade_watch_lag_seconds > brigade_watch_max_lag_seconds
+          and on (instance) brigade_raft_is_leader == 1)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Job {{ $labels.job_id }} is {{ $value | humanizeDuration }} behind its source"
+          description: "The lag exceeds watch.max_lag. Run brigade ctl status {{ $labels.job_id }} to see the backlog and its cause."
+
+      - alert: BrigadeWatchDown
+        expr: >-
+          max by (cluster, job_id) (brigade_watch_down_seconds > brigade_watch_max_lag_seconds
+          and on (instance) brigade_raft_is_leader == 1)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The subscription of job {{ $labels.job_id }} has been down for {{ $value | humanizeDuration }}"
+          description: "Only full passes find changes until it recovers. Run brigade ctl status {{ $labels.job_id }} to see the error."
+
       - alert: BrigadeJobFailed
         expr: >-
           max by (cluster, job_id) (brigade_job_state{state="failed"}) == 1

@@ -193,6 +193,9 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 			out.Job.Destination = job.PlainURL(spec.Destination.URL)
 		}
 	}
+	if out.Kind == notify.JobLagging {
+		return out // The details of the last pass do not explain the lag, and take long to read.
+	}
 	if j.Pass != n.Pass || j.Started == 0 {
 		return out
 	}

@@ -190,7 +190,7 @@ func (w *watcher) watchDisk(ctx context.Context, n peers.Node) error {
 	return nil
 }
 
-// watchJobs checks the running jobs for stalls and high failure ratios.
+// watchJobs checks the running jobs for stalls and high failure ratios, and the watching jobs for lag.
 func (w *watcher) watchJobs(ctx context.Context) error {
 	var errs []error
 	var jobs []*fsm.Job
@@ -198,6 +198,9 @@ func (w *watcher) watchJobs(ctx context.Context) error {
 	running := map[string]progress{}
 	p := w.currentConfig()
 	for _, j := range jobs {
+		if j.Following() {
+			errs = append(errs, w.watchLag(ctx, j))
+		}
 		if j.State != fsm.Running {
 			continue
 		}
