@@ -42,6 +42,9 @@ type Caller struct {
 	From    string   `json:"from"`
 	Node    string   `json:"node"`    // ID of the node that received the request
 	Request string   `json:"request"` // request ID
+	// Job and Nonce, in hexadecimal, identify the job of a token with the role fsm.EventSender.
+	Job   string `json:"job,omitempty"`
+	Nonce string `json:"nonce,omitempty"`
 }
 
 // LogValue implements slog.LogValuer.
@@ -116,7 +119,7 @@ func (a *authenticator) peers(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var c Caller
 		err := json.Unmarshal([]byte(r.Header.Get(CallerHeader)), &c)
-		if r.Header.Get(ForwardedHeader) == "" || err != nil || rank(c.Role) == 0 {
+		if r.Header.Get(ForwardedHeader) == "" || err != nil || rank(c.Role) == 0 && c.Role != fsm.EventSender {
 			a.out.fail(w, r, badRequest("the %s and %s headers do not identify a caller", ForwardedHeader, CallerHeader))
 			return
 		}
@@ -142,7 +145,15 @@ func (a *authenticator) newCaller(w http.ResponseWriter, r *http.Request) Caller
 // authenticate validates the request's token and fills in the caller's identity. The error does not
 // reveal whether the ID or the secret was wrong.
 func (a *authenticator) authenticate(r *http.Request, c *Caller) error {
-	given, ok := auth.Parse(bearerToken(r))
+	token := takeURLToken(r)
+	if token != "" {
+		return a.authenticateURL(r, token, c)
+	}
+	return a.checkToken(r, bearerToken(r), c)
+}
+
+func (a *authenticator) checkToken(r *http.Request, token string, c *Caller) error {
+	given, ok := auth.Parse(token)
 	if !ok {
 		return unauthorized(client.CodeUnauthorized, "a token is required: Authorization: Bearer TOKEN")
 	}
@@ -170,6 +181,7 @@ func (a *authenticator) authenticate(r *http.Request, c *Caller) error {
 		return unauthorized(client.CodeTokenExpired, "the token "+known.Name+" expired at "+timeOf(known.Expires).Format(time.RFC3339))
 	}
 	c.Name, c.Token, c.Role = known.Name, known.ID, known.Role
+	c.Job, c.Nonce = known.Job, hex.EncodeToString(known.Nonce)
 	return nil
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
+	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
@@ -47,6 +48,10 @@ type Config struct {
 	// RequireState makes reads of the state fail until the node has caught up with a leader for the
 	// first time. A caller that sets it must also run AwaitState.
 	RequireState bool
+	// Changes stores the changes of watching jobs. If it is nil, changes and events are rejected.
+	Changes ChangeQueue
+	// EventScope returns the part of a store whose events concern a job. Changes requires it.
+	EventScope func(*fsm.Job) (event.Scope, error)
 }
 
 func (cfg *Config) setDefaults() {

@@ -134,7 +134,7 @@ func objectsOf(c fsm.Counts) client.Objects {
 	return client.Objects{
 		Listed: c.Listed, Found: c.Found(), Copied: c.Copied, Skipped: c.Skipped, Filtered: c.Filtered, Vanished: c.Vanished,
 		Changed: c.Changed, Failed: c.Failed, Recovered: c.Recovered, Verified: c.Verified, Extra: c.Extra, Deleted: c.Deleted,
-		Lossy: c.Lossy,
+		Lossy: c.Lossy, Conflicts: c.Conflicts,
 	}
 }
 
@@ -171,7 +171,9 @@ func addWindow(d *client.Job, job *fsm.Job, now time.Time) {
 		// If the window is open, a suspended job waits for its turn like a pending job.
 		d.State, d.Reason, d.Class = job.ShownState(), "", ""
 	}
-	if d.State != fsm.Pending && d.State != fsm.Running && !hasPendingWork(job) || w.Open(now) {
+	// A watching job has work to do between passes too.
+	wantsToRun := d.State == fsm.Pending || d.State == fsm.Running || d.State == fsm.Waiting && job.Watching()
+	if !wantsToRun || w.Open(now) {
 		return
 	}
 	d.Reason, d.Class = "outside its time window", fsm.WindowClass

@@ -69,12 +69,6 @@ func cutoverOf(c fsm.Cutover) *client.Cutover {
 	}
 }
 
-// hasPendingWork reports whether a job between passes has changes to apply or a gap to close, which
-// it does only within its time window.
-func hasPendingWork(job *fsm.Job) bool {
-	return job.Watching() && job.State == fsm.Waiting && (len(job.Watch.Batches) > 0 || job.Watch.Gap != nil)
-}
-
 // shownJobID returns the ID under which a job's tasks are shown. Users never see a follower.
 func shownJobID(s *fsm.State, id string) string {
 	if job := s.Job(id); job != nil && job.IsFollower() {

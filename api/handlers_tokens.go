@@ -8,6 +8,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -38,7 +39,7 @@ const maxLifetime = 100 * 365 * 24 * time.Hour
 
 func (h *tokenHandlers) describe(t *fsm.Token) client.TokenInfo {
 	return client.TokenInfo{
-		ID: t.ID, Name: t.Name, Role: t.Role, CreatedAt: timeOf(t.Created), ExpiresAt: timeOf(t.Expires),
+		ID: t.ID, Name: t.Name, Role: t.Role, Job: t.Job, CreatedAt: timeOf(t.Created), ExpiresAt: timeOf(t.Expires),
 		Expired: t.Expires != 0 && h.now().UnixNano() >= t.Expires,
 	}
 }
@@ -83,7 +84,11 @@ func (h *tokenHandlers) add(ctx context.Context, in *request) (*response, error)
 	cmd := fsm.PutToken{
 		ID: auth.ID(token), Name: wanted.Name, Role: wanted.Role, Hash: hash[:], Lifetime: int64(time.Duration(wanted.ExpiresIn) * time.Second),
 	}
-	if err := h.proposer.propose(ctx, in, "token-add", wanted.Name+" "+string(wanted.Role), cmd); errors.Is(err, fsm.ErrTokenExists) {
+	if err := h.bindToJob(&cmd, wanted.Job); err != nil {
+		return nil, err
+	}
+	target := strings.TrimSpace(wanted.Name + " " + string(wanted.Role) + " " + wanted.Job)
+	if err := h.proposer.propose(ctx, in, "token-add", target, cmd); errors.Is(err, fsm.ErrTokenExists) {
 		return nil, problemf(http.StatusConflict, client.CodeTokenExists, "a token with this name already exists",
 			"a token named %q already exists; remove it first or choose another name", wanted.Name)
 	} else if err != nil {
@@ -106,6 +111,19 @@ func (h *tokenHandlers) add(ctx context.Context, in *request) (*response, error)
 	return &response{status: http.StatusCreated, document: document}, nil
 }
 
+// bindToJob limits a new token to the job with the given ID, unless that is empty.
+func (h *tokenHandlers) bindToJob(cmd *fsm.PutToken, id string) error {
+	if id == "" {
+		return nil
+	}
+	job, err := h.state.job(id)
+	if err != nil {
+		return err
+	}
+	cmd.Job, cmd.Nonce = job.ID, job.Nonce
+	return rejectChild("create a token for", job)
+}
+
 func checkNewToken(t *client.NewToken) error {
 	switch {
 	case t.Name == auth.LocalID:
@@ -113,7 +131,9 @@ func checkNewToken(t *client.NewToken) error {
 	case !fsm.ValidTokenName(t.Name), t.Name == ".", t.Name == "..":
 		// "." and ".." cannot be used in a URL path
 		return badRequest("invalid token name %q: expected 1 to 64 letters, digits, dots, underscores or hyphens", wire.Sanitize(t.Name, wire.MaxEcho))
-	case !t.Role.Valid():
+	case (t.Role == fsm.EventSender) != (t.Job != ""):
+		return badRequest("the role events requires a job, and no other role can have one")
+	case !t.Role.Valid() && t.Role != fsm.EventSender:
 		return badRequest("unknown role %q; expected viewer, operator or admin", wire.Sanitize(string(t.Role), wire.MaxEcho))
 	case t.ExpiresIn < 0 || t.ExpiresIn > int64(maxLifetime/time.Second):
 		return badRequest("expires_in_seconds must be between 0 and %d", int64(maxLifetime/time.Second))

@@ -47,6 +47,10 @@ type rateLimiter struct {
 func (l *rateLimiter) wrap(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := callerOf(r.Context())
+		if job, _ := submissionTarget(r); r.Method == http.MethodPost && c.maySubmit(job) {
+			next.ServeHTTP(w, r) // The intake has its own limit.
+			return
+		}
 		if err := l.admit(w, c); err != nil {
 			l.out.fail(w, r, err)
 			return

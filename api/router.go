@@ -65,6 +65,7 @@ type router struct {
 	peers    *peerClient
 	proposer *proposer
 	watcher  *watcher
+	intake   *intake
 	out      *responder
 	log      *slog.Logger
 }
@@ -123,6 +124,10 @@ func (ro *router) notFound(w http.ResponseWriter, r *http.Request) {
 // according to rt.servedBy.
 func (ro *router) handle(rt route) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if rt.role == fsm.EventSender {
+			ro.intake.serve(w, r, rt)
+			return
+		}
 		in, err := rt.readRequest(w, r)
 		if err == nil && rt.op.Waits {
 			err = ro.watcher.longPoll(w, in)

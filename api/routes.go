@@ -7,6 +7,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/openapi"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
+	"github.com/bucketbrigade/brigade/change/event"
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
@@ -30,6 +31,7 @@ const (
 // handlers holds the groups of handlers that the route table refers to.
 type handlers struct {
 	jobs     jobHandlers
+	changes  changeHandlers
 	preview  previewHandler
 	reports  reportHandlers
 	rates    rateHandlers
@@ -146,6 +148,7 @@ func (h *handlers) routes(metricsOpen bool) []route {
 		{"GET " + indexPath, atLeader, rolePeer, h.node.showIndex, op("showIndex", "Get the leader's current log index").Returns(client.Freshness{})},
 	}
 	routes = append(routes, h.remotes.routes()...)
+	routes = append(routes, h.watchRoutes()...)
 	for _, step := range keySteps() {
 		routes = append(routes, route{"POST " + keysPath + "/" + step.name, atLeader, fsm.Admin, h.keys.step(step),
 			op(step.name+"Key", step.summary).OptionalBody(client.KeyStep{}).Returns(client.KeyStatus{}).Errors(conflict)})
@@ -178,6 +181,28 @@ func (h *remoteHandlers) routes() []route {
 	}
 }
 
+// watchRoutes returns the part of the route table that concerns watching jobs.
+func (h *handlers) watchRoutes() []route {
+	op := openapi.New
+	webhook := func(id, summary string) openapi.Operation {
+		return op(id, summary).Returns(client.Receipt{}).
+			Param("sender", "query", "string", "The kind of store, which determines how keys are decoded: "+joinOr(event.Senders())+".").
+			Param(tokenParam, "query", "string", "A token with the role events, for a sender that cannot set headers. "+
+				"It can also be the password of Basic authentication.")
+	}
+	return []route{
+		{"POST /v1/jobs/{id}/changes", atLeader, fsm.EventSender, h.changes.addKeys,
+			op("submitChanges", "Report changed keys to a watching job").Body(client.Changes{}).Returns(client.Receipt{}).Errors(missing, conflict)},
+		{eventsPattern, atLeader, fsm.EventSender, h.changes.addEvent,
+			webhook("submitEvent", "Pass a store's event notification, in the body, to a watching job").Errors(missing, conflict)},
+		{"GET /v1/jobs/{id}/events", atNode, fsm.EventSender, h.changes.probe, webhook("probeWebhook", "Check that a job's webhook is reachable")},
+		{"POST /v1/jobs/{id}/losses", atLeader, rolePeer, h.changes.addLoss,
+			op("addLoss", "Record the events that another node has lost").Body(loss{}).Returns(client.Receipt{})},
+		{"POST /v1/jobs/{id}/cutover", atLeader, fsm.Operator, h.jobs.cutover,
+			op("stepCutover", "Take one step of a watching job's cutover").Body(client.CutoverStep{}).Returns(client.Job{}).Errors(missing, conflict)},
+	}
+}
+
 // withRateParams adds the query parameters that select a period of throughput history.
 func withRateParams(o openapi.Operation) openapi.Operation {
 	return o.Param("since", "query", "string", "Start of the period: a time, or a duration before now such as 90m. At most two weeks are kept.").
@@ -196,7 +221,7 @@ type JobDescription map[string]any
 //
 //go:embed client/access.go client/events.go client/jobs.go client/nodes.go client/problem.go client/protocol.go
 //go:embed client/buckets.go client/evidence.go client/rates.go client/records.go client/remotes.go client/settings.go
-//go:embed client/watch.go
+//go:embed client/changes.go client/watch.go
 var documentSource embed.FS
 
 // openAPI returns the OpenAPI document of routes. It omits those that only other nodes may call.

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/bucketbrigade/brigade/api/internal/ratelimit"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
@@ -39,7 +41,7 @@ type Server struct {
 // New returns a server for cfg. It panics if a required field is missing.
 func New(cfg Config) *Server {
 	protocol.RequireFields(cfg, "Forwarder", "Keys", "Spool", "Notices", "Rates", "Remotes", "Authority", "Now", "Sealer", "Version", "Metrics", "MetricsOpen",
-		"Heartbeat", "Patience", "RequireState")
+		"Heartbeat", "Patience", "RequireState", "Changes", "EventScope")
 	cfg.setDefaults()
 	node, leader, members, now, log := cfg.Node, cfg.Leader, cfg.Members, cfg.Now, cfg.Logger
 
@@ -86,8 +88,23 @@ func New(cfg Config) *Server {
 		},
 	}
 	s.router = &router{state: state, peers: peers, proposer: proposer, watcher: s.handlers.watcher, out: out, log: log}
+	s.router.intake = s.newIntake(&cfg)
 	s.router.register(s.handlers.routes(cfg.MetricsOpen))
 	return s
+}
+
+// newIntake returns the server's intake, and sets up the handlers that it calls.
+func (s *Server) newIntake(cfg *Config) *intake {
+	peers, changes := s.router.peers, &s.handlers.changes
+	losses := &lossReporter{
+		state: s.state, peers: peers, record: changes.recordLoss, closed: s.waiting.closed, log: cfg.Logger,
+		pending: map[eventSender]loss{}, addresses: map[senderAddress]bool{},
+	}
+	*changes = changeHandlers{state: s.state, leader: cfg.Leader, queue: cfg.Changes, scope: cfg.EventScope, losses: losses}
+	return &intake{
+		state: s.state, peers: peers, losses: losses, out: s.router.out,
+		budget: semaphore.NewWeighted(maxIntakeBytes), timeout: submitTimeout,
+	}
 }
 
 // Handler returns the handler for clients. All routes require a token, except /healthz, /readyz
@@ -142,6 +159,14 @@ func ServerTLS(cert func() (*tls.Certificate, error)) *tls.Config {
 
 // LimitConnections limits l to 1,024 concurrent connections, and to 256 per address (per /64 for
 // IPv6). Excess connections are closed immediately.
-func LimitConnections(l net.Listener) net.Listener {
-	return &ratelimit.Listener{Listener: l, Conns: ratelimit.Counter[netip.Prefix]{Max: maxConnections, MaxPerKey: maxConnectionsPerAddress}}
+func LimitConnections(l net.Listener) net.Listener { return limitConnections(l, nil) }
+
+// LimitConnections is like the function of that name. It also opens a gap for a job if it closes a
+// connection from an address that sends the job's events.
+func (s *Server) LimitConnections(l net.Listener) net.Listener {
+	return limitConnections(l, s.router.intake.losses.connectionRefused)
+}
+
+func limitConnections(l net.Listener, refused func(netip.Prefix)) net.Listener {
+	return &ratelimit.Listener{Listener: l, Refused: refused, Conns: ratelimit.Counter[netip.Prefix]{Max: maxConnections, MaxPerKey: maxConnectionsPerAddress}}
 }

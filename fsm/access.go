@@ -20,7 +20,11 @@ const (
 	Admin    Role = "admin"    // can do everything
 )
 
-// Valid reports whether r is a known role.
+// EventSender is the role of a token that can only submit events and changes for one job. It is not
+// one of the ranked roles, so a version that does not know it grants it nothing.
+const EventSender Role = "events"
+
+// Valid reports whether r is one of the ranked roles.
 func (r Role) Valid() bool { return r == Viewer || r == Operator || r == Admin }
 
 // Limits on stored tokens and history events.
@@ -40,6 +44,9 @@ type Token struct {
 	Hash    []byte `json:"hash"` // SHA-256 of the secret
 	Created int64  `json:"created"`
 	Expires int64  `json:"expires,omitempty"` // Unix nanoseconds; 0 means it never expires
+	// Job and Nonce identify the job of a token with the role EventSender.
+	Job   string `json:"job,omitempty" level:"2"`
+	Nonce []byte `json:"nonce,omitempty" level:"2"`
 }
 
 // Event is an entry in the cluster's history. It records an action and who requested it.
@@ -75,7 +82,11 @@ func (s *State) putToken(c PutToken) error {
 		return invalid("malformed token ID (length %d)", len(c.ID))
 	case !validSetting(c.Name):
 		return invalid("malformed token name %q", truncate(c.Name))
-	case !c.Role.Valid():
+	case c.Job != "" && c.Role != EventSender:
+		return invalid("only a token with the role %s belongs to a job", EventSender)
+	case c.Job != "" && (s.jobs[c.Job] == nil || !bytes.Equal(s.jobs[c.Job].Nonce, c.Nonce)):
+		return ErrNoJob
+	case c.Job == "" && !c.Role.Valid():
 		return invalid("unknown role %q", truncate(string(c.Role)))
 	case len(c.Hash) != hashSize:
 		return invalid("token hash has the wrong length (%d)", len(c.Hash))
@@ -83,6 +94,9 @@ func (s *State) putToken(c PutToken) error {
 		return invalid("token lifetime is negative (%d ns)", c.Lifetime)
 	}
 	made := &Token{ID: c.ID, Name: c.Name, Role: c.Role, Hash: c.Hash, Created: c.At}
+	if c.Job != "" {
+		made.Job, made.Nonce = c.Job, c.Nonce
+	}
 	if c.Lifetime > 0 {
 		made.Expires = c.At + c.Lifetime
 		if made.Expires <= c.At {

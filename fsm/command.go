@@ -206,6 +206,8 @@ type PutToken struct {
 	Hash     []byte `json:"hash"`               // SHA-256 of the secret
 	Lifetime int64  `json:"lifetime,omitempty"` // nanoseconds after At; 0 means no expiry
 	At       int64  `json:"at"`
+	Job      string `json:"job,omitempty" level:"2"` // set exactly for the role EventSender
+	Nonce    []byte `json:"nonce,omitempty" level:"2"`
 }
 
 // RemoveToken revokes an API token by deleting it from the state.

@@ -179,6 +179,7 @@ func mayImport() []importRule {
 		{"api", []string{
 			"fsm", "placement", "schedule", "scheduler", "scheduler/protocol", "notify", "throughput", "suggest", "api",
 			"api/client", "api/settings", "api/internal/auth", "api/internal/openapi", "api/internal/ratelimit", "api/internal/wire",
+			"change", "change/event", "scheduler/follow",
 		}},
 		{"metrics", []string{
 			"cluster", "cluster/spool", "fsm", "scheduler", "scheduler/outbox", "transfer", "transfer/breaker",

@@ -16,6 +16,8 @@ type NewToken struct {
 	Role fsm.Role `json:"role"`
 	// Lifetime in seconds; 0 means that the token never expires.
 	ExpiresIn int64 `json:"expires_in_seconds,omitempty"`
+	// Job is required for the role events. The token is not valid for a later job with the same ID.
+	Job string `json:"job,omitempty"`
 }
 
 // MadeToken is the response to POST /v1/tokens. It is the only response that contains the token's
@@ -34,6 +36,8 @@ type TokenInfo struct {
 	ExpiresAt *time.Time `json:"expires_at"` // Null if the token never expires.
 	// Whether the token has expired, according to the responding node's clock.
 	Expired bool `json:"expired"`
+	// Job is the job of a token with the role events.
+	Job string `json:"job,omitempty"`
 }
 
 // TokenList is the response to GET /v1/tokens, ordered by name. It does not include the nodes'

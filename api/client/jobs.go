@@ -179,6 +179,9 @@ type Objects struct {
 	Extra     int64 `json:"extra"`
 	Deleted   int64 `json:"deleted"`
 	Lossy     int64 `json:"lossy"` // Copied objects for which some metadata could not be preserved.
+	// Conflicts counts the objects that were kept because they were written at the destination since a
+	// cutover. Each is also counted in Filtered or Extra.
+	Conflicts int64 `json:"conflicts,omitempty"`
 }
 
 // Bytes holds byte totals. Moved is the number of bytes sent to the destination, including failed

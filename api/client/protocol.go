@@ -47,5 +47,8 @@ const (
 	RoleAdmin    = fsm.Admin
 )
 
+// RoleEvents can only submit events and changes for one job, and can read nothing.
+const RoleEvents = fsm.EventSender
+
 // TaskKind is the kind of a task: scan, range, list, relist, parts or finish.
 type TaskKind = fsm.TaskKind

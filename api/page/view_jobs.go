@@ -30,6 +30,7 @@ type jobList struct {
 	After       string
 	Stale       bool
 	Lively      bool // a job is running, so the page should refresh often
+	Watching    bool // a job follows changes, which has the same effect
 	Moving      float64
 
 	query url.Values
@@ -163,6 +164,7 @@ func (d *jobList) filter(all []client.Job) {
 	counts, chosen := map[string]int{}, []*client.Job(nil)
 	for i := range all {
 		j := &all[i]
+		d.Watching = d.Watching || j.Watching()
 		if j.State == fsm.Running {
 			d.Lively = true
 			d.Moving += j.Rate.BytesPerSecond

@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/internal/buildinfo"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/node/jobservice"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
 	"github.com/bucketbrigade/brigade/internal/node/notices"
@@ -34,6 +35,7 @@ func (n *node) serve(listener net.Listener, access *apiAccess) error {
 		Members: n.members, Keys: n.keysAPI, Control: n, Logger: n.logger, Authority: access.authority,
 		Spool: n.replica.Spool, Sealer: n.sealer, Version: buildinfo.Version(), Notices: notices.API{Sender: n.notices},
 		Rates: n.rates, Remotes: n.remotes, Metrics: n.metrics.Handler(), MetricsOpen: n.cfg.MetricsOpen, RequireState: true,
+		Changes: n.replica.Leader, EventScope: job.EventScope,
 	}
 	if n.cluster != nil {
 		cfg.Forwarder = n.cluster
@@ -50,7 +52,7 @@ func (n *node) serve(listener net.Listener, access *apiAccess) error {
 	}
 	n.server = api.HTTPServer(pages, n.logger)
 	n.server.RegisterOnShutdown(server.Close)
-	listener = api.LimitConnections(listener)
+	listener = server.LimitConnections(listener)
 	n.running.Go(func() {
 		if err := access.serve(n.server, listener); !errors.Is(err, http.ErrServerClosed) {
 			n.fail(fmt.Errorf("serve the API: %w", err))

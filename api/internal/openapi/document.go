@@ -67,7 +67,8 @@ func Generate(routes []Route, version string, source fs.FS) ([]byte, error) {
 			"securitySchemes": map[string]any{tokenAuth: map[string]any{
 				"type": "http", "scheme": "bearer",
 				"description": "Each token has a role: viewer, operator or admin. Each role includes the permissions of the " +
-					"previous one. Each route lists the minimum role that it requires.",
+					"previous one. Each route lists the minimum role that it requires. The role events is limited to " +
+					"the routes that list it, and to one job. Operators can use those routes too.",
 			}},
 		},
 	})

@@ -30,7 +30,7 @@ func (g *generator) schema(t reflect.Type) *jsonschema.Schema {
 		reflect.TypeFor[time.Time]():         {Type: "string", Format: "date-time"},
 		reflect.TypeFor[json.RawMessage]():   {},
 		reflect.TypeFor[Binary]():            {Type: "string", Format: "binary"},
-		reflect.TypeFor[fsm.Role]():          oneOf(fsm.Viewer, fsm.Operator, fsm.Admin),
+		reflect.TypeFor[fsm.Role]():          oneOf(fsm.Viewer, fsm.Operator, fsm.Admin, fsm.EventSender),
 		reflect.TypeFor[fsm.JobState](): oneOf(fsm.Pending, fsm.Running, fsm.Paused, fsm.Waiting, fsm.Succeeded, fsm.Failed,
 			fsm.Canceled),
 		reflect.TypeFor[fsm.TaskKind](): oneOf(fsm.ScanTask, fsm.RangeTask, fsm.ListTask, fsm.RelistTask, fsm.PartsTask, fsm.FinishTask),

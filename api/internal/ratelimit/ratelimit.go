@@ -142,6 +142,8 @@ func (c *Counter[K]) Total() int {
 type Listener struct {
 	net.Listener
 	Conns Counter[netip.Prefix]
+	// Refused, if not nil, is called for each connection that is closed. It must not block.
+	Refused func(netip.Prefix)
 }
 
 // Accept implements net.Listener.
@@ -151,10 +153,14 @@ func (l *Listener) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		if release, _ := l.Conns.Acquire(Network(Host(c.RemoteAddr().String()))); release != nil {
+		network := Network(Host(c.RemoteAddr().String()))
+		if release, _ := l.Conns.Acquire(network); release != nil {
 			return &countedConn{Conn: c, release: release}, nil
 		}
 		_ = c.Close() // the client only sees a closed connection
+		if l.Refused != nil {
+			l.Refused(network)
+		}
 	}
 }
 

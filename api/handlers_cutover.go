@@ -1,0 +1,60 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/api/internal/wire"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, error) {
+	var body client.CutoverStep
+	if err := decode(in.body, &body); err != nil {
+		return nil, err
+	}
+	steps := []string{client.StepStopped, client.StepSwitched, client.StepAbort}
+	if !slices.Contains(steps, body.Step) {
+		return nil, badRequest("unknown step %q; expected %s", wire.Sanitize(body.Step, wire.MaxEcho), joinOr(steps))
+	}
+	job, err := h.state.job(in.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	if in.replay != nil {
+		return h.describe(ctx, job.ID)
+	}
+	if err := errors.Join(rejectChild("cut over", job), checkCutoverStep(job, body)); err != nil {
+		return nil, err
+	}
+	cmd := fsm.StepCutover{Job: job.ID, Nonce: job.Nonce, Step: fsm.CutoverStep(body.Step), Strict: body.Strict}
+	if err := h.proposer.propose(ctx, in, "cutover-"+body.Step, job.ID, cmd); err != nil {
+		return nil, err
+	}
+	h.log.Info("cutover step taken", "job", job.ID, "step", body.Step, "by", in.caller)
+	return h.describe(ctx, job.ID)
+}
+
+// checkCutoverStep explains why a job cannot take a step, or returns nil if it can.
+func checkCutoverStep(job *fsm.Job, s client.CutoverStep) error {
+	switch c := job.Cutover(); {
+	case !job.Limits.Watch.Enabled():
+		return jobStateProblem("job %q does not follow changes; enable that with brigade ctl edit %s --set watch=true", job.ID, job.ID)
+	case s.Step == client.StepAbort && c.Switched != 0:
+		return jobStateProblem("cannot abort the cutover of job %q, because the switch has been confirmed", job.ID)
+	case s.Step == client.StepSwitched && c.Stage == "":
+		return jobStateProblem("the cutover of job %q has not begun; stop writes to the source and take the step stopped first", job.ID)
+	case s.Step == client.StepSwitched && c.Ready == 0:
+		return jobStateProblem("it is not safe to switch yet: the cutover of job %q is still %s", job.ID, c.Stage)
+	case s.Step != client.StepAbort && s.Strict && c.Stage != "" && !c.Strict:
+		return jobStateProblem("the cutover of job %q is not strict; continue without strict, or abort it and begin again", job.ID)
+	}
+	return nil
+}
+
+func jobStateProblem(format string, args ...any) error {
+	return problemf(http.StatusConflict, client.CodeJobState, "not allowed in the job's current state", format, args...)
+}
