@@ -268,6 +268,9 @@ func jobsWhere(ctx context.Context, c *client.Client, match func(*client.Job) bo
 // isFinal reports whether a job has finished and will not run again automatically. It excludes jobs
 // whose passes have converged, because only the operator knows whether the final pass has run.
 func isFinal(job *client.Job) bool {
+	if job.Watching() {
+		return false
+	}
 	return job.State == fsm.Canceled || !job.Settled && job.State.Ended(job.NextRetryAt != nil || job.NextPassAt != nil)
 }
 

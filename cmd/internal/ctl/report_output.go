@@ -109,28 +109,40 @@ func (a *app) writeClusterReport(ctx context.Context, c *client.Client, id strin
 // printWritten describes the report that was written. It returns an error if the report is
 // incomplete.
 func (a *app) printWritten(cmd *cobra.Command, to reportOutput, seal *report.Seal) error {
-	s, err := seal.Open()
+	done, id, err := describeWritten(to, seal)
 	if err != nil {
 		return err
 	}
-	file, err := filepath.Abs(to.file)
-	if err != nil {
-		file = to.file
-	}
-	done := WrittenReport{file, to.format, s.Records, s.Root, seal.Fingerprint(), s.Lacks()}
 	if term.WantsJSON(cmd) {
 		err = a.PrintJSON(done)
 	} else {
 		p := &render.Printer{W: a.Out}
-		p.Line("wrote %s with %s for job %s", to.file, display.Plural(s.Records, "record", "records"), s.Job)
+		p.Line("wrote %s with %s for job %s", to.file, display.Plural(done.Records, "record", "records"), id)
 		p.Line("root hash    %s", done.Root)
 		p.Line("signed by    %s", done.Fingerprint)
 		p.Line("recipients can check the file with brigade verify-report; send them the key's fingerprint through a " +
 			"separate channel")
 		err = p.Err
 	}
-	if err == nil && len(done.Lacks) > 0 {
-		return exitcode.FatalError(fmt.Errorf("the report is incomplete: %s", strings.Join(done.Lacks, "; ")))
+	return cmp.Or(err, done.checkComplete())
+}
+
+// describeWritten returns the description of a report that was written, and the ID of its job.
+func describeWritten(to reportOutput, seal *report.Seal) (WrittenReport, string, error) {
+	s, err := seal.Open()
+	if err != nil {
+		return WrittenReport{}, "", err
 	}
-	return err
+	file, err := filepath.Abs(to.file)
+	if err != nil {
+		file = to.file
+	}
+	return WrittenReport{file, to.format, s.Records, s.Root, seal.Fingerprint(), s.Lacks()}, s.Job, nil
+}
+
+func (r *WrittenReport) checkComplete() error {
+	if len(r.Lacks) > 0 {
+		return exitcode.FatalError(fmt.Errorf("the report is incomplete: %s", strings.Join(r.Lacks, "; ")))
+	}
+	return nil
 }

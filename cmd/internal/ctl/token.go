@@ -32,6 +32,7 @@ any machine. Its role determines what it can do:
             history
   admin     also change settings, create and remove tokens, and stop and
             remove nodes
+  events    only submit events and changed keys for one job
 
 The cluster stores only a hash of each token. The token in a node's data
 directory has the admin role and is not listed.`,
@@ -48,7 +49,7 @@ directory has the admin role and is not listed.`,
 }
 
 func newTokenAdd(a *app, f *clientFlags) *cobra.Command {
-	var role, expires, out string
+	var role, expires, out, jobID string
 	cmd := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Create an API token",
@@ -63,10 +64,11 @@ The token identifies the cluster's certificate authority (CA), so clients never
 send it to a server outside the cluster. This does not apply to a token created
 on a node that listens on loopback without TLS.`,
 		Example: `  brigade ctl token add alice --role operator --expires 30d --out alice.token
-  brigade ctl token add grafana --role viewer > grafana.token`,
+  brigade ctl token add grafana --role viewer > grafana.token
+  brigade ctl token add photos-events --role events --job photos`,
 		Args: term.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			wanted, err := parseToken(args[0], role, expires, true)
+			wanted, err := parseJobToken(args[0], role, expires, jobID)
 			if err != nil {
 				return err
 			}
@@ -75,8 +77,10 @@ on a node that listens on loopback without TLS.`,
 			})
 		},
 	}
-	cmd.Flags().StringVar(&role, "role", "", "the token's `ROLE`: viewer, operator or admin")
-	term.CompleteFlag(cmd, "role", term.OneOf(string(fsm.Viewer), string(fsm.Operator), string(fsm.Admin)))
+	cmd.Flags().StringVar(&role, "role", "", "the token's `ROLE`: viewer, operator, admin or events")
+	cmd.Flags().StringVar(&jobID, "job", "", "with --role events, the `ID` of the job that the token is for")
+	term.CompleteFlag(cmd, "job", a.completeJobFlag(f))
+	term.CompleteFlag(cmd, "role", term.OneOf(string(fsm.Viewer), string(fsm.Operator), string(fsm.Admin), string(fsm.EventSender)))
 	cmd.Flags().StringVar(&expires, "expires", "", "expire the token after `DURATION`, such as 12h or 30d (default: never)")
 	cmd.Flags().StringVar(&out, "out", "", "write the token to a new `FILE` with mode 0600 instead of printing it")
 	return cmd
@@ -130,6 +134,19 @@ func validUntil(t *client.TokenInfo) string {
 		return "until " + t.ExpiresAt.Format(time.RFC3339) + " (expired)"
 	}
 	return "until " + t.ExpiresAt.Format(time.RFC3339)
+}
+
+// parseJobToken is like parseToken, but also accepts the role events with the value of --job.
+func parseJobToken(name, role, expires, jobID string) (client.NewToken, error) {
+	if (fsm.Role(role) == fsm.EventSender) != (jobID != "") {
+		return client.NewToken{}, exitcode.UsageError(errors.New("flags --role events and --job must be used together"))
+	}
+	if jobID == "" {
+		return parseToken(name, role, expires, true)
+	}
+	wanted, err := parseToken(name, "", expires, false)
+	wanted.Role, wanted.Job = fsm.EventSender, jobID
+	return wanted, err
 }
 
 // parseToken builds a token request from the values of --role and --expires.
@@ -197,7 +214,11 @@ func tokenTable(tokens []client.TokenInfo) string {
 	g := render.Table{Header: []string{"name", "role", "created", "valid"}, Shrink: []int{1}}
 	for i := range tokens {
 		t := &tokens[i]
-		g.Add(t.Name, string(t.Role), t.CreatedAt.Format(time.DateOnly), validUntil(t))
+		role := string(t.Role)
+		if t.Job != "" {
+			role += " of " + t.Job
+		}
+		g.Add(t.Name, role, t.CreatedAt.Format(time.DateOnly), validUntil(t))
 	}
 	return g.String()
 }

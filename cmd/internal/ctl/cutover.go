@@ -1,0 +1,262 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job/report"
+)
+
+// stepWait is the step of `ctl cutover` that only waits. The API has the others.
+const stepWait = "wait"
+
+var cutoverSteps = []string{stepWait, client.StepStopped, client.StepSwitched, client.StepAbort}
+
+// cutoverFlags holds the flags of `ctl cutover`.
+type cutoverFlags struct {
+	step            string
+	strict, yes     bool
+	maxLag, timeout time.Duration
+	report          reportOutput
+}
+
+func newCtlCutover(a *app, f *clientFlags) *cobra.Command {
+	var flags cutoverFlags
+	cmd := &cobra.Command{
+		Use:   "cutover JOB",
+		Short: "Switch from a job's source to its destination",
+		Long: `Guide the switch from the source to the destination of a job that follows
+changes. The command waits until the lag is small, asks you to stop writes,
+applies the last changes, and says when it is safe to switch. It then compares
+both sides without touching newer objects at the destination, lists conflicts
+and writes a signed report. With --strict, it compares before the switch.
+
+The cluster stores the progress, so you can interrupt the command and run it
+again. Scripts take one step at a time with --step:
+
+  wait      wait until the lag is small
+  stopped   confirm that writes have stopped; wait until it is safe to switch
+  switched  confirm the switch; wait for the comparison and write the report
+  abort     give up before the switch, and follow changes again
+
+Exit codes:
+  0  the step or the cutover is complete
+  1  the command failed or timed out, or a question was not confirmed
+  3  the final comparison failed; fix the cause and run the command again
+  4  the cutover is complete, but there are conflicts to review`,
+		Example: `  brigade ctl cutover photos
+  brigade ctl cutover photos --strict
+  brigade ctl cutover photos --step stopped --timeout 5m --json`,
+		Args: term.ArgCount(1, 1), ValidArgsFunction: a.completeJobs(f, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := cmp.Or(checkID(args[0]), flags.check(args[0], a.Interactive())); err != nil {
+				return err
+			}
+			return a.withClient(cmd.Context(), f, func(ctx context.Context, c *client.Client) error {
+				co := &cutover{app: a, client: c, flags: flags, id: args[0], json: term.WantsJSON(cmd)}
+				return co.run(ctx)
+			})
+		},
+	}
+	set := cmd.Flags()
+	set.StringVar(&flags.step, "step", "", "take one `STEP` without questions: wait, stopped, switched or abort")
+	set.BoolVar(&flags.strict, "strict", false, "run the final comparison before the switch, while writes are stopped")
+	set.DurationVar(&flags.maxLag, "max-lag", 5*time.Second, "wait until the lag is at most `DURATION` before writes are stopped")
+	set.DurationVar(&flags.timeout, "timeout", 0, "stop waiting for a step after `DURATION`; the cutover continues (default: never)")
+	set.StringVarP(&flags.report.file, "output", "o", "", "write the signed report to `FILE` (default: JOB-cutover.csv)")
+	set.StringVar(&flags.report.format, "format", "",
+		"`FORMAT` of the output file: "+strings.Join(report.Formats(), ", ")+" (default: from the file extension)")
+	set.BoolVar(&flags.yes, "yes", false, "with --step abort, abort even if it was already safe to switch")
+	term.CompleteFlag(cmd, "step", term.OneOf(cutoverSteps...))
+	term.CompleteFlag(cmd, "format", term.OneOf(report.Formats()...))
+	return cmd
+}
+
+// check validates the flags and chooses the report's file.
+func (f *cutoverFlags) check(id string, interactive bool) error {
+	switch {
+	case f.step != "" && !slices.Contains(cutoverSteps, f.step):
+		return exitcode.BadFlag("step", "unknown step %q; allowed: %s", f.step, strings.Join(cutoverSteps, ", "))
+	case f.yes && f.step != client.StepAbort:
+		return exitcode.BadFlag("yes", "requires --step abort; confirm that writes have stopped with --step stopped")
+	case f.step == "" && !interactive:
+		return exitcode.UsageError(errors.New("cannot ask whether writes have stopped without a terminal; " +
+			"use --step wait, --step stopped and --step switched"))
+	case f.timeout < 0:
+		return exitcode.BadFlag("timeout", "must not be negative")
+	case f.maxLag < 0:
+		return exitcode.BadFlag("max-lag", "must not be negative")
+	}
+	f.report.file = cmp.Or(f.report.file, id+"-cutover."+cmp.Or(f.report.format, "csv"))
+	if err := f.report.check(); err != nil {
+		return exitcode.UsageError(err)
+	}
+	return nil
+}
+
+// cutover implements `ctl cutover`. It keeps no state of its own that a later run would need.
+type cutover struct {
+	app    *app
+	client *client.Client
+	flags  cutoverFlags
+	id     string
+	json   bool
+
+	job    *client.Job // the latest status
+	result CutoverResult
+}
+
+func (co *cutover) run(ctx context.Context) (err error) {
+	// A node that has never responded is not waited for, because its address may be wrong.
+	if _, err := co.client.Job(ctx, co.id); err != nil && !hasCode(err, client.CodeNoLeader, client.CodeNotReady) {
+		return err
+	}
+	if err := co.await(ctx, func() (string, error) { return "", nil }); err != nil {
+		return err
+	}
+	switch co.flags.step {
+	case stepWait:
+		err = co.awaitSmallLag(ctx)
+	case client.StepStopped:
+		err = co.drain(ctx)
+	case client.StepSwitched:
+		err = co.finish(ctx)
+	case client.StepAbort:
+		err = co.abort(ctx)
+	default:
+		err = co.guide(ctx)
+	}
+	if co.json {
+		co.result.Job = *co.job
+		return cmp.Or(err, co.app.PrintJSON(co.result))
+	}
+	return err
+}
+
+// say prints a result. With --json, standard output holds only the document.
+func (co *cutover) say(format string, args ...any) {
+	out := co.app.Out
+	if co.json {
+		out = co.app.Err
+	}
+	fmt.Fprintf(out, format+"\n", args...)
+}
+
+// confirm asks a question, and returns an error with the given text unless the answer is yes.
+func (co *cutover) confirm(ctx context.Context, question, declined string) error {
+	answer := make(chan bool, 1)
+	go func() { answer <- co.app.Confirm(question) }()
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case yes := <-answer:
+		if !yes {
+			return errors.New(declined)
+		}
+		return nil
+	}
+}
+
+// guide takes the remaining steps, and asks before each one that needs the operator.
+func (co *cutover) guide(ctx context.Context) error {
+	if co.job.Watch.Stage() == "" {
+		if err := co.awaitSmallLag(ctx); err != nil {
+			return err
+		}
+		err := co.confirm(ctx, "Have all writes to the source stopped?", "the cutover has not begun; the job keeps following changes")
+		if err != nil {
+			return err
+		}
+	}
+	if !co.switched() {
+		if err := co.drain(ctx); err != nil {
+			return err
+		}
+		err := co.confirm(ctx, "Have you switched your applications to the destination?",
+			"the job no longer follows changes; run this command again after the switch, or go back with --step abort")
+		if err != nil {
+			return err
+		}
+	}
+	return co.finish(ctx)
+}
+
+func (co *cutover) switched() bool {
+	c := co.job.Watch.Cutover
+	return c != nil && c.SwitchedAt != nil
+}
+
+func (co *cutover) awaitSmallLag(ctx context.Context) error {
+	if err := co.await(ctx, func() (string, error) { return lagObstacle(co.job, co.flags.maxLag), nil }); err != nil {
+		return err
+	}
+	w := co.job.Watch
+	if w.Cutover != nil {
+		co.say("the cutover of job %s has already begun, and is %s", co.id, display.Printable(w.Stage()))
+		return nil
+	}
+	if last := w.LastFullPass; last != nil && (co.flags.strict || w.State == client.WatchPolling) {
+		co.say("writes must stay stopped for at least one full pass; the last one took %v", display.RoundDuration(last.FinishedAt.Sub(last.StartedAt)))
+	}
+	co.say("job %s has caught up; stop all writes to the source now", co.id)
+	return nil
+}
+
+// drain confirms that writes have stopped, and waits until it is safe to switch.
+func (co *cutover) drain(ctx context.Context) error {
+	if err := co.advance(ctx, client.StepStopped, func(c *client.Cutover) bool { return c.ReadyAt != nil }); err != nil {
+		return err
+	}
+	c := co.job.Watch.Cutover
+	co.say("it is safe to switch to the destination (ready %v after writes stopped)", display.RoundDuration(c.ReadyAt.Sub(*c.StoppedAt)))
+	return nil
+}
+
+// finish confirms the switch, waits for the final comparison and reports its result.
+func (co *cutover) finish(ctx context.Context) error {
+	if err := co.advance(ctx, client.StepSwitched, func(c *client.Cutover) bool { return c.DoneAt != nil }); err != nil {
+		return err
+	}
+	return co.reportResult(ctx)
+}
+
+func (co *cutover) abort(ctx context.Context) error {
+	switch co.job.Watch.Stage() {
+	case "":
+		co.say("job %s has no cutover in progress", co.id)
+		return nil
+	case client.CutoverReady:
+		if err := co.confirmLateAbort(ctx); err != nil {
+			return err
+		}
+	}
+	if err := co.take(ctx, client.StepAbort); err != nil {
+		return err
+	}
+	co.say("aborted the cutover; job %s follows changes again, and writes to the source can resume", co.id)
+	return nil
+}
+
+// confirmLateAbort guards an abort when applications may already write to the destination.
+func (co *cutover) confirmLateAbort(ctx context.Context) error {
+	fmt.Fprintf(co.app.Err, "warning: an abort ends the protection of objects written at the destination since %s; "+
+		"the job may then overwrite or delete them\n", co.job.Watch.Cutover.ReadyAt.Format(time.RFC3339))
+	switch {
+	case co.flags.yes:
+		return nil
+	case co.app.Interactive():
+		return co.confirm(ctx, "Abort the cutover?", "the cutover was not aborted")
+	}
+	return errors.New("the cutover was not aborted; add --yes if the destination has no new writes that you need")
+}

@@ -1,0 +1,254 @@
+package ctl
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/render"
+)
+
+const (
+	cutoverPoll = 200 * time.Millisecond // the shortest interval; it grows to watchEvery
+	// eventDelay is how long after writes have stopped their events are still expected.
+	eventDelay = 3 * time.Second
+)
+
+// withTimeout applies --timeout to one wait.
+func (co *cutover) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if co.flags.timeout == 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, co.flags.timeout)
+}
+
+// take sends one step to the cluster.
+func (co *cutover) take(ctx context.Context, step string) error {
+	ctx, cancel := co.withTimeout(ctx)
+	defer cancel()
+	j, err := retryTransient(ctx, func() (*client.Job, error) {
+		return co.client.Cutover(ctx, co.id, client.CutoverStep{Step: step, Strict: co.flags.strict})
+	})
+	if err != nil {
+		return err
+	}
+	return co.setStatus(j)
+}
+
+// setStatus stores the job's latest status, unless the job cannot be cut over.
+func (co *cutover) setStatus(j *client.Job) error {
+	switch {
+	case j.Parent != "":
+		return fmt.Errorf("job %s is one bucket of job %s; cut over that job instead", j.ID, j.Parent)
+	case j.Watch == nil:
+		return fmt.Errorf("job %s does not follow changes; enable that with brigade ctl edit %s --set watch=true", j.ID, j.ID)
+	case j.State == fsm.Canceled:
+		return fmt.Errorf("job %s has been canceled", j.ID)
+	}
+	co.job = j
+	return nil
+}
+
+// advance takes a step and waits until the cutover has reached its goal. A comparison that had
+// failed before is repeated at once, and one that fails now ends the wait.
+func (co *cutover) advance(ctx context.Context, step string, reached func(*client.Cutover) bool) error {
+	before := co.job
+	if err := co.take(ctx, step); err != nil {
+		return err
+	}
+	if c := co.job.Watch.Cutover; c != nil && !reached(c) && before.State == fsm.Failed {
+		// The job repeats the pass by itself too, and may just have started it.
+		if _, err := co.client.Run(ctx, co.id); err != nil && !hasCode(err, client.CodeJobState) && !isTransient(err) {
+			return err
+		}
+	}
+	failures := failedPasses(before)
+	return co.await(ctx, func() (string, error) {
+		j := co.job
+		failures = min(failures, failedPasses(j))
+		switch c := j.Watch.Cutover; {
+		case c == nil:
+			return "", errors.New("the cutover was aborted, or the job was restarted; do not switch")
+		case reached(c):
+			return "", nil
+		case c.Stage == client.CutoverComparing && (failedPasses(j) > failures || failedSince(j, before)):
+			return "", comparisonError(j)
+		}
+		return cutoverObstacle(j), nil
+	})
+}
+
+func failedPasses(j *client.Job) int {
+	if j.Watch.Gap == nil {
+		return 0
+	}
+	return j.Watch.Gap.Failures
+}
+
+// failedSince reports whether j shows a failure that an earlier status did not. Unlike failedPasses,
+// it includes a pass that could not start.
+func failedSince(j, before *client.Job) bool {
+	if j.State != fsm.Failed || before.State != fsm.Failed {
+		return j.State == fsm.Failed
+	}
+	return j.FinishedAt != nil && before.FinishedAt != nil && j.FinishedAt.After(*before.FinishedAt)
+}
+
+func comparisonError(j *client.Job) error {
+	text := "the final comparison failed"
+	if j.Reason != "" {
+		text += ": " + display.Printable(j.Reason)
+	}
+	if j.Watch.Cutover.ReadyAt == nil {
+		text += "; do not switch yet"
+	}
+	err := fmt.Errorf("%s; see brigade ctl errors %s, fix the cause and run this command again", text, j.ID)
+	return &exitcode.Error{Code: exitcode.Failed, Err: err}
+}
+
+// await polls the job until obstacle returns "" or an error, and prints the other results. It calls
+// obstacle only with a status from the leader in co.job.
+func (co *cutover) await(ctx context.Context, obstacle func() (string, error)) error {
+	ctx, cancel := co.withTimeout(ctx)
+	defer cancel()
+	log := waitLog{app: co.app, current: "the node has not responded"}
+	for began := time.Now(); ; {
+		text, err := co.poll(ctx, &log, obstacle)
+		if err == nil && text == "" || err != nil && ctx.Err() == nil {
+			return err
+		}
+		if err == nil {
+			log.show(text)
+		}
+		if !sleep(ctx, min(max(time.Since(began)/50, cutoverPoll), watchEvery)) {
+			return fmt.Errorf("timed out after %v: %s; run this command again to keep waiting", co.flags.timeout, log.current)
+		}
+	}
+}
+
+func (co *cutover) poll(ctx context.Context, log *waitLog, obstacle func() (string, error)) (string, error) {
+	j, err := retryTransient(ctx, func() (*client.Job, error) {
+		j, err := co.client.Job(ctx, co.id)
+		if isTransient(err) && ctx.Err() == nil {
+			log.show("the cluster is unavailable: " + display.OneLine(err.Error()))
+		}
+		return j, err
+	})
+	if err != nil {
+		return "", err
+	}
+	if j.Stale {
+		return "the node cannot reach a leader", nil
+	}
+	if err := co.setStatus(j); err != nil {
+		return "", err
+	}
+	return obstacle()
+}
+
+// waitLog prints what a command is waiting for. A text has the form "topic: details", and a topic is
+// printed at most once in term.ProgressEvery.
+type waitLog struct {
+	app     *app
+	current string
+	printed map[string]time.Time // by topic
+}
+
+func (l *waitLog) show(text string) {
+	l.current = text
+	topic, _, _ := strings.Cut(text, ": ")
+	if time.Since(l.printed[topic]) < term.ProgressEvery {
+		return
+	}
+	if l.printed == nil {
+		l.printed = map[string]time.Time{}
+	}
+	l.printed[topic] = time.Now()
+	fmt.Fprintln(l.app.Err, "waiting: "+text)
+}
+
+// lagObstacle says why writes should not be stopped yet, or returns "" if they can be. Anything that
+// would prolong the draining counts.
+func lagObstacle(j *client.Job, maxLag time.Duration) string {
+	w := j.Watch
+	if w.Cutover != nil {
+		return ""
+	}
+	if text := cmp.Or(jobObstacle(j), passObstacle(j)); text != "" {
+		return text
+	}
+	switch {
+	case w.State == client.WatchConnecting || w.State == client.WatchDown:
+		return "the job has no subscription to events: " + cmp.Or(strings.Join(render.FeedAdvice(w), " "), "connecting")
+	case w.Gap != nil && (w.State != client.WatchPolling || w.LastFullPass == nil):
+		return "a full pass is needed: " + render.GapText(w)
+	case w.Lag() > maxLag:
+		return fmt.Sprintf("the lag is above %v: %s", maxLag, render.BacklogText(w))
+	}
+	return ""
+}
+
+// cutoverObstacle says why a cutover has not reached its next stage.
+func cutoverObstacle(j *client.Job) string {
+	w, c := j.Watch, j.Watch.Cutover
+	text := cmp.Or(jobObstacle(j), passObstacle(j))
+	switch {
+	case text != "":
+	case c.Stage == client.CutoverComparing && w.Gap != nil:
+		text = "the final comparison is about to start"
+	case w.Gap != nil:
+		text = "a full pass is needed: " + render.GapText(w)
+	case w.Backlog > 0:
+		text = "applying the last changes: " + render.BacklogText(w)
+	default:
+		text = "checking that no more changes arrive"
+	}
+	if c.ReadyAt == nil && w.LastChangeAt != nil && w.LastChangeAt.Sub(*c.StoppedAt) > eventDelay {
+		return fmt.Sprintf("writes may still be arriving at the source: the latest change came %v after you confirmed that they had stopped; %s",
+			display.RoundDuration(w.LastChangeAt.Sub(*c.StoppedAt)), text)
+	}
+	return text
+}
+
+// jobObstacle says why a job cannot work, or returns "" if it can.
+func jobObstacle(j *client.Job) string {
+	problems := render.WatchProblems(j.Watch, j.ID)
+	switch {
+	case j.State == fsm.Paused:
+		return "the job " + render.StateSentence(j.State, j.Reason) + "; resume it with brigade ctl continue " + j.ID
+	case j.Class == fsm.WindowClass:
+		return "the job is " + display.Printable(j.Reason) + "; change the window with brigade ctl edit " + j.ID
+	case j.Class == client.PlacementClass:
+		return "no node can run the job: " + display.Printable(j.Reason)
+	case len(j.Outages) > 0:
+		return "a store is unavailable: " + waitsFor(j)
+	case len(problems) > 0:
+		return "some changes cannot be applied: " + strings.Join(problems, "; ")
+	}
+	return ""
+}
+
+// passObstacle describes a pass that has not succeeded, or returns "" if there is none.
+func passObstacle(j *client.Job) string {
+	name := "a full pass"
+	if j.Watch.Stage() == client.CutoverComparing {
+		name = "the final comparison"
+	}
+	switch j.State {
+	case fsm.Pending:
+		return name + " is about to start"
+	case fsm.Running:
+		return name + " is running: pass " + passText(j)
+	case fsm.Failed:
+		return name + " failed and will be repeated: " + display.Printable(j.Reason) + "; see brigade ctl errors " + j.ID
+	}
+	return ""
+}
