@@ -42,6 +42,9 @@ type PassRecords struct {
 	From int64 `json:"from,omitempty" level:"2"`
 	// Copied is the number of objects that the pass copied.
 	Copied int64 `json:"copied,omitempty" level:"2"`
+	// Changes is set if Audit holds the pass's Job.ChangeRecords, which may be older or newer than its
+	// own records. Copied is then their number.
+	Changes bool `json:"changes,omitempty" level:"2"`
 }
 
 // CarryEvidence replaces the records of a pass with the same records, in the same order, to which
@@ -98,10 +101,16 @@ func (s *State) nextLedger(old *Job) *Ledger {
 		next.Unmerged = append(slices.Clip(next.Unmerged), PassRecords{
 			Incarnation: old.Incarnation, Pass: old.Pass, Audit: old.Audit, From: was.From, Copied: old.Counts.Copied,
 		})
-	} else if empty {
+	}
+	if n := countLines(old.ChangeRecords); n > 0 {
+		next.Unmerged = append(slices.Clip(next.Unmerged), PassRecords{
+			Incarnation: old.Incarnation, Pass: old.Pass, Audit: old.ChangeRecords, Copied: n, Changes: true,
+		})
+	}
+	if next.Merged == nil && len(next.Unmerged) == 0 {
 		return nil
 	}
-	if len(next.Unmerged) > maxUnmerged {
+	for len(next.Unmerged) > maxUnmerged {
 		fewest := slices.MinFunc(next.Unmerged, func(a, b PassRecords) int { return cmp.Compare(a.Copied, b.Copied) })
 		i := slices.IndexFunc(next.Unmerged, func(p PassRecords) bool { return p.Copied == fewest.Copied })
 		next.Unmerged = slices.Delete(next.Unmerged, i, i+1) // append has copied the slice

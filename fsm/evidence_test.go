@@ -123,3 +123,19 @@ func TestVerifyJobWithOnlyExtraObjectsNotifiesAMismatch(t *testing.T) {
 		}
 	}
 }
+
+func TestLedgerTakesInChangeRecords(t *testing.T) {
+	b := ledgerBench(t, 2, TypeCopy)
+	job := clone(b.job("j"))
+	job.ChangeRecords = []Segment{*segment('c', 2)}
+	if l := b.m.state.nextLedger(job); l == nil || len(l.Unmerged) != 1 || !l.Unmerged[0].Changes {
+		t.Errorf("nextLedger after an empty pass = %+v, want only the changes", l)
+	}
+	job.Audit, job.Counts.Copied = []Segment{*segment('a', 2)}, 2
+	for range maxUnmerged {
+		job.Ledger = b.m.state.nextLedger(job)
+	}
+	if n := len(job.Ledger.Unmerged); n != maxUnmerged {
+		t.Errorf("the ledger has %d unmerged lists, want %d", n, maxUnmerged)
+	}
+}

@@ -29,7 +29,7 @@ type Counts struct {
 	Held int64 `json:"h,omitempty" level:"1"`
 
 	// Conflicts counts the objects that differ from the source, but were kept because they were
-	// written at the destination since a cutover. Each is also counted in Filtered or Extra.
+	// written at the destination since a cutover. Each is also counted in Filtered.
 	Conflicts int64 `json:"cf,omitempty" level:"2"`
 
 	// Lines counts the lines read from a job's list of keys or URLs. Each one is also counted in

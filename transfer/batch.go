@@ -113,7 +113,8 @@ func (b *batch) note(err error) {
 }
 
 // demote changes the outcome of record i from copied to failed. It is called when the destination
-// turns out not to have stored the object correctly.
+// turns out not to have stored the object correctly. With record.ReasonConflict, the outcome is
+// filtered instead.
 func (b *batch) demote(i int, class store.Class, reason string) {
 	at, _ := slices.BinarySearchFunc(b.wrote, i, func(w written, i int) int { return cmp.Compare(w.index, i) })
 	counted, held := b.wrote[at].counted, b.wrote[at].held
@@ -131,8 +132,13 @@ func (b *batch) demote(i int, class store.Class, reason string) {
 		if len(r.Lost) > 0 {
 			b.counts.Lossy--
 		}
-		b.counts.Failed++
-		b.classes[string(class)]++
+		if reason == record.ReasonConflict {
+			r.Outcome, r.Class, r.Reason, r.Recovered = record.Filtered, "", reason, false
+			b.counts = b.counts.Add(Counts{Filtered: 1, Conflicts: 1})
+		} else {
+			b.counts.Failed++
+			b.classes[string(class)]++
+		}
 		b.demoted = append(b.demoted, settledOf(r))
 	}))
 }

@@ -65,7 +65,7 @@ func (e *taskEnv) lookUp(ctx context.Context, key string, fresh bool) (store.Obj
 // dropDeniedCondition reports whether a write that failed with err should be repeated, because it
 // may have been denied only for its condition. If so, the next write has no condition.
 func (v verifier) dropDeniedCondition(ctx context.Context, err error) bool {
-	if !store.IsDenied(err) || isSourceErr(err) || v.cond.ETag == "" || v.job.checksBeforeOverwrite() ||
+	if !store.IsDenied(err) || isSourceErr(err) || v.cond.ETag == "" || v.job.readsBeforeOverwrite() ||
 		!v.job.access.DropCondition(ctx, v.requests.Destination(), v.key, v.cond.ETag, v.engine.Log, v.job.ID) {
 		return false
 	}

@@ -34,9 +34,10 @@ func compareTimes(job *Job, src, dst *store.Object) compare.Result {
 }
 
 // listedUnit returns the precision of a source object's ModTime. Every digit of a listed time is
-// significant, but Stat returns only the whole seconds of Last-Modified.
+// significant, but Stat returns only the whole seconds of Last-Modified. The copies of a watching
+// job may have their time from a Stat.
 func (job *Job) listedUnit(src *store.Object) time.Duration {
-	if src.Meta == nil {
+	if src.Meta == nil && !job.Watched {
 		return time.Nanosecond
 	}
 	return compare.UnitOf(job.Source)

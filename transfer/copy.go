@@ -52,6 +52,9 @@ type copyState struct {
 	sent       atomic.Int64      // bytes sent, including failed attempts
 	attempts   atomic.Int64
 	res        Result
+
+	// guard, if not nil, checks the destination just before a write becomes visible.
+	guard func(context.Context) error
 }
 
 // newCopier prepares the copy of src. dst is the object that was seen at the destination, or nil.
@@ -259,6 +262,8 @@ func (c *copier) result(err error) Result {
 		r.Outcome, r.Err = record.Failed, request.Canceled(err)
 	case errors.Is(err, errNewer):
 		r.Outcome, r.Err = record.Filtered, errNewer
+	case errors.Is(err, errConflict):
+		r.Outcome, r.Err = record.Filtered, errConflict
 	case errors.Is(err, errNewerEqual):
 		r.Outcome, r.SentChecked = record.Skipped, byContent
 	case errors.Is(err, errVanished):

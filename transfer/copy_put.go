@@ -101,6 +101,9 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 func (c *copier) putBytes(ctx context.Context, content []byte, sums store.Checksums, opts store.PutOptions) error {
 	c.res.How, c.res.Sums = "put", sums
 	return c.requests.Retry(ctx, c.requests.PayOnRetry(ctx, len(content), func() error {
+		if err := c.checkGuard(ctx, c.job); err != nil {
+			return err
+		}
 		c.attempts.Add(1)
 		c.progress.restart()
 		opts.Condition, opts.Waiter = c.cond, c.waiter
@@ -132,7 +135,10 @@ func (c *copier) streamOnce(ctx context.Context) error {
 		return c.source.addConfirmSum(chooseSums(c.job, c.src.Sums, summedAfter))
 	}
 	b, err := c.source.newBody(ctx, 0, c.src.Size, want, func(ctx context.Context, sums store.Checksums) error {
-		return c.source.confirm(ctx, sums, readPiece{0, c.src.Size, sums})
+		if err := c.source.confirm(ctx, sums, readPiece{0, c.src.Size, sums}); err != nil {
+			return err
+		}
+		return c.checkGuard(ctx, c.job)
 	})
 	if err != nil {
 		return err

@@ -22,7 +22,10 @@ type replacer struct {
 
 // checksBeforeOverwrite reports whether the job examines a destination object before overwriting
 // it.
-func (job *Job) checksBeforeOverwrite() bool { return job.Update || job.BackupDir != "" }
+func (job *Job) checksBeforeOverwrite() bool { return job.readsBeforeOverwrite() || job.isProtected() }
+
+// readsBeforeOverwrite reports whether that examination needs more than a listing entry.
+func (job *Job) readsBeforeOverwrite() bool { return job.Update || job.BackupDir != "" }
 
 // replaceObject runs a copy for a job that checks before overwriting. failed is the class of the
 // key's last failure.
@@ -30,6 +33,9 @@ func (t *taskRun) replaceObject(ctx context.Context, c *copier, failed string) R
 	r := &replacer{taskRun: t, copier: c, failedClass: failed}
 	c.verifier.mayReplace = r.mayReplace
 	c.meta.beforeCommit = func() error { return r.checkUnchanged(ctx) }
+	if t.job.isProtected() {
+		r.protect()
+	}
 	err := r.begin(ctx)
 	if err == nil {
 		err = c.copy(ctx)
@@ -43,7 +49,7 @@ func (t *taskRun) replaceObject(ctx context.Context, c *copier, failed string) R
 // some servers ignore conditions on writes.
 func (r *replacer) begin(ctx context.Context) error {
 	for try := 1; ; try++ {
-		now, err := r.statDestination(ctx, r.copier.key)
+		now, err := r.current(ctx)
 		if now != nil && r.copier.cond.Absent {
 			err = r.copier.verifier.checkListed(ctx)
 		}
@@ -62,6 +68,9 @@ func (r *replacer) begin(ctx context.Context) error {
 func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now *store.Object) error {
 	// Run the checks without the bandwidth reservation, which is meant for the main copy.
 	t := r.with(requests.WithReservation(nil))
+	if err := t.checkProtected(ctx, r.copier, now); err != nil {
+		return err
+	}
 	if r.job.Update {
 		if err := t.checkNewer(ctx, &r.copier.src, now, r.failedClass); err != nil {
 			// Make the record describe the destination version that is kept.
@@ -84,15 +93,35 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 // just before the rename.
 func (r *replacer) checkUnchanged(ctx context.Context) error {
 	if !r.copier.cond.Absent {
-		now, err := r.statDestination(ctx, r.copier.key)
+		now, err := r.current(ctx)
 		if err != nil {
 			return err
 		}
 		if now != nil && !sameVersion(r.copier.verifier.damaged, now) && !(sameVersion(r.seen, now) && hardlink.Untouched(r.seen, now)) {
-			return &store.Error{Op: "put", Key: r.copier.key, Class: store.Precondition, Err: errors.New("the destination object changed during the copy")}
+			return r.replacedError()
 		}
 	}
 	return r.lease.Check()
+}
+
+func (r *replacer) replacedError() error {
+	return &store.Error{Op: "put", Key: r.copier.key, Class: store.Precondition, Err: errors.New("the destination object changed during the copy")}
+}
+
+// current returns the object that is at the destination key now, or nil if there is none.
+func (r *replacer) current(ctx context.Context) (*store.Object, error) {
+	if r.job.readsBeforeOverwrite() {
+		return r.statDestination(ctx, r.copier.key)
+	}
+	now, err := r.lookUp(ctx, r.copier.key, true)
+	if store.ClassOf(err) == store.NotFound {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	now.Key = r.copier.key
+	return &now, nil
 }
 
 // sameVersion reports whether two descriptions refer to the same version of an object. The first

@@ -64,7 +64,12 @@ func (v verifier) discardDamaged(ctx context.Context, failure error) error {
 	case v.isPrevious(&now):
 		return failure // the destination acknowledged a write that it did not make
 	}
-	if err := v.requests.Destination().Delete(ctx, v.key); err != nil {
+	etag := ""
+	if v.job.isProtected() {
+		etag = now.ETag
+	}
+	err = v.requests.Retry(ctx, func() error { return v.requests.Destination().DeleteOnce(ctx, v.key, etag) })
+	if err != nil {
 		return errors.Join(failure, fmt.Errorf("delete the corrupt copy: %w", err))
 	}
 	return fmt.Errorf("%w; %s", failure, damagedRemoved)

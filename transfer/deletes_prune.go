@@ -53,6 +53,10 @@ func (t *taskRun) pruneDirectory(ctx context.Context, dir string) (gone bool, er
 	if found == nil || found.Kind != store.KindDir {
 		return found == nil && err == nil, err
 	}
+	// The ctime of a real directory only shows the deletion that emptied it.
+	if !t.job.hasDirectories() && t.job.protects(found) {
+		return false, nil
+	}
 	if empty, err := t.isEmptied(ctx, dir); !empty || err != nil {
 		return false, err
 	}

@@ -195,6 +195,8 @@ func (job *Job) keepReason(o *store.Object) string {
 	}
 	switch written, known := job.writtenSince(o, job.PassStart.Add(-arrivalSlack)); {
 	case job.Follower: // an object may be created and deleted within a second
+	case job.protects(o):
+		return "it was written since the cutover"
 	case !known:
 		return "the destination does not report when it was written"
 	case written:
@@ -211,6 +213,9 @@ func (job *Job) arrivalsSince() time.Time {
 	}
 	if job.Follower {
 		return job.PassStart.AddDate(100, 0, 0) // never
+	}
+	if job.isProtected() {
+		return job.ProtectSince.Add(job.Skew - protectSlack)
 	}
 	return job.PassStart.Add(job.Skew - arrivalSlack)
 }

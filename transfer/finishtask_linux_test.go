@@ -220,3 +220,32 @@ func TestFinishCountsLossesOnceIfItsResultIsLost(t *testing.T) {
 	}
 	f.takeOver()
 }
+
+func TestProtectedFinishLeavesNewFilesAndDirectoriesAlone(t *testing.T) {
+	f := newFinishBench(t)
+	f.job.ProtectSince = time.Now().Add(-time.Hour)
+	stat := func(name string) fs.FileInfo {
+		info, err := os.Stat(filepath.Join(f.dst, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return info
+	}
+	old := time.Unix(1e9, 0) // the pass has copied mon/f and tue/f, and an application has written wed/f
+	for _, path := range []string{f.src + "/mon/f", f.dst + "/mon/f", f.dst + "/tue/f"} {
+		if err := os.Chtimes(path, old, old); err != nil {
+			t.Fatal(err)
+		}
+	}
+	dir, written := stat("wed"), stat("wed/f")
+	if done, err := f.one(&f.task); err != nil || !done {
+		t.Fatalf("Run = %v, done %v, want nil, done", err, done)
+	}
+	if now := stat("wed"); now.Mode() != dir.Mode() || !now.ModTime().Equal(dir.ModTime()) || !os.SameFile(written, stat("wed/f")) {
+		t.Error("the task changed wed or wed/f, want them left alone")
+	}
+	if !os.SameFile(stat("mon/f"), stat("tue/f")) {
+		t.Error("the pass's own copies are separate files, want them linked")
+	}
+	f.wantOutcome(record.Incomplete, "", "wed/", "wed/f")
+}

@@ -44,6 +44,7 @@ func (e *taskEnv) awaitLateWrites(ctx context.Context) error {
 func (e *taskEnv) newReplay(engine *versionEngine) *history.Replay {
 	return &history.Replay{
 		Stores: e.job.Histories, Engine: engine, Requests: e.requests, Verify: e.job.Type == TypeVerify, Skew: e.job.Skew,
+		Protects: e.job.timeProtector(),
 	}
 }
 
@@ -52,6 +53,7 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 	engine := &versionEngine{taskRun: w.with(w.requests.WithReservation(it.reservation)), progress: it.progress}
 	replay := w.newReplay(engine)
 	defer replay.Close()
+	engine.guard = replay.CheckUnwritten
 	if !w.job.Carried.Failed(it.key()) {
 		replay.Offered, _ = w.job.Carried.Window(it.key(), w.job.PrevStart, w.job.PrevEnd)
 	}
@@ -64,6 +66,7 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 		err = replay.Append(ctx, pending)
 	}
 	it.turn.Pass()
+	conflict := replay.IsConflict(err)
 	var res *history.Result
 	if err == nil {
 		res, err = replay.Finish(ctx)
@@ -75,6 +78,8 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 		return nil, context.Cause(ctx)
 	case request.IsAborted(err):
 		return nil, err
+	case conflict:
+		done = w.settle(it.src, record.Filtered, record.ReasonConflict)
 	case err != nil:
 		done = w.failHistory(it.src, err)
 	default:

@@ -17,6 +17,8 @@ type versionEngine struct {
 	progress *objectProgress // of the whole history; may be nil
 	moved    int64           // bytes sent, including failed attempts
 	resumed  bool            // see Result.resumed
+
+	guard func(context.Context) error // see copyState.guard
 }
 
 // SourceError implements history.Engine.
@@ -38,7 +40,7 @@ func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.Ver
 	}
 	progress := e.trackProgress(v.Size)
 	c := newCopier(env, v.Object, nil, progress)
-	c.resumed = e.resumed
+	c.resumed, c.guard = e.resumed, e.guard
 	// Unlike copy, copyVersion neither switches to a newer null version nor deletes a corrupt copy.
 	res := c.result(c.copyVersion(ctx))
 	progress.end()

@@ -90,7 +90,7 @@ func (w *keyWorker) admit(ctx context.Context, it *item) error {
 // keptByUpdate returns the result for an item whose destination object is newer, or nil otherwise.
 // It ignores errors, because the copy repeats the check.
 func (w *keyWorker) keptByUpdate(ctx context.Context, it *item) *Result {
-	if !w.job.Update || it.dst == nil {
+	if !w.job.Update || it.dst == nil || w.job.isProtected() {
 		return nil
 	}
 	now, err := w.statDestination(ctx, it.key())

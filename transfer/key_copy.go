@@ -65,6 +65,9 @@ func (w *keyWorker) copyItem(ctx context.Context, it *item) (*keyResult, error) 
 	if done.record.Outcome != record.Filtered {
 		done.record.Reason = record.WithSaved(done.record.Reason, res.Saved)
 	}
+	if err := w.reportBlockedConflict(ctx, it.src, done); err != nil {
+		return nil, err
+	}
 	return done, w.classifyBlocked(ctx, it.key(), done)
 }
 
@@ -113,6 +116,9 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 	r.Source, r.Sent = res.SourceChecked, res.SentChecked
 	if sums := res.Sums.Hex(); len(sums) > 0 {
 		r.Sums = sums
+	}
+	if res.Outcome == record.Skipped && w.job.isProtected() {
+		w.job.noteVersions(r, now, &res.Destination)
 	}
 	if res.Outcome == record.Copied {
 		done.counts.Copied, done.counts.BytesCopied = 1, src.Size

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -74,6 +75,9 @@ func (p *pipeline) findWritten(ctx context.Context, b *batch, wrote []written) (
 			continue
 		}
 		if reason := p.alteredReason(w, o); reason != "" {
+			if p.job.isProtected() { // an application has replaced the copy
+				reason = record.ReasonConflict
+			}
 			b.demote(w.index, store.Mismatch, reason)
 			continue
 		}

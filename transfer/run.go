@@ -74,6 +74,9 @@ func (e *Engine) Run(ctx context.Context, job *Job, task Task, lease Lease, comm
 }
 
 func (t *taskRun) run(ctx context.Context) error {
+	if t.job.isProtected() && t.job.WriteOnly {
+		return errUnprotectable
+	}
 	if err := t.awaitLateWrites(ctx); err != nil {
 		return err
 	}
@@ -174,6 +177,9 @@ func (t *taskRun) settleInto(s *keyResult, o *store.Object, outcome record.Outco
 		s.counts.Skipped, s.counts.BytesSkipped = 1, o.Size
 	case record.Filtered:
 		s.counts.Filtered = 1
+		if s.record.IsConflict() {
+			s.counts.Conflicts = 1
+		}
 	case record.Vanished:
 		s.counts.Vanished = 1
 	case record.Changed:

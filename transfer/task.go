@@ -106,6 +106,9 @@ type Job struct {
 	// months ago.
 	Follower     bool
 	SourceOffset time.Duration // the source's clock minus the leader's
+	// ProtectSince is the time of the cutover by the source's clock, or zero if there was none. The
+	// pass does not change objects that were written at the destination since then.
+	ProtectSince time.Time
 
 	// Order holds the stores that may be switched to list_order=none.
 	Order listing.Fallback

@@ -181,6 +181,9 @@ type Evidence struct {
 	Excluded int64 `json:"excluded,omitempty"`
 	// Filtered objects that differ but are newer at the destination, and so were not overwritten.
 	Newer KeyGroup `json:"newer,omitzero"`
+	// Filtered objects that were not overwritten, because they were written at the destination
+	// since the cutover.
+	Conflicts KeyGroup `json:"conflicts,omitzero"`
 	// Number of objects saved before being deleted or overwritten, by destination directory.
 	Saved    map[string]int64 `json:"saved,omitempty"`
 	Vanished KeyGroup         `json:"vanished"`

@@ -191,6 +191,9 @@ func (r *Report) caveats() string {
 		parts = append(parts, r.notFound())
 	}
 	e := cmp.Or(r.Summary, &audit.Summary{})
+	if n := e.Conflicts.Count; n > 0 {
+		parts = append(parts, display.Plural(n, "object is", "objects are")+" in conflict: "+audit.ConflictsText)
+	}
 	if n := e.Newer.Count; n > 0 {
 		parts = append(parts, display.Plural(n, "object was", "objects were")+" not overwritten, because the destination has a different, newer version")
 	}
@@ -378,6 +381,7 @@ func (r *Report) printKeys(p *Printer) {
 		{r.Summary.Changed, "changed at the source during every attempt"},
 		{r.Summary.Grew, "grew at the source during the copy; only the data present at the start was copied"},
 		{r.Summary.Newer, "not overwritten, because the destination has a different, newer version"},
+		{r.Summary.Conflicts, "in conflict (" + audit.ConflictsText + ")"},
 		{r.Summary.Extra, extra},
 		{r.Summary.Deleted, "deleted at the destination (" + cause + ")"},
 		{r.notDeleted(), selected + r.blockedText()},

@@ -311,6 +311,9 @@ func stampWatch(opened *transfer.Job, j *fsm.Job) {
 	if j.PassClock != 0 {
 		opened.SourceOffset = time.Duration(j.PassClock - j.Started)
 	}
+	if j.ProtectSince != 0 {
+		opened.ProtectSince = timeOf(j.ProtectSince).Add(opened.SourceOffset)
+	}
 	if opened.Follower && opened.Filter != nil {
 		opened.Filter.Now = func() time.Time { return time.Now().Add(opened.SourceOffset) }
 	}

@@ -36,6 +36,9 @@ func (t *Task) finishDir(ctx context.Context, key string) error {
 			return err
 		}
 		defer to.Close()
+		if protected, err := t.protectsDir(key, from, to); protected || err != nil {
+			return err
+		}
 		return t.copyAttributes(key, from, to)
 	})
 }

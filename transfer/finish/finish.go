@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -42,6 +43,9 @@ type Task struct {
 	// KeepFiles prevents changing any attribute of a file by linking it. It is for jobs that must not
 	// overwrite a file, or not without a backup.
 	KeepFiles bool
+	// Protects, if not nil, reports whether a file or directory with the given ctime may have been
+	// changed by an application, and must be left alone. It requires KeepFiles.
+	Protects func(time.Time) bool
 
 	Join *listing.Joiner                          // the listings of both stores
 	Keys func(visit func(key string) error) error // iterates over the job's key list

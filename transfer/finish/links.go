@@ -20,6 +20,9 @@ func (t *Task) addName(ctx context.Context, key string) error {
 		if err != nil {
 			return ignoreUnreadable(err)
 		}
+		if t.protectsFile(key, src, dst) {
+			return nil
+		}
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		t.links.Add(key, src, dst)

@@ -123,6 +123,9 @@ func (r *Replay) write(ctx context.Context, v *store.Version, stamp store.Versio
 		if err := r.step(ctx); err != nil {
 			return err
 		}
+		if err := r.CheckUnwritten(ctx); err != nil {
+			return err
+		}
 		entry := newEntry(record.EntryCopied, v, nil)
 		entry.Entry.DestinationTime = stamp.Time
 		err := writeOnce(ctx, v, stamp, entry)

@@ -52,6 +52,9 @@ type Replay struct {
 	// Offered is the time, by the source's clock, up to which an earlier pass has offered the key's
 	// entries to the destination. It is zero if no pass has.
 	Offered time.Time
+	// Protects, if not nil, reports whether another client's entry from the given time, by the
+	// destination's clock, must stay current.
+	Protects func(time.Time) bool
 
 	key      string
 	src, dst *versions.History

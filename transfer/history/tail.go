@@ -23,6 +23,9 @@ type tail struct {
 
 // add logs an entry.
 func (r *Replay) add(entry *record.Record) error {
+	if err := r.checkSurplus(entry.Entry); err != nil {
+		return err
+	}
 	r.tail.add(entry.Entry)
 	return r.log.add(entry)
 }

@@ -1,9 +1,8 @@
 package record
 
-// ReasonConflict is the reason recorded for an object that a pass would have overwritten or deleted,
-// but kept because it was written at the destination since the cutover. The outcome is Filtered in
-// the first case, and Extra or Kept in the second. Stored records are compared with this text, so it
-// must not change.
+// ReasonConflict is the reason recorded for a filtered object that a pass did not copy, because a
+// different object was written at the destination since the cutover. Stored records are compared
+// with this text, so it must not change.
 const ReasonConflict = "conflict: written at the destination since the cutover, and kept"
 
 // IsConflict reports whether r has ReasonConflict.

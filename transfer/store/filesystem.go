@@ -22,6 +22,8 @@ type FileSystem interface {
 	OpenDir(key string) (*os.File, error)
 	// SetDirTime sets the modification time of a directory.
 	SetDirTime(key string, mtime time.Time) error
+	// DirChanged returns the ctime of a directory from OpenDir, or the zero time if it is unknown.
+	DirChanged(info fs.FileInfo) time.Time
 	// DirOwner returns the owner of the directory that info describes. ok is false if it has none.
 	DirOwner(info fs.FileInfo) (owner Owner, ok bool)
 	// UnlockDirs makes later writes and deletions first give the owner write access to a read-only

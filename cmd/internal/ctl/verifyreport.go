@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
@@ -140,6 +141,7 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	render.PrintMatchRows(p, render.DeniedHeading, s.DeniedRows())
 	render.PrintMatchRows(p, render.UnchangedHeading, s.UnchangedRows())
 	render.PrintMatchRows(p, render.ComparedHeading, s.ComparedRows())
+	printSignedCutover(p, s)
 	for _, lack := range v.Lacks {
 		p.Line("INCOMPLETE: %s", display.Printable(lack))
 	}
@@ -149,6 +151,21 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 		p.Line("signed by key %s (not authenticated); get the fingerprint from the cluster's operator and pass it with --key", v.Fingerprint)
 	}
 	return p.Err
+}
+
+// printSignedCutover prints the times of a report's cutover and its conflicts, if it has any.
+func printSignedCutover(p *render.Printer, s *report.Statement) {
+	for _, step := range s.Cutover.Steps() {
+		p.Line("cutover: %s at %s", strings.ToLower(step.Name), step.At.Format(time.RFC3339))
+	}
+	if s.Conflicts.Objects == 0 {
+		return
+	}
+	p.Line("CONFLICTS: %s %s:", display.Plural(s.Conflicts.Objects, "object", "objects"), audit.ConflictsText)
+	for _, key := range s.Conflicts.First {
+		p.Line("  %s", display.Printable(key))
+	}
+	render.PrintMore(p, s.Conflicts.More())
 }
 
 // recheck compares a destination with a verified report. The user must name the destination. Taking

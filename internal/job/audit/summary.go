@@ -210,6 +210,9 @@ func (e *Summary) AddLine(line []byte) error {
 	if err != nil {
 		return err
 	}
+	if r.IsConflict() {
+		e.addKey(&e.Conflicts, r.RawKey())
+	}
 	switch r.Outcome {
 	case record.Vanished:
 		e.addKey(&e.Vanished, r.RawKey())
@@ -338,6 +341,9 @@ func (e *Summary) addKept(reason string, n int64) {
 	countReason(e.KeptFor, reason, n)
 }
 
+// ConflictsText explains a number of conflicts.
+const ConflictsText = "written at the destination since the cutover, different from the source, and kept"
+
 // KeptRecent is the recorded reason for keeping an object that the next pass can delete.
 const KeptRecent = "it was written during this pass or just before it began"
 
@@ -382,6 +388,7 @@ func (e *Summary) Merge(more *client.Evidence) {
 	for _, g := range []struct{ sum, more *client.KeyGroup }{
 		{&e.Lossy, &more.Lossy}, {&e.Extra, &more.Extra}, {&e.Vanished, &more.Vanished}, {&e.Changed, &more.Changed},
 		{&e.Grew, &more.Grew}, {&e.ToDelete, &more.ToDelete}, {&e.Deleted, &more.Deleted}, {&e.Kept, &more.Kept}, {&e.Newer, &more.Newer},
+		{&e.Conflicts, &more.Conflicts},
 	} {
 		g.sum.Count += g.more.Count
 		g.sum.First = append(g.sum.First, g.more.First[:min(len(g.more.First), max(0, MaxExamples-len(g.sum.First)))]...)

@@ -76,6 +76,7 @@ func carry(ctx context.Context, spool record.Spool, job *fsm.Job, mayReturn bool
 // The kinds of events. The first byte of an event's value is its kind.
 const (
 	eventCopied    = 'c' // followed by the new entry
+	eventFollowed  = 'f' // like eventCopied, for a change that may be older than the key's entry
 	eventUnchanged = 'u' // followed by a record with the versions that the pass saw
 	eventSeen      = 's' // the object exists, but the pass did not look at its copy
 	eventGone      = 'g' // the object failed, no longer exists at the source, or is of unknown origin
@@ -129,6 +130,11 @@ func (c *carrier) collectPass(ctx context.Context, index byte, p fsm.PassRecords
 			if r.Outcome == record.Version {
 				continue // the key's own record stands for its history
 			}
+			// Other change records cannot be ordered among those of the pass. An entry that they have
+			// outdated is harmless, because it describes no version that a later pass can see.
+			if p.Changes && r.Outcome != record.Copied {
+				continue
+			}
 			if value, err = appendEvent(value[:0], r, &p); err != nil {
 				return err
 			}
@@ -147,6 +153,8 @@ func appendEvent(b []byte, r *record.Record, p *fsm.PassRecords) ([]byte, error)
 	case r.Recovered && r.Sent == "" && r.Size > 0:
 		// Only its time suggests that the job wrote the object, and another program may have.
 		return append(b, eventGone), nil
+	case p.Changes:
+		return appendEntry(append(b, eventFollowed), r, p)
 	case r.Outcome == record.Copied:
 		return appendEntry(append(b, eventCopied), r, p)
 	case r.Outcome != record.Skipped && r.Outcome != record.Filtered && r.Outcome != record.Incomplete:

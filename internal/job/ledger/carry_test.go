@@ -378,3 +378,15 @@ func TestMemoryAndStorageAreBounded(t *testing.T) {
 		t.Error("a pass without changes wrote a new ledger, want the same one")
 	}
 }
+
+func TestEvidenceOfChanges(t *testing.T) {
+	b := newBench(t)
+	b.pass(seen("pass later", record.Copied, 3), seen("change later", record.Copied, 1))
+	b.pass(seen("pass later", record.Copied, 1), seen("pass later", record.Deleted, 2),
+		seen("change later", record.Copied, 2), seen("hot", record.Copied, 1), seen("replaced", record.Copied, 1))
+	b.add(seen("hot", record.Deleted, 1), seen("hot", record.Copied, 2), seen("hot", record.Skipped, 2))
+	b.pass(seen("pass later", record.Skipped, 3), seen("change later", record.Skipped, 2),
+		seen("hot", record.Skipped, 2), seen("replaced", record.Skipped, 2))
+	b.job.Ledger.Unmerged[1].Changes = true
+	b.wantPasses(1, 2, 2, 0)
+}

@@ -61,6 +61,15 @@ func (e *entry) evidence(incarnation uint64) []byte {
 	return append(bytes.Clone(text[:len(text)-len("}")]), `,"before_restart":true}`...)
 }
 
+// olderThan reports whether e describes an earlier copy than other. It prefers the destination's
+// clock, because the two copies may come from different nodes.
+func (e *entry) olderThan(other *entry) bool {
+	if e.StoredAt.IsZero() || other.StoredAt.IsZero() || sameTime(e.StoredAt, other.StoredAt) {
+		return e.Evidence.At.Before(other.Evidence.At)
+	}
+	return e.StoredAt.Before(other.StoredAt)
+}
+
 // etagMargin allows for the store's clock if a copy has an ETag but no record of when it was stored,
 // as with verify: none. The time that the store lists must then be no later than that of the record.
 const etagMargin = time.Minute

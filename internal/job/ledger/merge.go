@@ -146,6 +146,12 @@ func apply(e *entry, event []byte) (*entry, error) {
 	switch kind := event[0]; {
 	case kind == eventCopied:
 		return parseEntry(bytes.Clone(event[1:]))
+	case kind == eventFollowed:
+		change, err := parseEntry(bytes.Clone(event[1:]))
+		if err == nil && e != nil && change.olderThan(e) {
+			return e, nil
+		}
+		return change, err
 	case kind == eventGone || e == nil:
 		return nil, nil
 	case kind == eventSeen:

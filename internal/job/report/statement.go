@@ -69,6 +69,11 @@ type Statement struct {
 	Compared  client.Compared  `json:"compared,omitzero"`
 	Denied    client.Denied    `json:"denied,omitzero"`
 
+	// Cutover is set once the job's cutover has begun.
+	Cutover *Cutover `json:"cutover,omitempty"`
+	// Conflicts is a total of the records, like Sums.
+	Conflicts Conflicts `json:"conflicts,omitzero"`
+
 	// Buckets is set for a job with buckets.all, whose keys have the form BUCKET/KEY.
 	Buckets *Buckets `json:"buckets,omitempty"`
 	// Bucket is set for a single-bucket job that creates its bucket or handles its settings.
@@ -120,7 +125,7 @@ func About(j *fsm.Job, spec fsm.Spec) Statement {
 		s.Destination = job.PlainURL(job.RedactedURL(spec.Destination.URL))
 		s.HashedBefore = strings.HasPrefix(spec.Destination.URL, "file:")
 	}
-	s.Bucket, s.Versions = api.NewBucket(j), spec.Versions
+	s.Bucket, s.Versions, s.Cutover = api.NewBucket(j), spec.Versions, cutoverOf(j)
 	if j.IsParent() {
 		s.Buckets = &Buckets{}
 	}

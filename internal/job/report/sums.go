@@ -71,6 +71,7 @@ type aggregator struct {
 	unchanged  client.Unchanged
 	compared   client.Compared
 	denied     client.Denied
+	conflicts  Conflicts
 }
 
 func newAggregator(start, end time.Time) *aggregator {
@@ -99,6 +100,7 @@ func (s *aggregator) add(r *record.Record) {
 	s.Sizes[at].add(r.Size)
 	audit.CountMatch(r, &s.unchanged, &s.compared)
 	audit.CountDenied(r, &s.denied)
+	s.addConflict(r)
 	switch r.Outcome {
 	case record.Copied:
 		s.copied(r)

@@ -284,7 +284,7 @@ func (c *checker) compare(f *os.File) error {
 		v.problem("%s missing after %s", span(c.number+1, s.Records), named(c.key, "the start"))
 	}
 	if c.tree.Root() == s.Root && c.tree.leaves == s.Records {
-		if !sameSums(&c.sums.Sums, &s.Sums) || !s.hasMatchesOf(c.sums) {
+		if !sameSums(&c.sums.Sums, &s.Sums) || !s.hasMatchesOf(c.sums) || !s.Conflicts.equal(c.sums.conflicts) {
 			v.problem("the signed totals do not match the records")
 		}
 		return nil

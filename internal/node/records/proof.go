@@ -56,6 +56,7 @@ func (rd *Reader) proofKey(j *fsm.Job) (key [32]byte, err error) {
 	add := func(j *fsm.Job) error {
 		return enc.Encode([]any{
 			listingID(j, true), j.State, j.Counts, j.Finished, j.TasksLost, j.TasksDone, j.Audit, j.Failed, j.LostRanges, api.NewBucket(j),
+			j.Cutover(),
 		})
 	}
 	err = add(j)

@@ -38,6 +38,8 @@ type search struct {
 	line        int64  // line number of the key in that list
 	lost        int64  // number of records that could not be read
 	lastOutcome int64  // index in outcomes of the last record found
+	watched     bool   // the job follows changes, so its tokens also have the next field
+	changes     int64  // number of change records searched
 }
 
 // outcomes returns the record outcomes, indexed by the numbers that represent them in tokens. Index
@@ -92,14 +94,22 @@ func (rd *Reader) newSearch(w jobView, key, from string) (*search, error) {
 	s := &search{key: key, mark: keyMarker(key), page: rd.newPage(0), names: rd.Names, local: rd.Local}
 	s.trace = newTrace(w.job, key)
 	s.page.Lost = func(m *client.Missing) { s.lost += m.Records }
+	s.watched = w.job.Limits.Watch.Enabled()
 	if from == "" {
 		return s, nil
 	}
-	f, err := tokenFields(from, listingID(w.job, false), searchFields)
+	fields := searchFields
+	if s.watched {
+		fields++
+	}
+	f, err := tokenFields(from, listingID(w.job, false), fields)
 	if err != nil {
 		return nil, err
 	}
 	s.audit, s.failed, s.lists, s.task, s.line, s.lost, s.lastOutcome = f[0], f[1], uint64(f[2]), uint64(f[3]), f[4], f[5], f[6]
+	if s.watched {
+		s.changes = f[searchFields]
+	}
 	if s.lastOutcome >= int64(len(outcomes())) {
 		return nil, api.BadToken()
 	}
@@ -107,7 +117,11 @@ func (rd *Reader) newSearch(w jobView, key, from string) (*search, error) {
 }
 
 func (s *search) token(listing string) string {
-	return fmt.Sprintf("%s.%d.%d.%d.%d.%d.%d.%d", listing, s.audit, s.failed, s.lists, s.task, s.line, s.lost, s.lastOutcome)
+	token := fmt.Sprintf("%s.%d.%d.%d.%d.%d.%d.%d", listing, s.audit, s.failed, s.lists, s.task, s.line, s.lost, s.lastOutcome)
+	if s.watched {
+		token += fmt.Sprint(".", s.changes)
+	}
+	return token
 }
 
 // keyMarker returns a byte sequence that occurs in every record of a key and in few other records.
@@ -139,6 +153,9 @@ func (s *search) run(ctx context.Context, w jobView) error {
 		if s.failed = s.page.Next; err != nil {
 			return err
 		}
+	}
+	if err := s.searchChanges(ctx, w); err != nil {
+		return err
 	}
 	if last := outcomes()[s.lastOutcome]; last != "" && last != record.Failed {
 		return nil
@@ -264,6 +281,8 @@ func (s *search) explain(w jobView) {
 		conclude(client.GivenUp, "its task was abandoned: %s; run %s to process it again", fsm.DisplayReason(lost.Reason), retry)
 	case last == record.Failed && w.job.Type == fsm.TypeVerify:
 		conclude(client.Settled, "it failed verification; its record gives the reason, and a verify job does not repair differences")
+	case last == record.Failed && w.job.Following():
+		conclude(client.Settled, "it failed, and will be retried automatically")
 	case last == record.Failed:
 		conclude(client.Settled, "it failed; run %s to retry it", retry)
 	case s.lost > 0:

@@ -85,3 +85,6 @@ func (d *disk) unlockParent(key string) {
 		return
 	}
 }
+
+// DirChanged implements store.FileSystem.
+func (*disk) DirChanged(info fs.FileInfo) time.Time { return changeTime(info) }

@@ -1,0 +1,78 @@
+package report
+
+import (
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/keylist"
+	"github.com/bucketbrigade/brigade/transfer/record"
+)
+
+// Cutover holds the times of a job's cutover. Each is zero until that step has been taken.
+type Cutover struct {
+	Strict   bool      `json:"strict,omitempty"`
+	Stopped  time.Time `json:"stopped,omitzero"`  // writes to the source were stopped
+	Ready    time.Time `json:"ready,omitzero"`    // it became safe to switch
+	Switched time.Time `json:"switched,omitzero"` // the operator confirmed the switch
+	// Protected is set if the reported pass began after Ready, and so kept newer objects.
+	Protected bool `json:"protected,omitempty"`
+}
+
+// cutoverOf returns the cutover of a job, or nil if it has none.
+func cutoverOf(j *fsm.Job) *Cutover {
+	c := j.Cutover()
+	if c.Stage == "" {
+		return nil
+	}
+	at := func(nanos int64) time.Time {
+		if nanos == 0 {
+			return time.Time{}
+		}
+		return time.Unix(0, nanos).UTC()
+	}
+	return &Cutover{c.Strict, at(c.Stopped), at(c.Ready), at(c.Switched), j.ProtectSince != 0}
+}
+
+// CutoverStep is a step of a cutover, for display.
+type CutoverStep struct {
+	Name string
+	At   time.Time
+}
+
+// Steps returns the steps that have been taken. c may be nil. HTML reports contain the names and are
+// verified by rendering them again, so the names must not change.
+func (c *Cutover) Steps() []CutoverStep {
+	if c == nil {
+		return nil
+	}
+	steps := []CutoverStep{{"Writes stopped", c.Stopped}, {"Safe to switch", c.Ready}, {"Switch confirmed", c.Switched}}
+	return slices.DeleteFunc(steps, func(s CutoverStep) bool { return s.At.IsZero() })
+}
+
+// Conflicts describes the objects that differ from the source, but were kept because they were
+// written at the destination since the cutover.
+type Conflicts struct {
+	Objects int64    `json:"objects"`
+	First   []string `json:"first"` // the first keys in sorted order, encoded as in a key list
+}
+
+// More returns the number of conflicts that First omits.
+func (c Conflicts) More() int64 { return c.Objects - int64(len(c.First)) }
+
+func (c Conflicts) equal(d Conflicts) bool {
+	return c.Objects == d.Objects && slices.Equal(c.First, d.First)
+}
+
+// addConflict counts r if it is a conflict.
+func (s *aggregator) addConflict(r *record.Record) {
+	if !r.IsConflict() {
+		return
+	}
+	c, key := &s.conflicts, clip.Runes(keylist.EncodeKey(r.RawKey()), maxText)
+	c.Objects++
+	at, _ := slices.BinarySearch(c.First, key)
+	c.First = slices.Insert(c.First, at, key)
+	c.First = c.First[:min(len(c.First), maxExamples)]
+}

@@ -1,0 +1,39 @@
+package finish
+
+import (
+	"os"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+const protectedReason = "it has changed at the destination since the cutover"
+
+// protectsFile reports whether a name must not be relinked. The pass's own copies are recent too, but
+// they have the attributes of their source, and are linked only if their content is equal.
+func (t *Task) protectsFile(key string, src, dst store.FileStatus) bool {
+	isCopy := src.Size == dst.Size && src.ModTime.Equal(dst.ModTime)
+	if t.Protects == nil || isCopy || !t.Protects(dst.Changed) {
+		return false
+	}
+	if src.Links > 1 {
+		t.lose(key, store.Loss{What: hardLinkLoss, Reason: protectedReason})
+	}
+	return true
+}
+
+// protectsDir reports whether the directory to must keep its attributes. Its ctime does not show who
+// changed it, so that includes the directories that the pass has written to.
+func (t *Task) protectsDir(key string, from, to *os.File) (bool, error) {
+	if t.Protects == nil {
+		return false, nil
+	}
+	have, err := to.Stat()
+	if err != nil || !t.Protects(t.to.DirChanged(have)) {
+		return false, err
+	}
+	want, err := from.Stat()
+	if err == nil && (want.Mode() != have.Mode() || t.DirTimes && !want.ModTime().Equal(have.ModTime())) {
+		t.lose(key, store.Loss{What: "directory attributes", Reason: protectedReason})
+	}
+	return true, err
+}

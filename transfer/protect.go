@@ -1,0 +1,133 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// After a cutover, applications write to the destination. A pass with Job.ProtectSince leaves their
+// objects alone, and reports those that it would have overwritten as conflicts. It needs
+// no memory of its own writes, because they equal the source.
+
+// protectSlack allows for an error in the clock offsets. The destination reports both its clock and
+// the time of a write in whole seconds, so an object may be protected up to 3 s early.
+const protectSlack = time.Second
+
+// errConflict ends a copy whose destination object is protected and differs from the source.
+var errConflict = errors.New(record.ReasonConflict)
+
+// errUnprotectable stops a protected pass that cannot tell which objects are new.
+var errUnprotectable = &JobError{Class: store.Auth, Err: errors.New("the destination denies listing, so objects " +
+	"written since the cutover cannot be protected; give the job credentials that can list and read it")}
+
+// isProtected reports whether the pass follows a cutover.
+func (job *Job) isProtected() bool { return !job.ProtectSince.IsZero() && job.Type == TypeCopy }
+
+// protects reports whether dst may have been written since the cutover. dst may be nil.
+func (job *Job) protects(dst *store.Object) bool {
+	if !job.isProtected() || dst == nil {
+		return false
+	}
+	written, known := job.writtenSince(dst, job.ProtectSince.Add(-protectSlack))
+	return written || !known
+}
+
+// timeProtector returns a function that is like protects for a time on the destination's clock. It
+// returns nil if the pass is not protected.
+func (job *Job) timeProtector() func(time.Time) bool {
+	if !job.isProtected() {
+		return nil
+	}
+	return func(at time.Time) bool { return at.IsZero() || job.protects(&store.Object{Written: at}) }
+}
+
+// mayConflict reports whether dst is protected, and its listing does not prove that it equals src.
+func (job *Job) mayConflict(src, dst *store.Object) bool {
+	if !job.protects(dst) || job.Compare == "missing" {
+		return false
+	}
+	equal, _, _ := src.Sums.Match(dst.Sums)
+	return !equal
+}
+
+// checkProtected returns nil if dst is not protected. Otherwise it returns errNewerEqual or
+// errConflict, or the error that prevented the comparison.
+func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Object) error {
+	if !t.job.protects(dst) {
+		return nil
+	}
+	src, err := c.source.with(t.requests).stat(ctx)
+	if err != nil {
+		return err
+	}
+	c.res = Result{Source: src, Destination: *dst}
+	same := dst.Kind == store.KindDir && (src.Kind == store.KindDir || t.job.isFilledMarker(&src))
+	if !same {
+		same, err = t.contents().sameContent(ctx, &src, dst)
+	}
+	switch class := store.ClassOf(err); {
+	case same:
+		return errNewerEqual
+	case isSourceErr(err):
+		return err
+	case err == nil, class == store.Precondition, class == store.Changed, class == store.NotFound:
+		return errConflict // these errors mean that it has just been written or deleted again
+	}
+	return err
+}
+
+// protect prepares the copy for a protected pass.
+func (r *replacer) protect() {
+	// A server-side copy is verified with a Stat, which could mistake another client's write for a
+	// corrupt copy.
+	r.copier.serverSide = false
+	r.copier.guard = func(ctx context.Context) error {
+		now, err := r.current(ctx)
+		if r.job.protects(now) && !sameVersion(r.copier.verifier.damaged, now) {
+			return r.replacedError()
+		}
+		return err
+	}
+}
+
+// checkGuard runs the copy's guard, if it has one. A streamed write relies on its condition where it
+// can, because a server may lock the key until the body is complete.
+func (c *copyState) checkGuard(ctx context.Context, job *Job) error {
+	if c.guard == nil || c.res.How == "stream" && job.Destination.Abilities().Conditional {
+		return nil
+	}
+	return c.guard(ctx)
+}
+
+// reportBlockedConflict turns a failed copy into a conflict if a protected file or directory is in
+// its way. It returns an error only if the task must end.
+func (t *taskRun) reportBlockedConflict(ctx context.Context, src *store.Object, done *keyResult) error {
+	if !t.job.isProtected() || done.class != string(store.Permanent) || !t.job.hasDirectories() {
+		return nil
+	}
+	protected := false
+	in, err := t.findObstacle(ctx, src.Key)
+	if strings.HasSuffix(in.path, "/") {
+		err = t.walkDirectory(ctx, in.path, func(o *store.Object) (bool, error) {
+			protected = t.job.protects(o)
+			return !protected, nil
+		})
+	} else if in.path != "" {
+		var file *store.Object
+		file, err = t.statDestination(ctx, in.path)
+		protected = t.job.protects(file)
+	}
+	if request.IsAborted(err) {
+		return err
+	}
+	if protected {
+		*done = *t.settle(src, record.Filtered, record.ReasonConflict)
+	}
+	return nil
+}
