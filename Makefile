@@ -128,7 +128,7 @@ live: go-check ## run the conformance suite against real buckets set in BRIGADE_
 	go test -tags live -count 1 -timeout 1h -run TestLive -v ./test/matrix
 
 minio: build $(TOOLS)/minio $(TOOLS)/versitygw ## test the S3 provider and whole-server copies against MinIO, which takes too long to build for make test
-	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags minio -count 1 -p 1 -timeout 20m -run MinIO -v ./transfer/store/s3 ./transfer/versions ./test/e2e ./test/histories ./cmd/internal/ctl ./test/account ./test/oracle/buckets ./test/cluster
+	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags minio -count 1 -p 1 -timeout 20m -run MinIO -v ./transfer ./transfer/store/s3 ./transfer/versions ./test/e2e ./test/histories ./cmd/internal/ctl ./test/account ./test/oracle/buckets ./test/cluster
 
 lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## check formatting, vet, linters, go.mod, Go API compatibility and cross-compilation
 	@bad=$$(git ls-files '*.go' | xargs -r gofmt -l); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }
