@@ -22,7 +22,7 @@ const protectSlack = time.Second
 // errConflict ends a copy whose destination object is protected and differs from the source.
 var errConflict = errors.New(record.ReasonConflict)
 
-// errUnprotectable stops a protected pass that cannot tell which objects are new.
+// errUnprotectable stops a protected pass that cannot determine which objects are new.
 var errUnprotectable = &JobError{Class: store.Auth, Err: errors.New("the destination denies listing, so objects " +
 	"written since the cutover cannot be protected; give the job credentials that can list and read it")}
 
