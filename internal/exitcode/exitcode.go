@@ -12,7 +12,7 @@ const (
 	Fatal       = 1   // a local or store error stopped the command, or the job was paused; state is kept
 	Usage       = 2   // invalid command line, job file or URL
 	Failed      = 3   // the job finished, but some objects failed
-	Differs     = 4   // a verify job found differences
+	Differs     = 4   // a verify job found differences, or a cutover found conflicts
 	Interrupted = 130 // stopped by a signal; running the same command resumes
 )
 

@@ -15,7 +15,7 @@ func Helps() []Help {
 			"Fix the reported problem and run the command again. Progress is kept."},
 		{Usage, "The command line, the job file or a URL is invalid.", "Correct it."},
 		{Failed, "The job finished, but some objects failed.", "Read the report, fix the cause and run the job again."},
-		{Differs, "Verification found differences.", "Read the report, and repair the objects that it lists."},
+		{Differs, "Verification found differences, or a cutover found conflicts.", "Read the report, and repair the objects that it lists."},
 		{Interrupted, "The command was interrupted.", "Run it again to resume."},
 	}
 }
