@@ -60,6 +60,8 @@ func wantedRoles() map[string]fsm.Role {
 		"POST /v1/node/stop": a, "DELETE /v1/machines/{id}": a, "POST /v1/node/leave": a, "GET /v1/tokens": a, "POST /v1/tokens": a, "DELETE /v1/tokens/{name}": a,
 		"GET /v1/remotes": o, "GET /v1/remotes/{name}": o, "POST /v1/remotes/{name}/test": o,
 		"POST /v1/remotes": a, "PUT /v1/remotes/{name}": a, "DELETE /v1/remotes/{name}": a,
+		"POST /v1/jobs/{id}/changes": fsm.EventSender, eventsPattern: fsm.EventSender, "GET /v1/jobs/{id}/events": fsm.EventSender,
+		"POST /v1/jobs/{id}/cutover": o, "POST /v1/jobs/{id}/losses": rolePeer,
 		"GET /v1/notices": v, "POST /v1/notices/test": a,
 		"POST /v1/history": rolePeer, "GET /v1/index": rolePeer,
 		"GET /v1/key": a, "POST /v1/key/switch": a, "POST /v1/key/back": a, "POST /v1/key/finish": a,
@@ -124,6 +126,9 @@ func checkRoles(t *testing.T, at, leader *bench) {
 			continue
 		}
 		delete(want, r.pattern)
+		if least == fsm.EventSender {
+			least = fsm.Operator // the lowest ranked role that includes it
+		}
 		method, path, _ := strings.Cut(r.pattern, " ")
 		path = strings.NewReplacer("{id}", "nothing", "{name}", "nothing").Replace(path)
 		for _, h := range holders {

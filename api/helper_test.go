@@ -25,6 +25,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler"
+	"github.com/bucketbrigade/brigade/scheduler/follow"
 )
 
 // bench is one node with a state, a leader of its own and a fake of everything else.
@@ -48,6 +49,8 @@ type bench struct {
 	broken  error // of reading failed keys
 	proved  int   // proofs that were asked for
 
+	submitted follow.Submission // the sum of the calls to SubmitChanges
+
 	standing  client.Preview // at the destination of every job
 	also      []client.Machine
 	committed func(index uint64, entry []byte) // nil: nobody follows
@@ -66,11 +69,13 @@ func newBench(t *testing.T, change ...func(*Config)) *bench {
 	cfg := Config{
 		Node: benchNode, Token: token, State: b.machine, Leader: b, Jobs: b, Members: members{b}, Control: b, Remotes: plainRemotes{},
 		Logger: slog.New(slog.DiscardHandler), Now: b.now, Sealer: testSealer(t), Version: "2.0.0", Metrics: http.HandlerFunc(someMetrics),
+		Changes: b, EventScope: photosScope,
 	}
 	for _, f := range change {
 		f(&cfg)
 	}
 	b.server = New(cfg)
+	t.Cleanup(b.server.Close)
 	b.http = httptest.NewServer(conform(t, b.server.Handler()))
 	t.Cleanup(b.http.Close)
 	b.useToken(token)
@@ -147,6 +152,9 @@ func stampAt(cmd fsm.Command, at int64) fsm.Command {
 		c.At = at
 		return c
 	case fsm.PlanPass:
+		c.At = at
+		return c
+	case fsm.StepCutover:
 		c.At = at
 		return c
 	case fsm.PutToken:

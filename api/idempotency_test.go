@@ -47,6 +47,7 @@ func (b *bench) history() (all []fsm.Event) {
 // TestWritesOnce sends every request that changes something twice.
 func TestWritesOnce(t *testing.T) {
 	seen := map[string]bool{"POST /v1/preview": true, "PUT /v1/segments": true, "POST /v1/links": true, // these change nothing in the state
+		"POST /v1/jobs/{id}/changes": true, eventsPattern: true, // repeating a change is harmless
 		"DELETE /v1/token": true} // and whoever asked for this has no token to ask again
 	// What the first answer says besides the job, nobody keeps: which keys changed, which uploads are left.
 	madeAnew := map[string]bool{"DELETE /v1/jobs/{id}": true, "PUT /v1/jobs/{id}/spec": true, "POST /v1/notices/test": true}
@@ -65,6 +66,7 @@ func TestWritesOnce(t *testing.T) {
 		{"POST /v1/jobs/{id}/redo", "/v1/jobs/j/redo", "", fsm.Succeeded},
 		{"POST /v1/jobs/{id}/retry", "/v1/jobs/j/retry", "", fsm.Failed},
 		{"POST /v1/jobs/{id}/run", "/v1/jobs/j/run", "", fsm.Succeeded},
+		{"POST /v1/jobs/{id}/cutover", "/v1/jobs/w/cutover", `{"step":"stopped"}`, ""},
 		{"POST /v1/machines/{id}/drain", "/v1/machines/node-2/drain", "", ""},
 		{"POST /v1/machines/{id}/undrain", "/v1/machines/node-2/undrain", "", ""},
 		{"DELETE /v1/machines/{id}", "/v1/machines/node-2", "", ""},
@@ -92,6 +94,9 @@ func TestWritesOnce(t *testing.T) {
 			if strings.HasSuffix(test.path, "/back") || strings.HasSuffix(test.path, "/finish") {
 				b.must(fsm.SwitchKey{From: oldKey, To: nextKey, At: 1})
 				room.say(keyNode(benchNode, nextKey, oldKey))
+			}
+			if strings.HasSuffix(test.path, "/cutover") {
+				b.addWatching(testNonce)
 			}
 			if test.from != "" {
 				b.bring(test.from)

@@ -90,10 +90,10 @@ func (it *intake) accept(w http.ResponseWriter, in *request, rt route) loss {
 		return loss{Dropped: 1, Gap: gapOversized}
 	}
 	status := it.deliver(ctx, w, in, rt)
-	if status >= http.StatusInternalServerError {
-		return loss{Gap: gapUndelivered}
+	if status == http.StatusOK || status == http.StatusForbidden || status == missing || status == conflict {
+		return loss{} // The submission was stored, or no job wants it.
 	}
-	return loss{}
+	return loss{Gap: gapUndelivered}
 }
 
 // reserve waits up to intakeWait until there is room for a body. Its length is -1 if it is unknown.

@@ -261,11 +261,11 @@ func TestEveryRouteAnswers(t *testing.T) {
 	b.bring(fsm.Failed)
 	b.holdRemote("ann")
 	b.failed = []client.KeyError{client.NewKeyError("b\xff", "other", "x")}
-	asked := map[string]bool{}
+	asked, job := map[string]bool{}, "j"
 	ask := func(pattern, body string, want int) {
 		t.Helper()
 		method, path, _ := strings.Cut(pattern, " ")
-		path = strings.NewReplacer("{name}", "ann", "machines/{id}", "machines/"+benchNode, "{id}", "j").Replace(path)
+		path = strings.NewReplacer("{name}", "ann", "machines/{id}", "machines/"+benchNode, "{id}", job).Replace(path)
 		header := map[string]string{client.KeyHeader: wire.NewIdempotencyKey(), "If-Match": "*"}
 		switch pattern {
 		case "GET /v1/jobs/{id}/why":
@@ -302,6 +302,11 @@ func TestEveryRouteAnswers(t *testing.T) {
 	ask("POST /v1/jobs/{id}/pause", "", 200)
 	ask("POST /v1/jobs/{id}/redo", "", 200)
 	ask("DELETE /v1/jobs/{id}", "", 200)
+	b.addWatching(testNonce)
+	job = "w"
+	ask("POST /v1/jobs/{id}/changes", `{"keys":["a"],"keys_base64":["/w=="]}`, 200)
+	ask(eventsPattern, putEvent("photos", "a"), 200)
+	ask("POST /v1/jobs/{id}/cutover", `{"step":"stopped"}`, 200)
 	ask("POST /v1/machines/{id}/drain", "", 200)
 	ask("POST /v1/machines/{id}/undrain", "", 200)
 	ask("DELETE /v1/machines/{id}", "", 200)

@@ -139,7 +139,7 @@ func (h *handlers) routes(metricsOpen bool) []route {
 			OptionalBody(client.NewLink{}).Returns(client.Link{}).Status(http.StatusCreated)},
 		{"GET /v1/tokens", preferLeader, fsm.Admin, h.tokens.list, op("listTokens", "List tokens, ordered by name").PagedByKey("string").Returns(client.TokenList{})},
 		{"POST " + tokensPath, atLeader, fsm.Admin, h.tokens.add, op("addToken", "Create a token; its secret is returned only once").
-			Body(client.NewToken{}).Returns(client.MadeToken{}).Status(http.StatusCreated).Errors(conflict)},
+			Body(client.NewToken{}).Returns(client.MadeToken{}).Status(http.StatusCreated).Errors(missing, conflict)},
 		{"DELETE /v1/tokens/{name}", atLeader, fsm.Admin, h.tokens.remove, op("removeToken", "Revoke a token").Returns(client.Created{}).Errors(missing)},
 		{"GET /v1/history", preferLeader, fsm.Operator, h.history.list, op("showHistory", "List the audit history, oldest event first").PagedByKey("integer").Returns(client.History{})},
 		{"POST /v1/history", atLeader, rolePeer, h.history.add, op("addEvent", "Record an action on another node in the history").Body(eventRequest{}).Returns(client.Created{})},

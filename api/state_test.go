@@ -232,7 +232,7 @@ func wantUnavailable(t *testing.T, b *bench, code string, answered func(route) b
 	var asking sync.WaitGroup
 	for _, rt := range b.server.router.routes {
 		path, isRead := strings.CutPrefix(rt.pattern, "GET /v1/")
-		if !isRead || rt.role == rolePeer || answered(rt) {
+		if !isRead || rt.role == rolePeer || rt.role == fsm.EventSender || answered(rt) {
 			continue
 		}
 		path = "/v1/" + strings.NewReplacer("{id}", "j", "{name}", "n").Replace(path)

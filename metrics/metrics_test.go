@@ -89,7 +89,7 @@ func (b *bench) do(cmds ...fsm.Command) {
 	b.t.Helper()
 	for _, c := range cmds {
 		b.index++
-		entry, err := fsm.Encode(c)
+		entry, err := fsm.EncodeAt(b.machine.Level(), c)
 		if err != nil {
 			b.t.Fatal(err)
 		}
@@ -223,6 +223,7 @@ func (b *bench) want(lines ...string) {
 func TestFamilies(t *testing.T) {
 	b := newBench(t)
 	b.exercise()
+	b.watch()
 	got := b.gather()
 	for _, f := range Families() {
 		g := got[f.Name]

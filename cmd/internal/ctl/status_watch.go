@@ -207,7 +207,7 @@ func exitCodeOf(ctx context.Context, c *client.Client, j *client.Job) (int, erro
 	switch {
 	case j.State == fsm.Paused || j.State == fsm.Canceled:
 		return exitcode.Fatal, nil
-	case render.SettingsDiffer(j):
+	case render.SettingsDiffer(j), j.State == fsm.Succeeded && j.Objects.Conflicts > 0:
 		return exitcode.Differs, nil
 	case (j.State == fsm.Succeeded || j.State == fsm.Waiting) && j.Objects.Vanished == 0 && j.Objects.Failed+j.Objects.Changed == 0 && j.Objects.Extra == 0 && j.Tasks.Failed == 0:
 		return exitcode.OK, nil

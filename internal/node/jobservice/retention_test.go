@@ -63,3 +63,12 @@ func TestDrainedNodesAreForgotten(t *testing.T) {
 		t.Errorf("of few, %v are forgotten", got)
 	}
 }
+
+func TestWatchingJobDoesNotExpire(t *testing.T) {
+	for _, state := range []fsm.JobState{fsm.Waiting, fsm.Failed} {
+		job := &fsm.Job{State: state, Watch: &fsm.Watch{}, Limits: fsm.JobLimits{Watch: fsm.WatchSpec{Source: fsm.WatchAuto}}}
+		if hasEnded(job) {
+			t.Errorf("hasEnded(watching job that is %s) = true, want false", state)
+		}
+	}
+}

@@ -53,7 +53,7 @@ func watching(t *testing.T, do func(t *testing.T, b *watcherBench)) {
 }
 
 func (b *watcherBench) apply(c fsm.Command) error {
-	entry, err := fsm.Encode(c)
+	entry, err := fsm.EncodeAt(b.machine.Level(), c)
 	if err != nil {
 		b.t.Fatal(err)
 	}

@@ -1,0 +1,62 @@
+package page
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func (s *stand) addWatching() {
+	s.must(fsm.RaiseLevel{Level: 2}, fsm.SubmitJob{
+		ID: "watched", Nonce: []byte("0123456789abcdef"), Kind: fsm.TypeCopy, Spec: []byte(`{}`), At: 1,
+		Limits: fsm.JobLimits{Watch: fsm.WatchSpec{Source: fsm.WatchAuto}},
+	})
+}
+
+func TestPagesShowWatch(t *testing.T) {
+	s := newStand(t)
+	s.addWatching()
+	b := s.browser().in(s.token("ann", fsm.Viewer, 0))
+	for lang, want := range map[string]string{"en": "subscribing to events", "zh": "正在订阅事件"} {
+		b.lang = lang
+		for _, path := range []string{"/", "/jobs/watched"} {
+			if text := b.get(path).text; !strings.Contains(text, want) || !strings.Contains(text, `data-lively="true"`) {
+				t.Errorf("GET %s = %s, want a page that refreshes and shows %q", path, text, want)
+			}
+		}
+	}
+}
+
+func TestWatchSection(t *testing.T) {
+	w := &client.Watch{
+		State: client.WatchCatchingUp, LagSeconds: 41.5, Backlog: 1234, Failing: 2, Held: 3, Problem: "<denied>", Detail: "one\ntwo",
+		Gap: &client.Gap{Reason: "interrupted"}, LastFullPass: &client.FullPass{}, Cutover: &client.Cutover{Stage: client.CutoverDraining},
+	}
+	text, err := newStand(t).page.render("en", "watch", newRow(&client.Job{Watch: w}))
+	for _, want := range []string{"catching up", "42", "1,234", "Failing keys: 2", "limit: 3", "&lt;denied", "<bdi>two", "interrupted", "Do not switch"} {
+		if err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("render(watch) = %s, %v; want %q in it", text, err, want)
+		}
+	}
+}
+
+func TestEventsTokenCannotSignIn(t *testing.T) {
+	s := newStand(t)
+	s.addWatching()
+	var made client.MadeToken
+	admin, wanted := &visitor{bearer: s.token("root", fsm.Admin, 0)}, client.NewToken{Name: "hook", Role: client.RoleEvents, Job: "watched"}
+	if _, err := s.page.call(&http.Request{}, admin, http.MethodPost, "/v1/tokens", nil, wanted, &made); err != nil {
+		t.Fatal(err)
+	}
+	b := s.browser()
+	if text := b.post("/session", url.Values{"token": {made.Token}}).text; !strings.Contains(text, "requires the viewer role") {
+		t.Errorf("POST /session = %s, want a refusal", text)
+	}
+	if text := b.get("/").text; strings.Contains(text, "watched") {
+		t.Errorf("GET / = %s, want no jobs", text)
+	}
+}

@@ -1,0 +1,221 @@
+package ctl_test
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/cmd/internal/ctl"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// watchBench is a node with the job photos, which learns of changes only through the API. A file
+// that a test does not report is therefore a lost event.
+type watchBench struct {
+	*treetest.Node
+	denied atomic.Bool // makes writes to the destination fail
+}
+
+func newWatchBench(t *testing.T) *watchBench {
+	t.Helper()
+	t.Parallel()
+	b := &watchBench{Node: treetest.StartNode(t)}
+	b.Put = func(_ context.Context, key string) error {
+		if b.denied.Load() {
+			return &store.Error{Op: "put", Key: key, Class: store.Permanent, Err: errors.New("denied by the test")}
+		}
+		return nil
+	}
+	b.Run(exitcode.OK, "ctl", "add", b.JobFile("photos", "watch: {source: webhook}"))
+	b.cutover(exitcode.OK, "stop all writes", "--step", "wait")
+	return b
+}
+
+// cutover runs `ctl cutover`, checks its exit code and that it prints want, and returns its output.
+func (b *watchBench) cutover(code int, want string, args ...string) string {
+	b.T.Helper()
+	common := []string{"ctl", "cutover", "photos", "--timeout", treetest.Patience.String(), "-o", filepath.Join(b.Dir, "report.csv")}
+	out, errs := b.Run(code, append(common, args...)...)
+	b.T.Logf("%s\n%s%s", args, errs, out)
+	if !strings.Contains(out+errs, want) {
+		b.T.Errorf("ctl cutover %s did not print %q", args, want)
+	}
+	return out
+}
+
+func (b *watchBench) wantStage(want string) {
+	b.T.Helper()
+	if got := b.Status("photos").Watch.Stage(); got != want {
+		b.T.Fatalf("the cutover's stage is %q, want %q", got, want)
+	}
+}
+
+func (b *watchBench) wantContent(key, want string) {
+	b.T.Helper()
+	if got, err := os.ReadFile(filepath.Join(b.Dst, key)); string(got) != want {
+		b.T.Errorf("%s at the destination = %q, %v; want %q", key, got, err, want)
+	}
+}
+
+func TestCutoverAsksAndResumes(t *testing.T) {
+	b := newWatchBench(t)
+	b.cutover(exitcode.Usage, "without a terminal")
+	b.cutover(exitcode.Usage, "requires --step abort", "--yes")
+	b.cutover(exitcode.Fatal, "has not begun", "--step", "switched")
+	b.App.Terminals.In, b.App.Terminals.Err = true, true
+	b.cutover(exitcode.Fatal, "Have all writes") // The input ends without an answer.
+	b.wantStage("")
+	b.App.In = strings.NewReader("y\nn\n")
+	b.cutover(exitcode.Fatal, "safe to switch")
+	b.wantStage(client.CutoverReady)
+
+	b.Kill <- os.Interrupt
+	b.End <- <-b.End
+	b.Start()
+	b.App.In = strings.NewReader("y\n")
+	b.cutover(exitcode.OK, "no conflicts")
+	b.cutover(exitcode.OK, "signed by")
+	b.cutover(exitcode.Fatal, "the switch has been confirmed", "--step", "abort")
+	b.Run(exitcode.OK, "ctl", "status", "--watch", "photos")
+}
+
+func TestCutoverListsConflicts(t *testing.T) {
+	b := newWatchBench(t)
+	b.Write("lost", "event")
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	if err := errors.Join(os.WriteFile(filepath.Join(b.Dst, "d/1"), []byte("new"), 0o600), os.Remove(filepath.Join(b.Dst, "d/2"))); err != nil {
+		t.Fatal(err)
+	}
+	out := b.cutover(exitcode.Differs, "1 conflict", "--step", "switched", "--json")
+	var r ctl.CutoverResult
+	if err := json.Unmarshal([]byte(out), &r); err != nil || len(r.Conflicts) != 1 || r.Conflicts[0].Key != "d/1" || r.Report == nil {
+		t.Fatalf("ctl cutover --json printed %s (%v), want the conflict d/1 and a report", out, err)
+	}
+	b.wantContent("lost", "event")
+	b.wantContent("d/1", "new")
+	b.wantContent("d/2", "content 2") // The guide warns of this.
+	b.Run(exitcode.OK, "verify-report", r.Report.File)
+	b.Run(exitcode.Differs, "ctl", "status", "--watch", "photos")
+}
+
+func TestFailedComparisonCanBeRepeated(t *testing.T) {
+	b := newWatchBench(t)
+	b.Write("lost", "event")
+	b.denied.Store(true)
+	b.cutover(exitcode.Failed, "do not switch yet", "--step", "stopped", "--strict")
+	b.cutover(exitcode.Failed, "do not switch yet", "--step", "stopped")
+	b.denied.Store(false)
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.wantContent("lost", "event")
+	b.cutover(exitcode.OK, "is complete", "--step", "switched")
+}
+
+func TestCutoverTimeoutAndAbort(t *testing.T) {
+	b := newWatchBench(t)
+	b.Run(exitcode.OK, "ctl", "pause", "photos")
+	b.cutover(exitcode.Fatal, "timed out after 3s: the job is paused", "--step", "wait", "--timeout", "3s")
+	b.Run(exitcode.OK, "ctl", "continue", "photos")
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.cutover(exitcode.Fatal, "ends the protection", "--step", "abort")
+	b.wantStage(client.CutoverReady)
+	b.cutover(exitcode.OK, "ends the protection", "--step", "abort", "--yes")
+	b.Eventually("the job is in sync again", func() bool { return b.Status("photos").Watch.InSync })
+}
+
+func TestChangesWithEventsToken(t *testing.T) {
+	b := newWatchBench(t)
+	token := filepath.Join(b.Dir, "hook.token")
+	b.Run(exitcode.Usage, "ctl", "token", "add", "hook", "--role", "events")
+	b.Run(exitcode.OK, "ctl", "token", "add", "hook", "--role", "events", "--job", "photos", "--out", token)
+	b.Run(exitcode.Fatal, "ctl", "--token-file", token, "status", "photos")
+	send := func(code int, input string, args ...string) {
+		t.Helper()
+		b.App.In = strings.NewReader(input)
+		b.Run(code, append([]string{"ctl", "--token-file", token, "changes", "photos", "-"}, args...)...)
+	}
+	keys := []string{"# a b", "last", "two\nlines"}
+	for _, key := range keys {
+		b.Write(key, "new")
+	}
+	send(exitcode.OK, strings.Repeat("# a b\r\n\n", 12_000)+"last")
+	send(exitcode.OK, "two\nlines\x00", "--null")
+	send(exitcode.Failed, strings.Repeat("k", 5000))
+	send(exitcode.Fatal, strings.Repeat("k", 50_000))
+	// Keys that no file can have must not keep the job out of sync.
+	send(exitcode.OK, "./d/1\n/d/1\nd\nd/\nd/../d/1\n")
+	defer func() { t.Log(b.Run(exitcode.OK, "ctl", "status", "photos")) }()
+	b.Eventually("the changes are applied", func() bool {
+		w := b.Status("photos").Watch
+		if w.Failing > 0 {
+			t.Fatalf("%d keys are failing, want none: %s", w.Failing, w.Problem)
+		}
+		return w.InSync && w.Dropped == 1
+	})
+	for _, key := range keys {
+		b.wantContent(key, "new")
+	}
+}
+
+// guideCommands returns the commands in each section of a cutover guide that has any.
+func guideCommands(t *testing.T, page string) (sections [][]string) {
+	t.Helper()
+	text, err := os.ReadFile("../../../docs/" + page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	command := regexp.MustCompile(`(?m)^ *brigade ([^#\n]*[^#\s])`)
+	for section := range strings.SplitSeq(string(text), "\n## ") {
+		var lines []string
+		for _, m := range command.FindAllStringSubmatch(section, -1) {
+			lines = append(lines, m[1])
+		}
+		if lines != nil {
+			sections = append(sections, lines)
+		}
+	}
+	return sections
+}
+
+// TestCutoverGuide runs each section of the guide after the first one, which submits the job.
+func TestCutoverGuide(t *testing.T) {
+	t.Parallel()
+	sections := guideCommands(t, "guides/cutover.md")
+	if zh := guideCommands(t, "zh/guides/cutover.md"); len(sections) < 5 || !slices.EqualFunc(zh, sections, slices.Equal) {
+		t.Fatalf("the Chinese guide has the commands %q, want %q in at least five sections", zh, sections)
+	}
+	for _, lines := range sections[1:] {
+		t.Run(lines[0], func(t *testing.T) {
+			t.Parallel()
+			n := treetest.StartNode(t)
+			report := filepath.Join(n.Dir, "photos-cutover.csv")
+			files := map[string]string{"photos.yaml": n.JobFile("photos"), "photos-cutover.csv": report}
+			if strings.HasPrefix(lines[0], "ctl cutover") {
+				lines = slices.Concat(sections[0], lines)
+			}
+			for _, line := range lines {
+				args := strings.Fields(line)
+				for i, arg := range args {
+					args[i] = cmp.Or(files[arg], arg)
+				}
+				asks := args[1] == "cutover" && !slices.Contains(args, "--step")
+				n.App.In, n.App.Terminals.In, n.App.Terminals.Err = strings.NewReader("y\ny\n"), asks, asks
+				if args[1] == "cutover" {
+					args = append(args, "-o", report, "--timeout", treetest.Patience.String())
+				}
+				n.Run(exitcode.OK, args...)
+			}
+			n.CheckCopied()
+		})
+	}
+}

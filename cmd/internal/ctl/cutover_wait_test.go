@@ -1,0 +1,63 @@
+package ctl
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func applyingJob() *client.Job {
+	return &client.Job{ID: "j", State: fsm.Waiting, Pass: 1, Watch: &client.Watch{State: client.WatchApplying, LastFullPass: &client.FullPass{}}}
+}
+
+func TestCutoverAndStatusNameObstacles(t *testing.T) {
+	t.Parallel()
+	for want, edit := range map[string]func(*client.Job){
+		"paused":                  func(j *client.Job) { j.State = fsm.Paused },
+		"outside its time window": func(j *client.Job) { j.Class, j.Reason = fsm.WindowClass, "outside its time window" },
+		"3 objects failed":        func(j *client.Job) { j.State, j.Reason = fsm.Failed, "3 objects failed" },
+		"2 keys are failing":      func(j *client.Job) { j.Watch.Failing = 2 },
+		"raise delete.max":        func(j *client.Job) { j.Watch.Held = 1 },
+		"access denied":           func(j *client.Job) { j.Watch.Problem = "access denied" },
+		"until pass 2 succeeds":   func(j *client.Job) { j.Watch.Gap = &client.Gap{Pass: 2} },
+		"9 keys pending, lag 6s":  func(j *client.Job) { j.Watch.Backlog, j.Watch.LagSeconds = 9, 6 },
+	} {
+		j := applyingJob()
+		edit(j)
+		texts := map[string]string{"lagObstacle": lagObstacle(j, 5*time.Second), "jobText": jobText(j)}
+		j.Watch.Cutover = &client.Cutover{Stage: client.CutoverDraining, StoppedAt: new(time.Now())}
+		texts["cutoverObstacle"] = cutoverObstacle(j)
+		for name, got := range texts {
+			if !strings.Contains(got, want) || strings.Contains(got, "in sync") {
+				t.Errorf(`%s() = %q, want %q and not "in sync"`, name, got, want)
+			}
+		}
+		if isFinal(j) || isOver(j) != (j.State == fsm.Paused) {
+			t.Errorf("%s: isFinal() = %v and isOver() = %v; want only a pause to end status --watch", want, isFinal(j), isOver(j))
+		}
+	}
+}
+
+func TestCutoverNoticesLateWrites(t *testing.T) {
+	t.Parallel()
+	j, stopped := applyingJob(), time.Now()
+	j.Watch.Cutover = &client.Cutover{Stage: client.CutoverDraining, StoppedAt: &stopped}
+	for after, want := range map[time.Duration]bool{time.Second: false, time.Minute: true} {
+		j.Watch.LastChangeAt = new(stopped.Add(after))
+		if got := cutoverObstacle(j); strings.Contains(got, "still be arriving") != want {
+			t.Errorf("cutoverObstacle(change after %v) = %q, want a remark on writes: %v", after, got, want)
+		}
+	}
+}
+
+func TestCutoverWithoutEventsIgnoresTheGap(t *testing.T) {
+	t.Parallel()
+	j := applyingJob()
+	j.Watch.State, j.Watch.Gap = client.WatchPolling, &client.Gap{}
+	if got := lagObstacle(j, time.Second); got != "" {
+		t.Errorf("lagObstacle(polling job) = %q, want none", got)
+	}
+}
