@@ -109,7 +109,7 @@ func (f *feed) scan(ctx context.Context, name string) (subdirs []string, err err
 
 // watch adds the watch for an open directory. It returns fs.ErrNotExist if the name is outdated.
 func (f *feed) watch(name string, id inode, dir *os.File) error {
-	if err := f.evict(name, id); err != nil {
+	if err := f.evict(name, id, dir); err != nil {
 		return err
 	}
 	parent := f.dirs[filepath.Dir(name)]
@@ -144,10 +144,11 @@ func (f *feed) watch(name string, id inode, dir *os.File) error {
 
 // evict forgets the directories that had a name or an inode before a move whose event is still
 // queued. An inode has only one watch, which would keep its old name and be removed by that event.
-func (f *feed) evict(name string, id inode) error {
+func (f *feed) evict(name string, id inode, dir *os.File) error {
 	if old := f.byInode[id]; old != nil && old.name != name {
-		if f.leadsTo(old.name, id) && f.leadsTo(name, id) {
-			return fmt.Errorf("%.200q and %.200q are the same directory, which inotify reports under only one name", old.name, name)
+		if f.mountedTwice(old, dir) {
+			return UnavailableError(fmt.Sprintf("%.200q and %.200q are the same directory, "+
+				"which inotify reports under only one name", old.name, name))
 		}
 		f.forget(old, true)
 	}
@@ -155,6 +156,16 @@ func (f *feed) evict(name string, id inode) error {
 		f.forget(old, true)
 	}
 	return nil
+}
+
+// mountedTwice reports whether a watched directory is still in place, and dir is another mount of it.
+func (f *feed) mountedTwice(d *directory, dir *os.File) bool {
+	first, err := f.openDir(d.name)
+	if err != nil {
+		return false
+	}
+	defer first.Close()
+	return f.leadsTo(d.name, d.inode) && mountinfo.IDOf(first) != mountinfo.IDOf(dir)
 }
 
 func (f *feed) leadsTo(name string, id inode) bool {

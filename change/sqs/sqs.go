@@ -28,6 +28,8 @@ const (
 	batchSize  = 10   // SQS's limit on the messages in one request
 	maxWaiting = 4000 // messages that wait for the next flush
 	pollWait   = 2 * time.Second
+	// flushDelay lets messages share a flush, which costs a Raft commit.
+	flushDelay = 300 * time.Millisecond
 	// quietTime is how long the queue must have been without a backlog and without changes for the
 	// job before the feed has caught up. Other prefixes may keep it from ever being empty.
 	quietTime = time.Second
@@ -176,6 +178,11 @@ func (f *feed) acknowledge(ctx context.Context) error {
 		select {
 		case first := <-f.receipts:
 			receipts = append(receipts, first)
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		select {
+		case <-time.After(flushDelay):
 		case <-ctx.Done():
 			return ctx.Err()
 		}

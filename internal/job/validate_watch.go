@@ -29,6 +29,9 @@ func checkWatchedSource(job *conf.Job, source *Side) error {
 	case w.Enabled() && w.Queue != "" && !isS3:
 		key, needs = "watch.queue", "requires an S3 bucket"
 	default:
+		if err := checkRemoteQueue(source, w.Queue); err != nil {
+			return exitcode.UsageError(job.Fail("watch.queue", err.Error(), ""))
+		}
 		return nil
 	}
 	return exitcode.UsageError(job.Fail(key, fmt.Sprintf("%s as the source, but its scheme is %s", needs, scheme), ""))

@@ -85,17 +85,25 @@ func (s subscription) storeConfig(concurrency int) store.Config {
 	return cfg
 }
 
+// checkRemoteQueue rejects a queue that is foreign to the source's remote. The author of a job may
+// use a remote, but may not choose where its credentials are sent.
+func checkRemoteQueue(source *Side, url string) error {
+	if source.Remote == "" || url == "" || s3.SharesProvider(source.At, url) {
+		return nil
+	}
+	return fmt.Errorf("is on a server that must not receive the credentials of remote %s; "+
+		"give the source as a URL with its own credentials", source.Remote)
+}
+
 func (s subscription) followQueue(ctx context.Context, url string) error {
+	if err := checkRemoteQueue(s.source, url); err != nil { // The remote may have been edited.
+		return fmt.Errorf("watch.queue %w", err)
+	}
 	queue, err := s3.OpenQueue(ctx, s.storeConfig(sqs.Concurrency), url)
 	if err != nil {
 		return s.source.WrapError(err)
 	}
 	defer queue.Close()
-	// The author of a job may use a remote, but may not choose where its credentials are sent.
-	if s.source.Remote != "" && !queue.SharesProvider() {
-		return s.unavailable(ctx, fmt.Sprintf("refusing to send the credentials of remote %s to watch.queue, which is on another server; "+
-			"give the source as a URL with its own credentials", s.source.Remote))
-	}
 	return sqs.Follow(ctx, queue, s.scope, s.sink)
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -24,7 +23,6 @@ import (
 )
 
 const (
-	maxQueueURL       = 2048 // bytes
 	queueTimeout      = 15 * time.Second
 	visibilitySeconds = 60 // how long a received message is hidden before SQS delivers it again
 
@@ -47,23 +45,18 @@ func amazonQueueRegion(u *url.URL) string {
 	return cmp.Or(m[1], m[2], m[3], defaultRegion)
 }
 
-// ValidateQueue checks the URL of an SQS queue without I/O. The error does not quote the URL.
-func ValidateQueue(queueURL string) error {
-	_, err := parseQueue(queueURL)
-	return err
-}
-
-func parseQueue(text string) (*url.URL, error) {
-	u, err := url.Parse(text)
+// SharesProvider reports whether a queue is at a location's own endpoint, or both are at Amazon.
+func SharesProvider(l store.Location, queueURL string) bool {
+	opts, invalid := parseOptions(store.Location{Scheme: l.Scheme, Bucket: "bucket", Options: l.Options})
+	queue, err := url.Parse(queueURL)
 	switch {
-	case len(text) > maxQueueURL:
-		return nil, fmt.Errorf("the queue URL is longer than %d bytes", maxQueueURL)
-	case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || len(u.Path) < 2:
-		return nil, errors.New("invalid queue URL: expected https://sqs.REGION.amazonaws.com/ACCOUNT/NAME")
-	case u.User != nil || u.RawQuery != "" || u.Fragment != "":
-		return nil, errors.New("the queue URL must not contain credentials, a query or a fragment")
+	case invalid != nil || err != nil:
+		return false
+	case isAWS(opts.endpoint):
+		return amazonQueueRegion(queue) != ""
 	}
-	return u, nil
+	endpoint, err := url.Parse(opts.endpoint)
+	return err == nil && endpoint.Scheme == queue.Scheme && strings.EqualFold(endpoint.Host, queue.Host)
 }
 
 // Queue is an SQS queue that is accessed with the credentials and the connection settings of a
@@ -76,7 +69,7 @@ type Queue struct {
 
 // OpenQueue opens a queue for the store that cfg describes. It sends no requests.
 func OpenQueue(ctx context.Context, cfg store.Config, queueURL string) (*Queue, error) {
-	u, err := parseQueue(queueURL)
+	u, err := url.Parse(queueURL)
 	if err != nil {
 		return nil, &store.Error{Op: "open queue", Class: store.Misconfigured, Err: err}
 	}
@@ -95,15 +88,6 @@ func OpenQueue(ctx context.Context, cfg store.Config, queueURL string) (*Queue, 
 	}
 	q.api = sqs.New(options)
 	return q, nil
-}
-
-// SharesProvider reports whether the queue is at the store's own endpoint, or both are at Amazon.
-func (q *Queue) SharesProvider() bool {
-	if q.store.aws {
-		return amazonQueueRegion(q.url) != ""
-	}
-	endpoint, err := url.Parse(q.store.identity.endpoint)
-	return err == nil && endpoint.Scheme == q.url.Scheme && strings.EqualFold(endpoint.Host, q.url.Host)
 }
 
 // credentials returns the store's credentials. The machine's own tokens, and those of a role that it
