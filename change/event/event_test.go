@@ -143,3 +143,12 @@ func TestEveryKeySurvivesItsSendersEncoding(t *testing.T) {
 		}
 	})
 }
+
+func TestVersitygwsOverwrittenNamesAreTakenFromTheARN(t *testing.T) {
+	for arn, want := range map[string]string{"/photos/inside": "inside", "/photos": "in/pla", "/photos/": "in/pla"} {
+		body := records(`{"s3":{"bucket":{"name":"videos","arn":"arn:aws:s3:::` + arn + `"},"object":{"key":"in/pla"}}}`)
+		if got, _ := changesOf(t, Scope{Bucket: "photos"}, Versitygw, body); !slices.Equal(got, []change.Change{{Key: want}}) {
+			t.Errorf("changes in %s = %q, want %q", body, got, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package event
 
 import (
+	"cmp"
 	"encoding/json"
 	"strings"
 )
@@ -22,8 +23,22 @@ type document struct {
 
 // entity names an object in the formats of S3, EventBridge and OSS.
 type entity struct {
-	Bucket struct{ Name string }
+	Bucket struct{ Name, ARN string }
 	Object struct{ Key string }
+}
+
+// object returns the bucket and the key of an S3 record.
+//
+// versitygw 1.8 encodes both from a buffer that the next request may already have overwritten
+// (createEventSchema in s3event/event.go). Unlike other senders, it also puts a copy of the request's
+// path in the ARN. That has no key for DeleteObjects, whose keys are intact.
+func (e *entity) object() (bucket, key string) {
+	path, found := strings.CutPrefix(e.Bucket.ARN, "arn:aws:s3:::/")
+	if !found {
+		return e.Bucket.Name, e.Object.Key
+	}
+	bucket, key, _ = strings.Cut(path, "/")
+	return bucket, cmp.Or(key, e.Object.Key)
 }
 
 // entry is an element of Records or Events.
@@ -93,7 +108,8 @@ func parseEntries(array json.RawMessage, s3 encoding) (Message, error) {
 		case e.OSS != nil:
 			m.add(e.EventName, e.OSS.Bucket.Name, e.OSS.Object.Key, unknown)
 		default:
-			m.add(e.EventName, e.S3.Bucket.Name, e.S3.Object.Key, s3)
+			bucket, key := e.S3.object()
+			m.add(e.EventName, bucket, key, s3)
 		}
 	}
 	return m, nil

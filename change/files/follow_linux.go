@@ -66,15 +66,14 @@ func Follow(ctx context.Context, cfg Config, sink change.Sink) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var background sync.WaitGroup
+	defer background.Wait()
+	defer func() { _ = watcher.Close() }() // only releases the watches
 	background.Go(func() { receiveErrors(watcher, sink, cancel) })
 	f := &feed{
 		Config: cfg, sink: sink, root: root, watcher: watcher,
 		dirs: map[string]*directory{}, byInode: map[inode]*directory{}, pending: map[string]activity{},
 	}
-	err = f.run(ctx)
-	_ = watcher.Close() // only releases the watches
-	background.Wait()
-	cancel(err)
+	cancel(f.run(ctx))
 	return context.Cause(ctx)
 }
 

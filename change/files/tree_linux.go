@@ -114,6 +114,10 @@ func (f *feed) watch(name string, id inode, dir *os.File) error {
 	}
 	parent := f.dirs[filepath.Dir(name)]
 	switch {
+	case f.dirs[name] != nil:
+		// Adding a path twice makes fsnotify panic later if the path has come to lead to another
+		// watched directory. If the first watch is dead, the event that replaces it is queued.
+		return nil
 	case parent == nil && name != ".":
 		return fs.ErrNotExist
 	case len(f.dirs) >= maxDirectories:
@@ -127,11 +131,8 @@ func (f *feed) watch(name string, id inode, dir *os.File) error {
 	if err := f.watcher.Add(f.path(name)); err != nil {
 		return fmt.Errorf("watch %.200q: %w", name, err)
 	}
-	d := f.dirs[name]
-	if d == nil {
-		d = &directory{name: name, inode: id, children: map[*directory]struct{}{}}
-		f.dirs[name], f.byInode[id] = d, d
-	}
+	d := &directory{name: name, inode: id, children: map[*directory]struct{}{}}
+	f.dirs[name], f.byInode[id] = d, d
 	if name != "." {
 		parent.children[d] = struct{}{}
 	}
