@@ -82,7 +82,7 @@ func (a *Env) resolveSides(ctx context.Context, job *conf.Job, credentials Crede
 		}
 	}
 	if err == nil {
-		err = a.checkQueue(ctx, job, ends.Source)
+		err = checkQueue(job, ends.Source)
 	}
 	if warn && err == nil {
 		a.noteUploadAges(job, ends.Source)

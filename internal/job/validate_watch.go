@@ -1,7 +1,6 @@
 package job
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -29,9 +28,6 @@ func checkWatchedSource(job *conf.Job, source *Side) error {
 	case w.Enabled() && w.Queue != "" && !isS3:
 		key, needs = "watch.queue", "requires an S3 bucket"
 	default:
-		if err := checkRemoteQueue(source, w.Queue); err != nil {
-			return exitcode.UsageError(job.Fail("watch.queue", err.Error(), ""))
-		}
 		return nil
 	}
 	return exitcode.UsageError(job.Fail(key, fmt.Sprintf("%s as the source, but its scheme is %s", needs, scheme), ""))
@@ -39,20 +35,11 @@ func checkWatchedSource(job *conf.Job, source *Side) error {
 
 // checkQueue rejects a queue that would receive a remote's credentials although it is on another
 // server. It sends no requests. The subscription checks again, because the remote can be edited.
-func (a *Env) checkQueue(ctx context.Context, job *conf.Job, source *Side) error {
-	if !job.Watch.Enabled() || job.Watch.Queue == "" || source.Remote == "" {
-		return nil
+func checkQueue(job *conf.Job, source *Side) error {
+	if err := checkRemoteQueue(source, job.Watch.Queue); err != nil && job.Watch.Enabled() {
+		return exitcode.UsageError(job.Fail("watch.queue", err.Error(), ""))
 	}
-	queue, err := s3.OpenQueue(ctx, subscription{env: a, source: source}.storeConfig(1), job.Watch.Queue)
-	if err != nil {
-		return nil // The node that subscribes reports the error, if it has the same one.
-	}
-	defer queue.Close()
-	if queue.SharesProvider() {
-		return nil
-	}
-	return exitcode.UsageError(job.Fail("watch.queue", "is on another server, which must not receive the credentials of remote "+
-		source.Remote+"; give the source as a URL with its own credentials", ""))
+	return nil
 }
 
 // EditableWhileRunning reports whether an edit that results in spec may change key during a pass.

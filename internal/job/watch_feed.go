@@ -91,7 +91,7 @@ func checkRemoteQueue(source *Side, url string) error {
 	if source.Remote == "" || url == "" || s3.SharesProvider(source.At, url) {
 		return nil
 	}
-	return fmt.Errorf("is on a server that must not receive the credentials of remote %s; "+
+	return fmt.Errorf("is on another server, which must not receive the credentials of remote %s; "+
 		"give the source as a URL with its own credentials", source.Remote)
 }
 
