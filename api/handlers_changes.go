@@ -122,7 +122,7 @@ func changesOf(scope event.Scope, keys []string) (changes []change.Change) {
 }
 
 // addEvent serves the webhook. It acknowledges a message that can never be used, because some
-// senders would retry it forever and hold back the messages behind it.
+// senders would retry it forever and delay the messages behind it.
 func (h *changeHandlers) addEvent(ctx context.Context, in *request) (*response, error) {
 	job, err := h.target(ctx, in.PathValue("id"), in.caller)
 	if err != nil {

@@ -88,6 +88,7 @@ func TestPutToken(t *testing.T) {
 		"long name":     func(c *PutToken) { c.Name = strings.Repeat("n", maxSetting+1) },
 		"no role":       func(c *PutToken) { c.Role = "" },
 		"other role":    func(c *PutToken) { c.Role = "root" },
+		"no job":        func(c *PutToken) { c.Role = EventSender },
 		"no hash":       func(c *PutToken) { c.Hash = nil },
 		"short hash":    func(c *PutToken) { c.Hash = c.Hash[1:] },
 		"negative life": func(c *PutToken) { c.Lifetime = -1 },

@@ -69,7 +69,7 @@ func everyCommand() []Command {
 		FixPlaces{Job: "j", Nonce: testNonce, Pass: 1, Source: []byte(`{"a":1}`), Destination: []byte(`{"b":2}`), List: []byte(`{"c":3}`), Moved: true,
 			Node: "n"},
 		ShareParts{Task: 1, Epoch: 2, Key: []byte("k"), First: 3, End: 4, Size: 5, Back: true},
-		PutToken{ID: "i", Name: "n", Role: Viewer, Hash: digest(1), Lifetime: 2, At: 3},
+		PutToken{ID: "i", Name: "n", Role: Viewer, Hash: digest(1), Lifetime: 2, At: 3, Job: "j", Nonce: testNonce},
 		RemoveToken{ID: "i"},
 		SwitchKey{From: "a", To: "b", At: 1},
 		ResealJob{Job: "j", Nonce: testNonce, Values: []Resealed{{Destination: true, Field: "f", Was: digest(1), Sealed: digest(2)}}},

@@ -65,7 +65,7 @@ func (co *cutover) advance(ctx context.Context, step string, reached func(*clien
 		return err
 	}
 	if c := co.job.Watch.Cutover; c != nil && !reached(c) && before.State == fsm.Failed {
-		// The job repeats the pass by itself too, and may just have started it.
+		// The job repeats the pass automatically too, and may just have started it.
 		if _, err := co.client.Run(ctx, co.id); err != nil && !hasCode(err, client.CodeJobState) && !isTransient(err) {
 			return err
 		}
