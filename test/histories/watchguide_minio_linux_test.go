@@ -9,5 +9,7 @@ import (
 )
 
 func TestGuideWatchesMinIO(t *testing.T) {
-	watchServer(t, servers.StartMinIO(t), "in sync").interrupt(0)
+	e := watchServer(t, servers.StartMinIO(t), "in sync")
+	e.awaitText("in sync; changes") // The new bucket has opened a gap.
+	e.interrupt(0)
 }

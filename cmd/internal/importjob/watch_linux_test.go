@@ -216,13 +216,14 @@ func TestWatchKeepsCredentialsFromOtherQueues(t *testing.T) {
 	t.Parallel()
 	n := treetest.StartNode(t)
 	server, queue := "http://"+treetest.ClosedPort(t), "watch.queue=http://"+treetest.ClosedPort(t)+"/1/events"
-	n.Env["KEY"] = "not-a-real-key"
-	n.Run(exitcode.OK, "ctl", "remote", "add", "old", "--endpoint", server, "--access-key", "env:KEY", "--secret-key", "env:KEY")
+	n.Write("../key", "not-a-real-key")
+	key := "file:" + filepath.Join(n.Dir, "key")
+	n.Run(exitcode.OK, "ctl", "remote", "add", "old", "--endpoint", server, "--access-key", key, "--secret-key", key)
 	_, stderr := n.Run(exitcode.Usage, "ctl", "add", "old:bucket/", n.Dst, "--set", queue)
 	output.Contains(t, "error", stderr, "credentials of remote old")
 
 	n.Run(exitcode.OK, "ctl", "add", "s3://bucket/?endpoint="+server, n.Dst, "--id", "j",
-		"--set", "source.access_key=env:KEY", "--set", "source.secret_key=env:KEY")
+		"--set", "source.access_key="+key, "--set", "source.secret_key="+key)
 	_, stderr = n.Run(exitcode.Usage, "ctl", "edit", "j", "--set", queue)
 	output.Contains(t, "error", stderr, "because watch.queue changes")
 }
