@@ -15,7 +15,7 @@ func commandImports() map[string][]string {
 		"internal/snapshot": nil,
 		// The client asks nodes. What needs the engine on this machine is handed to it as a ctl.Local.
 		"cmd/internal/ctl": {
-			"api", "api/client", "api/settings", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
+			"api", "api/client", "api/settings", "change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
 			"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/process", "internal/snapshot", "internal/tick",
 			"internal/job/audit", "internal/job/export", "internal/job/report", "internal/remote", "internal/remote/probe",
 		},
