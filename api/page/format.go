@@ -150,15 +150,15 @@ type translations map[string]string
 
 // readTranslations parses zh.tsv. Each line has the English text, a tab, and the Chinese text.
 func readTranslations() (translations, error) {
-	text, err := site.ReadFile("site/zh.tsv")
+	text, err := readTranslationFiles()
 	if err != nil {
 		return nil, err
 	}
 	w := translations{}
 	for line := range strings.Lines(string(text)) {
 		from, to, ok := strings.Cut(strings.TrimSpace(line), "\t")
-		if !ok || w[from] != "" {
-			return nil, fmt.Errorf("zh.tsv: %q has a missing or duplicate translation", line)
+		if !ok {
+			return nil, fmt.Errorf("zh.tsv: %q has no translation", line)
 		}
 		w[from] = to
 	}

@@ -3,9 +3,7 @@ package page
 import (
 	"bytes"
 	"compress/gzip"
-	"crypto/sha256"
 	"embed"
-	"encoding/hex"
 	"errors"
 	"html/template"
 	"log/slog"
@@ -66,18 +64,22 @@ func New(cfg Config) (*Page, error) {
 	}
 	for path, media := range map[string]string{"/page/style.css": "text/css; charset=utf-8",
 		"/page/script.js": "text/javascript; charset=utf-8", "/page/icon.svg": "image/svg+xml"} {
-		text, err := site.ReadFile("site" + strings.TrimPrefix(path, "/page"))
+		p.files[path], err = readAsset(strings.TrimPrefix(path, "/page/"), media)
 		if err != nil {
 			return nil, err
 		}
-		sum := sha256.Sum256(text)
-		p.files[path] = file{media, `"` + hex.EncodeToString(sum[:8]) + `"`, text}
 		p.mux.HandleFunc("GET "+path, p.sendFile)
 	}
 	for pattern, v := range views() {
 		p.mux.HandleFunc("GET "+pattern, p.show(v))
 		if v.change != nil {
 			p.mux.HandleFunc("POST "+pattern, p.change(v))
+		}
+	}
+	for _, s := range screens() {
+		p.mux.HandleFunc("GET "+s.pattern, p.serveScreen(s))
+		if s.post != nil {
+			p.mux.HandleFunc("POST "+s.pattern, p.serveScreen(s))
 		}
 	}
 	p.mux.HandleFunc("GET /open", p.open)
@@ -132,7 +134,11 @@ type layoutData struct {
 	Others            []string // web UI addresses of other nodes
 	Back              string   // where to redirect after signing in
 	Link              bool     // the script reads a sign-in code from the URL
+	Static            bool     // the script does not refresh the page
 }
+
+// Under reports whether the page is at path or below it.
+func (l *layoutData) Under(path string) bool { return strings.HasPrefix(l.Here+"/", path+"/") }
 
 // notice is a message that shows the result of a user's action.
 type notice struct {
@@ -150,6 +156,10 @@ func (p *Page) render(lang, name string, data any) ([]byte, error) {
 
 // sendPage renders the layout template and sends the result.
 func (p *Page) sendPage(w http.ResponseWriter, r *http.Request, status int, l *layoutData) {
+	// Only known messages are shown, so that a link cannot put its own text on the page.
+	if done := r.URL.Query().Get(noteField); l.Notice == nil && l.Who != nil && p.translations[done] != "" {
+		l.Notice = &notice{Text: p.translations.translate(l.Lang, done)}
+	}
 	text, err := p.render(l.Lang, "page.html", l)
 	if err != nil {
 		p.cfg.Logger.Error("failed to render page", "path", r.URL.Path, "error", err)

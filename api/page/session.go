@@ -164,13 +164,18 @@ func hostname(host string) string {
 // needed because the browser also sends the cookie with forms from other ports on the same host. If
 // it returns false, it has written an error response.
 func (p *Page) parseSameOriginForm(w http.ResponseWriter, r *http.Request) bool {
+	return p.parseForm(w, r, maxForm)
+}
+
+// parseForm is parseSameOriginForm with a limit in bytes.
+func (p *Page) parseForm(w http.ResponseWriter, r *http.Request, limit int64) bool {
 	origin, err := url.Parse(r.Header.Get("Origin"))
 	site := r.Header.Get("Sec-Fetch-Site")
 	if err != nil || origin.Host == "" || !strings.EqualFold(origin.Host, r.Host) || r.TLS != nil && origin.Scheme != "https" || site != "" && site != "same-origin" {
 		http.Error(w, "cross-origin form submissions are not allowed", http.StatusForbidden)
 		return false
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, maxForm)
+	r.Body = http.MaxBytesReader(w, r.Body, limit)
 	if err := r.ParseForm(); err != nil {
 		http.Error(w, "invalid form data", http.StatusBadRequest)
 		return false

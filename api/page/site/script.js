@@ -42,6 +42,8 @@
   });
   addEventListener("pageshow", () => document.querySelectorAll("[data-sent]").forEach((f) => delete f.dataset.sent));
 
+  if ("static" in live.dataset) return;
+
   // Do not update a form that the user has started to fill in.
   live.addEventListener("input", (e) => e.target.form?.classList.add("begun"));
 
