@@ -31,9 +31,9 @@ type Listing struct {
 	// until it gets past them.
 	Skips bool
 	// Fetch gets one page with at most the given number of keys. It continues from token or, if
-	// that is empty, starts after the given full key.
+	// that is empty, starts after the given full key. The lister takes ownership of the page.
 	Fetch func(ctx context.Context, token, after string, keys int) (*Page, error)
-	// Object converts an entry to a store.Object, given its relative key.
+	// Object converts an entry to a store.Object, given its relative key. It must not retain e.
 	Object func(key string, e *Entry) (store.Object, error)
 	// Wrap classifies the listing's errors.
 	Wrap func(ctx context.Context, err error) error
@@ -162,11 +162,12 @@ func (l *lister) Next(ctx context.Context) ([]store.Object, error) {
 		if !l.ended && l.opts.Page == 0 { // a caller that sets Page usually needs only the first page
 			l.start(ctx)
 		}
-		if len(objects) > 0 {
-			return l.takePage(objects), nil
-		}
 		if len(page.Entries) == 0 {
 			empty++
+		}
+		page.recycle()
+		if len(objects) > 0 {
+			return l.takePage(objects), nil
 		}
 	}
 	l.stop()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -25,6 +26,28 @@ type Page struct {
 	// requested.
 	First   bool    `xml:"-"`
 	Entries []Entry `xml:"Contents"`
+}
+
+// entryArrays holds the arrays of recycled pages. Their entries are zero.
+var entryArrays = sync.Pool{New: func() any { return new([usualPage]Entry) }}
+
+// newEntries returns an empty slice for about n entries.
+func newEntries(n int) []Entry {
+	if n < usualPage/2 {
+		return make([]Entry, 0, n)
+	}
+	return entryArrays.Get().(*[usualPage]Entry)[:0]
+}
+
+// recycle removes the page's entries and lets another page use their memory. Strings that were
+// copied from them remain valid.
+func (p *Page) recycle() {
+	if cap(p.Entries) == usualPage {
+		all := p.Entries[:usualPage]
+		clear(all)
+		entryArrays.Put((*[usualPage]Entry)(all))
+	}
+	p.Entries = nil
 }
 
 // NextMarker returns the marker for the next page of a V1 listing, which is the greater of the
@@ -69,6 +92,9 @@ func (e *Entry) Bytes() (int64, error) {
 // Written parses the entry's modification time. It returns the zero time if that is missing or
 // invalid.
 func (e *Entry) Written() time.Time {
+	if t, ok := parseUsualTime(e.Modified); ok {
+		return t
+	}
 	t, err := time.Parse(time.RFC3339Nano, e.Modified)
 	if err != nil {
 		return time.Time{}
@@ -111,7 +137,7 @@ func (p *Page) field(x *Scanner, e Element) error {
 		return x.Text(e, &p.Marker)
 	case "Contents":
 		if p.Entries == nil {
-			p.Entries = make([]Entry, 0, min(usualPage, x.Left()/usualEntry+1))
+			p.Entries = newEntries(x.Left()/usualEntry + 1)
 		}
 		p.Entries = append(p.Entries, Entry{})
 		entry := &p.Entries[len(p.Entries)-1]
