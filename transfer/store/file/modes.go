@@ -60,8 +60,8 @@ func (d *disk) permissions(key string) (perm fs.FileMode, ok bool) {
 }
 
 // createFile creates an empty file that only its owner can open, and returns the permissions to
-// apply when the file is complete.
-func (d *disk) createFile(dir folder, name, key string) (*os.File, fs.FileMode, error) {
+// apply when the file is complete. The argument replaces is true if it may replace an existing file.
+func (d *disk) createFile(dir folder, name, key string, replaces bool) (*os.File, fs.FileMode, error) {
 	if perm, known := d.permissions(key); known {
 		f, err := dir.create(name, privateFile)
 		return f, perm, err
@@ -70,7 +70,10 @@ func (d *disk) createFile(dir folder, name, key string) (*os.File, fs.FileMode, 
 	if err != nil {
 		return nil, 0, err
 	}
-	return f, perm & replacedPermissions(dir.Root, key), nil
+	if replaces {
+		perm &= replacedPermissions(dir.Root, key)
+	}
+	return f, perm, nil
 }
 
 // permKnown marks the value in folder.newPerm as set.

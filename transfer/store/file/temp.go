@@ -27,10 +27,11 @@ type tempFile struct {
 }
 
 // createTemp creates an empty temporary file for key, along with any missing parent directories.
-func (d *disk) createTemp(op, key string, task uint64) (*tempFile, error) {
+// If replaces is false, the file must be committed with the Absent condition.
+func (d *disk) createTemp(op, key string, task uint64, replaces bool) (*tempFile, error) {
 	var perm fs.FileMode
 	t, err := d.newTemp(op, key, task, func(dir folder, name string) (f *os.File, err error) {
-		f, perm, err = d.createFile(dir, name, key)
+		f, perm, err = d.createFile(dir, name, key, replaces)
 		return f, err
 	})
 	if err == nil {

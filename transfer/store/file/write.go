@@ -56,7 +56,7 @@ func (d *disk) Put(ctx context.Context, key string, body store.Body, opts store.
 }
 
 func (d *disk) putFile(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
-	t, err := d.createTemp("put", key, opts.Task)
+	t, err := d.createTemp("put", key, opts.Task, !opts.Condition.Absent)
 	if err != nil {
 		return store.Object{}, err
 	}

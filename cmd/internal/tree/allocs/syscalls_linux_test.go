@@ -41,7 +41,7 @@ func TestSystemCallsPerFile(t *testing.T) {
 		args  func(n int) []string
 	}{
 		{"disk to disk", 26, func(n int) []string { return []string{files(t, n), t.TempDir()} }},
-		{"S3 to disk", 11, func(n int) []string {
+		{"S3 to disk", 10, func(n int) []string {
 			return []string{fmt.Sprintf("s3://syn%d-%d/%s", n, objectSize, server), t.TempDir()}
 		}},
 		{"disk to S3", 11, func(n int) []string { return []string{files(t, n), fmt.Sprintf("s3://put/%d/%s", n, server)} }},
