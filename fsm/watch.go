@@ -233,8 +233,10 @@ func (j *Job) feedEpoch() uint64 {
 // feedConfig returns the value of Feed.Config for the job's current spec.
 func (j *Job) feedConfig() string {
 	fields := objectOf(j.Spec)
+	deletes := objectOf(fields["delete"])
 	sum := sha256.Sum256(slices.Concat(
-		fields["source"], fields["buckets"], objectOf(fields["delete"])["mode"], []byte(j.Limits.Watch.Source+" "+j.Limits.Watch.Queue),
+		fields["source"], fields["buckets"], fields["filter"], deletes["mode"], deletes["excluded"],
+		[]byte(j.Limits.Watch.Source+" "+j.Limits.Watch.Queue),
 	))
 	return hex.EncodeToString(sum[:8])
 }

@@ -12,6 +12,8 @@ type Scope struct {
 	Prefix string // "" or ending in "/"
 	// Selects reports whether a job over all buckets copies a bucket. It is nil for other jobs.
 	Selects func(bucket string) bool
+	// Ignores reports whether changes to a key, relative to Prefix, do not concern the job. It may be nil.
+	Ignores func(key string) bool
 }
 
 // HasBucket reports whether the job copies from a bucket.
@@ -44,7 +46,7 @@ func (s Scope) Changes(m Message) (changes []change.Change, dropped int64) {
 			switch {
 			case len(key) > change.MaxKey:
 				dropped++
-			case inside && key != "":
+			case inside && key != "" && (s.Ignores == nil || !s.Ignores(key)):
 				changes = append(changes, change.Change{Bucket: bucket, Key: key})
 			}
 		}

@@ -26,7 +26,7 @@ func (f *feed) touch(ctx context.Context, name string) error {
 		return nil
 	}
 	a, known := f.pending[name]
-	if !known && f.Guard.Covers(f.path(name)) != nil {
+	if !known && (f.Ignores != nil && f.Ignores(f.key(name)) || f.Guard.Covers(f.path(name)) != nil) {
 		return nil
 	}
 	a.last = time.Now()
@@ -57,10 +57,7 @@ func (f *feed) release(ctx context.Context, quiet time.Duration) error {
 			continue
 		}
 		delete(f.pending, name)
-		key := name
-		if f.Location.Options.Get("names") == "escape" {
-			key = escape.Key(name)
-		}
+		key := f.key(name)
 		switch {
 		case len(key) > change.MaxKey:
 			f.sink.Dropped(1)
@@ -72,6 +69,13 @@ func (f *feed) release(ctx context.Context, quiet time.Duration) error {
 		return nil
 	}
 	return f.sink.Add(ctx, changes...)
+}
+
+func (f *feed) key(name string) string {
+	if f.Location.Options.Get("names") == "escape" {
+		return escape.Key(name)
+	}
+	return name
 }
 
 func (f *feed) emptyOrGone(name string) bool {

@@ -13,6 +13,8 @@ type Config struct {
 	Guard    *store.Guard   // excludes the paths that jobs may not access; may be nil
 	// Deletes is set if the job must learn of the files that leave with a moved directory.
 	Deletes bool
+	// Ignores reports whether changes to a key do not concern the job. It may be nil.
+	Ignores func(key string) bool
 }
 
 // UnavailableError explains why a directory has no usable events. A retry does not help.

@@ -37,7 +37,7 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 	if err != nil {
 		return err
 	}
-	s := subscription{env: a, job: j, source: sides.Source, scope: eventScope(sides, spec.Buckets), sink: sink}
+	s := subscription{env: a, job: j, source: sides.Source, scope: eventScope(sides, &spec), sink: sink}
 	watch, at := j.Limits.Watch, s.source.At
 	switch {
 	case watch.Source == fsm.WatchPoll:
@@ -71,7 +71,7 @@ func (s subscription) awaitWebhook(ctx context.Context) error {
 }
 
 func (s subscription) followFiles(ctx context.Context, deletes bool) error {
-	err := files.Follow(ctx, files.Config{Location: s.source.At, Guard: s.env.Own, Deletes: deletes}, s.sink)
+	err := files.Follow(ctx, files.Config{Location: s.source.At, Guard: s.env.Own, Deletes: deletes, Ignores: s.scope.Ignores}, s.sink)
 	if reason, ok := errors.AsType[files.UnavailableError](err); ok {
 		return s.unavailable(ctx, reason.Error())
 	}

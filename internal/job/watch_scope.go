@@ -25,10 +25,21 @@ func EventScope(j *fsm.Job) (event.Scope, error) {
 	if err != nil {
 		return event.Scope{}, err
 	}
-	return eventScope(sides, spec.Buckets), nil
+	return eventScope(sides, &spec), nil
 }
 
-func eventScope(sides Sides, buckets fsm.BucketsSpec) event.Scope {
+// eventScope leaves out the keys that the job's patterns exclude. Writes to them may continue during
+// a cutover, and must not keep it from draining.
+func eventScope(sides Sides, spec *fsm.Spec) event.Scope {
+	scope := bucketScope(sides, spec.Buckets)
+	if !spec.Delete.Excluded {
+		patterns := filterOf(spec.Filter)
+		scope.Ignores = func(key string) bool { return !strings.HasSuffix(key, "/") && patterns.SkipsKey(key) }
+	}
+	return scope
+}
+
+func bucketScope(sides Sides, buckets fsm.BucketsSpec) event.Scope {
 	at := sides.Source.At
 	if at.Bucket != "" {
 		return event.Scope{Bucket: at.Bucket, Prefix: wire.Folder(at.Path)}
