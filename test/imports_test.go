@@ -179,7 +179,7 @@ func mayImport() []importRule {
 		{"api", []string{
 			"fsm", "placement", "schedule", "scheduler", "scheduler/protocol", "notify", "throughput", "suggest", "api",
 			"api/client", "api/settings", "api/internal/auth", "api/internal/openapi", "api/internal/ratelimit", "api/internal/wire",
-			"change", "change/event", "scheduler/follow",
+			"change", "change/event", "scheduler/follow", "internal/helptext",
 		}},
 		{"metrics", []string{
 			"cluster", "cluster/spool", "fsm", "scheduler", "scheduler/outbox", "transfer", "transfer/breaker",
