@@ -24,7 +24,7 @@ API_BASE := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4
 TEST    := env -u AWS_CA_BUNDLE go run ./tools/times -file $(TIMES) -- -vet=off
 # These tests run the program as child processes. The race detector would only slow them down, and
 # other packages already test the same code with it. make race runs them with the race detector.
-DRIVERS := ./test/chaos ./test/cluster ./test/deploy ./test/e2e ./test/histories ./test/install ./test/matrix ./test/oracle/buckets ./test/oracle/play ./test/rclone ./test/released
+DRIVERS := ./test/chaos ./test/cluster ./test/deploy ./test/e2e ./test/histories ./test/install ./test/matrix ./test/oracle/buckets ./test/oracle/play ./test/rclone ./test/released ./test/watch
 # Packages that start no goroutines, and CPU-bound tests named TestHeavy..., most of which run in
 # simulated time. The race detector would make them up to 30 times slower.
 SERIAL  := ./cmd/internal/tree/allocs ./conf/... ./fsm ./notify ./tally ./transfer/listformat
@@ -39,7 +39,7 @@ HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 tool_build = go -C $(1) build -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
 
 .DEFAULT_GOAL := help
-.PHONY: help build man docs packages demo test quick chaos clusters limits oracle swarm soak planted conformance live race minio lint bench figures released tools clean go-check cross apidiff sdks
+.PHONY: help build man docs packages demo test quick chaos clusters limits oracle swarm soak watch planted conformance live race minio moto lint bench figures released tools clean go-check cross apidiff sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -116,6 +116,11 @@ swarm: go-check ## simulate a year of membership changes, and a cluster of NODES
 soak: build ## copy OBJECTS synthetic objects (default 10000000) with three nodes, and report memory and throughput
 	SOAK_OBJECTS=$(or $(OBJECTS),10000000) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags figures -count 1 -v -timeout 0 -run TestSoak ./test/cluster
 
+watch: build $(TOOLS)/minio ## measure continuous sync from MinIO with WATCH_OBJECTS (default 200000) and 200 changes per second for WATCH_MINUTES (default 30)
+	scratch=$$(go run ./tools/scratch) && trap 'rm -rf "$$scratch"' EXIT && \
+	  BRIGADE_SCRATCH=$$scratch BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) \
+	  go test -tags minio,figures -count 1 -v -timeout 0 -run TestFigureWatch ./test/watch
+
 planted: go-check $(TOOLS)/versitygw ## plant BUGS (default: all) and check that the tests find each within ten minutes; needs root
 	go run ./tools/planted -seed $(or $(SEED),1) $(BUGS)
 
@@ -128,7 +133,10 @@ live: go-check ## run the conformance suite against real buckets set in BRIGADE_
 	go test -tags live -count 1 -timeout 1h -run TestLive -v ./test/matrix
 
 minio: build $(TOOLS)/minio $(TOOLS)/versitygw ## test the S3 provider and whole-server copies against MinIO, which takes too long to build for make test
-	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags minio -count 1 -p 1 -timeout 20m -run MinIO -v ./transfer ./transfer/store/s3 ./transfer/versions ./test/e2e ./test/histories ./cmd/internal/ctl ./test/account ./test/oracle/buckets ./test/cluster
+	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags minio -count 1 -p 1 -timeout 20m -run MinIO -v ./transfer ./transfer/store/s3 ./transfer/versions ./test/e2e ./test/histories ./cmd/internal/ctl ./test/account ./test/oracle/buckets ./test/cluster ./test/feeds ./test/watch
+
+moto: go-check ## test SQS events against moto; needs moto_server on PATH or in BRIGADE_MOTO
+	go test -tags moto -count 1 -run Moto -v ./test/feeds
 
 lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## check formatting, vet, linters, go.mod, Go API compatibility and cross-compilation
 	@bad=$$(git ls-files '*.go' | xargs -r gofmt -l); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }

@@ -47,3 +47,7 @@ func Measure(t testing.TB, attempt func() error) {
 
 // Patience scales a timeout that suits an idle machine to the current load.
 func Patience(within time.Duration) time.Duration { return time.Duration(float64(within) * Times()) }
+
+// ClockError returns how far load may distort the program's measurement of a store's clock. A test
+// waits that long between two writes whose order the program must derive from their times.
+func ClockError() time.Duration { return Patience(500 * time.Millisecond) }

@@ -100,11 +100,13 @@ func run(t *testing.T, p *plan) {
 		w.jobs = append(w.jobs, j)
 		operate(&owners, func(ctx context.Context) error { return j.live(ctx, t) })
 	}
-	if !p.old { // The release cannot preserve links, directories or histories.
+	if !p.old { // The release cannot preserve links, directories or histories, or follow changes.
 		tree := newTreeJob(t, w)
 		operate(&owners, func(ctx context.Context) error { return tree.live(ctx, t) })
 		histories := newHistoryJob(t, w)
 		operate(&owners, func(ctx context.Context) error { return histories.live(ctx, t) })
+		watch := newWatchJob(t, w)
+		operate(&owners, func(ctx context.Context) error { return watch.live(ctx, t) })
 	}
 	var judges []func(*testing.T)
 	if !p.old { // a deposed leader of the release refuses verbs by what it knew last

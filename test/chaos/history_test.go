@@ -204,19 +204,7 @@ func (j *historyJob) pass(ctx context.Context, t *testing.T) (*client.Job, error
 
 // report returns the verified report of a pass, or nil if it lacks records because nodes are away.
 func (j *historyJob) report(ctx context.Context, ended *client.Job) (*migration.Report, error) {
-	var complete bool
-	err := j.ask(ctx, j.rand, "the report is written", func(call context.Context, c *caller) (bool, error) {
-		state, err := c.StateHash(call)
-		if err != nil || state.Index < ended.Index {
-			return false, err
-		}
-		complete, err = c.writeReport(call, j.id, j.reportFile)
-		return err == nil, err
-	})
-	if err != nil {
-		return nil, err
-	}
-	v, err := j.verifyReport(ctx, j.id, j.reportFile, complete)
+	v, err := j.verifiedReport(ctx, ended)
 	if err != nil || v.Statement.Unread > 0 {
 		return nil, err
 	}

@@ -98,6 +98,23 @@ func (j *job) judgeReport(ctx context.Context, ended *client.Job, o *oracle.Outc
 	return errors.Join(err, invalid)
 }
 
+// verifiedReport writes the report of a pass to j.reportFile and verifies it. It may be incomplete.
+func (j *job) verifiedReport(ctx context.Context, ended *client.Job) (*verdict, error) {
+	var complete bool
+	err := j.ask(ctx, j.rand, "the report is written", func(call context.Context, c *caller) (bool, error) {
+		state, err := c.StateHash(call)
+		if err != nil || state.Index < ended.Index {
+			return false, err
+		}
+		complete, err = c.writeReport(call, j.id, j.reportFile)
+		return err == nil, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return j.verifyReport(ctx, j.id, j.reportFile, complete)
+}
+
 // check returns an error unless the report accounts for so many records and given-up ranges, and
 // warns its reader if and only if it lacks something.
 func (v *verdict) check(records, givenUp int64, mayLack bool) error {

@@ -65,7 +65,7 @@ func TestNoticesOfEveryKind(t *testing.T) {
 		do   func(*scene, *testing.T)
 	}{
 		{"test", (*scene).test}, {"jobs that end", (*scene).jobsEnd}, {"jobs that pause", (*scene).jobsPause}, {"job that stalls", (*scene).jobStalls},
-		{"nodes", (*scene).nodesComeAndGo}, {"disk", (*scene).diskFills}, {"leaders", (*scene).leadersChange},
+		{"job that lags", (*scene).jobLags}, {"nodes", (*scene).nodesComeAndGo}, {"disk", (*scene).diskFills}, {"leaders", (*scene).leadersChange},
 	} {
 		if !t.Run(part.name, func(t *testing.T) { part.do(s, t) }) {
 			return
@@ -173,6 +173,17 @@ func (s *scene) jobStalls(t *testing.T) {
 	s.wants(t, notify.JobStalled, "stuck", "is stalled")
 	stuck.proxy.Clear()
 	s.nodes[0].must(t, "ctl", "pause", stuck.id)
+}
+
+func (s *scene) jobLags(t *testing.T) {
+	behind, keys := s.another(t, "behind"), filepath.Join(t.TempDir(), "keys.txt")
+	if err := os.WriteFile(keys, []byte("changed\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s.nodes[0].must(t, "ctl", "add", behind.telling(t, 100, "watch: {source: webhook, max_lag: 1s}"))
+	s.nodes[0].must(t, "ctl", "pause", behind.id)
+	s.nodes[0].must(t, "ctl", "changes", behind.id, keys)
+	s.wants(t, notify.JobLagging, behind.id)
 }
 
 func (s *scene) nodesComeAndGo(t *testing.T) {

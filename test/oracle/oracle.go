@@ -35,6 +35,7 @@ const (
 	Rejects   Promise = "conflicting options are rejected, and nothing changes"
 	Keeps     Promise = "hard links and directory times are the same as at the source, if the job preserves them"
 	Stops     Promise = "a run copies at most as many objects as stop_after allows"
+	Follows   Promise = "a watching job gets in sync, and the destination then matches the selected part of the source"
 )
 
 // Breach is a violation of a promise.
@@ -172,7 +173,7 @@ func Judge(p *Pass) []Breach {
 func rank(p Promise) int {
 	return slices.Index([]Promise{
 		Arrives, Vanishes, Names, Ends, Clears, Saves, Reads, Cleans, Preserves, Rejects, Predicts, Stops, Keeps, Spares,
-		AddsUp, Shows,
+		Follows, AddsUp, Shows,
 	}, p)
 }
 

@@ -33,6 +33,7 @@ type S3Server struct {
 type S3Options struct {
 	Dir      string // directory for the buckets; "" means a temporary one
 	ReadOnly bool   // reject all writes
+	Webhook  string // URL that receives the events of all buckets; "" means none
 	// CertFile and KeyFile make the server use TLS. The methods that send requests then do not work.
 	CertFile, KeyFile string
 }
@@ -103,6 +104,9 @@ func (s *S3Server) start(path, iam, versions string, opts S3Options) error {
 	args := []string{"--port", addr, "--region", s.Region, "--health", "/healthz", "--quiet", "--keep-alive", "--iam-dir", iam}
 	if opts.ReadOnly {
 		args = append(args, "--readonly")
+	}
+	if opts.Webhook != "" {
+		args = append(args, "--event-webhook-url", opts.Webhook)
 	}
 	url := "http://" + addr
 	if opts.CertFile != "" {

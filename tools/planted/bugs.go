@@ -107,4 +107,11 @@ var bugs = []bug{
 		"writeOnce = r.writeMarker",
 		"writeOnce = r.writeMarker; if BUG && !v.Latest { return r.add(newEntry(record.EntryOmitted, v, nil)) }"},
 	{name: "marker-dropped", hunter: shortChaos},
+
+	{"gap-not-opened", cutovers, "fsm/watch.go",
+		"func (j *Job) openGap(reason string, since int64) {",
+		`func (j *Job) openGap(reason string, since int64) { if BUG && j.Pass > 0 && j.Watch.Cutover.Stage == "" { return }`},
+	{"switch-unprotected", cutovers, "fsm/apply_job.go",
+		"s.jobs[old.Root()].Cutover().Ready",
+		"s.jobs[old.Root()].Cutover().Ready; if BUG { job.ProtectSince = 0 }"},
 }

@@ -36,7 +36,7 @@ type hunter struct {
 
 var (
 	chaos     = hunter{"test/chaos", "TestChaos", "CHAOS_MINUTES=2 CHAOS_SEED=%d", regexp.MustCompile(`FINDING: .*\n.*`), 0}
-	sequences = hunter{"test/oracle/play", "TestSequences", "ORACLE_N=100 ORACLE_SEED=%d00", regexp.MustCompile(`.*\n +but .*`), 0}
+	sequences = hunter{"test/oracle/play", "TestSequences$", "ORACLE_N=100 ORACLE_SEED=%d00", regexp.MustCompile(`.*\n +but .*`), 0}
 
 	// powerLoss cuts the power at fixed moments, and so must find a bug in its first run.
 	powerLoss = hunter{chaos.pkg, "TestPowerLoss", "CHAOS_SEED=%d", chaos.finding, 1}
@@ -46,6 +46,8 @@ var (
 	bucketSequences = hunter{"test/oracle/buckets", sequences.test, "ORACLE_N=5 ORACLE_SEED=%d0", chaos.finding, 4}
 	// shortChaos suits a bug that the checks at the end of a run find, whatever its faults.
 	shortChaos = hunter{chaos.pkg, chaos.test, "CHAOS_SEED=%d", chaos.finding, 0}
+	// cutovers loses events at fixed moments, and so must find a bug in its first run.
+	cutovers = hunter{"test/watch", "TestCutover", "WATCH_SEED=%d", chaos.finding, 1}
 	// noHunter marks an additional patch for a bug that needs more than one.
 	noHunter hunter
 )

@@ -13,4 +13,5 @@ func TestMinIOSequences(t *testing.T) {
 	t.Run("to MinIO", func(t *testing.T) { playSeeds(t, minio, minio) })
 	t.Run("to versitygw", func(t *testing.T) { playSeeds(t, minio, versityGW) })
 	t.Run("from versitygw", func(t *testing.T) { playSeeds(t, versityGW, minio) })
+	t.Run("with watch", func(t *testing.T) { watchSeeds(t, minio, minio) })
 }

@@ -96,14 +96,19 @@ func (n *nodeRunner) await(kill <-chan struct{}, check func() error) bool {
 	}
 }
 
+// add starts the node and adds the job.
+func (n *nodeRunner) add(args []string) {
+	n.start()
+	n.await(nil, func() error { // fails until the node has become the leader
+		_, err := n.ctl(append([]string{"add", "--set", "retries=0"}, args...)...)
+		return err
+	})
+}
+
 func (n *nodeRunner) run(args []string, kill <-chan struct{}) *driver.Job {
 	switch {
 	case n.process == nil:
-		n.start()
-		n.await(nil, func() error { // fails until the node has become the leader
-			_, err := n.ctl(append([]string{"add", "--set", "retries=0"}, args...)...)
-			return err
-		})
+		n.add(args)
 	case !n.process.Running():
 		n.start()
 	default:

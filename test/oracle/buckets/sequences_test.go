@@ -35,15 +35,20 @@ var versityGW = server{start: servers.StartVersityGW}
 func TestSequences(t *testing.T) { playSeeds(t, versityGW, versityGW) }
 
 func playSeeds(t *testing.T, from, to server) {
+	forSeeds(t, usualSeeds, func(t *testing.T, seed uint64) { newWorld(t, draw(seed, from.minio), from, to).play() })
+}
+
+// forSeeds runs a subtest for each selected seed, which by default are 1 to usual.
+func forSeeds(t *testing.T, usual uint64, run func(t *testing.T, seed uint64)) {
 	first := uint64(1)
 	if os.Getenv("ORACLE_N") != "" {
 		first = uint64(time.Now().UnixNano())
 	}
 	first = number(t, "ORACLE_SEED", first)
-	for i := range number(t, "ORACLE_N", usualSeeds) {
+	for i := range number(t, "ORACLE_N", usual) {
 		t.Run(fmt.Sprint("seed=", first+i), func(t *testing.T) {
 			t.Parallel()
-			newWorld(t, first+i, from, to).play()
+			run(t, first+i)
 		})
 	}
 }

@@ -38,9 +38,9 @@ type world struct {
 	state    migration.Pass    // the latest pass
 }
 
-func newWorld(t *testing.T, seed uint64, from, to server) *world {
+func newWorld(t *testing.T, s sequence, from, to server) *world {
 	src, dst, dir := from.start(t), to.start(t), t.TempDir()
-	w := &world{sequence: draw(seed, from.minio), t: t, src: account.New(src), dst: account.New(dst), front: startFront(t, dst)}
+	w := &world{sequence: s, t: t, src: account.New(src), dst: account.New(dst), front: startFront(t, dst)}
 	w.state = migration.Pass{Job: w.job, Past: migration.Past{}, Foreign: map[string]bool{}, KeepsIDs: from.minio && to.minio}
 	w.urls = []string{
 		fmt.Sprintf("s3://%s?endpoint=%s&region=%s", w.job.Bucket, src.URL, src.Region),
@@ -54,7 +54,7 @@ func newWorld(t *testing.T, seed uint64, from, to server) *world {
 	}
 	must(t, w.src.Fill(t.Context(), w.plan))
 	for i := range w.plan.Buckets {
-		w.writers = append(w.writers, w.src.NewWriter(w.plan.Name(i), rand.New(rand.NewPCG(^seed, uint64(i)))))
+		w.writers = append(w.writers, w.src.NewWriter(w.plan.Name(i), rand.New(rand.NewPCG(^s.plan.Seed, uint64(i)))))
 		if w.create {
 			continue
 		}

@@ -224,6 +224,9 @@ func (w *world) description(id string) (text []byte, list string, err error) {
 	if list, err = w.writeList(); err != nil {
 		return nil, "", err
 	}
+	if w.Watch {
+		set("watch.source", w.watchSource())
+	}
 	if o.has(Delete) || o.has(Trash) {
 		set(Delete, "off")
 		set("delete.max_share", "100%")

@@ -51,14 +51,19 @@ const known = 60
 
 // TestSequences plays them; with ORACLE_SEED and ORACLE_N so many from that on.
 // With -failfast it stops at the first finding, and does not shrink it.
-func TestSequences(t *testing.T) {
+func TestSequences(t *testing.T) { playSeeds(t, play.Draw, known, atOnce) }
+
+// TestSequencesWithWatch is like TestSequences, for jobs that follow changes. Those mostly wait.
+func TestSequencesWithWatch(t *testing.T) { playSeeds(t, play.DrawWatch, 15, 2*atOnce) }
+
+func playSeeds(t *testing.T, draw func(seed uint64) *play.Sequence, usual uint64, concurrency int) {
 	first, n := number(t, "ORACLE_SEED", uint64(time.Now().UnixNano())), number(t, "ORACLE_N", 1)
 	var seeds []uint64
 	for i := range n {
 		seeds = append(seeds, first+i)
 	}
 	if os.Getenv("ORACLE_SEED")+os.Getenv("ORACLE_N") == "" {
-		for i := range uint64(known) {
+		for i := range usual {
 			seeds = append(seeds, i+1)
 		}
 	}
@@ -67,13 +72,14 @@ func TestSequences(t *testing.T) {
 	var next atomic.Int64
 	found := kinds{seeds: map[string][]uint64{}, known: map[string]bool{}}
 	var workers sync.WaitGroup
-	for range atOnce {
+	for range concurrency {
 		workers.Go(func() {
 			for i := int(next.Add(1)) - 1; i < len(seeds); i = int(next.Add(1)) - 1 {
 				if failFast && t.Failed() {
 					return
 				}
-				found.playOne(t, seeds[i], !failFast)
+				s := draw(seeds[i])
+				found.playOne(t, s, !failFast && !s.Watch) // Each finding of a watch takes a timeout.
 			}
 		})
 	}
@@ -96,14 +102,15 @@ func (k *kinds) tell(t *testing.T) {
 }
 
 // playOne plays the sequence of a seed. The first that breaks a promise between two kinds of stores is made shorter.
-func (k *kinds) playOne(t *testing.T, seed uint64, shrink bool) {
+func (k *kinds) playOne(t *testing.T, s *play.Sequence, shrink bool) {
+	seed := s.Seed
 	dir := filepath.Join(t.TempDir(), fmt.Sprint(seed))
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		t.Error(err)
 		return
 	}
 	defer os.RemoveAll(dir)
-	found := play.Play(play.Draw(seed), program, dir)
+	found := play.Play(s, program, dir)
 	if found == nil {
 		return
 	}

@@ -49,6 +49,10 @@ const (
 	Next    Deed = "next"    // like Run, but a node starts the job's next pass instead of redoing the job
 	Retry   Deed = "retry"   // a node retries the failed objects
 	Verify  Deed = "verify"  // a verify job compares the source and the destination
+
+	Follow        Deed = "follow"         // a watching job gets in sync
+	Cutover       Deed = "cutover"        // a watching job is cut over, and the destination is written to
+	StrictCutover Deed = "strict-cutover" // like Cutover, but the comparison precedes the switch
 )
 
 // Step is one event in a sequence.
@@ -108,6 +112,7 @@ func (s Step) String() string {
 var commands = map[Deed]string{
 	Run: "run", Next: "run the next pass", Restart: "start over (import --restart; rm, add)",
 	Retry: "ctl retry", Verify: "import --type verify",
+	Follow: "wait until the job is in sync", Cutover: "cut over", StrictCutover: "cut over with --strict",
 }
 
 var phrases = map[Deed]string{
@@ -142,6 +147,7 @@ type Sequence struct {
 	Pair
 	Tasks   int  // objects per task
 	ByNode  bool // the job runs on a node rather than as an import
+	Watch   bool // the job follows changes; requires ByNode
 	Escape  bool // the destination is a disk with names=escape
 	Reflink bool // the destination is a disk with reflink=auto
 	Steps   []Step
@@ -156,6 +162,9 @@ func (s *Sequence) String() string {
 	}
 	if s.Reflink {
 		b.WriteString(", with reflink=auto")
+	}
+	if s.Watch {
+		b.WriteString(", with watch")
 	}
 	if s.ByNode {
 		b.WriteString(", on a node")

@@ -93,12 +93,14 @@ func (w *world) do(s Step) ([]oracle.Breach, error) {
 	switch s.Do {
 	case Run, Next, Restart, Retry, Verify:
 		return w.runStep(s)
+	case Follow, Cutover, StrictCutover:
+		return w.watchStep(s)
 	case Write:
 		// A later pass does not check a bucket's old objects again, so they count as proven.
 		w.proven[s.Key] = s.Old && w.From != "disk" && w.last != nil
 		return nil, w.write(s.Key, s.Size, s.Old)
 	case Remove:
-		if err := w.remove(s.Key); err != nil || !w.wanted.has(Delete) {
+		if err := w.remove(s.Key); err != nil || !w.wanted.has(Delete) || w.Watch {
 			return nil, err
 		}
 		return nil, w.age(s.Key)
