@@ -295,3 +295,36 @@ func TestKeysThatKeepChangingDoNotFailAWatchedJob(t *testing.T) {
 		d.wantOutcome(record.Changed, "", "hot")
 	}
 }
+
+// A pass after a gap must delete what the follower copied just before the gap.
+func TestWatchedPassDeletesARecentCopy(t *testing.T) {
+	b, src, dst := newDirBench(t)
+	writeNamed(t, src, "content", "stays")
+	writeNamed(t, dst, "content", "dir/gone")
+	for _, c := range []struct {
+		passAge time.Duration
+		deletes bool
+	}{{time.Minute, false}, {0, true}} {
+		b.again()
+		b.job.Watched, b.job.PassStart = true, time.Now().Add(-c.passAge)
+		b.pass()
+		if r := b.record("dir/gone"); r.ToDelete() != c.deletes {
+			t.Errorf("a pass that began %v ago recorded %s (%s), want a deletion: %t", c.passAge, r.Outcome, r.Reason, c.deletes)
+		}
+	}
+}
+
+func TestFileDeletedWhileItWasCopiedIsNotTakenForAMount(t *testing.T) {
+	b, src, dst := newDirBench(t)
+	writeNamed(t, src, "content", "stays")
+	writeNamed(t, dst, "content", "emptied/a", "mount/a")
+	for name, age := range map[string]time.Duration{"emptied": 2 * time.Second, "mount": time.Hour} {
+		dir, at := filepath.Join(src, name), time.Now().Add(-age)
+		if err := errors.Join(os.Mkdir(dir, 0o755), os.Chtimes(dir, at, at)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b.changeOrDelete("emptied/a", "mount/a")
+	b.wantOutcome(record.Deleted, "", "emptied/a")
+	b.wantOutcome(record.Kept, store.Misconfigured, "mount/a")
+}

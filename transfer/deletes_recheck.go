@@ -86,7 +86,11 @@ func (t *taskRun) maybeUnmounted(ctx context.Context, o *store.Object) (bool, er
 	if err != nil || !empty {
 		return false, err
 	}
-	written, known := t.job.writtenSince(o, since.Add(time.Second))
+	slack := time.Second
+	if t.job.Watched {
+		slack = clockSlack // a short-lived file is deleted at about the time of its copy
+	}
+	written, known := t.job.writtenSince(o, since.Add(slack))
 	return written && known, nil
 }
 

@@ -193,7 +193,7 @@ func (job *Job) keepReason(o *store.Object) string {
 			return why
 		}
 	}
-	switch written, known := job.writtenSince(o, job.PassStart.Add(-arrivalSlack)); {
+	switch written, known := job.writtenSince(o, job.recentSince()); {
 	case job.Follower: // an object may be created and deleted within a second
 	case job.protects(o):
 		return "it was written since the cutover"
@@ -203,6 +203,16 @@ func (job *Job) keepReason(o *store.Object) string {
 		return "it was written during this pass or just before it began"
 	}
 	return ""
+}
+
+// recentSince returns the time, by the source's clock, from which an object is too new for the pass
+// to delete. A watching job writes until its pass begins, and may never run another pass, so an
+// object of doubtful age counts as old.
+func (job *Job) recentSince() time.Time {
+	if job.Watched {
+		return job.PassStart.Add(clockSlack)
+	}
+	return job.PassStart.Add(-arrivalSlack)
 }
 
 // arrivalsSince returns the time, by the destination's clock, from which new objects are protected
@@ -217,5 +227,5 @@ func (job *Job) arrivalsSince() time.Time {
 	if job.isProtected() {
 		return job.ProtectSince.Add(job.Skew - protectSlack)
 	}
-	return job.PassStart.Add(job.Skew - arrivalSlack)
+	return job.recentSince().Add(job.Skew)
 }
