@@ -27,7 +27,7 @@ func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, erro
 	if in.replay != nil {
 		return h.describe(ctx, job.ID)
 	}
-	if err := errors.Join(rejectChild("cut over", job), checkCutoverStep(job, body)); err != nil {
+	if err := errors.Join(checkInstance(in, job), rejectChild("cut over", job), checkCutoverStep(job, body)); err != nil {
 		return nil, err
 	}
 	cmd := fsm.StepCutover{Job: job.ID, Nonce: job.Nonce, Step: fsm.CutoverStep(body.Step), Strict: body.Strict}

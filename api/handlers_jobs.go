@@ -37,7 +37,11 @@ func (h *jobHandlers) add(ctx context.Context, in *request) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := h.proposer.propose(ctx, in, "add", cmd.ID, cmd); errors.Is(err, fsm.ErrJobExists) {
+	return h.submit(ctx, in, &cmd)
+}
+
+func (h *jobHandlers) submit(ctx context.Context, in *request, cmd *fsm.SubmitJob) (*response, error) {
+	if err := h.proposer.propose(ctx, in, "add", cmd.ID, *cmd); errors.Is(err, fsm.ErrJobExists) {
 		return nil, problemf(http.StatusConflict, client.CodeJobExists, "a job with this ID already exists",
 			"a job with the ID %q already exists; choose another ID or remove that job first", cmd.ID)
 	} else if err != nil {
@@ -89,6 +93,7 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 	}
 	d := jobOf(st)
 	d.Nodes, d.FailedBy, d.Buckets = nodesOf(st), st.Job.Classes, h.state.summarizeBuckets(st.Job)
+	d.Instance, d.PendingDeletions = instanceOf(st.Job), st.Job.PendingDeletions()
 	found, err := h.jobs.Errors(ctx, st.Job, "", defaultErrorsPage)
 	if err != nil {
 		// The rest of the document is still useful. The errors have their own endpoint, which will

@@ -38,6 +38,10 @@ func verbs() []verb {
 			}},
 		{"run", "Start a job's next pass now", []fsm.JobState{fsm.Waiting, fsm.Succeeded, fsm.Failed}, false, runNow},
 		{"retry", "Retry a job's failed objects", []fsm.JobState{fsm.Failed}, false, retryNow},
+		{"cancel", "End a job; it keeps its records, but cannot be resumed", []fsm.JobState{fsm.Pending, fsm.Running, fsm.Paused, fsm.Waiting}, false,
+			func(j *fsm.Job, given client.Reason) fsm.Command {
+				return fsm.CancelJob{Job: j.ID, Nonce: j.Nonce, Reason: given.Reason}
+			}},
 	}
 }
 
@@ -95,6 +99,9 @@ func (h *jobHandlers) remove(ctx context.Context, in *request) (*response, error
 // aborting the job's multipart uploads.
 func (h *jobHandlers) act(ctx context.Context, in *request, v verb) (left, err error) {
 	reason := client.Reason{Reason: "paused by an operator"}
+	if v.name == "cancel" {
+		reason.Reason = "canceled by an operator"
+	}
 	if len(bytes.TrimSpace(in.body)) > 0 {
 		if err := decode(in.body, &reason); err != nil {
 			return nil, err
@@ -110,7 +117,7 @@ func (h *jobHandlers) act(ctx context.Context, in *request, v verb) (left, err e
 	if err != nil {
 		return nil, err
 	}
-	if err := rejectChild(v.name, job); err != nil {
+	if err := errors.Join(checkInstance(in, job), rejectChild(v.name, job)); err != nil {
 		return nil, err
 	}
 	if !v.permits(job) {

@@ -69,7 +69,7 @@ func (h *handlers) routes(metricsOpen bool) []route {
 			Body(JobDescription{}, wire.MediaJSON, wire.MediaYAML).Returns(client.Created{}, "Location").Status(http.StatusCreated).Errors(conflict)},
 		{"GET /v1/jobs", preferLeader, fsm.Viewer, h.jobs.list, op("listJobs", "List jobs, ordered by ID").PagedByKey("string").LongPoll().Returns(client.JobList{})},
 		{"GET /v1/jobs/{id}", preferLeader, fsm.Viewer, h.jobs.show, op("showJob", "Get a job's status").LongPoll().Returns(client.Job{}).Errors(missing)},
-		{"DELETE /v1/jobs/{id}", atLeader, fsm.Operator, h.jobs.remove, op("removeJob", "Remove a job that is not running; no objects are deleted").
+		{"DELETE /v1/jobs/{id}", atLeader, fsm.Operator, h.jobs.remove, withInstance(op("removeJob", "Remove a job that is not running; no objects are deleted")).
 			OptionalBody(client.Reason{}).Returns(client.Removed{}).Errors(missing, conflict)},
 		{"GET /v1/jobs/{id}/errors", atCurrentNode, fsm.Viewer, h.reports.listErrors, op("listErrors", "List a job's failed keys").
 			PagedByToken().Returns(client.ErrorList{}).Errors(missing, conflict, unavailable)},
@@ -153,9 +153,11 @@ func (h *handlers) routes(metricsOpen bool) []route {
 		routes = append(routes, route{"POST " + keysPath + "/" + step.name, atLeader, fsm.Admin, h.keys.step(step),
 			op(step.name+"Key", step.summary).OptionalBody(client.KeyStep{}).Returns(client.KeyStatus{}).Errors(conflict)})
 	}
+	routes = append(routes, h.jobs.deletionRoutes()...)
+	routes = append(routes, h.jobs.deriveRoute())
 	for _, v := range verbs() {
 		routes = append(routes, route{"POST /v1/jobs/{id}/" + v.name, atLeader, fsm.Operator, h.jobs.verb(v),
-			op(v.name+"Job", v.summary).OptionalBody(client.Reason{}).Returns(client.Job{}).Errors(missing, conflict)})
+			withInstance(op(v.name+"Job", v.summary)).OptionalBody(client.Reason{}).Returns(client.Job{}).Errors(missing, conflict)})
 	}
 	return routes
 }
@@ -199,7 +201,7 @@ func (h *handlers) watchRoutes() []route {
 		{"POST /v1/jobs/{id}/losses", atLeader, rolePeer, h.changes.addLoss,
 			op("addLoss", "Record the events that another node has lost").Body(loss{}).Returns(client.Receipt{})},
 		{"POST /v1/jobs/{id}/cutover", atLeader, fsm.Operator, h.jobs.cutover,
-			op("stepCutover", "Take one step of a watching job's cutover").Body(client.CutoverStep{}).Returns(client.Job{}).Errors(missing, conflict)},
+			withInstance(op("stepCutover", "Take one step of a watching job's cutover")).Body(client.CutoverStep{}).Returns(client.Job{}).Errors(missing, conflict)},
 	}
 }
 
@@ -219,6 +221,7 @@ type JobDescription map[string]any
 // documentSource holds the files that declare the JSON documents. The comments in them are the
 // descriptions in the OpenAPI document.
 //
+//go:embed client/actions.go
 //go:embed client/access.go client/events.go client/jobs.go client/nodes.go client/problem.go client/protocol.go
 //go:embed client/buckets.go client/evidence.go client/rates.go client/records.go client/remotes.go client/settings.go
 //go:embed client/changes.go client/watch.go

@@ -4,6 +4,9 @@ func (s *State) retryJob(old *Job, c RetryJob) error {
 	if old.Retried == c.At && old.Retried != 0 {
 		return nil
 	}
+	if c.Approves != "" {
+		return s.approveDeletions(old, c)
+	}
 	if old.State != Failed || old.Abandoned || c.Auto && old.RetryAt == 0 {
 		return ErrJobState
 	}

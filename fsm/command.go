@@ -118,6 +118,12 @@ type RetryJob struct {
 	Nonce []byte `json:"nonce"`
 	Auto  bool   `json:"auto,omitempty"`
 	At    int64  `json:"at"`
+
+	// Approves is a Job.DeletionReview. If it is set, the pass may also have succeeded, and it
+	// resumes to carry out those deletions.
+	Approves string `json:"approves,omitempty" level:"2"`
+	// Child is the ID of the child whose deletions are approved, if the job is a parent.
+	Child string `json:"child,omitempty" level:"2"`
 }
 
 // RedoJob restarts a finished, paused or canceled job from scratch. The job keeps its ID and nonce,

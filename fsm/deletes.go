@@ -85,7 +85,7 @@ func (s *State) beginDeletes(job *Job, at int64) bool {
 		job.RecentDeletions = s.recentDeletions(job, at)
 	}
 	switch {
-	case !job.Limits.Delete.Apply:
+	case !job.appliesDeletions():
 		return false
 	case job.Deleting != 0 || job.Counts.ToDelete == 0:
 		return s.retryBlocked(job, at)
@@ -129,8 +129,8 @@ func (s *State) retryBlocked(job *Job, at int64) bool {
 //
 // The text is stored in Job.Reason and must not change; see DisplayReason.
 func (j *Job) whyNotDeleted(level int) string {
-	c, l := j.Counts, j.Limits.Delete
-	if !l.Apply || c.ToDelete == 0 || j.Deleting != 0 {
+	c := j.Counts
+	if !j.appliesDeletions() || c.ToDelete == 0 || j.Deleting != 0 {
 		return ""
 	}
 	listed := int64(0)
@@ -173,6 +173,7 @@ func (j *Job) exceededDeleteBound(level int) string {
 		held = min(held, max(l.MaxHeld, c.ToDelete))
 	}
 	switch {
+	case j.DeletionsApproved():
 	case j.RecentDeletions > 0 && l.Apply:
 		return DeleteBudget{l, j.RecentDeletions, held + j.RecentDeletions}.Exceeded(c.ToDelete)
 	case c.ToDelete > l.Max:
@@ -252,7 +253,7 @@ func (l *DeleteLimits) capHeld(n int64) {
 // may continue. The limits apply to all of the pass's deletions, including those already carried
 // out.
 func (j *Job) WhyNoMoreDeleted() string {
-	if !j.Limits.Delete.Apply {
+	if !j.appliesDeletions() {
 		return "the job is no longer configured to delete objects"
 	}
 	return DisplayReason(j.exceededDeleteBound(MaxLevel))
@@ -260,7 +261,7 @@ func (j *Job) WhyNoMoreDeleted() string {
 
 // endDeletes fails the pass if it did not delete all the objects that it should have.
 func (j *Job) endDeletes(level int) {
-	if !j.Limits.Delete.Apply {
+	if !j.appliesDeletions() {
 		// The job does not delete, or an edit turned deletion off during the pass.
 		return
 	}

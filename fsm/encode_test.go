@@ -25,7 +25,7 @@ func everyCommand() []Command {
 		ContinueJob{Job: "j", Nonce: testNonce, At: 1, Window: true, Renew: true},
 		Reserve{Task: 1, Epoch: 2, Used: Quota{3, 4}, More: Quota{5, 6}},
 		CancelJob{Job: "j", Nonce: testNonce, Reason: "r", At: 1},
-		RetryJob{Job: "j", Nonce: testNonce, Auto: true, At: 1},
+		RetryJob{Job: "j", Nonce: testNonce, Auto: true, At: 1, Approves: "r", Child: "c"},
 		AssignTasks{Grants: []Grant{{1, "n"}}},
 		ReleaseTasks{Tasks: []TaskEpoch{{1, 2}}},
 		AdvanceTask{Task: 1, Epoch: 2, From: []byte{0}, To: []byte{0xff}, FromLine: 3, ToLine: 4, Done: true, Newest: 5, Unordered: true,

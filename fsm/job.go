@@ -88,6 +88,8 @@ type Job struct {
 	ToDelete []Segment `json:"doomed,omitempty" level:"1"`
 	// when this pass started deleting; 0 if it has not
 	Deleting int64 `json:"deleting,omitempty" level:"1"`
+	// Approved is the DeletionReview that an operator approved in this pass, or "".
+	Approved string `json:"approved,omitempty" level:"2"`
 
 	// Finishing is set once the pass has created its FinishTask. Creating other tasks clears it.
 	Finishing bool `json:"finishing,omitempty" level:"2"`
@@ -361,6 +363,7 @@ func selectsByList(spec json.RawMessage) bool {
 // nothing, because such a pass has no failed keys.
 func (s *State) rescan(job *Job) {
 	job.Counts, job.Audit, job.ToDelete, job.TasksDone, job.Ended, job.Deleting = Counts{}, nil, nil, 0, 0, 0
+	job.Approved = ""
 	if l := job.Ledger; l != nil {
 		job.Ledger = &Ledger{Merged: l.Merged, Unmerged: l.Unmerged}
 	}

@@ -176,7 +176,7 @@ func (t *taskRun) advance(ctx context.Context, b *batch, done bool, cuts []Cut) 
 	if a.Failed, err = b.records.Spool(ctx, t.engine.Spool, record.FailedLine); err != nil {
 		return false, err
 	}
-	if t.job.Deletes.applied() {
+	if t.job.Deletes != nil { // planned deletions may be approved later
 		if a.ToDelete, err = b.records.Spool(ctx, t.engine.Spool, record.DeletionLine); err != nil {
 			return false, err
 		}

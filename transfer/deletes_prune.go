@@ -18,7 +18,7 @@ import (
 // returns the reason for the key's record, to which it adds any failure, because the object itself
 // was deleted. It returns an error only if the task must end.
 func (t *taskRun) pruneAfter(ctx context.Context, key, reason string) (string, error) {
-	if !t.job.Deletes.applied() || !t.job.Deletes.PruneDirs || t.task.Spares != "" {
+	if !t.appliesDeletions() || !t.job.Deletes.PruneDirs || t.task.Spares != "" {
 		return reason, nil
 	}
 	err := t.pruneParents(ctx, key)

@@ -41,10 +41,14 @@ func (t *taskRun) deleteList(ctx context.Context) error {
 	})
 }
 
+func (t *taskRun) appliesDeletions() bool {
+	return t.job.Deletes.applied() || t.job.Deletes != nil && t.task.Approved
+}
+
 // checkKeepAll checks for a reason to keep all of the task's objects, and stores it in task.Spares.
 // The task still processes every line, in order to record the deletions made by its previous owner.
 func (t *taskRun) checkKeepAll(ctx context.Context) error {
-	if t.task.Spares == "" && !t.job.Deletes.applied() {
+	if t.task.Spares == "" && !t.appliesDeletions() {
 		t.task.Spares = "deletion has been turned off for this job"
 	}
 	if t.task.Spares == "" {

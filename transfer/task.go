@@ -150,6 +150,8 @@ type Task struct {
 	EndLine int64
 	Retry   bool // the keys have already been counted as failed
 	Delete  bool // a List task whose lines are the records of destination-only objects to delete
+	// Approved lets a deletion task delete although its job only plans deletions.
+	Approved bool
 	// Spares applies to a deletion task. It is the reason to keep all remaining objects, or "" if
 	// they may be deleted.
 	Spares   string

@@ -44,6 +44,13 @@ type Job struct {
 	Nodes  []Node     `json:"nodes,omitempty"`
 	Errors []KeyError `json:"errors"`
 
+	// Instance changes when the job is restarted, or replaced by another with the same ID. Set only
+	// for a single job.
+	Instance string `json:"instance,omitempty"`
+	// PendingDeletions counts the objects that the pass has selected but not deleted. Set only for a
+	// single job.
+	PendingDeletions int64 `json:"pending_deletions,omitempty"`
+
 	// Parent is the ID of the job that created this job for one of its buckets.
 	Parent string `json:"parent,omitempty"`
 	// Buckets is set for a job that copies all buckets. Its other counts are the sums of all buckets.

@@ -126,7 +126,7 @@ func (w *Worker) runEngine(ctx context.Context, job *transfer.Job, t *leasedTask
 		return err
 	}
 	if task.Delete {
-		task.Spares = t.job.WhyNoMoreDeleted()
+		task.Spares, task.Approved = t.job.WhyNoMoreDeleted(), t.job.DeletionsApproved()
 	}
 	if task.Kind == transfer.Finish && t.job.MayStillDelete() {
 		task.Spares = "the pass may still delete objects"

@@ -1,0 +1,57 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/api/internal/openapi"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// jobDeriver is an optional extension of Jobs.
+type jobDeriver interface {
+	// Derive returns the command that submits a job with the options and credentials of base. check
+	// is the job that wanted.Repair names, or nil.
+	Derive(ctx context.Context, base, check *fsm.Job, wanted client.DerivedJob, nonce []byte) (fsm.SubmitJob, error)
+}
+
+func (h *jobHandlers) deriveRoute() route {
+	return route{"POST /v1/jobs/{id}/derive", atLeader, fsm.Operator, h.derive,
+		withInstance(openapi.New("deriveJob", "Submit a job that verifies or repairs a copy job, with its options and credentials")).
+			Body(client.DerivedJob{}).Returns(client.Created{}, "Location").Status(http.StatusCreated).Errors(missing, conflict)}
+}
+
+func (h *jobHandlers) derive(ctx context.Context, in *request) (*response, error) {
+	var wanted client.DerivedJob
+	if err := decode(in.body, &wanted); err != nil {
+		return nil, err
+	}
+	if wanted.ID == "" || (wanted.Verify == "") == (wanted.Repair == "") {
+		return nil, badRequest("expected an id, and either verify or repair")
+	}
+	deriver, ok := h.jobs.(jobDeriver)
+	if !ok {
+		return nil, notFound("this node cannot derive jobs")
+	}
+	base, err := h.state.job(in.PathValue("id"))
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(checkInstance(in, base), rejectChild("verify", base)); err != nil {
+		return nil, err
+	}
+	var check *fsm.Job
+	if wanted.Repair != "" {
+		check, err = h.state.job(wanted.Repair)
+		if err != nil {
+			return nil, err
+		}
+	}
+	cmd, err := deriver.Derive(ctx, base, check, wanted, nonceOf(in))
+	if err != nil {
+		return nil, err
+	}
+	return h.submit(ctx, in, &cmd)
+}

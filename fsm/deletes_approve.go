@@ -1,0 +1,90 @@
+package fsm
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+)
+
+// deletionRules holds the parts of a spec that decide which objects are deleted, and how.
+type deletionRules struct {
+	Delete DeleteSpec      `json:"delete"`
+	Filter json.RawMessage `json:"filter"`
+}
+
+func (j *Job) deletionRules() (rules deletionRules) {
+	_ = json.Unmarshal(j.Spec, &rules) // an unreadable spec has no deletion mode
+	return rules
+}
+
+// DeletionReview identifies the deletions that the current pass has selected. The list only grows
+// within a pass, so its length identifies it. An edit of the filter or of a delete key changes the
+// result, and thereby withdraws an approval.
+func (j *Job) DeletionReview() string {
+	text, _ := json.Marshal([]any{j.ID, j.Nonce, j.Incarnation, j.Pass, j.Counts.ToDelete, j.deletionRules()}) // always encodes
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:16])
+}
+
+// DeletionsApproved reports whether an operator has approved the deletions of the current pass.
+// They are then carried out despite the delete limits and the mode plan.
+func (j *Job) DeletionsApproved() bool { return j.Approved != "" && j.Approved == j.DeletionReview() }
+
+func (j *Job) appliesDeletions() bool { return j.Limits.Delete.Apply || j.DeletionsApproved() }
+
+// PendingDeletions returns the number of objects that the pass has selected but not begun to delete.
+func (j *Job) PendingDeletions() int64 {
+	switch {
+	case j.IsParent():
+		return max(j.Counts.ToDelete-j.Counts.Deleted, 0)
+	case j.Deleting != 0:
+		return 0
+	}
+	return j.Counts.ToDelete
+}
+
+// WhyNotApprovable returns the reason why a job's deletions cannot be approved now, or "".
+func (s *State) WhyNotApprovable(j *Job) string {
+	root := s.jobs[j.Root()]
+	switch {
+	case s.level < 2:
+		return "approving deletions requires feature level 2"
+	case j.IsParent():
+		return "deletions are approved for each bucket separately"
+	case j.PendingDeletions() == 0 || j.deletionRules().Delete.Mode == "":
+		return "no deletions are pending"
+	case root.State == Canceled || !root.passCompleted() || !j.passCompleted():
+		return "the pass has not finished"
+	case root.IsParent() && (root.Buckets.Stale || !j.Child.Began), root.Cutover().Ready != j.ProtectSince:
+		return "the list is out of date; run another pass"
+	}
+	approved := clone(j)
+	approved.Approved = j.DeletionReview()
+	return DisplayReason(approved.whyNotDeleted(s.level))
+}
+
+// approveDeletions reopens a finished pass, so that it deletes the objects that it has selected.
+func (s *State) approveDeletions(old *Job, c RetryJob) error {
+	owner := s.jobs[cmp.Or(c.Child, old.ID)]
+	switch {
+	case owner == nil || owner.IsFollower() || owner.Root() != old.ID:
+		return ErrNoJob
+	case c.Approves != owner.DeletionReview():
+		return ErrOutdated
+	case c.Auto || s.WhyNotApprovable(owner) != "":
+		return ErrJobState
+	}
+	job := s.retried(old, c)
+	job.Held = nil
+	if !job.IsParent() {
+		job.Approved = c.Approves
+		s.putJob(job)
+		return nil
+	}
+	child := owner.withChild(BucketQueued, true)
+	child.Approved = c.Approves
+	s.storeJob(child)
+	s.putParent(job)
+	return nil
+}

@@ -1,0 +1,98 @@
+package jobservice
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/scheduler/place"
+	"github.com/bucketbrigade/brigade/transfer/keylist"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// maxRepairKeys limits the key list of a repair, which is built in memory during one request.
+const maxRepairKeys = 100_000
+
+// Derive returns the command that submits a job that verifies base or, if check is not nil, repairs
+// the differences that check found. The new job runs once and never deletes.
+func (svc *Service) Derive(ctx context.Context, base, check *fsm.Job, wanted client.DerivedJob, nonce []byte) (fsm.SubmitJob, error) {
+	if base.Type != fsm.TypeCopy {
+		return fsm.SubmitJob{}, api.InvalidJob(fmt.Errorf("job %s is not a copy job", base.ID))
+	}
+	spec, err := svc.unsealSpec(base)
+	if err != nil {
+		return fsm.SubmitJob{}, err
+	}
+	spec.ID, spec.Delete = wanted.ID, fsm.DeleteSpec{Trash: spec.Delete.Trash}
+	spec.Schedule, spec.Watch, spec.StopAfter = fsm.Schedule{}, fsm.WatchSpec{}, fsm.StopAfter{}
+	if check == nil {
+		spec.Delete.Trash = cmp.Or(spec.Delete.Trash, spec.BackupDir) // so that backups are not differences
+		spec.Type, spec.Verify, spec.Update, spec.BackupDir = fsm.TypeVerify, wanted.Verify, false, ""
+	} else if err := svc.selectDifferences(ctx, &spec, base, check); err != nil {
+		return fsm.SubmitJob{}, err
+	}
+	described, err := job.DescribeUnsealed(base, &spec, svc.Sealer)
+	if err != nil {
+		return fsm.SubmitJob{}, err
+	}
+	text, err := json.Marshal(described)
+	if err != nil {
+		return fsm.SubmitJob{}, fmt.Errorf("encode job: %w", err)
+	}
+	cmd, err := svc.Submission(ctx, text, nonce)
+	if cmd.Origin != nil { // Local paths mean the directories of base, whichever node has the request.
+		cmd.Origin = cmp.Or(place.ChosenOrigin(base), base.Origin, cmd.Origin)
+	}
+	return cmd, err
+}
+
+// selectDifferences changes spec to copy the objects that check found to be missing or different.
+func (svc *Service) selectDifferences(ctx context.Context, spec *fsm.Spec, base, check *fsm.Job) error {
+	if err := checkRepairable(spec, base, check); err != nil {
+		return api.InvalidJob(err)
+	}
+	// An ordinary comparison would skip a corrupt object whose listing entry looks correct.
+	spec.Compare = "always"
+	list := bytes.NewBufferString("# keys\n")
+	err := audit.EachRecord(ctx, svc.Spool, check.Failed, func(r *record.Record) error {
+		if r.Class == audit.ClassMissing || r.Class == audit.ClassDiffers {
+			list.WriteString(keylist.EncodeKey(r.RawKey()) + "\n")
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("read the differences of job %s: %w", check.ID, err)
+	}
+	name, err := keylist.PackText(ctx, list, svc.Spool.Put)
+	spec.Filter.KeysFrom, spec.List = "/repair.list", name[:]
+	return err
+}
+
+func checkRepairable(spec *fsm.Spec, base, check *fsm.Job) error {
+	checked, err := job.DecodeSpec(check)
+	switch {
+	case err != nil:
+		return err
+	case base.Cutover().Stage != "":
+		return errors.New("a job cannot be repaired once its cutover has begun, because the destination may have newer data")
+	case spec.Buckets.All || spec.Versions == fsm.VersionsAll || strings.HasPrefix(spec.Source.URL, store.ListScheme+":"):
+		return errors.New("a job with all buckets, all versions or a URL list cannot be repaired by key; run it again")
+	case check.Type != fsm.TypeVerify || checked.Source.URL != spec.Source.URL || checked.Destination.URL != spec.Destination.URL:
+		return fmt.Errorf("job %s does not verify the source and destination of job %s", check.ID, base.ID)
+	case !check.Rests() || check.Classes[audit.ClassMissing]+check.Classes[audit.ClassDiffers] == 0:
+		return fmt.Errorf("job %s has not finished, or found no missing or different objects", check.ID)
+	case check.Counts.Failed > maxRepairKeys:
+		return fmt.Errorf("more than %d objects differ; run the job with compare: always instead", maxRepairKeys)
+	}
+	return nil
+}
