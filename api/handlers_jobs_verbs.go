@@ -38,7 +38,7 @@ func verbs() []verb {
 			}},
 		{"run", "Start a job's next pass now", []fsm.JobState{fsm.Waiting, fsm.Succeeded, fsm.Failed}, false, runNow},
 		{"retry", "Retry a job's failed objects", []fsm.JobState{fsm.Failed}, false, retryNow},
-		{"cancel", "End a job; it keeps its records, but cannot be resumed", []fsm.JobState{fsm.Pending, fsm.Running, fsm.Paused, fsm.Waiting}, false,
+		{"cancel", "End a job that is not running; it keeps its records, but cannot be resumed", []fsm.JobState{fsm.Pending, fsm.Paused, fsm.Waiting}, true,
 			func(j *fsm.Job, given client.Reason) fsm.Command {
 				return fsm.CancelJob{Job: j.ID, Nonce: j.Nonce, Reason: given.Reason}
 			}},

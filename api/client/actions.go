@@ -52,7 +52,7 @@ func (c *Client) Derive(ctx context.Context, id string, wanted DerivedJob) (*Cre
 	return send[Created](ctx, c, http.MethodPost, "/v1/jobs/"+url.PathEscape(id)+"/derive", wanted)
 }
 
-// Cancel ends a job. It keeps its records, and can only be restarted from scratch or removed.
+// Cancel ends a job that is not running. It keeps its records, but cannot be resumed.
 func (c *Client) Cancel(ctx context.Context, id, reason string) (*Job, error) {
 	return send[Job](ctx, c, http.MethodPost, "/v1/jobs/"+url.PathEscape(id)+"/cancel", Reason{Reason: reason})
 }

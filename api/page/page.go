@@ -8,6 +8,7 @@ import (
 	"html/template"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -131,10 +132,12 @@ type layoutData struct {
 	Who               *visitor
 	Main              template.HTML
 	Notice            *notice
-	Others            []string // web UI addresses of other nodes
-	Back              string   // where to redirect after signing in
-	Link              bool     // the script reads a sign-in code from the URL
-	Static            bool     // the script does not refresh the page
+	Others            []string   // web UI addresses of other nodes
+	Back              string     // where to redirect after signing in
+	Link              bool       // the script reads a sign-in code from the URL
+	Static            bool       // the script does not refresh the page
+	Draft             url.Values // input that has not been saved, without secrets
+	Renew             bool       // show the sign-in form that carries Draft
 }
 
 // Under reports whether the page is at path or below it.

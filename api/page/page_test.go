@@ -354,7 +354,7 @@ func TestEveryWordIsTranslated(t *testing.T) {
 		note(string(state))
 		note(stoppedLabel(state))
 	}
-	code := regexp.MustCompile(`(?:translate\(lang, |translate\(p\.translations\.language\(r\), |signInForm\(w, r, [a-zA-Z.]+, |blocker\{)"([^"]+)"`)
+	code := regexp.MustCompile(`(?:x\.t\(|translate\(lang, |translate\(p\.translations\.language\(r\), |signInForm\(w, r, [a-zA-Z.]+, |blocker\{)"([^"]+)"`)
 	sources, _ := filepath.Glob("*.go")
 	for _, file := range sources {
 		if strings.HasSuffix(file, "_test.go") {

@@ -31,6 +31,8 @@ type screen struct {
 
 func screens() []screen {
 	return slices.Concat(
+		jobActionScreens(), deletionScreens(), verifyScreens(), cutoverScreens(),
+		nodeScreens(), settingScreens(), tokenScreens(),
 		[]screen{},
 	)
 }
@@ -121,34 +123,43 @@ func (x *exchange) confirm(c *confirmation) error { return x.show("confirm.html"
 // serveScreen returns the handler for both GET and POST requests to a screen.
 func (p *Page) serveScreen(s screen) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		posted := r.Method == http.MethodPost
-		if posted && !p.parseForm(w, r, cmp.Or(s.maxForm, maxForm)) {
+		x := &exchange{p: p, w: w, r: r, lang: p.translations.language(r)}
+		if r.Method != http.MethodPost {
+			x.who = p.pageVisitor(w, r)
+		} else if p.parseForm(w, r, cmp.Or(s.maxForm, maxForm)) {
+			x.who, x.notice = p.formVisitor(w, r, s.secret)
+			x.form = r.PostForm
+		}
+		if x.who == nil {
 			return
 		}
-		who, err := p.visitor(r)
-		switch {
-		case errors.Is(err, errSignedOut) && r.Header.Get(fragmentHeader) != "":
-			http.Error(w, "signed out", http.StatusUnauthorized)
-			return
-		case errors.Is(err, errSignedOut):
-			p.signInForm(w, r, http.StatusOK, "")
-			return
-		case err != nil:
-			p.sendError(w, r, nil, err)
-			return
-		}
-		x := &exchange{p: p, w: w, r: r, who: who, lang: p.translations.language(r), form: r.PostForm}
 		if err := s.serve(x); err != nil {
-			p.sendError(w, r, who, err)
+			p.sendError(w, r, x.who, err)
 		}
 	}
+}
+
+// pageVisitor returns the visitor who requests a page. If there is none, it responds and returns nil.
+func (p *Page) pageVisitor(w http.ResponseWriter, r *http.Request) *visitor {
+	who, err := p.visitor(r)
+	switch {
+	case err == nil:
+		return who
+	case !errors.Is(err, errSignedOut):
+		p.sendError(w, r, nil, err)
+	case r.Header.Get(fragmentHeader) != "":
+		http.Error(w, "signed out", http.StatusUnauthorized)
+	default:
+		p.signInForm(w, r, http.StatusOK, "")
+	}
+	return nil
 }
 
 func (s screen) serve(x *exchange) error {
 	if s.role == fsm.Admin && !x.who.Rules() || s.role == fsm.Operator && !x.who.Operates() {
 		return &client.Problem{Status: http.StatusForbidden, Title: x.t("This page requires the role %s.", x.t(string(s.role)))}
 	}
-	if x.r.Method != http.MethodPost {
+	if x.r.Method != http.MethodPost || x.notice != nil { // a restored draft has a notice
 		return s.get(x)
 	}
 	err := s.post(x)

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"net/url"
@@ -112,20 +113,28 @@ func (p *Page) signIn(w http.ResponseWriter, r *http.Request) {
 		p.sendError(w, r, nil, err)
 		return
 	}
-	lifetime := maxSessionAge
-	if who.ExpiresAt != nil {
-		lifetime = min(lifetime, who.ExpiresAt.Sub(p.cfg.Now()))
-	}
-	plain, err := json.Marshal(session{bearer, p.cfg.Now().Add(lifetime).Unix()})
-	if err != nil {
+	if err := p.startSession(w, r, who); err != nil {
 		p.sendError(w, r, nil, err)
 		return
 	}
-	setCookie(w, r, base64.RawURLEncoding.EncodeToString(p.cfg.Sealer.Seal(plain, cookieAAD())), max(1, int(lifetime/time.Second)))
 	if !strings.HasPrefix(back, "/") || strings.HasPrefix(back, "//") || strings.ContainsAny(back, "\\\r\n\t") {
 		back = "/"
 	}
 	http.Redirect(w, r, back, http.StatusSeeOther)
+}
+
+// startSession sets the cookie that signs a visitor in.
+func (p *Page) startSession(w http.ResponseWriter, r *http.Request, who *visitor) error {
+	lifetime := maxSessionAge
+	if who.ExpiresAt != nil {
+		lifetime = min(lifetime, who.ExpiresAt.Sub(p.cfg.Now()))
+	}
+	plain, err := json.Marshal(session{who.bearer, p.cfg.Now().Add(lifetime).Unix()})
+	if err != nil {
+		return err
+	}
+	setCookie(w, r, base64.RawURLEncoding.EncodeToString(p.cfg.Sealer.Seal(plain, cookieAAD())), max(1, int(lifetime/time.Second)))
+	return nil
 }
 
 // browserTokenPrefix is the name prefix of the tokens that brigade ctl open creates for a single
@@ -177,7 +186,7 @@ func (p *Page) parseForm(w http.ResponseWriter, r *http.Request, limit int64) bo
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, limit)
 	if err := r.ParseForm(); err != nil {
-		http.Error(w, "invalid form data", http.StatusBadRequest)
+		http.Error(w, fmt.Sprintf("the form is invalid or larger than %d KiB; go back and correct it", limit>>10), http.StatusBadRequest)
 		return false
 	}
 	return true

@@ -146,17 +146,8 @@ func (p *Page) renderFragment(r *http.Request, who *visitor, v view, lang string
 // show returns a handler that serves the view, or the sign-in form if the visitor is not signed in.
 func (p *Page) show(v view) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		who, err := p.visitor(r)
-		live := r.Header.Get(fragmentHeader) != ""
-		switch {
-		case errors.Is(err, errSignedOut) && live:
-			http.Error(w, "signed out", http.StatusUnauthorized)
-			return
-		case errors.Is(err, errSignedOut):
-			p.signInForm(w, r, http.StatusOK, "")
-			return
-		case err != nil:
-			p.sendError(w, r, nil, err)
+		who, live := p.pageVisitor(w, r), r.Header.Get(fragmentHeader) != ""
+		if who == nil {
 			return
 		}
 		m, err := p.fragment(r, who, v)
@@ -184,6 +175,9 @@ func (p *Page) sendView(w http.ResponseWriter, r *http.Request, status int, who 
 		Lang: lang, Title: p.translations.translate(lang, v.title(r)), Here: r.URL.Path, Who: who, Notice: note,
 		Main: template.HTML(m.text), // already escaped by html/template
 	}
+	if status != http.StatusPreconditionFailed { // outdated input would undo another user's change
+		l.Draft = draftOf(r.PostForm, nil)
+	}
 	l.Others = p.otherNodeURLs(w, r, who)
 	p.sendPage(w, r, status, l)
 }
@@ -204,17 +198,14 @@ func (p *Page) change(v view) http.HandlerFunc {
 		if !p.parseSameOriginForm(w, r) {
 			return
 		}
-		who, err := p.visitor(r)
-		if errors.Is(err, errSignedOut) {
-			r.PostForm.Set("back", r.URL.Path)
-			p.signInForm(w, r, http.StatusForbidden, "You have been signed out. No changes were made.")
+		who, restored := p.formVisitor(w, r, nil)
+		if who == nil {
 			return
 		}
-		if err != nil {
-			p.sendError(w, r, nil, err)
-			return
+		note, err := restored, error(nil)
+		if restored == nil {
+			note, err = v.change(p, r, who)
 		}
-		note, err := v.change(p, r, who)
 		p.cache.clear()
 		status := http.StatusOK
 		if err != nil {
@@ -226,7 +217,7 @@ func (p *Page) change(v view) http.HandlerFunc {
 				status = problem.Status
 			}
 		}
-		if err == nil && len(note.More) == 0 {
+		if err == nil && restored == nil && len(note.More) == 0 {
 			http.Redirect(w, r, (&url.URL{Path: r.URL.Path, RawQuery: noteField + "=" + url.QueryEscape(cmp.Or(note.Text, "same"))}).String(), http.StatusSeeOther)
 			return
 		}

@@ -42,6 +42,17 @@
   });
   addEventListener("pageshow", () => document.querySelectorAll("[data-sent]").forEach((f) => delete f.dataset.sent));
 
+  // Put unsaved input back into its form, unless the form now shows a newer revision.
+  const draft = new URLSearchParams(live.dataset.draft);
+  for (const field of live.querySelectorAll("form[method=post] :is(input:not([type=hidden]), select)")) {
+    if (!draft.has(field.name) || (field.form.elements.revision?.value ?? null) !== draft.get("revision")) continue;
+    field.value = draft.get(field.name);
+    field.form.classList.add("begun");
+  }
+
+  // Reloading the page with a new token must not submit its form and show the secret again.
+  if (document.getElementById("secret")) history.replaceState(null, "", here);
+
   if ("static" in live.dataset) return;
 
   // Do not update a form that the user has started to fill in.
@@ -113,6 +124,7 @@
     say(body.dataset.ended, true);
     const a = document.createElement("a");
     a.href = here;
+    if (live.querySelector(".begun")) a.target = "_blank"; // keep the input on this page
     a.textContent = body.dataset.sign;
     notice.firstChild.append(" ", a);
   };

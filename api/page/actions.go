@@ -1,0 +1,150 @@
+package page
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func jobActionScreens() []screen {
+	all := []screen{
+		{pattern: "/jobs/{id}/configuration", get: showConfiguration},
+		{pattern: "/jobs/{id}/reports", get: showReports},
+	}
+	for name, a := range jobActions() {
+		all = append(all, screen{pattern: "/jobs/{id}/" + name, role: fsm.Operator, get: a.ask, post: a.perform})
+	}
+	return all
+}
+
+// jobAction is an API verb with a confirmation page. Its texts are in English.
+type jobAction struct {
+	verb                        string // empty to remove the job
+	title, effect, button, done string
+	danger                      bool
+}
+
+func jobActions() map[string]jobAction {
+	return map[string]jobAction{
+		"run": {
+			verb: "run", title: "Run a pass now?", button: "Run a pass now", done: "The next pass is starting.",
+			effect: "The pass lists the whole source, and its report replaces the current one. The schedule does not change.",
+		},
+		"restart": {
+			verb: "redo", title: "Restart this job from scratch?", button: "Restart from scratch", done: "Job restarted from scratch.",
+			effect: "This clears the job's totals, report and failure list, and lists the whole source again.", danger: true,
+		},
+		"cancel": {
+			verb: "cancel", title: "Cancel this job?", button: "Cancel the job", done: "Job canceled.", danger: true,
+			effect: "Unfinished uploads and pending changes are lost, and the job cannot be resumed. Copied objects and their records are kept.",
+		},
+		"remove": {
+			title: "Remove this job?", button: "Remove the job", done: "Job removed.", danger: true,
+			effect: "Its configuration, records and reports are lost, so download the reports first. No objects are deleted.",
+		},
+	}
+}
+
+func (a jobAction) ask(x *exchange) error {
+	j, err := x.job()
+	if err != nil {
+		return err
+	}
+	return x.confirm(&confirmation{
+		Title: x.t(a.title), Subject: j.ID, Lines: []string{x.t(a.effect)}, Button: x.t(a.button), Danger: a.danger,
+		Fields: boundTo(j), Back: x.jobURL(""),
+	})
+}
+
+func (a jobAction) perform(x *exchange) error {
+	if a.verb == "" {
+		return removeJob(x, a.done)
+	}
+	var body any
+	if a.verb == "cancel" {
+		body = client.Reason{Reason: "canceled by " + x.who.Name}
+		// A running job must be paused first. If that fails, the next request reports the cause.
+		_ = x.call(http.MethodPost, x.instancePath("/pause"), nil, nil)
+	}
+	if err := x.callOnce(http.MethodPost, x.instancePath("/"+a.verb), body, nil); err != nil {
+		return err
+	}
+	return x.redirect(x.jobURL(""), a.done)
+}
+
+func removeJob(x *exchange, done string) error {
+	var removed client.Removed
+	if err := x.callOnce(http.MethodDelete, x.instancePath(""), nil, &removed); err != nil {
+		return err
+	}
+	if removed.Warning != "" {
+		done = "Job removed. Incomplete multipart uploads may remain at the destination; abort them manually."
+	}
+	return x.redirect("/", done)
+}
+
+// onceField is the hidden field that holds a form's idempotency key.
+const onceField = "once"
+
+// boundTo returns the hidden fields that make a form apply only once, and only to j.
+func boundTo(j *client.Job) map[string]string {
+	return map[string]string{"instance": j.Instance, onceField: rand.Text()}
+}
+
+// callOnce is like call, but has no further effect if the form is submitted again.
+func (x *exchange) callOnce(method, path string, body, into any) error {
+	_, err := x.p.call(x.r, x.who, method, path, map[string]string{client.KeyHeader: x.form.Get(onceField)}, body, into)
+	return err
+}
+
+// job returns the job in the page's path.
+func (x *exchange) job() (*client.Job, error) {
+	j := &client.Job{}
+	return j, x.get(jobPath(x.r.PathValue("id")), j)
+}
+
+// jobURL returns the address of one of the job's pages.
+func (x *exchange) jobURL(suffix string) string {
+	return "/jobs/" + url.PathEscape(x.r.PathValue("id")) + suffix
+}
+
+// instancePath returns an API path for the job that the form was shown for.
+func (x *exchange) instancePath(suffix string) string {
+	return jobPath(x.r.PathValue("id")) + suffix + "?instance=" + url.QueryEscape(x.form.Get("instance"))
+}
+
+func showConfiguration(x *exchange) error {
+	j, err := x.job()
+	if err != nil {
+		return err
+	}
+	var spec json.RawMessage
+	if err := x.get(jobPath(j.ID)+"/spec", &spec); err != nil {
+		return err
+	}
+	text, err := yaml.JSONToYAML(spec)
+	if err != nil {
+		return err
+	}
+	return x.show("configuration.html", "Configuration", struct {
+		*client.Job
+		Lines    []string
+		Operates bool
+	}{j, strings.Split(strings.TrimSpace(string(text)), "\n"), x.who.Operates()})
+}
+
+func showReports(x *exchange) error {
+	j, err := x.job()
+	if err != nil {
+		return err
+	}
+	x.live = true
+	return x.show("reports.html", "Reports", j)
+}

@@ -1,0 +1,125 @@
+package page
+
+import (
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+const (
+	cutoverMaxLag = 10 * time.Second // the lag above which the page advises against stopping writes
+	// lateEventDelay is how long after writes have stopped their events are still expected.
+	lateEventDelay = 3 * time.Second
+)
+
+func cutoverScreens() []screen {
+	return []screen{
+		{pattern: "/jobs/{id}/cutover", get: showCutover},
+		{pattern: "/jobs/{id}/conflicts", get: showConflicts},
+		{pattern: "/jobs/{id}/cutover/{step}", role: fsm.Operator, get: askForStep, post: takeStep},
+	}
+}
+
+// cutoverPage is the data for the page that guides a cutover.
+type cutoverPage struct {
+	*client.Job
+	Cutover          client.Cutover // zero until the cutover begins
+	Obstacle, Detail string         // the result of cutoverObstacle
+	LateWrites       bool           // changes arrived after writes were confirmed to have stopped
+	Operates         bool
+}
+
+func showCutover(x *exchange) error {
+	j, err := x.job()
+	if err != nil {
+		return err
+	}
+	d := &cutoverPage{Job: j, Operates: x.who.Operates() && j.State != fsm.Canceled && j.Parent == ""}
+	if w := j.Watch; w != nil {
+		d.Obstacle, d.Detail = cutoverObstacle(x, j)
+		if c := w.Cutover; c != nil {
+			d.Cutover = *c
+			d.LateWrites = c.StoppedAt != nil && w.LastChangeAt != nil && w.LastChangeAt.Sub(*c.StoppedAt) > lateEventDelay
+		}
+	}
+	x.live = true
+	return x.show("cutover.html", "Cutover", d)
+}
+
+// cutoverObstacle describes what the cutover of a watching job is waiting for. It returns "" if the
+// next step is the operator's. detail comes from the API and is not translated.
+func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
+	switch w := j.Watch; {
+	case w.Stage() == client.CutoverReady, w.Stage() == client.CutoverDone:
+		return "", ""
+	case j.State == fsm.Paused, j.State == fsm.Canceled, j.Class == fsm.WindowClass, j.Class == client.PlacementClass:
+		return x.t("The job is not running."), j.Reason
+	case len(j.Outages) > 0:
+		return x.t("A store is not responding."), j.Outages[0].Reason
+	case w.Problem != "":
+		return x.t("Some changes cannot be applied."), w.Problem
+	case j.State == fsm.Failed:
+		return x.t("The last pass failed. Fix the cause, then retry on the job's page."), j.Reason
+	case j.State == fsm.Pending, j.State == fsm.Running:
+		return x.t("Waiting for a full pass to finish. Objects so far: %s.", formatCount(j.Objects.Found)), ""
+	}
+	return watchObstacle(x, j.Watch)
+}
+
+func watchObstacle(x *exchange, w *client.Watch) (text, detail string) {
+	begun := w.Cutover != nil
+	switch {
+	case !begun && (w.State == client.WatchConnecting || w.State == client.WatchDown):
+		return x.t("Waiting for the subscription to events."), w.Detail
+	case w.Gap != nil && (begun || w.State != client.WatchPolling || w.LastFullPass == nil):
+		return x.t("Waiting for a full pass to start."), w.Gap.Reason
+	case w.Lag() > cutoverMaxLag, begun && w.Backlog > 0:
+		return x.t("Waiting for pending changes: %s.", formatCount(w.Backlog)), ""
+	case begun:
+		return x.t("Checking that no more changes arrive."), ""
+	}
+	return "", ""
+}
+
+func askForStep(x *exchange) error {
+	j, err := x.job()
+	if err != nil {
+		return err
+	}
+	c := &confirmation{Subject: j.ID, Fields: boundTo(j), Back: x.jobURL("/cutover")}
+	switch x.r.PathValue("step") {
+	case client.StepStopped:
+		c.Title, c.Button = x.t("Have all writes to the source stopped?"), x.t("Writes have stopped")
+		c.Lines = []string{x.t("The job applies the last changes and then stops following the source. Later writes to the source may be lost.")}
+	case client.StepSwitched:
+		c.Title, c.Button = x.t("Do all applications use the destination now?"), x.t("Applications have switched")
+		c.Lines, c.Danger = []string{x.t("After this step the cutover cannot be aborted.")}, true
+	case client.StepAbort:
+		c.Title, c.Button, c.Danger = x.t("Abort the cutover?"), x.t("Abort the cutover"), true
+		c.Lines = []string{x.t("The job follows the source again. Anything that applications have written to the destination may be overwritten or deleted.")}
+	default:
+		return &client.Problem{Title: "unknown step", Status: http.StatusNotFound}
+	}
+	return x.confirm(c)
+}
+
+func takeStep(x *exchange) error {
+	step := client.CutoverStep{Step: x.r.PathValue("step"), Strict: x.r.URL.Query().Has("strict")}
+	if err := x.callOnce(http.MethodPost, x.instancePath("/cutover"), step, nil); err != nil {
+		return err
+	}
+	return x.redirect(x.jobURL("/cutover"), "")
+}
+
+// showConflicts lists the conflicts in one page of a job's report.
+func showConflicts(x *exchange) error {
+	var totals client.Totals
+	query := url.Values{"continue": {x.r.URL.Query().Get("continue")}}
+	if err := x.get(jobPath(x.r.PathValue("id"))+"/report?"+query.Encode(), &totals); err != nil {
+		return err
+	}
+	return x.show("conflicts.html", "Conflicts", &totals)
+}

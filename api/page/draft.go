@@ -1,0 +1,62 @@
+package page
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// renewField is the token field of the sign-in form that carries a draft: the input of a form that
+// was submitted after its session had expired.
+const renewField = "renewed_token"
+
+var (
+	secretField = regexp.MustCompile(`secret|password|passphrase|token|private_key|credential|sas|account_key|access_key`)
+	// secretValue matches URLs with a password or a signature.
+	secretValue = regexp.MustCompile(`(?i)://[^/\s]*:[^/\s]*@|[?&][\w-]*(sig|signature|token)=`)
+)
+
+// draftOf returns the fields of a form that hold no secrets. secret may be nil.
+func draftOf(form url.Values, secret func(string) bool) url.Values {
+	draft := url.Values{}
+	for name, values := range form {
+		if !secretField.MatchString(name) && (secret == nil || !secret(name)) && !slices.ContainsFunc(values, secretValue.MatchString) {
+			draft[name] = values
+		}
+	}
+	return draft
+}
+
+// formVisitor returns the sender of a parsed form. If the session has expired, it responds with a
+// sign-in form that posts the draft to the same URL, and returns nil. When that form arrives, restored
+// is set, and the caller must show the draft instead of acting on it.
+func (p *Page) formVisitor(w http.ResponseWriter, r *http.Request, secret func(string) bool) (who *visitor, restored *notice) {
+	lang, renewing := p.translations.language(r), r.PostForm.Has(renewField)
+	problem := "You have been signed out. No changes were made."
+	who, err := p.visitor(r)
+	if bearer := strings.TrimSpace(r.PostForm.Get(renewField)); bearer != "" {
+		problem = "Invalid token. It may have expired or belong to another cluster."
+		who, err = p.lookupToken(r, bearer)
+		if err == nil {
+			err = p.startSession(w, r, who)
+		}
+	}
+	r.PostForm.Del(renewField)
+	switch {
+	case errors.Is(err, errSignedOut):
+		p.sendPage(w, r, http.StatusForbidden, &layoutData{
+			Lang: lang, Title: p.translations.translate(lang, "Sign in"), Renew: true, Draft: draftOf(r.PostForm, secret),
+			Notice: &notice{Bad: true, Text: p.translations.translate(lang, problem)},
+		})
+		return nil, nil
+	case err != nil:
+		p.sendError(w, r, nil, err)
+		return nil, nil
+	case renewing:
+		return who, &notice{Text: p.translations.translate(lang, "Nothing has been changed yet. Enter any secrets again, then submit the form.")}
+	}
+	return who, nil
+}

@@ -1,0 +1,94 @@
+package page
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/api/settings"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/helptext"
+)
+
+func settingScreens() []screen {
+	// The added settings may include the URL or the secret of a webhook.
+	secret := func(field string) bool {
+		return field == "added" || settings.IsSecret(strings.TrimPrefix(field, "set:"))
+	}
+	return []screen{
+		{pattern: "/settings/edit", role: fsm.Admin, get: showSettingsForm, post: saveSettingsForm, secret: secret},
+		{pattern: "/settings/snapshot", role: fsm.Admin, get: downloadSnapshot},
+	}
+}
+
+// settingInput is one setting in the form. Was is the value that the form first showed.
+type settingInput struct {
+	client.Setting
+	Input, Was string
+	Secret     bool
+}
+
+func showSettingsForm(x *exchange) error {
+	var all client.SettingList
+	if err := x.get("/v1/settings", &all); err != nil {
+		return err
+	}
+	var d struct {
+		Limits, Others []settingInput
+		Added          string
+	}
+	for _, s := range all.Settings {
+		in := settingInput{Setting: s, Secret: settings.IsSecret(s.Name)}
+		in.Meaning = helptext.Translate(x.lang, s.Meaning)
+		switch {
+		case x.form.Has("set:"+s.Name) && !in.Secret:
+			in.Input, in.Was = x.form.Get("set:"+s.Name), x.form.Get("was:"+s.Name)
+		case s.Origin == "set":
+			in.Input, in.Was = s.Value, s.Value
+		}
+		if strings.HasSuffix(s.Name, "bandwidth") || strings.HasSuffix(s.Name, "requests") {
+			d.Limits = append(d.Limits, in)
+		} else {
+			d.Others = append(d.Others, in)
+		}
+	}
+	for line := range strings.Lines(x.form.Get("added")) {
+		if name, _, _ := strings.Cut(line, "="); !strings.HasPrefix(name, "endpoint.") {
+			line = name + "=\n"
+		}
+		d.Added += line
+	}
+	return x.show("settings_edit.html", "Change limits and settings", d)
+}
+
+// saveSettingsForm sends only the settings that the user edited, so that it does not undo another
+// user's changes.
+func saveSettingsForm(x *exchange) error {
+	change := map[string]string{}
+	for field := range x.form {
+		name, ok := strings.CutPrefix(field, "set:")
+		if value := strings.ReplaceAll(x.form.Get(field), "\r\n", "\n"); ok && x.form.Get(field) != x.form.Get("was:"+name) {
+			change[name] = value
+		}
+	}
+	for line := range strings.Lines(x.form.Get("added")) {
+		name, value, ok := strings.Cut(strings.TrimSpace(line), "=")
+		if ok && value != "" {
+			change[strings.TrimSpace(name)] = strings.TrimSpace(value)
+		} else if name != "" {
+			return &client.Problem{Status: http.StatusBadRequest, Title: x.t("Write each added setting as NAME=VALUE.")}
+		}
+	}
+	if len(change) == 0 {
+		return x.redirect("/settings", "No changes were made.")
+	}
+	if err := x.call(http.MethodPut, "/v1/settings", client.SettingChange{Settings: change}, nil); err != nil {
+		return err
+	}
+	return x.redirect("/settings", "Settings saved.")
+}
+
+// Multiline reports whether the value needs a text area, as a certificate does.
+func (s settingInput) Multiline() bool {
+	return strings.Contains(s.Input, "\n") || strings.Contains(s.Meaning, "PEM")
+}
