@@ -294,7 +294,7 @@ func (n *node) startLoops(ctx context.Context) {
 	n.running.Go(func() { n.jobs.RunRetention(ctx) })
 	n.running.Go(func() { n.log.names.Record(ctx, r, n.members) })
 	if n.cluster == nil {
-		n.running.Go(func() { n.replica.SweepPeriodically(ctx) })
+		n.running.Go(func() { n.replica.SweepPeriodically(ctx, job.UsedSegments) })
 		return
 	}
 	resealer := &nodekeys.Resealer{Replica: r, Keys: n.keys, Sealer: n.sealer, DataDir: n.dir.Path}

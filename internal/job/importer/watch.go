@@ -103,7 +103,10 @@ func (im *Importer) watch() error {
 	w.hideProgress = inBackground(im.stop.Soft, func(ctx context.Context) {
 		im.ui.ShowProgress(ctx, func() Progress { return im.engine.progress(im.want.ID) })
 	})
-	defer inBackground(im.stop.Soft, im.engine.replica.SweepPeriodically)()
+	stopSweeping := inBackground(im.stop.Soft, func(ctx context.Context) {
+		im.engine.replica.SweepPeriodically(ctx, job.UsedSegments)
+	})
+	defer stopSweeping()
 
 	err := w.follow()
 	w.hideProgress()

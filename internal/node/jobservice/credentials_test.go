@@ -200,6 +200,7 @@ func TestSecretsFollowNoList(t *testing.T) {
 func TestJobKeysAreJudged(t *testing.T) {
 	directs := []string{"source.url", "destination.url", "filter.keys_from"}          // see credentialPlaces
 	directs = append(directs, "buckets.include", "buckets.exclude", "buckets.rename") // see widenedSelection
+	directs = append(directs, "watch.queue")                                          // see ChangedCredentialTarget
 	harmless := []string{
 		"id", "type", "filter.include", "filter.exclude", "filter.since", "filter.min_size", "compare", "verify", "verify_until", "task.objects", "task.bytes",
 		"preserve.metadata", "preserve.tags", "preserve.acl", "preserve.storage_class", "preserve.encryption", "preserve.mtime", "preserve.md5",
@@ -209,6 +210,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"max_failures", "retries", "on_error", "limits.bandwidth", "limits.requests", "priority",
 		"schedule.every", "schedule.cron", "schedule.zone", "schedule.until_settled",
 		"window", "stop_after.bytes", "stop_after.objects", "stop_after.duration",
+		"watch", "watch.source", "watch.interval", "watch.max_lag",
 		"placement.labels", "placement.nodes",
 		"buckets.all", "buckets.create", "buckets.settings", "versions", "at", "preserve.object_lock",
 		"filter.rules", "filter.max_size", "filter.min_age", "filter.max_age", "delete.excluded", "delete.prune_dirs",
