@@ -194,3 +194,12 @@ func TestEveryAlertIsDocumented(t *testing.T) {
 		}
 	}
 }
+
+func TestDashboardShowsContinuousSync(t *testing.T) {
+	used := metricName.FindAllString(strings.Join(dashboard(t), " "), -1)
+	for _, f := range Families() {
+		if strings.HasPrefix(f.Name, "brigade_watch_") && !slices.Contains(used, f.Name) {
+			t.Errorf("no panel shows %s", f.Name)
+		}
+	}
+}
