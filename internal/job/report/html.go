@@ -77,10 +77,10 @@ func bars(title string, names []string, amounts []Amount) *chart {
 // pageData is the input of the page template.
 type pageData struct {
 	*Statement
-	Lacks                              []string // shadows Statement.Lacks
-	Fingerprint                        string
-	OutcomeChart, SizeChart, TimeChart *chart
-	MoreFailed                         int64
+	Lacks                   []string // shadows Statement.Lacks
+	Fingerprint             string
+	OutcomeChart, SizeChart *chart
+	MoreFailed              int64
 }
 
 func (p *pageData) draw() {
@@ -101,35 +101,10 @@ func (p *pageData) draw() {
 		names, amounts = append(names, name), append(amounts, class.Amount)
 	}
 	p.SizeChart = bars("objects by size", names, amounts)
-	p.TimeChart = p.columns()
 	for _, n := range p.Sums.Failures {
 		p.MoreFailed += n
 	}
 	p.MoreFailed -= int64(len(p.Sums.Failed))
-}
-
-// columns returns a chart of the bytes copied over time, or nil if no bytes were copied.
-func (p *pageData) columns() *chart {
-	const width, tall, top = 800, 110, 20
-	most := int64(0)
-	for _, a := range p.Sums.Over {
-		most = max(most, a.Bytes)
-	}
-	if most == 0 {
-		return nil
-	}
-	one := p.Finished.Sub(p.Started) / time.Duration(len(p.Sums.Over))
-	c := &chart{Title: "bytes copied over time", From: p.Started.Format("01-02 15:04:05"), To: p.Finished.Format("01-02 15:04:05"),
-		Most: display.Bytes(most) + " in " + one.Round(time.Millisecond).String()}
-	step := int64(width / len(p.Sums.Over))
-	for i, a := range p.Sums.Over {
-		high := int64(float64(a.Bytes) / float64(most) * tall)
-		c.Bars = append(c.Bars, bar{
-			Value: fmt.Sprintf("%s: %s, %s", p.Started.Add(time.Duration(i)*one).Format("15:04:05"), display.Plural(a.Objects, "object", "objects"), display.Bytes(a.Bytes)),
-			X:     int64(i) * step, Y: top + tall - high, Width: step - 2, Tall: high,
-		})
-	}
-	return c
 }
 
 // pageEncoder writes an HTML report, which contains no records.

@@ -5,6 +5,7 @@ import (
 	_ "embed" // for page_legacy.html
 	"fmt"
 	"html/template"
+	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
@@ -44,4 +45,28 @@ func legacyLacks(s *Statement) (lacks []string) {
 		lacks = append(lacks, fmt.Sprintf("the job is %s: objects that were not settled have no records", s.State))
 	}
 	return lacks
+}
+
+// TimeChart returns the legacy page's chart of bytes per interval, or nil if no bytes were copied.
+func (p *pageData) TimeChart() *chart {
+	const width, tall, top = 800, 110, 20
+	most := int64(0)
+	for _, a := range p.Sums.Over {
+		most = max(most, a.Bytes)
+	}
+	if most == 0 {
+		return nil
+	}
+	one := p.Finished.Sub(p.Started) / time.Duration(len(p.Sums.Over))
+	c := &chart{Title: "bytes copied over time", From: p.Started.Format("01-02 15:04:05"), To: p.Finished.Format("01-02 15:04:05"),
+		Most: display.Bytes(most) + " in " + one.Round(time.Millisecond).String()}
+	step := int64(width / len(p.Sums.Over))
+	for i, a := range p.Sums.Over {
+		high := int64(float64(a.Bytes) / float64(most) * tall)
+		c.Bars = append(c.Bars, bar{
+			Value: fmt.Sprintf("%s: %s, %s", p.Started.Add(time.Duration(i)*one).Format("15:04:05"), display.Plural(a.Objects, "object", "objects"), display.Bytes(a.Bytes)),
+			X:     int64(i) * step, Y: top + tall - high, Width: step - 2, Tall: high,
+		})
+	}
+	return c
 }
