@@ -436,7 +436,7 @@ func jobText(j *client.Job, history ...string) string {
 			row("limit", "%s", limit)
 		}
 	}
-	if j.Bottleneck != nil {
+	if j.Bottleneck != nil && j.State == fsm.Running { // The report shows that of a finished pass.
 		row("bottleneck", "%s", render.BottleneckText(j.Bottleneck))
 	}
 	row("tasks", "%d running, %d pending, %d finished, %d abandoned", j.Tasks.Running, j.Tasks.Pending, j.Tasks.Done, j.Tasks.Failed)
