@@ -1,0 +1,62 @@
+package main
+
+import "fmt"
+
+// scene is one state of a page.
+type scene struct {
+	name, path string
+	steps      []string // scripts, each of which loads another page
+	shows      string   // selector of an element to wait for; optional
+}
+
+// readmeScene is captured only once, at the size of the window.
+const readmeScene = "readme"
+
+func click(selector string) string {
+	return fmt.Sprintf("document.querySelector(%q).click()", selector)
+}
+
+func fill(name, value string) string {
+	return fmt.Sprintf("document.getElementsByName(%q)[0].value = %q;", name, value)
+}
+
+// scenes lists the pages to capture. Those that need a running job come first.
+func scenes() []scene {
+	sides := fill("source.url", "old:invoices/") + fill("destination.url", "new:archive/invoices/")
+	return []scene{
+		{name: "jobs", path: "/?expand=server"},
+		{name: "nodes", path: "/machines"},
+		{name: "job-failed", path: "/jobs/scans"},
+		{name: "job-search", path: "/jobs/scans?failure=00003&key=img-00003.jpg"},
+		{name: "job-running", path: "/jobs/photos", shows: ".curve"},
+		{name: readmeScene, path: "/jobs/photos", shows: ".curve"},
+		{name: "job-buckets", path: "/jobs/server"},
+		{name: "job-watching", path: "/jobs/uploads"},
+		{name: "history", path: "/history"},
+		{name: "settings", path: "/settings"},
+		{name: "error", path: "/jobs/unknown"},
+		{name: "action-configuration", path: "/jobs/uploads/configuration"},
+		{name: "action-cutover", path: "/jobs/uploads/cutover"},
+		{name: "action-conflicts", path: "/jobs/uploads/conflicts"},
+		{name: "action-deletions", path: "/jobs/mirror/deletions"},
+		{name: "action-approve", path: "/jobs/mirror/deletions/approve"},
+		{name: "action-verify", path: "/jobs/scans/verify"},
+		{name: "action-reports", path: "/jobs/server/reports"},
+		{name: "action-remove", path: "/jobs/scans/remove"},
+		{name: "settings-edit", path: "/settings/edit"},
+		{name: "tokens", path: "/tokens"},
+		{name: "action-drain", path: "/machines", steps: []string{click(`a[href$="/drain"]`)}},
+		{name: "action-revoke", path: "/tokens", steps: []string{click(`a[href*="/revoke"]`)}},
+		{name: "action-cutover-step", path: "/jobs/uploads/cutover", steps: []string{click(`a[href*="/cutover/"]`)}},
+		{name: "remotes", path: "/remotes"},
+		{name: "remote-new", path: "/new-remote"},
+		{name: "remote-test", path: "/remotes/old", steps: []string{fill("bucket", "invoices") + click("#test")}},
+		{name: "remote-edit", path: "/remotes/old/edit"},
+		{name: "remote-remove", path: "/remotes/old/remove"},
+		{name: "form-new", path: "/new"},
+		{name: "form-invalid", path: "/new", steps: []string{sides + fill("limits.bandwidth", "fast") + click("#plan")}},
+		{name: "form-browse", path: "/new", steps: []string{sides + click("#browse-source")}},
+		{name: "form-plan", path: "/new", steps: []string{sides + click("#plan")}, shows: "#start"},
+		{name: "form-edit", path: "/jobs/uploads/edit"},
+	}
+}
