@@ -66,6 +66,7 @@ func (h *jobHandlers) list(_ context.Context, in *request) (*response, error) {
 	if found {
 		start++
 	}
+	withLocations := in.URL.Query().Get("locations") == "true"
 	list := &client.JobList{Jobs: []client.Job{}}
 	for _, id := range ids[start:] {
 		if len(list.Jobs) == int(limit) {
@@ -75,6 +76,9 @@ func (h *jobHandlers) list(_ context.Context, in *request) (*response, error) {
 		if st, ok := h.leader.Status(id); ok {
 			d := jobOf(st)
 			d.Buckets = h.state.summarizeBuckets(st.Job)
+			if withLocations {
+				d.Source, d.Destination = h.locations(st.Job)
+			}
 			list.Jobs = append(list.Jobs, d)
 		}
 	}

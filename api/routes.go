@@ -67,7 +67,9 @@ func (h *handlers) routes(metricsOpen bool) []route {
 			Streams(wire.MediaEvents, "")},
 		{"POST /v1/jobs", atLeader, fsm.Operator, h.jobs.add, op("addJob", "Submit a job, which starts immediately").
 			Body(JobDescription{}, wire.MediaJSON, wire.MediaYAML).Returns(client.Created{}, "Location").Status(http.StatusCreated).Errors(conflict)},
-		{"GET /v1/jobs", preferLeader, fsm.Viewer, h.jobs.list, op("listJobs", "List jobs, ordered by ID").PagedByKey("string").LongPoll().Returns(client.JobList{})},
+		{"GET /v1/jobs", preferLeader, fsm.Viewer, h.jobs.list, op("listJobs", "List jobs, ordered by ID").
+			Param("locations", "query", "boolean", "Whether to include the source and destination of each job.").
+			PagedByKey("string").LongPoll().Returns(client.JobList{})},
 		{"GET /v1/jobs/{id}", preferLeader, fsm.Viewer, h.jobs.show, op("showJob", "Get a job's status").LongPoll().Returns(client.Job{}).Errors(missing)},
 		{"DELETE /v1/jobs/{id}", atLeader, fsm.Operator, h.jobs.remove, withInstance(op("removeJob", "Remove a job that is not running; no objects are deleted")).
 			OptionalBody(client.Reason{}).Returns(client.Removed{}).Errors(missing, conflict)},

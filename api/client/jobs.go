@@ -51,6 +51,12 @@ type Job struct {
 	// single job.
 	PendingDeletions int64 `json:"pending_deletions,omitempty"`
 
+	// Source is the URL of the source, with secrets masked. It is set only in a list of jobs that was
+	// requested with locations=true.
+	Source string `json:"source,omitempty"`
+	// Destination is the URL of the destination. It is set together with Source, except for a list job.
+	Destination string `json:"destination,omitempty"`
+
 	// Parent is the ID of the job that created this job for one of its buckets.
 	Parent string `json:"parent,omitempty"`
 	// Buckets is set for a job that copies all buckets. Its other counts are the sums of all buckets.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -49,74 +48,6 @@ func outcomes(j *client.Job) bar {
 		at += parts[i].W
 	}
 	return slices.DeleteFunc(parts, func(p barPart) bool { return p.Count == 0 })
-}
-
-// curve is a job's throughput chart, drawn in a box of curveWidth by curveHeight.
-type curve struct {
-	Area, Line  string // SVG paths
-	Top         float64
-	Objects     bool // the chart shows objects per second, because no bytes were transferred
-	From, Until time.Time
-	Missing     []client.Unheard
-}
-
-const (
-	curveWidth  = 600
-	curveHeight = 100
-	maxPoints   = 150
-	minPoints   = 4 // fewer points do not make a useful chart
-)
-
-// drawRates returns the chart for a throughput history, or nil if there is too little data.
-func drawRates(d *client.JobRates) *curve {
-	// the last step is incomplete and would look like a drop
-	points := downsample(d.Rates[:max(0, len(d.Rates)-1)], maxPoints)
-	c := &curve{From: d.Since, Until: d.Until, Missing: d.Missing}
-	values := make([]float64, len(points))
-	for _, c.Objects = range []bool{false, true} {
-		for i, p := range points {
-			if values[i] = max(p.BytesPerSecond, p.ReadBytesPerSecond); c.Objects {
-				values[i] = p.ObjectsPerSecond
-			}
-			c.Top = max(c.Top, values[i])
-		}
-		if c.Top > 0 {
-			break
-		}
-	}
-	if c.Top == 0 || len(points) < minPoints {
-		return nil
-	}
-	var line strings.Builder
-	for i, v := range values {
-		fmt.Fprintf(&line, "%s%.1f %.1f", map[bool]string{true: "M", false: "L"}[i == 0], float64(i)*curveWidth/float64(len(values)-1), curveHeight*(1-0.94*v/c.Top))
-	}
-	c.Line = line.String()
-	c.Area = fmt.Sprintf("%sL%d %dL0 %dZ", c.Line, curveWidth, curveHeight, curveHeight)
-	return c
-}
-
-// downsample averages adjacent points so that at most limit remain.
-func downsample(points []client.RatePoint, limit int) (joined []client.RatePoint) {
-	if len(points) <= limit {
-		return points
-	}
-	for some := range slices.Chunk(points, (len(points)+limit-1)/limit) {
-		sum := client.RatePoint{At: some[0].At}
-		for _, p := range some {
-			sum.Seconds += p.Seconds
-			sum.BytesPerSecond += p.BytesPerSecond * p.Seconds
-			sum.ReadBytesPerSecond += p.ReadBytesPerSecond * p.Seconds
-			sum.ObjectsPerSecond += p.ObjectsPerSecond * p.Seconds
-		}
-		if sum.Seconds > 0 {
-			sum.BytesPerSecond /= sum.Seconds
-			sum.ReadBytesPerSecond /= sum.Seconds
-			sum.ObjectsPerSecond /= sum.Seconds
-		}
-		joined = append(joined, sum)
-	}
-	return joined
 }
 
 // Dimensions of the key space map, in cells.

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"html/template"
@@ -15,6 +16,7 @@ import (
 	"golang.org/x/text/language"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/helptext"
 )
 
 // escapeUnprintable escapes characters that are invisible or affect the surrounding text: control
@@ -168,9 +170,7 @@ func readTranslations() (translations, error) {
 // translate translates text from English into lang, and formats it with args as fmt.Sprintf does.
 func (w translations) translate(lang, text string, args ...any) string {
 	if lang == chinese {
-		if to := w[text]; to != "" {
-			text = to
-		}
+		text = cmp.Or(w[text], helptext.Translate(lang, text))
 	}
 	if len(args) == 0 {
 		return text
@@ -191,16 +191,20 @@ func (translations) language(r *http.Request) string {
 // functions returns the template functions for a language.
 func (w translations) functions(lang string) template.FuncMap {
 	return template.FuncMap{
-		"t":      func(text string, args ...any) string { return w.translate(lang, text, args...) },
-		"shown":  escapeUnprintable,
-		"short":  abbreviate,
-		"reason": truncateReason,
-		"bytes":  formatBytes,
-		"rate":   func(perSecond float64) string { return formatBytes(int64(perSecond)) + "/s" },
-		"n":      formatCount,
-		"span":   func(seconds int64) string { return w.formatDuration(lang, seconds) },
-		"stamp":  formatRFC3339,
-		"local":  formatTime,
-		"whyOf":  traceURL,
+		"t":         func(text string, args ...any) string { return w.translate(lang, text, args...) },
+		"shown":     escapeUnprintable,
+		"short":     abbreviate,
+		"reason":    truncateReason,
+		"bytes":     formatBytes,
+		"rate":      func(perSecond float64) string { return formatBytes(int64(perSecond)) + "/s" },
+		"n":         formatCount,
+		"span":      func(seconds int64) string { return w.formatDuration(lang, seconds) },
+		"stamp":     formatRFC3339,
+		"local":     formatTime,
+		"readable":  readableURL,
+		"place":     placeOf,
+		"breakable": breakable,
+		"lines":     escapeLines,
+		"whyOf":     traceURL,
 	}
 }

@@ -40,10 +40,10 @@ func TestRoles(t *testing.T) {
 			t.Errorf("%s asked to pause, and the job is %s", c.role, s.job(id).State)
 		}
 		machines := b.get("/machines").text
-		if got := strings.Contains(machines, `value="drain"`); got != c.operates {
+		if got := strings.Contains(machines, `/node-1/drain"`); got != c.operates {
 			t.Errorf("%s is offered to drain: %v", c.role, got)
 		}
-		if got := strings.Contains(machines, `value="remove"`); got != c.rules {
+		if got := strings.Contains(machines, `/node-2/remove"`); got != c.rules {
 			t.Errorf("%s is offered to remove: %v", c.role, got)
 		}
 		if a := b.get("/history"); (a.StatusCode == http.StatusOK) != c.history || strings.Contains(page.text, `href="/history"`) != c.history {
@@ -76,7 +76,7 @@ func TestHostileNamesStayText(t *testing.T) {
 	s.addJob("j", map[string]any{"id": "j", "source": map[string]any{"url": whole}, "destination": map[string]any{"url": whole}, "limits": map[string]any{"bandwidth": whole}})
 	s.must(fsm.PauseJob{Job: "j", Nonce: s.job("j").Nonce, Reason: strings.ToValidUTF8(whole[:200], "?")})
 	b := s.browser().in(s.token("ann", fsm.Admin, 0))
-	for _, path := range []string{"/jobs/j", "/machines", "/settings", "/history", "/?q=" + url.QueryEscape(whole[:150]),
+	for _, path := range []string{"/", "/jobs/j?failure=no", "/jobs/j", "/machines", "/settings", "/history", "/?q=" + url.QueryEscape(whole[:150]),
 		"/jobs/j?key=" + url.QueryEscape(whole), "/jobs/" + url.PathEscape(`<script>alert(1)</script>`)} {
 		a := b.get(path)
 		a.text = regexp.MustCompile(` value="[^"]*"`).ReplaceAllString(a.text, "") // a field has what will be sent, as it is

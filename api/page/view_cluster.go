@@ -20,13 +20,18 @@ type machineList struct {
 	Operates, Rules bool
 	Stale, Lively   bool
 	NoState         bool // this node does not know which tasks the nodes hold
+
+	Alive          int // includes draining nodes
+	BytesPerSecond float64
+	// The counts of voters are zero if this node does not know the voters.
+	Voters, HealthyVoters, Tolerance int
 }
 
 type machineRow struct {
 	client.Machine
 	Called string
 	Leads  bool
-	Jobs   []jobTasks
+	Jobs   []jobTasks // set only for the expanded row, because it takes a request
 	Look   string
 	Gone   bool // the node is down and can be removed
 }
@@ -46,14 +51,22 @@ func readMachines(p *Page, r *http.Request, who *visitor) (any, error) {
 		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.ID, b.ID))
 	})
 	d := &machineList{Operates: who.Operates(), Rules: who.Rules(), Stale: all.Stale, NoState: all.StateUnavailable}
+	if all.FailureTolerance != nil {
+		d.Voters, d.HealthyVoters, d.Tolerance = all.Voters, all.HealthyVoters, *all.FailureTolerance
+	}
+	expanded := r.URL.Query().Get("expand")
 	for _, m := range all.Nodes {
+		if m.State == client.Alive || m.State == client.Draining {
+			d.Alive++
+			d.BytesPerSecond += m.BytesPerSecond
+		}
 		row := machineRow{Machine: m, Called: displayName(all.Nodes, m), Leads: m.ID == all.Leader,
 			Look: machineStyle(m.State), Gone: m.State == client.Dead || m.State == client.Stopped}
 		if row.Leads {
 			d.Leader = row.Called
 		}
-		if m.Busy > 0 {
-			d.Lively = true
+		d.Lively = d.Lively || m.Busy > 0
+		if m.Busy > 0 && m.ID == expanded {
 			var held client.MachineTasks
 			if err := p.get(r, who, "/v1/machines/"+url.PathEscape(m.ID)+"/tasks", &held); err != nil {
 				return nil, err

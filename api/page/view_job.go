@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -21,7 +20,6 @@ import (
 // jobDetail is the data for a job's page.
 type jobDetail struct {
 	jobRow
-	Source, Destination string
 	Kind                string
 	Bandwidth, Requests string
 	MaxFailures         int64
@@ -31,7 +29,7 @@ type jobDetail struct {
 	Curve               *curve
 	Map                 *keyMap
 	Holds               []blocker
-	Groups              []failureGroup
+	Failures            *failureList
 	BucketPage          *bucketPage // nil if the job has no buckets to show
 	Lasted              int64       // in seconds
 	Limited             bool
@@ -50,13 +48,6 @@ type jobDetail struct {
 // blocker is something that stops or slows a job. Text is a translatable label, Of names the
 // affected nodes or endpoint, and Said gives the details.
 type blocker struct{ Text, Of, Said string }
-
-// failureGroup holds the failed keys of one class.
-type failureGroup struct {
-	Class string
-	Count int64
-	Keys  []client.KeyError // the first few keys, as examples
-}
 
 // description holds the parts of a job's configuration that the page shows.
 type description struct {
@@ -102,7 +93,7 @@ func readJob(p *Page, r *http.Request, who *visitor) (any, error) {
 	if err := p.get(r, who, path+"/ranges", &space); err == nil && j.Buckets == nil {
 		d.Map = drawKeys(&space, &j, names)
 	}
-	d.Holds, d.Groups = blockersOf(&j), groupFailures(&j)
+	d.Holds, d.Failures = blockersOf(&j), readFailures(p, r, who, &j)
 	if d.BucketPage, err = readBuckets(p, r, who, &j); err != nil {
 		return nil, err
 	}
@@ -167,10 +158,10 @@ func blockersOf(j *client.Job) (all []blocker) {
 		j.Class == client.PlacementClass {
 		all = append(all, blocker{stoppedLabel(j.State), "", j.Reason})
 	}
-	all = append(all, bottleneckBlockers(j.Bottleneck)...)
 	if j.State != fsm.Running {
 		return all
 	}
+	all = append(all, bottleneckBlockers(j.Bottleneck, j.Limits)...)
 	for i, n := range j.Nodes {
 		alike := func(o client.Node) bool { return !o.Ready && api.SameReason(o.Reason, n.Reason) }
 		if n.Ready || slices.ContainsFunc(j.Nodes[:i], alike) {
@@ -187,7 +178,8 @@ func blockersOf(j *client.Job) (all []blocker) {
 	if len(j.Failing) > 0 {
 		return all
 	}
-	if j.Limits != nil && j.Limits.Bandwidth > 0 && j.Rate.BytesPerSecond > 0.85*float64(j.Limits.Bandwidth) {
+	listed := j.Bottleneck != nil && j.Bottleneck.Limit == "bandwidth"
+	if !listed && j.Limits != nil && j.Limits.Bandwidth > 0 && j.Rate.BytesPerSecond > 0.85*float64(j.Limits.Bandwidth) {
 		all = append(all, blocker{"Running at the bandwidth limit:", formatBytes(j.Limits.Bandwidth) + "/s", ""})
 	}
 	if isIdle(j) && j.Tasks.Running > 0 && len(j.Outages) == 0 {
@@ -208,47 +200,6 @@ func stoppedLabel(state fsm.JobState) string {
 		return "The job is paused"
 	}
 	return "The job is not running"
-}
-
-const keysPerGroup = 5
-
-// classNames returns the display label for each error class.
-func classNames() map[string]string {
-	return map[string]string{
-		"transient": "Transient errors", "throttled": "Throttled by the store", "auth": "Access denied", "not found": "Not found", "permanent": "Permanent errors (retrying cannot help)",
-		"precondition": "Modified concurrently", "full": "Destination full", "config": "Configuration errors", "mismatch": "Content mismatch", "changed": "Changed while being read",
-		"archived": "Archived (must be restored first)", "listing": "Inconsistent listings", "blocked": "Blocked by a stale file or directory",
-		"segment lost": "Key list not available on any node",
-	}
-}
-
-// Name returns the display label of the group's error class.
-func (f failureGroup) Name() string { return cmp.Or(classNames()[f.Class], f.Class) }
-
-// groupFailures groups failed keys by error class, largest group first.
-func groupFailures(j *client.Job) (all []failureGroup) {
-	byClass := map[string]*failureGroup{}
-	at := func(class string) *failureGroup {
-		if byClass[class] == nil {
-			byClass[class] = &failureGroup{Class: class}
-		}
-		return byClass[class]
-	}
-	for class, n := range j.FailedBy {
-		if n > 0 {
-			at(class).Count = n
-		}
-	}
-	for _, e := range j.Errors {
-		if g := at(e.Class); len(g.Keys) < keysPerGroup {
-			g.Keys = append(g.Keys, e)
-		}
-	}
-	for _, class := range slices.Sorted(maps.Keys(byClass)) {
-		all = append(all, *byClass[class])
-	}
-	slices.SortStableFunc(all, func(a, b failureGroup) int { return cmp.Compare(b.Count, a.Count) })
-	return all
 }
 
 // recordLine holds the fields of an object record that the page shows.
@@ -394,8 +345,8 @@ func bottleneckNames() map[string]string {
 	}
 }
 
-// bottleneckBlockers describes a job's bottleneck, if one is known.
-func bottleneckBlockers(b *client.Bottleneck) []blocker {
+// bottleneckBlockers describes a job's bottleneck, if one is known. limits may be nil.
+func bottleneckBlockers(b *client.Bottleneck, limits *client.Limits) []blocker {
 	if b == nil {
 		return nil
 	}
@@ -411,6 +362,9 @@ func bottleneckBlockers(b *client.Bottleneck) []blocker {
 	}
 	// a newer node may report other causes
 	all := []blocker{{cmp.Or(bottleneckNames()[strings.Join(key, " ")], b.Cause), endpoint, ""}}
+	if b.Limit == "bandwidth" && limits != nil && limits.Bandwidth > 0 {
+		all[0].Said = formatBytes(limits.Bandwidth) + "/s"
+	}
 	if b.Throttled {
 		all = append(all, blocker{"The store is throttling requests", "", ""})
 	}

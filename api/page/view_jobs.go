@@ -32,6 +32,7 @@ type jobList struct {
 	Lively      bool // a job is running, so the page should refresh often
 	Watching    bool // a job follows changes, which has the same effect
 	Moving      float64
+	Operates    bool
 
 	query url.Values
 }
@@ -47,9 +48,10 @@ type group struct {
 // jobRow is a job with the derived values needed to display it.
 type jobRow struct {
 	*client.Job
-	Bar     bar
-	Percent int // -1 if unknown
-	Look    string
+	Bar      bar
+	Percent  int // -1 if unknown
+	Look     string
+	Expanded *bucketPage // the first buckets, if the user has expanded the row
 }
 
 func newRow(j *client.Job) jobRow {
@@ -68,6 +70,31 @@ func (r jobRow) Progress() bar {
 		parts[i].X, parts[i].W = parts[i].X*scale, parts[i].W*scale
 	}
 	return parts
+}
+
+// TotalObjects formats the number of objects in the pass.
+func (r jobRow) TotalObjects() string {
+	return r.qualifyTotal(formatCount(max(r.Objects.Listed, r.Objects.Found)))
+}
+
+// TotalBytes formats the size of the objects in the pass.
+func (r jobRow) TotalBytes() string {
+	done := r.WorkDone()
+	if done.Guessed {
+		return "≈ " + formatBytes(done.OfBytes)
+	}
+	return r.qualifyTotal(formatBytes(done.OfBytes))
+}
+
+// qualifyTotal marks a total as unknown or as a lower bound, unless the listing is complete.
+func (r jobRow) qualifyTotal(total string) string {
+	switch {
+	case r.Pass == 0:
+		return "–"
+	case !r.ListingDone:
+		return "≥ " + total
+	}
+	return total
 }
 
 // percent returns the job's progress, or -1 if it is not known yet.
@@ -128,7 +155,7 @@ func (p *Page) jobs(r *http.Request, who *visitor) (all []client.Job, stale bool
 	began := time.Now()
 	for after := ""; ; {
 		var page client.JobList
-		if err := p.get(r, who, "/v1/jobs?after="+url.QueryEscape(after), &page); err != nil {
+		if err := p.get(r, who, "/v1/jobs?locations=true&after="+url.QueryEscape(after), &page); err != nil {
 			return nil, false, err
 		}
 		all, stale = append(all, page.Jobs...), page.Stale
@@ -146,7 +173,7 @@ func readJobs(p *Page, r *http.Request, who *visitor) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &jobList{query: r.URL.Query(), Stale: stale}
+	d := &jobList{query: r.URL.Query(), Stale: stale, Operates: who.Operates()}
 	d.Search, d.Group, d.Sort = strings.ToValidUTF8(d.query.Get("q"), ""), d.query.Get("state"), d.query.Get("sort")
 	if len(d.Search) > maxSearch {
 		d.Search = strings.ToValidUTF8(d.Search[:maxSearch], "")
@@ -156,7 +183,12 @@ func readJobs(p *Page, r *http.Request, who *visitor) (any, error) {
 	}
 	d.All = len(all)
 	d.filter(all)
-	return d, nil
+	for i, row := range d.Rows {
+		if row.ID == d.query.Get("expand") {
+			d.Rows[i].Expanded, err = readBuckets(p, r, who, row.Job)
+		}
+	}
+	return d, err
 }
 
 // filter counts the jobs in each group, and selects, sorts and paginates the rows to show.
@@ -169,7 +201,7 @@ func (d *jobList) filter(all []client.Job) {
 			d.Lively = true
 			d.Moving += j.Rate.BytesPerSecond
 		}
-		if !strings.Contains(strings.ToLower(j.ID), strings.ToLower(d.Search)) {
+		if d.Search != "" && !containsLower(strings.ToLower(d.Search), j.ID, placeOf(j.Source), placeOf(j.Destination)) {
 			continue
 		}
 		of := groupOf(j.State)
@@ -205,17 +237,26 @@ func (d *jobList) filter(all []client.Job) {
 func (d *jobList) urlWith(name, value string) string {
 	query := url.Values{}
 	for _, kept := range []string{"q", "state", "sort", "from"} {
-		if v := d.query.Get(kept); v != "" && (kept != "from" || name == "from") {
+		if v := d.query.Get(kept); v != "" && (kept != "from" || name == "from" || name == "expand") {
 			query.Set(kept, v)
 		}
 	}
-	if query.Set(name, value); value == "" || value == "0" {
+	query.Set(name, value)
+	if value == "" || name == "from" && value == "0" {
 		query.Del(name)
 	}
 	if len(query) == 0 {
 		return "/"
 	}
 	return "/?" + query.Encode()
+}
+
+// Toggle returns the link that shows or hides the buckets of a job.
+func (d *jobList) Toggle(id string) string {
+	if d.query.Get("expand") == id {
+		return d.urlWith("expand", "") + "#job-" + id
+	}
+	return d.urlWith("expand", id) + "#job-" + id
 }
 
 // SortBy returns the link for a column heading, which sorts by that column or reverses the order.
@@ -259,6 +300,9 @@ func orderOf(sort string) func(a, b *client.Job) int {
 		"rate":     func(j *client.Job) (float64, bool) { return -j.Rate.BytesPerSecond, j.State == fsm.Running },
 		"failed":   func(j *client.Job) (float64, bool) { return -float64(j.Objects.Failed), true },
 		"left": func(j *client.Job) (float64, bool) {
+			if showsLag(j) {
+				return j.Watch.LagSeconds, true
+			}
 			if etaOf(j) == nil {
 				return 0, false
 			}
@@ -286,6 +330,14 @@ func orderOf(sort string) func(a, b *client.Job) int {
 
 // Left returns the job's ETA in seconds, or nil if it is unknown or the job is idle.
 func (r jobRow) Left() *int64 { return etaOf(r.Job) }
+
+// ShowsLag reports whether the row shows the job's lag in place of an ETA.
+func (r jobRow) ShowsLag() bool { return showsLag(r.Job) }
+
+// showsLag is false before the first full pass, when a lag of zero would suggest a complete copy.
+func showsLag(j *client.Job) bool {
+	return j.Watching() && j.Watch.LastFullPass != nil && etaOf(j) == nil
+}
 
 func etaOf(j *client.Job) *int64 {
 	if isIdle(j) {

@@ -1,0 +1,155 @@
+package page
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+)
+
+const (
+	keysPerGroup     = 5    // examples of each class, without a search
+	matchesPerGroup  = 100  // results shown for each class
+	maxFailureSearch = 1024 // length of the search text, in bytes
+	// One search reads at most maxFailurePages pages of 1,000 failures, and starts no further request
+	// after failureSearchTime. The user can continue from there.
+	maxFailurePages   = 10
+	failureSearchTime = 5 * time.Second
+)
+
+// failureList is the data for the Failures section of a job's page.
+type failureList struct {
+	Groups      []failureGroup
+	Text, Class string // the search; both are empty if there is none
+	Searched    int    // number of failures that the search has read
+	Continue    string // where the search can continue; empty if it reached the end
+	Incomplete  bool   // some records could not be read
+	Problem     string // why the search failed
+}
+
+// Searching reports whether Groups holds search results instead of examples.
+func (f *failureList) Searching() bool { return f.Text != "" || f.Class != "" }
+
+// readFailures returns the failures that the request's query selects, or examples of each class.
+func readFailures(p *Page, r *http.Request, who *visitor, j *client.Job) *failureList {
+	query := r.URL.Query()
+	text := strings.TrimSpace(query.Get("failure"))
+	f := &failureList{Text: strings.ToValidUTF8(text[:min(len(text), maxFailureSearch)], ""), Class: query.Get("class")}
+	if !f.Searching() {
+		f.Groups = groupFailures(j.FailedBy, j.Errors, keysPerGroup)
+		return f
+	}
+	f.Continue = query.Get("continue")
+	f.search(func(from string) (*client.ErrorList, error) {
+		page := &client.ErrorList{}
+		return page, p.get(r, who, jobPath(j.ID)+"/errors?limit=1000&continue="+url.QueryEscape(from), page)
+	})
+	return f
+}
+
+// search reads pages of failures, starting at f.Continue, and groups those that match.
+func (f *failureList) search(read func(from string) (*client.ErrorList, error)) {
+	var matches []client.KeyError
+	counts, text, began := map[string]int64{}, strings.ToLower(f.Text), time.Now()
+	for range maxFailurePages {
+		page, err := read(f.Continue)
+		if err != nil {
+			f.Problem = err.Error()
+			break
+		}
+		for _, e := range page.Errors {
+			if (f.Class == "" || f.Class == e.Class) && containsLower(text, e.Key, e.Reason, e.Class) {
+				counts[e.Class]++
+				matches = append(matches, e)
+			}
+		}
+		f.Searched += len(page.Errors)
+		f.Continue, f.Incomplete = page.Continue, f.Incomplete || page.Missing != nil
+		if f.Continue == "" || time.Since(began) > failureSearchTime {
+			break
+		}
+	}
+	f.Groups = groupFailures(counts, matches, matchesPerGroup)
+}
+
+// containsLower reports whether any of the fields, converted to lower case, contains text.
+func containsLower(text string, fields ...string) bool {
+	return slices.ContainsFunc(fields, func(field string) bool { return strings.Contains(strings.ToLower(field), text) })
+}
+
+// failureGroup holds the failed keys of one class.
+type failureGroup struct {
+	Class string
+	Count int64
+	Keys  []client.KeyError // the first few keys, as examples
+}
+
+// Omitted returns the number of the group's keys that are not shown.
+func (f failureGroup) Omitted() int64 { return max(0, f.Count-int64(len(f.Keys))) }
+
+// Fix returns the usual remedy for the group's error class.
+func (f failureGroup) Fix() string {
+	return cmp.Or(map[string]string{
+		"transient":    "Check the network and the status of the store, then retry.",
+		"throttled":    "Lower the requests per second under Limits, then retry.",
+		"auth":         "Correct the credentials or grant the missing permission, then retry.",
+		"not found":    "Check that the objects exist and that no lifecycle rule aborts uploads, then retry.",
+		"permanent":    "Resolve the problem that the error names, or exclude these keys from the job.",
+		"precondition": "Stop other programs from writing these keys, then retry.",
+		"full":         "Free space at the destination, raise its quota or make it writable, then retry.",
+		"config":       "Check the endpoint, region, bucket, TLS settings and clock, then retry.",
+		"mismatch":     "Retry. If it happens again, check the source object and any proxy in between.",
+		"changed":      "Wait until the objects are no longer being written, then retry.",
+		"archived":     "Restore the objects and retry, or set the job key archived to restore or skip.",
+		"listing":      "Retry. If the store lists keys out of order, add list_order=none to its URL.",
+		"blocked":      "Remove the file or directory that is in the way at the destination, then retry.",
+		"segment lost": "Bring the missing nodes back and retry, or restart the job from scratch.",
+		"missing":      "Repair the destination to copy these objects.",
+		"differs":      "If the source is correct, repair the destination to overwrite these objects.",
+	}[f.Class], "Resolve the problem that the error names, then retry.")
+}
+
+// classNames returns the display label for each error class.
+func classNames() map[string]string {
+	return map[string]string{
+		"transient": "Transient errors", "throttled": "Throttled by the store", "auth": "Access denied", "not found": "Not found", "permanent": "Permanent errors (retrying cannot help)",
+		"precondition": "Modified concurrently", "full": "Destination full", "config": "Configuration errors", "mismatch": "Content mismatch", "changed": "Changed while being read",
+		"archived": "Archived (must be restored first)", "listing": "Inconsistent listings", "blocked": "Blocked by a stale file or directory",
+		"segment lost": "Key list not available on any node", "missing": "Missing at the destination", "differs": "Different at the destination",
+	}
+}
+
+// Name returns the display label of the group's error class.
+func (f failureGroup) Name() string { return cmp.Or(classNames()[f.Class], f.Class) }
+
+// groupFailures groups failed keys by error class, largest group first. counts has the size of each
+// class, and each group keeps at most limit of its keys.
+func groupFailures(counts map[string]int64, keys []client.KeyError, limit int) (all []failureGroup) {
+	byClass := map[string]*failureGroup{}
+	at := func(class string) *failureGroup {
+		if byClass[class] == nil {
+			byClass[class] = &failureGroup{Class: class}
+		}
+		return byClass[class]
+	}
+	for class, n := range counts {
+		if n > 0 {
+			at(class).Count = n
+		}
+	}
+	for _, e := range keys {
+		if g := at(e.Class); len(g.Keys) < limit {
+			g.Keys = append(g.Keys, e)
+		}
+	}
+	for _, class := range slices.Sorted(maps.Keys(byClass)) {
+		all = append(all, *byClass[class])
+	}
+	slices.SortStableFunc(all, func(a, b failureGroup) int { return cmp.Compare(b.Count, a.Count) })
+	return all
+}

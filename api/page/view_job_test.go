@@ -1,0 +1,91 @@
+package page
+
+import (
+	"encoding/json"
+	"html"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+var htmlTag = regexp.MustCompile(`<[^>]*>`)
+
+// wantVisible checks that the text of a page, without its tags, contains each of the phrases.
+func wantVisible(t *testing.T, page string, phrases ...string) {
+	t.Helper()
+	text := html.UnescapeString(htmlTag.ReplaceAllString(page, ""))
+	for _, phrase := range phrases {
+		if !strings.Contains(text, phrase) {
+			t.Errorf("the page does not show %q:\n%.3000s", phrase, text)
+		}
+	}
+}
+
+// rendered executes a template in English.
+func rendered(t *testing.T, name string, data any) string {
+	t.Helper()
+	text, err := newStand(t).page.render(english, name, data)
+	if err != nil {
+		t.Fatalf("render(%s): %v", name, err)
+	}
+	return string(text)
+}
+
+// wantHostileAsText checks a page that shows all the names from hostile.
+func wantHostileAsText(t *testing.T, page string) {
+	t.Helper()
+	wantVisible(t, page, "<script>alert(1)</script>", `\u{202e}gnp.exe`, "ä … ä")
+	for _, raw := range []string{"<script>", "<img", "</textarea>", "\u202e", "\x1b", "\xff"} {
+		if strings.Contains(page, raw) {
+			t.Errorf("the page contains %q, want it escaped", raw)
+		}
+	}
+}
+
+// respond replaces the API's response for one path. It must be called before the first request.
+func (s *stand) respond(path string, document any) {
+	next := s.page.cfg.API
+	s.page.cfg.API = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != path {
+			next.ServeHTTP(w, r)
+		} else if err := json.NewEncoder(w).Encode(document); err != nil {
+			s.t.Errorf("encode the response for %s: %v", path, err)
+		}
+	})
+}
+
+func specBetween(source, destination string) map[string]any {
+	return map[string]any{"source": map[string]any{"url": source}, "destination": map[string]any{"url": destination}}
+}
+
+func TestFinishedJobHasNoBottleneck(t *testing.T) {
+	for _, state := range []fsm.JobState{fsm.Succeeded, fsm.Waiting} {
+		if got := blockersOf(&client.Job{State: state, Bottleneck: &client.Bottleneck{Cause: "cpu"}}); len(got) > 0 {
+			t.Errorf("blockersOf(%s job) = %v, want none", state, got)
+		}
+	}
+}
+
+func TestLimitIsListedOnce(t *testing.T) {
+	for _, b := range []*client.Bottleneck{nil, {Cause: "limit", Limit: "bandwidth", LimitOf: "job"}} {
+		got := blockersOf(&client.Job{
+			State: fsm.Running, Bottleneck: b, Limits: &client.Limits{Bandwidth: 1e7}, Rate: client.Rate{BytesPerSecond: 1e7},
+		})
+		if len(got) != 1 || got[0].Of+got[0].Said != "10 MB/s" {
+			t.Errorf("blockersOf(job with bottleneck %v) = %v, want one entry with 10 MB/s", b, got)
+		}
+	}
+}
+
+func TestLocationsAreReadable(t *testing.T) {
+	s := newStand(t)
+	s.addJob("j", specBetween("s3://old/%E7%85%A7%20a+b/?endpoint=http%3A%2F%2Fminio%3A9000", "file:///new/100%"))
+	b := s.browser().in(s.token("ann", fsm.Viewer, 0))
+	wantVisible(t, b.get("/jobs/j").text, "s3://old/照 a+b/?endpoint=http://minio:9000", "file:///new/100%")
+	wantVisible(t, b.get("/").text, "s3://old/照 a+b/", "file:///new/100%")
+	wantVisible(t, b.get("/?q=%E7%85%A7").text, "1 to 1 of 1")
+}

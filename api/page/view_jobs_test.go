@@ -1,0 +1,79 @@
+package page
+
+import (
+	"fmt"
+	"net/url"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func TestJobRowShowsDoneOfTotal(t *testing.T) {
+	j := &client.Job{
+		ID: "j", State: fsm.Running, Pass: 1, ETASeconds: new(int64(120)), Rate: client.Rate{BytesPerSecond: 3e6},
+		Objects: client.Objects{Listed: 4000, Found: 1000, Failed: 77}, Bytes: client.Bytes{Listed: 80e9, Found: 20e9},
+	}
+	list := &jobList{All: 1, Rows: []jobRow{newRow(j)}}
+	wantVisible(t, rendered(t, "jobs.html", list), "1,000 of ≥ 4,000", "20 GB of ≥ 80 GB", "3.0 MB/s", "2 min", "77")
+	j.ListingDone, j.ETASeconds = true, nil
+	j.Watch = &client.Watch{LagSeconds: 41.5, Failing: 2, LastFullPass: &client.FullPass{}}
+	wantVisible(t, rendered(t, "jobs.html", list), "1,000 of 4,000", "20 GB of 80 GB", "Lag 42 s", "Failing keys: 2")
+	wantVisible(t, rendered(t, "job.html", &jobDetail{jobRow: newRow(j)}), "Total size80 GB")
+}
+
+func TestJobExpandsIntoBuckets(t *testing.T) {
+	s := newStand(t)
+	buckets := client.BucketList{Next: "z", Buckets: []client.Bucket{{Name: "photos", Destination: "images", Bytes: 12e6}}}
+	for _, name := range hostile() {
+		buckets.Buckets = append(buckets.Buckets, client.Bucket{Name: name, Destination: name + "2", Reason: name})
+	}
+	s.respond("/v1/jobs", client.JobList{Jobs: []client.Job{{ID: "0", Buckets: &client.BucketSummary{Total: 60}}}})
+	s.respond("/v1/jobs/0/buckets", buckets)
+	b := s.browser().in(s.token("ann", fsm.Viewer, 0))
+	if text := b.get("/").text; strings.Contains(text, "photos") || !strings.Contains(text, `href="/?expand=0#job-0"`) {
+		t.Errorf("GET / = %s, want a link to the buckets, but no bucket", text)
+	}
+	text := b.get("/?expand=0").text
+	wantVisible(t, text, "Buckets: 60", "photos → images", "12 MB", "More buckets")
+	wantHostileAsText(t, text)
+}
+
+func TestDecodedLocationsStayText(t *testing.T) {
+	s := newStand(t)
+	for i, name := range hostile() {
+		location := "s3://b/" + url.PathEscape(name)
+		s.addJob(fmt.Sprint("j", i), specBetween(location, location))
+	}
+	wantHostileAsText(t, s.browser().in(s.token("ann", fsm.Viewer, 0)).get("/").text)
+}
+
+// The fastest of many attempts counts, so that other work on the machine does not fail the test.
+func TestThousandJobsRenderQuickly(t *testing.T) {
+	limit := 300 * time.Millisecond
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		limit *= 20
+	}
+	s := newStand(t)
+	for i := range 1000 {
+		id := fmt.Sprintf("bucket-%04d", i)
+		s.addJob(id, specBetween("s3://"+id+"/?endpoint=http%3A%2F%2Fminio", "new:"+id+"/"))
+	}
+	b := s.browser().in(s.token("ann", fsm.Admin, 0))
+	best := time.Hour
+	for deadline := time.Now().Add(time.Minute); best >= limit && time.Now().Before(deadline); {
+		s.page.cache.clear()
+		began := time.Now()
+		text := b.get("/").text
+		best = min(best, time.Since(began))
+		wantVisible(t, text, "1 to 100 of 1000", "new:bucket-0099/")
+	}
+	t.Logf("GET / took %v", best)
+	if best >= limit {
+		t.Errorf("GET / with 1,000 jobs took at least %v, want less than %v", best, limit)
+	}
+}
