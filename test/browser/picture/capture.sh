@@ -51,8 +51,6 @@ for server in old:17540 new:17541; do
   pids+=($!)
   ctl remote add "$name" --endpoint "http://$address" --access-key env:ROOT_ACCESS_KEY --secret-key env:ROOT_SECRET_KEY
 done
-ctl ca >"$dir/ca.pem"
-ctl set "mail.ca_file=$dir/ca.pem"
 ctl add "$dir/扫描 scans" "$dir/backup" --set id=scans --set retries=0 --yes
 ctl add old:photos/ new:archive/photos/ --set id=photos --set task.objects=50 --bandwidth 3M --yes
 ctl add old: new: --set id=server --all-buckets --set buckets.exclude=photos --yes
