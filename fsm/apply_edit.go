@@ -72,6 +72,9 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	if job.IsParent() {
 		s.editParent(old, job, c.Scope)
 	}
+	if job.Unseen && !old.Unseen && old.Cutover().Stage == CutoverReady {
+		return errSafeToSwitch()
+	}
 	s.putJob(job)
 	return nil
 }

@@ -299,6 +299,9 @@ func (s *State) redoJob(old *Job, c RedoJob) error {
 	if old.State == Running || old.State == Pending {
 		return ErrJobState
 	}
+	if old.Cutover().Stage == CutoverReady {
+		return errSafeToSwitch()
+	}
 	job := s.redone(old, c.At)
 	if c.Paused {
 		job.State, job.Reason, job.Class = Paused, "started afresh, to begin when it is continued", OperatorClass

@@ -128,6 +128,8 @@ func TestStrictCutoverComparesUntilNothingChanges(t *testing.T) {
 		b.must(b.cutover(StepDrained, false))
 	}
 	b.refuses(b.oneChange()[0], ErrJobState)
+	b.refuses(b.editFilter(FilterSpec{MinSize: 1}), ErrInvalid)
+	b.refuses(RedoJob{Job: "p", Nonce: testNonce, At: b.now()}, ErrInvalid)
 	b.must(b.cutover(StepSwitched, false))
 	b.unchanged(b.cutover(StepSwitched, false))
 	b.refuses(b.cutover(StepAbort, false), ErrJobState)
@@ -135,6 +137,19 @@ func TestStrictCutoverComparesUntilNothingChanges(t *testing.T) {
 	if job := b.watchedPass(Counts{}); job.State != Succeeded || job.ProtectSince == 0 {
 		t.Errorf("a pass after the cutover is %s with ProtectSince = %d, want a protected success", job.State, job.ProtectSince)
 	}
+}
+
+func (b *bench) editFilter(f FilterSpec) EditJob {
+	edit := b.editParent(EditRest, func(s *Spec) { s.Buckets, s.Filter = BucketsSpec{}, f }).(EditJob)
+	edit.Limits = watchLimits
+	return edit
+}
+
+func TestCutoverRejectsARelativeMinAge(t *testing.T) {
+	b := watching(t, false)
+	b.must(b.editFilter(FilterSpec{MinAge: Age{Nanos: 1}}))
+	b.refuses(b.cutover(StepStopped, true), ErrInvalid)
+	b.must(b.editFilter(FilterSpec{MinAge: Age{At: 1}}), b.cutover(StepStopped, true))
 }
 
 // randomWatchCommand returns a command for p or one of its children or followers.

@@ -44,8 +44,9 @@ type supervisor struct {
 	instances []string // the processes that could receive webhooks in the last round
 
 	restingSince time.Duration    // when the last pass ended or could not start
-	revision     uint64           // the job's revision at that time
+	revision     uint64           // the job's revision when the last pass was planned
 	stage        fsm.CutoverStage // its stage when the last pass was planned
+	forgiven     int              // failures from before the last edit or step, which add no backoff
 
 	quietSince time.Duration // since when the job has been drained
 	activity   [3]uint64     // changes with every batch, pass and cutover step
@@ -132,18 +133,22 @@ func feedCandidates(job *fsm.Job, nodes []Node) (ids []string) {
 func (sv *supervisor) planPass(ctx context.Context, job *fsm.Job) error {
 	now, gap := sv.Clock.Monotonic(), job.Watch.Gap
 	if !job.Rests() || job.NextAt != 0 && job.NextAt <= sv.now() {
-		sv.restingSince, sv.revision = now, job.Revision
+		sv.restingSince = now
 		return nil
 	}
 	// An edit may have fixed the cause of a failure, and a cutover should not wait out a long backoff.
 	urgent := job.Revision != sv.revision || job.Cutover().Stage != sv.stage
 	switch {
 	case gap == nil:
+		sv.forgiven = 0
 		return nil
 	case job.RetryAt != 0 && gap.Pass <= job.Pass && job.Cutover().Stage == "":
 		return nil // the retry can close the gap without listing
-	case !urgent && now-sv.restingSince < passDelay(job):
+	case !urgent && now-sv.restingSince < passDelay(job, gap.Failures-sv.forgiven):
 		return nil
+	}
+	if urgent || gap.Failures < sv.forgiven {
+		sv.forgiven = gap.Failures
 	}
 	sv.restingSince, sv.revision, sv.stage = now, job.Revision, job.Cutover().Stage
 	sv.Logger.Info("starting a full pass", "job", sv.id, "reason", gap.Reason)
@@ -151,7 +156,7 @@ func (sv *supervisor) planPass(ctx context.Context, job *fsm.Job) error {
 }
 
 // passDelay returns the time between the passes of a job with a gap.
-func passDelay(job *fsm.Job) time.Duration {
+func passDelay(job *fsm.Job, failures int) time.Duration {
 	w, delay := job.Watch, minPassDelay
 	if w.Feed.State != fsm.FeedLive && w.Cutover.Stage == "" {
 		delay = cmp.Or(time.Duration(job.Limits.Watch.Interval), fsm.DefaultWatchInterval)
@@ -162,7 +167,7 @@ func passDelay(job *fsm.Job) time.Duration {
 	case job.Class != "": // the pass could not start
 		return max(delay, fsm.MinEvery)
 	}
-	return max(delay, backoff(minPassRetry, maxPassRetry, w.Gap.Failures))
+	return max(delay, backoff(minPassRetry, maxPassRetry, failures))
 }
 
 // endDraining advances a cutover once the job has been drained for quietPeriod, and its
