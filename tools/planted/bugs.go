@@ -108,10 +108,10 @@ var bugs = []bug{
 		"writeOnce = r.writeMarker; if BUG && !v.Latest { return r.add(newEntry(record.EntryOmitted, v, nil)) }"},
 	{name: "marker-dropped", hunter: shortChaos},
 
-	{"gap-not-opened", cutovers, "fsm/watch.go",
-		"func (j *Job) openGap(reason string, since int64) {",
-		`func (j *Job) openGap(reason string, since int64) { if BUG && j.Pass > 0 && j.Watch.Cutover.Stage == "" { return }`},
-	{"switch-unprotected", cutovers, "fsm/apply_job.go",
-		"s.jobs[old.Root()].Cutover().Ready",
-		"s.jobs[old.Root()].Cutover().Ready; if BUG { job.ProtectSince = 0 }"},
+	{"gap-not-opened", cutovers, "scheduler/follow/supervisor.go",
+		"!slices.Equal(instances, sv.instances)",
+		"!BUG && !slices.Equal(instances, sv.instances)"},
+	{"switch-unprotected", cutovers, "scheduler/worker/openjobs.go",
+		"if j.ProtectSince != 0 {",
+		"if !BUG && j.ProtectSince != 0 {"},
 }

@@ -46,8 +46,8 @@ var (
 	bucketSequences = hunter{"test/oracle/buckets", sequences.test, "ORACLE_N=5 ORACLE_SEED=%d0", chaos.finding, 4}
 	// shortChaos suits a bug that the checks at the end of a run find, whatever its faults.
 	shortChaos = hunter{chaos.pkg, chaos.test, "CHAOS_SEED=%d", chaos.finding, 0}
-	// cutovers loses events at fixed moments, and so must find a bug in its first run.
-	cutovers = hunter{"test/watch", "TestCutover", "WATCH_SEED=%d", chaos.finding, 1}
+	// cutovers may need several runs, because a kill that moves the subscription also opens a gap.
+	cutovers = hunter{"test/watch", "TestCutover", "WATCH_SEED=%d", chaos.finding, 0}
 	// noHunter marks an additional patch for a bug that needs more than one.
 	noHunter hunter
 )
