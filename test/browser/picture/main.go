@@ -18,7 +18,7 @@ import (
 
 const (
 	desktopWidth, phoneWidth = 1180, 390
-	height                   = 880
+	height                   = 1060
 	loadTimeout              = 2 * time.Minute
 )
 
