@@ -29,6 +29,7 @@ type Config struct {
 	Notices   Notices   // if nil, notifications are unavailable
 	Rates     Rates     // if nil, there is no throughput history
 	Remotes   Remotes   // if nil, remotes are unavailable
+	Drafts    Drafts    // if nil, jobs cannot be browsed for, converted or planned
 	Logger    *slog.Logger
 	// Authority returns the hash of the CA that currently signs the nodes' certificates, which is
 	// embedded in new tokens. It returns zero if the API listens only on loopback. A nil Authority

@@ -285,6 +285,9 @@ func TestEveryRouteAnswers(t *testing.T) {
 	}
 	ask("POST /v1/jobs", `{"id":"photos"}`, 201)
 	ask("POST /v1/preview", `{"id":"photos"}`, 200)
+	ask("POST /v1/convert", `{"file":"id: j"}`, 200)
+	ask("POST /v1/browse", `{"location":"/"}`, 200)
+	ask("POST /v1/plan", `{"job":{"id":"j"}}`, 200)
 	ask(segmentsPattern, "packed", 200)
 	ask("PUT /v1/jobs/{id}/spec", `{"id":"j","rest":"x"}`, 200)
 	ask("POST /v1/links", "", 201)

@@ -140,7 +140,9 @@ func problemf(status int, code, title, format string, args ...any) *client.Probl
 
 // InvalidJob returns the problem for an invalid job configuration.
 func InvalidJob(err error) error {
-	return problemf(http.StatusUnprocessableEntity, client.CodeInvalidJob, "invalid job configuration", "%s", err)
+	p := problemf(http.StatusUnprocessableEntity, client.CodeInvalidJob, "invalid job configuration", "%s", err)
+	p.Field = JobKeyOf(err)
+	return p
 }
 
 // problemOf converts an error to a problem document. An unrecognized error becomes an internal

@@ -33,6 +33,7 @@ type handlers struct {
 	jobs     jobHandlers
 	changes  changeHandlers
 	preview  previewHandler
+	drafts   draftHandlers
 	reports  reportHandlers
 	rates    rateHandlers
 	machines machineHandlers
@@ -150,6 +151,7 @@ func (h *handlers) routes(metricsOpen bool) []route {
 		{"GET " + indexPath, atLeader, rolePeer, h.node.showIndex, op("showIndex", "Get the leader's current log index").Returns(client.Freshness{})},
 	}
 	routes = append(routes, h.remotes.routes()...)
+	routes = append(routes, h.drafts.routes()...)
 	routes = append(routes, h.watchRoutes()...)
 	for _, step := range keySteps() {
 		routes = append(routes, route{"POST " + keysPath + "/" + step.name, atLeader, fsm.Admin, h.keys.step(step),
@@ -226,7 +228,7 @@ type JobDescription map[string]any
 //go:embed client/actions.go
 //go:embed client/access.go client/events.go client/jobs.go client/nodes.go client/problem.go client/protocol.go
 //go:embed client/buckets.go client/evidence.go client/rates.go client/records.go client/remotes.go client/settings.go
-//go:embed client/changes.go client/watch.go
+//go:embed client/changes.go client/drafts.go client/watch.go
 var documentSource embed.FS
 
 // openAPI returns the OpenAPI document of routes. It omits those that only other nodes may call.

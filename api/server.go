@@ -74,6 +74,9 @@ func New(cfg Config) *Server {
 		keys:     keyHandlers{node: node, keys: cfg.Keys, state: state, proposer: proposer, log: log},
 		remotes:  remoteHandlers{node: node, remotes: cfg.Remotes, state: state, proposer: proposer, log: log},
 		history:  historyHandlers{state: state, proposer: proposer},
+		drafts: draftHandlers{
+			drafts: cfg.Drafts, members: members, peers: peers, plans: make(slots, maxPlans), browsers: make(slots, maxBrowsers),
+		},
 		tokens: tokenHandlers{
 			state: state, proposer: proposer, sealer: cfg.Sealer, authority: cfg.Authority, now: now, log: log,
 		},

@@ -39,6 +39,9 @@ func (e *Error) Error() string {
 	return b.String()
 }
 
+// KeyPath returns e.Key, for packages that cannot import this one.
+func (e *Error) KeyPath() string { return e.Key }
+
 // position is the location of a key or value in the input.
 type position struct {
 	origin       string

@@ -155,7 +155,7 @@ func mayImport() []importRule {
 		{"notify", []string{"redact", "tally"}},
 		{"throughput", nil},
 		{"schedule", []string{"fsm"}},
-		{"conf", []string{"conf", "fsm", "placement", "schedule", "suggest"}}, // one folder for each foreign format
+		{"conf", []string{"conf", "fsm", "internal/fieldtext", "placement", "schedule", "suggest"}}, // one folder for each foreign format
 		// The leader imports the worker only for its deprecated names. No other package here imports the leader.
 		{"scheduler/follow", []string{"change", "fsm", "internal/tick", "schedule", "scheduler/manifest", "scheduler/protocol", "transfer/record", "transfer/store"}},
 		{"scheduler/protocol", []string{"change", "fsm", "placement", "transfer", "transfer/breaker", "transfer/request", "transfer/store"}},
@@ -179,7 +179,7 @@ func mayImport() []importRule {
 		{"api", []string{
 			"fsm", "placement", "schedule", "scheduler", "scheduler/protocol", "notify", "throughput", "suggest", "api",
 			"api/client", "api/settings", "api/internal/auth", "api/internal/openapi", "api/internal/ratelimit", "api/internal/wire",
-			"change", "change/event", "scheduler/follow", "internal/helptext",
+			"change", "change/event", "scheduler/follow", "internal/fieldtext", "internal/helptext",
 		}},
 		{"metrics", []string{
 			"cluster", "cluster/spool", "fsm", "scheduler", "scheduler/outbox", "transfer", "transfer/breaker",

@@ -253,7 +253,7 @@ func (n *node) newServices() {
 	n.worker = newWorkerLoop(n)
 	n.remotes = &remoteservice.Service{Node: r.ID, Env: n.process.Env, Sealer: n.sealer, Machine: n.machine}
 	n.jobs = &jobservice.Service{
-		Env: n.process.Env, Sealer: n.sealer, Machine: n.machine, Replica: r, Spool: r.Spool,
+		Env: n.process.Env, Sealer: n.sealer, Machine: n.machine, Replica: r, Spool: r.Spool, Paths: n.cfg.Paths,
 		Self:    placement.Node{ID: r.ID, Name: n.cfg.Name, Labels: n.cfg.Labels},
 		Members: n.members, Names: n.log.names, Rates: n.rates, Remotes: n.remotes, Concurrency: n.cfg.Concurrency,
 	}

@@ -15,14 +15,14 @@ func Service(env *job.Env, j *conf.Job) (*job.Side, error) {
 	switch {
 	case err != nil:
 		return nil, exitcode.UsageError(err)
-	case side != nil && isService(side.At):
+	case side != nil && IsService(side.At):
 		return side, nil
 	case side != nil:
 		return nil, nil
 	}
 	// Open reports what is wrong with a location that cannot be parsed.
 	at, err := store.Parse(j.Source.URL)
-	if valid := err == nil && store.ValidateLocation(j.Source.URL) == nil; !valid || !isService(at) {
+	if valid := err == nil && store.ValidateLocation(j.Source.URL) == nil; !valid || !IsService(at) {
 		return nil, nil
 	}
 	// Providers validate only locations that have a bucket.
@@ -35,7 +35,8 @@ func Service(env *job.Env, j *conf.Job) (*job.Side, error) {
 	return &job.Side{Role: store.RoleSource, At: at, Credentials: credentials}, err
 }
 
-func isService(at store.Location) bool {
+// IsService reports whether a location names a whole object store instead of a bucket.
+func IsService(at store.Location) bool {
 	return at.Bucket == "" && at.Path == "" && at.Scheme != "file" && at.Scheme != store.ListScheme
 }
 

@@ -121,7 +121,7 @@ func surveyBuckets[T any](
 func (s *Survey) child(pair fsm.BucketPair, output *sync.Mutex, fail func(error)) *Survey {
 	child := &Survey{
 		Env: s.Env, Job: s.Job, Sides: s.Sides.Bucket(pair), Concurrency: s.Concurrency, Memory: s.Memory,
-		childSpec: new(job.ChildSpec(s.spec(), pair)), bucket: pair.Source, output: output,
+		childSpec: new(job.ChildSpec(s.spec(), pair)), bucket: pair.Source, output: output, Deadline: s.Deadline,
 	}
 	if s.OnKey == nil {
 		return child

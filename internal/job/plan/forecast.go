@@ -68,6 +68,9 @@ type Forecast struct {
 	SourceRequests      Requests `json:"source_requests"`
 	DestinationRequests Requests `json:"destination_requests"`
 
+	Partial   bool  `json:"partial,omitempty"` // Survey.Deadline passed before all objects were examined
+	Overwrite int64 `json:"-"`                 // the number of copies that replace an object
+
 	retrievals retrievals
 }
 
@@ -140,24 +143,30 @@ func (s *Survey) Forecast(ctx context.Context, opts Options) (*Forecast, error) 
 func (s *Survey) forecast(ctx context.Context, c capacity) (*forecaster, error) {
 	f := s.newForecaster(c)
 	defer func() { f.names.Discard() }()
+	if s.childSpec != nil && s.expired() {
+		f.Partial = true
+		return f, nil
+	}
 	reset := func() {
 		f.names.Discard()
 		f = s.newForecaster(c)
 	}
 	add := func(k transfer.Preview) error { return f.add(k) }
-	err := s.run(ctx, add, reset, func(ctx context.Context, work *transfer.Job) (err error) {
+	err := s.run(ctx, add, reset, func(ctx context.Context, work *transfer.Job) error {
 		f.inspect(ctx, work)
 		if s.childSpec == nil {
 			f.Measured = f.probe.measure(ctx, work, c.bytes == 0, &f.Omissions)
 		}
 		f.splits = work.List == nil && work.RangeCuts()
-		f.Histories, err = s.Env.SurveyHistories(ctx, work)
-		return s.Sides.Source.WrapError(err)
+		return s.untilDeadline(ctx, func(ctx context.Context) (err error) {
+			f.Histories, err = s.Env.SurveyHistories(ctx, work)
+			return s.Sides.Source.WrapError(err)
+		})
 	})
 	if err != nil {
 		return nil, err
 	}
-	f.CreateBucket, f.BucketNotes = s.creates, s.notes
+	f.CreateBucket, f.BucketNotes, f.Partial = s.creates, s.notes, s.partial
 	return f, exitcode.FatalOrNil(f.finish(ctx))
 }
 
@@ -238,6 +247,9 @@ func (f *forecaster) add(k transfer.Preview) error {
 		return nil
 	}
 	f.Copy.add(k.Size)
+	if k.Present && f.Type == fsm.TypeCopy {
+		f.Overwrite++
+	}
 	if k.Reason != "" {
 		f.countReason(f.Verb() + ": " + k.Reason)
 	}

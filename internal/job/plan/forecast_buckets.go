@@ -74,6 +74,8 @@ func (l *largestBucket) offer(s *Survey, f *forecaster) {
 func (f *forecaster) merge(more *forecaster) {
 	f.Objects += more.Objects
 	f.Bytes += more.Bytes
+	f.Overwrite += more.Overwrite
+	f.Partial = f.Partial || more.Partial
 	f.Traffic += more.Traffic
 	f.atDestination += more.atDestination
 	f.retrievals.infrequent += more.retrievals.infrequent

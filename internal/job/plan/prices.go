@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -61,6 +62,26 @@ func ReadPrices(name string) (*Prices, error) {
 	if err != nil {
 		return nil, err
 	}
+	return pricesOf(values)
+}
+
+// maxPrice keeps a cost finite, so that it can be encoded as JSON.
+const maxPrice = 1e12
+
+// ParsePrices is like ReadPrices for the keys and values of a price file.
+func ParsePrices(texts map[string]string) (*Prices, error) {
+	values := map[string]conf.NodeValue{}
+	for name, text := range texts {
+		key := strings.ReplaceAll(name, "_", "-")
+		if !slices.Contains(priceKeys(), key) {
+			return nil, fmt.Errorf("prices: unknown key %.40q", name)
+		}
+		values[key] = conf.NodeValue{Text: text, Place: "prices"}
+	}
+	return pricesOf(values)
+}
+
+func pricesOf(values map[string]conf.NodeValue) (*Prices, error) {
 	p := &Prices{byKey: map[string]float64{}}
 	texts := map[string]*string{"currency": &p.currency, "reference": &p.reference, "date": &p.date}
 	for _, key := range priceKeys() {
@@ -73,7 +94,7 @@ func ReadPrices(name string) (*Prices, error) {
 			continue
 		}
 		price, err := strconv.ParseFloat(v.Text, 64)
-		if err != nil || price < 0 || math.IsInf(price, 0) || math.IsNaN(price) {
+		if err != nil || price < 0 || price > maxPrice || math.IsNaN(price) {
 			hint := ""
 			if strings.Contains(v.Text, ",") {
 				hint = " with a period as the decimal separator and no thousands separators"

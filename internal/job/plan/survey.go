@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -31,6 +32,9 @@ type Survey struct {
 	Concurrency int
 	Memory      int64            // total size of all buffers, in bytes
 	Signals     <-chan os.Signal // a signal interrupts the survey
+	Spool       transfer.Spool   // holds the job's uploaded list; may be nil if it has none
+	// Deadline, if not zero, ends the listings early, which makes a forecast partial.
+	Deadline time.Time
 
 	// OnKey, if not nil, is called with each key as it is found. An error ends the survey.
 	OnKey func(transfer.Preview) error
@@ -39,6 +43,7 @@ type Survey struct {
 	// Resumes reports that the real run would resume the stored job's pass. Prepare may set it.
 	Resumes bool
 
+	partial   bool       // a listing was ended by Deadline
 	unordered store.Role // the store whose listing order ended the last walk; "" if none did
 	creates   string     // the destination bucket, if it is missing and the job would create it
 	notes     []string   // see Bucket.Notes
@@ -107,13 +112,33 @@ func (s *Survey) walk(
 ) error {
 	return s.withJob(ctx, func(ctx context.Context, work *transfer.Job) error {
 		engine := transfer.NewEngine("preview", nil, cmp.Or(s.Env.Log, slog.New(slog.DiscardHandler)), s.Concurrency, s.Memory)
-		if err := engine.Preview(ctx, work, rejectCollisions(work, s.withMissingBucket(work, s.withOnKey(visit)))); err != nil {
+		err := s.untilDeadline(ctx, func(ctx context.Context) error {
+			return engine.Preview(ctx, work, rejectCollisions(work, s.withMissingBucket(work, s.withOnKey(visit))))
+		})
+		if err != nil {
 			s.unordered = work.Order.Side(err)
 			return fmt.Errorf("compare source and destination: %w", err)
 		}
 		return then(ctx, work)
 	})
 }
+
+// untilDeadline calls list. If s.Deadline interrupts it, that sets s.partial and is not an error.
+func (s *Survey) untilDeadline(ctx context.Context, list func(context.Context) error) error {
+	if s.Deadline.IsZero() {
+		return list(ctx)
+	}
+	limited, cancel := context.WithDeadline(ctx, s.Deadline)
+	defer cancel()
+	err := list(limited)
+	if s.expired() && ctx.Err() == nil {
+		s.partial = true
+		return nil
+	}
+	return err
+}
+
+func (s *Survey) expired() bool { return !s.Deadline.IsZero() && !time.Now().Before(s.Deadline) }
 
 // withJob opens the stores, calls use and closes them again.
 func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfer.Job) error) (err error) {
@@ -135,7 +160,7 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 		}
 	}()
 	s.notes = env.PreviewSettings(stop.Soft, open, s.Sides, spec, s.creates != "")
-	work, err := env.TransferJob(stop.Soft, open, s.Sides, spec, nil)
+	work, err := env.TransferJob(stop.Soft, open, s.Sides, spec, s.Spool)
 	if err == nil && s.Prepare != nil {
 		err = s.Prepare(stop.Soft, work, open.Preflight())
 	}

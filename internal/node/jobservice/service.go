@@ -34,6 +34,7 @@ type Service struct {
 	Spool       transfer.Spool
 	Concurrency int            // requests in flight per store
 	Self        placement.Node // this node, for matching against placement rules
+	Paths       []string       // the directories that Env confines jobs to, where browsing starts
 	Members     peers.Members
 	Names       *peers.Names           // may be nil
 	Rates       *rates.History         // may be nil

@@ -149,6 +149,9 @@ type Forecast struct{ *plan.Forecast }
 // Print writes the forecast as text.
 func (f *Forecast) Print(p *render.Printer) error {
 	p.Line("%s: plan only, nothing was written", f.ID)
+	if f.Partial {
+		p.Line("partial plan: the figures cover only the objects that were examined in time")
+	}
 	printBuckets(p, &f.BucketPlan, f.Type)
 	p.Line("%s at the source, %s", display.Plural(f.Objects, "object", "objects"), display.Bytes(f.Bytes))
 	for _, row := range []struct {

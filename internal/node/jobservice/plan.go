@@ -1,0 +1,119 @@
+package jobservice
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api"
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/plan"
+	"github.com/bucketbrigade/brigade/internal/render"
+	"github.com/bucketbrigade/brigade/internal/render/plantext"
+	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+const (
+	// planListingTime leaves time to measure the stores before the API's timeout.
+	planListingTime = 12 * time.Second
+	planMemory      = 1 << 30 // buffer memory that the estimate assumes, in bytes
+)
+
+// Plan implements api.Drafts.
+func (svc *Service) Plan(ctx context.Context, r client.PlanRequest) (*client.Plan, *placement.Rule, error) {
+	return svc.planUntil(ctx, r, time.Now().Add(planListingTime))
+}
+
+func (svc *Service) planUntil(ctx context.Context, r client.PlanRequest, deadline time.Time) (*client.Plan, *placement.Rule, error) {
+	text, err := json.Marshal(r.Job)
+	if err != nil {
+		return nil, nil, err
+	}
+	j, sides, err := svc.parse(ctx, text, nil)
+	if err == nil {
+		err = rejectMasks(j, sides)
+	}
+	opts := plan.Options{Grows: true}
+	if err == nil && len(r.Prices) > 0 {
+		opts.Prices, err = plan.ParsePrices(r.Prices)
+	}
+	if err != nil {
+		return nil, nil, api.InvalidJob(err)
+	}
+	p := &client.Plan{ID: j.ID, Type: j.Type, Node: cmp.Or(svc.Self.Name, svc.Self.ID)}
+	svc.Machine.Read(func(s *fsm.State) { p.Exists = s.Job(j.ID) != nil })
+	if p.Exists {
+		return p, nil, nil
+	}
+	if !svc.eligible(j.Placement) {
+		p.Problem, p.Field = "no live node matches the job's placement", "placement.nodes"
+		if len(j.Placement.Labels) > 0 {
+			p.Field = "placement.labels"
+		}
+		return p, new(placement.Rule(j.Placement)), nil
+	}
+	for _, note := range j.Warnings() {
+		p.Warnings = append(p.Warnings, note.In("job"))
+	}
+	j.Watch = fsm.WatchSpec{} // Only the first pass is planned.
+	survey := &plan.Survey{
+		Env: svc.Env, Job: j, Sides: sides, Concurrency: max(1, svc.Concurrency), Memory: planMemory,
+		Spool: svc.Spool, Deadline: deadline,
+		Prepare: func(_ context.Context, work *transfer.Job, _ protocol.Preflight) error {
+			svc.protectNeighbors(work, job.SpecOf(j, sides), "")
+			return nil
+		},
+	}
+	forecast, err := survey.Forecast(ctx, opts)
+	if err != nil {
+		p.Problem, p.Field = store.RedactURLs(display.OneLine(err.Error())), api.JobKeyOf(err)
+		return p, nil, nil
+	}
+	if forecast.Partial && j.Delete.Mode == conf.DeleteApply {
+		forecast.Delete.Refused = "" // The limits on deletions apply to the whole listing.
+	}
+	return p, nil, describeForecast(p, forecast)
+}
+
+// describeForecast copies a forecast into p.
+func describeForecast(p *client.Plan, f *plan.Forecast) error {
+	type amount = client.PlanAmount
+	p.Source, p.Copy, p.Skip = amount{Objects: f.Objects, Bytes: f.Bytes}, amount(f.Copy), amount(f.Skip)
+	p.Filtered, p.Rejected, p.Archived, p.Extra = amount(f.LeftOut), amount(f.Refused), amount(f.Archived), amount(f.Extra)
+	p.Delete, p.DeleteRefused, p.FirstDeleted = amount(f.Delete.Amount), f.Delete.Refused, f.Delete.First
+	p.Partial, p.Overwrite, p.Reasons = f.Partial, f.Overwrite, f.Why
+	p.Seconds, p.Requests = f.Seconds, f.Requests.List+f.Requests.Read+f.Requests.Write
+	p.LeftBehind = slices.Concat(f.LeftBehind, slices.Sorted(maps.Keys(f.Lost)))
+	if f.EmptyDirs > 0 {
+		p.LeftBehind = append(p.LeftBehind, "empty directories")
+	}
+	if f.Histories != nil && f.Type == fsm.TypeCopy {
+		p.Locked = f.Histories.Compliance.Versions
+	}
+	if f.Cost != nil {
+		p.Cost = &client.PlanCost{Currency: f.Cost.Currency, Once: f.Cost.Once, Monthly: f.Cost.Month}
+	}
+	p.Warnings = append(p.Warnings, f.BucketNotes...)
+	for _, b := range f.Buckets {
+		for _, note := range append([]string{b.Problem, b.DeleteRefused}, b.Notes...) {
+			if note != "" {
+				p.Warnings = append(p.Warnings, b.Name+": "+note)
+			}
+		}
+	}
+	var text strings.Builder
+	err := (&plantext.Forecast{Forecast: f}).Print(&render.Printer{W: &text})
+	p.Text = text.String()
+	return err
+}
