@@ -1,0 +1,200 @@
+package page
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// maxDraftForm is the maximum size of a job's or a remote's form, in bytes.
+const maxDraftForm = 4 << 20
+
+func jobFormScreens() []screen {
+	form := func(pattern string) screen {
+		return screen{
+			pattern: pattern, role: fsm.Operator, maxForm: maxDraftForm, get: showJobForm, post: postJobForm,
+			secret: func(field string) bool { return strings.HasSuffix(field, ".access_key") || field == plannedField },
+		}
+	}
+	return []screen{form("/new"), form("/jobs/{id}/edit")}
+}
+
+// jobForm is a job that is being written or edited. The form, the YAML editor, the store browser and
+// the plan are steps at one URL. Each posts all values, so nodes keep no state between them.
+type jobForm struct {
+	*exchange
+	id     string // the job that is being edited; "" for a new job
+	keys   []client.JobKey
+	values map[string]string // field texts by job key, including the secrets that were typed
+	base   map[string]string // the values that an edit started from
+	errs   map[string]string // by field name
+
+	focus     string // the field to focus if none has an error
+	unplanned bool   // the job is valid, but planning it failed
+}
+
+func loadJobForm(x *exchange) (*jobForm, error) {
+	var table client.JobKeys
+	if err := x.get("/v1/job-keys?lang="+x.lang, &table); err != nil {
+		return nil, err
+	}
+	f := &jobForm{exchange: x, id: x.r.PathValue("id"), keys: table.Keys, values: map[string]string{}, errs: map[string]string{}}
+	if err := f.loadBase(); err != nil {
+		return nil, err
+	}
+	for _, k := range f.keys {
+		// A secret is missing from the form after the session has expired. That does not remove it.
+		f.values[k.Key] = f.base[k.Key]
+		if x.form.Has(k.Key) {
+			f.values[k.Key] = x.input(k.Key)
+		}
+	}
+	x.restoreSecrets(f.values)
+	return f, nil
+}
+
+func showJobForm(x *exchange) error {
+	f, err := loadJobForm(x)
+	switch {
+	case err != nil:
+		return err
+	case x.form.Has("file"):
+		return f.showFile(maskSecrets(x.form.Get("file")), "")
+	}
+	return f.showFields()
+}
+
+func postJobForm(x *exchange) error {
+	f, err := loadJobForm(x)
+	if err != nil {
+		return err
+	}
+	if x.form.Has("file") {
+		err := f.readFile()
+		if problem, ok := errors.AsType[*client.Problem](err); ok {
+			x.status = problem.Status
+			return f.showFile(maskSecrets(x.form.Get("file")), problem.Error())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	err = f.step()
+	if problem, ok := errors.AsType[*client.Problem](err); ok {
+		return f.reject(problem)
+	}
+	return err
+}
+
+// step handles the button that was pressed.
+func (f *jobForm) step() error {
+	switch do := f.form.Get("do"); {
+	case f.form.Has("browse") || f.form.Has("open") || f.form.Has("continue"):
+		return f.browse()
+	case do == "choose":
+		return f.choose()
+	case do == "yaml":
+		shown, _ := f.holdSecrets(f.values, f.isSecret)
+		c, err := f.convert(client.Draft{Fields: shown})
+		if err != nil {
+			return err
+		}
+		return f.showFile(c.File, "")
+	case f.id != "" && (do == "save" || do == "save-deleting"):
+		return f.save(do == "save-deleting")
+	case f.id == "" && (do == "plan" || do == "skip-plan"):
+		return f.plan(do == "skip-plan")
+	case f.id == "" && do == "start":
+		return f.start()
+	}
+	return f.showFields()
+}
+
+func (f *jobForm) convert(d client.Draft) (*client.Converted, error) {
+	c := &client.Converted{Draft: client.Draft{Fields: map[string]string{}}}
+	return c, f.call(http.MethodPost, "/v1/convert", d, c)
+}
+
+// readFile replaces the values with those of the posted job file.
+func (f *jobForm) readFile() error {
+	c, err := f.convert(client.Draft{File: f.form.Get("file")})
+	if err != nil {
+		return err
+	}
+	for _, k := range f.keys {
+		f.values[k.Key] = c.Fields[k.Key]
+	}
+	f.restoreSecrets(f.values)
+	return nil
+}
+
+// isSecret reports whether a field holds a secret, or a URL with a password in it.
+func (f *jobForm) isSecret(name string) bool {
+	return maskURLs(f.values[name]) != f.values[name] ||
+		slices.ContainsFunc(f.keys, func(k client.JobKey) bool { return k.Key == name && k.Secret })
+}
+
+// reject shows the form again, with a problem beside the fields that it concerns.
+func (f *jobForm) reject(problem *client.Problem) error {
+	text := problem.Error()
+	firstWord, _, _ := strings.Cut(text, " ")
+	field := cmp.Or(problem.Field, firstWord)
+	if rest, ok := strings.CutPrefix(text, "prices: "); ok {
+		name, _, _ := strings.Cut(rest, ":")
+		f.errs[pricePrefix+name] = rest
+	}
+	if problem.Code() == client.CodeJobExists {
+		field = "id"
+	}
+	if at := strings.Index(text, field+": "); at >= 0 {
+		text = text[at:] // The position refers to a file that the user has not seen.
+	}
+	for _, k := range f.keys {
+		if k.Help != "" && (k.Key == field || slices.Contains(problem.Keys, k.Key)) {
+			f.errs[k.Key] = text
+		}
+	}
+	f.status, f.notice = problem.Status, f.p.errorNotice(f.r, problem)
+	if len(f.errs) > 0 {
+		f.notice = &notice{Bad: true, Text: f.t("Correct the marked fields.")}
+	}
+	if problem.Code() == client.CodeInvalidJob {
+		// The problem describes only the first invalid value.
+		if c, err := f.convert(client.Draft{Fields: f.values}); err == nil {
+			maps.Copy(f.errs, c.Errors)
+		}
+	}
+	return f.showFields()
+}
+
+// hidden returns all of the form's fields, with secrets masked.
+func (f *jobForm) hidden() map[string]string {
+	fields, held := f.holdSecrets(f.values, f.isSecret)
+	fields[heldField], fields[baseField] = held, f.encodedBase()
+	for name, price := range f.prices() {
+		fields[pricePrefix+name] = price
+	}
+	return fields
+}
+
+// showStep shows a template with the data that all steps share.
+func (f *jobForm) showStep(template string, hidden map[string]string, step any) error {
+	title := f.t("New job")
+	if f.id != "" {
+		title = f.t("Edit job %s", f.id)
+	}
+	return f.show(template, title, map[string]any{"Title": title, "ID": f.id, "Hidden": hidden, "Step": step})
+}
+
+func (f *jobForm) showFile(text, problem string) error {
+	return f.showStep("jobfile.html", f.hidden(), &formField{
+		Name: "file", Label: f.t("Job file"), Value: text, Error: problem, Lines: true, Focus: true,
+		Help: f.t("The same YAML that `brigade ctl add` reads. Secrets appear as `***`. Comments are not kept."),
+	})
+}

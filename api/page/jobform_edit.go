@@ -1,0 +1,91 @@
+package page
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api/client"
+)
+
+// baseField holds jobForm.base as JSON. It has no secrets, because the API masks them.
+const baseField = "base"
+
+func (f *jobForm) specPath() string { return "/v1/jobs/" + url.PathEscape(f.id) + "/spec" }
+
+// stored returns the job's current configuration and its revision.
+func (f *jobForm) stored() (values map[string]string, revision string, err error) {
+	var spec json.RawMessage
+	header, err := f.p.call(f.r, f.who, http.MethodGet, f.specPath(), nil, nil, &spec)
+	if err != nil {
+		return nil, "", err
+	}
+	c, err := f.convert(client.Draft{File: string(spec)})
+	return c.Fields, header.Get("Etag"), err
+}
+
+func (f *jobForm) loadBase() (err error) {
+	switch {
+	case f.id == "":
+	case len(f.form) == 0:
+		f.base, _, err = f.stored()
+	case json.Unmarshal([]byte(f.form.Get(baseField)), &f.base) != nil:
+		err = &client.Problem{Status: http.StatusBadRequest, Title: f.t("The form is incomplete. Open it again.")}
+	}
+	return err
+}
+
+func (f *jobForm) encodedBase() string {
+	text, _ := json.Marshal(f.base) // A map of strings can always be encoded.
+	return string(text)
+}
+
+// rebase applies the user's changes to the current configuration, and returns the keys that they
+// change. A key that someone else has changed too gets an error.
+func (f *jobForm) rebase(current map[string]string) (changed []string) {
+	for _, k := range f.keys {
+		mine, base, theirs := f.values[k.Key], f.base[k.Key], current[k.Key]
+		if mine == base || mine == theirs {
+			f.values[k.Key] = theirs
+			continue
+		}
+		changed = append(changed, k.Key)
+		if theirs != base {
+			f.errs[k.Key] = f.t("Someone else has changed this to %s. Save again to replace their value.", cmp.Or(theirs, k.Default))
+		}
+	}
+	f.base = current
+	return changed
+}
+
+// affectsDeletions reports whether a key determines which objects a job deletes.
+func affectsDeletions(key string) bool {
+	section, name, _ := strings.Cut(key, ".")
+	return name == "url" || slices.Contains([]string{"delete", "filter", "buckets", "at", "versions"}, section)
+}
+
+// save stores the user's changes. Unless confirmed is set, it asks before changing what is deleted.
+func (f *jobForm) save(confirmed bool) error {
+	current, revision, err := f.stored()
+	if err != nil {
+		return err
+	}
+	changed := f.rebase(current)
+	switch {
+	case len(f.errs) > 0:
+		return &client.Problem{Status: http.StatusConflict}
+	case !confirmed && f.deletes() && slices.ContainsFunc(changed, affectsDeletions):
+		return f.showStep("jobform-deleting", f.hidden(), changed)
+	}
+	c, err := f.convert(client.Draft{Fields: f.values})
+	if err != nil {
+		return err
+	}
+	if _, err := f.p.call(f.r, f.who, http.MethodPut, f.specPath(), map[string]string{"If-Match": revision}, c.Job, nil); err != nil {
+		return err
+	}
+	return f.redirect("/jobs/"+url.PathEscape(f.id), "Configuration saved.")
+}
