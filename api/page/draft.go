@@ -23,6 +23,9 @@ var (
 func draftOf(form url.Values, secret func(string) bool) url.Values {
 	draft := url.Values{}
 	for name, values := range form {
+		if name == "file" { // a job file, which is kept without its secrets
+			values = []string{maskSecrets(values[0])}
+		}
 		if !secretField.MatchString(name) && (secret == nil || !secret(name)) && !slices.ContainsFunc(values, secretValue.MatchString) {
 			draft[name] = values
 		}

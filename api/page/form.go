@@ -32,6 +32,9 @@ func (f *formField) Spans() (spans []helpSpan) {
 	return spans
 }
 
+// PlainDefault returns Default without backquotes.
+func (f *formField) PlainDefault() string { return strings.ReplaceAll(f.Default, "`", "") }
+
 // Options returns Choices, and Value if it is not one of them, so that it is not silently lost.
 func (f *formField) Options() []string {
 	if f.Value == "" || slices.Contains(f.Choices, f.Value) {
@@ -119,12 +122,12 @@ func (x *exchange) restoreSecrets(values map[string]string) {
 
 // secretAssignment matches a key that may name a secret, even if misspelled, and its value, which
 // may be on the next line.
-var secretAssignment = regexp.MustCompile(`(?im)((?:^|[{,])[ \t#-]*["']?[\w.-]*(?:key|secret[\w-]*|token|password)["']?)` +
+var secretAssignment = regexp.MustCompile(`(?im)((?:^|[{,])[ \t#]*["']?[\w.-]*(?:key|secret[\w-]*|token|password)["']?)` +
 	`([ \t]*[:=：][ \t]*|[ \t]+)(?:[|>][-+]?)?\s*(?:"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^}\r\n]+)`)
 
 // maskSecrets masks the secrets in a job file that may not be valid YAML.
 func maskSecrets(text string) string {
-	return secretAssignment.ReplaceAllString(text, `$1$2"`+secretMask+`"`)
+	return secretAssignment.ReplaceAllString(maskURLs(text), `$1$2"`+secretMask+`"`)
 }
 
 // urlPassword matches the credentials in a URL.

@@ -79,7 +79,11 @@ func postJobForm(x *exchange) error {
 		err := f.readFile()
 		if problem, ok := errors.AsType[*client.Problem](err); ok {
 			x.status = problem.Status
-			return f.showFile(maskSecrets(x.form.Get("file")), problem.Error())
+			masked := maskSecrets(x.form.Get("file"))
+			if masked != x.form.Get("file") {
+				x.notice = &notice{Bad: true, Text: x.t("The secrets in this file were discarded. Enter them again.")}
+			}
+			return f.showFile(masked, problem.Error())
 		}
 		if err != nil {
 			return err

@@ -39,7 +39,8 @@ func (f *jobForm) loadBase() (err error) {
 }
 
 func (f *jobForm) encodedBase() string {
-	text, _ := json.Marshal(f.base) // A map of strings can always be encoded.
+	// With one value per line, draftOf cannot mistake two of them for a URL with a password.
+	text, _ := json.MarshalIndent(f.base, "", "") // A map of strings can always be encoded.
 	return string(text)
 }
 

@@ -31,6 +31,8 @@ type screen struct {
 
 func screens() []screen {
 	return slices.Concat(
+		remoteScreens(),
+		jobFormScreens(),
 		jobActionScreens(), deletionScreens(), verifyScreens(), cutoverScreens(),
 		nodeScreens(), settingScreens(), tokenScreens(),
 		[]screen{},
