@@ -24,15 +24,15 @@ type sourceBody struct {
 	ctx    context.Context // used for both the read and the write; canceled by Finish
 	cancel context.CancelFunc
 
-	mu         sync.Mutex
-	source     io.ReadCloser
-	left       int64 // bytes not yet read from the source
-	delivered  int64 // bytes that Read has returned
-	buf        []byte
-	head, tail int
-	hash       *checksum.Hasher
-	beforeEnd  func(context.Context, store.Checksums) error // called before the last bytes are returned
-	err        error
+	mu        sync.Mutex
+	source    io.ReadCloser
+	left      int64 // bytes not yet read from the source
+	delivered int64 // bytes that Read has returned
+	buf       []byte
+	unread    []byte // the bytes that have been read and hashed, but not yet returned
+	hash      *checksum.Hasher
+	beforeEnd func(context.Context, store.Checksums) error // called before the last bytes are returned
+	err       error
 
 	// Finish sets the following fields.
 	complete bool            // all bytes had been consumed when the write returned
@@ -65,11 +65,19 @@ func (s sourceReader) newBody(ctx context.Context, off, length int64, want func(
 func (b *sourceBody) Read(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if err := b.ready(); err != nil {
+	into := b.buf
+	direct := len(b.unread) == 0 && len(p) >= len(b.buf)
+	if direct {
+		into = p[:len(b.buf)] // saves a copy
+	}
+	if err := b.ready(into); err != nil {
 		return 0, err
 	}
-	n := copy(p, b.buf[b.head:b.tail])
-	b.head += n
+	n := len(b.unread)
+	if !direct {
+		n = copy(p, b.unread)
+	}
+	b.unread = b.unread[n:]
 	b.delivered += int64(n)
 	b.from.countSent(n)
 	return n, nil
@@ -80,16 +88,16 @@ func (b *sourceBody) Read(p []byte) (int, error) {
 func (b *sourceBody) chunk() ([]byte, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if err := b.ready(); err != nil {
+	if err := b.ready(b.buf); err != nil {
 		return nil, err
 	}
-	p := b.buf[b.head:b.tail]
-	b.head = b.tail
+	p := b.unread
+	b.unread = nil
 	return p, nil
 }
 
-// ready refills the buffer if it is empty. The caller must hold b.mu.
-func (b *sourceBody) ready() error {
+// ready reads the next piece into buf if no bytes are unread. The caller must hold b.mu.
+func (b *sourceBody) ready(buf []byte) error {
 	if b.err == nil {
 		if err := b.from.lease.Check(); err != nil {
 			b.err = request.Canceled(err)
@@ -98,25 +106,24 @@ func (b *sourceBody) ready() error {
 	if b.err != nil {
 		return b.err
 	}
-	if b.head < b.tail {
+	if len(b.unread) > 0 {
 		return nil
 	}
 	if b.left == 0 {
 		return io.EOF
 	}
-	b.err = b.fill()
+	b.err = b.fill(buf)
 	return b.err
 }
 
 // fill reads and hashes the next piece of the source. It calls beforeEnd before making the last
 // piece available.
-func (b *sourceBody) fill() error {
-	b.head, b.tail = 0, 0
-	size, err := b.from.requests.PayPiece(b.ctx, min(b.left, int64(len(b.buf))))
+func (b *sourceBody) fill(buf []byte) error {
+	size, err := b.from.requests.PayPiece(b.ctx, min(b.left, int64(len(buf))))
 	if err != nil {
 		return request.Canceled(err)
 	}
-	piece := b.buf[:size]
+	piece := buf[:size]
 	n, err := b.from.requests.Source().ReadFull(b.source, piece)
 	if err != nil {
 		return b.from.explainReadError(b.ctx, err)
@@ -128,7 +135,7 @@ func (b *sourceBody) fill() error {
 			return err
 		}
 	}
-	b.tail = n
+	b.unread = piece
 	return nil
 }
 
@@ -136,7 +143,7 @@ func (b *sourceBody) fill() error {
 // that interrupted reading, if any, which identifies the cause better than the write's error does.
 func (b *sourceBody) Finish() error {
 	b.mu.Lock()
-	complete := b.left == 0 && b.head == b.tail
+	complete := b.left == 0 && len(b.unread) == 0
 	b.mu.Unlock()
 	b.cancel()
 	b.mu.Lock()
@@ -147,7 +154,7 @@ func (b *sourceBody) Finish() error {
 	failure := b.err
 	b.err = errBodyFinished
 	b.from.engine.Memory.Put(b.buf)
-	b.buf = nil
+	b.buf, b.unread = nil, nil
 	if err := b.source.Close(); err != nil && failure == nil && b.left > 0 {
 		failure = sourceErr(fmt.Errorf("close %q: %w", b.from.key, err))
 	}

@@ -149,7 +149,7 @@ func (c *Client) send(ctx context.Context, req *http.Request, limit time.Duratio
 		if req.GetBody == nil || ready > smallBody {
 			req.Body = &watchedRequest{ReadCloser: req.Body, w: w, ready: ready, began: time.Now()}
 		}
-		if req.URL.Scheme == "https" || ready > smallBody {
+		if req.URL.Scheme == "https" {
 			ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: w.gotConn})
 		}
 	}
@@ -246,7 +246,7 @@ type watchdog struct {
 	cancel  context.CancelCauseFunc
 	stalled atomic.Bool
 	landed  func()               // unregisters the request from store.Flights
-	conn    atomic.Pointer[conn] // the upload's connection; set only for TLS or a large in-memory body
+	conn    atomic.Pointer[conn] // the upload's connection; set only for TLS
 }
 
 func (w *watchdog) expire() {
@@ -294,10 +294,8 @@ func (b *watchedRequest) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.read += int64(n)
 	if b.ready > 0 && to != nil {
-		// Batch writes only on a fast network, because on a slow one a batched write could outlast
-		// the watchdog. The last chunk flushes the batch.
-		fast := time.Since(b.began) < time.Duration(b.read/gatherSize)*time.Second
-		to.corked.Store(fast && b.read < b.ready && err == nil)
+		// The last chunk flushes the batch.
+		to.corked.Store(isFast(b.read, b.began) && b.read < b.ready && err == nil)
 	}
 	if err != nil && err != io.EOF {
 		b.w.cancel(err) // makes the connection end with a reset rather than cleanly

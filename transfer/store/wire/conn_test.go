@@ -77,6 +77,44 @@ func TestContentInMemoryGoesInLargeWrites(t *testing.T) {
 	}
 }
 
+// aliasConn sets direct if a write ends at the address last.
+type aliasConn struct {
+	net.Conn
+	last   *byte
+	direct *atomic.Bool
+}
+
+func (c aliasConn) Write(p []byte) (int, error) {
+	if len(p) > 0 && &p[len(p)-1] == c.last {
+		c.direct.Store(true)
+	}
+	return c.Conn.Write(p)
+}
+
+// TestContentInMemoryIsNotCopied detects a change in how net/http wraps a body; see directWriter.
+func TestContentInMemoryIsNotCopied(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+	}))
+	defer server.Close()
+	content := make([]byte, 1<<20)
+	var direct atomic.Bool
+	client := NewClient(&http.Transport{DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
+		c, err := new(net.Dialer).DialContext(ctx, network, addr)
+		return aliasConn{c, &content[len(content)-1], &direct}, err
+	}})
+	req, err := http.NewRequest(http.MethodPut, server.URL, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	payload := &Payload{ctx: t.Context(), body: store.Body{Bytes: content, Size: int64(len(content))}}
+	payload.Attach(req)
+	_, refused, err := client.Exchange(t.Context(), req, payload, client.Idle)
+	if err != nil || refused != nil || !direct.Load() {
+		t.Errorf("Exchange() = %v, %v, and wrote from the caller's buffer: %t; want nil, nil and true", refused, err, direct.Load())
+	}
+}
+
 func BenchmarkUpload(b *testing.B) {
 	content := make([]byte, 8<<20)
 	for name, start := range schemes {

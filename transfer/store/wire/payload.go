@@ -67,10 +67,10 @@ func (p *Payload) Attach(req *http.Request) {
 			return io.NopCloser(bytes.NewReader(slices.Concat(p.head, p.body.Bytes, p.tail))), nil
 		}
 	case inMemory:
-		req.Body = p.open(p.framed(bytes.NewReader(p.body.Bytes)))
+		req.Body = p.openBytes()
 		// GetBody lets net/http retry on another connection if the server closed this one before
 		// reading anything.
-		req.GetBody = func() (io.ReadCloser, error) { return p.open(p.framed(bytes.NewReader(p.body.Bytes))), nil }
+		req.GetBody = func() (io.ReadCloser, error) { return p.openBytes(), nil }
 	default:
 		req.Body = p.open(p.framed(&exactReader{r: p.body.Reader, left: p.body.Size, probe: p.probe}))
 	}
@@ -94,7 +94,14 @@ func (p *Payload) framed(content io.Reader) io.Reader {
 	return io.MultiReader(bytes.NewReader(p.head), content, bytes.NewReader(p.tail))
 }
 
-func (p *Payload) open(r io.Reader) io.ReadCloser {
+// openBytes returns a reader for content that is in memory.
+func (p *Payload) openBytes() *payloadReader {
+	b := p.open(p.framed(bytes.NewBuffer(p.body.Bytes)))
+	b.memory, _ = b.r.(*bytes.Buffer)
+	return b
+}
+
+func (p *Payload) open(r io.Reader) *payloadReader {
 	p.readers.Add(1)
 	return &payloadReader{p: p, r: r}
 }
@@ -133,7 +140,8 @@ func (p *Payload) probe(r io.Reader) error {
 type payloadReader struct {
 	p      *Payload
 	r      io.Reader
-	mu     sync.Mutex // makes Close wait for a Read in progress
+	memory *bytes.Buffer // the same as r if the content is in memory and has no frame; otherwise nil
+	mu     sync.Mutex    // makes Close wait for a Read or writeNext in progress
 	closed bool
 }
 
@@ -159,6 +167,23 @@ func (b *payloadReader) Read(buf []byte) (int, error) {
 		b.p.mu.Unlock()
 	}
 	return n, err
+}
+
+// writeNext writes up to size bytes of b.memory to w. It returns io.EOF if there is nothing to write.
+func (b *payloadReader) writeNext(w io.Writer, size int) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.closed {
+		return 0, http.ErrBodyReadAfterClose
+	}
+	if err := b.p.ctx.Err(); err != nil {
+		return 0, err
+	}
+	piece := b.memory.Next(size)
+	if len(piece) == 0 {
+		return 0, io.EOF
+	}
+	return w.Write(piece)
 }
 
 // Close releases the content, which unblocks Wait.
