@@ -193,6 +193,31 @@ func TestPartsGetMoreConcurrency(t *testing.T) {
 	})
 }
 
+func TestLargeObjectsTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, release := new(Hub).Open(testConfig(16), Job{ID: "j"}, NoLease{})
+		defer release()
+		send := func(parts int) {
+			err := c.Parallel(t.Context(), parts, 16<<20, func(_ context.Context, _ Client, i int) error {
+				time.Sleep(time.Second + time.Duration(i)*time.Millisecond)
+				return nil
+			})
+			if err != nil {
+				t.Errorf("Parallel() = %v, want nil", err)
+			}
+		}
+		var first sync.WaitGroup
+		defer first.Wait()
+		first.Go(func() { send(1000) })
+		synctest.Wait() // the first object now holds all slots
+		began := time.Now()
+		send(40)
+		if took := time.Since(began); took > 10*time.Second {
+			t.Errorf("40 parts of a second object took %v, want at most 10s with half of 16 slots", took)
+		}
+	})
+}
+
 func TestRoutesStartAtTheChosenConcurrency(t *testing.T) {
 	cfg := testConfig(300)
 	cfg.StartAt = 300

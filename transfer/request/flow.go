@@ -54,6 +54,7 @@ type flow struct {
 	waits       [2]counter // calls and reads in flight at the source and the destination
 	throttled   [2]counter // requests waiting for the source's and the destination's throttle
 	paced       counter    // requests waiting for the job's request rate limit
+	growing     counter    // objects waiting for a permit or a slot for another part
 	rateLimited atomic.Bool
 
 	mu      sync.Mutex
@@ -71,7 +72,12 @@ func (c *counter) add(n int32) {
 	}
 }
 
-func (c *counter) value() int { return max(int(c.n.Load()), 0) }
+func (c *counter) value() int {
+	if c == nil {
+		return 0
+	}
+	return max(int(c.n.Load()), 0)
+}
 
 // joinFlow adds a task to the flow of its job, until leave is called.
 func (h *Hub) joinFlow(t *task) (f *flow, leave func()) {

@@ -36,8 +36,8 @@ func (c Client) Admission() *concurrency.Admission { return c.admission }
 //
 // One part at a time runs in the caller's slot, so there is always progress. Others run in
 // additional slots, which are released between parts if other work is waiting, so that a large
-// object does not delay small ones. The first failure cancels the rest. After ErrStopped no new
-// part starts, but those in flight finish.
+// object does not delay small ones, and large objects take turns. The first failure cancels the
+// rest. After ErrStopped no new part starts, but those in flight finish.
 func (c Client) Parallel(ctx context.Context, count int, partSize int64, work func(context.Context, Client, int) error) error {
 	return c.ParallelUpTo(ctx, math.MaxInt32, count, partSize, work)
 }
@@ -124,6 +124,8 @@ func (c Client) acquirePart(ctx context.Context, limiter *limit.Limiter) error {
 			return err
 		}
 	}
+	c.growing().add(1)
+	defer c.growing().add(-1)
 	if err := c.admission.Enter(ctx, true); err != nil {
 		limiter.Leave()
 		return err
@@ -136,11 +138,21 @@ func (c Client) acquirePart(ctx context.Context, limiter *limit.Limiter) error {
 	return nil
 }
 
+// growing returns the counter of the job's objects that are waiting to start another part, or nil if
+// the task has no flow.
+func (c Client) growing() *counter {
+	if c.task.flow == nil {
+		return nil
+	}
+	return &c.task.flow.growing
+}
+
 // yieldPart releases the slot and the bandwidth that acquirePart took, if other work needs them or
 // there is no spare bandwidth. It reports whether it did.
 func (c Client) yieldPart(limiter *limit.Limiter) bool {
 	limiter.Leave()
-	if c.admission.Crowded() || !limiter.TryEnter(c.task.MinBodies) {
+	contended := c.growing().value() > 1 // one of the waiting objects is usually the part's own
+	if contended || c.admission.Crowded() || !limiter.TryEnter(c.task.MinBodies) {
 		c.task.Slots.Release(c.task.job.ID)
 		return true
 	}
