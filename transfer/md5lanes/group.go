@@ -18,7 +18,8 @@ const holdFactor = 16
 // lane is one stream's request to hash whole blocks.
 type lane struct {
 	work
-	wake chan struct{} // signaled when the lane is finished, or should become a leader
+	wake  chan struct{} // signaled when the lane is finished, or should become a leader
+	peers int           // the number of active chains, including this one; 0 if the stream is not a chain
 
 	// The group's mutex guards the next three fields while the lane is unfinished.
 	due      time.Time // when the lane stops waiting for others
@@ -53,6 +54,9 @@ type group struct {
 	kernels *kernelTable
 	width   int // the maximum number of lanes in a batch
 	cores   int // the maximum number of leaders
+	// lockstep is set for a group of chains. Their number is known, and is the target. Their I/O
+	// continues while they wait, so a batch pauses whenever one of them is missing.
+	lockstep bool
 
 	size atomic.Int64 // the number of unfinished lanes; changed only with mu held
 
@@ -72,6 +76,9 @@ func (g *group) hash(l *lane, now time.Time) {
 	l.finished = time.Time{}
 	g.size.Add(1)
 	g.arrival = now
+	if g.lockstep {
+		g.target = min(l.peers, g.width)
+	}
 	g.queue = append(g.queue, l)
 	for l.finished.IsZero() {
 		if !l.taken && g.needsLeader(now) {
@@ -84,7 +91,7 @@ func (g *group) hash(l *lane, now time.Time) {
 		g.mu.Lock()
 		now = time.Now()
 		// The wait was futile if streams had stopped arriving, not if they only arrived slowly.
-		futile := expired && now.Sub(g.arrival) >= patience/2
+		futile := expired && !g.lockstep && now.Sub(g.arrival) >= patience/2
 		if futile && g.leaders == 0 && l.finished.IsZero() && len(g.queue) < g.target {
 			g.target, g.hold = max(len(g.queue), g.target/2), now.Add(holdFactor*patience)
 		}
@@ -134,7 +141,7 @@ func anyDue(lanes []*lane, now time.Time) bool {
 // caller must hold g.mu, which lead releases while it hashes.
 func (g *group) lead(own *lane, now time.Time) time.Time {
 	batch := g.take(own)
-	if !anyDue(batch, now) {
+	if !g.lockstep && !anyDue(batch, now) {
 		// The batch has reached the target. Its lanes now run to their ends, because pausing them
 		// whenever one is finished would keep their streams' I/O from overlapping.
 		for _, l := range batch {
@@ -153,13 +160,26 @@ func (g *group) lead(own *lane, now time.Time) time.Time {
 	g.kernels.best[len(batch)].hash(&own.frame, works, n)
 	g.mu.Lock()
 	// Read the clock with the lock held. A lane that became due earlier now sleeps without a timer.
+	began := now
 	now = time.Now()
 	g.leaders--
-	if len(own.left) == 0 && len(batch) >= max(g.target, 2) && !now.Before(g.hold) {
+	if g.lockstep {
+		postpone(batch, now, now.Sub(began))
+	} else if len(own.left) == 0 && len(batch) >= max(g.target, 2) && !now.Before(g.hold) {
 		g.target = min(2*g.target, g.width)
 	}
 	g.giveBack(batch, now)
 	return now
+}
+
+// postpone gives the lanes that are not yet due more time, because hashing does not count as
+// waiting. Their goroutines still have timers, and read the new time when those expire.
+func postpone(batch []*lane, now time.Time, by time.Duration) {
+	for _, l := range batch {
+		if l.due.After(now) {
+			l.due = l.due.Add(by)
+		}
+	}
 }
 
 // take removes own and the oldest other lanes from the queue, and returns them with own first.

@@ -37,7 +37,7 @@ func New() hash.Hash { return &digest{plain: md5.New()} }
 
 // NewChain is like New, for a long stream that has a goroutine of its own and whose data is read
 // ahead. Its writes wait for other streams only if the data arrives more slowly than it is hashed.
-func NewChain() hash.Hash { return &digest{plain: md5.New(), pace: pace{chain: true}} }
+func NewChain() hash.Hash { return &digest{plain: md5.New(), pace: pace{chain: newChainID()}} }
 
 // Sum returns the MD5 of p.
 func Sum(p []byte) [md5.Size]byte {

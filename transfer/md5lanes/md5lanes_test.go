@@ -90,7 +90,7 @@ func TestEveryScheduleGivesTheRightSums(t *testing.T) {
 		for stream := range 1 + seeds.IntN(48) {
 			random := rand.New(rand.NewPCG(seeds.Uint64(), uint64(stream)))
 			wg.Go(func() {
-				d, p := digest{plain: md5.New(), pace: pace{chain: random.IntN(2) == 0}}, content
+				d, p := digest{plain: md5.New(), pace: pace{chain: chainID(random.IntN(2)) * newChainID()}}, content
 				for len(p) > 1<<10 {
 					n := 2*md5.BlockSize + random.IntN(len(p)/2)
 					d.write(s, p[:n])

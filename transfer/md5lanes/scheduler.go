@@ -12,7 +12,10 @@ type scheduler struct {
 	// wide uses the least CPU time. narrow is for streams that are limited by hashing. It fills only
 	// as many lanes as run at full speed, and is used while there are cores to spare.
 	wide, narrow group
-	lanes        sync.Pool
+	// chains hashes the active chains in lockstep.
+	chains group
+	active activeChains
+	lanes  sync.Pool
 }
 
 // shared returns the scheduler for all streams of the process, or nil if the processor has no
@@ -34,6 +37,7 @@ func newScheduler(kernels *kernelTable, cores int) *scheduler {
 	return &scheduler{
 		wide:   group{kernels: kernels, width: maxLanes, cores: cores, target: 1},
 		narrow: group{kernels: kernels, width: kernels.fullSpeed, cores: cores, target: 1},
+		chains: group{kernels: kernels, width: maxLanes, cores: cores, target: 1, lockstep: true},
 		lanes:  sync.Pool{New: func() any { return newLane() }},
 	}
 }
@@ -44,7 +48,11 @@ func (s *scheduler) add(h hash.Hash, p []byte, pace *pace) {
 	l, now := s.lanes.Get().(*lane), time.Now()
 	patience, hashBound := pace.next(now, len(p))
 	l.state, l.left, l.due = l.saved.load(h), p, now.Add(patience)
-	s.choose(hashBound).hash(l, now)
+	l.peers = 0
+	if pace.chain != 0 {
+		l.peers = s.active.add(pace.chain, now)
+	}
+	s.choose(hashBound, l.peers).hash(l, now)
 	if err := l.saved.store(h, l.state, len(p)); err != nil {
 		panic(err) // cannot fail for a state that the hash itself marshaled
 	}
@@ -52,10 +60,16 @@ func (s *scheduler) add(h hash.Hash, p []byte, pace *pace) {
 	s.lanes.Put(l)
 }
 
-// choose returns the group for a write. Narrow batches may use half of the cores.
-func (s *scheduler) choose(hashBound bool) *group {
-	streams := int(s.wide.size.Load() + s.narrow.size.Load())
-	if hashBound && s.narrow.width < s.wide.width && streams < s.narrow.width*max(1, s.narrow.cores/2) {
+// choose returns the group for a write. chains is the number of active chains, or 0 if the stream
+// is not a chain. Narrow batches may use half of the cores.
+func (s *scheduler) choose(hashBound bool, chains int) *group {
+	narrowLanes := s.narrow.width * max(1, s.narrow.cores/2)
+	fasterIfSplit := chains > s.narrow.width && chains <= narrowLanes
+	if chains > 1 && !fasterIfSplit {
+		return &s.chains
+	}
+	streams := int(s.wide.size.Load() + s.narrow.size.Load() + s.chains.size.Load())
+	if hashBound && s.narrow.width < s.wide.width && streams < narrowLanes {
 		return &s.narrow
 	}
 	return &s.wide
@@ -69,11 +83,14 @@ const (
 	firstWaitFactor = 8
 	maxFirstWait    = 10 * time.Millisecond
 	maxWait         = 50 * time.Millisecond
+	// A chain waits for up to chainWaitFactor times its idle time. Its data keeps arriving meanwhile,
+	// so the wait uses up idle time, and shrinks before the hash becomes the bottleneck.
+	chainWaitFactor = 4
 )
 
 // pace tracks how long a stream spends between writes, usually waiting for I/O.
 type pace struct {
-	chain bool          // the stream's I/O continues during a write; see NewChain
+	chain chainID       // if not zero, the stream's I/O continues during a write; see NewChain
 	last  time.Time     // when the previous write was finished; zero before the first one
 	idle  time.Duration // the moving average of the time between writes
 }
@@ -82,7 +99,7 @@ type pace struct {
 // stream spends more time on hashing than on anything else.
 func (p *pace) next(now time.Time, n int) (patience time.Duration, hashBound bool) {
 	alone := time.Duration(n) * timePerByte
-	if p.last.IsZero() && !p.chain {
+	if p.last.IsZero() && p.chain == 0 {
 		patience = min(firstWaitFactor*alone, maxFirstWait)
 		p.idle = patience
 		return patience, false
@@ -91,9 +108,9 @@ func (p *pace) next(now time.Time, n int) (patience time.Duration, hashBound boo
 	if !p.last.IsZero() {
 		idle = min(now.Sub(p.last), 4*maxWait)
 	}
-	if p.chain {
+	if p.chain != 0 {
 		p.idle += (idle - p.idle) / 4
-		return min(p.idle, maxWait), p.idle < alone
+		return min(chainWaitFactor*p.idle, maxWait), p.idle < alone
 	}
 	// A socket accepts several writes at once and then blocks, so average over many of them.
 	p.idle += (idle - p.idle) / 16

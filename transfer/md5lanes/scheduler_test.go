@@ -18,26 +18,32 @@ type load struct {
 	objects               bool // each write belongs to a new hash, as with Sum
 }
 
-// simulate runs a load in simulated time, on kernels that only take time: as long as one stream on
-// its own for up to fullSpeed lanes, and twice as long for more. It returns the mean number of
+// sleepingKernels returns kernels that only count blocks and take time: as long as one stream on its
+// own for up to fullSpeed lanes, and twice as long for more.
+func sleepingKernels(fullSpeed int, blocks *atomic.Int64) *kernelTable {
+	slow := func(factor int) func(*frame, int) {
+		return func(_ *frame, n int) {
+			blocks.Add(int64(n))
+			time.Sleep(time.Duration(factor*n*md5.BlockSize) * timePerByte)
+		}
+	}
+	table := &kernelTable{fullSpeed: fullSpeed}
+	for streams := range table.best {
+		table.best[streams] = kernel{lanes: maxLanes, run: slow(2)}
+		if streams <= fullSpeed {
+			table.best[streams].run = slow(1)
+		}
+	}
+	return table
+}
+
+// simulate runs a load in simulated time, on sleepingKernels. It returns the mean number of
 // lanes in use and the elapsed time, relative to that with a core for each stream.
 func simulate(t *testing.T, l load, fullSpeed, cores int) (lanes, slowdown float64) {
 	t.Helper()
 	synctest.Test(t, func(*testing.T) {
 		var blocks atomic.Int64
-		slow := func(factor int) func(*frame, int) {
-			return func(_ *frame, n int) {
-				blocks.Add(int64(n))
-				time.Sleep(time.Duration(factor*n*md5.BlockSize) * timePerByte)
-			}
-		}
-		table := &kernelTable{fullSpeed: fullSpeed}
-		for streams := range table.best {
-			table.best[streams] = kernel{lanes: maxLanes, run: slow(2)}
-			if streams <= fullSpeed {
-				table.best[streams].run = slow(1)
-			}
-		}
+		table := sleepingKernels(fullSpeed, &blocks)
 		s, content, began := newScheduler(table, cores), make([]byte, l.size), time.Now()
 		var wg sync.WaitGroup
 		for stream := range l.streams {
@@ -51,7 +57,10 @@ func simulate(t *testing.T, l load, fullSpeed, cores int) (lanes, slowdown float
 }
 
 func (l load) run(s *scheduler, content []byte, random *rand.Rand) {
-	p := pace{chain: l.chain}
+	var p pace
+	if l.chain {
+		p.chain = newChainID()
+	}
 	for range l.writes {
 		time.Sleep(time.Duration((0.5 + random.Float64()) * float64(l.io)))
 		if l.objects {
@@ -71,6 +80,7 @@ func TestLanesFillWithoutSlowingStreams(t *testing.T) {
 	}{
 		{"64 parts", load{streams: 64, writes: 100, size: 256 << 10, io: 16 * ms}, 16, 2, 10, 1.4},
 		{"64 objects", load{streams: 64, writes: 30, size: 1 << 20, io: 60 * ms, objects: true}, 16, 2, 5, 1.3},
+		{"20 fast parts", load{streams: 20, writes: 100, size: 256 << 10, io: ms}, 16, 8, 4, 1.4},
 		{"one stream", load{streams: 1, writes: 200, size: 256 << 10, io: 4 * ms}, 16, 2, 1, 1.05},
 		{"one object at a time", load{streams: 1, writes: 200, size: 256 << 10, io: ms, objects: true}, 16, 2, 1, 1.05},
 		{"four objects at a time", load{streams: 4, writes: 200, size: 1 << 20, io: 2 * ms, objects: true}, 16, 2, 2, 1.4},
@@ -82,6 +92,57 @@ func TestLanesFillWithoutSlowingStreams(t *testing.T) {
 		if lanes < c.minLanes || slowdown > c.maxDelay {
 			t.Errorf("%s: %.1f lanes in use and %.2f times as long, want at least %v lanes and at most %v times", c.name, lanes, slowdown, c.minLanes, c.maxDelay)
 		}
+	}
+}
+
+// runChains hashes one chain for each of the given intervals, at which its parts arrive on average.
+// Each chain reads a few parts ahead. runChains returns the mean number of lanes in use, and the
+// time that the first chain took relative to the arrival of its parts.
+func runChains(t *testing.T, intervals ...time.Duration) (lanes, slowdown float64) {
+	t.Helper()
+	const parts, size = 100, 1 << 20
+	synctest.Test(t, func(*testing.T) {
+		var blocks atomic.Int64
+		s, content, began := newScheduler(sleepingKernels(4, &blocks), 2), make([]byte, size), time.Now()
+		var wg sync.WaitGroup
+		for i, interval := range intervals {
+			arrived := make(chan struct{}, 2)
+			wg.Go(func() {
+				random := rand.New(rand.NewPCG(1, uint64(i)))
+				for range parts {
+					time.Sleep(time.Duration((0.5 + random.Float64()) * float64(interval)))
+					arrived <- struct{}{}
+				}
+			})
+			wg.Go(func() {
+				p := pace{chain: newChainID()}
+				for range parts {
+					<-arrived
+					s.add(md5.New(), content, &p)
+				}
+				if i == 0 {
+					slowdown = float64(time.Since(began)) / float64(parts*interval)
+				}
+			})
+		}
+		wg.Wait()
+		lanes = float64(len(intervals)*parts*size/md5.BlockSize) / float64(blocks.Load())
+	})
+	return lanes, slowdown
+}
+
+func TestChainsRunInLockstep(t *testing.T) {
+	const interval = 5 * time.Millisecond
+	lanes, slowdown := runChains(t, interval, interval, interval)
+	t.Logf("%.1f lanes, %.2f times as long", lanes, slowdown)
+	if lanes < 2.2 || slowdown > 1.1 {
+		t.Errorf("runChains() = %.1f lanes and %.2f times as long, want at least 2.2 and at most 1.1", lanes, slowdown)
+	}
+}
+
+func TestSlowChainDoesNotDelayFastOne(t *testing.T) {
+	if _, slowdown := runChains(t, 3*time.Millisecond, 60*time.Millisecond); slowdown > 1.1 {
+		t.Errorf("the fast chain took %.2f times as long as its parts took to arrive, want at most 1.1", slowdown)
 	}
 }
 
