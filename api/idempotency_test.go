@@ -66,6 +66,9 @@ func TestWritesOnce(t *testing.T) {
 		{"POST /v1/jobs/{id}/continue", "/v1/jobs/j/continue", "", fsm.Paused},
 		{"POST /v1/jobs/{id}/redo", "/v1/jobs/j/redo", "", fsm.Succeeded},
 		{"POST /v1/jobs/{id}/retry", "/v1/jobs/j/retry", "", fsm.Failed},
+		{"POST /v1/jobs/{id}/cancel", "/v1/jobs/j/cancel", "", fsm.Paused},
+		{"POST /v1/jobs/{id}/derive", "/v1/jobs/j/derive", `{"id":"check","verify":"size"}`, fsm.Succeeded},
+		{"POST /v1/jobs/{id}/deletions", "/v1/jobs/d/deletions", "", ""},
 		{"POST /v1/jobs/{id}/run", "/v1/jobs/j/run", "", fsm.Succeeded},
 		{"POST /v1/jobs/{id}/cutover", "/v1/jobs/w/cutover", `{"step":"stopped"}`, ""},
 		{"POST /v1/machines/{id}/drain", "/v1/machines/node-2/drain", "", ""},
@@ -98,6 +101,9 @@ func TestWritesOnce(t *testing.T) {
 			}
 			if strings.HasSuffix(test.path, "/cutover") {
 				b.addWatching(testNonce)
+			}
+			if strings.HasSuffix(test.path, "/deletions") {
+				test.body = `{"review":"` + b.planDeletions() + `"}`
 			}
 			if test.from != "" {
 				b.bring(test.from)

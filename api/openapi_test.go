@@ -303,6 +303,8 @@ func TestEveryRouteAnswers(t *testing.T) {
 	ask("POST /v1/jobs/{id}/pause", `{"reason":"lunch"}`, 200)
 	ask("POST /v1/jobs/{id}/continue", "", 200)
 	ask("POST /v1/jobs/{id}/pause", "", 200)
+	ask("POST /v1/jobs/{id}/derive", `{"id":"check","verify":"size"}`, 201)
+	ask("POST /v1/jobs/{id}/cancel", "", 200)
 	ask("POST /v1/jobs/{id}/redo", "", 200)
 	ask("DELETE /v1/jobs/{id}", "", 200)
 	b.addWatching(testNonce)
@@ -310,6 +312,8 @@ func TestEveryRouteAnswers(t *testing.T) {
 	ask("POST /v1/jobs/{id}/changes", `{"keys":["a"],"keys_base64":["/w=="]}`, 200)
 	ask(eventsPattern, putEvent("photos", "a"), 200)
 	ask("POST /v1/jobs/{id}/cutover", `{"step":"stopped"}`, 200)
+	job = "d"
+	ask("POST /v1/jobs/{id}/deletions", `{"review":"`+b.planDeletions()+`"}`, 200)
 	ask("POST /v1/machines/{id}/drain", "", 200)
 	ask("POST /v1/machines/{id}/undrain", "", 200)
 	ask("DELETE /v1/machines/{id}", "", 200)

@@ -44,6 +44,8 @@ func TestVerbs(t *testing.T) {
 					_, err = b.client.Redo(t.Context(), "j", false)
 				case "run":
 					_, err = b.client.Run(t.Context(), "j")
+				case "cancel":
+					_, err = b.client.Cancel(t.Context(), "j", "")
 				case "retry":
 					_, err = b.client.Retry(t.Context(), "j")
 				default:
@@ -134,7 +136,7 @@ func TestJobDocument(t *testing.T) {
 	b.bring(fsm.Failed)
 	b.failed = []client.KeyError{client.NewKeyError("a", "auth", "no"), client.NewKeyError("b\xff", "other", "x")}
 	_, body := b.request(http.MethodGet, "/v1/jobs/j", "", nil)
-	const want = `{"id":"j","state":"failed","reason":"1 object failed","pass":1,"listing_done":true,
+	const want = `{"id":"j","state":"failed","reason":"1 object failed","pass":1,"listing_done":true,"instance":"53fe79774eb3fb765e70a98a",
 "objects":{"listed":3,"found":3,"copied":2,"skipped":0,"filtered":0,"vanished":0,"changed":0,"failed":1,"recovered":0,"verified":0,"extra":0,"deleted":0,"lossy":0},
 "bytes":{"listed":0,"found":0,"copied":0,"skipped":0,"moved":0},"rate":{"bytes_per_second":0,"objects_per_second":0},"eta_seconds":null,
 "tasks":{"pending":0,"running":0,"failed":0,"done":0},"errors":[{"key":"a","class":"auth","reason":"no"},{"key":"b\ufffd","key_base64":"Yv8=","class":"other","reason":"x"}],

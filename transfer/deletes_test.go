@@ -104,13 +104,13 @@ func TestDeletesWhatOnlyTheDestinationHas(t *testing.T) {
 	}
 }
 
-// TestPlanDeletesNothing: plan mode counts and names what would go, and leaves no list that anybody could work through.
+// TestPlanDeletesNothing: plan mode lists the deletions, so that they can be approved later.
 func TestPlanDeletesNothing(t *testing.T) {
 	d := newDeleteBench(t, newMemStore(), newMemStore(), "b")
 	d.job.Deletes.Apply = false
 	d.pass()
-	if d.totals.ToDelete != 1 || len(d.toDelete) != 0 {
-		t.Errorf("totals = %+v, delete lists = %v; want ToDelete 1 and no lists", d.totals, d.toDelete)
+	if d.totals.ToDelete != 1 || len(d.toDelete) != 1 {
+		t.Errorf("totals = %+v, delete lists = %v; want ToDelete 1 and one list", d.totals, d.toDelete)
 	}
 	d.said("b", record.Extra, record.ReasonToDelete)
 	d.stand("a/1", "b", "z")

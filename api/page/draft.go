@@ -36,7 +36,7 @@ func draftOf(form url.Values, secret func(string) bool) url.Values {
 // formVisitor returns the sender of a parsed form. If the session has expired, it responds with a
 // sign-in form that posts the draft to the same URL, and returns nil. When that form arrives, restored
 // is set, and the caller must show the draft instead of acting on it.
-func (p *Page) formVisitor(w http.ResponseWriter, r *http.Request, secret func(string) bool) (who *visitor, restored *notice) {
+func (p *Page) formVisitor(w http.ResponseWriter, r *http.Request, s screen) (who *visitor, restored *notice) {
 	lang, renewing := p.translations.language(r), r.PostForm.Has(renewField)
 	problem := "You have been signed out. No changes were made."
 	who, err := p.visitor(r)
@@ -50,8 +50,11 @@ func (p *Page) formVisitor(w http.ResponseWriter, r *http.Request, secret func(s
 	r.PostForm.Del(renewField)
 	switch {
 	case errors.Is(err, errSignedOut):
+		if s.scrub != nil {
+			s.scrub(r.PostForm)
+		}
 		p.sendPage(w, r, http.StatusForbidden, &layoutData{
-			Lang: lang, Title: p.translations.translate(lang, "Sign in"), Renew: true, Draft: draftOf(r.PostForm, secret),
+			Lang: lang, Title: p.translations.translate(lang, "Sign in"), Renew: true, Draft: draftOf(r.PostForm, s.secret),
 			Notice: &notice{Bad: true, Text: p.translations.translate(lang, problem)},
 		})
 		return nil, nil

@@ -27,6 +27,8 @@ type screen struct {
 	// secret reports whether a field must never be sent back to the browser, in addition to those
 	// that match secretField. It may be nil.
 	secret func(field string) bool
+	// scrub removes secrets that are only part of a field from a draft. It may be nil.
+	scrub func(draft url.Values)
 }
 
 func screens() []screen {
@@ -129,7 +131,7 @@ func (p *Page) serveScreen(s screen) http.HandlerFunc {
 		if r.Method != http.MethodPost {
 			x.who = p.pageVisitor(w, r)
 		} else if p.parseForm(w, r, cmp.Or(s.maxForm, maxForm)) {
-			x.who, x.notice = p.formVisitor(w, r, s.secret)
+			x.who, x.notice = p.formVisitor(w, r, s)
 			x.form = r.PostForm
 		}
 		if x.who == nil {

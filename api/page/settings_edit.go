@@ -2,6 +2,7 @@ package page
 
 import (
 	"net/http"
+	"net/url"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -11,12 +12,12 @@ import (
 )
 
 func settingScreens() []screen {
-	// The added settings may include the URL or the secret of a webhook.
 	secret := func(field string) bool {
-		return field == "added" || settings.IsSecret(strings.TrimPrefix(field, "set:"))
+		return settings.IsSecret(strings.TrimPrefix(field, "set:"))
 	}
+	scrub := func(form url.Values) { form.Set("added", withoutSecretSettings(form.Get("added"))) }
 	return []screen{
-		{pattern: "/settings/edit", role: fsm.Admin, get: showSettingsForm, post: saveSettingsForm, secret: secret},
+		{pattern: "/settings/edit", role: fsm.Admin, get: showSettingsForm, post: saveSettingsForm, secret: secret, scrub: scrub},
 		{pattern: "/settings/snapshot", role: fsm.Admin, get: downloadSnapshot},
 	}
 }
@@ -52,12 +53,7 @@ func showSettingsForm(x *exchange) error {
 			d.Others = append(d.Others, in)
 		}
 	}
-	for line := range strings.Lines(x.form.Get("added")) {
-		if name, _, _ := strings.Cut(line, "="); !strings.HasPrefix(name, "endpoint.") {
-			line = name + "=\n"
-		}
-		d.Added += line
-	}
+	d.Added = withoutSecretSettings(x.form.Get("added"))
 	return x.show("settings_edit.html", "Change limits and settings", d)
 }
 
@@ -91,4 +87,16 @@ func saveSettingsForm(x *exchange) error {
 // Multiline reports whether the value needs a text area, as a certificate does.
 func (s settingInput) Multiline() bool {
 	return strings.Contains(s.Input, "\n") || strings.Contains(s.Meaning, "PEM")
+}
+
+// withoutSecretSettings removes the values from lines of NAME=VALUE, except those of endpoints.
+func withoutSecretSettings(text string) string {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		if name, _, ok := strings.Cut(line, "="); ok && !strings.HasPrefix(name, "endpoint.") {
+			line = name + "=\n"
+		}
+		b.WriteString(line)
+	}
+	return b.String()
 }

@@ -185,7 +185,7 @@ func (p *Page) sendView(w http.ResponseWriter, r *http.Request, status int, who 
 // confirmations returns the message shown after each action, keyed by the value of noteField.
 func confirmations() map[string]string {
 	return map[string]string{
-		"pause": "Pausing the job.", "continue": "Job resumed.", "retry": "Retrying the failed objects.", "redo": "Job restarted from scratch.",
+		"pause": "Pausing the job.", "continue": "Job resumed.", "retry": "Retrying the failed objects.",
 		"limits": "Limits updated.", "same": "No changes were made.", "drain": "The node is draining.", "undrain": "The node is accepting tasks again.",
 		"remove": "Node removed.", "settings": "Settings saved.",
 	}
@@ -198,7 +198,7 @@ func (p *Page) change(v view) http.HandlerFunc {
 		if !p.parseSameOriginForm(w, r) {
 			return
 		}
-		who, restored := p.formVisitor(w, r, nil)
+		who, restored := p.formVisitor(w, r, screen{})
 		if who == nil {
 			return
 		}

@@ -271,7 +271,7 @@ const maxTracePages = 5
 func changeJob(p *Page, r *http.Request, who *visitor) (*notice, error) {
 	path, do := jobPath(r.PathValue("id")), r.PostForm.Get("do")
 	switch do {
-	case "pause", "continue", "retry", "redo":
+	case "pause", "continue", "retry":
 		var body any
 		if do == "pause" {
 			body = client.Reason{Reason: cmp.Or(strings.TrimSpace(r.PostForm.Get("reason")), "paused by "+who.Name)}

@@ -1,10 +1,9 @@
 package cluster_test
 
 import (
-	"net/http"
+	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 )
@@ -24,7 +23,7 @@ func TestPageActions(t *testing.T) {
 	u.manageCluster(at)
 
 	// A pass keeps the objects that arrived just before it.
-	eventually(t, time.Minute, "the extra object is old enough", func() bool { return time.Since(written) > 6*time.Second })
+	eventually(t, time.Minute, "the extra object is old enough", func() bool { return time.Since(written) > 3*time.Second })
 	at.must(t, "ctl", "add", j.jobFile(t, 10), "--yes", "--set", "delete.mode=plan")
 	u.follow(`nav [href="/"]`)
 	u.says(j.id)
@@ -81,17 +80,19 @@ func (u *pageUser) manageCluster(at *node) {
 	u.audit("token")
 	var secret string
 	u.read("#secret", "e.value", &secret)
-	checkToken := func(want int) {
-		if status, _, _ := at.request(u.t, http.MethodGet, "/v1/jobs", strings.TrimSpace(secret)); status != want {
-			u.t.Errorf("GET /v1/jobs with the new token = %d, want %d", status, want)
+	holder := &visitor{file: filepath.Join(u.t.TempDir(), "token"), home: u.t.TempDir()}
+	u.check(os.WriteFile(holder.file, []byte(secret), 0o600))
+	checkToken := func(valid bool) {
+		if _, err := holder.call(fmt.Sprint("http://127.0.0.1:", at.ports.HTTP), "status"); (err == nil) != valid {
+			u.t.Errorf("ctl status with the new token = %v, want success: %t", err, valid)
 		}
 	}
-	checkToken(http.StatusOK)
+	checkToken(true)
 	u.follow(`nav [href="/tokens"]`, `[href$="name=auditor"]`, "#confirm")
-	checkToken(http.StatusUnauthorized)
+	checkToken(false)
 
 	u.follow(`nav [href="/settings"]`, `[href="/settings/edit"]`)
-	u.fill("set:BW", "77MB/s")
+	u.fill("set:limit.bandwidth", "77MB/s")
 	u.audit("settings-form")
 	u.follow("#save")
 	u.says("77MB/s")

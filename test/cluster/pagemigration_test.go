@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/bucketbrigade/brigade/test/faults"
-		"github.com/bucketbrigade/brigade/test/s3op"
+	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
 // putText writes an object past the proxy.
@@ -30,9 +31,11 @@ func (j *job) checkText(t *testing.T, key, want string) {
 }
 
 // waitForLevel2 waits until the cluster has raised its feature level.
-func waitForLevel2(t *testing.T, at *node) {
+func waitForLevel2(t *testing.T, nodes ...*node) {
 	t.Helper()
-	LEVEL
+	eventually(t, startLimit, "the feature level is 2", func() bool {
+		return slices.ContainsFunc(nodes, func(n *node) bool { return strings.Contains(n.said(t), "raised the cluster's feature level") })
+	})
 }
 
 func TestPageMigrationByMouse(t *testing.T)    { testPageMigration(t, false) }
@@ -51,7 +54,7 @@ func testPageMigration(t *testing.T, keyboard bool) {
 	c := startCluster(t, 3)
 	_, others := c.leader(t)
 	at := others[0]
-	waitForLevel2(t, at)
+	waitForLevel2(t, c.nodes...)
 	u.signIn(at)
 	u.addRemotes(j, source)
 
