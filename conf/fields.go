@@ -74,7 +74,7 @@ func (f Fields) addAll(prefix string, m value) error {
 func (f Fields) add(path string, at position, v value) error {
 	k, parsed := keyAt(path), New("")
 	switch {
-	case f[path] != "":
+	case f[path] != "" && path != "watch.source": // which watch may have set
 		return at.fail(path, &problem{"duplicate key", ""})
 	case k.path != "" && len(v.fields) > 0 && (k.set == nil || path == watchKey):
 		return f.addAll(path+".", v)

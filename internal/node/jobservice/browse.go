@@ -77,17 +77,17 @@ func (svc *Service) browsedSide(ctx context.Context, b client.Browse) (*job.Side
 	if strings.HasPrefix(b.Location, store.ListScheme+":") {
 		return nil, errors.New("a URL list cannot be browsed")
 	}
+	location, isService := withAnyBucket(b.Location)
+	if isService {
+		ctx = job.WithoutStores(ctx)
+	}
 	fields := conf.Fields{"type": fsm.TypeList}
 	for name, value := range map[string]string{
-		"url": b.Location, job.FieldAccessKey: b.AccessKey, job.FieldSecretKey: b.SecretKey, job.FieldSessionToken: b.SessionToken,
+		"url": location, job.FieldAccessKey: b.AccessKey, job.FieldSecretKey: b.SecretKey, job.FieldSessionToken: b.SessionToken,
 	} {
 		if value != "" {
 			fields["source."+name] = fieldtext.Encode(value)
 		}
-	}
-	ref, isRef := remote.ParseRef(b.Location)
-	if at, err := store.Parse(b.Location); isRef && ref.Bucket == "" || err == nil && browse.IsService(at) {
-		fields["buckets.all"] = "true"
 	}
 	text, err := json.Marshal(fields.Document())
 	if err != nil {
@@ -97,10 +97,25 @@ func (svc *Service) browsedSide(ctx context.Context, b client.Browse) (*job.Side
 	if err != nil {
 		return nil, err
 	}
+	if isService {
+		sides.Source.At.Bucket = ""
+	}
 	if at := &sides.Source.At; at.Path != "" && !strings.HasSuffix(at.Path, "/") {
 		at.Path += "/"
 	}
 	return sides.Source, rejectMasks(j, sides)
+}
+
+// withAnyBucket adds a placeholder to a location without a bucket, because a list job needs one.
+func withAnyBucket(location string) (_ string, added bool) {
+	const bucket = "bucket-1250000000" // valid for every provider
+	if ref, ok := remote.ParseRef(location); ok && ref.Bucket == "" {
+		return ref.Name + ":" + bucket, true
+	}
+	if at, err := store.Parse(location); err == nil && browse.IsService(at) {
+		return strings.Replace(location, "://", "://"+bucket, 1), true
+	}
+	return location, false
 }
 
 // browseRoots lists the cluster's remotes and the directories that jobs may use on this node.

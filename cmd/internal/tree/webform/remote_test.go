@@ -1,0 +1,38 @@
+package webform
+
+import (
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/test/servers"
+)
+
+func addRemote(b *tab, name string, s3 *servers.S3Server) *tab {
+	b.t.Helper()
+	return b.get("/new-remote").submit("name", name, "endpoint", s3.URL, "access_key", s3.AccessKey, "secret_key", s3.SecretKey)
+}
+
+func TestRemoteLifecycle(t *testing.T) {
+	n, s3 := treetest.StartNode(t), servers.StartVersityGW(t)
+	b, bucket := openTab(t, n, s3.SecretKey, "hunter2"), s3.NewBucket(t)
+	form := addRemote(b, "a b", s3).rejects("name")
+	for field, value := range map[string]string{
+		"endpoint": "http://me:hunter2@127.0.0.1", "proxy": "ftp://me:hunter2@127.0.0.1", "options": "secret_key=hunter2",
+		"ca": "PRIVATE KEY hunter2", "fingerprint": "x", "role_arn": "x", "provider": "x",
+	} {
+		form.submit("name", "store", field, value).rejects(field)
+	}
+	page := form.submit("name", "store").shows("Remote saved.")
+	addRemote(b, "store", s3).rejects("name")
+	plan := b.get("/new").submit("do", "plan", "source.url", n.Src, "destination.url", "store:"+bucket).shows("Start the job")
+
+	edit := b.get("/remotes/store/edit")
+	edit.submit("endpoint", "http://"+treetest.ClosedPort(t)).rejects("access_key")
+	edit.submit("options", "list_order=none").shows("Remote saved.")
+	edit.submit("secret_key", "hunter2").shows("has changed since")
+	page.submit("bucket", bucket, "write", "on").shows("The test passed.")
+	plan.submit("do", "start").shows("was not started")
+
+	b.get("/remotes/store/edit").submit("secret_key", "hunter2").submit().shows("The test failed.")
+	b.get("/remotes").shows(s3.URL).get("/remotes/store/remove").shows("will be lost").submit().shows("no remotes yet")
+}
