@@ -312,3 +312,14 @@ func TestDeletesTurnedOnLater(t *testing.T) {
 		t.Errorf("%d tasks delete, the job is %s: %s", len(b.deletions()), j.State, j.Reason)
 	}
 }
+
+func TestConflictShowsThatTheSourceIsNotEmpty(t *testing.T) {
+	job := Job{Counts: Counts{Filtered: 1, Extra: 1, ToDelete: 1}}
+	job.Limits.Delete = DeleteLimits{Apply: true, Max: 10, Percent: 100}
+	for conflicts, want := range []string{"the job selects no objects at the source", ""} {
+		job.Counts.Conflicts = int64(conflicts)
+		if got := job.SparesAll(); got != want {
+			t.Errorf("SparesAll() with %d conflicts = %q, want %q", conflicts, got, want)
+		}
+	}
+}
