@@ -226,3 +226,20 @@ func TestCutoverFindsALostEvent(t *testing.T) {
 		})
 	}
 }
+
+func TestWatchKeepsTheOldKeyOfAFailingRename(t *testing.T) {
+	watchedBubble(t, fsm.WatchMinIO, deleteFreely, func(t *testing.T, w *watchedStores) {
+		w.awaitSync()
+		w.locked(func() { w.failing[string(key(2))] = true })
+		w.remove(1)
+		w.put(2)
+		after(10 * time.Second)
+		w.changeLeader(time.Second)
+		after(10 * time.Second)
+		if got := w.differing(); !slices.Equal(got, []int{1, 2}) {
+			t.Errorf("the keys %v differ, want 1 to be kept while 2 fails", got)
+		}
+		w.locked(func() { clear(w.failing) })
+		w.awaitSync()
+	})
+}

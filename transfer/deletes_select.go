@@ -195,8 +195,10 @@ func (job *Job) keepReason(o *store.Object) string {
 	}
 	switch written, known := job.writtenSince(o, job.recentSince()); {
 	case job.Follower: // an object may be created and deleted within a second
-	case job.protects(o):
+	case job.followsCutover(o):
 		return "it was written since the cutover"
+	case job.protects(o):
+		return "it may have been moved into place since the cutover"
 	case !known:
 		return "the destination does not report when it was written"
 	case written:

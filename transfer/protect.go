@@ -29,8 +29,14 @@ var errUnprotectable = &JobError{Class: store.Auth, Err: errors.New("the destina
 // isProtected reports whether the pass follows a cutover.
 func (job *Job) isProtected() bool { return !job.ProtectSince.IsZero() && job.Type == TypeCopy }
 
-// protects reports whether dst may have been written since the cutover. dst may be nil.
+// protects reports whether dst must be neither overwritten nor deleted. dst may be nil. Every file is
+// protected, because a file keeps its times when a directory above it is moved into place.
 func (job *Job) protects(dst *store.Object) bool {
+	return job.isProtected() && dst != nil && job.hasDirectories() || job.followsCutover(dst)
+}
+
+// followsCutover reports whether dst may have been written since the cutover. dst may be nil.
+func (job *Job) followsCutover(dst *store.Object) bool {
 	if !job.isProtected() || dst == nil {
 		return false
 	}
@@ -38,18 +44,18 @@ func (job *Job) protects(dst *store.Object) bool {
 	return written || !known
 }
 
-// timeProtector returns a function that is like protects for a time on the destination's clock. It
-// returns nil if the pass is not protected.
+// timeProtector returns a function that is like followsCutover for a time on the destination's
+// clock. It returns nil if the pass is not protected.
 func (job *Job) timeProtector() func(time.Time) bool {
 	if !job.isProtected() {
 		return nil
 	}
-	return func(at time.Time) bool { return at.IsZero() || job.protects(&store.Object{Written: at}) }
+	return func(at time.Time) bool { return at.IsZero() || job.followsCutover(&store.Object{Written: at}) }
 }
 
-// mayConflict reports whether dst is protected, and its listing does not prove that it equals src.
+// mayConflict reports whether dst is new, and its listing does not prove that it equals src.
 func (job *Job) mayConflict(src, dst *store.Object) bool {
-	if !job.protects(dst) || job.Compare == "missing" {
+	if !job.followsCutover(dst) || job.Compare == "missing" {
 		return false
 	}
 	equal, _, _ := src.Sums.Match(dst.Sums)

@@ -52,20 +52,29 @@ func TestProtectedPassKeepsNewObjects(t *testing.T) {
 			d.putAt(d.dst, key, cutover)
 		}
 		d.dst.set("a/1", []byte("CONTENT OF A/1"), func(o *store.Object) { o.ModTime, o.Written = d.old, cutover })
-		task := d.planned()
-		d.putAt(d.dst, "late extra", cutover)
-		d.apply(task)
+		if d.job.hasDirectories() {
+			d.pass()
+		} else {
+			task := d.planned()
+			d.putAt(d.dst, "late extra", cutover)
+			d.apply(task)
+		}
 		conflicts := []string{"a/1", "new"}
+		copied := []string{"missing", "stale"}
+		left := []string{"a/1", "late extra", "missing", "new", "new extra", "stale"}
+		if d.job.hasDirectories() {
+			conflicts, copied, left = append(conflicts, "stale"), copied[:1], append(left, "stale extra")
+		}
 		d.wantConflicts(conflicts...)
-		d.wantOutcome(record.Copied, "", "missing", "stale")
-		d.stand("a/1", "late extra", "missing", "new", "new extra", "stale", "z")
+		d.wantOutcome(record.Copied, "", copied...)
+		d.stand(append(left, "z")...)
 
 		d.again()
 		d.job.Compare = "always"
 		d.pass()
 		d.wantConflicts(conflicts...)
-		if n := d.dst.count("put"); n != 2 {
-			t.Errorf("two passes sent %d puts, want 2", n)
+		if n := d.dst.count("put"); n != len(copied) {
+			t.Errorf("two passes sent %d puts, want %d", n, len(copied))
 		}
 	})
 }
@@ -82,6 +91,9 @@ func TestProtectedPassKeepsAWriteDuringTheCopy(t *testing.T) {
 	} {
 		for _, size := range []int{10, 100, 1000} { // buffered, streamed and in parts
 			for _, key := range []string{"missing", "z"} {
+				if name == "disk" && key == "z" {
+					continue // no copy replaces a file
+				}
 				t.Run(fmt.Sprint(name, " ", size, " ", key), func(t *testing.T) {
 					d := newProtectedBench(t, newMemStore(), open())
 					d.n.Tuning.BufferedMax, d.n.Tuning.MultipartMin = 50, 500
@@ -142,4 +154,21 @@ func TestProtectedPassKeepsObstacles(t *testing.T) {
 	b.pass()
 	b.wantConflicts("a", "b/c")
 	wantNamed(t, dst, "application", "a/x", "b")
+}
+
+// A file keeps its ctime when its directory is moved, so an old file may be new at its path.
+func TestProtectedPassKeepsOldFiles(t *testing.T) {
+	b, src, dst := newDirBench(t)
+	b.job.PassStart = b.job.PassStart.Add(time.Hour)
+	b.job.ProtectSince = b.job.PassStart
+	moved := []string{"d/a/x", "d/b", "d/differs", "d/extra"}
+	writeNamed(t, src, "source", "d/a", "d/b/c", "d/differs", "d/missing")
+	writeNamed(t, dst, "application", moved...)
+	b.pass()
+	b.wantConflicts("d/a", "d/b/c", "d/differs")
+	wantNamed(t, dst, "application", moved...)
+	wantNamed(t, dst, "source", "d/missing")
+	if b.totals.ToDelete != 0 {
+		t.Errorf("the pass selected %d files for deletion, want 0", b.totals.ToDelete)
+	}
 }

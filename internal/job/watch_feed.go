@@ -37,6 +37,11 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 	if err != nil {
 		return err
 	}
+	if to := sides.Destination; to != nil && to.At.Scheme == "file" {
+		monitored, stop := files.MonitorDestination(ctx, nativePath(to.At.Path), sink)
+		defer stop()
+		sink = monitored
+	}
 	s := subscription{env: a, job: j, source: sides.Source, scope: eventScope(sides, &spec), sink: sink}
 	watch, at := j.Limits.Watch, s.source.At
 	switch {

@@ -40,8 +40,11 @@ type dispatcher struct {
 	summary    fsm.QueueSummary // as last committed
 }
 
-// followerMemo holds monotonic times for one follower.
-type followerMemo struct{ lastBusy, lastRunning time.Duration }
+// followerMemo holds the recent history of one follower.
+type followerMemo struct {
+	lastBusy, lastRunning time.Duration // monotonic times
+	gapOpened             bool          // whether a pause has opened a gap since the last record
+}
 
 // followerView is a follower and its tasks at one moment.
 type followerView struct {
@@ -132,10 +135,13 @@ func (d *dispatcher) advance(ctx context.Context, job *fsm.Job, followers []foll
 // has paused, and removes one that is idle. If crowded is set, another bucket may need its place.
 func (d *dispatcher) collect(ctx context.Context, f *followerView, crowded bool) (err error) {
 	now := d.Clock.Monotonic()
-	memo := cmp.Or(d.followers[f.bucket], &followerMemo{now, now})
+	memo := cmp.Or(d.followers[f.bucket], &followerMemo{lastBusy: now, lastRunning: now})
 	d.followers[f.bucket] = memo
 	if f.job.Unfinished > 0 || len(f.job.Audit) > 0 {
 		memo.lastBusy = now
+	}
+	if err := d.checkDirectories(ctx, f.job, memo); err != nil {
+		return err
 	}
 	if f.job.State == fsm.Running {
 		memo.lastRunning = now
@@ -163,6 +169,20 @@ func (d *dispatcher) collect(ctx context.Context, f *followerView, crowded bool)
 		delete(d.followers, f.bucket)
 	}
 	return d.Propose(ctx, cmd)
+}
+
+// checkDirectories opens a gap if a follower may be paused because one of its directories was
+// replaced. Only a new pass can accept another directory.
+func (d *dispatcher) checkDirectories(ctx context.Context, follower *fsm.Job, memo *followerMemo) error {
+	if len(follower.Audit) > 0 {
+		memo.gapOpened = false
+	}
+	misplaced := follower.Places != nil && follower.PausedByError() && follower.Class == string(store.Misconfigured)
+	if !misplaced || memo.gapOpened {
+		return nil
+	}
+	memo.gapOpened = true
+	return d.openGap(ctx, "one of the job's directories may have been replaced")
 }
 
 // adopt marks the keys of existing tasks in a new queue. They have no arrival, so a batch that names

@@ -136,7 +136,7 @@ func (d *dispatcher) dispatchBucket(ctx context.Context, bucket string, t *targe
 		lookups = append(lookups, slices.DeleteFunc(deletions, recent)...)
 		deletions = nil
 	}
-	if err := d.createTasks(ctx, t, deletions, true); err != nil {
+	if err := d.createTasks(ctx, t, d.queue.safeDeletions(bucket, deletions), true); err != nil {
 		return err
 	}
 	return d.createTasks(ctx, t, lookups, false)

@@ -37,6 +37,11 @@ type entry struct {
 	// extra is set if the last attempt, at the monotonic time notBefore, found the key only at the
 	// destination.
 	extra bool
+	// gone is like extra, but stays set until the key changes again, even if its deletion fails.
+	gone bool
+	// yields is set if deletions must not wait for the key, because its last attempt found that it
+	// was still changing, or blocked by a key that is to be deleted.
+	yields bool
 }
 
 // queue holds the pending keys of a job, each once.
@@ -70,6 +75,7 @@ func (q *queue) entryOf(bucket, key string) *entry {
 func (q *queue) add(batch uint64, line *batchLine) {
 	e := q.entryOf(line.Bucket, string(line.Key))
 	e.class = cmp.Or(e.class, line.Class)
+	e.gone = false
 	slot := &e.again
 	if e.task == "" {
 		slot, e.extra, e.notBefore = &e.oldest, false, 0
@@ -129,8 +135,11 @@ func (q *queue) fail(bucket string, e *entry, class, reason string, now time.Dur
 // applyRecord ends the attempt that a record describes.
 func (q *queue) applyRecord(bucket string, r *record.Record, now time.Duration) {
 	e := q.buckets[bucket][r.RawKey()]
+	if e == nil || e.task == "" || r.Outcome == record.Version {
+		return
+	}
+	e.yields = r.Outcome == record.Changed || r.Class == fsm.BlockedClass
 	switch {
-	case e == nil || e.task == "" || r.Outcome == record.Version:
 	case r.Outcome == record.Changed && e.again.batch != 0:
 		e.extra = false
 		q.requeue(bucket, e, now+minRetry)
@@ -140,6 +149,7 @@ func (q *queue) applyRecord(bucket string, r *record.Record, now time.Duration) 
 		q.fail(bucket, e, r.Class, r.Reason, now)
 	case r.ToDelete():
 		e.extra = e.again.batch == 0
+		e.gone = e.extra
 		q.requeue(bucket, e, now)
 	default:
 		q.settle(bucket, e)

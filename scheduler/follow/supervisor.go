@@ -107,6 +107,8 @@ func (sv *supervisor) assignFeed(ctx context.Context, job *fsm.Job, nodes []Node
 		sv.feedSince = now
 	case feed.Node != "" && now-sv.began < silentAfter:
 		return nil // the node may not have found this leader yet
+	case job.Origin != nil && slices.Contains(candidates, job.Origin.Chosen):
+		cmd.Node = job.Origin.Chosen // it can also monitor a destination directory
 	case len(candidates) > 0:
 		cmd.Node = candidates[int(sv.nonce[0])%len(candidates)]
 	case feed.Node == "" && (!failing || feed.State == fsm.FeedDown):

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -218,4 +219,16 @@ func TestCutoverGuide(t *testing.T) {
 			n.CheckCopied()
 		})
 	}
+}
+
+func TestCutoverRefillsARemovedDestination(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("an open directory cannot be renamed")
+	}
+	b := newWatchBench(t)
+	if err := os.Rename(b.Dst, b.Dst+".old"); err != nil {
+		t.Fatal(err)
+	}
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.CheckCopied()
 }

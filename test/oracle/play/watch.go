@@ -90,13 +90,19 @@ func (w *world) judgeWatch() (found []oracle.Breach, err error) {
 	return append(w.writesAtSource(), oracle.JudgeWatch(p)...), nil
 }
 
-// cutOver switches to the destination, without reporting the latest changes of a bucket.
+// cutOver switches to the destination, without reporting the latest changes of a bucket if the
+// final comparison can apply them.
 func (w *world) cutOver(ctx context.Context, strict bool) ([]oracle.Breach, error) {
 	take := func(step, stage string) ([]oracle.Breach, error) {
 		if _, err := w.job.client.Cutover(ctx, w.job.id, client.CutoverStep{Step: step, Strict: strict}); err != nil {
 			return nil, fmt.Errorf("take the step %s: %w", step, err)
 		}
 		return w.awaitWatch(ctx, stage, func(s *client.Watch) bool { return s.Stage() == stage }, nil)
+	}
+	if !strict && w.From != "disk" && w.To == "disk" { // No file is replaced after the switch.
+		if _, err := w.job.client.SubmitChanges(ctx, w.job.id, w.history.Keys()); err != nil {
+			return nil, fmt.Errorf("report changes: %w", err)
+		}
 	}
 	time.Sleep(busy.ClockError()) // The job's last writes must not seem to follow the switch.
 	if found, err := take(client.StepStopped, client.CutoverReady); len(found) > 0 || err != nil {
