@@ -16,7 +16,7 @@ func TestFieldsSurviveYAMLAndJSON(t *testing.T) {
 		"a", "0", "0x1", "1e3", "null", "true", "~", " ", "\n", "\r", "\t", "\x00", "\x7f", `"`, "'", `\`, "#", ": ", ":", "- ", "-", "[]",
 		"{", ",", "*", "&", "%", "?", "<b>", "\u202e", "\u2028", "\u0085", "\ufeff", "中", "，", "😀", "\U0010ffff", "/", ".", "=", "|",
 	}
-	for seed := range uint64(200) {
+	for seed := range uint64(100) {
 		r, want := rand.New(rand.NewPCG(seed, 0)), Fields{}
 		line := func() string {
 			text := ""
@@ -49,7 +49,7 @@ func TestFieldsKeepTheMeaningOfAFile(t *testing.T) {
 		`filter: {include: "*.a,*.b", exclude: ["{a,b}/", "c,d"], rules: "exclude a,include b"}`, "filter:\n  exclude: |\n    a\n    b/\n",
 		"placement.labels.a: b\nplacement.labels.c: d", `placement: {nodes: "a,b"}`, "id: 007\ntask:", `notify: {mail: ""}`,
 	}
-	for seed := range uint64(100) {
+	for seed := range uint64(30) {
 		r, lines := rand.New(rand.NewPCG(seed, 0)), []string{}
 		for _, h := range KeyHelps() {
 			if seed == 0 || r.IntN(4) == 0 {

@@ -116,6 +116,9 @@ func (x *exchange) restoreSecrets(values map[string]string) {
 	for name, secret := range held {
 		if values[name] == secretMask {
 			values[name] = secret
+		} else {
+			// A new secret may have been pasted behind the mask.
+			values[name] = strings.TrimPrefix(values[name], secretMask)
 		}
 	}
 }

@@ -116,10 +116,28 @@ func (f *jobForm) plan(optional bool) error {
 		f.unplanned = true
 		return &client.Problem{Status: http.StatusUnprocessableEntity, Field: step.Field, Detail: step.Problem}
 	}
+	if err := f.warnOfOtherNode(step, c.Job); err != nil {
+		return err
+	}
 	c.Job["id"] = step.ID
 	hidden := f.hidden()
 	hidden[plannedField] = f.sealField(plannedField, plannedJob{c.Job, wire.NewIdempotencyKey(), remotes})
 	return f.showStep("jobplan.html", hidden, step)
+}
+
+// warnOfOtherNode adds a warning if the destination is a path, and the job may use another node's
+// directory of that name.
+func (f *jobForm) warnOfOtherNode(step *planStep, job map[string]any) error {
+	if to := fieldtext.Decode(step.To); !strings.HasPrefix(to, "/") && !strings.HasPrefix(to, "file:") {
+		return nil
+	}
+	var p client.Preview
+	err := f.call(http.MethodPost, "/v1/preview", job, &p)
+	if p.NodeName != "" && p.NodeName != step.Node && p.Objects > 0 {
+		step.Warnings = append(step.Warnings, f.t("The job may run on node %s instead, whose destination directory has at least %s objects. This plan does not cover them.",
+			p.NodeName, formatCount(p.Objects)))
+	}
+	return err
 }
 
 func (f *jobForm) deletes() bool { return fieldtext.Decode(f.values["delete.mode"]) == "apply" }

@@ -34,5 +34,6 @@ func TestRemoteLifecycle(t *testing.T) {
 	plan.submit("do", "start").shows("was not started")
 
 	b.get("/remotes/store/edit").submit("secret_key", "hunter2").submit().shows("The test failed.")
+	b.get("/remotes/store/edit").submit("secret_key", "***"+s3.SecretKey).submit().shows("The test passed.")
 	b.get("/remotes").shows(s3.URL).get("/remotes/store/remove").shows("will be lost").submit().shows("no remotes yet")
 }
