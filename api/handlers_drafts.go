@@ -115,6 +115,9 @@ func (h *draftHandlers) plan(ctx context.Context, in *request) (*response, error
 	if err := decode(in.body, &r); err != nil {
 		return nil, err
 	}
+	if r.Job == nil {
+		return nil, badRequest("the field job is required")
+	}
 	plan, elsewhere, err := h.drafts.Plan(ctx, r)
 	to, ok := h.peers.transport.(nodeForwarder)
 	if elsewhere == nil || !ok || in.Header.Get(ForwardedHeader) != "" {
