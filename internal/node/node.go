@@ -48,11 +48,12 @@ const startTimeout = time.Minute
 
 // Process holds the process-level dependencies of a node.
 type Process struct {
-	Env        *job.Env                // opens stores; the node restricts its access and logs its warnings
-	Stderr     io.Writer               // receives the log unless Config.LogFile is set
-	Stopper    *process.Stopper        // delivers the signals to stop and to reload
-	LoadConfig func() (*Config, error) // reads the configuration again for a reload
-	WorkerOnly bool                    // the node never holds the state; for tests
+	Env        *job.Env                 // opens stores; the node restricts its access and logs its warnings
+	Stderr     io.Writer                // receives the log unless Config.LogFile is set
+	Stopper    *process.Stopper         // delivers the signals to stop and to reload
+	LoadConfig func() (*Config, error)  // reads the configuration again for a reload
+	PlanText   jobservice.PlanFormatter // formats the plans that the API returns; may be nil
+	WorkerOnly bool                     // the node never holds the state; for tests
 }
 
 // node is one running node.
@@ -253,7 +254,7 @@ func (n *node) newServices() {
 	n.worker = newWorkerLoop(n)
 	n.remotes = &remoteservice.Service{Node: r.ID, Env: n.process.Env, Sealer: n.sealer, Machine: n.machine}
 	n.jobs = &jobservice.Service{
-		Env: n.process.Env, Sealer: n.sealer, Machine: n.machine, Replica: r, Spool: r.Spool, Paths: n.cfg.Paths,
+		Env: n.process.Env, Sealer: n.sealer, Machine: n.machine, Replica: r, Spool: r.Spool, Paths: n.cfg.Paths, PlanText: n.process.PlanText,
 		Self:    placement.Node{ID: r.ID, Name: n.cfg.Name, Labels: n.cfg.Labels},
 		Members: n.members, Names: n.log.names, Rates: n.rates, Remotes: n.remotes, Concurrency: n.cfg.Concurrency,
 	}

@@ -103,7 +103,7 @@ func TestPlanIsPartialWhenTimeRunsOut(t *testing.T) {
 	request := client.PlanRequest{Job: map[string]any{"source.url": t.TempDir(), "destination.url": t.TempDir()}}
 	for limit := 100 * time.Millisecond; limit < time.Minute; limit *= 4 {
 		p, _, err := svc.planUntil(t.Context(), request, time.Now().Add(limit))
-		if err != nil || !p.Partial || !strings.Contains(p.Text, "partial plan") {
+		if err != nil || !p.Partial {
 			t.Fatalf("planUntil() = %+v, %v; want a partial plan", p, err)
 		}
 		if p.Copy.Objects > 0 {

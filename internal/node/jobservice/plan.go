@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api"
@@ -16,8 +15,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
-	"github.com/bucketbrigade/brigade/internal/render"
-	"github.com/bucketbrigade/brigade/internal/render/plantext"
 	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -29,6 +26,9 @@ const (
 	planListingTime = 12 * time.Second
 	planMemory      = 1 << 30 // buffer memory that the estimate assumes, in bytes
 )
+
+// PlanFormatter returns a forecast as text.
+type PlanFormatter func(*plan.Forecast) string
 
 // Plan implements api.Drafts.
 func (svc *Service) Plan(ctx context.Context, r client.PlanRequest) (*client.Plan, *placement.Rule, error) {
@@ -83,11 +83,15 @@ func (svc *Service) planUntil(ctx context.Context, r client.PlanRequest, deadlin
 	if forecast.Partial && j.Delete.Mode == conf.DeleteApply {
 		forecast.Delete.Refused = "" // The limits on deletions apply to the whole listing.
 	}
-	return p, nil, describeForecast(p, forecast)
+	describeForecast(p, forecast)
+	if svc.PlanText != nil {
+		p.Text = svc.PlanText(forecast)
+	}
+	return p, nil, nil
 }
 
 // describeForecast copies a forecast into p.
-func describeForecast(p *client.Plan, f *plan.Forecast) error {
+func describeForecast(p *client.Plan, f *plan.Forecast) {
 	type amount = client.PlanAmount
 	p.Source, p.Copy, p.Skip = amount{Objects: f.Objects, Bytes: f.Bytes}, amount(f.Copy), amount(f.Skip)
 	p.Filtered, p.Rejected, p.Archived, p.Extra = amount(f.LeftOut), amount(f.Refused), amount(f.Archived), amount(f.Extra)
@@ -112,8 +116,4 @@ func describeForecast(p *client.Plan, f *plan.Forecast) error {
 			}
 		}
 	}
-	var text strings.Builder
-	err := (&plantext.Forecast{Forecast: f}).Print(&render.Printer{W: &text})
-	p.Text = text.String()
-	return err
 }

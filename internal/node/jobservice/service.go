@@ -39,6 +39,7 @@ type Service struct {
 	Names       *peers.Names           // may be nil
 	Rates       *rates.History         // may be nil
 	Remotes     *remoteservice.Service // may be nil
+	PlanText    PlanFormatter          // may be nil
 
 	cluster *peers.Cluster // nil on a standalone node
 }

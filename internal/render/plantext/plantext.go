@@ -146,6 +146,13 @@ func printOmissions(p *render.Printer, o *plan.Omissions) {
 // Forecast adds text output to plan.Forecast. Both types marshal to the same JSON.
 type Forecast struct{ *plan.Forecast }
 
+// Format returns a forecast as text.
+func Format(f *plan.Forecast) string {
+	var text strings.Builder
+	_ = (&Forecast{f}).Print(&render.Printer{W: &text}) // Writes to a strings.Builder cannot fail.
+	return text.String()
+}
+
 // Print writes the forecast as text.
 func (f *Forecast) Print(p *render.Printer) error {
 	p.Line("%s: plan only, nothing was written", f.ID)
