@@ -247,7 +247,7 @@ func (j *job) begin(ctx context.Context) error {
 			verb = "redo"
 		}
 		if verb != "rm" {
-			return j.insist(ctx, j.rand, request{method: http.MethodPost, path: path + "/" + verb})
+			return j.requestPass(ctx, path+"/"+verb)
 		}
 		if err := j.insist(ctx, j.rand, request{method: http.MethodDelete, path: path}); err != nil {
 			return err
@@ -272,6 +272,20 @@ func (j *job) begin(ctx context.Context) error {
 		j.spec["placement"] = map[string]any{"labels": map[string]string{"site": placedSite}}
 	}
 	return j.add(ctx, j.rand, encode(j.spec))
+}
+
+// requestPass repeats a request for a pass until it is accepted. A restore pauses a failed job that
+// has a retry planned, so the job may have to be resumed first.
+func (j *job) requestPass(ctx context.Context, path string) error {
+	req := request{method: http.MethodPost, path: path, key: newKey()}
+	return j.ask(ctx, j.rand, "POST "+path+" is done", func(ctx context.Context, c *caller) (bool, error) {
+		status, err := c.do(ctx, req)
+		if status == http.StatusConflict && strings.Contains(err.Error(), "which is paused") {
+			_, resumeErr := c.Continue(ctx, j.id)
+			err = errors.Join(err, resumeErr)
+		}
+		return err == nil, err
+	})
 }
 
 // finish waits until a pass that has begun since a time has ended for good. Meanwhile the source changes, and the operator meddles.
