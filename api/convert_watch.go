@@ -23,6 +23,9 @@ func NewWatch(job *fsm.Job, now time.Time) *client.Watch {
 		Received: w.Received, Dropped: w.Dropped, LastChangeAt: timeOf(w.LastChange),
 		Objects: objectsOf(w.Counts), Bytes: bytesOf(w.Counts), Cutover: cutoverOf(w.Cutover),
 	}
+	for _, f := range w.Queue.Failures {
+		d.Errors = append(d.Errors, client.NewKeyError(string(f.Key), f.Class, f.Reason))
+	}
 	if oldest := w.OldestChange(); oldest != 0 {
 		// This node's clock may be behind the leader's.
 		d.LagSeconds = float64(max(0, now.Sub(time.Unix(0, oldest)).Milliseconds())) / 1000

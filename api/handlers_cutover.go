@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"slices"
@@ -51,8 +52,20 @@ func checkCutoverStep(job *fsm.Job, s client.CutoverStep) error {
 		return jobStateProblem("it is not safe to switch yet: the cutover of job %q is still %s", job.ID, c.Stage)
 	case s.Step != client.StepAbort && s.Strict && c.Stage != "" && !c.Strict:
 		return jobStateProblem("the cutover of job %q is not strict; continue without strict, or abort it and begin again", job.ID)
+	case s.Step == client.StepStopped && !s.Strict && c.Stage == "" && mayBeWriteOnly(job):
+		return jobStateProblem("job %q has compare: always, so its destination may be write-only, and "+
+			"newer objects there could not be protected; use a strict cutover (--strict)", job.ID)
 	}
 	return nil
+}
+
+// mayBeWriteOnly reports whether a job would run even if its destination denied listing.
+func mayBeWriteOnly(job *fsm.Job) bool {
+	var spec fsm.Spec
+	if err := json.Unmarshal(job.Spec, &spec); err != nil {
+		return false
+	}
+	return spec.Compare == "always" && spec.Delete.Mode == "" && !spec.Update && spec.BackupDir == ""
 }
 
 func jobStateProblem(format string, args ...any) error {

@@ -177,6 +177,8 @@ func problemOf(err error) *client.Problem {
 		{fsm.ErrKeyInUse, http.StatusConflict, client.CodeKeyState, "some secrets of jobs, remotes or settings are still encrypted with the old key; try again in a moment"},
 		{fsm.ErrKeyRetired, http.StatusConflict, client.CodeKeyState, "the cluster key was replaced during this request; try again"},
 		{fsm.ErrTooLarge, http.StatusRequestEntityTooLarge, client.CodeTooLarge, "the job configuration is too large"},
+		{fsm.ErrSafeToSwitch, http.StatusConflict, client.CodeConflict, "the job has reported that it is safe to switch; abort or finish its cutover first"},
+		{fsm.ErrCutoverMinAge, http.StatusConflict, client.CodeConflict, "filter.min_age would leave the newest objects behind; remove it before the cutover"},
 		{fsm.ErrInvalid, http.StatusBadRequest, client.CodeBadRequest, "rejected by the state machine"},
 		{fsm.ErrKeyUsed, http.StatusUnprocessableEntity, client.CodeKeyReused, "idempotency key already used"},
 		{context.DeadlineExceeded, http.StatusServiceUnavailable, client.CodeNoLeader, "timed out waiting for the leader; the request may still take effect"},

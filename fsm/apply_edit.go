@@ -73,7 +73,7 @@ func (s *State) editJob(old *Job, c EditJob) error {
 		s.editParent(old, job, c.Scope)
 	}
 	if job.Unseen && !old.Unseen && old.Cutover().Stage == CutoverReady {
-		return errSafeToSwitch()
+		return ErrSafeToSwitch
 	}
 	s.putJob(job)
 	return nil

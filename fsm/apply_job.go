@@ -300,7 +300,7 @@ func (s *State) redoJob(old *Job, c RedoJob) error {
 		return ErrJobState
 	}
 	if old.Cutover().Stage == CutoverReady {
-		return errSafeToSwitch()
+		return ErrSafeToSwitch
 	}
 	job := s.redone(old, c.At)
 	if c.Paused {

@@ -20,6 +20,9 @@ var (
 	ErrQuota      = errors.New("the reservation exceeds the job's remaining stop_after quota")
 	ErrChildJob   = errors.New("the job copies one bucket of another job; change that job instead")
 
+	ErrSafeToSwitch  = invalid("the job has reported that it is safe to switch")
+	ErrCutoverMinAge = invalid("a job with a relative filter.min_age cannot be cut over")
+
 	ErrNoToken       = errors.New("no such token")
 	ErrTokenExists   = errors.New("a token with this name already exists")
 	ErrTooManyTokens = errors.New("too many tokens")

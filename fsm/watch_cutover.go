@@ -72,7 +72,7 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 	case !old.Watching():
 		return ErrJobState
 	case c.Step == StepStopped && old.hasRelativeMinAge():
-		return invalid("filter.min_age would leave the newest objects behind; remove it before the cutover")
+		return ErrCutoverMinAge
 	case c.At <= 0:
 		return invalid("a cutover step needs a time")
 	}
@@ -95,11 +95,6 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 	s.putJob(job)
 	s.markFamily(job.ID, false)
 	return nil
-}
-
-// errSafeToSwitch rejects a change after which it would no longer be safe to switch.
-func errSafeToSwitch() error {
-	return invalid("the job has reported that it is safe to switch; abort or finish its cutover first")
 }
 
 func (j *Job) hasRelativeMinAge() bool {

@@ -20,6 +20,18 @@ type QueueSummary struct {
 	Held    int64 `json:"held,omitempty" level:"2"`    // deletions that would exceed a delete limit
 	// Problem says why changes are not being applied, or is "" if nothing prevents that.
 	Problem string `json:"problem,omitempty" level:"2"`
+	// Failures holds the oldest failing keys, up to MaxFailingKeys.
+	Failures []FailingKey `json:"failures,omitempty" level:"2"`
+}
+
+// MaxFailingKeys is the maximum length of QueueSummary.Failures.
+const MaxFailingKeys = 20
+
+// FailingKey is a changed key whose last attempt failed.
+type FailingKey struct {
+	Key    []byte `json:"key,omitempty" level:"2"` // BUCKET/KEY if the job copies all buckets
+	Class  string `json:"class,omitempty" level:"2"`
+	Reason string `json:"reason,omitempty" level:"2"`
 }
 
 // QueueChanges records what a job's feed or the API has received. A job that has stopped following

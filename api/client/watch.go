@@ -41,6 +41,8 @@ type Watch struct {
 	Held          int64   `json:"held"`            // Number of deletions that would exceed a delete limit.
 	// Problem says why changes are not being applied.
 	Problem string `json:"problem,omitempty"`
+	// Errors holds the 20 oldest of the keys that Failing counts.
+	Errors []KeyError `json:"errors,omitempty"`
 
 	Gap          *Gap      `json:"gap,omitempty"`            // Absent if no change can have been missed.
 	LastFullPass *FullPass `json:"last_full_pass,omitempty"` // Absent until a pass has succeeded.

@@ -46,6 +46,7 @@ type Restored struct {
 	Cluster  string            `json:"cluster"`
 	Paused   []string          `json:"paused"`   // IDs of the jobs that the restore paused
 	Deleting []string          `json:"deleting"` // IDs of the jobs that delete at their destinations
+	Watching []string          `json:"watching"` // IDs of the jobs that follow changes
 	Snapshot *snapshot.Summary `json:"snapshot"`
 }
 
@@ -129,7 +130,7 @@ func create(ctx context.Context, file string, to Target, sealer *keyring.Sealer,
 	}
 	return &Restored{
 		Node: seed.NodeID, Cluster: seed.ClusterID, Snapshot: saved,
-		Paused: append([]string{}, paused...), Deleting: deletingJobs(machine),
+		Paused: append([]string{}, paused...), Deleting: deletingJobs(machine), Watching: followingJobs(machine, paused),
 	}, nil
 }
 
@@ -208,4 +209,18 @@ func Recover(ctx context.Context, path string, keep []string, log *slog.Logger) 
 		keep = []string{dir.NodeID}
 	}
 	return dir.NodeID, cluster.Recover(ctx, dir, fsm.NewMachine(), keep, log)
+}
+
+// followingJobs returns those of the given jobs that follow changes, and so do not protect the objects
+// that applications write at the destination.
+func followingJobs(machine *fsm.Machine, ids []string) []string {
+	following := []string{}
+	machine.Read(func(s *fsm.State) {
+		for _, id := range ids {
+			if s.Job(id).Following() {
+				following = append(following, id)
+			}
+		}
+	})
+	return following
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"reflect"
 	"slices"
 	"time"
 
@@ -265,7 +266,7 @@ func (d *dispatcher) trim(ctx context.Context, blocked fsm.QueueSummary) (err er
 		lines, cmd.Remove, q.damaged = q.lines(), q.batchIDs(true), false
 		cmd.Batches, err = writeBatches(ctx, d.Spool, lines)
 	}
-	if err != nil || len(cmd.Remove) == 0 && cmd.Queue == d.summary {
+	if err != nil || len(cmd.Remove) == 0 && reflect.DeepEqual(cmd.Queue, d.summary) {
 		return err
 	}
 	if err := d.Propose(ctx, cmd); err != nil {

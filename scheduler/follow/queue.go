@@ -196,9 +196,16 @@ func (q *queue) batchIDs(all bool) []uint64 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(q.batches)), func(id uint64) bool { return !all && q.batches[id] > 0 })
 }
 
-// summary counts the keys, and describes the oldest one that is failing.
+// summary counts the keys, and describes the oldest ones that are failing.
 func (q *queue) summary() (sum fsm.QueueSummary) {
-	var first *entry
+	type failure struct {
+		*entry
+		bucket string
+	}
+	byAge := func(a, b failure) int {
+		return cmp.Or(cmp.Compare(a.oldest.since, b.oldest.since), cmp.Compare(a.key, b.key), cmp.Compare(a.bucket, b.bucket))
+	}
+	var oldest []failure
 	for bucket, keys := range q.buckets {
 		sum.Keys += int64(len(keys))
 		for _, e := range keys {
@@ -206,10 +213,18 @@ func (q *queue) summary() (sum fsm.QueueSummary) {
 				continue
 			}
 			sum.Failing++
-			if first == nil || cmp.Or(cmp.Compare(e.oldest.since, first.oldest.since), cmp.Compare(e.key, first.key)) < 0 {
-				first, sum.Problem = e, inBucket(bucket, fmt.Sprintf("%.200q failed: %s", e.key, cmp.Or(e.reason, e.class)))
-			}
+			i, _ := slices.BinarySearchFunc(oldest, failure{e, bucket}, byAge)
+			oldest = slices.Insert(oldest, i, failure{e, bucket})
+			oldest = oldest[:min(len(oldest), fsm.MaxFailingKeys)]
 		}
+	}
+	for _, f := range oldest {
+		key, reason := f.key, fmt.Sprintf("%.1000s", cmp.Or(f.reason, f.class))
+		sum.Problem = cmp.Or(sum.Problem, inBucket(f.bucket, fmt.Sprintf("%.200q failed: %s", key, reason)))
+		if f.bucket != "" {
+			key = f.bucket + "/" + key
+		}
+		sum.Failures = append(sum.Failures, fsm.FailingKey{Key: []byte(key), Class: f.class, Reason: reason})
 	}
 	return sum
 }

@@ -220,6 +220,9 @@ func (co *cutover) drain(ctx context.Context) error {
 	}
 	c := co.job.Watch.Cutover
 	co.say("it is safe to switch to the destination (ready %v after writes stopped)", display.RoundDuration(c.ReadyAt.Sub(*c.StoppedAt)))
+	if c.Strict {
+		co.say("keep writes to the source stopped: from now on they are neither copied nor reported")
+	}
 	return nil
 }
 

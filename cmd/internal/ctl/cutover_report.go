@@ -35,6 +35,10 @@ func (co *cutover) reportResult(ctx context.Context) error {
 	o := co.job.Objects
 	co.say("the cutover of job %s is complete; the final comparison checked %s, copied %s and deleted %s", co.id,
 		display.Plural(o.Found, "object", "objects"), humanize.Comma(o.Copied), humanize.Comma(o.Deleted))
+	if extra := o.Extra - o.Deleted; extra > 0 {
+		co.say("%s only at the destination, either new or deleted at the source; see the report",
+			display.Plural(extra, "object exists", "objects exist"))
+	}
 	if err := cmp.Or(co.listConflicts(ctx), co.writeReport(ctx)); err != nil {
 		return fmt.Errorf("%w; run this command again to get the report", err)
 	}
@@ -50,7 +54,7 @@ func (co *cutover) listConflicts(ctx context.Context) (err error) {
 		co.say("no conflicts")
 		return nil
 	}
-	co.say("%s (written at the destination since the switch, and kept):", display.Plural(total, "conflict", "conflicts"))
+	co.say("%s (different at the destination, possibly written since the switch, and kept):", display.Plural(total, "conflict", "conflicts"))
 	co.result.Conflicts, err = retryTransient(ctx, func() ([]client.ObjectKey, error) {
 		return co.findConflicts(ctx, int(min(total, maxJSONConflicts)))
 	})

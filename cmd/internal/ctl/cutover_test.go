@@ -117,7 +117,7 @@ func TestFailedComparisonCanBeRepeated(t *testing.T) {
 	b.cutover(exitcode.Failed, "do not switch yet", "--step", "stopped", "--strict")
 	b.cutover(exitcode.Failed, "do not switch yet", "--step", "stopped")
 	b.denied.Store(false)
-	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.cutover(exitcode.OK, "neither copied nor reported", "--step", "stopped")
 	b.wantContent("lost", "event")
 	b.cutover(exitcode.OK, "is complete", "--step", "switched")
 }
@@ -231,4 +231,94 @@ func TestCutoverRefillsARemovedDestination(t *testing.T) {
 	}
 	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
 	b.CheckCopied()
+}
+
+// wantOutput runs a ctl command, and checks its exit code and that it prints want.
+func (b *watchBench) wantOutput(code int, want string, args ...string) {
+	b.T.Helper()
+	if out, errs := b.Run(code, append([]string{"ctl"}, args...)...); !strings.Contains(out+errs, want) {
+		b.T.Errorf("ctl %s printed %q, want %q", args, out+errs, want)
+	}
+}
+
+func TestErrorsListsFailingChanges(t *testing.T) {
+	b := newWatchBench(t)
+	b.denied.Store(true)
+	keys := strings.Split("efghijklmnopqrstuvwxyz", "")
+	for _, key := range keys {
+		b.Write(key, "new")
+	}
+	b.App.In = strings.NewReader(strings.Join(keys, "\n"))
+	b.Run(exitcode.OK, "ctl", "changes", "photos", "-")
+	b.Eventually("all keys are failing", func() bool { return b.Status("photos").Watch.Failing == int64(len(keys)) })
+	b.wantOutput(exitcode.OK, "permanent  e  ", "errors", "photos")
+	b.wantOutput(exitcode.OK, "omits 2 failing changes", "errors", "photos")
+}
+
+func TestCutoverExplainsRejections(t *testing.T) {
+	b := newWatchBench(t)
+	for want, lines := range map[string]string{
+		"--strict": "compare: always",
+		"behind":   "filter: {min_age: 1h}\nschedule: {every: 1h}",
+	} {
+		id, _, _ := strings.Cut(lines, ":")
+		b.Run(exitcode.OK, "ctl", "add", b.JobFile(id, lines), "--watch", "--yes", "--set", "destination.url="+filepath.Join(b.Dir, id))
+		b.wantOutput(exitcode.Fatal, want, "cutover", id, "--step", "stopped")
+	}
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.Run(exitcode.OK, "ctl", "pause", "photos")
+	b.wantOutput(exitcode.Fatal, "abort or finish", "redo", "photos")
+	b.wantOutput(exitcode.Fatal, "abort or finish", "edit", "photos", "--set", "filter.max_size=1MB")
+}
+
+func TestCutoverWarnsOfExtrasAndLaterPasses(t *testing.T) {
+	b := newWatchBench(t)
+	if err := os.Remove(filepath.Join(b.Src, "d/1")); err != nil {
+		t.Fatal(err)
+	}
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.cutover(exitcode.OK, "1 object exists only at the destination", "--step", "switched")
+	b.wantOutput(exitcode.OK, "brings back", "redo", "photos")
+}
+
+func TestRaisingADeleteLimitNeedsNoRedo(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	n.Run(exitcode.OK, "ctl", "add", n.JobFile("photos"), "--watch", "--delete", "--yes")
+	n.Eventually("a pass has begun", func() bool { return n.Status("photos").Pass > 0 })
+	if _, errs := n.Run(exitcode.OK, "ctl", "edit", "photos", "--set", "delete.max=77777"); strings.Contains(errs, "redo") {
+		t.Errorf("ctl edit printed %q, want no advice to redo the job", errs)
+	}
+}
+
+func TestRestoreWarnsOfALaterCutover(t *testing.T) {
+	b := newWatchBench(t)
+	file := filepath.Join(b.Dir, "backup.snap")
+	b.Run(exitcode.OK, "ctl", "snapshot", "save", file)
+	out, _ := b.Run(exitcode.OK, "raft", "restore", file, "--data", filepath.Join(b.Dir, "restored"), "--cluster-key-file", b.Data+".key", "--yes")
+	if want := "overwrite newer data: photos"; !strings.Contains(out, want) {
+		t.Errorf("raft restore printed %q, want %q", out, want)
+	}
+}
+
+func TestWatchRefillsAReplacedDestination(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux reports changes to files")
+	}
+	t.Parallel()
+	n := treetest.StartNode(t)
+	if err := os.MkdirAll(n.Dst, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	n.Run(exitcode.OK, "ctl", "add", n.JobFile("photos"), "--watch")
+	n.Eventually("the job is in sync", func() bool { return n.Status("photos").Watch.InSync })
+	if err := errors.Join(os.RemoveAll(n.Dst), os.Mkdir(n.Dst, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	n.Write("new", "change") // its task finds a directory that the job has not accepted
+	n.Eventually("a second pass has caught up", func() bool {
+		j := n.Status("photos")
+		return j.Pass > 1 && j.Watch.InSync
+	})
+	n.CheckCopied()
 }

@@ -110,7 +110,7 @@ func comparisonError(j *client.Job) error {
 	if j.Watch.Cutover.ReadyAt == nil {
 		text += "; do not switch yet"
 	}
-	err := fmt.Errorf("%s; see brigade ctl errors %s, fix the cause and run this command again", text, j.ID)
+	err := fmt.Errorf("%s; see %s, fix the cause and run this command again", text, failureCommand(j))
 	return &exitcode.Error{Code: exitcode.Failed, Err: err}
 }
 
@@ -248,7 +248,16 @@ func passObstacle(j *client.Job) string {
 	case fsm.Running:
 		return name + " is running: pass " + passText(j)
 	case fsm.Failed:
-		return name + " failed and will be repeated: " + display.Printable(j.Reason) + "; see brigade ctl errors " + j.ID
+		return name + " failed and will be repeated: " + display.Printable(j.Reason) + "; see " + failureCommand(j)
 	}
 	return ""
+}
+
+// failureCommand returns the command that explains a failed pass. A pass can fail without a failed
+// object, for example at a delete limit.
+func failureCommand(j *client.Job) string {
+	if j.Objects.Failed+j.Objects.Changed > 0 {
+		return "brigade ctl errors " + j.ID
+	}
+	return "brigade ctl status " + j.ID
 }

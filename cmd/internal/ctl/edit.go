@@ -340,6 +340,9 @@ func (a *app) printEdited(cmd *cobra.Command, done *client.Edited) error {
 // already processed.
 func affectsSettled(keys []string) bool {
 	return slices.ContainsFunc(keys, func(key string) bool {
+		if key == "delete.max" || key == "delete.max_share" {
+			return false // the next attempt uses the new limit
+		}
 		return !conf.IsLive(key) && !strings.HasPrefix(key, "task.") && key != "on_error" && !strings.HasSuffix(key, ".remote")
 	})
 }

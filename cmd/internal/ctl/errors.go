@@ -57,7 +57,7 @@ func (a *app) listErrors(ctx context.Context, j *queriedJob, asJSON, list bool) 
 	out := bufio.NewWriterSize(a.Out, 64<<10)
 	enc := display.NewJSONEncoder(out)
 	failed, ranges := int64(0), int64(0)
-	missing, err := eachError(ctx, j, j.id, func(e *client.KeyError) (err error) {
+	write := func(e *client.KeyError) (err error) {
 		failed++
 		switch {
 		case list && e.GivenUp:
@@ -70,7 +70,11 @@ func (a *app) listErrors(ctx context.Context, j *queriedJob, asJSON, list bool) 
 			_, err = fmt.Fprintf(out, "%s  %s  %s\n", e.Class, display.Printable(e.Exact()), display.Printable(e.Reason))
 		}
 		return err
-	})
+	}
+	missing, err := eachError(ctx, j, j.id, write)
+	if err == nil {
+		err = a.eachFailingChange(ctx, j, write)
+	}
 	if err = term.Flush(out, err); err != nil {
 		return err
 	}
@@ -82,4 +86,26 @@ func (a *app) listErrors(ctx context.Context, j *queriedJob, asJSON, list bool) 
 			display.Plural(ranges, "abandoned key range", "abandoned key ranges"), j.retryHint())
 	}
 	return errors.Join(err, missing.err())
+}
+
+// eachFailingChange visits the changed keys that a watching job is retrying. The job keeps only the
+// oldest, so there is a warning if more are failing.
+func (a *app) eachFailingChange(ctx context.Context, j *queriedJob, visit func(*client.KeyError) error) error {
+	if j.cluster == nil {
+		return nil // a local run prints them itself
+	}
+	status, err := j.cluster.Job(ctx, j.id)
+	if err != nil || status.Watch == nil {
+		return err
+	}
+	w := status.Watch
+	for i := range w.Errors {
+		if err := visit(&w.Errors[i]); err != nil {
+			return err
+		}
+	}
+	if more := w.Failing - int64(len(w.Errors)); more > 0 {
+		fmt.Fprintf(a.Err, "warning: this list omits %s\n", display.Plural(more, "failing change", "failing changes"))
+	}
+	return nil
 }

@@ -3,6 +3,8 @@ package importjob
 import (
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,6 +37,11 @@ type watchConsole struct {
 	failure   string               // why the previous pass failed; "" if it succeeded
 	advised   bool                 // the advice for a source without events has been printed
 	warned    map[string]time.Time // when each kind of warning was last printed
+
+	// passes holds the totals of the passes after the first. The retries of a pass add to its counts,
+	// so those of the last reported pass are kept.
+	passes, lastCounts fsm.Counts
+	lastPass           uint64
 
 	state    string    // client.Watch.State in the last status line
 	activity string    // the counts in the last status line
@@ -126,6 +133,8 @@ func (c *watchConsole) PassEnded(r *importer.Result) error {
 	j, f := r.Job, c.console.flags
 	first, before := !c.passEnded, c.failure
 	c.passEnded, c.failure = true, j.Reason
+	c.countPass(j, first)
+	c.warnOfKept(r.Summary)
 	switch {
 	case j.State == fsm.Paused:
 		_, err := c.console.Finished(r)
@@ -154,6 +163,29 @@ func (c *watchConsole) PassEnded(r *importer.Result) error {
 	return nil
 }
 
+// countPass adds a pass to the totals, unless it is the first, which has its own report.
+func (c *watchConsole) countPass(j *fsm.Job, first bool) {
+	if j.Pass != c.lastPass {
+		c.lastCounts = fsm.Counts{}
+	}
+	if !first {
+		c.passes = c.passes.Add(j.Counts.Sub(c.lastCounts))
+	}
+	c.lastPass, c.lastCounts = j.Pass, j.Counts
+}
+
+// warnOfKept warns about the objects that a pass selected for deletion but kept.
+func (c *watchConsole) warnOfKept(s *audit.Summary) {
+	if s.Kept.Count == 0 {
+		return
+	}
+	reasons := slices.Sorted(maps.Keys(s.KeptFor))
+	for i := range reasons {
+		reasons[i] = display.Printable(reasons[i])
+	}
+	c.warn("kept", "a full pass kept "+display.Plural(s.Kept.Count, "object", "objects")+" that it had selected for deletion", reasons...)
+}
+
 // Stopped implements importer.WatchUI.
 func (c *watchConsole) Stopped(s importer.WatchStatus) error {
 	d := documentOf(s.Job, audit.RunStats{}, nil)
@@ -164,7 +196,8 @@ func (c *watchConsole) Stopped(s importer.WatchStatus) error {
 	if c.console.flags.json {
 		p.Err = c.console.PrintJSON(d)
 	} else {
-		printWatchSummary(p, &d, s.Unread)
+		c.countPass(s.Job, !c.passEnded)
+		printWatchSummary(p, &d, c.passes, s.Unread)
 	}
 	if p.Err != nil {
 		return exitcode.FatalError(fmt.Errorf("print: %w", p.Err))
@@ -173,13 +206,18 @@ func (c *watchConsole) Stopped(s importer.WatchStatus) error {
 }
 
 // printWatchSummary describes the destination at the end of a watching run.
-func printWatchSummary(p *render.Printer, j *client.Job, unread bool) {
+func printWatchSummary(p *render.Printer, j *client.Job, passes fsm.Counts, unread bool) {
 	w := j.Watch
+	counts := render.ChangesText(w)
+	if passes.Copied+passes.Deleted > 0 {
+		counts += fmt.Sprintf("; later passes: %s copied (%s), %s deleted", humanize.Comma(passes.Copied),
+			display.Bytes(passes.BytesCopied), humanize.Comma(passes.Deleted))
+	}
 	if w.InSync {
-		p.Line("%s stopped in sync; changes: %s", j.ID, render.ChangesText(w))
+		p.Line("%s stopped in sync; changes: %s", j.ID, counts)
 		return
 	}
-	p.Line("%s stopped; changes: %s", j.ID, render.ChangesText(w))
+	p.Line("%s stopped; changes: %s", j.ID, counts)
 	if unread {
 		p.Line("  the latest events may not have been read")
 	}

@@ -5,8 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/render"
 )
 
 // Each case simulates an hour with one update a second.
@@ -40,6 +43,26 @@ func TestWatchPrintsFewLines(t *testing.T) {
 		}
 		if got := strings.Count(log.String(), test.text); got != test.want {
 			t.Errorf("%s: printed %q %d times, want %d:\n%.1000s", name, test.text, got, test.want, &log)
+		}
+	}
+}
+
+func TestWatchReportsLaterPasses(t *testing.T) {
+	var log strings.Builder
+	c := newWatchConsole(&console{flags: &importFlags{}})
+	c.log, c.passEnded = &log, true
+	var summary audit.Summary
+	summary.Kept.Count, summary.KeptFor = 2, map[string]int64{"not mounted": 2}
+	for _, pass := range []uint64{2, 2, 3} { // pass 2 is retried
+		j := &fsm.Job{State: fsm.Waiting, Pass: pass, Counts: fsm.Counts{Deleted: 4}}
+		if err := c.PassEnded(&importer.Result{Job: j, Summary: &summary}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	printWatchSummary(&render.Printer{W: &log}, &client.Job{Watch: &client.Watch{InSync: true}}, c.passes, false)
+	for _, want := range []string{"kept 2 objects", "not mounted", "8 deleted"} {
+		if strings.Count(log.String(), want) != 1 {
+			t.Errorf("printed %q, want %q once", &log, want)
 		}
 	}
 }

@@ -186,6 +186,9 @@ func printRestored(env *cli.Env, r *backup.Restored, start string) error {
 	if len(r.Deleting) > 0 {
 		p.Line("these jobs delete objects at their destinations, so check their sources before they run: %s", strings.Join(r.Deleting, " "))
 	}
+	if len(r.Watching) > 0 {
+		p.Line("do not resume any of these jobs that has been cut over since, or it will overwrite newer data: %s", strings.Join(r.Watching, " "))
+	}
 	p.Line("stop all nodes of the old cluster, then start this one:")
 	p.Line("  %s", display.Printable(start))
 	if len(r.Paused) > 0 {
