@@ -402,7 +402,7 @@ func jobText(j *client.Job, history ...string) string {
 		row("", "%s processed before an interruption and will be counted later", display.Plural(done.Objects-o.Found, "more was", "more were"))
 	}
 	if o.Conflicts > 0 {
-		row("conflicts", "%s written at the destination since the cutover, and kept", n(o.Conflicts))
+		row("conflicts", "%s possibly written at the destination since the cutover, and kept", n(o.Conflicts))
 	}
 	if o.Lossy > 0 {
 		row("", "%s copied with some metadata not preserved", n(o.Lossy))

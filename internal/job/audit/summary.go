@@ -342,7 +342,7 @@ func (e *Summary) addKept(reason string, n int64) {
 }
 
 // ConflictsText explains a number of conflicts.
-const ConflictsText = "written at the destination since the cutover, different from the source, and kept"
+const ConflictsText = "possibly written at the destination since the cutover, different from the source, and kept"
 
 // KeptRecent is the recorded reason for keeping an object that the next pass can delete.
 const KeptRecent = "it was written during this pass or just before it began"
