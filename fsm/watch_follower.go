@@ -13,7 +13,7 @@ import (
 const (
 	MaxFollowers = 64 // for one watching job
 	// MaxChangeRecords is the maximum length of Job.ChangeRecords. The oldest segments are dropped.
-	MaxChangeRecords = 128
+	MaxChangeRecords = 80
 )
 
 // FollowerID returns the ID of the follower of a job. No child has a plus sign in its ID.

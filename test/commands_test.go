@@ -28,7 +28,7 @@ func applicationLayers() [][]string {
 	return [][]string{
 		{"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/fsutil", "internal/logging", "internal/tick"},
 
-		{"internal/fieldtext", "internal/helptext", "internal/parquetfooter"},
+		{"internal/fieldtext", "internal/helptext", "internal/parquetfooter", "internal/shortlived"},
 
 		{"internal/job/inventory"},
 

@@ -142,14 +142,14 @@ func mayImport() []importRule {
 		{"transfer/readahead", []string{"transfer/limit", "transfer/request", "transfer/store"}},
 		{"transfer/access", []string{"transfer/checksum", "transfer/compare", "transfer/listing", "transfer/request", "transfer/store"}},
 		{"transfer", []string{
-			"transfer/access", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/readahead",
+			"internal/shortlived", "transfer/access", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/readahead",
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"tally", "transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
 		}},
 		{"cluster/keyring", []string{"internal/fsutil"}},
 		{"cluster/rpc", []string{"cluster/keyring"}},
-		{"cluster/spool", []string{"internal/fsutil", "cluster/rpc", "internal/tick"}},
+		{"cluster/spool", []string{"internal/shortlived", "internal/fsutil", "cluster/rpc", "internal/tick"}},
 		{"cluster", []string{"internal/fsutil", "cluster/keyring", "cluster/rpc", "cluster/spool", "internal/tick"}},
 		{"deploy", nil}, // files that are built into the program
 		{"notify", []string{"redact", "tally"}},
@@ -157,7 +157,9 @@ func mayImport() []importRule {
 		{"schedule", []string{"fsm"}},
 		{"conf", []string{"conf", "fsm", "internal/fieldtext", "placement", "schedule", "suggest"}}, // one folder for each foreign format
 		// The leader imports the worker only for its deprecated names. No other package here imports the leader.
-		{"scheduler/follow", []string{"change", "fsm", "internal/tick", "schedule", "scheduler/manifest", "scheduler/protocol", "transfer/record", "transfer/store"}},
+		{"scheduler/follow", []string{
+			"change", "fsm", "internal/shortlived", "internal/tick", "schedule", "scheduler/manifest", "scheduler/protocol", "transfer/record", "transfer/store",
+		}},
 		{"scheduler/protocol", []string{"change", "fsm", "placement", "transfer", "transfer/breaker", "transfer/request", "transfer/store"}},
 		{"scheduler/outbox", []string{"fsm"}},
 		{"scheduler/limitshare", []string{"fsm", "scheduler/protocol", "transfer/limit"}},

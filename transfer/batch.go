@@ -170,14 +170,14 @@ func (t *taskRun) advance(ctx context.Context, b *batch, done bool, cuts []Cut) 
 	if b.err != nil {
 		return false, b.err
 	}
-	if a.Audit, err = b.records.Spool(ctx, t.engine.Spool, record.AnyLine); err != nil {
+	if a.Audit, err = b.records.Spool(ctx, t.recordSpool(), record.AnyLine); err != nil {
 		return false, err
 	}
-	if a.Failed, err = b.records.Spool(ctx, t.engine.Spool, record.FailedLine); err != nil {
+	if a.Failed, err = b.records.Spool(ctx, t.recordSpool(), record.FailedLine); err != nil {
 		return false, err
 	}
 	if t.job.Deletes != nil { // planned deletions may be approved later
-		if a.ToDelete, err = b.records.Spool(ctx, t.engine.Spool, record.DeletionLine); err != nil {
+		if a.ToDelete, err = b.records.Spool(ctx, t.recordSpool(), record.DeletionLine); err != nil {
 			return false, err
 		}
 	}

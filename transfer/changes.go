@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/bucketbrigade/brigade/internal/shortlived"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -30,6 +31,14 @@ func (t *taskRun) startTime() time.Time {
 		return c.Created.Add(t.job.SourceOffset)
 	}
 	return t.job.PassStart
+}
+
+// recordSpool returns the spool for the task's records. Those of changes are soon merged or dropped.
+func (t *taskRun) recordSpool() Spool {
+	if t.task.Changes != nil {
+		return shortlived.Marking{Spool: t.engine.Spool}
+	}
+	return t.engine.Spool
 }
 
 // applyChanges runs a task for changed keys. The workers look the keys up, so that the requests

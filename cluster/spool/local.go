@@ -23,6 +23,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/internal/fsutil"
+	"github.com/bucketbrigade/brigade/internal/shortlived"
 )
 
 // MaxSegment is the maximum size of a segment in bytes.
@@ -138,11 +139,14 @@ func (s *Local) Sweep(ctx context.Context, before time.Time, keep func(name [32]
 }
 
 // removeOlder deletes a segment if it was last stored before the given time, and reports whether it
-// did.
+// did. A short-lived segment may be newer.
 func (s *Local) removeOlder(name [32]byte, before time.Time) (bool, error) {
 	s.sweeping.Lock()
 	defer s.sweeping.Unlock()
 	info, err := os.Stat(s.path(name))
+	if err == nil && shortlived.IsMarked(s.path(name), info.Size()) {
+		before = before.Add(shortlived.HeadStart)
+	}
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !info.ModTime().Before(before) {
 		return false, nil
 	}

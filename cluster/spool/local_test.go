@@ -14,6 +14,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/internal/fsutil"
+	"github.com/bucketbrigade/brigade/internal/shortlived"
 )
 
 func openSpool(t *testing.T) *Local {
@@ -152,6 +153,18 @@ func TestSweepRemovesOnlyOldUnusedSegments(t *testing.T) {
 	err := s.Sweep(t.Context(), old.Add(time.Hour), func(name [32]byte) bool { return name == used })
 	if err != nil || !s.has(used) || s.has(unused) || !s.has(recent) {
 		t.Errorf("Sweep() = %v, and kept used: %v, unused: %v, recent: %v; want nil, true, false, true", err, s.has(used), s.has(unused), s.has(recent))
+	}
+}
+
+func TestSweepRemovesShortLivedSegmentsEarly(t *testing.T) {
+	s := openSpool(t)
+	plain := put(t, s, []byte("keys"))
+	marked, err := shortlived.Marking{Spool: s}.Put(t.Context(), []byte("keys"))
+	for _, age := range []time.Duration{time.Minute, 10 * time.Minute} {
+		err = errors.Join(err, s.Sweep(t.Context(), time.Now().Add(age-time.Hour), func([32]byte) bool { return false }))
+		if want := age == time.Minute; err != nil || !s.has(plain) || s.has(marked) != want {
+			t.Errorf("after %v, Sweep() = %v and kept plain: %v, marked: %v; want nil, true, %v", age, err, s.has(plain), s.has(marked), want)
+		}
 	}
 }
 

@@ -63,7 +63,7 @@ func (s *Shared) Sweep(ctx context.Context, before time.Time, keep func(name [32
 		if err != nil {
 			return removed, err
 		}
-		if !e.ModTime.Before(before) || keep(e.Name) {
+		if keep(e.Name) {
 			continue
 		}
 		gone, err := s.local.removeOlder(e.Name, before)

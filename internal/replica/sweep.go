@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	sweepEvery    = 10 * time.Minute
+	sweepEvery    = 5 * time.Minute
 	segmentMinAge = time.Hour // newer segments are kept, because their commands may still be in flight
 )
 

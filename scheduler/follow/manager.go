@@ -15,6 +15,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/shortlived"
 	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -57,6 +58,7 @@ type watcher struct {
 
 // New returns a Manager, which is inactive until Run is called.
 func New(cfg Config) *Manager {
+	cfg.Spool = shortlived.Marking{Spool: cfg.Spool}
 	return &Manager{cfg: cfg, added: make(chan struct{}, 1), watchers: map[jobRef]*watcher{}}
 }
 

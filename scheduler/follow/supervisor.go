@@ -22,7 +22,7 @@ const (
 	minPassRetry, maxPassRetry = 5 * time.Second, time.Hour
 	// quietPeriod is how long a drained job must be idle before it is safe to switch. Stores report
 	// whole seconds, and the job's last write must be older than the switch.
-	quietPeriod = 3 * time.Second
+	quietPeriod = 4 * time.Second
 )
 
 // Node is the leader's view of a node.

@@ -136,9 +136,9 @@ const (
 	// segmentsPath is the call with which nodes that do not hold the state ask the leader which
 	// segments are in use.
 	segmentsPath  = "/view/segments"
-	segmentsTTL   = time.Minute      // how long the leader caches the list of segments in use
-	sweepEvery    = 10 * time.Minute // interval between searches for segments that nothing refers to
-	segmentMinAge = time.Hour        // newer segments are kept, because their commands may still be in flight
+	segmentsTTL   = time.Minute     // how long the leader caches the list of segments in use
+	sweepEvery    = 5 * time.Minute // interval between searches for segments that nothing refers to
+	segmentMinAge = time.Hour       // newer segments are kept, because their commands may still be in flight
 )
 
 // errSegmentsUnknown means that the node temporarily cannot determine which segments are in use.
