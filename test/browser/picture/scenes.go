@@ -45,9 +45,12 @@ func scenes() []scene {
 		{name: "action-remove", path: "/jobs/scans/remove"},
 		{name: "settings-edit", path: "/settings/edit"},
 		{name: "tokens", path: "/tokens"},
+		{name: "token-created", path: "/tokens", steps: []string{
+			`document.getElementsByName("name")[0].value = "reader-" + document.documentElement.lang;` + click("#create"),
+		}},
 		{name: "action-drain", path: "/machines", steps: []string{click(`a[href$="/drain"]`)}},
 		{name: "action-revoke", path: "/tokens", steps: []string{click(`a[href*="/revoke"]`)}},
-		{name: "action-cutover-step", path: "/jobs/uploads/cutover", steps: []string{click(`a[href*="/cutover/"]`)}},
+		{name: "action-cutover-step", path: "/jobs/uploads/cutover", steps: []string{click("#stopped")}},
 		{name: "remotes", path: "/remotes"},
 		{name: "remote-new", path: "/new-remote"},
 		{name: "remote-test", path: "/remotes/old", steps: []string{fill("bucket", "invoices") + click("#test")}},
@@ -57,6 +60,7 @@ func scenes() []scene {
 		{name: "form-invalid", path: "/new", steps: []string{sides + fill("limits.bandwidth", "fast") + click("#plan")}},
 		{name: "form-browse", path: "/new", steps: []string{sides + click("#browse-source")}},
 		{name: "form-plan", path: "/new", steps: []string{sides + click("#plan")}, shows: "#start"},
+		{name: "form-yaml", path: "/new", steps: []string{sides + click("#yaml")}},
 		{name: "form-edit", path: "/jobs/uploads/edit"},
 	}
 }
