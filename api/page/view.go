@@ -36,7 +36,7 @@ func views() map[string]view {
 	return map[string]view{
 		"/{$}":       {"jobs.html", named("Jobs"), readJobs, nil},
 		"/jobs/{id}": {"job.html", func(r *http.Request) string { return r.PathValue("id") }, readJob, changeJob},
-		"/machines":  {"machines.html", named("Nodes"), readMachines, changeMachine},
+		"/machines":  {"machines.html", named("Nodes"), readMachines, nil},
 		"/history":   {"history.html", named("History"), readHistory, nil},
 		"/settings":  {"settings.html", named("Settings"), readSettings, changeSettings},
 	}

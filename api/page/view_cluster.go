@@ -115,21 +115,6 @@ func machineStyle(state string) string {
 	return "idle"
 }
 
-// changeMachine handles the forms that drain, undrain or remove a node.
-func changeMachine(p *Page, r *http.Request, who *visitor) (*notice, error) {
-	path, do := "/v1/machines/"+url.PathEscape(r.PostForm.Get("machine")), r.PostForm.Get("do")
-	var err error
-	switch do {
-	case "drain", "undrain":
-		_, err = p.call(r, who, http.MethodPost, path+"/"+do, nil, nil, nil)
-	case "remove":
-		_, err = p.call(r, who, http.MethodDelete, path, nil, nil, nil)
-	default:
-		err = &client.Problem{Title: "unknown form", Status: http.StatusBadRequest}
-	}
-	return &notice{Text: do}, err
-}
-
 // eventList is the data for the History page, newest event first.
 type eventList struct {
 	Events        []client.Event
