@@ -186,8 +186,7 @@ func (p *Page) sendView(w http.ResponseWriter, r *http.Request, status int, who 
 func confirmations() map[string]string {
 	return map[string]string{
 		"pause": "Pausing the job.", "continue": "Job resumed.", "retry": "Retrying the failed objects.",
-		"limits": "Limits updated.", "same": "No changes were made.", "drain": "The node is draining.", "undrain": "The node is accepting tasks again.",
-		"remove": "Node removed.", "settings": "Settings saved.",
+		"limits": "Limits updated.", "same": "No changes were made.", "settings": "Settings saved.",
 	}
 }
 
