@@ -41,7 +41,7 @@ type Server struct {
 // New returns a server for cfg. It panics if a required field is missing.
 func New(cfg Config) *Server {
 	protocol.RequireFields(cfg, "Forwarder", "Keys", "Spool", "Notices", "Rates", "Remotes", "Authority", "Now", "Sealer", "Version", "Metrics", "MetricsOpen",
-		"Heartbeat", "Patience", "RequireState", "Changes", "EventScope")
+		"Heartbeat", "Patience", "RequireState", "Changes", "EventScope", "Drafts")
 	cfg.setDefaults()
 	node, leader, members, now, log := cfg.Node, cfg.Leader, cfg.Members, cfg.Now, cfg.Logger
 
