@@ -170,3 +170,9 @@ func TestSnapshotErrorIsNotDownloaded(t *testing.T) {
 		t.Errorf("Content-Disposition = %q, want none", got)
 	}
 }
+
+func TestDownloadNeedsNoAcceptHeader(t *testing.T) {
+	b := signedInAs(t, fsm.Viewer)
+	b.planDeletions()
+	b.do(http.MethodGet, "/jobs/d/records.jsonl", nil, func(h http.Header) { h.Del("Accept") }).expect(t, http.StatusOK, `"key"`)
+}
