@@ -168,22 +168,34 @@ func (w *Window) Open(at time.Time) bool {
 	if w == nil {
 		return true
 	}
+	minute := w.minuteOfWeek(at)
+	return slices.ContainsFunc(w.spans, func(s span) bool { return (minute-s.from+minutesOfWeek)%minutesOfWeek < s.length })
+}
+
+func (w *Window) minuteOfWeek(at time.Time) int {
 	at = at.In(w.zone)
 	hour, minute, _ := at.Clock()
-	minute += int(at.Weekday())*minutesOfDay + hour*60
-	return slices.ContainsFunc(w.spans, func(s span) bool { return (minute-s.from+minutesOfWeek)%minutesOfWeek < s.length })
+	return int(at.Weekday())*minutesOfDay + hour*60 + minute
 }
 
 // Opens returns the given time if the window is open then. Otherwise it returns the next time that
 // the window opens, in the window's zone, or the zero time if it never does.
 func (w *Window) Opens(at time.Time) time.Time {
-	// Stepping by the minute avoids special cases for daylight saving time. Search several weeks,
-	// because a clock change may skip a week's only opening.
-	for range 3 * minutesOfWeek {
+	// Each step leads to the start of the next span or to the next clock change, which may skip it.
+	for range 8 {
 		if w.Open(at) {
 			return at
 		}
-		at = at.Truncate(time.Minute).Add(time.Minute).In(w.zone)
+		minute, wait := w.minuteOfWeek(at), minutesOfWeek
+		for _, s := range w.spans {
+			wait = min(wait, (s.from-minute+minutesOfWeek)%minutesOfWeek)
+		}
+		_, change := at.In(w.zone).ZoneBounds()
+		next := at.Truncate(time.Minute).Add(time.Duration(wait) * time.Minute).In(w.zone)
+		if change.After(at) && change.Before(next) {
+			next = change
+		}
+		at = next
 	}
 	return time.Time{}
 }
