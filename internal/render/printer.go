@@ -12,6 +12,16 @@ import (
 type Printer struct {
 	W   io.Writer
 	Err error
+	// NoFlags omits advice on command-line flags, for text that is shown elsewhere.
+	NoFlags bool
+}
+
+// FlagAdvice returns text, or "" if NoFlags is set.
+func (p *Printer) FlagAdvice(text string) string {
+	if p.NoFlags {
+		return ""
+	}
+	return text
 }
 
 // Line formats and prints one line. It does nothing after an error.

@@ -23,11 +23,13 @@ func (r *Report) printSkippedKinds(p *Printer) {
 // number of skipped links, and emptyDirs reports whether empty directories were skipped.
 func PrintSkippedKinds(p *Printer, links int64, emptyDirs bool) {
 	if links > 0 {
-		p.Line("%s not copied; use --links to copy links, or --links=follow to copy their targets", display.Plural(links, "symlink is", "symlinks are"))
+		p.Line("%s not copied%s", display.Plural(links, "symlink is", "symlinks are"),
+			p.FlagAdvice("; use --links to copy links, or --links=follow to copy their targets"))
 		p.Line("  (in a job file, add ?links=keep or ?links=follow to source.url)")
 	}
 	if emptyDirs {
-		p.Line("empty directories are not copied; use --empty-dirs to copy them")
+		p.Line("empty directories are not copied%s",
+			p.FlagAdvice("; use --empty-dirs to copy them"))
 		p.Line("  (in a job file, add ?empty_dirs=true to source.url)")
 	}
 }

@@ -73,7 +73,8 @@ func printPlanned(out *render.Printer, first []plan.Key, total int64) {
 // no examples, because -v has then listed every key.
 func printOmitted(out *render.Printer, total int64, shown int) {
 	if rest := total - int64(shown); shown > 0 && rest > 0 {
-		out.Line("  … and %s more; -n -v lists them all", humanize.Comma(rest))
+		out.Line("  … and %s more%s", humanize.Comma(rest),
+			out.FlagAdvice("; -n -v lists them all"))
 	}
 }
 
@@ -146,10 +147,10 @@ func printOmissions(p *render.Printer, o *plan.Omissions) {
 // Forecast adds text output to plan.Forecast. Both types marshal to the same JSON.
 type Forecast struct{ *plan.Forecast }
 
-// Format returns a forecast as text.
+// Format returns a forecast as text, without advice on command-line flags.
 func Format(f *plan.Forecast) string {
 	var text strings.Builder
-	_ = (&Forecast{f}).Print(&render.Printer{W: &text}) // Writes to a strings.Builder cannot fail.
+	_ = (&Forecast{f}).Print(&render.Printer{W: &text, NoFlags: true}) // Writes to a strings.Builder cannot fail.
 	return text.String()
 }
 
@@ -209,15 +210,18 @@ func (f *Forecast) printDuration(p *render.Printer) {
 	p.Line("  measured latency: %.1f ms at the source, %.1f ms at the destination", m.SourceLatency*1000, m.DestinationLatency*1000)
 	switch {
 	case m.ReadRate > 0:
-		p.Line("  measured source throughput: %s/s; the destination was not measured, so use --rate if it is slower", display.Bytes(m.ReadRate))
+		p.Line("  measured source throughput: %s/s; the destination was not measured%s", display.Bytes(m.ReadRate),
+			p.FlagAdvice(", so use --rate if it is slower"))
 	case f.Rate > 0:
 		p.Line("  assumed bandwidth: %s/s", display.Bytes(f.Rate))
 	case f.Traffic > 0:
-		p.Line("  bandwidth was not measured; if it is below %s/s, the job will take longer (use --rate)", display.Bytes(f.Traffic/f.Seconds))
+		p.Line("  bandwidth was not measured; if it is below %s/s, the job will take longer%s", display.Bytes(f.Traffic/f.Seconds),
+			p.FlagAdvice(" (use --rate)"))
 	case f.Type == fsm.TypeCopy && f.Copy.Bytes > 0:
 		p.Line("  objects are copied server-side; the store's copy time is not included")
 	}
-	p.Line("  assumed concurrency: up to %d, with %s of buffers; use --concurrency if a store cannot handle that many requests", f.Concurrency, display.Bytes(f.Memory))
+	p.Line("  assumed concurrency: up to %d, with %s of buffers%s", f.Concurrency, display.Bytes(f.Memory),
+		p.FlagAdvice("; use --concurrency if a store cannot handle that many requests"))
 }
 
 // printSizes prints a histogram of the sizes of the objects that would be copied.
