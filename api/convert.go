@@ -33,6 +33,7 @@ func NewJob(job *fsm.Job) client.Job {
 		SkippedEmptyDirs: job.Type == fsm.TypeCopy && job.Counts.EmptyDirs > 0,
 	}
 	d.Parent, d.Buckets, d.Bucket = job.Parent, countBuckets(job), NewBucket(job)
+	d.Protected = job.Cutover().Ready != 0
 	d.Versions = versionsOf(job.Counts)
 	d.Unordered, d.Reordered = job.Unordered.Sides(), job.Unordered.Restarted
 	if d.Reordered {

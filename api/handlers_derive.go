@@ -55,3 +55,21 @@ func (h *jobHandlers) derive(ctx context.Context, in *request) (*response, error
 	}
 	return h.submit(ctx, in, &cmd)
 }
+
+// derivedFrom returns client.Job.DerivedFrom.
+func (h *jobHandlers) derivedFrom(job *fsm.Job) (id string) {
+	h.state.Read(func(s *fsm.State) {
+		if d := job.Derived; d != nil && d.From(s.Job(d.Job)) {
+			id = d.Job
+		}
+	})
+	return id
+}
+
+// awaitedRepair returns client.Job.AwaitedRepair.
+func (h *jobHandlers) awaitedRepair(job *fsm.Job) (id string) {
+	if job.Following() {
+		h.state.Read(func(s *fsm.State) { id = s.UnfinishedRepair(job) })
+	}
+	return id
+}

@@ -75,7 +75,7 @@ func (h *jobHandlers) list(_ context.Context, in *request) (*response, error) {
 		}
 		if st, ok := h.leader.Status(id); ok {
 			d := jobOf(st)
-			d.Buckets = h.state.summarizeBuckets(st.Job)
+			d.Buckets, d.DerivedFrom = h.state.summarizeBuckets(st.Job), h.derivedFrom(st.Job)
 			if withLocations {
 				d.Source, d.Destination = h.locations(st.Job)
 			}
@@ -98,6 +98,7 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 	d := jobOf(st)
 	d.Nodes, d.FailedBy, d.Buckets = nodesOf(st), st.Job.Classes, h.state.summarizeBuckets(st.Job)
 	d.Instance, d.PendingDeletions = instanceOf(st.Job), st.Job.PendingDeletions()
+	d.DerivedFrom, d.AwaitedRepair = h.derivedFrom(st.Job), h.awaitedRepair(st.Job)
 	found, err := h.jobs.Errors(ctx, st.Job, "", defaultErrorsPage)
 	if err != nil {
 		// The rest of the document is still useful. The errors have their own endpoint, which will
@@ -112,6 +113,9 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 func (h *jobHandlers) showSpec(_ context.Context, in *request) (*response, error) {
 	job, err := h.state.job(in.PathValue("id"))
 	if err != nil {
+		return nil, err
+	}
+	if err := checkInstance(in, job); err != nil {
 		return nil, err
 	}
 	d, err := h.jobs.Description(job)
@@ -149,7 +153,7 @@ func (h *jobHandlers) edit(ctx context.Context, in *request) (*response, error) 
 	if err != nil {
 		return nil, err
 	}
-	if err := rejectChild("edit", job); err != nil {
+	if err := errors.Join(checkInstance(in, job), rejectChild("edit", job)); err != nil {
 		return nil, err
 	}
 	if in.replay != nil {

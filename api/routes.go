@@ -96,9 +96,9 @@ func (h *handlers) routes(metricsOpen bool) []route {
 		{"GET /v1/jobs/{id}/buckets", preferLeader, fsm.Viewer, h.reports.listBuckets,
 			op("listBuckets", "List a job's buckets with their states and settings, ordered by name").
 				PagedByKey("string").Returns(client.BucketList{}).Errors(missing)},
-		{"GET /v1/jobs/{id}/spec", preferLeader, fsm.Viewer, h.jobs.showSpec, op("showSpec", "Get a job's configuration, with secrets masked").
-			Returns(JobDescription{}, "Etag").Errors(missing)},
-		{"PUT /v1/jobs/{id}/spec", atLeader, fsm.Operator, h.jobs.edit, op("editJob", "Replace a job's configuration; masked secrets keep their current values").
+		{"GET /v1/jobs/{id}/spec", preferLeader, fsm.Viewer, h.jobs.showSpec, withInstance(op("showSpec", "Get a job's configuration, with secrets masked")).
+			Returns(JobDescription{}, "Etag").Errors(missing, conflict)},
+		{"PUT /v1/jobs/{id}/spec", atLeader, fsm.Operator, h.jobs.edit, withInstance(op("editJob", "Replace a job's configuration; masked secrets keep their current values")).
 			Body(JobDescription{}, wire.MediaJSON, wire.MediaYAML).
 			Param("If-Match", "header", "string", "The ETag of the configuration that this edit is based on, or * to overwrite any revision.").
 			Returns(client.Edited{}).Errors(missing, conflict, preconditionFailed, preconditionRequired)},

@@ -107,7 +107,8 @@ func (s *State) abandonPass(old *Job, c AbandonPass) error {
 	job := &Job{
 		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority,
 		Revision: old.Revision, Submitted: old.Submitted, Incarnation: old.Incarnation, Redone: old.Redone,
-		Pass: old.Pass, Started: old.Started, PassClock: old.PassClock, Finished: c.At,
+		Derived: old.Derived,
+		Pass:    old.Pass, Started: old.Started, PassClock: old.PassClock, Finished: c.At,
 		State: Failed, Reason: "the pass was abandoned", Abandoned: true, Unseen: true,
 		Places: old.Places, Origin: old.Origin, Past: old.pastPasses(), Carried: s.backlog(old, true), Ledger: s.nextLedger(old),
 		Buckets: old.newBuckets(), Parent: old.Parent, Child: old.Child, Bucket: s.nextBucket(old),

@@ -27,7 +27,7 @@ func (s *State) submitJob(c SubmitJob) error {
 		}
 		return ErrJobExists
 	}
-	if err := s.checkSeals(spec.Bytes()); err != nil {
+	if err := cmp.Or(s.checkSeals(spec.Bytes()), s.checkDerived(&c)); err != nil {
 		return err
 	}
 	text, err := s.attachRemotes(spec.Bytes())
@@ -36,7 +36,7 @@ func (s *State) submitJob(c SubmitJob) error {
 	}
 	job := &Job{
 		ID: c.ID, Nonce: c.Nonce, Spec: text, Limits: c.Limits, Type: c.Kind, Priority: c.Priority,
-		State: Pending, Submitted: c.At, Origin: c.Origin,
+		State: Pending, Submitted: c.At, Origin: c.Origin, Derived: c.Derived,
 	}
 	if s.level >= 2 && bucketsOf(text).All {
 		job.Buckets = &Buckets{}
@@ -73,7 +73,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 		Revision: old.Revision, Submitted: old.Submitted, State: Running, Pass: c.Pass, Started: c.At, PassClock: c.Clock, SkewNanos: c.SkewNanos,
 		PrevStart: old.PrevStart, Places: old.Places, Origin: old.Origin, Incarnation: old.Incarnation, Redone: old.Redone,
 	}
-	job.LeftBehind, job.Ledger = c.LeftBehind, s.nextLedger(old)
+	job.LeftBehind, job.Ledger, job.Derived = c.LeftBehind, s.nextLedger(old), old.Derived
 	job.Unordered, job.Bucket = old.Unordered.next(), s.nextBucket(old)
 	job.Watch, job.Deletions, job.ProtectSince = old.Watch, old.Deletions, s.jobs[old.Root()].Cutover().Ready
 	if old.Parent != "" {
@@ -320,7 +320,7 @@ func (s *State) redone(old *Job, at int64) *Job {
 		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority, Revision: old.Revision,
 		State: Pending, Submitted: old.Submitted, Incarnation: old.Incarnation + 1, Redone: at, Origin: old.Origin,
 		Ledger: s.nextLedger(old), Buckets: old.newBuckets(), Parent: old.Parent, Child: old.Child,
-		Bucket: s.nextBucket(old), Watch: old.restartedWatch(0, at), Deletions: old.Deletions,
+		Bucket: s.nextBucket(old), Watch: old.restartedWatch(0, at), Deletions: old.Deletions, Derived: old.Derived,
 	}
 	if s.level >= 1 {
 		job.Carried = s.backlog(old, true)

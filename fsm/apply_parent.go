@@ -92,7 +92,8 @@ func (s *State) startParent(old *Job, c StartPass) error {
 	job := &Job{
 		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority,
 		Revision: old.Revision, Submitted: old.Submitted, Incarnation: old.Incarnation, Redone: old.Redone,
-		State: Running, Pass: c.Pass, Started: c.At, PassClock: c.At, Past: old.pastPasses(), Settled: old.Settled,
+		Derived: old.Derived,
+		State:   Running, Pass: c.Pass, Started: c.At, PassClock: c.At, Past: old.pastPasses(), Settled: old.Settled,
 		Buckets: &Buckets{Parallel: c.Buckets.Parallel}, Watch: old.Watch, ProtectSince: old.Cutover().Ready,
 	}
 	for _, warning := range c.Buckets.Warnings {

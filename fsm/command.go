@@ -36,6 +36,8 @@ type SubmitJob struct {
 	Doubted int64 `json:"doubted,omitempty" level:"1"`
 
 	Origin *Origin `json:"origin,omitempty" level:"2"`
+	// Derived is set for a job that verifies or repairs another job.
+	Derived *Derived `json:"derived,omitempty" level:"2"`
 }
 
 // StartPass starts the next pass of a job that is pending, waiting, succeeded or failed. It resets

@@ -206,6 +206,8 @@ func onJob[C jobCommand](apply func(*State, *Job, C) error) func(*State, C) erro
 			err = s.checkFollowerCommand(job, c)
 		case job.Parent != "":
 			err = checkChildCommand(job, c)
+		case job.Derived != nil && job.Derived.Expired:
+			err = checkExpiredCommand(c)
 		}
 		if err != nil {
 			return err

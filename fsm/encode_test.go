@@ -17,7 +17,8 @@ func everyCommand() []Command {
 	return []Command{
 		SubmitJob{ID: "j", Nonce: testNonce, Kind: "copy", Spec: []byte(`{}`),
 			Limits: JobLimits{MaxFailures: 1, MaxFailuresPercent: 2.5, Bandwidth: []RateSlot{{480, 1 << 20}, {1140, 0}}}, Priority: 3, At: 4, Doubted: 5,
-			Origin: &Origin{Node: "n", Chosen: "m", Source: []byte(`{"a":1}`), Destination: []byte(`{"b":2}`), List: []byte(`{"c":3}`), Unknown: true}},
+			Derived: &Derived{Job: "p", Nonce: testNonce, Expired: true},
+			Origin:  &Origin{Node: "n", Chosen: "m", Source: []byte(`{"a":1}`), Destination: []byte(`{"b":2}`), List: []byte(`{"c":3}`), Unknown: true}},
 		StartPass{Job: "j", Nonce: testNonce, Pass: 1, At: 2, Clock: 3, SkewNanos: -4, LeftBehind: []string{"retention"},
 			Buckets: &StartBuckets{Count: 1, Parallel: 2, Warnings: []string{"w"}}},
 		FinishPass{Job: "j", Nonce: testNonce, Pass: 1, RetryAt: 3, NextAt: 4, Settled: true, At: 2},

@@ -22,6 +22,7 @@ var (
 
 	ErrSafeToSwitch  = invalid("the job has reported that it is safe to switch")
 	ErrCutoverMinAge = invalid("a job with a relative filter.min_age cannot be cut over")
+	ErrRepairExpired = invalid("a repair cannot run after the cutover of its job")
 
 	ErrNoToken       = errors.New("no such token")
 	ErrTokenExists   = errors.New("a token with this name already exists")

@@ -203,6 +203,8 @@ type Job struct {
 	Live bool `json:"live,omitempty" level:"2"`
 	// ProtectSince is Cutover.Ready for a pass that started after it, and 0 otherwise.
 	ProtectSince int64 `json:"protect_since,omitempty" level:"2"`
+	// Derived is set for a job that verifies or repairs another job.
+	Derived *Derived `json:"derived,omitempty" level:"2"`
 }
 
 // Places identifies the directories that a job uses. It is needed for paths, which may resolve

@@ -53,7 +53,8 @@ func (j *Job) Cutover() Cutover {
 	return j.Watch.Cutover
 }
 
-// Drained reports whether a job in a cutover has applied all known changes, and has no gap.
+// Drained reports whether a job in a cutover has applied all known changes, and has no gap and
+// no unfinished repair.
 func (s *State) Drained(job *Job) bool {
 	for _, follower := range s.Followers(job) {
 		if follower.Unfinished > 0 || len(follower.Audit) > 0 {
@@ -61,7 +62,8 @@ func (s *State) Drained(job *Job) bool {
 		}
 	}
 	w := job.Watch
-	return job.Following() && w.Cutover.Stage != "" && job.State == Waiting && w.Gap == nil && len(w.Batches) == 0
+	return job.Following() && w.Cutover.Stage != "" && job.State == Waiting && w.Gap == nil && len(w.Batches) == 0 &&
+		s.UnfinishedRepair(job) == ""
 }
 
 func (s *State) stepCutover(old *Job, c StepCutover) error {
@@ -91,6 +93,9 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 		}
 	default:
 		return ErrJobState
+	}
+	if was.Ready == 0 && job.Cutover().Ready != 0 {
+		s.expireRepairs(job)
 	}
 	s.putJob(job)
 	s.markFamily(job.ID, false)

@@ -47,6 +47,13 @@ type Job struct {
 	// Instance changes when the job is restarted, or replaced by another with the same ID. Set only
 	// for a single job.
 	Instance string `json:"instance,omitempty"`
+	// DerivedFrom is the ID of the job that this job verifies or repairs, while that job exists.
+	DerivedFrom string `json:"derived_from,omitempty"`
+	// AwaitedRepair is the ID of an unfinished repair that this job's cutover has to wait for. Set only
+	// for a single job.
+	AwaitedRepair string `json:"awaited_repair,omitempty"`
+	// Protected is set once a cutover is ready. Later passes keep newer objects at the destination.
+	Protected bool `json:"protected,omitempty"`
 	// PendingDeletions counts the objects that the pass has selected but not deleted. Set only for a
 	// single job.
 	PendingDeletions int64 `json:"pending_deletions,omitempty"`

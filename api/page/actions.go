@@ -57,9 +57,16 @@ func (a jobAction) ask(x *exchange) error {
 	if err != nil {
 		return err
 	}
+	var warnings []string
+	if a.verb == "run" || a.verb == "redo" {
+		warnings, err = x.passWarnings(j)
+		if err != nil {
+			return err
+		}
+	}
 	return x.confirm(&confirmation{
-		Title: x.t(a.title), Subject: j.ID, Lines: []string{x.t(a.effect)}, Button: x.t(a.button), Danger: a.danger,
-		Fields: boundTo(j), Back: x.jobURL(""),
+		Title: x.t(a.title), Subject: j.ID, Lines: append([]string{x.t(a.effect)}, warnings...),
+		Button: x.t(a.button), Danger: a.danger || len(warnings) > 0, Fields: boundTo(j), Back: x.jobURL(""),
 	})
 }
 

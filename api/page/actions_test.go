@@ -176,3 +176,32 @@ func TestDownloadNeedsNoAcceptHeader(t *testing.T) {
 	b.planDeletions()
 	b.do(http.MethodGet, "/jobs/d/records.jsonl", nil, func(h http.Header) { h.Del("Accept") }).expect(t, http.StatusOK, `"key"`)
 }
+
+func TestCutoverNamesTheRepairOfItsOwnJob(t *testing.T) {
+	b := signedInAs(t, fsm.Operator)
+	w := fsm.SubmitJob{
+		ID: "w", Nonce: make([]byte, 16), Kind: fsm.TypeCopy, Spec: []byte(`{}`), At: 1,
+		Limits: fsm.JobLimits{Watch: fsm.WatchSpec{Source: fsm.WatchWebhook}},
+	}
+	b.must(fsm.RaiseLevel{Level: 2}, w, fsm.SubmitJob{
+		ID: "w-repair-1", Nonce: w.Nonce, Kind: fsm.TypeCopy, Spec: w.Spec, Derived: &fsm.Derived{Job: "w", Nonce: w.Nonce},
+	})
+	b.get("/jobs/w/cutover").expect(t, http.StatusOK, "Waiting for the repair w-repair-1")
+	b.get("/jobs/w/verify").expect(t, http.StatusOK, "w-repair-1")
+	b.must(fsm.RemoveJob{Job: "w", Nonce: w.Nonce})
+	w.Nonce, w.Spec = []byte("a different job."), []byte(`{"versions":"all"}`)
+	b.must(w)
+	a := b.get("/jobs/w/verify")
+	a.expect(t, http.StatusOK, "Repair is not available")
+	if strings.Contains(a.text, "w-repair-1") {
+		t.Errorf("the page shows the repair of a removed job:\n%s", a.text)
+	}
+}
+
+func TestTokenFormCanBeReused(t *testing.T) {
+	b := signedInAs(t, fsm.Admin)
+	once := b.get("/tokens").hiddenInputs()[onceField]
+	for _, name := range []string{"first", "second"} {
+		b.post("/tokens", url.Values{onceField: once, "name": {name}, "role": {"viewer"}}).expect(t, http.StatusOK, "Token created")
+	}
+}

@@ -59,6 +59,8 @@ func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 		return x.t("The job is not running."), j.Reason
 	case len(j.Outages) > 0:
 		return x.t("A store is not responding."), j.Outages[0].Reason
+	case j.AwaitedRepair != "":
+		return x.t("Waiting for the repair %s. Let it finish, or cancel or remove it.", j.AwaitedRepair), ""
 	case w.Problem != "":
 		return x.t("Some changes cannot be applied."), w.Problem
 	case j.State == fsm.Failed:

@@ -35,6 +35,7 @@ type jobForm struct {
 	base   map[string]string // the values that an edit started from
 	errs   map[string]string // by field name
 
+	instance  string // client.Job.Instance of the job that is being edited
 	focus     string // the field to focus if none has an error
 	unplanned bool   // the job is valid, but planning it failed
 }
@@ -181,6 +182,7 @@ func (f *jobForm) reject(problem *client.Problem) error {
 func (f *jobForm) hidden() map[string]string {
 	fields, held := f.holdSecrets(f.values, f.isSecret)
 	fields[heldField], fields[baseField] = held, f.encodedBase()
+	fields["instance"] = f.instance
 	for name, price := range f.prices() {
 		fields[pricePrefix+name] = price
 	}

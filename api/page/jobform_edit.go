@@ -14,7 +14,9 @@ import (
 // baseField holds jobForm.base as JSON. It has no secrets, because the API masks them.
 const baseField = "base"
 
-func (f *jobForm) specPath() string { return "/v1/jobs/" + url.PathEscape(f.id) + "/spec" }
+func (f *jobForm) specPath() string {
+	return jobPath(f.id) + "/spec?instance=" + url.QueryEscape(f.instance)
+}
 
 // stored returns the job's current configuration and its revision.
 func (f *jobForm) stored() (values map[string]string, revision string, err error) {
@@ -28,9 +30,15 @@ func (f *jobForm) stored() (values map[string]string, revision string, err error
 }
 
 func (f *jobForm) loadBase() (err error) {
+	f.instance = f.form.Get("instance")
 	switch {
 	case f.id == "":
 	case len(f.form) == 0:
+		var j client.Job
+		if err := f.get(jobPath(f.id), &j); err != nil {
+			return err
+		}
+		f.instance = j.Instance
 		f.base, _, err = f.stored()
 	case json.Unmarshal([]byte(f.form.Get(baseField)), &f.base) != nil:
 		err = &client.Problem{Status: http.StatusBadRequest, Title: f.t("The form is incomplete. Open it again.")}

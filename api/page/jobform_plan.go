@@ -38,6 +38,9 @@ type planRow struct {
 	client.PlanAmount
 }
 
+// Readable returns a location for display.
+func (*planStep) Readable(location string) string { return readableURL(location) }
+
 // Rows returns the outcomes that have objects. The first row is always present.
 func (p *planStep) Rows() []planRow {
 	label := map[string]string{fsm.TypeCopy: "To copy", fsm.TypeVerify: "To compare", fsm.TypeList: "To list"}[p.Type]

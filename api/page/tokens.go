@@ -3,6 +3,8 @@ package page
 import (
 	"cmp"
 	"crypto/rand"
+	"crypto/sha256"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -44,6 +46,8 @@ func addToken(x *exchange) error {
 		Name: strings.TrimSpace(x.form.Get("name")), Role: fsm.Role(x.form.Get("role")),
 		Job: strings.TrimSpace(x.form.Get("job")), ExpiresIn: days * 24 * 3600,
 	}
+	// The Back button restores the form with its used key. Another name makes it another request.
+	x.form.Set(onceField, fmt.Sprintf("%s-%x", cmp.Or(x.form.Get(onceField), rand.Text()), sha256.Sum256([]byte(wanted.Name))))
 	var made client.MadeToken
 	if err := x.callOnce(http.MethodPost, "/v1/tokens", wanted, &made); err != nil {
 		return err

@@ -17,17 +17,34 @@ func verifyScreens() []screen {
 	}
 }
 
-// checkPrefix returns the prefix of the IDs of the jobs that verify and repair the given job.
-func checkPrefix(id string) string {
+// derivedPrefix returns the prefix of the IDs of a job's derived jobs. kind is "check" or "repair".
+func derivedPrefix(id, kind string) string {
 	const maxPrefix = 36 // leaves room for the suffix in a job ID
-	return id[:min(len(id), maxPrefix)] + "-check-"
+	return id[:min(len(id), maxPrefix)] + "-" + kind + "-"
 }
 
 // derivedFields returns the hidden fields of a form that derives a job from j.
-func derivedFields(x *exchange, j *client.Job) map[string]string {
+func derivedFields(x *exchange, j *client.Job, kind string) map[string]string {
 	fields := boundTo(j)
-	fields["job"] = checkPrefix(j.ID) + x.p.cfg.Now().UTC().Format("060102-150405-") + strings.ToLower(fields[onceField][:3])
+	fields["job"] = derivedPrefix(j.ID, kind) + x.p.cfg.Now().UTC().Format("060102-150405-") + strings.ToLower(fields[onceField][:3])
 	return fields
+}
+
+// derivedRows returns the verifications of j, followed by its repairs.
+func derivedRows(x *exchange, j *client.Job) (rows []jobRow, err error) {
+	for _, kind := range []string{"check", "repair"} {
+		prefix := derivedPrefix(j.ID, kind)
+		var all client.JobList
+		if err := x.get("/v1/jobs?limit=200&after="+url.QueryEscape(prefix), &all); err != nil {
+			return nil, err
+		}
+		for i := range all.Jobs {
+			if d := &all.Jobs[i]; d.DerivedFrom == j.ID && strings.HasPrefix(d.ID, prefix) {
+				rows = append(rows, newRow(d))
+			}
+		}
+	}
+	return rows, nil
 }
 
 func showChecks(x *exchange) error {
@@ -35,23 +52,23 @@ func showChecks(x *exchange) error {
 	if err != nil {
 		return err
 	}
-	var all client.JobList
-	if err := x.get("/v1/jobs?limit=200&after="+url.QueryEscape(checkPrefix(j.ID)), &all); err != nil {
+	o, err := x.jobOptions(j)
+	if err != nil {
 		return err
 	}
-	var rows []jobRow
-	for i := range all.Jobs {
-		if strings.HasPrefix(all.Jobs[i].ID, checkPrefix(j.ID)) {
-			rows = append(rows, newRow(&all.Jobs[i]))
-		}
+	rows, err := derivedRows(x, j)
+	if err != nil {
+		return err
 	}
 	x.live = true
 	return x.show("verify.html", "Verify and repair", struct {
 		*client.Job
-		Rows   []jobRow
-		Mode   string
-		Fields map[string]string
-	}{j, rows, cmp.Or(x.form.Get("verify"), "checksum"), derivedFields(x, j)})
+		Rows       []jobRow
+		Mode       string
+		Fields     map[string]string
+		Repairable bool
+	}{j, rows, cmp.Or(x.form.Get("verify"), "checksum"), derivedFields(x, j, "check"),
+		o.repairable() && j.DerivedFrom == "" && !j.Protected})
 }
 
 func askToRepair(x *exchange) error {
@@ -63,13 +80,21 @@ func askToRepair(x *exchange) error {
 	if err := x.get(jobPath(x.r.URL.Query().Get("check")), &check); err != nil {
 		return err
 	}
-	fields := derivedFields(x, j)
+	o, err := x.jobOptions(j)
+	if err != nil {
+		return err
+	}
+	effect := x.t("A new job copies them from the source and overwrites the different ones. It deletes nothing. Verify again when it has finished.")
+	if o.Update {
+		effect += " " + x.t("This job has update: true, so objects that are newer at the destination are kept.")
+	}
+	fields := derivedFields(x, j, "repair")
 	fields["repair"] = check.ID
 	return x.confirm(&confirmation{
 		Title: x.t("Repair the differences?"), Subject: j.ID, Button: x.t("Repair"), Danger: true,
 		Lines: []string{
 			x.t("Missing objects: %s. Different objects: %s.", formatCount(check.FailedBy["missing"]), formatCount(check.FailedBy["differs"])),
-			x.t("A new job copies them from the source and overwrites the different ones. It deletes nothing. Verify again when it has finished."),
+			effect,
 		},
 		Fields: fields, Back: x.jobURL("/verify"),
 	})

@@ -230,6 +230,8 @@ func jobObstacle(j *client.Job) string {
 		return "no node can run the job: " + display.Printable(j.Reason)
 	case len(j.Outages) > 0:
 		return "a store is unavailable: " + waitsFor(j)
+	case j.AwaitedRepair != "":
+		return "a repair has not finished: let job " + j.AwaitedRepair + " finish, or cancel or remove it"
 	case len(problems) > 0:
 		return "some changes cannot be applied: " + strings.Join(problems, "; ")
 	}

@@ -53,6 +53,7 @@ func (svc *Service) Derive(ctx context.Context, base, check *fsm.Job, wanted cli
 	if cmd.Origin != nil { // Local paths mean the directories of base, whichever node has the request.
 		cmd.Origin = cmp.Or(place.ChosenOrigin(base), base.Origin, cmd.Origin)
 	}
+	cmd.Derived = &fsm.Derived{Job: base.ID, Nonce: base.Nonce}
 	return cmd, err
 }
 
@@ -89,6 +90,8 @@ func checkRepairable(spec *fsm.Spec, base, check *fsm.Job) error {
 		return errors.New("a job with all buckets, all versions or a URL list cannot be repaired by key; run it again")
 	case check.Type != fsm.TypeVerify || checked.Source.URL != spec.Source.URL || checked.Destination.URL != spec.Destination.URL:
 		return fmt.Errorf("job %s does not verify the source and destination of job %s", check.ID, base.ID)
+	case check.Derived != nil && !check.Derived.From(base):
+		return fmt.Errorf("job %s verified another job; verify job %s again", check.ID, base.ID)
 	case !check.Rests() || check.Classes[audit.ClassMissing]+check.Classes[audit.ClassDiffers] == 0:
 		return fmt.Errorf("job %s has not finished, or found no missing or different objects", check.ID)
 	case check.Counts.Failed > maxRepairKeys:

@@ -94,3 +94,21 @@ func TestJobSecretsAreUsedButNeverShown(t *testing.T) {
 	form.submit("do", "save", "priority", "3").submit("renewed_token", b.token).submit("do", "save").
 		get("/jobs/j/edit").holds("priority", "3").holds("destination.secret_key", "***")
 }
+
+func TestEditRejectsAReplacedJob(t *testing.T) {
+	n := treetest.StartNode(t)
+	b := openTab(t, n)
+	start := func() {
+		b.get("/new").submit("do", "plan", "id", "j", "source.url", n.Src, "destination.url", n.Dst).submit("do", "start")
+		n.Reaches("j", fsm.Succeeded)
+	}
+	start()
+	form := b.get("/jobs/j/edit")
+	question := form.submit("do", "save", "delete.mode", "apply")
+	n.Run(0, "ctl", "rm", "j")
+	start()
+	form.submit("do", "save", "priority", "5").shows("was replaced")
+	question.submit("do", "save-deleting").shows("was replaced").submit("do", "save").shows("was replaced")
+	b.get("/jobs/j/edit").holds("delete.mode", "").submit("do", "save", "delete.mode", "apply").submit("do", "save-deleting")
+	b.get("/jobs/j/run").shows("This job deletes objects")
+}

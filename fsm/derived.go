@@ -1,0 +1,77 @@
+package fsm
+
+import (
+	"bytes"
+	"slices"
+)
+
+// Derived identifies the job that another job verifies or repairs. It is immutable.
+type Derived struct {
+	Job   string `json:"job,omitempty" level:"2"`
+	Nonce []byte `json:"nonce,omitempty" level:"2"`
+	// Expired is set for a repair once the cutover of Job has become ready. The repair never runs
+	// again, even if the cutover is aborted or Job is removed.
+	Expired bool `json:"expired,omitempty" level:"2"`
+}
+
+// From reports whether d identifies base. Both may be nil.
+func (d *Derived) From(base *Job) bool {
+	return d != nil && base != nil && d.Job == base.ID && bytes.Equal(d.Nonce, base.Nonce)
+}
+
+// checkDerived rejects a derived job whose original is gone, and a repair that could outlast a
+// cutover.
+func (s *State) checkDerived(c *SubmitJob) error {
+	if c.Derived == nil {
+		return nil
+	}
+	switch base := s.jobs[c.Derived.Job]; {
+	case !c.Derived.From(base):
+		return ErrNoJob
+	case c.Kind != TypeCopy:
+		return nil
+	case base.Derived != nil:
+		return invalid("a repair cannot be repaired; verify and repair job %s instead", base.Derived.Job)
+	case base.Cutover().Stage != "":
+		return ErrRepairExpired
+	}
+	return nil
+}
+
+// repairsOf returns the sorted IDs of the jobs that repair base.
+func (s *State) repairsOf(base *Job) (ids []string) {
+	for id, job := range s.jobs {
+		if job.Type == TypeCopy && job.Derived.From(base) {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// UnfinishedRepair returns the ID of a repair of base that has work left, or "" if there is none.
+func (s *State) UnfinishedRepair(base *Job) string {
+	for _, id := range s.repairsOf(base) {
+		if job := s.jobs[id]; !job.State.Ended(job.RetryAt != 0) || job.Scheduled() {
+			return id
+		}
+	}
+	return ""
+}
+
+func (s *State) expireRepairs(base *Job) {
+	for _, id := range s.repairsOf(base) {
+		job := clone(s.jobs[id])
+		job.Derived = &Derived{Job: base.ID, Nonce: base.Nonce, Expired: true}
+		s.storeJob(job)
+	}
+}
+
+// checkExpiredCommand rejects the commands that could make an expired repair write again.
+func checkExpiredCommand(c jobCommand) error {
+	switch c.(type) {
+	case StartPass, PlanPass, RetryJob, RedoJob, ContinueJob, AbandonPass, EditJob, DispatchChanges:
+		return ErrRepairExpired
+	}
+	return nil
+}
