@@ -22,7 +22,7 @@ import (
 )
 
 // roundInterval is how often a job's changes are collected and dispatched.
-const roundInterval = 500 * time.Millisecond
+const roundInterval = 250 * time.Millisecond
 
 // Config holds the dependencies of a Manager. All fields are required.
 type Config struct {
