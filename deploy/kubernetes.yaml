@@ -65,7 +65,7 @@ spec:
                   matchLabels: {app: brigade}
       containers:
         - name: brigade
-          image: brigade:0.5.0
+          image: brigade:0.6.0
           args:
             - node
             - start
