@@ -8,7 +8,7 @@ import (
 )
 
 // renameWindow is how long after the event for a rename's old key the one for its new key may arrive.
-const renameWindow = 2 * time.Second
+const renameWindow = 500 * time.Millisecond
 
 // safeDeletions removes the deletions that must wait from a list. A deleted key may be the old name
 // of an object that has no other copy yet, so it waits for older changes and for all failing keys.
