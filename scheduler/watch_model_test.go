@@ -122,7 +122,7 @@ func (w *watchedStores) subscribe(ctx context.Context, _ *fsm.Job, sink change.S
 func (w *watchedStores) differing() (keys []int) {
 	w.locked(func() {
 		for i := range watchedKeys {
-			if k := string(key(i)); w.src[k] != w.dst[k] {
+			if k := key(i); w.src[string(k)] != w.dst[string(k)] {
 				keys = append(keys, i)
 			}
 		}

@@ -34,7 +34,7 @@ func newBucketBench(t *testing.T, server *servers.S3Server, versioned bool) *buc
 		s, err := s3.Provider().Open(t.Context(), store.Config{Location: at, Role: store.RoleDestination, Concurrency: 16, Credentials: keys})
 		b.must(err)
 		t.Cleanup(func() { s.Close() })
-		return s.(store.Destination)
+		return s
 	}
 	b.src, b.dst = open(), open()
 	b.job.Source, b.job.Destination, b.job.PassStart = b.src, b.dst, time.Now()
