@@ -117,7 +117,8 @@ func isBrowser(r *http.Request) bool {
 		return false
 	}
 	// Browsers do not ask for HTML when they follow a link with the download attribute.
-	if strings.HasPrefix(r.URL.Path, "/jobs/") && len(r.CookiesNamed(cookieName)) > 0 {
+	rest, ofJob := strings.CutPrefix(r.URL.Path, "/jobs/")
+	if ofJob && strings.Contains(rest, "/") && len(r.CookiesNamed(cookieName)) > 0 {
 		return true
 	}
 	return strings.HasPrefix(r.URL.Path, "/page/") || strings.Contains(r.Header.Get("Accept"), "text/html")
