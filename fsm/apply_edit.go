@@ -75,6 +75,9 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	if job.Unseen && !old.Unseen && old.Cutover().Stage == CutoverReady {
 		return ErrSafeToSwitch
 	}
+	if job.Watching() && job.Cutover().Stage != "" && job.hasRelativeMinAge() {
+		return ErrCutoverMinAge
+	}
 	s.putJob(job)
 	return nil
 }

@@ -264,6 +264,7 @@ func (s *State) cancelJob(old *Job, c CancelJob) error {
 	}
 	job := clone(old)
 	job.NextAt, job.RetryAt, job.Held = 0, 0, nil
+	s.abandonRepair(old)
 	if s.level >= 1 {
 		// Save the backlog, because the job may later be restarted from scratch.
 		job.Carried = s.backlog(old, true)
@@ -286,6 +287,7 @@ func (s *State) removeJob(old *Job, c RemoveJob) error {
 	for _, follower := range s.Followers(old) {
 		s.dropFollower(follower)
 	}
+	s.abandonRepair(old)
 	s.dropChildren(old.ID)
 	s.dropTasks(old.ID)
 	s.dropJob(old.ID)

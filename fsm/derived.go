@@ -59,6 +59,19 @@ func (s *State) UnfinishedRepair(base *Job) string {
 	return ""
 }
 
+// abandonRepair is called when a job is canceled or removed. If it is a repair that has not
+// succeeded, the watching job that it was derived from is known not to be in sync.
+func (s *State) abandonRepair(job *Job) {
+	if job.Derived == nil || job.Type != TypeCopy || job.State == Succeeded || job.State == Canceled {
+		return
+	}
+	if base := s.jobs[job.Derived.Job]; job.Derived.From(base) && base.Following() {
+		base = base.withOwnWatch()
+		base.openGap("a repair did not finish", job.Submitted)
+		s.putJob(base)
+	}
+}
+
 func (s *State) expireRepairs(base *Job) {
 	for _, id := range s.repairsOf(base) {
 		job := clone(s.jobs[id])

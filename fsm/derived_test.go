@@ -36,3 +36,14 @@ func TestCutoverWaitsForARepairAndThenExpiresIt(t *testing.T) {
 	}
 	b.must(RemoveJob{Job: "r", Nonce: testNonce})
 }
+
+func TestAbandonedRepairOpensAGap(t *testing.T) {
+	for _, c := range []Command{CancelJob{Job: "r", Nonce: testNonce}, RemoveJob{Job: "r", Nonce: testNonce}} {
+		b := watching(t, false)
+		b.watchedPass(Counts{})
+		b.must(repairOf("p", "r"), b.cutover(StepStopped, false), c)
+		b.refuses(b.cutover(StepDrained, false), ErrJobState)
+		b.watchedPass(Counts{})
+		b.must(b.cutover(StepDrained, false))
+	}
+}

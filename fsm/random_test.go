@@ -119,8 +119,9 @@ func TestInvariants(t *testing.T) {
 	}
 	forSeeds(t, walk)
 	all := append(slices.Collect(maps.Keys(commands)), TypeRecorded, TypeOnce)
-	// Parent jobs have their own walk, TestRandomCommandsKeepAFamilyConsistent.
-	all = slices.DeleteFunc(all, func(n Type) bool { return n == ListBuckets{}.Type() })
+	// Parent jobs have their own walk, TestRandomCommandsKeepAFamilyConsistent, and so do watching
+	// jobs, TestFollowersMatchTheirJobAfterAnyCommand.
+	all = slices.DeleteFunc(all, func(n Type) bool { return n == ListBuckets{}.Type() || slices.Contains(watchTypes, n) })
 	rare := func(n Type) bool { return accepted[n] < 5 }
 	for seed := uint64(4); slices.ContainsFunc(all, rare) && seed < 40 && !t.Failed(); seed++ {
 		walk(t, seed)

@@ -150,6 +150,11 @@ func TestCutoverRejectsARelativeMinAge(t *testing.T) {
 	b.must(b.editFilter(FilterSpec{MinAge: Age{Nanos: 1}}))
 	b.refuses(b.cutover(StepStopped, true), ErrInvalid)
 	b.must(b.editFilter(FilterSpec{MinAge: Age{At: 1}}), b.cutover(StepStopped, true))
+	b.refuses(b.editFilter(FilterSpec{MinAge: Age{Nanos: 1}}), ErrInvalid)
+}
+
+var watchTypes = []Type{
+	SetFeed{}.Type(), QueueChanges{}.Type(), TrimChanges{}.Type(), DispatchChanges{}.Type(), CollectChanges{}.Type(), StepCutover{}.Type(),
 }
 
 // randomWatchCommand returns a command for p or one of its children or followers.
@@ -167,24 +172,30 @@ func (b *bench) randomWatchCommand(rnd *rand.Rand) Command {
 	if rnd.IntN(4) > 0 {
 		edit.Limits = watchLimits
 	}
+	if len(p.Watch.Batches) > 0 && rnd.IntN(3) == 0 {
+		return TrimChanges{Job: "p", Nonce: testNonce, Remove: []uint64{p.Watch.Batches[0].ID}}
+	}
 	bucket := []string{"a", "a", "b"}[rnd.IntN(3)]
 	all := []Command{
 		StartPass{Job: j.ID, Nonce: testNonce, Pass: j.Pass + 1, Buckets: &StartBuckets{Count: 1, Parallel: 1}},
 		ListBuckets{Job: "p", Nonce: testNonce, Revision: p.Revision, Buckets: []BucketPair{{Source: bucket, Destination: bucket}}},
 		FinishPass{Job: j.ID, Nonce: testNonce, Pass: j.Pass}, b.dispatch(j.ID, "a", "b", 0), ContinueJob{Job: j.ID, Nonce: testNonce},
 		CollectChanges{Job: j.ID, Nonce: testNonce, Retire: true}, b.cutover(StepDrained, false), RedoJob{Job: j.ID, Nonce: testNonce},
-		edit, b.feed(FeedLive), PauseJob{Job: j.ID, Nonce: testNonce, Class: "auth"}, b.cutover(StepStopped, false),
+		edit, b.oneChange()[0], b.feed(FeedLive), PauseJob{Job: j.ID, Nonce: testNonce, Class: "auth"}, b.cutover(StepStopped, false),
 		b.cutover(StepSwitched, false), b.cutover(StepAbort, false), AbandonPass{Job: j.ID, Nonce: testNonce}, CancelJob{Job: j.ID, Nonce: testNonce},
 	}
 	return all[min(rnd.IntN(len(all)), rnd.IntN(len(all)))]
 }
 
 func TestFollowersMatchTheirJobAfterAnyCommand(t *testing.T) {
+	accepted := map[Type]int{}
 	for seed := range uint64(20) {
 		rnd, b := rand.New(rand.NewPCG(seed, 0)), watching(t, seed%2 == 0)
 		for range 400 {
 			c, before := Stamp(b.randomWatchCommand(rnd), b.now()), b.encoded()
-			if b.apply(c).Err != nil && !bytes.Equal(before, b.encoded()) {
+			if b.apply(c).Err == nil {
+				accepted[c.Type()]++
+			} else if !bytes.Equal(before, b.encoded()) {
 				t.Fatalf("seed %d: %#v was rejected and changed the state", seed, c)
 			}
 			if err := b.m.Restore(bytes.NewReader(b.encoded())); err != nil {
@@ -204,6 +215,11 @@ func TestFollowersMatchTheirJobAfterAnyCommand(t *testing.T) {
 		b.must(RemoveJob{Job: "p", Nonce: testNonce})
 		if s := b.m.state; len(s.jobs)+len(s.tasks) > 0 {
 			t.Errorf("seed %d: removing the job left %d jobs and %d tasks", seed, len(s.jobs), len(s.tasks))
+		}
+	}
+	for _, n := range watchTypes {
+		if accepted[n] < 5 {
+			t.Errorf("%d commands of type %d were accepted, want at least 5", accepted[n], n)
 		}
 	}
 }
