@@ -130,7 +130,7 @@ func TestRoutesOfNodes(t *testing.T) {
 				Needed string `json:"needed_role"`
 			}
 			err := json.Unmarshal(body, &p)
-			needed := p.Needed == e.role || e.role == "nodes" && p.Needed == ""
+			needed := p.Needed == e.role || e.role == "nodes" && p.Needed == "" || e.role == "events" && p.Needed == "operator"
 			if status != http.StatusForbidden || err != nil || !strings.HasSuffix(p.Type, ":forbidden") || !needed {
 				t.Errorf("%s %s at %s by a viewer: %d, want 403: %v: %s", e.method, e.path, n.name, status, err, body)
 			}

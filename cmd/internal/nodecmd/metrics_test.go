@@ -49,7 +49,8 @@ func TestMetrics(t *testing.T) {
 			"brigade_peer_requests_total", "brigade_peer_request_duration_seconds", "brigade_leases", "brigade_endpoint_outage_seconds":
 			continue // of what did not happen
 		}
-		if !strings.HasPrefix(f.Name, "brigade_job_") && !strings.Contains(text, "\n# TYPE "+f.Name+" "+string(f.Type)+"\n") {
+		ofActiveJobs := strings.HasPrefix(f.Name, "brigade_job_") || strings.HasPrefix(f.Name, "brigade_watch_")
+		if !ofActiveJobs && !strings.Contains(text, "\n# TYPE "+f.Name+" "+string(f.Type)+"\n") {
 			t.Errorf("there is no %s", f.Name)
 		}
 	}
