@@ -288,7 +288,7 @@ func TestLibrariesHaveOneHome(t *testing.T) {
 		"github.com/spf13/cobra":           {"cmd"},
 		"github.com/spf13/pflag":           {"cmd", "test"},
 		"github.com/vbauerster/mpb":        {"cmd"},
-		"github.com/goccy/go-yaml":         {"conf"},
+		"github.com/goccy/go-yaml":         {"conf", "api/page"},
 		"github.com/parquet-go":            {"internal/job/report", "internal/job/inventory", "internal/parquetfooter"},
 		"github.com/jedib0t/go-pretty":     {"cmd", "internal/render", "test", "tools"},
 		"github.com/netresearch/go-cron":   {"schedule"},
