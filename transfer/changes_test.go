@@ -228,7 +228,7 @@ func TestChangesWithImpossibleKeysTouchNothing(t *testing.T) {
 	writeNamed(t, src, "source", "a/b", "../x")
 	writeNamed(t, dst, "old", "a/b", "link/b")
 	if err := os.Symlink("a", filepath.Join(src, "link")); err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	b.changeOrDelete(impossibleKeys...)
 	b.wantOutcome(record.Vanished, "", impossibleKeys...)
