@@ -114,10 +114,11 @@ func mayImport() []importRule {
 		// Providers, and what they share; store itself would import itself.
 		{"transfer/store/escape", []string{"transfer/store"}},
 		{"transfer/store/groupsync", nil},
+		{"transfer/store/http1", nil},
 		{"transfer/store/file", []string{
 			"transfer/store", "transfer/store/escape", "transfer/store/groupsync", "transfer/store/mountinfo", "transfer/store/sorting", "transfer/store/xattr",
 		}},
-		{"transfer/store", []string{"transfer/store", "transfer/store/wire", "transfer/store/sorting", "transfer/store/mountinfo", "redact", "suggest"}},
+		{"transfer/store", []string{"transfer/store", "transfer/store/wire", "transfer/store/http1", "transfer/store/sorting", "transfer/store/mountinfo", "redact", "suggest"}},
 		{"transfer/limit", nil},
 		{"transfer/filter", []string{"transfer/store"}},
 		{"transfer/keyspace", []string{"transfer/store"}},
@@ -324,7 +325,7 @@ func TestProvidersImportTheirSDKOnly(t *testing.T) {
 	for _, p := range packages(t) {
 		if !strings.HasPrefix(p.name(), "transfer/store/") ||
 			withinAny(p.name(), "transfer/store/storetest", "transfer/store/wire", "transfer/store/sorting", "transfer/store/mountinfo",
-				"transfer/store/escape", "transfer/store/groupsync", "transfer/store/xattr") {
+				"transfer/store/escape", "transfer/store/groupsync", "transfer/store/http1", "transfer/store/xattr") {
 			continue
 		}
 		providers++

@@ -139,6 +139,7 @@ func BenchmarkPage(b *testing.B) {
 			"<Size>123456</Size><StorageClass>STANDARD</StorageClass></Contents>")
 	}
 	s := openURL(b, "http://127.0.0.1:1", "")
+	s.client.Transport.DisableKeepAlives = true // bypasses package http1, which needs a socket
 	storetest.BenchPage(b, s.client.Transport, s, listing("<Name>bucket</Name><Prefix></Prefix><KeyCount>1000</KeyCount><MaxKeys>1000</MaxKeys>"+
 		"<EncodingType>url</EncodingType><IsTruncated>false</IsTruncated>"+page.String()), pageSize)
 }

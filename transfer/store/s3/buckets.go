@@ -17,7 +17,7 @@ func listBuckets(ctx context.Context, cfg store.Config) ([]store.Bucket, error) 
 	if err != nil {
 		return nil, err
 	}
-	defer s.client.Transport.CloseIdleConnections()
+	defer s.client.CloseIdleConnections()
 	if s.aws {
 		// Amazon requires a page size from accounts with a raised bucket quota, and reports regions
 		// only if there is one. Other vendors may not know the parameter.

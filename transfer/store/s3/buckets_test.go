@@ -16,7 +16,7 @@ func TestBucketsAreListedInPages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.client.Transport.CloseIdleConnections()
+	defer s.client.CloseIdleConnections()
 	got, err := s.buckets(t.Context(), 2)
 	if err != nil || !slices.EqualFunc(got, want, func(b store.Bucket, name string) bool { return b.Name == name && !b.Created.IsZero() }) {
 		t.Errorf("buckets() = %v, %v, want %q with creation times", got, err, want)

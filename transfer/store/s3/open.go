@@ -124,6 +124,7 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	client.UseHTTP1()
 	s := &Store{
 		bucket: cfg.Location.Bucket, path: cfg.Location.Path, prefix: wire.Folder(cfg.Location.Path), region: conf.Region,
 		client: client,
@@ -314,7 +315,7 @@ func (s *Store) Single(ctx context.Context) (key string, ok bool, err error) {
 
 // Close closes idle connections.
 func (s *Store) Close() error {
-	s.client.Transport.CloseIdleConnections()
+	s.client.CloseIdleConnections()
 	return nil
 }
 

@@ -146,7 +146,7 @@ func (q *Queue) Delete(ctx context.Context, receipts []string) error {
 }
 
 // Close closes idle connections.
-func (q *Queue) Close() { q.store.client.Transport.CloseIdleConnections() }
+func (q *Queue) Close() { q.store.client.CloseIdleConnections() }
 
 // wrap classifies an error from the SDK. SQS has the same codes for rejected credentials as STS.
 func (q *Queue) wrap(ctx context.Context, op string, err error) error {

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/http1"
 )
 
 // Timeouts and size limits. There is no timeout for a whole request, because a large body may take
@@ -83,6 +84,8 @@ type Client struct {
 
 	Diagnostics store.Diagnostics
 
+	small *http1.Transport // see UseHTTP1; nil if all requests go to Transport
+
 	connection *store.Connection // the settings that Transport obeys; nil if there are none
 
 	watch *keyWatch // see WatchKeys; may be nil
@@ -95,6 +98,19 @@ type Client struct {
 func NewClient(t *http.Transport) *Client {
 	t.DialContext = dialer(t.DialContext)
 	return &Client{Transport: t, Idle: idleTimeout, Slow: slowTimeout}
+}
+
+// UseHTTP1 makes the client send small requests with package http1, which takes less CPU time. It must
+// be called before the first request, and the client's transport must come from NewTransport.
+func (c *Client) UseHTTP1() { c.small = http1.New(c.Transport) }
+
+// CloseIdleConnections closes all of the client's idle connections.
+func (c *Client) CloseIdleConnections() {
+	if c.small != nil {
+		c.small.CloseIdleConnections()
+		return
+	}
+	c.Transport.CloseIdleConnections()
 }
 
 // Stalled is the error for a request that made no progress for the duration After. After is 0 if

@@ -54,6 +54,9 @@ func resetOnClose(c net.Conn) {
 	}
 }
 
+// NetConn returns the underlying connection.
+func (c *conn) NetConn() net.Conn { return c.Conn }
+
 // Write implements net.Conn. If the current upload has been canceled, it closes the connection
 // instead of writing.
 func (c *conn) Write(p []byte) (int, error) {

@@ -20,8 +20,12 @@ func WithInterceptor(ctx context.Context, i Interceptor) context.Context {
 
 // roundTrip sends req through the Interceptor of its context, if there is one.
 func (c *Client) roundTrip(req *http.Request) (*http.Response, error) {
-	ctx, next := req.Context(), c.Diagnostics.Traced(c.Transport)
+	ctx := req.Context()
 	intercept, ok := ctx.Value(interceptorKey{}).(Interceptor)
+	if !ok && c.small != nil { // an Interceptor may need the hooks that only net/http calls
+		return c.Diagnostics.Traced(c.small).RoundTrip(req)
+	}
+	next := c.Diagnostics.Traced(c.Transport)
 	if !ok || ctx.Value(credentialsKey{}) != nil {
 		return next.RoundTrip(req)
 	}
