@@ -258,17 +258,14 @@ func (s sourceReader) readWhole(ctx context.Context, content []byte) (store.Chec
 	if err := s.requests.Pay(ctx, int64(len(content))); err != nil {
 		return store.Checksums{}, err
 	}
-	r, now, err := s.open(ctx, 0, int64(len(content)))
+	unchanged, err := s.fill(ctx, content)
 	if err != nil {
 		return store.Checksums{}, err
 	}
-	defer r.Close()
-	s.recordCtime(&now)
-	if _, err := s.requests.Source().ReadFull(r, content); err != nil {
-		return store.Checksums{}, s.explainReadError(ctx, err)
-	}
-	s.mergeResponse(&now)
 	sums := checksum.Sum(s.addConfirmSum(chooseSums(s.job, s.src.Sums, summedBefore)), content)
+	if unchanged {
+		return sums, s.checkSums(ctx, sums)
+	}
 	read := sums
 	// Confirming that a file is unchanged may take a checksum. The content is in memory, so one can
 	// still be computed.
@@ -276,6 +273,31 @@ func (s sourceReader) readWhole(ctx context.Context, content []byte) (store.Chec
 		read = checksum.Sum(checksum.Set{CRC64NVME: true}, content)
 	}
 	return sums, s.confirm(ctx, sums, readPiece{0, int64(len(content)), read})
+}
+
+// fill reads the version being copied into content. The result unchanged is true if the source has
+// already confirmed that the object did not change during the read.
+func (s sourceReader) fill(ctx context.Context, content []byte) (unchanged bool, err error) {
+	began := s.engine.Now()
+	if now, ok := s.requests.Source().Snapshot(s.src.Name(), content); ok {
+		if !s.sameVersion(&now) {
+			return false, s.changedError(errVersionChanged)
+		}
+		s.recordCtimeAt(&now, began)
+		s.mergeResponse(&now)
+		return !s.grows && !s.mayBeModified(&now), nil
+	}
+	r, now, err := s.open(ctx, 0, int64(len(content)))
+	if err != nil {
+		return false, err
+	}
+	defer r.Close()
+	s.recordCtime(&now)
+	if _, err := s.requests.Source().ReadFull(r, content); err != nil {
+		return false, s.explainReadError(ctx, err)
+	}
+	s.mergeResponse(&now)
+	return false, nil
 }
 
 // readHead reads the first bytes of a file that will be streamed, because the Content-Type header

@@ -13,6 +13,8 @@ import (
 // from memory, the last bytes of a streamed PUT, the rename, or the completion of an upload. No
 // check of the source may come later, because by then the previous copy is gone. The argument sums
 // holds the checksums of the whole content, and pieces lists the ranges that were read, in order.
+//
+// Content from a store.Snapshotter may be confirmed already; see sourceReader.fill.
 func (s sourceReader) confirm(ctx context.Context, sums store.Checksums, pieces ...readPiece) error {
 	if err := s.checkSums(ctx, sums); err != nil {
 		return err

@@ -31,9 +31,12 @@ const (
 )
 
 // recordCtime saves a file's ctime and identity as they were before any of this version was read.
-func (s sourceReader) recordCtime(now *store.Object) {
+func (s sourceReader) recordCtime(now *store.Object) { s.recordCtimeAt(now, s.engine.Now()) }
+
+// recordCtimeAt is like recordCtime, for a read that began no earlier than the time seen.
+func (s sourceReader) recordCtimeAt(now *store.Object, seen time.Time) {
 	if s.ctime.IsZero() {
-		s.ctime, s.identity, s.ctimeSeen = now.Written, now.Identity, s.engine.Now()
+		s.ctime, s.identity, s.ctimeSeen = now.Written, now.Identity, seen
 	}
 }
 

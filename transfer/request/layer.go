@@ -95,7 +95,7 @@ type activityLayer struct{ *limit.Activity }
 func (activityLayer) Begin() {}
 
 func (l activityLayer) End(c Call) {
-	if isStale(c.Err) {
+	if isUnsent(c.Err) {
 		return
 	}
 	l.Moved()

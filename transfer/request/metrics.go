@@ -63,8 +63,7 @@ type metricsLayer struct {
 func (metricsLayer) Begin() {}
 
 func (l metricsLayer) End(c Call) {
-	// Ignore a stale request, because it was never sent to the store.
-	if l.observer == nil || isStale(c.Err) {
+	if l.observer == nil || isUnsent(c.Err) {
 		return
 	}
 	class := store.ClassOf(c.Err)

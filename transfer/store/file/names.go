@@ -115,7 +115,7 @@ func badOnWindows(segment string) string {
 
 // tempName returns a new temporary file name for a task.
 func (d *disk) tempName(task uint64) string {
-	return fmt.Sprintf("%s%d.%d%s", d.ownPrefix(), task, d.counter.Add(1), tempSuffix)
+	return d.ownPrefix() + strconv.FormatUint(task, 10) + "." + strconv.FormatUint(d.counter.Add(1), 10) + tempSuffix
 }
 
 // ownPrefix returns the prefix of all of this job's temporary file names.

@@ -35,7 +35,13 @@ type recentFolder struct {
 
 // openRecent is like openFolder, but caches the handle. It is used to stat and read single files.
 func (d *disk) openRecent(prefix string) (folder, error) {
-	if !keepsFolders || prefix == "" || d.options.links == linksFollow {
+	if !keepsFolders || d.options.links == linksFollow {
+		return d.openFolder(prefix)
+	}
+	if prefix == "" {
+		if held := d.held(); held != nil {
+			return folder{Root: held.root, file: held.file}, nil
+		}
 		return d.openFolder(prefix)
 	}
 	if d.role != store.RoleSource {
@@ -57,6 +63,7 @@ func (d *disk) openRecent(prefix string) (folder, error) {
 	}
 	root := d.held()
 	if info, err := dir.Lstat("."); err == nil && root != nil {
+		dir.file, _ = openSelf(dir.Root) // after an error, the file is opened on demand
 		dir.users = new(atomic.Int32)
 		dir.users.Store(2) // one reference for the caller and one for d.recent
 		d.recent.put(prefix, recentFolder{dir, info, root.file})

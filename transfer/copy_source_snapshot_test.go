@@ -1,0 +1,60 @@
+package transfer
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// snapshotSource responds to its first snapshot with the given object, and declines all others.
+type snapshotSource struct {
+	store.Source
+	object  store.Object
+	content []byte
+	valid   bool
+}
+
+func (s *snapshotSource) Snapshot(_ string, content []byte) (store.Object, bool) {
+	copy(content, s.content)
+	valid := s.valid
+	s.valid = false
+	return s.object, valid
+}
+
+// The snapshot's content differs from the file's, so the copy shows which of them was used.
+func TestSnapshotIsUsedOnlyIfItIsConclusive(t *testing.T) {
+	for _, w := range ways() {
+		if !w.src.ab.ExactModTime {
+			continue
+		}
+		for name, c := range map[string]struct {
+			age, newer  time.Duration // the age of the ctime, and the offset of the mtime from the listed one
+			valid, used bool
+		}{
+			"unchanged":       {age: time.Hour, valid: true, used: true},
+			"declined":        {age: time.Hour},
+			"recent ctime":    {age: -time.Hour, valid: true},
+			"another version": {age: time.Hour, newer: time.Second, valid: true},
+		} {
+			t.Run(w.name+"/"+name, func(t *testing.T) {
+				w := freshWay(w.name)
+				from := &snapshotSource{Source: w.from, content: content(10, 2), valid: c.valid}
+				b := newCopyBench(t, from, w.to)
+				want, ctime := content(10, 1), b.n.Now().Add(-c.age)
+				w.src.set("k", want, func(o *store.Object) { o.Written = ctime })
+				from.object = w.src.listed("k")
+				from.object.Written, from.object.ModTime = ctime, from.object.ModTime.Add(c.newer)
+				if c.used {
+					want = from.content
+				}
+				res := b.copy(t.Context(), w.src.listed("k"), nil)
+				if got := w.dst.data("k"); res.Outcome != record.Copied || !bytes.Equal(got, want) {
+					t.Errorf("copy() = %s, %v and wrote %x, want %x to be copied", res.Outcome, res.Err, got, want)
+				}
+			})
+		}
+	}
+}

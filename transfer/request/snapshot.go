@@ -1,0 +1,33 @@
+package request
+
+import (
+	"errors"
+
+	"github.com/bucketbrigade/brigade/transfer/limit"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// errDeclined ends a call that the store left to another method. The layers count it neither as a
+// success nor as a failure.
+var errDeclined = Canceled(errors.New("the store declined the call"))
+
+// isUnsent reports whether err ended a call that the store never handled.
+func isUnsent(err error) bool { return isStale(err) || errors.Is(err, errDeclined) }
+
+// Snapshot calls the method of store.Snapshotter. It returns false if the store has no such method.
+func (s Store) Snapshot(key string, content []byte) (store.Object, bool) {
+	from, ok := s.Raw.(store.Snapshotter)
+	if !ok {
+		return store.Object{}, false
+	}
+	began := s.begin()
+	o, ok := from.Snapshot(key, content)
+	if !ok {
+		s.end(OpGet, began, errDeclined)
+		return store.Object{}, false
+	}
+	s.end(OpGet, began, nil)
+	s.transferred(len(content), false)
+	limit.ReportProgress(s.client.task.lease, len(content))
+	return o, true
+}

@@ -1,0 +1,55 @@
+package file
+
+import (
+	"syscall"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+var _ store.Snapshotter = (*disk)(nil)
+
+// Snapshot implements store.Snapshotter. It leaves large files to Open, which flushes their mapped
+// pages, and also the files whose content or resolved path the guard has to check.
+func (d *disk) Snapshot(key string, content []byte) (store.Object, bool) {
+	if len(content) > readAhead || d.role != store.RoleSource || d.options.links == linksFollow || d.single != nil {
+		return store.Object{}, false
+	}
+	dir, name, err := d.find("open", key)
+	if err != nil {
+		return store.Object{}, false
+	}
+	defer dir.close()
+	info, err := dir.Lstat(name)
+	if err != nil || !info.Mode().IsRegular() || info.Size() != int64(len(content)) {
+		return store.Object{}, false
+	}
+	if d.guard.Find(info) != nil || d.guard.MayBeOwn(name, info.Size()) {
+		return store.Object{}, false
+	}
+	var fd int
+	err = dir.withFD(func(dirFD int) (err error) {
+		const flags = syscall.O_RDONLY | syscall.O_NOFOLLOW | syscall.O_NONBLOCK | syscall.O_NOCTTY | syscall.O_CLOEXEC
+		fd, err = syscall.Openat(dirFD, name, flags, 0)
+		return err
+	})
+	if err != nil {
+		return store.Object{}, false
+	}
+	defer func() { _ = syscall.Close(fd) }() // the file was only read
+	o, _, _ := describeFile(key, info)       // never fails for a regular file
+	o.Meta = &store.Metadata{}
+	o.Features |= store.FeatureXattrs.If(listsXattrs(fd))
+	return o, readUnchanged(fd, content, info.Sys().(*syscall.Stat_t))
+}
+
+// readUnchanged fills content from an open file, and reports whether before still describes that
+// file afterward. It uses pread, which consumes nothing from a pipe that has replaced the file.
+func readUnchanged(fd int, content []byte, before *syscall.Stat_t) bool {
+	n, err := syscall.Pread(fd, content, 0)
+	var after syscall.Stat_t
+	if err != nil || n != len(content) || syscall.Fstat(fd, &after) != nil {
+		return false
+	}
+	return after.Dev == before.Dev && after.Ino == before.Ino && after.Nlink == before.Nlink &&
+		after.Size == before.Size && after.Mtim == before.Mtim && after.Ctim == before.Ctim
+}
