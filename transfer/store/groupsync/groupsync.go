@@ -15,6 +15,7 @@ package groupsync
 import (
 	"io/fs"
 	"os"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -217,6 +218,9 @@ func (s *Syncer) release(v *volume) {
 func (s *Syncer) lead(v *volume, b *batch, f *os.File) (synced bool, err error) {
 	v.flushing.Lock()
 	defer s.release(v)
+	// Let the writers that are ready join. An fsync can occupy its processor until it ends, so on a
+	// single core they would otherwise never form a batch.
+	runtime.Gosched()
 	suspended := s.gather(v, b)
 	supported, roomy := s.sys.examine(f)
 	v.roomy.Store(supported && roomy)

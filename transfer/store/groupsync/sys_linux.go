@@ -86,10 +86,10 @@ func parseUnwritten(meminfo []byte) (int64, error) {
 // that syncfs wrote, which ext4 without a journal omits. It also reports a failed journal, which
 // the syncfs of some kernels does not.
 func (host) syncAll(f *os.File) error {
-	if err := unix.Syncfs(int(f.Fd())); err != nil {
-		return os.NewSyscallError("syncfs", err)
+	if err := callBlocking("syncfs", unix.SYS_SYNCFS, f); err != nil {
+		return err
 	}
-	return f.Sync()
+	return callBlocking("fsync", unix.SYS_FSYNC, f)
 }
 
 // writeError starts no I/O. It returns the same record of failed writes that fsync consults.
