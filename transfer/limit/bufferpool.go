@@ -18,6 +18,8 @@ type BufferPool struct {
 	rest      atomic.Int64 // until this Unix time in nanoseconds, parts do not wait for memory
 	pools     atomic.Pointer[pools]
 	softLimit softLimit
+	// saturations counts the calls of Widen with a load that saturated the processors.
+	saturations atomic.Int64
 }
 
 // pools holds idle buffers by size class.
@@ -139,17 +141,39 @@ func (m *BufferPool) part(ctx context.Context, n int64, t *Tuning, acquire func(
 	return b
 }
 
+// waitPart waits for memory for a part. The timeout is extended while the processors are saturated
+// and other parts keep finishing, because streaming more parts would then only add to the load.
 func (m *BufferPool) waitPart(ctx context.Context, size int64, now func() time.Time, t *Tuning) bool {
 	if now().UnixNano() < m.rest.Load() {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, t.PartPatience)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	go func() {
+		defer cancel()
+		m.awaitPartTimeout(ctx, t.PartPatience)
+	}()
 	if m.parts.acquire(ctx, size) != nil {
 		m.rest.Store(now().Add(t.PartRest).UnixNano())
 		return false
 	}
 	return true
+}
+
+// awaitPartTimeout returns when ctx is done, or after an interval in which the processors were never
+// saturated or no part released its buffer.
+func (m *BufferPool) awaitPartTimeout(ctx context.Context, interval time.Duration) {
+	for {
+		saturations, released := m.saturations.Load(), m.parts.state().released
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(interval):
+		}
+		if m.saturations.Load() == saturations || m.parts.state().released == released {
+			return
+		}
+	}
 }
 
 // PutPart releases a buffer that was returned by TryPart or WaitPart.

@@ -34,6 +34,9 @@ func (m *BufferPool) setSoftLimit(size int64) {
 // Widen doubles the soft limit, at most once per second, if callers are waiting for buffers, the
 // buffers in use are mostly waiting for stores, and the machine is not busy.
 func (m *BufferPool) Widen(load Load) {
+	if load.saturated() {
+		m.saturations.Add(1)
+	}
 	r := &m.softLimit
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -120,3 +120,40 @@ func TestPartMemoryIsBounded(t *testing.T) {
 		t.Error("memory was not given back")
 	}
 }
+
+func TestPartWaitsLongerWhileTheProcessorsAreSaturated(t *testing.T) {
+	saturated := Load{Cores: 2, Running: 0.6, Machine: 1}
+	for name, c := range map[string]struct {
+		load     Load
+		releases int // the number of buffers that other parts release, one per second
+		buffered bool
+	}{
+		"saturated":              {saturated, 4, true},
+		"the other parts hang":   {saturated, 1, false},
+		"idle":                   {Load{Cores: 2, Running: 0.6, Machine: 0.3}, 4, false},
+		"busy with another task": {Load{Cores: 2, Running: 0.1, Machine: 1}, 4, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m, tuning := NewBufferPool(8<<20), &Tuning{PartPatience: 1500 * time.Millisecond}
+			var held [][]byte
+			for range 6 {
+				held = append(held, m.TryPart(t.Context(), 1<<20, time.Now, tuning))
+			}
+			got := make(chan []byte, 1)
+			go func() { got <- m.TryPart(t.Context(), 4<<20, time.Now, tuning) }()
+			for i := range 10 {
+				time.Sleep(time.Second)
+				m.Widen(c.load)
+				if i < c.releases {
+					m.PutPart(held[i])
+				}
+			}
+			if len(got) == 0 {
+				t.Fatalf("%s: TryPart is still waiting after 10s", name)
+			}
+			if buffered := <-got != nil; buffered != c.buffered {
+				t.Errorf("%s: TryPart returned a buffer = %t, want %t", name, buffered, c.buffered)
+			}
+		})
+	}
+}

@@ -19,5 +19,9 @@ func (l Load) Starved() bool { return l.Share() >= 0.8 }
 // idle threads wait for cores, so the process must also have used a substantial share of them.
 func (l Load) CPUBound() bool { return l.Starved() && l.Running >= 0.35*float64(l.Cores) }
 
+// saturated reports whether the machine has almost no idle CPU time, and this process is one of the
+// causes.
+func (l Load) saturated() bool { return l.Machine >= 0.9 && l.Running >= 0.2*float64(l.Cores) }
+
 // Busy reports whether latencies measured now may be caused by this machine rather than by a store.
 func (l Load) Busy() bool { return l.Share() >= 0.6 || l.Machine >= 0.6 }

@@ -14,7 +14,8 @@ type Tuning struct {
 	// PartPatience is how long a part waits for a buffer. A buffered part can send its checksum in
 	// advance, so the cheapest checksum is enough. A longer wait means that the network is the
 	// bottleneck, not this machine. The part is then streamed, which allows more parts in flight,
-	// and no part waits for the next PartRest. Zero means that parts are always streamed.
+	// and no part waits for the next PartRest. Zero means that parts are always streamed. The wait
+	// is longer while the processors are saturated; see BufferPool.waitPart.
 	PartPatience time.Duration
 	PartRest     time.Duration
 	// SplitWorth is the least amount of work, in bytes, that a copy task hands off. Each object
