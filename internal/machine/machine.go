@@ -73,6 +73,7 @@ type Limits struct {
 
 // NewEngine returns a transfer engine that is sized for this machine and monitors its load. Unless
 // GOMEMLIMIT is set, it also sets the Go memory limit to three quarters of the available memory.
+// Unless GOGC is set, it makes garbage collections of a small heap less frequent.
 func NewEngine(name string, spool transfer.Spool, log *slog.Logger, limits Limits) *transfer.Engine {
 	slots, startAt := Concurrency(limits.Concurrency), 0
 	if limits.ExplicitConcurrency {
@@ -90,6 +91,7 @@ func NewEngine(name string, spool transfer.Spool, log *slog.Logger, limits Limit
 	if memoryLimit() > 0 && debug.SetMemoryLimit(-1) == math.MaxInt64 {
 		debug.SetMemoryLimit(memoryLimit() / 4 * 3)
 	}
+	paceGC()
 	return engine
 }
 
