@@ -16,7 +16,12 @@ import (
 
 // isAmbiguousKey reports whether key has a form that some servers normalize to another key.
 func isAmbiguousKey(key string) bool {
-	return strings.HasPrefix(key, "/") || strings.Contains(key, "//") || strings.Contains("/"+key+"/", "/./") || strings.Contains("/"+key+"/", "/../")
+	for segment := range strings.SplitSeq(key, "/") {
+		if segment == "." || segment == ".." {
+			return true
+		}
+	}
+	return strings.HasPrefix(key, "/") || strings.Contains(key, "//")
 }
 
 // checkAlias returns an error if an ambiguous, unlisted key resolves to another object at the

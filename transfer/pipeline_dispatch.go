@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"errors"
+	"runtime"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
@@ -88,8 +89,8 @@ func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
 		it.worker = p.large
 	}
 	it.admission = it.worker.requests.Admission()
-	entered := it.reservation == nil && it.admission.TryEnter()
-	if entered && p.engine.Slots.TryAcquire(p.job.ID) {
+	entered, ready := p.tryAcquire(it)
+	if ready {
 		return nil
 	}
 	p.acquiring.Store(true)
@@ -127,6 +128,24 @@ func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
 	}
 }
 
+// tryAcquire takes a permit and a slot for an item if they are free. The result entered is true if
+// it got the permit, and ready if it got both.
+//
+// It yields before its second attempt. If the processors are busy, many objects finish meanwhile, and
+// their successors start without the cost of waiting for each permit.
+func (p *pipeline) tryAcquire(it *item) (entered, ready bool) {
+	if it.reservation != nil {
+		return false, false
+	}
+	entered = it.admission.TryEnter()
+	if entered && p.engine.Slots.TryAcquire(p.job.ID) {
+		return true, true
+	}
+	runtime.Gosched()
+	entered = entered || it.admission.TryEnter()
+	return entered, entered && p.engine.Slots.TryAcquire(p.job.ID)
+}
+
 // acquire does the blocking part of awaitSlot. If it fails, the item holds neither a permit nor a
 // slot.
 func (p *pipeline) acquire(ctx context.Context, it *item, entered bool) error {
@@ -148,8 +167,15 @@ func (p *pipeline) acquire(ctx context.Context, it *item, entered bool) error {
 func (p *pipeline) enqueue(s *queuedKey) {
 	p.mu.Lock()
 	p.queue = append(p.queue, s)
+	p.signalIfFirst(s)
 	p.mu.Unlock()
-	p.signal()
+}
+
+// signalIfFirst wakes the settler if s is the next key that it can take. The caller must hold p.mu.
+func (p *pipeline) signalIfFirst(s *queuedKey) {
+	if s.done != nil && p.queue[0] == s {
+		p.signal()
+	}
 }
 
 // workOn processes the given key, and then further keys from the channel more. Reusing goroutines
@@ -180,7 +206,7 @@ func growStack(index int) byte {
 
 // maxIdleWorkers limits the idle goroutines that a task keeps. Without it, every task could keep as
 // many as the node has slots.
-const maxIdleWorkers = 32
+const maxIdleWorkers = 128
 
 // maxEarlyRelease is the size in bytes of the largest object that releases its concurrency permit
 // while it waits for a flush. It keeps its slot and its buffer, so this size limits the extra memory.
@@ -227,6 +253,6 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	s.item = item{}
 	p.mu.Lock()
 	s.done = done
+	p.signalIfFirst(s)
 	p.mu.Unlock()
-	p.signal()
 }

@@ -40,8 +40,8 @@ func TestAllocationsPerObject(t *testing.T) {
 		allocs, bytes float64 // recorded; lower them when they fall
 		args          func(n int) []string
 	}{
-		{"disk to S3", 2000, 121, 20_000, func(n int) []string { return []string{files(t, n), fmt.Sprintf("s3://put/%d/%s", n, to)} }},
-		{"S3 to S3", 2000, 164, 23_000, func(n int) []string { return []string{synthetic(from, n), fmt.Sprintf("s3://copy/%d/%s", n, to)} }},
+		{"disk to S3", 2000, 97, 18_500, func(n int) []string { return []string{files(t, n), fmt.Sprintf("s3://put/%d/%s", n, to)} }},
+		{"S3 to S3", 2000, 117, 19_500, func(n int) []string { return []string{synthetic(from, n), fmt.Sprintf("s3://copy/%d/%s", n, to)} }},
 		{"list", 200_000, 3.4, 1750, func(n int) []string { return []string{"--type", "list", synthetic(from, n)} }},
 		{"compare", 200_000, 3.6, 1850, func(n int) []string { return []string{synthetic(from, n), synthetic(to, n)} }},
 	} {
