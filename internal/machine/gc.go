@@ -10,10 +10,11 @@ import (
 
 // By default, Go collects garbage whenever the heap has doubled. A copy of small objects has little
 // live data, so that happens many times per second. While the heap is small, it may therefore grow
-// by minHeapGrowth bytes between collections, up to maxGCPercent.
+// by minHeapGrowth bytes between collections. The percentage is capped, because it still applies for
+// a moment after the live data has grown.
 const (
 	minHeapGrowth                  = 48 << 20
-	defaultGCPercent, maxGCPercent = 100, 400
+	defaultGCPercent, maxGCPercent = 100, 200
 )
 
 // paceGC adjusts the garbage collector after each of its cycles, unless GOGC is set. The memory limit

@@ -39,7 +39,7 @@ func newConn(p *pool, stream net.Conn) *conn {
 	c := &conn{pool: p, stream: stream, limited: io.LimitedReader{R: stream}, readable: newPeeker(socket)}
 	c.reader = bufio.NewReaderSize(&c.limited, p.base.ReadBufferSize)
 	c.close = sync.OnceFunc(func() {
-		_ = socket.Close() // no request depends on the connection any more
+		_ = socket.Close() // the connection is being discarded
 		<-p.slots
 	})
 	return c
