@@ -18,21 +18,33 @@ import (
 // MaxBody is the size in bytes of the largest request body that a Transport sends itself.
 const MaxBody = 16 << 10
 
+// Switching between the transports closes all connections, so the streak of small requests that it
+// takes to switch back doubles each time, within these bounds.
+const minStreak, maxStreak = 256, 64 << 10
+
 // Transport is an http.RoundTripper that sends GET, HEAD and small PUT requests over its own
 // connections, unless they need a proxy. Of the hooks in an httptrace.ClientTrace, it calls only
 // WroteRequest and GotFirstResponseByte. It is safe for concurrent use.
+//
+// It cannot share connections with its base transport, and a server that limits connections would
+// stall one of the two while the other holds idle ones. Only one of them is therefore in use at a
+// time: after a request that needs the base transport, all requests go there until a long streak of
+// them has been small.
 type Transport struct {
 	base *http.Transport
 
-	mu    sync.Mutex
-	pools map[origin]*pool
+	mu       sync.Mutex
+	pools    map[origin]*pool
+	usesBase bool // small requests go to base as well
+	streak   int  // the number of small requests since the last other one
+	needed   int  // the streak at which usesBase ends
 }
 
 // origin identifies a server by two fields of a URL.
 type origin struct{ scheme, host string }
 
 // New returns a Transport that passes all other requests to base. It uses the dialers, the TLS
-// settings and the limits of base, so each of the two may open MaxConnsPerHost connections.
+// settings and the limits of base.
 //
 // In base, compression and HTTP/2 must be disabled, and these fields must be set: DialContext,
 // MaxConnsPerHost, MaxResponseHeaderBytes, ReadBufferSize, IdleConnTimeout and TLSHandshakeTimeout.
@@ -44,13 +56,16 @@ var requestBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // RoundTrip implements http.RoundTripper.
 func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
-	if !canPeek || t.base.DisableKeepAlives || !isSimple(req) || t.needsProxy(req) {
-		return t.base.RoundTrip(req)
-	}
 	buf := requestBuffers.Get().(*[]byte)
 	defer requestBuffers.Put(buf)
-	message, ok := appendHead((*buf)[:0], req)
-	if !ok {
+	var message []byte
+	small := canPeek && !t.base.DisableKeepAlives && isSimple(req) && !t.needsProxy(req)
+	if small {
+		message, small = appendHead((*buf)[:0], req)
+	}
+	p := t.choosePool(origin{req.URL.Scheme, req.URL.Host}, small)
+	if p == nil {
+		defer t.closeBaseIfUnused()
 		return t.base.RoundTrip(req)
 	}
 	message, err := appendBody(message, req)
@@ -58,7 +73,40 @@ func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	*buf = message
-	return t.send(req, message)
+	return p.send(req, message)
+}
+
+// choosePool returns the pool for a request, or nil if the request must use the base transport.
+func (t *Transport) choosePool(server origin, small bool) *pool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !small {
+		if !t.usesBase {
+			t.usesBase, t.needed = true, min(max(2*t.needed, minStreak), maxStreak)
+			t.drain()
+		}
+		t.streak = 0
+		return nil
+	}
+	if t.usesBase {
+		t.streak++
+		t.usesBase = t.streak < t.needed
+		return nil
+	}
+	p := t.pool(server)
+	p.resume()
+	return p
+}
+
+// closeBaseIfUnused makes the base transport close its connections once they are idle, if new
+// requests no longer go to it.
+func (t *Transport) closeBaseIfUnused() {
+	t.mu.Lock()
+	unused := !t.usesBase
+	t.mu.Unlock()
+	if unused {
+		t.base.CloseIdleConnections()
+	}
 }
 
 // needsProxy also returns true if choosing the proxy fails, so that net/http reports the error.
@@ -72,8 +120,8 @@ func (t *Transport) needsProxy(req *http.Request) bool {
 
 // send sends an encoded request. A server may close an idle connection just as it is reused, so send
 // tries another connection if the request is safe to repeat.
-func (t *Transport) send(req *http.Request, message []byte) (*http.Response, error) {
-	ctx, p := req.Context(), t.pool(origin{req.URL.Scheme, req.URL.Host})
+func (p *pool) send(req *http.Request, message []byte) (*http.Response, error) {
+	ctx := req.Context()
 	trace := httptrace.ContextClientTrace(ctx)
 	for ctx.Err() == nil {
 		c, err := p.get(ctx)
@@ -92,9 +140,8 @@ func (t *Transport) send(req *http.Request, message []byte) (*http.Response, err
 	return nil, context.Cause(ctx)
 }
 
+// pool returns the pool for a server, and creates it if necessary. The caller must hold t.mu.
 func (t *Transport) pool(server origin) *pool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	p := t.pools[server]
 	if p == nil {
 		p = &pool{base: t.base, server: server, slots: make(chan struct{}, t.base.MaxConnsPerHost)}
@@ -109,6 +156,11 @@ func (t *Transport) CloseIdleConnections() {
 	t.base.CloseIdleConnections()
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.drain()
+}
+
+// drain drains all pools. The caller must hold t.mu.
+func (t *Transport) drain() {
 	for _, p := range t.pools {
 		p.drain()
 	}

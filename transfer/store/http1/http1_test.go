@@ -27,6 +27,17 @@ type fixture struct {
 	*Transport
 	url   string
 	dials atomic.Int32
+	open  atomic.Int32 // the number of connections that have not been closed
+}
+
+type countedConn struct {
+	*net.TCPConn
+	closed func()
+}
+
+func (c countedConn) Close() error {
+	c.closed()
+	return c.TCPConn.Close()
 }
 
 // overBoth runs a test without and with TLS.
@@ -40,7 +51,12 @@ func overBoth(t *testing.T, test func(t *testing.T, serve func(http.HandlerFunc)
 				f.Transport = New(&http.Transport{
 					DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 						f.dials.Add(1)
-						return new(net.Dialer).DialContext(ctx, network, address)
+						c, err := new(net.Dialer).DialContext(ctx, network, address)
+						if err != nil {
+							return nil, err
+						}
+						f.open.Add(1)
+						return countedConn{c.(*net.TCPConn), sync.OnceFunc(func() { f.open.Add(-1) })}, nil
 					},
 					TLSClientConfig: server.Client().Transport.(*http.Transport).TLSClientConfig,
 					MaxConnsPerHost: 4, MaxResponseHeaderBytes: 8 << 10, ReadBufferSize: 1 << 10,
@@ -82,6 +98,8 @@ func (f *fixture) checkEcho(t *testing.T, method, content string) {
 
 func (f *fixture) ownPool() *pool {
 	scheme, host, _ := strings.Cut(f.url, "://")
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	return f.pool(origin{scheme, host})
 }
 
@@ -145,15 +163,15 @@ func TestConnectionIsReused(t *testing.T) {
 func TestOtherRequestsUseTheBaseTransport(t *testing.T) {
 	overBoth(t, func(t *testing.T, serve func(http.HandlerFunc) *fixture) {
 		f := serve(echo)
-		f.checkEcho(t, "PUT", strings.Repeat("x", MaxBody+1))
-		f.checkEcho(t, "POST", "x")
 		refused := errors.New("refused")
 		f.base.Proxy = func(*http.Request) (*url.URL, error) { return nil, refused }
 		if _, err := f.do(t.Context(), "GET", "/", ""); !errors.Is(err, refused) {
 			t.Errorf("GET error = %v, want that of the Proxy function", err)
 		}
+		f = serve(echo)
+		f.checkEcho(t, "POST", "x")
 		if len(f.pools) > 0 {
-			t.Errorf("the Transport has %d pools, want none", len(f.pools))
+			t.Errorf("the Transport has %d pools after a POST, want none", len(f.pools))
 		}
 	})
 }
@@ -339,4 +357,26 @@ func TestEncodingMatchesNetHTTP(t *testing.T) {
 	if compared < 200 {
 		t.Errorf("compared %d requests, want at least 200", compared)
 	}
+}
+
+// A server that limits its connections would not accept a new one while another is idle.
+func TestOnlyOnePoolKeepsIdleConnections(t *testing.T) {
+	overBoth(t, func(t *testing.T, serve func(http.HandlerFunc) *fixture) {
+		f := serve(echo)
+		for _, streak := range []int{minStreak, 2 * minStreak} {
+			f.checkEcho(t, "GET", "")
+			f.checkEcho(t, "PUT", strings.Repeat("x", MaxBody+1))
+			for range streak {
+				f.checkEcho(t, "GET", "")
+			}
+			if n := len(f.ownPool().slots); n != 0 {
+				t.Fatalf("the pool has %d connections %d requests after a large one, want 0", n, streak)
+			}
+			f.checkEcho(t, "GET", "")
+			if n := len(f.ownPool().slots); n != 1 {
+				t.Fatalf("the pool has %d connections after %d small requests, want 1", n, streak+1)
+			}
+			await(t, "the base transport to close its connection", func() bool { return f.open.Load() == 1 })
+		}
+	})
 }

@@ -86,7 +86,7 @@ func TestBrokenUploadsNeverEndInAnOrderlyWay(t *testing.T) {
 					t.Error("put succeeded")
 				}
 				if how == "stalls" { // on a busy machine the time is up before there is a connection: then none comes, or one that is kept for later
-					s.client.CloseIdleConnections()
+					s.client.Transport.CloseIdleConnections()
 					_ = l.Close()
 				}
 				if err := <-ended; how != "stalls" && errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
@@ -125,8 +125,8 @@ func TestUploadsOverTLSShareConnections(t *testing.T) {
 			t.Fatalf("request %d: error = %v, want nil", i, err)
 		}
 	}
-	if dials > 2 {
-		t.Errorf("20 requests in a row opened %d connections, want at most one for streams and one for small requests", dials)
+	if dials != 1 {
+		t.Errorf("%d connections for 20 requests in a row", dials)
 	}
 }
 
