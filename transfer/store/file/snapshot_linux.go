@@ -14,7 +14,7 @@ func (d *disk) Snapshot(key string, content []byte) (store.Object, bool) {
 	if len(content) > readAhead || d.role != store.RoleSource || d.options.links == linksFollow || d.single != nil {
 		return store.Object{}, false
 	}
-	dir, name, err := d.find("open", key)
+	dir, name, err := d.findCached(key)
 	if err != nil {
 		return store.Object{}, false
 	}
@@ -39,7 +39,25 @@ func (d *disk) Snapshot(key string, content []byte) (store.Object, bool) {
 	o, _, _ := describeFile(key, info)       // never fails for a regular file
 	o.Meta = &store.Metadata{}
 	o.Features |= store.FeatureXattrs.If(listsXattrs(fd))
-	return o, readUnchanged(fd, content, info.Sys().(*syscall.Stat_t))
+	if !readUnchanged(fd, content, info.Sys().(*syscall.Stat_t)) {
+		return store.Object{}, false
+	}
+	// Replacing a directory changes nothing in the files below it, so check the whole path too.
+	root := d.held()
+	return o, root != nil && leadsTo(root.file, key, info)
+}
+
+// findCached is like find, but does not check that a cached directory is still at its path.
+func (d *disk) findCached(key string) (folder, string, error) {
+	if err := d.checkKey("open", key, false); err != nil {
+		return folder{}, "", err
+	}
+	prefix, name := splitKey(key)
+	if kept, ok := d.recent.get(prefix); ok {
+		return kept.folder, name, nil
+	}
+	dir, err := d.openRecent(prefix)
+	return dir, name, err
 }
 
 // readUnchanged fills content from an open file, and reports whether before still describes that

@@ -104,3 +104,14 @@ func TestReadUnchangedDetectsChanges(t *testing.T) {
 		must(t, f.Close())
 	}
 }
+
+func TestSnapshotDeclinesAFileWhoseDirectoryWasReplaced(t *testing.T) {
+	dir := t.TempDir()
+	src := open(t, dir, store.RoleSource)
+	for _, content := range []string{"old", "new"} {
+		must(t, os.Mkdir(filepath.Join(dir, "d"), 0o755))
+		must(t, os.WriteFile(filepath.Join(dir, "d/f"), []byte(content), 0o644))
+		checkSnapshot(t, src, "d/f", 3) // the second call has the cached handle of the first directory
+		must(t, os.Rename(filepath.Join(dir, "d"), filepath.Join(dir, content)))
+	}
+}
