@@ -158,7 +158,7 @@ func (p *pipeline) flush(ctx context.Context, b *batch) error {
 		keys = append(keys, b.wrote[i].key)
 	}
 	if err := p.requests.Destination().Flush(ctx, keys); err != nil {
-		return fmt.Errorf("flush: %w", err)
+		return fmt.Errorf("destination: %w", err)
 	}
 	return nil
 }
