@@ -2,6 +2,7 @@ package http1
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -79,21 +80,28 @@ func (c *conn) isQuiet() bool {
 
 // exchange writes a request and reads the head of the response. It takes ownership of c. After an
 // error, repeatable is true if no response began and the request cannot have changed anything.
-func (c *conn) exchange(req *http.Request, message []byte, trace *httptrace.ClientTrace) (resp *http.Response, repeatable bool, err error) {
-	ctx := req.Context()
+func (c *conn) exchange(out *outgoing) (resp *http.Response, repeatable bool, err error) {
+	req, ctx := out.req, out.req.Context()
+	trace := httptrace.ContextClientTrace(ctx)
 	if ctx.Err() != nil {
 		c.pool.put(c)
 		return nil, false, context.Cause(ctx)
 	}
 	b := &body{conn: c, ctx: ctx, stop: context.AfterFunc(ctx, c.close)}
-	written, writeErr := c.stream.Write(message)
-	if trace != nil && trace.WroteRequest != nil {
-		trace.WroteRequest(httptrace.WroteRequestInfo{Err: writeErr})
+	if trace != nil && trace.GotConn != nil {
+		trace.GotConn(httptrace.GotConnInfo{Conn: c.stream, Reused: c.reused})
+	}
+	written, writeErr := c.stream.Write(out.message)
+	if out.bodyPending && writeErr == nil {
+		b.upload, out.bodyPending = startUpload(c, req, trace), false
+	} else {
+		traceWritten(trace, writeErr)
 	}
 
 	// Read even after a failed write, because the server may have sent its reason before closing.
 	c.limited.N = c.pool.base.MaxResponseHeaderBytes
 	if _, err := c.reader.Peek(1); err != nil {
+		err = cmp.Or(b.upload.failure(), err)
 		b.release(false)
 		if writeErr != nil && err == io.EOF {
 			err = writeErr
@@ -103,12 +111,19 @@ func (c *conn) exchange(req *http.Request, message []byte, trace *httptrace.Clie
 	if trace != nil && trace.GotFirstResponseByte != nil {
 		trace.GotFirstResponseByte()
 	}
-	resp, err = c.readHead(req)
+	resp, err = c.readHead(req, func() {
+		if trace != nil && trace.Got100Continue != nil {
+			trace.Got100Continue()
+		}
+		b.upload.answer(true)
+	})
 	if err != nil {
+		err = cmp.Or(b.upload.failure(), err)
 		b.release(false)
 		return nil, false, fmt.Errorf("read the response: %w", err)
 	}
 
+	b.upload.answer(resp.StatusCode < http.StatusMultipleChoices)
 	c.limited.N = math.MaxInt64
 	b.content, b.keepAlive = resp.Body, writeErr == nil && !resp.Close
 	if resp.Body == http.NoBody {
@@ -120,7 +135,8 @@ func (c *conn) exchange(req *http.Request, message []byte, trace *httptrace.Clie
 }
 
 // readHead reads the status and headers of the final response, and skips informational responses.
-func (c *conn) readHead(req *http.Request) (*http.Response, error) {
+// It calls onContinue for 100 Continue.
+func (c *conn) readHead(req *http.Request, onContinue func()) (*http.Response, error) {
 	for {
 		resp, err := http.ReadResponse(c.reader, req)
 		switch {
@@ -130,6 +146,8 @@ func (c *conn) readHead(req *http.Request) (*http.Response, error) {
 			return nil, err
 		case resp.StatusCode >= http.StatusOK:
 			return resp, nil
+		case resp.StatusCode == http.StatusContinue:
+			onContinue()
 		case resp.StatusCode < http.StatusContinue, resp.StatusCode == http.StatusSwitchingProtocols:
 			return nil, fmt.Errorf("unexpected HTTP status %d", resp.StatusCode)
 		}
@@ -142,6 +160,7 @@ type body struct {
 	conn      *conn
 	ctx       context.Context
 	stop      func() bool // stops watching ctx; returns false if ctx has closed the connection
+	upload    *upload     // nil if the request took one write
 	content   io.Reader
 	keepAlive bool  // the connection may carry another request after this response
 	err       error // the error that ended reading
@@ -179,6 +198,8 @@ func (b *body) release(reuse bool) {
 	if b.released.Swap(true) {
 		return
 	}
+	b.upload.answer(false)
+	reuse = reuse && b.upload.completed()
 	open := b.stop()
 	if open && reuse {
 		b.conn.pool.put(b.conn)

@@ -1,9 +1,9 @@
-// Package http1 sends small HTTP/1.1 requests from the caller's goroutine.
+// Package http1 sends HTTP/1.1 requests from the caller's goroutine.
 //
 // An http.Transport passes every request to a goroutine that writes it, and receives the response
 // from another that reads it. That lets a server respond in the middle of a long upload, but takes
-// much of the CPU time for a small object. A request that fits in one write needs neither goroutine.
-// Responses are still parsed by net/http, and all other requests still go to an http.Transport.
+// much of the CPU time for a small object. A request that fits in one write needs neither goroutine,
+// and a larger one needs only the writer. Responses are still parsed by net/http.
 //
 // This package is not a supported API; only api/client is.
 package http1
@@ -11,40 +11,30 @@ package http1
 import (
 	"context"
 	"net/http"
-	"net/http/httptrace"
 	"sync"
 )
 
-// MaxBody is the size in bytes of the largest request body that a Transport sends itself.
+// MaxBody is the size in bytes of the largest request body that is sent in one write with its head.
 const MaxBody = 16 << 10
 
-// Switching between the transports closes all connections, so the streak of small requests that it
-// takes to switch back doubles each time, within these bounds.
-const minStreak, maxStreak = 256, 64 << 10
-
-// Transport is an http.RoundTripper that sends GET, HEAD and small PUT requests over its own
-// connections, unless they need a proxy. Of the hooks in an httptrace.ClientTrace, it calls only
-// WroteRequest and GotFirstResponseByte. It is safe for concurrent use.
+// Transport is an http.RoundTripper with its own connections. It leaves a request to its base
+// transport only if the request needs a proxy, has a body of unknown length or may be invalid.
+// Requests of all sizes share one pool, because a server that limits connections would stall one
+// pool while another held idle ones.
 //
-// It cannot share connections with its base transport, and a server that limits connections would
-// stall one of the two while the other holds idle ones. Only one of them is therefore in use at a
-// time: after a request that needs the base transport, all requests go there until a long streak of
-// them has been small.
+// Of the hooks in an httptrace.ClientTrace, it calls only GotConn, WroteRequest, Got100Continue and
+// GotFirstResponseByte. It is safe for concurrent use.
 type Transport struct {
 	base *http.Transport
 
-	mu       sync.Mutex
-	pools    map[origin]*pool
-	usesBase bool // small requests go to base as well
-	streak   int  // the number of small requests since the last other one
-	needed   int  // the streak at which usesBase ends
+	mu    sync.Mutex
+	pools map[origin]*pool
 }
 
 // origin identifies a server by two fields of a URL.
 type origin struct{ scheme, host string }
 
-// New returns a Transport that passes all other requests to base. It uses the dialers, the TLS
-// settings and the limits of base.
+// New returns a Transport that uses the dialers, the TLS settings and the limits of base.
 //
 // In base, compression and HTTP/2 must be disabled, and these fields must be set: DialContext,
 // MaxConnsPerHost, MaxResponseHeaderBytes, ReadBufferSize, IdleConnTimeout and TLSHandshakeTimeout.
@@ -58,55 +48,34 @@ var requestBuffers = sync.Pool{New: func() any { return new([]byte) }}
 func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	buf := requestBuffers.Get().(*[]byte)
 	defer requestBuffers.Put(buf)
-	var message []byte
-	small := canPeek && !t.base.DisableKeepAlives && isSimple(req) && !t.needsProxy(req)
-	if small {
-		message, small = appendHead((*buf)[:0], req)
-	}
-	p := t.choosePool(origin{req.URL.Scheme, req.URL.Host}, small)
-	if p == nil {
-		defer t.closeBaseIfUnused()
+	if !canPeek || t.base.DisableKeepAlives || !isSupported(req) || t.needsProxy(req) {
 		return t.base.RoundTrip(req)
 	}
-	message, err := appendBody(message, req)
-	if err != nil {
-		return nil, err
+	message, ok := appendHead((*buf)[:0], req)
+	if !ok {
+		return t.base.RoundTrip(req)
 	}
-	*buf = message
-	return p.send(req, message)
-}
-
-// choosePool returns the pool for a request, or nil if the request must use the base transport.
-func (t *Transport) choosePool(server origin, small bool) *pool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if !small {
-		if !t.usesBase {
-			t.usesBase, t.needed = true, min(max(2*t.needed, minStreak), maxStreak)
-			t.drain()
+	out := outgoing{req: req, message: message, bodyPending: !fitsOneWrite(req)}
+	if !out.bodyPending {
+		var err error
+		if out.message, err = appendBody(message, req); err != nil {
+			return nil, err
 		}
-		t.streak = 0
-		return nil
 	}
-	if t.usesBase {
-		t.streak++
-		t.usesBase = t.streak < t.needed
-		return nil
+	*buf = out.message
+	resp, err := t.pool(origin{req.URL.Scheme, req.URL.Host}).send(&out)
+	if out.bodyPending {
+		_ = req.Body.Close() // the body was never read
 	}
-	p := t.pool(server)
-	p.resume()
-	return p
+	return resp, err
 }
 
-// closeBaseIfUnused makes the base transport close its connections once they are idle, if new
-// requests no longer go to it.
-func (t *Transport) closeBaseIfUnused() {
-	t.mu.Lock()
-	unused := !t.usesBase
-	t.mu.Unlock()
-	if unused {
-		t.base.CloseIdleConnections()
-	}
+// outgoing is an encoded request.
+type outgoing struct {
+	req     *http.Request
+	message []byte // the head, and the body if it fits in the same write
+	// bodyPending is true while req has a body that is neither in message nor owned by an upload.
+	bodyPending bool
 }
 
 // needsProxy also returns true if choosing the proxy fails, so that net/http reports the error.
@@ -120,16 +89,15 @@ func (t *Transport) needsProxy(req *http.Request) bool {
 
 // send sends an encoded request. A server may close an idle connection just as it is reused, so send
 // tries another connection if the request is safe to repeat.
-func (p *pool) send(req *http.Request, message []byte) (*http.Response, error) {
-	ctx := req.Context()
-	trace := httptrace.ContextClientTrace(ctx)
+func (p *pool) send(out *outgoing) (*http.Response, error) {
+	ctx := out.req.Context()
 	for ctx.Err() == nil {
 		c, err := p.get(ctx)
 		if err != nil {
 			return nil, err
 		}
 		reused := c.reused
-		resp, repeatable, err := c.exchange(req, message, trace)
+		resp, repeatable, err := c.exchange(out)
 		if err == nil {
 			return resp, nil
 		}
@@ -140,8 +108,10 @@ func (p *pool) send(req *http.Request, message []byte) (*http.Response, error) {
 	return nil, context.Cause(ctx)
 }
 
-// pool returns the pool for a server, and creates it if necessary. The caller must hold t.mu.
+// pool returns the pool for a server, and creates it if necessary.
 func (t *Transport) pool(server origin) *pool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	p := t.pools[server]
 	if p == nil {
 		p = &pool{base: t.base, server: server, slots: make(chan struct{}, t.base.MaxConnsPerHost)}
@@ -156,11 +126,6 @@ func (t *Transport) CloseIdleConnections() {
 	t.base.CloseIdleConnections()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.drain()
-}
-
-// drain drains all pools. The caller must hold t.mu.
-func (t *Transport) drain() {
 	for _, p := range t.pools {
 		p.drain()
 	}

@@ -27,17 +27,6 @@ type fixture struct {
 	*Transport
 	url   string
 	dials atomic.Int32
-	open  atomic.Int32 // the number of connections that have not been closed
-}
-
-type countedConn struct {
-	*net.TCPConn
-	closed func()
-}
-
-func (c countedConn) Close() error {
-	c.closed()
-	return c.TCPConn.Close()
 }
 
 // overBoth runs a test without and with TLS.
@@ -51,12 +40,7 @@ func overBoth(t *testing.T, test func(t *testing.T, serve func(http.HandlerFunc)
 				f.Transport = New(&http.Transport{
 					DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 						f.dials.Add(1)
-						c, err := new(net.Dialer).DialContext(ctx, network, address)
-						if err != nil {
-							return nil, err
-						}
-						f.open.Add(1)
-						return countedConn{c.(*net.TCPConn), sync.OnceFunc(func() { f.open.Add(-1) })}, nil
+						return new(net.Dialer).DialContext(ctx, network, address)
 					},
 					TLSClientConfig: server.Client().Transport.(*http.Transport).TLSClientConfig,
 					MaxConnsPerHost: 4, MaxResponseHeaderBytes: 8 << 10, ReadBufferSize: 1 << 10,
@@ -79,7 +63,12 @@ func newRequest(ctx context.Context, method, target, content string) *http.Reque
 }
 
 func (f *fixture) do(ctx context.Context, method, path, content string) (string, error) {
-	resp, err := f.RoundTrip(newRequest(ctx, method, f.url+path, content))
+	return f.send(newRequest(ctx, method, f.url+path, content))
+}
+
+// send returns the body of the response to req.
+func (f *fixture) send(req *http.Request) (string, error) {
+	resp, err := f.RoundTrip(req)
 	if err != nil {
 		return "", err
 	}
@@ -98,8 +87,6 @@ func (f *fixture) checkEcho(t *testing.T, method, content string) {
 
 func (f *fixture) ownPool() *pool {
 	scheme, host, _ := strings.Cut(f.url, "://")
-	f.mu.Lock()
-	defer f.mu.Unlock()
 	return f.pool(origin{scheme, host})
 }
 
@@ -137,10 +124,13 @@ func await(t *testing.T, what string, done func() bool) {
 
 const statusOK = "HTTP/1.1 200 OK\r\n"
 
+// A server that limits its connections would not accept a second one while the first is idle.
 func TestConnectionIsReused(t *testing.T) {
 	overBoth(t, func(t *testing.T, serve func(http.HandlerFunc) *fixture) {
 		f := serve(echo)
-		for _, size := range []int{0, 1, 5000, MaxBody} {
+		for _, size := range []int{0, 1, 5000, MaxBody, MaxBody + 1, 1 << 20} {
+			f.checkEcho(t, "POST", strings.Repeat("x", size))
+			f.checkEcho(t, "DELETE", "")
 			f.checkEcho(t, "PUT", strings.Repeat("x", size))
 			f.checkEcho(t, "GET", "")
 			if got, err := f.do(t.Context(), "HEAD", "/", ""); got != "" || err != nil {
@@ -169,9 +159,10 @@ func TestOtherRequestsUseTheBaseTransport(t *testing.T) {
 			t.Errorf("GET error = %v, want that of the Proxy function", err)
 		}
 		f = serve(echo)
-		f.checkEcho(t, "POST", "x")
-		if len(f.pools) > 0 {
-			t.Errorf("the Transport has %d pools after a POST, want none", len(f.pools))
+		req := newRequest(t.Context(), "PUT", f.url, "content")
+		req.ContentLength = -1
+		if got, err := f.send(req); got != "/content" || err != nil || len(f.pools) > 0 {
+			t.Errorf("chunked PUT = %q, %v with %d pools, want its echo and no pool", got, err, len(f.pools))
 		}
 	})
 }
@@ -288,7 +279,7 @@ func TestConcurrentRequestsGetTheirOwnResponses(t *testing.T) {
 			clients.Go(func() {
 				random := rand.New(rand.NewPCG(seed, client))
 				for i := range 40 {
-					content := strings.Repeat(fmt.Sprint(client, i), random.IntN(2000))
+					content := strings.Repeat(fmt.Sprint(client, i), random.IntN(10_000))
 					if random.IntN(5) > 0 {
 						f.checkEcho(t, "PUT", content)
 						continue
@@ -337,13 +328,14 @@ func TestEncodingMatchesNetHTTP(t *testing.T) {
 	}
 	compared := 0
 	for range 5000 {
-		req := newRequest(t.Context(), pick("GET", "HEAD", "PUT"), "http://"+pick("localhost", "[::1]:9", "[::1%25lo]", "é.localhost"), pick("", text()))
+		req := newRequest(t.Context(), pick("GET", "HEAD", "PUT", "POST", "DELETE"), "http://"+pick("localhost", "[::1]:9", "[::1%25lo]", "é.localhost"), pick("", text()))
 		req.URL.Path, req.URL.RawQuery = "/"+text(), pick("", text())
+		req.Host = pick(req.Host, "", "other.localhost")
 		for range random.IntN(3) {
 			req.Header.Add(pick("X-Meta", "X-Meta", "X-"+text(), "Content-Length", "Host", "User-Agent"), text())
 		}
 		got, ok := appendHead(nil, req)
-		if !ok || !isSimple(req) {
+		if !ok || !isSupported(req) {
 			continue
 		}
 		got, err := appendBody(got, req)
@@ -357,26 +349,4 @@ func TestEncodingMatchesNetHTTP(t *testing.T) {
 	if compared < 200 {
 		t.Errorf("compared %d requests, want at least 200", compared)
 	}
-}
-
-// A server that limits its connections would not accept a new one while another is idle.
-func TestOnlyOnePoolKeepsIdleConnections(t *testing.T) {
-	overBoth(t, func(t *testing.T, serve func(http.HandlerFunc) *fixture) {
-		f := serve(echo)
-		for _, streak := range []int{minStreak, 2 * minStreak} {
-			f.checkEcho(t, "GET", "")
-			f.checkEcho(t, "PUT", strings.Repeat("x", MaxBody+1))
-			for range streak {
-				f.checkEcho(t, "GET", "")
-			}
-			if n := len(f.ownPool().slots); n != 0 {
-				t.Fatalf("the pool has %d connections %d requests after a large one, want 0", n, streak)
-			}
-			f.checkEcho(t, "GET", "")
-			if n := len(f.ownPool().slots); n != 1 {
-				t.Fatalf("the pool has %d connections after %d small requests, want 1", n, streak+1)
-			}
-			await(t, "the base transport to close its connection", func() bool { return f.open.Load() == 1 })
-		}
-	})
 }

@@ -49,6 +49,7 @@ func (p *pool) get(ctx context.Context) (*conn, error) {
 // connection that becomes free sooner, because a busy server may be slow to accept more.
 func (p *pool) take(ctx context.Context) (*conn, error) {
 	p.mu.Lock()
+	p.draining = false
 	if last := len(p.idle) - 1; last >= 0 {
 		c := p.idle[last]
 		p.idle = slices.Delete(p.idle, last, last+1)
@@ -176,14 +177,7 @@ func (p *pool) expire() {
 	}
 }
 
-// resume makes the pool keep idle connections again.
-func (p *pool) resume() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.draining = false
-}
-
-// drain closes the idle connections, and those that become idle before resume is called.
+// drain closes the idle connections, and those that become idle before the next request.
 func (p *pool) drain() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -1,7 +1,7 @@
 package http1
 
 import (
-	"fmt"
+	"cmp"
 	"io"
 	"net/http"
 	"net/textproto"
@@ -10,41 +10,57 @@ import (
 	"strings"
 )
 
-// isSimple reports whether the method, URL and body of req need no special treatment.
-func isSimple(req *http.Request) bool {
+// isSupported reports whether the method, URL and body of req need no special treatment.
+func isSupported(req *http.Request) bool {
+	const inHost = "-._:[]"
 	u := req.URL
-	if u.Scheme != "http" && u.Scheme != "https" || u.Opaque != "" || req.Host != u.Host || !isWord(u.Host, "-._:[]") {
+	if u.Scheme != "http" && u.Scheme != "https" || u.Opaque != "" || !isWord(u.Host, inHost) || !isWord(hostOf(req), inHost) {
 		return false
 	}
 	if req.Close || len(req.Trailer)+len(req.TransferEncoding) > 0 {
 		return false
 	}
 	if req.Body == nil || req.Body == http.NoBody {
-		return req.ContentLength == 0 && (isRead(req) || req.Method == http.MethodPut)
+		return req.ContentLength == 0 && (isRead(req) || takesBody(req) || req.Method == http.MethodDelete)
 	}
+	return takesBody(req) && req.ContentLength > 0
+}
+
+// fitsOneWrite reports whether a supported request can be written without waiting for anything.
+func fitsOneWrite(req *http.Request) bool {
 	inMemory := req.GetBody != nil
-	return req.Method == http.MethodPut && inMemory && req.ContentLength > 0 && req.ContentLength <= MaxBody
+	return req.ContentLength == 0 || inMemory && req.ContentLength <= MaxBody && !expectsContinue(req)
+}
+
+func expectsContinue(req *http.Request) bool {
+	return strings.EqualFold(req.Header.Get("Expect"), "100-continue")
+}
+
+func hostOf(req *http.Request) string { return cmp.Or(req.Host, req.URL.Host) }
+
+func takesBody(req *http.Request) bool {
+	return req.Method == http.MethodPut || req.Method == http.MethodPost
 }
 
 func isRead(req *http.Request) bool {
 	return req.Method == http.MethodGet || req.Method == http.MethodHead
 }
 
-// appendHead appends the request line and the headers of a simple request. It returns false if
+// appendHead appends the request line and the headers of a supported request. It returns false if
 // net/http might reject, rewrite or act on any of them.
 func appendHead(b []byte, req *http.Request) ([]byte, bool) {
 	target, agent := req.URL.RequestURI(), req.Header["User-Agent"]
-	if hasControl(target) || strings.Contains(target, " ") || len(agent) != 1 || agent[0] == "" {
+	if hasControl(target) || strings.ContainsAny(target, " \t") || len(agent) != 1 || agent[0] == "" {
 		return nil, false
 	}
 	b = append(append(b, req.Method...), ' ')
 	b = append(append(b, target...), " HTTP/1.1\r\n"...)
-	b = appendField(b, "Host", req.Host)
-	if req.Method == http.MethodPut {
+	b = appendField(b, "Host", hostOf(req))
+	if takesBody(req) {
 		b = appendField(b, "Content-Length", strconv.FormatInt(req.ContentLength, 10))
 	}
 	for name, values := range req.Header {
-		if isReserved(name) || !isWord(name, "-._") || slices.ContainsFunc(values, hasControl) {
+		if isReserved(name) || !isWord(name, "-._!#$%&'*+^`|~") || slices.ContainsFunc(values, hasControl) {
 			return nil, false
 		}
 		for _, value := range values {
@@ -59,7 +75,7 @@ func appendField(b []byte, name, value string) []byte {
 	return append(append(b, value...), "\r\n"...)
 }
 
-// appendBody appends the body of a simple request, and closes it.
+// appendBody appends the body of a request that fits in one write, and closes it.
 func appendBody(b []byte, req *http.Request) ([]byte, error) {
 	if req.ContentLength == 0 {
 		return b, nil
@@ -72,7 +88,7 @@ func appendBody(b []byte, req *http.Request) ([]byte, error) {
 		return nil, err
 	}
 	if n != size {
-		return nil, fmt.Errorf("the request body does not have its declared length of %d bytes", size)
+		return nil, lengthError(req.ContentLength)
 	}
 	return b[:len(b)+size], nil
 }
@@ -80,7 +96,7 @@ func appendBody(b []byte, req *http.Request) ([]byte, error) {
 // isReserved reports whether a header controls the connection or the framing of the message.
 func isReserved(name string) bool {
 	switch name {
-	case "Host", "Content-Length", "Transfer-Encoding", "Trailer", "Connection", "Upgrade", "Expect":
+	case "Host", "Content-Length", "Transfer-Encoding", "Trailer", "Connection", "Upgrade":
 		return true
 	}
 	return false
@@ -97,10 +113,10 @@ func isWord(s, punctuation string) bool {
 	return s != ""
 }
 
-// hasControl reports whether s has an ASCII control character.
+// hasControl reports whether s has an ASCII control character other than a tab.
 func hasControl(s string) bool {
 	for _, c := range []byte(s) {
-		if c < ' ' || c == 0x7f {
+		if c < ' ' && c != '\t' || c == 0x7f {
 			return true
 		}
 	}

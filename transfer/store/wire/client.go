@@ -84,7 +84,7 @@ type Client struct {
 
 	Diagnostics store.Diagnostics
 
-	small *http1.Transport // see UseHTTP1; nil if all requests go to Transport
+	direct *http1.Transport // see SendDirectly; nil if all requests go to Transport
 
 	connection *store.Connection // the settings that Transport obeys; nil if there are none
 
@@ -100,14 +100,14 @@ func NewClient(t *http.Transport) *Client {
 	return &Client{Transport: t, Idle: idleTimeout, Slow: slowTimeout}
 }
 
-// UseHTTP1 makes the client send small requests with package http1, which takes less CPU time. It must
+// SendDirectly makes the client send requests with package http1, which takes less CPU time. It must
 // be called before the first request, and the client's transport must come from NewTransport.
-func (c *Client) UseHTTP1() { c.small = http1.New(c.Transport) }
+func (c *Client) SendDirectly() { c.direct = http1.New(c.Transport) }
 
 // CloseIdleConnections closes all of the client's idle connections.
 func (c *Client) CloseIdleConnections() {
-	if c.small != nil {
-		c.small.CloseIdleConnections()
+	if c.direct != nil {
+		c.direct.CloseIdleConnections()
 		return
 	}
 	c.Transport.CloseIdleConnections()

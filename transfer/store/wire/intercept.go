@@ -22,8 +22,8 @@ func WithInterceptor(ctx context.Context, i Interceptor) context.Context {
 func (c *Client) roundTrip(req *http.Request) (*http.Response, error) {
 	ctx := req.Context()
 	intercept, ok := ctx.Value(interceptorKey{}).(Interceptor)
-	if !ok && c.small != nil { // an Interceptor may need the hooks that only net/http calls
-		return c.Diagnostics.Traced(c.small).RoundTrip(req)
+	if !ok && c.direct != nil { // an Interceptor may need the hooks that only net/http calls
+		return c.Diagnostics.Traced(c.direct).RoundTrip(req)
 	}
 	next := c.Diagnostics.Traced(c.Transport)
 	if !ok || ctx.Value(credentialsKey{}) != nil {
