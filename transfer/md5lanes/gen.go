@@ -24,6 +24,7 @@ func main() {
 	constants()
 	scalar(1)
 	scalar(2)
+	avx2x4()
 	avx2(1)
 	avx2(2)
 	avx512("X", 4)
@@ -201,6 +202,57 @@ func scalarStep(step int, state []string, data, t string) {
 	emit("ADDL %s, %s", b, a)
 }
 
+// avx2x4 emits a kernel for four lanes. It is limited by the latency of a step, so it keeps its state
+// in registers and transposes each quarter of a block just before the steps that need it.
+func avx2x4() {
+	begin("avx2x4", 16*16+16, "DI", "CX")
+	emit("LEAQ 15(SP), BX")
+	emit("ANDQ $-16, BX")
+	emit("XORQ DX, DX")
+	data := []string{"R8", "R9", "R10", "R11"}
+	before, state := []string{"X8", "X9", "X10", "X11"}, []string{"X12", "X13", "X14", "X15"}
+	for i := range 4 {
+		emit("MOVQ %d(DI), %s", dataAt+8*i, data[i])
+		emit("VMOVDQU %d(DI), %s", rowSize*i, state[i])
+	}
+	out.WriteString("loop:\n")
+	for i := range 4 {
+		emit("PREFETCHT1 %d(%s)(DX*1)", prefetch, data[i])
+		emit("VMOVDQA %s, %s", state[i], before[i])
+	}
+	for step := range 64 {
+		if step < 16 && step%4 == 0 {
+			transposeQuarter(data, step)
+		}
+		emit("VPBROADCASTD addends<>+%d(SB), X6", 4*step)
+		avx2ShortStep(step, state, fmt.Sprintf("%d(BX)", 16*word(step)), "X6", "X7")
+	}
+	for i, x := range state {
+		emit("VPADDD %s, %s, %s", before[i], x, x)
+	}
+	emit("ADDQ $64, DX")
+	emit("DECQ CX")
+	emit("JNZ loop")
+	for i, x := range state {
+		emit("VMOVDQU %s, %d(DI)", x, rowSize*i)
+	}
+	emit("RET")
+}
+
+// transposeQuarter stores four consecutive words of four lanes relative to BX. It uses X0 to X5.
+func transposeQuarter(data []string, firstWord int) {
+	r := newRegisters("X", 6)
+	rows := make([]string, 4)
+	for i := range rows {
+		rows[i] = r.take()
+		emit("VMOVDQU %d(%s)(DX*1), %s", 4*firstWord, data[i], rows[i])
+	}
+	r.quads(rows)
+	for i, x := range rows {
+		emit("VMOVDQU %s, %d(BX)", x, 16*(firstWord+i))
+	}
+}
+
 // avx2 emits a kernel that interleaves one or two sets of eight lanes. The words of each set's
 // block are kept on the stack.
 func avx2(sets int) {
@@ -210,6 +262,10 @@ func avx2(sets int) {
 	emit("ANDQ $-32, BX")
 	emit("XORQ DX, DX")
 	states := [][]string{{"Y0", "Y1", "Y2", "Y3"}, {"Y4", "Y5", "Y6", "Y7"}}[:sets]
+	emitStep := avx2Step
+	if sets == 1 { // a single set is limited by latency, and two by the number of instructions
+		emitStep = avx2ShortStep
+	}
 	out.WriteString("loop:\n")
 	for set := range sets {
 		avx2Transpose(8*set, setSize*set)
@@ -222,7 +278,7 @@ func avx2(sets int) {
 	for step := range 64 {
 		emit("VPBROADCASTD addends<>+%d(SB), Y8", 4*step)
 		for set, state := range states {
-			avx2Step(step, state, fmt.Sprintf("%d(BX)", setSize*set+32*word(step)), "Y8", "Y9")
+			emitStep(step, state, fmt.Sprintf("%d(BX)", setSize*set+32*word(step)), "Y8", "Y9")
 		}
 	}
 	for set, state := range states {
@@ -260,8 +316,9 @@ func avx2Transpose(firstLane, offset int) {
 	}
 }
 
-// avx2Step uses the same formulas as scalarStep.
-func avx2Step(step int, state []string, word, constant, t string) {
+// avx2Terms leaves the two terms of a step's sum in a and t, and returns the instruction that
+// combines them. It uses the same formulas as scalarStep.
+func avx2Terms(step int, state []string, word, constant, t string) string {
 	a, b, c, d := rename(state, step)
 	emit("VPADDD %s, %s, %s", word, a, a)
 	emit("VPADDD %s, %s, %s", constant, a, a)
@@ -283,6 +340,29 @@ func avx2Step(step int, state []string, word, constant, t string) {
 		emit("VPXOR %s, %s, %s", c, t, t)
 		combine = "VPSUBD"
 	}
+	return combine
+}
+
+// avx2ShortStep has two more instructions than avx2Step, but one fewer between b and the result. A
+// left shift distributes over a sum, so that half of the rotation need not wait for the sum. The
+// register constant is overwritten.
+func avx2ShortStep(step int, state []string, word, constant, t string) {
+	a, b, _, _ := rename(state, step)
+	combine := avx2Terms(step, state, word, constant, t)
+	s, left := rotations[step/16][step%4], constant
+	emit("VPSLLD $%d, %s, %s", s, a, left)
+	emit("VPADDD %s, %s, %s", b, left, left)
+	emit("%s %s, %s, %s", combine, t, a, a)
+	emit("VPSLLD $%d, %s, %s", s, t, t)
+	emit("VPSRLD $%d, %s, %s", 32-s, a, a)
+	emit("%s %s, %s, %s", combine, t, left, left)
+	emit("VPADDD %s, %s, %s", left, a, a)
+}
+
+// avx2Step emits a step with the fewest instructions.
+func avx2Step(step int, state []string, word, constant, t string) {
+	a, b, _, _ := rename(state, step)
+	combine := avx2Terms(step, state, word, constant, t)
 	s := rotations[step/16][step%4]
 	emit("%s %s, %s, %s", combine, t, a, a)
 	emit("VPSLLD $%d, %s, %s", s, a, t)
