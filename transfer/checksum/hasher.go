@@ -14,8 +14,6 @@ import (
 	"hash/crc32"
 	"hash/crc64"
 
-	"github.com/minio/crc64nvme"
-
 	"github.com/bucketbrigade/brigade/transfer/md5lanes"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -91,7 +89,7 @@ func (h *Hasher) Add(p []byte) {
 		h.sha1.Write(p)
 	}
 	if h.set.CRC64NVME {
-		h.crc64 = crc64nvme.Update(h.crc64, p)
+		h.crc64 = updateCRC64(h.crc64, p)
 	}
 	if h.set.CRC32C {
 		h.crc32c = crc32.Update(h.crc32c, castagnoli, p)
@@ -174,7 +172,7 @@ func Sum(w Set, p []byte) store.Checksums {
 		s.SHA1 = string(sum[:])
 	}
 	if w.CRC64NVME {
-		s.CRC64NVME = crc64Text(crc64nvme.Checksum(p))
+		s.CRC64NVME = crc64Text(updateCRC64(0, p))
 	}
 	if w.CRC32C {
 		s.CRC32C = crc32Text(crc32.Checksum(p, castagnoli))
