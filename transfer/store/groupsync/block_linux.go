@@ -19,7 +19,7 @@ func entersyscallblock()
 func exitsyscall()
 
 // callBlocking makes a system call that takes only a descriptor, and that is expected to block.
-func callBlocking(name string, trap uintptr, f *os.File) error {
+func callBlocking(name string, trap uintptr, f File) error {
 	defer runtime.KeepAlive(f)
 	for {
 		errno := rawBlocking(trap, f.Fd())

@@ -14,7 +14,6 @@ package groupsync
 
 import (
 	"io/fs"
-	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -42,6 +41,9 @@ const (
 	// A flush is slow if it takes longer than slowBase, plus slowPerFile for each file, plus
 	// slowSyncs times the duration of one fsync on the same file system.
 	slowBase, slowPerFile, slowSyncs = 20 * time.Millisecond, 200 * time.Microsecond, 4
+	// If the machine has less than minForeign unwritten bytes besides the batch, a delay is probably
+	// the disk's, and individual syncs would take longer still. Each file then gets quietPerFile.
+	minForeign, quietPerFile = 16 << 20, 10 * time.Millisecond
 	// After a slow flush that follows another one, batching is suspended for slowPenalty times its
 	// duration, so that slow flushes take up a small share of a job's time. A single slow flush is
 	// more likely a delay of the disk, during which individual syncs would be slower still.
@@ -53,6 +55,12 @@ const (
 	unsupportedPause = time.Minute
 )
 
+// File is an open file or directory, such as an *os.File.
+type File interface {
+	Fd() uintptr
+	Sync() error
+}
+
 // system provides the operating system's calls. Tests replace it.
 type system interface {
 	// device returns the ID of the file system that holds a file. ok is false if this system
@@ -60,15 +68,15 @@ type system interface {
 	device(info fs.FileInfo) (id uint64, ok bool)
 	// examine reports whether syncAll is reliable on the file system that holds f, and whether
 	// that file system has at least roomyBytes and roomyInodes free.
-	examine(f *os.File) (supported, roomy bool)
+	examine(f File) (supported, roomy bool)
 	// unwritten returns the number of bytes that the machine has yet to write to its disks.
 	unwritten() (int64, error)
 	// syncOne makes f durable.
-	syncOne(f *os.File) error
+	syncOne(f File) error
 	// syncAll makes everything on the file system that holds f durable.
-	syncAll(f *os.File) error
+	syncAll(f File) error
 	// writeError returns the error, if any, that occurred while f was written to the disk.
-	writeError(f *os.File) error
+	writeError(f File) error
 	// linger waits until full is closed or maxLinger has passed, and reports whether it was closed.
 	linger(full <-chan struct{}) bool
 	now() time.Time
@@ -123,7 +131,7 @@ func New() *Syncer { return &Syncer{sys: host{}, volumes: map[uint64]*volume{}} 
 //
 // The function joined, if not nil, invites the caller to write more files while f waits. It is called
 // once f is part of a batch, unless the file system is nearly full.
-func (s *Syncer) Sync(f *os.File, info fs.FileInfo, joined func()) error {
+func (s *Syncer) Sync(f File, info fs.FileInfo, joined func()) error {
 	v, b, leads := s.join(info)
 	if b != nil && joined != nil && v.roomy.Load() {
 		joined()
@@ -215,7 +223,7 @@ func (s *Syncer) release(v *volume) {
 // lead waits for the previous flush to end, closes the batch to new files, and flushes it or
 // releases its files to be synced individually. The result synced is true if lead has synced the
 // leader's file f individually, in which case err is the result of that.
-func (s *Syncer) lead(v *volume, b *batch, f *os.File) (synced bool, err error) {
+func (s *Syncer) lead(v *volume, b *batch, f File) (synced bool, err error) {
 	v.flushing.Lock()
 	defer s.release(v)
 	// Let the writers that are ready join. An fsync can occupy its processor until it ends, so on a
@@ -235,8 +243,6 @@ func (s *Syncer) lead(v *volume, b *batch, f *os.File) (synced bool, err error) 
 		err = s.sys.syncOne(f)
 		v.oneSync = s.sys.now().Sub(began)
 		return true, err
-	case s.tooDirty(b):
-		s.suspend(v, dirtyPause)
 	default:
 		s.flush(v, b, f)
 	}
@@ -244,18 +250,23 @@ func (s *Syncer) lead(v *volume, b *batch, f *os.File) (synced bool, err error) 
 	return false, nil
 }
 
-// tooDirty reports whether a flush might have to write much more than the batch.
-func (s *Syncer) tooDirty(b *batch) bool {
+// flush flushes the file system, unless that might write much more than the batch. It suspends
+// batching in that case, and if flushes keep being slow.
+func (s *Syncer) flush(v *volume, b *batch, f File) {
 	unwritten, err := s.sys.unwritten()
-	return err != nil || unwritten-b.bytes > maxForeign
-}
-
-// flush flushes the file system, and suspends batching if that keeps being slow.
-func (s *Syncer) flush(v *volume, b *batch, f *os.File) {
+	foreign := unwritten - b.bytes
+	if err != nil || foreign > maxForeign {
+		s.suspend(v, dirtyPause)
+		return
+	}
+	perFile := slowPerFile
+	if foreign < minForeign {
+		perFile = quietPerFile
+	}
 	began := s.sys.now()
 	b.flushed, b.err = true, s.sys.syncAll(f)
 	took := s.sys.now().Sub(began)
-	slow := took > slowBase+time.Duration(b.files)*slowPerFile+slowSyncs*v.oneSync
+	slow := took > slowBase+time.Duration(b.files)*perFile+slowSyncs*v.oneSync
 	if slow && v.wasSlow {
 		s.suspend(v, slowPenalty*took)
 	}
@@ -271,7 +282,7 @@ func (s *Syncer) suspend(v *volume, d time.Duration) {
 // host implements system with the calls of the operating system.
 type host struct{}
 
-func (host) syncOne(f *os.File) error { return f.Sync() }
+func (host) syncOne(f File) error { return f.Sync() }
 
 func (host) linger(full <-chan struct{}) bool {
 	timer := time.NewTimer(maxLinger)

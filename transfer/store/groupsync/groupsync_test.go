@@ -39,18 +39,18 @@ type fakeSystem struct {
 
 func (*fakeSystem) device(info fs.FileInfo) (uint64, bool) { return info.(fakeFile).device, true }
 
-func (s *fakeSystem) examine(*os.File) (supported, roomy bool) { return !s.unsupported, !s.nearlyFull }
+func (s *fakeSystem) examine(File) (supported, roomy bool) { return !s.unsupported, !s.nearlyFull }
 
 func (s *fakeSystem) unwritten() (int64, error) { return s.dirty, s.dirtyErr }
 
-func (s *fakeSystem) syncOne(f *os.File) error {
+func (s *fakeSystem) syncOne(f File) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.syncs++
 	return s.writeError(f)
 }
 
-func (s *fakeSystem) syncAll(*os.File) error {
+func (s *fakeSystem) syncAll(File) error {
 	if s.onFlush != nil {
 		s.onFlush()
 	}
@@ -61,7 +61,7 @@ func (s *fakeSystem) syncAll(*os.File) error {
 	return s.flushErr
 }
 
-func (s *fakeSystem) writeError(f *os.File) error {
+func (s *fakeSystem) writeError(f File) error {
 	if f == s.badFile {
 		return errDisk
 	}
@@ -243,6 +243,18 @@ func TestSingleSlowFlushesDoNotSuspendBatching(t *testing.T) {
 		syncTogether(s, newFiles(20), nil)
 		if s.volumes[0].resume.After(sys.clock) {
 			t.Fatalf("batching is suspended after %d flushes, want it to continue", sys.flushes)
+		}
+	}
+}
+
+func TestSlowDiskSuspendsBatchingOnlyWithForeignData(t *testing.T) {
+	for dirty, want := range map[int64]bool{0: false, 2 * minForeign: true} {
+		sys := &fakeSystem{flushTime: 300 * time.Millisecond, dirty: dirty}
+		s := newFake(sys)
+		syncTogether(s, newFiles(100), nil)
+		syncTogether(s, newFiles(100), nil)
+		if got := s.volumes[0].resume.After(sys.clock); got != want {
+			t.Errorf("with %d unwritten bytes: suspended = %t, want %t", dirty, got, want)
 		}
 	}
 }

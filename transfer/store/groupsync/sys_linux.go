@@ -39,7 +39,7 @@ func (host) device(info fs.FileInfo) (id uint64, ok bool) {
 
 // examine accepts only local file systems that were measured. On a network, FUSE or overlay file
 // system, syncfs may not reach the server or the underlying disk, or may not report their errors.
-func (host) examine(f *os.File) (supported, roomy bool) {
+func (host) examine(f File) (supported, roomy bool) {
 	var s unix.Statfs_t
 	if unix.Fstatfs(int(f.Fd()), &s) != nil {
 		return false, false
@@ -85,7 +85,7 @@ func parseUnwritten(meminfo []byte) (int64, error) {
 // syncAll calls syncfs and then fsync. The fsync flushes the disk's cache after the last blocks
 // that syncfs wrote, which ext4 without a journal omits. It also reports a failed journal, which
 // the syncfs of some kernels does not.
-func (host) syncAll(f *os.File) error {
+func (host) syncAll(f File) error {
 	if err := callBlocking("syncfs", unix.SYS_SYNCFS, f); err != nil {
 		return err
 	}
@@ -93,6 +93,6 @@ func (host) syncAll(f *os.File) error {
 }
 
 // writeError starts no I/O. It returns the same record of failed writes that fsync consults.
-func (host) writeError(f *os.File) error {
+func (host) writeError(f File) error {
 	return os.NewSyscallError("sync_file_range", unix.SyncFileRange(int(f.Fd()), 0, 0, unix.SYNC_FILE_RANGE_WAIT_BEFORE))
 }
