@@ -135,13 +135,13 @@ func fileSystemLosses(m *store.Metadata) (lost []store.Loss) {
 			add("header", h.name)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(m.User)) {
+	for _, name := range sortedKeys(m.User) {
 		if _, isTime := compare.RecordedTime(m); name == store.MTimeKey && isTime || name == store.KindKey {
 			continue // stored as the file's modification time or type
 		}
 		add("metadata", name)
 	}
-	for _, name := range slices.Sorted(maps.Keys(m.Tags)) {
+	for _, name := range sortedKeys(m.Tags) {
 		add("tag", name)
 	}
 	if m.Class.Name != "" && m.Class.Tier != store.TierStandard {
@@ -154,6 +154,14 @@ func fileSystemLosses(m *store.Metadata) (lost []store.Loss) {
 		add("encryption", string(m.Encryption))
 	}
 	return lost
+}
+
+// sortedKeys returns the keys of m in order. It does not allocate if m is empty, as most are.
+func sortedKeys(m map[string]string) []string {
+	if len(m) == 0 {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(m))
 }
 
 // lostTime returns a loss if the destination file system could not store the modification time.

@@ -94,6 +94,7 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 	if c.meta.isRecordedLink() {
 		return c.putAsLink(ctx, string(content), opts)
 	}
+	opts.Source = c.source.attrs
 	return c.putBytes(ctx, content, sums, opts)
 }
 

@@ -63,9 +63,10 @@ type sourceState struct {
 	identity  int64     // the file's store.Object.Identity at that time
 	ctimeSeen time.Time // when ctime and identity were recorded
 
-	head      []byte     // the first bytes, if they were read to find the content type
-	prehashed *readPiece // the result of reading the file in advance for its MD5
-	partSize  int64      // the part size that the source reported, in bytes; see loadPartSize
+	head      []byte          // the first bytes, if they were read to find the content type
+	prehashed *readPiece      // the result of reading the file in advance for its MD5
+	partSize  int64           // the part size that the source reported, in bytes; see loadPartSize
+	attrs     store.FileAttrs // from the latest call to fill
 	features  seenFeatures
 }
 
@@ -279,10 +280,12 @@ func (s sourceReader) readWhole(ctx context.Context, content []byte) (store.Chec
 // already confirmed that the object did not change during the read.
 func (s sourceReader) fill(ctx context.Context, content []byte) (unchanged bool, err error) {
 	began := s.engine.Now()
-	if now, ok := s.requests.Source().Snapshot(s.src.Name(), content); ok {
+	s.attrs = store.FileAttrs{}
+	if now, attrs, ok := s.requests.Source().ReadSmall(s.src.Name(), content); ok {
 		if !s.sameVersion(&now) {
 			return false, s.changedError(errVersionChanged)
 		}
+		s.attrs = attrs
 		s.recordCtimeAt(&now, began)
 		s.mergeResponse(&now)
 		return !s.grows && !s.mayBeModified(&now), nil

@@ -14,7 +14,7 @@ import (
 // check of the source may come later, because by then the previous copy is gone. The argument sums
 // holds the checksums of the whole content, and pieces lists the ranges that were read, in order.
 //
-// Content from a store.Snapshotter may be confirmed already; see sourceReader.fill.
+// Content from a store.SmallFileReader may be confirmed already; see sourceReader.fill.
 func (s sourceReader) confirm(ctx context.Context, sums store.Checksums, pieces ...readPiece) error {
 	if err := s.checkSums(ctx, sums); err != nil {
 		return err

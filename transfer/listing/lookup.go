@@ -31,10 +31,12 @@ type statResult struct {
 }
 
 // Keys that need a Stat are prefetched in batches of statAhead, with statAtOnce concurrent
-// requests. Sequential round trips would delay a task for minutes.
+// requests. Sequential round trips would delay a task for minutes. A store with cursors gets batches
+// of cursorAhead, so that each cursor serves a longer run.
 const (
-	statAhead  = 64
-	statAtOnce = 8
+	statAhead   = 64
+	cursorAhead = 512
+	statAtOnce  = 8
 )
 
 // maxSkipped is how many other keys a lookup lists before it stats the wanted key instead.
@@ -85,27 +87,58 @@ func (l *Lookup) statMany(ctx context.Context, key string) (*store.Object, error
 		if len(l.keys) == 0 || l.keys[0] != key {
 			return l.stat(ctx, key)
 		}
-		l.seen = make([]statResult, min(statAhead, len(l.keys)))
-		var next atomic.Int64
-		var workers sync.WaitGroup
-		for range min(statAtOnce, len(l.seen)) {
-			workers.Go(func() {
-				for i := int(next.Add(1)) - 1; i < len(l.seen); i = int(next.Add(1)) - 1 {
-					at := &l.seen[i]
-					at.key = l.keys[i]
-					at.err = store.CatchPanic(func() (err error) {
-						at.o, err = l.stat(ctx, at.key)
-						return err
-					})
-				}
-			})
-		}
-		workers.Wait()
+		l.prefetch(ctx)
 		i = 0
 	}
 	now := l.seen[i]
 	l.seen = l.seen[i+1:]
 	return now.o, now.err
+}
+
+// prefetch fills l.seen with the results for the next keys.
+func (l *Lookup) prefetch(ctx context.Context) {
+	ahead := statAhead
+	cursors, hasCursors := l.s.Raw.(store.CursorSource)
+	if hasCursors {
+		ahead = cursorAhead
+	}
+	l.seen = make([]statResult, min(ahead, len(l.keys)))
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	for range min(statAtOnce, len(l.seen)) {
+		workers.Go(func() {
+			var cursor store.StatCursor
+			if hasCursors {
+				cursor = cursors.NewStatCursor()
+				defer cursor.Close()
+			}
+			for i := int(next.Add(1)) - 1; i < len(l.seen); i = int(next.Add(1)) - 1 {
+				at := &l.seen[i]
+				at.key = l.keys[i]
+				at.err = store.CatchPanic(func() (err error) {
+					at.o, err = l.statWith(ctx, cursor, at.key)
+					return err
+				})
+			}
+		})
+	}
+	workers.Wait()
+}
+
+// statWith tries the cursor, which may be nil, and leaves failures to stat, which retries.
+func (l *Lookup) statWith(ctx context.Context, cursor store.StatCursor, key string) (*store.Object, error) {
+	if cursor == nil {
+		return l.stat(ctx, key)
+	}
+	o, err := l.s.StatWith(ctx, cursor, key)
+	switch {
+	case store.ClassOf(err) == store.NotFound:
+		return nil, nil
+	case err != nil:
+		return l.stat(ctx, key)
+	}
+	o.Key = key
+	return &o, nil
 }
 
 func (l *Lookup) stat(ctx context.Context, key string) (*store.Object, error) {

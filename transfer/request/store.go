@@ -83,6 +83,14 @@ func (s Store) StatOnce(ctx context.Context, key string) (store.Object, error) {
 	return once(ctx, s, OpStat, func(ctx context.Context) (store.Object, error) { return s.Raw.Stat(ctx, key) })
 }
 
+// StatWith is StatOnce through one of the store's cursors.
+func (s Store) StatWith(ctx context.Context, cursor store.StatCursor, key string) (store.Object, error) {
+	began := s.begin()
+	o, err := cursor.Stat(ctx, key)
+	s.end(OpStat, began, err)
+	return o, err
+}
+
 // Check tests the connection to the store and returns the store's current time, without retries.
 func (s Store) Check(ctx context.Context) (time.Time, error) {
 	return once(ctx, s, OpCheck, s.Raw.Check)

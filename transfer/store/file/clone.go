@@ -24,15 +24,16 @@ func (d *disk) Clone(ctx context.Context, key string, from io.Reader, size int64
 	if err := d.writable(ctx, "put", key, false); err != nil {
 		return nil, err
 	}
-	t, err := d.createTemp("put", key, opts.Task, !opts.Condition.Absent)
+	t, err := d.createTemp("put", key, &opts, !opts.Condition.Absent)
 	if err != nil {
 		return nil, err
 	}
+	f := t.f.osFile()
 	// Most errors mean that the two files cannot share blocks. Any other will recur in the copy.
-	if reflink(t.f, source.f) == nil {
-		if info, err := t.f.Stat(); err == nil && info.Size() == size {
-			adviseSequential(t.f, 0, size)
-			content := &contentWriter{f: t.f}
+	if reflink(f, source.f) == nil {
+		if info, err := f.Stat(); err == nil && info.Size() == size {
+			adviseSequential(f, 0, size)
+			content := &contentWriter{f: f}
 			content.written.add(0, size)
 			return clonedFile{&rangedFile{t: t, content: content, size: size, opts: opts}}, nil
 		}

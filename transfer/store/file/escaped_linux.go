@@ -2,13 +2,13 @@ package file
 
 import "github.com/bucketbrigade/brigade/transfer/store"
 
-// Snapshot implements store.Snapshotter.
-func (e escaped) Snapshot(key string, content []byte) (store.Object, bool) {
+// ReadSmall implements store.SmallFileReader.
+func (e escaped) ReadSmall(key string, content []byte) (o store.Object, attrs store.FileAttrs, ok bool) {
 	path, err := e.resolve("open", key)
 	if err != nil {
-		return store.Object{}, false
+		return o, attrs, false
 	}
-	o, ok := e.disk.Snapshot(path, content)
+	o, attrs, ok = e.disk.ReadSmall(path, content)
 	o.Key = key
-	return o, ok
+	return o, attrs, ok
 }

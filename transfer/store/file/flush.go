@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 
@@ -13,10 +15,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-const (
-	flushWorkers = 32    // directories synced concurrently, which is enough to share a flush
-	knownDirs    = 16384 // maximum directories per cache; a full cache is cleared
-)
+// knownDirs is the maximum number of directories per cache. A full cache is cleared.
+const knownDirs = 16384
 
 // syncedDirs tracks the directories whose entries, and those of all their ancestors up to the root,
 // are known to be durable. A directory created by a crashed owner of the task is not in the set, so
@@ -78,10 +78,8 @@ func (d *disk) Flush(ctx context.Context, keys []string) error {
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(flushWorkers)
-	if fewDescriptors {
-		group.SetLimit(1)
-	}
-	for prefix := range d.synced.pending(dirs) {
+	// In this order, the parent of each directory is usually still open.
+	for _, prefix := range slices.Sorted(maps.Keys(d.synced.pending(dirs))) {
 		group.Go(func() error {
 			if err := contextError(ctx, "flush", prefix); err != nil {
 				return err
@@ -117,9 +115,9 @@ func (d *disk) syncFolder(prefix string) error {
 	if err != nil {
 		return err
 	}
-	defer dir.close()
 	// A descriptor reports each write error only once, so concurrent flushes must not share one.
 	f, err := openSelf(dir.Root)
+	dir.close()
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func TestFlushWorksWithFewDescriptors(t *testing.T) {
 	}
 	dir := t.TempDir()
 	var keys []string
-	for i := range 4 * flushWorkers {
+	for i := range 128 {
 		name := fmt.Sprint("d", i)
 		must(t, os.Mkdir(filepath.Join(dir, name), 0o755))
 		keys = append(keys, name+"/file")

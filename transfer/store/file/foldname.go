@@ -89,7 +89,7 @@ func (d *disk) ownFolders(op, key string, root *os.Root, prefix string, claim bo
 	if err := d.ownFolders(op, key, root, parent, claim); err != nil {
 		return err
 	}
-	dir, err := d.walk(root, parent, keepMissing)
+	dir, err := d.walkRecent(root, parent, keepMissing)
 	if err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (d *disk) ownName(op, key string, dir folder, name string) error {
 	if f != nil && err == nil {
 		err = f.ownFolder(dir, name, false)
 	}
-	if other := (*otherNameError)(nil); errors.As(err, &other) || isAbsent(err) {
+	if _, other := errors.AsType[*otherNameError](err); other || isAbsent(err) {
 		return notFound(op, key)
 	}
 	return err

@@ -30,18 +30,22 @@ func (d *disk) guardKey(op, key string) error {
 	if d.guard == nil {
 		return nil
 	}
-	// The key is valid, so the paths need no cleaning.
-	const separator = string(filepath.Separator)
-	name := filepath.FromSlash(strings.TrimSuffix(key, "/"))
-	path, parent := strings.TrimSuffix(d.path, separator)+separator+name, d.path
-	if strings.Contains(name, separator) {
-		parent = path[:strings.LastIndex(path, separator)]
+	name := strings.TrimSuffix(key, "/")
+	path, parent := d.absolute(name), d.path
+	if strings.Contains(name, "/") {
+		parent = path[:strings.LastIndexByte(path, filepath.Separator)]
 	}
 	reason := d.guard.Covers(path)
 	if reason == nil && d.guard.InState(parent) {
 		reason = store.ErrOwnState
 	}
 	return classify(op, key, reason)
+}
+
+// absolute returns the path of a valid key, which needs no cleaning.
+func (d *disk) absolute(key string) string {
+	const separator = string(filepath.Separator)
+	return strings.TrimSuffix(d.path, separator) + separator + filepath.FromSlash(key)
 }
 
 // guardLinked returns an error if jobs may not access the target of the symbolic link at key.

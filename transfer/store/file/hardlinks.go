@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -55,7 +54,7 @@ func (d *disk) Link(ctx context.Context, from string, want store.FileStatus, key
 		return store.Object{}, classify(op, key, err)
 	}
 	prefix, _ := splitKey(key)
-	t, err := d.newTemp(op, key, opts.Task, func(_ folder, name string) (*os.File, error) {
+	t, err := d.newTemp(op, key, opts.Task, func(_ folder, name string) (*newFile, error) {
 		return nil, root.Link(from, prefix+name)
 	})
 	if err != nil {

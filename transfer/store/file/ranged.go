@@ -31,11 +31,11 @@ func (d *disk) CreateRanged(ctx context.Context, key string, size int64, opts st
 	if size < 0 || opts.Kind != store.KindObject {
 		return nil, newError(store.Permanent, "put", key, "ranged writes require a regular file of known size")
 	}
-	t, err := d.createTemp("put", key, opts.Task, true)
+	t, err := d.createTemp("put", key, &opts, true)
 	if err != nil {
 		return nil, err
 	}
-	content, err := newContentWriter(t.f, size, size > holeSize && d.wantsHoles(key))
+	content, err := newContentWriter(t.f.osFile(), size, size > holeSize && d.wantsHoles(key, opts.Source))
 	if err != nil {
 		t.discard()
 		return nil, classify("put", key, err)

@@ -2,6 +2,7 @@ package file
 
 import (
 	"io/fs"
+	"math"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -23,14 +24,16 @@ const (
 // to it, which takes one call at a source and one per level at a destination.
 type recentFolders struct {
 	mu     sync.Mutex
-	open   map[string]recentFolder // keyed by prefix
+	open   map[string]*recentFolder // keyed by prefix
 	expiry *time.Timer
+	clock  uint64 // counts uses
 }
 
 type recentFolder struct {
 	folder
 	info fs.FileInfo
 	root *os.File // the directory that the prefix is relative to
+	used uint64   // the value of recentFolders.clock at the latest use
 }
 
 // openRecent is like openFolder, but caches the handle. It is used to stat and read single files.
@@ -44,38 +47,25 @@ func (d *disk) openRecent(prefix string) (folder, error) {
 		}
 		return d.openFolder(prefix)
 	}
-	if d.role != store.RoleSource {
-		root, err := d.handle()
-		if err != nil {
-			return folder{}, err
-		}
-		return d.walkRecent(root, prefix, keepMissing)
-	}
-	if kept, ok := d.recent.get(prefix); ok {
-		if leadsTo(kept.root, prefix[:len(prefix)-1], kept.info) {
+	if d.role == store.RoleSource {
+		kept, ok := d.recent.get(prefix)
+		if ok && leadsTo(kept.root, prefix[:len(prefix)-1], kept.info) {
 			return kept.folder, nil
 		}
 		kept.close()
 	}
-	dir, err := d.openFolder(prefix)
+	root, err := d.handle()
 	if err != nil {
-		return dir, err
+		return folder{}, err
 	}
-	root := d.held()
-	if info, err := dir.Lstat("."); err == nil && root != nil {
-		dir.file, _ = openSelf(dir.Root) // after an error, the file is opened on demand
-		dir.users = new(atomic.Int32)
-		dir.users.Store(2) // one reference for the caller and one for d.recent
-		d.recent.put(prefix, recentFolder{dir, info, root.file})
-	}
-	return dir, nil
+	return d.walkRecent(root, prefix, keepMissing)
 }
 
 // walkRecent is like walk, but caches the handles of the directory and its ancestors. It is used
 // for writes, so it discards a handle as soon as any part of its path is a symbolic link.
 func (d *disk) walkRecent(root *os.Root, prefix string, missing missingFunc) (folder, error) {
 	held := d.held()
-	if !keepsFolders || held == nil || d.role != store.RoleDestination {
+	if !keepsFolders || held == nil {
 		return d.walk(root, prefix, missing)
 	}
 	return d.openKept(folder{Root: root, file: held.file}, prefix, missing)
@@ -95,7 +85,7 @@ func (d *disk) openKept(root folder, prefix string, missing missingFunc) (folder
 	}
 	dir.users, dir.newPerm = new(atomic.Int32), new(atomic.Uint32)
 	dir.users.Store(2) // one reference for the caller and one for d.recent
-	d.recent.put(prefix, recentFolder{dir, info, root.file})
+	d.recent.put(prefix, &recentFolder{folder: dir, info: info, root: root.file})
 	return dir, nil
 }
 
@@ -129,23 +119,51 @@ func (r *recentFolders) get(prefix string) (recentFolder, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	kept, ok := r.open[prefix]
-	if ok {
-		kept.users.Add(1)
+	if !ok {
+		return recentFolder{}, false
 	}
-	return kept, ok
+	kept.users.Add(1)
+	r.clock++
+	kept.used = r.clock
+	return *kept, true
 }
 
-func (r *recentFolders) put(prefix string, f recentFolder) {
+// touch marks a directory and its cached ancestors as used. The next directory is usually opened from
+// one of them. The caller must hold r.mu.
+func (r *recentFolders) touch(prefix string) {
+	for ; prefix != ""; prefix = parentOf(prefix) {
+		if kept := r.open[prefix]; kept != nil {
+			r.clock++
+			kept.used = r.clock
+		}
+	}
+}
+
+// evict closes the least recently used directory. The caller must hold r.mu.
+func (r *recentFolders) evict() {
+	oldest, at := "", uint64(math.MaxUint64)
+	for prefix, kept := range r.open {
+		if kept.used < at {
+			oldest, at = prefix, kept.used
+		}
+	}
+	r.open[oldest].close()
+	delete(r.open, oldest)
+}
+
+func (r *recentFolders) put(prefix string, f *recentFolder) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.open) == maxRecent {
-		r.closeAll()
+	if old := r.open[prefix]; old != nil {
+		old.close()
+	} else if len(r.open) == maxRecent {
+		r.evict()
 	}
 	if r.open == nil {
-		r.open, r.expiry = map[string]recentFolder{}, time.AfterFunc(recentTTL, r.forget)
+		r.open, r.expiry = map[string]*recentFolder{}, time.AfterFunc(recentTTL, r.forget)
 	}
-	r.open[prefix].close()
 	r.open[prefix] = f
+	r.touch(prefix)
 }
 
 // forget closes all cached directories, so that an idle job does not prevent an unmount.

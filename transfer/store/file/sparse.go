@@ -28,10 +28,13 @@ func (d *disk) HasHoles(key string) bool {
 
 // wantsHoles reports whether the source file for key is sparse, in which case the copy should be
 // too.
-func (d *disk) wantsHoles(key string) bool {
+func (d *disk) wantsHoles(key string, attrs store.FileAttrs) bool {
 	from := d.permitted.Load()
 	if from == nil {
 		return false
+	}
+	if attrs.Known {
+		return attrs.Sparse
 	}
 	source, ok := (*from).(store.SparseSource)
 	return ok && source.HasHoles(key)

@@ -107,6 +107,13 @@ func (d *disk) Stat(ctx context.Context, key string) (store.Object, error) {
 }
 
 func (d *disk) stat(op, key string) (store.Object, error) {
+	c := statCursor{d: d}
+	defer c.Close()
+	return c.stat(op, key)
+}
+
+func (c *statCursor) stat(op, key string) (store.Object, error) {
+	d := c.d
 	if name := strings.TrimSuffix(key, "/"); d.role == store.RoleDestination && d.badName(name) != "" {
 		// the write will report the invalid name
 		return store.Object{}, newError(store.NotFound, op, key, d.badName(name))
@@ -114,11 +121,10 @@ func (d *disk) stat(op, key string) (store.Object, error) {
 	if strings.HasSuffix(key, "/") {
 		return d.statDir(op, key)
 	}
-	dir, name, err := d.find(op, key)
+	dir, name, err := c.find(op, key)
 	if err != nil {
 		return store.Object{}, err
 	}
-	defer dir.close()
 	o, _, err := d.statEntry(dir.Root, key, name)
 	if isAbsent(err) || errors.Is(err, errIsDir) {
 		return store.Object{}, notFound(op, key)

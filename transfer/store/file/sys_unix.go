@@ -87,8 +87,8 @@ func hasNoModes(err error) bool {
 
 // errnoIn reports whether err matches one of the given errno values.
 func errnoIn(err error, set ...syscall.Errno) bool {
-	var errno syscall.Errno
-	return errors.As(err, &errno) && slices.Contains(set, errno)
+	errno, ok := errors.AsType[syscall.Errno](err)
+	return ok && slices.Contains(set, errno)
 }
 
 func nameOfErrno(errno syscall.Errno) string { return unix.ErrnoName(errno) }
@@ -111,15 +111,21 @@ func classOfErrno(errno syscall.Errno) store.Class {
 	return store.Transient // EIO, ESTALE, EMFILE, ETIMEDOUT and others
 }
 
-// fewDescriptors is true if the process may open so few files that cached directories or concurrent
-// flushes would leave too few descriptors for the copies.
-var fewDescriptors = func() bool {
+// maxDescriptors is the number of files that the process may open.
+var maxDescriptors = func() uint64 {
 	var limit unix.Rlimit
-	return unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) == nil && limit.Cur < 8*max(maxRecent, flushWorkers)
+	if unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) != nil {
+		return 1024 // the usual default
+	}
+	return limit.Cur
 }()
 
-// keepsFolders enables recentFolders.
-var keepsFolders = !fewDescriptors
+// keepsFolders enables recentFolders, unless they would leave too few descriptors for the copies.
+var keepsFolders = maxDescriptors >= 8*maxRecent
+
+// flushWorkers is the number of directories that are synced concurrently, and so can share a flush.
+// Each takes a descriptor.
+var flushWorkers = int(min(max(maxDescriptors/64, 1), 256))
 
 // leadsTo reports whether path, relative to dir, resolves to the file that info describes. The
 // caller must keep that file open, so that its inode number cannot be reused.

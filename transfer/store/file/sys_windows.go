@@ -75,8 +75,8 @@ func classOfErrno(errno syscall.Errno) store.Class {
 // renaming the directory.
 const keepsFolders = false
 
-// fewDescriptors is false, because Windows has no low limit on open files.
-const fewDescriptors = false
+// flushWorkers is the number of directories that Flush processes concurrently.
+const flushWorkers = 32
 
 func leadsTo(*os.File, string, fs.FileInfo) bool { return false }
 

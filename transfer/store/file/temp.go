@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strings"
 	"syscall"
 	"time"
@@ -21,17 +20,17 @@ type tempFile struct {
 	dir       folder
 	base      string   // the target's name
 	name      string   // the temporary name; "" once it has been renamed or removed
-	f         *os.File // nil for links, and once closed
+	f         *newFile // nil for links, and once closed
 	perm      fs.FileMode
 	discarded bool
 }
 
 // createTemp creates an empty temporary file for key, along with any missing parent directories.
 // If replaces is false, the file must be committed with the Absent condition.
-func (d *disk) createTemp(op, key string, task uint64, replaces bool) (*tempFile, error) {
+func (d *disk) createTemp(op, key string, opts *store.PutOptions, replaces bool) (*tempFile, error) {
 	var perm fs.FileMode
-	t, err := d.newTemp(op, key, task, func(dir folder, name string) (f *os.File, err error) {
-		f, perm, err = d.createFile(dir, name, key, replaces)
+	t, err := d.newTemp(op, key, opts.Task, func(dir folder, name string) (f *newFile, err error) {
+		f, perm, err = d.createFile(dir, name, key, opts.Source, replaces)
 		return f, err
 	})
 	if err == nil {
@@ -43,7 +42,7 @@ func (d *disk) createTemp(op, key string, task uint64, replaces bool) (*tempFile
 // newTemp calls create with an unused temporary name. It retries, because a crashed owner of the
 // task may have left a file with that name, and another process may remove the directory after it
 // was opened.
-func (d *disk) newTemp(op, key string, task uint64, create func(dir folder, name string) (*os.File, error)) (*tempFile, error) {
+func (d *disk) newTemp(op, key string, task uint64, create func(dir folder, name string) (*newFile, error)) (*tempFile, error) {
 	prefix, base := splitKey(key)
 	var err error
 	for range createAttempts {
@@ -55,7 +54,7 @@ func (d *disk) newTemp(op, key string, task uint64, create func(dir folder, name
 			return nil, err
 		}
 		name := d.tempName(task)
-		var f *os.File
+		var f *newFile
 		if f, err = create(dir, name); err == nil {
 			return &tempFile{d: d, op: op, key: key, dir: dir, base: base, name: name, f: f}, nil
 		}
@@ -94,7 +93,7 @@ func (t *tempFile) commit(ctx context.Context, opts store.PutOptions) (store.Obj
 // the ctime. If the file has already been modified or replaced, publishedAt returns the old ctime.
 func (t *tempFile) publishedAt(before fs.FileInfo) time.Time {
 	now, err := t.dir.Lstat(t.base)
-	if err != nil || !os.SameFile(before, now) || now.Size() != before.Size() || !now.ModTime().Equal(before.ModTime()) {
+	if err != nil || !sameInode(before, now) || now.Size() != before.Size() || !now.ModTime().Equal(before.ModTime()) {
 		return changeTime(before)
 	}
 	return changeTime(now)
@@ -104,7 +103,7 @@ func (t *tempFile) publishedAt(before fs.FileInfo) time.Time {
 // error fails the write, because some file systems report write errors only then.
 func (t *tempFile) finish(opts *store.PutOptions) (fs.FileInfo, error) {
 	if owner := opts.Owner; owner != nil {
-		if err := t.f.Chown(owner.UID, owner.GID); err != nil {
+		if err := t.f.osFile().Chown(owner.UID, owner.GID); err != nil {
 			return nil, err
 		}
 	}

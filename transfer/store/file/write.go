@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -26,7 +24,7 @@ func (d *disk) writable(ctx context.Context, op, key string, dir bool) error {
 	if err := d.checkKey(op, key, dir); err != nil {
 		return err
 	}
-	if !dir && d.guard.LeadsThrough(filepath.Join(d.path, filepath.FromSlash(key))) {
+	if !dir && d.guard.LeadsThrough(d.absolute(key)) {
 		return classify(op, key, store.ErrOwnState)
 	}
 	_, name := splitKey(strings.TrimSuffix(key, "/"))
@@ -56,12 +54,12 @@ func (d *disk) Put(ctx context.Context, key string, body store.Body, opts store.
 }
 
 func (d *disk) putFile(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
-	t, err := d.createTemp("put", key, opts.Task, !opts.Condition.Absent)
+	t, err := d.createTemp("put", key, &opts, !opts.Condition.Absent)
 	if err != nil {
 		return store.Object{}, err
 	}
 	defer t.discard()
-	if err := d.fillFile(ctx, t.f, key, body); err != nil {
+	if err := d.fillFile(ctx, t.f, key, body, opts.Source); err != nil {
 		return store.Object{}, err
 	}
 	return t.commit(ctx, opts)
@@ -102,7 +100,7 @@ func (d *disk) putLink(ctx context.Context, key string, opts store.PutOptions) (
 	if opts.Target == "" || strings.Contains(opts.Target, "\x00") {
 		return store.Object{}, newError(store.Permanent, "put", key, "the target of the symbolic link is empty or contains a NUL byte")
 	}
-	t, err := d.newTemp("put", key, opts.Task, func(dir folder, name string) (*os.File, error) {
+	t, err := d.newTemp("put", key, opts.Task, func(dir folder, name string) (*newFile, error) {
 		return nil, dir.Symlink(opts.Target, name)
 	})
 	if err != nil {
@@ -133,12 +131,12 @@ func (d *disk) putLink(ctx context.Context, key string, opts store.PutOptions) (
 }
 
 // fillFile writes body to an empty file. If the source is sparse, so is the copy.
-func (d *disk) fillFile(ctx context.Context, f *os.File, key string, body store.Body) error {
-	holes := body.Size > holeSize && d.wantsHoles(key)
+func (d *disk) fillFile(ctx context.Context, f *newFile, key string, body store.Body, source store.FileAttrs) error {
+	holes := body.Size > holeSize && d.wantsHoles(key, source)
 	if !holes && body.Size <= writebackSize {
 		return d.copyBody(ctx, f, key, body)
 	}
-	content, err := newContentWriter(f, body.Size, holes)
+	content, err := newContentWriter(f.osFile(), body.Size, holes)
 	if err != nil {
 		err = classify("put", key, err)
 		if holes || store.ClassOf(err) == store.Full {

@@ -90,7 +90,7 @@ func (d *disk) withDir(prefix string, use func(*os.File) error) error {
 // The attributes come first, so that an inherited ACL is gone before the permissions activate it.
 func (t *tempFile) setAccess(u *store.XattrUpdate) error {
 	if u != nil {
-		if hasACL, err := xattr.Of(t.f).Apply(u); hasACL || err != nil {
+		if hasACL, err := xattr.Of(t.f.osFile()).Apply(u); hasACL || err != nil {
 			return err
 		}
 	}

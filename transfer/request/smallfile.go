@@ -14,20 +14,20 @@ var errDeclined = Canceled(errors.New("the store declined the call"))
 // isUnsent reports whether err ended a call that the store never handled.
 func isUnsent(err error) bool { return isStale(err) || errors.Is(err, errDeclined) }
 
-// Snapshot calls the method of store.Snapshotter. It returns false if the store has no such method.
-func (s Store) Snapshot(key string, content []byte) (store.Object, bool) {
-	from, ok := s.Raw.(store.Snapshotter)
+// ReadSmall calls the method of store.SmallFileReader. It returns false if the store has no such method.
+func (s Store) ReadSmall(key string, content []byte) (o store.Object, attrs store.FileAttrs, ok bool) {
+	from, ok := s.Raw.(store.SmallFileReader)
 	if !ok {
-		return store.Object{}, false
+		return o, attrs, false
 	}
 	began := s.begin()
-	o, ok := from.Snapshot(key, content)
+	o, attrs, ok = from.ReadSmall(key, content)
 	if !ok {
 		s.end(OpGet, began, errDeclined)
-		return store.Object{}, false
+		return o, attrs, false
 	}
 	s.end(OpGet, began, nil)
 	s.transferred(len(content), false)
 	limit.ReportProgress(s.client.task.lease, len(content))
-	return o, true
+	return o, attrs, true
 }

@@ -15,28 +15,31 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// checkSnapshot reports whether src takes a snapshot of key, and checks that Open agrees with it.
-func checkSnapshot(t *testing.T, src store.Source, key string, size int64) bool {
+// checkReadSmall reports whether ReadSmall accepts key, and checks that Open agrees with it.
+func checkReadSmall(t *testing.T, src store.Source, key string, size int64) bool {
 	t.Helper()
 	content := make([]byte, size)
-	got, ok := src.(store.Snapshotter).Snapshot(key, content)
+	got, attrs, ok := src.(store.SmallFileReader).ReadSmall(key, content)
 	if !ok {
 		return false
 	}
+	if perm, _ := src.(store.PermissionSource).Permissions(key); !attrs.Known || attrs.Perm != perm {
+		t.Errorf("ReadSmall(%q) returned the attributes %+v, want the permissions %v", key, attrs, perm)
+	}
 	r, want, err := src.Open(t.Context(), key, store.OpenOptions{Length: -1})
 	if err != nil {
-		t.Fatalf("Snapshot(%q) succeeded, but Open failed: %v", key, err)
+		t.Fatalf("ReadSmall(%q) succeeded, but Open failed: %v", key, err)
 	}
 	defer r.Close()
 	read, err := io.ReadAll(r)
 	must(t, err)
 	if !reflect.DeepEqual(got, want) || !bytes.Equal(content, read) {
-		t.Errorf("Snapshot(%q) = %+v with content %q, want %+v with %q", key, got, content, want, read)
+		t.Errorf("ReadSmall(%q) = %+v with content %q, want %+v with %q", key, got, content, want, read)
 	}
 	return true
 }
 
-func TestSnapshotReadsOnlyRegularFilesOfTheGivenSize(t *testing.T) {
+func TestReadSmallReadsOnlyRegularFilesOfTheGivenSize(t *testing.T) {
 	dir := t.TempDir()
 	must(t, os.Mkdir(filepath.Join(dir, "d"), 0o755))
 	for key, content := range map[string]string{"top": "abc", "d/f": "def", "short": "ab", "long": "abcd"} {
@@ -53,27 +56,27 @@ func TestSnapshotReadsOnlyRegularFilesOfTheGivenSize(t *testing.T) {
 		"short": false, "long": false, "link": false, "linked/f": false, "d": false, "missing": false, "d/../top": false,
 	} {
 		for _, src := range []store.Source{src, escaped{src}} {
-			if got := checkSnapshot(t, src, key, 3); got != want {
-				t.Errorf("%T.Snapshot(%q) = %t, want %t", src, key, got, want)
+			if got := checkReadSmall(t, src, key, 3); got != want {
+				t.Errorf("%T.ReadSmall(%q) = %t, want %t", src, key, got, want)
 			}
 		}
 	}
-	if checkSnapshot(t, src, "pipe", 0) {
-		t.Error("Snapshot of a pipe succeeded, want it to be declined")
+	if checkReadSmall(t, src, "pipe", 0) {
+		t.Error("ReadSmall of a pipe succeeded, want it to be declined")
 	}
 }
 
-func TestSnapshotDeclinesProtectedFiles(t *testing.T) {
+func TestReadSmallDeclinesProtectedFiles(t *testing.T) {
 	src, dir := guarded(t, store.RoleSource, "skip")
 	results := map[bool]int{}
 	must(t, fs.WalkDir(os.DirFS(dir), ".", func(key string, _ fs.DirEntry, walkErr error) error {
 		if info, err := os.Lstat(filepath.Join(dir, key)); err == nil && info.Mode().IsRegular() {
-			results[checkSnapshot(t, src, key, info.Size())]++
+			results[checkReadSmall(t, src, key, info.Size())]++
 		}
 		return walkErr
 	}))
 	if results[true] == 0 || results[false] == 0 {
-		t.Errorf("Snapshot read %d files and declined %d, want some of each", results[true], results[false])
+		t.Errorf("ReadSmall read %d files and declined %d, want some of each", results[true], results[false])
 	}
 }
 
@@ -105,13 +108,13 @@ func TestReadUnchangedDetectsChanges(t *testing.T) {
 	}
 }
 
-func TestSnapshotDeclinesAFileWhoseDirectoryWasReplaced(t *testing.T) {
+func TestReadSmallDeclinesAFileWhoseDirectoryWasReplaced(t *testing.T) {
 	dir := t.TempDir()
 	src := open(t, dir, store.RoleSource)
 	for _, content := range []string{"old", "new"} {
 		must(t, os.Mkdir(filepath.Join(dir, "d"), 0o755))
 		must(t, os.WriteFile(filepath.Join(dir, "d/f"), []byte(content), 0o644))
-		checkSnapshot(t, src, "d/f", 3) // the second call has the cached handle of the first directory
+		checkReadSmall(t, src, "d/f", 3) // the second call has the cached handle of the first directory
 		must(t, os.Rename(filepath.Join(dir, "d"), filepath.Join(dir, content)))
 	}
 }

@@ -9,23 +9,23 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// snapshotSource responds to its first snapshot with the given object, and declines all others.
-type snapshotSource struct {
+// smallFileSource responds to its first ReadSmall with the given object, and declines all others.
+type smallFileSource struct {
 	store.Source
 	object  store.Object
 	content []byte
 	valid   bool
 }
 
-func (s *snapshotSource) Snapshot(_ string, content []byte) (store.Object, bool) {
+func (s *smallFileSource) ReadSmall(_ string, content []byte) (store.Object, store.FileAttrs, bool) {
 	copy(content, s.content)
 	valid := s.valid
 	s.valid = false
-	return s.object, valid
+	return s.object, store.FileAttrs{}, valid
 }
 
-// The snapshot's content differs from the file's, so the copy shows which of them was used.
-func TestSnapshotIsUsedOnlyIfItIsConclusive(t *testing.T) {
+// The content from ReadSmall differs from the file's, so the copy shows which of them was used.
+func TestReadSmallIsUsedOnlyIfItIsConclusive(t *testing.T) {
 	for _, w := range ways() {
 		if !w.src.ab.ExactModTime {
 			continue
@@ -41,7 +41,7 @@ func TestSnapshotIsUsedOnlyIfItIsConclusive(t *testing.T) {
 		} {
 			t.Run(w.name+"/"+name, func(t *testing.T) {
 				w := freshWay(w.name)
-				from := &snapshotSource{Source: w.from, content: content(10, 2), valid: c.valid}
+				from := &smallFileSource{Source: w.from, content: content(10, 2), valid: c.valid}
 				b := newCopyBench(t, from, w.to)
 				want, ctime := content(10, 1), b.n.Now().Add(-c.age)
 				w.src.set("k", want, func(o *store.Object) { o.Written = ctime })

@@ -6,25 +6,25 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-var _ store.Snapshotter = (*disk)(nil)
+var _ store.SmallFileReader = (*disk)(nil)
 
-// Snapshot implements store.Snapshotter. It leaves large files to Open, which flushes their mapped
+// ReadSmall implements store.SmallFileReader. It leaves large files to Open, which flushes their mapped
 // pages, and also the files whose content or resolved path the guard has to check.
-func (d *disk) Snapshot(key string, content []byte) (store.Object, bool) {
+func (d *disk) ReadSmall(key string, content []byte) (o store.Object, attrs store.FileAttrs, ok bool) {
 	if len(content) > readAhead || d.role != store.RoleSource || d.options.links == linksFollow || d.single != nil {
-		return store.Object{}, false
+		return o, attrs, false
 	}
 	dir, name, err := d.findCached(key)
 	if err != nil {
-		return store.Object{}, false
+		return o, attrs, false
 	}
 	defer dir.close()
 	info, err := dir.Lstat(name)
 	if err != nil || !info.Mode().IsRegular() || info.Size() != int64(len(content)) {
-		return store.Object{}, false
+		return o, attrs, false
 	}
 	if d.guard.Find(info) != nil || d.guard.MayBeOwn(name, info.Size()) {
-		return store.Object{}, false
+		return o, attrs, false
 	}
 	var fd int
 	err = dir.withFD(func(dirFD int) (err error) {
@@ -33,18 +33,19 @@ func (d *disk) Snapshot(key string, content []byte) (store.Object, bool) {
 		return err
 	})
 	if err != nil {
-		return store.Object{}, false
+		return o, attrs, false
 	}
 	defer func() { _ = syscall.Close(fd) }() // the file was only read
-	o, _, _ := describeFile(key, info)       // never fails for a regular file
+	o, _, _ = describeFile(key, info)        // never fails for a regular file
 	o.Meta = &store.Metadata{}
 	o.Features |= store.FeatureXattrs.If(listsXattrs(fd))
 	if !readUnchanged(fd, content, info.Sys().(*syscall.Stat_t)) {
-		return store.Object{}, false
+		return o, attrs, false
 	}
+	attrs = store.FileAttrs{Known: true, Sparse: hasHoles(info), Perm: info.Mode().Perm()}
 	// Replacing a directory changes nothing in the files below it, so check the whole path too.
 	root := d.held()
-	return o, root != nil && leadsTo(root.file, key, info)
+	return o, attrs, root != nil && leadsTo(root.file, key, info)
 }
 
 // findCached is like find, but does not check that a cached directory is still at its path.
