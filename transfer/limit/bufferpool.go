@@ -93,7 +93,9 @@ func (m *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 		}
 	}
 	m.trim()
-	return make([]byte, n, size), nil
+	b := make([]byte, n, size)
+	adviseHugePages(b)
+	return b, nil
 }
 
 // Put releases a buffer that was returned by Get.

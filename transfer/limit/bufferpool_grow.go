@@ -32,7 +32,8 @@ func (m *BufferPool) setSoftLimit(size int64) {
 }
 
 // Widen doubles the soft limit, at most once per second, if callers are waiting for buffers, the
-// buffers in use are mostly waiting for stores, and the machine is not busy.
+// buffers in use are mostly waiting for stores, and the machine is not busy. It also records whether
+// the processors are saturated, for awaitPartTimeout.
 func (m *BufferPool) Widen(load Load) {
 	if load.saturated() {
 		m.saturations.Add(1)
