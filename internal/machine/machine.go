@@ -92,6 +92,7 @@ func NewEngine(name string, spool transfer.Spool, log *slog.Logger, limits Limit
 		debug.SetMemoryLimit(memoryLimit() / 4 * 3)
 	}
 	paceGC()
+	growDescriptorTable()
 	return engine
 }
 
