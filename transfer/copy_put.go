@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"fmt"
+	"runtime"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -95,6 +96,11 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 		return c.putAsLink(ctx, string(content), opts)
 	}
 	opts.Source = c.source.attrs
+	if len(content) <= maxEarlyRelease {
+		// Let the other ready objects be read first. The code of a whole copy does not fit in the
+		// processor's caches, so running each stage for many objects saves about 5% of the CPU time.
+		runtime.Gosched()
+	}
 	return c.putBytes(ctx, content, sums, opts)
 }
 
