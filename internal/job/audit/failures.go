@@ -90,7 +90,9 @@ func CollectFailures(ctx context.Context, spool transfer.Spool, job *fsm.Job, di
 	}
 	for _, part := range parts {
 		for _, l := range part.Job.LostRanges {
-			c.Add(client.NewKeyError(KeyInBucket(part.Bucket, store.RedactKey(string(l.Task.From))), l.Class, RangeReason(l)))
+			e := client.NewKeyError(KeyInBucket(part.Bucket, store.RedactKey(string(l.Task.From))), l.Class, RangeReason(l))
+			e.GivenUp = true
+			c.Add(e)
 		}
 	}
 	failures := c.Sum()
