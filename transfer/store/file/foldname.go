@@ -49,7 +49,7 @@ func (f folder) lowers() (bool, error) {
 // collide with a differently spelled entry.
 func (t *tempFile) rename(do func() error) error {
 	prefix, _ := splitKey(t.key)
-	f, err := t.d.folds.at(t.dir, prefix, t.name)
+	f, err := t.d.folds.at(&t.dir, prefix, t.name)
 	if err != nil {
 		return err
 	}

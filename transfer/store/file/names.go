@@ -115,11 +115,10 @@ func badOnWindows(segment string) string {
 
 // tempName returns a new temporary file name for a task.
 func (d *disk) tempName(task uint64) string {
-	return d.ownPrefix() + strconv.FormatUint(task, 10) + "." + strconv.FormatUint(d.counter.Add(1), 10) + tempSuffix
+	numbers := strconv.AppendUint(make([]byte, 0, 48), task, 10)
+	numbers = strconv.AppendUint(append(numbers, '.'), d.counter.Add(1), 10)
+	return tempPrefix + d.nonce + "-" + string(numbers) + tempSuffix
 }
-
-// ownPrefix returns the prefix of all of this job's temporary file names.
-func (d *disk) ownPrefix() string { return tempPrefix + d.nonce + "-" }
 
 // tempTask reports whether name is one of this job's temporary files, and returns the ID of the
 // task that created it.

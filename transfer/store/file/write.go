@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"runtime"
 	"strings"
 	"time"
 
@@ -59,6 +60,8 @@ func (d *disk) putFile(ctx context.Context, key string, body store.Body, opts st
 		return store.Object{}, err
 	}
 	defer t.discard()
+	// Let the other ready files be created first, while that code is in the processor's caches.
+	runtime.Gosched()
 	if err := d.fillFile(ctx, t.f, key, body, opts.Source); err != nil {
 		return store.Object{}, err
 	}

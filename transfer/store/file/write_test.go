@@ -406,7 +406,7 @@ func TestRemoveTemp(t *testing.T) {
 func TestTempNameTaken(t *testing.T) {
 	dir := t.TempDir()
 	dst := open(t, dir, store.RoleDestination)
-	taken := fmt.Sprintf("%s3.%d%s", dst.ownPrefix(), dst.counter.Load()+1, tempSuffix)
+	taken := fmt.Sprintf("%s3.%d%s", tempPrefix+dst.nonce+"-", dst.counter.Load()+1, tempSuffix)
 	write(t, dir, taken)
 	_, err := dst.Put(t.Context(), "a", body("x"), store.PutOptions{Task: 3})
 	must(t, err)

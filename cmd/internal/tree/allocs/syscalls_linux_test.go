@@ -40,8 +40,8 @@ func TestSystemCallsPerFile(t *testing.T) {
 		calls float64 // the recorded figure, without flushes and reopening; lower it when it falls
 		args  func(n int) []string
 	}{
-		{"disk to disk", 23, func(n int) []string { return []string{files(t, n), t.TempDir()} }},
-		{"S3 to disk", 10, func(n int) []string {
+		{"disk to disk", 19, func(n int) []string { return []string{files(t, n), t.TempDir()} }},
+		{"S3 to disk", 9, func(n int) []string {
 			return []string{fmt.Sprintf("s3://syn%d-%d/%s", n, objectSize, server), t.TempDir()}
 		}},
 		{"disk to S3", 8, func(n int) []string { return []string{files(t, n), fmt.Sprintf("s3://put/%d/%s", n, server)} }},
