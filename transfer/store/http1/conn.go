@@ -2,7 +2,6 @@ package http1
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,7 +100,7 @@ func (c *conn) exchange(out *outgoing) (resp *http.Response, repeatable bool, er
 	// Read even after a failed write, because the server may have sent its reason before closing.
 	c.limited.N = c.pool.base.MaxResponseHeaderBytes
 	if _, err := c.reader.Peek(1); err != nil {
-		err = cmp.Or(b.upload.failure(), err)
+		err = b.upload.explain(err)
 		b.release(false)
 		if writeErr != nil && err == io.EOF {
 			err = writeErr
@@ -115,15 +114,15 @@ func (c *conn) exchange(out *outgoing) (resp *http.Response, repeatable bool, er
 		if trace != nil && trace.Got100Continue != nil {
 			trace.Got100Continue()
 		}
-		b.upload.answer(true)
+		b.upload.decide(true)
 	})
 	if err != nil {
-		err = cmp.Or(b.upload.failure(), err)
+		err = b.upload.explain(err)
 		b.release(false)
 		return nil, false, fmt.Errorf("read the response: %w", err)
 	}
 
-	b.upload.answer(resp.StatusCode < http.StatusMultipleChoices)
+	b.upload.decide(resp.StatusCode < http.StatusMultipleChoices)
 	c.limited.N = math.MaxInt64
 	b.content, b.keepAlive = resp.Body, writeErr == nil && !resp.Close
 	if resp.Body == http.NoBody {
@@ -198,7 +197,7 @@ func (b *body) release(reuse bool) {
 	if b.released.Swap(true) {
 		return
 	}
-	b.upload.answer(false)
+	b.upload.decide(false)
 	reuse = reuse && b.upload.completed()
 	open := b.stop()
 	if open && reuse {

@@ -1,9 +1,11 @@
 package http1
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptrace"
 	"time"
@@ -23,7 +25,7 @@ var errRejected = errors.New("the server rejected the request before its body wa
 // upload sends a request's body from its own goroutine, so that the caller can read a response that
 // arrives early. A nil *upload represents a request that has already been written in full.
 type upload struct {
-	accepted chan bool     // receives the server's answer to Expect: 100-continue
+	accepted chan bool     // receives the server's decision on Expect: 100-continue
 	done     chan struct{} // closed when the body has been closed and err is set
 	err      error
 }
@@ -38,7 +40,7 @@ func startUpload(c *conn, req *http.Request, trace *httptrace.ClientTrace) *uplo
 	}
 	go func() {
 		u.err = errRejected
-		sends := u.awaitAnswer(wait)
+		sends := u.awaitDecision(wait)
 		if sends {
 			u.err = copyBody(c.stream, body, size)
 		}
@@ -52,9 +54,9 @@ func startUpload(c *conn, req *http.Request, trace *httptrace.ClientTrace) *uplo
 	return u
 }
 
-// awaitAnswer reports whether to send the body. Some servers ignore Expect, so it returns true if
-// there is no answer within the timeout.
-func (u *upload) awaitAnswer(timeout time.Duration) bool {
+// awaitDecision reports whether to send the body. Some servers ignore Expect, so it returns true if
+// there is no response within the timeout.
+func (u *upload) awaitDecision(timeout time.Duration) bool {
 	if timeout <= 0 {
 		return true
 	}
@@ -66,8 +68,8 @@ func (u *upload) awaitAnswer(timeout time.Duration) bool {
 	}
 }
 
-// answer ends the wait for 100 Continue. Only the first call has an effect.
-func (u *upload) answer(accepted bool) {
+// decide ends the wait for 100 Continue. Only the first call has an effect.
+func (u *upload) decide(accepted bool) {
 	if u == nil {
 		return
 	}
@@ -77,16 +79,18 @@ func (u *upload) answer(accepted bool) {
 	}
 }
 
-// failure returns the error that has ended the upload, if any. It does not wait.
-func (u *upload) failure() error {
-	if u == nil {
-		return nil
+// explain returns the cause of a failed read of the response. If readErr only shows that the
+// connection has ended, that is the error of the upload, if it has failed.
+func (u *upload) explain(readErr error) error {
+	ended := errors.Is(readErr, io.EOF) || errors.Is(readErr, io.ErrUnexpectedEOF) || errors.Is(readErr, net.ErrClosed)
+	if u == nil || !ended {
+		return readErr
 	}
 	select {
 	case <-u.done:
-		return u.err
+		return cmp.Or(u.err, readErr)
 	default:
-		return nil
+		return readErr
 	}
 }
 
