@@ -66,7 +66,7 @@ type sourceState struct {
 	head      []byte          // the first bytes, if they were read to find the content type
 	prehashed *readPiece      // the result of reading the file in advance for its MD5
 	partSize  int64           // the part size that the source reported, in bytes; see loadPartSize
-	attrs     store.FileAttrs // from the latest call to fill
+	attrs     store.FileAttrs // the file's attributes, if fill got them from ReadSmall
 	features  seenFeatures
 }
 

@@ -345,7 +345,7 @@ func avx2Terms(step int, state []string, word, constant, t string) string {
 
 // avx2ShortStep has two more instructions than avx2Step, but one fewer between b and the result. A
 // left shift distributes over a sum, so that half of the rotation need not wait for the sum. The
-// register constant is overwritten.
+// register that holds the constant is overwritten.
 func avx2ShortStep(step int, state []string, word, constant, t string) {
 	a, b, _, _ := rename(state, step)
 	combine := avx2Terms(step, state, word, constant, t)

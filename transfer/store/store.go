@@ -271,7 +271,7 @@ type PutOptions struct {
 	ModTime   time.Time    // the content's modification time, which a file system sets on the file
 	Owner     *Owner       // used by an OwnerKeeper; nil means the current user
 	Xattrs    *XattrUpdate // used by an XattrStore; nil leaves the attributes to the file system
-	Source    FileAttrs    // used by a PermissionKeeper
+	Source    FileAttrs    // the source file's attributes, if known; used by a PermissionKeeper
 	Condition Condition
 	Task      uint64 // the ID of the writing task, used in temporary names
 	// BeforeCommit, if not nil, is called just before the final step of a write that has one, such

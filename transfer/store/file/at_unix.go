@@ -47,7 +47,7 @@ func openSelf(dir *os.Root) (*os.File, error) {
 }
 
 // create creates and opens a file. It fails with fs.ErrExist if the name exists, even as a link.
-func (f folder) create(name string, perm fs.FileMode) (*newFile, error) {
+func (f folder) create(name string, perm fs.FileMode) (*rawFile, error) {
 	var created int
 	err := f.withFD(func(fd int) (err error) {
 		created, err = unix.Openat(fd, name, unix.O_RDWR|unix.O_CREAT|unix.O_EXCL|unix.O_NOFOLLOW|unix.O_CLOEXEC, uint32(perm))
@@ -56,7 +56,7 @@ func (f folder) create(name string, perm fs.FileMode) (*newFile, error) {
 	if err != nil {
 		return nil, &fs.PathError{Op: "openat", Path: name, Err: err}
 	}
-	return adoptFile(created, name), nil
+	return newRawFile(created, name), nil
 }
 
 // renameNew atomically renames oldname to newname, and fails with EEXIST if newname exists.

@@ -9,12 +9,12 @@ import (
 func openSelf(dir *os.Root) (*os.File, error) { return dir.Open(".") }
 
 // create creates and opens a file. It fails with fs.ErrExist if the name exists.
-func (f folder) create(name string, perm fs.FileMode) (*newFile, error) {
+func (f folder) create(name string, perm fs.FileMode) (*rawFile, error) {
 	created, err := f.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, perm)
 	if err != nil {
 		return nil, err
 	}
-	return &newFile{created}, nil
+	return &rawFile{created}, nil
 }
 
 // renameNew is not supported on Windows. The caller falls back to a hard link.

@@ -54,7 +54,7 @@ func (d *disk) Link(ctx context.Context, from string, want store.FileStatus, key
 		return store.Object{}, classify(op, key, err)
 	}
 	prefix, _ := splitKey(key)
-	t, err := d.newTemp(op, key, opts.Task, func(_ folder, name string) (*newFile, error) {
+	t, err := d.newTemp(op, key, opts.Task, func(_ folder, name string) (*rawFile, error) {
 		return nil, root.Link(from, prefix+name)
 	})
 	if err != nil {

@@ -61,7 +61,7 @@ func (d *disk) permissions(key string) (perm fs.FileMode, ok bool) {
 
 // createFile creates an empty file that only its owner can open, and returns the permissions to
 // apply when the file is complete. The argument replaces is true if it may replace an existing file.
-func (d *disk) createFile(dir folder, name, key string, source store.FileAttrs, replaces bool) (*newFile, fs.FileMode, error) {
+func (d *disk) createFile(dir folder, name, key string, source store.FileAttrs, replaces bool) (*rawFile, fs.FileMode, error) {
 	perm, known := source.Perm, source.Known && d.permitted.Load() != nil
 	if !known {
 		perm, known = d.permissions(key)
@@ -86,7 +86,7 @@ const permKnown = 1 << 31
 // createWithDefaults creates an empty file that only its owner can open, and returns the
 // permissions that the umask or the directory's default ACL gives to new files. It learns them from
 // the first file that it creates through a handle.
-func createWithDefaults(dir folder, name string) (*newFile, fs.FileMode, error) {
+func createWithDefaults(dir folder, name string) (*rawFile, fs.FileMode, error) {
 	if dir.newPerm != nil {
 		if cached := dir.newPerm.Load(); cached != 0 {
 			f, err := dir.create(name, privateFile)
@@ -124,7 +124,7 @@ func replacedPermissions(dir *os.Root, key string) fs.FileMode {
 
 // setPermissions sets the permissions of an open file. It ignores errors from file systems that do
 // not support permissions.
-func setPermissions(f *newFile, perm fs.FileMode) error {
+func setPermissions(f *rawFile, perm fs.FileMode) error {
 	err := f.Chmod(perm)
 	if hasNoModes(err) {
 		return nil

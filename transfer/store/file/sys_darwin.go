@@ -42,4 +42,4 @@ func renameNoReplace(fd int, oldname, newname string) error {
 // setTime sets the file's modification time.
 func (t *tempFile) setTime(mtime time.Time) error { return setTime(t.dir.Root, t.name, mtime) }
 
-func adoptFile(fd int, name string) *newFile { return &newFile{os.NewFile(uintptr(fd), name)} }
+func newRawFile(fd int, name string) *rawFile { return &rawFile{os.NewFile(uintptr(fd), name)} }

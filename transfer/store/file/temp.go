@@ -20,7 +20,7 @@ type tempFile struct {
 	dir       folder
 	base      string   // the target's name
 	name      string   // the temporary name; "" once it has been renamed or removed
-	f         *newFile // nil for links, and once closed
+	f         *rawFile // nil for links, and once closed
 	perm      fs.FileMode
 	discarded bool
 }
@@ -29,7 +29,7 @@ type tempFile struct {
 // If replaces is false, the file must be committed with the Absent condition.
 func (d *disk) createTemp(op, key string, opts *store.PutOptions, replaces bool) (*tempFile, error) {
 	var perm fs.FileMode
-	t, err := d.newTemp(op, key, opts.Task, func(dir folder, name string) (f *newFile, err error) {
+	t, err := d.newTemp(op, key, opts.Task, func(dir folder, name string) (f *rawFile, err error) {
 		f, perm, err = d.createFile(dir, name, key, opts.Source, replaces)
 		return f, err
 	})
@@ -42,7 +42,7 @@ func (d *disk) createTemp(op, key string, opts *store.PutOptions, replaces bool)
 // newTemp calls create with an unused temporary name. It retries, because a crashed owner of the
 // task may have left a file with that name, and another process may remove the directory after it
 // was opened.
-func (d *disk) newTemp(op, key string, task uint64, create func(dir folder, name string) (*newFile, error)) (*tempFile, error) {
+func (d *disk) newTemp(op, key string, task uint64, create func(dir folder, name string) (*rawFile, error)) (*tempFile, error) {
 	prefix, base := splitKey(key)
 	var err error
 	for range createAttempts {
@@ -54,7 +54,7 @@ func (d *disk) newTemp(op, key string, task uint64, create func(dir folder, name
 			return nil, err
 		}
 		name := d.tempName(task)
-		var f *newFile
+		var f *rawFile
 		if f, err = create(dir, name); err == nil {
 			return &tempFile{d: d, op: op, key: key, dir: dir, base: base, name: name, f: f}, nil
 		}

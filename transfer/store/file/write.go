@@ -103,7 +103,7 @@ func (d *disk) putLink(ctx context.Context, key string, opts store.PutOptions) (
 	if opts.Target == "" || strings.Contains(opts.Target, "\x00") {
 		return store.Object{}, newError(store.Permanent, "put", key, "the target of the symbolic link is empty or contains a NUL byte")
 	}
-	t, err := d.newTemp("put", key, opts.Task, func(dir folder, name string) (*newFile, error) {
+	t, err := d.newTemp("put", key, opts.Task, func(dir folder, name string) (*rawFile, error) {
 		return nil, dir.Symlink(opts.Target, name)
 	})
 	if err != nil {
@@ -134,7 +134,7 @@ func (d *disk) putLink(ctx context.Context, key string, opts store.PutOptions) (
 }
 
 // fillFile writes body to an empty file. If the source is sparse, so is the copy.
-func (d *disk) fillFile(ctx context.Context, f *newFile, key string, body store.Body, source store.FileAttrs) error {
+func (d *disk) fillFile(ctx context.Context, f *rawFile, key string, body store.Body, source store.FileAttrs) error {
 	holes := body.Size > holeSize && d.wantsHoles(key, source)
 	if !holes && body.Size <= writebackSize {
 		return d.copyBody(ctx, f, key, body)

@@ -41,8 +41,8 @@ const (
 	// A flush is slow if it takes longer than slowBase, plus slowPerFile for each file, plus
 	// slowSyncs times the duration of one fsync on the same file system.
 	slowBase, slowPerFile, slowSyncs = 20 * time.Millisecond, 200 * time.Microsecond, 4
-	// If the machine has less than minForeign unwritten bytes besides the batch, a delay is probably
-	// the disk's, and individual syncs would take longer still. Each file then gets quietPerFile.
+	// If the machine has less than minForeign unwritten bytes besides the batch, the disk itself is
+	// probably slow, and individual syncs would take longer. quietPerFile then replaces slowPerFile.
 	minForeign, quietPerFile = 16 << 20, 10 * time.Millisecond
 	// After a slow flush that follows another one, batching is suspended for slowPenalty times its
 	// duration, so that slow flushes take up a small share of a job's time. A single slow flush is

@@ -14,11 +14,11 @@ import (
 	"sync"
 )
 
-// MaxBody is the size in bytes of the largest request body that is sent in one write with its head.
-const MaxBody = 16 << 10
+// MaxInlineBody is the size in bytes of the largest body that is sent in one write with the headers.
+const MaxInlineBody = 16 << 10
 
-// Transport is an http.RoundTripper with its own connections. It leaves a request to its base
-// transport only if the request needs a proxy, has a body of unknown length or may be invalid.
+// Transport is an http.RoundTripper with its own connections. It leaves unusual requests to its base
+// transport, such as those that need a proxy, have a body of unknown length or may be invalid.
 // Requests of all sizes share one pool, because a server that limits connections would stall one
 // pool while another held idle ones.
 //

@@ -128,7 +128,7 @@ const statusOK = "HTTP/1.1 200 OK\r\n"
 func TestConnectionIsReused(t *testing.T) {
 	overBoth(t, func(t *testing.T, serve func(http.HandlerFunc) *fixture) {
 		f := serve(echo)
-		for _, size := range []int{0, 1, 5000, MaxBody, MaxBody + 1, 1 << 20} {
+		for _, size := range []int{0, 1, 5000, MaxInlineBody, MaxInlineBody + 1, 1 << 20} {
 			f.checkEcho(t, "POST", strings.Repeat("x", size))
 			f.checkEcho(t, "DELETE", "")
 			f.checkEcho(t, "PUT", strings.Repeat("x", size))

@@ -29,7 +29,7 @@ func isSupported(req *http.Request) bool {
 // fitsOneWrite reports whether a supported request can be written without waiting for anything.
 func fitsOneWrite(req *http.Request) bool {
 	inMemory := req.GetBody != nil
-	return req.ContentLength == 0 || inMemory && req.ContentLength <= MaxBody && !expectsContinue(req)
+	return req.ContentLength == 0 || inMemory && req.ContentLength <= MaxInlineBody && !expectsContinue(req)
 }
 
 func expectsContinue(req *http.Request) bool {

@@ -79,8 +79,8 @@ func (u *upload) decide(accepted bool) {
 	}
 }
 
-// explain returns the cause of a failed read of the response. If readErr only shows that the
-// connection has ended, that is the error of the upload, if it has failed.
+// explain returns the cause of a failed read of the response. It prefers the upload's error if
+// readErr shows only that the connection has ended.
 func (u *upload) explain(readErr error) error {
 	ended := errors.Is(readErr, io.EOF) || errors.Is(readErr, io.ErrUnexpectedEOF) || errors.Is(readErr, net.ErrClosed)
 	if u == nil || !ended {

@@ -102,6 +102,7 @@ func NewClient(t *http.Transport) *Client {
 
 // SendDirectly makes the client send requests with package http1, which takes less CPU time. It must
 // be called before the first request, and the client's transport must come from NewTransport.
+// Proxy settings still apply.
 func (c *Client) SendDirectly() { c.direct = http1.New(c.Transport) }
 
 // CloseIdleConnections closes all of the client's idle connections.

@@ -13,7 +13,7 @@ import (
 // smallBody is the size in bytes up to which an in-memory body is copied before it is sent.
 // net/http sends a plain bytes.Reader in the same packet as the headers, and with a copy there is
 // no need to wait for it to release the buffer.
-const smallBody = http1.MaxBody
+const smallBody = http1.MaxInlineBody
 
 // bodyCopy is a reusable copy of a small request body. Closing a plain bytes.Reader has no effect,
 // so a trace of the request detects when net/http has finished reading it.

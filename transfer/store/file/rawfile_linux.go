@@ -9,19 +9,19 @@ import (
 	"time"
 )
 
-// newFile is a file that has just been created. The calls that every small file needs use its
+// rawFile is a file that has just been created. The calls that every small file needs use its
 // descriptor directly, which saves the system call, the finalizer and the locking of an os.File. It
 // is not safe for concurrent use.
-type newFile struct {
+type rawFile struct {
 	fd      int
 	name    string
 	wrapped *os.File // owns fd once osFile has been called
 }
 
-func adoptFile(fd int, name string) *newFile { return &newFile{fd: fd, name: name} }
+func newRawFile(fd int, name string) *rawFile { return &rawFile{fd: fd, name: name} }
 
 // osFile returns the same open file as an os.File.
-func (f *newFile) osFile() *os.File {
+func (f *rawFile) osFile() *os.File {
 	if f.wrapped == nil {
 		f.wrapped = os.NewFile(uintptr(f.fd), f.name)
 	}
@@ -29,18 +29,18 @@ func (f *newFile) osFile() *os.File {
 }
 
 // Fd returns the file's descriptor.
-func (f *newFile) Fd() uintptr { return uintptr(f.fd) }
+func (f *rawFile) Fd() uintptr { return uintptr(f.fd) }
 
 // Sync makes the file durable.
-func (f *newFile) Sync() error { return f.call("sync", syscall.Fsync) }
+func (f *rawFile) Sync() error { return f.call("sync", syscall.Fsync) }
 
 // Chmod sets the file's permissions.
-func (f *newFile) Chmod(perm fs.FileMode) error {
+func (f *rawFile) Chmod(perm fs.FileMode) error {
 	return f.call("chmod", func(fd int) error { return syscall.Fchmod(fd, uint32(perm.Perm())) })
 }
 
 // Write implements io.Writer.
-func (f *newFile) Write(p []byte) (written int, err error) {
+func (f *rawFile) Write(p []byte) (written int, err error) {
 	for written < len(p) && err == nil {
 		err = f.call("write", func(fd int) error {
 			n, err := syscall.Write(fd, p[written:])
@@ -55,7 +55,7 @@ func (f *newFile) Write(p []byte) (written int, err error) {
 }
 
 // Stat describes the file. The result works with sameInode, but not with os.SameFile.
-func (f *newFile) Stat() (fs.FileInfo, error) {
+func (f *rawFile) Stat() (fs.FileInfo, error) {
 	info := &regularInfo{name: f.name}
 	if err := f.call("stat", func(fd int) error { return syscall.Fstat(fd, &info.sys) }); err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func (f *newFile) Stat() (fs.FileInfo, error) {
 }
 
 // Close closes the file. It never retries, because Linux frees the descriptor even after an error.
-func (f *newFile) Close() error {
+func (f *rawFile) Close() error {
 	fd := f.fd
 	f.fd = -1
 	if f.wrapped != nil {
@@ -77,7 +77,7 @@ func (f *newFile) Close() error {
 }
 
 // call makes a system call, and repeats it if a signal interrupts it.
-func (f *newFile) call(op string, do func(fd int) error) error {
+func (f *rawFile) call(op string, do func(fd int) error) error {
 	for {
 		err := do(f.fd)
 		if err == nil {
@@ -102,7 +102,7 @@ func (i *regularInfo) ModTime() time.Time { return time.Unix(i.sys.Mtim.Unix()) 
 func (i *regularInfo) IsDir() bool        { return false }
 func (i *regularInfo) Sys() any           { return &i.sys }
 
-// sameInode is like os.SameFile, but also accepts the result of newFile.Stat.
+// sameInode is like os.SameFile, but also accepts the result of rawFile.Stat.
 func sameInode(a, b fs.FileInfo) bool {
 	x, y := a.Sys().(*syscall.Stat_t), b.Sys().(*syscall.Stat_t)
 	return x.Dev == y.Dev && x.Ino == y.Ino
