@@ -218,6 +218,16 @@ func (s *Syncer) release(v *volume) {
 	v.current = 0
 	s.mu.Unlock()
 	v.flushing.Unlock()
+	// Run the next leader now, so that its flush overlaps the work of the files that were just released.
+	// It would otherwise queue behind all of them.
+	runtime.Gosched()
+}
+
+// isSmall reports whether a batch has too few files for a shared flush.
+func (s *Syncer) isSmall(b *batch) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return b.files < minBatch
 }
 
 // lead waits for the previous flush to end, closes the batch to new files, and flushes it or
@@ -226,9 +236,11 @@ func (s *Syncer) release(v *volume) {
 func (s *Syncer) lead(v *volume, b *batch, f File) (synced bool, err error) {
 	v.flushing.Lock()
 	defer s.release(v)
-	// Let the writers that are ready join. An fsync can occupy its processor until it ends, so on a
-	// single core they would otherwise never form a batch.
-	runtime.Gosched()
+	if s.isSmall(b) {
+		// Let the writers that are ready join. An fsync can occupy its processor until it ends, so on a
+		// single core they would otherwise never form a batch.
+		runtime.Gosched()
+	}
 	suspended := s.gather(v, b)
 	supported, roomy := s.sys.examine(f)
 	v.roomy.Store(supported && roomy)
