@@ -164,3 +164,12 @@ func TestLimitAndResume(t *testing.T) {
 		t.Error("restore accepted the results of another build, want an error")
 	}
 }
+
+func TestCheckFreeSpaceNamesTheSpaceNeeded(t *testing.T) {
+	if err := checkFreeSpace(t.TempDir(), 0); err != nil {
+		t.Errorf("checkFreeSpace(0) = %v, want nil", err)
+	}
+	if err := checkFreeSpace(t.TempDir(), 1e18); err == nil || !strings.Contains(err.Error(), "needs 1.0 EB") {
+		t.Errorf("checkFreeSpace(1e18) = %v, want an error that it needs 1.0 EB", err)
+	}
+}

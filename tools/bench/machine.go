@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/dustin/go-humanize"
+	"golang.org/x/sys/unix"
 )
 
 // describeMachine returns a description of the hardware, the operating system and the Go version.
@@ -31,6 +32,24 @@ func fileSystemOf(ctx context.Context, dir string) (string, error) {
 		return "", errors.Join(fmt.Errorf("find the file system of %s: %s", dir, out), err)
 	}
 	return fields[len(fields)-1], nil
+}
+
+// dataBytes is the most disk space that the data of a complete run takes.
+const dataBytes = 14e9
+
+// checkFreeSpace returns an error unless dir has room for the given number of bytes. Brigade stops
+// working if less than 5% of its disk is free, so that share does not count.
+func checkFreeSpace(dir string, bytes uint64) error {
+	var s unix.Statfs_t
+	if err := unix.Statfs(dir, &s); err != nil {
+		return fmt.Errorf("get the free space of %s: %w", dir, err)
+	}
+	free, needed := s.Bavail*uint64(s.Bsize), bytes+s.Blocks*uint64(s.Bsize)/20
+	if free < needed {
+		return fmt.Errorf("%s has %s free, but the benchmark needs %s; free some space or use -dir",
+			dir, humanize.Bytes(free), humanize.Bytes(needed))
+	}
+	return nil
 }
 
 // procField returns the value of a "name: value" line in a file, or "" if there is none.

@@ -55,7 +55,7 @@ func dispatch(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("bench", flag.ExitOnError)
 	flags.StringVar(&o.brigade, "brigade", "bin/brigade", "the build of Brigade to measure")
 	flags.StringVar(&o.previous, "previous", "", "the build of Brigade to compare with (default: the latest release, built from Git)")
-	flags.StringVar(&o.dir, "dir", "/var/tmp", "directory on the disk to measure; needs 14 GB of free space")
+	flags.StringVar(&o.dir, "dir", "/var/tmp", "directory on the disk to measure")
 	flags.StringVar(&o.out, "out", "bin/bench.json", "file that receives the results as they come in")
 	flags.StringVar(&o.only, "only", "", "run only the workloads whose IDs match this regular expression")
 	flags.StringVar(&o.programs, "programs", "", "run only these comma-separated programs, each in every round")
@@ -90,6 +90,11 @@ func run(ctx context.Context, o options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(b.dir)) }()
+	if o.only == "" && o.scale == 1 {
+		if err := checkFreeSpace(b.dir, dataBytes); err != nil {
+			return err
+		}
+	}
 	if err := b.measure(ctx); err != nil {
 		return err
 	}
