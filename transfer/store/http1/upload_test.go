@@ -137,3 +137,23 @@ func TestFailedUploadReturnsItsCauseAndClosesItsBody(t *testing.T) {
 		check(strings.NewReader("content"), "refused")
 	})
 }
+
+func TestExplainPrefersTheMoreSpecificError(t *testing.T) {
+	writeErr, alert := errors.New("broken pipe"), errors.New("tls: certificate required")
+	done := make(chan struct{})
+	close(done)
+	for name, tc := range map[string]struct {
+		upload        *upload
+		readErr, want error
+	}{
+		"no upload":           {nil, io.EOF, io.EOF},
+		"still sending":       {&upload{}, io.EOF, io.EOF},
+		"sent in full":        {&upload{done: done}, io.EOF, io.EOF},
+		"failed":              {&upload{done: done, err: writeErr}, io.EOF, writeErr},
+		"failed with a cause": {&upload{done: done, err: writeErr}, alert, alert},
+	} {
+		if got := tc.upload.explain(tc.readErr); !errors.Is(got, tc.want) {
+			t.Errorf("%s: explain(%v) = %v, want %v", name, tc.readErr, got, tc.want)
+		}
+	}
+}
