@@ -121,8 +121,12 @@ func (im *Importer) openEngine(ctx context.Context) error {
 		ListBuckets: im.listBuckets, SetUpBucket: im.setUpBucket, Watch: im.subscribe,
 	})
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	e.cancel = cancel
-	e.startWorker = func() { e.running.Go(func() { e.fail(e.worker.Run(life)) }) }
+	working, cancelWorker := context.WithCancel(life)
+	e.cancel = func() {
+		cancelWorker() // first, or the worker might warn that it has lost its leader
+		cancel()
+	}
+	e.startWorker = func() { e.running.Go(func() { e.fail(e.worker.Run(working)) }) }
 	e.running.Go(func() { e.fail(e.leader.Run(life)) })
 	err = e.leader.Ready(ctx)
 	if err == nil {
