@@ -125,10 +125,8 @@ type Job struct {
 	opaquePartETags atomic.Bool
 	// partsReturned records the checksums in the responses to the parts of all uploads.
 	partsReturned checksum.Returned
-	// announcesPartSums is set once a part without a checksum was rejected or not verified.
-	announcesPartSums atomic.Bool
-	// partMD5s hashes the parts that were sent from memory without a checksum.
-	partMD5s checksum.MD5Batcher
+	// buffersParts is set once a streamed part was rejected or not verified; see streamForLanes.
+	buffersParts atomic.Bool
 	// unreliableSums is set once the destination has reported a wrong checksum for an object whose
 	// content was correct.
 	unreliableSums atomic.Bool

@@ -46,8 +46,6 @@ type SumKinds struct {
 	// PartsByMD5 is set once the store is known to check no CRC for parts. It also promises that a
 	// part can be sent again, so it is enough to compare the MD5 after the part has been stored.
 	PartsByMD5 bool
-	// ReplacesParts makes the same promise as PartsByMD5, whether or not the store checks CRCs.
-	ReplacesParts bool
 }
 
 // IsZero reports whether c holds no checksums.
