@@ -10,9 +10,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// maxStagedSize is the size in bytes of the largest object that yields between its read and its write.
-// The content of larger ones would leave the processor's cache in the meantime.
-const maxStagedSize = 64 << 10
+// maxYieldSize is the largest object size, in bytes, for which a copy lets other goroutines run between
+// its read and its write. Larger objects would be evicted from the CPU cache in the meantime.
+const maxYieldSize = 64 << 10
 
 // putMarker writes a directory marker.
 func (c *copier) putMarker(ctx context.Context) error {
@@ -100,7 +100,7 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 		return c.putAsLink(ctx, string(content), opts)
 	}
 	opts.Source = c.source.attrs
-	if len(content) <= maxStagedSize {
+	if len(content) <= maxYieldSize {
 		// Let the other ready objects be read first. The code of a whole copy does not fit in the
 		// processor's caches, so running each stage for many objects saves about 5% of the CPU time.
 		runtime.Gosched()
