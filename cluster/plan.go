@@ -143,6 +143,16 @@ func (p *plan) count(f func(Server) bool) (n int) {
 	return n
 }
 
+// countNodes is like count, but includes the nodes that are not in the Raft configuration.
+func (p *plan) countNodes(f func(NodeHealth) bool) (n int) {
+	for _, st := range p.health {
+		if f(st) {
+			n++
+		}
+	}
+	return n
+}
+
 // failed reports whether a server has been dead for at least d.
 func (p *plan) failed(s Server, d time.Duration) bool {
 	st, known := p.health[s.ID]
@@ -288,13 +298,15 @@ func (p *plan) stepDown() bool {
 // never both in one plan. A failed voter is demoted before its replacement is promoted, because the
 // quorum size would otherwise grow first.
 //
-// Only running nodes raise the target, and a dead node lowers it only after FailedVoter. Replacing
-// or restarting machines therefore does not change the number of voters.
+// Only running nodes raise the target, and a dead node lowers it only after FailedVoter. A joining
+// node already counts as a member. Replacing or restarting machines therefore does not change the
+// number of voters.
 func (p *plan) adjustVoters() {
 	staying := func(s Server) bool { return !p.health[s.ID].Left }
 	voters := p.count(func(s Server) bool { return s.Voter && staying(s) })
 	running := p.count(func(s Server) bool { return p.health[s.ID].steady() })
 	members := p.count(func(s Server) bool { return staying(s) && !p.failedSpare(s) })
+	members += p.countNodes(func(st NodeHealth) bool { return st.Joining && p.isSuccessor(st) })
 	odd := voters + 1 - voters%2
 	target := min(max(Voters(running), odd), Voters(members))
 	switch {

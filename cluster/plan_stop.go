@@ -16,18 +16,16 @@ func (p *plan) stoppingVoter(s Server) bool {
 	return s.Voter && p.health[s.ID].stopping() && !p.health[s.ID].Left
 }
 
-// successors returns the number of nodes that can become voters now or are expected to soon. A node
-// that has not caught up within FailedVoter of joining is not counted.
-func (p *plan) successors() (n int) {
-	for _, st := range p.health {
-		votes := slices.Contains(p.servers, Server{ID: st.ID, Voter: true})
-		expected := !st.CaughtUp.IsZero() || p.now.Sub(st.Since) < p.policy.FailedVoter
-		if st.steady() && !st.Self && !st.WorkerOnly && !votes && expected {
-			n++
-		}
-	}
-	return n
+// isSuccessor reports whether a node can become a voter now or is expected to soon. That excludes a
+// node that has not caught up within FailedVoter of joining.
+func (p *plan) isSuccessor(st NodeHealth) bool {
+	votes := slices.Contains(p.servers, Server{ID: st.ID, Voter: true})
+	expected := !st.CaughtUp.IsZero() || p.now.Sub(st.Since) < p.policy.FailedVoter
+	return st.steady() && !st.Self && !st.WorkerOnly && !votes && expected
 }
+
+// successors returns the number of nodes for which isSuccessor is true.
+func (p *plan) successors() int { return p.countNodes(p.isSuccessor) }
 
 // survives reports whether a quorum remains after the stopping voters exit, given the number of
 // non-voters that can replace them. If the number of voters is even, it assumes that one is demoted
