@@ -38,7 +38,7 @@ func (s *md5OnlyStore) UploadPart(ctx context.Context, key, id string, n int, bo
 func newMD5OnlyStore() *md5OnlyStore {
 	dst := newMemStore()
 	dst.checks = true
-	return &md5OnlyStore{memMultipart: memMultipart{dst}, kinds: store.SumKinds{MD5: true, PartsByMD5: true}}
+	return &md5OnlyStore{memMultipart: memMultipart{dst}, kinds: store.SumKinds{MD5: true, PartsByMD5: true, ReplacesParts: true}}
 }
 
 // copyThirtyParts copies a file with enough memory for all of its parts, four at a time.
@@ -87,10 +87,11 @@ func TestCorruptStreamedPartIsReplaced(t *testing.T) {
 	}
 }
 
-func TestPartsKeepTheirContentMD5WhereItIsNeeded(t *testing.T) {
+func TestPartsAreStreamedOnlyWhereThatIsSafeAndFaster(t *testing.T) {
 	for name, change := range map[string]func(*md5OnlyStore){
 		"responses without an MD5": func(s *md5OnlyStore) { s.reports = false },
-		"CRCs or final parts":      func(s *md5OnlyStore) { s.kinds.PartsByMD5 = false },
+		"parts cannot be replaced": func(s *md5OnlyStore) { s.kinds.ReplacesParts = false },
+		"the store checks CRCs":    func(s *md5OnlyStore) { s.kinds.PartsByMD5 = false },
 		"a checksum is required":   func(s *md5OnlyStore) { s.kinds.Announced = true },
 	} {
 		to := newMD5OnlyStore()
@@ -108,6 +109,9 @@ func TestUnverifiedStreamedPartsAreSentAgainFromMemory(t *testing.T) {
 		"wrong MD5": func(p store.Part) (store.Part, error) { p.Sums = memSums(nil); return p, nil },
 		"rejected": func(store.Part) (store.Part, error) {
 			return store.Part{}, memErr("part", "k", store.Permanent, "bad request")
+		},
+		"server error": func(store.Part) (store.Part, error) {
+			return store.Part{}, memErr("part", "k", store.Transient, "internal error")
 		},
 		"denied": func(store.Part) (store.Part, error) {
 			return store.Part{}, memErr("part", "k", store.Auth, "denied by policy")

@@ -19,7 +19,7 @@ type partSender struct {
 	index    int // zero-based
 	requests request.Client
 	source   sourceReader
-	// needsMD5 is true if the part is accepted only if the response has its MD5; see streamForLanes.
+	// needsMD5 is true if the part is accepted only if the response has its MD5; see multipart_lanes.go.
 	needsMD5 bool
 }
 
@@ -134,8 +134,7 @@ func (s partSender) transferOnce(ctx context.Context) error {
 }
 
 // sendFromMemory reads the whole part before sending it, so that the request can include its
-// checksum and a retry does not read it again. If the response has a different type of checksum,
-// that one is computed as well.
+// checksum and a retry does not read it again.
 func (s partSender) sendFromMemory(ctx context.Context, content []byte) error {
 	end, err := s.requests.PayBurst(ctx, int64(len(content)))
 	if err != nil {
@@ -156,13 +155,23 @@ func (s partSender) sendFromMemory(ctx context.Context, content []byte) error {
 	if !want.CRC64NVME {
 		sums.CRC64NVME = "" // only the whole-object hash needed it
 	}
-	sums = sums.Merge(checksum.Sum(checksum.Set{MD5: want.MD5}, content))
-	err = s.requests.Retry(ctx, s.requests.PayOnRetry(ctx, len(content), func() error {
-		body := store.Body{Bytes: content, Size: int64(len(content)), Sums: s.sumsToAnnounce(sums)}
-		part, err := s.requests.Destination().UploadPart(ctx, s.key, s.id, s.index+1, body)
-		s.countSent(len(content))
+	if want.MD5 && s.mayDeferMD5() {
+		err = s.uploadThenHash(ctx, content, sums)
+	} else {
+		err = s.uploadWithSums(ctx, content, sums.Merge(checksum.Sum(checksum.Set{MD5: want.MD5}, content)))
+	}
+	// Release the bandwidth now, because the whole-object hash may be waiting for a part that needs
+	// it.
+	end()
+	return added(err)
+}
+
+// uploadWithSums sends the part with its checksums. If the response has a different type of checksum,
+// that one is computed as well. The caller must have paid for the bandwidth of the first attempt.
+func (s partSender) uploadWithSums(ctx context.Context, content []byte, sums store.Checksums) error {
+	return s.requests.Retry(ctx, s.requests.PayOnRetry(ctx, len(content), func() error {
+		part, err := s.uploadBytes(ctx, content, s.sumsToAnnounce(sums))
 		if err != nil {
-			s.progress.add(-int64(len(content)), 0)
 			return err
 		}
 		if _, known, _ := sums.Match(part.Sums); !known && s.job.Verify == "checksum" {
@@ -170,10 +179,17 @@ func (s partSender) sendFromMemory(ctx context.Context, content []byte) error {
 		}
 		return s.checkResponse(part, sums)
 	}))
-	// Release the bandwidth now, because the whole-object hash may be waiting for a part that needs
-	// it.
-	end()
-	return added(err)
+}
+
+// uploadBytes sends the part in one request. The caller must check the response.
+func (s partSender) uploadBytes(ctx context.Context, content []byte, announced store.Checksums) (store.Part, error) {
+	body := store.Body{Bytes: content, Size: int64(len(content)), Sums: announced}
+	part, err := s.requests.Destination().UploadPart(ctx, s.key, s.id, s.index+1, body)
+	s.countSent(len(content))
+	if err != nil {
+		s.progress.add(-int64(len(content)), 0)
+	}
+	return part, err
 }
 
 // read fills content with the part, and returns the checksums in want except the MD5. It hashes

@@ -125,8 +125,10 @@ type Job struct {
 	opaquePartETags atomic.Bool
 	// partsReturned records the checksums in the responses to the parts of all uploads.
 	partsReturned checksum.Returned
-	// buffersParts is set once a streamed part was rejected or not verified; see streamForLanes.
-	buffersParts atomic.Bool
+	// unannouncedPartFailed is when a part that was sent without a checksum last failed, or nil.
+	unannouncedPartFailed atomic.Pointer[time.Time]
+	// partMD5s hashes the parts that were sent from memory without a checksum.
+	partMD5s checksum.MD5Batcher
 	// unreliableSums is set once the destination has reported a wrong checksum for an object whose
 	// content was correct.
 	unreliableSums atomic.Bool

@@ -61,7 +61,7 @@ func (c Client) PayOnRetry(ctx context.Context, size int, operation func() error
 			}
 		}
 		err := operation()
-		paid = isStale(err)
+		paid = IsStale(err)
 		return err
 	}
 }

@@ -79,7 +79,7 @@ func (l breakerLayer) End(c Call) {
 		l.credentials.AwaitRenewal(c.Err)
 		return
 	}
-	if c.Err != nil && (isStale(c.Err) || IsAborted(c.Err)) {
+	if c.Err != nil && (IsStale(c.Err) || IsAborted(c.Err)) {
 		l.Cancel()
 		return
 	}

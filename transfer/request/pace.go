@@ -133,7 +133,8 @@ func (*staleError) Error() string {
 	return "the request waited so long for a rate limit that its signature may have expired"
 }
 
-func isStale(err error) bool {
+// IsStale reports whether a request was not sent because it waited too long for the rate limit.
+func IsStale(err error) bool {
 	_, ok := errors.AsType[*staleError](err)
 	return ok
 }

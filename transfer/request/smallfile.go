@@ -12,7 +12,7 @@ import (
 var errDeclined = Canceled(errors.New("the store declined the call"))
 
 // isUnsent reports whether err ended a call that the store never handled.
-func isUnsent(err error) bool { return isStale(err) || errors.Is(err, errDeclined) }
+func isUnsent(err error) bool { return IsStale(err) || errors.Is(err, errDeclined) }
 
 // ReadSmall calls the method of store.SmallFileReader. It returns false if the store has no such method.
 func (s Store) ReadSmall(key string, content []byte) (o store.Object, attrs store.FileAttrs, ok bool) {

@@ -43,9 +43,11 @@ type SumKinds struct {
 	Announced bool
 	// ListsAnnounced is set if ListParts returns only the checksums that were sent with each part.
 	ListsAnnounced bool
-	// PartsByMD5 is set once the store is known to check no CRC for parts. It also promises that a
-	// part can be sent again, so it is enough to compare the MD5 after the part has been stored.
+	// PartsByMD5 is set once the store is known to check no CRC for parts.
 	PartsByMD5 bool
+	// ReplacesParts is set if a part can be sent again, so that it is enough to compare its MD5 after
+	// the part has been stored.
+	ReplacesParts bool
 }
 
 // IsZero reports whether c holds no checksums.

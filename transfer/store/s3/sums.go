@@ -65,7 +65,7 @@ func (s *Store) WantSums() store.SumKinds {
 	wantsMD5 := !s.sums.etagOpaque.Load() || s.writes.Options.SSE != "" && crc64 != crc64Proven
 	return store.SumKinds{
 		MD5: wantsMD5, CRC64NVME: crc64 != crc64None, Announced: s.sums.announced.Load(),
-		PartsByMD5: crc64 == crc64None || s.sums.crc64Parts.Load() == crc64None,
+		PartsByMD5: crc64 == crc64None || s.sums.crc64Parts.Load() == crc64None, ReplacesParts: true,
 	}
 }
 
