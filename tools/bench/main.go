@@ -90,7 +90,7 @@ func run(ctx context.Context, o options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(b.dir)) }()
-	if o.only == "" && o.scale == 1 {
+	if o.only == "" && o.programs == "" && o.scale == 1 && !o.resume {
 		if err := checkFreeSpace(b.dir, dataBytes); err != nil {
 			return err
 		}
