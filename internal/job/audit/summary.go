@@ -2,7 +2,6 @@ package audit
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -14,7 +13,6 @@ import (
 	"time"
 
 	"github.com/klauspost/compress/zstd"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
@@ -94,15 +92,12 @@ func CollectSummary(
 	return &Summary{Evidence: e.Sum(), Missing: e.Missing}, name, nil
 }
 
-// collect adds the records of one job to e, and writes them to w as compressed segments. It counts
-// each segment while it reads the next, because the job is over and the other processors are idle.
+// collect adds the records of one job to e, and writes them to w as compressed segments.
 func (e *Summary) collect(ctx context.Context, spool transfer.Spool, dec *zstd.Decoder, part Part, w io.Writer) error {
-	var text, previous []byte
-	var counting errgroup.Group
-	counting.SetLimit(1)
+	var text []byte
 	e.Bucket = part.Bucket
 	r, all := Reader{Get: spool.Get, Lost: LostInBucket(part.Bucket, e.Missing.Add)}, LinesFrom(part.Job.Audit, 0)
-	err := r.Segments(ctx, all, func(s fsm.Segment, at int64) error {
+	return r.Segments(ctx, all, func(s fsm.Segment, at int64) error {
 		data, err := spool.Get(ctx, [32]byte(s.Name))
 		if r.TakesLoss(err) {
 			r.reportMissing(s, at, all)
@@ -111,12 +106,14 @@ func (e *Summary) collect(ctx context.Context, spool transfer.Spool, dec *zstd.D
 		if err != nil {
 			return fmt.Errorf("read segment: %w", err)
 		}
-		text, previous = previous, text // the previous segment may still be in use
 		if text, err = dec.DecodeAll(data, text[:0]); err != nil {
 			return fmt.Errorf("decompress segment: %w", err)
 		}
-		lines := text
-		counting.Go(func() error { return e.addLines(lines) })
+		for line := range bytes.Lines(text) {
+			if err := e.AddLine(line); err != nil {
+				return err
+			}
+		}
 		if part.Bucket == "" {
 			data, err = redactSegment(data, text)
 		} else {
@@ -128,17 +125,6 @@ func (e *Summary) collect(ctx context.Context, spool transfer.Spool, dec *zstd.D
 		_, err = w.Write(data) // concatenated zstd frames are a valid stream
 		return err
 	})
-	return cmp.Or(counting.Wait(), err)
-}
-
-// addLines adds the records of one segment.
-func (e *Summary) addLines(text []byte) error {
-	for line := range bytes.Lines(text) {
-		if err := e.AddLine(line); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // LossesFile is the name of the file in a job's state directory that lists metadata that was not
