@@ -41,14 +41,25 @@ func (s *Store) chooseEncryption(ctx context.Context, m *store.Metadata) error {
 	return err
 }
 
-// noteEncryption examines the response to a request that creates an object or an upload. It records
-// whether ETags are MD5s, and whether the server seems to have ignored the sse option.
+// noteEncryption examines the response to a request that creates an object. It records whether
+// ETags are MD5s, and whether the server seems to have ignored the sse option.
 func (s *Store) noteEncryption(h http.Header) {
 	if isEncrypted(h) {
 		s.sums.etagOpaque.Store(true)
 	}
 	if s.writes.Options.SSE != "" && h.Get(headerSSE) == "" {
 		s.ignoresSSE.Store(true)
+	}
+}
+
+// noteUploadEncryption is like noteEncryption, for the responses of a multipart upload. One of them is
+// enough, because MinIO (observed in RELEASE.2025-01-20) confirms the encryption only for parts.
+func (s *Store) noteUploadEncryption(h http.Header, completed bool) {
+	if h.Get(headerSSE) != "" {
+		s.encryptsUploads.Store(true)
+	}
+	if isEncrypted(h) || completed && !s.encryptsUploads.Load() {
+		s.noteEncryption(h)
 	}
 }
 

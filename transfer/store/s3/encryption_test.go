@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -83,5 +84,27 @@ func TestCopiedPartUnderKMSHasNoMD5(t *testing.T) {
 	part, err := s.CopyPart(t.Context(), store.PartCopy{Source: s, From: store.Object{Key: "from"}, Key: "k", Upload: "u", Number: 1, Length: 1})
 	if err != nil || part.Sums.MD5 != "" {
 		t.Errorf("CopyPart() = %+v, %v, want a part without an MD5", part, err)
+	}
+}
+
+func TestAnyResponseOfAnUploadConfirmsItsEncryption(t *testing.T) {
+	for _, confirming := range []string{"uploads", "partNumber", "uploadId", "none"} {
+		s := openFake(t, "", func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Query().Has(confirming) {
+				w.Header().Set(headerSSE, "AES256")
+			}
+			w.Header().Set("Etag", `"e"`)
+			_, _ = w.Write([]byte("<Result><UploadId>u</UploadId><ETag>e-1</ETag></Result>"))
+		})
+		s.writes.Options.SSE = "AES256"
+		id, createErr := s.CreateUpload(t.Context(), "k", store.PutOptions{})
+		part, partErr := s.UploadPart(t.Context(), "k", id, 1, store.Body{})
+		_, completeErr := s.CompleteUpload(t.Context(), "k", id, []store.Part{part}, store.PutOptions{})
+		if err := errors.Join(createErr, partErr, completeErr); err != nil {
+			t.Fatal(err)
+		}
+		if got, want := s.WritePolicy().Unconfirmed, confirming == "none"; got != want {
+			t.Errorf("confirmed by requests with %s: Unconfirmed = %v, want %v", confirming, got, want)
+		}
 	}
 }

@@ -76,6 +76,8 @@ type Store struct {
 
 	writes     wire.WritePolicy
 	ignoresSSE atomic.Bool // set once the server has failed to confirm the sse option
+	// encryptsUploads is set once any response of a multipart upload has confirmed its encryption.
+	encryptsUploads atomic.Bool
 
 	identity identity
 	cfg      store.Config
