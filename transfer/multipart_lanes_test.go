@@ -126,3 +126,19 @@ func TestUnverifiedStreamedPartsAreSentAgainFromMemory(t *testing.T) {
 		}
 	}
 }
+
+// An encrypted bucket returns no MD5, so only the server can detect a corrupt part.
+func TestBufferedPartsCarryAnMD5IfTheStoreChecksNoCRC(t *testing.T) {
+	for _, wantsMD5 := range []bool{true, false} {
+		src, to := newMemDisk(), newReplacingStore()
+		src.set("k", content(3000, 1))
+		to.reports = false
+		to.kinds = store.SumKinds{MD5: wantsMD5, CRC64NVME: true, PartsByMD5: true, ReplacesParts: true}
+		b := newCopyBench(t, src, to)
+		inMemory(b)
+		res := b.copy(t.Context(), src.listed("k"), nil)
+		if res.Outcome != record.Copied || to.bare.Load() != 0 {
+			t.Errorf("%+v: copy() = %s, %v with %d parts without an MD5; want copied and none", to.kinds, res.Outcome, res.Err, to.bare.Load())
+		}
+	}
+}

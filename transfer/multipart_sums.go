@@ -5,12 +5,12 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// bufferedSums selects the checksums to compute for a part that is sent from memory. Parts that
-// reproduce a multipart ETag get an MD5 until the destination has returned a CRC, because Amazon S3
-// may accept no CRC with a part, and an encrypted bucket returns no MD5 to compare afterward.
+// bufferedSums selects the checksums to compute for a part that is sent from memory. A part gets an
+// MD5 if the destination checks no CRC, because an encrypted bucket returns nothing to compare
+// afterward. Parts that reproduce a multipart ETag get one until the destination has returned a CRC.
 func (s partSender) bufferedSums() checksum.Set {
 	want := choosePartSums(s.job, s.src.Sums, &s.plan, summedBefore)
-	if s.plan.sameParts && !want.IsEmpty() && !s.returned.CRC() {
+	if !want.IsEmpty() && (s.sumKinds().PartsByMD5 || s.plan.sameParts && !s.returned.CRC()) {
 		want.MD5 = true
 	}
 	return s.source.addConfirmSum(want)

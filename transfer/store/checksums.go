@@ -43,7 +43,8 @@ type SumKinds struct {
 	Announced bool
 	// ListsAnnounced is set if ListParts returns only the checksums that were sent with each part.
 	ListsAnnounced bool
-	// PartsByMD5 is set once the store is known to check no CRC for parts.
+	// PartsByMD5 is set once the store is known to check no CRC for parts. If its responses have no
+	// MD5 to compare, it is set until the store has checked a CRC.
 	PartsByMD5 bool
 	// ReplacesParts is set if a part can be sent again, so that it is enough to compare its MD5 after
 	// the part has been stored.

@@ -142,13 +142,14 @@ func TestEncryptedObjectsHaveNoMD5(t *testing.T) {
 		s := openFake(t, "", func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("ETag", `"0123456789abcdef0123456789abcdef"`)
 			w.Header().Set(name, value)
+			w.Header().Set(headerCRC64, r.Header.Get(headerCRC64))
 		})
 		o, err := s.Put(t.Context(), "k", body(false), store.PutOptions{})
 		if err != nil || o.Sums.MD5 != "" || o.ETag == "" {
 			t.Errorf("%s: %+v, %v; want an ETag that is no MD5", name, o, err)
 		}
 		if s.WantSums().MD5 {
-			t.Errorf("%s: still wants the MD5", name)
+			t.Errorf("%s: WantSums().MD5 = true although the server checks CRCs, want false", name)
 		}
 	}
 }
@@ -169,5 +170,30 @@ func TestSumsOfSumsAreNotOfTheContent(t *testing.T) {
 		if err != nil || (o.Sums.CRC64NVME != "") != c.want {
 			t.Errorf("%+v: Stat() CRC64NVME = %x, error = %v; want present = %v", c, o.Sums.CRC64NVME, err, c.want)
 		}
+	}
+}
+
+func TestEncryptedPartsNeedAnMD5UntilACRCIsChecked(t *testing.T) {
+	s := openFake(t, "", (&sumServer{kind: "echoes"}).ServeHTTP)
+	s.sums.etagOpaque.Store(true)
+	if !s.WantSums().PartsByMD5 {
+		t.Error("PartsByMD5 = false before the first part, want true")
+	}
+	if _, err := s.UploadPart(t.Context(), "k", "upload", 1, body(false)); err != nil {
+		t.Fatalf("UploadPart() = %v", err)
+	}
+	if s.WantSums().PartsByMD5 {
+		t.Error("PartsByMD5 = true after the server checked a CRC, want false")
+	}
+}
+
+func TestEncryptedBucketWithoutCRCsWantsAnMD5(t *testing.T) {
+	s := openFake(t, "", (&sumServer{kind: "ignores"}).ServeHTTP)
+	s.sums.etagOpaque.Store(true)
+	if _, err := s.Put(t.Context(), "k", body(false), store.PutOptions{}); err != nil {
+		t.Fatalf("Put() = %v", err)
+	}
+	if got := s.WantSums(); !got.MD5 {
+		t.Errorf("WantSums() = %+v, want MD5, which is the only checksum that the server checks", got)
 	}
 }
