@@ -11,9 +11,10 @@ import (
 // microseconds. Assembly cannot be preempted, so it also bounds the delay of a garbage collection.
 const piece = 32 << 10
 
-// holdFactor is how many times as long as a futile wait the target must stay lowered. Probing for a
-// higher target therefore costs at most that fraction of the time.
-const holdFactor = 16
+// After a futile wait, the target stays lowered for a multiple of that wait. The multiple doubles
+// while the same target keeps being missed. One stall therefore leaves lanes empty only briefly, and
+// probing for a target that is too high costs at most 1/maxHoldFactor of the time.
+const minHoldFactor, maxHoldFactor = 1, 16
 
 // lane is one stream's request to hash whole blocks.
 type lane struct {
@@ -66,6 +67,9 @@ type group struct {
 	target  int
 	hold    time.Time // the target does not rise before this time
 	arrival time.Time // when the latest lane arrived
+
+	missed     int           // the target at the latest futile wait
+	holdFactor time.Duration // the multiple for the latest hold; 0 once a batch has had missed lanes
 }
 
 // hash hashes l.left, and sets l.finished. It waits for other streams until l.due at most.
@@ -93,13 +97,20 @@ func (g *group) hash(l *lane, now time.Time) {
 		// The wait was futile if streams had stopped arriving, not if they only arrived slowly.
 		futile := expired && !g.lockstep && now.Sub(g.arrival) >= patience/2
 		if futile && g.leaders == 0 && l.finished.IsZero() && len(g.queue) < g.target {
-			g.target, g.hold = max(len(g.queue), g.target/2), now.Add(holdFactor*patience)
+			g.lowerTarget(now, patience)
 		}
 	}
 	// This goroutine may have been the leader, or the one that was asked to take over.
 	if g.needsLeader(now) {
 		g.queue[0].signal()
 	}
+}
+
+// lowerTarget reacts to a futile wait of the given length. The caller must hold g.mu.
+func (g *group) lowerTarget(now time.Time, waited time.Duration) {
+	g.holdFactor = min(max(2*g.holdFactor, minHoldFactor), maxHoldFactor)
+	g.hold = now.Add(g.holdFactor * waited)
+	g.missed, g.target = g.target, max(len(g.queue), g.target/2)
 }
 
 // sleep waits for a signal, but no longer than limit if that is positive. It reports whether the
@@ -147,6 +158,9 @@ func (g *group) lead(own *lane, now time.Time) time.Time {
 		for _, l := range batch {
 			l.due = now
 		}
+	}
+	if len(batch) >= g.missed {
+		g.holdFactor = 0
 	}
 	g.leaders++
 	if g.needsLeader(now) {

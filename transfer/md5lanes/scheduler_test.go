@@ -158,3 +158,33 @@ func TestSimulatedClockIsDetected(t *testing.T) {
 		}
 	})
 }
+
+func TestHoldGrowsUntilTheMissedTargetIsReached(t *testing.T) {
+	g, now := &newScheduler(sleepingKernels(1, new(atomic.Int64)), 1).wide, time.Now()
+	miss := func() time.Duration {
+		g.target = 2
+		g.lowerTarget(now, time.Second)
+		return g.hold.Sub(now)
+	}
+	runBatch := func(lanes int) {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		for range lanes {
+			l := newLane()
+			l.left = make([]byte, md5.BlockSize)
+			g.queue = append(g.queue, l)
+			g.size.Add(1)
+		}
+		g.lead(g.queue[0], now)
+	}
+	for i, seconds := range []time.Duration{1, 2, 4, 8, 16, 16} {
+		if got, want := miss(), seconds*time.Second; got != want {
+			t.Errorf("hold after futile wait %d = %v, want %v", i+1, got, want)
+		}
+		runBatch(1)
+	}
+	runBatch(2)
+	if got := miss(); got != time.Second {
+		t.Errorf("hold after a full batch = %v, want 1s", got)
+	}
+}
