@@ -68,8 +68,8 @@ type group struct {
 	hold    time.Time // the target does not rise before this time
 	arrival time.Time // when the latest lane arrived
 
-	missed     int           // the target at the latest futile wait
-	holdFactor time.Duration // the multiple for the latest hold; 0 once a batch has had missed lanes
+	missedTarget int // the target at the latest futile wait
+	holdFactor   int // the multiple for the latest hold; reset when a batch reaches missedTarget
 }
 
 // hash hashes l.left, and sets l.finished. It waits for other streams until l.due at most.
@@ -109,8 +109,8 @@ func (g *group) hash(l *lane, now time.Time) {
 // lowerTarget reacts to a futile wait of the given length. The caller must hold g.mu.
 func (g *group) lowerTarget(now time.Time, waited time.Duration) {
 	g.holdFactor = min(max(2*g.holdFactor, minHoldFactor), maxHoldFactor)
-	g.hold = now.Add(g.holdFactor * waited)
-	g.missed, g.target = g.target, max(len(g.queue), g.target/2)
+	g.hold = now.Add(time.Duration(g.holdFactor) * waited)
+	g.missedTarget, g.target = g.target, max(len(g.queue), g.target/2)
 }
 
 // sleep waits for a signal, but no longer than limit if that is positive. It reports whether the
@@ -159,7 +159,7 @@ func (g *group) lead(own *lane, now time.Time) time.Time {
 			l.due = now
 		}
 	}
-	if len(batch) >= g.missed {
+	if len(batch) >= g.missedTarget {
 		g.holdFactor = 0
 	}
 	g.leaders++
