@@ -52,14 +52,14 @@ func (s *Store) noteEncryption(h http.Header) {
 	}
 }
 
-// noteUploadEncryption is like noteEncryption, for the responses of a multipart upload. One of them is
-// enough, because MinIO (observed in RELEASE.2025-01-20) confirms the encryption only for parts.
-func (s *Store) noteUploadEncryption(h http.Header, completed bool) {
+// noteUploadEncryption examines any response of a multipart upload. One confirmation is enough,
+// because MinIO (observed in RELEASE.2025-01-20) confirms the encryption only for parts.
+func (s *Store) noteUploadEncryption(h http.Header) {
 	if h.Get(headerSSE) != "" {
 		s.encryptsUploads.Store(true)
 	}
-	if isEncrypted(h) || completed && !s.encryptsUploads.Load() {
-		s.noteEncryption(h)
+	if isEncrypted(h) {
+		s.sums.etagOpaque.Store(true)
 	}
 }
 

@@ -57,7 +57,7 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 	if err != nil {
 		return "", err
 	}
-	s.noteUploadEncryption(responseHeader(out.ResultMetadata), false)
+	s.noteUploadEncryption(responseHeader(out.ResultMetadata))
 	id := aws.ToString(out.UploadId)
 	if id == "" {
 		return "", wire.Permanent(op, key, errors.New("the server returned no upload ID"))
@@ -159,7 +159,7 @@ func (s *Store) UploadPart(ctx context.Context, key, id string, n int, body stor
 	if err != nil {
 		return store.Part{}, err
 	}
-	s.noteUploadEncryption(resp.Header, false)
+	s.noteUploadEncryption(resp.Header)
 	return wire.PartOf(r.op, key, n, body.Size, resp.Header.Get("Etag"), s.sumsOf(resp.Header))
 }
 
@@ -233,7 +233,10 @@ func (s *Store) CompleteUpload(ctx context.Context, key, id string, parts []stor
 		o.Sums.CRC64NVME = wire.DecodeSum(aws.ToString(out.ChecksumCRC64NVME), 8)
 		o.Sums.CRC32C = wire.DecodeSum(aws.ToString(out.ChecksumCRC32C), 4)
 	}
-	s.noteUploadEncryption(responseHeader(out.ResultMetadata), true)
+	s.noteUploadEncryption(responseHeader(out.ResultMetadata))
+	if s.writes.Options.SSE != "" && !s.encryptsUploads.Load() {
+		s.ignoresSSE.Store(true)
+	}
 	o.Sums = o.Sums.Merge(s.sumsOfETag(etag))
 	return o, nil
 }
