@@ -67,12 +67,22 @@ func number(bound string, none int) int {
 	return n
 }
 
-// rest waits, as work does, and tells what interrupted it.
+// elapsed is like time.After, but starts no timer if d is zero. In Go 1.26, the race detector can crash
+// if two goroutines of a synctest bubble run expired timers at once, because they share one race
+// context; see unlockAndRun in runtime/time.go.
+func elapsed(d time.Duration) <-chan time.Time {
+	if d > 0 {
+		return time.After(d)
+	}
+	ready := make(chan time.Time)
+	close(ready)
+	return ready
+}
+
+// rest simulates work by waiting for e.pause. It returns the error that interrupted the wait, if any.
 func (e *engine) rest(ctx context.Context, lease transfer.Lease) error {
-	timer := time.NewTimer(e.pause)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-elapsed(e.pause):
 		return lease.Check()
 	case <-ctx.Done():
 		return context.Cause(ctx)
