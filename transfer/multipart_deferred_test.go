@@ -11,13 +11,14 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// replacingStore allows parts to be sent again, and counts those that arrive with and without an MD5.
+// replacingStore allows parts to be sent again, and counts how they arrive.
 type replacingStore struct {
 	memMultipart
 	kinds store.SumKinds
 	// onBare, if set, changes the response for a part that arrived without an MD5.
-	onBare          func(store.Part) (store.Part, error)
-	announced, bare atomic.Int64
+	onBare             func(store.Part) (store.Part, error)
+	announced, bare    atomic.Int64 // parts with and without an MD5
+	buffered, streamed atomic.Int64 // parts sent from memory and from a reader
 }
 
 func newReplacingStore() *replacingStore {
@@ -28,6 +29,11 @@ func (s *replacingStore) WantSums() store.SumKinds { return s.kinds }
 
 func (s *replacingStore) UploadPart(ctx context.Context, key, id string, n int, body store.Body) (store.Part, error) {
 	part, err := s.memMultipart.UploadPart(ctx, key, id, n, body)
+	if body.Bytes != nil {
+		s.buffered.Add(1)
+	} else {
+		s.streamed.Add(1)
+	}
 	if body.Sums.MD5 != "" {
 		s.announced.Add(1)
 		return part, err

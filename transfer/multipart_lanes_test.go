@@ -2,8 +2,6 @@ package transfer
 
 import (
 	"bytes"
-	"context"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -11,38 +9,14 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// md5OnlyStore counts the parts that arrive with and without an MD5.
-type md5OnlyStore struct {
-	memMultipart
-	kinds store.SumKinds
-	// bare, if set, changes the response for a part that arrived without an MD5.
-	bare                func(store.Part) (store.Part, error)
-	announced, streamed atomic.Int64
-}
-
-func (s *md5OnlyStore) WantSums() store.SumKinds { return s.kinds }
-
-func (s *md5OnlyStore) UploadPart(ctx context.Context, key, id string, n int, body store.Body) (store.Part, error) {
-	part, err := s.memMultipart.UploadPart(ctx, key, id, n, body)
-	if body.Bytes != nil {
-		s.announced.Add(1)
-		return part, err
-	}
-	s.streamed.Add(1)
-	if err == nil && s.bare != nil {
-		return s.bare(part)
-	}
-	return part, err
-}
-
-func newMD5OnlyStore() *md5OnlyStore {
+func newMD5OnlyStore() *replacingStore {
 	dst := newMemStore()
 	dst.checks = true
-	return &md5OnlyStore{memMultipart: memMultipart{dst}, kinds: store.SumKinds{MD5: true, PartsByMD5: true, ReplacesParts: true}}
+	return &replacingStore{memMultipart: memMultipart{dst}, kinds: store.SumKinds{MD5: true, PartsByMD5: true, ReplacesParts: true}}
 }
 
 // copyThirtyParts copies a file with enough memory for all of its parts, four at a time.
-func copyThirtyParts(t *testing.T, to *md5OnlyStore) Result {
+func copyThirtyParts(t *testing.T, to *replacingStore) Result {
 	t.Helper()
 	src, data := newMemDisk(), content(3000, 1)
 	src.set("k", data)
@@ -58,7 +32,7 @@ func copyThirtyParts(t *testing.T, to *md5OnlyStore) Result {
 func TestFilePartsAreStreamedToAnMD5OnlyStore(t *testing.T) {
 	to := newMD5OnlyStore()
 	res := copyThirtyParts(t, to)
-	if n := to.announced.Load(); n < 1 || n > 4 || to.streamed.Load() != 30-n {
+	if n := to.buffered.Load(); n < 1 || n > 4 || to.streamed.Load() != 30-n {
 		t.Errorf("%d parts were sent from memory and %d streamed, want only the first 1 to 4 from memory", n, to.streamed.Load())
 	}
 	if res.SentChecked == "" {
@@ -88,11 +62,11 @@ func TestCorruptStreamedPartIsReplaced(t *testing.T) {
 }
 
 func TestPartsAreStreamedOnlyWhereThatIsSafeAndFaster(t *testing.T) {
-	for name, change := range map[string]func(*md5OnlyStore){
-		"responses without an MD5": func(s *md5OnlyStore) { s.reports = false },
-		"parts cannot be replaced": func(s *md5OnlyStore) { s.kinds.ReplacesParts = false },
-		"the store checks CRCs":    func(s *md5OnlyStore) { s.kinds.PartsByMD5 = false },
-		"a checksum is required":   func(s *md5OnlyStore) { s.kinds.Announced = true },
+	for name, change := range map[string]func(*replacingStore){
+		"responses without an MD5": func(s *replacingStore) { s.reports = false },
+		"parts cannot be replaced": func(s *replacingStore) { s.kinds.ReplacesParts = false },
+		"the store checks CRCs":    func(s *replacingStore) { s.kinds.PartsByMD5 = false },
+		"a checksum is required":   func(s *replacingStore) { s.kinds.Announced = true },
 	} {
 		to := newMD5OnlyStore()
 		change(to)
@@ -118,10 +92,10 @@ func TestUnverifiedStreamedPartsAreSentAgainFromMemory(t *testing.T) {
 		},
 	} {
 		to := newMD5OnlyStore()
-		to.bare = bare
+		to.onBare = bare
 		res := copyThirtyParts(t, to)
 		if to.streamed.Load() == 0 || to.announced.Load() != 30 || res.SentChecked == "" {
-			t.Errorf("%s: %d parts were streamed and %d sent from memory, checked by %q; want some, all 30 and a checksum",
+			t.Errorf("%s: %d parts were streamed and %d sent with an MD5, checked by %q; want some, all 30 and a checksum",
 				name, to.streamed.Load(), to.announced.Load(), res.SentChecked)
 		}
 	}
