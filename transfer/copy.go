@@ -53,6 +53,9 @@ type copyState struct {
 	attempts   atomic.Int64
 	res        Result
 
+	mayDefer bool           // the write may be left to a bundle
+	deferred *deferredWrite // set once the write has been left to a bundle
+
 	// guard, if not nil, checks the destination just before a write becomes visible.
 	guard func(context.Context) error
 }

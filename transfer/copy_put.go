@@ -84,9 +84,9 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("wait for memory: %w", err)
 		}
-		defer c.engine.Memory.Put(buf)
 		content = buf
 	}
+	defer func() { c.releaseContent(content) }()
 	var sums store.Checksums
 	err := c.requests.RetryRead(ctx, func() (err error) {
 		sums, err = c.source.readWhole(ctx, content)
@@ -100,12 +100,23 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 		return c.putAsLink(ctx, string(content), opts)
 	}
 	opts.Source = c.source.attrs
+	if c.deferWrite(content, sums, &opts) {
+		content = nil
+		return nil
+	}
 	if len(content) <= maxYieldSize {
 		// Let the other ready objects be read first. The code of a whole copy does not fit in the
 		// processor's caches, so running each stage for many objects saves about 5% of the CPU time.
 		runtime.Gosched()
 	}
 	return c.putBytes(ctx, content, sums, opts)
+}
+
+// releaseContent returns the content of a buffered object to the pool. Empty content has no buffer.
+func (e *taskEnv) releaseContent(content []byte) {
+	if len(content) > 0 {
+		e.engine.Memory.Put(content)
+	}
 }
 
 // putBytes writes content that is in memory.

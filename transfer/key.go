@@ -39,6 +39,7 @@ type item struct {
 	kept        *Result                // set if the item used no quota because the destination is newer
 	resumed     bool                   // see Result.resumed
 	damage      string                 // in a retry, the damageNote of the failed attempt
+	deferred    *deferredWrite         // nil unless the item's write was left to a bundle
 }
 
 // key returns the item's key.
@@ -168,6 +169,9 @@ func (w *keyWorker) settleItem(ctx context.Context, it *item) (*keyResult, error
 }
 
 func (w *keyWorker) settleWork(ctx context.Context, it *item) (*keyResult, error) {
+	if it.deferred != nil {
+		return w.resumeCopy(ctx, it)
+	}
 	if w.task.Changes != nil {
 		return w.settleChange(ctx, it)
 	}

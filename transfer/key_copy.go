@@ -10,7 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store/escape"
 )
 
-// copyItem copies one object and settles its outcome.
+// copyItem copies one object and settles its outcome, unless it returns errDeferred.
 func (w *keyWorker) copyItem(ctx context.Context, it *item) (*keyResult, error) {
 	if it.failedClass == classBlocked {
 		if err := w.removeEmptyDirectories(ctx, it.key()); err != nil {
@@ -42,24 +42,34 @@ func (w *keyWorker) copyItem(ctx context.Context, it *item) (*keyResult, error) 
 	}
 	defer c.link.Leave()
 	began := w.job.copies.begin()
-	var res Result
 	if w.job.checksBeforeOverwrite() {
-		res = w.replaceObject(ctx, c, it.failedClass)
-	} else {
-		res = c.result(c.copy(ctx))
+		res := w.replaceObject(ctx, c, it.failedClass)
+		return w.finishCopy(ctx, it, c, began, &res)
 	}
+	c.mayDefer = w.mayDeferWrite(c)
+	err = c.copy(ctx)
+	if d := c.deferred; d != nil {
+		d.copier, d.began, it.deferred = c, began, d
+		return nil, errDeferred
+	}
+	res := c.result(err)
+	return w.finishCopy(ctx, it, c, began, &res)
+}
+
+// finishCopy settles the outcome of a copy. The argument began is the result of copyTracker.begin.
+func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, began int64, res *Result) (*keyResult, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	if request.IsAborted(res.Err) {
 		return nil, res.Err // the error is not about this object
 	}
-	if err := w.job.copies.stop(began, &res); err != nil {
+	if err := w.job.copies.stop(began, res); err != nil {
 		return nil, err
 	}
 	it.resumed = res.resumed
-	w.job.noteLink(c.link, &res)
-	done := w.settleCopy(it.src, &res)
+	w.job.noteLink(c.link, res)
+	done := w.settleCopy(it.src, res)
 	// Keep the reason of a filtered object unchanged, because reports group these objects by
 	// reason.
 	if done.record.Outcome != record.Filtered {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/bucketbrigade/brigade/transfer/bundle"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -38,12 +39,12 @@ type pipeline struct {
 	ended      bool          // the dispatcher has finished
 	reachedEnd bool          // the dispatcher reached the end of the task's keys
 
-	acquiring atomic.Bool  // the dispatcher is waiting for a slot
-	idle      atomic.Int32 // the number of workers waiting for a key
+	acquiring atomic.Bool // the dispatcher is waiting for a slot
 	workers   sync.WaitGroup
 	outer     context.Context // the task's context, used to commit progress after a failure
 	cancel    context.CancelCauseFunc
 	batch     *batch
+	bundles   *bundle.Collector[*queuedKey] // collects the keys whose writes are deferred
 
 	attempted sync.Map // the keys of inherited uploads that a copy has handled
 }
@@ -83,7 +84,7 @@ func (p *pipeline) run(ctx context.Context, next func(context.Context) (item, bo
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer p.split.close()
 	defer cancel(nil)
-	p.cancel = cancel
+	p.cancel, p.bundles = cancel, p.newBundles(ctx)
 	settler := make(chan error, 1)
 	go func() {
 		err := store.CatchPanic(func() error { return p.settleAll(ctx) })

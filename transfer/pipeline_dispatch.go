@@ -8,12 +8,17 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/workpool"
 )
 
 // dispatch starts work on each key as soon as a slot is free.
 func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (item, bool, error)) error {
-	idle := make(chan *queuedKey)
-	defer close(idle)
+	pool := workpool.New(func(s *queuedKey) {
+		growStack(0)
+		s.item.began = time.Now()
+		p.work(ctx, s)
+	})
+	defer pool.Close()
 	for {
 		if p.stopping() {
 			return ErrStopped
@@ -46,11 +51,7 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 		p.enqueue(s)
 		s.item.turn = p.quota.Next()
 		p.workers.Add(1)
-		select {
-		case idle <- s:
-		default:
-			go p.workOn(ctx, s, idle)
-		}
+		pool.Add(s)
 	}
 }
 
@@ -178,18 +179,6 @@ func (p *pipeline) signalIfFirst(s *queuedKey) {
 	}
 }
 
-// workOn processes the given key, and then further keys from the channel more. Reusing goroutines
-// matters: growing a new stack for each key would add a tenth to the cost of a small object.
-func (p *pipeline) workOn(ctx context.Context, first *queuedKey, more <-chan *queuedKey) {
-	for s := first; s != nil; p.idle.Add(-1) {
-		growStack(0)
-		p.work(ctx, s)
-		if s = nil; p.idle.Add(1) <= maxIdleWorkers {
-			s = <-more
-		}
-	}
-}
-
 // growStack makes the goroutine's stack large enough for copying an object. Growing a stack is cheap
 // while it has few frames, whereas the runtime would otherwise do so several times in the middle of
 // a copy, at a cost of about 3% of the CPU time for 4 KiB files. The index must be 0; it keeps the
@@ -204,10 +193,6 @@ func growStack(index int) byte {
 	return frame[index]
 }
 
-// maxIdleWorkers limits the idle goroutines that a task keeps. Without it, every task could keep as
-// many as the node has slots.
-const maxIdleWorkers = 128
-
 // maxEarlyRelease is the size in bytes of the largest object that releases its concurrency permit
 // while it waits for a flush. It keeps its slot and its buffer, so this size limits the extra memory.
 const maxEarlyRelease = 64 << 10
@@ -219,16 +204,20 @@ func (it *item) AwaitsFlush() {
 	it.admission = nil
 }
 
-// work processes one key. It is called with one slot held, and releases it.
+// work processes one key. It is called with one slot held, and releases it. If the key's write is
+// deferred, the key keeps its slot, and its bundle calls work again.
 func (p *pipeline) work(ctx context.Context, s *queuedKey) {
-	defer p.workers.Done()
-	s.item.began = time.Now()
-	defer s.item.turn.Pass()
 	var done *keyResult
 	err := store.CatchPanic(func() (err error) {
 		done, err = s.item.worker.settleItem(ctx, &s.item)
 		return err
 	})
+	if errors.Is(err, errDeferred) {
+		p.bundles.Add(s, int64(len(s.item.deferred.file.Content)))
+		return
+	}
+	defer p.workers.Done()
+	defer s.item.turn.Pass()
 	switch { // record errors before releasing the slot, or the next key would start
 	case errors.Is(err, ErrStopped):
 		p.halt() // other keys in flight may still finish

@@ -25,6 +25,8 @@ import (
 const (
 	// smallFiles is the number of files that change before a pass. Half of them replace a file.
 	smallFiles = 200
+	// bundledFiles is the length of a run of new files.
+	bundledFiles = 600
 	// rangedSize exceeds the job's multipart threshold, so such a file is written in ranges.
 	rangedSize = partSize + 1<<20
 )
@@ -129,6 +131,20 @@ func (r *powerRig) play(t *testing.T) {
 	r.write(t, "d0/recovered", 100)
 	r.killAfterRename(t, "d0/recovered")
 	r.finish(t, "a pass that recovered a file")
+
+	r.interruptBundles(t)
+}
+
+// interruptBundles cuts the power during and after a long run of new small files. Most of them
+// are written in bundles.
+func (r *powerRig) interruptBundles(t *testing.T) {
+	t.Helper()
+	key := func(i int) string { return fmt.Sprintf("bundled/b%04d", i) }
+	for i := range bundledFiles {
+		r.write(t, key(i), 0)
+	}
+	r.killAfterRename(t, key(bundledFiles/2))
+	r.interrupt(t, "a run of new files", true)
 }
 
 // finishInBatches runs uninterrupted passes until one has flushed files in a batch. A batch forms

@@ -1,7 +1,9 @@
 package request
 
 import (
+	"context"
 	"errors"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -30,4 +32,23 @@ func (s Store) ReadSmall(key string, content []byte) (o store.Object, attrs stor
 	s.transferred(len(content), false)
 	limit.ReportProgress(s.client.task.lease, len(content))
 	return o, attrs, true
+}
+
+// PutBundle calls the method of store.BundleWriter. The layers see one Put for each file. The
+// caller is expected to retry the files that fail.
+func (s Store) PutBundle(ctx context.Context, files []store.BundledFile) {
+	var began time.Time
+	for range files {
+		began = s.begin()
+	}
+	s.Raw.(store.BundleWriter).PutBundle(ctx, files)
+	for i := range files {
+		s.transferred(len(files[i].Content), true)
+		err := files[i].Err
+		s.end(OpPut, began, err)
+		if err != nil && retryable(err) {
+			s.client.logAttempt(store.Attempt{Err: err, Number: 1, Retry: true})
+			s.client.countRetry(err)
+		}
+	}
 }

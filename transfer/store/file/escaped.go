@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -171,6 +172,20 @@ func (e escaped) Put(ctx context.Context, key string, body store.Body, opts stor
 		return store.Object{}, err
 	}
 	return keyObject(e.disk.Put(ctx, path, body, opts))
+}
+
+// PutBundle implements store.BundleWriter.
+func (e escaped) PutBundle(ctx context.Context, files []store.BundledFile) {
+	paths := slices.Clone(files)
+	for i := range paths {
+		if f := &paths[i]; f.Err == nil {
+			f.Key, f.Err = e.resolve("put", f.Key)
+		}
+	}
+	e.disk.PutBundle(ctx, paths)
+	for i := range files {
+		files[i].Stored, files[i].Err = keyObject(paths[i].Stored, paths[i].Err)
+	}
 }
 
 // CreateRanged implements store.RangeWriter.

@@ -78,6 +78,9 @@ type disk struct {
 	owners    atomic.Pointer[store.Owned]            // source of directory owners to copy; nil if none
 	unlocks   atomic.Bool                            // see UnlockDirs
 	sortLimit int
+
+	// sharesFlushes is set when a small file shares a flush, and cleared when a bundle does not.
+	sharesFlushes atomic.Bool
 }
 
 // singleFile describes a location that is one regular file. key is the object's key, and name is

@@ -22,6 +22,7 @@ type tempFile struct {
 	name      string   // the temporary name; "" once it has been renamed or removed
 	f         *rawFile // nil for links, and once closed
 	perm      fs.FileMode
+	info      fs.FileInfo // describes the complete file; set by setAttrs
 	discarded bool
 }
 
@@ -78,14 +79,18 @@ func (t *tempFile) commit(ctx context.Context, opts store.PutOptions) (store.Obj
 	if err := contextError(ctx, t.op, t.key); err != nil {
 		return store.Object{}, err
 	}
-	info, err := t.finish(&opts)
-	if err != nil {
+	if err := t.finish(&opts); err != nil {
 		return store.Object{}, classify(t.op, t.key, err)
 	}
 	if err := t.publish(ctx, opts); err != nil {
 		return store.Object{}, err
 	}
-	return store.Object{Key: t.key, Size: info.Size(), ModTime: info.ModTime().UTC(), Written: t.publishedAt(info)}, nil
+	return t.published(), nil
+}
+
+// published describes the file after it has been renamed.
+func (t *tempFile) published() store.Object {
+	return store.Object{Key: t.key, Size: t.info.Size(), ModTime: t.info.ModTime().UTC(), Written: t.publishedAt(t.info)}
 }
 
 // publishedAt returns the ctime that publish gave to the file described by before. Later passes use
@@ -99,42 +104,53 @@ func (t *tempFile) publishedAt(before fs.FileInfo) time.Time {
 	return changeTime(now)
 }
 
-// finish sets the owner, permissions and modification time, then syncs and closes the file. A close
-// error fails the write, because some file systems report write errors only then.
-func (t *tempFile) finish(opts *store.PutOptions) (fs.FileInfo, error) {
+// finish sets the file's attributes, then syncs and closes it.
+func (t *tempFile) finish(opts *store.PutOptions) error {
+	if err := t.setAttrs(opts); err != nil {
+		return err
+	}
+	if err := t.sync(opts.Waiter); err != nil {
+		return err
+	}
+	return t.close()
+}
+
+// setAttrs sets the file's owner, permissions and modification time, and then fills in t.info.
+func (t *tempFile) setAttrs(opts *store.PutOptions) (err error) {
 	if owner := opts.Owner; owner != nil {
 		if err := t.f.osFile().Chown(owner.UID, owner.GID); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := t.setAccess(opts.Xattrs); err != nil {
-		return nil, err
+		return err
 	}
 	if !opts.ModTime.IsZero() {
 		if err := t.setTime(opts.ModTime); err != nil && !refusesTimes(err) {
-			return nil, err
+			return err
 		}
 	}
-	info, err := t.sync(opts.Waiter)
-	if err != nil {
-		return nil, err
-	}
-	f := t.f
-	t.f = nil
-	return info, f.Close()
+	t.info, err = t.f.Stat()
+	return err
 }
 
-// sync makes the file durable and returns its description. The waiter may be nil.
-func (t *tempFile) sync(waiter store.FlushWaiter) (fs.FileInfo, error) {
-	info, err := t.f.Stat()
-	if err != nil {
-		return nil, err
+// sync makes the file durable. The waiter may be nil.
+func (t *tempFile) sync(waiter store.FlushWaiter) error {
+	if waiter == nil {
+		return t.d.syncs.Sync(t.f, t.info, nil)
 	}
-	var joined func()
-	if waiter != nil {
-		joined = waiter.AwaitsFlush
-	}
-	return info, t.d.syncs.Sync(t.f, info, joined)
+	return t.d.syncs.Sync(t.f, t.info, func() {
+		t.d.sharesFlushes.Store(true)
+		waiter.AwaitsFlush()
+	})
+}
+
+// close closes the file. An error must fail the write, because some file systems report write errors
+// only then.
+func (t *tempFile) close() error {
+	f := t.f
+	t.f = nil
+	return f.Close()
 }
 
 // publish renames the temporary file to its target, subject to opts.Condition.

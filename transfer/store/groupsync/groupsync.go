@@ -132,37 +132,69 @@ func New() *Syncer { return &Syncer{sys: host{}, volumes: map[uint64]*volume{}} 
 // The function joined, if not nil, invites the caller to write more files while f waits. It is called
 // once f is part of a batch, unless the file system is nearly full.
 func (s *Syncer) Sync(f File, info fs.FileInfo, joined func()) error {
-	v, b, leads := s.join(info)
-	if b != nil && joined != nil && v.roomy.Load() {
+	device, ok := s.batchDevice(info)
+	if !ok {
+		return s.sys.syncOne(f)
+	}
+	switch state, err := s.share(f, device, 1, info.Size(), joined); state {
+	case flushed:
+		return s.flushError(f, err)
+	case firstSynced:
+		return err
+	default:
+		return s.sys.syncOne(f)
+	}
+}
+
+// batchDevice returns the ID of a file's file system. ok is false if the file cannot join a batch.
+func (s *Syncer) batchDevice(info fs.FileInfo) (id uint64, ok bool) {
+	id, ok = s.sys.device(info)
+	return id, ok && info.Size() <= maxSize
+}
+
+// syncState is the state of a caller's files after they have waited for their batch.
+type syncState int
+
+const (
+	unsynced    syncState = iota // each file must be synced individually
+	firstSynced                  // only the first file has been synced
+	flushed                      // the file system has been flushed
+)
+
+// share adds a number of files with the given total size to a batch, and waits for that batch. The
+// error is that of the flush, or of the first file's sync.
+func (s *Syncer) share(first File, device uint64, files int, bytes int64, joined func()) (syncState, error) {
+	v, b, leads := s.join(device, files, bytes)
+	if b == nil {
+		return unsynced, nil
+	}
+	if joined != nil && v.roomy.Load() {
 		joined()
 	}
-	switch {
-	case b == nil:
-		return s.sys.syncOne(f)
-	case leads:
-		if synced, err := s.lead(v, b, f); synced {
-			return err
+	if leads {
+		if synced, err := s.lead(v, b, first); synced {
+			return firstSynced, err
 		}
-	default:
-		<-b.done
 	}
-	switch {
-	case !b.flushed:
-		return s.sys.syncOne(f)
-	case b.err != nil:
-		return b.err
+	<-b.done
+	if !b.flushed {
+		return unsynced, nil
+	}
+	return flushed, b.err
+}
+
+// flushError returns the result for a file whose shared flush returned err.
+func (s *Syncer) flushError(f File, err error) error {
+	if err != nil {
+		return err
 	}
 	// A flush does not report an error that occurred before its leader's file was opened.
 	return s.sys.writeError(f)
 }
 
-// join adds a file to the next batch of its file system. It returns a nil batch if the file must be
-// synced individually.
-func (s *Syncer) join(info fs.FileInfo) (v *volume, b *batch, leads bool) {
-	device, ok := s.sys.device(info)
-	if !ok || info.Size() > maxSize {
-		return nil, nil, false
-	}
+// join adds files to the next batch of their file system. It returns a nil batch if batching is
+// suspended.
+func (s *Syncer) join(device uint64, files int, bytes int64) (v *volume, b *batch, leads bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	v = s.volumes[device]
@@ -183,10 +215,11 @@ func (s *Syncer) join(info fs.FileInfo) (v *volume, b *batch, leads bool) {
 		v.next = &batch{done: make(chan struct{})}
 	}
 	b = v.next
-	b.files++
-	b.bytes += info.Size()
+	b.files += files
+	b.bytes += bytes
 	v.writers = max(v.writers, v.current+b.files)
-	if b.files == b.want {
+	if b.want > 0 && b.files >= b.want {
+		b.want = 0
 		close(b.full)
 	}
 	return v, b, leads

@@ -265,13 +265,13 @@ func TestSlowFlushesSuspendBatching(t *testing.T) {
 	syncTogether(s, newFiles(20), nil)
 	syncTogether(s, newFiles(20), nil)
 	sys.clock = sys.clock.Add(slowPenalty*time.Second - 1)
-	if _, b, _ := s.join(smallFile); b != nil {
+	if _, b, _ := s.join(0, 1, smallFile.size); b != nil {
 		t.Fatal("a file joined a batch during the suspension, want an individual sync")
 	}
 	sys.clock = sys.clock.Add(1)
 	syncTogether(s, newFiles(20), nil)
 	sys.wantCalls(t, 0, 3)
-	if _, b, _ := s.join(smallFile); b != nil {
+	if _, b, _ := s.join(0, 1, smallFile.size); b != nil {
 		t.Error("a file joined a batch after another slow flush, want a new suspension")
 	}
 }
