@@ -185,7 +185,7 @@ func (p *pipeline) signalIfFirst(s *queuedKey) {
 // compiler from removing the large frame.
 //
 //go:noinline
-func growStack(index int) byte {
+func growStack(index int) byte { //nolint:unparam // the result keeps the frame in use
 	if index == 0 {
 		return 0
 	}

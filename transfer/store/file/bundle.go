@@ -2,66 +2,81 @@ package file
 
 import (
 	"context"
+	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/groupsync"
 )
 
+// slowStep is the time after which a step of a bundle is assumed to be waiting for the disk.
+const slowStep = 10 * time.Millisecond
+
 var _ store.BundleWriter = (*disk)(nil)
 
 // WantsBundles implements store.BundleWriter. Files share a flush only on a local file system, where
-// the other steps of a write rarely block and so need no concurrency.
+// the other steps of a write rarely block.
 func (d *disk) WantsBundles() bool { return d.sharesFlushes.Load() }
 
-// bundledWrite is a write of a bundle that has a temporary file.
+// bundledWrite is the state of one file in a bundle.
 type bundledWrite struct {
 	*store.BundledFile
-	temp *tempFile
+	temp *tempFile // nil until the file has been created
 }
 
 // PutBundle implements store.BundleWriter. It takes the same steps as putFile, but finishes each
 // step for all files before it begins the next.
 func (d *disk) PutBundle(ctx context.Context, files []store.BundledFile) {
-	writes := make([]bundledWrite, 0, len(files))
+	writes := make([]bundledWrite, len(files))
+	for i := range files {
+		writes[i].BundledFile = &files[i]
+	}
 	defer func() {
 		for _, w := range writes {
-			w.temp.discard()
+			if w.temp != nil {
+				w.temp.discard()
+			}
 		}
 	}()
-	var previous *tempFile
-	for i := range files {
-		f := &files[i]
-		if f.Err == nil {
-			f.Err = d.writable(ctx, "put", f.Key, false)
-		}
-		if f.Err == nil {
-			previous, f.Err = d.createTempAfter(previous, f.Key, &f.Options)
-		}
-		if f.Err == nil {
-			writes = append(writes, bundledWrite{f, previous})
-		}
-	}
-	eachWrite(writes, func(w bundledWrite) error {
+	eachWrite(writes, func(w *bundledWrite) error { return d.writable(ctx, "put", w.Key, false) })
+	var previous atomic.Pointer[tempFile]
+	eachWrite(writes, func(w *bundledWrite) (err error) {
+		w.temp, err = d.createTempAfter(previous.Load(), w.Key, &w.Options)
+		previous.Store(w.temp)
+		return err
+	})
+	eachWrite(writes, func(w *bundledWrite) error {
 		body := store.Body{Bytes: w.Content, Size: int64(len(w.Content))}
 		return d.fillFile(ctx, w.temp.f, w.Key, body, w.Options.Source)
 	})
-	eachWrite(writes, func(w bundledWrite) error { return classify("put", w.Key, w.temp.setAttrs(&w.Options)) })
+	eachWrite(writes, func(w *bundledWrite) error { return classify("put", w.Key, w.temp.setAttrs(&w.Options)) })
 	d.syncBundle(writes)
-	eachWrite(writes, func(w bundledWrite) error { return classify("put", w.Key, w.temp.close()) })
-	eachWrite(writes, func(w bundledWrite) error { return w.temp.publish(ctx, w.Options) })
-	eachWrite(writes, func(w bundledWrite) error {
-		w.Stored = w.temp.published()
-		return nil
+	eachWrite(writes, func(w *bundledWrite) error { return classify("put", w.Key, w.temp.close()) })
+	eachWrite(writes, func(w *bundledWrite) error {
+		err := w.temp.publish(ctx, w.Options)
+		if err == nil {
+			w.Stored = w.temp.published() // at once, so that its ctime is that of the rename
+		}
+		return err
 	})
 }
 
-// eachWrite runs a step for the writes that have not failed, and records its errors.
-func eachWrite(writes []bundledWrite, step func(bundledWrite) error) {
-	for _, w := range writes {
-		if w.Err == nil {
+// eachWrite runs a step for the writes that have not failed, and records its errors. If the step is
+// slow, the remaining writes take it concurrently, so that their delays do not add up.
+func eachWrite(writes []bundledWrite, step func(*bundledWrite) error) {
+	var concurrent sync.WaitGroup
+	began := time.Now()
+	for i := range writes {
+		switch w := &writes[i]; {
+		case w.Err != nil:
+		case time.Since(began) < slowStep:
 			w.Err = step(w)
+		default:
+			concurrent.Go(func() { w.Err = store.CatchPanic(func() error { return step(w) }) })
 		}
 	}
+	concurrent.Wait()
 }
 
 // createTempAfter is like createTemp. If key is in the same directory as the file previous, which
@@ -76,7 +91,7 @@ func (d *disk) createTempAfter(previous *tempFile, key string, opts *store.PutOp
 			return &tempFile{d: d, op: "put", key: key, dir: dir, base: base, name: name, f: f, perm: perm}, nil
 		}
 	}
-	return d.createTemp("put", key, opts, replaces)
+	return d.createTemp(key, opts, replaces)
 }
 
 // syncBundle makes the files of the writes that have not failed durable.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -78,6 +79,10 @@ func TestPutBundleHasTheEffectOfPuts(t *testing.T) {
 }
 
 func TestCanceledBundleReleasesItsFilesAndDirectories(t *testing.T) {
+	synctest.Test(t, testCanceledBundle) // in simulated time, no step is slow and the files stay in order
+}
+
+func testCanceledBundle(t *testing.T) {
 	dir := t.TempDir()
 	d, files := open(t, dir, store.RoleDestination), bundleOf("d/a", "d/b", "d/c")
 	ctx, cancel := context.WithCancel(t.Context())
@@ -98,4 +103,26 @@ func TestCanceledBundleReleasesItsFilesAndDirectories(t *testing.T) {
 			t.Errorf("%s is still open after PutBundle", path)
 		}
 	}
+}
+
+func TestDelaysInABundleDoNotAddUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d, files := open(t, t.TempDir(), store.RoleDestination), bundleOf(strings.Fields("a b c d e f g")...)
+		for i := range files {
+			files[i].Options.BeforeCommit = func() error {
+				time.Sleep(time.Second)
+				return nil
+			}
+		}
+		began := time.Now()
+		d.PutBundle(t.Context(), files)
+		if took := time.Since(began); took > 2*time.Second {
+			t.Errorf("PutBundle took %v with a delay of 1s per file, want at most 2s", took)
+		}
+		for _, f := range files {
+			if f.Err != nil || f.Stored.Key != f.Key {
+				t.Errorf("PutBundle stored %q as %+v, %v; want success", f.Key, f.Stored, f.Err)
+			}
+		}
+	})
 }

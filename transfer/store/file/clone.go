@@ -24,7 +24,7 @@ func (d *disk) Clone(ctx context.Context, key string, from io.Reader, size int64
 	if err := d.writable(ctx, "put", key, false); err != nil {
 		return nil, err
 	}
-	t, err := d.createTemp("put", key, &opts, !opts.Condition.Absent)
+	t, err := d.createTemp(key, &opts, !opts.Condition.Absent)
 	if err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ func (d *disk) CreateRanged(ctx context.Context, key string, size int64, opts st
 	if size < 0 || opts.Kind != store.KindObject {
 		return nil, newError(store.Permanent, "put", key, "ranged writes require a regular file of known size")
 	}
-	t, err := d.createTemp("put", key, &opts, true)
+	t, err := d.createTemp(key, &opts, true)
 	if err != nil {
 		return nil, err
 	}

@@ -28,9 +28,9 @@ type tempFile struct {
 
 // createTemp creates an empty temporary file for key, along with any missing parent directories.
 // If replaces is false, the file must be committed with the Absent condition.
-func (d *disk) createTemp(op, key string, opts *store.PutOptions, replaces bool) (*tempFile, error) {
+func (d *disk) createTemp(key string, opts *store.PutOptions, replaces bool) (*tempFile, error) {
 	var perm fs.FileMode
-	t, err := d.newTemp(op, key, opts.Task, func(dir folder, name string) (f *rawFile, err error) {
+	t, err := d.newTemp("put", key, opts.Task, func(dir folder, name string) (f *rawFile, err error) {
 		f, perm, err = d.createFile(dir, name, key, opts.Source, replaces)
 		return f, err
 	})

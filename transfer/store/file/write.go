@@ -55,7 +55,7 @@ func (d *disk) Put(ctx context.Context, key string, body store.Body, opts store.
 }
 
 func (d *disk) putFile(ctx context.Context, key string, body store.Body, opts store.PutOptions) (store.Object, error) {
-	t, err := d.createTemp("put", key, &opts, !opts.Condition.Absent)
+	t, err := d.createTemp(key, &opts, !opts.Condition.Absent)
 	if err != nil {
 		return store.Object{}, err
 	}
