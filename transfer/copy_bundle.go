@@ -39,7 +39,7 @@ func (c *copier) deferWrite(content []byte, sums store.Checksums, opts *store.Pu
 		return false
 	}
 	c.res.How, c.res.Sums = "put", sums
-	opts.Condition, opts.Waiter = c.cond, c.waiter
+	opts.Condition = c.cond
 	c.deferred = &deferredWrite{file: store.BundledFile{Key: c.key, Content: content, Options: *opts}}
 	return true
 }

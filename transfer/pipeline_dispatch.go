@@ -205,7 +205,7 @@ func (it *item) AwaitsFlush() {
 }
 
 // work processes one key. It is called with one slot held, and releases it. If the key's write is
-// deferred, the key keeps its slot, and its bundle calls work again.
+// deferred, the key keeps its slot but not its permit, and its bundle calls work again.
 func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	var done *keyResult
 	err := store.CatchPanic(func() (err error) {
@@ -213,6 +213,7 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 		return err
 	})
 	if errors.Is(err, errDeferred) {
+		s.item.AwaitsFlush()
 		p.bundles.Add(s, int64(len(s.item.deferred.file.Content)))
 		return
 	}

@@ -17,7 +17,7 @@ type BundleWriter interface {
 type BundledFile struct {
 	Key     string
 	Content []byte
-	Options PutOptions // Options.Kind must be KindObject
+	Options PutOptions // Kind must be KindObject, and Waiter is not used
 
 	Stored Object // valid if Err is nil
 	Err    error  // if it is set before the call, the file is skipped

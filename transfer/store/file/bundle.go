@@ -2,6 +2,7 @@ package file
 
 import (
 	"context"
+	"hash/crc32"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,7 +42,7 @@ func (d *disk) PutBundle(ctx context.Context, files []store.BundledFile) {
 	}()
 	eachWrite(writes, func(w *bundledWrite) error { return d.writable(ctx, "put", w.Key, false) })
 	var previous atomic.Pointer[tempFile]
-	eachWrite(writes, func(w *bundledWrite) (err error) {
+	d.eachWriteInTurn(writes, func(w *bundledWrite) (err error) {
 		w.temp, err = d.createTempAfter(previous.Load(), w.Key, &w.Options)
 		previous.Store(w.temp)
 		return err
@@ -53,7 +54,7 @@ func (d *disk) PutBundle(ctx context.Context, files []store.BundledFile) {
 	eachWrite(writes, func(w *bundledWrite) error { return classify("put", w.Key, w.temp.setAttrs(&w.Options)) })
 	d.syncBundle(writes)
 	eachWrite(writes, func(w *bundledWrite) error { return classify("put", w.Key, w.temp.close()) })
-	eachWrite(writes, func(w *bundledWrite) error {
+	d.eachWriteInTurn(writes, func(w *bundledWrite) error {
 		err := w.temp.publish(ctx, w.Options)
 		if err == nil {
 			w.Stored = w.temp.published() // at once, so that its ctime is that of the rename
@@ -62,10 +63,16 @@ func (d *disk) PutBundle(ctx context.Context, files []store.BundledFile) {
 	})
 }
 
-// eachWrite runs a step for the writes that have not failed, and records its errors. If the step is
-// slow, the remaining writes take it concurrently, so that their delays do not add up.
+// eachWrite runs a step for the writes that have not failed, and records its errors.
 func eachWrite(writes []bundledWrite, step func(*bundledWrite) error) {
 	var concurrent sync.WaitGroup
+	startStep(writes, step, &concurrent)
+	concurrent.Wait()
+}
+
+// startStep runs a step for one write after another. If that is slow, it starts the step for the
+// remaining writes in the given group, so that their delays do not add up.
+func startStep(writes []bundledWrite, step func(*bundledWrite) error, concurrent *sync.WaitGroup) {
 	began := time.Now()
 	for i := range writes {
 		switch w := &writes[i]; {
@@ -76,7 +83,21 @@ func eachWrite(writes []bundledWrite, step func(*bundledWrite) error) {
 			concurrent.Go(func() { w.Err = store.CatchPanic(func() error { return step(w) }) })
 		}
 	}
-	concurrent.Wait()
+}
+
+// eachWriteInTurn is like eachWrite, for a step that changes directory entries. Bundles that begin in
+// the same directory take turns. The kernel would serialize their calls too, but a thread that waits
+// for its lock keeps a processor from other work.
+func (d *disk) eachWriteInTurn(writes []bundledWrite, step func(*bundledWrite) error) {
+	if len(writes) == 0 {
+		return
+	}
+	turn := &d.dirTurns[crc32.ChecksumIEEE([]byte(parentOf(writes[0].Key)))%uint32(len(d.dirTurns))]
+	var concurrent sync.WaitGroup
+	defer concurrent.Wait() // a slow step gives up its turn first
+	turn.Lock()
+	defer turn.Unlock()
+	startStep(writes, step, &concurrent)
 }
 
 // createTempAfter is like createTemp. If key is in the same directory as the file previous, which
@@ -105,14 +126,7 @@ func (d *disk) syncBundle(writes []bundledWrite) {
 		}
 	}
 	shared := false
-	d.syncs.SyncAll(entries, func() {
-		shared = true
-		for _, w := range pending {
-			if w.Options.Waiter != nil {
-				w.Options.Waiter.AwaitsFlush()
-			}
-		}
-	})
+	d.syncs.SyncAll(entries, func() { shared = true })
 	d.sharesFlushes.Store(shared)
 	for i, w := range pending {
 		w.Err = classify("put", w.Key, entries[i].Err)

@@ -81,6 +81,7 @@ type disk struct {
 
 	// sharesFlushes is set when a small file shares a flush, and cleared when a bundle does not.
 	sharesFlushes atomic.Bool
+	dirTurns      [256]sync.Mutex // indexed by the hash of a directory; see eachWriteInTurn
 }
 
 // singleFile describes a location that is one regular file. key is the object's key, and name is
