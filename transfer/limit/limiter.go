@@ -29,10 +29,13 @@ type Limiter struct {
 	rate    atomic.Int64 // bytes per second; NoLimit, or 0 to block everything
 	used    atomic.Int64
 	awaited atomic.Pointer[Limiter]
-	whole   wholeObjects
+	// wholeTurn lets one caller of TakeWhole take bytes at a time. Concurrent reservations would all
+	// complete at the same moment and cause a burst.
+	wholeTurn chan struct{}
 
 	mu      sync.Mutex
 	bucket  *rate.Limiter
+	routes  map[Route]*wholeObjects
 	changed chan struct{}   // closed and replaced when the rate changes or a body leaves
 	spare   int64           // bytes that were granted and then refunded
 	busy    bool            // a caller currently has the exclusive right to take the next piece
@@ -45,7 +48,7 @@ type Limiter struct {
 // everything. All bytes are also charged to the given parent limiters, which may be shared.
 func NewLimiter(perSecond int64, above ...*Limiter) *Limiter {
 	l := &Limiter{parents: above, bucket: rate.NewLimiter(0, 0), changed: make(chan struct{})}
-	l.whole.turn = make(chan struct{}, 1)
+	l.wholeTurn, l.routes = make(chan struct{}, 1), map[Route]*wholeObjects{}
 	l.rate.Store(NoLimit)
 	l.Set(perSecond)
 	return l

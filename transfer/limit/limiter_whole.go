@@ -21,12 +21,12 @@ const (
 	firstTrial = 5 * time.Second
 )
 
-// wholeObjects tracks the objects and parts of one job on this node that reserve their bandwidth in
-// advance.
+// Route is a pair of endpoints. A job has several routes if its buckets have separate endpoints.
+type Route struct{ Source, Destination string }
+
+// wholeObjects tracks the objects and parts on one route that reserve their bandwidth in advance.
 type wholeObjects struct {
-	// turn allows one reservation at a time. Concurrent reservations would all complete at the same
-	// moment and cause a burst.
-	turn chan struct{}
+	turn chan struct{} // allows one caller of awaitStore at a time
 
 	mu     sync.Mutex
 	begun  int           // the number of objects started since the last one finished
@@ -36,33 +36,48 @@ type wholeObjects struct {
 	ended  chan struct{} // closed when the next object finishes; nil if there is no waiter
 }
 
-// TakeWhole waits until an object of n bytes may be transferred in one burst. The caller must call
-// end when the transfer has finished or failed.
-func (l *Limiter) TakeWhole(ctx context.Context, lease Lease, n int64) (end func(), err error) {
+// TakeWhole waits until an object of n bytes may be transferred in one burst. Late objects delay
+// only their own route. The caller must call end when the transfer has finished or failed.
+func (l *Limiter) TakeWhole(ctx context.Context, lease Lease, route Route, n int64) (end func(), err error) {
 	if !l.Limited() {
 		return func() {}, nil
 	}
-	if err := l.awaitWholeTurn(ctx, lease); err != nil {
+	objects := l.objectsOn(route)
+	if err := l.awaitWholeTurn(ctx, lease, objects.turn); err != nil {
 		return nil, err
 	}
-	defer func() { <-l.whole.turn }()
-	if err := l.whole.awaitStore(ctx); err != nil {
+	defer func() { <-objects.turn }()
+	if err := objects.awaitStore(ctx); err != nil {
 		return nil, err
 	}
+	if err := l.awaitWholeTurn(ctx, lease, l.wholeTurn); err != nil {
+		return nil, err
+	}
+	defer func() { <-l.wholeTurn }()
 	if err := l.Take(ctx, lease, n); err != nil {
 		return nil, err
 	}
-	return l.whole.begin(), nil
+	return objects.begin(), nil
 }
 
-// awaitWholeTurn waits for the turn to reserve bandwidth. It reports progress to the lease while
+// objectsOn returns the tracker for a route, and creates it if necessary.
+func (l *Limiter) objectsOn(route Route) *wholeObjects {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.routes[route] == nil {
+		l.routes[route] = &wholeObjects{turn: make(chan struct{}, 1)}
+	}
+	return l.routes[route]
+}
+
+// awaitWholeTurn waits for a turn to reserve bandwidth. It reports progress to the lease while
 // the wait is caused by the limit, but not while it is caused by a hanging store.
-func (l *Limiter) awaitWholeTurn(ctx context.Context, lease Lease) error {
+func (l *Limiter) awaitWholeTurn(ctx context.Context, lease Lease, turn chan<- struct{}) error {
 	alive := time.NewTicker(HeartbeatInterval)
 	defer alive.Stop()
 	for {
 		select {
-		case l.whole.turn <- struct{}{}:
+		case turn <- struct{}{}:
 			return nil
 		case <-alive.C:
 			if l.Awaited() != nil {

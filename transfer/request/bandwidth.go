@@ -16,6 +16,10 @@ func limiterOf(lease limit.Lease) *limit.Limiter {
 	return nil
 }
 
+func (t *task) route() limit.Route {
+	return limit.Route{Source: t.job.Source.Endpoint, Destination: t.job.Destination.Endpoint}
+}
+
 // MaxBurst returns how many bytes may be sent from memory in one burst under the job's bandwidth
 // limit.
 func (c Client) MaxBurst() int64 { return limiterOf(c.task.lease).WholeMax() }
@@ -42,7 +46,7 @@ func (c Client) PayBurst(ctx context.Context, n int64) (end func(), err error) {
 	if c.reservation.spend(n) {
 		return func() {}, nil
 	}
-	end, err = limiterOf(c.task.lease).TakeWhole(ctx, c.task.lease, n)
+	end, err = limiterOf(c.task.lease).TakeWhole(ctx, c.task.lease, c.task.route(), n)
 	if err != nil {
 		return nil, Canceled(err)
 	}
@@ -103,7 +107,7 @@ func (r *Reservation) Fill(ctx context.Context, size int64, mayBuffer bool) (err
 		r.entered = r.entered || err == nil
 		return err
 	}
-	end, err := r.limiter.TakeWhole(ctx, r.task.lease, size)
+	end, err := r.limiter.TakeWhole(ctx, r.task.lease, r.task.route(), size)
 	if err != nil {
 		return err
 	}

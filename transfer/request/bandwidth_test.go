@@ -145,3 +145,29 @@ func TestStaleRequestPaysNoBandwidth(t *testing.T) {
 		t.Errorf("%d bytes were paid for sending 100 a second time", paid)
 	}
 }
+
+// The buckets of one job share its limiter, but each of them may have its own endpoint.
+func TestHangingEndpointDelaysOnlyItsOwnReservations(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		lease := &limitLease{limiter: limit.NewLimiter(stallRate)}
+		reserve := func(endpoint string) time.Duration {
+			c, began := NewClient(testConfig(1), Job{Destination: Side{Endpoint: endpoint}}, lease), time.Now()
+			if err := c.NewReservation().Fill(t.Context(), 1, true); err != nil {
+				t.Errorf("Fill() error = %v, want nil", err)
+			}
+			return time.Since(began)
+		}
+		reserve("hanging")
+		reserve("hanging")
+		time.Sleep(time.Second)
+		delayed := make(chan time.Duration)
+		go func() { delayed <- reserve("hanging") }()
+		synctest.Wait()
+		if took := reserve("healthy"); took != 0 {
+			t.Errorf("Fill() took %v for the healthy endpoint, want no delay", took)
+		}
+		if took := <-delayed; took < time.Second {
+			t.Errorf("Fill() took %v for the hanging endpoint, want at least 1s", took)
+		}
+	})
+}
