@@ -155,19 +155,24 @@ func (w *keyWatch) review(ctx context.Context, req *http.Request, refused *Respo
 	if !bare || w.check == nil || k == nil || k.source == nil || ctx.Value(explainingKey{}) != nil {
 		return nil
 	}
-	if time.Since(time.Unix(0, w.cleared.Load())) >= explainInterval {
+	due := time.Since(time.Unix(0, w.cleared.Load())) >= explainInterval
+	if due {
 		_, err := w.check(context.WithValue(ctx, explainingKey{}, true))
 		if err != nil && store.ClassOf(err).MayPass() {
 			return err
 		}
+	}
+	now, err := k.Get(ctx)
+	switch {
+	case err != nil:
+		return err
+	case !signedWith(req.Header, now):
+		// The credentials were replaced in the meantime, so the check has not cleared the old ones.
+		return &store.Error{Op: "stat", Class: store.Transient, Hint: HintRenewed, Err: errors.New(Message("", refused.Status))}
+	case due:
 		w.cleared.Store(time.Now().UnixNano())
 	}
-	// Another request may have had the credentials replaced in the meantime.
-	now, err := k.Get(ctx)
-	if err == nil && !signedWith(req.Header, now) {
-		return &store.Error{Op: "stat", Class: store.Transient, Hint: HintRenewed, Err: errors.New(Message("", refused.Status))}
-	}
-	return err
+	return nil
 }
 
 // Sent returns the request headers of the response r, or nil if they are unknown.

@@ -87,3 +87,29 @@ func TestLateFiles(t *testing.T) {
 	now = now.Add(replaceGrace)
 	reject("after the grace period", true, false, false)
 }
+
+// A late response to a request with old credentials must not hide the expiry of the current ones.
+func TestLateRejectionDoesNotSuppressTheNextCheck(t *testing.T) {
+	session := func(token string) store.Credentials {
+		return store.Credentials{AccessKey: "a", SecretKey: "s", SessionToken: token}
+	}
+	valid := "second"
+	keys := JobKeys(session(valid), func() (store.Credentials, error) { return session(valid), nil }, new(Clock))
+	watch := &keyWatch{keys: func() *Keys { return keys }, check: func(ctx context.Context) (time.Time, error) {
+		used, err := keys.Get(ctx)
+		if used.SessionToken != valid && keys.Rejected(nil, true) {
+			err = &store.Error{Class: store.Transient, Err: errors.New("the token has expired")}
+		}
+		return time.Time{}, err
+	}}
+	reject := func(token string) {
+		t.Helper()
+		req := &http.Request{Method: http.MethodHead, Header: http.Header{"Authorization": {"a"}, "Token": {token}}}
+		if err := watch.review(t.Context(), req, &ResponseError{Status: http.StatusBadRequest}); !store.Retryable(err) {
+			t.Errorf("review() = %v for the %s session, want a retryable error", err, token)
+		}
+	}
+	reject("first")
+	valid = "third"
+	reject("second")
+}
