@@ -64,15 +64,21 @@ func TestPausedJobSaysWhoseCredentialsAreMissing(t *testing.T) {
 func TestNewKeySuggestsRetryingAFailedJob(t *testing.T) {
 	t.Parallel()
 	b := newRemoteBench(t)
+	// A denial pauses the job if it precedes the first successful write.
+	held, release := context.WithCancel(t.Context())
+	defer release()
 	deny := func(w http.ResponseWriter, r *http.Request) bool {
 		denied := r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/d/3") && strings.Contains(r.Header.Get("Authorization"), firstKey)
 		if denied {
+			<-held.Done()
 			http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
 		}
 		return denied
 	}
 	b.intercept.Store(&deny)
 	b.Run(exitcode.OK, "ctl", "add", b.Src, "nas:bucket/in/", "--id", "in")
+	b.Eventually("an object is copied", func() bool { return b.Status("in").Objects.Copied > 0 })
+	release()
 	b.Reaches("in", fsm.Failed)
 	b.accepted.Store(secondKey)
 	_, errs := b.withKey(exitcode.OK, secondKey, "ctl", "remote", "edit", "nas")
