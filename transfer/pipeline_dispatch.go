@@ -197,8 +197,11 @@ func growStack(index int) byte { //nolint:unparam // the result keeps the frame 
 // while it waits for a flush. It keeps its slot and its buffer, so this size limits the extra memory.
 const maxEarlyRelease = 64 << 10
 
-// AwaitsFlush implements store.FlushWaiter by releasing the item's concurrency permit.
-func (it *item) AwaitsFlush() {
+// AwaitsFlush implements store.FlushWaiter.
+func (it *item) AwaitsFlush() { it.releasePermit() }
+
+// releasePermit releases the item's concurrency permit before its copy has finished.
+func (it *item) releasePermit() {
 	it.admission.Completed(it.began, it.bytes()+concurrency.RequestWork)
 	it.admission.Leave()
 	it.admission = nil
@@ -213,7 +216,7 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 		return err
 	})
 	if errors.Is(err, errDeferred) {
-		s.item.AwaitsFlush()
+		s.item.releasePermit()
 		p.bundles.Add(s, int64(len(s.item.deferred.file.Content)))
 		return
 	}
