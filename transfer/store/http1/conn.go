@@ -110,6 +110,7 @@ func (c *conn) exchange(out *outgoing) (resp *http.Response, repeatable bool, er
 	if trace != nil && trace.GotFirstResponseByte != nil {
 		trace.GotFirstResponseByte()
 	}
+	yieldStage()
 	resp, err = c.readHead(req, func() {
 		if trace != nil && trace.Got100Continue != nil {
 			trace.Got100Continue()

@@ -11,6 +11,7 @@ package http1
 import (
 	"context"
 	"net/http"
+	"runtime"
 	"sync"
 )
 
@@ -63,12 +64,18 @@ func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 	}
 	*buf = out.message
+	yieldStage() // before taking a connection, which the server could close in the meantime
 	resp, err := t.pool(origin{req.URL.Scheme, req.URL.Host}).send(&out)
 	if out.bodyPending {
 		_ = req.Body.Close() // the body was never read
 	}
 	return resp, err
 }
+
+// yieldStage lets the other requests that are ready finish the current stage first. If the processors
+// are busy, each stage then runs for many requests in a row while its code is in the caches. The
+// stages are encoding, writing, reading and parsing.
+func yieldStage() { runtime.Gosched() }
 
 // outgoing is an encoded request.
 type outgoing struct {
