@@ -66,9 +66,12 @@ func NewReport(j *fsm.Job) *Report {
 func (r *Report) Write(w io.Writer) error {
 	p := &Printer{W: w}
 	p.Line("%s: %s", r.Job.ID, r.headline()+r.settingsCaveat())
-	if r.Job.State == fsm.Running && r.Job.WaitsUntil == nil && !r.Local {
+	switch more := r.Job.WorkDone().Objects - r.Job.Objects.Found; {
+	case r.Job.State == fsm.Running && r.Job.WaitsUntil == nil && !r.Local:
 		p.Line("running tasks report their results in batches; run brigade ctl status %s for live progress", r.Job.ID)
-	} else if more := r.Job.WorkDone().Objects - r.Job.Objects.Found; more > 0 {
+	case r.Job.State == fsm.Canceled && r.Job.Pass > 0:
+		p.Line("if the pass was interrupted, it may have processed more objects than this report shows")
+	case more > 0:
 		p.Line("%s been processed and will be counted when the job resumes", display.Plural(more, "more object has", "more objects have"))
 	}
 	if r.Job.Objects.Found > 0 || r.Job.Objects.Listed > 0 {

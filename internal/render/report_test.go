@@ -305,3 +305,17 @@ func TestStateText(t *testing.T) {
 		}
 	}
 }
+
+func TestCanceledReportWarnsThatItMayBeIncomplete(t *testing.T) {
+	for state, want := range map[fsm.JobState]bool{fsm.Canceled: true, fsm.Paused: false, fsm.Succeeded: false} {
+		var r Report
+		r.Job.State, r.Job.Pass = state, 1
+		var out strings.Builder
+		if err := r.Write(&out); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Contains(out.String(), "more objects than this report shows"); got != want {
+			t.Errorf("Write() printed %q for a %s job, want a warning: %v", &out, state, want)
+		}
+	}
+}
