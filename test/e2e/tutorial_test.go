@@ -28,6 +28,10 @@ import (
 // tutorialS3Address is the address of the S3 server in the tutorial. The test substitutes a free port.
 const tutorialS3Address = "127.0.0.1:7070"
 
+// tutorialDeleteAge is an age at which sync no longer protects an object as recently written. It
+// allows for the server reporting both its clock and the object's time in whole seconds.
+const tutorialDeleteAge = 3 * time.Second
+
 // tutorialBlock is a shell block of the tutorial and the sample output that follows it, if any.
 type tutorialBlock struct{ script, output string }
 
@@ -123,7 +127,12 @@ func tutorialSteps(t *testing.T, sh *tutorialShell) []tutorialStep {
 		{command: "conv=notrunc"},
 		{command: "brigade check", code: 4},
 		{command: "--repair", after: wantCopies("s3/photos", 201)},
-		{command: "brigade check"},
+		{command: "brigade check", after: func(string) {
+			sh.waitFor(t, "the new photo to be old enough to delete", func() bool {
+				info, err := os.Stat(filepath.Join(dir, "s3/photos/2026/new.jpg"))
+				return err == nil && time.Since(info.ModTime()) > tutorialDeleteAge
+			})
+		}},
 		{command: "brigade sync", after: wantCopies("s3/photos", 200)},
 		{command: "archive.yaml", after: wantCopies("s3/archive", 100)},
 		{command: "node start", after: func(string) {
