@@ -21,6 +21,7 @@ type lane struct {
 	work
 	wake  chan struct{} // signaled when the lane is finished, or should become a leader
 	peers int           // the number of active chains, including this one; 0 if the stream is not a chain
+	last  time.Time     // when the stream's previous write was finished; zero if there was none
 
 	// The group's mutex guards the next three fields while the lane is unfinished.
 	due      time.Time // when the lane stops waiting for others
@@ -50,7 +51,9 @@ func (l *lane) signal() {
 // Streams rarely arrive at the same moment, and at most one of them runs per core. A batch
 // therefore runs only while it has the target number of lanes, or one of its lanes is due. The
 // target doubles with each batch that reaches it and falls if a wait is futile, so it follows the
-// number of streams that are in flight. A stream that is alone never waits.
+// number of streams that are in flight. It is at least half the number of open streams, because
+// those arrive in bursts, and a pause does not mean that they have ended. A stream that is alone
+// never waits.
 type group struct {
 	kernels *kernelTable
 	width   int // the maximum number of lanes in a batch
@@ -67,6 +70,7 @@ type group struct {
 	target  int
 	hold    time.Time // the target does not rise before this time
 	arrival time.Time // when the latest lane arrived
+	streams census
 
 	missedTarget int // the target at the latest futile wait
 	holdFactor   int // the multiple for the latest hold; reset when a batch reaches missedTarget
@@ -78,10 +82,13 @@ func (g *group) hash(l *lane, now time.Time) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	l.finished = time.Time{}
-	g.size.Add(1)
+	others := int(g.size.Add(1)) - 1
 	g.arrival = now
 	if g.lockstep {
 		g.target = min(l.peers, g.width)
+	} else {
+		open := g.streams.add(now, l.last, others)
+		g.target = max(g.target, min(open/2, g.width))
 	}
 	g.queue = append(g.queue, l)
 	for l.finished.IsZero() {

@@ -5,6 +5,7 @@
 //
 // A write may wait for other streams, so that the lanes are filled. The wait is a fraction of the
 // time that the stream spends between writes, so a stream that is limited by hashing does not wait.
+// For a small input, Sum only yields the processor once.
 //
 // github.com/minio/md5-simd is based on the same idea, but it copies its input and gathers it word
 // by word, which is slow on AMD processors. With 16 streams on a Zen 5, it hashes 2.0 GB per CPU
@@ -21,8 +22,7 @@ import (
 
 //go:generate go run gen.go
 
-// minLaneSize is the smallest input, in bytes, that is worth using a lane for. Smaller inputs are
-// hashed directly.
+// minLaneSize is the smallest input, in bytes, for which it pays to wait for other streams.
 const minLaneSize = 16 << 10
 
 // digest wraps a crypto/md5 hash whose blocks may be processed in a lane.
@@ -41,8 +41,11 @@ func NewChain() hash.Hash { return &digest{plain: md5.New(), pace: pace{chain: n
 
 // Sum returns the MD5 of p.
 func Sum(p []byte) [md5.Size]byte {
-	if len(p) < minLaneSize {
+	if len(p) < minSmallSize || simulated(time.Now()) || shared() == nil {
 		return md5.Sum(p)
+	}
+	if len(p) < minLaneSize {
+		return shared().small.sum(p)
 	}
 	d := digest{plain: md5.New()}
 	_, _ = d.Write(p) // Write never fails

@@ -15,6 +15,7 @@ type scheduler struct {
 	// chains hashes the active chains in lockstep.
 	chains group
 	active activeChains
+	small  smallBatcher
 	lanes  sync.Pool
 }
 
@@ -38,6 +39,7 @@ func newScheduler(kernels *kernelTable, cores int) *scheduler {
 		wide:   group{kernels: kernels, width: maxLanes, cores: cores, target: 1},
 		narrow: group{kernels: kernels, width: kernels.fullSpeed, cores: cores, target: 1},
 		chains: group{kernels: kernels, width: maxLanes, cores: cores, target: 1, lockstep: true},
+		small:  smallBatcher{kernels: kernels},
 		lanes:  sync.Pool{New: func() any { return newLane() }},
 	}
 }
@@ -48,7 +50,7 @@ func (s *scheduler) add(h hash.Hash, p []byte, pace *pace) {
 	l, now := s.lanes.Get().(*lane), time.Now()
 	patience, hashBound := pace.next(now, len(p))
 	l.state, l.left, l.due = l.saved.load(h), p, now.Add(patience)
-	l.peers = 0
+	l.peers, l.last = 0, pace.last
 	if pace.chain != 0 {
 		l.peers = s.active.add(pace.chain, now)
 	}

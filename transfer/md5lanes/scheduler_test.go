@@ -15,7 +15,8 @@ type load struct {
 	streams, writes, size int
 	io                    time.Duration // the mean time between the writes of a stream
 	chain                 bool
-	objects               bool // each write belongs to a new hash, as with Sum
+	objects               bool          // each write belongs to a new hash, as with Sum
+	stall                 time.Duration // the length of the pauses in all I/O, which take a third of the time
 }
 
 // sleepingKernels returns kernels that only count blocks and take time: as long as one stream on its
@@ -63,6 +64,9 @@ func (l load) run(s *scheduler, content []byte, random *rand.Rand) {
 	}
 	for range l.writes {
 		time.Sleep(time.Duration((0.5 + random.Float64()) * float64(l.io)))
+		if l.stall > 0 {
+			time.Sleep(time.Until(time.Now().Truncate(3 * l.stall).Add(l.stall)))
+		}
 		if l.objects {
 			p = pace{}
 		}
@@ -79,6 +83,7 @@ func TestLanesFillWithoutSlowingStreams(t *testing.T) {
 		minLanes, maxDelay float64
 	}{
 		{"64 parts", load{streams: 64, writes: 100, size: 256 << 10, io: 16 * ms}, 16, 2, 10, 1.4},
+		{"64 parts in bursts", load{streams: 64, writes: 100, size: 256 << 10, io: 16 * ms, stall: 10 * ms}, 16, 2, 12, 1.5},
 		{"64 objects", load{streams: 64, writes: 30, size: 1 << 20, io: 60 * ms, objects: true}, 16, 2, 5, 1.3},
 		{"20 fast parts", load{streams: 20, writes: 100, size: 256 << 10, io: ms}, 16, 8, 4, 1.4},
 		{"one stream", load{streams: 1, writes: 200, size: 256 << 10, io: 4 * ms}, 16, 2, 1, 1.05},
