@@ -124,7 +124,7 @@ func TestPeakMemoryExcludesTheBenchmark(t *testing.T) {
 
 func TestOnlyCloseTargetsAreRepeated(t *testing.T) {
 	w := workload{Workload: &results.Workload{Targets: []results.Target{{Program: results.Rclone, Speed: 1.5}, {Program: results.JuiceFS, Speed: 2}}}}
-	b := new(bench)
+	b := &bench{options: options{rounds: 2}}
 	for i, name := range []string{results.Brigade, results.Rclone, results.JuiceFS, results.Floor} {
 		b.contenders = append(b.contenders, idle(name))
 		w.Programs = append(w.Programs, &results.Program{Name: name, Runs: []results.Run{{Seconds: []float64{1, 2.5, 2.5, 1}[i]}}})
@@ -135,6 +135,26 @@ func TestOnlyCloseTargetsAreRepeated(t *testing.T) {
 	}
 	if diff := cmp.Diff([]string{results.JuiceFS, results.Brigade}, got); diff != "" {
 		t.Errorf("programs in the second round mismatch (-want +got):\n%s", diff)
+	}
+}
+
+func TestExtraRoundsDependOnlyOnTheRegularOnes(t *testing.T) {
+	b := &bench{options: options{rounds: 1, extra: 3}, contenders: []program{idle(results.Brigade), idle(results.Rclone)}}
+	for _, c := range []struct {
+		speeds []float64 // by round; the target is 2
+		due    int
+	}{
+		{[]float64{1.9}, 2}, {[]float64{2.1}, 2}, {[]float64{1.7}, 0}, {[]float64{2.3}, 0}, {[]float64{1.9, 2.5, 2.5}, 2},
+	} {
+		ours, theirs := &results.Program{Name: results.Brigade}, &results.Program{Name: results.Rclone}
+		for _, speed := range c.speeds {
+			ours.Runs = append(ours.Runs, results.Run{Seconds: 1})
+			theirs.Runs = append(theirs.Runs, results.Run{Seconds: speed})
+		}
+		w := &results.Workload{Targets: []results.Target{{Program: results.Rclone, Speed: 2}}, Programs: []*results.Program{ours, theirs}}
+		if got := len(b.due(workload{Workload: w}, len(c.speeds))); got != c.due {
+			t.Errorf("after the speeds %v, %d programs are due, want %d", c.speeds, got, c.due)
+		}
 	}
 }
 

@@ -28,7 +28,8 @@ type options struct {
 	out      string        // path of the file that receives the results as they come in
 	only     string        // regular expression that selects workloads by ID
 	programs string        // comma-separated names; empty means all that are installed
-	rounds   int           // maximum number of runs per program and workload
+	rounds   int           // number of rounds that cover all workloads
+	extra    int           // number of further rounds for the targets that are close after those
 	scale    int           // divisor of the number or size of objects
 	limit    time.Duration // time after which no run is repeated; 0 means no limit
 	resume   bool
@@ -60,6 +61,7 @@ func dispatch(ctx context.Context, args []string) error {
 	flags.StringVar(&o.only, "only", "", "run only the workloads whose IDs match this regular expression")
 	flags.StringVar(&o.programs, "programs", "", "run only these comma-separated programs, each in every round")
 	flags.IntVar(&o.rounds, "rounds", 3, "number of rounds")
+	flags.IntVar(&o.extra, "extra", 0, "number of further rounds for results that are within 10% of their target")
 	flags.IntVar(&o.scale, "scale", 1, "divide the size of each workload by this number")
 	flags.DurationVar(&o.limit, "limit", 22*time.Minute, "after the first round, stop in time to finish within this duration; 0 means no limit")
 	flags.BoolVar(&o.resume, "resume", false, "continue the interrupted run in the -out file")
@@ -67,8 +69,8 @@ func dispatch(ctx context.Context, args []string) error {
 	publish := flags.String("publish", "", "regenerate the documentation from this results file and exit")
 	flags.Parse(args)
 	switch {
-	case flags.NArg() > 0 || o.rounds < 1 || o.scale < 1 || o.scale > maxScale:
-		return fmt.Errorf("expected no arguments, at least 1 round, and a scale from 1 to %d", maxScale)
+	case flags.NArg() > 0 || o.rounds < 1 || o.extra < 0 || o.scale < 1 || o.scale > maxScale:
+		return fmt.Errorf("expected no arguments, at least 1 round, no negative -extra, and a scale from 1 to %d", maxScale)
 	case *list:
 		for _, w := range workloads(1) {
 			fmt.Printf("%-22s %s, %s\n", w.ID, w.Route.English, w.Data.English)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,6 +17,9 @@ import (
 	"github.com/bucketbrigade/brigade/test/netlab"
 	"github.com/bucketbrigade/brigade/tools/bench/results"
 )
+
+// closeMargin is the relative distance from a target within which a result gets extra rounds.
+const closeMargin = 0.1
 
 // bench holds the state of one run of the benchmark.
 type bench struct {
@@ -113,7 +117,7 @@ func (b *bench) restore() error {
 // measure runs the rounds. Each round covers all workloads, so the first one already yields a
 // complete table. The results are saved after each workload.
 func (b *bench) measure(ctx context.Context) error {
-	for round := range b.rounds {
+	for round := range b.rounds + b.extra {
 		for _, w := range b.workloads {
 			due := b.due(w, round)
 			if len(due) == 0 {
@@ -143,12 +147,25 @@ func (b *bench) due(w workload, round int) (due []program) {
 		if found := w.Program(p.name); found != nil {
 			sofar = *found
 		}
-		if p.supports(w) && sofar.Failure == "" && len(sofar.Runs) == round && (round == 0 || b.repeats(w, p.name)) {
+		if p.supports(w) && sofar.Failure == "" && len(sofar.Runs) == round && b.runsIn(round, w, p.name) {
 			due = append(due, p)
 		}
 	}
 	first := round % max(1, len(due))
 	return slices.Concat(due[first:], due[:first])
+}
+
+// runsIn reports whether a program runs a workload in a round, which counts from 0.
+func (b *bench) runsIn(round int, w workload, name string) bool {
+	if round < b.rounds {
+		return round == 0 || b.repeats(w, name)
+	}
+	// Only the regular rounds decide which targets are close. Narrow passes and misses get the same
+	// number of extra rounds, so the benchmark cannot stop at a favorable result.
+	return slices.ContainsFunc(w.Targets, func(t results.Target) bool {
+		isClose := math.Abs(w.CompareFirst(b.rounds, t.Program).Speed/t.Speed-1) < closeMargin
+		return isClose && (name == results.Brigade || name == t.Program)
+	})
 }
 
 // repeats reports whether a program runs a workload again after the first round. To save time, only

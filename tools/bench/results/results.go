@@ -5,6 +5,7 @@ package results
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"os"
 	"slices"
 
@@ -145,12 +146,15 @@ type Comparison struct {
 }
 
 // Compare compares Brigade with the named program.
-func (w *Workload) Compare(name string) Comparison {
+func (w *Workload) Compare(name string) Comparison { return w.CompareFirst(math.MaxInt, name) }
+
+// CompareFirst is like Compare, but considers at most the given number of rounds.
+func (w *Workload) CompareFirst(rounds int, name string) Comparison {
 	ours, theirs := w.Program(Brigade), w.Program(name)
 	if !ours.measured() || !theirs.measured() {
 		return Comparison{}
 	}
-	n := min(len(ours.Runs), len(theirs.Runs))
+	n := min(rounds, len(ours.Runs), len(theirs.Runs))
 	return Comparison{
 		Rounds: n,
 		Speed:  median(n, func(i int) float64 { return theirs.Runs[i].Seconds / ours.Runs[i].Seconds }),
