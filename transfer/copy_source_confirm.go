@@ -19,6 +19,9 @@ func (s sourceReader) confirm(ctx context.Context, sums store.Checksums, pieces 
 	if err := s.checkSums(ctx, sums); err != nil {
 		return err
 	}
+	if err := s.checkMultipartETag(ctx, sums, pieces); err != nil {
+		return err
+	}
 	proven := s.res.SourceChecked != ""
 	if s.pinned() && (proven || !s.distrustsPin(len(pieces))) {
 		return nil

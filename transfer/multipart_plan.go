@@ -93,7 +93,7 @@ func cutParts(size, part int64) partPlan {
 // If several common sizes give that count, sourcePart returns the most likely one and false, and
 // the caller must not rely on that size.
 func sourcePart(o *store.Object, t *Tuning, b partBounds) (part int64, sure bool) {
-	n := partCount(o)
+	n := partCount(o.Sums)
 	if n < 1 || n > int64(b.maxParts) {
 		return 0, false
 	}

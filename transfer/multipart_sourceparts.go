@@ -16,9 +16,9 @@ type partSizer interface {
 	FirstPartSize(ctx context.Context, key, etag string) (int64, error)
 }
 
-// partCount returns the number of parts in the multipart ETag of o, or 0 if it has none.
-func partCount(o *store.Object) int64 {
-	_, digits, _ := strings.Cut(o.Sums.PartsMD5, "-")
+// partCount returns the number of parts in a multipart ETag, or 0 if sums has none.
+func partCount(sums store.Checksums) int64 {
+	_, digits, _ := strings.Cut(sums.PartsMD5, "-")
 	n, err := strconv.ParseInt(digits, 10, 32)
 	if err != nil {
 		return 0
@@ -30,7 +30,7 @@ func partCount(o *store.Object) int64 {
 // several multiples of Tuning.PartUnit give the number of parts in its ETag.
 func (s sourceReader) asksPartSize() bool {
 	_, ok := s.job.Source.(partSizer)
-	n, t := partCount(&s.src), &s.engine.Tuning
+	n, t := partCount(s.src.Sums), &s.engine.Tuning
 	if !ok || n < 2 {
 		return false
 	}

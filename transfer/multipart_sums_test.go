@@ -166,13 +166,6 @@ func testCorruptPart(t *testing.T, from sourceKind, to destinationKind, way func
 	if faulty.faults[0].struck != 1 {
 		t.Fatalf("the fault struck %d times, want once", faulty.faults[0].struck)
 	}
-	if from == etagSource && op == "open" {
-		// A different multipart ETag may only mean different parts, so the record claims no proof.
-		if res.SourceChecked != "" {
-			t.Errorf("source checked by %q, want no proof", res.SourceChecked)
-		}
-		return
-	}
 	if res.Outcome != record.Copied || res.SourceChecked != from.proof || res.SentChecked == "" || !bytes.Equal(dst.data("k"), src.data("k")) {
 		t.Errorf("copy() = %+v, want an intact copy with both sides checked, the source by %s", res, from.proof)
 	}
