@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -69,26 +70,36 @@ func TestCorruptReadOfAMultipartObject(t *testing.T) {
 }
 
 // Parts of 79 bytes give the same count as the inferred ones of 80, but another ETag.
-func TestRereadsStopUntilAMultipartETagMatches(t *testing.T) {
-	src, dst := newCorruptingSource(t, 79, func(int32) byte { return 0 }), newMemStore()
-	uploadInParts(t, memMultipart{src.memStore}, "regular", content(1050, 2), 80)
-	b := newCopyBench(t, src, memMultipart{dst})
-	var log bytes.Buffer
-	b.n.Log = slog.New(slog.NewTextHandler(&log, nil))
-	for i, step := range []struct {
-		key   string
-		reads int32
-	}{{"k", 2}, {"k", 2}, {"k", 2}, {"k", 1}, {"regular", 1}, {"k", 2}} {
-		clear(dst.objects)
-		log.Reset()
-		res := b.copy(t.Context(), src.listed(step.key), nil)
-		b.copied(res, src.memStore, dst, step.key)
-		reads, warned := src.reads.Swap(0), strings.Contains(log.String(), "key=k")
-		if reads != step.reads || warned != (reads == 2) {
-			t.Errorf("copy %d took %d reads, warning = %v; want %d, and a warning only after a second read", i+1, reads, warned, step.reads)
-		}
-		if checked := res.SourceChecked != ""; checked != (step.key == "regular") {
-			t.Errorf("copy %d: checked against the source = %v, want %v", i+1, checked, !checked)
-		}
+func TestRereadsStopOnlyIfTheyWereNeverUseful(t *testing.T) {
+	for earlier, lastReads := range map[string]int32{"nothing": 1, "match": 2, "corruption": 2} {
+		t.Run(earlier, func(t *testing.T) {
+			src, dst := newCorruptingSource(t, 79, func(int32) byte { return 0 }), newMemStore()
+			b := newCopyBench(t, src, memMultipart{dst})
+			var log bytes.Buffer
+			b.n.Log = slog.New(slog.NewTextHandler(&log, nil))
+			copyKey := func(key string) (reads int32, proof string) {
+				clear(dst.objects)
+				log.Reset()
+				res := b.copy(t.Context(), src.listed(key), nil)
+				b.copied(res, src.memStore, dst, key)
+				return src.reads.Swap(0), res.SourceChecked
+			}
+			switch earlier {
+			case "match":
+				uploadInParts(t, memMultipart{src.memStore}, "regular", content(1050, 2), 80)
+				if reads, proof := copyKey("regular"); reads != 1 || proof != "etag" {
+					t.Errorf("a regular object took %d reads and has the proof %q, want 1 and etag", reads, proof)
+				}
+			case "corruption":
+				src.fail(memFault{op: "open", nth: 3, flip: true, at: 5})
+				copyKey("k")
+			}
+			for i, want := range append(slices.Repeat([]int32{2}, maxFutileRereads), lastReads) {
+				reads, proof := copyKey("k")
+				if reads != want || proof != "" || !strings.Contains(log.String(), "key=k") {
+					t.Errorf("copy %d: %d reads, proof %q, log %q; want %d reads, no proof and a warning", i+1, reads, proof, &log, want)
+				}
+			}
+		})
 	}
 }

@@ -120,12 +120,10 @@ type Job struct {
 	rejectedClasses rejectedClasses
 	dirXattrs       xattr.DirLosses
 	copyDenials     copyDenials
+	rereads         rereadPolicy
 	// opaquePartETags is set once the destination's multipart ETags are known not to be derived
 	// from the MD5s of the parts.
 	opaquePartETags atomic.Bool
-	// futileRereads counts the objects that were read twice with the same result since a multipart
-	// ETag of the source last matched; see checkMultipartETag.
-	futileRereads atomic.Int64
 	// partsReturned records the checksums in the responses to the parts of all uploads.
 	partsReturned checksum.Returned
 	// unannouncedPartFailed is when a part that was sent without a checksum last failed, or nil.
