@@ -185,10 +185,10 @@ func (m *shareModel) grant(ctx context.Context, node int) (*modelTask, context.C
 			t.grants++
 			t.asks, t.stop = make(chan struct{}, 1), make(chan struct{})
 			m.runs[t.Kind]++
+			t.Uploads = slices.Clone(t.Uploads) // a killed owner may still be reading the old slice
 			for i := range t.Uploads {
 				t.Uploads[i].Shares = m.told(t)
 			}
-			t.Uploads = slices.Clone(t.Uploads)
 			var run context.Context
 			run, t.cancel = context.WithCancelCause(ctx)
 			m.stir()
