@@ -11,8 +11,10 @@ import (
 	"unsafe"
 )
 
-// maxLanes is the number of lanes in the widest kernel.
-const maxLanes = 16
+const (
+	minVectorLanes = 4  // the number of lanes in the narrowest vector kernel
+	maxLanes       = 16 // the number of lanes in the widest kernel
+)
 
 // frame holds the arguments of a kernel. gen.go depends on its layout.
 type frame struct {
@@ -135,6 +137,10 @@ func newKernelTable(kernels []kernel, times []time.Duration) *kernelTable {
 	for streams := 1; streams <= maxLanes; streams++ {
 		costs[streams] = math.Inf(1)
 		for i, k := range kernels {
+			// If half as wide a vector is enough, only noise can make this one look faster.
+			if k.lanes/2 >= max(streams, minVectorLanes) {
+				break
+			}
 			runs := (streams + k.lanes - 1) / k.lanes
 			// A clock that is too coarse to time the kernels makes them look equally fast.
 			if cost := float64(runs) * float64(max(times[i], 1)); cost < 0.95*costs[streams] {

@@ -70,6 +70,7 @@ func TestTableChoosesTheFastestKernel(t *testing.T) {
 	}{
 		{"fast vectors", []time.Duration{100, 120, 90, 92, 110}, map[int]int{1: 4, 2: 4, 4: 4, 5: 8, 9: 16}, 16},
 		{"slow vectors", []time.Duration{100, 105, 220, 220, 230}, map[int]int{1: 1, 2: 2, 4: 2, 5: 8, 9: 16}, 2},
+		{"noisy timing", []time.Duration{100, 130, 117, 110, 165}, map[int]int{1: 1, 3: 4, 4: 4, 5: 8}, 8},
 		{"coarse clock", make([]time.Duration, 5), map[int]int{1: 1, 2: 2, 3: 4, 5: 8, 16: 16}, 16},
 	} {
 		table := newKernelTable(kernels, c.times)
