@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -29,6 +30,7 @@ func (s sourceReader) checkMultipartETag(ctx context.Context, sums store.Checksu
 	if s.job.Verify != "checksum" || sums.PartsMD5 == "" || partCount(sums) != partCount(s.src.Sums) {
 		return nil
 	}
+	s.res.etagMismatch = "" // an earlier attempt may have read other data
 	policy := &s.job.rereads
 	if sums.PartsMD5 == s.src.Sums.PartsMD5 {
 		policy.useful.Store(true)
@@ -46,6 +48,7 @@ func (s sourceReader) checkMultipartETag(ctx context.Context, sums store.Checksu
 		}
 		policy.futile.Add(1)
 	}
+	s.res.etagMismatch = record.ETagMismatchReason(reread)
 	s.engine.Log.Warn("the data does not match the source's multipart ETag; the object has other part sizes "+
 		"or a nonstandard ETag, or is corrupt", "job", s.job.ID, "key", s.key, "read_twice", reread)
 	return nil
@@ -63,7 +66,7 @@ func (s sourceReader) compareWithSecondRead(ctx context.Context, first *readPiec
 	}
 	if equal, known, by := second.Match(first.sums); known && !equal {
 		s.job.rereads.useful.Store(true)
-		what := fmt.Sprintf("the data read at offset %d", first.off)
+		what := fmt.Sprintf("the data read from offset %d to %d", first.off, first.off+first.length)
 		return sourceErr(mismatchError(s.key, by, what, first.sums, "a second read", second))
 	}
 	return nil

@@ -103,3 +103,23 @@ func TestRereadsStopOnlyIfTheyWereNeverUseful(t *testing.T) {
 		})
 	}
 }
+
+func TestETagMismatchIsRecorded(t *testing.T) {
+	for _, readTwice := range []bool{true, false} {
+		for _, dst := range []testStore{memMultipart{newMemStore()}, newMemDisk()} {
+			src := newMemStore()
+			uploadInParts(t, memMultipart{src}, "uneven", content(1050, 1), 79)
+			b := newBench(t, src, dst)
+			tuning := &b.n.Tuning
+			tuning.BufferedMax, tuning.MultipartMin, tuning.PartUnit, tuning.PartMin = 64, 1000, 10, 50
+			if !readTwice {
+				b.job.rereads.futile.Store(maxFutileRereads)
+			}
+			b.pass()
+			want := record.ETagMismatchReason(readTwice)
+			if r := b.record("uneven"); r.Outcome != record.Copied || r.Reason != want {
+				t.Errorf("copy to %T = %s with reason %q, want copied with %q", dst, r.Outcome, r.Reason, want)
+			}
+		}
+	}
+}

@@ -140,6 +140,9 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 	} else if r.Sent == byBoth {
 		r.How = Reread
 	}
+	if res.ETagMismatch {
+		r.Reason = record.JoinReasons(r.Reason, "in at least one version, "+record.ETagMismatchMark)
+	}
 	if len(res.Lost) > 0 {
 		r.Lost, c.Lossy = res.Lost, 1
 	}

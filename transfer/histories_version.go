@@ -50,6 +50,7 @@ func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.Ver
 	r.How, r.Attempts, r.Lost = res.How, res.Attempts, record.LossLines(res.Lost)
 	switch res.Outcome {
 	case record.Copied:
+		r.Reason = record.JoinReasons(r.Reason, res.etagMismatch)
 		e.progress.add(v.Size, 0)
 	case record.Vanished:
 		return c.changedError(errVanished)

@@ -136,6 +136,7 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 		if w.job.WriteOnly {
 			r.Reason = record.ReasonUnlisted
 		}
+		r.Reason = record.JoinReasons(r.Reason, res.etagMismatch)
 		if r.Source != "" || r.Sent != "" {
 			done.counts.Verified = 1
 		}

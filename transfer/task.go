@@ -381,6 +381,8 @@ type Result struct {
 	Saved string
 
 	resumed bool // the copy was multipart, and so handled any inherited upload for the key
+	// etagMismatch is a record.ETagMismatchReason, or "" if no multipart ETag contradicted the data.
+	etagMismatch string
 	// sourceCtime is the ctime of the source file that was read. It is zero for other sources.
 	sourceCtime time.Time
 	// sourceIdentity is the store.Object.Identity of the file that sourceCtime describes.

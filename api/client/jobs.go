@@ -113,6 +113,9 @@ type Job struct {
 	// Denied counts the objects that were checked less thoroughly for lack of a permission. Only
 	// import sets it; a cluster reports it in Evidence.
 	Denied Denied `json:"denied,omitzero"`
+	// ETagMismatch holds the objects that were copied although their data does not match the source's
+	// multipart ETag. Only import sets it; a cluster reports it in Evidence.
+	ETagMismatch KeyGroup `json:"etag_mismatch,omitzero"`
 
 	// Relisted counts the consecutive passes, up to and including this one, that started
 	// automatically because a key list needed by the previous pass was not available on any node.

@@ -26,8 +26,13 @@ func (r *Report) printChecks(p *Printer) {
 	}
 	p.Line("")
 	p.Line("verification:")
-	row("source checksum", e.SourceChecked, "the data read matches the source's checksum",
-		r.whyNoChecksums("the source reported none that could be compared with the data read"))
+	if e.SourceChecked > 0 || e.ETagMismatch.Count == 0 {
+		row("source checksum", e.SourceChecked, "the data read matches the source's checksum",
+			r.whyNoChecksums("the source reported none that could be compared with the data read"))
+	}
+	if e.ETagMismatch.Count > 0 {
+		row("ETag mismatch", e.ETagMismatch.Count, "the data read does not match the source's multipart ETag", "")
+	}
 	if r.HashedBefore {
 		row("hashed", e.Hashed, "hashed before writing, but not read back", r.whyNoChecksums("there was no content to hash"))
 	} else {

@@ -60,6 +60,29 @@ func newRecord(key string, o record.Outcome, class, reason string) record.Record
 	return r
 }
 
+func TestReportListsETagMismatches(t *testing.T) {
+	spool := memSpool{}
+	once := newRecord("once", record.Copied, "", record.ETagMismatchReason(false))
+	twice := newRecord("twice", record.Copied, "", record.JoinReasons(record.ReasonUnlisted, record.ETagMismatchReason(true)))
+	lookalike := newRecord(record.ETagMismatchMark, record.Copied, "", record.ReasonUnlisted)
+	lookalike.Origin = record.ETagMismatchMark
+	job := &fsm.Job{
+		ID: "j", Type: "copy", State: fsm.Succeeded, Pass: 1,
+		Counts: fsm.Counts{Listed: 3, Copied: 3, BytesCopied: 9, BytesMoved: 9},
+		Audit:  []fsm.Segment{spool.segment(t, once, lookalike), spool.segment(t, twice)},
+	}
+	got := reportText(t, spool, job, t.TempDir(), audit.RunStats{})
+	for text, want := range map[string]bool{
+		"ETag mismatch    2 of 3 copied objects": true,
+		"--verify reread:\n  once\n  twice\n":    true,
+		"the source reported none":               false,
+	} {
+		if strings.Contains(got, text) != want {
+			t.Errorf("report contains %q = %v, want %v:\n%s", text, !want, want, got)
+		}
+	}
+}
+
 func TestReportOfCopy(t *testing.T) {
 	spool := memSpool{}
 	copied := newRecord(`tricky","sent_checked":"`, record.Copied, "", "")

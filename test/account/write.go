@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"slices"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -26,6 +25,7 @@ type Lock struct {
 // Object is a version to write.
 type Object struct {
 	Data        []byte
+	PartGrowth  int // the number of bytes by which each part is larger than the one before
 	ContentType string
 	Metadata    map[string]string
 	Tags        map[string]string
@@ -44,15 +44,15 @@ func (c *Client) Put(ctx context.Context, bucket, key string, o Object) (string,
 	if len(o.Data) > PartSize {
 		put = c.putParts
 	}
-	id, err := put(ctx, in, o.Data)
+	id, err := put(ctx, in, o)
 	if err != nil {
 		return "", fmt.Errorf("write %s/%s: %w", bucket, key, err)
 	}
 	return id, c.SetLock(ctx, bucket, key, id, o.Lock)
 }
 
-func (c *Client) putWhole(ctx context.Context, in *s3.PutObjectInput, data []byte) (string, error) {
-	in.Body = bytes.NewReader(data)
+func (c *Client) putWhole(ctx context.Context, in *s3.PutObjectInput, o Object) (string, error) {
+	in.Body = bytes.NewReader(o.Data)
 	out, err := c.S3.PutObject(ctx, in)
 	if err != nil {
 		return "", err
@@ -60,7 +60,7 @@ func (c *Client) putWhole(ctx context.Context, in *s3.PutObjectInput, data []byt
 	return aws.ToString(out.VersionId), nil
 }
 
-func (c *Client) putParts(ctx context.Context, in *s3.PutObjectInput, data []byte) (string, error) {
+func (c *Client) putParts(ctx context.Context, in *s3.PutObjectInput, o Object) (string, error) {
 	upload, err := c.S3.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{
 		Bucket: in.Bucket, Key: in.Key, Metadata: in.Metadata, ContentType: in.ContentType, Tagging: in.Tagging,
 	})
@@ -68,7 +68,9 @@ func (c *Client) putParts(ctx context.Context, in *s3.PutObjectInput, data []byt
 		return "", err
 	}
 	var parts []types.CompletedPart
-	for part := range slices.Chunk(data, PartSize) {
+	for data := o.Data; len(data) > 0; {
+		part := data[:min(len(data), PartSize+len(parts)*o.PartGrowth)]
+		data = data[len(part):]
 		number := aws.Int32(int32(len(parts) + 1))
 		out, err := c.S3.UploadPart(ctx, &s3.UploadPartInput{
 			Bucket: in.Bucket, Key: in.Key, UploadId: upload.UploadId, PartNumber: number, Body: bytes.NewReader(part),

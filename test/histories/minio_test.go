@@ -32,6 +32,18 @@ func TestMinIOStoresRepeatedMarkers(t *testing.T) {
 	w.run(0, "check")
 }
 
+// Unlike versitygw, MinIO stores no checksum but the ETag unless the client asks for one.
+func TestMinIOVersionWithUnevenParts(t *testing.T) {
+	w := newWorld(t, servers.StartMinIO(t), servers.StartMinIO(t))
+	w.create(account.Enabled, account.Enabled)
+	w.src.put("even", multipart('a'))
+	w.src.put("uneven", account.Object{Data: make([]byte, 2*account.PartSize+2), PartGrowth: 1, ContentType: "text/plain"})
+	w.src.write("uneven", "a")
+	w.wantText(w.run(0, "copy"), "ETag mismatch    1 of 2 copied objects")
+	w.runReadOnly(0, "check", "--verify", "reread")
+	w.runReadOnly(0, "copy")
+}
+
 func TestGuideMigratesMinIO(t *testing.T) {
 	followGuide(t, servers.StartMinIO(t), servers.StartMinIO(t))
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/limit"
@@ -164,6 +165,7 @@ type Result struct {
 	// SourceChecked names a check of the versions that were read, and SentChecked one of all versions
 	// at the destination. Each is "" if any of those versions had no such check.
 	SourceChecked, SentChecked string
+	ETagMismatch               bool     // a copied version does not match the source's multipart ETag
 	Lost                       []string // the distinct losses of the versions
 	Entries                    *Log     // must be drained or discarded
 }
@@ -242,6 +244,7 @@ func (res *Result) countVersion(r *record.Record, copied bool) {
 		if res.BytesCopied == 0 || r.Size > 0 && res.SourceChecked != "" {
 			res.SourceChecked = r.Source
 		}
+		res.ETagMismatch = res.ETagMismatch || strings.Contains(r.Reason, record.ETagMismatchMark)
 		res.VersionsCopied++
 		res.BytesCopied += r.Size
 	}

@@ -80,7 +80,15 @@ func WithSaved(reason, folder string) string {
 	if folder == "" {
 		return reason
 	}
-	return strings.TrimPrefix(reason+"; "+SavedMark+folder, "; ")
+	return JoinReasons(reason, SavedMark+folder)
+}
+
+// JoinReasons combines two reasons, either of which may be empty.
+func JoinReasons(first, second string) string {
+	if first == "" || second == "" {
+		return first + second
+	}
+	return first + "; " + second
 }
 
 // SavedIn returns the destination directory that holds the deleted or overwritten object under its

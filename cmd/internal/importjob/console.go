@@ -153,7 +153,7 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 	}
 	d := documentOf(result.Job, r.Run, r.Failures.Errors)
 	d.Lost, d.Unchanged, d.Compared = r.Summary.Lost, r.Summary.Unchanged, audit.ComparedIn(r.Verify, r.Summary.Compared)
-	d.Denied, d.Buckets = r.Summary.Denied, result.Buckets
+	d.Denied, d.ETagMismatch, d.Buckets = r.Summary.Denied, r.Summary.ETagMismatch, result.Buckets
 	return c.PrintJSON(d)
 }
 

@@ -1,0 +1,13 @@
+package record
+
+// ETagMismatchMark appears in the reason of an object that was copied although its data does not
+// match the source's multipart ETag. Summaries search stored records for it, so it must not change.
+const ETagMismatchMark = "the data does not match the source's multipart ETag"
+
+// ETagMismatchReason returns the reason for such an object.
+func ETagMismatchReason(readTwice bool) string {
+	if readTwice {
+		return ETagMismatchMark + ", but two reads agree"
+	}
+	return ETagMismatchMark + ", and was read only once"
+}
