@@ -191,7 +191,7 @@ type Evidence struct {
 	// Objects that kept growing at the source, and were copied at the size they had when opened.
 	Grew  KeyGroup `json:"grew"`
 	Lossy KeyGroup `json:"lossy"` // Copied objects for which some metadata could not be preserved.
-	// Objects that were copied although their data does not match the source's multipart ETag.
+	// Objects that this or an earlier pass copied although they do not match the source's multipart ETag.
 	ETagMismatch KeyGroup `json:"etag_mismatch,omitzero"`
 	// Number of losses by kind, such as tag or storage class.
 	Lost map[string]int64 `json:"lost,omitempty"`

@@ -383,8 +383,7 @@ func (r *Report) printKeys(p *Printer) {
 		{r.Summary.Vanished, vanishedText(r.Summary.Vanished)},
 		{r.Summary.Changed, "changed at the source during every attempt"},
 		{r.Summary.Grew, "grew at the source during the copy; only the data present at the start was copied"},
-		{r.Summary.ETagMismatch, "copied despite an ETag mismatch (uneven parts, a nonstandard ETag, or corruption); " +
-			"compare again with brigade check --verify reread"},
+		{r.Summary.ETagMismatch, audit.ETagMismatchText + "; brigade check --verify reread finds a bad copy, but not a corrupt source"},
 		{r.Summary.Newer, "not overwritten, because the destination has a different, newer version"},
 		{r.Summary.Conflicts, "in conflict (" + audit.ConflictsText + ")"},
 		{r.Summary.Extra, extra},

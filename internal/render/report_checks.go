@@ -26,12 +26,12 @@ func (r *Report) printChecks(p *Printer) {
 	}
 	p.Line("")
 	p.Line("verification:")
-	if e.SourceChecked > 0 || e.ETagMismatch.Count == 0 {
-		row("source checksum", e.SourceChecked, "the data read matches the source's checksum",
+	const matches = "the data read matches the source's checksum"
+	if e.SourceChecked == 0 && e.ETagMismatch.Count > 0 {
+		p.Line("  %-16s 0 of %s: %s", "source checksum", of, matches)
+	} else {
+		row("source checksum", e.SourceChecked, matches,
 			r.whyNoChecksums("the source reported none that could be compared with the data read"))
-	}
-	if e.ETagMismatch.Count > 0 {
-		row("ETag mismatch", e.ETagMismatch.Count, "the data read does not match the source's multipart ETag", "")
 	}
 	if r.HashedBefore {
 		row("hashed", e.Hashed, "hashed before writing, but not read back", r.whyNoChecksums("there was no content to hash"))

@@ -64,18 +64,20 @@ func TestReportListsETagMismatches(t *testing.T) {
 	spool := memSpool{}
 	once := newRecord("once", record.Copied, "", record.ETagMismatchReason(false))
 	twice := newRecord("twice", record.Copied, "", record.JoinReasons(record.ReasonUnlisted, record.ETagMismatchReason(true)))
+	earlier := newRecord("earlier", record.Skipped, "", "")
+	earlier.Evidence = record.EvidenceOf(&once, 1)
 	lookalike := newRecord(record.ETagMismatchMark, record.Copied, "", record.ReasonUnlisted)
 	lookalike.Origin = record.ETagMismatchMark
 	job := &fsm.Job{
 		ID: "j", Type: "copy", State: fsm.Succeeded, Pass: 1,
-		Counts: fsm.Counts{Listed: 3, Copied: 3, BytesCopied: 9, BytesMoved: 9},
-		Audit:  []fsm.Segment{spool.segment(t, once, lookalike), spool.segment(t, twice)},
+		Counts: fsm.Counts{Listed: 4, Copied: 3, Skipped: 1, BytesCopied: 9, BytesMoved: 9},
+		Audit:  []fsm.Segment{spool.segment(t, once, lookalike), spool.segment(t, twice, earlier)},
 	}
 	got := reportText(t, spool, job, t.TempDir(), audit.RunStats{})
 	for text, want := range map[string]bool{
-		"ETag mismatch    2 of 3 copied objects": true,
-		"--verify reread:\n  once\n  twice\n":    true,
-		"the source reported none":               false,
+		"source checksum  0 of 3 copied objects":          true,
+		"a corrupt source:\n  once\n  twice\n  earlier\n": true,
+		"the source reported none":                        false,
 	} {
 		if strings.Contains(got, text) != want {
 			t.Errorf("report contains %q = %v, want %v:\n%s", text, !want, want, got)

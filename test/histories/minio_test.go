@@ -39,9 +39,9 @@ func TestMinIOVersionWithUnevenParts(t *testing.T) {
 	w.src.put("even", multipart('a'))
 	w.src.put("uneven", account.Object{Data: make([]byte, 2*account.PartSize+2), PartGrowth: 1, ContentType: "text/plain"})
 	w.src.write("uneven", "a")
-	w.wantText(w.run(0, "copy"), "ETag mismatch    1 of 2 copied objects")
+	w.wantText(w.run(0, "copy"), "1 copied despite an ETag mismatch")
 	w.runReadOnly(0, "check", "--verify", "reread")
-	w.runReadOnly(0, "copy")
+	w.wantText(w.runReadOnly(0, "copy"), "1 copied despite an ETag mismatch")
 }
 
 func TestGuideMigratesMinIO(t *testing.T) {

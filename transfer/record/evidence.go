@@ -20,6 +20,8 @@ type Evidence struct {
 	Recovered bool              `json:"recovered,omitempty"`
 	How       string            `json:"how,omitempty"`
 	Lost      []string          `json:"metadata_lost,omitempty"`
+	// ETagMismatch is set if the data did not match the source's multipart ETag.
+	ETagMismatch bool `json:"etag_mismatch,omitempty"`
 	// BeforeRestart is set if the job has been restarted from scratch since the copy, which resets
 	// the numbering of passes.
 	BeforeRestart bool `json:"before_restart,omitempty"`
@@ -32,7 +34,7 @@ const EvidenceMark = `,"evidence":`
 func EvidenceOf(r *Record, pass uint64) *Evidence {
 	return &Evidence{
 		Pass: pass, At: r.At, Node: r.Node, Sums: r.Sums, ETag: r.ETag, Source: r.Source, Sent: r.Sent,
-		Listed: r.Listed, Recovered: r.Recovered, How: r.How, Lost: r.Lost,
+		Listed: r.Listed, Recovered: r.Recovered, How: r.How, Lost: r.Lost, ETagMismatch: r.HasETagMismatch(),
 	}
 }
 
@@ -89,6 +91,9 @@ func (s *recordScanner) evidenceValue(e *Evidence, name []byte) (ok bool) {
 		return s.sums(&e.Sums)
 	case "listed":
 		e.Listed = true
+		return s.skip("true")
+	case "etag_mismatch":
+		e.ETagMismatch = true
 		return s.skip("true")
 	case "before_restart":
 		e.BeforeRestart = true

@@ -115,6 +115,7 @@ func randomRecord(t *testing.T, random *rand.Rand) *Record {
 			if random.IntN(2) == 0 {
 				r.Evidence = EvidenceOf(randomRecord(t, random), random.Uint64N(1000))
 				r.Evidence.BeforeRestart = random.IntN(2) == 0
+				r.Evidence.ETagMismatch = random.IntN(4) == 0
 			}
 		case *History:
 			r.History = &History{Versions: random.Int64N(100), Deleted: random.IntN(2) == 0}

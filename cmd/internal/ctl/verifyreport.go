@@ -138,6 +138,9 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	if s.Bucket != nil {
 		p.Line("%s", strings.Join(render.OneBucketLines(s.Bucket), "\n"))
 	}
+	if s.ETagMismatches > 0 {
+		p.Line("%s %s", display.Plural(s.ETagMismatches, "object was", "objects were"), audit.ETagMismatchText)
+	}
 	render.PrintMatchRows(p, render.DeniedHeading, s.DeniedRows())
 	render.PrintMatchRows(p, render.UnchangedHeading, s.UnchangedRows())
 	render.PrintMatchRows(p, render.ComparedHeading, s.ComparedRows())

@@ -259,6 +259,9 @@ func evidenceRows(row func(name, format string, args ...any), r *record.Record, 
 	row("time", "%s", e.At.Format("2006-01-02T15:04:05.000Z07:00"))
 	row("node", "%s", nameOf(e.Node))
 	copyRows(row, r.AsCopied())
+	if e.ETagMismatch {
+		row("warning", record.ETagMismatchMark)
+	}
 }
 
 // copyRows prints the versions, checksums and checks in a record.

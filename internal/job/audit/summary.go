@@ -179,9 +179,31 @@ func (e *Summary) AddLine(line []byte) error {
 		}
 	}
 	e.addDenied(reason)
+	if err := e.addETagMismatch(line, reason); err != nil {
+		return err
+	}
 	skipped := countMark(line, markSkipped) == 1
 	if !skipped && countMark(line, markCopied) == 1 {
-		return e.addCopied(line, reason)
+		e.Copied++
+		e.SourceChecked += countMark(line, `"source_checked":"`)
+		e.Sent += countMark(line, `"sent_checked":"`)
+		e.Hashed += countMark(line, `"sums":{`)
+		e.Listed += countMark(line, `"listed":true`)
+		lossy, grew := countMark(line, MarkLost) == 1, countMark(line, markGrew) == 1
+		if !lossy && !grew {
+			return nil
+		}
+		r, err := record.Decode(line)
+		if err != nil {
+			return err
+		}
+		if grew {
+			e.addKey(&e.Grew, r.RawKey())
+		}
+		if !lossy {
+			return nil
+		}
+		return e.addLossy(r)
 	}
 	e.Reread += countMark(line, markReread)
 	if skipped && (reason == nil || countMark(line, MarkLost) == 0) {
@@ -220,35 +242,6 @@ func (e *Summary) AddLine(line []byte) error {
 		e.addExtra(r)
 	}
 	return nil
-}
-
-// addCopied adds the record of a copied object. reason is the rest of line from the record's reason,
-// or nil if it has none.
-func (e *Summary) addCopied(line, reason []byte) error {
-	e.Copied++
-	e.SourceChecked += countMark(line, `"source_checked":"`)
-	e.Sent += countMark(line, `"sent_checked":"`)
-	e.Hashed += countMark(line, `"sums":{`)
-	e.Listed += countMark(line, `"listed":true`)
-	lossy, grew := countMark(line, MarkLost) == 1, countMark(line, markGrew) == 1
-	mismatch := bytes.Contains(reason, []byte(record.ETagMismatchMark))
-	if !lossy && !grew && !mismatch {
-		return nil
-	}
-	r, err := record.Decode(line)
-	if err != nil {
-		return err
-	}
-	if grew {
-		e.addKey(&e.Grew, r.RawKey())
-	}
-	if strings.Contains(r.Reason, record.ETagMismatchMark) {
-		e.addKey(&e.ETagMismatch, r.RawKey())
-	}
-	if !lossy {
-		return nil
-	}
-	return e.addLossy(r)
 }
 
 // addExtra counts an object that exists only at the destination.

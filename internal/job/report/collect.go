@@ -116,5 +116,6 @@ func (c *Collector) State(ctx context.Context, s *Statement) error {
 func (s *Statement) complete(t *Tree, sums *aggregator) {
 	s.Records, s.Root, s.Blocks, s.Sums = t.leaves, t.Root(), t.Blocks(), sums.Sums
 	s.Unchanged, s.Compared, s.Denied = sums.unchanged, audit.ComparedIn(s.Verify, sums.compared), sums.denied
+	s.ETagMismatches = sums.etagMismatches
 	s.Conflicts = sums.conflicts
 }

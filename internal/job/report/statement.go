@@ -68,6 +68,9 @@ type Statement struct {
 	Unchanged client.Unchanged `json:"unchanged,omitzero"`
 	Compared  client.Compared  `json:"compared,omitzero"`
 	Denied    client.Denied    `json:"denied,omitzero"`
+	// ETagMismatches counts the objects that were copied although their data does not match the source's
+	// multipart ETag.
+	ETagMismatches int64 `json:"etag_mismatches,omitempty"`
 
 	// Cutover is set once the job's cutover has begun.
 	Cutover *Cutover `json:"cutover,omitempty"`
@@ -106,10 +109,11 @@ func (s *Statement) ComparedRows() []audit.MatchRow { return audit.ComparedRows(
 // DeniedRows describes the objects that were checked less thoroughly for lack of a permission.
 func (s *Statement) DeniedRows() []audit.MatchRow { return audit.DeniedRows(s.Denied) }
 
-// hasMatchesOf reports whether Unchanged, Compared and Denied agree with the totals of the records,
-// if the statement has them.
+// hasMatchesOf reports whether Unchanged, Compared, Denied and ETagMismatches agree with the totals of
+// the records, if the statement has them.
 func (s *Statement) hasMatchesOf(sums *aggregator) bool {
 	return (s.Unchanged == client.Unchanged{} || s.Unchanged == sums.unchanged) &&
+		(s.ETagMismatches == 0 || s.ETagMismatches == sums.etagMismatches) &&
 		(s.Denied == client.Denied{} || s.Denied == sums.denied) &&
 		(s.Compared == client.Compared{} || s.Compared == audit.ComparedIn(s.Verify, sums.compared))
 }

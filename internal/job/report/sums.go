@@ -72,6 +72,8 @@ type aggregator struct {
 	compared   client.Compared
 	denied     client.Denied
 	conflicts  Conflicts
+
+	etagMismatches int64
 }
 
 func newAggregator(start, end time.Time) *aggregator {
@@ -101,6 +103,9 @@ func (s *aggregator) add(r *record.Record) {
 	audit.CountMatch(r, &s.unchanged, &s.compared)
 	audit.CountDenied(r, &s.denied)
 	s.addConflict(r)
+	if r.HasETagMismatch() {
+		s.etagMismatches++
+	}
 	switch r.Outcome {
 	case record.Copied:
 		s.copied(r)
