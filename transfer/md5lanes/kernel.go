@@ -137,7 +137,7 @@ func newKernelTable(kernels []kernel, times []time.Duration) *kernelTable {
 	for streams := 1; streams <= maxLanes; streams++ {
 		costs[streams] = math.Inf(1)
 		for i, k := range kernels {
-			// If half as wide a vector is enough, only noise can make this one look faster.
+			// If a narrower vector holds all streams, only timing noise can make k look faster.
 			if k.lanes/2 >= max(streams, minVectorLanes) {
 				break
 			}

@@ -6,7 +6,7 @@ import "strings"
 // match the source's multipart ETag. Summaries search stored records for it, so it must not change.
 const ETagMismatchMark = "the data does not match the source's multipart ETag"
 
-// ETagMismatchReason returns the reason for such an object.
+// ETagMismatchReason returns the reason to record for an object with an ETag mismatch.
 func ETagMismatchReason(readTwice bool) string {
 	if readTwice {
 		return ETagMismatchMark + ", but two reads agree"
