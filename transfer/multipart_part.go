@@ -259,7 +259,11 @@ func (s partSender) streamAttempt(ctx context.Context, known store.Checksums) er
 	}
 	defer b.cancel()
 	b.hash.Tee = sum
-	part, err := s.requests.Destination().UploadPart(b.ctx, s.key, s.id, s.index+1, store.Body{Reader: b, Size: length, Sums: known})
+	body := store.Body{Reader: b, Size: length, Sums: known}
+	if file, ok := b.source.(store.CachedFileReader); ok && s.needsMD5 {
+		body.File = file.CachedFile() // the MD5 in the response shows whether the same bytes were sent
+	}
+	part, err := s.requests.Destination().UploadPart(b.ctx, s.key, s.id, s.index+1, body)
 	if err != nil {
 		s.progress.add(-b.delivered, 0)
 		return err

@@ -1,15 +1,12 @@
 package wire
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
-	"io"
 	"net"
 	"net/http/httptrace"
 	"sync"
 	"sync/atomic"
-	"time"
 )
 
 // conn is a connection that never closes cleanly in the middle of an upload. Servers built on
@@ -84,71 +81,6 @@ func (c *conn) Write(p []byte) (int, error) {
 		return 0, err
 	}
 	return len(p), nil
-}
-
-// ReadFrom implements io.ReaderFrom. net/http calls it to send a request body without TLS, and
-// would otherwise copy the body in pieces of 32 KiB.
-func (c *conn) ReadFrom(body io.Reader) (sent int64, err error) {
-	writeNext := c.directWriter(body)
-	if writeNext == nil {
-		buf := gatherBuffers.Get().(*[]byte)
-		defer gatherBuffers.Put(buf)
-		writeNext = func(size int) (int, error) { return c.copyPiece(body, (*buf)[:size]) }
-	}
-	began := time.Now()
-	for {
-		size := slowWriteSize
-		if isFast(sent, began) {
-			size = gatherSize
-		}
-		n, err := writeNext(size)
-		sent += int64(n)
-		if err == io.EOF {
-			return sent, nil
-		}
-		if err != nil {
-			return sent, err
-		}
-	}
-}
-
-// copyPiece makes one read from body into buf, and writes the result.
-func (c *conn) copyPiece(body io.Reader, buf []byte) (int, error) {
-	n, readErr := body.Read(buf)
-	if n == 0 {
-		return 0, readErr
-	}
-	n, err := c.Write(buf[:n])
-	return n, cmp.Or(err, readErr)
-}
-
-// directWriter returns a function that writes up to size bytes of body without copying them, and
-// returns io.EOF at the end. directWriter returns nil unless body is a Payload that is in memory.
-func (c *conn) directWriter(body io.Reader) func(size int) (int, error) {
-	limited, ok := body.(*io.LimitedReader) // net/http limits a body to its Content-Length
-	if !ok {
-		return nil
-	}
-	watched, ok := limited.R.(*watchedRequest)
-	if !ok {
-		return nil
-	}
-	payload, ok := watched.ReadCloser.(*payloadReader)
-	if !ok || payload.memory == nil {
-		return nil
-	}
-	return func(size int) (int, error) {
-		watched.w.timer.Reset(watched.w.limit)
-		n, err := payload.writeNext(c, int(min(int64(size), limited.N)))
-		limited.N -= int64(n)
-		return n, err
-	}
-}
-
-// isFast reports whether an upload has sent more than gatherSize bytes per second. On a slower
-// network, a write of that size could outlast the watchdog.
-func isFast(sent int64, began time.Time) bool {
-	return time.Since(began) < time.Duration(sent/gatherSize)*time.Second
 }
 
 // gotConn records the connection over which an upload is sent.

@@ -91,7 +91,7 @@ func (c aliasConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// TestContentInMemoryIsNotCopied detects a change in how net/http wraps a body; see directWriter.
+// TestContentInMemoryIsNotCopied detects a change in how net/http wraps a body; see bodySender.
 func TestContentInMemoryIsNotCopied(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
