@@ -122,18 +122,18 @@ func TestPeakMemoryExcludesTheBenchmark(t *testing.T) {
 	}
 }
 
-func TestOnlyCloseTargetsAreRepeated(t *testing.T) {
+func TestOnlyCloseResultsAreRepeated(t *testing.T) {
 	w := workload{Workload: &results.Workload{Targets: []results.Target{{Program: results.Rclone, Speed: 1.5}, {Program: results.JuiceFS, Speed: 2}}}}
 	b := &bench{options: options{rounds: 2}}
-	for i, name := range []string{results.Brigade, results.Rclone, results.JuiceFS, results.Floor} {
+	for i, name := range []string{results.Brigade, results.Rclone, results.JuiceFS, results.S5cmd, results.MC} {
 		b.contenders = append(b.contenders, idle(name))
-		w.Programs = append(w.Programs, &results.Program{Name: name, Runs: []results.Run{{Seconds: []float64{1, 2.5, 2.5, 1}[i]}}})
+		w.Programs = append(w.Programs, &results.Program{Name: name, Runs: []results.Run{{Seconds: []float64{1, 2.5, 2.5, 1.4, 1.6}[i]}}})
 	}
 	var got []string
 	for _, p := range b.due(w, 1) {
 		got = append(got, p.name)
 	}
-	if diff := cmp.Diff([]string{results.JuiceFS, results.Brigade}, got); diff != "" {
+	if diff := cmp.Diff([]string{results.JuiceFS, results.S5cmd, results.Brigade}, got); diff != "" {
 		t.Errorf("programs in the second round mismatch (-want +got):\n%s", diff)
 	}
 }

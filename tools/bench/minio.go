@@ -106,6 +106,19 @@ func startMinIO(ctx context.Context, dir string, d *dataset) (*store, error) {
 	return s, nil
 }
 
+// startMinIOSource starts MinIO on a dataset, and reads all of it once. The first program of each round
+// would otherwise pay for warming up the server.
+func startMinIOSource(ctx context.Context, d *dataset) (*store, error) {
+	s, err := startMinIO(ctx, d.dir, d)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.check(); err != nil {
+		return nil, errors.Join(err, s.close())
+	}
+	return s, nil
+}
+
 // seedMinIO creates MinIO's data directory for a dataset.
 func seedMinIO(ctx context.Context, d *dataset) error {
 	if err := writeCertificate(certificatePath(d)); err != nil {

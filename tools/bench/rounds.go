@@ -168,13 +168,23 @@ func (b *bench) runsIn(round int, w workload, name string) bool {
 	})
 }
 
-// repeats reports whether a program runs a workload again after the first round. To save time, only
-// runs that bear on a target are repeated: those of Brigade, and those of the target's program unless
-// Brigade exceeds the target by half.
+// repeats reports whether a program runs a workload again after the first round. To save time, another
+// program is not repeated once Brigade exceeds its target by half. Without a target, that means being
+// 1.5 times as fast. Clusters run only once.
 func (b *bench) repeats(w workload, name string) bool {
-	return b.programs != "" || slices.ContainsFunc(w.Targets, func(t results.Target) bool {
-		return name == results.Brigade || name == t.Program && w.Compare(name).Speed < 1.5*t.Speed
-	})
+	if b.programs != "" {
+		return true
+	}
+	if name == results.Brigade {
+		return w.Nodes == 0
+	}
+	target := 1.0
+	for _, t := range w.Targets {
+		if t.Program == name {
+			target = t.Speed
+		}
+	}
+	return w.Compare(name).Speed < 1.5*target
 }
 
 // estimate returns a generous estimate of the time that it takes to repeat and check some runs.

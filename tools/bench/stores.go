@@ -56,7 +56,7 @@ func openSource(ctx context.Context, w workload, d *dataset) (*store, error) {
 	case disk:
 		return &store{Location: bare.Location{Dir: d.dir}, close: func() error { return nil }}, nil
 	case minio:
-		return startMinIO(ctx, d.dir, d)
+		return startMinIOSource(ctx, d)
 	}
 	return serveSynthetic(w), nil
 }
