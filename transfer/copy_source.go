@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
@@ -62,6 +63,9 @@ type sourceState struct {
 	ctime     time.Time // the file's change time before it was read; see recordCtime
 	identity  int64     // the file's store.Object.Identity at that time
 	ctimeSeen time.Time // when ctime and identity were recorded
+	// suspect is set if the destination received other bytes from the file than were hashed. A write
+	// through mmap can cause that without changing the ctime.
+	suspect atomic.Bool
 
 	head      []byte          // the first bytes, if they were read to find the content type
 	prehashed *readPiece      // the result of reading the file in advance for its MD5

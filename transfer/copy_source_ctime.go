@@ -54,8 +54,8 @@ func (s sourceReader) mayBeModified(now *store.Object) bool {
 	return !now.Written.Equal(s.ctime) || now.Identity != s.identity || s.ctime.After(s.ctimeSeen.Add(-step))
 }
 
-// confirmByRereading checks a file whose ctime or inode changed while its size and modification
-// time did not. It reads the pieces again and requires the same content.
+// confirmByRereading checks a file that may have been modified, although its size and modification
+// time are unchanged. It reads the pieces again and requires the same content.
 func (s sourceReader) confirmByRereading(ctx context.Context, now *store.Object, pieces []readPiece) error {
 	looked := s.engine.Now()
 	if err := s.checkPiecesUnchanged(ctx, pieces); err != nil {

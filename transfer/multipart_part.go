@@ -271,7 +271,11 @@ func (s partSender) streamAttempt(ctx context.Context, known store.Checksums) er
 	if !b.complete {
 		return &store.Error{Op: "put", Key: s.key, Class: store.Mismatch, Err: fmt.Errorf("the destination acknowledged part %d before all data was sent", s.index+1)}
 	}
-	return s.checkResponse(part, b.sums)
+	err = s.checkResponse(part, b.sums)
+	if body.File.File != nil && store.ClassOf(err) == store.Mismatch {
+		s.source.suspect.Store(true)
+	}
+	return err
 }
 
 // checkResponse compares the checksum in the response with that of the data sent, and accepts the
