@@ -63,7 +63,7 @@ func dispatch(ctx context.Context, args []string) error {
 	flags.IntVar(&o.rounds, "rounds", 3, "number of rounds")
 	flags.IntVar(&o.extra, "extra", 0, "number of further rounds for results that are within 10% of their target")
 	flags.IntVar(&o.scale, "scale", 1, "divide the size of each workload by this number")
-	flags.DurationVar(&o.limit, "limit", 22*time.Minute, "after the first round, stop in time to finish within this duration; 0 means no limit")
+	flags.DurationVar(&o.limit, "limit", 30*time.Minute, "after the first round, stop in time to finish within this duration; 0 means no limit")
 	flags.BoolVar(&o.resume, "resume", false, "continue the interrupted run in the -out file")
 	list := flags.Bool("list", false, "print the IDs of the workloads and exit")
 	publish := flags.String("publish", "", "regenerate the documentation from this results file and exit")
