@@ -63,8 +63,8 @@ type sourceState struct {
 	ctime     time.Time // the file's change time before it was read; see recordCtime
 	identity  int64     // the file's store.Object.Identity at that time
 	ctimeSeen time.Time // when ctime and identity were recorded
-	// suspect is set if the destination received other bytes from the file than were hashed. A write
-	// through mmap can cause that without changing the ctime.
+	// suspect is set if a part with a store.Body.File failed its checksum. The cause may be a write
+	// through mmap that did not change the ctime, so confirm reads the file again.
 	suspect atomic.Bool
 
 	head      []byte          // the first bytes, if they were read to find the content type

@@ -168,9 +168,9 @@ func (b *bench) runsIn(round int, w workload, name string) bool {
 	})
 }
 
-// repeats reports whether a program runs a workload again after the first round. To save time, another
-// program is not repeated once Brigade exceeds its target by half. Without a target, that means being
-// 1.5 times as fast. Clusters run only once.
+// repeats reports whether a program runs a workload again after the first round. To save time, a
+// program is dropped once Brigade's speed relative to it reaches 1.5 times the target, which defaults
+// to 1. Clusters run only once.
 func (b *bench) repeats(w workload, name string) bool {
 	if b.programs != "" {
 		return true
