@@ -162,7 +162,7 @@ figures: build $(if $(filter ^TestFigure,$(FIGURES)),bench) $(TOOLS)/versitygw #
 	go test -c -tags figures -o bin/e2e.test ./test/e2e
 	cd test/e2e && BRIGADE_FIGURES=1 BRIGADE_BIN=$(CURDIR)/$(BIN) ../../bin/e2e.test -test.run '$(FIGURES)' -test.v -test.timeout 3h
 
-released: go-check ## record the interfaces and stored data of the release at COMMIT for compatibility tests; needs root
+released: go-check $(TOOLS)/versitygw ## record the interfaces and stored data of the release at COMMIT for compatibility tests; needs root
 	@go run ./test/released/make -commit '$(COMMIT)'
 
 tools: go-check $(TOOLS)/nfpm $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob $(TOOLS)/golangci-lint $(TOOLS)/actionlint $(TOOLS)/apidiff $(TOOLS)/rclone ## build the pinned tools for tests, linting and benchmarks

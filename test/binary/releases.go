@@ -11,4 +11,5 @@ type Release struct {
 var Releases = []Release{
 	{Version: "0.4.0", Commit: "cb03c3d4586a4b1cb143f7fa4638b5dd6e610be2", Format: 1},
 	{Version: "0.5.0", Commit: "574b61caaf51210e9fe8ce3428ea03bbb5da04b4", Format: 2},
+	{Version: "0.6.0", Commit: "36368a0cc3579dc94f95a186a7bc93b8ba778fa9", Format: 3},
 }

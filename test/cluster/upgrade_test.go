@@ -83,7 +83,9 @@ func testRollingUpgrade(t *testing.T, release binary.Release) {
 	c.nodes[1].stop(t)
 	c.nodes[1].start(t)
 	c.waitWhole(t)
-	c.refuseOld(t, old, release.Format)
+	if release.Format < currentFormat {
+		c.refuseOld(t, old, release.Format)
+	}
 }
 
 // refuseOld starts the old program on a folder of the new one, and on a folder of its own.

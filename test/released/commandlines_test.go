@@ -17,7 +17,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/busy"
-	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -111,7 +110,7 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 		if strings.Contains(strings.Join(step, " "), "delete") {
 			<-time.After(time.Until(lastWrite.Add(deletableAge)))
 		}
-		cmd := driver.Program(*p).Command(t.Context(), args...)
+		cmd := p.Command(t.Context(), args...)
 		var stderr strings.Builder
 		cmd.Stderr = &stderr
 		stdout, err := cmd.Output()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/test/driver"
 )
 
@@ -36,17 +37,25 @@ func (p *Program) Alone(data string, args ...string) (*Node, error) {
 
 // Cluster starts a cluster whose data directories and cluster.key are in dir, and waits until it is
 // ready.
-func (p *Program) Cluster(dir string, names ...string) (nodes []*Node, err error) {
-	ports := make([]driver.Ports, len(names))
+func (p *Program) Cluster(dir string, names ...string) ([]*Node, error) {
+	data := make([]string, len(names))
+	for i, name := range names {
+		data[i] = filepath.Join(dir, name)
+	}
+	return p.clusterWithKey(filepath.Join(dir, "cluster.key"), data...)
+}
+
+func (p *Program) clusterWithKey(key string, data ...string) (nodes []*Node, err error) {
+	ports := make([]driver.Ports, len(data))
 	for i := range ports {
 		if ports[i], err = driver.ReservePorts(); err != nil {
 			return nil, err
 		}
 	}
-	member := driver.ClusterArgs(filepath.Join(dir, "cluster.key"), len(names), ports)
-	for i, name := range names {
+	member := driver.ClusterArgs(key, len(data), ports)
+	for i, dir := range data {
 		own := []string{"--peer-port", fmt.Sprint(ports[i].Peer), "--gossip-port", fmt.Sprint(ports[i].Gossip)}
-		n, err := p.Node(filepath.Join(dir, name), append(own, member...)...)
+		n, err := p.Node(dir, append(own, member...)...)
 		if err != nil {
 			return nodes, err
 		}
@@ -84,6 +93,16 @@ func Ready(nodes ...*Node) error {
 // an error.
 func (n *Node) Ctl(code int, args ...string) (string, error) {
 	return n.program.Run(code, append(append([]string{"ctl"}, args...), "--data", n.Data)...)
+}
+
+// Client returns an API client for the node, for the actions that ctl has no command for.
+func (n *Node) Client() (*client.Client, error) {
+	addr, addrErr := client.ReadAddr(n.Data)
+	token, tokenErr := client.ReadToken(client.LocalTokenFile(n.Data))
+	if err := errors.Join(addrErr, tokenErr); err != nil {
+		return nil, err
+	}
+	return client.NewClient(addr, token)
 }
 
 // Job returns a job's status, or the zero value if the node does not respond.

@@ -58,6 +58,7 @@ func TestReleasedData(t *testing.T) {
 // opened is an archive that today's program works with.
 type opened struct {
 	t       *testing.T
+	archive string
 	dir     string
 	store   *Store
 	program *Program
@@ -65,7 +66,7 @@ type opened struct {
 
 func open(t *testing.T, archive, path string) *opened {
 	t.Helper()
-	o := &opened{t: t, dir: t.TempDir()}
+	o := &opened{t: t, archive: archive, dir: t.TempDir()}
 	var err error
 	if o.store, err = StartStore(); err != nil {
 		t.Fatal(err)
@@ -93,6 +94,10 @@ func (o *opened) check() {
 		o.imports()
 		return
 	}
+	finish := o.finish
+	if _, err := os.Stat(filepath.Join(o.dir, "servers")); err == nil {
+		finish = o.startMigration().finish
+	}
 	folders, err := filepath.Glob(filepath.Join(o.dir, "*", "node.json"))
 	if err != nil || len(folders) == 0 {
 		o.t.Fatalf("no data folders: %v", err)
@@ -102,8 +107,7 @@ func (o *opened) check() {
 	nodes := o.start(folders)
 	o.shows(nodes[len(nodes)-1])
 	o.signs(nodes[0])
-	o.store.Meet(nil)
-	o.finish(nodes[0])
+	finish(nodes[0])
 	for _, n := range nodes {
 		if code, err := n.End(syscall.SIGTERM); err != nil || code != 0 {
 			o.t.Errorf("%s ended with %d: %v: %s", n.Data, code, err, n.Output())
@@ -111,20 +115,27 @@ func (o *opened) check() {
 	}
 }
 
-// sameState compares the states that today's code computes with what the release's own code did.
+// sameState compares the states that today's code computes with what the release's own code did,
+// after every command of the log.
 func (o *opened) sameState() {
 	o.t.Helper()
-	text, err := os.ReadFile(filepath.Join(o.dir, "state.json"))
-	if err != nil {
-		o.t.Fatal(err)
-	}
-	var all map[string]replay.Hash
-	if err := json.Unmarshal(text, &all); err != nil || len(all) == 0 {
+	all, err := replay.Recorded(o.dir)
+	if err != nil || len(all) == 0 {
 		o.t.Fatalf("no states: %v", err)
 	}
 	for folder, want := range all {
 		if got, err := replay.State(filepath.Join(o.dir, folder), want.Index); err != nil || got != want {
 			o.t.Errorf("%s: the state is %v, and was %v: %v", folder, got, want, err)
+		}
+	}
+	recorded, err := os.ReadFile(strings.TrimSuffix(o.archive, ".tar.zst") + ".hashes")
+	if err != nil {
+		o.t.Fatal(err)
+	}
+	got := strings.Split(o.must(replay.TraceAll(o.dir)), "\n")
+	for i, want := range strings.Split(string(recorded), "\n") {
+		if i >= len(got) || got[i] != want {
+			o.t.Fatalf("replaying the log gives the indexes and hashes %q, want %q last", got[max(i-2, 0):min(i+1, len(got))], want)
 		}
 	}
 }
@@ -170,7 +181,7 @@ func (o *opened) shows(n *Node) {
 		what, job, _ := strings.Cut(strings.TrimSuffix(filepath.Base(file), ".json"), "-")
 		args := map[string][]string{
 			"settings": {"set"}, "tokens": {"token", "list"}, "history": {"history"}, "job": {"status", "--jobID", job},
-			"report": {"report", job}, "errors": {"errors", job}, "spec": {"look", job},
+			"report": {"report", job}, "errors": {"errors", job}, "spec": {"look", job}, "remotes": {"remote", "list"},
 		}[what]
 		now := documents(o.t, o.must(n.Ctl(0, append(args, "--json")...)))
 		for _, then := range documents(o.t, string(text)) {
@@ -260,6 +271,7 @@ func holds(now, then any) bool {
 // finish takes all jobs to their end, and looks at the destination.
 func (o *opened) finish(n *Node) {
 	o.t.Helper()
+	o.store.Meet(nil)
 	var list struct{ Jobs []driver.Job }
 	if err := json.Unmarshal([]byte(o.must(n.Ctl(0, "status", "--json"))), &list); err != nil || len(list.Jobs) == 0 {
 		o.t.Fatalf("no jobs: %v", err)

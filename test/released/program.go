@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/driver"
@@ -18,9 +19,14 @@ type Program driver.Program
 // Process is a running program.
 type Process struct{ *driver.Captured }
 
+// Command returns the command that runs the program.
+func (p *Program) Command(ctx context.Context, args ...string) *exec.Cmd {
+	return driver.Program(*p).Command(ctx, args...)
+}
+
 // Start runs the program in the background.
 func (p *Program) Start(args ...string) (*Process, error) {
-	run, err := driver.Capture(driver.Program(*p).Command(context.Background(), args...))
+	run, err := driver.Capture(p.Command(context.Background(), args...))
 	if err != nil {
 		return nil, err
 	}

@@ -3,8 +3,11 @@ package released
 import (
 	"fmt"
 	"io"
+	"log"
 	"net"
 	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"strings"
 	"sync"
@@ -33,6 +36,8 @@ type Store struct {
 	changed chan struct{} // closed and replaced when meet changes
 	puts    int           // number of objects and parts written
 	held    int           // number of requests being held
+	// forwarded holds the proxies to real servers, by host name.
+	forwarded map[string]http.Handler
 }
 
 // Trouble is a fault for one request. The zero value means no fault.
@@ -47,7 +52,10 @@ func StartStore() (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start store: %w", err)
 	}
-	s := &Store{Server: sink.New(sink.Options{}), addr: l.Addr().String(), changed: make(chan struct{})}
+	s := &Store{
+		Server: sink.New(sink.Options{}), addr: l.Addr().String(), changed: make(chan struct{}),
+		forwarded: map[string]http.Handler{},
+	}
 	s.http = &http.Server{Handler: http.HandlerFunc(s.serve), ReadHeaderTimeout: time.Minute}
 	go func() { _ = s.http.Serve(l) }() // returns after Close
 	return s, nil
@@ -126,10 +134,30 @@ func (s *Store) serve(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	s.ServeHTTP(w, r)
+	s.handlerFor(r.Host).ServeHTTP(w, r)
 	if q.Op == s3op.PutObject || q.Op == s3op.UploadPart {
 		s.count(&s.puts, 1)
 	}
+}
+
+// forward passes the requests for a host to a real server. They keep their Host header, which is
+// signed.
+func (s *Store) forward(host string, server *url.URL) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.forwarded[host] = &httputil.ReverseProxy{
+		Rewrite:  func(r *httputil.ProxyRequest) { r.Out.URL.Host = server.Host },
+		ErrorLog: log.New(io.Discard, "", 0), // programs are stopped in the middle of requests
+	}
+}
+
+func (s *Store) handlerFor(host string) http.Handler {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if proxy := s.forwarded[host]; proxy != nil {
+		return proxy
+	}
+	return s.Server
 }
 
 // SaveTo writes the store's contents to a file.

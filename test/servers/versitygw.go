@@ -1,6 +1,7 @@
 package servers
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -34,6 +35,8 @@ type S3Options struct {
 	Dir      string // directory for the buckets; "" means a temporary one
 	ReadOnly bool   // reject all writes
 	Webhook  string // URL that receives the events of all buckets; "" means none
+	// AccessKey and SecretKey are the keys of the root account; "" means random ones.
+	AccessKey, SecretKey string
 	// CertFile and KeyFile make the server use TLS. The methods that send requests then do not work.
 	CertFile, KeyFile string
 }
@@ -48,7 +51,7 @@ func StartVersityGW(t testing.TB) *S3Server {
 // StartVersityGWWith is like StartVersityGW but takes options.
 func StartVersityGWWith(t testing.TB, opts S3Options) *S3Server {
 	t.Helper()
-	s, err := startVersityGW(t.TempDir(), opts)
+	s, err := RunVersityGW(t.TempDir(), opts)
 	if err != nil {
 		t.Fatalf("start versitygw: %v", err)
 	}
@@ -74,7 +77,9 @@ func FindVersityGW(t testing.TB) string {
 // port before the server binds to it.
 const startAttempts = 5
 
-func startVersityGW(dir string, opts S3Options) (*S3Server, error) {
+// RunVersityGW starts versitygw with all of its data below dir, which may be that of an earlier
+// server. The caller must call Stop.
+func RunVersityGW(dir string, opts S3Options) (*S3Server, error) {
 	path, err := findTool("versitygw", "BRIGADE_VERSITYGW")
 	if err != nil {
 		return nil, err
@@ -88,7 +93,10 @@ func startVersityGW(dir string, opts S3Options) (*S3Server, error) {
 			return nil, fmt.Errorf("create directory: %w", err)
 		}
 	}
-	s := &S3Server{AccessKey: "brigade" + rand.Text()[:8], SecretKey: rand.Text(), Region: "us-east-1", Dir: opts.Dir}
+	s := &S3Server{
+		AccessKey: cmp.Or(opts.AccessKey, "brigade"+rand.Text()[:8]), SecretKey: cmp.Or(opts.SecretKey, rand.Text()),
+		Region: "us-east-1", Dir: opts.Dir,
+	}
 	if err := attempt(func() error { return s.start(path, iam, versions, opts) }); err != nil {
 		return nil, err
 	}
@@ -123,6 +131,9 @@ func (s *S3Server) start(path, iam, versions string, opts S3Options) error {
 	s.URL, s.process = url, p
 	return nil
 }
+
+// Stop stops a server that RunVersityGW started.
+func (s *S3Server) Stop() error { return s.process.stop() }
 
 // PID returns the server's process ID, for tests that suspend or measure it.
 func (s *S3Server) PID() int { return s.process.cmd.Process.Pid }
@@ -159,7 +170,7 @@ func (s *Shared) VersityGW(t testing.TB) *S3Server {
 	t.Helper()
 	s.once.Do(func() {
 		if s.dir, s.err = os.MkdirTemp(os.Getenv("BRIGADE_SCRATCH"), "brigade-versitygw-"); s.err == nil {
-			s.server, s.err = startVersityGW(s.dir, S3Options{})
+			s.server, s.err = RunVersityGW(s.dir, S3Options{})
 		}
 	})
 	if s.err != nil {

@@ -1,6 +1,9 @@
 // Command make records a release for the compatibility tests. It builds the program at a commit and
 // saves a description of its interfaces. It then uses that program to create node data directories
-// and import state directories, in the states that users typically leave them in.
+// and import state directories, in the states that users typically leave them in. Last, it
+// replays their Raft logs with the release's state machine, and saves the hash after every command.
+//
+// It never replaces a recording, so it can add a new scenario to an earlier release.
 package main
 
 import (
@@ -10,8 +13,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/released"
 )
 
@@ -26,10 +31,11 @@ func main() {
 
 // release holds the paths used while recording a release.
 type release struct {
-	tree string // source tree
-	bin  string // directory of the built programs
-	out  string // output directory under test/testdata/released
-	work string
+	format int    // version of its data directories
+	tree   string // source tree
+	bin    string // directory of the built programs
+	out    string // output directory under test/testdata/released
+	work   string
 }
 
 func run(commit string) (err error) {
@@ -44,7 +50,11 @@ func run(commit string) (err error) {
 	if err != nil {
 		return err
 	}
-	r := &release{out: filepath.Join(folder, short)}
+	listed := slices.IndexFunc(binary.Releases, func(r binary.Release) bool { return strings.HasPrefix(r.Commit, short) })
+	if listed < 0 {
+		return fmt.Errorf("%s is not a known release; add it to test/binary/releases.go", short)
+	}
+	r := &release{format: binary.Releases[listed].Format, out: filepath.Join(folder, short)}
 	// Paths end up in the recorded state, so they must be the same on every machine.
 	r.work = "/tmp/brigade-released"
 	if err := os.Mkdir(r.work, 0o700); err != nil {
@@ -59,66 +69,127 @@ func run(commit string) (err error) {
 		_, removed := output("git", "worktree", "remove", "--force", r.tree)
 		err = errors.Join(err, removed)
 	}()
-	if err := r.build(filepath.Dir(filepath.Dir(filepath.Dir(folder)))); err != nil {
+	if err := errors.Join(r.addTestCode(filepath.Dir(filepath.Dir(filepath.Dir(folder)))), r.recordSurface()); err != nil {
 		return err
 	}
-	return r.fill()
+	if err := r.build("statehash", "./test/released/replay/cmd"); err != nil {
+		return err
+	}
+	for _, s := range scenarios {
+		if s.minFormat > r.format {
+			continue
+		}
+		if err := r.record(s); err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
+		}
+	}
+	return nil
 }
 
-// build builds the release's program and state hashing tool, and records its interfaces. Releases
-// that predate the necessary test code get a copy of it from the current tree.
-func (r *release) build(today string) error {
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// addTestCode copies the test code that recording needs from the current tree to the release's.
+func (r *release) addTestCode(today string) error {
 	const apiSurface = "api/surface_test.go"
-	if _, err := os.Stat(filepath.Join(r.tree, apiSurface)); err != nil {
+	if !exists(filepath.Join(r.tree, apiSurface)) {
 		// The current version of this test imports packages that older releases lack, so use the
 		// one from 0.5.0.
 		if _, err := output("git", "-C", r.tree, "checkout", "574b61c", "--", apiSurface); err != nil {
 			return err
 		}
 	}
-	for _, path := range []string{"test/released/replay", "test/released/surface.go"} {
-		if _, err := os.Stat(filepath.Join(r.tree, path)); err == nil {
-			continue
-		}
-		if err := os.MkdirAll(filepath.Dir(filepath.Join(r.tree, path)), 0o755); err != nil {
-			return err
-		}
-		if _, err := output("cp", "-r", filepath.Join(today, path), filepath.Join(r.tree, path)); err != nil {
-			return err
-		}
-	}
-	for name, path := range map[string]string{"brigade": "./cmd/brigade", "statehash": "./test/released/replay/cmd"} {
-		if _, err := output("env", "CGO_ENABLED=0", "go", "-C", r.tree, "build", "-trimpath", "-o", filepath.Join(r.bin, name), path); err != nil {
-			return err
-		}
-	}
-	surface := filepath.Join(r.out, "surface")
-	if err := os.MkdirAll(surface, 0o755); err != nil {
+	into := filepath.Join(r.tree, "test", "released")
+	if err := os.MkdirAll(into, 0o755); err != nil {
 		return err
 	}
-	_, err := output("env", "BRIGADE_SURFACE="+surface, "go", "-C", r.tree, "test", "-count=1", "-run", "^TestReleased", "./api", "./cmd/...")
+	from := filepath.Join(today, "test", "released")
+	_, err := output("cp", "-r", filepath.Join(from, "replay"), filepath.Join(from, "surface.go"), into)
 	return err
 }
 
-// fill runs each scenario and archives the files that it leaves.
-func (r *release) fill() error {
-	for _, set := range []struct {
-		name string
-		make func(s *set) error
-	}{{"alone", alone}, {"three", three}, {"recovered", recovered}, {"imports", imports}} {
-		s, err := r.newSet(set.name)
-		if err != nil {
-			return err
-		}
-		if err = errors.Join(set.make(s), s.store.Close()); err == nil {
-			err = errors.Join(s.finish(), released.Pack(s.dir, filepath.Join(r.out, set.name)))
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", set.name, err)
-		}
-		fmt.Println(set.name, "recorded")
+// build builds one of the release's programs, unless it has done so before.
+func (r *release) build(name, pkg string) error {
+	path := filepath.Join(r.bin, name)
+	if exists(path) {
+		return nil
+	}
+	_, err := output("env", "CGO_ENABLED=0", "go", "-C", r.tree, "build", "-trimpath", "-o", path, pkg)
+	return err
+}
+
+// recordSurface runs the release's tests that describe its interfaces.
+func (r *release) recordSurface() error {
+	surface := filepath.Join(r.out, "surface")
+	if exists(surface) {
+		return nil
+	}
+	if err := os.MkdirAll(surface, 0o755); err != nil {
+		return err
+	}
+	_, err := output("env", "BRIGADE_SURFACE="+surface, "go", "-C", r.tree, "test", "-count=1", "-vet=off", "-run", "^TestReleased",
+		"./api", "./cmd/...")
+	if err != nil {
+		return errors.Join(err, os.RemoveAll(surface))
 	}
 	return nil
+}
+
+// scenario produces the contents of one archive.
+type scenario struct {
+	name      string
+	minFormat int // the format of the first release that has the scenario's features
+	run       func(s *set) error
+}
+
+var scenarios = []scenario{
+	{"alone", 1, alone}, {"three", 1, three}, {"recovered", 1, recovered}, {"imports", 1, imports}, {"migration", 3, migration},
+}
+
+// record creates the archive and the trace of a scenario, if they do not exist yet.
+func (r *release) record(sc scenario) error {
+	base := filepath.Join(r.out, sc.name)
+	if !exists(base + ".tar.zst") {
+		if err := r.archive(sc, base); err != nil {
+			return err
+		}
+		fmt.Println(sc.name, "recorded")
+	}
+	if exists(base + ".hashes") {
+		return nil
+	}
+	dir, err := os.MkdirTemp(r.work, "")
+	if err != nil {
+		return err
+	}
+	if err := released.Unpack(base+".tar.zst", dir); err != nil {
+		return err
+	}
+	trace, err := output(filepath.Join(r.bin, "statehash"), "-trace", dir)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(base+".hashes", []byte(trace+"\n"), 0o644)
+}
+
+// archive runs a scenario and packs the files that it leaves.
+func (r *release) archive(sc scenario, base string) error {
+	if err := r.build("brigade", "./cmd/brigade"); err != nil {
+		return err
+	}
+	s, err := r.newSet(sc.name)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(sc.run(s), s.store.Close()); err != nil {
+		return err
+	}
+	if err := s.finish(); err != nil {
+		return err
+	}
+	return released.Pack(s.dir, base)
 }
 
 // output runs a command and returns what it printed.

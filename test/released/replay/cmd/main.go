@@ -1,9 +1,11 @@
 // Command cmd prints the hash of the replicated state in each of a cluster's data directories, as
-// of the last log entry that they all have.
+// of the last log entry that they all have. With -trace, it prints the hash after every command in an
+// unpacked archive.
 package main
 
 import (
 	"encoding/json"
+	"flag"
 	"fmt"
 	"os"
 
@@ -11,13 +13,27 @@ import (
 )
 
 func main() {
-	if err := run(os.Args[1:]); err != nil {
+	trace := flag.String("trace", "", "print the hash after every command in the unpacked archive in `dir`")
+	flag.Parse()
+	var err error
+	if *trace != "" {
+		err = printTrace(*trace)
+	} else {
+		err = printHashes(flag.Args())
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 }
 
-func run(folders []string) error {
+func printTrace(dir string) error {
+	text, err := replay.TraceAll(dir)
+	fmt.Print(text)
+	return err
+}
+
+func printHashes(folders []string) error {
 	var common uint64
 	for _, data := range folders {
 		h, err := replay.State(data, 0)
