@@ -2,6 +2,9 @@ package files
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"io/fs"
 	"os"
 	"sync"
 	"time"
@@ -9,63 +12,68 @@ import (
 	"github.com/bucketbrigade/brigade/change"
 )
 
-// How often a destination is checked. A missing one must be seen before it is removed again.
-const checkExisting, checkMissing = time.Second, 100 * time.Millisecond
+// destinationInterval is the time between two checks of a destination directory.
+const destinationInterval = time.Second
 
-// destinationSink is a sink that also reports the loss of a destination directory.
-type destinationSink struct {
-	change.Sink
-	path string
+var errDestinationGone = errors.New("the destination directory was removed or replaced")
 
-	mu   sync.Mutex
-	root *os.Root // kept open so that its inode is not reused; nil while the directory is missing
-}
-
-// MonitorDestination reports a gap whenever the directory at path is removed or replaced. The feed
-// must use the returned sink, and call stop when it has ended.
-func MonitorDestination(ctx context.Context, path string, sink change.Sink) (_ change.Sink, stop func()) {
-	d := &destinationSink{Sink: sink, path: path}
-	delay := d.check()
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	running.Go(func() {
-		for {
+// HoldDestination runs a subscription for as long as path leads to the same directory. If the
+// directory is removed or replaced, it reports a gap and ends the subscription.
+//
+// The directory must already exist. Checking at intervals would miss one that a pass creates and
+// fills, and that is removed before the next check.
+func HoldDestination(ctx context.Context, path string, sink change.Sink, subscribe func(context.Context, change.Sink) error) error {
+	dir, err := os.Open(path) // It stays open, so that its inode number is not reused.
+	if err != nil {
+		return fmt.Errorf("open the destination directory: %w", err)
+	}
+	defer dir.Close()
+	held, err := dir.Stat()
+	if err != nil {
+		return fmt.Errorf("open the destination directory: %w", err)
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	d := &destinationSink{Sink: sink, path: path, held: held, cancel: cancel}
+	var checking sync.WaitGroup
+	checking.Go(func() {
+		for d.check() {
 			select {
 			case <-ctx.Done():
 				return
-			case <-time.After(delay):
-				delay = d.check()
+			case <-time.After(destinationInterval):
 			}
 		}
 	})
-	return d, func() {
-		cancel()
-		running.Wait()
-		if d.root != nil {
-			_ = d.root.Close()
-		}
+	err = subscribe(ctx, d)
+	cancel(err)
+	checking.Wait()
+	if errors.Is(context.Cause(ctx), errDestinationGone) {
+		return errDestinationGone
 	}
+	return err
+}
+
+// destinationSink is the sink of a subscription that depends on a destination directory.
+type destinationSink struct {
+	change.Sink
+	path   string
+	held   fs.FileInfo             // the directory that path led to when the subscription began
+	cancel context.CancelCauseFunc // ends the subscription
 }
 
 // CaughtUp checks the directory first, because a cutover relies on this report.
 func (d *destinationSink) CaughtUp() {
-	d.check()
-	d.Sink.CaughtUp()
+	if d.check() {
+		d.Sink.CaughtUp()
+	}
 }
 
-// check compares the path with the open directory, and returns the delay until the next check.
-func (d *destinationSink) check() time.Duration {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.root != nil {
-		held, heldErr := d.root.Stat(".")
-		now, err := os.Stat(d.path)
-		if heldErr == nil && err == nil && os.SameFile(held, now) {
-			return checkExisting
-		}
-		_ = d.root.Close()
-		d.Gap("the destination directory was removed or replaced")
+// check reports whether the path still leads to the held directory, and ends the subscription if not.
+func (d *destinationSink) check() bool {
+	if now, err := os.Stat(d.path); err == nil && os.SameFile(d.held, now) {
+		return true
 	}
-	d.root, _ = os.OpenRoot(d.path) // a pass creates the directory or reports the error
-	return checkMissing
+	d.Gap(errDestinationGone.Error())
+	d.cancel(errDestinationGone)
+	return false
 }

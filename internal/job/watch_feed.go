@@ -14,7 +14,9 @@ import (
 	"github.com/bucketbrigade/brigade/change/sqs"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/tick"
+	places "github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/file"
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
 
@@ -37,12 +39,44 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 	if err != nil {
 		return err
 	}
-	if to := sides.Destination; to != nil && to.At.Scheme == "file" {
-		monitored, stop := files.MonitorDestination(ctx, nativePath(to.At.Path), sink)
-		defer stop()
-		sink = monitored
+	subscribe := func(ctx context.Context, sink change.Sink) error {
+		s := subscription{env: a, job: j, source: sides.Source, scope: eventScope(sides, &spec), sink: sink}
+		return s.run(ctx, spec.Delete.Mode != "")
 	}
-	s := subscription{env: a, job: j, source: sides.Source, scope: eventScope(sides, &spec), sink: sink}
+	to := sides.Destination
+	if to == nil || to.At.Scheme != "file" {
+		return subscribe(ctx, sink)
+	}
+	if err := a.createDestination(ctx, sides, j); err != nil {
+		return to.WrapError(err)
+	}
+	return files.HoldDestination(ctx, nativePath(to.At.Path), sink, subscribe)
+}
+
+// createDestination creates a missing destination directory as the job's first write would. It fails
+// if this node does not see the job's mount, so that the subscription moves to a node that does.
+func (a *Env) createDestination(ctx context.Context, sides Sides, j *fsm.Job) error {
+	recorded, err := places.Read(j.Places)
+	if err != nil {
+		return err
+	}
+	var permissions store.PermissionSource
+	if from := sides.Source; from.At.Scheme == "file" {
+		source, err := file.Open(ctx, store.Config{Location: from.At, Role: store.RoleSource, Guard: a.Own})
+		if err != nil {
+			return err
+		}
+		defer source.Close()
+		permissions, _ = source.(store.PermissionSource)
+	}
+	cfg := store.Config{Location: sides.Destination.At, Role: store.RoleDestination, Guard: a.Own}
+	return file.CreateRoot(ctx, cfg, recorded.Destination, permissions)
+}
+
+// run subscribes to the kind of events that the job and its source call for. The argument deletes is
+// true if the job must also learn of removed objects.
+func (s subscription) run(ctx context.Context, deletes bool) error {
+	j := s.job
 	watch, at := j.Limits.Watch, s.source.At
 	switch {
 	case watch.Source == fsm.WatchPoll:
@@ -50,7 +84,7 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 	case watch.Source == fsm.WatchWebhook:
 		return s.awaitWebhook(ctx)
 	case at.Scheme == "file":
-		return s.followFiles(ctx, spec.Delete.Mode != "")
+		return s.followFiles(ctx, deletes)
 	case !slices.Contains(s3.Schemes(), at.Scheme):
 		return s.unavailable(ctx, eventAdvice(j.ID, at, ""))
 	case watch.Source == fsm.WatchSQS || watch.Source == fsm.WatchAuto && watch.Queue != "":

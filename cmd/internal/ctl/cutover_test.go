@@ -233,6 +233,24 @@ func TestCutoverRefillsARemovedDestination(t *testing.T) {
 	b.CheckCopied()
 }
 
+// A directory that the first write created could be filled and removed before the feed has seen it.
+func TestWatchCreatesItsDestinationBeforeWriting(t *testing.T) {
+	t.Parallel()
+	n := treetest.StartNode(t)
+	if err := os.Chmod(n.Src, 0o750); err != nil {
+		t.Fatal(err)
+	}
+	n.Put = func(_ context.Context, key string) error {
+		if info, err := os.Stat(n.Dst); err != nil || runtime.GOOS != "windows" && info.Mode().Perm() != 0o750 {
+			t.Errorf("before the write of %s, Stat(destination) = %v, %v; want the mode of the source, 0750", key, info, err)
+		}
+		return nil
+	}
+	n.Run(exitcode.OK, "ctl", "add", n.JobFile("photos", "watch: {source: webhook}"))
+	n.Eventually("the job is in sync", func() bool { return n.Status("photos").Watch.InSync })
+	n.CheckCopied()
+}
+
 // wantOutput runs a ctl command, and checks its exit code and that it prints want.
 func (b *watchBench) wantOutput(code int, want string, args ...string) {
 	b.T.Helper()

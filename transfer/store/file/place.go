@@ -202,6 +202,32 @@ func (d *disk) below() string {
 	return rest
 }
 
+// CreateRoot creates the root of a destination if it is missing, with the permissions of the source's
+// root. It fails if the root is not in the same mount as the given directory. Both mount and source
+// may be nil.
+func CreateRoot(ctx context.Context, cfg store.Config, mount *store.Identity, source store.PermissionSource) error {
+	s, err := Open(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	d, _ := asDisk(s)
+	id, err := d.Identity(ctx)
+	if err != nil {
+		return err
+	}
+	if mount != nil && !mount.SameMount(&id) {
+		return newError(store.Misconfigured, "open", "", fmt.Sprintf("this node sees %s, but the job uses %s", &id, mount))
+	}
+	if source != nil {
+		d.KeepPermissions(source)
+	}
+	if _, err := d.makeRoot(); err != nil {
+		return classifyRoot("create", d.path, err)
+	}
+	return nil
+}
+
 // makeBelow creates the root and any missing ancestors, and makes them durable. The caller must
 // hold mu.
 func (d *disk) makeBelow() error {
