@@ -216,7 +216,9 @@ func raftConfig(c Config) (*raft.Config, error) {
 	conf.LocalID = raft.ServerID(c.NodeID)
 	conf.HeartbeatTimeout = scale(conf.HeartbeatTimeout)
 	conf.ElectionTimeout = scale(conf.ElectionTimeout)
-	conf.LeaderLeaseTimeout = scale(conf.LeaderLeaseTimeout)
+	// A shorter lease speeds nothing up, and makes a leader on a busy machine step down. Raft needs
+	// it to be no longer than the heartbeat timeout, which ElectNow reduces.
+	conf.LeaderLeaseTimeout = min(max(conf.LeaderLeaseTimeout, scale(conf.LeaderLeaseTimeout)), conf.HeartbeatTimeout*9/10)
 	conf.SnapshotThreshold = snapshotThreshold
 	conf.SnapshotInterval = snapshotInterval
 	conf.TrailingLogs = trailingLogs

@@ -91,7 +91,14 @@ type LeaderConfig struct {
 	Hold func(*fsm.Job) bool
 	// TaskStall is how long a task may go without progress before it is reassigned; 0 means 5 min.
 	TaskStall time.Duration
+	// TimeScale scales the lease times. It must equal that of every worker.
+	TimeScale protocol.TimeScale
+	// Standalone is true if no other node can call this leader.
+	Standalone bool
 }
+
+// leaseTTL returns how long a node may go without calling before its tasks are reassigned.
+func (c *LeaderConfig) leaseTTL() time.Duration { return c.TimeScale.Of(protocol.LeaseTTL) }
 
 const (
 	defaultOutstanding = 2000
@@ -137,7 +144,8 @@ func NewLeader(cfg LeaderConfig) *Leader {
 	cfg.RetryAfter = positiveOr(cfg.RetryAfter, time.Minute)
 	cfg.ArchivedEvery = positiveOr(cfg.ArchivedEvery, defaultArchivedEvery)
 	cfg.TaskStall = positiveOr(cfg.TaskStall, defaultTaskStall)
-	protocol.RequireFields(cfg, "Node", "Alive", "Called", "Departed", "Retries", "Notifier", "Critical", "Hold", "CarryEvidence", "AbortUploads")
+	protocol.RequireFields(cfg, "Node", "Alive", "Called", "Departed", "Retries", "Notifier", "Critical", "Hold", "CarryEvidence", "AbortUploads",
+		"TimeScale", "Standalone")
 	return &Leader{cfg: cfg, changed: make(chan struct{})}
 }
 

@@ -34,7 +34,7 @@ type leaseKeeper struct {
 // restore rebuilds the leases from the state. Every holder gets a full TTL, because a new leader
 // does not know how much of the previous one is left.
 func (lk *leaseKeeper) restore() {
-	deadline := lk.cfg.Clock.Monotonic() + protocol.LeaseTTL
+	deadline := lk.cfg.Clock.Monotonic() + lk.cfg.leaseTTL()
 	lk.cfg.Machine.Read(func(state *fsm.State) {
 		for t := range state.Leased() {
 			s := lk.sessions[t.Node]
@@ -66,7 +66,7 @@ func (lk *leaseKeeper) sessionOf(req *protocol.SyncRequest, now time.Duration) (
 		// was set back, it is admitted once the lease expires.
 		return nil, fmt.Errorf("%w for this process: a newer process is running with the same node ID", protocol.ErrNotLeader)
 	}
-	fresh := newSession(req.Node, req.Instance, now+protocol.LeaseTTL)
+	fresh := newSession(req.Node, req.Instance, now+lk.cfg.leaseTTL())
 	if s != nil {
 		fresh.previous = s.instance
 		s.wake()

@@ -298,8 +298,8 @@ func TestSharesOfANewLeader(t *testing.T) {
 	}
 }
 
-// TestSharesInTrouble loses answers, delays them, kills nodes and leaders at random; the oracle watches.
-func TestSharesInTrouble(t *testing.T) {
+// TestHeavySharesInTrouble loses answers, delays them, kills nodes and leaders at random; the oracle watches.
+func TestHeavySharesInTrouble(t *testing.T) {
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			bubble(t, func(t *testing.T, r *rig) {

@@ -263,7 +263,7 @@ func (ctl *passController) announceDue(job *fsm.Job, key protocol.JobKey) {
 // based on their reports alone. A live node calls within one lease period, so the wait ends after
 // that.
 func (ctl *passController) awaitsLiveNodes() bool {
-	if ctl.cfg.Alive == nil || ctl.cfg.Clock.Monotonic()-ctl.began >= protocol.LeaseTTL {
+	if ctl.cfg.Alive == nil || ctl.cfg.Clock.Monotonic()-ctl.began >= ctl.cfg.leaseTTL() {
 		return false
 	}
 	return slices.ContainsFunc(ctl.cfg.Alive(), func(node string) bool { return ctl.sessions[node] == nil })

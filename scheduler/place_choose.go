@@ -112,7 +112,8 @@ func (pc *placeChooser) choosePlaces(job *fsm.Job, key protocol.JobKey) choice {
 	}
 	now := pc.cfg.Clock.Monotonic()
 	waited := now - oldest
-	if !all && waited < placeWindow || pc.cfg.Node != "" && now-pc.began < settleTime {
+	settling := pc.cfg.Node != "" && !pc.cfg.Standalone && now-pc.began < pc.cfg.TimeScale.Of(settleTime)
+	if !all && waited < placeWindow || settling {
 		return choice{early: true}
 	}
 	if job.Places != nil {

@@ -92,7 +92,7 @@ func (sv *syncServer) admit(req *protocol.SyncRequest) (s *session, lost []fsm.T
 	if err != nil {
 		return nil, nil, err
 	}
-	s.started, s.deadline = req.Started, now+protocol.LeaseTTL
+	s.started, s.deadline = req.Started, now+sv.cfg.leaseTTL()
 	s.leaving = s.leaving || req.Stopping
 	s.name, s.labels = req.Name, req.Labels
 	for _, p := range req.Preflights {

@@ -309,12 +309,14 @@ type node struct {
 	closed  atomic.Int64
 	refuses error                // what Open returns
 	side    func() *transfer.Job // what Open returns instead of a job without sides
+	scale   protocol.TimeScale
 }
 
 // node starts a worker.
 func (r *rig) node(name string, slots int, run worker.Runner) *node {
 	n := &node{wire: &wire{to: func() protocol.Syncer { return r.leader }}, spool: r.spool, result: make(chan error, 1)}
 	n.buckets, n.setUp, n.watch = r.buckets, r.setUp, r.watch
+	n.scale = r.leader.cfg.TimeScale
 	n.launch(name, slots, run)
 	return n
 }
@@ -323,7 +325,7 @@ func (n *node) launch(name string, slots int, run worker.Runner) {
 	n.name = name
 	n.Worker = worker.New(worker.Config{
 		Node: name, Runner: run, Leader: n.wire, Open: n.open, Slots: slots, Clock: bubbleClock{}, Spool: n.spool,
-		Logger: slog.New(slog.DiscardHandler), ListBuckets: n.listBuckets, SetUpBucket: n.setUp, Watch: n.watch,
+		Logger: slog.New(slog.DiscardHandler), ListBuckets: n.listBuckets, SetUpBucket: n.setUp, Watch: n.watch, TimeScale: n.scale,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	n.kill = cancel

@@ -124,6 +124,12 @@ func (b *blocked) Run(ctx context.Context, _ *transfer.Job, task transfer.Task, 
 // TestFence: a worker cut off from the leader gives its tasks up 10 s after its last call, and the leader grants them to
 // another only after that.
 func TestFence(t *testing.T) {
+	for _, scale := range []protocol.TimeScale{0, 0.5} {
+		t.Run(fmt.Sprint("scale ", scale), func(t *testing.T) { testFence(t, scale) })
+	}
+}
+
+func testFence(t *testing.T, scale protocol.TimeScale) {
 	bubble(t, func(t *testing.T, r *rig) {
 		first, second := newBlocked(), newBlocked()
 		n := r.node("n", 1, first)
@@ -138,19 +144,19 @@ func TestFence(t *testing.T) {
 		fenced := time.Since(cut)
 		again := <-second.started
 		granted := time.Since(cut)
-		if fenced < protocol.WorkerTTL-2*protocol.MaxWait || fenced > protocol.WorkerTTL+fenceTick {
+		if fenced < scale.Of(protocol.WorkerTTL-2*protocol.MaxWait) || fenced > scale.Of(protocol.WorkerTTL)+fenceTick {
 			t.Errorf("fenced after %v", fenced)
 		}
 		if again.ID != task.ID || again.Epoch <= task.Epoch || !again.Takeover {
 			t.Errorf("granted again %+v, was %+v", again, task)
 		}
-		if granted <= fenced || granted > protocol.LeaseTTL+dispatchTick {
+		if granted <= fenced || granted > scale.Of(protocol.LeaseTTL)+dispatchTick {
 			t.Errorf("granted again after %v, fenced after %v", granted, fenced)
 		}
 		n.wire.set(func(w *wire) { w.cut = false })
 		n.end(t)
 		m.end(t)
-	})
+	}, func(c *LeaderConfig) { c.TimeScale = scale })
 }
 
 // TestFenceFromSending: a lease counts from when a call was sent, not from when its answer came.

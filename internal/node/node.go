@@ -40,6 +40,7 @@ import (
 	"github.com/bucketbrigade/brigade/metrics"
 	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/scheduler"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store/httpdump"
 )
@@ -54,6 +55,7 @@ type Process struct {
 	LoadConfig func() (*Config, error)  // reads the configuration again for a reload
 	PlanText   jobservice.PlanFormatter // formats the plans that the API returns; may be nil
 	WorkerOnly bool                     // the node never holds the state; for tests
+	TimeScale  protocol.TimeScale       // scales the lease and election times; for tests
 }
 
 // node is one running node.
@@ -234,8 +236,9 @@ func (n *node) startReplica(ctx context.Context, network *cluster.Network) (err 
 		Dir: n.dir, Machine: n.machine, Logger: n.logger, OnStuck: n.fail, Watcher: n.metrics, Network: network,
 		Leader: scheduler.LeaderConfig{
 			Node: n.dir.NodeID, Called: n.log.names.Display, Departed: n.log.names.Departed,
-			Alive:   func() []string { return peers.Alive(n.members) },
-			Retries: scheduler.DefaultRetries, Notifier: n.metrics.Notifier(n.notices), Critical: notices.IsCritical,
+			TimeScale: n.process.TimeScale,
+			Alive:     func() []string { return peers.Alive(n.members) },
+			Retries:   scheduler.DefaultRetries, Notifier: n.metrics.Notifier(n.notices), Critical: notices.IsCritical,
 			// The job service is created later, but before the leader runs.
 			AbortUploads: func(ctx context.Context, j *fsm.Job) error { return n.jobs.AbortUploads(ctx, j) },
 		},

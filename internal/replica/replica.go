@@ -28,8 +28,8 @@ type Config struct {
 	OnStuck func(error)      // see cluster.Config
 	Watcher cluster.Watcher  // may be nil
 	Network *cluster.Network // nil for a standalone node
-	// Leader holds the scheduler's options. Start fills in Log, Machine, Spool, Logger, Jitter and
-	// CarryEvidence.
+	// Leader holds the scheduler's options. Start fills in Log, Machine, Spool, Logger, Jitter,
+	// Standalone and CarryEvidence. Its TimeScale also applies to elections.
 	Leader scheduler.LeaderConfig
 	// WrapError adds the caller's context and advice to an error from starting Raft.
 	WrapError func(error) error
@@ -60,6 +60,7 @@ func Start(ctx context.Context, cfg Config) (*Replica, error) {
 	raft := cluster.Config{
 		Dir: cfg.Dir.Raft(), NodeID: cfg.Dir.NodeID, Machine: cfg.Machine, Logger: cfg.Logger, OnStuck: cfg.OnStuck,
 		Watcher: cfg.Watcher, Network: cfg.Network, Level: fsm.MaxLevel, Raised: cfg.Dir.Raise,
+		Multiplier: float64(cfg.Leader.TimeScale),
 	}
 	r := &Replica{ID: cfg.Dir.NodeID, Machine: cfg.Machine, Logger: cfg.Logger, Local: local, Spool: local, swept: make(chan struct{})}
 	r.Raft, err = cluster.Start(ctx, raft)
@@ -73,7 +74,7 @@ func Start(ctx context.Context, cfg Config) (*Replica, error) {
 		return nil, errors.Join(cfg.WrapError(err), r.Raft.Shutdown(ctx))
 	}
 	leader := cfg.Leader
-	leader.Log, leader.Machine, leader.Spool = r.Raft, r.Machine, r.Spool
+	leader.Log, leader.Machine, leader.Spool, leader.Standalone = r.Raft, r.Machine, r.Spool, r.Standalone()
 	leader.Logger, leader.Jitter, leader.CarryEvidence = r.Logger, rand.Float64, r.carryEvidence
 	r.Leader = scheduler.NewLeader(leader)
 	return r, nil

@@ -30,3 +30,15 @@ const WorkerTTL = 10 * time.Second
 // LeaseTTL is how long a node may go without calling the leader before its tasks are reassigned.
 // The worker stops them earlier, after WorkerTTL.
 const LeaseTTL = 15 * time.Second
+
+// TimeScale is a factor for WorkerTTL, LeaseTTL and MaxWait, which lets tests wait less. Zero means
+// 1. All nodes of a cluster must use the same factor, or a worker could outlast its lease.
+type TimeScale float64
+
+// Of returns the scaled duration.
+func (s TimeScale) Of(d time.Duration) time.Duration {
+	if s == 0 {
+		return d
+	}
+	return time.Duration(float64(d) * float64(s))
+}

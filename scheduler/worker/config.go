@@ -42,8 +42,8 @@ const (
 	BlameJob               // the node cannot work on this job now; the leader checks again later
 )
 
-// Config holds the dependencies and options of a Worker. Name, Labels, Clock, Renew, ListBuckets,
-// SetUpBucket, Watch and Unable are optional.
+// Config holds the dependencies and options of a Worker. Name, Labels, Clock, TimeScale, Renew,
+// ListBuckets, SetUpBucket, Watch and Unable are optional.
 type Config struct {
 	Node   string // this node's ID
 	Runner Runner
@@ -68,7 +68,9 @@ type Config struct {
 	// blamed on the task.
 	Unable func(err error) Blame
 	Clock  protocol.Clock
-	Logger *slog.Logger
+	// TimeScale scales the lease and poll times. It must equal that of the leader.
+	TimeScale protocol.TimeScale
+	Logger    *slog.Logger
 	// Name and Labels, together with Node, determine which jobs the node is eligible for.
 	Name   string
 	Labels placement.Labels

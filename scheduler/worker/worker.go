@@ -70,7 +70,7 @@ func New(cfg Config) *Worker {
 	if cfg.Unable == nil {
 		cfg.Unable = func(error) Blame { return BlameTask }
 	}
-	protocol.RequireFields(cfg, "Renew", "ListBuckets", "SetUpBucket", "Watch", "Name", "Labels")
+	protocol.RequireFields(cfg, "Renew", "ListBuckets", "SetUpBucket", "Watch", "Name", "Labels", "TimeScale")
 	cfg.catchPanics()
 	var random [instanceBytes]byte
 	rand.Read(random[:]) // never fails
@@ -215,7 +215,7 @@ func (w *Worker) poll(parent context.Context) (protocol.SyncResponse, error) {
 	defer cancel()
 	defer context.AfterFunc(w.drainCtx, cancel)()
 	w.seq++
-	req := protocol.SyncRequest{Seq: w.seq, Level: fsm.MaxLevel, Slots: w.cfg.Slots, Wait: protocol.MaxWait}
+	req := protocol.SyncRequest{Seq: w.seq, Level: fsm.MaxLevel, Slots: w.cfg.Slots, Wait: w.cfg.TimeScale.Of(protocol.MaxWait)}
 	w.jobs.describe(&req, w.openedAcked)
 	if w.stopCtx.Err() == nil {
 		req.Want = w.cfg.Slots
@@ -284,7 +284,7 @@ func (w *Worker) sync(ctx context.Context, req protocol.SyncRequest) (protocol.S
 		return protocol.SyncResponse{}, fmt.Errorf("%w: the response is from term %d, but this node has seen term %d", protocol.ErrNotLeader, resp.Term, w.term.Load())
 	}
 	raise(&w.level, uint64(max(resp.Level, 0)))
-	raise(&w.deadline, int64(sent+protocol.WorkerTTL))
+	raise(&w.deadline, int64(sent+w.cfg.TimeScale.Of(protocol.WorkerTTL)))
 	w.markYields(resp.Yield)
 	return resp, nil
 }

@@ -9,6 +9,15 @@ import (
 	"strings"
 )
 
+const timeScaleVariable = "TEST_TIME_SCALE"
+
+// LinkFlags are the linker flags of the program that tests run. They enable ShortLeases.
+const LinkFlags = "-w -X github.com/bucketbrigade/brigade/cmd/internal/tree.timeScaleVariable=" + timeScaleVariable
+
+// ShortLeases is an environment variable that halves a node's lease and election times. All nodes of
+// a cluster must agree on it. A program that was built without LinkFlags ignores it.
+const ShortLeases = timeScaleVariable + "=0.5"
+
 // Find returns the path in BRIGADE_BIN if that is set. Otherwise it builds the program in dir and
 // returns its path.
 func Find(dir string) (string, error) {
@@ -20,7 +29,7 @@ func Find(dir string) (string, error) {
 
 // Build builds one of this module's commands, writes it to path and returns path.
 func Build(pkg, path string) (string, error) {
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags=-w", "-o", path, "github.com/bucketbrigade/brigade/"+pkg)
+	cmd := exec.Command("go", "build", "-trimpath", "-ldflags="+LinkFlags, "-o", path, "github.com/bucketbrigade/brigade/"+pkg)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w\n%s", pkg, err, out)

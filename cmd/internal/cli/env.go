@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/remote"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -36,6 +37,7 @@ type Env struct {
 	// WorksOnly makes nodes run without a copy of the state, as they do in a cluster that has more
 	// than cluster.MaxServers nodes.
 	WorksOnly bool
+	TimeScale protocol.TimeScale // scales a node's lease and election times
 }
 
 // With returns a copy of the environment whose terminal has been modified by change.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strconv"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
@@ -20,8 +21,13 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/scheduler"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
+
+// timeScaleVariable names the environment variable that holds cli.Env.TimeScale. The linker sets it
+// only in the binary for tests, because nodes with different scales would break the leases.
+var timeScaleVariable string
 
 // Main runs the command in os.Args and exits the process. version is the version stamped into the
 // binary at link time, or "" if there is none.
@@ -37,6 +43,10 @@ func Main(version string) {
 			Signals: signals, Terminals: term.SystemTerminals(), OpenTerminal: term.OpenSystemTerminal, Protect: process.Harden,
 		},
 		Stores: job.Providers(),
+	}
+	if timeScaleVariable != "" {
+		scale, _ := strconv.ParseFloat(os.Getenv(timeScaleVariable), 64) // 0 after an error, which means 1
+		a.TimeScale = protocol.TimeScale(scale)
 	}
 	os.Exit(Run(context.Background(), a, os.Args[1:]))
 }
