@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/cluster/rpc"
@@ -23,6 +24,7 @@ func (f *founded) Rename(id string) error {
 // recoverNode runs Recover on a stopped node.
 func recoverNode(t *testing.T, n *testNode, keep ...string) {
 	t.Helper()
+	time.Sleep(2 * time.Millisecond) // Raft names a snapshot by the millisecond, so two recoveries need different ones.
 	dir := &Dir{Path: n.dir, NodeID: n.name}
 	if err := Recover(deadline(t), dir, &founded{}, keep, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatalf("Recover(%s, %q) = %v, want nil", n.name, keep, err)

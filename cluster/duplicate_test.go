@@ -82,7 +82,8 @@ func TestCopyWaitsForABusyOriginal(t *testing.T) {
 	twin := c.copyOf(c.nodes[0])
 	dial := twin.conf.Network.Dial
 	twin.conf.Network.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
-		conn, err := dial(ctx, network, address)
+		// A connection that timed out because this process stalled would look like a closed port.
+		conn, err := dial(context.WithoutCancel(ctx), network, address)
 		if err != nil {
 			return nil, err
 		}

@@ -162,22 +162,27 @@ func (g *gossip) announce(m nodeMeta) error {
 		return err
 	}
 	g.mu.Lock()
-	same, list := bytes.Equal(text, *g.meta.Load()), g.list
+	list := g.list
 	g.announced = m
 	g.meta.Store(&text)
 	g.mu.Unlock()
-	if !same && list != nil {
+	if list != nil {
 		// On failure, the next state exchange carries the update.
 		g.broadcast(list, "node metadata update not broadcast yet")
 	}
 	return nil
 }
 
-// broadcast sends this node's metadata to the other nodes. If that times out, it logs the given
-// message.
+// broadcast sends this node's metadata to the other nodes, unless memberlist already has it. If that
+// times out, it logs the given message.
 func (g *gossip) broadcast(list *memberlist.Memberlist, failure string) {
 	g.updateMu.Lock() // UpdateNode accesses memberlist's own record without locking.
 	defer g.updateMu.Unlock()
+	// memberlist silently drops an update that races with its refutation of a suspicion. Only its own
+	// record shows whether an earlier update took effect.
+	if bytes.Equal(list.LocalNode().Meta, g.NodeMeta(0)) {
+		return
+	}
 	if err := list.UpdateNode(updateTimeout); err != nil {
 		g.logger.Debug(failure, "reason", err)
 	}

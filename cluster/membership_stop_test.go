@@ -8,8 +8,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 func TestPlanMovesVotes(t *testing.T) {
@@ -126,13 +124,13 @@ func (c *testCluster) stopCleanly(nodes ...*testNode) {
 }
 
 // prepareUnhurried prepares a node that promotes nobody for being stable. A stop gets one attempt, so a
-// busy machine must not look like a lost quorum. The node therefore has slower probes, and Raft's real
-// timeouts scaled to the load.
+// busy machine must not look like a lost quorum. The node therefore has slow probes, and twice Raft's
+// real timeouts.
 func (c *testCluster) prepareUnhurried(name string, expect int, join ...string) *testNode {
 	n := c.prepare(name, expect, join...)
-	n.conf.Multiplier = busy.Times()
+	n.conf.Multiplier = 2
 	n.conf.Network.Timing.Stable = time.Hour
-	n.conf.Network.Timing.Probe = max(n.conf.Network.Timing.Probe, 500*time.Millisecond)
+	n.conf.Network.Timing.Probe = time.Second
 	return n
 }
 
@@ -176,6 +174,7 @@ func TestStoppingVotersHandOver(t *testing.T) {
 		leader       bool
 	}{{1, 1, true}, {3, 1, true}, {3, 1, false}, {3, 2, true}, {3, 2, false}, {3, 3, true}, {5, 2, true}} {
 		t.Run(fmt.Sprintf("%+v", test), func(t *testing.T) {
+			t.Parallel()
 			c := newTestCluster(t)
 			formUnhurried(c, test.size)
 			for range 2 {
@@ -211,6 +210,7 @@ func TestLeavingVoterWaitsForANewcomer(t *testing.T) {
 
 // TestStoppingAllKeepsTheVoters restarts only two of the three voters after all four nodes stopped.
 func TestStoppingAllKeepsTheVoters(t *testing.T) {
+	t.Parallel()
 	c := newSettledCluster(t)
 	formUnhurried(c, 3)
 	c.addNewcomer()

@@ -19,7 +19,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/cluster/rpc"
-	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // founded is a recorder whose first entry is the cluster's ID.
@@ -117,7 +116,8 @@ type testCluster struct {
 	wires *wires
 	key   keyring.Key
 	nodes []*testNode
-	ports map[int]bool // given to nodes so far; nil where they take any
+	probe time.Duration // the interval between gossip probes; a node is dead after about five
+	ports map[int]bool  // given to nodes so far; nil where they take any
 }
 
 type testNode struct {
@@ -149,7 +149,16 @@ func (l *logBuffer) String() string {
 
 func newTestCluster(t *testing.T) *testCluster {
 	t.Helper()
-	return &testCluster{t: t, wires: newWires(), key: makeKey(t)}
+	return &testCluster{t: t, wires: newWires(), key: makeKey(t), probe: 300 * time.Millisecond}
+}
+
+// newSteadyCluster returns a cluster for tests in which no node crashes. Gossip is slow to declare a
+// node dead there, so that a stalled test process does not change the membership.
+func newSteadyCluster(t *testing.T) *testCluster {
+	t.Helper()
+	c := newTestCluster(t)
+	c.probe = 2 * time.Second
+	return c
 }
 
 // newSettledCluster is a cluster whose nodes start again on the ports that they had.
@@ -163,14 +172,13 @@ func newSettledCluster(t *testing.T) *testCluster {
 // prepare makes a node that is not started.
 func (c *testCluster) prepare(name string, expect int, join ...string) *testNode {
 	n := &testNode{name: name, dir: c.t.TempDir()}
-	slow := busy.Times() // who is kept waiting for a processor must not be taken for dead again and again
 	n.conf = Config{
-		NodeID: name, Multiplier: min(0.2*slow, 1),
+		NodeID: name, Multiplier: 0.5,
 		Network: &Network{
 			Keys: []keyring.Key{c.key}, Bind: "127.0.0.1", Join: join, Expect: expect, Version: "test",
 			Dial: c.wires.dialer(name), Drop: func(a string) bool { return c.wires.blocked(name, a) },
 			Timing: Timing{
-				Probe: time.Duration(slow * float64(100*time.Millisecond)), Rejoin: time.Second, Plan: 50 * time.Millisecond, Stable: 300 * time.Millisecond,
+				Probe: c.probe, Rejoin: time.Second, Plan: 50 * time.Millisecond, Stable: 300 * time.Millisecond,
 				FailedVoter: time.Hour,
 			},
 		},
@@ -242,7 +250,7 @@ func eventually(t testing.TB, what string, condition func() bool) {
 	t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	end := time.After(busy.Patience(60 * time.Second))
+	end := time.After(patience)
 	for !condition() {
 		select {
 		case <-tick.C:
@@ -418,6 +426,7 @@ func TestWipedNode(t *testing.T) {
 func TestIsolation(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t)
+	c.probe = 150 * time.Millisecond // The test waits for 60 probes.
 	c.form("a", "b", "c")
 	c.voters(3, 3)
 	lost := c.leader()
@@ -610,4 +619,28 @@ func makeKey(t testing.TB) keyring.Key {
 		t.Fatal(err)
 	}
 	return k
+}
+
+// memberlist drops an update that races with a refutation, and then keeps the earlier metadata.
+func TestDroppedMetadataIsAnnouncedAgain(t *testing.T) {
+	t.Parallel()
+	c := newSteadyCluster(t)
+	c.form("a")
+	g := c.nodes[0].net.gossip
+	g.mu.Lock()
+	list, current, earlier := g.list, g.meta.Load(), g.announced
+	earlier.Cluster = ""
+	text, err := earlier.encode()
+	g.meta.Store(&text)
+	g.broadcast(list, "")
+	g.meta.Store(current)
+	g.mu.Unlock()
+	if err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "memberlist has the current metadata", func() bool {
+		g.updateMu.Lock()
+		defer g.updateMu.Unlock()
+		return !bytes.Equal(list.LocalNode().Meta, text)
+	})
 }

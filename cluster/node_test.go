@@ -18,8 +18,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/hashicorp/raft"
-
-	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // patience bounds waits that end much earlier unless something is broken.
@@ -27,7 +25,7 @@ const patience = 2 * time.Minute
 
 func deadline(t testing.TB) context.Context {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), busy.Patience(patience))
+	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	t.Cleanup(cancel)
 	return ctx
 }

@@ -15,12 +15,13 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/spool"
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // startSpools starts the named nodes and returns their spools.
 func startSpools(t *testing.T, names ...string) (*testCluster, []*testSpool) {
 	t.Helper()
-	c := newTestCluster(t)
+	c := newSteadyCluster(t)
 	c.form(names...)
 	spools := c.spools()
 	c.everybodySeesAll()
@@ -137,8 +138,7 @@ func TestTwoHandOversInEveryOrder(t *testing.T) {
 func TestHandOversDuringWrites(t *testing.T) {
 	t.Parallel()
 	_, s := startSpools(t, "a", "b", "c", "d")
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	const rounds, writes = 4, 8
 	for round := range rounds {

@@ -76,7 +76,7 @@ func copies(t *testing.T, spools []*testSpool, name [32]byte) (n int) {
 
 func TestSpoolKeepsTwoCopies(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t)
+	c := newSteadyCluster(t)
 	c.form("a", "b", "c")
 	spools := c.spools()
 	c.everybodySeesAll()
@@ -113,7 +113,7 @@ func TestSpoolKeepsTwoCopies(t *testing.T) {
 
 func TestSpoolOfOneNodeGetsItsSecondCopyLater(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t)
+	c := newSteadyCluster(t)
 	c.form("a")
 	first := c.spools()[0]
 	name, err := first.Put(deadline(t), []byte("alone"))
@@ -135,7 +135,7 @@ func TestSpoolOfOneNodeGetsItsSecondCopyLater(t *testing.T) {
 // TestSpoolSurvivesItsNode reads what a node wrote that is gone.
 func TestSpoolSurvivesItsNode(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t)
+	c := newSteadyCluster(t)
 	c.form("a", "b", "c")
 	spools := c.spools()
 	c.everybodySeesAll()
@@ -160,7 +160,7 @@ func TestSpoolSurvivesItsNode(t *testing.T) {
 // TestSpoolWithAFullPeer stores the second copy elsewhere, or fails where there is no elsewhere.
 func TestSpoolWithAFullPeer(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t)
+	c := newSteadyCluster(t)
 	c.form("a", "b", "c")
 	spools := c.spools()
 	c.everybodySeesAll()
@@ -179,7 +179,7 @@ func TestSpoolWithAFullPeer(t *testing.T) {
 
 func TestSpoolRepairsAndRefusesCorruption(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t)
+	c := newSteadyCluster(t)
 	c.form("a", "b")
 	spools := c.spools()
 	c.everybodySeesAll()
@@ -212,7 +212,7 @@ func TestSpoolRepairsAndRefusesCorruption(t *testing.T) {
 
 func TestSweep(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t)
+	c := newSteadyCluster(t)
 	c.form("a")
 	s := c.spools()[0]
 	var names [][32]byte
@@ -237,7 +237,7 @@ func TestSweep(t *testing.T) {
 
 func TestHoldStopsSweepsOnAllNodes(t *testing.T) {
 	t.Parallel()
-	c := newTestCluster(t)
+	c := newSteadyCluster(t)
 	c.form("a", "b")
 	spools := c.spools()
 	c.everybodySeesAll()

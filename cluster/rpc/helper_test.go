@@ -6,8 +6,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // logBuffer keeps what is logged.
@@ -33,7 +31,7 @@ func eventually(t testing.TB, what string, condition func() bool) {
 	t.Helper()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
-	end := time.After(busy.Patience(60 * time.Second))
+	end := time.After(2 * time.Minute)
 	for !condition() {
 		select {
 		case <-tick.C:
