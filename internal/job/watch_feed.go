@@ -47,6 +47,10 @@ func (a *Env) Watch(ctx context.Context, sides Sides, j *fsm.Job, sink change.Si
 	if to == nil || to.At.Scheme != "file" {
 		return subscribe(ctx, sink)
 	}
+	// A link may have changed since the job was submitted, and nothing may be created in the source.
+	if err := checkOverlapHere(sides, &spec); err != nil {
+		return err
+	}
 	if err := a.createDestination(ctx, sides, j); err != nil {
 		return to.WrapError(err)
 	}

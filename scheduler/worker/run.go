@@ -53,14 +53,21 @@ func (w *Worker) open(ctx context.Context, key protocol.JobKey, job *fsm.Job) (_
 	if err != nil {
 		return nil, err
 	}
-	moved := opened.checkPlaces(ctx)
-	if moved == nil {
-		return opened, nil
+	if moved := opened.checkPlaces(ctx); moved != nil {
+		w.cfg.Logger.Warn("the job's source or destination changed since it was opened, reopening both", "job", job.ID, "reason", moved)
+		w.jobs.invalidate(key, opened)
+		w.jobs.release(opened)
+		if opened, err = w.jobs.acquire(ctx, key, job); err != nil {
+			return nil, err
+		}
 	}
-	w.cfg.Logger.Warn("the job's source or destination changed since it was opened, reopening both", "job", job.ID, "reason", moved)
-	w.jobs.invalidate(key, opened)
-	w.jobs.release(opened)
-	return w.jobs.acquire(ctx, key, job)
+	// A change must not go to a new directory, which the job's feed would not hold.
+	if to := opened.preflight.Destination; job.IsFollower() && to != nil && to.Missing > 0 {
+		w.jobs.invalidate(key, opened)
+		w.jobs.release(opened)
+		return nil, &store.Error{Op: "open", Class: store.Misconfigured, Err: errors.New("the destination directory is missing")}
+	}
+	return opened, nil
 }
 
 // releaseWithPreflight releases a task and reports why this node cannot work on its job. Both are

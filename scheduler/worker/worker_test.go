@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // taken is a Runner that keeps the task that it got.
@@ -264,3 +265,26 @@ var _ interface {
 	Stalled(time.Duration) []string
 	FailingJobs() map[string]transfer.Failing
 } = (*transfer.Engine)(nil)
+
+// The feed may not notice a directory that is gone only briefly, so a change must not create another.
+func TestFollowerDoesNotOpenAMissingDestination(t *testing.T) {
+	destination := &store.Identity{Missing: 1}
+	w := &Worker{jobs: newOpenJobs(func(context.Context, *fsm.Job) (*transfer.Job, protocol.Preflight, error) {
+		return &transfer.Job{}, protocol.Preflight{Destination: destination}, nil
+	}, nil)}
+	open := func(job *fsm.Job) error {
+		_, err := w.open(t.Context(), protocol.KeyOf(job, 1), job)
+		return err
+	}
+	if err := open(&fsm.Job{ID: "pass"}); err != nil {
+		t.Errorf("open() for a pass = %v, want nil", err)
+	}
+	follower := &fsm.Job{ID: "follower", Owner: "pass"}
+	if err := open(follower); store.ClassOf(err) != store.Misconfigured {
+		t.Errorf("open() for a follower = %v, want class %s", err, store.Misconfigured)
+	}
+	destination = &store.Identity{Inode: 1}
+	if err := open(follower); err != nil {
+		t.Errorf("open() for a follower after the directory's return = %v, want nil", err)
+	}
+}

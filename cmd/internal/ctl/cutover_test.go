@@ -251,6 +251,26 @@ func TestWatchCreatesItsDestinationBeforeWriting(t *testing.T) {
 	n.CheckCopied()
 }
 
+func TestWatchCreatesNothingInItsSource(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("an open directory cannot be removed")
+	}
+	t.Parallel()
+	b := &watchBench{Node: treetest.StartNode(t)}
+	parent := b.Dst
+	b.Dst = filepath.Join(parent, "copy")
+	b.Run(exitcode.OK, "ctl", "add", b.JobFile("photos", "watch: {source: webhook}"))
+	b.cutover(exitcode.OK, "stop all writes", "--step", "wait")
+	b.Eventually("the parent is a link", func() bool { return errors.Join(os.RemoveAll(parent), os.Symlink(b.Src, parent)) == nil })
+	b.Eventually("the feed has tried again", func() bool {
+		w := b.Status("photos").Watch
+		return strings.Contains(w.Detail, "inside the source") || w.State != client.WatchDown && w.Gap != nil
+	})
+	if _, err := os.Stat(filepath.Join(b.Src, "copy")); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("Stat() of the destination's name in the source = %v, want %v", err, os.ErrNotExist)
+	}
+}
+
 // wantOutput runs a ctl command, and checks its exit code and that it prints want.
 func (b *watchBench) wantOutput(code int, want string, args ...string) {
 	b.T.Helper()
