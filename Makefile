@@ -15,31 +15,17 @@ LDFLAGS := -s -w -X main.version=$(VERSION)
 BIN     := bin/brigade
 TOOLS   := bin/tools
 FIGURES := ^TestFigure
-TIMES   := bin/test-times
 comma   := ,
-# The release whose exported Go names must keep compiling (0.5.0).
-API_BASE := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4
-# go vet runs in make lint instead. AWS_CA_BUNDLE is unset because the bundle would be parsed every
-# time a store is opened; the TLS tests provide their own.
-TEST    := env -u AWS_CA_BUNDLE go run ./tools/times -file $(TIMES) -- -vet=off
-# These tests run the program as child processes. The race detector would only slow them down, and
-# other packages already test the same code with it. make race runs them with the race detector.
-DRIVERS := ./test/chaos ./test/cluster ./test/deploy ./test/e2e ./test/histories ./test/install ./test/matrix ./test/oracle/buckets ./test/oracle/play ./test/rclone ./test/released ./test/watch
-# Packages that start no goroutines, and CPU-bound tests named TestHeavy..., most of which run in
-# simulated time. The race detector would make them up to 30 times slower.
-SERIAL  := ./cmd/internal/tree/allocs ./conf/... ./fsm ./notify ./tally ./transfer/listformat
-HEAVY   := ^TestHeavy
-# CRC-64 is the only checksum that is not written in assembly. The race detector would check every byte and every table lookup.
-RACE    := -race -gcflags=hash/crc64=-race=false
-# Except in CI, make test also works without a C compiler or npm.
-HAVE_CC  = $(or $(filter true,$(CI)),$(shell printf '\043include <stdlib.h>\n' | $$(go env CC) -E - >/dev/null 2>&1 && echo yes))
+# The releases whose exported Go names must keep compiling (0.5.0 and 0.6.0).
+API_BASES := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4 36368a0cc3579dc94f95a186a7bc93b8ba778fa9
+# Except in CI, make test-all also works without npm.
 HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 
 # A tool is rebuilt only when the file that pins its version changes.
-tool_build = go -C $(1) build -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
+tool_build = GOGC=400 GOMEMLIMIT=1GiB go -C $(1) build -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
 
 .DEFAULT_GOAL := help
-.PHONY: help build man docs packages demo test quick chaos clusters limits oracle swarm soak watch planted conformance live race minio moto lint bench figures released tools clean go-check cross apidiff sdks
+.PHONY: help build man docs packages demo test test-all test-long quick chaos clusters limits oracle swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -68,41 +54,28 @@ demo: go-check ## copy Go's source tree with a local cluster while a node joins 
 	  go build -ldflags='$(LDFLAGS)' -o bin/ ./cmd/brigade ./tools/demo
 	@bin/demo -brigade $(BIN) -out demo-out
 
-test: go-check ## run all tests that this machine supports, and list the skipped ones
-	@$(MAKE) --no-print-directory $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/nfpm $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
-	@rm -f $(TIMES)
-	@$(MAKE) --no-print-directory -j 2 -k test-driving test-computing test-packages; status=$$?; \
-	  go run ./tools/times -file $(TIMES) -slowest 20 $(if $(HAVE_CC),,-missing 'the race detector (packages gcc and libc6-dev)'); exit $$status
+# tools/suite/groups.go defines the suites.
+test: go-check $(TOOLS)/versitygw ## run the main suite, which needs only Go (a few minutes)
+	@go run ./tools/suite short
 
-quick: go-check ## run the tests that need no server, binary or node (about a minute)
-	@env -u AWS_CA_BUNDLE go test -vet=off -short -timeout 5m -skip '$(HEAVY)' $$(go list -test -f '{{.ImportPath}} {{join .Deps " "}}' ./... | \
-	  awk '$$1 ~ /\.test$$/ && $$1 !~ /\/(allocs|cluster|commit)\.test$$/ && !/brigade\/test\/(servers|binary|netlab)|treetest/ {sub(/\.test$$/, "", $$1); print $$1}')
+quick: go-check $(TOOLS)/versitygw ## run the tests of the main suite that the changes since BASE (default: HEAD) can affect
+	@go run ./tools/suite changed '$(BASE)'
 
-# make test runs two of these at a time, and continues if one fails. test-driving mostly waits, whereas
-# the other two are CPU-bound.
-.PHONY: test-driving test-packages test-computing
-# The program is linked once, into a directory that other users can read. -count 1 disables Go's test
-# cache, which cannot detect changes to that binary.
-test-driving:
-	dir=$$(mktemp -d) && scratch=$$(go run ./tools/scratch) && trap 'rm -rf "$$dir" "$$scratch"' EXIT && chmod 755 "$$dir" "$$scratch" && \
-	  go build -ldflags=-w -o "$$dir/brigade" ./cmd/brigade && \
-	  BRIGADE_SCRATCH=$$scratch BRIGADE_BIN=$${BRIGADE_BIN:-$$dir/brigade} $(TEST) -count 1 -p 2 -timeout 45m $(DRIVERS)
+test-all: ## run make test, then every other test that this machine supports
+	@$(MAKE) --no-print-directory test
+	@$(MAKE) --no-print-directory test-long
 
-test-packages:
-	$(if $(HAVE_CC),CGO_ENABLED=1) $(TEST) $(if $(HAVE_CC),$(RACE)) -p 2 -timeout 40m -skip '$(HEAVY)' $$(go list ./... | grep -vFx "$$(go list $(DRIVERS) $(SERIAL))")
-
-test-computing:
-	$(TEST) -p 2 -timeout 20m $(SERIAL)
-	$(TEST) -p 2 -timeout 20m -run '$(HEAVY)' $$(git grep --untracked -l '^func TestHeavy' -- '*_test.go' | sed 's,^,./,; s,/[^/]*$$,,' | sort -u)
+test-long: go-check $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/nfpm $(TOOLS)/minio $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
+	@go run ./tools/suite long
 
 race: go-check $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob ## run the end-to-end and cluster tests with the race detector
-	CGO_ENABLED=1 go test -race -p 2 -timeout 40m $(DRIVERS)
+	CGO_ENABLED=1 go test -race -p 2 -timeout 60m ./test/...
 
 chaos: build $(TOOLS)/versitygw ## inject random faults into a cluster for MINUTES (default 10), using SEED (default: the time); needs root
 	CHAOS_SEED=$(SEED) CHAOS_MINUTES=$(or $(MINUTES),10) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -count 1 -v -timeout 0 -run 'TestChaos|TestPowerLoss' ./test/chaos
 
 clusters: build $(TOOLS)/versitygw ## run the long cluster tests, which kill, suspend, stop and add nodes
-	BRIGADE_CHAOS=1 BRIGADE_BIN=$(CURDIR)/$(BIN) go test -count 1 -v -timeout 1h ./test/cluster
+	BRIGADE_CHAOS=1 BRIGADE_FIGURES=1 BRIGADE_BIN=$(CURDIR)/$(BIN) go test -count 1 -v -timeout 1h ./test/cluster
 
 limits: build ## measure how three nodes enforce rate limits and respond to a throttling server
 	BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags figures -count 1 -v -timeout 1h -run Measured ./test/cluster
@@ -117,23 +90,20 @@ soak: build ## copy OBJECTS synthetic objects (default 10000000) with three node
 	SOAK_OBJECTS=$(or $(OBJECTS),10000000) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags figures -count 1 -v -timeout 0 -run TestSoak ./test/cluster
 
 watch: build $(TOOLS)/minio ## measure continuous sync from MinIO with WATCH_OBJECTS (default 200000) and 200 changes per second for WATCH_MINUTES (default 30)
-	scratch=$$(go run ./tools/scratch) && trap 'rm -rf "$$scratch"' EXIT && \
+	scratch=$$(mktemp -d -p "$${TMPDIR:-/dev/shm}") && trap 'rm -rf "$$scratch"' EXIT && \
 	  BRIGADE_SCRATCH=$$scratch BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) \
-	  go test -tags minio,figures -count 1 -v -timeout 0 -run TestFigureWatch ./test/watch
+	  go test -tags figures -count 1 -v -timeout 0 -run TestFigureWatch ./test/watch
 
 planted: go-check $(TOOLS)/versitygw ## plant BUGS (default: all) and check that the tests find each within ten minutes; needs root
 	go run ./tools/planted -seed $(or $(SEED),1) $(BUGS)
 
-conformance: go-check $(TOOLS)/versitygw ## run the conformance suite for every provider and print the results as a table
+conformance: go-check $(TOOLS)/versitygw $(TOOLS)/minio $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob ## run the conformance suite for every provider and print the results as a table
 	@rm -f conformance.jsonl
 	BRIGADE_CONFORMANCE=$(CURDIR)/conformance.jsonl go test -count 1 -run 'Conformance' ./transfer/store/...
 	@go run ./tools/conformance conformance.jsonl
 
 live: go-check ## run the conformance suite against real buckets set in BRIGADE_LIVE_S3 and so on; see test/live.md
 	go test -tags live -count 1 -timeout 1h -run TestLive -v ./test/matrix
-
-minio: build $(TOOLS)/minio $(TOOLS)/versitygw ## test the S3 provider and whole-server copies against MinIO, which takes too long to build for make test
-	BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags minio -count 1 -p 1 -timeout 20m -run MinIO -v ./transfer ./transfer/store/s3 ./transfer/versions ./test/e2e ./test/histories ./cmd/internal/ctl ./test/account ./test/oracle/buckets ./test/cluster ./test/feeds ./test/watch
 
 moto: go-check ## test SQS events against moto; needs moto_server on PATH or in BRIGADE_MOTO
 	go test -tags moto -count 1 -run Moto -v ./test/feeds
@@ -146,7 +116,7 @@ lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## 
 	go mod tidy -diff
 
 apidiff: go-check $(TOOLS)/apidiff
-	test/apidiff.sh $(API_BASE)
+	test/apidiff.sh $(API_BASES)
 
 cross: go-check
 	@for p in linux/arm64 windows/amd64 darwin/arm64; do \
@@ -159,13 +129,14 @@ bench: build $(if $(BASELINE),,$(TOOLS)/rclone) ## compare with the previous rel
 	bin/bench -brigade $(BIN) $(if $(BASELINE),-previous '$(BASELINE)' -programs brigade$(comma)previous) $(ARGS)
 
 figures: build $(if $(filter ^TestFigure,$(FIGURES)),bench) $(TOOLS)/versitygw ## check the performance targets with the release binary; prints a table and writes figures/figures.json
+	$(if $(filter ^TestFigure,$(FIGURES)),BRIGADE_BIN=$(CURDIR)/$(BIN) go run ./tools/suite figures)
 	go test -c -tags figures -o bin/e2e.test ./test/e2e
 	cd test/e2e && BRIGADE_FIGURES=1 BRIGADE_BIN=$(CURDIR)/$(BIN) ../../bin/e2e.test -test.run '$(FIGURES)' -test.v -test.timeout 3h
 
 released: go-check $(TOOLS)/versitygw ## record the interfaces and stored data of the release at COMMIT for compatibility tests; needs root
 	@go run ./test/released/make -commit '$(COMMIT)'
 
-tools: go-check $(TOOLS)/nfpm $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob $(TOOLS)/golangci-lint $(TOOLS)/actionlint $(TOOLS)/apidiff $(TOOLS)/rclone ## build the pinned tools for tests, linting and benchmarks
+tools: go-check $(TOOLS)/nfpm $(TOOLS)/versitygw $(TOOLS)/minio $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob $(TOOLS)/golangci-lint $(TOOLS)/actionlint $(TOOLS)/apidiff $(TOOLS)/rclone ## build the pinned tools for tests, linting and benchmarks
 
 $(TOOLS)/versitygw: test/tools/go.mod test/tools/go.sum
 	@echo "building versitygw, the S3 server for tests (once; a minute or two)"
@@ -211,8 +182,9 @@ $(TOOLS)/rclone: test/tools/rclone/go.mod test/tools/rclone/go.sum
 	@touch $@
 
 $(TOOLS)/minio: test/tools/minio/go.mod test/tools/minio/go.sum
-	@echo "building MinIO, a second S3 server for tests (once; three to five minutes)"
-	@$(call tool_build,test/tools/minio,github.com/minio/minio)
+	@test/setup.sh conda minio-server=2025.01.20.14.49.07 minio || { \
+	  echo "building MinIO, a second S3 server for tests (once; three to five minutes)"; \
+	  $(call tool_build,test/tools/minio,github.com/minio/minio); }
 	@touch $@
 
 clean: ## remove all generated files

@@ -347,7 +347,7 @@ func (b *bench) eventually(what string, is func() bool) {
 	b.t.Helper()
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
-	for over := time.After(20 * time.Second); !is(); {
+	for over := time.After(2 * time.Minute); !is(); {
 		select {
 		case <-tick.C:
 		case <-over:

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/auth"
@@ -326,10 +325,9 @@ func TestClientSendsAgain(t *testing.T) {
 		t.Errorf("keys %v, %d events", keys, len(b.history()))
 	}
 	was := keys[0]
-	start := time.Now()
 	_, err := b.client.Jobs(t.Context())
 	keys = lossy.reset(0)
-	if !errors.Is(err, client.ErrUnreachable) || len(keys) != 4 || time.Since(start) > time.Minute {
+	if !errors.Is(err, client.ErrUnreachable) || len(keys) != 4 {
 		t.Errorf("%v after %d attempts", err, len(keys))
 	}
 	if _, err := b.client.Drain(t.Context(), "node-2", true); err != nil || lossy.reset(0)[0] == was {

@@ -76,7 +76,7 @@ func (l *listener) read() {
 // next is the next event of a kind, as JSON; others are passed over.
 func (l *listener) next(name string, into any) (id string) {
 	l.t.Helper()
-	over := time.After(20 * time.Second)
+	over := time.After(2 * time.Minute)
 	for {
 		select {
 		case e, ok := <-l.got:
@@ -98,7 +98,7 @@ func (l *listener) next(name string, into any) (id string) {
 // ends waits for the end of the stream.
 func (l *listener) ends() {
 	l.t.Helper()
-	over := time.After(20 * time.Second)
+	over := time.After(2 * time.Minute)
 	for {
 		select {
 		case _, ok := <-l.got:

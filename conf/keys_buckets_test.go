@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // assigned returns a job between two servers with the given --set arguments, or the first error.
@@ -102,8 +103,7 @@ func TestRejectedBucketAndVersionKeys(t *testing.T) {
 
 // Renames are stored as sorted text, in which one name may be a prefix of another.
 func TestRandomRenamesAreFound(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	name := func() string {
 		text := []byte{'a'}

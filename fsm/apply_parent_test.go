@@ -9,9 +9,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // parentSpec returns the spec of the parent p, whose source has a secret sealed with keyA.
@@ -311,8 +312,7 @@ func TestChildIDsAreBoundedAndDistinct(t *testing.T) {
 
 // TestRandomCommandsKeepAFamilyConsistent also restores the machine from a snapshot at random points.
 func TestRandomCommandsKeepAFamilyConsistent(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	r, b := rand.New(rand.NewPCG(seed, 0)), newParent(t)
 	for range 3000 {
 		b.randomFamilyStep(r)

@@ -7,18 +7,19 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 const randomSteps = 2500
 
-// forSeeds runs a test with a fresh seed and with fixed ones, each named by its seed.
+// forSeeds runs a test with four seeds, each named by its seed.
 func forSeeds(t *testing.T, f func(t *testing.T, seed uint64)) {
-	for _, seed := range []uint64{1, 2, 3, rand.Uint64()} {
+	for _, seed := range []uint64{1, 2, 3, seeds.For(t)} {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) { f(t, seed) })
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 func ids(seq iter.Seq[*Task]) (ids []uint64) {
@@ -104,8 +106,7 @@ func TestIDSetAsQueue(t *testing.T) {
 }
 
 func TestIDSet(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	var s idSet
 	model := map[uint64]bool{}

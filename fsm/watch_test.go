@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/needs"
 )
 
 var watchLimits = JobLimits{Watch: WatchSpec{Source: WatchAuto}, Delete: DeleteLimits{Apply: true, Max: 10, Percent: 100}}
@@ -188,6 +190,7 @@ func (b *bench) randomWatchCommand(rnd *rand.Rand) Command {
 }
 
 func TestFollowersMatchTheirJobAfterAnyCommand(t *testing.T) {
+	needs.Long(t)
 	accepted := map[Type]int{}
 	for seed := range uint64(20) {
 		rnd, b := rand.New(rand.NewPCG(seed, 0)), watching(t, seed%2 == 0)

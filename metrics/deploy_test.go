@@ -20,9 +20,6 @@ const deployed = "../deploy"
 
 // TestRules runs the tests of the alert rules, and wants one for each alert: that it fires, and what it says.
 func TestRules(t *testing.T) {
-	if testing.Short() {
-		t.Skip("promtool evaluates the rules over two days of samples")
-	}
 	cmd := exec.Command(needs.Tool(t, "promtool", "prometheus"), "test", "rules", "brigade.rules.test.yml")
 	cmd.Dir = filepath.Join(deployed, "prometheus")
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 func numbered(format string, n int) (texts []string) {
@@ -66,8 +68,7 @@ func TestRuleNamesNodes(t *testing.T) {
 // TestRandomLabels checks that labels survive a round trip, that arbitrary text either fails or gives
 // valid labels, and that a rule allows exactly the nodes whose labels include its own.
 func TestRandomLabels(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	words := []string{"a", "A", "ab", "a.b", "a/b"}
 	draw := func() Labels {

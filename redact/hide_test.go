@@ -9,6 +9,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // spellings write a text as servers do in an answer, each letter by chance in one of the ways that mean the same.
@@ -85,7 +87,7 @@ func secretOf(r *rand.Rand) string {
 
 // TestNoSpellingShowsASecret spells secrets in up to three ways, one over the other, and wants nothing of them left and all else as it was.
 func TestNoSpellingShowsASecret(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seeds.For(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	names := make([]string, 0, len(spellings))
 	for _, name := range []string{"plain", "URL", "form", "JSON", "HTML", "XML", "small letters", "base64", "Basic", "base64 for URLs"} {

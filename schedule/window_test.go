@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 func TestWindowOpens(t *testing.T) {
@@ -48,8 +50,7 @@ func TestWindowsRefused(t *testing.T) {
 
 // TestWindowProperties: hours and their reverse divide all time between them, and damaged text is refused or opens some time.
 func TestWindowProperties(t *testing.T) {
-	seed := rand.Uint64()
-	t.Log("seed", seed)
+	seed := seeds.For(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	clock := func(m int) string { return fmt.Sprintf("%d:%02d", m/60%24, m%60) }
 	for range 200 {

@@ -1,37 +1,40 @@
 #!/usr/bin/env bash
-# Usage: apidiff.sh COMMIT
+# Usage: apidiff.sh COMMIT...
 #
-# Fails if the working tree breaks the Go API that COMMIT exports. Every importable package outside
+# Fails if the working tree breaks the Go API that a COMMIT exports. Every importable package outside
 # test/ is checked. The apidiff program must be on PATH; make lint provides it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-commit=$1
 module=$(go list -m)
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
-# A shallow clone does not contain the release commit.
-git cat-file -e "$commit^{commit}" 2>/dev/null || git fetch --quiet --depth=1 origin "$commit"
-mkdir "$scratch/release"
-git archive "$commit" | tar -x -C "$scratch/release"
-# test/ is not covered by the compatibility promise, and nothing in cmd/ is importable.
-rm -r "$scratch/release/test" "$scratch/release/cmd"
-
-(cd "$scratch/release" && apidiff -m -w "$scratch/old" "$module")
 apidiff -m -w "$scratch/new" "$module"
-apidiff -m -incompatible "$scratch/old" "$scratch/new" >"$scratch/report" 2>"$scratch/log" || {
-  cat "$scratch/log" >&2
-  exit 1
-}
 
-# apidiff cannot follow an alias into another package, so it reports every use of a moved type as
-# "changed from". To check those cases, compile a program that uses the whole released API.
-go run ./tools/apiuse "$scratch/release" >"$scratch/apiuse.go"
-go build -gcflags=-e "$scratch/apiuse.go" 2>"$scratch/log" || { echo "the released API does not compile:"; cat "$scratch/log"; } >>"$scratch/report"
+for commit; do
+  # A shallow clone does not contain the release commit.
+  git cat-file -e "$commit^{commit}" 2>/dev/null || git fetch --quiet --depth=1 origin "$commit"
+  rm -rf "$scratch/release"
+  mkdir "$scratch/release"
+  git archive "$commit" | tar -x -C "$scratch/release"
+  # test/ is not covered by the compatibility promise, and nothing in cmd/ is importable.
+  rm -r "$scratch/release/test" "$scratch/release/cmd"
 
-# The two excluded constants are expected to increase with every release that extends the replicated state.
-if grep -Ev -e '^- [^ ]+: changed from ' -e '^- \./(fsm\.MaxLevel|cluster\.DirVersion): value changed ' "$scratch/report"; then
-  echo "these changes break programs written against ${commit:0:7}; keep the old names and signatures" >&2
-  exit 1
-fi
+  (cd "$scratch/release" && apidiff -m -w "$scratch/old" "$module")
+  apidiff -m -incompatible "$scratch/old" "$scratch/new" >"$scratch/report" 2>"$scratch/log" || {
+    cat "$scratch/log" >&2
+    exit 1
+  }
+
+  # apidiff cannot follow an alias into another package, so it reports every use of a moved type as
+  # "changed from". To check those cases, compile a program that uses the whole released API.
+  go run ./tools/apiuse "$scratch/release" >"$scratch/apiuse.go"
+  go build -gcflags=-e "$scratch/apiuse.go" 2>"$scratch/log" || { echo "the released API does not compile:"; cat "$scratch/log"; } >>"$scratch/report"
+
+  # The two excluded constants are expected to increase with every release that extends the replicated state.
+  if grep -Ev -e '^- [^ ]+: changed from ' -e '^- \./(fsm\.MaxLevel|cluster\.DirVersion): value changed ' "$scratch/report"; then
+    echo "these changes break programs written against ${commit:0:7}; keep the old names and signatures" >&2
+    exit 1
+  fi
+done

@@ -3,6 +3,8 @@
 #
 #   setup.sh go        checks the version of Go
 #   setup.sh npm DIR   installs the JavaScript packages pinned in test/tools/DIR into bin/tools/DIR
+#   setup.sh conda PACKAGE PROGRAM
+#                      copies a program from conda-forge to bin/tools; fails without micromamba
 #   setup.sh install   installs every Debian package that the tests can use (run it as root)
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -28,6 +30,16 @@ install_npm() {
   cp "$from/package.json" "$from/package-lock.json" "$from/.npmrc" "$to/"
   (cd "$to" && npm ci --ignore-scripts --omit=dev --no-audit --no-fund --loglevel=error)
   cp "$from/package-lock.json" "$to/installed"
+}
+
+install_conda() {
+  command -v micromamba >/dev/null || return 1
+  echo "installing $1 from conda-forge (once)"
+  mkdir -p bin/tools
+  rm -rf bin/tools/conda
+  micromamba create --yes --quiet --prefix "$PWD/bin/tools/conda" --override-channels --channel conda-forge "$1" >/dev/null
+  cp "bin/tools/conda/bin/$2" bin/tools/
+  rm -rf bin/tools/conda
 }
 
 # Each line has a program, the Debian package that provides it, and what the tests use it for.
@@ -105,6 +117,7 @@ disable() {
 case ${1:-} in
   go) check_go ;;
   npm) install_npm "$2" ;;
+  conda) install_conda "$2" "$3" ;;
   install) install_packages ;;
-  *) die "usage: setup.sh go | npm DIR | install" ;;
+  *) die "usage: setup.sh go | npm DIR | conda PACKAGE PROGRAM | install" ;;
 esac

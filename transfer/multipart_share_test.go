@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -373,8 +374,9 @@ func TestPartsTaskStops(t *testing.T) {
 func TestSharesAtRandom(t *testing.T) {
 	shared, taken, whole, killed := 0, 0, 0, 0
 	tested := func() bool { return shared > 0 && taken > 0 && whole > 0 && killed > 0 }
+	first := seeds.For(t)
 	for round := 0; round < 40 || !tested() && round < 1000; round++ { // chance may keep one of them waiting
-		seed := rand.Uint64()
+		seed := first + uint64(round)
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			m := newShareModel(t, seed, 1+int(seed%4), 60+int(seed%50))
 			m.fates = true

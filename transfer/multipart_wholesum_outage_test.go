@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 )
 
@@ -71,6 +72,7 @@ func TestWholeMD5ThroughOutages(t *testing.T) {
 
 // TestWholeMD5HoldsNoMemory: parts that wait for their turn give their memory back while an endpoint does not answer.
 func TestWholeMD5HoldsNoMemory(t *testing.T) {
+	needs.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		src, dst := newMemStore(), newMemStore()
 		src.show = onlyWholeMD5

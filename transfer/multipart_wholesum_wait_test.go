@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -61,6 +62,7 @@ func TestWholeSumsEndWithTheirTask(t *testing.T) {
 
 // TestWholeSumsInLittleMemory: parts that wait for their turn leave memory for the one whose turn it is.
 func TestWholeSumsInLittleMemory(t *testing.T) {
+	needs.Long(t)
 	for _, memory := range []int64{limit.MinMemory, 16 << 20, 32 << 20} {
 		t.Run(fmt.Sprint(memory>>20, " MiB"), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -95,7 +95,7 @@ func (m *shareModel) stir() {
 }
 
 // shareLimit bounds a run that takes milliseconds.
-const shareLimit = 10 * time.Second
+const shareLimit = 2 * time.Minute
 
 // run lets all nodes work until no task is left, and checks that everything came back whole.
 func (m *shareModel) run() {

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -186,8 +187,7 @@ func newScanOracle(t *testing.T, seed uint64) *scanOracle {
 // TestHeavyScansSplitCountOnce: whatever the names, and whenever and into however many parts a scan is asked to split, every key
 // is counted once, also where splits are refused or their outcome is not known.
 func TestHeavyScansSplitCountOnce(t *testing.T) {
-	first := rand.Uint64()
-	t.Logf("seeds from %d", first)
+	first := seeds.For(t)
 	splits := 0
 	for seed := first; seed < first+12; seed++ {
 		synctest.Test(t, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -19,6 +20,7 @@ func onlyETags(c store.Checksums) store.Checksums {
 // TestETagsOfPartsAreRecomposed: one side is read, once, and shows what the other side's ETag was made of. Only where that does not, for the parts
 // have a size that nobody uses, both are read.
 func TestETagsOfPartsAreRecomposed(t *testing.T) {
+	needs.Long(t)
 	const mib = 1 << 20
 	for _, c := range []struct {
 		name           string

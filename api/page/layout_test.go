@@ -14,9 +14,7 @@ import (
 )
 
 func TestPagesFitAPhone(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts a browser")
-	}
+	needs.Long(t)
 	s := newStand(t)
 	long := strings.Repeat("w", 1000)
 	s.addJob("photographs", specBetween("s3://old/"+long, "s3://new/"))

@@ -3,14 +3,13 @@ package page
 import (
 	"fmt"
 	"net/url"
-	"runtime/debug"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/test/figure"
 )
 
 func TestJobRowShowsDoneOfTotal(t *testing.T) {
@@ -54,10 +53,6 @@ func TestDecodedLocationsStayText(t *testing.T) {
 
 // The fastest of many attempts counts, so that other work on the machine does not fail the test.
 func TestThousandJobsRenderQuickly(t *testing.T) {
-	limit := 300 * time.Millisecond
-	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		limit *= 20
-	}
 	s := newStand(t)
 	for i := range 1000 {
 		id := fmt.Sprintf("bucket-%04d", i)
@@ -65,15 +60,12 @@ func TestThousandJobsRenderQuickly(t *testing.T) {
 	}
 	b := s.browser().in(s.token("ann", fsm.Admin, 0))
 	best := time.Hour
-	for deadline := time.Now().Add(time.Minute); best >= limit && time.Now().Before(deadline); {
+	for range 3 {
 		s.page.cache.clear()
 		began := time.Now()
 		text := b.get("/").text
 		best = min(best, time.Since(began))
 		wantVisible(t, text, "1 to 100 of 1000", "new:bucket-0099/")
 	}
-	t.Logf("GET / took %v", best)
-	if best >= limit {
-		t.Errorf("GET / with 1,000 jobs took at least %v, want less than %v", best, limit)
-	}
+	figure.AtMost(t, "GET / with 1,000 jobs", best, 300*time.Millisecond)
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/test/feeds/feedtest"
 	"github.com/bucketbrigade/brigade/test/needs"
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/escape"
 )
@@ -123,8 +124,7 @@ func TestEveryDirectoryIsWatchedAfterRandomMoves(t *testing.T) {
 	for round := range 4 {
 		t.Run(strconv.Itoa(round), func(t *testing.T) {
 			tr := newTree(t, "", "a/a/f", "b/b/f", "c/c/f")
-			seed := rand.Uint64()
-			t.Logf("seed %d", seed)
+			seed := seeds.For(t)
 			random := rand.New(rand.NewPCG(seed, 0))
 			pick := func() string {
 				name := fmt.Sprintf("%c/%c/%c", 'a'+random.IntN(3), 'a'+random.IntN(3), 'a'+random.IntN(3))
@@ -236,8 +236,9 @@ func TestLastingProblemsAreUnavailable(t *testing.T) {
 	}
 }
 
-func TestUnwatchableMountsAreUnavailable(t *testing.T) {
-	needs.Mounts(t)
+func TestUnwatchableMountsAreUnavailable(t *testing.T) { needs.WithMounts(t, testUnwatchableMounts) }
+
+func testUnwatchableMounts(t *testing.T) {
 	for want, mount := range map[string]func(*tree) error{
 		"same directory": func(tr *tree) error { return unix.Mount(tr.path("a"), tr.path("b"), "", unix.MS_BIND, "") },
 		// Like NFS, devpts is not among the local types, but it needs no server.

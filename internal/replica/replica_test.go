@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/test/figure"
 )
 
 // startStandalone starts a standalone replica without running its leader.
@@ -55,18 +56,15 @@ func TestLeaderTicksWaitForCurrentState(t *testing.T) {
 	t.Error("LeaderTicks yielded nothing within a minute of starting the leader, want a tick")
 }
 
-// Raft's own timer never fires in less than a second. One quick election is enough, because a busy
-// machine can delay the others.
+// Raft's own timer never fires in less than a second.
 func TestStandaloneElectsWithoutWaiting(t *testing.T) {
-	for range 20 {
-		began := time.Now()
-		r := startStandalone(t)
-		for !r.Raft.IsLeader() {
-			time.Sleep(time.Millisecond)
-		}
-		if time.Since(began) < time.Second {
-			return
-		}
+	began := time.Now()
+	r := startStandalone(t)
+	for !r.Raft.IsLeader() {
+		time.Sleep(time.Millisecond)
 	}
-	t.Error("each of 20 elections took a second or more, want none to wait for the heartbeat timeout")
+	figure.AtMost(t, "the election", time.Since(began), 900*time.Millisecond)
+	if term := r.Raft.Term(); term != 2 {
+		t.Errorf("Term() = %d after the first election, want 2", term)
+	}
 }

@@ -1,5 +1,3 @@
-//go:build minio
-
 package account
 
 import (

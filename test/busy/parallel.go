@@ -1,3 +1,4 @@
+// Package busy decides how many tests run in parallel, by the idle CPU time of the machine.
 package busy
 
 import (
@@ -22,7 +23,7 @@ const (
 )
 
 // QueuedPrefix begins the log line in which Parallel reports how long a test was queued. Go counts
-// that time as part of the test, and tools/times subtracts it.
+// that time as part of the test, and tools/suite subtracts it.
 const QueuedPrefix = "queued for idle CPU: "
 
 // RaiseParallel raises the default of -test.parallel, so that Parallel decides how many tests run.

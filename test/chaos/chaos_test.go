@@ -5,9 +5,7 @@ package chaos_test
 import (
 	"context"
 	"fmt"
-	"hash/crc32"
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,6 +14,8 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // Without settings a known seed is played for so long.
@@ -55,12 +55,10 @@ func chosenOperations(t *testing.T) []fault {
 	return chosen
 }
 
-// TestSeedOfTheCommit plays a new seed for every commit. A second run of the same commit plays the same one, so a finding does not go away by itself.
-func TestSeedOfTheCommit(t *testing.T) {
+// TestSecondSeed plays another plan than TestChaos does by default.
+func TestSecondSeed(t *testing.T) {
 	t.Parallel()
-	commit, err := exec.Command("git", "rev-parse", "HEAD").Output()
-	must(t, err)
-	run(t, draw(uint64(crc32.ChecksumIEEE(commit)), short))
+	run(t, draw(seeds.For(t)%1e9, short))
 }
 
 // number reads a setting of the run.

@@ -1,6 +1,3 @@
-// Package chaos_test runs clusters of the real program, a network namespace for each node, through a schedule of faults that follows from a
-// seed. Meanwhile jobs are added, changed, paused and begun again, and their sources change. In the end everything is healed, and package
-// oracle judges every pass.
 package chaos_test
 
 import (

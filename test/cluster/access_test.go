@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/driver"
 )
 
@@ -35,7 +34,7 @@ func (v *visitor) at(n *node, args ...string) (string, error) {
 }
 
 func (v *visitor) call(addr string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), busy.Patience(answerLimit))
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	env := []string{"XDG_STATE_HOME=" + v.home, "BRIGADE_DATA=" + v.home, "BRIGADE_ADDR=" + addr, "BRIGADE_TOKEN_FILE=" + v.file}
 	r, err := driver.Program{Path: shared.binary, Env: env}.Run(ctx, append([]string{"ctl"}, args...)...)
@@ -111,14 +110,14 @@ func TestAccess(t *testing.T) {
 		viewer.mayNot(t, n, "requires the operator role", "add", file)
 		operator.mayNot(t, n, "requires the admin role", "set", "max-worker-num=3")
 		operator.mayNot(t, n, "requires the admin role", "token", "add", "more", "--role", "admin")
-		eventually(t, startLimit, "a token expires at "+n.name, func() bool {
+		eventually(t, "a token expires at "+n.name, func() bool {
 			_, err := brief.at(n, "status")
 			return err != nil && strings.Contains(err.Error(), "token bert expired at")
 		})
 	}
 	operator.may(t, others[0], "add", file)
 	for _, n := range c.nodes {
-		eventually(t, startLimit, "the job is done, says "+n.name, func() bool {
+		eventually(t, "the job is done, says "+n.name, func() bool {
 			return strings.Contains(viewer.may(t, n, "status", "--jobID=move", "--json"), `"state":"succeeded"`)
 		})
 	}
@@ -164,7 +163,7 @@ func TestAccess(t *testing.T) {
 // mayEventually waits until a node does what is asked, as it will once there is a leader.
 func (v *visitor) mayEventually(t *testing.T, n *node, args ...string) {
 	t.Helper()
-	eventually(t, startLimit, fmt.Sprintf("%v at %s", args, n.name), func() bool {
+	eventually(t, fmt.Sprintf("%v at %s", args, n.name), func() bool {
 		_, err := v.at(n, args...)
 		return err == nil
 	})

@@ -91,7 +91,7 @@ func (n *node) follow(t *testing.T, last string) <-chan streamed {
 // waitEvent reads on to an event with such words, and returns the last ID up to there.
 func waitEvent(t *testing.T, events <-chan streamed, name string, words ...string) (last string) {
 	t.Helper()
-	over := time.After(startLimit)
+	over := time.After(timeout)
 	for {
 		select {
 		case e, ok := <-events:
@@ -146,7 +146,7 @@ func TestRequestsAcrossLeaders(t *testing.T) {
 		t.Error("the events have no ID")
 	}
 	for _, n := range others {
-		eventually(t, startLimit, "the token is told again by "+n.name, func() bool {
+		eventually(t, "the token is told again by "+n.name, func() bool {
 			status, replayed, again := n.ask(t, http.MethodPost, "/v1/tokens", wanted, tokenKey)
 			if status == 201 && (!replayed || again != first) {
 				t.Fatalf("replayed %v, and the answer differs: %v", replayed, again != first)

@@ -20,14 +20,14 @@ func TestLeaderSuspended(t *testing.T) {
 	c := startCluster(t, 3)
 	j.slow(300 * time.Millisecond)
 	j.add(t, c.nodes[0], 4)
-	j.waitWrites(t, 30, startLimit)
+	j.waitWrites(t, 30)
 	old, others := c.leader(t)
 	witness, id := others[0], old.id(t)
 	before := strings.Count(witness.said(t), "\n")
 	old.signal(t, syscall.SIGSTOP)
 	suspended := time.Now()
 	saw := map[string]bool{}
-	eventually(t, startLimit, "another node leads, the suspended one is suspect, then dead", func() bool {
+	eventually(t, "another node leads, the suspended one is suspect, then dead", func() bool {
 		m, ok := witness.machines(t)
 		if ok {
 			saw[m.Node(id).State] = true
@@ -35,7 +35,7 @@ func TestLeaderSuspended(t *testing.T) {
 		return ok && !m.Stale && m.Leader != "" && m.Leader != id && saw["suspect"] && saw["dead"]
 	})
 	done := j.tasksDone(t, witness)
-	eventually(t, heldLimit, "work goes on", func() bool { return j.tasksDone(t, witness) > done })
+	eventually(t, "work goes on", func() bool { return j.tasksDone(t, witness) > done })
 	waitUntil(t, suspended.Add(away))
 	if lines := strings.Count(witness.said(t), "\n") - before; lines > 60 {
 		t.Errorf("%d lines were logged in %v in which a node was away", lines, time.Since(suspended))
@@ -46,7 +46,7 @@ func TestLeaderSuspended(t *testing.T) {
 		t.Errorf("the node that woke leads: %v", m)
 	}
 	j.proxy.Clear()
-	j.finish(t, old, time.Minute)
+	j.finish(t, old)
 	j.checkSameEverywhere(t, c)
 }
 

@@ -36,7 +36,7 @@ func newDoor(t *testing.T) *door {
 		local.must(t, request{ctl: []string{"ctl", "token", "add", name, "--role", "admin", "--expires", lifetime, "--out", d.who[name].token}}, 201, nil)
 	}
 	local.must(t, request{ctl: []string{"ctl", "token", "rm", "removed"}}, 200, nil)
-	eventually(t, startLimit, "the token expires", func() bool { return d.who["brief"].ask(t, request{ctl: []string{"ctl", "status"}}).exit != 0 })
+	eventually(t, "the token expires", func() bool { return d.who["brief"].ask(t, request{ctl: []string{"ctl", "status"}}).exit != 0 })
 	parts := strings.Split(tokenIn(t, d.who["admin"].token), ".")
 	parts[2] = strings.Repeat("x", len(parts[2]))
 	d.who["wrong"] = local.with(d.file(t, "wrong.token", strings.Join(parts, ".")))

@@ -17,9 +17,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/faults"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/s3op"
 	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/test/sink"
@@ -91,9 +91,9 @@ func (b *bigObject) write(t *testing.T, size int64) {
 }
 
 // finishBig waits for the end of the job and checks its sums and what the server was sent.
-func (b *bigObject) finishBig(t *testing.T, at *node, within time.Duration) driver.Job {
+func (b *bigObject) finishBig(t *testing.T, at *node) driver.Job {
 	t.Helper()
-	d := b.succeed(t, at, within)
+	d := b.succeed(t, at)
 	key := bigKey
 	got, err := b.client.HeadObject(t.Context(), &s3.HeadObjectInput{Bucket: &b.bucket, Key: &key})
 	if err != nil {
@@ -126,18 +126,20 @@ func startNarrow(t *testing.T) *cluster {
 // TestOneObjectBySeveralNodes: three nodes move one object at more than twice the speed that one of them could, whatever
 // it does; each part goes over the wire once.
 func TestOneObjectBySeveralNodes(t *testing.T) {
-	const size = 2048*bigMiB + 12345
+	parallel(t)
+	size := int64(1088*bigMiB + 12345) // Nodes share an object above 1 GiB.
+	if figure.Enforced() {
+		size = 2048*bigMiB + 12345
+	}
 	b := newBigObject(t, size)
 	c := startNarrow(t)
 	begin := time.Now()
 	b.add(t, c.nodes[0], 1000)
-	b.finishBig(t, c.nodes[0], 3*time.Minute)
-	took := time.Since(begin)
-	alone := size * time.Second / (bigConnections * bigRate)
-	t.Logf("%v, one node takes %v at least: %.2f times as fast", took.Round(time.Millisecond), alone.Round(time.Millisecond),
-		float64(alone)/float64(took))
-	if took > min(busy.Patience(alone/2), alone*9/10) { // short of cores it must still beat what one node could do
-		t.Errorf("one object took %v, one node alone takes %v at least", took, alone)
+	b.finishBig(t, c.nodes[0])
+	alone := time.Duration(size) * time.Second / (bigConnections * bigRate)
+	figure.AtMost(t, "copying with three nodes", time.Since(begin), alone/2)
+	if _, peak := b.proxy.InFlight(); peak <= 2*bigConnections {
+		t.Errorf("at most %d requests were in flight, want more than two nodes can send", peak)
 	}
 	if n := b.proxy.Count(s3op.UploadPart); n != b.parts {
 		t.Errorf("%d parts were sent %d times", b.parts, n)
@@ -166,7 +168,7 @@ func TestOneObjectOutlivesNodes(t *testing.T) {
 			helper = n
 		}
 	}
-	eventually(t, startLimit, "others help", func() bool {
+	eventually(t, "others help", func() bool {
 		m, ok := leader.machines(t)
 		return ok && m.Node(helper.id(t)).Busy > 0 && m.Node(leader.id(t)).Busy > 0
 	})
@@ -179,7 +181,7 @@ func TestOneObjectOutlivesNodes(t *testing.T) {
 		t.Fatalf("the job is %q before the owner is killed", d.State)
 	}
 	owner.proc.Kill()
-	b.finishBig(t, leader, 3*time.Minute)
+	b.finishBig(t, leader)
 	t.Logf("%d parts were sent %d times", b.parts, b.proxy.Count(s3op.UploadPart))
 	if n := b.proxy.Count(s3op.UploadPart); n >= 2*b.parts {
 		t.Errorf("%d parts were sent %d times", b.parts, n)
@@ -191,5 +193,5 @@ func TestOneObjectOutlivesNodes(t *testing.T) {
 
 func (b *bigObject) waitParts(t *testing.T, n int) {
 	t.Helper()
-	eventually(t, startLimit, fmt.Sprintf("%d parts are asked for", n), func() bool { return b.proxy.Count(s3op.UploadPart) >= n })
+	eventually(t, fmt.Sprintf("%d parts are asked for", n), func() bool { return b.proxy.Count(s3op.UploadPart) >= n })
 }

@@ -30,7 +30,7 @@ func TestNoCoreFile(t *testing.T) {
 		c.waitWhole(t)
 		j.slow(300 * time.Millisecond)
 		j.add(t, n, 10)
-		j.waitWrites(t, 10, startLimit)
+		j.waitWrites(t, 10)
 		n.signal(t, syscall.SIGABRT)
 		n.waitEnd(t)
 		checkNoCore(t, dir, ofCluster(t, c, j))
@@ -48,13 +48,13 @@ func TestNoCoreFile(t *testing.T) {
 		}
 		ended := make(chan error, 1)
 		go func() { ended <- cmd.Wait() }()
-		j.waitWrites(t, 10, startLimit)
+		j.waitWrites(t, 10)
 		if err := cmd.Process.Signal(syscall.SIGABRT); err != nil {
 			t.Error(err)
 		}
 		select {
 		case <-ended:
-		case <-time.After(stopLimit):
+		case <-time.After(timeout):
 			t.Errorf("the import does not end: %v", cmd.Process.Kill())
 			<-ended
 		}

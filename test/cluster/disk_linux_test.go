@@ -31,7 +31,7 @@ func TestLeaderDiskFillsUpMidJob(t *testing.T) {
 	c.waitWhole(t)
 	j.slow(300 * time.Millisecond)
 	j.add(t, c.nodes[0], 4)
-	j.waitWrites(t, 30, startLimit)
+	j.waitWrites(t, 30)
 	full, others := c.leader(t)
 	witness, id := others[0], full.id(t)
 	filler := filepath.Join(full.data, "filler")
@@ -39,26 +39,26 @@ func TestLeaderDiskFillsUpMidJob(t *testing.T) {
 		t.Fatal(err)
 	}
 	begin := time.Now()
-	eventually(t, startLimit, "another node leads, and the full one holds nothing and says why", func() bool {
+	eventually(t, "another node leads, and the full one holds nothing and says why", func() bool {
 		m, ok := witness.machines(t)
 		return ok && !m.Stale && m.Leader != "" && m.Leader != id && m.Node(id).Busy == 0 && diskState(m, id) == "low"
 	})
 	t.Logf("another node led, and the full one held nothing, after %v", time.Since(begin))
 	full.waitSaid(t, "nearly full", "is releasing its tasks")
 	done := j.tasksDone(t, witness)
-	eventually(t, startLimit, "the others work on", func() bool { return j.tasksDone(t, witness) > done+5 })
+	eventually(t, "the others work on", func() bool { return j.tasksDone(t, witness) > done+5 })
 	if m, ok := witness.machines(t); !ok || m.Node(id).Busy != 0 || m.Node(id).State != "alive" {
 		t.Errorf("the full node has work again: %v", m)
 	}
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, startLimit, "the node with room again works", func() bool {
+	eventually(t, "the node with room again works", func() bool {
 		m, ok := witness.machines(t)
 		return ok && diskState(m, id) == "" && m.Node(id).Busy > 0
 	})
 	j.proxy.Clear()
-	d := j.finish(t, witness, time.Minute)
+	d := j.finish(t, witness)
 	if d.Tasks["failed"] != 0 {
 		t.Errorf("%d tasks were given up", d.Tasks["failed"])
 	}

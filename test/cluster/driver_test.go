@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/driver"
 )
 
@@ -19,12 +19,13 @@ type cluster struct {
 	keyFile string
 	expect  int
 	nodes   []*node
+	env     []string // the environment of new nodes
 }
 
 // newCluster describes a cluster of n nodes, which are not started.
 func newCluster(t *testing.T, n int) *cluster {
 	t.Helper()
-	c := &cluster{dir: t.TempDir(), expect: n}
+	c := &cluster{dir: t.TempDir(), expect: n, env: []string{binary.ShortLeases}}
 	c.keyFile = c.newKey(t, "cluster.key")
 	for range n {
 		c.addNode(t)
@@ -32,15 +33,29 @@ func newCluster(t *testing.T, n int) *cluster {
 	return c
 }
 
+// useRealTime gives all nodes the lease and election times of a release. None may have started.
+func (c *cluster) useRealTime() {
+	c.env = nil
+	for _, n := range c.nodes {
+		n.env = nil
+	}
+}
+
 // startCluster runs a cluster of n nodes and waits for its leader.
 func startCluster(t *testing.T, n int) *cluster {
 	t.Helper()
 	c := newCluster(t, n)
+	c.start(t)
+	return c
+}
+
+// start runs all nodes and waits for their leader.
+func (c *cluster) start(t *testing.T) {
+	t.Helper()
 	for _, n := range c.nodes {
 		n.start(t)
 	}
 	c.waitWhole(t)
-	return c
 }
 
 // newKey makes a cluster key.
@@ -59,7 +74,7 @@ func (c *cluster) addNode(t *testing.T) *node {
 	name := fmt.Sprintf("n%d", len(c.nodes)+1)
 	n := &node{
 		name: name, data: filepath.Join(c.dir, name), log: filepath.Join(c.dir, name+".log"),
-		ports: driver.Ports{HTTP: freePort(t), Peer: freePort(t), Gossip: freePort(t)},
+		ports: driver.Ports{HTTP: freePort(t), Peer: freePort(t), Gossip: freePort(t)}, env: c.env,
 	}
 	c.nodes = append(c.nodes, n)
 	for _, n := range c.nodes[:min(len(c.nodes), c.expect)] {
@@ -103,9 +118,6 @@ func (n *node) machines(t *testing.T) (m driver.Machines, ok bool) {
 	return m, true
 }
 
-// startLimit bounds the start of a cluster; generous, since test machines are often overloaded.
-const startLimit = 30 * time.Second
-
 // waitWhole waits until every running node sees a leader and all of them alive.
 func (c *cluster) waitWhole(t *testing.T) {
 	t.Helper()
@@ -115,7 +127,7 @@ func (c *cluster) waitWhole(t *testing.T) {
 			running = append(running, n)
 		}
 	}
-	eventually(t, startLimit, "every node sees a leader and all others", func() bool {
+	eventually(t, "every node sees a leader and all others", func() bool {
 		for _, n := range running {
 			m, ok := n.machines(t)
 			if !ok || m.Leader == "" || m.Stale {
@@ -135,7 +147,7 @@ func (c *cluster) waitWhole(t *testing.T) {
 func (c *cluster) leader(t *testing.T) (leader *node, others []*node) {
 	t.Helper()
 	var id string
-	eventually(t, startLimit, "there is a leader", func() bool {
+	eventually(t, "there is a leader", func() bool {
 		for _, n := range c.nodes {
 			if !n.proc.Running() {
 				continue

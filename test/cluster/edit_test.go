@@ -63,8 +63,8 @@ func TestNewCredentialsMidJob(t *testing.T) {
 	j.slow(latency)
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.UploadPart}, Fault: faults.Fault{Bandwidth: 4 << 20}})
 	j.as(t, first, c.nodes[0], 10)
-	j.waitWrites(t, 60, startLimit)
-	eventually(t, startLimit, "parts are sent", func() bool { return j.proxy.Count(s3op.UploadPart) > 0 })
+	j.waitWrites(t, 60)
+	eventually(t, "parts are sent", func() bool { return j.proxy.Count(s3op.UploadPart) > 0 })
 
 	if out := j.renew(t, "destination", second, others[0]); !strings.Contains(out, "updated: destination.access_key, destination.secret_key") {
 		t.Fatalf("edit says %s", out)
@@ -73,14 +73,14 @@ func TestNewCredentialsMidJob(t *testing.T) {
 		n.waitSaid(t, "the change applies to new requests", "job="+j.id)
 	}
 	// What was signed with the old keys ends as it began: the server has it when as many writes as can be in flight came after.
-	j.waitWrites(t, 3*8+1, startLimit)
+	j.waitWrites(t, 3*8+1)
 	j.waitSettledParts(t)
 	j.gateway.RemoveUser(t, first)
 	if d, ok := j.status(t, others[0]); !ok || d.State != "running" || d.Objects["found"] >= int64(len(j.want)) {
 		t.Fatalf("the job is %q when the old keys end: it was too short", d.State)
 	}
 	j.proxy.Clear()
-	j.finish(t, others[0], time.Minute)
+	j.finish(t, others[0])
 	for _, n := range c.nodes {
 		for _, secret := range []string{first.SecretKey, second.SecretKey, first.AccessKey, second.AccessKey} {
 			if strings.Contains(n.said(t), secret) {
@@ -94,7 +94,7 @@ func TestNewCredentialsMidJob(t *testing.T) {
 func (j *job) waitSettledParts(t *testing.T) {
 	t.Helper()
 	under := j.proxy.Count(s3op.UploadPart)
-	eventually(t, time.Minute, "the parts under way arrive", func() bool {
+	eventually(t, "the parts under way arrive", func() bool {
 		out, err := j.client.ListMultipartUploads(t.Context(), &s3.ListMultipartUploadsInput{Bucket: &j.bucket})
 		if err != nil {
 			t.Fatal(err)
@@ -121,10 +121,10 @@ func TestCredentialsEndMidJob(t *testing.T) {
 	c := startCluster(t, 3)
 	j.slow(400 * time.Millisecond)
 	j.as(t, first, c.nodes[0], 10)
-	j.waitWrites(t, 60, startLimit)
+	j.waitWrites(t, 60)
 
 	j.outlive(t, c, "destination", first, second)
-	j.finish(t, c.nodes[0], time.Minute)
+	j.finish(t, c.nodes[0])
 }
 
 // outlive has the server refuse the keys of a side, waits until the job pauses for that, brings new ones and lets it go on. It
@@ -146,14 +146,14 @@ func (j *job) outlive(t *testing.T, c *cluster, side string, first, second serve
 			t.Logf("the job is %s: %s: %v", d.State, d.Reason, d.Objects)
 		}
 	})
-	eventually(t, startLimit, "the job is paused", state("paused"))
+	eventually(t, "the job is paused", state("paused"))
 	if !strings.Contains(d.Reason, side+":") || !strings.Contains(d.Reason, "InvalidAccessKeyId") {
 		t.Errorf("the job is paused for %q", d.Reason)
 	}
 	j.proxy.Clear()
 	j.renew(t, side, second, others[1])
 	others[0].must(t, "ctl", "continue", j.id)
-	eventually(t, time.Minute, "the pass ends", state("succeeded", "failed"))
+	eventually(t, "the pass ends", state("succeeded", "failed"))
 	t.Logf("%d objects were refused before the job paused", d.Objects["failed"])
 	if d.State == "succeeded" {
 		return
@@ -162,7 +162,7 @@ func (j *job) outlive(t *testing.T, c *cluster, side string, first, second serve
 		t.Errorf("%d objects failed for keys that were replaced, and no retry is planned: %s", d.Objects["failed"], d.Reason)
 	}
 	others[0].must(t, "ctl", "retry", j.id) // now, instead of then
-	eventually(t, time.Minute, "the retry ends", state("succeeded", "failed"))
+	eventually(t, "the retry ends", state("succeeded", "failed"))
 }
 
 // TestSourceCredentialsEndMidJob is the same for the keys that objects are read with.
@@ -183,7 +183,7 @@ func TestSourceCredentialsEndMidJob(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.nodes[0].must(t, "ctl", "add", path)
-	eventually(t, startLimit, "objects are read", func() bool { return j.proxy.Count(s3op.GetObject) > 60 })
+	eventually(t, "objects are read", func() bool { return j.proxy.Count(s3op.GetObject) > 60 })
 
 	j.outlive(t, c, "source", first, second)
 	d, ok := j.status(t, others[0])
@@ -236,7 +236,7 @@ func TestEditFromAnyNode(t *testing.T) {
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Key: "d005/f00599", Fault: faults.Fault{Until: edited.Done()}})
 	j.slow(500 * time.Millisecond)
 	j.add(t, others[0], 10)
-	j.waitWrites(t, 10, startLimit)
+	j.waitWrites(t, 10)
 	for i, n := range c.nodes {
 		limit := []string{"50M", "60M", "70M"}[i]
 		n.must(t, "ctl", "edit", j.id, "--set", "limits.bandwidth="+limit)
@@ -253,7 +253,7 @@ func TestEditFromAnyNode(t *testing.T) {
 			}
 		}
 	}
-	eventually(t, startLimit, "the limit is shared out", func() bool {
+	eventually(t, "the limit is shared out", func() bool {
 		d, ok := j.status(t, others[0])
 		return ok && d.Limits.Bandwidth == 70<<20
 	})
@@ -263,5 +263,5 @@ func TestEditFromAnyNode(t *testing.T) {
 	}
 	release()
 	j.proxy.Clear()
-	j.finish(t, others[0], time.Minute)
+	j.finish(t, others[0])
 }

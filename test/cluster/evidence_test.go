@@ -3,7 +3,6 @@ package cluster_test
 import (
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/internal/job/report"
 )
@@ -14,16 +13,16 @@ func TestEvidenceSurvivesTheLeader(t *testing.T) {
 	j.files(t, newRandom(t), 40)
 	c := startCluster(t, 3)
 	j.add(t, c.nodes[0], 5)
-	j.succeed(t, c.nodes[0], time.Minute)
+	j.succeed(t, c.nodes[0])
 	runPass := func(at *node, pass int) {
-		eventually(t, time.Minute, "the pass is requested", func() bool {
+		eventually(t, "the pass is requested", func() bool {
 			if d, ok := j.status(t, at); ok && d.Pass >= pass {
 				return true
 			}
 			_, err := at.brigade("ctl", "run", j.id)
 			return err == nil
 		})
-		eventually(t, time.Minute, "the pass has succeeded", func() bool {
+		eventually(t, "the pass has succeeded", func() bool {
 			d, ok := j.status(t, at)
 			return ok && d.Pass >= pass && d.State == "succeeded"
 		})

@@ -24,7 +24,7 @@ func TestStatusShowsDeniedWrites(t *testing.T) {
 	var d client.Job
 	wait := func(what string, holds func() bool) {
 		t.Helper()
-		eventually(t, startLimit, what, func() bool {
+		eventually(t, what, func() bool {
 			d = client.Job{}
 			return json.Unmarshal(at.must(t, "ctl", "status", j.id, "--json"), &d) == nil && holds()
 		})

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/sink"
 )
 
@@ -138,12 +138,15 @@ func TestTwoJobsShareTheBytes(t *testing.T) {
 			c := startCluster(t, test.nodes)
 			test.first.add(t, c.nodes[0], from.URL, to)
 			buckets := []string{test.first.bucket(), test.second.bucket()}
-			eventually(t, startLimit, "the first job fills the pipe", func() bool { return p.counts(buckets...)[0] > 32<<20 })
+			eventually(t, "the first job fills the pipe", func() bool { return p.counts(buckets...)[0] > 32<<20 })
 			test.second.add(t, c.nodes[0], from.URL, to)
 			begin := time.Now()
-			eventually(t, startLimit, "the second job works", func() bool { return p.counts(buckets...)[1] > 1<<20 })
+			eventually(t, "the second job works", func() bool { return p.counts(buckets...)[1] > 1<<20 })
 			t.Logf("the second job moved bytes %v after it was submitted", time.Since(begin))
-			<-time.NewTimer(min(busy.Patience(settleTime), time.Minute)).C
+			if !figure.Enforced() {
+				return // Package scheduler checks the shares in simulated time.
+			}
+			time.Sleep(settleTime)
 			var shares []float64
 			for range windows {
 				before := p.counts(buckets...)

@@ -93,7 +93,7 @@ limits: {bandwidth: 256KiB}
 	leader.must(t, "ctl", "add", file)
 
 	var victim *node
-	eventually(t, startLimit, "files arrive, and a node holds a task", func() bool {
+	eventually(t, "files arrive, and a node holds a task", func() bool {
 		copies, _ := filepath.Glob(filepath.Join(dst, "*", "d*", "f*")) // the pattern is valid
 		m, ok := leader.machines(t)
 		for _, n := range c.nodes {
@@ -105,12 +105,12 @@ limits: {bandwidth: 256KiB}
 	})
 	victim.signal(t, syscall.SIGKILL)
 	witness := c.otherThan(victim)
-	eventually(t, startLimit, "the limit is lifted", func() bool {
+	eventually(t, "the limit is lifted", func() bool {
 		_, err := witness.brigade("ctl", "edit", "nas", "--set", "limits.bandwidth=off")
 		return err == nil
 	})
 	var d driver.Job
-	eventually(t, 2*startLimit, "the job ends", func() (ok bool) {
+	eventually(t, "the job ends", func() (ok bool) {
 		d, ok = j.status(t, witness)
 		return ok && !d.Stale && d.State != "running"
 	})

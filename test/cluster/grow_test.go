@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 )
 
 const (
@@ -13,6 +13,7 @@ const (
 )
 
 func TestNodesJoinAndLeaveMidJob(t *testing.T) {
+	parallel(t)
 	rounds, files := 1, 2500
 	if shared.long {
 		rounds, files = 5, 10000
@@ -22,7 +23,7 @@ func TestNodesJoinAndLeaveMidJob(t *testing.T) {
 	c := startCluster(t, 3)
 	j.slow(300 * time.Millisecond)
 	j.add(t, c.nodes[0], 10)
-	j.waitWrites(t, 30, startLimit)
+	j.waitWrites(t, 30)
 	for range rounds {
 		_, others := c.leader(t)
 		j.join(t, c, others[0])
@@ -34,7 +35,7 @@ func TestNodesJoinAndLeaveMidJob(t *testing.T) {
 	}
 	j.proxy.Clear()
 	leader, _ := c.leader(t)
-	j.finish(t, leader, time.Minute)
+	j.finish(t, leader)
 }
 
 // join adds a node and waits until it works.
@@ -43,7 +44,7 @@ func (j *job) join(t *testing.T, c *cluster, witness *node) {
 	n := c.addNode(t)
 	begin := time.Now()
 	n.start(t)
-	eventually(t, startLimit, "the new node holds tasks", func() bool {
+	eventually(t, "the new node holds tasks", func() bool {
 		m, ok := n.machines(t)
 		if !ok {
 			return false
@@ -51,11 +52,7 @@ func (j *job) join(t *testing.T, c *cluster, witness *node) {
 		seen, ok := witness.machines(t)
 		return ok && m.Node(n.id(t)).Busy > 0 && seen.Node(n.id(t)).Busy > 0
 	})
-	took := time.Since(begin)
-	t.Logf("%s held tasks %v after its start", n.name, took)
-	if limit := busy.Patience(joinLimit); took > limit {
-		t.Errorf("%s held tasks %v after its start, want at most %v", n.name, took, limit)
-	}
+	figure.AtMost(t, "getting tasks after a start", time.Since(begin), joinLimit)
 }
 
 // leave takes a node out that works and does not lead.
@@ -64,23 +61,19 @@ func (j *job) leave(t *testing.T, c *cluster) {
 	leader, others := c.leader(t)
 	gone := others[0]
 	id := gone.id(t)
-	eventually(t, startLimit, "the node that is to leave works", func() bool {
+	eventually(t, "the node that is to leave works", func() bool {
 		m, ok := leader.machines(t)
 		return ok && m.Node(id).Busy > 0
 	})
 	begin := time.Now()
 	gone.must(t, "node", "leave")
-	eventually(t, startLimit, "the node that left holds nothing", func() bool {
+	eventually(t, "the node that left holds nothing", func() bool {
 		m, ok := leader.machines(t)
 		return ok && !m.Stale && m.Node(id).Busy == 0
 	})
-	took := time.Since(begin)
+	figure.AtMost(t, "releasing the tasks of a leaving node", time.Since(begin), leaveLimit)
 	gone.waitExit(t, 0)
-	t.Logf("%s held nothing %v after it was told to leave, and ended after %v", gone.name, took, time.Since(begin))
-	if limit := busy.Patience(leaveLimit); took > limit {
-		t.Errorf("%s held nothing only %v after it was told to leave, want %v", gone.name, took, limit)
-	}
-	eventually(t, startLimit, "the others know that it left", func() bool {
+	eventually(t, "the others know that it left", func() bool {
 		m, ok := leader.machines(t)
 		return ok && (m.Node(id).State == "left" || m.Node(id).State == "")
 	})

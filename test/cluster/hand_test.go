@@ -15,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/driver"
 )
 
@@ -48,12 +47,10 @@ type answer struct {
 	problem struct{ Type, Title, Detail string }
 }
 
-const handPatience = 15 * time.Second
-
 // run runs a program to its end, with a text on stdin.
 func (h *hand) run(t *testing.T, stdin string, env []string, line ...string) (exit int, out []byte, said string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), busy.Patience(handPatience))
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	cmd := driver.Program{Path: line[0], Env: env, Wrap: h.machine}.Command(ctx, line[1:]...)
 	cmd.Stdin = strings.NewReader(stdin)
@@ -122,7 +119,7 @@ func (h *hand) config(t *testing.T, q request) string {
 	if q.endless {
 		lines = append(lines, "no-buffer")
 	} else {
-		lines = append(lines, "dump-header = -", fmt.Sprintf("max-time = %d", handPatience/time.Second))
+		lines = append(lines, "dump-header = -", fmt.Sprintf("max-time = %d", timeout/time.Second))
 	}
 	if h.token != "" {
 		lines = append(lines, fmt.Sprintf("header = %q", "Authorization: Bearer "+tokenIn(t, h.token)))

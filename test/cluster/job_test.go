@@ -3,6 +3,7 @@ package cluster_test
 import (
 	"context"
 	"crypto/md5"
+	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
@@ -19,10 +20,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/s3op"
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -61,10 +62,7 @@ func newJob(t *testing.T) *job {
 func newRandom(t *testing.T) *rand.ChaCha8 {
 	t.Helper()
 	var seed [32]byte
-	for i := range seed {
-		seed[i] = byte(rand.Uint32())
-	}
-	t.Logf("seed %x", seed)
+	binary.LittleEndian.PutUint64(seed[:], seeds.For(t))
 	return rand.NewChaCha8(seed)
 }
 
@@ -147,10 +145,9 @@ func (j *job) status(t *testing.T, at *node) (d driver.Job, ok bool) {
 }
 
 // waitWrites waits until n more writes than now were asked for.
-func (j *job) waitWrites(t *testing.T, n int, within time.Duration) {
+func (j *job) waitWrites(t *testing.T, n int) {
 	t.Helper()
-	within = busy.Patience(within)
-	ctx, cancel := context.WithTimeoutCause(t.Context(), within, fmt.Errorf("no %d writes within %v", n, within))
+	ctx, cancel := context.WithTimeoutCause(t.Context(), timeout, fmt.Errorf("no %d writes within %v", n, timeout))
 	defer cancel()
 	if err := j.proxy.Wait(ctx, s3op.PutObject, j.proxy.Count(s3op.PutObject)+n); err != nil {
 		t.Fatal(err)
@@ -159,15 +156,15 @@ func (j *job) waitWrites(t *testing.T, n int, within time.Duration) {
 
 // finish waits for the end of the job and checks everything: its state, its sums, and the destination by an independent
 // reader.
-func (j *job) finish(t *testing.T, at *node, within time.Duration) driver.Job {
+func (j *job) finish(t *testing.T, at *node) driver.Job {
 	t.Helper()
-	d := j.succeed(t, at, within)
+	d := j.succeed(t, at)
 	j.checkContent(t)
 	return d
 }
 
 // succeed waits for the end of the job and checks its state and its sums.
-func (j *job) succeed(t *testing.T, at *node, within time.Duration) driver.Job {
+func (j *job) succeed(t *testing.T, at *node) driver.Job {
 	t.Helper()
 	var d driver.Job
 	defer func() {
@@ -176,7 +173,7 @@ func (j *job) succeed(t *testing.T, at *node, within time.Duration) driver.Job {
 			t.Logf("the job: %+v\nthe machines: %+v", d, m)
 		}
 	}()
-	eventually(t, within, "the job ends", func() bool {
+	eventually(t, "the job ends", func() bool {
 		got, ok := j.status(t, at)
 		if ok {
 			d = got
@@ -235,17 +232,18 @@ func (j *job) checkContent(t *testing.T) {
 	}
 }
 
+// read hashes an object in the server's own directory, which costs far less than a request.
 func (j *job) read(t *testing.T, key string) object {
 	t.Helper()
-	out, err := j.client.GetObject(t.Context(), &s3.GetObjectInput{Bucket: &j.bucket, Key: &key})
+	content, err := os.Open(filepath.Join(j.gateway.Dir, j.bucket, filepath.FromSlash(key)))
 	if err != nil {
-		t.Fatalf("get %q: %v", key, err)
+		t.Fatalf("read %q: %v", key, err)
 	}
-	defer out.Body.Close()
+	defer content.Close()
 	h := md5.New()
-	n, err := io.Copy(h, out.Body)
+	n, err := io.Copy(h, content)
 	if err != nil {
-		t.Fatalf("get %q: %v", key, err)
+		t.Fatalf("read %q: %v", key, err)
 	}
 	return object{n, hex.EncodeToString(h.Sum(nil))}
 }

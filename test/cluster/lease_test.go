@@ -16,9 +16,6 @@ import (
 const (
 	wholeSize = 48 << 20 // goes in one request
 	partsSize = 80 << 20 // goes in parts
-
-	// heldLimit is how soon the work of a silent node must be done elsewhere, once its lease began to run out.
-	heldLimit = 30 * time.Second
 )
 
 func TestWorkerSuspendedLongerThanItsLease(t *testing.T) {
@@ -42,7 +39,7 @@ func suspendHolder(t *testing.T, leads bool) {
 		Fault: faults.Fault{Bandwidth: 1 << 20},
 	})
 	j.add(t, c.nodes[0], 1000)
-	ctx, cancel := context.WithTimeout(t.Context(), startLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	if err := j.proxy.WaitBody(ctx, 4<<20); err != nil {
 		t.Fatal(err)
@@ -54,10 +51,10 @@ func suspendHolder(t *testing.T, leads bool) {
 	witness := c.otherThan(holder)
 	for _, n := range c.nodes {
 		if n != holder {
-			eventually(t, startLimit, "a drained node gets work again", func() bool { _, err := n.brigade("node", "undrain"); return err == nil })
+			eventually(t, "a drained node gets work again", func() bool { _, err := n.brigade("node", "undrain"); return err == nil })
 		}
 	}
-	eventually(t, heldLimit, "others finish the job", func() bool {
+	eventually(t, "others finish the job", func() bool {
 		d, ok := j.status(t, witness)
 		return ok && d.State == "succeeded"
 	})
@@ -66,11 +63,11 @@ func suspendHolder(t *testing.T, leads bool) {
 
 	holder.signal(t, syscall.SIGCONT)
 	c.waitWhole(t)
-	eventually(t, startLimit, "the node that woke holds nothing", func() bool {
+	eventually(t, "the node that woke holds nothing", func() bool {
 		m, ok := holder.machines(t)
 		return ok && !m.Stale && m.Node(holder.id(t)).Busy == 0
 	})
-	j.finish(t, holder, startLimit)
+	j.finish(t, holder)
 	for key, was := range before {
 		if now := j.heads(t)[key]; now != was {
 			t.Errorf("%s was %v and is %v: a late request changed it", key, was, now)

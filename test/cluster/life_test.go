@@ -18,8 +18,8 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"github.com/bucketbrigade/brigade/test/binary"
-	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/driver"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
@@ -166,9 +166,9 @@ func (l *life) status(t *testing.T) (d driver.Job) {
 }
 
 // becomes waits until the job is in a state, and fails where it comes to an end that is not that.
-func (l *life) becomes(t *testing.T, state string, within time.Duration) (d driver.Job) {
+func (l *life) becomes(t *testing.T, state string) (d driver.Job) {
 	t.Helper()
-	eventually(t, within, "the job is "+state, func() bool {
+	eventually(t, "the job is "+state, func() bool {
 		d = l.status(t)
 		if d.State != state && d.State != "running" && d.State != "pending" {
 			t.Fatalf("the job is %s: %s, not %s", d.State, d.Reason, state)
@@ -181,7 +181,7 @@ func (l *life) becomes(t *testing.T, state string, within time.Duration) (d driv
 // watch looks on until the job runs and has something to show.
 func (l *life) watch(t *testing.T) {
 	if l.operator.curl {
-		eventually(t, startLimit, "the job runs", func() bool {
+		eventually(t, "the job runs", func() bool {
 			d := l.status(t)
 			return d.State == "running" && d.Objects["copied"] > 0
 		})
@@ -197,7 +197,7 @@ func (l *life) watch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	late := time.AfterFunc(startLimit, func() { _ = cmd.Process.Kill() })
+	late := time.AfterFunc(timeout, func() { _ = cmd.Process.Kill() })
 	defer late.Stop()
 	var d driver.Job
 	shown := 0
@@ -216,7 +216,7 @@ func (l *life) watch(t *testing.T) {
 	if _ = cmd.Wait(); cmd.ProcessState.ExitCode() != interrupted || d.State != "running" {
 		t.Errorf("watch ends with %v, after %d looks; the job was %s", cmd.ProcessState, shown, d.State)
 	}
-	eventually(t, startLimit, "the job copies", func() bool { return l.status(t).Objects["copied"] > 0 })
+	eventually(t, "the job copies", func() bool { return l.status(t).Objects["copied"] > 0 })
 }
 
 // limit sets a limit of the cluster while it works, and takes it back.
@@ -239,7 +239,7 @@ func (l *life) limit(t *testing.T) {
 		if value == "" {
 			break
 		}
-		eventually(t, startLimit, "no node holds more than one task", func() bool {
+		eventually(t, "no node holds more than one task", func() bool {
 			for _, n := range l.nodesNow(t).Nodes {
 				if n.Busy > 1 {
 					return false
@@ -250,13 +250,10 @@ func (l *life) limit(t *testing.T) {
 	}
 }
 
-// pauseWithin is how soon a paused job writes nothing more.
-const pauseWithin = 2 * time.Second
-
 // pause stops the job, sees that nothing is written then, and lets it go on.
 func (l *life) pause(t *testing.T) {
 	var d driver.Job
-	begin, within := time.Now(), busy.Patience(pauseWithin)
+	begin := time.Now()
 	l.operator.must(t, request{
 		ctl:    []string{"ctl", "pause", "move", "--reason", "lunch"},
 		method: "POST", path: "/v1/jobs/move/pause", body: `{"reason": "lunch"}`,
@@ -265,22 +262,20 @@ func (l *life) pause(t *testing.T) {
 	if d.State != "paused" || d.Reason != "lunch" {
 		t.Errorf("the job is %s: %s", d.State, d.Reason)
 	}
-	if left := within - time.Since(begin); left > 0 {
-		<-time.After(left) // what is promised is a time
-	}
+	l.job.waitStill(t, l.at)
+	figure.AtMost(t, "ending all writes", time.Since(begin), pauseLimit)
 	before := l.job.proxy.Count(s3op.PutObject)
 	l.operator.mayNot(t, request{ctl: []string{"ctl", "retry", "move"}, method: "POST", path: "/v1/jobs/move/retry"},
 		refusal{1, 409, "job-state", []string{"cannot retry job", "which is paused", "the job's state must be failed"}})
-	eventually(t, startLimit, "no task is held", func() bool { return l.status(t).Tasks["running"] == 0 })
 	if n := l.job.proxy.Count(s3op.PutObject) - before; n > 0 || before == 0 {
-		t.Errorf("%d writes began more than %v after the pause, %d before", n, within, before)
+		t.Errorf("%d writes began after the paused job had stopped, and %d before", n, before)
 	}
 	l.operator.must(t, request{ctl: []string{"ctl", "continue", "move"}, method: "POST", path: "/v1/jobs/move/continue"}, 200, &d)
 	l.done("continue", "move")
 	if d.State != "running" && d.State != "pending" {
 		t.Errorf("the job is %s after it was continued", d.State)
 	}
-	l.job.waitWrites(t, 1, startLimit)
+	l.job.waitWrites(t, 1)
 }
 
 // nodesNow asks for the nodes.
@@ -293,10 +288,10 @@ func (l *life) nodesNow(t *testing.T) (m driver.Machines) {
 // drain takes the work from the node that is asked, and gives it work again.
 func (l *life) drain(t *testing.T) {
 	id := l.at.id(t)
-	eventually(t, startLimit, "the node has work", func() bool { return l.nodesNow(t).Node(id).Busy > 0 })
+	eventually(t, "the node has work", func() bool { return l.nodesNow(t).Node(id).Busy > 0 })
 	l.operator.must(t, request{ctl: []string{"node", "drain"}, method: "POST", path: "/v1/machines/" + id + "/drain"}, 200, nil)
 	l.done("drain", id)
-	eventually(t, startLimit, "the node has no work", func() bool {
+	eventually(t, "the node has no work", func() bool {
 		m := l.nodesNow(t)
 		return m.Node(id).State == "draining" && m.Node(id).Busy == 0
 	})
@@ -313,7 +308,7 @@ func (l *life) drain(t *testing.T) {
 // errors waits for the end of the pass, and asks what failed.
 func (l *life) errors(t *testing.T) {
 	l.job.proxy.Replace(refusing(l.isBad))
-	d := l.becomes(t, "failed", time.Minute)
+	d := l.becomes(t, "failed")
 	if n := len(l.bad); d.Objects["failed"] != int64(n) || d.Objects["copied"] != int64(len(l.job.want)-n) || len(d.Errors) != n {
 		t.Errorf("%d objects are refused: %v, %d errors", n, d.Objects, len(d.Errors))
 	}
@@ -332,13 +327,13 @@ func (l *life) errors(t *testing.T) {
 // retry runs what failed again, now that it can be written.
 func (l *life) retry(t *testing.T) {
 	if l.told != nil { // changes within a tenth of a second are told as one
-		eventually(t, startLimit, "the events tell that the job failed", func() bool { return l.told("failed") })
+		eventually(t, "the events tell that the job failed", func() bool { return l.told("failed") })
 	}
 	l.job.proxy.Clear()
 	writes := l.job.proxy.Count(s3op.PutObject)
 	l.operator.must(t, request{ctl: []string{"ctl", "retry", "move"}, method: "POST", path: "/v1/jobs/move/retry"}, 200, nil)
 	l.done("retry", "move")
-	l.job.checkSums(t, l.becomes(t, "succeeded", time.Minute))
+	l.job.checkSums(t, l.becomes(t, "succeeded"))
 	l.job.checkContent(t)
 	if n := l.job.proxy.Count(s3op.PutObject) - writes; n != len(l.bad) {
 		t.Errorf("%d objects failed, and %d were written again", len(l.bad), n)
@@ -350,7 +345,7 @@ func (l *life) redo(t *testing.T) {
 	writes := l.job.proxy.Count(s3op.PutObject)
 	l.operator.must(t, request{ctl: []string{"ctl", "redo", "move"}, method: "POST", path: "/v1/jobs/move/redo"}, 200, nil)
 	l.done("redo", "move")
-	d := l.becomes(t, "succeeded", time.Minute)
+	d := l.becomes(t, "succeeded")
 	if n := int64(len(l.job.want)); d.Pass != 1 || d.Objects["skipped"] != n || d.Objects["found"] != n || d.Objects["failed"] != 0 {
 		t.Errorf("done afresh, it is pass %d: %v", d.Pass, d.Objects)
 	}

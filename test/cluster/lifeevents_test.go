@@ -70,7 +70,7 @@ func (l *life) follow(t *testing.T) (end func()) {
 		_ = cmd.Wait() // the kill is how it ended
 	})
 	t.Cleanup(stop)
-	eventually(t, startLimit, "the stream of events begins", func() bool {
+	eventually(t, "the stream of events begins", func() bool {
 		select {
 		case <-began:
 			return true
@@ -80,7 +80,7 @@ func (l *life) follow(t *testing.T) (end func()) {
 	})
 	return func() {
 		t.Helper()
-		eventually(t, startLimit, "it is told that the job was removed", func() bool { return slices.Contains(told(), "removed") })
+		eventually(t, "it is told that the job was removed", func() bool { return slices.Contains(told(), "removed") })
 		stop()
 		left := told()
 		for _, want := range []string{"running", "paused", "running", "failed", "succeeded", "removed"} {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/test/sink"
 )
@@ -22,7 +22,8 @@ const (
 // limited is a job with a limit between two servers that count.
 type limited struct {
 	*job
-	to *servers.Counted
+	to        *servers.Counted
+	submitted time.Time
 }
 
 // addLimited submits the job at a node.
@@ -39,6 +40,7 @@ func addLimited(t *testing.T, at *node) *limited {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	l.submitted = time.Now()
 	at.must(t, "ctl", "add", path)
 	return l
 }
@@ -46,7 +48,7 @@ func addLimited(t *testing.T, at *node) *limited {
 // waitWork waits until all nodes hold tasks, and a moment more for their shares.
 func (l *limited) waitWork(t *testing.T, nodes ...*node) {
 	t.Helper()
-	eventually(t, startLimit, "all nodes hold tasks", func() bool {
+	eventually(t, "all nodes hold tasks", func() bool {
 		m, ok := nodes[0].machines(t)
 		for _, n := range nodes {
 			if _, up := n.machines(t); !up {
@@ -57,42 +59,31 @@ func (l *limited) waitWork(t *testing.T, nodes ...*node) {
 		return ok
 	})
 	before := l.to.Total()
-	eventually(t, startLimit, "bytes of two seconds went by", func() bool { return l.to.Total()-before > 2*sharedLimit })
+	eventually(t, "bytes of two seconds went by", func() bool { return l.to.Total()-before > 2*sharedLimit })
 }
 
-// measure checks what arrives within a window.
+// measure checks that the job has not exceeded its limit since it was submitted, which no load can
+// make it do. As a figure, it also checks the rate within a window.
 func (l *limited) measure(t *testing.T, when string) {
 	t.Helper()
-	busy.Measure(t, func() error {
-		before, begin := l.to.Total(), time.Now()
-		<-time.After(limitWindow)
-		part := float64(l.to.Total()-before) / time.Since(begin).Seconds() / sharedLimit
-		t.Logf("%s: %.3f of the limit", when, part)
-		if part < 0.85 || part > 1.02 {
-			return fmt.Errorf("%s: %.3f of the limit, want 0.85 to 1.02", when, part)
-		}
-		return nil
-	})
+	if total, most := l.to.Total(), 1.02*sharedLimit*time.Since(l.submitted).Seconds(); float64(total) > most {
+		t.Errorf("%s: %d bytes have arrived, want at most %.0f", when, total, most)
+	}
+	if !figure.Enforced() {
+		return
+	}
+	before, begin := l.to.Total(), time.Now()
+	time.Sleep(limitWindow)
+	part := float64(l.to.Total()-before) / time.Since(begin).Seconds() / sharedLimit
+	figure.Check(t, part >= 0.85 && part <= 1.02, "%s: %.3f of the limit, want 0.85 to 1.02", when, part)
+	peak := l.to.Busiest(5*time.Second) / sharedLimit
+	figure.Check(t, peak <= 1.05, "%s: the busiest 5 s had %.3f of the limit, want at most 1.05", when, peak)
 }
 
 // TestLimitIsSharedOverNodes: the nodes of a cluster together keep to a job's limit and make use of it, also when one of
-// them dies, one joins, and the leader is killed.
+// them dies and one joins.
 func TestLimitIsSharedOverNodes(t *testing.T) {
 	parallel(t)
-	// If the counting server stalls, bytes that were sent within the limit reach it in a burst.
-	busy.Measure(t, func() error {
-		var peak float64
-		t.Run("attempt", func(t *testing.T) { peak = runLimitedJob(t) })
-		if peak > 1.05 {
-			return fmt.Errorf("the busiest 5 s had %.3f of the limit, want at most 1.05", peak)
-		}
-		return nil
-	})
-}
-
-// runLimitedJob runs a job with a bandwidth limit while nodes leave and join. It returns the rate
-// of the busiest five seconds as a fraction of the limit.
-func runLimitedJob(t *testing.T) float64 {
 	c := startCluster(t, 3)
 	leader, others := c.leader(t)
 	l := addLimited(t, leader)
@@ -104,7 +95,7 @@ func runLimitedJob(t *testing.T) float64 {
 
 	gone := others[0].id(t)
 	others[0].proc.Kill()
-	eventually(t, startLimit, "the lease of the dead node ends", func() bool {
+	eventually(t, "the lease of the dead node ends", func() bool {
 		m, ok := leader.machines(t)
 		return ok && m.Node(gone).Busy == 0
 	})
@@ -116,20 +107,10 @@ func runLimitedJob(t *testing.T) float64 {
 	l.waitWork(t, leader, others[1], joined)
 	l.measure(t, "after a node joined")
 
-	d, ok := l.status(t, leader)
-	if ok && d.State != "running" {
-		t.Errorf("the job is %q before all was measured: it was too short", d.State)
+	leader.must(t, "ctl", "edit", l.id, "--set", "limits.bandwidth=off")
+	if d := l.ends(t, leader); d.State != "succeeded" || d.Bytes["copied"] != limitedNumber*limitedSize {
+		t.Errorf("the job is %s with %d bytes copied, want succeeded with %d", d.State, d.Bytes["copied"], limitedNumber*limitedSize)
 	}
-	eventually(t, 2*time.Minute, "the job ends", func() bool {
-		d, ok = l.status(t, leader)
-		return ok && d.State == "succeeded"
-	})
-	if d.Bytes["copied"] != limitedNumber*limitedSize {
-		t.Errorf("%d bytes copied, want %d", d.Bytes["copied"], limitedNumber*limitedSize)
-	}
-	peak := l.to.Busiest(5*time.Second) / sharedLimit
-	t.Logf("within any 5 s at most %.3f of the limit", peak)
-	return peak
 }
 
 // TestLimitOutlivesItsLeader: the next leader gives out nothing that may still be in use, and then all of it.
@@ -141,13 +122,10 @@ func TestLimitOutlivesItsLeader(t *testing.T) {
 	l.waitWork(t, c.nodes...)
 	gone := leader.id(t)
 	leader.proc.Kill()
-	eventually(t, startLimit, "the lease of the dead leader ends", func() bool {
+	eventually(t, "the lease of the dead leader ends", func() bool {
 		m, ok := others[0].machines(t)
 		return ok && m.Leader != gone && m.Leader != "" && !m.Stale && m.Node(gone).Busy == 0 && m.Node(others[0].id(t)).Busy > 0
 	})
 	l.waitWork(t, others...)
 	l.measure(t, "after the leader was killed")
-	if most := l.to.Busiest(5*time.Second) / sharedLimit; most > 1.05 {
-		t.Errorf("within 5 s %.3f of the limit", most)
-	}
 }

@@ -121,7 +121,7 @@ func uncapped(n *node) *node {
 func wantHeldBack(t *testing.T, at *node, by string) {
 	t.Helper()
 	for _, verb := range []string{"status", "report"} {
-		eventually(t, startLimit, verb+" names "+by, func() bool {
+		eventually(t, verb+" names "+by, func() bool {
 			out := string(at.must(t, "ctl", verb, "measured"))
 			return strings.Contains(out, "bottleneck "+by) || strings.Contains(out, "bottleneck: "+by)
 		})
@@ -188,7 +188,7 @@ func TestRefusalsMeasured(t *testing.T) {
 			leader, _ := c.leader(t)
 			to := &stingy{Handler: sink.New(sink.Options{}), most: 300}
 			copyTo(t, leader, servers.Count(t, to).URL, "syn90000-4096")
-			eventually(t, startLimit, "requests come", func() bool { return to.requests.total() > 100 })
+			eventually(t, "requests come", func() bool { return to.requests.total() > 100 })
 			const span = 40 * time.Second
 			asked, refused := to.requests.total(), to.refused.total()
 			<-time.After(span)

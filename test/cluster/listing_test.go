@@ -34,6 +34,7 @@ const listers = 4 // of each node
 // every key is counted once. The short form is too short, and the machines it runs on too busy, for a figure: the package
 // scheduler has it in simulated time. LISTING_KIND chooses one kind of names.
 func TestListingScales(t *testing.T) {
+	parallel(t)
 	l, ratio, most := listing{keys: 100_000, latency: 100 * time.Millisecond}, 0.0, 2.2
 	kinds := []string{"uuid"}
 	if shared.long {
@@ -119,7 +120,7 @@ func (l *listing) run(t *testing.T, nodes int) listed {
 	begin := time.Now()
 	stop := l.watch(t)
 	l.submit(t, c.nodes[0])
-	d := (&job{id: "list"}).ends(t, c.nodes[0], 10*time.Minute)
+	d := (&job{id: "list"}).ends(t, c.nodes[0])
 	r := listed{took: time.Since(begin), requests: l.requests() - before}
 	stop()
 	o := d.Objects

@@ -50,11 +50,11 @@ func TestListSurvivesKill(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			j.waitWrites(t, 60, startLimit)
+			j.waitWrites(t, 60)
 			c.nodes[0].proc.Kill()
-			j.waitWrites(t, 60, startLimit)
+			j.waitWrites(t, 60)
 			j.proxy.Clear()
-			j.finish(t, c.nodes[1], 2*time.Minute)
+			j.finish(t, c.nodes[1])
 		})
 	}
 }

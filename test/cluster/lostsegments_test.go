@@ -18,7 +18,7 @@ func TestJobFinishesAfterRecoverWithoutSegments(t *testing.T) {
 	j.slow(time.Second)
 	j.add(t, c.nodes[0], 4)
 	left := c.nodes[2]
-	eventually(t, startLimit, "the listing is done and some objects are counted", func() bool {
+	eventually(t, "the listing is done and some objects are counted", func() bool {
 		d, ok := j.status(t, left)
 		return ok && d.ListingDone && d.Tasks["done"] > 3
 	})
@@ -32,7 +32,7 @@ func TestJobFinishesAfterRecoverWithoutSegments(t *testing.T) {
 	c.nodes, c.expect = c.nodes[2:], 1
 	j.proxy.Clear()
 	left.start(t)
-	j.finish(t, left, time.Minute)
+	j.finish(t, left)
 
 	out, err := left.brigade("ctl", "report", j.id)
 	if err == nil || !strings.Contains(string(out)+err.Error(), "affecting keys") {

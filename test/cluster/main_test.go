@@ -7,9 +7,11 @@ import (
 	"runtime/debug"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -23,9 +25,12 @@ type suite struct {
 
 var shared suite
 
-// parallel lets a test run beside others. The long forms run alone.
+// timeout limits every wait. It only ends a test that hangs. TestMain raises it for the long forms.
+var timeout = 4 * time.Minute
+
+// parallel lets a test run beside others. The long forms run alone, and so do measurements.
 func parallel(t *testing.T) {
-	if !shared.long {
+	if !shared.long && !figure.Enforced() {
 		busy.Parallel(t)
 	}
 }
@@ -34,6 +39,9 @@ func TestMain(m *testing.M) {
 	busy.RaiseParallel()
 	binary.Main(func(path, _ string) (code int, err error) {
 		shared.binary, shared.long = path, os.Getenv("BRIGADE_CHAOS") == "1"
+		if shared.long {
+			timeout = time.Hour
+		}
 		debug.SetGCPercent(400) // The proxies and servers in this process have small heaps.
 		if err := binary.UseScratch(); err != nil {
 			return 1, err

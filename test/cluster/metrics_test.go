@@ -24,8 +24,6 @@ import (
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
-const monitorLimit = 90 * time.Second
-
 // pager takes what Alertmanager sends.
 type pager struct {
 	mu   sync.Mutex
@@ -58,7 +56,7 @@ func startPager(t *testing.T) (*pager, string) {
 // waitFor waits until an alert is told to fire, or to be over.
 func (p *pager) waitFor(t *testing.T, alert, about, status string) {
 	t.Helper()
-	eventually(t, monitorLimit, fmt.Sprintf("%s about %s is %s", alert, about, status), func() bool {
+	eventually(t, fmt.Sprintf("%s about %s is %s", alert, about, status), func() bool {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		return p.last[alert+" "+about] == status
@@ -118,7 +116,7 @@ func waitValue(t *testing.T, p *servers.Prometheus, expr string, want float64) {
 			t.Logf("%s was %s", expr, last)
 		}
 	}()
-	eventually(t, monitorLimit, fmt.Sprintf("%s is %v", expr, want), func() bool {
+	eventually(t, fmt.Sprintf("%s is %v", expr, want), func() bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
 		got, err := p.Query(ctx, expr)
@@ -189,7 +187,7 @@ func TestPrometheus(t *testing.T) {
 	waitValue(t, prometheus, `sum(brigade_slots_used) > bool 0`, 1)
 	close(flows)
 	pager.waitFor(t, "BrigadeJobStalled", j.id, "resolved")
-	j.finish(t, others[0], monitorLimit)
+	j.finish(t, others[0])
 	j.checkMetrics(t, prometheus)
 	for _, n := range c.nodes {
 		n.checkScrape(t, v, j)

@@ -30,9 +30,6 @@ type share struct {
 	point  string // where
 }
 
-// backAgain is how long a node may take to work again once its mount is back.
-const backAgain = 30 * time.Second
-
 // newShare needs root, since it is about mounts.
 func newShare(t *testing.T) *share {
 	t.Helper()
@@ -120,7 +117,7 @@ func (j *job) standingOf(t *testing.T, at, n *node) (s driver.Readiness, ok bool
 func (j *job) waitOut(t *testing.T, at, n *node, side string) {
 	t.Helper()
 	var s driver.Readiness
-	eventually(t, startLimit, "the status says why "+n.name+" gets no tasks", func() bool {
+	eventually(t, "the status says why "+n.name+" gets no tasks", func() bool {
 		got, ok := j.standingOf(t, at, n)
 		s = got
 		return ok && !got.Ready && got.Side != ""
@@ -137,7 +134,7 @@ func (j *job) waitOut(t *testing.T, at, n *node, side string) {
 // waitHolds waits until a node holds tasks, or holds none.
 func (j *job) waitHolds(t *testing.T, at, n *node, tasks bool) {
 	t.Helper()
-	eventually(t, backAgain, fmt.Sprintf("%s holds tasks: %v", n.name, tasks), func() bool {
+	eventually(t, fmt.Sprintf("%s holds tasks: %v", n.name, tasks), func() bool {
 		m, ok := at.machines(t)
 		return ok && m.Node(n.id(t)).Busy > 0 == tasks
 	})
@@ -146,7 +143,7 @@ func (j *job) waitHolds(t *testing.T, at, n *node, tasks bool) {
 // watchIdle fails the test when a node is seen with a task, until the job has moved so many objects.
 func (j *job) watchIdle(t *testing.T, at, n *node, objects int64) {
 	t.Helper()
-	eventually(t, 2*time.Minute, fmt.Sprintf("%d objects are settled", objects), func() bool {
+	eventually(t, fmt.Sprintf("%d objects are settled", objects), func() bool {
 		if m, ok := at.machines(t); ok && m.Node(n.id(t)).Busy > 0 {
 			t.Errorf("%s holds %d tasks", n.name, m.Node(n.id(t)).Busy)
 		}
@@ -185,7 +182,7 @@ func TestNodeWithoutSourceMount(t *testing.T) {
 	j.waitOut(t, witness, lacking, "source")
 	j.watchIdle(t, witness, lacking, 300)
 	j.proxy.Clear()
-	j.finish(t, witness, time.Minute)
+	j.finish(t, witness)
 	s.checkBare(t, "decoy")
 }
 
@@ -202,7 +199,7 @@ func TestSourceUnmountedMidJob(t *testing.T) {
 	j.slow(time.Second)
 	j.add(t, witness, 4)
 	j.waitHolds(t, witness, victim, true)
-	j.waitWrites(t, 30, startLimit)
+	j.waitWrites(t, 30)
 	s.unmount(t, victim)
 	j.waitOut(t, witness, victim, "source")
 	j.waitHolds(t, witness, victim, false)
@@ -211,7 +208,7 @@ func TestSourceUnmountedMidJob(t *testing.T) {
 	j.waitHolds(t, witness, victim, true)
 	t.Logf("%s works again %v after its mount is back", victim.name, time.Since(begin))
 	j.proxy.Clear()
-	j.finish(t, witness, 2*time.Minute)
+	j.finish(t, witness)
 	s.checkBare(t)
 }
 
@@ -262,10 +259,10 @@ task: {objects: %d}
 }
 
 // finish waits for the end, and reads the folder itself.
-func (in *inbound) finish(t *testing.T, at *node, within time.Duration) {
+func (in *inbound) finish(t *testing.T, at *node) {
 	t.Helper()
 	var d driver.Job
-	eventually(t, within, "the job ends", func() bool {
+	eventually(t, "the job ends", func() bool {
 		got, ok := in.status(t, at)
 		d = got
 		return ok && !got.Stale && got.State != "running" && got.State != "pending"
@@ -322,7 +319,7 @@ func TestNodeWithoutDestinationMount(t *testing.T) {
 			in.waitOut(t, witness, lacking, "destination")
 			in.watchIdle(t, witness, lacking, 300)
 			in.proxy.Clear()
-			in.finish(t, witness, time.Minute)
+			in.finish(t, witness)
 			in.share.checkBare(t)
 		})
 	}
@@ -338,7 +335,7 @@ func TestDestinationUnmountedMidJob(t *testing.T) {
 	in.slow(time.Second)
 	in.add(t, witness, 4)
 	in.waitHolds(t, witness, victim, true)
-	eventually(t, startLimit, "files arrive", func() bool {
+	eventually(t, "files arrive", func() bool {
 		return len(folder(t, in.share.folder)) > 30
 	})
 	in.share.unmount(t, victim)
@@ -347,6 +344,6 @@ func TestDestinationUnmountedMidJob(t *testing.T) {
 	in.share.mount(t, victim)
 	in.waitHolds(t, witness, victim, true)
 	in.proxy.Clear()
-	in.finish(t, witness, 2*time.Minute)
+	in.finish(t, witness)
 	in.share.checkBare(t)
 }

@@ -170,7 +170,7 @@ func (c *netCluster) waitHealed(t *testing.T) {
 			t.Logf("the last look: %s", why)
 		}
 	}()
-	eventually(t, healLimit, "the cluster heals", func() bool {
+	eventually(t, "the cluster heals", func() bool {
 		goal := uint64(0)
 		leaders := map[string]bool{}
 		for _, n := range c.nodes {
@@ -203,7 +203,7 @@ func (c *netCluster) waitHealed(t *testing.T) {
 // checkSameState waits until all nodes are at the same index, and fails where their states differ there.
 func (c *netCluster) checkSameState(t *testing.T) {
 	t.Helper()
-	eventually(t, startLimit, "all nodes are at the same index", func() bool {
+	eventually(t, "all nodes are at the same index", func() bool {
 		seen := map[uint64]bool{}
 		for _, n := range c.nodes {
 			index, ok := c.state(t, n)
@@ -219,7 +219,7 @@ func (c *netCluster) checkSameState(t *testing.T) {
 // voters waits until a cluster has so many voters.
 func (c *netCluster) waitVoters(t *testing.T, n int) {
 	t.Helper()
-	eventually(t, healLimit, fmt.Sprintf("there are %d voters", n), func() bool {
+	eventually(t, fmt.Sprintf("there are %d voters", n), func() bool {
 		m, ok := c.nodes[0].machines(t)
 		voters := 0
 		for _, node := range m.Nodes {
@@ -240,13 +240,9 @@ func troubled(t *testing.T, nodes, files int) (*netCluster, *job) {
 	j.files(t, newRandom(t), files)
 	j.slow(time.Second)
 	j.add(t, c.nodes[0], 4)
-	j.waitWrites(t, 40, startLimit)
+	j.waitWrites(t, 40)
 	return c, j
 }
-
-// endLimit is how soon a job ends once nothing slows it: a connection to the stores of which the network does not say that
-// it is gone, such as one from an address that moved, is given up after a minute of silence.
-const endLimit = 3 * time.Minute
 
 // inTurn has trouble come to one node of three in the middle of a job: to a follower, then to the leader. The short form
 // leaves the leader to TestNetPartition. The witness is a node that has no trouble.
@@ -281,11 +277,11 @@ func (c *netCluster) over(t *testing.T, j *job) {
 	if !ok || before.State != "running" || before.Objects["found"] >= int64(len(j.want)) {
 		t.Errorf("the job is not under way after the trouble: %v", before)
 	}
-	eventually(t, healLimit, "the job goes on", func() bool {
+	eventually(t, "the job goes on", func() bool {
 		d, ok := j.status(t, c.nodes[0])
 		return ok && d.Objects["found"] > before.Objects["found"]
 	})
 	j.proxy.Clear()
-	j.finish(t, c.nodes[0], endLimit)
+	j.finish(t, c.nodes[0])
 	c.checkSameState(t)
 }

@@ -31,13 +31,13 @@ func TestNetNothingInClear(t *testing.T) {
 		secret.note(t, h.token)
 	}
 	byCtl.must(t, request{ctl: []string{"ctl", "add", j.jobFile(t, 10)}}, 201, nil) // passed on to the leader, with what the file holds
-	j.waitWrites(t, 60, startLimit)
+	j.waitWrites(t, 60)
 	guest.must(t, request{path: "/v1/jobs/" + j.id + "/spec"}, 200, nil)
 	others[1].proc.Kill()
 	others[1].start(t) // what was written meanwhile, or a snapshot, is sent to it
 	c.waitWhole(t)
 	j.proxy.Clear()
-	j.finish(t, leader, time.Minute)
+	j.finish(t, leader)
 	c.checkSameState(t)
 	listener.Stop(t)
 

@@ -49,7 +49,7 @@ func TestNetOneWayLoss(t *testing.T) {
 func (c *netCluster) worksFor(t *testing.T, j *job, witness *node, lasts time.Duration) {
 	t.Helper()
 	done, over := j.tasksDone(t, witness), time.After(lasts)
-	eventually(t, startLimit, "work goes on in the trouble", func() bool { return j.tasksDone(t, witness) > done })
+	eventually(t, "work goes on in the trouble", func() bool { return j.tasksDone(t, witness) > done })
 	<-over
 }
 

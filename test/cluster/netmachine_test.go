@@ -35,7 +35,7 @@ func TestNetAddressChanges(t *testing.T) {
 	inTurn(t, 1000, func(t *testing.T, c *netCluster, j *job, moved, witness *node) {
 		id := moved.id(t)
 		c.host(moved).SetAddress(t, 100)
-		eventually(t, healLimit, "the others know the new address", func() bool {
+		eventually(t, "the others know the new address", func() bool {
 			m, ok := witness.machines(t)
 			for _, n := range m.Nodes {
 				if n.ID == id && n.State == "alive" && n.Address == c.host(moved).Address()+":7461" {
@@ -54,13 +54,13 @@ func TestNetWiped(t *testing.T) {
 	parallel(t)
 	inTurn(t, 1000, func(t *testing.T, c *netCluster, j *job, wiped, _ *node) {
 		old := wiped.id(t)
-		eventually(t, startLimit, "the node has records", func() bool { return len(segments(t, wiped)) > 4 })
+		eventually(t, "the node has records", func() bool { return len(segments(t, wiped)) > 4 })
 		wiped.proc.Kill()
 		if err := os.RemoveAll(wiped.data); err != nil {
 			t.Fatal(err)
 		}
 		wiped.start(t)
-		eventually(t, startLimit, "the node has an ID again", func() bool {
+		eventually(t, "the node has an ID again", func() bool {
 			_, err := os.Stat(filepath.Join(wiped.data, "api.addr"))
 			return err == nil
 		})

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/driver"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/sink"
 )
 
@@ -22,6 +23,7 @@ const (
 // it with that of one line, which one node can only fall short of, and where getting to work and coming to an end are a
 // large part of the whole.
 func TestNetFiveNarrowNodes(t *testing.T) {
+	parallel(t)
 	if !shared.long {
 		const objects, want = 720, 2.5
 		took := moveNarrow(t, 5, objects)
@@ -40,10 +42,7 @@ func TestNetFiveNarrowNodes(t *testing.T) {
 func checkFaster(t *testing.T, one, five time.Duration, want float64) {
 	t.Helper()
 	times := one.Seconds() / five.Seconds()
-	t.Logf("one: %v, five: %v, %.2f times as fast", one, five, times)
-	if times < want {
-		t.Errorf("five nodes are %.2f times as fast as one, want %.1f", times, want)
-	}
+	figure.Check(t, times >= want, "one node took %v, five took %v: %.2f times as fast, want %.1f", one, five, times, want)
 }
 
 // moveNarrow copies so many objects from one bucket to another with some nodes, and returns how long it took.
@@ -72,7 +71,7 @@ destination: {url: "s3://there/?endpoint=%s&region=us-east-1", access_key: any, 
 		c.nodes[0].must(t, "ctl", "add", path)
 		j := &job{id: "move"}
 		var d driver.Job
-		eventually(t, 10*time.Minute, "the job ends", func() bool {
+		eventually(t, "the job ends", func() bool {
 			got, ok := j.status(t, c.nodes[0])
 			if ok {
 				d = got

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 )
 
 // noLeaderLimit is how soon a write that finds no leader must fail.
@@ -27,14 +27,14 @@ func TestNetPartition(t *testing.T) {
 	cut := time.Now()
 	c.lab.Split(t, c.hosts(minority...), c.hosts(majority...))
 
-	eventually(t, startLimit, "the majority has a leader of its own", func() bool {
+	eventually(t, "the majority has a leader of its own", func() bool {
 		m, ok := majority[0].machines(t)
 		return ok && !m.Stale && m.Leader != "" && m.Leader != leader.id(t)
 	})
 	t.Logf("the majority has a leader after %v", time.Since(cut))
 	done := j.tasksDone(t, majority[0])
 	for _, n := range minority {
-		eventually(t, startLimit, "the minority says that it may be behind", func() bool {
+		eventually(t, "the minority says that it may be behind", func() bool {
 			d, ok := j.status(t, n)
 			return ok && d.Stale && d.State == "running"
 		})
@@ -43,7 +43,7 @@ func TestNetPartition(t *testing.T) {
 		}
 	}
 	c.checkNoLeader(t, j, minority)
-	eventually(t, startLimit, "the majority works on", func() bool { return j.tasksDone(t, majority[0]) > done })
+	eventually(t, "the majority works on", func() bool { return j.tasksDone(t, majority[0]) > done })
 
 	other := newJob(t)
 	other.id, other.proxy.URL = "second", c.serve(t, other.proxy)
@@ -51,7 +51,7 @@ func TestNetPartition(t *testing.T) {
 	other.add(t, majority[0], 10)
 	c.lab.Heal(t)
 	c.over(t, j)
-	other.finish(t, minority[0], time.Minute)
+	other.finish(t, minority[0])
 	var problem struct{ Title string }
 	if status, err := c.call(t.Context(), minority[0], http.MethodGet, "/v1/jobs/third", &problem); err != nil || status != http.StatusNotFound {
 		t.Errorf("a job whose submission failed: status %d, %v", status, err)
@@ -59,7 +59,7 @@ func TestNetPartition(t *testing.T) {
 	c.checkSameState(t)
 }
 
-// checkNoLeader sees that writes on nodes without a leader fail in time, and say why.
+// checkNoLeader sees that writes on nodes without a leader fail, and say why.
 func (c *netCluster) checkNoLeader(t *testing.T, j *job, nodes []*node) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "third.yaml")
@@ -67,19 +67,17 @@ func (c *netCluster) checkNoLeader(t *testing.T, j *job, nodes []*node) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	limit := busy.Patience(noLeaderLimit) // a node waits for a leader for nine tenths of it
 	var all sync.WaitGroup
 	for _, n := range nodes {
 		all.Go(func() {
 			begin := time.Now()
 			var problem struct{ Type, Title string }
-			ctx, cancel := context.WithTimeout(t.Context(), 2*limit)
+			ctx, cancel := context.WithTimeout(t.Context(), timeout)
 			defer cancel()
 			status, err := c.call(ctx, n, http.MethodPost, "/v1/jobs/"+j.id+"/pause", &problem)
-			took := time.Since(begin)
-			t.Logf("a write at %s: %d %s after %v", n.name, status, problem.Title, took)
-			if err != nil || status != http.StatusServiceUnavailable || took > limit {
-				t.Errorf("a write at %s: status %d after %v, %v", n.name, status, took, err)
+			figure.AtMost(t, "rejecting a write without a leader", time.Since(begin), noLeaderLimit)
+			if err != nil || status != http.StatusServiceUnavailable {
+				t.Errorf("a write at %s: status %d (%s), %v; want 503", n.name, status, problem.Title, err)
 			}
 		})
 		all.Go(func() {

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/driver"
 )
 
@@ -27,6 +26,7 @@ type node struct {
 	ports   driver.Ports
 	args    []string
 	program string          // of another version; "" is the one that is tested
+	env     []string        // added to the environment of the node
 	prefix  []string        // what its command lines begin with, such as a network namespace
 	wrap    []string        // what starts the node itself inside, besides: such as a mount namespace
 	proc    *driver.Process // the latest process; nil before the first start
@@ -48,7 +48,7 @@ func (n *node) start(t *testing.T) {
 
 // executable returns the node's version of the program, on the node's host.
 func (n *node) executable() driver.Program {
-	return driver.Program{Path: cmp.Or(n.program, shared.binary), Wrap: n.prefix}
+	return driver.Program{Path: cmp.Or(n.program, shared.binary), Env: n.env, Wrap: n.prefix}
 }
 
 // signal sends a signal to the process.
@@ -58,9 +58,6 @@ func (n *node) signal(t *testing.T, s os.Signal) {
 		t.Fatalf("signal %s: %v", n.name, err)
 	}
 }
-
-// stopLimit bounds an orderly stop.
-const stopLimit = 20 * time.Second
 
 // stop ends the node in order.
 func (n *node) stop(t *testing.T) {
@@ -72,7 +69,7 @@ func (n *node) stop(t *testing.T) {
 // waitEnd waits until the node ends, however it does.
 func (n *node) waitEnd(t *testing.T) {
 	t.Helper()
-	if _, err := n.proc.Wait(stopLimit); err != nil {
+	if _, err := n.proc.Wait(timeout); err != nil {
 		t.Fatalf("wait for %s to exit: %v", n.name, err)
 	}
 }
@@ -100,7 +97,7 @@ func (n *node) said(t *testing.T) string {
 func (n *node) waitSaid(t *testing.T, words ...string) string {
 	t.Helper()
 	var found string
-	eventually(t, 15*time.Second, fmt.Sprintf("%s says %q", n.name, words), func() bool {
+	eventually(t, fmt.Sprintf("%s says %q", n.name, words), func() bool {
 		for line := range strings.Lines(n.said(t)) {
 			if holdsAll(line, words) {
 				found = line
@@ -126,7 +123,7 @@ const answerLimit = 15 * time.Second
 
 // brigade runs the binary at the node's data directory and returns what it printed.
 func (n *node) brigade(args ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), busy.Patience(answerLimit))
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	out, err := n.executable().Output(ctx, slices.Concat(args, []string{"--data", n.data})...)
 	if err != nil {
@@ -188,27 +185,19 @@ func (n *node) id(t *testing.T) string {
 }
 
 // pollPause returns the pause before the next check of a condition. It grows with the time already
-// waited, so a long wait costs little CPU and is overestimated by at most 5%.
+// waited, so a long wait costs little CPU and is overestimated by at most 10%.
 func pollPause(waited time.Duration) time.Duration {
-	return min(max(waited/20, 50*time.Millisecond), 250*time.Millisecond)
+	return min(max(waited/10, 100*time.Millisecond), 500*time.Millisecond)
 }
 
 // eventually waits for a condition.
-func eventually(t *testing.T, within time.Duration, what string, holds func() bool) {
+func eventually(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	begin := time.Now()
-	deadline := time.NewTimer(within)
-	defer deadline.Stop()
-	for !holds() {
-		select {
-		case <-time.After(pollPause(time.Since(begin))): // unlike a ticker, this rests after a slow question too
-		case <-deadline.C:
-			left := time.Until(begin.Add(busy.Patience(within)))
-			if left <= 0 {
-				t.Fatalf("not within %v: %s", time.Since(begin).Round(time.Second), what)
-			}
-			deadline.Reset(left)
+	for begin := time.Now(); !holds(); {
+		if time.Since(begin) > timeout {
+			t.Fatalf("not within %v: %s", timeout, what)
 		}
+		time.Sleep(pollPause(time.Since(begin)))
 	}
 }
 

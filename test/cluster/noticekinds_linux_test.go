@@ -140,7 +140,7 @@ func (s *scene) jobsEnd(t *testing.T) {
 			t.Errorf("the message of the failed job does not say %q:\n%s", words, failed.Message)
 		}
 	}
-	eventually(t, mailLimit, "the job's own receiver is told too", func() bool {
+	eventually(t, "the job's own receiver is told too", func() bool {
 		return slices.ContainsFunc(about(t, s.mail, string(notify.JobFailed), "failing"), func(e servers.Envelope) bool { return slices.Contains(e.To, "owner@test.local") })
 	})
 }
@@ -217,7 +217,7 @@ func (s *scene) diskFills(t *testing.T) {
 	if err := os.Remove(filler); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, time.Minute, "there is room again, and all three vote", func() bool {
+	eventually(t, "there is room again, and all three vote", func() bool {
 		m, ok := s.nodes[1].machines(t)
 		voters := 0
 		for _, n := range m.Nodes {
@@ -232,7 +232,7 @@ func (s *scene) diskFills(t *testing.T) {
 func (s *scene) leadersChange(t *testing.T) {
 	leader, others := s.leader(t)
 	leader.proc.Kill()
-	eventually(t, startLimit, "another node leads", func() bool {
+	eventually(t, "another node leads", func() bool {
 		m, ok := others[0].machines(t)
 		return ok && m.Leader != "" && m.Leader != leader.id(t) && !m.Stale
 	})

@@ -14,10 +14,6 @@ import (
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
-// mailLimit bounds the time until a message is there: what happened is noticed within a second, and a receiver that failed is left
-// alone for ten at first.
-const mailLimit = time.Minute
-
 // noticeStatus is what `ctl status --mail --json` prints.
 type noticeStatus struct {
 	Settings  []struct{ Name, Value, Origin string }
@@ -70,7 +66,7 @@ func about(t *testing.T, m *servers.Mail, kind string, words ...string) (found [
 // waitMail waits for a message of a kind that has some words in it.
 func waitMail(t *testing.T, m *servers.Mail, kind string, words ...string) servers.Envelope {
 	t.Helper()
-	eventually(t, mailLimit, fmt.Sprintf("a message of kind %s with %q arrives", kind, words), func() bool {
+	eventually(t, fmt.Sprintf("a message of kind %s with %q arrives", kind, words), func() bool {
 		return len(about(t, m, kind, words...)) > 0
 	})
 	return about(t, m, kind, words...)[0]
@@ -96,7 +92,7 @@ func (j *job) telling(t *testing.T, objects int, more string) string {
 // emptied waits until nobody is left to be told of anything.
 func (c *cluster) emptied(t *testing.T) {
 	t.Helper()
-	eventually(t, mailLimit, "the outbox is empty", func() bool {
+	eventually(t, "the outbox is empty", func() bool {
 		for _, n := range c.nodes {
 			if n.proc.Running() {
 				d, ok := n.notices(t)
@@ -105,6 +101,22 @@ func (c *cluster) emptied(t *testing.T) {
 		}
 		return false
 	})
+}
+
+func TestJobSendsEmail(t *testing.T) {
+	parallel(t)
+	j := newJob(t)
+	j.files(t, newRandom(t), 20)
+	m := servers.StartGoSMTP(t)
+	c := startCluster(t, 1)
+	c.sendBy(t, m, "")
+	c.nodes[0].must(t, "ctl", "add", j.telling(t, 20, "notify: {mail: [ops@test.local]}"))
+	e := waitMail(t, m, "job-done")
+	checkTotals(t, &e, j)
+	if want := []string{"ops@test.local"}; !slices.Equal(e.To, want) {
+		t.Errorf("the message went to %q, want %q", e.To, want)
+	}
+	j.checkContent(t)
 }
 
 // TestNoticesOutliveTheLeader kills the leader after the mail server took a message, and before the leader heard of that: the
@@ -118,9 +130,9 @@ func TestNoticesOutliveTheLeader(t *testing.T) {
 	c.sendBy(t, m, "")
 	leader, others := c.leader(t)
 	others[0].must(t, "ctl", "add", j.telling(t, 20, "notify: {mail: [lost@test.local]}"))
-	eventually(t, mailLimit, "the server has the message", func() bool { return len(m.Kept(t)) > 0 })
+	eventually(t, "the server has the message", func() bool { return len(m.Kept(t)) > 0 })
 	leader.proc.Kill()
-	eventually(t, mailLimit, "another leader empties the outbox", func() bool {
+	eventually(t, "another leader empties the outbox", func() bool {
 		d, ok := others[0].notices(t)
 		machines, seen := others[0].machines(t)
 		return ok && seen && d.Waiting == 0 && machines.Leader != "" && machines.Leader != leader.id(t)
@@ -175,7 +187,7 @@ func TestNoticesOutliveTheMailServer(t *testing.T) {
 		c.nodes[i].must(t, "ctl", "add", "--yes", one.telling(t, 20, "notify: {mail: [ops@test.local]}"))
 	}
 	var first noticeStatus
-	eventually(t, mailLimit, "the messages wait, and the problem shows", func() bool {
+	eventually(t, "the messages wait, and the problem shows", func() bool {
 		d, ok := c.nodes[1].notices(t)
 		first = d
 		return ok && d.Waiting == len(ids) && len(d.Receivers) == 1 && strings.Contains(d.Receivers[0].Problem, "refused")
@@ -188,7 +200,7 @@ func TestNoticesOutliveTheMailServer(t *testing.T) {
 		waitMail(t, m, "job-done", "Job "+id+" succeeded")
 	}
 	c.emptied(t)
-	eventually(t, startLimit, "the problem is over", func() bool {
+	eventually(t, "the problem is over", func() bool {
 		d, ok := c.nodes[2].notices(t)
 		return ok && d.Receivers[0].Problem == ""
 	})
@@ -213,7 +225,7 @@ func TestNoticesWaitForTheSettings(t *testing.T) {
 			return ok && d.Waiting > 0 && len(d.Receivers) == 1 && strings.Contains(d.Receivers[0].Problem, words)
 		}
 	}
-	eventually(t, mailLimit, "the certificate is told to be unknown", problem("set mail.ca_file"))
+	eventually(t, "the certificate is told to be unknown", problem("set mail.ca_file"))
 	if _, err := n.brigade("ctl", "mail", "test"); err == nil || !strings.Contains(err.Error(), "1 of 1 test message could not be delivered") {
 		t.Errorf("a test by a server that is not trusted: %v", err)
 	}
@@ -222,7 +234,7 @@ func TestNoticesWaitForTheSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.must(t, "ctl", "set", "mail.ca_file="+m.CAFile, "mail.password=file:"+wrong)
-	eventually(t, mailLimit, "the login is told to be refused", problem("check mail.user and mail.password"))
+	eventually(t, "the login is told to be refused", problem("check mail.user and mail.password"))
 	c.sendBy(t, m, "ops@test.local")
 	waitMail(t, m, "job-done", "Job move succeeded")
 	if out := string(n.must(t, "ctl", "mail", "test")); !strings.Contains(out, "mail:ops@test.local: accepted by localhost:") {
@@ -243,7 +255,7 @@ func TestNoLeaderIsToldOnce(t *testing.T) {
 	c := startCluster(t, 5)
 	c.sendBy(t, m, "ops@test.local", "notify.severity=critical", "notify.no_leader=12s", "notify.node_dead=1h")
 	for _, n := range c.nodes { // the settings have reached all of them
-		eventually(t, startLimit, "every node knows the settings", func() bool {
+		eventually(t, "every node knows the settings", func() bool {
 			d, ok := n.notices(t)
 			return ok && len(d.Receivers) == 1
 		})
@@ -270,8 +282,8 @@ func TestNoLeaderIsToldOnce(t *testing.T) {
 // waitSilent waits a while in which no more mail may come: longer than another node would take to tell.
 func (n *node) waitSilent(t *testing.T, m *servers.Mail, d time.Duration) {
 	t.Helper()
-	before, end := len(m.Kept(t)), time.Now().Add(d)
-	eventually(t, 2*d, "the time is over", func() bool { return time.Now().After(end) })
+	before := len(m.Kept(t))
+	waitUntil(t, time.Now().Add(d))
 	if after := len(m.Kept(t)); after != before {
 		t.Errorf("%d messages more within %v", after-before, d)
 	}
@@ -285,7 +297,7 @@ func TestNoLeaderAlertAfterRestart(t *testing.T) {
 	c := startCluster(t, 3)
 	c.sendBy(t, m, "ops@test.local", "notify.severity=critical", "notify.no_leader=5s", "notify.node_dead=1h")
 	survivor := slices.MaxFunc(c.nodes, func(a, b *node) int { return strings.Compare(a.id(t), b.id(t)) })
-	eventually(t, startLimit, "the node has saved the settings", func() bool {
+	eventually(t, "the node has saved the settings", func() bool {
 		text, _ := os.ReadFile(filepath.Join(survivor.data, "notify.json"))
 		return strings.Contains(string(text), "ops@test.local")
 	})

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -32,9 +31,9 @@ func (j *job) refuse(keys ...string) {
 }
 
 // ends waits for the end of the job, however it ends.
-func (j *job) ends(t *testing.T, at *node, within time.Duration) (d driver.Job) {
+func (j *job) ends(t *testing.T, at *node) (d driver.Job) {
 	t.Helper()
-	eventually(t, within, "the job ends", func() bool {
+	eventually(t, "the job ends", func() bool {
 		got, ok := j.status(t, at)
 		d = got
 		return ok && !got.Stale && (got.State == "succeeded" || got.State == "failed" || got.State == "paused")
@@ -93,7 +92,7 @@ func TestAnswersFromTheSecondCopy(t *testing.T) {
 	j.refuse(refused...)
 	c := startCluster(t, 3)
 	j.add(t, c.nodes[0], 10)
-	if d := j.ends(t, c.nodes[1], time.Minute); d.State != "failed" || d.Objects["copied"] != 397 || d.Objects["failed"] != 3 {
+	if d := j.ends(t, c.nodes[1]); d.State != "failed" || d.Objects["copied"] != 397 || d.Objects["failed"] != 3 {
 		t.Fatalf("the job ended as %+v", d)
 	}
 	want := map[string]string{}
@@ -210,7 +209,7 @@ func TestAddToFullBucket(t *testing.T) {
 		t.Errorf("the job is there all the same: %v, %d writes", known, j.proxy.Count(s3op.PutObject))
 	}
 	asked.must(t, "ctl", "add", path, "--yes")
-	if d := j.ends(t, asked, time.Minute); d.State != "succeeded" || d.Objects["copied"] != 5 {
+	if d := j.ends(t, asked); d.State != "succeeded" || d.Objects["copied"] != 5 {
 		t.Errorf("the job ended as %+v", d)
 	}
 	if out := string(asked.must(t, "ctl", "add", path)); !strings.Contains(out, "added before") {

@@ -44,7 +44,7 @@ func TestOverlapAppearsBeforeSecondPass(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.must(t, "ctl", "run", j.id)
-	eventually(t, startLimit, "the status names the overlapping mounts", func() bool {
+	eventually(t, "the status names the overlapping mounts", func() bool {
 		status, _ := n.brigade("ctl", "status", j.id)
 		return strings.Contains(string(status), "mounts of the same files")
 	})
@@ -55,7 +55,7 @@ func TestOverlapAppearsBeforeSecondPass(t *testing.T) {
 
 func (j *job) waitSucceeded(t *testing.T, at *node) {
 	t.Helper()
-	eventually(t, startLimit, "the job has succeeded", func() bool {
+	eventually(t, "the job has succeeded", func() bool {
 		d, ok := j.status(t, at)
 		return ok && d.State == "succeeded"
 	})

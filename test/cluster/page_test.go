@@ -27,7 +27,7 @@ func openTab(t *testing.T) *tab {
 	}
 	dir := filepath.Join(t.TempDir(), "browser")
 	t.Cleanup(func() { // its processes end one after the other, and write until then
-		eventually(t, time.Minute, "the browser's files are gone", func() bool { return os.RemoveAll(dir) == nil })
+		eventually(t, "the browser's files are gone", func() bool { return os.RemoveAll(dir) == nil })
 	})
 	b, err := browser.Start(path, dir)
 	if err != nil {
@@ -47,7 +47,7 @@ func openTab(t *testing.T) *tab {
 // until waits for a condition in the page. While it loads there is none.
 func (b *tab) until(what, script string) {
 	b.t.Helper()
-	eventually(b.t, 3*time.Minute, what, func() bool {
+	eventually(b.t, what, func() bool {
 		var holds bool
 		return b.Run(script, &holds) == nil && holds
 	})
@@ -118,7 +118,7 @@ func TestPageInABrowser(t *testing.T) {
 	if said := b.errors(); len(said) > 0 {
 		t.Errorf("the console has errors: %q", said)
 	}
-	j.finish(t, at, time.Minute)
+	j.finish(t, at)
 
 	leader.start(t)
 	c.waitWhole(t)

@@ -23,7 +23,7 @@ func TestPageActions(t *testing.T) {
 	u.manageCluster(at)
 
 	// A pass keeps the objects that arrived just before it.
-	eventually(t, time.Minute, "the extra object is old enough", func() bool { return time.Since(written) > 3*time.Second })
+	eventually(t, "the extra object is old enough", func() bool { return time.Since(written) > 3*time.Second })
 	at.must(t, "ctl", "add", j.jobFile(t, 10), "--yes", "--set", "delete.mode=plan")
 	u.follow(`nav [href="/"]`)
 	u.says(j.id)

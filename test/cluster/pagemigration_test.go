@@ -33,7 +33,7 @@ func (j *job) checkText(t *testing.T, key, want string) {
 // waitForLevel2 waits until the cluster has raised its feature level.
 func waitForLevel2(t *testing.T, nodes ...*node) {
 	t.Helper()
-	eventually(t, startLimit, "the feature level is 2", func() bool {
+	eventually(t, "the feature level is 2", func() bool {
 		return slices.ContainsFunc(nodes, func(n *node) bool { return strings.Contains(n.said(t), "raised the cluster's feature level") })
 	})
 }
@@ -62,11 +62,11 @@ func testPageMigration(t *testing.T, keyboard bool) {
 	j.proxy.Add(refusing(func(key string) bool { return key == refused }))
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Key: "photo-7", Fault: faults.Fault{Until: release}})
 	u.startJob(j, source)
-	eventually(t, startLimit, "the copy is in progress", func() bool { return j.proxy.KeyCount(s3op.PutObject, "photo-7") > 0 })
+	eventually(t, "the copy is in progress", func() bool { return j.proxy.KeyCount(s3op.PutObject, "photo-7") > 0 })
 	leader, _ := c.leader(t)
 	leader.proc.Kill()
 	close(release)
-	eventually(t, startLimit, "the leader has exited", func() bool { return !leader.proc.Running() })
+	eventually(t, "the leader has exited", func() bool { return !leader.proc.Running() })
 	leader.start(t)
 	c.waitWhole(t)
 
@@ -128,7 +128,7 @@ func (u *pageUser) startJob(j *job, source string) {
 
 // answer opens the question that a job's page asks before an action, and confirms it.
 func (u *pageUser) answer(action string) {
-	eventually(u.t, startLimit, "the page asks before "+action, func() bool {
+	eventually(u.t, "the page asks before "+action, func() bool {
 		u.activate("#act-" + action)
 		return u.is("#ask-"+action, "e.matches(':popover-open')")
 	})

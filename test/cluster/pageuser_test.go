@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/servers"
@@ -104,7 +103,7 @@ func (u *pageUser) follow(selectors ...string) {
 		u.check(u.Run("window.previous = true", nil))
 		// A refresh can move the element just before the click, so repeat a click that missed.
 		u.read(selector, "e.addEventListener('click', () => window.previous = 'left')", nil)
-		eventually(u.t, time.Minute, selector+" is activated", func() bool {
+		eventually(u.t, selector+" is activated", func() bool {
 			u.activate(selector)
 			var missed bool
 			return u.Run("window.previous === true", &missed) != nil || !missed
@@ -135,7 +134,7 @@ func (u *pageUser) download(selector, pattern string) string {
 	u.t.Helper()
 	u.activate(selector)
 	var files []string
-	eventually(u.t, 3*time.Minute, pattern+" is downloaded", func() bool {
+	eventually(u.t, pattern+" is downloaded", func() bool {
 		files, _ = filepath.Glob(filepath.Join(u.downloads, pattern))
 		partial, _ := filepath.Glob(filepath.Join(u.downloads, "*.crdownload"))
 		return len(files) > 0 && len(partial) == 0

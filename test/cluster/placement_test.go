@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/test/s3op"
@@ -17,7 +16,7 @@ import (
 // awaitJob waits until a job's status satisfies a condition, and returns it.
 func (n *node) awaitJob(t *testing.T, id, what string, holds func(*client.Job) bool) (d client.Job) {
 	t.Helper()
-	eventually(t, time.Minute, "job "+id+" "+what, func() bool {
+	eventually(t, "job "+id+" "+what, func() bool {
 		out, err := n.brigade("ctl", "status", "--json", "--jobID="+id)
 		d = client.Job{}
 		return err == nil && json.Unmarshal(out, &d) == nil && holds(&d)
@@ -134,7 +133,7 @@ func TestPlacementKeepsNodesFromTheStores(t *testing.T) {
 	leader.args = append(leader.args, "--name", "plain")
 	late.args = append(late.args, "--name", "late", "--label", "site=dc2", "--label", "disk=ssd")
 	leader.start(t)
-	eventually(t, startLimit, "a leader is elected", func() bool {
+	eventually(t, "a leader is elected", func() bool {
 		_, err := leader.brigade("ctl", "add", "--dry-run", j.source+"/", t.TempDir()+"/")
 		return err == nil
 	})

@@ -54,7 +54,7 @@ func TestRatesAddUp(t *testing.T) {
 	c := startCluster(t, 3)
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Latency: 600 * time.Millisecond}})
 	j.add(t, c.nodes[0], 10)
-	d := j.succeed(t, c.nodes[0], 2*time.Minute)
+	d := j.succeed(t, c.nodes[0])
 
 	var last *client.JobRates
 	adds := func(at *node, step time.Duration) bool {
@@ -68,7 +68,7 @@ func TestRatesAddUp(t *testing.T) {
 	}
 	for _, n := range c.nodes {
 		for _, step := range []time.Duration{0, 10 * time.Second, time.Minute, 10 * time.Minute} {
-			eventually(t, 10*time.Second, fmt.Sprintf("%s tells what was moved in steps of %s", n.name, step), func() bool { return adds(n, step) })
+			eventually(t, fmt.Sprintf("%s tells what was moved in steps of %s", n.name, step), func() bool { return adds(n, step) })
 		}
 	}
 	t.Logf("%d bytes, %d objects in %d steps of %d s", d.Bytes["moved"], d.Objects["found"], len(last.Rates), last.StepSeconds)
@@ -95,13 +95,13 @@ func TestRatesAddUp(t *testing.T) {
 	away, witness := others[0], others[1]
 	id := away.id(t)
 	away.stop(t)
-	eventually(t, 20*time.Second, "the node that is away is named", func() bool {
+	eventually(t, "the node that is away is named", func() bool {
 		r, err := witness.client(t).JobRates(t.Context(), j.id, time.Time{}, 0)
 		return err == nil && len(r.Missing) == 1 && r.Missing[0].ID == id
 	})
 	away.start(t)
 	c.waitWhole(t)
-	eventually(t, 20*time.Second, "what it moved is there again", func() bool { return adds(witness, 0) })
+	eventually(t, "what it moved is there again", func() bool { return adds(witness, 0) })
 }
 
 // logLine is one line of a log as JSON.
@@ -152,21 +152,21 @@ func TestLogsTellWhatHappened(t *testing.T) {
 	j.slow(400 * time.Millisecond)
 	j.proxy.Add(refusing(func(key string) bool { return strings.HasSuffix(key, "7") }))
 	j.add(t, c.nodes[0], 10)
-	j.waitWrites(t, 20, startLimit)
+	j.waitWrites(t, 20)
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.ListObjects}, Times: 2, Fault: faults.Fault{Status: 400, Code: "InvalidRequest"}})
 	leader, others := c.leader(t)
 	j.waitHolds(t, leader, others[0], true)
 	others[0].proc.Kill()
-	eventually(t, time.Minute, "tasks of the dead node are taken back", func() bool {
+	eventually(t, "tasks of the dead node are taken back", func() bool {
 		text, err := os.ReadFile(logOf(leader))
 		return err == nil && strings.Contains(string(text), "task revoked from its node")
 	})
 	j.proxy.Clear()
-	eventually(t, time.Minute, "the pass ends", func() bool {
+	eventually(t, "the pass ends", func() bool {
 		d, ok := j.status(t, leader)
 		return ok && (d.State == "failed" || d.State == "succeeded")
 	})
-	eventually(t, startLimit, "the end is logged, which follows the change of the state", func() bool {
+	eventually(t, "the end is logged, which follows the change of the state", func() bool {
 		return slices.ContainsFunc(c.nodes, func(n *node) bool {
 			text, err := os.ReadFile(logOf(n))
 			return err == nil && strings.Contains(string(text), `"pass finished"`)
@@ -214,7 +214,7 @@ func TestLogsTellWhatHappened(t *testing.T) {
 		t.Fatal(err)
 	}
 	leader.signal(t, syscall.SIGHUP)
-	eventually(t, 10*time.Second, "the log goes on in a new file", func() bool {
+	eventually(t, "the log goes on in a new file", func() bool {
 		text, err := os.ReadFile(logOf(leader))
 		return err == nil && strings.Contains(string(text), "configuration reloaded")
 	})

@@ -18,19 +18,19 @@ func TestRecoverAfterTwoOfThreeAreLost(t *testing.T) {
 	c := startCluster(t, 3)
 	j.slow(300 * time.Millisecond)
 	j.add(t, c.nodes[0], 4)
-	j.waitWrites(t, 50, startLimit)
+	j.waitWrites(t, 50)
 	// Segments are on two nodes; with both goes what the job has yet to do. The one that listed has one of each.
 	slices.SortFunc(c.nodes, func(a, b *node) int { return cmp.Compare(len(a.segments(t)), len(b.segments(t))) })
 	left := c.nodes[2]
 	done := j.tasksDone(t, left)
-	eventually(t, startLimit, "tasks end", func() bool { return j.tasksDone(t, left) > done })
+	eventually(t, "tasks end", func() bool { return j.tasksDone(t, left) > done })
 	for _, n := range c.nodes[:2] {
 		n.proc.Kill()
 		if err := os.RemoveAll(n.data); err != nil {
 			t.Fatal(err)
 		}
 	}
-	eventually(t, startLimit, "the one that is left knows no leader", func() bool {
+	eventually(t, "the one that is left knows no leader", func() bool {
 		m, ok := left.machines(t)
 		return ok && m.Leader == "" && m.Stale
 	})
@@ -46,13 +46,13 @@ func TestRecoverAfterTwoOfThreeAreLost(t *testing.T) {
 	c.nodes = c.nodes[2:]
 	c.expect = 1
 	left.start(t)
-	eventually(t, startLimit, "it leads alone, and the job goes on", func() bool {
+	eventually(t, "it leads alone, and the job goes on", func() bool {
 		d, ok := j.status(t, left)
 		return ok && !d.Stale && d.Objects["found"] > before.Objects["found"]
 	})
 	fresh := c.addNode(t)
 	fresh.start(t)
-	eventually(t, startLimit, "a new node works", func() bool {
+	eventually(t, "a new node works", func() bool {
 		if _, answers := fresh.machines(t); !answers {
 			return false // it may not have an ID yet
 		}
@@ -60,7 +60,7 @@ func TestRecoverAfterTwoOfThreeAreLost(t *testing.T) {
 		return ok && m.Node(fresh.id(t)).Busy > 0
 	})
 	j.proxy.Clear()
-	j.finish(t, fresh, time.Minute)
+	j.finish(t, fresh)
 }
 
 // segments are the files in a node's spool.

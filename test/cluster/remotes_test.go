@@ -30,15 +30,15 @@ func TestRemoteKeyIsRotatedMidJob(t *testing.T) {
 	c := startCluster(t, 3)
 	add := []string{"ctl", "remote", "add", "nas", "--replace", "--endpoint", j.proxy.URL, "--region", j.gateway.Region}
 	add = append(add, remoteKeyFlags(t, first)...)
-	eventually(t, startLimit, "the remote is added", func() bool {
+	eventually(t, "the remote is added", func() bool {
 		_, err := c.nodes[0].brigade(add...) // fails until the leader has raised the level
 		return err == nil
 	})
 	j.slow(time.Second)
 	c.nodes[1].must(t, "ctl", "add", j.source, "nas:"+j.bucket+"/", "--id", j.id, "--set", "task.objects=20")
-	j.waitWrites(t, 30, startLimit)
+	j.waitWrites(t, 30)
 	leader, others := c.leader(t)
-	eventually(t, startLimit, "both followers hold tasks", func() bool {
+	eventually(t, "both followers hold tasks", func() bool {
 		m, ok := leader.machines(t)
 		return ok && m.Node(others[0].id(t)).Busy > 0 && m.Node(others[1].id(t)).Busy > 0
 	})
@@ -50,12 +50,12 @@ func TestRemoteKeyIsRotatedMidJob(t *testing.T) {
 	}
 	// The requests that were signed with the old key have arrived once as many writes as can be in
 	// flight have followed them.
-	j.waitWrites(t, 3*8+1, startLimit)
+	j.waitWrites(t, 3*8+1)
 	j.gateway.RemoveUser(t, first)
-	j.waitWrites(t, 20, startLimit)
+	j.waitWrites(t, 20)
 	leader.start(t)
 	j.proxy.Clear()
-	j.finish(t, others[0], 2*time.Minute)
+	j.finish(t, others[0])
 	for _, n := range c.nodes {
 		for _, secret := range []string{first.SecretKey, second.SecretKey, first.AccessKey, second.AccessKey} {
 			if strings.Contains(n.said(t), secret) {

@@ -23,7 +23,7 @@ func (c *cluster) joinAs(t *testing.T, name string, seed *node) *node {
 // waitDown waits until a node lists the member with the given ID as dead or stopped.
 func (n *node) waitDown(t *testing.T, id string) {
 	t.Helper()
-	eventually(t, startLimit, n.name+" lists "+id+" as dead or stopped", func() bool {
+	eventually(t, n.name+" lists "+id+" as dead or stopped", func() bool {
 		m, ok := n.machines(t)
 		return ok && !m.Stale && (m.Node(id).State == "dead" || m.Node(id).State == "stopped")
 	})
@@ -84,7 +84,7 @@ func TestScaleDownUnderASupervisor(t *testing.T) {
 	c.nodes[2].start(t)
 	c.nodes[2].waitSaid(t, "left the cluster and is now rejoining it")
 	c.waitWhole(t)
-	eventually(t, startLimit, "all three nodes vote", func() bool { return len(stays.voters(t)) == 3 })
+	eventually(t, "all three nodes vote", func() bool { return len(stays.voters(t)) == 3 })
 
 	for _, n := range []*node{c.nodes[2], c.nodes[1]} {
 		id := n.id(t)

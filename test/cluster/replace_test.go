@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 )
 
 // crashInterval is the time between two kills that the default timers must survive.
@@ -52,7 +53,7 @@ func replaceMachines(t *testing.T, how string, size, replacements int) {
 	c := startCluster(t, size)
 	j.slow(2 * time.Second)
 	j.add(t, c.nodes[0], 8)
-	eventually(t, startLimit, "the job has records", func() bool { return j.tasksDone(t, c.nodes[0]) > 0 })
+	eventually(t, "the job has records", func() bool { return j.tasksDone(t, c.nodes[0]) > 0 })
 
 	for i := range replacements {
 		old := c.nodes[i]
@@ -66,11 +67,11 @@ func replaceMachines(t *testing.T, how string, size, replacements int) {
 			old.stop(t)
 		case "kill":
 			old.proc.Kill()
-			eventually(t, crashInterval, "the vote of the killed node moves", func() bool {
+			eventually(t, "the vote of the killed node moves", func() bool {
 				return slices.Equal(fresh.voters(t), sortedIDs(t, c.nodes[i+1:]))
 			})
 		}
-		t.Logf("%s replaced %s within %v", fresh.name, old.name, time.Since(begin).Round(time.Millisecond))
+		figure.AtMost(t, "replacing "+old.name, time.Since(begin), crashInterval)
 		if got, want := fresh.voters(t), sortedIDs(t, c.nodes[i+1:]); !slices.Equal(got, want) {
 			t.Fatalf("after %s of %s the voters are %v, want %v", how, old.name, got, want)
 		}
@@ -81,14 +82,14 @@ func replaceMachines(t *testing.T, how string, size, replacements int) {
 
 	last := c.nodes[len(c.nodes)-1]
 	want := fmt.Sprintf("failure tolerance: %d (healthy voters: %d of %d)", size/2, size, size)
-	eventually(t, startLimit, "ctl status --machine prints "+want, func() bool {
+	eventually(t, "ctl status --machine prints "+want, func() bool {
 		return strings.Contains(string(last.must(t, "ctl", "status", "--machine")), want)
 	})
 	if d, ok := j.status(t, last); !ok || d.State != "running" {
 		t.Errorf("the job is %q after the last replacement, want running: %s", d.State, d.Reason)
 	}
 	j.proxy.Clear()
-	j.finish(t, last, 3*time.Minute)
+	j.finish(t, last)
 	j.checkSignedReport(t, last, how == "kill")
 }
 
@@ -100,7 +101,7 @@ func (c *cluster) startReplacement(t *testing.T) *node {
 	n.args[slices.Index(n.args, "--join")+1] = fmt.Sprintf("127.0.0.1:%d", seed.ports.Gossip)
 	n.start(t)
 	client := &http.Client{Timeout: answerLimit, Transport: &http.Transport{DisableKeepAlives: true}}
-	eventually(t, startLimit, n.name+" is ready", func() bool {
+	eventually(t, n.name+" is ready", func() bool {
 		resp, err := client.Get(fmt.Sprintf("http://127.0.0.1:%d/readyz", n.ports.HTTP))
 		if err != nil {
 			return false
@@ -114,7 +115,7 @@ func (c *cluster) startReplacement(t *testing.T) *node {
 // leave runs node leave, which may take longer than other commands.
 func (n *node) leave(t *testing.T) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), busy.Patience(time.Minute))
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	if _, err := n.executable().Output(ctx, "node", "leave", "--data", n.data); err != nil {
 		t.Fatalf("node leave on %s failed: %v", n.name, err)
@@ -181,7 +182,7 @@ func TestClusterRestartsWithoutTheSpare(t *testing.T) {
 	c.nodes[1].start(t)
 	c.waitWhole(t)
 	const want = "failure tolerance: 0 (healthy voters: 2 of 3)"
-	eventually(t, startLimit, "ctl status --machine prints "+want, func() bool {
+	eventually(t, "ctl status --machine prints "+want, func() bool {
 		return strings.Contains(string(c.nodes[0].must(t, "ctl", "status", "--machine")), want)
 	})
 }

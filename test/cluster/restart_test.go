@@ -9,9 +9,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// healLimit is how soon a cluster works again after all its nodes were away.
-const healLimit = time.Minute
-
 func TestAllNodesRestartedAtOnce(t *testing.T) {
 	parallel(t)
 	t.Run("stopped", func(t *testing.T) { restartAll(t, syscall.SIGTERM) })
@@ -27,7 +24,7 @@ func restartAll(t *testing.T, end syscall.Signal) {
 	c := startCluster(t, 3)
 	j.slow(300 * time.Millisecond)
 	j.add(t, c.nodes[0], 4)
-	j.waitWrites(t, 100, startLimit)
+	j.waitWrites(t, 100)
 
 	begin := time.Now()
 	for _, n := range c.nodes {
@@ -47,13 +44,13 @@ func restartAll(t *testing.T, end syscall.Signal) {
 	if !ok || before.State != "running" || before.Objects["found"] >= int64(len(j.want)) {
 		t.Fatalf("the job is not under way after the restart: %v", before)
 	}
-	eventually(t, healLimit, "the job goes on", func() bool {
+	eventually(t, "the job goes on", func() bool {
 		d, ok := j.status(t, c.nodes[0])
 		return ok && d.Objects["found"] > before.Objects["found"]
 	})
 	t.Logf("whole again %v after the restart, the job went on after %v", whole, time.Since(begin))
 	j.proxy.Clear()
-	j.finish(t, c.nodes[0], time.Minute)
+	j.finish(t, c.nodes[0])
 	j.checkSameEverywhere(t, c)
 }
 
@@ -61,7 +58,7 @@ func restartAll(t *testing.T, end syscall.Signal) {
 func (j *job) checkSameEverywhere(t *testing.T, c *cluster) {
 	t.Helper()
 	var all []map[string]any
-	eventually(t, startLimit, "all nodes are at the same index", func() bool {
+	eventually(t, "all nodes are at the same index", func() bool {
 		all = nil
 		for _, n := range c.nodes {
 			out, err := n.brigade("ctl", "status", "--jobID="+j.id, "--json")

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 )
@@ -24,7 +23,7 @@ func startNamedCluster(t *testing.T, size int) *cluster {
 // wantNames waits until a node lists all nodes of the cluster by name.
 func (c *cluster) wantNames(t *testing.T, at *node) (m client.Machines) {
 	t.Helper()
-	eventually(t, startLimit, at.name+" knows the names of all nodes", func() bool {
+	eventually(t, at.name+" knows the names of all nodes", func() bool {
 		out, err := at.brigade("ctl", "status", "--machine", "--json")
 		if m = (client.Machines{}); err != nil || json.Unmarshal(out, &m) != nil {
 			return false
@@ -53,7 +52,7 @@ func TestStatusAndLimitsAfterAFullRestart(t *testing.T) {
 	first, second := c.nodes[0], c.nodes[1]
 	first.must(t, "ctl", "set", "limit.bandwidth=10K")
 	j.add(t, first, 5)
-	eventually(t, startLimit, "the third node holds a task, and it is not the scan", func() bool {
+	eventually(t, "the third node holds a task, and it is not the scan", func() bool {
 		d, _ := j.status(t, first)
 		m, ok := first.machines(t)
 		return ok && d.ListingDone && m.Node(c.nodes[2].id(t)).Busy > 0
@@ -89,7 +88,7 @@ func TestStatusAndLimitsAfterAFullRestart(t *testing.T) {
 	})
 
 	second.start(t)
-	eventually(t, startLimit, "both nodes work on the job again", func() bool {
+	eventually(t, "both nodes work on the job again", func() bool {
 		d, _ := j.status(t, first)
 		ready := 0
 		for _, n := range d.Nodes {
@@ -100,11 +99,11 @@ func TestStatusAndLimitsAfterAFullRestart(t *testing.T) {
 		return ready == 2
 	})
 	first.must(t, "ctl", "set", "limit.bandwidth=")
-	j.finish(t, first, time.Minute)
+	j.finish(t, first)
 	c.wantNames(t, second)
 
 	first.proc.Kill()
-	eventually(t, startLimit, "the last node shows the job and says that this may be old", func() bool {
+	eventually(t, "the last node shows the job and says that this may be old", func() bool {
 		out, err := second.brigade("ctl", "status")
 		return err == nil && holdsAll(string(out), []string{j.id, "may be out of date"})
 	})

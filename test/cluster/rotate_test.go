@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
@@ -69,7 +69,7 @@ func (n *node) rotate(t *testing.T, args ...string) (d keyStatus) {
 	// The node waits three seconds for the step before to take effect everywhere, then asks the user to come back.
 	var out []byte
 	var err error
-	eventually(t, startLimit, "the step before has taken effect", func() bool {
+	eventually(t, "the step before has taken effect", func() bool {
 		out, err = n.brigade(append([]string{"ctl", "key", "rotate", "--json"}, args...)...)
 		return err == nil || !strings.Contains(err.Error(), "encrypted with the old key") && !strings.Contains(err.Error(), "does not use key")
 	})
@@ -202,13 +202,13 @@ func TestKeyRotation(t *testing.T) {
 	n2.must(t, "ctl", "pause", later.id)
 	j.slow(400 * time.Millisecond)
 	j.add(t, n1, 20)
-	j.waitWrites(t, 100, startLimit)
+	j.waitWrites(t, 100)
 
 	w := c.watch(t, j)
 	n3.stop(t)
 	n3.start(t)
 	c.waitWhole(t)
-	j.waitWrites(t, 30, startLimit)
+	j.waitWrites(t, 30)
 	restart, restartWrites := w.take()
 
 	c.plantSettings(t, secrets{})
@@ -231,21 +231,19 @@ func TestKeyRotation(t *testing.T) {
 	if d := n2.rotate(t, "--switch"); d.Phase != "switched" || d.Current != after || len(d.Waits)+len(d.Sealed) > 0 {
 		t.Errorf("after the switch: %+v", d)
 	}
-	j.waitWrites(t, 30, startLimit)
+	j.waitWrites(t, 30)
 	stale := &visitor{file: filepath.Join(t.TempDir(), "stale.token"), home: ann.home}
 	copyFile(t, ann.file, stale.file)
 	ann.may(t, n3, "status") // takes the new authority, which the old one vouches for
 	if d := n3.rotate(t, "--finish"); d.Phase != "settled" || d.Current != after || !strings.Contains(d.Next, "--remove "+before) {
 		t.Errorf("at the end: %+v", d)
 	}
-	j.waitWrites(t, 100, startLimit)
+	j.waitWrites(t, 100)
 	answers, writes := w.take()
 	w.stop()
-	t.Logf("longest time without an answer of a node, without a write: restart of a node %v, %v; change of the key %v, %v", restart, restartWrites, answers, writes)
-	least := busy.Patience(2 * time.Second) // so long a restart may take that was lucky here
-	if answers > max(restart, least) || writes > max(restart, restartWrites, least) {
-		t.Errorf("the change of the key interrupts for longer than the restart of a node")
-	}
+	const least = 2 * time.Second // a restart may take this long, even if it was quicker here
+	figure.AtMost(t, "the longest silence of a node during the rotation", answers, max(restart, least))
+	figure.AtMost(t, "the longest pause in writes during the rotation", writes, max(restart, restartWrites, least))
 	if d, ok := j.status(t, n1); !ok || d.State != "running" {
 		t.Errorf("the job did not run while the key changed: it is %s", d.State)
 	}
@@ -275,8 +273,8 @@ func TestKeyRotation(t *testing.T) {
 	later.proxy.Clear()
 	j.proxy.Clear()
 	n3.must(t, "ctl", "continue", later.id)
-	later.finish(t, n3, time.Minute)
-	j.finish(t, n1, time.Minute)
+	later.finish(t, n3)
+	j.finish(t, n1)
 	for _, n := range c.nodes {
 		n.stop(t)
 	}
@@ -347,7 +345,7 @@ func TestKeyRotationLosesItsLeader(t *testing.T) {
 	c.waitWhole(t)
 	j.slow(300 * time.Millisecond)
 	j.add(t, c.nodes[0], 20)
-	j.waitWrites(t, 50, startLimit)
+	j.waitWrites(t, 50)
 	keys := keygen(t, "--add", files[0])
 	for _, file := range files[1:] {
 		copyFile(t, files[0], file)
@@ -363,12 +361,12 @@ func TestKeyRotationLosesItsLeader(t *testing.T) {
 	if err := <-switched; err != nil {
 		t.Logf("the switch was not told as done: %v", err)
 	}
-	eventually(t, startLimit, "another leader seals the credentials again", func() bool {
+	eventually(t, "another leader seals the credentials again", func() bool {
 		out, err := others[1].brigade("ctl", "key", "rotate", "--json")
 		var d keyStatus
 		return err == nil && json.Unmarshal(out, &d) == nil && d.Phase == "switched" && d.Current == keys[1] && len(d.Sealed) == 0
 	})
-	eventually(t, startLimit, "the node that is away is named", func() bool {
+	eventually(t, "the node that is away is named", func() bool {
 		_, err := others[1].brigade("ctl", "key", "rotate", "--finish")
 		return err != nil && strings.Contains(err.Error(), leader.id(t)) && strings.Contains(err.Error(), "is dead")
 	})
@@ -379,7 +377,7 @@ func TestKeyRotationLosesItsLeader(t *testing.T) {
 	}
 	c.waitWhole(t)
 	j.proxy.Clear()
-	j.finish(t, leader, time.Minute)
+	j.finish(t, leader)
 }
 
 // TestKeyRotationPassesANodeBy has a node away while the key changes from start to end.
@@ -395,13 +393,13 @@ func TestKeyRotationPassesANodeBy(t *testing.T) {
 	c.waitWhole(t)
 	j.slow(time.Second) // the job outlasts four restarts
 	j.add(t, c.nodes[0], 10)
-	j.waitWrites(t, 50, startLimit)
+	j.waitWrites(t, 50)
 	n1, n2, away := c.nodes[0], c.nodes[1], c.nodes[2]
 	away.stop(t)
 	keys := keygen(t, "--add", files[0])
 	copyFile(t, files[0], files[1])
 	id := away.id(t)
-	eventually(t, startLimit, "the node that is away is named", func() bool {
+	eventually(t, "the node that is away is named", func() bool {
 		_, err := n1.brigade("ctl", "key", "rotate", "--switch")
 		return err != nil && strings.Contains(err.Error(), "continue with --without "+id)
 	})
@@ -428,7 +426,7 @@ func TestKeyRotationPassesANodeBy(t *testing.T) {
 	keygen(t, "--remove", keys[0], files[2])
 	away.start(t)
 	c.waitWhole(t)
-	j.waitWrites(t, 30, startLimit)
+	j.waitWrites(t, 30)
 	j.proxy.Clear()
-	j.finish(t, away, time.Minute)
+	j.finish(t, away)
 }

@@ -97,7 +97,7 @@ func TestRoutesOfNodes(t *testing.T) {
 	viewer, removed := at.invite(t, "vera", "viewer"), at.invite(t, "rita", "admin")
 	at.must(t, "ctl", "token", "rm", "rita")
 	j.add(t, at, 10)
-	j.finish(t, at, startLimit)
+	j.finish(t, at)
 	before := at.must(t, "ctl", "history", "--json")
 
 	all := at.endpoints(t, j)

@@ -11,7 +11,7 @@ import (
 func (j *job) rests(t *testing.T, at *node, pass int) driver.Job {
 	t.Helper()
 	var d driver.Job
-	eventually(t, 4*time.Minute, "the job rests after a pass", func() bool {
+	eventually(t, "the job rests after a pass", func() bool {
 		got, ok := j.status(t, at)
 		if ok {
 			d = got
@@ -40,7 +40,7 @@ func TestPassesSurviveLeaders(t *testing.T) {
 	j.slow(time.Second)
 	killed, others := c.leader(t)
 	others[0].must(t, "ctl", "run", j.id)
-	j.waitWrites(t, 1, time.Minute)
+	j.waitWrites(t, 1)
 	killed.proc.Kill()
 	j.proxy.Clear()
 	d := j.rests(t, others[0], 2)

@@ -42,7 +42,7 @@ func TestNoCredentialInClear(t *testing.T) {
 	j.proxy.Add(some)
 	j.slow(300 * time.Millisecond)
 	admin.may(t, others[0], "add", "--yes", j.jobFile(t, 10), temporary.jobFile(t, 10)) // the second cannot be looked into
-	j.waitWrites(t, 30, startLimit)
+	j.waitWrites(t, 30)
 	leader.proc.Kill()
 	leader.start(t)
 	c.waitWhole(t)
@@ -54,11 +54,11 @@ func TestNoCredentialInClear(t *testing.T) {
 	others[1].dump(t, syscall.SIGABRT)
 	c.waitWhole(t)
 	j.proxy.Replace(some)
-	eventually(t, time.Minute, "the job ends", func() bool {
+	eventually(t, "the job ends", func() bool {
 		d, ok := j.status(t, c.nodes[0])
 		return ok && d.Objects["failed"] > 0 && d.State == "failed"
 	})
-	eventually(t, startLimit, "a token expires", func() bool { _, err := brief.at(leader, "status"); return err != nil })
+	eventually(t, "a token expires", func() bool { _, err := brief.at(leader, "status"); return err != nil })
 	d, ok := temporary.status(t, c.nodes[0])
 	if !ok || d.State != "paused" || !strings.Contains(d.Reason, "session token") {
 		t.Errorf("the job whose session nobody knows is %s: %s", d.State, d.Reason)
@@ -70,7 +70,7 @@ func TestNoCredentialInClear(t *testing.T) {
 	}
 	j.proxy.Clear()
 	admin.may(t, others[0], "retry", j.id)
-	j.finish(t, c.nodes[0], time.Minute)
+	j.finish(t, c.nodes[0])
 	for _, n := range c.nodes {
 		n.stop(t)
 		secret.absentIn(t, n, j.bucket) // the job's description, which credentials came with

@@ -55,7 +55,7 @@ func TestScaleDownKeepsRecords(t *testing.T) {
 			j.files(t, newRandom(t), 200)
 			c := startCluster(t, 3)
 			j.add(t, c.nodes[0], 5)
-			j.succeed(t, c.nodes[0], time.Minute)
+			j.succeed(t, c.nodes[0])
 			leader, others := c.leader(t)
 			scaleDown(t, leader, others[0])
 			c.waitWhole(t)
@@ -76,7 +76,7 @@ func TestReplacingAllNodesKeepsSegments(t *testing.T) {
 	c := startCluster(t, 3)
 	old := slices.Clone(c.nodes)
 	failed.add(t, old[0], 5)
-	if d := failed.ends(t, old[0], time.Minute); d.Objects["failed"] != 2 {
+	if d := failed.ends(t, old[0]); d.Objects["failed"] != 2 {
 		t.Fatalf("the first job ended with %v, want 2 failed objects", d.Objects)
 	}
 
@@ -91,7 +91,7 @@ func TestReplacingAllNodesKeepsSegments(t *testing.T) {
 	})
 	listed.slow(2 * time.Second)
 	old[0].must(t, "ctl", "add", listed.jobFile(t, 5), "--set", "filter.keys_from="+list)
-	listed.waitWrites(t, 1, startLimit)
+	listed.waitWrites(t, 1)
 	for range old {
 		n := c.addNode(t)
 		n.start(t)
@@ -119,7 +119,7 @@ func TestReplacingAllNodesKeepsSegments(t *testing.T) {
 	failed.proxy.Clear()
 	fresh[0].must(t, "ctl", "retry", failed.id)
 	for _, j := range []*job{failed, listed} {
-		j.finish(t, fresh[0], time.Minute)
+		j.finish(t, fresh[0])
 		j.wantWholeReport(t, fresh[1])
 	}
 }

@@ -92,7 +92,7 @@ func TestNoSecretOfListsInClear(t *testing.T) {
 		if out := anna.may(t, n, "edit", id, "--set", "max_failures=7"); out != id+" updated: max_failures\n" {
 			t.Errorf("an edit of something else: %s", out)
 		}
-		eventually(t, 2*time.Minute, id+" is "+of.end, func() bool {
+		eventually(t, id+" is "+of.end, func() bool {
 			d, ok := (&job{id: id}).status(t, n)
 			return ok && d.State == of.end
 		})

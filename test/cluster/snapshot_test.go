@@ -52,7 +52,7 @@ func TestClusterIsRestoredMidJob(t *testing.T) {
 	j.proxy.Add(slowParts)
 	j.slow(400 * time.Millisecond)
 	j.add(t, leader, 4)
-	eventually(t, startLimit, "some tasks are done and the upload is open", func() bool {
+	eventually(t, "some tasks are done and the upload is open", func() bool {
 		return j.tasksDone(t, leader) > 5 && j.proxy.Count(s3op.UploadPart) > 0
 	})
 
@@ -68,7 +68,7 @@ func TestClusterIsRestoredMidJob(t *testing.T) {
 		t.Errorf("the snapshot contains the job's secret key, or cannot be read: %v", err)
 	}
 
-	eventually(t, time.Minute, "the upload is completed", func() bool { return j.proxy.Count(s3op.CompleteMultipartUpload) > 0 })
+	eventually(t, "the upload is completed", func() bool { return j.proxy.Count(s3op.CompleteMultipartUpload) > 0 })
 	for _, n := range c.nodes {
 		n.proc.Kill()
 		if n == survivor {
@@ -105,7 +105,7 @@ func TestClusterIsRestoredMidJob(t *testing.T) {
 		t.Fatalf("the restored job is %s (%s), want it paused by the restore", d.State, d.Reason)
 	}
 	leader.must(t, "ctl", "continue", j.id, "--token-file", token)
-	if d := j.ends(t, leader, time.Minute); d.State != "succeeded" || d.Objects["copied"]+d.Objects["skipped"] != int64(len(j.want)) {
+	if d := j.ends(t, leader); d.State != "succeeded" || d.Objects["copied"]+d.Objects["skipped"] != int64(len(j.want)) {
 		t.Fatalf("the restored job ended as %+v, want it to succeed with %d objects", d, len(j.want))
 	}
 	j.checkContent(t)
@@ -124,7 +124,7 @@ func TestClusterIsRestoredMidJob(t *testing.T) {
 func checkStaleSave(t *testing.T, n *node, want inspected) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "stale.snap")
-	eventually(t, startLimit, "snapshot save --stale writes a file", func() bool {
+	eventually(t, "snapshot save --stale writes a file", func() bool {
 		_, _ = n.brigade("ctl", "snapshot", "save", file, "--stale") // It exits with 3 if the other nodes took segments with them.
 		_, err := os.Stat(file)
 		return err == nil

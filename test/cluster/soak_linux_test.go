@@ -88,14 +88,14 @@ func TestSoak(t *testing.T) {
 	leader.must(t, "ctl", "add", path)
 	marks := []soakMark{markSoak(t, c, 0)}
 	for i := range int64(10) {
-		eventually(t, time.Hour, "another tenth", func() bool { return written.Load() >= objects*(i+1)/10 })
+		eventually(t, "another tenth", func() bool { return written.Load() >= objects*(i+1)/10 })
 		m := markSoak(t, c, written.Load())
 		rate, yield := m.since(marks[i])
 		t.Logf("%9d objects: %5.0f a second, %5.0f a CPU second, at most %v MiB resident", m.objects, rate, yield, m.resident)
 		marks = append(marks, m)
 	}
 	var d driver.Job
-	eventually(t, time.Hour, "the end of the job", func() (ok bool) {
+	eventually(t, "the end of the job", func() (ok bool) {
 		d, ok = (&job{id: "soak"}).status(t, leader)
 		return ok && d.State != "running"
 	})

@@ -1,8 +1,6 @@
 package cluster_test
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -16,30 +14,30 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
-	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/faults"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
 // pauseLimit is how soon after `ctl pause` the last write must have ended, and pauseWatch how long it is looked for later ones.
 const (
 	pauseLimit = 2 * time.Second
-	pauseWatch = 6 * time.Second
+	pauseWatch = 3 * time.Second
 )
 
-// until waits at the proxy for what shall not happen, and fails if it does before the time is up.
-func (j *job) until(t *testing.T, deadline time.Time, what string, wait func(ctx context.Context) error) {
+// waitStill waits until a paused job holds no task and has no request in flight.
+func (j *job) waitStill(t *testing.T, at *node) {
 	t.Helper()
-	ctx, cancel := context.WithDeadline(t.Context(), deadline)
-	defer cancel()
-	if err := wait(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("%s: wait() = %v, want context.DeadlineExceeded", what, err)
-	}
+	eventually(t, "the paused job has stopped", func() bool {
+		d, ok := j.status(t, at)
+		requests, _ := j.proxy.InFlight()
+		return ok && d.Tasks["running"] == 0 && requests == 0
+	})
 }
 
 // TestPauseStopsWrites pauses a job of three nodes while they send large objects, whole and in parts, and small ones. The
-// server sees the last byte within two seconds, and no request after that. Then the job goes on.
+// writes are cut off, and no request follows. Then the job goes on.
 func TestPauseStopsWrites(t *testing.T) {
 	parallel(t)
 	j := newJob(t)
@@ -58,31 +56,27 @@ func TestPauseStopsWrites(t *testing.T) {
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.UploadPart}, Fault: faults.Fault{Bandwidth: crawl}})
 	j.slow(time.Second)
 	j.add(t, c.nodes[0], 4)
-	eventually(t, startLimit, "all kinds of writes are under way at every node", func() bool {
+	eventually(t, "all kinds of writes are under way at every node", func() bool {
 		m, ok := others[0].machines(t)
 		return ok && j.proxy.Count(s3op.UploadPart) > 0 && j.proxy.KeyCount(s3op.PutObject, "d000/whole") > 0 &&
 			!slices.ContainsFunc(c.nodes, func(n *node) bool { return m.Node(n.id(t)).Busy == 0 })
 	})
 
-	asked, limit := time.Now(), busy.Patience(pauseLimit)
+	asked := time.Now()
 	others[0].must(t, "ctl", "pause", j.id)
-	t.Logf("ctl pause took %v", time.Since(asked))
-	j.until(t, asked.Add(limit), "waiting for writes to end", func(ctx context.Context) error {
-		return j.proxy.WaitBody(ctx, 1<<60)
-	})
-	writes, bytes := j.writes(), j.proxy.BodyBytes()
-	j.until(t, asked.Add(limit+pauseWatch), "a byte was sent long after the pause", func(ctx context.Context) error {
-		return j.proxy.WaitBody(ctx, bytes+1)
-	})
+	j.waitStill(t, others[0])
+	figure.AtMost(t, "ending all writes", time.Since(asked), pauseLimit)
+	writes := j.writes()
+	time.Sleep(pauseWatch)
 	if now := j.writes(); now != writes {
-		t.Errorf("%d writes were asked for more than two seconds after the pause", now-writes)
+		t.Errorf("%d writes began after the paused job had stopped, want none", now-writes)
 	}
-	if d, ok := j.status(t, others[0]); !ok || d.State != "paused" || d.Tasks["running"] != 0 || d.Objects["found"] >= int64(len(j.want)) {
-		t.Errorf("the job is %s, and found %v", d.State, d.Objects)
+	if d, ok := j.status(t, others[0]); !ok || d.State != "paused" || d.Tasks["running"] != 0 || d.Bytes["copied"] >= wholeSize {
+		t.Errorf("the job is %s and has the bytes %v, want it paused before a large object is complete", d.State, d.Bytes)
 	}
 	j.proxy.Clear()
 	others[1].must(t, "ctl", "continue", j.id)
-	j.finish(t, others[0], 2*time.Minute)
+	j.finish(t, others[0])
 }
 
 // TestRedoOutlivesLateWrites pauses and redoes a job while a node that is suspended has a write under way that the network
@@ -99,7 +93,7 @@ func TestRedoOutlivesLateWrites(t *testing.T) {
 	arrives := make(chan struct{})
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Key: key, Times: 1, Fault: faults.Fault{Until: arrives}})
 	j.add(t, c.nodes[0], 1000)
-	eventually(t, startLimit, "the write is under way", func() bool { return j.proxy.KeyCount(s3op.PutObject, key) == 1 })
+	eventually(t, "the write is under way", func() bool { return j.proxy.KeyCount(s3op.PutObject, key) == 1 })
 	j.waitAllButOne(t)
 	holder.signal(t, syscall.SIGSTOP)
 
@@ -112,12 +106,12 @@ func TestRedoOutlivesLateWrites(t *testing.T) {
 	witness.must(t, "ctl", "redo", j.id)
 	for _, n := range c.nodes {
 		if n != holder {
-			eventually(t, startLimit, "a drained node gets work again", func() bool { _, err := n.brigade("node", "undrain"); return err == nil })
+			eventually(t, "a drained node gets work again", func() bool { _, err := n.brigade("node", "undrain"); return err == nil })
 		}
 	}
 	redone := time.Now()
 	var d driver.Job
-	eventually(t, time.Minute, "the job is done afresh", func() bool {
+	eventually(t, "the job is done afresh", func() bool {
 		got, ok := j.status(t, witness)
 		d = got
 		return ok && got.State == "succeeded"
@@ -129,7 +123,7 @@ func TestRedoOutlivesLateWrites(t *testing.T) {
 	close(arrives)
 	holder.signal(t, syscall.SIGCONT)
 	c.waitWhole(t)
-	eventually(t, startLimit, "the node that woke holds nothing", func() bool {
+	eventually(t, "the node that woke holds nothing", func() bool {
 		m, ok := holder.machines(t)
 		return ok && !m.Stale && m.Node(holder.id(t)).Busy == 0
 	})
@@ -142,7 +136,7 @@ func TestRedoOutlivesLateWrites(t *testing.T) {
 // waitAllButOne waits until the bucket has all objects but one.
 func (j *job) waitAllButOne(t *testing.T) {
 	t.Helper()
-	eventually(t, startLimit, "all else is there", func() bool {
+	eventually(t, "all else is there", func() bool {
 		out, err := j.client.ListObjectsV2(t.Context(), &s3.ListObjectsV2Input{Bucket: &j.bucket})
 		return err == nil && len(out.Contents) == len(j.want)-1
 	})
@@ -177,10 +171,10 @@ func TestRemoveAbortsItsUploads(t *testing.T) {
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.CreateMultipartUpload}, Key: "lost", Times: 1, Fault: faults.Fault{DropAnswer: true}})
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.UploadPart}, Fault: faults.Fault{Bandwidth: 1 << 20}})
 	j.add(t, c.nodes[0], 1000)
-	eventually(t, startLimit, "uploads are open", func() bool {
+	eventually(t, "uploads are open", func() bool {
 		return len(j.uploads(t)) == len(foreign)+2 && j.proxy.Count(s3op.UploadPart) > 0
 	})
-	eventually(t, startLimit, "all small objects are there", func() bool {
+	eventually(t, "all small objects are there", func() bool {
 		out, err := j.client.ListObjectsV2(t.Context(), &s3.ListObjectsV2Input{Bucket: &j.bucket})
 		return err == nil && len(out.Contents) == 20
 	})

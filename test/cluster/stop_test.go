@@ -1,12 +1,13 @@
 package cluster_test
 
 import (
+	"slices"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 )
 
 // allStopLimit is how soon all nodes end that are told to stop at once.
@@ -15,6 +16,7 @@ const allStopLimit = 3 * time.Second
 // TestAllNodesStopAtOnce tells all nodes of a cluster to stop: none waits for others that are gone, whoever has work to
 // settle yet.
 func TestAllNodesStopAtOnce(t *testing.T) {
+	parallel(t)
 	t.Run("all work", func(t *testing.T) { stopsAtOnce(t, func(*cluster) {}) })
 	t.Run("the leader works", func(t *testing.T) { stopsAtOnce(t, func(c *cluster) { c.takesAll(t, true) }) })
 	t.Run("a follower works", func(t *testing.T) { stopsAtOnce(t, func(c *cluster) { c.takesAll(t, false) }) })
@@ -32,28 +34,21 @@ func stopsAtOnce(t *testing.T, prepare func(*cluster)) {
 	prepare(c)
 	j.slow(500 * time.Millisecond)
 	j.add(t, c.nodes[0], 40)
-	j.waitWrites(t, 12, startLimit)
+	j.waitWrites(t, 12)
 	checkStops(t, c)
 	for _, n := range c.nodes {
 		n.start(t)
 	}
 	for _, n := range c.nodes {
-		eventually(t, startLimit, "the node gets work again", func() bool { _, err := n.brigade("node", "undrain"); return err == nil })
+		eventually(t, "the node gets work again", func() bool { _, err := n.brigade("node", "undrain"); return err == nil })
 	}
 	j.proxy.Clear()
-	j.finish(t, c.nodes[0], time.Minute)
+	j.finish(t, c.nodes[0])
 }
 
 func checkStops(t *testing.T, c *cluster) {
 	t.Helper()
-	took := c.stopAll(t)
-	t.Logf("the nodes ended after %v", took)
-	limit := busy.Patience(allStopLimit)
-	for _, d := range took {
-		if d > limit {
-			t.Errorf("a node ended %v after all were told to stop, want at most %v", d, limit)
-		}
-	}
+	figure.AtMost(t, "stopping all nodes", slices.Max(c.stopAll(t)), allStopLimit)
 }
 
 // stopAll tells all nodes to stop at the same time, and measures how long each takes.

@@ -16,11 +16,11 @@ func TestRetryOfAnAlteredObject(t *testing.T) {
 		j := &job{id: id}
 		p.AtCheck(func(*http.Request) { p.Alter(t) })
 		at.must(t, "ctl", "add", "--yes", p.JobFile(t, id))
-		if d := j.ends(t, at, startLimit); d.State != "failed" || d.Objects["failed"] != 1 {
+		if d := j.ends(t, at); d.State != "failed" || d.Objects["failed"] != 1 {
 			t.Fatalf("%s: nothing wrong was found: %+v", id, d)
 		}
 		at.must(t, "ctl", "retry", id)
-		eventually(t, startLimit, "the retry ends", func() bool {
+		eventually(t, "the retry ends", func() bool {
 			d, ok := j.status(t, at)
 			return ok && d.State == "succeeded"
 		})
@@ -41,12 +41,12 @@ func TestAlteredBeforeAnotherNodeChecks(t *testing.T) {
 	c.nodes[0].must(t, "ctl", "add", "--yes", p.JobFile(t, "move"))
 	select {
 	case <-checking:
-	case <-time.After(startLimit):
+	case <-time.After(timeout):
 		t.Fatal("nothing is checked")
 	}
 	leader, others := c.leader(t)
 	var holder, left *node
-	eventually(t, startLimit, "somebody holds the task", func() bool {
+	eventually(t, "somebody holds the task", func() bool {
 		m, ok := leader.machines(t)
 		for _, n := range append(others, leader) {
 			if ok && m.Node(n.id(t)).Busy > 0 {
@@ -60,7 +60,7 @@ func TestAlteredBeforeAnotherNodeChecks(t *testing.T) {
 	holder.proc.Kill()
 	p.Alter(t)
 	j := &job{id: "move"}
-	eventually(t, time.Minute, "the job ends at another node", func() bool {
+	eventually(t, "the job ends at another node", func() bool {
 		d, ok := j.status(t, left)
 		return ok && !d.Stale && d.State == "succeeded"
 	})

@@ -12,17 +12,18 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/test/binary"
+	"github.com/bucketbrigade/brigade/test/figure"
 )
 
-// leaderless bounds how long an upgrade may leave the cluster without a leader, on an overloaded machine.
+// leaderless bounds how long an upgrade may leave the cluster without a leader.
 const leaderless = 20 * time.Second
 
 // currentFormat is the version of a data directory after the upgrade.
 const currentFormat = fsm.MaxLevel + 1
 
 // TestRollingUpgrade upgrades a cluster of each release node by node while a job runs. Until the
-// last node is upgraded, the old nodes can read everything that is written. After that the old
-// program is rejected, both on an upgraded data directory and as a new member.
+// last node is upgraded, the old nodes can read everything that is written. After that a program
+// with an older format is rejected, both on an upgraded data directory and as a new member.
 func TestRollingUpgrade(t *testing.T) {
 	parallel(t)
 	for _, release := range binary.Releases {
@@ -39,6 +40,7 @@ func testRollingUpgrade(t *testing.T, release binary.Release) {
 	j := newJob(t)
 	j.files(t, newRandom(t), 1000)
 	c := newCluster(t, 3)
+	c.useRealTime() // as the release does
 	for _, n := range c.nodes {
 		n.program = old
 		n.start(t)
@@ -46,9 +48,9 @@ func testRollingUpgrade(t *testing.T, release binary.Release) {
 	c.waitWhole(t)
 	j.slow(time.Second)
 	j.add(t, c.nodes[0], 4)
-	j.waitWrites(t, 20, startLimit)
+	j.waitWrites(t, 20)
 	for _, n := range c.nodes {
-		eventually(t, startLimit, n.name+" reaches its release's level", func() bool { return n.version(t) == release.Format })
+		eventually(t, n.name+" reaches its release's level", func() bool { return n.version(t) == release.Format })
 	}
 	for i, n := range c.nodes {
 		for _, n := range c.nodes {
@@ -61,24 +63,21 @@ func testRollingUpgrade(t *testing.T, release binary.Release) {
 		n.program = ""
 		n.start(t)
 		c.waitWhole(t)
-		j.waitWrites(t, 20, startLimit)
+		j.waitWrites(t, 20)
 	}
 	if d, ok := j.status(t, c.nodes[0]); !ok || d.State != "running" {
 		t.Fatalf("the job did not run all the time: %+v", d)
 	}
 	for _, n := range c.nodes {
-		eventually(t, startLimit, n.name+" records the new level", func() bool { return n.version(t) == currentFormat })
+		eventually(t, n.name+" records the new level", func() bool { return n.version(t) == currentFormat })
 		if said := n.said(t); strings.Contains(said, "too old for this cluster") || strings.Contains(said, "panic") {
 			t.Errorf("%s kept others out, or panicked, during the upgrade", n.name)
 		}
 	}
 	j.proxy.Clear()
-	j.finish(t, c.nodes[0], time.Minute)
+	j.finish(t, c.nodes[0])
 	j.checkSameEverywhere(t, c)
-	longest := c.longestWithoutLeader(t)
-	if t.Logf("the longest time without a leader was %v", longest); longest > leaderless {
-		t.Errorf("without a leader for %v, want at most %v", longest, leaderless)
-	}
+	figure.AtMost(t, "the longest time without a leader", c.longestWithoutLeader(t), leaderless)
 	// The new program must be able to reopen the directory that it upgraded.
 	c.nodes[1].stop(t)
 	c.nodes[1].start(t)

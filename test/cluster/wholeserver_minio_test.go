@@ -1,11 +1,8 @@
-//go:build minio
-
 package cluster_test
 
 import (
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,15 +15,18 @@ import (
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/oracle/migration"
 	"github.com/bucketbrigade/brigade/test/s3op"
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
 // TestMinIOServerIsMigrated copies every bucket of a MinIO server with three nodes, to a second MinIO
 // and to versitygw, and kills the leader twice during each job. MIGRATE_BUCKETS, MIGRATE_VERSIONS and
-// MIGRATE_SEED select the source; the full size is 200 buckets and 50000 versions.
+// MIGRATE_SEED select the source; the full size is 200 buckets and 50000 versions, and needs the
+// longer timeout of BRIGADE_CHAOS=1.
 func TestMinIOServerIsMigrated(t *testing.T) {
+	parallel(t)
 	plan := account.Plan{
-		Seed: uint64(envNumber(t, "MIGRATE_SEED", rand.IntN(1e9))), Multipart: 4, Settings: account.AllSettings(),
+		Seed: uint64(envNumber(t, "MIGRATE_SEED", int(seeds.For(t)%1e9))), Multipart: 4, Settings: account.AllSettings(),
 		Buckets: envNumber(t, "MIGRATE_BUCKETS", 12), Versions: envNumber(t, "MIGRATE_VERSIONS", 600),
 	}
 	t.Logf("MIGRATE_SEED=%d", plan.Seed)
@@ -104,8 +104,7 @@ func readServer(t *testing.T, s *servers.S3Server) account.State {
 type serverJob struct {
 	job
 	cluster *cluster
-	entries int           // versions and delete markers at the source
-	timeout time.Duration // for one pass
+	entries int // versions and delete markers at the source
 }
 
 // migrateServer runs two passes, has the oracle check both against their signed reports, and returns
@@ -113,7 +112,6 @@ type serverJob struct {
 func migrateServer(t *testing.T, src, dst *servers.S3Server, source account.State, keepsIDs bool) account.State {
 	versions, markers := source.Count()
 	j := &serverJob{job: job{id: "server"}, cluster: startCluster(t, 3), entries: versions + markers}
-	j.timeout = 2*time.Minute + time.Duration(j.entries)*50*time.Millisecond
 	j.proxy = faults.Start(t, faults.Target{URL: dst.URL, Region: dst.Region, AccessKey: dst.AccessKey, SecretKey: dst.SecretKey})
 	began := time.Now()
 	j.submit(t, src, dst)
@@ -162,7 +160,7 @@ func (j *serverJob) submit(t *testing.T, src, dst *servers.S3Server) {
 			t.Log(err)
 		}
 	}()
-	eventually(t, startLimit, "the job is added", func() bool { // fails until the leader has raised the level
+	eventually(t, "the job is added", func() bool { // fails until the leader has raised the level
 		_, err = j.cluster.nodes[0].brigade("ctl", "add", file, "--all-buckets", "--versions", "all",
 			"--set", "preserve.object_lock=true", "--set", "preserve.tags=true", "--set", "buckets.settings=all")
 		return err == nil
@@ -174,7 +172,7 @@ func (j *serverJob) killLeaders(t *testing.T) {
 	t.Helper()
 	for _, share := range []int{5, 2} {
 		target := max(j.entries/share, j.proxy.Count(s3op.PutObject)+1)
-		eventually(t, j.timeout, "the job writes more versions", func() bool {
+		eventually(t, "the job writes more versions", func() bool {
 			if d, ok := j.status(t, j.cluster.nodes[0]); ok && (d.State == "succeeded" || d.State == "failed" || d.State == "paused") {
 				t.Fatalf("the job is %s before the leader was killed twice: %+v", d.State, d)
 			}
@@ -184,7 +182,7 @@ func (j *serverJob) killLeaders(t *testing.T) {
 		old := leader.id(t)
 		leader.proc.Kill()
 		t.Logf("killed the leader %s after %d PUT requests", leader.name, j.proxy.Count(s3op.PutObject))
-		eventually(t, 2*startLimit, "another node leads", func() bool {
+		eventually(t, "another node leads", func() bool {
 			m, ok := others[0].machines(t)
 			return ok && !m.Stale && m.Leader != "" && m.Leader != old
 		})
@@ -197,7 +195,7 @@ func (j *serverJob) killLeaders(t *testing.T) {
 func (j *serverJob) awaitPass(t *testing.T, number int) {
 	t.Helper()
 	var d driver.Job
-	eventually(t, j.timeout, fmt.Sprintf("pass %d ends", number), func() bool {
+	eventually(t, fmt.Sprintf("pass %d ends", number), func() bool {
 		var ok bool
 		d, ok = j.status(t, j.cluster.nodes[0])
 		return ok && !d.Stale && d.Pass == number && (d.State == "succeeded" || d.State == "failed" || d.State == "paused")

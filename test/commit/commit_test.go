@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -21,7 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
@@ -30,29 +29,25 @@ const (
 	patience  = 3 * time.Minute
 	tries     = 3
 
-	// What is asked of a quiet machine, and of a shared one, where the race detector may run too.
-	asked   = 5000 // events a second
-	lenient = 300  // fewer while others keep the machine busy
+	asked   = 5000 // events per second
 	batched = 4    // events an entry, of any: a busy machine has fewer entries, not smaller ones
 )
 
-// TestCommitRate commits events of tasks for some seconds, many in an entry. BRIGADE_FIGURES=1 holds it to the full figure.
+// TestCommitRate commits events of tasks for some seconds, many in an entry.
 func TestCommitRate(t *testing.T) {
-	want, span := int(lenient/busy.Times()), 2*time.Second
-	if os.Getenv("BRIGADE_FIGURES") == "1" {
-		want, span = asked, 10*time.Second
+	span := 2 * time.Second
+	if figure.Enforced() {
+		span = 10 * time.Second
 	}
 	c := newTrio(t)
 	for try := range tries {
-		met, err := c.measure(t, fmt.Sprint("rate-", try), span, want)
+		err := c.measure(t, fmt.Sprint("rate-", try), span)
 		switch {
 		case errors.Is(err, protocol.ErrNotLeader) || errors.Is(err, cluster.ErrNotLeader) || errors.Is(err, cluster.ErrUnknownOutcome):
 			t.Logf("leadership moved while it was measured, as it does where a machine stalls: %v", err)
 			continue
 		case err != nil:
 			t.Fatal(err)
-		case !met:
-			t.Errorf("fewer than %d events a second, or than %d in an entry", want, batched)
 		}
 		c.checkEqual(t)
 		return
@@ -60,26 +55,28 @@ func TestCommitRate(t *testing.T) {
 	t.Error("no leader lasted")
 }
 
-// measure works on tasks of a job for a time and reports whether the rate was met.
-func (c *trio) measure(t *testing.T, job string, span time.Duration, want int) (bool, error) {
+// measure works on tasks of a job for a time, and checks the rate and the size of the entries.
+func (c *trio) measure(t *testing.T, job string, span time.Duration) error {
 	t.Helper()
 	l := c.lead(t)
 	tasks, err := l.tasks(t.Context(), job)
 	if err != nil {
-		return false, err
+		return err
 	}
 	before := l.applied()
 	begin := time.Now()
 	events, err := l.work(t.Context(), tasks, span)
 	if err != nil {
-		return false, err
+		return err
 	}
 	took := time.Since(begin)
 	entries := l.applied() - before
 	rate := float64(events) / took.Seconds()
-	t.Logf("%d events in %d entries in %v: %.0f events/s, %.0f entries/s, asked are %d events/s",
-		events, entries, took.Round(time.Millisecond), rate, float64(entries)/took.Seconds(), want)
-	return rate >= float64(want) && float64(events) >= batched*float64(entries), nil
+	figure.Check(t, rate >= asked, "%.0f events per second were committed, want at least %d", rate, asked)
+	if float64(events) < batched*float64(entries) {
+		t.Errorf("%d events took %d entries, want at least %d events in an entry", events, entries, batched)
+	}
+	return nil
 }
 
 // trio is three nodes on loopback.

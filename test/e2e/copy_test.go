@@ -7,7 +7,9 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+	"time"
 
+	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
@@ -67,6 +69,27 @@ func TestSecondRunSkipsEverything(t *testing.T) {
 	doc = c.run(t, args...).want(t, 0).document(t)
 	if doc.Objects["copied"] != 2 || doc.Objects["skipped"] != 499 {
 		t.Errorf("run after two changes: %v", doc.Objects)
+	}
+	same(t, b.holdings(t, "copy/"), holdings(t, source))
+}
+
+func TestSync(t *testing.T) {
+	busy.Parallel(t)
+	source, b := filepath.Join(t.TempDir(), "source"), newBucket(t)
+	writeFiles(t, source, 30, 700)
+	c := command{env: b.env("DST")}
+	args := []string{"sync", source, b.location("copy/"), "--json", "--yes", "--set", "delete.max_share=10%"}
+	c.run(t, args...).want(t, 0)
+
+	writeFile(t, filepath.Join(source, "d000", "f000007"), 701, 99)
+	writeFile(t, filepath.Join(source, "new"), 5, 98)
+	if err := os.Remove(filepath.Join(source, "d000", "f000008")); err != nil {
+		t.Fatal(err)
+	}
+	time.Sleep(account.ClockError) // A pass does not delete an object that may be newer than itself.
+	doc := c.run(t, args...).want(t, 0).document(t)
+	if o := doc.Objects; o["copied"] != 2 || o["deleted"] != 1 || o["skipped"] != 28 {
+		t.Errorf("the second sync has the counts %v, want 2 copied, 1 deleted and 28 skipped", o)
 	}
 	same(t, b.holdings(t, "copy/"), holdings(t, source))
 }

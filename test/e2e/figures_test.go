@@ -12,8 +12,8 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 )
 
-// figure is one measurement of one promise.
-type figure struct {
+// figureRow is one measurement of one promise.
+type figureRow struct {
 	Promise  string `json:"promise"`
 	Asked    string `json:"asked"`
 	Measured string `json:"measured"`
@@ -24,13 +24,13 @@ type figure struct {
 // figures collects measurements, in the order they were made.
 type figures struct {
 	mu   sync.Mutex
-	rows []figure
+	rows []figureRow
 }
 
 // record keeps a measurement and fails the test where it falls short.
 func record(t *testing.T, met bool, promise, asked, measured string) {
 	t.Helper()
-	f := figure{promise, asked, measured, met, "make figures FIGURES=" + t.Name()}
+	f := figureRow{promise, asked, measured, met, "make figures FIGURES=" + t.Name()}
 	t.Logf("%s: asked %s, measured %s", f.Promise, f.Asked, f.Measured)
 	if !met {
 		t.Errorf("%s: asked %s, measured %s", f.Promise, f.Asked, f.Measured)

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/s3op"
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // concurrency is how many requests are in flight in tests whose bounds follow from that.
@@ -23,8 +24,7 @@ const partSize = 16 << 20
 // seeded returns a source of random numbers and says how to get the same ones again.
 func seeded(t *testing.T) *rand.Rand {
 	t.Helper()
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	return rand.New(rand.NewPCG(seed, 0))
 }
 

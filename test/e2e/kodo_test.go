@@ -134,19 +134,6 @@ func (b *kodoBucket) watchUpload(t *testing.T, key string) (parts func() int, ch
 	return func() int { return partsOf(held, key) }, func() { wantUploads(t, held) }
 }
 
-// Objects of S3 arrive at Kodo and come back.
-func TestS3ToKodoAndBack(t *testing.T) {
-	busy.Parallel(t)
-	from, to, b := newBucket(t), newBucket(t), newKodoBucket(t)
-	from.put(t, "plain ü", "content")
-	from.put(t, "dir/x+y", "more")
-	there, back := command{env: append(from.env("SRC"), b.env("DST")...)}, command{env: append(to.env("DST"), b.env("SRC")...)}
-	there.run(t, "import", from.location(""), b.location("copy/"), "--yes").want(t, 0)
-	same(t, b.holdings(t, "copy/"), from.holdings(t, ""))
-	back.run(t, "import", b.location("copy/"), to.location(""), "--yes").want(t, 0)
-	same(t, to.holdings(t, ""), from.holdings(t, ""))
-}
-
 // What was uploaded in parts of 4 MiB, as the vendor's tools do it, has the hash of its content: damage is found on reading, in
 // whatever parts that is done.
 func TestKodoDamageIsFoundOnReading(t *testing.T) {

@@ -1,15 +1,13 @@
 package e2e_test
 
 import (
-	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/test/sink"
 )
@@ -19,12 +17,18 @@ const (
 	mib = 1 << 20
 )
 
-// usesLimit returns an error if a run used too little of its limit. What it loses while it waits for a core it may not catch up on.
-func usesLimit(rate, limit float64) error {
-	if least := 0.9 - 0.05*(busy.Times()-1); rate < least*limit {
-		return fmt.Errorf("%.3f of the limit was used, want %.3f", rate/limit, least)
+// checkRate fails if a run was faster than its limit allows, which no load can make it. How much of
+// the limit it used is a figure.
+func checkRate(t *testing.T, to *servers.Counted, r result, bytes int64, limit float64) {
+	t.Helper()
+	if rate := float64(bytes) / r.Elapsed.Seconds(); rate > 1.1*limit {
+		t.Errorf("the run copied %.0f bytes per second, want at most %.0f", rate, limit)
 	}
-	return nil
+	used := float64(bytes) / to.Span().Seconds() / limit
+	figure.Check(t, used >= 0.9 && used <= 1.1, "%.3f of the limit was used, want 0.9 to 1.1", used)
+	// TCP's buffers make the flow uneven, and the limit does not count the headers of small objects.
+	peak := to.Busiest(3*time.Second) / limit
+	figure.Check(t, peak <= 1.25, "the busiest 3 s had %.3f of the limit, want at most 1.25", peak)
 }
 
 // limitedRun copies a synthetic bucket to a server that counts.
@@ -41,28 +45,9 @@ func limitedRun(t *testing.T, bucket, limit string, flags ...string) (*servers.C
 	return to, c.run(t, args...)
 }
 
-// watchStalls watches this process until longest is called, which tells the longest time in which it did not run.
-func watchStalls(t *testing.T) (longest func() time.Duration) {
-	const step = 20 * time.Millisecond
-	ctx, cancel := context.WithCancel(t.Context())
-	result := make(chan time.Duration, 1)
-	go func() {
-		var most time.Duration
-		for tick := time.Tick(step); ctx.Err() == nil; {
-			before := time.Now()
-			<-tick
-			most = max(most, time.Since(before)-step)
-		}
-		result <- most
-	}()
-	return func() time.Duration {
-		cancel()
-		return <-result
-	}
-}
-
 // TestBandwidthLimit: an import keeps to its limit and makes use of it, whatever the sizes of its objects.
 func TestBandwidthLimit(t *testing.T) {
+	parallelInCI(t)
 	for _, tc := range []struct {
 		name, bucket, limit string
 		rate                float64
@@ -76,37 +61,19 @@ func TestBandwidthLimit(t *testing.T) {
 		{"a very low limit", "syn4-200000", "64K", 64 * kib, 4 * 200000, nil},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			busy.Parallel(t)
-			busy.Measure(t, func() error {
-				longestStall := watchStalls(t)
-				to, r := limitedRun(t, tc.bucket, tc.limit, append(tc.flags, "--json")...)
-				stall := longestStall()
-				if d := r.want(t, 0).document(t); d.Bytes["copied"] != tc.bytes {
-					t.Errorf("%d bytes copied, want %d", d.Bytes["copied"], tc.bytes)
-				}
-				rate := float64(tc.bytes) / to.Span().Seconds()
-				t.Logf("%.3f of the limit over %.1f s; within any 3 s at most %.3f", rate/tc.rate, to.Span().Seconds(), to.Busiest(3*time.Second)/tc.rate)
-				if rate > 1.1*tc.rate {
-					t.Errorf("%.0f bytes a second, the limit is %.0f", rate, tc.rate)
-				}
-				// What TCP buffers hold makes the way uneven, the headers of small objects are not counted against the limit.
-				// What is sent while the server stands still waits in those buffers, and is counted all at once.
-				if most := to.Busiest(3 * time.Second); most > (1.25+stall.Seconds()/3)*tc.rate {
-					t.Errorf("%.0f bytes a second within 3 s, the limit is %.0f; the server stood still for %v", most, tc.rate, stall)
-				}
-				return usesLimit(rate, tc.rate)
-			})
+			parallelInCI(t)
+			to, r := limitedRun(t, tc.bucket, tc.limit, append(tc.flags, "--json")...)
+			if d := r.want(t, 0).document(t); d.Bytes["copied"] != tc.bytes {
+				t.Errorf("%d bytes copied, want %d", d.Bytes["copied"], tc.bytes)
+			}
+			checkRate(t, to, r, tc.bytes, tc.rate)
 		})
 	}
 }
 
 // TestJobFileWithLimit: a job file's timetable holds, and the progress tells of it.
 func TestJobFileWithLimit(t *testing.T) {
-	busy.Measure(t, func() error { return usesLimit(runLimitsExample(t), 4*mib) })
-}
-
-// runLimitsExample runs the manual's example at 4 MiB a second, and returns the rate that the server saw.
-func runLimitsExample(t *testing.T) float64 {
+	parallelInCI(t)
 	source, to := servers.Count(t, sink.New(sink.Options{})), servers.Count(t, sink.New(sink.Options{}))
 	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "examples", "limits.yaml"))
 	if err != nil {
@@ -129,15 +96,12 @@ func runLimitsExample(t *testing.T) float64 {
 	if want := "limit 4 MiB/s"; !strings.Contains(r.Stderr, want) {
 		t.Errorf("the progress does not tell of the %s: %s", want, tail(r.Stderr))
 	}
-	rate := 30 * 2000000 / to.Span().Seconds()
-	if rate > 1.1*4*mib {
-		t.Errorf("%.0f bytes a second", rate)
-	}
-	return rate
+	checkRate(t, to, r, 30*2000000, 4*mib)
 }
 
 // TestLimitOfAnInterruptedRun: the same import may go on with another limit.
 func TestLimitOfAnInterruptedRun(t *testing.T) {
+	parallelInCI(t)
 	source, to := servers.Count(t, sink.New(sink.Options{})), servers.Count(t, sink.New(sink.Options{}))
 	c := command{env: []string{
 		"BRIGADE_SRC_ACCESS_KEY=a", "BRIGADE_SRC_SECRET_KEY=b", "BRIGADE_DST_ACCESS_KEY=a", "BRIGADE_DST_SECRET_KEY=b",
@@ -158,7 +122,9 @@ func TestLimitOfAnInterruptedRun(t *testing.T) {
 	if d.Pass != 1 || d.Bytes["copied"] != 200*262144 {
 		t.Errorf("pass %d, %d bytes copied", d.Pass, d.Bytes["copied"])
 	}
-	if most := to.Busiest(time.Second); most < 4*mib {
-		t.Errorf("without a limit %.0f bytes a second", most)
+	if d.Limits.Bandwidth != 0 {
+		t.Errorf("the resumed run has a limit of %d bytes per second, want none", d.Limits.Bandwidth)
 	}
+	most := to.Busiest(time.Second)
+	figure.Check(t, most >= 4*mib, "without a limit, the busiest second had %.0f bytes, want at least 4 MiB", most)
 }

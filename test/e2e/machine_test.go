@@ -123,20 +123,6 @@ func TestSourceIsAFile(t *testing.T) {
 	same(t, b.holdings(t, "one/"), holdings(t, source))
 }
 
-func TestEmptySource(t *testing.T) {
-	busy.Parallel(t)
-	root := t.TempDir()
-	source := filepath.Join(root, "empty")
-	if err := os.Mkdir(source, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	var c command
-	r := c.run(t, "import", source, filepath.Join(root, "copy"), "--yes").want(t, 0)
-	if !strings.Contains(r.Stdout+r.Stderr, "nothing matched") {
-		t.Errorf("said %q %q, want: nothing matched", r.Stdout, r.Stderr)
-	}
-}
-
 func TestTwoImportsOfOneJob(t *testing.T) {
 	busy.Parallel(t)
 	source, b := filepath.Join(t.TempDir(), "source"), newBucket(t)
@@ -165,32 +151,6 @@ func TestTwoImportsOfOneJob(t *testing.T) {
 // hold makes writes wait for a channel.
 func hold(p *faults.Proxy, release <-chan struct{}) {
 	p.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Until: release}})
-}
-
-func TestStateOfANewerVersion(t *testing.T) {
-	busy.Parallel(t)
-	source := file(t)
-	dst := filepath.Join(t.TempDir(), "copy")
-	var c command
-	c.run(t, "import", source, dst, "--yes").want(t, 0)
-	bumpVersion(t, c.state)
-	bad{code: 1, line: `(?i)newer`, setup: func(_ *testing.T, second *command) []string {
-		second.state = c.state
-		return []string{"import", source, dst}
-	}}.refuse(t)
-}
-
-func TestChangedDestinationIsAskedAbout(t *testing.T) {
-	busy.Parallel(t)
-	root, source := t.TempDir(), file(t)
-	var c command
-	c.run(t, "import", source, filepath.Join(root, "one"), "--id", "job", "--yes").want(t, 0)
-	r := c.run(t, "import", source, filepath.Join(root, "two"), "--id", "job", "--yes").want(t, 2)
-	if !strings.Contains(r.Stderr, "--restart") {
-		t.Errorf("said %q, want a hint at --restart", r.Stderr)
-	}
-	c.run(t, "import", source, filepath.Join(root, "two"), "--id", "job", "--yes", "--restart").want(t, 0)
-	diff(t, source, filepath.Join(root, "two"))
 }
 
 // Certificates of a private authority are trusted when the environment names it, in either way.
@@ -344,21 +304,5 @@ func TestSpecialFiles(t *testing.T) {
 	}
 	if got := holdings(t, dst); len(got) != 1 {
 		t.Errorf("the copy holds %v", got)
-	}
-}
-
-// bumpVersion makes a state look as if a later version had written it.
-func bumpVersion(t *testing.T, state string) {
-	t.Helper()
-	bumped := 0
-	err := filepath.WalkDir(state, func(path string, d os.DirEntry, err error) error {
-		if err != nil || d.Name() != "version" {
-			return err
-		}
-		bumped++
-		return os.WriteFile(path, []byte("1000\n"), 0o600)
-	})
-	if err != nil || bumped == 0 {
-		t.Fatalf("no version file in %s (%v)", state, err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -30,7 +31,7 @@ var shared suite
 func TestMain(m *testing.M) {
 	busy.RaiseParallel()
 	binary.Main(func(path, dir string) (code int, err error) {
-		shared.binary, shared.full = path, os.Getenv("BRIGADE_FIGURES") == "1"
+		shared.binary, shared.full = path, figure.Enforced()
 		shared.sink = sync.OnceValues(func() (string, error) { return binary.Build("test/sink/cmd", filepath.Join(dir, "sink")) })
 		shared.disk = dir
 		if err := binary.UseScratch(); err != nil {

@@ -1,5 +1,3 @@
-//go:build minio
-
 package e2e_test
 
 import (

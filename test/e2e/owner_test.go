@@ -40,8 +40,9 @@ func TestOwnersAreKept(t *testing.T) {
 	run := func(from, to string, keep ...string) {
 		t.Helper()
 		doc := c.run(t, append([]string{"import", from, to, "--yes", "--json"}, keep...)...).want(t, 0).document(t)
-		if lossy := doc.Objects["lossy"] > 0; keep != nil && from == p.Source && to != p.Destination && lossy == root {
-			t.Errorf("%s to %s as root %v: %v", from, to, root, doc.Objects)
+		// Root can set any owner, and the copies of an ordinary user's files belong to that user anyway.
+		if keep != nil && from == p.Source && to != p.Destination && doc.Objects["lossy"] > 0 {
+			t.Errorf("the copy from %s to %s has the counts %v, want nothing lossy", from, to, doc.Objects)
 		}
 	}
 	owned := func(path string, want [2]uint32) {

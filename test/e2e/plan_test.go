@@ -2,7 +2,6 @@ package e2e_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"math"
 	"net/http"
 	"net/http/httptest"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/sink"
 )
 
@@ -32,44 +32,39 @@ func TestPlanForetellsTheRun(t *testing.T) {
 		"in parts":      {bucket: "syn150-200000", flags: []string{"--set", "multipart.threshold=100KiB"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			busy.Parallel(t)
-			busy.Measure(t, func() error {
-				var requests atomic.Int64
-				serve := func() string {
-					s3 := sink.New(sink.Options{Latency: 400 * time.Millisecond})
-					server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-						requests.Add(1)
-						s3.ServeHTTP(w, r)
-					}))
-					t.Cleanup(server.Close)
-					return server.URL
-				}
-				src := bucket{name: c.bucket, access: "access", secret: "secret", url: serve()}
-				dst := src
-				if dst.name = "copy"; !c.oneServer {
-					dst.url = serve()
-				}
-				run := command{env: src.env("SRC", "DST")}
-				args := append([]string{src.location(""), dst.location(""), "--json"}, c.flags...)
-				var plan struct {
-					Requests struct{ List, Read, Write float64 }
-					Seconds  float64
-				}
-				if err := json.Unmarshal([]byte(run.run(t, slices.Concat([]string{"plan"}, args)...).want(t, 0).Stdout), &plan); err != nil {
-					t.Fatal(err)
-				}
-				requests.Store(0)
-				took := run.run(t, slices.Concat([]string{"import", "--yes"}, args)...).want(t, 0).Elapsed.Seconds()
-				told, sent := plan.Requests.List+plan.Requests.Read+plan.Requests.Write, float64(requests.Load())
-				t.Logf("plan: %.0f requests, %.0f s; run: %.0f requests, %.1f s", told, plan.Seconds, sent, took)
-				if math.Abs(told-sent) > 0.05*sent {
-					t.Error("want the requests within 5 %")
-				}
-				if plan.Seconds > 1.3*took || plan.Seconds*busy.Times() < 0.7*took {
-					return fmt.Errorf("%.0f s is not within 30 %% of %.1f s", plan.Seconds, took)
-				}
-				return nil
-			})
+			parallelInCI(t)
+			var requests atomic.Int64
+			serve := func() string {
+				s3 := sink.New(sink.Options{Latency: 400 * time.Millisecond})
+				server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					requests.Add(1)
+					s3.ServeHTTP(w, r)
+				}))
+				t.Cleanup(server.Close)
+				return server.URL
+			}
+			src := bucket{name: c.bucket, access: "access", secret: "secret", url: serve()}
+			dst := src
+			if dst.name = "copy"; !c.oneServer {
+				dst.url = serve()
+			}
+			run := command{env: src.env("SRC", "DST")}
+			args := append([]string{src.location(""), dst.location(""), "--json"}, c.flags...)
+			var plan struct {
+				Requests struct{ List, Read, Write float64 }
+				Seconds  float64
+			}
+			if err := json.Unmarshal([]byte(run.run(t, slices.Concat([]string{"plan"}, args)...).want(t, 0).Stdout), &plan); err != nil {
+				t.Fatal(err)
+			}
+			requests.Store(0)
+			took := run.run(t, slices.Concat([]string{"import", "--yes"}, args)...).want(t, 0).Elapsed.Seconds()
+			told, sent := plan.Requests.List+plan.Requests.Read+plan.Requests.Write, float64(requests.Load())
+			t.Logf("plan: %.0f requests, %.0f s; run: %.0f requests, %.1f s", told, plan.Seconds, sent, took)
+			if math.Abs(told-sent) > 0.05*sent {
+				t.Error("want the requests within 5 %")
+			}
+			figure.Check(t, math.Abs(plan.Seconds-took) <= 0.3*took, "the plan has %.0f s, want within 30%% of %.1f s", plan.Seconds, took)
 		})
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/faults"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/s3op"
 	"github.com/bucketbrigade/brigade/test/sink"
@@ -111,8 +112,7 @@ func TestFigureStartIsFast(t *testing.T) {
 	source, b := filepath.Join(t.TempDir(), "source"), newBucket(t)
 	writeFiles(t, source, 10, 1000)
 	p := b.behind(t)
-	// CI machines are shared: there the limits are only held against hanging.
-	maxWhole, maxFirst := size(time.Second, 10*time.Second), size(300*time.Millisecond, 5*time.Second)
+	const maxWhole, maxFirst = time.Second, 300 * time.Millisecond
 	var whole, first []time.Duration
 	for range 5 {
 		var c command
@@ -128,8 +128,8 @@ func TestFigureStartIsFast(t *testing.T) {
 		whole = append(whole, run.wait().want(t, 0).Elapsed)
 	}
 	w, f := middle(whole), middle(first)
-	record(t, w < maxWhole, "a whole import of ten files to S3", fmt.Sprintf("< %v", maxWhole), fmt.Sprintf("%v, the middle of 5", w.Round(time.Millisecond)))
-	record(t, f < maxFirst, "from start to the first byte moved, embedded cluster and all", fmt.Sprintf("<= %v", maxFirst),
+	record(t, w < maxWhole || !figure.Enforced(), "a whole import of ten files to S3", fmt.Sprintf("< %v", maxWhole), fmt.Sprintf("%v, the middle of 5", w.Round(time.Millisecond)))
+	record(t, f < maxFirst || !figure.Enforced(), "from start to the first byte moved, embedded cluster and all", fmt.Sprintf("<= %v", maxFirst),
 		fmt.Sprintf("%v, the middle of 5", f.Round(time.Millisecond)))
 }
 

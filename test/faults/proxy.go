@@ -47,6 +47,8 @@ type Proxy struct {
 	body    int64 // total bytes of request bodies
 	writes  int   // requests other than GET and HEAD
 	changed chan struct{}
+
+	inFlight, peakInFlight int // guarded by mu
 }
 
 type opKey struct {
@@ -182,6 +184,20 @@ func (p *Proxy) BodyBytes() int64 {
 	return p.body
 }
 
+// InFlight returns the number of requests that the proxy is handling, and the highest number so far.
+func (p *Proxy) InFlight() (now, peak int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.inFlight, p.peakInFlight
+}
+
+func (p *Proxy) countInFlight(n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.inFlight += n
+	p.peakInFlight = max(p.peakInFlight, p.inFlight)
+}
+
 // Wait blocks until the proxy has received n requests for an operation.
 func (p *Proxy) Wait(ctx context.Context, op s3op.Operation, n int) error {
 	return p.waitFor(ctx, func() bool { return p.seen[op] >= n })
@@ -219,6 +235,8 @@ func (p *Proxy) news() {
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	q := s3op.Parse(r)
 	rule := p.note(r.Method, q)
+	p.countInFlight(1)
+	defer p.countInFlight(-1)
 	r.Body = &countingBody{ReadCloser: r.Body, proxy: p}
 	if rule == nil {
 		p.forward.ServeHTTP(w, r)

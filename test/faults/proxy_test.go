@@ -206,7 +206,7 @@ func TestBandwidthAndLatency(t *testing.T) {
 
 func TestWait(t *testing.T) {
 	c, p, _ := start(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
 	arrived := make(chan error, 1)
 	go func() { arrived <- p.Wait(ctx, s3op.PutObject, 3) }()

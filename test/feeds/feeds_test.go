@@ -165,9 +165,6 @@ func startWebhook(t *testing.T, sender, authorization string) (host string, sink
 }
 
 func TestVersitygwGetsAdviceAndSendsWebhooks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs a server")
-	}
 	host, sink := startWebhook(t, event.Versitygw, "Basic YnJpZ2FkZTpUT0tFTg==")
 	t.Setenv("VGW_EVENT_WEBHOOK_URL", "http://brigade:TOKEN@"+host)
 	server := servers.StartVersityGW(t)

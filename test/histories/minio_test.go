@@ -1,5 +1,3 @@
-//go:build minio
-
 package histories_test
 
 import (

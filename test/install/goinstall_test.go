@@ -3,7 +3,6 @@ package install_test
 
 import (
 	"bytes"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,7 +11,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/binary"
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 )
 
 const (
@@ -54,16 +53,9 @@ func TestGoInstall(t *testing.T) {
 // withinAMinute holds an installation and a first copy to the time that they may take.
 func withinAMinute(t *testing.T, do func()) {
 	t.Helper()
-	busy.Measure(t, func() error {
-		began := time.Now()
-		do()
-		took := time.Since(began)
-		t.Logf("installed and copied in %v", took.Round(time.Millisecond))
-		if most := busy.Patience(time.Minute); took > most {
-			return fmt.Errorf("installing and copying took %v, more than %v", took, most)
-		}
-		return nil
-	})
+	began := time.Now()
+	do()
+	figure.AtMost(t, "installing and copying", time.Since(began), time.Minute)
 }
 
 // tagged makes a bare repository of the files of this checkout as they are now, with a tag, and returns its path.

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/binary"
-	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // shell runs command lines in a home folder of its own, and writes down what a terminal would show.
@@ -132,7 +131,7 @@ func (s *shell) until(what string, holds func() bool) {
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
 	for began := time.Now(); !holds(); <-tick.C {
-		if time.Since(began) > busy.Patience(2*time.Minute) {
+		if time.Since(began) > 5*time.Minute {
 			s.t.Fatalf("timed out waiting for %s after:\n%s", what, s.transcript())
 		}
 	}

@@ -310,7 +310,7 @@ func seesOurs(t *testing.T, client *sdk, scheme string, want []sdkThing) {
 	}
 }
 
-// findPackages finds the SDKs, as `make test` installs them.
+// findPackages finds the SDKs, as `make test-all` installs them.
 func findPackages(t *testing.T) string {
 	t.Helper()
 	needs.Tool(t, "node", "nodejs") // the vendors' SDKs for JavaScript need it

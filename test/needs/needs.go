@@ -1,5 +1,6 @@
-// Package needs skips tests whose requirements this machine does not meet. With CI=true those
-// tests fail instead, so that a run in CI is always complete.
+// Package needs declares what a test requires besides Go and versitygw. make test, which runs with
+// -short, leaves such tests out, so that it is the same on every machine. Otherwise a test is skipped
+// if this machine does not meet its requirements. With CI=true it fails instead.
 package needs
 
 import (
@@ -11,14 +12,22 @@ import (
 	"testing"
 )
 
-// Marker starts the message of every skip made here. make test lists these skips when it ends.
-const Marker = "missing requirement: "
+// LongReason is the message of the skips that Long makes.
+const LongReason = "left to make test-all"
+
+// Long leaves a test out of make test, because it is slow or needs more than Go and versitygw.
+func Long(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip(LongReason)
+	}
+}
 
 // Lacks skips the test, or fails it in CI. The message names the missing requirement, and must be
 // the same for all tests that need it.
 func Lacks(t testing.TB, format string, args ...any) {
 	t.Helper()
-	message := Marker + fmt.Sprintf(format, args...)
+	message := "missing requirement: " + fmt.Sprintf(format, args...)
 	if os.Getenv("CI") == "true" {
 		t.Fatal(message)
 	}
@@ -41,6 +50,7 @@ func Have(t *testing.T, name string, require func(testing.TB)) bool {
 // unprivileged container. It logs the reason.
 func Root(t testing.TB, reason string) {
 	t.Helper()
+	Long(t)
 	if os.Geteuid() != 0 || !canMount() {
 		t.Log(reason)
 		Lacks(t, "root, outside an unprivileged container")
@@ -51,6 +61,7 @@ func Root(t testing.TB, reason string) {
 // root or in a user namespace.
 func Mounts(t testing.TB) {
 	t.Helper()
+	Long(t)
 	if !canMount() {
 		Lacks(t, "mount namespaces (root or user namespaces)")
 	}
@@ -68,6 +79,7 @@ var canMount = sync.OnceValue(func() bool {
 // debianPackage names the package that provides it.
 func Tool(t testing.TB, name, debianPackage string) string {
 	t.Helper()
+	Long(t)
 	// Debian installs servers in /usr/sbin, which is not on an ordinary user's PATH.
 	for _, candidate := range []string{name, filepath.Join("/usr/sbin", name)} {
 		if path, err := exec.LookPath(candidate); err == nil {

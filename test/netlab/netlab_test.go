@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/figure"
 )
 
 // lapse is how long is waited for what must not come.
@@ -153,13 +155,10 @@ func TestLimitHoldsEachWay(t *testing.T) {
 	// The burst passes at once. Both at a time take hardly longer than one alone: the line is full duplex.
 	least := time.Duration(float64(size-64<<10) * 8 / rate * float64(time.Second))
 	for name, took := range map[string]time.Duration{"out": <-out, "in": <-in} {
-		t.Logf("%s: %d bytes in %v", name, size, took)
 		if took < least {
 			t.Errorf("%s: %d bytes took %v, want at least %v", name, size, took, least)
 		}
-		if took > least*17/10 {
-			t.Errorf("%s: %d bytes took %v, of which the line is to blame for %v only", name, size, took, least)
-		}
+		figure.AtMost(t, name, took, least*17/10)
 	}
 }
 
@@ -283,7 +282,7 @@ func await(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
-	for deadline := time.Now().Add(5 * time.Second); !holds(); <-tick.C {
+	for deadline := time.Now().Add(time.Minute); !holds(); <-tick.C {
 		if time.Now().After(deadline) {
 			t.Fatalf("not in time: %s", what)
 		}

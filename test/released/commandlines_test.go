@@ -23,9 +23,6 @@ import (
 // TestReleasedCommandLines runs each of commandLines through the current program and every release.
 // The results must be equal, except where the table gives a reason why they differ.
 func TestReleasedCommandLines(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs the program")
-	}
 	busy.Parallel(t)
 	current, err := binary.Find(t.TempDir())
 	if err != nil {

@@ -27,6 +27,9 @@ import (
 
 func TestMain(m *testing.M) {
 	busy.RaiseParallel()
+	if err := binary.UseScratch(); err != nil {
+		panic(err)
+	}
 	m.Run()
 }
 
@@ -74,7 +77,7 @@ func open(t *testing.T, archive, path string) *opened {
 	t.Cleanup(func() { o.store.Close() })
 	o.must("", Unpack(archive, o.dir))
 	o.must("", o.store.LoadFrom(filepath.Join(o.dir, "store.json")))
-	o.program = &Program{Path: path, Dir: o.dir, Env: o.store.Environment()}
+	o.program = &Program{Path: path, Dir: o.dir, Env: append(o.store.Environment(), binary.ShortLeases)}
 	return o
 }
 

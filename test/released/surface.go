@@ -1,6 +1,12 @@
 // Package released checks compatibility with earlier releases: their interfaces must still exist,
 // and their stored data must still open. Each release has a directory under test/testdata/released,
-// created by make released.
+// created by make released, with these files:
+//
+//   - surface/*.txt lists its commands, flags, routes and keys. Change a line only if it describes a
+//     bug.
+//   - NAME.tar.zst holds the data directories and stores that its own binary left in the scenario
+//     NAME (see make/main.go), and NAME.txt lists their files.
+//   - NAME.hashes holds the hash of its replicated state after every command in those Raft logs.
 package released
 
 import (

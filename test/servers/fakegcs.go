@@ -12,6 +12,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/ports"
 )
 
@@ -26,6 +27,7 @@ type GCSServer struct {
 // Cloud Storage JSON API and the XML API's reads. The server stops when the test ends.
 func StartFakeGCS(t testing.TB) *GCSServer {
 	t.Helper()
+	needs.Long(t)
 	s, err := startFakeGCS()
 	if err != nil {
 		t.Fatalf("start fake-gcs-server: %v", err)
@@ -115,6 +117,7 @@ type SharedGCS struct {
 // FakeGCS returns the shared server, starting it if necessary.
 func (s *SharedGCS) FakeGCS(t testing.TB) *GCSServer {
 	t.Helper()
+	needs.Long(t)
 	s.once.Do(func() { s.server, s.err = startFakeGCS() })
 	if s.err != nil {
 		t.Fatalf("start fake-gcs-server: %v", s.err)

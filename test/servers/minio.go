@@ -8,17 +8,19 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // StartMinIO starts MinIO (github.com/minio/minio), which stops when the test ends. MinIO differs
 // from other S3 servers in many ways: for example, it stores both "a" and "a/b" but lists only one
-// of them. It takes minutes to build, so only make minio uses it.
+// of them.
 func StartMinIO(t testing.TB) *S3Server {
 	t.Helper()
+	needs.Long(t)
 	path, err := findTool("minio", "BRIGADE_MINIO")
 	if err != nil {
-		t.Fatalf("%v (`make minio` builds it)", err)
+		needs.Lacks(t, "MinIO (make tools)")
 	}
 	s := &S3Server{AccessKey: "brigade" + rand.Text()[:8], SecretKey: rand.Text(), Region: "us-east-1", Dir: filepath.Join(t.TempDir(), "data")}
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
@@ -91,7 +90,7 @@ func (c *cluster) startNodes() {
 		for _, n := range c.nodes {
 			var err error
 			if !n.proc.Running() {
-				n.proc, err = driver.StartLogged(program.Command(context.Background(), n.args...), n.logFile())
+				n.proc, err = driver.StartLogged(nodeProgram.Command(context.Background(), n.args...), n.logFile())
 				must(c.t, err)
 			}
 			_, err = c.leaderOf(n)
@@ -195,7 +194,7 @@ func (c *cluster) cutover(want int, step string, flags ...string) {
 	c.t.Helper()
 	r, err := program.Run(c.t.Context(), append([]string{
 		"ctl", "cutover", jobID, "--step", step, "--json", "--data", c.running().data,
-		"--timeout", busy.Patience(2 * c.timeout).String(),
+		"--timeout", (2 * c.timeout).String(),
 	}, flags...)...)
 	must(c.t, err)
 	c.t.Logf("the step %s took %v", step, r.Elapsed.Round(100*time.Millisecond))

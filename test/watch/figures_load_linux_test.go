@@ -1,4 +1,4 @@
-//go:build minio && figures
+//go:build figures
 
 package watch_test
 

@@ -1,5 +1,3 @@
-// Package watch_test runs continuous sync and cutovers with three real nodes and real servers, while
-// leaders are killed and events are lost, duplicated and reordered.
 package watch_test
 
 import (
@@ -9,24 +7,25 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/binary"
-	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/driver"
 )
 
 // finding marks a bug in the program, as opposed to a failure of the test's own tools.
 const finding = "FINDING:"
 
-// timeout limits one wait on an idle machine. It is far more than any wait needs.
-const timeout = 90 * time.Second
+// timeout limits one wait. It is far more than any wait needs, even on a busy machine.
+const timeout = 3 * time.Minute
 
 var (
-	program driver.Program
-	diskDir string // a temporary directory that BRIGADE_SCRATCH does not move into memory
+	program     driver.Program
+	nodeProgram driver.Program // starts nodes
+	diskDir     string         // a temporary directory that BRIGADE_SCRATCH does not move into memory
 )
 
 func TestMain(m *testing.M) {
 	binary.Main(func(path, dir string) (int, error) {
 		program.Path, diskDir = path, dir
+		nodeProgram = driver.Program{Path: path, Env: []string{binary.ShortLeases}}
 		if err := binary.UseScratch(); err != nil {
 			return 1, err
 		}
@@ -52,7 +51,7 @@ func envNumber(t *testing.T, name string, usual int) int {
 	return n
 }
 
-// await calls check until it returns nil. The limit grows with the machine's load.
+// await calls check until it returns nil.
 func await(t *testing.T, limit time.Duration, what string, check func() error) {
 	t.Helper()
 	for began := time.Now(); ; {
@@ -64,7 +63,7 @@ func await(t *testing.T, limit time.Duration, what string, check func() error) {
 			}
 			return
 		}
-		if waited > busy.Patience(limit) {
+		if waited > limit {
 			t.Fatalf("%s timed out after %v waiting until %s: %v", finding, waited.Round(time.Second), what, err)
 		}
 		time.Sleep(min(100*time.Millisecond+waited/10, 2*time.Second))

@@ -1,5 +1,3 @@
-//go:build minio
-
 package watch_test
 
 import (

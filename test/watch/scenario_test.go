@@ -11,8 +11,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/test/account"
-	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/oracle/migration"
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -40,7 +40,7 @@ type scenario struct {
 }
 
 func newScenario(t *testing.T) *scenario {
-	seed := uint64(envNumber(t, "WATCH_SEED", rand.IntN(1e9)))
+	seed := uint64(envNumber(t, "WATCH_SEED", int(seeds.For(t)%1e9)))
 	t.Logf("WATCH_SEED=%d", seed)
 	return &scenario{cluster: startCluster(t, t.TempDir()), seed: seed, faults: &eventFaults{rand: rand.New(rand.NewPCG(seed, 0))}}
 }
@@ -143,7 +143,7 @@ func (s *scenario) cutOver(strict bool) {
 		exit = 0
 	} else {
 		s.awaitSync(time.Time{})
-		time.Sleep(busy.ClockError())
+		time.Sleep(account.ClockError)
 		s.cutover(0, "stopped")
 	}
 	s.writeAtDestination()

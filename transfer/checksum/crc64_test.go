@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"github.com/minio/crc64nvme"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 func TestUpdateCRC64MatchesTheStandardLibrary(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	content := make([]byte, 4<<20+64)
 	for i := range content {

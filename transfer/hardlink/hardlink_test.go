@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
 )
@@ -94,8 +95,7 @@ func relinkAll(t *testing.T, src, dst *tree, n int) (failed int) {
 
 func TestRelinkMirrorsAnyLinksAndKeepsEveryContent(t *testing.T) {
 	const names = 7
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for round := range 30 {
 		src, dst := newTree(t, store.RoleSource), newTree(t, store.RoleDestination)

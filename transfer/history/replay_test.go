@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -63,8 +64,7 @@ func TestReplayAppendsOnlyToAMatchingHistory(t *testing.T) {
 }
 
 func TestFailedWritesNeverAddADuplicate(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	timeout := &store.Error{Class: store.Transient, Err: errors.New("timeout")}
 	for range 300 {

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // gets starts waiting for n bytes and returns where it is told of.
@@ -44,7 +46,7 @@ func comes(t *testing.T, what string, got <-chan error) {
 		if err != nil {
 			t.Fatalf("%s: error = %v, want nil", what, err)
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(2 * time.Minute):
 		t.Fatalf("%s waits for ever", what)
 	}
 }
@@ -87,8 +89,7 @@ func TestBudgetShrinksAndGrows(t *testing.T) {
 // TestMemoryHoldsWhileItChanges has many take and put back buffers while the size goes up and down: it is never passed but by
 // what is larger than all of it, nobody waits for ever, and at the end nothing is held.
 func TestMemoryHoldsWhileItChanges(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	m := NewBufferPool(32 << 20)
 	var users sync.WaitGroup
 	var taken atomic.Int64

@@ -5,13 +5,14 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // randomContent returns a seeded generator and size bytes from it.
 func randomContent(t *testing.T, size int) (*rand.Rand, []byte) {
 	t.Helper()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	random, content := rand.New(rand.NewPCG(seed, 0)), make([]byte, size)
 	for i := range content {
 		content[i] = byte(random.Uint32())

@@ -7,12 +7,13 @@ import (
 	"reflect"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // TestRecordsAreJSON holds what is written out by hand to encoding/json, in both directions, for records with any of their fields set.
 func TestRecordsAreJSON(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	written, read := 0, 0
 	for range 20_000 {
@@ -55,8 +56,7 @@ func TestRecordsAreJSON(t *testing.T) {
 // TestBufferEncodesRepeatedStamps checks that a record's line does not depend on the records before
 // it, also when it shares its stamp with one that needed encoding/json.
 func TestBufferEncodesRepeatedStamps(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	var buffer Buffer
 	previous := new(Record)

@@ -1,5 +1,3 @@
-//go:build minio
-
 package versions_test
 
 import (

@@ -204,7 +204,7 @@ func liveHeap() int64 {
 	return int64(stats.HeapAlloc)
 }
 
-func TestMillionVersionsNeedLittleMemory(t *testing.T) {
+func TestHeavyMillionVersionsNeedLittleMemory(t *testing.T) {
 	bucket, before := &longKey{n: 1_000_000}, liveHeap()
 	scanner := versions.NewScanner(bucket, versions.Options{})
 	defer scanner.Close()

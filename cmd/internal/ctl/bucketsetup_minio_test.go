@@ -1,5 +1,3 @@
-//go:build minio
-
 package ctl_test
 
 import (

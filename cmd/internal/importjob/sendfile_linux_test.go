@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/sink"
 )
 
@@ -93,6 +94,7 @@ func uploadWhileChanging(t *testing.T, change func(content []byte, at int, recei
 // A socket refers to the pages that sendfile has queued, so the server receives a change that was made
 // after the hashing. Once the change is undone, the MD5 in the response is the only sign of it.
 func TestPartThatChangesInTheSocketIsSentAgain(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	sent := uploadWhileChanging(t, func(content []byte, at int, receive func()) {
 		content[at]++
@@ -106,6 +108,7 @@ func TestPartThatChangesInTheSocketIsSentAgain(t *testing.T) {
 
 // Sending only the changed part again would mix two versions of the file.
 func TestMismatchRevealsAChangeToAnEarlierPart(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	uploadWhileChanging(t, func(content []byte, at int, receive func()) {
 		content[changedByte]++

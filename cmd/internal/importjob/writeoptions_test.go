@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	fake "github.com/bucketbrigade/brigade/test/fakes/s3"
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -70,6 +71,7 @@ func importInParts(b *treetest.Bench, args ...string) string {
 }
 
 func TestCopiesUnderARestrictivePolicy(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	b := newPolicyBench(t)
 	importInParts(b.Bench, b.Src, b.at("from/"))

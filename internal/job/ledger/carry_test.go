@@ -17,6 +17,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
@@ -197,8 +198,7 @@ func TestEvidenceNeedsTheSameVersions(t *testing.T) {
 
 // TestRandomPassesMatchAModel plays passes in random key order, of which some end before they merge.
 func TestRandomPassesMatchAModel(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	random, b := rand.New(rand.NewPCG(seed, 1)), newBench(t)
 	keys := []string{"a", "a\x00", "a\x00\x00", "a\x00b", "a\x01", "a/", "b\xff", "b\n", `,"evidence":{`, "文件", "z"}
 	others := []record.Outcome{record.Failed, record.Vanished, record.Changed, record.Extra, record.Deleted}
@@ -351,9 +351,9 @@ func liveHeap() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// TestMemoryAndStorageAreBounded uses a small sort buffer, so that few objects exceed the bound if
+// TestHeavyMemoryAndStorageAreBounded uses a small sort buffer, so that few objects exceed the bound if
 // they are held in memory. Set BRIGADE_LEDGER_OBJECTS to measure a large job with the real buffer.
-func TestMemoryAndStorageAreBounded(t *testing.T) {
+func TestHeavyMemoryAndStorageAreBounded(t *testing.T) {
 	b := newBench(t)
 	objects, bound := 20_000, int64(8<<20)
 	b.memory = 512 << 10

@@ -120,7 +120,7 @@ func TestParentReportIsIncompleteUnlessEveryBucketSucceeded(t *testing.T) {
 	}
 }
 
-func TestStatementListsFiveThousandBucketsWithinItsLimits(t *testing.T) {
+func TestHeavyStatementListsFiveThousandBucketsWithinItsLimits(t *testing.T) {
 	buckets := make([]client.Bucket, 5000)
 	for i := range buckets {
 		name := fmt.Sprintf("%063d", i)

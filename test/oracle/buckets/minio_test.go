@@ -1,5 +1,3 @@
-//go:build minio
-
 package buckets_test
 
 import (

@@ -1,5 +1,3 @@
-// Package buckets_test runs random sequences of jobs that copy many buckets, histories or a point in
-// time between real servers. Package migration checks each pass.
 package buckets_test
 
 import (

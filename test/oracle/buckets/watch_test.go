@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/oracle/migration"
 )
@@ -56,7 +56,7 @@ func (w *world) watch() {
 	}
 	w.front.expect(events{})
 	w.changeSource(len(w.passes), events{changes: 3})
-	time.Sleep(busy.ClockError()) // The job's last writes must not seem to follow the switch.
+	time.Sleep(account.ClockError) // The job's last writes must not seem to follow the switch.
 	for _, step := range []string{"stopped", "switched"} {
 		_, err := node.ctl("cutover", jobID, "--step", step, "--timeout", passTimeout.String(),
 			"--output", filepath.Join(w.t.TempDir(), "cutover.csv"))

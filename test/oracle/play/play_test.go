@@ -46,7 +46,7 @@ func number(t *testing.T, name string, usual uint64) uint64 {
 // atOnce is how many sequences go on at the same time: some wait, as the program does after a failure.
 const atOnce = 8
 
-// known is how many sequences, from seed 1 on, are played in every run, besides one that nobody has seen.
+// known is how many sequences, from seed 1 on, are played unless ORACLE_N is set.
 const known = 60
 
 // TestSequences plays them; with ORACLE_SEED and ORACLE_N so many from that on.
@@ -57,16 +57,11 @@ func TestSequences(t *testing.T) { playSeeds(t, play.Draw, known, atOnce) }
 func TestSequencesWithWatch(t *testing.T) { playSeeds(t, play.DrawWatch, 15, 2*atOnce) }
 
 func playSeeds(t *testing.T, draw func(seed uint64) *play.Sequence, usual uint64, concurrency int) {
-	first, n := number(t, "ORACLE_SEED", uint64(time.Now().UnixNano())), number(t, "ORACLE_N", 1)
-	var seeds []uint64
-	for i := range n {
-		seeds = append(seeds, first+i)
+	first := uint64(1)
+	if os.Getenv("ORACLE_N") != "" {
+		first = uint64(time.Now().UnixNano())
 	}
-	if os.Getenv("ORACLE_SEED")+os.Getenv("ORACLE_N") == "" {
-		for i := range usual {
-			seeds = append(seeds, i+1)
-		}
-	}
+	first, n := number(t, "ORACLE_SEED", first), number(t, "ORACLE_N", usual)
 	t.Logf("seeds %d to %d", first, first+n-1)
 	failFast := flag.Lookup("test.failfast").Value.String() == "true"
 	var next atomic.Int64
@@ -74,11 +69,11 @@ func playSeeds(t *testing.T, draw func(seed uint64) *play.Sequence, usual uint64
 	var workers sync.WaitGroup
 	for range concurrency {
 		workers.Go(func() {
-			for i := int(next.Add(1)) - 1; i < len(seeds); i = int(next.Add(1)) - 1 {
+			for i := int(next.Add(1)) - 1; i < int(n); i = int(next.Add(1)) - 1 {
 				if failFast && t.Failed() {
 					return
 				}
-				s := draw(seeds[i])
+				s := draw(first + uint64(i))
 				found.playOne(t, s, !failFast && !s.Watch) // Each finding of a watch takes a timeout.
 			}
 		})

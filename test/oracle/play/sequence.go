@@ -1,8 +1,3 @@
-// Package play runs the real program through random sequences of changes, faults and commands, and
-// checks each pass with package oracle.
-//
-// A sequence is determined by its seed. All servers run in this process, and a sequence starts the
-// program only a few times, so it takes a few hundred milliseconds.
 package play
 
 import (

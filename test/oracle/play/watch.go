@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/oracle"
 )
 
@@ -104,7 +104,7 @@ func (w *world) cutOver(ctx context.Context, strict bool) ([]oracle.Breach, erro
 			return nil, fmt.Errorf("report changes: %w", err)
 		}
 	}
-	time.Sleep(busy.ClockError()) // The job's last writes must not seem to follow the switch.
+	time.Sleep(account.ClockError) // The job's last writes must not seem to follow the switch.
 	if found, err := take(client.StepStopped, client.CutoverReady); len(found) > 0 || err != nil {
 		return found, err
 	}

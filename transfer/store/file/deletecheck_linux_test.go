@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/mountinfo"
 )
@@ -35,7 +36,7 @@ func TestDoubtOfMovedFolder(t *testing.T) {
 
 // TestMountsShareFolders: bind mounts hide that two folders overlap, and a disk may be mounted below one.
 func TestMountsShareFolders(t *testing.T) {
-	withMounts(t, func(t *testing.T) {
+	needs.WithMounts(t, func(t *testing.T) {
 		dir := store.ResolvePath(t.TempDir())
 		path := func(name string) string { return filepath.Join(dir, name) }
 		write(t, dir, "d/sub/f", "d/other/o", "al/x", "apart/y", "e/m/z", "vol/precious")

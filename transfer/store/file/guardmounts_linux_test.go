@@ -8,12 +8,13 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // TestProtectedFilesUnderOtherMounts: a folder in a protected one, a protected file and what holds both are mounted elsewhere as well.
 func TestProtectedFilesUnderOtherMounts(t *testing.T) {
-	withMounts(t, func(t *testing.T) {
+	needs.WithMounts(t, func(t *testing.T) {
 		dir := store.ResolvePath(t.TempDir())
 		open := func(path string, role store.Role, guard *store.Guard) (store.Destination, error) {
 			return Open(t.Context(), store.Config{Location: store.Location{Scheme: "file", Path: filepath.Join(dir, path)}, Role: role, Guard: guard})
@@ -68,7 +69,7 @@ func TestProtectedFilesUnderOtherMounts(t *testing.T) {
 // TestProtectedFoldersWithoutMounts: where nothing tells what is mounted, a protected folder is still known by what it is, however deep a
 // job goes in.
 func TestProtectedFoldersWithoutMounts(t *testing.T) {
-	withMounts(t, func(t *testing.T) {
+	needs.WithMounts(t, func(t *testing.T) {
 		dir := store.ResolvePath(t.TempDir())
 		must(t, errors.Join(os.MkdirAll(filepath.Join(dir, "home/own/raft/deep"), 0o755), os.Mkdir(filepath.Join(dir, "again"), 0o755)))
 		at := filepath.Join(dir, "again")

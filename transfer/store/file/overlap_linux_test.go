@@ -41,7 +41,7 @@ func mountAll(t *testing.T, dir string, mounts []string) {
 
 func TestOverlapsThroughMounts(t *testing.T) {
 	mounted := func(src, dst string) []Overlap { return []Overlap{{src, dst, true}} }
-	withMounts(t, func(t *testing.T) {
+	needs.WithMounts(t, func(t *testing.T) {
 		for name, tc := range map[string]struct {
 			mounts   []string
 			src, dst string

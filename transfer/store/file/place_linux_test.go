@@ -3,10 +3,8 @@ package file
 import (
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -14,32 +12,6 @@ import (
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
-
-const inMounts = "BRIGADE_TEST_MOUNTS"
-
-// withMounts runs a test again in a mount namespace of its own, as root or in a user namespace, where f may mount and
-// unmount. Without root and without user namespaces only CI insists.
-func withMounts(t *testing.T, f func(t *testing.T)) {
-	t.Helper()
-	if os.Getenv(inMounts) == t.Name() {
-		must(t, unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""))
-		f(t)
-		return
-	}
-	needs.Mounts(t)
-	attr := &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWNS}
-	if os.Geteuid() != 0 {
-		attr.Cloneflags |= unix.CLONE_NEWUSER
-		attr.UidMappings = []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}
-		attr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}}
-	}
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
-	cmd.Env = append(os.Environ(), inMounts+"="+t.Name())
-	cmd.SysProcAttr = attr
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Errorf("in a mount namespace: %v\n%s", err, out)
-	}
-}
 
 // stage is a tmpfs at a mount point, seen at a second place too, so that one can look at it when it is gone from the first.
 type stage struct{ point, window string }
@@ -87,7 +59,7 @@ func identity(t *testing.T, d *disk) store.Identity {
 // TestSourceOutlivesUnmount: an unmount under a listing or a read changes nothing of what they find, whatever the rule for
 // links is.
 func TestSourceOutlivesUnmount(t *testing.T) {
-	withMounts(t, func(t *testing.T) {
+	needs.WithMounts(t, func(t *testing.T) {
 		for _, links := range []string{"skip", "follow"} {
 			s := newStage(t)
 			write(t, s.point, "a", "d/b", "d/c", "e/f")
@@ -122,7 +94,7 @@ func TestSourceOutlivesUnmount(t *testing.T) {
 
 // TestNothingFallsThrough: whatever a destination does after an unmount, it does in the file system that was mounted.
 func TestNothingFallsThrough(t *testing.T) {
-	withMounts(t, func(t *testing.T) {
+	needs.WithMounts(t, func(t *testing.T) {
 		for _, root := range []string{"", "made", "made/later"} {
 			s := newStage(t)
 			dst := open(t, filepath.Join(s.point, root), store.RoleDestination)
@@ -168,7 +140,7 @@ func TestNothingFallsThrough(t *testing.T) {
 // TestIdentities: the same folder mounted at two places is one place; a bare mount point, another folder of the same file
 // system, and another file system are others.
 func TestIdentities(t *testing.T) {
-	withMounts(t, func(t *testing.T) {
+	needs.WithMounts(t, func(t *testing.T) {
 		s := newStage(t)
 		write(t, s.point, "one/a", "two/a")
 		dir := t.TempDir()

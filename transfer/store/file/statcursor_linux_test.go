@@ -8,12 +8,12 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 func TestCursorAgreesWithStat(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	pick := func(from ...string) string { return from[random.IntN(len(from))] }
 	dir := t.TempDir()

@@ -5,11 +5,12 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 func TestVolumeAndPathOfAnIdentity(t *testing.T) {
-	withMounts(t, func(t *testing.T) {
+	needs.WithMounts(t, func(t *testing.T) {
 		s, other := newStage(t), newStage(t)
 		write(t, s.point, "real/a")
 		must(t, os.Symlink("real", filepath.Join(s.point, "link")))

@@ -20,6 +20,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // fixture is a server and a Transport for it.
@@ -270,8 +272,7 @@ func TestRequestDoesNotWaitForAStalledDial(t *testing.T) {
 }
 
 func TestConcurrentRequestsGetTheirOwnResponses(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	overBoth(t, func(t *testing.T, serve func(http.HandlerFunc) *fixture) {
 		f := serve(echo)
 		var clients sync.WaitGroup
@@ -310,8 +311,7 @@ func TestBodyMustHaveItsDeclaredLength(t *testing.T) {
 }
 
 func TestEncodingMatchesNetHTTP(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	pick := func(from ...string) string { return from[random.IntN(len(from))] }
 	text := func() string {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -104,7 +105,7 @@ func TestHeaderOptionsEchoesAndErrorsAreRedacted(t *testing.T) {
 }
 
 func TestQueryOfAnyLocationIsHidden(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	pieces := []string{"http:", "https://", "/", "//", "@", ":", "%", "%41", " ", "a", "..", "=", "&", "#", "?", "\"", "[", "\xff"}
 	for range 2000 {

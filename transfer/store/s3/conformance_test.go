@@ -45,13 +45,13 @@ func TestConformance(t *testing.T) {
 		"bucket": {"", ""}, "prefix": {"some folder/ü+%/", "bytes"}, "listings sorted here": {"a b/", "none"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			conform(t, servers.StartVersityGW(t), c.path, c.order)
+			conform(t, servers.StartVersityGW(t), c.path, c.order, storetest.Harness{})
 		})
 	}
 }
 
-// conform runs the suite in buckets of its own on a server.
-func conform(t *testing.T, server *servers.S3Server, path, order string) {
+// conform runs the suite in buckets of its own on a server. The harness describes the server's quirks.
+func conform(t *testing.T, server *servers.S3Server, path, order string, quirks storetest.Harness) {
 	storetest.Run(t, func(t *testing.T) storetest.Harness {
 		bucket := server.NewBucket(t)
 		at := func(role store.Role) store.Destination {
@@ -59,10 +59,10 @@ func conform(t *testing.T, server *servers.S3Server, path, order string) {
 			cfg.Location.Options.Set("list_order", order)
 			return openConfig(t, cfg)
 		}
-		return storetest.Harness{
-			Store: at(store.RoleDestination), NewStore: at, ChecksSums: true,
-			// It takes these headers and answers as if they had not been there; metadata_test.go looks at what is sent.
-			Forgets: []string{"class", "access", "encryption"},
-		}
+		h := quirks
+		h.Store, h.NewStore, h.ChecksSums = at(store.RoleDestination), at, true
+		// It takes these headers and answers as if they had not been there; metadata_test.go looks at what is sent.
+		h.Forgets = []string{"class", "access", "encryption"}
+		return h
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
@@ -50,6 +51,7 @@ func (b *brokenBody) Read(p []byte) (int, error) {
 }
 
 func TestBrokenUploadsNeverEndInAnOrderlyWay(t *testing.T) {
+	needs.Long(t)
 	certified := httptest.NewTLSServer(http.NotFoundHandler())
 	defer certified.Close()
 	for _, scheme := range []string{"http", "https"} {

@@ -1,5 +1,3 @@
-//go:build minio
-
 package s3
 
 import (
@@ -9,15 +7,18 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/storetest"
 )
 
 // TestMinIOConformance holds the provider against a second real server.
 func TestMinIOConformance(t *testing.T) {
 	server := servers.StartMinIO(t)
+	// Both were observed with the release of 2025-01-20.
+	quirks := storetest.Harness{RejectsClasses: true, CreatesDespiteETag: true}
 	for name, c := range map[string]struct{ path, order string }{
 		"bucket": {"", ""}, "prefix": {"some folder/ü+%/", "bytes"}, "listings sorted here": {"a b/", "none"},
 	} {
-		t.Run(name, func(t *testing.T) { conform(t, server, c.path, c.order) })
+		t.Run(name, func(t *testing.T) { conform(t, server, c.path, c.order, quirks) })
 	}
 }
 

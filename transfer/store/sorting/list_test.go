@@ -238,7 +238,7 @@ func liveHeap() int64 {
 }
 
 // Objects as S3 describes them, shuffled: 30 MB of records, sorted in batches of 1 MiB.
-func TestListingInBoundedMemory(t *testing.T) {
+func TestHeavyListingInBoundedMemory(t *testing.T) {
 	const objects, limit, bound = 250_000, 1 << 20, 8 << 20
 	modified := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	base, grown := liveHeap(), int64(0)

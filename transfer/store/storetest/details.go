@@ -138,7 +138,7 @@ func fitted(t *testing.T, h Harness) {
 	if len(lost) < 6 {
 		t.Errorf("Fit reported the losses %v, want at least 6", lost)
 	}
-	if _, err := h.Store.Put(t.Context(), "k", inMemory([]byte("x")), store.PutOptions{Meta: m}); err != nil {
+	if _, err := h.Store.Put(t.Context(), "k", inMemory([]byte("x")), store.PutOptions{Meta: h.writable(m)}); err != nil {
 		t.Errorf("Put rejected the metadata that Fit returned: %v", err)
 	}
 	if again, more := f.Fit(m); len(more) > 0 {

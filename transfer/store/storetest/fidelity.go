@@ -103,13 +103,13 @@ func headersOf(m store.Metadata) store.Metadata {
 }
 
 func fits(t *testing.T, h Harness) {
-	kept := fit(t, h.Store, rich())
+	kept := fit(t, h.Store, h.writable(rich()))
 	putBody(t, h.Store, "k", inMemory([]byte("x")), kept)
 	wantKept(t, h, "k", kept)
 }
 
 func fitsOfParts(t *testing.T, h Harness) {
-	kept := fit(t, h.Store, rich())
+	kept := fit(t, h.Store, h.writable(rich()))
 	m := h.Store.(store.MultipartUploader)
 	id, err := m.CreateUpload(t.Context(), "k", store.PutOptions{Meta: kept})
 	if err != nil {
@@ -126,7 +126,7 @@ func fitsOfParts(t *testing.T, h Harness) {
 }
 
 func fitsOfCopy(t *testing.T, h Harness) {
-	kept := fit(t, h.Store, rich())
+	kept := fit(t, h.Store, h.writable(rich()))
 	put(t, h.Store, "from", []byte("x"))
 	from := mustStat(t, h.Store, "from")
 	if _, err := h.Store.(store.Copier).Copy(t.Context(), h.Store, from, "k", store.PutOptions{Meta: kept}); err != nil {

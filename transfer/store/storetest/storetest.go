@@ -48,6 +48,19 @@ type Harness struct {
 	// Forgets lists the properties that the server accepts but does not store. Valid values are
 	// "class", "tags", "access" and "encryption".
 	Forgets []string
+	// RejectsClasses is set if the server rejects the provider's storage classes. The engine then
+	// repeats the write without one.
+	RejectsClasses bool
+	// CreatesDespiteETag is set if a write with an ETag condition may create a missing key.
+	CreatesDespiteETag bool
+}
+
+// writable returns m without the properties that the server rejects.
+func (h Harness) writable(m store.Metadata) store.Metadata {
+	if h.RejectsClasses {
+		m.Class = store.StorageClass{}
+	}
+	return m
 }
 
 // refuses returns why a key cannot be tested, or "".
@@ -72,9 +85,6 @@ type check struct {
 // file, Run appends one Result per case to it.
 func Run(t *testing.T, open func(t *testing.T) Harness) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("the conformance suite takes seconds for each store")
-	}
 	l := newLedger(t)
 	for _, c := range slices.Concat(objectChecks(), listChecks(), writeChecks(), multipartChecks(), otherChecks(), detailChecks(), fidelityChecks()) {
 		t.Run(c.name, func(t *testing.T) {

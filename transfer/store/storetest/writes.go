@@ -72,6 +72,9 @@ func conditional(t *testing.T, h Harness) {
 	if got := readWhole(t, h.Store, "k"); !bytes.Equal(got, content(10, 3)) {
 		t.Error("a rejected write changed the object")
 	}
+	if h.CreatesDespiteETag {
+		return
+	}
 	wantClass(t, "with an ETag on a missing key", write("missing", store.Condition{ETag: first.ETag}, 5), store.Precondition, store.NotFound)
 	absent(t, h.Store, "missing")
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/test/tlstest"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -155,7 +156,7 @@ func TestProxyGuardStopsRequests(t *testing.T) {
 
 func TestParseLooseAddr(t *testing.T) {
 	t.Parallel()
-	seed := rand.Uint64()
+	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for range 1000 {
 		n := random.Uint32()

@@ -2,6 +2,15 @@
 
 // Package allocs holds the allocations and system calls per object to recorded figures. Unlike
 // times, these do not depend on the machine. The race detector changes them, so it is left out.
+//
+// TestSystemCallsPerFile copies 100 and then 600 files of 4 KiB under strace, from disk to disk,
+// from S3 to disk and from disk to S3. It divides the difference by 500, which removes the fixed
+// cost of a run. It counts the calls on the copied files, and those that check a cached directory.
+// Calls for sockets, /proc and the job's state vary with the machine's speed, and are left out.
+// Flushes and the reopening of directories also depend on timing, and have separate limits.
+//
+// One more call per file fails the test. With -v, it prints the count of each call. If a figure
+// falls, record the new one in syscalls_linux_test.go.
 package allocs
 
 import (

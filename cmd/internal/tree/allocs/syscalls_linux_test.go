@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/needs"
 )
 
@@ -47,7 +47,6 @@ func TestSystemCallsPerFile(t *testing.T) {
 		{"disk to S3", 8, func(n int) []string { return []string{files(t, n), fmt.Sprintf("s3://put/%d/%s", n, server)} }},
 	} {
 		const few, more = 100, 500 // The difference between two runs leaves out the fixed cost of a run.
-		slowness := busy.Times()
 		base, all := countCalls(t, strace, c.args(few)), countCalls(t, strace, c.args(few+more))
 		perFile := func(name string) float64 { return float64(all[name]-base[name]) / more }
 		var calls float64
@@ -62,11 +61,11 @@ func TestSystemCallsPerFile(t *testing.T) {
 		if calls > c.calls+callMargin {
 			t.Errorf("%s makes %.2f calls per file, want at most the recorded %v", c.name, calls, c.calls)
 		}
-		for name, limit := range map[string]float64{flushCalls: maxFlushes, reopenCalls: maxReopens * max(slowness, busy.Times())} {
-			if perFile(name) > limit {
-				t.Errorf("%s makes %.2f %s per file, want at most %.1f", c.name, perFile(name), name, limit)
-			}
+		if n := perFile(flushCalls); n > maxFlushes {
+			t.Errorf("%s makes %.2f %s per file, want at most %.1f", c.name, n, flushCalls, maxFlushes)
 		}
+		n := perFile(reopenCalls)
+		figure.Check(t, n <= maxReopens, "%s makes %.2f %s per file, want at most %.1f", c.name, n, reopenCalls, maxReopens)
 	}
 }
 

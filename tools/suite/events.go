@@ -4,14 +4,13 @@ import (
 	"bufio"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/busy"
-	"github.com/bucketbrigade/brigade/test/needs"
 )
 
 // event is a line of "go test -json"; see "go doc test2json".
@@ -20,10 +19,8 @@ type event struct {
 	Elapsed                       float64 // in seconds
 }
 
-// convert prints what "go test" would have printed without -json: one line for a package that
-// passes, and the output of the failed tests otherwise. It writes a result for each top-level test
-// and for each subtest that lacks a requirement.
-func convert(events io.Reader, out, results io.Writer) error {
+// read processes the events of one run of go test. It keeps the output of failed tests only.
+func (r *report) read(events io.Reader) error {
 	pending := map[string][]event{} // by package: the output of tests that have not passed yet
 	lines := bufio.NewReader(events)
 	for {
@@ -35,50 +32,52 @@ func convert(events io.Reader, out, results io.Writer) error {
 		}
 		var e event
 		if json.Unmarshal(line, &e) != nil {
-			fmt.Fprintf(out, "%s", line)
+			r.print(string(line))
 			continue
 		}
+		e.Package = strings.TrimPrefix(e.Package, module)
 		switch e.Action {
 		case "build-output":
-			fmt.Fprint(out, e.Output)
+			r.print(e.Output)
 		case "output":
 			pending[e.Package] = append(pending[e.Package], e)
-		case "pass", "skip", "fail":
+		case passed, skipped, failed:
 			if e.Test == "" {
-				fmt.Fprint(out, packageOutput(pending[e.Package], e.Action == "fail"))
+				r.endPackage(e.Package, e.Action, e.Elapsed, failureOutput(pending[e.Package], e.Action))
 				delete(pending, e.Package)
 				continue
 			}
-			var r result
-			pending[e.Package], r = endTest(pending[e.Package], e)
-			if r.isSubtest() && r.Missing == "" {
-				continue
-			}
-			if err := json.NewEncoder(results).Encode(r); err != nil {
-				return err
+			var res result
+			pending[e.Package], res = endTest(pending[e.Package], e)
+			if !strings.Contains(e.Test, "/") || e.Action == skipped {
+				r.add(res)
 			}
 		}
 	}
 }
 
+// logPosition matches the file and line at the start of a test's message.
+var logPosition = regexp.MustCompile(`^\s+\S+\.go:\d+: `)
+
 // endTest returns the output that remains to be printed after a test has ended, and its result.
 func endTest(output []event, end event) ([]event, result) {
-	r := result{Seconds: end.Elapsed, Package: end.Package, Test: end.Test}
-	r.Seconds -= queuedTime(output, end.Test).Seconds()
-	if end.Action == "fail" {
+	r := result{Package: end.Package, Test: end.Test, Outcome: end.Action}
+	r.Seconds = end.Elapsed - queuedTime(output, end.Test).Seconds()
+	if end.Action == failed {
 		moveFailLineFirst(output, end.Test)
 		return output, r
-	}
-	for _, e := range output {
-		if _, missing, ok := strings.Cut(e.Output, needs.Marker); ok && e.Test == end.Test && end.Action == "skip" {
-			r.Missing = strings.TrimSpace(missing)
-		}
 	}
 	// go test attributes a timeout to the last test that ended. Keep that report.
 	crashed := false
 	for i, e := range output {
-		crashed = crashed || e.Test == end.Test && strings.HasPrefix(e.Output, "panic: ")
-		if crashed && e.Test == end.Test {
+		if e.Test != end.Test {
+			continue
+		}
+		if position := logPosition.FindString(e.Output); position != "" && end.Action == skipped {
+			r.Reason = strings.TrimSpace(e.Output[len(position):]) // The last message is that of Skip.
+		}
+		crashed = crashed || strings.HasPrefix(e.Output, "panic: ")
+		if crashed {
 			output[i].Test = ""
 		}
 	}
@@ -110,14 +109,11 @@ func moveFailLineFirst(output []event, test string) {
 	output[first] = line
 }
 
-// packageOutput returns the text to print when a package has ended.
-func packageOutput(output []event, failed bool) string {
+// failureOutput returns the text to print for a package that has ended with the given outcome.
+func failureOutput(output []event, outcome string) string {
 	var text strings.Builder
 	for _, e := range output {
-		if strings.HasPrefix(e.Output, "=== ") { // RUN, PAUSE and CONT
-			continue
-		}
-		if failed || strings.HasPrefix(e.Output, "ok ") {
+		if outcome == failed && !strings.HasPrefix(e.Output, "=== ") { // RUN, PAUSE and CONT
 			text.WriteString(strings.Repeat("    ", strings.Count(e.Test, "/")) + e.Output)
 		}
 	}

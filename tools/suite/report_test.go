@@ -3,6 +3,7 @@ package main
 import (
 	"strings"
 	"testing"
+	"time"
 )
 
 const events = `{"Action":"start","Package":"p/a"}
@@ -30,28 +31,38 @@ const events = `{"Action":"start","Package":"p/a"}
 no event
 `
 
-const plain = "ok  \tp/a\t0.512s\n" +
-	"--- FAIL: TestBad (3.00s)\n    b_test.go:7: lost\nFAIL\nFAIL\tp/b\t5.1s\n" +
-	"c.go:3: undefined: x\nno event\n"
+// summaryOf returns the progress and the summary for some events, and the error of the summary.
+func summaryOf(t *testing.T, r *report, events string) (progress, summary string, err error) {
+	t.Helper()
+	var out strings.Builder
+	r.out = &out
+	if err := r.read(strings.NewReader(events)); err != nil {
+		t.Fatal(err)
+	}
+	progress = out.String()
+	err = r.summarize(time.Minute)
+	return progress, out.String()[len(progress):], err
+}
 
-func TestPrintsWhatGoTestPrints(t *testing.T) {
-	var out, notes strings.Builder
-	if err := convert(strings.NewReader(events), &out, &notes); err != nil {
-		t.Fatal(err)
+func TestReportShowsProgressAndFailures(t *testing.T) {
+	progress, summary, _ := summaryOf(t, &report{packages: 2}, events)
+	want := "[  1/2] ok   p/a 0.5s\n" +
+		"--- FAIL: TestBad (3.00s)\n    b_test.go:7: lost\nFAIL\nFAIL\tp/b\t5.1s\n[  2/2] FAIL p/b 5.1s\n" +
+		"c.go:3: undefined: x\nno event\n"
+	if progress != want {
+		t.Errorf("read() printed\n%s\nwant\n%s", progress, want)
 	}
-	if out.String() != plain {
-		t.Errorf("printed\n%s\nwant\n%s", out.String(), plain)
-	}
-	out.Reset()
-	results, err := readResults(strings.NewReader(notes.String()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	printSlowest(&out, results, 2)
-	printSkipped(&out, results, "") // Nothing was skipped, so this prints nothing.
-	want := "the slowest of 3 tests, in seconds:\n    3.0  TestBad  p/b\n    2.0  TestFine  p/b\n"
-	if out.String() != want {
-		t.Errorf("printed\n%s\nwant\n%s", out.String(), want)
+	want = `
+finished in 1m0s; the slowest tests:
+    3.0s  p/b TestBad
+    2.0s  p/b TestFine
+    0.5s  p/a TestGood
+failed:
+  p/b TestBad
+2 passed, 1 failed, 0 skipped
+`
+	if summary != want {
+		t.Errorf("summarize() printed\n%s\nwant\n%s", summary, want)
 	}
 }
 
@@ -62,22 +73,17 @@ const skips = `{"Action":"output","Package":"p/a","Test":"TestA","Output":"    a
 {"Action":"pass","Package":"p/a","Test":"TestB"}
 {"Action":"output","Package":"p/a","Test":"TestC","Output":"    a_test.go:11: not on Windows\n"}
 {"Action":"skip","Package":"p/a","Test":"TestC"}
+{"Action":"output","Package":"p/a","Test":"TestD","Output":"    a_test.go:13: left to make test-all\n"}
+{"Action":"skip","Package":"p/a","Test":"TestD"}
 `
 
-func TestListsEachMissingRequirementOnce(t *testing.T) {
-	var out, notes strings.Builder
-	if err := convert(strings.NewReader(skips), &out, &notes); err != nil {
-		t.Fatal(err)
-	}
-	results, err := readResults(strings.NewReader(notes.String()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	printSkipped(&out, results, "gcc")
-	want := "\nskipped tests, and what they need:\n      2  nginx\n      -  gcc\n" +
-		"to install all packages on Debian or Ubuntu: sudo test/setup.sh install\n"
-	if out.String() != want {
-		t.Errorf("printSkipped printed\n%s\nwant\n%s", out.String(), want)
+func TestReportExplainsSkips(t *testing.T) {
+	for _, noSkips := range []bool{false, true} {
+		_, summary, err := summaryOf(t, &report{noSkips: noSkips}, skips)
+		want := "      2  missing requirement: nginx\n      1  not on Windows\n1 passed, 0 failed, 3 skipped\n"
+		if !strings.HasSuffix(summary, want) || !strings.Contains(summary, "make test-all: 1 tests") || (err != nil) != noSkips {
+			t.Errorf("with noSkips %v, summarize() = %v and printed\n%s\nwant the end\n%s", noSkips, err, summary, want)
+		}
 	}
 }
 
@@ -89,12 +95,10 @@ const timeout = `{"Action":"output","Package":"p/a","Test":"TestGood","Output":"
 {"Action":"fail","Package":"p/a","Elapsed":2}
 `
 
-func TestPrintsATimeoutThatFollowsAPassingTest(t *testing.T) {
-	var out, notes strings.Builder
-	if err := convert(strings.NewReader(timeout), &out, &notes); err != nil {
-		t.Fatal(err)
-	}
-	if want := "panic: test timed out after 2s\n\t\tTestHangs (2s)\n"; out.String() != want {
-		t.Errorf("printed %q, want %q", out.String(), want)
+func TestTimeoutAfterAPassingTestIsAFailure(t *testing.T) {
+	progress, summary, _ := summaryOf(t, &report{packages: 1}, timeout)
+	want := "panic: test timed out after 2s\n\t\tTestHangs (2s)\n[  1/1] FAIL p/a 2.0s\n"
+	if progress != want || !strings.HasSuffix(summary, "1 passed, 1 failed, 0 skipped\n") {
+		t.Errorf("the report is %q and %q, want %q and one failure", progress, summary, want)
 	}
 }

@@ -1,0 +1,28 @@
+// Package buckets_test runs random sequences of jobs that copy many buckets, histories or a point in
+// time between real servers. Package migration checks each pass.
+//
+// A sequence starts two servers and runs one job between them, as a local copy or on a node. Its
+// seed selects among these:
+//
+//   - buckets: one or all; included, excluded or renamed; created or existing; unversioned,
+//     versioned, suspended or locked.
+//   - options: --versions all, --at, preserve.object_lock, preserve.tags, a filter,
+//     buckets.settings.
+//   - between passes: new versions, delete markers and buckets; the oldest versions expire.
+//   - during a pass: responses to writes are lost; the process is killed after a write has taken
+//     effect.
+//
+// oracle/migration checks the destination after each pass and each kill. No write arrives late, so
+// every pass must succeed without a duplicate. One more pass must write nothing. Finally, another
+// client adds a version at the destination, and the next pass must fail that key.
+//
+// make test-all runs six seeds on versitygw, and runs them from MinIO, to MinIO and between two of
+// them. Only a MinIO source has null versions inside histories, because versitygw does not list
+// their true times. The source does not change during a pass.
+//
+// make planted requires both these sequences and the chaos test to find version-duplicated and
+// marker-dropped.
+//
+// TestSequencesWithWatch runs the sequences without --at as watching jobs, each with a cutover at
+// the end. Keys are reported with ctl changes.
+package buckets_test
