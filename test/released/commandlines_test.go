@@ -83,6 +83,10 @@ type commandResult struct {
 // than 200 ms before it began.
 const deletableAge = time.Second
 
+// startupRace is the error with which 0.4.0 sometimes fails on a busy machine, when its leader starts
+// the first pass before the command does. The command line is then run again from the start.
+const startupRace = "not allowed in the job's state: it is running"
+
 func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) commandResult {
 	t.Helper()
 	dir, bucket := t.TempDir(), ""
@@ -115,6 +119,9 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 			t.Fatalf("run %s: %v", program, err)
 		}
 		t.Logf("%s %q: %v\n%s", filepath.Base(program), args, cmd.ProcessState, stderr.String())
+		if strings.Contains(program, binary.Releases[0].Commit) && strings.Contains(stderr.String(), startupRace) {
+			return c.run(t, program, s3)
+		}
 		result.Codes = append(result.Codes, cmd.ProcessState.ExitCode())
 		if c.stdout {
 			result.Stdout = string(stdout)
