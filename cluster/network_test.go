@@ -149,7 +149,7 @@ func (l *logBuffer) String() string {
 
 func newTestCluster(t *testing.T) *testCluster {
 	t.Helper()
-	return &testCluster{t: t, wires: newWires(), key: makeKey(t), probe: 300 * time.Millisecond}
+	return &testCluster{t: t, wires: newWires(), key: makeKey(t), probe: 500 * time.Millisecond}
 }
 
 // newSteadyCluster returns a cluster for tests in which no node crashes. Gossip is slow to declare a
@@ -173,12 +173,12 @@ func newSettledCluster(t *testing.T) *testCluster {
 func (c *testCluster) prepare(name string, expect int, join ...string) *testNode {
 	n := &testNode{name: name, dir: c.t.TempDir()}
 	n.conf = Config{
-		NodeID: name, Multiplier: 0.5,
+		NodeID: name,
 		Network: &Network{
 			Keys: []keyring.Key{c.key}, Bind: "127.0.0.1", Join: join, Expect: expect, Version: "test",
 			Dial: c.wires.dialer(name), Drop: func(a string) bool { return c.wires.blocked(name, a) },
 			Timing: Timing{
-				Probe: c.probe, Rejoin: time.Second, Plan: 50 * time.Millisecond, Stable: 300 * time.Millisecond,
+				Probe: c.probe, Rejoin: time.Second, Plan: 100 * time.Millisecond, Stable: 300 * time.Millisecond,
 				FailedVoter: time.Hour,
 			},
 		},

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -28,6 +29,10 @@ const differsAsRoot = "TestOwnersAreKept"
 func inMainJob(p *pkg) bool { return mainJob[p.dir] != nil }
 
 func mainJobTests() []string { return slices.Concat(slices.Collect(maps.Values(mainJob))...) }
+
+// hasTimers reports whether a package runs many nodes in one process. Their elections never settle if
+// that process is short of CPU time, so it runs with a higher priority than other unit tests.
+func hasTimers(p *pkg) bool { return p.dir == "cluster" }
 
 // longOnly holds the packages that make test does not even compile. Their tests need other servers or
 // root, or import a large SDK.
@@ -58,7 +63,7 @@ type group struct {
 	race        bool
 	inMemory    bool // temporary files go to the scratch directory
 	runsProgram bool
-	yields      bool // it runs with a low priority, and so fills the time in which the others wait
+	nice        int // lowers its priority, so that it fills the time in which other groups wait
 }
 
 // shortGroups returns the groups of make test.
@@ -66,11 +71,12 @@ func shortGroups(all []*pkg) []group {
 	others := choose(all, func(p *pkg) bool { return !p.runsProgram() && !slices.Contains(longOnly, p.dir) })
 	return []group{
 		{name: "the real program", packages: choose(all, inMainJob), runsProgram: true, flags: []string{"-short", "-p=3", "-run", anyOf(mainJobTests())}},
+		{name: "Raft and gossip", packages: choose(others, hasTimers), inMemory: true, flags: []string{"-short", "-parallel=10", "-skip", heavy}},
 		{
-			name: "the application", packages: choose(others, not((*pkg).needsDisk)), inMemory: true,
-			flags: []string{"-short", "-p=5", "-parallel=12", "-skip", heavy},
+			name: "the application", packages: choose(others, func(p *pkg) bool { return !hasTimers(p) && !p.needsDisk() }), inMemory: true, nice: 4,
+			flags: []string{"-short", "-p=4", "-parallel=12", "-skip", heavy},
 		},
-		{name: "the engine", packages: choose(others, (*pkg).needsDisk), flags: []string{"-short", "-p=2", "-parallel=4", "-skip", heavy}},
+		{name: "the engine", packages: choose(others, (*pkg).needsDisk), nice: 4, flags: []string{"-short", "-p=1", "-parallel=4", "-skip", heavy}},
 	}
 }
 
@@ -88,9 +94,9 @@ func longGroups(all []*pkg, race bool) []group {
 			name: "the application", packages: choose(concurrent, not((*pkg).needsDisk)), race: race, inMemory: true, runsProgram: true,
 			flags: []string{"-p=2", "-parallel=4", "-skip", heavy},
 		},
-		{name: "the engine", packages: choose(concurrent, (*pkg).needsDisk), race: race, flags: []string{"-p=1", "-skip", heavy}},
-		{name: "sequential code", packages: choose(others, sequential), flags: []string{"-p=1"}},
-		{name: "simulations", packages: choose(concurrent, (*pkg).hasHeavyTests), yields: true, flags: []string{"-p=1", "-run", heavy}},
+		{name: "the engine", packages: choose(concurrent, (*pkg).needsDisk), race: race, nice: 4, flags: []string{"-p=1", "-skip", heavy}},
+		{name: "sequential code", packages: choose(others, sequential), nice: 4, flags: []string{"-p=1"}},
+		{name: "simulations", packages: choose(concurrent, (*pkg).hasHeavyTests), nice: 10, flags: []string{"-p=1", "-run", heavy}},
 	}
 }
 
@@ -133,8 +139,8 @@ func (g *group) command(ctx context.Context, args ...string) *exec.Cmd {
 		args = append(args, "./"+p.dir)
 	}
 	cmd := exec.CommandContext(ctx, "go", args...)
-	if g.yields {
-		cmd = exec.CommandContext(ctx, "nice", append([]string{"go"}, args...)...)
+	if g.nice > 0 {
+		cmd = exec.CommandContext(ctx, "nice", append([]string{"-n", strconv.Itoa(g.nice), "go"}, args...)...)
 	}
 	cmd.Env, cmd.Stderr = append(env, g.env...), os.Stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
