@@ -18,8 +18,10 @@ for commit; do
   rm -rf "$scratch/release"
   mkdir "$scratch/release"
   git archive "$commit" | tar -x -C "$scratch/release"
-  # test/ is not covered by the compatibility promise, and nothing in cmd/ is importable.
-  rm -r "$scratch/release/test" "$scratch/release/cmd"
+  # test/ is not covered by the compatibility promise, and programs are not importable. In tools/, only
+  # bench/results is a library, and it needs test/sink.
+  (cd "$scratch/release" && rm -r cmd && { grep -rlZ '^package main$' --include='*.go' . | xargs -0r rm; } &&
+    find test -mindepth 1 -maxdepth 1 ! -name sink ! -name s3op -exec rm -r {} +)
 
   (cd "$scratch/release" && apidiff -m -w "$scratch/old" "$module")
   apidiff -m -incompatible "$scratch/old" "$scratch/new" >"$scratch/report" 2>"$scratch/log" || {
@@ -33,7 +35,7 @@ for commit; do
   go build -gcflags=-e "$scratch/apiuse.go" 2>"$scratch/log" || { echo "the released API does not compile:"; cat "$scratch/log"; } >>"$scratch/report"
 
   # The two excluded constants are expected to increase with every release that extends the replicated state.
-  if grep -Ev -e '^- [^ ]+: changed from ' -e '^- \./(fsm\.MaxLevel|cluster\.DirVersion): value changed ' "$scratch/report"; then
+  if grep -Ev -e '^- [^ ]+: changed from ' -e '^- \./test/' -e '^- \./(fsm\.MaxLevel|cluster\.DirVersion): value changed ' "$scratch/report"; then
     echo "these changes break programs written against ${commit:0:7}; keep the old names and signatures" >&2
     exit 1
   fi

@@ -20,6 +20,7 @@ import (
 	"log"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 )
 
@@ -33,6 +34,9 @@ func main() {
 	}
 	fmt.Print(generate(packages))
 }
+
+// unsupported matches the import paths that the compatibility promise does not cover.
+var unsupported = regexp.MustCompile(`/(internal|test)(/|$)`)
 
 // load returns the importable packages of the module in dir.
 func load(dir string) ([]*types.Package, error) {
@@ -56,7 +60,7 @@ func load(dir string) ([]*types.Package, error) {
 			return nil, err
 		}
 		exports[listed.ImportPath] = listed.Export
-		if listed.DepOnly || listed.Export == "" || listed.Name == "main" || strings.Contains(listed.ImportPath+"/", "/internal/") {
+		if listed.DepOnly || listed.Export == "" || listed.Name == "main" || unsupported.MatchString(listed.ImportPath) {
 			continue
 		}
 		p, err := imports.Import(listed.ImportPath)
