@@ -33,7 +33,13 @@ func generate(packages []*types.Package) string {
 	return header.String() + "\n" + p.body.String()
 }
 
+// hidden is the local name of every package that other modules cannot import.
+const hidden = "hiddenPackage"
+
 func (p *program) qualify(pkg *types.Package) string {
+	if unsupported.MatchString(pkg.Path()) {
+		return hidden
+	}
 	if p.imports[pkg.Path()] == "" {
 		p.imports[pkg.Path()] = fmt.Sprintf("%s_%d", pkg.Name(), len(p.imports))
 	}
@@ -46,7 +52,7 @@ var (
 	// generatedName matches a result name that the compiler invented, such as #rv1.
 	generatedName = regexp.MustCompile(`#rv\d+`)
 	// unexportedType matches a type that a program outside its package cannot name.
-	unexportedType = regexp.MustCompile(`\w_\d+\.[a-z]`)
+	unexportedType = regexp.MustCompile(`\w_\d+\.[a-z]|` + hidden)
 )
 
 // declare adds a line to the program, unless the line would have to name an unexported type.

@@ -76,7 +76,7 @@ func shortGroups(all []*pkg) []group {
 			name: "the application", packages: choose(others, func(p *pkg) bool { return !hasTimers(p) && !p.needsDisk() }), inMemory: true, nice: 4,
 			flags: []string{"-short", "-p=4", "-parallel=12", "-skip", heavy},
 		},
-		{name: "the engine", packages: choose(others, (*pkg).needsDisk), nice: 4, flags: []string{"-short", "-p=1", "-parallel=4", "-skip", heavy}},
+		{name: "the engine", packages: choose(others, (*pkg).needsDisk), nice: 4, flags: []string{"-short", "-p=2", "-parallel=4", "-skip", heavy}},
 	}
 }
 
