@@ -70,7 +70,7 @@ func (a *Env) createDestination(ctx context.Context, sides Sides, j *fsm.Job) er
 		if err != nil {
 			return err
 		}
-		defer source.Close()
+		defer func() { _ = source.Close() }() // It was only read.
 		permissions, _ = source.(store.PermissionSource)
 	}
 	cfg := store.Config{Location: sides.Destination.At, Role: store.RoleDestination, Guard: a.Own}

@@ -142,7 +142,7 @@ func (g *group) command(ctx context.Context, args ...string) *exec.Cmd {
 	if g.nice > 0 {
 		cmd = exec.CommandContext(ctx, "nice", append([]string{"-n", strconv.Itoa(g.nice), "go"}, args...)...)
 	}
-	cmd.Env, cmd.Stderr = append(env, g.env...), os.Stderr
+	cmd.Env, cmd.Stderr = slices.Concat(env, g.env), os.Stderr
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	return cmd
 }

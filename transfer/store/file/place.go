@@ -205,12 +205,12 @@ func (d *disk) below() string {
 // CreateRoot creates the root of a destination if it is missing, with the permissions of the source's
 // root. It fails if the root is not in the same mount as the given directory. Both mount and source
 // may be nil.
-func CreateRoot(ctx context.Context, cfg store.Config, mount *store.Identity, source store.PermissionSource) error {
+func CreateRoot(ctx context.Context, cfg store.Config, mount *store.Identity, source store.PermissionSource) (err error) {
 	s, err := Open(ctx, cfg)
 	if err != nil {
 		return err
 	}
-	defer s.Close()
+	defer func() { err = errors.Join(err, s.Close()) }()
 	d, _ := asDisk(s)
 	id, err := d.Identity(ctx)
 	if err != nil {
