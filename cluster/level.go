@@ -56,7 +56,10 @@ func (n *network) checkLevel(nodeID string, level int) error {
 // rejectOutdated removes an outdated node from the member table, so that nothing is sent to it. It
 // logs one warning for each start of that node.
 func (n *network) rejectOutdated(m Member, err error) {
-	n.table.remove(m.ID)
+	// Gossip about an earlier process can arrive after the node has been upgraded and has joined.
+	if known, _ := n.table.get(m.ID); known.Start <= m.Start {
+		n.table.remove(m.ID)
+	}
 	if start, _ := n.loggedOutdated.Swap(m.ID, m.Start); start != m.Start {
 		n.log.Warn("rejected a node that runs an outdated version", "node", m.ID, "address", m.Gossip, "version", m.Version, "error", err)
 	}

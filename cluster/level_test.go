@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
 )
@@ -127,5 +128,23 @@ func TestHaltIsTold(t *testing.T) {
 	}
 	if len(stuck) > 0 {
 		t.Error("told twice")
+	}
+}
+
+// Another node can still gossip about a process that has since been replaced by a newer version.
+func TestOutdatedProcessDoesNotRemoveItsSuccessor(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t)
+	c.form("a")
+	n := c.nodes[0].net
+	n.table.put(Member{ID: "b", Start: 2, Level: 1}, time.Now())
+	for _, c := range []struct {
+		start uint64
+		want  bool
+	}{{1, true}, {3, false}} {
+		n.rejectOutdated(Member{ID: "b", Start: c.start}, errors.New("too old"))
+		if _, known := n.table.get("b"); known != c.want {
+			t.Errorf("after process %d was rejected, process 2 is known: %v, want %v", c.start, known, c.want)
+		}
 	}
 }
