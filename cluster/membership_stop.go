@@ -43,19 +43,26 @@ func (n *Node) HandOverVote(ctx context.Context) error {
 	if n.net == nil {
 		return nil
 	}
+	return n.handOverVote(ctx, n.reportStopping)
+}
+
+// handOverVote calls report until the vote has moved or cannot move.
+func (n *Node) handOverVote(ctx context.Context, report func(context.Context) (stoppingResponse, error)) error {
 	n.net.markStopping(n.net.nodeID) // the next refreshSelf gossips it
 	leaderTimeout := maxElections * n.raft.ReloadableConfig().ElectionTimeout
 	wait, lastResponse := false, time.Now()
 	var err error
 	for range tick.NowAndEvery(ctx, min(leavePollInterval, n.net.conf.Timing.Plan)) {
 		var resp stoppingResponse
-		resp, err = n.reportStopping(ctx)
+		resp, err = report(ctx)
 		var remote *rpc.Error
 		switch {
 		case err == nil && !resp.Wait:
 			return nil
 		case err == nil:
 			wait, lastResponse = true, time.Now()
+		case wait && n.isDemoted(): // A busy leader may move the vote and never respond in time.
+			return nil
 		case errors.As(err, &remote) && remote.Status == http.StatusNotFound:
 			if !n.mayHaveSuccessor() {
 				return nil
@@ -68,6 +75,13 @@ func (n *Node) HandOverVote(ctx context.Context) error {
 		}
 	}
 	return fmt.Errorf("hand over the vote: %w", errors.Join(ctx.Err(), err))
+}
+
+// isDemoted reports whether the committed configuration gives this node no vote.
+func (n *Node) isDemoted() bool {
+	servers, err := n.Servers()
+	committed := n.raft.CommitIndex() >= n.raft.LastIndex()
+	return err == nil && committed && slices.Contains(servers, Server{ID: n.net.nodeID})
 }
 
 // reportStopping reports this node's shutdown to the leader, which may be this node.

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -191,6 +193,28 @@ func TestStoppingVotersHandOver(t *testing.T) {
 			}
 			c.apply("replaced")
 		})
+	}
+}
+
+// TestHandOverEndsWithoutTheLeadersResponse has the leader move the vote, while all its responses
+// but the first come too late.
+func TestHandOverEndsWithoutTheLeadersResponse(t *testing.T) {
+	t.Parallel()
+	c := newTestCluster(t)
+	formUnhurried(c, 3)
+	c.addNewcomer()
+	old := c.running()[slices.IndexFunc(c.running(), func(n *testNode) bool { return !n.IsLeader() })]
+	calls := 0
+	err := old.handOverVote(deadline(t), func(ctx context.Context) (stoppingResponse, error) {
+		calls++
+		if calls == 1 {
+			return stoppingResponse{Wait: true}, nil
+		}
+		_, err := old.reportStopping(ctx)
+		return stoppingResponse{}, errors.Join(err, context.DeadlineExceeded)
+	})
+	if _, votes := old.VoterHealth()[old.name]; err != nil || votes {
+		t.Errorf("handOverVote() = %v, and the node votes: %v; want nil and no vote", err, votes)
 	}
 }
 

@@ -31,7 +31,8 @@ func inMainJob(p *pkg) bool { return mainJob[p.dir] != nil }
 func mainJobTests() []string { return slices.Concat(slices.Collect(maps.Values(mainJob))...) }
 
 // hasTimers reports whether a package runs many nodes in one process. Their elections never settle if
-// that process is short of CPU time, so it runs with a higher priority than other unit tests.
+// that process is short of CPU time, so it runs with a higher priority than other unit tests. With
+// the race detector, it also runs before the other tests that have timers.
 func hasTimers(p *pkg) bool { return p.dir == "cluster" }
 
 // longOnly holds the packages that make test does not even compile. Their tests need other servers or
@@ -63,7 +64,8 @@ type group struct {
 	race        bool
 	inMemory    bool // temporary files go to the scratch directory
 	runsProgram bool
-	nice        int // lowers its priority, so that it fills the time in which other groups wait
+	nice        int  // lowers its priority, so that it fills the time in which other groups wait
+	first       bool // the groups with normal priority start only after this one has ended
 }
 
 // shortGroups returns the groups of make test.
@@ -87,14 +89,16 @@ func longGroups(all []*pkg, race bool) []group {
 	done := slices.DeleteFunc(mainJobTests(), func(name string) bool { return name == differsAsRoot })
 	sequential := func(p *pkg) bool { return slices.Contains(noRace, p.dir) }
 	concurrent := choose(others, not(sequential))
+	application := choose(concurrent, func(p *pkg) bool { return !hasTimers(p) && !p.needsDisk() })
 	return []group{
+		{name: "Raft and gossip", packages: choose(concurrent, hasTimers), race: race, inMemory: true, first: true, flags: []string{"-parallel=4", "-skip", heavy}},
 		{name: "the real program", packages: choose(programs, inMainJob), runsProgram: true, flags: []string{"-p=2", "-skip", anyOf(done)}},
 		{name: "the other harnesses", packages: choose(programs, not(inMainJob)), runsProgram: true, flags: []string{"-p=1"}},
 		{
-			name: "the application", packages: choose(concurrent, not((*pkg).needsDisk)), race: race, inMemory: true, runsProgram: true,
+			name: "the application", packages: application, race: race, inMemory: true, runsProgram: true,
 			flags: []string{"-p=2", "-parallel=4", "-skip", heavy},
 		},
-		{name: "the engine", packages: choose(concurrent, (*pkg).needsDisk), race: race, nice: 4, flags: []string{"-p=1", "-skip", heavy}},
+		{name: "the engine", packages: choose(concurrent, (*pkg).needsDisk), race: race, nice: 4, flags: []string{"-p=2", "-skip", heavy}},
 		{name: "sequential code", packages: choose(others, sequential), nice: 4, flags: []string{"-p=1"}},
 		{name: "simulations", packages: choose(concurrent, (*pkg).hasHeavyTests), nice: 10, flags: []string{"-p=1", "-run", heavy}},
 	}

@@ -119,10 +119,24 @@ func runGroups(ctx context.Context, groups []group, r *report) error {
 		env = append(env, "BRIGADE_BIN="+program)
 	}
 	errs := make([]error, len(groups))
-	var running sync.WaitGroup
+	var first, running sync.WaitGroup
 	for i, g := range groups {
-		running.Go(func() { errs[i] = g.run(ctx, env, scratch, r) })
+		if g.first {
+			first.Go(func() { errs[i] = g.run(ctx, env, scratch, r) })
+		}
 	}
+	for i, g := range groups {
+		if g.first {
+			continue
+		}
+		running.Go(func() {
+			if g.nice == 0 {
+				first.Wait()
+			}
+			errs[i] = g.run(ctx, env, scratch, r)
+		})
+	}
+	first.Wait()
 	running.Wait()
 	return errors.Join(errs...)
 }
