@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/schedule"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
@@ -33,7 +34,7 @@ func NewJob(job *fsm.Job) client.Job {
 		SkippedEmptyDirs: job.Type == fsm.TypeCopy && job.Counts.EmptyDirs > 0,
 	}
 	d.Parent, d.Buckets, d.Bucket = job.Parent, countBuckets(job), NewBucket(job)
-	d.Protected = job.Cutover().Ready != 0
+	d.Protected, d.Verdict = job.Cutover().Ready != 0 || job.Guard.ProtectedSince() != 0, jobstatus.Verdict(job)
 	d.Versions = versionsOf(job.Counts)
 	d.Unordered, d.Reordered = job.Unordered.Sides(), job.Unordered.Restarted
 	if d.Reordered {

@@ -16,12 +16,15 @@ func NewWatch(job *fsm.Job, now time.Time) *client.Watch {
 		return nil
 	}
 	d := &client.Watch{
-		State: watchStateOf(job), InSync: job.InSync(), Source: cmp.Or(w.Feed.Kind, spec.Source),
+		State: watchStateOf(job), InSync: job.InSync(), Live: w.Feed.State == fsm.FeedLive, Source: cmp.Or(w.Feed.Kind, spec.Source),
 		Node: w.Feed.Node, Since: timeOf(w.Feed.Since), Detail: w.Feed.Detail,
 		MaxLagSeconds: cmp.Or(time.Duration(spec.MaxLag), fsm.DefaultMaxLag).Seconds(),
 		Backlog:       w.Queue.Keys, Failing: w.Queue.Failing, Held: w.Queue.Held, Problem: w.Queue.Problem,
 		Received: w.Received, Dropped: w.Dropped, LastChangeAt: timeOf(w.LastChange),
 		Objects: objectsOf(w.Counts), Bytes: bytesOf(w.Counts), Cutover: cutoverOf(w.Cutover),
+	}
+	if w.Cutover.Stage == fsm.CutoverReady {
+		d.Cutover.Withdrawn = !job.Verdict().Proven()
 	}
 	for _, f := range w.Queue.Failures {
 		d.Errors = append(d.Errors, client.NewKeyError(string(f.Key), f.Class, f.Reason))

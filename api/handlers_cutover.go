@@ -46,6 +46,9 @@ func checkCutoverStep(job *fsm.Job, s client.CutoverStep) error {
 		return jobStateProblem("job %q does not follow changes; enable that with brigade ctl edit %s --set watch=true", job.ID, job.ID)
 	case s.Step == client.StepAbort && c.Switched != 0:
 		return jobStateProblem("cannot abort the cutover of job %q, because the switch has been confirmed", job.ID)
+	case s.Step == client.StepStopped && c.Switched != 0:
+		return jobStateProblem("job %q has been cut over already, and has ignored its source since; "+
+			"to cut over again, release its destination (brigade ctl destinations) and submit a new job", job.ID)
 	case s.Step == client.StepSwitched && c.Stage == "":
 		return jobStateProblem("the cutover of job %q has not begun; stop writes to the source and take the step stopped first", job.ID)
 	case s.Step == client.StepSwitched && c.Ready == 0:

@@ -59,7 +59,7 @@ func (h *jobHandlers) derive(ctx context.Context, in *request) (*response, error
 // derivedFrom returns client.Job.DerivedFrom.
 func (h *jobHandlers) derivedFrom(job *fsm.Job) (id string) {
 	h.state.Read(func(s *fsm.State) {
-		if d := job.Derived; d != nil && d.From(s.Job(d.Job)) {
+		if d := job.Derived; d != nil && d.From(s.Job(d.Job)) && (job.Type == fsm.TypeCopy || d.Current(s.Job(d.Job))) {
 			id = d.Job
 		}
 	})

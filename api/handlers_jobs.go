@@ -99,6 +99,7 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 	d.Nodes, d.FailedBy, d.Buckets = nodesOf(st), st.Job.Classes, h.state.summarizeBuckets(st.Job)
 	d.Instance, d.PendingDeletions = instanceOf(st.Job), st.Job.PendingDeletions()
 	d.DerivedFrom, d.AwaitedRepair = h.derivedFrom(st.Job), h.awaitedRepair(st.Job)
+	h.state.Read(func(s *fsm.State) { d.OtherWriters, d.AwaitedWriter = s.OtherWriters(st.Job) })
 	found, err := h.jobs.Errors(ctx, st.Job, "", defaultErrorsPage)
 	if err != nil {
 		// The rest of the document is still useful. The errors have their own endpoint, which will

@@ -62,7 +62,7 @@ func (h *previewHandler) preview(ctx context.Context, in *request) (*response, e
 	if h.members.Leader() == "" {
 		return nil, ErrNoLeader // without a leader, the job could not be submitted anyway
 	}
-	own, err := h.jobs.Preview(ctx, in.body)
+	own, err := h.previewHere(ctx, in)
 	if err != nil {
 		return nil, err
 	}
@@ -71,6 +71,19 @@ func (h *previewHandler) preview(ctx context.Context, in *request) (*response, e
 		own = h.previewOnOthers(ctx, in, to, own)
 	}
 	return &response{document: own}, nil
+}
+
+// editPreviewer is an optional extension of Jobs.
+type editPreviewer interface {
+	// PreviewEdit is like Jobs.Preview, for the edited configuration of the job with the given ID.
+	PreviewEdit(ctx context.Context, id string, description []byte) (*client.Preview, error)
+}
+
+func (h *previewHandler) previewHere(ctx context.Context, in *request) (*client.Preview, error) {
+	if edits, ok := h.jobs.(editPreviewer); ok && in.URL.Query().Has("edit") {
+		return edits.PreviewEdit(ctx, in.URL.Query().Get("edit"), in.body)
+	}
+	return h.jobs.Preview(ctx, in.body)
 }
 
 // previewOnOthers asks the other nodes to list the destination as well. Of the directories that the

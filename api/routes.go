@@ -30,22 +30,23 @@ const (
 
 // handlers holds the groups of handlers that the route table refers to.
 type handlers struct {
-	jobs     jobHandlers
-	changes  changeHandlers
-	preview  previewHandler
-	drafts   draftHandlers
-	reports  reportHandlers
-	rates    rateHandlers
-	machines machineHandlers
-	node     nodeHandlers
-	snapshot snapshotHandler
-	profile  profileHandler
-	settings settingHandlers
-	keys     keyHandlers
-	tokens   tokenHandlers
-	remotes  remoteHandlers
-	history  historyHandlers
-	watcher  *watcher
+	jobs         jobHandlers
+	changes      changeHandlers
+	preview      previewHandler
+	drafts       draftHandlers
+	reports      reportHandlers
+	rates        rateHandlers
+	machines     machineHandlers
+	node         nodeHandlers
+	snapshot     snapshotHandler
+	profile      profileHandler
+	settings     settingHandlers
+	keys         keyHandlers
+	tokens       tokenHandlers
+	remotes      remoteHandlers
+	destinations destinationHandlers
+	history      historyHandlers
+	watcher      *watcher
 }
 
 // routes returns the route table. Each entry gives the pattern, the node that serves it, the
@@ -103,6 +104,7 @@ func (h *handlers) routes(metricsOpen bool) []route {
 			Param("If-Match", "header", "string", "The ETag of the configuration that this edit is based on, or * to overwrite any revision.").
 			Returns(client.Edited{}).Errors(missing, conflict, preconditionFailed, preconditionRequired)},
 		{"POST /v1/preview", atNode, fsm.Operator, h.preview.preview, op("previewJob", "Check a job and list the objects already at its destination, without submitting it").
+			Param("edit", "query", "string", "The ID of an existing job. The body is then its edited configuration, which may have masked secrets.").
 			Body(JobDescription{}, wire.MediaJSON, wire.MediaYAML).Returns(client.Preview{})},
 		{segmentsPattern, atNode, fsm.Operator, h.jobs.putSegment, op("putSegment", "Upload part of a list; it is deleted unless a job refers to it within an hour").
 			Body(openapi.Binary(""), wire.MediaBytes).Returns(client.Stored{}).Errors(missing)},
@@ -159,6 +161,7 @@ func (h *handlers) routes(metricsOpen bool) []route {
 	}
 	routes = append(routes, h.jobs.deletionRoutes()...)
 	routes = append(routes, h.jobs.deriveRoute())
+	routes = append(routes, h.destinations.routes()...)
 	for _, v := range verbs() {
 		routes = append(routes, route{"POST /v1/jobs/{id}/" + v.name, atLeader, fsm.Operator, h.jobs.verb(v),
 			withInstance(op(v.name+"Job", v.summary)).OptionalBody(client.Reason{}).Returns(client.Job{}).Errors(missing, conflict)})

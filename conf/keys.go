@@ -21,6 +21,7 @@ type key struct {
 	words    []string                   // allowed values, if the key is an enumeration
 	secret   bool
 	live     bool // the key can be changed while the job is running
+	harmless bool // changing the key cannot change the result of a pass; implied by live
 	identity bool // changing the key makes it a different job
 }
 
@@ -40,12 +41,13 @@ func keyTable() []key {
 		fieldKey("filter.min_age", func(j *Job) *fsm.Age { return &j.Filter.MinAge }, value.age),
 		fieldKey("filter.max_age", func(j *Job) *fsm.Age { return &j.Filter.MaxAge }, value.age),
 		fieldKey("filter.keys_from", func(j *Job) *string { return &j.Filter.KeysFrom }, textOf("the path or URL of a key list")),
+		fieldKey("filter.keys_required", func(j *Job) *bool { return &j.Filter.KeysRequired }, value.boolean),
 		enumKey("compare", func(j *Job) *string { return &j.Compare }, "default", "always", "missing", "size", "mtime", "etag", "checksum"),
 		{path: "verify", words: verifications(), set: setVerify},
 		fieldKey("verify_until", func(j *Job) *time.Time { return &j.VerifyUntil }, value.time),
 		{path: "task"},
-		fieldKey("task.objects", func(j *Job) *int64 { return &j.Task.Objects }, intRange[int64](1, 10_000_000)),
-		fieldKey("task.bytes", func(j *Job) *int64 { return &j.Task.Bytes }, sizeFrom(1)),
+		markHarmless(fieldKey("task.objects", func(j *Job) *int64 { return &j.Task.Objects }, intRange[int64](1, 10_000_000))),
+		markHarmless(fieldKey("task.bytes", func(j *Job) *int64 { return &j.Task.Bytes }, sizeFrom(1))),
 		{path: "preserve"},
 		fieldKey("preserve.metadata", func(j *Job) *bool { return &j.Preserve.Metadata }, value.boolean),
 		fieldKey("preserve.tags", func(j *Job) *bool { return &j.Preserve.Tags }, value.boolean),
@@ -66,10 +68,10 @@ func keyTable() []key {
 		}},
 		enumKey("archived", func(j *Job) *string { return &j.Archived }, "fail", "skip", "restore"),
 		{path: "restore"},
-		fieldKey("restore.days", func(j *Job) *int { return &j.Restore.Days }, intRange[int](1, 365)),
-		fieldKey("restore.speed", func(j *Job) *string { return &j.Restore.Speed }, value.restoreSpeed),
+		markHarmless(fieldKey("restore.days", func(j *Job) *int { return &j.Restore.Days }, intRange[int](1, 365))),
+		markHarmless(fieldKey("restore.speed", func(j *Job) *string { return &j.Restore.Speed }, value.restoreSpeed)),
 		markLive(fieldKey("max_failures", func(j *Job) *int64 { return &j.MaxFailures }, intRange[int64](1, 1<<53))),
-	}, scheduleKeys(), watchKeys(), stopKeys(), deleteKeys(), overwriteKeys(), multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys(), bucketKeys(), versionKeys(), []key{
+	}, scheduleKeys(), watchKeys(), stopKeys(), deleteKeys(), overwriteKeys(), allHarmless(slices.Concat(multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys())), bucketKeys(), versionKeys(), []key{
 		{path: "limits"},
 		markLive(fieldKey("limits.bandwidth", func(j *Job) *string { return &j.Limits.Bandwidth }, value.rates)),
 		markLive(fieldKey("limits.requests", func(j *Job) *string { return &j.Limits.Requests }, value.requestRates)),
@@ -96,6 +98,18 @@ func sideKeys(name string, side func(*Job) *Side) []key {
 func markLive(k key) key {
 	k.live = true
 	return k
+}
+
+func markHarmless(k key) key {
+	k.harmless = true
+	return k
+}
+
+func allHarmless(keys []key) []key {
+	for i := range keys {
+		keys[i].harmless = true
+	}
+	return keys
 }
 
 func markIdentity(k key) key {
@@ -163,6 +177,10 @@ func IsSecret(path string) bool { return keyAt(path).secret }
 // IsLive reports whether the key can be changed while the job is running. Such keys include limits
 // and recipients, which the leader reads continuously, and credentials.
 func IsLive(path string) bool { return keyAt(path).live }
+
+// IsHarmless reports whether the key only affects how a job does its work. An edit of any other key
+// invalidates the results of the job's passes.
+func IsHarmless(path string) bool { k := keyAt(path); return k.harmless || k.live }
 
 // IsIdentity reports whether changing the key makes the job a different job.
 func IsIdentity(path string) bool { return keyAt(path).identity }

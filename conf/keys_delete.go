@@ -23,8 +23,8 @@ func deleteKeys() []key {
 	return []key{
 		{path: "delete"},
 		defaultedEnumKey("delete.mode", func(j *Job) *string { return &j.Delete.Mode }, DeleteOff, DeletePlan, DeleteApply),
-		fieldKey("delete.max", func(j *Job) *int64 { return &j.Delete.Max }, intRange[int64](1, 1<<53)),
-		fieldKey("delete.max_share", func(j *Job) *string { return &j.Delete.MaxShare }, value.share),
+		markHarmless(fieldKey("delete.max", func(j *Job) *int64 { return &j.Delete.Max }, intRange[int64](1, 1<<53))),
+		markHarmless(fieldKey("delete.max_share", func(j *Job) *string { return &j.Delete.MaxShare }, value.share)),
 		fieldKey("delete.trash", func(j *Job) *string { return &j.Delete.Trash }, value.folder),
 		fieldKey("delete.excluded", func(j *Job) *bool { return &j.Delete.Excluded }, value.boolean),
 		fieldKey("delete.prune_dirs", func(j *Job) *bool { return &j.Delete.PruneDirs }, value.boolean),

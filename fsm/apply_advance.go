@@ -24,6 +24,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 	}
 	t := applyAdvance(job, old, &c)
 	job.Unordered.Confirming = job.Unordered.Confirming || c.Unordered
+	s.noteDirectory(job, c.Directory)
 	for i := range c.Cuts {
 		s.addCut(job, &c.Cuts[i])
 	}

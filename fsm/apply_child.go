@@ -10,31 +10,6 @@ import (
 // parentClass is the class of a pause that a child takes because its parent is not running.
 const parentClass = "parent"
 
-// checkChildCommand rejects the commands that would change a child behind its parent's back. Only
-// the leader's commands for the pass of a running child are allowed.
-func checkChildCommand(child *Job, c jobCommand) error {
-	switch c := c.(type) {
-	case FoldSegments, CarryEvidence, FinishPass, SetBucket, DispatchChanges:
-		return nil
-	case StartPass, FixPlaces:
-	case PauseJob:
-		if !c.isFailure() {
-			return ErrChildJob
-		}
-	default:
-		return ErrChildJob
-	}
-	if child.Child.State != BucketRunning {
-		return ErrJobState
-	}
-	return nil
-}
-
-// isFailure reports whether a pause is caused by an error, and not by an operator or a time window.
-func (c PauseJob) isFailure() bool {
-	return c.Class != "" && c.Class != OperatorClass && c.Class != WindowClass
-}
-
 // withChild returns a copy of a child with the given part in its parent's pass.
 func (j *Job) withChild(state BucketState, began bool) *Job {
 	job := clone(j)

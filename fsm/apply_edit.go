@@ -23,6 +23,13 @@ func (j *Job) Allows(scope EditScope) bool {
 	return false
 }
 
+// Edited returns a job with the spec and the origin that an edit would give it.
+func (s *State) Edited(job *Job, c *EditJob) Job {
+	edited := *job
+	edited.Spec, edited.Type, edited.Origin = s.withRemotes(c.Spec), c.Kind, cmp.Or(c.Origin, job.Origin)
+	return edited
+}
+
 func (s *State) editJob(old *Job, c EditJob) error {
 	if err := cmp.Or(c.Limits.check(), c.Origin.check()); err != nil {
 		return err
@@ -66,11 +73,16 @@ func (s *State) editJob(old *Job, c EditJob) error {
 		// The recorded directories and the backlog belong to the old source and destination.
 		job.Places, job.Carried = nil, nil
 	}
-	if c.Scope == EditPlaces && (job.Type != old.Type || !sameLocations(old.Spec, job.Spec)) {
+	moved := c.Scope == EditPlaces && (job.Type != old.Type || !sameLocations(old.Spec, job.Spec))
+	if moved {
 		job.Ledger, job.Bucket = nil, nil
+		s.move(old, job)
+	}
+	if !c.Harmless {
+		s.newGeneration(job)
 	}
 	if job.IsParent() {
-		s.editParent(old, job, c.Scope)
+		s.editParent(old, job, moved)
 	}
 	if job.Unseen && !old.Unseen && old.Cutover().Stage == CutoverReady {
 		return ErrSafeToSwitch
@@ -80,6 +92,22 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	}
 	s.putJob(job)
 	return nil
+}
+
+// move detaches a job from its former locations. Their records keep what concerns them, and the job
+// forgets its cutover. The caller must own job, which has not been stored yet.
+func (s *State) move(old, job *Job) {
+	if s.level < 3 {
+		return
+	}
+	for _, member := range s.family(old) {
+		s.leave(member, true)
+	}
+	job.Ends, job.Guard, job.Filled = nil, nil, nil
+	if job.Watch != nil {
+		job.Watch = clone(job.Watch)
+		job.Watch.Feed, job.Watch.Cutover, job.Watch.LastPass, job.Watch.Differing = Feed{}, Cutover{}, PastPass{}, Differing{}
+	}
 }
 
 // AbandonPass ends a pass that is running, paused, canceled or waiting for a retry, so that the
@@ -107,16 +135,11 @@ func (s *State) abandonPass(old *Job, c AbandonPass) error {
 	if old.Rests() && old.RetryAt == 0 {
 		return nil
 	}
-	job := &Job{
-		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority,
-		Revision: old.Revision, Submitted: old.Submitted, Incarnation: old.Incarnation, Redone: old.Redone,
-		Derived: old.Derived,
-		Pass:    old.Pass, Started: old.Started, PassClock: old.PassClock, Finished: c.At,
-		State: Failed, Reason: "the pass was abandoned", Abandoned: true, Unseen: true,
-		Places: old.Places, Origin: old.Origin, Past: old.pastPasses(), Carried: s.backlog(old, true), Ledger: s.nextLedger(old),
-		Buckets: old.newBuckets(), Parent: old.Parent, Child: old.Child, Bucket: s.nextBucket(old),
-		Watch: old.Watch, Deletions: old.Deletions,
-	}
+	job := old.after(perPass)
+	job.Pass, job.Started, job.PassClock, job.PassGeneration, job.Finished = old.Pass, old.Started, old.PassClock, old.PassGeneration, c.At
+	job.State, job.Reason, job.Abandoned, job.Unseen = Failed, "the pass was abandoned", true, true
+	job.Past, job.Carried, job.Ledger = old.pastPasses(), s.backlog(old, true), s.nextLedger(old)
+	job.Buckets, job.Bucket = old.newBuckets(), s.nextBucket(old)
 	job.Limits.Delete = old.HeldUntilNow()
 	s.dropTasks(old.ID)
 	if job.IsParent() {

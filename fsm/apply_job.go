@@ -68,16 +68,20 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	if old.IsParent() {
 		return s.startParent(old, c)
 	}
-	job := &Job{
-		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority,
-		Revision: old.Revision, Submitted: old.Submitted, State: Running, Pass: c.Pass, Started: c.At, PassClock: c.Clock, SkewNanos: c.SkewNanos,
-		PrevStart: old.PrevStart, Places: old.Places, Origin: old.Origin, Incarnation: old.Incarnation, Redone: old.Redone,
+	if err := c.Ends.check(); err != nil {
+		return err
 	}
-	job.LeftBehind, job.Ledger, job.Derived = c.LeftBehind, s.nextLedger(old), old.Derived
+	if c.Ends != nil {
+		s.locate(old, c.Ends)
+		old = s.jobs[old.ID]
+	}
+	job := old.nextPass(c)
+	job.PassClock, job.SkewNanos, job.PrevStart = c.Clock, c.SkewNanos, old.PrevStart
+	job.LeftBehind, job.Ledger = c.LeftBehind, s.nextLedger(old)
 	job.Unordered, job.Bucket = old.Unordered.next(), s.nextBucket(old)
-	job.Watch, job.Deletions, job.ProtectSince = old.Watch, old.Deletions, s.jobs[old.Root()].Cutover().Ready
+	job.ProtectSince = s.jobs[old.Root()].Cutover().Ready
 	if old.Parent != "" {
-		job.Parent, job.Child = old.Parent, &Child{Bucket: old.Child.Bucket, State: BucketRunning, Began: true}
+		job.Child = &Child{Bucket: old.Child.Bucket, State: BucketRunning, Began: true}
 	}
 	if old.RestoredPass >= c.Pass {
 		job.RestoredPass = old.RestoredPass
@@ -103,6 +107,13 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	return nil
 }
 
+// nextPass returns the part of a job's next pass that all roles have in common.
+func (j *Job) nextPass(c StartPass) *Job {
+	job := j.after(perPass)
+	job.State, job.Pass, job.Started, job.PassGeneration = Running, c.Pass, c.At, j.Generation
+	return job
+}
+
 func (s *State) finishPass(old *Job, c FinishPass) error {
 	switch {
 	case old.Pass == c.Pass && old.Rests():
@@ -121,6 +132,11 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	}
 	if goesOn, err := s.recoverLostSegments(old, c.At); goesOn {
 		return err
+	}
+	// Results from two generations prove nothing, and must not decide what is deleted. A pass with
+	// failures deletes nothing anyway, and is replaced once they have been retried.
+	if old.passOutdated() && old.Counts.Failed-old.blocked(s.level)+old.TasksLost == 0 {
+		return s.replacePass(old, c.At)
 	}
 	job := clone(old)
 	job.Live = s.sourceIsLive(job)
@@ -146,6 +162,9 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 			job.Reason += fmt.Sprintf("; %d objects changed while they were read, and need another pass", job.Counts.Changed)
 		}
 	}
+	if job.State != Failed && job.lacksKeys() {
+		job.State, job.Reason = Failed, fmt.Sprintf("the source lacks %d of the objects that the list names", job.Counts.Vanished)
+	}
 	if s.level >= 1 && job.FoundNothing() {
 		job.State, job.Reason = Failed, job.NothingReason()
 	}
@@ -158,9 +177,11 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 		return nil
 	}
 	s.endClosing(job)
+	s.recordProof(job)
 	job.endWatchedPass()
 	job.updateRestState()
 	s.putJob(job)
+	s.saveBaseline(job)
 	s.notifyPassEnd(job)
 	return nil
 }
@@ -284,10 +305,16 @@ func (s *State) removeJob(old *Job, c RemoveJob) error {
 	if old.State == Running {
 		return ErrJobState
 	}
+	if !s.roomToLeave(old, !c.Automatic) {
+		return ErrRecordsFull
+	}
 	for _, follower := range s.Followers(old) {
 		s.dropFollower(follower)
 	}
 	s.abandonRepair(old)
+	for _, job := range s.family(old) {
+		s.leave(job, !c.Automatic)
+	}
 	s.dropChildren(old.ID)
 	s.dropTasks(old.ID)
 	s.dropJob(old.ID)
@@ -318,12 +345,10 @@ func (s *State) redoJob(old *Job, c RedoJob) error {
 
 // redone drops the tasks of a job and returns its next incarnation, which the caller must store.
 func (s *State) redone(old *Job, at int64) *Job {
-	job := &Job{
-		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority, Revision: old.Revision,
-		State: Pending, Submitted: old.Submitted, Incarnation: old.Incarnation + 1, Redone: at, Origin: old.Origin,
-		Ledger: s.nextLedger(old), Buckets: old.newBuckets(), Parent: old.Parent, Child: old.Child,
-		Bucket: s.nextBucket(old), Watch: old.restartedWatch(0, at), Deletions: old.Deletions, Derived: old.Derived,
-	}
+	job := old.after(perIncarnation)
+	job.State, job.Incarnation, job.Redone = Pending, old.Incarnation+1, at
+	job.Ledger, job.Buckets, job.Bucket = s.nextLedger(old), old.newBuckets(), s.nextBucket(old)
+	job.Watch = old.restartedWatch(0, at)
 	if s.level >= 1 {
 		job.Carried = s.backlog(old, true)
 		job.Limits.Delete = old.heldUntilNow(s.level)

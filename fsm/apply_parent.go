@@ -89,13 +89,10 @@ func (s *State) startParent(old *Job, c StartPass) error {
 	if err := c.Buckets.checkStart(old); err != nil {
 		return err
 	}
-	job := &Job{
-		ID: old.ID, Nonce: old.Nonce, Spec: old.Spec, Limits: old.Limits, Type: old.Type, Priority: old.Priority,
-		Revision: old.Revision, Submitted: old.Submitted, Incarnation: old.Incarnation, Redone: old.Redone,
-		Derived: old.Derived,
-		State:   Running, Pass: c.Pass, Started: c.At, PassClock: c.At, Past: old.pastPasses(), Settled: old.Settled,
-		Buckets: &Buckets{Parallel: c.Buckets.Parallel}, Watch: old.Watch, ProtectSince: old.Cutover().Ready,
-	}
+	job := old.nextPass(c)
+	job.Origin, job.Places = nil, nil // only children have directories
+	job.PassClock, job.Past, job.Settled = c.At, old.pastPasses(), old.Settled
+	job.Buckets, job.ProtectSince = &Buckets{Parallel: c.Buckets.Parallel}, old.Cutover().Ready
 	for _, warning := range c.Buckets.Warnings {
 		job.Buckets.Warnings = append(job.Buckets.Warnings, truncate(warning))
 	}
@@ -146,6 +143,7 @@ func (s *State) queuedChild(parent *Job, pair BucketPair, template specTemplate)
 	case old == nil:
 		job.Spec = template.child(id, pair)
 	case old.Child.Bucket.Destination != pair.Destination:
+		s.leave(old, true)
 		job.Spec, job.Incarnation = template.child(id, pair), old.Incarnation+1
 	default:
 		job = clone(old)
@@ -164,6 +162,7 @@ func (s *State) evictChildren(parent string) {
 	excess := len(children) - MaxBuckets
 	for _, child := range children {
 		if excess > 0 && child.Child.State == BucketUnselected {
+			s.leave(child, true)
 			s.dropJob(child.ID)
 			excess--
 		}
@@ -198,6 +197,7 @@ func (s *State) finishParent(old *Job, c FinishPass) {
 		job.Reason = fmt.Sprintf("all source buckets are empty, although an earlier pass listed %d objects", job.PrevListed)
 	}
 	job.NextAt, job.Settled = max(c.NextAt, 0), job.Settled || c.Settled
+	s.recordProof(job)
 	job.endWatchedPass()
 	job.updateRestState()
 	s.putJob(job)
@@ -301,8 +301,8 @@ func (s *State) redoParent(job *Job) {
 }
 
 // editParent adjusts an edited parent, which has not been stored yet.
-func (s *State) editParent(old, job *Job, scope EditScope) {
-	if scope == EditPlaces && (job.Type != old.Type || !sameLocations(old.Spec, job.Spec)) {
+func (s *State) editParent(old, job *Job, moved bool) {
+	if moved {
 		s.dropChildren(job.ID)
 	}
 	if job.Pass > 0 && !sameSelection(bucketsOf(old.Spec), bucketsOf(job.Spec)) {

@@ -35,7 +35,7 @@ func (s *State) retried(old *Job, c RetryJob) *Job {
 		job.Awaiting = 0
 	}
 	job.Tolerated = job.Counts.Failed - job.Awaited()
-	if s.level >= 1 && !old.IsParent() && (old.FoundNothing() || old.sourceEmptied()) {
+	if s.level >= 1 && !old.IsParent() && (old.FoundNothing() || old.sourceEmptied() || old.lacksKeys() && old.Counts.Failed+old.TasksLost == 0) {
 		s.rescan(job)
 	}
 	for _, seg := range job.Failed {

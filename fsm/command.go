@@ -55,6 +55,8 @@ type StartPass struct {
 
 	// Buckets is required for a parent job, whose pass has children instead of a scan.
 	Buckets *StartBuckets `json:"buckets,omitempty" level:"2"`
+	// Ends holds the locations that the job resolves to now. If it is nil, they have not changed.
+	Ends *Ends `json:"ends,omitempty" level:"3"`
 }
 
 // FinishPass ends a pass that has no outstanding tasks. The pass fails if any object or range
@@ -109,6 +111,9 @@ type CancelJob struct {
 type RemoveJob struct {
 	Job   string `json:"job"`
 	Nonce []byte `json:"nonce"`
+	// Automatic is set if no operator asked for the removal. Other jobs then still may not delete
+	// the job's objects.
+	Automatic bool `json:"automatic,omitempty" level:"3"`
 }
 
 // RetryJob resumes the pass of a failed job, by creating tasks for its failed keys and abandoned
@@ -170,6 +175,9 @@ type EditJob struct {
 	// NewList is set if the edit changes the location of the job's key list, which invalidates
 	// Places.List.
 	NewList bool `json:"new_list,omitempty" level:"2"`
+	// Harmless is set if the edit cannot change the result of a pass. Any other edit starts a new
+	// generation.
+	Harmless bool `json:"harmless,omitempty" level:"3"`
 }
 
 // FixPlaces records the directories that a job's source and destination resolve to, for a pass that
@@ -306,8 +314,10 @@ type AdvanceTask struct {
 	ToDelete *Segment `json:"y,omitempty" level:"1"`
 	// Unordered is set if the writes were confirmed one by one, because the destination lists out of
 	// order.
-	Unordered bool  `json:"uo,omitempty" level:"2"`
-	At        int64 `json:"at,omitempty"`
+	Unordered bool `json:"uo,omitempty" level:"2"`
+	// Directory identifies the destination directory, if it did not exist when the pass began.
+	Directory string `json:"dir,omitempty" level:"3"`
+	At        int64  `json:"at,omitempty"`
 }
 
 // NewCut is a unit of work found by a scan. It is either a list of keys in Segment or, if Segment

@@ -19,60 +19,62 @@ const (
 )
 
 // Type implements Command.
-func (Batch) Type() Type            { return TypeBatch }
-func (SubmitJob) Type() Type        { return 2 }
-func (StartPass) Type() Type        { return 3 }
-func (FinishPass) Type() Type       { return 4 }
-func (PauseJob) Type() Type         { return 5 }
-func (ContinueJob) Type() Type      { return 6 }
-func (CancelJob) Type() Type        { return 7 }
-func (RetryJob) Type() Type         { return 8 }
-func (AssignTasks) Type() Type      { return 9 }
-func (ReleaseTasks) Type() Type     { return 10 }
-func (AdvanceTask) Type() Type      { return 11 }
-func (FailTask) Type() Type         { return 12 }
-func (SplitTask) Type() Type        { return 13 }
-func (PlanUpload) Type() Type       { return 14 }
-func (OpenUpload) Type() Type       { return 15 }
-func (CloseUpload) Type() Type      { return 16 }
-func (FoldSegments) Type() Type     { return 17 }
-func (RemoveJob) Type() Type        { return 18 }
-func (RedoJob) Type() Type          { return 19 }
-func (SetSettings) Type() Type      { return 20 }
-func (SetNode) Type() Type          { return 21 }
-func (SetClusterID) Type() Type     { return 22 }
-func (EditJob) Type() Type          { return 23 }
-func (FixPlaces) Type() Type        { return 25 }
-func (ShareParts) Type() Type       { return 26 }
-func (SetJobLimits) Type() Type     { return 27 }
-func (PutToken) Type() Type         { return 28 }
-func (RemoveToken) Type() Type      { return 29 }
-func (Recorded) Type() Type         { return TypeRecorded }
-func (Once) Type() Type             { return TypeOnce }
-func (SwitchKey) Type() Type        { return 34 }
-func (ResealJob) Type() Type        { return 35 }
-func (RetireKey) Type() Type        { return 36 }
-func (PostNotice) Type() Type       { return 40 }
-func (AckNotices) Type() Type       { return 41 }
-func (ResealSetting) Type() Type    { return 42 }
-func (RaiseLevel) Type() Type       { return 43 }
-func (PlanPass) Type() Type         { return 44 }
-func (Reserve) Type() Type          { return 47 }
-func (CheckpointUpload) Type() Type { return 48 }
-func (AbandonPass) Type() Type      { return 49 }
-func (NameNodes) Type() Type        { return 50 }
-func (PutRemote) Type() Type        { return 51 }
-func (RemoveRemote) Type() Type     { return 52 }
-func (ResealRemote) Type() Type     { return 53 }
-func (CarryEvidence) Type() Type    { return 54 }
-func (ListBuckets) Type() Type      { return 55 }
-func (SetBucket) Type() Type        { return 56 }
-func (SetFeed) Type() Type          { return 57 }
-func (QueueChanges) Type() Type     { return 58 }
-func (TrimChanges) Type() Type      { return 59 }
-func (DispatchChanges) Type() Type  { return 60 }
-func (CollectChanges) Type() Type   { return 61 }
-func (StepCutover) Type() Type      { return 62 }
+func (Batch) Type() Type              { return TypeBatch }
+func (SubmitJob) Type() Type          { return 2 }
+func (StartPass) Type() Type          { return 3 }
+func (FinishPass) Type() Type         { return 4 }
+func (PauseJob) Type() Type           { return 5 }
+func (ContinueJob) Type() Type        { return 6 }
+func (CancelJob) Type() Type          { return 7 }
+func (RetryJob) Type() Type           { return 8 }
+func (AssignTasks) Type() Type        { return 9 }
+func (ReleaseTasks) Type() Type       { return 10 }
+func (AdvanceTask) Type() Type        { return 11 }
+func (FailTask) Type() Type           { return 12 }
+func (SplitTask) Type() Type          { return 13 }
+func (PlanUpload) Type() Type         { return 14 }
+func (OpenUpload) Type() Type         { return 15 }
+func (CloseUpload) Type() Type        { return 16 }
+func (FoldSegments) Type() Type       { return 17 }
+func (RemoveJob) Type() Type          { return 18 }
+func (RedoJob) Type() Type            { return 19 }
+func (SetSettings) Type() Type        { return 20 }
+func (SetNode) Type() Type            { return 21 }
+func (SetClusterID) Type() Type       { return 22 }
+func (EditJob) Type() Type            { return 23 }
+func (FixPlaces) Type() Type          { return 25 }
+func (ShareParts) Type() Type         { return 26 }
+func (SetJobLimits) Type() Type       { return 27 }
+func (PutToken) Type() Type           { return 28 }
+func (RemoveToken) Type() Type        { return 29 }
+func (Recorded) Type() Type           { return TypeRecorded }
+func (Once) Type() Type               { return TypeOnce }
+func (SwitchKey) Type() Type          { return 34 }
+func (ResealJob) Type() Type          { return 35 }
+func (RetireKey) Type() Type          { return 36 }
+func (PostNotice) Type() Type         { return 40 }
+func (AckNotices) Type() Type         { return 41 }
+func (ResealSetting) Type() Type      { return 42 }
+func (RaiseLevel) Type() Type         { return 43 }
+func (PlanPass) Type() Type           { return 44 }
+func (Reserve) Type() Type            { return 47 }
+func (CheckpointUpload) Type() Type   { return 48 }
+func (AbandonPass) Type() Type        { return 49 }
+func (NameNodes) Type() Type          { return 50 }
+func (PutRemote) Type() Type          { return 51 }
+func (RemoveRemote) Type() Type       { return 52 }
+func (ResealRemote) Type() Type       { return 53 }
+func (CarryEvidence) Type() Type      { return 54 }
+func (ListBuckets) Type() Type        { return 55 }
+func (SetBucket) Type() Type          { return 56 }
+func (SetFeed) Type() Type            { return 57 }
+func (QueueChanges) Type() Type       { return 58 }
+func (TrimChanges) Type() Type        { return 59 }
+func (DispatchChanges) Type() Type    { return 60 }
+func (CollectChanges) Type() Type     { return 61 }
+func (StepCutover) Type() Type        { return 62 }
+func (LocateJob) Type() Type          { return 63 }
+func (ReleaseDestination) Type() Type { return 64 }
 
 // commandKind describes one type of command: its number, the level that introduced it, and how to
 // decode and apply it.
@@ -138,6 +140,8 @@ var commands = byNumber([]commandKind{
 	sinceLevel(2, onJob((*State).dispatchChanges)),
 	sinceLevel(2, onJob((*State).collectChanges)),
 	sinceLevel(2, onJob((*State).stepCutover)),
+	sinceLevel(3, onJob((*State).locateJob)),
+	sinceLevel(3, (*State).releaseDestination),
 })
 
 func byNumber(kinds []commandKind) map[Type]commandKind {
@@ -190,6 +194,7 @@ func (c DispatchChanges) target() (string, []byte) { return c.Job, c.Nonce }
 func (c CollectChanges) target() (string, []byte)  { return c.Job, c.Nonce }
 func (c StepCutover) target() (string, []byte)     { return c.Job, c.Nonce }
 func (c CarryEvidence) target() (string, []byte)   { return c.Job, c.Nonce }
+func (c LocateJob) target() (string, []byte)       { return c.Job, c.Nonce }
 
 // onJob looks up a command's job and passes it to apply. A job with the same ID but a different
 // nonce does not match.
@@ -200,16 +205,7 @@ func onJob[C jobCommand](apply func(*State, *Job, C) error) func(*State, C) erro
 		if job == nil || !bytes.Equal(job.Nonce, nonce) {
 			return ErrNoJob
 		}
-		var err error
-		switch {
-		case job.IsFollower():
-			err = s.checkFollowerCommand(job, c)
-		case job.Parent != "":
-			err = checkChildCommand(job, c)
-		case job.Derived != nil && job.Derived.Expired:
-			err = checkExpiredCommand(c)
-		}
-		if err != nil {
+		if err := s.checkRole(job, c); err != nil {
 			return err
 		}
 		return apply(s, job, c)

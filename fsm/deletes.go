@@ -204,7 +204,7 @@ func (j *Job) HeldUntilNow() DeleteLimits { return j.heldUntilNow(MaxLevel) }
 func (j *Job) heldUntilNow(level int) DeleteLimits {
 	c, l := j.Counts, j.Limits.Delete
 	stopped := (j.State == Paused || j.State == Canceled || j.State == Running) && (j.Ended == 0 || j.Retried != 0)
-	pending := level >= 2 && l.Brought > 0
+	pending, before := level >= 2 && l.Brought > 0, l.Brought
 	switch {
 	case j.Deleting != 0:
 		// The pass carried out its deletions, so its copies count toward the baseline.
@@ -224,6 +224,9 @@ func (j *Job) heldUntilNow(level int) DeleteLimits {
 		// Below level 2, also exclude the copies of a first pass that found destination-only
 		// objects but selected none for deletion.
 		l.Brought += c.Copied
+	}
+	if j.Deleting == 0 && (c.ToDelete > 0 || l.Brought > before || pending) {
+		l.Brought += j.Followed // A follower's copies are no different from those of the pass.
 	}
 	if l.Restored {
 		l.Restored = false

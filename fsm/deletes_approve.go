@@ -56,7 +56,8 @@ func (s *State) WhyNotApprovable(j *Job) string {
 		return "no deletions are pending"
 	case root.State == Canceled || !root.passCompleted() || !j.passCompleted():
 		return "the pass has not finished"
-	case root.IsParent() && (root.Buckets.Stale || !j.Child.Began), root.Cutover().Ready != j.ProtectSince:
+	case root.IsParent() && (root.Buckets.Stale || !j.Child.Began), root.Cutover().Ready != j.ProtectSince,
+		root.passOutdated(), j.Guard.ProtectedSince() > j.Started:
 		return "the list is out of date; run another pass"
 	}
 	approved := clone(j)

@@ -12,12 +12,17 @@ type Derived struct {
 	// Expired is set for a repair once the cutover of Job has become ready. The repair never runs
 	// again, even if the cutover is aborted or Job is removed.
 	Expired bool `json:"expired,omitempty" level:"2"`
+	// Generation is the generation that Job had when the derived job was made from it.
+	Generation uint64 `json:"generation,omitempty" level:"3"`
 }
 
 // From reports whether d identifies base. Both may be nil.
 func (d *Derived) From(base *Job) bool {
 	return d != nil && base != nil && d.Job == base.ID && bytes.Equal(d.Nonce, base.Nonce)
 }
+
+// Current reports whether d identifies base, and base has had no new generation since.
+func (d *Derived) Current(base *Job) bool { return d.From(base) && d.Generation == base.Generation }
 
 // checkDerived rejects a derived job whose original is gone, and a repair that could outlast a
 // cutover.
@@ -28,6 +33,8 @@ func (s *State) checkDerived(c *SubmitJob) error {
 	switch base := s.jobs[c.Derived.Job]; {
 	case !c.Derived.From(base):
 		return ErrNoJob
+	case !c.Derived.Current(base):
+		return ErrOutdated
 	case c.Kind != TypeCopy:
 		return nil
 	case base.Derived != nil:
@@ -75,16 +82,8 @@ func (s *State) abandonRepair(job *Job) {
 func (s *State) expireRepairs(base *Job) {
 	for _, id := range s.repairsOf(base) {
 		job := clone(s.jobs[id])
-		job.Derived = &Derived{Job: base.ID, Nonce: base.Nonce, Expired: true}
+		job.Derived = clone(job.Derived)
+		job.Derived.Expired = true
 		s.storeJob(job)
 	}
-}
-
-// checkExpiredCommand rejects the commands that could make an expired repair write again.
-func checkExpiredCommand(c jobCommand) error {
-	switch c.(type) {
-	case StartPass, PlanPass, RetryJob, RedoJob, ContinueJob, AbandonPass, EditJob, DispatchChanges:
-		return ErrRepairExpired
-	}
-	return nil
 }

@@ -24,6 +24,8 @@ var (
 	ErrCutoverMinAge = invalid("a job with a relative filter.min_age cannot be cut over")
 	ErrRepairExpired = invalid("a repair cannot run after the cutover of its job")
 
+	ErrRecordsFull = invalid("too many destinations of removed jobs are on record; release some with brigade ctl destinations release")
+
 	ErrNoToken       = errors.New("no such token")
 	ErrTokenExists   = errors.New("a token with this name already exists")
 	ErrTooManyTokens = errors.New("too many tokens")

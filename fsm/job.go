@@ -205,6 +205,25 @@ type Job struct {
 	ProtectSince int64 `json:"protect_since,omitempty" level:"2"`
 	// Derived is set for a job that verifies or repairs another job.
 	Derived *Derived `json:"derived,omitempty" level:"2"`
+
+	// Generation is the Raft index of the last change that invalidates the job's results: an edit
+	// that is not harmless, a replaced directory or a repointed remote. It is 0 if there was none.
+	Generation uint64 `json:"generation,omitempty" level:"3"`
+	// PassGeneration is the value that Generation had when this pass began.
+	PassGeneration uint64 `json:"pass_generation,omitempty" level:"3"`
+	// Proof is the result of the last successful pass, or nil. Read it through Verdict.
+	Proof *Proof `json:"proof,omitempty" level:"3"`
+	// Ends holds the locations that the last pass resolved, or is nil.
+	Ends *Ends `json:"ends,omitempty" level:"3"`
+	// Guard holds the restrictions on the job's writes, or is nil if there are none.
+	Guard *Guard `json:"guard,omitempty" level:"3"`
+	// Filled holds the records that the job had when a cutover began to protect its destination,
+	// oldest first. An object that they show at the destination is not brought back once it is deleted.
+	Filled []Segment `json:"filled,omitempty" level:"3"`
+	// Directory identifies the destination directory, if this pass created it.
+	Directory string `json:"directory,omitempty" level:"3"`
+	// Followed is the number of objects that the job's follower has copied since this pass began.
+	Followed int64 `json:"followed,omitempty" level:"3"`
 }
 
 // Places identifies the directories that a job uses. It is needed for paths, which may resolve
@@ -246,6 +265,8 @@ type JobLimits struct {
 
 	Placement Placement `json:"placement,omitzero" level:"2"`
 	Watch     WatchSpec `json:"watch,omitzero" level:"2"`
+	// KeysRequired is set if a pass fails when the source lacks a key in the job's list.
+	KeysRequired bool `json:"keys_required,omitempty" level:"3"`
 }
 
 // missedChanges returns the number of objects that kept changing, and that need another pass.
@@ -347,6 +368,9 @@ func (j *Job) NothingReason() string {
 	}
 	return fmt.Sprintf("the source has none of the %d objects that the list names", j.Counts.Vanished)
 }
+
+// lacksKeys reports whether the pass did not find all keys that the job requires.
+func (j *Job) lacksKeys() bool { return j.Limits.KeysRequired && j.Counts.Vanished > 0 }
 
 // selectsByList reports whether a spec selects its objects by a list of keys or URLs.
 func selectsByList(spec json.RawMessage) bool {

@@ -64,10 +64,21 @@ func (s *State) retryLostSegments(old *Job) {
 	s.putJob(job)
 }
 
-// relist fails the current pass and starts the next one in the same step, so that the job never
+// relist replaces a pass whose listings cannot be used.
+func (s *State) relist(old *Job, at int64) error {
+	if err := s.replacePass(old, at); err != nil {
+		return err
+	}
+	job := clone(s.jobs[old.ID])
+	job.Relisted = old.Relisted + 1
+	s.putJob(job)
+	return nil
+}
+
+// replacePass fails the current pass and starts the next one in the same step, so that the job never
 // appears to have finished. The new pass keeps the old one's stop_after usage and recorded
 // directories.
-func (s *State) relist(old *Job, at int64) error {
+func (s *State) replacePass(old *Job, at int64) error {
 	ended := clone(old)
 	ended.State, ended.Finished = Failed, at
 	s.putJob(ended)
@@ -80,7 +91,6 @@ func (s *State) relist(old *Job, at int64) error {
 		return err
 	}
 	job := clone(s.jobs[old.ID])
-	job.Relisted = old.Relisted + 1
 	job.Reserved, job.TimedFrom = old.Reserved, old.TimedFrom-int64(old.RunTime(at))
 	if old.Places != nil {
 		job.Places = clone(old.Places)

@@ -119,6 +119,7 @@ func (s *State) fixPlaces(old *Job, c FixPlaces) error {
 	job.Places, job.Origin = places, old.Origin.choose(c.Node, places)
 	if c.Moved && old.State != Running {
 		job.Unseen = old.Pass > 0
+		s.newGeneration(job)
 	}
 	s.putJob(job)
 	return nil

@@ -231,6 +231,9 @@ func (s *State) replaceRemote(name string, r *Remote, renewed int64) {
 		if usesNew && renewed != 0 {
 			job.Renewed = renewed
 		}
+		if r != nil && !usesNew {
+			s.newGeneration(job)
+		}
 		s.putJob(job)
 	}
 }

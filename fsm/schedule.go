@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -107,19 +106,6 @@ func (j *Job) pastPasses() []PastPass {
 		return j.Past
 	}
 	return append(slices.Clone(j.Past[max(0, len(j.Past)+1-maxPast):]), last)
-}
-
-// InStep reports whether the last pass brought the destination up to date with the source, as of
-// the start of that pass. It returns false for a job that copies only missing keys, because such a
-// job does not replace objects whose content differs.
-func (j *Job) InStep() bool {
-	if j.Type != TypeCopy || j.State != Succeeded && j.State != Waiting || j.Finished == 0 || j.Unseen || j.FoundNothing() {
-		return false
-	}
-	var spec struct {
-		Compare string `json:"compare"`
-	}
-	return json.Unmarshal(j.Spec, &spec) == nil && spec.Compare != "missing"
 }
 
 func (s *State) planPass(old *Job, c PlanPass) error {

@@ -39,8 +39,9 @@ type snapshotHeader struct {
 
 	Level int `json:"level,omitempty" level:"1"`
 
-	NodeNames []NodeName         `json:"node_names,omitempty" level:"2"`
-	Remotes   map[string]*Remote `json:"remotes,omitempty" level:"2"`
+	NodeNames    []NodeName         `json:"node_names,omitempty" level:"2"`
+	Remotes      map[string]*Remote `json:"remotes,omitempty" level:"2"`
+	Destinations []*Destination     `json:"destinations,omitempty" level:"3"`
 }
 
 type savedCut struct {
@@ -64,7 +65,7 @@ func (s *State) snapshot() *snapshot {
 			Index: s.index, LastTask: s.lastTask, ClusterID: s.clusterID, Settings: s.settings, Draining: s.draining, Keys: s.keys,
 			Tokens: s.tokens, History: s.history, LastEvent: s.lastEvent, Idempotency: s.idempotency,
 			Notices: s.notices, LastNotice: s.lastNotice, DroppedNotices: s.droppedNotices, LastNotified: s.lastNotified,
-			Level: s.level, NodeNames: s.nodeNames, Remotes: s.remotes,
+			Level: s.level, NodeNames: s.nodeNames, Remotes: s.remotes, Destinations: s.destinations,
 		},
 		jobs: make([]*Job, 0, len(s.jobs)), tasks: make([]*Task, 0, len(s.tasks)),
 	}
@@ -139,7 +140,7 @@ func readSnapshot(r io.Reader) (*State, error) {
 	s := newState()
 	s.index, s.lastTask, s.level = h.Index, h.LastTask, h.Level
 	s.clusterID, s.settings, s.draining = h.ClusterID, h.Settings, h.Draining
-	s.keys, s.nodeNames, s.remotes = h.Keys, h.NodeNames, h.Remotes
+	s.keys, s.nodeNames, s.remotes, s.destinations = h.Keys, h.NodeNames, h.Remotes, h.Destinations
 	s.tokens, s.history, s.lastEvent, s.idempotency = h.Tokens, h.History, h.LastEvent, h.Idempotency
 	s.notices, s.lastNotice, s.droppedNotices, s.lastNotified = h.Notices, h.LastNotice, h.DroppedNotices, h.LastNotified
 	if err := s.readJobs(dec, h.Jobs); err != nil {
@@ -192,7 +193,19 @@ func (s *State) readJobs(dec *json.Decoder, n int) error {
 			return fmt.Errorf("read jobs: %w: the parent job %q does not exist", ErrInvalid, id)
 		}
 	}
-	return s.checkFollowers()
+	return cmp.Or(s.checkFollowers(), s.checkWriters())
+}
+
+// checkWriters returns an error unless every current writer of a destination is a located job.
+func (s *State) checkWriters() error {
+	for _, d := range s.destinations {
+		if d == nil || slices.ContainsFunc(d.Writers, func(w Writer) bool {
+			return w.Left == 0 && (s.jobs[w.Job] == nil || !s.jobs[w.Job].writes())
+		}) {
+			return fmt.Errorf("read jobs: %w: the writer of a destination does not exist", ErrInvalid)
+		}
+	}
+	return nil
 }
 
 // checkFollowers returns an error unless followers and their jobs refer to each other.

@@ -98,6 +98,8 @@ type FilterSpec struct {
 	MaxSize *int64   `json:"max_size,omitempty" level:"2"` // in bytes; nil means no limit
 	MinAge  Age      `json:"min_age,omitzero" level:"2"`   // younger objects are filtered
 	MaxAge  Age      `json:"max_age,omitzero" level:"2"`   // older objects are filtered
+	// KeysRequired makes a pass fail if the source lacks a key in KeysFrom.
+	KeysRequired bool `json:"keys_required,omitempty" level:"3"`
 }
 
 // Age is a limit on the modification time of objects. At most one field is set, and the zero value

@@ -19,12 +19,13 @@ type State struct {
 	cuts     map[string]map[uint64]*Cut // by job ID, then by cut ID
 
 	// Cluster configuration. The maps are copied on write.
-	clusterID string
-	settings  map[string]string
-	draining  map[string]bool // nodes that receive no new tasks
-	keys      Keys
-	nodeNames []NodeName         // oldest first
-	remotes   map[string]*Remote // by name
+	clusterID    string
+	settings     map[string]string
+	draining     map[string]bool // nodes that receive no new tasks
+	keys         Keys
+	nodeNames    []NodeName         // oldest first
+	remotes      map[string]*Remote // by name
+	destinations destinations
 
 	// Tokens and history. The map is copied on write, and events are never modified.
 	tokens      map[string]*Token // by ID
@@ -209,7 +210,7 @@ func (s *State) Segments() iter.Seq[Segment] {
 	return func(yield func(Segment) bool) {
 		for _, id := range slices.Sorted(maps.Keys(s.jobs)) {
 			j := s.jobs[id]
-			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Ledger.Segments(), j.watchSegments()) {
+			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Ledger.Segments(), j.watchSegments(), j.Filled) {
 				if !yield(seg) {
 					return
 				}

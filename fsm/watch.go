@@ -58,7 +58,16 @@ type Watch struct {
 	// Counts holds the outcomes of all attempts to apply a change. Passes are not included.
 	Counts Counts `json:"counts,omitzero" level:"2"`
 	// LastPass is the most recent successful pass.
-	LastPass PastPass `json:"last_pass,omitzero" level:"2"`
+	LastPass  PastPass  `json:"last_pass,omitzero" level:"2"`
+	Differing Differing `json:"differing,omitzero" level:"3"`
+}
+
+// Differing counts the objects that a watching job has left different from their source, in its last
+// successful pass or since. Only another pass can tell whether they still differ.
+type Differing struct {
+	Conflicts int64 `json:"conflicts,omitempty" level:"3"` // see Counts
+	Kept      int64 `json:"kept,omitempty" level:"3"`      // see Counts
+	Latest    int64 `json:"latest,omitempty" level:"3"`    // when the follower last added to the counts
 }
 
 // FeedState is the state of a job's subscription.
@@ -106,10 +115,10 @@ func (j *Job) Watching() bool {
 // Following reports whether the job accepts changes. It stops when it is safe to switch.
 func (j *Job) Following() bool { return j.Watching() && j.Watch.Cutover.Ready == 0 }
 
-// InSync reports whether a watching job has applied every change and has no gap.
-func (j *Job) InSync() bool {
-	w := j.Watch
-	return j.Following() && j.State != Paused && w.Feed.State == FeedLive && w.Gap == nil && len(w.Batches) == 0
+// Listening reports whether the job has a subscription. It outlasts Following until the switch is
+// confirmed, because a late change means that it is no longer safe to switch.
+func (j *Job) Listening() bool {
+	return j.Following() || j.Watching() && j.Watch.Cutover.Stage == CutoverReady && j.Watch.Cutover.Listens
 }
 
 // OldestChange returns the arrival time of the oldest pending change, or 0 if there is none.
@@ -198,7 +207,7 @@ func (s *State) setFeed(old *Job, c SetFeed) error {
 	switch {
 	case !known || max(len(c.Node), len(c.Kind)) > maxName || len(c.Detail) > MaxFeedDetail:
 		return invalid("invalid state, node or detail of a subscription")
-	case !old.Following():
+	case !old.Listening():
 		return ErrJobState
 	case old.Watch.Feed.Epoch != c.Feed:
 		return ErrStaleEpoch
@@ -224,7 +233,7 @@ func (s *State) setFeed(old *Job, c SetFeed) error {
 
 // feedEpoch returns the epoch of the subscription that a node should hold, or 0 if there is none.
 func (j *Job) feedEpoch() uint64 {
-	if !j.Following() {
+	if !j.Listening() {
 		return 0
 	}
 	return j.Watch.Feed.Epoch
@@ -252,13 +261,15 @@ func (s *State) reconcileWatch(old *Job, at int64) {
 	w := job.Watch
 	at = max(at, job.Submitted, job.Started, job.Finished, w.LastChange)
 	switch {
-	case !job.Following():
+	case !job.Listening():
 		w.Feed, w.Batches, w.Queue = Feed{}, nil, QueueSummary{}
 	case w.Feed.Config == "":
 		w.Feed = Feed{Epoch: s.index, Since: at, Config: job.feedConfig()}
 		job.openGap("changes before the subscription are unknown", at)
 	case w.Feed.Config != job.feedConfig():
 		w.Feed = Feed{Epoch: s.index, Since: at, Config: job.feedConfig()}
+		job.openGap("the job was edited", at)
+	case job.passOutdated():
 		job.openGap("the job was edited", at)
 	case job.Unseen:
 		job.openGap("the last pass did not cover everything that the job now selects", at)

@@ -23,6 +23,8 @@ type Cutover struct {
 	Ready    int64 `json:"ready,omitempty" level:"2"`
 	Switched int64 `json:"switched,omitempty" level:"2"` // the operator has confirmed the switch
 	Done     int64 `json:"done,omitempty" level:"2"`
+	// Listens is set if the job keeps its subscription while the cutover is ready.
+	Listens bool `json:"listens,omitempty" level:"3"`
 }
 
 // CutoverStep is an event that advances a cutover.
@@ -53,8 +55,9 @@ func (j *Job) Cutover() Cutover {
 	return j.Watch.Cutover
 }
 
-// Drained reports whether a job in a cutover has applied all known changes, and has no gap and
-// no unfinished repair.
+// Drained reports whether a job in a cutover has applied all known changes, and has no gap and no
+// unfinished repair, while no other job is writing to its destination. StepDrained requires that. The
+// leader also requires a positive Verdict.
 func (s *State) Drained(job *Job) bool {
 	for _, follower := range s.Followers(job) {
 		if follower.Unfinished > 0 || len(follower.Audit) > 0 {
@@ -62,8 +65,11 @@ func (s *State) Drained(job *Job) bool {
 		}
 	}
 	w := job.Watch
-	return job.Following() && w.Cutover.Stage != "" && job.State == Waiting && w.Gap == nil && len(w.Batches) == 0 &&
-		s.UnfinishedRepair(job) == ""
+	if !job.Following() || w.Cutover.Stage == "" || job.State != Waiting || w.Gap != nil || len(w.Batches) > 0 {
+		return false
+	}
+	_, busy := s.OtherWriters(job)
+	return busy == "" && s.UnfinishedRepair(job) == ""
 }
 
 func (s *State) stepCutover(old *Job, c StepCutover) error {
@@ -84,11 +90,12 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 		job.beginCutover(c)
 	case c.Step == StepDrained && s.Drained(old):
 		job.endDraining(c.At)
+		job.Watch.Cutover.Listens = s.level >= 3
 	case c.Step == StepSwitched && was.Stage == CutoverReady:
-		job.confirmSwitch(c.At)
+		job.confirmSwitch(c.At, s.level)
 	case c.Step == StepAbort && was.Switched == 0:
 		job.Watch.Cutover = Cutover{}
-		if job.Watch.Feed.State != FeedLive {
+		if job.Watch.Feed.State != FeedLive || was.Ready != 0 { // Others may have written to the destination.
 			job.openGap("the cutover was aborted", c.At)
 		}
 	default:
@@ -98,6 +105,9 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 		s.expireRepairs(job)
 	}
 	s.putJob(job)
+	if ready := job.Cutover().Ready; ready != was.Ready {
+		s.protect(job, ready)
+	}
 	s.markFamily(job.ID, false)
 	return nil
 }
@@ -129,10 +139,11 @@ func (j *Job) endDraining(at int64) {
 	}
 }
 
-func (j *Job) confirmSwitch(at int64) {
+// confirmSwitch ends a strict cutover whose comparison is still valid. Any other needs a final one.
+func (j *Job) confirmSwitch(at int64, level int) {
 	c := &j.Watch.Cutover
 	c.Switched = at
-	if c.Strict {
+	if c.Strict && (level < 3 || j.Watch.Gap == nil && !j.passOutdated()) {
 		c.Stage, c.Done = CutoverDone, at
 		return
 	}

@@ -156,7 +156,11 @@ func (s *State) newFollower(root, owner *Job, at int64) *Job {
 func (s *State) followOwner(follower, root, owner *Job) {
 	if spec := s.WithSecrets(owner).Spec; !bytes.Equal(spec, follower.Spec) {
 		follower.Spec, follower.Revision = spec, s.index
+		if s.level >= 3 {
+			s.revokeChanges(follower)
+		}
 	}
+	follower.Guard, follower.Filled = owner.Guard, owner.Filled
 	follower.Limits, follower.Priority = childLimits(root), root.Priority
 	follower.Limits.MaxFailures = maxCount // failed keys are retried, and must not block the others
 	follower.Pass, follower.SkewNanos = owner.Pass, owner.SkewNanos
@@ -258,10 +262,16 @@ func (s *State) collectChanges(old *Job, c CollectChanges) error {
 	records = slices.Concat(records, old.Audit[:c.Count])
 	owner.ChangeRecords = records[max(0, len(records)-MaxChangeRecords):]
 	owner.countDeletions(old.Counts.Deleted, c.At)
+	if s.level >= 3 {
+		owner.Followed += old.Counts.Copied
+	}
 	s.storeJob(owner)
 
 	root := s.jobs[old.Parent].withOwnWatch()
 	root.Watch.Counts = root.Watch.Counts.Add(old.Counts)
+	if d, n := root.Watch.Differing, old.Counts; s.level >= 3 && n.Conflicts+n.Kept > 0 {
+		root.Watch.Differing = Differing{d.Conflicts + n.Conflicts, d.Kept + n.Kept, c.At}
+	}
 	s.storeJob(root)
 
 	follower := clone(old)
@@ -272,21 +282,4 @@ func (s *State) collectChanges(old *Job, c CollectChanges) error {
 		s.dropFollower(follower)
 	}
 	return nil
-}
-
-// checkFollowerCommand rejects the commands that only apply to jobs with passes.
-func (s *State) checkFollowerCommand(follower *Job, c jobCommand) error {
-	switch c := c.(type) {
-	case CollectChanges, FoldSegments:
-		return nil
-	case PauseJob:
-		if c.isFailure() {
-			return nil
-		}
-	case ContinueJob:
-		if s.jobs[follower.Parent].AppliesChanges() {
-			return nil
-		}
-	}
-	return ErrChildJob
 }

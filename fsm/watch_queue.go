@@ -42,7 +42,11 @@ type QueueChanges struct {
 	Batches []ChangeBatch `json:"batches,omitempty" level:"2"` // Apply assigns the IDs
 	Dropped int64         `json:"dropped,omitempty" level:"2"`
 	Gap     string        `json:"gap,omitempty" level:"2"` // if set, the reason for a gap
-	At      int64         `json:"at,omitempty" level:"2"`
+	// Internal is set if the leader chose the keys, so that they are not changes at the source.
+	Internal bool `json:"internal,omitempty" level:"3"`
+	// ChangedIn is the pass whose Proof.Changed the batches or the gap account for, or 0.
+	ChangedIn uint64 `json:"changed_in,omitempty" level:"3"`
+	At        int64  `json:"at,omitempty" level:"2"`
 }
 
 // TrimChanges removes the batches whose keys are settled, or have been copied to new batches.
@@ -61,7 +65,7 @@ type TrimChanges struct {
 
 func (s *State) queueChanges(old *Job, c QueueChanges) error {
 	onlyCounts := old.Watch != nil && len(c.Batches) == 0 && c.Gap == ""
-	if !old.Following() && !onlyCounts {
+	if !old.Listening() && !onlyCounts {
 		return ErrJobState
 	}
 	if c.Dropped < 0 || c.Dropped > maxCount {
@@ -73,9 +77,18 @@ func (s *State) queueChanges(old *Job, c QueueChanges) error {
 		return err
 	}
 	for i := range c.Batches {
-		w.Received += c.Batches[i].Segment.Lines
 		w.Queue.Keys += c.Batches[i].Segment.Lines
-		w.LastChange = c.At
+		if !c.Internal {
+			w.Received, w.LastChange = w.Received+c.Batches[i].Segment.Lines, c.At
+		}
+	}
+	if len(c.Batches) > 0 && !old.Following() { // Only a pass may write now.
+		w.Batches, w.Queue = nil, QueueSummary{}
+		job.openGap("the source changed after it was safe to switch", c.At)
+	}
+	if p := job.Proof; p != nil && p.Pass == c.ChangedIn {
+		job.Proof = clone(p)
+		job.Proof.Changed = 0
 	}
 	w.Dropped += c.Dropped
 	if c.Gap != "" {

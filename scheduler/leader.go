@@ -69,6 +69,9 @@ type LeaderConfig struct {
 	// AbortUploads aborts the multipart uploads of a parent's children, before its next pass abandons
 	// their unfinished passes. It may be nil.
 	AbortUploads func(ctx context.Context, parent *fsm.Job) error
+	// Locate returns the locations of a job whose last pass did not record them, or nil if it cannot
+	// tell. It must not block. It may be nil.
+	Locate func(*fsm.Job) *fsm.Ends
 	// OutstandingLimit is the number of unfinished copy tasks above which a job's scans are paused.
 	// The default is 2,000.
 	OutstandingLimit int
@@ -145,7 +148,7 @@ func NewLeader(cfg LeaderConfig) *Leader {
 	cfg.ArchivedEvery = positiveOr(cfg.ArchivedEvery, defaultArchivedEvery)
 	cfg.TaskStall = positiveOr(cfg.TaskStall, defaultTaskStall)
 	protocol.RequireFields(cfg, "Node", "Alive", "Called", "Departed", "Retries", "Notifier", "Critical", "Hold", "CarryEvidence", "AbortUploads",
-		"TimeScale", "Standalone")
+		"Locate", "TimeScale", "Standalone")
 	return &Leader{cfg: cfg, changed: make(chan struct{})}
 }
 

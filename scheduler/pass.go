@@ -46,6 +46,7 @@ type passController struct {
 	retryAfter map[string]time.Duration
 	// by job ID: since when no node has been able to work on the job
 	stuckSince map[string]time.Duration
+	located    bool // whether locateCommands has nothing left to do
 }
 
 // passMemo holds the controller's data about a pass for as long as the pass is active.
@@ -89,6 +90,9 @@ func (ctl *passController) commands(ctx context.Context) (cmds []fsm.Command, jo
 	defer ctl.mu.Unlock()
 	now := ctl.cfg.Clock.Monotonic()
 	ctl.cfg.Machine.Read(func(state *fsm.State) {
+		if cmds, jobs = ctl.locateCommands(state); len(cmds) > 0 {
+			return // No pass may start until the destinations have their records.
+		}
 		ctl.preflight.sweep(state)
 		active := map[protocol.JobKey]bool{}
 		room := freeJobSlots(state)
@@ -126,6 +130,21 @@ func (ctl *passController) commands(ctx context.Context) (cmds []fsm.Command, jo
 		}
 		ctl.afterRound(state, active)
 	})
+	return cmds, jobs
+}
+
+// locateCommands returns the commands that give the jobs of earlier releases their records. The caller
+// must hold mu.
+func (ctl *passController) locateCommands(state *fsm.State) (cmds []fsm.Command, jobs []string) {
+	if ctl.located || ctl.cfg.Locate == nil || state.Level() < 3 {
+		return nil, nil
+	}
+	for _, job := range state.Unlocated() {
+		if ends := ctl.cfg.Locate(job); ends != nil {
+			cmds, jobs = append(cmds, fsm.LocateJob{Job: job.ID, Nonce: job.Nonce, Ends: *ends}), append(jobs, job.ID)
+		}
+	}
+	ctl.located = len(cmds) == 0
 	return cmds, jobs
 }
 
@@ -219,6 +238,9 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 		if state.Level() >= 2 {
 			start.LeftBehind = passed.LeftBehind.Names()
 		}
+		if state.Level() >= 3 {
+			start.Ends = passed.ResolvedEnds()
+		}
 		return start
 	}
 	return ctl.failureCommand(job, key, failed, stamp)
@@ -282,7 +304,7 @@ func (ctl *passController) inGracePeriod(job *fsm.Job, failed *protocol.Prefligh
 	if ctl.policy.waitsOutOutage(job, failed) {
 		return true // outages are temporary
 	}
-	if ctl.cfg.Node == "" {
+	if ctl.cfg.Node == "" || job.IsFollower() { // A follower resumes by itself, and its pause shows the reason.
 		return false
 	}
 	now := ctl.cfg.Clock.Monotonic()
@@ -357,6 +379,8 @@ func (ctl *passController) logEndOfPass(c fsm.FinishPass) {
 		ctl.cfg.Logger.Warn("a listing was out of order, starting a new pass with a sorted listing", "job", job.ID, "pass", job.Pass)
 	case job != nil && job.Pass == c.Pass+1 && job.Relisted > 0:
 		ctl.cfg.Logger.Warn("key lists were lost, starting a new pass to find their keys by listing the source", "job", job.ID, "pass", job.Pass)
+	case job != nil && job.Pass == c.Pass+1 && job.Started == c.At:
+		ctl.cfg.Logger.Info("the job or its directory changed during the pass, starting another", "job", job.ID, "pass", job.Pass)
 	case job == nil || job.Pass != c.Pass: // The job has been removed or restarted in the meantime.
 	case job.BucketClosing():
 		ctl.cfg.Logger.Info("finishing bucket settings", "job", job.ID, "pass", job.Pass)

@@ -60,7 +60,7 @@ func (aj *activeJobs) index(state *fsm.State) *jobIndex {
 	*x = jobIndex{at: state.Index()}
 	for _, job := range state.Active() {
 		x.closing = x.closing || job.BucketClosing()
-		if job.Following() {
+		if job.Listening() {
 			x.following = append(x.following, job)
 		}
 		if job.State != fsm.Running {

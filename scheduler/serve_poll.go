@@ -113,12 +113,16 @@ func (sv *syncServer) markSent(s *session, a *protocol.SyncResponse, yields []fs
 // Assignments that do not fit are sent in the next response.
 const maxBacklogBytes = 2 << 20
 
+// segmentBytes is the most that a segment of Job.Filled usually adds to that size.
+const segmentBytes = 320
+
 // jobInfo returns a copy of a job without the large fields that workers do not need. For an
-// assignment, the caller must fill in Carried again.
+// assignment, the caller must fill in Carried and Filled again.
 func jobInfo(j *fsm.Job) fsm.Job {
 	info := *j
 	info.Failed, info.Audit, info.ToDelete, info.LostRanges, info.Classes, info.Carried = nil, nil, nil, nil, nil, nil
 	info.Origin, info.Workers, info.Ledger, info.NextBuckets, info.ChangeRecords = nil, nil, nil, nil, nil
+	info.Filled, info.Proof, info.Ends = nil, nil, nil
 	if j.Watch != nil {
 		info.Watch = &fsm.Watch{Feed: j.Watch.Feed, Cutover: j.Watch.Cutover}
 	}
@@ -135,8 +139,9 @@ func assignmentsOf(state *fsm.State, s *session) (out []protocol.Assignment) {
 		}
 		if job := state.Job(t.Job); job != nil {
 			info := jobInfo(job)
-			info.Carried = job.Doubts()
-			if carried += fsm.BacklogSize(info.Carried); carried > maxBacklogBytes && len(out) > 0 {
+			info.Carried, info.Filled = job.Doubts(), job.Filled
+			carried += fsm.BacklogSize(info.Carried) + len(info.Filled)*segmentBytes
+			if carried > maxBacklogBytes && len(out) > 0 {
 				break
 			}
 			out = append(out, protocol.Assignment{Task: *t, Job: info})

@@ -31,6 +31,9 @@ type Counts struct {
 	// Conflicts counts the objects that differ from the source, but were kept because they were
 	// written at the destination since a cutover. Each is also counted in Filtered.
 	Conflicts int64 `json:"cf,omitempty" level:"2"`
+	// Kept counts the objects that differ from the source, but were kept because of the job keys
+	// update or compare. Each is also counted in Filtered.
+	Kept int64 `json:"kp,omitempty" level:"3"`
 
 	// Lines counts the lines read from a job's list of keys or URLs. Each one is also counted in
 	// Listed or in one of the next four fields.
@@ -93,6 +96,7 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Undeleted += sign * d.Undeleted
 	c.Held += sign * d.Held
 	c.Conflicts += sign * d.Conflicts
+	c.Kept += sign * d.Kept
 	c.Lines += sign * d.Lines
 	c.Comments += sign * d.Comments
 	c.Blanks += sign * d.Blanks
@@ -134,6 +138,7 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.Undeleted = rest(c.Undeleted, d.Undeleted)
 	c.Held = rest(c.Held, d.Held)
 	c.Conflicts = rest(c.Conflicts, d.Conflicts)
+	c.Kept = rest(c.Kept, d.Kept)
 	c.Lines = rest(c.Lines, d.Lines)
 	c.Comments = rest(c.Comments, d.Comments)
 	c.Blanks = rest(c.Blanks, d.Blanks)
@@ -166,7 +171,7 @@ func (c Counts) Within(low, high int64) bool {
 	for _, n := range []int64{
 		c.Listed, c.Copied, c.Skipped, c.Filtered, c.Vanished, c.Changed, c.Failed, c.Recovered, c.Verified, c.Extra, c.Deleted, c.Lossy, c.ToDelete,
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
-		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts,
+		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept,
 		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted,
 	} {
 		if n < low || n > high {

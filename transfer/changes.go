@@ -15,7 +15,8 @@ import (
 
 // Changes marks a List task whose lines are keys that may have changed. Its job must have Follower
 // set. Each key gets exactly one record, apart from those of its versions. The key needs another
-// attempt if the outcome is Failed, Changed, or Kept with a class.
+// attempt if the outcome is Failed, Changed, or Kept with a class. A line with the outcome Skipped is
+// a sample of the keys that are thought to be equal, and its content is not read.
 type Changes struct {
 	Created time.Time // when the task was created, by the leader's clock
 	// MayDelete allows the task to delete objects. Otherwise it only marks them for deletion.
@@ -64,7 +65,7 @@ func changedItem(line string) (item, error) {
 	if err := json.Unmarshal([]byte(line), &r); err != nil {
 		return item{}, fmt.Errorf("decode record: %w", err)
 	}
-	return item{src: &store.Object{Key: r.RawKey()}, verdict: compare.Undecided, failedClass: r.Class}, nil
+	return item{src: &store.Object{Key: r.RawKey()}, verdict: compare.Undecided, failedClass: r.Class, sampled: r.Outcome == record.Skipped}, nil
 }
 
 // settleChange brings one key of the destination up to date.
@@ -138,6 +139,10 @@ func (w *keyWorker) settleExisting(ctx context.Context, it *item) (done *keyResu
 // compareChange decides it.verdict. An object can be rewritten with the same size within one tick
 // of its store's clock, so only a checksum or the content proves that a changed key is equal.
 func (w *keyWorker) compareChange(ctx context.Context, it *item) (check contentCheck, err error) {
+	if it.sampled && looksEqual(it.src, it.dst) {
+		it.verdict = compare.Equal
+		return check, nil
+	}
 	it.verdict = w.compareForRetry(it.src, it.dst, it.failedClass)
 	if it.verdict == compare.Undecided {
 		it.verdict, check, it.dst, err = w.compareByStat(ctx, it.src, it.dst)
@@ -149,4 +154,13 @@ func (w *keyWorker) compareChange(ctx context.Context, it *item) (check contentC
 		it.verdict, check, err = w.compareUnverified(ctx, it.src, it.dst)
 	}
 	return check, err
+}
+
+// looksEqual reports whether dst exists, and neither its size nor a checksum shows a difference.
+func looksEqual(src, dst *store.Object) bool {
+	if dst == nil {
+		return false
+	}
+	equal, known, _ := src.Sums.Match(dst.Sums)
+	return src.Kind != store.KindObject || src.Size == dst.Size && (equal || !known)
 }

@@ -194,11 +194,11 @@ func (job *Job) keepReason(o *store.Object) string {
 		}
 	}
 	switch written, known := job.writtenSince(o, job.recentSince()); {
-	case job.Follower: // an object may be created and deleted within a second
 	case job.followsCutover(o):
 		return "it was written since the cutover"
 	case job.protects(o):
 		return "it may have been moved into place since the cutover"
+	case job.Follower: // an object may be created and deleted within a second
 	case !known:
 		return "the destination does not report when it was written"
 	case written:
@@ -223,11 +223,11 @@ func (job *Job) arrivalsSince() time.Time {
 	if job.Deletes == nil {
 		return time.Time{}
 	}
-	if job.Follower {
-		return job.PassStart.AddDate(100, 0, 0) // never
-	}
 	if job.isProtected() {
 		return job.ProtectSince.Add(job.Skew - protectSlack)
+	}
+	if job.Follower {
+		return job.PassStart.AddDate(100, 0, 0) // never
 	}
 	return job.recentSince().Add(job.Skew)
 }

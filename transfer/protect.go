@@ -19,6 +19,15 @@ import (
 // the time of a write in whole seconds, so an object may be protected up to 3 s early.
 const protectSlack = time.Second
 
+// Protection holds what is known about the cutovers that protect a destination.
+type Protection interface {
+	// Covers reports whether a key is in a protected part of the destination.
+	Covers(key string) bool
+	// Filled reports whether the job had put an object with this key at the destination, or found it
+	// there, before the cutover.
+	Filled(ctx context.Context, key string) (bool, error)
+}
+
 // errConflict ends a copy whose destination object is protected and differs from the source.
 var errConflict = errors.New(record.ReasonConflict)
 
@@ -32,25 +41,30 @@ func (job *Job) isProtected() bool { return !job.ProtectSince.IsZero() && job.Ty
 // protects reports whether dst must be neither overwritten nor deleted. dst may be nil. Every file is
 // protected, because a file keeps its times when a directory above it is moved into place.
 func (job *Job) protects(dst *store.Object) bool {
-	return job.isProtected() && dst != nil && job.hasDirectories() || job.followsCutover(dst)
+	return dst != nil && job.protectsKey(dst.Key) && job.hasDirectories() || job.followsCutover(dst)
+}
+
+func (job *Job) protectsKey(key string) bool {
+	return job.isProtected() && (job.Protection == nil || job.Protection.Covers(key))
 }
 
 // followsCutover reports whether dst may have been written since the cutover. dst may be nil.
 func (job *Job) followsCutover(dst *store.Object) bool {
-	if !job.isProtected() || dst == nil {
-		return false
-	}
+	return dst != nil && job.protectsKey(dst.Key) && job.writtenSinceCutover(dst)
+}
+
+func (job *Job) writtenSinceCutover(dst *store.Object) bool {
 	written, known := job.writtenSince(dst, job.ProtectSince.Add(-protectSlack))
 	return written || !known
 }
 
 // timeProtector returns a function that is like followsCutover for a time on the destination's
-// clock. It returns nil if the pass is not protected.
+// clock, and covers all keys. It returns nil if the pass is not protected.
 func (job *Job) timeProtector() func(time.Time) bool {
 	if !job.isProtected() {
 		return nil
 	}
-	return func(at time.Time) bool { return at.IsZero() || job.followsCutover(&store.Object{Written: at}) }
+	return func(at time.Time) bool { return at.IsZero() || job.writtenSinceCutover(&store.Object{Written: at}) }
 }
 
 // mayConflict reports whether dst is new, and its listing does not prove that it equals src.
@@ -84,6 +98,19 @@ func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Obje
 		return err
 	case err == nil, class == store.Precondition, class == store.Changed, class == store.NotFound:
 		return errConflict // these errors mean that it has just been written or deleted again
+	}
+	return err
+}
+
+// checkDeleted returns errConflict if an object that is missing at the destination was there at the
+// cutover, because an application has then deleted it.
+func (job *Job) checkDeleted(ctx context.Context, key string) error {
+	if job.Protection == nil || !job.protectsKey(key) {
+		return nil
+	}
+	filled, err := job.Protection.Filled(ctx, key)
+	if filled {
+		return errConflict
 	}
 	return err
 }

@@ -179,6 +179,8 @@ func (t *taskRun) settleInto(s *keyResult, o *store.Object, outcome record.Outco
 		s.counts.Filtered = 1
 		if s.record.IsConflict() {
 			s.counts.Conflicts = 1
+		} else if reason == KeptNewer {
+			s.counts.Kept = 1
 		}
 	case record.Vanished:
 		s.counts.Vanished = 1

@@ -109,6 +109,9 @@ type Job struct {
 	// ProtectSince is the time of the cutover by the source's clock, or zero if there was none. The
 	// pass does not change objects that were written at the destination since then.
 	ProtectSince time.Time
+	// Protection refines ProtectSince. If it is nil, all keys are protected, and deleted objects are
+	// copied again.
+	Protection Protection
 
 	// Order holds the stores that may be switched to list_order=none.
 	Order listing.Fallback

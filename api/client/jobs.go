@@ -47,12 +47,20 @@ type Job struct {
 	// Instance changes when the job is restarted, or replaced by another with the same ID. Set only
 	// for a single job.
 	Instance string `json:"instance,omitempty"`
-	// DerivedFrom is the ID of the job that this job verifies or repairs, while that job exists.
+	// DerivedFrom is the ID of the job that this job verifies or repairs. A verification loses it when
+	// that job is removed or its results become invalid, for example through an edit.
 	DerivedFrom string `json:"derived_from,omitempty"`
 	// AwaitedRepair is the ID of an unfinished repair that this job's cutover has to wait for. Set only
 	// for a single job.
 	AwaitedRepair string `json:"awaited_repair,omitempty"`
-	// Protected is set once a cutover is ready. Later passes keep newer objects at the destination.
+	// Verdict is absent only in the responses of releases up to 0.6.0.
+	Verdict *Verdict `json:"verdict,omitempty"`
+	// OtherWriters names up to 20 other jobs whose destinations overlap this job's, and AwaitedWriter
+	// one that is writing now, which a cutover has to wait for. Both are set only for a single job.
+	OtherWriters  []string `json:"other_writers,omitempty"`
+	AwaitedWriter string   `json:"awaited_writer,omitempty"`
+	// Protected is set once a cutover of this job or another one protects the destination. The job then
+	// keeps newer objects there.
 	Protected bool `json:"protected,omitempty"`
 	// PendingDeletions counts the objects that the pass has selected but not deleted. Set only for a
 	// single job.
@@ -433,6 +441,14 @@ func (c *Client) Submit(ctx context.Context, description, nonce []byte) (string,
 func (c *Client) Preview(ctx context.Context, description []byte) (*Preview, error) {
 	var d Preview
 	return &d, c.call(ctx, http.MethodPost, "/v1/preview", http.Header{"Content-Type": {wire.MediaJSON}}, description, &d)
+}
+
+// PreviewEdit is like Preview, for the edited configuration of an existing job, which may have masked
+// secrets. Releases up to 0.6.0 only report that the job exists.
+func (c *Client) PreviewEdit(ctx context.Context, id string, description []byte) (*Preview, error) {
+	var d Preview
+	path := "/v1/preview?edit=" + url.QueryEscape(id)
+	return &d, c.call(ctx, http.MethodPost, path, http.Header{"Content-Type": {wire.MediaJSON}}, description, &d)
 }
 
 // PutSegment uploads part of a list and returns the segment's name.

@@ -10,7 +10,7 @@ import (
 const (
 	WatchConnecting = "connecting"  // the subscription has not started yet
 	WatchCatchingUp = "catching_up" // events arrive, but a full pass must still close a gap
-	WatchApplying   = "applying"    // there is no gap, and changes are pending
+	WatchApplying   = "applying"    // there is no gap, and changes are pending or objects were kept
 	WatchInSync     = "in_sync"     // there is no gap and no pending change
 	WatchDown       = "down"        // the subscription failed and is being retried
 	WatchPolling    = "polling"     // the source has no events, so passes are repeated
@@ -22,8 +22,10 @@ const (
 type Watch struct {
 	// State is one of connecting, catching_up, applying, in_sync, down, polling, paused and ended.
 	State string `json:"state"`
-	// InSync is true if the subscription works, no gap is open and every known change is applied.
+	// InSync is true if the subscription works and Job.Verdict is positive.
 	InSync bool `json:"in_sync"`
+	// Live is true if the subscription works. It is kept until the switch of a cutover is confirmed.
+	Live bool `json:"live,omitempty"`
 	// Source is the kind of subscription in use. Without one, it is the job key watch.source.
 	Source string `json:"source"`
 	Node   string `json:"node,omitempty"` // ID of the node that holds the subscription.
@@ -106,7 +108,9 @@ type Cutover struct {
 	DrainedAt *time.Time `json:"drained_at,omitempty"` // When the last changes had been applied.
 	// ReadyAt is when it became safe to switch. The job does not overwrite or delete objects that were
 	// written at the destination since then.
-	ReadyAt    *time.Time `json:"ready_at,omitempty"`
+	ReadyAt *time.Time `json:"ready_at,omitempty"`
+	// Withdrawn is set in the stage ready while it is no longer safe to switch; see Job.Verdict.
+	Withdrawn  bool       `json:"withdrawn,omitempty"`
 	SwitchedAt *time.Time `json:"switched_at,omitempty"` // When the operator confirmed the switch.
 	DoneAt     *time.Time `json:"done_at,omitempty"`
 }

@@ -53,7 +53,7 @@ func showCutover(x *exchange) error {
 // next step is the operator's. detail comes from the API and is not translated.
 func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 	switch w := j.Watch; {
-	case w.Stage() == client.CutoverReady, w.Stage() == client.CutoverDone:
+	case w.Stage() == client.CutoverReady && !w.Cutover.Withdrawn, w.Stage() == client.CutoverDone:
 		return "", ""
 	case j.State == fsm.Paused, j.State == fsm.Canceled, j.Class == fsm.WindowClass, j.Class == client.PlacementClass:
 		return x.t("The job is not running."), j.Reason
@@ -61,12 +61,17 @@ func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 		return x.t("A store is not responding."), j.Outages[0].Reason
 	case j.AwaitedRepair != "":
 		return x.t("Waiting for the repair %s. Let it finish, or cancel or remove it.", j.AwaitedRepair), ""
+	case j.AwaitedWriter != "" && j.Watch.Stage() != client.CutoverReady:
+		return x.t("Waiting for job %s, which writes to the same destination. Let it finish, or pause it.", j.AwaitedWriter), ""
 	case w.Problem != "":
 		return x.t("Some changes cannot be applied."), w.Problem
 	case j.State == fsm.Failed:
 		return x.t("The last pass failed. Fix the cause, then retry on the job's page."), j.Reason
 	case j.State == fsm.Pending, j.State == fsm.Running:
 		return x.t("Waiting for a full pass to finish. Objects so far: %s.", formatCount(j.Objects.Found)), ""
+	}
+	if d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption); d != nil {
+		return x.t("Some objects differ from the source, and were kept."), d.Text + "; " + d.Remedy
 	}
 	return watchObstacle(x, j.Watch)
 }

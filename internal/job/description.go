@@ -58,7 +58,8 @@ type filterDescription struct {
 	MinAge  string     `json:"min_age,omitempty"`
 	MaxAge  string     `json:"max_age,omitempty"`
 
-	KeysFrom string `json:"keys_from,omitempty"`
+	KeysFrom     string `json:"keys_from,omitempty"`
+	KeysRequired bool   `json:"keys_required,omitempty"`
 }
 
 // bucketsDescription always has create, whose default depends on other keys. It omits settings
@@ -104,7 +105,7 @@ func Describe(spec fsm.Spec) Description {
 		Source: describeSide(&spec.Source), Buckets: describeBuckets(spec.Buckets), At: conf.TimeText(spec.At),
 		Filter: filterDescription{
 			Include: conf.WithoutFolders(spec.Filter.Include), Exclude: conf.WithoutFolders(spec.Filter.Exclude),
-			MinSize: spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom, Rules: spec.Filter.Rules,
+			MinSize: spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom, KeysRequired: spec.Filter.KeysRequired, Rules: spec.Filter.Rules,
 			MaxSize: spec.Filter.MaxSize, MinAge: conf.AgeText(spec.Filter.MinAge), MaxAge: conf.AgeText(spec.Filter.MaxAge),
 		},
 		Preserve: describePreserve(spec.Preserve), Schedule: describeSchedule(spec.Schedule), StopAfter: describeStop(spec.StopAfter), List: ListReference(spec.List),

@@ -160,6 +160,7 @@ func parseLocation(role store.Role, text string) (store.Location, error) {
 // OpenedSide is a source or destination whose store has been opened and checked.
 type OpenedSide struct {
 	Store    store.Destination
+	at       store.Location
 	clock    time.Time          // the store's time; zero if it does not report one
 	askedAt  time.Time          // local time at the midpoint of the request that returned clock
 	single   *string            // the object's key, if the source is a single object
@@ -239,7 +240,7 @@ func (a *Env) OpenSide(ctx context.Context, s *Side, nonce string, concurrency i
 	if err != nil {
 		return nil, fail(err)
 	}
-	o := &OpenedSide{Store: st, retry: a.retry}
+	o := &OpenedSide{Store: st, at: s.At, retry: a.retry}
 	if err := o.check(ctx, s.Role, s.needs); err != nil {
 		return nil, fail(errors.Join(err, st.Close()))
 	}
@@ -377,12 +378,12 @@ func (a *Env) OpenSides(ctx context.Context, s Sides, nonce string, concurrency 
 	return &OpenedSides{source: src, Destination: dst}, nil
 }
 
-// Preflight returns the clock offsets and directory identities that were found when the stores were
-// opened.
+// Preflight returns the clock offsets, directory identities and locations that were found when the
+// stores were opened.
 func (s *OpenedSides) Preflight() protocol.Preflight {
 	return protocol.Preflight{
 		SourceClockOffset: s.source.clockOffset(), DestinationClockOffset: s.Destination.clockOffset(),
-		Source: s.source.identity(), Destination: s.Destination.identity(),
+		Source: s.source.identity(), Destination: s.Destination.identity(), Ends: s.ends(),
 	}
 }
 

@@ -21,6 +21,7 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 		Include: conf.WithFolders(job.Filter.Include), Exclude: conf.WithFolders(job.Filter.Exclude),
 		MinSize: job.Filter.MinSize, KeysFrom: keysFromURL(job.Filter.KeysFrom, s.Source),
 		Rules: job.Filter.Rules, MaxSize: job.Filter.MaxSize, MinAge: job.Filter.MinAge, MaxAge: job.Filter.MaxAge,
+		KeysRequired: job.Filter.KeysRequired,
 	}
 	// Defaults that have no effect are not stored, so that the spec equals one stored by an older
 	// version.
@@ -73,7 +74,7 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 	limits.Retries, limits.StopOnError = spec.Retries, spec.OnError == conf.OnErrorStop
 	limits.AwaitArchived, limits.Schedule = spec.Archived == "restore", spec.Schedule
 	limits.Window, limits.StopAfter = spec.Window, spec.StopAfter
-	limits.Placement, limits.Watch = spec.Placement, spec.Watch
+	limits.Placement, limits.Watch, limits.KeysRequired = spec.Placement, spec.Watch, spec.Filter.KeysRequired
 	if spec.Delete.Mode == conf.DeleteApply {
 		// The value was validated at submission. If it were invalid, the result 0 would delete
 		// nothing.

@@ -190,11 +190,6 @@ func (r *Report) settingsCaveat() string {
 	return "; some bucket settings were not copied"
 }
 
-// SettingsDiffer reports whether j is a verify job that found a bucket setting that differs.
-func SettingsDiffer(j *client.Job) bool {
-	return j.Buckets != nil && j.Buckets.Differing > 0 || j.Bucket != nil && j.Bucket.HasSetting(fsm.OutcomeDiffers)
-}
-
 func settingsNotCopied(j *client.Job) bool {
 	return j.Buckets != nil && j.Buckets.NotCopied > 0 || j.Bucket != nil && len(j.Bucket.NotCopied()) > 0
 }

@@ -32,6 +32,9 @@ func watchStateText(w *client.Watch) string {
 	case client.WatchCatchingUp:
 		return "catching up with a full pass"
 	case client.WatchApplying:
+		if w.Backlog == 0 {
+			return "following changes, but not proven to be equal"
+		}
 		return "applying changes"
 	case client.WatchDown:
 		return "the subscription is down and is being retried"
@@ -161,9 +164,12 @@ func CutoverText(c *client.Cutover) string {
 	case client.CutoverDraining:
 		return "draining the last changes; do not switch yet"
 	case client.CutoverReady:
+		if c.Withdrawn {
+			return "no longer proven; do not switch unless applications use the destination already"
+		}
 		return "ready; it is safe to switch to the destination"
 	case client.CutoverComparing:
-		if c.Strict {
+		if c.SwitchedAt == nil {
 			return "comparing both sides; do not switch yet"
 		}
 		return "switched; the final comparison has not finished"
@@ -187,4 +193,29 @@ func JobStateText(j *client.Job) string {
 		return text + " for changes"
 	}
 	return text
+}
+
+// lastingDoubts are the reasons for a negative verdict that neither the state nor the watch of a job
+// shows, and that do not pass by themselves.
+var lastingDoubts = []fsm.Doubt{fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtKeptByOption}
+
+// VerdictLines explains the lasting reasons for a job's negative verdict, each with its remedy.
+func VerdictLines(j *client.Job) (lines []string) {
+	for _, code := range lastingDoubts {
+		if d := j.Verdict.Find(code); d != nil && (code != fsm.DoubtOutdated || !j.Watching()) {
+			lines = append(lines, DoubtText(d))
+		}
+	}
+	return lines
+}
+
+// DoubtText returns a reason for a negative verdict, followed by its remedy.
+func DoubtText(d *client.Doubt) string { return display.Printable(d.Text + "; " + d.Remedy) }
+
+// OtherWritersText names the other jobs that write to a job's destination. It is "" if there are none.
+func OtherWritersText(j *client.Job) string {
+	if len(j.OtherWriters) == 0 {
+		return ""
+	}
+	return "other jobs write to this destination: " + display.Printable(strings.Join(j.OtherWriters, ", "))
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"reflect"
 	"slices"
 	"time"
@@ -162,6 +163,12 @@ func (d *dispatcher) collect(ctx context.Context, f *followerView, crowded bool)
 			d.Logger.Warn("cannot read the results of changes; their keys will be checked again", "job", d.id, "error", err)
 		}
 	}
+	if d.queue.sampleDiffers { // The gap must be open before the job can count as drained.
+		if err := d.openGap(ctx, "objects at the destination were changed or deleted by someone else"); err != nil {
+			return err
+		}
+		d.queue.sampleDiffers = false
+	}
 	cmd.Merge, err = mergeRecords(ctx, d.Spool, f.owner.ChangeRecords)
 	if err != nil {
 		return err
@@ -257,10 +264,13 @@ func (d *dispatcher) load(ctx context.Context, job *fsm.Job) error {
 
 // trim removes the settled batches from the state, and stores the summary of the queue. The argument
 // describes the keys that could not be dispatched.
-func (d *dispatcher) trim(ctx context.Context, blocked fsm.QueueSummary) (err error) {
+func (d *dispatcher) trim(ctx context.Context, blocked blockage) (err error) {
 	q := d.queue
 	cmd := fsm.TrimChanges{Job: d.id, Nonce: d.nonce, Remove: q.batchIDs(false), Queue: q.summary(), Through: q.through}
-	cmd.Queue.Held, cmd.Queue.Problem = blocked.Held, cmp.Or(blocked.Problem, cmd.Queue.Problem)
+	cmd.Queue.Held, cmd.Queue.Problem = blocked.held, cmp.Or(blocked.problem, cmd.Queue.Problem)
+	if blocked.waiting > 0 && cmd.Queue.Failing > 0 {
+		cmd.Queue.Problem = fmt.Sprintf("deletions wait until no key is failing (%d so far): %s", blocked.waiting, cmd.Queue.Problem)
+	}
 	var lines []batchLine
 	if q.damaged || len(q.batches)-len(cmd.Remove) > rewriteAbove {
 		lines, cmd.Remove, q.damaged = q.lines(), q.batchIDs(true), false

@@ -64,13 +64,20 @@ func (d *dispatcher) targetOf(bucket string) (t target) {
 	return t
 }
 
+// blockage describes the keys that could not be dispatched.
+type blockage struct {
+	held    int64 // deletions that would exceed a limit
+	waiting int   // deletions that wait for other keys
+	problem string
+}
+
 // dispatch creates tasks for the keys that are due, and describes those that are blocked.
-func (d *dispatcher) dispatch(ctx context.Context, job *fsm.Job) (blocked fsm.QueueSummary, err error) {
+func (d *dispatcher) dispatch(ctx context.Context, job *fsm.Job) (blocked blockage, err error) {
 	if len(d.queue.buckets) == 0 || !job.AppliesChanges() {
 		return blocked, nil
 	}
 	if !schedule.WindowOf(job).Open(d.Clock.Now()) {
-		return fsm.QueueSummary{Problem: "the job is outside its time window"}, nil
+		return blockage{problem: "the job is outside its time window"}, nil
 	}
 	for _, bucket := range d.bucketsByAge() {
 		t := d.targetOf(bucket)
@@ -124,19 +131,21 @@ func (d *dispatcher) leaveToPass(ctx context.Context, job *fsm.Job, bucket strin
 	return nil
 }
 
-func (d *dispatcher) dispatchBucket(ctx context.Context, bucket string, t *target, blocked *fsm.QueueSummary) error {
+func (d *dispatcher) dispatchBucket(ctx context.Context, bucket string, t *target, blocked *blockage) error {
 	lookups, deletions, extras := d.due(bucket, t)
 	if t.follower != nil && t.follower.PausedByError() {
-		blocked.Problem = cmp.Or(blocked.Problem, inBucket(bucket, t.follower.Reason))
+		blocked.problem = cmp.Or(blocked.problem, inBucket(bucket, t.follower.Reason))
 	}
 	if why := t.budget.Exceeded(extras); why != "" && extras > 0 {
-		blocked.Held += extras
-		blocked.Problem = cmp.Or(blocked.Problem, inBucket(bucket, "deletions are on hold: "+why))
+		blocked.held += extras
+		blocked.problem = cmp.Or(blocked.problem, inBucket(bucket, "deletions are on hold: "+why))
 		recent := func(e *entry) bool { return d.Clock.Monotonic()-e.notBefore < recheckHeld }
 		lookups = append(lookups, slices.DeleteFunc(deletions, recent)...)
 		deletions = nil
 	}
-	if err := d.createTasks(ctx, t, d.queue.safeDeletions(bucket, deletions), true); err != nil {
+	safe := d.queue.safeDeletions(bucket, deletions)
+	blocked.waiting += len(deletions) - len(safe)
+	if err := d.createTasks(ctx, t, safe, true); err != nil {
 		return err
 	}
 	return d.createTasks(ctx, t, lookups, false)
@@ -202,6 +211,9 @@ func (d *dispatcher) writeKeys(ctx context.Context, entries []*entry) ([32]byte,
 	for i, e := range entries {
 		records[i].SetKey(e.key)
 		records[i].Class = e.class
+		if e.sample {
+			records[i].Outcome = record.Skipped
+		}
 	}
 	data, err := record.Encode(records)
 	if err != nil {

@@ -130,7 +130,7 @@ func (w *watcher) start(ctx context.Context, running *sync.WaitGroup) {
 // Submit queues changes for a job, and returns once they are stored in the cluster. While the
 // job's queue is full, it waits briefly, and then stores a gap instead.
 func (m *Manager) Submit(ctx context.Context, job *fsm.Job, s Submission) error {
-	if !job.Following() {
+	if !job.Listening() {
 		return fsm.ErrJobState
 	}
 	m.mu.Lock()
@@ -148,7 +148,7 @@ func (m *Manager) Submit(ctx context.Context, job *fsm.Job, s Submission) error 
 func (m *Manager) Report(ctx context.Context, node string, r *protocol.FeedReport) error {
 	var job *fsm.Job
 	m.cfg.Machine.Read(func(s *fsm.State) { job = s.Job(r.Job) })
-	if job == nil || !job.Following() || protocol.FeedOf(job) != r.FeedID || job.Watch.Feed.Node != node {
+	if job == nil || !job.Listening() || protocol.FeedOf(job) != r.FeedID || job.Watch.Feed.Node != node {
 		return fsm.ErrStaleEpoch
 	}
 	if s := r.Status; s != nil {

@@ -42,6 +42,8 @@ type entry struct {
 	// yields is set if deletions must not wait for the key, because its last attempt found that it
 	// was still changing, or blocked by a key that is to be deleted.
 	yields bool
+	// sample is set if the key is queued only to confirm that the destination still has it.
+	sample bool
 }
 
 // queue holds the pending keys of a job, each once.
@@ -53,6 +55,8 @@ type queue struct {
 	bytes   int64  // total length of the keys
 	// damaged is set if a key may have a corrupt copy, and its batch does not record that yet.
 	damaged bool
+	// sampleDiffers is set if a sampled key had to be copied, and no gap has been opened for that yet.
+	sampleDiffers bool
 }
 
 func newQueue() *queue {
@@ -75,7 +79,7 @@ func (q *queue) entryOf(bucket, key string) *entry {
 func (q *queue) add(batch uint64, line *batchLine) {
 	e := q.entryOf(line.Bucket, string(line.Key))
 	e.class = cmp.Or(e.class, line.Class)
-	e.gone = false
+	e.gone, e.sample = false, line.Sample && (e.sample || e.oldest.batch == 0)
 	slot := &e.again
 	if e.task == "" {
 		slot, e.extra, e.notBefore = &e.oldest, false, 0
@@ -138,6 +142,7 @@ func (q *queue) applyRecord(bucket string, r *record.Record, now time.Duration) 
 	if e == nil || e.task == "" || r.Outcome == record.Version {
 		return
 	}
+	q.sampleDiffers = q.sampleDiffers || e.sample && r.Outcome == record.Copied
 	e.yields = r.Outcome == record.Changed || r.Class == fsm.BlockedClass
 	switch {
 	case r.Outcome == record.Changed && e.again.batch != 0:
@@ -170,7 +175,7 @@ func (q *queue) lines() (lines []batchLine) {
 	for bucket, keys := range q.buckets {
 		for _, e := range keys {
 			if a := cmp.Or(e.oldest, e.again); a.batch != 0 {
-				lines = append(lines, batchLine{bucket, []byte(e.key), a.since, e.class})
+				lines = append(lines, batchLine{bucket, []byte(e.key), a.since, e.class, e.sample})
 			}
 		}
 	}

@@ -16,6 +16,7 @@ type batchLine struct {
 	Key    []byte `json:"k,omitempty"`
 	Since  int64  `json:"t"`           // arrival time in Unix nanoseconds
 	Class  string `json:"c,omitempty"` // error class of the last attempt, if it failed
+	Sample bool   `json:"s,omitempty"` // the key has not changed; see queueSample
 }
 
 // segmentWriter stores lines in as many segments as they need.
@@ -77,13 +78,10 @@ func writeBatches(ctx context.Context, spool record.Spool, lines []batchLine) (b
 }
 
 // readLines calls f for each line of a segment or manifest.
-func readLines(ctx context.Context, spool record.Spool, segment fsm.Segment, f func(line []byte) error) (err error) {
-	segments := []fsm.Segment{segment}
-	if segment.Manifest {
-		segments, err = manifest.Read(ctx, spool, segment)
-		if err != nil {
-			return err
-		}
+func readLines(ctx context.Context, spool record.Spool, segment fsm.Segment, f func(line []byte) error) error {
+	segments, err := manifest.Leaves(ctx, spool, []fsm.Segment{segment})
+	if err != nil {
+		return err
 	}
 	for i := range segments {
 		data, err := spool.Get(ctx, [32]byte(segments[i].Name))

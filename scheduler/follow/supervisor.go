@@ -50,6 +50,7 @@ type supervisor struct {
 
 	quietSince time.Duration // since when the job has been drained
 	activity   [3]uint64     // changes with every batch, pass and cutover step
+	sampled    [3]uint64     // identifies the last change, pass and cutover before the latest sample
 }
 
 func newSupervisor(env *jobEnv) *supervisor {
@@ -60,16 +61,23 @@ func newSupervisor(env *jobEnv) *supervisor {
 func (sv *supervisor) round(ctx context.Context) error {
 	var job *fsm.Job
 	var drained bool
-	sv.read(func(s *fsm.State, root *fsm.Job) { job, drained = root, s.Drained(root) })
+	var level int
+	sv.read(func(s *fsm.State, root *fsm.Job) { job, drained, level = root, s.Drained(root), s.Level() })
 	if job == nil {
 		return nil
 	}
-	if !job.Following() {
+	if !job.Listening() {
 		return sv.planPass(ctx, job)
 	}
+	// A strict cutover compares after the first draining, which renews the verdict.
+	comparesNext := job.Cutover().Strict && job.Cutover().Stage == fsm.CutoverDraining
+	drained = drained && (comparesNext || job.Verdict().Proven())
 	now := sv.Clock.Monotonic()
 	nodes := slices.DeleteFunc(sv.Nodes(job), func(n Node) bool { return now-n.PolledAt >= silentAfter })
-	return errors.Join(sv.checkWebhook(ctx, job, nodes), sv.assignFeed(ctx, job, nodes), sv.planPass(ctx, job), sv.endDraining(ctx, job, nodes, drained))
+	return errors.Join(
+		sv.checkWebhook(ctx, job, nodes), sv.assignFeed(ctx, job, nodes), sv.planPass(ctx, job), sv.queueChanged(ctx, job),
+		sv.endDraining(ctx, job, nodes, drained, level),
+	)
 }
 
 // checkWebhook opens a gap when a node or the leader has changed, because a sender may have failed
@@ -160,7 +168,9 @@ func (sv *supervisor) planPass(ctx context.Context, job *fsm.Job) error {
 // passDelay returns the time between the passes of a job with a gap.
 func passDelay(job *fsm.Job, failures int) time.Duration {
 	w, delay := job.Watch, minPassDelay
-	if w.Feed.State != fsm.FeedLive && w.Cutover.Stage == "" {
+	// Only a pass can choose another node for the directories, and thereby for their subscription.
+	orphaned := w.Feed.Node == "" && w.Feed.State == fsm.FeedDown && job.Started < w.Feed.Since
+	if w.Feed.State != fsm.FeedLive && w.Cutover.Stage == "" && !orphaned {
 		delay = cmp.Or(time.Duration(job.Limits.Watch.Interval), fsm.DefaultWatchInterval)
 	}
 	switch {
@@ -172,13 +182,23 @@ func passDelay(job *fsm.Job, failures int) time.Duration {
 	return max(delay, backoff(minPassRetry, maxPassRetry, failures))
 }
 
-// endDraining advances a cutover once the job has been drained for quietPeriod, and its
-// subscription has proved that it is still working.
-func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Node, drained bool) error {
+// endDraining advances a cutover once a sample has confirmed the destination, the job has been drained
+// for quietPeriod, and its subscription has proved that it is still working.
+func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Node, drained bool, level int) error {
 	w, now := job.Watch, sv.Clock.Monotonic()
 	if activity := [3]uint64{w.LastBatch, job.Pass, uint64(w.Cutover.Stopped)}; !drained || activity != sv.activity {
 		sv.quietSince, sv.activity = now+roundInterval, activity // the job may stay busy until the next round
 		return nil
+	}
+	if last := [3]uint64{uint64(w.Received), job.Pass, uint64(w.Cutover.Stopped)}; last != sv.sampled && needsSample(job) {
+		err := sv.queueSample(ctx, job, level)
+		if err == nil {
+			sv.sampled, sv.activity = last, [3]uint64{}
+		}
+		if level < 3 { // The sample counts as changes.
+			sv.read(func(_ *fsm.State, job *fsm.Job) { sv.sampled[0] = uint64(job.Watch.Received) })
+		}
+		return err
 	}
 	confirms := func(n Node) bool {
 		return slices.ContainsFunc(n.Feeds, func(f protocol.RunningFeed) bool {

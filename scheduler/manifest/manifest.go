@@ -254,3 +254,17 @@ func Flatten(ctx context.Context, spool transfer.Spool, list []fsm.Segment) (fsm
 	}
 	return put(ctx, spool, flat)
 }
+
+// Leaves returns a list of segments in which each manifest is replaced by the segments that it lists.
+func Leaves(ctx context.Context, spool transfer.Spool, list []fsm.Segment) (leaves []fsm.Segment, err error) {
+	for _, s := range list {
+		inner := []fsm.Segment{s}
+		if s.Manifest {
+			if inner, err = Read(ctx, spool, s); err != nil {
+				return nil, err
+			}
+		}
+		leaves = append(leaves, inner...)
+	}
+	return leaves, nil
+}

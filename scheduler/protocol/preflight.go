@@ -24,6 +24,8 @@ type Preflight struct {
 	Destination *store.Identity `json:"destination,omitempty"`
 	// List identifies the directory of the job's key list, if the node reads the list from a file.
 	List *store.Identity `json:"list,omitempty"`
+	// Ends holds the locations that the job resolves to on this node. Older releases omit it.
+	Ends *fsm.Ends `json:"ends,omitempty"`
 	// The clock offsets are each store's clock minus the node's clock.
 	SourceClockOffset      time.Duration `json:"source_clock_offset,omitempty"`
 	DestinationClockOffset time.Duration `json:"destination_clock_offset,omitempty"`
@@ -56,6 +58,21 @@ type PreflightTask struct {
 // ClassOutage is the error class of a preflight that could not reach a store that was reachable
 // earlier, or whose token service is temporarily failing.
 const ClassOutage = "outage"
+
+// ResolvedEnds returns p.Ends, in which directories name the node that sent the report.
+func (p *Preflight) ResolvedEnds() *fsm.Ends {
+	if p.Ends == nil {
+		return nil
+	}
+	ends := *p.Ends
+	if p.Source != nil {
+		ends.Source.Node = p.Sender
+	}
+	if p.Destination != nil {
+		ends.Destination.Node = p.Sender
+	}
+	return &ends
+}
 
 // IsOutage reports whether the preflight failed because of an outage, which a job waits out.
 func (p *Preflight) IsOutage() bool { return !p.OK && p.Class == ClassOutage }

@@ -36,6 +36,13 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 		cmd.Counts = cmd.Counts.WithoutLines()
 		cmd.Counts.EmptyDirs, cmd.Unordered = 0, false
 	}
+	if t.w.level.Load() < 3 {
+		cmd.Counts.Kept = 0
+	} else if t.created != nil {
+		if id, err := t.created.Identity(ctx); err == nil && id.Inode != 0 {
+			cmd.Directory = fmt.Sprintf("%d/%d", id.Inode, id.Born)
+		}
+	}
 	err = t.commit(ctx, cmd)
 	// The key ranges are optional, so drop them if very long keys make the command too large.
 	if errors.Is(err, fsm.ErrTooLarge) {

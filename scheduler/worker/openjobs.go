@@ -46,6 +46,8 @@ type openJob struct {
 	// Guarded by openJobs.mu.
 	spec     []byte // the spec currently in effect
 	revision uint64 // revision of spec
+	guard    *fsm.Guard
+	guarded  bool // whether guard has been set
 	users    int
 	retired  bool             // set once the entry is removed, so that its last user closes it
 	traffic  *request.Traffic // the job's byte counters; nil until the job is open
@@ -54,9 +56,24 @@ type openJob struct {
 
 // forPass returns the transfer.Job that all tasks of the pass share. The first call fills in the
 // pass-specific values, because the job may have been opened before the pass started.
-func (e *openJob) forPass(job *fsm.Job) *transfer.Job {
-	e.stamp.Do(func() { stampPass(e.job, job) })
+func (e *openJob) forPass(job *fsm.Job, spool transfer.Spool) *transfer.Job {
+	e.stamp.Do(func() {
+		stampPass(e.job, job)
+		stampGuard(e.job, job, spool)
+	})
 	return e.job
+}
+
+// bindGuard reports whether the entry can serve a job with its current guard. The first use during a
+// pass determines the guard. The caller must hold openJobs.mu.
+func (e *openJob) bindGuard(key protocol.JobKey, job *fsm.Job) bool {
+	if !key.IsRunning(job) {
+		return true
+	}
+	if !e.guarded {
+		e.guard, e.guarded = job.Guard, true
+	}
+	return e.guard.Equal(job.Guard)
 }
 
 // trustsOrder reports whether a store that has since been found to list out of order was opened
@@ -74,7 +91,7 @@ func newOpenJobs(open Open, renew Renew) *openJobs {
 func (o *openJobs) acquire(ctx context.Context, key protocol.JobKey, job *fsm.Job) (*openJob, error) {
 	o.mu.Lock()
 	e := o.entries[key]
-	if e != nil && (e.trustsOrder(job.Unordered) || !o.refresh(e, job)) {
+	if e != nil && (e.trustsOrder(job.Unordered) || !e.bindGuard(key, job) || !o.refresh(e, job)) {
 		o.drop(key, e)
 		e = nil
 	}
@@ -84,6 +101,7 @@ func (o *openJobs) acquire(ctx context.Context, key protocol.JobKey, job *fsm.Jo
 		return o.await(ctx, e)
 	}
 	e = &openJob{spec: job.Spec, revision: job.Revision, unordered: job.Unordered, ready: make(chan struct{}), users: 1}
+	e.bindGuard(key, job)
 	o.entries[key] = e
 	o.version++
 	o.mu.Unlock()
@@ -310,9 +328,6 @@ func stampWatch(opened *transfer.Job, j *fsm.Job) {
 	opened.Watched = opened.Follower || j.Limits.Watch.Enabled()
 	if j.PassClock != 0 {
 		opened.SourceOffset = time.Duration(j.PassClock - j.Started)
-	}
-	if j.ProtectSince != 0 {
-		opened.ProtectSince = timeOf(j.ProtectSince).Add(opened.SourceOffset)
 	}
 	if opened.Follower && opened.Filter != nil {
 		opened.Filter.Now = func() time.Time { return time.Now().Add(opened.SourceOffset) }

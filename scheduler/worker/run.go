@@ -28,7 +28,8 @@ func (w *Worker) run(ctx context.Context, t *leasedTask) {
 		w.releaseWithPreflight(ctx, t, report)
 		return
 	}
-	job := opened.forPass(&t.job)
+	job := opened.forPass(&t.job, w.cfg.Spool)
+	t.created = createdDirectory(&t.job, job)
 	err = opened.loadBacklog(ctx, w.cfg.Spool, &t.job, w.cfg.Logger)
 	if err == nil {
 		err = w.runEngine(ctx, job, t)
@@ -37,6 +38,17 @@ func (w *Worker) run(ctx context.Context, t *leasedTask) {
 		err = &store.Error{Op: "list", Class: orderClasses[side], Err: fmt.Errorf("the %s lists keys out of order", side)}
 	}
 	w.finish(ctx, t, err)
+}
+
+// createdDirectory returns a job's destination if that is a directory which did not exist when the
+// pass began, and nil otherwise. The job's places cannot show that such a directory was replaced.
+func createdDirectory(j *fsm.Job, opened *transfer.Job) store.Identifier {
+	recorded, err := place.Read(j.Places)
+	if err != nil || recorded.Destination == nil || recorded.Destination.Inode != 0 || j.IsFollower() {
+		return nil
+	}
+	dir, _ := opened.Destination.(store.Identifier)
+	return dir
 }
 
 // orderClasses holds the error classes that make the state machine switch a store to

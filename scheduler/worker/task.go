@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // leasedTask is a task that this worker is running. It implements the lease and committer
@@ -31,7 +32,8 @@ type leasedTask struct {
 	stop         context.Context // canceled when the task should settle its in-flight objects and stop
 	end          context.CancelFunc
 
-	limits *taskLimits // set before the task runs
+	limits  *taskLimits      // set before the task runs
+	created store.Identifier // see createdDirectory; set before the task runs
 
 	shares sharedUploads
 	quota  reservation

@@ -114,7 +114,7 @@ var bugs = []bug{
 	{"gap-not-opened", cutovers, "scheduler/follow/supervisor.go",
 		"!slices.Equal(instances, sv.instances)",
 		"!BUG && !slices.Equal(instances, sv.instances)"},
-	{"switch-unprotected", cutovers, "scheduler/worker/openjobs.go",
-		"if j.ProtectSince != 0 {",
-		"if !BUG && j.ProtectSince != 0 {"},
+	{"switch-unprotected", cutovers, "scheduler/worker/guard.go",
+		"if since != 0 {",
+		"if !BUG && since != 0 {"},
 }

@@ -25,11 +25,16 @@ func (l Location) Endpoint() string {
 
 // SameBucket reports whether two locations name the same bucket, however their endpoints are spelled.
 func (r Registry) SameBucket(a, b Location) bool {
-	namespace := r[a.Scheme].Namespace
-	if namespace == nil {
-		namespace = func(l Location) string { _, origin := canonicalEndpoint(l); return origin }
+	return a.Scheme == b.Scheme && a.Bucket == b.Bucket && r.Namespace(a) == r.Namespace(b)
+}
+
+// Namespace returns the scope in which a location's bucket name is unique, among those of its scheme.
+func (r Registry) Namespace(l Location) string {
+	if namespace := r[l.Scheme].Namespace; namespace != nil {
+		return namespace(l)
 	}
-	return a.Scheme == b.Scheme && a.Bucket == b.Bucket && namespace(a) == namespace(b)
+	_, origin := canonicalEndpoint(l)
+	return origin
 }
 
 // GlobalNamespace returns a Provider.Namespace for a vendor whose bucket names are unique across

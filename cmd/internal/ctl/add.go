@@ -98,6 +98,9 @@ Exit codes:
 					return exitcode.UsageError(err)
 				}
 				a.Warn(notes)
+				if j.Filter.Keys != nil && !j.Written(keysRequired) { // as in a local copy with --files-from
+					j.Filter.KeysRequired = true
+				}
 				d, err := a.prepareJob(cmd.Context(), f, j, plan)
 				if err != nil {
 					return err
@@ -271,7 +274,7 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 			a.Warnf("no live node matches the placement of %s, so the job will wait for one; its destination was not "+
 				"checked for existing objects", p.ID)
 		}
-		if err := a.confirmExisting(p, a.Interactive() && !term.WantsJSON(cmd)); err != nil {
+		if err := a.confirmExisting(cmd, p, submitVerb); err != nil {
 			return err
 		}
 	}
@@ -339,26 +342,31 @@ func (a *app) printAlreadyAdded(cmd *cobra.Command, p *client.Preview) error {
 // authClass is the error class for rejected credentials or a missing permission (store.Auth).
 const authClass = "auth"
 
+// verb holds the forms of a verb that confirmExisting needs.
+type verb struct{ question, plain, past string }
+
+var submitVerb, editVerb = verb{"Submit", "submit", "submitted"}, verb{"Edit", "edit", "edited"}
+
 // confirmExisting asks for confirmation if the job's destination already contains objects, or fails
-// if canAsk is false. If the destination could not be checked, it fails without prompting: the
+// if it cannot ask. If the destination could not be checked, it fails without prompting: the
 // cause is usually a wrong credential or bucket name, so the job would only fail later.
-func (a *app) confirmExisting(p *client.Preview, canAsk bool) error {
+func (a *app) confirmExisting(cmd *cobra.Command, p *client.Preview, v verb) error {
+	rejected := p.ID + " was not " + v.past
 	switch {
 	case p.Exists || p.Destination == "" || p.Objects == 0 && p.Problem == "":
 		return nil
 	case p.Objects == 0 && p.Class == authClass:
-		return exitcode.FatalError(fmt.Errorf("%w; %s was not submitted; check the destination's credentials and their permissions",
-			previewError(p), p.ID))
+		return exitcode.FatalError(fmt.Errorf("%w; %s; check the destination's credentials and their permissions", previewError(p), rejected))
 	case p.Objects == 0:
-		return exitcode.FatalError(fmt.Errorf("%w; %s was not submitted, because its destination could not be checked; use --yes to submit it anyway",
-			previewError(p), p.ID))
+		return exitcode.FatalError(fmt.Errorf("%w; %s, because its destination could not be checked; use --yes to %s it anyway",
+			previewError(p), rejected, v.plain))
 	}
 	what := fmt.Sprintf("%s already contains %s", destinationOf(p), existingObjects(p))
-	if !canAsk {
-		return exitcode.FatalError(fmt.Errorf("%s was not submitted: %s; use --yes to submit it anyway", p.ID, what))
+	if !a.Interactive() || term.WantsJSON(cmd) {
+		return exitcode.FatalError(fmt.Errorf("%s: %s; use --yes to %s it anyway", rejected, what, v.plain))
 	}
-	if !a.Confirm(what + ".\nObjects that also exist at the source may be overwritten. Submit " + p.ID + "?") {
-		return exitcode.FatalError(fmt.Errorf("%s was not submitted", p.ID))
+	if !a.Confirm(what + ".\nObjects that also exist at the source may be overwritten. " + v.question + " " + p.ID + "?") {
+		return exitcode.FatalError(errors.New(rejected))
 	}
 	return nil
 }

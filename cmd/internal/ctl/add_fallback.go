@@ -2,7 +2,6 @@ package ctl
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"strings"
 
@@ -26,26 +25,26 @@ type preparedJob struct {
 	deletes bool // delete.mode is apply
 }
 
-// prepareFallback prepares a reduced version of a job from an old tool's file, for use in a cluster
-// that is being upgraded. The user did not explicitly ask for the newer keys, so the job can start
+// keysRequired is the job key that --files-from implies.
+const keysRequired = "filter.keys_required"
+
+// prepareFallback prepares a reduced version of a job from an old tool's file or with --files-from, for
+// a cluster that is being upgraded. The user did not explicitly ask for the newer keys, so the job can start
 // without them.
-func (d *preparedJob) prepareFallback(j *conf.Job) error {
-	brought, parents := j.Brought()
+func (d *preparedJob) prepareFallback(j *conf.Job) (err error) {
+	brought, paths := j.Brought()
+	if j.Filter.KeysRequired && !j.Written(keysRequired) {
+		brought, paths = append(brought, keysRequired+"=true"), append(paths, keysRequired)
+	}
 	if len(brought) == 0 {
 		return nil
 	}
-	var fields map[string]json.RawMessage
-	if err := json.Unmarshal(d.text, &fields); err != nil {
-		return exitcode.FatalError(fmt.Errorf("decode job: %w", err))
+	d.fallback, d.dropped = d.text, brought
+	for _, path := range paths {
+		if d.fallback, err = withoutKey(d.fallback, path); err != nil {
+			return exitcode.FatalError(err)
+		}
 	}
-	for _, parent := range parents {
-		delete(fields, parent)
-	}
-	text, err := json.Marshal(fields)
-	if err != nil {
-		return exitcode.FatalError(fmt.Errorf("encode job: %w", err))
-	}
-	d.fallback, d.dropped = text, brought
 	return nil
 }
 

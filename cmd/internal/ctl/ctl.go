@@ -43,7 +43,7 @@ Exit codes:
 	cmd.AddCommand(newCtlAdd(a, f), withLegacyFormats(a, f, newCtlStatus(a, f)), newCtlErrors(a, f), newCtlLook(a, f), newCtlSet(a, f), newCtlRetry(a, f),
 		newCtlReport(a, f), newCtlExport(a, f), newCtlWhy(a, f), newCtlRemove(a, f), newCtlPause(a, f), newCtlToken(a, f), newCtlKey(a, f), newCtlCA(a, f), newCtlHistory(a, f),
 		newCtlRedo(a, f), newCtlRun(a, f), newCtlEdit(a, f), newCtlMail(a, f), newCtlWebhook(a, f), newCtlOpen(a, f), newCtlSnapshot(a, f), newCtlRemote(a, f),
-		newCtlProfile(a, f), newCtlBuckets(a, f), newCtlChanges(a, f), newCtlCutover(a, f),
+		newCtlProfile(a, f), newCtlBuckets(a, f), newCtlChanges(a, f), newCtlCutover(a, f), newCtlDestinations(a, f),
 		newCtlVerb(a, f, "continue", "Resume paused jobs",
 			`Resume jobs that were paused, either manually or automatically.
 

@@ -13,9 +13,11 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job/report"
+	"github.com/bucketbrigade/brigade/internal/render"
 )
 
 // stepWait is the step of `ctl cutover` that only waits. The API has the others.
@@ -54,7 +56,7 @@ Exit codes:
   0  the step or the cutover is complete
   1  the command failed or timed out, or a question was not confirmed
   3  the final comparison failed; fix the cause and run the command again
-  4  the cutover is complete, but there are conflicts to review`,
+  4  objects differ: conflicts after the switch, or kept objects before it`,
 		Example: `  brigade ctl cutover photos
   brigade ctl cutover photos --strict
   brigade ctl cutover photos --step stopped --timeout 5m --json`,
@@ -202,6 +204,10 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 		return err
 	}
 	w := co.job.Watch
+	if co.switched() {
+		return fmt.Errorf("job %s has been cut over already, and has ignored its source since; "+
+			"for its result, use --step switched", co.id)
+	}
 	if w.Cutover != nil {
 		co.say("the cutover of job %s has already begun, and is %s", co.id, display.Printable(w.Stage()))
 		return nil
@@ -209,21 +215,60 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 	if last := w.LastFullPass; last != nil && (co.flags.strict || w.State == client.WatchPolling) {
 		co.say("writes must stay stopped for at least one full pass; the last one took %v", display.RoundDuration(last.FinishedAt.Sub(last.StartedAt)))
 	}
+	co.nameOtherWriters()
 	co.say("job %s has caught up; stop all writes to the source now", co.id)
 	return nil
 }
 
 // drain confirms that writes have stopped, and waits until it is safe to switch.
 func (co *cutover) drain(ctx context.Context) error {
-	if err := co.advance(ctx, client.StepStopped, func(c *client.Cutover) bool { return c.ReadyAt != nil }); err != nil {
+	if co.job.Watch.Stage() == client.CutoverReady {
+		if err := co.renewProof(ctx); err != nil {
+			return err
+		}
+	}
+	if err := co.advance(ctx, client.StepStopped, func(c *client.Cutover) bool { return c.ReadyAt != nil && !c.Withdrawn }); err != nil {
 		return err
 	}
 	c := co.job.Watch.Cutover
+	co.nameOtherWriters()
+	if v := co.job.Verdict; v != nil && v.ComparedAt != nil {
+		co.say("the last full comparison began at %s", v.ComparedAt.Format(time.RFC3339))
+	}
 	co.say("it is safe to switch to the destination (ready %v after writes stopped)", display.RoundDuration(c.ReadyAt.Sub(*c.StoppedAt)))
 	if c.Strict {
-		co.say("keep writes to the source stopped: from now on they are neither copied nor reported")
+		co.say("keep writes to the source stopped: after the switch they are neither copied nor reported")
 	}
 	return nil
+}
+
+// renewProof is called if the cutover was ready before this command began. The source may have been
+// written to since. A subscription reports that within moments, and otherwise only a pass can.
+func (co *cutover) renewProof(ctx context.Context) error {
+	if co.job.Watch.Live {
+		if !sleep(ctx, eventDelay) {
+			return ctx.Err()
+		}
+		return nil
+	}
+	pass := co.job.Pass + 1
+	if co.job.State == fsm.Running {
+		pass-- // An earlier run of this command, which timed out, may have started it.
+	} else if _, err := co.client.Run(ctx, co.id); err != nil {
+		return err
+	}
+	return co.await(ctx, func() (string, error) {
+		if j := co.job; j.Pass < pass && j.State != fsm.Failed || j.State == fsm.Running {
+			return cmp.Or(passObstacle(j), "a full pass is about to start"), nil
+		}
+		return "", nil
+	})
+}
+
+func (co *cutover) nameOtherWriters() {
+	if text := render.OtherWritersText(co.job); text != "" {
+		co.say("%s; after the switch they keep newer objects too, but you should remove those that are no longer needed", text)
+	}
 }
 
 // finish confirms the switch, waits for the final comparison and reports its result.

@@ -82,8 +82,22 @@ func (co *cutover) advance(ctx context.Context, step string, reached func(*clien
 		case c.Stage == client.CutoverComparing && (failedPasses(j) > failures || failedSince(j, before)):
 			return "", comparisonError(j)
 		}
+		if err := differencesError(j); err != nil {
+			return "", err
+		}
 		return cutoverObstacle(j), nil
 	})
+}
+
+// differencesError returns an error if only differences that the job may not correct prevent the switch.
+func differencesError(j *client.Job) error {
+	c := j.Watch.Cutover
+	d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption)
+	mayChange := j.State != fsm.Waiting || j.NextPassAt != nil || c.Strict && c.Stage == client.CutoverDraining
+	if d == nil || d != &j.Verdict.Reasons[0] || mayChange || c.SwitchedAt != nil {
+		return nil
+	}
+	return &exitcode.Error{Code: exitcode.Differs, Err: errors.New("it is not safe to switch: " + render.DoubtText(d))}
 }
 
 func failedPasses(j *client.Job) int {
@@ -190,6 +204,8 @@ func lagObstacle(j *client.Job, maxLag time.Duration) string {
 		return "the job has no subscription to events: " + cmp.Or(strings.Join(render.FeedAdvice(w), " "), "connecting")
 	case w.Gap != nil && (w.State != client.WatchPolling || w.LastFullPass == nil):
 		return "a full pass is needed: " + render.GapText(w)
+	case len(render.VerdictLines(j)) > 0:
+		return "objects differ: " + render.VerdictLines(j)[0]
 	case w.Lag() > maxLag:
 		return fmt.Sprintf("the lag is above %v: %s", maxLag, render.BacklogText(w))
 	}
@@ -232,6 +248,8 @@ func jobObstacle(j *client.Job) string {
 		return "a store is unavailable: " + waitsFor(j)
 	case j.AwaitedRepair != "":
 		return "a repair has not finished: let job " + j.AwaitedRepair + " finish, or cancel or remove it"
+	case j.AwaitedWriter != "" && (j.Watch.Cutover == nil || j.Watch.Cutover.ReadyAt == nil):
+		return "another job is writing to the destination: let job " + j.AwaitedWriter + " finish, or pause it"
 	case len(problems) > 0:
 		return "some changes cannot be applied: " + strings.Join(problems, "; ")
 	}

@@ -39,11 +39,13 @@ While a job is running, you can change limits, window, stop_after, max_failures,
 retries, priority and credentials. These changes take effect immediately on all
 nodes. For any other change, pause the job first.
 
-Changes to what is copied, such as filter and compare, apply only to objects
-that have not been processed yet. Use "brigade ctl redo" to restart from
-scratch. The source, destination and type can be changed only before the first
-pass or after "brigade ctl redo --paused". The same applies to a key list that
-the current pass is using.
+Changes to what is copied, such as filter and compare, invalidate the job's
+results until a whole pass has run with them. An unfinished pass is followed by
+such a pass automatically.
+
+The source, destination and type can be changed only before the first pass or
+after "brigade ctl redo --paused". The same applies to a key list that the
+current pass is using. A new destination is checked as by "brigade ctl add".
 
 If a change would send a secret to a different server, you must enter the secret
 again. If your edit is rejected, or someone else changed the job in the
@@ -67,6 +69,7 @@ meantime, your text is saved to a file and its path is printed.`,
 	}
 	cmd.Flags().StringArrayVar(&set, "set", nil, "set a job key, as `KEY=VALUE` (can be repeated)")
 	term.CompleteFlag(cmd, "set", cli.CompleteJobKeys)
+	cmd.Flags().BoolP("yes", "y", false, "do not prompt if the destination already contains objects")
 	cmd.Flags().StringVarP(&file, "file", "f", "", "replace the configuration with this job `FILE`")
 	return cmd
 }
@@ -92,7 +95,7 @@ func (a *app) editKeys(cmd *cobra.Command, f *clientFlags, id string, set []stri
 			if err != nil {
 				return err
 			}
-			done, err := edited.send(ctx, c, id, revision)
+			done, err := a.sendEdit(ctx, cmd, c, edited, id, revision)
 			if hasCode(err, client.CodeOutdated) && attempt < editAttempts {
 				continue
 			}
@@ -207,7 +210,7 @@ func (a *app) editFromFile(cmd *cobra.Command, f *clientFlags, id, file string) 
 		if err := checkKeepsCredentials(file, before, edited.text); err != nil {
 			return err
 		}
-		done, err := edited.send(ctx, c, id, revision)
+		done, err := a.sendEdit(ctx, cmd, c, edited, id, revision)
 		if hasCode(err, client.CodeOutdated) {
 			return fmt.Errorf("%w; the file %s was not modified", err, file)
 		}
@@ -250,11 +253,30 @@ func checkKeepsCredentials(file string, before, now []byte) error {
 type editedJob struct {
 	text []byte
 	list *job.LocalList
+	// redirects is set if the job would write to a destination that it has not written to.
+	redirects bool
 }
 
-func (e *editedJob) send(ctx context.Context, c *client.Client, id, revision string) (*client.Edited, error) {
+// sendEdit applies an edit. A new destination gets the same check as in `ctl add`.
+func (a *app) sendEdit(
+	ctx context.Context, cmd *cobra.Command, c *client.Client, e *editedJob, id, revision string,
+) (*client.Edited, error) {
 	if err := e.list.Upload(ctx, c.PutSegment); err != nil {
 		return nil, err
+	}
+	if yes, _ := cmd.Flags().GetBool("yes"); e.redirects && !yes { // The flag exists.
+		p, err := c.PreviewEdit(ctx, id, e.text)
+		switch {
+		case hasCode(err, client.CodeInvalidJob): // The edit fails for the same reason.
+		case err != nil:
+			return nil, err
+		case p.Exists || p.Ineligible:
+			a.Warnf("the new destination was not checked; the job may overwrite existing objects there")
+		default:
+			if err := a.confirmExisting(cmd, p, editVerb); err != nil {
+				return nil, err
+			}
+		}
 	}
 	return c.Edit(ctx, id, revision, e.text)
 }
@@ -300,16 +322,16 @@ func (a *app) describeEdited(
 	if err != nil {
 		return nil, exitcode.FatalError(fmt.Errorf("encode job: %w", err))
 	}
-	return &editedJob{text, list}, nil
+	redirects := slices.ContainsFunc(job.Diff(before, text), func(d job.Difference) bool {
+		return d.Key == "type" || d.Key == "destination.url" && d.ChangesIdentity()
+	})
+	return &editedJob{text, list, redirects && j.Type == fsm.TypeCopy}, nil
 }
 
 // printEdited prints which keys changed, followed by hints about what to do next.
 func (a *app) printEdited(cmd *cobra.Command, done *client.Edited) error {
 	if slices.ContainsFunc(done.Changed, func(key string) bool { return key == "type" || key == "source.url" || key == "destination.url" }) {
 		fmt.Fprintln(a.Err, "note: later reports will not carry evidence of any copies that the job made before this change")
-	}
-	if slices.Contains(done.Changed, "destination.url") {
-		fmt.Fprintln(a.Err, "warning: unlike ctl add, edit does not check the new destination; the job may overwrite existing objects there")
 	}
 	if term.WantsJSON(cmd) {
 		return a.PrintJSON(done)
@@ -325,8 +347,13 @@ func (a *app) printEdited(cmd *cobra.Command, done *client.Edited) error {
 	if done.State == fsm.Paused {
 		hints = append(hints, "the job is paused; run brigade ctl continue "+done.ID+" to resume it")
 	}
-	if done.Pass > 0 && affectsSettled(done.Changed) {
-		hints = append(hints, "objects that were already processed are not affected; run brigade ctl redo "+done.ID+" to restart from scratch")
+	invalidates := slices.ContainsFunc(done.Changed, func(key string) bool { return !conf.IsHarmless(key) && !strings.HasSuffix(key, ".remote") })
+	if done.Pass > 0 && invalidates {
+		hints = append(hints, "objects that were already processed need another pass, which follows an unfinished one by itself; "+
+			"otherwise start it with brigade ctl run "+done.ID)
+	}
+	if done.Pass > 0 && slices.Contains(done.Changed, "delete.mode") {
+		hints = append(hints, "with delete.mode apply, that pass also carries out the deletions that were only planned so far")
 	}
 	for _, hint := range hints {
 		if _, err := fmt.Fprintln(a.Err, hint); err != nil {
@@ -334,15 +361,4 @@ func (a *app) printEdited(cmd *cobra.Command, done *client.Edited) error {
 		}
 	}
 	return nil
-}
-
-// affectsSettled reports whether changing keys could have changed the outcome for objects that were
-// already processed.
-func affectsSettled(keys []string) bool {
-	return slices.ContainsFunc(keys, func(key string) bool {
-		if key == "delete.max" || key == "delete.max_share" {
-			return false // the next attempt uses the new limit
-		}
-		return !conf.IsLive(key) && !strings.HasPrefix(key, "task.") && key != "on_error" && !strings.HasSuffix(key, ".remote")
-	})
 }

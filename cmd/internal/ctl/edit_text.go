@@ -151,7 +151,7 @@ func (e *textEdit) send(text []byte) error {
 		return err
 	}
 	return e.app.withClient(e.cmd.Context(), e.flags, func(ctx context.Context, c *client.Client) error {
-		done, err := edited.send(ctx, c, e.id, e.revision)
+		done, err := e.app.sendEdit(ctx, e.cmd, c, edited, e.id, e.revision)
 		if hasCode(err, client.CodeOutdated) {
 			return fmt.Errorf("%w%s", err, e.concurrentChanges(ctx, c))
 		}

@@ -372,6 +372,12 @@ func jobText(j *client.Job, history ...string) string {
 	for _, line := range render.WatchRows(j.Watch, j.ID) {
 		row(line[0], "%s", line[1])
 	}
+	for _, line := range render.VerdictLines(j) {
+		row("not proven", "%s", line)
+	}
+	if text := render.OtherWritersText(j); text != "" {
+		row("shared", "%s", text)
+	}
 	if len(j.Outages) > 0 {
 		row("waiting", "%s", waitsFor(j))
 	}
@@ -402,7 +408,7 @@ func jobText(j *client.Job, history ...string) string {
 		row("", "%s processed before an interruption and will be counted later", display.Plural(done.Objects-o.Found, "more was", "more were"))
 	}
 	if o.Conflicts > 0 {
-		row("conflicts", "%s possibly written at the destination since the cutover, and kept", n(o.Conflicts))
+		row("conflicts", "%s possibly written or deleted at the destination since the cutover, and kept", n(o.Conflicts))
 	}
 	if o.Lossy > 0 {
 		row("", "%s copied with some metadata not preserved", n(o.Lossy))

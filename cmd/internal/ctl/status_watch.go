@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -204,10 +205,13 @@ func beginsNow(j *client.Job) bool {
 
 // exitCodeOf returns the exit code that `brigade import` would return for a job that is over.
 func exitCodeOf(ctx context.Context, c *client.Client, j *client.Job) (int, error) {
-	switch {
+	if j.Verdict != nil {
+		return jobstatus.ExitCode(j), nil
+	}
+	switch { // The node runs a release up to 0.6.0.
 	case j.State == fsm.Paused || j.State == fsm.Canceled:
 		return exitcode.Fatal, nil
-	case render.SettingsDiffer(j), j.State == fsm.Succeeded && j.Objects.Conflicts > 0:
+	case jobstatus.SettingsDiffer(j), j.State == fsm.Succeeded && j.Objects.Conflicts > 0:
 		return exitcode.Differs, nil
 	case (j.State == fsm.Succeeded || j.State == fsm.Waiting) && j.Objects.Vanished == 0 && j.Objects.Failed+j.Objects.Changed == 0 && j.Objects.Extra == 0 && j.Tasks.Failed == 0:
 		return exitcode.OK, nil

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -113,13 +114,11 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	if !result.Stopping() && c.confirmRetry(j) {
 		return true, nil
 	}
-	if render.SettingsDiffer(&r.Job) && exitCodeOf(j) != exitcode.Fatal {
-		return false, exitcode.Reported(exitcode.Differs)
+	code := jobstatus.ExitCode(&r.Job)
+	if c.flags.namesLeftOut && code == exitcode.OK {
+		code = exitcode.Failed
 	}
-	if c.flags.namesLeftOut && exitCodeOf(j) == exitcode.OK {
-		return false, exitcode.Reported(exitcode.Failed)
-	}
-	return false, exitcode.Reported(exitCodeOf(j))
+	return false, exitcode.Reported(code)
 }
 
 // warnSettings warns about bucket settings that were not copied, if --quiet hides the report.
@@ -169,29 +168,6 @@ func (c *console) confirmRetry(j *fsm.Job) bool {
 		what = display.Plural(j.TasksLost, "abandoned key range", "abandoned key ranges")
 	}
 	return c.Confirm("Retry the " + what + "?")
-}
-
-// exitCodeOf returns the exit code for a job that has finished or is paused.
-func exitCodeOf(j *fsm.Job) int {
-	switch {
-	case j.State == fsm.Paused || j.State == fsm.Canceled:
-		return exitcode.Fatal
-	case j.FoundNothing():
-		return exitcode.Failed
-	case j.Type == fsm.TypeVerify && differencesOf(j) > 0:
-		return exitcode.Differs
-	case j.State == fsm.Failed || j.Counts.Failed+j.Counts.Changed > 0 || j.TasksLost > 0:
-		return exitcode.Failed
-	case j.State == fsm.Succeeded || j.State == fsm.Waiting:
-		return exitcode.OK
-	}
-	return exitcode.Fatal
-}
-
-// differencesOf returns the number of missing, different and destination-only objects that a verify
-// job found.
-func differencesOf(j *fsm.Job) int64 {
-	return j.Classes[audit.ClassMissing] + j.Classes[audit.ClassDiffers] + j.Counts.Extra
 }
 
 // incompleteError returns the error for a run that lost some of its records.

@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -202,7 +203,11 @@ func (c *watchConsole) Stopped(s importer.WatchStatus) error {
 	if p.Err != nil {
 		return exitcode.FatalError(fmt.Errorf("print: %w", p.Err))
 	}
-	return exitcode.Reported(watchExitCode(&d))
+	code := jobstatus.ExitCode(&d)
+	if s.Unread && code == exitcode.OK {
+		code = exitcode.Interrupted
+	}
+	return exitcode.Reported(code)
 }
 
 // printWatchSummary describes the destination at the end of a watching run.
@@ -233,17 +238,8 @@ func printWatchSummary(p *render.Printer, j *client.Job, passes fsm.Counts, unre
 	if j.State == fsm.Failed {
 		p.Line("  %s", display.Printable(j.Reason))
 	}
-	p.Line("to catch up, run the command again, with or without --watch")
-}
-
-// watchExitCode returns the exit code of a watching run that a signal has stopped. Only a job that is
-// in sync succeeds, which excludes every job without events.
-func watchExitCode(j *client.Job) int {
-	switch w := j.Watch; {
-	case w.InSync:
-		return exitcode.OK
-	case j.State == fsm.Failed || w.Failing+w.Held > 0 || w.Gap != nil && w.Gap.Failures > 0:
-		return exitcode.Failed
+	for _, line := range render.VerdictLines(j) {
+		p.Line("  %s", line)
 	}
-	return exitcode.Interrupted
+	p.Line("to catch up, run the command again, with or without --watch")
 }

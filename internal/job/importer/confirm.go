@@ -79,6 +79,7 @@ func (im *Importer) confirmDeletions(ctx context.Context, j *fsm.Job) error {
 	base := j.SpecHash()
 	return im.engine.propose(ctx, fsm.EditJob{
 		Job: j.ID, Nonce: j.Nonce, Base: base[:], Spec: text, Kind: j.Type, Limits: job.LimitsOf(spec), Scope: fsm.EditLive,
+		Harmless: true, // The pass has deleted nothing, and has planned the same deletions.
 	})
 }
 

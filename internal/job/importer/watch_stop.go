@@ -46,7 +46,7 @@ func (w *watchRun) finishChanges() WatchStatus {
 	j := w.current()
 	if j.Watch.Feed.State != fsm.FeedLive || w.reported == (passEnd{}) {
 		w.ui.Notef("stopping: waiting up to %s for transfers in flight; interrupt again to exit immediately", job.StopTimeout)
-		return WatchStatus{Job: j, Unread: j.InSync()}
+		return WatchStatus{Job: j, Unread: j.Watch.Feed.State == fsm.FeedLive && j.Watch.Gap == nil}
 	}
 	w.ui.Notef("stopping: applying pending changes for up to %s; interrupt again to exit immediately", finishTimeout)
 	ctx, cancel := context.WithTimeout(w.stop.Hard, finishTimeout)

@@ -29,6 +29,10 @@ func (svc *Service) Derive(ctx context.Context, base, check *fsm.Job, wanted cli
 	if base.Type != fsm.TypeCopy {
 		return fsm.SubmitJob{}, api.InvalidJob(fmt.Errorf("job %s is not a copy job", base.ID))
 	}
+	// The name of a remote may stand for another store by now.
+	if err := svc.Openable(base); err != nil {
+		return fsm.SubmitJob{}, api.InvalidJob(err)
+	}
 	spec, err := svc.unsealSpec(base)
 	if err != nil {
 		return fsm.SubmitJob{}, err
@@ -53,7 +57,7 @@ func (svc *Service) Derive(ctx context.Context, base, check *fsm.Job, wanted cli
 	if cmd.Origin != nil { // Local paths mean the directories of base, whichever node has the request.
 		cmd.Origin = cmp.Or(place.ChosenOrigin(base), base.Origin, cmd.Origin)
 	}
-	cmd.Derived = &fsm.Derived{Job: base.ID, Nonce: base.Nonce}
+	cmd.Derived = &fsm.Derived{Job: base.ID, Nonce: base.Nonce, Generation: base.Generation}
 	return cmd, err
 }
 
@@ -92,6 +96,8 @@ func checkRepairable(spec *fsm.Spec, base, check *fsm.Job) error {
 		return fmt.Errorf("job %s does not verify the source and destination of job %s", check.ID, base.ID)
 	case check.Derived != nil && !check.Derived.From(base):
 		return fmt.Errorf("job %s verified another job; verify job %s again", check.ID, base.ID)
+	case check.Derived != nil && !check.Derived.Current(base):
+		return fmt.Errorf("job %s has changed since job %s verified it; verify it again", base.ID, check.ID)
 	case !check.Rests() || check.Classes[audit.ClassMissing]+check.Classes[audit.ClassDiffers] == 0:
 		return fmt.Errorf("job %s has not finished, or found no missing or different objects", check.ID)
 	case check.Counts.Failed > maxRepairKeys:

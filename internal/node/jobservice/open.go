@@ -2,6 +2,7 @@ package jobservice
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -83,35 +84,41 @@ func (svc *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protoc
 	}
 	env.AllowSorting(work, sides)
 	work.Traffic = svc.Rates.Track(j, sides)
-	svc.protectNeighbors(work, spec, j.Parent)
+	if work.Deletes != nil && svc.Machine.Level() < 3 {
+		work.Deletes.Others = svc.guardWithoutRecords(j)
+	}
 	preflight := open.Preflight()
 	preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&spec).List}).List
 	return work, preflight, nil
 }
 
-// neighborsTTL is how long the set of other jobs that write to a job's destination is cached.
-const neighborsTTL = time.Second
+// guardTTL is how long the result of guardWithoutRecords is cached.
+const guardTTL = time.Second
 
-// protectNeighbors prevents a job from deleting objects that other jobs in the cluster copy to its
-// destination. This includes jobs that are submitted while it is open, because they skip objects
-// that are already there and would not copy them again. The children of the job's parent, if
-// it has one, never share a destination.
-func (svc *Service) protectNeighbors(work *transfer.Job, spec fsm.Spec, parent string) {
-	if work.Deletes == nil {
-		return
-	}
+// guardWithoutRecords stands in for fsm.Job.Guard in a plan, and during an upgrade while the level is
+// too low for the records of destinations. It returns a function like fsm.Guard.KeepReason.
+func (svc *Service) guardWithoutRecords(j *fsm.Job) func(key string) string {
 	var mu sync.Mutex
-	var found job.Neighbors
+	var guard *fsm.Guard
 	var checked time.Time
-	work.Deletes.Others = func(key string) string {
+	id := cmp.Or(j.Owner, j.ID)
+	return func(key string) string {
 		mu.Lock()
 		defer mu.Unlock()
-		if checked.IsZero() || time.Since(checked) >= neighborsTTL {
-			var jobs []*fsm.Job
-			svc.Machine.Read(func(s *fsm.State) { jobs = s.AllJobs(parent) })
-			found, checked = job.NeighborsOf(spec, jobs), time.Now()
+		if time.Since(checked) < guardTTL {
+			return guard.KeepReason(key)
 		}
-		return found.Spares(key)
+		var jobs []*fsm.Job
+		svc.Machine.Read(func(s *fsm.State) { jobs = s.AllJobs(j.Parent) }) // Siblings never share a destination.
+		ends := map[string]*fsm.Ends{}
+		for _, other := range jobs {
+			ends[other.ID] = job.LocateStored(other)
+		}
+		if ends[id] == nil {
+			ends[id] = job.LocateStored(j)
+		}
+		guard, checked = fsm.GuardAmong(id, ends), time.Now()
+		return guard.KeepReason(key)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -70,9 +71,16 @@ func (svc *Service) planUntil(ctx context.Context, r client.PlanRequest, deadlin
 	survey := &plan.Survey{
 		Env: svc.Env, Job: j, Sides: sides, Concurrency: max(1, svc.Concurrency), Memory: planMemory,
 		Spool: svc.Spool, Deadline: deadline,
-		Prepare: func(_ context.Context, work *transfer.Job, _ protocol.Preflight) error {
-			svc.protectNeighbors(work, job.SpecOf(j, sides), "")
-			return nil
+		Prepare: func(_ context.Context, work *transfer.Job, found protocol.Preflight) error {
+			origin, err := place.NewOrigin(svc.Self.ID, found.Source, found.Destination, nil)
+			if err != nil {
+				return err
+			}
+			spec, err := json.Marshal(job.SpecOf(j, sides))
+			if work.Deletes != nil {
+				work.Deletes.Others = svc.guardWithoutRecords(&fsm.Job{ID: j.ID, Spec: spec, Origin: origin})
+			}
+			return err
 		},
 	}
 	forecast, err := survey.Forecast(ctx, opts)

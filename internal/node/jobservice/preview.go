@@ -1,6 +1,7 @@
 package jobservice
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -48,12 +49,46 @@ func (svc *Service) Preview(ctx context.Context, text []byte) (*client.Preview, 
 	case j.Type != fsm.TypeCopy:
 		return p, nil
 	}
+	svc.previewDestination(ctx, p, sides, spec)
+	return p, nil
+}
+
+// PreviewEdit is like Preview, for the destination that an existing job would have after an edit.
+func (svc *Service) PreviewEdit(ctx context.Context, id string, text []byte) (*client.Preview, error) {
+	var edited fsm.Job
+	var known *fsm.Job
+	svc.Machine.Read(func(s *fsm.State) { known = s.Job(id) })
+	if known == nil {
+		return nil, fsm.ErrNoJob
+	}
+	change, err := svc.Edit(ctx, known, text)
+	if err != nil {
+		return nil, err
+	}
+	svc.Machine.Read(func(s *fsm.State) { edited = s.Edited(known, &change.Command) })
+	sides, spec, err := svc.unsealSides(&edited)
+	p := &client.Preview{ID: id, Eligible: placement.Rule(spec.Placement).Allows}
+	if err != nil || spec.Type != fsm.TypeCopy {
+		return p, err
+	}
+	// The job's paths mean the directories of its origin, whichever node has the request.
+	if o := edited.Origin; o != nil && sides.Destination.At.Scheme == "file" && len(o.Destination) > 0 {
+		owner := cmp.Or(o.Chosen, o.Node)
+		p.Eligible = func(n placement.Node) bool { return n.ID == owner }
+	}
+	svc.previewDestination(ctx, p, sides, spec)
+	return p, nil
+}
+
+// previewDestination adds the objects at a copy job's destination to p, if p.Eligible allows this node.
+func (svc *Service) previewDestination(ctx context.Context, p *client.Preview, sides job.Sides, spec fsm.Spec) {
 	p.Destination = sides.Destination.At.String()
-	if !svc.eligible(j.Placement) {
+	if !p.Eligible(svc.Self) {
 		p.Ineligible = true
 		svc.addCandidates(ctx, p, &spec)
-		return p, nil
+		return
 	}
+	var err error
 	ctx, cancel := context.WithTimeout(ctx, previewTimeout)
 	defer cancel()
 	if spec.Buckets.All {
@@ -70,7 +105,6 @@ func (svc *Service) Preview(ctx context.Context, text []byte) (*client.Preview, 
 	if p.Local {
 		svc.addCandidates(context.WithoutCancel(ctx), p, &spec)
 	}
-	return p, nil
 }
 
 // otherOwner returns the name of the node whose directories an existing job uses, if they are provably
@@ -133,6 +167,7 @@ func (svc *Service) addCandidates(ctx context.Context, p *client.Preview, spec *
 func (svc *Service) isSameSpec(known *fsm.Job, j *conf.Job, sides job.Sides) bool {
 	before, spec, err := svc.unsealSides(known)
 	now := job.SpecOf(j, sides)
+	now.Filter.KeysRequired = spec.Filter.KeysRequired // ctl add of release 0.6.0 did not set it
 	return err == nil && len(job.CompareSpecs(spec, now)) == 0 && spec.Limits == now.Limits && slices.Equal(spec.Notify.Mail, now.Notify.Mail) &&
 		sameCredentials(before.Source, sides.Source) && sameCredentials(before.Destination, sides.Destination)
 }

@@ -57,6 +57,7 @@ func (svc *Service) sealURLsCommand(j *fsm.Job) (cmd fsm.EditJob, needed bool, e
 	base := j.SpecHash()
 	return fsm.EditJob{
 		Job: j.ID, Nonce: j.Nonce, Base: base[:], Spec: text, Kind: j.Type, Limits: j.Limits, Priority: j.Priority, Scope: fsm.EditLive,
+		Harmless: svc.Machine.Level() >= 3,
 	}, true, nil
 }
 

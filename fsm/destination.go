@@ -1,0 +1,312 @@
+package fsm
+
+import (
+	"bytes"
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+)
+
+// A destination has a record of its own, because its protection, its deletion baseline and its other
+// writers concern every job that writes there. admission.go applies the records to jobs.
+
+// MaxFormerWriters is the number of entries for removed jobs that all records together may have.
+const MaxFormerWriters = 10_000
+
+// Location is a resolved source or destination, which is the same however its URL is spelled.
+type Location struct {
+	// Server is the URL scheme, followed by the scope in which bucket names are unique.
+	Server string `json:"server,omitempty" level:"3"`
+	// Path is BUCKET/PREFIX/ or an absolute directory. It ends in a slash, except for a single object.
+	Path []byte `json:"path,omitempty" level:"3"`
+	// Machine is set for a directory on a local file system.
+	Machine string `json:"machine,omitempty" level:"3"`
+	// View is a digest of the mount and the options that determine which files a directory shows.
+	View string `json:"view,omitempty" level:"3"`
+	// Node resolved the location, and found the directory on Volume. Together they distinguish
+	// machines that were cloned from one image.
+	Node   string `json:"node,omitempty" level:"3"`
+	Volume string `json:"volume,omitempty" level:"3"`
+}
+
+// Ends holds the locations of a job. It is immutable. Destination is zero for a list job.
+type Ends struct {
+	Source      Location `json:"source,omitzero" level:"3"`
+	Destination Location `json:"destination,omitzero" level:"3"`
+}
+
+func (e *Ends) check() error {
+	if e == nil {
+		return nil
+	}
+	for _, l := range []*Location{&e.Source, &e.Destination} {
+		if len(l.Path) > 2*maxKey || max(len(l.Server), len(l.Machine), len(l.View), len(l.Node), len(l.Volume)) > maxKey {
+			return invalid("the location of a job is too long")
+		}
+	}
+	return nil
+}
+
+// compare orders locations so that those below a path follow it.
+func (l *Location) compare(m *Location) int {
+	return cmp.Or(strings.Compare(l.Server, m.Server), bytes.Compare(l.Path, m.Path), strings.Compare(l.Machine, m.Machine))
+}
+
+// sameStorage reports whether equal paths in l and m are certainly the same objects.
+func (l *Location) sameStorage(m *Location) bool {
+	return l.Server == m.Server && l.Machine == m.Machine && l.View == m.View && (l.Node == m.Node || l.Volume == m.Volume)
+}
+
+// Destination is the record of one location that jobs write to. It is immutable.
+type Destination struct {
+	At      Location `json:"at,omitzero" level:"3"` // only Server, Path and Machine are set
+	Writers []Writer `json:"writers,omitempty" level:"3"`
+}
+
+// Writer is a job that writes, or wrote, to a destination.
+type Writer struct {
+	Job    string   `json:"job,omitempty" level:"3"`
+	Source Location `json:"source,omitzero" level:"3"`
+	// Left is the Raft index at which the job was removed or pointed elsewhere, or 0.
+	Left uint64 `json:"left,omitempty" level:"3"`
+	// Disowned is set if an operator has given up the job's objects, so that other jobs may delete them.
+	Disowned bool `json:"disowned,omitempty" level:"3"`
+	// Protected is when the job's cutover became ready, or 0. No job changes newer objects.
+	Protected int64 `json:"protected,omitempty" level:"3"`
+	// Brought and Filter are DeleteLimits.Brought and PendingFilter as of the job's last pass.
+	Brought int64  `json:"brought,omitempty" level:"3"`
+	Filter  string `json:"filter,omitempty" level:"3"`
+}
+
+// is reports whether w is the current entry of the job with the given ID.
+func (w *Writer) is(job string) bool { return w.Job == job && w.Left == 0 }
+
+// matters reports whether w can still restrict a job.
+func (w *Writer) matters() bool { return !w.Disowned || w.Protected != 0 || w.Brought > 0 }
+
+// Destinations returns all records, ordered by server and path. The caller must not modify them.
+func (s *State) Destinations() []*Destination { return s.destinations }
+
+// destinations is a list of records in the order of Location.compare. It is copied on write.
+type destinations []*Destination
+
+func (list destinations) search(at *Location) (i int, found bool) {
+	return slices.BinarySearchFunc(list, at, func(d *Destination, at *Location) int { return d.At.compare(at) })
+}
+
+// overlapping yields the records at, above and below a location. A directory without a machine is on
+// a network file system, which any machine may have mounted at that path.
+func (list destinations) overlapping(at *Location) iter.Seq[*Destination] {
+	return func(yield func(*Destination) bool) {
+		for n := 1; n <= len(at.Path); n++ {
+			path, whole := at.Path[:n], n == len(at.Path)
+			isDir := path[n-1] == '/'
+			if !isDir && !whole {
+				continue
+			}
+			i, _ := list.search(&Location{Server: at.Server, Path: path})
+			for _, d := range list[i:] {
+				if d.At.Server != at.Server || !bytes.HasPrefix(d.At.Path, path) || len(d.At.Path) > n && !(whole && isDir) {
+					break
+				}
+				elsewhere := d.At.Machine != at.Machine && d.At.Machine != "" && at.Machine != ""
+				if !elsewhere && !yield(d) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// writersAt returns the writers of exactly the given location, in a new slice.
+func (list destinations) writersAt(at *Location) []Writer {
+	if i, found := list.search(at); found {
+		return slices.Clone(list[i].Writers)
+	}
+	return nil
+}
+
+// with returns the list in which a location has the given writers. It omits those that do not matter.
+func (list destinations) with(at *Location, writers []Writer) destinations {
+	writers = slices.DeleteFunc(writers, func(w Writer) bool { return !w.matters() })
+	i, found := list.search(at)
+	rest := list[i:]
+	if found {
+		rest = rest[1:]
+	}
+	if len(writers) == 0 {
+		return slices.Concat(list[:i], rest)
+	}
+	d := &Destination{Location{Server: at.Server, Path: at.Path, Machine: at.Machine}, writers}
+	return slices.Concat(list[:i], destinations{d}, rest)
+}
+
+// writes reports whether a job has an entry in the record of its destination.
+func (j *Job) writes() bool { return j.Type == TypeCopy && j.Ends != nil && !j.IsFollower() }
+
+// updateWriter changes the entry of a job, which it creates if necessary.
+func (s *State) updateWriter(job *Job, change func(*Writer)) {
+	if !job.writes() {
+		return
+	}
+	at := &job.Ends.Destination
+	writers := s.destinations.writersAt(at)
+	i := slices.IndexFunc(writers, func(w Writer) bool { return w.is(job.ID) })
+	if i < 0 {
+		i, writers = len(writers), append(writers, Writer{Job: job.ID})
+	}
+	was := writers[i]
+	w := &writers[i]
+	w.Source = job.Ends.Source
+	change(w)
+	restricts := was.Source.compare(&w.Source) != 0 || !was.Source.sameStorage(&w.Source) ||
+		was.Left != w.Left || was.Protected != w.Protected
+	if restricts || was.Brought != w.Brought || was.Filter != w.Filter {
+		s.destinations = s.destinations.with(at, writers)
+	}
+	if restricts {
+		s.admitAround(at)
+	}
+}
+
+// saveBaseline copies a job's deletion baseline to its entry.
+func (s *State) saveBaseline(job *Job) {
+	s.updateWriter(job, func(w *Writer) {
+		l := job.heldUntilNow(s.level)
+		w.Brought, w.Filter = l.Brought+l.Shelved, ""
+		if w.Brought > 0 {
+			w.Filter = cmp.Or(l.PendingFilter, job.filterKey())
+		}
+	})
+}
+
+// leave ends a job's part in its destination. If disown is set, other jobs may delete its objects.
+func (s *State) leave(job *Job, disown bool) {
+	s.saveBaseline(job)
+	s.updateWriter(job, func(w *Writer) { w.Left, w.Disowned = s.index, disown })
+}
+
+// roomToLeave reports whether the records can keep the entries of a job and its children after it has
+// been removed.
+func (s *State) roomToLeave(job *Job, disown bool) bool {
+	leaving := map[string]bool{}
+	for _, j := range s.family(job) {
+		leaving[j.ID] = true
+	}
+	former, added := 0, 0
+	for _, d := range s.destinations {
+		for _, w := range d.Writers {
+			w.Disowned = disown
+			if w.Left != 0 {
+				former++
+			} else if leaving[w.Job] && w.matters() {
+				added++
+			}
+		}
+	}
+	return added == 0 || former+added <= MaxFormerWriters
+}
+
+// family returns a job followed by its children.
+func (s *State) family(job *Job) []*Job { return append([]*Job{job}, s.allChildren(job.ID)...) }
+
+// locate records the locations that a stored job resolves to. At a new destination, the job takes
+// over the baseline of the jobs that copied the same source there, so that submitting it again does
+// not get around delete.max_share.
+func (s *State) locate(old *Job, ends *Ends) {
+	if ends == nil {
+		return
+	}
+	job := clone(old)
+	job.Ends = ends
+	arrives := old.Ends == nil || old.Ends.Destination.compare(&ends.Destination) != 0
+	if arrives {
+		s.leave(old, true)
+	}
+	if arrives && job.writes() {
+		s.inheritBaseline(job)
+	}
+	s.storeJob(job)
+	s.updateWriter(job, func(*Writer) {})
+}
+
+// inheritBaseline raises a job's DeleteLimits.Brought to that of other jobs with the same ends. The
+// caller must own job.
+func (s *State) inheritBaseline(job *Job) {
+	at, l := &job.Ends.Destination, &job.Limits.Delete
+	writers := s.destinations.writersAt(at)
+	for i := range writers {
+		w := &writers[i]
+		if w.Brought == 0 || w.Source.compare(&job.Ends.Source) != 0 {
+			continue
+		}
+		if w.Brought > l.Brought {
+			l.Brought, l.PendingFilter = w.Brought, w.Filter
+		}
+		if w.Left != 0 {
+			w.Brought, w.Filter = 0, "" // The job carries it from now on.
+		}
+	}
+	s.destinations = s.destinations.with(at, writers)
+}
+
+// LocateJob records the locations of a job whose last pass began below level 3. Later passes have
+// them in StartPass. It has no effect on a job that has been located.
+type LocateJob struct {
+	Job   string `json:"job,omitempty" level:"3"`
+	Nonce []byte `json:"nonce,omitempty" level:"3"`
+	Ends  Ends   `json:"ends,omitzero" level:"3"`
+}
+
+// Unlocated returns the jobs that need a LocateJob, ordered by ID.
+func (s *State) Unlocated() []*Job {
+	return slices.DeleteFunc(s.AllJobs(""), func(j *Job) bool {
+		return j.Ends != nil || j.Type != TypeCopy || j.IsParent() || j.Pass == 0 && j.Incarnation == 0
+	})
+}
+
+func (s *State) locateJob(old *Job, c LocateJob) error {
+	if err := c.Ends.check(); err != nil || old.Ends != nil {
+		return err
+	}
+	if old.IsParent() {
+		return ErrJobState
+	}
+	s.locate(old, &c.Ends)
+	job := s.jobs[old.ID]
+	s.saveBaseline(job)
+	s.updateWriter(job, func(w *Writer) { w.Protected = s.jobs[job.Root()].Cutover().Ready })
+	return nil
+}
+
+// protect sets or, if since is 0, ends the protection that a job's cutover gives its destinations.
+func (s *State) protect(root *Job, since int64) {
+	for _, job := range s.family(root) {
+		if since != 0 && job.writes() {
+			job = clone(job)
+			job.Filled = job.records()
+			s.storeJob(job)
+		}
+		s.updateWriter(job, func(w *Writer) { w.Protected = since })
+	}
+}
+
+// ReleaseDestination ends the protection of a destination, and forgets the jobs that have left it.
+type ReleaseDestination struct {
+	At Location `json:"at,omitzero" level:"3"`
+}
+
+func (s *State) releaseDestination(c ReleaseDestination) error {
+	writers := s.destinations.writersAt(&c.At)
+	if writers == nil {
+		return nil // The command was already applied.
+	}
+	writers = slices.DeleteFunc(writers, func(w Writer) bool { return w.Left != 0 })
+	for i := range writers {
+		writers[i].Protected = 0
+	}
+	s.destinations = s.destinations.with(&c.At, writers)
+	s.admitAround(&c.At)
+	return nil
+}

@@ -1,0 +1,82 @@
+package job
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	places "github.com/bucketbrigade/brigade/scheduler/place"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/s3"
+)
+
+// locate returns the form of a location that the records of destinations use. dir is the identity
+// of a directory, or nil. key is the only object that the job copies, or nil.
+func locate(at store.Location, dir *store.Identity, key *string) fsm.Location {
+	l := fsm.Location{Server: at.Scheme}
+	var path string
+	switch at = s3.Place(at); at.Scheme {
+	case store.ListScheme:
+		l.View = digestOf(at.String()) // The URL may be secret.
+		return l
+	case "file":
+		path = filepath.ToSlash(store.ResolvePath(nativePath(at.Path)))
+		view := []any{at.Options.Get("links") == "follow"}
+		if dir != nil {
+			l.Machine, l.Volume = dir.Machine, dir.Volume
+			view = append(view, dir.Type, dir.Source, dir.MountRoot, dir.MountInode)
+		}
+		l.View = digestOf(fmt.Sprintln(view...))
+	default:
+		l.Server, path = at.Scheme+" "+Providers().Namespace(at), at.Bucket+"/"+at.Path
+	}
+	if key != nil && !strings.HasSuffix(path, "/") && strings.HasSuffix(path, "/"+*key) {
+		path = strings.TrimSuffix(path, *key)
+	}
+	l.Path = []byte(strings.TrimSuffix(path, "/") + "/")
+	if key != nil {
+		l.Path = append(l.Path, *key...)
+	}
+	return l
+}
+
+func digestOf(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:8])
+}
+
+// ends returns the locations of the opened stores.
+func (s *OpenedSides) ends() *fsm.Ends {
+	ends := &fsm.Ends{Source: locate(s.source.at, s.source.Place, s.source.single)}
+	if d := s.Destination; d != nil {
+		ends.Destination = locate(d.at, d.Place, s.source.single)
+	}
+	return ends
+}
+
+// LocateStored returns the locations of a copy job from its spec and its recorded directories, without
+// opening its stores. It returns nil for any other job, and if the spec cannot be read.
+func LocateStored(j *fsm.Job) *fsm.Ends {
+	spec, err := DecodeSpec(j)
+	if err != nil || spec.Type != fsm.TypeCopy || spec.Destination == nil || j.IsParent() {
+		return nil
+	}
+	dirs, err := places.Read(j.Places)
+	if j.Places == nil && j.Origin != nil {
+		dirs, err = places.ReadOrigin(j.Origin)
+	}
+	source, sourceErr := store.Parse(spec.Source.URL)
+	destination, destinationErr := store.Parse(spec.Destination.URL)
+	if err != nil || sourceErr != nil || destinationErr != nil {
+		return nil
+	}
+	key := spec.Source.SingleKey
+	ends := &fsm.Ends{Source: locate(source, dirs.Source, key), Destination: locate(destination, dirs.Destination, key)}
+	if dirs.Source != nil {
+		ends.Source.Node = dirs.Node
+	}
+	return ends
+}

@@ -1,0 +1,120 @@
+// Package jobstatus turns a job's verdict into the words and the exit code that every command and
+// page uses.
+package jobstatus
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+)
+
+// Verdict returns the API document for a job's verdict.
+func Verdict(j *fsm.Job) *client.Verdict {
+	v := j.Verdict()
+	d := &client.Verdict{Proven: v.Proven()}
+	if p := v.Proof; p != nil {
+		d.ComparedAt = new(time.Unix(0, p.Began).UTC())
+		if p.Ends != nil {
+			d.Source = new(Location(&p.Ends.Source))
+		}
+		if p.Ends != nil && p.Ends.Destination.Server != "" {
+			d.Destination = new(Location(&p.Ends.Destination))
+		}
+	}
+	for _, code := range v.Doubts {
+		text, remedy := explain(j, code)
+		d.Reasons = append(d.Reasons, client.Doubt{Code: code, Text: text, Remedy: remedy})
+	}
+	return d
+}
+
+// Location returns the API document for a location.
+func Location(l *fsm.Location) client.Location {
+	return client.Location{Server: strings.TrimSpace(l.Server), Path: strings.ToValidUTF8(string(l.Path), "\uFFFD"), Machine: l.Machine}
+}
+
+func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
+	conflicts, kept := j.Counts.Conflicts, j.Counts.Kept
+	if j.Watching() {
+		conflicts, kept = j.Watch.Differing.Conflicts, j.Watch.Differing.Kept
+	}
+	switch code {
+	case fsm.DoubtCanceled:
+		return "the job was canceled", "restart it from scratch"
+	case fsm.DoubtPaused:
+		return "the job is paused", "fix the cause, if there is one, and resume the job"
+	case fsm.DoubtDifferences:
+		return differ(j.Differences()) + " between the source and the destination", "repair the differences"
+	case fsm.DoubtFailed:
+		return cmp.Or(fsm.DisplayReason(j.Reason), "the last pass was incomplete"), "fix the cause and run another pass"
+	case fsm.DoubtUnfinished:
+		return "a full comparison has yet to finish", "wait for it"
+	case fsm.DoubtOutdated:
+		return "the job, its directories or its remote changed after the last comparison began", "run another pass"
+	case fsm.DoubtNoEvents:
+		return "the job receives no events from its source", "set up events, or stop writes and run a full pass"
+	case fsm.DoubtGap:
+		return "changes may have been missed: " + j.Watch.Gap.Reason, "wait for the next full pass"
+	case fsm.DoubtPending:
+		return cmp.Or(j.Watch.Queue.Problem, "some changes have not been applied yet"), "wait, or fix the cause"
+	case fsm.DoubtConflicts:
+		return differ(conflicts) + " from the source, but may have been written or deleted since a cutover", conflictRemedy(j)
+	case fsm.DoubtKeptByOption:
+		return differ(kept) + " from the source, but update or compare: missing does not allow overwriting",
+			"turn that option off, or make both sides equal and run another pass"
+	}
+	return string(code), ""
+}
+
+func differ(n int64) string { return display.Plural(n, "object differs", "objects differ") }
+
+func conflictRemedy(j *fsm.Job) string {
+	switch c := j.Cutover(); {
+	case c.Switched != 0:
+		return "review the conflicts in the report"
+	case c.Ready != 0:
+		return "if applications use the destination already, confirm the switch; otherwise abort the cutover and begin again"
+	}
+	return "if applications do not use the destination, release it with brigade ctl destinations release, and run another pass"
+}
+
+// ExitCode returns the exit code of a command that has stopped waiting for a job, which must have a
+// verdict. It is that of the first reason that is more than a matter of time.
+func ExitCode(j *client.Job) int {
+	code := exitcode.OK
+	for _, reason := range j.Verdict.Reasons {
+		if code == exitcode.OK || code == exitcode.Interrupted {
+			code = cmp.Or(exitCodeOf(j, reason.Code), code)
+		}
+	}
+	if code != exitcode.Fatal && SettingsDiffer(j) {
+		return exitcode.Differs
+	}
+	return code
+}
+
+func exitCodeOf(j *client.Job, code fsm.Doubt) int {
+	w := cmp.Or(j.Watch, &client.Watch{})
+	switch {
+	case code == fsm.DoubtKeptByOption:
+		return exitcode.OK // The job has done what it was told to.
+	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts:
+		return exitcode.Differs
+	case code == fsm.DoubtFailed, code == fsm.DoubtPending && w.Failing+w.Held > 0,
+		code == fsm.DoubtGap && w.Gap != nil && w.Gap.Failures > 0:
+		return exitcode.Failed
+	case j.Watching() && j.State != fsm.Paused:
+		return exitcode.Interrupted
+	}
+	return exitcode.Fatal
+}
+
+// SettingsDiffer reports whether j is a verify job that found a bucket setting that differs.
+func SettingsDiffer(j *client.Job) bool {
+	return j.Buckets != nil && j.Buckets.Differing > 0 || j.Bucket != nil && j.Bucket.HasSetting(fsm.OutcomeDiffers)
+}
