@@ -66,6 +66,9 @@ func (t *patternText) add(e entry) *problem {
 // checkFileLine rejects syntax from the pattern files of other tools. line must not be empty.
 func checkFileLine(line string) *problem {
 	switch {
+	case looksLikeRule(line):
+		return &problem{fmt.Sprintf("%q is an rclone or rsync filter rule, not a pattern", truncatePattern(line)),
+			`only the pattern, as an exclude for "-" or an include for "+" (escape the character with \ if it is part of a name)`}
 	case line[0] == '!':
 		return &problem{fmt.Sprintf("negated patterns such as %q are not supported", truncatePattern(line)),
 			`separate include and exclude patterns (write **/ before a name that starts with !)`}
@@ -74,6 +77,11 @@ func checkFileLine(line string) *problem {
 			`comments on separate lines (write \# for a # in a name)`}
 	}
 	return nil
+}
+
+// looksLikeRule reports whether text starts like a filter rule of rclone or rsync, such as "- *.pem".
+func looksLikeRule(text string) bool {
+	return len(text) > 1 && (text[0] == '-' || text[0] == '+') && (text[1] == ' ' || text[1] == '\t')
 }
 
 // iconFile is the name of the file in which macOS stores a directory's icon.
@@ -131,6 +139,11 @@ func (t *patternText) addLine(line string, split func(string) []string) *problem
 		if bad := checkPattern(trimSpace(part)); bad != nil {
 			return bad
 		}
+		if text := trimSpace(part); looksLikeRule(text) {
+			const format = `%q looks like an rclone or rsync filter rule, but only matches names that start with %q; ` +
+				`give only the pattern, or write \ before it if you mean such names`
+			t.warnings = append(t.warnings, fmt.Sprintf(format, truncatePattern(text), text[:2]))
+		}
 		t.patterns = append(t.patterns, trimPattern(part))
 	}
 	return nil
@@ -178,9 +191,6 @@ func checkPattern(text string) *problem {
 	rest, truncated, n := text[size:], truncatePattern(text), len(text)
 	spaced := strings.HasPrefix(rest, " ") || strings.HasPrefix(rest, "\t")
 	switch separator := wrongSeparator(text); {
-	case (first == '-' || first == '+') && spaced:
-		return &problem{fmt.Sprintf("%q is an rclone or rsync filter rule, not a pattern", truncated),
-			`only the pattern, as an exclude for "-" or an include for "+"` + escape}
 	case separator != "":
 		return &problem{fmt.Sprintf("%s is used as a separator in %q", separator, truncated), `"," between patterns` + escape}
 	case strings.ContainsRune("–—－−", first) && (spaced || strings.HasPrefix(strings.Trim(rest, `"'`), "*.")):

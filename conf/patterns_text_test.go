@@ -89,10 +89,7 @@ func TestPatternFiles(t *testing.T) {
 		"# private, [old] things\n*.pem\n\n  secrets  \n":    "",
 		"\ufeff# private\r\n*.pem\r\n\r\n; old\r\nsecrets\r": "",
 		"*.pem\rsecrets":          "",
-		"- *.pem":                 "filter rule",
-		"+ *.jpg":                 "filter rule",
 		"# rules\n-\t*.pem\n+ **": "filter rule",
-		"*.tmp,- *.pem":           "filter rule",
 		"*.pem\n!public.pem":      "negated",
 		"*.pem # keys\n*.log":     "a comment after the pattern",
 		"# one\n# two\n":          "only comments",
@@ -100,7 +97,6 @@ func TestPatternFiles(t *testing.T) {
 		for _, way := range []string{"flag", "set", "string", "list"} {
 			j, err := excludeIn(way, text)
 			switch {
-			case way == "list" && strings.HasPrefix(text, "*.tmp,"): // a list entry is one pattern
 			case problem != "" && (err == nil || !strings.Contains(err.Error(), problem)):
 				t.Errorf("%q as a %s: error %v, want %q", text, way, err, problem)
 			case problem == "" && err != nil:
@@ -119,5 +115,18 @@ func TestCommentThatMayBeAName(t *testing.T) {
 	}
 	if err := j.Assign("filter.exclude=*.log"); err != nil || len(j.Warnings()) > 0 {
 		t.Errorf("after replacing the patterns, Warnings() = %v, error %v, want none", j.Warnings(), err)
+	}
+}
+
+func TestPatternThatLooksLikeARuleIsKeptWithAWarning(t *testing.T) {
+	for text, warnings := range map[string]int{"- *": 1, "+ *.jpg": 1, `\- *`: 0, "-*": 0} {
+		for _, way := range []string{"flag", "set", "string", "list"} {
+			j, err := excludeIn(way, text)
+			if err != nil {
+				t.Errorf("%q as a %s: %v", text, way, err)
+			} else if !slices.Equal(j.Filter.Exclude, []string{text}) || len(j.Warnings()) != warnings {
+				t.Errorf("%q as a %s = %q with warnings %v, want it unchanged and %d", text, way, j.Filter.Exclude, j.Warnings(), warnings)
+			}
+		}
 	}
 }

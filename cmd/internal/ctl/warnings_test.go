@@ -33,6 +33,6 @@ func TestAddAndEditWarnAboutLikelyTypos(t *testing.T) {
 	}
 	_, errs = n.Run(exitcode.OK, "ctl", "edit", "j", "--set", "verify_until=2030-01-01")
 	output.Contains(t, "ctl edit", errs, "warning: verify_until: has no effect")
-	_, errs = n.Run(exitcode.Usage, "ctl", "edit", "j", "--set", "filter.exclude=- *.pem")
+	_, errs = n.Run(exitcode.OK, "ctl", "edit", "j", "--set", "filter.exclude=- *.pem")
 	output.Contains(t, "ctl edit", errs, "filter rule")
 }
