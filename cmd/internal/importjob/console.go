@@ -213,10 +213,11 @@ func documentOf(job *fsm.Job, run audit.RunStats, errors []client.KeyError) clie
 }
 
 // warnUnmatched warns about each pattern that matched no keys, unless the user has just seen it in
-// the text report.
+// the text report. --quiet hides the warning, because a nightly job often excludes files that do not
+// exist, and cron mails any output.
 func (a *app) warnUnmatched(f *importFlags, patterns []string) {
 	reportOnStderr := f.isList() && !f.dryRun
-	if !f.quiet && !f.json && (reportOnStderr || a.Terminals.Out && a.Terminals.Err) {
+	if f.quiet || !f.json && (reportOnStderr || a.Terminals.Out && a.Terminals.Err) {
 		return
 	}
 	for _, pattern := range patterns {

@@ -3,6 +3,8 @@ package importjob_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
@@ -16,8 +18,10 @@ func TestFilterWarningsReachStderr(t *testing.T) {
 	for _, mode := range [][]string{nil, {"--quiet"}, {"--json"}, {"--quiet", "--json"}, {"--quiet", "--dry-run"}, {"--json", "--dry-run"}} {
 		args := []string{"import", b.Src, b.Dst, "--exclude", "*.pme", "--exclude", "tmp, *.bin", "--set", "filter.exclude=old"}
 		_, errs := b.Run(exitcode.OK, append(args, mode...)...)
-		output.Contains(t, "stderr", errs, "warning: pattern matched no keys: exclude *.pme\n",
-			`warning: filter.exclude: "tmp, *.bin" is treated as a single pattern`, "replaces old")
+		output.Contains(t, "stderr", errs, `warning: filter.exclude: "tmp, *.bin" is treated as a single pattern`, "replaces old")
+		if strings.Contains(errs, "warning: pattern matched no keys: exclude *.pme\n") == slices.Contains(mode, "--quiet") {
+			t.Errorf("with %q, stderr = %q, want the unmatched pattern only without --quiet", mode, errs)
+		}
 	}
 }
 
