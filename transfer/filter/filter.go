@@ -256,13 +256,19 @@ type CatchUp struct {
 	// Arrived selects files whose change time is after this time. Moving or unpacking a file
 	// updates its change time, even if it keeps an old modification time.
 	Arrived time.Time
+	// Stayed reports whether a file is known to have been at its path, unmodified, before Arrived. Its
+	// change time then comes from a chmod or the like, and does not select it. Stayed may be nil.
+	Stayed func(*store.Object) bool
 	// Moved holds the paths, without a trailing slash, of directories and links that were moved into
 	// place. Everything below them is selected. The empty path is the root of the source.
 	Moved map[string]bool
 }
 
 func (c *CatchUp) selects(o *store.Object) bool {
-	if !c.Modified.IsZero() && o.ModTime.After(c.Modified) || !c.Arrived.IsZero() && o.Written.After(c.Arrived) {
+	if !c.Modified.IsZero() && o.ModTime.After(c.Modified) {
+		return true
+	}
+	if !c.Arrived.IsZero() && o.Written.After(c.Arrived) && (c.Stayed == nil || !c.Stayed(o)) {
 		return true
 	}
 	if len(c.Moved) == 0 {

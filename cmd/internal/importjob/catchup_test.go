@@ -2,6 +2,8 @@ package importjob_test
 
 import (
 	"encoding/json"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -99,6 +101,48 @@ func TestSinceLeavesOldFilesOut(t *testing.T) {
 	copiesAsPlanned(t, b, "--since "+time.Now().AddDate(0, 0, -2).Format(time.DateOnly), "renamed/new")
 	copiesAsPlanned(t, b, "--since 24h", "renamed/old", "unpacked")
 	copiesAsPlanned(t, b, "--since 24h --restart")
+}
+
+func TestSinceTellsChmodFromArrival(t *testing.T) {
+	t.Parallel()
+	for _, upgraded := range []bool{false, true} {
+		b := treetest.NewBench(t)
+		b.Src = filepath.Join(b.Dir, "archive")
+		writeOld(t, b, "top", "album/old", "album/replaced", "../outside")
+		copiesAsPlanned(t, b, "--since 24h")
+		chmodAll := func() {
+			mustSucceed(t, filepath.WalkDir(b.Src, func(path string, _ fs.DirEntry, err error) error {
+				return errors.Join(err, os.Chmod(path, 0o750))
+			}))
+		}
+		if upgraded {
+			removeSinceState(t, b)
+		}
+		chmodAll()
+		b.Write("album/new", "new")
+		copiesAsPlanned(t, b, "--since 24h", "album/new")
+
+		mustSucceed(t, os.Rename(filepath.Join(b.Dir, "outside"), filepath.Join(b.Src, "album/moved")))
+		writeOld(t, b, "album/replaced")
+		chmodAll()
+		copiesAsPlanned(t, b, "--since 24h", "album/moved", "album/replaced")
+	}
+}
+
+// removeSinceState removes the files that release 0.5.0 did not keep in a job's state directory.
+func removeSinceState(t *testing.T, b *treetest.Bench) {
+	t.Helper()
+	names, removed := []string{"baseline", "directories", "history.json"}, 0
+	mustSucceed(t, filepath.WalkDir(b.Dir, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || !slices.Contains(names, d.Name()) {
+			return err
+		}
+		removed++
+		return os.Remove(path)
+	}))
+	if removed != len(names) {
+		t.Fatalf("removed %d files, want %q", removed, names)
+	}
 }
 
 // Catching up widens what is copied, but not what is deleted.

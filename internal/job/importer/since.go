@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
 )
 
@@ -25,6 +26,8 @@ type sincePlan struct {
 	dirs    dirIndex   // current index of the source; nil if the job keeps none
 	anchors []anchor   // current anchors of a file source
 	pass    passRecord // the pass to start; its Since goes into the job's spec
+
+	newBaseline baseline // nil unless this run has listed the baseline, which must then be saved
 
 	// requested is the time that a relative --since resolves to. It is zero if --since is not
 	// relative.
@@ -65,6 +68,12 @@ func (im *Importer) planSince(ctx context.Context, stored *fsm.Job) (err error) 
 		p.catchUp.Arrived = time.Time{}
 	} else if err := p.findMoved(ctx, im.sides.Source); err != nil {
 		return err
+	}
+	if im.sides.Source.At.Scheme == "file" && p.pass.Relative {
+		source := store.Config{Location: im.sides.Source.At, Role: store.RoleSource, Guard: im.env.Own}
+		if err := p.loadBaseline(ctx, source); err != nil {
+			return err
+		}
 	}
 	if text := p.warning(); text != "" {
 		im.env.Warnf("%s", text)
@@ -152,13 +161,18 @@ func (p *sincePlan) saveHistory(j *fsm.Job) error {
 	return nil
 }
 
-// saveDirs stores the source's anchors and directory index. It must be called only after j's pass
-// has started, which proves that the source is not an empty mount point.
+// saveDirs stores the source's anchors and indexes. It must be called only after j's pass has
+// started, which proves that the source is not an empty mount point.
 func (p *sincePlan) saveDirs(j *fsm.Job) (err error) {
 	if p.anchors != nil {
 		p.history.Anchors = p.anchors
 		if err := p.saveHistory(j); err != nil {
 			return err
+		}
+	}
+	if p.newBaseline != nil {
+		if err := p.newBaseline.write(filepath.Join(p.paths.dir, baselineName)); err != nil {
+			return fmt.Errorf("save the index of source files: %w", err)
 		}
 	}
 	path := filepath.Join(p.paths.dir, dirIndexName)

@@ -75,7 +75,7 @@ func (x dirIndex) refresh(ctx context.Context, source store.Location, h *history
 		switch {
 		case known:
 			e = x[i]
-		case h.First == 0 || d.Changed.IsZero():
+		case h.beginsNow() || d.Changed.IsZero():
 		// Without an index, there is no way to know whether a changed directory was moved. After a
 		// pass without --since, it is safe to assume that it was, because the user wanted old files
 		// too. Otherwise, the directory counts as moved only if nothing but a move or a chmod

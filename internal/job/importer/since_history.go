@@ -45,7 +45,14 @@ type history struct {
 
 	Unfinished []passRecord `json:"unfinished"` // for each selection, a full copy that did not complete
 	Anchors    []anchor     `json:"anchors"`    // the anchors of a file source when the last pass started
+
+	inherited bool // all passes were run by a release that did not keep a history
 }
+
+// beginsNow reports whether the old files that are at the source now count as having always been
+// there. Besides a new job, that applies to one that an older release has only run with --since,
+// because nothing shows whether those files have arrived since or only had a chmod.
+func (h *history) beginsNow() bool { return h.First == 0 || h.inherited && !h.AnyAge }
 
 // passRecord describes what one pass selected.
 type passRecord struct {
@@ -114,6 +121,7 @@ func (h *history) add(j *fsm.Job, spec *fsm.Spec) {
 	}
 	if h.Last.Pass < j.Pass { // The pass was run by a release that did not keep a history.
 		since := spec.Filter.Since
+		h.inherited = h.Last.Pass == 0
 		h.Last = passRecord{Pass: j.Pass, Began: j.Started, Selection: selectionOf(spec), Since: since, Relative: since != 0}
 	}
 	last := h.Last

@@ -47,7 +47,7 @@ func (d *drawer) drawFileOptions() {
 	if d.From != "disk" || !d.chance(40) {
 		return
 	}
-	// A new attribute changes a file's ctime, which since takes for the arrival of the file.
+	// A new attribute changes a file's ctime, which since may take for the arrival of the file.
 	tags := !slices.ContainsFunc(d.Steps, func(s Step) bool { return s.Option == Since })
 	steps := []Step{{Do: Set, Option: Xattrs, Values: []string{"true"}}}
 	for _, s := range d.Steps {
