@@ -1,14 +1,17 @@
 package cluster_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/needs"
+	"github.com/bucketbrigade/brigade/test/servers"
 )
 
 const (
@@ -63,6 +66,56 @@ func TestLeaderDiskFillsUpMidJob(t *testing.T) {
 		t.Errorf("%d tasks were given up", d.Tasks["failed"])
 	}
 	j.checkSameEverywhere(t, c)
+}
+
+// With full disks, one node after another wins an election, cannot write its log and steps down.
+func TestFullDisksCauseNoLeaderAlert(t *testing.T) {
+	parallel(t)
+	needs.Root(t, "file systems of a test's own need root")
+	m := servers.StartMail(t)
+	c := newCluster(t, 3)
+	for _, n := range c.nodes {
+		mountSmall(t, n.data)
+		n.start(t)
+	}
+	c.waitWhole(t)
+	c.sendBy(t, m, "ops@test.local", "notify.severity=critical", "notify.no_leader=20s")
+	for _, n := range c.nodes {
+		eventually(t, "every node knows the settings", func() bool {
+			d, ok := n.notices(t)
+			return ok && len(d.Receivers) == 1
+		})
+	}
+	for _, n := range c.nodes {
+		fillDisk(t, n.data)
+	}
+	// The last page of each log still has room.
+	for i := 1; ; i++ {
+		if _, err := c.nodes[0].brigade("ctl", "set", "max-worker-num="+strconv.Itoa(i)); err != nil {
+			break
+		}
+		if i == 200 {
+			t.Fatalf("ctl set succeeded %d times with full disks, want an error", i)
+		}
+	}
+	waitMail(t, m, "no-leader", "The cluster has no leader")
+}
+
+// fillDisk shrinks a file system from mountSmall to the space in use, and fills what is left.
+func fillDisk(t *testing.T, dir string) {
+	t.Helper()
+	const spare = 1 << 20
+	var fs syscall.Statfs_t
+	if err := syscall.Statfs(dir, &fs); err != nil {
+		t.Fatal(err)
+	}
+	size := (fs.Blocks-fs.Bfree)*uint64(fs.Bsize) + spare
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", syscall.MS_REMOUNT, "size="+strconv.FormatUint(size, 10)); err != nil {
+		t.Fatalf("remount %s: %v", dir, err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "filler"), make([]byte, 16*spare), 0o600); !errors.Is(err, syscall.ENOSPC) {
+		t.Fatalf("WriteFile(filler) = %v, want ENOSPC", err)
+	}
 }
 
 // mountSmall makes a folder a small file system of its own.

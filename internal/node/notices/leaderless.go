@@ -36,12 +36,16 @@ func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Mem
 	}
 	if clustered {
 		cfg.Peers = func(ctx context.Context) map[string]noleader.Status { return noLeaderStatuses(ctx, c) }
-		cfg.ConfirmLeader = func(ctx context.Context) bool { return !r.Raft.Apart() || confirmLeader(ctx, c, r.LeaderID()) }
+		cfg.ConfirmLeader = func(ctx context.Context) bool { return leads(r) || confirmLeader(ctx, c, r) }
 	}
 	alerter := noleader.New(cfg)
 	defer alerter.Wait()
 	if clustered {
-		c.Handle(noLeaderPath, func(w http.ResponseWriter, _ *http.Request) { c.Respond(w, alerter.Status()) })
+		c.Handle(noLeaderPath, func(w http.ResponseWriter, _ *http.Request) {
+			status := alerter.Status()
+			status.Leaderless = !leads(r) // Only confirmLeader reads it, and the last tick is too old.
+			c.Respond(w, status)
+		})
 	}
 	saveFailed := false
 	for range tick.Every(ctx, checkEvery) {
@@ -50,9 +54,14 @@ func WatchForNoLeader(ctx context.Context, r *replica.Replica, members peers.Mem
 			r.Logger.Warn("cannot save the notification settings, will retry", "error", err)
 		}
 		saveFailed = err != nil
-		alerter.Tick(ctx, r.LeaderID() != "")
+		leader := r.LeaderID()
+		alerter.Tick(ctx, leader != "" && leader != r.ID || leads(r))
 	}
 }
+
+// leads reports whether this node is the leader and has committed an entry in its term. Winning an
+// election is not enough: if the disks are full, one node after another wins and steps down.
+func leads(r *replica.Replica) bool { return r.LeaderID() == r.ID && r.Leader.Established() }
 
 // sendNoLeaderAlert delivers the alert to one recipient directly, bypassing the outbox.
 func (s *Sender) sendNoLeaderAlert(ctx context.Context, receiver string, since time.Time, nodes []peers.Node) error {
@@ -76,19 +85,29 @@ func (s *Sender) sendNoLeaderAlert(ctx context.Context, receiver string, since t
 	return err
 }
 
-// confirmLeader asks a node that is known as the leader only through gossip. When most nodes die at
-// once, gossip can take half a minute to report that the leader has stepped down or died. Nodes below
-// level 2 cannot be asked.
-func confirmLeader(ctx context.Context, c *peers.Cluster, leader string) bool {
+// confirmLeader asks the node that is known as the leader whether it leads. Nodes below level 2
+// cannot be asked. If the node does not respond, Raft is believed, but gossip is not: when most nodes
+// die at once, it can take half a minute to report that the leader has stepped down or died.
+func confirmLeader(ctx context.Context, c *peers.Cluster, r *replica.Replica) bool {
 	ctx, cancel := context.WithTimeout(ctx, peers.CallTimeout)
 	defer cancel()
+	leader := r.LeaderID()
+	if leader == "" || leader == r.ID {
+		return false
+	}
 	for _, member := range c.Peers() {
-		if member.ID == leader {
-			var status noleader.Status
-			return member.Level < 2 || c.Call(ctx, leader, noLeaderPath, struct{}{}, &status) == nil && !status.Leaderless
+		if member.ID != leader {
+			continue
+		}
+		if member.Level < 2 {
+			return true
+		}
+		var status noleader.Status
+		if c.Call(ctx, leader, noLeaderPath, struct{}{}, &status) == nil {
+			return !status.Leaderless
 		}
 	}
-	return false
+	return r.LeaderID() == leader && !r.Raft.Apart()
 }
 
 // noLeaderStatuses queries the other live nodes for their alert status. It omits nodes that do not
