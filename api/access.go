@@ -92,6 +92,7 @@ type authenticator struct {
 	metricsOpen bool
 	state       *localState
 	failures    *ratelimit.Buckets // failed authentications, by client network
+	losses      *lossReporter
 	out         *responder
 	now         func() time.Time
 	log         *slog.Logger
@@ -104,6 +105,7 @@ func (a *authenticator) clients(next http.Handler) http.Handler {
 		c := a.newCaller(w, r)
 		if !a.isOpen(r) {
 			if err := a.authenticate(r, &c); err != nil {
+				a.losses.tokenRejected(r, c)
 				a.reject(w, r, c, err)
 				return
 			}
@@ -142,8 +144,8 @@ func (a *authenticator) newCaller(w http.ResponseWriter, r *http.Request) Caller
 	return c
 }
 
-// authenticate validates the request's token and fills in the caller's identity. The error does not
-// reveal whether the ID or the secret was wrong.
+// authenticate validates the request's token and fills in the caller's identity, even if the token
+// has expired. The error does not reveal whether the ID or the secret was wrong.
 func (a *authenticator) authenticate(r *http.Request, c *Caller) error {
 	token := takeURLToken(r)
 	if token != "" {
@@ -177,11 +179,11 @@ func (a *authenticator) checkToken(r *http.Request, token string, c *Caller) err
 	if subtle.ConstantTimeCompare(want, got[:]) != 1 || known == nil {
 		return unauthorized(client.CodeUnauthorized, "the token is not valid: it belongs to another cluster or has been revoked")
 	}
+	c.Name, c.Token, c.Role = known.Name, known.ID, known.Role
+	c.Job, c.Nonce = known.Job, hex.EncodeToString(known.Nonce)
 	if known.Expires != 0 && a.now().UnixNano() >= known.Expires {
 		return unauthorized(client.CodeTokenExpired, "the token "+known.Name+" expired at "+timeOf(known.Expires).Format(time.RFC3339))
 	}
-	c.Name, c.Token, c.Role = known.Name, known.ID, known.Role
-	c.Job, c.Nonce = known.Job, hex.EncodeToString(known.Nonce)
 	return nil
 }
 

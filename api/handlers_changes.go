@@ -51,10 +51,16 @@ func (h *changeHandlers) target(ctx context.Context, id string, c Caller) (*fsm.
 	return job, errors.Join(c.checkNonce(job), rejectChild("submit changes to", job))
 }
 
-// submit stores changes in batches of at most change.MaxBatch.
-func (h *changeHandlers) submit(ctx context.Context, job *fsm.Job, changes []change.Change) error {
+// submit opens a gap unless its reason is "", and stores changes in batches of at most
+// change.MaxBatch.
+func (h *changeHandlers) submit(ctx context.Context, job *fsm.Job, changes []change.Change, gap string) error {
 	if !job.Following() {
 		return fsm.ErrJobState
+	}
+	if gap != "" {
+		if err := h.queue.SubmitChanges(ctx, job, follow.Submission{Gap: gap}); err != nil {
+			return err
+		}
 	}
 	for batch := range slices.Chunk(changes, change.MaxBatch) {
 		if err := h.queue.SubmitChanges(ctx, job, follow.Submission{Changes: batch}); err != nil {
@@ -91,8 +97,8 @@ func (h *changeHandlers) addKeys(ctx context.Context, in *request) (*response, e
 	if err != nil {
 		return nil, err
 	}
-	changes := changesOf(scope, body.Keys)
-	err = h.submit(ctx, job, changes)
+	changes, gap := changesOf(scope, body.Keys)
+	err = h.submit(ctx, job, changes, gap)
 	if errors.Is(err, fsm.ErrJobState) {
 		return nil, jobStateProblem("job %q is not following changes: it lacks the key watch, or has been cut over", job.ID)
 	}
@@ -100,25 +106,31 @@ func (h *changeHandlers) addKeys(ctx context.Context, in *request) (*response, e
 		return nil, err
 	}
 	r := client.Receipt{Accepted: int64(len(changes)), Dropped: int64(len(body.Keys) - len(changes))}
-	if r.Dropped > 0 {
-		r.Detail = "a key is empty or too long, or is in a bucket that the job does not copy"
+	if gap != "" {
+		r.Detail = `a key is empty, too long or not relative to the source (such as "./a" or "/a"); a full pass will find its change`
+	} else if r.Dropped > 0 {
+		r.Detail = "a key is in a bucket that the job does not copy"
 	}
 	return h.acknowledge(in, r)
 }
 
-// changesOf returns the changes for those keys that the job can use.
-func changesOf(scope event.Scope, keys []string) (changes []change.Change) {
+// changesOf returns the changes for those keys that the job can use. It also returns the reason for a
+// gap if one of the others is malformed, and not just in a bucket that the job does not copy.
+func changesOf(scope event.Scope, keys []string) (changes []change.Change, gap string) {
 	for _, key := range keys {
-		c, usable := change.Change{Key: key}, key != ""
+		c, valid := change.Change{Key: key}, scope.CanHold(key)
 		if scope.Selects != nil {
-			c.Bucket, c.Key, usable = strings.Cut(key, "/")
-			usable = usable && scope.HasBucket(c.Bucket)
+			c.Bucket, c.Key, valid = strings.Cut(key, "/")
+			valid = valid && fsm.ValidBucketName(c.Bucket) && (c.Key == "" || scope.CanHold(c.Key))
 		}
-		if usable && len(c.Key) <= change.MaxKey {
+		switch {
+		case !valid:
+			gap = event.GapUnusable
+		case scope.Selects == nil || scope.HasBucket(c.Bucket):
 			changes = append(changes, c)
 		}
 	}
-	return changes
+	return changes, gap
 }
 
 // addEvent serves the webhook. It acknowledges a message that can never be used, because some
@@ -139,7 +151,7 @@ func (h *changeHandlers) addEvent(ctx context.Context, in *request) (*response, 
 	}
 	message, err := event.Parse(sender, in.body)
 	if err != nil {
-		return h.acknowledge(in, client.Receipt{Dropped: 1, Detail: err.Error()})
+		message, r.Detail = event.Message{Malformed: 1}, err.Error()
 	}
 	scope, err := h.scope(job)
 	if err != nil {
@@ -147,7 +159,7 @@ func (h *changeHandlers) addEvent(ctx context.Context, in *request) (*response, 
 	}
 	changes, dropped := scope.Changes(message)
 	r.Accepted, r.Dropped = int64(len(changes)), dropped
-	err = h.submit(ctx, job, changes)
+	err = h.submit(ctx, job, changes, scope.Gap(message))
 	if errors.Is(err, fsm.ErrJobState) {
 		r = client.Receipt{Dropped: r.Accepted + r.Dropped, Detail: "the job is not following changes"}
 	} else if err != nil {
@@ -171,9 +183,10 @@ func (h *changeHandlers) addLoss(ctx context.Context, in *request) (*response, e
 }
 
 // recordLoss commits a loss. It returns nil if the job has no use for it, so every error is worth a
-// retry.
+// retry. The sender's nonce is not checked, because a store that has the token of an earlier job with
+// the same ID is sending the changes of this one.
 func (h *changeHandlers) recordLoss(ctx context.Context, from eventSender, l loss) error {
-	job, err := h.target(ctx, from.job, from.caller())
+	job, err := h.target(ctx, from.job, eventSender{job: from.job}.caller())
 	if err != nil && problemOf(err).Status >= http.StatusInternalServerError {
 		return err
 	}

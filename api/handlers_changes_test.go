@@ -185,11 +185,10 @@ func TestUnusableEventsAreAcknowledgedAndCounted(t *testing.T) {
 			t.Errorf("receipt for %.40q = %+v, want one dropped event", body, r)
 		}
 	}
-	drop("{")
 	drop(putEvent("other", "a"))
-	leader.eventually("two events are counted", func() bool { return leader.submissions().Dropped == 2 })
+	leader.eventually("the event is counted", func() bool { return leader.submissions().Dropped == 1 })
 	if gap := leader.submissions().Gap; gap != "" {
-		t.Errorf("gap after malformed and foreign events = %q, want none", gap)
+		t.Errorf("gap after an event for another bucket = %q, want none", gap)
 	}
 	drop(putEvent("photos", strings.Repeat("a", 2*event.MaxMessage)))
 	leader.awaitGap(gapOversized)
@@ -291,8 +290,82 @@ func TestSubmitChanges(t *testing.T) {
 
 func TestChangesOfAllBuckets(t *testing.T) {
 	scope := event.Scope{Selects: func(name string) bool { return name == "photos" }}
-	got := changesOf(scope, []string{"photos/a/b", "other/a", "photos", "photos/"})
-	if want := []change.Change{{Bucket: "photos", Key: "a/b"}, {Bucket: "photos"}}; !slices.Equal(got, want) {
-		t.Errorf("changesOf() = %v, want %v", got, want)
+	for _, key := range []string{"photos", "./photos/a", "/photos/a"} {
+		if got, gap := changesOf(scope, []string{key}); got != nil || gap == "" {
+			t.Errorf("changesOf(%q) = %v, %q; want only a gap", key, got, gap)
+		}
+	}
+	got, gap := changesOf(scope, []string{"photos/a/b", "other/a", "photos/"})
+	if want := []change.Change{{Bucket: "photos", Key: "a/b"}, {Bucket: "photos"}}; !slices.Equal(got, want) || gap != "" {
+		t.Errorf("changesOf() = %v, %q; want %v and no gap", got, gap, want)
+	}
+}
+
+func TestChangesOfADirectory(t *testing.T) {
+	for key, valid := range map[string]bool{
+		"a": true, "d/": true, ".a/..b": true, "\xff": true,
+		"": false, ".": false, "./a": false, "/a": false, "a/../b": false, "a//b": false, "a\x00": false,
+	} {
+		if got, gap := changesOf(event.Scope{Paths: true}, []string{key}); (got != nil) != valid || (gap == "") != valid {
+			t.Errorf("changesOf(%q) = %v, %q; want a change if it is valid (%t), and otherwise a gap", key, got, gap, valid)
+		}
+	}
+}
+
+func TestUnusableSubmissionOpensGap(t *testing.T) {
+	t.Parallel()
+	const changes = "/v1/jobs/w/changes"
+	for _, c := range []struct {
+		path, body string
+		status     int
+	}{
+		{webhookPath, "{", 200},
+		{webhookPath, putEvent("photos", ""), 200},
+		{webhookPath, putEvent("photos", strings.Repeat("k", change.MaxKey+1)), 200},
+		{changes, `{"keys":[""]}`, 200},
+		{changes, `{"key":"a"}`, 400},
+	} {
+		follower, leader, _, token := senderPair(t)
+		follower.submit(c.status, c.path, "Bearer "+token, c.body)
+		leader.awaitGap(event.GapUnusable)
+	}
+}
+
+func TestRejectedTokenOfSenderOpensGap(t *testing.T) {
+	t.Parallel()
+	put := putEvent("photos", "a")
+	t.Run("earlier job", func(t *testing.T) {
+		follower, leader, _, token := senderPair(t)
+		leader.must(fsm.RemoveJob{Job: "w", Nonce: testNonce})
+		leader.addWatching([]byte("fedcba9876543210"))
+		follower.submit(403, webhookPath, "Bearer "+token, put)
+		leader.awaitGap(gapToken)
+	})
+	t.Run("expired", func(t *testing.T) {
+		b := newBench(t)
+		expired := b.hold("old", fsm.Operator, 1)
+		b.addWatching(testNonce)
+		b.submit(401, webhookPath, "Bearer "+auth.Bearer(expired), put)
+		b.awaitGap(gapToken)
+	})
+	t.Run("unknown, from a sender's address", func(t *testing.T) {
+		b := newBench(t)
+		bearer := "Bearer " + b.addSender()
+		b.submit(200, webhookPath, bearer, put)
+		b.submit(401, webhookPath, bearer+"x", put)
+		b.awaitGap(gapToken)
+	})
+}
+
+func TestStrangerOpensNoGap(t *testing.T) {
+	b := newBench(t, calmly)
+	bearer, put := "Bearer "+b.addSender(), putEvent("photos", "a")
+	b.submit(401, webhookPath, "", put)
+	b.submit(401, webhookPath, bearer+"x", put)
+	b.submit(403, webhookPath, "Bearer "+auth.Bearer(b.hold("v", fsm.Viewer, 0)), put)
+	b.submit(200, webhookPath, bearer, putEvent("other", "a"))
+	b.eventually("the last event is counted", func() bool { return b.submissions().Dropped > 0 })
+	if got := b.submissions(); got.Gap != "" || got.Dropped != 1 {
+		t.Errorf("the queue received %+v, want one dropped event and no gap", got)
 	}
 }

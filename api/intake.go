@@ -32,10 +32,11 @@ const (
 	gapIncomplete  = "an event message was incomplete"
 	gapFlood       = "events arrived faster than a node could accept them"
 	gapUndelivered = "a node could not pass an event to the leader"
+	gapToken       = "an event was rejected because of its token; give the sender a valid one"
 )
 
 // intake serves the routes that submit events and changes. Unlike other writes, they are frequent,
-// and an event that fails opens a gap, because its sender may never repeat it.
+// and one that fails opens a gap, because its sender may never repeat it.
 type intake struct {
 	state   *localState
 	peers   *peerClient
@@ -49,6 +50,7 @@ type intake struct {
 func (it *intake) serve(w http.ResponseWriter, r *http.Request, rt route) {
 	in := &request{Request: r, caller: callerOf(r.Context())}
 	if err := in.caller.authorizeSubmission(r.PathValue("id")); err != nil {
+		it.losses.tokenRejected(r, in.caller)
 		it.out.fail(w, r, err)
 		return
 	}
@@ -57,8 +59,8 @@ func (it *intake) serve(w http.ResponseWriter, r *http.Request, rt route) {
 		it.out.respond(w, in, out, err)
 		return
 	}
-	// The node that received an event is responsible for it, even if the leader fails.
-	responsible := rt.pattern == eventsPattern && !fromPeer(r.Context())
+	// The node that received a submission is responsible for it, even if the leader fails.
+	responsible := !fromPeer(r.Context())
 	if responsible {
 		it.losses.rememberSender(in.caller.From, senderOf(r))
 	}
@@ -89,9 +91,15 @@ func (it *intake) accept(w http.ResponseWriter, in *request, rt route) loss {
 		it.dropOversized(w, in, rt)
 		return loss{Dropped: 1, Gap: gapOversized}
 	}
-	status := it.deliver(ctx, w, in, rt)
-	if status == http.StatusOK || status == http.StatusForbidden || status == missing || status == conflict {
+	switch status := it.deliver(ctx, w, in, rt); {
+	case status == http.StatusOK || status == missing || status == conflict:
 		return loss{} // The submission was stored, or no job wants it.
+	case status == http.StatusForbidden && len(in.body) == 0:
+		return loss{} // a probe
+	case status == http.StatusForbidden:
+		return loss{Dropped: 1, Gap: gapToken}
+	case status == http.StatusBadRequest && rt.pattern != eventsPattern:
+		return loss{Gap: event.GapUnusable}
 	}
 	return loss{Gap: gapUndelivered}
 }

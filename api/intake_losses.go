@@ -52,7 +52,7 @@ func (s eventSender) caller() Caller {
 // senderAddress is a network from which events for a job have arrived.
 type senderAddress struct {
 	network netip.Prefix
-	sender  eventSender
+	job     string
 }
 
 // lossReporter adds up a node's losses for each job, and reports them to the leader until that
@@ -67,7 +67,7 @@ type lossReporter struct {
 	mu        sync.Mutex
 	pending   map[eventSender]loss
 	running   bool
-	addresses map[senderAddress]bool
+	addresses map[senderAddress]eventSender
 }
 
 // add schedules the report of a loss. It does not block.
@@ -142,14 +142,34 @@ func (lr *lossReporter) report(from eventSender, l loss) error {
 	return nil
 }
 
-// rememberSender records the address of an authenticated sender for connectionRefused.
+// rememberSender records the address of an authenticated sender for connectionRefused and
+// tokenRejected.
 func (lr *lossReporter) rememberSender(host string, from eventSender) {
 	lr.mu.Lock()
 	defer lr.mu.Unlock()
 	if len(lr.addresses) >= maxSenders {
 		clear(lr.addresses) // Active senders are added again by their next event.
 	}
-	lr.addresses[senderAddress{ratelimit.Network(host), from}] = true
+	lr.addresses[senderAddress{ratelimit.Network(host), from.job}] = from
+}
+
+// tokenRejected opens a gap for a submission whose token was not accepted. A stranger must not be able
+// to cause passes, so either the token must have been issued for the job, or a sender must have
+// authenticated for the job from the same network before.
+func (lr *lossReporter) tokenRejected(r *http.Request, c Caller) {
+	job, _ := submissionTarget(r)
+	if job == "" || len(job) > maxJobID || r.Method != http.MethodPost || r.ContentLength == 0 {
+		return
+	}
+	lr.mu.Lock()
+	defer lr.mu.Unlock()
+	from, known := lr.addresses[senderAddress{ratelimit.Network(c.From), job}]
+	if c.maySubmit(job) {
+		from, known = eventSender{job, c.Nonce}, true
+	}
+	if known {
+		lr.addLocked(from, loss{Dropped: 1, Gap: gapToken})
+	}
 }
 
 // connectionRefused opens a gap for the jobs that receive events from a network which has exceeded
@@ -157,9 +177,9 @@ func (lr *lossReporter) rememberSender(host string, from eventSender) {
 func (lr *lossReporter) connectionRefused(network netip.Prefix) {
 	lr.mu.Lock()
 	defer lr.mu.Unlock()
-	for a := range lr.addresses {
+	for a, from := range lr.addresses {
 		if a.network == network {
-			lr.addLocked(a.sender, loss{Gap: gapFlood})
+			lr.addLocked(from, loss{Gap: gapFlood})
 		}
 	}
 }

@@ -92,6 +92,7 @@ func New(cfg Config) *Server {
 	}
 	s.router = &router{state: state, peers: peers, proposer: proposer, watcher: s.handlers.watcher, out: out, log: log}
 	s.router.intake = s.newIntake(&cfg)
+	s.auth.losses = s.router.intake.losses
 	s.router.register(s.handlers.routes(cfg.MetricsOpen))
 	return s
 }
@@ -101,7 +102,7 @@ func (s *Server) newIntake(cfg *Config) *intake {
 	peers, changes := s.router.peers, &s.handlers.changes
 	losses := &lossReporter{
 		state: s.state, peers: peers, record: changes.recordLoss, closed: s.waiting.closed, log: cfg.Logger,
-		pending: map[eventSender]loss{}, addresses: map[senderAddress]bool{},
+		pending: map[eventSender]loss{}, addresses: map[senderAddress]eventSender{},
 	}
 	*changes = changeHandlers{state: s.state, leader: cfg.Leader, queue: cfg.Changes, scope: cfg.EventScope, losses: losses}
 	return &intake{

@@ -41,6 +41,7 @@ type Sink interface {
 	CaughtUp()
 	// Gap reports that changes may have been missed, which causes a full pass.
 	Gap(reason string)
-	// Dropped counts events that were malformed, oversized or meant for another bucket.
+	// Dropped counts events that were malformed, oversized or meant for another bucket. A feed also
+	// calls Gap for those that may have been changes.
 	Dropped(n int64)
 }

@@ -33,6 +33,8 @@ type Message struct {
 	Records []Record
 	// Malformed is the number of records that were left out because they name no object.
 	Malformed int64
+	// Ignored is the number of events that were left out because they change nothing.
+	Ignored int64
 }
 
 // Kind classifies a record.
@@ -81,6 +83,7 @@ var noChange = []string{"ObjectAccessed:", "ObjectDownloaded:", ":InitiateMultip
 func (m *Message) add(name, bucket, key string, e encoding) {
 	switch {
 	case slices.ContainsFunc(noChange, func(part string) bool { return strings.Contains(name, part) }):
+		m.Ignored++
 	case bucket == "":
 		m.Malformed++
 	case strings.HasPrefix(name, "s3:BucketCreated"):

@@ -103,6 +103,10 @@ func TestScopeSelectsAndCounts(t *testing.T) {
 		if got, dropped := changesOf(t, c.scope, "", c.body); !slices.Equal(got, c.want) || dropped != c.dropped {
 			t.Errorf("%s: Changes() = %q, %d, want %q, %d", name, got, dropped, c.want, c.dropped)
 		}
+		m, _ := Parse("", []byte(c.body))
+		if got, want := c.scope.Gap(m), name == "long key" || name == "bad neighbors"; (got != "") != want {
+			t.Errorf("%s: Gap() = %q, want a gap: %t", name, got, want)
+		}
 	}
 }
 

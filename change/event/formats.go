@@ -77,7 +77,7 @@ func (d *document) message(sender string) (Message, error) {
 	var m Message
 	switch {
 	case d.Event == "s3:TestEvent":
-		return m, nil
+		return Message{Ignored: 1}, nil
 	case d.Source == "aws.s3":
 		m.add(d.DetailType, d.Detail.Bucket.Name, d.Detail.Object.Key, unknown)
 		return m, nil

@@ -1,6 +1,7 @@
 package event
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/change"
@@ -14,6 +15,32 @@ type Scope struct {
 	Selects func(bucket string) bool
 	// Ignores reports whether changes to a key, relative to Prefix, do not concern the job. It may be nil.
 	Ignores func(key string) bool
+	// Paths is set if the source is a directory whose keys are plain paths.
+	Paths bool
+}
+
+// GapUnusable is the reason for the gap that an unusable event or key opens.
+const GapUnusable = "an event or key was malformed, and may have been a change"
+
+// CanHold reports whether the source can have an object with a key, which is relative to Prefix.
+func (s Scope) CanHold(key string) bool {
+	if key == "" || len(key) > change.MaxKey {
+		return false
+	}
+	return !s.Paths || !slices.ContainsFunc(strings.Split(strings.TrimSuffix(key, "/"), "/"), func(name string) bool {
+		return name == "" || name == "." || name == ".." || strings.Contains(name, "\x00")
+	})
+}
+
+// Gap returns GapUnusable if Changes drops a record that may have been a change for the job, and ""
+// otherwise.
+func (s Scope) Gap(m Message) string {
+	oversized := func(key string) bool { return len(strings.TrimPrefix(key, s.Prefix)) > change.MaxKey }
+	lost := func(r Record) bool { return s.HasBucket(r.Bucket) && slices.ContainsFunc(r.Keys, oversized) }
+	if m.Malformed > 0 || slices.ContainsFunc(m.Records, lost) {
+		return GapUnusable
+	}
+	return ""
 }
 
 // HasBucket reports whether the job copies from a bucket.

@@ -124,6 +124,9 @@ func (f *feed) report(ctx context.Context, m event.Message) error {
 			f.sink.Gap(fmt.Sprintf("bucket %q was removed", r.Bucket))
 		}
 	}
+	if reason := f.scope.Gap(m); reason != "" {
+		f.sink.Gap(reason)
+	}
 	changes, dropped := f.scope.Changes(m)
 	if dropped > 0 {
 		f.sink.Dropped(dropped)

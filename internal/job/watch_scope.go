@@ -11,7 +11,7 @@ import (
 )
 
 // EventScope returns the buckets and the prefix whose events concern a job. It needs no credentials.
-// The scope of a local directory is empty.
+// The scope of a local directory contains no events.
 func EventScope(j *fsm.Job) (event.Scope, error) {
 	spec, err := DecodeSpec(j)
 	if err != nil {
@@ -45,7 +45,7 @@ func bucketScope(sides Sides, buckets fsm.BucketsSpec) event.Scope {
 		return event.Scope{Bucket: at.Bucket, Prefix: wire.Folder(at.Path)}
 	}
 	if !buckets.All {
-		return event.Scope{}
+		return event.Scope{Paths: at.Scheme == "file" && at.Options.Get("names") != "escape"}
 	}
 	var output []string // the job's own destinations, which selection.Select also leaves out
 	if sides.sameServer() {

@@ -154,14 +154,14 @@ func TestChangesWithEventsToken(t *testing.T) {
 	send(exitcode.Failed, strings.Repeat("k", 5000))
 	send(exitcode.Fatal, strings.Repeat("k", 50_000))
 	// Keys that no file can have must not keep the job out of sync.
-	send(exitcode.OK, "./d/1\n/d/1\nd\nd/\nd/../d/1\n")
+	send(exitcode.Failed, "./d/1\n/d/1\nd\nd/\nd/../d/1\n")
 	defer func() { t.Log(b.Run(exitcode.OK, "ctl", "status", "photos")) }()
 	b.Eventually("the changes are applied", func() bool {
 		w := b.Status("photos").Watch
 		if w.Failing > 0 {
 			t.Fatalf("%d keys are failing, want none: %s", w.Failing, w.Problem)
 		}
-		return w.InSync && w.Dropped == 1
+		return w.InSync && w.Dropped == 4
 	})
 	for _, key := range keys {
 		b.wantContent(key, "new")
