@@ -1,11 +1,12 @@
-// Package sqs follows the events in an SQS queue. It deletes a message only after the message's keys
-// are stored in the cluster.
+// Package sqs follows the events in an SQS queue. It deletes a message only if it is a bucket event,
+// and only after its keys are stored in the cluster.
 //
 // This package is not a supported API; only api/client is.
 package sqs
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -15,7 +16,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/change/event"
-	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -49,9 +49,9 @@ type feed struct {
 	scope event.Scope
 	sink  change.Sink
 
-	subscribe sync.Once
-	wake      chan struct{} // starts a resting receiver
-	receipts  chan string   // of the messages that have been reported
+	foreign  *foreignTracker
+	wake     chan struct{} // starts a resting receiver
+	receipts chan string   // of the messages that have been reported
 
 	mu        sync.Mutex
 	reporting int       // receivers that hold unreported messages
@@ -59,14 +59,40 @@ type feed struct {
 }
 
 // Follow reports the events in a queue until ctx ends or the queue fails, and always returns an
-// error. Unusable messages are counted and deleted.
+// error.
 func Follow(ctx context.Context, queue Queue, scope event.Scope, sink change.Sink) error {
 	f := &feed{
-		queue: queue, scope: scope, sink: sink, lastBusy: time.Now(),
+		queue: queue, scope: scope, sink: sink, lastBusy: time.Now(), foreign: newForeignTracker(sink),
 		wake: make(chan struct{}), receipts: make(chan string, maxWaiting),
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return f.acknowledge(ctx) })
+	group.Go(func() error { return f.receiveWithPauses(ctx) })
+	return group.Wait()
+}
+
+// receiveWithPauses calls receive, and pauses whenever it finds the queue suspect.
+func (f *feed) receiveWithPauses(ctx context.Context) error {
+	for pause := minPause; ; pause = min(2*pause, maxPause) {
+		began := time.Now()
+		if err := f.receive(ctx); !errors.Is(err, errSuspect) {
+			return err
+		}
+		if time.Since(began) > maxPause {
+			pause = minPause
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// receive runs the receivers until one of them fails.
+func (f *feed) receive(ctx context.Context) error {
+	f.foreign.startProbe()
+	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return f.poll(ctx) })
 	for range receivers - 1 {
 		group.Go(func() error { return f.assist(ctx) })
@@ -103,7 +129,7 @@ func (f *feed) assist(ctx context.Context) error {
 	}
 }
 
-// drain receives messages until a response is empty.
+// drain receives messages until a response has no events.
 func (f *feed) drain(ctx context.Context) error {
 	for {
 		var bodies, receipts []string
@@ -114,11 +140,11 @@ func (f *feed) drain(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		f.subscribe.Do(func() { f.sink.Subscribed(fsm.WatchSQS, "") })
-		if err := f.report(ctx, bodies); err != nil || len(bodies) == 0 {
+		r := parse(bodies, receipts)
+		if err := f.report(ctx, r); err != nil || len(r.events) == 0 {
 			return err
 		}
-		for _, receipt := range receipts {
+		for _, receipt := range r.receipts {
 			select {
 			case f.receipts <- receipt:
 			case <-ctx.Done():
@@ -132,39 +158,57 @@ func (f *feed) drain(ctx context.Context) error {
 	}
 }
 
+// response holds the parsed messages of one request.
+type response struct {
+	events   []event.Message
+	receipts []string // of the events
+	foreign  []string // bodies of the messages that are not bucket events
+}
+
+func parse(bodies, receipts []string) (r response) {
+	for i, body := range bodies {
+		m, err := event.Parse(event.AWS, []byte(body))
+		// An application's message may have a field named Records or Events too.
+		if err != nil || len(m.Records) == 0 && m.Ignored == 0 {
+			r.foreign = append(r.foreign, body)
+			continue
+		}
+		r.events, r.receipts = append(r.events, m), append(r.receipts, receipts[i])
+	}
+	return r
+}
+
 // report passes the messages of one response, which may be empty, to the sink.
-func (f *feed) report(ctx context.Context, bodies []string) error {
+func (f *feed) report(ctx context.Context, r response) error {
 	f.mu.Lock()
 	f.reporting++
 	f.mu.Unlock()
-	changes := f.parse(bodies)
-	if len(changes) > 0 {
-		if err := f.sink.Add(ctx, changes...); err != nil {
-			return err
-		}
+	changes := f.changesOf(r.events)
+	err := f.foreign.observe(len(r.events) > 0, r.foreign)
+	if err == nil && len(changes) > 0 {
+		err = f.sink.Add(ctx, changes...)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.reporting--
-	if len(changes) > 0 || len(bodies) >= batchSize {
+	if err != nil || len(changes) > 0 || len(r.events)+len(r.foreign) >= batchSize {
 		f.lastBusy = time.Now()
 	}
 	if f.reporting == 0 && time.Since(f.lastBusy) >= quietTime {
 		f.sink.CaughtUp()
 	}
-	return nil
+	return err
 }
 
-// parse returns the changes in some messages, and counts the unusable events.
-func (f *feed) parse(bodies []string) (all []change.Change) {
-	for _, body := range bodies {
-		message, err := event.Parse(event.AWS, []byte(body))
-		if err != nil {
-			message.Malformed = 1
-		}
-		changes, dropped := f.scope.Changes(message)
+// changesOf returns the changes in some events, and reports their unusable records.
+func (f *feed) changesOf(events []event.Message) (all []change.Change) {
+	for _, m := range events {
+		changes, dropped := f.scope.Changes(m)
 		if dropped > 0 {
 			f.sink.Dropped(dropped)
+		}
+		if reason := f.scope.Gap(m); reason != "" {
+			f.sink.Gap(reason)
 		}
 		all = append(all, changes...)
 	}

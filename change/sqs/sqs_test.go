@@ -3,6 +3,7 @@ package sqs
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,8 +20,8 @@ import (
 
 const roundTrip = 50 * time.Millisecond
 
-// model is a queue in simulated time. A message's receipt is its key, and "" is not an event.
-// Package test/feeds tests the protocol against moto.
+// model is a queue in simulated time. A message's receipt is its key. A key that starts with "{" is
+// sent as the body. Package test/feeds tests the protocol against moto.
 type model struct {
 	feedtest.Sink
 	t                 *testing.T
@@ -39,8 +40,8 @@ func (m *model) Receive(ctx context.Context, limit int, wait time.Duration) (bod
 		select {
 		case key := <-m.keys:
 			body := `{"Records":[{"s3":{"bucket":{"name":"b"},"object":{"key":"` + key + `"}}}]}`
-			if key == "" {
-				body = "hello"
+			if strings.HasPrefix(key, "{") {
+				body = key
 			}
 			bodies, receipts = append(bodies, body), append(receipts, key)
 		case <-time.After(wait):
@@ -53,6 +54,9 @@ func (m *model) Receive(ctx context.Context, limit int, wait time.Duration) (bod
 func (m *model) Delete(_ context.Context, receipts []string) error {
 	r := m.Reports()
 	for _, receipt := range receipts {
+		if strings.HasPrefix(receipt, "{") {
+			m.t.Errorf("message %s was deleted, but is not an event", receipt)
+		}
 		if key, ours := strings.CutPrefix(receipt, "in/"); ours && !slices.Contains(r.Keys[:r.Flushed], key) {
 			m.t.Errorf("message %s was deleted before its key was stored", receipt)
 		}
@@ -63,6 +67,11 @@ func (m *model) Delete(_ context.Context, receipts []string) error {
 	time.Sleep(roundTrip)
 	m.deleted.Add(int64(len(receipts)))
 	return nil
+}
+
+func (m *model) awaitDeleted(n int64) {
+	m.t.Helper()
+	m.Await("a deleted event", func(feedtest.Reports) bool { return m.deleted.Load() == n })
 }
 
 func simulate(t *testing.T, test func(*testing.T, *model)) {
@@ -79,7 +88,7 @@ func simulate(t *testing.T, test func(*testing.T, *model)) {
 func TestBacklogIsStoredThenDeletedAndReceiversRest(t *testing.T) {
 	simulate(t, func(t *testing.T, m *model) {
 		const n = 3000
-		m.keys <- ""
+		m.keys <- "{}"
 		for i := range n {
 			m.keys <- "in/" + strconv.Itoa(i)
 		}
@@ -88,7 +97,7 @@ func TestBacklogIsStoredThenDeletedAndReceiversRest(t *testing.T) {
 			if r.CaughtUp > 0 && len(r.Keys) < n {
 				t.Fatalf("caught up after %d keys, want %d", len(r.Keys), n)
 			}
-			return m.deleted.Load() == n+1
+			return m.deleted.Load() == n
 		})
 		if took := time.Since(start); took > 4*time.Second || r.Dropped != 1 {
 			t.Errorf("%d messages took %v with %d dropped, want at most 4s and 1", n, took, r.Dropped)
@@ -128,4 +137,55 @@ func TestOnlyLastingFailuresEndTheSubscription(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestWrongQueueIsLeftAlone(t *testing.T) {
+	for _, format := range []string{`{"order":%d}`, `{"Records":[{"order":%d}]}`, `{"events":[],"order":%d}`} {
+		simulate(t, func(t *testing.T, m *model) {
+			for i := range 1000 {
+				m.keys <- fmt.Sprintf(format, i)
+			}
+			time.Sleep(time.Hour)
+			if r := m.Reports(); r.Kind != "" || r.Advice != adviceForeign || m.receives.Load() > 5 {
+				t.Errorf("%s: Follow() reported %+v after %d requests, want advice, no subscription and at most 5", format, r, m.receives.Load())
+			}
+		})
+	}
+}
+
+func TestStrayMessageOpensOneGap(t *testing.T) {
+	for _, quiet := range []time.Duration{5 * time.Second, time.Minute} {
+		simulate(t, func(t *testing.T, m *model) {
+			m.keys <- "{stray"
+			time.Sleep(quiet)
+			m.keys <- "in/k"
+			if quiet > probeTime {
+				time.Sleep(minPause)
+			}
+			m.awaitDeleted(1)
+			for range 3 * maxForeign {
+				m.keys <- "{stray"
+				time.Sleep(time.Minute)
+			}
+			m.keys <- "in/later"
+			m.awaitDeleted(2)
+			if r := m.AwaitCaughtUp(); r.Kind == "" || len(r.Gaps) != 1 || r.Dropped != 1 {
+				t.Errorf("Follow() reported %+v, want a subscription, one gap and one dropped message", r)
+			}
+		})
+	}
+}
+
+func TestQueueThatStopsDeliveringEventsIsSuspect(t *testing.T) {
+	simulate(t, func(t *testing.T, m *model) {
+		m.keys <- "in/k"
+		m.awaitDeleted(1)
+		for i := range maxForeign + 1 {
+			if r := m.AwaitCaughtUp(); r.Advice != "" {
+				t.Fatalf("advice after %d foreign messages = %q, want none", i, r.Advice)
+			}
+			m.keys <- "{" + strconv.Itoa(i)
+		}
+		m.Await("advice", func(r feedtest.Reports) bool { return r.Advice != "" })
+	})
 }

@@ -81,11 +81,11 @@ func TestMotoDeliversEventsThroughAQueue(t *testing.T) {
 			sink.Take(recordedKey)
 			b.exercise(func(keys ...string) { sink.Take(keys...) })
 			sink.AwaitCaughtUp()
-			sink.Await("an empty queue and a dropped message", func(r feedtest.Reports) bool {
+			sink.Await("a gap, and a queue with only the message that is not an event", func(r feedtest.Reports) bool {
 				out, err := client.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{QueueUrl: &url, AttributeNames: []sqstypes.QueueAttributeName{"All"}})
 				check(t, err)
 				left := out.Attributes["ApproximateNumberOfMessages"] + out.Attributes["ApproximateNumberOfMessagesNotVisible"]
-				return left == "00" && r.Dropped == 1
+				return (left == "01" || left == "10") && r.Dropped == 1 && len(r.Gaps) == 1
 			})
 		})
 	}
