@@ -41,6 +41,15 @@ func ChosenOrigin(job *fsm.Job) *fsm.Origin {
 	}
 }
 
+// RecordedOrigin returns the directories that a job's last pass recorded, in the form that Sees
+// compares. It is for jobs that were stored without an origin, so its node may be "". The job must
+// have places.
+func RecordedOrigin(job *fsm.Job) (*fsm.Origin, error) {
+	p := job.Places
+	recorded, err := Read(p)
+	return &fsm.Origin{Node: recorded.Node, Source: p.Source, Destination: p.Destination, List: p.List}, err
+}
+
 // Sees reports whether a node can access all of a job's directories. It compares the node's
 // directories (have) with those recorded for the job (want).
 func Sees(have, want *fsm.Origin) bool {

@@ -14,7 +14,6 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
-	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -50,8 +49,8 @@ func (svc *Service) Derive(ctx context.Context, base, check *fsm.Job, wanted cli
 		return fsm.SubmitJob{}, fmt.Errorf("encode job: %w", err)
 	}
 	cmd, err := svc.Submission(ctx, text, nonce)
-	if cmd.Origin != nil { // Local paths mean the directories of base, whichever node has the request.
-		cmd.Origin = cmp.Or(place.ChosenOrigin(base), base.Origin, cmd.Origin)
+	if err == nil {
+		err = svc.inheritOrigin(ctx, &cmd, base, &spec)
 	}
 	cmd.Derived = &fsm.Derived{Job: base.ID, Nonce: base.Nonce}
 	return cmd, err

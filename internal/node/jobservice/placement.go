@@ -1,11 +1,13 @@
 package jobservice
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api"
@@ -160,12 +162,78 @@ func (svc *Service) setOrigin(ctx context.Context, cmd *fsm.SubmitJob, spec *fsm
 	if err != nil {
 		return err
 	}
+	svc.storeOrigin(cmd, origin)
+	return nil
+}
+
+// storeOrigin puts an origin in the command, or in the leader's memory if the state cannot hold it.
+func (svc *Service) storeOrigin(cmd *fsm.SubmitJob, origin *fsm.Origin) {
 	if svc.Machine.Level() < originLevel {
 		svc.Replica.Leader.RememberOrigin(cmd.ID, cmd.Nonce, origin)
-		return nil
+		return
 	}
 	cmd.Origin = origin
-	return nil
+}
+
+// inheritOrigin binds the paths of a derived job to the directories of base, whichever node received
+// the request.
+func (svc *Service) inheritOrigin(ctx context.Context, cmd *fsm.SubmitJob, base *fsm.Job, spec *fsm.Spec) error {
+	node := api.ReceivedBy(ctx)
+	if node == "" || job.LocalPathsOf(spec) == (job.LocalPaths{}) {
+		return nil
+	}
+	origin, err := svc.originOf(ctx, node, base, spec)
+	if origin != nil {
+		svc.storeOrigin(cmd, origin)
+	}
+	return err
+}
+
+// originOf returns the directories of base for a job with the given spec, or nil if base has never
+// used any. If several nodes see them, it prefers the given node.
+func (svc *Service) originOf(ctx context.Context, node string, base *fsm.Job, spec *fsm.Spec) (*fsm.Origin, error) {
+	if base.Origin != nil || base.Places == nil {
+		return cmp.Or(place.ChosenOrigin(base), base.Origin), nil
+	}
+	// The job was created before origins were stored, and may not have recorded its node.
+	recorded, err := place.RecordedOrigin(base)
+	if err != nil {
+		return nil, err
+	}
+	if job.LocalPathsOf(spec).List == "" {
+		recorded.List = nil
+	}
+	origin := svc.findOrigin(ctx, node, recorded, spec)
+	if origin == nil {
+		return nil, api.InvalidJob(fmt.Errorf("no live node sees the directories that job %s used; "+
+			"start the node that has them, or restore their mounts", base.ID))
+	}
+	return origin, nil
+}
+
+// findOrigin returns the origin on a node that sees the wanted directories, or nil if there is none.
+// It asks the others only if the node named first does not.
+func (svc *Service) findOrigin(ctx context.Context, first string, want *fsm.Origin, spec *fsm.Spec) *fsm.Origin {
+	ask := func(node string) *fsm.Origin {
+		origin, err := svc.originAt(ctx, node, spec)
+		if err != nil || !place.Sees(origin, want) {
+			return nil
+		}
+		return origin
+	}
+	if origin := ask(first); origin != nil {
+		return origin
+	}
+	members := svc.Members.Machines(ctx)
+	origins := make([]*fsm.Origin, len(members))
+	var calls sync.WaitGroup
+	for i := range members {
+		if members[i].State == client.Alive {
+			calls.Go(func() { origins[i] = ask(members[i].ID) })
+		}
+	}
+	calls.Wait()
+	return cmp.Or(origins...)
 }
 
 // editOrigin updates a job's origin if an edit changes its paths or its placement. Paths are still
