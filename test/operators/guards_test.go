@@ -1,0 +1,126 @@
+package operators
+
+import (
+	"slices"
+	"time"
+
+	"github.com/bucketbrigade/brigade/conf"
+)
+
+// change is a difference between two readings of an object that the test did not cause. The test
+// cannot see which job made a change, so it accepts one that any job was allowed to make.
+type change struct {
+	volume        *volume
+	path          string
+	before, after *version  // nil if the object does not exist
+	since         time.Time // the change happened after this time
+}
+
+// observe reads the destinations, and checks every change that jobs have made to them.
+func (s *sequence) observe() {
+	for _, v := range s.volumes {
+		since := v.read
+		v.read = time.Now()
+		for _, path := range volumePaths {
+			content, err := v.store.read(path)
+			must(s.t, err)
+			now := s.versions[content]
+			if now == nil && content != "" {
+				s.fail("corrupt object", "%s/%s contains %q, which nobody wrote", v.name, path, content)
+			}
+			if before := v.objects[path]; now != before {
+				s.log("a job changed %s/%s from %v to %v", v.name, path, before, now)
+				s.checkChange(change{volume: v, path: path, before: before, after: now, since: since})
+				v.objects[path] = now
+				delete(v.erased, path)
+			}
+		}
+	}
+}
+
+func (s *sequence) checkChange(ch change) {
+	action := "overwrite"
+	switch {
+	case ch.before == nil:
+		action = "write"
+	case ch.after == nil:
+		action = "deletion"
+	}
+	s.total.count("checked: " + action)
+	if ch.before != nil {
+		for _, p := range ch.before.protections {
+			if !p.aborted {
+				s.fail(action+" after a cutover", "a client wrote %v when the cutover of %s was ready", ch.before, p.job.id)
+			}
+		}
+	}
+	authors := s.possibleAuthors(ch)
+	if len(authors) == 0 {
+		s.fail(action+" that no job's options allow", "%s/%s changed from %v to %v", ch.volume.name, ch.path, ch.before, ch.after)
+	}
+	if p := ch.volume.erased[ch.path]; p != nil && !p.aborted && p.copied[ch.path] == ch.after {
+		if !slices.ContainsFunc(authors, func(j *job) bool { return j != p.job }) {
+			s.fail("deleted object brought back", "%s copied %v again after its cutover", p.job.id, ch.after)
+		}
+	}
+}
+
+// possibleAuthors returns the jobs whose options allow a change.
+func (s *sequence) possibleAuthors(ch change) (jobs []*job) {
+	for _, c := range s.configs {
+		if ch.after == nil && s.mayDelete(c, ch) || ch.after != nil && s.mayWrite(c, ch) {
+			jobs = append(jobs, c.job)
+		}
+	}
+	return jobs
+}
+
+func (s *sequence) mayWrite(c *config, ch change) bool {
+	key, under := c.destination.keyOf(ch.volume, ch.path)
+	v := ch.after
+	if !under || !c.copies() || !c.usableSince(ch.since) || v.source != c.source || v.key != key || c.excludes(v) {
+		return false
+	}
+	if ch.before == nil || c.job.repair {
+		return true
+	}
+	newer := v.old && ch.before.source == nil
+	if c.options["compare"] != "missing" && (c.options["update"] != "true" || !newer) {
+		return true
+	}
+	// The job must keep the object, but another may have deleted or overwritten it since the last reading.
+	return slices.ContainsFunc(s.configs, func(other *config) bool {
+		_, under := other.destination.keyOf(ch.volume, ch.path)
+		overwrites := other.job != c.job && under && other.usableSince(ch.since) && !other.keepsObjects()
+		return s.mayDelete(other, ch) || overwrites && c.options["compare"] != "missing"
+	})
+}
+
+func (s *sequence) mayDelete(c *config, ch change) bool {
+	key, under := c.destination.keyOf(ch.volume, ch.path)
+	if !under || !c.copies() || c.job.repair || !c.usableSince(ch.since) || s.belongsToNeighbor(c, ch) {
+		return false
+	}
+	if c.options["delete.mode"] != conf.DeleteApply && !slices.Contains(c.job.approved, key) {
+		return false
+	}
+	versions := c.source.since(key, ch.since.Add(-maxDelay))
+	if c.options["delete.excluded"] == "true" {
+		return !c.selectsAll(versions)
+	}
+	return !c.excludesKey(key) && slices.Contains(versions, nil)
+}
+
+// belongsToNeighbor reports whether an object is under the destination of a job with another source
+// than c, and that job had run a pass before c can have selected the object for deletion.
+func (s *sequence) belongsToNeighbor(c *config, ch change) bool {
+	selected := latest(c.began, ch.since.Add(-maxDelay))
+	if ch.before != nil {
+		selected = latest(selected, ch.before.written)
+	}
+	return slices.ContainsFunc(s.jobs, func(j *job) bool {
+		_, under := j.config.destination.keyOf(ch.volume, ch.path)
+		return j != c.job && j.base == nil && !j.removed && j.config.copies() && j.config.source != c.source &&
+			under && !j.ran.IsZero() && j.ran.Before(selected)
+	})
+}

@@ -1,0 +1,146 @@
+package operators
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/conf"
+)
+
+var boolean = []string{"true", "false"}
+
+// samples holds the values that edits draw, for the keys that conf.Words does not enumerate. If a key
+// affects which objects are copied or deleted, the methods of config must know its samples.
+var samples = map[string][]string{
+	"source.url":      {"SOURCE"}, // Each sequence draws its own locations.
+	"destination.url": {"DESTINATION"},
+
+	"filter.include":  {"sub/**"},
+	"filter.exclude":  {"*.log"},
+	"filter.rules":    {"exclude *.tmp"},
+	"filter.since":    {"2010-01-01"},
+	"filter.min_size": {"1000"},
+	"filter.max_size": {"999"},
+	"filter.min_age":  {"365d"},
+	"filter.max_age":  {"365d"},
+	"verify_until":    {"2200-01-01"},
+
+	"task.objects": {"1", "3"},
+	"task.bytes":   {"100"},
+
+	"preserve.metadata":      boolean,
+	"preserve.storage_class": {"default"},
+	"preserve.encryption":    boolean,
+	"preserve.md5":           boolean,
+	"preserve.owner":         boolean,
+	"preserve.hard_links":    boolean,
+	"preserve.xattrs":        boolean,
+	"preserve.dir_times":     boolean,
+	"preserve.content_type":  boolean,
+
+	"schedule.every":         {"60s", "never"},
+	"schedule.cron":          {"0 0 1 1 *"},
+	"schedule.zone":          {"UTC"},
+	"schedule.until_settled": boolean,
+	"watch":                  boolean,
+	"watch.interval":         {"5s"},
+	"watch.max_lag":          {"1s"},
+	"window":                 {"Mon-Sun 00:00-24:00 UTC"},
+	"stop_after.bytes":       {"100"},
+	"stop_after.objects":     {"2"},
+	"stop_after.duration":    {"1s"},
+
+	"delete.max":        {"1", "100"},
+	"delete.max_share":  {"1%", "100%"},
+	"delete.trash":      {".trash/"},
+	"delete.excluded":   boolean,
+	"delete.prune_dirs": boolean,
+	"update":            boolean,
+	"backup_dir":        {".old/"},
+
+	"multipart.threshold": {"100KiB"},
+	"multipart.part_size": {"5MiB"},
+	"server_side_copy":    boolean,
+	"max_failures":        {"1"},
+	"retries":             {"0", "1"},
+	"placement.labels":    {"site=here"},
+	"placement.nodes":     {"only"},
+	"limits.bandwidth":    {"1K"},
+	"limits.requests":     {"5"},
+	"priority":            {"-1", "1"},
+}
+
+const (
+	noCredentials = "directories have no credentials, and the S3 server ignores them"
+	noVersions    = "the stores have no versions"
+	noArchive     = "the stores have no archive tier"
+	noBuckets     = "the sources are directories, which have no buckets"
+	noList        = "the model has no key lists"
+)
+
+// leftOut holds the reason why edits do not draw a key, or a value that is written as KEY=VALUE.
+var leftOut = map[string]string{
+	"id":                        "it cannot be edited",
+	"source.access_key":         noCredentials,
+	"source.secret_key":         noCredentials,
+	"source.session_token":      noCredentials,
+	"destination.access_key":    noCredentials,
+	"destination.secret_key":    noCredentials,
+	"destination.session_token": noCredentials,
+	"filter.keys_from":          noList,
+	"list":                      noList,
+	"preserve.tags":             "the stores have no tags",
+	"preserve.acl":              "the stores have no ACLs",
+	"preserve.object_lock":      noVersions,
+	"versions":                  noVersions,
+	"at":                        noVersions,
+	"restore.days":              noArchive,
+	"restore.speed":             noArchive,
+	"buckets.all":               noBuckets,
+	"buckets.include":           noBuckets,
+	"buckets.exclude":           noBuckets,
+	"buckets.rename":            noBuckets,
+	"buckets.create":            noBuckets,
+	"buckets.settings":          noBuckets,
+	"watch.queue":               "the test runs no queue",
+	"watch.source=webhook":      "the test sends no events, so the job could not know of changes",
+	"notify.mail":               "the test runs no mail server",
+}
+
+// decisiveKeys holds the keys that matter most to verdicts and guards. Half of the edits draw from it.
+var decisiveKeys = []string{"filter.include", "filter.exclude", "filter.max_size", "compare", "update", "delete.mode", "watch"}
+
+// editableKeys holds every key that has values to draw.
+var editableKeys = slices.DeleteFunc(conf.Keys(), func(key string) bool { return len(valuesOf(key)) == 0 })
+
+// valuesOf returns the values that an edit of key can draw.
+func valuesOf(key string) []string {
+	if leftOut[key] != "" {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Concat(conf.Words(key), samples[key]), func(value string) bool {
+		return leftOut[key+"="+value] != ""
+	})
+}
+
+func TestEveryKeyIsEdited(t *testing.T) {
+	keys := conf.Keys()
+	for _, key := range keys {
+		if leftOut[key] == "" && len(valuesOf(key)) == 0 {
+			t.Errorf("job key %s is never edited; add values to samples, or a reason to leftOut", key)
+		}
+	}
+	for key, values := range samples {
+		for _, value := range values {
+			if err := conf.New("sample").Assign(key + "=" + value); err != nil {
+				t.Errorf("Assign(%s=%s) = %v, want no error", key, value, err)
+			}
+		}
+	}
+	for entry := range leftOut {
+		if key, _, _ := strings.Cut(entry, "="); !slices.Contains(keys, key) || samples[entry] != nil {
+			t.Errorf("leftOut has %s, want only job keys without samples", entry)
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package operators
+
+import (
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/test/binary"
+	"github.com/bucketbrigade/brigade/test/seeds"
+)
+
+const (
+	// timeout limits the waits that must succeed. It is far more than they need on a busy machine.
+	timeout = 3 * time.Minute
+	// sequencesPerNode keeps the records that outlive jobs below the node's limits.
+	sequencesPerNode = 250
+)
+
+var programPath string
+
+func TestMain(m *testing.M) {
+	binary.Main(func(path, _ string) (int, error) {
+		programPath = path
+		return m.Run(), nil
+	})
+}
+
+func TestSequences(t *testing.T) {
+	first := envNumber(t, "OPERATORS_SEED", seeds.For(t)%1e9)
+	count := envNumber(t, "OPERATORS_N", 30)
+	var total totals
+	for done := uint64(0); done < count; done += sequencesPerNode {
+		t.Run("node", func(t *testing.T) {
+			runSequences(t, first+done, min(count-done, sequencesPerNode), &total)
+		})
+	}
+	for _, name := range slices.Sorted(maps.Keys(total.counts)) {
+		t.Logf("%6d %s", total.counts[name], name)
+	}
+	for _, fault := range slices.Sorted(maps.Keys(total.faults)) {
+		t.Errorf("%s: seeds %v", fault, total.faults[fault])
+	}
+	if total.verdicts == 0 {
+		t.Errorf("%d sequences gave no positive verdict, want at least one", count)
+	}
+}
+
+// runSequences runs the sequences with count consecutive seeds on a new node.
+func runSequences(t *testing.T, first, count uint64, total *totals) {
+	dir := scratchDir(t)
+	servers := [2]*s3Server{startS3(t), startS3(t)}
+	n := startNode(t, dir)
+	// A node allows 64 long polls per token.
+	running := make(chan struct{}, envNumber(t, "OPERATORS_PARALLEL", 40))
+	var wg sync.WaitGroup
+	for seed := first; seed < first+count; seed++ {
+		running <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-running }()
+			t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
+				newSequence(t, seed, n, servers, total).play()
+			})
+		})
+	}
+	wg.Wait()
+}
+
+// totals holds the results of all sequences. Its methods are safe for concurrent use.
+type totals struct {
+	mu       sync.Mutex
+	verdicts int                 // the number of positive verdicts that were checked
+	counts   map[string]int      // the number of verdicts and other events, by name
+	faults   map[string][]uint64 // the seeds of the failed sequences, by kind of violation
+}
+
+func (t *totals) count(name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.counts == nil {
+		t.counts = map[string]int{}
+	}
+	t.counts[name]++
+}
+
+func (t *totals) countVerdict(name string) {
+	t.count("verdict: " + name)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.verdicts++
+}
+
+func (t *totals) addFault(fault string, seed uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.faults == nil {
+		t.faults = map[string][]uint64{}
+	}
+	t.faults[fault] = append(t.faults[fault], seed)
+}
+
+// scratchDir returns a temporary directory, which is in memory if possible.
+func scratchDir(t *testing.T) string {
+	dir, err := os.MkdirTemp("/dev/shm", "brigade-operators-")
+	if err != nil {
+		return t.TempDir()
+	}
+	t.Cleanup(func() { must(t, os.RemoveAll(dir)) })
+	return dir
+}
+
+// envNumber returns the value of an environment variable, or usual if it is not set.
+func envNumber(t *testing.T, name string, usual uint64) uint64 {
+	t.Helper()
+	if os.Getenv(name) == "" {
+		return usual
+	}
+	n, err := strconv.ParseUint(os.Getenv(name), 10, 64)
+	must(t, err)
+	return n
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
