@@ -54,12 +54,12 @@ func (s *sequence) checkChange(ch change) {
 			}
 		}
 	}
-	authors := s.possibleAuthors(ch)
-	if len(authors) == 0 {
+	if len(s.possibleAuthors(ch)) == 0 {
 		s.fail(action+" that no job's options allow", "%s/%s changed from %v to %v", ch.volume.name, ch.path, ch.before, ch.after)
 	}
 	if p := ch.volume.erased[ch.path]; p != nil && !p.aborted && p.copied[ch.path] == ch.after {
-		if !slices.ContainsFunc(authors, func(j *job) bool { return j != p.job }) {
+		s.refreshJobs()
+		if !s.hasOtherAuthor(p.job, ch) {
 			s.fail("deleted object brought back", "%s copied %v again after its cutover", p.job.id, ch.after)
 		}
 	}
@@ -75,16 +75,28 @@ func (s *sequence) possibleAuthors(ch change) (jobs []*job) {
 	return jobs
 }
 
+// hasOtherAuthor reports whether a job other than j can have made a change.
+func (s *sequence) hasOtherAuthor(j *job, ch change) bool {
+	return slices.ContainsFunc(s.possibleAuthors(ch), func(other *job) bool {
+		return other != j && other.workedSince(ch.since)
+	})
+}
+
 func (s *sequence) mayWrite(c *config, ch change) bool {
 	key, under := c.destination.keyOf(ch.volume, ch.path)
 	v := ch.after
-	if !under || !c.copies() || !c.usableSince(ch.since) || v.source != c.source || v.key != key || c.excludes(v) {
+	if !under || !c.copies() || !c.usableSince(ch.since) || v.source != c.source || v.key != key {
+		return false
+	}
+	// A file can cross a size limit after the job has selected it.
+	allowed := func(v *version) bool { return v != nil && !c.excludes(v) }
+	if !allowed(v) && !slices.ContainsFunc(c.recentVersions(key, ch.since), allowed) {
 		return false
 	}
 	if ch.before == nil || c.job.repair {
 		return true
 	}
-	newer := v.old && ch.before.source == nil
+	newer := v.old && ch.before.source == nil && ch.before.written.Before(v.written)
 	if c.options["compare"] != "missing" && (c.options["update"] != "true" || !newer) {
 		return true
 	}
@@ -104,7 +116,7 @@ func (s *sequence) mayDelete(c *config, ch change) bool {
 	if c.options["delete.mode"] != conf.DeleteApply && !slices.Contains(c.job.approved, key) {
 		return false
 	}
-	versions := c.source.since(key, ch.since.Add(-maxDelay))
+	versions := c.recentVersions(key, ch.since)
 	if c.options["delete.excluded"] == "true" {
 		return !c.selectsAll(versions)
 	}

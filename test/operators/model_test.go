@@ -136,6 +136,8 @@ type job struct {
 	base   *job // the job that this job verifies or repairs, or nil
 	repair bool
 
+	added     time.Time // when the request that created the job was sent
+	moved     time.Time // when the destination was last edited; zero if it never was
 	removed   bool
 	ran       time.Time // when the job was first seen to have finished a pass to its destination
 	idleSince time.Time // since when the job has done nothing; zero if it may be working
@@ -144,6 +146,9 @@ type job struct {
 
 	lastCheck *job // the latest verification of this job, or nil
 }
+
+// workedSince reports whether the job may have written or deleted an object since t.
+func (j *job) workedSince(t time.Time) bool { return j.idleSince.IsZero() || !j.idleSince.Before(t) }
 
 // config is a job's configuration between two edits.
 type config struct {
@@ -207,6 +212,12 @@ func (c *config) keepsObjects() bool {
 
 // usableSince reports whether the job may have worked with this config since t.
 func (c *config) usableSince(t time.Time) bool { return c.expires.IsZero() || !c.expires.Before(t) }
+
+// recentVersions returns the versions of a source key on which the job may have based a change that
+// it made after t.
+func (c *config) recentVersions(key string, t time.Time) []*version {
+	return c.source.since(key, latest(c.job.added, t.Add(-maxDelay)))
+}
 
 func (c *config) excludesKey(key string) bool {
 	return c.has("filter.include") && !strings.HasPrefix(key, "sub/") ||

@@ -160,7 +160,9 @@ func (n *node) status(id string, previous *client.Job) *client.Job {
 func (n *node) ctl(limit time.Duration, args ...string) (*client.Job, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	result, err := n.program.Run(ctx, append([]string{"ctl", "--data", n.data(), "--json"}, args...)...)
+	program := n.program
+	program.Env = append([]string{"GOMAXPROCS=1"}, program.Env...) // starts with less CPU time
+	result, err := program.Run(ctx, append([]string{"ctl", "--data", n.data(), "--json"}, args...)...)
 	if err != nil {
 		return nil, err
 	}

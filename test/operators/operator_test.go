@@ -75,7 +75,7 @@ func (s *sequence) nextID(kind string) string {
 
 // register adds a new job to the model.
 func (s *sequence) register(j *job, c *config) *job {
-	j.config, c.job = c, j
+	j.config, j.added, c.job = c, c.began, j
 	s.jobs, s.configs = append(s.jobs, j), append(s.configs, c)
 	return j
 }
@@ -182,6 +182,9 @@ func (s *sequence) replaceConfig(j *job, c *config, key string) (wrongState bool
 		c.destination.volume = s.remote
 	}
 	s.total.count("edited: " + key)
+	if c.destination != j.config.destination {
+		j.moved = c.began
+	}
 	j.config.retire()
 	j.config, s.configs = c, append(s.configs, c)
 	if slices.ContainsFunc(edited.Changed, conf.IsIdentity) {

@@ -192,10 +192,20 @@ func (s *sequence) status(j *job, previous *client.Job) *client.Job {
 	return status
 }
 
+// refreshJobs reads the status of all jobs, in case one that seemed idle has started by itself.
+func (s *sequence) refreshJobs() {
+	for _, j := range s.jobs {
+		if !j.removed && s.status(j, nil) == nil {
+			j.idleSince = time.Time{}
+		}
+	}
+}
+
 // learn updates the model with a status that was requested at the given time.
 func (s *sequence) learn(j *job, status *client.Job, asked time.Time) {
 	now, w := time.Now(), status.Watch
-	if w != nil && w.Cutover != nil && w.Cutover.ReadyAt != nil && s.protectionOf(j) == nil {
+	ready := w != nil && w.Cutover != nil && w.Cutover.ReadyAt != nil
+	if ready && w.Cutover.ReadyAt.After(j.moved) && s.protectionOf(j) == nil {
 		s.log("the cutover of %s is ready", j.id)
 		s.protections = append(s.protections, &protection{job: j, at: j.config.destination, ready: *w.Cutover.ReadyAt})
 	}

@@ -17,6 +17,7 @@ var steps = map[string]func(*sequence, *job){
 
 	"edit":     (*sequence).editAnyKey,
 	"move":     func(s *sequence, j *job) { s.edit(j, "destination.url", "") },
+	"plan":     func(s *sequence, j *job) { s.edit(j, "delete.mode", "plan") },
 	"pause":    func(s *sequence, j *job) { s.pause(j) },
 	"continue": func(s *sequence, j *job) { s.command("continue", j, s.node.api.Continue) },
 	"run":      func(s *sequence, j *job) { s.command("run", j, s.node.api.Run) },
@@ -49,6 +50,7 @@ var stories = []string{
 	"write scribble revert run look exit",
 	"scribble scribble revert revert look stopped",
 	"delete delete sleep run look approve look",
+	"plan delete delete sleep look run look approve delete look",
 	"edit look exit",
 	"edit edit write run look exit",
 	"edit sleep look write delete scribble run look",
@@ -69,6 +71,7 @@ var stories = []string{
 	"look erase scribble write stopped",
 	"wait write stopped scribble scribble erase switched look rerun exit",
 	"stopped scribble scribble switched remove write rerun",
+	"stopped erase erase switched run look",
 	"stopped write stopped abort write look",
 	"stopped switched write wait stopped",
 	"stopped scribble edit redo look",

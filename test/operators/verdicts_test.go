@@ -122,11 +122,7 @@ func (s *sequence) check(cl claim) {
 	if len(s.differences(cl)) == 0 {
 		return
 	}
-	for _, j := range s.jobs { // A job that seemed idle may have started by itself.
-		if !j.removed && s.status(j, nil) == nil {
-			j.idleSince = time.Time{}
-		}
-	}
+	s.refreshJobs()
 	if differences := s.differences(cl); len(differences) > 0 {
 		s.fail("false verdict: "+cl.verdict, "%s (%v) as of %s: %s",
 			cl.job.id, cl.config, s.clock(cl.asOf), strings.Join(differences, "; "))
@@ -163,9 +159,7 @@ func (s *sequence) changedByOthers(j *job, ch change) bool {
 	if p := s.protectionOf(j); p != nil && touched.After(p.ready) {
 		return true
 	}
-	return slices.ContainsFunc(s.possibleAuthors(ch), func(other *job) bool {
-		return other != j && (other.idleSince.IsZero() || !other.idleSince.Before(ch.since))
-	})
+	return s.hasOtherAuthor(j, ch)
 }
 
 // rests reports whether a job's last pass has ended.
