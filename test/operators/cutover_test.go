@@ -44,7 +44,9 @@ func (s *sequence) cutoverStopped(j *job) {
 
 // cutoverCommand runs a step that precedes the switch, for a job whose status was before. It returns
 // the job's status if the exit code is 0, and otherwise nil.
-func (s *sequence) cutoverCommand(j *job, before *client.Job, step string, limit time.Duration, flags ...string) *client.Job {
+func (s *sequence) cutoverCommand(
+	j *job, before *client.Job, step string, limit time.Duration, flags ...string,
+) *client.Job {
 	args := append([]string{"cutover", j.id, "--step", step, "--timeout", limit.String()}, flags...)
 	status := s.ctl(j, timeout, args...)
 	if c := before.Watch.Cutover; status != nil && c != nil && c.SwitchedAt != nil {

@@ -50,12 +50,13 @@ func (s *sequence) checkChange(ch change) {
 	if ch.before != nil {
 		for _, p := range ch.before.protections {
 			if !p.aborted {
-				s.fail(action+" after a cutover", "a client wrote %v when the cutover of %s was ready", ch.before, p.job.id)
+				s.fail(action+" after a cutover", "a client wrote %v after the cutover of %s", ch.before, p.job.id)
 			}
 		}
 	}
 	if len(s.possibleAuthors(ch)) == 0 {
-		s.fail(action+" that no job's options allow", "%s/%s changed from %v to %v", ch.volume.name, ch.path, ch.before, ch.after)
+		s.fail(action+" that no job's options allow",
+			"%s/%s changed from %v to %v", ch.volume.name, ch.path, ch.before, ch.after)
 	}
 	if p := ch.volume.erased[ch.path]; p != nil && !p.aborted && p.copied[ch.path] == ch.after {
 		s.refreshJobs()
@@ -100,7 +101,7 @@ func (s *sequence) mayWrite(c *config, ch change) bool {
 	if c.options["compare"] != "missing" && (c.options["update"] != "true" || !newer) {
 		return true
 	}
-	// The job must keep the object, but another may have deleted or overwritten it since the last reading.
+	// The job must keep the object, but another may have deleted or overwritten it first.
 	return slices.ContainsFunc(s.configs, func(other *config) bool {
 		_, under := other.destination.keyOf(ch.volume, ch.path)
 		overwrites := other.job != c.job && under && other.usableSince(ch.since) && !other.keepsObjects()

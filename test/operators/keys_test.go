@@ -109,7 +109,9 @@ var leftOut = map[string]string{
 }
 
 // decisiveKeys holds the keys that matter most to verdicts and guards. Half of the edits draw from it.
-var decisiveKeys = []string{"filter.include", "filter.exclude", "filter.max_size", "compare", "update", "delete.mode", "watch"}
+var decisiveKeys = []string{
+	"filter.include", "filter.exclude", "filter.max_size", "compare", "update", "delete.mode", "watch",
+}
 
 // editableKeys holds every key that has values to draw.
 var editableKeys = slices.DeleteFunc(conf.Keys(), func(key string) bool { return len(valuesOf(key)) == 0 })

@@ -1,6 +1,7 @@
 package operators
 
 import (
+	"cmp"
 	"maps"
 	"os"
 	"slices"
@@ -102,9 +103,9 @@ func (t *totals) addFault(fault string, seed uint64) {
 	t.faults[fault] = append(t.faults[fault], seed)
 }
 
-// scratchDir returns a temporary directory, which is in memory if possible.
+// scratchDir returns a temporary directory in BRIGADE_SCRATCH, or else in memory if possible.
 func scratchDir(t *testing.T) string {
-	dir, err := os.MkdirTemp("/dev/shm", "brigade-operators-")
+	dir, err := os.MkdirTemp(cmp.Or(os.Getenv("BRIGADE_SCRATCH"), "/dev/shm"), "brigade-operators-")
 	if err != nil {
 		return t.TempDir()
 	}

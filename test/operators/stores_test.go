@@ -37,7 +37,8 @@ func (d directory) read(path string) (string, error) {
 
 func (d directory) write(path, content string, modified time.Time) error {
 	temporary, target := string(d)+".new", filepath.Join(string(d), path)
-	if err := errors.Join(os.WriteFile(temporary, []byte(content), 0o644), os.Chtimes(temporary, modified, modified)); err != nil {
+	err := errors.Join(os.WriteFile(temporary, []byte(content), 0o644), os.Chtimes(temporary, modified, modified))
+	if err != nil {
 		return err
 	}
 	for {
