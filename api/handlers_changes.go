@@ -38,7 +38,7 @@ func (h *changeHandlers) target(ctx context.Context, id string, c Caller) (*fsm.
 		return nil, notFound("this node does not accept changes")
 	}
 	job, err := h.state.job(id)
-	if err == nil && job.Following() && c.checkNonce(job) == nil {
+	if err == nil && job.Listening() && c.checkNonce(job) == nil {
 		return job, nil
 	}
 	if err := h.state.verifyLeadership(ctx); err != nil {
@@ -54,7 +54,7 @@ func (h *changeHandlers) target(ctx context.Context, id string, c Caller) (*fsm.
 // submit opens a gap unless its reason is "", and stores changes in batches of at most
 // change.MaxBatch.
 func (h *changeHandlers) submit(ctx context.Context, job *fsm.Job, changes []change.Change, gap string) error {
-	if !job.Following() {
+	if !job.Listening() {
 		return fsm.ErrJobState
 	}
 	if gap != "" {
@@ -193,7 +193,7 @@ func (h *changeHandlers) recordLoss(ctx context.Context, from eventSender, l los
 	if err != nil || job.Watch == nil {
 		return nil
 	}
-	if job.Following() {
+	if job.Listening() {
 		return h.queue.SubmitChanges(ctx, job, follow.Submission{Dropped: l.Dropped, Gap: l.Gap})
 	}
 	_, err = h.leader.Propose(ctx, fsm.QueueChanges{Job: job.ID, Nonce: job.Nonce, Dropped: l.Dropped})

@@ -172,13 +172,17 @@ func (s *State) updateWriter(job *Job, change func(*Writer)) {
 
 // saveBaseline copies a job's deletion baseline to its entry.
 func (s *State) saveBaseline(job *Job) {
-	s.updateWriter(job, func(w *Writer) {
-		l := job.heldUntilNow(s.level)
-		w.Brought, w.Filter = l.Brought+l.Shelved, ""
-		if w.Brought > 0 {
-			w.Filter = cmp.Or(l.PendingFilter, job.filterKey())
-		}
-	})
+	s.updateWriter(job, func(w *Writer) { w.Brought, w.Filter = job.PendingBaseline() })
+}
+
+// PendingBaseline returns the DeleteLimits.Brought and PendingFilter with which another job would have
+// to start, to continue where this one is.
+func (j *Job) PendingBaseline() (brought int64, filter string) {
+	l := j.heldUntilNow(3)
+	if l.Brought+l.Shelved == 0 {
+		return 0, ""
+	}
+	return l.Brought + l.Shelved, cmp.Or(l.PendingFilter, j.filterKey())
 }
 
 // leave ends a job's part in its destination. If disown is set, other jobs may delete its objects.

@@ -122,7 +122,8 @@ func TestInvariants(t *testing.T) {
 	all := append(slices.Collect(maps.Keys(commands)), TypeRecorded, TypeOnce)
 	// Parent jobs have their own walk, TestRandomCommandsKeepAFamilyConsistent, and so do watching
 	// jobs, TestFollowersMatchTheirJobAfterAnyCommand.
-	all = slices.DeleteFunc(all, func(n Type) bool { return n == ListBuckets{}.Type() || slices.Contains(watchTypes, n) })
+	elsewhere := append([]Type{ListBuckets{}.Type()}, watchTypes...)
+	all = slices.DeleteFunc(all, func(n Type) bool { return slices.Contains(elsewhere, n) })
 	rare := func(n Type) bool { return accepted[n] < 5 }
 	for seed := uint64(4); slices.ContainsFunc(all, rare) && seed < 40 && !t.Failed(); seed++ {
 		walk(t, seed)
@@ -152,6 +153,10 @@ func (l *ledger) note(c Command, before map[uint64]*Task, s *State) {
 	switch c := c.(type) {
 	case StartPass:
 		if s.Job(c.Job).Started == c.At && s.Job(c.Job).Counts == (Counts{}) {
+			l.sums[c.Job] = Counts{}
+		}
+	case FinishPass:
+		if job := s.Job(c.Job); job.Pass > c.Pass { // The job was edited, so another pass has replaced this one.
 			l.sums[c.Job] = Counts{}
 		}
 	case RemoveJob:

@@ -58,7 +58,8 @@ func (j *Job) Verdict() Verdict {
 	doubt(DoubtPaused, j.State == Paused)
 	doubt(DoubtDifferences, j.Differences() > 0)
 	// At level 0, a pass succeeds although it found nothing or objects kept changing.
-	doubt(DoubtFailed, j.State == Failed || j.Rests() && (j.FoundNothing() || j.missedChanges() > 0))
+	incomplete := j.FoundNothing() || c.Failed+j.TasksLost+j.missedChanges() > 0
+	doubt(DoubtFailed, j.State == Failed || j.Rests() && incomplete)
 	// The proof of a watching job stays valid during later passes, because it applies all changes.
 	unproven := v.Proof == nil || !watching && !j.Rests()
 	doubt(DoubtUnfinished, unproven && len(v.Doubts) == 0)
@@ -80,7 +81,7 @@ func (j *Job) lastProof() *Proof {
 	switch {
 	case j.Proof != nil:
 		return j.Proof
-	case (j.State == Succeeded || j.State == Waiting) && j.Pass > 0:
+	case j.State == Succeeded || j.State == Waiting:
 		return &Proof{Pass: j.Pass, Began: j.Started}
 	case j.Watching() && j.Watch.LastPass.Ended != 0 && j.Pass > 1:
 		return &Proof{Began: j.Watch.LastPass.Started}

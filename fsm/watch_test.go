@@ -76,7 +76,7 @@ func TestOnlyALaterSuccessfulPassClosesAGap(t *testing.T) {
 		{},
 		{during: []Command{b.feed(FeedLive)}},
 		{counts: Counts{Changed: 1}},
-		{counts: Counts{Changed: 1}, during: b.oneChange(), inSync: true},
+		{counts: Counts{Changed: 1}, during: b.oneChange(), inSync: true}, // at level 2
 		{counts: Counts{Failed: 1}},
 		{inSync: true},
 	} {
@@ -157,6 +157,7 @@ func TestCutoverRejectsARelativeMinAge(t *testing.T) {
 
 var watchTypes = []Type{
 	SetFeed{}.Type(), QueueChanges{}.Type(), TrimChanges{}.Type(), DispatchChanges{}.Type(), CollectChanges{}.Type(), StepCutover{}.Type(),
+	LocateJob{}.Type(), ReleaseDestination{}.Type(),
 }
 
 // randomWatchCommand returns a command for p or one of its children or followers.
@@ -178,8 +179,18 @@ func (b *bench) randomWatchCommand(rnd *rand.Rand) Command {
 		return TrimChanges{Job: "p", Nonce: testNonce, Remove: []uint64{p.Watch.Batches[0].ID}}
 	}
 	bucket := []string{"a", "a", "b"}[rnd.IntN(3)]
+	start := StartPass{Job: j.ID, Nonce: testNonce, Pass: j.Pass + 1, Buckets: &StartBuckets{Count: 1, Parallel: 1}}
+	if s.level >= 3 {
+		start.Ends, edit.Harmless = endsAt(j.ID+"/", []string{"to/", "to/", "to/below/"}[rnd.IntN(3)]), rnd.IntN(4) > 0
+		switch rnd.IntN(20) {
+		case 0:
+			return LocateJob{Job: j.ID, Nonce: testNonce, Ends: *start.Ends}
+		case 1:
+			return ReleaseDestination{start.Ends.Destination}
+		}
+	}
 	all := []Command{
-		StartPass{Job: j.ID, Nonce: testNonce, Pass: j.Pass + 1, Buckets: &StartBuckets{Count: 1, Parallel: 1}},
+		start,
 		ListBuckets{Job: "p", Nonce: testNonce, Revision: p.Revision, Buckets: []BucketPair{{Source: bucket, Destination: bucket}}},
 		FinishPass{Job: j.ID, Nonce: testNonce, Pass: j.Pass}, b.dispatch(j.ID, "a", "b", 0), ContinueJob{Job: j.ID, Nonce: testNonce},
 		CollectChanges{Job: j.ID, Nonce: testNonce, Retire: true}, b.cutover(StepDrained, false), RedoJob{Job: j.ID, Nonce: testNonce},
@@ -194,7 +205,10 @@ func TestFollowersMatchTheirJobAfterAnyCommand(t *testing.T) {
 	accepted := map[Type]int{}
 	for seed := range uint64(20) {
 		rnd, b := rand.New(rand.NewPCG(seed, 0)), watching(t, seed%2 == 0)
-		for range 400 {
+		for step := range 400 {
+			if step == 100*int(seed%5) { // never for a fifth of the seeds
+				b.must(RaiseLevel{Level: 3})
+			}
 			c, before := Stamp(b.randomWatchCommand(rnd), b.now()), b.encoded()
 			if b.apply(c).Err == nil {
 				accepted[c.Type()]++
@@ -216,6 +230,9 @@ func TestFollowersMatchTheirJobAfterAnyCommand(t *testing.T) {
 		}
 		b.apply(CancelJob{Job: "p", Nonce: testNonce})
 		b.must(RemoveJob{Job: "p", Nonce: testNonce})
+		if err := b.m.state.checkWriters(); err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
 		if s := b.m.state; len(s.jobs)+len(s.tasks) > 0 {
 			t.Errorf("seed %d: removing the job left %d jobs and %d tasks", seed, len(s.jobs), len(s.tasks))
 		}

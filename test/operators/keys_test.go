@@ -89,6 +89,7 @@ var leftOut = map[string]string{
 	"destination.secret_key":    noCredentials,
 	"destination.session_token": noCredentials,
 	"filter.keys_from":          noList,
+	"filter.keys_required":      noList,
 	"list":                      noList,
 	"preserve.tags":             "the stores have no tags",
 	"preserve.acl":              "the stores have no ACLs",

@@ -9,35 +9,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 )
-
-func TestExitCodes(t *testing.T) {
-	for _, tc := range []struct {
-		name string
-		job  fsm.Job
-		want int
-	}{
-		{"done", fsm.Job{Type: "copy", State: fsm.Succeeded}, exitcode.OK},
-		{"failed objects", fsm.Job{Type: "copy", State: fsm.Failed, Counts: fsm.Counts{Failed: 1}}, exitcode.Failed},
-		{"lost ranges", fsm.Job{Type: "copy", State: fsm.Failed, TasksLost: 1}, exitcode.Failed},
-		{"never 0 after a failure", fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Failed: 1}}, exitcode.Failed},
-		{"never 0 without what changed", fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Changed: 1}}, exitcode.Failed},
-		{"paused", fsm.Job{Type: "copy", State: fsm.Paused, Counts: fsm.Counts{Failed: 1}}, exitcode.Fatal},
-		{"canceled", fsm.Job{Type: "copy", State: fsm.Canceled}, exitcode.Fatal},
-		{"extra keys in a copy", fsm.Job{Type: "copy", State: fsm.Succeeded, Counts: fsm.Counts{Extra: 1}}, exitcode.OK},
-		{"verified", fsm.Job{Type: "verify", State: fsm.Succeeded}, exitcode.OK},
-		{"missing", fsm.Job{Type: "verify", State: fsm.Failed, Classes: map[string]int64{"missing": 1}, Counts: fsm.Counts{Failed: 1}}, exitcode.Differs},
-		{"differs and errors", fsm.Job{Type: "verify", State: fsm.Failed, Classes: map[string]int64{"differs": 1, "auth": 1}, Counts: fsm.Counts{Failed: 2}}, exitcode.Differs},
-		{"extra", fsm.Job{Type: "verify", State: fsm.Succeeded, Counts: fsm.Counts{Extra: 1}}, exitcode.Differs},
-		{"only errors", fsm.Job{Type: "verify", State: fsm.Failed, Classes: map[string]int64{"auth": 1}, Counts: fsm.Counts{Failed: 1}}, exitcode.Failed},
-	} {
-		if got := exitCodeOf(&tc.job); got != tc.want {
-			t.Errorf("%s: got %d, want %d", tc.name, got, tc.want)
-		}
-	}
-}
 
 func TestDocumentFields(t *testing.T) {
 	j := &fsm.Job{

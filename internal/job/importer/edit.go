@@ -22,7 +22,9 @@ func (im *Importer) submit(ctx context.Context) error {
 		return exitcode.FatalError(err)
 	}
 	limits := job.LimitsOf(im.want)
-	limits.Delete = limits.Delete.After(im.held)
+	if limits.Delete, err = im.withSharedBaseline(limits.Delete.After(im.held)); err != nil {
+		return exitcode.FatalError(err)
+	}
 	return im.proposeSpec(ctx, fsm.SubmitJob{
 		ID: im.want.ID, Nonce: nonce, Kind: im.want.Type, Spec: text, Limits: limits, Doubted: im.doubted,
 	})

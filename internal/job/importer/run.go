@@ -36,6 +36,7 @@ func (im *Importer) run() (err error) {
 		if im.stop.Hard.Err() != nil {
 			return // exit immediately; the state is crash-safe
 		}
+		im.shareBaseline()
 		closed := im.engine.end(im.paths, im.began || im.mayOwnBucket())
 		if err == nil && closed != nil {
 			err = exitcode.FatalError(fmt.Errorf("close state: %w", closed))

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // TestNeighborsThatComeLater: a job that is added while another one is open counts. What it finds at its destination, and leaves as it is, is not newer
@@ -23,22 +22,25 @@ func TestNeighborsThatComeLater(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	own, err := json.Marshal(spec("all", "/a", "/to"))
+	if err != nil {
+		t.Fatal(err)
+	}
 	entry, err := fsm.Encode(fsm.SubmitJob{ID: "team", Nonce: make([]byte, 16), Kind: "copy", Spec: text})
 	if err != nil {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
 		d := &Service{Machine: fsm.NewMachine()}
-		work := &transfer.Job{Deletes: &transfer.Deletes{Apply: true}}
-		d.protectNeighbors(work, spec("all", "/a", "/to"), "")
-		if why := work.Deletes.Others("team/1"); why != "" {
+		keepReason := d.guardWithoutRecords(&fsm.Job{ID: "all", Spec: own})
+		if why := keepReason("team/1"); why != "" {
 			t.Errorf("nobody copies there yet: %s", why)
 		}
 		if r, ok := d.Machine.Apply(1, entry).(fsm.Result); !ok || r.Err != nil {
 			t.Fatalf("Apply() = %+v, want a result with no error", r)
 		}
 		time.Sleep(time.Minute)
-		if work.Deletes.Others("team/1") == "" || work.Deletes.Others("1") != "" {
+		if keepReason("team/1") == "" || keepReason("1") != "" {
 			t.Error("a job that came later does not count, or for all keys")
 		}
 	})

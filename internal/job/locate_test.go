@@ -3,13 +3,13 @@ package job
 import (
 	"encoding/json"
 	"path/filepath"
+	"reflect"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// TestNeighbors: what a job may delete leaves out what others bring, whichever of the two destinations lies in the other.
-func TestNeighbors(t *testing.T) {
+func TestJobsSpareTheObjectsOfOtherSources(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	at := func(names ...string) string {
@@ -31,15 +31,38 @@ func TestNeighbors(t *testing.T) {
 		"part of a copy":       {spec("other", at("all"), at("to")), map[string]bool{"1": false}},
 		"beside":               {spec("other", at("b"), at("to", "teams")), map[string]bool{"1": false}},
 	} {
-		text, err := json.Marshal(test.other)
-		if err != nil {
-			t.Fatal(err)
-		}
-		found := NeighborsOf(own, []*fsm.Job{{ID: "other", Spec: text}})
+		guard := fsm.GuardAmong("own", map[string]*fsm.Ends{"own": endsOf(t, own), "other": endsOf(t, test.other)})
 		for key, want := range test.spared {
-			if why := found.Spares(key); (why != "") != want {
-				t.Errorf("%s: Spares(%q) = %q, want a reason = %v", name, key, why, want)
+			if why := guard.KeepReason(key); (why != "") != want {
+				t.Errorf("%s: KeepReason(%q) = %q, want a reason = %v", name, key, why, want)
 			}
+		}
+	}
+}
+
+func endsOf(t *testing.T, spec fsm.Spec) *fsm.Ends {
+	t.Helper()
+	text, err := json.Marshal(spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return LocateStored(&fsm.Job{ID: spec.ID, Spec: text})
+}
+
+func TestLocationsDoNotDependOnSpelling(t *testing.T) {
+	t.Parallel()
+	locateURL := func(url string) fsm.Location {
+		return endsOf(t, fsm.Spec{Version: fsm.SpecVersion, Type: "copy", Source: fsm.Side{URL: url}, Destination: &fsm.Side{URL: url}}).Source
+	}
+	want := locateURL("s3://bucket/a/?endpoint=https://host")
+	for url, same := range map[string]bool{
+		"s3://bucket/a?endpoint=https://host":                      true,
+		"s3://bucket/a/?endpoint=https://HOST:443&path_style=true": true,
+		"s3://bucket/a/?endpoint=https://other":                    false,
+		"s3://bucket/ab/?endpoint=https://host":                    false,
+	} {
+		if got := locateURL(url); reflect.DeepEqual(got, want) != same {
+			t.Errorf("%s is located at %+v; want it to equal %+v: %v", url, got, want, same)
 		}
 	}
 }
