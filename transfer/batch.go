@@ -132,7 +132,7 @@ func (b *batch) demote(i int, class store.Class, reason string) {
 		if len(r.Lost) > 0 {
 			b.counts.Lossy--
 		}
-		if reason == record.ReasonConflict {
+		if record.CodeConflict.In(reason) {
 			r.Outcome, r.Class, r.Reason, r.Recovered = record.Filtered, "", reason, false
 			b.counts = b.counts.Add(Counts{Filtered: 1, Conflicts: 1})
 		} else {

@@ -103,9 +103,9 @@ func (w *keyWorker) removeChanged(ctx context.Context, dst *store.Object, cause 
 		return done, err
 	}
 	switch r := &done.record; {
-	case r.Reason == keptChanged, r.Reason == keptAtSource && !mayBeAlias(dst.Key):
+	case r.Has(record.CodeKeptChanged), r.Has(record.CodeKeptAtSource) && !mayBeAlias(dst.Key):
 		r.Class = string(store.Changed)
-	case r.Reason == keptUnmounted, r.Reason == w.task.Spares:
+	case r.Has(record.CodeKeptUnmounted), r.Reason == w.task.Spares:
 		r.Class = string(store.Misconfigured)
 	}
 	return done, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -101,7 +102,7 @@ func (c contentReader) sameBytes(ctx context.Context, src, dst *store.Object) (e
 // store reports a checksum that can be computed locally, only the other object is read.
 func (c contentReader) compareBytes(ctx context.Context, src, dst *store.Object) (equal bool, check contentCheck, err error) {
 	if src.Size == 0 && dst.Size == 0 {
-		return true, contentCheck{by: "size"}, nil
+		return true, contentCheck{by: record.CheckSize.Text()}, nil
 	}
 	if hasComparableSum(src.Sums) && (hasWholeSum(src.Sums) || !hasWholeSum(dst.Sums)) {
 		theirs, err := c.readBack(ctx, dst, src.Sums)
@@ -109,7 +110,7 @@ func (c contentReader) compareBytes(ctx context.Context, src, dst *store.Object)
 			return false, check, err
 		}
 		if equal, known, by := src.Sums.Match(theirs); known {
-			return equal, contentCheck{by: by + " of the destination's content", sums: theirs}, nil
+			return equal, contentCheck{by: record.CheckReadBack.With(by), sums: theirs}, nil
 		}
 		return c.sameAsRead(ctx, src, theirs)
 	}
@@ -125,7 +126,7 @@ func (c contentReader) compareBytes(ctx context.Context, src, dst *store.Object)
 		return false, check, err
 	}
 	equal, _, by := mine.Match(theirs)
-	return equal, contentCheck{by: by + " of both sides' content", sums: mine}, nil
+	return equal, contentCheck{by: record.CheckReadBoth.With(by), sums: mine}, nil
 }
 
 // sameAsRead reads the source object and compares it with the checksums of the destination's
@@ -137,7 +138,7 @@ func (c contentReader) sameAsRead(ctx context.Context, src *store.Object, theirs
 		return false, check, err
 	}
 	equal, _, by := mine.Match(theirs)
-	return equal, contentCheck{by: by + " of both sides' content", sums: mine}, nil
+	return equal, contentCheck{by: record.CheckReadBoth.With(by), sums: mine}, nil
 }
 
 // readSource computes the checksums of the source version described by src. The argument told holds

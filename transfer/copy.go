@@ -268,7 +268,7 @@ func (c *copier) result(err error) Result {
 	case errors.Is(err, errConflict):
 		r.Outcome, r.Err = record.Filtered, errConflict
 	case errors.Is(err, errNewerEqual):
-		r.Outcome, r.SentChecked = record.Skipped, byContent
+		r.Outcome, r.SentChecked = record.Skipped, record.CheckContent.Text()
 	case errors.Is(err, errVanished):
 		r.Outcome = record.Vanished
 	case store.ClassOf(err) == store.Changed:

@@ -11,20 +11,17 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
-
-// sourcePrefix begins the text of every sourceError, and therefore the recorded reason of an object
-// that failed with one.
-const sourcePrefix = "source: "
 
 // sourceError marks an error as coming from the source, so that it is not attributed to the
 // destination. It has the same class as the error it wraps.
 type sourceError struct{ err error }
 
-// Error returns the cause, prefixed with sourcePrefix.
-func (e *sourceError) Error() string { return sourcePrefix + e.err.Error() }
+// Error returns the cause, after the text of record.CodeSourceError.
+func (e *sourceError) Error() string { return record.CodeSourceError.Text() + e.err.Error() }
 
 // Unwrap returns the cause.
 func (e *sourceError) Unwrap() error { return e.err }

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // KeptNewer is the reason recorded for an object that Job.Update did not overwrite. The outcome is
 // Filtered rather than Skipped, because Skipped means that the destination has the source's
-// content. Stored records are compared with this text, so it must not change.
-const KeptNewer = "newer at the destination, and different: kept"
+// content.
+const KeptNewer = record.ReasonKeptNewer
 
 // These errors end a copy because the destination object is newer.
 var (

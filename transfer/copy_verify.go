@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -93,7 +94,7 @@ func (v verifier) checkContent(ctx context.Context, told error) error {
 	case v.res.SentChecked != "" || v.res.Found || v.job.Verify != "checksum" || v.job.Destination.Abilities().HashedBeforeWrite:
 		return nil
 	case dst.Size == 0:
-		v.res.SentChecked = "size"
+		v.res.SentChecked = record.CheckSize.Text()
 		return nil
 	case v.skipReadBack || v.res.How == "server-side" && dst.Size >= v.engine.Tuning.MultipartMin:
 		// Avoid downloading a large object that was copied server-side.

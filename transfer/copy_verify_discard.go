@@ -4,25 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
-)
-
-// These notes end the failure reason of a key whose copy was corrupt. A retry reads them back from
-// the record, so the texts must not change.
-const (
-	damagedRemoved = "what arrived was wrong, and was removed"
-	damagedKept    = "the copy failed its check and may be damaged, but was kept"
 )
 
 // damageNote returns the corruption note in a failure reason, or "" if there is none. A key with
 // such a note remains failed if its source vanishes, because neither store has a good copy.
 func damageNote(reason string) string {
-	for _, note := range []string{damagedRemoved, damagedKept} {
-		if strings.Contains(reason, note) {
-			return note
+	for _, code := range []record.Code{record.CodeDamagedRemoved, record.CodeDamagedKept} {
+		if code.In(reason) {
+			return code.Text()
 		}
 	}
 	return ""
@@ -48,7 +41,8 @@ func (v verifier) discardDamaged(ctx context.Context, failure error) error {
 		return failure
 	}
 	if errors.Is(failure, errVanished) {
-		return &store.Error{Op: "verify", Key: v.key, Class: store.Mismatch, Err: errors.New(goneAfterDamage(damagedKept))}
+		reason := goneAfterDamage(record.CodeDamagedKept.Text())
+		return &store.Error{Op: "verify", Key: v.key, Class: store.Mismatch, Err: errors.New(reason)}
 	}
 	if v.sumDiffers {
 		return failure
@@ -72,7 +66,7 @@ func (v verifier) discardDamaged(ctx context.Context, failure error) error {
 	if err != nil {
 		return errors.Join(failure, fmt.Errorf("delete the corrupt copy: %w", err))
 	}
-	return fmt.Errorf("%w; %s", failure, damagedRemoved)
+	return fmt.Errorf("%w; %s", failure, record.CodeDamagedRemoved.Text())
 }
 
 // isPrevious reports whether the given object has the ETag that the key had before this copy began.

@@ -1,5 +1,7 @@
 package transfer
 
+import "github.com/bucketbrigade/brigade/transfer/record"
+
 // Deletes configures how a job handles objects that exist only at the destination. A pass first
 // finds all such objects. The state machine then checks the totals, and only then creates the tasks
 // that delete them.
@@ -23,11 +25,4 @@ type Deletes struct {
 func (d *Deletes) applied() bool { return d != nil && d.Apply }
 
 // staysFor is the prefix of the reason recorded for a destination-only object that is not deleted.
-const staysFor = "kept: "
-
-// These reasons to keep an object may no longer apply when its key is checked again.
-const (
-	keptChanged   = "it changed after it was listed"
-	keptAtSource  = "it exists at the source"
-	keptUnmounted = "its source directory is empty and has not changed since the object was copied; a disk may not be mounted there"
-)
+var staysFor = record.CodeNotSelected.Text()

@@ -55,7 +55,7 @@ func (t *taskRun) selectExcluded(done *keyResult, src, dst *store.Object) {
 // the source object itself; only a probe can show that.
 func (t *taskRun) sourceKeepReason(ctx context.Context, src *store.Object, mayProbe bool) (string, error) {
 	if !t.job.disowns(src) {
-		return keptAtSource, nil
+		return record.CodeKeptAtSource.Text(), nil
 	}
 	if !mayProbe {
 		return "", nil

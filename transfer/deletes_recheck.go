@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/escape"
@@ -63,7 +64,7 @@ func (t *taskRun) recheckExtra(ctx context.Context, listed *store.Object, mayPro
 		return now, why, err
 	}
 	if unmounted, err := t.maybeUnmounted(ctx, now); unmounted || err != nil {
-		return now, keptUnmounted, err
+		return now, record.CodeKeptUnmounted.Text(), err
 	}
 	return t.statUnchanged(ctx, listed)
 }
@@ -106,7 +107,7 @@ func (t *taskRun) statUnchanged(ctx context.Context, listed *store.Object) (now 
 		return now, t.task.Spares, nil
 	}
 	if now.Size != listed.Size || now.ETag != listed.ETag || !compare.SameTime(now.ModTime, listed.ModTime, compare.UnitOf(t.job.Destination)) {
-		why = keptChanged
+		why = record.CodeKeptChanged.Text()
 	} else if t.job.Keep.HardLinks && listed.Features&store.FeatureHardLink != 0 {
 		// Deleting or replacing another name of the file has changed its ctime since the listing.
 		now.Written = listed.Written

@@ -158,7 +158,7 @@ func (w *keyWorker) removalResult(listed *store.Object, m removal) *keyResult {
 	r := &s.record
 	switch {
 	case store.ClassOf(m.err) == store.Precondition:
-		r.Outcome, r.Reason = record.Kept, keptChanged
+		r.Outcome, r.Reason = record.Kept, record.CodeKeptChanged.Text()
 	case m.err != nil:
 		r.Outcome, r.Class, r.Reason = record.Kept, string(store.ClassOf(m.err)), "not deleted: "+m.err.Error()
 		s.counts.Undeleted = 1

@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -62,11 +61,10 @@ func (s *failureStreak) note(job *Job, it *item, done *keyResult) {
 		}
 		s.failing.Objects++
 		s.failing.Side, s.failing.Class = string(store.RoleDestination), done.class
-		reason, isSource := strings.CutPrefix(done.record.Reason, sourcePrefix)
-		if isSource {
-			s.failing.Side = string(store.RoleSource)
+		s.failing.Reason = done.record.Reason
+		if cause, isSource := record.CodeSourceError.Cut(done.record.Reason); isSource {
+			s.failing.Side, s.failing.Reason = string(store.RoleSource), cause
 		}
-		s.failing.Reason = reason
 		s.active.Store(true)
 	case verifies, it.toDelete, done.record.Outcome == record.Copied && !done.record.Recovered:
 		s.failing = Failing{}

@@ -67,7 +67,7 @@ func (e *versionEngine) Compare(ctx context.Context, src, dst *store.Version, st
 		return "", differenceReason(&src.Object, &dst.Object), nil
 	case verifies && compareVerified(e.job, &src.Object, &dst.Object) == compare.Equal:
 		if !equal {
-			by = verifySize
+			by = record.CheckSize.Text()
 		}
 		return by, "", nil
 	case !verifies && equal:

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"strings"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
@@ -259,10 +258,6 @@ func recordedChecksums(r *record.Record) store.Checksums {
 	return sums
 }
 
-// byContent is the Record.Sent value for a newer destination object that Job.Update compared by
-// content.
-const byContent = "content"
-
 // destinationStandsIn reports whether the checksums of the recorded destination version may be used
 // in place of the source's. If the source had a different checksum, this is allowed only if the
 // pass compared the content. Otherwise an object that was skipped by size or time would only be
@@ -272,12 +267,13 @@ func destinationStandsIn(r *record.Record) bool {
 	if r.ETag == "" || r.ETag == r.Version || !hasSourceChecksum(r) {
 		return true
 	}
-	name, _, _ := strings.Cut(r.Sent, " ")
-	switch name {
-	case "", "size", "headers", "md5":
-		return strings.HasSuffix(r.Sent, "of both sides' content")
-	}
-	return true
+	check, sum := record.ParseCheck(r.Sent)
+	return check == record.CheckReadBoth || !ignoresContent(check) && sum != "md5"
+}
+
+// ignoresContent reports whether a check can succeed for objects whose content differs.
+func ignoresContent(c record.Check) bool {
+	return c == record.CheckNone || c == record.CheckSize || c == record.CheckHeaders
 }
 
 // describesOnlyDestination reports whether the record's only checksum is that of an object which
@@ -287,7 +283,8 @@ func describesOnlyDestination(r *record.Record) bool {
 	if r.Outcome != record.Skipped || r.Size == 0 || r.ETag == "" || r.ETag == r.Version || hasSourceChecksum(r) {
 		return false
 	}
-	return r.Sent == "" || r.Sent == verifySize || r.Sent == verifyHeaders
+	check, _ := record.ParseCheck(r.Sent)
+	return ignoresContent(check)
 }
 
 // hasSourceChecksum reports whether the record has a checksum or a checksum-like ETag of the source.

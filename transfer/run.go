@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 	"sync"
 	"time"
 
@@ -201,7 +200,7 @@ func (t *taskRun) fail(o *store.Object, class, reason string) *keyResult {
 
 // isSourceChange reports whether a key failed only because its source object changed.
 func isSourceChange(class store.Class, reason string) bool {
-	return class == store.Changed || class == store.Precondition && strings.HasPrefix(reason, sourcePrefix)
+	return class == store.Changed || class == store.Precondition && record.CodeSourceError.In(reason)
 }
 
 func (t *taskRun) record(o *store.Object) record.Record {

@@ -302,7 +302,7 @@ func (s *scanRun) settleEntry(l *scanEntry) error {
 		s.selectExcluded(done, l.src, l.dst)
 		s.job.noteVersions(&done.record, l.src, l.dst)
 	case s.job.Destination == nil:
-		done = s.settle(l.src, record.Skipped, "listed")
+		done = s.settle(l.src, record.Skipped, record.ReasonListed)
 	case s.job.Type == TypeVerify:
 		done = s.settleVerified(l.src, l.dst, l.verdict)
 	default:

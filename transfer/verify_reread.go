@@ -9,13 +9,13 @@ import (
 	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// byBoth is the Record.Sent value for objects that were compared byte for byte. destinationStandsIn
-// depends on its suffix, so the text must not change.
-const byBoth = "every byte of both sides' content"
+// byBoth is the Record.Sent value for objects that were compared byte for byte.
+var byBoth = record.CheckReadBoth.With("every byte")
 
 // mismatchAt is the error that stops a byte-for-byte comparison at the offset of the first
 // difference.

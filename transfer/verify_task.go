@@ -3,7 +3,6 @@ package transfer
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -111,7 +110,7 @@ const Reread = "reread"
 func (w *keyWorker) verifyContent(ctx context.Context, src, dst *store.Object, progress *objectProgress) (verifyResult, error) {
 	if src.Kind == store.KindSymlink || dst.Kind == store.KindSymlink {
 		if compare.SameLink(src, dst) {
-			return verifyResult{by: "link target"}, nil
+			return verifyResult{by: record.CheckLinkTarget.Text()}, nil
 		}
 		return verifyResult{reason: "link target differs at the destination"}, nil
 	}
@@ -124,9 +123,9 @@ func (w *keyWorker) verifyContent(ctx context.Context, src, dst *store.Object, p
 	how := w.job.verifyMode(src.Key)
 	switch {
 	case how == verifyHeaders && src.Kind != store.KindDir:
-		return verifyResult{by: "headers", reason: w.job.headerDiffs(src, dst)}, nil
+		return verifyResult{by: record.CheckHeaders.Text(), reason: w.job.headerDiffs(src, dst)}, nil
 	case how == verifySize || how == verifyNone || src.Kind != store.KindObject || src.Size == 0:
-		return verifyResult{by: "size"}, nil
+		return verifyResult{by: record.CheckSize.Text()}, nil
 	case how == verifyReread:
 		// Both stores are read together, so they count as one for the progress.
 		progress.verifying(1)
@@ -137,7 +136,7 @@ func (w *keyWorker) verifyContent(ctx context.Context, src, dst *store.Object, p
 	switch {
 	case known:
 	case w.job.sampling():
-		return verifyResult{by: "size"}, nil
+		return verifyResult{by: record.CheckSize.Text()}, nil
 	default:
 		src.Sums, dst.Sums = provenSums(w.job.Source, src), provenSums(w.job.Destination, dst)
 		sides := int64(2)
@@ -150,7 +149,7 @@ func (w *keyWorker) verifyContent(ctx context.Context, src, dst *store.Object, p
 	if err != nil || equal {
 		return verifyResult{by: by}, err
 	}
-	sum, _, _ := strings.Cut(by, " of ") // keep only the name of the checksum
+	_, sum := record.ParseCheck(by)
 	return verifyResult{reason: sum + " differs at the destination"}, nil
 }
 

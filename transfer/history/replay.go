@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/limit"
@@ -244,7 +243,7 @@ func (res *Result) countVersion(r *record.Record, copied bool) {
 		if res.BytesCopied == 0 || r.Size > 0 && res.SourceChecked != "" {
 			res.SourceChecked = r.Source
 		}
-		res.ETagMismatch = res.ETagMismatch || strings.Contains(r.Reason, record.ETagMismatchMark)
+		res.ETagMismatch = res.ETagMismatch || record.CodeETagMismatch.In(r.Reason)
 		res.VersionsCopied++
 		res.BytesCopied += r.Size
 	}

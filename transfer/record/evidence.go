@@ -42,7 +42,11 @@ func EvidenceOf(r *Record, pass uint64) *Evidence {
 // checked against a checksum, as with verify: none or size.
 func (r *Record) Unverified() bool {
 	e := r.Evidence
-	return e != nil && r.Size > 0 && len(e.Sums) == 0 && (e.Sent == "" || e.Sent == "size")
+	if e == nil || r.Size <= 0 || len(e.Sums) > 0 {
+		return false
+	}
+	check, _ := ParseCheck(e.Sent)
+	return check == CheckNone || check == CheckSize
 }
 
 // AsCopied returns the record that the pass in r.Evidence made of the object. If r has no evidence,

@@ -33,22 +33,6 @@ const (
 // directory that could not be set at the end of the pass.
 const Incomplete Outcome = "incomplete"
 
-// ReasonToDelete is the reason recorded for a destination-only object that is marked for deletion.
-// Stored records are compared with this text, so it must not change.
-const ReasonToDelete = "not at the source: to be deleted"
-
-// ReasonExcludedToDelete replaces ReasonToDelete for a destination object that is marked for
-// deletion because the job's filters exclude it. It must not change either.
-const ReasonExcludedToDelete = "excluded by the job's filters: to be deleted"
-
-// ToDelete reports whether r describes a destination object that is marked for deletion.
-func (r *Record) ToDelete() bool {
-	return r.Outcome == Extra && (r.Reason == ReasonToDelete || r.Reason == ReasonExcludedToDelete)
-}
-
-// DeletionCause returns why an object was marked for deletion. ToDelete must be true.
-func (r *Record) DeletionCause() string { return strings.TrimSuffix(r.Reason, ": to be deleted") }
-
 var backupFolderName = regexp.MustCompile(`(^|/)brigade-\d{8}T\d{6}Z-[0-9a-f]{8}(-\d+)?/`)
 
 // OriginalKey returns the original key of an object in a trash or backup directory. ok is false if
@@ -69,36 +53,6 @@ func OriginalKey(key string) (original string, ok bool) {
 func IsSaved(key string) bool {
 	_, saved := OriginalKey(key)
 	return saved
-}
-
-// SavedMark precedes the backup directory in the reason of a record. SavedIn parses stored records
-// for it, so it must not change.
-const SavedMark = "the old object is saved in "
-
-// WithSaved appends the directory in which the old object was saved to reason, unless folder is "".
-func WithSaved(reason, folder string) string {
-	if folder == "" {
-		return reason
-	}
-	return JoinReasons(reason, SavedMark+folder)
-}
-
-// JoinReasons combines two reasons, either of which may be empty.
-func JoinReasons(first, second string) string {
-	if first == "" || second == "" {
-		return first + second
-	}
-	return first + "; " + second
-}
-
-// SavedIn returns the destination directory that holds the deleted or overwritten object under its
-// original key, or "" if there is none.
-func (r *Record) SavedIn() string {
-	_, folder, _ := strings.Cut(r.Reason, SavedMark)
-	if rest, ok := OriginalKey(folder); !ok || rest != "" {
-		return ""
-	}
-	return folder
 }
 
 // MaxLosses is the maximum number of losses that one record lists.

@@ -1,8 +1,6 @@
 package audit
 
 import (
-	"strings"
-
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -23,11 +21,11 @@ func (e *Summary) addDenied(line []byte) {
 // CountDenied adds r to d if its object was checked less thoroughly for lack of a permission.
 func CountDenied(r *record.Record, d *client.Denied) {
 	switch {
-	case strings.HasPrefix(r.Reason, record.ReasonListedTime):
+	case r.Has(record.CodeListedTime):
 		d.ListedTime++
-	case strings.HasPrefix(r.Reason, record.ReasonListedChecksum):
+	case r.Has(record.CodeListedChecksum):
 		d.ListedChecksum++
-	case strings.HasPrefix(r.Reason, record.ReasonUnlisted):
+	case r.Has(record.CodeUnlisted):
 		d.Unlisted++
 	}
 }

@@ -3,7 +3,6 @@ package audit
 import (
 	"bytes"
 	"slices"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -12,23 +11,24 @@ import (
 // CountMatch counts the record of an object that a pass left as it was: in u for a copy job, and in
 // c for a verify job. It ignores all other records.
 func CountMatch(r *record.Record, u *client.Unchanged, c *client.Compared) {
+	check, _ := record.ParseCheck(r.Sent)
 	switch {
 	case r.Unverified():
 		u.Unverified++
 	case r.Outcome == record.Filtered && r.Evidence != nil:
 		u.FilteredWithEvidence++
-	case r.Outcome != record.Skipped || r.Reason == "listed": // a list job compares nothing
+	case r.Outcome != record.Skipped || r.Has(record.CodeListed): // a list job compares nothing
 	case r.Evidence != nil:
 		u.WithEvidence++
 	case !r.Listed: // only a verify job sets Listed for a skipped object
 		u.WithoutEvidence++
-	case r.Sent == "headers":
+	case check == record.CheckHeaders:
 		c.Headers++
-	case r.Size == 0 || r.Sent == "link target":
+	case r.Size == 0 || check == record.CheckLinkTarget:
 		c.Empty++
-	case r.Sent == "" || r.Sent == "size":
+	case check == record.CheckNone || check == record.CheckSize:
 		c.Size++
-	case strings.HasSuffix(r.Sent, " content"):
+	case check == record.CheckReadBack || check == record.CheckReadBoth:
 		c.Content++
 	default:
 		c.Checksums++

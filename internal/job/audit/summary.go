@@ -153,7 +153,7 @@ const (
 	markSkipped = `"outcome":"skipped"`
 	MarkFailed  = `"outcome":"failed"`
 	MarkLost    = `"lost":["`
-	markListJob = `"reason":"listed"`
+	markListJob = markReason + record.ReasonListed + `"`
 	markGrew    = `"grew":true`
 	markReread  = `"how":"` + transfer.Reread + `"`
 )
@@ -224,7 +224,7 @@ func (e *Summary) AddLine(line []byte) error {
 	case record.Filtered:
 		e.addFiltered(r.Reason, 1)
 		CountMatch(r, &e.Unchanged, &e.Compared)
-		if r.Reason == transfer.KeptNewer {
+		if r.Has(record.CodeKeptNewer) {
 			e.addKey(&e.Newer, r.RawKey())
 		}
 	case record.Deleted:
@@ -246,7 +246,7 @@ func (e *Summary) AddLine(line []byte) error {
 
 // addExtra counts an object that exists only at the destination.
 func (e *Summary) addExtra(r *record.Record) {
-	if r.Reason == record.ReasonExcludedToDelete {
+	if r.Has(record.CodeExcludedToDelete) {
 		e.Excluded++
 	}
 	if r.ToDelete() {
@@ -254,7 +254,7 @@ func (e *Summary) addExtra(r *record.Record) {
 		return
 	}
 	e.addKey(&e.Extra, r.RawKey())
-	if why, ok := strings.CutPrefix(r.Reason, "kept: "); ok {
+	if why, ok := record.CodeNotSelected.Cut(r.Reason); ok {
 		e.addExtraReason(strings.ReplaceAll(why, " "+strconv.Quote(r.RawKey()), ""), 1)
 	}
 }

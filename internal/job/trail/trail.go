@@ -68,7 +68,7 @@ func (p *Printer) Planned(k transfer.Preview) error {
 	case k.ToDelete && k.Kept != "":
 		action, level, k.Reason = "keep", Changes, k.Kept
 	case k.ToDelete:
-		action, level, k.Reason = "delete", Changes, strings.TrimSuffix(k.Reason, ": to be deleted")
+		action, level, k.Reason = "delete", Changes, (&record.Record{Reason: k.Reason}).DeletionCause()
 	case k.Refused:
 		action, level, k.Reason = "reject", Changes, strings.TrimPrefix(k.Reason, "rejected: ")
 	case k.Fails:

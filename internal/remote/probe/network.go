@@ -268,7 +268,8 @@ func (p *prober) speaksTLS(ctx context.Context, at *url.URL) bool {
 
 func (p *prober) checkClock(a *attempt, err error) bool {
 	const fix = "synchronize the clocks of this machine and the server, for example with NTP"
-	rejected := hintOf(err) == wire.HintClock || hintOf(err) == wire.HintCorrected
+	cause := wire.CauseOf(err)
+	rejected := cause == wire.CauseClock || cause == wire.CauseCorrected
 	switch {
 	case a.skew == nil && rejected:
 		p.fail(Clock, err, fix)

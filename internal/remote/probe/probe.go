@@ -96,7 +96,7 @@ func (p *prober) call(ctx context.Context, op func(context.Context) error) error
 	ctx, cancel := context.WithTimeoutCause(ctx, p.opts.Timeout, fmt.Errorf("no response within %v", p.opts.Timeout))
 	defer cancel()
 	err := op(ctx)
-	if hint := hintOf(err); hint == wire.HintCorrected || hint == wire.HintRenewed {
+	if cause := wire.CauseOf(err); cause == wire.CauseCorrected || cause == wire.CauseRenewed {
 		err = op(ctx)
 	}
 	return err

@@ -120,7 +120,7 @@ func (s *Store) domainError(ctx context.Context, op, key string, refused *wire.R
 	if e.Class != store.Auth {
 		return e
 	}
-	if at := s.domain.Load(); e.Hint == wire.HintKeys && s.opts.public && at != nil && !at.source {
+	if at := s.domain.Load(); wire.CauseOf(e) == wire.CauseKeys && s.opts.public && at != nil && !at.source {
 		e.Hint = "the bucket is private; remove private=false"
 	}
 	if o, err := s.stat(ctx, op, key); err == nil && o.Archived {

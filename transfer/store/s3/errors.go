@@ -138,7 +138,7 @@ func (s *Store) classify(op, key string, r *responseError) *store.Error {
 		rule = wire.Rule{Class: store.Misconfigured, Hint: "set region=" + region}
 		r.message = fmt.Sprintf("the bucket is in region %q", region)
 	}
-	if (rule.Hint == wire.HintClock || r.skewed(s.now())) && s.clock.Correct(r.header) {
+	if (rule.Cause() == wire.CauseClock || r.skewed(s.now())) && s.clock.Correct(r.header) {
 		// the SDK corrects its own clock skew
 		rule = wire.Rule{Class: store.Transient, Hint: wire.HintCorrected}
 	}

@@ -120,7 +120,7 @@ var validBucket = regexp.MustCompile(`^[a-z0-9.-]+$`)
 // bucketNameHint adds a hint about naming rules to err if the bucket name contains unusual
 // characters.
 func (s *Store) bucketNameHint(err error) error {
-	if e, ok := errors.AsType[*store.Error](err); ok && (e.Hint == wire.HintBucket || e.Class == store.Permanent && e.Hint == "") && !validBucket.MatchString(s.bucket) {
+	if e, ok := errors.AsType[*store.Error](err); ok && (wire.CauseOf(e) == wire.CauseBucket || e.Class == store.Permanent && e.Hint == "") && !validBucket.MatchString(s.bucket) {
 		e.Hint = "check the bucket name: most stores allow only lowercase letters, digits, dots and hyphens"
 	}
 	return err

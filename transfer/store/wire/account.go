@@ -60,7 +60,7 @@ func (a *Account) SameAccount(other *Account) bool {
 // or discards rejected temporary credentials. If a retry may now succeed, it returns a transient
 // rule. Otherwise it returns rule unchanged.
 func (a *Account) Reclassify(rule Rule, refused *ResponseError) Rule {
-	if rule.Hint == HintClock && a.Clock.Correct(refused.Header) {
+	if rule.Cause() == CauseClock && a.Clock.Correct(refused.Header) {
 		return Rule{Class: store.Transient, Hint: HintCorrected}
 	}
 	return a.keys.Load().Reclassify(rule, refused.sent)

@@ -29,10 +29,10 @@ func ListBuckets(fetch func(marker string) (page []store.Bucket, next string, er
 	marker := ""
 	for range maxBucketPages {
 		page, next, err := fetch(marker)
-		if e, ok := errors.AsType[*store.Error](err); ok && e.Hint == HintCorrected {
+		if CauseOf(err) == CauseCorrected {
 			page, next, err = fetch(marker) // the correction is lost when the listing ends
 		}
-		if e, ok := errors.AsType[*store.Error](FirstContact(err)); ok && e.Hint == HintBucket {
+		if e, ok := errors.AsType[*store.Error](FirstContact(err)); ok && CauseOf(e) == CauseBucket {
 			e.Hint = "check the endpoint"
 		}
 		if err != nil {

@@ -110,8 +110,9 @@ func signedWith(sent http.Header, c store.Credentials) bool {
 // Reclassify returns a transient rule if rule blames a request's credentials and a retry will not use the
 // same ones. Otherwise it returns rule. See Rejected for the argument sent.
 func (k *Keys) Reclassify(rule Rule, sent http.Header) Rule {
-	blamed := rule.Hint == HintKeys || rule.Hint == HintSecret || rule.Hint == HintToken
-	if blamed && k.Rejected(sent, rule.Hint == HintToken) {
+	cause := rule.Cause()
+	blamed := cause == CauseKeys || cause == CauseSecret || cause == CauseToken
+	if blamed && k.Rejected(sent, cause == CauseToken) {
 		return Rule{Class: store.Transient, Hint: HintRenewed}
 	}
 	return rule
