@@ -142,7 +142,7 @@ func (w *keyWorker) compareChange(ctx context.Context, it *item) (check contentC
 	if it.verdict == compare.Undecided {
 		it.verdict, check, it.dst, err = w.compareByStat(ctx, it.src, it.dst)
 	}
-	if err != nil || it.verdict != compare.Equal || check.by != "" || w.job.Compare == "missing" {
+	if err != nil || it.verdict != compare.Equal || check.by != "" || w.job.skipsExisting() {
 		return check, err
 	}
 	if it.src.Kind == store.KindObject && it.dst.Kind == store.KindObject {

@@ -59,10 +59,10 @@ func compareListed(job *Job, src, dst *store.Object) compare.Result {
 	case job.Type == TypeVerify:
 		return compareVerified(job, src, dst)
 	}
-	switch job.Compare {
-	case "always":
+	switch {
+	case job.Compare == "always":
 		return compare.Differs
-	case "missing":
+	case job.skipsExisting():
 		return compare.Equal
 	}
 	if links {
@@ -127,9 +127,8 @@ func compareDefault(job *Job, src, dst *store.Object) compare.Result {
 		// The checksums differ, but a listed ETag may not be an MD5, so a Stat has to decide.
 		return compare.Undecided
 	}
-	// With Job.Update, an object that was kept because it is newer has not changed since the
-	// previous pass, but still differs from the source.
-	if !job.Update && job.untouched(src, dst) {
+	// An object that the previous pass kept has not changed since, but still differs from the source.
+	if !job.mayKeep() && job.untouched(src, dst) {
 		return compare.Equal
 	}
 	return compare.Undecided

@@ -24,7 +24,7 @@ func (t *taskRun) compareDenied(ctx context.Context, src, dst *store.Object, den
 		dst = &listed
 	}
 	t.job.access.WarnOnce(t.engine.Log, t.job.ID, denied)
-	if t.job.Compare == "missing" { // nothing shows that this job wrote the object
+	if t.job.skipsExisting() { // nothing shows that this job wrote the object
 		return compare.Equal, contentCheck{}, dst, nil
 	}
 	full, err := t.statSource(ctx, src)

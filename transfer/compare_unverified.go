@@ -29,8 +29,8 @@ func (t *taskRun) compareForRetry(src, dst *store.Object, class string) compare.
 }
 
 // distrusts reports whether the destination object can no longer be trusted after its key failed
-// with the given class. With "compare: missing", existing objects must never be overwritten, and
-// only a checksum mismatch proves that this job wrote the object.
+// with the given class. With "compare: missing", existing objects are accepted as they are, unless
+// a mismatch shows that this job may have written the object.
 func (job *Job) distrusts(class string) bool {
 	return job.Compare != "missing" || class == string(store.Mismatch)
 }
@@ -83,9 +83,6 @@ func (job *Job) writtenSince(dst *store.Object, since time.Time) (written, known
 // also returns the check that decided the result. If the content cannot be read, the object is
 // copied again.
 func (t *taskRun) compareUnverified(ctx context.Context, src, dst *store.Object) (v compare.Result, check contentCheck, err error) {
-	if t.job.Compare == "missing" && !t.hasCopiedTime(src, dst) {
-		return compare.Equal, check, nil
-	}
 	if src.Size != dst.Size {
 		return compare.Differs, check, nil
 	}
@@ -113,11 +110,6 @@ func (t *taskRun) compareUnverified(ctx context.Context, src, dst *store.Object)
 		return compare.Undecided, check, err
 	}
 	return compare.Differs, check, nil
-}
-
-// hasCopiedTime reports whether dst has the modification time that a copy of src would have.
-func (t *taskRun) hasCopiedTime(src, dst *store.Object) bool {
-	return t.job.copiedTime(dst, src.ModTime, compare.UnitOf(t.job.Source))
 }
 
 // copiedAgain is the reason recorded for a key that was copied because it failed in an earlier

@@ -131,7 +131,8 @@ func TestNextPassCopiesWhatFailed(t *testing.T) {
 	}
 }
 
-// TestRetryWritesAgain: what was found wrong after the write is written again by the retry, whatever stands there.
+// TestRetryWritesAgain: what was found wrong after the write is written again by the retry, whatever stands there. With
+// compare: missing, the object may be another client's by then, so the key fails again.
 func TestRetryWritesAgain(t *testing.T) {
 	for _, pair := range trustPairs {
 		for _, compare := range []string{"default", "missing", "size"} {
@@ -152,7 +153,11 @@ func TestRetryWritesAgain(t *testing.T) {
 				if done, err := b.one(&task); err != nil || !done {
 					t.Fatalf("one() = %v, %v, want true, nil", done, err)
 				}
-				b.equal(src, dst)
+				if compare != "missing" {
+					b.equal(src, dst)
+				} else if r := b.records[len(b.records)-1]; r.Outcome != record.Failed || string(dst.data("key")) == "content of key" {
+					t.Errorf("record = %+v, want a failure and the object unchanged", r)
+				}
 			})
 		}
 	}

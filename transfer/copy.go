@@ -263,8 +263,8 @@ func (c *copier) result(err error) Result {
 		}
 	case request.IsAborted(err): // takes precedence over all other causes
 		r.Outcome, r.Err = record.Failed, request.Canceled(err)
-	case errors.Is(err, errNewer):
-		r.Outcome, r.Err = record.Filtered, errNewer
+	case keptError(err) != nil:
+		r.Outcome, r.Err = record.Filtered, keptError(err)
 	case errors.Is(err, errConflict):
 		r.Outcome, r.Err = record.Filtered, errConflict
 	case errors.Is(err, errNewerEqual):

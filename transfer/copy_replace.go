@@ -11,7 +11,7 @@ import (
 )
 
 // replacer copies one object for a job that checks the destination before overwriting it, either to
-// keep newer objects or to back them up first.
+// keep existing or newer objects or to back them up first.
 type replacer struct {
 	*taskRun
 	copier      *copier
@@ -27,16 +27,22 @@ func (job *Job) checksBeforeOverwrite() bool { return job.readsBeforeOverwrite()
 // readsBeforeOverwrite reports whether that examination needs more than a listing entry.
 func (job *Job) readsBeforeOverwrite() bool { return job.Update || job.BackupDir != "" }
 
-// replaceObject runs a copy for a job that checks before overwriting. failed is the class of the
-// key's last failure.
-func (t *taskRun) replaceObject(ctx context.Context, c *copier, failed string) Result {
-	r := &replacer{taskRun: t, copier: c, failedClass: failed}
+// replaceObject runs the copy of an item for a job that checks before overwriting, or that never
+// overwrites.
+func (t *taskRun) replaceObject(ctx context.Context, c *copier, it *item) Result {
+	r := &replacer{taskRun: t, copier: c, failedClass: it.failedClass}
 	c.verifier.mayReplace = r.mayReplace
 	c.meta.beforeCommit = func() error { return r.checkUnchanged(ctx) }
+	if t.job.keepsExisting() {
+		r.keepExisting()
+	}
 	if t.job.isProtected() {
 		r.protect()
 	}
-	err := r.begin(ctx)
+	var err error
+	if !r.needsNoLookup(it.verdict) {
+		err = r.begin(ctx)
+	}
 	if err == nil {
 		err = c.copy(ctx)
 	}
@@ -71,12 +77,10 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 	if err := t.checkProtected(ctx, r.copier, now); err != nil {
 		return err
 	}
-	if r.job.Update {
-		if err := t.checkNewer(ctx, &r.copier.src, now, r.failedClass); err != nil {
-			// Make the record describe the destination version that is kept.
-			r.copier.res.Destination = *now
-			return err
-		}
+	if err := t.checkKept(ctx, &r.copier.src, now, r.failedClass); err != nil {
+		// Make the record describe the destination version that is kept.
+		r.copier.res.Destination = *now
+		return err
 	}
 	if r.job.BackupDir != "" && now.Kind != store.KindDir {
 		folder, err := t.backUp(ctx, r.job.BackupDir, now)
@@ -131,19 +135,19 @@ func sameVersion(was, now *store.Object) bool {
 }
 
 // previewReplace adjusts the preview of a copy that would overwrite an object, to account for
-// Update and backups.
+// kept objects and backups.
 func (t *taskRun) previewReplace(ctx context.Context, p listing.Pair, v *Preview) {
 	var err error
-	if t.job.Update {
-		v.Effort.Reads++ // count the request that checkNewer makes
+	if t.job.mayKeep() {
+		v.Effort.Reads++ // count the request that checkKept makes
 		var now *store.Object
 		if now, err = t.statDestination(ctx, p.Src.Key); now != nil {
-			err = t.checkNewer(ctx, p.Src, now, "")
+			err = t.checkKept(ctx, p.Src, now, "")
 		}
 	}
 	switch {
-	case errors.Is(err, errNewer):
-		v.Action, v.Reason = "filter", KeptNewer
+	case keptError(err) != nil:
+		v.Action, v.Reason = "filter", keptError(err).Error()
 	case errors.Is(err, errNewerEqual):
 		v.Action, v.Reason = "skip", ""
 	case err != nil:

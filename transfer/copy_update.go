@@ -17,7 +17,8 @@ import (
 // content.
 const KeptNewer = record.ReasonKeptNewer
 
-// These errors end a copy because the destination object is newer.
+// These errors end a copy because the destination object is newer. errNewerEqual also stands for any
+// other equal object that may not be overwritten.
 var (
 	errNewer      = errors.New(KeptNewer)
 	errNewerEqual = errors.New("newer at the destination, with the same content")
@@ -27,18 +28,49 @@ var (
 // reports its time in whole seconds.
 const skewNoise = 2 * time.Second
 
+// mayKeep reports whether the job may leave a different destination object in place.
+func (job *Job) mayKeep() bool { return job.Update || job.keepsExisting() }
+
+// checkKept returns nil if the job's options allow it to overwrite dst. Otherwise it returns
+// errNewer, errExists or errNewerEqual, or an error that fails the key.
+func (t *taskRun) checkKept(ctx context.Context, listed, dst *store.Object, failed string) error {
+	switch {
+	case t.job.keepsExisting():
+		return t.checkExisting(ctx, listed, dst, failed)
+	case t.job.Update:
+		return t.checkNewer(ctx, listed, dst, failed)
+	}
+	return nil
+}
+
+// keptError returns errNewer or errExists if err wraps one of them, and nil otherwise.
+func keptError(err error) error {
+	for _, kept := range []error{errNewer, errExists} {
+		if errors.Is(err, kept) {
+			return kept
+		}
+	}
+	return nil
+}
+
+// statCopySource is like statSource, but returns errors in the form that ends a copy.
+func (t *taskRun) statCopySource(ctx context.Context, listed *store.Object) (store.Object, error) {
+	src, err := t.statSource(ctx, listed)
+	if store.ClassOf(err) == store.NotFound {
+		err = fmt.Errorf("%w: %w", errVanished, err)
+	}
+	return src, sourceErr(err)
+}
+
 // checkNewer returns nil if dst, as returned by Stat, is not newer than the source object. In a
 // retry, failed is the class of the key's last failure.
 func (t *taskRun) checkNewer(ctx context.Context, listed, dst *store.Object, failed string) error {
 	if listed.Kind == store.KindDir || dst.Kind == store.KindDir {
 		return nil
 	}
-	src, err := t.statSource(ctx, listed)
-	if store.ClassOf(err) == store.NotFound {
-		err = fmt.Errorf("%w: %w", errVanished, err)
-	}
+	src, err := t.statCopySource(ctx, listed)
 	if err != nil {
-		return sourceErr(err)
+		return err
 	}
 	if !src.ModTime.IsZero() && !t.job.newer(&src, dst) {
 		return nil
@@ -64,14 +96,18 @@ func (t *taskRun) checkNewer(ctx context.Context, listed, dst *store.Object, fai
 			"the destination, or exclude it to keep it")}
 }
 
+// contentTime returns the modification time that a copy of src gets, and its precision.
+func (job *Job) contentTime(src *store.Object) (at time.Time, unit time.Duration) {
+	if at, recorded := compare.RecordedTime(src.Meta); recorded {
+		return at, time.Nanosecond
+	}
+	return src.ModTime, compare.UnitOf(job.Source)
+}
+
 // newer reports whether the destination object was modified after the source object. A copy has the
 // same time as its source, so it is never newer.
 func (job *Job) newer(src, dst *store.Object) bool {
-	want, recorded := compare.RecordedTime(src.Meta)
-	unit := time.Nanosecond
-	if !recorded {
-		want, unit = src.ModTime, compare.UnitOf(job.Source)
-	}
+	want, unit := job.contentTime(src)
 	if job.copiedTime(dst, want, unit) {
 		return false
 	}
@@ -100,23 +136,46 @@ func (job *Job) newer(src, dst *store.Object) bool {
 // lacks the source's time, or the source object has since been replaced by an older version.
 func (t *taskRun) mayBeDamaged(ctx context.Context, src, dst *store.Object, failed string) (bool, error) {
 	job := t.job
-	thisPass, _ := job.writtenSince(dst, job.PassStart.Add(-skewNoise))
-	afterLast, _ := job.writtenSince(dst, cmp.Or(job.PrevEnd, job.PassStart).Add(skewNoise))
-	if job.Carried.Failed(dst.Key) && !afterLast || failed == string(store.Mismatch) && thisPass {
+	if job.failedItsCheck(dst, failed) {
 		return true, nil
 	}
-	if _, dated := compare.RecordedTime(dst.Meta); dated || job.Destination.Abilities().ExactModTime || job.Source.Abilities().ExactModTime {
+	if job.hasContentTime(dst) {
 		// Such copies get the source's time even without Job.Update, so they do not appear newer by
 		// mistake.
 		return false, nil
 	}
+	thisPass, afterLast := job.writtenInPasses(dst)
 	since, interrupted := job.Carried.Since(dst.Key)
 	unchecked, _ := job.writtenSince(dst, since.Add(-clockSlack))
 	if !(interrupted && unchecked && !afterLast) && !(job.Edited && thisPass && (t.task.Takeover || failed != "")) {
 		return false, nil
 	}
-	// Nothing is known about this particular key, so suspect the object only if it looks like an
-	// altered or truncated copy.
+	return t.resemblesCopy(ctx, src, dst) // nothing is known about this particular key
+}
+
+// writtenInPasses reports whether dst may have been written since this pass began, and whether it
+// was certainly written after the previous pass ended.
+func (job *Job) writtenInPasses(dst *store.Object) (thisPass, afterLast bool) {
+	thisPass, _ = job.writtenSince(dst, job.PassStart.Add(-skewNoise))
+	afterLast, _ = job.writtenSince(dst, cmp.Or(job.PrevEnd, job.PassStart).Add(skewNoise))
+	return thisPass, afterLast
+}
+
+// failedItsCheck reports whether dst may be the copy for which its key failed, in this pass or an
+// earlier one. In a retry, failed is the class of the key's last failure.
+func (job *Job) failedItsCheck(dst *store.Object, failed string) bool {
+	thisPass, afterLast := job.writtenInPasses(dst)
+	return job.Carried.Failed(dst.Key) && !afterLast || failed == string(store.Mismatch) && thisPass
+}
+
+// hasContentTime reports whether dst would have its source's modification time if it were a copy.
+func (job *Job) hasContentTime(dst *store.Object) bool {
+	_, dated := compare.RecordedTime(dst.Meta)
+	return dated || job.Destination.Abilities().ExactModTime || job.Source.Abilities().ExactModTime
+}
+
+// resemblesCopy reports whether dst looks like an altered or truncated copy of src.
+func (t *taskRun) resemblesCopy(ctx context.Context, src, dst *store.Object) (bool, error) {
 	if dst.Size >= src.Size || dst.Size == 0 {
 		return dst.Size <= src.Size, nil
 	}

@@ -224,6 +224,9 @@ func (v verifier) checkServerCopy(ctx context.Context, dst store.Object) error {
 		if err != nil {
 			return err
 		}
+		if v.job.keepsExisting() && dst.ETag != "" && now.ETag != dst.ETag { // not a corrupt copy
+			return &store.Error{Op: "copy", Key: v.key, Class: store.Precondition, Err: errors.New("another client replaced the copy")}
+		}
 		dst = now
 	}
 	if dst.Size == v.src.Size && v.differsFromListed(&dst) {

@@ -36,7 +36,7 @@ type item struct {
 	began       time.Time              // when a worker started on the item
 	slotless    bool                   // the item has released its slot
 	turn        *request.Turn          // nil if the job has no quota
-	kept        *Result                // set if the item used no quota because the destination is newer
+	kept        *Result                // set if the item used no quota because the destination object is kept
 	resumed     bool                   // see Result.resumed
 	damage      string                 // in a retry, the damageNote of the failed attempt
 	deferred    *deferredWrite         // nil unless the item's write was left to a bundle

@@ -74,32 +74,32 @@ func (w *keyWorker) reserveInSlot(ctx context.Context, it *item) error {
 	return nil
 }
 
-// admit counts an item that is about to be copied against the job's quota, unless Job.Update keeps
+// admit counts an item that is about to be copied against the job's quota, unless the job keeps
 // the destination object.
 func (w *keyWorker) admit(ctx context.Context, it *item) error {
 	if !it.turn.Pending() {
 		return nil
 	}
-	if it.kept = w.keptByUpdate(ctx, it); it.kept != nil {
+	if it.kept = w.keptResult(ctx, it); it.kept != nil {
 		it.turn.Pass()
 		return nil
 	}
 	return it.turn.Admit(ctx, it.size())
 }
 
-// keptByUpdate returns the result for an item whose destination object is newer, or nil otherwise.
+// keptResult returns the result for an item whose destination object is kept, or nil otherwise.
 // It ignores errors, because the copy repeats the check.
-func (w *keyWorker) keptByUpdate(ctx context.Context, it *item) *Result {
-	if !w.job.Update || it.dst == nil || w.job.isProtected() {
+func (w *keyWorker) keptResult(ctx context.Context, it *item) *Result {
+	if !w.job.mayKeep() || it.dst == nil || w.job.isProtected() {
 		return nil
 	}
 	now, err := w.statDestination(ctx, it.key())
 	if now != nil {
-		err = w.checkNewer(ctx, it.src, now, it.failedClass)
+		err = w.checkKept(ctx, it.src, now, it.failedClass)
 	}
 	switch {
-	case errors.Is(err, errNewer):
-		return &Result{Outcome: record.Filtered, Err: errNewer, Source: *it.src, Destination: *now}
+	case keptError(err) != nil:
+		return &Result{Outcome: record.Filtered, Err: keptError(err), Source: *it.src, Destination: *now}
 	case errors.Is(err, errNewerEqual):
 		return &Result{Outcome: record.Skipped, Source: *it.src, Destination: *now}
 	}

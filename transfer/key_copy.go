@@ -42,8 +42,8 @@ func (w *keyWorker) copyItem(ctx context.Context, it *item) (*keyResult, error) 
 	}
 	defer c.link.Leave()
 	began := w.job.copies.begin()
-	if w.job.checksBeforeOverwrite() {
-		res := w.replaceObject(ctx, c, it.failedClass)
+	if w.job.checksBeforeOverwrite() || w.job.keepsExisting() {
+		res := w.replaceObject(ctx, c, it)
 		return w.finishCopy(ctx, it, c, began, &res)
 	}
 	c.mayDefer = w.mayDeferWrite(c)

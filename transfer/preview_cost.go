@@ -139,7 +139,8 @@ func (t *taskRun) costOf(src *store.Object, listed, final compare.Result) (e Cos
 		return e
 	}
 	if final != compare.Equal {
-		if e = t.copyCost(src); t.job.checksBeforeOverwrite() {
+		e = t.copyCost(src)
+		if t.job.checksBeforeOverwrite() || t.job.keepsExisting() && !t.createsOnCondition(src) {
 			e.Looks++ // count the request that replacer.begin makes
 		}
 	}
