@@ -157,6 +157,9 @@ func (job *Job) untouched(src, dst *store.Object) bool {
 	if job.Filter.TooYoung(src.ModTime, start) { // that pass did not look at the object
 		return false
 	}
+	if job.isDoubted(dst) {
+		return false
+	}
 	if !src.ModTime.Before(start.Add(-sourceWindow)) || dst.ModTime.Before(src.ModTime.Add(job.Skew)) {
 		return false
 	}

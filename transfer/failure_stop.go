@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -23,6 +24,8 @@ type copyTracker struct {
 
 	streak failureStreak    // reported in the job's status; has its own lock
 	links  hardlink.Tracker // the copies of hard-linked files; has its own lock
+
+	doubtedSince time.Time // see Job.DoubtWritesSince; zero if it was not called
 }
 
 // rejectionStreak counts consecutive permission errors. Copies run concurrently, so a successful

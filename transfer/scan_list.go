@@ -249,28 +249,36 @@ func (s *listScan) lineFrom(ctx context.Context, offset int64) (at int64, err er
 
 // previewList calls visit for every line of the job's list.
 func (t *taskRun) previewList(ctx context.Context, visit func(Preview) error) error {
+	total, err := t.eachLine(ctx, func(line keylist.Line) error { return t.previewLine(ctx, &line, visit) })
+	if err == nil {
+		t.job.List.Previewed = total
+	}
+	return err
+}
+
+// eachLine calls visit for every line of the job's list that names a key, and returns the counts of
+// all lines.
+func (t *taskRun) eachLine(ctx context.Context, visit func(keylist.Line) error) (total Counts, err error) {
 	s := &listScan{scanRun: &scanRun{taskRun: t}}
 	if err := s.locate(ctx); err != nil {
-		return err
+		return total, err
 	}
 	defer s.close()
-	var total Counts
 	for s.pos < s.end {
 		line, ok, err := s.line(ctx)
 		if err != nil {
-			return err
+			return total, err
 		}
 		total = total.Add(s.counted)
 		if !ok {
 			continue
 		}
 		total.Listed++
-		if err := t.previewLine(ctx, &line, visit); err != nil {
-			return err
+		if err := visit(line); err != nil {
+			return total, err
 		}
 	}
-	t.job.List.Previewed = total
-	return nil
+	return total, nil
 }
 
 func (t *taskRun) previewLine(ctx context.Context, line *keylist.Line, visit func(Preview) error) error {

@@ -19,6 +19,7 @@ type Promise string
 // The promises.
 const (
 	Arrives  Promise = "every copied or skipped object is at the destination, in a version that the source had during the pass"
+	Current  Promise = "a local run that exits with 0 leaves each object in a version that the source had during that run"
 	Names    Promise = "every source object has exactly one outcome"
 	Vanishes Promise = "only objects that were deleted from the source count as vanished"
 	Ends     Promise = "the exit code is 0 if and only if no object failed or changed"
@@ -121,6 +122,8 @@ type Pass struct {
 	Interrupted  bool  // the program was killed at least once in this pass
 	Outcome      *Outcome
 
+	// LastRun is when the last local run of the pass started. It is zero if a node ran the pass.
+	LastRun time.Time
 	// Tampered holds the destination keys that a fault or another writer changed during the pass.
 	Tampered map[string]bool
 	// DryRun is nil if no dry run came before the pass.
@@ -158,6 +161,7 @@ func Judge(p *Pass) []Breach {
 		j.sums()
 		j.carried()
 		j.unrecorded()
+		j.current()
 	}
 	j.deletions()
 	j.pruned()
@@ -172,7 +176,7 @@ func Judge(p *Pass) []Breach {
 // rank orders promises by the severity of a breach, most severe first.
 func rank(p Promise) int {
 	return slices.Index([]Promise{
-		Arrives, Vanishes, Names, Ends, Clears, Saves, Reads, Cleans, Preserves, Rejects, Predicts, Stops, Keeps, Spares,
+		Arrives, Current, Vanishes, Names, Ends, Clears, Saves, Reads, Cleans, Preserves, Rejects, Predicts, Stops, Keeps, Spares,
 		Follows, AddsUp, Shows,
 	}, p)
 }

@@ -127,6 +127,24 @@ func (j *judge) unrecorded() {
 	}
 }
 
+// current checks that a successful run does not rely on what an earlier run of the pass saw.
+func (j *judge) current() {
+	if j.LastRun.IsZero() || !j.Outcome.Done() {
+		return
+	}
+	for _, key := range j.Source.Keys() {
+		seen := j.Source.during(key, j.LastRun, j.Ended)
+		_, always := isThere(seen)
+		_, must := j.selected(key)
+		if !always || !must || j.hidden(key) || j.mayKeepNewer(key) || slices.Contains(j.After.Dirs, key) {
+			continue
+		}
+		if there, ok := j.After.Objects[key]; !ok || !holds(seen, there.Data) {
+			j.breach(Current, key, "is missing or outdated")
+		}
+	}
+}
+
 // outcomes checks each record against the source and the destination.
 func (j *judge) outcomes() {
 	for _, key := range slices.Sorted(maps.Keys(j.last)) {

@@ -97,9 +97,8 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	if r.Missing.Records > 0 {
 		return false, incompleteError(r)
 	}
-	// A resumed pass does not list keys again, so it misses changes to those it has already listed.
-	if result.Resumed && j.Started != 0 && !j.Watching() {
-		c.Notef("this pass started at %s and was resumed; run the command again to pick up changes made at the source since then",
+	if result.Resumed && j.Type == fsm.TypeList { // Only a copy or a check is compared again.
+		c.Notef("this listing started at %s and was resumed, so it may lack later changes",
 			time.Unix(0, j.Started).Format(time.DateTime))
 	}
 	if c.flags.repair && importer.Repairable(j) > 0 {

@@ -210,7 +210,7 @@ func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 	opts := f.withTrail(j.Type, importer.Options{
 		StateDir: f.stateDir, Restart: f.restart, RelativeSince: f.relativeSince, OutageTimeout: f.outageTimeout,
 		Signals: a.Signals, ArchivedEvery: a.ArchivedEvery, RetryAfter: a.RetryAfter, ConfirmDeletions: f.confirm,
-		Repeats: f.repeats(),
+		Repeats: f.repeats(), Repairs: f.repair,
 		Limits: machine.Limits{
 			Concurrency: f.concurrency, ExplicitConcurrency: f.changed("concurrency") || f.changed("transfers"),
 			Memory: f.memoryBytes, AutoMemory: f.memory == machine.Auto,

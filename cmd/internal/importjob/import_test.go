@@ -277,7 +277,7 @@ func TestInterruptAndResume(t *testing.T) {
 	output.Contains(t, "stderr", errs, "interrupted; run the same command again to resume")
 	b.Put = nil
 	out, errs := b.Run(exitcode.OK, "import", b.Src, b.Dst)
-	output.Contains(t, "stderr", errs, "resuming pass 1", "run the command again to pick up changes")
+	output.Contains(t, "stderr", errs, "resuming pass 1")
 	output.Contains(t, "stdout", out, "pass 1 finished, every object is accounted for")
 	b.CheckCopied()
 }

@@ -41,7 +41,7 @@ type engine struct {
 	replica *replica.Replica
 
 	// startWorker starts running tasks. Nothing is copied or deleted until it is called, so the job
-	// can be edited before any task runs with the options of an earlier run.
+	// can be edited before any task runs with the options of an earlier run. Further calls do nothing.
 	startWorker func()
 
 	cancel  context.CancelFunc
@@ -126,7 +126,7 @@ func (im *Importer) openEngine(ctx context.Context) error {
 		cancelWorker() // first, or the worker might warn that it has lost its leader
 		cancel()
 	}
-	e.startWorker = func() { e.running.Go(func() { e.fail(e.worker.Run(working)) }) }
+	e.startWorker = sync.OnceFunc(func() { e.running.Go(func() { e.fail(e.worker.Run(working)) }) })
 	e.running.Go(func() { e.fail(e.leader.Run(life)) })
 	err = e.leader.Ready(ctx)
 	if err == nil {

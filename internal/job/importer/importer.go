@@ -3,9 +3,9 @@
 // resume.
 //
 // Each run compares the wanted job with the stored one (decide.go), then submits, edits, resumes or
-// restarts it (run.go). The files named since*.go record what earlier passes have covered, so that
-// a relative --since does not miss any objects. A job with the key watch runs until a signal arrives
-// (watch.go).
+// restarts it (run.go). A resumed pass is compared again before it counts (resumed.go).
+// The files named since*.go record what earlier passes have covered, so that a relative --since does
+// not miss any objects. A job with the key watch runs until a signal arrives (watch.go).
 package importer
 
 import (
@@ -30,6 +30,8 @@ import (
 type Options struct {
 	// Repeats is set if further passes will follow. Late bucket settings then stay pending.
 	Repeats bool
+	// Repairs is set if the caller will repair the differences that a verify job finds.
+	Repairs bool
 
 	StateDir      string // "" means the user's state directory
 	Limits        machine.Limits
@@ -100,6 +102,10 @@ type Importer struct {
 	doubted int64            // see fsm.SubmitJob
 	held    fsm.DeleteLimits // deletion limits inherited from a discarded job
 
+	started time.Time // when Run was called
+	// outdated is the job after its resumed pass, once this run has started another one to catch up.
+	outdated atomic.Pointer[fsm.Job]
+
 	unordered []string // the sides whose listing order the user has been warned about
 
 	caughtUp chan change.Sink // see observedSink
@@ -148,6 +154,7 @@ func New(ctx context.Context, env *job.Env, j *conf.Job, opts Options) (*Importe
 // arrives. MakeStateDir must have succeeded first. ended is the job's state after the pass, or nil
 // if the pass has not ended; it may be set even if err is not nil.
 func (im *Importer) Run(ctx context.Context, ui UI) (ended *fsm.Job, err error) {
+	im.started = time.Now()
 	im.env.OnFilter, im.env.OnListVersion = im.useFilter, im.checkListVersion
 	var warned sync.Map // A run may open its list several times.
 	im.env.ListWarning = func(text string) {

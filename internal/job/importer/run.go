@@ -266,6 +266,9 @@ func (im *Importer) open(ctx context.Context, job *fsm.Job, spool *spool.Local) 
 	if err != nil {
 		return nil, protocol.Preflight{}, errors.Join(err, open.Close())
 	}
+	if old := im.outdated.Load(); old != nil { // PassStart is the present time by the source's clock.
+		work.DoubtWritesSince(work.PassStart.Add(-time.Since(time.Unix(0, old.Started))))
+	}
 	im.env.AllowSorting(work, ends)
 	im.single.Store(work.SingleKey != nil)
 	return work, open.Preflight(), nil
@@ -300,8 +303,8 @@ func (im *Importer) unseal(j *fsm.Job, s *job.Side, stored *fsm.Side) (*job.Side
 	return &own, err
 }
 
-// runPasses waits for the pass to end and reports the result. It repeats this for as long as the
-// user asks to retry failures.
+// runPasses waits for the pass to end and reports the result. It repeats this if the pass turns out
+// to be outdated, and for as long as the user asks to retry failures.
 func (im *Importer) runPasses() error {
 	for {
 		meter := im.measurePass()
@@ -309,8 +312,16 @@ func (im *Importer) runPasses() error {
 		if err != nil {
 			return err
 		}
+		stats := im.statsSince(meter, j)
+		j, err = im.concludePass(j)
+		if err != nil {
+			return err
+		}
+		if j == nil {
+			continue
+		}
 		im.ended = j
-		result, err := im.collect(j, im.statsSince(meter, j))
+		result, err := im.collect(j, stats)
 		if err != nil {
 			return exitcode.FatalError(err)
 		}

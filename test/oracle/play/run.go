@@ -39,6 +39,9 @@ func (s *said) reachedStopAfter() bool {
 	return s.paused() && strings.Contains(s.stdout, `"class":"stop_after"`)
 }
 
+// outdated reports whether the run found that its resumed pass had missed a change.
+func (s *said) outdated() bool { return strings.Contains(s.stderr, "is needed to catch up") }
+
 // maxRuns limits how often one step resumes a job that stop_after has paused.
 const maxRuns = 40
 
@@ -103,12 +106,17 @@ func (w *world) run(s Step) ([]oracle.Breach, error) {
 	if w.job != nil {
 		out, err = w.job.steer(w, s)
 	} else {
+		p.LastRun = time.Now()
 		out, err = w.start(s, id)
 	}
 	if err := errors.Join(err, w.writerErr); err != nil {
 		return nil, err
 	}
 	p.Ended = time.Now()
+	if out.outdated() { // The oracle judges the pass together with the one that catches up.
+		p.DryRun = nil
+		w.adoptStrays(p)
+	}
 	if p.SourceAfter, err = w.src.all(); err != nil {
 		return nil, err
 	}
@@ -144,11 +152,8 @@ func (w *world) begin(s Step, before oracle.Shelf) *oracle.Pass {
 		w.pass = w.last // a retry continues the previous pass
 	}
 	if w.pass != nil && s.Do != Verify {
-		// The new job finds the stray objects already in place, so it may delete them.
-		if s.Do == Restart && w.pass.Deletes != nil {
-			for key := range w.pass.Deletes.Came {
-				_, w.pass.Deletes.Came[key] = w.history.Now(key)
-			}
+		if s.Do == Restart {
+			w.adoptStrays(w.pass)
 		}
 		return w.pass
 	}
@@ -185,6 +190,17 @@ func (w *world) begin(s Step, before oracle.Shelf) *oracle.Pass {
 	}
 	w.pass, w.begun = p, w.passes("job")
 	return p
+}
+
+// adoptStrays allows the job to delete the stray objects that arrived during p, because a new pass
+// finds them already in place.
+func (w *world) adoptStrays(p *oracle.Pass) {
+	if p.Deletes == nil {
+		return
+	}
+	for key := range p.Deletes.Came {
+		_, p.Deletes.Came[key] = w.history.Now(key)
+	}
 }
 
 // doubt returns how long an object must have been at the destination before a pass has to delete it.

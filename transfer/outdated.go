@@ -1,0 +1,249 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/keylist"
+	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// FindOutdated checks whether the result of an interrupted pass still holds. It walks both stores
+// without writing, and stops at the first key for which a new pass would have work.
+//
+// The job must be freshly opened, and cannot be used for anything else afterward. Its PassStart is
+// when the pass was last resumed, and began is when the pass first began, both by the source's
+// clock. Objects that were not written since then are judged by their listing entries.
+func (e *Engine) FindOutdated(ctx context.Context, job *Job, began time.Time) (key string, found bool, err error) {
+	// These rules copy equal objects if nothing proves them equal.
+	if job.Compare == "always" || job.Compare == "etag" || job.Compare == "checksum" && !job.hashesFiles() {
+		job.Compare = "default"
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(int(max(e.concurrency, 1)) + 1) // the walk takes one goroutine
+	f := &outdatedFinder{newTaskRun(e.detachedEnv(job, &Task{}, request.NoLease{})), group, began}
+	f.start(func() error {
+		if job.List != nil {
+			return f.walkList(ctx)
+		}
+		return f.walkListings(ctx)
+	})
+	err = group.Wait()
+	if outdated, ok := errors.AsType[*outdatedError](err); ok {
+		return outdated.key, true, nil
+	}
+	return "", false, err
+}
+
+// DoubtWritesSince prepares a job for the pass that follows an outdated one, which began at the given
+// time by the source's clock. Other clients may have written while that pass was interrupted, so the
+// objects stored since then are not assumed to be its copies.
+func (job *Job) DoubtWritesSince(began time.Time) { job.copies.doubtedSince = began.Add(-clockSlack) }
+
+// isDoubted reports whether dst was written since the time that was passed to DoubtWritesSince.
+func (job *Job) isDoubted(dst *store.Object) bool {
+	if job.copies.doubtedSince.IsZero() {
+		return false
+	}
+	written, _ := job.writtenSince(dst, job.copies.doubtedSince)
+	return written
+}
+
+// outdatedError ends the walk at a key that needs work.
+type outdatedError struct{ key string }
+
+// Error implements error.
+func (e *outdatedError) Error() string { return "outdated key " + e.key }
+
+// outdatedIf returns an outdatedError for key if outdated is set, and nil otherwise.
+func outdatedIf(outdated bool, key string) error {
+	if outdated {
+		return &outdatedError{key}
+	}
+	return nil
+}
+
+// outdatedFinder is the state of one call to FindOutdated.
+type outdatedFinder struct {
+	*taskRun
+	group *errgroup.Group
+	began time.Time
+}
+
+// start runs work in the background, as soon as the limit on concurrency allows.
+func (f *outdatedFinder) start(work func() error) {
+	f.group.Go(func() error { return store.CatchPanic(work) })
+}
+
+// walkListings examines every key in the listings of both stores.
+func (f *outdatedFinder) walkListings(ctx context.Context) error {
+	// Since makes a file system report the contents of a moved directory as written.
+	opts := store.ListOptions{Whole: true, Since: f.began.Add(-clockSlack)}
+	j := &listing.Joiner{Src: listing.NewPager(f.listed(f.requests.Source()), opts)}
+	if !f.job.WriteOnly {
+		j.Dst = listing.NewPager(f.listed(f.requests.Destination()), store.ListOptions{Since: opts.Since.Add(f.job.Skew)})
+	}
+	defer j.Close()
+	for ctx.Err() == nil {
+		p, ok, err := j.Next(ctx)
+		if err != nil || !ok {
+			return err
+		}
+		switch f.judge(p) {
+		case compare.Equal:
+		case compare.Undecided:
+			f.start(func() error { return f.examine(ctx, p) })
+		default:
+			return &outdatedError{keyOf(p)}
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// walkList examines every key in the job's list.
+func (f *outdatedFinder) walkList(ctx context.Context) error {
+	_, err := f.eachLine(ctx, func(line keylist.Line) error {
+		if f.job.Filter.KeyReason(line.Key) == "" {
+			f.start(func() error { return f.examineLine(ctx, &line) })
+		}
+		return context.Cause(ctx)
+	})
+	return err
+}
+
+// examineLine looks up the key of a line in both stores, and then judges it.
+func (f *outdatedFinder) examineLine(ctx context.Context, line *keylist.Line) error {
+	src, err := f.statSource(ctx, line.Object())
+	if err != nil && store.ClassOf(err) != store.NotFound {
+		return err
+	}
+	var p listing.Pair
+	if err == nil {
+		src.Key, p.Src = line.Key, &src
+	}
+	switch dst, err := f.lookUp(ctx, line.Key, false); {
+	case err == nil:
+		dst.Key, p.Dst = line.Key, &dst
+	case store.ClassOf(err) != store.NotFound:
+		return err
+	case p.Src == nil:
+		return nil
+	}
+	if v := f.judge(p); v != compare.Undecided {
+		return outdatedIf(v != compare.Equal, line.Key)
+	}
+	return f.examine(ctx, p)
+}
+
+func keyOf(p listing.Pair) string {
+	if p.Src != nil {
+		return p.Src.Key
+	}
+	return p.Dst.Key
+}
+
+// judge decides from its entries whether a key needs work. It returns Equal if it does not, and
+// Undecided if that takes requests.
+func (f *outdatedFinder) judge(p listing.Pair) compare.Result {
+	job := f.job
+	if p.Src == nil {
+		return f.judgeExtra(p)
+	}
+	switch l := f.classify(p); {
+	case p.Src.Err != nil:
+		return compare.Differs
+	case l.reason != "":
+		deletes := job.Deletes.applied() && job.isExcludedCopy(p.Src, p.Dst) && job.keepReason(p.Dst) == ""
+		return compare.EqualIf(!deletes)
+	case job.Histories != nil:
+		return compare.Undecided
+	case job.Type == TypeVerify && l.verdict == compare.Undecided:
+		return compare.EqualIf(!f.mayHaveChanged(p))
+	case job.Type == TypeVerify || l.verdict == compare.Equal:
+		return l.verdict
+	}
+	return f.judgeCopy(p)
+}
+
+// judgeExtra is judge for a key that exists only at the destination.
+func (f *outdatedFinder) judgeExtra(p listing.Pair) compare.Result {
+	switch job := f.job; {
+	case !job.isExtra(p):
+	case job.Type == TypeVerify:
+		return compare.Differs
+	case job.Deletes.applied() && job.keepReason(p.Dst) == "":
+		return compare.Undecided
+	}
+	return compare.Equal
+}
+
+// judgeCopy is judge for a key of a copy job that the listings do not show to be equal.
+func (f *outdatedFinder) judgeCopy(p listing.Pair) compare.Result {
+	job, src, dst := f.job, p.Src, p.Dst
+	switch {
+	case src.Archived && job.Archived == "skip":
+		return compare.Equal
+	case job.WriteOnly: // Only the source can show a change, and a new pass would copy everything again.
+		return compare.EqualIf(!sourceWrittenSince(src, f.began.Add(-skewNoise)))
+	case dst == nil:
+		return compare.Absent
+	case job.isFilledMarker(src):
+		return compare.EqualIf(dst.Kind == store.KindDir)
+	}
+	equal, known, _ := src.Sums.Match(dst.Sums)
+	differ := !equal && (known || src.Sums.MD5 != "" && dst.Sums.MD5 != "")
+	if differ || src.Kind != dst.Kind || src.Size >= 0 && src.Size != dst.Size {
+		return compare.Undecided
+	}
+	// An object without a time would differ in every comparison.
+	if src.ModTime.IsZero() || !f.mayHaveChanged(p) {
+		return compare.Equal
+	}
+	return compare.Undecided
+}
+
+// sourceWrittenSince reports whether src is known to have been written at or after since.
+func sourceWrittenSince(src *store.Object, since time.Time) bool {
+	at := src.Written
+	if at.IsZero() {
+		at = src.ModTime
+	}
+	return !at.Before(since)
+}
+
+// mayHaveChanged reports whether either object may have been written since the pass saw it. The
+// copies that were made since the pass was resumed do not count.
+func (f *outdatedFinder) mayHaveChanged(p listing.Pair) bool {
+	since := f.began.Add(-clockSlack)
+	if p.Src.ModTime.IsZero() || sourceWrittenSince(p.Src, since) || p.Dst == nil {
+		return true
+	}
+	if own, _ := f.job.writtenSince(p.Dst, f.job.PassStart.Add(skewNoise)); own && f.job.Type == TypeCopy {
+		return false
+	}
+	written, known := f.job.writtenSince(p.Dst, since)
+	return written || !known
+}
+
+// examine sends the requests for a key that judge left undecided. It returns an outdatedError if the
+// key needs work.
+func (f *outdatedFinder) examine(ctx context.Context, p listing.Pair) error {
+	if p.Src == nil {
+		done, err := f.settleExtra(ctx, p.Dst)
+		if err != nil {
+			return err
+		}
+		return outdatedIf(done.record.ToDelete(), p.Dst.Key)
+	}
+	return f.preview(ctx, p, func(v Preview) error {
+		// The preview of a history does not compare its content, as a verify job would.
+		unread := f.job.Type == TypeVerify && p.Dst != nil && f.mayHaveChanged(p)
+		return outdatedIf(v.Action == "copy" || unread, v.Key)
+	})
+}
