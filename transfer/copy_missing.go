@@ -54,7 +54,7 @@ func (t *taskRun) checkExisting(ctx context.Context, listed, dst *store.Object, 
 // mayBeCorruptCopy reports whether this job may have written dst, which differs from src.
 func (t *taskRun) mayBeCorruptCopy(ctx context.Context, src, dst *store.Object, failed string) (bool, error) {
 	switch {
-	case t.job.failedItsCheck(dst, failed):
+	case failed == string(store.Mismatch), t.job.failedItsCheck(dst, failed):
 		return true, nil
 	case !t.mayBeUnverified(dst.Key, dst):
 		return false, nil

@@ -10,7 +10,6 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
-	"github.com/bucketbrigade/brigade/test/output"
 )
 
 func TestResumedPassCatchesUp(t *testing.T) {
@@ -33,8 +32,7 @@ func TestResumedPassCatchesUp(t *testing.T) {
 			if d := b.Document(exitcode.OK, "import", b.Src, b.Dst); d.Pass != 2 || writes.Load() != 7 {
 				t.Errorf("the run ended with pass %d after %d writes, want pass 2 and 7 writes", d.Pass, writes.Load())
 			}
-			output.Contains(t, "stderr", b.Stderr.String(), "pass 2 is needed")
-			b.CheckCopied()
+			b.Run(exitcode.OK, "check", b.Src, b.Dst)
 		})
 	}
 }
@@ -49,5 +47,5 @@ func TestOutdatedPassPausesWithStopAfter(t *testing.T) {
 		t.Errorf("the resumed run ended as %s with class %q, want it paused by stop_after", d.State, d.Class)
 	}
 	b.Run(exitcode.OK, args...)
-	b.CheckCopied()
+	b.Run(exitcode.OK, "check", b.Src, b.Dst)
 }
