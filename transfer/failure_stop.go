@@ -25,7 +25,7 @@ type copyTracker struct {
 	streak failureStreak    // reported in the job's status; has its own lock
 	links  hardlink.Tracker // the copies of hard-linked files; has its own lock
 
-	doubtedSince time.Time // see Job.DoubtWritesSince; zero if it was not called
+	doubtedSince time.Time // see Job.FollowOutdated; zero if it was not called
 }
 
 // rejectionStreak counts consecutive permission errors. Copies run concurrently, so a successful

@@ -21,10 +21,7 @@ import (
 // when the pass was last resumed, and began is when the pass first began, both by the source's
 // clock. Objects that were not written since then are judged by their listing entries.
 func (e *Engine) FindOutdated(ctx context.Context, job *Job, began time.Time) (key string, found bool, err error) {
-	// These rules copy equal objects if nothing proves them equal.
-	if job.Compare == "always" || job.Compare == "etag" || job.Compare == "checksum" && !job.hashesFiles() {
-		job.Compare = "default"
-	}
+	job.avoidRecopying()
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(int(max(e.concurrency, 1)) + 1) // the walk takes one goroutine
 	f := &outdatedFinder{newTaskRun(e.detachedEnv(job, &Task{}, request.NoLease{})), group, began}
@@ -41,12 +38,23 @@ func (e *Engine) FindOutdated(ctx context.Context, job *Job, began time.Time) (k
 	return "", false, err
 }
 
-// DoubtWritesSince prepares a job for the pass that follows an outdated one, which began at the given
-// time by the source's clock. Other clients may have written while that pass was interrupted, so the
-// objects stored since then are not assumed to be its copies.
-func (job *Job) DoubtWritesSince(began time.Time) { job.copies.doubtedSince = began.Add(-clockSlack) }
+// avoidRecopying replaces a comparison rule that may copy equal objects with the default rule.
+func (job *Job) avoidRecopying() {
+	recopies := job.Compare == "always" || job.Compare == "etag" || job.Compare == "checksum" && !job.hashesFiles()
+	if recopies && !job.WriteOnly {
+		job.Compare = "default"
+	}
+}
 
-// isDoubted reports whether dst was written since the time that was passed to DoubtWritesSince.
+// FollowOutdated prepares a job for the pass that follows an outdated one, which began at the given
+// time by the source's clock. The new pass does not repeat that pass's copies. Other clients may have
+// written during the interruption, so it compares every object that was stored since then.
+func (job *Job) FollowOutdated(began time.Time) {
+	job.avoidRecopying()
+	job.copies.doubtedSince = began.Add(-clockSlack)
+}
+
+// isDoubted reports whether dst was written since the time that was passed to FollowOutdated.
 func (job *Job) isDoubted(dst *store.Object) bool {
 	if job.copies.doubtedSince.IsZero() {
 		return false

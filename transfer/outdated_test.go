@@ -51,7 +51,7 @@ func TestPassAfterAnOutdatedOneDoubtsItsWrites(t *testing.T) {
 	d := newDeleteBench(t, newMemDisk(), newMemStore())
 	d.job.PrevStart, d.job.PrevEnd = d.old.Add(30*time.Minute), d.old.Add(50*time.Minute)
 	d.dst.set("z", []byte("content of Z"), func(o *store.Object) { o.ModTime = d.old.Add(40 * time.Minute) })
-	d.job.DoubtWritesSince(d.job.PrevStart)
+	d.job.FollowOutdated(d.job.PrevStart)
 	d.pass()
 	d.has("z", "content of z")
 }

@@ -22,14 +22,15 @@ func TestResumedPassCatchesUp(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := treetest.NewBench(t)
-			b.Run(exitcode.Fatal, "import", b.Src, b.Dst, "--stop-after", "objects=4")
+			args := []string{"import", b.Src, b.Dst, "--compare", "always"}
+			b.Run(exitcode.Fatal, append(args, "--stop-after", "objects=4")...)
 			change(b)
 			var writes atomic.Int32
 			b.Put = func(context.Context, string) error {
 				writes.Add(1)
 				return nil
 			}
-			if d := b.Document(exitcode.OK, "import", b.Src, b.Dst); d.Pass != 2 || writes.Load() != 7 {
+			if d := b.Document(exitcode.OK, args...); d.Pass != 2 || writes.Load() != 7 {
 				t.Errorf("the run ended with pass %d after %d writes, want pass 2 and 7 writes", d.Pass, writes.Load())
 			}
 			b.Run(exitcode.OK, "check", b.Src, b.Dst)

@@ -267,7 +267,7 @@ func (im *Importer) open(ctx context.Context, job *fsm.Job, spool *spool.Local) 
 		return nil, protocol.Preflight{}, errors.Join(err, open.Close())
 	}
 	if old := im.outdated.Load(); old != nil { // PassStart is the present time by the source's clock.
-		work.DoubtWritesSince(work.PassStart.Add(-time.Since(time.Unix(0, old.Started))))
+		work.FollowOutdated(work.PassStart.Add(-time.Since(time.Unix(0, old.Started))))
 	}
 	im.env.AllowSorting(work, ends)
 	im.single.Store(work.SingleKey != nil)
