@@ -252,6 +252,25 @@ func (f *outdatedFinder) examine(ctx context.Context, p listing.Pair) error {
 	return f.preview(ctx, p, func(v Preview) error {
 		// The preview of a history does not compare its content, as a verify job would.
 		unread := f.job.Type == TypeVerify && p.Dst != nil && f.mayHaveChanged(p)
-		return outdatedIf(v.Action == "copy" || unread, v.Key)
+		return outdatedIf(unread || v.Action == "copy" && !f.isUndatedCopy(ctx, p), v.Key)
 	})
+}
+
+// isUndatedCopy reports whether the destination object has the source's content, but no recorded
+// time. Without a common checksum, every pass copies such an object again, so another pass would not
+// settle it. isUndatedCopy returns false if it cannot read the objects.
+func (f *outdatedFinder) isUndatedCopy(ctx context.Context, p listing.Pair) bool {
+	if f.job.Histories != nil {
+		return false
+	}
+	dst, err := f.statDestination(ctx, p.Src.Key)
+	if err != nil || dst == nil || f.job.hasContentTime(dst) {
+		return false
+	}
+	src, err := f.statSource(ctx, p.Src)
+	if err != nil {
+		return false
+	}
+	same, err := f.contents().sameContent(ctx, &src, dst)
+	return same && err == nil
 }

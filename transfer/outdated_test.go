@@ -55,3 +55,13 @@ func TestPassAfterAnOutdatedOneDoubtsItsWrites(t *testing.T) {
 	d.pass()
 	d.has("z", "content of z")
 }
+
+func TestFindOutdatedReadsUndatedCopies(t *testing.T) {
+	for content, want := range map[string]bool{"content of z": false, "content of Z": true} {
+		d := newDeleteBench(t, newMemStore(), newSilentStore())
+		d.dst.set("z", []byte(content), func(o *store.Object) { o.ModTime = d.old.Add(40 * time.Minute) })
+		if _, found, err := d.n.FindOutdated(t.Context(), d.job, d.old.Add(30*time.Minute)); found != want || err != nil {
+			t.Errorf("FindOutdated() with the copy %q = %v, %v, want %v", content, found, err, want)
+		}
+	}
+}
