@@ -263,12 +263,12 @@ func (c *copier) result(err error) Result {
 		}
 	case request.IsAborted(err): // takes precedence over all other causes
 		r.Outcome, r.Err = record.Failed, request.Canceled(err)
-	case errors.Is(err, errNewer):
-		r.Outcome, r.Err = record.Filtered, errNewer
+	case keptError(err) != nil:
+		r.Outcome, r.Err = record.Filtered, keptError(err)
 	case errors.Is(err, errConflict):
 		r.Outcome, r.Err = record.Filtered, errConflict
 	case errors.Is(err, errNewerEqual):
-		r.Outcome, r.SentChecked = record.Skipped, byContent
+		r.Outcome, r.SentChecked = record.Skipped, record.CheckContent.Text()
 	case errors.Is(err, errVanished):
 		r.Outcome = record.Vanished
 	case store.ClassOf(err) == store.Changed:
