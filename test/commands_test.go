@@ -17,7 +17,7 @@ func commandImports() map[string][]string {
 		"cmd/internal/ctl": {
 			"api", "api/client", "api/settings", "change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
 			"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/process", "internal/snapshot", "internal/tick",
-			"internal/job/audit", "internal/job/export", "internal/job/report", "internal/remote", "internal/remote/probe",
+			"internal/job/audit", "internal/job/export", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
 		},
 	}
 }
@@ -28,7 +28,7 @@ func applicationLayers() [][]string {
 	return [][]string{
 		{"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/fsutil", "internal/logging", "internal/tick"},
 
-		{"internal/fieldtext", "internal/helptext", "internal/parquetfooter", "internal/shortlived"},
+		{"internal/fieldtext", "internal/helptext", "internal/jobstatus", "internal/parquetfooter", "internal/shortlived"},
 
 		{"internal/job/inventory"},
 

@@ -185,7 +185,7 @@ func mayImport() []importRule {
 		{"api", []string{
 			"fsm", "placement", "schedule", "scheduler", "scheduler/protocol", "notify", "throughput", "suggest", "api",
 			"api/client", "api/settings", "api/internal/auth", "api/internal/openapi", "api/internal/ratelimit", "api/internal/wire",
-			"change", "change/event", "scheduler/follow", "internal/fieldtext", "internal/helptext",
+			"change", "change/event", "scheduler/follow", "internal/fieldtext", "internal/helptext", "internal/jobstatus",
 		}},
 		{"metrics", []string{
 			"cluster", "cluster/spool", "fsm", "scheduler", "scheduler/outbox", "transfer", "transfer/breaker",

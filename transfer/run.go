@@ -178,7 +178,7 @@ func (t *taskRun) settleInto(s *keyResult, o *store.Object, outcome record.Outco
 		s.counts.Filtered = 1
 		if s.record.IsConflict() {
 			s.counts.Conflicts = 1
-		} else if reason == KeptNewer {
+		} else if s.record.IsKeptDifferent() {
 			s.counts.Kept = 1
 		}
 	case record.Vanished:
