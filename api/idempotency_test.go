@@ -70,6 +70,7 @@ func TestWritesOnce(t *testing.T) {
 		{"POST /v1/jobs/{id}/deletions", "/v1/jobs/d/deletions", "", ""},
 		{"POST /v1/jobs/{id}/run", "/v1/jobs/j/run", "", fsm.Succeeded},
 		{"POST /v1/jobs/{id}/cutover", "/v1/jobs/w/cutover", `{"step":"stopped"}`, ""},
+		{"DELETE /v1/destinations/{id}", "/v1/destinations/", "", ""},
 		{"POST /v1/machines/{id}/drain", "/v1/machines/node-2/drain", "", ""},
 		{"POST /v1/machines/{id}/undrain", "/v1/machines/node-2/undrain", "", ""},
 		{"DELETE /v1/machines/{id}", "/v1/machines/node-2", "", ""},
@@ -100,6 +101,9 @@ func TestWritesOnce(t *testing.T) {
 			}
 			if strings.HasSuffix(test.path, "/cutover") {
 				b.addWatching(testNonce)
+			}
+			if test.path == "/v1/destinations/" {
+				test.path += b.addDestination()
 			}
 			if strings.HasSuffix(test.path, "/deletions") {
 				test.body = `{"review":"` + b.planDeletions() + `"}`

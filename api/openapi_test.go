@@ -314,6 +314,9 @@ func TestEveryRouteAnswers(t *testing.T) {
 	ask("POST /v1/jobs/{id}/cutover", `{"step":"stopped"}`, 200)
 	job = "d"
 	ask("POST /v1/jobs/{id}/deletions", `{"review":"`+b.planDeletions()+`"}`, 200)
+	job = b.addDestination()
+	ask("GET /v1/destinations", "", 200)
+	ask("DELETE /v1/destinations/{id}", "", 200)
 	ask("POST /v1/machines/{id}/drain", "", 200)
 	ask("POST /v1/machines/{id}/undrain", "", 200)
 	ask("DELETE /v1/machines/{id}", "", 200)

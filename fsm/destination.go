@@ -53,6 +53,9 @@ func (l *Location) compare(m *Location) int {
 	return cmp.Or(strings.Compare(l.Server, m.Server), bytes.Compare(l.Path, m.Path), strings.Compare(l.Machine, m.Machine))
 }
 
+// Is reports whether l and m are the same place.
+func (l *Location) Is(m *Location) bool { return l.compare(m) == 0 }
+
 // sameStorage reports whether equal paths in l and m are certainly the same objects.
 func (l *Location) sameStorage(m *Location) bool {
 	return l.Server == m.Server && l.Machine == m.Machine && l.View == m.View && (l.Node == m.Node || l.Volume == m.Volume)

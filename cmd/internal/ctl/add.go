@@ -343,9 +343,12 @@ func (a *app) printAlreadyAdded(cmd *cobra.Command, p *client.Preview) error {
 const authClass = "auth"
 
 // verb holds the forms of a verb that confirmExisting needs.
-type verb struct{ question, plain, past string }
+type verb struct{ question, past, override string }
 
-var submitVerb, editVerb = verb{"Submit", "submit", "submitted"}, verb{"Edit", "edit", "edited"}
+var (
+	submitVerb = verb{"Submit", "submitted", "use --yes to submit it anyway"}
+	editVerb   = verb{"Edit", "edited", "use --yes to edit it anyway"}
+)
 
 // confirmExisting asks for confirmation if the job's destination already contains objects, or fails
 // if it cannot ask. If the destination could not be checked, it fails without prompting: the
@@ -358,12 +361,12 @@ func (a *app) confirmExisting(cmd *cobra.Command, p *client.Preview, v verb) err
 	case p.Objects == 0 && p.Class == authClass:
 		return exitcode.FatalError(fmt.Errorf("%w; %s; check the destination's credentials and their permissions", previewError(p), rejected))
 	case p.Objects == 0:
-		return exitcode.FatalError(fmt.Errorf("%w; %s, because its destination could not be checked; use --yes to %s it anyway",
-			previewError(p), rejected, v.plain))
+		return exitcode.FatalError(fmt.Errorf("%w; %s, because its destination could not be checked; %s",
+			previewError(p), rejected, v.override))
 	}
 	what := fmt.Sprintf("%s already contains %s", destinationOf(p), existingObjects(p))
 	if !a.Interactive() || term.WantsJSON(cmd) {
-		return exitcode.FatalError(fmt.Errorf("%s: %s; use --yes to %s it anyway", rejected, what, v.plain))
+		return exitcode.FatalError(fmt.Errorf("%s: %s; %s", rejected, what, v.override))
 	}
 	if !a.Confirm(what + ".\nObjects that also exist at the source may be overwritten. " + v.question + " " + p.ID + "?") {
 		return exitcode.FatalError(errors.New(rejected))

@@ -98,14 +98,16 @@ func TestCutoverListsConflicts(t *testing.T) {
 	if err := errors.Join(os.WriteFile(filepath.Join(b.Dst, "d/1"), []byte("new"), 0o600), os.Remove(filepath.Join(b.Dst, "d/2"))); err != nil {
 		t.Fatal(err)
 	}
-	out := b.cutover(exitcode.Differs, "1 conflict", "--step", "switched", "--json")
+	out := b.cutover(exitcode.Differs, "2 conflicts", "--step", "switched", "--json")
 	var r ctl.CutoverResult
-	if err := json.Unmarshal([]byte(out), &r); err != nil || len(r.Conflicts) != 1 || r.Conflicts[0].Key != "d/1" || r.Report == nil {
-		t.Fatalf("ctl cutover --json printed %s (%v), want the conflict d/1 and a report", out, err)
+	if err := json.Unmarshal([]byte(out), &r); err != nil || len(r.Conflicts) != 2 || r.Conflicts[0].Key != "d/1" || r.Report == nil {
+		t.Fatalf("ctl cutover --json printed %s (%v), want the conflicts d/1 and d/2, and a report", out, err)
 	}
 	b.wantContent("lost", "event")
 	b.wantContent("d/1", "new")
-	b.wantContent("d/2", "content 2") // The guide warns of this.
+	if _, err := os.Stat(filepath.Join(b.Dst, "d/2")); err == nil {
+		t.Error("the final comparison brought back d/2, which an application had deleted")
+	}
 	b.Run(exitcode.OK, "verify-report", r.Report.File)
 	b.Run(exitcode.Differs, "ctl", "status", "--watch", "photos")
 }

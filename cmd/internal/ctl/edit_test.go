@@ -82,7 +82,7 @@ func TestCtlEditKeys(t *testing.T) {
 	n.Run(exitcode.OK, "ctl", "pause", "photos")
 	out, errs = n.Run(exitcode.OK, "ctl", "edit", "photos", "--set", "compare=size")
 	output.Contains(t, "edit", out, "photos updated: compare")
-	output.Contains(t, "stderr", errs, "brigade ctl continue photos", "brigade ctl redo photos")
+	output.Contains(t, "stderr", errs, "brigade ctl continue photos", "brigade ctl run photos")
 	other := filepath.Join(n.Dir, "other")
 	_, errs = n.Run(exitcode.Fatal, "ctl", "edit", "photos", "--set", "destination.url="+other)
 	output.Contains(t, "stderr", errs, `destination.url cannot be changed: job "photos" is paused and in pass 1`)
@@ -104,8 +104,8 @@ func TestCtlEditKeys(t *testing.T) {
 	}
 }
 
-// TestFilterChangesMidPass: a change of what is copied, in the middle of a pass, holds for what is not settled, and the sums stay
-// whole.
+// TestFilterChangesMidPass: a change of what is copied, in the middle of a pass, applies to the remaining objects. Another
+// pass follows, because the first ran under two configurations.
 func TestFilterChangesMidPass(t *testing.T) {
 	t.Parallel()
 	n, release := held(t, "photos")
@@ -114,8 +114,9 @@ func TestFilterChangesMidPass(t *testing.T) {
 	release()
 	n.Run(exitcode.OK, "ctl", "continue", "photos")
 	n.Reaches("photos", fsm.Succeeded)
-	if o := n.Status("photos").Objects; o.Copied != 9 || o.Filtered != 1 || o.Found != 10 || o.Listed != 10 {
-		t.Errorf("object counts = %+v, want 10 listed and found, 9 copied and 1 filtered", o)
+	d := n.Status("photos")
+	if o := d.Objects; d.Pass != 2 || o.Skipped != 9 || o.Filtered != 1 || o.Found != 10 || o.Listed != 10 {
+		t.Errorf("pass %d has the counts %+v, want pass 2 with 10 listed and found, 9 skipped and 1 filtered", d.Pass, o)
 	}
 	if _, err := os.Stat(filepath.Join(n.Dst, "d", "9")); err == nil {
 		t.Error("what is excluded was copied")
@@ -180,11 +181,11 @@ func TestCtlEditRefusesSlips(t *testing.T) {
 	if !strings.Contains(errs, "the prefix contains a URL option") || strings.Contains(errs, "hunter2") {
 		t.Errorf(`stderr = %q, want "the prefix contains a URL option" without the secret`, errs)
 	}
-	_, errs = n.Run(exitcode.OK, "ctl", "edit", "odd", "--set", "destination.url=s3://bucket/year=2024&region=eu/?"+endpoint)
+	_, errs = n.Run(exitcode.OK, "ctl", "edit", "odd", "--yes", "--set", "destination.url=s3://bucket/year=2024&region=eu/?"+endpoint)
 	output.Contains(t, "a name that may exist", errs, "destination.url is used as written, although the prefix contains a URL option")
 	_, errs = n.Run(exitcode.OK, "ctl", "edit", "odd", "--json", "--set", "destination.url="+n.Dir+"/new",
 		"--set", "destination.access_key=", "--set", "destination.secret_key=")
-	output.Contains(t, "a new destination", errs, "may overwrite existing objects")
+	output.Contains(t, "a new destination", errs, "will not carry evidence")
 }
 
 // TestCtlEditFile puts a job file in the place of the configuration.

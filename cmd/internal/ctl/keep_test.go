@@ -59,7 +59,7 @@ func TestKeep(t *testing.T) {
 	run(append([]string{"ctl", "add"}, flags...)...)
 	n.Reaches("j", fsm.Succeeded)
 	output.Contains(t, "report", run("ctl", "report", "j"), "1 object was not overwritten", "d/newer", "1  in .old/brigade-", "1  in .trash/brigade-")
-	output.Contains(t, "status", run("ctl", "status", "--jobID", "j"), "except filtered objects")
+	output.Contains(t, "status", run("ctl", "status", "--jobID", "j"), "not proven 1 object differs")
 	for key, want := range map[string]string{"older": "saved in .old/brigade-", "extra": "saved in .trash/brigade-", "newer": "and different: kept"} {
 		output.Contains(t, "why", run("ctl", "why", "j", "d/"+key), want)
 	}

@@ -71,6 +71,9 @@ func (svc *Service) PreviewEdit(ctx context.Context, id string, text []byte) (*c
 	if err != nil || spec.Type != fsm.TypeCopy {
 		return p, err
 	}
+	if was, is := job.LocateStored(known), job.LocateStored(&edited); was != nil && is != nil && was.Destination.Is(&is.Destination) {
+		return p, nil // Only the spelling changes.
+	}
 	// The job's paths mean the directories of its origin, whichever node has the request.
 	if o := edited.Origin; o != nil && sides.Destination.At.Scheme == "file" && len(o.Destination) > 0 {
 		owner := cmp.Or(o.Chosen, o.Node)
