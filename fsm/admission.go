@@ -138,17 +138,18 @@ func (s *State) admit(old *Job) {
 	}
 	job := clone(old)
 	job.Guard = guard
-	switch was := old.Guard.ProtectedSince(); {
-	case guard.ProtectedSince() == 0 && s.jobs[job.Root()].Cutover().Ready == 0:
-		job.Filled = nil
-	case was == 0 && job.Filled == nil:
-		job.Filled = job.records()
-	}
 	s.storeJob(job)
+	s.updateWriter(job, func(w *Writer) {
+		if guard.ProtectedSince() == 0 {
+			w.Filled = nil
+		} else if w.Filled == nil {
+			w.Filled = job.records()
+		}
+	})
 	affected := []*Job{job}
 	if follower := s.jobs[FollowerID(job.ID)]; follower != nil {
 		follower = clone(follower)
-		follower.Guard, follower.Filled = guard, job.Filled
+		follower.Guard = guard
 		s.storeJob(follower)
 		affected = append(affected, follower)
 	}
@@ -158,9 +159,6 @@ func (s *State) admit(old *Job) {
 		}
 	}
 }
-
-// records returns the records of a job's pass, followed by those of the changes since it began.
-func (j *Job) records() []Segment { return slices.Concat(j.Audit, j.ChangeRecords) }
 
 // revokeChanges is called when the spec of a follower has changed. Unlike a pass, a follower runs
 // while its job is edited. Its tasks start again with the new spec, and must ask again before they
@@ -202,3 +200,39 @@ func (s *State) OtherWriters(job *Job) (ids []string, busy string) {
 
 // maxOtherWriters is the maximum number of jobs that OtherWriters names.
 const maxOtherWriters = 20
+
+// noteWrites is called when a job has changed objects. The watching jobs that copy another source to the
+// same place see no event for that, so they need a pass before it is safe to switch.
+func (s *State) noteWrites(job *Job) {
+	if job.IsFollower() {
+		job = s.jobs[job.Owner]
+	}
+	if !job.writes() {
+		return
+	}
+	for d := range s.destinations.overlapping(&job.Ends.Destination) {
+		for i := range d.Writers {
+			w := &d.Writers[i]
+			if w.Left != 0 {
+				continue
+			}
+			other := s.jobs[w.Job]
+			root := s.jobs[other.Root()]
+			if root.Watching() && root.ID != job.Root() && !other.Ends.duplicates(&job.Ends.Source, &job.Ends.Destination) {
+				s.noteOtherWrite(root, job.Root())
+			}
+		}
+	}
+}
+
+func (s *State) noteOtherWrite(old *Job, writer string) {
+	if gap := old.Watch.OtherWrite; gap != nil && gap.Pass > old.Pass || old.Cutover().Switched != 0 {
+		return
+	}
+	job := old.withOwnWatch()
+	job.Watch.OtherWrite = &Gap{Reason: "job " + writer + " has written to the destination", Pass: job.Pass + 1}
+	if c := job.Cutover(); c.Stage != "" {
+		job.openGap(job.Watch.OtherWrite.Reason, c.Stopped)
+	}
+	s.putJob(job)
+}

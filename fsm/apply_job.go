@@ -71,6 +71,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	if err := c.Ends.check(); err != nil {
 		return err
 	}
+	s.extendFilled(old)
 	if c.Ends != nil {
 		s.locate(old, c.Ends)
 		old = s.jobs[old.ID]

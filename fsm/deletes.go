@@ -158,7 +158,7 @@ func (j *Job) whyNoneMayBeDeleted(level int) string {
 		return ""
 	case c.Failed-j.blocked(level)+j.missedChanges()+j.TasksLost > 0:
 		return "the pass has failures, so what it found is not certain"
-	case c.Found() == c.Filtered-c.Conflicts+c.Vanished: // a conflict is selected, but counts as filtered
+	case c.Found() == c.Filtered-(c.Conflicts-c.ExtraConflicts)+c.Vanished: // a conflict is selected, but counts as filtered
 		return "the source has no object that the job is about"
 	}
 	return j.exceededDeleteBound(level)

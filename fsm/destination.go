@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"iter"
+	"reflect"
 	"slices"
 	"strings"
 )
@@ -34,6 +35,8 @@ type Location struct {
 type Ends struct {
 	Source      Location `json:"source,omitzero" level:"3"`
 	Destination Location `json:"destination,omitzero" level:"3"`
+	// Named is Destination.Path before symbolic links were resolved, if that made a difference.
+	Named []byte `json:"named,omitempty" level:"3"`
 }
 
 func (e *Ends) check() error {
@@ -41,7 +44,7 @@ func (e *Ends) check() error {
 		return nil
 	}
 	for _, l := range []*Location{&e.Source, &e.Destination} {
-		if len(l.Path) > 2*maxKey || max(len(l.Server), len(l.Machine), len(l.View), len(l.Node), len(l.Volume)) > maxKey {
+		if max(len(l.Path), len(e.Named)) > 2*maxKey || max(len(l.Server), len(l.Machine), len(l.View), len(l.Node), len(l.Volume)) > maxKey {
 			return invalid("the location of a job is too long")
 		}
 	}
@@ -77,6 +80,9 @@ type Writer struct {
 	Disowned bool `json:"disowned,omitempty" level:"3"`
 	// Protected is when the job's cutover became ready, or 0. No job changes newer objects.
 	Protected int64 `json:"protected,omitempty" level:"3"`
+	// Filled holds the job's records from when a cutover began to protect the destination, oldest first.
+	// No job brings back an object that they show there.
+	Filled []Segment `json:"filled,omitempty" level:"3"`
 	// Brought and Filter are DeleteLimits.Brought and PendingFilter as of the job's last pass.
 	Brought int64  `json:"brought,omitempty" level:"3"`
 	Filter  string `json:"filter,omitempty" level:"3"`
@@ -165,7 +171,7 @@ func (s *State) updateWriter(job *Job, change func(*Writer)) {
 	change(w)
 	restricts := was.Source.compare(&w.Source) != 0 || !was.Source.sameStorage(&w.Source) ||
 		was.Left != w.Left || was.Protected != w.Protected
-	if restricts || was.Brought != w.Brought || was.Filter != w.Filter {
+	if !reflect.DeepEqual(&was, w) {
 		s.destinations = s.destinations.with(at, writers)
 	}
 	if restricts {
@@ -236,6 +242,12 @@ func (s *State) locate(old *Job, ends *Ends) {
 	}
 	s.storeJob(job)
 	s.updateWriter(job, func(*Writer) {})
+	if at := &ends.Destination; at.Server == "file" {
+		s.carryProtection(ends.Named, at)
+		if old.Ends != nil {
+			s.carryProtection(old.Ends.Destination.Path, at)
+		}
+	}
 }
 
 // inheritBaseline raises a job's DeleteLimits.Brought to that of other jobs with the same ends. The
@@ -283,20 +295,14 @@ func (s *State) locateJob(old *Job, c LocateJob) error {
 	s.locate(old, &c.Ends)
 	job := s.jobs[old.ID]
 	s.saveBaseline(job)
-	s.updateWriter(job, func(w *Writer) { w.Protected = s.jobs[job.Root()].Cutover().Ready })
-	return nil
-}
-
-// protect sets or, if since is 0, ends the protection that a job's cutover gives its destinations.
-func (s *State) protect(root *Job, since int64) {
-	for _, job := range s.family(root) {
-		if since != 0 && job.writes() {
-			job = clone(job)
-			job.Filled = job.records()
-			s.storeJob(job)
-		}
-		s.updateWriter(job, func(w *Writer) { w.Protected = since })
+	cutover := s.jobs[job.Root()].Cutover()
+	s.updateWriter(job, func(w *Writer) { w.Protected = cutover.Ready })
+	if cutover.Stage == CutoverReady { // Below level 3, that did not require a verdict.
+		root := s.jobs[job.Root()].withOwnWatch()
+		root.openGap("the cutover became ready before the upgrade", cutover.Ready)
+		s.putJob(root)
 	}
+	return nil
 }
 
 // ReleaseDestination ends the protection of a destination, and forgets the jobs that have left it.

@@ -10,7 +10,7 @@ import (
 )
 
 func endsAt(source, destination string) *Ends {
-	return &Ends{Location{Server: "s3", Path: []byte(source)}, Location{Server: "s3", Path: []byte(destination)}}
+	return &Ends{Source: Location{Server: "s3", Path: []byte(source)}, Destination: Location{Server: "s3", Path: []byte(destination)}}
 }
 
 // submitDeleting returns the submission of a job that may delete half of its destination.
@@ -65,8 +65,8 @@ func TestCutoverBindsEarlierAndLaterJobs(t *testing.T) {
 	b.must(b.cutover(StepDrained, false))
 	b.wantGuard("other", "key", "p", "p")
 	b.wantGuard("beside", "key", "", "")
-	if len(b.job("p").Filled) != 1 {
-		t.Errorf("Filled = %v, want the records of the last pass", b.job("p").Filled)
+	if filled := b.m.state.FilledFor(b.job("other")); len(filled) != 1 || len(filled[0].Records) != 1 {
+		t.Errorf("FilledFor(other) = %v, want the records of the last pass of p", filled)
 	}
 
 	b.must(RemoveJob{Job: "p", Nonce: testNonce}, RemoveJob{Job: "other", Nonce: testNonce})

@@ -217,9 +217,8 @@ type Job struct {
 	Ends *Ends `json:"ends,omitempty" level:"3"`
 	// Guard holds the restrictions on the job's writes, or is nil if there are none.
 	Guard *Guard `json:"guard,omitempty" level:"3"`
-	// Filled holds the records that the job had when a cutover began to protect its destination,
-	// oldest first. An object that they show at the destination is not brought back once it is deleted.
-	Filled []Segment `json:"filled,omitempty" level:"3"`
+	// Filled is set only in an assignment; see State.FilledFor.
+	Filled []Filling `json:"filled,omitempty" level:"3"`
 	// Directory identifies the destination directory, if this pass created it.
 	Directory string `json:"directory,omitempty" level:"3"`
 	// Followed is the number of objects that the job's follower has copied since this pass began.

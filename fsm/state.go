@@ -208,9 +208,14 @@ func (s *State) LeaseCounts() map[string]int {
 // not expand manifests.
 func (s *State) Segments() iter.Seq[Segment] {
 	return func(yield func(Segment) bool) {
+		for _, seg := range s.destinations.segments() {
+			if !yield(seg) {
+				return
+			}
+		}
 		for _, id := range slices.Sorted(maps.Keys(s.jobs)) {
 			j := s.jobs[id]
-			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Ledger.Segments(), j.watchSegments(), j.Filled) {
+			for _, seg := range slices.Concat(j.Failed, j.Audit, j.ToDelete, j.Ledger.Segments(), j.watchSegments()) {
 				if !yield(seg) {
 					return
 				}

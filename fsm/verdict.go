@@ -31,6 +31,7 @@ const (
 	DoubtPending      Doubt = "pending"        // known changes have not been applied
 	DoubtConflicts    Doubt = "conflicts"      // a cutover protects objects that differ
 	DoubtKeptByOption Doubt = "kept_by_option" // update or compare: missing kept objects that differ
+	DoubtNotCompared  Doubt = "not_compared"   // compare: missing skipped objects that may differ
 )
 
 // Verdict is the answer to the question whether a job's destination equals its source. Exit codes,
@@ -73,6 +74,7 @@ func (j *Job) Verdict() Verdict {
 	}
 	doubt(DoubtConflicts, c.Conflicts > 0)
 	doubt(DoubtKeptByOption, c.Kept > 0)
+	doubt(DoubtNotCompared, j.Type == TypeCopy && !j.Limits.Watch.Enabled() && c.Skipped > 0 && j.comparesOnlyKeys())
 	return v
 }
 
@@ -107,10 +109,10 @@ func (j *Job) InSync() bool {
 }
 
 // InStep reports whether a copy job has a positive verdict, which holds for the start of its last
-// pass. It returns false for a job that copies only missing keys, whose passes compare no content.
-func (j *Job) InStep() bool {
-	return j.Type == TypeCopy && j.Rests() && j.Verdict().Proven() && string(objectOf(j.Spec)["compare"]) != `"missing"`
-}
+// pass.
+func (j *Job) InStep() bool { return j.Type == TypeCopy && j.Rests() && j.Verdict().Proven() }
+
+func (j *Job) comparesOnlyKeys() bool { return string(objectOf(j.Spec)["compare"]) == `"missing"` }
 
 // newGeneration invalidates a job's proof and its unfinished pass. The caller must own job.
 func (s *State) newGeneration(job *Job) {

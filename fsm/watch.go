@@ -45,6 +45,9 @@ type Watch struct {
 	// Gap is set while changes may have been missed.
 	Gap     *Gap    `json:"gap,omitempty" level:"2"`
 	Cutover Cutover `json:"cutover,omitzero" level:"2"`
+	// OtherWrite is set if another job may have overwritten objects. It becomes a gap only in a cutover,
+	// because two jobs with a key in common would otherwise overwrite each other forever.
+	OtherWrite *Gap `json:"other_write,omitempty" level:"3"`
 
 	// Batches holds the batches that have an unsettled key, in ascending order of ID.
 	Batches   []ChangeBatch `json:"batches,omitempty" level:"2"`
@@ -166,6 +169,9 @@ func (j *Job) endWatchedPass() {
 		return
 	}
 	w.LastPass, _ = j.LastPass()
+	if w.OtherWrite != nil && j.Pass >= w.OtherWrite.Pass {
+		w.OtherWrite = nil
+	}
 	gap.Since, gap.Failures = max(gap.Since, j.Started), 0
 	// Without events, only a source that is no longer written to can be in sync.
 	if j.Pass < gap.Pass || w.Feed.State != FeedLive && w.Cutover.Stage == "" {
@@ -262,6 +268,10 @@ func (s *State) reconcileWatch(old *Job, at int64) {
 	at = max(at, job.Submitted, job.Started, job.Finished, w.LastChange)
 	switch {
 	case !job.Listening():
+		if !job.Limits.Watch.Enabled() && (len(w.Batches) > 0 || w.Differing.Latest != 0) {
+			s.newGeneration(job) // The job knows of differences that its last pass does not show.
+			w.Differing = Differing{}
+		}
 		w.Feed, w.Batches, w.Queue = Feed{}, nil, QueueSummary{}
 	case w.Feed.Config == "":
 		w.Feed = Feed{Epoch: s.index, Since: at, Config: job.feedConfig()}
@@ -291,7 +301,7 @@ func (j *Job) restartedWatch(pass uint64, at int64) *Watch {
 		return nil
 	}
 	w := clone(j.Watch)
-	w.Feed, w.Gap = Feed{}, nil
+	w.Feed, w.Gap, w.OtherWrite = Feed{}, nil, nil
 	if w.Cutover.Ready == 0 {
 		w.Cutover = Cutover{}
 	}

@@ -122,6 +122,9 @@ func (j *Job) beginCutover(c StepCutover) {
 	if j.Watch.Feed.State != FeedLive {
 		j.openGap("the source sends no events", c.At)
 	}
+	if other := j.Watch.OtherWrite; other != nil {
+		j.openGap(other.Reason, c.At)
+	}
 }
 
 // endDraining declares that it is safe to switch. A strict cutover first needs a pass during which

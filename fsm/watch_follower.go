@@ -160,7 +160,7 @@ func (s *State) followOwner(follower, root, owner *Job) {
 			s.revokeChanges(follower)
 		}
 	}
-	follower.Guard, follower.Filled = owner.Guard, owner.Filled
+	follower.Guard = owner.Guard
 	follower.Limits, follower.Priority = childLimits(root), root.Priority
 	follower.Limits.MaxFailures = maxCount // failed keys are retried, and must not block the others
 	follower.Pass, follower.SkewNanos = owner.Pass, owner.SkewNanos

@@ -117,12 +117,12 @@ const maxBacklogBytes = 2 << 20
 const segmentBytes = 320
 
 // jobInfo returns a copy of a job without the large fields that workers do not need. For an
-// assignment, the caller must fill in Carried and Filled again.
+// assignment, the caller must fill in Carried and Filled.
 func jobInfo(j *fsm.Job) fsm.Job {
 	info := *j
 	info.Failed, info.Audit, info.ToDelete, info.LostRanges, info.Classes, info.Carried = nil, nil, nil, nil, nil, nil
 	info.Origin, info.Workers, info.Ledger, info.NextBuckets, info.ChangeRecords = nil, nil, nil, nil, nil
-	info.Filled, info.Proof, info.Ends = nil, nil, nil
+	info.Proof, info.Ends = nil, nil
 	if j.Watch != nil {
 		info.Watch = &fsm.Watch{Feed: j.Watch.Feed, Cutover: j.Watch.Cutover}
 	}
@@ -139,8 +139,11 @@ func assignmentsOf(state *fsm.State, s *session) (out []protocol.Assignment) {
 		}
 		if job := state.Job(t.Job); job != nil {
 			info := jobInfo(job)
-			info.Carried, info.Filled = job.Doubts(), job.Filled
-			carried += fsm.BacklogSize(info.Carried) + len(info.Filled)*segmentBytes
+			info.Carried, info.Filled = job.Doubts(), state.FilledFor(job)
+			carried += fsm.BacklogSize(info.Carried)
+			for _, f := range info.Filled {
+				carried += len(f.Records) * segmentBytes
+			}
 			if carried > maxBacklogBytes && len(out) > 0 {
 				break
 			}

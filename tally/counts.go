@@ -34,6 +34,9 @@ type Counts struct {
 	// Kept counts the objects that differ from the source, but were kept because of the job keys
 	// update or compare. Each is also counted in Filtered.
 	Kept int64 `json:"kp,omitempty" level:"3"`
+	// ExtraConflicts counts the Conflicts that exist only at the destination. They are in Extra instead
+	// of Filtered.
+	ExtraConflicts int64 `json:"xc,omitempty" level:"3"`
 
 	// Lines counts the lines read from a job's list of keys or URLs. Each one is also counted in
 	// Listed or in one of the next four fields.
@@ -97,6 +100,7 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Held += sign * d.Held
 	c.Conflicts += sign * d.Conflicts
 	c.Kept += sign * d.Kept
+	c.ExtraConflicts += sign * d.ExtraConflicts
 	c.Lines += sign * d.Lines
 	c.Comments += sign * d.Comments
 	c.Blanks += sign * d.Blanks
@@ -139,6 +143,7 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.Held = rest(c.Held, d.Held)
 	c.Conflicts = rest(c.Conflicts, d.Conflicts)
 	c.Kept = rest(c.Kept, d.Kept)
+	c.ExtraConflicts = rest(c.ExtraConflicts, d.ExtraConflicts)
 	c.Lines = rest(c.Lines, d.Lines)
 	c.Comments = rest(c.Comments, d.Comments)
 	c.Blanks = rest(c.Blanks, d.Blanks)
@@ -171,7 +176,7 @@ func (c Counts) Within(low, high int64) bool {
 	for _, n := range []int64{
 		c.Listed, c.Copied, c.Skipped, c.Filtered, c.Vanished, c.Changed, c.Failed, c.Recovered, c.Verified, c.Extra, c.Deleted, c.Lossy, c.ToDelete,
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
-		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept,
+		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept, c.ExtraConflicts,
 		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted,
 	} {
 		if n < low || n > high {

@@ -16,7 +16,7 @@ import (
 // Changes marks a List task whose lines are keys that may have changed. Its job must have Follower
 // set. Each key gets exactly one record, apart from those of its versions. The key needs another
 // attempt if the outcome is Failed, Changed, or Kept with a class. A line with the outcome Skipped is
-// a sample of the keys that are thought to be equal, and its content is not read.
+// a sample of the keys that are thought to be equal, and is compared as in a pass.
 type Changes struct {
 	Created time.Time // when the task was created, by the leader's clock
 	// MayDelete allows the task to delete objects. Otherwise it only marks them for deletion.
@@ -139,7 +139,7 @@ func (w *keyWorker) settleExisting(ctx context.Context, it *item) (done *keyResu
 // compareChange decides it.verdict. An object can be rewritten with the same size within one tick
 // of its store's clock, so only a checksum or the content proves that a changed key is equal.
 func (w *keyWorker) compareChange(ctx context.Context, it *item) (check contentCheck, err error) {
-	if it.sampled && looksEqual(it.src, it.dst) {
+	if it.sampled && w.job.Compare == "always" && looksEqual(it.src, it.dst) {
 		it.verdict = compare.Equal
 		return check, nil
 	}
@@ -147,7 +147,7 @@ func (w *keyWorker) compareChange(ctx context.Context, it *item) (check contentC
 	if it.verdict == compare.Undecided {
 		it.verdict, check, it.dst, err = w.compareByStat(ctx, it.src, it.dst)
 	}
-	if err != nil || it.verdict != compare.Equal || check.by != "" || w.job.skipsExisting() {
+	if err != nil || it.verdict != compare.Equal || check.by != "" || it.sampled || w.job.skipsExisting() {
 		return check, err
 	}
 	if it.src.Kind == store.KindObject && it.dst.Kind == store.KindObject {

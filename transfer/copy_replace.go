@@ -57,7 +57,7 @@ func (r *replacer) begin(ctx context.Context) error {
 	for try := 1; ; try++ {
 		now, err := r.current(ctx)
 		if now == nil && err == nil {
-			err = r.job.checkDeleted(ctx, r.copier.key)
+			err = r.job.checkFilled(ctx, r.copier.key)
 		}
 		if now != nil && r.copier.cond.Absent {
 			err = r.copier.verifier.checkListed(ctx)

@@ -19,15 +19,19 @@ import (
 const maxExtraStats = 16
 
 // extraRecord settles a key that exists only at the destination, and records whether the job should
-// delete it. The argument byTime is the reason to keep the object that statExtra returned, or "" if
+// delete it. The argument found is the reason to keep the object that statExtra returned, or "" if
 // there is none.
-func (t *taskRun) extraRecord(o *store.Object, byTime string) *keyResult {
+func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 	s := &keyResult{record: t.record(o), counts: Counts{Extra: 1}}
 	s.record.Outcome = record.Extra
 	if !t.job.selectsDeletions() {
 		return s
 	}
-	if why := cmp.Or(byTime, t.job.keepReason(o)); why != "" {
+	if found == record.ReasonConflict {
+		s.record.Reason, s.counts.Conflicts, s.counts.ExtraConflicts = found, 1, 1
+		return s
+	}
+	if why := cmp.Or(found, t.job.keepReason(o)); why != "" {
 		s.record.Reason = staysFor + why
 		return s
 	}
@@ -56,10 +60,14 @@ func (job *Job) filtersByRecordedTime() bool {
 	return job.protectingFilter().LimitsTime() && !job.Destination.Abilities().ExactModTime
 }
 
-// needsStat reports whether the job must read the metadata of a destination-only object to decide
-// whether to delete it.
+// needsStat reports whether the listing entry of a destination-only object is not enough to settle it.
 func (job *Job) needsStat(o *store.Object) bool {
-	return job.selectsDeletions() && job.filtersByRecordedTime() && job.keepReason(o) == ""
+	return job.selectsDeletions() && job.filtersByRecordedTime() && job.keepReason(o) == "" || job.keptByCutover(o)
+}
+
+// keptByCutover reports whether the job would delete a destination-only object but for a cutover.
+func (job *Job) keptByCutover(o *store.Object) bool {
+	return job.protects(o) && job.Deletes != nil && job.Deletes.Apply && job.scopeReason(o) == ""
 }
 
 // keepReasonByRecordedTime returns the reason why the job's time filter protects o from deletion,
@@ -76,13 +84,20 @@ func (job *Job) keepReasonByRecordedTime(o *store.Object) string {
 	return job.protectingFilter().TimeProtectReason(mtime)
 }
 
-// statExtra reads the modification time recorded in a destination-only object's metadata, and
-// returns the reason to keep the object, or "" if there is none. It sends a request only if
-// needsStat is true. An object that cannot be examined is kept. statExtra returns an error only if
+// statExtra reads the modification time recorded in a destination-only object's metadata, or the
+// records from before a cutover. It returns the reason to keep the object, or "" if they give none. It
+// sends a request only if needsStat is true. An object that cannot be examined is kept. statExtra returns an error only if
 // the task must end.
 func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error) {
 	if !t.job.needsStat(o) {
 		return "", nil
+	}
+	if t.job.keptByCutover(o) { // An object that no job put there is an application's, and no conflict.
+		err := t.job.checkFilled(ctx, o.Key)
+		if errors.Is(err, errConflict) {
+			return record.ReasonConflict, nil
+		}
+		return "", err
 	}
 	now, err := t.statDestination(ctx, o.Key)
 	switch {
@@ -101,7 +116,7 @@ func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error
 // statExtras calls statExtra concurrently for the destination-only objects among the entries, and
 // stores each result in the entry's reason field.
 func (t *taskRun) statExtras(ctx context.Context, stretch []scanEntry) error {
-	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() {
+	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() && !t.job.isProtected() {
 		return nil
 	}
 	return forEachExtra(ctx, stretch, func(ctx context.Context, i int) (err error) {
@@ -171,6 +186,25 @@ const arrivalSlack = 200 * time.Millisecond
 // keepReason returns the reason why a destination-only object must not be deleted, or "" if there
 // is none. It uses only the object's listing entry, and sends no requests.
 func (job *Job) keepReason(o *store.Object) string {
+	if why := job.scopeReason(o); why != "" {
+		return why
+	}
+	switch written, known := job.writtenSince(o, job.recentSince()); {
+	case job.followsCutover(o):
+		return "it was written since the cutover"
+	case job.protects(o):
+		return "it may have been moved into place since the cutover"
+	case job.Follower: // an object may be created and deleted within a second
+	case !known:
+		return "the destination does not report when it was written"
+	case written:
+		return "it was written during this pass or just before it began"
+	}
+	return ""
+}
+
+// scopeReason returns why a destination-only object is not the job's to delete, or "".
+func (job *Job) scopeReason(o *store.Object) string {
 	switch a := job.Source.Abilities(); {
 	case job.List != nil || job.SingleKey != nil:
 		return "the job covers only part of the source"
@@ -189,20 +223,7 @@ func (job *Job) keepReason(o *store.Object) string {
 		return why
 	}
 	if job.Deletes != nil && job.Deletes.Others != nil {
-		if why := job.Deletes.Others(o.Key); why != "" {
-			return why
-		}
-	}
-	switch written, known := job.writtenSince(o, job.recentSince()); {
-	case job.followsCutover(o):
-		return "it was written since the cutover"
-	case job.protects(o):
-		return "it may have been moved into place since the cutover"
-	case job.Follower: // an object may be created and deleted within a second
-	case !known:
-		return "the destination does not report when it was written"
-	case written:
-		return "it was written during this pass or just before it began"
+		return job.Deletes.Others(o.Key)
 	}
 	return ""
 }

@@ -23,8 +23,8 @@ const protectSlack = time.Second
 type Protection interface {
 	// Covers reports whether a key is in a protected part of the destination.
 	Covers(key string) bool
-	// Filled reports whether the job had put an object with this key at the destination, or found it
-	// there, before the cutover.
+	// Filled reports whether a job had put an object with this key at the destination, or found it
+	// there, before this pass.
 	Filled(ctx context.Context, key string) (bool, error)
 }
 
@@ -102,9 +102,9 @@ func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Obje
 	return err
 }
 
-// checkDeleted returns errConflict if an object that is missing at the destination was there at the
-// cutover, because an application has then deleted it.
-func (job *Job) checkDeleted(ctx context.Context, key string) error {
+// checkFilled is called for an object that only one side has. It returns errConflict if both sides had
+// it at the cutover, because it has then been deleted on the other side.
+func (job *Job) checkFilled(ctx context.Context, key string) error {
 	if job.Protection == nil || !job.protectsKey(key) {
 		return nil
 	}

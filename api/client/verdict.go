@@ -25,7 +25,7 @@ type Verdict struct {
 // Doubt is one reason for a negative Verdict.
 type Doubt struct {
 	// Code is one of canceled, paused, differences, failed, unfinished, outdated, no_events, gap,
-	// pending, conflicts and kept_by_option. Later releases may add more.
+	// pending, conflicts, kept_by_option and not_compared. Later releases may add more.
 	Code   fsm.Doubt `json:"code"`
 	Text   string    `json:"text"`
 	Remedy string    `json:"remedy"`

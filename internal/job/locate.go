@@ -53,6 +53,10 @@ func (s *OpenedSides) ends() *fsm.Ends {
 	ends := &fsm.Ends{Source: locate(s.source.at, s.source.Place, s.source.single)}
 	if d := s.Destination; d != nil {
 		ends.Destination = locate(d.at, d.Place, s.source.single)
+		named := strings.TrimSuffix(filepath.ToSlash(filepath.Clean(nativePath(d.at.Path))), "/") + "/"
+		if d.at.Scheme == "file" && s.source.single == nil && named != string(ends.Destination.Path) {
+			ends.Named = []byte(named)
+		}
 	}
 	return ends
 }

@@ -67,6 +67,8 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
 	case fsm.DoubtKeptByOption:
 		return differ(kept) + " from the source, but update or compare: missing does not allow overwriting",
 			"turn that option off, or make both sides equal and run another pass"
+	case fsm.DoubtNotCompared:
+		return "compare: missing did not compare the objects that were already at the destination", "verify the job"
 	}
 	return string(code), ""
 }
@@ -101,9 +103,9 @@ func ExitCode(j *client.Job) int {
 func exitCodeOf(j *client.Job, code fsm.Doubt) int {
 	w := cmp.Or(j.Watch, &client.Watch{})
 	switch {
-	case code == fsm.DoubtKeptByOption:
-		return exitcode.OK // The job has done what it was told to.
-	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts:
+	case code == fsm.DoubtNotCompared, code == fsm.DoubtKeptByOption && !j.Watching():
+		return exitcode.OK // The job has done what it was told to. For a watching job, 0 means "in sync".
+	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtKeptByOption:
 		return exitcode.Differs
 	case code == fsm.DoubtFailed, code == fsm.DoubtPending && w.Failing+w.Held > 0,
 		code == fsm.DoubtGap && w.Gap != nil && w.Gap.Failures > 0:

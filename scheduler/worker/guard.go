@@ -33,22 +33,23 @@ func stampGuard(opened *transfer.Job, j *fsm.Job, spool transfer.Spool) {
 // maxCachedKeys limits the memory for the keys of segments that have been read, to about 25 MB.
 const maxCachedKeys = 1 << 20
 
-// protection implements transfer.Protection. It reads the job's records only when an object is
-// missing, which is rare.
+// protection implements transfer.Protection. It reads records only when an object is missing on one
+// side, which is rare.
 type protection struct {
 	keys   fsm.Spans
 	spool  transfer.Spool
-	filled []fsm.Segment
+	filled []fsm.Filling
 	seed   maphash.Seed
 
 	mu       sync.Mutex
-	segments []*filledSegment // newest first; nil until the manifests have been expanded
+	segments []*filledSegment // newest first for each job; nil until the manifests have been expanded
 	cached   int              // total length of their maps
 }
 
 // filledSegment is one segment of fsm.Job.Filled.
 type filledSegment struct {
 	fsm.Segment
+	prefix, within string // see fsm.Filling
 	// present says, by the hash of a key, whether the last record of that key left an object at the
 	// destination. It is nil if the segment is not in memory.
 	present map[uint64]bool
@@ -64,15 +65,16 @@ func (p *protection) Filled(ctx context.Context, key string) (bool, error) {
 	if err := p.expand(ctx); err != nil {
 		return false, record.SpoolError(ctx, "read the records from before the cutover", record.SegmentLost, err)
 	}
-	hash := maphash.String(p.seed, key)
 	for _, s := range p.segments {
-		if !mayHold(&s.Segment, key) {
+		rest, below := strings.CutPrefix(key, s.prefix)
+		recorded := s.within + rest
+		if !below || !mayHold(&s.Segment, recorded) {
 			continue
 		}
 		if err := p.load(ctx, s); err != nil {
 			return false, record.SpoolError(ctx, "read the records from before the cutover", record.SegmentLost, err)
 		}
-		if present, known := s.present[hash]; known {
+		if present, known := s.present[maphash.String(p.seed, recorded)]; known {
 			return present, nil
 		}
 	}
@@ -83,13 +85,17 @@ func (p *protection) expand(ctx context.Context) error {
 	if p.segments != nil {
 		return nil
 	}
-	leaves, err := manifest.Leaves(ctx, p.spool, p.filled)
-	if err != nil {
-		return err
+	var segments []*filledSegment
+	for _, f := range p.filled {
+		leaves, err := manifest.Leaves(ctx, p.spool, f.Records)
+		if err != nil {
+			return err
+		}
+		for _, s := range slices.Backward(leaves) {
+			segments = append(segments, &filledSegment{Segment: s, prefix: string(f.Prefix), within: string(f.Within)})
+		}
 	}
-	for _, s := range slices.Backward(leaves) {
-		p.segments = append(p.segments, &filledSegment{Segment: s})
-	}
+	p.segments = segments
 	return nil
 }
 

@@ -182,7 +182,9 @@ func (co *cutover) guide(ctx context.Context) error {
 		}
 	}
 	if !co.switched() {
-		if err := co.drain(ctx); err != nil {
+		if co.job.Watch.Stage() == client.CutoverReady && !co.job.Watch.Cutover.Withdrawn { // Applications may be using the destination already.
+			co.say("it was safe to switch at %s; to check that again, use --step stopped", co.job.Watch.Cutover.ReadyAt.Format(time.RFC3339))
+		} else if err := co.drain(ctx); err != nil {
 			return err
 		}
 		err := co.confirm(ctx, "Have you switched your applications to the destination?",
@@ -242,15 +244,9 @@ func (co *cutover) drain(ctx context.Context) error {
 	return nil
 }
 
-// renewProof is called if the cutover was ready before this command began. The source may have been
-// written to since. A subscription reports that within moments, and otherwise only a pass can.
+// renewProof is called if the cutover was ready before this command began. Either side may have
+// changed since, and only a pass can tell.
 func (co *cutover) renewProof(ctx context.Context) error {
-	if co.job.Watch.Live {
-		if !sleep(ctx, eventDelay) {
-			return ctx.Err()
-		}
-		return nil
-	}
 	pass := co.job.Pass + 1
 	if co.job.State == fsm.Running {
 		pass-- // An earlier run of this command, which timed out, may have started it.
@@ -298,7 +294,7 @@ func (co *cutover) abort(ctx context.Context) error {
 
 // confirmLateAbort guards an abort when applications may already write to the destination.
 func (co *cutover) confirmLateAbort(ctx context.Context) error {
-	fmt.Fprintf(co.app.Err, "warning: an abort ends the protection of objects written at the destination since %s; "+
+	fmt.Fprintf(co.app.Err, "warning: an abort ends this cutover's protection of objects written at the destination since %s; "+
 		"the job may then overwrite or delete them\n", co.job.Watch.Cutover.ReadyAt.Format(time.RFC3339))
 	switch {
 	case co.flags.yes:

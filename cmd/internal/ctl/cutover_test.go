@@ -130,9 +130,9 @@ func TestCutoverTimeoutAndAbort(t *testing.T) {
 	b.cutover(exitcode.Fatal, "timed out after 3s: the job is paused", "--step", "wait", "--timeout", "3s")
 	b.Run(exitcode.OK, "ctl", "continue", "photos")
 	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
-	b.cutover(exitcode.Fatal, "ends the protection", "--step", "abort")
+	b.cutover(exitcode.Fatal, "ends this cutover's protection", "--step", "abort")
 	b.wantStage(client.CutoverReady)
-	b.cutover(exitcode.OK, "ends the protection", "--step", "abort", "--yes")
+	b.cutover(exitcode.OK, "ends this cutover's protection", "--step", "abort", "--yes")
 	b.Eventually("the job is in sync again", func() bool { return b.Status("photos").Watch.InSync })
 }
 
@@ -311,14 +311,13 @@ func TestCutoverExplainsRejections(t *testing.T) {
 	b.wantOutput(exitcode.Fatal, "abort or finish", "edit", "photos", "--set", "filter.max_size=1MB")
 }
 
-func TestCutoverWarnsOfExtrasAndLaterPasses(t *testing.T) {
+func TestCutoverWarnsOfExtras(t *testing.T) {
 	b := newWatchBench(t)
 	if err := os.Remove(filepath.Join(b.Src, "d/1")); err != nil {
 		t.Fatal(err)
 	}
 	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
 	b.cutover(exitcode.OK, "1 object exists only at the destination", "--step", "switched")
-	b.wantOutput(exitcode.OK, "brings back", "redo", "photos")
 }
 
 func TestRaisingADeleteLimitNeedsNoRedo(t *testing.T) {

@@ -113,10 +113,6 @@ func newCtlVerb(a *app, f *clientFlags, name, short, long string, do jobVerb) *c
 				if err != nil {
 					return err
 				}
-				if (name == "run" || name == "redo") && job.Watch.Stage() != "" && job.Watch.Cutover.ReadyAt != nil {
-					fmt.Fprintf(a.Err, "warning: job %s has been cut over, so a pass brings back the objects that were "+
-						"deleted at the destination since; to stop it, run brigade ctl pause %[1]s\n", job.ID)
-				}
 				return a.printState(cmd, job)
 			})
 		}),

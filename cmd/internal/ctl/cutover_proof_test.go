@@ -1,0 +1,96 @@
+package ctl_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+)
+
+// These tests change something behind the back of a job, and check what its cutover then says.
+
+func (b *watchBench) do(errs ...error) {
+	b.T.Helper()
+	if err := errors.Join(errs...); err != nil {
+		b.T.Fatal(err)
+	}
+}
+
+func (b *watchBench) wantMissing(key string) {
+	b.T.Helper()
+	if _, err := os.Stat(filepath.Join(b.Dst, key)); !errors.Is(err, os.ErrNotExist) {
+		b.T.Errorf("Stat(%s) at the destination = %v, want it to be missing", key, err)
+	}
+}
+
+// copyOnce runs a job without watch into the given directory, and checks its exit code.
+func (b *watchBench) copyOnce(code int, id, from, to string, flags ...string) {
+	b.T.Helper()
+	b.Run(exitcode.OK, append([]string{"ctl", "add", from + "/", to + "/", "--id", id, "--yes"}, flags...)...)
+	b.Run(code, "ctl", "status", "--watch", id)
+}
+
+func TestSampleFindsAnOverwriteOfTheSameSize(t *testing.T) {
+	b := newWatchBench(t)
+	b.do(os.WriteFile(filepath.Join(b.Dst, "d/1"), []byte("CONTENT 1"), 0o600))
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.wantContent("d/1", "content 1")
+}
+
+func TestCutoverComparesAfterAnotherJobHasWritten(t *testing.T) {
+	b := newWatchBench(t)
+	other := filepath.Join(b.Dir, "other")
+	b.Write("lost", "event") // No sample includes this key.
+	b.do(os.Mkdir(other, 0o700), os.WriteFile(filepath.Join(other, "lost"), []byte("from another source"), 0o600))
+	b.copyOnce(exitcode.OK, "other", other, b.Dst)
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.wantContent("lost", "event")
+}
+
+func TestRepeatedStepComparesAgain(t *testing.T) {
+	b := newWatchBench(t)
+	b.Run(exitcode.OK, "ctl", "edit", "photos", "--set", "delete.mode=apply", "--set", "delete.max_share=100%")
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.Write("late", "write")
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.wantContent("late", "write")
+
+	// Each side loses an object, and an application adds one.
+	b.do(os.Remove(filepath.Join(b.Dst, "late")), os.Remove(filepath.Join(b.Src, "d/1")), os.WriteFile(filepath.Join(b.Dst, "new"), nil, 0o600))
+	b.cutover(exitcode.Differs, "it is not safe to switch: 2 objects differ", "--step", "stopped")
+	b.cutover(exitcode.Differs, "2 conflicts", "--step", "switched")
+	b.Run(exitcode.OK, "verify-report", filepath.Join(b.Dir, "report.csv"))
+	b.wantMissing("late")
+	b.wantContent("d/1", "content 1")
+	b.wantContent("new", "")
+}
+
+func TestProtectionOutlivesTheJobAndFollowsALink(t *testing.T) {
+	b := newWatchBench(t)
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.cutover(exitcode.OK, "no conflicts", "--step", "switched")
+	b.Run(exitcode.OK, "ctl", "rm", "photos")
+	b.do(os.WriteFile(filepath.Join(b.Dst, "d/1"), []byte("application"), 0o600), os.Remove(filepath.Join(b.Dst, "d/2")))
+	b.copyOnce(exitcode.Differs, "below", filepath.Join(b.Src, "d"), filepath.Join(b.Dst, "d"))
+	b.do(os.Rename(b.Dst, b.Dst+"-moved"), os.Symlink(b.Dst+"-moved", b.Dst))
+	b.copyOnce(exitcode.Differs, "linked", b.Src, b.Dst)
+	b.wantContent("d/1", "application")
+	b.wantMissing("d/2")
+}
+
+func TestTurningWatchOffKeepsAFailureInView(t *testing.T) {
+	b := newWatchBench(t)
+	b.denied.Store(true)
+	b.Write("failing", "key")
+	b.App.In = strings.NewReader("failing\n")
+	b.Run(exitcode.OK, "ctl", "changes", "photos", "-")
+	b.Eventually("the key has failed", func() bool { return b.Status("photos").Watch.Failing > 0 })
+	b.Run(exitcode.OK, "ctl", "edit", "photos", "--set", "watch=false")
+	if v := b.Status("photos").Verdict; v.Find(fsm.DoubtOutdated) == nil {
+		t.Errorf("the verdict is %+v, want the reason %s", v, fsm.DoubtOutdated)
+	}
+}
