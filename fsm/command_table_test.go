@@ -43,15 +43,18 @@ func TestSegmentsCoversEveryField(t *testing.T) {
 	var job Job
 	var task Task
 	var cut Cut
+	var destination Destination
 	missed := map[string]bool{}
-	for _, stored := range []any{&job, &task, &cut} {
+	for _, stored := range []any{&job, &task, &cut, &destination} {
 		v := reflect.ValueOf(stored).Elem()
 		plantSegments(v, v.Type().Name(), missed)
 	}
 	if len(missed) == 0 {
 		t.Fatal("no field holds a segment")
 	}
+	delete(missed, "Job.Filled.Records") // It is set only in assignments.
 	s := newState()
+	s.destinations = destinations{&destination}
 	s.jobs[job.ID], s.cuts[job.ID] = &job, map[uint64]*Cut{0: &cut}
 	s.putTask(&task)
 	for seg := range s.Segments() {
