@@ -26,6 +26,7 @@ type Job struct {
 	Source      string // URL without secrets
 	Destination string
 	State       string
+	Unproven    string // why a successful pass does not prove that the destination equals the source
 	Pass        uint64
 	Started     time.Time
 	Ended       time.Time // zero while the job is running

@@ -289,3 +289,19 @@ func TestAdviceFitsTheFailure(t *testing.T) {
 		}
 	}
 }
+
+func TestUnprovenPassIsNotCalledASuccess(t *testing.T) {
+	for _, lang := range Languages() {
+		r, err := NewRenderer(Cluster{Name: "c"}, lang)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m, err := r.Render([]Notice{{Kind: JobDone, Job: &Job{ID: "j", Unproven: "1 object differs"}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(m.Subject, "succeeded") || strings.Contains(m.Subject, "成功") || !strings.Contains(m.Text, "1 object differs") {
+			t.Errorf("the message in %s has the subject %q and the text %q; want the reason, and no success", lang, m.Subject, m.Text)
+		}
+	}
+}

@@ -26,6 +26,7 @@ type jsonNotice struct {
 	Job      string    `json:"job,omitempty"`
 	State    string    `json:"state,omitempty"`
 	Reason   string    `json:"reason,omitempty"`
+	Unproven string    `json:"unproven,omitempty"`
 	Found    int64     `json:"found,omitempty"`
 	Copied   int64     `json:"copied,omitempty"`
 	Failed   int64     `json:"failed,omitempty"`
@@ -60,6 +61,7 @@ func jsonRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
 			if b := n.Job.Buckets; b != nil {
 				one.Buckets, one.FailedBuckets, one.BucketProblems = b.Total, b.Failed, b.Problems
 			}
+			one.Unproven = n.Job.Unproven
 			c := &n.Job.Counts
 			one.Found, one.Copied, one.Failed, one.Deleted = c.Found(), c.Copied, c.Failed, c.Deleted
 		}

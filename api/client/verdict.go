@@ -51,3 +51,12 @@ type Location struct {
 	Path    string `json:"path"`
 	Machine string `json:"machine,omitempty"` // The machine ID, for a directory on a local file system.
 }
+
+// Caveat returns the text of the first reason why a successful pass proves nothing, or "". Reports and
+// notifications describe one pass, so it ignores the changes that a watching job has yet to apply.
+func (v *Verdict) Caveat() string {
+	if d := v.Find(fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtKeptByOption); d != nil {
+		return d.Text
+	}
+	return ""
+}

@@ -130,6 +130,8 @@ func (r *Report) headline() string {
 		return pass + " is " + StateText(r.Job.State, r.Job.Reason)
 	case r.Job.State == fsm.Canceled:
 		return pass + " was canceled: " + display.Printable(r.Job.Reason)
+	case r.Job.State != fsm.Failed && r.Job.Verdict.Caveat() != "" && r.caveats() == "":
+		return pass + " finished, but " + r.Job.Verdict.Caveat()
 	case r.bucketsHeadline() != "":
 		return pass + " finished, " + r.bucketsHeadline()
 	case job.FoundNothing(&r.Job):

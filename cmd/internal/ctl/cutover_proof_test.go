@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/test/output"
 )
 
 // These tests change something behind the back of a job, and check what its cutover then says.
@@ -63,7 +64,9 @@ func TestRepeatedStepComparesAgain(t *testing.T) {
 	b.do(os.Remove(filepath.Join(b.Dst, "late")), os.Remove(filepath.Join(b.Src, "d/1")), os.WriteFile(filepath.Join(b.Dst, "new"), nil, 0o600))
 	b.cutover(exitcode.Differs, "it is not safe to switch: 2 objects differ", "--step", "stopped")
 	b.cutover(exitcode.Differs, "2 conflicts", "--step", "switched")
-	b.Run(exitcode.OK, "verify-report", filepath.Join(b.Dir, "report.csv"))
+	b.wantOutput(exitcode.OK, "finished, but", "report", "photos")
+	out, _ := b.Run(exitcode.OK, "verify-report", filepath.Join(b.Dir, "report.csv"))
+	output.Contains(t, "verify-report", out, "NOT PROVEN: 2 objects differ")
 	b.wantMissing("late")
 	b.wantContent("d/1", "content 1")
 	b.wantContent("new", "")
@@ -90,6 +93,7 @@ func TestTurningWatchOffKeepsAFailureInView(t *testing.T) {
 	b.Run(exitcode.OK, "ctl", "changes", "photos", "-")
 	b.Eventually("the key has failed", func() bool { return b.Status("photos").Watch.Failing > 0 })
 	b.Run(exitcode.OK, "ctl", "edit", "photos", "--set", "watch=false")
+	b.wantOutput(exitcode.OK, "finished, but the job, its directories or its remote changed", "report", "photos")
 	if v := b.Status("photos").Verdict; v.Find(fsm.DoubtOutdated) == nil {
 		t.Errorf("the verdict is %+v, want the reason %s", v, fsm.DoubtOutdated)
 	}

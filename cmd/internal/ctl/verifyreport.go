@@ -145,6 +145,9 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	render.PrintMatchRows(p, render.UnchangedHeading, s.UnchangedRows())
 	render.PrintMatchRows(p, render.ComparedHeading, s.ComparedRows())
 	printSignedCutover(p, s)
+	if s.Unproven != "" {
+		p.Line("NOT PROVEN: %s", display.Printable(s.Unproven))
+	}
 	for _, lack := range v.Lacks {
 		p.Line("INCOMPLETE: %s", display.Printable(lack))
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // Format identifies the statement format. It is part of the signed data, so that a signature cannot
@@ -44,6 +45,9 @@ type Statement struct {
 	Verify      string       `json:"verify,omitempty"` // the job's verify mode
 	Started     time.Time    `json:"started,omitzero"`
 	Finished    time.Time    `json:"finished,omitzero"`
+	// Unproven says why the pass does not prove that the destination equals the source, although it
+	// succeeded.
+	Unproven string `json:"unproven,omitempty"`
 	// WorkedBy holds the names of the nodes that were assigned tasks.
 	WorkedBy []string `json:"worked_by,omitempty"`
 
@@ -130,6 +134,9 @@ func About(j *fsm.Job, spec fsm.Spec) Statement {
 		s.HashedBefore = strings.HasPrefix(spec.Destination.URL, "file:")
 	}
 	s.Bucket, s.Versions, s.Cutover = api.NewBucket(j), spec.Versions, cutoverOf(j)
+	if j.State == fsm.Succeeded || j.State == fsm.Waiting {
+		s.Unproven = jobstatus.Verdict(j).Caveat()
+	}
 	if j.IsParent() {
 		s.Buckets = &Buckets{}
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/node/rates"
 	"github.com/bucketbrigade/brigade/notify"
@@ -200,6 +201,9 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 		return out
 	}
 	out.Job.Started = time.Unix(0, j.Started)
+	if out.Kind == notify.JobDone {
+		out.Job.Unproven = jobstatus.Verdict(j).Caveat()
+	}
 	if j.Finished != 0 && n.State != fsm.Running && n.State != fsm.Paused {
 		out.Job.Ended = time.Unix(0, j.Finished)
 	}
