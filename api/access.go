@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/ratelimit"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // Pseudo-roles that a route can require in addition to the roles in package fsm. A route with no
@@ -182,7 +183,7 @@ func (a *authenticator) checkToken(r *http.Request, token string, c *Caller) err
 	c.Name, c.Token, c.Role = known.Name, known.ID, known.Role
 	c.Job, c.Nonce = known.Job, hex.EncodeToString(known.Nonce)
 	if known.Expires != 0 && a.now().UnixNano() >= known.Expires {
-		return unauthorized(client.CodeTokenExpired, "the token "+known.Name+" expired at "+timeOf(known.Expires).Format(time.RFC3339))
+		return unauthorized(client.CodeTokenExpired, "the token "+known.Name+" expired at "+jobstatus.TimeOf(known.Expires).Format(time.RFC3339))
 	}
 	return nil
 }

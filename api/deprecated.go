@@ -1,9 +1,14 @@
 package api
 
 import (
+	"time"
+
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/notify"
+	"github.com/bucketbrigade/brigade/scheduler"
 )
 
 // Deprecated: Use client.NewToken.
@@ -586,3 +591,48 @@ type Exposition string
 
 // Deprecated: The server no longer uses this type.
 type Segment []byte
+
+// BucketJob is one bucket in the current pass of a parent job.
+type BucketJob = jobstatus.BucketJob
+
+// NewJob converts a job to its API document, using only committed counts.
+func NewJob(job *fsm.Job) client.Job { return jobstatus.NewJob(job) }
+
+// NewWatch returns the status of a job's watch at the given time, or nil if it does not watch.
+func NewWatch(job *fsm.Job, now time.Time) *client.Watch { return jobstatus.NewWatch(job, now) }
+
+// NewBottleneck converts a bottleneck to its API document. It returns nil if the cause is unknown.
+func NewBottleneck(b scheduler.Bottleneck) *client.Bottleneck { return jobstatus.NewBottleneck(b) }
+
+// NewFailing converts the failures in a job's status.
+func NewFailing(all []scheduler.Failing) []client.Failing { return jobstatus.NewFailing(all) }
+
+// NewListLines returns the line counts in c, or nil if they are unknown.
+func NewListLines(c fsm.Counts) *client.ListLines { return jobstatus.NewListLines(c) }
+
+// NewKeyTask describes task t, which is responsible for key.
+func NewKeyTask(t *fsm.Task, key string) *client.KeyTask { return jobstatus.NewKeyTask(t, key) }
+
+// NewBucket returns the bucket of a single-bucket job, or nil if the job has not set it up.
+func NewBucket(job *fsm.Job) *client.Bucket { return jobstatus.NewBucket(job) }
+
+// NewBucketSettings converts the outcomes of a bucket's settings to their API documents.
+func NewBucketSettings(stored []fsm.BucketSetting) []client.BucketSetting {
+	return jobstatus.NewBucketSettings(stored)
+}
+
+// BucketsOf returns the buckets of a parent, ordered by name. It returns nil for any other job.
+func BucketsOf(s *fsm.State, parent *fsm.Job) []BucketJob { return jobstatus.BucketsOf(s, parent) }
+
+// SummarizeBuckets summarizes the result of BucketsOf. It returns nil unless job is a parent.
+func SummarizeBuckets(job *fsm.Job, buckets []BucketJob) *client.BucketSummary {
+	return jobstatus.SummarizeBuckets(job, buckets)
+}
+
+// ListBuckets returns up to limit of a job's buckets whose names follow after.
+func ListBuckets(s *fsm.State, job *fsm.Job, after string, limit int) *client.BucketList {
+	return jobstatus.ListBuckets(s, job, after, limit)
+}
+
+// SameReason reports whether two reasons why a node gets no tasks differ only in request IDs.
+func SameReason(a, b string) bool { return scheduler.SameReason(a, b) }

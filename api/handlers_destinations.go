@@ -54,7 +54,7 @@ func (h *destinationHandlers) list(context.Context, *request) (*response, error)
 				Job: w.Job, Source: jobstatus.Location(&w.Source), Former: w.Left != 0, Uncounted: w.Brought,
 			})
 		}
-		shown.ProtectedSince = timeOf(since)
+		shown.ProtectedSince = jobstatus.TimeOf(since)
 		list.Destinations = append(list.Destinations, shown)
 	}
 	return &response{document: list}, nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // jobHandlers serves the routes that submit, show, edit and control jobs.
@@ -74,7 +75,7 @@ func (h *jobHandlers) list(_ context.Context, in *request) (*response, error) {
 			break
 		}
 		if st, ok := h.leader.Status(id); ok {
-			d := jobOf(st)
+			d := jobstatus.NewLiveJob(st)
 			d.Buckets, d.DerivedFrom = h.state.summarizeBuckets(st.Job), h.derivedFrom(st.Job)
 			if withLocations {
 				d.Source, d.Destination = h.locations(st.Job)
@@ -95,8 +96,8 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 		_, err := h.state.job(id)
 		return nil, errors.Join(err, fsm.ErrNoJob)
 	}
-	d := jobOf(st)
-	d.Nodes, d.FailedBy, d.Buckets = nodesOf(st), st.Job.Classes, h.state.summarizeBuckets(st.Job)
+	d := jobstatus.NewLiveJob(st)
+	d.Nodes, d.FailedBy, d.Buckets = jobstatus.NewNodes(st), st.Job.Classes, h.state.summarizeBuckets(st.Job)
 	d.Instance, d.PendingDeletions = instanceOf(st.Job), st.Job.PendingDeletions()
 	d.DerivedFrom, d.AwaitedRepair = h.derivedFrom(st.Job), h.awaitedRepair(st.Job)
 	h.state.Read(func(s *fsm.State) { d.OtherWriters, d.AwaitedWriter = s.OtherWriters(st.Job) })

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // machineHandlers serves the cluster's membership.
@@ -116,7 +117,7 @@ func (h *machineHandlers) tasksOf(node string) *client.MachineTasks {
 	held := h.leader.Held(node)
 	h.state.Read(func(state *fsm.State) {
 		for t := range state.LeasedBy(node) {
-			task := newHeldTask(t)
+			task := jobstatus.NewHeldTask(t)
 			task.Job = shownJobID(state, t.Job)
 			if w, known := held[t.ID]; known {
 				task.Objects, task.Bytes, task.AllObjects, task.AllBytes = w.Done.Objects, w.Done.Bytes, w.All.Objects, w.All.Bytes
@@ -206,4 +207,12 @@ func (h *machineHandlers) remove(ctx context.Context, in *request) (*response, e
 	}
 	h.log.Info("node removed", "node", id, "by", in.caller)
 	return h.list(ctx, in)
+}
+
+// shownJobID returns the ID under which a job's tasks are shown. Users never see a follower.
+func shownJobID(s *fsm.State, id string) string {
+	if job := s.Job(id); job != nil && job.IsFollower() {
+		return job.Root()
+	}
+	return id
 }

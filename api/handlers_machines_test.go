@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
@@ -76,7 +77,7 @@ func TestNodesOf(t *testing.T) {
 		{Node: "b", Side: "source", Class: "config", Reason: "not mounted"},
 	}}
 	want := []client.Node{{ID: "a", Ready: true}, {ID: "b", Side: "source", Class: "config", Reason: "not mounted"}}
-	if d := cmp.Diff(want, nodesOf(st)); d != "" {
-		t.Errorf("nodesOf() mismatch (-want +got):\n%s", d)
+	if d := cmp.Diff(want, jobstatus.NewNodes(st)); d != "" {
+		t.Errorf("NewNodes() mismatch (-want +got):\n%s", d)
 	}
 }

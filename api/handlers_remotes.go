@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // Remotes interprets the definitions of remotes, which the state holds only in encrypted form.
@@ -81,7 +82,7 @@ func (h *remoteHandlers) jobs() (all []*fsm.Job) {
 
 // describe returns the document of a remote. The argument jobs holds all jobs of the cluster.
 func (h *remoteHandlers) describe(r *fsm.Remote, jobs []*fsm.Job) client.RemoteInfo {
-	info := client.RemoteInfo{Revision: remoteRevision(r), UpdatedAt: timeOf(r.Updated), Jobs: []client.RemoteJob{}}
+	info := client.RemoteInfo{Revision: remoteRevision(r), UpdatedAt: jobstatus.TimeOf(r.Updated), Jobs: []client.RemoteJob{}}
 	var err error
 	info.Definition, err = h.remotes.Definition(r)
 	if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/auth"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // tokenHandlers serves API tokens and sign-in links.
@@ -39,7 +40,7 @@ const maxLifetime = 100 * 365 * 24 * time.Hour
 
 func (h *tokenHandlers) describe(t *fsm.Token) client.TokenInfo {
 	return client.TokenInfo{
-		ID: t.ID, Name: t.Name, Role: t.Role, Job: t.Job, CreatedAt: timeOf(t.Created), ExpiresAt: timeOf(t.Expires),
+		ID: t.ID, Name: t.Name, Role: t.Role, Job: t.Job, CreatedAt: jobstatus.TimeOf(t.Created), ExpiresAt: jobstatus.TimeOf(t.Expires),
 		Expired: t.Expires != 0 && h.now().UnixNano() >= t.Expires,
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
 
@@ -175,7 +176,7 @@ func (s *stand) Records(_ context.Context, _ *fsm.Job, from string, _ int) (*cli
 
 // Totals implements api.Inquiries, in two pages.
 func (s *stand) Totals(_ context.Context, j *fsm.Job, from string) (*client.Totals, error) {
-	d := &client.Totals{Job: api.NewJob(j), Type: j.Type, Evidence: client.Evidence{Copied: 3, Filtered: map[string]int64{"x": 1}}}
+	d := &client.Totals{Job: jobstatus.NewJob(j), Type: j.Type, Evidence: client.Evidence{Copied: 3, Filtered: map[string]int64{"x": 1}}}
 	if from == "" {
 		d.Continue = "2"
 	}

@@ -7,14 +7,13 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // jobDetail is the data for a job's page.
@@ -162,18 +161,8 @@ func blockersOf(j *client.Job) (all []blocker) {
 		return all
 	}
 	all = append(all, bottleneckBlockers(j.Bottleneck, j.Limits)...)
-	for i, n := range j.Nodes {
-		alike := func(o client.Node) bool { return !o.Ready && api.SameReason(o.Reason, n.Reason) }
-		if n.Ready || slices.ContainsFunc(j.Nodes[:i], alike) {
-			continue
-		}
-		var names []string
-		for _, o := range j.Nodes {
-			if alike(o) {
-				names = append(names, cmp.Or(o.Name, o.ID[:min(8, len(o.ID))]))
-			}
-		}
-		all = append(all, blocker{"Nodes that cannot run this job:", strings.Join(names, ", "), n.Reason})
+	for _, g := range jobstatus.IdleNodes(j.Nodes) {
+		all = append(all, blocker{"Nodes that cannot run this job:", strings.Join(g.Names, ", "), g.Reason})
 	}
 	if len(j.Failing) > 0 {
 		return all

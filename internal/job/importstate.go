@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // ErrNoState means that there is no saved state for an import with the given ID.
@@ -24,7 +24,7 @@ type ImportState struct {
 	Spool   *spool.Local
 
 	// Buckets holds the buckets of a parent. Tasks then holds the tasks of its children.
-	Buckets []api.BucketJob
+	Buckets []jobstatus.BucketJob
 	// Children holds all children of a parent by ID, including those outside its current pass.
 	Children map[string]*fsm.Job
 }

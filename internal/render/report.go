@@ -12,13 +12,13 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/jedib0t/go-pretty/v6/text"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 )
 
@@ -51,7 +51,7 @@ type Report struct {
 // NewReport returns a report based on a job's committed state.
 func NewReport(j *fsm.Job) *Report {
 	spec, _ := job.DecodeSpec(j) // an unreadable spec leaves the defaults in effect
-	r := &Report{Job: api.NewJob(j), Type: j.Type, Verify: spec.Verify, Classes: j.Classes}
+	r := &Report{Job: jobstatus.NewJob(j), Type: j.Type, Verify: spec.Verify, Classes: j.Classes}
 	if spec.Delete.Mode != "" && !j.IsParent() { // The limits apply to each bucket, not to the totals.
 		spec.Delete.Mode = conf.DeleteApply // delete.mode plan is checked against the same limits
 		planned := *j

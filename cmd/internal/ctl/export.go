@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
@@ -17,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/export"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -76,7 +76,7 @@ Exit codes:
 						s.Job.ID, format, cli.LocalJobCommand("report", s.Job.ID, local.stateDir))
 				}
 				return a.export(cmd, args[1], format, &export.Job{
-					Job: api.NewJob(s.Job), Type: s.Job.Type, Source: spec.Source.URL, Hosts: map[string]string{s.Node: "localhost"},
+					Job: jobstatus.NewJob(s.Job), Type: s.Job.Type, Source: spec.Source.URL, Hosts: map[string]string{s.Node: "localhost"},
 					Records: func(visit func(*record.Record) error) (client.Missing, error) {
 						return s.Lines(ctx, audit.Decoding(visit))
 					},

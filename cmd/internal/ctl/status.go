@@ -1,7 +1,6 @@
 package ctl
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,13 +13,13 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 	"github.com/spf13/cobra"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -484,24 +483,12 @@ func jobText(j *client.Job, history ...string) string {
 
 // idleNodes lists the nodes that receive no tasks from a job, grouped by reason.
 func idleNodes(nodes []client.Node) (lines []string) {
-	var reasons []string
-	idle := map[string][]string{} // node names by reason
-	for _, n := range nodes {
-		if n.Ready {
-			continue
-		}
-		i := slices.IndexFunc(reasons, func(r string) bool { return api.SameReason(r, n.Reason) })
-		if i < 0 {
-			i, reasons = len(reasons), append(reasons, n.Reason)
-		}
-		idle[reasons[i]] = append(idle[reasons[i]], display.Printable(cmp.Or(n.Name, display.ShortID(n.ID))))
-	}
-	for _, reason := range reasons {
-		who := strings.Join(idle[reason], ", ")
-		if n := len(idle[reason]); n > 1 && n == len(nodes) {
+	for _, g := range jobstatus.IdleNodes(nodes) {
+		who := display.Printable(strings.Join(g.Names, ", "))
+		if n := len(g.Names); n > 1 && n == len(nodes) {
 			who = fmt.Sprintf("all %d nodes", n)
 		}
-		lines = append(lines, who+"  "+display.Printable(reason))
+		lines = append(lines, who+"  "+display.Printable(g.Reason))
 	}
 	return lines
 }

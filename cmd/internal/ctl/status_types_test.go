@@ -5,15 +5,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/test/output"
 )
 
 func TestStatusDescribesAVerifyJobInItsOwnTerms(t *testing.T) {
 	counts := fsm.Counts{Listed: 10, Skipped: 7, Failed: 3, Extra: 4, BytesFound: 100, BytesSkipped: 70}
-	j := api.NewJob(&fsm.Job{ID: "j", Type: fsm.TypeVerify, State: fsm.Failed, Pass: 1, Counts: counts})
+	j := jobstatus.NewJob(&fsm.Job{ID: "j", Type: fsm.TypeVerify, State: fsm.Failed, Pass: 1, Counts: counts})
 	j.FailedBy = map[string]int64{"missing": 1, "differs": 2}
 	text := jobText(&j) + "\n" + jobLine(&j)
 	output.Contains(t, "status", text, "7 matching, 1 missing, 2 different", "4 only at the destination", "70 B matching", "7 not matching")

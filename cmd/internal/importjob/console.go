@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -45,7 +44,7 @@ func (c *console) ConfirmStartOver(id string, diffs []job.Difference) bool {
 
 // Started implements importer.UI.
 func (c *console) Started(j *fsm.Job) {
-	if text := render.ClocksText(api.NewJob(j).Clocks); text != "" {
+	if text := render.ClocksText(jobstatus.NewJob(j).Clocks); text != "" {
 		c.Notef("clocks: %s", text)
 	}
 }
@@ -177,7 +176,7 @@ func incompleteError(r *render.Report) error {
 
 // documentOf returns the JSON document for a job at the end of a run.
 func documentOf(job *fsm.Job, run audit.RunStats, errors []client.KeyError) client.Job {
-	d := api.NewJob(job)
+	d := jobstatus.NewJob(job)
 	d.Rate = client.Rate{BytesPerSecond: run.BytesPerSecond(), ObjectsPerSecond: run.ObjectsPerSecond()}
 	d.Tasks.Pending, d.Tasks.Running = run.Pending, run.Running
 	d.Bottleneck = run.Bottleneck

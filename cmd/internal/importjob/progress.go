@@ -16,13 +16,13 @@ import (
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
@@ -79,13 +79,13 @@ func (s *sampler) view(now time.Time, t importer.Progress) view {
 	v := view{
 		objects: t.Done.Objects, totalObjects: t.All.Objects, bytes: s.shown, totalBytes: t.All.Bytes, guessed: t.Guessed,
 		verified: t.Counts.Verified, failed: t.Counts.Failed, atLeast: !t.ListingDone, compare: t.Job != nil && t.Job.Type == fsm.TypeVerify,
-		rate: t.Rate, limit: t.Bandwidth, eta: -1, waits: job.OutageText(t.Outages), bottleneck: api.NewBottleneck(t.Bottleneck),
+		rate: t.Rate, limit: t.Bandwidth, eta: -1, waits: job.OutageText(t.Outages), bottleneck: jobstatus.NewBottleneck(t.Bottleneck),
 	}
 	if run := now.Sub(s.began); run > 0 && run < firstPoll && t.Sent > s.first.Sent {
 		v.rate = scheduler.Rate{Bytes: float64(t.Sent-s.first.Sent) / run.Seconds()}
 	}
 	if len(t.Failing) > 0 && v.waits == "" {
-		failing := api.NewFailing(t.Failing)
+		failing := jobstatus.NewFailing(t.Failing)
 		v.waits, v.briefWaits = render.FailingText(failing, false), render.BriefFailingText(failing[0])
 	}
 	if suspended(t) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
@@ -97,7 +96,7 @@ func (c *watchConsole) warnOfProblems(s importer.WatchStatus, w *client.Watch) {
 
 // Update implements importer.WatchUI.
 func (c *watchConsole) Update(s importer.WatchStatus) error {
-	w := api.NewWatch(s.Job, c.now())
+	w := jobstatus.NewWatch(s.Job, c.now())
 	c.warnOfProblems(s, w)
 	if !c.passEnded && w.State != client.WatchPaused {
 		return nil // the progress of the first pass is being shown
@@ -115,7 +114,7 @@ func (c *watchConsole) Update(s importer.WatchStatus) error {
 		return c.console.PrintJSON(documentOf(s.Job, audit.RunStats{}, nil))
 	}
 	text := render.WatchText(w)
-	if d := api.NewJob(s.Job); d.Class == fsm.WindowClass {
+	if d := jobstatus.NewJob(s.Job); d.Class == fsm.WindowClass {
 		text += "; " + d.Reason
 	} else if w.State == client.WatchCatchingUp {
 		text += "; " + render.GapText(w)

@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -130,7 +130,7 @@ type Part struct {
 }
 
 // PartsOf returns the jobs that hold the records of j: the children in buckets, or else j itself.
-func PartsOf(j *fsm.Job, buckets []api.BucketJob) []Part {
+func PartsOf(j *fsm.Job, buckets []jobstatus.BucketJob) []Part {
 	if len(buckets) == 0 {
 		return []Part{{Job: j}}
 	}

@@ -12,11 +12,11 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/atomicfile"
 	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -61,7 +61,7 @@ func (f FailureFiles) remove() error {
 
 // CollectFailures reads a job's failed keys, writes them to files in dir, and returns a summary
 // along with the files' paths. For a parent, buckets must hold its buckets.
-func CollectFailures(ctx context.Context, spool transfer.Spool, job *fsm.Job, dir string, buckets ...api.BucketJob) (Failures, FailureFiles, error) {
+func CollectFailures(ctx context.Context, spool transfer.Spool, job *fsm.Job, dir string, buckets ...jobstatus.BucketJob) (Failures, FailureFiles, error) {
 	files := FailureFiles{filepath.Join(dir, "failed.jsonl"), filepath.Join(dir, "failed.list")}
 	parts := PartsOf(job, buckets)
 	if !slices.ContainsFunc(parts, func(p Part) bool { return len(p.Job.Failed)+len(p.Job.LostRanges) > 0 }) {

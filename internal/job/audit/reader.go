@@ -13,11 +13,11 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/scheduler/manifest"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -174,7 +174,7 @@ func Decoding(visit func(*record.Record) error) func(line []byte) error {
 // holds records of the job's pass is missing or empty. It does not check other segments, because a
 // pass can recover from their loss.
 // For a parent, buckets must hold its buckets.
-func CheckRecords(ctx context.Context, job *fsm.Job, spool *spool.Local, buckets ...api.BucketJob) error {
+func CheckRecords(ctx context.Context, job *fsm.Job, spool *spool.Local, buckets ...jobstatus.BucketJob) error {
 	missing := map[[32]byte]bool{}
 	r := Reader{Get: spool.Get}
 	var segments []fsm.Segment

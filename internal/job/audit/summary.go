@@ -14,12 +14,12 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/atomicfile"
 	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
@@ -67,7 +67,7 @@ func (e *Summary) addKey(g *client.KeyGroup, key string) {
 // CollectSummary concatenates a job's audit segments into one file in dir. It returns their summary
 // and the file's path. For a parent, buckets must hold its buckets.
 func CollectSummary(
-	ctx context.Context, spool transfer.Spool, job *fsm.Job, filter fsm.FilterSpec, dir string, buckets ...api.BucketJob,
+	ctx context.Context, spool transfer.Spool, job *fsm.Job, filter fsm.FilterSpec, dir string, buckets ...jobstatus.BucketJob,
 ) (*Summary, string, error) {
 	name := filepath.Join(dir, "report.jsonl.zst")
 	e := NewSummary(filter)

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 )
@@ -51,7 +51,7 @@ func (e *engine) withBuckets(onSettled func(transfer.Settled)) func(transfer.Set
 }
 
 // buckets returns the buckets of a parent, or nil for any other job.
-func (e *engine) buckets(j *fsm.Job) (buckets []api.BucketJob) {
-	e.machine.Read(func(s *fsm.State) { buckets = api.BucketsOf(s, j) })
+func (e *engine) buckets(j *fsm.Job) (buckets []jobstatus.BucketJob) {
+	e.machine.Read(func(s *fsm.State) { buckets = jobstatus.BucketsOf(s, j) })
 	return buckets
 }

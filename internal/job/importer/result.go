@@ -3,10 +3,10 @@ package importer
 import (
 	"path/filepath"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
@@ -44,14 +44,14 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 	for _, part := range audit.PartsOf(j, buckets) {
 		im.warnUnordered(part.Job)
 	}
-	r.Buckets = api.SummarizeBuckets(j, buckets)
+	r.Buckets = jobstatus.SummarizeBuckets(j, buckets)
 	if r.Failures, r.FailureFiles, err = audit.CollectFailures(ctx, spool, j, im.paths.dir, buckets...); err != nil {
 		return nil, err
 	}
 	if j.Rests() && j.Ledger != nil && j.Counts.Skipped+j.Counts.Filtered > j.Ledger.Checked {
 		im.env.Warnf("could not add the evidence of earlier passes to the report; it is kept for the next run, and the log in %s has the reason", im.paths.dir)
 	}
-	status := api.NewJob(j)
+	status := jobstatus.NewJob(j)
 	sawAllKeys := audit.SawAllKeys(&status)
 	// If the pass took a single run, this process's filter has seen every key and already knows the
 	// unmatched patterns, so there is no need to match them against each record.

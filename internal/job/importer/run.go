@@ -10,7 +10,6 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -18,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/scheduler"
@@ -356,7 +356,7 @@ func (im *Importer) statsSince(m passMeter, j *fsm.Job) audit.RunStats {
 	serverSide := im.engine.copier.Meter.ServerSide.Load() - m.serverSide
 	return audit.RunStats{
 		Elapsed: time.Since(m.start), Bytes: bytesOfRun(j.Counts.Sub(before), j.Pass == im.resumed, serverSide),
-		Objects: j.Counts.Found() - before.Found(), Bottleneck: api.NewBottleneck(im.engine.progress(j.ID).Bottleneck),
+		Objects: j.Counts.Found() - before.Found(), Bottleneck: jobstatus.NewBottleneck(im.engine.progress(j.ID).Bottleneck),
 	}
 }
 
@@ -401,7 +401,7 @@ func (im *Importer) wait() (*fsm.Job, error) {
 		}
 		if job.Suspended() && job.IdleSince != suspended {
 			suspended = job.IdleSince
-			if why := api.NewJob(job).Reason; why != "" {
+			if why := jobstatus.NewJob(job).Reason; why != "" {
 				im.ui.Notef("%s is waiting: %s", job.ID, why)
 			}
 		}

@@ -12,11 +12,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -148,7 +148,7 @@ func ReadState(ctx context.Context, env *job.Env, stateDir, id string, read func
 		for t := range s.TasksOf(id) {
 			p.Tasks = append(p.Tasks, t)
 		}
-		p.Buckets = api.BucketsOf(s, p.Job)
+		p.Buckets = jobstatus.BucketsOf(s, p.Job)
 		p.Children = map[string]*fsm.Job{}
 		for _, child := range s.AllJobs("") {
 			if child.Parent == id {

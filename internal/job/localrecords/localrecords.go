@@ -7,11 +7,11 @@ import (
 	"encoding/json"
 	"math"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/node/records"
 )
 
@@ -35,7 +35,7 @@ type queries struct {
 
 // Buckets implements job.Queries. It returns all buckets in one page.
 func (q *queries) Buckets(_ context.Context, _, after string, _ int) (list *client.BucketList, err error) {
-	q.reader.Machine.Read(func(s *fsm.State) { list = api.ListBuckets(s, q.job, after, math.MaxInt) })
+	q.reader.Machine.Read(func(s *fsm.State) { list = jobstatus.ListBuckets(s, q.job, after, math.MaxInt) })
 	return list, nil
 }
 

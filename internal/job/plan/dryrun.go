@@ -3,11 +3,11 @@ package plan
 import (
 	"context"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 )
@@ -122,7 +122,7 @@ func (s *Survey) DryRun(ctx context.Context, stored *fsm.Job) (*DryRun, error) {
 		p.sample = nil // Only a forecast uses the sample of a bucket.
 		p.Unmatched = audit.UnmatchedPatterns(work.Filter)
 		if work.List != nil {
-			p.List = api.NewListLines(work.List.Previewed)
+			p.List = jobstatus.NewListLines(work.List.Previewed)
 		}
 		p.Histories, err = s.Env.SurveyHistories(ctx, work)
 		return s.Sides.Source.WrapError(err)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/buildinfo"
@@ -133,7 +132,7 @@ func About(j *fsm.Job, spec fsm.Spec) Statement {
 		s.Destination = job.PlainURL(job.RedactedURL(spec.Destination.URL))
 		s.HashedBefore = strings.HasPrefix(spec.Destination.URL, "file:")
 	}
-	s.Bucket, s.Versions, s.Cutover = api.NewBucket(j), spec.Versions, cutoverOf(j)
+	s.Bucket, s.Versions, s.Cutover = jobstatus.NewBucket(j), spec.Versions, cutoverOf(j)
 	if j.State == fsm.Succeeded || j.State == fsm.Waiting {
 		s.Unproven = jobstatus.Verdict(j).Caveat()
 	}

@@ -207,8 +207,8 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	if j.Finished != 0 && n.State != fsm.Running && n.State != fsm.Paused {
 		out.Job.Ended = time.Unix(0, j.Finished)
 	}
-	var buckets []api.BucketJob
-	s.machine.Read(func(state *fsm.State) { buckets = api.BucketsOf(state, j) })
+	var buckets []jobstatus.BucketJob
+	s.machine.Read(func(state *fsm.State) { buckets = jobstatus.BucketsOf(state, j) })
 	out.Job.Failures, out.Job.Buckets = s.failures(ctx, j, buckets), bucketsOf(j, buckets)
 	if s.RootHash != nil && !out.Job.Ended.IsZero() {
 		out.Job.Root, out.Job.SignedBy, out.Job.MissingRecords = s.RootHash(ctx, j)
@@ -220,9 +220,9 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 }
 
 // bucketsOf summarizes the buckets of a job. It returns nil if the job has none to report.
-func bucketsOf(j *fsm.Job, buckets []api.BucketJob) *notify.Buckets {
-	sum := api.SummarizeBuckets(j, buckets)
-	if own := api.NewBucket(j); own != nil {
+func bucketsOf(j *fsm.Job, buckets []jobstatus.BucketJob) *notify.Buckets {
+	sum := jobstatus.SummarizeBuckets(j, buckets)
+	if own := jobstatus.NewBucket(j); own != nil {
 		sum = &client.BucketSummary{}
 		sum.Add(own)
 	}
@@ -247,7 +247,7 @@ func bucketsOf(j *fsm.Job, buckets []api.BucketJob) *notify.Buckets {
 
 // failures returns a job's failure counts by error class, most frequent first. It includes an
 // example for each class if one can be found quickly.
-func (s *Sender) failures(ctx context.Context, j *fsm.Job, buckets []api.BucketJob) (all []notify.Failures) {
+func (s *Sender) failures(ctx context.Context, j *fsm.Job, buckets []jobstatus.BucketJob) (all []notify.Failures) {
 	byClass := map[string]int{}
 	for class, count := range j.Classes {
 		if count > 0 {

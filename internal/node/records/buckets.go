@@ -13,17 +13,18 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // A parent job has no records of its own. Its listings concatenate those of its children, in the
 // order of their buckets, with "BUCKET/" before each key.
 
 // buckets returns the current version of a job and, if it is a parent, its buckets.
-func (rd *Reader) buckets(j *fsm.Job) (now *fsm.Job, buckets []api.BucketJob, err error) {
+func (rd *Reader) buckets(j *fsm.Job) (now *fsm.Job, buckets []jobstatus.BucketJob, err error) {
 	rd.Machine.Read(func(s *fsm.State) {
 		now = s.Job(j.ID)
 		if now != nil {
-			buckets = api.BucketsOf(s, now)
+			buckets = jobstatus.BucketsOf(s, now)
 		}
 	})
 	if now == nil {
@@ -35,7 +36,7 @@ func (rd *Reader) buckets(j *fsm.Job) (now *fsm.Job, buckets []api.BucketJob, er
 // bucketReader adds a bucket's entries to a page, starting at the child's continuation token. It
 // returns the token at which the page ended, or "" if the bucket is complete. It returns
 // audit.ErrStopReading if the page ended before the bucket's first entry.
-type bucketReader func(b *api.BucketJob, from string) (rest string, err error)
+type bucketReader func(b *jobstatus.BucketJob, from string) (rest string, err error)
 
 // readBuckets fills a page from the buckets of a parent. A continuation token consists of the
 // parent's listing ID, the index of a bucket, and the token of that bucket's job.
@@ -77,7 +78,7 @@ func (rd *Reader) parentErrors(ctx context.Context, parent *fsm.Job, from string
 	list := &client.ErrorList{Errors: []client.KeyError{}}
 	p := rd.newErrorPage(limit)
 	var err error
-	list.Continue, err = rd.readBuckets(p, parent, from, func(b *api.BucketJob, from string) (string, error) {
+	list.Continue, err = rd.readBuckets(p, parent, from, func(b *jobstatus.BucketJob, from string) (string, error) {
 		if e, ok := audit.BucketError(&b.Bucket); ok && from == "" {
 			if err := p.reserve(len(e.Reason)); err != nil {
 				return "", err
@@ -98,7 +99,7 @@ func (rd *Reader) parentRecords(ctx context.Context, parent *fsm.Job, from strin
 	list := &client.RecordList{Records: []json.RawMessage{}}
 	p := rd.newPage(limit)
 	var err error
-	list.Continue, err = rd.readBuckets(p, parent, from, func(b *api.BucketJob, from string) (string, error) {
+	list.Continue, err = rd.readBuckets(p, parent, from, func(b *jobstatus.BucketJob, from string) (string, error) {
 		if from == "" {
 			line, err := audit.EncodeBucket(&b.Bucket)
 			if err == nil {
@@ -120,7 +121,7 @@ func (rd *Reader) parentRecords(ctx context.Context, parent *fsm.Job, from strin
 
 // summarizeParent adds one page of a parent's records to e.
 func (rd *Reader) summarizeParent(ctx context.Context, p *page, parent *fsm.Job, from string, e *audit.Summary) (string, error) {
-	return rd.readBuckets(p, parent, from, func(b *api.BucketJob, from string) (string, error) {
+	return rd.readBuckets(p, parent, from, func(b *jobstatus.BucketJob, from string) (string, error) {
 		if b.Child == nil {
 			return "", nil
 		}
@@ -136,7 +137,7 @@ func (rd *Reader) parentTrace(ctx context.Context, parent *fsm.Job, key, from st
 		return nil, err
 	}
 	name, inner, _ := strings.Cut(key, "/")
-	i := slices.IndexFunc(buckets, func(b api.BucketJob) bool { return b.Bucket.Name == name })
+	i := slices.IndexFunc(buckets, func(b jobstatus.BucketJob) bool { return b.Bucket.Name == name })
 	t := newTrace(parent, key)
 	switch {
 	case i < 0:

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/report"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 const (
@@ -45,7 +46,7 @@ type proof struct {
 
 // proofKey returns a cache key that changes whenever the records of the job or its children do.
 func (rd *Reader) proofKey(j *fsm.Job) (key [32]byte, err error) {
-	var buckets []api.BucketJob
+	var buckets []jobstatus.BucketJob
 	if j.IsParent() {
 		if _, buckets, err = rd.buckets(j); err != nil {
 			return key, err
@@ -55,7 +56,7 @@ func (rd *Reader) proofKey(j *fsm.Job) (key [32]byte, err error) {
 	enc := json.NewEncoder(h)
 	add := func(j *fsm.Job) error {
 		return enc.Encode([]any{
-			listingID(j, true), j.State, j.Counts, j.Finished, j.TasksLost, j.TasksDone, j.Audit, j.Failed, j.LostRanges, api.NewBucket(j),
+			listingID(j, true), j.State, j.Counts, j.Finished, j.TasksLost, j.TasksDone, j.Audit, j.Failed, j.LostRanges, jobstatus.NewBucket(j),
 			j.Cutover(),
 		})
 	}

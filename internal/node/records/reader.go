@@ -11,12 +11,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -181,12 +181,12 @@ func (rd *Reader) Totals(ctx context.Context, j *fsm.Job, from string) (*client.
 		return nil, err
 	}
 	t := &client.Totals{
-		Job: api.NewJob(j), Type: j.Type, Classes: j.Classes, Evidence: e.Sum(), Continue: rest,
+		Job: jobstatus.NewJob(j), Type: j.Type, Classes: j.Classes, Evidence: e.Sum(), Continue: rest,
 		Verify: spec.Verify, HashedBefore: spec.Destination != nil && strings.HasPrefix(spec.Destination.URL, "file:"), Missing: rd.describeMissing(ctx, p.missing),
 	}
 	t.Evidence.Filtered, t.Evidence.KeptFor = audit.StableKeys(e.Filtered), audit.StableKeys(e.KeptFor)
 	t.Evidence.Compared = audit.ComparedIn(spec.Verify, e.Compared)
-	t.Job.WorkedBy, t.Job.Buckets = rd.workersOf(j), api.SummarizeBuckets(j, buckets)
+	t.Job.WorkedBy, t.Job.Buckets = rd.workersOf(j), jobstatus.SummarizeBuckets(j, buckets)
 	return t, nil
 }
 

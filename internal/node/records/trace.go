@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -83,7 +84,7 @@ func (rd *Reader) Trace(ctx context.Context, j *fsm.Job, key, from string) (*cli
 
 // newTrace returns a trace of a key that has no findings yet.
 func newTrace(j *fsm.Job, key string) *client.Trace {
-	d := api.NewJob(j)
+	d := jobstatus.NewJob(j)
 	return &client.Trace{
 		ObjectKey: client.NewKey(key), Job: j.ID, Pass: j.Pass, State: j.ShownState(),
 		StartedAt: d.StartedAt, FinishedAt: d.FinishedAt, Records: []json.RawMessage{},
@@ -383,7 +384,7 @@ func (s *search) lostRange(w jobView) *fsm.LostRange {
 
 // setTask adds the task that covers the key to the trace.
 func (s *search) setTask(w jobView, t *fsm.Task) {
-	s.trace.Task = api.NewKeyTask(t, s.key)
+	s.trace.Task = jobstatus.NewKeyTask(t, s.key)
 	for _, other := range w.tasks {
 		if p := other.Parts; p != nil && other.Leased() && string(p.Key) == s.key && p.Owner == t.ID {
 			s.trace.Task.Helpers = append(s.trace.Task.Helpers, other.Node)

@@ -1,5 +1,3 @@
-// Package jobstatus turns a job's verdict into the words and the exit code that every command and
-// page uses.
 package jobstatus
 
 import (

@@ -1,4 +1,4 @@
-package api
+package jobstatus
 
 import (
 	"cmp"
@@ -17,10 +17,10 @@ func NewWatch(job *fsm.Job, now time.Time) *client.Watch {
 	}
 	d := &client.Watch{
 		State: watchStateOf(job), InSync: job.InSync(), Live: w.Feed.State == fsm.FeedLive, Source: cmp.Or(w.Feed.Kind, spec.Source),
-		Node: w.Feed.Node, Since: timeOf(w.Feed.Since), Detail: w.Feed.Detail,
+		Node: w.Feed.Node, Since: TimeOf(w.Feed.Since), Detail: w.Feed.Detail,
 		MaxLagSeconds: cmp.Or(time.Duration(spec.MaxLag), fsm.DefaultMaxLag).Seconds(),
 		Backlog:       w.Queue.Keys, Failing: w.Queue.Failing, Held: w.Queue.Held, Problem: w.Queue.Problem,
-		Received: w.Received, Dropped: w.Dropped, LastChangeAt: timeOf(w.LastChange),
+		Received: w.Received, Dropped: w.Dropped, LastChangeAt: TimeOf(w.LastChange),
 		Objects: objectsOf(w.Counts), Bytes: bytesOf(w.Counts), Cutover: cutoverOf(w.Cutover),
 	}
 	if w.Cutover.Stage == fsm.CutoverReady {
@@ -70,15 +70,7 @@ func cutoverOf(c fsm.Cutover) *client.Cutover {
 		return nil
 	}
 	return &client.Cutover{
-		Stage: string(c.Stage), Strict: c.Strict, StoppedAt: timeOf(c.Stopped), DrainedAt: timeOf(c.Drained),
-		ReadyAt: timeOf(c.Ready), SwitchedAt: timeOf(c.Switched), DoneAt: timeOf(c.Done),
+		Stage: string(c.Stage), Strict: c.Strict, StoppedAt: TimeOf(c.Stopped), DrainedAt: TimeOf(c.Drained),
+		ReadyAt: TimeOf(c.Ready), SwitchedAt: TimeOf(c.Switched), DoneAt: TimeOf(c.Done),
 	}
-}
-
-// shownJobID returns the ID under which a job's tasks are shown. Users never see a follower.
-func shownJobID(s *fsm.State, id string) string {
-	if job := s.Job(id); job != nil && job.IsFollower() {
-		return job.Root()
-	}
-	return id
 }

@@ -1,12 +1,14 @@
-package api
+package jobstatus
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/schedule"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
@@ -28,13 +30,13 @@ func NewJob(job *fsm.Job) client.Job {
 		Objects:     objectsOf(job.Counts), Bytes: bytesOf(job.Counts),
 		Tasks:     client.Tasks{Failed: job.TasksLost, Done: job.TasksDone},
 		Errors:    []client.KeyError{},
-		StartedAt: timeOf(job.Started), FinishedAt: timeOf(job.Finished),
-		Relisted: job.Relisted, Retries: job.Retries, NextRetryAt: timeOf(job.RetryAt), NextPassAt: timeOf(job.NextAt),
+		StartedAt: TimeOf(job.Started), FinishedAt: TimeOf(job.Finished),
+		Relisted: job.Relisted, Retries: job.Retries, NextRetryAt: TimeOf(job.RetryAt), NextPassAt: TimeOf(job.NextAt),
 		Settled: job.Settled, Clocks: clocksOf(job), LeftBehind: job.LeftBehind, List: NewListLines(job.Counts),
 		SkippedEmptyDirs: job.Type == fsm.TypeCopy && job.Counts.EmptyDirs > 0,
 	}
 	d.Parent, d.Buckets, d.Bucket = job.Parent, countBuckets(job), NewBucket(job)
-	d.Protected, d.Verdict = job.Cutover().Ready != 0 || job.Guard.ProtectedSince() != 0, jobstatus.Verdict(job)
+	d.Protected, d.Verdict = job.Cutover().Ready != 0 || job.Guard.ProtectedSince() != 0, Verdict(job)
 	d.Versions = versionsOf(job.Counts)
 	d.Unordered, d.Reordered = job.Unordered.Sides(), job.Unordered.Restarted
 	if d.Reordered {
@@ -86,8 +88,8 @@ func versionsOf(c fsm.Counts) *client.Versions {
 	}
 }
 
-// jobOf converts a job's status to its API document, including the progress of running tasks.
-func jobOf(st scheduler.Status) client.Job {
+// NewLiveJob converts a job's status to its API document, including the progress of running tasks.
+func NewLiveJob(st scheduler.Status) client.Job {
 	d := NewJob(st.Job)
 	addPlacement(&d, &st)
 	d.ListingDone, d.Versions = st.ListingDone, versionsOf(st.Counts)
@@ -120,12 +122,8 @@ func jobOf(st scheduler.Status) client.Job {
 	return d
 }
 
-// SameReason reports whether two reasons why a node gets no tasks are the same, ignoring request
-// IDs.
-func SameReason(a, b string) bool { return scheduler.SameReason(a, b) }
-
-// nodesOf reports, for each node, whether it can work on the job.
-func nodesOf(st scheduler.Status) (nodes []client.Node) {
+// NewNodes reports, for each node, whether it can work on the job.
+func NewNodes(st scheduler.Status) (nodes []client.Node) {
 	for _, n := range st.Nodes {
 		nodes = append(nodes, client.Node{ID: n.Node, Name: n.Name, Ready: n.Ready, Side: n.Side, Class: n.Class, Reason: n.Reason})
 	}
@@ -144,7 +142,8 @@ func bytesOf(c fsm.Counts) client.Bytes {
 	return client.Bytes{Listed: c.BytesListed, Found: c.BytesFound, Copied: c.BytesCopied, Skipped: c.BytesSkipped, Moved: c.BytesMoved}
 }
 
-func timeOf(unixNano int64) *time.Time {
+// TimeOf converts a stored time, which is 0 if it is unset.
+func TimeOf(unixNano int64) *time.Time {
 	if unixNano == 0 {
 		return nil
 	}
@@ -181,7 +180,7 @@ func addWindow(d *client.Job, job *fsm.Job, now time.Time) {
 	d.Reason, d.Class = "outside its time window", fsm.WindowClass
 	if opens := w.Opens(now); !opens.IsZero() {
 		d.Reason += " until " + opens.Format("Mon 2006-01-02 15:04 ") + opens.Location().String()
-		d.WaitsUntil = timeOf(opens.UnixNano())
+		d.WaitsUntil = TimeOf(opens.UnixNano())
 	}
 }
 
@@ -251,7 +250,7 @@ func NewListLines(c fsm.Counts) *client.ListLines {
 
 // NewKeyTask describes task t, which is responsible for key, including any open upload of that key.
 func NewKeyTask(t *fsm.Task, key string) *client.KeyTask {
-	k := &client.KeyTask{HeldTask: newHeldTask(t), Node: t.Node, Retry: t.Retry}
+	k := &client.KeyTask{HeldTask: NewHeldTask(t), Node: t.Node, Retry: t.Retry}
 	for _, u := range t.Uploads {
 		if string(u.Key) == key && u.ID != "" {
 			k.Upload = &client.KeyUpload{ID: u.ID, Version: u.Version, PartSize: u.Part, PlannedAt: time.Unix(0, u.Planned).UTC()}
@@ -260,10 +259,33 @@ func NewKeyTask(t *fsm.Task, key string) *client.KeyTask {
 	return k
 }
 
-func newHeldTask(t *fsm.Task) client.HeldTask {
+// NewHeldTask describes a task.
+func NewHeldTask(t *fsm.Task) client.HeldTask {
 	from, to := client.NewKey(string(t.From)), client.NewKey(string(t.To))
 	return client.HeldTask{
 		ID: t.ID, Job: t.Job, Kind: t.Kind, From: from.Key, FromBase64: from.KeyBase64, To: to.Key, ToBase64: to.KeyBase64,
 		Objects: t.Objects, Bytes: t.Bytes, Attempt: t.Attempt,
 	}
+}
+
+// IdleGroup is a set of nodes that get no tasks from a job for the same reason.
+type IdleGroup struct {
+	Reason string
+	Names  []string
+}
+
+// IdleNodes groups the nodes that get no tasks from a job. Reasons that differ only in request IDs
+// count as the same.
+func IdleNodes(nodes []client.Node) (groups []IdleGroup) {
+	for _, n := range nodes {
+		if n.Ready {
+			continue
+		}
+		i := slices.IndexFunc(groups, func(g IdleGroup) bool { return scheduler.SameReason(g.Reason, n.Reason) })
+		if i < 0 {
+			i, groups = len(groups), append(groups, IdleGroup{Reason: n.Reason})
+		}
+		groups[i].Names = append(groups[i].Names, cmp.Or(n.Name, display.ShortID(n.ID)))
+	}
+	return groups
 }
