@@ -1,12 +1,14 @@
 package ctl_test
 
 import (
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/test/output"
@@ -83,6 +85,17 @@ func TestProtectionOutlivesTheJobAndFollowsALink(t *testing.T) {
 	b.copyOnce(exitcode.Differs, "linked", b.Src, b.Dst)
 	b.wantContent("d/1", "application")
 	b.wantMissing("d/2")
+
+	out, _ := b.Run(exitcode.OK, "ctl", "destinations", "--json")
+	var list client.DestinationList
+	b.do(json.Unmarshal([]byte(out), &list))
+	for _, d := range list.Destinations {
+		b.Run(exitcode.Fatal, "ctl", "destinations", "release", d.ID)
+		b.Run(exitcode.OK, "ctl", "destinations", "release", d.ID, "--yes")
+	}
+	b.copyOnce(exitcode.OK, "released", b.Src, b.Dst)
+	b.wantContent("d/1", "content 1")
+	b.wantContent("d/2", "content 2")
 }
 
 func TestTurningWatchOffKeepsAFailureInView(t *testing.T) {

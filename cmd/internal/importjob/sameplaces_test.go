@@ -104,6 +104,20 @@ func TestRejectedDeletionsSurviveOtherSpellings(t *testing.T) {
 	}
 }
 
+func TestRejectedDeletionsBindAJobWithAnotherID(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	precious := filepath.Join(b.Dst, "precious")
+	mustSucceed(t, os.MkdirAll(b.Dst, 0o755), os.WriteFile(precious, []byte("text"), 0o600))
+	awaitSelected(b, 1, deleteAll...)
+	for _, id := range []string{"first", "second"} {
+		b.Run(exitcode.Failed, "sync", "--set", "delete.max_share=50%", "--id", id, b.Src, b.Dst)
+		if _, err := os.Stat(precious); err != nil {
+			t.Fatalf("Stat after job %s: %v, want the file to exist", id, err)
+		}
+	}
+}
+
 func TestRejectedDeletionsSurviveOtherPasses(t *testing.T) {
 	t.Parallel()
 	sync := []string{"sync", "--set", "delete.max_share=30%"}
