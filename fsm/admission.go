@@ -200,39 +200,3 @@ func (s *State) OtherWriters(job *Job) (ids []string, busy string) {
 
 // maxOtherWriters is the maximum number of jobs that OtherWriters names.
 const maxOtherWriters = 20
-
-// noteWrites is called when a job has changed objects. The watching jobs that copy another source to the
-// same place see no event for that, so they need a pass before it is safe to switch.
-func (s *State) noteWrites(job *Job) {
-	if job.IsFollower() {
-		job = s.jobs[job.Owner]
-	}
-	if !job.writes() {
-		return
-	}
-	for d := range s.destinations.overlapping(&job.Ends.Destination) {
-		for i := range d.Writers {
-			w := &d.Writers[i]
-			if w.Left != 0 {
-				continue
-			}
-			other := s.jobs[w.Job]
-			root := s.jobs[other.Root()]
-			if root.Watching() && root.ID != job.Root() && !other.Ends.duplicates(&job.Ends.Source, &job.Ends.Destination) {
-				s.noteOtherWrite(root, job.Root())
-			}
-		}
-	}
-}
-
-func (s *State) noteOtherWrite(old *Job, writer string) {
-	if gap := old.Watch.OtherWrite; gap != nil && gap.Pass > old.Pass || old.Cutover().Switched != 0 {
-		return
-	}
-	job := old.withOwnWatch()
-	job.Watch.OtherWrite = &Gap{Reason: "job " + writer + " has written to the destination", Pass: job.Pass + 1}
-	if c := job.Cutover(); c.Stage != "" {
-		job.openGap(job.Watch.OtherWrite.Reason, c.Stopped)
-	}
-	s.putJob(job)
-}

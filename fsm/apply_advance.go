@@ -25,9 +25,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 	t := applyAdvance(job, old, &c)
 	job.Unordered.Confirming = job.Unordered.Confirming || c.Unordered
 	s.noteDirectory(job, c.Directory)
-	if c.Counts.Copied+c.Counts.Deleted > 0 {
-		s.noteWrites(job)
-	}
+	s.noteProgress(job, &c.Counts)
 	for i := range c.Cuts {
 		s.addCut(job, &c.Cuts[i])
 	}

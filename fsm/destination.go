@@ -35,16 +35,21 @@ type Location struct {
 type Ends struct {
 	Source      Location `json:"source,omitzero" level:"3"`
 	Destination Location `json:"destination,omitzero" level:"3"`
-	// Named is Destination.Path before symbolic links were resolved, if that made a difference.
-	Named []byte `json:"named,omitempty" level:"3"`
+	// Inode identifies a destination directory wherever it is moved within its file system, or is "".
+	Inode string `json:"inode,omitempty" level:"3"`
+	// Moved holds the protected directories that have been moved to a path that overlaps Destination.
+	Moved []Move `json:"moved,omitempty" level:"3"`
 }
 
 func (e *Ends) check() error {
 	if e == nil {
 		return nil
 	}
+	if len(e.Moved) > MaxMoves || len(e.Inode) > maxName || slices.ContainsFunc(e.Moved, func(m Move) bool { return max(len(m.From), len(m.To)) > 2*maxKey }) {
+		return invalid("a job has too many moved directories, or their paths are too long")
+	}
 	for _, l := range []*Location{&e.Source, &e.Destination} {
-		if max(len(l.Path), len(e.Named)) > 2*maxKey || max(len(l.Server), len(l.Machine), len(l.View), len(l.Node), len(l.Volume)) > maxKey {
+		if len(l.Path) > 2*maxKey || max(len(l.Server), len(l.Machine), len(l.View), len(l.Node), len(l.Volume)) > maxKey {
 			return invalid("the location of a job is too long")
 		}
 	}
@@ -74,6 +79,7 @@ type Destination struct {
 type Writer struct {
 	Job    string   `json:"job,omitempty" level:"3"`
 	Source Location `json:"source,omitzero" level:"3"`
+	Inode  string   `json:"inode,omitempty" level:"3"` // see Ends
 	// Left is the Raft index at which the job was removed or pointed elsewhere, or 0.
 	Left uint64 `json:"left,omitempty" level:"3"`
 	// Disowned is set if an operator has given up the job's objects, so that other jobs may delete them.
@@ -167,7 +173,7 @@ func (s *State) updateWriter(job *Job, change func(*Writer)) {
 	}
 	was := writers[i]
 	w := &writers[i]
-	w.Source = job.Ends.Source
+	w.Source, w.Inode = job.Ends.Source, job.Ends.Inode
 	change(w)
 	restricts := was.Source.compare(&w.Source) != 0 || !was.Source.sameStorage(&w.Source) ||
 		was.Left != w.Left || was.Protected != w.Protected
@@ -243,7 +249,9 @@ func (s *State) locate(old *Job, ends *Ends) {
 	s.storeJob(job)
 	s.updateWriter(job, func(*Writer) {})
 	if at := &ends.Destination; at.Server == "file" {
-		s.carryProtection(ends.Named, at)
+		for _, m := range ends.Moved {
+			s.carryProtection(m.From, &Location{Server: at.Server, Path: m.To, Machine: at.Machine})
+		}
 		if old.Ends != nil {
 			s.carryProtection(old.Ends.Destination.Path, at)
 		}

@@ -75,8 +75,16 @@ func (s *State) FilledFor(job *Job) (all []Filling) {
 
 func isDirectory(path []byte) bool { return bytes.HasSuffix(path, []byte("/")) }
 
-// carryProtection extends the protection of a path to the directory that the path leads to now. The
-// protected directory may have been moved there, with a link left in its place.
+// Move says that the directory that was at the path From is now at To.
+type Move struct {
+	From []byte `json:"from,omitempty" level:"3"`
+	To   []byte `json:"to,omitempty" level:"3"`
+}
+
+// MaxMoves is the maximum length of Ends.Moved.
+const MaxMoves = 1024
+
+// carryProtection extends the protection of a path to the place that its directory has been moved to.
 func (s *State) carryProtection(path []byte, to *Location) {
 	from := Location{Server: to.Server, Path: path, Machine: to.Machine}
 	if from.Is(to) || !isDirectory(path) {
@@ -90,7 +98,7 @@ func (s *State) carryProtection(path []byte, to *Location) {
 			if w.Protected == 0 || slices.ContainsFunc(writers, func(v Writer) bool { return v.Protected == w.Protected }) {
 				continue
 			}
-			carried := Writer{Job: w.Job, Source: w.Source, Left: s.index, Disowned: true, Protected: w.Protected}
+			carried := Writer{Job: w.Job, Source: w.Source, Inode: w.Inode, Left: s.index, Disowned: true, Protected: w.Protected}
 			if len(d.At.Path) >= len(path) {
 				carried.Filled = w.Filled
 			}

@@ -54,7 +54,7 @@ func everyCommand() []Command {
 		CollectChanges{Job: "j", Nonce: testNonce, Count: 1, First: []byte("f"), Merge: &MergeRecords{2, []byte("g"), []Segment{*segment('m', 3)}}, Retire: true, At: 4},
 		StepCutover{Job: "j", Nonce: testNonce, Step: StepStopped, Strict: true, At: 1},
 		RemoveJob{Job: "j", Nonce: testNonce, Automatic: true},
-		LocateJob{Job: "j", Nonce: testNonce, Ends: Ends{Location{"s", []byte("a/"), "m", "v", "n", "d"}, Location{Server: "t"}, []byte("b/")}},
+		LocateJob{Job: "j", Nonce: testNonce, Ends: Ends{Location{"s", []byte("a/"), "m", "v", "n", "d"}, Location{Server: "t"}, "i", []Move{{[]byte("b/"), []byte("c/")}}}},
 		ReleaseDestination{At: Location{Server: "s", Path: []byte("a/")}},
 		RedoJob{Job: "j", Nonce: testNonce, Paused: true, At: 1},
 		AbandonPass{Job: "j", Nonce: testNonce, At: 1},

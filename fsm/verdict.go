@@ -28,10 +28,13 @@ const (
 	DoubtOutdated     Doubt = "outdated"       // the proof belongs to an earlier generation
 	DoubtNoEvents     Doubt = "no_events"      // changes at the source would go unnoticed
 	DoubtGap          Doubt = "gap"            // changes may have been missed
+	DoubtStuck        Doubt = "stuck"          // changes keep failing, or deletions are held
 	DoubtPending      Doubt = "pending"        // known changes have not been applied
 	DoubtConflicts    Doubt = "conflicts"      // a cutover protects objects that differ
 	DoubtKeptByOption Doubt = "kept_by_option" // update or compare: missing kept objects that differ
 	DoubtNotCompared  Doubt = "not_compared"   // compare: missing skipped objects that may differ
+	// DoubtNoLeader is added by a node whose copy of a watching job may be out of date.
+	DoubtNoLeader Doubt = "no_leader"
 )
 
 // Verdict is the answer to the question whether a job's destination equals its source. Exit codes,
@@ -69,7 +72,9 @@ func (j *Job) Verdict() Verdict {
 		w := j.Watch
 		doubt(DoubtNoEvents, w.Feed.State != FeedLive && w.Cutover.Stage == "") // a cutover stops the writes
 		doubt(DoubtGap, w.Gap != nil)
-		doubt(DoubtPending, len(w.Batches) > 0 || v.Proof != nil && v.Proof.Changed > 0)
+		stuck := len(w.Batches) > 0 && w.Queue.Failing+w.Queue.Held > 0
+		doubt(DoubtStuck, stuck)
+		doubt(DoubtPending, !stuck && (len(w.Batches) > 0 || v.Proof != nil && v.Proof.Changed > 0))
 		c.Conflicts, c.Kept = w.Differing.Conflicts, w.Differing.Kept
 	}
 	doubt(DoubtConflicts, c.Conflicts > 0)

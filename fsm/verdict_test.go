@@ -117,3 +117,24 @@ func TestLateChangeWithdrawsSafeToSwitch(t *testing.T) {
 	b.watchedPass(Counts{Filtered: 1, Conflicts: 1})
 	b.wantDoubts("p", DoubtConflicts)
 }
+
+func TestStrictCutoverWaitsForItsLastEvents(t *testing.T) {
+	for _, late := range []bool{false, true} {
+		b := proving(t)
+		b.must(b.cutover(StepStopped, true))
+		b.must(b.cutover(StepDrained, false))
+		b.watchedPass(Counts{})
+		b.must(b.cutover(StepDrained, false))
+		b.must(b.cutover(StepSwitched, false))
+		if late {
+			b.must(QueueChanges{Job: "p", Nonce: testNonce, Batches: []ChangeBatch{{Segment: *segment('b', 1)}}, At: b.now()})
+			b.refuses(b.cutover(StepDrained, false), ErrJobState)
+			b.watchedPass(Counts{})
+		} else {
+			b.must(b.cutover(StepDrained, false))
+		}
+		if c := b.job("p").Cutover(); c.Stage != CutoverDone {
+			t.Errorf("with a late change: %t, the cutover is %+v; want it done", late, c)
+		}
+	}
+}

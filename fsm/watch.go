@@ -45,9 +45,9 @@ type Watch struct {
 	// Gap is set while changes may have been missed.
 	Gap     *Gap    `json:"gap,omitempty" level:"2"`
 	Cutover Cutover `json:"cutover,omitzero" level:"2"`
-	// OtherWrite is set if another job may have overwritten objects. It becomes a gap only in a cutover,
-	// because two jobs with a key in common would otherwise overwrite each other forever.
-	OtherWrite *Gap `json:"other_write,omitempty" level:"3"`
+	// Disturbed is set if another job has changed objects, or found differences. It becomes a gap only in a
+	// cutover, because two jobs with a key in common would otherwise overwrite each other forever.
+	Disturbed *Gap `json:"disturbed,omitempty" level:"3"`
 
 	// Batches holds the batches that have an unsettled key, in ascending order of ID.
 	Batches   []ChangeBatch `json:"batches,omitempty" level:"2"`
@@ -121,7 +121,8 @@ func (j *Job) Following() bool { return j.Watching() && j.Watch.Cutover.Ready ==
 // Listening reports whether the job has a subscription. It outlasts Following until the switch is
 // confirmed, because a late change means that it is no longer safe to switch.
 func (j *Job) Listening() bool {
-	return j.Following() || j.Watching() && j.Watch.Cutover.Stage == CutoverReady && j.Watch.Cutover.Listens
+	return j.Following() || j.Watching() && j.Watch.Cutover.Stage == CutoverReady && j.Watch.Cutover.Listens ||
+		j.AwaitsLastEvents()
 }
 
 // OldestChange returns the arrival time of the oldest pending change, or 0 if there is none.
@@ -169,8 +170,8 @@ func (j *Job) endWatchedPass() {
 		return
 	}
 	w.LastPass, _ = j.LastPass()
-	if w.OtherWrite != nil && j.Pass >= w.OtherWrite.Pass {
-		w.OtherWrite = nil
+	if w.Disturbed != nil && j.Pass >= w.Disturbed.Pass {
+		w.Disturbed = nil
 	}
 	gap.Since, gap.Failures = max(gap.Since, j.Started), 0
 	// Without events, only a source that is no longer written to can be in sync.
@@ -301,7 +302,7 @@ func (j *Job) restartedWatch(pass uint64, at int64) *Watch {
 		return nil
 	}
 	w := clone(j.Watch)
-	w.Feed, w.Gap, w.OtherWrite = Feed{}, nil, nil
+	w.Feed, w.Gap, w.Disturbed = Feed{}, nil, nil
 	if w.Cutover.Ready == 0 {
 		w.Cutover = Cutover{}
 	}

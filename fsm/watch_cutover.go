@@ -88,6 +88,8 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 	switch {
 	case c.Step == StepStopped:
 		job.beginCutover(c)
+	case c.Step == StepDrained && old.AwaitsLastEvents():
+		job.Watch.Cutover.Stage, job.Watch.Cutover.Done = CutoverDone, c.At
 	case c.Step == StepDrained && s.Drained(old):
 		job.endDraining(c.At)
 		job.Watch.Cutover.Listens = s.level >= 3
@@ -122,7 +124,7 @@ func (j *Job) beginCutover(c StepCutover) {
 	if j.Watch.Feed.State != FeedLive {
 		j.openGap("the source sends no events", c.At)
 	}
-	if other := j.Watch.OtherWrite; other != nil {
+	if other := j.Watch.Disturbed; other != nil {
 		j.openGap(other.Reason, c.At)
 	}
 }
@@ -142,16 +144,25 @@ func (j *Job) endDraining(at int64) {
 	}
 }
 
-// confirmSwitch ends a strict cutover whose comparison is still valid. Any other needs a final one.
+// confirmSwitch starts the final comparison, unless that of a strict cutover is still valid.
 func (j *Job) confirmSwitch(at int64, level int) {
 	c := &j.Watch.Cutover
 	c.Switched = at
-	if c.Strict && (level < 3 || j.Watch.Gap == nil && !j.passOutdated()) {
-		c.Stage, c.Done = CutoverDone, at
-		return
-	}
 	c.Stage = CutoverComparing
-	j.openGap("the final comparison has not finished", at)
+	switch valid := level < 3 || j.Watch.Gap == nil && !j.passOutdated(); {
+	case !c.Strict || !valid:
+		c.Listens = false
+		j.openGap("the final comparison has not finished", at)
+	case !c.Listens || j.Watch.Feed.State != FeedLive:
+		c.Stage, c.Done = CutoverDone, at
+	}
+}
+
+// AwaitsLastEvents reports whether a strict cutover has been confirmed, and is complete unless a change
+// from before that still arrives. StepDrained then ends it.
+func (j *Job) AwaitsLastEvents() bool {
+	c := j.Cutover()
+	return j.Watching() && c.Switched != 0 && c.Listens && j.Watch.Gap == nil
 }
 
 // inLastPass reports whether no automatic pass follows the current one if it succeeds.

@@ -25,7 +25,8 @@ type Verdict struct {
 // Doubt is one reason for a negative Verdict.
 type Doubt struct {
 	// Code is one of canceled, paused, differences, failed, unfinished, outdated, no_events, gap,
-	// pending, conflicts, kept_by_option and not_compared. Later releases may add more.
+	// stuck, pending, conflicts, kept_by_option, not_compared and no_leader.
+	// Later releases may add more.
 	Code   fsm.Doubt `json:"code"`
 	Text   string    `json:"text"`
 	Remedy string    `json:"remedy"`
@@ -53,10 +54,41 @@ type Location struct {
 }
 
 // Caveat returns the text of the first reason why a successful pass proves nothing, or "". Reports and
-// notifications describe one pass, so it ignores the changes that a watching job has yet to apply.
+// notifications describe one pass, so it ignores the changes that a watching job is about to apply.
 func (v *Verdict) Caveat() string {
-	if d := v.Find(fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtKeptByOption); d != nil {
+	if d := v.Find(fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared); d != nil {
 		return d.Text
 	}
 	return ""
+}
+
+// Stamp sets the job's Freshness.
+func (j *Job) Stamp(f Freshness) {
+	j.Freshness = f
+	j.doubtIfStale(f)
+}
+
+// Stamp sets the list's Freshness.
+func (l *JobList) Stamp(f Freshness) {
+	l.Freshness = f
+	for i := range l.Jobs {
+		l.Jobs[i].doubtIfStale(f)
+	}
+}
+
+// doubtIfStale withdraws the verdict of a watching job, which is about the present.
+func (j *Job) doubtIfStale(f Freshness) {
+	if !f.Stale || !j.Watching() || j.Verdict == nil {
+		return
+	}
+	j.Verdict.Proven, j.Watch.InSync = false, false
+	j.Verdict.Reasons = append(j.Verdict.Reasons, Doubt{
+		Code: fsm.DoubtNoLeader, Text: "this node cannot reach a leader, so changes may go unnoticed", Remedy: "bring back a majority of the voters",
+	})
+	if j.Watch.State == WatchInSync {
+		j.Watch.State = WatchConnecting
+	}
+	if j.Watch.Stage() == CutoverReady {
+		j.Watch.Cutover.Withdrawn = true
+	}
 }

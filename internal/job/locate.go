@@ -52,11 +52,7 @@ func digestOf(text string) string {
 func (s *OpenedSides) ends() *fsm.Ends {
 	ends := &fsm.Ends{Source: locate(s.source.at, s.source.Place, s.source.single)}
 	if d := s.Destination; d != nil {
-		ends.Destination = locate(d.at, d.Place, s.source.single)
-		named := strings.TrimSuffix(filepath.ToSlash(filepath.Clean(nativePath(d.at.Path))), "/") + "/"
-		if d.at.Scheme == "file" && s.source.single == nil && named != string(ends.Destination.Path) {
-			ends.Named = []byte(named)
-		}
+		ends.Destination, ends.Inode = locate(d.at, d.Place, s.source.single), inodeOf(d.Place)
 	}
 	return ends
 }
@@ -79,6 +75,7 @@ func LocateStored(j *fsm.Job) *fsm.Ends {
 	}
 	key := spec.Source.SingleKey
 	ends := &fsm.Ends{Source: locate(source, dirs.Source, key), Destination: locate(destination, dirs.Destination, key)}
+	ends.Inode = inodeOf(dirs.Destination)
 	if dirs.Source != nil {
 		ends.Source.Node = dirs.Node
 	}

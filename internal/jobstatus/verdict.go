@@ -58,6 +58,8 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
 		return "the job receives no events from its source", "set up events, or stop writes and run a full pass"
 	case fsm.DoubtGap:
 		return "changes may have been missed: " + j.Watch.Gap.Reason, "wait for the next full pass"
+	case fsm.DoubtStuck:
+		return cmp.Or(j.Watch.Queue.Problem, "some changes are failing or held"), "fix the cause"
 	case fsm.DoubtPending:
 		return cmp.Or(j.Watch.Queue.Problem, "some changes have not been applied yet"), "wait, or fix the cause"
 	case fsm.DoubtConflicts:
@@ -105,8 +107,7 @@ func exitCodeOf(j *client.Job, code fsm.Doubt) int {
 		return exitcode.OK // The job has done what it was told to. For a watching job, 0 means "in sync".
 	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtKeptByOption:
 		return exitcode.Differs
-	case code == fsm.DoubtFailed, code == fsm.DoubtPending && w.Failing+w.Held > 0,
-		code == fsm.DoubtGap && w.Gap != nil && w.Gap.Failures > 0:
+	case code == fsm.DoubtFailed, code == fsm.DoubtStuck, code == fsm.DoubtGap && w.Gap != nil && w.Gap.Failures > 0:
 		return exitcode.Failed
 	case j.Watching() && j.State != fsm.Paused:
 		return exitcode.Interrupted

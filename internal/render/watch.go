@@ -197,7 +197,7 @@ func JobStateText(j *client.Job) string {
 
 // lastingDoubts are the reasons for a negative verdict that neither the state nor the watch of a job
 // shows, and that do not pass by themselves.
-var lastingDoubts = []fsm.Doubt{fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtKeptByOption}
+var lastingDoubts = []fsm.Doubt{fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtNoLeader}
 
 // VerdictLines explains the lasting reasons for a job's negative verdict, each with its remedy.
 func VerdictLines(j *client.Job) (lines []string) {

@@ -71,7 +71,7 @@ func (sv *supervisor) round(ctx context.Context) error {
 	}
 	// A strict cutover compares after the first draining, which renews the verdict.
 	comparesNext := job.Cutover().Strict && job.Cutover().Stage == fsm.CutoverDraining
-	drained = drained && (comparesNext || job.Verdict().Proven())
+	drained = drained && (comparesNext || job.Verdict().Proven()) || job.AwaitsLastEvents()
 	now := sv.Clock.Monotonic()
 	nodes := slices.DeleteFunc(sv.Nodes(job), func(n Node) bool { return now-n.PolledAt >= silentAfter })
 	return errors.Join(
@@ -186,7 +186,7 @@ func passDelay(job *fsm.Job, failures int) time.Duration {
 // for quietPeriod, and its subscription has proved that it is still working.
 func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Node, drained bool, level int) error {
 	w, now := job.Watch, sv.Clock.Monotonic()
-	if activity := [3]uint64{w.LastBatch, job.Pass, uint64(w.Cutover.Stopped)}; !drained || activity != sv.activity {
+	if activity := [3]uint64{w.LastBatch, job.Pass, uint64(w.Cutover.Stopped + w.Cutover.Switched)}; !drained || activity != sv.activity {
 		sv.quietSince, sv.activity = now+roundInterval, activity // the job may stay busy until the next round
 		return nil
 	}

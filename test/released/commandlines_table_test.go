@@ -104,7 +104,8 @@ var commandLines = []commandLine{
 		differs: map[string]string{"0.4.0": "a directory name covers its contents"}},
 	{name: "pattern file", steps: copyWith("--include", "*.p??", "--exclude", "# private\r\n*.pem\r\n\r\nInvoice*\r"),
 		files: []string{"dst/other.pdf"}, differs: bothIgnored()},
-	{name: "rclone rule", steps: copyWith("--exclude", "- *.pem")},
+	{name: "rclone rule", steps: copyWith("--exclude", "- *.pem"),
+		differs: map[string]string{"0.6.0": "0.6.0 rejected the pattern"}},
 	{name: "wrong separator", steps: copyWith("--exclude", "*.tmp;*.log"), code: 2, differs: literalIn04},
 
 	// Flags and --set.

@@ -146,12 +146,17 @@ func (s *scenario) cutOver(strict bool) {
 		time.Sleep(account.ClockError)
 		s.cutover(0, "stopped")
 	}
-	s.writeAtDestination()
+	if !strict { // A strict cutover compares again if the leader's death interrupts its subscription.
+		s.writeAtDestination()
+	}
 	// On a busy machine, an unplanned election may have caused another pass that leaves nothing to find.
 	s.t.Logf("%v; left for the final comparison: %v", s.faults, s.compare(""))
 	s.killLeader()
 	s.startNodes()
 	file := s.confirmSwitch(exit)
+	if strict {
+		s.writeAtDestination()
+	}
 	s.requireEqual("after the cutover")
 	s.checkReport(file, strict)
 	s.runAgain()

@@ -202,6 +202,12 @@ func (co *cutover) switched() bool {
 }
 
 func (co *cutover) awaitSmallLag(ctx context.Context) error {
+	if w := co.job.Watch; w.Disturbed != "" && w.Cutover == nil && co.job.State == fsm.Waiting {
+		co.say("%s; running a full pass before writes are stopped", display.Printable(w.Disturbed))
+		if err := co.renewProof(ctx); err != nil {
+			return err
+		}
+	}
 	if err := co.await(ctx, func() (string, error) { return lagObstacle(co.job, co.flags.maxLag), nil }); err != nil {
 		return err
 	}
@@ -224,7 +230,7 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 
 // drain confirms that writes have stopped, and waits until it is safe to switch.
 func (co *cutover) drain(ctx context.Context) error {
-	if co.job.Watch.Stage() == client.CutoverReady {
+	if co.job.Watch.Stage() == client.CutoverReady { // Either side may have changed since.
 		if err := co.renewProof(ctx); err != nil {
 			return err
 		}
@@ -244,8 +250,7 @@ func (co *cutover) drain(ctx context.Context) error {
 	return nil
 }
 
-// renewProof is called if the cutover was ready before this command began. Either side may have
-// changed since, and only a pass can tell.
+// renewProof runs a pass and waits for its end.
 func (co *cutover) renewProof(ctx context.Context) error {
 	pass := co.job.Pass + 1
 	if co.job.State == fsm.Running {

@@ -54,6 +54,14 @@ func TestCutoverComparesAfterAnotherJobHasWritten(t *testing.T) {
 	b.wantContent("lost", "event")
 }
 
+func TestWaitComparesAfterAVerifyJobHasFoundDifferences(t *testing.T) {
+	b := newWatchBench(t)
+	b.Write("lost", "event")
+	b.copyOnce(exitcode.Differs, "check", b.Src, b.Dst, "--type", "verify")
+	b.cutover(exitcode.OK, "job check has found differences", "--step", "wait")
+	b.wantContent("lost", "event")
+}
+
 func TestRepeatedStepComparesAgain(t *testing.T) {
 	b := newWatchBench(t)
 	b.Run(exitcode.OK, "ctl", "edit", "photos", "--set", "delete.mode=apply", "--set", "delete.max_share=100%")
@@ -82,6 +90,7 @@ func TestProtectionOutlivesTheJobAndFollowsALink(t *testing.T) {
 	b.do(os.WriteFile(filepath.Join(b.Dst, "d/1"), []byte("application"), 0o600), os.Remove(filepath.Join(b.Dst, "d/2")))
 	b.copyOnce(exitcode.Differs, "below", filepath.Join(b.Src, "d"), filepath.Join(b.Dst, "d"))
 	b.do(os.Rename(b.Dst, b.Dst+"-moved"), os.Symlink(b.Dst+"-moved", b.Dst))
+	b.copyOnce(exitcode.Differs, "moved", b.Src, b.Dst+"-moved")
 	b.copyOnce(exitcode.Differs, "linked", b.Src, b.Dst)
 	b.wantContent("d/1", "application")
 	b.wantMissing("d/2")

@@ -88,6 +88,9 @@ func (svc *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protoc
 		work.Deletes.Others = svc.guardWithoutRecords(j)
 	}
 	preflight := open.Preflight()
+	var records []*fsm.Destination
+	svc.Machine.Read(func(s *fsm.State) { records = s.Destinations() })
+	preflight.Ends.Moved = svc.Env.FindMoves(ctx, records, &preflight.Ends.Destination)
 	preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&spec).List}).List
 	return work, preflight, nil
 }
