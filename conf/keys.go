@@ -71,15 +71,16 @@ func keyTable() []key {
 		markHarmless(fieldKey("restore.days", func(j *Job) *int { return &j.Restore.Days }, intRange[int](1, 365))),
 		markHarmless(fieldKey("restore.speed", func(j *Job) *string { return &j.Restore.Speed }, value.restoreSpeed)),
 		markLive(fieldKey("max_failures", func(j *Job) *int64 { return &j.MaxFailures }, intRange[int64](1, 1<<53))),
-	}, scheduleKeys(), watchKeys(), stopKeys(), deleteKeys(), overwriteKeys(), allHarmless(slices.Concat(multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys())), bucketKeys(), versionKeys(), []key{
-		{path: "limits"},
-		markLive(fieldKey("limits.bandwidth", func(j *Job) *string { return &j.Limits.Bandwidth }, value.rates)),
-		markLive(fieldKey("limits.requests", func(j *Job) *string { return &j.Limits.Requests }, value.requestRates)),
-		fieldKey("list", func(j *Job) *string { return &j.List }, value.uploadedList),
-		{path: "notify"},
-		markLive(key{path: "notify.mail", set: func(j *Job, v value) *problem { return setAddresses(&j.Notify.Mail, v) }}),
-		markLive(fieldKey("priority", func(j *Job) *int { return &j.Priority }, intRange[int](-MaxPriority, MaxPriority))),
-	})
+	}, scheduleKeys(), watchKeys(), stopKeys(), deleteKeys(), overwriteKeys(),
+		allHarmless(slices.Concat(multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys())), bucketKeys(), versionKeys(), []key{
+			{path: "limits"},
+			markLive(fieldKey("limits.bandwidth", func(j *Job) *string { return &j.Limits.Bandwidth }, value.rates)),
+			markLive(fieldKey("limits.requests", func(j *Job) *string { return &j.Limits.Requests }, value.requestRates)),
+			fieldKey("list", func(j *Job) *string { return &j.List }, value.uploadedList),
+			{path: "notify"},
+			markLive(key{path: "notify.mail", set: func(j *Job, v value) *problem { return setAddresses(&j.Notify.Mail, v) }}),
+			markLive(fieldKey("priority", func(j *Job) *int { return &j.Priority }, intRange[int](-MaxPriority, MaxPriority))),
+		})
 }
 
 func sideKeys(name string, side func(*Job) *Side) []key {
