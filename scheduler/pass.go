@@ -304,7 +304,7 @@ func (ctl *passController) inGracePeriod(job *fsm.Job, failed *protocol.Prefligh
 	if ctl.policy.waitsOutOutage(job, failed) {
 		return true // outages are temporary
 	}
-	if ctl.cfg.Node == "" || job.IsFollower() { // A follower resumes by itself, and its pause shows the reason.
+	if ctl.cfg.Node == "" || job.IsFollower() { // A follower resumes automatically, and its pause shows the reason.
 		return false
 	}
 	now := ctl.cfg.Clock.Monotonic()

@@ -104,7 +104,7 @@ func exitCodeOf(j *client.Job, code fsm.Doubt) int {
 	w := cmp.Or(j.Watch, &client.Watch{})
 	switch {
 	case code == fsm.DoubtNotCompared, code == fsm.DoubtKeptByOption && !j.Watching():
-		return exitcode.OK // The job has done what it was told to. For a watching job, 0 means "in sync".
+		return exitcode.OK // The job's options ask for that. For a watching job, 0 means "in sync".
 	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtKeptByOption:
 		return exitcode.Differs
 	case code == fsm.DoubtFailed, code == fsm.DoubtStuck, code == fsm.DoubtGap && w.Gap != nil && w.Gap.Failures > 0:

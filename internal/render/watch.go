@@ -196,7 +196,7 @@ func JobStateText(j *client.Job) string {
 }
 
 // lastingDoubts are the reasons for a negative verdict that neither the state nor the watch of a job
-// shows, and that do not pass by themselves.
+// shows, and that do not end automatically.
 var lastingDoubts = []fsm.Doubt{fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtNoLeader}
 
 // VerdictLines explains the lasting reasons for a job's negative verdict, each with its remedy.

@@ -230,9 +230,14 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 
 // drain confirms that writes have stopped, and waits until it is safe to switch.
 func (co *cutover) drain(ctx context.Context) error {
-	if co.job.Watch.Stage() == client.CutoverReady { // Either side may have changed since.
+	switch stage := co.job.Watch.Stage(); {
+	case stage == client.CutoverReady: // Either side may have changed since.
 		if err := co.renewProof(ctx); err != nil {
 			return err
+		}
+	case stage != "" && !co.switched(): // The cluster waits only for the events from before the first confirmation.
+		if !sleep(ctx, eventDelay) {
+			return ctx.Err()
 		}
 	}
 	if err := co.advance(ctx, client.StepStopped, func(c *client.Cutover) bool { return c.ReadyAt != nil && !c.Withdrawn }); err != nil {

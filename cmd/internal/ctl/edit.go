@@ -349,7 +349,7 @@ func (a *app) printEdited(cmd *cobra.Command, done *client.Edited) error {
 	}
 	invalidates := slices.ContainsFunc(done.Changed, func(key string) bool { return !conf.IsHarmless(key) && !strings.HasSuffix(key, ".remote") })
 	if done.Pass > 0 && invalidates {
-		hints = append(hints, "objects that were already processed need another pass, which follows an unfinished one by itself; "+
+		hints = append(hints, "objects that were already processed need another pass, which follows an unfinished one automatically; "+
 			"otherwise start it with brigade ctl run "+done.ID)
 	}
 	if done.Pass > 0 && slices.Contains(done.Changed, "delete.mode") {

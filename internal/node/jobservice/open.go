@@ -98,7 +98,7 @@ func (svc *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protoc
 // guardTTL is how long the result of guardWithoutRecords is cached.
 const guardTTL = time.Second
 
-// guardWithoutRecords stands in for fsm.Job.Guard in a plan, and during an upgrade while the level is
+// guardWithoutRecords replaces fsm.Job.Guard in a plan, and during an upgrade while the level is
 // too low for the records of destinations. It returns a function like fsm.Guard.KeepReason.
 func (svc *Service) guardWithoutRecords(j *fsm.Job) func(key string) string {
 	var mu sync.Mutex
