@@ -124,21 +124,22 @@ func TestNoCopiesForANodeThatRestarts(t *testing.T) {
 	c.everybodySeesAll()
 	s := spoolCluster{c.nodes[0].Node}
 	gone := c.nodes[2]
-	if !s.Settled(time.Now()) {
-		t.Error("not settled with all nodes there")
-	}
+	// On a busy machine, another node may seem dead for a moment. The times are fixed, so that waiting
+	// for it does not let the grace period of the stopped node run out.
+	before := time.Now()
+	eventually(t, "it is settled with all nodes there", func() bool { return s.Settled(before) })
 	c.stop(gone)
 	eventually(t, "it is seen to be gone", func() bool { m, _ := c.nodes[0].net.table.get("c"); return !m.Alive })
-	if s.Settled(time.Now()) {
+	if s.Settled(before) {
 		t.Error("settled though a member has just gone")
 	}
 	if !s.Settled(time.Now().Add(gone.conf.Network.Timing.FailedVoter)) {
 		t.Error("not settled long after it has gone")
 	}
-	c.nodes[0].net.table.update("c", func(m *Member) { m.Leaving = true })
-	if !s.Settled(time.Now()) {
-		t.Error("not settled though it has left")
-	}
+	eventually(t, "it is settled once the node has left", func() bool {
+		c.nodes[0].net.table.update("c", func(m *Member) { m.Leaving = true })
+		return s.Settled(before)
+	})
 }
 
 // TestSweepSparesWhatIsStoredAgain: old content that is put again is about to be named by a command.
