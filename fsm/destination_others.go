@@ -1,7 +1,7 @@
 package fsm
 
-// A watching job sees only its source. What other jobs do or find at its destination is recorded as
-// Watch.Disturbed, so that its cutover does not rely on an earlier pass.
+// A watching job sees only its source. If another job writes to its destination or finds differences
+// there, Watch.Disturbed records that, so that the cutover does not rely on an earlier pass.
 
 // noteProgress is called with the counts that a task of a job has committed.
 func (s *State) noteProgress(job *Job, c *Counts) {

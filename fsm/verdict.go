@@ -37,7 +37,7 @@ const (
 	DoubtNoLeader Doubt = "no_leader"
 )
 
-// Verdict is the answer to the question whether a job's destination equals its source. Exit codes,
+// Verdict states whether a job's destination equals its source. Exit codes,
 // "in sync" and "safe to switch" are all derived from it.
 type Verdict struct {
 	Proof  *Proof // nil if no pass has succeeded

@@ -66,7 +66,7 @@ type Watch struct {
 }
 
 // Differing counts the objects that a watching job has left different from their source, in its last
-// successful pass or since. Only another pass can tell whether they still differ.
+// successful pass or since. Only another pass can show whether they still differ.
 type Differing struct {
 	Conflicts int64 `json:"conflicts,omitempty" level:"3"` // see Counts
 	Kept      int64 `json:"kept,omitempty" level:"3"`      // see Counts

@@ -69,8 +69,8 @@ type LeaderConfig struct {
 	// AbortUploads aborts the multipart uploads of a parent's children, before its next pass abandons
 	// their unfinished passes. It may be nil.
 	AbortUploads func(ctx context.Context, parent *fsm.Job) error
-	// Locate returns the locations of a job whose last pass did not record them, or nil if it cannot
-	// tell. It must not block. It may be nil.
+	// Locate returns the locations of a job whose last pass did not record them, or nil if they are
+	// unknown. It must not block. It may be nil.
 	Locate func(*fsm.Job) *fsm.Ends
 	// OutstandingLimit is the number of unfinished copy tasks above which a job's scans are paused.
 	// The default is 2,000.

@@ -12,7 +12,7 @@ import (
 )
 
 // This file takes keys from a job's records and queues them as if they had changed, so that the
-// follower looks at them again.
+// follower checks them again.
 
 // Limits on the sample that a cutover takes.
 const (

@@ -32,7 +32,7 @@ func TestCtlListOfSomethingElse(t *testing.T) {
 	n.Run(exitcode.OK, "ctl", "edit", "photos", "--set", "filter.keys_from="+n.List("d/1\nd/2"))
 	n.Run(exitcode.OK, "ctl", "retry", "photos")
 	n.Reaches("photos", fsm.Succeeded)
-	if o := n.Status("photos").Objects; o.Found != 2 || o.Copied+o.Skipped != 2 {
-		t.Errorf("object counts = %+v, want 2 found and at the destination", o)
+	if o := n.Status("photos").Objects; o.Found != 2 || o.Skipped != 2 {
+		t.Errorf("object counts = %+v, want 2 found and skipped by the pass that follows the edit", o)
 	}
 }

@@ -20,7 +20,7 @@ import (
 // must hold for the time at which the run started. Such a pass is therefore compared with both stores
 // once more, and another pass follows if it is outdated.
 
-// quietComparison is how long that comparison may take before the user is told about it.
+// quietComparison is how long that comparison may take before the user is notified.
 const quietComparison = 10 * time.Second
 
 // predatesRun reports whether j's pass began before this run did.
@@ -74,7 +74,7 @@ func (im *Importer) findChange(ctx context.Context, j *fsm.Job) (string, error) 
 	defer inBackground(ctx, func(ctx context.Context) {
 		select {
 		case <-time.After(quietComparison):
-			im.ui.Notef("pass %d was resumed, so looking for changes since it began", j.Pass)
+			im.ui.Notef("pass %d was resumed; checking for changes since it began", j.Pass)
 		case <-ctx.Done():
 		}
 	})()

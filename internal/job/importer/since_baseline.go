@@ -23,7 +23,7 @@ const baselineName = "baseline"
 // baseline holds the sorted fileIDs of the files that were at the source when a job began.
 //
 // A chmod, a chown or a new hard link updates a file's ctime just as moving it into the source does.
-// The only way to tell them apart is to remember that the file was already there. Files that arrive
+// The only way to distinguish them is to remember that the file was already there. Files that arrive
 // later need no entry: they are copied anyway, so selecting them again is harmless.
 type baseline []uint64
 
