@@ -22,8 +22,11 @@ import (
 // account does (https://github.com/Azure/azure-sdk-for-rust/issues/165).
 type tierlessAccount struct {
 	*treetest.Bench
-	format           string // the URL, with a verb for the prefix
-	rejected, blocks atomic.Int64
+	format   string       // the URL, with a verb for the prefix
+	rejected atomic.Int64 // requests with a tier
+	// blocks counts the blocks that were sent before and after the first rejection. The first number
+	// includes the retries of requests that Azurite did not answer.
+	blocks [2]atomic.Int64
 }
 
 func newTierlessAccount(t *testing.T, azurite *servers.Azurite) *tierlessAccount {
@@ -31,12 +34,13 @@ func newTierlessAccount(t *testing.T, azurite *servers.Azurite) *tierlessAccount
 	a := &tierlessAccount{Bench: treetest.NewBench(t)}
 	target, _ := url.Parse(azurite.URL)
 	forward := httputil.NewSingleHostReverseProxy(target)
+	forward.Transport = &http.Transport{DisableKeepAlives: true} // Node.js drops idle connections.
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.Contains(r.URL.Path, "./") {
 			t.Errorf("got %s %s, which Azure would apply to another name", r.Method, r.URL.Path)
 		}
 		if r.URL.Query().Get("comp") == "block" && r.ContentLength > 1 {
-			a.blocks.Add(1)
+			a.blocks[min(a.rejected.Load(), 1)].Add(1)
 		}
 		if r.Header.Get("X-Ms-Access-Tier") == "" {
 			forward.ServeHTTP(w, r)
@@ -88,8 +92,10 @@ func TestAzureDestination(t *testing.T) {
 		a.Write("large/object", strings.Repeat("x", 10<<20))
 		a.Run(exitcode.OK, "copy", a.Src+"/large/", a.at("from"))
 		d := a.Document(exitcode.OK, "copy", a.at("from"), a.at("to"), "--set", "multipart.threshold=5MiB", "--set", "multipart.part_size=5MiB")
-		if d.Objects.Copied != 1 || d.Objects.Lossy != 1 || a.blocks.Load() != 2 {
-			t.Errorf("objects = %+v after %d blocks, want 1 copied without its tier, and each of its 2 blocks sent once", d.Objects, a.blocks.Load())
+		before, after := a.blocks[0].Load(), a.blocks[1].Load()
+		if d.Objects.Copied != 1 || d.Objects.Lossy != 1 || before < 2 || after != 0 {
+			t.Errorf("objects = %+v with %d blocks before the rejection and %d after it, want 1 copied without its tier, and all blocks before",
+				d.Objects, before, after)
 		}
 	})
 }

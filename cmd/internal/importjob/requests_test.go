@@ -25,6 +25,7 @@ type counted struct {
 	*memory.Bucket
 	url                string
 	list, read, others atomic.Int64
+	seeks              atomic.Int64 // the lists that began after a key
 }
 
 func newCounted(t *testing.T, b *treetest.Bench, side string) *counted {
@@ -35,6 +36,9 @@ func newCounted(t *testing.T, b *treetest.Bench, side string) *counted {
 		switch {
 		case r.Method == http.MethodGet && strings.Count(strings.TrimSuffix(r.URL.Path, "/"), "/") < 2:
 			c.list.Add(1)
+			if r.URL.Query().Has("start-after") {
+				c.seeks.Add(1)
+			}
 		case r.Method == http.MethodGet:
 			c.read.Add(1)
 		default:
@@ -66,6 +70,7 @@ func (c *counted) put(t *testing.T, i int, text string, age time.Duration) {
 }
 
 func (c *counted) reset() (list, read, others int64) {
+	c.seeks.Store(0)
 	return c.list.Swap(0), c.read.Swap(0), c.others.Swap(0)
 }
 
@@ -104,11 +109,16 @@ func TestPlanCountsRequests(t *testing.T) {
 			src.reset()
 			dst.reset()
 			b.Run(exitcode.OK, append([]string{"import", "--yes"}, args...)...)
+			// Without keys to copy, a seek means that the listing was slow enough to be split.
+			split := c.from == c.there && c.stale == 0 && src.seeks.Load() > 0
 			l1, r1, o1 := src.reset()
 			l2, r2, o2 := dst.reset()
 			got, want := l1+r1+o1+l2+r2+o2, plan.Requests.List+plan.Requests.Read+plan.Requests.Write
 			t.Logf("source: %d lists, %d reads, %d others; destination: %d lists, %d reads, %d others; plan: %+v", l1, r1, o1, l2, r2, o2, plan.Requests)
-			if diff := got - want; max(diff, -diff) > got/20+10 { // looking at both sides first takes some, too, and more where the machine is slow
+			if split { // No plan can predict the additional lists.
+				got -= max(0, l1+l2-plan.Requests.List)
+			}
+			if diff := got - want; max(diff, -diff) > got/20+10 { // Opening the stores takes some too.
 				t.Errorf("%d requests, and the plan tells %d", got, want)
 			}
 		})
