@@ -35,22 +35,23 @@ func TestChaos(t *testing.T) {
 	if minutes == 0 {
 		seed = number(t, "CHAOS_SEED", known)
 	}
-	run(t, draw(seed, max(short, time.Duration(minutes)*time.Minute), chosenOperations(t)...))
+	run(t, draw(seed, max(short, time.Duration(minutes)*time.Minute), chosenFaults(t)...))
 }
 
-// chosenOperations returns the operations whose names match the regular expression in
-// CHAOS_OPERATIONS, or nil if that is not set.
-func chosenOperations(t *testing.T) []fault {
+// chosenFaults returns the operations and the faults of nodes whose names match the regular
+// expression in CHAOS_ONLY, or nil if that is not set.
+func chosenFaults(t *testing.T) []fault {
 	t.Helper()
-	text := os.Getenv("CHAOS_OPERATIONS")
+	text := os.Getenv("CHAOS_ONLY")
 	if text == "" {
 		return nil
 	}
 	pattern, err := regexp.Compile(text)
 	must(t, err)
-	chosen := slices.DeleteFunc(slices.Clone(allOperations), func(f fault) bool { return !pattern.MatchString(string(f)) })
+	all := slices.Concat(allOperations, ofNodes)
+	chosen := slices.DeleteFunc(slices.Clone(all), func(f fault) bool { return !pattern.MatchString(string(f)) })
 	if len(chosen) == 0 {
-		t.Fatalf("CHAOS_OPERATIONS=%s matches none of %q", text, allOperations)
+		t.Fatalf("CHAOS_ONLY=%s matches none of %q", text, all)
 	}
 	return chosen
 }

@@ -22,7 +22,7 @@
 // lost. The test then delivers an old write again, and the next pass must fail that key.
 //
 //	make chaos SEED=7 MINUTES=5                                 # as root
-//	CHAOS_OPERATIONS='restore|recover' make chaos MINUTES=2     # only the matching operations
+//	CHAOS_ONLY='restore|outage' make chaos MINUTES=2            # only the matching operations and faults
 //
 // Several runs can execute in parallel, because each has its own namespaces, loop devices and
 // ports. A run prints its plan and how often it performed each operation. A bug in Brigade is
@@ -90,8 +90,8 @@
 //   - at the end, and before a cluster is destroyed: A replay of the Raft log shows that no result
 //     was accepted with an outdated epoch.
 //
-// make planted checks that the chaos test finds known bugs. epoch-ignored and task-leaks-goroutine
-// are the hardest to find, and a slow machine may miss them within the ten-minute limit.
+// make planted checks that the chaos test finds known bugs. For a bug that only one operation or fault
+// reveals, it restricts the plan to that one.
 //
 // # Power loss at the destination
 //

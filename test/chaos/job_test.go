@@ -303,6 +303,11 @@ func (j *job) finish(ctx context.Context, since time.Time, healed bool) (d *clie
 		switch current := d.StartedAt != nil && !d.StartedAt.Before(since); {
 		case d.State == "paused": // by its operator, or because of a fault
 			_, err = c.Continue(call, j.id)
+		case d.Pass == 0 && strings.Contains(d.Reason, "no longer in the cluster"):
+			// The node that received the job was destroyed before it could report its directories.
+			if err = j.insist(ctx, j.rand, request{method: http.MethodDelete, path: "/v1/jobs/" + j.id}); err == nil {
+				err = j.add(ctx, j.rand, encode(j.spec))
+			}
 		case current && d.NextRetryAt != nil && slices.ContainsFunc(d.Errors, retryMends): // or it would go on by itself while it is judged
 			_, err = c.Retry(call, j.id)
 		case current && (d.State == "succeeded" || d.State == "failed"):

@@ -99,7 +99,8 @@ type plan struct {
 // gap is the mean time between two faults.
 const gap = 2500 * time.Millisecond
 
-// draw makes the plan of a seed. If only is given, it replaces the set of cluster operations.
+// draw makes the plan of a seed. If only has operations, they replace the set of cluster operations, and
+// likewise for the faults of nodes.
 func draw(seed uint64, lasts time.Duration, only ...fault) *plan {
 	r := rand.New(rand.NewPCG(seed, 0xc4a05))
 	p := &plan{seed: seed, nodes: pick(r, 3, 3, 3, 5), lasts: lasts, old: r.IntN(5) == 0}
@@ -112,7 +113,10 @@ func draw(seed uint64, lasts time.Duration, only ...fault) *plan {
 			upgraded = max(upgraded, at)
 		}
 	}
-	operations := newOperationPlanner(p, upgraded, only)
+	if chosen := slices.DeleteFunc(slices.Clone(only), fault.isOperation); len(chosen) > 0 {
+		able = chosen
+	}
+	operations := newOperationPlanner(p, upgraded, slices.DeleteFunc(slices.Clone(only), func(f fault) bool { return !f.isOperation() }))
 	defer operations.finish()
 	for at := gap; at < lasts; at += time.Duration(r.Int64N(int64(2 * gap))) {
 		at = operations.insert(at)

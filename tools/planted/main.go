@@ -52,6 +52,11 @@ var (
 	noHunter hunter
 )
 
+// chaosWith returns a hunter for a bug that only one operation or fault reveals. pattern matches its name.
+func chaosWith(pattern string) hunter {
+	return hunter{chaos.pkg, chaos.test, "CHAOS_MINUTES=1 CHAOS_ONLY=" + pattern + " CHAOS_SEED=%d", chaos.finding, 0}
+}
+
 // failedSeed matches the first line of a sequence that has a finding.
 var failedSeed = regexp.MustCompile(`: seed (\d+): `)
 
