@@ -25,7 +25,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 	t := applyAdvance(job, old, &c)
 	job.Unordered.Confirming = job.Unordered.Confirming || c.Unordered
 	s.noteDirectory(job, c.Directory)
-	s.noteProgress(job, &c.Counts)
+	s.noteProgress(job, &c)
 	for i := range c.Cuts {
 		s.addCut(job, &c.Cuts[i])
 	}

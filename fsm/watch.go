@@ -45,9 +45,9 @@ type Watch struct {
 	// Gap is set while changes may have been missed.
 	Gap     *Gap    `json:"gap,omitempty" level:"2"`
 	Cutover Cutover `json:"cutover,omitzero" level:"2"`
-	// Disturbed is set if another job has changed objects, or found differences. It becomes a gap only in a
+	// Outdated is set if another job has changed objects, or found differences. It becomes a gap only in a
 	// cutover, because two jobs with a key in common would otherwise overwrite each other forever.
-	Disturbed *Gap `json:"disturbed,omitempty" level:"3"`
+	Outdated *Gap `json:"outdated,omitempty" level:"3"`
 
 	// Batches holds the batches that have an unsettled key, in ascending order of ID.
 	Batches   []ChangeBatch `json:"batches,omitempty" level:"2"`
@@ -170,8 +170,8 @@ func (j *Job) endWatchedPass() {
 		return
 	}
 	w.LastPass, _ = j.LastPass()
-	if w.Disturbed != nil && j.Pass >= w.Disturbed.Pass {
-		w.Disturbed = nil
+	if w.Outdated != nil && j.Pass >= w.Outdated.Pass {
+		w.Outdated = nil
 	}
 	gap.Since, gap.Failures = max(gap.Since, j.Started), 0
 	// Without events, only a source that is no longer written to can be in sync.
@@ -302,7 +302,7 @@ func (j *Job) restartedWatch(pass uint64, at int64) *Watch {
 		return nil
 	}
 	w := clone(j.Watch)
-	w.Feed, w.Gap, w.Disturbed = Feed{}, nil, nil
+	w.Feed, w.Gap, w.Outdated = Feed{}, nil, nil
 	if w.Cutover.Ready == 0 {
 		w.Cutover = Cutover{}
 	}

@@ -124,7 +124,7 @@ func (j *Job) beginCutover(c StepCutover) {
 	if j.Watch.Feed.State != FeedLive {
 		j.openGap("the source sends no events", c.At)
 	}
-	if other := j.Watch.Disturbed; other != nil {
+	if other := j.Watch.Outdated; other != nil {
 		j.openGap(other.Reason, c.At)
 	}
 }

@@ -48,9 +48,9 @@ type Watch struct {
 
 	Gap          *Gap      `json:"gap,omitempty"`            // Absent if no change can have been missed.
 	LastFullPass *FullPass `json:"last_full_pass,omitempty"` // Absent until a pass has succeeded.
-	// Disturbed says what another job has done or found at the destination since the last pass began. A
+	// Outdated says what another job has done or found at the destination since the last pass began. A
 	// cutover then needs another pass.
-	Disturbed string `json:"disturbed,omitempty"`
+	Outdated string `json:"outdated,omitempty"`
 
 	Received     int64      `json:"received"`                 // Number of changes that were queued.
 	Dropped      int64      `json:"dropped"`                  // Number of malformed, oversized and foreign events.

@@ -26,8 +26,8 @@ func NewWatch(job *fsm.Job, now time.Time) *client.Watch {
 	if w.Cutover.Stage == fsm.CutoverReady {
 		d.Cutover.Withdrawn = !job.Verdict().Proven()
 	}
-	if w.Disturbed != nil {
-		d.Disturbed = w.Disturbed.Reason
+	if w.Outdated != nil {
+		d.Outdated = w.Outdated.Reason
 	}
 	for _, f := range w.Queue.Failures {
 		d.Errors = append(d.Errors, client.NewKeyError(string(f.Key), f.Class, f.Reason))

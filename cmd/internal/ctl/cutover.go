@@ -202,8 +202,8 @@ func (co *cutover) switched() bool {
 }
 
 func (co *cutover) awaitSmallLag(ctx context.Context) error {
-	if w := co.job.Watch; w.Disturbed != "" && w.Cutover == nil && co.job.State == fsm.Waiting {
-		co.say("%s; running a full pass before writes are stopped", display.Printable(w.Disturbed))
+	if w := co.job.Watch; w.Outdated != "" && w.Cutover == nil && co.job.State == fsm.Waiting {
+		co.say("%s; running a full pass before writes are stopped", display.Printable(w.Outdated))
 		if err := co.renewProof(ctx); err != nil {
 			return err
 		}

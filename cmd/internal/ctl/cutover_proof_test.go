@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -60,6 +61,21 @@ func TestWaitComparesAfterAVerifyJobHasFoundDifferences(t *testing.T) {
 	b.copyOnce(exitcode.Differs, "check", b.Src, b.Dst, "--type", "verify")
 	b.cutover(exitcode.OK, "job check has found differences", "--step", "wait")
 	b.wantContent("lost", "event")
+}
+
+// The corrupt file has its source's size and time, and no sample includes it.
+func TestCutoverReplacesWhatAVerifyJobFoundCorrupt(t *testing.T) {
+	for name, below := range map[string]string{"the same directories": "", "a subdirectory": "sub"} {
+		t.Run(name, func(t *testing.T) {
+			b := newWatchBench(t)
+			b.Write("sub/rotten", "right")
+			src, dst, old := filepath.Join(b.Src, "sub/rotten"), filepath.Join(b.Dst, "sub/rotten"), time.Now().Add(-time.Hour)
+			b.do(os.MkdirAll(filepath.Dir(dst), 0o755), os.WriteFile(dst, []byte("wrong"), 0o600), os.Chtimes(src, old, old), os.Chtimes(dst, old, old))
+			b.copyOnce(exitcode.Differs, "check", filepath.Join(b.Src, below), filepath.Join(b.Dst, below), "--type", "verify", "--set", "verify=reread")
+			b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+			b.wantContent("sub/rotten", "right")
+		})
+	}
 }
 
 func TestRepeatedStepComparesAgain(t *testing.T) {

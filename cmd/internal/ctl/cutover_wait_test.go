@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 func applyingJob() *client.Job {
@@ -35,8 +36,8 @@ func TestCutoverAndStatusNameObstacles(t *testing.T) {
 				t.Errorf(`%s() = %q, want %q and not "in sync"`, name, got, want)
 			}
 		}
-		if isFinal(j) || isOver(j) != (j.State == fsm.Paused) {
-			t.Errorf("%s: isFinal() = %v and isOver() = %v; want only a pause to end status --watch", want, isFinal(j), isOver(j))
+		if isFinal(j) || jobstatus.IsOver(j) != (j.State == fsm.Paused) {
+			t.Errorf("%s: isFinal() = %v and IsOver() = %v; want only a pause to end status --watch", want, isFinal(j), jobstatus.IsOver(j))
 		}
 	}
 }
