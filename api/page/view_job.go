@@ -97,7 +97,7 @@ func readJob(p *Page, r *http.Request, who *visitor) (any, error) {
 		return nil, err
 	}
 	if j.Parent == "" { // A child is controlled through its parent.
-		d.Can = allowedVerbs(&j)
+		d.Can = jobstatus.Actions(&j)
 	}
 	d.Unmade = max(0, j.Objects.Listed-j.Objects.Found)
 	d.setDuration(p.cfg.Now())
@@ -126,19 +126,6 @@ func namesOf(all []client.Machine) func(id string) string {
 		}
 		return id[:min(8, len(id))]
 	}
-}
-
-// allowedVerbs returns the actions that the page offers in the job's current state.
-func allowedVerbs(j *client.Job) map[string]bool {
-	switch j.State {
-	case fsm.Pending, fsm.Running:
-		return map[string]bool{"pause": true}
-	case fsm.Paused:
-		return map[string]bool{"continue": true, "redo": true}
-	case fsm.Failed:
-		return map[string]bool{"retry": true, "redo": true}
-	}
-	return map[string]bool{"redo": true}
 }
 
 // blockersOf returns the conditions that stop or slow a job.
@@ -171,7 +158,7 @@ func blockersOf(j *client.Job) (all []blocker) {
 	if !listed && j.Limits != nil && j.Limits.Bandwidth > 0 && j.Rate.BytesPerSecond > 0.85*float64(j.Limits.Bandwidth) {
 		all = append(all, blocker{"Running at the bandwidth limit:", formatBytes(j.Limits.Bandwidth) + "/s", ""})
 	}
-	if isIdle(j) && j.Tasks.Running > 0 && len(j.Outages) == 0 {
+	if isStalled(j) && j.Tasks.Running > 0 && len(j.Outages) == 0 {
 		all = append(all, blocker{"No data is being transferred: objects in progress are waiting for the source or destination", "", ""})
 	}
 	if j.Tasks.Running == 0 && j.Tasks.Pending > 0 {

@@ -340,14 +340,14 @@ func showsLag(j *client.Job) bool {
 }
 
 func etaOf(j *client.Job) *int64 {
-	if isIdle(j) {
+	if isStalled(j) {
 		return nil
 	}
 	return j.ETASeconds
 }
 
-// isIdle reports whether a job is running but making no progress.
-func isIdle(j *client.Job) bool {
+// isStalled reports whether a job is running but making no progress.
+func isStalled(j *client.Job) bool {
 	return j.State == fsm.Running && j.Rate.BytesPerSecond < 1 && j.Rate.ObjectsPerSecond < 0.01
 }
 

@@ -83,16 +83,15 @@ func withoutRemotes(spec fsm.Spec) fsm.Spec {
 }
 
 // CompareSpecs returns the differences between a stored job and a new submission of it. It ignores
-// the keys that do not affect what is copied: limits, notify, retries, on_error, window and
-// stop_after. It also ignores differences that arise only because the stored job predates a
+// notify, the keys of takeLimits, and differences that arise only because the stored job predates a
 // feature.
 func CompareSpecs(before, now fsm.Spec) []Difference {
 	KeepPatterns(&before.Filter, &now.Filter)
 	if before.Preserve.StorageClass == "" && now.Preserve.StorageClass == conf.ClassKeep {
 		now.Preserve.StorageClass = ""
 	}
-	now.Limits, now.Notify, now.Retries, now.OnError = before.Limits, before.Notify, before.Retries, before.OnError
-	now.Window, now.StopAfter = before.Window, before.StopAfter
+	takeLimits(&now, &before)
+	now.Notify = before.Notify
 	return DiffSpecs(before, now)
 }
 

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -29,5 +30,21 @@ func TestFilterTimesAreReadable(t *testing.T) {
 	}
 	if diffs := CompareSpecs(before, before); len(diffs) > 0 {
 		t.Errorf("equal filters differ: %v", diffs)
+	}
+}
+
+// A key that a resumed run ignores must not be able to change the result of a pass.
+func TestIgnoredKeysAreHarmless(t *testing.T) {
+	var before, now fsm.Spec
+	fill(reflect.ValueOf(&now).Elem())
+	compared := CompareSpecs(before, now)
+	ignored := slices.DeleteFunc(DiffSpecs(before, now), func(d Difference) bool { return slices.Contains(compared, d) })
+	if len(ignored) == 0 {
+		t.Fatal("CompareSpecs ignores no key, want it to ignore the limits")
+	}
+	for _, d := range ignored {
+		if !conf.IsHarmless(d.Key) {
+			t.Errorf("CompareSpecs ignores %s, which the key table does not declare harmless", d.Key)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -199,4 +200,25 @@ func UnsealSpec(job *fsm.Job, sealer func() (*keyring.Sealer, error)) (fsm.Spec,
 	}
 	spec.Source.Hidden, spec.Filter.KeysHidden = false, 0
 	return spec, nil
+}
+
+// SealCredentials stores the encrypted credentials of both sides in a job's spec.
+func SealCredentials(sealer *keyring.Sealer, nonce []byte, sides Sides, spec *fsm.Spec) {
+	seal := func(side *Side) map[string][]byte {
+		return Sealing{Sealer: sealer, Job: spec.ID, Nonce: nonce, Side: side}.Seal(side.Credentials)
+	}
+	spec.Source.Sealed = seal(sides.Source)
+	if sides.Destination != nil {
+		spec.Destination = new(*spec.Destination) // Copies of the spec share the original.
+		spec.Destination.Sealed = seal(sides.Destination)
+	}
+}
+
+// EncodeSpec returns a spec in the form that the state stores.
+func EncodeSpec(spec fsm.Spec) ([]byte, error) {
+	text, err := json.Marshal(spec)
+	if err != nil {
+		return nil, fmt.Errorf("encode spec: %w", err)
+	}
+	return text, nil
 }

@@ -87,20 +87,26 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 	return limits
 }
 
-// LimitsCommand returns the command that applies want's limits, retries, on_error, window,
-// stop_after, watch and schedule to job. changes is false if the job already has these values.
+// takeLimits copies the keys that a run can change without starting a new pass. The key table must
+// declare each of them harmless.
+func takeLimits(spec, from *fsm.Spec) {
+	spec.Limits, spec.Retries, spec.OnError = from.Limits, from.Retries, from.OnError
+	spec.Window, spec.StopAfter = from.Window, from.StopAfter
+}
+
+// LimitsCommand returns the command that gives job the limits, watch and schedule of want. changes is
+// false if the job already has these values.
 func LimitsCommand(job *fsm.Job, want fsm.Spec) (cmd fsm.SetJobLimits, changes bool, err error) {
 	spec, err := DecodeSpec(job)
 	before := spec
-	spec.Limits, spec.Retries, spec.OnError = want.Limits, want.Retries, want.OnError
-	spec.Window, spec.StopAfter = want.Window, want.StopAfter
+	takeLimits(&spec, &want)
 	spec.Watch, spec.Schedule = want.Watch, want.Schedule
 	if err != nil || reflect.DeepEqual(spec, before) {
 		return cmd, false, err
 	}
-	text, err := json.Marshal(spec)
+	text, err := EncodeSpec(spec)
 	if err != nil {
-		return cmd, false, fmt.Errorf("encode spec: %w", err)
+		return cmd, false, err
 	}
 	return fsm.SetJobLimits{Job: job.ID, Nonce: job.Nonce, Spec: text, Limits: LimitsOf(spec)}, true, nil
 }

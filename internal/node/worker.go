@@ -75,10 +75,11 @@ func (l *workerLoop) runWorker(ctx context.Context) error {
 	if n.cluster != nil {
 		leader = n.cluster
 	}
+	stores := n.jobs.Stores()
 	w := worker.New(worker.Config{
-		Node: n.dir.NodeID, Runner: n.engine, Leader: leader, Open: n.jobs.Open, Renew: n.jobs.Renew, Spool: n.replica.Spool,
+		Node: n.dir.NodeID, Runner: n.engine, Leader: leader, Open: stores.Open, Renew: n.jobs.Renew, Spool: n.replica.Spool,
 		Slots: job.TaskSlots, Unable: n.blame, Logger: n.logger, Name: n.cfg.Name, Labels: n.cfg.Labels,
-		ListBuckets: n.jobs.ListBuckets, SetUpBucket: n.jobs.SetUpBucket, Watch: n.jobs.Watch, TimeScale: n.process.TimeScale,
+		ListBuckets: stores.ListBuckets, SetUpBucket: stores.SetUpBucket, Watch: stores.Watch, TimeScale: n.process.TimeScale,
 	})
 	workerCtx, cancel := context.WithCancel(ctx)
 	defer cancel()

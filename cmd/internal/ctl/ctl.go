@@ -74,6 +74,14 @@ type Local struct {
 	QueryImport func(env *job.Env, stateDir, id string) (*job.LocalQueries, error)
 	// ImportIDs returns the IDs of the local jobs, starting with the most recent.
 	ImportIDs func(env *job.Env, stateDir string) ([]string, error)
+	// Destinations opens the records that local jobs share, for `destinations`.
+	Destinations func(env *job.Env, stateDir string) (Destinations, error)
+}
+
+// Destinations holds the records of destinations, of a cluster or of local jobs.
+type Destinations interface {
+	Destinations(context.Context) (*client.DestinationList, error)
+	ReleaseDestination(ctx context.Context, id string) error
 }
 
 // Plan is a job's forecast. With --json, the value is marshaled directly.

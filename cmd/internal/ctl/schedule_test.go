@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // TestJobsBetweenPasses: the list says when each goes on. Whoever watches one sees the end of its pass, with the exit code of that.
@@ -27,11 +28,11 @@ func TestJobsBetweenPasses(t *testing.T) {
 		t.Errorf("output announces a start for job held or once, want neither:\n%s", text)
 	}
 	waiting := &list.Jobs[0]
-	if code, err := exitCodeOf(t.Context(), nil, waiting); !isOver(waiting) || code != exitcode.OK || err != nil {
-		t.Errorf("over: %t, exit code %d, %v", isOver(waiting), code, err)
+	if code, err := exitCodeOf(t.Context(), nil, waiting); !jobstatus.IsOver(waiting) || code != exitcode.OK || err != nil {
+		t.Errorf("over: %t, exit code %d, %v", jobstatus.IsOver(waiting), code, err)
 	}
 	now := time.Now()
-	if asked := (&client.Job{State: fsm.Waiting, NextPassAt: &now}); isOver(asked) {
+	if asked := (&client.Job{State: fsm.Waiting, NextPassAt: &now}); jobstatus.IsOver(asked) {
 		t.Error("a pass that was asked for is over before it began")
 	}
 }

@@ -89,7 +89,7 @@ func (w *watcher) poll(ctx context.Context) (code int, over bool, err error) {
 	views = w.hidePreviousPass(views)
 	w.lastResponse = now
 	for _, v := range views {
-		if v.job != nil && isOver(v.job) {
+		if v.job != nil && jobstatus.IsOver(v.job) {
 			over = true
 			if code, err = exitCodeOf(ctx, w.client, v.job); err != nil {
 				return 0, false, err
@@ -103,7 +103,7 @@ func (w *watcher) poll(ctx context.Context) (code int, over bool, err error) {
 // as after `ctl run`, until that pass starts. The status would describe the pass before it. JSON
 // output has no form for the replacement, so it omits the status.
 func (w *watcher) hidePreviousPass(views []statusView) []statusView {
-	if len(views) != 1 || views[0].job == nil || views[0].job.Stale || !beginsNow(views[0].job) {
+	if len(views) != 1 || views[0].job == nil || views[0].job.Stale || !jobstatus.BeginsNow(views[0].job) {
 		return views
 	}
 	j := views[0].job
@@ -172,35 +172,6 @@ func (w *watcher) draw(shown string) error {
 	w.printed = time.Now()
 	_, err := io.WriteString(w.app.Out, start+strings.Join(lines, clearLine+"\n")+clearLine+"\n"+clearBelow)
 	return err
-}
-
-// isOver reports whether a job has finished or needs an operator to resume it.
-func isOver(j *client.Job) bool {
-	if j.Watching() {
-		return j.State == fsm.Paused
-	}
-	if beginsNow(j) {
-		return false
-	}
-	switch j.State {
-	case fsm.Succeeded, fsm.Waiting, fsm.Canceled, fsm.Paused:
-		// do not wait for the next scheduled pass
-		return true
-	case fsm.Failed:
-		return j.NextRetryAt == nil
-	}
-	return false
-}
-
-// beginsNow reports whether a job's next pass is about to start, as after `ctl run`, in which case
-// the user wants to watch that pass. It allows for some clock skew. The status of a watching job
-// is of interest between passes too.
-func beginsNow(j *client.Job) bool {
-	const soon = 10 * time.Second
-	if j.Watching() {
-		return false
-	}
-	return (j.State == fsm.Waiting || j.State == fsm.Failed) && j.NextPassAt != nil && time.Until(*j.NextPassAt) < soon
 }
 
 // exitCodeOf returns the exit code that `brigade import` would return for a job that is over.

@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/test/output"
 )
@@ -135,8 +136,8 @@ func TestWhenAJobIsOver(t *testing.T) {
 		{client.Job{State: fsm.Paused}, true}, {client.Job{State: fsm.Succeeded}, true}, {client.Job{State: fsm.Canceled}, true},
 		{client.Job{State: fsm.Failed}, true}, {client.Job{State: fsm.Failed, NextRetryAt: &soon}, false},
 	} {
-		if got := isOver(&test.job); got != test.want {
-			t.Errorf("isOver() in state %s = %v, want %v", test.job.State, got, test.want)
+		if got := jobstatus.IsOver(&test.job); got != test.want {
+			t.Errorf("IsOver() in state %s = %v, want %v", test.job.State, got, test.want)
 		}
 	}
 }

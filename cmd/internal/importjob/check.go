@@ -74,7 +74,7 @@ func (c *console) adviseRepair(p *render.Printer, j *fsm.Job) {
 	if err != nil || !canRepair(&spec) {
 		return
 	}
-	if n := importer.Repairable(j); n > 0 && !c.flags.repair {
+	if n := job.Repairable(j); n > 0 && !c.flags.repair {
 		p.Line("")
 		p.Line("to copy the %s again, run %s", display.Plural(n, "missing or different object", "missing or different objects"), c.CommandWith("--repair"))
 	}
@@ -87,7 +87,7 @@ func (a *app) repair(ctx context.Context, f *importFlags, r *importer.Repair) (e
 		defer func() { _ = os.Remove(r.List) }() // The next repair overwrites a list that is left behind.
 	}
 	checked := f.ended
-	objects := display.Plural(importer.Repairable(checked), "object", "objects")
+	objects := display.Plural(job.Repairable(checked), "object", "objects")
 	step := *f
 	step.command, step.repair, step.restart, step.yes, step.relativeSince = importCommand, false, true, true, false
 	a.announce(f, "repairing "+objects)
@@ -102,7 +102,7 @@ func (a *app) repair(ctx context.Context, f *importFlags, r *importer.Repair) (e
 		return err
 	case checked.Counts.Extra > 0 || len(checked.DifferingSettings()) > 0:
 		err = exitcode.Reported(exitcode.Differs)
-	case checked.Counts.Failed > importer.Repairable(checked) || checked.Counts.Changed+checked.TasksLost > 0 || f.namesLeftOut:
+	case checked.Counts.Failed > job.Repairable(checked) || checked.Counts.Changed+checked.TasksLost > 0 || f.namesLeftOut:
 		err = exitcode.Reported(exitcode.Failed)
 	case err == nil && copyErr == nil:
 		a.announce(f, "no differences remain")

@@ -101,7 +101,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 		c.Notef("this listing started at %s and was resumed, so it may lack later changes",
 			time.Unix(0, j.Started).Format(time.DateTime))
 	}
-	if c.flags.repair && importer.Repairable(j) > 0 {
+	if c.flags.repair && job.Repairable(j) > 0 {
 		if result.Stopping() {
 			return false, process.InterruptedError(j.ID)
 		}

@@ -3,6 +3,7 @@ package importjob_test
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -115,6 +117,18 @@ func TestRejectedDeletionsBindAJobWithAnotherID(t *testing.T) {
 		if _, err := os.Stat(precious); err != nil {
 			t.Fatalf("Stat after job %s: %v, want the file to exist", id, err)
 		}
+	}
+
+	out, _ := b.Run(exitcode.OK, "ctl", "destinations", "--local", "--json")
+	var list client.DestinationList
+	mustSucceed(t, json.Unmarshal([]byte(out), &list))
+	if len(list.Destinations) != 1 || list.Destinations[0].Writers[0].Uncounted != 10 {
+		t.Fatalf("ctl destinations --local = %s, want one destination with 10 uncounted copies", out)
+	}
+	b.Run(exitcode.Fatal, "ctl", "destinations", "release", "--local", "--yes", "../"+list.Destinations[0].ID)
+	b.Run(exitcode.OK, "ctl", "destinations", "release", "--local", "--yes", list.Destinations[0].ID)
+	if d := b.Document(exitcode.OK, "sync", "--set", "delete.max_share=50%", "--id", "third", b.Src, b.Dst); d.Objects.Deleted != 1 {
+		t.Errorf("objects after the release = %+v, want 1 deleted", d.Objects)
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/internal/job/localrecords"
 )
@@ -139,6 +140,9 @@ func newControl(a *cli.Env) *cobra.Command {
 			return planner.Plan(ctx, env, j)
 		},
 		ReadImport: importer.ReadState, QueryImport: localrecords.Open, ImportIDs: importer.SavedIDs,
+		Destinations: func(env *job.Env, stateDir string) (ctl.Destinations, error) {
+			return importer.OpenDestinations(env, stateDir)
+		},
 	})
 	cmd.AddCommand(deploycmd.Verbs(a)...)
 	// ossimport's script has these two commands as well

@@ -1,7 +1,6 @@
 package importer
 
 import (
-	"context"
 	"errors"
 
 	"github.com/bucketbrigade/brigade/conf"
@@ -9,7 +8,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
-	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
@@ -21,19 +19,6 @@ func checkParent(j *conf.Job, opts Options) error {
 	}
 	return exitcode.UsageError(errors.New("deletions in all buckets cannot be confirmed interactively; " +
 		"review them with --dry-run, then use --yes"))
-}
-
-// listBuckets returns the buckets for the next pass of a parent job. The worker calls it.
-func (im *Importer) listBuckets(ctx context.Context, j *fsm.Job) (protocol.BucketListing, error) {
-	spec, err := im.unsealSpec(j)
-	if err != nil {
-		return protocol.BucketListing{}, err
-	}
-	ends, err := im.withCredentials(j, spec)
-	if err != nil {
-		return protocol.BucketListing{}, err
-	}
-	return im.env.SelectBuckets(ctx, ends, spec)
 }
 
 // withBuckets returns a function that calls onSettled with the bucket before the key of each

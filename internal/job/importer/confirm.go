@@ -2,7 +2,6 @@ package importer
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"sync/atomic"
 
@@ -23,22 +22,12 @@ type Deletions struct {
 	Each func(visit func(key string, size int64) error) error
 }
 
-// selection identifies the objects that one pass has selected for deletion.
-type selection struct {
-	incarnation, pass uint64
-	objects           int64
-}
-
-func selectionToDelete(j *fsm.Job) selection {
-	return selection{j.Incarnation, j.Pass, j.Counts.ToDelete}
-}
-
 // deleteGate keeps a pass from deleting until the user has confirmed its deletions. The leader
 // creates the deletion tasks when it finishes the copying phase, from the list that the pass has
 // stored. Holding the pass at that point ensures that it deletes only what the user has seen.
 type deleteGate struct {
 	enabled   bool
-	confirmed atomic.Pointer[selection]
+	confirmed atomic.Pointer[string] // a Job.DeletionReview
 }
 
 // holds reports whether j has finished copying and would now delete objects without confirmation.
@@ -48,7 +37,7 @@ func (g *deleteGate) holds(j *fsm.Job) bool {
 		return false
 	}
 	confirmed := g.confirmed.Load()
-	return confirmed == nil || *confirmed != selectionToDelete(j)
+	return confirmed == nil || *confirmed != j.DeletionReview()
 }
 
 // confirmDeletions asks the user about the deletions of a pass that the gate holds, and lets the
@@ -64,7 +53,7 @@ func (im *Importer) confirmDeletions(ctx context.Context, j *fsm.Job) error {
 		return fmt.Errorf("confirm deletions: %w", err)
 	}
 	if yes {
-		im.gate.confirmed.Store(new(selectionToDelete(j)))
+		im.gate.confirmed.Store(new(j.DeletionReview()))
 		return nil
 	}
 	spec, err := job.DecodeSpec(j)
@@ -72,9 +61,9 @@ func (im *Importer) confirmDeletions(ctx context.Context, j *fsm.Job) error {
 		return err
 	}
 	spec.Delete.Mode = conf.DeletePlan
-	text, err := json.Marshal(spec)
+	text, err := job.EncodeSpec(spec)
 	if err != nil {
-		return fmt.Errorf("encode spec: %w", err)
+		return err
 	}
 	base := j.SpecHash()
 	return im.engine.propose(ctx, fsm.EditJob{

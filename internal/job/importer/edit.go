@@ -2,7 +2,6 @@ package importer
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -90,17 +89,7 @@ func (im *Importer) encodeSpec(ctx context.Context, nonce []byte, stored *fsm.Sp
 		return nil, err
 	}
 	spec := im.want
-	sealing := func(s *job.Side) job.Sealing { return job.Sealing{Sealer: sealer, Job: spec.ID, Nonce: nonce, Side: s} }
-	spec.Source.Sealed = sealing(im.sides.Source).Seal(im.sides.Source.Credentials)
-	if im.sides.Destination != nil {
-		d := *spec.Destination
-		d.Sealed = sealing(im.sides.Destination).Seal(im.sides.Destination.Credentials)
-		spec.Destination = &d
-	}
-	sealing(im.sides.Source).Hide(&spec, stored)
-	text, err := json.Marshal(spec)
-	if err != nil {
-		return nil, fmt.Errorf("encode spec: %w", err)
-	}
-	return text, nil
+	job.SealCredentials(sealer, nonce, im.sides, &spec)
+	job.Sealing{Sealer: sealer, Job: spec.ID, Nonce: nonce, Side: im.sides.Source}.Hide(&spec, stored)
+	return job.EncodeSpec(spec)
 }

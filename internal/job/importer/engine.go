@@ -21,7 +21,6 @@ import (
 	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/internal/replica"
 	"github.com/bucketbrigade/brigade/scheduler"
-	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/scheduler/worker"
 	"github.com/bucketbrigade/brigade/transfer"
 )
@@ -39,6 +38,7 @@ type engine struct {
 	worker  *worker.Worker
 	copier  *transfer.Engine
 	replica *replica.Replica
+	stores  *job.Service
 
 	// startWorker starts running tasks. Nothing is copied or deleted until it is called, so the job
 	// can be edited before any task runs with the options of an earlier run. Further calls do nothing.
@@ -113,12 +113,10 @@ func (im *Importer) openEngine(ctx context.Context) error {
 	e.copier = machine.NewEngine(e.dir.NodeID, e.spool, e.log, im.opts.Limits)
 	e.copier.OnSettled = e.withBuckets(im.opts.OnSettled)
 	e.copier.Tuning.FirstCuts = 1 // there are no other nodes to keep busy
+	e.stores = &job.Service{Env: im.env, Host: im, Spool: e.spool, Concurrency: im.opts.Limits.Concurrency}
 	e.worker = worker.New(worker.Config{
 		Node: e.dir.NodeID, Runner: e.copier, Leader: e.leader, Spool: e.spool, Slots: slots, Logger: e.log,
-		Open: func(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol.Preflight, error) {
-			return im.open(ctx, j, e.spool)
-		},
-		ListBuckets: im.listBuckets, SetUpBucket: im.setUpBucket, Watch: im.subscribe,
+		Open: e.stores.Open, ListBuckets: e.stores.ListBuckets, SetUpBucket: im.setUpBucket, Watch: im.subscribe,
 	})
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	working, cancelWorker := context.WithCancel(life)

@@ -5,29 +5,21 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/atomicfile"
-	"github.com/bucketbrigade/brigade/internal/job/audit"
-	"github.com/bucketbrigade/brigade/transfer/keylist"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/transfer/listformat"
-	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // AsCheck returns a verify job for the source, destination and filter of j, which may be a copy
 // job. It drops the options that write to the destination.
 func AsCheck(j conf.Job) *conf.Job {
-	// A job ignores its trash directory even if it deletes nothing.
-	reserved := j.Delete.Trash
-	if reserved == "" {
-		reserved = j.BackupDir
-	}
-	j.Type, j.Update, j.BackupDir, j.Delete = fsm.TypeVerify, false, "", fsm.DeleteSpec{Trash: reserved}
+	job.MakeCheck(&j.Spec)
 	return &j
 }
 
@@ -40,14 +32,6 @@ type Repair struct {
 	List string
 }
 
-// Repairable returns the number of missing and different objects that a finished verify job found.
-func Repairable(j *fsm.Job) int64 {
-	if j.Type != fsm.TypeVerify || j.State == fsm.Paused {
-		return 0
-	}
-	return j.Classes[audit.ClassMissing] + j.Classes[audit.ClassDiffers]
-}
-
 // PlanRepair writes the list of the repairable objects and returns the jobs that repair them. The
 // jobs take all other options from base, which is the argument that was passed to AsCheck.
 func (r *Result) PlanRepair(base conf.Job) (*Repair, error) {
@@ -56,7 +40,10 @@ func (r *Result) PlanRepair(base conf.Job) (*Repair, error) {
 	base.Filter, base.List, base.VerifyUntil, base.Schedule = conf.Filter{}, "", time.Time{}, fsm.Schedule{}
 	if !r.im.single.Load() {
 		repair.List = filepath.Join(r.im.paths.dir, "repair.list")
-		if err := atomicfile.Write(repair.List, r.writeRepairList); err != nil {
+		err := atomicfile.Write(repair.List, func(w io.Writer) error {
+			return job.WriteRepairList(r.im.stop.Hard, w, r.im.engine.spool, r.Job, r.im.sides.Source.At.Scheme == store.ListScheme)
+		})
+		if err != nil {
 			return nil, fmt.Errorf("list the objects to repair: %w", err)
 		}
 		useList(&base, r.im.sides.Source.At, repair.List)
@@ -68,9 +55,8 @@ func (r *Result) PlanRepair(base conf.Job) (*Repair, error) {
 	if strings.HasPrefix(base.Verify, "sample:") {
 		repair.Verify.Verify = "reread" // A sample would cover only some of the repaired objects.
 	}
-	// An ordinary comparison would skip a corrupt object whose listing entry looks correct.
-	base.ID, base.Type, base.Compare, base.Verify = fmt.Sprintf("repair-%x", sum[:6]), fsm.TypeCopy, "always", "checksum"
-	base.Delete = fsm.DeleteSpec{Trash: base.Delete.Trash}
+	job.MakeRepair(&base.Spec)
+	base.ID, base.Verify = fmt.Sprintf("repair-%x", sum[:6]), "checksum"
 	repair.Copy = &base
 	return repair, nil
 }
@@ -89,31 +75,4 @@ func useList(j *conf.Job, source store.Location, list string) {
 		}
 	}
 	j.Source.URL = at.String()
-}
-
-// writeRepairList writes the missing and different objects as a key list or URL list. It holds one
-// segment of records in memory at a time.
-func (r *Result) writeRepairList(w io.Writer) error {
-	urls := r.im.sides.Source.At.Scheme == store.ListScheme
-	if !urls {
-		// The header keeps unusual keys from being mistaken for another program's output.
-		if _, err := fmt.Fprintln(w, "# keys"); err != nil {
-			return err
-		}
-	}
-	return audit.EachRecord(r.im.stop.Hard, r.im.engine.spool, r.Job.Failed, func(failed *record.Record) error {
-		if failed.Class != audit.ClassMissing && failed.Class != audit.ClassDiffers {
-			return nil
-		}
-		line := keylist.EncodeKey(failed.RawKey())
-		if urls {
-			size := ""
-			if failed.WantSize != nil {
-				size = strconv.FormatInt(*failed.WantSize, 10)
-			}
-			line = fmt.Sprintf("%s\t%s\t%s\t%x", failed.Origin, line, size, failed.WantMD5)
-		}
-		_, err := fmt.Fprintln(w, line)
-		return err
-	})
 }

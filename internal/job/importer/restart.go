@@ -146,8 +146,7 @@ func (im *Importer) cleanDestination(j *fsm.Job, spec fsm.Spec) error {
 // credentials than the one wanted now.
 func (im *Importer) storedDestination(j *fsm.Job, spec fsm.Spec) (*job.Side, error) {
 	if now := im.sides.Of(j).Destination; now != nil && now.At.String() == spec.Destination.URL {
-		ends, err := im.withCredentials(j, spec)
-		return ends.Destination, err
+		return im.unseal(j, now, spec.Destination)
 	}
 	at, err := store.Parse(spec.Destination.URL)
 	if err != nil {

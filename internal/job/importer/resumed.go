@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -31,7 +32,7 @@ func (im *Importer) needsComparison(j *fsm.Job) bool {
 	if j.Type == fsm.TypeList || im.outdated.Load() != nil || j.Pass != im.resumed && !im.predatesRun(j) {
 		return false
 	}
-	if im.opts.Repairs && Repairable(j) > 0 {
+	if im.opts.Repairs && job.Repairable(j) > 0 {
 		return true
 	}
 	succeeded := j.State == fsm.Succeeded || j.State == fsm.Waiting
@@ -102,7 +103,7 @@ func (im *Importer) findChange(ctx context.Context, j *fsm.Job) (string, error) 
 
 // findNewBucket is findChange for the buckets that a parent selects now but its pass did not include.
 func (im *Importer) findNewBucket(ctx context.Context, j *fsm.Job, parts []audit.Part) (string, error) {
-	now, err := im.listBuckets(ctx, j)
+	now, err := im.engine.stores.ListBuckets(ctx, j)
 	if err != nil {
 		return "", err
 	}
@@ -116,7 +117,7 @@ func (im *Importer) findNewBucket(ctx context.Context, j *fsm.Job, parts []audit
 
 // findOutdated opens j, which is not a parent, and returns a key that needs work.
 func (im *Importer) findOutdated(ctx context.Context, j *fsm.Job) (key string, found bool, err error) {
-	work, _, err := im.open(ctx, j, im.engine.spool)
+	work, _, err := im.engine.stores.Open(ctx, j)
 	if err != nil {
 		return "", false, err
 	}

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"sync"
@@ -10,8 +9,6 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/bucketbrigade/brigade/cluster/keyring"
-	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
@@ -21,10 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/scheduler"
-	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/filter"
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // run starts the engine, runs the job and closes the engine.
@@ -54,6 +48,13 @@ func (im *Importer) run() (err error) {
 	}
 	im.ui.Started(im.engine.job(im.want.ID))
 	return im.runPasses()
+}
+
+// mayOwnBucket reports whether the job has tried to create its bucket. Its state must then be kept
+// even if no pass has started, or the next run would not configure the bucket.
+func (im *Importer) mayOwnBucket() bool {
+	j := im.engine.job(im.want.ID)
+	return j != nil && j.Bucket != nil && j.Bucket.Intent != 0
 }
 
 // start starts the engine and, with --restart, resets the job.
@@ -233,77 +234,6 @@ func (im *Importer) noteResuming(job *fsm.Job) {
 		display.Plural(c.Listed, "object", "objects"))
 }
 
-// unsealSpec returns a job's spec with its secret URLs decrypted. It returns an empty spec if j is
-// nil.
-func (im *Importer) unsealSpec(j *fsm.Job) (fsm.Spec, error) {
-	if j == nil {
-		return fsm.Spec{}, nil
-	}
-	return job.UnsealSpec(j, func() (*keyring.Sealer, error) { return job.LoadSealer(im.paths.key) })
-}
-
-// open opens the job's source and destination. The worker calls it before each pass.
-func (im *Importer) open(ctx context.Context, job *fsm.Job, spool *spool.Local) (*transfer.Job, protocol.Preflight, error) {
-	spec, err := im.unsealSpec(job)
-	if err != nil {
-		return nil, protocol.Preflight{}, err
-	}
-	ends, err := im.withCredentials(job, spec)
-	if err != nil {
-		return nil, protocol.Preflight{}, err
-	}
-	ends = ends.Sorted(job.Unordered).For(spec)
-	open, err := im.env.OpenSides(ctx, ends, hex.EncodeToString(job.Nonce), im.opts.Limits.Concurrency)
-	if err != nil {
-		return nil, protocol.Preflight{}, err
-	}
-	if d := open.Destination; d != nil {
-		im.hashed.Store(d.Store.Abilities().HashedBeforeWrite)
-	}
-	work, err := im.env.TransferJob(ctx, open, ends, spec, spool)
-	if err == nil {
-		err = checkPendingDeletes(job, work)
-	}
-	if err != nil {
-		return nil, protocol.Preflight{}, errors.Join(err, open.Close())
-	}
-	if old := im.outdated.Load(); old != nil { // PassStart is the present time by the source's clock.
-		work.FollowOutdated(work.PassStart.Add(-time.Since(time.Unix(0, old.Started))))
-	}
-	im.env.AllowSorting(work, ends)
-	im.single.Store(work.SingleKey != nil)
-	return work, open.Preflight(), nil
-}
-
-// withCredentials returns the job's sides, using the stored credentials for any side that has none
-// in this run.
-func (im *Importer) withCredentials(j *fsm.Job, spec fsm.Spec) (ends job.Sides, err error) {
-	given := im.sides.Of(j)
-	if ends.Source, err = im.unseal(j, given.Source, &spec.Source); err != nil {
-		return job.Sides{}, err
-	}
-	ends.Destination, err = im.unseal(j, given.Destination, spec.Destination)
-	return ends, err
-}
-
-// unseal returns s with the decrypted credentials from stored, unless s already has credentials.
-// A side with a remote gets the remote's current credentials instead.
-func (im *Importer) unseal(j *fsm.Job, s *job.Side, stored *fsm.Side) (*job.Side, error) {
-	if s != nil && s.Remote != "" {
-		return im.env.RefreshRemote(s)
-	}
-	if s == nil || stored == nil || len(stored.Sealed) == 0 || s.Credentials != (store.Credentials{}) {
-		return s, nil
-	}
-	sealer, err := job.LoadSealer(im.paths.key)
-	if err != nil {
-		return nil, err
-	}
-	own := *s
-	own.Credentials, err = job.SealingOf(sealer, j, s).Open(*stored)
-	return &own, err
-}
-
 // runPasses waits for the pass to end and reports the result. It repeats this if the pass turns out
 // to be outdated, and for as long as the user asks to retry failures.
 func (im *Importer) runPasses() error {
@@ -360,17 +290,6 @@ func (im *Importer) statsSince(m passMeter, j *fsm.Job) audit.RunStats {
 	}
 }
 
-// isIdle reports whether a job has stopped and will not continue automatically.
-func isIdle(job *fsm.Job) bool {
-	switch job.ShownState() {
-	case fsm.Succeeded, fsm.Paused, fsm.Canceled:
-		return true
-	case fsm.Failed:
-		return job.RetryAt == 0
-	}
-	return false
-}
-
 // wait shows progress until the job is idle or awaits confirmation. If a signal arrives or an
 // outage times out first, it stops the worker gracefully.
 func (im *Importer) wait() (*fsm.Job, error) {
@@ -405,7 +324,7 @@ func (im *Importer) wait() (*fsm.Job, error) {
 				im.ui.Notef("%s is waiting: %s", job.ID, why)
 			}
 		}
-		return isIdle(job) || ctx.Err() == nil && im.gate.holds(job)
+		return jobstatus.IsOver(new(jobstatus.NewJob(job))) || ctx.Err() == nil && im.gate.holds(job)
 	})
 	cancel(nil)
 	watchers.Wait()
@@ -429,7 +348,7 @@ func (im *Importer) wait() (*fsm.Job, error) {
 // Otherwise it returns the given error.
 func (im *Importer) afterStop(why error) (*fsm.Job, error) {
 	j := im.engine.job(im.want.ID)
-	if im.stop.Hard.Err() == nil && isIdle(j) {
+	if im.stop.Hard.Err() == nil && jobstatus.IsOver(new(jobstatus.NewJob(j))) {
 		return j, nil
 	}
 	if err := im.ui.Stopped(j); err != nil {

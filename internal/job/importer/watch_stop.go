@@ -12,19 +12,6 @@ import (
 // finishTimeout is how long a watching run keeps applying changes after the first signal.
 const finishTimeout = 5 * time.Second
 
-// subscribe runs the job's subscription. The worker calls it.
-func (im *Importer) subscribe(ctx context.Context, j *fsm.Job, sink change.Sink) error {
-	spec, err := im.unsealSpec(j)
-	if err != nil {
-		return err
-	}
-	ends, err := im.withCredentials(j, spec)
-	if err != nil {
-		return err
-	}
-	return im.env.Watch(ctx, ends, j, observedSink{sink, im.caughtUp})
-}
-
 // observedSink lets a run that is stopping wait until the feed has no unread events.
 type observedSink struct {
 	change.Sink

@@ -14,17 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
-	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
-
-// ListBuckets returns the buckets for the next pass of a parent job.
-func (svc *Service) ListBuckets(ctx context.Context, j *fsm.Job) (protocol.BucketListing, error) {
-	sides, spec, err := svc.unsealSides(j)
-	if err != nil {
-		return protocol.BucketListing{}, err
-	}
-	return svc.Env.ForJob(j.ID).SelectBuckets(ctx, sides, spec)
-}
 
 // parallelPreviews is the number of destination buckets that a preview examines at a time.
 const parallelPreviews = 32

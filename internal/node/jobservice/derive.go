@@ -2,7 +2,6 @@ package jobservice
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -13,9 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
-	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -36,11 +33,10 @@ func (svc *Service) Derive(ctx context.Context, base, check *fsm.Job, wanted cli
 	if err != nil {
 		return fsm.SubmitJob{}, err
 	}
-	spec.ID, spec.Delete = wanted.ID, fsm.DeleteSpec{Trash: spec.Delete.Trash}
-	spec.Schedule, spec.Watch, spec.StopAfter = fsm.Schedule{}, fsm.WatchSpec{}, fsm.StopAfter{}
+	spec.ID, spec.Schedule, spec.Watch, spec.StopAfter = wanted.ID, fsm.Schedule{}, fsm.WatchSpec{}, fsm.StopAfter{}
 	if check == nil {
-		spec.Delete.Trash = cmp.Or(spec.Delete.Trash, spec.BackupDir) // so that backups are not differences
-		spec.Type, spec.Verify, spec.Update, spec.BackupDir = fsm.TypeVerify, wanted.Verify, false, ""
+		job.MakeCheck(&spec)
+		spec.Verify = wanted.Verify
 	} else if err := svc.selectDifferences(ctx, &spec, base, check); err != nil {
 		return fsm.SubmitJob{}, err
 	}
@@ -65,16 +61,9 @@ func (svc *Service) selectDifferences(ctx context.Context, spec *fsm.Spec, base,
 	if err := checkRepairable(spec, base, check); err != nil {
 		return api.InvalidJob(err)
 	}
-	// An ordinary comparison would skip a corrupt object whose listing entry looks correct.
-	spec.Compare = "always"
-	list := bytes.NewBufferString("# keys\n")
-	err := audit.EachRecord(ctx, svc.Spool, check.Failed, func(r *record.Record) error {
-		if r.Class == audit.ClassMissing || r.Class == audit.ClassDiffers {
-			list.WriteString(keylist.EncodeKey(r.RawKey()) + "\n")
-		}
-		return nil
-	})
-	if err != nil {
+	job.MakeRepair(spec)
+	list := new(bytes.Buffer)
+	if err := job.WriteRepairList(ctx, list, svc.Spool, check, false); err != nil {
 		return fmt.Errorf("read the differences of job %s: %w", check.ID, err)
 	}
 	name, err := keylist.PackText(ctx, list, svc.Spool.Put)
@@ -97,7 +86,7 @@ func checkRepairable(spec *fsm.Spec, base, check *fsm.Job) error {
 		return fmt.Errorf("job %s verified another job; verify job %s again", check.ID, base.ID)
 	case check.Derived != nil && !check.Derived.Current(base):
 		return fmt.Errorf("job %s has changed since job %s verified it; verify it again", base.ID, check.ID)
-	case !check.Rests() || check.Classes[audit.ClassMissing]+check.Classes[audit.ClassDiffers] == 0:
+	case !check.Rests() || job.Repairable(check) == 0:
 		return fmt.Errorf("job %s has not finished, or found no missing or different objects", check.ID)
 	case check.Counts.Failed > maxRepairKeys:
 		return fmt.Errorf("more than %d objects differ; run the job with compare: always instead", maxRepairKeys)

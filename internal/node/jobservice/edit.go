@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -56,9 +55,9 @@ func (svc *Service) Edit(ctx context.Context, j *fsm.Job, text []byte) (api.Chan
 	}
 	svc.sealURLs(j.ID, j.Nonce, sides.Source, &spec, &stored)
 	fields = slices.Compact(slices.Sorted(slices.Values(append(fields, renewed...))))
-	encoded, err := json.Marshal(spec)
+	encoded, err := job.EncodeSpec(spec)
 	if err != nil {
-		return api.Change{}, fmt.Errorf("encode spec: %w", err)
+		return api.Change{}, err
 	}
 	c := api.Change{Fields: fields, Command: fsm.EditJob{
 		Job: j.ID, Nonce: j.Nonce, Spec: encoded, Kind: spec.Type, Limits: job.LimitsOf(spec), Priority: spec.Priority,

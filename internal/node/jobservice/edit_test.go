@@ -91,7 +91,7 @@ func (b *editBench) credentials(spec []byte) (source, destination store.Credenti
 	b.t.Helper()
 	job := *b.job
 	job.Spec = spec
-	sides, _, err := b.specs.unsealSides(&job)
+	sides, _, err := b.specs.Unseal(&job)
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -259,7 +259,7 @@ func TestEndlessPatternsPause(t *testing.T) {
 	}
 	for pattern, endless := range map[string]bool{"*.tmp": false, strings.Repeat("{a,a}", 28): true} {
 		job := &fsm.Job{ID: c.ID, Nonce: c.Nonce, Spec: []byte(strings.ReplaceAll(string(c.Spec), "PATTERN", pattern)), Type: c.Kind}
-		_, _, err := e.specs.Open(t.Context(), job)
+		_, _, err := e.specs.Stores().Open(t.Context(), job)
 		if endless != (err != nil) || endless && (store.ClassOf(err) != store.Misconfigured || !strings.Contains(err.Error(), "ctl edit")) {
 			t.Errorf("Open() with pattern %s = %v, want failure = %v (as Misconfigured, naming ctl edit)", pattern, err, endless)
 		}

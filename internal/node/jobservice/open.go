@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,14 +14,17 @@ import (
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
-	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// unsealSides returns a job's source and destination with their decrypted credentials, and its
-// spec.
-func (svc *Service) unsealSides(j *fsm.Job) (job.Sides, fsm.Spec, error) {
+// Stores returns the service through which this node's worker reaches the stores of jobs.
+func (svc *Service) Stores() *job.Service {
+	return &job.Service{Env: svc.Env, Host: svc, Spool: svc.Spool, Concurrency: svc.Concurrency}
+}
+
+// Unseal implements job.Host. A node has no credentials other than those in the state.
+func (svc *Service) Unseal(j *fsm.Job) (job.Sides, fsm.Spec, error) {
 	spec, err := svc.unsealSpec(j)
 	if err != nil {
 		return job.Sides{}, fsm.Spec{}, err
@@ -55,7 +57,7 @@ func (svc *Service) unsealSides(j *fsm.Job) (job.Sides, fsm.Spec, error) {
 // Openable returns an error if the job's credentials were sealed with a key that this node lacks,
 // or if its remote is gone. The API calls it before resuming a job.
 func (svc *Service) Openable(j *fsm.Job) error {
-	_, _, err := svc.unsealSides(j)
+	_, _, err := svc.Unseal(j)
 	if _, unreadable := errors.AsType[*remoteKeyError](err); unreadable || errors.Is(err, errRemoteGone) {
 		return err
 	}
@@ -66,33 +68,17 @@ func (svc *Service) Openable(j *fsm.Job) error {
 	return nil // Other errors may be temporary, and the job will report them.
 }
 
-// Open opens a job's source and destination, and verifies that this node can use them.
-func (svc *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol.Preflight, error) {
-	sides, spec, err := svc.unsealSides(j)
-	if err != nil {
-		return nil, protocol.Preflight{}, err
+// Adopt implements job.Host.
+func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error {
+	o.Work.Traffic = svc.Rates.Track(j, o.Sides)
+	if o.Work.Deletes != nil && svc.Machine.Level() < 3 {
+		o.Work.Deletes.Others = svc.guardWithoutRecords(j)
 	}
-	env := svc.Env.ForJob(j.ID)
-	sides = sides.Sorted(j.Unordered).For(spec)
-	open, err := env.OpenSides(ctx, sides, hex.EncodeToString(j.Nonce), svc.Concurrency)
-	if err != nil {
-		return nil, protocol.Preflight{}, err
-	}
-	work, err := env.TransferJob(ctx, open, sides, spec, svc.Spool)
-	if err != nil {
-		return nil, protocol.Preflight{}, errors.Join(err, open.Close())
-	}
-	env.AllowSorting(work, sides)
-	work.Traffic = svc.Rates.Track(j, sides)
-	if work.Deletes != nil && svc.Machine.Level() < 3 {
-		work.Deletes.Others = svc.guardWithoutRecords(j)
-	}
-	preflight := open.Preflight()
 	var records []*fsm.Destination
 	svc.Machine.Read(func(s *fsm.State) { records = s.Destinations() })
-	preflight.Ends.Moved = svc.Env.FindMoves(ctx, records, &preflight.Ends.Destination)
-	preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&spec).List}).List
-	return work, preflight, nil
+	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, records, &o.Preflight.Ends.Destination)
+	o.Preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&o.Spec).List}).List
+	return nil
 }
 
 // guardTTL is how long the result of guardWithoutRecords is cached.
@@ -137,7 +123,7 @@ func (svc *Service) Renew(before []byte, j *fsm.Job, opened *transfer.Job) error
 	if err != nil {
 		return err
 	}
-	sides, spec, err := svc.unsealSides(j)
+	sides, spec, err := svc.Unseal(j)
 	if err != nil {
 		return err
 	}
@@ -193,7 +179,7 @@ func (svc *Service) LogLostKeys(keyFile string) {
 	var jobs []*fsm.Job
 	svc.Machine.Read(func(s *fsm.State) { jobs = s.Jobs() })
 	for _, job := range jobs {
-		if _, _, err := svc.unsealSides(job); errors.Is(err, keyring.ErrOtherKey) {
+		if _, _, err := svc.Unseal(job); errors.Is(err, keyring.ErrOtherKey) {
 			svc.Replica.Logger.Error("the key that encrypted the job's credentials is missing; the data directory was probably moved without it",
 				"job", job.ID, "cure", fmt.Sprintf("stop the node and restore the old key file to %s, or enter the "+
 					"credentials again with brigade ctl edit %s", keyFile, job.ID))

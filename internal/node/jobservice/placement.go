@@ -42,7 +42,7 @@ func (svc *Service) AbortUploads(ctx context.Context, j *fsm.Job) error {
 
 // abortHere aborts a job's uploads by sending the requests from this node.
 func (svc *Service) abortHere(ctx context.Context, j *fsm.Job, uploads []*fsm.Upload) error {
-	sides, _, err := svc.unsealSides(j)
+	sides, _, err := svc.Unseal(j)
 	if err != nil {
 		return err
 	}

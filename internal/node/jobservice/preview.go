@@ -66,7 +66,7 @@ func (svc *Service) PreviewEdit(ctx context.Context, id string, text []byte) (*c
 		return nil, err
 	}
 	svc.Machine.Read(func(s *fsm.State) { edited = s.Edited(known, &change.Command) })
-	sides, spec, err := svc.unsealSides(&edited)
+	sides, spec, err := svc.Unseal(&edited)
 	p := &client.Preview{ID: id, Eligible: placement.Rule(spec.Placement).Allows}
 	if err != nil || spec.Type != fsm.TypeCopy {
 		return p, err
@@ -168,7 +168,7 @@ func (svc *Service) addCandidates(ctx context.Context, p *client.Preview, spec *
 // isSameSpec reports whether a job file matches the stored job, including its credentials. It
 // returns false if the stored job cannot be unsealed.
 func (svc *Service) isSameSpec(known *fsm.Job, j *conf.Job, sides job.Sides) bool {
-	before, spec, err := svc.unsealSides(known)
+	before, spec, err := svc.Unseal(known)
 	now := job.SpecOf(j, sides)
 	now.Filter.KeysRequired = spec.Filter.KeysRequired // ctl add of release 0.6.0 did not set it
 	return err == nil && len(job.CompareSpecs(spec, now)) == 0 && spec.Limits == now.Limits && slices.Equal(spec.Notify.Mail, now.Notify.Mail) &&

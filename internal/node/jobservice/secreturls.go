@@ -3,9 +3,7 @@ package jobservice
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/keyring"
@@ -50,9 +48,9 @@ func (svc *Service) sealURLsCommand(j *fsm.Job) (cmd fsm.EditJob, needed bool, e
 		return cmd, false, err
 	}
 	svc.sealURLs(j.ID, j.Nonce, source, &spec, &stored)
-	text, err := json.Marshal(spec)
+	text, err := job.EncodeSpec(spec)
 	if err != nil {
-		return cmd, false, fmt.Errorf("encode spec: %w", err)
+		return cmd, false, err
 	}
 	base := j.SpecHash()
 	return fsm.EditJob{

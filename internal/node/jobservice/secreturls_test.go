@@ -85,7 +85,7 @@ func TestSecretsOfListsAreHidden(t *testing.T) {
 					t.Errorf("shown as %s", text)
 				}
 				checkEditsOfList(t, specs, job, key, string(shown))
-				_, _, err = specs.Open(t.Context(), job)
+				_, _, err = specs.Stores().Open(t.Context(), job)
 				if text := fmt.Sprint(err); err == nil || showsSecret(text) != "" || !strings.Contains(text, "/list?***") {
 					t.Errorf("the reason why it does not run: %v", err)
 				}

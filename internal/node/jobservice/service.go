@@ -7,8 +7,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
-	"encoding/json"
-	"fmt"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api"
@@ -62,17 +60,11 @@ func (svc *Service) Submission(ctx context.Context, text, nonce []byte) (fsm.Sub
 		return fsm.SubmitJob{}, api.InvalidJob(err)
 	}
 	spec := svc.specOf(j, sides)
-	seal := func(side *job.Side) map[string][]byte {
-		return job.Sealing{Sealer: svc.Sealer, Job: spec.ID, Nonce: nonce, Side: side}.Seal(side.Credentials)
-	}
-	spec.Source.Sealed = seal(sides.Source)
-	if sides.Destination != nil {
-		spec.Destination.Sealed = seal(sides.Destination)
-	}
+	job.SealCredentials(svc.Sealer, nonce, sides, &spec)
 	svc.sealURLs(spec.ID, nonce, sides.Source, &spec, &fsm.Spec{})
-	encoded, err := json.Marshal(spec)
+	encoded, err := job.EncodeSpec(spec)
 	if err != nil {
-		return fsm.SubmitJob{}, fmt.Errorf("encode spec: %w", err)
+		return fsm.SubmitJob{}, err
 	}
 	cmd := fsm.SubmitJob{ID: spec.ID, Nonce: nonce, Kind: spec.Type, Spec: encoded, Limits: job.LimitsOf(spec), Priority: spec.Priority}
 	err = svc.setOrigin(ctx, &cmd, &spec)

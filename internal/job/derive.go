@@ -1,0 +1,64 @@
+package job
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/keylist"
+	"github.com/bucketbrigade/brigade/transfer/record"
+)
+
+// This file derives the jobs that verify and repair a copy job, for both local commands and nodes.
+
+// MakeCheck turns the spec of a copy job into that of a verify job, without the options that write.
+func MakeCheck(spec *fsm.Spec) {
+	// A job ignores its trash directory even if it deletes nothing, so backups are not differences.
+	spec.Delete = fsm.DeleteSpec{Trash: cmp.Or(spec.Delete.Trash, spec.BackupDir)}
+	spec.Type, spec.Update, spec.BackupDir = fsm.TypeVerify, false, ""
+}
+
+// MakeRepair changes a spec to copy every object that it selects, and to delete none. An ordinary
+// comparison would skip a corrupt object whose listing entry looks correct.
+func MakeRepair(spec *fsm.Spec) {
+	spec.Type, spec.Compare, spec.Delete = fsm.TypeCopy, "always", fsm.DeleteSpec{Trash: spec.Delete.Trash}
+}
+
+// Repairable returns the number of missing and different objects that a finished verify job found.
+func Repairable(j *fsm.Job) int64 {
+	if j.Type != fsm.TypeVerify || j.State == fsm.Paused {
+		return 0
+	}
+	return j.Classes[audit.ClassMissing] + j.Classes[audit.ClassDiffers]
+}
+
+// WriteRepairList writes the objects that a verify job found missing or different, as a key list or, if
+// urls is set, as a URL list. It holds one segment of records in memory at a time.
+func WriteRepairList(ctx context.Context, w io.Writer, spool transfer.Spool, check *fsm.Job, urls bool) error {
+	if !urls {
+		// The header keeps unusual keys from being mistaken for another program's output.
+		if _, err := fmt.Fprintln(w, "# keys"); err != nil {
+			return err
+		}
+	}
+	return audit.EachRecord(ctx, spool, check.Failed, func(failed *record.Record) error {
+		if failed.Class != audit.ClassMissing && failed.Class != audit.ClassDiffers {
+			return nil
+		}
+		line := keylist.EncodeKey(failed.RawKey())
+		if urls {
+			size := ""
+			if failed.WantSize != nil {
+				size = strconv.FormatInt(*failed.WantSize, 10)
+			}
+			line = fmt.Sprintf("%s\t%s\t%s\t%x", failed.Origin, line, size, failed.WantMD5)
+		}
+		_, err := fmt.Fprintln(w, line)
+		return err
+	})
+}

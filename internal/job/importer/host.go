@@ -1,0 +1,83 @@
+package importer
+
+import (
+	"context"
+	"time"
+
+	"github.com/bucketbrigade/brigade/change"
+	"github.com/bucketbrigade/brigade/cluster/keyring"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// This file holds what distinguishes a local command from a node when it opens a job. See job.Service.
+
+// Unseal implements job.Host. It uses the stored credentials for a side that has none in this run.
+func (im *Importer) Unseal(j *fsm.Job) (sides job.Sides, spec fsm.Spec, err error) {
+	if spec, err = im.unsealSpec(j); err != nil {
+		return sides, spec, err
+	}
+	given := im.sides.Of(j)
+	if sides.Source, err = im.unseal(j, given.Source, &spec.Source); err != nil {
+		return sides, spec, err
+	}
+	sides.Destination, err = im.unseal(j, given.Destination, spec.Destination)
+	return sides, spec, err
+}
+
+// unsealSpec returns a job's spec with its secret URLs decrypted. It returns an empty spec if j is
+// nil.
+func (im *Importer) unsealSpec(j *fsm.Job) (fsm.Spec, error) {
+	if j == nil {
+		return fsm.Spec{}, nil
+	}
+	return job.UnsealSpec(j, func() (*keyring.Sealer, error) { return job.LoadSealer(im.paths.key) })
+}
+
+// unseal returns s with the decrypted credentials from stored, unless s already has credentials.
+// A side with a remote gets the remote's current credentials instead.
+func (im *Importer) unseal(j *fsm.Job, s *job.Side, stored *fsm.Side) (*job.Side, error) {
+	if s != nil && s.Remote != "" {
+		return im.env.RefreshRemote(s)
+	}
+	if s == nil || stored == nil || len(stored.Sealed) == 0 || s.Credentials != (store.Credentials{}) {
+		return s, nil
+	}
+	sealer, err := job.LoadSealer(im.paths.key)
+	if err != nil {
+		return nil, err
+	}
+	own := *s
+	own.Credentials, err = job.SealingOf(sealer, j, s).Open(*stored)
+	return &own, err
+}
+
+// Adopt implements job.Host.
+func (im *Importer) Adopt(_ context.Context, j *fsm.Job, o *job.Opened) error {
+	work := o.Work
+	if work.Destination != nil {
+		im.hashed.Store(work.Destination.Abilities().HashedBeforeWrite)
+	}
+	im.single.Store(work.SingleKey != nil)
+	if old := im.outdated.Load(); old != nil { // PassStart is the present time by the source's clock.
+		work.FollowOutdated(work.PassStart.Add(-time.Since(time.Unix(0, old.Started))))
+	}
+	return checkPendingDeletes(j, work)
+}
+
+// subscribe runs the job's subscription, so that a run that is stopping can wait for its last events.
+func (im *Importer) subscribe(ctx context.Context, j *fsm.Job, sink change.Sink) error {
+	return im.engine.stores.Watch(ctx, j, observedSink{sink, im.caughtUp})
+}
+
+// setUpBucket creates or configures a job's destination bucket.
+func (im *Importer) setUpBucket(ctx context.Context, j *fsm.Job, commit protocol.CommitBucket) error {
+	if im.opts.Repeats && j.BucketClosing() { // The state has no schedule, so it takes each pass for the last.
+		j = new(*j)
+		j.Bucket = new(*j.Bucket)
+		j.Bucket.Final = false
+	}
+	return im.engine.stores.SetUpBucket(ctx, j, commit)
+}
