@@ -144,6 +144,9 @@ func blockersOf(j *client.Job) (all []blocker) {
 		j.Class == client.PlacementClass {
 		all = append(all, blocker{stoppedLabel(j.State), "", j.Reason})
 	}
+	if d := unprovenBy(j); d != nil {
+		all = append(all, blocker{"not proven", "", d.Text + "; " + d.Remedy})
+	}
 	if j.State != fsm.Running {
 		return all
 	}
@@ -165,6 +168,14 @@ func blockersOf(j *client.Job) (all []blocker) {
 		all = append(all, blocker{"Waiting for a node with free capacity", "", ""})
 	}
 	return all
+}
+
+// unprovenBy returns why a job's state promises more than the job has proven, or nil.
+func unprovenBy(j *client.Job) *client.Doubt {
+	if j.State != fsm.Succeeded && j.State != fsm.Waiting {
+		return nil
+	}
+	return j.Verdict.Find(fsm.DoubtDifferences, fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared)
 }
 
 // stoppedLabel returns the heading for the reason why a job in the given state is not running.

@@ -58,6 +58,9 @@ func newRow(j *client.Job) jobRow {
 	return jobRow{Job: j, Bar: outcomes(j), Percent: percent(j), Look: styleOf(j)}
 }
 
+// Unproven reports whether the job has proven less than its state suggests.
+func (r jobRow) Unproven() bool { return unprovenBy(r.Job) != nil }
+
 // Progress returns Bar scaled to the length given by Percent. The two differ because Percent also
 // accounts for object sizes.
 func (r jobRow) Progress() bar {
@@ -114,7 +117,7 @@ func styleOf(j *client.Job) string {
 		return "running"
 	case j.State == fsm.Failed:
 		return "failed"
-	case j.State == fsm.Paused:
+	case j.State == fsm.Paused, unprovenBy(j) != nil:
 		return "held"
 	case j.State == fsm.Succeeded:
 		return "done"

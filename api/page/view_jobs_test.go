@@ -25,6 +25,13 @@ func TestJobRowShowsDoneOfTotal(t *testing.T) {
 	wantVisible(t, rendered(t, "job.html", &jobDetail{jobRow: newRow(j)}), "Total size80 GB")
 }
 
+func TestUnprovenSuccessIsMarked(t *testing.T) {
+	doubt := client.Doubt{Code: fsm.DoubtConflicts, Text: "1 object differs", Remedy: "review it"}
+	j := &client.Job{ID: "j", State: fsm.Succeeded, Pass: 1, Verdict: &client.Verdict{Reasons: []client.Doubt{doubt}}}
+	wantVisible(t, rendered(t, "jobs.html", &jobList{All: 1, Rows: []jobRow{newRow(j)}}), "succeeded, not proven")
+	wantVisible(t, rendered(t, "job.html", &jobDetail{jobRow: newRow(j), Holds: blockersOf(j)}), "1 object differs; review it")
+}
+
 func TestJobExpandsIntoBuckets(t *testing.T) {
 	s := newStand(t)
 	buckets := client.BucketList{Next: "z", Buckets: []client.Bucket{{Name: "photos", Destination: "images", Bytes: 12e6}}}
