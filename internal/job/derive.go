@@ -26,7 +26,10 @@ func MakeCheck(spec *fsm.Spec) {
 // MakeRepair changes a spec to copy every object that it selects, and to delete none. An ordinary
 // comparison would skip a corrupt object whose listing entry looks correct.
 func MakeRepair(spec *fsm.Spec) {
-	spec.Type, spec.Compare, spec.Delete = fsm.TypeCopy, "always", fsm.DeleteSpec{Trash: spec.Delete.Trash}
+	spec.Type, spec.Delete = fsm.TypeCopy, fsm.DeleteSpec{Trash: spec.Delete.Trash}
+	if spec.Compare != "missing" { // That rule never overwrites.
+		spec.Compare = "always"
+	}
 }
 
 // Repairable returns the number of missing and different objects that a finished verify job found.

@@ -135,3 +135,17 @@ func TestCheckRepairsSingleObjectsAndURLLists(t *testing.T) {
 		wantFiles(b, "content 1", "1")
 	}
 }
+
+func TestRepairRespectsCompareMissing(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	kept := filepath.Join(b.Dst, "d", "1")
+	mustSucceed(t, os.MkdirAll(filepath.Dir(kept), 0o755), os.WriteFile(kept, []byte("from an application"), 0o600))
+	b.Run(exitcode.Differs, "check", b.Src, b.Dst, "--repair", "--set", "compare=missing")
+	if text, err := os.ReadFile(kept); string(text) != "from an application" {
+		t.Errorf("d/1 after the repair = %q, %v; want it unchanged", text, err)
+	}
+	if _, err := os.Stat(filepath.Join(b.Dst, "d", "2")); err != nil {
+		t.Errorf("Stat of a missing object after the repair: %v, want it copied", err)
+	}
+}
