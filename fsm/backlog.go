@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"encoding/json"
+	"reflect"
 	"slices"
 )
 
@@ -35,6 +36,14 @@ type BacklogEntry struct {
 	// entry permanently if it selects at least those keys and is at least as strict. If Selection
 	// is empty, only a pass without any filter or exemption removes the entry.
 	Selection string `json:"s,omitempty" level:"2"`
+	// Verified is set if the records are those of a verify job, whose keys it translates.
+	Verified *Rekey `json:"v,omitempty" level:"3"`
+}
+
+// Rekey translates the keys of one job to those of another with an overlapping destination.
+type Rekey struct {
+	Strip []byte `json:"strip,omitempty" level:"3"` // the prefix to remove; keys without it do not count
+	Add   []byte `json:"add,omitempty" level:"3"`   // the prefix to add
 }
 
 // The values of BacklogEntry.Kept. When a job's filter changes, its backlog may contain keys that
@@ -60,6 +69,9 @@ func BacklogSize(list []BacklogEntry) (n int) {
 	for i := range list {
 		u := &list[i]
 		n += 128 + len(u.Selection) + (len(u.Segment)+len(u.From)+len(u.To))*4/3
+		if u.Verified != nil {
+			n += 32 + (len(u.Verified.Strip)+len(u.Verified.Add))*4/3
+		}
 	}
 	return n
 }
@@ -171,6 +183,8 @@ func (s *State) backlog(job *Job, ends bool) []BacklogEntry {
 	for _, u := range job.Carried {
 		visited := s.level >= 2 && u.Kept != keptNext && covered.settles(u)
 		switch {
+		case u.Verified != nil && job.Counts.Kept+job.Counts.Conflicts > 0:
+			u.Kept = keptNow // The pass may have had to leave a corrupt object in place.
 		case through && u.Kept == 0 && s.level >= 2 && covered.shifting:
 			// Keep the entry, because its keys may have been removed from the remote key list or
 			// fallen outside an age limit, in which case this pass did not check them.
@@ -211,7 +225,7 @@ func backlogOf(t *Task) BacklogEntry {
 // is later than u's.
 func (u BacklogEntry) within(v BacklogEntry) bool {
 	return v.Since <= u.Since && v.Window <= u.Window && v.Ended <= u.Ended && u.Failed == v.Failed && u.Line == v.Line && u.EndLine == v.EndLine &&
-		bytes.Equal(u.Segment, v.Segment) && bytes.Equal(u.From, v.From) && bytes.Equal(u.To, v.To)
+		bytes.Equal(u.Segment, v.Segment) && bytes.Equal(u.From, v.From) && bytes.Equal(u.To, v.To) && reflect.DeepEqual(u.Verified, v.Verified)
 }
 
 // compactBacklog returns list unchanged if it is within the limits. Otherwise it returns a single

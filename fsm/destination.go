@@ -248,6 +248,9 @@ func (s *State) locate(old *Job, ends *Ends) {
 	}
 	s.storeJob(job)
 	s.updateWriter(job, func(*Writer) {})
+	if arrives {
+		s.adoptEarlierDifferences(job.ID)
+	}
 	if at := &ends.Destination; at.Server == "file" {
 		for _, m := range ends.Moved {
 			s.carryProtection(m.From, &Location{Server: at.Server, Path: m.To, Machine: at.Machine})

@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"bytes"
 	"slices"
 )
 
@@ -29,7 +28,9 @@ func (s *State) noteProgress(job *Job, c *AdvanceTask) {
 			case wrote:
 				s.outdate(root, "job "+job.Root()+" has written to the destination")
 			default:
-				s.adoptDifferences(s.jobs[w.Job], job.Ends, c.Failed)
+				if c.Failed != nil && s.jobs[w.Job].Ends != nil {
+					s.adoptDifferences(s.jobs[w.Job], job.Ends, *c.Failed)
+				}
 				s.outdate(s.jobs[root.ID], "job "+job.Root()+" has found differences at the destination")
 			}
 		}
@@ -50,25 +51,44 @@ func (s *State) outdate(old *Job, reason string) {
 }
 
 // adoptDifferences adds the failures of a verify job with the given ends to the backlog of a copy job,
-// because an ordinary comparison would skip a corrupt object whose listing entry looks correct. If the
-// two jobs name the objects differently, the entry covers all that the verify job may have seen. A job
-// with update is exempt, because it would take a newer object for a copy of its own that failed.
-func (s *State) adoptDifferences(old *Job, checked *Ends, failed *Segment) {
-	own := old.Ends
-	if failed == nil || own == nil || !own.Source.sameStorage(&checked.Source) || objectOf(old.Spec)["update"] != nil {
+// because an ordinary comparison would skip a corrupt object whose listing entry looks correct.
+func (s *State) adoptDifferences(old *Job, checked *Ends, failed ...Segment) {
+	var rekey Rekey
+	if own, other := old.Ends.Destination.Path, checked.Destination.Path; len(own) <= len(other) {
+		rekey.Add = other[len(own):]
+	} else {
+		rekey.Strip = own[len(other):]
+	}
+	job := clone(old)
+	job.Carried = slices.Clone(old.Carried)
+	for _, seg := range failed {
+		job.Carried = append(job.Carried, BacklogEntry{
+			Segment: seg.Name, Manifest: seg.Manifest, EndLine: seg.Lines, Failed: true, Verified: &rekey,
+			Kept: keptNext, Selection: coverageOf(old.Spec).selection(),
+		})
+	}
+	job.Carried = compactBacklog(job.Carried)
+	s.storeJob(job)
+}
+
+// adoptEarlierDifferences calls adoptDifferences for the verify jobs that ran before a watching job came
+// to its destination.
+func (s *State) adoptEarlierDifferences(id string) {
+	if !s.jobs[id].writes() || !s.jobs[s.jobs[id].Root()].Watching() {
 		return
 	}
-	entry := BacklogEntry{Segment: failed.Name, Manifest: failed.Manifest, EndLine: failed.Lines, Failed: true}
-	if !bytes.Equal(own.Source.Path, checked.Source.Path) || !bytes.Equal(own.Destination.Path, checked.Destination.Path) {
-		entry = BacklogEntry{}
-		if prefix, below := bytes.CutPrefix(checked.Destination.Path, own.Destination.Path); below && len(prefix) > 0 {
-			entry.From, entry.To = prefix, slices.Concat(bytes.TrimSuffix(prefix, []byte("/")), []byte("0")) // '0' follows '/'.
+	var checks []string
+	for _, j := range s.jobs {
+		if j.Type == TypeVerify && j.Ends != nil && len(j.Failed) > 0 {
+			checks = append(checks, j.ID)
 		}
 	}
-	entry.Kept, entry.Selection = keptNext, coverageOf(old.Spec).selection()
-	job := clone(old)
-	job.Carried = compactBacklog(append(slices.DeleteFunc(slices.Clone(old.Carried), func(u BacklogEntry) bool {
-		return u.Kept == keptNext && u.Selection == entry.Selection && u.within(entry)
-	}), entry))
-	s.storeJob(job)
+	slices.Sort(checks)
+	for _, check := range checks {
+		for d := range s.destinations.overlapping(&s.jobs[check].Ends.Destination) {
+			if d.At.compare(&s.jobs[id].Ends.Destination) == 0 {
+				s.adoptDifferences(s.jobs[id], s.jobs[check].Ends, s.jobs[check].Failed...)
+			}
+		}
+	}
 }

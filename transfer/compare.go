@@ -27,7 +27,7 @@ func (t *taskRun) compare(src, dst *store.Object) compare.Result {
 	}
 	switch {
 	case t.job.Type != TypeCopy || dst == nil || src.Kind == store.KindDir:
-	case t.job.Carried.Failed(src.Key), t.job.mayConflict(src, dst):
+	case t.job.Carried.Failed(src.Key), t.job.Carried.Differs(src.Key), t.job.mayConflict(src, dst):
 		return compare.Differs
 	case v == compare.Equal && t.mayBeUnverified(src.Key, dst):
 		if equal, known, _ := src.Sums.Match(dst.Sums); !known || !equal {

@@ -34,6 +34,10 @@ func (job *Job) mayKeep() bool { return job.Update || job.keepsExisting() }
 // checkKept returns nil if the job's options allow it to overwrite dst. Otherwise it returns
 // errNewer, errExists or errNewerEqual, or an error that fails the key.
 func (t *taskRun) checkKept(ctx context.Context, listed, dst *store.Object, failed string) error {
+	if t.job.Carried.Differs(listed.Key) { // Only the content can show that the object is equal now.
+		dst = new(*dst)
+		dst.Sums = store.Checksums{}
+	}
 	switch {
 	case t.job.keepsExisting():
 		return t.checkExisting(ctx, listed, dst, failed)

@@ -54,7 +54,7 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 	replay := w.newReplay(engine)
 	defer replay.Close()
 	engine.guard = replay.CheckUnwritten
-	if !w.job.Carried.Failed(it.key()) {
+	if !w.job.Carried.Failed(it.key()) && !w.job.Carried.Differs(it.key()) {
 		replay.Offered, _ = w.job.Carried.Window(it.key(), w.job.PrevStart, w.job.PrevEnd)
 	}
 	began := w.job.copies.begin()

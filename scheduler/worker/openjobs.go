@@ -382,6 +382,9 @@ func backlogEntries(ctx context.Context, spool transfer.Spool, list []fsm.Backlo
 			From: string(u.From), To: string(u.To), Failed: u.Failed, Since: timeOf(u.Since), Window: timeOf(u.Window),
 			WindowEnd: timeOf(u.Ended),
 		}
+		if v := u.Verified; v != nil {
+			piece.Verified = &backlog.Rekey{Strip: string(v.Strip), Add: string(v.Add)}
+		}
 		if u.Segment == nil {
 			undone = append(undone, piece)
 			continue

@@ -30,6 +30,18 @@ type Entry struct {
 	Since     time.Time // writes from this time on, by the source's clock, may be unverified
 	Window    time.Time // replaces Job.PrevStart for these keys
 	WindowEnd time.Time // replaces Job.PrevEnd for these keys
+	// Verified is set if the failed keys are those of a verify job, and translates them.
+	Verified *Rekey
+}
+
+// Rekey translates the keys of another job: Strip is replaced by Add. Keys without Strip do not count.
+type Rekey struct{ Strip, Add string }
+
+// differingKey returns the translated key in a record of a verify job, unless the object is missing.
+func (r *Rekey) differingKey(line string) (key string, counts bool, err error) {
+	key, counts, err = Options{Distrusts: func(class string) bool { return class != "missing" }}.distrustedKey(line)
+	key, found := strings.CutPrefix(key, r.Strip)
+	return r.Add + key, counts && found, err
 }
 
 // Backlog is an index, by key, of the work that earlier passes left undone. A nil Backlog is empty.
@@ -38,6 +50,8 @@ type Backlog struct {
 	// forced holds the keys that failed in earlier passes. Their destination objects are not
 	// trusted.
 	forced *keySet
+	// differing holds the keys at which a verify job found differences.
+	differing *keySet
 	// listed holds the keys of list tasks that earlier passes abandoned. The times in list apply to
 	// all of these keys.
 	listed *keySet
@@ -67,6 +81,7 @@ func Load(ctx context.Context, spool record.Spool, job Options, undone []Entry, 
 		return nil, nil
 	}
 	c := &Backlog{forced: newKeySet(countLines(undone, true)), listed: newKeySet(countLines(undone, false))}
+	c.differing = newKeySet(countLines(slices.DeleteFunc(slices.Clone(undone), func(u Entry) bool { return u.Verified == nil }), true))
 	for i := range undone {
 		u := &undone[i]
 		switch {
@@ -88,6 +103,7 @@ func Load(ctx context.Context, spool record.Spool, job Options, undone []Entry, 
 		}
 	}
 	c.forced.sort()
+	c.differing.sort()
 	c.listed.sort()
 	c.spans = mergeSpans(c.spans)
 	return c, nil
@@ -123,7 +139,9 @@ func (c *Backlog) load(ctx context.Context, spool record.Spool, job Options, u *
 		return err
 	}
 	keys, keyOf := c.forced, job.distrustedKey
-	if !u.Failed {
+	if u.Verified != nil {
+		keys, keyOf = c.differing, u.Verified.differingKey
+	} else if !u.Failed {
 		keys, keyOf = c.listed, keylist.EntryKey
 		times := span{since: u.Since, window: u.Window, windowEnd: u.WindowEnd}
 		c.list = cmp.Or(c.list, times)
@@ -169,6 +187,11 @@ func (o Options) distrustedKey(line string) (key string, counts bool, err error)
 // the destination.
 func (c *Backlog) Failed(key string) bool {
 	return c != nil && c.forced.has(key)
+}
+
+// Differs reports whether a verify job found that the objects at key differ, whatever their checksums say.
+func (c *Backlog) Differs(key string) bool {
+	return c != nil && c.differing.has(key)
 }
 
 // Since returns the time from which writes to a key may be unverified, or false if all were

@@ -63,19 +63,41 @@ func TestWaitComparesAfterAVerifyJobHasFoundDifferences(t *testing.T) {
 	b.wantContent("lost", "event")
 }
 
-// The corrupt file has its source's size and time, and no sample includes it.
+// rot creates a copy that has its source's size and time but other content. No sample includes it.
+func (b *watchBench) rot(key string) {
+	b.T.Helper()
+	b.Write(key, "right")
+	src, dst, old := filepath.Join(b.Src, key), filepath.Join(b.Dst, key), time.Now().Add(-time.Hour)
+	b.do(os.MkdirAll(filepath.Dir(dst), 0o755), os.WriteFile(dst, []byte("wrong"), 0o600), os.Chtimes(src, old, old), os.Chtimes(dst, old, old))
+}
+
+func (b *watchBench) findRot(below string) {
+	b.T.Helper()
+	b.copyOnce(exitcode.Differs, "check", filepath.Join(b.Src, below), filepath.Join(b.Dst, below), "--type", "verify", "--set", "verify=reread")
+}
+
 func TestCutoverReplacesWhatAVerifyJobFoundCorrupt(t *testing.T) {
 	for name, below := range map[string]string{"the same directories": "", "a subdirectory": "sub"} {
 		t.Run(name, func(t *testing.T) {
 			b := newWatchBench(t)
-			b.Write("sub/rotten", "right")
-			src, dst, old := filepath.Join(b.Src, "sub/rotten"), filepath.Join(b.Dst, "sub/rotten"), time.Now().Add(-time.Hour)
-			b.do(os.MkdirAll(filepath.Dir(dst), 0o755), os.WriteFile(dst, []byte("wrong"), 0o600), os.Chtimes(src, old, old), os.Chtimes(dst, old, old))
-			b.copyOnce(exitcode.Differs, "check", filepath.Join(b.Src, below), filepath.Join(b.Dst, below), "--type", "verify", "--set", "verify=reread")
+			b.rot("sub/rotten")
+			b.findRot(below)
 			b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
 			b.wantContent("sub/rotten", "right")
 		})
 	}
+}
+
+func TestNewWatchingJobReplacesWhatAVerifyJobFoundCorrupt(t *testing.T) {
+	b := newWatchBench(t)
+	b.Run(exitcode.OK, "ctl", "pause", "photos")
+	b.Run(exitcode.OK, "ctl", "rm", "photos")
+	b.rot("sub/rotten")
+	b.findRot("")
+	b.Run(exitcode.OK, "ctl", "add", b.Src+"/sub/", b.Dst+"/sub/", "--id", "photos", "--yes", "--set", "watch.source=webhook")
+	b.cutover(exitcode.OK, "stop all writes", "--step", "wait")
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.wantContent("sub/rotten", "right")
 }
 
 func TestRepeatedStepComparesAgain(t *testing.T) {
