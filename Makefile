@@ -25,7 +25,7 @@ HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 tool_build = GOGC=400 GOMEMLIMIT=1GiB go -C $(1) build -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
 
 .DEFAULT_GOAL := help
-.PHONY: help build man docs packages demo test test-all test-long quick chaos clusters limits oracle operators swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
+.PHONY: help build man docs packages demo test test-all test-long quick chaos clusters limits oracle operators balance swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -85,6 +85,9 @@ oracle: go-check $(TOOLS)/versitygw ## run N random fault sequences (default 100
 
 operators: go-check ## run N random sequences of operators' actions (default 200), starting at SEED (default: the time)
 	OPERATORS_SEED=$(or $(SEED),$$(date +%s)) OPERATORS_N=$(or $(N),200) go test -count 1 -timeout 0 -v ./test/operators
+
+balance: go-check ## simulate N (500) random jobs on clusters of uneven nodes, from SEED (1), and count those that end late
+	BALANCE_SEED=$(SEED) BALANCE_N=$(or $(N),500) go test -count 1 -timeout 0 -v -run TestBalanceOfRandomJobs ./scheduler
 
 swarm: go-check ## simulate a year of membership changes, and a cluster of NODES (1000) with JOBS (100), MILLIONS of objects (1000) and a BANDWIDTH limit (none)
 	BRIGADE_SWARM_BANDWIDTH=$(BANDWIDTH) BRIGADE_SWARM="$(or $(NODES),1000) $(or $(JOBS),100) $(or $(MILLIONS),1000)" go test -count 1 -timeout 2h -v -run 'TestSwarm|TestYearOfMembership' ./scheduler ./cluster

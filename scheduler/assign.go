@@ -16,6 +16,9 @@ import (
 // of the state, but each job may have at least minPending.
 const maxPending, minPending = 20_000, 50
 
+// retryLevel is the lowest level at which nodes can be trusted to retry failed objects.
+const retryLevel = 1
+
 // yieldRequests maps each lease that has been asked to give up its slot to the node that holds it.
 // It is guarded by leadership.mu.
 type yieldRequests map[fsm.TaskEpoch]string
@@ -23,21 +26,21 @@ type yieldRequests map[fsm.TaskEpoch]string
 // assigner fills free task slots. It collects the input for a plan from the other components. If
 // the plan leaves slots idle or jobs without a slot, it asks running tasks to split or yield.
 type assigner struct {
-	cfg        *LeaderConfig
-	mu         *sync.Mutex
-	sessions   sessionTable
-	yielding   yieldRequests
-	policy     *passPolicy
-	preflight  *preflightTracker
-	limits     *limitshare.Allocator
-	fair       *fairShare
-	failures   *failurePolicy
-	splitter   *splitter
-	preemptor  *preemptor
-	stragglers *stragglerMonitor
+	cfg       *LeaderConfig
+	mu        *sync.Mutex
+	sessions  sessionTable
+	yielding  yieldRequests
+	policy    *passPolicy
+	preflight *preflightTracker
+	limits    *limitshare.Allocator
+	fair      *fairShare
+	failures  *failurePolicy
+	splitter  *splitter
+	preemptor *preemptor
+	balancer  *balancer
 
-	throttled    map[string]bool // jobs whose scans are paused until fewer copy tasks are outstanding
-	rebalancedAt time.Duration   // monotonic time of the last rebalance
+	throttled   map[string]bool // jobs whose scans are paused until fewer copy tasks are outstanding
+	preemptedAt time.Duration   // monotonic time at which preempt last ran
 }
 
 // roundDelay returns the delay between dispatcher rounds for the current number of nodes and jobs.
@@ -61,7 +64,8 @@ func (as *assigner) plan() []fsm.Grant {
 		as.sessions.Wake(y.node)
 	}
 	as.splitter.requestSplits(b)
-	as.rebalance(b)
+	as.balancer.balance(b)
+	as.preempt(b)
 	if as.sessions.IsLarge() { // A small cluster plans its limit shares for every response instead.
 		as.cfg.Machine.Read(func(state *fsm.State) { as.limits.Plan(state, as.cfg.Clock.Monotonic()) })
 		as.limits.WakeOutdated()
@@ -69,16 +73,15 @@ func (as *assigner) plan() []fsm.Grant {
 	return grants
 }
 
-// rebalance asks two kinds of tasks to give up their slots: stragglers, and tasks of jobs that hold
-// more than their fair share of a node's slots. It runs at most once per dispatchTick, because it
-// is slow with many leased tasks and is never urgent. The caller must hold mu.
-func (as *assigner) rebalance(b *planInput) {
+// preempt asks tasks to give up their slots if their jobs hold more than a fair share of a node. It
+// runs at most once per dispatchTick, because it is slow with many leased tasks and is never urgent.
+// The caller must hold mu.
+func (as *assigner) preempt(b *planInput) {
 	now := as.cfg.Clock.Monotonic()
-	if now-as.rebalancedAt < dispatchTick {
+	if now-as.preemptedAt < dispatchTick {
 		return
 	}
-	as.rebalancedAt = now
-	as.stragglers.check(b)
+	as.preemptedAt = now
 	as.preemptor.preempt(b)
 }
 
@@ -144,6 +147,8 @@ func (as *assigner) nodeView(state *fsm.State, s *session, running []*fsm.Job) n
 		held, copies = held-lent, copies-lentCopies
 	}
 	n.takesWork, n.full = !s.leaving && share > 0, copies >= share || held >= slots
+	n.unused = min(slots-held, share-copies)
+	n.silent = !s.waiting && as.cfg.Clock.Monotonic()-s.polledAt > protocol.MaxWait+time.Second
 	if !s.waiting || !n.takesWork {
 		return n
 	}
@@ -201,6 +206,7 @@ func (as *assigner) jobView(b *planInput, state *fsm.State, job *fsm.Job, free i
 	j := jobView{
 		id: job.ID, priority: job.Priority, leased: counts.Leased + counts.LeasedScans,
 		throttled: as.throttled[job.ID], costs: map[uint64]int64{}, avoid: map[uint64]map[string]bool{},
+		work: map[uint64]float64{}, takers: map[uint64]string{}, spread: as.balancer.measure(b, state, job),
 	}
 	now := as.cfg.Clock.Now().UnixNano()
 	grantable := func(t *fsm.Task) bool {
@@ -233,8 +239,12 @@ func (as *assigner) jobView(b *planInput, state *fsm.State, job *fsm.Job, free i
 		}
 		if grantable(t) {
 			j.add(state, &j.copies, t)
-			if avoid := as.stragglers.nodesToAvoid(b, t); avoid != nil {
-				j.avoid[t.ID] = avoid
+			if taker := as.balancer.taker(t); taker != "" {
+				j.takers[t.ID] = taker
+			}
+			// The first release would skip an object that is known to be corrupt if its size and time match.
+			if t.Retry && len(b.outdatedNodes) > 0 {
+				j.avoid[t.ID] = b.outdatedNodes
 			}
 		}
 	}
@@ -245,7 +255,7 @@ func (as *assigner) jobView(b *planInput, state *fsm.State, job *fsm.Job, free i
 func (j *jobView) add(state *fsm.State, queue *[]uint64, t *fsm.Task) {
 	*queue = append(*queue, t.ID)
 	w := taskUsage{kind: t.Kind, expected: estimateLeft(state, t)}
-	j.costs[t.ID] = w.expectedCost()
+	j.costs[t.ID], j.work[t.ID] = w.expectedCost(), workOf(state, t)
 }
 
 // throttle pauses a job's scans when the job has too many outstanding copy tasks, or more than its
@@ -329,9 +339,5 @@ func (as *assigner) forgetTasks(state *fsm.State) {
 	deleteKeys(as.yielding, ended)
 	deleteKeys(as.splitter.requests, ended)
 	deleteKeys(as.failures.attempts, gone)
-	deleteKeys(as.stragglers.yieldedBy, gone)
-	deleteKeys(as.fair.history, func(key paceKey) bool {
-		job := state.Job(key.job)
-		return job == nil || job.State != fsm.Running
-	})
+	deleteKeys(as.balancer.tasks, gone)
 }

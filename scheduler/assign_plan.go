@@ -13,6 +13,8 @@ type nodeView struct {
 	id        string
 	free      int             // slots that any task may fill now
 	spare     int             // additional slots that only scans may fill
+	unused    int             // like free, but also between two polls
+	silent    bool            // whether the node has stopped polling
 	held      int             // number of tasks that the node holds
 	ready     map[string]bool // jobs whose preflight check the node has passed
 	takesWork bool            // whether the node accepts work, now or when a slot is free
@@ -33,6 +35,9 @@ type jobView struct {
 	bias      int64                      // penalty added to load on a node that already runs the job
 	costs     map[uint64]int64           // expected cost of each grantable task
 	avoid     map[uint64]map[string]bool // nodes that must not get a task, by task ID
+	work      map[uint64]float64         // estimated work of each grantable task; see jobLoad
+	takers    map[uint64]string          // the node that a task is being moved to, by task ID
+	spread    *jobLoad                   // how the job's work is distributed; may be nil
 }
 
 // scanView is the planner's view of a leased scan.
@@ -191,10 +196,12 @@ func (o *offer) grant() fsm.Grant {
 		o.node.free--
 	}
 	o.node.held++
+	o.node.unused = min(o.node.unused, o.node.free)
 	o.job.leased++
 	o.job.load += o.job.costs[g.Task]
 	if !o.scan {
 		o.node.addCopy(o.job.id)
+		o.job.spread.grant(o.node.id, o.job.work[g.Task])
 	}
 	return g
 }
@@ -214,7 +221,16 @@ func (j *jobView) firstGrantable(queue []uint64, n *nodeView, scan bool) int {
 	if n.freeSlots(scan) == 0 {
 		return -1
 	}
-	return slices.IndexFunc(queue, func(id uint64) bool { return !j.avoid[id][n.id] })
+	admitted := scan || j.spread.admits(n.id)
+	if !admitted && len(j.takers) == 0 {
+		return -1
+	}
+	return slices.IndexFunc(queue, func(id uint64) bool {
+		if taker, moved := j.takers[id]; moved && !j.avoid[id][taker] {
+			return taker == n.id
+		}
+		return admitted && !j.avoid[id][n.id]
+	})
 }
 
 // addCopy counts one more copy task of a job on the node.
@@ -235,6 +251,14 @@ func (n *nodeView) compare(other *nodeView, scan bool) int {
 		return order
 	}
 	return strings.Compare(n.id, other.id)
+}
+
+// spreadOf returns the distribution of a job's work, or nil if it is unknown.
+func (b *planInput) spreadOf(job string) *jobLoad {
+	if i, found := slices.BinarySearchFunc(b.jobs, job, func(j jobView, id string) int { return strings.Compare(j.id, id) }); found {
+		return b.jobs[i].spread
+	}
+	return nil
 }
 
 // copyPending reports whether there is a pending copy task that some node is ready for.

@@ -27,7 +27,6 @@ type fairShare struct {
 
 	usage    map[fsm.TaskEpoch]*taskUsage // by lease
 	accounts memos[string, account]       // by job ID, for running jobs
-	history  map[paceKey][]finishedTask   // the most recently finished tasks of running jobs
 }
 
 func (w Work) cost() int64 { return w.Bytes + objectCost*w.Objects }
@@ -43,8 +42,7 @@ type taskUsage struct {
 	charged   int64         // cost charged to the job so far
 	// pending counts the advances that are being committed. While it is nonzero, this entry is kept
 	// even if the task has ended, so that the job is still charged for them.
-	pending   int
-	straggler stragglerState
+	pending int
 }
 
 // costLeft returns the expected cost of the lease that has not been charged yet.
@@ -138,8 +136,7 @@ func (fs *fairShare) endCommit(of map[int]*taskUsage) {
 	}
 }
 
-// chargeAdvance charges a job for the work in an AdvanceTask. If the task has finished, it also
-// records the task's duration.
+// chargeAdvance charges a job for the work in an AdvanceTask.
 func (fs *fairShare) chargeAdvance(s *taskUsage, cmd fsm.Command) {
 	c, ok := cmd.(fsm.AdvanceTask)
 	if s == nil || !ok {
@@ -152,7 +149,6 @@ func (fs *fairShare) chargeAdvance(s *taskUsage, cmd fsm.Command) {
 	s.cost += cost
 	fs.charge(s, s.cost)
 	if c.Done {
-		fs.recordFinished(s)
 		delete(fs.usage, fsm.TaskEpoch{Task: c.Task, Epoch: c.Epoch})
 	}
 }
@@ -261,5 +257,4 @@ func (fs *fairShare) reestimate(te fsm.TaskEpoch) {
 			s.expected = s.settled.plus(estimateLeft(state, t))
 		}
 	})
-	s.straggler.splitAsked = false
 }

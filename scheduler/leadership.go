@@ -71,7 +71,7 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 		cfg: cfg, began: began, sessions: sessions, places: r.places, preflight: r.preflight,
 		disputes: memos[protocol.JobKey, dispute]{},
 	}
-	r.progress = &progressTracker{cfg: cfg, sessions: sessions, memos: memos[string, progressMemo]{}}
+	r.progress = &progressTracker{cfg: cfg, sessions: sessions, memos: memos[string, progressMemo]{}, balance: memos[string, balanceMemo]{}}
 	r.passes = &passController{
 		cfg: cfg, mu: mu, began: began, batch: r.batch, sessions: sessions, yielding: yielding, policy: policy, evidence: r.evidence,
 		activeJobs: r.activeJobs, preflight: r.preflight, chooser: r.chooser, progress: r.progress, afterRound: r.forgetJobs,
@@ -81,23 +81,24 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 
 	r.fair = &fairShare{
 		cfg: cfg, mu: mu, sessions: sessions,
-		usage: map[fsm.TaskEpoch]*taskUsage{}, accounts: memos[string, account]{}, history: map[paceKey][]finishedTask{},
+		usage: map[fsm.TaskEpoch]*taskUsage{}, accounts: memos[string, account]{},
 	}
 	splits := &splitter{cfg: cfg, mu: mu, sessions: sessions, yielding: yielding, fair: r.fair, requests: map[fsm.TaskEpoch]*splitRequest{}}
+	balance := &balancer{
+		cfg: cfg, sessions: sessions, yielding: yielding, fair: r.fair, splitter: splits,
+		jobs: r.progress.balance, tasks: memos[uint64, moveMemo]{},
+	}
 	r.assigner = &assigner{
 		cfg: cfg, mu: mu, sessions: sessions, yielding: yielding, policy: policy, preflight: r.preflight, limits: r.limits,
 		fair: r.fair, failures: failures, splitter: splits, throttled: map[string]bool{},
 		preemptor: &preemptor{cfg: cfg, sessions: sessions, yielding: yielding, fair: r.fair, preemptions: map[nodeJob]preemption{}},
-		stragglers: &stragglerMonitor{
-			cfg: cfg, sessions: sessions, yielding: yielding, fair: r.fair, splitter: splits,
-			yieldedBy: map[uint64]map[string]time.Duration{},
-		},
+		balancer:  balance,
 	}
 	r.watches = r.newWatches()
 	r.server = &syncServer{
 		cfg: cfg, mu: mu, term: r.term, wake: r.wake, batch: r.batch, sessions: sessions, yielding: yielding, leases: r.leases,
 		activeJobs: r.activeJobs, limits: r.limits, places: r.places, preflight: r.preflight, progress: r.progress,
-		fair: r.fair, failures: failures, splitter: splits, assigner: r.assigner, watches: r.watches,
+		fair: r.fair, failures: failures, splitter: splits, balancer: balance, assigner: r.assigner, watches: r.watches,
 	}
 	r.leases.restore()
 	return r
@@ -191,6 +192,7 @@ func (r *leadership) forgetJobs(state *fsm.State, active map[protocol.JobKey]boo
 	r.limits.ForgetJobs(gone)
 	deleteKeys(r.chooser.disputes, func(key protocol.JobKey) bool { return !active[key] })
 	deleteKeys(r.fair.accounts, stopped)
+	deleteKeys(r.assigner.balancer.jobs, stopped)
 	deleteKeys(r.assigner.throttled, gone)
 	deleteKeys(r.places.memos, gone)
 }

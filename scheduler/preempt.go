@@ -84,12 +84,15 @@ func (pe *preemptor) preempt(b *planInput) {
 // expected to do so.
 func (pe *preemptor) isYielding(node string) bool {
 	for te, at := range pe.yielding {
-		if s := pe.fair.usage[te]; at == node && s != nil && hasPace(s.kind) && !pe.sessions[node].hangs(s.job) {
+		if s := pe.fair.usage[te]; at == node && s != nil && copiesKeys(s.kind) && !pe.sessions[node].hangs(s.job) {
 			return true
 		}
 	}
 	return false
 }
+
+// copiesKeys reports whether tasks of this kind can stop between two keys.
+func copiesKeys(kind fsm.TaskKind) bool { return kind == fsm.RangeTask || kind == fsm.ListTask }
 
 // heldCopy is a leased copy task.
 type heldCopy struct {
@@ -110,7 +113,7 @@ func (pe *preemptor) preemptible(b *planInput) map[string][]heldCopy {
 	}
 	held := map[string][]heldCopy{}
 	for te, s := range pe.fair.usage {
-		if j := jobs[s.job]; j != nil && hasPace(s.kind) && (j.priority < top || copies[s.node][s.job] > 1) && !pe.sessions[s.node].hangs(s.job) {
+		if j := jobs[s.job]; j != nil && copiesKeys(s.kind) && (j.priority < top || copies[s.node][s.job] > 1) && !pe.sessions[s.node].hangs(s.job) {
 			held[s.node] = append(held[s.node], heldCopy{te, j, s.grantedAt})
 		}
 	}

@@ -17,6 +17,7 @@ type progressTracker struct {
 	cfg      *LeaderConfig
 	sessions sessionTable
 	memos    memos[string, progressMemo] // by job ID
+	balance  memos[string, balanceMemo]  // written by the balancer
 }
 
 type progressMemo struct {
@@ -369,7 +370,14 @@ func (pg *progressTracker) bottleneckNow(state *fsm.State, job *fsm.Job) Bottlen
 		}
 		nodes[t.Node] = true
 	}
-	return majority(votes, len(nodes))
+	b := majority(votes, len(nodes))
+	if memo := pg.balance[job.ID]; memo != nil && memo.holdUp.Node != "" {
+		b.Node = memo.holdUp.Node
+		if memo.holdUp.Cause != "" || b.Cause == "" {
+			return Bottleneck{Cause: cmp.Or(memo.holdUp.Cause, request.ByNode), Node: b.Node}
+		}
+	}
+	return b
 }
 
 // majority returns the bottleneck that more than half of the nodes report, or the zero value if

@@ -45,6 +45,7 @@ type syncServer struct {
 	fair       *fairShare
 	failures   *failurePolicy
 	splitter   *splitter
+	balancer   *balancer
 	assigner   *assigner
 	watches    *follow.Manager
 }
@@ -134,6 +135,7 @@ func (sv *syncServer) applyPoll(s *session, req *protocol.SyncRequest) (lost []f
 	s.trackActivity(req.Running, sv.cfg.Clock.Monotonic())
 	s.shares, s.feeds, s.polledAt = req.Shares, req.Feeds, sv.cfg.Clock.Monotonic()
 	sv.limits.Observe(s.node, req.Shares)
+	sv.balancer.observe(s.node, req.Speeds)
 	s.outages, s.bottlenecks, s.stalled, s.failing = req.Outages, req.Bottlenecks, req.Stalled, req.Failing
 	for _, h := range req.Running {
 		// A task that was released and granted again may briefly appear twice. Keep the newer

@@ -12,7 +12,7 @@ import (
 // poll fills in the response as soon as there is news for the worker, or when the request's wait
 // time expires.
 func (sv *syncServer) poll(ctx context.Context, s *session, req *protocol.SyncRequest, resp *protocol.SyncResponse) error {
-	timer := time.NewTimer(min(req.Wait, protocol.MaxWait))
+	timer := time.NewTimer(min(req.Wait, sv.maxWait(s)))
 	defer timer.Stop()
 	final := req.Wait == 0 || len(req.Commands) > 0
 	sv.setWaiting(s, req.Seq, true)
@@ -32,6 +32,19 @@ func (sv *syncServer) poll(ctx context.Context, s *session, req *protocol.SyncRe
 			return protocol.ErrNotLeader
 		}
 	}
+}
+
+// maxWait returns how long a node's poll may wait, which determines when the node reports again.
+func (sv *syncServer) maxWait(s *session) time.Duration {
+	sv.mu.Lock()
+	defer sv.mu.Unlock()
+	wait := protocol.MaxWait
+	sv.cfg.Machine.Read(func(state *fsm.State) {
+		if sv.balancer.needsReports(state, s) {
+			wait = min(wait, reportEvery+4*roundDelay(len(sv.sessions), state.CountActive()))
+		}
+	})
+	return wait
 }
 
 func (sv *syncServer) setWaiting(s *session, seq uint64, waiting bool) {
@@ -56,7 +69,7 @@ func (sv *syncServer) respond(s *session, req *protocol.SyncRequest, resp *proto
 	}
 	resp.OpenedVersion = s.opened.version
 	a, yields := *resp, sv.yieldsOf(s)
-	a.Split = sv.splitter.unsentFor(s)
+	a.Split, a.HandOffs = sv.splitter.unsentFor(s)
 	shared := false
 	sv.cfg.Machine.Read(func(state *fsm.State) {
 		a.Assignments = assignmentsOf(state, s)
@@ -65,13 +78,14 @@ func (sv *syncServer) respond(s *session, req *protocol.SyncRequest, resp *proto
 		a.Close, a.Renew = sv.reviewOpened(state, s)
 		a.Shares, shared = sv.limits.SharesFor(state, s.node)
 		a.StartFeeds, a.StopFeeds = sv.reviewFeeds(state, s)
-		a.Shared = sharedUploadsOf(state, s)
+		a.Shared = sv.sharedUploadsOf(state, s)
 	})
 	if !final && !shared && resp.OpenedVersion == req.OpenedVersion && !s.hasNews(&a, yields) {
 		return false, s.wakeup
 	}
 	sv.markSent(s, &a, yields)
-	a.Yield = taskIDs(yields)
+	a.Yield, a.Abandon = taskIDs(yields), sv.balancer.abandoned(yields)
+	sv.cfg.Machine.Read(func(state *fsm.State) { a.Paces = sv.balancer.paces(state, s.node) })
 	*resp = a
 	return true, nil
 }
@@ -241,7 +255,7 @@ type uploadSummary struct {
 }
 
 // sharedUploadsOf returns the uploads of a node's tasks for which other tasks are sending parts.
-func sharedUploadsOf(state *fsm.State, s *session) (out []protocol.SharedUpload) {
+func (sv *syncServer) sharedUploadsOf(state *fsm.State, s *session) (out []protocol.SharedUpload) {
 	for t := range state.LeasedBy(s.node) {
 		for _, u := range t.Uploads {
 			if len(u.Shares) == 0 {
@@ -250,7 +264,8 @@ func sharedUploadsOf(state *fsm.State, s *session) (out []protocol.SharedUpload)
 			su := protocol.SharedUpload{Task: t.ID, Epoch: t.Epoch, Key: u.Key, ID: u.ID}
 			for _, sh := range u.Shares {
 				part := state.Task(sh.Task)
-				su.Shares = append(su.Shares, protocol.ShareView{Share: sh, Waits: part != nil && !part.Leased()})
+				waits := part != nil && !part.Leased() && sv.balancer.taker(part) == "" // The owner would be slower than a taker.
+				su.Shares = append(su.Shares, protocol.ShareView{Share: sh, Waits: waits})
 			}
 			out = append(out, su)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/limitshare"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 )
 
 // Timing of the requests to split a running task for an idle node.
@@ -19,7 +20,9 @@ const (
 	maxSplitTimeout = time.Minute
 )
 
-// splitter asks running tasks to split when slots are free, and backs off from tasks that cannot.
+// splitter sends split requests, and backs off from tasks that cannot split. It fills free slots by
+// splitting the tasks whose work is unknown: scans, and copy tasks that report no backlog. The balancer
+// decides for all others.
 type splitter struct {
 	cfg      *LeaderConfig
 	mu       *sync.Mutex
@@ -39,6 +42,7 @@ type splitRequest struct {
 	at        time.Duration // time of the latest request
 	until     time.Duration // earliest time for the next request
 	left      int64         // the task's remaining work at the latest request
+	work      int64         // the work that the open request asks for; 0 if it asks for equal pieces
 	failures  int           // consecutive unsuccessful requests, excluding the open one
 }
 
@@ -51,9 +55,10 @@ type splitCandidate struct {
 	failures int
 	left     int64 // remaining listing requests; 0 if unknown
 	since    time.Duration
-	paced    bool // whether the task uploads parts under a bandwidth limit
-	idle     int  // free slots that could run its pieces
-	parts    int  // number of pieces to request
+	paced    bool  // whether the task uploads parts under a bandwidth limit
+	idle     int   // free slots that could run its pieces
+	parts    int   // number of pieces to request
+	work     int64 // their total work; 0 for equal pieces
 }
 
 // requestSplits asks running tasks to split off one piece for each slot that the plan left free. It
@@ -122,7 +127,7 @@ func (b *planInput) freeSlots(scans bool) (free int) {
 // openParts returns the number of requested pieces that may still be produced.
 func (sp *splitter) openParts(now time.Duration) (open int) {
 	for _, a := range sp.requests {
-		if now-a.at < splitTimeout {
+		if now-a.at < splitTimeout && a.work == 0 {
 			open += a.parts
 		}
 	}
@@ -139,7 +144,7 @@ func (sp *splitter) request(c splitCandidate, now time.Duration) {
 	if a.parts > 0 && !a.succeeded {
 		a.failures++
 	}
-	a.unsent, a.parts, a.succeeded, a.left, a.at = c.parts, c.parts, false, c.left, now
+	a.unsent, a.parts, a.succeeded, a.left, a.work, a.at = c.parts, c.parts, false, c.left, c.work, now
 	timeout := splitTimeout
 	for range a.failures {
 		timeout = min(2*timeout, maxSplitTimeout)
@@ -154,7 +159,7 @@ func (sp *splitter) recordSplit(te fsm.TaskEpoch) {
 	if a := sp.requests[te]; a != nil {
 		a.succeeded, a.failures, a.parts = true, 0, max(0, a.parts-1)
 		if a.parts == 0 {
-			a.until = sp.cfg.Clock.Monotonic() + resplitDelay
+			a.work, a.until = 0, sp.cfg.Clock.Monotonic()+resplitDelay
 		}
 	}
 	sp.fair.reestimate(te)
@@ -187,7 +192,10 @@ func (a *splitRequest) decline(now time.Duration, left int64) {
 	if a.succeeded || a.failures == 1 && a.left == 0 && left >= protocol.MinSplitLeft {
 		a.until = now + resplitDelay
 	}
-	a.parts, a.unsent, a.left = 0, 0, left
+	if a.work > 0 { // The backlog will show whether there is more.
+		a.until = now + min(reportEvery<<min(a.failures, 16), maxSplitTimeout)
+	}
+	a.parts, a.unsent, a.left, a.work = 0, 0, left, 0
 }
 
 // candidates returns the tasks that may be asked to split now. They are sorted by fewest
@@ -201,7 +209,7 @@ func (sp *splitter) candidates(b *planInput, now time.Duration) (out []splitCand
 		for _, s := range sp.sessions {
 			for _, h := range s.running {
 				t := state.Task(h.Task)
-				if !h.Splits || s.leaving || !s.holds(t, h.Epoch) {
+				if !h.Splits || h.Backlog != nil || s.leaving || !s.holds(t, h.Epoch) {
 					continue
 				}
 				c := splitCandidate{
@@ -230,7 +238,13 @@ func (sp *splitter) candidates(b *planInput, now time.Duration) (out []splitCand
 
 // mayRequest reports whether a task may be asked to split now. It also sets c.failures.
 func (sp *splitter) mayRequest(c *splitCandidate, now time.Duration) bool {
-	if _, yields := sp.yielding[c.lease]; yields || c.left > 0 && c.left < protocol.MinSplitLeft || !c.scan && now-c.since < minSplitAge {
+	small := c.left > 0 && c.left < protocol.MinSplitLeft || !c.scan && now-c.since < minSplitAge
+	return !small && sp.isDue(c, now)
+}
+
+// isDue reports whether the delay after a task's last request has passed. It also sets c.failures.
+func (sp *splitter) isDue(c *splitCandidate, now time.Duration) bool {
+	if _, yields := sp.yielding[c.lease]; yields {
 		return false
 	}
 	a := sp.requests[c.lease]
@@ -257,7 +271,7 @@ func (sp *splitter) mayRequest(c *splitCandidate, now time.Duration) bool {
 func (b *planInput) freeSlotsFor(c splitCandidate) (free int) {
 	for i := 0; i < len(b.nodes) && free < protocol.MaxSplitParts; i++ {
 		switch n := &b.nodes[i]; {
-		case n.freeSlots(c.scan) == 0 || !n.ready[c.job] || !c.scan && n.id == c.node:
+		case n.freeSlots(c.scan) == 0 || !n.ready[c.job] || !c.scan && (n.id == c.node || !b.spreadOf(c.job).admits(n.id)):
 		case !c.paced:
 			free += n.freeSlots(c.scan)
 		case n.copies[c.job] == 0:
@@ -267,16 +281,21 @@ func (b *planInput) freeSlotsFor(c splitCandidate) (free int) {
 	return min(free, protocol.MaxSplitParts)
 }
 
-// unsentFor returns the node's tasks that have unsent split requests, each repeated once per
-// requested piece. The caller must hold mu.
-func (sp *splitter) unsentFor(s *session) (out []fsm.TaskEpoch) {
+// unsentFor returns the node's tasks that have unsent split requests. A task that has no entry in
+// handOffs is repeated once per requested piece. The caller must hold mu.
+func (sp *splitter) unsentFor(s *session) (out []fsm.TaskEpoch, handOffs map[uint64]limit.HandOff) {
+	handOffs = map[uint64]limit.HandOff{}
 	for te := range s.activity {
-		if a := sp.requests[te]; a != nil && a.node == s.node {
+		switch a := sp.requests[te]; {
+		case a == nil || a.node != s.node || a.unsent == 0:
+		case a.work > 0:
+			out, handOffs[te.Task] = append(out, te), limit.HandOff{Work: a.work, Pieces: a.unsent}
+		default:
 			out = append(out, slices.Repeat([]fsm.TaskEpoch{te}, a.unsent)...)
 		}
 	}
 	slices.SortFunc(out, func(x, y fsm.TaskEpoch) int { return cmp.Compare(x.Task, y.Task) })
-	return out
+	return out, handOffs
 }
 
 // markSent records that a response carries the split requests for these tasks. The caller must hold

@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -33,6 +34,7 @@ type item struct {
 	worker      *keyWorker             // the worker for the item's size class
 	progress    *objectProgress        // nil if progress is not tracked
 	reservation *request.Reservation   // bandwidth reserved for the item; nil if the job has no limit
+	claim       *limit.Claim           // the item's place in the node's window; may be nil
 	admission   *concurrency.Admission // the concurrency limiter whose permit the item holds
 	began       time.Time              // when a worker started on the item
 	slotless    bool                   // the item has released its slot
@@ -65,6 +67,14 @@ func (it *item) bytes() int64 {
 		return 0
 	}
 	return max(it.src.Size, 0)
+}
+
+// knownSize is like bytes, but returns -1 if the size has to be looked up.
+func (it *item) knownSize() int64 {
+	if it.listEntry != nil && it.listEntry.size < 0 {
+		return -1
+	}
+	return it.bytes()
 }
 
 // settleWithoutRequests settles a key if that takes no request, and returns nil otherwise.
@@ -188,6 +198,9 @@ func (w *keyWorker) settleWork(ctx context.Context, it *item) (*keyResult, error
 	if it.listEntry != nil {
 		if done, err := w.statListEntry(ctx, it); done != nil || err != nil {
 			return done, err
+		}
+		if it.listEntry.size < 0 && !w.movesNoContent() {
+			it.claim.Resize(it.bytes())
 		}
 	}
 	w.trackItem(it)

@@ -111,7 +111,7 @@ func (m *multipart) layOut(plan partPlan) {
 	m.provenBy = make([]string, m.plan.n)
 	m.trustHeld, m.inherited, m.inheritedShares, m.verified = false, nil, nil, verifiedParts{}
 	m.returned.Reset()
-	m.reset(m.plan.n)
+	m.reset(m.plan.n, m.plan.part)
 	m.remoteSums = map[int]remoteSum{}
 	m.res.Parts = m.plan.n
 }

@@ -46,7 +46,7 @@ func (s partSender) send(ctx context.Context) error {
 	if s.parts[s.index].Number != 0 {
 		return nil
 	}
-	err := s.transfer(ctx)
+	err := s.requests.Claim().UntilAbandoned(ctx, s.transfer)
 	if s.onPart != nil {
 		s.onPart()
 	}
@@ -119,6 +119,9 @@ func (s partSender) transferOnce(ctx context.Context) error {
 	if s.prefersStream() {
 		return s.streamForLanes(ctx)
 	}
+	if s.streamsAsSafely() && s.requests.Claim().IsSlow() {
+		return s.stream(ctx) // reading and sending in turns would leave each direction of the link half idle
+	}
 	if content := s.buffer(ctx, length); content != nil {
 		if s.prefersStream() { // another part's response arrived during the wait
 			s.engine.Memory.PutPart(content)
@@ -131,6 +134,12 @@ func (s partSender) transferOnce(ctx context.Context) error {
 		return s.sendFromMemory(ctx, content)
 	}
 	return s.stream(ctx)
+}
+
+// streamsAsSafely reports whether streaming the part would neither weaken its verification nor slow it down.
+func (s partSender) streamsAsSafely() bool {
+	returned := &s.job.partsReturned
+	return s.whole == nil && !s.needsSumFirst() && (s.job.Verify != "checksum" || returned.MD5() || returned.CRC())
 }
 
 // sendFromMemory reads the whole part before sending it, so that the request can include its

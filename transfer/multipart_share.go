@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -38,17 +39,19 @@ type partAssignment struct {
 
 	mu           sync.Mutex
 	states       []partState
+	partSize     int64
+	start        int           // the first part of this task, which is never handed off
 	end          int           // parts from this index on permanently belong to other tasks
 	unconfirmed  [][2]int      // hand-offs whose commit has an unknown outcome
 	arrived      []Share       // ranges of parts that other tasks have sent and that have not been checked yet
 	stateChanged chan struct{} // signals a state change; has capacity 1
 }
 
-func (d *partAssignment) reset(n int) {
+func (d *partAssignment) reset(n int, partSize int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.states, d.end, d.unconfirmed, d.arrived = make([]partState, n), n, nil, nil
-	d.stateChanged = make(chan struct{}, 1)
+	d.partSize, d.stateChanged = partSize, make(chan struct{}, 1)
 }
 
 func (d *partAssignment) set(first, end int, s partState) {
@@ -101,13 +104,32 @@ func (d *partAssignment) claim(i int) bool {
 	return true
 }
 
-// takeUpperHalf marks up to half of the pending parts as remote and returns their range. It takes a
-// contiguous range that ends at the last pending part.
-func (m *multipart) takeUpperHalf() (first, end int, ok bool) {
+// unstarted describes the parts that this task has yet to start.
+func (m *multipart) unstarted(shareable bool) (b limit.Backlog) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, s := range m.states[:m.end] {
+		if s == partPending {
+			b.Units++
+		}
+	}
+	pinned := b.Units
+	if shareable {
+		pinned = 0
+		if m.start < m.end && m.states[m.start] == partPending {
+			pinned = 1
+		}
+	}
+	return limit.Backlog{Units: b.Units - pinned, Queued: (b.Units - pinned) * m.partSize, Pinned: pinned * m.partSize}
+}
+
+// takeUpper marks about the given work as remote and returns its range, which ends at the last pending
+// part. If work is 0, it takes half of the pending parts.
+func (m *multipart) takeUpper(work int64) (first, end int, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var open, away int64
-	n := 0
+	n := int64(0)
 	for i, s := range m.states[:m.end] {
 		_, length := m.plan.span(i)
 		switch s {
@@ -117,29 +139,39 @@ func (m *multipart) takeUpperHalf() (first, end int, ok bool) {
 			away += length
 		}
 	}
-	if n < 2 || open <= m.engine.Tuning.SharePiece || open+away <= m.minShareBytes {
+	if open <= m.engine.Tuning.SharePiece || open+away <= m.minShareBytes {
 		return 0, 0, false
 	}
-	first = end
-	for n /= 2; n > 0 && m.states[first-1] == partPending; n-- {
+	if n /= 2; work > 0 {
+		n = max(1, (work+m.plan.part/2)/m.plan.part)
+	}
+	for first = end; n > 0 && first > m.start+1 && m.states[first-1] == partPending; n-- {
 		first--
 		m.states[first] = partRemote
+	}
+	if first == end {
+		return 0, 0, false
 	}
 	return first, end, true
 }
 
-// handOut gives some parts to other nodes, if enough remain.
-func (m *multipart) handOut(ctx context.Context) (gave bool, err error) {
+// handOut gives parts to other nodes, and returns what is left of the request. If that does not say how
+// much work it wants, handOut makes at most one piece.
+func (m *multipart) handOut(ctx context.Context, h limit.HandOff) (rest limit.HandOff, err error) {
 	m.handOutMu.Lock()
 	defer m.handOutMu.Unlock()
-	if m.commit == nil {
-		return false, nil
+	for m.commit != nil && h.Pieces > 0 && err == nil {
+		first, end, ok := m.takeUpper(h.Work / int64(h.Pieces))
+		if !ok {
+			break
+		}
+		err = m.commitHandOut(ctx, first, end)
+		h.Work, h.Pieces = h.Work-int64(end-first)*m.plan.part, h.Pieces-1
+		if h.Work < int64(h.Pieces) || h.Work <= 0 {
+			return limit.HandOff{}, err
+		}
 	}
-	first, end, ok := m.takeUpperHalf()
-	if !ok {
-		return false, nil
-	}
-	return true, m.commitHandOut(ctx, first, end)
+	return h, err
 }
 
 // commitHandOut commits the hand-off of parts [first, end). If the outcome is unknown, the parts
@@ -224,15 +256,18 @@ func (u *sharedUploads) wrap(l Committer) Committer {
 	return uploadCommitter{u.committer, u}
 }
 
-// handOut gives parts of one of the open uploads to other nodes.
-func (u *sharedUploads) handOut(ctx context.Context) error {
+// handOut gives parts of the open uploads to other nodes.
+func (u *sharedUploads) handOut(ctx context.Context, h limit.HandOff) (err error) {
 	u.mu.Lock()
 	open := append([]*multipart(nil), u.open...)
 	u.mu.Unlock()
 	for _, m := range open {
-		if gave, err := m.handOut(ctx); gave || err != nil {
+		if h, err = m.handOut(ctx, h); h.Pieces == 0 || err != nil {
 			return err
 		}
+	}
+	if h.Work > 0 {
+		return nil // The leader sees from the task's backlog when there is more.
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -273,7 +308,13 @@ func (u *sharedUploads) takeRequest() bool {
 // offer makes the upload's parts available to other nodes until withdraw is called.
 func (m *multipart) offer() (withdraw func()) {
 	l, ok := m.committer.(uploadCommitter)
-	if !ok || !m.shareable() {
+	shareable, inOrder := ok && m.shareable(), m.whole != nil
+	m.requests.Claim().Divide(m.plan.part, func() limit.Backlog {
+		b := m.unstarted(shareable)
+		b.InOrder = inOrder
+		return b
+	})
+	if !shareable {
 		return func() {}
 	}
 	m.minShareBytes = m.engine.Tuning.ShareMin

@@ -141,12 +141,12 @@ func TestHalve(t *testing.T) {
 			bench := newCopyBench(t, newMemStore(), memMultipart{newMemStore()})
 			bench.n.Tuning.SharePiece = tc.piece
 			m := &multipart{copier: &copier{taskEnv: &taskEnv{engine: bench.n}}, plan: cutParts(550, 100)}
-			m.reset(6)
+			m.reset(6, 100)
 			copy(m.states, tc.states)
 			m.minShareBytes = tc.min
-			first, end, ok := m.takeUpperHalf()
+			first, end, ok := m.takeUpper(0)
 			if first != tc.first || end != tc.end || ok != (tc.end > 0) {
-				t.Errorf("takeUpperHalf() = [%d, %d), %v, want [%d, %d), %v", first, end, ok, tc.first, tc.end, tc.end > 0)
+				t.Errorf("takeUpper(0) = [%d, %d), %v, want [%d, %d), %v", first, end, ok, tc.first, tc.end, tc.end > 0)
 			}
 			for i := range m.states {
 				if want := i >= tc.first && i < tc.end || tc.states[i] == partRemote; want != (m.states[i] == partRemote) {

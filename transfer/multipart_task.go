@@ -1,11 +1,13 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -19,7 +21,11 @@ func (t *taskRun) sendShared(ctx context.Context) error {
 	}
 	defer t.engine.Slots.Release(t.job.ID)
 	p := t.task.Parts
-	c := newCopier(*t.taskEnv, store.Object{Key: p.Key}, nil, t.trackProgress(p.Size))
+	account := limit.AccountOf(t.lease)
+	account.Open(false, false)
+	claim := account.NewClaim(0)
+	defer claim.End(false)
+	c := newCopier(*t.taskEnv.with(t.requests.WithClaim(claim)), store.Object{Key: p.Key}, nil, t.trackProgress(p.Size))
 	c.serverSide = false // parts of a server-side copy are never handed off
 	defer c.progress.end()
 	m := &multipart{copier: c, id: p.UploadID, isShare: true}
@@ -56,6 +62,7 @@ func (t *taskRun) sendRange(ctx context.Context, m *multipart) (r PartsResult, e
 		}
 		return err
 	}
+	m.requests.Claim().Divide(m.plan.part, func() limit.Backlog { return m.unstarted(true) })
 	stop := t.serveSplits(ctx, m)
 	defer stop()
 	if err := m.withCheckpoints(ctx, func() error { return t.sendOwnParts(ctx, m) }); err != nil {
@@ -128,12 +135,14 @@ func (t *taskRun) prepareRange(ctx context.Context, m *multipart) error {
 		} else if !held {
 			return errUploadGone
 		}
-		m.trustHeld = false // no checksum covers just this range, so compare each part with the source
+		// No checksum covers just this range, so a job that verifies compares each part with the source.
+		m.trustHeld = m.trustHeld && t.job.Verify != "checksum"
 	}
 	m.id = p.UploadID
 	m.set(0, int(t.task.Line), partRemoteDone)
 	m.set(int(t.task.EndLine), plan.n, partRemoteDone)
 	m.lowerEnd(int(t.task.EndLine))
+	m.start = int(t.task.Line)
 	return nil
 }
 
@@ -155,8 +164,12 @@ func (t *taskRun) serveSplits(ctx context.Context, m *multipart) (stop func()) {
 		for {
 			select {
 			case <-requests:
-				if _, err := m.handOut(ctx); err != nil {
+				h := cmp.Or(limit.AccountOf(t.lease).TakeHandOff(), limit.HandOff{Pieces: 1})
+				if _, err := m.handOut(ctx, h); err != nil {
 					return // the lease is lost, which the part senders will also notice
+				}
+				if l, ok := t.lease.(LeftLease); ok && h.Work > 0 {
+					l.Declined()
 				}
 			case <-ctx.Done():
 				return

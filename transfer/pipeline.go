@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/bucketbrigade/brigade/transfer/bundle"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -22,7 +23,9 @@ type pipeline struct {
 	*taskRun
 	lines      bool // the task's bounds are line numbers rather than keys
 	serverSide bool // the destination can copy from the source server-side
+	bypassed   bool // the content of the task's objects does not pass through this node
 	split      *splitter
+	backlog    *limit.Account // may be nil
 	// uploads tracks the open multipart uploads. Their parts are handed off when the task has no
 	// keys left to hand off.
 	uploads *sharedUploads
@@ -74,6 +77,14 @@ func (t *taskRun) newPipeline(lines bool, split *splitter) *pipeline {
 	p.small = &keyWorker{t.with(t.requests.WithSizeClass(false)), committer, &p.attempted}
 	p.large = &keyWorker{t.with(t.requests.WithSizeClass(true)), committer, &p.attempted}
 	split.fallback = p.uploads.handOut
+	p.backlog, p.bypassed = split.queue.account, t.movesNoContent()
+	// After a takeover, a write-only destination would get the task's finished objects a second time.
+	p.backlog.Open(t.job.Type == TypeVerify, t.job.WriteOnly)
+	split.queue.idle = func() bool {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		return len(p.queue) == 0
+	}
 	return p
 }
 
@@ -98,6 +109,7 @@ func (p *pipeline) run(ctx context.Context, next func(context.Context) (item, bo
 	if err != nil && !errors.Is(err, ErrStopped) {
 		p.fail(err)
 	}
+	p.backlog.SetQueued(0, 0)
 	p.awaitWorkers(ctx)
 	p.mu.Lock()
 	p.ended, p.reachedEnd = true, err == nil
@@ -119,8 +131,16 @@ func (p *pipeline) awaitWorkers(ctx context.Context) {
 		close(done)
 	}()
 	requests := p.split.requests
+	handOut := func() error {
+		h := p.split.takeRequest()
+		err := p.uploads.handOut(ctx, h)
+		if h.Work > 0 {
+			p.split.reportDeclined()
+		}
+		return err
+	}
 	if p.split.wanted > 0 { // a request arrived before the task was ready to split
-		if err := p.uploads.handOut(ctx); err != nil {
+		if err := handOut(); err != nil {
 			p.fail(err)
 		}
 	}
@@ -130,17 +150,17 @@ func (p *pipeline) awaitWorkers(ctx context.Context) {
 		case <-done:
 			return
 		case <-requests:
-			err = p.uploads.handOut(ctx)
+			err = handOut()
 		case <-p.split.found:
 			// No keys are left to split off, so ignore the search result and hand off parts
 			// instead.
-			err = p.uploads.handOut(ctx)
+			err = handOut()
 		case <-p.uploads.offered:
 			if asks, ok := p.lease.(SplitLease); ok {
 				requests = asks.SplitRequests()
 			}
 			if p.uploads.takeRequest() {
-				err = p.uploads.handOut(ctx)
+				err = handOut()
 			}
 		}
 		if err != nil {

@@ -46,8 +46,14 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 		s.item.reservation = p.reservationFor(&it)
 		if err := p.awaitSlot(ctx, &s.item); err != nil {
 			s.item.reservation.Release()
+			s.item.claim.End(false)
+			if errors.Is(err, errHandedOff) {
+				p.countRetryBacklog(-1, it.size())
+				return nil
+			}
 			return err
 		}
+		p.split.queue.report(false)
 		p.enqueue(s)
 		s.item.turn = p.quota.Next()
 		p.workers.Add(1)
@@ -82,18 +88,43 @@ func (p *pipeline) awaitRoom(ctx context.Context) error {
 	}
 }
 
-// awaitSlot waits for bandwidth, a concurrency permit and a slot for an item. In the meantime it
-// handles split requests, and returns ErrStopped if the task is asked to stop.
-func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
+// errHandedOff means that a waiting item has gone to another task, along with all later ones.
+var errHandedOff = errors.New("the key was handed off")
+
+// prepare chooses an item's worker, and creates its claim.
+func (p *pipeline) prepare(it *item) {
 	it.worker = p.small
 	if it.bytes() > p.engine.Tuning.BufferedMax {
 		it.worker = p.large
 	}
 	it.admission = it.worker.requests.Admission()
+	size := it.knownSize()
+	if p.bypassed {
+		size = 0
+	} else if size < 0 {
+		size = p.backlog.TypicalSize()
+	}
+	if _, divides := p.job.Destination.(store.MultipartUploader); divides && p.job.Type == TypeCopy && size >= p.job.multipartThreshold(&p.engine.Tuning) {
+		size = min(size, p.engine.Tuning.PartSize) // The other parts get claims of their own.
+	}
+	it.claim = p.backlog.NewClaim(size)
+	if it.claim != nil && !p.bypassed && (it.knownSize() >= trackedFrom(&p.engine.Tuning) || it.knownSize() < 0) {
+		w := it.worker
+		it.worker = &keyWorker{w.with(w.requests.WithClaim(it.claim)), w.copyCommitter, w.attempted}
+	}
+}
+
+// awaitSlot waits for room in the window, bandwidth, a concurrency permit and a slot for an item. In
+// the meantime it handles split requests, and returns ErrStopped if the task is asked to stop.
+func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
+	p.prepare(it)
 	entered, ready := p.tryAcquire(it)
 	if ready {
 		return nil
 	}
+	queue := p.split.queue
+	queue.waiting = it
+	defer func() { queue.waiting = nil }()
 	p.acquiring.Store(true)
 	defer p.acquiring.Store(false)
 	// splits use ctx, because their searches outlive this wait
@@ -103,8 +134,12 @@ func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
 	go func() {
 		acquired <- store.CatchPanic(func() error { return p.acquire(waiting, it, entered) })
 	}()
-	for {
-		var err error
+	var err error
+	if n, all := queue.unread.count(); !all && n < stretchKeys/2 && p.backlog.Paced() {
+		err = queue.unread.readAhead(ctx) // The leader needs to know how much work is waiting.
+		queue.report(true)
+	}
+	for queue.report(false); err == nil; {
 		select {
 		case err := <-acquired:
 			return err
@@ -115,18 +150,19 @@ func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
 		case <-p.lease.Stopping():
 			err = ErrStopped
 		}
-		if err != nil {
-			if !errors.Is(err, ErrStopped) {
-				p.fail(err)
-			}
-			cancel() // also ends the wait
-			if <-acquired == nil {
-				p.engine.Slots.Release(p.job.ID)
-				it.admission.Leave()
-			}
-			return err
+		if err == nil && queue.waiting == nil {
+			err = errHandedOff
 		}
 	}
+	if !errors.Is(err, ErrStopped) && !errors.Is(err, errHandedOff) {
+		p.fail(err)
+	}
+	cancel() // also ends the wait
+	if <-acquired == nil {
+		p.engine.Slots.Release(p.job.ID)
+		it.admission.Leave()
+	}
+	return err
 }
 
 // tryAcquire takes a permit and a slot for an item if they are free. The result entered is true if
@@ -135,7 +171,7 @@ func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
 // It yields before its second attempt. If the processors are busy, many objects finish meanwhile, and
 // their successors start without the cost of waiting for each permit.
 func (p *pipeline) tryAcquire(it *item) (entered, ready bool) {
-	if it.reservation != nil {
+	if !it.claim.TryStart() || it.reservation != nil {
 		return false, false
 	}
 	entered = it.admission.TryEnter()
@@ -151,6 +187,9 @@ func (p *pipeline) tryAcquire(it *item) (entered, ready bool) {
 // slot.
 func (p *pipeline) acquire(ctx context.Context, it *item, entered bool) error {
 	if !entered {
+		if err := it.claim.Start(ctx); err != nil {
+			return err
+		}
 		if err := p.reserve(ctx, it); err != nil {
 			return err
 		}
@@ -237,6 +276,7 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	}
 	s.item.admission.Leave()
 	s.item.reservation.Release()
+	s.item.claim.End(err == nil && done.counts.Failed == 0)
 	// This must precede countLive, so that the bytes are never counted twice.
 	s.item.progress.end()
 	if err != nil {

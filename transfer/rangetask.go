@@ -13,9 +13,10 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 		From: t.task.From, To: t.task.To, First: listing.ShortPage, Whole: true, Since: t.job.sourceSince(),
 	})
 	defer j.Close()
-	cleaned := t.newCleaner()
-	return t.newPipeline(false, t.newRangeSplitter(j)).run(ctx, func(ctx context.Context) (item, bool, error) {
+	cleaned, keys := t.newCleaner(), &rangeKeys{t: t, j: j}
+	return t.newPipeline(false, keys.newCopySplitter()).run(ctx, func(ctx context.Context) (item, bool, error) {
 		for {
+			keys.previous = j.Passed
 			p, ok, err := j.Next(ctx)
 			if err != nil || !ok {
 				return item{}, false, err

@@ -204,18 +204,18 @@ func (s *listScan) takeLine(ctx context.Context, line *keylist.Line, start int64
 	return nil
 }
 
-// handOut hands off up to n portions of the remaining list to other tasks.
-func (s *listScan) handOut(ctx context.Context, n int) (made int, err error) {
+// handOut hands off portions of the remaining list to other tasks, and returns the rest of the request.
+func (s *listScan) handOut(ctx context.Context, h limit.HandOff) (rest limit.HandOff, err error) {
 	worth := int64(minListSplit)
 	if s.engine.Tuning.SplitWorth <= 0 {
 		worth = 1
 	}
 	left := s.end - s.pos
-	parts := min(int64(n), left/worth-1)
+	parts := min(int64(h.Pieces), left/worth-1)
 	for i := parts; i > 0; i-- {
 		at, err := s.lineFrom(ctx, s.pos+left*i/(parts+1))
 		if err != nil {
-			return made, err
+			return h, err
 		}
 		if at <= s.pos || at >= s.end {
 			continue
@@ -223,12 +223,12 @@ func (s *listScan) handOut(ctx context.Context, n int) (made int, err error) {
 		bound := keylist.FormatBound(at, s.version)
 		holds, err := s.commitSplit(ctx, bound, 0)
 		if err != nil || !holds {
-			return made, err
+			return h, err
 		}
 		s.end, s.task.To = at, bound
-		made++
+		h.Pieces--
 	}
-	return made, nil
+	return h, nil
 }
 
 // lineFrom returns the offset of the first line that begins after the given offset.

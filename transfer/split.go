@@ -1,12 +1,14 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/keyspace"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -20,14 +22,15 @@ type splitter struct {
 	requests <-chan struct{} // nil if the task cannot be split
 	found    chan splitPoints
 
-	// The function parts hands off up to n portions and returns how many, or starts a search for
-	// split points. The function cut hands off everything after the given key. An error from either
+	// The function parts hands off what it can and returns the rest of the request, or starts a search
+	// for split points. The function cut hands off everything after the given key. An error from either
 	// ends the task.
-	parts func(ctx context.Context, n int) (made int, err error)
+	parts func(ctx context.Context, h limit.HandOff) (rest limit.HandOff, err error)
 	cut   func(ctx context.Context, behind string) (made bool, err error)
 	ready func() bool // reports whether enough has been listed to choose split points
-	// fallback hands off other work, such as parts of an upload, if there is no split point.
-	fallback func(ctx context.Context) error
+	// fallback hands off other work, such as parts of an upload, if there are too few split points.
+	fallback func(ctx context.Context, h limit.HandOff) error
+	queue    *keyQueue // the keys that a copy task has not started; nil for a scan
 
 	searching bool
 	unsampled bool // the latest search could not model the key distribution
@@ -47,7 +50,7 @@ type splitPoints struct {
 // newSplitter returns a splitter for the task. The splitter does nothing if the argument is false
 // or the lease does not request splits.
 func (t *taskRun) newSplitter(able bool) *splitter {
-	s := &splitter{t: t, found: make(chan splitPoints, 1), fallback: func(context.Context) error { return nil }}
+	s := &splitter{t: t, found: make(chan splitPoints, 1), fallback: func(context.Context, limit.HandOff) error { return nil }}
 	if asks, ok := t.lease.(SplitLease); ok && able && !t.inheritsTempFiles() {
 		s.requests = asks.SplitRequests()
 	}
@@ -80,38 +83,36 @@ func (s *splitter) resume(ctx context.Context) error {
 	if s.wanted == 0 || s.searching || !s.ready() {
 		return nil
 	}
-	n := s.wanted
+	h := s.takeRequest()
+	rest, err := s.parts(ctx, h)
+	if err != nil || s.searching {
+		return err
+	}
+	if rest.Pieces == h.Pieces || rest.Pieces > 0 && rest.Work > 0 {
+		err = s.fallback(ctx, rest)
+	}
+	if rest.Pieces > 0 || h.Work > 0 {
+		s.reportDeclined()
+	}
+	return err
+}
+
+// takeRequest returns the open request. Its Work is 0 unless the leader has said how much it wants.
+func (s *splitter) takeRequest() limit.HandOff {
+	h := cmp.Or(limit.AccountOf(s.t.lease).TakeHandOff(), limit.HandOff{Pieces: max(s.wanted, 1)})
 	s.wanted = 0
-	return s.handOut(ctx, n)
+	return h
 }
 
 // handleRequest handles one split request and any others that are already queued.
 func (s *splitter) handleRequest(ctx context.Context) error {
-	n := 1
-	for more := true; more; {
+	for s.wanted++; ; s.wanted++ {
 		select {
 		case <-s.requests:
-			n++
 		default:
-			more = false
+			return s.resume(ctx)
 		}
 	}
-	s.wanted += n
-	return s.resume(ctx)
-}
-
-func (s *splitter) handOut(ctx context.Context, n int) error {
-	made, err := s.parts(ctx, n)
-	if err != nil || s.searching {
-		return err
-	}
-	if made == 0 {
-		err = s.fallback(ctx)
-	}
-	if made < n {
-		s.reportDeclined()
-	}
-	return err
 }
 
 // reportDeclined notifies the lease that its outstanding requests will produce no more splits.
@@ -138,12 +139,13 @@ func (s *splitter) take(ctx context.Context, p splitPoints) error {
 			made++
 		}
 	}
+	s.queue.report(true)
 	if p.unsampled && !s.unsampled {
 		s.wanted += p.want // try once more with a later page
 	}
 	s.unsampled = p.unsampled && !s.unsampled
 	if made == 0 && !s.unsampled {
-		if err := s.fallback(ctx); err != nil {
+		if err := s.fallback(ctx, limit.HandOff{Pieces: 1}); err != nil {
 			return err
 		}
 	}
@@ -236,73 +238,29 @@ func (t *taskRun) commitSplit(ctx context.Context, at string, atLine int64) (boo
 func (t *taskRun) newRangeSplitter(j *listing.Joiner) *splitter {
 	s := t.newSplitter(t.job.RangeCuts())
 	s.ready = func() bool { return j.Passed != "" }
-	s.parts = func(ctx context.Context, n int) (made int, err error) {
-		var bytes int64
-		for i := range j.Src.Page {
-			bytes += j.Src.Page[i].Size
-		}
-		keys, all := j.SplitKeys(t.partsWorth(n, len(j.Src.Page), bytes))
-		switch {
-		case t.task.Kind == Scan || !all:
-			s.search(ctx, j, n)
-			return 0, nil
-		case len(keys) == 0:
-			return 0, nil
-		}
-		return len(keys), s.take(ctx, splitPoints{keys: keys})
+	s.parts = func(ctx context.Context, h limit.HandOff) (limit.HandOff, error) {
+		s.search(ctx, j, h.Pieces)
+		return h, nil
 	}
 	s.cut = func(ctx context.Context, behind string) (bool, error) {
-		at := store.Next(behind)
-		if behind <= j.Passed || t.task.To != "" && at >= t.task.To {
+		if behind <= j.Passed {
 			return false, nil // the task has already passed this point
 		}
-		holds, err := t.commitSplit(ctx, at, 0)
-		if holds {
-			j.SetEnd(at)
-			t.task.To = at
-		}
-		return holds, err
+		return t.endRange(ctx, j, behind)
 	}
 	return s
 }
 
-// objectCost is the fixed cost of an object's one or two requests, expressed in bytes.
-const objectCost = 256 << 10
-
-// partsWorth returns how many portions, up to n, are worth handing off from work of the given size.
-func (t *taskRun) partsWorth(n, objects int, bytes int64) int {
-	worth := t.engine.Tuning.SplitWorth
-	if worth <= 0 {
-		return n
+// endRange hands off everything after the given key, and reports whether it did.
+func (t *taskRun) endRange(ctx context.Context, j *listing.Joiner, behind string) (bool, error) {
+	at := store.Next(behind)
+	if t.task.To != "" && at >= t.task.To {
+		return false, nil
 	}
-	return int(max(0, min(int64(n), (bytes+objectCost*int64(objects))/worth-1)))
-}
-
-// newListSplitter returns a splitter that divides the remaining lines evenly.
-func (t *taskRun) newListSplitter(lines *taskLines) *splitter {
-	// An inherited upload stays with this task, so a task that has one must keep all its lines.
-	s := t.newSplitter(len(t.task.Uploads) == 0)
-	s.ready = func() bool { return true }
-	s.parts = func(ctx context.Context, n int) (made int, err error) {
-		left := len(lines.sizes)
-		var bytes int64
-		for _, size := range lines.sizes {
-			bytes += size // 0 if the size is not known yet
-		}
-		n = min(t.partsWorth(n, left, bytes), left-1)
-		for i := n; i > 0; i-- {
-			keep := (left*i + n) / (n + 1)
-			at := lines.next + int64(keep)
-			holds, err := t.commitSplit(ctx, "", at)
-			if err != nil || !holds {
-				return made, err
-			}
-			made++
-			t.countRetryBacklog(-1, lines.sizes[keep:]...)
-			lines.sizes = lines.sizes[:keep]
-			t.task.EndLine = at
-		}
-		return made, nil
+	holds, err := t.commitSplit(ctx, at, 0)
+	if holds {
+		j.SetEnd(at)
+		t.task.To = at
 	}
-	return s
+	return holds, err
 }

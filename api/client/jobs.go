@@ -301,13 +301,16 @@ type Worker struct {
 // Bottleneck describes what currently limits a running job's throughput, or what limited a finished
 // pass for most of its duration.
 type Bottleneck struct {
-	Cause string `json:"cause"`           // One of source, destination, both_sides, disk, network, cpu or limit.
+	Cause string `json:"cause"`           // One of source, destination, both_sides, disk, network, cpu, limit, node, object or checksum.
 	Side  string `json:"side,omitempty"`  // For cause "disk", either source or destination.
 	Limit string `json:"limit,omitempty"` // For cause "limit", either bandwidth or requests.
 	// Origin of the limit: job, cluster, nodes, or the name of an endpoint.
 	LimitOf   string `json:"limit_of,omitempty"`
 	Throttled bool   `json:"throttled,omitempty"` // Whether the store is throttling requests.
 	Capped    bool   `json:"capped,omitempty"`    // Whether the nodes have reached their maximum concurrency.
+	// For the causes node, object and checksum, the node that the others are waiting for. Otherwise a node
+	// that is much slower than the others, if there is one.
+	Node string `json:"node,omitempty"`
 }
 
 // Failing describes nodes on which all recent objects of a running job failed.

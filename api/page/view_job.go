@@ -321,6 +321,9 @@ func bottleneckNames() map[string]string {
 		"disk destination":         "Destination disk",
 		"network":                  "Network (an interface is saturated)",
 		"cpu":                      "CPU",
+		"node":                     "Much slower than the other nodes:",
+		"object":                   "Other nodes cannot share the last objects of",
+		"checksum":                 "Other nodes cannot help to compute the checksum of a whole object on",
 		"limit bandwidth job":      "Job bandwidth limit",
 		"limit bandwidth cluster":  "Cluster bandwidth limit",
 		"limit bandwidth nodes":    "Per-node bandwidth limit",
@@ -341,6 +344,8 @@ func bottleneckBlockers(b *client.Bottleneck, limits *client.Limits) []blocker {
 	switch {
 	case b.Cause == "disk":
 		key = append(key, b.Side)
+	case b.Cause == "node", b.Cause == "object", b.Cause == "checksum":
+		endpoint = b.Node
 	case b.Cause != "limit":
 	case b.LimitOf == "job", b.LimitOf == "cluster", b.LimitOf == "nodes":
 		key = append(key, b.Limit, b.LimitOf)
@@ -351,6 +356,9 @@ func bottleneckBlockers(b *client.Bottleneck, limits *client.Limits) []blocker {
 	all := []blocker{{cmp.Or(bottleneckNames()[strings.Join(key, " ")], b.Cause), endpoint, ""}}
 	if b.Limit == "bandwidth" && limits != nil && limits.Bandwidth > 0 {
 		all[0].Said = formatBytes(limits.Bandwidth) + "/s"
+	}
+	if b.Node != "" && endpoint != b.Node {
+		all = append(all, blocker{bottleneckNames()["node"], b.Node, ""})
 	}
 	if b.Throttled {
 		all = append(all, blocker{"The store is throttling requests", "", ""})

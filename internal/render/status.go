@@ -38,6 +38,16 @@ func BottleneckText(b *client.Bottleneck) string {
 		kind := strings.Replace(b.Limit, "requests", "request rate", 1)
 		text = "the " + kind + " limit of " + cmp.Or(whose[b.LimitOf], b.LimitOf)
 	}
+	switch {
+	case b.Cause == request.ByNode:
+		text = "node " + b.Node + ", which is much slower than the others"
+	case b.Cause == request.ByObject:
+		text = "node " + b.Node + "; the others are idle because they cannot share its last objects"
+	case b.Cause == request.ByChecksum:
+		text = "node " + b.Node + "; the others are idle because it must compute the checksum of a whole object in order"
+	case b.Node != "":
+		text += "; node " + b.Node + " is much slower than the others"
+	}
 	if b.Capped {
 		text += "; the --concurrency limit has been reached"
 	}

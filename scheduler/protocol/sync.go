@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/placement"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
 )
 
@@ -77,6 +78,9 @@ type SyncRequest struct {
 	// by job ID: bytes transferred since the previous poll
 	Flows map[string]Flow `json:"flows,omitempty"`
 
+	// by job ID: the node's speed for the jobs of its running tasks
+	Speeds map[string]limit.Speed `json:"speeds,omitempty"`
+
 	// by job ID: jobs whose most recent objects all failed here
 	Failing map[string]transfer.Failing `json:"failing,omitempty"`
 
@@ -107,6 +111,8 @@ type RunningTask struct {
 	// Lost is set if the task has lost its lease and starts no new requests, but has not exited
 	// yet.
 	Lost bool `json:"x,omitempty"`
+	// Backlog is nil unless the task measures its work. Releases up to 0.6.0 never do.
+	Backlog *limit.Backlog `json:"b,omitempty"`
 
 	Underway
 }
@@ -151,6 +157,12 @@ type SyncResponse struct {
 	Yield []uint64 `json:"yield,omitempty"`
 	// tasks to split; each appears once per requested piece
 	Split []fsm.TaskEpoch `json:"split,omitempty"`
+	// HandOffs says, by task ID, how much a task in Split should hand off. It then appears only once there.
+	HandOffs map[uint64]limit.HandOff `json:"hand_offs,omitempty"`
+	// Abandon lists those tasks in Yield that must not finish their objects in flight.
+	Abandon []uint64 `json:"abandon,omitempty"`
+	// by job ID: what remains of the jobs of the node's tasks
+	Paces map[string]limit.Pace `json:"paces,omitempty"`
 	// uploads of running tasks for which other tasks send parts
 	Shared    []SharedUpload  `json:"shared,omitempty"`
 	Preflight []PreflightTask `json:"preflight,omitempty"` // jobs to run a preflight check for
@@ -241,6 +253,7 @@ func (r *SyncRequest) Validate() error {
 		return fmt.Errorf("%w: the number of task slots is out of range", ErrRefused)
 	case len(r.Running) > MaxRunning || len(r.Opened) > MaxRunning || len(r.Preflights) > MaxRunning,
 		len(r.Shares) > MaxRunning, len(r.News) > MaxRunning, len(r.Stalled) > MaxRunning, len(r.Flows) > MaxRunning,
+		len(r.Speeds) > MaxRunning,
 		!validBottlenecks(r.Bottlenecks), !validFailing(r.Failing):
 		return fmt.Errorf("%w: too many tasks or jobs in one call", ErrRefused)
 	case len(r.Commands) > MaxCommands:
@@ -257,7 +270,7 @@ func (r *SyncRequest) Validate() error {
 
 func validBottlenecks(all map[string]request.Bottleneck) bool {
 	for _, b := range all {
-		if len(b.Cause)+len(b.Side)+len(b.Limit)+len(b.LimitOf) > 8*maxReason {
+		if len(b.Cause)+len(b.Side)+len(b.Limit)+len(b.LimitOf)+len(b.Node) > 8*maxReason {
 			return false
 		}
 	}

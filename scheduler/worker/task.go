@@ -8,6 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -32,6 +33,7 @@ type leasedTask struct {
 	stop         context.Context // canceled when the task should settle its in-flight objects and stop
 	end          context.CancelFunc
 
+	account *limit.Account   // set before the task runs; may be nil
 	limits  *taskLimits      // set before the task runs
 	created store.Identifier // see createdDirectory; set before the task runs
 
@@ -58,11 +60,13 @@ func newTaskRun(w *Worker, a *protocol.Assignment, cancel context.CancelCauseFun
 
 // status returns the task's status for a poll.
 func (t *leasedTask) status() protocol.RunningTask {
+	backlog := t.account.Backlog()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return protocol.RunningTask{
 		Task: t.lease.Task, Epoch: t.lease.Epoch, From: t.from, Line: t.line, Progress: t.progress,
 		Moved: t.moved.Load(), Underway: t.inFlight, Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
+		Backlog: backlog,
 	}
 }
 
@@ -82,6 +86,9 @@ func (t *leasedTask) Check() error {
 
 // Stopping implements transfer.Lease.
 func (t *leasedTask) Stopping() <-chan struct{} { return t.stop.Done() }
+
+// Account implements limit.PacedLease.
+func (t *leasedTask) Account() *limit.Account { return t.account }
 
 // SplitRequests implements transfer.SplitLease.
 func (t *leasedTask) SplitRequests() <-chan struct{} {

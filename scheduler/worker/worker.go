@@ -48,6 +48,7 @@ type Worker struct {
 	openedAcked uint64        // OpenedVersion in the last response; used only by the poll loop
 	jobs        *openJobs
 	limits      *jobLimits
+	windows     jobWindows
 	feeds       map[protocol.FeedID]*feed // used only by the poll loop
 
 	stopCtx  context.Context // canceled when Stop is called
@@ -77,7 +78,7 @@ func New(cfg Config) *Worker {
 	w := &Worker{
 		cfg: cfg, instance: hex.EncodeToString(random[:]), started: cfg.Clock.Now().UnixNano(), tasks: map[fsm.TaskEpoch]*leasedTask{},
 		jobs: newOpenJobs(cfg.Open, cfg.Renew), limits: &jobLimits{held: map[protocol.LimitID]*heldLimit{}}, ended: make(chan struct{}),
-		feeds: map[protocol.FeedID]*feed{},
+		feeds: map[protocol.FeedID]*feed{}, windows: jobWindows{},
 	}
 	w.stopCtx, w.stop = context.WithCancel(context.Background())
 	w.drainCtx, w.drained = context.WithCancel(context.Background())
@@ -225,6 +226,7 @@ func (w *Worker) poll(parent context.Context) (protocol.SyncResponse, error) {
 	for _, t := range w.tasks {
 		req.Running = append(req.Running, t.status())
 	}
+	req.Speeds = w.windows.speeds(w.tasks, w.cfg.Clock.Monotonic())
 	w.mu.Unlock()
 	req.Busy = len(req.Running)
 	req.Shares = w.Shares(w.level.Load() >= 1)
@@ -339,7 +341,13 @@ func (w *Worker) watchLease(ctx context.Context) {
 
 // handleResponse acts on the response to a poll.
 func (w *Worker) handleResponse(ctx context.Context, resp *protocol.SyncResponse) {
+	w.windows.setPaces(resp)
 	w.mu.Lock()
+	for _, t := range w.tasks {
+		if slices.Contains(resp.Abandon, t.lease.Task) {
+			t.account.Abandon()
+		}
+	}
 	for _, te := range resp.Drop {
 		if t := w.tasks[te]; t != nil {
 			t.lose()
@@ -347,6 +355,7 @@ func (w *Worker) handleResponse(ctx context.Context, resp *protocol.SyncResponse
 	}
 	for _, te := range resp.Split {
 		if t := w.tasks[te]; t != nil {
+			t.account.RequestHandOff(resp.HandOffs[te.Task])
 			t.requestSplit()
 		}
 	}
@@ -401,7 +410,7 @@ func (w *Worker) start(parent context.Context, a *protocol.Assignment, shares []
 	}
 	ctx, cancel := context.WithCancelCause(parent)
 	t := newTaskRun(w, a, cancel)
-	t.ctx = ctx
+	t.ctx, t.account = ctx, w.windows.account(&a.Job)
 	w.tasks[t.lease] = t
 	t.limits = w.limits.acquire(&a.Job, protocol.EndpointsOf(&a.Job), shares)
 	w.workers.Go(func() {

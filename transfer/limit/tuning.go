@@ -18,16 +18,16 @@ type Tuning struct {
 	// is longer while the processors are saturated; see BufferPool.waitPart.
 	PartPatience time.Duration
 	PartRest     time.Duration
-	// SplitWorth is the least amount of work, in bytes, that a copy task hands off. Each object
-	// counts as its size plus a fixed cost for its requests. Handing off less would cost more than
-	// it saves. Zero means no minimum.
+	// SplitWorth is the least amount of work, in bytes, that a copy task hands off if the leader does
+	// not say how much. Each object counts as its size plus a fixed cost for its requests. Zero means
+	// no minimum.
 	SplitWorth int64
 	// FirstCuts is the number of tasks, from 1 to 8, that the first page of a pass is divided into,
 	// so that all nodes can start copying immediately.
 	FirstCuts int
 	// ShareMin is the number of bytes of an object that must remain to be sent before its parts are
 	// shared with other nodes. Zero disables sharing. SharePiece is the number of bytes that one
-	// node must have left before it hands off half of them.
+	// node must have left for that. By default the leader decides, from the time that they would take.
 	ShareMin   int64
 	SharePiece int64
 	// WholeMax is the largest multipart object that is checked against a whole-object checksum if
@@ -40,6 +40,6 @@ type Tuning struct {
 func DefaultTuning() Tuning {
 	return Tuning{BufferedMax: 4 << 20, MultipartMin: 64 << 20, PartSize: 16 << 20, PartUnit: 1 << 20,
 		PartMin: 5 << 20, PartMax: 256 << 20, StreamBuffer: 256 << 10,
-		PartPatience: 3 * time.Second, PartRest: time.Minute, SplitWorth: 2 << 20, FirstCuts: 8, ShareMin: 1 << 30, SharePiece: 64 << 20,
+		PartPatience: 3 * time.Second, PartRest: time.Minute, SplitWorth: 2 << 20, FirstCuts: 8, ShareMin: 1,
 		WholeMax: 16 << 30}
 }

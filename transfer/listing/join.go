@@ -64,20 +64,6 @@ func (j *Joiner) Close() {
 	}
 }
 
-// SplitKeys returns up to n keys that divide the rest of the source evenly. Until the source
-// listing has been read to its end, it returns no keys and false.
-func (j *Joiner) SplitKeys(n int) (keys []string, all bool) {
-	page := j.Src.Page
-	if !j.Src.Ended {
-		return nil, false
-	}
-	n = min(n, len(page)-1)
-	for i := 1; i <= n; i++ {
-		keys = append(keys, page[(len(page)*i+n)/(n+1)-1].Key)
-	}
-	return keys, true
-}
-
 // DenserSide returns the listing that appears to have more keys remaining, based on the latest
 // pages.
 func (j *Joiner) DenserSide() *Pager {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/keyspace"
@@ -54,6 +55,18 @@ func (p *Pager) Fill(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// ReadAhead appends one more page to Page, unless the listing has ended.
+func (p *Pager) ReadAhead(ctx context.Context) error {
+	unread := p.Page
+	p.Page = nil
+	err := p.Fill(ctx)
+	p.Page = slices.Concat(unread, p.Page)
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
 }
 
 // fetch reads the next page, with retries.

@@ -17,6 +17,11 @@ const (
 	ByNetwork     = "network" // a network interface of the node itself
 	ByCPU         = "cpu"
 	ByLimit       = "limit"
+
+	// With the following causes, which only the leader determines, other nodes are waiting for one.
+	ByNode     = "node"     // the node is slow
+	ByObject   = "object"   // the node has an object that cannot be shared
+	ByChecksum = "checksum" // the node has an object whose checksum must be computed in order
 )
 
 // Bottleneck describes what limits a job's throughput. The zero value means that it is unknown.
@@ -27,6 +32,9 @@ type Bottleneck struct {
 	LimitOf   string `json:"limit_of,omitempty"`  // the limit's scope: job, cluster, nodes, or an endpoint
 	Throttled bool   `json:"throttled,omitempty"` // the store is throttling requests
 	Capped    bool   `json:"capped,omitempty"`    // all slots of the node are in use
+	// Node names the node that the others are waiting for or, with another cause, one that is much slower
+	// than they are.
+	Node string `json:"node,omitempty"`
 }
 
 // A bottleneck is determined from the latest maxSamples samples, and needs at least minSamples.

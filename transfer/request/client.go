@@ -53,6 +53,7 @@ type Client struct {
 
 	admission   *concurrency.Admission // is notified of rejected attempts; nil outside a Hub
 	reservation *Reservation           // bandwidth reserved in advance; may be nil
+	claim       *limit.Claim           // the object or part that transfers count toward; may be nil
 	// The operations within RetryHoldingMemory share this log of outages. It is nil elsewhere.
 	outages     *outageLog
 	holdsMemory bool   // operations fail with errRelease instead of waiting for an outage
@@ -132,6 +133,15 @@ func (c Client) WithinDestination() Client {
 	c.inPlace = true
 	return c
 }
+
+// WithClaim returns a client whose transfers count as the progress of a claim.
+func (c Client) WithClaim(claim *limit.Claim) Client {
+	c.claim = claim
+	return c
+}
+
+// Claim returns the argument of WithClaim, or nil.
+func (c Client) Claim() *limit.Claim { return c.claim }
 
 // Lease returns the task's lease.
 func (c Client) Lease() limit.Lease { return c.task.lease }

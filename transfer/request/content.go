@@ -71,7 +71,7 @@ func (r *sentReader) Read(p []byte) (int, error) {
 func (s Store) ReadFull(r io.Reader, p []byte) (int, error) {
 	s.stack.waits.add(1)
 	defer s.stack.waits.add(-1)
-	n, err := io.ReadFull(fencedReader{r, s.client.task.lease}, p)
+	n, err := io.ReadFull(s.fenced(r), p)
 	s.transferred(n, false)
 	return n, err
 }
@@ -82,6 +82,7 @@ func (s Store) Read(r io.Reader, p []byte) (int, error) {
 	n, err := r.Read(p)
 	s.stack.waits.add(-1)
 	s.transferred(n, false)
+	s.client.claim.Transferred(n, false)
 	limit.ReportProgress(s.client.task.lease, n)
 	return n, err
 }
@@ -89,7 +90,7 @@ func (s Store) Read(r io.Reader, p []byte) (int, error) {
 // Reader wraps r, a body returned by Open. Reads fail once the lease is lost. Unlike ReadFull and
 // Read, they are not counted when determining the job's bottleneck.
 func (s Store) Reader(r io.Reader) io.Reader {
-	return &receivedReader{fencedReader{r, s.client.task.lease}, s}
+	return &receivedReader{s.fenced(r), s}
 }
 
 type receivedReader struct {
@@ -107,13 +108,22 @@ func (r *receivedReader) Read(p []byte) (int, error) {
 type fencedReader struct {
 	r     io.Reader
 	lease limit.Lease
+	claim *limit.Claim
+}
+
+func (s Store) fenced(r io.Reader) fencedReader {
+	return fencedReader{r, s.client.task.lease, s.client.claim}
 }
 
 func (f fencedReader) Read(p []byte) (int, error) {
 	if err := f.lease.Check(); err != nil {
 		return 0, err
 	}
+	if f.claim.Abandoned() {
+		return 0, limit.ErrStopped
+	}
 	n, err := f.r.Read(p)
+	f.claim.Transferred(n, false)
 	limit.ReportProgress(f.lease, n)
 	return n, err
 }
@@ -127,6 +137,7 @@ func (s Store) transferred(n int, sent bool) {
 		l.Transferred(n, sent)
 	}
 	if sent {
+		s.client.claim.Transferred(n, true)
 		limit.ReportProgress(s.client.task.lease, n)
 	}
 	switch traffic := s.client.task.job.Traffic; {

@@ -1,6 +1,7 @@
 package request
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -68,11 +69,17 @@ func (c Client) ParallelUpTo(ctx context.Context, most, count int, partSize int6
 			cancel()
 		}
 	}
-	run := func(extra bool) {
+	// An extra lane starts with the claim for its first part.
+	run := func(extra bool, claim *limit.Claim) {
+		defer func() { claim.End(false) }()
 		if extra {
 			defer c.admission.Leave()
 		}
 		for ctx.Err() == nil {
+			if !extra {
+				claim = c.claim.Part()
+				c.awaitWindow(growing, claim)
+			}
 			i := int(next.Add(1)) - 1
 			if i+1 >= count {
 				stopGrowing()
@@ -81,13 +88,17 @@ func (c Client) ParallelUpTo(ctx context.Context, most, count int, partSize int6
 				break
 			}
 			began := time.Now()
-			if err := store.CatchPanic(func() error { return work(ctx, c, i) }); err != nil {
+			if err := store.CatchPanic(func() error { return work(ctx, c.WithClaim(cmp.Or(claim, c.claim)), i) }); err != nil {
 				fail(err)
 			} else if time.Since(began) > time.Millisecond {
 				// A part that finished faster than this had nothing to do, so it is not measured.
 				c.admission.Completed(began, partSize)
 			}
-			if extra && c.yieldPart(limiter) {
+			claim.End(false)
+			if !extra {
+				continue
+			}
+			if claim = c.claim.Part(); c.yieldPart(limiter, claim) {
 				return
 			}
 		}
@@ -98,22 +109,34 @@ func (c Client) ParallelUpTo(ctx context.Context, most, count int, partSize int6
 	}
 	if count > 1 {
 		wg.Go(func() {
-			extras := semaphore.NewWeighted(int64(most - 1))
-			for extras.Acquire(growing, 1) == nil && c.acquirePart(growing, limiter) == nil {
+			for extras := semaphore.NewWeighted(int64(most - 1)); extras.Acquire(growing, 1) == nil; {
+				claim := c.claim.Part()
+				if claim.Start(growing) != nil || c.acquirePart(growing, limiter) != nil {
+					claim.End(false)
+					return
+				}
 				wg.Go(func() {
 					defer extras.Release(1)
-					run(true)
+					run(true, claim)
 				})
 			}
 		})
 	}
-	run(false)
+	run(false, nil)
 	stopGrowing()
 	wg.Wait()
 	if len(failed) == 0 && ctx.Err() != nil {
 		return Canceled(context.Cause(ctx))
 	}
 	return errors.Join(failed...)
+}
+
+// awaitWindow waits until a claim has started, or there is no more reason to wait. The work itself notices
+// that no part is left, or that the task is stopping.
+func (c Client) awaitWindow(ctx context.Context, claim *limit.Claim) {
+	if !claim.TryStart() {
+		_ = limit.UntilStopping(ctx, c.task.lease, claim.Start)
+	}
 }
 
 // acquirePart waits for spare bandwidth, a permit and a slot. It reports no progress to the lease
@@ -148,11 +171,11 @@ func (c Client) growing() *counter {
 }
 
 // yieldPart releases the slot and the bandwidth that acquirePart took, if other work needs them or
-// there is no spare bandwidth. It reports whether it did.
-func (c Client) yieldPart(limiter *limit.Limiter) bool {
+// there is no room for the next part. It reports whether it did.
+func (c Client) yieldPart(limiter *limit.Limiter, next *limit.Claim) bool {
 	limiter.Leave()
 	contended := c.growing().value() > 1 // one of the waiting objects is usually the part's own
-	if contended || c.admission.Crowded() || !limiter.TryEnter(c.task.MinBodies) {
+	if contended || c.admission.Crowded() || !next.TryStart() || !limiter.TryEnter(c.task.MinBodies) {
 		c.task.Slots.Release(c.task.job.ID)
 		return true
 	}
