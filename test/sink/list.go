@@ -125,7 +125,12 @@ func (s *Server) listObjects(w http.ResponseWriter, r *request) *apiError {
 func (s *Server) pageSynthetic(p *page, b synBucket) {
 	o := s.syn.template(b)
 	if s.opts.Order != nil {
-		s.pageInOrder(p, s.syn.inOrder(b, s.opts.Order), func(string) *object { return o })
+		s.pageInOrder(p, s.syn.inOrder(b, s.opts.Order), func(key string) *object {
+			if b.zipf {
+				return s.syn.object(b, key)
+			}
+			return o
+		})
 		return
 	}
 	at := s.syn.keys(b)
@@ -138,6 +143,9 @@ func (s *Server) pageSynthetic(p *page, b synBucket) {
 		key := at(i)
 		if !strings.HasPrefix(key, p.prefix) {
 			return
+		}
+		if b.zipf {
+			o = s.syn.template(b.at(i))
 		}
 		if _, more := p.add(key, o); !more {
 			return

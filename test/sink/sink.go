@@ -5,7 +5,8 @@
 // It also serves read-only synthetic buckets. For example, "syn1000000-4096" holds a million
 // objects of 4,096 bytes, with keys starting at "k000000000". Their ETag is the MD5 of their
 // content. A third number is a part size: the objects of "syn2-1073741824-8388608" have the ETag of
-// a multipart upload with parts of 8 MiB. Any other bucket is created on first use.
+// a multipart upload with parts of 8 MiB. In "synzipf2000-500000000", sizes vary; see ZipfSize.
+// Any other bucket is created on first use.
 //
 // Requests must be signed, but the signatures are not verified. The server does verify Content-MD5,
 // the CRC32, CRC32C and CRC64NVME checksums, and the preconditions of reads and writes.

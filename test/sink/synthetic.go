@@ -4,6 +4,7 @@ import (
 	"crypto/md5"
 	"encoding/hex"
 	"io"
+	"math"
 	"math/rand/v2"
 	"net/http"
 	"strconv"
@@ -31,14 +32,16 @@ type synBucket struct {
 	kind     string // kind of keys (see synNames); "" means numbered keys
 	n, size  int64  // number of objects, and bytes per object
 	partSize int64  // bytes per part; 0 means that the objects were uploaded in one request
+	zipf     bool   // size is that of the largest object; see ZipfSize
 }
 
-// parseSynthetic parses a synthetic bucket's name, which has the form syn[KIND]COUNT-SIZE[-PARTSIZE].
+// parseSynthetic parses a synthetic bucket's name, which has the form syn[zipf][KIND]COUNT-SIZE[-PARTSIZE].
 func parseSynthetic(name string) (b synBucket, ok bool) {
 	rest, ok := strings.CutPrefix(name, "syn")
 	if !ok {
 		return b, false
 	}
+	rest, b.zipf = strings.CutPrefix(rest, "zipf")
 	number := strings.TrimLeft(rest, "abcdefghijklmnopqrstuvwxyz")
 	b.kind = rest[:len(rest)-len(number)]
 	objects, size, _ := strings.Cut(number, "-")
@@ -85,7 +88,25 @@ func (s *synthetic) object(b synBucket, key string) *object {
 	if i == b.n || at(i) != key {
 		return nil
 	}
-	return s.template(b)
+	return s.template(b.at(i))
+}
+
+// ZipfSize returns the size of object i of n in a "synzipf" bucket. The sizes fall from largest to 1 KiB as
+// a power of their rank, and the ranks are scattered over the keys.
+func ZipfSize(i, n, largest int64) int64 {
+	const scatter = 1_000_000_007 // a prime above every count
+	rank, exponent := float64((i+n/3)*scatter%n+1), math.Log(float64(largest)/1024)/math.Log(float64(max(n, 2)))
+	return int64(math.Round(float64(largest) / math.Pow(rank, exponent)))
+}
+
+// at returns a bucket whose objects are all like object i of b.
+func (b synBucket) at(i int64) synBucket {
+	if b.zipf {
+		if b.size = ZipfSize(i, b.n, b.size); b.size <= b.partSize {
+			b.partSize = 0
+		}
+	}
+	return b
 }
 
 // template returns the attributes that all objects of a bucket share. The result is cached, and the

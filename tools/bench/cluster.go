@@ -60,6 +60,7 @@ type cluster struct {
 	*trial
 	hosts []*netlab.Host // by node
 	nodes []*daemon
+	args  []string // the command line of a node
 }
 
 // runCluster measures the time from submitting a job to a running cluster until it has succeeded.
@@ -79,7 +80,7 @@ func (t *trial) runCluster(ctx context.Context) (run results.Run, err error) {
 			return err
 		}
 		begin := time.Now()
-		if err := c.runJob(ctx, sides[0], sides[1]); err != nil {
+		if err := c.runJob(ctx, o, sides[0], sides[1]); err != nil {
 			return err
 		}
 		run.Seconds = time.Since(begin).Seconds()
@@ -111,49 +112,65 @@ func (c *cluster) ctl(result any, args ...string) error {
 	return json.Unmarshal(out, result)
 }
 
-// start limits the links, starts the nodes, and waits until all of them have joined.
+// start limits the links, starts the nodes that are not late, and waits until they have joined.
 func (c *cluster) start(ctx context.Context, o *labOwner) error {
 	keyFile := filepath.Join(c.dir, "cluster.key")
 	if out, err := c.brigade(0, "keygen", keyFile).CombinedOutput(); err != nil {
 		return fmt.Errorf("generate the cluster key: %w\n%s", err, out)
 	}
-	args := []string{"node", "start", "--cluster-key-file", keyFile, "--bootstrap-expect", strconv.Itoa(c.Nodes)}
-	if c.Nodes > 1 {
-		var addresses []string
-		for _, h := range c.hosts {
-			addresses = append(addresses, h.Address())
-		}
-		args = append(args, "--join", strings.Join(addresses, ","))
+	early := c.Nodes - c.Late
+	var addresses []string
+	for _, h := range c.hosts[:early] {
+		addresses = append(addresses, h.Address())
 	}
-	c.commandLine = c.relative("brigade " + strings.Join(args, " "))
-	for i, h := range c.hosts {
+	c.args = []string{"node", "start", "--cluster-key-file", keyFile, "--bootstrap-expect", strconv.Itoa(early), "--join", strings.Join(addresses, ",")}
+	c.commandLine = c.relative("brigade " + strings.Join(c.args, " "))
+	for _, h := range c.hosts {
 		h.Limit(o, c.Link)
-		node, err := startDaemon(c.brigade(i, args...))
+	}
+	if c.SlowLink > 0 {
+		c.hosts[c.Nodes-1].Limit(o, c.SlowLink)
+	}
+	if err := c.growTo(o, early); err != nil {
+		return err
+	}
+	return poll(ctx, startTimeout, func() error {
+		var m driver.Machines
+		err := c.ctl(&m, "status", "--machine")
+		alive := slices.DeleteFunc(m.Nodes, func(n driver.Machine) bool { return n.State != "alive" })
+		if m.Leader == "" || m.Stale || len(alive) < early {
+			return errors.Join(fmt.Errorf("%d of %d nodes are ready\n%s", len(alive), early, c.nodes[0].output), err)
+		}
+		return nil
+	})
+}
+
+// growTo starts nodes until there are n.
+func (c *cluster) growTo(o *labOwner, n int) error {
+	for len(c.nodes) < n {
+		node, err := startDaemon(c.brigade(len(c.nodes), c.args...))
 		if err != nil {
 			return err
 		}
 		o.Cleanup(node.kill)
 		c.nodes = append(c.nodes, node)
 	}
-	return poll(ctx, startTimeout, func() error {
-		var m driver.Machines
-		err := c.ctl(&m, "status", "--machine")
-		alive := slices.DeleteFunc(m.Nodes, func(n driver.Machine) bool { return n.State != "alive" })
-		if m.Leader == "" || m.Stale || len(alive) < c.Nodes {
-			return errors.Join(fmt.Errorf("%d of %d nodes are ready\n%s", len(alive), c.Nodes, c.nodes[0].output), err)
-		}
-		return nil
-	})
+	return nil
 }
 
 // runJob submits a job with default settings and waits until it ends.
-func (c *cluster) runJob(ctx context.Context, from, to string) error {
+func (c *cluster) runJob(ctx context.Context, o *labOwner, from, to string) error {
 	const format = "id: bench\nsource: {url: %[1]q, access_key: %[3]s, secret_key: %[3]s}\ndestination: {url: %[2]q, access_key: %[3]s, secret_key: %[3]s}\n"
 	path := filepath.Join(c.dir, "job.yaml")
 	if err := os.WriteFile(path, fmt.Appendf(nil, format, from, to, accessKey), 0o600); err != nil {
 		return err
 	}
+	joins := time.After(time.Duration(c.JoinTime() * float64(time.Second)))
 	if err := c.ctl(new(any), "add", path, "--yes"); err != nil {
+		return err
+	}
+	<-joins
+	if err := c.growTo(o, c.Nodes); err != nil {
 		return err
 	}
 	var job driver.Job

@@ -53,7 +53,7 @@ func (b *bench) dataset(ctx context.Context, w workload) (*dataset, error) {
 		return d, d.generateFiles()
 	}
 	for i := range d.count {
-		d.objects = append(d.objects, bare.Object{Key: sink.SyntheticKey(int64(i)), Size: d.size})
+		d.objects = append(d.objects, bare.Object{Key: sink.SyntheticKey(int64(i)), Size: d.sizeOf(i)})
 	}
 	if d.kind == minio {
 		return d, seedMinIO(ctx, d)

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/test/sink"
 	"github.com/bucketbrigade/brigade/tools/bench/bare"
@@ -101,10 +102,15 @@ func serveSynthetic(w workload) *store {
 	if w.shape.partSize > 0 {
 		name += fmt.Sprintf("-%d", w.shape.partSize)
 	}
+	if w.shape.zipf {
+		name = strings.Replace(name, "syn", "synzipf", 1)
+	}
 	s := serve(sink.Options{Latency: w.latency}, name)
 	// The server computes the ETag on first use, which must not count toward any program's time.
-	first := httptest.NewRequest(http.MethodHead, "/"+name+"/"+sink.SyntheticKey(0)+"?X-Amz-Signature=none", nil)
-	s.sink.ServeHTTP(httptest.NewRecorder(), first)
+	for i := 0; i == 0 || w.shape.zipf && i < w.shape.count; i++ {
+		head := httptest.NewRequest(http.MethodHead, "/"+name+"/"+sink.SyntheticKey(int64(i))+"?X-Amz-Signature=none", nil)
+		s.sink.ServeHTTP(httptest.NewRecorder(), head)
+	}
 	return s
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/bucketbrigade/brigade/test/sink"
 	"github.com/bucketbrigade/brigade/tools/bench/results"
 )
 
@@ -40,6 +41,15 @@ type shape struct {
 	count    int   // number of objects; 0 means the Go source tree
 	size     int64 // bytes per object
 	partSize int64 // part size with which the objects were uploaded; 0 means a single request
+	zipf     bool  // size is that of the largest object; see sink.ZipfSize
+}
+
+// sizeOf returns the size of object i.
+func (s shape) sizeOf(i int) int64 {
+	if s.zipf {
+		return sink.ZipfSize(int64(i), int64(s.count), s.size)
+	}
+	return s.size
 }
 
 // workload is one row of the benchmark. The embedded struct collects its results.
@@ -67,7 +77,6 @@ func workloads(scale int) []workload {
 		three  = shape{count: 3, size: 1 << 30}
 		parted = shape{count: 2, size: 512 << 20, partSize: cliPartSize}
 		keys   = shape{count: 1_000_000, size: 4 << 10}
-		spread = shape{count: 1000, size: 256 << 10}
 		delay  = 50 * time.Millisecond
 	)
 	rclone := func(speed float64) results.Target { return results.Target{Program: results.Rclone, Speed: speed} }
@@ -102,10 +111,17 @@ func workloads(scale int) []workload {
 		{row("list-latency", lead, noSlower), listing, synthetic, none, shape{count: 200_000, size: 4 << 10}, delay},
 		{headline("compare", lead, noSlower), comparing, synthetic, synthetic, keys, 0},
 	}
-	for _, nodes := range []int{1, 3, 5} {
-		cluster := &results.Workload{ID: fmt.Sprintf("cluster-%d", nodes), Nodes: nodes, Link: 100e6}
-		all = append(all, workload{cluster, copying, synthetic, synthetic, spread, 0})
+	cluster := func(id string, objects shape, slow int64, late int) workload {
+		w := &results.Workload{ID: id, Nodes: 5, Link: 100e6, SlowLink: slow, Late: late}
+		return workload{w, copying, synthetic, synthetic, objects, 0}
 	}
+	all = append(all,
+		cluster("cluster-small", shape{count: 5000, size: 256 << 10}, 0, 0),
+		cluster("cluster-few", shape{count: 20, size: 50e6}, 0, 0),
+		cluster("cluster-one", shape{count: 1, size: 1500e6, partSize: cliPartSize}, 0, 0),
+		cluster("cluster-slow", shape{count: 500, size: 2 << 20}, 10e6, 0),
+		cluster("cluster-join", shape{count: 2000, size: 500e6, partSize: cliPartSize, zipf: true}, 0, 2),
+	)
 	for i := range all {
 		w := &all[i]
 		if w.shape.size > 1<<20 {
@@ -148,6 +164,8 @@ func (w workload) describeData() results.Text {
 		t = text("Go source tree", "Go 源码树")
 	case w.operation != copying:
 		t = text(count+" keys", count+" 个键")
+	case w.shape.zipf:
+		t = text(strings.Replace(objects, "×", "objects of 1 KiB to", 1), strings.Replace(objects, "×", "个对象，1 KiB 至", 1))
 	case w.shape.partSize > 0:
 		t = text(objects+", multipart ETag", objects+"，分片 ETag")
 	case w.from == synthetic && !w.small():

@@ -3,6 +3,7 @@
 package results
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -52,11 +53,30 @@ type Workload struct {
 	Data     Text       `json:"data"`
 	Objects  int        `json:"objects"`
 	Bytes    int64      `json:"bytes"`
-	Nodes    int        `json:"nodes,omitempty"`    // size of the cluster; 0 means a single process
-	Link     int64      `json:"link,omitempty"`     // speed of each node's link, in bits per second
-	Headline bool       `json:"headline,omitempty"` // the README shows this workload
+	Nodes    int        `json:"nodes,omitempty"`     // size of the cluster; 0 means a single process
+	Link     int64      `json:"link,omitempty"`      // speed of each node's link, in bits per second
+	SlowLink int64      `json:"slow_link,omitempty"` // speed of the last node's link, if it differs
+	Late     int        `json:"late,omitempty"`      // number of nodes that start only after JoinTime
+	Headline bool       `json:"headline,omitempty"`  // the README shows this workload
 	Targets  []Target   `json:"targets,omitempty"`
 	Programs []*Program `json:"programs"`
+}
+
+// floor returns the seconds that a cluster's links need for the content alone.
+func (w *Workload) floor() float64 {
+	return float64(w.Bytes*8) / (w.capacity() - float64(w.Link)*float64(w.Late)/3)
+}
+
+func (w *Workload) capacity() float64 {
+	return float64(w.Link*int64(w.Nodes-1) + cmp.Or(w.SlowLink, w.Link))
+}
+
+// JoinTime returns the seconds after which the late nodes start, which is a third of the floor.
+func (w *Workload) JoinTime() float64 { return w.floor() / 3 }
+
+// utilization returns the share of the links that a job of the given duration has used.
+func (w *Workload) utilization(seconds float64) float64 {
+	return float64(w.Bytes*8) / (w.capacity()*seconds - float64(w.Link)*float64(w.Late)*w.JoinTime())
 }
 
 // Target is a speed that Brigade should reach, relative to another program.

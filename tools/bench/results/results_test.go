@@ -51,6 +51,10 @@ func example() *Results {
 			Route: Text{"Across", "横"}, Data: Text{"d", "丙"}, Nodes: 5, Link: 8e6, Bytes: 10e6,
 			Programs: []*Program{{Name: Brigade, Runs: []Run{{Seconds: 2.5, MaxRSS: MaxMemory + 1}}}},
 		},
+		{
+			Route: Text{"Uneven", "斜"}, Data: Text{"e", "丁"}, Nodes: 5, Link: 16e6, SlowLink: 8e6, Late: 3, Bytes: 21e6,
+			Programs: []*Program{{Name: Brigade, Runs: []Run{{Seconds: 4}}}},
+		},
 	}}
 }
 
@@ -66,6 +70,7 @@ func TestTables(t *testing.T) {
 		{english.targets(), "| Floor | 0.1×, less CPU | 0.50×, 200% of the CPU | 1 | **Missed** |"},
 		{english.targets(), "| < 256 MiB | 257 MiB | – | **Missed** |"},
 		{english.cluster(), "| Across, d | 5 | 8 Mbit/s | 2.5 s | 2.0 s | 80% | 257 MiB |"},
+		{english.cluster(), "| Uneven, e | 2 + 3 | 16 Mbit/s, one at 8 | 4.0 s | 3.0 s | 70% |"},
 		{english.headline(), "(1.0×) |\n\nBrigade was the fastest tool on 1 of the 2 workloads measured, and used at most 257 MiB"},
 	} {
 		if !strings.Contains(c.got, c.want) {

@@ -170,10 +170,16 @@ func (v view) cluster() string {
 		if w.Nodes == 0 || !p.measured() {
 			continue
 		}
-		floor := float64(w.Bytes*8) / float64(w.Link*int64(w.Nodes))
+		nodes, links := fmt.Sprint(w.Nodes), fmt.Sprintf("%d Mbit/s", w.Link/1e6)
+		if w.Late > 0 {
+			nodes = fmt.Sprintf("%d + %d", w.Nodes-w.Late, w.Late)
+		}
+		if w.SlowLink > 0 {
+			links += fmt.Sprintf(v.pick(", one at %d", "，其中一个为 %d"), w.SlowLink/1e6)
+		}
 		rows = append(rows, []string{
-			v.title(w), fmt.Sprint(w.Nodes), fmt.Sprintf("%d Mbit/s", w.Link/1e6), fmt.Sprintf("%.1f s", p.Seconds()),
-			fmt.Sprintf("%.1f s", floor), fmt.Sprintf("%.0f%%", 100*floor/p.Seconds()), fmt.Sprintf("%d MiB", mebibytes(p.maxRSS())),
+			v.title(w), nodes, links, fmt.Sprintf("%.1f s", p.Seconds()), fmt.Sprintf("%.1f s", w.floor()),
+			fmt.Sprintf("%.0f%%", 100*w.utilization(p.Seconds())), fmt.Sprintf("%d MiB", mebibytes(p.maxRSS())),
 		})
 	}
 	if len(rows) == 1 {
