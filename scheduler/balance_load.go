@@ -18,7 +18,7 @@ import (
 const (
 	// assumedRate is the speed of the nodes, in work per second, until one of them has been measured.
 	assumedRate = limit.InitialWindow
-	// reportDelay is how long the leader's own estimate of a new task stands in for its first report.
+	// reportDelay is how long the leader's own estimate of a new task replaces its first report.
 	reportDelay = 2 * time.Second
 	// sampledTasks is the number of pending tasks from which the work of all is estimated.
 	sampledTasks = 32

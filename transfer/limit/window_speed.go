@@ -63,7 +63,7 @@ func (s *speedometer) add(moved, finished int64) {
 	}
 }
 
-// isSilent reports whether the given work in flight seems to hang. What is sent from memory shows no
+// isSilent reports whether the given work in flight seems to hang. Data sent from memory shows no
 // progress until it has arrived.
 func (s *speedometer) isSilent(left int64) bool {
 	overdue := (s.silence - maxSilence).Seconds()

@@ -131,7 +131,7 @@ func (c Client) ParallelUpTo(ctx context.Context, most, count int, partSize int6
 	return errors.Join(failed...)
 }
 
-// awaitWindow waits until a claim has started, or there is no more reason to wait. The work itself notices
+// awaitWindow waits until a claim has started, or waiting has become pointless. The work itself notices
 // that no part is left, or that the task is stopping.
 func (c Client) awaitWindow(ctx context.Context, claim *limit.Claim) {
 	if !claim.TryStart() {
