@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -308,7 +309,7 @@ func (u *sharedUploads) takeRequest() bool {
 // offer makes the upload's parts available to other nodes until withdraw is called.
 func (m *multipart) offer() (withdraw func()) {
 	l, ok := m.committer.(uploadCommitter)
-	shareable, inOrder := ok && m.shareable(), m.whole != nil
+	shareable, inOrder := ok && m.shareable(), m.sumsOnOneNode()
 	m.requests.Claim().Divide(m.plan.part, func() limit.Backlog {
 		b := m.unstarted(shareable)
 		b.InOrder = inOrder
@@ -340,8 +341,26 @@ func (m *multipart) shareable() bool {
 		// it reads.
 		return false
 	}
-	return !m.unlisted && m.serverSideBy == nil && m.whole == nil && m.src.Origin == "" && t.ShareMin > 0 && m.src.Size > t.ShareMin &&
+	return !m.unlisted && m.serverSideBy == nil && !m.sumsOnOneNode() && m.src.Origin == "" && t.ShareMin > 0 && m.src.Size > t.ShareMin &&
 		(m.src.ETag != "" || m.job.Source.Abilities().ExactModTime)
+}
+
+// sumsOnOneNode reports whether the source can be checked only if this node reads all of it.
+func (m *multipart) sumsOnOneNode() bool {
+	return m.whole != nil || m.sharesLoseCheck(!m.job.unlistedPartMD5s.Load())
+}
+
+// sharesLoseCheck reports whether the source has a checksum that this node could check, but none that follows
+// from the results of shares and, if md5s is true, from the MD5s that the destination lists for their parts.
+func (m *multipart) sharesLoseCheck(md5s bool) bool {
+	switch s := &m.src.Sums; {
+	case m.job.Verify != "checksum" || s.CRC64NVME != "" || s.CRC32C != "" || s.CRC64ECMA != "":
+		return false
+	case m.plan.sameParts:
+		return !md5s
+	default:
+		return s.CRC32 != "" || s.QETag != ""
+	}
 }
 
 // sendParts sends this task's parts and waits for those assigned to other tasks, until all are
@@ -505,14 +524,20 @@ func (m *multipart) acceptShares(ctx context.Context) (again bool, err error) {
 	}
 	l := m.committer.(uploadCommitter)
 	for _, sh := range arrived {
-		if parts := held[sh.First:sh.End]; partsDigest(parts) == string(sh.Result.Tags) {
+		parts := held[sh.First:sh.End]
+		intact := partsDigest(parts) == string(sh.Result.Tags)
+		switch {
+		case !intact:
+			m.engine.Log.Warn("parts in the upload do not match those that another node sent; uploading them again",
+				"job", m.job.ID, "task", m.task.ID, "key", m.key, "first", sh.First+1, "last", sh.End)
+		case m.sharesLoseCheck(checksum.CombineParts(parts).PartsMD5 != ""): // This node reads them again.
+			m.job.unlistedPartMD5s.Store(true)
+		default:
 			m.acceptShare(sh, parts)
 			continue
 		}
-		m.engine.Log.Warn("parts in the upload do not match those that another node sent; uploading them again",
-			"job", m.job.ID, "task", m.task.ID, "key", m.key, "first", sh.First+1, "last", sh.End)
 		m.set(sh.First, sh.End, partRemote)
-		if err := m.reclaim(ctx, l, sh, false); err != nil {
+		if err := m.reclaim(ctx, l, sh, intact); err != nil {
 			return false, err
 		}
 		again = true

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/seeds"
+	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -111,6 +112,36 @@ func TestSharedUploadIsProven(t *testing.T) {
 	m.equal()
 	if m.record.Source != "etag" || m.src.listed("k").ETag != m.dst.listed("k").ETag || m.whole == 0 {
 		t.Errorf("record %+v, %d sent by others", m.record, m.whole)
+	}
+}
+
+// The result of a share carries only some kinds of checksums. The source must be checked all the same.
+func TestSharingKeepsTheCheckOfTheSource(t *testing.T) {
+	for want, change := range map[string]func(m *shareModel){
+		"crc32": func(m *shareModel) {
+			crc := checksum.Sum(checksum.Set{CRC32: true}, m.src.data("k"))
+			m.src.show = func(store.Checksums) store.Checksums { return crc }
+			m.src.set("k", m.src.data("k"))
+		},
+		"etag": func(m *shareModel) { // The destination does not list the MD5s of parts.
+			m.src.show = func(c store.Checksums) store.Checksums { return store.Checksums{PartsMD5: c.PartsMD5} }
+			uploadInParts(t, memMultipart{m.src}, "k", content(59*80, 4), 80)
+			m.dst.want = [2]bool{false, true}
+			m.dst.show = func(c store.Checksums) store.Checksums { return store.Checksums{CRC64NVME: c.CRC64NVME} }
+		},
+	} {
+		m := newShareModel(t, 1, 2, 60)
+		change(m)
+		if want == "etag" {
+			m.shareAtOnce()
+		} else {
+			m.onPart(func(int) { m.ask(Range) })
+		}
+		m.run()
+		m.equal()
+		if m.record.Source != want || want == "crc32" && m.shared > 0 {
+			t.Errorf("with %d shares, the source was checked by %q, want %s", m.shared, m.record.Source, want)
+		}
 	}
 }
 

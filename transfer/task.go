@@ -124,6 +124,8 @@ type Job struct {
 	dirXattrs       xattr.DirLosses
 	copyDenials     copyDenials
 	rereads         rereadPolicy
+	// unlistedPartMD5s is set once the destination has listed parts without the checksums that the source needs.
+	unlistedPartMD5s atomic.Bool
 	// opaquePartETags is set once the destination's multipart ETags are known not to be derived
 	// from the MD5s of the parts.
 	opaquePartETags atomic.Bool
