@@ -94,7 +94,7 @@ func (bl *balancer) balance(b *planInput) {
 	}
 }
 
-// availableNodes returns the nodes that have a free slot for a job. Under a rate limit, one task keeps a
+// availableNodes returns the nodes that have a free slot for a job. At a rate limit, one task keeps a
 // node busy.
 func (l *jobLoad) availableNodes(b *planInput, job string) (nodes []*nodeLoad) {
 	for i := range b.nodes {
@@ -198,7 +198,8 @@ func (bl *balancer) takeOver(id string, l *jobLoad, others []*nodeLoad) {
 	bl.cfg.Machine.Read(func(state *fsm.State) {
 		job := state.Job(id)
 		if root = job.Root(); !job.Limits.StopAfter.Metered() { // An abandoned object would use up quota.
-			allowed = maxWaste * float64(max(job.Counts.BytesListed, state.Job(root).Counts.BytesListed))
+			known := float64(job.Counts.BytesMoved) + l.total // A list does not show the sizes.
+			allowed = maxWaste * max(known, float64(job.Counts.BytesListed), float64(state.Job(root).Counts.BytesListed))
 		}
 	})
 	memo := bl.jobs.getOrCreate(root)

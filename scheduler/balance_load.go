@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler/limitshare"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/limit"
+	"github.com/bucketbrigade/brigade/transfer/request"
 )
 
 // This file estimates how long each node needs for its part of a job. Work is measured as in package
@@ -32,7 +33,7 @@ type jobLoad struct {
 	usual   float64              // the speed of a node that has not been measured
 	top     float64              // the speed of the fastest available node
 	pending int                  // the number of pending copy tasks
-	limited bool                 // whether a rate limit applies, which makes the speeds meaningless
+	limited bool                 // see isLimited
 	shared  bool                 // whether at least two nodes have work or could get some
 	fastest float64              // the speed of the fastest node that wants work; negative if outdated
 }
@@ -74,8 +75,7 @@ func workOf(state *fsm.State, t *fsm.Task) float64 {
 // measure returns the load of a job, and keeps it for the responses to polls. The caller must hold mu.
 func (bl *balancer) measure(b *planInput, state *fsm.State, job *fsm.Job) *jobLoad {
 	memo := bl.jobs.getOrCreate(job.ID)
-	bandwidth, requests := limitshare.Lowest(state, job, bl.cfg.Clock.Now())
-	l := &jobLoad{nodes: map[string]*nodeLoad{}, limited: bandwidth.Rate > 0 || requests.Rate > 0, fastest: -1}
+	l := &jobLoad{nodes: map[string]*nodeLoad{}, fastest: -1}
 	for node, speed := range memo.speeds {
 		l.nodes[node] = &nodeLoad{id: node, Speed: speed}
 	}
@@ -95,8 +95,25 @@ func (bl *balancer) measure(b *planInput, state *fsm.State, job *fsm.Job) *jobLo
 	l.total += work / float64(max(sampled, 1)) * float64(l.pending)
 	l.addSpeeds(b, job.ID)
 	l.shared = (l.shared || l.rate > 0 && bl.expectsNodes(b, job)) && !job.IsFollower()
-	memo.load = l
+	l.limited, memo.load = bl.isLimited(l, state, job), l
 	return l
+}
+
+// isLimited reports whether a rate limit may be what determines the speeds of the nodes. They then show how
+// the limit was divided, and moving work that has started would gain nothing.
+func (bl *balancer) isLimited(l *jobLoad, state *fsm.State, job *fsm.Job) bool {
+	bandwidth, requests := limitshare.Lowest(state, job, bl.cfg.Clock.Now())
+	if bandwidth.Rate == 0 && requests.Rate == 0 {
+		return false
+	}
+	rate := int64(0)
+	for _, n := range l.busyNodes() {
+		if s := bl.sessions[n.id]; s != nil && s.bottlenecks[job.ID].Cause == request.ByLimit {
+			return true
+		}
+		rate += n.Rate
+	}
+	return rate == 0 || bandwidth.Rate > 0 && 2*rate >= bandwidth.Rate
 }
 
 // expectsNodes reports whether a node has yet to check the job. The first one that is ready must leave work
@@ -232,7 +249,7 @@ func (l *jobLoad) grant(node string, work float64) {
 
 // pace returns what a node needs to know to limit its work in flight.
 func (l *jobLoad) pace(node string) limit.Pace {
-	if !l.shared || l.limited {
+	if !l.shared {
 		return limit.Pace{}
 	}
 	const maxHorizon, maxShare = 24 * 3600, 1 << 62
@@ -249,7 +266,7 @@ func (l *jobLoad) pace(node string) limit.Pace {
 
 // largest returns the size above which a node should leave an object to much faster ones.
 func (l *jobLoad) largest(n *nodeLoad) float64 {
-	if n.Rate == 0 || fasterFactor*n.rate > l.top {
+	if n.Rate == 0 || l.limited || fasterFactor*n.rate > l.top {
 		return math.Inf(1)
 	}
 	return n.rate * l.deadline()

@@ -27,6 +27,7 @@ type scenario struct {
 	speeds    []simSpeed
 	stream    float64           // see simLink
 	opening   time.Duration     // how much longer than the first node the others need to open the stores
+	bandwidth int64             // the job's limit; 0 for none
 	writeOnly bool              // see transfer.Job
 	during    func(*simulation) // runs after the job was submitted; may be nil
 }
@@ -148,7 +149,11 @@ func (s scenario) run(t *testing.T) (o simResult) {
 		for _, speed := range s.speeds {
 			sim.join(speed)
 		}
-		r.submit("a", 0)
+		var limits fsm.JobLimits
+		if s.bandwidth > 0 {
+			limits.Bandwidth = []fsm.RateSlot{{Rate: s.bandwidth}}
+		}
+		r.submitWithin(limits)
 		if s.during != nil {
 			s.during(sim)
 		}
@@ -208,6 +213,7 @@ func TestBalanceOfTypicalJobs(t *testing.T) {
 		{shape: "that must be shared", sizes: []int64{1500e6}, speeds: equal},
 		{shape: "with a slow node", sizes: repeated[int64](500, 2<<20), speeds: oneSlow},
 		{shape: "too large for the slow node", sizes: repeated[int64](16, 60e6), speeds: oneSlow},
+		{shape: "under a distant limit", sizes: repeated[int64](100, 4<<20), speeds: append(equal[:2:2], steady(topSpeed/30)), bandwidth: 1 << 30},
 		{shape: "that need many streams", sizes: repeated[int64](400, 8e6), speeds: equal, stream: topSpeed / 8},
 	} {
 		t.Run(s.shape, func(t *testing.T) {

@@ -164,7 +164,7 @@ func mayImport() []importRule {
 		{"scheduler/follow", []string{
 			"change", "fsm", "internal/shortlived", "internal/tick", "schedule", "scheduler/manifest", "scheduler/protocol", "transfer/record", "transfer/store",
 		}},
-		{"scheduler/protocol", []string{"change", "fsm", "placement", "transfer", "transfer/breaker", "transfer/request", "transfer/store"}},
+		{"scheduler/protocol", []string{"change", "fsm", "placement", "transfer", "transfer/breaker", "transfer/limit", "transfer/request", "transfer/store"}},
 		{"scheduler/outbox", []string{"fsm"}},
 		{"scheduler/limitshare", []string{"fsm", "scheduler/protocol", "transfer/limit"}},
 		{"scheduler/manifest", []string{"fsm", "scheduler/protocol", "transfer", "transfer/record"}},
@@ -177,7 +177,7 @@ func mayImport() []importRule {
 		{"scheduler", []string{
 			"fsm", "internal/tick", "placement", "schedule", "scheduler/follow", "scheduler/limitshare", "scheduler/manifest",
 			"scheduler/outbox", "scheduler/place", "scheduler/protocol", "scheduler/worker", "transfer",
-			"transfer/breaker", "transfer/record", "transfer/request", "transfer/store",
+			"transfer/breaker", "transfer/limit", "transfer/record", "transfer/request", "transfer/store",
 		}},
 		{"api/client", []string{"api/internal/auth", "api/internal/wire", "fsm", "placement"}},
 		{"api/internal", []string{"api/client", "api/internal/wire", "fsm"}},
