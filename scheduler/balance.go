@@ -216,7 +216,7 @@ func (bl *balancer) takeOver(id string, l *jobLoad, others []*nodeLoad) {
 				continue
 			}
 			bl.cfg.Logger.Info("moving a task to a faster node", "job", id, "task", t.lease.Task, "node", n.id,
-				"left", time.Duration(n.time()*float64(time.Second)).Round(time.Second))
+				"bytes_per_second", n.Rate)
 			bl.yielding[t.lease], moves.abandoned, moves.taker, moves.lastGrant = n.id, t.lease, taker.id, t.grants
 			bl.sessions.Wake(n.id)
 			memo.wasted, taker.pinned, n.pinned = memo.wasted+float64(t.Done), taker.pinned+work, n.pinned-float64(t.Pinned)

@@ -32,7 +32,7 @@ const (
 // their hand-off is committed, so this task never starts a part that another task may have been
 // given.
 type partAssignment struct {
-	handOutMu sync.Mutex // held during a hand-off
+	handingOut chan struct{} // see lockHandOuts
 	// commits the hand-off of parts [first, end); nil disables sharing
 	commit func(ctx context.Context, first, end int) error
 	// the minimum number of bytes that must remain, on all nodes together, for a hand-off
@@ -52,7 +52,17 @@ func (d *partAssignment) reset(n int, partSize int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.states, d.end, d.unconfirmed, d.arrived = make([]partState, n), n, nil, nil
-	d.partSize, d.stateChanged = partSize, make(chan struct{}, 1)
+	d.partSize, d.stateChanged, d.handingOut = partSize, make(chan struct{}, 1), make(chan struct{}, 1)
+}
+
+// lockHandOuts excludes other hand-offs. The lock is held during a commit, so it is a channel: waiting for
+// a sync.Mutex would stop the clock of a simulation.
+func (d *partAssignment) lockHandOuts() (unlock func()) {
+	d.mu.Lock()
+	lock := d.handingOut
+	d.mu.Unlock()
+	lock <- struct{}{}
+	return func() { <-lock }
 }
 
 func (d *partAssignment) set(first, end int, s partState) {
@@ -159,8 +169,7 @@ func (m *multipart) takeUpper(work int64) (first, end int, ok bool) {
 // handOut gives parts to other nodes, and returns what is left of the request. If that does not say how
 // much work it wants, handOut makes at most one piece.
 func (m *multipart) handOut(ctx context.Context, h limit.HandOff) (rest limit.HandOff, err error) {
-	m.handOutMu.Lock()
-	defer m.handOutMu.Unlock()
+	defer m.lockHandOuts()()
 	for m.commit != nil && h.Pieces > 0 && err == nil {
 		first, end, ok := m.takeUpper(h.Work / int64(h.Pieces))
 		if !ok {
@@ -325,8 +334,7 @@ func (m *multipart) offer() (withdraw func()) {
 	l.uploads.add(m)
 	return func() {
 		l.uploads.remove(m)
-		m.handOutMu.Lock() // waits for any hand-off that is being committed
-		defer m.handOutMu.Unlock()
+		defer m.lockHandOuts()() // waits for any hand-off that is being committed
 		m.commit = nil
 	}
 }

@@ -185,8 +185,7 @@ func (t *taskRun) serveSplits(ctx context.Context, m *multipart) (stop func()) {
 // settleHandOut waits until the outcome of every hand-off is known. No further hand-off can happen
 // afterward, unless some parts became pending again.
 func (m *multipart) settleHandOut(ctx context.Context) error {
-	m.handOutMu.Lock()
-	defer m.handOutMu.Unlock()
+	defer m.lockHandOuts()()
 	return m.retryHandOuts(ctx)
 }
 
