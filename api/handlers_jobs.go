@@ -97,7 +97,10 @@ func (h *jobHandlers) describe(ctx context.Context, id string) (*response, error
 		return nil, errors.Join(err, fsm.ErrNoJob)
 	}
 	d := jobstatus.NewLiveJob(st)
-	d.Nodes, d.FailedBy, d.Buckets = jobstatus.NewNodes(st), st.Job.Classes, h.state.summarizeBuckets(st.Job)
+	d.Nodes, d.FailedBy = jobstatus.NewNodes(st), st.Job.Classes
+	var buckets []jobstatus.BucketJob
+	h.state.Read(func(s *fsm.State) { buckets = jobstatus.BucketsOf(s, st.Job) })
+	jobstatus.AddBuckets(&d, st.Job, buckets)
 	d.Instance, d.PendingDeletions = instanceOf(st.Job), st.Job.PendingDeletions()
 	d.DerivedFrom, d.AwaitedRepair = h.derivedFrom(st.Job), h.awaitedRepair(st.Job)
 	h.state.Read(func(s *fsm.State) { d.OtherWriters, d.AwaitedWriter = s.OtherWriters(st.Job) })

@@ -186,6 +186,7 @@ func mayImport() []importRule {
 			"fsm", "placement", "schedule", "scheduler", "scheduler/protocol", "notify", "throughput", "suggest", "api",
 			"api/client", "api/settings", "api/internal/auth", "api/internal/openapi", "api/internal/ratelimit", "api/internal/wire",
 			"change", "change/event", "scheduler/follow", "internal/fieldtext", "internal/helptext", "internal/jobstatus",
+			"internal/job/leftbehind",
 		}},
 		{"metrics", []string{
 			"cluster", "cluster/spool", "fsm", "scheduler", "scheduler/outbox", "transfer", "transfer/breaker",

@@ -98,6 +98,9 @@ type Job struct {
 	// Number of failed objects by error class. Set only for a single job.
 	FailedBy map[string]int64 `json:"failed_by,omitempty"`
 
+	// Leftovers lists everything that the job leaves behind, over all passes. It names at most 10
+	// buckets for each code and cause. In a list of jobs, it is absent for a job that copies all buckets.
+	Leftovers []Leftover `json:"leftovers,omitempty"`
 	// LeftBehind lists the features of the source bucket that this pass does not copy: older
 	// versions, retention, legal hold or website redirects. It is absent below feature level 2.
 	LeftBehind []string `json:"left_behind,omitempty"`

@@ -38,6 +38,9 @@ func NewJob(job *fsm.Job) client.Job {
 	d.Parent, d.Buckets, d.Bucket = job.Parent, countBuckets(job), NewBucket(job)
 	d.Protected, d.Verdict = job.Cutover().Ready != 0 || job.Guard.ProtectedSince() != 0, Verdict(job)
 	d.Versions = versionsOf(job.Counts)
+	if !job.IsParent() { // A parent's list needs its children; see AddBuckets.
+		d.Leftovers = Leftovers(job, nil)
+	}
 	d.Unordered, d.Reordered = job.Unordered.Sides(), job.Unordered.Restarted
 	if d.Reordered {
 		d.Relisted = 0

@@ -3,11 +3,11 @@ package jobstatus
 import (
 	"cmp"
 	"encoding/json"
-	"net/url"
 	"slices"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
 // BucketJob is one bucket in the current pass of a parent job.
@@ -16,6 +16,8 @@ type BucketJob struct {
 	// Child is the job that holds the bucket's records. It is nil if that job has not started in
 	// this pass, because its records would be those of an earlier one.
 	Child *fsm.Job
+
+	job *fsm.Job // like Child, but never nil
 }
 
 // BucketsOf returns the buckets of a parent, ordered by name. It returns nil for any other job.
@@ -26,7 +28,7 @@ func BucketsOf(s *fsm.State, parent *fsm.Job) []BucketJob {
 	children := s.Children(parent.ID)
 	buckets := make([]BucketJob, len(children))
 	for i, child := range children {
-		buckets[i].Bucket = childBucket(child)
+		buckets[i].Bucket, buckets[i].job = childBucket(child), child
 		if child.Child.Began {
 			buckets[i].Child = child
 		}
@@ -69,21 +71,12 @@ func NewBucket(job *fsm.Job) *client.Bucket {
 	}
 	var spec fsm.Spec
 	if json.Unmarshal(job.Spec, &spec) == nil && spec.Destination != nil {
-		b.Destination = bucketOfURL(spec.Destination.URL)
-		b.Name = cmp.Or(bucketOfURL(spec.Source.URL), b.Destination)
+		b.Destination = leftbehind.BucketOf(spec.Destination.URL)
+		b.Name = cmp.Or(leftbehind.BucketOf(spec.Source.URL), b.Destination)
 	}
 	addBucketCounts(b, job)
 	addBucketSetup(b, job.Bucket)
 	return b
-}
-
-// bucketOfURL returns the bucket in a stored URL, or "" if it has none.
-func bucketOfURL(text string) string {
-	u, err := url.Parse(text)
-	if err != nil {
-		return ""
-	}
-	return u.Host
 }
 
 // bucketStateOf returns the state to show for the bucket of a job without a parent.
@@ -126,6 +119,24 @@ func SummarizeBuckets(job *fsm.Job, buckets []BucketJob) *client.BucketSummary {
 		s.Add(&buckets[i].Bucket)
 	}
 	return s
+}
+
+// Leftovers returns the complete list of what a job leaves behind. buckets is the result of BucketsOf.
+func Leftovers(job *fsm.Job, buckets []BucketJob) []client.Leftover {
+	var children []*fsm.Job
+	for _, b := range buckets {
+		if b.job != nil {
+			children = append(children, b.job)
+		}
+	}
+	return leftbehind.Of(job, children)
+}
+
+// AddBuckets completes the document of a parent with the result of BucketsOf.
+func AddBuckets(d *client.Job, job *fsm.Job, buckets []BucketJob) {
+	if job.IsParent() {
+		d.Buckets, d.Leftovers = SummarizeBuckets(job, buckets), leftbehind.Shorten(Leftovers(job, buckets))
+	}
 }
 
 // countBuckets is like SummarizeBuckets, but has only the counts that the parent itself stores.

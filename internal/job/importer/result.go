@@ -30,6 +30,8 @@ type Result struct {
 	RecordsFile  string // path of the file with the record of every object
 	LossesFile   string // path of the file that lists metadata that was not preserved
 
+	Leftovers []client.Leftover // the complete list of what the job leaves behind
+
 	im *Importer
 }
 
@@ -44,7 +46,7 @@ func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err erro
 	for _, part := range audit.PartsOf(j, buckets) {
 		im.warnUnordered(part.Job)
 	}
-	r.Buckets = jobstatus.SummarizeBuckets(j, buckets)
+	r.Buckets, r.Leftovers = jobstatus.SummarizeBuckets(j, buckets), jobstatus.Leftovers(j, buckets)
 	if r.Failures, r.FailureFiles, err = audit.CollectFailures(ctx, spool, j, im.paths.dir, buckets...); err != nil {
 		return nil, err
 	}

@@ -186,7 +186,8 @@ func (rd *Reader) Totals(ctx context.Context, j *fsm.Job, from string) (*client.
 	}
 	t.Evidence.Filtered, t.Evidence.KeptFor = audit.StableKeys(e.Filtered), audit.StableKeys(e.KeptFor)
 	t.Evidence.Compared = audit.ComparedIn(spec.Verify, e.Compared)
-	t.Job.WorkedBy, t.Job.Buckets = rd.workersOf(j), jobstatus.SummarizeBuckets(j, buckets)
+	t.Job.WorkedBy = rd.workersOf(j)
+	jobstatus.AddBuckets(&t.Job, j, buckets)
 	return t, nil
 }
 

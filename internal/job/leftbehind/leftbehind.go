@@ -1,0 +1,232 @@
+// Package leftbehind builds the list of everything that a job does not carry to the destination.
+//
+// The plan, the cutover, the summary, the email, the web UI and the signed report all show this list.
+// An entry is identified by a code and a cause, from which its text follows in each language. The
+// package does no I/O: Of reads the replicated state, and a plan passes its own findings to List.
+package leftbehind
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// Facts is what is known about one pair of buckets or directories.
+type Facts struct {
+	Bucket string // the bucket's name at the source; "" if the source has none
+	// Features names the store.Features of the source bucket that the job does not copy.
+	Features []string
+	// Lost maps each kind of loss (see record.LossKind) to the number of objects that have it.
+	Lost     map[string]int64
+	Settings []fsm.BucketSetting // the outcomes of the bucket's settings
+}
+
+// Of returns the complete list of a job. children holds the jobs of its buckets if it is a parent.
+func Of(job *fsm.Job, children []*fsm.Job) []client.Leftover {
+	var spec fsm.Spec
+	if job.Type == fsm.TypeList || json.Unmarshal(job.Spec, &spec) != nil {
+		return nil
+	}
+	if !job.IsParent() {
+		return List(&spec, factsOf(job, BucketOf(spec.Source.URL)))
+	}
+	var buckets []Facts
+	for _, child := range children {
+		if child.Child.State != fsm.BucketVanished {
+			buckets = append(buckets, factsOf(child, child.Child.Bucket.Source))
+		}
+	}
+	return List(&spec, buckets...)
+}
+
+func factsOf(job *fsm.Job, bucket string) Facts {
+	f := Facts{Bucket: bucket, Features: job.LeftBehind}
+	if job.Bucket != nil {
+		f.Settings = job.Bucket.Settings
+	}
+	return f
+}
+
+// BucketOf returns the bucket in a stored URL, or "" if it has none.
+func BucketOf(location string) string {
+	u, err := url.Parse(location)
+	if err != nil {
+		return ""
+	}
+	return u.Host
+}
+
+// List returns the entries for the buckets of a job. Entries with the same code and cause are
+// adjacent, and keep the order of the buckets.
+func List(spec *fsm.Spec, buckets ...Facts) (list []client.Leftover) {
+	for i := range buckets {
+		b := &builder{spec: spec, Facts: &buckets[i]}
+		b.addLosses()
+		b.addFeatures()
+		b.addSettings()
+		list = append(list, b.entries...)
+	}
+	if spec.Buckets.All {
+		for _, code := range []string{CodeUsers, CodeQuotas, CodeTiers} {
+			list = append(list, client.Leftover{Code: code, Cause: CauseManual})
+		}
+	}
+	slices.SortStableFunc(list, func(a, b client.Leftover) int {
+		return cmp.Or(cmp.Compare(rank(a.Code), rank(b.Code)), cmp.Compare(a.Code, b.Code), cmp.Compare(a.Cause, b.Cause))
+	})
+	return Translate(list, "en")
+}
+
+// rank orders the codes: objects, then buckets, then the server.
+func rank(code string) int {
+	scope, _, _ := strings.Cut(code, ".")
+	return slices.Index([]string{"object", "bucket", "server"}, scope)
+}
+
+// builder collects the entries of one bucket.
+type builder struct {
+	*Facts
+	spec    *fsm.Spec
+	entries []client.Leftover
+}
+
+// add adds an entry, unless the bucket has one with the same code. The most specific source of
+// facts must therefore come first.
+func (b *builder) add(e client.Leftover) {
+	if !slices.ContainsFunc(b.entries, func(other client.Leftover) bool { return other.Code == e.Code }) {
+		e.Bucket = b.Bucket
+		b.entries = append(b.entries, e)
+	}
+}
+
+func (b *builder) addLosses() {
+	for kind, n := range b.Lost {
+		if code := objectCode(kind); n > 0 {
+			b.add(client.Leftover{Code: code, Cause: b.objectCause(code), Count: n})
+		}
+	}
+}
+
+func (b *builder) addFeatures() {
+	for _, name := range b.Features {
+		code := objectCode(name)
+		b.add(client.Leftover{Code: code, Cause: b.objectCause(code)})
+	}
+}
+
+// objectCode returns the code for a kind of loss or the name of a feature.
+func objectCode(kind string) string {
+	switch kind {
+	case "older versions":
+		return CodeVersions
+	case "tag":
+		return CodeTags
+	case "website redirect":
+		return CodeRedirects
+	}
+	return "object." + strings.ReplaceAll(kind, " ", "_")
+}
+
+// objectCause returns the cause for a property of objects that does not arrive.
+func (b *builder) objectCause(code string) string {
+	p := b.spec.Preserve
+	requested, optional := map[string]bool{
+		CodeVersions: b.spec.Versions == fsm.VersionsAll, CodeTags: p.Tags, CodeEncryption: p.Encryption,
+		CodeRetention: p.ObjectLock, CodeLegalHold: p.ObjectLock, CodeRedirects: false,
+		"object.hard_link": p.HardLinks, "object.xattrs": p.Xattrs,
+	}[code]
+	if optional && !requested {
+		return CauseNotRequested
+	}
+	return CauseNotStored
+}
+
+func (b *builder) addSettings() {
+	for _, s := range b.Settings {
+		e := client.Leftover{Code: "bucket." + s.Name}
+		switch s.Outcome {
+		case fsm.OutcomeNotCopied:
+			e.Cause, e.Detail = causeOf(s.Reason)
+		case fsm.OutcomePending:
+			e.Cause = CausePending
+		case fsm.OutcomeAdapted:
+			e.Cause, e.Detail = CauseAdapted, s.Reason
+		case fsm.OutcomeDiffers:
+			e.Cause, e.Detail = CauseDiffers, s.Reason
+		case fsm.OutcomeUnreadable, fsm.OutcomeNotCompared:
+			e.Cause, e.Detail = CauseUnknown, s.Reason
+		default:
+			continue
+		}
+		b.add(e)
+	}
+}
+
+// maxNamed is the number of buckets that a shortened list names for each code and cause.
+const maxNamed = 10
+
+// Shorten returns a list whose length does not depend on the number of buckets. Of the entries with
+// the same code and cause, it keeps the first ten and merges the rest into one with MoreBuckets.
+func Shorten(list []client.Leftover) (short []client.Leftover) {
+	for _, g := range groups(list) {
+		short = append(short, g[:min(len(g), maxNamed)]...)
+		if len(g) <= maxNamed {
+			continue
+		}
+		rest := g[0]
+		rest.Bucket, rest.Detail, rest.Count = "", "", 0
+		for _, e := range g[maxNamed:] {
+			rest.MoreBuckets += max(1, e.MoreBuckets)
+			rest.Count += e.Count
+		}
+		short = append(short, rest)
+	}
+	return short
+}
+
+// groups splits a list into its runs of entries with the same code and cause.
+func groups(list []client.Leftover) (runs [][]client.Leftover) {
+	for len(list) > 0 {
+		n := 1
+		for n < len(list) && list[n].Code == list[0].Code && list[n].Cause == list[0].Cause {
+			n++
+		}
+		runs, list = append(runs, list[:n]), list[n:]
+	}
+	return runs
+}
+
+// Group is the entries with one code and cause, as a page or a terminal shows them.
+type Group struct {
+	Code, Cause          string
+	What, Reason, Remedy string
+	Count                int64    // the number of objects in all buckets; 0 if unknown
+	Buckets              []string // the names of the first ten buckets
+	MoreBuckets          int64    // the number of buckets that are not named
+	Details              []string // the details of the named buckets, each after the bucket's name
+}
+
+// Groups merges the entries of a complete or shortened list by code and cause.
+func Groups(list []client.Leftover) (all []Group) {
+	for _, run := range groups(Shorten(list)) {
+		first := run[0]
+		g := Group{Code: first.Code, Cause: first.Cause, What: first.What, Reason: first.Reason, Remedy: first.Remedy}
+		for _, e := range run {
+			g.Count += e.Count
+			g.MoreBuckets += e.MoreBuckets
+			if e.Bucket != "" {
+				g.Buckets = append(g.Buckets, e.Bucket)
+			}
+			if e.Detail != "" {
+				g.Details = append(g.Details, strings.TrimPrefix(e.Bucket+": "+e.Detail, ": "))
+			}
+		}
+		all = append(all, g)
+	}
+	return all
+}

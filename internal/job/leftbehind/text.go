@@ -1,0 +1,221 @@
+package leftbehind
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// The codes of client.Leftover. A bucket setting has the code "bucket." and its name, and any other
+// kind of lost metadata has "object." and its kind. Scripts rely on the codes.
+const (
+	CodeVersions   = "object.versions"
+	CodeTags       = "object.tags"
+	CodeEncryption = "object.encryption"
+	CodeRedirects  = "object.redirects"
+	CodeRetention  = "object.retention"
+	CodeLegalHold  = "object.legal_hold"
+
+	CodeNotifications = "bucket.notifications"
+	CodeReplication   = "bucket.replication"
+
+	CodeUsers  = "server.users"
+	CodeQuotas = "server.quotas"
+	CodeTiers  = "server.tiers"
+)
+
+// The causes of client.Leftover. Scripts rely on them.
+const (
+	CauseNotRequested    = "not_requested"
+	CauseNotStored       = "not_stored"       // requested, but some objects arrived without it
+	CauseUnsupported     = "unsupported"      // the destination cannot hold it at all
+	CauseManual          = "manual"           // Brigade never copies it
+	CauseUnknown         = "unknown"          // it could not be read
+	CauseBucketExisted   = "bucket_existed"   // the job did not create the bucket
+	CausePending         = "pending"          // it is installed after the last pass
+	CauseAdapted         = "adapted"          // it was installed with a change
+	CauseDiffers         = "differs"          // the buckets have different values
+	CauseFailed          = "failed"           // any other reason, which the detail gives
+	CauseOnlyDestination = "only_destination" // the destination has a rule that the source lacks
+
+	// The following causes withhold a rule that would do more than it does at the source.
+	CauseNeedsTags     = "needs_tags"
+	CauseNeedsLocks    = "needs_locks"
+	CauseCoversBackups = "covers_backups"
+	CauseOtherPrefix   = "other_prefix"
+)
+
+// text is a phrase in English and Chinese.
+type text struct{ en, zh string }
+
+func (t text) in(lang string) string {
+	if lang == "zh" {
+		return t.zh
+	}
+	return t.en
+}
+
+// properties holds the name of each code, and the job key that requests it, if there is one.
+var properties = map[string]struct {
+	name text
+	key  string
+}{
+	CodeVersions:                  {text{"older versions", "历史版本"}, "versions=all"},
+	CodeTags:                      {text{"object tags", "对象标签"}, "preserve.tags=true"},
+	CodeEncryption:                {text{"encryption of objects", "对象的加密"}, "preserve.encryption=true"},
+	CodeRedirects:                 {text{"website redirects", "网站重定向"}, "preserve.redirects=true"},
+	CodeRetention:                 {text{"retention periods", "保留期限"}, "versions=all, preserve.object_lock=true"},
+	CodeLegalHold:                 {text{"legal holds", "合法保留"}, "versions=all, preserve.object_lock=true"},
+	"object.hard_link":            {text{"hard links", "硬链接"}, "preserve.hard_links=true"},
+	"object.xattrs":               {text{"extended attributes", "扩展属性"}, "preserve.xattrs=true"},
+	"object.xattr":                {name: text{"single extended attributes", "个别扩展属性"}},
+	"object.lock":                 {name: text{"object locks", "对象锁"}},
+	"object.header":               {name: text{"HTTP metadata, such as Content-Type", "HTTP 元数据（如 Content-Type）"}},
+	"object.metadata":             {name: text{"user metadata", "用户元数据"}},
+	"object.mtime":                {name: text{"modification times", "修改时间"}},
+	"object.storage_class":        {name: text{"storage classes", "存储类型"}},
+	"object.access":               {name: text{"object ACLs", "对象 ACL"}},
+	"object.owner":                {name: text{"owners", "属主"}},
+	"object.permissions":          {name: text{"permissions", "权限"}},
+	"object.directory_times":      {name: text{"times of directories", "目录的时间"}},
+	"object.directory_xattrs":     {name: text{"extended attributes of directories", "目录的扩展属性"}},
+	"object.directory_attributes": {name: text{"attributes of directories", "目录的属性"}},
+	"object.marker_content":       {name: text{"content of directory markers", "目录标记的内容"}},
+	"object.more":                 {name: text{"other metadata", "其他元数据"}},
+
+	"bucket.versioning":  {name: text{"versioning", "版本控制"}},
+	"bucket.object_lock": {name: text{"Object Lock", "对象锁定"}},
+	"bucket.encryption":  {name: text{"default encryption", "默认加密"}},
+	"bucket.cors":        {name: text{"CORS rules", "CORS 规则"}},
+	"bucket.tags":        {name: text{"bucket tags", "存储桶标签"}},
+	"bucket.lifecycle":   {name: text{"lifecycle rules", "生命周期规则"}},
+	"bucket.retention":   {name: text{"default retention", "默认保留期限"}},
+	"bucket.policy":      {name: text{"bucket policy", "存储桶策略"}},
+	"bucket.website":     {name: text{"website configuration", "静态网站配置"}},
+	CodeNotifications:    {name: text{"notification rules", "事件通知规则"}},
+	CodeReplication:      {name: text{"replication rules", "复制规则"}},
+
+	CodeUsers:  {name: text{"users, access keys and their policies", "用户、访问密钥及其策略"}},
+	CodeQuotas: {name: text{"quotas", "配额"}},
+	CodeTiers:  {name: text{"storage tiers", "存储分层"}},
+}
+
+var setByHand = text{"set it at the destination yourself", "请在目的端手动设置"}
+
+// causes holds the reason and the remedy for each cause. KEY stands for the job key of the code.
+var causes = map[string]struct{ reason, remedy text }{
+	CauseNotRequested: {text{fsm.ReasonNotRequested, "任务未要求复制"}, text{"run the job with KEY", "请使用 KEY 运行任务"}},
+	CauseNotStored: {
+		text{"not preserved in the copies", "副本中未能保留"},
+		text{"brigade ctl report --lost lists the objects and the reasons", "brigade ctl report --lost 可列出这些对象及原因"},
+	},
+	CauseUnsupported: {
+		text{"not supported by the destination", "目的端不支持"},
+		text{"do without, keep the source, or choose another destination", "请放弃该项、保留源端，或改用其他目的端"},
+	},
+	CauseManual: {
+		text{"never copied by Brigade", "Brigade 从不复制"},
+		text{"if you use any, set them up at the destination yourself", "如有使用，请在目的端手动配置"},
+	},
+	CauseUnknown: {
+		text{"unknown, because it could not be read or compared", "无法读取或比较，情况未知"},
+		text{"compare it yourself, or allow the job to read it", "请手动比较，或授予任务读取权限"},
+	},
+	CauseBucketExisted: {text{"the bucket already existed", "存储桶此前已存在"}, setByHand},
+	CausePending: {
+		text{"waits for the last pass", "等待最后一轮"},
+		text{"the last pass or the cutover installs it", "将由最后一轮或割接写入"},
+	},
+	CauseAdapted: {text{"copied with a change", "复制时有所调整"}, text{"check that the change suits you", "请确认该调整符合需要"}},
+	CauseDiffers: {text{"differs from the source's", "与源端不同"}, setByHand},
+	CauseFailed: {
+		text{"not copied", "未复制"},
+		text{"remove the cause and run the job again, or set it yourself", "请排除原因后重新运行任务，或手动设置"},
+	},
+	CauseOnlyDestination: {
+		text{"the destination has its own, which applies to the copies", "目的端有自己的规则，将作用于副本"},
+		text{"remove it there before copying, unless you want it", "如非所需，请在复制前从目的端移除"},
+	},
+	CauseNeedsTags: {
+		text{"it depends on object tags, which may be missing or out of date", "依赖对象标签，而标签可能缺失或已过时"},
+		text{"run the job with preserve.tags=true, to a destination that stores tags", "请使用 preserve.tags=true 运行任务，且目的端须能保存标签"},
+	},
+	CauseNeedsLocks: {
+		text{"it could expire versions that are locked at the source", "可能使源端已锁定的版本过期"},
+		text{"run the job with versions=all and preserve.object_lock=true", "请使用 versions=all 和 preserve.object_lock=true 运行任务"},
+	},
+	CauseCoversBackups: {
+		text{"it would give access to the backup or trash directory", "会开放对备份或回收站目录的访问"},
+		text{"delete that directory and remove it from the job, or set a policy that excludes it", "请删除该目录并从任务中去掉，或手动设置排除该目录的策略"},
+	},
+	CauseOtherPrefix: {
+		text{"the job copies to another prefix, so the rules would match other objects", "任务复制到另一个前缀，规则会匹配到其他对象"},
+		setByHand,
+	},
+}
+
+// Translate returns a copy of list with What, Reason and Remedy in the language "en" or "zh". A code
+// or cause from a later release keeps its text.
+func Translate(list []client.Leftover, lang string) []client.Leftover {
+	list = slices.Clone(list)
+	for i := range list {
+		e := &list[i]
+		scope, name, _ := strings.Cut(e.Code, ".")
+		property, known := properties[e.Code]
+		switch {
+		case known:
+			e.What = property.name.in(lang)
+		case e.What == "":
+			e.What = strings.ReplaceAll(name, "_", " ")
+		}
+		if scope == "bucket" {
+			property.key = text{name + " in buckets.settings", "包含 " + name + " 的 buckets.settings"}.in(lang)
+		}
+		if cause, ok := causes[e.Cause]; ok {
+			e.Reason, e.Remedy = cause.reason.in(lang), strings.Replace(cause.remedy.in(lang), "KEY", property.key, 1)
+		}
+	}
+	return list
+}
+
+// Reason returns the text that the state stores as the reason of a setting that was not copied.
+func Reason(cause string) string { return causes[cause].reason.en }
+
+// storedReasons maps the start of a stored reason to its cause. Earlier releases stored some of these
+// texts, so none can be removed.
+var storedReasons = []struct {
+	prefix, cause string
+	detail        bool // whether the stored text adds to the cause's
+}{
+	{fsm.ReasonNotRequested, CauseNotRequested, false},
+	{"the bucket already existed", CauseBucketExisted, false},
+	{"the bucket may not be the one", CauseBucketExisted, true},
+	{"the destination bucket has a public policy", CauseOnlyDestination, true},
+	{"the destination has its own", CauseOnlyDestination, false},
+	{"it depends on object tags", CauseNeedsTags, false},
+	{"it could expire versions", CauseNeedsLocks, false},
+	{"it would give access to the backup", CauseCoversBackups, false},
+	{"the job copies to another prefix", CauseOtherPrefix, false},
+	{"not supported for", CauseUnsupported, true},
+	{"the destination accepted it, but", CauseUnsupported, true},
+	{"cannot read it", CauseUnknown, true},
+	{"it differs", CauseDiffers, true},
+	{"only the source has it", CauseDiffers, true},
+	{"it was changed at the destination", CauseDiffers, true},
+}
+
+// causeOf returns the cause and the detail for the stored reason of a setting that was not copied.
+func causeOf(reason string) (cause, detail string) {
+	for _, r := range storedReasons {
+		switch {
+		case !strings.HasPrefix(reason, r.prefix):
+		case r.detail:
+			return r.cause, reason
+		default:
+			return r.cause, ""
+		}
+	}
+	return CauseFailed, reason
+}
