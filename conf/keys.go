@@ -61,6 +61,8 @@ func keyTable() []key {
 		fieldKey("preserve.xattrs", func(j *Job) *bool { return &j.Preserve.Xattrs }, value.boolean),
 		fieldKey("preserve.dir_times", func(j *Job) *bool { return &j.Preserve.DirTimes }, value.boolean),
 		fieldKey("preserve.object_lock", func(j *Job) *bool { return &j.Preserve.ObjectLock }, value.boolean),
+		fieldKey("preserve.redirects", func(j *Job) *bool { return &j.Preserve.Redirects }, value.boolean),
+		fieldKey("preserve.refresh", func(j *Job) *bool { return &j.Preserve.Refresh }, value.boolean),
 		{path: "preserve.content_type", set: func(j *Job, v value) *problem {
 			found, bad := v.boolean()
 			j.Preserve.NoContentType = !found

@@ -94,6 +94,11 @@ func KeyHelps() []KeyHelp {
 			"Give directories the same modification times and permissions as at the source. The source and destination must be file systems."},
 		{"preserve.object_lock", "boolean", "false", "", "true",
 			"Copy the retention and legal hold of each version. Requires `versions: all`. A compliance lock cannot be undone."},
+		{"preserve.redirects", "boolean", "false", "", "true",
+			"Copy the website redirects of objects between S3 buckets."},
+		{"preserve.refresh", "boolean", "false", "", "true",
+			"Compare the preserved tags and locks of unchanged objects in every pass, and update them without " +
+				"copying the content. This costs two more requests per object."},
 		{"preserve.content_type", "boolean", "true", "", "false",
 			"Detect the Content-Type from the extension or the content if the source has none."},
 		{"archived", "", "fail", "", "restore",

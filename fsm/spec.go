@@ -154,6 +154,11 @@ type Preserve struct {
 	DirTimes  bool `json:"dir_times,omitempty" level:"2"`  // the modification times of directories
 
 	ObjectLock bool `json:"object_lock,omitempty" level:"2"` // the retention and legal hold of each version
+
+	Redirects bool `json:"redirects,omitempty" level:"3"` // the website redirect of each object
+	// Refresh makes every pass compare the preserved tags and locks of unchanged objects, and update
+	// them in place.
+	Refresh bool `json:"refresh,omitempty" level:"3"`
 }
 
 // RestoreSpec holds the parameters of requests to restore archived objects.

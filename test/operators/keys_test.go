@@ -38,6 +38,8 @@ var samples = map[string][]string{
 	"preserve.xattrs":        boolean,
 	"preserve.dir_times":     boolean,
 	"preserve.content_type":  boolean,
+	"preserve.redirects":     boolean,
+	"preserve.refresh":       boolean,
 
 	"schedule.every":         {"60s", "never"},
 	"schedule.cron":          {"0 0 1 1 *"},
