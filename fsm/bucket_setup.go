@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"encoding/json"
 	"slices"
 	"strings"
 )
@@ -27,6 +28,8 @@ const (
 	OutcomeAdapted   = "adapted"
 	OutcomeNotCopied = "not copied"
 	OutcomePending   = "pending" // to be applied after the last pass
+	// OutcomeOnlyDestination is for a setting of an existing bucket that the source does not have.
+	OutcomeOnlyDestination = "destination only"
 )
 
 // The outcomes of a bucket setting in a verify job.
@@ -50,6 +53,9 @@ const (
 // maxBucketSettings is the maximum length of Bucket.Settings.
 const maxBucketSettings = 32
 
+// maxSaveDirs is the maximum length of Bucket.SaveDirs.
+const maxSaveDirs = 64
+
 // Bucket is the state of a job's destination bucket. It survives passes and RedoJob, because it is
 // the only proof that the job created the bucket. A Bucket is immutable.
 type Bucket struct {
@@ -68,6 +74,9 @@ type Bucket struct {
 	CreatedBy int64 `json:"created_by,omitempty" level:"2"`
 	// Untagged is set once the job has run without preserve.tags since it created the bucket.
 	Untagged bool `json:"untagged,omitempty" level:"2"`
+	// SaveDirs holds up to maxSaveDirs backup and trash directories with which the job has run since
+	// it created the bucket.
+	SaveDirs []string `json:"save_dirs,omitempty" level:"3"`
 	// Final is set in StageClosing if the pass has succeeded and no further pass is planned.
 	Final bool `json:"final,omitempty" level:"2"`
 	// Settings omits the settings that neither bucket has.
@@ -110,9 +119,9 @@ func (s *State) setBucket(old *Job, c SetBucket) error {
 	case old.Bucket == nil && (b.Index != 0 || b.Revision != old.Revision): // The destination may have been edited.
 		return ErrOutdated
 	}
-	b.Index, b.Settings = s.index, nil
+	b.Index, b.Settings, b.SaveDirs = s.index, nil, nil
 	if old.Bucket != nil && old.Bucket.Intent == b.Intent {
-		b.Untagged = old.Bucket.Untagged
+		b.Untagged, b.SaveDirs = old.Bucket.Untagged, old.Bucket.SaveDirs
 	}
 	for _, v := range c.Bucket.Settings {
 		v.Name, v.Outcome, v.Reason, v.Digest = truncate(v.Name), truncate(v.Outcome), truncate(v.Reason), truncate(v.Digest)
@@ -137,6 +146,37 @@ func markUntagged(old, job *Job) {
 		job.Bucket = clone(job.Bucket)
 		job.Bucket.Untagged = true
 	}
+}
+
+// markSaveDirs adds to Bucket.SaveDirs when a job's spec comes into effect. The caller must own job.
+// old is its previous state, or nil.
+func (s *State) markSaveDirs(old, job *Job) {
+	if s.level < 3 || old == nil || job.Bucket == nil || !job.Bucket.Created {
+		return
+	}
+	if old.Revision == job.Revision && (job.State != Running || old.State == Running) {
+		return
+	}
+	spec := objectOf(job.Spec)
+	for _, field := range []json.RawMessage{spec["backup_dir"], objectOf(spec["delete"])["trash"]} {
+		var dir string
+		_ = json.Unmarshal(field, &dir) // An absent field leaves dir empty.
+		if dirs := job.Bucket.SaveDirs; dir != "" && len(dirs) < maxSaveDirs && !slices.Contains(dirs, dir) {
+			job.Bucket = clone(job.Bucket)
+			job.Bucket.SaveDirs = append(slices.Clip(dirs), dir)
+		}
+	}
+}
+
+// SaveDirs returns the directories within the destination that receive overwritten or deleted objects.
+func (s *Spec) SaveDirs() (dirs []string) {
+	if s.BackupDir != "" {
+		dirs = append(dirs, s.BackupDir)
+	}
+	if s.Delete.Trash != "" && s.Delete.Mode != "" {
+		dirs = append(dirs, s.Delete.Trash)
+	}
+	return dirs
 }
 
 // BucketClosing reports whether the job's pass waits for the last work on its bucket.

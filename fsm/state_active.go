@@ -36,6 +36,7 @@ func (s *State) putJob(job *Job) {
 func (s *State) storeJob(job *Job) {
 	old := s.jobs[job.ID]
 	markUntagged(old, job)
+	s.markSaveDirs(old, job)
 	s.jobs[job.ID] = job
 	if job.Child != nil && (old == nil || old.Child != job.Child) {
 		s.indexChild(job, true)

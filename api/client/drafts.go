@@ -104,6 +104,7 @@ type Plan struct {
 	Reasons       map[string]int64 `json:"reasons,omitempty"`     // Objects by the reason for their outcome.
 	LeftBehind    []string         `json:"left_behind,omitempty"` // Bucket features and metadata that are not copied.
 	Warnings      []string         `json:"warnings,omitempty"`
+	Leftovers     []Leftover       `json:"leftovers,omitempty"` // Everything that would stay behind; see Job.
 
 	Seconds  int64     `json:"seconds"` // Estimated duration on one node.
 	Requests int64     `json:"requests"`

@@ -33,7 +33,7 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 	}
 	defer func() { _ = dst.Close() }() // no object was written
 	return bucketsetup.Run(ctx, bucketsetup.Config{
-		Job: j, Spec: spec, Retry: a.retry, Commit: commit,
+		Job: j, Spec: spec, Retry: a.retry, Commit: commit, Warn: func(text string) { a.Warnf("%s", text) },
 		Source:      bucketsetup.Side{Store: src.Store, At: s.Source.At, WrapError: s.Source.WrapError},
 		Destination: bucketsetup.Side{Store: dst, At: to.At, WrapError: to.WrapError},
 		ListBuckets: func(ctx context.Context) ([]store.Bucket, error) {
@@ -52,13 +52,25 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 // BucketListCache is the type of Env.BucketLists.
 type BucketListCache = bucketsetup.ListCache
 
-// PreviewSettings calls bucketsetup.Preview for the open stores of a job that creates buckets.
-func (a *Env) PreviewSettings(ctx context.Context, open *OpenedSides, s Sides, spec fsm.Spec, creates bool) []string {
+// checkSaveDirs calls bucketsetup.CheckSaveDirs for the open destination of a copy job.
+func (a *Env) checkSaveDirs(ctx context.Context, open *OpenedSides, to *Side, spec fsm.Spec) error {
+	warning, err := bucketsetup.CheckSaveDirs(ctx, spec, bucketsetup.Side{Store: open.Destination.Store, At: to.At, WrapError: to.WrapError})
+	if warning != "" {
+		a.Warnf("%s", warning)
+	}
+	return err
+}
+
+// PreviewSettings calls bucketsetup.Preview for the open stores of a job that creates buckets. stored
+// is the job's state after earlier runs, or nil if that is unknown.
+func (a *Env) PreviewSettings(
+	ctx context.Context, open *OpenedSides, s Sides, spec fsm.Spec, stored *fsm.Job, creates bool,
+) (outcomes []fsm.BucketSetting, notes []string) {
 	if !spec.Buckets.Create {
-		return nil
+		return nil, nil
 	}
 	return bucketsetup.Preview(ctx, bucketsetup.Config{
-		Spec: spec, Retry: a.retry,
+		Job: stored, Spec: spec, Retry: a.retry,
 		Source:      bucketsetup.Side{Store: open.source.Store, At: s.Source.At, WrapError: s.Source.WrapError},
 		Destination: bucketsetup.Side{Store: open.Destination.Store, At: s.Destination.At, WrapError: s.Destination.WrapError},
 	}, creates)

@@ -29,6 +29,14 @@ type ImportState struct {
 	Children map[string]*fsm.Job
 }
 
+// Find returns the job or the child with the given ID, or nil if there is none.
+func (s ImportState) Find(id string) *fsm.Job {
+	if s.Job != nil && s.Job.ID == id {
+		return s.Job
+	}
+	return s.Children[id]
+}
+
 // Lines calls the function take with the latest record of each object, unmodified except that a
 // parent's keys start with their bucket. It returns the records that could not be read.
 func (s ImportState) Lines(ctx context.Context, take func(line []byte) error) (missing client.Missing, err error) {

@@ -64,6 +64,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		if err := checkSupported(ends.Destination, open.Destination.Store, job.Keep.Class, job.PartSize); err != nil {
 			return nil, err
 		}
+		if err := a.checkSaveDirs(ctx, open, ends.Destination, spec); err != nil {
+			return nil, err
+		}
 	}
 	if err := a.openHistories(ctx, job, ends, spec); err != nil {
 		return nil, err

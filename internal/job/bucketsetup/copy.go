@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -27,16 +28,14 @@ func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.Bu
 	// The policy is last, because it may deny the job's own requests.
 	names := append(fsm.EarlySettings(), fsm.SettingLifecycle, fsm.SettingRetention, fsm.SettingWebsite, fsm.SettingPolicy)
 	for _, name := range names {
-		c := &settingCopy{setup: s, name: name, due: final || !isLate(name), last: s.lastOutcome(name)}
+		c := &settingCopy{setup: s, name: name, due: !s.planned && (final || !isLate(name)), last: s.lastOutcome(name)}
 		outcome := c.last
 		switch {
 		case final && !(s.wants(name) && (isLate(name) || strings.HasPrefix(c.last.Reason, fsm.ReasonNotVisible))):
-		case name == fsm.SettingPolicy && !s.state.Created && s.exposesSource(ctx):
-			outcome = c.outcome(fsm.OutcomeNotCopied, onlyDestinationPublic)
 		case s.wants(name):
 			outcome, err = c.run(ctx)
 		case c.last.Digest == "":
-			outcome = c.unrequested(ctx)
+			outcome = c.examine(ctx)
 		default:
 			outcome, err = c.recheck(ctx)
 		}
@@ -124,17 +123,6 @@ func (c *settingCopy) matched() fsm.BucketSetting {
 	return v
 }
 
-// unrequested reports a setting that is copied only on request, so that it is not lost unnoticed.
-func (c *settingCopy) unrequested(ctx context.Context) fsm.BucketSetting {
-	if !c.state.Created || !isLate(c.name) || len(c.Spec.Buckets.Settings) == 0 || !c.Source.handles(c.name) {
-		return fsm.BucketSetting{}
-	}
-	if v, err := c.readSource(ctx, c.name); err != nil || !v.IsSet() { // The job does not need the permission.
-		return fsm.BucketSetting{}
-	}
-	return c.outcome(fsm.OutcomeNotCopied, fsm.ReasonNotRequested+"; add "+c.name+" to buckets.settings")
-}
-
 // recheck compares a setting that an earlier pass wrote and that this pass does not request.
 func (c *settingCopy) recheck(ctx context.Context) (fsm.BucketSetting, error) {
 	source, err := c.readSource(ctx, c.name)
@@ -172,7 +160,7 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 		return c.failed(sourceUnreadable, err)
 	}
 	if !source.IsSet() && c.last.Digest == "" {
-		return fsm.BucketSetting{}, nil
+		return c.examine(ctx), nil
 	}
 	if !c.Destination.handles(c.name) {
 		return c.outcome(fsm.OutcomeNotCopied, c.Destination.unhandled()), nil
@@ -188,6 +176,9 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	if c.matches(got) {
 		return c.matched(), nil
 	}
+	if !c.state.Created && got.IsSet() && isLate(c.name) && len(c.Spec.Buckets.Settings) > 0 {
+		return c.examine(ctx), nil
+	}
 	return c.update(ctx, got)
 }
 
@@ -198,21 +189,22 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 		return c.last, nil
 	}
 	_, removable := setting.Removal(c.name)
-	untagged := c.checkTags(c.name, c.want)
+	withheld, err := c.withheld(ctx, c.name, c.want)
+	if err != nil {
+		return fsm.BucketSetting{}, err
+	}
 	var reason string
 	switch {
-	case !c.state.Created && c.state.Intent != 0:
-		reason = "the bucket may not be the one that this job created"
 	case !c.state.Created:
-		reason = "the bucket already existed"
+		reason = c.foreignReason()
 	case sent || got.IsSet() && got.Digest != c.last.Digest:
 		reason = "it was changed at the destination"
 	case !c.want.IsSet() && !removable:
 		reason = "the source no longer has it, but it cannot be removed"
 	case c.name == fsm.SettingRetention && !c.wants(fsm.SettingObjectLock):
 		reason = "requires object_lock in buckets.settings" // Writing it would enable Object Lock for good.
-	case untagged != nil:
-		reason = untagged.Error()
+	case withheld != "":
+		reason = leftbehind.Reason(withheld)
 	case !c.due:
 		v := c.outcome(fsm.OutcomePending, "applied after the last pass")
 		v.Retry = c.last.Retry

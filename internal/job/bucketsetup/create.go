@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"time"
@@ -125,29 +124,20 @@ func (s *setup) bucketOptions(ctx context.Context) (store.BucketOptions, error) 
 // adopt decides whether a request with an unknown outcome created the existing bucket. No pass has
 // started since that request, so the job's own bucket is still empty.
 func (s *setup) adopt(ctx context.Context) error {
-	var page []store.Object
-	err := s.retry(ctx, &s.Destination, func() (err error) {
-		lister := s.Destination.Store.List(store.ListOptions{Page: 1})
-		defer lister.Close()
-		for len(page) == 0 && err == nil {
-			page, err = lister.Next(ctx)
-		}
-		if err == io.EOF {
-			return nil
-		}
-		return err
-	})
+	empty, err := s.isEmpty(ctx, "")
 	if interrupts(err) {
 		return s.Destination.WrapError(err)
 	}
-	s.state.Created = err == nil && len(page) == 0
+	s.state.Created = empty
 	return s.checkOwner(ctx)
 }
 
 // checkOwner clears state.Created if the bucket is newer than the one that the job created. The state
-// is trusted if the destination does not reveal creation times.
+// is trusted if the destination does not reveal creation times, or if the job has applied changes
+// since it recorded the limit, because its own writes can change that time.
 func (s *setup) checkOwner(ctx context.Context) error {
-	if s.ownerChecked || !s.state.Created {
+	followed := s.Job.Followed > 0 || s.Spec.Watch.Enabled() && len(s.Job.Deletions) > 0
+	if s.ownerChecked || !s.state.Created || followed && s.state.CreatedBy != 0 {
 		return nil
 	}
 	buckets, err := s.ListBuckets(ctx)

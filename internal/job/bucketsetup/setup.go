@@ -34,6 +34,8 @@ type Config struct {
 	ListBuckets func(context.Context) ([]store.Bucket, error)
 	// Retry repeats an operation while its error is retryable.
 	Retry func(ctx context.Context, operation func() error) error
+	// Warn shows a warning before the pass begins.
+	Warn func(string)
 	// Commit stores the bucket's state and returns its new index.
 	Commit func(context.Context, fsm.Bucket) (uint64, error)
 }
@@ -44,6 +46,7 @@ type setup struct {
 	state fsm.Bucket
 	// ownerChecked is set once state.Created is known to describe the bucket that exists now.
 	ownerChecked bool
+	planned      bool                          // the outcomes are only predicted, so no setting is due
 	documents    map[store.BucketConfig][]byte // the source's documents that have been read
 	bucketIsNew  bool                          // the destination bucket was missing at the start, and may not be visible yet
 	deadline     time.Time                     // when the waits for the bucket and its settings end
@@ -83,7 +86,7 @@ func (s *setup) prepare(ctx context.Context) error {
 	if err := s.checkOwner(ctx); err != nil {
 		return err
 	}
-	if err := s.checkInstalledPolicy(ctx); err != nil {
+	if err := s.checkInstalledRules(ctx); err != nil {
 		return err
 	}
 	outcomes, err := s.copySettings(ctx, false)
@@ -99,6 +102,9 @@ func (s *setup) prepare(ctx context.Context) error {
 			return errors.Join(err, s.commit(ctx))
 		}
 		return err
+	}
+	for _, note := range ownRules(outcomes) {
+		s.Warn(s.Destination.At.Bucket + ": " + note)
 	}
 	s.state.Settings, s.state.Pass = outcomes, s.Job.Pass+1
 	return nil

@@ -45,6 +45,9 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 		}
 	}
 	s := im.Survey()
+	if err == nil {
+		s.Stored = state.Find
+	}
 	if im.want.Buckets.All {
 		return im.dryRunBuckets(ctx, s, state)
 	}

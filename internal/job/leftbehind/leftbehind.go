@@ -46,7 +46,7 @@ func Of(job *fsm.Job, children []*fsm.Job) []client.Leftover {
 
 func factsOf(job *fsm.Job, bucket string) Facts {
 	f := Facts{Bucket: bucket, Features: job.LeftBehind}
-	if job.Bucket != nil {
+	if job.Bucket != nil && job.Type == fsm.TypeCopy { // The settings that a verify job compares are its result.
 		f.Settings = job.Bucket.Settings
 	}
 	return f
@@ -137,7 +137,7 @@ func (b *builder) objectCause(code string) string {
 	p := b.spec.Preserve
 	requested, optional := map[string]bool{
 		CodeVersions: b.spec.Versions == fsm.VersionsAll, CodeTags: p.Tags, CodeEncryption: p.Encryption,
-		CodeRetention: p.ObjectLock, CodeLegalHold: p.ObjectLock, CodeRedirects: false,
+		CodeRetention: p.ObjectLock, CodeLegalHold: p.ObjectLock, CodeRedirects: p.Redirects,
 		"object.hard_link": p.HardLinks, "object.xattrs": p.Xattrs,
 	}[code]
 	if optional && !requested {
@@ -156,15 +156,20 @@ func (b *builder) addSettings() {
 			e.Cause = CausePending
 		case fsm.OutcomeAdapted:
 			e.Cause, e.Detail = CauseAdapted, s.Reason
-		case fsm.OutcomeDiffers:
-			e.Cause, e.Detail = CauseDiffers, s.Reason
-		case fsm.OutcomeUnreadable, fsm.OutcomeNotCompared:
+		case fsm.OutcomeOnlyDestination:
+			e.Cause = CauseOnlyDestination
+		case fsm.OutcomeNotCompared:
 			e.Cause, e.Detail = CauseUnknown, s.Reason
 		default:
 			continue
 		}
 		b.add(e)
 	}
+}
+
+// HasPending reports whether a setting in the list waits for the last pass.
+func HasPending(list []client.Leftover) bool {
+	return slices.ContainsFunc(list, func(e client.Leftover) bool { return e.Cause == CausePending })
 }
 
 // maxNamed is the number of buckets that a shortened list names for each code and cause.

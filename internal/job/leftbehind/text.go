@@ -41,10 +41,11 @@ const (
 	CauseOnlyDestination = "only_destination" // the destination has a rule that the source lacks
 
 	// The following causes withhold a rule that would do more than it does at the source.
-	CauseNeedsTags     = "needs_tags"
-	CauseNeedsLocks    = "needs_locks"
-	CauseCoversBackups = "covers_backups"
-	CauseOtherPrefix   = "other_prefix"
+	CauseNeedsTags       = "needs_tags"
+	CauseNeedsLocks      = "needs_locks"
+	CauseNeedsVersioning = "needs_versioning"
+	CauseCoversBackups   = "covers_backups"
+	CauseOtherPrefix     = "other_prefix"
 )
 
 // text is a phrase in English and Chinese.
@@ -126,7 +127,7 @@ var causes = map[string]struct{ reason, remedy text }{
 	CauseBucketExisted: {text{"the bucket already existed", "存储桶此前已存在"}, setByHand},
 	CausePending: {
 		text{"waits for the last pass", "等待最后一轮"},
-		text{"the last pass or the cutover installs it", "将由最后一轮或割接写入"},
+		text{"the last pass, or the final comparison of a cutover, installs it", "将由最后一轮或割接的最终比较写入"},
 	},
 	CauseAdapted: {text{"copied with a change", "复制时有所调整"}, text{"check that the change suits you", "请确认该调整符合需要"}},
 	CauseDiffers: {text{"differs from the source's", "与源端不同"}, setByHand},
@@ -140,11 +141,18 @@ var causes = map[string]struct{ reason, remedy text }{
 	},
 	CauseNeedsTags: {
 		text{"it depends on object tags, which may be missing or out of date", "依赖对象标签，而标签可能缺失或已过时"},
-		text{"run the job with preserve.tags=true, to a destination that stores tags", "请使用 preserve.tags=true 运行任务，且目的端须能保存标签"},
+		text{
+			"run a whole pass with preserve.tags=true and preserve.refresh=true",
+			"请使用 preserve.tags=true 和 preserve.refresh=true 完整运行一轮",
+		},
 	},
 	CauseNeedsLocks: {
 		text{"it could expire versions that are locked at the source", "可能使源端已锁定的版本过期"},
 		text{"run the job with versions=all and preserve.object_lock=true", "请使用 versions=all 和 preserve.object_lock=true 运行任务"},
+	},
+	CauseNeedsVersioning: {
+		text{"it would delete objects for good that the source keeps as versions", "会永久删除源端以版本形式保留的对象"},
+		text{"run the job with versioning in buckets.settings", "请使用包含 versioning 的 buckets.settings 运行任务"},
 	},
 	CauseCoversBackups: {
 		text{"it would give access to the backup or trash directory", "会开放对备份或回收站目录的访问"},
@@ -189,11 +197,14 @@ var storedReasons = []struct {
 	prefix, cause string
 	detail        bool // whether the stored text adds to the cause's
 }{
+	{fsm.ReasonNotRequested + ", and the bucket already existed", CauseBucketExisted, false},
+	{fsm.ReasonNotRequested + ", and", CauseBucketExisted, true},
 	{fsm.ReasonNotRequested, CauseNotRequested, false},
 	{"the bucket already existed", CauseBucketExisted, false},
+	{"unless an earlier run of this job created it", CauseBucketExisted, true},
 	{"the bucket may not be the one", CauseBucketExisted, true},
 	{"the destination bucket has a public policy", CauseOnlyDestination, true},
-	{"the destination has its own", CauseOnlyDestination, false},
+	{"it would delete objects for good", CauseNeedsVersioning, false},
 	{"it depends on object tags", CauseNeedsTags, false},
 	{"it could expire versions", CauseNeedsLocks, false},
 	{"it would give access to the backup", CauseCoversBackups, false},
@@ -208,6 +219,9 @@ var storedReasons = []struct {
 
 // causeOf returns the cause and the detail for the stored reason of a setting that was not copied.
 func causeOf(reason string) (cause, detail string) {
+	if strings.HasSuffix(reason, Reason(CauseOnlyDestination)) {
+		return CauseOnlyDestination, "the source has another value"
+	}
 	for _, r := range storedReasons {
 		switch {
 		case !strings.HasPrefix(reason, r.prefix):

@@ -122,6 +122,7 @@ func (s *Survey) child(pair fsm.BucketPair, output *sync.Mutex, fail func(error)
 	child := &Survey{
 		Env: s.Env, Job: s.Job, Sides: s.Sides.Bucket(pair), Concurrency: s.Concurrency, Memory: s.Memory,
 		childSpec: new(job.ChildSpec(s.spec(), pair)), bucket: pair.Source, output: output, Deadline: s.Deadline,
+		Stored: s.Stored,
 	}
 	if s.OnKey == nil {
 		return child

@@ -131,6 +131,7 @@ func (s *Survey) DryRun(ctx context.Context, stored *fsm.Job) (*DryRun, error) {
 		return nil, err
 	}
 	p.CreateBucket, p.BucketNotes = s.creates, s.notes
+	p.addFacts(s)
 	p.Delete.decide(s.spec(), stored)
 	if s.Resumes {
 		p.Resumes = &ResumedPass{Pass: stored.Pass, ToDelete: max(stored.Counts.ToDelete-stored.Counts.Deleted, 0)}

@@ -33,6 +33,7 @@ func (s *Survey) DryRunBuckets(ctx context.Context, prepare func(*Survey, fsm.Sp
 	if total.FailingBuckets() == 0 { // A pattern might match in a bucket that could not be listed.
 		total.Unmatched = unmatchedInAll(results)
 	}
+	total.list(s)
 	return total, nil
 }
 

@@ -167,6 +167,7 @@ func (s *Survey) forecast(ctx context.Context, c capacity) (*forecaster, error) 
 		return nil, err
 	}
 	f.CreateBucket, f.BucketNotes, f.Partial = s.creates, s.notes, s.partial
+	f.addFacts(s)
 	return f, exitcode.FatalOrNil(f.finish(ctx))
 }
 

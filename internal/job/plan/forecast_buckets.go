@@ -46,6 +46,7 @@ func (s *Survey) forecastBuckets(ctx context.Context, c capacity) (*forecaster, 
 			return nil
 		})
 	}
+	total.list(s)
 	total.estimate()
 	return total, stop.WrapError(err)
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -19,6 +21,8 @@ const maxSettingRequests = 4
 
 // Omissions describes the properties of the source that a copy would not preserve.
 type Omissions struct {
+	// Leftovers lists everything that would stay behind, for up to 10 buckets of each kind.
+	Leftovers []client.Leftover `json:"leftovers,omitempty"`
 	// LeftBehind names the features of the source bucket that are not copied.
 	LeftBehind []string `json:"left_behind,omitempty"`
 	// Lost maps the name of each property to the number of inspected objects that would lose it.
@@ -29,6 +33,8 @@ type Omissions struct {
 	// option links or empty_dirs.
 	Symlinks  int64 `json:"skipped_symlinks,omitempty"`
 	EmptyDirs int64 `json:"skipped_empty_directories,omitempty"`
+
+	facts []leftbehind.Facts // one for each bucket
 
 	sample []string // source names, evenly spread over the objects that would be copied
 	// halvings is how many times the sample has been halved. It holds one in every 2^halvings
@@ -94,11 +100,29 @@ func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
 	o.sample = nil
 }
 
+// addFacts records the findings of the survey of one pair of buckets or directories.
+func (o *Omissions) addFacts(s *Survey) {
+	o.facts = []leftbehind.Facts{{Bucket: s.Sides.Source.At.Bucket, Features: o.LeftBehind, Settings: s.settings}}
+	o.list(s)
+}
+
+// list sets Leftovers. The losses in a sample are not attributed to one of several buckets.
+func (o *Omissions) list(s *Survey) {
+	facts := slices.Clone(o.facts)
+	if len(facts) == 1 {
+		facts[0].Lost = o.Lost
+	} else {
+		facts = append(facts, leftbehind.Facts{Lost: o.Lost})
+	}
+	o.Leftovers = leftbehind.Shorten(leftbehind.List(new(s.spec()), facts...))
+}
+
 // merge adds the omissions of one bucket to o. No objects of a bucket have been inspected yet.
 func (o *Omissions) merge(more *Omissions) {
 	o.Symlinks += more.Symlinks
 	o.copies += more.copies
 	o.kept |= more.kept
+	o.facts = append(o.facts, more.facts...)
 	for _, name := range more.LeftBehind {
 		if !slices.Contains(o.LeftBehind, name) {
 			o.LeftBehind = append(o.LeftBehind, name)

@@ -40,13 +40,17 @@ type Survey struct {
 	OnKey func(transfer.Preview) error
 	// Prepare, if not nil, is called with the opened job before it is listed.
 	Prepare func(context.Context, *transfer.Job, protocol.Preflight) error
+	// Stored, if not nil, returns the state of the job or of a child after earlier runs, or nil if it
+	// has not run. It shows which buckets the job has created.
+	Stored func(id string) *fsm.Job
 	// Resumes reports that the real run would resume the stored job's pass. Prepare may set it.
 	Resumes bool
 
-	partial   bool       // a listing was ended by Deadline
-	unordered store.Role // the store whose listing order ended the last walk; "" if none did
-	creates   string     // the destination bucket, if it is missing and the job would create it
-	notes     []string   // see Bucket.Notes
+	partial   bool                // a listing was ended by Deadline
+	unordered store.Role          // the store whose listing order ended the last walk; "" if none did
+	creates   string              // the destination bucket, if it is missing and the job would create it
+	notes     []string            // see Bucket.Notes
+	settings  []fsm.BucketSetting // the predicted outcomes of the bucket's settings
 
 	// These fields are set only in the survey of one bucket of a job with buckets.all.
 	childSpec *fsm.Spec
@@ -60,6 +64,14 @@ func (s *Survey) spec() fsm.Spec {
 		return *s.childSpec
 	}
 	return job.SpecOf(s.Job, s.Sides)
+}
+
+// stored returns the state of the job with the given spec, or nil if that is unknown.
+func (s *Survey) stored(spec fsm.Spec) *fsm.Job {
+	if s.Stored == nil {
+		return nil
+	}
+	return cmp.Or(s.Stored(spec.ID), &fsm.Job{})
 }
 
 // Walk calls visit for each key, with the action that a run would take.
@@ -159,7 +171,7 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 			err = exitcode.FatalError(fmt.Errorf("close stores: %w", closeErr))
 		}
 	}()
-	s.notes = env.PreviewSettings(stop.Soft, open, s.Sides, spec, s.creates != "")
+	s.settings, s.notes = env.PreviewSettings(stop.Soft, open, s.Sides, spec, s.stored(spec), s.creates != "")
 	work, err := env.TransferJob(stop.Soft, open, s.Sides, spec, s.Spool)
 	if err == nil && s.Prepare != nil {
 		err = s.Prepare(stop.Soft, work, open.Preflight())

@@ -26,9 +26,38 @@ func UsesObjectTags(name string, v Value) bool {
 func IsPublic(policy Value) bool {
 	_, statements, err := decodePolicy(policy.Document)
 	return err == nil && slices.ContainsFunc(statements, func(s map[string]any) bool {
-		anyone := s["NotPrincipal"] != nil || strings.Contains(canonicalJSON(s["Principal"]), `"*"`)
-		return anyone && s["Effect"] == "Allow"
+		return namesAnyone(s) && s["Effect"] == "Allow"
 	})
+}
+
+// ExpiresObjects reports whether an enabled lifecycle rule deletes current objects.
+func ExpiresObjects(lifecycle Value) bool {
+	return hasEnabledRule(lifecycle, func(rule *element) bool {
+		days := rule.textAt("Expiration", "Days")
+		return days != "" && days != "0" || rule.textAt("Expiration", "Date") != ""
+	})
+}
+
+// ExpiresVersions reports whether an enabled lifecycle rule deletes versions for good, which only a
+// lock prevents. The last three elements are MinIO's.
+func ExpiresVersions(lifecycle Value) bool {
+	return hasEnabledRule(lifecycle, func(rule *element) bool {
+		return rule.contains("NoncurrentVersionExpiration") || rule.contains("DelMarkerExpiration") ||
+			rule.contains("AllVersionsExpiration") || rule.textAt("Expiration", "ExpiredObjectAllVersions") == "true"
+	})
+}
+
+func hasEnabledRule(lifecycle Value, match func(*element) bool) bool {
+	root, err := parseXML(lifecycle.Document)
+	return err == nil && slices.ContainsFunc(root.children, func(rule *element) bool {
+		return rule.textAt("Status") != "Disabled" && match(rule)
+	})
+}
+
+// IsSuspended reports whether a bucket's versioning is suspended.
+func IsSuspended(versioning Value) bool {
+	root, err := parseXML(versioning.Document)
+	return err == nil && root.textAt("Status") == "Suspended"
 }
 
 func (e *element) hasTag() bool {

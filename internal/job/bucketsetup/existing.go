@@ -1,0 +1,80 @@
+package bucketsetup
+
+import (
+	"context"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+)
+
+// Stored reasons, which package leftbehind recognizes.
+const (
+	bucketExisted         = "the bucket already existed"
+	bucketReplaced        = "the bucket may not be the one that this job created"
+	onlyDestinationPublic = "the destination bucket has a public policy, but the source does not"
+)
+
+// examine reports a setting that the job leaves as it is, because it was not requested or the bucket
+// is not the job's. The job does not need the permission to read a setting that it did not request.
+func (c *settingCopy) examine(ctx context.Context) fsm.BucketSetting {
+	if len(c.Spec.Buckets.Settings) == 0 || !c.Source.handles(c.name) {
+		return fsm.BucketSetting{}
+	}
+	source, err := c.readSource(ctx, c.name)
+	if err != nil {
+		return c.outcome(fsm.OutcomeNotCompared, reasonOf(sourceUnreadable, err))
+	}
+	var got setting.Value
+	if c.Destination.handles(c.name) && !c.state.Created {
+		got, err = c.readDestination(ctx, c.name)
+	}
+	c.want, c.change, _ = c.adapt(c.name, source) // A rule that cannot be adapted matches none.
+	own := leftbehind.Reason(leftbehind.CauseOnlyDestination)
+	switch {
+	case err != nil && !source.IsSet():
+		return c.outcome(fsm.OutcomeNotCompared, reasonOf(destinationUnreadable, err))
+	case c.name == fsm.SettingPolicy && setting.IsPublic(got) && !setting.IsPublic(source):
+		return c.outcome(fsm.OutcomeNotCopied, onlyDestinationPublic)
+	case got.IsSet() && c.matches(got), !got.IsSet() && (!source.IsSet() || source.Automatic), got.Automatic && !source.IsSet():
+		return fsm.BucketSetting{}
+	case !source.IsSet():
+		return c.outcome(fsm.OutcomeOnlyDestination, own)
+	case got.IsSet() && isLate(c.name):
+		return c.outcome(fsm.OutcomeNotCopied, c.foreignReason()+"; "+own)
+	case !c.state.Created:
+		return c.outcome(fsm.OutcomeNotCopied, c.foreignReason())
+	case !c.Destination.handles(c.name):
+		return c.outcome(fsm.OutcomeNotCopied, c.Destination.unhandled())
+	}
+	return c.outcome(fsm.OutcomeNotCopied, fsm.ReasonNotRequested+"; add "+c.name+" to buckets.settings")
+}
+
+// foreignReason returns why the job does not write the settings of a bucket that is not its own.
+func (c *settingCopy) foreignReason() string {
+	reason := bucketExisted
+	if c.state.Intent != 0 {
+		reason = bucketReplaced
+	}
+	if !c.wants(c.name) {
+		return fsm.ReasonNotRequested + ", and " + reason
+	}
+	return reason
+}
+
+// ownRules describes the rules of an existing bucket that would expose, lock or delete the copies.
+func ownRules(outcomes []fsm.BucketSetting) (notes []string) {
+	for _, v := range outcomes {
+		switch {
+		case v.Reason == onlyDestinationPublic:
+			notes = append(notes, v.Reason)
+		case !strings.HasSuffix(v.Reason, leftbehind.Reason(leftbehind.CauseOnlyDestination)):
+		case v.Name == fsm.SettingRetention:
+			notes = append(notes, "the destination bucket has its own default retention, which locks every copy")
+		case v.Name == fsm.SettingLifecycle:
+			notes = append(notes, "the destination bucket has its own lifecycle rules, which may expire the copies")
+		}
+	}
+	return notes
+}

@@ -1,0 +1,66 @@
+package bucketsetup
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Preview predicts the outcomes of the settings that a job would not install, and describes those
+// that would expose, lock or delete copied objects. It writes nothing, and uses only the job, the
+// spec, the sides and Retry of cfg. The job is nil if its state is unknown. creates is set if the job
+// would create the bucket.
+func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.BucketSetting, notes []string) {
+	s := &setup{Config: cfg, documents: map[store.BucketConfig][]byte{}, planned: true}
+	unknown := cfg.Job == nil
+	if unknown {
+		s.Job = &fsm.Job{}
+	}
+	switch {
+	case creates:
+		s.state.Created, s.Destination.Store = true, missingBucket{cfg.Destination.Store}
+	case s.Job.Bucket != nil:
+		s.state = *s.Job.Bucket
+	}
+	outcomes, _ = s.copySettings(ctx, false) // The listing that follows reports a store that fails.
+	notes = ownRules(outcomes)
+	for i, v := range outcomes {
+		condition := ""
+		switch {
+		case unknown && !creates && strings.HasSuffix(v.Reason, bucketExisted):
+			outcomes[i].Reason, condition = "unless an earlier run of this job created it", ", if this job created it"
+		case v.Outcome != fsm.OutcomePending:
+			continue
+		}
+		rule, err := s.readSource(ctx, v.Name)
+		switch {
+		case err != nil || !rule.IsSet() || !s.wants(v.Name):
+		case v.Name == fsm.SettingPolicy && setting.IsPublic(rule):
+			notes = append(notes, "would get a public policy"+condition)
+		case v.Name == fsm.SettingLifecycle:
+			notes = append(notes, "would get lifecycle rules"+condition)
+		case v.Name == fsm.SettingRetention:
+			notes = append(notes, "would get a default retention"+condition)
+		}
+	}
+	return slices.DeleteFunc(outcomes, func(v fsm.BucketSetting) bool { return v.Outcome == fsm.OutcomePending }), notes
+}
+
+// missingBucket is a bucket that has yet to be created, and so has no settings.
+type missingBucket struct{ store.Destination }
+
+func (b missingBucket) HandlesConfig(name store.BucketConfig) bool {
+	c, ok := b.Destination.(store.BucketConfigurer)
+	return ok && c.HandlesConfig(name)
+}
+
+func (missingBucket) ReadConfig(context.Context, store.BucketConfig) ([]byte, error) { return nil, nil }
+
+func (missingBucket) WriteConfig(context.Context, store.BucketConfig, []byte) error {
+	return errors.ErrUnsupported
+}
