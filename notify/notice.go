@@ -40,6 +40,16 @@ type Job struct {
 	// unknown.
 	MissingRecords int64
 	Buckets        *Buckets // nil unless the job copies all buckets or handles a bucket's settings
+	// Leftovers holds the list of what the job leaves behind, for each language.
+	Leftovers map[string][]Leftover
+}
+
+// Leftover is a property of objects, buckets or the server that a job leaves behind.
+type Leftover struct {
+	What, Reason, Remedy string
+	Objects              int64    // the number of objects affected; 0 if unknown
+	Buckets              []string // the names of the first buckets affected
+	MoreBuckets          int64    // the number of further buckets
 }
 
 // Buckets summarizes the buckets of a job.

@@ -3,7 +3,6 @@ package notify
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
@@ -118,7 +117,7 @@ func (r *Renderer) readKind(k Kind) error {
 func (r *Renderer) readLayouts() error {
 	funcs := map[string]any{
 		"word": r.word, "wordOf": r.wordWith, "time": formatTime, "facts": r.facts, "totals": r.totals, "buckets": r.buckets, "count": count, "clip": clip.Runes, "color": color,
-		"pad": runewidth.FillRight, "right": runewidth.FillLeft, "code": code,
+		"leftovers": r.leftovers, "pad": runewidth.FillRight, "right": runewidth.FillLeft, "code": code,
 	}
 	var err error
 	if r.html, err = htmltemplate.New("layout.html").Funcs(funcs).ParseFS(templates, "templates/layout.html"); err != nil {
@@ -287,7 +286,25 @@ func (r *Renderer) buckets(b *Buckets) []row {
 		rows = append(rows, row{Name: r.word("settings not copied"), Value: count(b.NotCopied), Bad: true})
 	}
 	for _, p := range b.Problems {
-		rows = append(rows, row{Name: oneLine(p.Bucket, 120), Value: oneLine(cmp.Or(p.Setting, r.word("failed"))+": "+p.Reason, 200)})
+		if p.Setting == "" { // Settings are among the leftovers.
+			rows = append(rows, row{Name: oneLine(p.Bucket, 120), Value: oneLine(r.word("failed")+": "+p.Reason, 200)})
+		}
+	}
+	return rows
+}
+
+// leftovers returns the table rows for the list of what a job leaves behind.
+func (r *Renderer) leftovers(j *Job) (rows []row) {
+	for _, l := range j.Leftovers[r.lang] {
+		name, where := l.What, strings.Join(l.Buckets, ", ")
+		if l.Objects > 0 {
+			name += " (" + count(l.Objects) + ")"
+		}
+		if l.MoreBuckets > 0 {
+			where += " (+" + count(l.MoreBuckets) + ")"
+		}
+		text := strings.TrimPrefix(where+": "+l.Reason+"; "+l.Remedy, ": ")
+		rows = append(rows, row{Name: oneLine(name, 120), Value: oneLine(text, 1000)})
 	}
 	return rows
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/helptext"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
 // escapeUnprintable escapes characters that are invisible or affect the surrounding text: control
@@ -206,5 +207,9 @@ func (w translations) functions(lang string) template.FuncMap {
 		"breakable": breakable,
 		"lines":     escapeLines,
 		"whyOf":     traceURL,
+		"pending":   leftbehind.HasPending,
+		"leftovers": func(list []client.Leftover) []leftbehind.Group {
+			return leftbehind.Groups(leftbehind.Translate(list, lang))
+		},
 	}
 }

@@ -3,6 +3,7 @@ package render
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dustin/go-humanize"
@@ -41,8 +42,14 @@ func BucketName(source, destination string) string {
 // BucketLines describes the buckets of a job, or returns nil if it has nothing to report about
 // buckets. The first line is a summary. listCommand is the command that lists all buckets.
 func BucketLines(j *client.Job, listCommand string) (lines []string) {
+	// The settings that a copy job lacks are in its leftovers, unless the node is of an earlier release.
+	listed := j.Type != fsm.TypeVerify && len(j.Leftovers) > 0
 	if j.Bucket != nil {
-		return OneBucketLines(j.Bucket)
+		b := *j.Bucket
+		b.Settings = slices.DeleteFunc(slices.Clone(b.Settings), func(s client.BucketSetting) bool {
+			return listed && s.Outcome != fsm.OutcomeCopied && s.Outcome != fsm.OutcomeAdapted && s.Outcome != fsm.OutcomeSame
+		})
+		return OneBucketLines(&b)
 	}
 	s := j.Buckets
 	if s == nil {
@@ -54,9 +61,25 @@ func BucketLines(j *client.Job, listCommand string) (lines []string) {
 		lines = append(lines, "  "+BucketName(b.Name, b.Destination)+"  "+StateText(fsm.JobState(b.State), b.Reason))
 	}
 	lines = appendMore(lines, s.Failed-int64(len(s.FirstFailed)))
+	if !listed {
+		lines = append(lines, settingsLines(s, j.Type)...)
+	}
+	lines = appendNames(lines, "now public at the destination", s.Public)
+	lines = appendNames(lines, "vanished from the source, and kept at the destination", s.Vanished)
+	for _, warning := range s.Warnings {
+		lines = append(lines, "warning: "+display.Printable(warning))
+	}
+	if s.Failed+s.NotCopied+s.Adapted+s.Pending.Count > 0 && listCommand != "" {
+		lines = append(lines, "to list all buckets: "+listCommand)
+	}
+	return lines
+}
+
+// settingsLines describes the settings that were not copied or, in a verify job, that differ.
+func settingsLines(s *client.BucketSummary, jobType string) (lines []string) {
 	if s.NotCopied > 0 {
 		what := " not copied:"
-		if j.Type == fsm.TypeVerify {
+		if jobType == fsm.TypeVerify {
 			what = " different or unreadable:"
 		}
 		lines = append(lines, "settings of "+display.Plural(s.NotCopied, "bucket are", "buckets are")+what)
@@ -67,20 +90,7 @@ func BucketLines(j *client.Job, listCommand string) (lines []string) {
 			lines = append(lines, "  "+display.Printable(b.Name)+"  "+display.Printable(setting.Name+": "+setting.Reason))
 		}
 	}
-	lines = appendMore(lines, s.NotCopied-int64(len(s.FirstNotCopied)))
-	if s.Adapted > 0 {
-		lines = append(lines, "settings of "+display.Plural(s.Adapted, "bucket", "buckets")+" were adapted")
-	}
-	lines = appendNames(lines, "settings are pending until the last pass", s.Pending)
-	lines = appendNames(lines, "now public at the destination", s.Public)
-	lines = appendNames(lines, "vanished from the source, and kept at the destination", s.Vanished)
-	for _, warning := range s.Warnings {
-		lines = append(lines, "warning: "+display.Printable(warning))
-	}
-	if s.Failed+s.NotCopied+s.Adapted+s.Pending.Count > 0 && listCommand != "" {
-		lines = append(lines, "to list all buckets: "+listCommand)
-	}
-	return lines
+	return appendMore(lines, s.NotCopied-int64(len(s.FirstNotCopied)))
 }
 
 // SettingsWarnings returns the warnings about bucket settings for a user who does not see the report.

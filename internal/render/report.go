@@ -95,7 +95,7 @@ func (r *Report) Write(w io.Writer) error {
 	r.printMatches(p)
 	r.printSample(p)
 	r.printLosses(p)
-	r.printLeftBehind(p)
+	r.printLeftovers(p)
 	r.printFiltered(p)
 	r.printSkippedKinds(p)
 	if len(r.Unmatched) > 0 {
@@ -555,10 +555,10 @@ func (r *Report) printMissing(p *Printer) {
 	p.Line("%s", audit.MissingRemedy)
 }
 
-func (r *Report) printLeftBehind(p *Printer) {
-	if len(r.Job.LeftBehind) > 0 {
+func (r *Report) printLeftovers(p *Printer) {
+	if len(r.Job.Leftovers) > 0 {
 		p.Line("")
-		PrintLeftBehind(p, r.Job.LeftBehind)
+		PrintLeftovers(p, r.Job.Leftovers)
 	}
 }
 

@@ -120,26 +120,6 @@ func ListLinesText(l *client.ListLines) string {
 	return text
 }
 
-// leftBehindText explains each source bucket feature that is not copied. It is keyed by the
-// feature's name in store.Features.
-var leftBehindText = map[string]string{
-	"older versions":   "the source has versioning enabled, but only the current version of each object is copied",
-	"retention":        "the source supports object locking, but retention periods are not copied",
-	"legal hold":       "the source supports legal holds, but holds are not copied",
-	"website redirect": "the source hosts a website, but the redirects of individual objects are not copied",
-}
-
-// PrintLeftBehind prints the features of the source bucket that a job does not copy.
-func PrintLeftBehind(p *Printer, features []string) {
-	if len(features) == 0 {
-		return
-	}
-	p.Line("source features that are not copied:")
-	for _, name := range features {
-		p.Line("  %s: %s", display.Printable(name), cmp.Or(leftBehindText[name], "not copied"))
-	}
-}
-
 // StateText formats a job's state and reason. It does not repeat the state if the reason already
 // starts with it, as in "paused by an operator".
 func StateText(state fsm.JobState, reason string) string {

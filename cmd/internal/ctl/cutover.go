@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/report"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
@@ -117,6 +118,7 @@ type cutover struct {
 
 	job    *client.Job // the latest status
 	result CutoverResult
+	named  []string // the lines that nameLeftovers has printed
 }
 
 func (co *cutover) run(ctx context.Context) (err error) {
@@ -224,6 +226,7 @@ func (co *cutover) awaitSmallLag(ctx context.Context) error {
 		co.say("writes must stay stopped for at least one full pass; the last one took %v", display.RoundDuration(last.FinishedAt.Sub(last.StartedAt)))
 	}
 	co.nameOtherWriters()
+	co.nameLeftovers()
 	co.say("job %s has caught up; stop all writes to the source now", co.id)
 	return nil
 }
@@ -245,6 +248,7 @@ func (co *cutover) drain(ctx context.Context) error {
 	}
 	c := co.job.Watch.Cutover
 	co.nameOtherWriters()
+	co.nameLeftovers()
 	if v := co.job.Verdict; v != nil && v.ComparedAt != nil {
 		co.say("the last full comparison began at %s", v.ComparedAt.Format(time.RFC3339))
 	}
@@ -277,11 +281,25 @@ func (co *cutover) nameOtherWriters() {
 	}
 }
 
+// nameLeftovers prints the list of what stays behind, unless it is the one that was printed last.
+func (co *cutover) nameLeftovers() {
+	lines := render.LeftoverLines(co.job.Leftovers)
+	if len(lines) == 0 || slices.Equal(lines, co.named) {
+		return
+	}
+	co.named = lines
+	co.say("what stays behind:\n  %s", strings.Join(lines, "\n  "))
+	if leftbehind.HasPending(co.job.Leftovers) && !co.flags.strict && co.job.Watch.Cutover == nil {
+		co.say("the settings that wait are installed after the switch; with --strict, they are installed before it")
+	}
+}
+
 // finish confirms the switch, waits for the final comparison and reports its result.
 func (co *cutover) finish(ctx context.Context) error {
 	if err := co.advance(ctx, client.StepSwitched, func(c *client.Cutover) bool { return c.DoneAt != nil }); err != nil {
 		return err
 	}
+	co.nameLeftovers()
 	return co.reportResult(ctx)
 }
 

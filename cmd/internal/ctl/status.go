@@ -420,6 +420,11 @@ func jobText(j *client.Job, history ...string) string {
 		row(name, "%s", line)
 		name = ""
 	}
+	name = "behind"
+	for _, line := range render.LeftoverLines(j.Leftovers) {
+		row(name, "%s", line)
+		name = ""
+	}
 	if j.List != nil {
 		row("list", "%s", render.ListLinesText(j.List))
 	}

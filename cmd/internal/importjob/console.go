@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/internal/render"
@@ -76,6 +77,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	r.Summary, r.Failures, r.Missing, r.Unmatched = result.Summary, result.Failures, result.Missing, result.Unmatched
 	r.Files, r.Records, r.LossesHint = result.FailureFiles, result.RecordsFile, result.LossesFile
 	r.Job.Buckets, r.BucketsHint = result.Buckets, cli.LocalJobCommand("buckets", j.ID, c.flags.stateDir)
+	r.Job.Leftovers = leftbehind.Shorten(result.Leftovers)
 	if j.State == fsm.Paused {
 		r.Job.Reason = "" // The error that ends the run gives the reason.
 	}
@@ -151,6 +153,7 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 	d := documentOf(result.Job, r.Run, r.Failures.Errors)
 	d.Lost, d.Unchanged, d.Compared = r.Summary.Lost, r.Summary.Unchanged, audit.ComparedIn(r.Verify, r.Summary.Compared)
 	d.Denied, d.ETagMismatch, d.Buckets = r.Summary.Denied, r.Summary.ETagMismatch, result.Buckets
+	d.Leftovers = r.Job.Leftovers
 	return c.PrintJSON(d)
 }
 

@@ -106,6 +106,7 @@ func describeForecast(p *client.Plan, f *plan.Forecast) {
 	p.Delete, p.DeleteRefused, p.FirstDeleted = amount(f.Delete.Amount), f.Delete.Refused, f.Delete.First
 	p.Partial, p.Overwrite, p.Reasons = f.Partial, f.Overwrite, f.Why
 	p.Seconds, p.Requests = f.Seconds, f.Requests.List+f.Requests.Read+f.Requests.Write
+	p.Leftovers = f.Leftovers
 	p.LeftBehind = slices.Concat(f.LeftBehind, slices.Sorted(maps.Keys(f.Lost)))
 	if f.EmptyDirs > 0 {
 		p.LeftBehind = append(p.LeftBehind, "empty directories")

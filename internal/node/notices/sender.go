@@ -22,6 +22,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/node/rates"
@@ -210,6 +211,7 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	var buckets []jobstatus.BucketJob
 	s.machine.Read(func(state *fsm.State) { buckets = jobstatus.BucketsOf(state, j) })
 	out.Job.Failures, out.Job.Buckets = s.failures(ctx, j, buckets), bucketsOf(j, buckets)
+	out.Job.Leftovers = leftoversOf(j, buckets)
 	if s.RootHash != nil && !out.Job.Ended.IsZero() {
 		out.Job.Root, out.Job.SignedBy, out.Job.MissingRecords = s.RootHash(ctx, j)
 	}
@@ -217,6 +219,20 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 		out.Job.Rates = s.Rates.Chart(ctx, j.ID)
 	}
 	return out
+}
+
+// leftoversOf returns the list of what a job leaves behind, in each language of notifications.
+func leftoversOf(j *fsm.Job, buckets []jobstatus.BucketJob) map[string][]notify.Leftover {
+	list := leftbehind.Shorten(jobstatus.Leftovers(j, buckets))
+	byLanguage := map[string][]notify.Leftover{}
+	for _, lang := range notify.Languages() {
+		for _, g := range leftbehind.Groups(leftbehind.Translate(list, lang)) {
+			byLanguage[lang] = append(byLanguage[lang], notify.Leftover{
+				What: g.What, Reason: g.Reason, Remedy: g.Remedy, Objects: g.Count, Buckets: g.Buckets, MoreBuckets: g.MoreBuckets,
+			})
+		}
+	}
+	return byLanguage
 }
 
 // bucketsOf summarizes the buckets of a job. It returns nil if the job has none to report.

@@ -130,17 +130,9 @@ func printDeletions(out *render.Printer, d *plan.Deletions) {
 
 func printOmissions(p *render.Printer, o *plan.Omissions) {
 	render.PrintSkippedKinds(p, o.Symlinks, o.EmptyDirs > 0)
-	render.PrintLeftBehind(p, o.LeftBehind)
-	if len(o.Lost) == 0 {
-		return
-	}
-	if o.Sampled() {
-		p.Line("metadata that would not be preserved, in a sample of %s:", display.Plural(o.Inspected, "object", "objects"))
-	} else {
-		p.Line("metadata that would not be preserved:")
-	}
-	for _, name := range slices.Sorted(maps.Keys(o.Lost)) {
-		p.Line("  %s  %s", humanize.Comma(o.Lost[name]), name)
+	render.PrintLeftovers(p, o.Leftovers)
+	if len(o.Lost) > 0 && o.Sampled() {
+		p.Line("  the numbers of objects are those in a sample of %s", humanize.Comma(o.Inspected))
 	}
 }
 
