@@ -71,6 +71,9 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	if err := c.Ends.check(); err != nil {
 		return err
 	}
+	if err := c.Survey.check(); err != nil {
+		return err
+	}
 	s.extendFilled(old)
 	if c.Ends != nil {
 		s.locate(old, c.Ends)
@@ -79,6 +82,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	job := old.nextPass(c)
 	job.PassClock, job.SkewNanos, job.PrevStart = c.Clock, c.SkewNanos, old.PrevStart
 	job.LeftBehind, job.Ledger = c.LeftBehind, s.nextLedger(old)
+	job.Survey = old.nextSurvey(c.Survey)
 	job.Unordered, job.Bucket = old.Unordered.next(), s.nextBucket(old)
 	job.ProtectSince = s.jobs[old.Root()].Cutover().Ready
 	if old.Parent != "" {

@@ -57,6 +57,8 @@ type StartPass struct {
 	Buckets *StartBuckets `json:"buckets,omitempty" level:"2"`
 	// Ends holds the locations that the job resolves to now. If it is nil, they have not changed.
 	Ends *Ends `json:"ends,omitempty" level:"3"`
+	// Survey holds the facts of the buckets. If it is nil, the pass keeps those of the previous one.
+	Survey *Survey `json:"survey,omitempty" level:"3"`
 }
 
 // FinishPass ends a pass that has no outstanding tasks. The pass fails if any object or range

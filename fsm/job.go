@@ -161,6 +161,9 @@ type Job struct {
 	// LeftBehind names the features of the source bucket that this pass does not copy, such as older versions.
 	LeftBehind []string `json:"left_behind,omitempty" level:"2"`
 
+	// Survey holds the facts of the buckets at the start of this pass, or is nil.
+	Survey *Survey `json:"survey,omitempty" level:"3"`
+
 	// Places identifies the directories of the source and destination. It is kept across passes,
 	// and is nil if none have been recorded.
 	Places *Places `json:"places,omitempty"`

@@ -19,7 +19,7 @@ var lifetimes = [...][]string{
 		"ID", "Nonce", "Spec", "Limits", "Type", "Priority", "Revision", "Submitted", "Origin", "Parent", "Child",
 		"Owner", "Derived", "Watch", "Deletions", "Generation", "Ends", "Guard", "Filled",
 	},
-	perIncarnation: {"Incarnation", "Redone", "Places", "Proof"},
+	perIncarnation: {"Incarnation", "Redone", "Places", "Proof", "Survey"},
 	perPass: {
 		"Renewed", "State", "Reason", "Class", "Pass", "Started", "Finished", "PrevStart", "PrevEnd", "Ended", "Wrote",
 		"PrevWrote", "Unseen", "PassClock", "SkewNanos", "Listing", "Unfinished", "TasksDone", "TasksLost", "Counts",

@@ -239,7 +239,7 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 			start.LeftBehind = passed.LeftBehind.Names()
 		}
 		if state.Level() >= 3 {
-			start.Ends = passed.ResolvedEnds()
+			start.Ends, start.Survey = passed.ResolvedEnds(), passed.Survey
 		}
 		return start
 	}

@@ -19,6 +19,9 @@ const (
 // a few requests without retries, and omits any feature that it cannot read in time.
 func (job *Job) SourceFeatures(ctx context.Context) store.Features {
 	bucket, ok := job.Source.(store.BucketInspector)
+	if job.SourceBucket != nil {
+		bucket = job.SourceBucket
+	}
 	if !ok || job.Type != TypeCopy {
 		return 0
 	}

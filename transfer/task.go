@@ -76,6 +76,8 @@ type Job struct {
 
 	// Histories is set if the job copies or compares all versions of each key.
 	Histories *history.Stores
+	// SourceBucket reports the features of the source's bucket. If it is nil, Source is asked.
+	SourceBucket store.BucketInspector
 
 	// WriteOnly is set if the destination denies listing, so that nothing is looked up there. It
 	// requires Compare "always", and excludes Deletes, Update and BackupDir.

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -36,6 +37,6 @@ func (a *Env) OpenBeforeCreation(ctx context.Context, s Sides, nonce string, con
 	if err != nil {
 		return nil, errors.Join(s.Destination.WrapError(err), open.Close())
 	}
-	open.Destination = &OpenedSide{Store: st, retry: a.retry, unlisted: true}
+	open.Destination = &OpenedSide{Store: st, Bucket: survey.MissingBucket(st), retry: a.retry, unlisted: true}
 	return open, nil
 }

@@ -52,6 +52,9 @@ func (s *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol
 	if err == nil {
 		env.AllowSorting(o.Work, o.Sides)
 		o.Preflight = stores.Preflight()
+		if j.State != fsm.Running {
+			o.Preflight.Survey = stores.Survey(ctx, spec)
+		}
 		err = s.Host.Adopt(ctx, j, o)
 	}
 	if err != nil {

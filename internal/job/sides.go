@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -160,6 +161,7 @@ func parseLocation(role store.Role, text string) (store.Location, error) {
 // OpenedSide is a source or destination whose store has been opened and checked.
 type OpenedSide struct {
 	Store    store.Destination
+	Bucket   *survey.Bucket // reads the settings of the store's bucket
 	at       store.Location
 	clock    time.Time          // the store's time; zero if it does not report one
 	askedAt  time.Time          // local time at the midpoint of the request that returned clock
@@ -240,7 +242,7 @@ func (a *Env) OpenSide(ctx context.Context, s *Side, nonce string, concurrency i
 	if err != nil {
 		return nil, fail(err)
 	}
-	o := &OpenedSide{Store: st, at: s.At, retry: a.retry}
+	o := &OpenedSide{Store: st, Bucket: survey.NewBucket(st, a.retry), at: s.At, retry: a.retry}
 	if err := o.check(ctx, s.Role, s.needs); err != nil {
 		return nil, fail(errors.Join(err, st.Close()))
 	}
@@ -376,6 +378,20 @@ func (a *Env) OpenSides(ctx context.Context, s Sides, nonce string, concurrency 
 		return nil, errors.Join(err, src.Store.Close())
 	}
 	return &OpenedSides{source: src, Destination: dst}, nil
+}
+
+// Buckets returns the readers of the buckets' settings.
+func (s *OpenedSides) Buckets() survey.Pair {
+	p := survey.Pair{Source: s.source.Bucket}
+	if s.Destination != nil {
+		p.Destination = s.Destination.Bucket
+	}
+	return p
+}
+
+// Survey returns the facts of the buckets, for the job that TransferJob built from s.
+func (s *OpenedSides) Survey(ctx context.Context, spec fsm.Spec) *fsm.Survey {
+	return survey.Read(ctx, &spec, s.Buckets())
 }
 
 // Preflight returns the clock offsets, directory identities and locations that were found when the

@@ -31,6 +31,9 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec) *transfer.Job {
 		CutObjects: spec.Task.Objects, CutBytes: spec.Task.Bytes,
 		PassStart: time.Now().Add(open.source.clockOffset()),
 	}
+	if open.source.snapshot == nil { // A snapshot leaves no versions behind.
+		job.SourceBucket = open.source.Bucket
+	}
 	job.Filter.PassStart = job.PassStart
 	job.Filter.Reserved = []string{spec.Delete.Trash, spec.BackupDir}
 	if spec.VerifyUntil != 0 {

@@ -31,6 +31,8 @@ type Preflight struct {
 	DestinationClockOffset time.Duration `json:"destination_clock_offset,omitempty"`
 	// LeftBehind holds the features of the source bucket that the job does not copy.
 	LeftBehind store.Features `json:"left_behind,omitempty"`
+	// Survey holds the facts of the buckets. It is set only for a pass that has yet to start.
+	Survey *fsm.Survey `json:"survey,omitempty"`
 	// Listing is the result of the preflight of a parent job, which lists buckets instead of opening them.
 	Listing *BucketListing `json:"listing,omitempty"`
 	// Bucket is set in the response to a task with Bucket. If OK is set too, the report only ends

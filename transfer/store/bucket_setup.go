@@ -44,6 +44,9 @@ const (
 	ConfigLifecycle  BucketConfig = "lifecycle"
 	ConfigPolicy     BucketConfig = "policy"
 	ConfigWebsite    BucketConfig = "website"
+
+	ConfigNotification BucketConfig = "notification"
+	ConfigReplication  BucketConfig = "replication"
 )
 
 // LifecycleMinSize is the element of a lifecycle document that holds the default minimum object size

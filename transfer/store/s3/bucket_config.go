@@ -22,6 +22,7 @@ var configActions = map[store.BucketConfig]string{
 	store.ConfigVersioning: "BucketVersioning", store.ConfigObjectLock: "BucketObjectLockConfiguration",
 	store.ConfigEncryption: "EncryptionConfiguration", store.ConfigCORS: "BucketCORS", store.ConfigTags: "BucketTagging",
 	store.ConfigLifecycle: "LifecycleConfiguration", store.ConfigPolicy: "BucketPolicy", store.ConfigWebsite: "BucketWebsite",
+	store.ConfigNotification: "BucketNotification", store.ConfigReplication: "ReplicationConfiguration",
 }
 
 // configPermissions returns the value of store.Permissions.ByOp. prefix precedes each action.
@@ -42,7 +43,8 @@ func (s *Store) ReadConfig(ctx context.Context, name store.BucketConfig) ([]byte
 	op := "get " + string(name)
 	resp, refused, err := s.exchange(ctx, request{op: op, method: http.MethodGet, bucket: true, query: string(name) + "="})
 	switch {
-	case refused != nil && (refused.status == http.StatusNotImplemented || refused.code == "NotImplemented"):
+	case refused != nil && (refused.status == http.StatusNotImplemented || refused.code == "NotImplemented"),
+		refused != nil && refused.isUnsupported() && (name == store.ConfigVersioning || name == store.ConfigObjectLock):
 		return nil, wire.Permanent(op, "", errors.ErrUnsupported)
 	case refused != nil && refused.meansNoConfig():
 		return nil, nil

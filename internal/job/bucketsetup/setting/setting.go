@@ -31,6 +31,9 @@ var formats = map[string]struct {
 	fsm.SettingLifecycle:  {store.ConfigLifecycle, "LifecycleConfiguration"},
 	fsm.SettingWebsite:    {store.ConfigWebsite, "WebsiteConfiguration"},
 	fsm.SettingPolicy:     {config: store.ConfigPolicy},
+
+	fsm.SettingNotifications: {store.ConfigNotification, "NotificationConfiguration"},
+	fsm.SettingReplication:   {store.ConfigReplication, "ReplicationConfiguration"},
 }
 
 // ConfigOf returns the document that contains the named setting.

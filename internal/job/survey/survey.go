@@ -1,0 +1,67 @@
+// Package survey reads the settings of a job's two buckets, and decides from them what the job may
+// do there.
+//
+// Each open store has one Bucket, which requests a document only once. Everything that depends on a
+// setting should read it there. Read turns the settings into an fsm.Survey, which is stored with the
+// pass as fsm.Job.Survey.
+package survey
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// readTimeout is the total time allowed for the requests of Read.
+const readTimeout = 5 * time.Second
+
+// Pair holds the buckets of a job. Destination is nil for a list job.
+type Pair struct{ Source, Destination *Bucket }
+
+// Read returns the facts that a job's options call for. A setting that cannot be read in time is
+// fsm.FactUnknown.
+func Read(ctx context.Context, spec *fsm.Spec, p Pair) *fsm.Survey {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	var s fsm.Survey
+	var reading sync.WaitGroup
+	source, destination := needs(spec)
+	reading.Go(func() { s.Destination = p.Destination.facts(ctx, destination) })
+	s.Source = p.Source.facts(ctx, source)
+	reading.Wait()
+	return &s
+}
+
+// needs returns the names of the settings to read in each bucket. A plain copy reads only those from
+// which it reports the features that it leaves behind.
+func needs(spec *fsm.Spec) (source, destination []string) {
+	basic := []string{fsm.SettingVersioning, fsm.SettingObjectLock, fsm.SettingRetention}
+	b := &spec.Buckets
+	switch {
+	case spec.Type == fsm.TypeList:
+		return nil, nil
+	case b.Create || len(b.Settings) > 0 || spec.Watch.Enabled():
+		all := append(basic, fsm.SettingLifecycle, fsm.SettingPolicy, fsm.SettingEncryption, fsm.SettingWebsite,
+			fsm.SettingNotifications, fsm.SettingReplication)
+		return all, all
+	case spec.Versions == fsm.VersionsAll:
+		return basic, basic
+	case spec.Type == fsm.TypeCopy:
+		return basic, nil
+	}
+	return nil, nil
+}
+
+// facts reads the named settings. b may be nil.
+func (b *Bucket) facts(ctx context.Context, names []string) (facts fsm.BucketFacts) {
+	if b == nil || !b.Handles(fsm.SettingVersioning) {
+		return facts
+	}
+	for _, name := range names {
+		v, err := b.Peek(ctx, name)
+		addFact(&facts, name, v, err)
+	}
+	return facts
+}
