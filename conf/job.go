@@ -32,6 +32,7 @@ type Job struct {
 	Filter      Filter
 	List        string // ListPrefix plus a segment name; empty if there is no uploaded list
 
+	Preset      string    // PresetMigrate or ""; Validate expands it, and it is not stored
 	VerifyUntil time.Time // stored only for verify jobs; zero means no limit
 
 	// SourceOptions holds options that flags add to the source's URL, by name.
@@ -160,12 +161,13 @@ func (j *Job) Fail(key, what, allowed string) error {
 	return at.fail(key, &problem{what, allowed})
 }
 
-// Validate checks for missing and conflicting keys. Call it after all keys are set.
+// Validate applies the job's preset, and checks for missing and conflicting keys. Call it after all
+// keys are set.
 func (j *Job) Validate() error {
 	if j.Source.URL == "" {
 		return j.Fail("source.url", "is missing", "a store URL such as s3://bucket/prefix, or a path")
 	}
-	if err := cmp.Or(j.checkBuckets(), j.checkVersions(), j.checkWatch()); err != nil {
+	if err := cmp.Or(j.applyPreset(), j.checkBuckets(), j.checkVersions(), j.checkWatch()); err != nil {
 		return err
 	}
 	if err := cmp.Or(j.checkFilter(), j.checkSchedule(), j.checkStopAfter(), j.checkDeletes(), j.checkOverwrites(), j.checkVerify()); err != nil {

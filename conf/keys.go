@@ -30,6 +30,7 @@ func keyTable() []key {
 	return slices.Concat([]key{
 		fieldKey("id", func(j *Job) *string { return &j.ID }, value.jobID),
 		markIdentity(enumKey("type", func(j *Job) *string { return &j.Type }, fsm.TypeCopy, fsm.TypeVerify, fsm.TypeList)),
+		defaultedEnumKey("preset", func(j *Job) *string { return &j.Preset }, "none", PresetMigrate),
 	}, sideKeys("source", func(j *Job) *Side { return &j.Source }), sideKeys("destination", func(j *Job) *Side { return &j.Destination }), []key{
 		{path: "filter"},
 		{path: "filter.include", set: func(j *Job, v value) *problem { return j.setPatterns("filter.include", &j.Filter.Include, v) }},

@@ -12,6 +12,9 @@ import (
 
 const renameKey = "buckets.rename"
 
+// LateAtLastPass is the default of buckets.late_settings.
+const LateAtLastPass = "last_pass"
+
 // Limits on the keys that select buckets.
 const (
 	maxBucketPatterns = 1000
@@ -38,6 +41,7 @@ func bucketKeys() []key {
 		fieldKey(renameKey, func(j *Job) *[]string { return &j.Buckets.Rename }, value.renames),
 		fieldKey("buckets.create", func(j *Job) *bool { return &j.Buckets.Create }, value.boolean),
 		fieldKey("buckets.settings", func(j *Job) *[]string { return &j.Buckets.Settings }, value.bucketSettings),
+		defaultedEnumKey("buckets.late_settings", func(j *Job) *string { return &j.Buckets.LateSettings }, LateAtLastPass, fsm.LateAtCutover),
 	}
 }
 

@@ -21,6 +21,10 @@ func KeyHelps() []KeyHelp {
 			"Name of the job: 1 to 128 letters, digits, dots, underscores or hyphens."},
 		{"type", "", "copy", "", "verify",
 			"Whether the job copies objects, only compares the source with the destination, or only lists the source."},
+		{"preset", "", "none", "", "migrate",
+			"With `migrate`, the job copies everything that both sides support, as `brigade migrate` does: all " +
+				"buckets if the source names none, histories, deletions, tags, redirects, locks and settings. Any " +
+				"other key overrides the preset."},
 		{"source.url", "URL or path", "", required, "s3://photos/2019/",
 			"Bucket and prefix, directory or URL list to read."},
 		{"source.access_key", "secret", "", fromEnv, "env:SRC_ACCESS_KEY",
@@ -180,8 +184,14 @@ func KeyHelps() []KeyHelp {
 			"Settings to copy to the buckets that the job creates. `default` stands for `versioning`, `object_lock`, " +
 				"`encryption`, `cors` and `tags`. `lifecycle`, `retention`, `policy` and `website` are applied after " +
 				"the last pass. `all` and `none` are also accepted."},
+		{"buckets.late_settings", "", "last_pass", "", "cutover",
+			"When `lifecycle`, `retention`, `policy` and `website` are applied. With `cutover`, they wait for a " +
+				"cutover or for `brigade migrate --final`."},
 		{"versions", "", "current", "", "all",
 			"With `all`, copy or compare the whole history of each key, including delete markers."},
+		{"unsupported", "", "fail", "", "skip",
+			"What happens if one side does not support the versions or locks that the job asks for. With `skip`, " +
+				"the job copies the rest, and lists what stays behind."},
 		{"at", "time", "now", "", "2026-01-31T12:00:00Z",
 			"Read a versioned source as it was at this time."},
 		{"limits.bandwidth", "rate or timetable", "", "unlimited", "10M",

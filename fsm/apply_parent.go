@@ -208,7 +208,7 @@ func (s *State) finishParent(old *Job, c FinishPass) {
 // when they ended. It queues those that have late settings to apply, so that they finish their pass
 // again, and reports whether there were any.
 func (s *State) queueClosing(job *Job) bool {
-	if !slices.ContainsFunc(LateSettings(), bucketsOf(job.Spec).Wants) {
+	if spec := bucketsOf(job.Spec); !slices.ContainsFunc(LateSettings(), spec.Wants) || spec.LateSettings == LateAtCutover {
 		return false
 	}
 	queued := false

@@ -51,6 +51,9 @@ type Spec struct {
 	// Buckets selects the buckets of a job over a whole server, and says how buckets are created.
 	Buckets  BucketsSpec `json:"buckets,omitzero" level:"2"`
 	Versions string      `json:"versions,omitempty" level:"2"` // VersionsAll, or "" for current versions
+	// Unsupported is UnsupportedSkip, or "" if the job fails unless both sides support its versions and
+	// locks.
+	Unsupported string `json:"unsupported,omitempty" level:"3"`
 	// At is the time, in Unix nanoseconds, at which a versioned source is read. 0 means now.
 	At int64 `json:"at,omitempty" level:"2"`
 	// Watch makes the job follow the changes at its source.

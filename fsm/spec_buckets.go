@@ -9,6 +9,14 @@ import (
 // VersionsAll is the value of Spec.Versions that copies the whole history of each key.
 const VersionsAll = "all"
 
+// UnsupportedSkip is the value of Spec.Unsupported that leaves behind the versions and locks that a
+// side does not support.
+const UnsupportedSkip = "skip"
+
+// LateAtCutover is the value of BucketsSpec.LateSettings that keeps the late settings pending until a
+// cutover.
+const LateAtCutover = "cutover"
+
 // The names of bucket settings. The first five are copied before the objects. The others can delete
 // or expose data, so they are applied after the last pass.
 const (
@@ -45,6 +53,8 @@ type BucketsSpec struct {
 	Create bool     `json:"create,omitempty" level:"2"` // whether a missing destination bucket is created
 	// Settings names the settings that a created bucket receives, or that a verify job compares.
 	Settings []string `json:"settings,omitempty" level:"2"`
+	// LateSettings is LateAtCutover, or "" if the job's last pass applies the late settings.
+	LateSettings string `json:"late_settings,omitempty" level:"3"`
 }
 
 // Selects reports whether Include and Exclude select the named source bucket.

@@ -1,5 +1,7 @@
 package fsm
 
+import "cmp"
+
 // CutoverStage is a step of a cutover. It is "" if no cutover is in progress.
 type CutoverStage string
 
@@ -75,6 +77,8 @@ func (s *State) Drained(job *Job) bool {
 func (s *State) stepCutover(old *Job, c StepCutover) error {
 	was := old.Cutover()
 	switch {
+	case s.level >= 3 && (c.Step == StepFinal || c.Step == StepRelease):
+		return s.stepUnwatched(old, c)
 	case c.Step == StepStopped && was.Stopped != 0, c.Step == StepSwitched && was.Switched != 0:
 		return nil
 	case !old.Watching():
@@ -111,6 +115,41 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 		s.protect(job, ready)
 	}
 	s.markFamily(job.ID, false)
+	return nil
+}
+
+// A job that does not watch its source can be cut over too: the operator stops writes and runs a last
+// pass. These steps record that, so that the destination has the protection of any other cutover.
+const (
+	// StepFinal completes a cutover at once. It is taken even if the last pass failed, because the
+	// operator may switch anyway.
+	StepFinal CutoverStep = "final"
+	// StepRelease forgets a cutover, and ends its protection.
+	StepRelease CutoverStep = "release"
+)
+
+func (s *State) stepUnwatched(old *Job, c StepCutover) error {
+	switch {
+	case old.Limits.Watch.Enabled(), old.Parent != "", c.Step == StepFinal && !old.Rests():
+		return ErrJobState
+	case c.At <= 0:
+		return invalid("a cutover step needs a time")
+	}
+	job := clone(old)
+	job.Watch = clone(cmp.Or(old.Watch, &Watch{}))
+	was, now := old.Cutover(), &job.Watch.Cutover
+	switch {
+	case c.Step == StepRelease:
+		*now = Cutover{}
+	case was.Ready == 0:
+		*now = Cutover{Stage: CutoverDone, Strict: true, Stopped: old.Started, Ready: c.At, Done: c.At}
+	case was.Stage != CutoverDone:
+		now.Stage, now.Done = CutoverDone, c.At
+	}
+	s.putJob(job)
+	if now.Ready != was.Ready {
+		s.protect(job, now.Ready)
+	}
 	return nil
 }
 
@@ -165,11 +204,11 @@ func (j *Job) AwaitsLastEvents() bool {
 	return j.Watching() && c.Switched != 0 && c.Listens && j.Watch.Gap == nil
 }
 
-// inLastPass reports whether no automatic pass follows the current one if it succeeds.
+// inLastPass reports whether no automatic pass or cutover follows the current pass if it succeeds.
 func (j *Job) inLastPass() bool {
 	if j.Limits.Watch.Enabled() {
 		stage := j.Cutover().Stage
 		return stage == CutoverComparing || stage == CutoverDone
 	}
-	return j.Limits.Schedule.IsZero() || j.Settled
+	return bucketsOf(j.Spec).LateSettings != LateAtCutover && (j.Limits.Schedule.IsZero() || j.Settled)
 }

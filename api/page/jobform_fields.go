@@ -18,7 +18,7 @@ type keyGroup struct {
 // key appears in the form without a change here.
 func (f *jobForm) keyGroups() []keyGroup {
 	return []keyGroup{
-		{f.t("What to copy"), false, "source.url destination.url id buckets.all filter.include filter.exclude versions delete.mode"},
+		{f.t("What to copy"), false, "source.url destination.url id preset buckets.all filter.include filter.exclude versions delete.mode"},
 		{f.t("When and how fast"), false, "watch.source schedule.every limits.*"},
 		{f.t("More filters"), true, "filter.* at"},
 		{f.t("Buckets"), true, "buckets.*"},
@@ -38,7 +38,7 @@ func (f *jobForm) keyLabels() map[string]string {
 		"source.url": f.t("Source"), "destination.url": f.t("Destination"), "id": f.t("Name"), "buckets.all": f.t("All buckets"),
 		"filter.include": f.t("Include"), "filter.exclude": f.t("Exclude"), "versions": f.t("Versions"),
 		"delete.mode": f.t("Deletions"), "watch.source": f.t("Watch for changes"), "schedule.every": f.t("Repeat every"),
-		"limits.bandwidth": f.t("Bandwidth limit"), "limits.requests": f.t("Request limit"),
+		"limits.bandwidth": f.t("Bandwidth limit"), "limits.requests": f.t("Request limit"), "preset": f.t("Preset"),
 	}
 }
 

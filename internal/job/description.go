@@ -71,7 +71,7 @@ type bucketsDescription struct {
 }
 
 func describeBuckets(b fsm.BucketsSpec) *bucketsDescription {
-	if !b.All && !b.Create && len(b.Settings) == 0 {
+	if !b.All && !b.Create && len(b.Settings) == 0 && b.LateSettings == "" {
 		return nil
 	}
 	if b.Create && slices.Equal(b.Settings, fsm.EarlySettings()) || !b.Create && len(b.Settings) == 0 {

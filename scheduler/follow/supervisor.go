@@ -20,9 +20,9 @@ const (
 	minPassDelay = 2 * time.Second
 	// The delay after a failed pass doubles between these values.
 	minPassRetry, maxPassRetry = 5 * time.Second, time.Hour
-	// quietPeriod is how long a drained job must be idle before it is safe to switch. Stores report
+	// QuietPeriod is how long a drained job must be idle before it is safe to switch. Stores report
 	// whole seconds, and the job's last write must be older than the switch.
-	quietPeriod = 4 * time.Second
+	QuietPeriod = 4 * time.Second
 )
 
 // Node is the leader's view of a node.
@@ -183,7 +183,7 @@ func passDelay(job *fsm.Job, failures int) time.Duration {
 }
 
 // endDraining advances a cutover once a sample has confirmed the destination, the job has been drained
-// for quietPeriod, and its subscription has proved that it is still working.
+// for QuietPeriod, and its subscription has proved that it is still working.
 func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Node, drained bool, level int) error {
 	w, now := job.Watch, sv.Clock.Monotonic()
 	if activity := [3]uint64{w.LastBatch, job.Pass, uint64(w.Cutover.Stopped + w.Cutover.Switched)}; !drained || activity != sv.activity {
@@ -205,7 +205,7 @@ func (sv *supervisor) endDraining(ctx context.Context, job *fsm.Job, nodes []Nod
 			return f.FeedID == protocol.FeedOf(job) && f.Idle && n.PolledAt-f.Behind >= sv.quietSince
 		})
 	}
-	if now-sv.quietSince < quietPeriod || w.Feed.State == fsm.FeedLive && !slices.ContainsFunc(nodes, confirms) {
+	if now-sv.quietSince < QuietPeriod || w.Feed.State == fsm.FeedLive && !slices.ContainsFunc(nodes, confirms) {
 		return nil
 	}
 	return sv.Propose(ctx, fsm.StepCutover{Job: sv.id, Nonce: sv.nonce, Step: fsm.StepDrained})

@@ -19,10 +19,11 @@ import (
 
 // The commands that run a job.
 const (
-	importCommand = "import"
-	copyCommand   = "copy"
-	syncCommand   = "sync"
-	checkCommand  = "check"
+	importCommand  = "import"
+	copyCommand    = "copy"
+	syncCommand    = "sync"
+	checkCommand   = "check"
+	migrateCommand = "migrate"
 )
 
 // NewCopy returns the `brigade copy` command.
@@ -97,9 +98,9 @@ func acceptOutputFlags(cmd *cobra.Command) {
 	}
 }
 
-// isFrontEnd reports whether the command is copy, sync or check.
+// isFrontEnd reports whether the command is copy, sync, check or migrate.
 func (f *importFlags) isFrontEnd() bool {
-	return f.command == copyCommand || f.command == syncCommand || f.command == checkCommand
+	return slices.Contains([]string{copyCommand, syncCommand, checkCommand, migrateCommand}, f.command)
 }
 
 // explainArgs adds advice to the error for a single argument that is not a valid job file.

@@ -60,6 +60,8 @@ func (f *importFlags) configure(j *conf.Job) (_ *conf.Job, err error) {
 	switch {
 	case f.command == syncCommand:
 		return j, checkSyncable(j)
+	case f.command == migrateCommand:
+		return j, f.migration.configure(j)
 	case f.command == checkCommand && j.Type != fsm.TypeVerify:
 		return nil, errNotVerify
 	case f.repair && !canRepair(&j.Spec):

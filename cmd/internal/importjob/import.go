@@ -1,5 +1,5 @@
 // Package importjob implements the commands that work on this machine: import, its front ends copy,
-// sync and check, and plan, ls and size. It holds their flags, prompts, progress display and
+// sync, check and migrate, and plan, ls and size. It holds their flags, prompts, progress display and
 // reports. The work is done in the packages importer, plan and browse under internal/job.
 package importjob
 
@@ -48,6 +48,7 @@ type importFlags struct {
 	every                             time.Duration // delay between passes
 	outageTimeout                     time.Duration
 	diagnosis                         diagnosisFlags
+	migration                         migrateFlags
 	// changed reports whether a flag was given. It is nil if there is no command line.
 	changed func(flag string) bool
 
@@ -195,6 +196,9 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 	a.PrintNotes("", ignoredKeyNotes(j, f.command))
 	j.Placement = fsm.Placement{}
 	a.Warn(f.notes)
+	if f.command == migrateCommand {
+		return a.migrate(ctx, f, j)
+	}
 	err = a.runJob(ctx, f, j)
 	if f.repairPlan != nil && exitcode.Of(err) == exitcode.Differs {
 		return a.repair(ctx, f, f.repairPlan)
@@ -204,23 +208,7 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 
 // runJob runs one pass of a valid job, or previews it.
 func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
-	env := a.Jobs()
-	env.RejectLookalikes = f.isFrontEnd()                       // import has always accepted such paths
-	env.ThrottleTimeout = max(f.outageTimeout, time.Nanosecond) // 0 would select the default
-	ui := &console{a, f}
-	opts := f.withTrail(j.Type, importer.Options{
-		StateDir: f.stateDir, Restart: f.restart, RelativeSince: f.relativeSince, OutageTimeout: f.outageTimeout,
-		Signals: a.Signals, ArchivedEvery: a.ArchivedEvery, RetryAfter: a.RetryAfter, ConfirmDeletions: f.confirm,
-		Repeats: f.repeats(), Repairs: f.repair,
-		Limits: machine.Limits{
-			Concurrency: f.concurrency, ExplicitConcurrency: f.changed("concurrency") || f.changed("transfers"),
-			Memory: f.memoryBytes, AutoMemory: f.memory == machine.Auto,
-		},
-	})
-	if j.Watch.Enabled() {
-		opts.Watch, opts.ConfirmDeletions = newWatchConsole(ui), nil
-	}
-	im, err := importer.New(ctx, env, j, opts)
+	im, err := a.newImporter(ctx, f, j)
 	if err != nil {
 		return err
 	}
@@ -237,8 +225,31 @@ func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 	if err != nil {
 		return err
 	}
-	f.ended, err = im.Run(ctx, ui)
+	f.ended, err = im.Run(ctx, &console{a, f})
 	return err
+}
+
+// newImporter returns the importer for one run of a valid job.
+func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*importer.Importer, error) {
+	env := a.Jobs()
+	env.RejectLookalikes = f.isFrontEnd()                       // import has always accepted such paths
+	env.ThrottleTimeout = max(f.outageTimeout, time.Nanosecond) // 0 would select the default
+	opts := f.withTrail(j.Type, importer.Options{
+		StateDir: f.stateDir, Restart: f.restart, RelativeSince: f.relativeSince, OutageTimeout: f.outageTimeout,
+		Signals: a.Signals, ArchivedEvery: a.ArchivedEvery, RetryAfter: a.RetryAfter, ConfirmDeletions: f.confirm,
+		Repeats: f.repeats(), Repairs: f.repair, Final: f.migration.final, Release: f.migration.release,
+		Limits: machine.Limits{
+			Concurrency: f.concurrency, ExplicitConcurrency: f.changed("concurrency") || f.changed("transfers"),
+			Memory: f.memoryBytes, AutoMemory: f.memory == machine.Auto,
+		},
+	})
+	if j.Watch.Enabled() {
+		opts.Watch, opts.ConfirmDeletions = newWatchConsole(&console{a, f}), nil
+	}
+	if f.command == migrateCommand && !f.json && a.Interactive() {
+		opts.Cutover = &cutoverConsole{a}
+	}
+	return importer.New(ctx, env, j, opts)
 }
 
 // dryRun prints what a job of the given type would do.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"strings"
 	"time"
 
 	"golang.org/x/term"
@@ -76,6 +77,16 @@ func (a *App) Confirm(question string) bool {
 func ReadYes(r io.Reader) bool {
 	reply, ok := readLine(r)
 	return ok && len(reply) > 0 && (reply[0] == 'y' || reply[0] == 'Y')
+}
+
+// AwaitYes reads lines until one is "y" or "yes". It returns false if the input ends first.
+func AwaitYes(r io.Reader) bool {
+	for {
+		reply, ok := readLine(r)
+		if reply = strings.ToLower(strings.TrimSpace(reply)); !ok || reply == "y" || reply == "yes" {
+			return ok
+		}
+	}
 }
 
 // readLine reads one line. It reads a byte at a time, so that it does not consume input meant for

@@ -32,6 +32,10 @@ type Options struct {
 	Repeats bool
 	// Repairs is set if the caller will repair the differences that a verify job finds.
 	Repairs bool
+	// Final is set if writes to the source have stopped. The destination is protected after the pass.
+	Final bool
+	// Release ends the protection of the destination before the pass.
+	Release bool
 
 	StateDir      string // "" means the user's state directory
 	Limits        machine.Limits
@@ -49,6 +53,8 @@ type Options struct {
 
 	// Watch is required for a job with the key watch, which must not have ConfirmDeletions.
 	Watch WatchUI
+	// Cutover, if not nil, makes a watching run end with a cutover.
+	Cutover CutoverUI
 
 	ArchivedEvery time.Duration // see scheduler.LeaderConfig; 0 means its default
 	RetryAfter    time.Duration // see scheduler.LeaderConfig; 0 means its default

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,6 +41,11 @@ func (im *Importer) run() (err error) {
 	if err := im.endEarlierWatch(im.stop.Soft); err != nil {
 		return exitcode.FatalError(err)
 	}
+	if im.opts.Release {
+		if err := im.release(im.stop.Soft); err != nil {
+			return exitcode.FatalError(err)
+		}
+	}
 	if im.want.Watch.Enabled() {
 		return im.watch()
 	}
@@ -47,7 +53,11 @@ func (im *Importer) run() (err error) {
 		return err
 	}
 	im.ui.Started(im.engine.job(im.want.ID))
-	return im.runPasses()
+	err = im.runPasses()
+	if im.opts.Final && im.ended != nil && im.ended.Rests() {
+		return cmp.Or(exitcode.FatalOrNil(im.protectAfter(im.ended)), err)
+	}
+	return err
 }
 
 // mayOwnBucket reports whether the job has tried to create its bucket. Its state must then be kept

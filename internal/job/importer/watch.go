@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/scheduler"
 )
 
@@ -77,8 +78,12 @@ type watchRun struct {
 	earlier fsm.Watch // the counts of earlier runs
 
 	pass         passMeter
-	reported     passEnd // zero until the first pass has ended
+	reported     passEnd        // zero until the first pass has ended
+	lastStats    audit.RunStats // of the pass in reported
 	hideProgress func()
+
+	asked     fsm.CutoverStep // the last step that the user was asked to take; "" if none
+	confirmed <-chan struct{} // closed when the user confirms that step; nil once it has been taken
 }
 
 // passEnd identifies the end of a pass, of one of its retries, or of an attempt to start the next.
@@ -88,7 +93,7 @@ type passEnd struct {
 	reason   string
 }
 
-// watch starts the job and reports on it until a signal arrives or the job is paused.
+// watch starts the job and reports on it until a signal arrives, or the job is paused or cut over.
 func (im *Importer) watch() error {
 	w := &watchRun{Importer: im, display: im.opts.Watch}
 	stored := im.engine.job(im.want.ID)
@@ -114,6 +119,10 @@ func (im *Importer) watch() error {
 		im.engine.drain(im.stop.Hard)
 		return err
 	}
+	if w.isCutOver() {
+		im.engine.drain(im.stop.Hard)
+		return w.finishCutover()
+	}
 	last := w.finishChanges() // Stopping the worker ends the subscription, which opens a gap.
 	im.engine.drain(im.stop.Hard)
 	return w.display.Stopped(last)
@@ -130,7 +139,8 @@ func inBackground(ctx context.Context, run func(context.Context)) (stop func()) 
 	}
 }
 
-// follow reports the job's passes and status. It returns nil when a signal arrives.
+// follow reports the job's passes and status. It returns nil when a signal arrives or the
+// cutover is complete.
 func (w *watchRun) follow() error {
 	ticker := time.NewTicker(statusEvery)
 	defer ticker.Stop()
@@ -143,8 +153,19 @@ func (w *watchRun) follow() error {
 		if err := w.display.Update(WatchStatus{Job: w.current(), Outages: outages}); err != nil {
 			return exitcode.FatalError(fmt.Errorf("print: %w", err))
 		}
+		if w.isCutOver() {
+			return nil
+		}
+		if err := w.guide(w.current()); err != nil {
+			return exitcode.FatalError(err)
+		}
 		select {
 		case <-changed:
+		case <-w.confirmed:
+			w.confirmed = nil
+			if err := w.step(w.stop.Hard, w.asked); err != nil {
+				return exitcode.FatalError(err)
+			}
 		case <-ticker.C:
 			outages = w.outages()
 		case err := <-w.engine.failed:
@@ -184,7 +205,8 @@ func (w *watchRun) reportPass(j *fsm.Job) error {
 	}
 	w.hideProgress()
 	defer w.engine.replica.Hold()() // The next pass may start, which releases this one's records.
-	result, err := w.collect(j, w.statsSince(w.pass, j))
+	w.lastStats = w.statsSince(w.pass, j)
+	result, err := w.collect(j, w.lastStats)
 	w.reported, w.ended, w.pass = end, j, w.measurePass()
 	switch {
 	case err == nil:

@@ -35,6 +35,8 @@ type Survey struct {
 	Spool       transfer.Spool   // holds the job's uploaded list; may be nil if it has none
 	// Deadline, if not zero, ends the listings early, which makes a forecast partial.
 	Deadline time.Time
+	// ProtectSince is the time of the job's cutover, or zero if it has had none.
+	ProtectSince time.Time
 
 	// OnKey, if not nil, is called with each key as it is found. An error ends the survey.
 	OnKey func(transfer.Preview) error
@@ -179,6 +181,7 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 	if err != nil {
 		return stop.WrapError(exitcode.FatalError(err))
 	}
+	work.ProtectSince = s.ProtectSince
 	env.AllowSorting(work, s.Sides)
 	if err := use(stop.Soft, work); err != nil {
 		return stop.WrapError(exitcode.FatalError(err))

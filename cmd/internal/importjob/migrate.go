@@ -1,0 +1,377 @@
+package importjob
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/cli"
+	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/job/plan"
+	"github.com/bucketbrigade/brigade/internal/job/report"
+	"github.com/bucketbrigade/brigade/internal/process"
+	"github.com/bucketbrigade/brigade/internal/render"
+	"github.com/bucketbrigade/brigade/internal/render/plantext"
+)
+
+// migrateFlags holds the flags that only `brigade migrate` has.
+type migrateFlags struct {
+	final, release bool
+	report         string // the file of the signed report; "" for a name with the time
+}
+
+// NewMigrate returns the `brigade migrate` command.
+func NewMigrate(env *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "migrate SRC DST | JOBFILE",
+		Short: "Move a server, bucket or prefix with everything that both sides support",
+		Long: `Show a plan, ask for confirmation, and copy everything that both sides support:
+all buckets if SRC names none, histories, deletions, tags, redirects, locks and
+bucket settings. Everything else is listed as staying behind. Repeat the command
+as often as you like while applications still use SRC.
+
+Once writes to SRC have stopped, add --final. It runs the last pass, installs
+policies, lifecycle rules and default retention, checks both sides and writes a
+signed report. From then on, migrate keeps what applications write to DST.
+
+With --watch, the command follows changes and, on a terminal, guides you through
+the cutover. Without a terminal, irreversible steps, --final and --watch need
+--yes.
+
+Exit codes:
+  0    success; after --final or a cutover, it is safe to switch
+  1    the job could not start, was paused, or was not confirmed
+  2    usage error
+  3    some objects failed, or a safety check prevented the deletions
+  4    differences or conflicts remain
+  130  interrupted`,
+		Example: `  brigade migrate old: new:
+  brigade migrate old: new: --final
+  brigade migrate old:photos new:photos --watch
+  brigade migrate old: new: --set preserve.object_lock=false`,
+	}
+	f := &importFlags{command: migrateCommand}
+	(&app{env}).runsJob(cmd, f, "type", "follow", "every", "settle", "since", "compare", "create-bucket")
+	fs := cmd.Flags()
+	fs.BoolVar(&f.migration.final, "final", false, "after writes to SRC have stopped, finish the migration and write its report")
+	fs.BoolVar(&f.migration.release, "release", false, "after a rehearsal, stop protecting the objects that were written to DST since --final")
+	fs.VarP(term.NonEmpty(&f.migration.report), "output", "o", "write the signed report to `FILE` (default: migration-TIME.html)")
+	cmd.Flag("dry-run").Usage = "show the plan, without writing anything"
+	cmd.Flag("prune-dirs").DefValue = "true"
+	return cmd
+}
+
+// configure turns j, to which the other flags have been applied, into a migration.
+func (m *migrateFlags) configure(j *conf.Job) error {
+	switch {
+	case j.Type != fsm.TypeCopy:
+		return errors.New("migrate always runs a job of type copy; use brigade import for other types")
+	case !j.Schedule.IsZero() && !j.Watch.Enabled():
+		return errors.New("migrate does not repeat passes on a schedule; use --watch, or brigade ctl add with preset: migrate")
+	case m.final && j.Watch.Enabled():
+		return errors.New("flag --final cannot be used with watch; on a terminal, --watch ends with a cutover of its own")
+	case m.report != "" && !m.final && !j.Watch.Enabled():
+		return errors.New("flag --output requires --final or --watch")
+	}
+	if !j.Written("preset") {
+		j.Preset = conf.PresetMigrate
+	}
+	if m.final {
+		return j.SetFlag("final", "buckets.late_settings", conf.LateAtLastPass)
+	}
+	return nil
+}
+
+// checkReport rejects a report file that could not be written, before writes are stopped for it.
+func (m *migrateFlags) checkReport() error {
+	name := cmp.Or(m.report, "migration.html")
+	if report.FormatOf(name) == "" {
+		return exitcode.BadFlag("output", "the name must end in one of .%s", strings.Join(report.Formats(), ", ."))
+	}
+	if info, err := os.Stat(m.report); err == nil && !info.Mode().IsRegular() {
+		return exitcode.BadFlag("output", "%s is not a regular file", name)
+	}
+	probe, err := os.CreateTemp(filepath.Dir(name), ".brigade-")
+	if err != nil {
+		return exitcode.BadFlag("output", "cannot write the report to the directory %s: %w", filepath.Dir(name), errors.Unwrap(err))
+	}
+	return exitcode.FatalOrNil(errors.Join(probe.Close(), os.Remove(probe.Name())))
+}
+
+// MigrationResult is the JSON output of a migration that has ended with --final or a cutover.
+type MigrationResult struct {
+	SafeToSwitch bool            `json:"safe_to_switch"`
+	Job          json.RawMessage `json:"job,omitempty"`   // the status after the last pass
+	Check        json.RawMessage `json:"check,omitempty"` // the status of the check; absent if none ran
+	Report       string          `json:"report,omitempty"`
+	Fingerprint  string          `json:"fingerprint,omitempty"` // of the key that signed the report
+}
+
+// migrate plans a migration, asks for confirmation and runs it.
+func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
+	m := &f.migration
+	if !f.dryRun && (m.final || j.Watch.Enabled() && a.Interactive()) {
+		if err := m.checkReport(); err != nil {
+			return err
+		}
+	}
+	check := importer.AsCheck(*j)
+	im, err := a.newImporter(ctx, f, j)
+	if err != nil {
+		return err
+	}
+	p, err := im.PlanMigration(ctx)
+	if err != nil {
+		return err
+	}
+	steps := irreversibleSteps(p, j, m)
+	if err := a.printMigrationPlan(f, p, steps); err != nil {
+		return exitcode.FatalError(err)
+	}
+	switch {
+	case f.dryRun && p.FailingBuckets() > 0:
+		return exitcode.Reported(exitcode.Failed)
+	case f.dryRun:
+		return nil
+	}
+	if err := a.confirmMigration(ctx, f, len(steps) > 0); err != nil {
+		return err
+	}
+	if err := im.MakeStateDir(); err != nil {
+		return err
+	}
+	if m.final {
+		return a.finishMigration(ctx, f, im, check)
+	}
+	f.ended, err = im.Run(ctx, &console{a, f})
+	switch {
+	case f.ended == nil || exitcode.Of(err) == exitcode.Fatal:
+	case j.Watch.Enabled() && f.ended.Cutover().Stage == fsm.CutoverDone:
+		return a.reportMigration(ctx, f, &MigrationResult{}, j.ID, err)
+	case f.ended.Cutover().Ready != 0 && exitcode.Of(err) == exitcode.Differs:
+		a.announce(f, "conflicts are expected if applications have switched; if they never did, run "+a.CommandWith("--release"))
+	case err == nil && f.ended.Cutover().Stage != fsm.CutoverDone:
+		a.announce(f, "do not switch yet: stop all writes to the source, and then finish with --final")
+	}
+	return err
+}
+
+// irreversibleSteps describes the steps of a migration that need confirmation.
+func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (steps []string) {
+	add := func(format string, args ...any) { steps = append(steps, fmt.Sprintf(format, args...)) }
+	if m.release && !p.Protected.IsZero() {
+		add("objects written to the destination since %s may be overwritten or deleted", p.Protected.UTC().Format(time.RFC3339))
+	} else if m.release {
+		add("objects written to the destination since another migration may be overwritten or deleted")
+	}
+	if h := p.Histories; h != nil && h.Compliance.Versions > 0 {
+		add("%s under a compliance lock: nobody can delete the copies, some until %s",
+			display.Plural(h.Compliance.Versions, "version is", "versions are"), h.Compliance.Until.UTC().Format(time.RFC3339))
+	}
+	if p.Overwrite > 0 && p.Histories == nil {
+		add("%s at the destination would be overwritten", display.Plural(p.Overwrite, "object", "objects"))
+	}
+	deletions := p.Delete.Objects
+	if deletions > 0 && j.Delete.Mode == conf.DeleteApply {
+		add("%s only at the destination, and would be deleted within the limits", display.Plural(deletions, "object exists", "objects exist"))
+	}
+	if j.Watch.Enabled() {
+		add("later changes, including deletions and locks, are applied without another question")
+	}
+	if j.Buckets.LateSettings != fsm.LateAtCutover || j.Watch.Enabled() {
+		for _, note := range p.BucketNotes {
+			add("bucket: %s", note)
+		}
+		for _, b := range p.Buckets {
+			for _, note := range b.Notes {
+				add("%s: %s", b.Name, note)
+			}
+		}
+	}
+	return steps
+}
+
+// printMigrationPlan prints the plan. With --json, it is the output only of a dry run.
+func (a *app) printMigrationPlan(f *importFlags, m *importer.Migration, steps []string) error {
+	forecast, p := &plantext.Forecast{Forecast: m.Forecast}, &render.Printer{W: a.Out}
+	switch {
+	case f.json && f.dryRun:
+		return a.PrintJSON(struct {
+			*plan.Forecast
+			Irreversible []string `json:"irreversible,omitempty"`
+		}{m.Forecast, steps})
+	case f.json:
+		p.W = a.Err
+	}
+	if err := forecast.Print(p); err != nil {
+		return err
+	}
+	if !m.Protected.IsZero() && !f.migration.release {
+		p.Line("the migration was completed at %s: objects that were written or deleted at the destination since then stay as they are",
+			m.Protected.UTC().Format(time.RFC3339))
+	}
+	if len(steps) > 0 {
+		p.Line("\nirreversible steps:")
+	}
+	for _, step := range steps {
+		p.Line("  %s", display.Printable(step))
+	}
+	p.Line("")
+	return p.Err
+}
+
+// confirmMigration asks whether to carry out the plan. A script needs --yes only if the plan has
+// irreversible steps, or for --final.
+func (a *app) confirmMigration(ctx context.Context, f *importFlags, irreversible bool) error {
+	question := "Start the migration?"
+	if f.migration.final {
+		question = "Have all writes to the source stopped, and should the migration be finished?"
+	}
+	switch {
+	case f.yes:
+		return nil
+	case a.Interactive():
+	case f.migration.final:
+		return exitcode.UsageError(errors.New("nothing was written; add --yes to confirm the plan, and that writes to the source have stopped"))
+	case irreversible:
+		return exitcode.UsageError(errors.New("nothing was written, because the plan has irreversible steps; add --yes to confirm them"))
+	default:
+		return nil
+	}
+	stop := process.WatchSignals(ctx, a.Signals)
+	defer stop.Close()
+	yes, err := a.ask(stop.Soft, a.In, question)
+	switch {
+	case err != nil:
+		return exitcode.Reported(exitcode.Interrupted)
+	case !yes:
+		return exitcode.FatalError(errors.New("the plan was not confirmed, so nothing was written"))
+	}
+	return nil
+}
+
+// finishMigration runs the last pass and then the verify job check, and writes the report.
+func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.Importer, check *conf.Job) error {
+	var result MigrationResult
+	var err error
+	result.Job = a.captureJSON(f, func(a *app) { f.ended, err = im.Run(ctx, &console{a, f}) })
+	if f.ended == nil || !f.ended.Rests() || exitcode.Of(err) == exitcode.Fatal {
+		return a.printResult(f, &result, err)
+	}
+	if err != nil {
+		return a.reportMigration(ctx, f, &result, f.ended.ID, err)
+	}
+	// The pass has read each setting back, and has listed those that stay behind.
+	check.Buckets.Settings, check.Buckets.Create = []string{}, false
+	sum := sha256.Sum256([]byte(f.ended.ID))
+	check.ID = fmt.Sprintf("check-%x", sum[:6])
+	step := *f
+	step.command, step.migration, step.restart, step.ended = importCommand, migrateFlags{}, true, nil
+	a.announce(f, "checking the destination")
+	result.Check = a.captureJSON(f, func(a *app) { err = a.runJob(ctx, &step, check) })
+	switch {
+	case err == nil:
+		return a.reportMigration(ctx, f, &result, f.ended.ID, nil)
+	case step.ended == nil || !step.ended.Rests():
+		return a.printResult(f, &result, err)
+	}
+	// The report of the migration would not show what the check has found.
+	return a.reportMigration(ctx, f, &result, check.ID, err)
+}
+
+// captureJSON calls run. With --json, it returns the document that run prints instead of printing it.
+func (a *app) captureJSON(f *importFlags, run func(*app)) json.RawMessage {
+	if !f.json {
+		run(a)
+		return nil
+	}
+	var out bytes.Buffer
+	run(&app{a.With(func(t *term.App) { t.Out = &out })})
+	return out.Bytes()
+}
+
+// reportMigration writes the signed report of the job id, and prints the outcome of the migration.
+// verdict carries the exit code of that job.
+func (a *app) reportMigration(ctx context.Context, f *importFlags, result *MigrationResult, id string, verdict error) error {
+	file, err := filepath.Abs(cmp.Or(f.migration.report, time.Now().Format("migration-20060102-150405.html")))
+	if err != nil {
+		return exitcode.FatalError(err)
+	}
+	err = importer.ReadState(ctx, a.Jobs(), f.stateDir, id, func(state job.ImportState) error {
+		spec, err := job.DecodeSpec(state.Job)
+		if err != nil {
+			return err
+		}
+		seal, err := report.WriteImport(ctx, state, spec, file, report.FormatOf(file))
+		if err == nil {
+			result.Report, result.Fingerprint = file, seal.Fingerprint()
+		}
+		return err
+	})
+	if err != nil {
+		verdict = exitcode.FatalError(fmt.Errorf("write the report: %w; run the command again with --final", err))
+	}
+	return a.printResult(f, result, verdict)
+}
+
+// printResult prints the outcome of a migration, and returns verdict.
+func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) error {
+	r.SafeToSwitch = verdict == nil
+	if f.json {
+		return cmp.Or(verdict, exitcode.FatalOrNil(a.PrintJSON(r)))
+	}
+	p := &render.Printer{W: cmp.Or(f.unmuted, a).Out}
+	p.Line("")
+	switch code := exitcode.Of(verdict); {
+	case code == exitcode.OK:
+		p.Line("the migration is complete, and it is safe to switch to the destination")
+	case code == exitcode.Differs && f.ended.ProtectSince != 0:
+		p.Line("the destination differs from the source, which is expected if applications have switched;")
+		p.Line("if they never did, run %s", a.CommandWith("--release"))
+	default:
+		p.Line("the migration is NOT complete, so do not switch; fix the cause and run the command again")
+	}
+	if r.Report != "" {
+		p.Line("signed report: %s", display.Printable(r.Report))
+		p.Line("signed by:     %s", r.Fingerprint)
+	}
+	return cmp.Or(verdict, exitcode.FatalOrNil(p.Err))
+}
+
+// cutoverConsole implements importer.CutoverUI on the terminal.
+type cutoverConsole struct{ *app }
+
+// Ask implements importer.CutoverUI.
+func (c *cutoverConsole) Ask(step fsm.CutoverStep, j *fsm.Job, buckets []*fsm.Job) <-chan struct{} {
+	p := &render.Printer{W: c.Err}
+	p.Line("")
+	if step == fsm.StepStopped {
+		p.Line("The destination has caught up. Writes must stay stopped for one more full pass.")
+		p.Line(`When you are ready, stop all writes to the source, and then type "yes".`)
+	} else {
+		p.Line(`It is safe to switch. Point your applications at the destination, and then type "yes".`)
+	}
+	confirmed := make(chan struct{})
+	go func() { // A read from the terminal cannot be canceled, so it is abandoned if the run ends.
+		if term.AwaitYes(c.In) {
+			close(confirmed)
+		}
+	}()
+	return confirmed
+}

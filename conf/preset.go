@@ -1,0 +1,52 @@
+package conf
+
+import (
+	"regexp"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// PresetMigrate is the value of preset that selects everything that both sides support.
+const PresetMigrate = "migrate"
+
+// wholeServer matches a remote or a store URL that names no bucket. A name with one letter is a
+// Windows drive.
+var wholeServer = regexp.MustCompile(`^[\pL\pN_.-]{2,}:(/?|///?(\?.*)?)$`)
+
+var fileScheme = regexp.MustCompile(`(?i)^file:`)
+
+// applyPreset gives the keys that were not set explicitly the values of the job's preset. Only those
+// values are stored, so a stored job does not change if a later release changes the preset.
+func (j *Job) applyPreset() error {
+	if j.Preset != PresetMigrate || j.Type == fsm.TypeList {
+		return nil
+	}
+	always := func() bool { return true }
+	copies := func() bool { return j.Type == fsm.TypeCopy }
+	at := position{origin: "preset " + j.Preset}
+	for _, d := range []struct {
+		key, value string
+		applies    func() bool // called after the earlier keys have been set
+	}{
+		{"unsupported", fsm.UnsupportedSkip, always},
+		{"buckets.all", "true", func() bool { return wholeServer.MatchString(j.Source.URL) && !fileScheme.MatchString(j.Source.URL) }},
+		{"buckets.create", "true", copies},
+		{"buckets.settings", settingsAll, func() bool { return copies() && j.Buckets.Create }},
+		{"buckets.late_settings", fsm.LateAtCutover, copies},
+		{"versions", fsm.VersionsAll, func() bool { return j.At == 0 }},
+		{"preserve.object_lock", "true", func() bool { return j.Versions == fsm.VersionsAll }},
+		{"preserve.tags", "true", copies},
+		{"preserve.redirects", "true", copies},
+		{"preserve.refresh", "true", copies},
+		{"delete.mode", DeleteApply, copies},
+		{"delete.prune_dirs", "true", func() bool { return j.Delete.Mode != "" }},
+	} {
+		if j.Written(d.key) || !d.applies() {
+			continue
+		}
+		if err := j.set(d.key, at, value{at: at, kind: scalar, text: d.value}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
