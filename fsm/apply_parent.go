@@ -90,7 +90,10 @@ func (s *State) startParent(old *Job, c StartPass) error {
 		return err
 	}
 	job := old.nextPass(c)
-	job.Origin, job.Places = nil, nil // only children have directories
+	job.Places = nil // only children have directories
+	if !job.hasSubdirs() {
+		job.Origin = nil
+	}
 	job.PassClock, job.Past, job.Settled = c.At, old.pastPasses(), old.Settled
 	job.Buckets, job.ProtectSince = &Buckets{Parallel: c.Buckets.Parallel}, old.Cutover().Ready
 	for _, warning := range c.Buckets.Warnings {
@@ -102,7 +105,11 @@ func (s *State) startParent(old *Job, c StartPass) error {
 	s.retireChildren(old, c.At)
 	template := newSpecTemplate(withoutSecrets(old.Spec))
 	for _, pair := range old.NextBuckets.Buckets {
-		s.storeJob(s.queuedChild(old, pair, template))
+		child := s.queuedChild(old, pair, template)
+		if child.Places == nil && job.Origin != nil { // All subdirectories must be on one machine.
+			child.Origin = job.Origin
+		}
+		s.storeJob(child)
 	}
 	s.evictChildren(old.ID)
 	s.putParent(job)

@@ -68,9 +68,24 @@ func sideWithBucket(side rawObject, bucket string) json.RawMessage {
 	var url string
 	_ = json.Unmarshal(side["url"], &url) // Opening the child reports an invalid URL.
 	side = maps.Clone(side)
-	side["url"] = marshal(strings.Replace(url, "://", "://"+bucket+"/", 1))
+	side["url"] = marshal(Side{URL: url, Subdirs: side["subdirs"] != nil}.InBucket(bucket).URL)
+	delete(side, "subdirs")
 	return marshal(side)
 }
+
+// InBucket returns the side of a child, given that of its parent.
+func (s Side) InBucket(bucket string) Side {
+	if !s.Subdirs {
+		s.URL = strings.Replace(s.URL, "://", "://"+bucket+"/", 1)
+		return s
+	}
+	path, _, _ := strings.Cut(s.URL, "?")
+	s.URL, s.Subdirs = strings.TrimSuffix(path, "/")+"/"+bucket+s.URL[len(path):], false
+	return s
+}
+
+// hasSubdirs reports whether a parent copies its buckets to the subdirectories of one directory.
+func (j *Job) hasSubdirs() bool { return objectOf(objectOf(j.Spec)["destination"])["subdirs"] != nil }
 
 // withoutSecrets returns a spec without its sealed values. Only running children hold a copy of
 // their parent's secrets, so the cost of an edit or a key rotation does not grow with the number of

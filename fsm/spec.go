@@ -71,6 +71,8 @@ type Side struct {
 	// Hidden is set if secrets in URL are masked. The full URL is then stored as the sealed value
 	// "url".
 	Hidden bool `json:"hidden,omitempty" level:"1"`
+	// Subdirs is set if the side is a directory with a subdirectory for each bucket of a parent job.
+	Subdirs bool `json:"subdirs,omitempty" level:"3"`
 	// Remote is the name of the remote that URL was resolved from, or "" if there is none.
 	Remote string `json:"remote,omitempty" level:"2"`
 	// RemoteStore is set if the remote is one of the cluster's. It is the value that Remote.Store had

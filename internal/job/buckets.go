@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -21,7 +21,7 @@ import (
 const anyBucket = "bucket-1250000000"
 
 // validateSide checks the location of a job's source or destination. With buckets.all, that must
-// be a whole server.
+// be a whole server, or a directory as the destination.
 func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) error {
 	if !job.Buckets.All {
 		err := a.Stores.Validate(at)
@@ -32,6 +32,8 @@ func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) er
 	}
 	provider, known := a.Stores[at.Scheme]
 	switch {
+	case at.Scheme == "file" && role == store.RoleDestination:
+		return a.Stores.Validate(at)
 	case at.Scheme == "file" || at.Scheme == store.ListScheme:
 		return errors.New("buckets.all (--all-buckets) requires an object store, such as REMOTE: or s3://?endpoint=HOST")
 	case at.Bucket != "" || at.Path != "":
@@ -45,7 +47,7 @@ func (a *Env) validateSide(job *conf.Job, role store.Role, at store.Location) er
 
 // sameServer reports whether a bucket name means the same bucket at the source and the destination.
 func (s Sides) sameServer() bool {
-	if s.Destination == nil {
+	if s.Destination == nil || s.Destination.At.Scheme == "file" {
 		return false
 	}
 	both := s.Bucket(fsm.BucketPair{Source: anyBucket, Destination: anyBucket})
@@ -64,13 +66,23 @@ func checkServers(job *conf.Job, s Sides) error {
 // Bucket returns the source and destination of the child that copies one bucket. s must be the
 // sides of a job with buckets.all.
 func (s Sides) Bucket(pair fsm.BucketPair) Sides {
-	source := *s.Source
-	source.At.Bucket, source.Region, s.Source = pair.Source, pair.Region, &source
+	s.Source = s.Source.InBucket(pair.Source, pair.Region)
 	if s.Destination != nil {
-		destination := *s.Destination
-		destination.At.Bucket, destination.Region, s.Destination = pair.Destination, pair.DestinationRegion, &destination
+		s.Destination = s.Destination.InBucket(pair.Destination, pair.DestinationRegion)
 	}
 	return s
+}
+
+// InBucket returns one bucket of a server, or the subdirectory for that bucket of a directory. The
+// region is "" if it is unknown.
+func (s *Side) InBucket(bucket, region string) *Side {
+	side := *s
+	if side.At.Scheme == "file" {
+		side.At.Path = path.Join(side.At.Path, bucket)
+	} else {
+		side.At.Bucket, side.Region = bucket, region
+	}
+	return &side
 }
 
 // Of returns the sides of j, which is either the job that s belongs to or one of its children.
@@ -83,14 +95,10 @@ func (s Sides) Of(j *fsm.Job) Sides {
 
 // ChildSpec returns the spec that the state machine gives the child for one bucket of a parent.
 func ChildSpec(parent fsm.Spec, pair fsm.BucketPair) fsm.Spec {
-	withBucket := func(side fsm.Side, bucket string) *fsm.Side {
-		side.URL = strings.Replace(side.URL, "://", "://"+bucket+"/", 1)
-		return &side
-	}
 	spec := parent
-	spec.ID, spec.Source = fsm.ChildID(parent.ID, pair.Source), *withBucket(parent.Source, pair.Source)
+	spec.ID, spec.Source = fsm.ChildID(parent.ID, pair.Source), parent.Source.InBucket(pair.Source)
 	if parent.Destination != nil {
-		spec.Destination = withBucket(*parent.Destination, pair.Destination)
+		spec.Destination = new(parent.Destination.InBucket(pair.Destination))
 	}
 	spec.Buckets.All, spec.Buckets.Include, spec.Buckets.Exclude, spec.Buckets.Rename = false, nil, nil, nil
 	return spec

@@ -27,6 +27,11 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 	if err := a.Stores.Validate(to.At); err != nil {
 		return unusable(err)
 	}
+	if j.Child != nil && to.At.Scheme == "file" && j.BucketUnprepared() { // An empty bucket needs a directory too.
+		if err := a.createDestination(ctx, s, j); err != nil {
+			return to.WrapError(err)
+		}
+	}
 	dst, err := a.openUnchecked(ctx, to)
 	if err != nil {
 		return to.WrapError(err)

@@ -47,6 +47,7 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	}
 	if s.Destination != nil {
 		spec.Destination = &fsm.Side{URL: s.Destination.At.String(), Remote: s.Destination.Remote}
+		spec.Destination.Subdirs = spec.Buckets.All && s.Destination.At.Scheme == "file"
 	}
 	return spec
 }

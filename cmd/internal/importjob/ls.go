@@ -2,6 +2,7 @@ package importjob
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/browse"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -33,6 +35,7 @@ type browser struct {
 	*app
 	flags      importFlags
 	long, dirs bool
+	allBuckets bool
 	out        *bufio.Writer
 }
 
@@ -54,7 +57,8 @@ func NewList(env *cli.Env) *cobra.Command {
 		Long: `Print the key of every object under LOCATION, relative to it, one per line. The
 output is a valid key list. With --json, each line is a JSON object.
 
-If LOCATION is a remote or URL without a bucket, ls lists the buckets.
+If LOCATION is a remote or URL without a bucket, ls lists the buckets. With
+--all-buckets, it lists their objects as BUCKET/KEY.
 
 Credentials are found as for the source of "brigade import".` + browseExitCodes,
 		Example: `  brigade ls s3://archive/photos
@@ -75,7 +79,10 @@ func NewSize(env *cli.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "size LOCATION",
 		Short: "Print the number and total size of objects",
-		Long:  `Count the objects that "brigade ls" would list, and add up their sizes.` + browseExitCodes,
+		Long: `Count the objects that "brigade ls" would list, and add up their sizes.
+
+If LOCATION is a remote or URL without a bucket, size prints a line for each
+bucket, and then the total.` + browseExitCodes,
 		Example: `  brigade size s3://archive/photos
   brigade size /data --exclude '*.tmp' --json`,
 	}
@@ -95,6 +102,7 @@ func (b *browser) register(cmd *cobra.Command, run func(context.Context, *conf.J
 	f := &b.flags
 	f.registerSome(cmd, func(name string) bool { return slices.Contains(browseFlags, name) })
 	acceptOutputFlags(cmd)
+	cmd.Flags().BoolVar(&b.allBuckets, "all-buckets", false, "include the objects of every bucket of a server")
 	cmd.Args = term.ArgCount(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f.browses, f.Type, f.json = true, fsm.TypeList, term.WantsJSON(cmd)
@@ -138,23 +146,56 @@ func (b *browser) stream(ctx context.Context, j *conf.Job, run func(context.Cont
 	return flushErr
 }
 
-// open opens the job's source and calls read with it. Unreadable entries cause warnings and exit
-// code 3.
-func (b *browser) open(ctx context.Context, j *conf.Job, read func(*browse.Location) error) error {
+// service returns the job's source if it is a whole server, and nil otherwise.
+func (b *browser) service(j *conf.Job) (*job.Side, error) {
+	service, err := browse.Service(b.Jobs(), j)
+	if err == nil && service == nil && b.allBuckets {
+		return nil, exitcode.BadFlag("all-buckets", "requires a remote or URL without a bucket")
+	}
+	return service, err
+}
+
+// open opens the job's source and calls read with it. If service is not nil, it does so for each
+// bucket, and passes the bucket's name. Unreadable entries and buckets cause warnings and exit code 3.
+func (b *browser) open(ctx context.Context, j *conf.Job, service *job.Side, read func(bucket string, at *browse.Location) error) error {
 	env := b.Jobs()
 	env.RejectLookalikes = true
-	at, err := browse.Open(ctx, env, j, b.dirs)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = at.Close() }() // nothing was written
 	code := exitcode.OK
-	at.Unreadable = func(key string, err error) {
+	unreadable := func(key string, err error) {
 		code = exitcode.Failed
 		b.Warnf("cannot read %s: %s", store.RedactKey(key), store.RedactURLs(err.Error()))
 	}
-	if err := read(at); err != nil {
+	visit := func(bucket string, at *browse.Location) error {
+		defer func() { _ = at.Close() }() // nothing was written
+		at.Unreadable = func(key string, err error) { unreadable(audit.KeyInBucket(bucket, key), err) }
+		return read(bucket, at)
+	}
+	if service == nil {
+		at, err := browse.Open(ctx, env, j, b.dirs)
+		if err == nil {
+			err = visit("", at)
+		}
+		return cmp.Or(err, exitcode.Reported(code))
+	}
+	if j.Filter.KeysFrom != "" {
+		return exitcode.UsageError(errors.New("a key list cannot be used with a whole server, because it belongs to one bucket"))
+	}
+	buckets, err := browse.Buckets(ctx, env, service)
+	if err != nil {
 		return err
+	}
+	for _, bucket := range buckets {
+		at, err := browse.OpenBucket(ctx, env, j, service, bucket)
+		if err != nil && ctx.Err() == nil {
+			unreadable(bucket.Name+"/", err)
+			continue
+		}
+		if err == nil {
+			err = visit(bucket.Name, at)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	return exitcode.Reported(code)
 }
@@ -168,32 +209,33 @@ type listEntry struct {
 }
 
 func (b *browser) list(ctx context.Context, j *conf.Job) error {
-	service, err := browse.Service(b.Jobs(), j)
+	service, err := b.service(j)
 	if err != nil {
 		return err
 	}
-	if service != nil {
+	if service != nil && !b.allBuckets {
 		buckets, err := browse.Buckets(ctx, b.Jobs(), service)
 		for _, bucket := range buckets {
 			_ = b.print(bucket, b.ListLine(bucket.Name), "-", bucket.Created) // stream returns write errors
 		}
 		return err
 	}
-	return b.open(ctx, j, func(at *browse.Location) error {
+	return b.open(ctx, j, service, func(bucket string, at *browse.Location) error {
+		show := func(o *store.Object) error { return b.printObject(audit.KeyInBucket(bucket, o.Key), o) }
 		if b.dirs {
-			return at.Directories(ctx, func(name string) error { return b.printObject(&store.Object{Key: name, Kind: store.KindDir}) })
+			return at.Directories(ctx, func(name string) error { return show(&store.Object{Key: name, Kind: store.KindDir}) })
 		}
-		return at.Objects(ctx, b.printObject)
+		return at.Objects(ctx, show)
 	})
 }
 
-func (b *browser) printObject(o *store.Object) error {
-	key, size := client.NewKey(o.Key), "-"
+func (b *browser) printObject(name string, o *store.Object) error {
+	key, size := client.NewKey(name), "-"
 	if o.Kind != store.KindDir && o.Size >= 0 {
 		size = fmt.Sprint(o.Size)
 	}
 	entry := listEntry{ListedKey{key.Key, key.KeyBase64, o.Size}, record.ValidTime(o.ModTime), o.ETag, o.Kind == store.KindDir}
-	return b.print(entry, b.nameLine(o.Key), size, o.ModTime)
+	return b.print(entry, b.nameLine(name), size, o.ModTime)
 }
 
 // nameLine is like ListLine, but also encodes the keys that --files-from would alter or ignore.
@@ -222,20 +264,42 @@ func (b *browser) print(document any, name, size string, modified time.Time) (er
 	return err
 }
 
+// sizeEntry is the JSON output of `brigade size`.
+type sizeEntry struct {
+	Name    string      `json:"name,omitempty"` // set only in Buckets
+	Bytes   int64       `json:"bytes"`
+	Objects int64       `json:"objects"`
+	Buckets []sizeEntry `json:"buckets,omitempty"` // the parts of a whole server
+}
+
+func (e *sizeEntry) String() string {
+	return fmt.Sprintf("%s, %s (%s bytes)", display.Plural(e.Objects, "object", "objects"), display.Bytes(e.Bytes), humanize.Comma(e.Bytes))
+}
+
 func (b *browser) size(ctx context.Context, j *conf.Job) error {
-	return b.open(ctx, j, func(at *browse.Location) error {
-		var objects, bytes int64
+	service, err := b.service(j)
+	if err != nil {
+		return err
+	}
+	var total sizeEntry
+	err = b.open(ctx, j, service, func(bucket string, at *browse.Location) error {
+		part := sizeEntry{Name: bucket}
 		err := at.Objects(ctx, func(o *store.Object) error {
-			objects, bytes = objects+1, bytes+max(o.Size, 0)
+			part.Objects, part.Bytes = part.Objects+1, part.Bytes+max(o.Size, 0)
 			return nil
 		})
-		if err != nil {
+		total.Objects, total.Bytes = total.Objects+part.Objects, total.Bytes+part.Bytes
+		if err != nil || service == nil {
 			return err
 		}
+		total.Buckets = append(total.Buckets, part)
 		if b.flags.json {
-			return display.NewJSONEncoder(b.out).Encode(map[string]int64{"objects": objects, "bytes": bytes})
+			return nil
 		}
-		_, err = fmt.Fprintf(b.out, "%s, %s (%s bytes)\n", display.Plural(objects, "object", "objects"), display.Bytes(bytes), humanize.Comma(bytes))
-		return err
+		return b.print(nil, bucket+": "+part.String(), "", time.Time{})
 	})
+	if err != nil && exitcode.Of(err) != exitcode.Failed {
+		return err
+	}
+	return cmp.Or(b.print(total, total.String(), "", time.Time{}), err)
 }

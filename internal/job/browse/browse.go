@@ -49,6 +49,10 @@ func Open(ctx context.Context, env *job.Env, j *conf.Job, emptyDirs bool) (*Loca
 	if _, err := env.ReadList(ctx, j, ends); err != nil {
 		return nil, err
 	}
+	return open(ctx, env, j, ends)
+}
+
+func open(ctx context.Context, env *job.Env, j *conf.Job, ends job.Sides) (*Location, error) {
 	nonce, err := job.NewNonce()
 	if err != nil {
 		return nil, err

@@ -2,10 +2,13 @@ package browse
 
 import (
 	"context"
+	"errors"
 
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/selection"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -50,4 +53,12 @@ func Buckets(ctx context.Context, env *job.Env, service *job.Side) (buckets []st
 		return err
 	})
 	return buckets, service.WrapError(err)
+}
+
+// OpenBucket is like Open for one of the buckets that Buckets has returned.
+func OpenBucket(ctx context.Context, env *job.Env, j *conf.Job, service *job.Side, b store.Bucket) (*Location, error) {
+	if !fsm.ValidBucketName(b.Name) { // The name may become part of a host name.
+		return nil, errors.New("invalid bucket name")
+	}
+	return open(ctx, env, j, job.Sides{Source: service.InBucket(b.Name, selection.Region(b))})
 }

@@ -95,7 +95,7 @@ func (im *Importer) dryRunBuckets(ctx context.Context, s *plan.Survey, state job
 	resumes := !im.opts.Restart && (act == resume || act == unpause)
 	p, err := s.DryRunBuckets(ctx, func(s *plan.Survey, want fsm.Spec) *fsm.Job {
 		child := state.Children[want.ID]
-		if child != nil && child.Child.Bucket.Destination != s.Sides.Destination.At.Bucket {
+		if child != nil && child.Child.Bucket.Destination != im.want.Buckets.Target(child.Child.Bucket.Source) {
 			child = nil // A renamed bucket starts from scratch.
 		}
 		s.Resumes = resumes && child != nil && child.Child.Began && !child.Rests()

@@ -67,9 +67,7 @@ func (v *Verdict) recheckBuckets(ctx context.Context, env *job.Env, server *job.
 			return fmt.Errorf("the record of %s does not name a valid destination bucket", displayKey(c.record))
 		}
 		c.advance()
-		destination := *server
-		destination.At.Bucket, destination.Region = b.Destination, regions[b.Destination]
-		if err := r.checkBucket(ctx, env, &destination, b, c); err != nil {
+		if err := r.checkBucket(ctx, env, server.InBucket(b.Destination, regions[b.Destination]), b, c); err != nil {
 			return fmt.Errorf("bucket %s: %w", b.Destination, err)
 		}
 	}
