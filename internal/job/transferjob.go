@@ -62,6 +62,10 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	if spec.Watch.Enabled() && open.source.single != nil {
 		return nil, errWatchesObject
 	}
+	spec, err := a.withoutUnsupported(ctx, open, ends, spec)
+	if err != nil {
+		return nil, err
+	}
 	job := newTransferJob(open, spec)
 	if open.Destination != nil && spec.Type == fsm.TypeCopy {
 		if err := checkSupported(ends.Destination, open.Destination.Store, job.Keep.Class, job.PartSize); err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
@@ -358,9 +359,10 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 type cutoverConsole struct{ *app }
 
 // Ask implements importer.CutoverUI.
-func (c *cutoverConsole) Ask(step fsm.CutoverStep, j *fsm.Job, buckets []*fsm.Job) <-chan struct{} {
+func (c *cutoverConsole) Ask(step fsm.CutoverStep, leftovers []client.Leftover) <-chan struct{} {
 	p := &render.Printer{W: c.Err}
 	p.Line("")
+	render.PrintLeftovers(p, leftovers)
 	if step == fsm.StepStopped {
 		p.Line("The destination has caught up. Writes must stay stopped for one more full pass.")
 		p.Line(`When you are ready, stop all writes to the source, and then type "yes".`)

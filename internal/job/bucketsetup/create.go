@@ -54,7 +54,7 @@ func (s *setup) create(ctx context.Context, creator store.BucketCreator, inDoubt
 			}
 		}
 		err = creator.CreateBucket(ctx, opts)
-		if opts.ObjectLock && !s.requires(fsm.SettingObjectLock) && isUnsupported(err) {
+		if opts.ObjectLock && (!s.requires(fsm.SettingObjectLock) || s.skipsUnsupported()) && isUnsupported(err) {
 			err = creator.CreateBucket(ctx, store.BucketOptions{})
 		}
 		inDoubt = inDoubt || store.ClassOf(err).MayPass()

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -115,7 +116,8 @@ func (s *setup) prepare(ctx context.Context) error {
 func (s *setup) checkRequired(outcomes []fsm.BucketSetting) error {
 	for _, v := range outcomes {
 		fixable := s.state.Created && (v.Retry || s.state.Stage == fsm.StageCreating)
-		if fixable && s.requires(v.Name) && v.Outcome == fsm.OutcomeNotCopied {
+		rejected := !v.Retry && !strings.HasPrefix(v.Reason, fsm.ReasonNotVisible)
+		if fixable && s.requires(v.Name) && v.Outcome == fsm.OutcomeNotCopied && !(rejected && s.skipsUnsupported()) {
 			err := fmt.Errorf("the job needs the bucket setting %s: %s", v.Name, v.Reason)
 			return s.Destination.WrapError(&store.Error{Op: "configure bucket", Class: store.Misconfigured, Err: err})
 		}
@@ -139,6 +141,9 @@ func (s *setup) requires(name string) bool {
 	return name == fsm.SettingVersioning && s.Spec.Versions == fsm.VersionsAll ||
 		name == fsm.SettingObjectLock && s.Spec.Preserve.ObjectLock
 }
+
+// skipsUnsupported reports whether the job does without a required setting that the destination rejects.
+func (s *setup) skipsUnsupported() bool { return s.Spec.Unsupported == fsm.UnsupportedSkip }
 
 func (s *setup) wants(name string) bool { return s.Spec.Buckets.Wants(name) || s.requires(name) }
 

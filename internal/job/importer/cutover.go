@@ -12,11 +12,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
 )
@@ -29,8 +31,8 @@ import (
 // concurrently with those of WatchUI.
 type CutoverUI interface {
 	// Ask asks the user to take fsm.StepStopped or fsm.StepSwitched. It returns a channel that is closed
-	// when the user confirms the step.
-	Ask(step fsm.CutoverStep, j *fsm.Job, buckets []*fsm.Job) <-chan struct{}
+	// when the user confirms the step. leftovers lists what stays behind.
+	Ask(step fsm.CutoverStep, leftovers []client.Leftover) <-chan struct{}
 }
 
 // Migration is the plan of a migration's next run.
@@ -48,6 +50,7 @@ func (im *Importer) PlanMigration(ctx context.Context) (*Migration, error) {
 		return nil, exitcode.FatalError(err)
 	}
 	m, s := &Migration{}, im.Survey()
+	s.Stored = state.Find
 	if j := state.Job; j != nil && j.Cutover().Ready != 0 {
 		m.Protected = time.Unix(0, j.Cutover().Ready)
 	}
@@ -239,7 +242,7 @@ func (w *watchRun) guide(j *fsm.Job) error {
 			return err
 		}
 	}
-	w.asked, w.confirmed = due, w.opts.Cutover.Ask(due, j, w.engine.children(j))
+	w.asked, w.confirmed = due, w.opts.Cutover.Ask(due, leftbehind.Shorten(leftbehind.Of(j, w.engine.children(j))))
 	return nil
 }
 

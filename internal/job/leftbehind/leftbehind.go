@@ -143,6 +143,9 @@ func (b *builder) objectCause(code string) string {
 	if optional && !requested {
 		return CauseNotRequested
 	}
+	if b.spec.Unsupported == fsm.UnsupportedSkip && slices.Contains([]string{CodeVersions, CodeRetention, CodeLegalHold}, code) {
+		return CauseUnsupported
+	}
 	return CauseNotStored
 }
 
