@@ -99,7 +99,7 @@ func checkAdvance(job *Job, t *Task, c *AdvanceTask) error {
 	case c.Objects < 0 || c.Objects > maxCount || c.Bytes < 0 || c.Bytes > maxCount:
 		return invalid("object count %d or byte count %d is out of range", c.Objects, c.Bytes)
 	}
-	if err := checkDigest(c.Digest); err != nil {
+	if err := cmp.Or(checkDigest(c.Digest), checkLosses(c.Lost)); err != nil {
 		return err
 	}
 	for class, n := range c.Classes {
@@ -135,7 +135,7 @@ func applyAdvance(job *Job, old *Task, c *AdvanceTask) *Task {
 	t.Digest = addDigests(t.Digest, c.Digest)
 
 	job.Counts = job.Counts.Add(c.Counts)
-	job.Classes = addClasses(job.Classes, c.Classes)
+	job.Classes, job.Lost = addClasses(job.Classes, c.Classes), addClasses(job.Lost, c.Lost)
 	if job.Ended == 0 {
 		job.Wrote = max(job.Wrote, c.Newest)
 	}

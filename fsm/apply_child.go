@@ -22,6 +22,7 @@ func (j *Job) withChild(state BucketState, began bool) *Job {
 func (j *Job) addChild(child *Job, sign int) {
 	c := child.Child
 	j.Buckets.count(c.State, sign)
+	j.Lost = addLosses(j.Lost, child.Lost, int64(sign))
 	if c.State == BucketQueued || c.State == BucketRunning {
 		j.Unfinished += sign
 		if !c.Began || child.Listing > 0 {
@@ -68,6 +69,7 @@ func (s *State) putParent(job *Job) {
 	b := job.Buckets
 	job.Buckets, job.Classes = &Buckets{Parallel: b.Parallel, Warnings: b.Warnings, Stale: b.Stale}, map[string]int64{}
 	job.Counts, job.Unfinished, job.Listing, job.TasksDone, job.TasksLost = Counts{}, 0, 0, 0, 0
+	job.Lost = nil
 	for _, child := range s.allChildren(job.ID) {
 		job.addChild(child, 1)
 	}
@@ -190,5 +192,6 @@ func (s *State) followParent(parent, old *Job) *Job {
 	job.Limits, job.Priority = childLimits(parent), parent.Priority
 	job.reschedule(old)
 	s.refilter(old, job)
+	s.noteTagsEdit(old, job)
 	return job
 }

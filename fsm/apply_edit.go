@@ -68,6 +68,7 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	job.reschedule(old)
 	s.changeStopAfter(job, old.Limits.StopAfter, c.At)
 	s.refilter(old, job)
+	s.noteTagsEdit(old, job)
 	job.editOrigin(&c)
 	if c.Scope == EditPlaces {
 		// The recorded directories and the backlog belong to the old source and destination.
@@ -76,6 +77,7 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	moved := c.Scope == EditPlaces && (job.Type != old.Type || !sameLocations(old.Spec, job.Spec))
 	if moved {
 		job.Ledger, job.Bucket = nil, nil
+		job.Lost, job.TagsDue = nil, false
 		s.move(old, job)
 	}
 	if !c.Harmless {

@@ -83,6 +83,10 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	job.PassClock, job.SkewNanos, job.PrevStart = c.Clock, c.SkewNanos, old.PrevStart
 	job.LeftBehind, job.Ledger = c.LeftBehind, s.nextLedger(old)
 	job.Survey = old.nextSurvey(c.Survey)
+	if job.Ledger == nil { // Any losses were those of directories, which each pass reports again.
+		job.Lost = nil
+	}
+	job.RefreshesTags = job.TagsDue
 	job.Unordered, job.Bucket = old.Unordered.next(), s.nextBucket(old)
 	job.ProtectSince = s.jobs[old.Root()].Cutover().Ready
 	if old.Parent != "" {

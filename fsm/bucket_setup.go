@@ -142,7 +142,7 @@ func markUntagged(old, job *Job) {
 	if old.State == Running && old.Revision == job.Revision {
 		return
 	}
-	if string(objectOf(objectOf(job.Spec)["preserve"])["tags"]) != "true" {
+	if !preservesTags(job.Spec) {
 		job.Bucket = clone(job.Bucket)
 		job.Bucket.Untagged = true
 	}

@@ -301,6 +301,8 @@ type AdvanceTask struct {
 	Objects  int64  `json:"n,omitempty"` // source objects that the task listed in [From, To)
 	Bytes    int64  `json:"b,omitempty"`
 	Digest   []byte `json:"g,omitempty"` // digest of the listed source objects
+	// Lost counts the objects that lack a property of their source, by the kind of property.
+	Lost map[string]int64 `json:"lo,omitempty" level:"3"`
 	// Classes counts failed objects by error class. A retry task reports negative values to cancel
 	// the failures that it has retried.
 	Classes map[string]int64 `json:"k,omitempty"`

@@ -60,6 +60,8 @@ type CarryEvidence struct {
 	// Otherwise the ledger keeps its segments, because some of them could not be read.
 	Merge  bool     `json:"merge,omitempty" level:"2"`
 	Merged *Segment `json:"merged,omitempty" level:"2"`
+	// Lost counts the entries of Merged with each kind of loss. It replaces Job.Lost if Merge is set.
+	Lost map[string]int64 `json:"lost,omitempty" level:"3"`
 }
 
 // EvidenceDue reports whether the pass has run all of its tasks and needs a CarryEvidence before it
@@ -69,7 +71,7 @@ func (j *Job) EvidenceDue() bool {
 	if l == nil || j.State != Running || j.Unfinished > 0 || !j.hasEvidence() {
 		return false
 	}
-	return j.Counts.Skipped+j.Counts.Filtered > l.Checked || len(l.Unmerged) >= MergeAfter && !l.Carried
+	return j.Counts.Skipped+j.Counts.Filtered > l.Checked || (len(l.Unmerged) >= MergeAfter || len(j.Lost) > 0) && !l.Carried
 }
 
 // hasEvidence reports whether the records of the current pass may add to the ledger or remove from
@@ -97,7 +99,7 @@ func (s *State) nextLedger(old *Job) *Ledger {
 	was := cmp.Or(old.Ledger, &Ledger{})
 	next := &Ledger{Merged: was.Merged, Unmerged: was.Unmerged}
 	empty := next.Merged == nil && len(next.Unmerged) == 0
-	if old.hasEvidence() && countLines(old.Audit) > was.From && (!empty || old.Counts.Copied > 0) {
+	if old.hasEvidence() && countLines(old.Audit) > was.From && (!empty || old.Counts.Copied > 0 || len(old.Lost) > 0) {
 		next.Unmerged = append(slices.Clip(next.Unmerged), PassRecords{
 			Incarnation: old.Incarnation, Pass: old.Pass, Audit: old.Audit, From: was.From, Copied: old.Counts.Copied,
 		})
@@ -127,6 +129,9 @@ func (s *State) carryEvidence(old *Job, c CarryEvidence) error {
 			return err
 		}
 	}
+	if err := checkLosses(c.Lost); err != nil {
+		return err
+	}
 	if old.Incarnation != c.Incarnation || old.Pass != c.Pass || old.Ledger == nil {
 		return ErrJobState
 	}
@@ -137,6 +142,7 @@ func (s *State) carryEvidence(old *Job, c CarryEvidence) error {
 	job.Audit, job.Ledger = []Segment{c.Audit}, clone(old.Ledger)
 	if c.Merge {
 		job.Ledger = &Ledger{Merged: c.Merged, From: c.Audit.Lines}
+		job.Lost = addClasses(job.FollowedLost, c.Lost)
 	}
 	job.Ledger.Checked, job.Ledger.Carried = job.Counts.Skipped+job.Counts.Filtered, true
 	s.putJob(job)

@@ -226,6 +226,17 @@ type Job struct {
 	Directory string `json:"directory,omitempty" level:"3"`
 	// Followed is the number of objects that the job's follower has copied since this pass began.
 	Followed int64 `json:"followed,omitempty" level:"3"`
+
+	// Lost maps each kind of property, such as "tag", to the number of objects whose copy lacks it,
+	// whichever pass made the copy. A parent has the sums of its children. The numbers are exact at the
+	// end of a pass. At other times, an object that was copied or refreshed again may count twice.
+	Lost map[string]int64 `json:"lost,omitempty" level:"3"`
+	// FollowedLost is the part of Lost that the job's follower has added since this pass began.
+	FollowedLost map[string]int64 `json:"followed_lost,omitempty" level:"3"`
+	// TagsDue is set from an edit that turns preserve.tags on until a pass with RefreshesTags succeeds.
+	TagsDue bool `json:"tags_due,omitempty" level:"3"`
+	// RefreshesTags is set if this pass began with TagsDue, and so updates the tags of unchanged objects.
+	RefreshesTags bool `json:"refreshes_tags,omitempty" level:"3"`
 }
 
 // Places identifies the directories that a job uses. It is needed for paths, which may resolve

@@ -266,6 +266,11 @@ func (s *State) collectChanges(old *Job, c CollectChanges) error {
 		owner.Followed += old.Counts.Copied
 	}
 	s.storeJob(owner)
+	if len(old.Lost) > 0 {
+		owner = clone(owner)
+		owner.Lost, owner.FollowedLost = addClasses(owner.Lost, old.Lost), addClasses(owner.FollowedLost, old.Lost)
+		s.putJob(owner)
+	}
 
 	root := s.jobs[old.Parent].withOwnWatch()
 	root.Watch.Counts = root.Watch.Counts.Add(old.Counts)
@@ -275,7 +280,7 @@ func (s *State) collectChanges(old *Job, c CollectChanges) error {
 	s.storeJob(root)
 
 	follower := clone(old)
-	follower.Audit = slices.Concat(old.Audit[c.Count:])
+	follower.Audit, follower.Lost = slices.Concat(old.Audit[c.Count:]), nil
 	follower.Counts, follower.Classes, follower.Failed, follower.ToDelete, follower.LostRanges = Counts{}, nil, nil, nil, nil
 	s.storeJob(follower)
 	if c.Retire && follower.Unfinished == 0 && len(follower.Audit) == 0 {

@@ -129,6 +129,11 @@ func (ec *evidenceCarrier) attempt(ctx context.Context, job *fsm.Job) error {
 	if err != nil {
 		return err
 	}
+	ec.cfg.Machine.Read(func(state *fsm.State) {
+		if state.Level() < 3 {
+			cmd.Lost = nil
+		}
+	})
 	o := ec.batch.propose(ctx, cmd)[0]
 	return cmp.Or(o.err, o.result.Err)
 }

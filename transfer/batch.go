@@ -43,6 +43,7 @@ type batch struct {
 	objects, bytes   int64
 	digest           Digest
 	classes          map[string]int64
+	lost             map[string]int64 // see Advance.Lost; nil until an object has a loss
 	records          record.Buffer
 	overflow         []Segment // see Advance.Overflow
 	wrote            []written
@@ -95,6 +96,7 @@ func (b *batch) add(s *keyResult) {
 		b.counts.Failed--
 		b.counts.BytesFound -= s.failedBytes
 	}
+	b.countLosses(s.record.Lost, 1)
 	if s.wrote != nil {
 		s.wrote.index, s.wrote.counted, s.wrote.held = b.records.Len(), s.counts.BytesFound, s.counts.Held
 		b.wrote = append(b.wrote, *s.wrote)
@@ -102,6 +104,19 @@ func (b *batch) add(s *keyResult) {
 	b.note(b.records.Add(&s.record))
 	if s.excluded != nil {
 		b.note(b.records.Add(s.excluded))
+	}
+}
+
+// countLosses adds n to the count of each kind of loss among the lines of a record.
+func (b *batch) countLosses(lines []string, n int64) {
+	for _, kind := range record.LossKinds(lines) {
+		if b.lost == nil {
+			b.lost = map[string]int64{}
+		}
+		b.lost[kind] += n
+		if b.lost[kind] == 0 {
+			delete(b.lost, kind)
+		}
 	}
 }
 
@@ -131,6 +146,8 @@ func (b *batch) demote(i int, class store.Class, reason string) {
 		}
 		if len(r.Lost) > 0 {
 			b.counts.Lossy--
+			b.countLosses(r.Lost, -1)
+			r.Lost = nil
 		}
 		if record.CodeConflict.In(reason) {
 			r.Outcome, r.Class, r.Reason, r.Recovered = record.Filtered, "", reason, false
@@ -157,7 +174,7 @@ func (t *taskRun) advance(ctx context.Context, b *batch, done bool, cuts []Cut) 
 	a := Advance{
 		From: b.from, To: b.to, FromLine: b.fromLine, ToLine: b.toLine, Done: done, Counts: b.counts,
 		Objects: b.objects, Bytes: b.bytes, Digest: b.digest, Cuts: cuts, Newest: b.newest,
-		Unordered: t.job.Order.ConfirmsByStat(), Overflow: b.overflow,
+		Unordered: t.job.Order.ConfirmsByStat(), Overflow: b.overflow, Lost: b.lost,
 	}
 	for class, n := range b.classes {
 		if n != 0 {

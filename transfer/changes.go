@@ -125,7 +125,7 @@ func (w *keyWorker) settleExisting(ctx context.Context, it *item) (done *keyResu
 		return w.settleError(ctx, it.src, err)
 	}
 	if it.verdict == compare.Equal {
-		return w.settleCompared(ctx, it.src, it.dst, check), nil
+		return w.refresh(ctx, it.src, w.settleCompared(ctx, it.src, it.dst, check))
 	}
 	if err := w.reserveInSlot(ctx, it); err != nil {
 		return nil, err

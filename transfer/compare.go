@@ -259,8 +259,11 @@ func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (c
 	if equal, known, _ := full.Sums.Match(dst.Sums); known {
 		return compare.EqualIf(equal && full.Size == dst.Size), nil
 	}
-	if !byTime || full.Size != dst.Size {
+	if full.Size != dst.Size {
 		return compare.Differs, nil
+	}
+	if _, timed := compare.RecordedTime(dst.Meta); !byTime || !timed && !e.job.Destination.Abilities().ExactModTime {
+		return e.compareUntimed(ctx, &full, dst)
 	}
 	if compare.SameTime(full.ModTime, src.ModTime, compare.UnitOf(e.job.Source)) {
 		full.ModTime = src.ModTime // the time in the listing may be more precise
@@ -272,6 +275,18 @@ func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (c
 		want = full.ModTime
 	}
 	return e.compareTimeOrContent(ctx, &full, dst, want, unit)
+}
+
+// compareUntimed compares two objects of the same size that have neither a common checksum nor a time
+// to compare. Such an object is copied, which records its time, unless KMS has hidden the checksums. A
+// copy cannot always foresee that, so it might be repeated in every pass.
+func (e *taskEnv) compareUntimed(ctx context.Context, src, dst *store.Object) (compare.Result, error) {
+	if usesKMS(src) || usesKMS(dst) {
+		return e.compareContent(ctx, src, dst)
+	}
+	// A store stops taking ETags for MD5s once it has seen KMS, but equal ones still prove equal content.
+	equal, _, _ := store.SumsOfETag(src.ETag).Match(store.SumsOfETag(dst.ETag))
+	return compare.EqualIf(equal && e.job.Source.Abilities().Scheme != store.ListScheme), nil
 }
 
 // hashesFiles reports whether the job compares checksums and has a file system on one side. A file

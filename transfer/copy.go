@@ -256,7 +256,7 @@ func (c *copier) result(err error) Result {
 		r.Lost = append(r.Lost, c.meta.lostEncryption()...)
 		r.Lost = append(r.Lost, c.meta.lostXattrs()...)
 		// Put these losses first, because a record holds at most MaxLosses.
-		r.Lost = append(c.source.features.losses(c.job.Histories.Features()), r.Lost...)
+		r.Lost = append(c.lostFeatures(r.Lost), r.Lost...)
 		c.engine.Meter.Objects.Add(1)
 		c.noteCopyMethod()
 		if r.How == "server-side" {

@@ -51,7 +51,7 @@ func (b *metadataBuilder) putOptions(comparable bool, content []byte) store.PutO
 	if b.infersType() && opts.Meta.ContentType == "" {
 		opts.Meta.ContentType = b.contentType(content)
 	}
-	record := b.job.Keep.AlwaysMTime || b.job.Update || b.job.Source.Abilities().ExactModTime || !comparable
+	record := b.job.Keep.AlwaysMTime || b.job.Update || b.job.Source.Abilities().ExactModTime || !comparable || usesKMS(&b.src)
 	if opts.ModTime.IsZero() { // the source reports no time
 		record = false
 	}
@@ -69,7 +69,9 @@ func (b *metadataBuilder) putOptions(comparable bool, content []byte) store.PutO
 // listingsComparable reports whether the source and destination listings will show comparable
 // checksums for the object.
 func (b *metadataBuilder) listingsComparable() bool {
-	return b.src.Sums.MD5 != "" || b.listsQETags()
+	// A server-side copy can add a time only if it knows the rest of the metadata.
+	opaque := b.src.Meta != nil && b.writesKMS()
+	return b.src.Sums.MD5 != "" && !opaque || b.listsQETags()
 }
 
 // listsQETags reports whether the source and destination listings both show a QETag for the object.

@@ -2,14 +2,41 @@ package transfer
 
 import "github.com/bucketbrigade/brigade/transfer/store"
 
-// lostEncryption returns a loss if the copy may lack the encryption that the job asked for.
+// lostEncryption returns a loss if the copy may lack the encryption that the job asked for, or else
+// that of its source.
 func (b *metadataBuilder) lostEncryption() []store.Loss {
 	switch policy := store.WritePolicyOf(b.job.Destination); {
 	case policy.Unconfirmed:
 		return []store.Loss{{What: "encryption", Name: policy.Options.SSE, Reason: "the server did not confirm it, and may not support the sse option"}}
-	case policy.DefaultKeyUnknown && b.job.Keep.Encryption && b.src.Meta != nil && b.src.Meta.Encryption == store.EncryptionKMS:
+	case policy.DefaultKeyUnknown && b.job.Keep.Encryption && usesKMS(&b.src):
 		return []store.Loss{{What: "encryption", Name: string(store.EncryptionKMS),
 			Reason: "the copy has the bucket's default encryption, which could not be read; set sse_kms_key_id to choose a key"}}
+	case !b.job.Keep.Encryption && policy.Options.SSE == "" && b.weakensEncryption(policy.Confirmed):
+		return []store.Loss{{What: "encryption", Name: string(b.src.Meta.Encryption),
+			Reason: "the copy has only the destination's default; encryption is requested only with preserve.encryption"}}
 	}
 	return nil
+}
+
+// weakensEncryption reports whether the source object has an encryption that the destination is not
+// known to apply by default. confirmed is the encryption that its responses have shown.
+func (b *metadataBuilder) weakensEncryption(confirmed store.Encryption) bool {
+	switch {
+	case b.src.Meta == nil || b.src.Meta.Encryption == store.EncryptionUnknown || confirmed == store.EncryptionKMS:
+		return false
+	case usesKMS(&b.src):
+		return true
+	}
+	// Nobody chose the encryption of a source that encrypts everything.
+	return confirmed == store.EncryptionUnknown && !b.job.Destination.Abilities().AlwaysEncrypts && !b.job.Source.Abilities().AlwaysEncrypts
+}
+
+// usesKMS reports whether the metadata of o shows encryption with a KMS key. The ETag of such an object
+// may look like an MD5, but is not derived from the content.
+func usesKMS(o *store.Object) bool { return o.Meta != nil && o.Meta.Encryption == store.EncryptionKMS }
+
+// writesKMS reports whether the destination is known to encrypt new objects with a KMS key.
+func (b *metadataBuilder) writesKMS() bool {
+	policy := store.WritePolicyOf(b.job.Destination)
+	return policy.Confirmed == store.EncryptionKMS || policy.Options.KMSKeyID != ""
 }

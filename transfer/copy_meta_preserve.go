@@ -29,6 +29,10 @@ type Preserve struct {
 	HardLinks   bool // link the copies of names that are hard links to one file
 	Xattrs      bool // keep extended attributes, including POSIX ACLs
 	DirTimes    bool // keep the modification times of directories
+	Redirects   bool // keep website redirects
+	// Refresh updates the tags of unchanged objects if Tags is set, and releases the legal holds that
+	// the source has released.
+	Refresh bool
 }
 
 // readDetails reads the source object's tags and ACL if the job preserves them. Each takes a
@@ -61,9 +65,12 @@ func (b *metadataBuilder) sourceMetadata() store.Metadata {
 		if b.job.Metadata {
 			m = *b.src.Meta
 		}
-		m.Class, m.Encryption = b.src.Meta.Class, b.src.Meta.Encryption
+		m.Class, m.Encryption, m.Redirect = b.src.Meta.Class, b.src.Meta.Encryption, b.src.Meta.Redirect
 	}
 	keep := &b.job.Keep
+	if !keep.Redirects {
+		m.Redirect = ""
+	}
 	switch {
 	case !keep.SourceClass || keep.Class != "":
 		m.Class = store.StorageClass{}
@@ -143,6 +150,9 @@ func fileSystemLosses(m *store.Metadata) (lost []store.Loss) {
 	}
 	for _, name := range sortedKeys(m.Tags) {
 		add("tag", name)
+	}
+	if m.Redirect != "" {
+		add("website redirect", "")
 	}
 	if m.Class.Name != "" && m.Class.Tier != store.TierStandard {
 		add("storage class", m.Class.Name)

@@ -70,6 +70,9 @@ func eachProperty(m *store.Metadata, visit func(what, name, value string)) {
 	for name, value := range m.Tags {
 		visit("tag", name, value)
 	}
+	if m.Redirect != "" {
+		visit("website redirect", "", m.Redirect)
+	}
 	if m.Class.Name != "" && m.Class.Tier != store.TierStandard {
 		visit("storage class", m.Class.Name, "")
 	}

@@ -48,7 +48,7 @@ func (c *copier) statsBeforeCopy() bool {
 
 // needsStat reports whether the listing entry src lacks a property that has to be preserved.
 func (k *Preserve) needsStat(src *store.Object) bool {
-	return k.SourceClass && src.Class == (store.StorageClass{}) || k.Encryption || k.AlwaysMTime || k.MD5
+	return k.SourceClass && src.Class == (store.StorageClass{}) || k.Encryption || k.Redirects || k.AlwaysMTime || k.MD5
 }
 
 // copiesInParts reports whether a server-side copy should use parts, either to reproduce the

@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -31,7 +32,20 @@ func (job *Job) SourceFeatures(ctx context.Context) store.Features {
 	if versioningHidden {
 		found |= job.sampleVersions(ctx)
 	}
-	return found &^ job.Histories.Features()
+	return found &^ job.keptFeatures()
+}
+
+// keptFeatures returns the features that the job's options preserve.
+func (job *Job) keptFeatures() store.Features {
+	return job.Histories.Features() | store.FeatureTags.If(job.Keep.Tags) | store.FeatureRedirect.If(job.Keep.Redirects)
+}
+
+// lostFeatures returns a loss for each feature of the source that a finished copy lacks. lost holds the
+// losses that are already known.
+func (c *copier) lostFeatures(lost []store.Loss) []store.Loss {
+	// A server-side copy keeps the tags, or has reported why it did not.
+	tags := c.serverSide || len(c.meta.details.Tags) > 0 || slices.ContainsFunc(lost, func(l store.Loss) bool { return l.What == tagLoss })
+	return c.source.features.losses(c.job.keptFeatures() | store.FeatureTags.If(tags))
 }
 
 // sampleVersions returns FeatureVersions if one sample object has a version ID. It picks a recent
@@ -75,6 +89,10 @@ func (s *seenFeatures) losses(kept store.Features) (lost []store.Loss) {
 			reason = "the file was copied as a separate object; keeping links requires preserve.hard_links=true and a file system as the destination"
 		case store.FeatureRetention, store.FeatureLegalHold:
 			reason = "locks are copied only with versions: all and preserve.object_lock"
+		case store.FeatureTags:
+			reason = "tags are copied only with preserve.tags"
+		case store.FeatureRedirect:
+			reason = "redirects are copied only with preserve.redirects"
 		case store.FeatureXattrs:
 			reason = "extended attributes are copied only with preserve.xattrs"
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/history"
@@ -54,6 +55,10 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 	replay := w.newReplay(engine)
 	defer replay.Close()
 	engine.guard = replay.CheckUnwritten
+	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy && !w.job.isProtected()
+	if w.job.refreshesTags() {
+		replay.Refresh = func(ctx context.Context, r *record.Record) error { return engine.refreshVersion(ctx, it.key(), r) }
+	}
 	if !w.job.Carried.Failed(it.key()) && !w.job.Carried.Differs(it.key()) {
 		replay.Offered, _ = w.job.Carried.Window(it.key(), w.job.PrevStart, w.job.PrevEnd)
 	}
@@ -84,6 +89,9 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 		done = w.failHistory(it.src, err)
 	default:
 		done = w.settleReplay(it.src, res)
+		if engine.retagged {
+			done.record.Reason = record.JoinReasons(done.record.Reason, reasonRetagged)
+		}
 	}
 	done.counts.BytesMoved = engine.moved
 	return done, w.job.copies.stop(began, &Result{Outcome: done.record.Outcome, Err: err})
@@ -145,6 +153,12 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 	}
 	if len(res.Lost) > 0 {
 		r.Lost, c.Lossy = res.Lost, 1
+	}
+	if t.job.Histories.Locks && !verifies {
+		r.Refreshed = history.LockLosses
+	}
+	if t.job.refreshesTags() {
+		r.Refreshed = append(slices.Clip(r.Refreshed), tagLoss)
 	}
 	r.Size, r.ModTime = res.Source.Size, record.ValidTime(res.Source.ModTime)
 	r.Version, r.ETag, r.History = res.Source.ETag, res.Destination.ETag, &res.History

@@ -17,6 +17,7 @@ type versionEngine struct {
 	progress *objectProgress // of the whole history; may be nil
 	moved    int64           // bytes sent, including failed attempts
 	resumed  bool            // see Result.resumed
+	retagged bool            // the tags of a version were updated
 
 	guard func(context.Context) error // see copyState.guard
 }

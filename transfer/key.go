@@ -97,7 +97,7 @@ func (p *pipeline) settleWithoutRequests(it *item) *keyResult {
 		p.job.noteVersions(&done.record, it.src, it.dst)
 	case p.job.Type == TypeVerify && it.verdict != compare.Undecided:
 		done = p.settleVerified(it.src, it.dst, it.verdict)
-	case it.verdict == compare.Equal:
+	case it.verdict == compare.Equal && !p.job.refreshesTags():
 		if done = p.settlePresent(it.src, it.dst); done.record.Recovered && p.job.BackupDir != "" {
 			return nil // the key's backup has to be looked up
 		}
@@ -211,7 +211,7 @@ func (w *keyWorker) settleWork(ctx context.Context, it *item) (*keyResult, error
 		return w.verify(ctx, it)
 	}
 	if it.verdict == compare.Equal {
-		return w.settlePresent(it.src, it.dst), nil
+		return w.refresh(ctx, it.src, w.settlePresent(it.src, it.dst))
 	}
 	if it.verdict == compare.Undecided {
 		src := it.src
@@ -227,7 +227,7 @@ func (w *keyWorker) settleWork(ctx context.Context, it *item) (*keyResult, error
 		}
 		it.verdict, it.dst = verdict, now
 		if verdict == compare.Equal {
-			return w.settleCompared(ctx, src, now, check), nil
+			return w.refresh(ctx, it.src, w.settleCompared(ctx, src, now, check))
 		}
 		if err := w.reserveInSlot(ctx, it); err != nil {
 			return nil, err

@@ -34,7 +34,7 @@ func (p *pipeline) reserve(ctx context.Context, it *item) error {
 		return nil
 	case p.job.Type == TypeVerify:
 		return it.reservation.Fill(ctx, it.src.Size, false)
-	case it.verdict == compare.Undecided:
+	case it.verdict == compare.Undecided, it.verdict == compare.Equal:
 		return nil
 	}
 	return p.fillReservation(ctx, it)

@@ -72,7 +72,7 @@ func (w *keyWorker) statListEntry(ctx context.Context, it *item) (*keyResult, er
 		return w.settleVerified(it.src, it.dst, it.verdict), nil
 	}
 	if it.verdict == compare.Equal {
-		return w.settlePresent(it.src, it.dst), nil
+		return w.refresh(ctx, it.src, w.settlePresent(it.src, it.dst))
 	}
 	return nil, w.reserveListed(ctx, it)
 }

@@ -82,7 +82,7 @@ func (t *taskRun) readList(ctx context.Context) (*taskLines, error) {
 	case t.task.Retry:
 		l.parse = t.failedItem
 	}
-	if err := l.bound(t.task.Line, t.task.EndLine, t.task.Retry || t.task.Takeover); err != nil {
+	if err := l.bound(t.task.Line, t.task.EndLine, t.task.Retry || t.task.Takeover || t.job.refreshesTags()); err != nil {
 		return nil, fmt.Errorf("read the task's list: %w", err)
 	}
 	return l, nil
@@ -157,7 +157,8 @@ func (t *taskRun) failedItem(line string) (item, error) {
 
 // itemRefresher updates items before they are processed. The first owner of a list task trusts the
 // scan's results. A later owner checks the destination again, because the previous owner may have
-// written to it. A retry checks both stores.
+// written to it, and so does a task that refreshes tags, because its list includes equal keys. A retry
+// checks both stores.
 type itemRefresher struct {
 	t        *taskRun
 	src, dst *listing.Lookup // nil if the store need not be checked

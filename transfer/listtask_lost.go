@@ -76,10 +76,6 @@ func (t *taskRun) deriveFromListing(ctx context.Context) ([]*openCut, error) {
 		}
 		needed := l.work(t.job) || t.job.Type == TypeCopy && p.Dst != nil && t.job.writtenThisPass(p.Dst)
 		old := p.Src.ModTime.Before(t.job.PassStart) && p.Src.Written.Before(t.job.PassStart)
-		if l.verdict == compare.Equal {
-			// Let the task determine whether this pass copied the object.
-			l.verdict = compare.Undecided
-		}
 		add := func(c *openCut, wanted bool) {
 			if wanted && c.objects <= seg.Lines {
 				c.addEntry(&l, true)

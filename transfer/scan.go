@@ -43,7 +43,7 @@ type scanEntry struct {
 // work reports whether a key needs a copy task.
 func (l *scanEntry) work(job *Job) bool {
 	if l.reason != "" || l.verdict == compare.Equal {
-		return false
+		return l.reason == "" && job.refreshesTags()
 	}
 	return job.Type != TypeVerify || l.verdict == compare.Undecided
 }
@@ -349,6 +349,9 @@ func (c *openCut) addRange(o *store.Object) {
 
 func (c *openCut) addEntry(l *scanEntry, sorted bool) {
 	e := keylist.Entry{Source: *l.src, Result: l.verdict, Size: l.size}
+	if e.Result == compare.Equal { // The task refreshes the key's tags, or determines whether this pass copied it.
+		e.Result = compare.Undecided
+	}
 	if l.dst != nil {
 		e.DstETag = l.dst.ETag
 	}

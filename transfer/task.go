@@ -101,6 +101,10 @@ type Job struct {
 	Carried *backlog.Backlog // the work that earlier passes left undone; nil if there is none
 	Traffic *request.Traffic // counts the job's traffic on this node; may be nil
 
+	// TagsDue is set if the job has run without Keep.Tags, so that this pass updates the tags of
+	// unchanged objects even without Keep.Refresh.
+	TagsDue bool
+
 	// Watched is set if the job follows the changes at its source. An object that keeps changing
 	// then has the outcome Changed instead of Failed.
 	Watched bool
@@ -235,6 +239,7 @@ type Advance struct {
 	Objects, Bytes   int64  // the number and size of the entries in the task's own source listing
 	Digest           Digest // the digest of those entries
 	Classes          map[string]int64
+	Lost             map[string]int64 // the number of objects with each kind of loss
 	Failed, Audit    *Segment
 	Overflow         []Segment // further audit records: the entries of a history that did not fit in Audit
 	ToDelete         *Segment  // records of destination-only objects to delete once the whole pass has finished

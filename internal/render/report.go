@@ -324,6 +324,9 @@ func (r *Report) color(row outcomeRow) string {
 // printLosses prints how many copied objects lost metadata, by kind of metadata.
 func (r *Report) printLosses(p *Printer) {
 	n := r.Job.Objects.Lossy
+	if r.Summary != nil { // The records also have the losses of earlier passes.
+		n = max(n, r.Summary.Lossy.Count)
+	}
 	if n == 0 {
 		return
 	}

@@ -15,8 +15,14 @@ import (
 // about the content.
 const ByTime = ""
 
+// LockLosses holds the kinds of losses that a replay with locks determines anew.
+var LockLosses = append((store.FeatureRetention | store.FeatureLegalHold).Names(), stricterLock)
+
+const stricterLock = "lock"
+
 // syncLock gives the copy of a version the lock of its source or, in a verify job, compares the two.
-// It never shortens a retention or releases a hold. It reports whether it changed the lock.
+// It never shortens a retention, and releases a hold only with ReleasesHolds. It reports whether it
+// changed the lock.
 func (r *Replay) syncLock(ctx context.Context, entry *record.Record) (changed bool, err error) {
 	if err := r.step(ctx); err != nil {
 		return false, err
@@ -31,6 +37,10 @@ func (r *Replay) syncLock(ctx context.Context, entry *record.Record) (changed bo
 	if changed {
 		have, err = r.raiseLock(ctx, entry, have, want)
 	}
+	if err == nil && r.ReleasesHolds && have.LegalHold && !want.LegalHold {
+		changed = true
+		have, err = r.releaseHold(ctx, e)
+	}
 	if err != nil {
 		return false, err
 	}
@@ -40,7 +50,7 @@ func (r *Replay) syncLock(ctx context.Context, entry *record.Record) (changed bo
 			e.SourceID, lockText(want), lockText(have))}
 	}
 	if !covers(want, have) {
-		loss := store.Loss{What: "lock", Reason: "the copy has a stricter lock than its source, and Brigade never weakens one"}
+		loss := store.Loss{What: stricterLock, Reason: "the copy has a stricter lock than its source, and Brigade never weakens one"}
 		entry.Lost = append(entry.Lost, record.LossLines([]store.Loss{loss})...)
 	}
 	if have != (store.VersionLock{}) {
@@ -81,6 +91,19 @@ func (r *Replay) raiseLock(ctx context.Context, entry *record.Record, have, want
 		}
 	}
 	return r.readCopyLock(ctx, entry.Entry)
+}
+
+// releaseHold releases the legal hold of the copy of a version, and reads the lock back.
+func (r *Replay) releaseHold(ctx context.Context, e *record.Entry) (store.VersionLock, error) {
+	err := r.Requests.Retry(ctx, func() error {
+		return r.Requests.Destination().Call(ctx, request.OpPut, func(ctx context.Context) error {
+			return r.Stores.Destination.(store.VersionLocker).SetLegalHold(ctx, r.key, e.DestinationID, false)
+		})
+	})
+	if err != nil {
+		return store.VersionLock{}, err
+	}
+	return r.readCopyLock(ctx, e)
 }
 
 // readCopyLock returns the lock that the copy of a version has now.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/limit"
@@ -55,6 +54,11 @@ type Replay struct {
 	// Protects, if not nil, reports whether another client's entry from the given time, by the
 	// destination's clock, must stay current.
 	Protects func(time.Time) bool
+	// Refresh, if not nil, is called by Finish for each version that the destination already had, and
+	// before its lock is set.
+	Refresh func(ctx context.Context, entry *record.Record) error
+	// ReleasesHolds allows the replay to release a legal hold that the source's version does not have.
+	ReleasesHolds bool
 
 	key      string
 	src, dst *versions.History
@@ -173,6 +177,14 @@ type Result struct {
 func (r *Replay) Finish(ctx context.Context) (*Result, error) {
 	res := &Result{History: record.History{Deleted: r.src.Latest.Marker}, SentChecked: bySize}
 	err := r.log.update(ctx, func(entry *record.Record) error {
+		if r.Refresh != nil && entry.Entry.State == record.EntryPresent && !entry.Entry.Marker {
+			if err := r.step(ctx); err != nil {
+				return err
+			}
+			if err := r.Refresh(ctx, entry); err != nil {
+				return err
+			}
+		}
 		if r.Stores.Locks && isPaired(entry.Entry) && !entry.Entry.Marker {
 			changed, err := r.syncLock(ctx, entry)
 			if err != nil {
@@ -247,11 +259,7 @@ func (res *Result) countVersion(r *record.Record, copied bool) {
 		res.VersionsCopied++
 		res.BytesCopied += r.Size
 	}
-	for _, loss := range r.Lost {
-		if len(res.Lost) < record.MaxLosses && !slices.Contains(res.Lost, loss) {
-			res.Lost = append(res.Lost, loss)
-		}
-	}
+	res.Lost = record.MergeLosses(res.Lost, r.Lost)
 }
 
 // newEntry returns the record that maps src to dst, one of which may be nil.

@@ -19,14 +19,14 @@ import (
 
 // knownFields is the number of Record fields that appendRecord handles. The fast path is disabled
 // if Record has a different number.
-const knownFields = 32
+const knownFields = 33
 
 var plainRecords = reflect.TypeFor[Record]().NumField() == knownFields
 
 // appendRecord appends the JSON encoding of r to b, without a newline. ok is false if the caller
 // must use encoding/json instead. cache may be nil.
 func appendRecord(b []byte, r *Record, cache *stampCache) (line []byte, ok bool) {
-	if !plainRecords || r.Lost != nil || r.Evidence != nil || r.History != nil || r.Entry != nil {
+	if !plainRecords || r.Lost != nil || r.Refreshed != nil || r.Evidence != nil || r.History != nil || r.Entry != nil {
 		return b, false
 	}
 	w := recordWriter{b: b, ok: true}

@@ -3,6 +3,7 @@ package record
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/clip"
@@ -70,6 +71,28 @@ func LossLines(losses []store.Loss) (lines []string) {
 		lines = append(lines, clip.Bytes(strings.ToValidUTF8(l.String(), "\uFFFD"), maxLossText, "…"))
 	}
 	return lines
+}
+
+// LossKinds returns the distinct kinds of the lines of Record.Lost.
+func LossKinds(lines []string) (kinds []string) {
+	for _, line := range lines {
+		if kind := LossKind(line); !slices.Contains(kinds, kind) {
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds
+}
+
+// MergeLosses returns the lines of known and more without repetitions. Beyond MaxLosses, it adds only
+// lines of a new kind. It does not modify known.
+func MergeLosses(known, more []string) []string {
+	known = slices.Clip(known)
+	for _, line := range more {
+		if len(known) < MaxLosses && !slices.Contains(known, line) || !slices.Contains(LossKinds(known), LossKind(line)) {
+			known = append(known, line)
+		}
+	}
+	return known
 }
 
 // LossKind returns the kind of property that a line of Record.Lost refers to, such as "tag" or

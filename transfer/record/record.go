@@ -54,6 +54,9 @@ type Record struct {
 	History *History `json:"history,omitempty"`
 	// Entry is set if Outcome is Version.
 	Entry *Entry `json:"entry,omitempty"`
+	// Refreshed names the kinds of properties, as LossKind does, that the pass compared for the whole
+	// object or history. Earlier losses of those kinds no longer apply.
+	Refreshed []string `json:"refreshed,omitempty"`
 	// Evidence is set if an earlier pass copied this skipped or filtered object.
 	Evidence *Evidence `json:"evidence,omitempty"`
 }

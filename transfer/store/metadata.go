@@ -125,6 +125,13 @@ type TagACLReader interface {
 	Detail(ctx context.Context, key string, want Details, m *Metadata) ([]Loss, error)
 }
 
+// TagWriter is a store that can change the tags of an existing object.
+type TagWriter interface {
+	// SetTags replaces all tags of an object, and leaves its content and time as they are. The error
+	// matches errors.ErrUnsupported if the server cannot do that.
+	SetTags(ctx context.Context, key string, tags map[string]string) error
+}
+
 // Restorer is a Source that can restore archived objects so that they can be read.
 type Restorer interface {
 	// Restore requests that an object be made readable for the given number of days. It does not

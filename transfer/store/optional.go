@@ -146,10 +146,11 @@ const (
 	FeatureRedirect                       // a website endpoint redirects requests for the object
 	FeatureHardLink                       // the file has more than one name
 	FeatureXattrs                         // the file has extended attributes
+	FeatureTags                           // the object has tags
 )
 
 // featureNames holds the names that reports use, in the order of the bits.
-var featureNames = [...]string{"older versions", "retention", "legal hold", "website redirect", "hard link", "xattrs"}
+var featureNames = [...]string{"older versions", "retention", "legal hold", "website redirect", "hard link", "xattrs", "tag"}
 
 // All yields each feature in the set with its name.
 func (f Features) All() iter.Seq2[Features, string] {

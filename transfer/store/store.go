@@ -409,9 +409,13 @@ type Metadata struct {
 	ContentLanguage    string
 	Expires            string            // an HTTP date, kept verbatim
 	User               map[string]string // names in lower case, without the store's header prefix
-	// The remaining fields are empty if unknown. Stat and Open return Class and Encryption, and a
-	// TagACLReader returns Tags and Access. In a write, an empty field selects the bucket's
+	// The remaining fields are empty if unknown. Stat and Open return Redirect, Class and Encryption,
+	// and a TagACLReader returns Tags and Access. In a write, an empty field selects the bucket's
 	// default.
+
+	// Redirect is where a website endpoint redirects requests for the object. The tag keeps the digests of
+	// uploads that earlier releases began.
+	Redirect   string `json:",omitempty"`
 	Class      StorageClass
 	Encryption Encryption
 	Tags       map[string]string
@@ -451,6 +455,8 @@ type Capabilities struct {
 	Classes []StorageClass
 	// Tags, Access and Encryption are set if a write can set that property and it can be read back.
 	Tags, Access, Encryption bool
+	// AlwaysEncrypts is set if every object has at least EncryptionStore.
+	AlwaysEncrypts bool
 	// HashedBeforeWrite is set if writes are verified only by hashing the data before it is
 	// written, without reading it back.
 	HashedBeforeWrite bool

@@ -20,6 +20,8 @@ type WritePolicy struct {
 	DefaultKeyUnknown bool
 	// Unconfirmed is set once the response to a write has failed to confirm Options.SSE.
 	Unconfirmed bool
+	// Confirmed is the strongest encryption that the response to a write has shown so far.
+	Confirmed Encryption
 }
 
 // WritePolicyReporter is a Destination that supports WriteOptions.

@@ -206,7 +206,7 @@ func (e *Summary) AddLine(line []byte) error {
 		return e.addLossy(r)
 	}
 	e.Reread += countMark(line, markReread)
-	if skipped && (reason == nil || countMark(line, MarkLost) == 0) {
+	if skipped && countMark(line, MarkLost) == 0 {
 		return e.addMatch(line)
 	}
 	r, err := record.Decode(line)
@@ -233,15 +233,15 @@ func (e *Summary) AddLine(line []byte) error {
 		e.addKey(&e.Kept, r.RawKey())
 		// remove the key, so that identical errors are grouped
 		e.addKept(strings.ReplaceAll(r.Reason, " "+strconv.Quote(r.RawKey()), ""), 1)
-	case record.Skipped: // a history whose copy has a stricter lock
+	case record.Skipped:
 		CountMatch(r, &e.Unchanged, &e.Compared)
-		return e.addLossy(r)
-	case record.Incomplete:
-		return e.addLossy(r)
 	case "extra":
 		e.addExtra(r)
 	}
-	return nil
+	if len(r.Lost) == 0 || r.Outcome == record.Version { // The record of a version's key has its losses.
+		return nil
+	}
+	return e.addLossy(r)
 }
 
 // addExtra counts an object that exists only at the destination.

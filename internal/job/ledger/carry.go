@@ -5,6 +5,9 @@
 // merges them into it. It then rewrites the pass's records, adding the evidence to those of
 // unchanged objects. Readers of records therefore need no knowledge of earlier passes. Both sorts
 // spill to TMPDIR, so memory use does not depend on the number of objects.
+//
+// An entry also holds the properties that the copy lacks. They outlast its evidence, until the object
+// is copied again, is refreshed, or leaves the source.
 package ledger
 
 import (
@@ -36,10 +39,14 @@ type carrier struct {
 	job *fsm.Job
 	// events holds one event for each record to merge, ordered by key, pass and position.
 	events *sorting.Sorter
-	// found holds the evidence for the current pass, ordered by the position of its record.
+	// found holds the additions to the records of the current pass, ordered by their positions. A value
+	// consists of the JSON of the losses, a newline and the JSON of the evidence. Either may be empty.
 	found *sorting.Sorter
 	// prune is set if an entry whose key has no record in the current pass no longer exists.
 	prune bool
+
+	carried int64            // the number of records that gain evidence
+	lost    map[string]int64 // the number of new entries with each kind of loss
 }
 
 // Carry writes the job's new ledger and records to the spool, and returns the command that installs
@@ -62,10 +69,10 @@ func carry(ctx context.Context, spool record.Spool, job *fsm.Job, mayReturn bool
 	if err != nil {
 		return Result{}, fmt.Errorf("merge the records into the ledger: %w", err)
 	}
-	r := Result{Carried: c.found.Len(), Unread: c.unread}
+	r := Result{Carried: c.carried, Unread: c.unread}
 	r.Command = fsm.CarryEvidence{Job: job.ID, Nonce: job.Nonce, Incarnation: job.Incarnation, Pass: job.Pass}
 	if r.Unread == 0 || !mayReturn || len(job.Ledger.Unmerged) >= fsm.MergeAfter {
-		r.Command.Merge, r.Command.Merged = true, merged
+		r.Command.Merge, r.Command.Merged, r.Command.Lost = true, merged, c.lost
 	}
 	if r.Command.Audit, err = c.rewrite(ctx); err != nil {
 		return Result{}, fmt.Errorf("add the evidence to the records: %w", err)
@@ -77,9 +84,10 @@ func carry(ctx context.Context, spool record.Spool, job *fsm.Job, mayReturn bool
 const (
 	eventCopied    = 'c' // followed by the new entry
 	eventFollowed  = 'f' // like eventCopied, for a change that may be older than the key's entry
-	eventUnchanged = 'u' // followed by a record with the versions that the pass saw
-	eventSeen      = 's' // the object exists, but the pass did not look at its copy
-	eventGone      = 'g' // the object failed, no longer exists at the source, or is of unknown origin
+	eventUnchanged = 'u' // followed by a record with the versions and losses that the pass saw
+	eventSeen      = 's' // like eventUnchanged without the versions; the record is omitted if it is empty
+	eventDoubted   = 'd' // like eventSeen, for an object that failed or is of unknown origin
+	eventGone      = 'g' // the object no longer exists at the source
 )
 
 // orderSize is the length of the suffix of an event's key: the index of its pass in one byte, and
@@ -152,19 +160,31 @@ func appendEvent(b []byte, r *record.Record, p *fsm.PassRecords) ([]byte, error)
 	switch {
 	case r.Recovered && r.Sent == "" && r.Size > 0:
 		// Only its time suggests that the job wrote the object, and another program may have.
-		return append(b, eventGone), nil
+		return appendLosses(append(b, eventDoubted), r)
 	case p.Changes:
 		return appendEntry(append(b, eventFollowed), r, p)
 	case r.Outcome == record.Copied:
 		return appendEntry(append(b, eventCopied), r, p)
-	case r.Outcome != record.Skipped && r.Outcome != record.Filtered && r.Outcome != record.Incomplete:
+	case r.Outcome == record.Failed || r.Outcome == record.Changed:
+		return append(b, eventDoubted), nil
+	case r.Outcome == record.Incomplete: // Each pass reports these losses again.
+		return append(b, eventSeen), nil
+	case r.Outcome != record.Skipped && r.Outcome != record.Filtered:
 		return append(b, eventGone), nil
 	case r.StoredAt.IsZero() || r.Evidence != nil:
-		return append(b, eventSeen), nil
+		return appendLosses(append(b, eventSeen), r)
 	}
 	seen := versionsOf(r)
-	seen.ETag, seen.Sums = r.ETag, r.Sums
+	seen.ETag, seen.Sums, seen.Lost, seen.Refreshed = r.ETag, r.Sums, r.Lost, r.Refreshed
 	return record.Append(append(b, eventUnchanged), &seen)
+}
+
+// appendLosses appends a record with the findings of r about losses, if it has any.
+func appendLosses(b []byte, r *record.Record) ([]byte, error) {
+	if len(r.Lost)+len(r.Refreshed) == 0 {
+		return b, nil
+	}
+	return record.Append(b, &record.Record{Lost: r.Lost, Refreshed: r.Refreshed})
 }
 
 // rewrite returns a manifest of the pass's records, in the same order, with their evidence added.
@@ -205,13 +225,14 @@ func addEvidence(ctx context.Context, out *writer, text []byte, at int64, found 
 	var joined []byte
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimSuffix(line, newline)
-		next, evidence, ok, err := found.Peek()
+		next, additions, ok, err := found.Peek()
 		if err != nil {
 			return err
 		}
 		if ok && position(next) == at {
-			joined = append(append(joined[:0], line[:len(line)-len("}")]...), record.EvidenceMark...)
-			joined = append(append(joined, evidence...), '}')
+			if joined, err = appendJoined(joined[:0], line, additions); err != nil {
+				return err
+			}
 			line = joined
 			found.Take()
 		}
@@ -221,6 +242,21 @@ func addEvidence(ctx context.Context, out *writer, text []byte, at int64, found 
 		at++
 	}
 	return out.flush(ctx)
+}
+
+// appendJoined appends a record with its additions, which are a value of carrier.found.
+func appendJoined(b, line, additions []byte) (_ []byte, err error) {
+	lost, evidence, _ := bytes.Cut(additions, newline)
+	if len(lost) > 0 {
+		b, err = appendWithLosses(b, line, lost)
+	} else {
+		b = append(b, line...)
+	}
+	if err != nil || len(evidence) == 0 {
+		return b, err
+	}
+	b = append(b[:len(b)-len("}")], record.EvidenceMark...)
+	return append(append(b, evidence...), '}'), nil
 }
 
 // position decodes a key of carrier.found.

@@ -32,6 +32,10 @@ func versionsOf(r *record.Record) record.Record {
 func appendEntry(b []byte, r *record.Record, p *fsm.PassRecords) ([]byte, error) {
 	e := versionsOf(r)
 	e.Key, e.KeyBase64, e.Evidence = r.Key, r.KeyBase64, record.EvidenceOf(r, p.Pass)
+	if h := r.History; h != nil && h.Written < h.Versions+h.Markers || r.Recovered {
+		// The pass has not seen all of the object's losses; see entry.isPartial.
+		e.Recovered, e.Refreshed = true, r.Refreshed
+	}
 	return record.Append(append(strconv.AppendUint(b, p.Incarnation, 10), ' '), &e)
 }
 

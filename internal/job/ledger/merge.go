@@ -3,6 +3,7 @@ package ledger
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/manifest"
@@ -109,9 +110,11 @@ func (m *merger) addNew(ctx context.Context, below string) (added bool, err erro
 }
 
 // mergeKey applies the events of one key to its entry e, which may be nil. It writes and returns
-// the resulting entry, or nil if there is none. Only the key's last record can get the evidence.
+// the resulting entry, or nil if there is none. Only the key's last record can get the evidence and
+// the losses.
 func (m *merger) mergeKey(ctx context.Context, key string, e *entry) (*entry, error) {
-	current, position := false, "" // position is that of the record that gets the evidence
+	var position string // that of the last record, if it belongs to the current pass
+	var unchanged bool  // that record describes an unchanged object
 	for {
 		at, value, ok, err := m.sorted.Peek()
 		if err != nil {
@@ -120,46 +123,76 @@ func (m *merger) mergeKey(ctx context.Context, key string, e *entry) (*entry, er
 		if !ok || at[:len(at)-orderSize] != key {
 			break
 		}
-		current = at[len(key)] == m.currentPass()
-		if e, err = apply(e, value); err != nil {
+		if e, err = apply(key, e, value); err != nil {
 			return nil, err
 		}
-		position = ""
-		if current && value[0] == eventUnchanged {
+		position, unchanged = "", value[0] == eventUnchanged
+		if at[len(key)] == m.currentPass() {
 			position = at[len(key)+1:]
 		}
 		m.sorted.Take()
 	}
-	if e == nil || m.prune && !current {
+	if e == nil || m.prune && position == "" {
 		return nil, ctx.Err()
 	}
 	if position != "" {
-		if err := m.found.Add(position, e.evidence(m.job.Incarnation)); err != nil {
+		if err := m.addFound(position, e, unchanged && e.hasEvidence()); err != nil {
 			return nil, err
 		}
 	}
+	m.countLosses(e)
 	return e, m.out.add(ctx, e.line)
 }
 
-// apply returns the entry that a key has after an event. e and the result may be nil.
-func apply(e *entry, event []byte) (*entry, error) {
-	switch kind := event[0]; {
-	case kind == eventCopied:
-		return parseEntry(bytes.Clone(event[1:]))
-	case kind == eventFollowed:
-		change, err := parseEntry(bytes.Clone(event[1:]))
-		if err == nil && e != nil && change.olderThan(e) {
-			return e, nil
+// addFound passes the losses of e, and its evidence if that is wanted, to the record at position.
+func (m *merger) addFound(position string, e *entry, withEvidence bool) (err error) {
+	var value []byte
+	if lost := e.losses(); len(lost) > 0 {
+		if value, err = json.Marshal(lost); err != nil {
+			return err
 		}
-		return change, err
-	case kind == eventGone || e == nil:
+	} else if !withEvidence {
+		return nil
+	}
+	value = append(value, '\n')
+	if withEvidence {
+		m.carried++
+		value = append(value, e.evidence(m.job.Incarnation)...)
+	}
+	return m.found.Add(position, value)
+}
+
+// apply returns the entry that the given sort key has after an event. e and the result may be nil.
+func apply(key string, e *entry, event []byte) (*entry, error) {
+	kind := event[0]
+	if kind == eventGone {
 		return nil, nil
-	case kind == eventSeen:
-		return e, nil
 	}
-	now, err := record.Decode(event[1:])
-	if err != nil || !e.describes(now) {
-		return nil, err
+	if kind == eventCopied || kind == eventFollowed {
+		next, err := parseEntry(bytes.Clone(event[1:]))
+		switch {
+		case err != nil:
+			return nil, err
+		case kind == eventFollowed && e.hasEvidence() && next.olderThan(e):
+			return e, nil
+		case next.isPartial():
+			return next.withLosses(e.lossesAfter(next.Refreshed, next.losses()))
+		}
+		return next, nil
 	}
-	return e, nil
+	if e == nil && !bytes.Contains(event, []byte(lostMark)) {
+		return nil, nil
+	}
+	now := &record.Record{}
+	if len(event) > 1 {
+		var err error
+		if now, err = record.Decode(event[1:]); err != nil {
+			return nil, err
+		}
+	}
+	lost := e.lossesAfter(now.Refreshed, now.Lost)
+	if !e.hasEvidence() || kind == eventDoubted || kind == eventUnchanged && !e.describes(now) {
+		return lossEntry(key, e, lost)
+	}
+	return e.withLosses(lost)
 }

@@ -173,6 +173,7 @@ var featureHeaders = wire.FeatureHeaders{
 	VersionID:   "X-Ms-Version-Id",
 	RetainUntil: "X-Ms-Immutability-Policy-Until-Date",
 	LegalHold:   "X-Ms-Legal-Hold",
+	TagCount:    "X-Ms-Tag-Count",
 }
 
 // BucketFeatures implements store.BucketInspector with Get Container Properties

@@ -95,7 +95,7 @@ func (s *Store) Abilities() store.Capabilities {
 		Sums:   []string{"md5"},
 		Scheme: "azblob", Conditional: true, Pinned: true, Metadata: true,
 		ModTimeUnit: time.Second, MaxKey: maxKey * 3,
-		Classes: classes(), Tags: true, Encryption: true,
+		Classes: classes(), Tags: true, Encryption: true, AlwaysEncrypts: true,
 	}
 	s.order().Declare(&a)
 	a.ListsByKeys = a.ListsByKeys && s.opts.startFrom()

@@ -162,6 +162,7 @@ var featureHeaders = wire.FeatureHeaders{
 	VersionID:   "X-Cos-Version-Id",
 	RetainUntil: "X-Cos-Object-Lock-Retain-Until-Date",
 	LegalHold:   "X-Cos-Object-Lock-Legal-Hold",
+	TagCount:    "X-Cos-Tagging-Count",
 }
 
 // BucketFeatures implements store.BucketInspector with GET Bucket versioning, object-lock and

@@ -118,7 +118,7 @@ func (s *Store) Abilities() store.Capabilities {
 		Sums:   []string{"crc32c", "md5"},
 		Scheme: "gs", Conditional: true, ConditionalCreate: true, Pinned: true, Metadata: true,
 		ModTimeUnit: time.Second, MaxKey: maxKey,
-		Classes: classes(), Access: true, Encryption: true,
+		Classes: classes(), Access: true, Encryption: true, AlwaysEncrypts: true,
 	}
 	s.opts.listOrder.Declare(&a)
 	return a

@@ -68,7 +68,7 @@ func isArchived(h http.Header, class store.StorageClass) bool {
 	return class.Tier.Archived() && !wire.IsRestored(h.Get("X-Oss-Restore"))
 }
 
-var featureHeaders = wire.FeatureHeaders{VersionID: "X-Oss-Version-Id"}
+var featureHeaders = wire.FeatureHeaders{VersionID: "X-Oss-Version-Id", TagCount: "X-Oss-Tagging-Count"}
 
 // BucketFeatures implements store.BucketInspector with GetBucketVersioning, GetBucketWorm,
 // GetBucketObjectWormConfiguration and GetBucketWebsite, as the vendor's Go SDK sends them.

@@ -46,7 +46,8 @@ func (s *Store) Copy(ctx context.Context, src store.Source, from store.Object, k
 	if from.ETag != "" {
 		in.CopySourceIfMatch = aws.String(wire.Quote(from.ETag))
 	}
-	if wire.ReplacesMeta(from.Meta, opts) {
+	// Some servers ignore the header for a redirect unless the metadata is replaced.
+	if wire.ReplacesMeta(from.Meta, opts) || opts.Meta.Redirect != "" {
 		in.MetadataDirective = types.MetadataDirectiveReplace
 	} else {
 		header = make(http.Header)
@@ -137,9 +138,7 @@ func (s *Store) CopyPart(ctx context.Context, c store.PartCopy) (store.Part, err
 	if out.CopyPartResult == nil {
 		return store.Part{}, wire.Permanent(op, c.Key, errors.New("the server returned no copy result"))
 	}
-	if isEncrypted(responseHeader(out.ResultMetadata)) {
-		s.sums.etagOpaque.Store(true)
-	}
+	s.noteConfirmed(responseHeader(out.ResultMetadata))
 	r := out.CopyPartResult
 	etag := wire.Unquote(aws.ToString(r.ETag))
 	sums := store.Checksums{CRC64NVME: wire.DecodeSum(aws.ToString(r.ChecksumCRC64NVME), 8)}

@@ -27,6 +27,12 @@ func writeDialect() wire.WriteDialect {
 func (s *Store) WritePolicy() store.WritePolicy {
 	policy := s.writes.Report()
 	policy.Unconfirmed = s.ignoresSSE.Load()
+	switch {
+	case s.wroteKMS.Load():
+		policy.Confirmed = store.EncryptionKMS
+	case s.wroteEncrypted.Load():
+		policy.Confirmed = store.EncryptionStore
+	}
 	return policy
 }
 
@@ -44,9 +50,7 @@ func (s *Store) chooseEncryption(ctx context.Context, m *store.Metadata) error {
 // noteEncryption examines the response to a request that creates an object. It records whether
 // ETags are MD5s, and whether the server seems to have ignored the sse option.
 func (s *Store) noteEncryption(h http.Header) {
-	if isEncrypted(h) {
-		s.sums.etagOpaque.Store(true)
-	}
+	s.noteConfirmed(h)
 	if s.writes.Options.SSE != "" && h.Get(headerSSE) == "" {
 		s.ignoresSSE.Store(true)
 	}
@@ -58,7 +62,16 @@ func (s *Store) noteUploadEncryption(h http.Header) {
 	if h.Get(headerSSE) != "" {
 		s.encryptsUploads.Store(true)
 	}
+	s.noteConfirmed(h)
+}
+
+// noteConfirmed records the encryption that the response to a write shows.
+func (s *Store) noteConfirmed(h http.Header) {
+	if wire.Field(h, headerSSE) != "" {
+		s.wroteEncrypted.Store(true)
+	}
 	if isEncrypted(h) {
+		s.wroteKMS.Store(true)
 		s.sums.etagOpaque.Store(true)
 	}
 }

@@ -53,7 +53,7 @@ func (s *Store) rules() wire.MetaRules {
 	if s.keepsTags {
 		r.MostTags, r.Tag = maxTags, checkTag
 	}
-	r.Access, r.Encryption = offeredAccess, offeredEncryption
+	r.Access, r.Encryption, r.Redirects = offeredAccess, offeredEncryption, true
 	return r
 }
 
@@ -66,8 +66,8 @@ func (s *Store) setMeta(h http.Header, m *store.Metadata) error {
 	return userMetadata().Set(h, m)
 }
 
-// setDetails adds the headers for the storage class, tags, ACL and encryption. It omits default
-// values, because some servers reject these headers.
+// setDetails adds the headers for the storage class, tags, ACL, encryption and redirect. It omits
+// default values, because some servers reject these headers.
 func (s *Store) setDetails(h http.Header, m *store.Metadata) {
 	given := *m
 	if given.Access == store.AccessPrivate {
@@ -78,6 +78,9 @@ func (s *Store) setDetails(h http.Header, m *store.Metadata) {
 		word = ""
 	}
 	detailHeaders().Set(h, &given, word)
+	if m.Redirect != "" {
+		h[featureHeaders.Redirect] = []string{m.Redirect}
+	}
 	s.writes.Apply(h)
 }
 
@@ -161,7 +164,7 @@ func (s *Store) readTags(ctx context.Context, key string, m *store.Metadata) ([]
 		return nil, s.wrap(ctx, "count tags", key, err)
 	}
 	_ = resp.Body.Close() // a response to HEAD has no body
-	if count := resp.Header.Get("X-Amz-Tagging-Count"); count == "" || count == "0" {
+	if count := resp.Header.Get(featureHeaders.TagCount); count == "" || count == "0" {
 		return nil, nil
 	}
 	return []store.Loss{{What: "tag", Reason: "the object has tags, but the source does not support GetObjectTagging"}}, nil
@@ -184,7 +187,7 @@ func (s *Store) getSubresource(ctx context.Context, op, key, query string) (resp
 		return resp, false, nil
 	case refused.isUnsupported():
 		return nil, true, nil
-	case refused.code == "NoSuchTagSet", refused.code == "NoSuchTagSetError":
+	case refused.meansNoTags():
 		return nil, false, nil
 	}
 	return nil, false, s.classify(op, key, refused)
@@ -324,6 +327,7 @@ var featureHeaders = wire.FeatureHeaders{
 	RetainUntil: "X-Amz-Object-Lock-Retain-Until-Date",
 	LegalHold:   "X-Amz-Object-Lock-Legal-Hold",
 	Redirect:    "X-Amz-Website-Redirect-Location",
+	TagCount:    "X-Amz-Tagging-Count",
 }
 
 // BucketFeatures implements store.BucketInspector with GetBucketVersioning,

@@ -81,6 +81,10 @@ type Store struct {
 	ignoresSSE atomic.Bool // set once the server has failed to confirm the sse option
 	// encryptsUploads is set once any response of a multipart upload has confirmed its encryption.
 	encryptsUploads atomic.Bool
+	// wroteEncrypted and wroteKMS are set once the response to a write has shown any encryption, or KMS.
+	wroteEncrypted, wroteKMS atomic.Bool
+	// knowsTagging is set once the server has shown that it does not ignore the query "tagging".
+	knowsTagging atomic.Bool
 
 	identity identity
 	cfg      store.Config

@@ -31,10 +31,10 @@ func texts(o *store.Object) [17]*string {
 }
 
 // headers returns pointers to the string fields of m.
-func headers(m *store.Metadata) [10]*string {
+func headers(m *store.Metadata) [11]*string {
 	return [...]*string{
 		&m.ContentType, &m.CacheControl, &m.ContentDisposition, &m.ContentEncoding, &m.ContentLanguage, &m.Expires,
-		&m.Class.Name, (*string)(&m.Class.Tier), (*string)(&m.Encryption), (*string)(&m.Access),
+		&m.Class.Name, (*string)(&m.Class.Tier), (*string)(&m.Encryption), (*string)(&m.Access), &m.Redirect,
 	}
 }
 

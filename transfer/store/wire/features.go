@@ -14,17 +14,18 @@ import (
 
 // FeatureHeaders names, in canonical form, the response headers that reveal an object's
 // store.Features. A name is empty if the vendor has no such header.
-type FeatureHeaders struct{ VersionID, RetainUntil, LegalHold, Redirect string }
+type FeatureHeaders struct{ VersionID, RetainUntil, LegalHold, Redirect, TagCount string }
 
 // Read returns the features that the headers of a GET or HEAD response reveal.
 func (f FeatureHeaders) Read(h http.Header) store.Features {
 	get := func(name string) string { return Field(h, name) }
-	version, hold := get(f.VersionID), get(f.LegalHold)
+	version, hold, tags := get(f.VersionID), get(f.LegalHold), get(f.TagCount)
 	// Some servers send the version "null" for buckets that never had versioning.
 	return store.FeatureVersions.If(version != "" && version != "null") |
 		store.FeatureRetention.If(IsRetained(get(f.RetainUntil))) |
 		store.FeatureLegalHold.If(strings.EqualFold(hold, "on") || strings.EqualFold(hold, "true")) |
-		store.FeatureRedirect.If(get(f.Redirect) != "")
+		store.FeatureRedirect.If(get(f.Redirect) != "") |
+		store.FeatureTags.If(tags != "" && tags != "0")
 }
 
 // IsRetained reports whether a retain-until date is set and has not passed. A date in an unknown

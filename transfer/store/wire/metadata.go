@@ -33,6 +33,8 @@ type MetaRules struct {
 	// Access and Encryption list the ACLs and kinds of encryption that a write can request.
 	Access     []store.Access
 	Encryption []store.Encryption
+	// Redirects is set if a write can give an object a website redirect.
+	Redirects bool
 }
 
 // Set adds the content headers and user metadata in m to a write request. An error means that m is

@@ -18,6 +18,10 @@ func (r MetaRules) Fit(m store.Metadata) (store.Metadata, []store.Loss) {
 	r.fitHeaders(&m, lose)
 	r.fitUser(&m, lose)
 	r.fitTags(&m, lose)
+	if m.Redirect != "" && (!r.Redirects || !isHeaderValue(m.Redirect)) {
+		lose("website redirect", "", r.Store+" cannot store it")
+		m.Redirect = ""
+	}
 	class, exact := r.Classes.For(m.Class)
 	switch {
 	case exact:

@@ -176,6 +176,26 @@ func (r *versionReader) Detail(ctx context.Context, key string, want store.Detai
 	return lost, err
 }
 
+// SetTags implements store.TagWriter.
+func (r *versionReader) SetTags(ctx context.Context, key string, tags map[string]string) error {
+	writer, ok := r.views.Store.(store.TagWriter)
+	if !ok {
+		return Permanent("set tags", key, errors.ErrUnsupported)
+	}
+	ctx, err := r.scoped(ctx, "set tags", key)
+	if err != nil {
+		return err
+	}
+	err = store.ExplainVersion(writer.SetTags(ctx, key, tags))
+	if ctx, ok := r.asCurrent(ctx, err); ok {
+		if _, err := r.views.Store.Stat(ctx, key); err != nil { // Another version may be current.
+			return err
+		}
+		return writer.SetTags(ctx, key, tags)
+	}
+	return err
+}
+
 // Restore implements store.Restorer.
 func (r *versionReader) Restore(ctx context.Context, key string, days int, speed string) error {
 	ctx, err := r.scoped(ctx, "restore", key)

@@ -1,0 +1,137 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"maps"
+
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Tags change without changing an object's time or ETag, so no listing shows that a copy's tags are out
+// of date. A pass that refreshes tags reads them from both stores, and updates the copy's in place.
+
+const (
+	tagLoss        = "tag" // the store.Loss.What of tags
+	reasonRetagged = "the tags were updated"
+)
+
+// refreshesTags reports whether the job compares the tags of objects whose content is equal. With
+// "compare: missing", an existing object may not be a copy at all.
+func (job *Job) refreshesTags() bool {
+	return job.Keep.Tags && (job.Keep.Refresh || job.TagsDue) && job.Type == TypeCopy && job.Compare != "missing" &&
+		job.Source.Abilities().Tags
+}
+
+// refresh updates the tags of an unchanged object if the job asks for that. It returns done with the
+// result added, or else the key's failure.
+func (w *keyWorker) refresh(ctx context.Context, src *store.Object, done *keyResult) (*keyResult, error) {
+	if !w.job.refreshesTags() {
+		return done, nil
+	}
+	r := tagRefresher{taskEnv: w.taskEnv, from: w.job.Source, to: w.job.Destination, src: src}
+	changed, lost, err := r.run(ctx)
+	if err != nil {
+		return w.settleError(ctx, src, err)
+	}
+	done.record.Refreshed, done.record.Lost = []string{tagLoss}, record.LossLines(lost)
+	if len(lost) > 0 {
+		done.counts.Lossy = 1
+	}
+	if changed {
+		done.record.Reason = record.JoinReasons(done.record.Reason, reasonRetagged)
+	}
+	return done, nil
+}
+
+// refreshVersion is like refresh for the version of key that entry describes.
+func (e *versionEngine) refreshVersion(ctx context.Context, key string, entry *record.Record) error {
+	stores := e.job.Histories
+	r := tagRefresher{
+		taskEnv: e.taskEnv, src: &store.Object{Key: key, ETag: entry.Version},
+		from: stores.Source.AtVersion(key, entry.Entry.SourceID), to: stores.Destination.AtVersion(key, entry.Entry.DestinationID),
+	}
+	changed, lost, err := r.run(ctx)
+	entry.Lost = record.MergeLosses(entry.Lost, record.LossLines(lost))
+	if changed {
+		e.retagged, entry.Reason = true, record.JoinReasons(entry.Reason, reasonRetagged)
+	}
+	return err
+}
+
+// tagRefresher gives the copy of one object or version the tags of its source.
+type tagRefresher struct {
+	*taskEnv
+	from, to store.Source
+	src      *store.Object // the object whose content the copy has
+}
+
+// run reports whether it changed the copy's tags, and returns the differences that remain.
+func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss, err error) {
+	want, lost, err := readTags(ctx, r.requests.Source(), r.from, r.src.Name())
+	if err != nil || len(lost) > 0 {
+		return false, lost, sourceErr(err)
+	}
+	adapter, ok := r.job.Destination.(store.MetadataAdapter)
+	if !ok {
+		return false, fileSystemLosses(&store.Metadata{Tags: want}), nil
+	}
+	kept, lost := adapter.Fit(store.Metadata{Tags: want})
+	have, _, err := readTags(ctx, r.requests.Destination(), r.to, r.src.Key)
+	if err != nil || maps.Equal(have, kept.Tags) {
+		return false, lost, err
+	}
+	if r.job.protectsKey(r.src.Key) { // Tags have no time, so an application may have set these.
+		return false, append(lost, store.Loss{What: tagLoss, Reason: "the tags differ, and are not changed after a cutover"}), nil
+	}
+	err = r.write(ctx, kept.Tags)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return false, append(lost, store.Loss{What: tagLoss, Reason: "the tags differ, and the destination cannot change them in place"}), nil
+	}
+	if err == nil {
+		have, _, err = readTags(ctx, r.requests.Destination(), r.to, r.src.Key)
+	}
+	if err == nil && !maps.Equal(have, kept.Tags) {
+		return false, append(lost, store.Loss{What: tagLoss, Reason: "the destination accepted the tags, but dropped or changed them"}), nil
+	}
+	return err == nil, lost, err
+}
+
+// write sets the copy's tags, unless they may belong to an object that has replaced the source.
+func (r tagRefresher) write(ctx context.Context, tags map[string]string) error {
+	writer, ok := r.to.(store.TagWriter)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	now, err := r.requests.WithStores(r.from, r.to).Source().Stat(ctx, r.src.Name())
+	if err != nil {
+		return sourceErr(err)
+	}
+	if now.ETag != "" && r.src.ETag != "" && now.ETag != r.src.ETag {
+		return sourceErr(&store.Error{Op: "read tags", Key: r.src.Key, Class: store.Changed, Err: errVersionChanged})
+	}
+	return r.requests.Retry(ctx, func() error {
+		return r.requests.Destination().Call(ctx, request.OpPut, func(ctx context.Context) error {
+			return writer.SetTags(ctx, r.src.Key, tags)
+		})
+	})
+}
+
+// readTags returns the tags of an object in s, or a loss if it has some that cannot be read. The
+// requests pass through the layers of via.
+func readTags(ctx context.Context, via request.Store, s store.Source, key string) (tags map[string]string, lost []store.Loss, err error) {
+	reader, ok := s.(store.TagACLReader)
+	if !ok {
+		return nil, nil, nil
+	}
+	var m store.Metadata
+	err = via.Client().RetryRead(ctx, func() error {
+		return via.Call(ctx, request.OpStat, func(ctx context.Context) (err error) {
+			lost, err = reader.Detail(ctx, key, store.Details{Tags: true}, &m)
+			return err
+		})
+	})
+	return m.Tags, lost, err
+}
