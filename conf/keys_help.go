@@ -190,6 +190,9 @@ func KeyHelps() []KeyHelp {
 				"cutover or for `brigade migrate --final`."},
 		{"versions", "", "current", "", "all",
 			"With `all`, copy or compare the whole history of each key, including delete markers."},
+		{"remove_stale_markers", "boolean", "false", "", "true",
+			"With `versions: all`, remove the destination's delete markers that the source does not have, if they " +
+				"are the only difference in a history. This can make deleted objects visible again."},
 		{"unsupported", "", "fail", "", "skip",
 			"What happens if one side does not support the versions or locks that the job asks for. With `skip`, " +
 				"the job copies the rest, and lists what stays behind."},

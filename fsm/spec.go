@@ -54,6 +54,8 @@ type Spec struct {
 	// Unsupported is UnsupportedSkip, or "" if the job fails unless both sides support its versions and
 	// locks.
 	Unsupported string `json:"unsupported,omitempty" level:"3"`
+	// RemoveStaleMarkers allows a job with histories to remove the delete markers that the source lacks.
+	RemoveStaleMarkers bool `json:"remove_stale_markers,omitempty" level:"3"`
 	// At is the time, in Unix nanoseconds, at which a versioned source is read. 0 means now.
 	At int64 `json:"at,omitempty" level:"2"`
 	// Watch makes the job follow the changes at its source.

@@ -64,6 +64,10 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 	}
 	began := w.job.copies.begin()
 	pending, err := replay.Align(ctx, it.src, it.dst)
+	removed := 0
+	if w.job.removesMarkers(err) {
+		pending, removed, err = replay.RemoveStale(ctx)
+	}
 	if err == nil && pending.Any() {
 		if err := w.admitHistory(ctx, it, pending); err != nil {
 			return nil, err
@@ -93,8 +97,17 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 			done.record.Reason = record.JoinReasons(done.record.Reason, reasonRetagged)
 		}
 	}
+	if removed > 0 {
+		done.record.Reason = record.JoinReasons(done.record.Reason, fmt.Sprintf("stale delete markers were removed: %d", removed))
+	}
 	done.counts.BytesMoved = engine.moved
 	return done, w.job.copies.stop(began, &Result{Outcome: done.record.Outcome, Err: err})
+}
+
+// removesMarkers reports whether the job resolves an error from Replay.Align by removing delete markers.
+// After a cutover, a marker may be an application's deletion.
+func (job *Job) removesMarkers(err error) bool {
+	return job.RemoveStaleMarkers && job.Type == TypeCopy && !job.isProtected() && history.StaleMarkers(err) != nil
 }
 
 // admitHistory charges the pending entries of a history to the job's quota and bandwidth limit.
@@ -118,7 +131,7 @@ func (t *taskRun) failHistory(src *store.Object, err error) *keyResult {
 	case differs && t.job.Type == TypeVerify:
 		return t.fail(src, classDiffers, err.Error())
 	case differs:
-		return t.fail(src, string(store.Mismatch), err.Error()+"; nothing was deleted")
+		return t.fail(src, string(store.Mismatch), record.JoinReasons(err.Error()+"; nothing was deleted", difference.Remedy()))
 	case errors.Is(err, history.ErrNoVersions):
 		return t.settle(src, record.Vanished, errVanished.Error())
 	case isSourceErr(err) && store.ClassOf(err) == store.NotFound: // one version was deleted
@@ -224,6 +237,8 @@ func (t *taskRun) previewHistory(ctx context.Context, p listing.Pair, v *Preview
 	switch {
 	case request.IsAborted(err):
 		return err
+	case t.job.removesMarkers(err):
+		v.Size, v.Reason = 0, "stale delete markers at the destination"
 	case errors.As(err, new(*history.Difference)):
 		v.Reason, v.Refused = "rejected: the history differs at the destination", true
 	case err != nil:

@@ -76,6 +76,8 @@ type Job struct {
 
 	// Histories is set if the job copies or compares all versions of each key.
 	Histories *history.Stores
+	// RemoveStaleMarkers allows the job to remove the delete markers that only the destination has.
+	RemoveStaleMarkers bool
 	// SourceBucket reports the features of the source's bucket. If it is nil, Source is asked.
 	SourceBucket store.BucketInspector
 

@@ -103,7 +103,7 @@ func (f failureGroup) Fix() string {
 		"precondition": "Stop other programs from writing these keys, then retry.",
 		"full":         "Free space at the destination, raise its quota or make it writable, then retry.",
 		"config":       "Check the endpoint, region, bucket, TLS settings and clock, then retry.",
-		"mismatch":     "Retry. If it happens again, check the source object and any proxy in between.",
+		"mismatch":     "Follow the advice in the error, if any. Otherwise retry, and then check the source object and any proxy in between.",
 		"changed":      "Wait until the objects are no longer being written, then retry.",
 		"archived":     "Restore the objects and retry, or set the job key archived to restore or skip.",
 		"listing":      "Retry. If the store lists keys out of order, add list_order=none to its URL.",

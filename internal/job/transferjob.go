@@ -25,9 +25,9 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec) *transfer.Job {
 		Compare: compareRule(&spec), Verify: spec.Verify, Metadata: spec.Preserve.Metadata,
 		Keep: preserveOf(spec.Preserve), Archived: spec.Archived, RestoreDays: spec.Restore.Days, RestoreSpeed: spec.Restore.Speed,
 		PartsFrom: spec.Multipart.Threshold, PartSize: spec.Multipart.PartSize, NoServerSideCopy: spec.NoServerSideCopy,
-		StopOnError: spec.OnError == conf.OnErrorStop,
-		Deletes:     deletesOf(spec.Delete),
-		Update:      spec.Update, BackupDir: spec.BackupDir,
+		StopOnError: spec.OnError == conf.OnErrorStop, RemoveStaleMarkers: spec.RemoveStaleMarkers,
+		Deletes: deletesOf(spec.Delete),
+		Update:  spec.Update, BackupDir: spec.BackupDir,
 		CutObjects: spec.Task.Objects, CutBytes: spec.Task.Bytes,
 		PassStart: time.Now().Add(open.source.clockOffset()),
 	}

@@ -42,6 +42,9 @@ func runCases(t *testing.T, src, dst *servers.S3Server, keepsIDs bool) {
 		"destination without lock":  destinationWithoutLock,
 		"locks":                     locksOnlyTighten,
 		"report against changes":    reportAgainstChanges,
+		"stale markers":             staleMarkers,
+		"losses and refreshes":      lossesAndRefreshes,
+		"tags without versions":     tagsWithoutVersions,
 		"filters and limits":        filtersAndLimits,
 	}
 	for _, name := range slices.Sorted(maps.Keys(cases)) {

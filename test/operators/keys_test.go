@@ -97,6 +97,7 @@ var leftOut = map[string]string{
 	"preserve.acl":              "the stores have no ACLs",
 	"preserve.object_lock":      noVersions,
 	"versions":                  noVersions,
+	"remove_stale_markers":      noVersions,
 	"at":                        noVersions,
 	"restore.days":              noArchive,
 	"restore.speed":             noArchive,

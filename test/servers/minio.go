@@ -2,6 +2,7 @@ package servers
 
 import (
 	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"os"
@@ -17,6 +18,21 @@ import (
 // of them.
 func StartMinIO(t testing.TB) *S3Server {
 	t.Helper()
+	return startMinIOWith(t)
+}
+
+// MinIOKey is the name of the KMS key of a server from StartMinIOWithKMS.
+const MinIOKey = "key1"
+
+// StartMinIOWithKMS is like StartMinIO, for a server that supports SSE-S3 and SSE-KMS.
+func StartMinIOWithKMS(t testing.TB) *S3Server {
+	t.Helper()
+	return startMinIOWith(t, "MINIO_KMS_SECRET_KEY="+MinIOKey+":"+base64.StdEncoding.EncodeToString(make([]byte, 32)))
+}
+
+// startMinIOWith starts MinIO with additional environment variables.
+func startMinIOWith(t testing.TB, env ...string) *S3Server {
+	t.Helper()
 	needs.Long(t)
 	path, err := findTool("minio", "BRIGADE_MINIO")
 	if err != nil {
@@ -26,7 +42,7 @@ func StartMinIO(t testing.TB) *S3Server {
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := attempt(func() error { return s.startMinIO(path) }); err != nil {
+	if err := attempt(func() error { return s.startMinIO(path, env...) }); err != nil {
 		t.Fatalf("start minio: %v", err)
 	}
 	t.Cleanup(func() {
@@ -37,7 +53,7 @@ func StartMinIO(t testing.TB) *S3Server {
 	return s
 }
 
-func (s *S3Server) startMinIO(path string) error {
+func (s *S3Server) startMinIO(path string, more ...string) error {
 	addr, err := ports.Address()
 	if err != nil {
 		return err
@@ -48,7 +64,7 @@ func (s *S3Server) startMinIO(path string) error {
 		"HOME=" + home, "MINIO_ROOT_USER=" + s.AccessKey, "MINIO_ROOT_PASSWORD=" + s.SecretKey,
 		"MINIO_BROWSER=off", "MINIO_UPDATE=off", "MINIO_CALLHOME_ENABLE=off",
 	}
-	p, err := startProcess(path, []string{"server", s.Dir, "--address", addr, "--quiet", "--certs-dir", filepath.Join(home, "certs")}, env)
+	p, err := startProcess(path, []string{"server", s.Dir, "--address", addr, "--quiet", "--certs-dir", filepath.Join(home, "certs")}, append(env, more...))
 	if err != nil {
 		return err
 	}

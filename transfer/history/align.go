@@ -53,6 +53,8 @@ type aligner struct {
 	// equal holds the IDs of the latest pair of equal versions, and equalBy the check that showed it.
 	equal   [2]string
 	equalBy string
+	// stale is the difference that the destination's stale markers make, or nil if it has none.
+	stale *Difference
 }
 
 // align starts a new log with the entries that need no write, and returns the rest.
@@ -81,7 +83,11 @@ func (r *Replay) align(ctx context.Context) (Pending, error) {
 	if dst.err != nil {
 		return Pending{}, dst.err
 	}
-	return a.countPending(src)
+	pending, err := a.countPending(src)
+	if err == nil && a.stale != nil {
+		return Pending{}, a.stale
+	}
+	return pending, err
 }
 
 // countExpired returns the number of destination entries that precede the copy of the source's
@@ -172,6 +178,9 @@ func (a *aligner) find(ctx context.Context, isCopy func(*store.Version) (bool, e
 // pair logs the next entry, and advances one or both cursors.
 func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 	s, d := src.entry, dst.entry
+	if s == nil && a.skipStale(dst) {
+		return nil
+	}
 	if s == nil {
 		return differs("its %s is not at the source; it is a duplicate, was written by another client, "+
 			"or was deleted at the source", describe(d))
@@ -197,6 +206,9 @@ func (a *aligner) pair(ctx context.Context, src, dst *cursor) error {
 	if s.Marker && a.tail.mayOmitMarker() && !follows {
 		src.next()
 		return a.add(newEntry(record.EntryOmitted, s, nil))
+	}
+	if !a.wasReplaced(d) && a.skipStale(dst) {
+		return nil
 	}
 	if a.unexplained == nil || a.null == nil {
 		a.unexplained = differs("it has %s where the source has %s (%s)", describe(d), describe(s), difference)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/limit"
@@ -30,13 +31,30 @@ type Engine interface {
 type Difference struct {
 	Missing bool // the destination only lacks the newest entries, which a copy would add
 	Reason  string
+	// Stale holds the IDs of the delete markers that only the destination has, if removing them would
+	// resolve the difference; see Replay.RemoveStale.
+	Stale []string
+}
+
+// Remedy returns the way to resolve a difference between the entries of two histories, or "" for any
+// other difference.
+func (d *Difference) Remedy() string {
+	switch {
+	case d.Stale != nil:
+		return "to remove it, run the job with remove_stale_markers=true, which deletes no data"
+	case strings.HasPrefix(d.Reason, differsPrefix):
+		return "save and delete that entry and all newer ones at the destination, or exclude the key"
+	}
+	return ""
 }
 
 // Error returns the reason.
 func (d *Difference) Error() string { return d.Reason }
 
+const differsPrefix = "the history differs at the destination: "
+
 func differs(format string, args ...any) error {
-	return &Difference{Reason: "the history differs at the destination: " + fmt.Sprintf(format, args...)}
+	return &Difference{Reason: differsPrefix + fmt.Sprintf(format, args...)}
 }
 
 // Replay copies or compares the history of one key. Call Align, then Append if anything is pending,
@@ -118,11 +136,16 @@ func (r *Replay) Preview(ctx context.Context, src, dst *store.Object) (Pending, 
 	return Pending{Versions: r.src.Len - r.src.Markers, Markers: r.src.Markers, Bytes: r.src.Bytes}, nil
 }
 
-func (r *Replay) loadSource(ctx context.Context, listed *store.Object) (err error) {
+func (r *Replay) loadSource(ctx context.Context, listed *store.Object) error {
 	r.src = r.Requests.Source().Raw.(*Keys).cached(listed)
 	if r.src != nil {
 		return nil
 	}
+	return r.readSource(ctx)
+}
+
+// readSource reads the source's history again.
+func (r *Replay) readSource(ctx context.Context) (err error) {
 	r.src, err = versions.Read(ctx, r.Stores.Source, r.key, versions.Options{Call: versions.Through(r.Requests.Source())})
 	if err != nil {
 		return err

@@ -101,6 +101,10 @@ func (s *sequence) flags() (flags []string) {
 	add(j.Versions, "--versions", "all")
 	add(j.Locks, "--set", "preserve.object_lock=true")
 	add(j.Tags, "--set", "preserve.tags=true")
+	// These options must change nothing unless the source does. The seed selects them without a draw.
+	add(j.Tags && s.plan.Seed%2 == 0, "--set", "preserve.refresh=true")
+	add(s.plan.Seed%3 == 0, "--set", "preserve.redirects=true")
+	add(j.Versions && s.plan.Seed%3 == 1, "--set", "remove_stale_markers=true")
 	add(j.ExcludeDir != "", "--exclude", j.ExcludeDir+"**")
 	add(s.plan.Multipart > 0, "--set", "multipart.threshold=5MiB", "--set", "multipart.part_size=5MiB")
 	return flags
