@@ -157,7 +157,7 @@ func (p *Permissions) neededFor(op string) string {
 		"list versions": p.ListVersions, "get versioning": p.ReadVersioning, "get object lock": p.ReadObjectLock,
 		"get retention": p.ReadRetention, "set retention": p.WriteRetention,
 		"get legal hold": p.ReadLegalHold, "set legal hold": p.WriteLegalHold,
-		"get tags": p.ReadTags, "read tags": p.ReadTags, "tags": p.ReadTags,
+		"get tags": p.ReadTags, "read tags": p.ReadTags, "tags": p.ReadTags, "set tags": p.WriteTags,
 		"get ACL": p.ReadACL, "get access": p.ReadACL, "read access": p.ReadACL,
 		"get bucket": p.BucketSettings, "get bucket setting": p.BucketSettings, "get container properties": p.BucketSettings,
 	}[op]

@@ -45,7 +45,7 @@ func Of(job *fsm.Job, children []*fsm.Job) []client.Leftover {
 }
 
 func factsOf(job *fsm.Job, bucket string) Facts {
-	f := Facts{Bucket: bucket, Features: job.LeftBehind}
+	f := Facts{Bucket: bucket, Features: job.LeftBehind, Lost: job.Lost}
 	if job.Bucket != nil && job.Type == fsm.TypeCopy { // The settings that a verify job compares are its result.
 		f.Settings = job.Bucket.Settings
 	}
