@@ -305,3 +305,14 @@ func TestUnprovenPassIsNotCalledASuccess(t *testing.T) {
 		}
 	}
 }
+
+func TestMessageListsWhatStaysBehind(t *testing.T) {
+	n := example(JobDone, 1)
+	n.Job.Leftovers = map[string][]Leftover{"en": {{What: "tags", Objects: 60, Buckets: []string{"<b>"}}}, "zh": {{What: "标签"}}}
+	if m := render(t, "en", n); !strings.Contains(m.Text, "tags (60)") || !strings.Contains(m.HTML, "&lt;b&gt;") {
+		t.Errorf("the message lacks the tags of 60 objects in the escaped bucket <b>:\n%s", m.HTML)
+	}
+	if m := render(t, "zh", n); !strings.Contains(m.Text, "标签") {
+		t.Errorf("the Chinese message lacks its list:\n%s", m.Text)
+	}
+}

@@ -60,3 +60,13 @@ func TestEventsTokenCannotSignIn(t *testing.T) {
 		t.Errorf("GET / = %s, want no jobs", text)
 	}
 }
+
+func TestCutoverPageListsWhatStaysBehind(t *testing.T) {
+	j := &client.Job{Watch: &client.Watch{}, Leftovers: []client.Leftover{{Code: "bucket.policy", Cause: "pending", Bucket: "<b>"}}}
+	text, err := newStand(t).page.render("zh", "cutover.html", &cutoverPage{Job: j})
+	for _, want := range []string{"存储桶策略", "&lt;b&gt;", "切换之后写入"} {
+		if err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("render(cutover.html) = %s, %v; want %q in it", text, err, want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -56,6 +57,20 @@ func (a *Env) SetUpBucket(ctx context.Context, j *fsm.Job, s Sides, spec fsm.Spe
 
 // BucketListCache is the type of Env.BucketLists.
 type BucketListCache = bucketsetup.ListCache
+
+// warnHazards warns about the destination's rules before a pass of j writes objects under them.
+func (a *Env) warnHazards(j *fsm.Job, o *Opened) {
+	if j.Type != fsm.TypeCopy {
+		return
+	}
+	var settings []fsm.BucketSetting
+	if j.Bucket != nil {
+		settings = j.Bucket.Settings
+	}
+	for _, note := range leftbehind.Hazards(o.Preflight.Survey, settings) {
+		a.Warnf("%s: %s", o.Sides.Destination.At.Bucket, note)
+	}
+}
 
 // checkSaveDirs calls bucketsetup.CheckSaveDirs for the open destination of a copy job.
 func (a *Env) checkSaveDirs(ctx context.Context, open *OpenedSides, to *Side, spec fsm.Spec) error {

@@ -54,6 +54,7 @@ func (s *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol
 		o.Preflight = stores.Preflight()
 		if j.State != fsm.Running {
 			o.Preflight.Survey = stores.Survey(ctx, spec)
+			env.warnHazards(j, o)
 		}
 		err = s.Host.Adopt(ctx, j, o)
 	}

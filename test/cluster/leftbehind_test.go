@@ -25,7 +25,7 @@ func TestReportNamesVersionsLeftBehind(t *testing.T) {
 	addText(t, n, fmt.Sprintf("id: %s\nsource: {url: \"s3://%s/?endpoint=%s&region=%s\", access_key: %q, secret_key: %q}\n"+
 		"destination: {url: %q}\n", j.id, j.bucket, j.proxy.URL, j.gateway.Region, j.gateway.AccessKey, j.gateway.SecretKey, t.TempDir()))
 	j.waitSucceeded(t, n)
-	for flag, want := range map[string]string{"--json=false": "older versions: ", "--json": `"left_behind":["older versions"]`} {
+	for flag, want := range map[string]string{"--json=false": "older versions in ", "--json": `"left_behind":["older versions"]`} {
 		if got := string(n.must(t, "ctl", "report", j.id, flag)); !strings.Contains(got, want) {
 			t.Errorf("ctl report %s printed\n%s\nwant it to contain %q", flag, got, want)
 		}

@@ -80,7 +80,7 @@ func TestVersionsAndLocksAreReported(t *testing.T) {
 	if heads, settings := p.Count(s3op.HeadObject)-heads, p.Count(s3op.Other)-settings; heads != 1 || settings != 3 {
 		t.Errorf("import sent %d HEADs and %d requests for settings, want 1 and 3", heads, settings)
 	}
-	c.run(t, "import", src, dst, "--yes").wantText(t, "the second pass", "older versions: the source has versioning")
+	c.run(t, "import", src, dst, "--yes").wantText(t, "the second pass", "older versions in "+from.name+": not requested")
 
 	p.Add(faults.Rule{Ops: []s3op.Operation{s3op.Other}, Fault: faults.Fault{Status: 403, Code: "AccessDenied"}})
 	c.run(t, "import", src, dst, "--yes", "--json").wantOmissions(t, "a pass that may not read settings", bucketHas[:1], nil)

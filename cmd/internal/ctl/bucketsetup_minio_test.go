@@ -31,7 +31,7 @@ func TestSettingsMoveBetweenMinIOAndVersityGW(t *testing.T) {
 	}
 }
 
-func TestMinIOPolicyThatUsesTagsNeedsThemInEveryPass(t *testing.T) {
+func TestMinIOPolicyThatUsesTagsNeedsCurrentTags(t *testing.T) {
 	b, server := treetest.NewBench(t), servers.StartMinIO(t)
 	src, dst := useServer(b, "SRC", server), useServer(b, "DST", server)
 	src.add("old", account.Unversioned)
@@ -46,7 +46,9 @@ func TestMinIOPolicyThatUsesTagsNeedsThemInEveryPass(t *testing.T) {
 		t.Errorf("the bucket with untagged copies has the policy %s, want none", got)
 	}
 	b.Run(exitcode.OK, args("tagged", tags)...)
-	checkOutcomes(t, b.Document(exitcode.OK, args("tagged", policy, tags)...), "policy:adapted")
+	const refresh = "--set=preserve.refresh=true"
+	checkOutcomes(t, b.Document(exitcode.OK, args("tagged", policy, tags)...), "policy:not copied")
+	checkOutcomes(t, b.Document(exitcode.OK, args("tagged", policy, tags, refresh)...), "policy:adapted")
 	b.Run(exitcode.Fatal, args("tagged")...)
-	checkOutcomes(t, b.Document(exitcode.OK, args("tagged", tags)...), "policy:adapted")
+	checkOutcomes(t, b.Document(exitcode.OK, args("tagged", tags, refresh)...), "policy:adapted")
 }

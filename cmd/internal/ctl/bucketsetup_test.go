@@ -89,7 +89,7 @@ func testAllBucketsAreCreated(t *testing.T, start func(testing.TB) *servers.S3Se
 		return slices.Concat([]string{command, src.url(""), dst.url(""), "--all-buckets", "--set", "buckets.settings=all"}, more)
 	}
 
-	d := b.Document(exitcode.Failed, args("copy", "--set", "buckets.rename=plain=Not_Valid")...)
+	d := b.Document(exitcode.Failed, args("copy", "--set=buckets.rename=plain=Not_Valid", "--set=buckets.settings=default")...)
 	if !strings.Contains(d.Reason, "1 of 4 buckets failed") || !strings.Contains(d.Reason, "buckets.rename") {
 		t.Errorf("with an invalid name, the reason is %q, want one failure that mentions buckets.rename", d.Reason)
 	}
@@ -164,7 +164,7 @@ func TestLateSettingsFollowDeletionsAndSnapshots(t *testing.T) {
 		t.Errorf("the second sync counted %+v, want 1 deletion", got)
 	}
 	snapshot := append([]string{"copy", src.url("old"), dst.url("past"), "--at", "2020-01-01T00:00:00Z"}, flags...)
-	checkOutcomes(t, b.Document(exitcode.OK, snapshot...), "policy:adapted")
+	checkOutcomes(t, b.Document(exitcode.OK, snapshot...), "versioning:not copied, policy:adapted")
 }
 
 // publish lets anyone read a bucket. condition holds further fields of the statement, or is "".
@@ -196,7 +196,7 @@ func TestPublicPoliciesAreReported(t *testing.T) {
 	const all = " --set=buckets.settings=all"
 	expect("plan"+all, "open: would get a public policy", "there: the destination bucket has a public policy")
 	expect("copy -q", "warning: bucket settings were not copied", "): there\n")
-	expect("copy --settle"+all, "pending until the last pass: open")
+	expect("copy --settle"+all, "bucket policy in open: waits for the last pass")
 	if got := dst.settings("open")[account.Policy]; got != "" {
 		t.Errorf("after --settle, the bucket has the policy %s, want none", got)
 	}
@@ -206,7 +206,7 @@ func TestPublicPoliciesAreReported(t *testing.T) {
 	src.must(err)
 	_, err = src.S3.DeleteBucket(t.Context(), &s3.DeleteBucketInput{Bucket: new("there")})
 	src.must(err)
-	expect("copy", "open  policy: it differs", "kept at the destination: there")
+	expect("copy", "bucket policy in open: differs", "kept at the destination: there")
 	expect("copy" + all)
 	if got := dst.settings("open")[account.Policy]; got != "" {
 		t.Errorf("after its removal at the source, the policy is %s, want none", got)
@@ -226,4 +226,41 @@ func TestDefaultSettingsFollowAnEditOfCreate(t *testing.T) {
 		t.Errorf("settings (-source +destination):\n%s", diff)
 	}
 	n.Run(exitcode.OK, "ctl", "edit", "a", "--set=buckets.create=false")
+}
+
+func TestPoliciesDoNotPublishBackups(t *testing.T) {
+	b, server := treetest.NewBench(t), servers.StartVersityGW(t)
+	src, dst := useServer(b, "SRC", server), useServer(b, "DST", server)
+	src.add("old", account.Unversioned)
+	src.publish("old", "")
+	args := []string{"copy", src.url("old"), dst.url("new"), "--create-bucket"}
+	b.Document(exitcode.OK, append(args, "--backup-dir", "saved")...)
+	_, err := dst.Put(t.Context(), "new", "saved/key", account.Object{})
+	dst.must(err)
+	final := append(args, "--set", "buckets.settings=all") // It no longer names the directory.
+	if got := b.Document(exitcode.OK, final...).Leftovers; len(got) != 1 || got[0].Cause != "covers_backups" {
+		t.Errorf("with backups, the leftovers are %+v, want the policy", got)
+	}
+	_, err = dst.S3.DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: new("new"), Key: new("saved/key")})
+	dst.must(err)
+	checkOutcomes(t, b.Document(exitcode.OK, final...), "policy:adapted")
+
+	policy := `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::new/www/*"}]}`
+	_, err = dst.S3.PutBucketPolicy(t.Context(), &s3.PutBucketPolicyInput{Bucket: new("new"), Policy: &policy})
+	dst.must(err)
+	if _, errs := b.Run(exitcode.Fatal, append(args[:3:3], "--backup-dir", "www/saved")...); !strings.Contains(errs, "private objects") {
+		t.Errorf("a copy with backups in a public directory printed %q, want a refusal", errs)
+	}
+}
+
+func TestCutoverNamesWhatStaysBehind(t *testing.T) {
+	n := treetest.StartNode(t)
+	server := servers.StartVersityGW(t)
+	src, dst := useServer(n.Bench, "SRC", server), useServer(n.Bench, "DST", server)
+	src.add("old", account.Unversioned, account.Policy)
+	n.Run(exitcode.OK, "ctl", "add", src.url("old"), dst.url("new"), "--create-bucket", "--set=id=a", "--set=watch.source=webhook", "-y")
+	out, _ := n.Run(exitcode.OK, "ctl", "cutover", "a", "--step", "wait", "--timeout", treetest.Patience.String())
+	if before, _, _ := strings.Cut(out, "stop all writes"); !strings.Contains(before, "bucket policy in old: not requested") {
+		t.Errorf("ctl cutover printed\n%s\nwant the policy before the request to stop writes", out)
+	}
 }

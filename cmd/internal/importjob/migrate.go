@@ -24,6 +24,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/importer"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/internal/job/report"
 	"github.com/bucketbrigade/brigade/internal/process"
@@ -195,12 +196,10 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 	if j.Watch.Enabled() {
 		add("later changes, including deletions and locks, are applied without another question")
 	}
-	if j.Buckets.LateSettings != fsm.LateAtCutover || j.Watch.Enabled() {
-		for _, note := range p.BucketNotes {
-			add("bucket: %s", note)
-		}
-		for _, b := range p.Buckets {
-			for _, note := range b.Notes {
+	installs := j.Buckets.LateSettings != fsm.LateAtCutover || j.Watch.Enabled()
+	for _, b := range append([]plan.Bucket{{Name: "bucket", Notes: p.BucketNotes}}, p.Buckets...) {
+		for _, note := range b.Notes {
+			if installs || strings.HasPrefix(note, leftbehind.HazardPrefix) { // Existing rules apply to every pass.
 				add("%s: %s", b.Name, note)
 			}
 		}

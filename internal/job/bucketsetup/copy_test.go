@@ -104,3 +104,19 @@ func TestVerifyJobDoesNotTakeADeniedSettingForAbsent(t *testing.T) {
 	r.once("GET policy", refuse(http.StatusForbidden, "AccessDenied"))
 	r.expect("", "policy:unreadable")
 }
+
+func TestUnrequestedSettingsOfAnExistingBucketAreNamed(t *testing.T) {
+	r := newRig(t, account.Locked, "policy", "cors")
+	r.spec.Buckets.Settings = []string{"tags"}
+	r.must(r.CreateBucket(t.Context(), "new", account.Locked))
+	r.must(r.SetSetting(t.Context(), "new", "retention", 1))
+	r.once("GET cors", refuse(http.StatusForbidden, "AccessDenied"))
+	r.expect("", "cors:not copied, retention:destination only, policy:not copied")
+}
+
+func TestAppliedChangesDoNotDisownTheBucket(t *testing.T) {
+	r := newRig(t, account.Unversioned, "policy")
+	r.expect("PUT", "policy:pending")
+	r.job.Bucket.CreatedBy, r.job.Followed = 1, 1 // The write has changed the bucket's time.
+	r.expect("", "policy:pending")
+}

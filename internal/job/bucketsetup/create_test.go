@@ -73,7 +73,7 @@ func TestObjectLockIsOmittedOnlyIfTheJobCanDoWithout(t *testing.T) {
 	r.spec.Preserve.ObjectLock = false
 	r.once("PUT", unsupported)
 	r.once("PUT object-lock", unsupported)
-	r.expect("PUT, PUT, PUT object-lock", "object_lock:not copied")
+	r.expect("PUT, PUT, PUT object-lock", "versioning:not copied, object_lock:not copied")
 }
 
 func TestBucketIsCreatedInTheRegionOfItsURL(t *testing.T) {
@@ -139,6 +139,8 @@ func TestOtherProvidersCreateBuckets(t *testing.T) {
 			r.sides.Destination = r.side(store.RoleDestination, scheme+"://"+bucket+"/?"+query, access, secret)
 			if scheme == "oss" || scheme == "cos" {
 				r.spec.Versions, want = fsm.VersionsAll, "versioning:adapted, "+want
+			} else {
+				want = "versioning:not copied, " + want
 			}
 			r.checkState("Not_Valid", job.BucketInvalid)
 			r.checkState(bucket, job.BucketMissing)

@@ -2,7 +2,6 @@ package bucketsetup
 
 import (
 	"context"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
@@ -27,7 +26,7 @@ func (c *settingCopy) examine(ctx context.Context) fsm.BucketSetting {
 		return c.outcome(fsm.OutcomeNotCompared, reasonOf(sourceUnreadable, err))
 	}
 	var got setting.Value
-	if c.Destination.handles(c.name) && !c.state.Created {
+	if c.Destination.handles(c.name) && (source.IsSet() || !c.state.Created) {
 		got, err = c.readDestination(ctx, c.name)
 	}
 	c.want, c.change, _ = c.adapt(c.name, source) // A rule that cannot be adapted matches none.
@@ -41,12 +40,10 @@ func (c *settingCopy) examine(ctx context.Context) fsm.BucketSetting {
 		return fsm.BucketSetting{}
 	case !source.IsSet():
 		return c.outcome(fsm.OutcomeOnlyDestination, own)
-	case got.IsSet() && isLate(c.name):
+	case !c.state.Created && got.IsSet() && isLate(c.name):
 		return c.outcome(fsm.OutcomeNotCopied, c.foreignReason()+"; "+own)
 	case !c.state.Created:
 		return c.outcome(fsm.OutcomeNotCopied, c.foreignReason())
-	case !c.Destination.handles(c.name):
-		return c.outcome(fsm.OutcomeNotCopied, c.Destination.unhandled())
 	}
 	return c.outcome(fsm.OutcomeNotCopied, fsm.ReasonNotRequested+"; add "+c.name+" to buckets.settings")
 }
@@ -61,20 +58,4 @@ func (c *settingCopy) foreignReason() string {
 		return fsm.ReasonNotRequested + ", and " + reason
 	}
 	return reason
-}
-
-// ownRules describes the rules of an existing bucket that would expose, lock or delete the copies.
-func ownRules(outcomes []fsm.BucketSetting) (notes []string) {
-	for _, v := range outcomes {
-		switch {
-		case v.Reason == onlyDestinationPublic:
-			notes = append(notes, v.Reason)
-		case !strings.HasSuffix(v.Reason, leftbehind.Reason(leftbehind.CauseOnlyDestination)):
-		case v.Name == fsm.SettingRetention:
-			notes = append(notes, "the destination bucket has its own default retention, which locks every copy")
-		case v.Name == fsm.SettingLifecycle:
-			notes = append(notes, "the destination bucket has its own lifecycle rules, which may expire the copies")
-		}
-	}
-	return notes
 }

@@ -28,7 +28,6 @@ func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.Buck
 		s.state = *s.Job.Bucket
 	}
 	outcomes, _ = s.copySettings(ctx, false) // The listing that follows reports a store that fails.
-	notes = ownRules(outcomes)
 	for i, v := range outcomes {
 		condition := ""
 		switch {

@@ -104,9 +104,6 @@ func (s *setup) prepare(ctx context.Context) error {
 		}
 		return err
 	}
-	for _, note := range ownRules(outcomes) {
-		s.Warn(s.Destination.At.Bucket + ": " + note)
-	}
 	s.state.Settings, s.state.Pass = outcomes, s.Job.Pass+1
 	return nil
 }

@@ -110,6 +110,7 @@ func (s *simulation) run() error {
 		Job: &s.job, Spec: s.spec, Source: side(&s.src), Destination: side(&s.dst), Exists: s.dst.BucketExists,
 		ListBuckets: func(context.Context) ([]store.Bucket, error) { return nil, nil },
 		Retry:       func(_ context.Context, operation func() error) error { return operation() },
+		Warn:        func(string) {},
 		Commit: func(_ context.Context, b fsm.Bucket) (uint64, error) {
 			s.job.Bucket = &b
 			return 0, nil
@@ -125,7 +126,9 @@ func (s *simulation) expect(want string) {
 	}
 	var got []string
 	for _, v := range s.job.Bucket.Settings {
-		got = append(got, strings.TrimSuffix(v.Name+": "+v.Outcome+": "+v.Reason, ": "))
+		if !strings.HasPrefix(v.Reason, fsm.ReasonNotRequested) {
+			got = append(got, strings.TrimSuffix(v.Name+": "+v.Outcome+": "+v.Reason, ": "))
+		}
 	}
 	if !strings.HasPrefix(strings.Join(got, ", "), want) {
 		s.t.Errorf("Run() gave the outcomes %q, want %s", got, want)
@@ -209,6 +212,7 @@ func TestMinSizeOfTransitionsIsCopiedIfTheDestinationHasIt(t *testing.T) {
 		want      string
 	}{{"Transition", false, "copied"}, {"Transition", true, "adapted"}, {"Expiration", true, "copied"}} {
 		simulate(t, []string{"lifecycle"}, func(_ *testing.T, s *simulation) {
+			delete(s.src.documents, store.ConfigVersioning)
 			s.src.documents[store.ConfigLifecycle], s.dst.noMinSize = lifecycle(c.action, "varies_by_storage_class"), c.noMinSize
 			s.expect("lifecycle: pending")
 			s.endLastPass()

@@ -24,6 +24,8 @@ type Facts struct {
 	// Lost maps each kind of loss (see record.LossKind) to the number of objects that have it.
 	Lost     map[string]int64
 	Settings []fsm.BucketSetting // the outcomes of the bucket's settings
+	Created  bool                // the job has created the destination bucket, or would
+	Survey   *fsm.Survey         // nil if there is none
 }
 
 // Of returns the complete list of a job. children holds the jobs of its buckets if it is a parent.
@@ -45,9 +47,9 @@ func Of(job *fsm.Job, children []*fsm.Job) []client.Leftover {
 }
 
 func factsOf(job *fsm.Job, bucket string) Facts {
-	f := Facts{Bucket: bucket, Features: job.LeftBehind, Lost: job.Lost}
+	f := Facts{Bucket: bucket, Features: job.LeftBehind, Lost: job.Lost, Survey: job.Survey}
 	if job.Bucket != nil && job.Type == fsm.TypeCopy { // The settings that a verify job compares are its result.
-		f.Settings = job.Bucket.Settings
+		f.Settings, f.Created = job.Bucket.Settings, job.Bucket.Created
 	}
 	return f
 }
@@ -69,6 +71,7 @@ func List(spec *fsm.Spec, buckets ...Facts) (list []client.Leftover) {
 		b.addLosses()
 		b.addFeatures()
 		b.addSettings()
+		b.addSurvey()
 		list = append(list, b.entries...)
 	}
 	if spec.Buckets.All {
@@ -140,8 +143,12 @@ func (b *builder) objectCause(code string) string {
 		CodeRetention: p.ObjectLock, CodeLegalHold: p.ObjectLock, CodeRedirects: p.Redirects,
 		"object.hard_link": p.HardLinks, "object.xattrs": p.Xattrs,
 	}[code]
-	if optional && !requested {
+	lock := code == CodeRetention || code == CodeLegalHold
+	switch {
+	case optional && !requested:
 		return CauseNotRequested
+	case b.Survey != nil && (code == CodeVersions && b.Survey.NoHistories || lock && b.Survey.NoLocks):
+		return CauseUnsupported
 	}
 	if b.spec.Unsupported == fsm.UnsupportedSkip && slices.Contains([]string{CodeVersions, CodeRetention, CodeLegalHold}, code) {
 		return CauseUnsupported

@@ -103,7 +103,7 @@ var properties = map[string]struct {
 	CodeTiers:  {name: text{"storage tiers", "存储分层"}},
 }
 
-var setByHand = text{"set it at the destination yourself", "请在目的端手动设置"}
+var setByHand = text{"set it at the destination yourself", "请在目标端手动设置"}
 
 // causes holds the reason and the remedy for each cause. KEY stands for the job key of the code.
 var causes = map[string]struct{ reason, remedy text }{
@@ -113,12 +113,12 @@ var causes = map[string]struct{ reason, remedy text }{
 		text{"brigade ctl report --lost lists the objects and the reasons", "brigade ctl report --lost 可列出这些对象及原因"},
 	},
 	CauseUnsupported: {
-		text{"not supported by the destination", "目的端不支持"},
-		text{"do without, keep the source, or choose another destination", "请放弃该项、保留源端，或改用其他目的端"},
+		text{"not supported by the destination", "目标端不支持"},
+		text{"do without, keep the source, or choose another destination", "请放弃该项、保留源端，或改用其他目标端"},
 	},
 	CauseManual: {
 		text{"never copied by Brigade", "Brigade 从不复制"},
-		text{"if you use any, set them up at the destination yourself", "如有使用，请在目的端手动配置"},
+		text{"set up the ones that you need at the destination", "请按需在目标端手动配置"},
 	},
 	CauseUnknown: {
 		text{"unknown, because it could not be read or compared", "无法读取或比较，情况未知"},
@@ -136,8 +136,8 @@ var causes = map[string]struct{ reason, remedy text }{
 		text{"remove the cause and run the job again, or set it yourself", "请排除原因后重新运行任务，或手动设置"},
 	},
 	CauseOnlyDestination: {
-		text{"the destination has its own, which applies to the copies", "目的端有自己的规则，将作用于副本"},
-		text{"remove it there before copying, unless you want it", "如非所需，请在复制前从目的端移除"},
+		text{"the destination has its own, which applies to the copies", "目标端有自己的规则，将作用于副本"},
+		text{"remove it there before copying, unless you want it", "如非所需，请在复制前从目标端移除"},
 	},
 	CauseNeedsTags: {
 		text{"it depends on object tags, which may be missing or out of date", "依赖对象标签，而标签可能缺失或已过时"},

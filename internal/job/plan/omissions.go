@@ -102,7 +102,8 @@ func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
 
 // addFacts records the findings of the survey of one pair of buckets or directories.
 func (o *Omissions) addFacts(s *Survey) {
-	o.facts = []leftbehind.Facts{{Bucket: s.Sides.Source.At.Bucket, Features: o.LeftBehind, Settings: s.settings}}
+	o.facts = []leftbehind.Facts{s.facts}
+	o.facts[0].Features = o.LeftBehind
 	o.list(s)
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -48,11 +49,11 @@ type Survey struct {
 	// Resumes reports that the real run would resume the stored job's pass. Prepare may set it.
 	Resumes bool
 
-	partial   bool                // a listing was ended by Deadline
-	unordered store.Role          // the store whose listing order ended the last walk; "" if none did
-	creates   string              // the destination bucket, if it is missing and the job would create it
-	notes     []string            // see Bucket.Notes
-	settings  []fsm.BucketSetting // the predicted outcomes of the bucket's settings
+	partial   bool             // a listing was ended by Deadline
+	unordered store.Role       // the store whose listing order ended the last walk; "" if none did
+	creates   string           // the destination bucket, if it is missing and the job would create it
+	notes     []string         // see Bucket.Notes
+	facts     leftbehind.Facts // the settings and the survey of the buckets
 
 	// These fields are set only in the survey of one bucket of a job with buckets.all.
 	childSpec *fsm.Spec
@@ -173,7 +174,6 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 			err = exitcode.FatalError(fmt.Errorf("close stores: %w", closeErr))
 		}
 	}()
-	s.settings, s.notes = env.PreviewSettings(stop.Soft, open, s.Sides, spec, s.stored(spec), s.creates != "")
 	work, err := env.TransferJob(stop.Soft, open, s.Sides, spec, s.Spool)
 	if err == nil && s.Prepare != nil {
 		err = s.Prepare(stop.Soft, work, open.Preflight())
@@ -182,11 +182,23 @@ func (s *Survey) withJob(ctx context.Context, use func(context.Context, *transfe
 		return stop.WrapError(exitcode.FatalError(err))
 	}
 	work.ProtectSince = s.ProtectSince
+	s.readBuckets(stop.Soft, env, open, spec)
 	env.AllowSorting(work, s.Sides)
 	if err := use(stop.Soft, work); err != nil {
 		return stop.WrapError(exitcode.FatalError(err))
 	}
 	return stop.WrapError(stop.Soft.Err())
+}
+
+// readBuckets sets s.facts and s.notes.
+func (s *Survey) readBuckets(ctx context.Context, env *job.Env, open *job.OpenedSides, spec fsm.Spec) {
+	stored := s.stored(spec)
+	s.facts = leftbehind.Facts{Bucket: s.Sides.Source.At.Bucket, Survey: open.Survey(ctx, spec)}
+	s.facts.Created = s.creates != "" || stored != nil && stored.Bucket != nil && stored.Bucket.Created
+	s.facts.Settings, s.notes = env.PreviewSettings(ctx, open, s.Sides, spec, stored, s.creates != "")
+	if spec.Type == fsm.TypeCopy {
+		s.notes = append(leftbehind.Hazards(s.facts.Survey, s.facts.Settings), s.notes...)
+	}
 }
 
 // open opens the stores, and sets s.creates.

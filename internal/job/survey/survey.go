@@ -47,6 +47,7 @@ func needs(spec *fsm.Spec) (source, destination []string) {
 			fsm.SettingNotifications, fsm.SettingReplication)
 		return all, all
 	case spec.Versions == fsm.VersionsAll:
+		basic = append(basic, fsm.SettingLifecycle) // The destination's rules may expire the copied versions.
 		return basic, basic
 	case spec.Type == fsm.TypeCopy:
 		return basic, nil

@@ -1,0 +1,72 @@
+package bucketsetup
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+const (
+	objectLock    = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>"
+	expireCurrent = "<Expiration><Days>30</Days></Expiration>"
+	expireOld     = "<NoncurrentVersionExpiration><NoncurrentDays>30</NoncurrentDays></NoncurrentVersionExpiration>"
+	expireTagged  = "<Filter><Tag><Key>scratch</Key></Tag></Filter>" + expireCurrent
+)
+
+func (*laggingBucket) Abilities() store.Abilities { return store.Abilities{Tags: true} }
+
+func (s *simulation) setLifecycle(rule string) {
+	s.src.documents = map[store.BucketConfig]string{
+		store.ConfigVersioning: versioning, store.ConfigObjectLock: objectLock,
+		store.ConfigLifecycle: "<LifecycleConfiguration><Rule><Status>Enabled</Status>" + rule + "</Rule></LifecycleConfiguration>",
+	}
+}
+
+func TestLifecycleIsWithheldIfItWouldDeleteMore(t *testing.T) {
+	all := []string{fsm.SettingVersioning, fsm.SettingObjectLock, fsm.SettingLifecycle}
+	for name, c := range map[string]struct {
+		rule     string
+		settings []string
+		preserve fsm.Preserve
+		pass     uint64
+		want     string // a part of the reason; "" if the rule is installed
+	}{
+		"with locks":          {expireOld, all, fsm.Preserve{ObjectLock: true}, 1, ""},
+		"without locks":       {expireOld, all, fsm.Preserve{}, 1, "locked at the source"},
+		"only delete markers": {expireCurrent, all, fsm.Preserve{}, 1, ""},
+		"without versioning":  {expireCurrent, all[2:], fsm.Preserve{}, 1, "for good"},
+		"without tags":        {expireTagged, all, fsm.Preserve{Refresh: true}, 1, "object tags"},
+		"fresh tags":          {expireTagged, all, fsm.Preserve{Tags: true}, 1, ""},
+		"old tags":            {expireTagged, all, fsm.Preserve{Tags: true}, 2, "object tags"},
+		"refreshed tags":      {expireTagged, all, fsm.Preserve{Tags: true, Refresh: true}, 2, ""},
+	} {
+		simulate(t, c.settings, func(t *testing.T, s *simulation) {
+			s.setLifecycle(c.rule)
+			s.spec.Preserve, s.job.Pass = c.preserve, c.pass-1
+			s.expect("")
+			s.job.Pass++
+			s.endLastPass()
+			s.expect("")
+			got, installed := s.job.Bucket.Settings[len(s.job.Bucket.Settings)-1], s.dst.documents[store.ConfigLifecycle] != ""
+			if installed != (c.want == "") || !strings.Contains(got.Reason, c.want) {
+				t.Errorf("%s: the rule is installed: %t, with %+v; want a reason with %q", name, installed, got, c.want)
+			}
+		})
+	}
+}
+
+func TestPassWithoutLocksDoesNotWriteUnderAnExpiryRule(t *testing.T) {
+	simulate(t, []string{fsm.SettingVersioning, fsm.SettingLifecycle}, func(t *testing.T, s *simulation) {
+		s.setLifecycle(expireOld)
+		s.spec.Preserve.ObjectLock = true
+		s.expect("")
+		s.endLastPass()
+		s.expect("versioning: copied, object_lock: copied, lifecycle: copied")
+		s.spec.Preserve.ObjectLock = false
+		if err := s.run(); err == nil || !strings.Contains(err.Error(), "could expire versions") {
+			t.Errorf("Run() without locks = %v, want a refusal", err)
+		}
+	})
+}

@@ -1,0 +1,81 @@
+package leftbehind
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+func checkList(t *testing.T, list []client.Leftover, want ...string) {
+	t.Helper()
+	var got []string
+	for _, e := range list {
+		got = append(got, fmt.Sprintf("%s %s %d", e.Code, e.Cause, e.Count))
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("List() = %q, want %q", got, want)
+	}
+}
+
+func TestListHasOneEntryForEachProperty(t *testing.T) {
+	spec := &fsm.Spec{Type: fsm.TypeCopy, Preserve: fsm.Preserve{Tags: true}, Buckets: fsm.BucketsSpec{All: true}}
+	checkList(t, List(spec, Facts{
+		Features: []string{"legal hold", "older versions"}, Lost: map[string]int64{"legal hold": 2, "tag": 3},
+		Settings: []fsm.BucketSetting{
+			{Name: "cors", Outcome: fsm.OutcomeCopied},
+			{Name: "lifecycle", Outcome: fsm.OutcomeNotCopied, Reason: "the destination rejected it"},
+			{Name: "policy", Outcome: fsm.OutcomePending},
+		},
+	}),
+		"object.legal_hold not_requested 2", "object.tags not_stored 3", "object.versions not_requested 0",
+		"bucket.lifecycle failed 0", "bucket.policy pending 0",
+		"server.quotas manual 0", "server.tiers manual 0", "server.users manual 0")
+}
+
+func TestSurveyCompletesTheList(t *testing.T) {
+	type facts = map[string]fsm.Fact
+	survey := &fsm.Survey{
+		NoHistories: true,
+		Source: fsm.BucketFacts{Settings: facts{
+			"notifications": fsm.FactSet, "replication": fsm.FactUnknown, "policy": fsm.FactSet, "lifecycle": fsm.FactAbsent,
+		}},
+		Destination: fsm.BucketFacts{Settings: facts{"policy": fsm.FactAbsent, "lifecycle": fsm.FactSet}, Expires: true},
+	}
+	f := Facts{Survey: survey, Features: []string{"older versions"}}
+	checkList(t, List(&fsm.Spec{Type: fsm.TypeCopy, Versions: fsm.VersionsAll}, f),
+		"object.versions unsupported 0", "bucket.lifecycle only_destination 0", "bucket.notifications manual 0",
+		"bucket.policy bucket_existed 0", "bucket.replication unknown 0")
+	if got := Hazards(survey, nil); len(got) != 1 {
+		t.Errorf("Hazards() = %q, want one for the lifecycle rules", got)
+	}
+}
+
+func TestStoredReasonsKeepTheirCause(t *testing.T) {
+	for _, want := range []string{
+		CauseNotRequested, CauseBucketExisted, CauseNeedsTags, CauseNeedsLocks, CauseNeedsVersioning, CauseCoversBackups,
+		CauseOtherPrefix, CauseOnlyDestination,
+	} {
+		if got, _ := causeOf(Reason(want)); got != want {
+			t.Errorf("causeOf(%q) = %s, want %s", Reason(want), got, want)
+		}
+	}
+}
+
+func TestShortenedListKeepsTheTotals(t *testing.T) {
+	var buckets []Facts
+	for i := range 25 {
+		buckets = append(buckets, Facts{Bucket: fmt.Sprint("b", i), Lost: map[string]int64{"tag": 2}})
+	}
+	short := Shorten(List(&fsm.Spec{}, buckets...))
+	groups := Groups(Translate(short, "zh"))
+	if g := groups[0]; len(short) != 11 || len(groups) != 1 || g.Count != 50 || len(g.Buckets) != 10 || g.MoreBuckets != 15 {
+		t.Errorf("Groups() of %d entries = %+v, want 50 objects in 10 named and 15 more buckets", len(short), groups)
+	}
+	if g := groups[0]; g.What != "对象标签" || !strings.Contains(g.Remedy, "使用 preserve.tags=true") {
+		t.Errorf("Translate(zh) = %+v, want Chinese text with the job key", g)
+	}
+}
