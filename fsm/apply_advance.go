@@ -26,6 +26,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 	job.Unordered.Confirming = job.Unordered.Confirming || c.Unordered
 	s.noteDirectory(job, c.Directory)
 	s.noteProgress(job, &c)
+	s.countWork(job, &c)
 	for i := range c.Cuts {
 		s.addCut(job, &c.Cuts[i])
 	}

@@ -105,7 +105,7 @@ func (s *State) move(old, job *Job) {
 	for _, member := range s.family(old) {
 		s.leave(member, true)
 	}
-	job.Ends, job.Guard = nil, nil
+	job.Ends, job.Guard, job.Totals = nil, nil, nil
 	if job.Watch != nil {
 		job.Watch = clone(job.Watch)
 		job.Watch.Feed, job.Watch.Cutover, job.Watch.LastPass, job.Watch.Differing = Feed{}, Cutover{}, PastPass{}, Differing{}

@@ -80,6 +80,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 		old = s.jobs[old.ID]
 	}
 	job := old.nextPass(c)
+	s.countPass(job)
 	job.PassClock, job.SkewNanos, job.PrevStart = c.Clock, c.SkewNanos, old.PrevStart
 	job.LeftBehind, job.Ledger = c.LeftBehind, s.nextLedger(old)
 	job.Survey = old.nextSurvey(c.Survey)

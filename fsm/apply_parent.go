@@ -90,6 +90,7 @@ func (s *State) startParent(old *Job, c StartPass) error {
 		return err
 	}
 	job := old.nextPass(c)
+	s.countPass(job)
 	job.Places = nil // only children have directories
 	if !job.hasSubdirs() {
 		job.Origin = nil

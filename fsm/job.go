@@ -139,6 +139,9 @@ type Job struct {
 	PrevListed int64 `json:"prev_listed,omitempty" level:"1"`
 	PrevFailed bool  `json:"prev_failed,omitempty" level:"1"` // whether the previous pass failed
 
+	// Totals is set for a copy job that a user submitted, once it has started a pass at level 3.
+	Totals *Totals `json:"totals,omitempty" level:"3"`
+
 	Past []PastPass `json:"past,omitempty" level:"1"` // up to maxPast earlier passes, oldest first
 	// Settled is set once the passes have converged, after which the schedule starts no more of
 	// them.
