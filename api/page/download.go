@@ -2,6 +2,7 @@ package page
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -97,6 +98,10 @@ const (
 // report. A rejection is returned immediately. The function waits until the records have been read,
 // which takes a while for a large job.
 func (p *Page) signedReportWriter(r *http.Request, who *visitor) (func(*http.Request, *visitor, io.Writer) error, error) {
+	lang := cmp.Or(r.URL.Query().Get("lang"), p.translations.language(r))
+	if !slices.Contains(languages(), lang) {
+		return nil, &client.Problem{Title: "unknown language; allowed: en, zh", Status: http.StatusBadRequest}
+	}
 	path := jobPath(r.PathValue("id")) + "/proof"
 	proof := &client.Proof{}
 	if err := p.get(r, who, path, proof); err != nil {
@@ -113,7 +118,7 @@ func (p *Page) signedReportWriter(r *http.Request, who *visitor) (func(*http.Req
 				return err
 			}
 		}
-		text, err := p.cfg.Report(proof)
+		text, err := p.cfg.Report(proof, lang)
 		if err != nil {
 			return err
 		}

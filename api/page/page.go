@@ -26,8 +26,9 @@ type Config struct {
 	Redeem func(code string) (bearer string, ok bool) // exchanges a sign-in code for its token, once
 	Sealer api.Sealer                                 // uses the cluster key, so a cookie is valid on every node
 	Logger *slog.Logger
-	// Report renders a signed statement as HTML. If it is nil, signed reports cannot be downloaded.
-	Report func(*client.Proof) ([]byte, error)
+	// Report renders a signed statement as HTML, in the language "en" or "zh". If it is nil, signed
+	// reports cannot be downloaded.
+	Report func(proof *client.Proof, lang string) ([]byte, error)
 	Now    func() time.Time // defaults to time.Now
 }
 

@@ -82,6 +82,7 @@ Exit codes:
 		"`FORMAT` of the output file: "+strings.Join(report.Formats(), ", ")+" (default: from the file extension)")
 	set.BoolVar(&flags.yes, "yes", false, "with --step abort, abort even if it was already safe to switch")
 	term.CompleteFlag(cmd, "step", term.OneOf(cutoverSteps...))
+	flags.report.registerLang(cmd)
 	term.CompleteFlag(cmd, "format", term.OneOf(report.Formats()...))
 	return cmd
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -24,12 +25,19 @@ import (
 // reportOutput holds the flags for writing a signed report to a file.
 type reportOutput struct {
 	localFlags
-	file, format string
+	file, format, lang string
+}
+
+// registerLang adds the flag for the language of the report.
+func (h *reportOutput) registerLang(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&h.lang, "lang", "", "`LANGUAGE` of the HTML report of a copy job: en or zh (default: en)")
+	term.CompleteFlag(cmd, "lang", term.OneOf(report.Languages()...))
 }
 
 func (h *reportOutput) register(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&h.file, "output", "o", "", "write a signed report with the record of every object to `FILE`")
 	cmd.Flags().StringVar(&h.format, "format", "", "`FORMAT` of the output file: "+strings.Join(report.Formats(), ", ")+" (default: from the file extension)")
+	h.registerLang(cmd)
 	h.localFlags.register(cmd)
 	term.CompleteFlag(cmd, "format", term.OneOf(report.Formats()...))
 }
@@ -39,6 +47,9 @@ func (h *reportOutput) check() error {
 	if h.file == "" {
 		if h.format != "" {
 			return errors.New("flag --format requires --output")
+		}
+		if h.lang != "" {
+			return errors.New("flag --lang requires --output")
 		}
 		return nil
 	}
@@ -51,6 +62,12 @@ func (h *reportOutput) check() error {
 	}
 	if !report.IsFormat(h.format) {
 		return fmt.Errorf("flag --format: unknown format %q; allowed: %s", h.format, strings.Join(report.Formats(), ", "))
+	}
+	if h.lang != "" && h.format != report.HTML {
+		return errors.New("flag --lang requires the format html")
+	}
+	if h.lang != "" && !slices.Contains(report.Languages(), h.lang) {
+		return fmt.Errorf("flag --lang: unknown language %q; allowed: %s", h.lang, strings.Join(report.Languages(), ", "))
 	}
 	return nil
 }
@@ -78,7 +95,7 @@ func (a *app) writeReport(cmd *cobra.Command, f *clientFlags, id string, to repo
 		seal, err = a.writeClusterReport(ctx, c, id, to)
 		return err
 	}, a.withState(to.localFlags, func(ctx context.Context, state job.ImportState, spec fsm.Spec) (err error) {
-		seal, err = report.WriteImport(ctx, state, spec, to.file, to.format)
+		seal, err = report.WriteImportWith(ctx, state, spec, to.file, to.format, report.Options{Lang: to.lang})
 		return err
 	}))
 	if err != nil {
@@ -96,7 +113,7 @@ func (a *app) writeClusterReport(ctx context.Context, c *client.Client, id strin
 	a.warnIfStale(proof.Stale)
 	seal := &report.Seal{Statement: proof.Statement, Signature: proof.Signature, PublicKey: proof.PublicKey}
 	if to.format == report.HTML {
-		return seal, seal.WritePage(to.file)
+		return seal, seal.WritePageIn(to.file, cmp.Or(to.lang, report.English))
 	}
 	records := report.NewCollector()
 	defer records.Close()

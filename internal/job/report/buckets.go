@@ -36,6 +36,21 @@ type Buckets struct {
 	Groups []BucketGroup `json:"groups"`
 	// Omitted is the number of buckets that did not fit in Groups.
 	Omitted int64 `json:"omitted,omitempty"`
+	// Rows holds up to maxRows buckets with the totals of their objects.
+	Rows []BucketRow `json:"rows,omitempty"`
+}
+
+// maxRows is the maximum length of Buckets.Rows, which has to fit on a printed page.
+const maxRows = 25
+
+// BucketRow describes one bucket or, if More is set, all that have no row of their own.
+type BucketRow struct {
+	Name    string `json:"name,omitempty"`
+	Renamed string `json:"renamed,omitempty"` // the name at the destination, if it differs
+	More    int64  `json:"more,omitempty"`    // the number of buckets in the row
+	// State is "" if the row has several buckets, and some did not succeed.
+	State fsm.BucketState `json:"state,omitempty"`
+	Proof Proof           `json:"proof,omitzero"`
 }
 
 // BucketGroup lists the buckets that have the same outcome.
@@ -85,7 +100,20 @@ func (s *Statement) bucketsLack() (lacks []string) {
 // bucketTally collects the buckets of a job from its records.
 type bucketTally struct {
 	buckets []*client.Bucket
-	found   map[string]int64 // number of records of source objects, by bucket
+	objects map[string]*bucketObjects // by the bucket's name
+}
+
+// bucketObjects holds the totals of the records of one bucket's source objects.
+type bucketObjects struct {
+	found int64
+	proof Proof
+}
+
+func (t *bucketTally) objectsOf(bucket string) *bucketObjects {
+	if t.objects[bucket] == nil {
+		t.objects[strings.Clone(bucket)] = &bucketObjects{}
+	}
+	return t.objects[bucket]
 }
 
 func (t *bucketTally) add(r *record.Record, text []byte) error {
@@ -98,7 +126,9 @@ func (t *bucketTally) add(r *record.Record, text []byte) error {
 	}
 	if slices.Contains(foundOutcomes, r.Outcome) {
 		name, _, _ := strings.Cut(r.Key, "/")
-		t.found[strings.Clone(name)]++
+		objects := t.objectsOf(name)
+		objects.found++
+		objects.proof.add(r)
 	}
 	return nil
 }
@@ -113,7 +143,7 @@ func (t *bucketTally) sum() (*Buckets, error) {
 	g := grouper{to: sum, index: map[string]int{}}
 	for _, b := range t.buckets {
 		summary.Add(b)
-		if t.found[b.Name] < b.Found {
+		if t.objectsOf(b.Name).found < b.Found {
 			sum.Unrecorded++
 		}
 		if err := g.add(b); err != nil {
@@ -121,7 +151,40 @@ func (t *bucketTally) sum() (*Buckets, error) {
 		}
 	}
 	sum.Total, sum.States, sum.Created, sum.NotCopied = summary.Total, summary.States, summary.Created, summary.NotCopied
+	sum.Rows = t.rows()
 	return sum, nil
+}
+
+// rows returns the table of buckets: those that did not succeed, and then the largest.
+func (t *bucketTally) rows() (rows []BucketRow) {
+	for _, b := range t.buckets {
+		row := BucketRow{Name: b.Name, State: b.State, Proof: t.objectsOf(b.Name).proof}
+		if b.Destination != b.Name {
+			row.Renamed = b.Destination
+		}
+		rows = append(rows, row)
+	}
+	rank := func(r BucketRow) int {
+		if r.State == fsm.BucketSucceeded && r.Proof.Missing == 0 {
+			return 1
+		}
+		return 0
+	}
+	slices.SortFunc(rows, func(a, b BucketRow) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Proof.Bytes, a.Proof.Bytes), strings.Compare(a.Name, b.Name))
+	})
+	if len(rows) <= maxRows {
+		return rows
+	}
+	rest := BucketRow{State: fsm.BucketSucceeded}
+	for _, row := range rows[maxRows-1:] {
+		rest.More++
+		rest.Proof.merge(row.Proof)
+		if row.State != fsm.BucketSucceeded {
+			rest.State = ""
+		}
+	}
+	return append(rows[:maxRows-1], rest)
 }
 
 // urgency orders the buckets so that those that need attention come first.

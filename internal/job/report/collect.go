@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store/sorting"
@@ -30,7 +31,7 @@ func NewCollector() *Collector { return &Collector{sorter: sorting.New(sortMemor
 func NewSummary(about *Statement) *Collector {
 	c := &Collector{sorter: sorting.New(sortMemory), sums: newAggregator(about.Started, about.Finished)}
 	if about.Buckets != nil {
-		c.buckets = &bucketTally{found: map[string]int64{}}
+		c.buckets = &bucketTally{objects: map[string]*bucketObjects{}}
 	}
 	return c
 }
@@ -118,4 +119,7 @@ func (s *Statement) complete(t *Tree, sums *aggregator) {
 	s.Unchanged, s.Compared, s.Denied = sums.unchanged, audit.ComparedIn(s.Verify, sums.compared), sums.denied
 	s.ETagMismatches = sums.etagMismatches
 	s.Conflicts = sums.conflicts
+	if s.Type == fsm.TypeCopy {
+		s.Proof = sums.proof
+	}
 }

@@ -26,13 +26,7 @@ func cutoverOf(j *fsm.Job) *Cutover {
 	if c.Stage == "" {
 		return nil
 	}
-	at := func(nanos int64) time.Time {
-		if nanos == 0 {
-			return time.Time{}
-		}
-		return time.Unix(0, nanos).UTC()
-	}
-	return &Cutover{c.Strict, at(c.Stopped), at(c.Ready), at(c.Switched), j.ProtectSince != 0}
+	return &Cutover{c.Strict, timeOf(c.Stopped), timeOf(c.Ready), timeOf(c.Switched), j.ProtectSince != 0}
 }
 
 // CutoverStep is a step of a cutover, for display.

@@ -9,6 +9,7 @@ import (
 	"html/template"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,9 +23,10 @@ import (
 //go:embed page.html
 var pageText string
 
-// page is the template of the HTML report, which is self-contained and loads no external resources.
-// Verification renders it again and compares the bytes, so any change to the output makes existing
-// reports fail to verify. See html_legacy.go.
+// page is the template of the HTML report of one pass, which verify and list jobs get, and which copy
+// jobs got before migrationPage. Pages are self-contained and load no external resources. Verification
+// renders them again and compares the bytes, so any change to the output makes existing reports fail
+// to verify. See html_legacy.go.
 var page = template.Must(template.New("page").Funcs(pageFuncs).Parse(pageText))
 
 var pageFuncs = template.FuncMap{
@@ -112,17 +114,43 @@ type pageEncoder struct{ out io.Writer }
 
 func (*pageEncoder) add(int64, hash, []byte) error { return nil }
 
-func (s *pageEncoder) end(seal *Seal) error { return writePage(s.out, seal) }
+func (s *pageEncoder) end(seal *Seal) error { return writePage(s.out, seal, English) }
 
-// WritePage writes the HTML report for s to the named file. It does not need the records.
-func (s *Seal) WritePage(name string) error {
-	return atomicfile.Write(name, func(out io.Writer) error { return writePage(out, s) })
+// WritePage writes the English HTML report for s to the named file. It does not need the records.
+func (s *Seal) WritePage(name string) error { return s.WritePageIn(name, English) }
+
+// WritePageIn is like WritePage for one of the Languages.
+func (s *Seal) WritePageIn(name, lang string) error {
+	return atomicfile.Write(name, func(out io.Writer) error { return writePage(out, s, lang) })
 }
 
-// writePage writes the HTML report for seal. The output depends only on the seal, so a verifier can
-// detect changes by rendering it again.
-func writePage(out io.Writer, seal *Seal) error {
-	return renderPage(out, seal, page, (*Statement).Lacks)
+// writePage writes the HTML report for seal. The output depends only on the seal and the language,
+// so a verifier can detect changes by rendering it again.
+func writePage(out io.Writer, seal *Seal, lang string) error {
+	if !slices.Contains(Languages(), lang) {
+		return fmt.Errorf("unknown language %q; allowed: %s", lang, strings.Join(Languages(), ", "))
+	}
+	s, err := seal.Open()
+	if err != nil {
+		return err
+	}
+	if s.Layout < migrationLayout || s.Migration == nil {
+		return renderPage(out, seal, page, (*Statement).Lacks)
+	}
+	if err := writeSeal(out, seal); err != nil {
+		return err
+	}
+	return migrationPage.Execute(out, &migrationView{s, s.Migration, lang, seal.Fingerprint()})
+}
+
+// writeSeal writes the start of a page.
+func writeSeal(out io.Writer, seal *Seal) error {
+	text, err := json.Marshal(seal)
+	if err != nil {
+		return fmt.Errorf("encode seal: %w", err)
+	}
+	_, err = io.WriteString(out, pageStart+base64.StdEncoding.EncodeToString(text)+sealEnd)
+	return err
 }
 
 // renderPage writes the seal, followed by the template executed on the seal's statement. lacks
@@ -132,11 +160,7 @@ func renderPage(out io.Writer, seal *Seal, t *template.Template, lacks func(*Sta
 	if err != nil {
 		return err
 	}
-	text, err := json.Marshal(seal)
-	if err != nil {
-		return fmt.Errorf("encode seal: %w", err)
-	}
-	if _, err := io.WriteString(out, pageStart+base64.StdEncoding.EncodeToString(text)+sealEnd); err != nil {
+	if err := writeSeal(out, seal); err != nil {
 		return err
 	}
 	p := &pageData{Statement: s, Fingerprint: seal.Fingerprint(), Lacks: lacks(s)}
@@ -172,12 +196,18 @@ func verifyPage(v *Verdict, text []byte) {
 		return
 	}
 	v.Lacks = v.Statement.Lacks()
-	var made bytes.Buffer
-	if err := writePage(&made, seal); err != nil {
-		v.problem("%v", err)
-		return
+	for _, lang := range Languages() {
+		made, err := seal.Page(lang)
+		if err != nil {
+			v.problem("%v", err)
+			return
+		}
+		if bytes.Equal(made, text) {
+			return
+		}
 	}
-	if bytes.Equal(made.Bytes(), text) || isLegacyPage(text, seal) {
+	// The legacy page of a later statement would omit its leftovers and its answer.
+	if v.Statement.Migration == nil && isLegacyPage(text, seal) {
 		return
 	}
 	if v.Statement.Program != buildinfo.Version() {
@@ -188,9 +218,9 @@ func verifyPage(v *Verdict, text []byte) {
 	v.problem("the HTML was modified: it does not match the signed data")
 }
 
-// Page returns the HTML report for s, exactly as WritePage would write it.
-func (s *Seal) Page() ([]byte, error) {
+// Page returns the HTML report for s, exactly as WritePageIn would write it.
+func (s *Seal) Page(lang string) ([]byte, error) {
 	var b bytes.Buffer
-	err := writePage(&b, s)
+	err := writePage(&b, s, lang)
 	return b.Bytes(), err
 }

@@ -75,6 +75,11 @@ type Statement struct {
 	// multipart ETag.
 	ETagMismatches int64 `json:"etag_mismatches,omitempty"`
 
+	// Proof is a total of the records, like Sums. It is set only for a copy job.
+	Proof Proof `json:"proof,omitzero"`
+	// Migration is set for a copy job. All other fields describe one pass.
+	Migration *Migration `json:"migration,omitempty"`
+
 	// Cutover is set once the job's cutover has begun.
 	Cutover *Cutover `json:"cutover,omitempty"`
 	// Conflicts is a total of the records, like Sums.
@@ -90,7 +95,8 @@ type Statement struct {
 	At time.Time `json:"at,omitzero"`
 
 	// Layout selects the variant of the HTML page, so that older reports still render as they did.
-	// Layout 1 shows "not applicable" for a check that applied to no object.
+	// Layout 1 shows "not applicable" for a check that applied to no object. For layout 2, see
+	// migrationLayout.
 	Layout int `json:"layout,omitempty"`
 }
 
@@ -112,11 +118,12 @@ func (s *Statement) ComparedRows() []audit.MatchRow { return audit.ComparedRows(
 // DeniedRows describes the objects that were checked less thoroughly for lack of a permission.
 func (s *Statement) DeniedRows() []audit.MatchRow { return audit.DeniedRows(s.Denied) }
 
-// hasMatchesOf reports whether Unchanged, Compared, Denied and ETagMismatches agree with the totals of
-// the records, if the statement has them.
+// hasMatchesOf reports whether Unchanged, Compared, Denied, Proof and ETagMismatches agree with the
+// totals of the records, if the statement has them.
 func (s *Statement) hasMatchesOf(sums *aggregator) bool {
 	return (s.Unchanged == client.Unchanged{} || s.Unchanged == sums.unchanged) &&
 		(s.ETagMismatches == 0 || s.ETagMismatches == sums.etagMismatches) &&
+		(s.Proof == Proof{} || s.Proof == sums.proof) &&
 		(s.Denied == client.Denied{} || s.Denied == sums.denied) &&
 		(s.Compared == client.Compared{} || s.Compared == audit.ComparedIn(s.Verify, sums.compared))
 }

@@ -72,6 +72,7 @@ type aggregator struct {
 	compared   client.Compared
 	denied     client.Denied
 	conflicts  Conflicts
+	proof      Proof
 
 	etagMismatches int64
 }
@@ -103,6 +104,7 @@ func (s *aggregator) add(r *record.Record) {
 	audit.CountMatch(r, &s.unchanged, &s.compared)
 	audit.CountDenied(r, &s.denied)
 	s.addConflict(r)
+	s.proof.add(r)
 	if r.HasETagMismatch() {
 		s.etagMismatches++
 	}

@@ -2,6 +2,7 @@ package report
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -206,6 +207,17 @@ func decodeSeal(text string) (*Seal, error) {
 
 // WriteImport writes the report of a `brigade import` job, signed with the job's own key.
 func WriteImport(ctx context.Context, state job.ImportState, spec fsm.Spec, file, format string) (*Seal, error) {
+	return WriteImportWith(ctx, state, spec, file, format, Options{})
+}
+
+// Options holds the optional arguments of WriteImportWith.
+type Options struct {
+	Lang string // the language of an HTML report; "" means English
+	Final
+}
+
+// WriteImportWith is like WriteImport, with options.
+func WriteImportWith(ctx context.Context, state job.ImportState, spec fsm.Spec, file, format string, o Options) (*Seal, error) {
 	sealer, err := job.LoadSealer(state.KeyFile)
 	if err != nil {
 		return nil, err
@@ -224,12 +236,13 @@ func WriteImport(ctx context.Context, state job.ImportState, spec fsm.Spec, file
 	if err := summary.State(ctx, &about); err != nil {
 		return nil, err
 	}
+	about.AddMigration(state.Job, spec, state.Buckets, o.Final)
 	seal, err := Sign(&about, sealer)
 	if err != nil {
 		return nil, err
 	}
 	if format == HTML {
-		return seal, seal.WritePage(file)
+		return seal, seal.WritePageIn(file, cmp.Or(o.Lang, English))
 	}
 	records := NewCollector()
 	defer records.Close()

@@ -82,10 +82,35 @@ func (rd *Reader) Proof(_ context.Context, j *fsm.Job) (*client.Proof, error) {
 		if p.err != nil {
 			return nil, p.err
 		}
-		return &client.Proof{Read: p.read.Load(), Statement: p.seal.Statement, Signature: p.seal.Signature, PublicKey: p.seal.PublicKey}, nil
+		seal, err := rd.withMigration(j, p.seal)
+		if err != nil {
+			return nil, err
+		}
+		return &client.Proof{Read: p.read.Load(), Statement: seal.Statement, Signature: seal.Signature, PublicKey: seal.PublicKey}, nil
 	default:
 		return &client.Proof{Read: p.read.Load()}, nil
 	}
+}
+
+// withMigration signs a cached statement again with the job's current totals and verdict. Those of a
+// watching job change all the time, while its records stay the same.
+func (rd *Reader) withMigration(j *fsm.Job, cached *report.Seal) (*report.Seal, error) {
+	s, err := cached.Open()
+	if err != nil {
+		return nil, err
+	}
+	spec, err := job.DecodeSpec(j)
+	if err != nil {
+		return nil, err
+	}
+	var buckets []jobstatus.BucketJob
+	if j.IsParent() {
+		if _, buckets, err = rd.buckets(j); err != nil {
+			return nil, err
+		}
+	}
+	s.AddMigration(j, spec, buckets, report.Final{})
+	return report.Sign(s, rd.Sealer)
 }
 
 // get returns the proof for the job's current state, and starts computing it if it is not cached.
@@ -202,6 +227,6 @@ func (rd *Reader) RootHash(ctx context.Context, j *fsm.Job) (root, signedBy stri
 
 // SignedPage renders the signed HTML report that the web UI offers for download. It is the same as
 // the output of brigade ctl report --format html.
-func SignedPage(p *client.Proof) ([]byte, error) {
-	return (&report.Seal{Statement: p.Statement, Signature: p.Signature, PublicKey: p.PublicKey}).Page()
+func SignedPage(p *client.Proof, lang string) ([]byte, error) {
+	return (&report.Seal{Statement: p.Statement, Signature: p.Signature, PublicKey: p.PublicKey}).Page(lang)
 }

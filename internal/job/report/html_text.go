@@ -1,0 +1,135 @@
+package report
+
+import (
+	"regexp"
+	"strconv"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/bucketbrigade/brigade/internal/display"
+)
+
+// The languages of an HTML report.
+const (
+	English = "en"
+	Chinese = "zh"
+)
+
+// Languages returns the languages of the HTML report of a copy job. Other reports are in English.
+func Languages() []string { return []string{English, Chinese} }
+
+// phrase is a text in both languages. $1 to $9 stand for arguments, and {one|many} for the form that
+// agrees with the first argument.
+type phrase struct{ en, zh string }
+
+var placeholder = regexp.MustCompile(`\$[1-9]|\{([^{|}]*)\|([^{|}]*)\}`)
+
+// in returns the phrase in a language. Each argument is a string, an int64 or a time.
+func (p phrase) in(lang string, args ...any) string {
+	text := p.en
+	if lang == Chinese {
+		text = p.zh
+	}
+	return placeholder.ReplaceAllStringFunc(text, func(match string) string {
+		if n, err := strconv.Atoi(match[1:]); err == nil {
+			return formatArgument(args[n-1])
+		}
+		forms := placeholder.FindStringSubmatch(match)
+		if args[0] == int64(1) {
+			return forms[1]
+		}
+		return forms[2]
+	})
+}
+
+func formatArgument(arg any) string {
+	switch arg := arg.(type) {
+	case int64:
+		return humanize.Comma(arg)
+	case time.Time:
+		return arg.UTC().Format("2006-01-02 15:04:05 MST")
+	case string:
+		return display.EscapeControls(arg)
+	}
+	return ""
+}
+
+// concernTexts holds the text of each Concern.Code, with Count as its argument. Signed pages contain
+// these texts, so add a new code instead of changing one.
+var concernTexts = map[string]phrase{
+	"doubt":       {"The copy is not proven.", "复制结果尚未得到证明。"},
+	"canceled":    {"The job was canceled.", "任务已取消。"},
+	"paused":      {"The job is paused.", "任务已暂停。"},
+	"differences": {"A comparison found differences.", "比较时发现了差异。"},
+	"failed":      {"The last pass failed.", "最后一轮失败。"},
+	"unfinished":  {"A full comparison has yet to finish.", "全量比较尚未完成。"},
+	"outdated": {
+		"The job or its stores changed after the last comparison began. Run another pass.",
+		"最近一次比较开始后，任务或其存储有过改动。请再运行一轮。",
+	},
+	"no_events": {"Changes at the source would go unnoticed.", "源端的变更无法被察觉。"},
+	"gap":       {"Changes at the source may have been missed.", "可能遗漏了源端的变更。"},
+	"stuck":     {"Some changes keep failing, or await approval.", "部分变更持续失败或等待批准。"},
+	"pending":   {"Some changes have not been copied yet.", "部分变更尚未复制。"},
+	"conflicts": {
+		"Some objects differ, and were kept because they may have been written since the cutover. Review them.",
+		"部分对象与源端不同，因可能在割接后写入而被保留。请逐一核对。",
+	},
+	"kept_by_option": {
+		"Some objects differ, and the job's options do not allow overwriting them.",
+		"部分对象与源端不同，而任务的选项不允许覆盖。",
+	},
+	"not_compared": {"Objects that were already at the destination were not compared.", "目的端已有的对象未经比较。"},
+
+	"failed_objects": {"$1 {object|objects} could not be copied.", "$1 个对象复制失败。"},
+	"check_failed":   {"The final check found differences, or did not finish.", "最终核对发现了差异，或未能完成。"},
+	"buckets_incomplete": {
+		"$1 {bucket|buckets} failed or did not finish.", "$1 个存储桶失败或未完成。",
+	},
+	"buckets_unrecorded": {
+		"This report is incomplete: records are missing for $1 {bucket|buckets}.", "本报告不完整：$1 个存储桶缺少记录。",
+	},
+	"unrecorded": {"This report is incomplete: $1 {record is|records are} missing.", "本报告不完整：缺少 $1 条记录。"},
+	"given_up": {
+		"This report is incomplete: $1 {range of objects was|ranges of objects were} abandoned.",
+		"本报告不完整：$1 个对象范围被放弃。",
+	},
+
+	"not_switched": {
+		"Nobody has confirmed yet that applications use the destination.", "尚未确认应用已切换到目的端。",
+	},
+	"left_out": {"$1 {object was|objects were} left out by a filter or another rule.", "$1 个对象因过滤条件或其他规则未被复制。"},
+	"selection": {
+		"The job selects only part of the source. The rest is not covered.", "任务只选择了源端的一部分，其余部分不在本报告范围内。",
+	},
+	"point_in_time": {
+		"The job copies an earlier state of the source. Later changes are not covered.",
+		"任务复制的是源端较早时刻的状态，之后的变更不在本报告范围内。",
+	},
+	"no_objects": {"The last pass found no objects at the source.", "最后一轮在源端没有找到任何对象。"},
+	"empty_dirs": {"Empty directories were not copied.", "空目录未被复制。"},
+	"unproven": {
+		"The content of $1 {object|objects} is not proven. The command brigade check can compare it.",
+		"$1 个对象的内容尚未得到证明，可用 brigade check 命令比较。",
+	},
+	"etag_mismatches": {
+		"$1 {object does|objects do} not match the source's own checksum (multipart ETag), and may be damaged there.",
+		"$1 个对象与源端自身的校验和（分片 ETag）不符，可能在源端已损坏。",
+	},
+	"denied_read": {
+		"Weaker checks for $1 {object|objects}: reading was denied at the destination.", "目的端拒绝读取，$1 个对象的检查较弱。",
+	},
+	"denied_list": {
+		"Weaker checks for $1 {object|objects}: listing was denied at the destination.", "目的端拒绝列举，$1 个对象的检查较弱。",
+	},
+	"lossy": {
+		"$1 {object lacks|objects lack} some metadata. The command brigade ctl report --lost lists it.",
+		"$1 个对象缺少部分元数据，可用 brigade ctl report --lost 命令列出。",
+	},
+	"extra": {
+		"$1 {object exists|objects exist} only at the destination: new there, or deleted at the source.",
+		"$1 个对象仅存在于目的端：或为新写入，或已在源端删除。",
+	},
+	"buckets_vanished": {"$1 {bucket no longer exists|buckets no longer exist} at the source.", "$1 个存储桶在源端已不存在。"},
+}

@@ -1,0 +1,314 @@
+package report
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Migration is the part of a statement that covers the whole life of a copy job. It holds conclusions
+// as well as facts, so that their rules can change without changing the page of an older report.
+type Migration struct {
+	Source      Place     `json:"source"`
+	Destination Place     `json:"destination"`
+	Began       time.Time `json:"began"`
+	Ended       time.Time `json:"ended"` // the job's latest activity
+
+	Totals fsm.Totals `json:"totals"`
+	// Compared is the start of the last full comparison that succeeded. It is zero if there was none.
+	Compared time.Time `json:"compared,omitzero"`
+	// WritesStopped is when an operator declared that writes to the source had stopped. It is zero
+	// unless the job has since caught up.
+	WritesStopped time.Time `json:"writes_stopped,omitzero"`
+	Check         *Check    `json:"check,omitempty"`
+
+	// Answer states whether the source could be switched off at the time AsOf.
+	Answer    Answer     `json:"answer"`
+	AsOf      time.Time  `json:"as_of"`
+	Concerns  []Concern  `json:"concerns,omitempty"`
+	Leftovers []Leftover `json:"leftovers,omitempty"`
+}
+
+// Answer states whether a job's source can be switched off.
+type Answer string
+
+// The answers, from worst to best.
+const (
+	AnswerNo          Answer = "no"          // the verdict is negative, or the report is incomplete
+	AnswerNotYet      Answer = "not_yet"     // writes to the source are not known to have stopped
+	AnswerConditional Answer = "conditional" // there are concerns or leftovers
+	AnswerYes         Answer = "yes"
+)
+
+// Place names a source or destination for a reader who does not know the job.
+type Place struct {
+	// Server is the endpoint's host, or else the vendor's service. It is "" for a directory or a list.
+	Server string `json:"server,omitempty"`
+	Remote string `json:"remote,omitempty"`
+	Path   string `json:"path,omitempty"` // "" for all buckets
+}
+
+// Concern is something that needs attention before the source is switched off.
+type Concern struct {
+	Code   string `json:"code"` // an fsm.Doubt, or another key of concernTexts
+	Count  int64  `json:"count,omitempty"`
+	Detail string `json:"detail,omitempty"` // is not translated
+}
+
+// Leftover is a leftbehind.Group with its wording, which later releases may change, by language.
+type Leftover struct {
+	Code        string             `json:"code"`
+	Cause       string             `json:"cause"`
+	Count       int64              `json:"count,omitempty"`
+	Buckets     []string           `json:"buckets,omitempty"`
+	MoreBuckets int64              `json:"more_buckets,omitempty"`
+	Details     []string           `json:"details,omitempty"`
+	Text        map[string]Wording `json:"text"`
+}
+
+// Wording describes a Leftover in one language.
+type Wording struct {
+	What   string `json:"what"`
+	Reason string `json:"reason"`
+	Remedy string `json:"remedy"`
+}
+
+// Final holds what a command knows about the end of a migration, but the job's state does not.
+type Final struct {
+	// WritesStopped is when the operator declared that writes to the source had stopped. It counts only
+	// if the job's last pass began afterwards.
+	WritesStopped time.Time
+	Check         *Check // nil if no verify job has run since the last pass
+}
+
+// Check is the result of a verify job that compared the source and the destination.
+type Check struct {
+	At       time.Time       `json:"at"`
+	Passed   bool            `json:"passed"` // the job finished, and found no differences
+	Compared client.Compared `json:"compared,omitzero"`
+}
+
+// provesContent reports whether the check compared the content of at least n objects, and of all that
+// it saw. c may be nil.
+func (c *Check) provesContent(n int64) bool {
+	if c == nil || !c.Passed {
+		return false
+	}
+	by := c.Compared
+	return by.Size+by.Headers+by.Presence == 0 && by.Content+by.Checksums+by.Empty >= n
+}
+
+// AddMigration adds the totals of all passes, the leftovers and the job's current verdict to a
+// statement that Collector.State has completed. It does nothing unless j is a copy job.
+func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.BucketJob, final Final) {
+	if j.Type != fsm.TypeCopy || spec.Destination == nil {
+		return
+	}
+	verdict, cutover := jobstatus.Verdict(j), j.Cutover()
+	m := &Migration{
+		Source: placeOf(&spec.Source), Destination: placeOf(spec.Destination), Totals: totalsOf(j), Check: final.Check,
+		Leftovers: leftoversOf(jobstatus.Leftovers(j, buckets)),
+	}
+	m.Began, m.Ended = periodOf(j, &m.Totals)
+	if verdict.ComparedAt != nil {
+		m.Compared = *verdict.ComparedAt
+	}
+	switch {
+	case cutover.Ready != 0:
+		m.WritesStopped = timeOf(cutover.Stopped)
+	case !final.WritesStopped.After(m.Compared):
+		m.WritesStopped = final.WritesStopped.UTC()
+	}
+	if j.Rests() && j.State != fsm.Failed {
+		s.Unproven = verdict.Caveat()
+	}
+	s.Migration, s.Layout = m, migrationLayout
+
+	obstacles := s.obstacles(verdict)
+	m.Concerns = slices.Concat(obstacles, s.reservations(j, &spec))
+	m.AsOf = m.Compared
+	if ready := timeOf(cutover.Ready); ready.After(m.AsOf) {
+		m.AsOf = ready
+	}
+	switch {
+	case !verdict.Proven || len(obstacles) > 0 || len(s.Lacks()) > 0:
+		m.Answer, m.AsOf = AnswerNo, m.Ended
+		if m.Check != nil && m.Check.At.After(m.AsOf) {
+			m.AsOf = m.Check.At
+		}
+	case m.WritesStopped.IsZero():
+		m.Answer = AnswerNotYet
+	case len(m.Concerns)+len(m.Leftovers) > 0:
+		m.Answer = AnswerConditional
+	default:
+		m.Answer = AnswerYes
+	}
+}
+
+// concerns collects the concerns that apply.
+type concerns []Concern
+
+func (c *concerns) count(code string, n int64) {
+	if n > 0 {
+		*c = append(*c, Concern{Code: code, Count: n})
+	}
+}
+
+func (c *concerns) flag(code string, applies bool) {
+	if applies {
+		*c = append(*c, Concern{Code: code})
+	}
+}
+
+// obstacles returns the concerns that rule out switching off the source.
+func (s *Statement) obstacles(verdict *client.Verdict) (c concerns) {
+	failed := s.Sums.Outcomes[string(record.Failed)].Objects
+	c.count("failed_objects", failed)
+	for _, doubt := range verdict.Reasons {
+		next := Concern{Code: string(doubt.Code)}
+		switch doubt.Code {
+		case fsm.DoubtFailed:
+			if failed > 0 {
+				continue
+			}
+			next.Detail = doubt.Text
+		case fsm.DoubtGap, fsm.DoubtStuck:
+			next.Detail = doubt.Text
+		default:
+			if _, known := concernTexts[next.Code]; !known {
+				next = Concern{Code: "doubt", Detail: doubt.Text}
+			}
+		}
+		next.Detail = clip.Runes(next.Detail, maxText)
+		c = append(c, next)
+	}
+	c.flag("check_failed", s.Migration.Check != nil && !s.Migration.Check.Passed)
+	if b := s.Buckets; b != nil {
+		c.count("buckets_incomplete", b.Total-b.States[string(fsm.BucketSucceeded)])
+		c.count("buckets_unrecorded", b.Unrecorded)
+	}
+	c.count("unrecorded", max(s.Unread, s.Settled-s.Sums.found()))
+	c.count("given_up", s.GivenUp)
+	return c
+}
+
+// reservations returns the concerns that an operator may decide to accept.
+func (s *Statement) reservations(j *fsm.Job, spec *fsm.Spec) (c concerns) {
+	m, p := s.Migration, s.Proof
+	c.flag("not_switched", j.Cutover().Ready != 0 && j.Cutover().Switched == 0)
+	c.count("left_out", p.LeftOut)
+	selects := !reflect.ValueOf(spec.Filter).IsZero() || len(spec.Buckets.Include)+len(spec.Buckets.Exclude) > 0
+	c.flag("selection", selects)
+	c.flag("point_in_time", spec.At != 0)
+	c.flag("no_objects", p.Arrived()+p.Missing+p.LeftOut == 0)
+	c.flag("empty_dirs", j.Counts.EmptyDirs > 0)
+	if !m.Check.provesContent(p.Arrived()) {
+		c.count("unproven", p.Arrived()-p.Proven())
+	}
+	c.count("etag_mismatches", s.ETagMismatches)
+	c.count("denied_read", s.Denied.ListedTime+s.Denied.ListedChecksum)
+	c.count("denied_list", s.Denied.Unlisted)
+	if !slices.ContainsFunc(m.Leftovers, func(l Leftover) bool { return l.Count > 0 }) {
+		c.count("lossy", p.Lossy+s.Sums.Outcomes[string(record.Incomplete)].Objects)
+	}
+	c.count("extra", j.Counts.Extra-j.Counts.Deleted)
+	if s.Buckets != nil {
+		c.count("buckets_vanished", s.Buckets.States[string(fsm.BucketVanished)])
+	}
+	return c
+}
+
+// totalsOf returns a job's totals. Below level 3, only the last pass and the changes are known.
+func totalsOf(j *fsm.Job) fsm.Totals {
+	if j.Totals != nil {
+		return *j.Totals
+	}
+	t := fsm.Totals{Began: j.Started, Partial: j.Pass > 1, Passes: 1, ByPasses: fsm.WorkOf(j.Counts)}
+	if j.Watch != nil {
+		t.ByChanges = fsm.WorkOf(j.Watch.Counts)
+	}
+	return t
+}
+
+// periodOf returns the times of a job's first and latest activity.
+func periodOf(j *fsm.Job, t *fsm.Totals) (began, ended time.Time) {
+	first := t.Began
+	if t.Partial || first == 0 {
+		first = j.Submitted
+	}
+	c := j.Cutover()
+	last := max(first, j.Started, j.Finished, j.IdleSince, c.Stopped, c.Ready, c.Done, t.Began+int64(len(t.Timeline)-1)*t.Step)
+	if j.Watch != nil {
+		last = max(last, j.Watch.LastChange)
+	}
+	return timeOf(first), timeOf(last)
+}
+
+// timeOf converts a time of the replicated state, which is 0 if it is unset.
+func timeOf(nanos int64) time.Time {
+	if nanos == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, nanos).UTC()
+}
+
+// services holds the name of the service that each scheme reaches if a URL has no endpoint.
+var services = map[string]string{
+	"s3": "Amazon S3", "oss": "Alibaba Cloud OSS", "cos": "Tencent Cloud COS", "kodo": "Qiniu Kodo",
+	"bos": "Baidu AI Cloud BOS", "azblob": "Azure Blob Storage", "gs": "Google Cloud Storage", "uss": "UPYUN USS",
+	"obs": "Huawei Cloud OBS", "ks3": "Kingsoft Cloud KS3", "jss": "JD Cloud OSS",
+}
+
+func placeOf(side *fsm.Side) Place {
+	p := Place{Remote: side.Remote}
+	at, err := store.Parse(side.URL)
+	if err != nil || at.Scheme == store.ListScheme {
+		p.Path = job.PlainURL(job.RedactedURL(side.URL))
+		return p
+	}
+	p.Path = at.Path
+	if at.Scheme != "file" {
+		p.Path = strings.Trim(at.Bucket+"/"+at.Path, "/")
+		p.Server = strings.TrimSpace(cmp.Or(services[at.Scheme], at.Scheme) + " " +
+			cmp.Or(at.Options.Get("account"), at.Options.Get("region")))
+	}
+	if at.Options.Get("endpoint") != "" {
+		p.Server = strings.TrimPrefix(at.Endpoint(), at.Scheme+"://")
+	}
+	if side.SingleKey != nil {
+		p.Path = strings.TrimSuffix(p.Path, "/") + "/" + *side.SingleKey
+	}
+	return p
+}
+
+// maxDetails is the number of buckets whose details a Leftover keeps.
+const maxDetails = 3
+
+func leftoversOf(list []client.Leftover) (all []Leftover) {
+	list = leftbehind.Shorten(list)
+	for _, g := range leftbehind.Groups(list) {
+		l := Leftover{Code: g.Code, Cause: g.Cause, Count: g.Count, Buckets: g.Buckets, MoreBuckets: g.MoreBuckets}
+		for _, detail := range g.Details[:min(len(g.Details), maxDetails)] {
+			l.Details = append(l.Details, clip.Runes(detail, maxText))
+		}
+		l.Text = map[string]Wording{}
+		all = append(all, l)
+	}
+	for _, lang := range Languages() {
+		for i, g := range leftbehind.Groups(leftbehind.Translate(list, lang)) {
+			all[i].Text[lang] = Wording{g.What, g.Reason, g.Remedy}
+		}
+	}
+	return all
+}
