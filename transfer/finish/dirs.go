@@ -65,7 +65,7 @@ func (t *Task) copyAttributes(key string, from, to *os.File) error {
 	if have, err = to.Stat(); err != nil { // an owner or ACL can change the mode
 		return err
 	}
-	t.setMode(key, to, want.Mode()&modeBits, have.Mode()&modeBits)
+	t.setMode(key, to, xattr.ModeOfCopy(from, to, want.Mode()&modeBits), have.Mode()&modeBits)
 	if !t.DirTimes || have.ModTime().Equal(want.ModTime()) {
 		return nil
 	}

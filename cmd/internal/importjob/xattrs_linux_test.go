@@ -138,3 +138,41 @@ func TestCapabilitiesSurviveAChangeOfOwner(t *testing.T) {
 	wantCounts(t, b, 0, objectCounts{"copied": 1}, "copy", b.Src, b.Dst, keepXattrs, "--set=preserve.owner=true")
 	wantXattrs(t, filepath.Join(b.Dst, "program"), attrs)
 }
+
+// The mode of an entry with an ACL shows the mask as the group's permissions.
+func TestCopyWithoutItsACLGivesTheGroupNoAccess(t *testing.T) {
+	for name, test := range map[string]struct {
+		command string
+		flags   []string
+		exit    int
+		hasACL  bool // whether the files get their ACL
+	}{
+		"plain":                   {command: "copy"},
+		"times of directories":    {command: "copy", flags: []string{"--set=preserve.dir_times=true"}},
+		"pass that ends too soon": {command: "sync", flags: []string{keepXattrs, "--yes"}, exit: 3, hasACL: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := realStoresBench(t)
+			b.Write("hr/small", "x")
+			b.Write("hr/large", strings.Repeat("x", 5<<20))
+			entries := []string{"hr", "hr/small", "hr/large"}
+			for _, key := range entries {
+				setXattrs(t, filepath.Join(b.Src, key), store.Xattrs{xattr.AccessACL: aclFor(1234)})
+			}
+			mustSucceed(t, os.Chmod(filepath.Join(b.Src, "hr"), 0o750))
+			if test.exit != 0 { // A file cannot replace a directory, so the pass fails.
+				b.Write("blocked", "x")
+				mustSucceed(t, os.MkdirAll(filepath.Join(b.Dst, "blocked/by"), 0o755))
+				mustSucceed(t, os.WriteFile(filepath.Join(b.Dst, "blocked/by/this"), nil, 0o600))
+			}
+			b.Run(test.exit, append([]string{test.command, b.Src, b.Dst}, test.flags...)...)
+			for _, key := range entries {
+				attrs, err := xattr.OfLink(filepath.Join(b.Dst, key)).Read()
+				mustSucceed(t, err)
+				if mode := lstat(t, b.Dst, key).Mode(); attrs[xattr.AccessACL] == "" && (mode&0o070 != 0 || test.hasACL && !mode.IsDir()) {
+					t.Errorf("the copy of %s has the mode %v and no ACL, want the ACL or no access for the group", key, mode)
+				}
+			}
+		})
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
 // Owner-only permissions, for unfinished files and for entries whose source permissions can no
@@ -21,7 +22,7 @@ var (
 	_ store.PermissionKeeper = (*disk)(nil)
 )
 
-// Permissions returns the permissions of a file or directory.
+// Permissions returns the permissions for a copy of a file or directory, as long as it has no ACL.
 func (d *disk) Permissions(key string) (perm fs.FileMode, ok bool) {
 	if d.single != nil {
 		if key != d.single.key {
@@ -35,7 +36,7 @@ func (d *disk) Permissions(key string) (perm fs.FileMode, ok bool) {
 	perm, err := d.permAt(strings.TrimSuffix(key, "/"))
 	switch {
 	case err == nil:
-		return perm, true
+		return xattr.ModeWithoutACL(d.native(key), perm), true
 	case key == "" || strings.HasSuffix(key, "/"):
 		return privateFolder, true
 	}

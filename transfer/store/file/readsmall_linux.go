@@ -38,11 +38,14 @@ func (d *disk) ReadSmall(key string, content []byte) (o store.Object, attrs stor
 	defer func() { _ = syscall.Close(fd) }() // the file was only read
 	o, _, _ = describeFile(key, info)        // never fails for a regular file
 	o.Meta = &store.Metadata{}
-	o.Features |= store.FeatureXattrs.If(listsXattrs(fd))
+	mayHaveACL := listsXattrs(fd)
+	o.Features |= store.FeatureXattrs.If(mayHaveACL)
 	if !readUnchanged(fd, content, info.Sys().(*syscall.Stat_t)) {
 		return o, attrs, false
 	}
-	attrs = store.FileAttrs{Known: true, Sparse: hasHoles(info), Perm: info.Mode().Perm()}
+	if !mayHaveACL { // Otherwise the mode may allow too much, and Permissions corrects it.
+		attrs = store.FileAttrs{Known: true, Sparse: hasHoles(info), Perm: info.Mode().Perm()}
+	}
 	// Replacing a directory changes nothing in the files below it, so check the whole path too.
 	root := d.held()
 	return o, attrs, root != nil && leadsTo(root.file, key, info)

@@ -89,12 +89,13 @@ func (d *disk) withDir(prefix string, use func(*os.File) error) error {
 // setAccess applies u, which may be nil, and sets the permissions unless an ACL has determined them.
 // The attributes come first, so that an inherited ACL is gone before the permissions activate it.
 func (t *tempFile) setAccess(u *store.XattrUpdate) error {
-	if u != nil {
-		if hasACL, err := xattr.Of(t.f.osFile()).Apply(u); hasACL || err != nil {
-			return err
-		}
+	if u == nil {
+		return setPermissions(t.f, t.perm)
 	}
-	return setPermissions(t.f, t.perm)
+	if hasACL, err := xattr.Of(t.f.osFile()).Apply(u); hasACL || err != nil {
+		return err
+	}
+	return setPermissions(t.f, xattr.LimitMode(t.perm, u.Want[xattr.AccessACL]))
 }
 
 // setLinkXattrs applies u, which may be nil, to a temporary symbolic link.
@@ -112,7 +113,12 @@ func (d *disk) setDirXattrs(key string, u *store.XattrUpdate) error {
 		return nil
 	}
 	return classify("put", key, d.withDir(key, func(dir *os.File) error {
-		_, err := xattr.Of(dir).Apply(u)
-		return err
+		if hasACL, err := xattr.Of(dir).Apply(u); hasACL || err != nil {
+			return err
+		}
+		if err := xattr.Of(dir).Restrict(u.Want[xattr.AccessACL]); !hasNoModes(err) {
+			return err
+		}
+		return nil
 	}))
 }

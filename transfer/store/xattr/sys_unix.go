@@ -64,6 +64,13 @@ func (e Entry) get(name string) (string, error) {
 	})
 }
 
+// getFollowing returns an attribute of the file at path, which may be the target of a link.
+func getFollowing(path, name string) (string, error) {
+	return readSized(func(buf []byte) (int, error) {
+		return Entry{}.call(nil, func() (int, error) { return unix.Getxattr(path, name, buf) })
+	})
+}
+
 func (e Entry) set(name, value string) error {
 	_, err := e.call(
 		func(fd int) (int, error) { return 0, unix.Fsetxattr(fd, name, []byte(value), 0) },

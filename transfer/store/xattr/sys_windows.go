@@ -12,6 +12,8 @@ func (Entry) get(string) (string, error) { return "", errors.ErrUnsupported }
 func (Entry) set(string, string) error   { return errors.ErrUnsupported }
 func (Entry) remove(string) error        { return errors.ErrUnsupported }
 
+func getFollowing(_, _ string) (string, error) { return "", errors.ErrUnsupported }
+
 func createUnnamed(*os.File) (*os.File, error) { return nil, errors.ErrUnsupported }
 
 func rejection(err error) string {

@@ -104,7 +104,15 @@ func (e Entry) Apply(u *store.XattrUpdate) (hasACL bool, err error) {
 		if _, wanted := u.Want[name]; wanted || u.FromMetadata && (isACL(name) || !isPortable(name)) {
 			continue
 		}
-		if err := e.change(u, name, "removed", func() error { return e.remove(name) }); err != nil {
+		remove := func() error {
+			if name == AccessACL { // Removing it turns its mask into the permissions of the owning group.
+				if err := e.Restrict(have[name]); err != nil {
+					return err
+				}
+			}
+			return e.remove(name)
+		}
+		if err := e.change(u, name, "removed", remove); err != nil {
 			return false, err
 		}
 	}
