@@ -68,7 +68,7 @@ func TestImportCarriesEvidence(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	output.Contains(t, "page", string(page), "Evidence from earlier passes")
+	output.Contains(t, "page", string(page), "</b>objects at the destination", "<b>10</b>")
 
 	overwriteSilently(t, filepath.Join(b.Dst, "d/3"))
 	overwriteSilently(t, filepath.Join(b.Src, "d/4"))

@@ -145,6 +145,10 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	render.PrintMatchRows(p, render.UnchangedHeading, s.UnchangedRows())
 	render.PrintMatchRows(p, render.ComparedHeading, s.ComparedRows())
 	printSignedCutover(p, s)
+	if m := s.Migration; m != nil {
+		p.Line("can the source be switched off, as of %s: %s", m.AsOf.Format(time.RFC3339),
+			display.Printable(strings.ReplaceAll(string(m.Answer), "_", " ")))
+	}
 	if s.Unproven != "" {
 		p.Line("NOT PROVEN: %s", display.Printable(s.Unproven))
 	}

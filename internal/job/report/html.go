@@ -206,8 +206,7 @@ func verifyPage(v *Verdict, text []byte) {
 			return
 		}
 	}
-	// The legacy page of a later statement would omit its leftovers and its answer.
-	if v.Statement.Migration == nil && isLegacyPage(text, seal) {
+	if isPassPage(text, seal) || isLegacyPage(text, seal) {
 		return
 	}
 	if v.Statement.Program != buildinfo.Version() {
@@ -216,6 +215,13 @@ func verifyPage(v *Verdict, text []byte) {
 		return
 	}
 	v.problem("the HTML was modified: it does not match the signed data")
+}
+
+// isPassPage reports whether text is the page of one pass for seal, which an older ctl renders even if
+// the statement describes a migration.
+func isPassPage(text []byte, seal *Seal) bool {
+	var want bytes.Buffer
+	return renderPage(&want, seal, page, (*Statement).Lacks) == nil && bytes.Equal(want.Bytes(), text)
 }
 
 // Page returns the HTML report for s, exactly as WritePageIn would write it.

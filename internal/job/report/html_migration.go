@@ -106,13 +106,13 @@ func (v *migrationView) ProofRows() (rows []proofRow) {
 		rows = append(rows, proofRow{class, v.T(en, zh), n, x, 1000 - x})
 		before += n
 	}
-	add(p.ReadBack, "good", "read back from the destination, and identical", "已从目的端读回，内容一致")
-	add(p.Checksum, "good", "checksum confirmed by the destination", "校验和已由目的端确认")
+	add(p.ReadBack, "good", "read back from the destination, and identical", "已从目标端读回，内容一致")
+	add(p.Checksum, "good", "checksum confirmed by the destination", "校验和已由目标端确认")
 	add(p.Empty, "good", "empty, so there is no content to compare", "空对象，没有内容需要比较")
 	add(p.Hashed, "weak", "checksum recorded, but the copy not read back", "已记录校验和，但未读回副本")
 	add(p.Unchecked, "weak", "copied without a confirmed checksum", "已复制，但没有经确认的校验和")
-	add(p.Existing, "weak", "found at the destination, with no record of the copy", "目的端已有，但没有复制记录")
-	add(p.Missing, "bad", "missing or different at the destination", "目的端缺失或不一致")
+	add(p.Existing, "weak", "found at the destination, with no record of the copy", "目标端已有，但没有复制记录")
+	add(p.Missing, "bad", "missing or different at the destination", "目标端缺失或不一致")
 	return rows
 }
 

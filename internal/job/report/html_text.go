@@ -80,7 +80,7 @@ var concernTexts = map[string]phrase{
 		"Some objects differ, and the job's options do not allow overwriting them.",
 		"部分对象与源端不同，而任务的选项不允许覆盖。",
 	},
-	"not_compared": {"Objects that were already at the destination were not compared.", "目的端已有的对象未经比较。"},
+	"not_compared": {"Objects that were already at the destination were not compared.", "目标端已有的对象未经比较。"},
 
 	"failed_objects": {"$1 {object|objects} could not be copied.", "$1 个对象复制失败。"},
 	"check_failed":   {"The final check found differences, or did not finish.", "最终核对发现了差异，或未能完成。"},
@@ -97,7 +97,7 @@ var concernTexts = map[string]phrase{
 	},
 
 	"not_switched": {
-		"Nobody has confirmed yet that applications use the destination.", "尚未确认应用已切换到目的端。",
+		"Nobody has confirmed yet that applications use the destination.", "尚未确认应用已切换到目标端。",
 	},
 	"left_out": {"$1 {object was|objects were} left out by a filter or another rule.", "$1 个对象因过滤条件或其他规则未被复制。"},
 	"selection": {
@@ -118,10 +118,10 @@ var concernTexts = map[string]phrase{
 		"$1 个对象与源端自身的校验和（分片 ETag）不符，可能在源端已损坏。",
 	},
 	"denied_read": {
-		"Weaker checks for $1 {object|objects}: reading was denied at the destination.", "目的端拒绝读取，$1 个对象的检查较弱。",
+		"Weaker checks for $1 {object|objects}: reading was denied at the destination.", "目标端拒绝读取，$1 个对象的检查较弱。",
 	},
 	"denied_list": {
-		"Weaker checks for $1 {object|objects}: listing was denied at the destination.", "目的端拒绝列举，$1 个对象的检查较弱。",
+		"Weaker checks for $1 {object|objects}: listing was denied at the destination.", "目标端拒绝列举，$1 个对象的检查较弱。",
 	},
 	"lossy": {
 		"$1 {object lacks|objects lack} some metadata. The command brigade ctl report --lost lists it.",
@@ -129,7 +129,7 @@ var concernTexts = map[string]phrase{
 	},
 	"extra": {
 		"$1 {object exists|objects exist} only at the destination: new there, or deleted at the source.",
-		"$1 个对象仅存在于目的端：或为新写入，或已在源端删除。",
+		"$1 个对象仅存在于目标端：或为新写入，或已在源端删除。",
 	},
 	"buckets_vanished": {"$1 {bucket no longer exists|buckets no longer exist} at the source.", "$1 个存储桶在源端已不存在。"},
 }

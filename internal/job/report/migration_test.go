@@ -1,0 +1,286 @@
+package report
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/transfer/record"
+)
+
+var updatePages = flag.Bool("update", false, "rewrite testdata/migration-*.html; never do that after their layout has been released")
+
+// hour returns a time in the sample migration.
+func hour(n int64) int64 { return 1_700_000_000e9 + n*int64(time.Hour) }
+
+// sample is a job whose third pass skipped what its first had copied.
+type sample struct {
+	job     fsm.Job
+	spec    fsm.Spec
+	records []record.Record
+	buckets []client.Bucket
+	final   Final
+}
+
+func newSample() *sample {
+	s := &sample{
+		job: fsm.Job{
+			ID: "photos", Type: fsm.TypeCopy, State: fsm.Succeeded, Pass: 3, Submitted: hour(0), Started: hour(50), Finished: hour(51),
+			Totals: &fsm.Totals{
+				Began: hour(0), Passes: 3, ByPasses: fsm.Work{Copied: 2, Bytes: 9e6}, ByChanges: fsm.Work{Copied: 1, Bytes: 1e6, Deleted: 4},
+				Timeline: []int64{5e6, 4e6, 0, 0, 1e6}, Step: int64(8 * time.Hour),
+			},
+		},
+		spec: fsm.Spec{
+			Source:      fsm.Side{URL: "s3://photos/2019/?endpoint=https://minio.example.com:9000", Remote: "old"},
+			Destination: &fsm.Side{URL: "s3://archive/?region=eu-west-1"},
+		},
+		final: Final{WritesStopped: timeOf(hour(49))},
+	}
+	s.add(record.Record{Key: "a/1", Outcome: record.Skipped, Size: 9e6, Evidence: &record.Evidence{Pass: 1, Sent: "md5"}})
+	s.add(record.Record{Key: "a/2", Outcome: record.Copied, Size: 1e6, Sent: record.CheckReadBack.With("md5")})
+	return s
+}
+
+func (s *sample) add(r record.Record) { s.records = append(s.records, r) }
+
+func (s *sample) cutOver(c fsm.Cutover) {
+	s.final, s.job.Watch, s.job.Limits.Watch.Source = Final{}, &fsm.Watch{Cutover: c}, fsm.WatchAuto
+}
+
+func (s *sample) statement(t *testing.T) *Statement {
+	t.Helper()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	var err error
+	s.job.Spec, err = json.Marshal(s.spec)
+	must(err)
+	about := About(&s.job, s.spec)
+	summary := NewSummary(&about)
+	defer summary.Close()
+	for i := range s.records {
+		line, err := json.Marshal(&s.records[i])
+		must(err)
+		must(summary.Add(line))
+	}
+	for i := range s.buckets {
+		line, err := audit.EncodeBucket(&s.buckets[i])
+		must(err)
+		must(summary.Add(line))
+	}
+	must(summary.State(t.Context(), &about))
+	about.AddMigration(&s.job, s.spec, nil, s.final)
+	return &about
+}
+
+// writePageOf writes the page of a statement, checks that it verifies, and returns its name and text.
+func writePageOf(t *testing.T, s *Statement, lang string) (name, text string) {
+	t.Helper()
+	seal, err := Sign(s, signer(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	name = filepath.Join(t.TempDir(), "report.html")
+	if err := seal.WritePageIn(name, lang); err != nil {
+		t.Fatal(err)
+	}
+	if v := verified(t, name); !v.OK {
+		t.Errorf("Verify(the page in %s) has the problems %q, want none", lang, v.Problems)
+	}
+	data, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return name, string(data)
+}
+
+func TestAnswer(t *testing.T) {
+	existing := record.Record{Key: "b", Outcome: record.Skipped, Size: 1}
+	for name, test := range map[string]struct {
+		edit    func(*sample)
+		want    Answer
+		concern string
+		asOf    int64
+	}{
+		"final pass":     {func(*sample) {}, AnswerYes, "", 50},
+		"writes go on":   {func(s *sample) { s.final = Final{} }, AnswerNotYet, "", 50},
+		"stopped late":   {func(s *sample) { s.final.WritesStopped = timeOf(hour(51)) }, AnswerNotYet, "", 50},
+		"still draining": {func(s *sample) { s.cutOver(fsm.Cutover{Stage: fsm.CutoverDraining, Stopped: hour(52)}) }, AnswerNotYet, "", 50},
+		"safe to switch": {func(s *sample) {
+			s.cutOver(fsm.Cutover{Stage: fsm.CutoverReady, Stopped: hour(52), Ready: hour(53)})
+		}, AnswerConditional, "not_switched", 53},
+		"cutover done": {func(s *sample) {
+			s.cutOver(fsm.Cutover{Stage: fsm.CutoverDone, Stopped: hour(47), Ready: hour(48), Switched: hour(49)})
+		}, AnswerYes, "", 50},
+		"change after ready": {func(s *sample) {
+			s.cutOver(fsm.Cutover{Stage: fsm.CutoverReady, Stopped: hour(52), Ready: hour(53)})
+			s.job.Watch.Gap, s.job.Watch.LastChange = &fsm.Gap{Reason: "a late change"}, hour(54)
+		}, AnswerNo, "gap", 54},
+		"leftover":      {func(s *sample) { s.job.LeftBehind = []string{"retention"} }, AnswerConditional, "", 50},
+		"earlier loss":  {func(s *sample) { s.records[0].Evidence.Lost = []string{"retention"} }, AnswerConditional, "lossy", 50},
+		"filter":        {func(s *sample) { s.spec.Filter.Exclude = []string{"tmp/"} }, AnswerConditional, "selection", 50},
+		"left out":      {func(s *sample) { s.add(record.Record{Key: "b", Outcome: record.Filtered}) }, AnswerConditional, "left_out", 50},
+		"empty source":  {func(s *sample) { s.records = nil }, AnswerConditional, "no_objects", 50},
+		"no evidence":   {func(s *sample) { s.add(existing) }, AnswerConditional, "unproven", 50},
+		"edited":        {func(s *sample) { s.job.Generation = 7 }, AnswerNo, "outdated", 51},
+		"paused":        {func(s *sample) { s.job.State = fsm.Paused }, AnswerNo, "paused", 51},
+		"conflicts":     {func(s *sample) { s.job.Counts.Conflicts = 1 }, AnswerNo, "conflicts", 51},
+		"lost records":  {func(s *sample) { s.job.Counts.Skipped = 3 }, AnswerNo, "unrecorded", 51},
+		"check differs": {func(s *sample) { s.final.Check = &Check{At: timeOf(hour(52))} }, AnswerNo, "check_failed", 52},
+		"check of content": {func(s *sample) {
+			s.add(existing)
+			s.final.Check = &Check{Passed: true, Compared: client.Compared{Checksums: 3}}
+		}, AnswerYes, "", 50},
+		"check of sizes": {func(s *sample) {
+			s.add(existing)
+			s.final.Check = &Check{Passed: true, Compared: client.Compared{Checksums: 2, Size: 1}}
+		}, AnswerConditional, "unproven", 50},
+		"failure": {func(s *sample) {
+			s.job.State = fsm.Failed
+			s.add(record.Record{Key: "<script>", Outcome: record.Failed, Reason: "<script>"})
+		}, AnswerNo, "failed_objects", 51},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSample()
+			test.edit(s)
+			statement := s.statement(t)
+			m, concern := statement.Migration, ""
+			if len(m.Concerns) > 0 {
+				concern = m.Concerns[0].Code
+			}
+			if m.Answer != test.want || concern != test.concern || !m.AsOf.Equal(timeOf(hour(test.asOf))) {
+				t.Errorf("the answer is %s as of %v with %v, want %s as of %v with %q",
+					m.Answer, m.AsOf, m.Concerns, test.want, timeOf(hour(test.asOf)), test.concern)
+			}
+			if _, text := writePageOf(t, statement, English); strings.Contains(text, "<script>") ||
+				strings.Contains(text, "Yes, ") != (test.want == AnswerYes) {
+				t.Errorf("the page has unescaped text, or another answer than %s:\n%s", test.want, text)
+			}
+		})
+	}
+}
+
+func TestMigrationPage(t *testing.T) {
+	s := newSample()
+	s.job.LeftBehind = []string{"retention"}
+	statement := s.statement(t)
+	for lang, wants := range map[string][]string{
+		English: {"minio.example.com:9000", "Amazon S3 eu-west-1", "<b>10 MB</b>", "<b>100%</b>", "2 days 3 h", "3 full passes, 5 live changes", "retention"},
+		Chinese: {`lang="zh-Hans"`, "源端可以停用了吗", "保留期限"},
+	} {
+		name, text := writePageOf(t, statement, lang)
+		for _, want := range wants {
+			if !strings.Contains(text, want) {
+				t.Errorf("the page in %s lacks %q", lang, want)
+			}
+		}
+		if v := edited(t, name, `class="answer conditional"`, `class="answer yes"`); v.OK {
+			t.Errorf("Verify accepts a modified page in %s", lang)
+		}
+	}
+	if verified(t, handOver(t, CSV, signer(t), recordsOf(t, "a", "b"), func(s *Statement) { s.Proof.ReadBack++ })).OK {
+		t.Error("Verify accepts a statement that proves more objects than its records do")
+	}
+}
+
+// An older ctl renders the page of one pass from the statement of a newer node.
+func TestPageOfOlderClientVerifies(t *testing.T) {
+	seal, err := Sign(newSample().statement(t), signer(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var text strings.Builder
+	if err := renderPage(&text, seal, page, (*Statement).Lacks); err != nil {
+		t.Fatal(err)
+	}
+	v := &Verdict{}
+	verifyPage(v, []byte(text.String()))
+	if len(v.Problems) > 0 {
+		t.Errorf("verifyPage() has the problems %q, want none", v.Problems)
+	}
+}
+
+func TestPercentRoundsDown(t *testing.T) {
+	if got := new(migrationView).Percent(Proof{Checksum: 999_999, Missing: 1}); got != "99.9%" {
+		t.Errorf("Percent() = %s, want 99.9%%", got)
+	}
+}
+
+// wholeServer returns a sample with more buckets than the table has rows, of which the smallest failed.
+func wholeServer() *sample {
+	s := newSample()
+	s.records, s.job.State, s.job.Buckets, s.spec.Buckets.All = nil, fsm.Failed, &fsm.Buckets{}, true
+	s.spec.Source.URL, s.spec.Destination.URL = "s3:///?endpoint=https://minio.example.com:9000", "s3:///?endpoint=https://ceph.example.com"
+	for i := range int64(maxRows + 5) {
+		name := fmt.Sprintf("bucket-%02d", i)
+		b := client.Bucket{Name: name, Destination: name, State: fsm.BucketSucceeded}
+		r := record.Record{Key: name + "/a", Outcome: record.Copied, Size: i * 1e9, Sent: "md5", History: &record.History{Versions: i}}
+		if i == 0 {
+			b.State, b.Destination, r = fsm.BucketFailed, "renamed", record.Record{Key: r.Key, Outcome: record.Failed, Class: "denied"}
+		}
+		s.buckets = append(s.buckets, b)
+		s.add(r)
+	}
+	return s
+}
+
+func TestBucketRows(t *testing.T) {
+	s := wholeServer().statement(t)
+	rows := s.Buckets.Rows
+	var sum Proof
+	for _, row := range rows {
+		sum.merge(row.Proof)
+	}
+	if len(rows) != maxRows || rows[0].State != fsm.BucketFailed || rows[1].Name != "bucket-29" || rows[maxRows-1].More != 6 || sum != s.Proof {
+		t.Errorf("Rows = %+v, want the failed bucket, the largest ones and 6 more, which add up to %+v", rows, s.Proof)
+	}
+}
+
+// TestMigrationPagesStillVerify fails if the page changes, which would invalidate users' reports.
+func TestMigrationPagesStillVerify(t *testing.T) {
+	samples := map[string]func() *Statement{
+		"yes":     func() *Statement { return newSample().statement(t) },
+		"not-yet": func() *Statement { s := newSample(); s.final, s.job.Totals = Final{}, nil; return s.statement(t) },
+		"conditional": func() *Statement {
+			s := newSample()
+			s.cutOver(fsm.Cutover{Stage: fsm.CutoverDone, Stopped: hour(47), Ready: hour(48), Switched: hour(49)})
+			s.job.LeftBehind = []string{"retention"}
+			return s.statement(t)
+		},
+		"no": func() *Statement {
+			s := wholeServer().statement(t)
+			for code := range concernTexts {
+				s.Migration.Concerns = append(s.Migration.Concerns, Concern{Code: code, Count: 2})
+			}
+			slices.SortFunc(s.Migration.Concerns, func(a, b Concern) int { return strings.Compare(a.Code, b.Code) })
+			return s
+		},
+	}
+	for name, statement := range samples {
+		for _, lang := range Languages() {
+			file := fmt.Sprintf("testdata/migration-%s-%s.html", name, lang)
+			if *updatePages {
+				_, text := writePageOf(t, statement(), lang)
+				if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if v := verified(t, file); !v.OK {
+				t.Errorf("Verify(%s) has the problems %q, want none", file, v.Problems)
+			}
+		}
+	}
+}
