@@ -178,6 +178,8 @@ func problemOf(err error) *client.Problem {
 		{fsm.ErrKeyRetired, http.StatusConflict, client.CodeKeyState, "the cluster key was replaced during this request; try again"},
 		{fsm.ErrTooLarge, http.StatusRequestEntityTooLarge, client.CodeTooLarge, "the job configuration is too large"},
 		{fsm.ErrSafeToSwitch, http.StatusConflict, client.CodeConflict, "the job has reported that it is safe to switch; abort or finish its cutover first"},
+		{fsm.ErrHasHistories, http.StatusConflict, client.CodeConflict,
+			"the job has copied histories, which a pass with only current versions would spoil; keep versions: all, or add a new job"},
 		{fsm.ErrRepairExpired, http.StatusConflict, client.CodeConflict, "a repair cannot run after a cutover, because the destination may have newer data"},
 		{fsm.ErrCutoverMinAge, http.StatusConflict, client.CodeConflict, "filter.min_age would leave the newest objects behind; remove it before the cutover"},
 		{fsm.ErrInvalid, http.StatusBadRequest, client.CodeBadRequest, "rejected by the state machine"},

@@ -90,7 +90,7 @@ func TestRejectedBucketAndVersionKeys(t *testing.T) {
 		"at=yesterday":                                       "not a valid time",
 		"preserve.object_lock=true":                          "requires versions: all",
 		"versions=all at=2026-01-31":                         "cannot be used with versions: all",
-		"versions=all delete.mode=plan":                      "cannot be used with versions: all",
+		"versions=all delete.mode=plan delete.excluded=true": "cannot be used with versions: all",
 		"versions=all filter.min_size=1":                     "cannot be used with versions: all",
 		"versions=all compare=always":                        "cannot be used with versions: all",
 		"versions=all preserve.object_lock=true verify=size": "only a verified version is locked",

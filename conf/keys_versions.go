@@ -47,10 +47,7 @@ func (j *Job) checkVersions() error {
 	if j.Preserve.ObjectLock && j.Type == fsm.TypeCopy && j.Verify != "checksum" {
 		return j.Fail("verify", "cannot be used with preserve.object_lock: only a verified version is locked", "checksum")
 	}
-	const (
-		whole = "a history is copied whole or not at all"
-		added = "versions are only added, and never replaced or deleted"
-	)
+	const whole = "a history is copied whole or not at all"
 	f := &j.Filter
 	return j.reject("versions: all",
 		conflict{"type", j.Type == fsm.TypeList, "a list job lists only current versions"},
@@ -64,7 +61,5 @@ func (j *Job) checkVersions() error {
 		conflict{"filter.keys_from", f.KeysFrom != "" || j.List != "", "select keys with filter.include instead"},
 		conflict{"archived", j.Archived == "restore", "restore the archived versions first"},
 		conflict{"compare", j.Compare != "default", "histories are compared version by version"},
-		conflict{"delete.mode", j.Delete.Mode != "", "deletions are copied as delete markers"},
-		conflict{"update", j.Update, added},
-		conflict{"backup_dir", j.BackupDir != "", added})
+		conflict{"delete.excluded", j.Delete.Excluded, "a delete marker that the source lacks would spoil the history"})
 }

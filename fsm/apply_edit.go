@@ -76,9 +76,11 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	}
 	moved := c.Scope == EditPlaces && (job.Type != old.Type || !sameLocations(old.Spec, job.Spec))
 	if moved {
-		job.Ledger, job.Bucket = nil, nil
+		job.Ledger, job.Bucket, job.Survey = nil, nil, nil
 		job.Lost, job.TagsDue = nil, false
 		s.move(old, job)
+	} else if s.SpoilsHistories(old, text) {
+		return ErrHasHistories
 	}
 	if !c.Harmless {
 		s.newGeneration(job)

@@ -22,6 +22,7 @@ var (
 
 	ErrSafeToSwitch  = invalid("the job has reported that it is safe to switch")
 	ErrCutoverMinAge = invalid("a job with a relative filter.min_age cannot be cut over")
+	ErrHasHistories  = invalid("the job has copied histories, which a pass with only current versions would spoil")
 	ErrRepairExpired = invalid("a repair cannot run after the cutover of its job")
 
 	ErrRecordsFull = invalid("too many destinations of removed jobs are on record; release some with brigade ctl destinations release")

@@ -1,8 +1,10 @@
 package fsm
 
 import (
+	"encoding/json"
 	"maps"
 	"slices"
+	"strconv"
 )
 
 // The bucket settings that a survey reads, but that no job copies.
@@ -123,4 +125,16 @@ func (j *Job) nextSurvey(found *Survey) *Survey {
 	next := clone(found)
 	next.Previous = j.Survey.PassMode()
 	return next
+}
+
+// CopiedHistories reports whether the job's latest pass copied histories.
+func (j *Job) CopiedHistories() bool {
+	return j.Type == TypeCopy && j.Survey.PassMode() == ModeHistories
+}
+
+// SpoilsHistories reports whether a copy job has copied histories to any of its buckets, and would
+// copy only current versions with the given spec.
+func (s *State) SpoilsHistories(job *Job, spec json.RawMessage) bool {
+	return string(objectOf(spec)["versions"]) != strconv.Quote(VersionsAll) &&
+		slices.ContainsFunc(s.family(job), (*Job).CopiedHistories)
 }

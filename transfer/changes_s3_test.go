@@ -42,10 +42,10 @@ func newBucketBench(t *testing.T, server *servers.S3Server, versioned bool) *buc
 		b.job.Deletes = &Deletes{Apply: true}
 		return b
 	}
-	var err error
-	b.job.Histories, err = history.OpenSource(t.Context(), b.src, false)
-	b.must(err)
-	b.must(b.job.Histories.SetDestination(t.Context(), b.dst, true))
+	enabled := store.VersionState{Enabled: true}
+	b.job.Histories = &history.Stores{
+		Source: b.src.(store.VersionSource), Destination: b.dst.(store.VersionDestination), SourceState: enabled, DestinationState: enabled,
+	}
 	return b
 }
 

@@ -17,6 +17,9 @@ type Deletes struct {
 	// Others returns the reason why this job must not delete key, for example because another job
 	// copies to it, or "" if there is no such reason. It may be nil.
 	Others func(key string) string
+	// Unversioned reports whether a source that shows a point in time keeps no versions of key. It may
+	// be nil.
+	Unversioned func(key string) bool
 
 	overlaps overlaps
 }

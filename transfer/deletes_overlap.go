@@ -3,12 +3,15 @@ package transfer
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
 // maxOverlaps is the maximum number of prefixes whose results are cached.
@@ -68,9 +71,132 @@ func (t *taskRun) probeName(prefix string) string {
 	return fmt.Sprintf("%s%d.0%s", store.ProbePrefix(t.job.Nonce, prefix), t.task.ID, store.TempSuffix)
 }
 
-// appearsAtSource writes a probe object under a destination prefix, and reports whether that object
-// is visible at the source under any of the given source prefixes.
+// currentSource returns the source with its current objects, instead of its histories or its past.
+func (t *taskRun) currentSource() request.Store {
+	s := t.requests.Source()
+	if t.job.Histories != nil {
+		s.Raw = t.job.Source
+	}
+	if past, ok := s.Raw.(interface{ Unwrap() store.Source }); ok {
+		s.Raw = past.Unwrap()
+	}
+	return s
+}
+
+// currentDestination returns the destination with its current objects, instead of its histories.
+func (t *taskRun) currentDestination() request.Store {
+	s := t.requests.Destination()
+	if t.job.Histories != nil {
+		s.Raw = t.job.Destination
+	}
+	return s
+}
+
+// destinationKeeps reports whether the destination may keep the versions of deleted objects, and
+// whether it is known to be able to lock new ones.
+func (job *Job) destinationKeeps(ctx context.Context) (versions, locks bool) {
+	if job.DestinationBucket == nil {
+		return false, false
+	}
+	found, hidden := job.DestinationBucket.BucketFeatures(ctx)
+	return hidden || found&store.FeatureVersions != 0, found&store.FeatureRetention != 0
+}
+
+// maxWitnesses is the number of objects that lacksWitness looks for.
+const maxWitnesses = 20
+
+// lacksWitness reports whether one of the first objects under a prefix of one store is missing under
+// a prefix of another. That proves that the two prefixes are different places.
+func lacksWitness(ctx context.Context, from request.Store, prefix string, in request.Store, under string) (bool, error) {
+	var opts store.ListOptions
+	if prefix != "" {
+		opts.From = store.Next(prefix)
+	}
+	opts.First = maxWitnesses
+	p := listing.NewPager(from, opts)
+	defer p.Close()
+	for range maxWitnesses {
+		o, err := p.Peek(ctx)
+		if o == nil || err != nil || !strings.HasPrefix(o.Key, prefix) {
+			return false, err
+		}
+		name, kind := o.Key[len(prefix):], o.Kind
+		p.Take()
+		if kind != store.KindObject || !fs.ValidPath(name) || store.IsTemporary(name) { // A gateway may hide it.
+			continue
+		}
+		if _, err := in.Stat(ctx, under+name); store.ClassOf(err) != store.NotFound {
+			if request.IsAborted(err) {
+				return false, err
+			}
+			continue
+		}
+		if _, err := from.Stat(ctx, prefix+name); err == nil { // It was not deleted after it was listed.
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// ruleOut returns those of the source prefixes at that may be the same place as a destination
+// prefix. It writes nothing.
+func (t *taskRun) ruleOut(ctx context.Context, prefix string, at []string) (left []string, err error) {
+	source, destination := t.currentSource(), t.currentDestination()
+	for _, above := range at {
+		differ, err := lacksWitness(ctx, destination, prefix, source, above)
+		if err == nil && !differ && !t.job.Source.Abilities().ExactModTime { // A gateway may hide files.
+			differ, err = lacksWitness(ctx, source, above, destination, prefix)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("check whether the source and destination overlap: %w", err)
+		}
+		if !differ {
+			left = append(left, above)
+		}
+	}
+	return left, nil
+}
+
+// appearsAtSource reports whether a destination prefix is visible at the source under any of the
+// source prefixes at. A bucket that keeps versions gets a probe object only if its objects leave
+// that open, and one with locks never does, because the probe could stay there for years.
 func (t *taskRun) appearsAtSource(ctx context.Context, prefix string, at []string) (seen bool, err error) {
+	versioned, locks := t.job.destinationKeeps(ctx)
+	if versioned || locks {
+		at, err = t.ruleOut(ctx, prefix, at)
+		if err != nil || len(at) == 0 {
+			return false, err
+		}
+	}
+	if locks {
+		return false, &store.Error{
+			Op: "delete", Class: store.Permanent, Hint: "delete the objects yourself",
+			Err: fmt.Errorf("cannot rule out that %q at the destination is %q at the source, "+
+				"because a test object might be locked", "/"+prefix, "/"+at[0]),
+		}
+	}
+	return t.probe(ctx, prefix, at, versioned)
+}
+
+// removeProbe deletes a probe object, with its versions if the destination may keep them.
+func (t *taskRun) removeProbe(ctx context.Context, key string, versioned bool) error {
+	to := t.currentDestination()
+	if !versioned {
+		return to.Delete(ctx, key)
+	}
+	err := t.requests.Retry(ctx, func() error {
+		return to.Call(ctx, request.OpDelete, func(ctx context.Context) error { return versions.RemoveTemporary(ctx, to.Raw, key) })
+	})
+	if err == nil {
+		return nil
+	}
+	t.engine.Log.Warn("the destination may keep a version of a temporary object", "job", t.job.ID, "key", key, "error", err)
+	return to.Delete(ctx, key)
+}
+
+// probe writes a probe object under a destination prefix, and reports whether that object is visible
+// at the source under any of the given source prefixes.
+func (t *taskRun) probe(ctx context.Context, prefix string, at []string, versioned bool) (seen bool, err error) {
 	to, name := t.requests.Destination(), t.probeName(prefix)
 	if err := t.lease.Check(); err != nil {
 		return false, err
@@ -88,13 +214,13 @@ func (t *taskRun) appearsAtSource(ctx context.Context, prefix string, at []strin
 	defer func() {
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 		defer cancel()
-		gone := to.Delete(last, prefix+name)
+		gone := t.removeProbe(last, prefix+name, versioned)
 		if gone != nil { // the destination denies deletes, or the lease is lost
 			t.engine.Log.Warn("failed to delete a temporary object", "job", t.job.ID, "task", t.task.ID, "key", prefix+name, "error", gone)
 		}
 	}()
 	for _, above := range at {
-		_, err := t.requests.Source().Stat(ctx, above+name)
+		_, err := t.currentSource().Stat(ctx, above+name)
 		switch class := store.ClassOf(err); class {
 		case "":
 			return true, nil
@@ -144,7 +270,11 @@ func (t *taskRun) withinSource(ctx context.Context) (bool, error) {
 	if path == "" {
 		return false, nil
 	}
-	at := []string{""}
+	var at []string
+	// If the two are the same place, the last check of each deletion finds its object at the source.
+	if versioned, locks := t.job.destinationKeeps(ctx); !versioned && !locks {
+		at = append(at, "")
+	}
 	for i := len(path) - 1; i >= 0; i-- {
 		if i == 0 || path[i-1] == '/' {
 			at = append(at, path[i:]+"/")

@@ -100,7 +100,7 @@ func (t *taskRun) maybeUnmounted(ctx context.Context, o *store.Object) (bool, er
 // source, such as a change since the listing.
 func (t *taskRun) statUnchanged(ctx context.Context, listed *store.Object) (now *store.Object, why string, err error) {
 	now, err = statOnce(ctx, t.requests.Destination(), listed.Key)
-	if now == nil || err != nil {
+	if now == nil || now.Deleted || err != nil {
 		return nil, "", err
 	}
 	if t.task.Spares != "" {
@@ -143,8 +143,8 @@ func (t *taskRun) destinationKeepReason(ctx context.Context, key string) (why st
 // destination. Every source object would then appear to exist only at the destination.
 func (t *taskRun) belongsToSource(ctx context.Context, o *store.Object) (bool, error) {
 	source := t.requests.Source()
-	if past, ok := source.Raw.(interface{ Unwrap() store.Source }); ok {
-		source.Raw = past.Unwrap() // a view of an earlier time hides the newer source objects
+	if t.job.Histories == nil { // The size of a history can be compared only with that of another.
+		source = t.currentSource() // a view of an earlier time hides the newer source objects
 	}
 	for i := range len(o.Key) - 1 {
 		if o.Key[i] != '/' {

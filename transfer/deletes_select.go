@@ -218,6 +218,10 @@ func (job *Job) scopeReason(o *store.Object) string {
 		return "it is a symbolic link"
 	case a.ExactModTime && isMarkerWithContent(o): // a file system does not list its directories
 		return "it is a directory marker"
+	case job.Histories != nil && (!job.Histories.DestinationState.Enabled || job.Histories.Unversioned(o.Key)):
+		return "the destination does not add versions of it, so deleting it would destroy one"
+	case job.Deletes != nil && job.Deletes.Unversioned != nil && job.Deletes.Unversioned(o.Key):
+		return "the source keeps no versions of it, so it may have existed at the chosen time"
 	}
 	if why := job.protectingFilter().ProtectReason(o); why != "" {
 		return why

@@ -127,7 +127,7 @@ func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause stri
 				return err
 			}
 			asked = true
-			return w.requests.Destination().DeleteOnce(ctx, listed.Key, listed.ETag)
+			return w.deleteOnce(ctx, listed)
 		})
 	}
 	if asked && why == "" && err == nil {
@@ -140,6 +140,15 @@ func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause stri
 		return nil, err
 	}
 	return w.removalResult(listed, removal{cause: cause, saved: saved, why: why, gone: gone, asked: asked, err: err}), nil
+}
+
+// deleteOnce deletes a destination object. A history only gets a delete marker: the source has lost
+// all entries of its key, so there is no marker to copy.
+func (t *taskRun) deleteOnce(ctx context.Context, listed *store.Object) error {
+	if t.job.Histories != nil {
+		return t.currentDestination().DeleteOnce(ctx, listed.Key, "")
+	}
+	return t.requests.Destination().DeleteOnce(ctx, listed.Key, listed.ETag)
 }
 
 // removal describes an attempt to delete an object.

@@ -496,6 +496,9 @@ func (job *Job) isExtra(p listing.Pair) bool {
 	if p.Src != nil || p.Dst.Kind == store.KindDir || job.isBackup(p.Dst.Key) {
 		return false
 	}
+	if p.Dst.Deleted && (job.Histories.IgnoresDeleted || store.IsTemporary(p.Dst.Key)) {
+		return false
+	}
 	f := job.Filter
 	return job.Type != TypeVerify || f == nil || f.PatternReason(p.Dst.Key) == "" && f.UntilReason(p.Dst) == "" && f.LimitReason(p.Dst) == ""
 }

@@ -80,6 +80,8 @@ type Job struct {
 	RemoveStaleMarkers bool
 	// SourceBucket reports the features of the source's bucket. If it is nil, Source is asked.
 	SourceBucket store.BucketInspector
+	// DestinationBucket is asked before a probe object is written. It may be nil.
+	DestinationBucket store.BucketInspector
 
 	// WriteOnly is set if the destination denies listing, so that nothing is looked up there. It
 	// requires Compare "always", and excludes Deletes, Update and BackupDir.

@@ -74,7 +74,7 @@ func (a *Env) warnHazards(j *fsm.Job, o *Opened) {
 
 // checkSaveDirs calls bucketsetup.CheckSaveDirs for the open destination of a copy job.
 func (a *Env) checkSaveDirs(ctx context.Context, open *OpenedSides, to *Side, spec fsm.Spec) error {
-	warning, err := bucketsetup.CheckSaveDirs(ctx, spec, bucketsetup.Side{Store: open.Destination.Store, At: to.At, WrapError: to.WrapError})
+	warning, err := bucketsetup.CheckSaveDirs(ctx, spec, bucketsetup.Side{Store: open.Destination.Store, Bucket: open.Destination.Bucket, At: to.At, WrapError: to.WrapError})
 	if warning != "" {
 		a.Warnf("%s", warning)
 	}
@@ -91,7 +91,7 @@ func (a *Env) PreviewSettings(
 	}
 	return bucketsetup.Preview(ctx, bucketsetup.Config{
 		Job: stored, Spec: spec, Retry: a.retry,
-		Source:      bucketsetup.Side{Store: open.source.Store, At: s.Source.At, WrapError: s.Source.WrapError},
-		Destination: bucketsetup.Side{Store: open.Destination.Store, At: s.Destination.At, WrapError: s.Destination.WrapError},
+		Source:      bucketsetup.Side{Store: open.source.Store, Bucket: open.source.Bucket, At: s.Source.At, WrapError: s.Source.WrapError},
+		Destination: bucketsetup.Side{Store: open.Destination.Store, Bucket: open.Destination.Bucket, At: s.Destination.At, WrapError: s.Destination.WrapError},
 	}, creates)
 }

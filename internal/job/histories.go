@@ -2,38 +2,64 @@ package job
 
 import (
 	"context"
+	"errors"
+	"strings"
+	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/wire"
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
-// openHistories sets job.Histories if the job has versions: all. It returns an error unless the
-// destination can hold the source's histories and locks.
-func (a *Env) openHistories(ctx context.Context, job *transfer.Job, ends Sides, spec fsm.Spec) error {
-	if spec.Versions != fsm.VersionsAll || job.Destination == nil {
+// chooseMode adapts job to the versioning of its buckets. It returns an error if they do not allow
+// what the job asks for.
+func chooseMode(ctx context.Context, job *transfer.Job, open *OpenedSides, ends Sides, spec fsm.Spec) error {
+	c, err := survey.Choose(ctx, &spec, open.Buckets())
+	if e, ok := errors.AsType[*survey.Error](err); ok && e.Role == store.RoleSource {
+		return ends.Source.WrapError(e.Err)
+	} else if ok {
+		return ends.Destination.WrapError(e.Err)
+	}
+	open.choice = c
+	if c.Mode != fsm.ModeHistories {
+		return err
+	}
+	job.NoServerSideCopy = true
+	job.Histories = &history.Stores{
+		Source: job.Source.(store.VersionSource), Destination: job.Destination.(store.VersionDestination),
+		SourceState: survey.State(&c.Source), DestinationState: survey.State(&c.Destination),
+		SourceExcludes:      survey.Excluded(&c.Source, open.source.root()),
+		DestinationExcludes: survey.Excluded(&c.Destination, open.Destination.root()),
+		IgnoresDeleted:      job.Deletes != nil || spec.Unsupported == fsm.UnsupportedSkip,
+		Locks:               c.Locks, Opened: time.Now(),
+	}
+	// The destination keeps every version, so nothing needs a backup.
+	job.Update, job.BackupDir = false, ""
+	if job.Deletes != nil {
+		job.Deletes.Trash = ""
+	}
+	return nil
+}
+
+// root returns the prefix of the store's keys within its bucket.
+func (o *OpenedSide) root() string {
+	if o.single != nil {
+		return strings.TrimSuffix(o.at.Path, *o.single)
+	}
+	return wire.Folder(o.at.Path)
+}
+
+// CheckAfter returns an error if the job that TransferJob built from s would spoil the work of the
+// stored job's previous pass. stored may be nil.
+func (s *OpenedSides) CheckAfter(stored *fsm.Job, ends Sides, spec fsm.Spec) error {
+	if stored == nil {
 		return nil
 	}
-	var stores *history.Stores
-	err := a.retry(ctx, func() (err error) {
-		stores, err = history.OpenSource(ctx, job.Source, spec.Preserve.ObjectLock)
-		return err
-	})
-	if err != nil {
-		return ends.Source.WrapError(err)
-	}
-	if versioned, ok := job.Destination.(store.VersionDestination); ok && job.WriteOnly {
-		// Only OpenBeforeCreation leads here, because versions: all excludes compare: always.
-		stores.Destination, stores.DestinationState.Enabled = versioned, stores.SourceState.HasHistory()
-	} else {
-		err = a.retry(ctx, func() error { return stores.SetDestination(ctx, job.Destination, spec.Type == fsm.TypeCopy) })
-	}
-	if err == nil && stores.HasHistories() {
-		job.Histories, job.NoServerSideCopy = stores, true
-	}
-	return ends.Destination.WrapError(err)
+	return ends.Destination.WrapError(s.choice.CheckAfter(stored.Survey, &spec))
 }
 
 // findDeletedSingle sets o.single if the location names a deleted object that has a history.
@@ -57,6 +83,6 @@ func (a *Env) SurveyHistories(ctx context.Context, job *transfer.Job) (*history.
 	if key := job.SingleKey; key != nil {
 		opts.From, opts.To = *key, store.Next(*key)
 	}
-	survey, err := job.Histories.Survey(ctx, opts, func(key string) bool { return job.Filter.KeyReason(key) == "" })
-	return &survey, err
+	counts, err := job.Histories.Survey(ctx, opts, func(key string) bool { return job.Filter.KeyReason(key) == "" })
+	return &counts, err
 }

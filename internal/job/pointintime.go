@@ -9,6 +9,8 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/internal/job/survey"
+	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
@@ -56,24 +58,35 @@ func (o *OpenedSide) openSnapshot(ctx context.Context, at time.Time) error {
 		return pointInTimeError("", "at (--at) %s", needsVersionedSource)
 	}
 	var clock time.Time
-	var state store.VersionState
 	err := o.retry(ctx, func() (err error) {
 		// Check comes first, because it finds the bucket's region and explains a wrong endpoint.
 		clock, err = source.Check(ctx)
-		if ignoreDenied(err) == nil {
-			state, err = source.VersionState(ctx)
-		}
-		return err
+		return ignoreDenied(err)
 	})
+	if err == nil {
+		o.versioning, err = o.Bucket.Versioning(ctx)
+	}
 	if err != nil {
 		return err
 	}
-	if !state.HasHistory() {
+	if !survey.State(&o.versioning).HasHistory() {
 		return pointInTimeError("copy this bucket without --at",
 			"the bucket has never had versioning, so its state at %s is unknown", conf.TimeText(at.UnixNano()))
 	}
 	o.snapshot = versions.NewSnapshot(source, at)
 	return awaitTime(ctx, at, clock)
+}
+
+// protectUnversioned keeps a job that reads a point in time from deleting the copies of keys that
+// have no versions at the source. Such a copy may be the only trace of an object that existed then.
+func (a *Env) protectUnversioned(job *transfer.Job, source *OpenedSide) {
+	if job.Deletes != nil {
+		job.Deletes.Unversioned = survey.Excluded(&source.versioning, source.root())
+	}
+	if prefixes := source.versioning.ExcludedPrefixes; len(prefixes) > 0 {
+		a.Warnf("the source keeps no versions under %q, so objects that were deleted there since the chosen time "+
+			"cannot be restored; their copies at the destination are kept", prefixes)
+	}
 }
 
 // awaitTime returns once the source can no longer give a new version a time that is not after at.

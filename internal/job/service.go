@@ -50,6 +50,9 @@ func (s *Service) Open(ctx context.Context, j *fsm.Job) (*transfer.Job, protocol
 	}
 	o.Work, err = env.TransferJob(ctx, stores, o.Sides, spec, s.Spool)
 	if err == nil {
+		err = stores.CheckAfter(j, o.Sides, spec)
+	}
+	if err == nil {
 		env.AllowSorting(o.Work, o.Sides)
 		o.Preflight = stores.Preflight()
 		if j.State != fsm.Running {

@@ -169,7 +169,9 @@ type OpenedSide struct {
 	Place    *store.Identity    // nil if the location is the same on every machine
 	unlisted bool               // the store denies listing
 	snapshot *versions.Snapshot // the source at the time that the job key at gives; nil without that key
-	retry    func(ctx context.Context, operation func() error) error
+	// versioning holds the facts about the versioning of a bucket that has a snapshot.
+	versioning fsm.BucketFacts
+	retry      func(ctx context.Context, operation func() error) error
 }
 
 // sideError is an error from a job's source or destination.
@@ -362,6 +364,7 @@ func (o *OpenedSide) clockOffset() time.Duration {
 type OpenedSides struct {
 	source      *OpenedSide
 	Destination *OpenedSide
+	choice      survey.Choice // set by TransferJob
 }
 
 // OpenSides opens and checks the source and destination.
@@ -391,7 +394,7 @@ func (s *OpenedSides) Buckets() survey.Pair {
 
 // Survey returns the facts of the buckets, for the job that TransferJob built from s.
 func (s *OpenedSides) Survey(ctx context.Context, spec fsm.Spec) *fsm.Survey {
-	return survey.Read(ctx, &spec, s.Buckets())
+	return survey.Read(ctx, &spec, s.Buckets(), s.choice)
 }
 
 // Preflight returns the clock offsets, directory identities and locations that were found when the

@@ -41,6 +41,7 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec) *transfer.Job {
 	}
 	if open.Destination != nil {
 		job.Destination, job.WriteOnly = open.Destination.Store, open.Destination.WriteOnly()
+		job.DestinationBucket = open.Destination.Bucket
 		job.Skew = open.Destination.clockOffset() - open.source.clockOffset()
 	}
 	return job
@@ -62,10 +63,6 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	if spec.Watch.Enabled() && open.source.single != nil {
 		return nil, errWatchesObject
 	}
-	spec, err := a.withoutUnsupported(ctx, open, ends, spec)
-	if err != nil {
-		return nil, err
-	}
 	job := newTransferJob(open, spec)
 	if open.Destination != nil && spec.Type == fsm.TypeCopy {
 		if err := checkSupported(ends.Destination, open.Destination.Store, job.Keep.Class, job.PartSize); err != nil {
@@ -75,9 +72,10 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 			return nil, err
 		}
 	}
-	if err := a.openHistories(ctx, job, ends, spec); err != nil {
+	if err := chooseMode(ctx, job, open, ends, spec); err != nil {
 		return nil, err
 	}
+	a.protectUnversioned(job, open.source)
 	if a.OnFilter != nil {
 		a.OnFilter(job.Filter)
 	}

@@ -76,6 +76,13 @@ func (c *Client) SetVersioning(ctx context.Context, bucket string, kind Kind) er
 	return nil
 }
 
+// ExcludeFromVersioning enables versioning at MinIO, except for the keys with a prefix.
+func (c *Client) ExcludeFromVersioning(ctx context.Context, bucket, prefix string) error {
+	_, err := c.send(ctx, http.MethodPut, bucket+"?versioning=", "<VersioningConfiguration><Status>Enabled</Status>"+
+		"<ExcludedPrefixes><Prefix>"+prefix+"</Prefix></ExcludedPrefixes></VersioningConfiguration>")
+	return err
+}
+
 // ignoreStatus returns nil if err is a response with one of the given HTTP status codes, and err
 // otherwise.
 func ignoreStatus(err error, codes ...int) error {

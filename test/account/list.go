@@ -2,6 +2,7 @@ package account
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/xml"
 	"fmt"
 	"io"
@@ -74,14 +75,24 @@ func (c *Client) List(ctx context.Context, bucket string) (map[string][]Version,
 }
 
 func (c *Client) listPage(ctx context.Context, bucket string, query url.Values) (*versionPage, error) {
-	const emptySHA256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.server.URL+"/"+bucket+"?"+query.Encode(), nil)
+	body, err := c.send(ctx, http.MethodGet, bucket+"?"+query.Encode(), "")
 	if err != nil {
 		return nil, err
 	}
-	req.Header.Set("X-Amz-Content-Sha256", emptySHA256)
+	page := new(versionPage)
+	return page, xml.Unmarshal(body, page)
+}
+
+// send sends a request that the SDK cannot express, and returns the body of the response.
+func (c *Client) send(ctx context.Context, method, target, document string) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, method, c.server.URL+"/"+target, strings.NewReader(document))
+	if err != nil {
+		return nil, err
+	}
+	sum := fmt.Sprintf("%x", sha256.Sum256([]byte(document)))
+	req.Header.Set("X-Amz-Content-Sha256", sum)
 	keys := aws.Credentials{AccessKeyID: c.server.AccessKey, SecretAccessKey: c.server.SecretKey}
-	if err := v4.NewSigner().SignHTTP(ctx, keys, req, emptySHA256, "s3", c.server.Region, time.Now()); err != nil {
+	if err := v4.NewSigner().SignHTTP(ctx, keys, req, sum, "s3", c.server.Region, time.Now()); err != nil {
 		return nil, err
 	}
 	resp, err := c.http.Do(req)
@@ -90,14 +101,10 @@ func (c *Client) listPage(ctx context.Context, bucket string, query url.Values) 
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
-	if err != nil {
-		return nil, err
+	if err == nil && resp.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s", resp.Status, body)
 	}
-	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s: %s", resp.Status, body)
-	}
-	page := new(versionPage)
-	return page, xml.Unmarshal(body, page)
+	return body, err
 }
 
 const ulidLength = 26

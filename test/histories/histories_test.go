@@ -46,6 +46,13 @@ func runCases(t *testing.T, src, dst *servers.S3Server, keepsIDs bool) {
 		"losses and refreshes":      lossesAndRefreshes,
 		"tags without versions":     tagsWithoutVersions,
 		"filters and limits":        filtersAndLimits,
+		"unversioned bucket":        unversionedBucketIsOrdinary,
+		"versioned destination":     onlyDestinationHasVersioning,
+		"sync adds only markers":    syncAddsOnlyMarkers,
+		"default retention":         syncUnderDefaultRetention,
+		"pass without versions":     passWithoutVersions,
+		"unsupported is skipped":    skipsUnsupported,
+		"remote test":               remoteTestLeavesNoVersions,
 	}
 	for _, name := range slices.Sorted(maps.Keys(cases)) {
 		t.Run(name, func(t *testing.T) {

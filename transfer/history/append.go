@@ -80,6 +80,10 @@ func (r *Replay) checkWritable(ctx context.Context) error {
 	if !r.Stores.DestinationState.Enabled {
 		return errUnversioned()
 	}
+	if r.Stores.Unversioned(r.key) {
+		return misconfigured("the destination's versioning excludes this key, so each version would overwrite the previous one",
+			"remove the excluded prefix from the bucket's versioning")
+	}
 	if r.dst.Len > 0 {
 		return nil
 	}

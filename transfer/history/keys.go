@@ -81,7 +81,7 @@ func objectOf(ctx context.Context, h *versions.History) (store.Object, error) {
 		fmt.Fprintf(sum, "%x %t %d %x\n", v.ID, v.Marker, v.Size, v.ETag)
 	}
 	digest := fmt.Sprintf("history:%x", sum.Sum(nil)[:16])
-	return store.Object{Key: h.Key, Size: h.Bytes, ModTime: h.Latest.ModTime, ETag: digest}, nil
+	return store.Object{Key: h.Key, Size: h.Bytes, ModTime: h.Latest.ModTime, ETag: digest, Deleted: h.Latest.Marker}, nil
 }
 
 func (k *Keys) remember(digest string, h *versions.History) {

@@ -3,7 +3,6 @@ package history
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -16,6 +15,12 @@ type Stores struct {
 	Destination store.VersionDestination
 
 	SourceState, DestinationState store.VersionState
+	// SourceExcludes and DestinationExcludes report whether a bucket keeps no versions of a key,
+	// although it has versioning. Each is nil if there is no such key.
+	SourceExcludes, DestinationExcludes func(key string) bool
+	// IgnoresDeleted is set if a key that only the destination has is no difference once its newest
+	// entry is a delete marker.
+	IgnoresDeleted bool
 	// Locks is set if the job preserves locks and the source bucket has Object Lock. Both stores
 	// then implement store.VersionLocker.
 	Locks bool
@@ -23,51 +28,6 @@ type Stores struct {
 	Opened time.Time
 
 	probing sync.Mutex // held while the destination is asked whether it keeps version IDs
-}
-
-// OpenSource reads the configuration of a source. If locks is set, the job preserves locks.
-func OpenSource(ctx context.Context, source store.Source, locks bool) (*Stores, error) {
-	versioned, ok := source.(store.VersionSource)
-	if !ok {
-		return nil, unsupported(source, "versions", "S3, OSS or COS")
-	}
-	state, err := versioned.VersionState(ctx)
-	if err != nil {
-		return nil, err
-	}
-	s := &Stores{Source: versioned, SourceState: state, Opened: time.Now()}
-	if locks {
-		s.Locks, err = hasObjectLock(ctx, source)
-	}
-	return s, err
-}
-
-// SetDestination adds the destination, and returns an error unless it can hold the source's
-// histories and locks. The argument writes is false for a job that only compares.
-func (s *Stores) SetDestination(ctx context.Context, destination store.Source, writes bool) error {
-	versioned, ok := destination.(store.VersionDestination)
-	if !ok {
-		return unsupported(destination, "versions", "S3, OSS or COS")
-	}
-	state, err := versioned.VersionState(ctx)
-	if err != nil {
-		return err
-	}
-	s.Destination, s.DestinationState = versioned, state
-	// Two suspended buckets are accepted, so that a pass still works after a finished copy has been
-	// given the state of its source. Append rejects any write to such a destination.
-	if writes && !state.Enabled && state != s.SourceState {
-		return errUnversioned()
-	}
-	if !s.Locks {
-		return nil
-	}
-	lockable, err := hasObjectLock(ctx, destination)
-	if err == nil && writes && !lockable {
-		return misconfigured("the bucket does not have Object Lock, but the source does",
-			"use a bucket that was created with Object Lock, or remove preserve.object_lock")
-	}
-	return err
 }
 
 // DeletedSingle is like store.SingleObjectSource.Single, for a location that names no current
@@ -88,10 +48,10 @@ func DeletedSingle(ctx context.Context, s store.Source) (key string, ok bool, er
 	})
 }
 
-// HasHistories reports whether either bucket has ever had versioning. If not, each key has a single
-// version, and the job is an ordinary one.
-func (s *Stores) HasHistories() bool {
-	return s.SourceState.HasHistory() || s.DestinationState.HasHistory()
+// Unversioned reports whether the destination keeps no versions of a key that has some at the source.
+func (s *Stores) Unversioned(key string) bool {
+	excludes := func(f func(string) bool) bool { return f != nil && f(key) }
+	return excludes(s.DestinationExcludes) && !excludes(s.SourceExcludes) && !isDirectory(key)
 }
 
 // Features returns the features of the source that the job copies. s may be nil.
@@ -102,22 +62,9 @@ func (s *Stores) Features() store.Features {
 	return store.FeatureVersions | (store.FeatureRetention | store.FeatureLegalHold).If(s.Locks)
 }
 
-func hasObjectLock(ctx context.Context, s store.Source) (bool, error) {
-	locker, ok := s.(store.VersionLocker)
-	if !ok {
-		return false, unsupported(s, "locks", "S3")
-	}
-	return locker.HasObjectLock(ctx)
-}
-
 func errUnversioned() error {
 	return misconfigured("versioning is not enabled, so each version would overwrite the previous one",
 		"enable versioning on the bucket, or copy only current versions")
-}
-
-func unsupported(s store.Source, feature, stores string) error {
-	return misconfigured(fmt.Sprintf("%s cannot be copied from or to %s locations", feature, s.Abilities().Scheme),
-		"both the source and the destination must be "+stores)
 }
 
 func misconfigured(problem, remedy string) error {

@@ -387,6 +387,8 @@ type Object struct {
 	// OneStream is set if the source can read the object only from the start, so that reading a
 	// range also downloads everything before it.
 	OneStream bool
+	// Deleted is set if the object represents a key's history, whose newest entry is a delete marker.
+	Deleted bool
 	// Features holds the object's properties that are not copied, as far as the listing, Stat or
 	// Open revealed them without an extra request.
 	Features Features

@@ -95,8 +95,8 @@ type VersionDestination interface {
 	PutMarker(ctx context.Context, key string, stamp VersionStamp) (id string, err error)
 }
 
-// VersionRemover is a VersionSource that can remove versions for good. Jobs remove only delete
-// markers, and only on request.
+// VersionRemover is a VersionSource that can remove versions for good. Jobs remove only their own
+// temporary objects and, on request, delete markers.
 type VersionRemover interface {
 	// RemoveVersion removes one version or delete marker. A missing one is not an error.
 	RemoveVersion(ctx context.Context, key, id string) error

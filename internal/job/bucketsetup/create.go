@@ -115,7 +115,7 @@ func (s *setup) bucketOptions(ctx context.Context) (store.BucketOptions, error) 
 		return store.BucketOptions{}, nil
 	}
 	lock, err := s.readSource(ctx, name)
-	if interrupts(err) || err != nil && s.requires(name) {
+	if interrupts(err) || err != nil && s.requires(name) && !s.skipsUnsupported() {
 		return store.BucketOptions{}, err
 	}
 	return store.BucketOptions{ObjectLock: lock.IsSet()}, nil

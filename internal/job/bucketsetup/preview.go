@@ -2,13 +2,12 @@ package bucketsetup
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/internal/job/survey"
 )
 
 // Preview predicts the outcomes of the settings that a job would not install, and describes those
@@ -16,14 +15,14 @@ import (
 // spec, the sides and Retry of cfg. The job is nil if its state is unknown. creates is set if the job
 // would create the bucket.
 func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.BucketSetting, notes []string) {
-	s := &setup{Config: cfg, documents: map[store.BucketConfig][]byte{}, planned: true}
+	s := &setup{Config: cfg, planned: true}
 	unknown := cfg.Job == nil
 	if unknown {
 		s.Job = &fsm.Job{}
 	}
 	switch {
 	case creates:
-		s.state.Created, s.Destination.Store = true, missingBucket{cfg.Destination.Store}
+		s.state.Created, s.Destination.Bucket = true, survey.MissingBucket(cfg.Destination.Store)
 	case s.Job.Bucket != nil:
 		s.state = *s.Job.Bucket
 	}
@@ -48,18 +47,4 @@ func Preview(ctx context.Context, cfg Config, creates bool) (outcomes []fsm.Buck
 		}
 	}
 	return slices.DeleteFunc(outcomes, func(v fsm.BucketSetting) bool { return v.Outcome == fsm.OutcomePending }), notes
-}
-
-// missingBucket is a bucket that has yet to be created, and so has no settings.
-type missingBucket struct{ store.Destination }
-
-func (b missingBucket) HandlesConfig(name store.BucketConfig) bool {
-	c, ok := b.Destination.(store.BucketConfigurer)
-	return ok && c.HandlesConfig(name)
-}
-
-func (missingBucket) ReadConfig(context.Context, store.BucketConfig) ([]byte, error) { return nil, nil }
-
-func (missingBucket) WriteConfig(context.Context, store.BucketConfig, []byte) error {
-	return errors.ErrUnsupported
 }

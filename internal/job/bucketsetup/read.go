@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
+	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -25,36 +26,23 @@ func (side *Side) handles(name string) bool {
 // unhandled returns the reason for a setting that side does not handle.
 func (side *Side) unhandled() string { return "not supported for " + side.At.Scheme + " locations" }
 
-// read returns a setting of a side that handles it. Documents are taken from cache and added to it.
-func (s *setup) read(ctx context.Context, side *Side, name string, cache map[store.BucketConfig][]byte) (setting.Value, error) {
-	config := setting.ConfigOf(name)
-	document, cached := cache[config]
-	if !cached {
-		err := s.retry(ctx, side, func() (err error) {
-			document, err = side.Store.(store.BucketConfigurer).ReadConfig(ctx, config)
-			return err
-		})
-		if errors.Is(err, errors.ErrUnsupported) {
-			return setting.Value{Unsupported: true}, nil
-		}
-		if err != nil {
-			return setting.Value{}, side.WrapError(err)
-		}
-		cache[config] = document
-	}
-	v, err := setting.Parse(name, document)
-	if err != nil {
-		return v, side.WrapError(&store.Error{Op: "get " + string(config), Class: store.Permanent, Err: err})
-	}
-	return v, nil
-}
-
 func (s *setup) readSource(ctx context.Context, name string) (setting.Value, error) {
-	return s.read(ctx, &s.Source, name, s.documents)
+	if s.Source.Bucket == nil {
+		s.Source.Bucket = survey.NewBucket(s.Source.Store, s.Retry)
+	}
+	v, err := s.Source.Bucket.Setting(ctx, name)
+	return v, s.Source.WrapError(err)
 }
 
 func (s *setup) readDestination(ctx context.Context, name string) (setting.Value, error) {
-	return s.read(ctx, &s.Destination, name, map[store.BucketConfig][]byte{})
+	bucket := s.Destination.Bucket
+	if bucket == nil { // The job's own writes would outdate remembered documents.
+		bucket = survey.NewBucket(s.Destination.Store, func(ctx context.Context, operation func() error) error {
+			return s.retry(ctx, &s.Destination, operation)
+		})
+	}
+	v, err := bucket.Setting(ctx, name)
+	return v, s.Destination.WrapError(err)
 }
 
 // adapt calls setting.Adapt for the job.

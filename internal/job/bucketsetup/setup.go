@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -20,6 +21,9 @@ import (
 type Side struct {
 	Store store.Destination
 	At    store.Location
+	// Bucket holds the settings that have been read from Store. It may be nil, and must be nil for a
+	// destination whose settings are written.
+	Bucket *survey.Bucket
 	// WrapError adds the side's name to an error. It returns nil for nil.
 	WrapError func(error) error
 }
@@ -47,15 +51,14 @@ type setup struct {
 	state fsm.Bucket
 	// ownerChecked is set once state.Created is known to describe the bucket that exists now.
 	ownerChecked bool
-	planned      bool                          // the outcomes are only predicted, so no setting is due
-	documents    map[store.BucketConfig][]byte // the source's documents that have been read
-	bucketIsNew  bool                          // the destination bucket was missing at the start, and may not be visible yet
-	deadline     time.Time                     // when the waits for the bucket and its settings end
+	planned      bool      // the outcomes are only predicted, so no setting is due
+	bucketIsNew  bool      // the destination bucket was missing at the start, and may not be visible yet
+	deadline     time.Time // when the waits for the bucket and its settings end
 }
 
 // Run does the work that the job's bucket is waiting for, and commits the result.
 func Run(ctx context.Context, cfg Config) error {
-	s := &setup{Config: cfg, documents: map[store.BucketConfig][]byte{}, deadline: time.Now().Add(maxWait)}
+	s := &setup{Config: cfg, deadline: time.Now().Add(maxWait)}
 	if cfg.Job.Bucket != nil {
 		s.state = *cfg.Job.Bucket
 	}

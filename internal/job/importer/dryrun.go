@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -42,6 +43,12 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 	if stored != nil {
 		if before, err := job.DecodeSpec(stored); err == nil {
 			im.keepDestination(before)
+		}
+	}
+	if stored != nil && !im.opts.Restart && im.want.Versions != fsm.VersionsAll && nextAction(stored, im.want) == edit {
+		family := slices.AppendSeq([]*fsm.Job{stored}, maps.Values(state.Children))
+		if slices.ContainsFunc(family, (*fsm.Job).CopiedHistories) {
+			return nil, spoiledError(stored.ID)
 		}
 	}
 	s := im.Survey()

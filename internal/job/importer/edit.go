@@ -44,6 +44,11 @@ func (im *Importer) edit(ctx context.Context, j *fsm.Job) error {
 	if err != nil {
 		return exitcode.FatalError(err)
 	}
+	var spoils bool
+	im.engine.machine.Read(func(s *fsm.State) { spoils = s.SpoilsHistories(j, text) })
+	if spoils {
+		return spoiledError(j.ID)
+	}
 	if j.Pass > 0 && (!j.Rests() || j.IsParent()) { // A failed parent may have unfinished children.
 		im.cleanUp()
 	}
@@ -59,6 +64,12 @@ func (im *Importer) edit(ctx context.Context, j *fsm.Job) error {
 		return err
 	}
 	return exitcode.FatalOrNil(im.engine.propose(ctx, fsm.ContinueJob{Job: j.ID, Nonce: j.Nonce}))
+}
+
+// spoiledError returns the error for a run that would spoil the histories of a job's earlier runs.
+func spoiledError(id string) error {
+	return exitcode.UsageError(fmt.Errorf("job %s has copied histories, which a pass with only current versions would spoil; "+
+		"add --versions all, or use --restart to give up the histories", id))
 }
 
 // abandonPass ends the job's pass if it is unfinished, and cancels any scheduled retry.

@@ -18,8 +18,8 @@ import (
 // Retry repeats an operation while its error is retryable.
 type Retry func(ctx context.Context, operation func() error) error
 
-// Bucket reads the settings of one bucket. It requests each document once, and remembers the result
-// unless that is a temporary error. It is safe for concurrent use.
+// Bucket reads the settings of one bucket. It requests each document once, and remembers the
+// result. It is safe for concurrent use.
 type Bucket struct {
 	store   store.Source
 	retry   Retry
@@ -27,6 +27,10 @@ type Bucket struct {
 
 	mu        sync.Mutex
 	documents map[store.BucketConfig]response
+
+	inspected sync.Once // guards the results of the store's own BucketFeatures
+	features  store.Features
+	hidden    bool
 }
 
 type response struct {
@@ -52,8 +56,14 @@ func (b *Bucket) Handles(name string) bool {
 	return ok && c.HandlesConfig(setting.ConfigOf(name))
 }
 
-// Setting returns the value of a setting. After an error, the value is unknown.
+// Setting returns the value of a setting. After an error, the value is unknown. A request that failed
+// temporarily in an earlier call is sent again.
 func (b *Bucket) Setting(ctx context.Context, name string) (setting.Value, error) {
+	b.mu.Lock()
+	if config := setting.ConfigOf(name); store.ClassOf(b.documents[config].err).MayPass() {
+		delete(b.documents, config)
+	}
+	b.mu.Unlock()
 	return b.setting(ctx, name, b.retry)
 }
 
@@ -76,8 +86,6 @@ func (b *Bucket) setting(ctx context.Context, name string, retry Retry) (setting
 			r.document, err = b.store.(store.BucketConfigurer).ReadConfig(ctx, config)
 			return err
 		})
-	}
-	if ctx.Err() == nil && !store.Retryable(r.err) {
 		b.documents[config] = r
 	}
 	switch {
@@ -105,16 +113,16 @@ func (b *Bucket) Versioning(ctx context.Context) (fsm.BucketFacts, error) {
 func (b *Bucket) BucketFeatures(ctx context.Context) (found store.Features, versioningHidden bool) {
 	if !b.Handles(fsm.SettingObjectLock) { // The vendor has its own formats.
 		if inspector, ok := b.store.(store.BucketInspector); ok {
-			return inspector.BucketFeatures(ctx)
+			b.inspected.Do(func() { b.features, b.hidden = inspector.BucketFeatures(ctx) })
 		}
-		return 0, false
+		return b.features, b.hidden
 	}
 	versioning, err := b.Peek(ctx, fsm.SettingVersioning)
 	lock, _ := b.Peek(ctx, fsm.SettingObjectLock)
 	website, _ := b.Peek(ctx, fsm.SettingWebsite)
 	found = store.FeatureVersions.If(versioning.IsSet()) | store.FeatureRedirect.If(website.IsSet()) |
 		(store.FeatureRetention | store.FeatureLegalHold).If(lock.IsSet())
-	return found, store.ClassOf(err) == store.Auth
+	return found, store.ClassOf(err) == store.Auth || store.Retryable(err)
 }
 
 // details is the union of the parts of XML settings that fsm.BucketFacts holds.

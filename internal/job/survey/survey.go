@@ -20,12 +20,12 @@ const readTimeout = 5 * time.Second
 // Pair holds the buckets of a job. Destination is nil for a list job.
 type Pair struct{ Source, Destination *Bucket }
 
-// Read returns the facts that a job's options call for. A setting that cannot be read in time is
-// fsm.FactUnknown.
-func Read(ctx context.Context, spec *fsm.Spec, p Pair) *fsm.Survey {
+// Read returns the facts that a job's options call for, with the result c of Choose. A setting that
+// cannot be read in time is fsm.FactUnknown.
+func Read(ctx context.Context, spec *fsm.Spec, p Pair, c Choice) *fsm.Survey {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	var s fsm.Survey
+	s := fsm.Survey{Mode: c.Mode, NoHistories: c.NoHistories, NoLocks: c.NoLocks}
 	var reading sync.WaitGroup
 	source, destination := needs(spec)
 	reading.Go(func() { s.Destination = p.Destination.facts(ctx, destination) })
@@ -42,7 +42,7 @@ func needs(spec *fsm.Spec) (source, destination []string) {
 	switch {
 	case spec.Type == fsm.TypeList:
 		return nil, nil
-	case b.Create || len(b.Settings) > 0 || spec.Watch.Enabled():
+	case b.Create || len(b.Settings) > 0 || spec.Unsupported == fsm.UnsupportedSkip || spec.Watch.Enabled():
 		all := append(basic, fsm.SettingLifecycle, fsm.SettingPolicy, fsm.SettingEncryption, fsm.SettingWebsite,
 			fsm.SettingNotifications, fsm.SettingReplication)
 		return all, all
@@ -50,7 +50,7 @@ func needs(spec *fsm.Spec) (source, destination []string) {
 		basic = append(basic, fsm.SettingLifecycle) // The destination's rules may expire the copied versions.
 		return basic, basic
 	case spec.Type == fsm.TypeCopy:
-		return basic, nil
+		return append(basic, fsm.SettingWebsite), nil
 	}
 	return nil, nil
 }

@@ -45,6 +45,7 @@ type prober struct {
 	clockOffset   time.Duration // the server's clock minus this machine's
 	wroteAny      bool
 	versioned     bool
+	keptVersions  bool         // versions of the test objects could not be removed
 	probeObject   store.Object // the first test object, as it was read back
 	standardClass store.StorageClass
 }
@@ -54,7 +55,7 @@ type prober struct {
 func Run(ctx context.Context, stores store.Registry, cfg store.Config, opts Options) Result {
 	p := newProber(stores, cfg, opts)
 	result := p.result(ctx)
-	if p.versioned {
+	if p.keptVersions {
 		pattern := fmt.Sprintf("%s%s%x-*", wire.Folder(cfg.Location.Path), store.TempPrefix, p.nonce)
 		result.Left = append(result.Left, "older versions of "+pattern+", because the bucket keeps versions")
 	}

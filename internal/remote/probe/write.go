@@ -8,9 +8,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
+	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
 // content is the content of every test object.
@@ -31,6 +34,10 @@ func (p *prober) testWrites(ctx context.Context) {
 		p.set(Write, Failed, "the bucket has Object Lock, which might keep the test objects", "test a bucket without Object Lock")
 		return
 	}
+	if w.locksNewObjects(ctx) {
+		w.skip("the bucket's default retention would lock the test objects", Write, Multipart, ListUploads, AbortUpload, Delete)
+		return
+	}
 	classes := store.StorageClasses(p.store.Abilities().Classes)
 	p.standardClass, _ = classes.For(store.StorageClass{Name: "STANDARD", Tier: store.TierStandard})
 	_, _ = rand.Read(p.nonce[:]) // never fails
@@ -38,6 +45,14 @@ func (p *prober) testWrites(ctx context.Context) {
 		w.testUploads(ctx)
 	}
 	w.testDelete(context.WithoutCancel(ctx))
+}
+
+// locksNewObjects reports whether the bucket is known to have a default retention.
+func (w *writer) locksNewObjects(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, w.opts.Timeout)
+	defer cancel()
+	v, _ := survey.NewBucket(w.store, nil).Peek(ctx, fsm.SettingRetention) // An unknown value is not set.
+	return v.IsSet()
 }
 
 // newKey returns a unique key. It has the form of a temporary file, so that jobs ignore a leftover.
@@ -181,17 +196,22 @@ func (w *writer) testDelete(ctx context.Context) {
 		return
 	}
 	var failure error
+	w.versioned = w.checks[Write].Status == Passed && w.features(ctx)&store.FeatureVersions != 0
+	hasVersions, kept := w.versioned || w.probeObject.Features&store.FeatureVersions != 0, false
 	for _, key := range slices.Compact(w.written) {
 		if err := w.call(ctx, func(ctx context.Context) error { return w.store.Delete(ctx, key) }); err != nil {
 			failure = err
 			w.left = append(w.left, "the object "+w.fullKey(key))
+		} else if hasVersions {
+			err := w.call(ctx, func(ctx context.Context) error { return versions.RemoveTemporary(ctx, w.store, key) })
+			kept = kept || err != nil
 		}
 	}
+	w.keptVersions = kept
 	if w.checks[Write].Status != Passed {
 		return // deleting a key that may not exist proves nothing
 	}
 	w.record(ctx, Delete, failure, "deleted the test objects")
-	w.versioned = w.features(ctx)&store.FeatureVersions != 0
 }
 
 // features returns the features of the bucket, as far as the credentials may read them.

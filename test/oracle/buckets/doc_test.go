@@ -6,7 +6,7 @@
 //
 //   - buckets: one or all; included, excluded or renamed; created or existing; unversioned,
 //     versioned, suspended or locked.
-//   - options: --versions all, --at, preserve.object_lock, preserve.tags, a filter,
+//   - options: --versions all with or without deletions, --at, preserve.object_lock, preserve.tags, a filter,
 //     buckets.settings.
 //   - between passes: new versions, delete markers and buckets; the oldest versions expire.
 //   - during a pass: responses to writes are lost; the process is killed after a write has taken

@@ -79,6 +79,7 @@ func draw(seed uint64, ordersNull bool) sequence {
 		}
 		s.passes = append(s.passes, e)
 	}
+	s.job.Deletes = s.job.Versions && oneIn(2)
 	return s
 }
 
@@ -99,6 +100,7 @@ func (s *sequence) flags() (flags []string) {
 	}
 	add(slices.Contains(j.Settings, account.Policy), "--set", "buckets.settings="+strings.Join(j.Settings, ","))
 	add(j.Versions, "--versions", "all")
+	add(j.Deletes, "--set", "delete.mode=apply", "--set", "delete.max_share=100%", "--yes")
 	add(j.Locks, "--set", "preserve.object_lock=true")
 	add(j.Tags, "--set", "preserve.tags=true")
 	// These options must change nothing unless the source does. The seed selects them without a draw.
@@ -122,7 +124,7 @@ func TestUsualSeedsDrawEveryFeature(t *testing.T) {
 			for name, has := range map[string]bool{
 				"at": s.at, "locks": s.job.Locks, "one bucket": s.job.Bucket != "", "existing buckets": !s.create,
 				"bucket patterns": len(s.job.Include)+len(s.job.Exclude) > 0, "rename": s.job.Rename != nil,
-				"filter": s.job.ExcludeDir != "", "node": s.onNode,
+				"filter": s.job.ExcludeDir != "", "node": s.onNode, "deletions": s.job.Deletes,
 				"killed replay": s.job.Versions && e.kill > 0, "lost response in a replay": s.job.Versions && e.lose != nil,
 			} {
 				drawn[name] = drawn[name] || has

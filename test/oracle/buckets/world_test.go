@@ -84,12 +84,21 @@ func (w *world) play() {
 	}
 	w.pass("the pass without changes", events{}, "succeeded")
 	// With --at, a multipart object may lack the checksum that would let the pass skip it.
-	if writes := w.front.expect(events{}); writes > 0 && !(w.at && w.plan.Multipart > 0) {
+	// A deletion is put off while its object may be newer than the pass.
+	lateDeletions := w.job.Deletes && countKeys(w.state.After) < countKeys(w.state.Before)
+	if writes := w.front.expect(events{}); writes > 0 && !(w.at && w.plan.Multipart > 0) && !lateDeletions {
 		w.t.Fatalf("%s the pass without changes sent %d writes, want 0", finding, writes)
 	}
 	if w.job.Versions {
 		w.conflict()
 	}
+}
+
+func countKeys(state account.State) (n int) {
+	for _, b := range state {
+		n += len(b.Keys)
+	}
+	return n
 }
 
 // changeSource makes the changes that precede the pass with index i.

@@ -21,6 +21,7 @@ type Job struct {
 	Versions         bool      // whole histories are copied
 	At               time.Time // the zero time selects the current versions
 	Locks, Tags      bool      // preserve.object_lock and preserve.tags
+	Deletes          bool      // the job deletes the objects that the source no longer has
 }
 
 // Selects reports whether the job copies a source bucket.
@@ -198,9 +199,17 @@ func (b *bucketJudge) judgeSettings(succeeded bool) {
 }
 
 // copiesHistories reports whether the pass replays this bucket's histories. A bucket that never had
-// versioning is copied in the ordinary way, unless its destination has versioning.
+// versioning is copied in the ordinary way.
 func (b *bucketJudge) copiesHistories() bool {
-	return b.Job.Versions && (b.source.Settings[account.Versioning] != "" || b.after.Settings[account.Versioning] != "")
+	return b.Job.Versions && b.source.Settings[account.Versioning] != ""
+}
+
+// probePrefix starts the name of the object that a deleting job writes, and that a kill leaves behind.
+const probePrefix = ".brigade-"
+
+// mayDelete reports whether the job may remove a key from a bucket without histories.
+func (b *bucketJudge) mayDelete(key string) bool {
+	return b.Job.Deletes && !b.copiesHistories() && !b.Job.excludes(key) && b.source.Keys[key] == nil
 }
 
 // judgeWrites checks the promises that hold whatever the outcome of the pass.
@@ -208,12 +217,12 @@ func (b *bucketJudge) judgeWrites() {
 	for key, was := range b.before.Keys {
 		got := b.after.Keys[key]
 		kept := len(got) >= len(was) && slices.EqualFunc(was, got[:len(was)], sameEntry)
-		if len(got) == 0 || b.copiesHistories() && !kept {
+		if len(got) == 0 && !b.mayDelete(key) || b.copiesHistories() && !kept {
 			b.breach(Preserves, key, "the history %v became %v", was, got)
 		}
 	}
 	for key, got := range b.after.Keys {
-		if slices.EqualFunc(b.before.Keys[key], got, sameEntry) {
+		if slices.EqualFunc(b.before.Keys[key], got, sameEntry) || b.mayDelete(key) && strings.HasPrefix(path.Base(key), probePrefix) {
 			continue
 		}
 		if b.Job.excludes(key) {
