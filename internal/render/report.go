@@ -332,7 +332,8 @@ func (r *Report) printLosses(p *Printer) {
 	}
 	p.Line("")
 	p.Line("%s copied with some metadata not preserved; for details, see %s", display.Plural(n, "object was", "objects were"), r.LossesHint)
-	if r.Summary == nil {
+	// The leftovers have the numbers, unless the cluster's feature level is below 3.
+	if r.Summary == nil || slices.ContainsFunc(r.Job.Leftovers, func(e client.Leftover) bool { return e.Count > 0 }) {
 		return
 	}
 	for _, kind := range byCount(r.Summary.Lost) {

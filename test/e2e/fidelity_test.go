@@ -160,7 +160,7 @@ func TestLossesAtFiles(t *testing.T) {
 	c := command{env: from.env("SRC")}
 	got := c.run(t, "import", from.location(""), dst, "--yes", "--set", "preserve.tags=true")
 	got.want(t, 0)
-	if !strings.Contains(got.Stdout, "1 object was copied with some metadata not preserved; for details, see ") || !strings.Contains(got.Stdout, "  1  tag\n") {
+	if !strings.Contains(got.Stdout, "1 object was copied with some metadata not preserved; for details, see ") || !strings.Contains(got.Stdout, "object tags of 1 object") {
 		t.Errorf("stdout = %s, want 1 object reported as copied without its tag", got.Stdout)
 	}
 	_, rest, _ := strings.Cut(got.Stdout, "not preserved; for details, see ")

@@ -41,10 +41,10 @@ func TestMinIOPolicyThatUsesTagsNeedsCurrentTags(t *testing.T) {
 		return append([]string{"copy", src.url("old"), dst.url(to), "--create-bucket"}, more...)
 	}
 	checkOutcomes(t, b.Document(exitcode.OK, args("untagged", policy)...), "policy:not copied")
-	checkOutcomes(t, b.Document(exitcode.OK, args("untagged", policy, tags)...), "policy:not copied")
 	if got := dst.settings("untagged")[account.Policy]; got != "" {
 		t.Errorf("the bucket with untagged copies has the policy %s, want none", got)
 	}
+	checkOutcomes(t, b.Document(exitcode.OK, args("untagged", policy, tags)...), "policy:adapted") // The pass adds the tags.
 	b.Run(exitcode.OK, args("tagged", tags)...)
 	const refresh = "--set=preserve.refresh=true"
 	checkOutcomes(t, b.Document(exitcode.OK, args("tagged", policy, tags)...), "policy:not copied")

@@ -26,7 +26,8 @@ func TestCtlReportLost(t *testing.T) {
 	n.Reaches("photos", fsm.Succeeded)
 	const loss = `metadata "md5chksum": not supported by file systems`
 	out, _ := n.Run(exitcode.OK, "ctl", "report", "photos")
-	output.Contains(t, "report", out, "2 objects were copied with some metadata not preserved; for details, see brigade ctl report photos --lost\n  2  user metadata\n")
+	output.Contains(t, "report", out, "2 objects were copied with some metadata not preserved; for details, see brigade ctl report photos --lost\n")
+	output.Contains(t, "report", out, "user metadata of 2 objects")
 	out, _ = n.Run(exitcode.OK, "ctl", "report", "photos", "--lost")
 	if want := "d/1\t" + loss + "\nd/2\t" + loss + "\n"; out != want {
 		t.Errorf("listed %q, want %q", out, want)

@@ -65,13 +65,18 @@ func (s *setup) tagsCurrent() bool {
 	if !s.Destination.Store.Abilities().Tags || !s.Spec.Preserve.Tags {
 		return false
 	}
-	pass, skipped, unseen := s.Job.Pass+1, false, false
-	if s.Job.BucketClosing() {
-		pass, skipped, unseen = s.Job.Pass, s.Job.Counts.Skipped > 0, s.Job.Unseen
+	j, f := s.Job, s.Spec.Filter
+	first, due, partial := j.Pass == 0, j.TagsDue, f.Since != 0 || f.KeysFrom != "" || f.MaxAge != fsm.Age{}
+	if j.BucketClosing() {
+		first, due, partial = j.Pass == 1 && j.Counts.Skipped == 0, j.RefreshesTags, partial || j.Unseen
 	}
-	f := s.Spec.Filter
-	partial := unseen || f.Since != 0 || f.KeysFrom != "" || f.MaxAge != fsm.Age{}
-	return s.Spec.Preserve.Refresh && !partial || pass == 1 && !skipped && !s.state.Untagged
+	refreshes := (s.Spec.Preserve.Refresh || due) && s.Spec.Compare != "missing" && !partial
+	return (refreshes || first && !s.state.Untagged) && !s.hasLost("tag")
+}
+
+// hasLost reports whether the pass has ended, and some copies lack one of the given properties.
+func (s *setup) hasLost(kinds ...string) bool {
+	return s.Job.BucketClosing() && slices.ContainsFunc(kinds, func(kind string) bool { return s.Job.Lost[kind] > 0 })
 }
 
 // lostProtection reports whether the copies lack the locks or the versioning that restrain lifecycle
@@ -99,7 +104,8 @@ func (s *setup) lostProtection(ctx context.Context) (locks, versions bool, err e
 		return false, false, err
 	}
 	locked, unlocked := lacks(fsm.SettingObjectLock)
-	return locked && (unlocked || !s.Spec.Preserve.ObjectLock), versions, err
+	omitted := !s.Spec.Preserve.ObjectLock || s.Job.BucketClosing() && s.Job.Survey != nil && s.Job.Survey.NoLocks
+	return locked && (unlocked || omitted || s.hasLost("retention", "legal hold")), versions, err
 }
 
 // saveDirs returns the prefixes of the backup and trash directories that the job uses, and of those

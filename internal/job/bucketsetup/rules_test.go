@@ -57,6 +57,19 @@ func TestLifecycleIsWithheldIfItWouldDeleteMore(t *testing.T) {
 	}
 }
 
+func TestLossesWithholdTheRulesThatNeedThem(t *testing.T) {
+	for kind, rule := range map[string]string{"tag": expireTagged, "legal hold": expireOld} {
+		simulate(t, []string{fsm.SettingVersioning, fsm.SettingLifecycle}, func(_ *testing.T, s *simulation) {
+			s.setLifecycle(rule)
+			s.spec.Preserve = fsm.Preserve{Tags: true, Refresh: true, ObjectLock: true}
+			s.expect("versioning: copied, object_lock: copied, lifecycle: pending")
+			s.job.Lost = map[string]int64{kind: 1}
+			s.endLastPass()
+			s.expect("versioning: copied, object_lock: copied, lifecycle: not copied")
+		})
+	}
+}
+
 func TestPassWithoutLocksDoesNotWriteUnderAnExpiryRule(t *testing.T) {
 	simulate(t, []string{fsm.SettingVersioning, fsm.SettingLifecycle}, func(t *testing.T, s *simulation) {
 		s.setLifecycle(expireOld)

@@ -145,6 +145,8 @@ func (b *builder) objectCause(code string) string {
 	}[code]
 	lock := code == CodeRetention || code == CodeLegalHold
 	switch {
+	case code == codeStricterLock:
+		return CauseStricter
 	case optional && !requested:
 		return CauseNotRequested
 	case b.Survey != nil && (code == CodeVersions && b.Survey.NoHistories || lock && b.Survey.NoLocks):

@@ -18,6 +18,8 @@ const (
 	CodeRetention  = "object.retention"
 	CodeLegalHold  = "object.legal_hold"
 
+	codeStricterLock = "object.lock"
+
 	CodeNotifications = "bucket.notifications"
 	CodeReplication   = "bucket.replication"
 
@@ -37,6 +39,7 @@ const (
 	CausePending         = "pending"          // it is installed after the last pass
 	CauseAdapted         = "adapted"          // it was installed with a change
 	CauseDiffers         = "differs"          // the buckets have different values
+	CauseStricter        = "stricter"         // a copy has a stricter lock than its source
 	CauseFailed          = "failed"           // any other reason, which the detail gives
 	CauseOnlyDestination = "only_destination" // the destination has a rule that the source lacks
 
@@ -63,28 +66,29 @@ var properties = map[string]struct {
 	name text
 	key  string
 }{
-	CodeVersions:                  {text{"older versions", "历史版本"}, "versions=all"},
-	CodeTags:                      {text{"object tags", "对象标签"}, "preserve.tags=true"},
-	CodeEncryption:                {text{"encryption of objects", "对象的加密"}, "preserve.encryption=true"},
-	CodeRedirects:                 {text{"website redirects", "网站重定向"}, "preserve.redirects=true"},
-	CodeRetention:                 {text{"retention periods", "保留期限"}, "versions=all, preserve.object_lock=true"},
-	CodeLegalHold:                 {text{"legal holds", "合法保留"}, "versions=all, preserve.object_lock=true"},
-	"object.hard_link":            {text{"hard links", "硬链接"}, "preserve.hard_links=true"},
-	"object.xattrs":               {text{"extended attributes", "扩展属性"}, "preserve.xattrs=true"},
-	"object.xattr":                {name: text{"single extended attributes", "个别扩展属性"}},
-	"object.lock":                 {name: text{"object locks", "对象锁"}},
-	"object.header":               {name: text{"HTTP metadata, such as Content-Type", "HTTP 元数据（如 Content-Type）"}},
-	"object.metadata":             {name: text{"user metadata", "用户元数据"}},
-	"object.mtime":                {name: text{"modification times", "修改时间"}},
-	"object.storage_class":        {name: text{"storage classes", "存储类型"}},
-	"object.access":               {name: text{"object ACLs", "对象 ACL"}},
-	"object.owner":                {name: text{"owners", "属主"}},
-	"object.permissions":          {name: text{"permissions", "权限"}},
-	"object.directory_times":      {name: text{"times of directories", "目录的时间"}},
-	"object.directory_xattrs":     {name: text{"extended attributes of directories", "目录的扩展属性"}},
-	"object.directory_attributes": {name: text{"attributes of directories", "目录的属性"}},
-	"object.marker_content":       {name: text{"content of directory markers", "目录标记的内容"}},
-	"object.more":                 {name: text{"other metadata", "其他元数据"}},
+	CodeVersions:                   {text{"older versions", "历史版本"}, "versions=all"},
+	CodeTags:                       {text{"object tags", "对象标签"}, "preserve.tags=true"},
+	CodeEncryption:                 {text{"encryption of objects", "对象的加密"}, "preserve.encryption=true"},
+	CodeRedirects:                  {text{"website redirects", "网站重定向"}, "preserve.redirects=true"},
+	CodeRetention:                  {text{"retention periods", "保留期限"}, "versions=all, preserve.object_lock=true"},
+	CodeLegalHold:                  {text{"legal holds", "合法保留"}, "versions=all, preserve.object_lock=true"},
+	"object.hard_link":             {text{"hard links", "硬链接"}, "preserve.hard_links=true"},
+	"object.xattrs":                {text{"extended attributes", "扩展属性"}, "preserve.xattrs=true"},
+	"object.xattr":                 {name: text{"single extended attributes", "个别扩展属性"}},
+	codeStricterLock:               {name: text{"object locks", "对象锁"}},
+	"object.header":                {name: text{"HTTP metadata, such as Content-Type", "HTTP 元数据（如 Content-Type）"}},
+	"object.metadata":              {name: text{"user metadata", "用户元数据"}},
+	"object.mtime":                 {name: text{"modification times", "修改时间"}},
+	"object.storage_class":         {name: text{"storage classes", "存储类型"}},
+	"object.access":                {name: text{"object ACLs", "对象 ACL"}},
+	"object.owner":                 {name: text{"owners", "属主"}},
+	"object.permissions":           {name: text{"permissions", "权限"}},
+	"object.directory_times":       {name: text{"times of directories", "目录的时间"}},
+	"object.directory_xattrs":      {name: text{"extended attributes of directories", "目录的扩展属性"}},
+	"object.directory_attributes":  {name: text{"attributes of directories", "目录的属性"}},
+	"object.marker_content":        {name: text{"content of directory markers", "目录标记的内容"}},
+	"object.links_and_directories": {name: text{"links and directories", "链接和目录"}},
+	"object.more":                  {name: text{"other metadata", "其他元数据"}},
 
 	"bucket.versioning":  {name: text{"versioning", "版本控制"}},
 	"bucket.object_lock": {name: text{"Object Lock", "对象锁定"}},
@@ -131,6 +135,10 @@ var causes = map[string]struct{ reason, remedy text }{
 	},
 	CauseAdapted: {text{"copied with a change", "复制时有所调整"}, text{"check that the change suits you", "请确认该调整符合需要"}},
 	CauseDiffers: {text{"differs from the source's", "与源端不同"}, setByHand},
+	CauseStricter: {
+		text{"stricter in the copies than at the source", "副本上的比源端更严格"},
+		text{"Brigade never weakens a lock; release it at the destination, if it allows that", "Brigade 从不放宽锁定；如目标端允许，请手动解除"},
+	},
 	CauseFailed: {
 		text{"not copied", "未复制"},
 		text{"remove the cause and run the job again, or set it yourself", "请排除原因后重新运行任务，或手动设置"},
