@@ -186,8 +186,8 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 		add("%s under a compliance lock: nobody can delete the copies, some until %s",
 			display.Plural(h.Compliance.Versions, "version is", "versions are"), h.Compliance.Until.UTC().Format(time.RFC3339))
 	}
-	if p.Overwrite > 0 && p.Histories == nil {
-		add("%s at the destination would be overwritten", display.Plural(p.Overwrite, "object", "objects"))
+	if p.Overwrite > 0 && p.First {
+		add("%s that the destination already has would be replaced", display.Plural(p.Overwrite, "object", "objects"))
 	}
 	deletions := p.Delete.Objects
 	if deletions > 0 && j.Delete.Mode == conf.DeleteApply {
@@ -209,7 +209,7 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 
 // printMigrationPlan prints the plan. With --json, it is the output only of a dry run.
 func (a *app) printMigrationPlan(f *importFlags, m *importer.Migration, steps []string) error {
-	forecast, p := &plantext.Forecast{Forecast: m.Forecast}, &render.Printer{W: a.Out}
+	forecast, p := &plantext.Forecast{Forecast: m.Forecast}, &render.Printer{W: a.Out, NoFlags: true}
 	switch {
 	case f.json && f.dryRun:
 		return a.PrintJSON(struct {
@@ -225,6 +225,9 @@ func (a *app) printMigrationPlan(f *importFlags, m *importer.Migration, steps []
 	if !m.Protected.IsZero() && !f.migration.release {
 		p.Line("the migration was completed at %s: objects that were written or deleted at the destination since then stay as they are",
 			m.Protected.UTC().Format(time.RFC3339))
+	}
+	if !f.migration.final && m.Protected.IsZero() {
+		p.Line("policies, lifecycle rules and default retention wait for --final or the cutover")
 	}
 	if len(steps) > 0 {
 		p.Line("\nirreversible steps:")
@@ -270,7 +273,11 @@ func (a *app) confirmMigration(ctx context.Context, f *importFlags, irreversible
 func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.Importer, check *conf.Job) error {
 	var result MigrationResult
 	var err error
-	result.Job = a.captureJSON(f, func(a *app) { f.ended, err = im.Run(ctx, &console{a, f}) })
+	if f.json {
+		result.Job = a.capture(func(a *app) { f.ended, err = im.Run(ctx, &console{a, f}) })
+	} else {
+		f.ended, err = im.Run(ctx, &console{a, f})
+	}
 	if f.ended == nil || !f.ended.Rests() || exitcode.Of(err) == exitcode.Fatal {
 		return a.printResult(f, &result, err)
 	}
@@ -284,7 +291,16 @@ func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.
 	step := *f
 	step.command, step.migration, step.restart, step.ended = importCommand, migrateFlags{}, true, nil
 	a.announce(f, "checking the destination")
-	result.Check = a.captureJSON(f, func(a *app) { err = a.runJob(ctx, &step, check) })
+	output := a.capture(func(a *app) { err = a.runJob(ctx, &step, check) })
+	switch {
+	case f.json:
+		result.Check = output
+	case err == nil: // The rest would repeat the summary of the pass.
+		output, _, _ = bytes.Cut(output, []byte("\n"))
+		(&render.Printer{W: a.Out}).Line("%s", output)
+	default:
+		_, _ = a.Out.Write(output) // printResult returns any write error.
+	}
 	switch {
 	case err == nil:
 		return a.reportMigration(ctx, f, &result, f.ended.ID, nil)
@@ -295,12 +311,8 @@ func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.
 	return a.reportMigration(ctx, f, &result, check.ID, err)
 }
 
-// captureJSON calls run. With --json, it returns the document that run prints instead of printing it.
-func (a *app) captureJSON(f *importFlags, run func(*app)) json.RawMessage {
-	if !f.json {
-		run(a)
-		return nil
-	}
+// capture calls run, and returns what it writes to standard output instead of printing it.
+func (a *app) capture(run func(*app)) []byte {
 	var out bytes.Buffer
 	run(&app{a.With(func(t *term.App) { t.Out = &out })})
 	return out.Bytes()
@@ -341,6 +353,7 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	switch code := exitcode.Of(verdict); {
 	case code == exitcode.OK:
 		p.Line("the migration is complete, and it is safe to switch to the destination")
+		p.Line("keep the source until you have dealt with what stays behind; the report lists it")
 	case code == exitcode.Differs && f.ended.ProtectSince != 0:
 		p.Line("the destination differs from the source, which is expected if applications have switched;")
 		p.Line("if they never did, run %s", a.CommandWith("--release"))

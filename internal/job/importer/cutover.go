@@ -40,6 +40,8 @@ type Migration struct {
 	*plan.Forecast
 	// Protected is the time of the job's cutover, or zero if it has had none.
 	Protected time.Time
+	// First is set if the job has not run before, so that no object at the destination is its own.
+	First bool
 }
 
 // PlanMigration forecasts the next pass, taking the job's state into account. It fails if the pass
@@ -49,7 +51,7 @@ func (im *Importer) PlanMigration(ctx context.Context) (*Migration, error) {
 	if err != nil && !im.opts.Restart {
 		return nil, exitcode.FatalError(err)
 	}
-	m, s := &Migration{}, im.Survey()
+	m, s := &Migration{First: state.Job == nil}, im.Survey()
 	s.Stored = state.Find
 	if j := state.Job; j != nil && j.Cutover().Ready != 0 {
 		m.Protected = time.Unix(0, j.Cutover().Ready)
