@@ -22,12 +22,13 @@ func shellBlocks(t *testing.T, page string) (script string) {
 }
 
 func TestGuideMigratesAServer(t *testing.T) {
+	t.Parallel()
 	followGuide(t, servers.StartVersityGW(t), servers.StartVersityGW(t))
 }
 
 func followGuide(t *testing.T, src, dst *servers.S3Server) {
-	script := shellBlocks(t, "guides/migrate-a-server.md")
-	if zh := shellBlocks(t, "zh/guides/migrate-a-server.md"); zh != script {
+	script := shellBlocks(t, "guides/migrate-a-server.md") + shellBlocks(t, "reference/migrate.md")
+	if zh := shellBlocks(t, "zh/guides/migrate-a-server.md") + shellBlocks(t, "zh/reference/migrate.md"); zh != script {
 		t.Fatalf("the Chinese guide has the commands\n%s\nwant those of the English one\n%s", zh, script)
 	}
 	must(t, account.New(src).Fill(t.Context(), account.Plan{Seed: 1, Buckets: 4, Versions: 60, NoNull: true, Settings: account.AllSettings()}))
@@ -37,7 +38,7 @@ func followGuide(t *testing.T, src, dst *servers.S3Server) {
 		"OLD_ENDPOINT=" + src.URL, "OLD_ACCESS_KEY=" + src.AccessKey, "OLD_SECRET_KEY=" + src.SecretKey,
 		"NEW_ENDPOINT=" + dst.URL, "NEW_ACCESS_KEY=" + dst.AccessKey, "NEW_SECRET_KEY=" + dst.SecretKey,
 	}}
-	output, err := shell.Output(t.Context(), "-ec", `brigade() { "$PROGRAM" "$@"; }; `+script)
+	output, err := shell.Output(t.Context(), "-ec", `brigade() { [ $1 != migrate ] || set -- "$@" --yes; "$PROGRAM" "$@"; }; `+script)
 	must(t, err)
 	t.Logf("%s", output)
 	want, err := account.New(src).Read(t.Context(), "")
@@ -47,4 +48,8 @@ func followGuide(t *testing.T, src, dst *servers.S3Server) {
 	if differences := account.Diff(want, got, account.Options{Locks: true}); len(differences) > 0 {
 		t.Errorf("the servers have %s", account.Summary(differences))
 	}
+}
+
+func programIn(dir string) driver.Program {
+	return driver.Program{Path: program, Dir: dir, Env: []string{"XDG_STATE_HOME=" + dir, "XDG_CONFIG_HOME=" + dir}}
 }

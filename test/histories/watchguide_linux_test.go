@@ -30,10 +30,6 @@ type example struct {
 	shown output.Buffer
 }
 
-func programIn(dir string) driver.Program {
-	return driver.Program{Path: program, Dir: dir, Env: []string{"XDG_STATE_HOME=" + dir, "XDG_CONFIG_HOME=" + dir}}
-}
-
 func startExample(t *testing.T, p driver.Program, n int, flags ...string) *example {
 	script := shellBlocks(t, "guides/continuous-sync.md")
 	if zh := shellBlocks(t, "zh/guides/continuous-sync.md"); zh != script || strings.Count(script, "\n") != watchExamples {
@@ -134,7 +130,7 @@ func watchServer(t *testing.T, src *servers.S3Server, state string) *example {
 	ctx, dst, p := t.Context(), servers.StartVersityGW(t), programIn(t.TempDir())
 	p.Env = append(p.Env, "OLD_ENDPOINT="+src.URL, "OLD_ACCESS_KEY="+src.AccessKey, "OLD_SECRET_KEY="+src.SecretKey,
 		"NEW_ENDPOINT="+dst.URL, "NEW_ACCESS_KEY="+dst.AccessKey, "NEW_SECRET_KEY="+dst.SecretKey, "PROGRAM="+program)
-	remotes, _, _ := strings.Cut(shellBlocks(t, "guides/migrate-a-server.md"), "brigade plan")
+	remotes, _, _ := strings.Cut(shellBlocks(t, "guides/migrate-a-server.md"), "brigade migrate")
 	_, err := driver.Program{Path: "sh", Dir: p.Dir, Env: p.Env}.Output(ctx, "-ec", `brigade() { "$PROGRAM" "$@"; }; `+remotes)
 	must(t, err)
 	source := account.New(src)

@@ -1,0 +1,152 @@
+package histories_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/driver"
+	"github.com/bucketbrigade/brigade/test/servers"
+)
+
+// migration is a machine with the remotes old and new. The old server has the buckets plain, with a
+// policy, vault, with Object Lock, and empty. The first two have had the keys a and b written twice.
+type migration struct {
+	t        *testing.T
+	program  driver.Program
+	old, new *account.Client
+}
+
+func newMigration(t *testing.T, src, dst *servers.S3Server) *migration {
+	m := &migration{t, programIn(t.TempDir()), account.New(src), account.New(dst)}
+	for name, s := range map[string]*servers.S3Server{"old": src, "new": dst} {
+		m.program.Env = append(m.program.Env, name+"_AK="+s.AccessKey, name+"_SK="+s.SecretKey)
+		m.run(0, "remote", "add", name, "--endpoint", s.URL, "--region", s.Region,
+			"--access-key", "env:"+name+"_AK", "--secret-key", "env:"+name+"_SK")
+	}
+	for bucket, kind := range map[string]account.Kind{"plain": account.Unversioned, "vault": account.Locked, "empty": account.Unversioned} {
+		must(t, m.old.CreateBucket(t.Context(), bucket, kind))
+	}
+	must(t, m.old.SetSetting(t.Context(), "plain", account.Policy, 1))
+	for _, text := range []string{"one", "two"} {
+		m.put(m.old, "a", text)
+		m.put(m.old, "b", text)
+	}
+	return m
+}
+
+func (m *migration) put(c *account.Client, key, text string) {
+	for _, bucket := range []string{"plain", "vault"} {
+		_, err := c.Put(m.t.Context(), bucket, key, account.Object{Data: []byte(text), ContentType: "text/plain"})
+		must(m.t, err)
+	}
+}
+
+// run runs a command, checks its exit code and returns its standard output.
+func (m *migration) run(want int, args ...string) []byte {
+	m.t.Helper()
+	var out, log bytes.Buffer
+	cmd := m.program.Command(m.t.Context(), args...)
+	cmd.Stdout, cmd.Stderr = &out, &log
+	if err := cmd.Run(); cmd.ProcessState.ExitCode() != want {
+		m.t.Fatalf("%q: %v, want exit code %d\n%s%s", args, err, want, &out, &log)
+	}
+	return out.Bytes()
+}
+
+// finish runs migrate --final, and checks that the given codes are listed as staying behind.
+func (m *migration) finish(destination string, codes ...string) {
+	m.t.Helper()
+	var result struct{ Job client.Job }
+	must(m.t, json.Unmarshal(m.run(0, "migrate", "old:", destination, "--final", "--yes", "--json"), &result))
+	for _, code := range codes {
+		if !slices.ContainsFunc(result.Job.Leftovers, func(l client.Leftover) bool { return l.Code == code }) {
+			m.t.Errorf("%+v stays behind, want %s among it", result.Job.Leftovers, code)
+		}
+	}
+}
+
+func TestMigrateDefersSettingsAndThenProtects(t *testing.T) {
+	t.Parallel()
+	m, ctx := newMigration(t, servers.StartVersityGW(t), servers.StartVersityGW(t)), t.Context()
+	hasPolicy := func() bool {
+		policy, err := m.new.ReadSetting(ctx, "plain", account.Policy)
+		must(t, err)
+		return policy != ""
+	}
+	m.run(0, "migrate", "old:", "new:")
+	if hasPolicy() {
+		t.Error("the destination has the policy before --final")
+	}
+	m.finish("new:")
+	if !hasPolicy() {
+		t.Error("the destination lacks the policy after --final")
+	}
+
+	m.put(m.new, "a", "from an application")
+	m.put(m.new, "c", "from an application")
+	must(t, m.new.Delete(ctx, "plain", "b", ""))
+	must(t, m.new.Delete(ctx, "vault", "b", ""))
+	m.put(m.old, "a", "late")
+	want, err := m.new.Read(ctx, "")
+	must(t, err)
+	m.run(4, "migrate", "old:", "new:", "--yes", "--set", "delete.max_share=100%")
+	m.run(2, "migrate", "old:plain", "new:plain", "--yes")
+	got, err := m.new.Read(ctx, "")
+	must(t, err)
+	if differences := account.Diff(want, got, account.Options{}); len(differences) > 0 {
+		t.Errorf("a migration after --final changed the destination: %s", account.Summary(differences))
+	}
+}
+
+func TestMigrateLeavesBehindWhatAnExistingBucketLacks(t *testing.T) {
+	t.Parallel()
+	m := newMigration(t, servers.StartVersityGW(t), servers.StartVersityGW(t))
+	must(t, m.new.CreateBucket(t.Context(), "vault", account.Enabled))
+	m.run(3, "migrate", "old:", "new:", "--yes", "--set", "unsupported=fail")
+	m.finish("new:", "object.retention")
+}
+
+func TestMigrateToGarage(t *testing.T) {
+	t.Parallel()
+	dst := servers.StartGarage(t)
+	newMigration(t, servers.StartVersityGW(t), dst).finish("new:", "object.versions", "object.retention", "bucket.policy")
+}
+
+func TestServerToADirectory(t *testing.T) {
+	t.Parallel()
+	src := servers.StartVersityGW(t)
+	m := newMigration(t, src, src)
+	if got, want := string(m.run(0, "ls", "old:", "--all-buckets")), "plain/a\nplain/b\nvault/a\nvault/b\n"; got != want {
+		t.Errorf("ls --all-buckets printed %q, want %q", got, want)
+	}
+	var size struct {
+		Objects, Bytes int
+		Buckets        []any
+	}
+	must(t, json.Unmarshal(m.run(0, "size", "old:", "--json"), &size))
+	if size.Objects != 4 || size.Bytes != 12 || len(size.Buckets) != 3 {
+		t.Errorf("size = %+v, want 4 objects with 12 bytes in 3 buckets", size)
+	}
+
+	const dir = "back up"
+	m.run(0, "copy", "old:", "./"+dir, "--all-buckets")
+	must(t, m.old.Delete(t.Context(), "plain", "b", ""))
+	m.run(4, "check", "old:", "./"+dir, "--all-buckets")
+	m.run(0, "migrate", "old:", "./"+dir, "--yes", "--set", "delete.max_share=100%")
+	m.finish("./"+dir, "object.versions", "bucket.policy")
+	var got []string
+	must(t, fs.WalkDir(os.DirFS(filepath.Join(m.program.Dir, dir)), ".", func(path string, _ fs.DirEntry, err error) error {
+		got = append(got, path)
+		return err
+	}))
+	if want := []string{".", "empty", "plain", "plain/a", "vault", "vault/a", "vault/b"}; !slices.Equal(got, want) {
+		t.Errorf("the directory has %q, want %q", got, want)
+	}
+}
