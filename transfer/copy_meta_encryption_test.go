@@ -29,3 +29,20 @@ func TestUnknownBucketKeyIsReportedAsLoss(t *testing.T) {
 		}
 	}
 }
+
+func TestEncryptionThatIsNotRequestedIsLost(t *testing.T) {
+	const none, managed, kms = store.EncryptionUnknown, store.EncryptionStore, store.EncryptionKMS
+	for _, c := range []struct {
+		source, confirmed store.Encryption
+		lost              bool
+	}{{none, none, false}, {managed, none, true}, {managed, managed, false}, {managed, kms, false}, {kms, managed, true}, {kms, kms, false}} {
+		src, dst := newMemStore(), newMemStore()
+		rich(src, 10)
+		src.objects["k"].Meta.Encryption = c.source
+		b := newCopyBench(t, src, policyStore{memKeeper{memMultipart{dst}}, store.WritePolicy{Confirmed: c.confirmed}})
+		res := b.copy(t.Context(), src.listed("k"), nil)
+		if got := slices.ContainsFunc(res.Lost, func(l store.Loss) bool { return l.What == "encryption" }); got != c.lost {
+			t.Errorf("from %q to %q: losses = %v, want a loss of encryption = %v", c.source, c.confirmed, res.Lost, c.lost)
+		}
+	}
+}

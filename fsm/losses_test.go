@@ -1,0 +1,48 @@
+package fsm
+
+import (
+	"maps"
+	"testing"
+)
+
+func (b *bench) wantLost(want map[string]int64) {
+	b.tb.Helper()
+	if got := b.job("j").Lost; !maps.Equal(got, want) {
+		b.tb.Errorf("Lost = %v in pass %d, want %v", got, b.job("j").Pass, want)
+	}
+}
+
+func TestLossesLastUntilTheLedgerCountsAgain(t *testing.T) {
+	b := ledgerBench(t, 3, TypeCopy)
+	b.must(StartPass{Job: "j", Nonce: testNonce, Pass: 1, At: 1})
+	id, lost := b.m.state.lastTask, map[string]int64{"tag": 2, "retention": 1}
+	b.must(AdvanceTask{Task: id, Epoch: b.lease(id), Done: true, Counts: Counts{Listed: 2, Copied: 2}, Audit: segment('a', 2), Lost: lost})
+	b.endPass()
+	b.scanPass('b', Counts{Copied: 2})
+	b.wantLost(lost)
+	if !b.job("j").EvidenceDue() {
+		t.Fatal("EvidenceDue() = false after objects with losses may have been copied again, want true")
+	}
+	carry := CarryEvidence{Job: "j", Nonce: testNonce, Pass: 2, Audit: *segment('c', 2)}
+	b.must(carry) // The ledger could not be read.
+	b.wantLost(lost)
+	carry.Merge, carry.Merged, carry.Lost = true, segment('m', 2), map[string]int64{"tag": 1}
+	b.must(carry)
+	b.wantLost(carry.Lost)
+}
+
+func TestTurningTagsOnRefreshesUntilAPassSucceeds(t *testing.T) {
+	for _, level := range []int{2, 3} {
+		b := ledgerBench(t, level, TypeCopy)
+		b.scanPass('a', Counts{Copied: 1})
+		b.endPass()
+		b.must(b.editSpec("j", `{"source":{"url":"a"},"destination":{"url":"b"},"preserve":{"tags":true}}`, EditRest))
+		for i, counts := range []Counts{{Failed: 1}, {Skipped: 1}, {Skipped: 1}} {
+			b.scanPass('b', counts)
+			if got, want := b.job("j").RefreshesTags, level == 3 && i < 2; got != want {
+				t.Errorf("level %d: RefreshesTags = %t in pass %d, want %t", level, got, i+2, want)
+			}
+			b.endPass()
+		}
+	}
+}
