@@ -9,8 +9,8 @@ import (
 func versionKeys() []key {
 	return []key{
 		defaultedEnumKey("versions", func(j *Job) *string { return &j.Versions }, "current", fsm.VersionsAll),
-		defaultedEnumKey("unsupported", func(j *Job) *string { return &j.Unsupported }, "fail", fsm.UnsupportedSkip),
 		markHarmless(fieldKey("remove_stale_markers", func(j *Job) *bool { return &j.RemoveStaleMarkers }, value.boolean)),
+		defaultedEnumKey("unsupported", func(j *Job) *string { return &j.Unsupported }, "fail", fsm.UnsupportedSkip),
 		// A pass that is resumed or retried must not mix two points in time.
 		markIdentity(fieldKey("at", func(j *Job) *int64 { return &j.At }, value.pointInTime)),
 	}

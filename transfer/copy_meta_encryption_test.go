@@ -13,6 +13,12 @@ type policyStore struct {
 	policy store.WritePolicy
 }
 
+func (s policyStore) Abilities() store.Capabilities {
+	ab := s.memKeeper.Abilities()
+	ab.AlwaysEncrypts = false
+	return ab
+}
+
 func (s policyStore) WritePolicy() store.WritePolicy { return s.policy }
 
 func TestUnknownBucketKeyIsReportedAsLoss(t *testing.T) {

@@ -22,6 +22,7 @@ var memClasses = store.StorageClasses{{Name: "HOT", Tier: store.TierStandard}, {
 func (s memKeeper) Abilities() store.Capabilities {
 	ab := s.ab
 	ab.Classes, ab.Tags, ab.Access, ab.Encryption = memClasses, true, true, true
+	ab.AlwaysEncrypts = true
 	return ab
 }
 

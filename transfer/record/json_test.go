@@ -16,7 +16,7 @@ func TestRecordsAreJSON(t *testing.T) {
 	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	written, read := 0, 0
-	for range 20_000 {
+	for range 30_000 {
 		r := randomRecord(t, random)
 		var want bytes.Buffer
 		enc := json.NewEncoder(&want)
