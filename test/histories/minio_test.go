@@ -59,6 +59,9 @@ func TestMinIOExcludedPrefixes(t *testing.T) {
 		w.repeatUntil("work/result", "v-", w.args("sync", unlimited...))
 		w.src.write("work/result", "b")
 		w.repeatUntil("work/result", "v-v", w.args("sync", unlimited...))
+		w.src.write("work/result", "c")
+		w.repeatUntil("work/result", "v-vv", w.args("sync", unlimited...))
+		w.runReadOnly(0, "check")
 	})
 	t.Run("at a time", func(t *testing.T) {
 		w := newWorld(t, server, server)

@@ -226,7 +226,7 @@ func (a *aligner) countPending(src *cursor) (p Pending, err error) {
 	// A null version can be replaced only while versioning is off. Otherwise an entry counts as
 	// replaced only if it is itself a null version, or if its successor has been copied too.
 	onlyNull := len(a.replaced) == 1 && a.replaced[store.NullVersion] && a.tail.paired > 0
-	if a.unexplained != nil && a.null != nil && a.Stores.SourceState.Enabled && !onlyNull {
+	if a.unexplained != nil && a.null != nil && !a.Stores.replacesNull(a.key) && !onlyNull {
 		return p, a.unexplained
 	}
 	for ; src.entry != nil; src.next() {

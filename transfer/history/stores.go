@@ -50,8 +50,17 @@ func DeletedSingle(ctx context.Context, s store.Source) (key string, ok bool, er
 
 // Unversioned reports whether the destination keeps no versions of a key that has some at the source.
 func (s *Stores) Unversioned(key string) bool {
-	excludes := func(f func(string) bool) bool { return f != nil && f(key) }
-	return excludes(s.DestinationExcludes) && !excludes(s.SourceExcludes) && !isDirectory(key)
+	return matches(s.DestinationExcludes, key) && !matches(s.SourceExcludes, key) && !isDirectory(key)
+}
+
+// replacesNull reports whether the source replaces a key's null version with each write. If the
+// destination did so too, it could not keep the earlier copies.
+func (s *Stores) replacesNull(key string) bool {
+	return !s.SourceState.Enabled || matches(s.SourceExcludes, key) && !matches(s.DestinationExcludes, key)
+}
+
+func matches(excludes func(key string) bool, key string) bool {
+	return excludes != nil && excludes(key)
 }
 
 // Features returns the features of the source that the job copies. s may be nil.
