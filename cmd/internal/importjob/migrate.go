@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -226,7 +227,8 @@ func (a *app) printMigrationPlan(f *importFlags, m *importer.Migration, steps []
 		p.Line("the migration was completed at %s: objects that were written or deleted at the destination since then stay as they are",
 			m.Protected.UTC().Format(time.RFC3339))
 	}
-	if !f.migration.final && m.Protected.IsZero() {
+	hasRules := len(m.BucketNotes) > 0 || slices.ContainsFunc(m.Buckets, func(b plan.Bucket) bool { return len(b.Notes) > 0 })
+	if hasRules && !f.migration.final && m.Protected.IsZero() {
 		p.Line("policies, lifecycle rules and default retention wait for --final or the cutover")
 	}
 	if len(steps) > 0 {

@@ -84,6 +84,7 @@ func TestMigrateNeedsYesToReplaceOrDelete(t *testing.T) {
 	b.Write("d/1", "changed again")
 	b.Run(exitcode.OK, migration(b)...)
 	removeFromSource(b, "d/1")
+	awaitSelected(b, 1, deleteAll...)
 	b.Run(exitcode.Usage, migration(b)...)
 }
 
@@ -138,6 +139,14 @@ func TestMigrateProtectsAfterAFailedFinalPass(t *testing.T) {
 	if !intact() {
 		t.Error("the second final pass undid a change at the destination")
 	}
+}
+
+func TestFinalPassDeletesAFreshCopy(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	b.Run(exitcode.OK, migration(b)...)
+	removeFromSource(b, "d/1")
+	finish(b, exitcode.OK)
 }
 
 func TestMigrateIsNotSafeIfTheCheckFindsDifferences(t *testing.T) {

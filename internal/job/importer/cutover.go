@@ -66,6 +66,9 @@ func (im *Importer) PlanMigration(ctx context.Context) (*Migration, error) {
 		return nil, exitcode.UsageError(errors.New("the migration has been cut over, so it no longer follows changes; " +
 			"use --final to compare again, or --release if applications never switched"))
 	}
+	if im.opts.Final && state.Job != nil { // A pass deletes no object that has only just been written.
+		awaitQuiet(ctx, state.Job)
+	}
 	m.Forecast, err = s.Forecast(ctx, plan.Options{Grows: !im.opts.Limits.ExplicitConcurrency})
 	return m, err
 }
@@ -92,21 +95,25 @@ func (im *Importer) release(ctx context.Context) error {
 
 // protectAfter completes the cutover of a job whose last pass has ended.
 func (im *Importer) protectAfter(j *fsm.Job) error {
-	if j.Cutover().Ready == 0 {
-		// The job's own writes must not look like those of applications.
-		wrote := j.Started
-		if j.Counts.Copied+j.Counts.Deleted > 0 {
-			wrote = j.Finished
-		}
-		select {
-		case <-time.After(min(time.Until(time.Unix(0, wrote).Add(follow.QuietPeriod)), follow.QuietPeriod)):
-		case <-im.stop.Soft.Done():
-		}
+	if j.Cutover().Ready == 0 && j.Counts.Copied+j.Counts.Failed > 0 { // Its writes must not look like an application's.
+		awaitQuiet(im.stop.Soft, j)
 	}
 	if err := im.step(im.stop.Hard, fsm.StepFinal); err != nil {
 		return fmt.Errorf("protect the destination: %w", err)
 	}
 	return im.shareProtection()
+}
+
+// awaitQuiet waits until stores, which report whole seconds, show all of a job's writes as past.
+func awaitQuiet(ctx context.Context, j *fsm.Job) {
+	wait := follow.QuietPeriod
+	if j.Rests() && !j.Limits.Watch.Enabled() {
+		wait = min(wait, time.Until(time.Unix(0, j.Finished).Add(wait)))
+	}
+	select {
+	case <-time.After(wait):
+	case <-ctx.Done():
+	}
 }
 
 // protection is the content of the file that names the destinations of one job's cutover.
