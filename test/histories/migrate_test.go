@@ -15,16 +15,16 @@ import (
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
-// migration is a machine with the remotes old and new. The old server has the buckets plain, with a
+// twoServers is a machine with the remotes old and new. The old server has the buckets plain, with a
 // policy, vault, with Object Lock, and empty. The first two have had the keys a and b written twice.
-type migration struct {
+type twoServers struct {
 	t        *testing.T
 	program  driver.Program
 	old, new *account.Client
 }
 
-func newMigration(t *testing.T, src, dst *servers.S3Server) *migration {
-	m := &migration{t, programIn(t.TempDir()), account.New(src), account.New(dst)}
+func newTwoServers(t *testing.T, src, dst *servers.S3Server) *twoServers {
+	m := &twoServers{t, programIn(t.TempDir()), account.New(src), account.New(dst)}
 	for name, s := range map[string]*servers.S3Server{"old": src, "new": dst} {
 		m.program.Env = append(m.program.Env, name+"_AK="+s.AccessKey, name+"_SK="+s.SecretKey)
 		m.run(0, "remote", "add", name, "--endpoint", s.URL, "--region", s.Region,
@@ -41,7 +41,7 @@ func newMigration(t *testing.T, src, dst *servers.S3Server) *migration {
 	return m
 }
 
-func (m *migration) put(c *account.Client, key, text string) {
+func (m *twoServers) put(c *account.Client, key, text string) {
 	for _, bucket := range []string{"plain", "vault"} {
 		_, err := c.Put(m.t.Context(), bucket, key, account.Object{Data: []byte(text), ContentType: "text/plain"})
 		must(m.t, err)
@@ -49,7 +49,7 @@ func (m *migration) put(c *account.Client, key, text string) {
 }
 
 // run runs a command, checks its exit code and returns its standard output.
-func (m *migration) run(want int, args ...string) []byte {
+func (m *twoServers) run(want int, args ...string) []byte {
 	m.t.Helper()
 	var out, log bytes.Buffer
 	cmd := m.program.Command(m.t.Context(), args...)
@@ -61,7 +61,7 @@ func (m *migration) run(want int, args ...string) []byte {
 }
 
 // finish runs migrate --final, and checks that the given codes are listed as staying behind.
-func (m *migration) finish(destination string, codes ...string) {
+func (m *twoServers) finish(destination string, codes ...string) {
 	m.t.Helper()
 	var result struct{ Job client.Job }
 	must(m.t, json.Unmarshal(m.run(0, "migrate", "old:", destination, "--final", "--yes", "--json"), &result))
@@ -74,7 +74,7 @@ func (m *migration) finish(destination string, codes ...string) {
 
 func TestMigrateDefersSettingsAndThenProtects(t *testing.T) {
 	t.Parallel()
-	m, ctx := newMigration(t, servers.StartVersityGW(t), servers.StartVersityGW(t)), t.Context()
+	m, ctx := newTwoServers(t, servers.StartVersityGW(t), servers.StartVersityGW(t)), t.Context()
 	hasPolicy := func() bool {
 		policy, err := m.new.ReadSetting(ctx, "plain", account.Policy)
 		must(t, err)
@@ -107,7 +107,7 @@ func TestMigrateDefersSettingsAndThenProtects(t *testing.T) {
 
 func TestMigrateLeavesBehindWhatAnExistingBucketLacks(t *testing.T) {
 	t.Parallel()
-	m := newMigration(t, servers.StartVersityGW(t), servers.StartVersityGW(t))
+	m := newTwoServers(t, servers.StartVersityGW(t), servers.StartVersityGW(t))
 	must(t, m.new.CreateBucket(t.Context(), "vault", account.Enabled))
 	m.run(3, "migrate", "old:", "new:", "--yes", "--set", "unsupported=fail")
 	m.finish("new:", "object.retention")
@@ -116,13 +116,13 @@ func TestMigrateLeavesBehindWhatAnExistingBucketLacks(t *testing.T) {
 func TestMigrateToGarage(t *testing.T) {
 	t.Parallel()
 	dst := servers.StartGarage(t)
-	newMigration(t, servers.StartVersityGW(t), dst).finish("new:", "object.versions", "object.retention", "bucket.policy")
+	newTwoServers(t, servers.StartVersityGW(t), dst).finish("new:", "object.versions", "object.retention", "bucket.policy")
 }
 
 func TestServerToADirectory(t *testing.T) {
 	t.Parallel()
 	src := servers.StartVersityGW(t)
-	m := newMigration(t, src, src)
+	m := newTwoServers(t, src, src)
 	if got, want := string(m.run(0, "ls", "old:", "--all-buckets")), "plain/a\nplain/b\nvault/a\nvault/b\n"; got != want {
 		t.Errorf("ls --all-buckets printed %q, want %q", got, want)
 	}
