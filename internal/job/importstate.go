@@ -19,6 +19,7 @@ var ErrNoState = errors.New("no saved import state found")
 type ImportState struct {
 	Job     *fsm.Job
 	Node    string // the node ID that this machine used for the job
+	Dir     string // the state directory
 	KeyFile string // path of the job's own key file
 	Tasks   []*fsm.Task
 	Spool   *spool.Local

@@ -95,7 +95,7 @@ func (a *app) writeReport(cmd *cobra.Command, f *clientFlags, id string, to repo
 		seal, err = a.writeClusterReport(ctx, c, id, to)
 		return err
 	}, a.withState(to.localFlags, func(ctx context.Context, state job.ImportState, spec fsm.Spec) (err error) {
-		seal, err = report.WriteImportWith(ctx, state, spec, to.file, to.format, report.Options{Lang: to.lang})
+		seal, err = report.WriteImportIn(ctx, state, spec, to.file, to.format, cmp.Or(to.lang, report.English))
 		return err
 	}))
 	if err != nil {

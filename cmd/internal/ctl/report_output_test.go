@@ -59,6 +59,11 @@ func TestHandOver(t *testing.T) {
 			if len(roots) != 1 {
 				t.Errorf("the formats have the roots %v", roots)
 			}
+			file := filepath.Join(t.TempDir(), "photos.html")
+			b.Run(exitcode.OK, "ctl", "report", "photos", "-o", file, "--lang", "zh")
+			b.Run(exitcode.OK, "verify-report", file)
+			page, _ := os.ReadFile(file)
+			output.Contains(t, "the Chinese page", string(page), "<strong>不可以</strong>", "1 个对象复制失败", "<b>9</b>")
 		})
 	}
 }
@@ -83,6 +88,8 @@ func TestVerifyReportRefuses(t *testing.T) {
 	output.Contains(t, "short key", errs, "invalid key fingerprint")
 	_, errs = b.Run(exitcode.Usage, "ctl", "report", "photos", "-o", file, "--format", "xml")
 	output.Contains(t, "format", errs, `unknown format "xml"; allowed: jsonl, csv`)
+	b.Run(exitcode.Usage, "ctl", "report", "photos", "-o", file, "--lang", "zh")
+	b.Run(exitcode.Usage, "ctl", "report", "photos", "-o", file+".html", "--lang", "fr")
 	_, errs = b.Run(exitcode.Usage, "ctl", "report", "photos", "-o", b.Dst, "--format", "csv")
 	output.Contains(t, "a folder", errs, "is not a regular file")
 	_, errs = b.Run(exitcode.Fatal, "verify-report", filepath.Join(b.Src, "d/0"))

@@ -37,6 +37,7 @@ import (
 type migrateFlags struct {
 	final, release bool
 	report         string // the file of the signed report; "" for a name with the time
+	lang           string // the language of the report; "" means English
 }
 
 // NewMigrate returns the `brigade migrate` command.
@@ -75,6 +76,8 @@ Exit codes:
 	fs.BoolVar(&f.migration.final, "final", false, "after writes to SRC have stopped, finish the migration and write its report")
 	fs.BoolVar(&f.migration.release, "release", false, "after a rehearsal, stop protecting the objects that were written to DST since --final")
 	fs.VarP(term.NonEmpty(&f.migration.report), "output", "o", "write the signed report to `FILE` (default: migration-TIME.html)")
+	fs.StringVar(&f.migration.lang, "lang", "", "`LANGUAGE` of the HTML report of a copy job: en or zh (default: en)")
+	term.CompleteFlag(cmd, "lang", term.OneOf(report.Languages()...))
 	cmd.Flag("dry-run").Usage = "show the plan, without writing anything"
 	cmd.Flag("prune-dirs").DefValue = "true"
 	return cmd
@@ -91,6 +94,8 @@ func (m *migrateFlags) configure(j *conf.Job) error {
 		return errors.New("flag --final cannot be used with watch; on a terminal, --watch ends with a cutover of its own")
 	case m.report != "" && !m.final && !j.Watch.Enabled():
 		return errors.New("flag --output requires --final or --watch")
+	case m.lang != "" && !slices.Contains(report.Languages(), m.lang):
+		return fmt.Errorf("flag --lang: unknown language %q; allowed: %s", m.lang, strings.Join(report.Languages(), ", "))
 	}
 	if !j.Written("preset") {
 		j.Preset = conf.PresetMigrate
@@ -303,13 +308,16 @@ func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.
 	default:
 		_, _ = a.Out.Write(output) // printResult returns any write error.
 	}
+	if saveErr := a.saveCheck(ctx, f, check.ID, err == nil); saveErr != nil {
+		return a.printResult(f, &result, exitcode.FatalError(errors.Join(err, fmt.Errorf("save the result of the check: %w", saveErr))))
+	}
 	switch {
 	case err == nil:
 		return a.reportMigration(ctx, f, &result, f.ended.ID, nil)
 	case step.ended == nil || !step.ended.Rests():
 		return a.printResult(f, &result, err)
 	}
-	// The report of the migration would not show what the check has found.
+	// The report of the migration would not name the differences.
 	return a.reportMigration(ctx, f, &result, check.ID, err)
 }
 
@@ -318,6 +326,22 @@ func (a *app) capture(run func(*app)) []byte {
 	var out bytes.Buffer
 	run(&app{a.With(func(t *term.App) { t.Out = &out })})
 	return out.Bytes()
+}
+
+// saveCheck saves the result of the verify job id for the reports of the migration.
+func (a *app) saveCheck(ctx context.Context, f *importFlags, id string, passed bool) error {
+	ctx = context.WithoutCancel(ctx) // An interrupted check counts as one that failed.
+	check := &report.Check{At: time.Now().UTC()}
+	if passed {
+		err := importer.ReadState(ctx, a.Jobs(), f.stateDir, id, func(state job.ImportState) (err error) {
+			check, err = report.CheckOf(ctx, state)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return importer.ReadState(ctx, a.Jobs(), f.stateDir, f.ended.ID, check.Save)
 }
 
 // reportMigration writes the signed report of the job id, and prints the outcome of the migration.
@@ -332,7 +356,7 @@ func (a *app) reportMigration(ctx context.Context, f *importFlags, result *Migra
 		if err != nil {
 			return err
 		}
-		seal, err := report.WriteImport(ctx, state, spec, file, report.FormatOf(file))
+		seal, err := report.WriteImportIn(ctx, state, spec, file, report.FormatOf(file), cmp.Or(f.migration.lang, report.English))
 		if err == nil {
 			result.Report, result.Fingerprint = file, seal.Fingerprint()
 		}

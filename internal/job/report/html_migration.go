@@ -76,18 +76,27 @@ func (v *migrationView) Where(l Leftover) string {
 	return display.EscapeControls(text)
 }
 
+// Proven returns the number of objects in p whose content is proven.
+func (v *migrationView) Proven(p Proof) int64 {
+	if v.M.AllChecked {
+		return p.Arrived()
+	}
+	return p.Proven()
+}
+
 // Percent returns the share of the selected objects whose content is proven. It rounds down, so that
 // 100% means all of them.
-func (*migrationView) Percent(p Proof) string {
+func (v *migrationView) Percent(p Proof) string {
 	all := p.Arrived() + p.Missing
 	if all <= 0 {
 		return "–"
 	}
-	tenths := p.Proven() * 1000 / all
+	tenths := v.Proven(p) * 1000 / all
 	return strings.TrimSuffix(fmt.Sprintf("%d.%d", tenths/10, tenths%10), ".0") + "%"
 }
 
-// proofRow is one class of Proof, and its part of a bar that is 1,000 units wide.
+// proofRow is one class of Proof, and its part of a bar that is 1,000 units wide. Each part reaches the
+// end of the bar and is covered by the next, so that a single missing object is visible.
 type proofRow struct {
 	Class, Text       string
 	Objects, X, Width int64
@@ -108,7 +117,11 @@ func (v *migrationView) ProofRows() (rows []proofRow) {
 	}
 	add(p.ReadBack, "good", "read back from the destination, and identical", "已从目标端读回，内容一致")
 	add(p.Checksum, "good", "checksum confirmed by the destination", "校验和已由目标端确认")
-	add(p.Empty, "good", "empty, so there is no content to compare", "空对象，没有内容需要比较")
+	add(p.Empty, "good", "empty, so nothing to compare", "空对象，没有内容需要比较")
+	if v.M.AllChecked {
+		add(p.Arrived()-p.Proven(), "good", "content compared by a separate check", "内容已由独立核对比较")
+		p.Hashed, p.Unchecked, p.Existing = 0, 0, 0
+	}
 	add(p.Hashed, "weak", "checksum recorded, but the copy not read back", "已记录校验和，但未读回副本")
 	add(p.Unchecked, "weak", "copied without a confirmed checksum", "已复制，但没有经确认的校验和")
 	add(p.Existing, "weak", "found at the destination, with no record of the copy", "目标端已有，但没有复制记录")

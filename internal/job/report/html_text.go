@@ -99,6 +99,10 @@ var concernTexts = map[string]phrase{
 	"not_switched": {
 		"Nobody has confirmed yet that applications use the destination.", "尚未确认应用已切换到目标端。",
 	},
+	"late_copies": {
+		"$1 {object|objects} still had to be copied after the cutover. Make sure that nothing writes to the source.",
+		"割接之后仍复制了 $1 个对象。请确认已没有程序写入源端。",
+	},
 	"left_out": {"$1 {object was|objects were} left out by a filter or another rule.", "$1 个对象因过滤条件或其他规则未被复制。"},
 	"selection": {
 		"The job selects only part of the source. The rest is not covered.", "任务只选择了源端的一部分，其余部分不在本报告范围内。",

@@ -32,6 +32,8 @@ type Migration struct {
 	// unless the job has since caught up.
 	WritesStopped time.Time `json:"writes_stopped,omitzero"`
 	Check         *Check    `json:"check,omitempty"`
+	// AllChecked is set if Check has proven the content of all objects, whatever their records show.
+	AllChecked bool `json:"all_checked,omitempty"`
 
 	// Answer states whether the source could be switched off at the time AsOf.
 	Answer    Answer     `json:"answer"`
@@ -84,51 +86,29 @@ type Wording struct {
 	Remedy string `json:"remedy"`
 }
 
-// Final holds what a command knows about the end of a migration, but the job's state does not.
-type Final struct {
-	// WritesStopped is when the operator declared that writes to the source had stopped. It counts only
-	// if the job's last pass began afterwards.
-	WritesStopped time.Time
-	Check         *Check // nil if no verify job has run since the last pass
-}
-
-// Check is the result of a verify job that compared the source and the destination.
-type Check struct {
-	At       time.Time       `json:"at"`
-	Passed   bool            `json:"passed"` // the job finished, and found no differences
-	Compared client.Compared `json:"compared,omitzero"`
-}
-
-// provesContent reports whether the check compared the content of at least n objects, and of all that
-// it saw. c may be nil.
-func (c *Check) provesContent(n int64) bool {
-	if c == nil || !c.Passed {
-		return false
-	}
-	by := c.Compared
-	return by.Size+by.Headers+by.Presence == 0 && by.Content+by.Checksums+by.Empty >= n
-}
-
 // AddMigration adds the totals of all passes, the leftovers and the job's current verdict to a
-// statement that Collector.State has completed. It does nothing unless j is a copy job.
-func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.BucketJob, final Final) {
+// statement that Collector.State has completed. It does nothing unless j is a copy job. check may
+// be nil.
+func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.BucketJob, check *Check) {
 	if j.Type != fsm.TypeCopy || spec.Destination == nil {
 		return
 	}
+	// A later pass outdates a check that passed, but may not notice what a failed one has found.
+	if check != nil && check.Passed && check.At.Before(s.Started) {
+		check = nil
+	}
 	verdict, cutover := jobstatus.Verdict(j), j.Cutover()
 	m := &Migration{
-		Source: placeOf(&spec.Source), Destination: placeOf(spec.Destination), Totals: totalsOf(j), Check: final.Check,
+		Source: placeOf(&spec.Source), Destination: placeOf(spec.Destination), Totals: totalsOf(j),
+		Check: check, AllChecked: check.provesContent(s.Proof.Arrived()),
 		Leftovers: leftoversOf(jobstatus.Leftovers(j, buckets)),
 	}
 	m.Began, m.Ended = periodOf(j, &m.Totals)
 	if verdict.ComparedAt != nil {
 		m.Compared = *verdict.ComparedAt
 	}
-	switch {
-	case cutover.Ready != 0:
+	if cutover.Ready != 0 {
 		m.WritesStopped = timeOf(cutover.Stopped)
-	case !final.WritesStopped.After(m.Compared):
-		m.WritesStopped = final.WritesStopped.UTC()
 	}
 	if j.Rests() && j.State != fsm.Failed {
 		s.Unproven = verdict.Caveat()
@@ -206,14 +186,17 @@ func (s *Statement) obstacles(verdict *client.Verdict) (c concerns) {
 // reservations returns the concerns that an operator may decide to accept.
 func (s *Statement) reservations(j *fsm.Job, spec *fsm.Spec) (c concerns) {
 	m, p := s.Migration, s.Proof
-	c.flag("not_switched", j.Cutover().Ready != 0 && j.Cutover().Switched == 0)
+	c.flag("not_switched", j.Cutover().Stage == fsm.CutoverReady)
+	if ready := j.Cutover().Ready; ready != 0 && j.Started > ready {
+		c.count("late_copies", j.Counts.Copied)
+	}
 	c.count("left_out", p.LeftOut)
 	selects := !reflect.ValueOf(spec.Filter).IsZero() || len(spec.Buckets.Include)+len(spec.Buckets.Exclude) > 0
 	c.flag("selection", selects)
 	c.flag("point_in_time", spec.At != 0)
 	c.flag("no_objects", p.Arrived()+p.Missing+p.LeftOut == 0)
 	c.flag("empty_dirs", j.Counts.EmptyDirs > 0)
-	if !m.Check.provesContent(p.Arrived()) {
+	if !m.AllChecked {
 		c.count("unproven", p.Arrived()-p.Proven())
 	}
 	c.count("etag_mismatches", s.ETagMismatches)

@@ -28,7 +28,7 @@ type sample struct {
 	spec    fsm.Spec
 	records []record.Record
 	buckets []client.Bucket
-	final   Final
+	check   *Check
 }
 
 func newSample() *sample {
@@ -44,8 +44,8 @@ func newSample() *sample {
 			Source:      fsm.Side{URL: "s3://photos/2019/?endpoint=https://minio.example.com:9000", Remote: "old"},
 			Destination: &fsm.Side{URL: "s3://archive/?region=eu-west-1"},
 		},
-		final: Final{WritesStopped: timeOf(hour(49))},
 	}
+	s.job.Watch = &fsm.Watch{Cutover: fsm.Cutover{Stage: fsm.CutoverDone, Stopped: hour(50), Ready: hour(51), Done: hour(51)}}
 	s.add(record.Record{Key: "a/1", Outcome: record.Skipped, Size: 9e6, Evidence: &record.Evidence{Pass: 1, Sent: "md5"}})
 	s.add(record.Record{Key: "a/2", Outcome: record.Copied, Size: 1e6, Sent: record.CheckReadBack.With("md5")})
 	return s
@@ -54,7 +54,7 @@ func newSample() *sample {
 func (s *sample) add(r record.Record) { s.records = append(s.records, r) }
 
 func (s *sample) cutOver(c fsm.Cutover) {
-	s.final, s.job.Watch, s.job.Limits.Watch.Source = Final{}, &fsm.Watch{Cutover: c}, fsm.WatchAuto
+	s.job.Watch, s.job.Limits.Watch.Source = &fsm.Watch{Cutover: c}, fsm.WatchAuto
 }
 
 func (s *sample) statement(t *testing.T) *Statement {
@@ -82,7 +82,7 @@ func (s *sample) statement(t *testing.T) *Statement {
 		must(summary.Add(line))
 	}
 	must(summary.State(t.Context(), &about))
-	about.AddMigration(&s.job, s.spec, nil, s.final)
+	about.AddMigration(&s.job, s.spec, nil, s.check)
 	return &about
 }
 
@@ -115,9 +115,17 @@ func TestAnswer(t *testing.T) {
 		concern string
 		asOf    int64
 	}{
-		"final pass":     {func(*sample) {}, AnswerYes, "", 50},
-		"writes go on":   {func(s *sample) { s.final = Final{} }, AnswerNotYet, "", 50},
-		"stopped late":   {func(s *sample) { s.final.WritesStopped = timeOf(hour(51)) }, AnswerNotYet, "", 50},
+		"final pass":   {func(*sample) {}, AnswerYes, "", 51},
+		"writes go on": {func(s *sample) { s.job.Watch = nil }, AnswerNotYet, "", 50},
+		"copies after the cutover": {func(s *sample) {
+			s.cutOver(fsm.Cutover{Stage: fsm.CutoverDone, Stopped: hour(47), Ready: hour(48)})
+			s.job.Counts.Copied = 1
+		}, AnswerConditional, "late_copies", 50},
+		"check differed before the pass": {func(s *sample) { s.check = &Check{At: timeOf(hour(2))} }, AnswerNo, "check_failed", 51},
+		"check passed before the pass": {func(s *sample) {
+			s.add(existing)
+			s.check = &Check{At: timeOf(hour(2)), Passed: true, Compared: client.Compared{Checksums: 3}}
+		}, AnswerConditional, "unproven", 51},
 		"still draining": {func(s *sample) { s.cutOver(fsm.Cutover{Stage: fsm.CutoverDraining, Stopped: hour(52)}) }, AnswerNotYet, "", 50},
 		"safe to switch": {func(s *sample) {
 			s.cutOver(fsm.Cutover{Stage: fsm.CutoverReady, Stopped: hour(52), Ready: hour(53)})
@@ -129,25 +137,25 @@ func TestAnswer(t *testing.T) {
 			s.cutOver(fsm.Cutover{Stage: fsm.CutoverReady, Stopped: hour(52), Ready: hour(53)})
 			s.job.Watch.Gap, s.job.Watch.LastChange = &fsm.Gap{Reason: "a late change"}, hour(54)
 		}, AnswerNo, "gap", 54},
-		"leftover":      {func(s *sample) { s.job.LeftBehind = []string{"retention"} }, AnswerConditional, "", 50},
-		"earlier loss":  {func(s *sample) { s.records[0].Evidence.Lost = []string{"retention"} }, AnswerConditional, "lossy", 50},
-		"filter":        {func(s *sample) { s.spec.Filter.Exclude = []string{"tmp/"} }, AnswerConditional, "selection", 50},
-		"left out":      {func(s *sample) { s.add(record.Record{Key: "b", Outcome: record.Filtered}) }, AnswerConditional, "left_out", 50},
-		"empty source":  {func(s *sample) { s.records = nil }, AnswerConditional, "no_objects", 50},
-		"no evidence":   {func(s *sample) { s.add(existing) }, AnswerConditional, "unproven", 50},
+		"leftover":      {func(s *sample) { s.job.LeftBehind = []string{"retention"} }, AnswerConditional, "", 51},
+		"earlier loss":  {func(s *sample) { s.records[0].Evidence.Lost = []string{"retention"} }, AnswerConditional, "lossy", 51},
+		"filter":        {func(s *sample) { s.spec.Filter.Exclude = []string{"tmp/"} }, AnswerConditional, "selection", 51},
+		"left out":      {func(s *sample) { s.add(record.Record{Key: "b", Outcome: record.Filtered}) }, AnswerConditional, "left_out", 51},
+		"empty source":  {func(s *sample) { s.records = nil }, AnswerConditional, "no_objects", 51},
+		"no evidence":   {func(s *sample) { s.add(existing) }, AnswerConditional, "unproven", 51},
 		"edited":        {func(s *sample) { s.job.Generation = 7 }, AnswerNo, "outdated", 51},
 		"paused":        {func(s *sample) { s.job.State = fsm.Paused }, AnswerNo, "paused", 51},
 		"conflicts":     {func(s *sample) { s.job.Counts.Conflicts = 1 }, AnswerNo, "conflicts", 51},
 		"lost records":  {func(s *sample) { s.job.Counts.Skipped = 3 }, AnswerNo, "unrecorded", 51},
-		"check differs": {func(s *sample) { s.final.Check = &Check{At: timeOf(hour(52))} }, AnswerNo, "check_failed", 52},
+		"check differs": {func(s *sample) { s.check = &Check{At: timeOf(hour(52))} }, AnswerNo, "check_failed", 52},
 		"check of content": {func(s *sample) {
 			s.add(existing)
-			s.final.Check = &Check{Passed: true, Compared: client.Compared{Checksums: 3}}
-		}, AnswerYes, "", 50},
+			s.check = &Check{At: timeOf(hour(52)), Passed: true, Compared: client.Compared{Checksums: 3}}
+		}, AnswerYes, "", 51},
 		"check of sizes": {func(s *sample) {
 			s.add(existing)
-			s.final.Check = &Check{Passed: true, Compared: client.Compared{Checksums: 2, Size: 1}}
-		}, AnswerConditional, "unproven", 50},
+			s.check = &Check{At: timeOf(hour(52)), Passed: true, Compared: client.Compared{Checksums: 2, Size: 1}}
+		}, AnswerConditional, "unproven", 51},
 		"failure": {func(s *sample) {
 			s.job.State = fsm.Failed
 			s.add(record.Record{Key: "<script>", Outcome: record.Failed, Reason: "<script>"})
@@ -214,7 +222,7 @@ func TestPageOfOlderClientVerifies(t *testing.T) {
 }
 
 func TestPercentRoundsDown(t *testing.T) {
-	if got := new(migrationView).Percent(Proof{Checksum: 999_999, Missing: 1}); got != "99.9%" {
+	if got := (&migrationView{M: &Migration{}}).Percent(Proof{Checksum: 999_999, Missing: 1}); got != "99.9%" {
 		t.Errorf("Percent() = %s, want 99.9%%", got)
 	}
 }
@@ -253,7 +261,7 @@ func TestBucketRows(t *testing.T) {
 func TestMigrationPagesStillVerify(t *testing.T) {
 	samples := map[string]func() *Statement{
 		"yes":     func() *Statement { return newSample().statement(t) },
-		"not-yet": func() *Statement { s := newSample(); s.final, s.job.Totals = Final{}, nil; return s.statement(t) },
+		"not-yet": func() *Statement { s := newSample(); s.job.Watch, s.job.Totals = nil, nil; return s.statement(t) },
 		"conditional": func() *Statement {
 			s := newSample()
 			s.cutOver(fsm.Cutover{Stage: fsm.CutoverDone, Stopped: hour(47), Ready: hour(48), Switched: hour(49)})

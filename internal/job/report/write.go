@@ -2,7 +2,6 @@ package report
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -207,17 +206,15 @@ func decodeSeal(text string) (*Seal, error) {
 
 // WriteImport writes the report of a `brigade import` job, signed with the job's own key.
 func WriteImport(ctx context.Context, state job.ImportState, spec fsm.Spec, file, format string) (*Seal, error) {
-	return WriteImportWith(ctx, state, spec, file, format, Options{})
+	return WriteImportIn(ctx, state, spec, file, format, English)
 }
 
-// Options holds the optional arguments of WriteImportWith.
-type Options struct {
-	Lang string // the language of an HTML report; "" means English
-	Final
-}
-
-// WriteImportWith is like WriteImport, with options.
-func WriteImportWith(ctx context.Context, state job.ImportState, spec fsm.Spec, file, format string, o Options) (*Seal, error) {
+// WriteImportIn is like WriteImport for one of the Languages.
+func WriteImportIn(ctx context.Context, state job.ImportState, spec fsm.Spec, file, format, lang string) (*Seal, error) {
+	check, err := loadCheck(state)
+	if err != nil {
+		return nil, err
+	}
 	sealer, err := job.LoadSealer(state.KeyFile)
 	if err != nil {
 		return nil, err
@@ -236,13 +233,13 @@ func WriteImportWith(ctx context.Context, state job.ImportState, spec fsm.Spec, 
 	if err := summary.State(ctx, &about); err != nil {
 		return nil, err
 	}
-	about.AddMigration(state.Job, spec, state.Buckets, o.Final)
+	about.AddMigration(state.Job, spec, state.Buckets, check)
 	seal, err := Sign(&about, sealer)
 	if err != nil {
 		return nil, err
 	}
 	if format == HTML {
-		return seal, seal.WritePageIn(file, cmp.Or(o.Lang, English))
+		return seal, seal.WritePageIn(file, lang)
 	}
 	records := NewCollector()
 	defer records.Close()

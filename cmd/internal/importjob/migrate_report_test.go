@@ -1,0 +1,31 @@
+package importjob_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/test/output"
+)
+
+func TestReportOfMigrationIncludesItsCheck(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	file, extra := filepath.Join(b.Dir, "report.html"), filepath.Join(b.Dst, "extra")
+	page := func() string {
+		text, err := os.ReadFile(file)
+		mustSucceed(t, err)
+		return string(text)
+	}
+	mustSucceed(t, os.MkdirAll(b.Dst, 0o755), os.WriteFile(extra, nil, 0o600))
+	final := []string{"migrate", b.Src, b.Dst, "--id", "m", "--delete=off", "--final", "--yes", "-o", file}
+	b.Run(exitcode.Differs, final...)
+	b.Run(exitcode.OK, "ctl", "report", "m", "-o", file)
+	output.Contains(t, "the report after a failed check", page(), "<strong>No</strong>", "The final check found differences")
+
+	mustSucceed(t, os.Remove(extra))
+	b.Run(exitcode.OK, append(final, "--lang", "zh")...)
+	output.Contains(t, "the report after a successful check", page(), "<strong>可以，", "<b>100%</b>", "2 轮全量同步")
+}
