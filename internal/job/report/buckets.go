@@ -41,7 +41,7 @@ type Buckets struct {
 }
 
 // maxRows is the maximum length of Buckets.Rows, which has to fit on a printed page.
-const maxRows = 25
+const maxRows = 20
 
 // BucketRow describes one bucket or, if More is set, all that have no row of their own.
 type BucketRow struct {

@@ -26,6 +26,9 @@ func cutoverOf(j *fsm.Job) *Cutover {
 	if c.Stage == "" {
 		return nil
 	}
+	if c.Stage == fsm.CutoverDone && c.Switched == 0 {
+		c.Ready = 0 // fsm.StepFinal sets it even after a failed pass, so it does not mean "safe to switch".
+	}
 	return &Cutover{c.Strict, timeOf(c.Stopped), timeOf(c.Ready), timeOf(c.Switched), j.ProtectSince != 0}
 }
 

@@ -174,7 +174,7 @@ func TestAnswer(t *testing.T) {
 					m.Answer, m.AsOf, m.Concerns, test.want, timeOf(hour(test.asOf)), test.concern)
 			}
 			if _, text := writePageOf(t, statement, English); strings.Contains(text, "<script>") ||
-				strings.Contains(text, "Yes, ") != (test.want == AnswerYes) {
+				strings.Contains(text, "Yes, ") != (test.want == AnswerYes) || name == "failure" && strings.Contains(text, "safe to switch") {
 				t.Errorf("the page has unescaped text, or another answer than %s:\n%s", test.want, text)
 			}
 		})
@@ -252,7 +252,7 @@ func TestBucketRows(t *testing.T) {
 	for _, row := range rows {
 		sum.merge(row.Proof)
 	}
-	if len(rows) != maxRows || rows[0].State != fsm.BucketFailed || rows[1].Name != "bucket-29" || rows[maxRows-1].More != 6 || sum != s.Proof {
+	if len(rows) != maxRows || rows[0].State != fsm.BucketFailed || rows[1].Name != "bucket-24" || rows[maxRows-1].More != 6 || sum != s.Proof {
 		t.Errorf("Rows = %+v, want the failed bucket, the largest ones and 6 more, which add up to %+v", rows, s.Proof)
 	}
 }
