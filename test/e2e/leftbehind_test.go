@@ -145,9 +145,9 @@ func TestHardLinksAndXattrsAreReported(t *testing.T) {
 	to, dir := newBucket(t), t.TempDir()
 	c := command{env: to.env("DST")}
 	c.run(t, "plan", src, dir, "--json").wantOmissions(t, "plan", nil, want)
-	c.run(t, "plan", src, dir).wantText(t, "plan", "2  hard link")
-	c.run(t, "import", src, dir, "--dry-run").wantText(t, "the dry run", "3  xattrs")
-	c.run(t, "import", src, dir, "--yes").wantText(t, "import", "2  hard link")
+	c.run(t, "plan", src, dir).wantText(t, "plan", "hard links of 2 objects")
+	c.run(t, "import", src, dir, "--dry-run").wantText(t, "the dry run", "extended attributes of 3 objects")
+	c.run(t, "import", src, dir, "--yes").wantText(t, "import", "hard links of 2 objects")
 	r := c.run(t, "import", src, to.location(""), "--yes", "--json", "--set", "multipart.threshold=6MiB")
 	r.wantOmissions(t, "import", nil, want)
 	if lossy := r.document(t).Objects["lossy"]; lossy != 5 {

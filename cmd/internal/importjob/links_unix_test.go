@@ -111,7 +111,7 @@ func TestHardLinksAreCopiedOnce(t *testing.T) {
 func TestHardLinksFollowTheSource(t *testing.T) {
 	t.Parallel()
 	b := snapshots(t)
-	output.Contains(t, "report without the option", importWith(b, exitcode.OK, "--id", "nas"), "3  hard link", "preserve.hard_links=true")
+	output.Contains(t, "report without the option", importWith(b, exitcode.OK, "--id", "nas"), "hard links of 3 objects", "preserve.hard_links=true")
 	wantLinks(b)
 	if d := copyLinks(b); d.Objects.Copied != 0 {
 		t.Errorf("turning the option on copied %d objects, want 0", d.Objects.Copied)
@@ -170,7 +170,7 @@ func TestDifferentCopiesAreNotLinked(t *testing.T) {
 	importWith(b, exitcode.OK, "--id", "nas")
 	corrupt(b, "wed/f")
 	mustSucceed(t, os.Chmod(filepath.Join(b.Dst, "wed/f"), 0o640)) // This makes it the worst of the three.
-	output.Contains(t, "report", importWith(b, exitcode.OK, "--id", "nas", keepLinks), "1  hard link not restored")
+	output.Contains(t, "report", importWith(b, exitcode.OK, "--id", "nas", keepLinks), "links to other names of 1 object")
 	wantLinks(b, "mon/f tue/f")
 	wantFiles(b, "xxxx", "wed/f")
 	out, _ := b.Run(exitcode.OK, "ctl", "why", "nas", "wed/f")

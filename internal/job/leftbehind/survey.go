@@ -51,14 +51,29 @@ func (b *builder) surveyedCause(name string) string {
 		return CauseUnknown
 	case source != fsm.FactSet && destination == fsm.FactSet && name != fsm.SettingEncryption:
 		return CauseOnlyDestination
-	case source != fsm.FactSet, destination == fsm.FactSet:
+	case source != fsm.FactSet:
 		return ""
+	case destination == fsm.FactSet:
+		return compareFacts(name, &b.Survey.Source, &b.Survey.Destination)
 	case destination == fsm.FactUnsupported:
 		return CauseUnsupported
 	case b.Created:
 		return CauseNotRequested
 	}
 	return CauseBucketExisted
+}
+
+// compareFacts returns the cause for a setting that both buckets have, or "" if it is the same. The
+// survey holds too little of most settings to compare them.
+func compareFacts(name string, a, b *fsm.BucketFacts) string {
+	switch {
+	case name != fsm.SettingRetention && name != fsm.SettingEncryption:
+		return CauseUnknown
+	case name == fsm.SettingRetention && (a.RetentionMode != b.RetentionMode || a.RetentionDays != b.RetentionDays),
+		name == fsm.SettingEncryption && a.Encryption != b.Encryption:
+		return CauseDiffers
+	}
+	return ""
 }
 
 // HazardPrefix starts each note of Hazards.
