@@ -145,7 +145,7 @@ func mayImport() []importRule {
 		{"transfer/readahead", []string{"transfer/limit", "transfer/request", "transfer/store"}},
 		{"transfer/access", []string{"transfer/checksum", "transfer/compare", "transfer/listing", "transfer/request", "transfer/store"}},
 		{"transfer", []string{
-			"internal/shortlived", "transfer/access", "transfer/bundle", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/readahead",
+			"internal/shortlived", "transfer/access", "transfer/bundle", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/versions", "transfer/readahead",
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"tally", "transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
