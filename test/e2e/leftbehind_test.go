@@ -83,7 +83,7 @@ func TestVersionsAndLocksAreReported(t *testing.T) {
 	c.run(t, "import", src, dst, "--yes").wantText(t, "the second pass", "older versions in "+from.name+": not requested")
 
 	p.Add(faults.Rule{Ops: []s3op.Operation{s3op.Other}, Fault: faults.Fault{Status: 403, Code: "AccessDenied"}})
-	c.run(t, "import", src, dst, "--yes", "--json").wantOmissions(t, "a pass that may not read settings", bucketHas[:1], nil)
+	c.run(t, "import", src, dst, "--yes", "--json").wantOmissions(t, "a pass that may not read settings", bucketHas[:1], heldHas)
 }
 
 func TestPlainBucketLeavesNothingBehind(t *testing.T) {

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -79,7 +80,9 @@ func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
 		o.sample, o.Symlinks = nil, 0
 		return
 	}
-	o.EmptyDirs, o.kept = work.PreviewedEmptyDirs, work.Histories.Features()
+	o.EmptyDirs = work.PreviewedEmptyDirs
+	o.kept = work.Histories.Features() | store.FeatureRedirect.If(work.Keep.Redirects) |
+		store.FeatureTags.If(work.Keep.Tags && work.Destination.Abilities().Tags)
 	o.LeftBehind = work.SourceFeatures(ctx).Names()
 	if _, ok := work.Source.(store.BucketInspector); ok {
 		o.settingRequests = maxSettingRequests
@@ -111,7 +114,12 @@ func (o *Omissions) addFacts(s *Survey) {
 func (o *Omissions) list(s *Survey) {
 	facts := slices.Clone(o.facts)
 	if len(facts) == 1 {
-		facts[0].Lost = o.Lost
+		lost := map[string]int64{}
+		maps.Copy(lost, facts[0].Lost)
+		for kind, n := range o.Lost {
+			lost[kind] += n
+		}
+		facts[0].Lost = lost
 	} else {
 		facts = append(facts, leftbehind.Facts{Lost: o.Lost})
 	}

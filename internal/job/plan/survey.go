@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"sync"
 	"time"
@@ -195,10 +196,21 @@ func (s *Survey) readBuckets(ctx context.Context, env *job.Env, open *job.Opened
 	stored := s.stored(spec)
 	s.facts = leftbehind.Facts{Bucket: s.Sides.Source.At.Bucket, Survey: open.Survey(ctx, spec)}
 	s.facts.Created = s.creates != "" || stored != nil && stored.Bucket != nil && stored.Bucket.Created
+	if stored != nil {
+		s.facts.Lost = lastingLosses(stored, spec.Preserve)
+	}
 	s.facts.Settings, s.notes = env.PreviewSettings(ctx, open, s.Sides, spec, stored, s.creates != "")
 	if spec.Type == fsm.TypeCopy {
 		s.notes = append(leftbehind.Hazards(s.facts.Survey, s.facts.Settings), s.notes...)
 	}
+}
+
+// lastingLosses returns the losses of a job's earlier passes that the next one cannot repair in place.
+func lastingLosses(stored *fsm.Job, p fsm.Preserve) map[string]int64 {
+	repaired := map[string]bool{"tag": p.Tags, "retention": p.ObjectLock, "legal hold": p.ObjectLock}
+	lost := maps.Clone(stored.Lost)
+	maps.DeleteFunc(lost, func(kind string, _ int64) bool { return repaired[kind] })
+	return lost
 }
 
 // open opens the stores, and sets s.creates.

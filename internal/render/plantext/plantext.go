@@ -132,7 +132,7 @@ func printOmissions(p *render.Printer, o *plan.Omissions) {
 	render.PrintSkippedKinds(p, o.Symlinks, o.EmptyDirs > 0)
 	render.PrintLeftovers(p, o.Leftovers)
 	if len(o.Lost) > 0 && o.Sampled() {
-		p.Line("  the numbers of objects are those in a sample of %s", humanize.Comma(o.Inspected))
+		p.Line("  of the objects to copy, only a sample of %s was examined", humanize.Comma(o.Inspected))
 	}
 }
 
