@@ -50,9 +50,13 @@ func (h *destinationHandlers) list(context.Context, *request) (*response, error)
 		for i := range d.Writers {
 			w := &d.Writers[i]
 			since = min(cmp.Or(since, w.Protected), cmp.Or(w.Protected, since))
-			shown.Writers = append(shown.Writers, client.Writer{
-				Job: w.Job, Source: jobstatus.Location(&w.Source), Former: w.Left != 0, Uncounted: w.Brought,
-			})
+			writer := client.Writer{
+				Job: w.Job, Source: jobstatus.Location(&w.Source), Former: w.Left != 0 && w.Found == nil, Uncounted: w.Brought,
+				Differences: w.Found != nil,
+			}
+			if !slices.Contains(shown.Writers, writer) {
+				shown.Writers = append(shown.Writers, writer)
+			}
 		}
 		shown.ProtectedSince = jobstatus.TimeOf(since)
 		list.Destinations = append(list.Destinations, shown)

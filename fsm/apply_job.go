@@ -108,6 +108,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 		job.Carried = s.backlog(old, true)
 		job.PrevStart, job.PrevEnd, job.PrevWrote = old.passWindow()
 	}
+	s.adoptFindings(job)
 	if s.level >= 2 && job.Limits.Delete.Apply {
 		job.PrevHeld = old.knownHeld(job.Limits.Delete.Brought)
 	}
@@ -188,6 +189,7 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	}
 	s.endClosing(job)
 	s.recordProof(job)
+	s.settleFindings(job)
 	job.endWatchedPass()
 	job.updateRestState()
 	s.putJob(job)

@@ -75,7 +75,7 @@ type Destination struct {
 	Writers []Writer `json:"writers,omitempty" level:"3"`
 }
 
-// Writer is a job that writes, or wrote, to a destination.
+// Writer is a job that writes, or wrote, to a destination, or that has found differences there.
 type Writer struct {
 	Job    string   `json:"job,omitempty" level:"3"`
 	Source Location `json:"source,omitzero" level:"3"`
@@ -92,13 +92,17 @@ type Writer struct {
 	// Brought and Filter are DeleteLimits.Brought and PendingFilter as of the job's last pass.
 	Brought int64  `json:"brought,omitempty" level:"3"`
 	Filter  string `json:"filter,omitempty" level:"3"`
+	// Found is set in the entry of a verify job. Left is then the index of its latest difference.
+	Found *Finding `json:"found,omitempty" level:"3"`
 }
 
 // is reports whether w is the current entry of the job with the given ID.
 func (w *Writer) is(job string) bool { return w.Job == job && w.Left == 0 }
 
 // matters reports whether w can still restrict a job.
-func (w *Writer) matters() bool { return !w.Disowned || w.Protected != 0 || w.Brought > 0 }
+func (w *Writer) matters() bool { 
+	return !w.Disowned || w.Protected != 0 || w.Brought > 0 || w.Found != nil
+}
 
 // Destinations returns all records, ordered by server and path. The caller must not modify them.
 func (s *State) Destinations() []*Destination { return s.destinations }
@@ -217,10 +221,10 @@ func (s *State) roomToLeave(job *Job, disown bool) bool {
 	for _, d := range s.destinations {
 		for _, w := range d.Writers {
 			w.Disowned = disown
-			if w.Left != 0 {
-				former++
-			} else if leaving[w.Job] && w.matters() {
+			if leaving[w.Job] && (w.Left == 0 || w.Found != nil) && w.matters() {
 				added++
+			} else if w.Left != 0 {
+				former++
 			}
 		}
 	}
@@ -242,15 +246,13 @@ func (s *State) locate(old *Job, ends *Ends) {
 	arrives := old.Ends == nil || old.Ends.Destination.compare(&ends.Destination) != 0
 	if arrives {
 		s.leave(old, true)
+		job.Adopted = 0
 	}
 	if arrives && job.writes() {
 		s.inheritBaseline(job)
 	}
 	s.storeJob(job)
 	s.updateWriter(job, func(*Writer) {})
-	if arrives {
-		s.adoptEarlierDifferences(job.ID)
-	}
 	if at := &ends.Destination; at.Server == "file" {
 		for _, m := range ends.Moved {
 			s.carryProtection(m.From, &Location{Server: at.Server, Path: m.To, Machine: at.Machine})
@@ -316,7 +318,8 @@ func (s *State) locateJob(old *Job, c LocateJob) error {
 	return nil
 }
 
-// ReleaseDestination ends the protection of a destination, and forgets the jobs that have left it.
+// ReleaseDestination ends the protection of a destination, and forgets the jobs that have left it
+// and the findings of verify jobs.
 type ReleaseDestination struct {
 	At Location `json:"at,omitzero" level:"3"`
 }

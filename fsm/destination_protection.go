@@ -108,11 +108,14 @@ func (s *State) carryProtection(path []byte, to *Location) {
 	}
 }
 
-// segments returns the Filled of all writers.
+// segments returns the segments that the records refer to.
 func (list destinations) segments() (all []Segment) {
 	for _, d := range list {
 		for i := range d.Writers {
 			all = append(all, d.Writers[i].Filled...)
+			if found := d.Writers[i].Found; found != nil {
+				all = append(all, found.Failed...)
+			}
 		}
 	}
 	return all

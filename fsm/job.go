@@ -223,6 +223,8 @@ type Job struct {
 	Ends *Ends `json:"ends,omitempty" level:"3"`
 	// Guard holds the restrictions on the job's writes, or is nil if there are none.
 	Guard *Guard `json:"guard,omitempty" level:"3"`
+	// Adopted is the Raft index up to which the job has added findings to its backlog.
+	Adopted uint64 `json:"adopted,omitempty" level:"3"`
 	// Filled is set only in an assignment; see State.FilledFor.
 	Filled []Filling `json:"filled,omitempty" level:"3"`
 	// Directory identifies the destination directory, if this pass created it.

@@ -17,7 +17,7 @@ const (
 var lifetimes = [...][]string{
 	perJob: {
 		"ID", "Nonce", "Spec", "Limits", "Type", "Priority", "Revision", "Submitted", "Origin", "Parent", "Child",
-		"Owner", "Totals", "Derived", "Watch", "Deletions", "Generation", "Ends", "Guard", "Filled", "Lost", "TagsDue",
+		"Owner", "Totals", "Derived", "Watch", "Deletions", "Generation", "Ends", "Guard", "Filled", "Adopted", "Lost", "TagsDue",
 	},
 	perIncarnation: {"Incarnation", "Redone", "Places", "Proof", "Survey"},
 	perPass: {

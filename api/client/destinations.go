@@ -31,6 +31,8 @@ type Writer struct {
 	// Uncounted is the number of the job's copies that do not count toward delete.max_share, because
 	// its deletions were not carried out.
 	Uncounted int64 `json:"uncounted,omitempty"`
+	// Differences is set for a verify job whose differences no pass has replaced yet.
+	Differences bool `json:"differences,omitempty"`
 }
 
 // Destinations returns the records of all destinations.

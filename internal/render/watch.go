@@ -201,6 +201,9 @@ var lastingDoubts = []fsm.Doubt{fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.Doubt
 
 // VerdictLines explains the lasting reasons for a job's negative verdict, each with its remedy.
 func VerdictLines(j *client.Job) (lines []string) {
+	if d := j.Verdict.Find(fsm.DoubtDifferences); d != nil && j.Watching() { // A verify job shows its own.
+		lines = append(lines, DoubtText(d))
+	}
 	for _, code := range lastingDoubts {
 		if d := j.Verdict.Find(code); d != nil && (code != fsm.DoubtOutdated || !j.Watching()) {
 			lines = append(lines, DoubtText(d))

@@ -62,6 +62,9 @@ func TestWaitComparesAfterAVerifyJobHasFoundDifferences(t *testing.T) {
 	if v := b.Status("photos").Verdict; v.Proven {
 		t.Errorf("the watching job has the verdict %+v, want it not proven", v)
 	}
+	if out, _ := b.Run(exitcode.OK, "ctl", "status", "photos"); !strings.Contains(out, "a verify job has found differences") {
+		t.Errorf("ctl status = %s, want the reason for the verdict", out)
+	}
 	b.cutover(exitcode.OK, "has found differences", "--step", "wait")
 	b.wantContent("lost", "event")
 }
@@ -159,5 +162,49 @@ func TestTurningWatchOffKeepsAFailureInView(t *testing.T) {
 	b.wantOutput(exitcode.OK, "finished, but the job, its directories or its remote changed", "report", "photos")
 	if v := b.Status("photos").Verdict; v.Find(fsm.DoubtOutdated) == nil {
 		t.Errorf("the verdict is %+v, want the reason %s", v, fsm.DoubtOutdated)
+	}
+}
+
+func TestFindingsOutliveTheVerifyJob(t *testing.T) {
+	for name, forget := range map[string]func(*watchBench){
+		"removed": func(b *watchBench) { b.Run(exitcode.OK, "ctl", "rm", "check") },
+		"run again with a weaker comparison": func(b *watchBench) {
+			b.Run(exitcode.OK, "ctl", "edit", "check", "--set", "verify=size")
+			b.Run(exitcode.OK, "ctl", "run", "check")
+			b.Run(exitcode.OK, "ctl", "status", "--watch", "check")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newWatchBench(t)
+			b.Run(exitcode.OK, "ctl", "pause", "photos")
+			b.Run(exitcode.OK, "ctl", "rm", "photos")
+			b.rot("sub/rotten")
+			b.findRot("")
+			forget(b)
+			b.wantFindings(true)
+			b.copyOnce(exitcode.OK, "part", filepath.Join(b.Src, "d"), filepath.Join(b.Dst, "d"))
+			b.copyOnce(exitcode.OK, "filtered", b.Src, b.Dst, "--exclude", "sub/**")
+			b.wantFindings(true)
+			b.copyOnce(exitcode.OK, "whole", b.Src, b.Dst)
+			b.wantContent("sub/rotten", "right")
+			b.wantFindings(false)
+		})
+	}
+}
+
+func TestVerifyJobSettlesItsOwnFindings(t *testing.T) {
+	b := newWatchBench(t)
+	b.rot("rotten")
+	b.findRot("")
+	b.do(os.WriteFile(filepath.Join(b.Dst, "rotten"), []byte("right"), 0o600))
+	b.Run(exitcode.OK, "ctl", "run", "check")
+	b.Run(exitcode.OK, "ctl", "status", "--watch", "check")
+	b.wantFindings(false)
+}
+
+func (b *watchBench) wantFindings(want bool) {
+	b.T.Helper()
+	if out, _ := b.Run(exitcode.OK, "ctl", "destinations", "--json"); strings.Contains(out, `"differences"`) != want {
+		b.T.Errorf("ctl destinations = %s, want findings: %v", out, want)
 	}
 }

@@ -93,6 +93,9 @@ func (a *app) listDestinations(ctx context.Context, cmd *cobra.Command, c Destin
 			if w.Uncounted > 0 {
 				jobs[k] += " (deletions pending)"
 			}
+			if w.Differences {
+				jobs[k] += " (found differences)"
+			}
 			if w.Former {
 				jobs[k] += " (former)"
 			}

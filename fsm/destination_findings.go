@@ -1,0 +1,100 @@
+package fsm
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"slices"
+)
+
+// An ordinary comparison skips a corrupt object whose listing entry looks correct. The differences that
+// a verify job finds are therefore kept in the record of the destination, and every copy job adds them
+// to the backlog of its next pass, whenever that job is submitted and whatever becomes of the verify job.
+
+// maxFindings is the number of findings in one record from which they are merged.
+const maxFindings = 64
+
+// Finding holds the differences that one run of a verify job has found. It is immutable.
+type Finding struct {
+	// Failed holds the records of the keys that failed. If it is nil, any object may differ.
+	Failed []Segment `json:"failed,omitempty" level:"3"`
+	// Began is when the pass, or its last retry, began.
+	Began int64 `json:"began,omitempty" level:"3"`
+	// Spec is a digest of the verify job's spec.
+	Spec []byte `json:"spec,omitempty" level:"3"`
+}
+
+func (j *Job) specDigest() []byte {
+	sum := sha256.Sum256(j.Spec)
+	return sum[:16]
+}
+
+// recordFinding stores the failures of a verify job's current run in the record of its destination.
+func (s *State) recordFinding(job *Job) {
+	at := &job.Ends.Destination
+	found := &Finding{Failed: job.Failed, Began: max(job.Started, job.Retried), Spec: job.specDigest()}
+	writers := slices.DeleteFunc(s.destinations.writersAt(at), func(w Writer) bool {
+		return w.Found != nil && w.Job == job.ID && w.Found.Began == found.Began && w.Found.Failed != nil
+	})
+	others := slices.DeleteFunc(slices.Clone(writers), func(w Writer) bool { return w.Found != nil })
+	if len(writers)-len(others) >= maxFindings {
+		writers, found = others, &Finding{}
+	}
+	entry := Writer{Job: job.ID, Source: job.Ends.Source, Left: s.index, Disowned: true, Found: found}
+	s.destinations = s.destinations.with(at, append(writers, entry))
+}
+
+// adoptFindings adds the findings that are new to a copy job to the backlog of the pass that it is
+// starting. The caller must own job.
+func (s *State) adoptFindings(job *Job) {
+	if !job.writes() {
+		return
+	}
+	own := job.Ends.Destination.Path
+	for d := range s.destinations.overlapping(&job.Ends.Destination) {
+		shared := min(len(own), len(d.At.Path))
+		rekey := &Rekey{Strip: own[shared:], Add: d.At.Path[shared:]}
+		for _, w := range d.Writers {
+			if w.Found == nil || w.Left <= job.Adopted {
+				continue
+			}
+			if w.Found.Failed == nil {
+				job.Carried = append(job.Carried, BacklogEntry{Verified: rekey, Kept: keptNow})
+			}
+			for _, seg := range w.Found.Failed {
+				job.Carried = append(job.Carried, BacklogEntry{
+					Segment: seg.Name, Manifest: seg.Manifest, EndLine: seg.Lines, Failed: true, Verified: rekey, Kept: keptNow,
+				})
+			}
+		}
+	}
+	job.Carried, job.Adopted = compactBacklog(job.Carried), s.index
+}
+
+// settleFindings removes the findings that the pass of a job has just dealt with.
+func (s *State) settleFindings(job *Job) {
+	if job.Ends == nil || job.TasksLost > 0 || job.passOutdated() {
+		return
+	}
+	own := &job.Ends.Destination
+	for d := range s.destinations.overlapping(own) {
+		writers := slices.DeleteFunc(slices.Clone(d.Writers), func(w Writer) bool {
+			checked := Ends{Source: w.Source, Destination: d.At}
+			return w.Found != nil && bytes.HasPrefix(d.At.Path, own.Path) && d.At.Machine == own.Machine &&
+				checked.duplicates(&job.Ends.Source, own) && job.settles(&w)
+		})
+		if len(writers) < len(d.Writers) {
+			s.destinations = s.destinations.with(&d.At, writers)
+		}
+	}
+}
+
+// settles reports whether the job's pass, whose ends include those of w, has replaced the objects of
+// w.Found or checked them again in the same way.
+func (j *Job) settles(w *Writer) bool {
+	covered := coverageOf(j.Spec)
+	if j.Type == TypeVerify {
+		complete := j.Counts.Failed == j.Classes[missingClass]+j.Classes[differsClass]
+		return complete && !covered.shifting && w.Found.Began < j.Started && bytes.Equal(w.Found.Spec, j.specDigest())
+	}
+	return j.State == Succeeded && w.Left <= j.Adopted && j.Counts.Kept+j.Counts.Conflicts == 0 && covered.settles(BacklogEntry{})
+}
