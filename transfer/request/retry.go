@@ -104,7 +104,7 @@ func (c Client) retry(ctx context.Context, writes bool, operation func() error) 
 		case excused:
 			pause, attempt, began, outages.waited = 0, 0, c.task.Now(), true
 			pauses.Reset()
-			throttled.paused = 0
+			throttled.paused, throttled.pause = 0, 0
 		case last && throttled.extend(c, err):
 			attempt, began, pauses.MaxInterval = 0, c.task.Now(), maxThrottledBackoff
 		case last:

@@ -52,12 +52,13 @@ func (c Client) throttleLimit() time.Duration {
 type throttleWait struct {
 	seen     bool          // one of the current set of attempts was throttled
 	extended bool          // the operation has had more than one set of attempts
-	paused   time.Duration // the sum of the pauses between attempts
+	paused   time.Duration // the sum of the pauses that have ended
+	pause    time.Duration // the pause that follows the latest attempt
 }
 
 // failed records a failed attempt and the pause that would follow it.
 func (w *throttleWait) failed(c Client, err error, pause time.Duration) {
-	w.paused += pause
+	w.paused, w.pause = w.paused+w.pause, pause
 	e, ok := errors.AsType[*store.Error](err)
 	if !ok || e.Class != store.Throttled {
 		return
