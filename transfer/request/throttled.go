@@ -91,7 +91,7 @@ func (w *throttleWait) timedOut(c Client) bool {
 // extend reports whether an operation that has used up its attempts gets a new set.
 func (w *throttleWait) extend(c Client, err error) bool {
 	left, _ := c.throttleTimeLeft()
-	if !w.seen || left <= 0 || w.paused > c.throttleLimit() {
+	if !w.seen || left <= 0 || max(w.paused, w.pause) > c.throttleLimit() {
 		return false
 	}
 	if !w.extended && c.task.flow == nil && c.task.Log != nil { // no status shows this wait
