@@ -95,6 +95,9 @@ func (c *copier) with(requests request.Client) *copier {
 func (c *copier) copy(ctx context.Context) error {
 	err := c.run(ctx)
 	if err == nil {
+		err = c.verifier.checkSpelling(ctx) // The other key may have been new too.
+	}
+	if err == nil {
 		c.res.Lost = append(c.res.Lost, c.tagsLostByStreaming(ctx)...)
 		c.checkStoredMetadata(ctx, c.job)
 	} else if !request.IsAborted(err) {

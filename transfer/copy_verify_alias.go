@@ -3,7 +3,7 @@ package transfer
 import (
 	"context"
 	"errors"
-	"path"
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -28,12 +28,14 @@ func isAmbiguousKey(key string) bool {
 // checkAlias returns an error if an ambiguous, unlisted key resolves to another object at the
 // destination. A conditional write is not enough, because some servers ignore the condition.
 func (v verifier) checkAlias(ctx context.Context) error {
-	// File systems reject ambiguous keys themselves, so they need no check.
-	if !v.cond.Absent && !v.job.WriteOnly || !isAmbiguousKey(v.key) || v.job.Destination.Abilities().ExactModTime {
+	// File systems reject ambiguous keys themselves, so they need no check. Only another object
+	// store can have both "a" and the marker "a/", which rclone serve s3 takes for "a".
+	marker := strings.HasSuffix(v.key, "/") && v.job.Source.Abilities().ListsByKeys && !v.job.WriteOnly
+	if !v.cond.Absent && !v.job.WriteOnly || !isAmbiguousKey(v.key) && !marker || v.job.Destination.Abilities().ExactModTime {
 		return nil
 	}
 	now, err := v.requests.Destination().Stat(ctx, v.key)
-	if store.ClassOf(err) == store.NotFound {
+	if store.ClassOf(err) == store.NotFound || marker && store.IsDenied(err) {
 		return nil
 	}
 	if err != nil {
@@ -41,6 +43,9 @@ func (v verifier) checkAlias(ctx context.Context) error {
 	}
 	if _, equal, err := v.matchesDestination(ctx, &now); equal || err != nil {
 		return err
+	}
+	if marker && now.Size > 0 {
+		return v.aliasError()
 	}
 	return v.checkListed(ctx)
 }
@@ -58,37 +63,35 @@ func (v verifier) checkListed(ctx context.Context) error {
 			return err
 		}
 	}
-	if listed && isAmbiguousKey(v.key) {
-		// SeaweedFS repeats the spelling of a listing's start in the keys that it returns.
-		twin, err := v.hasTwin(ctx)
-		if err != nil {
-			return err
-		}
-		listed = !twin
+	if !listed {
+		return v.aliasError()
 	}
-	if listed {
-		return nil
-	}
-	return &store.Error{Op: "copy", Key: v.key, Class: store.Permanent,
-		Err: errors.New("the destination treats this key as an alias of another key; writing it would overwrite that object" + listing.UnlistedHint(v.key))}
+	return v.checkSpelling(ctx)
 }
 
-// hasTwin reports whether the normalized form of the key seems to address the same object.
-func (v verifier) hasTwin(ctx context.Context) (bool, error) {
-	plain := strings.TrimPrefix(path.Clean("/"+v.key), "/")
-	if plain == "" || strings.HasSuffix(v.key, "/") {
-		return false, nil // directories have no content to lose
+// checkSpelling returns an error if the destination ignores the spelling that makes the key ambiguous.
+// The key must resolve to an object. It then also does so with more of the same segments, which no real
+// key is expected to have. The listing is no proof, because SeaweedFS repeats the spelling of a
+// listing's start in the keys that it returns.
+func (v verifier) checkSpelling(ctx context.Context) error {
+	if !isAmbiguousKey(v.key) || strings.HasSuffix(v.key, "/") || v.job.WriteOnly || v.job.Destination.Abilities().ExactModTime {
+		return nil // a directory has no content to lose
 	}
-	var found [2]store.Object
-	for i, key := range []string{plain, v.key} {
-		var err error
-		found[i], err = v.lookUp(ctx, key, true)
-		if store.ClassOf(err) == store.NotFound {
-			return false, nil
-		}
-		if err != nil {
-			return false, err
-		}
+	segments := strings.Split(v.key, "/")
+	i := slices.IndexFunc(segments, func(s string) bool { return s == "" || s == "." || s == ".." })
+	filler := strings.Replace(segments[i], "..", ".", 1)
+	respelled := strings.Join(slices.Insert(segments, i, slices.Repeat([]string{filler}, 7)...), "/")
+	switch _, err := v.lookUp(ctx, respelled, true); {
+	case err == nil:
+		return v.aliasError()
+	case store.ClassOf(err) == store.NotFound, store.ClassOf(err) == store.Permanent, store.IsDenied(err):
+		return nil
+	default:
+		return err
 	}
-	return sameVersion(&found[0], &found[1]) && found[0].ModTime.Equal(found[1].ModTime), nil
+}
+
+func (v verifier) aliasError() error {
+	return &store.Error{Op: "copy", Key: v.key, Class: store.Permanent,
+		Err: errors.New("the destination treats this key as an alias of another key; writing it would overwrite that object" + listing.UnlistedHint(v.key))}
 }

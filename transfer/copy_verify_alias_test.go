@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"path"
 	"testing"
@@ -77,6 +78,39 @@ func TestAmbiguousKeys(t *testing.T) {
 	} {
 		if got := isAmbiguousKey(key); got != want {
 			t.Errorf("isAmbiguousKey(%q) = %v, want %v", key, got, want)
+		}
+	}
+}
+
+// hiding is a store whose server is known to list only one of "a" and "a/b".
+type hiding struct {
+	*memStore
+	hides store.Hiding
+}
+
+func (s hiding) Hides() store.Hiding { return s.hides }
+
+func TestKeyThatWouldHideAnotherFails(t *testing.T) {
+	for _, c := range []struct {
+		hides           store.Hiding
+		present, hiding string
+	}{{store.HidesParent, "a", "a/b/c"}, {store.HidesChildren, "a/b/c", "a"}} {
+		for _, equal := range []int{0, 20} { // the scan cuts a range, or a list
+			src, dst := newMemStore(), newMemStore()
+			for _, key := range []string{"a", "a.txt", "a/b/c", "b", "b.txt", "c/d"} {
+				src.set(key, content(50, 1))
+			}
+			dst.set(c.present, content(50, 1))
+			for i := range equal {
+				src.set(fmt.Sprint("z", i), content(50, 1))
+				dst.set(fmt.Sprint("z", i), content(50, 1))
+			}
+			b := newBench(t, src, hiding{dst, c.hides})
+			b.pass()
+			b.retry()
+			if b.totals.Failed != 1 || b.totals.Copied != 4 || dst.count("put") != 4 {
+				t.Errorf("with %q present and %d equal keys: totals = %+v, want 4 copies and a failure of %q", c.present, equal, b.totals, c.hiding)
+			}
 		}
 	}
 }

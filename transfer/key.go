@@ -30,6 +30,7 @@ type item struct {
 	gone        bool       // a retry found that the key no longer exists at the source
 	listEntry   *listEntry // set if the key comes from a key list and has not been looked up
 	toDelete    bool       // dst is marked for deletion
+	childless   bool       // classifyNext found the key to be new, and to hide no other
 
 	worker      *keyWorker             // the worker for the item's size class
 	progress    *objectProgress        // nil if progress is not tracked
@@ -204,6 +205,7 @@ func (w *keyWorker) settleWork(ctx context.Context, it *item) (*keyResult, error
 		}
 	}
 	w.trackItem(it)
+	it.childless = it.verdict == compare.Absent && it.listEntry == nil && (it.listed || !w.task.Retry && !w.task.Takeover)
 	if w.job.Histories != nil {
 		return w.settleHistory(ctx, it)
 	}

@@ -30,6 +30,9 @@ func (w *keyWorker) copyItem(ctx context.Context, it *item) (*keyResult, error) 
 			return w.fail(it.src, string(store.Permanent), "not overwritten: "+why), nil
 		}
 	}
+	if err := w.checkNesting(ctx, it); err != nil {
+		return w.settleError(ctx, it.src, err)
+	}
 	env := *w.taskEnv
 	env.committer, env.requests = w.copyCommitter, w.requests.WithReservation(it.reservation)
 	c := newCopier(env, *it.src, it.dst, it.progress)

@@ -30,8 +30,8 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 			if p.Src == nil {
 				return item{dst: p.Dst}, true, nil
 			}
-			l := t.classify(p)
-			return item{src: p.Src, dst: p.Dst, verdict: l.verdict, reason: l.reason, listed: true}, true, nil
+			l, err := t.classifyNext(ctx, j, p)
+			return item{src: l.src, dst: l.dst, verdict: l.verdict, reason: l.reason, listed: true}, err == nil, err
 		}
 	})
 }

@@ -165,7 +165,11 @@ func (s *scanRun) read(ctx context.Context, j *listing.Joiner) (stretch []scanEn
 		}
 		switch {
 		case p.Src != nil:
-			stretch = append(stretch, s.classify(p))
+			l, err := s.classifyNext(ctx, j, p)
+			if err != nil {
+				return stretch, false, err
+			}
+			stretch = append(stretch, l)
 		case s.job.isExtra(p):
 			stretch = append(stretch, scanEntry{dst: p.Dst})
 		}

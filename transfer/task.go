@@ -130,6 +130,7 @@ type Job struct {
 	access           access.Destination
 	deleteChecks     deleteChecks
 	parked           parkedListing
+	plainDirectories recentDirectories
 	rejectedClasses  rejectedClasses
 	storedProperties storedProperties
 	dirXattrs        xattr.DirLosses

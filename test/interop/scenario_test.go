@@ -75,7 +75,7 @@ func play(t *testing.T, p product, peer *servers.S3Server) row {
 		{"sync with trash", s.syncWithTrash},
 		{"download and check", s.downloadAndCheck},
 		{"conflict", s.conflict},
-		{"alias", s.alias},
+		{"related keys", s.relatedKeys},
 		{"changed metadata", s.changedMetadata},
 		{"versions", func() { r.versions = s.histories(account.Enabled) }},
 		{"locks", func() { r.locks = s.histories(account.Locked) }},
@@ -297,17 +297,37 @@ func (s *scenario) conflict() {
 	s.wantObjects(s.server, s.bucket, "conflict/", map[string][]byte{"k": []byte("from another client")})
 }
 
-// alias copies a key that some servers take for that of an existing object, which must survive
-// whether or not the job succeeds.
-func (s *scenario) alias() {
+// relatedKeys copies pairs of keys that a server with paths confuses, in one pass or in two. The first key
+// must survive a later second one, and a job may succeed only if the server lists both.
+func (s *scenario) relatedKeys() {
 	source := newSite(servers.StartGarage(s.t)) // stores every key as it is
 	bucket := source.NewBucket(s.t)
-	s.put(source, bucket, "x//y", "other", nil)
-	s.put(s.server, s.bucket, "alias/x/y", "precious", nil)
-	res, err := s.program(source, s.server).Run(s.t.Context(), "copy", source.url(bucket+"/"), s.server.url(s.bucket+"/alias/"))
-	must(s.t, err)
-	if got := string(s.get(s.server, s.bucket, "alias/x/y")); got != "precious" || res.Code != exitcode.OK && res.Code != exitcode.Failed {
-		s.t.Errorf("x/y contains %q after exit code %d, want it unchanged:\n%s", got, res.Code, res.Stderr)
+	for i, c := range []struct {
+		first, second string
+		together      bool
+	}{{"x/y", "x//y", false}, {"x/y", "x//y", true}, {"a", "a/b/c", false}, {"a/b", "a", false}, {"a", "a/b", true}, {"a", "a/", false}} {
+		prefix, want := fmt.Sprintf("related/%d/", i), map[string][]byte{}
+		var res driver.Result
+		for _, key := range []string{c.first, c.second} {
+			content := ""
+			if !strings.HasSuffix(key, "/") {
+				content, want[key] = key, []byte(key)
+			}
+			s.put(source, bucket, prefix+key, content, nil)
+			if key == c.second || !c.together {
+				var err error
+				res, err = s.program(source, s.server).Run(s.t.Context(), "copy", source.url(bucket+"/"+prefix), s.server.url(s.bucket+"/"+prefix))
+				must(s.t, err)
+			}
+		}
+		switch {
+		case res.Code != exitcode.OK && res.Code != exitcode.Failed:
+			s.t.Errorf("copying %+v exited with %d, want 0 or %d:\n%s", c, res.Code, exitcode.Failed, res.Stderr)
+		case res.Code == exitcode.OK:
+			s.wantObjects(s.server, s.bucket, prefix, want)
+		case !c.together:
+			s.wantObjects(s.server, s.bucket, prefix, map[string][]byte{c.first: want[c.first]})
+		}
 	}
 }
 

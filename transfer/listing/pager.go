@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/keyspace"
@@ -183,6 +184,21 @@ func (p *Pager) Peek(ctx context.Context) (*store.Object, error) {
 func (p *Pager) Take() {
 	p.taken = p.Page[0].Key
 	p.Page = p.Page[1:]
+}
+
+// MayHaveKeysBelow reports whether the store may have a key that begins with key+"/". key must be
+// the one that was consumed last.
+func (p *Pager) MayHaveKeysBelow(ctx context.Context, key string) (bool, error) {
+	next, err := p.Peek(ctx)
+	if next == nil || err != nil {
+		return p.opts.To != "" && (p.beyond == "" || strings.HasPrefix(p.beyond, key)), err
+	}
+	if !strings.HasPrefix(next.Key, key) {
+		return false, nil
+	}
+	dir := key + "/"
+	i, _ := slices.BinarySearchFunc(p.Page, dir, func(o store.Object, dir string) int { return strings.Compare(o.Key, dir) })
+	return i == len(p.Page) || strings.HasPrefix(p.Page[i].Key, dir), nil
 }
 
 // Close releases the store's lister.

@@ -34,6 +34,22 @@ type DirectoryLister interface {
 	ListsEmptyDirectories() bool
 }
 
+// KeyHider is a store whose server may accept both "a" and "a/b", but list only one of them.
+type KeyHider interface {
+	// Hides is HidesNothing until the server has responded.
+	Hides() Hiding
+}
+
+// Hiding names the keys that a write can remove from the listings of a store.
+type Hiding int32
+
+// The values of Hiding.
+const (
+	HidesNothing  Hiding = iota
+	HidesParent          // writing "a/b" hides "a"
+	HidesChildren        // writing "a" hides "a/b"
+)
+
 // PathBacked is a Destination that may be backed by a directory, on this machine or on a server.
 type PathBacked interface {
 	// Place returns the store's path, which is its directory or its bucket and prefix.

@@ -50,6 +50,7 @@ type Store struct {
 	route atomic.Pointer[route]
 	// routeChecked is set once a response has confirmed the route, or would have corrected it.
 	routeChecked atomic.Bool
+	server       atomic.Pointer[string] // the Server header of the first successful response
 
 	base   url.URL // the bucket's URL in the configured region
 	client *wire.Client
@@ -327,6 +328,21 @@ func (s *Store) Single(ctx context.Context) (key string, ok bool, err error) {
 		_, err := s.Stat(ctx, key)
 		return wire.Explained(ctx, err, s.Check)
 	})
+}
+
+// Hides implements store.KeyHider. Only a write that hides an object could detect this behavior, so
+// it is recognized by the server's name. MinIO lists it among its limits
+// (https://min.io/docs/minio/linux/operations/concepts/thresholds.html#conflicting-objects), and
+// test/interop observes it on both servers.
+func (s *Store) Hides() store.Hiding {
+	switch server := s.server.Load(); {
+	case server == nil:
+	case strings.HasPrefix(*server, "MinIO"):
+		return store.HidesChildren
+	case strings.HasPrefix(*server, "SeaweedFS"):
+		return store.HidesParent
+	}
+	return store.HidesNothing
 }
 
 // Close closes idle connections.

@@ -64,6 +64,9 @@ func (s *Store) exchange(ctx context.Context, r request) (*http.Response, *respo
 			if !s.routeChecked.Load() {
 				s.routeChecked.Store(true)
 			}
+			if s.server.Load() == nil {
+				s.server.Store(new(resp.Header.Get("Server")))
+			}
 			return resp, nil, nil
 		}
 		refused := parseResponseError(failure)
