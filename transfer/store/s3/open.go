@@ -129,8 +129,8 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 	}
 	ring := &keyring{}
 	transport := buildable.GetTransport()
-	transport.DialContext = wire.Dialer().DialContext // the SDK fetches credentials with its own dialer
-	transport.DialTLSContext = nil                    // may have been set for token services
+	transport.DialContext = wire.DialStore // the SDK fetches credentials with its own dialer
+	transport.DialTLSContext = nil         // may have been set for token services
 	client, err := wire.NewStoreClient(transport, cfg)
 	if err != nil {
 		return nil, err

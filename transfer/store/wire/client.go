@@ -68,7 +68,7 @@ func NewTransport(concurrency int) (*http.Transport, error) {
 	}
 	t := &http.Transport{
 		Proxy:           http.ProxyFromEnvironment,
-		DialContext:     Dialer().DialContext,
+		DialContext:     DialStore,
 		TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 	}
 	Tune(t, concurrency)
