@@ -64,6 +64,9 @@ func (l *Location) compare(m *Location) int {
 // Is reports whether l and m are the same place.
 func (l *Location) Is(m *Location) bool { return l.compare(m) == 0 }
 
+// directory returns the path to which the keys at l are relative.
+func (l *Location) directory() []byte { return l.Path[:bytes.LastIndexByte(l.Path, '/')+1] }
+
 // sameStorage reports whether equal paths in l and m are certainly the same objects.
 func (l *Location) sameStorage(m *Location) bool {
 	return l.Server == m.Server && l.Machine == m.Machine && l.View == m.View && (l.Node == m.Node || l.Volume == m.Volume)
@@ -100,7 +103,7 @@ type Writer struct {
 func (w *Writer) is(job string) bool { return w.Job == job && w.Left == 0 }
 
 // matters reports whether w can still restrict a job.
-func (w *Writer) matters() bool { 
+func (w *Writer) matters() bool {
 	return !w.Disowned || w.Protected != 0 || w.Brought > 0 || w.Found != nil
 }
 

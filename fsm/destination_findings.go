@@ -49,10 +49,11 @@ func (s *State) adoptFindings(job *Job) {
 	if !job.writes() {
 		return
 	}
-	own := job.Ends.Destination.Path
+	own := job.Ends.Destination.directory()
 	for d := range s.destinations.overlapping(&job.Ends.Destination) {
-		shared := min(len(own), len(d.At.Path))
-		rekey := &Rekey{Strip: own[shared:], Add: d.At.Path[shared:]}
+		checked := d.At.directory()
+		shared := min(len(own), len(checked))
+		rekey := &Rekey{Strip: own[shared:], Add: checked[shared:]}
 		for _, w := range d.Writers {
 			if w.Found == nil || w.Left <= job.Adopted {
 				continue

@@ -94,6 +94,15 @@ func TestCutoverReplacesWhatAVerifyJobFoundCorrupt(t *testing.T) {
 	}
 }
 
+func TestCutoverReplacesASingleFileThatAVerifyJobFoundCorrupt(t *testing.T) {
+	b := newWatchBench(t)
+	b.rot("sub/rotten")
+	b.Run(exitcode.OK, "ctl", "add", b.Src+"/sub/rotten", b.Dst+"/sub/", "--id", "check", "--type", "verify", "--set", "verify=reread")
+	b.Run(exitcode.Differs, "ctl", "status", "--watch", "check")
+	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
+	b.wantContent("sub/rotten", "right")
+}
+
 func TestNewWatchingJobReplacesWhatAVerifyJobFoundCorrupt(t *testing.T) {
 	b := newWatchBench(t)
 	b.Run(exitcode.OK, "ctl", "pause", "photos")
