@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,108 +10,126 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // Some servers accept both "a" and "a/b", but list only one of them. The check after a write covers
-// only the keys that the task wrote, so it would miss that the write has hidden an object that was
-// already settled. If the job selects both keys, the one that would hide the other therefore fails.
+// only the keys that the task wrote, so it would miss that the write has hidden another object. Such a
+// key therefore fails before it is written.
 
-// hiddenKeys returns the keys that a write can hide at the destination. It is HidesNothing if the
-// source cannot list such a pair either.
-func (job *Job) hiddenKeys() store.Hiding {
-	dst, ok := job.Destination.(store.KeyHider)
-	if !ok || dst.Hides() == store.HidesNothing || !job.Source.Abilities().ListsByKeys || job.SingleKey != nil {
-		return store.HidesNothing
+// hidingOf returns which keys a write can hide in a store.
+func hidingOf(s store.Source) store.Hiding {
+	if h, ok := s.(store.KeyHider); ok {
+		return h.Hides()
 	}
-	if src, ok := job.Source.(store.KeyHider); ok && src.Hides() != store.HidesNothing {
-		return store.HidesNothing
-	}
-	return dst.Hides()
+	return store.HidesNothing
+}
+
+// keepsExtras reports whether the objects that only the destination has must stay visible.
+func (job *Job) keepsExtras() bool { return !job.WriteOnly && !job.selectsDeletions() }
+
+// selectsNested reports whether the job may select both "a" and "a/b" at the source.
+func (job *Job) selectsNested() bool {
+	return job.List == nil && job.SingleKey == nil && job.Source.Abilities().ListsByKeys && hidingOf(job.Source) == store.HidesNothing
 }
 
 // classifyNext is classify for the pair that j has just returned. It leaves a new key undecided if
-// the listing cannot rule out that the key would hide others, so that only those keys cost a request.
-func (t *taskRun) classifyNext(ctx context.Context, j *listing.Joiner, p listing.Pair) (scanEntry, error) {
+// the listings cannot rule out that the key would hide others, so that only those keys cost a request.
+func (t *taskRun) classifyNext(j *listing.Joiner, p listing.Pair) scanEntry {
 	l := t.classify(p)
-	if l.verdict != compare.Absent || l.reason != "" || t.job.Type != TypeCopy || t.job.Histories != nil ||
-		t.job.hiddenKeys() != store.HidesChildren {
-		return l, nil
+	if l.verdict != compare.Absent || l.reason != "" || t.job.Type != TypeCopy || t.job.Histories != nil || j.Dst == nil ||
+		hidingOf(t.job.Destination) != store.HidesChildren {
+		return l
 	}
-	possible, err := j.Src.MayHaveKeysBelow(ctx, p.Src.Key)
-	if err != nil {
-		return l, fmt.Errorf("source: %w", err)
-	}
+	possible := t.job.keepsExtras() && j.Dst.MayHaveKeysBelow(p.Src.Key) || t.job.selectsNested() && j.Src.MayHaveKeysBelow(p.Src.Key)
 	if possible {
 		l.verdict, l.dst = compare.Undecided, &store.Object{Key: p.Src.Key}
 	}
-	return l, nil
+	return l
 }
 
-// checkNesting returns an error if creating the item's key would hide another key of the job.
+// checkNesting returns an error if the destination could not list the item's key together with one
+// that it has, or that the job selects.
 func (w *keyWorker) checkNesting(ctx context.Context, it *item) error {
-	if it.dst != nil {
-		return nil
+	hides := hidingOf(w.job.Destination)
+	if it.dst != nil || hides == store.HidesNothing || hides == store.HidesChildren && it.childless {
+		return nil // In the last case, the check after the write notices a parent.
 	}
-	var hidden string
+	key, other := it.key(), ""
 	var err error
-	switch hides := w.job.hiddenKeys(); {
-	case hides == store.HidesParent:
-		hidden, err = w.selectedParent(ctx, it.key())
-	case hides == store.HidesChildren && !it.childless && !strings.HasSuffix(it.key(), "/"):
-		hidden, err = w.selectedChild(ctx, it.key())
-	}
-	if hidden == "" {
-		if store.IsDenied(err) {
-			return nil // A job cannot select a key that its credentials do not reach.
-		}
-		return sourceErr(err)
-	}
-	if w.job.List != nil { // The list may not name the other key.
-		if found, err := w.statDestination(ctx, hidden); found == nil {
-			return err
+	for i := 1; i < len(key)-1 && other == "" && err == nil; i++ {
+		if dir := key[:i]; key[i] == '/' && !w.job.plainDirectories.has(dir) {
+			other, err = w.findOnEitherSide(ctx, dir, objectAt)
+			if other == "" && err == nil && w.task.Changes == nil { // A follower runs for as long as its job.
+				w.job.plainDirectories.add(dir)
+			}
 		}
 	}
-	return &store.Error{Op: "copy", Key: it.key(), Class: store.Permanent,
-		Err: fmt.Errorf("the destination cannot list both this key and %q; rename or exclude one of them", hidden)}
+	if other == "" && err == nil && hides == store.HidesChildren && !strings.HasSuffix(key, "/") {
+		other, err = w.findOnEitherSide(ctx, key, objectBelow)
+	}
+	if other == "" {
+		return err
+	}
+	return &store.Error{Op: "copy", Key: key, Class: store.Permanent,
+		Err: fmt.Errorf("the destination cannot list both this key and %q; rename or remove one of them", other)}
 }
 
-// selectedChild returns a key below key+"/" that the job selects at the source, or "".
-func (w *keyWorker) selectedChild(ctx context.Context, key string) (string, error) {
-	opts := store.ListOptions{From: store.Next(key + "/"), To: key + "0", Page: listing.ShortPage} // "0" follows "/"
-	p := listing.NewPager(w.requests.Source(), opts)
+// objectFinder returns the key of an object that is related to key and that counts, or "".
+type objectFinder func(ctx context.Context, s request.Store, key string, counts func(*store.Object) bool) (string, error)
+
+// findOnEitherSide looks for an object that the destination must keep, or that the job selects.
+func (w *keyWorker) findOnEitherSide(ctx context.Context, key string, find objectFinder) (found string, err error) {
+	if w.job.keepsExtras() {
+		found, err = find(ctx, w.requests.Destination(), key, func(*store.Object) bool { return true })
+	}
+	if found == "" && (err == nil || store.IsDenied(err)) && w.job.selectsNested() {
+		found, err = find(ctx, w.requests.Source(), key, func(o *store.Object) bool { return w.job.excludeReason(o) == "" })
+		err = sourceErr(err)
+	}
+	if store.IsDenied(err) {
+		return "", nil // Credentials that are restricted to the job's keys must keep working.
+	}
+	return found, err
+}
+
+func objectAt(ctx context.Context, s request.Store, key string, counts func(*store.Object) bool) (string, error) {
+	o, err := s.Stat(ctx, key)
+	if o.Key = key; err == nil && counts(&o) {
+		return key, nil
+	}
+	if store.ClassOf(err) == store.NotFound {
+		return "", nil
+	}
+	return "", err
+}
+
+func objectBelow(ctx context.Context, s request.Store, key string, counts func(*store.Object) bool) (string, error) {
+	p := listing.NewPager(s, store.ListOptions{From: store.Next(key + "/"), To: key + "0", Page: listing.ShortPage}) // "0" follows "/"
 	defer p.Close()
 	for {
 		o, err := p.Peek(ctx)
 		if o == nil || err != nil {
 			return "", err
 		}
-		if w.job.excludeReason(o) == "" {
+		if counts(o) {
 			return o.Key, nil
 		}
 		p.Take()
 	}
 }
 
-// selectedParent returns a key that the job selects at the source and that names one of the
-// directories of the given key, or "".
-func (w *keyWorker) selectedParent(ctx context.Context, key string) (string, error) {
-	for i := 1; i < len(key)-1; i++ {
-		if key[i] != '/' || w.job.plainDirectories.has(key[:i]) {
-			continue
-		}
-		o, err := w.requests.Source().Stat(ctx, key[:i])
-		if o.Key = key[:i]; err == nil && w.job.excludeReason(&o) == "" {
-			return o.Key, nil
-		}
-		if err != nil && store.ClassOf(err) != store.NotFound && !store.IsDenied(err) {
-			return "", err
-		}
-		if w.task.Changes == nil { // A follower runs for as long as its job.
-			w.job.plainDirectories.add(key[:i])
-		}
+// checkVisible returns an error if the destination has an object at the key, but does not list it.
+func (v verifier) checkVisible(ctx context.Context) error {
+	if hidingOf(v.job.Destination) != store.HidesChildren || !strings.Contains(v.key, "/") || v.job.List != nil || v.job.SingleKey != nil {
+		return nil
 	}
-	return "", nil
+	if listed, err := listing.Contains(ctx, v.requests.Destination(), v.key); listed || err != nil {
+		return err
+	}
+	return &store.Error{Op: "copy", Key: v.key, Class: store.Permanent,
+		Err: errors.New("the destination has this object, but does not list it" + listing.UnlistedHint(v.key))}
 }
 
 // recentDirectories remembers the latest directories that have no object of the same name.

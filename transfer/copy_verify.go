@@ -162,6 +162,11 @@ func (v verifier) renewCondition(ctx context.Context) (held bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	if equal && v.cond.Absent {
+		if err := v.checkVisible(ctx); err != nil {
+			return false, err
+		}
+	}
 	if equal {
 		v.res.Source, v.res.Destination, v.res.SentChecked, v.res.Found = v.src, now, by, true
 		v.damaged = nil

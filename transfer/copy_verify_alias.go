@@ -28,6 +28,9 @@ func isAmbiguousKey(key string) bool {
 // checkAlias returns an error if an ambiguous, unlisted key resolves to another object at the
 // destination. A conditional write is not enough, because some servers ignore the condition.
 func (v verifier) checkAlias(ctx context.Context) error {
+	if err := v.checkSpelling(ctx); err != nil {
+		return err
+	}
 	// File systems reject ambiguous keys themselves, so they need no check. Only another object
 	// store can have both "a" and the marker "a/", which rclone serve s3 takes for "a".
 	marker := strings.HasSuffix(v.key, "/") && v.job.Source.Abilities().ListsByKeys && !v.job.WriteOnly
@@ -66,11 +69,11 @@ func (v verifier) checkListed(ctx context.Context) error {
 	if !listed {
 		return v.aliasError()
 	}
-	return v.checkSpelling(ctx)
+	return nil
 }
 
 // checkSpelling returns an error if the destination ignores the spelling that makes the key ambiguous.
-// The key must resolve to an object. It then also does so with more of the same segments, which no real
+// If the key resolves to an object, it then also does so with more of the same segments, which no real
 // key is expected to have. The listing is no proof, because SeaweedFS repeats the spelling of a
 // listing's start in the keys that it returns.
 func (v verifier) checkSpelling(ctx context.Context) error {
@@ -93,5 +96,5 @@ func (v verifier) checkSpelling(ctx context.Context) error {
 
 func (v verifier) aliasError() error {
 	return &store.Error{Op: "copy", Key: v.key, Class: store.Permanent,
-		Err: errors.New("the destination treats this key as an alias of another key; writing it would overwrite that object" + listing.UnlistedHint(v.key))}
+		Err: errors.New("the destination treats this key as an alias of another key, so it cannot hold both" + listing.UnlistedHint(v.key))}
 }

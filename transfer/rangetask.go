@@ -30,8 +30,8 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 			if p.Src == nil {
 				return item{dst: p.Dst}, true, nil
 			}
-			l, err := t.classifyNext(ctx, j, p)
-			return item{src: l.src, dst: l.dst, verdict: l.verdict, reason: l.reason, listed: true}, err == nil, err
+			l := t.classifyNext(j, p)
+			return item{src: l.src, dst: l.dst, verdict: l.verdict, reason: l.reason, listed: true}, true, nil
 		}
 	})
 }

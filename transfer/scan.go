@@ -165,11 +165,7 @@ func (s *scanRun) read(ctx context.Context, j *listing.Joiner) (stretch []scanEn
 		}
 		switch {
 		case p.Src != nil:
-			l, err := s.classifyNext(ctx, j, p)
-			if err != nil {
-				return stretch, false, err
-			}
-			stretch = append(stretch, l)
+			stretch = append(stretch, s.classifyNext(j, p))
 		case s.job.isExtra(p):
 			stretch = append(stretch, scanEntry{dst: p.Dst})
 		}

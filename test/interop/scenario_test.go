@@ -297,36 +297,45 @@ func (s *scenario) conflict() {
 	s.wantObjects(s.server, s.bucket, "conflict/", map[string][]byte{"k": []byte("from another client")})
 }
 
-// relatedKeys copies pairs of keys that a server with paths confuses, in one pass or in two. The first key
-// must survive a later second one, and a job may succeed only if the server lists both.
+// relatedKeys copies pairs of keys that a server with paths confuses. A key that the server already has
+// must survive, and a job may succeed only if the server lists both.
 func (s *scenario) relatedKeys() {
 	source := newSite(servers.StartGarage(s.t)) // stores every key as it is
 	bucket := source.NewBucket(s.t)
-	for i, c := range []struct {
-		first, second string
-		together      bool
-	}{{"x/y", "x//y", false}, {"x/y", "x//y", true}, {"a", "a/b/c", false}, {"a/b", "a", false}, {"a", "a/b", true}, {"a", "a/", false}} {
-		prefix, want := fmt.Sprintf("related/%d/", i), map[string][]byte{}
-		var res driver.Result
-		for _, key := range []string{c.first, c.second} {
-			content := ""
-			if !strings.HasSuffix(key, "/") {
-				content, want[key] = key, []byte(key)
-			}
-			s.put(source, bucket, prefix+key, content, nil)
-			if key == c.second || !c.together {
-				var err error
-				res, err = s.program(source, s.server).Run(s.t.Context(), "copy", source.url(bucket+"/"+prefix), s.server.url(s.bucket+"/"+prefix))
-				must(s.t, err)
-			}
+	const inBoth, atSource, atServer, listed = "in both stores", "at the source", "at the server", "at the server, with a key list"
+	for i, c := range []struct{ first, where, second string }{
+		{"x/y", inBoth, "x//y"}, {"x/y", atSource, "x//y"}, {"x/y", listed, "x//y"}, {"a", inBoth, "a/b/c"}, {"a/b", inBoth, "a"},
+		{"a", atSource, "a/b"}, {"a", atServer, "a/b"}, {"a/b", atServer, "a"}, {"a", listed, "a/b"}, {"a", inBoth, "a/"},
+	} {
+		prefix, first := fmt.Sprintf("related/%d/", i), map[string][]byte{c.first: []byte("first")}
+		args := []string{"copy", source.url(bucket + "/" + prefix), s.server.url(s.bucket + "/" + prefix)}
+		both, content := maps.Clone(first), ""
+		if !strings.HasSuffix(c.second, "/") {
+			both[c.second], content = []byte("second"), "second"
 		}
-		switch {
-		case res.Code != exitcode.OK && res.Code != exitcode.Failed:
-			s.t.Errorf("copying %+v exited with %d, want 0 or %d:\n%s", c, res.Code, exitcode.Failed, res.Stderr)
-		case res.Code == exitcode.OK:
-			s.wantObjects(s.server, s.bucket, prefix, want)
-		case !c.together:
-			s.wantObjects(s.server, s.bucket, prefix, map[string][]byte{c.first: want[c.first]})
+		s.put(source, bucket, prefix+c.second, content, nil)
+		if c.where == inBoth || c.where == atSource {
+			s.put(source, bucket, prefix+c.first, "first", nil)
+		}
+		if c.where != atSource {
+			s.put(s.server, s.bucket, prefix+c.first, "first", nil)
+		}
+		if c.where == listed {
+			list := filepath.Join(s.t.TempDir(), "keys")
+			must(s.t, os.WriteFile(list, []byte(c.second+"\n"), 0o600))
+			args = append(args, "--files-from", list)
+		}
+		for range 2 {
+			res, err := s.program(source, s.server).Run(s.t.Context(), args...)
+			must(s.t, err)
+			switch {
+			case res.Code == exitcode.OK:
+				s.wantObjects(s.server, s.bucket, prefix, both)
+			case res.Code != exitcode.Failed:
+				s.t.Errorf("copying %+v exited with %d, want 0 or %d:\n%s", c, res.Code, exitcode.Failed, res.Stderr)
+			case c.where != atSource:
+				s.wantObjects(s.server, s.bucket, prefix, first)
+			}
 		}
 	}
 }

@@ -186,19 +186,18 @@ func (p *Pager) Take() {
 	p.Page = p.Page[1:]
 }
 
-// MayHaveKeysBelow reports whether the store may have a key that begins with key+"/". key must be
-// the one that was consumed last.
-func (p *Pager) MayHaveKeysBelow(ctx context.Context, key string) (bool, error) {
-	next, err := p.Peek(ctx)
-	if next == nil || err != nil {
-		return p.opts.To != "" && (p.beyond == "" || strings.HasPrefix(p.beyond, key)), err
-	}
-	if !strings.HasPrefix(next.Key, key) {
-		return false, nil
+// MayHaveKeysBelow reports whether the store may have a key that begins with key+"/", judging by the
+// current page. No key above key must have been consumed.
+func (p *Pager) MayHaveKeysBelow(key string) bool {
+	if len(p.Page) > 0 && !strings.HasPrefix(p.Page[0].Key, key) {
+		return false
 	}
 	dir := key + "/"
 	i, _ := slices.BinarySearchFunc(p.Page, dir, func(o store.Object, dir string) int { return strings.Compare(o.Key, dir) })
-	return i == len(p.Page) || strings.HasPrefix(p.Page[i].Key, dir), nil
+	if i < len(p.Page) {
+		return strings.HasPrefix(p.Page[i].Key, dir)
+	}
+	return !p.Ended || strings.HasPrefix(p.opts.To, key) && (p.beyond == "" || strings.HasPrefix(p.beyond, key))
 }
 
 // Close releases the store's lister.
