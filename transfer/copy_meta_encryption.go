@@ -22,7 +22,7 @@ func (b *metadataBuilder) lostEncryption() []store.Loss {
 // known to apply by default. confirmed is the encryption that its responses have shown.
 func (b *metadataBuilder) weakensEncryption(confirmed store.Encryption) bool {
 	switch {
-	case b.src.Meta == nil || b.src.Meta.Encryption == store.EncryptionUnknown || confirmed == store.EncryptionKMS:
+	case encryptionOf(&b.src) == store.EncryptionUnknown || confirmed == store.EncryptionKMS:
 		return false
 	case usesKMS(&b.src):
 		return true
@@ -33,7 +33,7 @@ func (b *metadataBuilder) weakensEncryption(confirmed store.Encryption) bool {
 
 // usesKMS reports whether the metadata of o shows encryption with a KMS key. The ETag of such an object
 // may look like an MD5, but is not derived from the content.
-func usesKMS(o *store.Object) bool { return o.Meta != nil && o.Meta.Encryption == store.EncryptionKMS }
+func usesKMS(o *store.Object) bool { return encryptionOf(o) == store.EncryptionKMS }
 
 // writesKMS reports whether the destination is known to encrypt new objects with a KMS key.
 func (b *metadataBuilder) writesKMS() bool {

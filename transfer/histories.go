@@ -56,7 +56,7 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 	defer replay.Close()
 	engine.guard = replay.CheckUnwritten
 	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy && !w.job.isProtected()
-	if w.job.refreshesTags() {
+	if w.job.refreshesTags() || w.inspectsCopies() {
 		replay.Refresh = func(ctx context.Context, r *record.Record) error { return engine.refreshVersion(ctx, it.key(), r) }
 	}
 	if !w.job.Carried.Failed(it.key()) && !w.job.Carried.Differs(it.key()) {

@@ -99,8 +99,8 @@ func (p *pipeline) settleWithoutRequests(it *item) *keyResult {
 	case p.job.Type == TypeVerify && it.verdict != compare.Undecided:
 		done = p.settleVerified(it.src, it.dst, it.verdict)
 	case it.verdict == compare.Equal && !p.job.refreshesTags():
-		if done = p.settlePresent(it.src, it.dst); done.record.Recovered && p.job.BackupDir != "" {
-			return nil // the key's backup has to be looked up
+		if done = p.settlePresent(it.src, it.dst); done.record.Recovered && (p.job.BackupDir != "" || p.inspectsCopies()) {
+			return nil // the key's backup or losses have to be looked up
 		}
 	default:
 		return nil

@@ -25,39 +25,42 @@ func (job *Job) refreshesTags() bool {
 		job.Source.Abilities().Tags
 }
 
-// refresh updates the tags of an unchanged object if the job asks for that. It returns done with the
-// result added, or else the key's failure.
+// refresh examines the properties of an object whose content is equal, if that is needed to update its
+// tags or to find its losses. It returns done with the result added, or else the key's failure.
 func (w *keyWorker) refresh(ctx context.Context, src *store.Object, done *keyResult) (*keyResult, error) {
-	if !w.job.refreshesTags() {
-		return done, nil
+	var err error
+	r := &done.record
+	if r.Recovered && w.inspectsCopies() {
+		err = w.inspectCopy(ctx, w.requests, src, r)
 	}
-	r := tagRefresher{taskEnv: w.taskEnv, from: w.job.Source, to: w.job.Destination, src: src}
-	changed, lost, err := r.run(ctx)
+	if err == nil && w.job.refreshesTags() {
+		r.Refreshed = []string{tagLoss}
+		_, err = tagRefresher{taskEnv: w.taskEnv, from: w.job.Source, to: w.job.Destination, src: src}.refresh(ctx, r)
+	}
 	if err != nil {
 		return w.settleError(ctx, src, err)
 	}
-	done.record.Refreshed, done.record.Lost = []string{tagLoss}, record.LossLines(lost)
-	if len(lost) > 0 {
+	if len(r.Lost) > 0 {
 		done.counts.Lossy = 1
-	}
-	if changed {
-		done.record.Reason = record.JoinReasons(done.record.Reason, reasonRetagged)
 	}
 	return done, nil
 }
 
-// refreshVersion is like refresh for the version of key that entry describes.
-func (e *versionEngine) refreshVersion(ctx context.Context, key string, entry *record.Record) error {
-	stores := e.job.Histories
-	r := tagRefresher{
-		taskEnv: e.taskEnv, src: &store.Object{Key: key, ETag: entry.Version},
-		from: stores.Source.AtVersion(key, entry.Entry.SourceID), to: stores.Destination.AtVersion(key, entry.Entry.DestinationID),
+// refreshVersion is like refresh for the version of key that r describes. Nothing shows whether a
+// previous owner of the task wrote that version.
+func (e *versionEngine) refreshVersion(ctx context.Context, key string, r *record.Record) error {
+	stores, src := e.job.Histories, &store.Object{Key: key, ETag: r.Version}
+	from, to := stores.Source.AtVersion(key, r.Entry.SourceID), stores.Destination.AtVersion(key, r.Entry.DestinationID)
+	if e.inspectsCopies() {
+		if err := e.inspectCopy(ctx, e.requests.WithStores(from, to), src, r); err != nil {
+			return err
+		}
 	}
-	changed, lost, err := r.run(ctx)
-	entry.Lost = record.MergeLosses(entry.Lost, record.LossLines(lost))
-	if changed {
-		e.retagged, entry.Reason = true, record.JoinReasons(entry.Reason, reasonRetagged)
+	if !e.job.refreshesTags() {
+		return nil
 	}
+	changed, err := tagRefresher{taskEnv: e.taskEnv, from: from, to: to, src: src}.refresh(ctx, r)
+	e.retagged = e.retagged || changed
 	return err
 }
 
@@ -66,6 +69,16 @@ type tagRefresher struct {
 	*taskEnv
 	from, to store.Source
 	src      *store.Object // the object whose content the copy has
+}
+
+// refresh calls run, and adds its result to a record.
+func (r tagRefresher) refresh(ctx context.Context, result *record.Record) (changed bool, err error) {
+	changed, lost, err := r.run(ctx)
+	result.Lost = record.MergeLosses(result.Lost, record.LossLines(lost))
+	if changed {
+		result.Reason = record.JoinReasons(result.Reason, reasonRetagged)
+	}
+	return changed, err
 }
 
 // run reports whether it changed the copy's tags, and returns the differences that remain.

@@ -45,6 +45,8 @@ func runCases(t *testing.T, src, dst *servers.S3Server, keepsIDs bool) {
 		"stale markers":             staleMarkers,
 		"losses and refreshes":      lossesAndRefreshes,
 		"tags without versions":     tagsWithoutVersions,
+		"losses after a kill":       func(w *world) { lossesAfterAKill(w, account.Unversioned) },
+		"losses of a killed replay": func(w *world) { lossesAfterAKill(w, account.Enabled) },
 		"filters and limits":        filtersAndLimits,
 		"unversioned bucket":        unversionedBucketIsOrdinary,
 		"versioned destination":     onlyDestinationHasVersioning,
@@ -110,12 +112,12 @@ func lostResponses(w *world) {
 }
 
 // startBlocked starts a copy and waits until it sends op, which is held until release is closed.
-func (w *world) startBlocked(op s3op.Operation, fault faults.Fault) (run *driver.Captured, release chan struct{}) {
+func (w *world) startBlocked(op s3op.Operation, fault faults.Fault, flags ...string) (run *driver.Captured, release chan struct{}) {
 	w.Helper()
 	release = make(chan struct{})
 	fault.Until = release
 	w.proxy.Add(faults.Rule{Ops: []s3op.Operation{op}, Times: 1, Fault: fault})
-	run, err := driver.Capture(w.program.Command(w.Context(), w.args("copy")...))
+	run, err := driver.Capture(w.program.Command(w.Context(), w.args("copy", flags...)...))
 	must(w.T, err)
 	sent := make(chan error, 1)
 	go func() { sent <- w.proxy.Wait(w.Context(), op, 1) }()

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -14,6 +15,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/faults"
+	"github.com/bucketbrigade/brigade/test/s3op"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -58,7 +61,7 @@ func (w *world) wantSameTags() {
 // copyLosing runs a copy, and checks the number of objects that the job lists as left behind for each code.
 func (w *world) copyLosing(want map[string]int64, flags ...string) (copied int64) {
 	w.Helper()
-	res, err := w.program.Run(w.Context(), w.args("copy", append(flags, "--id", "job", "--json")...)...)
+	res, err := w.program.Run(w.Context(), w.args("copy", append(flags, "--json")...)...)
 	must(w.T, err)
 	var job client.Job
 	if err := json.Unmarshal([]byte(res.Stdout), &job); err != nil || res.Code != 0 {
@@ -86,7 +89,7 @@ func lossesAndRefreshes(w *world) {
 	w.copyLosing(lost, locks...)
 	w.src.write("key", "a") // The new version loses nothing, but the old one still lacks its tags.
 	w.copyLosing(lost, locks...)
-	w.wantText(w.exec(0, "ctl", "report", "job", "--lost"), "key\ttag: ")
+	w.wantText(w.exec(0, "ctl", "report", "@last", "--lost"), "key\ttag: ")
 	w.report()
 
 	tags := slices.Concat(locks, set("preserve.tags"))
@@ -99,7 +102,7 @@ func lossesAndRefreshes(w *world) {
 		LegalHold: &types.ObjectLockLegalHold{Status: types.ObjectLockLegalHoldStatusOff},
 	})
 	must(w.T, err)
-	w.runReadOnly(0, "copy", append(tags, "--id", "job")...)
+	w.runReadOnly(0, "copy", tags...)
 	w.copyLosing(nil, slices.Concat(tags, set("preserve.refresh"))...)
 	w.wantSameTags()
 	w.wantEqual()
@@ -122,6 +125,21 @@ func tagsWithoutVersions(w *world) {
 		w.Errorf("a refresh copied %d objects, want 0", n)
 	}
 	w.wantSameTags()
+}
+
+// lossesAfterAKill kills a task after it has copied an object with tags, but before it has counted it.
+func lossesAfterAKill(w *world, kind account.Kind) {
+	w.create(kind, kind)
+	w.src.put("a", tagged("red"))
+	w.src.put("b", multipart('b'))
+	parts := []string{"--set", "multipart.threshold=5MiB"}
+	run, release := w.startBlocked(s3op.CompleteMultipartUpload, faults.Fault{Reset: true}, parts...)
+	for len(w.dst.read().Keys["a"]) == 0 {
+		time.Sleep(10 * time.Millisecond)
+	}
+	run.Kill()
+	close(release)
+	w.copyLosing(map[string]int64{"object.tags": 1}, parts...)
 }
 
 func staleMarkers(w *world) {
