@@ -73,7 +73,7 @@ func (f *jobForm) rebase(current map[string]string) (changed []string) {
 // affectsDeletions reports whether a key determines which objects a job deletes.
 func affectsDeletions(key string) bool {
 	section, name, _ := strings.Cut(key, ".")
-	return name == "url" || slices.Contains([]string{"delete", "filter", "buckets", "at", "versions"}, section)
+	return name == "url" || slices.Contains([]string{"delete", "filter", "buckets", "at", "versions", "preset"}, section)
 }
 
 // save stores the user's changes. Unless confirmed is set, it asks before changing what is deleted.

@@ -143,7 +143,14 @@ func (f *jobForm) warnOfOtherNode(step *planStep, job map[string]any) error {
 	return err
 }
 
-func (f *jobForm) deletes() bool { return fieldtext.Decode(f.values["delete.mode"]) == "apply" }
+// deletes reports whether the job applies deletions, which its preset may ask for.
+func (f *jobForm) deletes() bool {
+	value := func(key string) string { return fieldtext.Decode(f.values[key]) }
+	if value("delete.mode") == "" && value("preset") == "migrate" {
+		return value("type") == "" || value("type") == "copy"
+	}
+	return value("delete.mode") == "apply"
+}
 
 // start submits the planned job.
 func (f *jobForm) start() error {

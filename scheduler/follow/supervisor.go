@@ -128,11 +128,16 @@ func (sv *supervisor) assignFeed(ctx context.Context, job *fsm.Job, nodes []Node
 }
 
 // feedCandidates returns the nodes that may subscribe. Events for a directory arrive only on the
-// machine that has it.
+// machine that has it. A parent's directory is on its origin, unless the job may not run there.
 func feedCandidates(job *fsm.Job, nodes []Node) (ids []string) {
-	local := job.Origin != nil && (job.Places == nil || len(job.Places.Source) > 0)
+	local, owner := false, ""
+	if o := job.Origin; o != nil && job.IsParent() {
+		local, owner = !slices.ContainsFunc(nodes, func(n Node) bool { return n.ID == o.Node && !n.Eligible }), o.Node
+	} else if o != nil {
+		local, owner = job.Places == nil || len(job.Places.Source) > 0, o.Chosen
+	}
 	for i := range nodes {
-		if n := &nodes[i]; n.Eligible && (!local || n.ID == job.Origin.Chosen) {
+		if n := &nodes[i]; n.Eligible && (!local || n.ID == owner) {
 			ids = append(ids, n.ID)
 		}
 	}
