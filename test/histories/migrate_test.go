@@ -76,9 +76,9 @@ func TestMigrateDefersSettingsAndThenProtects(t *testing.T) {
 	t.Parallel()
 	m, ctx := newTwoServers(t, servers.StartVersityGW(t), servers.StartVersityGW(t)), t.Context()
 	hasPolicy := func() bool {
-		policy, err := m.new.ReadSetting(ctx, "plain", account.Policy)
+		settings, err := m.new.ReadSettings(ctx, "plain")
 		must(t, err)
-		return policy != ""
+		return settings[account.Policy] != ""
 	}
 	m.run(0, "migrate", "old:", "new:")
 	if hasPolicy() {
