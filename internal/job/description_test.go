@@ -47,7 +47,7 @@ func TestDescriptionHasExactlyTheKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	described := map[string]string{"watch": ""} // only a shorthand for watch.source
+	described := map[string]string{"watch": "", "preset": ""} // only shorthands for other keys
 	Flatten(described, "", doc)
 	if diff := cmp.Diff(slices.Sorted(slices.Values(conf.Keys())), slices.Sorted(maps.Keys(described))); diff != "" {
 		t.Errorf("-keys of job files +described:\n%s", diff)

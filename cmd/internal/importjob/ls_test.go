@@ -84,7 +84,7 @@ func TestLsListsBuckets(t *testing.T) {
 	got, _ := b.Run(exitcode.OK, "ls", "store:", "--json")
 	output.Contains(t, "ls of a remote", got, `{"name":"east"}`)
 	b.Run(exitcode.Usage, "ls", "s3://?regoin=west")
-	b.Run(exitcode.Usage, "size", "store:")
+	b.Run(exitcode.Usage, "size", b.Src, "--all-buckets")
 }
 
 // countedListings is a source that counts the entries that it lists.
