@@ -104,6 +104,9 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 		Leftovers: leftoversOf(jobstatus.Leftovers(j, buckets)),
 	}
 	m.Began, m.Ended = periodOf(j, &m.Totals)
+	if check != nil && check.At.After(m.Ended) {
+		m.Ended = check.At
+	}
 	if verdict.ComparedAt != nil {
 		m.Compared = *verdict.ComparedAt
 	}
@@ -124,9 +127,6 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 	switch {
 	case !verdict.Proven || len(obstacles) > 0 || len(s.Lacks()) > 0:
 		m.Answer, m.AsOf = AnswerNo, m.Ended
-		if m.Check != nil && m.Check.At.After(m.AsOf) {
-			m.AsOf = m.Check.At
-		}
 	case m.WritesStopped.IsZero():
 		m.Answer = AnswerNotYet
 	case len(m.Concerns)+len(m.Leftovers) > 0:
