@@ -68,7 +68,7 @@ func (b *metadataBuilder) sourceMetadata() store.Metadata {
 		m.Class, m.Encryption, m.Redirect = b.src.Meta.Class, b.src.Meta.Encryption, b.src.Meta.Redirect
 	}
 	keep := &b.job.Keep
-	if !keep.Redirects {
+	if !b.job.keepsRedirect(&b.src) {
 		m.Redirect = ""
 	}
 	switch {
@@ -82,6 +82,12 @@ func (b *metadataBuilder) sourceMetadata() store.Metadata {
 	}
 	m.Tags, m.Access = b.details.Tags, b.details.Access
 	return m
+}
+
+// keepsRedirect reports whether the job copies the website redirect of src. An empty object with a
+// redirect consists of nothing else.
+func (job *Job) keepsRedirect(src *store.Object) bool {
+	return job.Keep.Redirects || job.Metadata && src.Size == 0
 }
 
 func (b *metadataBuilder) addLosses(losses ...store.Loss) { b.res.Lost = append(b.res.Lost, losses...) }

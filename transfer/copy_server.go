@@ -43,12 +43,12 @@ func (c serverCopier) copyServerSide(ctx context.Context) error {
 // can be replaced only if it is known, and the copy gets a storage class only if the request names
 // one.
 func (c *copier) statsBeforeCopy() bool {
-	return c.src.Sums.MD5 == "" || !c.job.Metadata || c.job.Update || c.job.Keep.needsStat(&c.src)
+	return c.src.Sums.MD5 == "" || !c.job.Metadata || c.job.Update || c.job.Keep.needsStat(&c.src) || c.job.keepsRedirect(&c.src)
 }
 
 // needsStat reports whether the listing entry src lacks a property that has to be preserved.
 func (k *Preserve) needsStat(src *store.Object) bool {
-	return k.SourceClass && src.Class == (store.StorageClass{}) || k.Encryption || k.Redirects || k.AlwaysMTime || k.MD5
+	return k.SourceClass && src.Class == (store.StorageClass{}) || k.Encryption || k.AlwaysMTime || k.MD5
 }
 
 // copiesInParts reports whether a server-side copy should use parts, either to reproduce the

@@ -45,7 +45,7 @@ func (job *Job) keptFeatures() store.Features {
 func (c *copier) lostFeatures(lost []store.Loss) []store.Loss {
 	// A server-side copy keeps the tags, or has reported why it did not.
 	tags := c.serverSide || len(c.meta.details.Tags) > 0 || slices.ContainsFunc(lost, func(l store.Loss) bool { return l.What == tagLoss })
-	return c.source.features.losses(c.job.keptFeatures() | store.FeatureTags.If(tags))
+	return c.source.features.losses(c.job.keptFeatures() | store.FeatureTags.If(tags) | store.FeatureRedirect.If(c.job.keepsRedirect(&c.src)))
 }
 
 // sampleVersions returns FeatureVersions if one sample object has a version ID. It picks a recent

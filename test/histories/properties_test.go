@@ -164,16 +164,21 @@ func TestRedirects(t *testing.T) {
 	w := newWorld(t, server, server)
 	w.create(account.Unversioned, account.Unversioned)
 	key, want := aws.String("old.html"), "/new.html"
-	_, err := w.src.S3.PutObject(w.Context(), &s3.PutObjectInput{Bucket: &w.src.name, Key: key, WebsiteRedirectLocation: &want})
-	must(t, err)
-	w.copyLosing(map[string]int64{"object.redirects": 1})
-	for name, endpoint := range map[string]string{"streamed": w.proxy.URL, "server-side": server.URL} {
-		must(t, w.dst.Delete(w.Context(), w.dst.name, *key, ""))
-		w.exec(0, append([]string{"copy", w.src.url(server.URL), w.dst.url(endpoint)}, set("preserve.redirects")...)...)
-		head, err := w.dst.S3.HeadObject(w.Context(), &s3.HeadObjectInput{Bucket: &w.dst.name, Key: key})
+	for content, options := range map[string][]string{"": nil, "This page has moved.": set("preserve.redirects")} {
+		in := &s3.PutObjectInput{Bucket: &w.src.name, Key: key, WebsiteRedirectLocation: &want, Body: strings.NewReader(content)}
+		_, err := w.src.S3.PutObject(w.Context(), in)
 		must(t, err)
-		if got := aws.ToString(head.WebsiteRedirectLocation); got != want {
-			t.Errorf("the %s copy redirects to %q, want %q", name, got, want)
+		if options != nil {
+			w.copyLosing(map[string]int64{"object.redirects": 1})
+		}
+		for name, endpoint := range map[string]string{"streamed": w.proxy.URL, "server-side": server.URL} {
+			must(t, w.dst.Delete(w.Context(), w.dst.name, *key, ""))
+			w.exec(0, append([]string{"copy", w.src.url(server.URL), w.dst.url(endpoint)}, options...)...)
+			head, err := w.dst.S3.HeadObject(w.Context(), &s3.HeadObjectInput{Bucket: &w.dst.name, Key: key})
+			must(t, err)
+			if got := aws.ToString(head.WebsiteRedirectLocation); got != want {
+				t.Errorf("the %s copy of %q redirects to %q, want %q", name, content, got, want)
+			}
 		}
 	}
 }
