@@ -141,6 +141,7 @@ func TestCapabilitiesSurviveAChangeOfOwner(t *testing.T) {
 
 // The mode of an entry with an ACL shows the mask as the group's permissions.
 func TestCopyWithoutItsACLGivesTheGroupNoAccess(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		command string
 		flags   []string
@@ -152,6 +153,7 @@ func TestCopyWithoutItsACLGivesTheGroupNoAccess(t *testing.T) {
 		"pass that ends too soon": {command: "sync", flags: []string{keepXattrs, "--yes"}, exit: 3, hasACL: true},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			b := realStoresBench(t)
 			b.Write("hr/small", "x")
 			b.Write("hr/large", strings.Repeat("x", 5<<20))
@@ -160,10 +162,9 @@ func TestCopyWithoutItsACLGivesTheGroupNoAccess(t *testing.T) {
 				setXattrs(t, filepath.Join(b.Src, key), store.Xattrs{xattr.AccessACL: aclFor(1234)})
 			}
 			mustSucceed(t, os.Chmod(filepath.Join(b.Src, "hr"), 0o750))
-			if test.exit != 0 { // A file cannot replace a directory, so the pass fails.
-				b.Write("blocked", "x")
-				mustSucceed(t, os.MkdirAll(filepath.Join(b.Dst, "blocked/by"), 0o755))
-				mustSucceed(t, os.WriteFile(filepath.Join(b.Dst, "blocked/by/this"), nil, 0o600))
+			if test.exit != 0 { // The deletion limit ends the pass before directories get their ACLs.
+				mustSucceed(t, os.MkdirAll(b.Dst, 0o755), os.WriteFile(filepath.Join(b.Dst, "extra"), nil, 0o600))
+				awaitSelected(b, 1, deleteAll...)
 			}
 			b.Run(test.exit, append([]string{test.command, b.Src, b.Dst}, test.flags...)...)
 			for _, key := range entries {
