@@ -20,7 +20,8 @@ func everyCommand() []Command {
 			Derived: &Derived{Job: "p", Nonce: testNonce, Expired: true},
 			Origin:  &Origin{Node: "n", Chosen: "m", Source: []byte(`{"a":1}`), Destination: []byte(`{"b":2}`), List: []byte(`{"c":3}`), Unknown: true}},
 		StartPass{Job: "j", Nonce: testNonce, Pass: 1, At: 2, Clock: 3, SkewNanos: -4, LeftBehind: []string{"retention"},
-			Buckets: &StartBuckets{Count: 1, Parallel: 2, Warnings: []string{"w"}}, Ends: endsAt("a/", "b/")},
+			Buckets: &StartBuckets{Count: 1, Parallel: 2, Warnings: []string{"w"}}, Ends: endsAt("a/", "b/"),
+			Survey: &Survey{Source: everyFact(), Destination: everyFact(), Mode: ModeHistories, Previous: ModeCurrent, NoHistories: true, NoLocks: true}},
 		FinishPass{Job: "j", Nonce: testNonce, Pass: 1, RetryAt: 3, NextAt: 4, Settled: true, At: 2},
 		PauseJob{Job: "j", Nonce: testNonce, Reason: "<&>", Class: "c", At: 1},
 		ContinueJob{Job: "j", Nonce: testNonce, At: 1, Window: true, Renew: true},
@@ -338,5 +339,12 @@ func TestChanged(t *testing.T) {
 	case <-ch:
 	default:
 		t.Error("no signal after Restore")
+	}
+}
+
+func everyFact() BucketFacts {
+	return BucketFacts{
+		Settings: map[string]Fact{SettingPolicy: FactSet}, Suspended: true, ExcludedPrefixes: []string{"tmp/"}, ExcludesFolders: true,
+		RetentionMode: "GOVERNANCE", RetentionDays: 1, Encryption: "AES256", Public: true, Expires: true, Transitions: true,
 	}
 }

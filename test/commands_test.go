@@ -18,6 +18,7 @@ func commandImports() map[string][]string {
 			"api", "api/client", "api/settings", "change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
 			"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/process", "internal/snapshot", "internal/tick",
 			"internal/job/audit", "internal/job/export", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
+			"internal/job/leftbehind",
 		},
 	}
 }
@@ -28,12 +29,16 @@ func applicationLayers() [][]string {
 	return [][]string{
 		{"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/fsutil", "internal/logging", "internal/tick"},
 
+		{"internal/job/leftbehind"},
+
 		{"internal/fieldtext", "internal/helptext", "internal/jobstatus", "internal/parquetfooter", "internal/shortlived"},
 
 		{"internal/job/inventory"},
 
 		{"internal/process", "internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger",
 			"internal/job/bucketsetup/setting", "internal/job/selection"},
+
+		{"internal/job/survey"},
 
 		{"internal/conformance", "internal/job/bucketsetup", "internal/remote", "internal/replica", "internal/sshhost"},
 

@@ -214,7 +214,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"placement.labels", "placement.nodes",
 		"buckets.all", "buckets.create", "buckets.settings", "versions", "at", "preserve.object_lock",
 		"filter.rules", "filter.max_size", "filter.min_age", "filter.max_age", "delete.excluded", "delete.prune_dirs",
-		"filter.keys_required",
+		"filter.keys_required", "preset", "unsupported", "buckets.late_settings",
 		"list",        // an uploaded text; credentials go to the hosts of auth_host only, whatever URLs it has
 		"notify.mail", // reports name no secrets
 	}
