@@ -185,7 +185,7 @@ func resolve(path string) (string, error) {
 	if !errors.Is(err, fs.ErrNotExist) || parent == path {
 		return "", err
 	}
-	if _, err := os.Lstat(path); err == nil {
+	if info, err := os.Lstat(path); err == nil && info.Mode()&fs.ModeSymlink != 0 { // Anything else has just been created.
 		return "", newError(store.Misconfigured, "open", "", path+" is a broken symbolic link")
 	}
 	resolved, err = resolve(parent)
