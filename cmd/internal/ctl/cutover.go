@@ -266,7 +266,9 @@ func (co *cutover) renewProof(ctx context.Context) error {
 	if co.job.State == fsm.Running {
 		pass-- // An earlier run of this command, which timed out, may have started it.
 	} else if _, err := co.client.Run(ctx, co.id); err != nil {
-		return err
+		if now, lookErr := co.client.Job(ctx, co.id); lookErr != nil || now.Pass < pass {
+			return err // Otherwise the job has just started that pass itself.
+		}
 	}
 	return co.await(ctx, func() (string, error) {
 		if j := co.job; j.Pass < pass && j.State != fsm.Failed || j.State == fsm.Running {
