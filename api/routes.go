@@ -231,7 +231,7 @@ type JobDescription map[string]any
 //go:embed client/actions.go
 //go:embed client/access.go client/events.go client/jobs.go client/nodes.go client/problem.go client/protocol.go
 //go:embed client/buckets.go client/evidence.go client/rates.go client/records.go client/remotes.go client/settings.go
-//go:embed client/changes.go client/destinations.go client/drafts.go client/verdict.go client/watch.go
+//go:embed client/changes.go client/destinations.go client/drafts.go client/leftovers.go client/verdict.go client/watch.go
 var documentSource embed.FS
 
 // openAPI returns the OpenAPI document of routes. It omits those that only other nodes may call.
