@@ -102,7 +102,8 @@ func KeyHelps() []KeyHelp {
 			"Copy the website redirects of objects between S3 buckets."},
 		{"preserve.refresh", "boolean", "false", "", "true",
 			"Compare the preserved tags and locks of unchanged objects in every pass, and update them without " +
-				"copying the content. This costs two more requests per object."},
+				"copying the content. This costs two more requests per object. " +
+				"Also copy an object again if only its headers have changed."},
 		{"preserve.content_type", "boolean", "true", "", "false",
 			"Detect the Content-Type from the extension or the content if the source has none."},
 		{"archived", "", "fail", "", "restore",

@@ -192,6 +192,6 @@ func (s *State) followParent(parent, old *Job) *Job {
 	job.Limits, job.Priority = childLimits(parent), parent.Priority
 	job.reschedule(old)
 	s.refilter(old, job)
-	s.noteTagsEdit(old, job)
+	s.notePreserveEdit(old, job)
 	return job
 }

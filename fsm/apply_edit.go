@@ -68,7 +68,7 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	job.reschedule(old)
 	s.changeStopAfter(job, old.Limits.StopAfter, c.At)
 	s.refilter(old, job)
-	s.noteTagsEdit(old, job)
+	s.notePreserveEdit(old, job)
 	job.editOrigin(&c)
 	if c.Scope == EditPlaces {
 		// The recorded directories and the backlog belong to the old source and destination.
@@ -77,7 +77,7 @@ func (s *State) editJob(old *Job, c EditJob) error {
 	moved := c.Scope == EditPlaces && (job.Type != old.Type || !sameLocations(old.Spec, job.Spec))
 	if moved {
 		job.Ledger, job.Bucket, job.Survey = nil, nil, nil
-		job.Lost, job.TagsDue = nil, false
+		job.Lost, job.PropertiesDue = nil, false
 		s.move(old, job)
 	} else if s.SpoilsHistories(old, text) {
 		return ErrHasHistories

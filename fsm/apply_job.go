@@ -87,7 +87,7 @@ func (s *State) startPass(old *Job, c StartPass) error {
 	if job.Ledger == nil { // Any losses were those of directories, which each pass reports again.
 		job.Lost = nil
 	}
-	job.RefreshesTags = job.TagsDue
+	job.RefreshesProperties = job.PropertiesDue
 	job.Unordered, job.Bucket = old.Unordered.next(), s.nextBucket(old)
 	job.ProtectSince = s.jobs[old.Root()].Cutover().Ready
 	if old.Parent != "" {

@@ -142,7 +142,7 @@ func markUntagged(old, job *Job) {
 	if old.State == Running && old.Revision == job.Revision {
 		return
 	}
-	if !preservesTags(job.Spec) {
+	if !preserves(job.Spec, "tags") {
 		job.Bucket = clone(job.Bucket)
 		job.Bucket.Untagged = true
 	}

@@ -238,10 +238,11 @@ type Job struct {
 	Lost map[string]int64 `json:"lost,omitempty" level:"3"`
 	// FollowedLost is the part of Lost that the job's follower has added since this pass began.
 	FollowedLost map[string]int64 `json:"followed_lost,omitempty" level:"3"`
-	// TagsDue is set from an edit that turns preserve.tags on until a pass with RefreshesTags succeeds.
-	TagsDue bool `json:"tags_due,omitempty" level:"3"`
-	// RefreshesTags is set if this pass began with TagsDue, and so updates the tags of unchanged objects.
-	RefreshesTags bool `json:"refreshes_tags,omitempty" level:"3"`
+	// PropertiesDue is set from an edit that preserves more properties until a pass with
+	// RefreshesProperties succeeds without conflicts.
+	PropertiesDue bool `json:"properties_due,omitempty" level:"3"`
+	// RefreshesProperties is set if this pass began with PropertiesDue, and so updates unchanged objects.
+	RefreshesProperties bool `json:"refreshes_properties,omitempty" level:"3"`
 }
 
 // Places identifies the directories that a job uses. It is needed for paths, which may resolve

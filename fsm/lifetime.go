@@ -17,7 +17,7 @@ const (
 var lifetimes = [...][]string{
 	perJob: {
 		"ID", "Nonce", "Spec", "Limits", "Type", "Priority", "Revision", "Submitted", "Origin", "Parent", "Child",
-		"Owner", "Totals", "Derived", "Watch", "Deletions", "Generation", "Ends", "Guard", "Filled", "Adopted", "Lost", "TagsDue",
+		"Owner", "Totals", "Derived", "Watch", "Deletions", "Generation", "Ends", "Guard", "Filled", "Adopted", "Lost", "PropertiesDue",
 	},
 	perIncarnation: {"Incarnation", "Redone", "Places", "Proof", "Survey"},
 	perPass: {
@@ -28,7 +28,7 @@ var lifetimes = [...][]string{
 		"Retries", "RetryAt", "NextAt", "Held", "PrevListed", "PrevFailed", "Past", "Settled", "Idle", "IdleSince",
 		"TimedFrom", "Reserved", "Awaiting", "LeftBehind", "Workers", "Buckets", "NextBuckets", "Bucket",
 		"ChangeRecords", "RecentDeletions", "Live", "ProtectSince", "PassGeneration", "Directory", "Followed",
-		"FollowedLost", "RefreshesTags",
+		"FollowedLost", "RefreshesProperties",
 	},
 }
 

@@ -31,18 +31,23 @@ func addLosses(sums, more map[string]int64, sign int64) map[string]int64 {
 	return sums
 }
 
-// preservesTags reports whether a spec has preserve.tags.
-func preservesTags(spec []byte) bool {
-	return string(objectOf(objectOf(spec)["preserve"])["tags"]) == "true"
+// preserves reports whether a spec has the boolean key preserve.NAME.
+func preserves(spec []byte, name string) bool {
+	return string(objectOf(objectOf(spec)["preserve"])[name]) == "true"
 }
 
-// noteTagsEdit sets TagsDue if an edit turns preserve.tags on after the job may have copied objects. The
-// caller must own job.
-func (s *State) noteTagsEdit(old, job *Job) {
+// notePreserveEdit sets PropertiesDue if an edit asks for a property that existing copies may lack, and
+// that a pass can add. The caller must own job.
+func (s *State) notePreserveEdit(old, job *Job) {
 	if s.level < 3 || job.IsParent() || old.Pass == 0 && old.Incarnation == 0 {
 		return
 	}
-	if now := preservesTags(job.Spec); now != preservesTags(old.Spec) {
-		job.TagsDue, job.RefreshesTags = now, false
+	added := func(name string) bool { return preserves(job.Spec, name) && !preserves(old.Spec, name) }
+	refreshes := preserves(job.Spec, "refresh")
+	switch {
+	case added("tags"), refreshes && (added("refresh") || added("encryption") || added("redirects")):
+		job.PropertiesDue, job.RefreshesProperties = true, false
+	case !refreshes && !preserves(job.Spec, "tags"):
+		job.PropertiesDue, job.RefreshesProperties = false, false
 	}
 }

@@ -37,12 +37,24 @@ func TestTurningTagsOnRefreshesUntilAPassSucceeds(t *testing.T) {
 		b.scanPass('a', Counts{Copied: 1})
 		b.endPass()
 		b.must(b.editSpec("j", `{"source":{"url":"a"},"destination":{"url":"b"},"preserve":{"tags":true}}`, EditRest))
-		for i, counts := range []Counts{{Failed: 1}, {Skipped: 1}, {Skipped: 1}} {
+		for i, counts := range []Counts{{Failed: 1}, {Skipped: 1, Filtered: 1, Conflicts: 1}, {Skipped: 1}, {Skipped: 1}} {
 			b.scanPass('b', counts)
-			if got, want := b.job("j").RefreshesTags, level == 3 && i < 2; got != want {
-				t.Errorf("level %d: RefreshesTags = %t in pass %d, want %t", level, got, i+2, want)
+			if got, want := b.job("j").RefreshesProperties, level == 3 && i < 3; got != want {
+				t.Errorf("level %d: RefreshesProperties = %t in pass %d, want %t", level, got, i+2, want)
 			}
 			b.endPass()
+		}
+	}
+}
+
+func TestPreservingHeadersIsDueOnlyWithRefresh(t *testing.T) {
+	for preserve, want := range map[string]bool{`"encryption":true`: false, `"encryption":true,"refresh":true`: true} {
+		b := ledgerBench(t, 3, TypeCopy)
+		b.scanPass('a', Counts{Copied: 1})
+		b.endPass()
+		b.must(b.editSpec("j", `{"source":{"url":"a"},"destination":{"url":"b"},"preserve":{`+preserve+`}}`, EditRest))
+		if got := b.job("j").PropertiesDue; got != want {
+			t.Errorf("PropertiesDue = %t after an edit to %s, want %t", got, preserve, want)
 		}
 	}
 }

@@ -140,7 +140,7 @@ func (s *State) recordProof(job *Job) {
 		return
 	}
 	job.Proof = &Proof{Generation: job.PassGeneration, Pass: job.Pass, Began: job.Started, Ends: job.Ends}
-	job.TagsDue = job.TagsDue && !job.RefreshesTags
+	job.PropertiesDue = job.PropertiesDue && (!job.RefreshesProperties || job.Counts.Conflicts > 0)
 	if !job.Watching() {
 		return
 	}

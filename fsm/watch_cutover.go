@@ -121,8 +121,7 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 // A job that does not watch its source can be cut over too: the operator stops writes and runs a last
 // pass. These steps record that, so that the destination has the protection of any other cutover.
 const (
-	// StepFinal completes a cutover at once. It is taken even if the last pass failed, because the
-	// operator may switch anyway.
+	// StepFinal completes a cutover at once. The caller decides whether the last pass allows that.
 	StepFinal CutoverStep = "final"
 	// StepRelease forgets a cutover, and ends its protection.
 	StepRelease CutoverStep = "release"

@@ -147,11 +147,16 @@ func (w *keyWorker) compareChange(ctx context.Context, it *item) (check contentC
 	if it.verdict == compare.Undecided {
 		it.verdict, check, it.dst, err = w.compareByStat(ctx, it.src, it.dst)
 	}
+	if err == nil && it.verdict == compare.Equal && !it.sampled && check.headers == nil && w.job.refreshesHeaders() {
+		it.verdict, err = w.compareHeaders(ctx, it.src, it.dst, &check) // The event shows a write, whatever the times.
+	}
 	if err != nil || it.verdict != compare.Equal || check.by != "" || it.sampled || w.job.skipsExisting() {
 		return check, err
 	}
 	if it.src.Kind == store.KindObject && it.dst.Kind == store.KindObject {
+		headers := check.headers
 		it.verdict, check, err = w.compareUnverified(ctx, it.src, it.dst)
+		check.headers = headers
 	}
 	return check, err
 }

@@ -22,7 +22,7 @@ func (t *taskRun) compare(src, dst *store.Object) compare.Result {
 		return compare.Equal
 	}
 	v := compareListed(t.job, src, dst)
-	if v == compare.Equal && t.job.comparesXattrs(src) {
+	if v == compare.Equal && (t.job.comparesXattrs(src) || t.job.comparesHeaders(src, dst)) {
 		v = compare.Undecided
 	}
 	switch {
@@ -189,12 +189,23 @@ func (job *Job) arrivedBefore(start time.Time, src, dst *store.Object) bool {
 	return src.Written.Before(start.Add(-clockSlack)) && !dst.ModTime.Before(src.Written.Add(job.Skew))
 }
 
-// compareByStat decides a comparison that the listings left undecided, with at most one Stat of
+// compareByStat calls compareContentByStat, and then compares the headers if they may be out of date.
+func (t *taskRun) compareByStat(ctx context.Context, src, dst *store.Object) (compare.Result, contentCheck, *store.Object, error) {
+	v, check, now, err := t.compareContentByStat(ctx, src, dst)
+	if err == nil && v == compare.Equal && t.job.comparesHeaders(src, now) {
+		v, err = t.compareHeaders(ctx, src, now, &check)
+	}
+	return v, check, now, err
+}
+
+// compareContentByStat decides a comparison that the listings left undecided, with at most one Stat of
 // each store. It returns the current destination object, or nil if that no longer exists. Unless
 // there is an error, the result is never Undecided: when in doubt, the object is copied. If the
 // object's earlier write was never verified, or the job hashes files, the second result describes
 // the check that decided the comparison. Otherwise that result is zero.
-func (t *taskRun) compareByStat(ctx context.Context, src, dst *store.Object) (v compare.Result, check contentCheck, now *store.Object, err error) {
+func (t *taskRun) compareContentByStat(
+	ctx context.Context, src, dst *store.Object,
+) (v compare.Result, check contentCheck, now *store.Object, err error) {
 	found := *dst
 	// A changed key, or one from a key list, has just been looked up, so it needs no second request.
 	if t.job.List == nil && !t.job.Follower || dst.Meta == nil {
@@ -213,9 +224,10 @@ func (t *taskRun) compareByStat(ctx context.Context, src, dst *store.Object) (v 
 		if reason, err := t.xattrDifference(ctx, src, &found); reason != "" || err != nil {
 			return compare.Differs, contentCheck{note: reason}, &found, err
 		}
-		if compareListed(t.job, src, &found) == compare.Equal && !t.mayBeUnverified(src.Key, &found) {
-			return compare.Equal, check, &found, nil
-		}
+	}
+	onlyProperties := t.job.comparesXattrs(src) || t.job.comparesHeaders(src, &found)
+	if onlyProperties && compareListed(t.job, src, &found) == compare.Equal && !t.mayBeUnverified(src.Key, &found) {
+		return compare.Equal, check, &found, nil
 	}
 	if t.job.hashesFiles() && t.job.holdsOtherType(src, &found) {
 		return compare.Differs, check, &found, nil

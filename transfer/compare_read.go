@@ -90,6 +90,9 @@ type contentCheck struct {
 	by   string          // the name of the check that decided the result
 	sums store.Checksums // the checksums of the data that was read; zero if none was
 	note string          // the reason to record if a denied request weakened the comparison; otherwise ""
+
+	staleHeaders bool            // the content is equal, but the headers differ as note describes
+	headers      *headerFindings // nil unless the headers were compared and are current
 }
 
 // sameBytes is like compareBytes, but returns only the name of the check.

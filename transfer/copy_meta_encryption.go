@@ -2,18 +2,22 @@ package transfer
 
 import "github.com/bucketbrigade/brigade/transfer/store"
 
+const (
+	encryptionLoss    = "encryption" // the store.Loss.What of encryption
+	encryptionOmitted = "the copy was written without preserve.encryption, and has only the destination's default"
+)
+
 // lostEncryption returns a loss if the copy may lack the encryption that the job asked for, or else
 // that of its source.
 func (b *metadataBuilder) lostEncryption() []store.Loss {
 	switch policy := store.WritePolicyOf(b.job.Destination); {
 	case policy.Unconfirmed:
-		return []store.Loss{{What: "encryption", Name: policy.Options.SSE, Reason: "the server did not confirm it, and may not support the sse option"}}
+		return []store.Loss{{What: encryptionLoss, Name: policy.Options.SSE, Reason: "the server did not confirm it, and may not support the sse option"}}
 	case policy.DefaultKeyUnknown && b.job.Keep.Encryption && usesKMS(&b.src):
-		return []store.Loss{{What: "encryption", Name: string(store.EncryptionKMS),
+		return []store.Loss{{What: encryptionLoss, Name: string(store.EncryptionKMS),
 			Reason: "the copy has the bucket's default encryption, which could not be read; set sse_kms_key_id to choose a key"}}
 	case !b.job.Keep.Encryption && policy.Options.SSE == "" && b.weakensEncryption(policy.Confirmed):
-		return []store.Loss{{What: "encryption", Name: string(b.src.Meta.Encryption),
-			Reason: "the copy has only the destination's default; encryption is requested only with preserve.encryption"}}
+		return []store.Loss{{What: encryptionLoss, Name: string(b.src.Meta.Encryption), Reason: encryptionOmitted}}
 	}
 	return nil
 }
@@ -29,6 +33,26 @@ func (b *metadataBuilder) weakensEncryption(confirmed store.Encryption) bool {
 	}
 	// Nobody chose the encryption of a source that encrypts everything.
 	return confirmed == store.EncryptionUnknown && !b.job.Destination.Abilities().AlwaysEncrypts && !b.job.Source.Abilities().AlwaysEncrypts
+}
+
+// lacksEncryption reports whether dst has a weaker encryption than its source. Both come from a Stat.
+func (job *Job) lacksEncryption(src, dst *store.Object) bool {
+	if !job.isEncrypted(src) || usesKMS(dst) || encryptionOf(dst) == encryptionOf(src) {
+		return false
+	}
+	return usesKMS(src) || !job.Destination.Abilities().AlwaysEncrypts
+}
+
+// isEncrypted reports whether src has an encryption that somebody chose.
+func (job *Job) isEncrypted(src *store.Object) bool {
+	return encryptionOf(src) != store.EncryptionUnknown && (usesKMS(src) || !job.Source.Abilities().AlwaysEncrypts)
+}
+
+// DropsEncryption reports whether the job would not request the encryption of src for its copy, which
+// then has only the default of its bucket. src must come from a Stat.
+func (job *Job) DropsEncryption(src *store.Object) bool {
+	return !job.Keep.Encryption && store.WritePolicyOf(job.Destination).Options.SSE == "" &&
+		job.lacksEncryption(src, &store.Object{})
 }
 
 // usesKMS reports whether the metadata of o shows encryption with a KMS key. The ETag of such an object

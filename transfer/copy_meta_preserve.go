@@ -30,8 +30,8 @@ type Preserve struct {
 	Xattrs      bool // keep extended attributes, including POSIX ACLs
 	DirTimes    bool // keep the modification times of directories
 	Redirects   bool // keep website redirects
-	// Refresh updates the tags of unchanged objects if Tags is set, and releases the legal holds that
-	// the source has released.
+	// Refresh updates the tags of unchanged objects if Tags is set, copies objects whose headers have
+	// changed, and releases the legal holds that the source has released.
 	Refresh bool
 }
 

@@ -14,6 +14,8 @@ const (
 	inspectTimeout = 5 * time.Second
 	// versionSamplePage is the number of keys among which sampleVersions picks the newest.
 	versionSamplePage = 100
+
+	redirectOmitted = "the copy was written without preserve.redirects"
 )
 
 // SourceFeatures returns the features of the source bucket that a copy job does not copy. It sends
@@ -92,7 +94,7 @@ func (s *seenFeatures) losses(kept store.Features) (lost []store.Loss) {
 		case store.FeatureTags:
 			reason = "tags are copied only with preserve.tags"
 		case store.FeatureRedirect:
-			reason = "redirects are copied only with preserve.redirects"
+			reason = redirectOmitted
 		case store.FeatureXattrs:
 			reason = "extended attributes are copied only with preserve.xattrs"
 		}

@@ -11,6 +11,8 @@ import (
 // A task that is killed takes with it the losses that it has not committed. Its next owner does not read
 // the objects that were already copied, so it stats them to find the features that their copies lack.
 
+const reasonMissingInCopy = "the copy does not have it"
+
 // inspectsCopies reports whether the task looks for the losses of a previous owner's copies.
 func (e *taskEnv) inspectsCopies() bool {
 	_, hasFeatures := e.job.Source.(store.BucketInspector)
@@ -25,8 +27,7 @@ func (e *taskEnv) inspectCopy(ctx context.Context, requests request.Client, src 
 		return abortedOnly(ctx, err)
 	}
 	kept := e.job.keptFeatures() | store.FeatureVersions
-	encrypted := encryptionOf(&from) != store.EncryptionUnknown && (usesKMS(&from) || !e.job.Source.Abilities().AlwaysEncrypts)
-	if from.Features&^kept == 0 && !encrypted {
+	if from.Features&^kept == 0 && !e.job.isEncrypted(&from) {
 		return nil
 	}
 	to, err := requests.Destination().Stat(ctx, src.Key)
@@ -36,8 +37,8 @@ func (e *taskEnv) inspectCopy(ctx context.Context, requests request.Client, src 
 	var seen seenFeatures
 	seen.add(&from)
 	lost := seen.losses(kept | to.Features)
-	if encrypted && !usesKMS(&to) && encryptionOf(&to) != encryptionOf(&from) && (usesKMS(&from) || !e.job.Destination.Abilities().AlwaysEncrypts) {
-		lost = append(lost, store.Loss{What: "encryption", Name: string(encryptionOf(&from)), Reason: "the copy does not have it"})
+	if e.job.lacksEncryption(&from, &to) {
+		lost = append(lost, store.Loss{What: encryptionLoss, Name: string(encryptionOf(&from)), Reason: reasonMissingInCopy})
 	}
 	r.Lost = record.MergeLosses(r.Lost, record.LossLines(lost))
 	return nil

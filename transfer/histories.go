@@ -55,7 +55,7 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 	replay := w.newReplay(engine)
 	defer replay.Close()
 	engine.guard = replay.CheckUnwritten
-	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy && !w.job.isProtected()
+	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy
 	if w.job.refreshesTags() || w.inspectsCopies() {
 		replay.Refresh = func(ctx context.Context, r *record.Record) error { return engine.refreshVersion(ctx, it.key(), r) }
 	}
@@ -87,7 +87,7 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 		return nil, context.Cause(ctx)
 	case request.IsAborted(err):
 		return nil, err
-	case conflict:
+	case conflict, errors.Is(err, errConflict), errors.Is(err, history.ErrHoldProtected):
 		done = w.settle(it.src, record.Filtered, record.ReasonConflict)
 	case err != nil:
 		done = w.failHistory(it.src, err)

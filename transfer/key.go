@@ -231,6 +231,12 @@ func (w *keyWorker) settleWork(ctx context.Context, it *item) (*keyResult, error
 		if verdict == compare.Equal {
 			return w.refresh(ctx, it.src, w.settleCompared(ctx, src, now, check))
 		}
+		if check.staleHeaders && w.job.protectsKey(it.key()) { // A copy would also replace the tags.
+			done, err := w.refresh(ctx, it.src, w.settle(it.src, record.Skipped, ""))
+			if err != nil || done.record.Outcome != record.Skipped {
+				return done, err
+			}
+		}
 		if err := w.reserveInSlot(ctx, it); err != nil {
 			return nil, err
 		}
@@ -257,6 +263,10 @@ func (w *keyWorker) settleCompared(ctx context.Context, src, dst *store.Object, 
 	}
 	if sums := check.sums.Hex(); len(sums) > 0 && (r.Outcome == record.Copied || w.job.hashesFiles()) {
 		r.Sums = sums
+	}
+	// With the option sse, the encryption that counts is not the source's.
+	if check.headers != nil && store.WritePolicyOf(w.job.Destination).Options.SSE == "" {
+		r.Refreshed, r.Lost = slices.Clip(headerLosses), record.LossLines(check.headers.lost)
 	}
 	return done
 }

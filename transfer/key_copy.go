@@ -73,6 +73,9 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, began i
 	it.resumed = res.resumed
 	w.job.noteLink(c.link, res)
 	done := w.settleCopy(it.src, res)
+	if done.record.Outcome == record.Skipped && w.job.isProtected() { // The content of the object that was kept is equal.
+		return w.refresh(ctx, it.src, done)
+	}
 	// Keep the reason of a filtered object unchanged, because reports group these objects by
 	// reason.
 	if done.record.Outcome != record.Filtered {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -90,6 +91,11 @@ func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Obje
 	same := dst.Kind == store.KindDir && (src.Kind == store.KindDir || t.job.isFilledMarker(&src))
 	if !same {
 		same, err = t.contents().sameContent(ctx, &src, dst)
+	}
+	if same && t.job.refreshesHeaders() {
+		var v compare.Result
+		v, err = t.compareHeaders(ctx, &src, dst, new(contentCheck))
+		same = v == compare.Equal
 	}
 	switch class := store.ClassOf(err); {
 	case same:

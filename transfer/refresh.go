@@ -21,7 +21,7 @@ const (
 // refreshesTags reports whether the job compares the tags of objects whose content is equal. With
 // "compare: missing", an existing object may not be a copy at all.
 func (job *Job) refreshesTags() bool {
-	return job.Keep.Tags && (job.Keep.Refresh || job.TagsDue) && job.Type == TypeCopy && job.Compare != "missing" &&
+	return job.Keep.Tags && (job.Keep.Refresh || job.PropertiesDue) && job.Type == TypeCopy && job.Compare != "missing" &&
 		job.Source.Abilities().Tags
 }
 
@@ -34,8 +34,11 @@ func (w *keyWorker) refresh(ctx context.Context, src *store.Object, done *keyRes
 		err = w.inspectCopy(ctx, w.requests, src, r)
 	}
 	if err == nil && w.job.refreshesTags() {
-		r.Refreshed = []string{tagLoss}
+		r.Refreshed = append(r.Refreshed, tagLoss)
 		_, err = tagRefresher{taskEnv: w.taskEnv, from: w.job.Source, to: w.job.Destination, src: src}.refresh(ctx, r)
+	}
+	if errors.Is(err, errConflict) {
+		return w.settle(src, record.Filtered, record.ReasonConflict), nil
 	}
 	if err != nil {
 		return w.settleError(ctx, src, err)
@@ -81,7 +84,8 @@ func (r tagRefresher) refresh(ctx context.Context, result *record.Record) (chang
 	return changed, err
 }
 
-// run reports whether it changed the copy's tags, and returns the differences that remain.
+// run reports whether it changed the copy's tags, and returns the differences that remain. It returns
+// errConflict if the tags differ and are protected.
 func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss, err error) {
 	want, lost, err := readTags(ctx, r.requests.Source(), r.from, r.src.Name())
 	if err != nil || len(lost) > 0 {
@@ -97,7 +101,7 @@ func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss,
 		return false, lost, err
 	}
 	if r.job.protectsKey(r.src.Key) { // Tags have no time, so an application may have set these.
-		return false, append(lost, store.Loss{What: tagLoss, Reason: "the tags differ, and are not changed after a cutover"}), nil
+		return false, nil, errConflict
 	}
 	err = r.write(ctx, kept.Tags)
 	if errors.Is(err, errors.ErrUnsupported) {

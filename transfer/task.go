@@ -105,9 +105,9 @@ type Job struct {
 	Carried *backlog.Backlog // the work that earlier passes left undone; nil if there is none
 	Traffic *request.Traffic // counts the job's traffic on this node; may be nil
 
-	// TagsDue is set if the job has run without Keep.Tags, so that this pass updates the tags of
-	// unchanged objects even without Keep.Refresh.
-	TagsDue bool
+	// PropertiesDue is set if the job preserves more than it used to. This pass then updates the tags of
+	// all unchanged objects and, with Keep.Refresh, their headers.
+	PropertiesDue bool
 
 	// Watched is set if the job follows the changes at its source. An object that keeps changing
 	// then has the outcome Changed instead of Failed.

@@ -306,7 +306,7 @@ func (e *openJob) preflightReport(key protocol.JobKey, revision uint64) protocol
 // one.
 func stampPass(opened *transfer.Job, j *fsm.Job) {
 	opened.ID, opened.Nonce, opened.Type = j.ID, hex.EncodeToString(j.Nonce), j.Type
-	opened.Pass, opened.Edited, opened.TagsDue = j.Pass, j.Unseen, j.RefreshesTags
+	opened.Pass, opened.Edited, opened.PropertiesDue = j.Pass, j.Unseen, j.RefreshesProperties
 	opened.PassStart, opened.PrevStart, opened.PrevEnd = timeOf(j.PassClock), timeOf(j.PrevStart), timeOf(j.PrevEnd)
 	opened.PrevWrote, opened.Skew = timeOf(j.PrevWrote), time.Duration(j.SkewNanos)
 	stampWatch(opened, j)

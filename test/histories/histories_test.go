@@ -45,6 +45,7 @@ func runCases(t *testing.T, src, dst *servers.S3Server, keepsIDs bool) {
 		"stale markers":             staleMarkers,
 		"losses and refreshes":      lossesAndRefreshes,
 		"tags without versions":     tagsWithoutVersions,
+		"rewritten headers":         rewrittenHeaders,
 		"losses after a kill":       func(w *world) { lossesAfterAKill(w, account.Unversioned) },
 		"losses of a killed replay": func(w *world) { lossesAfterAKill(w, account.Enabled) },
 		"filters and limits":        filtersAndLimits,

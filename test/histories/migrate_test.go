@@ -9,6 +9,10 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/driver"
@@ -103,6 +107,27 @@ func TestMigrateDefersSettingsAndThenProtects(t *testing.T) {
 	if differences := account.Diff(want, got, account.Options{}); len(differences) > 0 {
 		t.Errorf("a migration after --final changed the destination: %s", account.Summary(differences))
 	}
+}
+
+func TestMigrateReportsProtectedTagsAndHoldsAsConflicts(t *testing.T) {
+	t.Parallel()
+	m := newTwoServers(t, servers.StartVersityGW(t), servers.StartVersityGW(t))
+	m.finish("new:")
+	tag := types.Tag{Key: aws.String("public"), Value: aws.String("no")}
+	for _, name := range []string{"plain", "vault"} {
+		bucket{Client: m.old, t: t, name: name}.retag("a", nil, tag)
+	}
+	_, err := m.new.S3.PutObjectLegalHold(t.Context(), &s3.PutObjectLegalHoldInput{
+		Bucket: aws.String("vault"), Key: aws.String("b"),
+		LegalHold: &types.ObjectLockLegalHold{Status: types.ObjectLockLegalHoldStatusOn},
+	})
+	must(t, err)
+	var result struct{ Job client.Job }
+	must(t, json.Unmarshal(m.run(4, "migrate", "old:", "new:", "--final", "--yes", "--json"), &result))
+	if got := result.Job.Objects.Conflicts; got != 3 {
+		t.Errorf("the second --final found %d conflicts, want 3", got)
+	}
+	m.run(0, "migrate", "old:", "new:", "--final", "--yes", "--release")
 }
 
 func TestMigrateLeavesBehindWhatAnExistingBucketLacks(t *testing.T) {

@@ -127,6 +127,31 @@ func tagsWithoutVersions(w *world) {
 	w.wantSameTags()
 }
 
+// rewrittenHeaders writes the same content again with other headers.
+func rewrittenHeaders(w *world) {
+	w.create(account.Unversioned, account.Unversioned)
+	for i, c := range []struct {
+		in     s3.PutObjectInput
+		flags  []string
+		copied int64
+	}{
+		{s3.PutObjectInput{CacheControl: aws.String("public")}, nil, 1},
+		{s3.PutObjectInput{CacheControl: aws.String("no-store")}, nil, 0},
+		{s3.PutObjectInput{CacheControl: aws.String("no-store")}, set("preserve.refresh"), 1},
+		{s3.PutObjectInput{}, set("preserve.refresh"), 1},
+		{s3.PutObjectInput{Metadata: map[string]string{"owner": "bob"}}, set("preserve.refresh"), 1},
+		{s3.PutObjectInput{Metadata: map[string]string{"owner": "bob"}}, set("preserve.refresh"), 0},
+	} {
+		c.in.Bucket, c.in.Key, c.in.Body = &w.src.name, aws.String("key"), strings.NewReader("same")
+		_, err := w.src.S3.PutObject(w.Context(), &c.in)
+		must(w.T, err)
+		if got := w.copyLosing(nil, c.flags...); got != c.copied {
+			w.Errorf("pass %d copied %d objects, want %d", i+1, got, c.copied)
+		}
+	}
+	w.wantEqual()
+}
+
 // lossesAfterAKill kills a task after it has copied an object with tags, but before it has counted it.
 func lossesAfterAKill(w *world, kind account.Kind) {
 	w.create(kind, kind)
@@ -170,6 +195,9 @@ func TestRedirects(t *testing.T) {
 		must(t, err)
 		if options != nil {
 			w.copyLosing(map[string]int64{"object.redirects": 1})
+			if n := w.copyLosing(nil, set("preserve.redirects", "preserve.refresh")...); n != 1 {
+				t.Errorf("turning redirects on copied %d objects, want 1", n)
+			}
 		}
 		for name, endpoint := range map[string]string{"streamed": w.proxy.URL, "server-side": server.URL} {
 			must(t, w.dst.Delete(w.Context(), w.dst.name, *key, ""))
@@ -214,6 +242,29 @@ func TestMinIOWithKMS(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestMinIOEncryptionOfSingleObjects(t *testing.T) {
+	server := servers.StartMinIOWithKMS(t)
+	w := newWorld(t, server, server)
+	w.create(account.Unversioned, account.Unversioned)
+	_, err := w.src.S3.PutObject(w.Context(), &s3.PutObjectInput{
+		Bucket: &w.src.name, Key: aws.String("key"), Body: strings.NewReader("x"), Tagging: aws.String("a=b"),
+		ServerSideEncryption: types.ServerSideEncryptionAes256,
+	})
+	must(t, err)
+	flags := set("preserve.tags", "preserve.refresh")
+	plan := w.run(0, "plan", flags...)
+	w.wantText(plan, "encryption of")
+	if strings.Contains(plan, "object tags") {
+		t.Errorf("the plan lists tags, which the job preserves:\n%s", plan)
+	}
+	w.copyLosing(map[string]int64{"object.encryption": 1}, flags...)
+	for _, want := range []int64{1, 0} {
+		if got := w.copyLosing(nil, slices.Concat(flags, set("preserve.encryption"))...); got != want {
+			t.Errorf("a pass with preserve.encryption copied %d objects, want %d", got, want)
+		}
 	}
 }
 

@@ -16,9 +16,10 @@ import (
 const ByTime = ""
 
 // LockLosses holds the kinds of losses that a replay with locks determines anew.
-var LockLosses = append((store.FeatureRetention | store.FeatureLegalHold).Names(), stricterLock)
+var LockLosses = append((store.FeatureRetention | store.FeatureLegalHold).Names(), StricterLock)
 
-const stricterLock = "lock"
+// StricterLock is the kind of loss of a copy whose lock is stricter than that of its source.
+const StricterLock = "lock"
 
 // syncLock gives the copy of a version the lock of its source or, in a verify job, compares the two.
 // It never shortens a retention, and releases a hold only with ReleasesHolds. It reports whether it
@@ -38,6 +39,9 @@ func (r *Replay) syncLock(ctx context.Context, entry *record.Record) (changed bo
 		have, err = r.raiseLock(ctx, entry, have, want)
 	}
 	if err == nil && r.ReleasesHolds && have.LegalHold && !want.LegalHold {
+		if r.Protects != nil {
+			return false, ErrHoldProtected
+		}
 		changed = true
 		have, err = r.releaseHold(ctx, e)
 	}
@@ -50,7 +54,7 @@ func (r *Replay) syncLock(ctx context.Context, entry *record.Record) (changed bo
 			e.SourceID, lockText(want), lockText(have))}
 	}
 	if !covers(want, have) {
-		loss := store.Loss{What: stricterLock, Reason: "the copy has a stricter lock than its source, and Brigade never weakens one"}
+		loss := store.Loss{What: StricterLock, Reason: "the copy has a stricter lock than its source, and Brigade never weakens one"}
 		entry.Lost = append(entry.Lost, record.LossLines([]store.Loss{loss})...)
 	}
 	if have != (store.VersionLock{}) {

@@ -9,6 +9,10 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
+// ErrHoldProtected means that only the copy of a version has a legal hold. Holds have no time, so an
+// application may have set it during the protected period.
+var ErrHoldProtected = errors.New("the copy has a legal hold that its source lacks")
+
 // IsConflict reports whether an error from Align or Append is a difference in a history that was
 // written to during the protected period.
 func (r *Replay) IsConflict(err error) bool {

@@ -76,6 +76,7 @@ type Replay struct {
 	// before its lock is set.
 	Refresh func(ctx context.Context, entry *record.Record) error
 	// ReleasesHolds allows the replay to release a legal hold that the source's version does not have.
+	// With Protects, Finish returns ErrHoldProtected instead.
 	ReleasesHolds bool
 
 	key      string

@@ -31,6 +31,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/internal/render/plantext"
+	"github.com/bucketbrigade/brigade/transfer/history"
 )
 
 // migrateFlags holds the flags that only `brigade migrate` has.
@@ -313,6 +314,9 @@ func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.
 	}
 	switch {
 	case err == nil:
+		if err := im.Complete(ctx); err != nil {
+			return a.printResult(f, &result, err)
+		}
 		return a.reportMigration(ctx, f, &result, f.ended.ID, nil)
 	case step.ended == nil || !step.ended.Rests():
 		return a.printResult(f, &result, err)
@@ -380,6 +384,10 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	case code == exitcode.OK:
 		p.Line("the migration is complete, and it is safe to switch to the destination")
 		p.Line("keep the source until you have dealt with what stays behind; the report lists it")
+	case code == exitcode.Differs && f.ended.Counts.Conflicts == 0 && hasStricterLocks(f.ended):
+		p.Line("the check cannot pass, because some copies have stricter locks than their sources, and Brigade never weakens one;")
+		p.Line("before you switch, give those versions the same lock on both sides yourself, and run the command again;")
+		p.Line("to accept the stricter locks and stop comparing locks, add --set preserve.object_lock=false")
 	case code == exitcode.Differs && f.ended.ProtectSince != 0:
 		p.Line("the destination differs from the source, which is expected if applications have switched;")
 		p.Line("if they never did, run %s", a.CommandWith("--release"))
@@ -391,6 +399,12 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 		p.Line("signed by:     %s", r.Fingerprint)
 	}
 	return cmp.Or(verdict, exitcode.FatalOrNil(p.Err))
+}
+
+// hasStricterLocks reports whether a job compares locks, and has found copies with stricter ones.
+func hasStricterLocks(j *fsm.Job) bool {
+	spec, err := job.DecodeSpec(j)
+	return err == nil && spec.Preserve.ObjectLock && j.Lost[history.StricterLock] > 0
 }
 
 // cutoverConsole implements importer.CutoverUI on the terminal.

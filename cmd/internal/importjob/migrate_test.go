@@ -120,7 +120,7 @@ func TestMigrateKeepsWhatApplicationsDoAfterFinal(t *testing.T) {
 	b.Run(exitcode.OK, migration(b, "--yes", "--id", "other")...)
 }
 
-func TestMigrateProtectsAfterAFailedFinalPass(t *testing.T) {
+func TestMigrateProtectsOnlyAfterASuccessfulFinal(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
 	b.Write("bad", "x")
@@ -134,11 +134,13 @@ func TestMigrateProtectsAfterAFailedFinalPass(t *testing.T) {
 		t.Errorf("a check ran after the failed pass: %s", result.Check)
 	}
 	b.Put = nil
-	intact := useDestination(b)
+	b.Write("d/1", "changed after the failed pass")
+	removeFromSource(b, "d/2")
+	finish(b, exitcode.Differs, "--delete=off") // Only the check fails.
+	b.Write("d/1", "changed after the failed check")
+	finish(b, exitcode.OK)
+	b.Write("d/1", "changed after the switch")
 	finish(b, exitcode.Differs)
-	if !intact() {
-		t.Error("the second final pass undid a change at the destination")
-	}
 }
 
 func TestFinalPassDeletesAFreshCopy(t *testing.T) {

@@ -66,9 +66,9 @@ func (s *setup) tagsCurrent() bool {
 		return false
 	}
 	j, f := s.Job, s.Spec.Filter
-	first, due, partial := j.Pass == 0, j.TagsDue, f.Since != 0 || f.KeysFrom != "" || f.MaxAge != fsm.Age{}
+	first, due, partial := j.Pass == 0, j.PropertiesDue, f.Since != 0 || f.KeysFrom != "" || f.MaxAge != fsm.Age{}
 	if j.BucketClosing() {
-		first, due, partial = j.Pass == 1 && j.Counts.Skipped == 0, j.RefreshesTags, partial || j.Unseen
+		first, due, partial = j.Pass == 1 && j.Counts.Skipped == 0, j.RefreshesProperties, partial || j.Unseen
 	}
 	refreshes := (s.Spec.Preserve.Refresh || due) && s.Spec.Compare != "missing" && !partial
 	return (refreshes || first && !s.state.Untagged) && !s.hasLost("tag")

@@ -20,10 +20,11 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
+	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/scheduler/follow"
 )
 
-// A local job is cut over after a last pass (Options.Final), or step by step while it watches
+// A local job is cut over after a last pass (Importer.Complete), or step by step while it watches
 // (Options.Cutover). Either way its state then protects what applications write to the destination.
 // Other jobs cannot see that state, so a file in the state directory names the protected locations.
 
@@ -91,6 +92,21 @@ func (im *Importer) release(ctx context.Context) error {
 		err = errors.Join(err, os.Remove(p.file))
 	}
 	return err
+}
+
+// Complete protects the destination after Run has ended the last pass. Call it only if it is safe to
+// switch: a protected pass cannot update tags and holds, because an application may have set them.
+func (im *Importer) Complete(ctx context.Context) error {
+	im.stop = process.WatchSignals(ctx, im.opts.Signals)
+	defer im.stop.Close()
+	if err := im.openEngine(im.stop.Hard); err != nil {
+		return exitcode.FatalError(fmt.Errorf("protect the destination: %w", err))
+	}
+	err := errors.New("another run has changed the job since its last pass; run the command again")
+	if j := im.engine.job(im.want.ID); j != nil && j.Rests() && j.Finished == im.ended.Finished {
+		err = im.protectAfter(j)
+	}
+	return exitcode.FatalOrNil(errors.Join(err, im.engine.close()))
 }
 
 // protectAfter completes the cutover of a job whose last pass has ended.

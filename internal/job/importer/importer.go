@@ -32,7 +32,7 @@ type Options struct {
 	Repeats bool
 	// Repairs is set if the caller will repair the differences that a verify job finds.
 	Repairs bool
-	// Final is set if writes to the source have stopped. The destination is protected after the pass.
+	// Final is set if writes to the source have stopped. See also Importer.Complete.
 	Final bool
 	// Release ends the protection of the destination before the pass.
 	Release bool

@@ -147,6 +147,8 @@ func (b *builder) objectCause(code string) string {
 	switch {
 	case code == codeStricterLock:
 		return CauseStricter
+	case (code == CodeEncryption || code == CodeRedirects) && b.Survey.PassMode() == fsm.ModeHistories:
+		return CauseFixedInVersions
 	case optional && !requested:
 		return CauseNotRequested
 	case b.Survey != nil && (code == CodeVersions && b.Survey.NoHistories || lock && b.Survey.NoLocks):

@@ -31,17 +31,18 @@ const (
 // The causes of client.Leftover. Scripts rely on them.
 const (
 	CauseNotRequested    = "not_requested"
-	CauseNotStored       = "not_stored"       // requested, but some objects arrived without it
-	CauseUnsupported     = "unsupported"      // the destination cannot hold it at all
-	CauseManual          = "manual"           // Brigade never copies it
-	CauseUnknown         = "unknown"          // it could not be read
-	CauseBucketExisted   = "bucket_existed"   // the job did not create the bucket
-	CausePending         = "pending"          // it is installed after the last pass
-	CauseAdapted         = "adapted"          // it was installed with a change
-	CauseDiffers         = "differs"          // the buckets have different values
-	CauseStricter        = "stricter"         // a copy has a stricter lock than its source
-	CauseFailed          = "failed"           // any other reason, which the detail gives
-	CauseOnlyDestination = "only_destination" // the destination has a rule that the source lacks
+	CauseNotStored       = "not_stored"        // requested, but some objects arrived without it
+	CauseFixedInVersions = "fixed_in_versions" // only the first write of a version can set it
+	CauseUnsupported     = "unsupported"       // the destination cannot hold it at all
+	CauseManual          = "manual"            // Brigade never copies it
+	CauseUnknown         = "unknown"           // it could not be read
+	CauseBucketExisted   = "bucket_existed"    // the job did not create the bucket
+	CausePending         = "pending"           // it is installed after the last pass
+	CauseAdapted         = "adapted"           // it was installed with a change
+	CauseDiffers         = "differs"           // the buckets have different values
+	CauseStricter        = "stricter"          // a copy has a stricter lock than its source
+	CauseFailed          = "failed"            // any other reason, which the detail gives
+	CauseOnlyDestination = "only_destination"  // the destination has a rule that the source lacks
 
 	// The following causes withhold a rule that would do more than it does at the source.
 	CauseNeedsTags       = "needs_tags"
@@ -68,8 +69,8 @@ var properties = map[string]struct {
 }{
 	CodeVersions:                    {text{"older versions", "历史版本"}, "versions=all"},
 	CodeTags:                        {text{"object tags", "对象标签"}, "preserve.tags=true"},
-	CodeEncryption:                  {text{"encryption of objects", "对象的加密"}, "preserve.encryption=true"},
-	CodeRedirects:                   {text{"website redirects", "网站重定向"}, "preserve.redirects=true"},
+	CodeEncryption:                  {text{"encryption of objects", "对象的加密"}, "preserve.encryption=true, preserve.refresh=true"},
+	CodeRedirects:                   {text{"website redirects", "网站重定向"}, "preserve.redirects=true, preserve.refresh=true"},
 	CodeRetention:                   {text{"retention periods", "保留期限"}, "versions=all, preserve.object_lock=true"},
 	CodeLegalHold:                   {text{"legal holds", "合法保留"}, "versions=all, preserve.object_lock=true"},
 	"object.hard_link":              {text{"hard links", "硬链接"}, "preserve.hard_links=true"},
@@ -116,6 +117,13 @@ var causes = map[string]struct{ reason, remedy text }{
 	CauseNotStored: {
 		text{"not preserved in the copies", "副本中未能保留"},
 		text{"brigade ctl report --lost lists the objects and the reasons", "brigade ctl report --lost 可列出这些对象及原因"},
+	},
+	CauseFixedInVersions: {
+		text{"missing in copied versions, which cannot be changed later", "所复制的版本中没有，且版本写入后无法修改"},
+		text{
+			"use KEY from the first pass; if versions have been copied already, copy them to a new bucket",
+			"请从第一轮起使用 KEY；如已复制过版本，请重新复制到新的存储桶",
+		},
 	},
 	CauseUnsupported: {
 		text{"not supported by the destination", "目标端不支持"},

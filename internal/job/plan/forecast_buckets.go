@@ -40,7 +40,6 @@ func (s *Survey) forecastBuckets(ctx context.Context, c capacity) (*forecaster, 
 		total.merge(f)
 	}
 	if largest.survey != nil {
-		total.sample = largest.sample
 		err = largest.survey.withJob(stop.Soft, func(ctx context.Context, work *transfer.Job) error {
 			total.Measured = largest.probe.measure(ctx, work, c.bytes == 0, &total.Omissions)
 			return nil
@@ -57,7 +56,6 @@ type largestBucket struct {
 	survey  *Survey // nil until a bucket with objects has been offered
 	traffic int64
 	probe   probe
-	sample  []string
 }
 
 // offer considers a surveyed bucket. It releases the keys that f holds, because the results of
@@ -66,7 +64,7 @@ func (l *largestBucket) offer(s *Survey, f *forecaster) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if f.probe.any.Key != "" && (l.survey == nil || f.Traffic > l.traffic) {
-		l.survey, l.traffic, l.probe, l.sample = s, f.Traffic, f.probe, f.sample
+		l.survey, l.traffic, l.probe = s, f.Traffic, f.probe
 	}
 	f.probe, f.sample, f.names = probe{}, nil, nil
 }

@@ -45,6 +45,8 @@ type Omissions struct {
 
 	kept            store.Features // the features that the job copies
 	settingRequests int64          // requests that a pass needs to read the source bucket's settings
+
+	losesEncryption func(*store.Object) bool // see Survey.encryptionCheck; may be nil
 }
 
 // offer adds a key to the sample if it would be copied, and counts it if it is a skipped link.
@@ -103,34 +105,64 @@ func (o *Omissions) inspect(ctx context.Context, work *transfer.Job) {
 	o.sample = nil
 }
 
+// inspectObjects stats a few of the objects that would be copied from one of several buckets.
+func (o *Omissions) inspectObjects(ctx context.Context, work *transfer.Job) {
+	ctx, cancel := context.WithTimeout(ctx, probeStats*probeTimeout)
+	defer cancel()
+	for _, name := range spread(o.sample, probeStats) {
+		if object, err := work.Source.Stat(ctx, name); err == nil { // The real copy will report an error.
+			o.count(&object)
+		}
+	}
+	o.sample = nil
+}
+
+// encryptionCheck returns a function that reports whether the copy of an object would lose its encryption.
+func (s *Survey) encryptionCheck(work *transfer.Job) func(*store.Object) bool {
+	var byDefault string // the default encryption that the destination has, or would get
+	if found := s.facts.Survey; found != nil {
+		byDefault = found.Destination.Encryption
+		if s.creates != "" && !slices.ContainsFunc(s.facts.Settings, func(v fsm.BucketSetting) bool {
+			return v.Name == fsm.SettingEncryption && v.Outcome == fsm.OutcomeNotCopied
+		}) {
+			byDefault = found.Source.Encryption
+		}
+	}
+	return func(o *store.Object) bool {
+		return work.DropsEncryption(o) && (byDefault == "" || byDefault == "AES256" && o.Meta.Encryption == store.EncryptionKMS)
+	}
+}
+
 // addFacts records the findings of the survey of one pair of buckets or directories.
 func (o *Omissions) addFacts(s *Survey) {
-	o.facts = []leftbehind.Facts{s.facts}
-	o.facts[0].Features = o.LeftBehind
+	facts := s.facts
+	facts.Features, facts.Lost = o.LeftBehind, addCounts(maps.Clone(facts.Lost), o.Lost)
+	o.facts, o.losesEncryption = []leftbehind.Facts{facts}, nil
 	o.list(s)
 }
 
-// list sets Leftovers. The losses in a sample are not attributed to one of several buckets.
+// list sets Leftovers.
 func (o *Omissions) list(s *Survey) {
-	facts := slices.Clone(o.facts)
-	if len(facts) == 1 {
-		lost := map[string]int64{}
-		maps.Copy(lost, facts[0].Lost)
-		for kind, n := range o.Lost {
-			lost[kind] += n
-		}
-		facts[0].Lost = lost
-	} else {
-		facts = append(facts, leftbehind.Facts{Lost: o.Lost})
-	}
-	o.Leftovers = leftbehind.Shorten(leftbehind.List(new(s.spec()), facts...))
+	o.Leftovers = leftbehind.Shorten(leftbehind.List(new(s.spec()), o.facts...))
 }
 
-// merge adds the omissions of one bucket to o. No objects of a bucket have been inspected yet.
+// addCounts adds more to sums, which may be nil, and returns the result.
+func addCounts(sums, more map[string]int64) map[string]int64 {
+	for kind, n := range more {
+		if sums == nil {
+			sums = map[string]int64{}
+		}
+		sums[kind] += n
+	}
+	return sums
+}
+
+// merge adds the omissions of one bucket to o.
 func (o *Omissions) merge(more *Omissions) {
 	o.Symlinks += more.Symlinks
 	o.copies += more.copies
-	o.kept |= more.kept
+	o.Inspected += more.Inspected
+	o.Lost = addCounts(o.Lost, more.Lost)
 	o.facts = append(o.facts, more.facts...)
 	for _, name := range more.LeftBehind {
 		if !slices.Contains(o.LeftBehind, name) {
@@ -143,10 +175,10 @@ func (o *Omissions) merge(more *Omissions) {
 func (o *Omissions) count(object *store.Object) {
 	o.Inspected++
 	for _, name := range (object.Features &^ (o.kept | store.FeatureVersions)).All() {
-		if o.Lost == nil {
-			o.Lost = map[string]int64{}
-		}
-		o.Lost[name]++
+		o.Lost = addCounts(o.Lost, map[string]int64{name: 1})
+	}
+	if o.losesEncryption != nil && o.losesEncryption(object) {
+		o.Lost = addCounts(o.Lost, map[string]int64{"encryption": 1})
 	}
 }
 

@@ -197,7 +197,7 @@ func (s *Survey) readBuckets(ctx context.Context, env *job.Env, open *job.Opened
 	s.facts = leftbehind.Facts{Bucket: s.Sides.Source.At.Bucket, Survey: open.Survey(ctx, spec)}
 	s.facts.Created = s.creates != "" || stored != nil && stored.Bucket != nil && stored.Bucket.Created
 	if stored != nil {
-		s.facts.Lost = lastingLosses(stored, spec.Preserve)
+		s.facts.Lost = lastingLosses(stored, spec.Preserve, s.facts.Survey.PassMode())
 	}
 	s.facts.Settings, s.notes = env.PreviewSettings(ctx, open, s.Sides, spec, stored, s.creates != "")
 	if spec.Type == fsm.TypeCopy {
@@ -205,9 +205,13 @@ func (s *Survey) readBuckets(ctx context.Context, env *job.Env, open *job.Opened
 	}
 }
 
-// lastingLosses returns the losses of a job's earlier passes that the next one cannot repair in place.
-func lastingLosses(stored *fsm.Job, p fsm.Preserve) map[string]int64 {
-	repaired := map[string]bool{"tag": p.Tags, "retention": p.ObjectLock, "legal hold": p.ObjectLock}
+// lastingLosses returns the losses of a job's earlier passes that the next one cannot repair.
+func lastingLosses(stored *fsm.Job, p fsm.Preserve, mode fsm.Mode) map[string]int64 {
+	rewrites := p.Refresh && mode != fsm.ModeHistories
+	repaired := map[string]bool{
+		"tag": p.Tags, "retention": p.ObjectLock, "legal hold": p.ObjectLock,
+		"encryption": p.Encryption && rewrites, "website redirect": p.Redirects && rewrites,
+	}
 	lost := maps.Clone(stored.Lost)
 	maps.DeleteFunc(lost, func(kind string, _ int64) bool { return repaired[kind] })
 	return lost

@@ -27,7 +27,7 @@ func cutoverOf(j *fsm.Job) *Cutover {
 		return nil
 	}
 	if c.Stage == fsm.CutoverDone && c.Switched == 0 {
-		c.Ready = 0 // fsm.StepFinal sets it even after a failed pass, so it does not mean "safe to switch".
+		c.Ready = 0 // It outlasts later passes that fail, so it does not mean "safe to switch".
 	}
 	return &Cutover{c.Strict, timeOf(c.Stopped), timeOf(c.Ready), timeOf(c.Switched), j.ProtectSince != 0}
 }

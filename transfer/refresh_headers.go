@@ -1,0 +1,124 @@
+package transfer
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// An object that is written again with the same content keeps its checksums, but may get other headers,
+// user metadata, encryption or another redirect. A job with Keep.Refresh compares these if the source's
+// time shows such a write. Stores cannot change them in place, so a difference is copied like any other.
+
+// headerLosses holds the kinds of losses that a comparison of headers determines anew.
+var headerLosses = append(store.FeatureRedirect.Names(), encryptionLoss)
+
+// refreshesHeaders reports whether the job keeps the headers of its copies up to date.
+func (job *Job) refreshesHeaders() bool {
+	return job.Keep.Refresh && job.Type == TypeCopy && job.Histories == nil && job.Compare != "missing" &&
+		job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata
+}
+
+// comparesHeaders reports whether the headers of two objects with equal content must be compared.
+func (job *Job) comparesHeaders(src, dst *store.Object) bool {
+	if !job.refreshesHeaders() || src.Kind != store.KindObject {
+		return false
+	}
+	// A write during the copy is older than the copy, but not older than the pass that made it.
+	sinceLastPass := !job.PrevStart.IsZero() && !src.ModTime.Before(job.PrevStart.Add(-clockSlack))
+	return job.PropertiesDue || sinceLastPass || !src.ModTime.Before(dst.ModTime.Add(-job.Skew-clockSlack))
+}
+
+// compareHeaders completes the comparison of two objects with equal content. It stats those that
+// come from a listing, and adds its findings to check.
+func (t *taskRun) compareHeaders(ctx context.Context, src, dst *store.Object, check *contentCheck) (compare.Result, error) {
+	if src.Kind != store.KindObject || dst.Kind != store.KindObject || src.Size != dst.Size {
+		return compare.Equal, nil // Directory markers and links have rules of their own.
+	}
+	from, to := *src, *dst
+	var err error
+	if from.Meta == nil {
+		if from, err = t.statSource(ctx, src); err != nil {
+			return compare.Undecided, sourceErr(err)
+		}
+	}
+	if to.Meta == nil {
+		to, err = t.requests.Destination().Stat(ctx, dst.Key)
+	}
+	switch {
+	case store.ClassOf(err) == store.NotFound:
+		return compare.Differs, nil
+	case err != nil:
+		return compare.Undecided, err
+	case from.Meta == nil || to.Meta == nil:
+		return compare.Equal, nil
+	}
+	if found := t.job.staleHeaders(&from, &to); len(found) > 0 {
+		check.note, check.staleHeaders = joinDiffs(found), true
+		return compare.Differs, nil
+	}
+	check.headers = &headerFindings{lost: t.job.omittedHeaders(&from, &to)}
+	return compare.Equal, nil
+}
+
+// headerFindings is the result of a comparison that found no header to update.
+type headerFindings struct {
+	lost []store.Loss // the properties of the source that the copy lacks, and that the job does not preserve
+}
+
+// staleHeaders describes the properties of dst that a new copy of src would change.
+func (job *Job) staleHeaders(src, dst *store.Object) []string {
+	found := job.metadataDiffs(src, dst)
+	want := *src.Meta
+	if adapter, ok := job.Destination.(store.MetadataAdapter); ok {
+		want, _ = adapter.Fit(want)
+	}
+	if job.Metadata {
+		// Stores add a Content-Type to objects without one, so only the other headers can be surplus.
+		for _, name := range surplusHeaders(&want, dst.Meta) {
+			found = append(found, fmt.Sprintf("%s exists only at the destination", name))
+		}
+	}
+	if job.keepsRedirect(src) && want.Redirect != dst.Meta.Redirect {
+		found = append(found, "the website redirect differs")
+	}
+	// The option sse overrides the source's encryption.
+	if job.Keep.Encryption && want.Encryption != store.EncryptionUnknown && job.lacksEncryption(src, dst) &&
+		store.WritePolicyOf(job.Destination).Options.SSE == "" {
+		found = append(found, "the copy lacks the source's encryption")
+	}
+	return found
+}
+
+// surplusHeaders names the content headers, other than Content-Type, that only have has.
+func surplusHeaders(want, have *store.Metadata) (names []string) {
+	wanted := map[string]bool{}
+	eachProperty(want, func(what, name, _ string) { wanted[name] = wanted[name] || what == "header" })
+	eachProperty(have, func(what, name, _ string) {
+		if what == "header" && !wanted[name] {
+			names = append(names, name)
+		}
+	})
+	return names
+}
+
+// omittedHeaders returns the losses of the kinds in headerLosses that a copy with current headers has.
+func (job *Job) omittedHeaders(src, dst *store.Object) (lost []store.Loss) {
+	if src.Meta.Redirect != "" && dst.Meta.Redirect == "" {
+		lost = append(lost, store.Loss{What: headerLosses[0], Reason: omissionReason(job.keepsRedirect(src), redirectOmitted)})
+	}
+	if job.lacksEncryption(src, dst) {
+		reason := omissionReason(job.Keep.Encryption, encryptionOmitted)
+		lost = append(lost, store.Loss{What: encryptionLoss, Name: string(encryptionOf(src)), Reason: reason})
+	}
+	return lost
+}
+
+func omissionReason(requested bool, otherwise string) string {
+	if requested {
+		return reasonMissingInCopy
+	}
+	return otherwise
+}
