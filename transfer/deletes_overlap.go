@@ -190,7 +190,7 @@ func (t *taskRun) removeProbe(ctx context.Context, key string, versioned bool) e
 	if err == nil {
 		return nil
 	}
-	t.engine.Log.Warn("the destination may keep a version of a temporary object", "job", t.job.ID, "key", key, "error", err)
+	t.engine.Log.Warn("the destination may keep a version of a temporary object", "job", t.job.ID, "task", t.task.ID, "key", key, "error", err)
 	return to.Delete(ctx, key)
 }
 

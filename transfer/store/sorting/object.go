@@ -20,6 +20,9 @@ const (
 	flagOwnWritten
 )
 
+// maskDeleted is the bit for Object.Deleted in the mask of texts, because the flags byte is full.
+const maskDeleted = 1 << 20
+
 // texts returns pointers to an object's string fields, except for its key. Most are empty, so a
 // record stores a bit mask followed by only the non-empty ones.
 func texts(o *store.Object) [17]*string {
@@ -46,6 +49,9 @@ func appendObject(b []byte, o *store.Object) []byte {
 		if *f != "" {
 			mask |= 1 << i
 		}
+	}
+	if o.Deleted {
+		mask |= maskDeleted
 	}
 	flags := flagsOf(o)
 	b = append(b, byte(o.Kind), flags, byte(o.Features))
@@ -161,7 +167,7 @@ func decodeObject(key string, b []byte) (store.Object, error) {
 		}
 	}
 	o.Archived, o.OneStream = flags&flagArchived != 0, flags&flagOneStream != 0
-	o.Sums.Provisional = flags&flagProvisional != 0
+	o.Sums.Provisional, o.Deleted = flags&flagProvisional != 0, mask&maskDeleted != 0
 	if flags&flagModTime != 0 {
 		o.ModTime = r.time()
 	}
