@@ -113,8 +113,22 @@ func (s *State) startParent(old *Job, c StartPass) error {
 		s.storeJob(child)
 	}
 	s.evictChildren(old.ID)
+	if s.level >= 3 {
+		job.Buckets.Gone = s.goneBuckets(old)
+	}
 	s.putParent(job)
 	return nil
+}
+
+// goneBuckets returns the value of Buckets.Gone, once the children of a new pass have been queued.
+func (s *State) goneBuckets(parent *Job) (names []string) {
+	selection := bucketsOf(parent.Spec)
+	for _, child := range s.allChildren(parent.ID) {
+		if name := child.Child.Bucket.Source; child.Child.State == BucketUnselected && selection.Selects(name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // retireChildren takes all children out of the parent's pass, and abandons their unfinished passes.

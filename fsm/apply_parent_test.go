@@ -386,6 +386,7 @@ func (b *bench) checkFamily() {
 	want := Buckets{
 		Queued: states[BucketQueued], Running: states[BucketRunning], Succeeded: states[BucketSucceeded], Failed: states[BucketFailed],
 		Canceled: states[BucketCanceled], Vanished: states[BucketVanished], Parallel: p.Buckets.Parallel, Stale: p.Buckets.Stale,
+		Gone: p.Buckets.Gone,
 	}
 	if !cmp.Equal(*p.Buckets, want) || p.Counts != counts || p.Unfinished != want.Queued+want.Running {
 		b.tb.Fatalf("parent has %+v, %+v and %d unfinished; want %+v and %+v", p.Buckets, p.Counts, p.Unfinished, want, counts)

@@ -70,6 +70,9 @@ type Buckets struct {
 	// Stale is set if an edit has changed the selection since the buckets were listed. Resuming or
 	// retrying the job then starts a new pass.
 	Stale bool `json:"stale,omitempty" level:"2"`
+	// Gone names the selected source buckets that vanished before the previous pass. Their children
+	// are in BucketUnselected.
+	Gone []string `json:"gone,omitempty" level:"3"`
 }
 
 // Total returns the number of buckets in the pass, which excludes those that have vanished.

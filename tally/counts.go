@@ -37,6 +37,8 @@ type Counts struct {
 	// ExtraConflicts counts the Conflicts that exist only at the destination. They are in Extra instead
 	// of Filtered.
 	ExtraConflicts int64 `json:"xc,omitempty" level:"3"`
+	// ExtraNew counts the objects in Extra that were written at the destination since a cutover.
+	ExtraNew int64 `json:"xn,omitempty" level:"3"`
 
 	// Lines counts the lines read from a job's list of keys or URLs. Each one is also counted in
 	// Listed or in one of the next four fields.
@@ -101,6 +103,7 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Conflicts += sign * d.Conflicts
 	c.Kept += sign * d.Kept
 	c.ExtraConflicts += sign * d.ExtraConflicts
+	c.ExtraNew += sign * d.ExtraNew
 	c.Lines += sign * d.Lines
 	c.Comments += sign * d.Comments
 	c.Blanks += sign * d.Blanks
@@ -144,6 +147,7 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.Conflicts = rest(c.Conflicts, d.Conflicts)
 	c.Kept = rest(c.Kept, d.Kept)
 	c.ExtraConflicts = rest(c.ExtraConflicts, d.ExtraConflicts)
+	c.ExtraNew = rest(c.ExtraNew, d.ExtraNew)
 	c.Lines = rest(c.Lines, d.Lines)
 	c.Comments = rest(c.Comments, d.Comments)
 	c.Blanks = rest(c.Blanks, d.Blanks)
@@ -177,7 +181,7 @@ func (c Counts) Within(low, high int64) bool {
 		c.Listed, c.Copied, c.Skipped, c.Filtered, c.Vanished, c.Changed, c.Failed, c.Recovered, c.Verified, c.Extra, c.Deleted, c.Lossy, c.ToDelete,
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
 		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept, c.ExtraConflicts,
-		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted,
+		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted, c.ExtraNew,
 	} {
 		if n < low || n > high {
 			return false

@@ -24,6 +24,9 @@ const maxExtraStats = 16
 func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 	s := &keyResult{record: t.record(o), counts: Counts{Extra: 1}}
 	s.record.Outcome = record.Extra
+	if !o.Deleted && t.job.followsCutover(o) { // A new delete marker may hide old versions.
+		s.counts.ExtraNew = 1
+	}
 	if !t.job.selectsDeletions() {
 		return s
 	}
@@ -210,6 +213,8 @@ func (job *Job) scopeReason(o *store.Object) string {
 		return "the job covers only part of the source"
 	case a.Order != store.OrderBytes || !a.ListsByKeys && !a.ExactModTime:
 		return "the source does not list keys in order, so its listing may be incomplete"
+	case o.Deleted && job.Histories != nil:
+		return "it already has a delete marker, and Brigade does not delete its versions"
 	case errors.Is(o.Err, escape.ErrConflict):
 		return o.Err.Error()
 	case o.Err != nil || o.Kind == store.KindSkipped:

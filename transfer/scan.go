@@ -496,7 +496,9 @@ func (job *Job) isExtra(p listing.Pair) bool {
 	if p.Src != nil || p.Dst.Kind == store.KindDir || job.isBackup(p.Dst.Key) {
 		return false
 	}
-	if p.Dst.Deleted && (job.Histories.IgnoresDeleted || store.IsTemporary(p.Dst.Key)) {
+	// A pass of a copy job reports a deleted key whose versions hold data, which can be read by ID.
+	reported := job.Type == TypeCopy && !job.Follower && p.Dst.Size > 0
+	if p.Dst.Deleted && (job.Histories.IgnoresDeleted && !reported || store.IsTemporary(p.Dst.Key)) {
 		return false
 	}
 	f := job.Filter

@@ -17,8 +17,10 @@ type Leftover struct {
 	MoreBuckets int64 `json:"more_buckets,omitempty"`
 	Count       int64 `json:"count,omitempty"` // Number of objects affected; absent if it is not known.
 
-	What   string `json:"what"`             // The property, in English.
-	Reason string `json:"reason"`           // The cause, in English.
-	Remedy string `json:"remedy"`           // What the user can do, in English.
+	What   string `json:"what"`   // The property, in English.
+	Reason string `json:"reason"` // The cause, in English.
+	Remedy string `json:"remedy"` // What the user can do, in English.
+	// Report is the command that shows the job's records, which Remedy may quote. A plan has none.
+	Report string `json:"report,omitempty"`
 	Detail string `json:"detail,omitempty"` // Further text that is not translated, such as a server's error.
 }

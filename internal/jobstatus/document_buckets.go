@@ -123,13 +123,21 @@ func SummarizeBuckets(job *fsm.Job, buckets []BucketJob) *client.BucketSummary {
 
 // Leftovers returns the complete list of what a job leaves behind. buckets is the result of BucketsOf.
 func Leftovers(job *fsm.Job, buckets []BucketJob) []client.Leftover {
-	var children []*fsm.Job
+	return leftbehind.Of(job, childrenOf(buckets))
+}
+
+// Risks returns the risks among a job's leftovers. buckets is the result of BucketsOf.
+func Risks(job *fsm.Job, buckets []BucketJob) []leftbehind.Risk {
+	return leftbehind.RisksOf(job, childrenOf(buckets))
+}
+
+func childrenOf(buckets []BucketJob) (children []*fsm.Job) {
 	for _, b := range buckets {
 		if b.job != nil {
 			children = append(children, b.job)
 		}
 	}
-	return leftbehind.Of(job, children)
+	return children
 }
 
 // AddBuckets completes the document of a parent with the result of BucketsOf.

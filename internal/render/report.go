@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 )
@@ -333,7 +334,7 @@ func (r *Report) printLosses(p *Printer) {
 	p.Line("")
 	p.Line("%s copied with some metadata not preserved; for details, see %s", display.Plural(n, "object was", "objects were"), r.LossesHint)
 	// The leftovers have the numbers, unless the cluster's feature level is below 3.
-	if r.Summary == nil || slices.ContainsFunc(r.Job.Leftovers, func(e client.Leftover) bool { return e.Count > 0 }) {
+	if r.Summary == nil || slices.ContainsFunc(r.Job.Leftovers, leftbehind.CountsLosses) {
 		return
 	}
 	for _, kind := range byCount(r.Summary.Lost) {

@@ -37,7 +37,7 @@ func (t *leasedTask) Advance(ctx context.Context, a transfer.Advance) (yield boo
 		cmd.Counts.EmptyDirs, cmd.Unordered = 0, false
 	}
 	if t.w.level.Load() < 3 {
-		cmd.Counts.Kept, cmd.Lost = 0, nil
+		cmd.Counts.Kept, cmd.Counts.ExtraNew, cmd.Lost = 0, 0, nil
 	} else if t.created != nil {
 		if id, err := t.created.Identity(ctx); err == nil && id.Inode != 0 {
 			cmd.Directory = fmt.Sprintf("%d/%d", id.Inode, id.Born)

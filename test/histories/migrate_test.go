@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/driver"
+	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -128,6 +129,54 @@ func TestMigrateReportsProtectedTagsAndHoldsAsConflicts(t *testing.T) {
 		t.Errorf("the second --final found %d conflicts, want 3", got)
 	}
 	m.run(0, "migrate", "old:", "new:", "--final", "--yes", "--release")
+}
+
+func TestMigrateDoesNotPublishWhatTheSourceHasDeleted(t *testing.T) {
+	t.Parallel()
+	m, ctx := newTwoServers(t, servers.StartVersityGW(t), servers.StartVersityGW(t)), t.Context()
+	for _, bucket := range []string{"older", "purged"} {
+		must(t, m.old.CreateBucket(ctx, bucket, account.Enabled))
+		policy := `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::` + bucket + `/*"}]}`
+		_, err := m.old.S3.PutBucketPolicy(ctx, &s3.PutBucketPolicyInput{Bucket: &bucket, Policy: &policy})
+		must(t, err)
+	}
+	for _, o := range [][3]string{{"older", "k", "secret"}, {"older", "k", "new"}, {"purged", "k", "secret"}, {"purged", "other", "new"}} {
+		_, err := m.old.Put(ctx, o[0], o[1], account.Object{Data: []byte(o[2]), ContentType: "text/plain"})
+		must(t, err)
+	}
+	purge := func(c *account.Client) {
+		for _, bucket := range []string{"older", "purged"} {
+			keys, err := c.List(ctx, bucket)
+			must(t, err)
+			for _, v := range keys["k"] {
+				if v.Size == int64(len("secret")) {
+					must(t, c.Delete(ctx, bucket, "k", v.ID))
+				}
+			}
+		}
+	}
+	finish := func(wantPolicy bool, wants ...string) {
+		t.Helper()
+		m.run(0, "migrate", "old:", "new:", "--final", "--yes", "--set", "delete.max_share=100%", "-o", "report.html")
+		for _, bucket := range []string{"older", "purged"} {
+			settings, err := m.new.ReadSettings(ctx, bucket)
+			must(t, err)
+			if got := settings[account.Policy]; (got != "") != wantPolicy {
+				t.Errorf("the copy of %s has the policy %q, want one: %t", bucket, got, wantPolicy)
+			}
+		}
+		page, err := os.ReadFile(filepath.Join(m.program.Dir, "report.html"))
+		must(t, err)
+		output.Contains(t, "the report", string(page), append(wants, "1 bucket no longer exists at the source")...)
+	}
+	m.run(0, "migrate", "old:", "new:")
+	purge(m.old)
+	_, err := m.old.S3.DeleteBucket(ctx, &s3.DeleteBucketInput{Bucket: new("empty")})
+	must(t, err)
+	finish(false, "The public policy of 2 buckets was not installed", "2 destination buckets keep versions")
+	finish(false, "The public policy of 2 buckets was not installed") // The purged key now has a delete marker.
+	purge(m.new)
+	finish(true)
 }
 
 func TestMigrateLeavesBehindWhatAnExistingBucketLacks(t *testing.T) {

@@ -19,7 +19,7 @@ type Stores struct {
 	// although it has versioning. Each is nil if there is no such key.
 	SourceExcludes, DestinationExcludes func(key string) bool
 	// IgnoresDeleted is set if a key that only the destination has is no difference once its newest
-	// entry is a delete marker.
+	// entry is a delete marker. A pass of a copy job still reports the key if its versions hold data.
 	IgnoresDeleted bool
 	// Locks is set if the job preserves locks and the source bucket has Object Lock. Both stores
 	// then implement store.VersionLocker.

@@ -238,8 +238,8 @@ func TestPoliciesDoNotPublishBackups(t *testing.T) {
 	_, err := dst.Put(t.Context(), "new", "saved/key", account.Object{})
 	dst.must(err)
 	final := append(args, "--set", "buckets.settings=all") // It no longer names the directory.
-	if got := b.Document(exitcode.OK, final...).Leftovers; len(got) != 1 || got[0].Cause != "covers_backups" {
-		t.Errorf("with backups, the leftovers are %+v, want the policy", got)
+	if got := b.Document(exitcode.OK, final...).Leftovers; len(got) != 2 || got[1].Cause != "covers_backups" {
+		t.Errorf("with backups, the leftovers are %+v, want the saved object and the policy", got)
 	}
 	_, err = dst.S3.DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: new("new"), Key: new("saved/key")})
 	dst.must(err)

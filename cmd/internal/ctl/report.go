@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -207,6 +208,7 @@ func (a *app) reportTotals(ctx context.Context, j *queriedJob) error {
 		LossesHint: j.command("report") + " --lost", BucketsHint: j.command("buckets"),
 		Files: audit.FailureFiles{Records: j.command("errors"), List: j.command("errors") + " --list"},
 	}
+	r.Job.Leftovers = leftbehind.WithReport(r.Job.Leftovers, j.command("report"))
 	if audit.SawAllKeys(&r.Job) && t.Missing == nil { // a missing record might have matched a pattern
 		r.Unmatched = t.Evidence.Idle
 	}

@@ -77,13 +77,14 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	r.Summary, r.Failures, r.Missing, r.Unmatched = result.Summary, result.Failures, result.Missing, result.Unmatched
 	r.Files, r.Records, r.LossesHint = result.FailureFiles, result.RecordsFile, result.LossesFile
 	r.Job.Buckets, r.BucketsHint = result.Buckets, cli.LocalJobCommand("buckets", j.ID, c.flags.stateDir)
-	r.Job.Leftovers = leftbehind.Shorten(result.Leftovers)
+	r.Job.Leftovers = leftbehind.WithReport(leftbehind.Shorten(result.Leftovers), cli.LocalJobCommand("report", j.ID, c.flags.stateDir))
 	if j.State == fsm.Paused {
 		r.Job.Reason = "" // The error that ends the run gives the reason.
 	}
 	if j.State == fsm.Waiting {
 		r.Job.State = fsm.Succeeded // The report is about the pass, although the job keeps watching.
 	}
+	c.flags.migration.withheld = leftbehind.HasCause(result.Leftovers, leftbehind.CauseCoversRetained)
 	c.flags.noneIncluded = r.NoneIncluded()
 	if err := c.print(result, r); err != nil {
 		return false, exitcode.FatalError(fmt.Errorf("print report: %w", err))

@@ -247,7 +247,7 @@ func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*im
 		opts.Watch, opts.ConfirmDeletions = newWatchConsole(&console{a, f}), nil
 	}
 	if f.command == migrateCommand && !f.json && a.Interactive() {
-		opts.Cutover = &cutoverConsole{a}
+		opts.Cutover = &cutoverConsole{a, cli.LocalJobCommand("report", j.ID, f.stateDir)}
 	}
 	return importer.New(ctx, env, j, opts)
 }

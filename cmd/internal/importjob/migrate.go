@@ -39,6 +39,8 @@ type migrateFlags struct {
 	final, release bool
 	report         string // the file of the signed report; "" for a name with the time
 	lang           string // the language of the report; "" means English
+	// withheld is set if the last pass left out a public policy because of retained data.
+	withheld bool
 }
 
 // NewMigrate returns the `brigade migrate` command.
@@ -175,6 +177,9 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 		return a.reportMigration(ctx, f, &MigrationResult{}, j.ID, err)
 	case f.ended.Cutover().Ready != 0 && exitcode.Of(err) == exitcode.Differs:
 		a.announce(f, "conflicts are expected if applications have switched; if they never did, run "+a.CommandWith("--release"))
+	case err == nil && j.Watch.Enabled() && f.ended.Cutover().Ready != 0:
+		a.announce(f, "it is still safe to switch if writes to the source stay stopped; "+
+			"for the check and the signed report, repeat the command with --final instead of --watch")
 	case err == nil && f.ended.Cutover().Stage != fsm.CutoverDone:
 		a.announce(f, "do not switch yet: stop all writes to the source, and then finish with --final")
 	}
@@ -384,6 +389,9 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	case code == exitcode.OK:
 		p.Line("the migration is complete, and it is safe to switch to the destination")
 		p.Line("keep the source until you have dealt with what stays behind; the report lists it")
+		if f.migration.withheld {
+			p.Line("a public policy was NOT installed, so anonymous reads may fail there; see what stays behind")
+		}
 	case code == exitcode.Differs && f.ended.Counts.Conflicts == 0 && hasStricterLocks(f.ended):
 		p.Line("the check cannot pass, because some copies have stricter locks than their sources, and Brigade never weakens one;")
 		p.Line("before you switch, give those versions the same lock on both sides yourself, and run the command again;")
@@ -408,13 +416,16 @@ func hasStricterLocks(j *fsm.Job) bool {
 }
 
 // cutoverConsole implements importer.CutoverUI on the terminal.
-type cutoverConsole struct{ *app }
+type cutoverConsole struct {
+	*app
+	report string // the command that shows the job's records
+}
 
 // Ask implements importer.CutoverUI.
 func (c *cutoverConsole) Ask(step fsm.CutoverStep, leftovers []client.Leftover) <-chan struct{} {
 	p := &render.Printer{W: c.Err}
 	p.Line("")
-	render.PrintLeftovers(p, leftovers)
+	render.PrintLeftovers(p, leftbehind.WithReport(leftovers, c.report))
 	if step == fsm.StepStopped {
 		p.Line("The destination has caught up. Writes must stay stopped for one more full pass.")
 		p.Line(`When you are ready, stop all writes to the source, and then type "yes".`)

@@ -186,6 +186,23 @@ func TestMigrateGuidesACutover(t *testing.T) {
 	}
 }
 
+func TestMigrateInterruptedWhenItIsSafeToSwitch(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	answers := strings.NewReader("yes\n")
+	onTerminal(b, readerFunc(func(p []byte) (int, error) {
+		if answers.Len() == 0 {
+			b.Signals <- os.Interrupt
+		}
+		return answers.Read(p)
+	}))
+	out, log := b.Run(exitcode.OK, migration(b, "--watch", "--yes", "-o", filepath.Join(b.Dir, "report.html"))...)
+	if text := out + log; strings.Contains(text, "do not switch") || !strings.Contains(text, "still safe to switch") {
+		t.Errorf("the interrupted run printed %s, want it to repeat that it is safe to switch", text)
+	}
+	finish(b, exitcode.OK)
+}
+
 func TestClusterJobKeepsOverridesOfThePreset(t *testing.T) {
 	t.Parallel()
 	n := treetest.StartNode(t)

@@ -189,7 +189,7 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 		return c.last, nil
 	}
 	_, removable := setting.Removal(c.name)
-	withheld, err := c.withheld(ctx, c.name, c.want)
+	withheld, err := c.withheld(ctx, c.name, c.want, got)
 	if err != nil {
 		return fsm.BucketSetting{}, err
 	}

@@ -21,6 +21,9 @@ type conditions struct {
 	tagsStale    bool // some copies may lack their tags, or have old ones
 	locksLost    bool // the source may have locks that the copies lack
 	versionsLost bool // the source may keep deleted objects as versions, and the destination does not
+	// retains is set if the pass has ended, and the destination holds data that the source no longer has.
+	retains   bool
+	installed setting.Value // the rule that is in force at the destination
 	// scope is the job's part of the destination, and saveDirs holds its backup and trash directories.
 	// Each is a prefix that starts with the bucket's name.
 	scope    string
@@ -41,19 +44,22 @@ func withhold(name string, rule setting.Value, c conditions) (cause string) {
 		return leftbehind.CauseNeedsLocks
 	case name == fsm.SettingPolicy && slices.ContainsFunc(c.saveDirs, exposes):
 		return leftbehind.CauseCoversBackups
+	case name == fsm.SettingPolicy && c.retains && setting.ExtendsPublicReads(c.installed, rule, c.scope):
+		return leftbehind.CauseCoversRetained
 	}
 	return ""
 }
 
-// withheld gathers the conditions that concern a rule, and calls withhold. It fails only if the
-// whole attempt must end.
-func (s *setup) withheld(ctx context.Context, name string, rule setting.Value) (cause string, err error) {
-	c := conditions{scope: keyPrefix(s.Destination.At, ""), tagsStale: !s.tagsCurrent()}
+// withheld gathers the conditions that concern a rule, and calls withhold. installed is the
+// destination's present value. It fails only if the whole attempt must end.
+func (s *setup) withheld(ctx context.Context, name string, rule, installed setting.Value) (cause string, err error) {
+	c := conditions{scope: keyPrefix(s.Destination.At, ""), tagsStale: !s.tagsCurrent(), installed: installed}
 	switch {
 	case !rule.IsSet():
 	case name == fsm.SettingLifecycle:
 		c.locksLost, c.versionsLost, err = s.lostProtection(ctx)
 	case name == fsm.SettingPolicy:
+		c.retains = s.Job.BucketClosing() && leftbehind.RetainedBy(s.Job, &s.Spec).Any()
 		c.saveDirs, err = s.saveDirs(ctx)
 	}
 	return withhold(name, rule, c), err
@@ -163,7 +169,7 @@ func (s *setup) checkInstalledRules(ctx context.Context) error {
 		if interrupts(err) {
 			return err
 		}
-		cause, err := s.withheld(ctx, name, got)
+		cause, err := s.withheld(ctx, name, got, got)
 		switch {
 		case err != nil:
 			return err

@@ -1,6 +1,7 @@
 package bucketsetup
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -82,4 +83,57 @@ func TestPassWithoutLocksDoesNotWriteUnderAnExpiryRule(t *testing.T) {
 			t.Errorf("Run() without locks = %v, want a refusal", err)
 		}
 	})
+}
+
+// policyOf returns a policy with one statement for anyone per "EFFECT ACTION RESOURCE".
+func policyOf(statements ...string) string {
+	var list []string
+	for _, s := range statements {
+		f := strings.Fields(s)
+		list = append(list, fmt.Sprintf(`{"Effect":%q,"Principal":"*","Action":"s3:%s","Resource":"arn:aws:s3:::%s"}`, f[0], f[1], f[2]))
+	}
+	return `{"Statement":[` + strings.Join(list, ",") + "]}"
+}
+
+func TestPolicyIsWithheldIfItWouldPublishRetainedData(t *testing.T) {
+	all, www, surplus := policyOf("Allow GetObject b/*"), policyOf("Allow GetObject b/www/*"), fsm.Counts{Surplus: 1}
+	for name, c := range map[string]struct {
+		old, policy string // old is installed by an earlier pass
+		counts      fsm.Counts
+		versions    string
+		withheld    bool
+	}{
+		"surplus version":        {"", all, surplus, fsm.VersionsAll, true},
+		"kept object":            {"", www, fsm.Counts{Extra: 2, Deleted: 1}, "", true},
+		"deleted object":         {"", all, fsm.Counts{Extra: 1, Deleted: 1}, "", false},
+		"hidden by a marker":     {"", all, fsm.Counts{Extra: 1, Deleted: 1}, fsm.VersionsAll, true},
+		"an application's write": {"", all, fsm.Counts{Extra: 1, ExtraNew: 1}, "", false},
+		"only versions":          {"", policyOf("Allow GetObjectVersion b/*"), surplus, "", true},
+		"only writes":            {"", policyOf("Allow PutObject b/*"), surplus, "", false},
+		"narrowed":               {all, www, surplus, "", false},
+		"widened":                {www, all, surplus, "", true},
+		"denial removed":         {policyOf("Allow GetObject b/*", "Deny * b/private/*"), all, surplus, "", true},
+	} {
+		simulate(t, []string{fsm.SettingPolicy}, func(t *testing.T, s *simulation) {
+			s.spec.Versions = c.versions
+			install := func(policy string, counts fsm.Counts) bool {
+				s.src.documents[store.ConfigPolicy] = policy
+				s.expect("")
+				before := s.dst.documents[store.ConfigPolicy]
+				s.job.Counts = counts
+				s.endLastPass()
+				s.expect("")
+				return s.dst.documents[store.ConfigPolicy] != before
+			}
+			if c.old != "" {
+				install(c.old, fsm.Counts{})
+			}
+			if installed := install(c.policy, c.counts); installed == c.withheld {
+				t.Errorf("%s: the policy is installed: %t, want %t", name, installed, !c.withheld)
+			}
+			if c.withheld && !install(c.policy, fsm.Counts{}) {
+				t.Errorf("%s: a pass without retained data left %+v, want the policy installed", name, s.job.Bucket.Settings)
+			}
+		})
+	}
 }

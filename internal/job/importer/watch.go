@@ -125,6 +125,9 @@ func (im *Importer) watch() error {
 	}
 	last := w.finishChanges() // Stopping the worker ends the subscription, which opens a gap.
 	im.engine.drain(im.stop.Hard)
+	if w.asked == fsm.StepSwitched { // The cutover became ready after the last pass had ended.
+		w.ended = last.Job
+	}
 	return w.display.Stopped(last)
 }
 

@@ -26,30 +26,62 @@ type Facts struct {
 	Settings []fsm.BucketSetting // the outcomes of the bucket's settings
 	Created  bool                // the job has created the destination bucket, or would
 	Survey   *fsm.Survey         // nil if there is none
+	Retained Retained
+	Vanished bool // the source no longer has the bucket, which an earlier pass copied
 }
 
 // Of returns the complete list of a job. children holds the jobs of its buckets if it is a parent.
 func Of(job *fsm.Job, children []*fsm.Job) []client.Leftover {
-	var spec fsm.Spec
-	if job.Type == fsm.TypeList || json.Unmarshal(job.Spec, &spec) != nil {
-		return nil
-	}
-	if !job.IsParent() {
-		return List(&spec, factsOf(job, BucketOf(spec.Source.URL)))
-	}
-	var buckets []Facts
-	for _, child := range children {
-		if child.Child.State != fsm.BucketVanished {
-			buckets = append(buckets, factsOf(child, child.Child.Bucket.Source))
-		}
-	}
-	return List(&spec, buckets...)
+	spec, buckets := gather(job, children)
+	return WithReport(List(spec, buckets...), "brigade ctl report "+job.Root())
 }
 
-func factsOf(job *fsm.Job, bucket string) Facts {
+// WithReport returns a copy of list whose remedies quote the given command for the job's records.
+func WithReport(list []client.Leftover, command string) []client.Leftover {
+	list = slices.Clone(list)
+	for i := range list {
+		if _, ok := listings[list[i].Cause]; ok && strings.HasPrefix(list[i].Code, "object.") {
+			list[i].Report = command
+		}
+	}
+	return Translate(list, "en")
+}
+
+// gather returns the spec of a job, and the facts of its buckets.
+func gather(job *fsm.Job, children []*fsm.Job) (spec *fsm.Spec, buckets []Facts) {
+	spec = &fsm.Spec{}
+	if job.Type == fsm.TypeList || json.Unmarshal(job.Spec, spec) != nil {
+		return &fsm.Spec{}, nil
+	}
+	if !job.IsParent() {
+		return spec, []Facts{factsOf(job, spec, BucketOf(spec.Source.URL))}
+	}
+	vanished := slices.Clone(job.Buckets.Gone)
+	for _, child := range children {
+		if name := child.Child.Bucket.Source; child.Child.State == fsm.BucketVanished {
+			vanished = append(vanished, name)
+		} else {
+			buckets = append(buckets, factsOf(child, spec, name))
+		}
+	}
+	slices.Sort(vanished)
+	for _, name := range vanished {
+		buckets = append(buckets, Facts{Bucket: name, Vanished: job.Type == fsm.TypeCopy})
+	}
+	return spec, buckets
+}
+
+func factsOf(job *fsm.Job, spec *fsm.Spec, bucket string) Facts {
 	f := Facts{Bucket: bucket, Features: job.LeftBehind, Lost: job.Lost, Survey: job.Survey}
-	if job.Bucket != nil && job.Type == fsm.TypeCopy { // The settings that a verify job compares are its result.
+	if job.Type != fsm.TypeCopy { // The settings and keys that a verify job compares are its result.
+		return f
+	}
+	if job.Bucket != nil {
 		f.Settings, f.Created = job.Bucket.Settings, job.Bucket.Created
+	}
+	// Other objects are normal at the destination of a plain copy.
+	if job.Rests() && (spec.Buckets.Create || spec.Versions == fsm.VersionsAll) {
+		f.Retained = RetainedBy(job, spec)
 	}
 	return f
 }
@@ -67,12 +99,7 @@ func BucketOf(location string) string {
 // adjacent, and keep the order of the buckets.
 func List(spec *fsm.Spec, buckets ...Facts) (list []client.Leftover) {
 	for i := range buckets {
-		b := &builder{spec: spec, Facts: &buckets[i]}
-		b.addLosses()
-		b.addFeatures()
-		b.addSettings()
-		b.addSurvey()
-		list = append(list, b.entries...)
+		list = append(list, build(spec, &buckets[i]).entries...)
 	}
 	if spec.Buckets.All {
 		for _, code := range []string{CodeUsers, CodeQuotas, CodeTiers} {
@@ -96,6 +123,16 @@ type builder struct {
 	*Facts
 	spec    *fsm.Spec
 	entries []client.Leftover
+}
+
+func build(spec *fsm.Spec, f *Facts) *builder {
+	b := &builder{spec: spec, Facts: f}
+	b.addLosses()
+	b.addFeatures()
+	b.addSettings()
+	b.addSurvey()
+	b.addRetained()
+	return b
 }
 
 // add adds an entry, unless the bucket has one with the same code. The most specific source of
@@ -182,8 +219,11 @@ func (b *builder) addSettings() {
 }
 
 // HasPending reports whether a setting in the list waits for the last pass.
-func HasPending(list []client.Leftover) bool {
-	return slices.ContainsFunc(list, func(e client.Leftover) bool { return e.Cause == CausePending })
+func HasPending(list []client.Leftover) bool { return HasCause(list, CausePending) }
+
+// HasCause reports whether an entry in the list has the given cause.
+func HasCause(list []client.Leftover, cause string) bool {
+	return slices.ContainsFunc(list, func(e client.Leftover) bool { return e.Cause == cause })
 }
 
 // maxNamed is the number of buckets that a shortened list names for each code and cause.

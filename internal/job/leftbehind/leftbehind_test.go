@@ -57,7 +57,7 @@ func TestSurveyCompletesTheList(t *testing.T) {
 func TestStoredReasonsKeepTheirCause(t *testing.T) {
 	for _, want := range []string{
 		CauseNotRequested, CauseBucketExisted, CauseNeedsTags, CauseNeedsLocks, CauseNeedsVersioning, CauseCoversBackups,
-		CauseOtherPrefix, CauseOnlyDestination,
+		CauseCoversRetained, CauseOtherPrefix, CauseOnlyDestination,
 	} {
 		if got, _ := causeOf(Reason(want)); got != want {
 			t.Errorf("causeOf(%q) = %s, want %s", Reason(want), got, want)
@@ -77,5 +77,14 @@ func TestShortenedListKeepsTheTotals(t *testing.T) {
 	}
 	if g := groups[0]; g.What != "对象标签" || !strings.Contains(g.Remedy, "使用 preserve.tags=true") {
 		t.Errorf("Translate(zh) = %+v, want Chinese text with the job key", g)
+	}
+}
+
+func TestRemedyQuotesACompleteCommand(t *testing.T) {
+	job := &fsm.Job{ID: "photos", Type: fsm.TypeCopy, Spec: []byte(`{"preserve":{"tags":true}}`), Lost: map[string]int64{"tag": 1}}
+	for _, lang := range []string{"en", "zh"} {
+		if got := Translate(Of(job, nil), lang)[0].Remedy; !strings.HasSuffix(got, "brigade ctl report photos --lost") {
+			t.Errorf("the remedy in %s is %q, want a command with the job's ID", lang, got)
+		}
 	}
 }

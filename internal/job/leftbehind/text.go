@@ -18,6 +18,11 @@ const (
 	CodeRetention  = "object.retention"
 	CodeLegalHold  = "object.legal_hold"
 
+	// The following codes have the cause CauseRetained.
+	CodeExtra    = "object.extra"
+	CodeSurplus  = "object.surplus"
+	CodeVanished = "bucket.vanished"
+
 	codeStricterLock = "object.lock"
 
 	CodeNotifications = "bucket.notifications"
@@ -43,12 +48,14 @@ const (
 	CauseStricter        = "stricter"          // a copy has a stricter lock than its source
 	CauseFailed          = "failed"            // any other reason, which the detail gives
 	CauseOnlyDestination = "only_destination"  // the destination has a rule that the source lacks
+	CauseRetained        = "retained"          // the destination holds data that the source no longer has
 
 	// The following causes withhold a rule that would do more than it does at the source.
 	CauseNeedsTags       = "needs_tags"
 	CauseNeedsLocks      = "needs_locks"
 	CauseNeedsVersioning = "needs_versioning"
 	CauseCoversBackups   = "covers_backups"
+	CauseCoversRetained  = "covers_retained"
 	CauseOtherPrefix     = "other_prefix"
 )
 
@@ -92,6 +99,10 @@ var properties = map[string]struct {
 	"object.links_and_directories":  {name: text{"links and directories", "链接和目录"}},
 	"object.more":                   {name: text{"other metadata", "其他元数据"}},
 
+	CodeExtra:    {name: text{"leftover copies", "残留的副本"}},
+	CodeSurplus:  {name: text{"leftover versions", "残留的版本"}},
+	CodeVanished: {name: text{"all data of a vanished bucket", "已消失存储桶的全部数据"}},
+
 	"bucket.versioning":  {name: text{"versioning", "版本控制"}},
 	"bucket.object_lock": {name: text{"Object Lock", "对象锁定"}},
 	"bucket.encryption":  {name: text{"default encryption", "默认加密"}},
@@ -116,7 +127,11 @@ var causes = map[string]struct{ reason, remedy text }{
 	CauseNotRequested: {text{fsm.ReasonNotRequested, "任务未要求复制"}, text{"run the job with KEY", "请使用 KEY 运行任务"}},
 	CauseNotStored: {
 		text{"not preserved in the copies", "副本中未能保留"},
-		text{"brigade ctl report --lost lists the objects and the reasons", "brigade ctl report --lost 可列出这些对象及原因"},
+		text{"check whether you need it", "请确认是否需要该项"},
+	},
+	CauseRetained: {
+		text{"not at the source, but kept at the destination", "源端没有，但仍保留在目标端"},
+		text{"unless you need this data, delete it there, by version ID if it has one", "如不需要，请在目标端删除；有版本 ID 的须按版本 ID 删除"},
 	},
 	CauseFixedInVersions: {
 		text{"missing in copied versions, which cannot be changed later", "所复制的版本中没有，且版本写入后无法修改"},
@@ -175,9 +190,25 @@ var causes = map[string]struct{ reason, remedy text }{
 		text{"it would give access to the backup or trash directory", "会开放对备份或回收站目录的访问"},
 		text{"delete that directory and remove it from the job, or set a policy that excludes it", "请删除该目录并从任务中去掉，或手动设置排除该目录的策略"},
 	},
+	CauseCoversRetained: {
+		text{"it would publish objects or versions that the source no longer has", "会公开源端已不存在的对象或版本"},
+		text{
+			"delete the leftover copies and versions at the destination and repeat the last pass, or set the policy yourself",
+			"请在目标端删除残留的副本和版本后重新运行最后一轮，或手动设置策略",
+		},
+	},
 	CauseOtherPrefix: {
 		text{"the job copies to another prefix, so the rules would match other objects", "任务复制到另一个前缀，规则会匹配到其他对象"},
 		setByHand,
+	},
+}
+
+// listings holds the text that follows the remedy of a cause if the entry has a Report, for which
+// REPORT stands.
+var listings = map[string]text{
+	CauseNotStored: {"; to list the objects and the reasons: REPORT --lost", "；列出这些对象及原因：REPORT --lost"},
+	CauseRetained: {
+		"; the records show it as extra, deleted or surplus: REPORT --json", "；记录中标为 extra、deleted 或 surplus：REPORT --json",
 	},
 }
 
@@ -200,6 +231,9 @@ func Translate(list []client.Leftover, lang string) []client.Leftover {
 		}
 		if cause, ok := causes[e.Cause]; ok {
 			e.Reason, e.Remedy = cause.reason.in(lang), strings.Replace(cause.remedy.in(lang), "KEY", property.key, 1)
+			if e.Report != "" {
+				e.Remedy += strings.Replace(listings[e.Cause].in(lang), "REPORT", e.Report, 1)
+			}
 		}
 	}
 	return list
@@ -225,6 +259,7 @@ var storedReasons = []struct {
 	{"it depends on object tags", CauseNeedsTags, false},
 	{"it could expire versions", CauseNeedsLocks, false},
 	{"it would give access to the backup", CauseCoversBackups, false},
+	{"it would publish objects or versions", CauseCoversRetained, false},
 	{"the job copies to another prefix", CauseOtherPrefix, false},
 	{"not supported for", CauseUnsupported, true},
 	{"the destination accepted it, but", CauseUnsupported, true},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
 // migrationLayout is the Statement.Layout of the page that describes a whole migration. Once a release
@@ -35,17 +36,21 @@ func (v *migrationView) T(en, zh string, args ...any) string {
 
 // ConcernText describes a concern, without its detail.
 func (v *migrationView) ConcernText(c Concern) string {
-	return concernTexts[c.Code].in(v.Lang, c.Count)
+	return concernTexts[c.Code].in(v.Lang, c.Count, v.Job)
 }
 
 // maxHeadlines is the number of leftovers that the first screen names.
 const maxHeadlines = 6
 
-// Headlines returns the names of the leftovers for the first screen.
+// Headlines returns the names of the leftovers for the first screen, without the data that only the
+// destination has. That is among the concerns.
 func (v *migrationView) Headlines() (lines []string) {
 	var names []string
 	objects := map[string]int64{}
 	for _, l := range v.M.Leftovers {
+		if l.Cause == leftbehind.CauseRetained {
+			continue
+		}
 		name := l.Text[v.Lang].What
 		if _, seen := objects[name]; !seen {
 			names = append(names, name)

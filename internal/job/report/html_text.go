@@ -8,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
 // The languages of an HTML report.
@@ -55,8 +56,8 @@ func formatArgument(arg any) string {
 	return ""
 }
 
-// concernTexts holds the text of each Concern.Code, with Count as its argument. Signed pages contain
-// these texts, so add a new code instead of changing one.
+// concernTexts holds the text of each Concern.Code, with Count and the job's ID as its arguments. Signed
+// pages contain these texts, so add a new code instead of changing one.
 var concernTexts = map[string]phrase{
 	"doubt":       {"The copy is not proven.", "复制结果尚未得到证明。"},
 	"canceled":    {"The job was canceled.", "任务已取消。"},
@@ -114,8 +115,8 @@ var concernTexts = map[string]phrase{
 	"no_objects": {"The last pass found no objects at the source.", "最后一轮在源端没有找到任何对象。"},
 	"empty_dirs": {"Empty directories were not copied.", "空目录未被复制。"},
 	"unproven": {
-		"The content of $1 {object|objects} is not proven. The command brigade check can compare it.",
-		"$1 个对象的内容尚未得到证明，可用 brigade check 命令比较。",
+		"The content of $1 {object|objects} is not proven. A separate check of both sides can compare it.",
+		"$1 个对象的内容尚未得到证明，可通过对两端的独立核对来比较。",
 	},
 	"etag_mismatches": {
 		"$1 {object does|objects do} not match the source's own checksum (multipart ETag), and may be damaged there.",
@@ -128,12 +129,42 @@ var concernTexts = map[string]phrase{
 		"Weaker checks for $1 {object|objects}: listing was denied at the destination.", "目标端拒绝列举，$1 个对象的检查较弱。",
 	},
 	"lossy": {
-		"$1 {object lacks|objects lack} some metadata. The command brigade ctl report --lost lists it.",
-		"$1 个对象缺少部分元数据，可用 brigade ctl report --lost 命令列出。",
+		"$1 {object lacks|objects lack} some metadata. The command brigade ctl report $2 --lost lists it.",
+		"$1 个对象缺少部分元数据，可用 brigade ctl report $2 --lost 命令列出。",
 	},
 	"extra": {
 		"$1 {object exists|objects exist} only at the destination: new there, or deleted at the source.",
 		"$1 个对象仅存在于目标端：或为新写入，或已在源端删除。",
 	},
-	"buckets_vanished": {"$1 {bucket no longer exists|buckets no longer exist} at the source.", "$1 个存储桶在源端已不存在。"},
+
+	leftbehind.RiskOwnPolicy: {
+		"$1 destination {bucket has|buckets have} a public policy that is not known to match the source's. " +
+			"Anyone may be able to read objects that are private at the source.",
+		"$1 个目标存储桶有公开策略，且未确认与源端一致。任何人都可能读取源端的私有对象。",
+	},
+	leftbehind.RiskRetainedPublic: {
+		"$1 public destination {bucket holds|buckets hold} objects or versions that the source no longer has. Anyone may be able to read them.",
+		"$1 个公开的目标存储桶中有源端已不存在的对象或版本，任何人都可能读取。",
+	},
+	leftbehind.RiskOwnExpiry: {
+		"$1 destination {bucket has|buckets have} expiry rules that are not known to match the source's. They may delete the copies.",
+		"$1 个目标存储桶有过期规则，且未确认与源端一致，可能删除副本。",
+	},
+	leftbehind.RiskOwnRetention: {
+		"$1 destination {bucket locks|buckets lock} new objects longer or more strictly than the source does. " +
+			"Copies may be impossible to delete until their locks end.",
+		"$1 个目标存储桶对新对象的锁定比源端更久或更严格。锁定到期前，副本可能无法删除。",
+	},
+	leftbehind.RiskPolicyWithheld: {
+		"The public policy of $1 {bucket|buckets} was not installed, because it would publish data that the source no longer has. " +
+			"Public reads may fail at the destination.",
+		"$1 个存储桶的公开策略未写入，因为它会公开源端已不存在的数据。目标端的公开读取可能失败。",
+	},
+	leftbehind.RiskRetainedVersions: {
+		"$1 destination {bucket keeps|buckets keep} versions that the source no longer has.", "$1 个目标存储桶保留着源端已不存在的版本。",
+	},
+	leftbehind.RiskVanished: {
+		"$1 {bucket no longer exists|buckets no longer exist} at the source. Brigade has not deleted the copied data.",
+		"$1 个存储桶在源端已不存在。Brigade 未删除已复制的数据。",
+	},
 }

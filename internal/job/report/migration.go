@@ -119,7 +119,7 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 	s.Migration, s.Layout = m, migrationLayout
 
 	obstacles := s.obstacles(verdict)
-	m.Concerns = slices.Concat(obstacles, s.reservations(j, &spec))
+	m.Concerns = slices.Concat(obstacles, risksOf(j, buckets), s.reservations(j, &spec))
 	m.AsOf = m.Compared
 	if ready := timeOf(cutover.Ready); ready.After(m.AsOf) {
 		m.AsOf = ready
@@ -202,12 +202,22 @@ func (s *Statement) reservations(j *fsm.Job, spec *fsm.Spec) (c concerns) {
 	c.count("etag_mismatches", s.ETagMismatches)
 	c.count("denied_read", s.Denied.ListedTime+s.Denied.ListedChecksum)
 	c.count("denied_list", s.Denied.Unlisted)
-	if !slices.ContainsFunc(m.Leftovers, func(l Leftover) bool { return l.Count > 0 }) {
+	if !slices.ContainsFunc(m.Leftovers, func(l Leftover) bool { return l.Count > 0 && l.Cause != leftbehind.CauseRetained }) {
 		c.count("lossy", p.Lossy+s.Sums.Outcomes[string(record.Incomplete)].Objects)
 	}
 	c.count("extra", j.Counts.Extra-j.Counts.Deleted)
-	if s.Buckets != nil {
-		c.count("buckets_vanished", s.Buckets.States[string(fsm.BucketVanished)])
+	return c
+}
+
+// risksOf returns a concern for each leftbehind.Risk, with the first of its buckets as the detail.
+func risksOf(j *fsm.Job, buckets []jobstatus.BucketJob) (c concerns) {
+	const maxNamed = 4
+	for _, risk := range jobstatus.Risks(j, buckets) {
+		names := risk.Buckets
+		if len(names) > maxNamed {
+			names = append(names[:maxNamed:maxNamed], "…")
+		}
+		c = append(c, Concern{Code: risk.Kind, Count: int64(len(risk.Buckets)), Detail: strings.Join(names, ", ")})
 	}
 	return c
 }

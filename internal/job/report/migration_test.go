@@ -292,3 +292,28 @@ func TestMigrationPagesStillVerify(t *testing.T) {
 		}
 	}
 }
+
+func TestRulesOfTheDestinationNeedAttention(t *testing.T) {
+	const own = fsm.OutcomeOnlyDestination
+	month := fsm.BucketFacts{RetentionMode: "GOVERNANCE", RetentionDays: 30}
+	for _, c := range []struct {
+		setting, outcome    string
+		source, destination fsm.BucketFacts
+		want                string // a part of the page
+	}{
+		{"policy", own, fsm.BucketFacts{}, fsm.BucketFacts{Public: true}, "read objects that are private at the source"},
+		{"policy", fsm.OutcomeCopied, fsm.BucketFacts{Public: true}, fsm.BucketFacts{Public: true}, "<p>Nothing.</p>"},
+		{"lifecycle", own, fsm.BucketFacts{}, fsm.BucketFacts{Expires: true}, "may delete the copies"},
+		{"retention", own, fsm.BucketFacts{}, month, "longer or more strictly"},
+		{"retention", fsm.OutcomeNotCopied, month, fsm.BucketFacts{RetentionMode: "COMPLIANCE", RetentionDays: 1}, "longer or more strictly"},
+		{"retention", fsm.OutcomeNotCopied, month, fsm.BucketFacts{RetentionMode: "GOVERNANCE", RetentionDays: 1}, "Nothing, apart from"},
+	} {
+		s := newSample()
+		s.job.Survey = &fsm.Survey{Source: c.source, Destination: c.destination}
+		s.job.Bucket = &fsm.Bucket{Settings: []fsm.BucketSetting{{Name: c.setting, Outcome: c.outcome}}}
+		statement := s.statement(t)
+		if _, text := writePageOf(t, statement, English); !strings.Contains(text, c.want) {
+			t.Errorf("the page for %+v has the concerns %v, want %q", c, statement.Migration.Concerns, c.want)
+		}
+	}
+}

@@ -27,7 +27,7 @@ func AccessToCopies(policy Value, from, to string) Access {
 	_, statements, _ := decodePolicy(policy.Document) // Parse has accepted the document.
 	var allowed, public, uneven bool
 	for _, s := range statements {
-		if !concernsReading(s) {
+		if !concerns(s, getObject) {
 			continue
 		}
 		r := resourcesOf(s)
@@ -51,11 +51,38 @@ func AccessToCopies(policy Value, from, to string) Access {
 	return AccessPrivate
 }
 
-// concernsReading reports whether a statement allows or denies GetObject.
-func concernsReading(s map[string]any) bool {
+// ExtendsPublicReads reports whether replacing the policy old with next may let anyone read objects or
+// versions under prefix that old keeps private. prefix starts with the bucket's name and a slash.
+func ExtendsPublicReads(old, next Value, prefix string) bool {
+	_, before, _ := decodePolicy(old.Document) // An unset policy has no statements.
+	_, after, _ := decodePolicy(next.Document)
+	has := func(statements []map[string]any, s map[string]any) bool {
+		return slices.ContainsFunc(statements, func(other map[string]any) bool { return canonicalJSON(other) == canonicalJSON(s) })
+	}
+	if slices.ContainsFunc(before, func(s map[string]any) bool { return s["Effect"] != "Allow" && !has(after, s) }) {
+		before = nil // The missing statement may have limited any of the others.
+	}
+	for _, action := range []string{getObject, getObjectVersion} {
+		public := func(s map[string]any) bool { return s["Effect"] == "Allow" && namesAnyone(s) && concerns(s, action) }
+		publishesAll := func(s map[string]any) bool {
+			return public(s) && s["Condition"] == nil && s["NotPrincipal"] == nil && resourcesOf(s).matchAll(prefix)
+		}
+		adds := func(s map[string]any) bool { return public(s) && resourcesOf(s).mayMatch(prefix) && !has(before, s) }
+		if slices.ContainsFunc(after, adds) && !slices.ContainsFunc(before, publishesAll) {
+			return true
+		}
+	}
+	return false
+}
+
+// The actions that read objects, in lower case. MinIO also serves older versions under the first.
+const getObject, getObjectVersion = "s3:getobject", "s3:getobjectversion"
+
+// concerns reports whether a statement allows or denies an action.
+func concerns(s map[string]any, action string) bool {
 	names := func(key string) bool {
-		return slices.ContainsFunc(asList(s[key]), func(action any) bool {
-			return globMatches(strings.ToLower(fmt.Sprint(action)), "s3:getobject")
+		return slices.ContainsFunc(asList(s[key]), func(pattern any) bool {
+			return globMatches(strings.ToLower(fmt.Sprint(pattern)), action)
 		})
 	}
 	return names("Action") || s["NotAction"] != nil && !names("NotAction")
