@@ -240,5 +240,10 @@ func printWatchSummary(p *render.Printer, j *client.Job, passes fsm.Counts, unre
 	for _, line := range render.VerdictLines(j) {
 		p.Line("  %s", line)
 	}
-	p.Line("to catch up, run the command again, with or without --watch")
+	switch {
+	case w.Stage() != client.CutoverReady:
+		p.Line("to catch up, run the command again, with or without --watch")
+	case unread || jobstatus.ExitCode(j) != exitcode.OK: // A job that has been cut over cannot watch again.
+		p.Line("to catch up, run the command with --final instead of --watch")
+	}
 }
