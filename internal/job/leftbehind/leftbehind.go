@@ -27,7 +27,8 @@ type Facts struct {
 	Created  bool                // the job has created the destination bucket, or would
 	Survey   *fsm.Survey         // nil if there is none
 	Retained Retained
-	Vanished bool // the source no longer has the bucket, which an earlier pass copied
+	Omitted  int64 // delete markers that hide no version, and that the destination does not store
+	Vanished bool  // the source no longer has the bucket, which an earlier pass copied
 }
 
 // Of returns the complete list of a job. children holds the jobs of its buckets if it is a parent.
@@ -73,6 +74,7 @@ func gather(job *fsm.Job, children []*fsm.Job) (spec *fsm.Spec, buckets []Facts)
 
 func factsOf(job *fsm.Job, spec *fsm.Spec, bucket string) Facts {
 	f := Facts{Bucket: bucket, Features: job.LeftBehind, Lost: job.Lost, Survey: job.Survey}
+	f.Omitted = job.Counts.Omitted
 	if job.Type != fsm.TypeCopy { // The settings and keys that a verify job compares are its result.
 		return f
 	}
@@ -145,6 +147,9 @@ func (b *builder) add(e client.Leftover) {
 }
 
 func (b *builder) addLosses() {
+	if b.Omitted > 0 {
+		b.add(client.Leftover{Code: codeMarkers, Cause: CauseUnsupported})
+	}
 	for kind, n := range b.Lost {
 		if code := objectCode(kind); n > 0 {
 			b.add(client.Leftover{Code: code, Cause: b.objectCause(code), Count: n})

@@ -36,6 +36,11 @@ func TestListHasOneEntryForEachProperty(t *testing.T) {
 		"server.quotas manual 0", "server.tiers manual 0", "server.users manual 0")
 }
 
+func TestListNamesOmittedMarkers(t *testing.T) {
+	job := &fsm.Job{Type: fsm.TypeCopy, Spec: []byte(`{}`), Counts: fsm.Counts{Omitted: 1}}
+	checkList(t, Of(job, nil), "object.markers unsupported 0")
+}
+
 func TestSurveyCompletesTheList(t *testing.T) {
 	type facts = map[string]fsm.Fact
 	survey := &fsm.Survey{
