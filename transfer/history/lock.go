@@ -36,14 +36,14 @@ func (r *Replay) syncLock(ctx context.Context, entry *record.Record) (changed bo
 	have, err := r.readCopyLock(ctx, e)
 	changed = err == nil && !r.Verify && !covers(have, want)
 	if changed {
-		have, err = r.raiseLock(ctx, entry, have, want)
+		r.watchContentType(ctx, entry, func() { have, err = r.raiseLock(ctx, entry, have, want) })
 	}
 	if err == nil && r.ReleasesHolds && have.LegalHold && !want.LegalHold {
 		if r.Protects != nil {
 			return false, ErrHoldProtected
 		}
 		changed = true
-		have, err = r.releaseHold(ctx, e)
+		r.watchContentType(ctx, entry, func() { have, err = r.releaseHold(ctx, e) })
 	}
 	if err != nil {
 		return false, err
@@ -61,6 +61,34 @@ func (r *Replay) syncLock(ctx context.Context, entry *record.Record) (changed bo
 		e.Lock = (*record.Lock)(&have)
 	}
 	return changed, nil
+}
+
+// watchContentType calls change, and records a loss if the copy's content type differs afterwards.
+// SeaweedFS 4.18 resets it whenever a lock changes.
+func (r *Replay) watchContentType(ctx context.Context, entry *record.Record, change func()) {
+	before := r.contentType(ctx, entry.Entry)
+	change()
+	if before == "" {
+		return
+	}
+	if after := r.contentType(ctx, entry.Entry); after != "" && after != before {
+		loss := store.Loss{What: "header", Name: "Content-Type", Reason: "the destination reset it when the lock was changed"}
+		entry.Lost = record.MergeLosses(entry.Lost, record.LossLines([]store.Loss{loss}))
+	}
+}
+
+// contentType returns the content type of a copy. It returns "" if that cannot be read, or if the
+// destination is known to keep its headers.
+func (r *Replay) contentType(ctx context.Context, e *record.Entry) string {
+	if !store.MayIgnoreHeaders(r.Stores.Destination) {
+		return ""
+	}
+	copied := r.Stores.Destination.AtVersion(r.key, e.DestinationID)
+	o, err := r.Requests.WithStores(r.Stores.Source.AtVersion(r.key, e.SourceID), copied).Destination().Stat(ctx, r.key)
+	if err != nil || o.Meta == nil {
+		return ""
+	}
+	return o.Meta.ContentType
 }
 
 // raiseLock sets the parts of want that have lacks, and reads the lock back.
