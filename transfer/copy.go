@@ -139,7 +139,7 @@ func (c *copier) copyVersion(ctx context.Context) error {
 		c.res = Result{}
 		c.verifier.reset()
 		err := c.attempt(ctx)
-		if c.meta.dropRejectedClass(err) {
+		if c.meta.dropRejectedClass(err) || c.meta.dropRejectedTags(err) {
 			c.res = Result{}
 			err = c.attempt(ctx)
 		}

@@ -29,6 +29,7 @@ type metadataBuilder struct {
 	unsetOwner   *store.Owner    // the source's owner if this process may not set it; otherwise nil
 	xattrs       *xattr.Transfer // nil unless the job preserves extended attributes
 	written      store.Metadata  // the metadata in the latest putOptions
+	tagsRejected bool            // the destination has rejected a write with the object's tags
 	beforeCommit func() error    // replaces the lease check before a rename; may be nil
 }
 

@@ -33,6 +33,8 @@ type Preserve struct {
 	// Refresh updates the tags of unchanged objects if Tags is set, copies objects whose headers have
 	// changed, and releases the legal holds that the source has released.
 	Refresh bool
+	// OptionalTags copies an object without its tags if the destination does not implement them.
+	OptionalTags bool
 }
 
 // readDetails reads the source object's tags and ACL if the job preserves them. Each takes a
@@ -107,7 +109,21 @@ func (b *metadataBuilder) adapt(m store.Metadata) store.Metadata {
 	if class := b.job.Keep.Class; class != "" {
 		m.Class = store.StorageClasses(dst.Abilities().Classes).Named(class)
 	}
+	if b.tagsRejected {
+		b.addLosses(store.Loss{What: tagLoss, Reason: "rejected by the destination"})
+		m.Tags = nil
+	}
 	return b.withoutRejectedClass(m)
+}
+
+// dropRejectedTags reports whether a write with tags should be repeated without them. Swift 2.30
+// responds to such a write with NotImplemented.
+func (b *metadataBuilder) dropRejectedTags(err error) bool {
+	if !b.job.Keep.OptionalTags || len(b.written.Tags) == 0 || store.CodeOf(err) != "NotImplemented" || isSourceErr(err) {
+		return false
+	}
+	b.tagsRejected = true
+	return true
 }
 
 // withoutRejectedClass removes the storage class from m if the destination has rejected it, and

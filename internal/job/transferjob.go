@@ -31,6 +31,7 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec) *transfer.Job {
 		CutObjects: spec.Task.Objects, CutBytes: spec.Task.Bytes,
 		PassStart: time.Now().Add(open.source.clockOffset()),
 	}
+	job.Keep.OptionalTags = spec.Unsupported == fsm.UnsupportedSkip
 	if open.source.snapshot == nil { // A snapshot leaves no versions behind.
 		job.SourceBucket = open.source.Bucket
 	}
