@@ -14,6 +14,7 @@ type Options struct {
 	IDs      bool // version IDs and times
 	Tags     bool // tags of versions
 	Locks    bool
+	Headers  bool // headers, redirects and encryption of versions
 	Settings []string
 }
 
@@ -27,6 +28,9 @@ const (
 	FieldMetadata    = "metadata"
 	FieldTags        = "object tags"
 	FieldLock        = "lock"
+	FieldHeaders     = "headers"
+	FieldRedirect    = "redirect"
+	FieldEncryption  = "object encryption"
 )
 
 // Difference is one way in which a destination differs from its source.
@@ -103,6 +107,9 @@ func DiffHistory(bucket, key string, source, destination []Version, o Options) (
 		compare(true, FieldMetadata, want.Metadata, metadata)
 		compare(o.Tags, FieldTags, want.Tags, got.Tags)
 		compare(o.Locks, FieldLock, want.Lock, got.Lock)
+		compare(o.Headers, FieldHeaders, want.Headers, got.Headers)
+		compare(o.Headers, FieldRedirect, want.Redirect, got.Redirect)
+		compare(o.Headers, FieldEncryption, want.Encryption, got.Encryption)
 	}
 	return differences
 }

@@ -21,6 +21,8 @@ type Plan struct {
 	Settings  []string // settings that buckets get at random, if the server supports them
 	// NoNull omits null versions from the buckets that have histories.
 	NoNull bool
+	// Varied sets Writer.Varied, and calls VarySettings for each bucket.
+	Varied bool
 }
 
 // Name returns the name of the bucket with index i.
@@ -74,6 +76,7 @@ func phases(kind Kind, n int, noNull bool) []phase {
 func (c *Client) fillBucket(ctx context.Context, p Plan, i int) error {
 	name, r := p.Name(i), rand.New(rand.NewPCG(p.Seed, uint64(i)))
 	w := c.NewWriter(name, r)
+	w.Varied = p.Varied
 	for n, phase := range phases(p.Kind(i), (p.Versions+i)/p.Buckets, p.NoNull) {
 		prepare := c.SetVersioning
 		if n == 0 {
@@ -92,6 +95,9 @@ func (c *Client) fillBucket(ctx context.Context, p Plan, i int) error {
 			return err
 		}
 	}
+	if p.Varied {
+		return c.VarySettings(ctx, name, p.Kind(i), r)
+	}
 	for _, setting := range p.Settings {
 		if r.IntN(3) == 0 || setting == Retention && p.Kind(i) != Locked {
 			continue
@@ -105,6 +111,10 @@ func (c *Client) fillBucket(ctx context.Context, p Plan, i int) error {
 
 // Writer makes random changes to one bucket. It is not safe for concurrent use.
 type Writer struct {
+	// Varied gives some versions headers, a redirect, encryption, and the tags that the rules of
+	// VarySettings depend on. The server must have a KMS.
+	Varied bool
+
 	client *Client
 	bucket string
 	rand   *rand.Rand
@@ -164,6 +174,9 @@ func (w *Writer) newObject(kind Kind, size int) Object {
 	}
 	if r.IntN(5) == 0 {
 		o.Tags = map[string]string{"stage": fmt.Sprint("s", r.IntN(100))}
+	}
+	if w.Varied {
+		vary(&o, r)
 	}
 	if kind != Locked {
 		return o

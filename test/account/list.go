@@ -14,6 +14,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 )
 
 // NullID is the ID of a version that was written while versioning was off or suspended.
@@ -43,6 +44,9 @@ func (c *Client) List(ctx context.Context, bucket string) (map[string][]Version,
 	query := url.Values{"versions": {""}}
 	for {
 		page, err := c.listPage(ctx, bucket, query)
+		if err != nil && ignoreStatus(err, http.StatusNotImplemented) == nil {
+			return c.listCurrent(ctx, bucket)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("list versions of %s: %w", bucket, err)
 		}
@@ -70,6 +74,21 @@ func (c *Client) List(ctx context.Context, bucket string) (map[string][]Version,
 	for key, history := range keys {
 		slices.Reverse(history)
 		keys[key] = orderByULID(history, latest[key])
+	}
+	return keys, nil
+}
+
+// listCurrent is List for a server without versions.
+func (c *Client) listCurrent(ctx context.Context, bucket string) (map[string][]Version, error) {
+	keys := map[string][]Version{}
+	for pages := s3.NewListObjectsV2Paginator(c.S3, &s3.ListObjectsV2Input{Bucket: &bucket}); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("list %s: %w", bucket, err)
+		}
+		for _, o := range page.Contents {
+			keys[*o.Key] = []Version{{ID: NullID, Modified: aws.ToTime(o.LastModified), Size: aws.ToInt64(o.Size)}}
+		}
 	}
 	return keys, nil
 }
@@ -102,10 +121,18 @@ func (c *Client) send(ctx context.Context, method, target, document string) ([]b
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
 	if err == nil && resp.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s", resp.Status, body)
+		err = fmt.Errorf("%w: %s", statusError(resp.StatusCode), body)
 	}
 	return body, err
 }
+
+// statusError is the HTTP status of a failed request.
+type statusError int
+
+func (e statusError) Error() string { return fmt.Sprint("status ", int(e)) }
+
+// HTTPStatusCode returns the status, as the SDK's errors do.
+func (e statusError) HTTPStatusCode() int { return int(e) }
 
 const ulidLength = 26
 

@@ -22,8 +22,9 @@ type State map[string]*Bucket
 
 // Bucket is the content of a bucket.
 type Bucket struct {
-	Settings map[string]string    // as ReadSettings returns them
-	Keys     map[string][]Version // the history of each key, oldest first
+	Settings map[string]string     // as ReadSettings returns them
+	Keys     map[string][]Version  // the history of each key, oldest first
+	Rules    []types.LifecycleRule // set only by Inspect
 }
 
 // Version is one entry of a key's history.
@@ -37,6 +38,10 @@ type Version struct {
 	Metadata    map[string]string
 	Tags        map[string]string
 	Lock        Lock
+	Headers     Headers
+	Redirect    string // the website redirect
+	Encryption  string // AES256, aws:kms, or "" if the version is not encrypted
+	Public      bool   // anyone can read the version; set only by Inspect, for current versions
 }
 
 // String returns "marker", or the start of the version's hash.
@@ -153,9 +158,15 @@ func (c *Client) readVersion(ctx context.Context, bucket, key, id *string, v *Ve
 		return err
 	}
 	v.SHA256, v.ContentType, v.Metadata = fmt.Sprintf("%x", hash.Sum(nil)), aws.ToString(out.ContentType), out.Metadata
+	v.Headers = Headers{aws.ToString(out.CacheControl), aws.ToString(out.ContentDisposition), aws.ToString(out.ContentLanguage)}
+	v.Redirect, v.Encryption = aws.ToString(out.WebsiteRedirectLocation), string(out.ServerSideEncryption)
 	if aws.ToInt32(out.TagCount) == 0 {
 		return nil
 	}
+	return c.readTags(ctx, bucket, key, id, v)
+}
+
+func (c *Client) readTags(ctx context.Context, bucket, key, id *string, v *Version) error {
 	tags, err := c.S3.GetObjectTagging(ctx, &s3.GetObjectTaggingInput{Bucket: bucket, Key: key, VersionId: id})
 	if err != nil {
 		return err

@@ -26,6 +26,9 @@ const (
 	Website    = "website"
 )
 
+// Notifications names a bucket's notification rules, which no job copies.
+const Notifications = "notifications"
+
 // DefaultSettings returns the settings that a job with --all-buckets copies by default.
 func DefaultSettings() []string { return []string{Versioning, ObjectLock, Encryption, CORS, Tags} }
 
@@ -93,7 +96,7 @@ func (c *Client) ReadSettings(ctx context.Context, bucket string) (map[string]st
 	settings := map[string]string{}
 	for _, setting := range AllSettings() {
 		value, err := c.ReadSetting(ctx, bucket, setting)
-		if ignoreStatus(err, http.StatusNotFound, http.StatusNotImplemented) != nil {
+		if ignoreAbsent(err) != nil {
 			return nil, fmt.Errorf("read %s of %s: %w", setting, bucket, err)
 		}
 		if value != "" {
@@ -101,6 +104,12 @@ func (c *Client) ReadSettings(ctx context.Context, bucket string) (map[string]st
 		}
 	}
 	return settings, nil
+}
+
+// ignoreAbsent returns nil if err says that a property is unset or unsupported, and err otherwise.
+// Ceph responds with status 405 for a feature that is turned off.
+func ignoreAbsent(err error) error {
+	return ignoreStatus(err, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusNotImplemented)
 }
 
 // ReadSetting returns one setting in the form of ReadSettings. An unset one may be an error.
@@ -127,12 +136,27 @@ func (c *Client) ReadSetting(ctx context.Context, name, setting string) (string,
 		return describe(err, func() any { return tagMap(out.TagSet) })
 	case Lifecycle:
 		out, err := c.S3.GetBucketLifecycleConfiguration(ctx, &s3.GetBucketLifecycleConfigurationInput{Bucket: bucket})
-		return describe(err, func() any { return out.Rules })
+		return describe(err, func() any {
+			for _, rule := range out.Rules { // Ceph omits And around a prefix and one tag.
+				if f := rule.Filter; f != nil && f.And != nil && len(f.And.Tags) == 1 {
+					f.Prefix, f.Tag, f.And.Prefix, f.And.Tags = f.And.Prefix, &f.And.Tags[0], nil, nil
+				}
+			}
+			return out.Rules
+		})
+	case Notifications:
+		out, err := c.S3.GetBucketNotificationConfiguration(ctx, &s3.GetBucketNotificationConfigurationInput{Bucket: bucket})
+		return describe(err, func() any {
+			return map[string]any{"queues": out.QueueConfigurations, "topics": out.TopicConfigurations}
+		})
 	case Website:
 		out, err := c.S3.GetBucketWebsite(ctx, &s3.GetBucketWebsiteInput{Bucket: bucket})
 		return describe(err, func() any { return out.IndexDocument })
 	}
 	out, err := c.S3.GetBucketPolicy(ctx, &s3.GetBucketPolicyInput{Bucket: bucket})
+	if err == nil && strings.HasPrefix(aws.ToString(out.Policy), "<") {
+		return "", nil // rclone ignores the query, and lists the bucket.
+	}
 	return describe(err, func() any { // Leave out the bucket's name, so that renamed buckets compare equal.
 		return json.RawMessage(strings.ReplaceAll(aws.ToString(out.Policy), ":::"+*bucket, ":::BUCKET"))
 	})

@@ -22,6 +22,9 @@ type Lock struct {
 	LegalHold   bool
 }
 
+// Headers holds the HTTP headers of a version, other than its content type.
+type Headers struct{ CacheControl, Disposition, Language string }
+
 // Object is a version to write.
 type Object struct {
 	Data        []byte
@@ -30,11 +33,19 @@ type Object struct {
 	Metadata    map[string]string
 	Tags        map[string]string
 	Lock        Lock
+	Headers     Headers
+	Redirect    string // the website redirect
+	Encryption  string // AES256, aws:kms, or "" for the bucket's default
 }
 
 // Put writes a version and returns its ID, which is "" if the server does not report one.
 func (c *Client) Put(ctx context.Context, bucket, key string, o Object) (string, error) {
-	in := &s3.PutObjectInput{Bucket: &bucket, Key: &key, Metadata: o.Metadata, ContentType: optional(o.ContentType)}
+	in := &s3.PutObjectInput{
+		Bucket: &bucket, Key: &key, Metadata: o.Metadata, ContentType: optional(o.ContentType),
+		CacheControl: optional(o.Headers.CacheControl), ContentDisposition: optional(o.Headers.Disposition),
+		ContentLanguage: optional(o.Headers.Language), WebsiteRedirectLocation: optional(o.Redirect),
+		ServerSideEncryption: types.ServerSideEncryption(o.Encryption),
+	}
 	tags := url.Values{}
 	for name, value := range o.Tags {
 		tags.Set(name, value)
@@ -63,6 +74,8 @@ func (c *Client) putWhole(ctx context.Context, in *s3.PutObjectInput, o Object) 
 func (c *Client) putParts(ctx context.Context, in *s3.PutObjectInput, o Object) (string, error) {
 	upload, err := c.S3.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{
 		Bucket: in.Bucket, Key: in.Key, Metadata: in.Metadata, ContentType: in.ContentType, Tagging: in.Tagging,
+		CacheControl: in.CacheControl, ContentDisposition: in.ContentDisposition, ContentLanguage: in.ContentLanguage,
+		WebsiteRedirectLocation: in.WebsiteRedirectLocation, ServerSideEncryption: in.ServerSideEncryption,
 	})
 	if err != nil {
 		return "", err
@@ -111,6 +124,16 @@ func (c *Client) SetLock(ctx context.Context, bucket, key, id string, lock Lock)
 		if err != nil {
 			return fmt.Errorf("set legal hold of %s/%s: %w", bucket, key, err)
 		}
+	}
+	return nil
+}
+
+// SetTags replaces the tags of a key's current version.
+func (c *Client) SetTags(ctx context.Context, bucket, key, name, value string) error {
+	tagging := &types.Tagging{TagSet: []types.Tag{{Key: &name, Value: &value}}}
+	_, err := c.S3.PutObjectTagging(ctx, &s3.PutObjectTaggingInput{Bucket: &bucket, Key: &key, Tagging: tagging})
+	if err != nil {
+		return fmt.Errorf("set tags of %s/%s: %w", bucket, key, err)
 	}
 	return nil
 }

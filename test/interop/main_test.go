@@ -79,12 +79,12 @@ type row struct {
 
 func TestServers(t *testing.T) {
 	needs.Long(t)
-	peer := servers.StartMinIO(t)
+	peer, old := servers.StartMinIO(t), startOldServer(t)
 	all := products()
 	rows := make([]row, len(all))
 	var wg sync.WaitGroup
 	for i, p := range all { // Several servers mostly wait, so -parallel must not limit them.
-		wg.Go(func() { t.Run(p.name, func(t *testing.T) { rows[i] = play(t, p, peer) }) })
+		wg.Go(func() { t.Run(p.name, func(t *testing.T) { rows[i] = play(t, p, peer, old) }) })
 	}
 	wg.Wait()
 	for _, r := range rows {

@@ -47,6 +47,7 @@ func (s site) url(path string) string { return "s3://" + path + "?endpoint=" + s
 type scenario struct {
 	t            *testing.T
 	server, peer site
+	old          site // the source of the migration, which all scenarios share
 	home         string
 	dir          string            // the local tree
 	files        map[string][]byte // the content of dir
@@ -54,11 +55,11 @@ type scenario struct {
 }
 
 // play runs the scenario.
-func play(t *testing.T, p product, peer *servers.S3Server) row {
+func play(t *testing.T, p product, peer, old *servers.S3Server) row {
 	relay := startRelay(t)
 	server := p.start(t, relay.URL)
 	s := &scenario{
-		t: t, server: newSite(server), peer: newSite(peer), home: t.TempDir(), dir: t.TempDir(),
+		t: t, server: newSite(server), peer: newSite(peer), old: newSite(old), home: t.TempDir(), dir: t.TempDir(),
 		files: map[string][]byte{}, bucket: server.NewBucket(t),
 	}
 	r := row{name: p.name, version: server.Version}
@@ -80,6 +81,7 @@ func play(t *testing.T, p product, peer *servers.S3Server) row {
 		{"versions", func() { r.versions = s.histories(account.Enabled) }},
 		{"locks", func() { r.locks = s.histories(account.Locked) }},
 		{"bucket settings", func() { r.settings = s.settings() }},
+		{"migrate", s.wholeServer},
 		{"events", func() { r.events = s.events(p, relay) }},
 		{"self-test", func() { s.selfTest(&r, r.versions == "yes" && !p.slow) }},
 	} {

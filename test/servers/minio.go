@@ -5,6 +5,8 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"testing"
@@ -24,10 +26,26 @@ func StartMinIO(t testing.TB) *S3Server {
 // MinIOKey is the name of the KMS key of a server from StartMinIOWithKMS.
 const MinIOKey = "key1"
 
+// MinIOTarget is the ARN of the notification target of a server from StartMinIOWithServices.
+const MinIOTarget = "arn:minio:sqs::TEST:webhook"
+
 // StartMinIOWithKMS is like StartMinIO, for a server that supports SSE-S3 and SSE-KMS.
 func StartMinIOWithKMS(t testing.TB) *S3Server {
 	t.Helper()
-	return startMinIOWith(t, "MINIO_KMS_SECRET_KEY="+MinIOKey+":"+base64.StdEncoding.EncodeToString(make([]byte, 32)))
+	return startMinIOWith(t, kmsVariable())
+}
+
+// StartMinIOWithServices is like StartMinIOWithKMS, for a server that also accepts notification rules.
+// Their events are discarded.
+func StartMinIOWithServices(t testing.TB) *S3Server {
+	t.Helper()
+	hook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	t.Cleanup(hook.Close)
+	return startMinIOWith(t, kmsVariable(), "MINIO_NOTIFY_WEBHOOK_ENABLE_TEST=on", "MINIO_NOTIFY_WEBHOOK_ENDPOINT_TEST="+hook.URL)
+}
+
+func kmsVariable() string {
+	return "MINIO_KMS_SECRET_KEY=" + MinIOKey + ":" + base64.StdEncoding.EncodeToString(make([]byte, 32))
 }
 
 // startMinIOWith starts MinIO with additional environment variables.

@@ -25,4 +25,9 @@
 //
 // TestSequencesWithWatch runs the sequences without --at as watching jobs, each with a cutover at
 // the end. Keys are reported with ctl changes.
+//
+// TestMigrations runs brigade migrate, and then migrate --final, from a MinIO with random settings.
+// Some destination buckets exist with other settings, and the source changes between the two runs.
+// migration.Audit checks the result. Ceph, Garage and SeaweedFS are destinations only if ORACLE_N is
+// set, because package interop migrates to them.
 package buckets_test
