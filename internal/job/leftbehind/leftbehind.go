@@ -217,7 +217,10 @@ func (b *builder) addSettings() {
 		case fsm.OutcomeNotCompared:
 			e.Cause, e.Detail = CauseUnknown, s.Reason
 		default:
-			continue
+			if !strings.Contains(s.Reason, ReasonNegatesTags) {
+				continue
+			}
+			e.Cause, e.Detail = CauseUnknown, ReasonNegatesTags
 		}
 		b.add(e)
 	}

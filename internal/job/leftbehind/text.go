@@ -241,6 +241,9 @@ func Translate(list []client.Leftover, lang string) []client.Leftover {
 	return list
 }
 
+// ReasonNegatesTags is part of the stored reason of a policy whose effect depends on the server.
+const ReasonNegatesTags = "servers differ on whether its negated tag condition covers objects without the tag, so test who can read those"
+
 // Reason returns the text that the state stores as the reason of a setting that was not copied.
 func Reason(cause string) string { return causes[cause].reason.en }
 

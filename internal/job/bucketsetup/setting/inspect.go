@@ -1,6 +1,7 @@
 package setting
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -19,6 +20,21 @@ func UsesObjectTags(name string, v Value) bool {
 		return err == nil && strings.Contains(strings.ToLower(canonicalJSON(policy)), "existingobjecttag")
 	}
 	return false
+}
+
+// NegatesObjectTags reports whether a policy has a condition such as StringNotEquals on an object's
+// tag. For an object without that tag, MinIO takes the condition to be true, and Ceph 16.2 false.
+func NegatesObjectTags(policy Value) bool {
+	_, statements, err := decodePolicy(policy.Document)
+	return err == nil && slices.ContainsFunc(statements, func(s map[string]any) bool {
+		conditions, _ := s["Condition"].(map[string]any)
+		for operator, keys := range conditions {
+			if strings.Contains(operator, "Not") && strings.Contains(strings.ToLower(fmt.Sprint(keys)), "existingobjecttag") {
+				return true
+			}
+		}
+		return false
+	})
 }
 
 // IsPublic reports whether a policy allows any request from anyone. It ignores conditions and
