@@ -48,6 +48,7 @@ func (c *Client) VarySettings(ctx context.Context, bucket string, kind Kind, r *
 			_, err = c.S3.PutBucketNotificationConfiguration(ctx, &s3.PutBucketNotificationConfigurationInput{
 				Bucket: &bucket, NotificationConfiguration: &types.NotificationConfiguration{QueueConfigurations: []types.QueueConfiguration{queue}},
 			})
+			err = ignoreStatus(err, http.StatusConflict) // SeaweedFS takes the request for CreateBucket.
 		case Lifecycle:
 			err = c.setLifecycle(ctx, bucket, r)
 		case Policy:

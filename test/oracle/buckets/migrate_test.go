@@ -67,10 +67,12 @@ func newMove(t *testing.T, seed uint64, dst *servers.S3Server) *move {
 
 func (m *move) play() {
 	must(m.t, m.src.Fill(m.t.Context(), m.plan))
+	m.rewrite("text/plain")
 	m.createSomeBuckets()
 	before := m.inspect(m.dst)
 	m.run()
 	m.changeSource()
+	m.rewrite("image/png")
 	out := m.run("--final", "-o", filepath.Join(m.t.TempDir(), "report.html"))
 	var result migration.Result
 	if err := json.Unmarshal([]byte(out), &result); err != nil || !result.SafeToSwitch {
@@ -115,6 +117,15 @@ func (m *move) createSomeBuckets() {
 	}
 }
 
+// rewrite gives each bucket an object whose content never changes. It also keeps the buckets from
+// becoming empty, which would stop all deletions.
+func (m *move) rewrite(contentType string) {
+	for i := range m.plan.Buckets {
+		_, err := m.src.Put(m.t.Context(), m.plan.Name(i), "same", account.Object{Data: []byte("same"), ContentType: contentType})
+		must(m.t, err)
+	}
+}
+
 // changeSource writes and deletes objects, changes tags, adds legal holds and changes settings.
 func (m *move) changeSource() {
 	ctx, r := m.t.Context(), m.rand
@@ -138,9 +149,6 @@ func (m *move) changeSource() {
 		w.Varied = true
 		// The writer must set no locks, which could conflict with the default retention.
 		must(m.t, w.Write(ctx, account.Enabled, r.IntN(5)))
-		// A job deletes nothing if its source is empty.
-		_, err = m.src.Put(ctx, name, "late", account.Object{Data: []byte("late"), ContentType: "text/plain"})
-		must(m.t, err)
 		if r.IntN(2) == 0 {
 			must(m.t, m.src.VarySettings(ctx, name, kind, r))
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/account"
@@ -83,7 +84,8 @@ func (a *auditor) audit() {
 	}
 	for _, name := range append(account.AllSettings(), account.Notifications) {
 		want, got := a.source.Settings[name], a.after.Settings[name]
-		if got != want {
+		// Amazon S3 gives every bucket SSE-S3, which clients do not notice, so gaining it is not listed.
+		if got != want && !(name == account.Encryption && want == "" && strings.Contains(got, "AES256")) {
 			a.announce("bucket."+name, "", got, want)
 		}
 		if a.before != nil && got != a.before.Settings[name] {
