@@ -121,7 +121,7 @@ func (a *auditor) auditHistory(key string, source, copies []account.Version) (so
 	case a.source.Settings[account.Versioning] == "": // Each overwrite has added a version.
 		a.announce("bucket.versioning", key, copies, source)
 	default:
-		a.announce("object.extra_versions", key, copies, source)
+		a.announce("object.surplus", key, copies, source)
 	}
 	n := 0
 	for n < min(len(source), len(copies)) && sameContent(source[len(source)-1-n], copies[len(copies)-1-n]) {

@@ -28,7 +28,7 @@ func TestAuditFindsEachDifference(t *testing.T) {
 	}{
 		{"object.versions", func(_ bucket, v *account.Version) { v.SHA256 = "other" }, Delivers},
 		{"object.versions", func(b bucket, _ *account.Version) { b.Keys["k"] = b.Keys["k"][1:] }, Announces},
-		{"object.extra_versions", func(b bucket, _ *account.Version) { b.Keys["k"] = append([]account.Version{{}}, b.Keys["k"]...) }, Announces},
+		{"object.surplus", func(b bucket, _ *account.Version) { b.Keys["k"] = append([]account.Version{{}}, b.Keys["k"]...) }, Announces},
 		{"object.tags", func(_ bucket, v *account.Version) { v.Tags = map[string]string{"a": "b"} }, Announces},
 		{"object.header", func(_ bucket, v *account.Version) { v.Headers.Language = "de" }, Announces},
 		{"object.redirects", func(_ bucket, v *account.Version) { v.Redirect = "/a" }, Announces},
