@@ -1,6 +1,7 @@
 package account
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -127,7 +128,13 @@ func (c *Client) ReadSetting(ctx context.Context, name, setting string) (string,
 		return describe(err, func() any { return out.ObjectLockConfiguration.Rule })
 	case Encryption:
 		out, err := c.S3.GetBucketEncryption(ctx, &s3.GetBucketEncryptionInput{Bucket: bucket})
-		return describe(err, func() any { return out.ServerSideEncryptionConfiguration })
+		return describe(err, func() any {
+			var defaults []*types.ServerSideEncryptionByDefault // Only some servers add BucketKeyEnabled.
+			for _, rule := range cmp.Or(out.ServerSideEncryptionConfiguration, &types.ServerSideEncryptionConfiguration{}).Rules {
+				defaults = append(defaults, rule.ApplyServerSideEncryptionByDefault)
+			}
+			return defaults
+		})
 	case CORS:
 		out, err := c.S3.GetBucketCors(ctx, &s3.GetBucketCorsInput{Bucket: bucket})
 		return describe(err, func() any { return out.CORSRules })
