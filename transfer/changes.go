@@ -144,7 +144,7 @@ func (w *keyWorker) compareChange(ctx context.Context, it *item) (check contentC
 		return check, nil
 	}
 	it.verdict = w.compareForRetry(it.src, it.dst, it.failedClass)
-	if it.verdict == compare.Undecided || it.verdict == compare.Equal && w.job.mayBeRewritten(it.src, it.dst) {
+	if it.verdict == compare.Undecided {
 		it.verdict, check, it.dst, err = w.compareByStat(ctx, it.src, it.dst)
 	}
 	if err == nil && it.verdict == compare.Equal && !it.sampled && check.headers == nil && w.job.refreshesHeaders() {

@@ -220,12 +220,8 @@ func (t *taskRun) compareContentByStat(
 	if err != nil {
 		return compare.Undecided, check, dst, err
 	}
-	if rewritten := t.job.mayBeRewritten(src, &found); rewritten || t.job.comparesXattrs(src) {
-		difference := t.xattrDifference
-		if rewritten {
-			difference = t.metadataDifference
-		}
-		if reason, err := difference(ctx, src, &found); reason != "" || err != nil {
+	if t.job.comparesXattrs(src) {
+		if reason, err := t.xattrDifference(ctx, src, &found); reason != "" || err != nil {
 			return compare.Differs, contentCheck{note: reason}, &found, err
 		}
 	}

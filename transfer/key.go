@@ -212,9 +212,6 @@ func (w *keyWorker) settleWork(ctx context.Context, it *item) (*keyResult, error
 	if w.job.Type == TypeVerify {
 		return w.verify(ctx, it)
 	}
-	if it.verdict == compare.Equal && w.job.mayBeRewritten(it.src, it.dst) {
-		it.verdict = compare.Undecided
-	}
 	if it.verdict == compare.Equal {
 		return w.refresh(ctx, it.src, w.settlePresent(it.src, it.dst))
 	}

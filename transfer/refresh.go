@@ -25,32 +25,6 @@ func (job *Job) refreshesTags() bool {
 		job.Source.Abilities().Tags
 }
 
-// mayBeRewritten reports whether a job with Refresh must compare the metadata of two objects, because
-// the source may have been written again, with the same content, since it was copied. dst may be nil.
-func (job *Job) mayBeRewritten(src, dst *store.Object) bool {
-	if !job.Keep.Refresh || !job.refreshesTags() || !job.Metadata || dst == nil || src.Kind != store.KindObject {
-		return false
-	}
-	return job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata && !job.comparesXattrs(src) &&
-		dst.ModTime.Before(src.ModTime.Add(job.Skew+clockSlack))
-}
-
-// metadataDifference describes how the headers, metadata and redirect of dst differ from those of
-// the source object, or returns "".
-func (t *taskRun) metadataDifference(ctx context.Context, src, dst *store.Object) (string, error) {
-	now, err := t.requests.Source().Stat(ctx, src.Name())
-	if err != nil {
-		return "", sourceErr(err)
-	}
-	found := t.job.metadataDiffs(&now, dst)
-	// Any other difference in redirects may only mean that the destination does not store them.
-	if t.job.Keep.Redirects && now.Meta != nil && dst.Meta != nil && now.Meta.Redirect != dst.Meta.Redirect &&
-		(dst.Meta.Redirect != "" || dst.ModTime.Before(now.ModTime.Add(t.job.Skew))) {
-		found = append(found, "the website redirect differs")
-	}
-	return joinDiffs(found), nil
-}
-
 // refresh examines the properties of an object whose content is equal, if that is needed to update its
 // tags or to find its losses. It returns done with the result added, or else the key's failure.
 func (w *keyWorker) refresh(ctx context.Context, src *store.Object, done *keyResult) (*keyResult, error) {
