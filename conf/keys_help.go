@@ -195,7 +195,7 @@ func KeyHelps() []KeyHelp {
 			"With `versions: all`, remove the destination's delete markers that the source does not have, if they " +
 				"are the only difference in a history. This can make deleted objects visible again."},
 		{"unsupported", "", "fail", "", "skip",
-			"What happens if one side does not support the versions or locks that the job asks for. With `skip`, " +
+			"What happens if one side does not support the versions, locks or tags that the job asks for. With `skip`, " +
 				"the job copies the rest, and lists what stays behind."},
 		{"at", "time", "now", "", "2026-01-31T12:00:00Z",
 			"Read a versioned source as it was at this time."},

@@ -117,9 +117,6 @@ func (c *settingCopy) matched() fsm.BucketSetting {
 	case c.change != "":
 		v.Outcome = fsm.OutcomeAdapted
 	}
-	if c.name == fsm.SettingPolicy && setting.NegatesObjectTags(c.want) {
-		v.Reason = strings.TrimPrefix(v.Reason+"; "+leftbehind.ReasonNegatesTags, "; ")
-	}
 	if c.state.Created && c.name == fsm.SettingPolicy && setting.IsPublic(c.want) {
 		v.Reason = strings.TrimPrefix(v.Reason+"; "+fsm.ReasonPublic, "; ")
 	}

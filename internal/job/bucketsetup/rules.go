@@ -21,6 +21,7 @@ type conditions struct {
 	tagsStale    bool // some copies may lack their tags, or have old ones
 	locksLost    bool // the source may have locks that the copies lack
 	versionsLost bool // the source may keep deleted objects as versions, and the destination does not
+	otherServer  bool // the destination may run other software than the source
 	// retains is set if the pass has ended, and the destination holds data that the source no longer has.
 	retains   bool
 	installed setting.Value // the rule that is in force at the destination
@@ -44,6 +45,8 @@ func withhold(name string, rule setting.Value, c conditions) (cause string) {
 		return leftbehind.CauseNeedsLocks
 	case name == fsm.SettingPolicy && slices.ContainsFunc(c.saveDirs, exposes):
 		return leftbehind.CauseCoversBackups
+	case name == fsm.SettingPolicy && c.otherServer && setting.NegatesObjectTags(rule):
+		return leftbehind.CauseServersDiffer
 	case name == fsm.SettingPolicy && c.retains && setting.ExtendsPublicReads(c.installed, rule, c.scope):
 		return leftbehind.CauseCoversRetained
 	}
@@ -60,9 +63,18 @@ func (s *setup) withheld(ctx context.Context, name string, rule, installed setti
 		c.locksLost, c.versionsLost, err = s.lostProtection(ctx)
 	case name == fsm.SettingPolicy:
 		c.retains = s.Job.BucketClosing() && leftbehind.RetainedBy(s.Job, &s.Spec).Any()
+		c.otherServer = serverOf(s.Source) == "" || serverOf(s.Source) != serverOf(s.Destination)
 		c.saveDirs, err = s.saveDirs(ctx)
 	}
 	return withhold(name, rule, c), err
+}
+
+// serverOf returns the name that a side's server gives itself, or "".
+func serverOf(side Side) string {
+	if named, ok := side.Store.(interface{ ServerName() string }); ok {
+		return named.ServerName()
+	}
+	return ""
 }
 
 // tagsCurrent reports whether every copy has the source's current tags once the pass has succeeded.

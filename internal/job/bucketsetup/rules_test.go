@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/bucketsetup/setting"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -135,5 +137,15 @@ func TestPolicyIsWithheldIfItWouldPublishRetainedData(t *testing.T) {
 				t.Errorf("%s: a pass without retained data left %+v, want the policy installed", name, s.job.Bucket.Settings)
 			}
 		})
+	}
+}
+
+func TestNegatedTagConditionIsWithheldFromAnotherServer(t *testing.T) {
+	policy := setting.Value{Digest: "set", Document: []byte(`{"Statement":[{"Effect":"Deny","Principal":"*","Action":"s3:GetObject",
+		"Resource":"arn:aws:s3:::b/*","Condition":{"StringNotEquals":{"s3:ExistingObjectTag/public":"yes"}}}]}`)}
+	for other, want := range map[bool]string{false: "", true: leftbehind.CauseServersDiffer} {
+		if got := withhold(fsm.SettingPolicy, policy, conditions{scope: "b/", otherServer: other}); got != want {
+			t.Errorf("withhold() with another server: %t = %q, want %q", other, got, want)
+		}
 	}
 }

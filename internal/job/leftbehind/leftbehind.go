@@ -217,10 +217,7 @@ func (b *builder) addSettings() {
 		case fsm.OutcomeNotCompared:
 			e.Cause, e.Detail = CauseUnknown, s.Reason
 		default:
-			if !strings.Contains(s.Reason, ReasonNegatesTags) {
-				continue
-			}
-			e.Cause, e.Detail = CauseUnknown, ReasonNegatesTags
+			continue
 		}
 		b.add(e)
 	}

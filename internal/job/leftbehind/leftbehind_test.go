@@ -62,7 +62,7 @@ func TestSurveyCompletesTheList(t *testing.T) {
 func TestStoredReasonsKeepTheirCause(t *testing.T) {
 	for _, want := range []string{
 		CauseNotRequested, CauseBucketExisted, CauseNeedsTags, CauseNeedsLocks, CauseNeedsVersioning, CauseCoversBackups,
-		CauseCoversRetained, CauseOtherPrefix, CauseOnlyDestination,
+		CauseCoversRetained, CauseServersDiffer, CauseOtherPrefix, CauseOnlyDestination,
 	} {
 		if got, _ := causeOf(Reason(want)); got != want {
 			t.Errorf("causeOf(%q) = %s, want %s", Reason(want), got, want)

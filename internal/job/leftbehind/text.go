@@ -57,6 +57,7 @@ const (
 	CauseNeedsVersioning = "needs_versioning"
 	CauseCoversBackups   = "covers_backups"
 	CauseCoversRetained  = "covers_retained"
+	CauseServersDiffer   = "servers_differ"
 	CauseOtherPrefix     = "other_prefix"
 )
 
@@ -199,6 +200,13 @@ var causes = map[string]struct{ reason, remedy text }{
 			"请在目标端删除残留的副本和版本后重新运行最后一轮，或手动设置策略",
 		},
 	},
+	CauseServersDiffer: {
+		text{
+			"servers differ on whether its negated tag condition covers objects without that tag",
+			"它的标签否定条件是否适用于没有该标签的对象，因服务器而异",
+		},
+		text{"set the policy yourself, and test who can read such objects", "请手动设置策略，并测试谁能读取这类对象"},
+	},
 	CauseOtherPrefix: {
 		text{"the job copies to another prefix, so the rules would match other objects", "任务复制到另一个前缀，规则会匹配到其他对象"},
 		setByHand,
@@ -241,9 +249,6 @@ func Translate(list []client.Leftover, lang string) []client.Leftover {
 	return list
 }
 
-// ReasonNegatesTags is part of the stored reason of a policy whose effect depends on the server.
-const ReasonNegatesTags = "servers differ on whether its negated tag condition covers objects without the tag, so test who can read those"
-
 // Reason returns the text that the state stores as the reason of a setting that was not copied.
 func Reason(cause string) string { return causes[cause].reason.en }
 
@@ -265,6 +270,7 @@ var storedReasons = []struct {
 	{"it could expire versions", CauseNeedsLocks, false},
 	{"it would give access to the backup", CauseCoversBackups, false},
 	{"it would publish objects or versions", CauseCoversRetained, false},
+	{"servers differ on whether", CauseServersDiffer, false},
 	{"the job copies to another prefix", CauseOtherPrefix, false},
 	{"not supported for", CauseUnsupported, true},
 	{"the destination accepted it, but", CauseUnsupported, true},

@@ -50,7 +50,7 @@ type Store struct {
 	route atomic.Pointer[route]
 	// routeChecked is set once a response has confirmed the route, or would have corrected it.
 	routeChecked atomic.Bool
-	server       atomic.Pointer[string] // the Server header of the first successful response
+	server       atomic.Pointer[string] // the Server header of the first response
 
 	base   url.URL // the bucket's URL in the configured region
 	client *wire.Client
@@ -330,16 +330,23 @@ func (s *Store) Single(ctx context.Context) (key string, ok bool, err error) {
 	})
 }
 
+// ServerName returns the Server header of the first response, or "".
+func (s *Store) ServerName() string {
+	if name := s.server.Load(); name != nil {
+		return *name
+	}
+	return ""
+}
+
 // Hides implements store.KeyHider. Only a write that hides an object could detect this behavior, so
 // it is recognized by the server's name. MinIO lists it among its limits
 // (https://min.io/docs/minio/linux/operations/concepts/thresholds.html#conflicting-objects), and
 // test/interop observes it on both servers.
 func (s *Store) Hides() store.Hiding {
-	switch server := s.server.Load(); {
-	case server == nil:
-	case strings.HasPrefix(*server, "MinIO"):
+	switch server := s.ServerName(); {
+	case strings.HasPrefix(server, "MinIO"):
 		return store.HidesChildren
-	case strings.HasPrefix(*server, "SeaweedFS"):
+	case strings.HasPrefix(server, "SeaweedFS"):
 		return store.HidesParent
 	}
 	return store.HidesNothing

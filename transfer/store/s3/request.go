@@ -64,12 +64,13 @@ func (s *Store) exchange(ctx context.Context, r request) (*http.Response, *respo
 			if !s.routeChecked.Load() {
 				s.routeChecked.Store(true)
 			}
-			if s.server.Load() == nil {
-				s.server.Store(new(resp.Header.Get("Server")))
-			}
+			s.noteServer(resp.Header)
 			return resp, nil, nil
 		}
 		refused := parseResponseError(failure)
+		if refused.status == http.StatusNotFound { // Other errors may come from a proxy.
+			s.noteServer(refused.header)
+		}
 		target, err := s.redirect(ctx, req, via, refused)
 		switch {
 		case err != nil:
@@ -82,6 +83,12 @@ func (s *Store) exchange(ctx context.Context, r request) (*http.Response, *respo
 			return nil, nil, wire.Redirected(r.op, r.key, refused.status)
 		}
 		r.url, r.header = target, unsigned(req.Header)
+	}
+}
+
+func (s *Store) noteServer(h http.Header) {
+	if s.server.Load() == nil {
+		s.server.Store(new(h.Get("Server")))
 	}
 }
 
