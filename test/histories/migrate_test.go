@@ -108,6 +108,48 @@ func TestMigrateDefersSettingsAndThenProtects(t *testing.T) {
 	if differences := account.Diff(want, got, account.Options{}); len(differences) > 0 {
 		t.Errorf("a migration after --final changed the destination: %s", account.Summary(differences))
 	}
+	_, err = m.old.S3.DeleteBucketPolicy(ctx, &s3.DeleteBucketPolicyInput{Bucket: new("plain")})
+	must(t, err)
+	m.run(4, "migrate", "old:", "new:", "--yes")
+	if !hasPolicy() {
+		t.Error("a migration after --final removed the policy that applications rely on")
+	}
+}
+
+func TestMigrateWithdrawsThePolicyOfAFailedLastPass(t *testing.T) {
+	t.Parallel()
+	policy := `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::site/*"}]}`
+	for name, purges := range map[string]bool{"the source removes it": false, "the source purges a version": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			m, ctx := newTwoServers(t, servers.StartVersityGW(t), servers.StartVersityGW(t)), t.Context()
+			must(t, m.old.CreateBucket(ctx, "site", account.Enabled))
+			_, err := m.old.S3.PutBucketPolicy(ctx, &s3.PutBucketPolicyInput{Bucket: new("site"), Policy: &policy})
+			must(t, err)
+			secret, err := m.old.Put(ctx, "site", "k", account.Object{Data: []byte("secret"), ContentType: "text/plain"})
+			must(t, err)
+			_, err = m.old.Put(ctx, "site", "k", account.Object{Data: []byte("new"), ContentType: "text/plain"})
+			must(t, err)
+			wantPolicy := func(want bool) {
+				t.Helper()
+				if got, err := m.new.ReadSettings(ctx, "site"); (got[account.Policy] != "") != want || err != nil {
+					t.Fatalf("the copy has the settings %v, %v; want a policy: %t", got, err, want)
+				}
+			}
+			must(t, m.new.CreateBucket(ctx, "vault", account.Enabled)) // It cannot hold the locks.
+			m.run(3, "migrate", "old:", "new:", "--final", "--yes", "--set", "unsupported=fail", "--set", "buckets.include=[site,vault]")
+			wantPolicy(true)
+			args := []string{"migrate", "old:", "new:", "--yes", "--set", "buckets.include=[site,vault]"}
+			if purges {
+				err, args = m.old.Delete(ctx, "site", "k", secret), append(args, "--final")
+			} else {
+				_, err = m.old.S3.DeleteBucketPolicy(ctx, &s3.DeleteBucketPolicyInput{Bucket: new("site")})
+			}
+			must(t, err)
+			m.run(0, args...)
+			wantPolicy(false)
+		})
+	}
 }
 
 func TestMigrateReportsProtectedTagsAndHoldsAsConflicts(t *testing.T) {

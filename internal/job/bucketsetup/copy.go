@@ -173,6 +173,9 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	if err != nil {
 		return c.failed(destinationUnreadable, err)
 	}
+	if got, err = c.withdraw(ctx, got); err != nil {
+		return c.failed("it is out of date, and cannot be removed", err)
+	}
 	if c.matches(got) {
 		return c.matched(), nil
 	}
@@ -180,6 +183,28 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 		return c.examine(ctx), nil
 	}
 	return c.update(ctx, got)
+}
+
+// withdraw removes a rule that an unfinished migration has installed, if the source has changed it since
+// or it would now be withheld. got is the destination's value, and the result is its new value.
+func (c *settingCopy) withdraw(ctx context.Context, got setting.Value) (setting.Value, error) {
+	migrates := c.skipsUnsupported() || c.Spec.Buckets.LateSettings == fsm.LateAtCutover
+	inUse := c.Job.Guard.ProtectedSince() != 0 || c.Job.Cutover().Ready != 0
+	own := c.state.Created && got.IsSet() && got.Digest == c.last.Digest
+	if !migrates || inUse || !own || !isLate(c.name) || c.planned {
+		return got, nil
+	}
+	if c.matches(got) {
+		cause, err := c.withheld(ctx, c.name, got, setting.Value{})
+		if err != nil || cause == "" || !c.due {
+			return got, err
+		}
+	}
+	if err := c.write(ctx, setting.Value{}); err != nil {
+		return got, err
+	}
+	c.last = fsm.BucketSetting{}
+	return setting.Value{}, nil
 }
 
 // update replaces the destination's value got, if the job may do so.
