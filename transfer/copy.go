@@ -95,7 +95,7 @@ func (c *copier) with(requests request.Client) *copier {
 func (c *copier) copy(ctx context.Context) error {
 	err := c.run(ctx)
 	if err == nil {
-		err = c.verifier.checkSpelling(ctx) // The other key may have been new too.
+		err = c.verifier.checkSpelling(ctx, c.key) // The other key may have been new too.
 	}
 	if err == nil {
 		c.res.Lost = append(c.res.Lost, c.tagsLostByStreaming(ctx)...)
@@ -139,7 +139,11 @@ func (c *copier) copyVersion(ctx context.Context) error {
 		c.res = Result{}
 		c.verifier.reset()
 		err := c.attempt(ctx)
-		if c.meta.dropRejectedClass(err) || c.meta.dropRejectedTags(err) {
+		if c.meta.dropRejectedClass(err) {
+			c.res = Result{}
+			err = c.attempt(ctx)
+		}
+		for c.meta.dropUnimplemented(err) {
 			c.res = Result{}
 			err = c.attempt(ctx)
 		}

@@ -30,7 +30,9 @@ type metadataBuilder struct {
 	xattrs       *xattr.Transfer // nil unless the job preserves extended attributes
 	written      store.Metadata  // the metadata in the latest putOptions
 	tagsRejected bool            // the destination has rejected a write with the object's tags
-	beforeCommit func() error    // replaces the lease check before a rename; may be nil
+	// redirectRejected is set once it has rejected a write with the object's website redirect.
+	redirectRejected bool
+	beforeCommit     func() error // replaces the lease check before a rename; may be nil
 }
 
 // putOptions returns the options for writing the version being copied. The argument content is nil

@@ -113,16 +113,26 @@ func (b *metadataBuilder) adapt(m store.Metadata) store.Metadata {
 		b.addLosses(store.Loss{What: tagLoss, Reason: "rejected by the destination"})
 		m.Tags = nil
 	}
+	if b.redirectRejected {
+		b.addLosses(store.Loss{What: headerLosses[0], Reason: "rejected by the destination"})
+		m.Redirect = ""
+	}
 	return b.withoutRejectedClass(m)
 }
 
-// dropRejectedTags reports whether a write with tags should be repeated without them. Swift 2.30
-// responds to such a write with NotImplemented.
-func (b *metadataBuilder) dropRejectedTags(err error) bool {
-	if !b.job.Keep.OptionalTags || len(b.written.Tags) == 0 || store.CodeOf(err) != "NotImplemented" || isSourceErr(err) {
+// dropUnimplemented reports whether a write should be repeated without its redirect or its tags.
+// Swift 2.30 responds to both with NotImplemented.
+func (b *metadataBuilder) dropUnimplemented(err error) bool {
+	switch {
+	case store.CodeOf(err) != "NotImplemented" || isSourceErr(err):
+		return false
+	case b.written.Redirect != "" && !b.redirectRejected:
+		b.redirectRejected = true
+	case b.job.Keep.OptionalTags && len(b.written.Tags) > 0 && !b.tagsRejected:
+		b.tagsRejected = true
+	default:
 		return false
 	}
-	b.tagsRejected = true
 	return true
 }
 

@@ -28,7 +28,7 @@ func isAmbiguousKey(key string) bool {
 // checkAlias returns an error if an ambiguous, unlisted key resolves to another object at the
 // destination. A conditional write is not enough, because some servers ignore the condition.
 func (v verifier) checkAlias(ctx context.Context) error {
-	if err := v.checkSpelling(ctx); err != nil {
+	if err := v.checkSpelling(ctx, v.key); err != nil {
 		return err
 	}
 	// File systems reject ambiguous keys themselves, so they need no check. Only another object
@@ -48,7 +48,7 @@ func (v verifier) checkAlias(ctx context.Context) error {
 		return err
 	}
 	if marker && now.Size > 0 {
-		return v.aliasError()
+		return aliasError(v.key)
 	}
 	return v.checkListed(ctx)
 }
@@ -67,7 +67,7 @@ func (v verifier) checkListed(ctx context.Context) error {
 		}
 	}
 	if !listed {
-		return v.aliasError()
+		return aliasError(v.key)
 	}
 	return nil
 }
@@ -76,17 +76,17 @@ func (v verifier) checkListed(ctx context.Context) error {
 // If the key resolves to an object, it then also does so with more of the same segments, which no real
 // key is expected to have. The listing is no proof, because SeaweedFS repeats the spelling of a
 // listing's start in the keys that it returns.
-func (v verifier) checkSpelling(ctx context.Context) error {
-	if !isAmbiguousKey(v.key) || strings.HasSuffix(v.key, "/") || v.job.WriteOnly || v.job.Destination.Abilities().ExactModTime {
+func (e *taskEnv) checkSpelling(ctx context.Context, key string) error {
+	if !isAmbiguousKey(key) || strings.HasSuffix(key, "/") || e.job.WriteOnly || e.job.Destination.Abilities().ExactModTime {
 		return nil // a directory has no content to lose
 	}
-	segments := strings.Split(v.key, "/")
+	segments := strings.Split(key, "/")
 	i := slices.IndexFunc(segments, func(s string) bool { return s == "" || s == "." || s == ".." })
 	filler := strings.Replace(segments[i], "..", ".", 1)
 	respelled := strings.Join(slices.Insert(segments, i, slices.Repeat([]string{filler}, 7)...), "/")
-	switch _, err := v.lookUp(ctx, respelled, true); {
+	switch _, err := e.lookUp(ctx, respelled, true); {
 	case err == nil:
-		return v.aliasError()
+		return aliasError(key)
 	case store.ClassOf(err) == store.NotFound, store.ClassOf(err) == store.Permanent, store.IsDenied(err):
 		return nil
 	default:
@@ -94,7 +94,7 @@ func (v verifier) checkSpelling(ctx context.Context) error {
 	}
 }
 
-func (v verifier) aliasError() error {
-	return &store.Error{Op: "copy", Key: v.key, Class: store.Permanent,
-		Err: errors.New("the destination treats this key as an alias of another key, so it cannot hold both" + listing.UnlistedHint(v.key))}
+func aliasError(key string) error {
+	return &store.Error{Op: "copy", Key: key, Class: store.Permanent,
+		Err: errors.New("the destination treats this key as an alias of another key, so it cannot hold both" + listing.UnlistedHint(key))}
 }

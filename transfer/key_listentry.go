@@ -59,6 +59,9 @@ func (w *keyWorker) statListEntry(ctx context.Context, it *item) (*keyResult, er
 		return w.settle(&now, record.Filtered, reason), nil
 	}
 	dst, err := w.lookUp(ctx, now.Key, it.failedClass != "" || w.task.Takeover)
+	if err == nil {
+		err = w.checkSpelling(ctx, now.Key) // The object may be that of another key.
+	}
 	switch {
 	case store.ClassOf(err) == store.NotFound:
 		it.verdict = compare.Absent

@@ -18,9 +18,8 @@ func newMinIO(t *testing.T) *bucket {
 	return b
 }
 
-// A key that MinIO takes, gives, and does not list is failed by the job that wrote it, and by every later one: nobody could find it
-// by its listing.
-func TestMinIOHidesAKeyThatWasWritten(t *testing.T) {
+// MinIO would no longer list a/b after a write of a, so that key fails in every pass.
+func TestKeyThatWouldHideAnotherOnMinIO(t *testing.T) {
 	from, to := newSink(t), newMinIO(t)
 	for _, key := range []string{"a", "a/b", "c", "d/e"} {
 		from.put(t, key, "content of "+key)
@@ -28,12 +27,12 @@ func TestMinIOHidesAKeyThatWasWritten(t *testing.T) {
 	c := command{env: append(from.env("SRC"), to.env("DST")...)}
 	for pass := 1; pass <= 2; pass++ {
 		doc := c.run(t, "import", from.location(""), to.location("p/"), "--json", "--yes").want(t, 3).document(t)
-		if keys := errorKeys(doc); !slices.Equal(keys, []string{"a/b"}) {
+		if keys := errorKeys(doc); !slices.Equal(keys, []string{"a"}) {
 			t.Errorf("pass %d: failed %q", pass, keys)
 		}
 		for _, e := range doc.Errors {
-			if !strings.Contains(e.Reason, "missing from the destination's listing") {
-				t.Errorf(`pass %d: failure reason for %q = %s, want "missing from the destination's listing"`, pass, e.Key, e.Reason)
+			if !strings.Contains(e.Reason, "cannot list both") {
+				t.Errorf(`pass %d: failure reason for %q = %s, want "cannot list both"`, pass, e.Key, e.Reason)
 			}
 		}
 	}

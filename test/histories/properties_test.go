@@ -149,6 +149,7 @@ func rewrittenHeaders(w *world) {
 			w.Errorf("pass %d copied %d objects, want %d", i+1, got, c.copied)
 		}
 	}
+	w.keepsIDs = false // Without histories, a copy has its own time.
 	w.wantEqual()
 }
 

@@ -78,6 +78,7 @@ func play(t *testing.T, p product, peer, old *servers.S3Server) row {
 		{"conflict", s.conflict},
 		{"related keys", s.relatedKeys},
 		{"changed metadata", s.changedMetadata},
+		{"redirect", s.redirect},
 		{"versions", func() { r.versions = s.histories(account.Enabled) }},
 		{"locks", func() { r.locks = s.histories(account.Locked) }},
 		{"bucket settings", func() { r.settings = s.settings() }},
@@ -325,7 +326,7 @@ func (s *scenario) relatedKeys() {
 		if c.where == listed {
 			list := filepath.Join(s.t.TempDir(), "keys")
 			must(s.t, os.WriteFile(list, []byte(c.second+"\n"), 0o600))
-			args = append(args, "--files-from", list)
+			args = append(args, "--files-from", list, "--compare", "missing")
 		}
 		for range 2 {
 			res, err := s.program(source, s.server).Run(s.t.Context(), args...)
@@ -359,6 +360,20 @@ func (s *scenario) changedMetadata() {
 	}
 	if sum.Objects.Lossy != changed {
 		s.t.Errorf("the job reports lost metadata for %d objects, want %d", sum.Objects.Lossy, changed)
+	}
+}
+
+// redirect copies an empty object with a website redirect, which must arrive or be reported as lost.
+func (s *scenario) redirect() {
+	source := newSite(servers.StartVersityGW(s.t))
+	bucket, key, want := source.NewBucket(s.t), aws.String("redirect/old.html"), "/new.html"
+	_, err := source.client.S3.PutObject(s.t.Context(), &s3.PutObjectInput{Bucket: &bucket, Key: key, WebsiteRedirectLocation: &want})
+	must(s.t, err)
+	sum := s.runBetween(source, s.server, exitcode.OK, "copy", source.url(bucket+"/redirect/"), s.server.url(s.bucket+"/redirect/"))
+	out, err := s.server.client.S3.HeadObject(s.t.Context(), &s3.HeadObjectInput{Bucket: &s.bucket, Key: key})
+	must(s.t, err)
+	if got := aws.ToString(out.WebsiteRedirectLocation); (got != want) != (sum.Objects.Lossy == 1) {
+		s.t.Errorf("the copy redirects to %q, and %d objects lost metadata; want %q or one loss", got, sum.Objects.Lossy, want)
 	}
 }
 
