@@ -1,7 +1,7 @@
 package fsm
 
 // Tasks add the losses of their objects to Job.Lost. Only the ledger knows which earlier losses those
-// objects have replaced, so CarryEvidence sets the numbers anew at the end of each later pass.
+// objects have replaced, so CarryEvidence recomputes the numbers at the end of each later pass.
 
 func checkLosses(lost map[string]int64) error {
 	for kind, n := range lost {

@@ -31,7 +31,7 @@ func (b *metadataBuilder) weakensEncryption(confirmed store.Encryption) bool {
 	case usesKMS(&b.src):
 		return true
 	}
-	// Nobody chose the encryption of a source that encrypts everything.
+	// A source that encrypts every object shows no choice of its owner.
 	return confirmed == store.EncryptionUnknown && !b.job.Destination.Abilities().AlwaysEncrypts && !b.job.Source.Abilities().AlwaysEncrypts
 }
 
@@ -43,7 +43,7 @@ func (job *Job) lacksEncryption(src, dst *store.Object) bool {
 	return usesKMS(src) || !job.Destination.Abilities().AlwaysEncrypts
 }
 
-// isEncrypted reports whether src has an encryption that somebody chose.
+// isEncrypted reports whether src has an encryption that its owner chose.
 func (job *Job) isEncrypted(src *store.Object) bool {
 	return encryptionOf(src) != store.EncryptionUnknown && (usesKMS(src) || !job.Source.Abilities().AlwaysEncrypts)
 }

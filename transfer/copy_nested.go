@@ -79,7 +79,7 @@ func (w *keyWorker) checkNesting(ctx context.Context, it *item) error {
 // objectFinder returns the key of an object that is related to key and that counts, or "".
 type objectFinder func(ctx context.Context, s request.Store, key string, counts func(*store.Object) bool) (string, error)
 
-// findOnEitherSide looks for an object that the destination must keep, or that the job selects.
+// findOnEitherSide searches for an object that the destination must keep, or that the job selects.
 func (w *keyWorker) findOnEitherSide(ctx context.Context, key string, find objectFinder) (found string, err error) {
 	if w.job.keepsExtras() {
 		found, err = find(ctx, w.requests.Destination(), key, func(*store.Object) bool { return true })

@@ -102,7 +102,7 @@ func (job *Job) destinationKeeps(ctx context.Context) (versions, locks bool) {
 	return hidden || found&store.FeatureVersions != 0, found&store.FeatureRetention != 0
 }
 
-// maxWitnesses is the number of objects that lacksWitness looks for.
+// maxWitnesses is the number of objects that lacksWitness checks.
 const maxWitnesses = 20
 
 // lacksWitness reports whether one of the first objects under a prefix of one store is missing under

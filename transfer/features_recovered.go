@@ -13,7 +13,7 @@ import (
 
 const reasonMissingInCopy = "the copy does not have it"
 
-// inspectsCopies reports whether the task looks for the losses of a previous owner's copies.
+// inspectsCopies reports whether the task checks for the losses of a previous owner's copies.
 func (e *taskEnv) inspectsCopies() bool {
 	_, hasFeatures := e.job.Source.(store.BucketInspector)
 	return hasFeatures && e.task.Takeover && e.job.Type == TypeCopy

@@ -12,7 +12,7 @@ import (
 // user metadata, encryption or another redirect. A job with Keep.Refresh compares these if the source's
 // time shows such a write. Stores cannot change them in place, so a difference is copied like any other.
 
-// headerLosses holds the kinds of losses that a comparison of headers determines anew.
+// headerLosses holds the kinds of losses that a comparison of headers checks again.
 var headerLosses = append(store.FeatureRedirect.Names(), encryptionLoss)
 
 // refreshesHeaders reports whether the job keeps the headers of its copies up to date.

@@ -15,7 +15,7 @@ import (
 // about the content.
 const ByTime = ""
 
-// LockLosses holds the kinds of losses that a replay with locks determines anew.
+// LockLosses holds the kinds of losses that a replay with locks checks again.
 var LockLosses = append((store.FeatureRetention | store.FeatureLegalHold).Names(), StricterLock)
 
 // StricterLock is the kind of loss of a copy whose lock is stricter than that of its source.
