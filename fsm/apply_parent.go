@@ -114,21 +114,27 @@ func (s *State) startParent(old *Job, c StartPass) error {
 	}
 	s.evictChildren(old.ID)
 	if s.level >= 3 {
-		job.Buckets.Gone = s.goneBuckets(old)
+		job.Buckets.Gone, job.Buckets.GonePublic = s.goneBuckets(old)
 	}
 	s.putParent(job)
 	return nil
 }
 
-// goneBuckets returns the value of Buckets.Gone, once the children of a new pass have been queued.
-func (s *State) goneBuckets(parent *Job) (names []string) {
+// goneBuckets returns Buckets.Gone and GonePublic, once the children of a new pass have been queued.
+func (s *State) goneBuckets(parent *Job) (names, public []string) {
 	selection := bucketsOf(parent.Spec)
+	isPublic := func(v BucketSetting) bool { return v.Name == SettingPolicy && strings.Contains(v.Reason, ReasonPublic) }
 	for _, child := range s.allChildren(parent.ID) {
-		if name := child.Child.Bucket.Source; child.Child.State == BucketUnselected && selection.Selects(name) {
+		name := child.Child.Bucket.Source
+		gone := child.Child.State == BucketUnselected && selection.Selects(name)
+		if gone {
 			names = append(names, name)
 		}
+		if (gone || child.Child.State == BucketVanished) && child.Bucket != nil && slices.ContainsFunc(child.Bucket.Settings, isPublic) {
+			public = append(public, name)
+		}
 	}
-	return names
+	return names, public
 }
 
 // retireChildren takes all children out of the parent's pass, and abandons their unfinished passes.

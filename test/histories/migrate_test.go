@@ -3,6 +3,7 @@ package histories_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -111,6 +112,7 @@ func TestMigrateDefersSettingsAndThenProtects(t *testing.T) {
 	_, err = m.old.S3.DeleteBucketPolicy(ctx, &s3.DeleteBucketPolicyInput{Bucket: new("plain")})
 	must(t, err)
 	m.run(4, "migrate", "old:", "new:", "--yes")
+	m.run(4, "migrate", "old:", "new:", "--yes", "--final")
 	if !hasPolicy() {
 		t.Error("a migration after --final removed the policy that applications rely on")
 	}
@@ -119,8 +121,8 @@ func TestMigrateDefersSettingsAndThenProtects(t *testing.T) {
 func TestMigrateWithdrawsThePolicyOfAFailedLastPass(t *testing.T) {
 	t.Parallel()
 	policy := `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::site/*"}]}`
-	for name, purges := range map[string]bool{"the source removes it": false, "the source purges a version": true} {
-		t.Run(name, func(t *testing.T) {
+	for _, change := range []string{"policy removed", "version purged", "bucket deleted"} {
+		t.Run(change, func(t *testing.T) {
 			t.Parallel()
 			m, ctx := newTwoServers(t, servers.StartVersityGW(t), servers.StartVersityGW(t)), t.Context()
 			must(t, m.old.CreateBucket(ctx, "site", account.Enabled))
@@ -128,7 +130,7 @@ func TestMigrateWithdrawsThePolicyOfAFailedLastPass(t *testing.T) {
 			must(t, err)
 			secret, err := m.old.Put(ctx, "site", "k", account.Object{Data: []byte("secret"), ContentType: "text/plain"})
 			must(t, err)
-			_, err = m.old.Put(ctx, "site", "k", account.Object{Data: []byte("new"), ContentType: "text/plain"})
+			current, err := m.old.Put(ctx, "site", "k", account.Object{Data: []byte("new"), ContentType: "text/plain"})
 			must(t, err)
 			wantPolicy := func(want bool) {
 				t.Helper()
@@ -140,14 +142,24 @@ func TestMigrateWithdrawsThePolicyOfAFailedLastPass(t *testing.T) {
 			m.run(3, "migrate", "old:", "new:", "--final", "--yes", "--set", "unsupported=fail", "--set", "buckets.include=[site,vault]")
 			wantPolicy(true)
 			args := []string{"migrate", "old:", "new:", "--yes", "--set", "buckets.include=[site,vault]"}
-			if purges {
-				err, args = m.old.Delete(ctx, "site", "k", secret), append(args, "--final")
-			} else {
+			switch change {
+			case "policy removed":
 				_, err = m.old.S3.DeleteBucketPolicy(ctx, &s3.DeleteBucketPolicyInput{Bucket: new("site")})
+				must(t, err)
+				m.run(0, args...)
+				wantPolicy(false)
+			case "version purged":
+				must(t, m.old.Delete(ctx, "site", "k", secret))
+				m.run(0, append(args, "--final")...)
+				wantPolicy(false)
+			default:
+				must(t, errors.Join(m.old.Delete(ctx, "site", "k", secret), m.old.Delete(ctx, "site", "k", current)))
+				_, err = m.old.S3.DeleteBucket(ctx, &s3.DeleteBucketInput{Bucket: new("site")})
+				must(t, err)
+				m.run(4, append(args, "--final")...)
+				m.run(4, append(args, "--final")...)
+				m.run(0, append(args, "--final", "--set", "buckets.exclude=site")...)
 			}
-			must(t, err)
-			m.run(0, args...)
-			wantPolicy(false)
 		})
 	}
 }

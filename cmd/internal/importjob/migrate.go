@@ -104,7 +104,7 @@ func (m *migrateFlags) configure(j *conf.Job) error {
 		j.Preset = conf.PresetMigrate
 	}
 	if m.final {
-		return j.SetFlag("final", "buckets.late_settings", conf.LateAtLastPass)
+		return j.SetFlag("final", "buckets.late_settings", fsm.LateAtFinal)
 	}
 	return nil
 }
@@ -296,6 +296,14 @@ func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.
 	}
 	if err != nil {
 		return a.reportMigration(ctx, f, &result, f.ended.ID, err)
+	}
+	if b := f.ended.Buckets; b != nil && len(b.GonePublic) > 0 && f.ended.Cutover().Ready == 0 {
+		a.announce(f, fmt.Sprintf("the source no longer has these buckets, but an earlier run made their copies public: %s; "+
+			"remove the policy or the bucket at the destination, and add it to buckets.exclude", strings.Join(b.GonePublic, ", ")))
+		if err := a.saveCheck(ctx, f, "", false); err != nil {
+			return a.printResult(f, &result, exitcode.FatalError(fmt.Errorf("save the result of the check: %w", err)))
+		}
+		return a.reportMigration(ctx, f, &result, f.ended.ID, exitcode.Reported(exitcode.Differs))
 	}
 	// The pass has read each setting back, and has listed those that stay behind.
 	check.Buckets.Settings, check.Buckets.Create = []string{}, false

@@ -185,20 +185,15 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	return c.update(ctx, got)
 }
 
-// withdraw removes a rule that an unfinished migration has installed, if the source has changed it since
-// or it would now be withheld. got is the destination's value, and the result is its new value.
+// inUse reports whether a migration has declared it safe to switch to the destination.
+func (s *setup) inUse() bool { return s.Job.Guard.ProtectedSince() != 0 || s.Job.Cutover().Ready != 0 }
+
+// withdraw removes a rule that an unfinished migration has installed, so that another pass does not write
+// under it. got is the destination's value, and the result is its new value.
 func (c *settingCopy) withdraw(ctx context.Context, got setting.Value) (setting.Value, error) {
-	migrates := c.skipsUnsupported() || c.Spec.Buckets.LateSettings == fsm.LateAtCutover
-	inUse := c.Job.Guard.ProtectedSince() != 0 || c.Job.Cutover().Ready != 0
 	own := c.state.Created && got.IsSet() && got.Digest == c.last.Digest
-	if !migrates || inUse || !own || !isLate(c.name) || c.planned {
+	if c.Spec.Buckets.LateSettings == "" || c.inUse() || !own || !isLate(c.name) || c.planned || c.due {
 		return got, nil
-	}
-	if c.matches(got) {
-		cause, err := c.withheld(ctx, c.name, got, setting.Value{})
-		if err != nil || cause == "" || !c.due {
-			return got, err
-		}
 	}
 	if err := c.write(ctx, setting.Value{}); err != nil {
 		return got, err
@@ -224,6 +219,8 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 		reason = c.foreignReason()
 	case sent || got.IsSet() && got.Digest != c.last.Digest:
 		reason = "it was changed at the destination"
+	case c.inUse() && got.IsSet() && c.name != fsm.SettingVersioning: // The last pass may have to suspend versioning.
+		reason = "it differs from the source's, and is kept because applications may rely on it"
 	case !c.want.IsSet() && !removable:
 		reason = "the source no longer has it, but it cannot be removed"
 	case c.name == fsm.SettingRetention && !c.wants(fsm.SettingObjectLock):
