@@ -121,7 +121,10 @@ func (t *taskRun) newBackupCopier(o *store.Object, key string) *copier {
 	owners, ok := to.(store.OwnerKeeper)
 	job := &Job{
 		ID: t.job.ID, Nonce: t.job.Nonce, Type: "copy", Source: to, Destination: to, Verify: "checksum", Metadata: true, Traffic: t.job.Traffic,
-		Keep:             Preserve{Tags: t.job.Keep.Tags, Access: t.job.Keep.Access, Xattrs: t.job.Keep.Xattrs, SourceClass: true, Encryption: true, Redirects: t.job.Keep.Redirects, Owner: ok && owners.GivesAway()},
+		Keep: Preserve{
+			Tags: t.job.Keep.Tags, Access: t.job.Keep.Access, Xattrs: t.job.Keep.Xattrs, SourceClass: true, Encryption: true,
+			Redirects: t.job.Keep.Redirects, Owner: ok && owners.GivesAway(),
+		},
 		NoServerSideCopy: t.job.NoServerSideCopy,
 	}
 	// This turns off the copier's read-back, because saveNew verifies the copy itself.

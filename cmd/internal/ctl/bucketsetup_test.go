@@ -237,7 +237,7 @@ func TestPoliciesDoNotPublishBackups(t *testing.T) {
 	b.Document(exitcode.OK, append(args, "--backup-dir", "saved")...)
 	_, err := dst.Put(t.Context(), "new", "saved/key", account.Object{})
 	dst.must(err)
-	final := append(args, "--set", "buckets.settings=all") // It no longer names the directory.
+	final := slices.Concat(args, []string{"--set", "buckets.settings=all"}) // It no longer names the directory.
 	if got := b.Document(exitcode.OK, final...).Leftovers; len(got) != 2 || got[1].Cause != "covers_backups" {
 		t.Errorf("with backups, the leftovers are %+v, want the saved object and the policy", got)
 	}

@@ -18,7 +18,7 @@ const (
 	expireTagged  = "<Filter><Tag><Key>scratch</Key></Tag></Filter>" + expireCurrent
 )
 
-func (*laggingBucket) Abilities() store.Abilities { return store.Abilities{Tags: true} }
+func (*laggingBucket) Abilities() store.Capabilities { return store.Capabilities{Tags: true} }
 
 func (s *simulation) setLifecycle(rule string) {
 	s.src.documents = map[store.BucketConfig]string{

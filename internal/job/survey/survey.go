@@ -8,6 +8,7 @@ package survey
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -43,8 +44,10 @@ func needs(spec *fsm.Spec) (source, destination []string) {
 	case spec.Type == fsm.TypeList:
 		return nil, nil
 	case b.Create || len(b.Settings) > 0 || spec.Unsupported == fsm.UnsupportedSkip || spec.Watch.Enabled():
-		all := append(basic, fsm.SettingLifecycle, fsm.SettingPolicy, fsm.SettingEncryption, fsm.SettingWebsite,
-			fsm.SettingNotifications, fsm.SettingReplication)
+		all := slices.Concat(basic, []string{
+			fsm.SettingLifecycle, fsm.SettingPolicy, fsm.SettingEncryption, fsm.SettingWebsite,
+			fsm.SettingNotifications, fsm.SettingReplication,
+		})
 		return all, all
 	case spec.Versions == fsm.VersionsAll:
 		basic = append(basic, fsm.SettingLifecycle) // The destination's rules may expire the copied versions.
