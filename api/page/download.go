@@ -57,7 +57,7 @@ func (p *Page) download(w http.ResponseWriter, r *http.Request) {
 	write := map[string]func(*http.Request, *visitor, io.Writer) error{
 		"report.json": p.writeReport, "records.jsonl": p.writePages("records"), "failed.jsonl": p.writePages("errors"),
 	}[r.PathValue("file")]
-	if r.PathValue("file") == signedReport && p.cfg.Report != nil && err == nil {
+	if r.PathValue("file") == signedReport && p.cfg.ReportIn != nil && err == nil {
 		write, err = p.signedReportWriter(r, who)
 	}
 	if err == nil && write == nil {
@@ -118,7 +118,7 @@ func (p *Page) signedReportWriter(r *http.Request, who *visitor) (func(*http.Req
 				return err
 			}
 		}
-		text, err := p.cfg.Report(proof, lang)
+		text, err := p.cfg.ReportIn(proof, lang)
 		if err != nil {
 			return err
 		}

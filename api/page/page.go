@@ -26,10 +26,11 @@ type Config struct {
 	Redeem func(code string) (bearer string, ok bool) // exchanges a sign-in code for its token, once
 	Sealer api.Sealer                                 // uses the cluster key, so a cookie is valid on every node
 	Logger *slog.Logger
-	// Report renders a signed statement as HTML, in the language "en" or "zh". If it is nil, signed
-	// reports cannot be downloaded.
-	Report func(proof *client.Proof, lang string) ([]byte, error)
-	Now    func() time.Time // defaults to time.Now
+	// Report renders a signed statement as HTML. Without it or ReportIn, reports cannot be downloaded.
+	Report func(*client.Proof) ([]byte, error)
+	// ReportIn, if set, is called instead of Report with the language "en" or "zh".
+	ReportIn func(proof *client.Proof, lang string) ([]byte, error)
+	Now      func() time.Time // defaults to time.Now
 }
 
 // Page serves the web UI to browsers, and passes all other requests to the API.
@@ -53,6 +54,9 @@ type file struct {
 func New(cfg Config) (*Page, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
+	}
+	if cfg.ReportIn == nil && cfg.Report != nil {
+		cfg.ReportIn = func(proof *client.Proof, _ string) ([]byte, error) { return cfg.Report(proof) }
 	}
 	p := &Page{cfg: cfg, mux: http.NewServeMux(), templates: map[string]*template.Template{}, files: map[string]file{}}
 	var err error

@@ -46,7 +46,7 @@ func (n *node) serve(listener net.Listener, access *apiAccess) error {
 	if n.cluster != nil {
 		n.replica.Raft.Handle("/v1/", server.PeerHandler())
 	}
-	pages, err := page.New(page.Config{API: server.Handler(), Redeem: server.Redeem, Sealer: n.sealer, Logger: n.logger, Report: records.SignedPage})
+	pages, err := page.New(page.Config{API: server.Handler(), Redeem: server.Redeem, Sealer: n.sealer, Logger: n.logger, ReportIn: records.SignedPage})
 	if err != nil {
 		return err
 	}
