@@ -32,8 +32,8 @@ func chooseMode(ctx context.Context, job *transfer.Job, open *OpenedSides, ends 
 	job.Histories = &history.Stores{
 		Source: job.Source.(store.VersionSource), Destination: job.Destination.(store.VersionDestination),
 		SourceState: survey.State(&c.Source), DestinationState: survey.State(&c.Destination),
-		SourceExcludes:      survey.Excluded(&c.Source, open.source.root()),
-		DestinationExcludes: survey.Excluded(&c.Destination, open.Destination.root()),
+		SourceExcludes:      history.KeyFunc(survey.Excluded(&c.Source, open.source.root())),
+		DestinationExcludes: history.KeyFunc(survey.Excluded(&c.Destination, open.Destination.root())),
 		IgnoresDeleted:      job.Deletes != nil || spec.Unsupported == fsm.UnsupportedSkip,
 		Locks:               c.Locks, Opened: time.Now(),
 	}

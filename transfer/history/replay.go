@@ -31,16 +31,16 @@ type Engine interface {
 type Difference struct {
 	Missing bool // the destination only lacks the newest entries, which a copy would add
 	Reason  string
-	// Stale holds the IDs of the delete markers that only the destination has, if removing them would
+	// stale points to the IDs of the delete markers that only the destination has, if removing them would
 	// resolve the difference; see Replay.RemoveStale.
-	Stale []string
+	stale *[]string // a pointer, so that Difference stays comparable
 }
 
 // Remedy returns the way to resolve a difference between the entries of two histories, or "" for any
 // other difference.
 func (d *Difference) Remedy() string {
 	switch {
-	case d.Stale != nil:
+	case d.stale != nil:
 		return "to remove it, run the job with remove_stale_markers=true, which deletes no data"
 	case strings.HasPrefix(d.Reason, differsPrefix):
 		return "save and delete that entry and all newer ones at the destination, or exclude the key"

@@ -24,20 +24,20 @@ func (a *aligner) skipStale(dst *cursor) bool {
 		return false
 	}
 	if a.stale == nil {
-		a.stale = &Difference{Reason: fmt.Sprintf("%sits %s is not at the source", differsPrefix, describe(d))}
+		a.stale = &Difference{Reason: fmt.Sprintf("%sits %s is not at the source", differsPrefix, describe(d)), stale: new([]string)}
 	}
-	if len(a.stale.Stale) == maxStale {
+	if len(*a.stale.stale) == maxStale {
 		return false
 	}
-	a.stale.Stale = append(a.stale.Stale, d.ID)
+	*a.stale.stale = append(*a.stale.stale, d.ID)
 	dst.next()
 	return true
 }
 
 // StaleMarkers returns the IDs of the markers whose removal would resolve an error from Align, or nil.
 func StaleMarkers(err error) []string {
-	if difference, ok := errors.AsType[*Difference](err); ok {
-		return difference.Stale
+	if difference, ok := errors.AsType[*Difference](err); ok && difference.stale != nil {
+		return *difference.stale
 	}
 	return nil
 }

@@ -15,9 +15,9 @@ type Stores struct {
 	Destination store.VersionDestination
 
 	SourceState, DestinationState store.VersionState
-	// SourceExcludes and DestinationExcludes report whether a bucket keeps no versions of a key,
-	// although it has versioning. Each is nil if there is no such key.
-	SourceExcludes, DestinationExcludes func(key string) bool
+	// SourceExcludes and DestinationExcludes match the keys of which a bucket keeps no versions,
+	// although it has versioning. Each may be nil.
+	SourceExcludes, DestinationExcludes KeyMatcher
 	// IgnoresDeleted is set if a key that only the destination has is no difference once its newest
 	// entry is a delete marker. A pass of a copy job still reports the key if its versions hold data.
 	IgnoresDeleted bool
@@ -29,6 +29,15 @@ type Stores struct {
 
 	probing sync.Mutex // held while the destination is asked whether it keeps version IDs
 }
+
+// KeyMatcher is a set of keys.
+type KeyMatcher interface{ Matches(key string) bool }
+
+// KeyFunc is a KeyMatcher. A nil KeyFunc matches no key.
+type KeyFunc func(key string) bool
+
+// Matches implements KeyMatcher.
+func (f KeyFunc) Matches(key string) bool { return f != nil && f(key) }
 
 // DeletedSingle is like store.SingleObjectSource.Single, for a location that names no current
 // object. The location names a deleted one if that has a history, and no key is below it.
@@ -59,9 +68,7 @@ func (s *Stores) replacesNull(key string) bool {
 	return !s.SourceState.Enabled || matches(s.SourceExcludes, key) && !matches(s.DestinationExcludes, key)
 }
 
-func matches(excludes func(key string) bool, key string) bool {
-	return excludes != nil && excludes(key)
-}
+func matches(m KeyMatcher, key string) bool { return m != nil && m.Matches(key) }
 
 // Features returns the features of the source that the job copies. s may be nil.
 func (s *Stores) Features() store.Features {
