@@ -86,8 +86,9 @@ func TestCopiesUnderARestrictivePolicy(t *testing.T) {
 		b.copies.Store(0)
 		set := "--set=server_side_copy=" + c.serverSide
 		out := importInParts(b.Bench, b.at("from/"), b.at(c.prefix), set)
-		if lost := strings.Contains(out, "1 object was copied with some metadata not preserved"); lost != c.denied {
-			t.Errorf("%s: reported lost tags = %v, want %v; output:\n%s", c.prefix, lost, c.denied, out)
+		streamed := c.denied || !c.tried // Only a server-side copy keeps tags that the job does not ask for.
+		if lost := strings.Contains(out, "1 object was copied with some metadata not preserved"); lost != streamed {
+			t.Errorf("%s: reported lost tags = %v, want %v; output:\n%s", c.prefix, lost, streamed, out)
 		}
 		b.Run(exitcode.OK, "check", b.Src, b.at(c.prefix))
 
