@@ -127,14 +127,16 @@ func (j *Job) nextSurvey(found *Survey) *Survey {
 	return next
 }
 
-// CopiedHistories reports whether the job's latest pass copied histories.
-func (j *Job) CopiedHistories() bool {
-	return j.Type == TypeCopy && j.Survey.PassMode() == ModeHistories
+// CopiedHistories reports whether the job's latest pass copied histories. A child counts only if its
+// bucket is among the selected ones.
+func (j *Job) CopiedHistories(selection BucketsSpec) bool {
+	return j.Type == TypeCopy && j.Survey.PassMode() == ModeHistories && (j.Child == nil || selection.Selects(j.Child.Bucket.Source))
 }
 
-// SpoilsHistories reports whether a copy job has copied histories to any of its buckets, and would
-// copy only current versions with the given spec.
+// SpoilsHistories reports whether a copy job has copied histories to a bucket to which it would copy
+// only current versions with the given spec.
 func (s *State) SpoilsHistories(job *Job, spec json.RawMessage) bool {
+	selection := bucketsOf(spec)
 	return string(objectOf(spec)["versions"]) != strconv.Quote(VersionsAll) &&
-		slices.ContainsFunc(s.family(job), (*Job).CopiedHistories)
+		slices.ContainsFunc(s.family(job), func(j *Job) bool { return j.CopiedHistories(selection) })
 }

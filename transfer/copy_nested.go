@@ -88,8 +88,9 @@ func (w *keyWorker) findOnEitherSide(ctx context.Context, key string, find objec
 		found, err = find(ctx, w.requests.Source(), key, func(o *store.Object) bool { return w.job.excludeReason(o) == "" })
 		err = sourceErr(err)
 	}
-	if store.IsDenied(err) {
-		return "", nil // Credentials that are restricted to the job's keys must keep working.
+	// Credentials may be restricted to the job's keys, and rclone serve s3 cannot list below an object.
+	if store.IsDenied(err) || store.ClassOf(err) == store.Permanent {
+		return "", nil
 	}
 	return found, err
 }

@@ -47,7 +47,7 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 	}
 	if stored != nil && !im.opts.Restart && im.want.Versions != fsm.VersionsAll && nextAction(stored, im.want) == edit {
 		family := slices.AppendSeq([]*fsm.Job{stored}, maps.Values(state.Children))
-		if slices.ContainsFunc(family, (*fsm.Job).CopiedHistories) {
+		if slices.ContainsFunc(family, func(j *fsm.Job) bool { return j.CopiedHistories(im.want.Buckets) }) {
 			return nil, spoiledError(stored.ID)
 		}
 	}
