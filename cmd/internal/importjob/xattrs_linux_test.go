@@ -157,7 +157,7 @@ func TestCopyWithoutItsACLGivesTheGroupNoAccess(t *testing.T) {
 			b := realStoresBench(t)
 			b.Write("hr/small", "x")
 			b.Write("hr/large", strings.Repeat("x", 5<<20))
-			entries := []string{"hr", "hr/small", "hr/large"}
+			entries := []string{"hr/small", "hr/large", "hr"} // The ACL does not let the owner enter the directory.
 			for _, key := range entries {
 				setXattrs(t, filepath.Join(b.Src, key), store.Xattrs{xattr.AccessACL: aclFor(1234)})
 			}
