@@ -214,7 +214,7 @@ var causes = map[string]struct{ reason, remedy text }{
 }
 
 // listings holds the text that follows the remedy of a cause if the entry has a Report, for which
-// REPORT stands.
+// REPORT is the placeholder.
 var listings = map[string]text{
 	CauseNotStored: {"; to list the objects and the reasons: REPORT --lost", "；列出这些对象及原因：REPORT --lost"},
 	CauseRetained: {
