@@ -16,7 +16,7 @@ func commandImports() map[string][]string {
 		// The client asks nodes. What needs the engine on this machine is handed to it as a ctl.Local.
 		"cmd/internal/ctl": {
 			"api", "api/client", "api/settings", "change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
-			"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/process", "internal/snapshot", "internal/tick",
+			"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/process", "internal/snapshot", "tick",
 			"internal/job/audit", "internal/job/export", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
 			"internal/job/leftbehind",
 		},
@@ -27,11 +27,11 @@ func commandImports() map[string][]string {
 // import only packages of the layers before its own.
 func applicationLayers() [][]string {
 	return [][]string{
-		{"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/fsutil", "internal/logging", "internal/tick"},
+		{"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/logging"},
 
 		{"internal/job/leftbehind"},
 
-		{"internal/fieldtext", "internal/helptext", "internal/jobstatus", "internal/parquetfooter", "internal/shortlived"},
+		{"internal/jobstatus", "internal/parquetfooter"},
 
 		{"internal/job/inventory"},
 

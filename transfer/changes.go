@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/bucketbrigade/brigade/internal/shortlived"
+	"github.com/bucketbrigade/brigade/shortlived"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
 	"github.com/bucketbrigade/brigade/transfer/record"
