@@ -215,6 +215,9 @@ func TestPackagesImportOnlyWhatTheyMay(t *testing.T) {
 			if imported == "clip" && !within(p.name(), "fsm") {
 				continue // Only fsm shortens text by itself, because it stores the result.
 			}
+			if imported == "internal/cmdline" && withinAny(p.name(), "api", "scheduler") {
+				continue // Their messages recommend commands.
+			}
 			if !slices.Contains(rules[i].allowed, imported) {
 				t.Errorf("%s imports %s; allowed: %v", p.name(), imported, rules[i].allowed)
 			}
