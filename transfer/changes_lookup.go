@@ -40,7 +40,7 @@ func (t *taskRun) findChanged(ctx context.Context, s request.Store, key string) 
 		return nil, nil
 	case class != store.Permanent || store.WhySkipped(err) != "":
 		return nil, err
-	case a.ExactModTime || rejectsKey(s.Raw, key):
+	case a.HasDirectories() || rejectsKey(s.Raw, key):
 		return nil, fmt.Errorf("%w: %w", errInvalidKey, err)
 	case lists: // the response to a HEAD request does not say whether the key was the problem
 		listed, listErr := isListed(ctx, s, key)

@@ -120,7 +120,7 @@ func compareDefault(job *Job, src, dst *store.Object) compare.Result {
 	if equal, known, _ := src.Sums.Match(dst.Sums); known {
 		return compare.EqualIf(equal)
 	}
-	if job.Destination.Abilities().ExactModTime {
+	if job.Destination.Abilities().KeepsModTime() {
 		return compareTimes(job, src, dst)
 	}
 	if src.Sums.MD5 != "" && dst.Sums.MD5 != "" {
@@ -257,7 +257,7 @@ func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (c
 	// If two MD5s differ and one comes from a listing, it may not be a real MD5. Matching times
 	// must not override the difference, so the source is statted.
 	differ := src.Sums.MD5 != "" && dst.Sums.MD5 != ""
-	fromDisk := e.job.Source.Abilities().ExactModTime
+	fromDisk := e.job.Source.Abilities().KeepsModTime()
 	if byTime && !differ && (fromDisk || e.job.copiedTime(dst, src.ModTime, unit)) {
 		return e.compareTimeOrContent(ctx, src, dst, src.ModTime, unit)
 	}
@@ -274,7 +274,7 @@ func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (c
 	if full.Size != dst.Size {
 		return compare.Differs, nil
 	}
-	if _, timed := compare.RecordedTime(dst.Meta); !byTime || !timed && !e.job.Destination.Abilities().ExactModTime {
+	if _, timed := compare.RecordedTime(dst.Meta); !byTime || !timed && !e.job.Destination.Abilities().KeepsModTime() {
 		return e.compareUntimed(ctx, &full, dst)
 	}
 	if compare.SameTime(full.ModTime, src.ModTime, compare.UnitOf(e.job.Source)) {
@@ -304,7 +304,7 @@ func (e *taskEnv) compareUntimed(ctx context.Context, src, dst *store.Object) (c
 // hashesFiles reports whether the job compares checksums and has a file system on one side. A file
 // system stores no checksums, so they have to be computed.
 func (job *Job) hashesFiles() bool {
-	return job.Type == TypeCopy && job.Compare == "checksum" && (job.Source.Abilities().ExactModTime || job.Destination.Abilities().ExactModTime)
+	return job.Type == TypeCopy && job.Compare == "checksum" && (job.Source.Abilities().HasCheapReads() || job.Destination.Abilities().HasCheapReads())
 }
 
 // holdsOtherType reports whether src is a regular object and dst, which comes from a Stat, is a
@@ -313,7 +313,7 @@ func (job *Job) holdsOtherType(src, dst *store.Object) bool {
 	if src.Kind != store.KindObject {
 		return false
 	}
-	return dst.Kind == store.KindSkipped || representsLink(dst) && job.Source.Abilities().ExactModTime
+	return dst.Kind == store.KindSkipped || representsLink(dst) && job.Source.Abilities().HasDirectories()
 }
 
 // representsLink reports whether the metadata of o marks it as a symbolic link in an object store.

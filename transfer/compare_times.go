@@ -20,14 +20,14 @@ func compareTimes(job *Job, src, dst *store.Object) compare.Result {
 		return compare.Undecided
 	}
 	unit := job.listedUnit(src)
-	if !job.Destination.Abilities().ExactModTime {
+	if !job.Destination.Abilities().KeepsModTime() {
 		unit = compare.UnitOf(job.Destination)
 	}
 	equal := compare.HasTime(job.Destination, dst, src.ModTime, unit)
 	switch {
 	case equal && !job.copyMayBeOlder(src, dst):
 		return compare.Equal
-	case job.Source.Abilities().ExactModTime && job.Destination.Abilities().ExactModTime:
+	case job.Source.Abilities().KeepsModTime() && job.Destination.Abilities().KeepsModTime():
 		return compare.Differs
 	}
 	return compare.Undecided
@@ -47,7 +47,7 @@ func (job *Job) listedUnit(src *store.Object) time.Duration {
 // file's time on a file system and the time in the metadata elsewhere. unit is the precision of
 // want.
 func (job *Job) copiedTime(dst *store.Object, want time.Time, unit time.Duration) bool {
-	if job.Destination.Abilities().ExactModTime {
+	if job.Destination.Abilities().KeepsModTime() {
 		return compare.HasTime(job.Destination, dst, want, unit)
 	}
 	have, ok := compare.RecordedTime(dst.Meta)
@@ -60,7 +60,7 @@ func (job *Job) copiedTime(dst *store.Object, want time.Time, unit time.Duration
 // and comparison rule has started after the upload, later passes no longer need to check.
 func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
 	from := job.Source.Abilities()
-	if job.Compare == "mtime" || src.ETag == "" || from.ExactModTime || from.Scheme == store.ListScheme {
+	if job.Compare == "mtime" || src.ETag == "" || from.VersionsByTime() || from.Scheme == store.ListScheme {
 		return false
 	}
 	unit := max(compare.StepOf(src.ModTime), time.Millisecond)

@@ -65,7 +65,7 @@ const clockSlack = 10 * time.Second
 func (job *Job) writtenSince(dst *store.Object, since time.Time) (written, known bool) {
 	at := dst.Written
 	if at.IsZero() {
-		if job.Destination.Abilities().ExactModTime {
+		if job.Destination.Abilities().KeepsModTime() {
 			// ModTime was copied from the source, so it does not show when the object was stored.
 			return false, false
 		}

@@ -54,12 +54,12 @@ func (b *metadataBuilder) putOptions(comparable bool, content []byte) store.PutO
 	if b.infersType() && opts.Meta.ContentType == "" {
 		opts.Meta.ContentType = b.contentType(content)
 	}
-	record := b.job.Keep.AlwaysMTime || b.job.Update || b.job.Source.Abilities().ExactModTime || !comparable || usesKMS(&b.src)
+	record := b.job.Keep.AlwaysMTime || b.job.Update || b.job.Source.Abilities().KeepsModTime() || !comparable || usesKMS(&b.src)
 	if opts.ModTime.IsZero() { // the source reports no time
 		record = false
 	}
 	_, recorded := opts.Meta.User[store.MTimeKey]
-	if record && !recorded && dst.Metadata && !dst.ExactModTime && b.src.Kind != store.KindDir {
+	if record && !recorded && dst.Metadata && !dst.KeepsModTime() && b.src.Kind != store.KindDir {
 		opts.Meta = withUser(opts.Meta, store.MTimeKey, formatTime(opts.ModTime))
 	}
 	b.withOwner(&opts)

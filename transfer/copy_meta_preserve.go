@@ -209,7 +209,7 @@ func sortedKeys(m map[string]string) []string {
 // lostTime returns a loss if the destination file system could not store the modification time.
 func (b *metadataBuilder) lostTime(dst *store.Object) []store.Loss {
 	want := b.modTime()
-	if !b.job.Destination.Abilities().ExactModTime || dst.Kind != store.KindObject || want.IsZero() || want.Sub(dst.ModTime).Abs() <= compare.CoarsestTime {
+	if !b.job.Destination.Abilities().KeepsModTime() || dst.Kind != store.KindObject || want.IsZero() || want.Sub(dst.ModTime).Abs() <= compare.CoarsestTime {
 		return nil
 	}
 	return []store.Loss{{What: "mtime", Reason: "the file system cannot store the date " + want.Format(time.DateOnly)}}

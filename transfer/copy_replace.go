@@ -67,7 +67,7 @@ func (e *taskEnv) needsGuard(src *store.Object) bool {
 	switch {
 	case e.job.isProtected():
 		return true
-	case a.ExactModTime:
+	case a.WritesByRename():
 		return false // checkUnchanged runs before the rename, which also fails if a new name is taken
 	}
 	honored := a.Conditional || a.ConditionalCreate && e.job.keepsExisting()
@@ -80,7 +80,7 @@ func (e *taskEnv) needsLookup(src *store.Object, listed compare.Result) bool {
 	switch {
 	case listed != compare.Absent, e.job.isProtected():
 		return true
-	case e.job.Destination.Abilities().ExactModTime:
+	case e.job.Destination.Abilities().WritesByRename():
 		return e.job.readsBeforeOverwrite()
 	}
 	return !e.isSingleWrite(src)
@@ -134,7 +134,7 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 // checkUnchanged emulates a conditional write on a file system by statting the destination again
 // just before the rename.
 func (r *replacer) checkUnchanged(ctx context.Context) error {
-	if !r.copier.cond.Absent && r.job.Destination.Abilities().ExactModTime {
+	if !r.copier.cond.Absent && r.job.Destination.Abilities().WritesByRename() {
 		if err := r.checkSeen(ctx); err != nil {
 			return err
 		}

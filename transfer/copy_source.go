@@ -160,7 +160,7 @@ func (s sourceReader) isVersion(now *store.Object) bool {
 		return now.ETag == s.src.ETag
 	}
 	ab := s.job.Source.Abilities()
-	if ab.ExactModTime {
+	if ab.VersionsByTime() {
 		return now.ModTime.Equal(s.src.ModTime)
 	}
 	return compare.SameTime(now.ModTime, s.src.ModTime, ab.ModTimeUnit)
@@ -327,8 +327,8 @@ func (s sourceReader) readHead(ctx context.Context) error {
 // money. The read ignores the bandwidth limit; otherwise a large file might never get past this
 // step within one time window.
 func (s sourceReader) prehash(ctx context.Context) error {
-	isFile := s.job.Source.Abilities().ExactModTime
-	if !s.job.Keep.MD5 || !isFile || !s.job.Destination.Abilities().Metadata || s.src.Sums.MD5 != "" || s.prehashed != nil || s.grows || s.alwaysHash {
+	cheap := s.job.Source.Abilities().HasCheapReads()
+	if !s.job.Keep.MD5 || !cheap || !s.job.Destination.Abilities().Metadata || s.src.Sums.MD5 != "" || s.prehashed != nil || s.grows || s.alwaysHash {
 		return nil
 	}
 	return s.requests.RetryRead(ctx, func() error {

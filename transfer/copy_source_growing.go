@@ -24,7 +24,7 @@ var errRewritten = errors.New("it is being modified in place, not just appended 
 // onlyGrew reports whether the only change to a file since it was last seen may have been an
 // append. matchesBaseline verifies this later.
 func (s sourceReader) onlyGrew(now *store.Object) bool {
-	return s.job.Source.Abilities().ExactModTime && !s.pinned() && s.src.Kind == store.KindObject && now.Kind == store.KindObject &&
+	return s.job.Source.Abilities().ChangesInPlace() && !s.pinned() && s.src.Kind == store.KindObject && now.Kind == store.KindObject &&
 		now.Size > s.src.Size
 }
 

@@ -119,7 +119,7 @@ func (job *Job) newer(src, dst *store.Object) bool {
 	if skew.Abs() < skewNoise {
 		skew = 0
 	}
-	if job.Destination.Abilities().ExactModTime {
+	if job.Destination.Abilities().KeepsModTime() {
 		// The modification time was set explicitly, so it did not come from the destination's
 		// clock.
 		if dst.Written.Sub(dst.ModTime).Abs() > ctimeStep {
@@ -175,7 +175,7 @@ func (job *Job) failedItsCheck(dst *store.Object, failed string) bool {
 // hasContentTime reports whether dst would have its source's modification time if it were a copy.
 func (job *Job) hasContentTime(dst *store.Object) bool {
 	_, dated := compare.RecordedTime(dst.Meta)
-	return dated || job.Destination.Abilities().ExactModTime || job.Source.Abilities().ExactModTime
+	return dated || job.Destination.Abilities().KeepsModTime() || job.Source.Abilities().KeepsModTime()
 }
 
 // resemblesCopy reports whether dst looks like an altered or truncated copy of src.

@@ -144,7 +144,7 @@ func (t *taskRun) ruleOut(ctx context.Context, prefix string, at []string) (left
 	source, destination := t.currentSource(), t.currentDestination()
 	for _, above := range at {
 		differ, err := lacksWitness(ctx, destination, prefix, source, above)
-		if err == nil && !differ && !t.job.Source.Abilities().ExactModTime { // A gateway may hide files.
+		if err == nil && !differ && !t.job.Source.Abilities().HasDirectories() { // A gateway may hide files.
 			differ, err = lacksWitness(ctx, source, above, destination, prefix)
 		}
 		if err != nil {

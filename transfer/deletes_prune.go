@@ -104,7 +104,7 @@ func (t *taskRun) copiesDirectory(ctx context.Context, dir string) (bool, error)
 		return false, nil
 	}
 	found, err := statOnce(ctx, t.requests.Source(), dir)
-	if store.ClassOf(err) == store.Permanent && t.job.Source.Abilities().ExactModTime {
+	if store.ClassOf(err) == store.Permanent && t.job.Source.Abilities().HasDirectories() {
 		return true, nil // a file system returns this class for a directory that is not empty
 	}
 	return found != nil, err

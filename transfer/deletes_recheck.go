@@ -170,7 +170,7 @@ func (t *taskRun) belongsToSource(ctx context.Context, o *store.Object) (bool, e
 // symbolic link at the source, the file may exist behind that link. A regular file in that position
 // cannot hide any keys.
 func (t *taskRun) hiddenAtSource(ctx context.Context, key string) (why string, err error) {
-	if !t.job.Source.Abilities().ExactModTime {
+	if !t.job.Source.Abilities().HasDirectories() {
 		return "", nil
 	}
 	for i := range len(key) {

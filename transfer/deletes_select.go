@@ -60,7 +60,7 @@ func (job *Job) selectsDeletions() bool { return job.Deletes != nil && job.Type 
 // filtersByRecordedTime reports whether the filter depends on a time that the destination's
 // listing does not show. A bucket lists the upload time and keeps the mtime in metadata.
 func (job *Job) filtersByRecordedTime() bool {
-	return job.protectingFilter().LimitsTime() && !job.Destination.Abilities().ExactModTime
+	return job.protectingFilter().LimitsTime() && !job.Destination.Abilities().KeepsModTime()
 }
 
 // needsStat reports whether the listing entry of a destination-only object is not enough to settle it.
@@ -211,7 +211,7 @@ func (job *Job) scopeReason(o *store.Object) string {
 	switch a := job.Source.Abilities(); {
 	case job.List != nil || job.SingleKey != nil:
 		return "the job covers only part of the source"
-	case a.Order != store.OrderBytes || !a.ListsByKeys && !a.ExactModTime:
+	case !a.CanSeek():
 		return "the source does not list keys in order, so its listing may be incomplete"
 	case o.Deleted && job.Histories != nil:
 		return "it already has a delete marker, and Brigade does not delete its versions"
@@ -221,7 +221,7 @@ func (job *Job) scopeReason(o *store.Object) string {
 		return "it is unreadable or not a regular object"
 	case o.Kind == store.KindSymlink:
 		return "it is a symbolic link"
-	case a.ExactModTime && isMarkerWithContent(o): // a file system does not list its directories
+	case a.HasDirectories() && isMarkerWithContent(o): // a file system does not list its directories
 		return "it is a directory marker"
 	case job.Histories != nil && (!job.Histories.DestinationState.Enabled || job.Histories.Unversioned(o.Key)):
 		return "the destination does not add versions of it, so deleting it would destroy one"

@@ -76,7 +76,7 @@ func (job *Job) noteCopied(r *record.Record, src *store.Object, res *Result) {
 	if r.SourceCtime.IsZero() {
 		noteSourceFile(r, job.listedCtime(src), src.Identity)
 	}
-	if job.Destination.Abilities().ExactModTime {
+	if job.Destination.Abilities().KeepsModTime() {
 		r.StoredAt = storedAt(&res.Destination)
 	}
 }
@@ -85,7 +85,7 @@ func (job *Job) noteCopied(r *record.Record, src *store.Object, res *Result) {
 // listing that follows. It returns the zero time if the record already has a time, or if nothing
 // shows that the entry is the version that was written.
 func (job *Job) listedStoredAt(wrote *written, listed *store.Object) time.Time {
-	if job.Destination.Abilities().ExactModTime {
+	if job.Destination.Abilities().KeepsModTime() {
 		return time.Time{}
 	}
 	if equal, _, _ := wrote.sums.Match(listed.Sums); !equal && (wrote.etag == "" || wrote.etag != listed.ETag) {

@@ -31,7 +31,7 @@ type obstacle struct {
 
 // hasDirectories reports whether the destination is a file system.
 func (job *Job) hasDirectories() bool {
-	return job.Destination != nil && job.Destination.Abilities().ExactModTime
+	return job.Destination != nil && job.Destination.Abilities().HasDirectories()
 }
 
 // findObstacle returns the obstacle that prevents key from being created at the destination. It

@@ -28,7 +28,7 @@ func (job *Job) isFilledMarker(src *store.Object) bool {
 // wouldEmptyMarker reports whether copying the directory src from a file system would erase the
 // content of the marker dst. The bucket may have the only copy of that content.
 func (job *Job) wouldEmptyMarker(src, dst *store.Object) bool {
-	return src.Kind == store.KindDir && dst != nil && isMarkerWithContent(dst) && job.Type == TypeCopy && job.Source.Abilities().ExactModTime
+	return src.Kind == store.KindDir && dst != nil && isMarkerWithContent(dst) && job.Type == TypeCopy && job.Source.Abilities().HasDirectories()
 }
 
 // isMarkerWithContent reports whether o is a regular object whose key is that of a directory.

@@ -67,8 +67,8 @@ func (s partSender) sumKinds() store.SumKinds {
 // prefersStream reports whether the part should be streamed even if there is memory for it. That
 // applies only to files, because a retry reads a streamed part again.
 func (s partSender) prefersStream() bool {
-	isFile := s.job.Source.Abilities().ExactModTime
-	return isFile && s.whole == nil && s.job.partsReturned.MD5() && s.sumKinds().PartsByMD5 && s.mayOmitSum()
+	cheap := s.job.Source.Abilities().HasCheapReads()
+	return cheap && s.whole == nil && s.job.partsReturned.MD5() && s.sumKinds().PartsByMD5 && s.mayOmitSum()
 }
 
 // streamForLanes streams the part. If that fails or the response has no MD5, the part is sent from

@@ -350,7 +350,7 @@ func (m *multipart) shareable() bool {
 		return false
 	}
 	return !m.unlisted && m.serverSideBy == nil && !m.sumsOnOneNode() && m.src.Origin == "" && t.ShareMin > 0 && m.src.Size > t.ShareMin &&
-		(m.src.ETag != "" || m.job.Source.Abilities().ExactModTime)
+		(m.src.ETag != "" || m.job.Source.Abilities().VersionsByTime())
 }
 
 // sumsOnOneNode reports whether the source can be checked only if this node reads all of it.

@@ -81,7 +81,7 @@ func (p *pipeline) findWritten(ctx context.Context, b *batch, wrote []written) (
 			b.demote(w.index, store.Mismatch, reason)
 			continue
 		}
-		if b.newest.Before(o.ModTime) && !p.job.Destination.Abilities().ExactModTime {
+		if b.newest.Before(o.ModTime) && !p.job.Destination.Abilities().KeepsModTime() {
 			b.newest = o.ModTime
 		}
 		b.records.MarkStored(w.index, p.job.listedStoredAt(w, o))

@@ -165,7 +165,7 @@ func (c *Recheck) compare(ctx context.Context, r *record.Record, listed *store.O
 // conclusive.
 func (c *Recheck) compareVersions(r *record.Record, want store.Checksums, o *store.Object) (Finding, string) {
 	same := hasRecordedETag(r, o)
-	if c.Destination.Abilities().ExactModTime {
+	if c.Destination.Abilities().KeepsModTime() {
 		same = compare.HasTime(c.Destination, o, r.ModTime, compare.UnitOf(c.Destination))
 	} else if !same && o.ETag != "" && (r.ETag != "" || !want.IsZero()) {
 		return FoundDiffers, "the ETag differs, and no checksum shows that the content is equal"
@@ -193,7 +193,7 @@ func (c *Recheck) compareReported(r *record.Record, want store.Checksums, o *sto
 		return FoundDiffers, "not a regular object: " + o.Reason
 	case o.Kind == store.KindSymlink:
 		return compareSums(want, checksum.Sum(checksum.StrongestOf(want), []byte(o.Target)))
-	case isLinkRecord(r, want) && c.Destination.Abilities().ExactModTime:
+	case isLinkRecord(r, want) && c.Destination.Abilities().HasDirectories():
 		return FoundDiffers, "not a symbolic link"
 	case isLinkRecord(r, want): // in a bucket, a link's size is the length of its target
 	case o.Size != r.Size:

@@ -47,7 +47,7 @@ func (job *Job) timeDiffs(src, dst *store.Object) []string {
 		want, unit = src.ModTime, compare.UnitOf(job.Source)
 	}
 	have, told := compare.RecordedTime(dst.Meta)
-	exact := job.Destination.Abilities().ExactModTime
+	exact := job.Destination.Abilities().KeepsModTime()
 	if exact {
 		have, told = dst.ModTime, true
 	}
@@ -59,7 +59,7 @@ func (job *Job) timeDiffs(src, dst *store.Object) []string {
 		return []string{fmt.Sprintf("modification time is %s at the source, %s at the destination", timeText(want), timeText(have))}
 	case told:
 		return nil
-	case recorded || job.Source.Abilities().ExactModTime:
+	case recorded || job.Source.Abilities().KeepsModTime():
 		return []string{"the destination object has no recorded modification time"}
 	case dst.ModTime.Before(src.ModTime.Add(job.Skew - clockSlack)):
 		return []string{fmt.Sprintf("the source was modified at %s, after the destination object was written", timeText(src.ModTime))}

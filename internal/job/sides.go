@@ -304,7 +304,7 @@ func (o *OpenedSide) rejectFolderMarker(ctx context.Context, key string) error {
 		object, err = o.Reader().Stat(ctx, key)
 		return err
 	})
-	if err != nil || object.Size != 0 || object.Kind != store.KindObject || o.Store.Abilities().ExactModTime {
+	if err != nil || object.Size != 0 || object.Kind != store.KindObject || o.Store.Abilities().HasDirectories() {
 		return err
 	}
 	folder := key + "/"

@@ -286,7 +286,7 @@ func check(t *testing.T, dst store.Source, key string, want *held, rec record.Re
 			t.Errorf("%q: %s, and the record does not list it: lost %q", key, d, lossesOf(rec))
 		}
 	}
-	if dst.Abilities().ExactModTime && !sameSecond(modTime, want) {
+	if dst.Abilities().KeepsModTime() && !sameSecond(modTime, want) {
 		t.Errorf("%q: modified at %s, want %s or what the source records (%q)", key, modTime, want.modTime, want.meta.User[store.MTimeKey])
 	}
 	_ = o

@@ -443,9 +443,11 @@ type Capabilities struct {
 	ConditionalCreate bool
 	// Pinned is set if IfMatch restricts a read to one version. Otherwise the caller must stat the
 	// object again after reading it.
-	Pinned       bool
-	Metadata     bool          // the store preserves Metadata
-	ExactModTime bool          // the store sets ModTime on the object itself
+	Pinned   bool
+	Metadata bool // the store preserves Metadata
+	// ExactModTime is set by a store that behaves like a local file system. Do not read it: call
+	// the method for the trait that matters, such as KeepsModTime or HasDirectories.
+	ExactModTime bool
 	ModTimeUnit  time.Duration // the precision of ModTime in listings
 	ListsByKeys  bool          // a listing can start at any key and costs one request per page
 	MaxKey       int           // the maximum key length in bytes, including the prefix
@@ -462,6 +464,39 @@ type Capabilities struct {
 	// HashedBeforeWrite is set if writes are verified only by hashing the data before it is
 	// written, without reading it back.
 	HashedBeforeWrite bool
+}
+
+// The following traits distinguish a file system from a bucket. They all follow from ExactModTime,
+// because no store has only some of them. A store that does would add a field for the exception.
+
+// KeepsModTime reports whether a write sets ModTime on the object itself, so that ModTime is the
+// time of the content. In other stores it is the time of the upload.
+func (c Capabilities) KeepsModTime() bool { return c.ExactModTime }
+
+// HasDirectories reports whether keys are paths in a tree of real directories and symbolic links.
+// Such a store cannot hold both "a" and "a/b", and rejects keys that are not valid paths.
+func (c Capabilities) HasDirectories() bool { return c.ExactModTime }
+
+// HasCheapReads reports whether reading an object is cheap enough to do it an extra time, for
+// example to compute a checksum that the store does not keep.
+func (c Capabilities) HasCheapReads() bool { return c.ExactModTime }
+
+// VersionsByTime reports whether an object's size and exact ModTime identify its version, in place
+// of an ETag.
+func (c Capabilities) VersionsByTime() bool { return c.ExactModTime }
+
+// ChangesInPlace reports whether an object can be modified or appended to while it is being read.
+// In other stores a write replaces the whole object.
+func (c Capabilities) ChangesInPlace() bool { return c.ExactModTime }
+
+// WritesByRename reports whether a write becomes visible by renaming a temporary file, so that the
+// caller can check the previous object just before it is replaced.
+func (c Capabilities) WritesByRename() bool { return c.ExactModTime }
+
+// CanSeek reports whether a listing is in byte order, and can start at any key without reading all
+// the keys before it.
+func (c Capabilities) CanSeek() bool {
+	return c.Order == OrderBytes && (c.ListsByKeys || c.HasDirectories())
 }
 
 // MTimeKey is the user metadata key for the source's modification time, in fractional Unix seconds.

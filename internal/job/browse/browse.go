@@ -134,7 +134,7 @@ var errSkip = errors.New("skip the rest of the directory")
 func (l *Location) Directories(ctx context.Context, visit func(name string) error) error {
 	can := l.work.Source.Abilities()
 	ordered := can.Order == store.OrderBytes && l.work.List == nil
-	canSkip := ordered && (can.ListsByKeys || can.ExactModTime)
+	canSkip := ordered && can.CanSeek()
 	seen, from, repeats := map[string]bool{}, "", 0
 	for {
 		err := l.entries(ctx, from, func(o *store.Object) error {

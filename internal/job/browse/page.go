@@ -78,7 +78,7 @@ func readKeys(ctx context.Context, env *job.Env, side *job.Side, from string) (*
 	}
 	can, requests := opened.Store.Abilities(), env.Requests(opened.Reader())
 	page := &Page{Next: from}
-	err = page.scan(ctx, requests.Source(), can.Order == store.OrderBytes && (can.ListsByKeys || can.ExactModTime))
+	err = page.scan(ctx, requests.Source(), can.CanSeek())
 	if ctx.Err() != nil && len(page.Entries) > 0 {
 		err = nil
 	}

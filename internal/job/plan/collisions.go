@@ -10,7 +10,7 @@ import (
 // rejectCollisions wraps visit so that it rejects the keys below another key of the same pass, such
 // as "a/b" after "a". A file system cannot hold both. A real pass may fail either of them.
 func rejectCollisions(work *transfer.Job, visit func(transfer.Preview) error) func(transfer.Preview) error {
-	if work.Type != transfer.TypeCopy || !work.Destination.Abilities().ExactModTime {
+	if work.Type != transfer.TypeCopy || !work.Destination.Abilities().HasDirectories() {
 		return visit
 	}
 	var files []string // the files to be copied whose keys are prefixes of the current key, shortest first
