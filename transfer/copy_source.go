@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
@@ -60,9 +59,6 @@ type sourceState struct {
 	ctime     time.Time // the file's change time before it was read; see recordCtime
 	identity  int64     // the file's store.Object.Identity at that time
 	ctimeSeen time.Time // when ctime and identity were recorded
-	// suspect is set if a part with a store.Body.File failed its checksum. The cause may be a write
-	// through mmap that did not change the ctime, so confirm reads the file again.
-	suspect atomic.Bool
 
 	head      []byte          // the first bytes, if they were read to find the content type
 	prehashed *readPiece      // the result of reading the file in advance for its MD5

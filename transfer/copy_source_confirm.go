@@ -40,7 +40,7 @@ func (s sourceReader) confirm(ctx context.Context, sums store.Checksums, pieces 
 	case s.grows:
 		s.res.Grew = !s.isVersion(&now)
 		return s.matchesBaseline(pieces)
-	case s.mayBeModified(&now), s.suspect.Load():
+	case s.mayBeModified(&now):
 		return s.confirmByRereading(ctx, &now, pieces)
 	}
 	return nil

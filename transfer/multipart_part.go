@@ -269,9 +269,6 @@ func (s partSender) streamAttempt(ctx context.Context, known store.Checksums) er
 	defer b.cancel()
 	b.hash.Tee = sum
 	body := store.Body{Reader: b, Size: length, Sums: known}
-	if file, ok := b.source.(store.CachedFileReader); ok && s.needsMD5 {
-		body.File = file.CachedFile() // the MD5 in the response shows whether the same bytes were sent
-	}
 	part, err := s.requests.Destination().UploadPart(b.ctx, s.key, s.id, s.index+1, body)
 	if err != nil {
 		s.progress.add(-b.delivered, 0)
@@ -280,11 +277,7 @@ func (s partSender) streamAttempt(ctx context.Context, known store.Checksums) er
 	if !b.complete {
 		return &store.Error{Op: "put", Key: s.key, Class: store.Mismatch, Err: fmt.Errorf("the destination acknowledged part %d before all data was sent", s.index+1)}
 	}
-	err = s.checkResponse(part, b.sums)
-	if body.File.File != nil && store.ClassOf(err) == store.Mismatch {
-		s.source.suspect.Store(true)
-	}
-	return err
+	return s.checkResponse(part, b.sums)
 }
 
 // checkResponse compares the checksum in the response with that of the data sent, and accepts the

@@ -1,6 +1,24 @@
 package store
 
-import "context"
+import (
+	"context"
+	"syscall"
+)
+
+// FileOffset is the type of the ignored field Body.File.
+//
+// Deprecated: Bodies are always sent from their Reader or Bytes.
+type FileOffset struct {
+	File   syscall.RawConn
+	Offset int64
+}
+
+// CachedFileReader is no longer implemented or called.
+//
+// Deprecated: Bodies are always sent from their Reader or Bytes.
+type CachedFileReader interface {
+	CachedFile() FileOffset
+}
 
 // Fitter is the former name of [MetadataAdapter].
 //

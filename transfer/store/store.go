@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"strconv"
-	"syscall"
 	"time"
 )
 
@@ -301,23 +300,8 @@ type Body struct {
 	Size   int64
 	Bytes  []byte    // the whole content if it is in memory, in which case Reader is ignored
 	Sums   Checksums // checksums known in advance, sent if the store can verify them
-	// File locates Reader's content in a local file, and is usually zero. The store must still read
-	// Reader, but may send the bytes from the file, which saves a copy. The file can change in between,
-	// so the caller must compare the checksum in the response with that of the bytes read.
+	// Deprecated: File is ignored.
 	File FileOffset
-}
-
-// FileOffset is a position in an open file. The zero value means that there is no file.
-type FileOffset struct {
-	File   syscall.RawConn
-	Offset int64
-}
-
-// CachedFileReader is implemented by the readers that Open returns for local files.
-type CachedFileReader interface {
-	// CachedFile returns the position at which the reader started. It returns the zero value unless the
-	// kernel can send the file's data from the page cache.
-	CachedFile() FileOffset
 }
 
 // Upload is one open multipart upload.

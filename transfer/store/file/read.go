@@ -122,7 +122,7 @@ func (d *disk) section(ctx context.Context, f *os.File, key string, size int64, 
 	if length > readAhead {
 		adviseSequential(f, opts.Offset, length)
 	}
-	r := &reader{ctx: ctx, f: f, key: key, start: opts.Offset, left: opts.Length}
+	r := &reader{ctx: ctx, f: f, key: key, left: opts.Length}
 	if opts.Length < 0 {
 		r.left = -1
 	}
@@ -132,11 +132,10 @@ func (d *disk) section(ctx context.Context, f *os.File, key string, size int64, 
 // reader reads a limited number of bytes from a file. It reads to the end of the file if the limit,
 // left, is negative. It fails once ctx is done.
 type reader struct {
-	ctx   context.Context
-	f     *os.File
-	key   string
-	start int64 // the offset of the first byte
-	left  int64
+	ctx  context.Context
+	f    *os.File
+	key  string
+	left int64
 }
 
 func (r *reader) Read(p []byte) (int, error) {

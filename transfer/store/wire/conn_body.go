@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"io"
 	"time"
-
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // ReadFrom implements io.ReaderFrom. net/http calls it to send a request body without TLS, and
@@ -69,11 +67,8 @@ func (s *bodySender) release() {
 
 // sendPiece sends up to size bytes, and returns io.EOF at the end of the body.
 func (s *bodySender) sendPiece(size int) (int, error) {
-	switch {
-	case s.payload == nil:
-		return s.copyPiece(size, store.FileOffset{})
-	case s.payload.memory == nil:
-		return s.copyPiece(size, s.payload.fileOffset())
+	if s.payload == nil || s.payload.memory == nil {
+		return s.copyPiece(size)
 	}
 	s.watched.w.timer.Reset(s.watched.w.limit)
 	n, err := s.payload.writeNext(s.to, int(min(int64(size), s.limited.N)))
@@ -81,23 +76,16 @@ func (s *bodySender) sendPiece(size int) (int, error) {
 	return n, err
 }
 
-// copyPiece makes one read from the body, and sends the result. If at locates those bytes in a file,
-// they are sent from there. The body is read in any case, because reading hashes the data, checks the
-// lease and applies the rate limit.
-func (s *bodySender) copyPiece(size int, at store.FileOffset) (int, error) {
+// copyPiece makes one read from the body, and sends the result.
+func (s *bodySender) copyPiece(size int) (int, error) {
 	if s.buf == nil {
 		s.buf = gatherBuffers.Get().(*[]byte)
 	}
 	buf := (*s.buf)[:size]
 	n, readErr := s.body.Read(buf)
-	sent := 0
-	if at.File != nil {
-		sent = sendFile(s.to.Conn, at, n)
+	if n == 0 {
+		return 0, readErr
 	}
-	if sent == n {
-		return n, readErr
-	}
-	// If sendFile stopped because of the connection, this write reports the error.
-	written, err := s.to.Write(buf[sent:n])
-	return sent + written, cmp.Or(err, readErr)
+	sent, err := s.to.Write(buf[:n])
+	return sent, cmp.Or(err, readErr)
 }

@@ -146,7 +146,6 @@ type payloadReader struct {
 	p      *Payload
 	r      io.Reader
 	memory *bytes.Buffer // the same as r if the content is in memory and has no frame; otherwise nil
-	read   int64         // the number of bytes that Read has returned
 	mu     sync.Mutex    // makes Close wait for a Read or writeNext in progress
 	closed bool
 }
@@ -165,7 +164,6 @@ func (b *payloadReader) Read(buf []byte) (int, error) {
 	if canceled := b.p.ctx.Err(); canceled != nil {
 		n, err = 0, canceled
 	}
-	b.read += int64(n)
 	if err != nil && err != io.EOF {
 		b.p.mu.Lock()
 		if b.p.err == nil {
@@ -174,19 +172,6 @@ func (b *payloadReader) Read(buf []byte) (int, error) {
 		b.p.mu.Unlock()
 	}
 	return n, err
-}
-
-// fileOffset returns the position of the next byte in store.Body.File. It returns the zero value if the
-// content must not be sent from a file.
-func (b *payloadReader) fileOffset() store.FileOffset {
-	at := b.p.body.File
-	if at.File == nil || b.p.isFramed() {
-		return store.FileOffset{}
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	at.Offset += b.read
-	return at
 }
 
 // writeNext writes up to size bytes of b.memory to w. It returns io.EOF if there is nothing to write.
