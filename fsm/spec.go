@@ -58,6 +58,10 @@ type Spec struct {
 	RemoveStaleMarkers bool `json:"remove_stale_markers,omitempty" level:"3"`
 	// At is the time, in Unix nanoseconds, at which a versioned source is read. 0 means now.
 	At int64 `json:"at,omitempty" level:"2"`
+	// Set holds the values that every copy gets, whatever its source has.
+	Set SetSpec `json:"set,omitzero" level:"3"`
+	// ObjectLock is the lock that every copy gets once it has been verified.
+	ObjectLock LockSpec `json:"object_lock,omitzero" level:"3"`
 	// Watch makes the job follow the changes at its source.
 	Watch WatchSpec `json:"watch,omitzero" level:"2"`
 	// List is set if a key list was uploaded with the job. It is the name of an index segment,
@@ -73,6 +77,9 @@ type Side struct {
 	// Hidden is set if secrets in URL are masked. The full URL is then stored as the sealed value
 	// "url".
 	Hidden bool `json:"hidden,omitempty" level:"1"`
+	// CustomerKey is set if Sealed has a key for SSE-C. It keeps the job from nodes that would ignore
+	// that key.
+	CustomerKey bool `json:"customer_key,omitempty" level:"3"`
 	// Subdirs is set if the side is a directory with a subdirectory for each bucket of a parent job.
 	Subdirs bool `json:"subdirs,omitempty" level:"3"`
 	// Remote is the name of the remote that URL was resolved from, or "" if there is none.
@@ -166,6 +173,33 @@ type Preserve struct {
 	// Refresh makes every pass compare the preserved tags and locks of unchanged objects, and update
 	// them in place.
 	Refresh bool `json:"refresh,omitempty" level:"3"`
+}
+
+// SetSpec holds the headers, user metadata and tags that a job gives its copies. An empty header
+// keeps the source's value.
+type SetSpec struct {
+	CacheControl       string `json:"cache_control,omitempty" level:"3"`
+	ContentType        string `json:"content_type,omitempty" level:"3"`
+	ContentDisposition string `json:"content_disposition,omitempty" level:"3"`
+	ContentEncoding    string `json:"content_encoding,omitempty" level:"3"`
+	ContentLanguage    string `json:"content_language,omitempty" level:"3"`
+	Expires            string `json:"expires,omitempty" level:"3"` // an HTTP date
+
+	Metadata []string `json:"metadata,omitempty" level:"3"` // sorted entries of the form NAME=VALUE
+	Tags     []string `json:"tags,omitempty" level:"3"`     // sorted entries of the form NAME=VALUE
+}
+
+// The values of LockSpec.Mode.
+const (
+	LockGovernance = "governance"
+	LockCompliance = "compliance" // nobody can shorten the retention
+)
+
+// LockSpec holds the retention and the legal hold that a job gives its copies.
+type LockSpec struct {
+	Mode        string `json:"mode,omitempty" level:"3"`         // "" means no retention
+	RetainUntil string `json:"retain_until,omitempty" level:"3"` // in RFC 3339 format and UTC
+	LegalHold   bool   `json:"legal_hold,omitempty" level:"3"`
 }
 
 // RestoreSpec holds the parameters of requests to restore archived objects.

@@ -198,6 +198,18 @@ func (c Credentials) String() string { return "credentials(***)" }
 // GoString returns a placeholder so that secrets are never printed.
 func (c Credentials) GoString() string { return c.String() }
 
+// CustomerKey is a 256-bit key for SSE-C, in base64. The zero value means that there is none.
+type CustomerKey string
+
+// String returns a placeholder so that the key is never printed.
+func (CustomerKey) String() string { return "***" }
+
+// GoString returns a placeholder so that the key is never printed.
+func (k CustomerKey) GoString() string { return k.String() }
+
+// MarshalText returns a placeholder so that the key is never logged.
+func (k CustomerKey) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
+
 // Config holds everything that a provider needs to open a store.
 type Config struct {
 	Location    Location
@@ -213,6 +225,8 @@ type Config struct {
 	// CredentialFiles reads Credentials again after the server has rejected them. It is nil unless
 	// they come from files on this machine.
 	CredentialFiles CredentialFiles
+	// CustomerKey encrypts new objects and decrypts existing ones. It requires Provider.CustomerKeys.
+	CustomerKey CustomerKey
 
 	Diagnostics Diagnostics
 }
@@ -231,6 +245,8 @@ type Provider struct {
 	Validate   Validator
 	Options    Options
 	SourceOnly bool // the store is read-only
+	// CustomerKeys is set if the store honors Config.CustomerKey.
+	CustomerKeys bool
 	// Namespace returns the scope in which a location's bucket name is unique. It is used to
 	// prevent a job from copying a bucket into itself through two endpoints. Nil means that every
 	// endpoint has its own buckets.
@@ -267,5 +283,10 @@ func (r Registry) Open(ctx context.Context, cfg Config) (Destination, error) {
 	if err := r.Validate(cfg.Location); err != nil {
 		return nil, err
 	}
-	return r[cfg.Location.Scheme].Open(ctx, cfg)
+	provider := r[cfg.Location.Scheme]
+	if cfg.CustomerKey != "" && !provider.CustomerKeys {
+		err := fmt.Errorf("%s stores do not support customer-provided keys (SSE-C)", cfg.Location.Scheme)
+		return nil, &Error{Op: "open", Class: Misconfigured, Err: err}
+	}
+	return provider.Open(ctx, cfg)
 }

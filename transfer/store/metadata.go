@@ -89,6 +89,9 @@ const (
 	EncryptionUnknown Encryption = ""        // not encrypted, or not reported
 	EncryptionStore   Encryption = "managed" // keys managed by the store (SSE-S3, SSE-OSS)
 	EncryptionKMS     Encryption = "kms"     // a key in the vendor's key management service
+	// EncryptionCustomer is a key that every request must supply (SSE-C). A write gets it from
+	// Config.CustomerKey, never from its Metadata.
+	EncryptionCustomer Encryption = "customer"
 )
 
 // Loss describes one property of an object that the destination could not preserve.

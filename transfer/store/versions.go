@@ -173,3 +173,11 @@ type VersionLocker interface {
 	// SetLegalHold places or releases a version's legal hold.
 	SetLegalHold(ctx context.Context, key, id string, on bool) error
 }
+
+// CurrentLocker is a VersionLocker that can find the current version of a key without a listing.
+type CurrentLocker interface {
+	VersionLocker
+	// CurrentVersion returns the ID and the ETag of a key's current version. A missing key is an error
+	// of class NotFound.
+	CurrentVersion(ctx context.Context, key string) (id, etag string, err error)
+}

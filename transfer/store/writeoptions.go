@@ -15,6 +15,8 @@ type WriteOptions struct{ ACL, SSE, KMSKeyID string }
 // WritePolicy describes how a store chooses the ACL and encryption of new objects.
 type WritePolicy struct {
 	Options WriteOptions
+	// CustomerKey is set if every write uses Config.CustomerKey.
+	CustomerKey bool
 	// DefaultKeyUnknown is set once a write that asked for EncryptionKMS was left to the bucket's
 	// default encryption, because that setting could not be read.
 	DefaultKeyUnknown bool
