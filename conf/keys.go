@@ -74,7 +74,7 @@ func keyTable() []key {
 		markHarmless(fieldKey("restore.days", func(j *Job) *int { return &j.Restore.Days }, intRange[int](1, 365))),
 		markHarmless(fieldKey("restore.speed", func(j *Job) *string { return &j.Restore.Speed }, value.restoreSpeed)),
 		markLive(fieldKey("max_failures", func(j *Job) *int64 { return &j.MaxFailures }, intRange[int64](1, 1<<53))),
-	}, scheduleKeys(), watchKeys(), stopKeys(), deleteKeys(), overwriteKeys(),
+	}, scheduleKeys(), watchKeys(), stopKeys(), deleteKeys(), moveKeys(), overwriteKeys(),
 		allHarmless(slices.Concat(multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys())), bucketKeys(), versionKeys(), []key{
 			{path: "limits"},
 			markLive(fieldKey("limits.bandwidth", func(j *Job) *string { return &j.Limits.Bandwidth }, value.rates)),

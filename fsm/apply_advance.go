@@ -30,6 +30,7 @@ func (s *State) advanceTask(c AdvanceTask) error {
 	for i := range c.Cuts {
 		s.addCut(job, &c.Cuts[i])
 	}
+	s.addMoveTask(job, old, &c)
 	if c.Done {
 		if c.Parts != nil {
 			s.endShare(old, c.Parts)

@@ -183,6 +183,7 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 		job.State, job.Reason = Failed, fmt.Sprintf("the source lists nothing any more, where it listed %d objects before; nothing was changed at the destination", job.PrevListed)
 	}
 	job.endDeletes(s.level)
+	job.endMoves()
 	job.NextAt, job.Settled = max(c.NextAt, 0), job.Settled || c.Settled
 	if s.beginClosing(old, job) {
 		return nil

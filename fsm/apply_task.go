@@ -8,7 +8,7 @@ import (
 func (s *State) assignTasks(c AssignTasks) error {
 	for _, g := range c.Grants {
 		t := s.tasks[g.Task]
-		if t == nil || t.Leased() || g.Node == "" || len(g.Node) > maxName || s.jobs[t.Job].State != Running || s.WaitsForChanges(t) {
+		if t == nil || t.Leased() || g.Node == "" || len(g.Node) > maxName || s.jobs[t.Job].State != Running || s.MustWait(t) {
 			// The leader can tell from the epochs which grants took effect.
 			continue
 		}
@@ -97,7 +97,7 @@ func (s *State) splitTask(c SplitTask) error {
 		// The new task inherits the earlier grants. The current lease holder has not worked past
 		// the split point, but earlier holders may have.
 		Grants: t.Grants - 1,
-		Parts:  t.Parts.withCheckpoint(nil), Changes: t.Changes,
+		Parts:  t.Parts.withCheckpoint(nil), Changes: t.Changes, Move: t.Move,
 	}
 	switch t.Kind {
 	case ListTask, PartsTask:

@@ -161,12 +161,12 @@ func (s *State) backlog(job *Job, ends bool) []BacklogEntry {
 		list = append(list, BacklogEntry{Segment: seg.Name, Manifest: seg.Manifest, EndLine: seg.Lines, Failed: true})
 	}
 	for i := range job.LostRanges {
-		if t := &job.LostRanges[i].Task; !t.Delete && t.Kind != FinishTask {
+		if t := &job.LostRanges[i].Task; !t.Delete && !t.Move && t.Kind != FinishTask {
 			list = append(list, backlogOf(t))
 		}
 	}
 	for t := range s.TasksOf(job.ID) {
-		if t.Kind != PartsTask && t.Kind != FinishTask && !t.Delete && (ends && t.Grants > 0 || t.Retry) {
+		if t.Kind != PartsTask && t.Kind != FinishTask && !t.Delete && !t.Move && (ends && t.Grants > 0 || t.Retry) {
 			list = append(list, backlogOf(t))
 		}
 	}

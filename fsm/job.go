@@ -286,6 +286,8 @@ type JobLimits struct {
 	Watch     WatchSpec `json:"watch,omitzero" level:"2"`
 	// KeysRequired is set if a pass fails when the source lacks a key in the job's list.
 	KeysRequired bool `json:"keys_required,omitempty" level:"3"`
+	// Move is set if the job deletes the source objects whose copies are proven.
+	Move bool `json:"move,omitempty" level:"3"`
 }
 
 // missedChanges returns the number of objects that kept changing, and that need another pass.

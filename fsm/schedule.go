@@ -178,7 +178,7 @@ func (j *Job) isRoutinePass() bool {
 // found objects in it. Scheduled jobs run unattended, so a missing mount or a renamed prefix could
 // otherwise go unnoticed.
 func (j *Job) sourceEmptied() bool {
-	return j.Limits.recurs() && j.Counts.Listed == 0 && j.PrevListed > 0 && j.TasksLost == 0
+	return j.Limits.recurs() && !j.Limits.Move && j.Counts.Listed == 0 && j.PrevListed > 0 && j.TasksLost == 0
 }
 
 // WindowClass is the class of the pause in which a job waits for its time window. The leader starts

@@ -64,6 +64,8 @@ type Spec struct {
 	ObjectLock LockSpec `json:"object_lock,omitzero" level:"3"`
 	// Watch makes the job follow the changes at its source.
 	Watch WatchSpec `json:"watch,omitzero" level:"2"`
+	// Move makes the job delete each source object whose copy is proven.
+	Move MoveSpec `json:"move,omitzero" level:"3"`
 	// List is set if a key list was uploaded with the job. It is the name of an index segment,
 	// which refers to the segments that hold the list's text.
 	List []byte `json:"list,omitempty"`

@@ -37,6 +37,11 @@ type Task struct {
 	Parts   *Parts    `json:"parts,omitempty"`   // set only for a PartsTask
 	// Changes is set for the list tasks of a follower.
 	Changes *Changes `json:"changes,omitempty" level:"2"`
+	// Move is set for a ListTask whose lines are committed audit records. It deletes the copied and
+	// skipped objects among them from the source.
+	Move bool `json:"move,omitempty" level:"3"`
+	// AfterCut is the ID of the Cut whose tasks must end before a Move task begins, or 0.
+	AfterCut uint64 `json:"after_cut,omitempty" level:"3"`
 
 	Objects int64  `json:"objects,omitempty"` // objects that this task has listed and settled so far
 	Bytes   int64  `json:"bytes,omitempty"`

@@ -33,14 +33,19 @@ type Work struct {
 	Copied  int64 `json:"copied,omitempty" level:"3"`
 	Bytes   int64 `json:"bytes,omitempty" level:"3"` // size of the copied objects
 	Deleted int64 `json:"deleted,omitempty" level:"3"`
+	// Moved is the number of objects that a move deleted from the source.
+	Moved int64 `json:"moved,omitempty" level:"3"`
 }
 
 // WorkOf returns the changes to the destination that c counts.
-func WorkOf(c Counts) Work { return Work{c.Copied, c.BytesCopied, c.Deleted} }
+func WorkOf(c Counts) Work { return Work{c.Copied, c.BytesCopied, c.Deleted, c.Moved} }
 
 // Add returns the sum of w and v.
 func (w Work) Add(v Work) Work {
-	return Work{addClamped(w.Copied, v.Copied), addClamped(w.Bytes, v.Bytes), addClamped(w.Deleted, v.Deleted)}
+	return Work{
+		addClamped(w.Copied, v.Copied), addClamped(w.Bytes, v.Bytes), addClamped(w.Deleted, v.Deleted),
+		addClamped(w.Moved, v.Moved),
+	}
 }
 
 // addClamped adds a delta to a total, which neither overflows nor becomes negative.

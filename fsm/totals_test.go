@@ -16,8 +16,8 @@ func TestTotalsCoverPassesAndChanges(t *testing.T) {
 	b.watchedPass(Counts{Copied: 1, BytesCopied: 3})
 	b.must(RedoJob{Job: "p", Nonce: testNonce, At: b.now()})
 	got := b.watchedPass(Counts{}).Totals
-	if got.Began != began || got.Partial || got.Passes != 3 || got.ByPasses != (Work{6, 503, 0}) ||
-		got.ByChanges != (Work{2, 20, 1}) || !slices.Equal(got.Timeline, []int64{523}) {
+	if got.Began != began || got.Partial || got.Passes != 3 || got.ByPasses != (Work{6, 503, 0, 0}) ||
+		got.ByChanges != (Work{2, 20, 1, 0}) || !slices.Equal(got.Timeline, []int64{523}) {
 		t.Errorf("Totals = %+v, want 3 passes with 6 copies, and changes with 2 copies and 1 deletion", got)
 	}
 }
@@ -32,7 +32,7 @@ func TestTotalsOfParent(t *testing.T) {
 		b.finishChild("a", 0)
 		b.finishParent()
 	}
-	if got := b.job("p").Totals; got.Passes != 2 || got.ByPasses != (Work{4, 20, 0}) || b.child("a").Totals != nil {
+	if got := b.job("p").Totals; got.Passes != 2 || got.ByPasses != (Work{4, 20, 0, 0}) || b.child("a").Totals != nil {
 		t.Errorf("Totals = %+v, want 2 passes with 4 copies, and none for the child", got)
 	}
 }

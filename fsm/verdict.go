@@ -9,8 +9,8 @@ type Proof struct {
 	Began      int64  `json:"began,omitempty" level:"3"` // start of the pass, by the leader's clock
 	// Ends is nil for a parent, and for a pass that began below level 3.
 	Ends *Ends `json:"ends,omitempty" level:"3"`
-	// Changed is the number of objects that kept changing during the pass, and that the leader has
-	// not yet added to the job's queue of changes.
+	// Changed is the number of objects that kept changing during the pass or were not moved, and
+	// that the leader has not yet added to the job's queue of changes.
 	Changed int64 `json:"changed,omitempty" level:"3"`
 }
 
@@ -33,6 +33,7 @@ const (
 	DoubtConflicts    Doubt = "conflicts"      // a cutover protects objects that differ
 	DoubtKeptByOption Doubt = "kept_by_option" // update or compare: missing kept objects that differ
 	DoubtNotCompared  Doubt = "not_compared"   // compare: missing skipped objects that may differ
+	DoubtUnmoved      Doubt = "unmoved"        // a move has left copied objects at the source
 	// DoubtNoLeader is added by a node whose copy of a watching job may be out of date.
 	DoubtNoLeader Doubt = "no_leader"
 )
@@ -80,6 +81,7 @@ func (j *Job) Verdict() Verdict {
 	doubt(DoubtConflicts, c.Conflicts > 0)
 	doubt(DoubtKeptByOption, c.Kept > 0)
 	doubt(DoubtNotCompared, j.Type == TypeCopy && !j.Limits.Watch.Enabled() && c.Skipped > 0 && j.comparesOnlyKeys())
+	doubt(DoubtUnmoved, j.leavesObjects())
 	return v
 }
 
@@ -144,7 +146,7 @@ func (s *State) recordProof(job *Job) {
 	if !job.Watching() {
 		return
 	}
-	job.Proof.Changed = job.Counts.Changed
+	job.Proof.Changed = job.Counts.Changed + job.Counts.Unmoved
 	job.Watch = clone(job.Watch)
 	differing := Differing{Conflicts: job.Counts.Conflicts, Kept: job.Counts.Kept}
 	if was := job.Watch.Differing; was.Latest >= job.Started { // The pass may have seen that key earlier.

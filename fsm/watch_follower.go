@@ -63,7 +63,7 @@ func (t *Task) Writes() (keys KeyRange, ok bool) {
 	case RangeTask:
 		return KeyRange{t.From, t.To}, true
 	case ListTask: // Only a list cut has bounds.
-		return KeyRange{t.Segment.From, t.Segment.To}, true
+		return KeyRange{t.Segment.From, t.Segment.To}, !t.Move
 	default:
 		return KeyRange{}, t.Kind == FinishTask
 	}

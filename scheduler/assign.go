@@ -213,7 +213,7 @@ func (as *assigner) jobView(b *planInput, state *fsm.State, job *fsm.Job, free i
 		// A time beyond the maximum backoff was set by a leader whose clock was wrong, so ignore
 		// it.
 		rests := t.NotBefore > now && t.NotBefore-now <= int64(maxBackoff)
-		return !rests && !lingering[t.ID] && !state.WaitsForChanges(t)
+		return !rests && !lingering[t.ID] && !state.MustWait(t)
 	}
 	if as.policy.isStopping(job) {
 		for _, t := range as.policy.admittedParts(state, job) {

@@ -66,7 +66,7 @@ func workOf(state *fsm.State, t *fsm.Task) float64 {
 		return float64(t.EndLine-t.Line) * float64(t.Parts.Part)
 	}
 	w := estimateLeft(state, t)
-	if t.Delete {
+	if t.Delete || t.Move {
 		w.Bytes = 0
 	}
 	return float64(w.Bytes) + limit.ObjectWork*float64(w.Objects)

@@ -151,7 +151,7 @@ func (pg *progressTracker) addProgress(state *fsm.State, st *Status) {
 				u.RedoBytes = scaleBytes(job.Counts.BytesFound-job.Counts.BytesCopied-job.Counts.BytesSkipped, u.Redo, job.Counts.Failed+job.Counts.Filtered+job.Counts.Vanished)
 			}
 			st.Counts, underway = st.Counts.Add(counts), underway.Add(u)
-			listed = listed || t.Kind == fsm.ListTask && !t.Delete && u.RedoBytes == 0
+			listed = listed || t.Kind == fsm.ListTask && !t.Delete && !t.Move && u.RedoBytes == 0
 		}
 	}
 	c := st.Counts

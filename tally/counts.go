@@ -66,6 +66,12 @@ type Counts struct {
 	Surplus int64 `json:"vs,omitempty" level:"2"`
 	Omitted int64 `json:"mo,omitempty" level:"2"`
 
+	// Moved counts the Copied and Skipped objects that a move has deleted from the source, and Unmoved
+	// those that it had to leave there. BytesFreed is the size of the Moved objects.
+	Moved      int64 `json:"mv,omitempty" level:"3"`
+	Unmoved    int64 `json:"um,omitempty" level:"3"`
+	BytesFreed int64 `json:"bv,omitempty" level:"3"`
+
 	BytesListed  int64 `json:"bl,omitempty"`
 	BytesFound   int64 `json:"bf,omitempty"`
 	BytesCopied  int64 `json:"bc,omitempty"`
@@ -117,6 +123,9 @@ func (c Counts) plus(d Counts, sign int64) Counts {
 	c.Locked += sign * d.Locked
 	c.Surplus += sign * d.Surplus
 	c.Omitted += sign * d.Omitted
+	c.Moved += sign * d.Moved
+	c.Unmoved += sign * d.Unmoved
+	c.BytesFreed += sign * d.BytesFreed
 	c.BytesListed += sign * d.BytesListed
 	c.BytesFound += sign * d.BytesFound
 	c.BytesCopied += sign * d.BytesCopied
@@ -161,6 +170,9 @@ func (c Counts) Beyond(d Counts) Counts {
 	c.Locked = rest(c.Locked, d.Locked)
 	c.Surplus = rest(c.Surplus, d.Surplus)
 	c.Omitted = rest(c.Omitted, d.Omitted)
+	c.Moved = rest(c.Moved, d.Moved)
+	c.Unmoved = rest(c.Unmoved, d.Unmoved)
+	c.BytesFreed = rest(c.BytesFreed, d.BytesFreed)
 	c.BytesListed = rest(c.BytesListed, d.BytesListed)
 	c.BytesFound = rest(c.BytesFound, d.BytesFound)
 	c.BytesCopied = rest(c.BytesCopied, d.BytesCopied)
@@ -182,6 +194,7 @@ func (c Counts) Within(low, high int64) bool {
 		c.Undeleted, c.Held, c.BytesListed, c.BytesFound, c.BytesCopied, c.BytesSkipped, c.BytesMoved,
 		c.Lines, c.Comments, c.Blanks, c.Headers, c.Continued, c.EmptyDirs, c.Conflicts, c.Kept, c.ExtraConflicts,
 		c.Versions, c.Markers, c.VersionsCopied, c.MarkersCopied, c.Locked, c.Surplus, c.Omitted, c.ExtraNew,
+		c.Moved, c.Unmoved, c.BytesFreed,
 	} {
 		if n < low || n > high {
 			return false

@@ -170,6 +170,9 @@ type Task struct {
 	EndLine int64
 	Retry   bool // the keys have already been counted as failed
 	Delete  bool // a List task whose lines are the records of destination-only objects to delete
+	// Move is set for a List task whose lines are committed records. It deletes the copied and skipped
+	// objects among them from the source.
+	Move bool
 	// Approved lets a deletion task delete although its job only plans deletions.
 	Approved bool
 	// Spares applies to a deletion task. It is the reason to keep all remaining objects, or "" if

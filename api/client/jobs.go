@@ -216,6 +216,10 @@ type Objects struct {
 	// Conflicts counts the objects that were kept because they were written at the destination since a
 	// cutover. Each is also counted in Filtered or Extra.
 	Conflicts int64 `json:"conflicts,omitempty"`
+	// Moved counts the copied and skipped objects that a move has deleted from the source.
+	Moved int64 `json:"moved,omitempty"`
+	// Unmoved counts the copied and skipped objects that a move had to leave at the source.
+	Unmoved int64 `json:"unmoved,omitempty"`
 }
 
 // Bytes holds byte totals. Moved is the number of bytes sent to the destination, including failed
@@ -226,6 +230,8 @@ type Bytes struct {
 	Copied  int64 `json:"copied"`
 	Skipped int64 `json:"skipped"`
 	Moved   int64 `json:"moved"`
+	// Freed is the size of the objects that a move has deleted from the source.
+	Freed int64 `json:"freed,omitempty"`
 	// InFlight is the number of bytes already transferred for objects that are still in progress.
 	InFlight int64 `json:"in_flight,omitempty"`
 }

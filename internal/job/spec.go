@@ -34,6 +34,9 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	if !spec.Watch.Enabled() {
 		spec.Watch = fsm.WatchSpec{}
 	}
+	if !spec.Move.Enabled {
+		spec.Move = fsm.MoveSpec{}
+	}
 	if spec.Delete.Mode == "" {
 		// Keep the trash directory, so that the job does not copy into it even while deletion is
 		// off.
@@ -76,6 +79,7 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 	limits.AwaitArchived, limits.Schedule = spec.Archived == "restore", spec.Schedule
 	limits.Window, limits.StopAfter = spec.Window, spec.StopAfter
 	limits.Placement, limits.Watch, limits.KeysRequired = spec.Placement, spec.Watch, spec.Filter.KeysRequired
+	limits.Move = spec.Move.Enabled
 	if spec.Delete.Mode == conf.DeleteApply {
 		// The value was validated at submission. If it were invalid, the result 0 would delete
 		// nothing.

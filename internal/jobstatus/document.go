@@ -137,12 +137,15 @@ func objectsOf(c fsm.Counts) client.Objects {
 	return client.Objects{
 		Listed: c.Listed, Found: c.Found(), Copied: c.Copied, Skipped: c.Skipped, Filtered: c.Filtered, Vanished: c.Vanished,
 		Changed: c.Changed, Failed: c.Failed, Recovered: c.Recovered, Verified: c.Verified, Extra: c.Extra, Deleted: c.Deleted,
-		Lossy: c.Lossy, Conflicts: c.Conflicts,
+		Lossy: c.Lossy, Conflicts: c.Conflicts, Moved: c.Moved, Unmoved: c.Unmoved,
 	}
 }
 
 func bytesOf(c fsm.Counts) client.Bytes {
-	return client.Bytes{Listed: c.BytesListed, Found: c.BytesFound, Copied: c.BytesCopied, Skipped: c.BytesSkipped, Moved: c.BytesMoved}
+	return client.Bytes{
+		Listed: c.BytesListed, Found: c.BytesFound, Copied: c.BytesCopied, Skipped: c.BytesSkipped, Moved: c.BytesMoved,
+		Freed: c.BytesFreed,
+	}
 }
 
 // TimeOf converts a stored time, which is 0 if it is unset.

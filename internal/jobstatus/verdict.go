@@ -70,6 +70,8 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
 	case fsm.DoubtKeptByOption:
 		return differ(kept) + " from the source, but update or compare: missing does not allow overwriting",
 			"turn that option off, or make both sides equal and run another pass"
+	case fsm.DoubtUnmoved:
+		return "some of the selected objects are still at the source", "see the reasons in the report, and run another pass"
 	case fsm.DoubtNotCompared:
 		return "compare: missing did not compare the objects that were already at the destination", "verify the job"
 	}
@@ -110,7 +112,7 @@ func exitCodeOf(j *client.Job, code fsm.Doubt) int {
 		return exitcode.OK // The job's options ask for that. For a watching job, 0 means "in sync".
 	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtKeptByOption:
 		return exitcode.Differs
-	case code == fsm.DoubtFailed, code == fsm.DoubtStuck, code == fsm.DoubtGap && w.Gap != nil && w.Gap.Failures > 0:
+	case code == fsm.DoubtUnmoved, code == fsm.DoubtFailed, code == fsm.DoubtStuck, code == fsm.DoubtGap && w.Gap != nil && w.Gap.Failures > 0:
 		return exitcode.Failed
 	case j.Watching() && j.State != fsm.Paused:
 		return exitcode.Interrupted

@@ -22,6 +22,7 @@ func EngineTask(t *fsm.Task) (transfer.Task, error) {
 	task := transfer.Task{
 		ID: t.ID, Epoch: t.Epoch, Kind: transfer.Kind(t.Kind), From: string(t.From), To: string(t.To),
 		Line: t.Line, EndLine: t.EndLine, Retry: t.Retry, Delete: t.Delete, Takeover: t.Grants > 1,
+		Move: t.Move,
 	}
 	if t.Segment != nil {
 		seg, err := EngineSegment(*t.Segment)

@@ -78,6 +78,7 @@ const (
 	noVersions    = "the stores have no versions"
 	noArchive     = "the stores have no archive tier"
 	noBuckets     = "the sources are directories, which have no buckets"
+	noMove        = "in the model, no job changes its source; the oracle's sequences cover moves"
 	noList        = "the model has no key lists"
 )
 
@@ -112,6 +113,11 @@ var leftOut = map[string]string{
 	"preset":                    "it only stands for other keys",
 	"watch.queue":               "the test runs no queue",
 	"watch.source=webhook":      "the test sends no events, so the job could not know of changes",
+	"move.enabled":              noMove,
+	"move.min_age":              noMove,
+	"move.accept_loss":          noMove,
+	"move.overwrite":            noMove,
+	"move.prune_dirs":           noMove,
 	"notify.mail":               "the test runs no mail server",
 }
 

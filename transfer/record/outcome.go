@@ -30,6 +30,16 @@ const (
 	Kept    Outcome = "kept"    // a destination-only object that was marked for deletion but then kept
 )
 
+// The outcomes of the second record that a move adds for each copied or skipped object. An Unmoved
+// record has a class if another attempt may succeed.
+const (
+	Moved   Outcome = "moved"   // proven to be at the destination, and deleted from the source
+	Unmoved Outcome = "unmoved" // left at the source
+)
+
+// IsMove reports whether o is Moved or Unmoved.
+func (o Outcome) IsMove() bool { return o == Moved || o == Unmoved }
+
 // Incomplete is the outcome of an additional record, which lists the properties of a hard link or a
 // directory that could not be set at the end of the pass.
 const Incomplete Outcome = "incomplete"

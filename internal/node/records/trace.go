@@ -182,12 +182,12 @@ func (s *search) run(ctx context.Context, w jobView) error {
 // ID.
 func listTasks(w jobView) (tasks []*fsm.Task) {
 	for _, t := range w.tasks {
-		if t.Kind == fsm.ListTask && !t.Delete {
+		if t.Kind == fsm.ListTask && !t.Delete && !t.Move {
 			tasks = append(tasks, t)
 		}
 	}
 	for i := range w.job.LostRanges {
-		if t := &w.job.LostRanges[i].Task; t.Kind == fsm.ListTask && !t.Delete {
+		if t := &w.job.LostRanges[i].Task; t.Kind == fsm.ListTask && !t.Delete && !t.Move {
 			tasks = append(tasks, t)
 		}
 	}

@@ -1,0 +1,115 @@
+package conf
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// ReplacedDir is the default backup_dir of a move. A destination object may be the only copy of an
+// earlier source object with the same name.
+const ReplacedDir = ".brigade-replaced/"
+
+// Defaults and limits of the move keys.
+const (
+	defaultMoveAge = 10 * time.Second
+	maxMoveAge     = 10 * time.Minute // A task waits for this long.
+	maxLossKinds   = 32
+)
+
+func moveKeys() []key {
+	return []key{
+		{path: "move"},
+		fieldKey("move.enabled", func(j *Job) *bool { return &j.Move.Enabled }, value.boolean),
+		markHarmless(fieldKey("move.min_age", func(j *Job) *string { return &j.Move.MinAge }, value.moveAge)),
+		fieldKey("move.accept_loss", func(j *Job) *[]string { return &j.Move.AcceptLoss }, value.lossKinds),
+		fieldKey("move.overwrite", func(j *Job) *bool { return &j.Move.Overwrite }, value.boolean),
+		fieldKey("move.prune_dirs", func(j *Job) *bool { return &j.Move.PruneDirs }, value.boolean),
+	}
+}
+
+// moveAge validates move.min_age. It returns "" for the default.
+func (v value) moveAge() (string, *problem) {
+	const allowed = "a duration from 0s to 10m; to leave younger objects for a later run, use filter.min_age"
+	return parseScalar(v, allowed, func(text string) (string, error) {
+		d, err := time.ParseDuration(text)
+		switch {
+		case err != nil || d < 0 || d > maxMoveAge:
+			return "", fmt.Errorf("%.100q is not a valid duration", text)
+		case d == defaultMoveAge:
+			return "", nil
+		}
+		return d.String(), nil
+	})
+}
+
+// MoveAge returns how long an object must be unchanged before a move deletes it.
+func MoveAge(m fsm.MoveSpec) time.Duration {
+	d, err := time.ParseDuration(m.MinAge)
+	if err != nil {
+		return defaultMoveAge
+	}
+	return d
+}
+
+var lossKindName = regexp.MustCompile(`^[a-z][a-z -]{0,63}$`)
+
+// lossKinds parses move.accept_loss. Providers name kinds of their own, so any name is valid. A
+// misspelled one accepts nothing.
+func (v value) lossKinds() (kinds []string, bad *problem) {
+	const allowed = `all, or up to 32 kinds of properties as a report names them, such as [tag, "hard link"]`
+	if v.kind == scalar && strings.TrimSpace(v.text) == "" {
+		return nil, nil
+	}
+	entries, bad := v.entries(allowed)
+	for _, e := range entries {
+		for kind := range strings.SplitSeq(e.text, ",") {
+			kind = strings.ToLower(strings.TrimSpace(kind))
+			if !lossKindName.MatchString(kind) {
+				return nil, &problem{fmt.Sprintf("%.100q is not a kind of property", kind), allowed}
+			}
+			kinds = append(kinds, kind)
+		}
+	}
+	slices.Sort(kinds)
+	kinds = slices.Compact(kinds)
+	if len(kinds) > maxLossKinds {
+		return nil, &problem{fmt.Sprintf("too many kinds (%d)", len(kinds)), allowed}
+	}
+	return kinds, bad
+}
+
+// checkMove rejects the keys with which a move could lose data, and gives it a backup directory.
+func (j *Job) checkMove() error {
+	m := j.Move
+	if !m.Enabled {
+		if j.Written("move.enabled") {
+			return nil
+		}
+		const alone = "it requires move.enabled"
+		return j.reject("a job that does not move",
+			conflict{"move.min_age", m.MinAge != "", alone}, conflict{"move.accept_loss", m.AcceptLoss != nil, alone},
+			conflict{"move.overwrite", m.Overwrite, alone}, conflict{"move.prune_dirs", m.PruneDirs, alone})
+	}
+	const late = "it is applied at the end of a pass, when the source objects are gone; copy instead"
+	err := j.reject("move",
+		conflict{"type", j.Type != fsm.TypeCopy, "only a job of type copy can move objects"},
+		conflict{"preset", j.Preset != "", "a migration keeps its source"},
+		conflict{"delete.mode", j.Delete.Mode != "", "every moved object exists only at the destination, and would be deleted"},
+		conflict{"versions", j.Versions == fsm.VersionsAll, "Brigade never deletes a version"},
+		conflict{"at", j.At != 0, "the current objects may differ from those that are copied"},
+		conflict{"source.url", strings.HasPrefix(j.Source.URL, "urllist:"), "the objects in a URL list cannot be deleted"},
+		conflict{"verify", j.Verify != "checksum", "only a copy whose content is verified may replace its source"},
+		conflict{"preserve.hard_links", j.Preserve.HardLinks, late},
+		conflict{"preserve.dir_times", j.Preserve.DirTimes, late},
+		conflict{"move.prune_dirs", m.PruneDirs && j.Preserve.Xattrs,
+			"preserve.xattrs reads the source's directories at the end of a pass"})
+	if err == nil && !m.Overwrite && j.BackupDir == "" {
+		j.BackupDir = ReplacedDir
+	}
+	return err
+}
