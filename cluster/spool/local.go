@@ -42,6 +42,9 @@ var (
 	ErrCorrupt   = errors.New("content does not match its checksum")
 )
 
+// IsLost reports whether err means that a segment is missing or corrupt.
+func IsLost(err error) bool { return errors.Is(err, ErrNoSegment) || errors.Is(err, ErrCorrupt) }
+
 // Local stores immutable segments on disk. Each is a file named after the SHA-256 of its content,
 // in one of 256 subdirectories selected by the first byte.
 type Local struct {

@@ -217,7 +217,7 @@ func (s *Shared) Peek(ctx context.Context, name [32]byte) ([]byte, error) {
 // find returns a segment, and reports whether it was fetched from another node.
 func (s *Shared) find(ctx context.Context, name [32]byte) (data []byte, fetched bool, err error) {
 	data, err = s.local.Get(ctx, name)
-	if err == nil || s.conf.Cluster == nil || !errors.Is(err, ErrNoSegment) && !errors.Is(err, ErrCorrupt) {
+	if err == nil || s.conf.Cluster == nil || !IsLost(err) {
 		return data, false, err
 	}
 	for _, id := range s.peersFor(name) {

@@ -88,7 +88,7 @@ func writeSegments(ctx context.Context, out *snapshot.Writer, state *fsm.Machine
 	for name := range used {
 		data, err := segments.Get(ctx, name)
 		switch {
-		case isMissing(err):
+		case spool.IsLost(err):
 		case err != nil:
 			return fmt.Errorf("read segment %x: %w", name, err)
 		default:
@@ -114,10 +114,10 @@ func (f *segmentFetcher) Get(ctx context.Context, name [32]byte) ([]byte, error)
 		return nil, err
 	}
 	data, err := f.get(ctx, name)
-	if isMissing(err) { // A leaving node may have moved the segment to a node that was already asked.
+	if spool.IsLost(err) { // A leaving node may have moved the segment to a node that was already asked.
 		data, err = f.get(ctx, name)
 	}
-	if isMissing(err) {
+	if spool.IsLost(err) {
 		f.missing[name] = spool.ErrNoSegment
 	}
 	return data, err
@@ -126,8 +126,4 @@ func (f *segmentFetcher) Get(ctx context.Context, name [32]byte) ([]byte, error)
 // Put implements transfer.Spool.
 func (*segmentFetcher) Put(context.Context, []byte) ([32]byte, error) {
 	return [32]byte{}, errors.ErrUnsupported
-}
-
-func isMissing(err error) bool {
-	return errors.Is(err, spool.ErrNoSegment) || errors.Is(err, spool.ErrCorrupt)
 }

@@ -10,11 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/scheduler"
+	"github.com/bucketbrigade/brigade/scheduler/manifest"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -55,7 +54,7 @@ func SweepSpool(ctx context.Context, machine *fsm.Machine, spool *spool.Local, l
 // UsedSegments returns the names of all segments that the state refers to, directly or through
 // manifests. If the error wraps ErrSegmentsUnknown, it also returns the names that it could find.
 // This partial result is safe for deciding what to copy, but not what to remove.
-func UsedSegments(ctx context.Context, machine *fsm.Machine, spool transfer.Spool) (map[[32]byte]bool, error) {
+func UsedSegments(ctx context.Context, machine *fsm.Machine, from transfer.Spool) (map[[32]byte]bool, error) {
 	var list []fsm.Segment
 	owners := map[string]string{}
 	machine.Read(func(s *fsm.State) {
@@ -75,17 +74,18 @@ func UsedSegments(ctx context.Context, machine *fsm.Machine, spool transfer.Spoo
 			continue
 		}
 		get := func(ctx context.Context, name [32]byte) ([]byte, error) {
-			data, err := spool.Get(ctx, name)
+			use(name)
+			data, err := from.Get(ctx, name)
 			if err != nil {
 				unknown = cmp.Or(unknown, fmt.Errorf("list the segments of job %s: %w", owners[string(s.Name)], err))
 			}
 			return data, err
 		}
-		r := audit.Reader{Get: get, Manifest: use, Lost: func(*client.Missing) {}}
-		err := r.Segments(ctx, audit.LinesFrom([]fsm.Segment{s}, 0), func(s fsm.Segment, _ int64) error { use([32]byte(s.Name)); return nil })
+		r := manifest.Reader{Get: get, IsLost: spool.IsLost}
+		err := r.Walk(ctx, manifest.All(s), func(s fsm.Segment, _ int64) error { use([32]byte(s.Name)); return nil })
 		unknown = cmp.Or(unknown, err)
 	}
-	unknown = cmp.Or(unknown, listSegments(ctx, machine, spool, used))
+	unknown = cmp.Or(unknown, listSegments(ctx, machine, from, used))
 	switch {
 	case unknown == nil:
 		return used, nil

@@ -1,9 +1,9 @@
 package follow
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/manifest"
@@ -19,55 +19,19 @@ type batchLine struct {
 	Sample bool   `json:"s,omitempty"` // the key has not changed; see queueSample
 }
 
-// segmentWriter stores lines in as many segments as they need.
-type segmentWriter struct {
-	spool    record.Spool
-	text     []byte
-	lines    int64
-	segments []fsm.Segment
-}
-
-// add appends a line, which must not contain a newline.
-func (w *segmentWriter) add(ctx context.Context, line []byte) error {
-	w.text = append(append(w.text, line...), '\n')
-	w.lines++
-	if len(w.text) < record.MaxText {
-		return nil
-	}
-	return w.flush(ctx)
-}
-
-// flush ends the current segment, unless it is empty.
-func (w *segmentWriter) flush(ctx context.Context) error {
-	if w.lines == 0 {
-		return nil
-	}
-	data, err := record.Compress(w.text)
-	if err != nil {
-		return err
-	}
-	name, err := w.spool.Put(ctx, data)
-	if err != nil {
-		return fmt.Errorf("store a segment: %w", err)
-	}
-	w.segments = append(w.segments, fsm.Segment{Name: name[:], Lines: w.lines})
-	w.text, w.lines = w.text[:0], 0
-	return nil
-}
-
 // writeBatches stores lines in order, and returns their batches without IDs.
 func writeBatches(ctx context.Context, spool record.Spool, lines []batchLine) (batches []fsm.ChangeBatch, err error) {
-	w := segmentWriter{spool: spool}
+	w := manifest.Writer{Spool: spool}
 	for i := range lines {
 		text, _ := json.Marshal(&lines[i]) // strings, bytes and integers always encode
-		if err := w.add(ctx, text); err != nil {
+		if err := w.Add(ctx, text); err != nil {
 			return nil, err
 		}
 	}
-	if err := w.flush(ctx); err != nil {
+	if err := w.Flush(ctx); err != nil {
 		return nil, err
 	}
-	for _, segment := range w.segments {
+	for _, segment := range w.List {
 		b := fsm.ChangeBatch{Segment: segment, Since: lines[0].Since}
 		for _, line := range lines[:segment.Lines] {
 			b.Since = min(b.Since, line.Since)
@@ -79,25 +43,19 @@ func writeBatches(ctx context.Context, spool record.Spool, lines []batchLine) (b
 
 // readLines calls f for each line of a segment or manifest.
 func readLines(ctx context.Context, spool record.Spool, segment fsm.Segment, f func(line []byte) error) error {
-	segments, err := manifest.Leaves(ctx, spool, []fsm.Segment{segment})
-	if err != nil {
-		return err
-	}
-	for i := range segments {
-		data, err := spool.Get(ctx, [32]byte(segments[i].Name))
+	r := manifest.Reader{Get: spool.Get}
+	return r.Walk(ctx, manifest.All(segment), func(s fsm.Segment, _ int64) error {
+		text, _, err := r.Text(ctx, s, nil)
 		if err != nil {
-			return fmt.Errorf("read a segment: %w", err)
+			return err
 		}
-		for line, err := range record.Lines(data) {
-			if err == nil {
-				err = f(line)
-			}
-			if err != nil {
+		for line := range bytes.Lines(text) {
+			if err := f(bytes.TrimSuffix(line, []byte("\n"))); err != nil {
 				return err
 			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // readRecords calls f for each record of a segment or manifest.
@@ -127,22 +85,22 @@ func mergeRecords(ctx context.Context, spool record.Spool, list []fsm.Segment) (
 	if len(list)-first < mergeSegments {
 		return nil, nil
 	}
-	w := segmentWriter{spool: spool}
+	w := manifest.Writer{Spool: spool}
 	var failed error
 	for _, segment := range list[first:] {
 		// An unreadable segment loses only its evidence.
 		_ = readLines(ctx, spool, segment, func(line []byte) error {
 			head, err := record.DecodeHead(line)
 			if err == nil && failed == nil && isEvidence(head.Outcome) {
-				failed = w.add(ctx, line)
+				failed = w.Add(ctx, line)
 			}
 			return err
 		})
 	}
 	if failed == nil {
-		failed = w.flush(ctx)
+		failed = w.Flush(ctx)
 	}
-	return &fsm.MergeRecords{Count: len(list) - first, First: list[first].Name, Into: w.segments}, failed
+	return &fsm.MergeRecords{Count: len(list) - first, First: list[first].Name, Into: w.List}, failed
 }
 
 func isEvidence(o record.Outcome) bool {

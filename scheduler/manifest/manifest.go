@@ -1,5 +1,6 @@
-// Package manifest reads and writes manifests. A manifest is a segment in the spool that lists
-// other segments, and replaces a long list of them in the replicated state.
+// Package manifest reads and writes lists of segments. A manifest is a segment in the spool that
+// lists other segments, and replaces a long list of them in the replicated state. [Reader] reads
+// the lines of a list whether or not it has manifests, and [Writer] turns lines into a list.
 //
 // This package is not a supported API; only api/client is.
 package manifest
@@ -85,23 +86,6 @@ func Decode(data []byte) ([]fsm.Segment, error) {
 		return nil, fmt.Errorf("read manifest: %w", err)
 	}
 	return segments, nil
-}
-
-// Read returns the segments that a manifest lists, expanding nested manifests recursively.
-func Read(ctx context.Context, spool transfer.Spool, seg fsm.Segment) ([]fsm.Segment, error) {
-	named, err := readOne(ctx, spool, seg)
-	if err != nil || len(named) == 0 || !named[0].Manifest {
-		return named, err
-	}
-	var all []fsm.Segment
-	for _, leaf := range named {
-		segments, err := Read(ctx, spool, leaf)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, segments...)
-	}
-	return all, nil
 }
 
 // readOne fetches and decodes a single manifest, without expanding nested ones.
@@ -240,31 +224,9 @@ func keyRangeOf(segments []fsm.Segment) (first, last string) {
 // Flatten returns a single manifest without nested manifests, which is the format that level 0
 // requires. It copies the entries of any manifests in the list.
 func Flatten(ctx context.Context, spool transfer.Spool, list []fsm.Segment) (fsm.Segment, error) {
-	var flat []fsm.Segment
-	for _, seg := range list {
-		if !seg.Manifest {
-			flat = append(flat, seg)
-			continue
-		}
-		inner, err := Read(ctx, spool, seg)
-		if err != nil {
-			return fsm.Segment{}, err
-		}
-		flat = append(flat, inner...)
+	flat, err := Leaves(ctx, spool, list)
+	if err != nil {
+		return fsm.Segment{}, err
 	}
 	return put(ctx, spool, flat)
-}
-
-// Leaves returns a list of segments in which each manifest is replaced by the segments that it lists.
-func Leaves(ctx context.Context, spool transfer.Spool, list []fsm.Segment) (leaves []fsm.Segment, err error) {
-	for _, s := range list {
-		inner := []fsm.Segment{s}
-		if s.Manifest {
-			if inner, err = Read(ctx, spool, s); err != nil {
-				return nil, err
-			}
-		}
-		leaves = append(leaves, inner...)
-	}
-	return leaves, nil
 }

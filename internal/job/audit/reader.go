@@ -38,72 +38,30 @@ type Reader struct {
 	Rest func() bool
 	Next int64 // position of the next record; updated by Lines
 	Any  bool  // whether any segment has been read
-	// Manifest, if not nil, is called for each manifest that is read.
-	Manifest func(name [32]byte)
 	// ReuseLines lets Lines overwrite a line once its visitor has returned, which saves allocating
 	// the text of every segment.
 	ReuseLines bool
 }
 
 // LineRange selects the records at positions [From, To) in a list of segments.
-type LineRange struct {
-	List     []fsm.Segment
-	From, To int64
-}
+type LineRange = manifest.Range
 
 // LinesFrom returns the range of all records in list from position from onward.
-func LinesFrom(list []fsm.Segment, from int64) LineRange { return LineRange{list, from, math.MaxInt64} }
-
-// Segments calls visit for each segment in the range, with the position of its first record.
-// Manifests are expanded into the segments that they list. Segments outside the range are skipped
-// without being read.
-func (r *Reader) Segments(ctx context.Context, in LineRange, visit func(s fsm.Segment, at int64) error) error {
-	at := int64(0)
-	for _, s := range in.List {
-		if len(s.Name) != 32 {
-			return fmt.Errorf("invalid segment name length %d", len(s.Name))
-		}
-		if s.Lines == 0 || at+s.Lines > in.From && at < in.To {
-			if err := r.expand(ctx, s, at, in, visit); err != nil {
-				return err
-			}
-		}
-		at += s.Lines
-	}
-	return nil
+func LinesFrom(list []fsm.Segment, from int64) LineRange {
+	return LineRange{List: list, From: from, To: math.MaxInt64}
 }
 
-// expand visits s or, if s is a manifest, the segments that it lists.
-func (r *Reader) expand(ctx context.Context, s fsm.Segment, at int64, in LineRange, visit func(s fsm.Segment, at int64) error) error {
-	if !s.Manifest {
-		return visit(s, at)
-	}
-	if r.Manifest != nil {
-		r.Manifest([32]byte(s.Name))
-	}
-	data, err := r.Get(ctx, [32]byte(s.Name))
-	if r.TakesLoss(err) {
-		r.reportMissing(s, at, in)
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("read manifest: %w", err)
-	}
-	inner, err := manifest.Decode(data)
-	if err != nil {
-		return err
-	}
-	return r.Segments(ctx, LineRange{inner, in.From - at, in.To - at}, func(s fsm.Segment, inside int64) error { return visit(s, at+inside) })
-}
+// segments returns the reader for the segments that hold the records.
+func (r *Reader) segments() manifest.Reader { return manifest.Reader{Get: r.Get, IsLost: r.TakesLoss} }
 
 // TakesLoss reports whether err means that a segment is missing or corrupt and the reader is
 // configured to continue without it.
 func (r *Reader) TakesLoss(err error) bool {
-	return r.Lost != nil && (errors.Is(err, spool.ErrNoSegment) || errors.Is(err, spool.ErrCorrupt))
+	return r.Lost != nil && spool.IsLost(err)
 }
 
 // reportMissing passes the records of an unreadable segment to r.Lost. at is the position of the
-// segment's first record in in.List, which may be the contents of a manifest.
+// segment's first record in in.List.
 func (r *Reader) reportMissing(s fsm.Segment, at int64, in LineRange) {
 	m := &client.Missing{Records: min(at+s.Lines, in.To) - max(at, in.From)}
 	if s.Last != "" {
@@ -120,21 +78,19 @@ func (r *Reader) Lines(ctx context.Context, in LineRange, visit func(line []byte
 		return nil
 	}
 	var buf []byte
-	return r.Segments(ctx, in, func(s fsm.Segment, at int64) error {
-		if r.Rest != nil && r.Any && r.Rest() {
-			return ErrStopReading
+	segments := r.segments()
+	return segments.Walk(ctx, in, func(s fsm.Segment, at int64) error {
+		if !s.Manifest { // a lost manifest does not count toward a page
+			if r.Rest != nil && r.Any && r.Rest() {
+				return ErrStopReading
+			}
+			r.Any = true
 		}
-		r.Any = true
-		data, err := r.Get(ctx, [32]byte(s.Name))
-		if r.TakesLoss(err) {
+		text, lost, err := segments.Text(ctx, s, buf)
+		if lost {
 			r.reportMissing(s, at, in)
-			return nil
 		}
-		if err != nil {
-			return fmt.Errorf("read segment: %w", err)
-		}
-		text, err := record.DecompressInto(buf, data)
-		if err != nil {
+		if lost || err != nil {
 			return err
 		}
 		if r.ReuseLines {
@@ -176,12 +132,11 @@ func Decoding(visit func(*record.Record) error) func(line []byte) error {
 // For a parent, buckets must hold its buckets.
 func CheckRecords(ctx context.Context, job *fsm.Job, spool *spool.Local, buckets ...jobstatus.BucketJob) error {
 	missing := map[[32]byte]bool{}
-	r := Reader{Get: spool.Get}
 	var segments []fsm.Segment
 	for _, p := range PartsOf(job, buckets) {
 		segments = append(segments, slices.Concat(p.Job.Audit, p.Job.Failed, p.Job.ToDelete)...)
 	}
-	err := r.Segments(ctx, LinesFrom(segments, 0), func(s fsm.Segment, _ int64) error {
+	err := manifest.Reader{Get: spool.Get}.Walk(ctx, manifest.All(segments...), func(s fsm.Segment, _ int64) error {
 		missing[[32]byte(s.Name)] = true
 		return nil
 	})

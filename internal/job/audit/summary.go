@@ -97,14 +97,14 @@ func (e *Summary) collect(ctx context.Context, spool transfer.Spool, dec *zstd.D
 	var text []byte
 	e.Bucket = part.Bucket
 	r, all := Reader{Get: spool.Get, Lost: LostInBucket(part.Bucket, e.Missing.Add)}, LinesFrom(part.Job.Audit, 0)
-	return r.Segments(ctx, all, func(s fsm.Segment, at int64) error {
-		data, err := spool.Get(ctx, [32]byte(s.Name))
-		if r.TakesLoss(err) {
+	segments := r.segments()
+	return segments.Walk(ctx, all, func(s fsm.Segment, at int64) error {
+		data, lost, err := segments.Data(ctx, s)
+		if lost {
 			r.reportMissing(s, at, all)
-			return nil
 		}
-		if err != nil {
-			return fmt.Errorf("read segment: %w", err)
+		if lost || err != nil {
+			return err
 		}
 		if text, err = dec.DecodeAll(data, text[:0]); err != nil {
 			return fmt.Errorf("decompress segment: %w", err)

@@ -3,7 +3,6 @@ package importer
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -82,7 +81,7 @@ func (im *Importer) repairSpool(ctx context.Context, j *fsm.Job, act action) (ac
 		return act, nil
 	}
 	err := audit.CheckRecords(ctx, j, im.engine.spool, im.engine.buckets(j)...)
-	if !errors.Is(err, spool.ErrNoSegment) && !errors.Is(err, spool.ErrCorrupt) {
+	if !spool.IsLost(err) {
 		return act, exitcode.FatalOrNil(err)
 	}
 	im.ui.Notef("records of pass %d are missing from %s, so pass %d starts instead of resuming; objects that were "+

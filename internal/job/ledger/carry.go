@@ -12,11 +12,13 @@ package ledger
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/manifest"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -25,6 +27,8 @@ import (
 
 // sortMemory is the memory for each of the two sorts, in bytes.
 const sortMemory = 8 << 20
+
+var newline = []byte("\n")
 
 // Result is the result of Carry.
 type Result struct {
@@ -35,8 +39,9 @@ type Result struct {
 
 // carrier is the state of one call of Carry.
 type carrier struct {
-	segments
-	job *fsm.Job
+	spool record.Spool
+	in    manifest.Reader
+	job   *fsm.Job
 	// events holds one event for each record to merge, ordered by key, pass and position.
 	events *sorting.Sorter
 	// found holds the additions to the records of the current pass, ordered by their positions. A value
@@ -45,6 +50,7 @@ type carrier struct {
 	// prune is set if an entry whose key has no record in the current pass no longer exists.
 	prune bool
 
+	unread  int64            // the number of lines in lost segments
 	carried int64            // the number of records that gain evidence
 	lost    map[string]int64 // the number of new entries with each kind of loss
 }
@@ -59,7 +65,7 @@ func Carry(ctx context.Context, spool record.Spool, job *fsm.Job, mayReturn bool
 }
 
 func carry(ctx context.Context, spool record.Spool, job *fsm.Job, mayReturn bool, memory int) (Result, error) {
-	c := &carrier{segments: segments{spool: spool}, job: job, events: sorting.New(memory), found: sorting.New(memory)}
+	c := &carrier{spool: spool, in: newReader(spool), job: job, events: sorting.New(memory), found: sorting.New(memory)}
 	defer c.events.Discard()
 	defer c.found.Discard()
 	if err := c.collect(ctx); err != nil {
@@ -78,6 +84,38 @@ func carry(ctx context.Context, spool record.Spool, job *fsm.Job, mayReturn bool
 		return Result{}, fmt.Errorf("add the evidence to the records: %w", err)
 	}
 	return r, nil
+}
+
+// peeker is a spool that can read the segments of other nodes without keeping them.
+type peeker interface {
+	Peek(ctx context.Context, name [32]byte) ([]byte, error)
+}
+
+// newReader returns a reader that tolerates lost segments.
+func newReader(from record.Spool) manifest.Reader {
+	r := manifest.Reader{Get: from.Get, IsLost: spool.IsLost}
+	if p, ok := from.(peeker); ok {
+		r.Get = p.Peek
+	}
+	return r
+}
+
+// read returns the text of a segment, or nil if it is lost.
+func (c *carrier) read(ctx context.Context, s fsm.Segment) ([]byte, error) {
+	text, lost, err := c.in.Text(ctx, s, nil)
+	// A canceled search for a segment may look like its loss.
+	if err = cmp.Or(err, ctx.Err()); err != nil {
+		return nil, err
+	}
+	if lost {
+		c.unread += s.Lines
+		return nil, nil
+	}
+	// A wrong count would shift the positions, and so give evidence to the wrong records.
+	if lines := int64(bytes.Count(text, newline)); lines != s.Lines {
+		return nil, fmt.Errorf("segment %x has %d lines instead of %d", s.Name, lines, s.Lines)
+	}
+	return text, nil
 }
 
 // The kinds of events. The first byte of an event's value is its kind.
@@ -118,7 +156,7 @@ func (c *carrier) collect(ctx context.Context) error {
 
 func (c *carrier) collectPass(ctx context.Context, index byte, p fsm.PassRecords) error {
 	var value []byte
-	return c.walk(ctx, p.Audit, 0, func(s fsm.Segment, at int64) error {
+	return c.in.Walk(ctx, manifest.All(p.Audit...), func(s fsm.Segment, at int64) error {
 		if at+s.Lines <= p.From {
 			return nil
 		}
@@ -194,14 +232,14 @@ func (c *carrier) rewrite(ctx context.Context) (fsm.Segment, error) {
 		return fsm.Segment{}, err
 	}
 	defer found.Close()
-	out := &writer{spool: c.spool}
-	err = c.walk(ctx, c.job.Audit, 0, func(s fsm.Segment, at int64) error {
+	out := &manifest.Writer{Spool: c.spool}
+	err = c.in.Walk(ctx, manifest.All(c.job.Audit...), func(s fsm.Segment, at int64) error {
 		next, _, ok, err := found.Peek()
-		if err != nil {
+		if err = cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
 		if !ok || position(next) >= at+s.Lines {
-			return out.keep(ctx, s)
+			return out.Keep(ctx, s)
 		}
 		text, err := c.read(ctx, s)
 		if err != nil {
@@ -210,18 +248,18 @@ func (c *carrier) rewrite(ctx context.Context) (fsm.Segment, error) {
 		if text == nil {
 			return fmt.Errorf("segment %x is no longer available", s.Name)
 		}
-		out.first, out.last = s.First, s.Last
+		out.First, out.Last = s.First, s.Last
 		return addEvidence(ctx, out, text, at, found)
 	})
 	if err != nil {
 		return fsm.Segment{}, err
 	}
-	return manifest.Append(ctx, c.spool, out.list)
+	return manifest.Append(ctx, c.spool, out.List)
 }
 
 // addEvidence writes the records in text, of which the first is at position at, to out. It takes
 // their evidence from found.
-func addEvidence(ctx context.Context, out *writer, text []byte, at int64, found *sorting.Sorted) error {
+func addEvidence(ctx context.Context, out *manifest.Writer, text []byte, at int64, found *sorting.Sorted) error {
 	var joined []byte
 	for line := range bytes.Lines(text) {
 		line = bytes.TrimSuffix(line, newline)
@@ -236,12 +274,12 @@ func addEvidence(ctx context.Context, out *writer, text []byte, at int64, found 
 			line = joined
 			found.Take()
 		}
-		if err := out.add(ctx, line); err != nil {
+		if err := out.Add(ctx, line); err != nil {
 			return err
 		}
 		at++
 	}
-	return out.flush(ctx)
+	return out.Flush(ctx)
 }
 
 // appendJoined appends a record with its additions, which are a value of carrier.found.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/manifest"
 	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -115,9 +116,9 @@ func (b *bench) carry() Result {
 
 // records returns the readable records of the current pass.
 func (b *bench) records() (all []*record.Record) {
-	in := &segments{spool: b.spool}
-	must(b.t, in.walk(b.t.Context(), b.job.Audit, 0, func(s fsm.Segment, _ int64) error {
-		text, err := in.read(b.t.Context(), s)
+	in := newReader(b.spool)
+	must(b.t, in.Walk(b.t.Context(), manifest.All(b.job.Audit...), func(s fsm.Segment, _ int64) error {
+		text, _, err := in.Text(b.t.Context(), s, nil)
 		for line := range bytes.Lines(text) {
 			r, err := record.Decode(line)
 			must(b.t, err)

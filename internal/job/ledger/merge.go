@@ -23,7 +23,7 @@ const (
 type merger struct {
 	*carrier
 	sorted *sorting.Sorted
-	out    writer
+	out    manifest.Writer
 }
 
 // merge writes the new ledger and fills c.found. It returns nil if the ledger has no entries.
@@ -33,19 +33,20 @@ func (c *carrier) merge(ctx context.Context) (*fsm.Segment, error) {
 		return nil, err
 	}
 	defer sorted.Close()
-	m := &merger{carrier: c, sorted: sorted, out: writer{spool: c.spool}}
+	m := &merger{carrier: c, sorted: sorted, out: manifest.Writer{Spool: c.spool}}
 	if old := c.job.Ledger.Merged; old != nil {
-		if err := c.walk(ctx, []fsm.Segment{*old}, 0, func(s fsm.Segment, _ int64) error { return m.mergeSegment(ctx, s) }); err != nil {
+		visit := func(s fsm.Segment, _ int64) error { return m.mergeSegment(ctx, s) }
+		if err := c.in.Walk(ctx, manifest.All(*old), visit); err != nil {
 			return nil, err
 		}
 	}
 	if _, err := m.addNew(ctx, ""); err != nil {
 		return nil, err
 	}
-	if err := m.out.flush(ctx); err != nil || len(m.out.list) == 0 {
+	if err := m.out.Flush(ctx); err != nil || len(m.out.List) == 0 {
 		return nil, err
 	}
-	top, err := manifest.Append(ctx, c.spool, m.out.list)
+	top, err := manifest.Append(ctx, c.spool, m.out.List)
 	return &top, err
 }
 
@@ -57,7 +58,7 @@ func (m *merger) mergeSegment(ctx context.Context, s fsm.Segment) error {
 	if err != nil {
 		return err
 	}
-	unchanged, segments := len(m.out.text) == 0, len(m.out.list)
+	unchanged, segments := m.out.Buffered() == 0, len(m.out.List)
 	for line := range bytes.Lines(text) {
 		old, err := parseEntry(bytes.TrimSuffix(line, newline))
 		if err != nil {
@@ -75,13 +76,13 @@ func (m *merger) mergeSegment(ctx context.Context, s fsm.Segment) error {
 		unchanged = unchanged && !added && now == old
 	}
 	switch {
-	case len(m.out.text) < minText:
+	case m.out.Buffered() < minText:
 		return nil
-	case unchanged && len(m.out.list) == segments:
-		m.out.discard()
-		return m.out.keep(ctx, s)
+	case unchanged && len(m.out.List) == segments:
+		m.out.Discard()
+		return m.out.Keep(ctx, s)
 	}
-	return m.out.flush(ctx)
+	return m.out.Flush(ctx)
 }
 
 // addNew merges the events of the keys below the given sort key, which have no entry in the old
@@ -101,8 +102,8 @@ func (m *merger) addNew(ctx context.Context, below string) (added bool, err erro
 			return added, err
 		}
 		added = added || now != nil
-		if below == "" && len(m.out.text) >= newText {
-			if err := m.out.flush(ctx); err != nil {
+		if below == "" && m.out.Buffered() >= newText {
+			if err := m.out.Flush(ctx); err != nil {
 				return added, err
 			}
 		}
@@ -141,7 +142,7 @@ func (m *merger) mergeKey(ctx context.Context, key string, e *entry) (*entry, er
 		}
 	}
 	m.countLosses(e)
-	return e, m.out.add(ctx, e.line)
+	return e, m.out.Add(ctx, e.line)
 }
 
 // addFound passes the losses of e, and its evidence if that is wanted, to the record at position.
