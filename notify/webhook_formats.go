@@ -83,7 +83,7 @@ func jsonRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
 // https://docs.slack.dev/messaging/sending-messages-using-incoming-webhooks.
 func slackRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
 	escape := strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
-	return h.URL, nil, map[string]any{"text": "*" + escape.Replace(m.Subject) + "*\n```\n" + escape.Replace(clip.Runes(m.Text, maxHookText)) + "\n```"}, nil
+	return h.URL, nil, map[string]any{"text": escape.Replace("*" + heading(m) + "*\n" + codeBlock(m))}, nil
 }
 
 // dingtalkRequest builds a DingTalk request. If there is a secret, it adds the time in milliseconds
@@ -113,7 +113,9 @@ func dingtalkSign(millis, secret string) string {
 // feishuRequest builds a Feishu or Lark request. See
 // https://open.feishu.cn/document/client-docs/bot-v3/add-custom-bot.
 func feishuRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
-	body := map[string]any{"msg_type": "text", "content": map[string]string{"text": m.Subject + "\n\n" + clip.Runes(m.Text, maxHookText)}}
+	// Even plain text can mention everyone with an <at> tag, or contain a [text](link).
+	text := strings.NewReplacer("<", "＜", "](", "]（").Replace(m.Subject + "\n\n" + clip.Runes(m.Text, maxHookText))
+	body := map[string]any{"msg_type": "text", "content": map[string]string{"text": text}}
 	if h.Secret != "" {
 		at := strconv.FormatInt(h.Now().Unix(), 10)
 		body["timestamp"], body["sign"] = at, feishuSign(at, h.Secret)
@@ -143,9 +145,18 @@ func wecomMarkdown(m *Message) string {
 
 // markdown formats a message as Markdown. It puts the body in a code block so that untrusted text
 // is not interpreted as markup.
-func markdown(m *Message) string {
-	return "**" + strings.NewReplacer("*", "∗", "[", "(", "]", ")", "`", "'").Replace(m.Subject) + "**\n\n```\n" +
-		strings.ReplaceAll(clip.Runes(m.Text, maxHookText), "```", "'''") + "\n```"
+func markdown(m *Message) string { return "**" + heading(m) + "**\n\n" + codeBlock(m) }
+
+// heading returns a message's subject on one line, without the characters that start bold text, a
+// link or code.
+func heading(m *Message) string {
+	return strings.NewReplacer("*", "∗", "[", "(", "]", ")", "`", "'", "\n", " ", "\r", " ").Replace(m.Subject)
+}
+
+// codeBlock returns a message's text in a code block. No backtick remains in the text, so it cannot
+// close the block, however a chat service matches fences.
+func codeBlock(m *Message) string {
+	return "```\n" + strings.ReplaceAll(clip.Runes(m.Text, maxHookText), "`", "'") + "\n```"
 }
 
 // sign returns the HMAC-SHA256 of text.
