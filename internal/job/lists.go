@@ -319,7 +319,7 @@ func (a *Env) openListStore(ctx context.Context, list *KeyList, source *Side) (k
 	cfg.Location = Canonical(at)
 	if a.listUsesSource(list, at, source) {
 		cfg.Credentials, cfg.Connection, cfg.AssumeRole = source.Credentials, source.Connection, source.AssumeRole
-		cfg.CredentialFiles = source.CredentialFiles
+		cfg.CredentialFiles, cfg.SelfContained = source.CredentialFiles, source.selfContained
 		if source.Remote != "" {
 			cfg.Location.Options = source.At.Options // a job cannot choose the options of a remote
 		}

@@ -3,6 +3,7 @@ package job
 import (
 	"context"
 	"errors"
+	"net/http"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
@@ -39,4 +40,9 @@ func (a *Env) OpenBeforeCreation(ctx context.Context, s Sides, nonce string, con
 	}
 	open.Destination = &OpenedSide{Store: st, Bucket: survey.MissingBucket(st), retry: a.retry, unlisted: true}
 	return open, nil
+}
+
+// isMissingBucket reports whether the check of a store failed because its bucket does not exist.
+func isMissingBucket(err error) bool {
+	return store.ClassOf(err) == store.Misconfigured && store.StatusOf(err) == http.StatusNotFound
 }

@@ -18,6 +18,7 @@ type sideNeeds struct {
 	advice    string // how to do without listing; "" if there is no way
 	at        int64  // the time at which the job reads the store, in Unix nanoseconds; 0 means now
 	deleted   bool   // the location may name a deleted object, whose history the job reads
+	mayCreate bool   // buckets.create is off, and would create the bucket
 }
 
 // For returns a copy of s that can be opened with only the permissions that the given job needs.
@@ -34,6 +35,7 @@ func (s Sides) For(spec fsm.Spec) Sides {
 		return s
 	}
 	destination := *s.Destination
+	destination.needs.mayCreate = !spec.Buckets.Create
 	switch {
 	case spec.Delete.Mode != "" || spec.Update || spec.BackupDir != "":
 		destination.needs.advice = "a job that deletes, keeps newer objects or makes backups cannot do without that permission"

@@ -22,6 +22,12 @@ type Remotes interface {
 	Names() ([]string, error)
 }
 
+// RemoteWarner is implemented by Remotes whose definitions may leave out some of the user's settings.
+type RemoteWarner interface {
+	// Warnings describes the settings of a remote that have no effect.
+	Warnings(name string) []string
+}
+
 // isRef reports whether text has the form NAME:bucket/prefix, whether or not the remote exists.
 func isRef(text string) bool {
 	_, ok := remote.ParseRef(text)
@@ -60,7 +66,7 @@ func (s *Side) UseRemote(def *remote.Definition) error {
 		return err
 	}
 	s.Remote, s.Credentials, s.Connection, s.AssumeRole = def.Name, cfg.Credentials, cfg.Connection, cfg.AssumeRole
-	s.CredentialFiles = cfg.CredentialFiles
+	s.CredentialFiles, s.selfContained = cfg.CredentialFiles, cfg.SelfContained
 	return nil
 }
 
@@ -109,6 +115,11 @@ func (a *Env) remoteSideOf(job *conf.Job, role store.Role, c conf.Side, prefix s
 	}
 	if err := a.validateSide(job, role, s.At); err != nil {
 		return nil, fail("url", err.Error(), "")
+	}
+	if remotes, ok := a.Remotes.(RemoteWarner); ok {
+		for _, warning := range remotes.Warnings(s.Remote) {
+			a.Warnf("%s", warning)
+		}
 	}
 	if a.Getenv(prefix+"ACCESS_KEY") != "" {
 		a.Warnf("%sACCESS_KEY is ignored, because remote %s supplies the credentials of the %s", prefix, s.Remote, role)

@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
 
 // RemoteNames returns the names in the locations of a job that have the form NAME:bucket/prefix,
@@ -82,6 +83,14 @@ func (s *SubmitRemotes) Names() ([]string, error) {
 	return slices.Compact(slices.Sorted(slices.Values(names))), err
 }
 
+// Warnings implements RemoteWarner.
+func (s *SubmitRemotes) Warnings(name string) []string {
+	if own, ok := s.Env.Remotes.(RemoteWarner); ok {
+		return own.Warnings(name)
+	}
+	return nil
+}
+
 // Expand turns each side that uses a remote of this machine into an ordinary URL with credentials,
 // because the nodes do not know that remote.
 func (s *SubmitRemotes) Expand(j *conf.Job, ends Sides) error {
@@ -101,6 +110,10 @@ func (s *SubmitRemotes) Expand(j *conf.Job, ends Sides) error {
 		s.Env.Warnf("remote %s exists only on this machine, so the job gets a copy of its URL and credentials "+
 			"for the %s, and will not follow changes to the remote", side.Remote, side.Role)
 		side.Remote = ""
+		if at := &side.At; side.selfContained && at.Scheme == "s3" && !at.Options.Has("endpoint") {
+			// A node would take the endpoint of a plain URL from its own AWS configuration.
+			at.Options.Set("endpoint", s3.AmazonEndpoint(at.Options.Get("region")))
+		}
 	}
 	return nil
 }

@@ -36,9 +36,10 @@ type Side struct {
 
 	// Remote is the name of the remote that At was resolved from, or "". A remote supplies the
 	// credentials and the fields below, and none of them is stored with the job.
-	Remote     string
-	Connection store.Connection
-	AssumeRole store.AssumeRole
+	Remote        string
+	Connection    store.Connection
+	AssumeRole    store.AssumeRole
+	selfContained bool // see store.Config.SelfContained
 
 	needs sideNeeds // see Sides.For
 }
@@ -47,6 +48,7 @@ type Side struct {
 func (s *Side) Config() store.Config {
 	return store.Config{
 		Location: s.located(), Role: s.Role, Credentials: s.Credentials, CredentialFiles: s.CredentialFiles, Connection: s.Connection, AssumeRole: s.AssumeRole,
+		SelfContained: s.selfContained,
 	}
 }
 
@@ -289,6 +291,9 @@ func (o *OpenedSide) check(ctx context.Context, role store.Role, needs sideNeeds
 		o.clock, o.askedAt = clock, before.Add(time.Since(before)/2)
 		return nil
 	})
+	if _, creates := o.Store.(store.BucketCreator); creates && needs.mayCreate && isMissingBucket(err) {
+		return withAdvice(err, "to create the bucket, use --create-bucket (job key buckets.create)")
+	}
 	if err := o.excuseDenied(err, needs); err != nil {
 		return err
 	}

@@ -109,6 +109,7 @@ func (a *Env) warnOfOddLocation(key string, s *Side, text string) {
 	if why := a.remoteLookalike(text, s.At); why != "" {
 		a.Warnf("%s: %s", key, lookalikeText(text, why))
 	}
+	a.warnOfMissingColon(key, text, s.At)
 }
 
 // checkLocation returns the results of the typo checks that need no request to a store.

@@ -102,6 +102,12 @@ func (d *Definition) Location(bucket, path string) store.Location {
 	return store.Location{Scheme: d.Provider, Bucket: bucket, Path: path, Options: options}
 }
 
+// SelfContained reports whether the remote needs no credentials from the machine that uses it. That
+// machine then has no say in where its requests go.
+func (d *Definition) SelfContained() bool {
+	return d.AccessKey != "" || d.Options["anonymous"] == "true"
+}
+
 // Reaches reports whether the remote sends its credentials to the same hosts as a request for the
 // location would.
 func (d *Definition) Reaches(stores store.Registry, at store.Location) bool {

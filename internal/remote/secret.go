@@ -83,6 +83,8 @@ func (d *Definition) Resolve(bucket, path string) (store.Config, error) {
 		Location:   d.Location(bucket, path),
 		Connection: store.Connection{CA: d.CA, Fingerprint: d.Fingerprint, ClientCert: d.ClientCert},
 		AssumeRole: store.AssumeRole{ARN: d.RoleARN, SessionName: d.RoleSessionName},
+
+		SelfContained: d.SelfContained(),
 	}
 	for _, f := range []struct {
 		name string

@@ -1,7 +1,6 @@
 package render
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -11,17 +10,37 @@ import (
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
 
-// Remotes prints a table with one row for each remote.
-func Remotes(w io.Writer, views []remote.View) error {
+// Remotes prints a table with one row for each remote. configured describes the endpoint of a remote
+// that takes it from the AWS configuration.
+func Remotes(w io.Writer, views []remote.View, configured func(remote.View) string) error {
 	table := Table{Header: []string{"name", "provider", "endpoint", "credentials"}}
 	for _, v := range views {
-		table.Add(display.Printable(v.Name), display.Printable(v.Provider), display.Printable(cmp.Or(v.Endpoint, v.Region, "default")),
+		table.Add(display.Printable(v.Name), display.Printable(v.Provider), display.Printable(serverText(v, configured)),
 			display.Printable(credentialsText(v)))
 	}
 	_, err := fmt.Fprintln(w, table.String())
 	return err
+}
+
+// serverText says where a remote's requests go.
+func serverText(v remote.View, configured func(remote.View) string) string {
+	def := remote.Definition(v)
+	switch {
+	case v.Endpoint != "":
+		return v.Endpoint
+	case v.Provider == "s3" && def.SelfContained() && v.Options[remote.OptionProfile] == "":
+		return s3.AmazonEndpoint(v.Region)
+	case v.Provider == "s3":
+		return configured(v)
+	case v.Options["account"] != "":
+		return "the vendor's, for account " + v.Options["account"]
+	case v.Region != "":
+		return "the vendor's, in " + v.Region
+	}
+	return "the vendor's default"
 }
 
 // credentialsText says where a remote's credentials come from.

@@ -222,6 +222,9 @@ type Config struct {
 	// Connection holds the TLS and proxy settings. Stores that do not use HTTP ignore it.
 	Connection Connection
 	AssumeRole AssumeRole
+	// SelfContained is set for a named remote that has its own keys or is anonymous. The provider must
+	// not take its endpoint or region from this machine's variables or files.
+	SelfContained bool
 	// CredentialFiles reads Credentials again after the server has rejected them. It is nil unless
 	// they come from files on this machine.
 	CredentialFiles CredentialFiles

@@ -51,7 +51,7 @@ func (e *Env) With(change func(*term.App)) *Env {
 // Jobs returns a new job.Env that uses the command's stores, environment variables and remotes, and
 // prints warnings to its terminal.
 func (e *Env) Jobs() *job.Env {
-	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.Remotes(), Warnings: cmp.Or(e.Warnings, e.Err), Notes: e.Err}
+	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.UserRemotes(), Warnings: cmp.Or(e.Warnings, e.Err), Notes: e.Err}
 	env.BucketLists = &job.BucketListCache{}
 	env.Diagnostics = e.diagnostics
 	env.Warn = func(message string) { env.Warnf("%s", message) }

@@ -75,6 +75,9 @@ func (f *RemoteImport) Read(env *Env, names []string) ([]*remote.Definition, err
 	if err != nil {
 		return nil, exitcode.UsageError(err)
 	}
+	if given[0] == foreign.Rclone {
+		config.Override(env.variables())
+	}
 	if len(names) == 0 {
 		return nil, exitcode.UsageError(fmt.Errorf("name the remotes to import; %s", config.Summary()))
 	}

@@ -68,7 +68,7 @@ func readLocalRemotes(env *cli.Env, names []string) (defs []*remote.Definition, 
 		if old, err = remoteName(old); err != nil {
 			return nil, err
 		}
-		def, err := env.Remotes().Lookup(old)
+		def, err := env.UserRemotes().Lookup(old)
 		switch {
 		case err != nil:
 			return nil, exitcode.FatalError(err)

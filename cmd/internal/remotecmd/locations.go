@@ -12,7 +12,7 @@ import (
 // CompleteLocations makes the subcommands of root that take a location complete NAME: for remotes.
 func CompleteLocations(env *cli.Env, root *cobra.Command) {
 	complete := func(_ *cobra.Command, _ []string, word string) (offered []cobra.Completion, _ cobra.ShellCompDirective) {
-		names, _ := env.Remotes().Names() // completion has no way to report an error
+		names, _ := env.UserRemotes().Names() // completion has no way to report an error
 		for _, name := range names {
 			if strings.HasPrefix(name, word) {
 				offered = append(offered, name+":")

@@ -2,6 +2,7 @@
 package remotecmd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,6 +16,8 @@ import (
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/suggest"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
 
 // maxNames is the maximum number of remotes that one command takes.
@@ -142,16 +145,26 @@ func newList(env *cli.Env) *cobra.Command {
 		Args:              term.ArgCount(0, 0),
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			views, err := env.Remotes().Views()
+			views, err := env.UserRemotes().Views(func(err error) { env.Warnf("%v", err) })
 			switch {
 			case err != nil:
 				return exitcode.FatalError(err)
 			case term.WantsJSON(cmd) || len(views) == 0:
 				return confirm(env, cmd, map[string]any{"remotes": views}, "no remotes; add one with brigade remote add")
 			}
-			return render.Remotes(env.Out, views)
+			return render.Remotes(env.Out, views, func(v remote.View) string { return endpointOf(cmd.Context(), v) })
 		},
 	}
+}
+
+// endpointOf returns the endpoint that the AWS configuration gives an s3 remote on this machine.
+func endpointOf(ctx context.Context, v remote.View) string {
+	def := remote.Definition(v)
+	endpoint, err := s3.Endpoint(ctx, store.Config{Location: def.Location("bucket", ""), SelfContained: def.SelfContained()})
+	if err != nil {
+		return "unknown: the AWS configuration cannot be read"
+	}
+	return store.RedactURLs(endpoint) + " (AWS configuration)"
 }
 
 func newShow(env *cli.Env) *cobra.Command {
@@ -164,6 +177,9 @@ func newShow(env *cli.Env) *cobra.Command {
 		ValidArgsFunction: completeNames(env),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			view, err := find(env, args[0])
+			if def, _ := env.UserRemotes().Lookup(nameOf(args[0])); err != nil && def != nil {
+				view, err = def.View(), nil // It is defined in the environment.
+			}
 			switch {
 			case err != nil:
 				return err

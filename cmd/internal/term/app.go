@@ -10,9 +10,11 @@ import (
 
 // App holds the process's streams, environment and signals, so that tests can substitute their own.
 type App struct {
-	In        io.Reader
-	Out, Err  io.Writer
-	Getenv    func(string) string
+	In       io.Reader
+	Out, Err io.Writer
+	Getenv   func(string) string
+	// Environ lists the variables of Getenv as NAME=VALUE. It may be nil.
+	Environ   func() []string
 	Signals   <-chan os.Signal
 	Terminals Terminals
 	// OpenTerminal opens the process's controlling terminal for reading. It is nil if the process is

@@ -39,7 +39,7 @@ func Main(version string) {
 	signal.Notify(signals, process.StopSignals()...)
 	a := &cli.Env{
 		App: &term.App{
-			In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv,
+			In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Getenv: os.Getenv, Environ: os.Environ,
 			Signals: signals, Terminals: term.SystemTerminals(), OpenTerminal: term.OpenSystemTerminal, Protect: process.Harden,
 		},
 		Stores: job.Providers(),

@@ -33,6 +33,22 @@ type Config struct {
 	path      string
 	sections  map[string]*section // by the name under which they can be imported
 	translate func(*translation)
+	env       Environment // overrides the file; nil unless the tool is rclone
+}
+
+// Override makes rclone's environment variables take precedence over its file, as they do in rclone.
+func (c *Config) Override(env Environment) { c.env = env }
+
+// section returns all settings of a remote, or nil if no remote has that name.
+func (c *Config) section(name string) *section {
+	s := c.sections[name]
+	if c.env != nil {
+		return c.env.override(name, s)
+	}
+	if s == nil {
+		return nil
+	}
+	return s.flatten()
 }
 
 // Parse parses a configuration file. path is used in messages, and to find the files next to it.
@@ -71,7 +87,7 @@ func (c *Config) Import(stores store.Registry, selections ...string) (defs []*re
 		if from = strings.TrimSuffix(from, ":"); !renamed {
 			to = from
 		}
-		s := c.sections[from]
+		s := c.section(from)
 		if s == nil {
 			return nil, nil, c.notFound(from)
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
@@ -89,12 +90,12 @@ var (
 
 func translateOssutil(t *translation) {
 	for profiles := 0; t.text("sourceprofile") != "" && t.err == nil; profiles++ {
-		source := t.config.sections[t.text("sourceprofile")]
+		source := t.config.section(t.text("sourceprofile"))
 		if source == nil || profiles == maxProfiles {
 			t.failf("sourceprofile", "source_profile does not lead to a profile in this file")
 			return
 		}
-		merged := t.section.over(source)
+		merged := t.section.over(source).flatten()
 		merged.settings["sourceprofile"] = source.settings["sourceprofile"]
 		t.use(merged)
 	}
@@ -103,9 +104,10 @@ func translateOssutil(t *translation) {
 	// Version 1 defaults to HTTP (urlMaker.Init in oss/conn.go of github.com/aliyun/aliyun-oss-go-sdk).
 	// Alibaba's own hosts all have TLS.
 	_, version1 := t.section.settings[ossutilVersion1]
-	if version1 && d.Endpoint != "" && !strings.Contains(d.Endpoint, "://") && !strings.HasSuffix(d.Endpoint, ".aliyuncs.com") {
-		t.warnf("endpoint", "the endpoint has no scheme, so Brigade uses HTTPS where ossutil 1.x uses HTTP; if the server has no TLS, "+
-			"run brigade remote edit %s --endpoint http://HOST", d.Name)
+	if version1 && d.Endpoint != "" && !strings.Contains(d.Endpoint, "://") && !strings.HasSuffix(strings.TrimSuffix(d.Endpoint, "/"), ".aliyuncs.com") {
+		t.warnf("endpoint", "the endpoint has no scheme, so the remote uses unencrypted HTTP, as ossutil 1.x does; "+
+			"if the server has TLS, run %s", cmdline.New("remote edit", d.Name).With("--endpoint", "https://HOST", "--keep-credentials"))
+		d.Endpoint = "http://" + d.Endpoint
 	}
 	// Version 1 signs without a region.
 	if t.text("signversion") == "v1" || d.Region == "" && d.Endpoint != "" && !regionalHost.MatchString(d.Endpoint) {

@@ -51,7 +51,7 @@ func translateRclone(t *translation) {
 // followAlias continues the translation with the remote that an alias stands for.
 func followAlias(t *translation) {
 	name, path, isRemote := strings.Cut(t.text("remote"), ":")
-	target := t.config.sections[name]
+	target := t.config.section(name)
 	switch {
 	case !isRemote || target == nil:
 		t.failf("remote", "the alias does not refer to a remote in this file; use its path directly")

@@ -10,13 +10,15 @@ type section struct {
 	line     int
 	repeated int // the line of a second section with the same name; 0 if there is none
 	settings map[string]setting
+	base     *section // supplies the settings that this section lacks; may be nil
 }
 
 // setting is one value in a section.
 type setting struct {
 	value     string
 	line      int
-	overrides int // the line of an earlier, different value for the same key; 0 if there is none
+	overrides int    // the line of an earlier, different value for the same key; 0 if there is none
+	variable  string // the environment variable that the value comes from; "" if it is in the file
 }
 
 // open returns the section with the given name, which starts on line, and creates it if necessary.
@@ -38,15 +40,23 @@ func (s *section) set(key, value string, line int) {
 	s.settings[key] = now
 }
 
-// over returns a copy of s that also has those settings of base that s lacks. base may be nil.
+// over returns a section that also has those settings of base that s lacks. base may be nil. It is
+// not copied, because thousands of sections may share it.
 func (s *section) over(base *section) *section {
-	merged := &section{line: s.line, repeated: s.repeated, settings: map[string]setting{}}
-	if base != nil {
-		merged.repeated = max(s.repeated, base.repeated)
-		maps.Copy(merged.settings, base.settings)
+	layer := s.flatten()
+	layer.base = base
+	return layer
+}
+
+// flatten returns a copy of s that holds the settings of its base itself.
+func (s *section) flatten() *section {
+	flat := &section{settings: map[string]setting{}}
+	if s.base != nil {
+		flat = s.base.flatten()
 	}
-	maps.Copy(merged.settings, s.settings)
-	return merged
+	flat.line, flat.repeated = s.line, max(s.repeated, flat.repeated)
+	maps.Copy(flat.settings, s.settings)
+	return flat
 }
 
 // parseINI parses the INI dialect of the goconfig library, which rclone uses and which

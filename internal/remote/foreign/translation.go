@@ -2,6 +2,8 @@ package foreign
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -37,9 +39,14 @@ func (t *translation) use(s *section) {
 	}
 }
 
-// describe returns an error at the line of a key, or at that of the section if it lacks the key.
+// describe returns an error at the line or variable of a key, or at the section if it lacks the key.
 func (t *translation) describe(key, format string, args ...any) error {
-	return t.config.errorAt(cmp.Or(t.section.settings[key].line, t.section.line), "%s: "+format, append([]any{t.name}, args...)...)
+	s, text := t.section.settings[key], t.name+": "+fmt.Sprintf(format, args...)
+	line := cmp.Or(s.line, t.section.line)
+	if s.variable != "" || line == 0 {
+		return errors.New(cmp.Or(s.variable, "environment") + ": " + text)
+	}
+	return t.config.errorAt(line, "%s", text)
 }
 
 func (t *translation) failf(key, format string, args ...any) {
@@ -182,18 +189,27 @@ const (
 	adviceV2       = "Brigade signs requests with Signature Version 4, which the server must support"
 )
 
+// maxUnknown limits the unknown settings of one remote that get a warning each.
+const maxUnknown = 20
+
 // validate warns about the settings that the translation did not know, and checks the result.
 func (t *translation) validate(stores store.Registry) {
 	settings := t.section.settings
-	for _, key := range slices.SortedFunc(maps.Keys(settings), func(a, b string) int { return settings[a].line - settings[b].line }) {
-		if t.known[key] || settings[key].value == "" {
-			continue
+	unknown := slices.DeleteFunc(slices.Sorted(maps.Keys(settings)), func(key string) bool { return t.known[key] || settings[key].value == "" })
+	slices.SortStableFunc(unknown, func(a, b string) int { return settings[a].line - settings[b].line })
+	for i, key := range unknown {
+		if i == maxUnknown {
+			t.warnf(key, "this setting and %d more are unknown and are not imported", len(unknown)-i-1)
+			break
+		}
+		text := "the setting on this line is unknown and is not imported"
+		if settings[key].variable != "" {
+			text = "this setting is unknown and has no effect"
 		}
 		if near := suggest.Nearest(key, slices.Sorted(maps.Keys(t.known))); near != "" {
-			t.warnf(key, "the setting on this line is unknown and is not imported; did you mean %s?", near)
-		} else {
-			t.warnf(key, "the setting on this line is unknown and is not imported")
+			text += "; did you mean " + near + "?"
 		}
+		t.warnf(key, "%s", text)
 	}
 	if t.err != nil {
 		return

@@ -66,7 +66,7 @@ func open(cfg store.Config) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	endpoint, emulated, err := opts.address()
+	endpoint, emulated, err := opts.address(cfg.SelfContained)
 	if err != nil {
 		return nil, misconfigured(err)
 	}

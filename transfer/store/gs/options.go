@@ -124,12 +124,12 @@ func checkHost(u *url.URL, bucket string) error {
 // STORAGE_EMULATOR_HOST (which Google's client libraries also honor), or the default. It also
 // reports whether the endpoint came from the environment, in which case default credentials must
 // not be sent there.
-func (o options) address() (u *url.URL, emulated bool, err error) {
+func (o options) address(selfContained bool) (u *url.URL, emulated bool, err error) {
 	if o.endpoint != nil {
 		return o.endpoint, false, nil
 	}
 	host := os.Getenv("STORAGE_EMULATOR_HOST")
-	if host == "" {
+	if host == "" || selfContained {
 		return &url.URL{Scheme: "https", Host: vendorHost}, false, nil
 	}
 	if !strings.Contains(host, "://") {

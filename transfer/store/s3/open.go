@@ -122,7 +122,9 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 	if err != nil {
 		return nil, configError("open", opts, err)
 	}
-	warnOfPluginEndpoint(cfg.Diagnostics.Log, opts)
+	if !cfg.SelfContained || opts.profile != "" {
+		warnOfPluginEndpoint(cfg.Diagnostics.Log, opts)
+	}
 	buildable, ok := conf.HTTPClient.(*awshttp.BuildableClient)
 	if !ok {
 		return nil, &store.Error{Op: "open", Class: store.Misconfigured, Err: fmt.Errorf("load AWS configuration: unexpected HTTP client %T", conf.HTTPClient)}
@@ -255,6 +257,9 @@ func loadConfig(ctx context.Context, cfg store.Config, opts options) (aws.Config
 		if roots, missing := x509.SystemCertPool(); missing == nil {
 			conf, err = config.LoadDefaultConfig(ctx, append(load, config.WithHTTPClient(newBuildable(cfg, roots)))...)
 		}
+	}
+	if err == nil && cfg.SelfContained {
+		isolate(&conf, cfg, opts)
 	}
 	conf.Region = signingRegion(opts, conf)
 	return conf, err

@@ -55,6 +55,12 @@ func NewBench(t *testing.T) *Bench {
 		App: &term.App{
 			In: strings.NewReader(""), Out: &b.Stdout, Err: &b.Stderr, Signals: b.Signals,
 			Getenv: func(name string) string { return b.Env[name] },
+			Environ: func() (all []string) {
+				for name, value := range b.Env {
+					all = append(all, name+"="+value)
+				}
+				return all
+			},
 		},
 		Stores: store.Registry{"file": {Validate: file.Validate, Open: b.Open}, "s3": job.Providers()["s3"]},
 	}
