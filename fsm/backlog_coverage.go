@@ -13,10 +13,12 @@ import (
 // included.
 func (s *Spec) Selection() string {
 	f := &s.Filter
-	// The result is stored, so the order of the values must not change, and the values of level 2
-	// are present only if the spec uses one of them.
+	// The result is stored, so the order of the values must not change, and the values of each
+	// later level are present only if the spec uses one of them.
 	values := []any{f.Include, f.Exclude, f.MinSize, f.KeysFrom, f.KeysHidden, s.List}
 	switch {
+	case f.Patterns != "" || len(f.RcloneRules)+len(f.ExcludeIfPresent)+len(f.Packed) > 0:
+		values = append(values, f.Rules, f.MaxSize, f.MinAge, f.MaxAge, f.Patterns, f.RcloneRules, f.IgnoreCase, f.ExcludeIfPresent, f.Packed)
 	case len(f.Rules) > 0 || f.MaxSize != nil || f.MinAge != Age{} || f.MaxAge != Age{}:
 		values = append(values, f.Rules, f.MaxSize, f.MinAge, f.MaxAge)
 	case len(f.Include)+len(f.Exclude)+len(s.List) == 0 && f.MinSize == 0 && f.KeysFrom == "":
@@ -53,7 +55,7 @@ type coverage struct {
 	anyAge     bool   // true if objects are not filtered by Filter.Since
 	follows    bool   // true if the source has links=follow, which adds the keys behind links
 	// shifting is true if the same spec may select other keys in the next pass, because the keys
-	// come from a list at a URL or an age limit moves with the clock.
+	// come from a list at a URL, an age limit moves with the clock, or files exclude directories.
 	shifting bool
 }
 
@@ -65,8 +67,9 @@ func coverageOf(description []byte) coverage {
 	_, query, _ := strings.Cut(s.Source.URL, "?")
 	return coverage{
 		keys: s.Selection(), exemptions: s.exemptions(), anyAge: s.Filter.Since == 0,
-		follows:  slices.Contains(strings.Split(query, "&"), "links=follow"),
-		shifting: s.Filter.KeysFrom != "" && len(s.List) == 0 || s.Filter.MinAge.Nanos != 0 || s.Filter.MaxAge.Nanos != 0,
+		follows: slices.Contains(strings.Split(query, "&"), "links=follow"),
+		shifting: s.Filter.KeysFrom != "" && len(s.List) == 0 || s.Filter.MinAge.Nanos != 0 || s.Filter.MaxAge.Nanos != 0 ||
+			len(s.Filter.ExcludeIfPresent) > 0,
 	}
 }
 

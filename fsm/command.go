@@ -17,6 +17,9 @@ const (
 	MaxScanAdvance = 32 << 10
 )
 
+// MaxPackedEntry replaces MaxEntry for a command whose spec has FilterSpec.Packed.
+const MaxPackedEntry = 448 << 10
+
 // Batch applies several commands in order. Its result is a []Result with one element per command.
 type Batch struct{ Commands []Command }
 

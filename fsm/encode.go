@@ -15,7 +15,7 @@ func Encode(c Command) ([]byte, error) { return EncodeAt(0, c) }
 // EncodeAt encodes a command as a log entry: a format byte, a type byte and JSON.
 //
 // It returns ErrLevel if the command uses a feature above the given level, because some nodes might
-// not support it. It returns ErrTooLarge if the entry exceeds MaxEntry, or if an AdvanceTask
+// not support it. It returns ErrTooLarge if the entry exceeds EntryLimit, or if an AdvanceTask
 // exceeds MaxAdvance (MaxScanAdvance if it has cuts).
 func EncodeAt(level int, c Command) ([]byte, error) {
 	// Check the spec first, so that the error names the job key that the user wrote.
@@ -49,6 +49,15 @@ func encode(c Command) ([]byte, error) {
 	return entry, nil
 }
 
+// EntryLimit returns the maximum size of a log entry that holds only c, in bytes.
+func EntryLimit(c Command) int {
+	var spec Spec
+	if text := specIn(c); text != nil && json.Unmarshal(text, &spec) == nil && len(spec.Filter.Packed) > 0 {
+		return MaxPackedEntry
+	}
+	return MaxEntry
+}
+
 func sizeLimit(c Command) int {
 	if p, ok := c.(*AdvanceTask); ok {
 		c = *p
@@ -56,7 +65,7 @@ func sizeLimit(c Command) int {
 	a, ok := c.(AdvanceTask)
 	switch {
 	case !ok:
-		return MaxEntry
+		return EntryLimit(c)
 	case len(a.Cuts) > 0:
 		return MaxScanAdvance
 	default:
@@ -182,8 +191,8 @@ func encodeRecorded(r Recorded) ([]byte, error) {
 		}
 		entry = append(entry, command...)
 	}
-	if len(entry) > MaxEntry {
-		return nil, fmt.Errorf("encode %T: %w: %d bytes, the maximum is %d", r.Command, ErrTooLarge, len(entry), MaxEntry)
+	if limit := EntryLimit(r); len(entry) > limit {
+		return nil, fmt.Errorf("encode %T: %w: %d bytes, the maximum is %d", r.Command, ErrTooLarge, len(entry), limit)
 	}
 	return entry, nil
 }
@@ -221,8 +230,9 @@ func encodeOnce(o Once) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if entry = append(entry, recorded...); len(entry) > MaxEntry {
-		return nil, fmt.Errorf("encode %T: %w: %d bytes, the maximum is %d", o.Recorded.Command, ErrTooLarge, len(entry), MaxEntry)
+	entry = append(entry, recorded...)
+	if limit := EntryLimit(o); len(entry) > limit {
+		return nil, fmt.Errorf("encode %T: %w: %d bytes, the maximum is %d", o.Recorded.Command, ErrTooLarge, len(entry), limit)
 	}
 	return entry, nil
 }

@@ -87,24 +87,29 @@ func checkCommandLevel(level int, c Command) error {
 // checkSpecLevel rejects a job spec that uses keys above the given level, because older nodes would
 // silently ignore them. Only the proposer checks this; Apply does not.
 func checkSpecLevel(level int, c Command) error {
-	var text []byte
-	switch c := c.(type) {
-	case SubmitJob:
-		text = c.Spec
-	case EditJob:
-		text = c.Spec
-	case SetJobLimits:
-		text = c.Spec
-	case Recorded:
-		return checkSpecLevel(level, c.Command)
-	case Once:
-		return checkSpecLevel(level, c.Recorded)
-	}
+	text := specIn(c)
 	if need, what := levelOfText[Spec](text); need > level {
 		return &LevelError{what, need, level}
 	}
 	if need, what := levelOfVerify(text); need > level {
 		return &LevelError{what, need, level}
+	}
+	return nil
+}
+
+// specIn returns the job spec that a command carries, or nil.
+func specIn(c Command) []byte {
+	switch c := c.(type) {
+	case SubmitJob:
+		return c.Spec
+	case EditJob:
+		return c.Spec
+	case SetJobLimits:
+		return c.Spec
+	case Recorded:
+		return specIn(c.Command)
+	case Once:
+		return specIn(c.Recorded)
 	}
 	return nil
 }

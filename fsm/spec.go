@@ -116,6 +116,19 @@ type FilterSpec struct {
 	MaxAge  Age      `json:"max_age,omitzero" level:"2"`   // older objects are filtered
 	// KeysRequired makes a pass fail if the source lacks a key in KeysFrom.
 	KeysRequired bool `json:"keys_required,omitempty" level:"3"`
+
+	// Patterns names the tool whose meaning Include, Exclude and Rules have. "" is Brigade.
+	Patterns string `json:"patterns,omitempty" level:"3"`
+	// RcloneRules holds the values of rclone's --filter.
+	RcloneRules []string `json:"rclone_rules,omitempty" level:"3"`
+	IgnoreCase  bool     `json:"ignore_case,omitempty" level:"3"` // applies to rclone's patterns
+	// TypedRules holds the pattern flags of a command line that chose no dialect, in the form of
+	// Rules. The job deletes an object only if every dialect would.
+	TypedRules []string `json:"typed_rules,omitempty" level:"3"`
+	// ExcludeIfPresent holds the names of files that exclude the directory that they are in.
+	ExcludeIfPresent []string `json:"exclude_if_present,omitempty" level:"3"`
+	// Packed replaces the lists of patterns if they are long. It is their compressed JSON.
+	Packed []byte `json:"packed,omitempty" level:"3"`
 }
 
 // Age is a limit on the modification time of objects. At most one field is set, and the zero value

@@ -63,7 +63,7 @@ func (b *batcher) propose(ctx context.Context, cmds ...fsm.Command) []outcome {
 	level := b.level()
 	for i, c := range cmds {
 		data, err := fsm.EncodeAt(level, c)
-		if err == nil && entryHeader+entryPerPart+len(data) > fsm.MaxEntry {
+		if err == nil && entryHeader+entryPerPart+len(data) > fsm.EntryLimit(c) {
 			err = fmt.Errorf("encode %T: %w", c, fsm.ErrTooLarge)
 		}
 		if err != nil {
@@ -175,7 +175,7 @@ func cutBatch(queue []*proposal) (batch, rest []*proposal) {
 		if p.ctx.Err() != nil {
 			continue
 		}
-		if len(batch) == batchCommands || size+entryPerPart+len(p.data) > fsm.MaxEntry {
+		if len(batch) == batchCommands || len(batch) > 0 && size+entryPerPart+len(p.data) > fsm.MaxEntry {
 			return batch, queue[i:]
 		}
 		size += entryPerPart + len(p.data)

@@ -38,6 +38,9 @@ func (job *Job) isExcludedCopy(src, dst *store.Object) bool {
 // the copy has to stay, selectExcluded adds the reason to the record of src instead.
 func (t *taskRun) selectExcluded(done *keyResult, src, dst *store.Object) {
 	if !t.job.isExcludedCopy(src, dst) {
+		if dst != nil && t.job.deletesExcluded() && t.job.Filter.Disputes(src) {
+			done.record.Reason += "; its copy was " + staysFor + filter.Ambiguous
+		}
 		return
 	}
 	if why := t.job.keepReason(dst); why != "" {

@@ -13,7 +13,16 @@ func (f *Filter) Scope() *Filter {
 }
 
 // Rejects reports whether a source object is within the filter's Scope, and is excluded by its key,
-// size or age.
-func (f *Filter) Rejects(o *store.Object) bool {
+// size or age in every dialect that the patterns may have.
+func (f *Filter) Rejects(o *store.Object) bool { return f.excludesInScope(o) && !f.keepsCopy(o) }
+
+// Disputes reports whether Rejects is false only because another dialect selects the object.
+func (f *Filter) Disputes(o *store.Object) bool { return f.excludesInScope(o) && f.keepsCopy(o) }
+
+func (f *Filter) excludesInScope(o *store.Object) bool {
 	return f.Scope().Reason(o) == "" && f.Reason(o) != ""
+}
+
+func (f *Filter) keepsCopy(o *store.Object) bool {
+	return f != nil && f.KeepsCopy != nil && f.KeepsCopy(o.Key) && f.boundsReason(o) == "" && f.Marked.Reason(o.Key) == ""
 }

@@ -21,7 +21,7 @@ import (
 // Filter selects objects. A pattern without "/" is matched against the last element of the key, and
 // a pattern with "/" against the whole key. "**" matches across "/". An object passes if it matches
 // no exclude pattern and, if there are include patterns, at least one of them. It must also
-// pass Rules.
+// pass Rules, List and Marked.
 type Filter struct {
 	Include, Exclude []string
 	Since            time.Time // excludes objects modified at or before this time; zero means no limit
@@ -29,6 +29,9 @@ type Filter struct {
 	MinSize          int64     // excludes smaller objects; in bytes
 	MaxSize          *int64    // excludes larger objects; in bytes; nil means no limit
 	Rules            []Rule
+
+	List   *List  // the patterns in the dialects of other tools; may be nil
+	Marked Marked // the source directories that a marker file excludes
 
 	// MinAge and MaxAge exclude younger and older objects. Ages are measured at PassStart, by the
 	// source's clock, so that all tasks of a pass select the same objects.
@@ -42,6 +45,11 @@ type Filter struct {
 
 	// Protect holds patterns for keys that are never deleted. It does not affect what is copied.
 	Protect []string
+	// Vetoes holds further reasons not to delete a key. They do not affect what is copied either.
+	Vetoes []Veto
+	// KeepsCopy, if not nil, reports whether another dialect selects a key. Its copy then stays, even
+	// in a job that deletes the objects that it excludes.
+	KeepsCopy func(key string) bool
 
 	CatchUp CatchUp // source objects that are exempt from Since
 
@@ -53,7 +61,8 @@ type Filter struct {
 
 // MayExclude reports whether the filter can exclude any object.
 func (f *Filter) MayExclude() bool {
-	return f != nil && (len(f.Include)+len(f.Exclude)+len(f.Rules) > 0 || f.MinSize > 0 || f.MaxSize != nil || f.LimitsTime())
+	return f != nil && (len(f.Include)+len(f.Exclude)+len(f.Rules)+len(f.Marked) > 0 || f.List != nil ||
+		f.MinSize > 0 || f.MaxSize != nil || f.LimitsTime())
 }
 
 // Reason returns why an object is filtered out, or "" if it passes.
@@ -105,9 +114,10 @@ func (f *Filter) KeyReason(key string) string {
 	return reason
 }
 
-// PatternReason is like Reason, but considers only Include, Exclude and Rules.
+// PatternReason is like Reason, but considers only the patterns and Marked.
 func (f *Filter) PatternReason(key string) string {
-	return cmp.Or(f.listReason(key), f.ruleReason(key))
+	f.List.markUsed(key)
+	return cmp.Or(f.listReason(key), f.ruleReason(key), f.List.Reason(key), f.Marked.Reason(key))
 }
 
 // notIncluded is the reason for a key that matches none of the include patterns.
@@ -145,7 +155,12 @@ func (f *Filter) FolderReason(key string) string {
 			return "excluded by " + displayPattern(p)
 		}
 	}
-	return f.ruleTreeReason(strings.TrimSuffix(key, "/"))
+	return f.treeReason(strings.TrimSuffix(key, "/"))
+}
+
+// treeReason returns a reason if Rules, List or Marked excludes every possible key below dir.
+func (f *Filter) treeReason(dir string) string {
+	return cmp.Or(f.ruleTreeReason(dir), f.List.treeReason(dir), f.Marked.Reason(dir+"/"))
 }
 
 // displayPattern converts a pattern for a directory at any depth back to the short form that users
@@ -196,8 +211,21 @@ func matches(pattern, key string) bool {
 	if !strings.Contains(pattern, "/") {
 		key = path.Base(key)
 	}
-	ok, err := doublestar.Match(strings.TrimPrefix(pattern, "/"), key)
-	return err == nil && ok
+	return matchGlob(strings.TrimPrefix(pattern, "/"), key)
+}
+
+// Marked holds the directories that contain a marker file. It maps a directory's key, which ends in
+// a slash or is "" for the root, to the name of the file.
+type Marked map[string]string
+
+// Reason returns a reason if key is in one of the directories, or "".
+func (m Marked) Reason(key string) string {
+	for end := 0; len(m) > 0 && end <= len(key); end++ {
+		if (end == 0 || key[end-1] == '/') && m[key[:end]] != "" {
+			return "in a directory that contains " + m[key[:end]]
+		}
+	}
+	return ""
 }
 
 // ReservedKey is the reason recorded for a source object that was filtered out by Filter.Reserved.
@@ -220,7 +248,7 @@ func (f *Filter) SkipsDirectory(dir string) bool {
 			return true
 		}
 	}
-	if f.ruleTreeReason(dir) != "" {
+	if f.treeReason(dir) != "" {
 		return true
 	}
 	return len(f.Include) > 0 && !slices.ContainsFunc(f.Include, func(p string) bool { return mayMatchBelow(p, dir) })

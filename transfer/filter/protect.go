@@ -10,23 +10,61 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// ProtectReason returns why the filter protects a destination object from deletion, or "". It
-// covers every key that the filter excludes at the source, and also everything below a directory
-// that an exclude pattern matches.
+// Veto forbids deleting some of the keys that a filter selects.
+type Veto struct {
+	Keeps  func(key string) bool
+	Reason string
+}
+
+// Ambiguous is the reason to keep an object that the patterns delete in only some dialects. Records
+// are searched for this text, so it must not change.
+const Ambiguous = "another tool would keep it with the same patterns"
+
+// IsAmbiguous reports whether a recorded reason contains Ambiguous.
+func IsAmbiguous(reason string) bool { return strings.Contains(reason, Ambiguous) }
+
+// KeepReason returns why the patterns forbid deleting key, on either side, or "" if they allow it.
+// It covers every key that they exclude, everything below a directory that an exclude pattern
+// matches, and the vetoes.
+func (f *Filter) KeepReason(key string) string {
+	if reason := f.ownKeepReason(key); f == nil || reason != "" {
+		return reason
+	}
+	return f.vetoReason(key)
+}
+
+// ProtectReason is like KeepReason, but also considers the object's size and modification time.
 func (f *Filter) ProtectReason(o *store.Object) string {
-	if reason := f.KeyReason(o.Key); f == nil || reason != "" {
+	if reason := f.ownKeepReason(o.Key); f == nil || reason != "" {
 		return reason
 	}
-	if reason := f.ExcludedDirectory(o.Key); reason != "" {
+	return cmp.Or(f.boundsReason(o), f.vetoReason(o.Key))
+}
+
+func (f *Filter) vetoReason(key string) string {
+	for _, v := range f.Vetoes {
+		if v.Keeps(key) {
+			return v.Reason
+		}
+	}
+	return ""
+}
+
+// ownKeepReason is like KeepReason, but ignores the vetoes.
+func (f *Filter) ownKeepReason(key string) string {
+	if reason := f.KeyReason(key); f == nil || reason != "" {
 		return reason
 	}
-	if slices.ContainsFunc(f.Protect, func(p string) bool { return matches(p, o.Key) || matchesParent(p, o.Key) }) {
+	if reason := f.ExcludedDirectory(key); reason != "" {
+		return reason
+	}
+	if slices.ContainsFunc(f.Protect, func(p string) bool { return matches(p, key) || matchesParent(p, key) }) {
 		return "matched by part of an ambiguous pattern"
 	}
-	if f.excludesTrimmed(o.Key) {
+	if f.excludesTrimmed(key) {
 		return "matches an exclude pattern when surrounding whitespace is ignored"
 	}
-	return f.boundsReason(o)
+	return ""
 }
 
 // excludesTrimmed reports whether key would be excluded if the whitespace around its path elements

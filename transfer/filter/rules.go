@@ -104,5 +104,5 @@ func (f *Filter) IdleRules() (idle []string) {
 			idle = append(idle, f.Rules[i].String())
 		}
 	}
-	return idle
+	return append(idle, f.List.idle()...)
 }
