@@ -40,6 +40,8 @@ type Engine struct {
 	// that fails the later check against the destination's listing is reported again, as failed.
 	// OnSettled may be nil.
 	OnSettled func(Settled)
+	// Active lists the large objects in flight. It may be nil.
+	Active *ActiveObjects
 	// Load returns the machine's current load, and must be cheap to call. If it is nil, jobs are
 	// not sampled for bottlenecks.
 	Load func() limit.Load

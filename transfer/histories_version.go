@@ -39,7 +39,7 @@ func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.Ver
 		// The same parts give the same ETag, so that later passes can compare the listings.
 		env.job.PartsFrom = 1
 	}
-	progress := e.trackProgress(v.Size)
+	progress := e.trackObject(v.Key, v.Size)
 	c := newCopier(env, v.Object, nil, progress)
 	c.resumed, c.guard = e.resumed, e.guard
 	// Unlike copy, copyVersion neither switches to a newer null version nor deletes a corrupt copy.

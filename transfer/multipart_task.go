@@ -25,7 +25,7 @@ func (t *taskRun) sendShared(ctx context.Context) error {
 	account.Open(false, false)
 	claim := account.NewClaim(0)
 	defer claim.End(false)
-	c := newCopier(*t.taskEnv.with(t.requests.WithClaim(claim)), store.Object{Key: p.Key}, nil, t.trackProgress(p.Size))
+	c := newCopier(*t.taskEnv.with(t.requests.WithClaim(claim)), store.Object{Key: p.Key}, nil, t.trackObject(p.Key, p.Size))
 	c.serverSide = false // parts of a server-side copy are never handed off
 	defer c.progress.end()
 	m := &multipart{copier: c, id: p.UploadID, isShare: true}

@@ -49,7 +49,8 @@ const minTrackedSize = 256 << 10
 // objectProgress tracks the progress of one object. Its methods do nothing on a nil receiver.
 type objectProgress struct {
 	committer InFlightCommitter
-	sides     int64 // the number of stores that a verification reads; 0 if reads do not count
+	sides     int64          // the number of stores that a verification reads; 0 if reads do not count
+	active    *ActiveObjects // lists the object; may be nil
 
 	mu                 sync.Mutex
 	size, worked, kept int64
@@ -68,7 +69,11 @@ func (t *taskRun) trackProgress(size int64) *objectProgress {
 
 // trackItem starts tracking an item. Its size must be known.
 func (t *taskRun) trackItem(it *item) {
-	it.progress = t.trackProgress(it.bytes())
+	if it.src == nil {
+		it.progress = t.trackProgress(it.bytes())
+	} else {
+		it.progress = t.trackObject(it.src.Key, it.bytes())
+	}
 	if u := it.progress; u != nil && it.listEntry != nil && it.listEntry.size < 0 && it.failedBytes == 0 {
 		u.unsized = true
 		u.committer.Underway(InFlight{Unsized: 1, UnsizedBytes: u.size})
@@ -133,4 +138,7 @@ func (u *objectProgress) end() {
 		u.committer.Underway(InFlight{Unsized: -1, UnsizedBytes: -u.size})
 	}
 	u.size, u.worked, u.kept, u.unsized = 0, 0, 0, false
+	if u.active != nil {
+		u.active.objects.Delete(u)
+	}
 }
