@@ -192,7 +192,10 @@ func (job *Job) arrivedBefore(start time.Time, src, dst *store.Object) bool {
 // compareByStat calls compareContentByStat, and then compares the headers if they may be out of date.
 func (t *taskRun) compareByStat(ctx context.Context, src, dst *store.Object) (compare.Result, contentCheck, *store.Object, error) {
 	v, check, now, err := t.compareContentByStat(ctx, src, dst)
-	if err == nil && v == compare.Equal && t.job.comparesHeaders(src, now) {
+	if err == nil && v == compare.Equal && t.job.checksExisting(src) {
+		v, now, err = t.compareRequested(ctx, src, now, &check)
+	}
+	if err == nil && v == compare.Equal && t.job.mayHaveNewHeaders(src, now) {
 		v, err = t.compareHeaders(ctx, src, now, &check)
 	}
 	return v, check, now, err
@@ -293,7 +296,7 @@ func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (c
 // to compare. Such an object is copied, which records its time, unless KMS has hidden the checksums. A
 // copy cannot always foresee that, so it might be repeated in every pass.
 func (e *taskEnv) compareUntimed(ctx context.Context, src, dst *store.Object) (compare.Result, error) {
-	if usesKMS(src) || usesKMS(dst) {
+	if hasOwnKey(src) || hasOwnKey(dst) {
 		return e.compareContent(ctx, src, dst)
 	}
 	// A store stops taking ETags for MD5s once it has seen KMS, but equal ones still prove equal content.

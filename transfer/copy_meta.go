@@ -54,7 +54,8 @@ func (b *metadataBuilder) putOptions(comparable bool, content []byte) store.PutO
 	if b.infersType() && opts.Meta.ContentType == "" {
 		opts.Meta.ContentType = b.contentType(content)
 	}
-	record := b.job.Keep.AlwaysMTime || b.job.Update || b.job.Source.Abilities().KeepsModTime() || !comparable || usesKMS(&b.src)
+	record := b.job.Keep.AlwaysMTime || b.job.Update || b.job.Source.Abilities().KeepsModTime() || !comparable ||
+		hasOwnKey(&b.src) || store.WritePolicyOf(b.job.Destination).CustomerKey
 	if opts.ModTime.IsZero() { // the source reports no time
 		record = false
 	}

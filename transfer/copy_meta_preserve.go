@@ -59,8 +59,8 @@ func (b *metadataBuilder) readDetails(ctx context.Context) error {
 	return sourceErr(err)
 }
 
-// sourceMetadata returns the source metadata that the job preserves, before it is adapted to the
-// destination.
+// sourceMetadata returns the source metadata that the job preserves, with the requested values, before
+// it is adapted to the destination.
 func (b *metadataBuilder) sourceMetadata() store.Metadata {
 	var m store.Metadata
 	if b.src.Meta != nil {
@@ -79,11 +79,11 @@ func (b *metadataBuilder) sourceMetadata() store.Metadata {
 	case m.Class == store.StorageClass{}:
 		m.Class = b.src.Class
 	}
-	if !keep.Encryption {
+	if !keep.Encryption || store.WritePolicyOf(b.job.Destination).CustomerKey {
 		m.Encryption = store.EncryptionUnknown
 	}
 	m.Tags, m.Access = b.details.Tags, b.details.Access
-	return m
+	return b.job.requestedFor(&b.src).overlay(m)
 }
 
 // keepsRedirect reports whether the job copies the website redirect of src. An empty object with a

@@ -32,6 +32,12 @@ func (c serverCopier) copyServerSide(ctx context.Context) error {
 			return err
 		}
 	}
+	// A copy that is given tags no longer inherits those of its source.
+	if from, ok := c.job.Source.(store.TagACLReader); ok && c.job.Requested.hasTags() && !c.job.Keep.Tags {
+		if err := c.meta.readOptionalTags(ctx, from); err != nil {
+			return err
+		}
+	}
 	if err := c.confirmBeforeServerCopy(ctx); err != nil {
 		return err
 	}
@@ -43,7 +49,8 @@ func (c serverCopier) copyServerSide(ctx context.Context) error {
 // can be replaced only if it is known, and the copy gets a storage class only if the request names
 // one.
 func (c *copier) statsBeforeCopy() bool {
-	return c.src.Sums.MD5 == "" || !c.job.Metadata || c.job.Update || c.job.Keep.needsStat(&c.src) || c.job.keepsRedirect(&c.src)
+	return c.src.Sums.MD5 == "" || !c.job.Metadata || c.job.Update || c.job.Requested != nil ||
+		c.job.Keep.needsStat(&c.src) || c.job.keepsRedirect(&c.src)
 }
 
 // needsStat reports whether the listing entry src lacks a property that has to be preserved.

@@ -93,6 +93,9 @@ func (e *versionEngine) compareOnce(ctx context.Context, src, dst *store.Version
 	if err != nil {
 		return "", "", err
 	}
+	if e.job.lacksCustomerKey(&to) {
+		return "", reasonNotKeyed, nil
+	}
 	if verifies {
 		res, err := (&keyWorker{taskRun: t}).verifyContent(ctx, &from, &to, nil)
 		return res.by, res.reason, err

@@ -149,6 +149,9 @@ type keyWorker struct {
 // settleItem processes a key that needs requests and returns its result.
 func (w *keyWorker) settleItem(ctx context.Context, it *item) (*keyResult, error) {
 	done, err := w.settleWork(ctx, it)
+	if err == nil {
+		done, err = w.confirmRequested(ctx, it, done)
+	}
 	switch {
 	case err != nil:
 	case done.record.Outcome == record.Vanished && it.damage != "":

@@ -95,7 +95,7 @@ func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss,
 	if !ok {
 		return false, fileSystemLosses(&store.Metadata{Tags: want}), nil
 	}
-	kept, lost := adapter.Fit(store.Metadata{Tags: want})
+	kept, lost := adapter.Fit(r.job.requestedFor(r.src).overlay(store.Metadata{Tags: want}))
 	have, _, err := readTags(ctx, r.requests.Destination(), r.to, r.src.Key)
 	if err != nil || maps.Equal(have, kept.Tags) {
 		return false, lost, err

@@ -23,12 +23,37 @@ func (job *Job) refreshesHeaders() bool {
 
 // comparesHeaders reports whether the headers of two objects with equal content must be compared.
 func (job *Job) comparesHeaders(src, dst *store.Object) bool {
+	return job.checksExisting(src) || job.mayHaveNewHeaders(src, dst)
+}
+
+// mayHaveNewHeaders reports whether the job refreshes headers, and those of src may have changed.
+func (job *Job) mayHaveNewHeaders(src, dst *store.Object) bool {
 	if !job.refreshesHeaders() || src.Kind != store.KindObject {
 		return false
 	}
 	// A write during the copy is older than the copy, but not older than the pass that made it.
 	sinceLastPass := !job.PrevStart.IsZero() && !src.ModTime.Before(job.PrevStart.Add(-clockSlack))
 	return job.PropertiesDue || sinceLastPass || !src.ModTime.Before(dst.ModTime.Add(-job.Skew-clockSlack))
+}
+
+// compareRequested completes the comparison of two objects with equal content: they differ if dst needs
+// a new copy to get the requested values. It returns dst as a Stat describes it, or nil if it is gone.
+func (t *taskRun) compareRequested(
+	ctx context.Context, src, dst *store.Object, check *contentCheck,
+) (v compare.Result, now *store.Object, err error) {
+	if now = dst; dst.Meta == nil {
+		if now, err = t.statDestination(ctx, dst.Key); err != nil {
+			return compare.Undecided, dst, err
+		}
+	}
+	if now == nil {
+		return compare.Absent, nil, nil
+	}
+	found, err := t.needsRewrite(ctx, src.Key, now)
+	if len(found) > 0 {
+		check.note = joinDiffs(found)
+	}
+	return compare.EqualIf(len(found) == 0), now, err
 }
 
 // compareHeaders completes the comparison of two objects with equal content. It stats those that
@@ -71,7 +96,7 @@ type headerFindings struct {
 // staleHeaders describes the properties of dst that a new copy of src would change.
 func (job *Job) staleHeaders(src, dst *store.Object) []string {
 	found := job.metadataDiffs(src, dst)
-	want := *src.Meta
+	want := job.requestedFor(src).overlay(*src.Meta)
 	if adapter, ok := job.Destination.(store.MetadataAdapter); ok {
 		want, _ = adapter.Fit(want)
 	}

@@ -74,6 +74,8 @@ type Job struct {
 	StopOnError         bool // stop the job at the first failure that retrying cannot fix
 	NoServerSideCopy    bool // never ask the destination to copy an object itself
 
+	// Requested is nil unless the job sets values on its copies, or has a customer key for them.
+	Requested *Requested
 	// Histories is set if the job copies or compares all versions of each key.
 	Histories *history.Stores
 	// RemoveStaleMarkers allows the job to remove the delete markers that only the destination has.

@@ -21,7 +21,7 @@ func (job *Job) headerDiffs(src, dst *store.Object) string {
 
 func (job *Job) metadataDiffs(src, dst *store.Object) (found []string) {
 	if job.Metadata && src.Meta != nil && dst.Meta != nil && job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata {
-		want := *src.Meta
+		want := job.requestedFor(src).overlay(*src.Meta)
 		if f, ok := job.Destination.(store.MetadataAdapter); ok {
 			want, _ = f.Fit(want)
 		}

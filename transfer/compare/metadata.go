@@ -12,7 +12,34 @@ import (
 
 // HeaderDiffs describes the differences in content headers. A header that the source lacks is
 // ignored, because stores and copies add their own.
-func HeaderDiffs(want, have *store.Metadata) (found []string) {
+func HeaderDiffs(want, have *store.Metadata) []string {
+	return headerDiffs(want, have, "%s is %s at the source, %s at the destination")
+}
+
+// UnmetHeaders describes the content headers and the user metadata in want that have lacks. Other
+// values in have are ignored.
+func UnmetHeaders(want, have *store.Metadata) []string {
+	found := headerDiffs(want, have, "%[1]s is %[3]s, but the job requests %[2]s")
+	return append(found, UnmetPairs("metadata", want.User, have.User)...)
+}
+
+// UnmetPairs describes the entries of want that have lacks. kind names them, such as "tag".
+func UnmetPairs(kind string, want, have map[string]string) (found []string) {
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		value, exists := have[name]
+		switch {
+		case !exists:
+			found = append(found, fmt.Sprintf("the requested %s %s is missing", kind, quoteShort(name)))
+		case value != want[name]:
+			found = append(found, fmt.Sprintf("%s %s is %s, but the job requests %s",
+				kind, quoteShort(name), quoteShort(value), quoteShort(want[name])))
+		}
+	}
+	return found
+}
+
+// headerDiffs formats the name, the wanted value and the actual value of each header that differs.
+func headerDiffs(want, have *store.Metadata, format string) (found []string) {
 	for _, f := range []struct{ name, want, have string }{
 		{"Content-Type", normalizeType(want.ContentType), normalizeType(have.ContentType)},
 		{"Cache-Control", want.CacheControl, have.CacheControl},
@@ -22,7 +49,7 @@ func HeaderDiffs(want, have *store.Metadata) (found []string) {
 		{"Expires", want.Expires, have.Expires},
 	} {
 		if f.want != "" && f.want != f.have {
-			found = append(found, fmt.Sprintf("%s is %s at the source, %s at the destination", f.name, quoteShort(f.want), quoteShort(f.have)))
+			found = append(found, fmt.Sprintf(format, f.name, quoteShort(f.want), quoteShort(f.have)))
 		}
 	}
 	return found

@@ -14,10 +14,11 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
 
-// CanCopyFrom implements store.Copier.
+// CanCopyFrom implements store.Copier. Objects with a customer key are streamed, because a server-side
+// copy of them has no checksum to verify.
 func (s *Store) CanCopyFrom(src store.Source) bool {
 	other, ok := src.(*Store)
-	return ok && other.client.Connection() == s.client.Connection() &&
+	return ok && s.customerKey == nil && other.customerKey == nil && other.client.Connection() == s.client.Connection() &&
 		other.identity == s.identity && other.creds.given() == s.creds.given()
 }
 

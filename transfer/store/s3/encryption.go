@@ -26,7 +26,7 @@ func writeDialect() wire.WriteDialect {
 // WritePolicy implements store.WritePolicyReporter.
 func (s *Store) WritePolicy() store.WritePolicy {
 	policy := s.writes.Report()
-	policy.Unconfirmed = s.ignoresSSE.Load()
+	policy.Unconfirmed, policy.CustomerKey = s.ignoresSSE.Load(), s.customerKey != nil
 	switch {
 	case s.wroteKMS.Load():
 		policy.Confirmed = store.EncryptionKMS
@@ -79,7 +79,7 @@ func (s *Store) noteConfirmed(h http.Header) {
 // The hints for objects that are encrypted with a customer-provided key
 // (https://docs.aws.amazon.com/AmazonS3/latest/userguide/ServerSideEncryptionCustomerKeys.html).
 const (
-	adviceSSEC    = "a customer-provided key (SSE-C), which Brigade cannot send; re-encrypt it with SSE-S3 or SSE-KMS, or exclude it"
+	adviceSSEC    = "a customer-provided key (SSE-C); give that key as source.sse_c_key or destination.sse_c_key, or exclude the object"
 	hintSSEC      = "the object is encrypted with " + adviceSSEC
 	hintMaybeSSEC = "a response to HEAD gives no reason, but the object may be encrypted with " + adviceSSEC
 )

@@ -82,6 +82,7 @@ func (s *Store) setDetails(h http.Header, m *store.Metadata) {
 		h[featureHeaders.Redirect] = []string{m.Redirect}
 	}
 	s.writes.Apply(h)
+	s.withCustomerKey(h)
 }
 
 // blameClass marks the error of a write with the header h if the storage class is its likely cause.
@@ -154,7 +155,7 @@ func (s *Store) readTags(ctx context.Context, key string, m *store.Metadata) ([]
 	if !unsupported {
 		return nil, err
 	}
-	resp, refused, err := s.exchange(ctx, request{op: "count tags", method: http.MethodHead, key: key})
+	resp, refused, err := s.exchangeDecrypting(ctx, request{op: "count tags", method: http.MethodHead, key: key})
 	switch {
 	case refused != nil && refused.isUnsupported():
 		return nil, nil

@@ -152,11 +152,14 @@ func uploadsPage(out *s3.ListMultipartUploadsOutput, full string) *wire.UploadsP
 // UploadPart implements store.MultipartUploader.
 func (s *Store) UploadPart(ctx context.Context, key, id string, n int, body store.Body) (store.Part, error) {
 	r := request{
-		op: "upload part", part: true, method: http.MethodPut, key: key, header: make(http.Header, 8),
+		op: "upload part", part: true, method: http.MethodPut, key: key, header: s.withCustomerKey(make(http.Header, 8)),
 		query: wire.PartQuery(n, id),
 	}
 	resp, err := s.sendBody(ctx, r, body)
 	if err != nil {
+		return store.Part{}, err
+	}
+	if err := s.checkEncrypted(r.op, key, resp.Header); err != nil {
 		return store.Part{}, err
 	}
 	s.noteUploadEncryption(resp.Header)
@@ -169,7 +172,7 @@ func (s *Store) ListParts(ctx context.Context, key, id string) ([]store.Part, er
 	var parts []store.Part
 	in := &s3.ListPartsInput{Bucket: &s.bucket, Key: aws.String(s.prefix + key), UploadId: &id}
 	for range maxPages {
-		out, err := s.api.ListParts(ctx, in)
+		out, err := s.api.ListParts(ctx, in, withHeader(s.customerKey))
 		if err != nil {
 			return nil, s.wrap(ctx, op, key, err)
 		}
@@ -218,7 +221,7 @@ func (s *Store) CompleteUpload(ctx context.Context, key, id string, parts []stor
 	}
 	var out *s3.CompleteMultipartUploadOutput
 	err := s.onCondition(ctx, op, key, opts.Condition, true, func(c sentCondition) (err error) {
-		header := make(http.Header)
+		header := s.withCustomerKey(http.Header{})
 		c.set(header)
 		stampRequest(header, s.client.StampOf(ctx)) // the upload already has the ID
 		out, err = s.api.CompleteMultipartUpload(ctx, in, withHeader(header))

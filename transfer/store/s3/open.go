@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strings"
 	"sync/atomic"
@@ -84,6 +85,8 @@ type Store struct {
 	encryptsUploads atomic.Bool
 	// wroteEncrypted and wroteKMS are set once the response to a write has shown any encryption, or KMS.
 	wroteEncrypted, wroteKMS atomic.Bool
+	// customerKey holds the headers for SSE-C, or is nil.
+	customerKey http.Header
 	// knowsTagging is set once the server has shown that it does not ignore the query "tagging".
 	knowsTagging atomic.Bool
 
@@ -97,7 +100,10 @@ type identity struct{ endpoint, region, profile, role string }
 
 // Provider describes this store for a store.Registry.
 func Provider() store.Provider {
-	return store.Provider{Open: Open, Validate: Validate, Options: Options(), ListBuckets: listBuckets, LocateRegion: locateRegion}
+	return store.Provider{
+		Open: Open, Validate: Validate, Options: Options(), ListBuckets: listBuckets, LocateRegion: locateRegion,
+		CustomerKeys: true,
+	}
 }
 
 // Open opens the store that cfg describes. It reads the AWS configuration, but sends no requests.
@@ -180,6 +186,9 @@ func open(ctx context.Context, cfg store.Config) (*Store, error) {
 		return client.CheckToken(cfg.Guard, &s.base, trustedHosts(&s.base, opts.endpoint)...)
 	}
 	if err := s.resolve(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.useCustomerKey(cfg.CustomerKey); err != nil {
 		return nil, err
 	}
 	s.identity = identity{endpoint, s.region, opts.profile, cfg.AssumeRole.ARN}

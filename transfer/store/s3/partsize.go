@@ -12,7 +12,9 @@ import (
 // https://docs.aws.amazon.com/AmazonS3/latest/API/API_HeadObject.html.
 func (s *Store) FirstPartSize(ctx context.Context, key, etag string) (int64, error) {
 	// The request has no optional headers, because a rejection of the query would be blamed on them.
-	resp, err := s.do(ctx, request{op: "stat part", method: http.MethodHead, key: key, query: "partNumber=1"})
+	r := request{op: "stat part", method: http.MethodHead, key: key, query: "partNumber=1"}
+	r.header = s.withCustomerKey(http.Header{})
+	resp, err := s.do(ctx, r)
 	if err != nil {
 		return 0, err
 	}

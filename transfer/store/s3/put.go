@@ -37,6 +37,9 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 	if err != nil {
 		return store.Object{}, blameClass(err, header)
 	}
+	if err := s.checkEncrypted(op, key, resp.Header); err != nil {
+		return store.Object{}, err
+	}
 	s.noteEncryption(resp.Header)
 	return store.Object{
 		Key: key, Kind: wire.KindOf(s.prefix+key, body.Size), Size: body.Size,

@@ -43,6 +43,9 @@ func (s *Store) objectOf(key string, h http.Header, size int64) store.Object {
 	o.Sums, o.Meta, o.Features = s.sumsOf(h), userMetadata().Get(h), featureHeaders.Read(h)
 	o.Meta.ContentEncoding = storedEncoding(o.Meta.ContentEncoding)
 	o.Meta.Class, o.Meta.Encryption = s.classOf(h.Get("X-Amz-Storage-Class")), detailHeaders().EncryptionOf(h)
+	if usesCustomerKey(h) {
+		o.Meta.Encryption = store.EncryptionCustomer
+	}
 	o.Meta.Redirect = wire.Field(h, featureHeaders.Redirect)
 	return o
 }

@@ -88,7 +88,7 @@ func (s *Store) readOnce(ctx context.Context, r request, sums bool) (*http.Respo
 	if sums {
 		r.header["X-Amz-Checksum-Mode"] = []string{"ENABLED"}
 	}
-	resp, refused, err := s.exchange(ctx, r)
+	resp, refused, err := s.exchangeDecrypting(ctx, r)
 	if resp != nil && resp.StatusCode == http.StatusOK && given["Range"] != nil && resp.Header["Content-Range"] != nil {
 		resp.StatusCode = http.StatusPartialContent // "rclone serve s3" sends a range with status 200
 	}

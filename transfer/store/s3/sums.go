@@ -161,8 +161,7 @@ func (s *Store) sumsOfETag(etag string) store.Checksums {
 // isEncrypted reports whether an object is encrypted with SSE-KMS or SSE-C, in which case its ETag
 // is not an MD5 (see ETag in https://docs.aws.amazon.com/AmazonS3/latest/API/API_Object.html).
 func isEncrypted(h http.Header) bool {
-	return strings.HasPrefix(wire.Field(h, "X-Amz-Server-Side-Encryption"), "aws:kms") ||
-		wire.Field(h, "X-Amz-Server-Side-Encryption-Customer-Algorithm") != ""
+	return strings.HasPrefix(wire.Field(h, "X-Amz-Server-Side-Encryption"), "aws:kms") || usesCustomerKey(h)
 }
 
 // The states of an endpoint's support for Content-MD5.

@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"cmp"
 	"context"
 	"crypto/md5"
 	"encoding/base64"
@@ -27,6 +28,20 @@ func (s *Store) HasObjectLock(ctx context.Context) (bool, error) {
 		return refused.code == "ObjectLockConfigurationNotFoundError" || refused.isUnsupported()
 	})
 	return doc.Enabled == "Enabled", err
+}
+
+// CurrentVersion implements store.CurrentLocker.
+func (s *Store) CurrentVersion(ctx context.Context, key string) (id, etag string, err error) {
+	const op = "stat"
+	resp, refused, err := s.exchangeRead(ctx, request{op: op, method: http.MethodHead, key: key})
+	if refused != nil {
+		return "", "", s.classify(op, key, refused)
+	}
+	if err != nil {
+		return "", "", s.wrap(ctx, op, key, err)
+	}
+	wire.DrainAndClose(resp.Body)
+	return cmp.Or(resp.Header.Get(featureHeaders.VersionID), store.NullVersion), wire.Unquote(resp.Header.Get("Etag")), nil
 }
 
 // meansNoLock reports whether an error response states that a version has no retention or legal

@@ -1,0 +1,218 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// A job can request headers, user metadata, tags, a lock and a customer key for its copies. Writes see
+// the source with the requested values laid over its own, and a comparison copies an object again if
+// it lacks a value that cannot be set in place. Whichever way a key takes, it counts as copied or equal
+// only after confirmRequested has found the values at the destination.
+
+const (
+	reasonLocked      = "the lock was updated"
+	reasonNotKeyed    = "the copy is not encrypted with the customer key"
+	reasonLockDiffers = "the copy was not locked, because its content differs from the source"
+)
+
+// Requested holds the values that every copy must have, whatever its source has.
+type Requested struct {
+	Meta store.Metadata // only the content headers, User and Tags are used
+	Lock store.VersionLock
+}
+
+// overlay returns m with the requested values. It does not modify the maps of m, which are shared.
+// r may be nil.
+func (r *Requested) overlay(m store.Metadata) store.Metadata {
+	if r == nil {
+		return m
+	}
+	m.CacheControl = cmp.Or(r.Meta.CacheControl, m.CacheControl)
+	m.ContentType = cmp.Or(r.Meta.ContentType, m.ContentType)
+	m.ContentDisposition = cmp.Or(r.Meta.ContentDisposition, m.ContentDisposition)
+	m.ContentEncoding = cmp.Or(r.Meta.ContentEncoding, m.ContentEncoding)
+	m.ContentLanguage = cmp.Or(r.Meta.ContentLanguage, m.ContentLanguage)
+	m.Expires = cmp.Or(r.Meta.Expires, m.Expires)
+	m.User, m.Tags = overlayPairs(m.User, r.Meta.User), overlayPairs(m.Tags, r.Meta.Tags)
+	return m
+}
+
+func overlayPairs(base, top map[string]string) map[string]string {
+	if len(top) == 0 {
+		return base
+	}
+	all := make(map[string]string, len(base)+len(top))
+	maps.Copy(all, base)
+	maps.Copy(all, top)
+	return all
+}
+
+// hasTags reports whether any tags are requested. r may be nil.
+func (r *Requested) hasTags() bool { return r != nil && len(r.Meta.Tags) > 0 }
+
+// requestedFor returns the values that the copy of src must have, or nil. Directory markers get none.
+func (job *Job) requestedFor(src *store.Object) *Requested {
+	if src.Kind == store.KindDir {
+		return nil
+	}
+	return job.Requested
+}
+
+// checksExisting reports whether an existing copy of src must have the requested values. With
+// "compare: missing", the object may not be a copy at all.
+func (job *Job) checksExisting(src *store.Object) bool {
+	return job.requestedFor(src) != nil && job.Histories == nil && (job.Type == TypeVerify || job.Compare != "missing")
+}
+
+// lacksCustomerKey reports whether dst, which comes from a Stat, is not encrypted with the job's key.
+func (job *Job) lacksCustomerKey(dst *store.Object) bool {
+	return store.WritePolicyOf(job.Destination).CustomerKey && dst.Kind != store.KindDir &&
+		encryptionOf(dst) != store.EncryptionCustomer
+}
+
+// needsRewrite describes the requested values that dst lacks and that only a new copy can give it. dst
+// comes from a Stat.
+func (e *taskEnv) needsRewrite(ctx context.Context, key string, dst *store.Object) ([]string, error) {
+	want := e.job.Requested
+	found := compare.UnmetHeaders(&want.Meta, cmp.Or(dst.Meta, &store.Metadata{}))
+	if e.job.lacksCustomerKey(dst) {
+		found = append(found, reasonNotKeyed)
+	}
+	if _, inPlace := e.job.Destination.(store.TagWriter); inPlace || !want.hasTags() {
+		return found, nil
+	}
+	tags, _, err := readTags(ctx, e.requests.Destination(), e.job.Destination, key)
+	return append(found, compare.UnmetPairs("tag", want.Meta.Tags, tags)...), err
+}
+
+// confirmRequested returns done if the key needs no requested values or its copy has them, after
+// setting the tags and the lock if necessary. Otherwise it returns the key's failure.
+func (w *keyWorker) confirmRequested(ctx context.Context, it *item, done *keyResult) (*keyResult, error) {
+	if !w.needsConfirmation(it, done.record.Outcome) {
+		return done, nil
+	}
+	unmet, err := w.meetRequested(ctx, it, &done.record)
+	var result *keyResult
+	switch {
+	case errors.Is(err, errConflict):
+		result = w.settle(it.src, record.Filtered, record.ReasonConflict)
+	case err != nil:
+		if result, err = w.settleError(ctx, it.src, fmt.Errorf("check the requested values: %w", err)); err != nil {
+			return nil, err
+		}
+	case unmet == "":
+		return done, nil
+	case w.job.Type == TypeVerify:
+		result = w.fail(it.src, classDiffers, unmet)
+	default:
+		result = w.fail(it.src, string(store.Permanent), unmet)
+	}
+	result.counts.BytesMoved, result.record.Attempts = done.counts.BytesMoved, done.record.Attempts
+	return result, nil
+}
+
+func (w *keyWorker) needsConfirmation(it *item, outcome record.Outcome) bool {
+	job := w.job
+	switch {
+	case it.src == nil || job.requestedFor(it.src) == nil || job.Histories != nil:
+		return false
+	case outcome == record.Copied:
+		return job.Verify != verifyNone && !job.WriteOnly || job.Requested.Lock != store.VersionLock{}
+	case outcome == record.Skipped && it.dst != nil:
+		return job.checksExisting(it.src) || it.failedClass != "" || job.Carried.Failed(it.key())
+	}
+	return false
+}
+
+// meetRequested returns a description of the requested values that the copy still lacks, or "". It
+// returns errConflict if the copy may have got its values from an application after a cutover.
+func (w *keyWorker) meetRequested(ctx context.Context, it *item, r *record.Record) (unmet string, err error) {
+	key, dst := it.key(), it.dst
+	if r.Outcome == record.Copied || dst.Meta == nil {
+		now, err := w.requests.Destination().Stat(ctx, key)
+		if err != nil {
+			return "", err
+		}
+		dst = &now
+	}
+	protected := r.Outcome == record.Skipped && w.job.protectsKey(key)
+	found, err := w.needsRewrite(ctx, key, dst)
+	if err == nil && len(found) == 0 {
+		found, err = w.meetTags(ctx, key, r, w.job.Type == TypeCopy && !protected)
+	}
+	switch {
+	case err != nil:
+		return "", err
+	case len(found) > 0 && protected:
+		return "", errConflict
+	case len(found) > 0:
+		return joinDiffs(found), nil
+	}
+	return w.meetLock(ctx, it.src, dst, r)
+}
+
+// meetTags describes the requested tags that the copy lacks. If mayWrite is set, it first adds them to
+// the copy's other tags.
+func (e *taskEnv) meetTags(ctx context.Context, key string, r *record.Record, mayWrite bool) ([]string, error) {
+	writer, inPlace := e.job.Destination.(store.TagWriter)
+	if !inPlace || !e.job.Requested.hasTags() {
+		return nil, nil
+	}
+	want, to := e.job.Requested.Meta.Tags, e.requests.Destination()
+	have, _, err := readTags(ctx, to, e.job.Destination, key)
+	if unmet := compare.UnmetPairs("tag", want, have); err != nil || len(unmet) == 0 || !mayWrite {
+		return unmet, err
+	}
+	err = e.requests.Retry(ctx, func() error {
+		return to.Call(ctx, request.OpPut, func(ctx context.Context) error {
+			return writer.SetTags(ctx, key, overlayPairs(have, want))
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	r.Reason = record.JoinReasons(r.Reason, reasonRetagged)
+	return e.meetTags(ctx, key, r, false)
+}
+
+// meetLock gives dst the requested lock, and describes the lock if it is still weaker. A lock may be
+// irreversible, so it is never part of a write, and is set only on a version whose content is proven.
+func (e *taskEnv) meetLock(ctx context.Context, src, dst *store.Object, r *record.Record) (unmet string, err error) {
+	want := e.job.Requested.Lock
+	if want == (store.VersionLock{}) {
+		return "", nil
+	}
+	lock, err := history.ReadCurrentLock(ctx, e.requests, e.job.Destination, src.Key, dst.ETag)
+	if err != nil {
+		return "", err
+	}
+	if unmet := lock.Lacks(want); unmet == "" || e.job.Type == TypeVerify {
+		return unmet, nil
+	}
+	if check, _ := record.ParseCheck(r.Sent); ignoresContent(check) || !hasRecordedETag(r, dst) {
+		now, err := e.statSource(ctx, src)
+		if err != nil {
+			return "", sourceErr(err)
+		}
+		if same, err := e.contents().sameContent(ctx, &now, dst); !same {
+			return reasonLockDiffers, err
+		}
+	}
+	if err := lock.Raise(ctx, want); err != nil {
+		return "", err
+	}
+	if r.Outcome == record.Skipped {
+		r.Reason = record.JoinReasons(r.Reason, reasonLocked)
+	}
+	return lock.Lacks(want), nil
+}
