@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 )
 
 func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, error) {
@@ -43,7 +44,8 @@ func (h *jobHandlers) cutover(ctx context.Context, in *request) (*response, erro
 func checkCutoverStep(job *fsm.Job, s client.CutoverStep) error {
 	switch c := job.Cutover(); {
 	case !job.Limits.Watch.Enabled():
-		return jobStateProblem("job %q does not follow changes; enable that with brigade ctl edit %s --set watch=true", job.ID, job.ID)
+		return jobStateProblem("job %q does not follow changes; enable that with %s", job.ID,
+			cmdline.New("ctl edit", job.ID).With("--set", "watch=true"))
 	case s.Step == client.StepAbort && c.Switched != 0:
 		return jobStateProblem("cannot abort the cutover of job %q, because the switch has been confirmed", job.ID)
 	case s.Step == client.StepStopped && c.Switched != 0:

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 )
 
 // keyHandlers serves the routes for rotating the cluster key.
@@ -210,7 +211,7 @@ func (d *keyRotation) nextStep() string {
 	}
 	for i := range d.Nodes {
 		if n := &d.Nodes[i]; len(n.Leftover) > 0 {
-			return fmt.Sprintf("remove the old key from the key files: brigade keygen --remove %s FILE", n.Leftover[0])
+			return fmt.Sprintf("remove the old key from the key files: %s", cmdline.New("keygen", "FILE").With("--remove", n.Leftover[0]))
 		}
 	}
 	return "nothing to do; to rotate the key, run brigade keygen --add FILE on one node, then copy FILE to the others"

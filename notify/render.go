@@ -22,6 +22,7 @@ import (
 	"github.com/mattn/go-runewidth"
 
 	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 )
 
 //go:embed templates
@@ -106,7 +107,7 @@ func (r *Renderer) readKind(k Kind) error {
 	if !ok || strings.TrimSpace(lead) == "" {
 		return errors.New("the template has no body")
 	}
-	funcs := texttemplate.FuncMap{"count": count, "plural": plural, "addsDetail": addsDetail}
+	funcs := texttemplate.FuncMap{"count": count, "plural": plural, "addsDetail": addsDetail, "command": cmdline.New}
 	if r.subject[k], err = texttemplate.New("subject").Funcs(funcs).Parse(subject); err != nil {
 		return err
 	}

@@ -215,7 +215,7 @@ func TestPackagesImportOnlyWhatTheyMay(t *testing.T) {
 			if imported == "clip" && !within(p.name(), "fsm") {
 				continue // Only fsm shortens text by itself, because it stores the result.
 			}
-			if imported == "internal/cmdline" && withinAny(p.name(), "api", "scheduler") {
+			if imported == "internal/cmdline" && withinAny(p.name(), "api", "notify", "scheduler") {
 				continue // Their messages recommend commands.
 			}
 			if !slices.Contains(rules[i].allowed, imported) {

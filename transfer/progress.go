@@ -69,9 +69,7 @@ func (t *taskRun) trackProgress(size int64) *objectProgress {
 
 // trackItem starts tracking an item. Its size must be known.
 func (t *taskRun) trackItem(it *item) {
-	if it.src == nil {
-		it.progress = t.trackProgress(it.bytes())
-	} else {
+	if it.src != nil {
 		it.progress = t.trackObject(it.src.Key, it.bytes())
 	}
 	if u := it.progress; u != nil && it.listEntry != nil && it.listEntry.size < 0 && it.failedBytes == 0 {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/snapshot"
 )
 
@@ -42,7 +43,7 @@ func Inspect(path string) (*Description, error) {
 	node, last, err := cluster.Inspect(path, machine)
 	if errors.Is(err, cluster.ErrLocked) {
 		return nil, fmt.Errorf("a node is running in %s: %w; stop it first, or run "+
-			"brigade ctl snapshot save FILE --stale --data %s and inspect that file", path, err, path)
+			"%s and inspect that file", path, err, cmdline.New("ctl snapshot save", "FILE").With("--stale", "--data", path))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 )
 
 // A node that was started by hand without a cluster key is a separate, standalone cluster. One such
@@ -69,7 +70,8 @@ func (h *host) retireStandalone(ctx context.Context) error {
 	}
 	if busy {
 		return fmt.Errorf("its standalone node has jobs (or is stopped and may have some), which cannot be moved into this cluster; "+
-			"remove them on that node, or delete its data with brigade deploy --remove --remove-data --ip %s, and deploy again", h.name)
+			"remove them on that node, or delete its data with %s, and deploy again",
+			cmdline.New("deploy").With("--remove", "--remove-data", "--ip", h.name))
 	}
 	if err := h.stopStandalone(ctx); err != nil {
 		return err

@@ -8,6 +8,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -104,8 +105,8 @@ func (s *SubmitRemotes) Expand(j *conf.Job, ends Sides) error {
 		}
 		if side.Connection != (store.Connection{}) || side.AssumeRole != (store.AssumeRole{}) || side.At.Options.Has(remote.OptionProfile) {
 			return exitcode.UsageError(j.Fail(string(side.Role)+".url", fmt.Sprintf(
-				"remote %[1]s exists only on this machine, and a job cannot carry its certificates, proxy, role or profile; "+
-					"copy it to the cluster with brigade ctl remote import --local %[1]s", side.Remote), ""))
+				"remote %s exists only on this machine, and a job cannot carry its certificates, proxy, role or profile; "+
+					"copy it to the cluster with %s", side.Remote, cmdline.New("ctl remote import", side.Remote).With("--local")), ""))
 		}
 		s.Env.Warnf("remote %s exists only on this machine, so the job gets a copy of its URL and credentials "+
 			"for the %s, and will not follow changes to the remote", side.Remote, side.Role)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job/survey"
 	"github.com/bucketbrigade/brigade/internal/remote"
@@ -221,8 +222,9 @@ func (e *sideError) noCredentials(place string) string {
 	text := fmt.Sprintf("no credentials for the %s %s: set %sACCESS_KEY and %sSECRET_KEY, or add credentials to the job file",
 		e.side.Role, place, prefix, prefix)
 	if id := e.side.ClusterJob; id != "" {
-		text = fmt.Sprintf("no credentials for the %[1]s %[2]s: add them with brigade ctl edit %[3]s "+
-			"--set %[1]s.access_key=env:AK --set %[1]s.secret_key=env:SK", e.side.Role, place, id)
+		role := string(e.side.Role)
+		text = fmt.Sprintf("no credentials for the %s %s: add them with %s", role, place,
+			cmdline.New("ctl edit", id).With("--set", role+".access_key=env:AK", "--set", role+".secret_key=env:SK"))
 	}
 	if of, ok := errors.AsType[*store.Error](e.err); ok && of.Hint != "" {
 		text += "; " + of.Hint
@@ -327,7 +329,7 @@ func (o *OpenedSide) rejectFolderMarker(ctx context.Context, key string) error {
 	}
 	return &store.Error{
 		Op: "check", Class: store.Misconfigured, Err: fmt.Errorf("%q is an empty object, and %q is a directory that contains objects", key, folder),
-		Hint: `to copy the directory, end the URL with "/"; to copy the object, use its parent directory with --include ` + key,
+		Hint: `to copy the directory, end the URL with "/"; to copy the object, use its parent directory with --include ` + cmdline.Join(key),
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
@@ -43,9 +44,12 @@ type Report struct {
 	Repair      []string       // the commands that repair the differences that a verify job found
 	// HashedBefore reports that the destination computed checksums before writing, and did not read
 	// the data back.
-	HashedBefore  bool
-	Local         bool // the job runs without a node, so its process may have exited
-	Colored       bool
+	HashedBefore bool
+	Local        bool // the job runs without a node, so its process may have exited
+	Colored      bool
+	// Details, if it is not "", is the command that prints the whole report. Write then condenses the
+	// routine parts of a small copy that succeeded.
+	Details       string
 	deleteBlocker string // why the selected objects will not be deleted; "" if nothing prevents it
 }
 
@@ -69,13 +73,16 @@ func (r *Report) Write(w io.Writer) error {
 	p.Line("%s: %s", r.Job.ID, r.headline()+r.settingsCaveat())
 	switch more := r.Job.WorkDone().Objects - r.Job.Objects.Found; {
 	case r.Job.State == fsm.Running && r.Job.WaitsUntil == nil && !r.Local:
-		p.Line("running tasks report their results in batches; run brigade ctl status %s for live progress", r.Job.ID)
+		p.Line("running tasks report their results in batches; run %s for live progress", cmdline.New("ctl status", r.Job.ID))
 	case r.Job.State == fsm.Canceled && r.Job.Pass > 0:
 		p.Line("if the pass was interrupted, it may have processed more objects than this report shows")
 	case more > 0:
 		p.Line("%s been processed and will be counted when the job resumes", display.Plural(more, "more object has", "more objects have"))
 	}
-	if r.Job.Objects.Found > 0 || r.Job.Objects.Listed > 0 {
+	brief := r.isBrief()
+	if brief {
+		p.Line("%s", r.briefLine())
+	} else if r.Job.Objects.Found > 0 || r.Job.Objects.Listed > 0 {
 		p.Line("")
 		p.Line("%s", r.table())
 		p.Line("")
@@ -92,12 +99,16 @@ func (r *Report) Write(w io.Writer) error {
 	}
 	r.printBuckets(p)
 	r.printMissing(p)
-	r.printChecks(p)
-	r.printMatches(p)
+	if !brief {
+		r.printChecks(p)
+		r.printMatches(p)
+	}
 	r.printSample(p)
 	r.printLosses(p)
 	r.printLeftovers(p)
-	r.printFiltered(p)
+	if !brief || r.filteredByPatterns() < r.Job.Objects.Filtered {
+		r.printFiltered(p)
+	}
 	r.printSkippedKinds(p)
 	if len(r.Unmatched) > 0 {
 		p.Line("")
@@ -109,7 +120,11 @@ func (r *Report) Write(w io.Writer) error {
 	r.printKept(p)
 	r.printSaved(p)
 	r.printFailures(p)
-	r.printFiles(p)
+	if brief {
+		p.Line("for details, use -v or run %s", r.Details)
+	} else {
+		r.printFiles(p)
+	}
 	r.printRepair(p)
 	return p.Err
 }
@@ -519,13 +534,17 @@ const (
 // NoneIncluded reports whether the job has include patterns and its patterns filtered out every
 // key.
 func (r *Report) NoneIncluded() bool {
-	patterns := int64(0)
+	return r.Summary.Filtered[notIncluded] > 0 && r.filteredByPatterns() == r.Job.Objects.Found
+}
+
+// filteredByPatterns returns the number of keys that the job's patterns left out.
+func (r *Report) filteredByPatterns() (patterns int64) {
 	for reason, n := range r.Summary.Filtered {
 		if reason == notIncluded || strings.HasPrefix(reason, excludedBy) {
 			patterns += n
 		}
 	}
-	return r.Summary.Filtered[notIncluded] > 0 && patterns == r.Job.Objects.Found
+	return patterns
 }
 
 // printMissing prints which parts of the report are missing because segments were lost.

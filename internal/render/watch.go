@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 )
 
@@ -118,7 +119,7 @@ func WatchProblems(w *client.Watch, id string) (lines []string) {
 	if w.Held > 0 {
 		remedy := "raise that limit and run the command again"
 		if id != "" {
-			remedy = "raise delete.max or delete.max_share with: brigade ctl edit " + id
+			remedy = "raise delete.max or delete.max_share with: " + cmdline.New("ctl edit", id).String()
 		}
 		lines = append(lines, display.Plural(w.Held, "deletion is", "deletions are")+
 			" held by a delete limit; if the source is correct, "+remedy)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -35,16 +36,13 @@ func (e *Env) CommandWith(extra ...string) string {
 	}
 	words = slices.Concat(words, extra, e.Args[end:])
 	if slices.ContainsFunc(words, inheritedInput.MatchString) {
-		return "the same command with " + shellJoin(extra) + ", and give it the same input again"
+		return "the same command with " + cmdline.Join(extra...) + ", and give it the same input again"
 	}
 	if slices.ContainsFunc(words, mustNotPrint) {
-		return "the same command with " + shellJoin(extra)
+		return "the same command with " + cmdline.Join(extra...)
 	}
-	return "this command:\n  " + shellJoin(words)
+	return "this command:\n  " + cmdline.Join(words...)
 }
-
-// CommandLine returns the brigade command with the given arguments, quoted for a POSIX shell.
-func CommandLine(args ...string) string { return "brigade " + shellJoin(args) }
 
 // mustNotPrint reports whether an argument may contain a secret or a terminal escape.
 func mustNotPrint(arg string) bool {
@@ -57,17 +55,3 @@ func mustNotPrint(arg string) bool {
 // inheritedInput matches an argument that names standard input or another inherited file descriptor,
 // such as the result of a shell's <(command).
 var inheritedInput = regexp.MustCompile(`(^|-from=)-$|(^|[=:]|://)/(dev/stdin|(dev|proc/self)/fd/\d+)($|\?)`)
-
-// plainWord matches the words that no common shell interprets.
-var plainWord = regexp.MustCompile(`^[\w./:@,+-][\w./:@,+=%-]*$`)
-
-// shellJoin joins words into a command line, quoting them where necessary.
-func shellJoin(words []string) string {
-	quoted := slices.Clone(words)
-	for i, word := range words {
-		if !plainWord.MatchString(word) {
-			quoted[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-	}
-	return strings.Join(quoted, " ")
-}

@@ -4,28 +4,21 @@ import (
 	"encoding/base64"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
-	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/internal/job"
 )
 
-// LocalJobCommand returns the command line of a ctl command for a local job. It works in any
-// directory, and even if a cluster has a job with the same ID. stateDir is the value of --state-dir.
+// LocalJobCommand is job.LocalCommand as text.
 func LocalJobCommand(verb, id, stateDir string) string {
-	where := "--local"
-	if stateDir != "" {
-		if abs, err := store.AbsPath(stateDir); err == nil {
-			stateDir = abs
-		}
-		where = "--state-dir " + shellJoin([]string{stateDir})
-	}
-	return "brigade ctl " + verb + " " + id + " " + where
+	return job.LocalCommand(verb, stateDir, id).String()
 }
 
-// KeyArgument returns the shell text that passes a key to ctl why. Keys that the command would take
-// for a flag or an escape, or that are unsafe to print, are passed in base64.
-func KeyArgument(key string) string {
+// WhyCommand returns the command that explains one key of a local job. A key that the command would
+// take for a flag or an escape, or that is unsafe to print, is passed in base64.
+func WhyCommand(id, stateDir, key string) cmdline.Command {
 	if display.Printable(key) != key || strings.Contains(key, `\`) || strings.IndexAny(key, "-# ") == 0 || strings.HasSuffix(key, " ") {
-		return "--key-base64 " + base64.StdEncoding.EncodeToString([]byte(key))
+		return job.LocalCommand("why", stateDir, id).With("--key-base64", base64.StdEncoding.EncodeToString([]byte(key)))
 	}
-	return shellJoin([]string{key})
+	return job.LocalCommand("why", stateDir, id, key)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/conf/ossimport"
 	"github.com/bucketbrigade/brigade/conf/osstransfer"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -146,7 +147,7 @@ func settings(name string, data []byte) (string, error) {
 	b.WriteString("brigade ctl set")
 	for _, set := range [][2]string{{"max-worker-num", s.MaxWorkers}, {"max-master-num", s.MaxMasters}, {"mail.from", s.From}, {"mail.user", s.From}, {"mail.to", s.To}} {
 		if set[1] != "" {
-			fmt.Fprintf(&b, " %s=%s", set[0], shellWord(set[1]))
+			fmt.Fprintf(&b, " %s=%s", set[0], cmdline.Join(set[1]))
 		}
 	}
 	if s.Password != "" {
@@ -160,12 +161,4 @@ func comments(b *strings.Builder, notes []conf.Note) {
 	for _, n := range notes {
 		fmt.Fprintf(b, "# %s\n", display.Printable(n.In("")))
 	}
-}
-
-// shellWord quotes text for the shell if it contains special characters.
-func shellWord(text string) string {
-	if strings.Trim(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@._-+,") == "" {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }

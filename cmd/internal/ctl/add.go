@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -307,9 +308,9 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 // editCommand returns the command line that would update the existing job with this ID.
 func (d *preparedJob) editCommand(id string) string {
 	if d.file == "" {
-		return "brigade ctl edit " + id + " --set KEY=VALUE"
+		return cmdline.New("ctl edit", id).With("--set", "KEY=VALUE").String()
 	}
-	return "brigade ctl edit " + id + " -f " + display.Printable(d.file)
+	return cmdline.New("ctl edit", id).With("-f", d.file).String()
 }
 
 // destinationOf returns a preview's destination for display. It includes the node's name if the

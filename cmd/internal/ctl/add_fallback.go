@@ -3,10 +3,10 @@ package ctl
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 )
@@ -78,7 +78,10 @@ func (a *app) noteDroppedKeys(d *preparedJob, id string) {
 	if !d.usedFallback {
 		return
 	}
+	edit := cmdline.New("ctl edit", id)
+	for _, setting := range d.dropped {
+		edit = edit.With("--set", setting)
+	}
 	fmt.Fprintf(a.Err, "some nodes have not been upgraded, so %s starts without the job keys that they do not "+
-		"support. After upgrading, run: brigade ctl edit %s --set %s\n",
-		id, id, strings.Join(d.dropped, " --set "))
+		"support. After upgrading, run: %s\n", id, edit)
 }

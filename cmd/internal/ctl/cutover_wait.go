@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/render"
@@ -49,7 +50,7 @@ func (co *cutover) setStatus(j *client.Job) error {
 	case j.Parent != "":
 		return fmt.Errorf("job %s is one bucket of job %s; cut over that job instead", j.ID, j.Parent)
 	case j.Watch == nil:
-		return fmt.Errorf("job %s does not follow changes; enable that with brigade ctl edit %s --set watch=true", j.ID, j.ID)
+		return fmt.Errorf("job %s does not follow changes; enable that with %s", j.ID, cmdline.New("ctl edit", j.ID).With("--set", "watch=true"))
 	case j.State == fsm.Canceled:
 		return fmt.Errorf("job %s has been canceled", j.ID)
 	}
@@ -239,9 +240,9 @@ func jobObstacle(j *client.Job) string {
 	problems := render.WatchProblems(j.Watch, j.ID)
 	switch {
 	case j.State == fsm.Paused:
-		return "the job " + render.StateSentence(j.State, j.Reason) + "; resume it with brigade ctl continue " + j.ID
+		return "the job " + render.StateSentence(j.State, j.Reason) + "; resume it with " + cmdline.New("ctl continue", j.ID).String()
 	case j.Class == fsm.WindowClass:
-		return "the job is " + display.Printable(j.Reason) + "; change the window with brigade ctl edit " + j.ID
+		return "the job is " + display.Printable(j.Reason) + "; change the window with " + cmdline.New("ctl edit", j.ID).String()
 	case j.Class == client.PlacementClass:
 		return "no node can run the job: " + display.Printable(j.Reason)
 	case len(j.Outages) > 0:
@@ -277,7 +278,7 @@ func passObstacle(j *client.Job) string {
 // object, for example at a delete limit.
 func failureCommand(j *client.Job) string {
 	if j.Objects.Failed+j.Objects.Changed > 0 {
-		return "brigade ctl errors " + j.ID
+		return cmdline.New("ctl errors", j.ID).String()
 	}
-	return "brigade ctl status " + j.ID
+	return cmdline.New("ctl status", j.ID).String()
 }

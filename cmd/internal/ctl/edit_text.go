@@ -16,6 +16,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 )
@@ -188,9 +189,8 @@ func (e *textEdit) end(err error) error {
 	case err != nil:
 		if text, readErr := os.ReadFile(e.path); readErr != nil || !bytes.Equal(text, e.original) {
 			return &exitcode.Error{Code: exitcode.Of(err),
-				Err: fmt.Errorf("%w; your changes are saved in %s: correct the file or compare it with brigade ctl "+
-					"look %s, then run brigade ctl edit %s -f %s",
-					err, e.path, e.id, e.id, e.path)}
+				Err: fmt.Errorf("%w; your changes are saved in %s: correct the file or compare it with %s, then run %s",
+					err, e.path, cmdline.New("ctl look", e.id), cmdline.New("ctl edit", e.id).With("-f", e.path))}
 		}
 	}
 	return errors.Join(err, os.RemoveAll(e.dir))

@@ -11,6 +11,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -146,5 +147,5 @@ func exportParentError(ctx context.Context, c *client.Client, id string) error {
 		example = ", such as " + page.Buckets[0].Job
 	}
 	return fmt.Errorf("job %s copies all buckets, but an export describes one bucket; export the job of a bucket%s "+
-		"(brigade ctl buckets %s lists them)", id, example, id)
+		"(%s lists them)", id, example, cmdline.New("ctl buckets", id))
 }

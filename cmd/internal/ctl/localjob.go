@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -121,11 +121,11 @@ func (a *app) queryJob(ctx context.Context, f *clientFlags, l localFlags, name s
 }
 
 // command returns the command line of a ctl command for this job.
-func (j *queriedJob) command(verb string) string {
+func (j *queriedJob) command(verb string, flags ...string) string {
 	if j.local != nil {
-		return cli.LocalJobCommand(verb, j.id, j.stateDir)
+		return job.LocalCommand(verb, j.stateDir, j.id).With(flags...).String()
 	}
-	return "brigade ctl " + verb + " " + j.id
+	return cmdline.New("ctl "+verb, j.id).With(flags...).String()
 }
 
 // retryHint tells the user how to retry the job's failures.

@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -198,11 +199,11 @@ func (a *app) printEditedRemote(cmd *cobra.Command, r *client.Remote) error {
 			paused = append(paused, j.ID)
 		}
 		if j.State == fsm.Failed {
-			fmt.Fprintf(a.Err, "job %[1]s has failed; to retry it now, run brigade ctl retry %[1]s\n", j.ID)
+			fmt.Fprintf(a.Err, "job %s has failed; to retry it now, run %s\n", j.ID, cmdline.New("ctl retry", j.ID))
 		}
 	}
 	if len(paused) > 0 {
-		fmt.Fprintf(a.Err, "to resume the paused jobs that use it, run brigade ctl continue %s\n", strings.Join(paused, " "))
+		fmt.Fprintf(a.Err, "to resume the paused jobs that use it, run %s\n", cmdline.New("ctl continue", paused...))
 	}
 	return nil
 }

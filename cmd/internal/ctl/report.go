@@ -204,9 +204,9 @@ func (a *app) reportTotals(ctx context.Context, j *queriedJob) error {
 	t.Evidence.Filtered, t.Evidence.KeptFor = audit.DisplayKeys(t.Evidence.Filtered), audit.DisplayKeys(t.Evidence.KeptFor)
 	r := &render.Report{
 		Job: t.Job, Type: t.Type, Classes: t.Classes, Run: passStats(&t.Job, until), Span: "the pass", Failures: failed.Sum(), Summary: &audit.Summary{Evidence: t.Evidence},
-		Verify: t.Verify, HashedBefore: t.HashedBefore, Colored: a.Colored(), Local: j.local != nil, Records: j.command("report") + " --json",
-		LossesHint: j.command("report") + " --lost", BucketsHint: j.command("buckets"),
-		Files: audit.FailureFiles{Records: j.command("errors"), List: j.command("errors") + " --list"},
+		Verify: t.Verify, HashedBefore: t.HashedBefore, Colored: a.Colored(), Local: j.local != nil, Records: j.command("report", "--json"),
+		LossesHint: j.command("report", "--lost"), BucketsHint: j.command("buckets"),
+		Files: audit.FailureFiles{Records: j.command("errors"), List: j.command("errors", "--list")},
 	}
 	r.Job.Leftovers = leftbehind.WithReport(r.Job.Leftovers, j.command("report"))
 	if audit.SawAllKeys(&r.Job) && t.Missing == nil { // a missing record might have matched a pattern

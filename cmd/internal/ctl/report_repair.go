@@ -4,8 +4,8 @@ import (
 	"context"
 	"strings"
 
-	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
 
@@ -37,10 +37,10 @@ func (j *queriedJob) adviseVerify(ctx context.Context, r *render.Report) {
 		r.Repair = []string{"add a copy job with --set compare=always and a list of the URLs of the keys in " + r.Files.List}
 		return
 	}
-	add := []string{"ctl", "add", spec.Source.URL, spec.Destination.URL, "--id", id}
+	add := cmdline.New("ctl add", spec.Source.URL, spec.Destination.URL).With("--id", id)
 	if spec.At != "" {
-		add = append(add, "--at", spec.At)
+		add = add.With("--at", spec.At)
 	}
-	add = append(add, "--set", "compare=always", "--set", "filter.keys_from="+id+".list")
-	r.Repair = []string{r.Files.List + " > " + id + ".list", cli.CommandLine(add...)}
+	add = add.With("--set", "compare=always", "--set", "filter.keys_from="+id+".list")
+	r.Repair = []string{r.Files.List + " > " + id + ".list", add.String()}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -296,9 +297,9 @@ func settledLines(j *client.Job) (lines [][2]string) {
 	switch {
 	case j.Settled && j.State == fsm.Failed:
 		// a failure can shorten a pass, so the estimate is unreliable
-		return append(lines, [2]string{"converged", takes + ". The last pass failed; fix that first with: brigade ctl retry " + j.ID})
+		return append(lines, [2]string{"converged", takes + ". The last pass failed; fix that first with: " + cmdline.New("ctl retry", j.ID).String()})
 	case j.Settled:
-		return append(lines, [2]string{"converged", takes + ". For the final pass, stop writing to the source, then run: brigade ctl run " + j.ID})
+		return append(lines, [2]string{"converged", takes + ". For the final pass, stop writing to the source, then run: " + cmdline.New("ctl run", j.ID).String()})
 	}
 	return append(lines, [2]string{"forecast", takes})
 }
@@ -416,7 +417,7 @@ func jobText(j *client.Job, history ...string) string {
 		row("versions", "%s", render.VersionsText(j.Versions, j.Type))
 	}
 	name := "buckets"
-	for _, line := range render.BucketLines(j, "brigade ctl buckets "+j.ID) {
+	for _, line := range render.BucketLines(j, cmdline.New("ctl buckets", j.ID).String()) {
 		row(name, "%s", line)
 		name = ""
 	}
@@ -478,7 +479,7 @@ func jobText(j *client.Job, history ...string) string {
 	}
 	for i, e := range j.Errors {
 		if i == maxShownErrors {
-			row("", "… run brigade ctl errors %s for the full list", j.ID)
+			row("", "… run %s for the full list", cmdline.New("ctl errors", j.ID))
 			break
 		}
 		row("error", "%s  %s  %s", e.Class, display.Printable(e.Key), display.Printable(e.Reason))

@@ -119,7 +119,7 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	s := v.Statement
 	p.Line("%s is intact: %s for job %s, pass %d", file, display.Plural(s.Records, "record", "records"), display.Printable(s.Job), s.Pass)
 	if v.Page {
-		p.Line("the HTML report has totals only; for the records, run brigade ctl report %s --output %s.csv", display.Printable(s.Job), display.Printable(s.Job))
+		p.Line("the HTML report has totals only; for the records, run %s", s.RecordsCommand().With("--output", s.Job+".csv"))
 	}
 	for _, outcome := range s.Sums.Names() {
 		amount := s.Sums.Outcomes[outcome]

@@ -78,6 +78,9 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	r.Files, r.Records, r.LossesHint = result.FailureFiles, result.RecordsFile, result.LossesFile
 	r.Job.Buckets, r.BucketsHint = result.Buckets, cli.LocalJobCommand("buckets", j.ID, c.flags.stateDir)
 	r.Job.Leftovers = leftbehind.WithReport(leftbehind.Shorten(result.Leftovers), cli.LocalJobCommand("report", j.ID, c.flags.stateDir))
+	if c.Terminals.Out && c.flags.diagnosis.verbose == 0 && c.flags.command != migrateCommand {
+		r.Details = cli.LocalJobCommand("report", j.ID, c.flags.stateDir)
+	}
 	if j.State == fsm.Paused {
 		r.Job.Reason = "" // The error that ends the run gives the reason.
 	}

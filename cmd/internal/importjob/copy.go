@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 )
 
 // The commands that run a job.
@@ -108,11 +109,11 @@ func (f *importFlags) explainArgs(args []string, err error) error {
 	ext := path.Ext(args[0])
 	switch {
 	case errors.Is(err, errOnlyLocation):
-		return fmt.Errorf("%w; use brigade %s SRC DST, or brigade ls to list a location", err, f.command)
+		return fmt.Errorf("%w; use %s, or brigade ls to list a location", err, cmdline.New(f.command, "SRC", "DST"))
 	case !f.isFrontEnd() || slices.Contains([]string{".yaml", ".yml", ".json", ".cfg"}, ext):
 		return err
 	}
-	return fmt.Errorf("%w; a single argument is read as a job file, so use brigade %s SRC DST for anything else", err, f.command)
+	return fmt.Errorf("%w; a single argument is read as a job file, so use %s for anything else", err, cmdline.New(f.command, "SRC", "DST"))
 }
 
 // renameNotes warns if DST looks like a new name for the source object, as it would be for cp.

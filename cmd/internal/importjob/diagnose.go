@@ -72,10 +72,9 @@ func (c *console) hintAtFailures(result *importer.Result) {
 	if len(result.Failures.Errors) == 0 {
 		return
 	}
-	command := func(verb string) string { return cli.LocalJobCommand(verb, result.Job.ID, c.flags.stateDir) }
-	c.Notef("to list the failures:   %s", command("errors"))
+	c.Notef("to list the failures:   %s", cli.LocalJobCommand("errors", result.Job.ID, c.flags.stateDir))
 	// The first key is of no use if it starts an abandoned range, or if its secrets have been hidden.
 	if first := result.Failures.Errors[0]; !first.GivenUp && !strings.Contains(first.Key, store.Hidden) {
-		c.Notef("to examine one of them: %s %s", command("why"), cli.KeyArgument(first.Exact()))
+		c.Notef("to examine one of them: %s", cli.WhyCommand(result.Job.ID, c.flags.stateDir, first.Exact()))
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 	"github.com/jedib0t/go-pretty/v6/text"
+	"github.com/mattn/go-runewidth"
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 
@@ -25,6 +26,8 @@ import (
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/scheduler"
+	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 const (
@@ -49,7 +52,9 @@ type view struct {
 	waits                 string        // what the run is waiting for, or why it is failing; may be ""
 	briefWaits            string        // the same as waits, in a shorter form; may be ""
 	bottleneck            *client.Bottleneck
-	brief                 bool // use the short format
+	brief                 bool     // use the short format
+	buckets               []string // see importer.Progress
+	largest               []transfer.ActiveObject
 }
 
 // sampler turns progress samples into views. The job's status is polled only every few seconds, so
@@ -80,6 +85,7 @@ func (s *sampler) view(now time.Time, t importer.Progress) view {
 		objects: t.Done.Objects, totalObjects: t.All.Objects, bytes: s.shown, totalBytes: t.All.Bytes, guessed: t.Guessed,
 		verified: t.Counts.Verified, failed: t.Counts.Failed, atLeast: !t.ListingDone, compare: t.Job != nil && t.Job.Type == fsm.TypeVerify,
 		rate: t.Rate, limit: t.Bandwidth, eta: -1, waits: job.OutageText(t.Outages), bottleneck: jobstatus.NewBottleneck(t.Bottleneck),
+		buckets: t.Buckets, largest: t.Largest,
 	}
 	if run := now.Sub(s.began); run > 0 && run < firstPoll && t.Sent > s.first.Sent {
 		v.rate = scheduler.Rate{Bytes: float64(t.Sent-s.first.Sent) / run.Seconds()}
@@ -121,6 +127,27 @@ func (v view) percent() string {
 func (v view) label(columns int) string {
 	percent := v.percent() + " "
 	return text.Snip(percent+v.fit(columns-len(percent)), max(columns, 1), "…")
+}
+
+// activity returns the lines below the bar, each of at most the given number of columns.
+func (v view) activity(columns int) (lines []string) {
+	if n := len(v.buckets); n == 1 {
+		lines = append(lines, "  bucket "+display.Printable(v.buckets[0]))
+	} else if n > 1 {
+		lines = append(lines, fmt.Sprintf("  %d buckets: %s", n, display.Printable(strings.Join(v.buckets, ", "))))
+	}
+	for _, o := range v.largest {
+		lead := fmt.Sprintf("  %3d%% of %s  ", o.Done*100/max(o.Size, 1), display.Bytes(o.Size))
+		key := display.Printable(store.RedactKey(o.Key))
+		if excess := runewidth.StringWidth(lead+key) - columns; excess > 0 { // The end of a key says the most.
+			key = runewidth.TruncateLeft(key, excess+runewidth.StringWidth("…"), "…")
+		}
+		lines = append(lines, lead+key)
+	}
+	for i, line := range lines {
+		lines[i] = runewidth.Truncate(line, max(columns, 1), "…")
+	}
+	return lines
 }
 
 // fit formats the view for the given width, dropping the least important details first. The ETA is
@@ -273,8 +300,22 @@ func drawBar(ctx context.Context, w io.Writer, overlay *term.Overlay, s *sampler
 		defer mu.Unlock()
 		return v.label(s.AvailableWidth - width - 2)
 	}
+	activity := mpb.BarFillerFunc(func(w io.Writer, s decor.Statistics) error {
+		mu.Lock()
+		defer mu.Unlock()
+		if s.Aborted {
+			return nil
+		}
+		for _, line := range v.activity(s.AvailableWidth - 1) {
+			if _, err := fmt.Fprintln(w, line); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 	bars := mpb.New(mpb.WithOutput(hideUnsizedTerminal(w)), mpb.WithWidth(unknownColumns), mpb.WithRefreshRate(barEvery), mpb.WithAutoRefresh())
-	bar := bars.AddBar(0, mpb.BarWidth(width), mpb.BarRemoveOnComplete(), mpb.AppendDecorators(decor.Any(label)))
+	bar := bars.AddBar(0, mpb.BarWidth(width), mpb.BarRemoveOnComplete(), mpb.AppendDecorators(decor.Any(label)),
+		mpb.BarExtender(activity, false))
 	overlay.SetBar(bars)
 	draw := func() {
 		bar.SetTotal(barSteps, false)

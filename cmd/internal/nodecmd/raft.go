@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/backup"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
@@ -158,11 +159,11 @@ nothing.`,
 			if term.WantsJSON(cmd) {
 				return env.PrintJSON(restored)
 			}
-			start := "brigade node start --data " + dir
+			start := cmdline.New("node start").With("--data", dir)
 			if !standalone {
-				start += " --cluster-key-file " + keyFile
+				start = start.With("--cluster-key-file", keyFile)
 			}
-			return printRestored(env, restored, start)
+			return printRestored(env, restored, start.String())
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "", "empty data directory for the new node (or BRIGADE_DATA)")
@@ -193,7 +194,7 @@ func printRestored(env *cli.Env, r *backup.Restored, start string) error {
 	p.Line("  %s", display.Printable(start))
 	if len(r.Paused) > 0 {
 		p.Line("then resume the paused jobs:")
-		p.Line("  brigade ctl continue %s", strings.Join(r.Paused, " "))
+		p.Line("  %s", cmdline.New("ctl continue", r.Paused...))
 	}
 	return p.Err
 }

@@ -59,12 +59,15 @@ func readBaseline(path string) (shared sharedBaseline, err error) {
 }
 
 // Destinations holds the records that the local jobs of one state directory share.
-type Destinations struct{ dir string }
+type Destinations struct {
+	dir      string
+	stateDir string // the value of --state-dir
+}
 
 // OpenDestinations returns the records in a state directory, or in the user's if stateDir is "".
 func OpenDestinations(env *job.Env, stateDir string) (*Destinations, error) {
 	paths, err := pathsOf(env, stateDir, "any")
-	return &Destinations{paths.destinations()}, err
+	return &Destinations{paths.destinations(), stateDir}, err
 }
 
 // Destinations returns all records.
@@ -98,7 +101,7 @@ func (d *Destinations) ReleaseDestination(_ context.Context, id string) error {
 			return err
 		}
 	}
-	return fmt.Errorf("no local destination has the ID %q; brigade ctl destinations --local lists them", id)
+	return fmt.Errorf("no local destination has the ID %q; %s lists them", id, job.LocalCommand("destinations", d.stateDir))
 }
 
 // withSharedBaseline returns the limits for a new job, which takes over what other jobs with the same

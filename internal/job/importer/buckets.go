@@ -35,6 +35,22 @@ func (e *engine) withBuckets(onSettled func(transfer.Settled)) func(transfer.Set
 	}
 }
 
+// addBuckets adds the names of buckets to the progress of a parent.
+func (e *engine) addBuckets(p *Progress) {
+	e.machine.Read(func(s *fsm.State) {
+		for _, child := range s.Children(p.Job.ID) {
+			if child.Child.State == fsm.BucketRunning {
+				p.Buckets = append(p.Buckets, child.Child.Bucket.Source)
+			}
+		}
+		for i, object := range p.Largest {
+			if j := s.Job(object.Job); j != nil && j.Child != nil {
+				p.Largest[i].Key = audit.KeyInBucket(j.Child.Bucket.Source, object.Key)
+			}
+		}
+	})
+}
+
 // buckets returns the buckets of a parent, or nil for any other job.
 func (e *engine) buckets(j *fsm.Job) (buckets []jobstatus.BucketJob) {
 	e.machine.Read(func(s *fsm.State) { buckets = jobstatus.BucketsOf(s, j) })

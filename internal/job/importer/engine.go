@@ -113,6 +113,7 @@ func (im *Importer) openEngine(ctx context.Context) error {
 	}
 	e.copier = machine.NewEngine(e.dir.NodeID, e.spool, e.log, im.opts.Limits)
 	e.copier.OnSettled = e.withBuckets(im.opts.OnSettled)
+	e.copier.Active = &transfer.ActiveObjects{}
 	e.copier.Tuning.FirstCuts = 1 // there are no other nodes to keep busy
 	e.stores = &job.Service{Env: im.env, Host: im, Spool: e.spool, Concurrency: im.opts.Limits.Concurrency}
 	e.worker = worker.New(worker.Config{
@@ -238,7 +239,11 @@ func (e *engine) job(id string) (job *fsm.Job) {
 // progress returns a job's current progress.
 func (e *engine) progress(id string) Progress {
 	st, _ := e.leader.Status(id)
-	return Progress{st, e.copier.Meter.BytesWritten.Load()}
+	p := Progress{Status: st, Sent: e.copier.Meter.BytesWritten.Load(), Largest: e.copier.Active.Largest(MaxLargest)}
+	if st.Job != nil && st.Job.IsParent() {
+		e.addBuckets(&p)
+	}
+	return p
 }
 
 // propose commits a command. It returns an error if the commit fails or the state machine rejects

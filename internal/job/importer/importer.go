@@ -82,7 +82,14 @@ type UI interface {
 type Progress struct {
 	scheduler.Status       // as of the worker's last poll
 	Sent             int64 // bytes that this process has written
+
+	Buckets []string // the source buckets that a parent is working on
+	// Largest holds the largest objects in flight. For a parent, their keys start with the bucket.
+	Largest []transfer.ActiveObject
 }
+
+// MaxLargest limits the length of Progress.Largest.
+const MaxLargest = 3
 
 // Importer is one run of a job. Only one of Run, DryRun and Survey may be called, and only once.
 type Importer struct {

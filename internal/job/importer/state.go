@@ -140,7 +140,7 @@ func ReadState(ctx context.Context, env *job.Env, stateDir, id string, read func
 	if err := e.node.Barrier(ctx); err != nil {
 		return err
 	}
-	p := job.ImportState{Job: e.job(id), Node: e.dir.NodeID, Dir: paths.dir, KeyFile: paths.key, Spool: e.spool}
+	p := job.ImportState{Job: e.job(id), Node: e.dir.NodeID, Dir: paths.dir, KeyFile: paths.key, StateDir: stateDir, Spool: e.spool}
 	if p.Job == nil {
 		return fmt.Errorf("%s: %w", paths.dir, job.ErrNoState)
 	}

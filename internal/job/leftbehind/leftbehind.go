@@ -14,6 +14,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 )
 
 // Facts is what is known about one pair of buckets or directories.
@@ -34,7 +35,7 @@ type Facts struct {
 // Of returns the complete list of a job. children holds the jobs of its buckets if it is a parent.
 func Of(job *fsm.Job, children []*fsm.Job) []client.Leftover {
 	spec, buckets := gather(job, children)
-	return WithReport(List(spec, buckets...), "brigade ctl report "+job.Root())
+	return WithReport(List(spec, buckets...), cmdline.New("ctl report", job.Root()).String())
 }
 
 // WithReport returns a copy of list whose remedies quote the given command for the job's records.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 )
 
 // The codes of client.Leftover. A bucket setting has the code "bucket." and its name, and any other
@@ -215,11 +216,12 @@ var causes = map[string]struct{ reason, remedy text }{
 
 // listings holds the text that follows the remedy of a cause if the entry has a Report, for which
 // REPORT is the placeholder.
-var listings = map[string]text{
-	CauseNotStored: {"; to list the objects and the reasons: REPORT --lost", "；列出这些对象及原因：REPORT --lost"},
-	CauseRetained: {
-		"; the records show it as extra, deleted or surplus: REPORT --json", "；记录中标为 extra、deleted 或 surplus：REPORT --json",
-	},
+var listings = map[string]struct {
+	text
+	flag string // of ctl report, whose command line follows the text
+}{
+	CauseNotStored: {text{"; to list the objects and the reasons: ", "；列出这些对象及原因："}, "--lost"},
+	CauseRetained:  {text{"; the records show it as extra, deleted or surplus: ", "；记录中标为 extra、deleted 或 surplus："}, "--json"},
 }
 
 // Translate returns a copy of list with What, Reason and Remedy in the language "en" or "zh". A code
@@ -241,8 +243,8 @@ func Translate(list []client.Leftover, lang string) []client.Leftover {
 		}
 		if cause, ok := causes[e.Cause]; ok {
 			e.Reason, e.Remedy = cause.reason.in(lang), strings.Replace(cause.remedy.in(lang), "KEY", property.key, 1)
-			if e.Report != "" {
-				e.Remedy += strings.Replace(listings[e.Cause].in(lang), "REPORT", e.Report, 1)
+			if listing, ok := listings[e.Cause]; ok && e.Report != "" {
+				e.Remedy += listing.in(lang) + cmdline.AddFlags(e.Report, listing.flag)
 			}
 		}
 	}

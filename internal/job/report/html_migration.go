@@ -36,7 +36,7 @@ func (v *migrationView) T(en, zh string, args ...any) string {
 
 // ConcernText describes a concern, without its detail.
 func (v *migrationView) ConcernText(c Concern) string {
-	return concernTexts[c.Code].in(v.Lang, c.Count, v.Job)
+	return concernTexts[c.Code].in(v.Lang, c.Count, v.RecordsCommand().With("--lost").String())
 }
 
 // maxHeadlines is the number of leftovers that the first screen names.

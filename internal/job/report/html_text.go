@@ -130,8 +130,8 @@ var concernTexts = map[string]phrase{
 		"Weaker checks for $1 {object|objects}: listing was denied at the destination.", "目标端拒绝列举，$1 个对象的检查较弱。",
 	},
 	"lossy": {
-		"$1 {object lacks|objects lack} some metadata. The command brigade ctl report $2 --lost lists it.",
-		"$1 个对象缺少部分元数据，可用 brigade ctl report $2 --lost 命令列出。",
+		"$1 {object lacks|objects lack} some metadata. The command $2 lists it.",
+		"$1 个对象缺少部分元数据，可用 $2 命令列出。",
 	},
 	"extra": {
 		"$1 {object exists|objects exist} only at the destination: new there, or deleted at the source.",

@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
@@ -40,6 +41,17 @@ type Migration struct {
 	AsOf      time.Time  `json:"as_of"`
 	Concerns  []Concern  `json:"concerns,omitempty"`
 	Leftovers []Leftover `json:"leftovers,omitempty"`
+	// LocalFlags holds the flags with which ctl finds a local job. It is nil for a cluster's job.
+	LocalFlags []string `json:"local_flags,omitempty"`
+}
+
+// RecordsCommand returns the command that prints the job's report where the job ran.
+func (s *Statement) RecordsCommand() cmdline.Command {
+	command := cmdline.New("ctl report", s.Job)
+	if s.Migration != nil {
+		return command.With(s.Migration.LocalFlags...)
+	}
+	return command
 }
 
 // Answer states whether a job's source can be switched off.
@@ -88,8 +100,8 @@ type Wording struct {
 
 // AddMigration adds the totals of all passes, the leftovers and the job's current verdict to a
 // statement that Collector.State has completed. It does nothing unless j is a copy job. check may
-// be nil.
-func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.BucketJob, check *Check) {
+// be nil. localFlags becomes Migration.LocalFlags.
+func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.BucketJob, check *Check, localFlags ...string) {
 	if j.Type != fsm.TypeCopy || spec.Destination == nil {
 		return
 	}
@@ -101,8 +113,10 @@ func (s *Statement) AddMigration(j *fsm.Job, spec fsm.Spec, buckets []jobstatus.
 	m := &Migration{
 		Source: placeOf(&spec.Source), Destination: placeOf(spec.Destination), Totals: totalsOf(j),
 		Check: check, AllChecked: check.provesContent(s.Proof.Arrived()),
-		Leftovers: leftoversOf(jobstatus.Leftovers(j, buckets)),
+		LocalFlags: localFlags,
 	}
+	records := cmdline.New("ctl report", j.Root()).With(localFlags...)
+	m.Leftovers = leftoversOf(leftbehind.WithReport(jobstatus.Leftovers(j, buckets), records.String()))
 	m.Began, m.Ended = periodOf(j, &m.Totals)
 	if check != nil && check.At.After(m.Ended) {
 		m.Ended = check.At

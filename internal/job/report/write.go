@@ -233,7 +233,7 @@ func WriteImportIn(ctx context.Context, state job.ImportState, spec fsm.Spec, fi
 	if err := summary.State(ctx, &about); err != nil {
 		return nil, err
 	}
-	about.AddMigration(state.Job, spec, state.Buckets, check)
+	about.AddMigration(state.Job, spec, state.Buckets, check, job.LocalFlags(state.StateDir)...)
 	seal, err := Sign(&about, sealer)
 	if err != nil {
 		return nil, err

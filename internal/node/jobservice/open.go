@@ -13,6 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -63,7 +64,7 @@ func (svc *Service) Openable(j *fsm.Job) error {
 	}
 	if errors.Is(err, keyring.ErrOtherKey) {
 		return fmt.Errorf("the key that encrypted the credentials of job %s is missing; restore the old key file and restart the node, "+
-			"or enter the credentials again with brigade ctl edit %s", j.ID, j.ID)
+			"or enter the credentials again with %s", j.ID, cmdline.New("ctl edit", j.ID))
 	}
 	return nil // Other errors may be temporary, and the job will report them.
 }
@@ -182,7 +183,7 @@ func (svc *Service) LogLostKeys(keyFile string) {
 		if _, _, err := svc.Unseal(job); errors.Is(err, keyring.ErrOtherKey) {
 			svc.Replica.Logger.Error("the key that encrypted the job's credentials is missing; the data directory was probably moved without it",
 				"job", job.ID, "cure", fmt.Sprintf("stop the node and restore the old key file to %s, or enter the "+
-					"credentials again with brigade ctl edit %s", keyFile, job.ID))
+					"credentials again with %s", keyFile, cmdline.New("ctl edit", job.ID)))
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/node/remoteservice"
 	"github.com/bucketbrigade/brigade/internal/remote"
@@ -68,7 +69,7 @@ type remoteKeyError struct {
 }
 
 func (e *remoteKeyError) Error() string {
-	return fmt.Sprintf("%v; restore the key file, or enter the remote's settings again with brigade ctl remote edit %s", e.err, e.name)
+	return fmt.Sprintf("%v; restore the key file, or enter the remote's settings again with %s", e.err, cmdline.New("ctl remote edit", e.name))
 }
 
 // checkLocated rejects a source or destination that a node cannot resolve: a relative path, or a

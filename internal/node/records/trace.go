@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
@@ -267,7 +268,7 @@ func (s *search) explain(w jobView) {
 		s.trace.Standing, s.trace.Explanation = standing, fmt.Sprintf(format, args...)
 	}
 	lost := s.lostRange(w)
-	retry := "brigade ctl retry " + w.job.ID
+	retry := cmdline.New("ctl retry", w.job.ID).String()
 	if s.local {
 		retry = "the job's command again"
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/remote"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -76,7 +77,8 @@ func translateMC(t *translation) {
 	}
 	if strings.TrimSuffix(d.Endpoint, "/") == "https://s3.amazonaws.com" {
 		d.Endpoint = ""
-		t.warnf("url", "mc looks up the region of each bucket, but Brigade does not; set it with brigade remote edit %s --region REGION", d.Name)
+		t.warnf("url", "mc looks up the region of each bucket, but Brigade does not; set it with %s",
+			cmdline.New("remote edit", d.Name).With("--region", "REGION", "--keep-credentials"))
 	}
 	if strings.EqualFold(t.text("api"), "S3v2") {
 		t.warnf("api", "api is not imported: %s", adviceV2)

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
@@ -27,7 +28,7 @@ func translateRcloneAzure(t *translation) {
 	switch {
 	case fromEnvironment:
 		t.warnf("env_auth", "unlike in rclone, env_auth does not include the machine's managed identity; to use that, "+
-			"run brigade remote edit %s --option managed_identity=true", d.Name)
+			"run %s", cmdline.New("remote edit", d.Name).With("--option", "managed_identity=true"))
 	case emulator:
 		d.Endpoint, d.SecretKey = cmp.Or(d.Endpoint, emulatorEndpoint), cmp.Or(key, emulatorKey)
 		t.option("account", cmp.Or(d.Options["account"], emulatorAccount))

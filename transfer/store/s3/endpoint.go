@@ -68,7 +68,7 @@ func isolate(conf *aws.Config, cfg store.Config, opts options) {
 	})
 	if log := cfg.Diagnostics.Log; log != nil && ambient != "" && opts.endpoint == "" && configuredEndpoint(*conf) == "" {
 		if _, warned := warnedEndpoints.LoadOrStore(ambient, true); !warned {
-			log.Warn("the remote has no endpoint, so it uses Amazon S3 and ignores the AWS configuration; give it an endpoint with --endpoint",
+			log.Warn("the remote has no endpoint, so it uses Amazon S3 and ignores the AWS configuration; edit the remote to give it one",
 				"ignored", store.RedactURLs(ambient))
 		}
 	}
