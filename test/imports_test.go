@@ -145,6 +145,9 @@ func mayImport() []importRule {
 			"transfer/compare", "transfer/filter", "transfer/hardlink", "transfer/limit", "transfer/listing", "transfer/record", "transfer/request",
 			"transfer/store", "transfer/store/xattr",
 		}},
+		{"transfer/internal/handler", []string{
+			"tally", "transfer/compare", "transfer/history", "transfer/record", "transfer/request", "transfer/store",
+		}},
 		{"transfer/bundle", nil},
 		{"transfer/workpool", nil},
 		{"transfer/readahead", []string{"transfer/limit", "transfer/request", "transfer/store"}},
@@ -154,7 +157,7 @@ func mayImport() []importRule {
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"tally", "transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
-			"transfer/workpool",
+			"transfer/workpool", "transfer/internal/handler",
 		}},
 		{"cluster/keyring", []string{"fsutil"}},
 		{"cluster/rpc", []string{"cluster/keyring"}},

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/shortlived"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -17,23 +18,6 @@ const (
 	advanceScanKeys = 20000
 	advanceEvery    = 30 * time.Second
 )
-
-// keyResult holds the outcome of one key, ready to be added to a batch.
-type keyResult struct {
-	record      record.Record
-	counts      Counts
-	class       string   // the error class; "" unless the key failed
-	entry       Digest   // the digest of the source listing entry; zero for list tasks
-	listed      bool     // the key came from the task's own source listing
-	wrote       *written // the write as the destination acknowledged it; nil if this task wrote nothing
-	failedClass string   // in a retry, the class of the earlier failure; otherwise ""
-	failedBytes int64    // the bytes that were counted for the earlier failure
-
-	// excluded is the record of the key's copy, if the key is filtered and the copy is to be deleted.
-	excluded *record.Record
-	// entries holds the records of the key's versions and delete markers, if the job has histories.
-	entries *history.Log
-}
 
 // batch accumulates the keys in [from, to) that are settled but not yet advanced.
 type batch struct {
@@ -54,17 +38,12 @@ type batch struct {
 	started          time.Time
 }
 
-// written holds the properties of a written object that are later compared with the destination's
-// listing. It is kept small because each task holds thousands of them.
+// written is a write in a batch, which is later compared with the destination's listing.
 type written struct {
+	handler.Write
 	index   int   // the index in batch.records
 	counted int64 // the bytes counted for the object
 	held    int64 // the object's contribution to Counts.Held
-	key     string
-	kind    store.Kind
-	size    int64
-	etag    string
-	sums    store.Checksums
 }
 
 func newBatch(from string, line int64, now time.Time) *batch {
@@ -81,29 +60,17 @@ func (b *batch) next(now time.Time) *batch {
 
 // add adds the result of one key to the batch.
 func (b *batch) add(s *keyResult) {
-	b.counts = b.counts.Add(s.counts)
-	if s.listed {
-		b.objects++
-		// Count the size in the listing, not the record's size, which is the size actually read.
-		b.bytes += s.counts.BytesFound
-		b.digest = b.digest.Add(s.entry)
+	b.counts = b.counts.Add(s.Counts)
+	if s.Class != "" {
+		b.classes[s.Class]++
 	}
-	if s.class != "" {
-		b.classes[s.class]++
+	b.countLosses(s.Record.Lost, 1)
+	if s.Wrote != nil {
+		b.wrote = append(b.wrote, written{*s.Wrote, b.records.Len(), s.Counts.BytesFound, s.Counts.Held})
 	}
-	if s.failedClass != "" {
-		b.classes[s.failedClass]--
-		b.counts.Failed--
-		b.counts.BytesFound -= s.failedBytes
-	}
-	b.countLosses(s.record.Lost, 1)
-	if s.wrote != nil {
-		s.wrote.index, s.wrote.counted, s.wrote.held = b.records.Len(), s.counts.BytesFound, s.counts.Held
-		b.wrote = append(b.wrote, *s.wrote)
-	}
-	b.note(b.records.Add(&s.record))
-	if s.excluded != nil {
-		b.note(b.records.Add(s.excluded))
+	b.note(b.records.Add(&s.Record))
+	if s.Excluded != nil {
+		b.note(b.records.Add(s.Excluded))
 	}
 }
 
@@ -199,4 +166,12 @@ func (t *taskRun) advance(ctx context.Context, b *batch, done bool, cuts []Cut) 
 		}
 	}
 	return t.committer.Advance(ctx, a)
+}
+
+// recordSpool returns the spool for the task's records.
+func (t *taskRun) recordSpool() Spool {
+	if t.traits.ShortLived {
+		return shortlived.Marking{Spool: t.engine.Spool}
+	}
+	return t.engine.Spool
 }

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/bucketbrigade/brigade/shortlived"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -32,14 +32,6 @@ func (t *taskRun) startTime() time.Time {
 		return c.Created.Add(t.job.SourceOffset)
 	}
 	return t.job.PassStart
-}
-
-// recordSpool returns the spool for the task's records. Those of changes are soon merged or dropped.
-func (t *taskRun) recordSpool() Spool {
-	if t.task.Changes != nil {
-		return shortlived.Marking{Spool: t.engine.Spool}
-	}
-	return t.engine.Spool
 }
 
 // applyChanges runs a task for changed keys. The workers look the keys up, so that the requests
@@ -68,8 +60,27 @@ func changedItem(line string) (item, error) {
 	return item{src: &store.Object{Key: r.RawKey()}, verdict: compare.Undecided, failedClass: r.Class, sampled: r.Outcome == record.Skipped}, nil
 }
 
-// settleChange brings one key of the destination up to date.
-func (w *keyWorker) settleChange(ctx context.Context, it *item) (*keyResult, error) {
+// changesHandler looks up changed keys. It passes those that exist at the source to the embedded
+// handler, and deletes the copies of the others.
+type changesHandler struct{ handler.Handler }
+
+// newChangeCopier returns the handler that copies changed keys. It remembers nothing beyond the task,
+// because a follower runs for as long as its job. It uses no bundles, because changesHandler may
+// have to look a key up again after its write.
+func (t *taskRun) newChangeCopier() *copyHandler {
+	return &copyHandler{taskRun: t, decide: (*keyWorker).decideChange, links: &t.task.Changes.links}
+}
+
+// Traits implements handler.Handler.
+func (h changesHandler) Traits() handler.Traits {
+	traits := h.Handler.Traits()
+	traits.Scattered, traits.ShortLived = true, true
+	return traits
+}
+
+// Handle implements handler.Handler.
+func (h changesHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
+	it, w := itemOf(k)
 	defer func() { it.failedClass = "" }() // unlike in a retry, the earlier failure stays counted
 	if reason := w.job.ignoreReason(it.key()); reason != "" {
 		return w.settle(it.src, record.Filtered, reason), nil
@@ -78,8 +89,8 @@ func (w *keyWorker) settleChange(ctx context.Context, it *item) (*keyResult, err
 	if lookupErr == nil && src != nil {
 		it.src = src
 		w.job.deleteChecks.noteSource(src)
-		done, err := w.settleExisting(ctx, it)
-		if err != nil || done.record.Outcome != record.Vanished {
+		done, err := h.settleExisting(ctx, w, it)
+		if err != nil || done.Record.Outcome != record.Vanished {
 			return done, err
 		}
 		src, lookupErr = w.findChanged(ctx, w.requests.Source(), it.key())
@@ -102,7 +113,7 @@ func (job *Job) ignoreReason(key string) string {
 }
 
 // settleExisting settles a changed key whose current source object is it.src.
-func (w *keyWorker) settleExisting(ctx context.Context, it *item) (done *keyResult, err error) {
+func (h changesHandler) settleExisting(ctx context.Context, w *keyWorker, it *item) (*keyResult, error) {
 	if w.job.disowns(it.src) {
 		return w.settleUnwanted(ctx, it, it.src)
 	}
@@ -110,30 +121,23 @@ func (w *keyWorker) settleExisting(ctx context.Context, it *item) (done *keyResu
 		return w.settle(it.src, record.Filtered, reason), nil
 	}
 	w.trackItem(it)
-	if w.job.Histories != nil {
-		return w.settleHistory(ctx, it)
-	}
+	return h.Handler.Handle(ctx, it)
+}
+
+// decideChange is copyHandler.decide for a changed key.
+func (w *keyWorker) decideChange(ctx context.Context, it *item) (_ *keyResult, err error) {
 	it.dst, err = w.findCopy(ctx, it.key())
 	if err != nil {
 		return w.settleError(ctx, it.src, err)
 	}
 	check, err := w.compareChange(ctx, it)
-	if store.ClassOf(err) == store.NotFound { // a comparison returns NotFound only for the source
-		err = sourceErr(err)
-	}
-	if err != nil {
-		return w.settleError(ctx, it.src, err)
-	}
-	if it.verdict == compare.Equal {
+	switch {
+	case err != nil:
+		return w.settleCompareError(ctx, it.src, err)
+	case it.verdict == compare.Equal:
 		return w.refresh(ctx, it.src, w.settleCompared(ctx, it.src, it.dst, check))
 	}
-	if err := w.reserveInSlot(ctx, it); err != nil {
-		return nil, err
-	}
-	if it.kept != nil {
-		return w.settleCopy(it.src, it.kept), nil
-	}
-	return w.copyItem(ctx, it)
+	return nil, nil
 }
 
 // compareChange decides it.verdict. An object can be rewritten with the same size within one tick

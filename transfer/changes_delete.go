@@ -79,11 +79,11 @@ func (w *keyWorker) settleUnwanted(ctx context.Context, it *item, excluded *stor
 		return w.settle(it.src, record.Filtered, hidden), nil
 	}
 	done := w.extraRecord(dst, w.job.changeKeepReason(dst))
-	if done.record.ToDelete() && excluded != nil {
-		done.record.Reason = record.ReasonExcludedToDelete
+	if done.Record.ToDelete() && excluded != nil {
+		done.Record.Reason = record.ReasonExcludedToDelete
 	}
-	if done.record.ToDelete() && deletes {
-		return w.removeChanged(ctx, dst, done.record.DeletionCause())
+	if done.Record.ToDelete() && deletes {
+		return w.removeChanged(ctx, dst, done.Record.DeletionCause())
 	}
 	return done, nil
 }
@@ -99,10 +99,10 @@ func (job *Job) changeKeepReason(dst *store.Object) string {
 // removeChanged calls remove, and gives the record a class if the reason to keep the object may pass.
 func (w *keyWorker) removeChanged(ctx context.Context, dst *store.Object, cause string) (*keyResult, error) {
 	done, err := w.remove(ctx, dst, cause)
-	if err != nil || done.record.Outcome != record.Kept {
+	if err != nil || done.Record.Outcome != record.Kept {
 		return done, err
 	}
-	switch r := &done.record; {
+	switch r := &done.Record; {
 	case r.Has(record.CodeKeptChanged), r.Has(record.CodeKeptAtSource) && !mayBeAlias(dst.Key):
 		r.Class = string(store.Changed)
 	case r.Has(record.CodeKeptUnmounted), r.Reason == w.task.Spares:

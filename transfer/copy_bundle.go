@@ -25,11 +25,11 @@ type deferredWrite struct {
 	written bool              // the write has succeeded and is verified
 }
 
-// mayDeferWrite reports whether the write of a copy may join a bundle. That is not possible if the
-// write is part of a larger operation, such as the creation of hard links or the handling of an event.
-func (w *keyWorker) mayDeferWrite(c *copier) bool {
-	to, ok := w.job.Destination.(store.BundleWriter)
-	return ok && to.WantsBundles() && w.task.Changes == nil && c.link == nil
+// canDeferWrite reports whether the write of a copy can join a bundle. That is not possible if the
+// write is part of the creation of hard links.
+func (c *copier) canDeferWrite() bool {
+	to, ok := c.job.Destination.(store.BundleWriter)
+	return ok && to.WantsBundles() && c.link == nil
 }
 
 // deferWrite saves the write of a new small file for a bundle if the copy allows that, and reports

@@ -18,14 +18,10 @@ func (job *Job) KeepsHardLinks() bool {
 
 // enterLinks waits until no other name of the item's file is being copied on this node. It returns
 // nil if the item is not a hard link to preserve.
-func (w *keyWorker) enterLinks(ctx context.Context, it *item) (*hardlink.Turn, error) {
+func (w *keyWorker) enterLinks(ctx context.Context, it *item, links *hardlink.Tracker) (*hardlink.Turn, error) {
 	from, ok := w.job.Source.(store.FileSystem)
 	if !ok || !w.job.KeepsHardLinks() || it.src.Kind != store.KindObject {
 		return nil, nil
-	}
-	links := &w.job.copies.links
-	if w.task.Changes != nil {
-		links = &w.task.Changes.links
 	}
 	return links.Enter(ctx, w.lease, from, w.job.Destination.(store.FileSystem), it.key(), it.reservation.Release)
 }

@@ -51,7 +51,7 @@ func (t *taskRun) classifyNext(j *listing.Joiner, p listing.Pair) scanEntry {
 
 // checkNesting returns an error if the destination could not list the item's key together with one
 // that it has, or that the job selects.
-func (w *keyWorker) checkNesting(ctx context.Context, it *item) error {
+func (w *keyWorker) checkNesting(ctx context.Context, it *item, plain *recentDirectories) error {
 	hides := hidingOf(w.job.Destination)
 	if it.dst != nil || hides == store.HidesNothing || hides == store.HidesChildren && it.childless {
 		return nil // In the last case, the check after the write notices a parent.
@@ -59,10 +59,10 @@ func (w *keyWorker) checkNesting(ctx context.Context, it *item) error {
 	key, other := it.key(), ""
 	var err error
 	for i := 1; i < len(key)-1 && other == "" && err == nil; i++ {
-		if dir := key[:i]; key[i] == '/' && !w.job.plainDirectories.has(dir) {
+		if dir := key[:i]; key[i] == '/' && !plain.has(dir) {
 			other, err = w.findOnEitherSide(ctx, dir, objectAt)
-			if other == "" && err == nil && w.task.Changes == nil { // A follower runs for as long as its job.
-				w.job.plainDirectories.add(dir)
+			if other == "" && err == nil {
+				plain.add(dir)
 			}
 		}
 	}
@@ -133,7 +133,8 @@ func (v verifier) checkVisible(ctx context.Context) error {
 		Err: errors.New("the destination has this object, but does not list it" + listing.UnlistedHint(v.key))}
 }
 
-// recentDirectories remembers the latest directories that have no object of the same name.
+// recentDirectories remembers the latest directories that have no object of the same name. A nil
+// pointer remembers nothing.
 type recentDirectories struct {
 	mu    sync.Mutex
 	names [128]string
@@ -141,12 +142,18 @@ type recentDirectories struct {
 }
 
 func (r *recentDirectories) has(name string) bool {
+	if r == nil {
+		return false
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Contains(r.names[:], name)
 }
 
 func (r *recentDirectories) add(name string) {
+	if r == nil {
+		return
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !slices.Contains(r.names[:], name) {

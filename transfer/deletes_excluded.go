@@ -39,18 +39,18 @@ func (job *Job) isExcludedCopy(src, dst *store.Object) bool {
 func (t *taskRun) selectExcluded(done *keyResult, src, dst *store.Object) {
 	if !t.job.isExcludedCopy(src, dst) {
 		if dst != nil && t.job.deletesExcluded() && t.job.Filter.Disputes(src) {
-			done.record.Reason += "; its copy was " + staysFor + filter.Ambiguous
+			done.Record.Reason += "; its copy was " + staysFor + filter.Ambiguous
 		}
 		return
 	}
 	if why := t.job.keepReason(dst); why != "" {
-		done.record.Reason += "; its copy was " + staysFor + why
+		done.Record.Reason += "; its copy was " + staysFor + why
 		return
 	}
 	r := t.record(dst)
 	r.Outcome, r.Reason = record.Extra, record.ReasonExcludedToDelete
 	t.job.noteLinked(&r, dst)
-	done.excluded, done.counts.Extra, done.counts.ToDelete = &r, 1, 1
+	done.Excluded, done.Counts.Extra, done.Counts.ToDelete = &r, 1, 1
 }
 
 // sourceKeepReason returns why the destination's copy of src, which exists at the source, must not

@@ -22,26 +22,26 @@ const maxExtraStats = 16
 // delete it. The argument found is the reason to keep the object that statExtra returned, or "" if
 // there is none.
 func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
-	s := &keyResult{record: t.record(o), counts: Counts{Extra: 1}}
-	s.record.Outcome = record.Extra
+	s := &keyResult{Record: t.record(o), Counts: Counts{Extra: 1}}
+	s.Record.Outcome = record.Extra
 	if !o.Deleted && t.job.followsCutover(o) { // A new delete marker may hide old versions.
-		s.counts.ExtraNew = 1
+		s.Counts.ExtraNew = 1
 	}
 	if !t.job.selectsDeletions() {
 		return s
 	}
 	if found == record.ReasonConflict {
-		s.record.Reason, s.counts.Conflicts, s.counts.ExtraConflicts = found, 1, 1
+		s.Record.Reason, s.Counts.Conflicts, s.Counts.ExtraConflicts = found, 1, 1
 		return s
 	}
 	if why := cmp.Or(found, t.job.keepReason(o)); why != "" {
-		s.record.Reason = staysFor + why
+		s.Record.Reason = staysFor + why
 		return s
 	}
-	s.record.Reason, s.counts.ToDelete = record.ReasonToDelete, 1
-	t.job.noteLinked(&s.record, o)
+	s.Record.Reason, s.Counts.ToDelete = record.ReasonToDelete, 1
+	t.job.noteLinked(&s.Record, o)
 	if t.job.deletesExcluded() && t.job.Filter.SkipsKey(o.Key) {
-		s.record.Reason = record.ReasonExcludedToDelete
+		s.Record.Reason = record.ReasonExcludedToDelete
 	}
 	return s
 }
@@ -167,9 +167,9 @@ func (t *taskRun) settleExtra(ctx context.Context, o *store.Object) (*keyResult,
 // allowed to delete all the original ones.
 func (job *Job) countHeld(dst *store.Object, v compare.Result, done *keyResult) int64 {
 	switch {
-	case job.Deletes == nil || done.counts.Copied+done.counts.Skipped == 0:
+	case job.Deletes == nil || done.Counts.Copied+done.Counts.Skipped == 0:
 		return 0
-	case done.record.Recovered && done.record.SavedIn() != "":
+	case done.Record.Recovered && done.Record.SavedIn() != "":
 		// There is a backup, so the task's previous owner overwrote an existing object.
 		return 1
 	case dst == nil && v != compare.Equal && v != compare.Differs:

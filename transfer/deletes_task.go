@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -16,6 +17,24 @@ import (
 
 // sourceCheckEvery is the number of deletions between two checks that the source is not empty.
 const sourceCheckEvery = 1000
+
+// deleteHandler deletes the objects that a pass found only at the destination.
+type deleteHandler struct{}
+
+// Traits implements handler.Handler.
+func (deleteHandler) Traits() handler.Traits { return handler.Traits{NoContent: true} }
+
+// NeedsWork implements handler.Handler.
+func (deleteHandler) NeedsWork(compare.Result) bool { return true }
+
+// SettleListed implements handler.Handler.
+func (deleteHandler) SettleListed(_, _ *store.Object, _ compare.Result) *keyResult { return nil }
+
+// Handle implements handler.Handler.
+func (deleteHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
+	it, w := itemOf(k)
+	return w.remove(ctx, it.dst, it.reason)
+}
 
 // deleteList deletes the objects named in the task's segment.
 func (t *taskRun) deleteList(ctx context.Context) error {
@@ -163,28 +182,28 @@ type removal struct {
 
 // removalResult returns the record and counts for an attempt to delete an object.
 func (w *keyWorker) removalResult(listed *store.Object, m removal) *keyResult {
-	s := &keyResult{record: w.record(listed)}
-	r := &s.record
+	s := &keyResult{Record: w.record(listed)}
+	r := &s.Record
 	switch {
 	case store.ClassOf(m.err) == store.Precondition:
 		r.Outcome, r.Reason = record.Kept, record.CodeKeptChanged.Text()
 	case m.err != nil:
 		r.Outcome, r.Class, r.Reason = record.Kept, string(store.ClassOf(m.err)), "not deleted: "+m.err.Error()
-		s.counts.Undeleted = 1
+		s.Counts.Undeleted = 1
 	case m.gone && !m.asked:
 		r.Outcome, r.Reason = record.Kept, "it was already deleted by another client"
 	case m.gone && w.job.trash() != "" && m.saved == "":
 		r.Outcome, r.Reason = record.Deleted, m.cause+"; there is no copy in "+w.job.trash()+
 			" because it was deleted before the job used that trash directory, or by another client"
-		s.counts.Deleted = 1
+		s.Counts.Deleted = 1
 	case m.why != "":
 		r.Outcome, r.Reason = record.Kept, m.why
 		if w.task.Spares != "" {
-			s.counts.Undeleted = 1
+			s.Counts.Undeleted = 1
 		}
 	default:
 		r.Outcome, r.Reason = record.Deleted, record.WithSaved(m.cause, m.saved)
-		s.counts.Deleted = 1
+		s.Counts.Deleted = 1
 	}
 	return s
 }

@@ -88,7 +88,7 @@ func (job *Job) listedStoredAt(wrote *written, listed *store.Object) time.Time {
 	if job.Destination.Abilities().KeepsModTime() {
 		return time.Time{}
 	}
-	if equal, _, _ := wrote.sums.Match(listed.Sums); !equal && (wrote.etag == "" || wrote.etag != listed.ETag) {
+	if equal, _, _ := wrote.Sums.Match(listed.Sums); !equal && (wrote.ETag == "" || wrote.ETag != listed.ETag) {
 		return time.Time{}
 	}
 	return storedAt(listed)

@@ -105,7 +105,7 @@ func (w *copyTracker) stopReading(err error) error {
 // stopIfThrottled returns a *JobError if a store has throttled for longer than requests wait, and
 // many objects have failed in a row. The remaining objects would only fail too.
 func (w *keyWorker) stopIfThrottled(done *keyResult) error {
-	if !failsSide(done.class) {
+	if !failsSide(done.Class) {
 		return nil
 	}
 	failing, _ := w.job.copies.streak.current(true)
@@ -120,11 +120,11 @@ func (w *keyWorker) stopIfThrottled(done *keyResult) error {
 // retrying cannot fix. The object is tried again when the job is resumed. Differences found by a
 // verify job, and objects that are being restored from an archive, do not stop the job.
 func (job *Job) stopAt(done *keyResult) error {
-	class := store.Class(done.class)
+	class := store.Class(done.Class)
 	switch {
 	case !job.StopOnError, class == "", class == classMissing, class == classDiffers, class.MayPass(),
 		class == store.Archived && job.Archived == restoreArchived, class == classBlocked && job.Deletes.applied():
 		return nil
 	}
-	return &JobError{Class: class, Err: fmt.Errorf("%q failed and on_error is set to stop: %s", done.record.RawKey(), done.record.Reason)}
+	return &JobError{Class: class, Err: fmt.Errorf("%q failed and on_error is set to stop: %s", done.Record.RawKey(), done.Record.Reason)}
 }

@@ -45,28 +45,28 @@ type failureStreak struct {
 	skipped  bool      // an object that needed no copy was settled since the latest failure
 }
 
-// note records the outcome of an object that needed requests.
-func (s *failureStreak) note(job *Job, it *item, done *keyResult) {
-	if done.class == "" && !s.active.Load() {
+// note records the outcome of an object that needed requests. The argument verifies is true if the
+// task only reads the destination.
+func (s *failureStreak) note(verifies bool, it *item, done *keyResult) {
+	if done.Class == "" && !s.active.Load() {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	verifies := job.Type == TypeVerify
 	switch {
-	case failsSide(done.class):
+	case failsSide(done.Class):
 		s.last, s.verifies, s.served, s.skipped = time.Now(), verifies, false, false
 		if s.failing.Objects == 0 {
 			s.failing.Since = s.last
 		}
 		s.failing.Objects++
-		s.failing.Side, s.failing.Class = string(store.RoleDestination), done.class
-		s.failing.Reason = done.record.Reason
-		if cause, isSource := record.CodeSourceError.Cut(done.record.Reason); isSource {
+		s.failing.Side, s.failing.Class = string(store.RoleDestination), done.Class
+		s.failing.Reason = done.Record.Reason
+		if cause, isSource := record.CodeSourceError.Cut(done.Record.Reason); isSource {
 			s.failing.Side, s.failing.Reason = string(store.RoleSource), cause
 		}
 		s.active.Store(true)
-	case verifies, it.toDelete, done.record.Outcome == record.Copied && !done.record.Recovered:
+	case verifies, it.toDelete, done.Record.Outcome == record.Copied && !done.Record.Recovered:
 		s.failing = Failing{}
 		s.active.Store(false)
 	default: // a skipped object does not show that writes work again

@@ -14,7 +14,7 @@ func TestFailureStreak(t *testing.T) {
 	type event func(*failureStreak, *Job)
 	outcome := func(o record.Outcome, class store.Class, reason string) event {
 		return func(s *failureStreak, job *Job) {
-			s.note(job, &item{}, &keyResult{class: string(class), record: record.Record{Outcome: o, Reason: reason}})
+			s.note(job.Type == TypeVerify, &item{}, &keyResult{Class: string(class), Record: record.Record{Outcome: o, Reason: reason}})
 		}
 	}
 	call := func(side store.Role, op request.Op) event {

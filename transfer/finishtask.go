@@ -34,8 +34,8 @@ func (t *taskRun) finishDestination(ctx context.Context) (err error) {
 	}
 	b := newBatch("", 0, t.engine.Now())
 	for _, l := range losses {
-		done := &keyResult{record: t.record(&store.Object{Key: l.Key}), counts: Counts{Lossy: 1}}
-		done.record.Outcome, done.record.Lost = record.Incomplete, record.LossLines(l.Lost)
+		done := &keyResult{Record: t.record(&store.Object{Key: l.Key}), Counts: Counts{Lossy: 1}}
+		done.Record.Outcome, done.Record.Lost = record.Incomplete, record.LossLines(l.Lost)
 		b.add(done)
 	}
 	_, err = t.advance(ctx, b, true, nil)

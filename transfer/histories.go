@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -49,8 +51,25 @@ func (e *taskEnv) newReplay(engine *versionEngine) *history.Replay {
 	}
 }
 
-// settleHistory copies or compares the history of one key.
-func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, error) {
+// historyHandler copies or compares all versions of each key. It embeds the handler that the job
+// would have without histories, which settles the keys that a listing shows to be equal.
+type historyHandler struct{ handler.Handler }
+
+// Traits implements handler.Handler.
+func (h historyHandler) Traits() handler.Traits {
+	traits := h.Handler.Traits()
+	traits.MaxPending = maxPendingHistories
+	return traits
+}
+
+// NeedsWork implements handler.Handler.
+func (h historyHandler) NeedsWork(v compare.Result) bool {
+	return v != compare.Equal || h.Handler.NeedsWork(v)
+}
+
+// Handle implements handler.Handler.
+func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
+	it, w := itemOf(k)
 	engine := &versionEngine{taskRun: w.with(w.requests.WithReservation(it.reservation)), progress: it.progress}
 	replay := w.newReplay(engine)
 	defer replay.Close()
@@ -94,14 +113,14 @@ func (w *keyWorker) settleHistory(ctx context.Context, it *item) (*keyResult, er
 	default:
 		done = w.settleReplay(it.src, res)
 		if engine.retagged {
-			done.record.Reason = record.JoinReasons(done.record.Reason, reasonRetagged)
+			done.Record.Reason = record.JoinReasons(done.Record.Reason, reasonRetagged)
 		}
 	}
 	if removed > 0 {
-		done.record.Reason = record.JoinReasons(done.record.Reason, fmt.Sprintf("stale delete markers were removed: %d", removed))
+		done.Record.Reason = record.JoinReasons(done.Record.Reason, fmt.Sprintf("stale delete markers were removed: %d", removed))
 	}
-	done.counts.BytesMoved = engine.moved
-	return done, w.job.copies.stop(began, &Result{Outcome: done.record.Outcome, Err: err})
+	done.Counts.BytesMoved = engine.moved
+	return done, w.job.copies.stop(began, &Result{Outcome: done.Record.Outcome, Err: err})
 }
 
 // removesMarkers reports whether the job resolves an error from Replay.Align by removing delete markers.
@@ -144,7 +163,7 @@ func (t *taskRun) failHistory(src *store.Object, err error) *keyResult {
 func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResult {
 	verifies := t.job.Type == TypeVerify
 	done := t.settle(src, record.Skipped, replayNote(res))
-	c, r := &done.counts, &done.record
+	c, r := &done.Counts, &done.Record
 	if res.Written+res.LocksSet > 0 {
 		r.Outcome, c.Copied, c.Skipped = record.Copied, 1, 0
 		c.BytesCopied = min(res.BytesCopied, src.Size)
@@ -178,7 +197,7 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 	c.Versions, c.Markers, c.Locked = res.Versions, res.Markers, res.Locked
 	c.VersionsCopied, c.MarkersCopied = res.VersionsCopied, res.MarkersCopied
 	c.Surplus, c.Omitted = res.Surplus, res.Omitted
-	done.entries = res.Entries
+	done.Entries = res.Entries
 	return done
 }
 
@@ -208,8 +227,8 @@ func (p *pipeline) addEntries(ctx context.Context, done *keyResult) error {
 		overflow = overflow.Emptied()
 		return err
 	}
-	err := done.entries.Drain(ctx, func(r *record.Record) error {
-		r.Key, r.KeyBase64 = done.record.Key, done.record.KeyBase64
+	err := done.Entries.Drain(ctx, func(r *record.Record) error {
+		r.Key, r.KeyBase64 = done.Record.Key, done.Record.KeyBase64
 		if b.records.Size() < record.MaxText {
 			return b.records.Add(r)
 		}

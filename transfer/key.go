@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -78,179 +79,102 @@ func (it *item) knownSize() int64 {
 	return it.bytes()
 }
 
+// Source implements handler.Key.
+func (it *item) Source() *store.Object { return it.src }
+
+// Destination implements handler.Key.
+func (it *item) Destination() *store.Object { return it.dst }
+
+// Verdict implements handler.Key.
+func (it *item) Verdict() compare.Result { return it.verdict }
+
+// Env implements handler.Key.
+func (it *item) Env() handler.Env { return it.worker }
+
+// MarkDiffers implements handler.Key.
+func (it *item) MarkDiffers(ctx context.Context, dst *store.Object) error {
+	it.dst, it.verdict = dst, compare.Differs
+	if dst == nil {
+		it.verdict = compare.Absent
+	}
+	return it.worker.reserveInSlot(ctx, it)
+}
+
+// itemOf returns the item behind a key, and its worker.
+func itemOf(k handler.Key) (*item, *keyWorker) {
+	it := k.(*item)
+	return it, it.worker
+}
+
 // settleWithoutRequests settles a key if that takes no request, and returns nil otherwise.
 func (p *pipeline) settleWithoutRequests(it *item) *keyResult {
-	var done *keyResult
 	switch {
 	case it.toDelete, it.src == nil && p.job.needsStat(it.dst):
 		return nil
 	case it.src == nil:
-		done = p.extraRecord(it.dst, "")
+		return p.extraRecord(it.dst, "")
 	case it.src.Err != nil:
-		done = p.taskRun.fail(it.src, string(store.ClassOf(it.src.Err)), it.src.Err.Error())
+		return p.failUnreadable(it.src)
 	case it.gone:
 		return nil // confirmVanished has to check the source's listing
 	case it.reason != "":
-		done = p.settle(it.src, record.Filtered, it.reason)
+		done := p.settle(it.src, record.Filtered, it.reason)
 		if it.listed { // otherwise it.dst is not a complete listing entry
 			p.selectExcluded(done, it.src, it.dst)
 		}
-		p.job.noteVersions(&done.record, it.src, it.dst)
-	case p.job.Type == TypeVerify && it.verdict != compare.Undecided:
-		done = p.settleVerified(it.src, it.dst, it.verdict)
-	case it.verdict == compare.Equal && !p.job.refreshesTags():
-		if done = p.settlePresent(it.src, it.dst); done.record.Recovered && (p.job.BackupDir != "" || p.inspectsCopies()) {
-			return nil // the key's backup or losses have to be looked up
-		}
-	default:
+		p.job.noteVersions(&done.Record, it.src, it.dst)
+		return done
+	case p.handler.NeedsWork(it.verdict):
 		return nil
 	}
-	p.account(it, done)
-	p.countLive(done)
-	return done
+	return p.handler.SettleListed(it.src, it.dst, it.verdict)
 }
 
-// countLive adds a key to the live counts in the same way that its batch will count it.
-func (p *pipeline) countLive(done *keyResult) {
-	// Subtract the earlier failure first, because the leader keeps the highest total that it sees.
-	if done.failedClass != "" {
-		p.addLive(Counts{Failed: -1, BytesFound: -done.failedBytes})
-	}
-	p.addLive(done.counts)
-	p.announce(settledOf(&done.record))
-	p.countRetryBacklog(-1, done.failedBytes)
-}
-
-// account adjusts the counts in a key's result to reflect the task's own listing and any earlier
-// failure of the key.
-func (t *taskRun) account(it *item, done *keyResult) {
-	done.failedClass, done.failedBytes = it.failedClass, it.failedBytes
-	done.counts.Held = t.job.countHeld(it.dst, it.verdict, done)
-	it.listEntry.note(&done.record, it.src)
+// account adjusts a key's result to reflect the task's own listing and any earlier failure of the
+// key. It then adds the key to the live counts in the same way that its batch will count it.
+func (p *pipeline) account(s *queuedKey, it *item, done *keyResult) {
+	s.failedClass, s.failedBytes = it.failedClass, it.failedBytes
+	done.Counts.Held = p.job.countHeld(it.dst, it.verdict, done)
+	it.listEntry.note(&done.Record, it.src)
 	switch {
 	case it.failedClass != "": // the object's size may have changed
-		done.counts.BytesListed = done.counts.BytesFound - it.failedBytes
+		done.Counts.BytesListed = done.Counts.BytesFound - it.failedBytes
+		// Subtract the earlier failure first, because the leader keeps the highest total that it sees.
+		p.addLive(Counts{Failed: -1, BytesFound: -it.failedBytes})
 	case it.listEntry != nil: // the list may not have given the size
-		done.counts.BytesListed = done.counts.BytesFound - max(0, it.listEntry.size)
+		done.Counts.BytesListed = done.Counts.BytesFound - max(0, it.listEntry.size)
 	}
 	if it.listed && it.src != nil {
-		done.listed, done.entry = true, checksum.DigestOf(it.src)
+		s.listed, s.entry = true, checksum.DigestOf(it.src)
 	}
+	p.addLive(done.Counts)
+	p.announce(settledOf(&done.Record))
+	p.countRetryBacklog(-1, it.failedBytes)
 }
 
-// keyWorker processes the keys that need requests: it compares, copies, verifies or deletes them.
-// It is safe for concurrent use.
+// keyWorker is the environment of the keys that need requests. It is safe for concurrent use.
 type keyWorker struct {
 	*taskRun
 	copyCommitter Committer // lets the task share the parts of its uploads with other nodes
 	attempted     *sync.Map // see pipeline.attempted
 }
 
-// settleItem processes a key that needs requests and returns its result.
-func (w *keyWorker) settleItem(ctx context.Context, it *item) (*keyResult, error) {
-	done, err := w.settleWork(ctx, it)
-	if err == nil {
-		done, err = w.confirmRequested(ctx, it, done)
-	}
-	switch {
-	case err != nil:
-	case done.record.Outcome == record.Vanished && it.damage != "":
-		done = w.fail(it.src, string(store.Mismatch), goneAfterDamage(it.damage))
-	case done.record.Outcome == record.Vanished && w.task.Changes == nil:
-		if done, err = w.confirmVanished(ctx, it, done); err == nil && done.record.Outcome == record.Vanished {
-			done, err = w.checkDestinationOnly(ctx, it, done)
-		}
-	case done.record.Recovered && done.record.SavedIn() == "":
-		done.record.Reason = record.WithSaved(done.record.Reason, w.findEarlierBackup(ctx, w.job.BackupDir, it.key()))
-	case done.class == string(store.Archived):
-		done, err = w.settleArchived(ctx, it.src, done)
-	}
+// process passes a key that needs requests to the task's handler. It returns an error if the result
+// shows that the job cannot continue.
+func (w *keyWorker) process(ctx context.Context, it *item) (*keyResult, error) {
+	done, err := w.handler.Handle(ctx, it)
 	if err == nil && len(w.task.Uploads) > 0 {
-		tried := done.record.Outcome == record.Failed || done.record.Outcome == record.Copied && !done.record.Recovered
+		tried := done.Record.Outcome == record.Failed || done.Record.Outcome == record.Copied && !done.Record.Recovered
 		if tried && it.resumed && slices.ContainsFunc(w.task.Uploads, func(u Upload) bool { return u.Key == it.key() }) {
 			w.attempted.Store(it.key(), true)
 		}
 		err = w.dropUploads(ctx, it.key())
 	}
-	if err == nil {
-		w.job.copies.streak.note(w.job, it, done)
-		err = cmp.Or(w.job.stopAt(done), w.stopIfThrottled(done))
-	}
 	if err != nil {
 		return nil, err
 	}
-	w.account(it, done)
-	return done, nil
-}
-
-func (w *keyWorker) settleWork(ctx context.Context, it *item) (*keyResult, error) {
-	if it.deferred != nil {
-		return w.resumeCopy(ctx, it)
-	}
-	if w.task.Changes != nil {
-		return w.settleChange(ctx, it)
-	}
-	if it.toDelete {
-		return w.remove(ctx, it.dst, it.reason)
-	}
-	if it.src == nil {
-		return w.settleExtra(ctx, it.dst)
-	}
-	if it.gone {
-		return w.settle(it.src, record.Vanished, it.reason), nil
-	}
-	if it.listEntry != nil {
-		if done, err := w.statListEntry(ctx, it); done != nil || err != nil {
-			return done, err
-		}
-		if it.listEntry.size < 0 && !w.movesNoContent() {
-			it.claim.Resize(it.bytes())
-		}
-	}
-	w.trackItem(it)
-	it.childless = it.verdict == compare.Absent && it.listEntry == nil && (it.listed || !w.task.Retry && !w.task.Takeover)
-	if w.job.Histories != nil {
-		return w.settleHistory(ctx, it)
-	}
-	if w.job.Type == TypeVerify {
-		return w.verify(ctx, it)
-	}
-	if it.verdict == compare.Equal {
-		return w.refresh(ctx, it.src, w.settlePresent(it.src, it.dst))
-	}
-	if it.verdict == compare.Undecided {
-		src := it.src
-		if w.task.Takeover { // a recovered copy needs the source's ctime from before the comparison
-			src = w.withCtime(ctx, src)
-		}
-		verdict, check, now, err := w.compareByStat(ctx, it.src, it.dst)
-		if store.ClassOf(err) == store.NotFound { // compareByStat returns NotFound only for the source
-			err = sourceErr(err)
-		}
-		if done, err := w.settleError(ctx, it.src, err); done != nil || err != nil {
-			return done, err
-		}
-		it.verdict, it.dst = verdict, now
-		if verdict == compare.Equal {
-			return w.refresh(ctx, it.src, w.settleCompared(ctx, src, now, check))
-		}
-		if check.staleHeaders && w.job.protectsKey(it.key()) { // A copy would also replace the tags.
-			done, err := w.refresh(ctx, it.src, w.settle(it.src, record.Skipped, ""))
-			if err != nil || done.record.Outcome != record.Skipped {
-				return done, err
-			}
-		}
-		if err := w.reserveInSlot(ctx, it); err != nil {
-			return nil, err
-		}
-	}
-	if err := w.admit(ctx, it); err != nil {
-		return nil, err
-	}
-	if it.kept != nil {
-		return w.settleCopy(it.src, it.kept), nil
-	}
-	return w.copyItem(ctx, it)
+	w.job.copies.streak.note(w.traits.ReadOnly, it, done)
+	return done, cmp.Or(w.job.stopAt(done), w.stopIfThrottled(done))
 }
 
 // settleCompared settles a key whose two objects compareByStat found to be equal.
@@ -259,10 +183,10 @@ func (w *keyWorker) settleCompared(ctx context.Context, src, dst *store.Object, 
 		src = w.withCtime(ctx, src)
 	}
 	done := w.settlePresent(src, dst)
-	r := &done.record
+	r := &done.Record
 	r.Sent, r.Reason = cmp.Or(check.by, r.Sent), cmp.Or(check.note, r.Reason)
 	if r.Outcome == record.Copied && r.Sent != "" {
-		done.counts.Verified = 1
+		done.Counts.Verified = 1
 	}
 	if sums := check.sums.Hex(); len(sums) > 0 && (r.Outcome == record.Copied || w.job.hashesFiles()) {
 		r.Sums = sums
@@ -299,16 +223,16 @@ func (w *keyWorker) settleError(ctx context.Context, src *store.Object, err erro
 func (t *taskRun) settlePresent(src, dst *store.Object) *keyResult {
 	if !t.task.Takeover || !t.mayHaveWritten(dst) {
 		done := t.settle(src, record.Skipped, "")
-		noteSkipped(&done.record, src, dst)
-		t.job.noteVersions(&done.record, src, dst)
+		noteSkipped(&done.Record, src, dst)
+		t.job.noteVersions(&done.Record, src, dst)
 		return done
 	}
 	done := t.settle(src, record.Copied, "")
-	done.counts.Copied, done.counts.Recovered, done.counts.BytesCopied = 1, 1, src.Size
-	t.job.noteVersions(&done.record, src, dst)
-	done.record.Recovered, done.record.ETag, done.record.Listed = true, dst.ETag, true
+	done.Counts.Copied, done.Counts.Recovered, done.Counts.BytesCopied = 1, 1, src.Size
+	t.job.noteVersions(&done.Record, src, dst)
+	done.Record.Recovered, done.Record.ETag, done.Record.Listed = true, dst.ETag, true
 	if _, known, by := src.Sums.Match(dst.Sums); known {
-		done.record.Sent, done.counts.Verified = by, 1
+		done.Record.Sent, done.Counts.Verified = by, 1
 	}
 	return done
 }

@@ -14,12 +14,12 @@ import (
 // reservationFor returns a bandwidth reservation for an item whose content passes through this
 // node, or nil if it needs none.
 func (p *pipeline) reservationFor(it *item) *request.Reservation {
-	if it.src == nil || it.src.Kind != store.KindObject || p.serverSide {
+	if it.src == nil || it.src.Kind != store.KindObject || p.traits.NoContent {
 		return nil
 	}
 	// A copy of unknown size reserves bandwidth once its size has been looked up. A verification
 	// would reserve before the lookup and delay other lookups, so it gets no reservation.
-	unsized := p.task.Changes != nil || it.listEntry != nil && it.listEntry.size < 0 && p.job.Type == TypeCopy
+	unsized := p.traits.Scattered || it.listEntry != nil && it.listEntry.size < 0 && !p.traits.ReadOnly
 	if it.src.Size == 0 && !unsized {
 		return nil
 	}
@@ -32,7 +32,7 @@ func (p *pipeline) reserve(ctx context.Context, it *item) error {
 	switch {
 	case it.reservation == nil:
 		return nil
-	case p.job.Type == TypeVerify:
+	case p.traits.ReadOnly:
 		return it.reservation.Fill(ctx, it.src.Size, false)
 	case it.verdict == compare.Undecided, it.verdict == compare.Equal:
 		return nil

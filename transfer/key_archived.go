@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -21,11 +22,24 @@ const (
 // Job.Archived.
 const hintArchived = `set "archived: restore" in the job file to restore archived objects and wait for them, or "archived: skip" to skip them`
 
+// archivedHandler applies Job.Archived to the keys that the embedded handler could not read.
+type archivedHandler struct{ handler.Handler }
+
+// Handle implements handler.Handler.
+func (h archivedHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
+	done, err := h.Handler.Handle(ctx, k)
+	if err != nil || done.Class != string(store.Archived) {
+		return done, err
+	}
+	it, w := itemOf(k)
+	return w.settleArchived(ctx, it.src, done)
+}
+
 // settleArchived applies Job.Archived to the result of an object that failed because it is
 // archived. A restore takes hours, so the object counts as failed for now. A later retry either
 // finds it readable or requests the restore again.
 func (t *taskRun) settleArchived(ctx context.Context, src *store.Object, done *keyResult) (*keyResult, error) {
-	moved := done.counts.BytesMoved
+	moved := done.Counts.BytesMoved
 	switch t.job.Archived {
 	case skipArchived:
 		done = t.settle(src, record.Filtered, "archived")
@@ -36,9 +50,9 @@ func (t *taskRun) settleArchived(ctx context.Context, src *store.Object, done *k
 		}
 		done = now
 	default:
-		done.record.Reason += "; " + hintArchived
+		done.Record.Reason += "; " + hintArchived
 	}
-	done.counts.BytesMoved = moved
+	done.Counts.BytesMoved = moved
 	return done, nil
 }
 
@@ -46,9 +60,9 @@ func (t *taskRun) settleArchived(ctx context.Context, src *store.Object, done *k
 func (t *taskRun) requestRestore(ctx context.Context, src *store.Object, done *keyResult) (*keyResult, error) {
 	from, ok := t.job.Source.(store.Restorer)
 	if !ok {
-		done.record.Reason += "; this type of source does not support restoring archived objects"
+		done.Record.Reason += "; this type of source does not support restoring archived objects"
 		// Change the class, so that the job does not wait for a restore.
-		done.record.Class, done.class = string(store.Permanent), string(store.Permanent)
+		done.Record.Class, done.Class = string(store.Permanent), string(store.Permanent)
 		return done, nil
 	}
 	err := t.requests.Retry(ctx, func() error {
@@ -62,6 +76,6 @@ func (t *taskRun) requestRestore(ctx context.Context, src *store.Object, done *k
 	case err != nil:
 		return t.fail(src, string(store.ClassOf(err)), sourceErr(err).Error()), nil
 	}
-	done.record.Reason = fmt.Sprintf("archived: restore requested at %s (restore.days: %d)", t.engine.Now().UTC().Format(time.RFC3339), t.job.RestoreDays)
+	done.Record.Reason = fmt.Sprintf("archived: restore requested at %s (restore.days: %d)", t.engine.Now().UTC().Format(time.RFC3339), t.job.RestoreDays)
 	return done, nil
 }

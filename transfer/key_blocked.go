@@ -137,7 +137,7 @@ func (t *taskRun) directoryKeepReason(ctx context.Context, dir *store.Object) (s
 // obstacle will be kept, it adds the reason to the record. It returns an error only if the task
 // must end.
 func (t *taskRun) classifyBlocked(ctx context.Context, key string, done *keyResult) error {
-	if done.class != string(store.Permanent) || !t.job.selectsDeletions() || !t.job.hasDirectories() {
+	if done.Class != string(store.Permanent) || !t.job.selectsDeletions() || !t.job.hasDirectories() {
 		return nil
 	}
 	in, err := t.findObstacle(ctx, key)
@@ -146,9 +146,9 @@ func (t *taskRun) classifyBlocked(ctx context.Context, key string, done *keyResu
 		return err
 	case err != nil || in.path == "": // the failure keeps its class
 	case in.stays != "":
-		done.record.Reason += "; " + in.stays
+		done.Record.Reason += "; " + in.stays
 	default:
-		done.class, done.record.Class = classBlocked, classBlocked
+		done.Class, done.Record.Class = classBlocked, classBlocked
 	}
 	return nil
 }

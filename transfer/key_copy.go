@@ -4,14 +4,119 @@ import (
 	"context"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/hardlink"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/escape"
 )
 
+// copyHandler copies the objects that the destination lacks or has in another version.
+type copyHandler struct {
+	*taskRun
+	// decide compares a key whose verdict is Undecided. It returns nil if the key must be copied.
+	decide func(*keyWorker, context.Context, *item) (*keyResult, error)
+	// bundles is set if the writes of small files may be deferred to a bundle.
+	bundles bool
+	links   *hardlink.Tracker // the copies of hard-linked files
+	// plain remembers the directories that checkNesting has examined. If it is nil, none are remembered.
+	plain *recentDirectories
+}
+
+// newCopyHandler returns the handler for the copies of a pass.
+func (t *taskRun) newCopyHandler() *copyHandler {
+	return &copyHandler{
+		taskRun: t, decide: (*keyWorker).decideByStat, bundles: true,
+		links: &t.job.copies.links, plain: &t.job.plainDirectories,
+	}
+}
+
+// Traits implements handler.Handler.
+func (h *copyHandler) Traits() handler.Traits {
+	return handler.Traits{NoContent: h.job.copiesServerSide()}
+}
+
+// NeedsWork implements handler.Handler.
+func (h *copyHandler) NeedsWork(v compare.Result) bool {
+	return v != compare.Equal || h.job.refreshesTags()
+}
+
+// SettleListed implements handler.Handler.
+func (h *copyHandler) SettleListed(src, dst *store.Object, _ compare.Result) *keyResult {
+	done := h.settlePresent(src, dst)
+	if done.Record.Recovered && (h.job.BackupDir != "" || h.inspectsCopies()) {
+		return nil // the key's backup or losses have to be looked up
+	}
+	return done
+}
+
+// Handle implements handler.Handler.
+func (h *copyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
+	it, w := itemOf(k)
+	done, err := h.compareAndCopy(ctx, w, it)
+	if err == nil && done.Record.Recovered && done.Record.SavedIn() == "" {
+		done.Record.Reason = record.WithSaved(done.Record.Reason, w.findEarlierBackup(ctx, w.job.BackupDir, it.key()))
+	}
+	return done, err
+}
+
+func (h *copyHandler) compareAndCopy(ctx context.Context, w *keyWorker, it *item) (*keyResult, error) {
+	switch {
+	case it.deferred != nil:
+		return w.resumeCopy(ctx, it)
+	case it.verdict == compare.Equal:
+		return w.refresh(ctx, it.src, w.settlePresent(it.src, it.dst))
+	case it.verdict == compare.Undecided:
+		if done, err := h.decide(w, ctx, it); done != nil || err != nil {
+			return done, err
+		}
+		if err := w.reserveInSlot(ctx, it); err != nil {
+			return nil, err
+		}
+	}
+	if err := w.admit(ctx, it); err != nil {
+		return nil, err
+	}
+	if it.kept != nil {
+		return w.settleCopy(it.src, it.kept), nil
+	}
+	return h.copyItem(ctx, w, it)
+}
+
+// decideByStat is copyHandler.decide for a pass.
+func (w *keyWorker) decideByStat(ctx context.Context, it *item) (*keyResult, error) {
+	src := it.src
+	if w.task.Takeover { // a recovered copy needs the source's ctime from before the comparison
+		src = w.withCtime(ctx, src)
+	}
+	verdict, check, now, err := w.compareByStat(ctx, it.src, it.dst)
+	if err != nil {
+		return w.settleCompareError(ctx, it.src, err)
+	}
+	it.verdict, it.dst = verdict, now
+	if verdict == compare.Equal {
+		return w.refresh(ctx, it.src, w.settleCompared(ctx, src, now, check))
+	}
+	if check.staleHeaders && w.job.protectsKey(it.key()) { // A copy would also replace the tags.
+		done, err := w.refresh(ctx, it.src, w.settle(it.src, record.Skipped, ""))
+		if err != nil || done.Record.Outcome != record.Skipped {
+			return done, err
+		}
+	}
+	return nil, nil
+}
+
+// settleCompareError is settleError for a comparison, which returns NotFound only for the source.
+func (w *keyWorker) settleCompareError(ctx context.Context, src *store.Object, err error) (*keyResult, error) {
+	if store.ClassOf(err) == store.NotFound {
+		err = sourceErr(err)
+	}
+	return w.settleError(ctx, src, err)
+}
+
 // copyItem copies one object and settles its outcome, unless it returns errDeferred.
-func (w *keyWorker) copyItem(ctx context.Context, it *item) (*keyResult, error) {
+func (h *copyHandler) copyItem(ctx context.Context, w *keyWorker, it *item) (*keyResult, error) {
 	if it.failedClass == classBlocked {
 		if err := w.removeEmptyDirectories(ctx, it.key()); err != nil {
 			return nil, err
@@ -30,7 +135,7 @@ func (w *keyWorker) copyItem(ctx context.Context, it *item) (*keyResult, error) 
 			return w.fail(it.src, string(store.Permanent), "not overwritten: "+why), nil
 		}
 	}
-	if err := w.checkNesting(ctx, it); err != nil {
+	if err := w.checkNesting(ctx, it, h.plain); err != nil {
 		return w.settleError(ctx, it.src, err)
 	}
 	env := *w.taskEnv
@@ -40,7 +145,7 @@ func (w *keyWorker) copyItem(ctx context.Context, it *item) (*keyResult, error) 
 		c.waiter = it
 	}
 	var err error
-	if c.link, err = w.enterLinks(ctx, it); err != nil {
+	if c.link, err = w.enterLinks(ctx, it, h.links); err != nil {
 		return nil, err
 	}
 	defer c.link.Leave()
@@ -49,7 +154,7 @@ func (w *keyWorker) copyItem(ctx context.Context, it *item) (*keyResult, error) 
 		res := w.replaceObject(ctx, c, it)
 		return w.finishCopy(ctx, it, c, began, &res)
 	}
-	c.mayDefer = w.mayDeferWrite(c)
+	c.mayDefer = h.bundles && c.canDeferWrite()
 	err = c.copy(ctx)
 	if d := c.deferred; d != nil {
 		d.copier, d.began, it.deferred = c, began, d
@@ -73,13 +178,13 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, began i
 	it.resumed = res.resumed
 	w.job.noteLink(c.link, res)
 	done := w.settleCopy(it.src, res)
-	if done.record.Outcome == record.Skipped && w.job.isProtected() { // The content of the object that was kept is equal.
+	if done.Record.Outcome == record.Skipped && w.job.isProtected() { // The content of the object that was kept is equal.
 		return w.refresh(ctx, it.src, done)
 	}
 	// Keep the reason of a filtered object unchanged, because reports group these objects by
 	// reason.
-	if done.record.Outcome != record.Filtered {
-		done.record.Reason = record.WithSaved(done.record.Reason, res.Saved)
+	if done.Record.Outcome != record.Filtered {
+		done.Record.Reason = record.WithSaved(done.Record.Reason, res.Saved)
 	}
 	if err := w.reportBlockedConflict(ctx, it.src, done); err != nil {
 		return nil, err
@@ -109,15 +214,15 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 	}
 	if why := whySkipped(res); why != "" {
 		done := w.settle(src, record.Filtered, why)
-		done.counts.BytesMoved, done.record.Attempts = res.Moved, res.Attempts
+		done.Counts.BytesMoved, done.Record.Attempts = res.Moved, res.Attempts
 		return done
 	}
 	// An object that changed during every attempt was not copied. It counts as failed, with its own
 	// class, and is retried like any other failure.
 	if res.Outcome == record.Failed || res.Outcome == record.Changed {
 		done := w.fail(src, string(store.ClassOf(res.Err)), reason)
-		done.counts.BytesMoved = res.Moved
-		done.record.Attempts = res.Attempts
+		done.Counts.BytesMoved = res.Moved
+		done.Record.Attempts = res.Attempts
 		return done
 	}
 	now := src
@@ -125,8 +230,8 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 		now = &res.Source // the version that was read
 	}
 	done := w.settle(src, res.Outcome, reason)
-	done.counts.BytesMoved = res.Moved
-	r := &done.record
+	done.Counts.BytesMoved = res.Moved
+	r := &done.Record
 	r.Version, r.Size, r.ModTime = now.ETag, now.Size, record.ValidTime(now.ModTime)
 	r.How, r.Attempts, r.ETag, r.Grew = res.How, res.Attempts, res.Destination.ETag, res.Grew
 	r.Source, r.Sent = res.SourceChecked, res.SentChecked
@@ -137,22 +242,22 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 		w.job.noteVersions(r, now, &res.Destination)
 	}
 	if res.Outcome == record.Copied {
-		done.counts.Copied, done.counts.BytesCopied = 1, src.Size
+		done.Counts.Copied, done.Counts.BytesCopied = 1, src.Size
 		w.job.noteCopied(r, src, res)
 		if w.job.WriteOnly {
 			r.Reason = record.ReasonUnlisted
 		}
 		r.Reason = record.JoinReasons(r.Reason, res.etagMismatch)
 		if r.Source != "" || r.Sent != "" {
-			done.counts.Verified = 1
+			done.Counts.Verified = 1
 		}
 		if r.Lost = record.LossLines(res.Lost); len(r.Lost) > 0 {
-			done.counts.Lossy = 1
+			done.Counts.Lossy = 1
 		}
 		o := &res.Destination
-		done.wrote = &written{key: src.Key, kind: o.Kind, size: o.Size, etag: o.ETag, sums: o.Sums}
+		done.Wrote = &handler.Write{Key: src.Key, Kind: o.Kind, Size: o.Size, ETag: o.ETag, Sums: o.Sums}
 		if res.Found && w.task.Takeover {
-			done.counts.Recovered, r.Recovered = 1, true
+			done.Counts.Recovered, r.Recovered = 1, true
 		}
 	}
 	return done

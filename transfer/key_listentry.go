@@ -71,19 +71,13 @@ func (w *keyWorker) statListEntry(ctx context.Context, it *item) (*keyResult, er
 	}
 	dst.Key = now.Key
 	it.dst, it.verdict = &dst, w.compareForRetry(&now, &dst, it.failedClass)
-	if w.job.Type == TypeVerify && it.verdict != compare.Undecided {
-		return w.settleVerified(it.src, it.dst, it.verdict), nil
-	}
-	if it.verdict == compare.Equal {
-		return w.refresh(ctx, it.src, w.settlePresent(it.src, it.dst))
-	}
 	return nil, w.reserveListed(ctx, it)
 }
 
 // checkDestinationOnly checks the destination for a key that is in a verify job's list but not at
 // the source. If the key exists there, it counts as a difference.
 func (w *keyWorker) checkDestinationOnly(ctx context.Context, it *item, gone *keyResult) (*keyResult, error) {
-	if w.job.Type != TypeVerify || it.listEntry == nil {
+	if !w.traits.ReadOnly || it.listEntry == nil {
 		return gone, nil
 	}
 	_, err := w.requests.Destination().Stat(ctx, it.src.Key)
@@ -99,7 +93,7 @@ func (w *keyWorker) checkDestinationOnly(ctx context.Context, it *item, gone *ke
 // reserveListed reserves bandwidth for an item that will be copied. An undecided item reserves it
 // after the comparison instead.
 func (w *keyWorker) reserveListed(ctx context.Context, it *item) error {
-	if w.job.Type == TypeVerify || it.verdict == compare.Undecided {
+	if w.traits.ReadOnly || it.verdict == compare.Undecided || it.verdict == compare.Equal {
 		return nil
 	}
 	return w.reserveInSlot(ctx, it)

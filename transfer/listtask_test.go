@@ -19,7 +19,7 @@ import (
 // TestBatchWithRecordThatCannotBeNoted is not advanced: its key would be counted, and nobody would know which it was.
 func TestBatchWithRecordThatCannotBeNoted(t *testing.T) {
 	b := newBatch("", 0, time.Now())
-	b.add(&keyResult{record: record.Record{Key: "k", ModTime: time.Unix(1<<40, 0)}})
+	b.add(&keyResult{Record: record.Record{Key: "k", ModTime: time.Unix(1<<40, 0)}})
 	run := newTaskRun(&taskEnv{engine: &Engine{}, job: &Job{}, task: &Task{}})
 	if _, err := run.advance(context.Background(), b, true, nil); err == nil {
 		t.Error("advanced")

@@ -247,7 +247,7 @@ func (f *outdatedFinder) examine(ctx context.Context, p listing.Pair) error {
 		if err != nil {
 			return err
 		}
-		return outdatedIf(done.record.ToDelete(), p.Dst.Key)
+		return outdatedIf(done.Record.ToDelete(), p.Dst.Key)
 	}
 	return f.preview(ctx, p, func(v Preview) error {
 		// The preview of a history does not compare its content, as a verify job would.

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -21,11 +22,9 @@ const maxPendingKeys = advanceKeys + advanceKeys/2
 // keys in order and advances.
 type pipeline struct {
 	*taskRun
-	lines      bool // the task's bounds are line numbers rather than keys
-	serverSide bool // the destination can copy from the source server-side
-	bypassed   bool // the content of the task's objects does not pass through this node
-	split      *splitter
-	backlog    *limit.Account // may be nil
+	lines   bool // the task's bounds are line numbers rather than keys
+	split   *splitter
+	backlog *limit.Account // may be nil
 	// uploads tracks the open multipart uploads. Their parts are handed off when the task has no
 	// keys left to hand off.
 	uploads *sharedUploads
@@ -59,16 +58,17 @@ type queuedKey struct {
 	key  string
 	line int64 // in a list task, the key's line number
 	done *keyResult
+
+	listed      bool   // the key came from the task's own source listing
+	entry       Digest // the digest of the entry in that listing
+	failedClass string // in a retry, the class of the earlier failure; otherwise ""
+	failedBytes int64  // the bytes that were counted for the earlier failure
 }
 
 func (t *taskRun) newPipeline(lines bool, split *splitter) *pipeline {
-	room := maxPendingKeys
-	if t.job.Histories != nil {
-		room = maxPendingHistories
-	}
+	room := cmp.Or(t.traits.MaxPending, maxPendingKeys)
 	p := &pipeline{taskRun: t, lines: lines, split: split, wake: make(chan struct{}, 1), room: make(chan struct{}, room)}
 	p.batch = newBatch(t.task.From, t.task.Line, t.engine.Now())
-	p.serverSide = t.job.Type == TypeCopy && t.job.copiesServerSide()
 	t.job.keepPermissions()
 	t.job.keepOwners()
 	p.quota = request.NewQuota(t.lease)
@@ -77,9 +77,9 @@ func (t *taskRun) newPipeline(lines bool, split *splitter) *pipeline {
 	p.small = &keyWorker{t.with(t.requests.WithSizeClass(false)), committer, &p.attempted}
 	p.large = &keyWorker{t.with(t.requests.WithSizeClass(true)), committer, &p.attempted}
 	split.fallback = p.uploads.handOut
-	p.backlog, p.bypassed = split.queue.account, t.movesNoContent()
+	p.backlog = split.queue.account
 	// After a takeover, a write-only destination would get the task's finished objects a second time.
-	p.backlog.Open(t.job.Type == TypeVerify, t.job.WriteOnly)
+	p.backlog.Open(t.traits.ReadOnly, t.job.WriteOnly)
 	split.queue.idle = func() bool {
 		p.mu.Lock()
 		defer p.mu.Unlock()

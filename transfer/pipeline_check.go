@@ -49,10 +49,10 @@ func (p *pipeline) checkWritten(ctx context.Context, b *batch) error {
 func (p *pipeline) findWritten(ctx context.Context, b *batch, wrote []written) (missing []written, err error) {
 	keys := make([]string, len(wrote))
 	for i := range wrote {
-		keys[i] = wrote[i].key
+		keys[i] = wrote[i].Key
 	}
-	// Changed keys are scattered, so a listing would return mostly other keys.
-	mayList := p.job.SingleKey == nil && !p.job.Follower && !p.job.Order.ConfirmsByStat()
+	// A listing of scattered keys would return mostly other keys.
+	mayList := p.job.SingleKey == nil && !p.traits.Scattered && !p.job.Order.ConfirmsByStat()
 	l := listing.NewLookup(p.requests.Destination(), keys, mayList)
 	defer func() { l.Close() }()
 	for i := range wrote {
@@ -92,11 +92,11 @@ func (p *pipeline) findWritten(ctx context.Context, b *batch, wrote []written) (
 // demoteUnlisted marks a key that is missing from the destination's listing as failed. It stats the
 // key to give a precise reason.
 func (p *pipeline) demoteUnlisted(ctx context.Context, b *batch, w *written) error {
-	_, err := p.requests.Destination().Stat(ctx, w.key)
+	_, err := p.requests.Destination().Stat(ctx, w.Key)
 	err = listing.AsObjectError(ctx, p.requests.Destination(), err)
 	switch {
 	case err == nil:
-		b.demote(w.index, store.Mismatch, "written, but missing from the destination's listing"+listing.UnlistedHint(w.key))
+		b.demote(w.index, store.Mismatch, "written, but missing from the destination's listing"+listing.UnlistedHint(w.Key))
 	case store.ClassOf(err) == store.NotFound:
 		b.demote(w.index, store.Mismatch, "the destination acknowledged the write, but the object does not exist")
 	case listing.IsObjectError(err):
@@ -110,19 +110,19 @@ func (p *pipeline) demoteUnlisted(ctx context.Context, b *batch, w *written) err
 // alteredReason describes how the destination's listing entry differs from the write that it
 // acknowledged, or returns "" if they agree.
 func (p *pipeline) alteredReason(wrote *written, now *store.Object) string {
-	if wrote.kind == store.KindDir && now.Kind == store.KindDir {
+	if wrote.Kind == store.KindDir && now.Kind == store.KindDir {
 		return ""
 	}
-	if wrote.size != now.Size {
-		return fmt.Sprintf("size mismatch: wrote %d B, but the destination lists %d B", wrote.size, now.Size)
+	if wrote.Size != now.Size {
+		return fmt.Sprintf("size mismatch: wrote %d B, but the destination lists %d B", wrote.Size, now.Size)
 	}
 	if p.job.Verify == "size" {
 		return ""
 	}
-	if equal, known, by := wrote.sums.Match(now.Sums); known && !equal {
+	if equal, known, by := wrote.Sums.Match(now.Sums); known && !equal {
 		return fmt.Sprintf("the %s in the destination's listing differs from the one it returned for the write", by)
 	}
-	if wrote.etag != "" && now.ETag != "" && wrote.etag != now.ETag {
+	if wrote.ETag != "" && now.ETag != "" && wrote.ETag != now.ETag {
 		return "the ETag in the destination's listing differs from the one it returned for the write"
 	}
 	return ""

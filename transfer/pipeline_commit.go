@@ -34,7 +34,7 @@ func (p *pipeline) settleAll(ctx context.Context) error {
 				}
 			}
 			p.batch.addItem(s)
-			if s.done.entries != nil {
+			if s.done.Entries != nil {
 				p.batch.note(p.addEntries(p.outer, s.done))
 			}
 			if p.mayBeUnflushed(s.done) {
@@ -141,10 +141,10 @@ func (p *pipeline) checkDestinationPlace(ctx context.Context) error {
 // may have written it and been killed before the flush. That includes skipped keys, because not
 // every file system shows when a file was written.
 func (p *pipeline) mayBeUnflushed(done *keyResult) bool {
-	if !p.task.Takeover || p.job.Type != TypeCopy || done.wrote != nil {
+	if !p.task.Takeover || p.traits.ReadOnly || done.Wrote != nil {
 		return false
 	}
-	return done.record.Outcome == record.Copied || done.record.Outcome == record.Skipped
+	return done.Record.Outcome == record.Copied || done.Record.Outcome == record.Skipped
 }
 
 // flush makes the batch's writes durable if the destination needs an explicit flush.
@@ -155,7 +155,7 @@ func (p *pipeline) flush(ctx context.Context, b *batch) error {
 	}
 	keys := append(make([]string, 0, len(b.wrote)+len(b.inherited)), b.inherited...)
 	for i := range b.wrote {
-		keys = append(keys, b.wrote[i].key)
+		keys = append(keys, b.wrote[i].Key)
 	}
 	if err := p.requests.Destination().Flush(ctx, keys); err != nil {
 		return fmt.Errorf("destination: %w", err)
@@ -166,6 +166,17 @@ func (p *pipeline) flush(ctx context.Context, b *batch) error {
 // addItem adds a finished key to the batch and moves the batch's upper bound past it.
 func (b *batch) addItem(s *queuedKey) {
 	b.add(s.done)
+	if s.listed {
+		b.objects++
+		// Count the size in the listing, not the record's size, which is the size actually read.
+		b.bytes += s.done.Counts.BytesFound
+		b.digest = b.digest.Add(s.entry)
+	}
+	if s.failedClass != "" {
+		b.classes[s.failedClass]--
+		b.counts.Failed--
+		b.counts.BytesFound -= s.failedBytes
+	}
 	if s.line > 0 {
 		b.toLine = s.line
 		return

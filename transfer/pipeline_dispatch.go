@@ -35,6 +35,7 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 		}
 		s := &queuedKey{key: it.key(), line: it.line}
 		if done := p.settleWithoutRequests(&it); done != nil {
+			p.account(s, &it, done)
 			if err := p.job.stopAt(done); err != nil {
 				return err
 			}
@@ -99,16 +100,16 @@ func (p *pipeline) prepare(it *item) {
 	}
 	it.admission = it.worker.requests.Admission()
 	size := it.knownSize()
-	if p.bypassed {
+	if p.traits.NoContent {
 		size = 0
 	} else if size < 0 {
 		size = p.backlog.TypicalSize()
 	}
-	if _, divides := p.job.Destination.(store.MultipartUploader); divides && p.job.Type == TypeCopy && size >= p.job.multipartThreshold(&p.engine.Tuning) {
+	if _, divides := p.job.Destination.(store.MultipartUploader); divides && !p.traits.ReadOnly && size >= p.job.multipartThreshold(&p.engine.Tuning) {
 		size = min(size, p.engine.Tuning.PartSize) // The other parts get claims of their own.
 	}
 	it.claim = p.backlog.NewClaim(size)
-	if it.claim != nil && !p.bypassed && (it.knownSize() >= trackedFrom(&p.engine.Tuning) || it.knownSize() < 0) {
+	if it.claim != nil && !p.traits.NoContent && (it.knownSize() >= trackedFrom(&p.engine.Tuning) || it.knownSize() < 0) {
 		w := it.worker
 		it.worker = &keyWorker{w.with(w.requests.WithClaim(it.claim)), w.copyCommitter, w.attempted}
 	}
@@ -251,7 +252,7 @@ func (it *item) releasePermit() {
 func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	var done *keyResult
 	err := store.CatchPanic(func() (err error) {
-		done, err = s.item.worker.settleItem(ctx, &s.item)
+		done, err = s.item.worker.process(ctx, &s.item)
 		return err
 	})
 	if errors.Is(err, errDeferred) {
@@ -276,13 +277,13 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	}
 	s.item.admission.Leave()
 	s.item.reservation.Release()
-	s.item.claim.End(err == nil && done.counts.Failed == 0)
-	// This must precede countLive, so that the bytes are never counted twice.
+	s.item.claim.End(err == nil && done.Counts.Failed == 0)
+	// This must precede account, so that the bytes are never counted twice.
 	s.item.progress.end()
 	if err != nil {
 		return
 	}
-	p.countLive(done)
+	p.account(s, &s.item, done)
 	s.item = item{}
 	p.mu.Lock()
 	s.done = done

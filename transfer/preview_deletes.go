@@ -60,8 +60,8 @@ func (p *previewer) previewExtra(ctx context.Context, o *store.Object) (Preview,
 	if err != nil {
 		return Preview{}, err
 	}
-	v := Preview{Key: o.Key, Size: o.Size, Action: "extra", Reason: cmp.Or(done.record.Reason, "not at the source")}
-	if !done.record.ToDelete() {
+	v := Preview{Key: o.Key, Size: o.Size, Action: "extra", Reason: cmp.Or(done.Record.Reason, "not at the source")}
+	if !done.Record.ToDelete() {
 		return v, nil
 	}
 	v.ToDelete, v.SavedIn, v.Effort = true, p.job.trash(), p.deleteCost(o)

@@ -29,7 +29,7 @@ func (job *Job) refreshesTags() bool {
 // tags or to find its losses. It returns done with the result added, or else the key's failure.
 func (w *keyWorker) refresh(ctx context.Context, src *store.Object, done *keyResult) (*keyResult, error) {
 	var err error
-	r := &done.record
+	r := &done.Record
 	if r.Recovered && w.inspectsCopies() {
 		err = w.inspectCopy(ctx, w.requests, src, r)
 	}
@@ -44,7 +44,7 @@ func (w *keyWorker) refresh(ctx context.Context, src *store.Object, done *keyRes
 		return w.settleError(ctx, src, err)
 	}
 	if len(r.Lost) > 0 {
-		done.counts.Lossy = 1
+		done.Counts.Lossy = 1
 	}
 	return done, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -95,13 +96,26 @@ func (e *taskEnv) needsRewrite(ctx context.Context, key string, dst *store.Objec
 	return append(found, compare.UnmetPairs("tag", want.Meta.Tags, tags)...), err
 }
 
+// requestedHandler confirms the requested values of the keys that the embedded handler has settled.
+type requestedHandler struct{ handler.Handler }
+
+// Handle implements handler.Handler.
+func (h requestedHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
+	done, err := h.Handler.Handle(ctx, k)
+	if err != nil {
+		return nil, err
+	}
+	it, w := itemOf(k)
+	return w.confirmRequested(ctx, it, done)
+}
+
 // confirmRequested returns done if the key needs no requested values or its copy has them, after
 // setting the tags and the lock if necessary. Otherwise it returns the key's failure.
 func (w *keyWorker) confirmRequested(ctx context.Context, it *item, done *keyResult) (*keyResult, error) {
-	if !w.needsConfirmation(it, done.record.Outcome) {
+	if !w.needsConfirmation(it, done.Record.Outcome) {
 		return done, nil
 	}
-	unmet, err := w.meetRequested(ctx, it, &done.record)
+	unmet, err := w.meetRequested(ctx, it, &done.Record)
 	var result *keyResult
 	switch {
 	case errors.Is(err, errConflict):
@@ -117,7 +131,7 @@ func (w *keyWorker) confirmRequested(ctx context.Context, it *item, done *keyRes
 	default:
 		result = w.fail(it.src, string(store.Permanent), unmet)
 	}
-	result.counts.BytesMoved, result.record.Attempts = done.counts.BytesMoved, done.record.Attempts
+	result.Counts.BytesMoved, result.Record.Attempts = done.Counts.BytesMoved, done.Record.Attempts
 	return result, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -36,7 +37,14 @@ func (e *taskEnv) with(requests request.Client) *taskEnv {
 // taskRun is the state of one running task.
 type taskRun struct {
 	*taskEnv
-	live *liveCounts
+	*taskState
+}
+
+// taskState is the state that all views of a taskRun share.
+type taskState struct {
+	handler handler.Handler // processes the keys; see chooseHandler
+	traits  handler.Traits  // the traits of handler
+	live    liveCounts
 }
 
 // liveCounts holds the counts for the work that a task has done since its last advance.
@@ -45,11 +53,11 @@ type liveCounts struct {
 	counts Counts
 }
 
-func newTaskRun(env *taskEnv) *taskRun { return &taskRun{env, new(liveCounts)} }
+func newTaskRun(env *taskEnv) *taskRun { return &taskRun{env, new(taskState)} }
 
 // with returns a view of the same run that uses another client.
 func (t *taskRun) with(requests request.Client) *taskRun {
-	return &taskRun{t.taskEnv.with(requests), t.live}
+	return &taskRun{t.taskEnv.with(requests), t.taskState}
 }
 
 // Run runs one task, and commits the keys it has settled before returning.
@@ -79,6 +87,8 @@ func (t *taskRun) run(ctx context.Context) error {
 	if err := t.awaitLateWrites(ctx); err != nil {
 		return err
 	}
+	t.handler = t.chooseHandler()
+	t.traits = t.handler.Traits()
 	switch t.task.Kind {
 	case Scan:
 		return t.scan(ctx)
@@ -166,43 +176,35 @@ func (t *taskRun) settle(o *store.Object, outcome record.Outcome, reason string)
 }
 
 func (t *taskRun) settleInto(s *keyResult, o *store.Object, outcome record.Outcome, reason string) {
-	s.record, s.counts.BytesFound = t.record(o), o.Size
+	s.Record, s.Counts.BytesFound = t.record(o), o.Size
 	if outcome == record.Copied && reason == "" && t.job.Carried.Failed(o.Key) {
 		reason = copiedAgain
 	}
-	s.record.Outcome, s.record.Reason = outcome, reason
+	s.Record.Outcome, s.Record.Reason = outcome, reason
 	switch outcome {
 	case record.Skipped:
-		s.counts.Skipped, s.counts.BytesSkipped = 1, o.Size
+		s.Counts.Skipped, s.Counts.BytesSkipped = 1, o.Size
 	case record.Filtered:
-		s.counts.Filtered = 1
-		if s.record.IsConflict() {
-			s.counts.Conflicts = 1
-		} else if s.record.IsKeptDifferent() {
-			s.counts.Kept = 1
+		s.Counts.Filtered = 1
+		if s.Record.IsConflict() {
+			s.Counts.Conflicts = 1
+		} else if s.Record.IsKeptDifferent() {
+			s.Counts.Kept = 1
 		}
 	case record.Vanished:
-		s.counts.Vanished = 1
+		s.Counts.Vanished = 1
 	case record.Changed:
-		s.counts.Changed = 1
+		s.Counts.Changed = 1
 	case record.Failed:
-		s.counts.Failed = 1
+		s.Counts.Failed = 1
 	}
 }
 
 // fail returns the result for a failed key.
 func (t *taskRun) fail(o *store.Object, class, reason string) *keyResult {
-	if t.job.Watched && isSourceChange(store.Class(class), reason) {
-		return t.settle(o, record.Changed, reason)
-	}
 	s := t.settle(o, record.Failed, reason)
-	s.record.Class, s.class = class, class
+	s.Record.Class, s.Class = class, class
 	return s
-}
-
-// isSourceChange reports whether a key failed only because its source object changed.
-func isSourceChange(class store.Class, reason string) bool {
-	return class == store.Changed || class == store.Precondition && record.CodeSourceError.In(reason)
 }
 
 func (t *taskRun) record(o *store.Object) record.Record {

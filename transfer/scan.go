@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -40,13 +41,8 @@ type scanEntry struct {
 	size    int64  // for an Unseen key, the size in the list; see keylist.Entry.Size
 }
 
-// work reports whether a key needs a copy task.
-func (l *scanEntry) work(job *Job) bool {
-	if l.reason != "" || l.verdict == compare.Equal {
-		return l.reason == "" && job.refreshesTags()
-	}
-	return job.Type != TypeVerify || l.verdict == compare.Undecided
-}
+// work reports whether a key needs a task.
+func (l *scanEntry) work(h handler.Handler) bool { return l.reason == "" && h.NeedsWork(l.verdict) }
 
 // scan lists and compares a key range. It settles the keys that need no work and creates cuts for
 // the rest.
@@ -233,7 +229,7 @@ func (s *scanRun) dense(stretch []scanEntry) bool {
 	for i := range stretch {
 		switch l := &stretch[i]; {
 		case l.src == nil:
-		case l.work(s.job):
+		case l.work(s.handler):
 			work++
 		default:
 			rest++
@@ -261,7 +257,7 @@ func (s *scanRun) cut(ctx context.Context, stretch []scanEntry, dense bool) erro
 		switch {
 		case dense:
 			s.openAt(true).addRange(l.src)
-		case l.work(s.job):
+		case l.work(s.handler):
 			s.openAt(false).addEntry(l, true)
 		default:
 			if err := s.settleEntry(l); err != nil {
@@ -287,8 +283,8 @@ func (s *scanRun) takeExtra(l *scanEntry) {
 	}
 	done := s.extraRecord(l.dst, l.reason)
 	s.batch.add(done)
-	s.addLive(done.counts)
-	s.announce(settledOf(&done.record))
+	s.addLive(done.Counts)
+	s.announce(settledOf(&done.Record))
 }
 
 // settleEntry settles a key that needs no copy task. The caller must call reportSettled afterwards.
@@ -296,24 +292,24 @@ func (s *scanRun) settleEntry(l *scanEntry) error {
 	var done *keyResult
 	switch {
 	case l.src.Err != nil:
-		done = s.fail(l.src, string(store.ClassOf(l.src.Err)), l.src.Err.Error())
+		done = s.failUnreadable(l.src)
 	case l.reason != "":
 		done = s.settle(l.src, record.Filtered, l.reason)
 		s.selectExcluded(done, l.src, l.dst)
-		s.job.noteVersions(&done.record, l.src, l.dst)
+		s.job.noteVersions(&done.Record, l.src, l.dst)
 	case s.job.Destination == nil:
 		done = s.settle(l.src, record.Skipped, record.ReasonListed)
-	case s.job.Type == TypeVerify:
-		done = s.settleVerified(l.src, l.dst, l.verdict)
+	case s.traits.ReadOnly:
+		done = s.handler.SettleListed(l.src, l.dst, l.verdict)
 	default:
 		done = s.settle(l.src, record.Skipped, "")
-		noteSkipped(&done.record, l.src, l.dst)
-		s.job.noteVersions(&done.record, l.src, l.dst)
-		done.counts.Held = s.job.countHeld(l.dst, l.verdict, done)
+		noteSkipped(&done.Record, l.src, l.dst)
+		s.job.noteVersions(&done.Record, l.src, l.dst)
+		done.Counts.Held = s.job.countHeld(l.dst, l.verdict, done)
 	}
 	s.batch.add(done)
-	s.unreported = s.unreported.Add(done.counts)
-	s.announce(settledOf(&done.record))
+	s.unreported = s.unreported.Add(done.Counts)
+	s.announce(settledOf(&done.Record))
 	return s.job.stopAt(done)
 }
 

@@ -53,7 +53,7 @@ func (q *keyQueue) sizes() []int64 {
 	for i := range n {
 		sizes = append(sizes, q.unread.size(i))
 	}
-	direct := q.t.movesNoContent()
+	direct := q.t.traits.NoContent
 	for i, size := range sizes {
 		if direct {
 			sizes[i] = 0
@@ -62,11 +62,6 @@ func (q *keyQueue) sizes() []int64 {
 		}
 	}
 	return sizes
-}
-
-// movesNoContent reports whether the task's objects do not pass through this node.
-func (t *taskRun) movesNoContent() bool {
-	return t.task.Delete || t.job.Type == TypeCopy && t.job.copiesServerSide()
 }
 
 func workOf(sizes ...int64) (work int64) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -33,25 +34,38 @@ func differenceReason(src, dst *store.Object) string {
 	return timeDiffersReason
 }
 
-// settleVerified settles one key of a verify job using only the listings.
-func (t *taskRun) settleVerified(src, dst *store.Object, v compare.Result) *keyResult {
+// SettleListed implements handler.Handler.
+func (h verifyHandler) SettleListed(src, dst *store.Object, v compare.Result) *keyResult {
 	switch v {
 	case compare.Equal:
-		done := t.settle(src, record.Skipped, "")
-		if job := t.job; job.Verify == verifyChecksum || job.sampling() {
-			_, _, done.record.Sent = job.matchProven(src, dst)
+		done := h.settle(src, record.Skipped, "")
+		if job := h.job; job.Verify == verifyChecksum || job.sampling() {
+			_, _, done.Record.Sent = job.matchProven(src, dst)
 		}
-		done.record.Listed, done.record.ETag, done.counts.Verified = true, dst.ETag, 1
+		done.Record.Listed, done.Record.ETag, done.Counts.Verified = true, dst.ETag, 1
 		return done
 	case compare.Absent:
-		return t.fail(src, classMissing, "not at the destination")
+		return h.fail(src, classMissing, "not at the destination")
 	}
-	return t.fail(src, classDiffers, differenceReason(src, dst))
+	return h.fail(src, classDiffers, differenceReason(src, dst))
 }
 
-// verify settles one key of a verify job. It compares the checksums of the source and the
-// destination, and reads the content if they have none in common.
-func (w *keyWorker) verify(ctx context.Context, it *item) (*keyResult, error) {
+// verifyHandler compares the objects of a verify job.
+type verifyHandler struct{ *taskRun }
+
+// Traits implements handler.Handler.
+func (verifyHandler) Traits() handler.Traits { return handler.Traits{ReadOnly: true} }
+
+// NeedsWork implements handler.Handler.
+func (verifyHandler) NeedsWork(v compare.Result) bool { return v == compare.Undecided }
+
+// Handle implements handler.Handler. It compares the checksums of the source and the destination,
+// and reads the content if they have none in common.
+func (h verifyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
+	it, w := itemOf(k)
+	if !h.NeedsWork(it.verdict) {
+		return h.SettleListed(it.src, it.dst, it.verdict), nil
+	}
 	if it.dst == nil {
 		return w.fail(it.src, classMissing, "not at the destination"), nil
 	}
@@ -79,17 +93,17 @@ func (w *keyWorker) verify(ctx context.Context, it *item) (*keyResult, error) {
 	}
 	if r.reason != "" {
 		done := w.fail(it.src, classDiffers, r.reason)
-		done.record.How = r.how
+		done.Record.How = r.how
 		return done, nil
 	}
 	done := w.settle(it.src, record.Skipped, "")
-	done.counts.Verified = 1
-	done.record.Sent, done.record.Listed, done.record.ETag = r.by, true, dst.ETag
-	done.record.How = r.how
+	done.Counts.Verified = 1
+	done.Record.Sent, done.Record.Listed, done.Record.ETag = r.by, true, dst.ETag
+	done.Record.How = r.how
 	// If no checksums were computed, keep those already in the record, such as the checksum of a
 	// symbolic link's target.
 	if sums := r.sums.Hex(); len(sums) > 0 {
-		done.record.Sums = sums
+		done.Record.Sums = sums
 	}
 	return done, nil
 }
