@@ -102,6 +102,7 @@ func (f Fields) add(path string, at position, v value) error {
 	for key, entries := range map[string][]string{
 		"filter.include": parsed.Filter.Include, "filter.exclude": parsed.Filter.Exclude, "filter.rules": parsed.Filter.Rules,
 		"notify.mail": parsed.Notify.Mail, labelsKey: parsed.Placement.Labels, renameKey: parsed.Buckets.Rename,
+		setMetadataKey: parsed.Set.Metadata, setTagsKey: parsed.Set.Tags,
 	} {
 		if parsed.Written(key) {
 			f.appendEntries(key, entries)

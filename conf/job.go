@@ -53,6 +53,7 @@ type Side struct {
 	AccessKey    Secret
 	SecretKey    Secret
 	SessionToken Secret
+	CustomerKey  Secret // for SSE-C
 }
 
 // Filter selects objects.
@@ -167,7 +168,7 @@ func (j *Job) Validate() error {
 	if j.Source.URL == "" {
 		return j.Fail("source.url", "is missing", "a store URL such as s3://bucket/prefix, or a path")
 	}
-	if err := cmp.Or(j.applyPreset(), j.checkMove(), j.checkBuckets(), j.checkVersions(), j.checkWatch()); err != nil {
+	if err := cmp.Or(j.applyPreset(), j.checkMove(), j.checkBuckets(), j.checkVersions(), j.checkSet(), j.checkWatch()); err != nil {
 		return err
 	}
 	if err := cmp.Or(j.checkFilter(), j.checkSchedule(), j.checkStopAfter(), j.checkDeletes(), j.checkOverwrites(), j.checkVerify()); err != nil {

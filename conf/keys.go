@@ -75,7 +75,7 @@ func keyTable() []key {
 		markHarmless(fieldKey("restore.speed", func(j *Job) *string { return &j.Restore.Speed }, value.restoreSpeed)),
 		markLive(fieldKey("max_failures", func(j *Job) *int64 { return &j.MaxFailures }, intRange[int64](1, 1<<53))),
 	}, scheduleKeys(), watchKeys(), stopKeys(), deleteKeys(), moveKeys(), overwriteKeys(),
-		allHarmless(slices.Concat(multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys())), bucketKeys(), versionKeys(), []key{
+		allHarmless(slices.Concat(multipartKeys(), serverCopyKeys(), failureKeys(), placementKeys())), bucketKeys(), versionKeys(), setKeys(), []key{
 			{path: "limits"},
 			markLive(fieldKey("limits.bandwidth", func(j *Job) *string { return &j.Limits.Bandwidth }, value.rates)),
 			markLive(fieldKey("limits.requests", func(j *Job) *string { return &j.Limits.Requests }, value.requestRates)),
@@ -96,6 +96,10 @@ func sideKeys(name string, side func(*Job) *Side) []key {
 		secret("access_key", func(s *Side) *Secret { return &s.AccessKey }),
 		secret("secret_key", func(s *Side) *Secret { return &s.SecretKey }),
 		secret("session_token", func(s *Side) *Secret { return &s.SessionToken }),
+		// Unlike a credential, this key determines what the job writes, so it is not live.
+		{path: name + "." + CustomerKeyField, secret: true, set: func(j *Job, v value) *problem {
+			return setSecret(&side(j).CustomerKey, v)
+		}},
 	}
 }
 
@@ -324,6 +328,9 @@ func (j *Job) set(path string, at position, v value) error {
 	}
 	if bucket, ok := strings.CutPrefix(path, renameKey+"."); ok {
 		return j.set(renameKey, at, withPair(j.Buckets.Rename, bucket, v))
+	}
+	if key, name, pairs := j.pairsAt(path); key != "" {
+		return j.set(key, at, withEntry(pairs, name, v))
 	}
 	k := keyAt(path)
 	if err := k.check(path, at); err != nil {

@@ -16,6 +16,7 @@ type KeyHelp struct {
 // KeyHelps documents every key that users may write, in the order of Keys.
 func KeyHelps() []KeyHelp {
 	const none, required, fromEnv = "none", "required", "from the environment"
+	const fromSource = "the source's"
 	return []KeyHelp{
 		{"id", "string", "", "derived from the type and both URLs", "photos",
 			"Name of the job: 1 to 128 letters, digits, dots, underscores or hyphens."},
@@ -33,6 +34,8 @@ func KeyHelps() []KeyHelp {
 			"Secret key for the source."},
 		{"source.session_token", "secret", "", fromEnv, "env:SRC_TOKEN",
 			"Session token for the source, if its credentials are temporary."},
+		{"source.sse_c_key", "secret", "", none, "file:/run/secrets/src-key",
+			"Customer-provided key (SSE-C) of the source's objects: 32 bytes, or their base64 encoding."},
 		{"destination.url", "URL or path", "", "required, except in a list job", "/mnt/archive/photos/",
 			"Bucket and prefix, or directory, to write to."},
 		{"destination.access_key", "secret", "", fromEnv, "env:DST_ACCESS_KEY",
@@ -41,6 +44,8 @@ func KeyHelps() []KeyHelp {
 			"Secret key for the destination."},
 		{"destination.session_token", "secret", "", fromEnv, "env:DST_TOKEN",
 			"Session token for the destination, if its credentials are temporary."},
+		{"destination.sse_c_key", "secret", "", none, "file:/run/secrets/dst-key",
+			"Customer-provided key (SSE-C) with which the copies are encrypted: 32 bytes, or their base64 encoding."},
 		{"filter.include", "list of patterns", "", "all keys", `["*.jpg", "*.png"]`,
 			"Select only keys that match one of these patterns."},
 		{"filter.exclude", "list of patterns", "", none, `["tmp/**"]`,
@@ -210,6 +215,20 @@ func KeyHelps() []KeyHelp {
 				"the job copies the rest, and lists what stays behind."},
 		{"at", "time", "now", "", "2026-01-31T12:00:00Z",
 			"Read a versioned source as it was at this time."},
+		{"set.cache_control", "string", "", fromSource, `"public, max-age=3600"`, "`Cache-Control` header of the copies."},
+		{"set.content_type", "string", "", fromSource, "text/html", "`Content-Type` header of the copies."},
+		{"set.content_disposition", "string", "", fromSource, "attachment", "`Content-Disposition` header of the copies."},
+		{"set.content_encoding", "string", "", fromSource, "gzip",
+			"`Content-Encoding` header of the copies. The content is not changed."},
+		{"set.content_language", "string", "", fromSource, "de", "`Content-Language` header of the copies."},
+		{"set.expires", "time", "", fromSource, "2030-01-31", "`Expires` header of the copies."},
+		{"set.metadata", "mapping", "", none, "{team: web}", "User metadata to add to the copies, up to 50 entries."},
+		{"set.tags", "mapping", "", none, "{team: web}", "Tags to add to the copies, up to the destination's limit."},
+		{"object_lock.mode", "", "", none, "governance",
+			"Retention mode of the copies. Nobody can shorten or remove a `compliance` lock. Requires `object_lock.retain_until`."},
+		{"object_lock.retain_until", "time", "", none, "2100-01-31",
+			"Time until which the copies are retained, at most 100 years from now. Requires `object_lock.mode`."},
+		{"object_lock.legal_hold", "boolean", "false", "", "true", "Place a legal hold on the copies."},
 		{"limits.bandwidth", "rate or timetable", "", "unlimited", "10M",
 			"Maximum bytes per second for this job, across all nodes."},
 		{"limits.requests", "integer or timetable", "", "unlimited", `"08:00,100 19:00,off"`,

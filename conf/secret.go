@@ -105,21 +105,29 @@ var (
 
 const nameWithheld = "the name is not shown because it may be the secret itself"
 
-func readSecret(path string) (string, error) {
+func readSecretFile(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil && generatedKey.MatchString(path) {
-		return "", fmt.Errorf("open secret: %w; %s", errors.Unwrap(err), nameWithheld)
+		return nil, fmt.Errorf("open secret: %w; %s", errors.Unwrap(err), nameWithheld)
 	}
 	if err != nil {
-		return "", fmt.Errorf("open secret: %w", err)
+		return nil, fmt.Errorf("open secret: %w", err)
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, maxSecretFile+1))
 	if err != nil {
-		return "", fmt.Errorf("read secret: %w", err)
+		return nil, fmt.Errorf("read secret: %w", err)
 	}
 	if len(data) > maxSecretFile {
-		return "", fmt.Errorf("read secret %s: the file is larger than %d bytes", path, maxSecretFile)
+		return nil, fmt.Errorf("read secret %s: the file is larger than %d bytes", path, maxSecretFile)
+	}
+	return data, nil
+}
+
+func readSecret(path string) (string, error) {
+	data, err := readSecretFile(path)
+	if err != nil {
+		return "", err
 	}
 	text := TrimSecret(string(asUTF8(data)))
 	if text == "" {

@@ -46,6 +46,7 @@ type sideDescription struct {
 	AccessKey    plaintextSecret `json:"access_key,omitzero"`
 	SecretKey    plaintextSecret `json:"secret_key,omitzero"`
 	SessionToken plaintextSecret `json:"session_token,omitzero"`
+	CustomerKey  plaintextSecret `json:"sse_c_key,omitzero"`
 }
 
 type filterDescription struct {
@@ -148,6 +149,7 @@ func describeSide(s *fsm.Side) sideDescription {
 	d := sideDescription{URL: StoredLocation(s)}
 	for field, to := range map[string]*plaintextSecret{
 		FieldAccessKey: &d.AccessKey, FieldSecretKey: &d.SecretKey, FieldSessionToken: &d.SessionToken,
+		FieldCustomerKey: &d.CustomerKey,
 	} {
 		if _, there := s.Sealed[field]; there {
 			to.text = MaskedSecret
@@ -168,6 +170,7 @@ func DescribeForNode(job *conf.Job, ends Sides) Description {
 }
 
 func (d *sideDescription) reveal(s *Side) {
+	d.CustomerKey = plaintextSecret{string(s.CustomerKey)}
 	if s.Remote != "" {
 		return // the node resolves the name itself
 	}

@@ -17,7 +17,11 @@ func DescribeUnsealed(j *fsm.Job, spec *fsm.Spec, sealer *keyring.Sealer) (Descr
 		if err != nil {
 			return err
 		}
-		side.Credentials, err = Sealing{sealer, j.ID, j.Nonce, side}.Open(*stored)
+		sealing := Sealing{sealer, j.ID, j.Nonce, side}
+		if side.CustomerKey, err = sealing.OpenCustomerKey(stored); err != nil {
+			return err
+		}
+		side.Credentials, err = sealing.Open(*stored)
 		to.reveal(side)
 		return err
 	}

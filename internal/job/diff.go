@@ -70,7 +70,7 @@ func DiffSpecs(before, now fsm.Spec) []Difference {
 	// A spec that fails to encode has no keys, so it differs from any spec that encodes.
 	a, _ := json.Marshal(Describe(withoutRemotes(before)))
 	b, _ := json.Marshal(Describe(withoutRemotes(now)))
-	return Diff(a, b)
+	return append(Diff(a, b), customerKeyDiffs(&before, &now)...)
 }
 
 func withoutRemotes(spec fsm.Spec) fsm.Spec {

@@ -202,10 +202,11 @@ func UnsealSpec(job *fsm.Job, sealer func() (*keyring.Sealer, error)) (fsm.Spec,
 	return spec, nil
 }
 
-// SealCredentials stores the encrypted credentials of both sides in a job's spec.
+// SealCredentials stores the encrypted credentials and customer keys of both sides in a job's spec.
 func SealCredentials(sealer *keyring.Sealer, nonce []byte, sides Sides, spec *fsm.Spec) {
 	seal := func(side *Side) map[string][]byte {
-		return Sealing{Sealer: sealer, Job: spec.ID, Nonce: nonce, Side: side}.Seal(side.Credentials)
+		s := Sealing{Sealer: sealer, Job: spec.ID, Nonce: nonce, Side: side}
+		return s.WithCustomerKey(s.Seal(side.Credentials))
 	}
 	spec.Source.Sealed = seal(sides.Source)
 	if sides.Destination != nil {

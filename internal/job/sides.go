@@ -28,6 +28,7 @@ type Side struct {
 	// CredentialFiles reads Credentials again. It is nil unless they come from file: references. A
 	// cluster stores the values instead, so its nodes never read a file that a job names.
 	CredentialFiles store.CredentialFiles
+	CustomerKey     store.CustomerKey // for SSE-C; "" if there is none
 	// ClusterJob is the ID of the cluster's job that the side belongs to, or "". Errors use it to
 	// give advice.
 	ClusterJob string
@@ -49,6 +50,7 @@ type Side struct {
 func (s *Side) Config() store.Config {
 	return store.Config{
 		Location: s.located(), Role: s.Role, Credentials: s.Credentials, CredentialFiles: s.CredentialFiles, Connection: s.Connection, AssumeRole: s.AssumeRole,
+		CustomerKey:   s.CustomerKey,
 		SelfContained: s.selfContained,
 	}
 }
@@ -120,6 +122,15 @@ func (a *Env) ResolveDestination(job *conf.Job) (*Side, error) {
 }
 
 func (a *Env) sideOf(job *conf.Job, role store.Role, c conf.Side, prefix string, credentials CredentialSource) (*Side, error) {
+	s, err := a.locateSide(job, role, c, prefix, credentials)
+	if err != nil {
+		return nil, err
+	}
+	return s, a.useCustomerKey(job, c, s)
+}
+
+// locateSide returns a side with its location and credentials.
+func (a *Env) locateSide(job *conf.Job, role store.Role, c conf.Side, prefix string, credentials CredentialSource) (*Side, error) {
 	if s, err := a.remoteSideOf(job, role, c, prefix); s != nil || err != nil {
 		return s, err
 	}

@@ -16,7 +16,7 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	spec := job.Spec
 	spec.Version, spec.List = fsm.SpecVersion, UploadedList(job.List)
 	spec.Buckets = job.BucketsWithDefaults()
-	spec.Source = fsm.Side{URL: storedURL(s.Source, job.List != ""), Remote: s.Source.Remote}
+	spec.Source = fsm.Side{URL: storedURL(s.Source, job.List != ""), Remote: s.Source.Remote, CustomerKey: s.Source.CustomerKey != ""}
 	spec.Filter = fsm.FilterSpec{
 		Include: conf.WithFolders(job.Filter.Include), Exclude: conf.WithFolders(job.Filter.Exclude),
 		MinSize: job.Filter.MinSize, KeysFrom: keysFromURL(job.Filter.KeysFrom, s.Source),
@@ -50,6 +50,7 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	}
 	if s.Destination != nil {
 		spec.Destination = &fsm.Side{URL: s.Destination.At.String(), Remote: s.Destination.Remote}
+		spec.Destination.CustomerKey = s.Destination.CustomerKey != ""
 		spec.Destination.Subdirs = spec.Buckets.All && s.Destination.At.Scheme == "file"
 	}
 	return spec

@@ -31,6 +31,7 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec) *transfer.Job {
 		CutObjects: spec.Task.Objects, CutBytes: spec.Task.Bytes,
 		PassStart: time.Now().Add(open.source.clockOffset()),
 	}
+	job.Requested = requestedOf(&spec)
 	job.Keep.OptionalTags = spec.Unsupported == fsm.UnsupportedSkip
 	if open.source.snapshot == nil { // A snapshot leaves no versions behind.
 		job.SourceBucket = open.source.Bucket
@@ -71,6 +72,11 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		}
 		if err := a.checkSaveDirs(ctx, open, ends.Destination, spec); err != nil {
 			return nil, err
+		}
+	}
+	if job.Requested != nil {
+		if err := checkRequested(ctx, open.Destination, &spec); err != nil {
+			return nil, ends.Destination.WrapError(err)
 		}
 	}
 	if err := chooseMode(ctx, job, open, ends, spec); err != nil {

@@ -1,6 +1,7 @@
 package job
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -74,12 +75,13 @@ func checkSupported(at *Side, dst store.Destination, class string, part int64) e
 	return &sideError{at, &store.Error{Op: "open", Class: store.Misconfigured, Err: fmt.Errorf("%s: %s; allowed: %s", m.key, m.problem, m.allowed)}}
 }
 
-// CheckSupported returns a usage error if the destination does not support the job's storage class
-// or part size, so that the job fails before anything is sent. If the destination cannot be opened
-// here, the check is left to the node that runs the job.
+// CheckSupported returns a usage error if the destination does not support the job's storage class,
+// part size or requested values, so that the job fails before anything is sent. If the destination
+// cannot be opened here, the check is left to the node that runs the job.
 func (a *Env) CheckSupported(ctx context.Context, job *conf.Job, ends Sides) error {
 	class := preserveOf(job.Preserve).Class
-	if class == "" && job.Multipart.PartSize == 0 || ends.Destination == nil || job.Type != fsm.TypeCopy {
+	requests := conf.SetsValues(&job.Spec) || job.ObjectLock != fsm.LockSpec{}
+	if class == "" && job.Multipart.PartSize == 0 && !requests || ends.Destination == nil || job.Type != fsm.TypeCopy {
 		return nil
 	}
 	if job.Buckets.All {
@@ -92,7 +94,7 @@ func (a *Env) CheckSupported(ctx context.Context, job *conf.Job, ends Sides) err
 	if err != nil {
 		return nil
 	}
-	m := findUnsupported(dst, class, job.Multipart.PartSize)
+	m := cmp.Or(findUnsupported(dst, class, job.Multipart.PartSize), unsupportedRequest(dst, new(SpecOf(job, ends))))
 	if err := dst.Close(); err != nil {
 		return exitcode.FatalError(fmt.Errorf("close %s: %w", d.At, err))
 	}

@@ -28,6 +28,7 @@ type JobFlags struct {
 	stops   stopFlags
 	buckets bucketFlags
 	watch   watchFlag
+	copies  copyFlags
 }
 
 // Register adds the flags that are identical in all commands that describe a job.
@@ -40,6 +41,7 @@ func (f *JobFlags) Register(cmd *cobra.Command) {
 	f.stops.register(cmd)
 	f.buckets.register(cmd)
 	f.watch.register(cmd)
+	f.copies.register(cmd)
 	f.RegisterSet(cmd)
 }
 
@@ -76,7 +78,7 @@ func (f *JobFlags) Apply(j *conf.Job) ([]conf.Note, error) {
 			return nil, err
 		}
 	}
-	if err := cmp.Or(f.applyChecksum(j), f.stops.apply(j), f.buckets.apply(j), f.watch.apply(j)); err != nil {
+	if err := cmp.Or(f.applyChecksum(j), f.stops.apply(j), f.buckets.apply(j), f.watch.apply(j), f.copies.apply(j)); err != nil {
 		return nil, err
 	}
 	warnings, err := f.keep.apply(j, f.Set)

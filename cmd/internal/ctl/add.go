@@ -102,6 +102,9 @@ Exit codes:
 				if j.Filter.Keys != nil && !j.Written(keysRequired) { // as in a local copy with --files-from
 					j.Filter.KeysRequired = true
 				}
+				if err := a.ConfirmLock(j, yes || dryRun || plan); err != nil {
+					return err
+				}
 				d, err := a.prepareJob(cmd.Context(), f, j, plan)
 				if err != nil {
 					return err

@@ -1,6 +1,7 @@
 package ctl
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -231,14 +232,19 @@ func checkKeepsCredentials(file string, before, now []byte) error {
 	}
 	for _, side := range []string{"source", "destination"} {
 		var a, b struct {
-			URL       string `json:"url"`
-			AccessKey string `json:"access_key"`
+			URL         string `json:"url"`
+			AccessKey   string `json:"access_key"`
+			CustomerKey string `json:"sse_c_key"`
 		}
 		if was[side] == nil || is[side] == nil {
 			continue
 		}
 		if err := errors.Join(json.Unmarshal(was[side], &a), json.Unmarshal(is[side], &b)); err != nil {
 			return fmt.Errorf("read job: %w", err)
+		}
+		if a.CustomerKey != "" && b.CustomerKey == "" {
+			return exitcode.UsageError(fmt.Errorf("%s: the job has a customer key for the %s, but the file has none; "+
+				"set %[2]s.sse_c_key to %[3]q to keep it, or remove it first with --set %[2]s.sse_c_key=", file, side, job.MaskedSecret))
 		}
 		if _, hasRemote := remote.ParseRef(b.URL); a.AccessKey != "" && b.AccessKey == "" && !hasRemote {
 			return exitcode.UsageError(fmt.Errorf("%s: the job has credentials for the %s, but the file and the environment have none; "+
@@ -256,16 +262,24 @@ type editedJob struct {
 	list *job.LocalList
 	// redirects is set if the job would write to a destination that it has not written to.
 	redirects bool
+	// locking is the job if the edit changes its lock or the objects that get it, and nil otherwise.
+	locking *conf.Job
 }
 
 // sendEdit applies an edit. A new destination gets the same check as in `ctl add`.
 func (a *app) sendEdit(
 	ctx context.Context, cmd *cobra.Command, c *client.Client, e *editedJob, id, revision string,
 ) (*client.Edited, error) {
+	yes, _ := cmd.Flags().GetBool("yes") // The flag exists.
+	if e.locking != nil {
+		if err := a.ConfirmLock(e.locking, yes); err != nil {
+			return nil, err
+		}
+	}
 	if err := e.list.Upload(ctx, c.PutSegment); err != nil {
 		return nil, err
 	}
-	if yes, _ := cmd.Flags().GetBool("yes"); e.redirects && !yes { // The flag exists.
+	if e.redirects && !yes {
 		p, err := c.PreviewEdit(ctx, id, e.text)
 		switch {
 		case hasCode(err, client.CodeInvalidJob): // The edit fails for the same reason.
@@ -292,7 +306,7 @@ func (a *app) describeEdited(
 		return nil, exitcode.FatalError(err)
 	}
 	job.DropReplacedList(j, was.List, was.Source.URL, was.Filter.KeysFrom)
-	if err := j.Validate(); err != nil {
+	if err := cmp.Or(j.ReadCustomerKeys(), j.Validate()); err != nil {
 		return nil, exitcode.UsageError(err)
 	}
 	a.Warn(j.Warnings())
@@ -326,7 +340,11 @@ func (a *app) describeEdited(
 	redirects := slices.ContainsFunc(job.Diff(before, text), func(d job.Difference) bool {
 		return d.Key == "type" || d.Key == "destination.url" && d.ChangesIdentity()
 	})
-	return &editedJob{text, list, redirects && j.Type == fsm.TypeCopy}, nil
+	edited := &editedJob{text: text, list: list, redirects: redirects && j.Type == fsm.TypeCopy}
+	if redirects || j.ObjectLock != was.ObjectLock {
+		edited.locking = j
+	}
+	return edited, nil
 }
 
 // printEdited prints which keys changed, followed by hints about what to do next.

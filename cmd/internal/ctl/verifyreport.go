@@ -198,6 +198,9 @@ func (a *app) recheck(ctx context.Context, v *report.Verdict, place string, rere
 		}
 	}
 	j.Buckets.All = v.Statement.Buckets != nil
+	if err := j.ReadCustomerKeys(); err != nil {
+		return nil, exitcode.UsageError(err)
+	}
 	side, err := a.Jobs().ResolveDestination(j)
 	if err != nil {
 		return nil, err

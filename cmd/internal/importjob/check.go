@@ -86,6 +86,9 @@ func (a *app) repair(ctx context.Context, f *importFlags, r *importer.Repair) (e
 	if r.List != "" {
 		defer func() { _ = os.Remove(r.List) }() // The next repair overwrites a list that is left behind.
 	}
+	if err := a.confirmLock(f, r.Copy); err != nil {
+		return err
+	}
 	checked := f.ended
 	objects := display.Plural(job.Repairable(checked), "object", "objects")
 	step := *f

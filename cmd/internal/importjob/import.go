@@ -65,6 +65,7 @@ type importFlags struct {
 	repairBase    conf.Job         // the job of a check, including the options that only a repair uses
 	repairPlan    *importer.Repair // nil unless --repair found something to repair
 	namesLeftOut  bool             // see warnLeftOut
+	confirmedLock fsm.LockSpec     // the lock that the user has confirmed
 	noneIncluded  bool             // no key matched the include patterns
 }
 
@@ -218,6 +219,9 @@ func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 	if f.dryRun {
 		return a.dryRun(ctx, f, im, j.Type)
 	}
+	if err := a.confirmLock(f, j); err != nil {
+		return err
+	}
 	err = im.MakeStateDir()
 	if err != nil && j.Type == fsm.TypeList {
 		return a.listOnce(ctx, f, im.Survey())
@@ -226,6 +230,15 @@ func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 		return err
 	}
 	f.ended, err = im.Run(ctx, &console{a, f})
+	return err
+}
+
+// confirmLock asks once for each command, however many passes it runs.
+func (a *app) confirmLock(f *importFlags, j *conf.Job) error {
+	err := a.ConfirmLock(j, f.yes || f.confirmedLock == j.ObjectLock)
+	if err == nil && j.Type == fsm.TypeCopy {
+		f.confirmedLock = j.ObjectLock
+	}
 	return err
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // action is what a run must do, given the stored state of its job.
@@ -54,6 +55,27 @@ func decide(j *fsm.Job, before, want fsm.Spec) (action, []job.Difference) {
 		return unpause, nil
 	}
 	return resume, nil
+}
+
+// replacedKeys returns a difference for each customer key of this run that is not the one of the stored
+// job j, which may be nil. The specs cannot show that, because the keys are sealed.
+func (im *Importer) replacedKeys(j *fsm.Job, before *fsm.Spec) (diffs []job.Difference) {
+	check := func(side *job.Side, stored *fsm.Side) {
+		if side == nil || side.CustomerKey == "" || stored == nil || !stored.CustomerKey {
+			return
+		}
+		var kept store.CustomerKey
+		sealer, err := job.LoadSealer(im.paths.key)
+		if err == nil {
+			kept, err = job.SealingOf(sealer, j, side).OpenCustomerKey(stored)
+		}
+		if err != nil || kept != side.CustomerKey {
+			diffs = append(diffs, job.ReplacedCustomerKey(side.Role))
+		}
+	}
+	check(im.sides.Source, &before.Source)
+	check(im.sides.Destination, before.Destination)
+	return diffs
 }
 
 // startOverError returns an error that lists the differences from the stored job and explains how

@@ -95,6 +95,9 @@ func (im *Importer) begin(ctx context.Context) error {
 		return exitcode.FatalError(err)
 	}
 	act, diffs := decide(j, before, im.want)
+	if replaced := im.replacedKeys(j, &before); len(replaced) > 0 {
+		act, diffs = edit, append(diffs, replaced...)
+	}
 	act, err = im.repairSpool(ctx, j, act)
 	if err != nil {
 		return err

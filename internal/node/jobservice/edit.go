@@ -95,7 +95,7 @@ func (svc *Service) resealBoth(j *fsm.Job, sides job.Sides, before, now *fsm.Spe
 	if err != nil {
 		return nil, err
 	}
-	changed, err = svc.reseal(j, sides.Source, &before.Source, &now.Source, elsewhere)
+	changed, err = svc.resealSide(j, sides.Source, &before.Source, &now.Source, elsewhere)
 	if err != nil || sides.Destination == nil {
 		return changed, err
 	}
@@ -103,8 +103,31 @@ func (svc *Service) resealBoth(j *fsm.Job, sides job.Sides, before, now *fsm.Spe
 	if elsewhere, err = job.ChangedCredentialTarget(store.RoleDestination, before, now); err != nil {
 		return nil, err
 	}
-	more, err := svc.reseal(j, sides.Destination, old, now.Destination, elsewhere)
+	more, err := svc.resealSide(j, sides.Destination, old, now.Destination, elsewhere)
 	return append(changed, more...), err
+}
+
+// resealSide is like reseal, but also seals the side's customer key, by the same rules.
+func (svc *Service) resealSide(j *fsm.Job, end *job.Side, before, now *fsm.Side, elsewhere string) (changed []string, err error) {
+	changed, err = svc.reseal(j, end, before, now, elsewhere)
+	if err != nil || end.CustomerKey == "" {
+		return changed, err
+	}
+	key := string(end.Role) + "." + job.FieldCustomerKey
+	own := job.Sealing{Sealer: svc.Sealer, Job: j.ID, Nonce: j.Nonce, Side: end}
+	kept, _ := own.OpenCustomerKey(before) // It is empty if the side has moved to another store.
+	usable := kept != "" && elsewhere == "" && before.Remote == now.Remote
+	switch masked := end.CustomerKey == job.MaskedSecret; {
+	case masked && !usable:
+		return nil, invalidKey(key, "is masked, but the job has no stored value for this store; specify the value, env:NAME or file:PATH")
+	case !masked && end.CustomerKey != kept:
+		now.Sealed = own.WithCustomerKey(now.Sealed)
+		return append(changed, key), nil
+	case now.Sealed == nil:
+		now.Sealed = map[string][]byte{}
+	}
+	now.Sealed[job.FieldCustomerKey] = before.Sealed[job.FieldCustomerKey]
+	return changed, nil
 }
 
 // reseal seals the credentials of the source or the destination. A masked value keeps its stored
@@ -181,6 +204,9 @@ func rejectMasks(j *conf.Job, sides job.Sides) error {
 	for _, end := range []*job.Side{sides.Source, sides.Destination} {
 		if end == nil {
 			continue
+		}
+		if end.CustomerKey == job.MaskedSecret {
+			return j.Fail(string(end.Role)+"."+job.FieldCustomerKey, "is masked", "the actual value, env:NAME or file:PATH")
 		}
 		for _, field := range secretFields() {
 			if *fieldOf(&end.Credentials, field) == job.MaskedSecret {

@@ -39,6 +39,9 @@ func (svc *Service) Unseal(j *fsm.Job) (job.Sides, fsm.Spec, error) {
 			return nil, err
 		}
 		side.ClusterJob = j.Root()
+		if side.CustomerKey, err = job.SealingOf(svc.Sealer, j, side).OpenCustomerKey(kept); err != nil {
+			return nil, err
+		}
 		if kept.Remote != "" {
 			return side, svc.useRemote(side, kept)
 		}
@@ -131,6 +134,9 @@ func (svc *Service) Renew(before []byte, j *fsm.Job, opened *transfer.Job) error
 	if slices.ContainsFunc(job.DiffSpecs(old, spec), func(diff job.Difference) bool { return !job.EditableWhileRunning(diff.Key, &spec) }) {
 		return errMustReopen
 	}
+	if !sameCustomerKey(&old.Source, &spec.Source) || !sameCustomerKey(old.Destination, spec.Destination) {
+		return errMustReopen
+	}
 	if !sameSecrets(&old.Source, &spec.Source) {
 		if err := errors.Join(renewStore(opened.Source, sides.Source), svc.Env.RenewList(opened.List, spec, sides.Source)); err != nil {
 			return err
@@ -151,6 +157,11 @@ func (svc *Service) Renew(before []byte, j *fsm.Job, opened *transfer.Job) error
 // sameSecrets reports whether two versions of a side, which may be nil, have the same sealed values.
 func sameSecrets(before, now *fsm.Side) bool {
 	return now == nil || maps.EqualFunc(before.Sealed, now.Sealed, bytes.Equal) && bytes.Equal(before.RemoteSealed, now.RemoteSealed)
+}
+
+// sameCustomerKey is like sameSecrets for the customer key, which an open store cannot replace.
+func sameCustomerKey(before, now *fsm.Side) bool {
+	return now == nil || bytes.Equal(before.Sealed[job.FieldCustomerKey], now.Sealed[job.FieldCustomerKey])
 }
 
 func renewStore(st any, side *job.Side) error {

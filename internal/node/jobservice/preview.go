@@ -176,7 +176,8 @@ func (svc *Service) isSameSpec(known *fsm.Job, j *conf.Job, sides job.Sides) boo
 }
 
 func sameCredentials(a, b *job.Side) bool {
-	return a == nil && b == nil || a != nil && b != nil && a.Credentials == b.Credentials && a.Remote == b.Remote
+	return a == nil && b == nil || a != nil && b != nil && a.Credentials == b.Credentials && a.Remote == b.Remote &&
+		a.CustomerKey == b.CustomerKey
 }
 
 // listDestination counts the objects at a destination into p, until ctx ends or it reaches
