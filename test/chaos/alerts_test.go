@@ -99,9 +99,9 @@ func (w *world) causeNodeDead(t *testing.T, order []*node) {
 func (w *world) causeDiskLow(t *testing.T, n *node) {
 	t.Helper()
 	a := w.mail.expect(t, notify.DiskLow, n.machineName())
-	n.disk.fill(t)
+	n.disk.Fill(t)
 	w.awaitDue(t, a, 0, func(m client.Machine) bool { return m.ID == n.id && m.Disk != "" })
-	n.disk.free(t)
+	n.disk.Free(t)
 }
 
 // awaitDue waits until an alert has arrived, or one leader has seen its cause for so long that it

@@ -30,7 +30,7 @@ func cutPower(t *testing.T, nodes ...*node) {
 	for _, n := range nodes {
 		n.kill(t)
 		if !n.released { // the release does not sync all that it needs to start
-			n.disk.losePower(t)
+			n.disk.LosePower(t)
 		}
 	}
 }
@@ -66,7 +66,7 @@ func (w *world) discard(t *testing.T, nodes ...*node) {
 	for _, n := range nodes {
 		n.kill(t)
 		w.destroyed.Store(n.id, true)
-		n.disk.format(t)
+		n.disk.Format(t)
 		n.disks++
 		n.id, n.released = "", false
 	}

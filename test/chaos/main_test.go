@@ -1,6 +1,7 @@
 package chaos_test
 
 import (
+	"os/exec"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/binary"
@@ -14,4 +15,18 @@ func TestMain(m *testing.M) {
 		program = path
 		return m.Run(), nil
 	})
+}
+
+func execute(t *testing.T, program string, args ...string) {
+	t.Helper()
+	if out, err := exec.Command(program, args...).CombinedOutput(); err != nil {
+		t.Fatalf("%s %q failed: %v: %s", program, args, err, out)
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/driver"
+	"github.com/bucketbrigade/brigade/test/loopdisk"
 	"github.com/bucketbrigade/brigade/test/netlab"
 )
 
@@ -31,7 +32,7 @@ type node struct {
 	site            string // the value of its label
 	host            *netlab.Host
 	released        bool // it began with the released program
-	disk            *disk
+	disk            *loopdisk.Disk
 	key             string         // file of the cluster key
 	peers           []*netlab.Host // the hosts to join; all nodes share one slice
 	door            string         // where this process reaches its API
@@ -269,7 +270,7 @@ func relay(near net.Conn, dial func() (net.Conn, error)) {
 // newNodes describes one node on each host. The last is a spare, which no node tries to join.
 func newNodes(t *testing.T, hosts []*netlab.Host, old bool) (nodes []*node) {
 	t.Helper()
-	dir := memoryDir(t)
+	dir := loopdisk.MemoryDir(t)
 	key := filepath.Join(dir, "cluster.key")
 	execute(t, program, "keygen", key)
 	begins := program
@@ -282,7 +283,7 @@ func newNodes(t *testing.T, hosts []*netlab.Host, old bool) (nodes []*node) {
 	peers := slices.Clone(hosts[:len(hosts)-1])
 	for i, h := range hosts {
 		name := fmt.Sprintf("n%d", i+1)
-		n := &node{name: name, disk: newDisk(t, ext4, filepath.Join(dir, name)), data: filepath.Join(dir, name, "data"), log: filepath.Join(dir, name+".log"),
+		n := &node{name: name, disk: loopdisk.New(t, loopdisk.Ext4, filepath.Join(dir, name)), data: filepath.Join(dir, name, "data"), log: filepath.Join(dir, name+".log"),
 			program: begins, released: old, host: h, key: key, peers: peers, door: open(t, h), site: sites[i%len(sites)]}
 		nodes = append(nodes, n)
 		t.Cleanup(func() { n.close(t) })

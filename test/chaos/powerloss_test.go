@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/driver"
+	"github.com/bucketbrigade/brigade/test/loopdisk"
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/oracle"
 	"github.com/bucketbrigade/brigade/test/servers"
@@ -42,10 +43,10 @@ func TestPowerLoss(t *testing.T) {
 	needs.Root(t, "the destination is a file system on a loop device")
 	seed := number(t, "CHAOS_SEED", known)
 	t.Log("seed", seed)
-	t.Run("disk to ext4", func(t *testing.T) { newPowerRig(t, ext4, seed).play(t) })
-	t.Run("disk to XFS", func(t *testing.T) { newPowerRig(t, xfs, seed).play(t) })
+	t.Run("disk to ext4", func(t *testing.T) { newPowerRig(t, loopdisk.Ext4, seed).play(t) })
+	t.Run("disk to XFS", func(t *testing.T) { newPowerRig(t, loopdisk.XFS, seed).play(t) })
 	t.Run("S3 to ext4", func(t *testing.T) {
-		r := newPowerRig(t, ext4, seed)
+		r := newPowerRig(t, loopdisk.Ext4, seed)
 		r.useBucket(t)
 		r.play(t)
 	})
@@ -54,7 +55,7 @@ func TestPowerLoss(t *testing.T) {
 // powerRig runs the passes of one import to a disk that can lose power.
 type powerRig struct {
 	rand    *rand.Rand
-	disk    *disk
+	disk    *loopdisk.Disk
 	program driver.Program
 	strace  string
 	dir     string // holds the job's state, its output and the traces
@@ -71,12 +72,12 @@ type powerRig struct {
 	pass     *oracle.Pass // the current pass; nil between passes
 }
 
-func newPowerRig(t *testing.T, kind fileSystem, seed uint64) *powerRig {
+func newPowerRig(t *testing.T, kind loopdisk.FileSystem, seed uint64) *powerRig {
 	t.Helper()
-	dir := memoryDir(t)
+	dir := loopdisk.MemoryDir(t)
 	from := filepath.Join(dir, "from")
 	return &powerRig{
-		rand: rand.New(rand.NewPCG(seed, 0)), disk: newDisk(t, kind, filepath.Join(dir, "disk")),
+		rand: rand.New(rand.NewPCG(seed, 0)), disk: loopdisk.New(t, kind, filepath.Join(dir, "disk")),
 		program: driver.Program{Path: program, Env: []string{"HOME=" + dir}, Wrap: hideDirtyPages(t, dir)},
 		strace:  needs.Tool(t, "strace", "strace"), dir: dir, from: from + "/", to: filepath.Join(dir, "disk", "to"),
 		put:        func(key string, data []byte) (oracle.Object, error) { return putFile(filepath.Join(from, key), data) },
@@ -249,7 +250,7 @@ func (r *powerRig) killAfterRename(t *testing.T, key string) {
 func (r *powerRig) interrupt(t *testing.T, during string, keepNames bool) {
 	t.Helper()
 	if keepNames {
-		r.disk.commitJournal(t)
+		r.disk.CommitJournal(t)
 	}
 	out, err := r.program.Output(t.Context(), "ctl", "report", "power", "--json", "--state-dir", r.path("state"))
 	must(t, err)
@@ -287,7 +288,7 @@ func (r *powerRig) finish(t *testing.T, pass string, straceFlags ...string) stri
 // count must have the source's content. Any other key may also be as it was before the pass.
 func (r *powerRig) losePower(t *testing.T, when string, records []oracle.Record) oracle.Shelf {
 	t.Helper()
-	r.disk.losePower(t)
+	r.disk.LosePower(t)
 	after, err := readFolder(r.to)
 	must(t, err)
 	counted := map[string]bool{}

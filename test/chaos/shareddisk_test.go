@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/test/loopdisk"
 	"github.com/bucketbrigade/brigade/test/oracle"
 )
 
@@ -18,7 +19,7 @@ type sharedDisk struct {
 	folder string // the destination's root
 
 	mu   sync.Mutex // keeps readers away while the disk is remounted
-	disk *disk
+	disk *loopdisk.Disk
 	// survivors are the temporary files that were found after a power loss. The removal of a
 	// temporary file is not flushed, so one may reappear after its task has ended.
 	survivors []string
@@ -26,10 +27,10 @@ type sharedDisk struct {
 
 func newSharedDisk(t *testing.T) *sharedDisk {
 	t.Helper()
-	d := newDisk(t, ext4, filepath.Join(memoryDir(t), "shared"))
-	s := &sharedDisk{folder: filepath.Join(d.dir, "to"), disk: d}
+	d := loopdisk.New(t, loopdisk.Ext4, filepath.Join(loopdisk.MemoryDir(t), "shared"))
+	s := &sharedDisk{folder: filepath.Join(d.Dir, "to"), disk: d}
 	must(t, os.Mkdir(s.folder, 0o755))
-	must(t, d.sync())
+	must(t, d.Sync())
 	return s
 }
 
@@ -40,7 +41,7 @@ func (s *sharedDisk) read() (oracle.Shelf, error) {
 	defer s.mu.Unlock()
 	shelf, err := readFolder(s.folder)
 	shelf.Uploads = slices.DeleteFunc(shelf.Uploads, func(key string) bool { return slices.Contains(s.survivors, key) })
-	return shelf, errors.Join(err, s.disk.sync())
+	return shelf, errors.Join(err, s.disk.Sync())
 }
 
 // losePower drops the unsynced writes, except for the names if keepNames is set. No node may be
@@ -50,9 +51,9 @@ func (s *sharedDisk) losePower(t *testing.T, keepNames bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if keepNames {
-		s.disk.commitJournal(t)
+		s.disk.CommitJournal(t)
 	}
-	s.disk.losePower(t)
+	s.disk.LosePower(t)
 	shelf, err := readFolder(s.folder)
 	must(t, err)
 	s.survivors = shelf.Uploads

@@ -220,8 +220,8 @@ func (w *world) cause(t *testing.T, i int) (heal func()) {
 		n.signal(t, syscall.SIGSTOP)
 		return func() { n.signal(t, syscall.SIGCONT) }
 	case fill:
-		n.disk.fill(t)
-		return func() { n.disk.free(t) }
+		n.disk.Fill(t)
+		return func() { n.disk.Free(t) }
 	case narrow:
 		n.host.Limit(t, narrowLine)
 		return func() { n.host.Limit(t, wideLine) }

@@ -1,6 +1,7 @@
 //go:build linux
 
-package chaos_test
+// Package loopdisk provides file systems on loop devices that can lose power. It needs root.
+package loopdisk
 
 import (
 	"errors"
@@ -22,8 +23,8 @@ import (
 // diskSize leaves room beside the 256 MiB that a node wants to be free.
 const diskSize = 512 << 20
 
-// fileSystem describes how to create and mount one type of file system.
-type fileSystem struct {
+// FileSystem describes how to create and mount one type of file system.
+type FileSystem struct {
 	name          string
 	debianPackage string   // provides the mkfs program
 	mkfsFlags     []string // precede the path of the image
@@ -31,23 +32,23 @@ type fileSystem struct {
 }
 
 var (
-	// The mount options keep ext4 from syncing on behalf of programs that forget to.
-	ext4 = fileSystem{"ext4", "e2fsprogs", []string{"-q", "-b", "4096", "-m", "0", "-J", "size=4"},
+	// Ext4 has mount options that keep it from syncing on behalf of programs that forget to.
+	Ext4 = FileSystem{"ext4", "e2fsprogs", []string{"-q", "-b", "4096", "-m", "0", "-J", "size=4"},
 		"loop,noauto_da_alloc,commit=600,noinit_itable"}
 	// XFS needs nouuid because an earlier image may still be mounted in another mount namespace.
-	xfs = fileSystem{"xfs", "xfsprogs", []string{"-q"}, "loop,nouuid"}
+	XFS = FileSystem{"xfs", "xfsprogs", []string{"-q"}, "loop,nouuid"}
 )
 
-// disk is a file system in an image file. The image holds the writes that have reached the device,
+// Disk is a file system in an image file. The image holds the writes that have reached the device,
 // so a copy of it is what survives a power loss.
-type disk struct {
-	kind   fileSystem
-	dir    string
+type Disk struct {
+	Dir    string // the mount point
+	kind   FileSystem
 	images int // made so far; the last one is mounted
 }
 
-// memoryDir returns a folder in memory: images there make fsync cheap without changing what it means.
-func memoryDir(t *testing.T) string {
+// MemoryDir returns a folder in memory: images there make fsync cheap without changing what it means.
+func MemoryDir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	must(t, syscall.Mount("tmpfs", dir, "tmpfs", 0, "mode=0700"))
@@ -55,16 +56,17 @@ func memoryDir(t *testing.T) string {
 	return dir
 }
 
-func newDisk(t *testing.T, kind fileSystem, dir string) *disk {
+// New mounts an empty disk at dir, which must be in a MemoryDir and must not exist.
+func New(t *testing.T, kind FileSystem, dir string) *Disk {
 	t.Helper()
-	d := &disk{kind: kind, dir: dir}
+	d := &Disk{kind: kind, Dir: dir}
 	must(t, os.Mkdir(dir, 0o700))
-	d.format(t)
+	d.Format(t)
 	return d
 }
 
-// format puts an empty disk in place of this one.
-func (d *disk) format(t *testing.T) {
+// Format puts an empty disk in place of this one.
+func (d *Disk) Format(t *testing.T) {
 	t.Helper()
 	mkfs, image := needs.Tool(t, "mkfs."+d.kind.name, d.kind.debianPackage), d.image(d.images+1)
 	must(t, os.WriteFile(image, nil, 0o600))
@@ -73,8 +75,8 @@ func (d *disk) format(t *testing.T) {
 	d.mountNext(t)
 }
 
-// losePower drops all that was written and not synced. Nobody may be writing.
-func (d *disk) losePower(t *testing.T) {
+// LosePower drops all that was written and not synced. Nobody may be writing.
+func (d *Disk) LosePower(t *testing.T) {
 	t.Helper()
 	written := func() time.Time {
 		info, err := os.Stat(d.image(d.images))
@@ -88,19 +90,19 @@ func (d *disk) losePower(t *testing.T) {
 	d.mountNext(t)
 }
 
-// commitJournal makes all creations and renames durable, but not the content of unsynced files. Any
+// CommitJournal makes all creations and renames durable, but not the content of unsynced files. Any
 // program's fsync has this effect. A power loss right after it leaves an empty file wherever one
 // was renamed before its content was flushed.
-func (d *disk) commitJournal(t *testing.T) {
+func (d *Disk) CommitJournal(t *testing.T) {
 	t.Helper()
-	f, err := os.CreateTemp(d.dir, "unrelated")
+	f, err := os.CreateTemp(d.Dir, "unrelated")
 	must(t, err)
 	must(t, errors.Join(f.Sync(), f.Close()))
 }
 
-// sync makes everything on the disk durable.
-func (d *disk) sync() error {
-	f, err := os.Open(d.dir)
+// Sync makes everything on the disk durable.
+func (d *Disk) Sync() error {
+	f, err := os.Open(d.Dir)
 	if err != nil {
 		return err
 	}
@@ -108,30 +110,31 @@ func (d *disk) sync() error {
 	return unix.Syncfs(int(f.Fd()))
 }
 
-func (d *disk) image(n int) string { return fmt.Sprintf("%s.%d.img", d.dir, n) }
+func (d *Disk) image(n int) string { return fmt.Sprintf("%s.%d.img", d.Dir, n) }
 
-func (d *disk) mountNext(t *testing.T) {
+func (d *Disk) mountNext(t *testing.T) {
 	t.Helper()
 	if d.images > 0 {
-		must(t, syscall.Unmount(d.dir, syscall.MNT_DETACH))
+		must(t, syscall.Unmount(d.Dir, syscall.MNT_DETACH))
 		must(t, os.Remove(d.image(d.images)))
 	}
 	d.images++
-	execute(t, "mount", "-t", d.kind.name, "-o", d.kind.mountOptions, d.image(d.images), d.dir)
+	execute(t, "mount", "-t", d.kind.name, "-o", d.kind.mountOptions, d.image(d.images), d.Dir)
 }
 
-// fill leaves the node less room than it wants.
-func (d *disk) fill(t *testing.T) {
+// Fill leaves the node less room than it wants.
+func (d *Disk) Fill(t *testing.T) {
 	t.Helper()
-	execute(t, "fallocate", "-l", "400M", filepath.Join(d.dir, "filler"))
+	execute(t, "fallocate", "-l", "400M", filepath.Join(d.Dir, "filler"))
 }
 
-func (d *disk) free(t *testing.T) {
+// Free undoes Fill.
+func (d *Disk) Free(t *testing.T) {
 	t.Helper()
-	if err := os.Remove(filepath.Join(d.dir, "filler")); !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(filepath.Join(d.Dir, "filler")); !errors.Is(err, fs.ErrNotExist) {
 		must(t, err)
 	}
-	execute(t, "sync", d.dir) // or a loss of power brings the filler back
+	execute(t, "sync", d.Dir) // or a loss of power brings the filler back
 }
 
 func execute(t *testing.T, program string, args ...string) {
