@@ -84,7 +84,7 @@ limits: build ## measure how three nodes enforce rate limits and respond to a th
 	BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags figures -count 1 -v -timeout 1h -run Measured ./test/cluster
 
 oracle: go-check $(TOOLS)/versitygw ## run N random fault sequences (default 100), starting at SEED (default: the time)
-	ORACLE_SEED=$(SEED) ORACLE_N=$(or $(N),100) go test -count 1 -timeout 2h -v -p 1 -run TestSequences ./test/oracle/play ./test/oracle/buckets
+	ORACLE_SEED=$(SEED) ORACLE_N=$(or $(N),100) go test -count 1 -timeout 2h -v -p 1 -run Sequences ./test/oracle/play ./test/oracle/buckets
 
 operators: go-check ## run N random sequences of operators' actions (default 200), starting at SEED (default: the time)
 	OPERATORS_SEED=$(or $(SEED),$$(date +%s)) OPERATORS_N=$(or $(N),200) go test -count 1 -timeout 0 -v ./test/operators

@@ -37,6 +37,9 @@ const (
 	Keeps     Promise = "hard links and directory times are the same as at the source, if the job preserves them"
 	Stops     Promise = "a run copies at most as many objects as stop_after allows"
 	Follows   Promise = "a watching job gets in sync, and the destination then matches the selected part of the source"
+
+	Survives Promise = "every source version that was there exists, whole, on at least one side"
+	Empties  Promise = "a move deletes all selected objects at the source, and nothing else"
 )
 
 // Breach is a violation of a promise.
@@ -176,8 +179,8 @@ func Judge(p *Pass) []Breach {
 // rank orders promises by the severity of a breach, most severe first.
 func rank(p Promise) int {
 	return slices.Index([]Promise{
-		Arrives, Current, Vanishes, Names, Ends, Clears, Saves, Reads, Cleans, Preserves, Rejects, Predicts, Stops, Keeps, Spares,
-		Follows, AddsUp, Shows,
+		Survives, Arrives, Current, Vanishes, Names, Ends, Clears, Saves, Reads, Cleans, Preserves, Rejects, Predicts, Stops, Keeps,
+		Spares, Follows, Empties, AddsUp, Shows,
 	}, p)
 }
 

@@ -18,7 +18,7 @@ import (
 var mainJob = map[string][]string{
 	"test/cluster":     {"TestLeaderKilledMidJob", "TestJobSendsEmail"},
 	"test/e2e":         {"TestSecondRunSkipsEverything", "TestKilledTowardsDisk", "TestSync", differsAsRoot},
-	"test/oracle/play": {"TestSequences"},
+	"test/oracle/play": {"TestSequences", "TestMoveSequences"},
 	"test/released":    {"TestReleasedData"},
 	"test/watch":       {"TestCutoverAfterLostEvents"},
 }

@@ -47,4 +47,11 @@
 // size limit, delete, trash, backup_dir, renamed directories, and files and directories that
 // replace each other. Disks use inotify, and buckets the API. Options stay the same, and stores
 // have no faults.
+//
+// TestMoveSequences runs jobs that move, with patterns, a size limit, key lists, backups and watch.
+// Its main promise is Survives: every source version that was there exists, whole, on at least one
+// side. Runs are killed, also right after a deletion. Responses are lost, the destination corrupts
+// objects or has others of the same size and time, and writers replace a source object between any
+// two requests for it. They spare only the moment before a deletion that has no condition. In
+// TestMoveSequencesWithPowerLoss, the destination is a disk that loses power after every run.
 package play

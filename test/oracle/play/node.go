@@ -40,7 +40,11 @@ func StartNode(program, dir string) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	return n, n.connect(data, ports.Addr())
+	if err := n.connect(data, ports.Addr()); err != nil {
+		return n, err
+	}
+	_, err = n.client.Set(context.Background(), map[string]string{"allow_move": "on"})
+	return n, err
 }
 
 // connect sets n.client and waits until the node is the leader.

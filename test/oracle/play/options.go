@@ -224,6 +224,11 @@ func (w *world) description(id string) (text []byte, list string, err error) {
 	if list, err = w.writeList(); err != nil {
 		return nil, "", err
 	}
+	if w.Moves {
+		for key, value := range w.moveKeys() {
+			set(key, value)
+		}
+	}
 	if w.Watch {
 		set("watch.source", w.watchSource())
 	}

@@ -56,7 +56,21 @@ func TestSequences(t *testing.T) { playSeeds(t, play.Draw, known, atOnce) }
 // TestSequencesWithWatch is like TestSequences, for jobs that follow changes. Those mostly wait.
 func TestSequencesWithWatch(t *testing.T) { playSeeds(t, play.DrawWatch, 15, 2*atOnce) }
 
+// TestMoveSequences is like TestSequences, for jobs that move objects.
+func TestMoveSequences(t *testing.T) {
+	n := uint64(known)
+	if testing.Short() {
+		n = 10
+	}
+	playSeeds(t, play.DrawMove, n, 2*atOnce)
+}
+
 func playSeeds(t *testing.T, draw func(seed uint64) *play.Sequence, usual uint64, concurrency int) {
+	playSeedsWith(t, draw, usual, slices.Repeat([]play.Program{program}, concurrency))
+}
+
+// playSeedsWith plays as many sequences at a time as there are programs.
+func playSeedsWith(t *testing.T, draw func(seed uint64) *play.Sequence, usual uint64, programs []play.Program) {
 	first := uint64(1)
 	if os.Getenv("ORACLE_N") != "" {
 		first = uint64(time.Now().UnixNano())
@@ -67,14 +81,14 @@ func playSeeds(t *testing.T, draw func(seed uint64) *play.Sequence, usual uint64
 	var next atomic.Int64
 	found := kinds{seeds: map[string][]uint64{}, known: map[string]bool{}}
 	var workers sync.WaitGroup
-	for range concurrency {
+	for _, program := range programs {
 		workers.Go(func() {
 			for i := int(next.Add(1)) - 1; i < int(n); i = int(next.Add(1)) - 1 {
 				if failFast && t.Failed() {
 					return
 				}
 				s := draw(first + uint64(i))
-				found.playOne(t, s, !failFast && !s.Watch) // Each finding of a watch takes a timeout.
+				found.playOne(t, program, s, !failFast && !s.Watch) // Each finding of a watch takes a timeout.
 			}
 		})
 	}
@@ -97,7 +111,7 @@ func (k *kinds) tell(t *testing.T) {
 }
 
 // playOne plays the sequence of a seed. The first that breaks a promise between two kinds of stores is made shorter.
-func (k *kinds) playOne(t *testing.T, s *play.Sequence, shrink bool) {
+func (k *kinds) playOne(t *testing.T, program play.Program, s *play.Sequence, shrink bool) {
 	seed := s.Seed
 	dir := filepath.Join(t.TempDir(), fmt.Sprint(seed))
 	if err := os.Mkdir(dir, 0o755); err != nil {

@@ -400,12 +400,22 @@ func (f *Finding) String() string {
 type Program struct {
 	Path string
 	Node *Node // used by the sequences that run on a node
+
+	// Disk and LosePower are needed for the sequences in which the destination loses power. Disk is
+	// a directory on the file system whose power LosePower cuts.
+	Disk      string
+	LosePower func()
 }
 
 // Play runs a sequence in dir and returns the first finding, or nil. After a finding that concerns
 // only reporting, it continues, and prefers a later finding that is more severe.
 func Play(s *Sequence, by Program, dir string) *Finding {
-	w, err := newWorld(s, by.Path, dir)
+	to := filepath.Join(dir, "dst")
+	if s.LosesPower {
+		to = filepath.Join(by.Disk, fmt.Sprint(s.Seed, "-", filepath.Base(dir)), "dst")
+		defer os.RemoveAll(filepath.Dir(to))
+	}
+	w, err := newWorld(s, by.Path, dir, to)
 	if err != nil {
 		return &Finding{Sequence: s, Err: err}
 	}
@@ -413,9 +423,15 @@ func Play(s *Sequence, by Program, dir string) *Finding {
 		w.job = by.Node.newJob()
 	}
 	defer w.close()
+	do := w.do
+	if s.Moves {
+		m := newMover(w, by.LosePower)
+		defer m.kill()
+		do = m.do
+	}
 	var told *Finding
 	for i, step := range s.Steps {
-		found, err := w.do(step)
+		found, err := do(step)
 		if err == nil && len(found) == 0 {
 			continue
 		}

@@ -37,6 +37,16 @@ const (
 	Veil    Deed = "veil"    // the destination lists the object but responds to reads with 404
 	Return  Deed = "return"  // a deleted source object reappears just before the job checks for it
 
+	// These occur only in the sequences of a job that moves.
+	Twin       Deed = "twin"        // the destination has other content with the source's size and time
+	Copied     Deed = "copied"      // the destination has a correct copy that has not been flushed
+	Overtake   Deed = "overtake"    // the source object is replaced before request number Size for it
+	Recreate   Deed = "recreate"    // the object is written again after its deletion, whose response is lost
+	LoseAnswer Deed = "lose-answer" // the responses to the first write and the first deletion are lost
+	Garble     Deed = "garble"      // the destination stores corrupt data, and ignores the checksums sent
+	Pin        Deed = "pin"         // the source refuses to delete the object
+	Drain      Deed = "drain"       // the job runs without faults until the source is empty
+
 	Set Deed = "set" // an option changes, from the next pass on
 
 	Run     Deed = "run"     // the program runs the job
@@ -71,6 +81,9 @@ func (s Step) String() string {
 		if s.Kill > 0 {
 			text += fmt.Sprintf(", stopped at request %d", s.Kill)
 		}
+		if s.Key != "" {
+			text += fmt.Sprintf(", killed when it has deleted %q", s.Key)
+		}
 		if s.Once {
 			text += ", not continued after stop_after"
 		}
@@ -86,6 +99,8 @@ func (s Step) String() string {
 			age = "a month ago"
 		}
 		return fmt.Sprintf("source writes %q, %d bytes, modified %s", s.Key, s.Size, age)
+	case Overtake:
+		return fmt.Sprintf("next run: %q is replaced at the source before request %d for it (old time: %v)", s.Key, s.Size, s.Old)
 	case Rename:
 		return fmt.Sprintf("source renames the directory %q to %q", s.Key, s.To)
 	case Link:
@@ -106,7 +121,7 @@ func (s Step) String() string {
 // and an import with SIGKILL.
 var commands = map[Deed]string{
 	Run: "run", Next: "run the next pass", Restart: "start over (import --restart; rm, add)",
-	Retry: "ctl retry", Verify: "import --type verify",
+	Retry: "ctl retry", Verify: "import --type verify", Drain: "run until everything is moved",
 	Follow: "wait until the job is in sync", Cutover: "cut over", StrictCutover: "cut over with --strict",
 }
 
@@ -131,6 +146,13 @@ var phrases = map[Deed]string{
 	Swap:     "source turns %q from a file into a directory, or the reverse",
 	Rewrite:  "next run: %q grows and is rewritten in place continuously",
 	Vanish:   "next run: %q is removed from the source while it is copied",
+
+	Twin:       "destination holds another %q of the same size and time",
+	Copied:     "destination holds a copy of %q",
+	Recreate:   "next run: %q is written again after its deletion, whose response is lost",
+	LoseAnswer: "next run: the responses to the write and the deletion of %q are lost",
+	Garble:     "next run: the destination corrupts %q and ignores its checksums",
+	Pin:        "next run: the source refuses to delete %q",
 }
 
 // Pair names the kinds of source and destination, such as "disk", "s3" or "oss".
@@ -146,6 +168,10 @@ type Sequence struct {
 	Escape  bool // the destination is a disk with names=escape
 	Reflink bool // the destination is a disk with reflink=auto
 	Steps   []Step
+
+	Moves          bool // the job moves objects; a watching one need not run on a node
+	IgnoresIfMatch bool // the source deletes without a condition, as MinIO and OSS do
+	LosesPower     bool // the destination is a disk that loses power after each run
 }
 
 // String returns the sequence as a numbered list of steps.
@@ -157,6 +183,9 @@ func (s *Sequence) String() string {
 	}
 	if s.Reflink {
 		b.WriteString(", with reflink=auto")
+	}
+	if s.Moves {
+		fmt.Fprintf(&b, ", moving (source ignores If-Match: %v, power loss: %v)", s.IgnoresIfMatch, s.LosesPower)
 	}
 	if s.Watch {
 		b.WriteString(", with watch")

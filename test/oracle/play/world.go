@@ -46,13 +46,13 @@ type world struct {
 	removing     sync.Mutex     // serializes removals, which concurrent requests may trigger
 }
 
-func newWorld(s *Sequence, binary, dir string) (w *world, err error) {
+func newWorld(s *Sequence, binary, dir, to string) (w *world, err error) {
 	w = &world{Sequence: s, binary: binary, dir: dir, hurt: map[string]bool{}, veiled: map[string]bool{}, proven: map[string]bool{},
 		live: map[string]bool{}, everHurt: map[string]bool{}, created: time.Now(), wanted: Options{}}
 	if w.src, err = newShelf(s.From, filepath.Join(dir, "src")); err != nil {
 		return nil, err
 	}
-	w.dst, err = newShelf(s.To, filepath.Join(dir, "dst"))
+	w.dst, err = newShelf(s.To, to)
 	if d, ok := w.dst.(*disk); ok && err == nil {
 		d.escape, d.reflink = s.Escape, s.Reflink
 	}

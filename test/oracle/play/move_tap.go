@@ -1,0 +1,138 @@
+package play
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/test/oracle"
+	"github.com/bucketbrigade/brigade/test/s3op"
+)
+
+// tapDeeds are the faults that a tap injects.
+var tapDeeds = []Deed{Overtake, Recreate, LoseAnswer, Garble, Pin}
+
+// tapFault is the state of one such fault.
+type tapFault struct {
+	Step
+	requests int             // the number of requests for the key so far, to both stores
+	done     map[string]bool // the methods for which a fault that happens once has happened
+}
+
+// once reports whether the fault has not happened yet for a method.
+func (f *tapFault) once(method string) bool {
+	if f.done == nil {
+		f.done = map[string]bool{}
+	}
+	first := !f.done[method]
+	f.done[method] = true
+	return first
+}
+
+// tap sits between a bucket's front and its fake server. It checks each deletion at the source at the
+// moment it happens, and injects the faults that aim at that moment.
+type tap struct {
+	*mover
+	inner    http.Handler
+	atSource bool
+}
+
+// ServeHTTP implements http.Handler.
+func (t *tap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	// The lock must not be held while the client is sending or receiving.
+	body, err := io.ReadAll(r.Body)
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	held := httptest.NewRecorder()
+	if lost := t.serve(held, r, body); lost {
+		panic(http.ErrAbortHandler)
+	}
+	maps.Copy(w.Header(), held.Header())
+	w.WriteHeader(held.Code)
+	_, _ = w.Write(held.Body.Bytes()) // the client may have disconnected
+}
+
+// serve serves one request, and reports whether its response is to be lost.
+func (t *tap) serve(w http.ResponseWriter, r *http.Request, body []byte) (lost bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	q := s3op.Parse(r)
+	f := t.taps[q.Key]
+	if f == nil {
+		f = &tapFault{}
+	}
+	deletes := t.atSource && q.Op == s3op.DeleteObject
+	if deletes && t.IgnoresIfMatch {
+		r.Header.Del("If-Match")
+	}
+	switch f.requests++; {
+	// No client can protect a write that comes just before a deletion without a condition.
+	case f.Do == Overtake && (f.requests >= f.Size || deletes) && !(deletes && t.IgnoresIfMatch) && f.once(""):
+		t.note(t.overtake(f.Step))
+	case f.Do == Garble && !t.atSource && q.Op == s3op.PutObject:
+		body = altered(body)
+		maps.DeleteFunc(r.Header, func(name string, _ []string) bool {
+			return t.To != "oss" && (name == "Content-Md5" || strings.HasPrefix(name, "X-Amz-Checksum-"))
+		})
+	case f.Do == Pin && deletes:
+		w.WriteHeader(http.StatusForbidden)
+		fmt.Fprint(w, "<Error><Code>AccessDenied</Code><Message>as the sequence wants it</Message></Error>")
+		return false
+	}
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	data, existed := read(t.src, q.Key)
+	t.inner.ServeHTTP(w, r)
+	if _, exists := read(t.src, q.Key); deletes && existed && !exists {
+		t.deleted(q.Key, data)
+		if f.Do == Recreate && f.once("") {
+			t.note(t.supply(q.Key, len(data), false))
+			return true
+		}
+	}
+	return f.Do == LoseAnswer && (deletes || q.Op == s3op.PutObject) && f.once(r.Method)
+}
+
+// deleted checks a deletion at the source before the program learns of it.
+func (t *tap) deleted(key string, data []byte) {
+	if key == t.killAt {
+		t.kill()
+	}
+	t.oracle.Took(key, data)
+	if copied, ok := read(t.dst, key); !ok || !bytes.Equal(copied, data) {
+		what := fmt.Sprintf("was deleted at the source as %.10q while the destination had %.10q", data, copied)
+		t.found = append(t.found, oracle.Breach{Promise: oracle.Survives, Key: key, What: what})
+	}
+}
+
+// note records the failure of a fault's write.
+func (t *tap) note(err error) {
+	if err != nil {
+		t.writerErr = err
+	}
+}
+
+// overtake gives a source object new content of the same size. With s.Old, a file is changed in
+// place and gets its modification time back.
+func (t *tap) overtake(s Step) error {
+	now, written := t.history.Now(s.Key)
+	if _, exists := read(t.src, s.Key); !written || !exists {
+		return nil
+	}
+	d, isDisk := t.src.(*disk)
+	if !isDisk || !s.Old {
+		return t.supply(s.Key, len(now.Data), s.Old)
+	}
+	now.Data = t.content(len(now.Data))
+	return t.history.Change(s.Key, &now, func() error {
+		if err := os.WriteFile(d.path(s.Key), now.Data, 0o644); err != nil {
+			return err
+		}
+		return os.Chtimes(d.path(s.Key), now.Modified, now.Modified)
+	})
+}
