@@ -40,5 +40,9 @@ func collectWatch(out output, job *fsm.Job, now time.Time) {
 	for _, o := range append(outcomes(w.Counts), outcome{"deleted", w.Counts.Deleted}) {
 		out.put(&watchObjects, float64(o.n), id, o.name)
 	}
+	if w.Counts.Moved+w.Counts.Unmoved > 0 {
+		out.put(&watchObjects, float64(w.Counts.Moved), id, "moved")
+		out.put(&watchObjects, float64(w.Counts.Unmoved), id, "unmoved")
+	}
 	out.put(&watchBytes, float64(w.Counts.BytesCopied), id)
 }

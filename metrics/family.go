@@ -28,14 +28,18 @@ var (
 		"1 if this node holds the cluster state and has caught up since it started. While it is 0, the node exports " +
 			"no job, task, lease or notification queue metrics."}
 
-	jobs        = Family{"brigade_jobs", Gauge, []string{"state"}, "Number of jobs in the cluster, by state."}
-	jobState    = Family{"brigade_job_state", Gauge, []string{"job_id", "state"}, "Always 1. The state label gives the job's current state."}
-	jobStarted  = Family{"brigade_job_start_timestamp_seconds", Gauge, []string{"job_id"}, "Start time of the job's current pass, in Unix seconds."}
-	jobFinished = Family{"brigade_job_end_timestamp_seconds", Gauge, []string{"job_id"}, "End time of the job's current pass, in Unix seconds."}
-	jobObjects  = Family{"brigade_job_objects_total", Counter, []string{"job_id", "outcome"}, "Objects processed in the job's current pass, by outcome."}
-	jobListed   = Family{"brigade_job_listed_objects_total", Counter, []string{"job_id"}, "Source objects listed in the job's current pass."}
-	jobVerified = Family{"brigade_job_verified_objects_total", Counter, []string{"job_id"}, "Objects verified in the job's current pass."}
-	jobBytes    = Family{"brigade_job_bytes_total", Counter, []string{"job_id", "outcome"},
+	jobs             = Family{"brigade_jobs", Gauge, []string{"state"}, "Number of jobs in the cluster, by state."}
+	jobState         = Family{"brigade_job_state", Gauge, []string{"job_id", "state"}, "Always 1. The state label gives the job's current state."}
+	jobStarted       = Family{"brigade_job_start_timestamp_seconds", Gauge, []string{"job_id"}, "Start time of the job's current pass, in Unix seconds."}
+	jobFinished      = Family{"brigade_job_end_timestamp_seconds", Gauge, []string{"job_id"}, "End time of the job's current pass, in Unix seconds."}
+	jobObjects       = Family{"brigade_job_objects_total", Counter, []string{"job_id", "outcome"}, "Objects processed in the job's current pass, by outcome."}
+	jobListed        = Family{"brigade_job_listed_objects_total", Counter, []string{"job_id"}, "Source objects listed in the job's current pass."}
+	jobVerified      = Family{"brigade_job_verified_objects_total", Counter, []string{"job_id"}, "Objects verified in the job's current pass."}
+	jobSourceObjects = Family{"brigade_job_move_objects_total", Counter, []string{"job_id", "outcome"},
+		"Copied and skipped objects that a move has deleted from the source (moved) or left there (unmoved) in its current pass."}
+	jobFreed = Family{"brigade_job_freed_bytes_total", Counter, []string{"job_id"},
+		"Total size of the objects that a move has deleted from the source in its current pass."}
+	jobBytes = Family{"brigade_job_bytes_total", Counter, []string{"job_id", "outcome"},
 		"Total size of the objects copied or skipped in the job's current pass, by outcome."}
 	jobMoved      = Family{"brigade_job_sent_bytes_total", Counter, []string{"job_id"}, "Bytes sent to the destination in the job's current pass, including failed attempts."}
 	jobListedSize = Family{"brigade_job_listed_bytes_total", Counter, []string{"job_id"}, "Total size of the source objects listed in the job's current pass."}
@@ -135,7 +139,7 @@ func Families() []Family {
 	return []Family{
 		buildInfo, stateAvailable,
 		jobs, jobState, jobStarted, jobFinished, jobObjects, jobListed, jobVerified, jobBytes, jobMoved, jobListedSize, jobFailures,
-		jobByteRate, jobObjectRate, jobLeft, otherJobs, otherObjects, otherBytes, tasks, leases,
+		jobSourceObjects, jobFreed, jobByteRate, jobObjectRate, jobLeft, otherJobs, otherObjects, otherBytes, tasks, leases,
 		watchInSync, watchLag, watchMaxLag, watchDown, watchGap, watchBacklog, watchBlocked,
 		watchLastPass, watchReceived, watchDropped, watchObjects, watchBytes,
 		noticesWaiting, noticesOldest, noticesDropped, deliveries,

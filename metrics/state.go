@@ -147,6 +147,11 @@ func collectJob(out output, job *fsm.Job) {
 	out.put(&jobBytes, float64(job.Counts.BytesSkipped), job.ID, "skipped")
 	out.put(&jobMoved, float64(job.Counts.BytesMoved), job.ID)
 	out.put(&jobListedSize, float64(job.Counts.BytesListed), job.ID)
+	if job.Limits.Move {
+		out.put(&jobSourceObjects, float64(job.Counts.Moved), job.ID, "moved")
+		out.put(&jobSourceObjects, float64(job.Counts.Unmoved), job.ID, "unmoved")
+		out.put(&jobFreed, float64(job.Counts.BytesFreed), job.ID)
+	}
 	rest := int64(0)
 	for i, class := range slices.Sorted(maps.Keys(job.Classes)) {
 		if i < maxJobClasses {

@@ -268,6 +268,7 @@ func (r *Renderer) totals(j *Job) []row {
 		{"copied", c.Copied, false}, {"verified", c.Verified, false}, {"skipped", c.Skipped, false}, {"filtered", c.Filtered, false},
 		{"vanished", c.Vanished, false}, {"changed", c.Changed, false}, {"failed", c.Failed, true},
 		{"deleted", c.Deleted, false}, {"not deleted", c.ToDelete - c.Deleted, c.Undeleted > 0},
+		{"moved", c.Moved, false}, {"unmoved", c.Unmoved, true},
 	} {
 		if o.n > 0 {
 			rows = append(rows, row{Name: r.word(o.name), Value: count(o.n), Bad: o.bad})

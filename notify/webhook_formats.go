@@ -31,6 +31,8 @@ type jsonNotice struct {
 	Copied   int64     `json:"copied,omitempty"`
 	Failed   int64     `json:"failed,omitempty"`
 	Deleted  int64     `json:"deleted,omitempty"`
+	Moved    int64     `json:"moved,omitempty"`
+	Unmoved  int64     `json:"unmoved,omitempty"`
 	Next     time.Time `json:"next_pass_at,omitzero"`
 	Missing  int64     `json:"missing_records,omitempty"`
 
@@ -64,6 +66,7 @@ func jsonRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
 			one.Unproven = n.Job.Unproven
 			c := &n.Job.Counts
 			one.Found, one.Copied, one.Failed, one.Deleted = c.Found(), c.Copied, c.Failed, c.Deleted
+			one.Moved, one.Unmoved = c.Moved, c.Unmoved
 		}
 		doc.Notices = append(doc.Notices, one)
 	}

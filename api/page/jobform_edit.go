@@ -73,7 +73,7 @@ func (f *jobForm) rebase(current map[string]string) (changed []string) {
 // affectsDeletions reports whether a key determines which objects a job deletes.
 func affectsDeletions(key string) bool {
 	section, name, _ := strings.Cut(key, ".")
-	return name == "url" || slices.Contains([]string{"delete", "filter", "buckets", "at", "versions", "preset"}, section)
+	return name == "url" || slices.Contains([]string{"delete", "move", "filter", "buckets", "at", "versions", "preset"}, section)
 }
 
 // save stores the user's changes. Unless confirmed is set, it asks before changing what is deleted.
@@ -86,6 +86,8 @@ func (f *jobForm) save(confirmed bool) error {
 	switch {
 	case len(f.errs) > 0:
 		return &client.Problem{Status: http.StatusConflict}
+	case !confirmed && f.moves() && slices.ContainsFunc(changed, affectsDeletions):
+		return f.showStep("jobform-moving", f.hidden(), changed)
 	case !confirmed && f.deletes() && slices.ContainsFunc(changed, affectsDeletions):
 		return f.showStep("jobform-deleting", f.hidden(), changed)
 	}

@@ -24,7 +24,7 @@ func (f *jobForm) keyGroups() []keyGroup {
 		{f.t("Buckets"), true, "buckets.*"},
 		{f.t("Schedule and watching"), true, "schedule.* watch.* window stop_after.*"},
 		{f.t("Placement and priority"), true, "placement.* priority"},
-		{f.t("Deleting and overwriting"), true, "delete.* update backup_dir"},
+		{f.t("Deleting and overwriting"), true, "delete.* move.* update backup_dir"},
 		{f.t("Job type and verification"), true, "type compare verify*"},
 		{f.t("Metadata"), true, "preserve.*"},
 		{f.t("Credentials for URLs without a remote"), true, "source.* destination.*"},

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -30,6 +31,7 @@ type planStep struct {
 	client.Plan
 	From, To, File string
 	Deletes        bool // the job applies deletions
+	Moves          bool // the job deletes at its source
 }
 
 // planRow is one row of a plan's table.
@@ -108,7 +110,7 @@ func (f *jobForm) plan(optional bool) error {
 	if err := errors.Join(err, maskedErr, remotesErr); err != nil {
 		return err
 	}
-	step := &planStep{From: shown["source.url"], To: shown["destination.url"], File: masked.File, Deletes: f.deletes()}
+	step := &planStep{From: shown["source.url"], To: shown["destination.url"], File: masked.File, Deletes: f.deletes(), Moves: f.moves()}
 	if err := f.call(http.MethodPost, "/v1/plan", client.PlanRequest{Job: c.Job, Prices: f.prices()}, &step.Plan); err != nil {
 		return err
 	}
@@ -150,6 +152,11 @@ func (f *jobForm) deletes() bool {
 		return value("type") == "" || value("type") == "copy"
 	}
 	return value("delete.mode") == "apply"
+}
+
+// moves reports whether the job in the form deletes at its source.
+func (f *jobForm) moves() bool {
+	return !slices.Contains([]string{"", "false"}, fieldtext.Decode(f.values["move.enabled"]))
 }
 
 // start submits the planned job.

@@ -9,11 +9,12 @@ import (
 
 // jobOptions holds the keys of a job's configuration that determine what its actions do.
 type jobOptions struct {
-	Source   struct{ URL string }  `json:"source"`
-	Buckets  struct{ All bool }    `json:"buckets"`
-	Delete   struct{ Mode string } `json:"delete"`
-	Versions string                `json:"versions"`
-	Update   bool                  `json:"update"`
+	Source   struct{ URL string }   `json:"source"`
+	Buckets  struct{ All bool }     `json:"buckets"`
+	Delete   struct{ Mode string }  `json:"delete"`
+	Move     struct{ Enabled bool } `json:"move"`
+	Versions string                 `json:"versions"`
+	Update   bool                   `json:"update"`
 }
 
 func (x *exchange) jobOptions(j *client.Job) (*jobOptions, error) {
@@ -34,6 +35,9 @@ func (x *exchange) passWarnings(j *client.Job) (lines []string, err error) {
 	}
 	if o.Delete.Mode == "apply" {
 		lines = append(lines, x.t("This job deletes objects that exist only at the destination."))
+	}
+	if o.Move.Enabled {
+		lines = append(lines, x.t("This job deletes each source object once its copy is proven."))
 	}
 	if j.Protected {
 		lines = append(lines, x.t("Objects that were deleted from the destination since the cutover will be copied back from the source."))

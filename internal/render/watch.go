@@ -145,11 +145,19 @@ func GapText(w *client.Watch) string {
 	return fmt.Sprintf("%s until pass %d succeeds: %s", since, gap.Pass, display.Printable(gap.Reason))
 }
 
+// DeletedText formats the deletions of a job, which are either at its destination or at its source.
+func DeletedText(atDestination, atSource int64) string {
+	if atSource > 0 {
+		return humanize.Comma(atSource) + " deleted from the source"
+	}
+	return humanize.Comma(atDestination) + " deleted"
+}
+
 // ChangesText formats the counts of the changes that a watch has received and applied.
 func ChangesText(w *client.Watch) string {
 	n, o := humanize.Comma, w.Objects
-	text := fmt.Sprintf("%s received, %s copied (%s), %s deleted", n(w.Received), n(o.Copied),
-		display.Bytes(w.Bytes.Copied), n(o.Deleted))
+	text := fmt.Sprintf("%s received, %s copied (%s), %s", n(w.Received), n(o.Copied),
+		display.Bytes(w.Bytes.Copied), DeletedText(o.Deleted, o.Moved))
 	if o.Failed > 0 {
 		text += ", " + display.Plural(o.Failed, "failed attempt", "failed attempts")
 	}

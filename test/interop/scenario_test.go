@@ -79,6 +79,7 @@ func play(t *testing.T, p product, peer, old *servers.S3Server) row {
 		{"related keys", s.relatedKeys},
 		{"changed metadata", s.changedMetadata},
 		{"redirect", s.redirect},
+		{"move", s.move},
 		{"versions", func() { r.versions = s.histories(account.Enabled) }},
 		{"locks", func() { r.locks = s.histories(account.Locked) }},
 		{"bucket settings", func() { r.settings = s.settings() }},
@@ -104,7 +105,7 @@ func (s *scenario) program(from, to site) driver.Program {
 
 // summary is the part of a job's result that the scenario checks.
 type summary struct {
-	Objects struct{ Copied, Skipped, Filtered, Deleted, Lossy int }
+	Objects struct{ Copied, Skipped, Filtered, Deleted, Lossy, Moved, Unmoved int }
 }
 
 // run runs a job that involves no server but the one under test.

@@ -29,6 +29,7 @@ type JobFlags struct {
 	buckets bucketFlags
 	watch   watchFlag
 	copies  copyFlags
+	move    moveFlags
 }
 
 // Register adds the flags that are identical in all commands that describe a job.
@@ -58,7 +59,7 @@ func (f *JobFlags) Apply(j *conf.Job) ([]conf.Note, error) {
 		return nil, err
 	}
 	if f.Type != "" && f.Type != fsm.TypeCopy {
-		j.Watch = fsm.WatchSpec{} // The file of a watching job can be used to verify or list it.
+		j.Watch, j.Move = fsm.WatchSpec{}, fsm.MoveSpec{} // The file of such a job can be used to verify or list it.
 	}
 	notes, err := f.filters.apply(j, f.Set)
 	if err != nil {
@@ -78,7 +79,8 @@ func (f *JobFlags) Apply(j *conf.Job) ([]conf.Note, error) {
 			return nil, err
 		}
 	}
-	if err := cmp.Or(f.applyChecksum(j), f.stops.apply(j), f.buckets.apply(j), f.watch.apply(j), f.copies.apply(j)); err != nil {
+	err = cmp.Or(f.applyChecksum(j), f.stops.apply(j), f.buckets.apply(j), f.watch.apply(j), f.copies.apply(j), f.move.apply(j))
+	if err != nil {
 		return nil, err
 	}
 	warnings, err := f.keep.apply(j, f.Set)

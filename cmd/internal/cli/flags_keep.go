@@ -82,8 +82,7 @@ func (k *keepFlags) apply(j *conf.Job, set []string) (warnings []conf.Note, err 
 		{"update", "update", updates, []string{"true", "false"}, func(j *conf.Job) string { return fmt.Sprint(j.Update) }},
 		{"delete-excluded", "delete.excluded", k.repeated["delete-excluded"].values, []string{"false", "true"},
 			func(j *conf.Job) string { return fmt.Sprint(j.Delete.Excluded) }},
-		{"prune-dirs", "delete.prune_dirs", k.repeated["prune-dirs"].values, []string{"false", "true"},
-			func(j *conf.Job) string { return fmt.Sprint(j.Delete.PruneDirs) }},
+		pruneOption(j, k.repeated["prune-dirs"].values),
 	} {
 		conflict, err := o.apply(j, set)
 		if err != nil {

@@ -150,6 +150,8 @@ Exit codes:
 	cmd.Flags().Var(term.NonEmpty(&own.Bandwidth), "bandwidth", "limit the job to `RATE` bytes per second across all nodes, such as 10M")
 	cmd.Flags().Var(term.NonEmpty(&own.Every), "every", "start a new pass `INTERVAL` after each pass ends, such as 24h")
 	own.Register(cmd)
+	cmd.Flags().Bool("move", false, "delete each object in SRC once its copy is proven; requires the setting allow_move")
+	own.RegisterMove(cmd)
 	return cmd
 }
 
@@ -258,6 +260,9 @@ func (a *app) printPreview(ctx context.Context, cmd *cobra.Command, c *client.Cl
 	if d.deletes && plan == nil {
 		out.Line("the job deletes objects that are not at the source; use --plan to list them")
 	}
+	if d.moveQuestion != "" && plan == nil {
+		out.Line("the job deletes each source object once its copy is proven")
+	}
 	if plan != nil && plan.Print(out) == nil {
 		out.Line("this estimate does not account for additional nodes, other jobs or cluster-wide limits")
 	}
@@ -280,6 +285,9 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 		}
 		if err := a.confirmExisting(cmd, p, submitVerb); err != nil {
 			return err
+		}
+		if d.moveQuestion != "" && !p.Exists && a.Interactive() && !a.Confirm(d.moveQuestion) {
+			return exitcode.FatalError(errors.New(p.ID + " was not submitted"))
 		}
 	}
 	nonce, err := job.NewNonce()
@@ -440,6 +448,9 @@ func (a *app) prepareJob(ctx context.Context, f *clientFlags, j *conf.Job, plan 
 		return nil, exitcode.FatalError(fmt.Errorf("encode job: %w", err))
 	}
 	d := &preparedJob{text: text, list: list, deletes: j.Delete.Mode == conf.DeleteApply}
+	if j.Move.Enabled {
+		d.moveQuestion = cli.MoveQuestion(j, false)
+	}
 	return d, d.prepareFallback(j)
 }
 

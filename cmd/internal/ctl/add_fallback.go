@@ -22,7 +22,8 @@ type preparedJob struct {
 	dropped      []string // the keys omitted from fallback, as --set assignments
 	usedFallback bool     // fallback was sent instead of the original text
 
-	deletes bool // delete.mode is apply
+	deletes      bool   // delete.mode is apply
+	moveQuestion string // asks whether to move; "" if the job does not
 }
 
 // keysRequired is the job key that --files-from implies.

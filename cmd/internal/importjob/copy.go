@@ -22,6 +22,7 @@ import (
 const (
 	importCommand  = "import"
 	copyCommand    = "copy"
+	moveCommand    = "move"
 	syncCommand    = "sync"
 	checkCommand   = "check"
 	migrateCommand = "migrate"
@@ -99,9 +100,9 @@ func acceptOutputFlags(cmd *cobra.Command) {
 	}
 }
 
-// isFrontEnd reports whether the command is copy, sync, check or migrate.
+// isFrontEnd reports whether the command is copy, move, sync, check or migrate.
 func (f *importFlags) isFrontEnd() bool {
-	return slices.Contains([]string{copyCommand, syncCommand, checkCommand, migrateCommand}, f.command)
+	return slices.Contains([]string{copyCommand, moveCommand, syncCommand, checkCommand, migrateCommand}, f.command)
 }
 
 // explainArgs adds advice to the error for a single argument that is not a valid job file.

@@ -45,6 +45,10 @@ func (f *importFlags) configure(j *conf.Job) (_ *conf.Job, err error) {
 		if defaults, err = setSyncDefaults(j); err != nil {
 			return nil, err
 		}
+	case moveCommand:
+		if err := setMoveDefaults(j); err != nil {
+			return nil, err
+		}
 	case checkCommand:
 		setCheckDefaults(j)
 	}
@@ -60,6 +64,8 @@ func (f *importFlags) configure(j *conf.Job) (_ *conf.Job, err error) {
 	switch {
 	case f.command == syncCommand:
 		return j, checkSyncable(j)
+	case f.command == moveCommand:
+		return j, checkMoves(j)
 	case f.command == migrateCommand:
 		return j, f.migration.configure(j)
 	case f.command == checkCommand && j.Type != fsm.TypeVerify:

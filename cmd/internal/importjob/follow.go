@@ -34,6 +34,7 @@ func (a *app) follow(ctx context.Context, f *importFlags, args []string) error {
 		now.Set, now.notes, now.ended = slices.Clone(f.Set), nil, nil
 		now.restart = f.restart && pass == 1
 		err := a.importOnce(ctx, &now, args)
+		f.moveConfirmed = now.moveConfirmed
 		if err == nil && now.sourceEmptied(&listed) {
 			err = &exitcode.Error{Code: exitcode.Failed,
 				Err: fmt.Errorf("the source is now empty, but previously had %s; check that it is mounted (the "+
@@ -65,8 +66,12 @@ func (a *app) follow(ctx context.Context, f *importFlags, args []string) error {
 }
 
 // sourceEmptied reports whether the pass listed no objects although an earlier pass listed some,
-// and updates *listed. It catches an unmounted source directory in unattended runs.
+// and updates *listed. It catches an unmounted source directory in unattended runs. A move empties
+// its source on purpose.
 func (f *importFlags) sourceEmptied(listed *int64) bool {
+	if f.ended != nil && f.ended.Limits.Move {
+		return false
+	}
 	if f.ended == nil || f.ended.Counts.Listed == 0 {
 		return f.ended != nil && *listed > 0
 	}

@@ -1,5 +1,5 @@
 // Package importjob implements the commands that work on this machine: import, its front ends copy,
-// sync, check and migrate, and plan, ls and size. It holds their flags, prompts, progress display and
+// move, sync, check and migrate, and plan, ls and size. It holds their flags, prompts, progress display and
 // reports. The work is done in the packages importer, plan and browse under internal/job.
 package importjob
 
@@ -54,6 +54,8 @@ type importFlags struct {
 
 	// confirm asks before a pass deletes objects. It is nil if the user is not to be asked.
 	confirm func(context.Context, *importer.Deletions) (bool, error)
+	// moveConfirmed is set once the user has agreed to move objects.
+	moveConfirmed bool
 
 	// The fields below are derived from the flags and the job, and are recomputed for each pass.
 	unmuted       *app // with --quiet, the environment whose output is not suppressed
@@ -216,6 +218,9 @@ func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 	if err := a.confirmWatch(ctx, f, j); err != nil {
 		return err
 	}
+	if err := a.confirmMove(ctx, f, j); err != nil {
+		return err
+	}
 	if f.dryRun {
 		return a.dryRun(ctx, f, im, j.Type)
 	}
@@ -314,9 +319,10 @@ func (a *app) runQuietly(ctx context.Context, f *importFlags, args []string) err
 }
 
 // missesObjects reports whether a pass found an empty source, or did not find some of the objects
-// it expected. This is not a failure, but often indicates a mistyped prefix or list.
+// it expected. This is not a failure, but often indicates a mistyped prefix or list. A move is
+// expected to find its source empty.
 func missesObjects(j *fsm.Job) bool {
-	return j != nil && (j.Counts.Found() == 0 || j.Counts.Vanished > 0)
+	return j != nil && (j.Counts.Found() == 0 && !j.Limits.Move || j.Counts.Vanished > 0)
 }
 
 // listOnce runs a list job without saving any state, so the listing cannot be resumed. It is the

@@ -148,19 +148,23 @@ func (c *watchConsole) PassEnded(r *importer.Result) error {
 		c.console.warnUnmatched(f, r.Unmatched)
 	}
 	switch {
-	case j.Reason == before && j.Counts.Copied+j.Counts.Deleted == 0:
+	case j.Reason == before && j.Counts.Copied+j.Counts.Deleted+j.Counts.Moved == 0:
 		return nil
 	case j.State == fsm.Failed:
 		c.line("warning: a full pass failed and will be repeated: " + display.Printable(fsm.DisplayReason(j.Reason)))
 		c.console.hintAtFailures(r)
 	default:
-		c.note(fmt.Sprintf("pass %d succeeded: %s copied (%s), %s deleted", j.Pass, humanize.Comma(j.Counts.Copied),
-			display.Bytes(j.Counts.BytesCopied), humanize.Comma(j.Counts.Deleted)))
+		c.note(fmt.Sprintf("pass %d succeeded: %s", j.Pass, workText(j.Counts)))
 	}
 	if f.json {
 		return exitcode.FatalOrNil(c.console.PrintJSON(documentOf(j, audit.RunStats{}, r.Failures.Errors)))
 	}
 	return nil
+}
+
+// workText describes what one or more passes have copied and deleted.
+func workText(c fsm.Counts) string {
+	return fmt.Sprintf("%s copied (%s), %s", humanize.Comma(c.Copied), display.Bytes(c.BytesCopied), render.DeletedText(c.Deleted, c.Moved))
 }
 
 // countPass adds a pass to the totals, unless it is the first, which has its own report.
@@ -213,9 +217,8 @@ func (c *watchConsole) Stopped(s importer.WatchStatus) error {
 func printWatchSummary(p *render.Printer, j *client.Job, passes fsm.Counts, unread bool) {
 	w := j.Watch
 	counts := render.ChangesText(w)
-	if passes.Copied+passes.Deleted > 0 {
-		counts += fmt.Sprintf("; later passes: %s copied (%s), %s deleted", humanize.Comma(passes.Copied),
-			display.Bytes(passes.BytesCopied), humanize.Comma(passes.Deleted))
+	if passes.Copied+passes.Deleted+passes.Moved > 0 {
+		counts += "; later passes: " + workText(passes)
 	}
 	if w.InSync {
 		p.Line("%s stopped in sync; changes: %s", j.ID, counts)

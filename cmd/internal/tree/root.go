@@ -65,7 +65,7 @@ Exit codes:
 	root.SetVersionTemplate("brigade {{.Version}}\n")
 	root.CompletionOptions.DisableDefaultCmd = true
 	addGroup(root, "objects", "Copy, compare and list:",
-		importjob.NewCopy(a), importjob.NewSync(a), importjob.NewCheck(a), importjob.NewMigrate(a),
+		importjob.NewCopy(a), importjob.NewMove(a), importjob.NewSync(a), importjob.NewCheck(a), importjob.NewMigrate(a),
 		importjob.NewList(a), importjob.NewSize(a), remotecmd.New(a))
 	addGroup(root, "jobs", "Jobs and reports:", importjob.New(a), importjob.NewPlan(a), convert.New(a), ctl.NewVerifyReport(a))
 	addGroup(root, "cluster", "Clusters:",

@@ -74,6 +74,9 @@ func (svc *Service) Openable(j *fsm.Job) error {
 
 // Adopt implements job.Host.
 func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error {
+	if o.Spec.Move.Enabled && !svc.allowsMove() {
+		return errors.New(moveForbidden)
+	}
 	o.Work.Traffic = svc.Rates.Track(j, o.Sides)
 	if o.Work.Deletes != nil && svc.Machine.Level() < 3 {
 		o.Work.Deletes.Others = svc.guardWithoutRecords(j)

@@ -1,0 +1,98 @@
+package interop_test
+
+import (
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/test/driver"
+	"github.com/bucketbrigade/brigade/test/faults"
+	"github.com/bucketbrigade/brigade/test/s3op"
+)
+
+// move moves files to the server, within it, to another server and back, and to a directory.
+func (s *scenario) move() {
+	files := map[string][]byte{
+		"empty": {}, "a b+c%20&.txt": []byte("odd name"), "d/e/中文": []byte("nested"), "twin": []byte("the source's"),
+		"parts": []byte(strings.Repeat("0123456789", 600_000)),
+	}
+	from, back := s.t.TempDir(), s.t.TempDir()
+	for name, content := range files {
+		must(s.t, os.MkdirAll(filepath.Dir(filepath.Join(from, name)), 0o755))
+		must(s.t, os.WriteFile(filepath.Join(from, name), content, 0o644))
+	}
+	move := func(from, to site, src, dst string, flags ...string) {
+		s.t.Helper()
+		args := append([]string{"move", src, dst, "--move-min-age=0s", "--set=multipart.threshold=5MiB", "--set=multipart.part_size=5MiB"}, flags...)
+		if got := s.runBetween(from, to, exitcode.OK, args...).Objects.Moved; got != len(files) {
+			s.t.Errorf("brigade %q moved %d objects, want %d", args, got, len(files))
+		}
+	}
+	first, second, third := s.server.url(s.bucket+"/move/1/"), s.server.url(s.bucket+"/move/2/"), s.server.url(s.bucket+"/move/3/")
+
+	// This object is newer than the file and has its size, so only its content shows that it is no copy.
+	s.put(s.server, s.bucket, "move/1/twin", "someone else", nil)
+	move(s.server, s.server, from, first, "--prune-dirs", "--overwrite")
+	s.wantObjects(s.server, s.bucket, "move/1/", files)
+	if left, err := os.ReadDir(from); err != nil || len(left) > 0 {
+		s.t.Errorf("the source directory still has %v (error: %v), want nothing", left, err)
+	}
+
+	move(s.server, s.server, first, second)
+	s.wantObjects(s.server, s.bucket, "move/1/", nil)
+	s.wantObjects(s.server, s.bucket, "move/2/", files)
+
+	s.moveOntoItself("move/2/")
+	s.wantObjects(s.server, s.bucket, "move/2/", files)
+
+	other := s.peer.NewBucket(s.t)
+	move(s.server, s.peer, second, s.peer.url(other+"/"))
+	s.wantObjects(s.server, s.bucket, "move/2/", nil)
+	move(s.peer, s.server, s.peer.url(other+"/"), third)
+	s.wantObjects(s.peer, other, "", nil)
+
+	move(s.server, s.server, third, back, "--accept-loss=all")
+	s.wantObjects(s.server, s.bucket, "move/3/", nil)
+	got := maps.Clone(files)
+	for name := range got {
+		got[name], _ = os.ReadFile(filepath.Join(back, name))
+	}
+	s.wantContent("the directory", got, files)
+
+	s.moveChangingObject(other)
+}
+
+// moveOntoItself moves a prefix to itself under a second name of the server, which must not succeed.
+func (s *scenario) moveOntoItself(prefix string) {
+	_, alias := s.proxied(s.server)
+	res, err := s.program(s.server, s.server).Run(s.t.Context(),
+		"move", s.server.url(s.bucket+"/"+prefix), alias.url(s.bucket+"/"+prefix), "--move-min-age=0s")
+	must(s.t, err)
+	if res.Code == exitcode.OK {
+		s.t.Errorf("moving a prefix onto itself exited with 0, want an error:\n%s", res.Stdout)
+	}
+}
+
+// moveChangingObject replaces an object after the job has read it, with one of the same size and
+// almost the same time. The new content must survive.
+func (s *scenario) moveChangingObject(peerBucket string) {
+	s.put(s.server, s.bucket, "move/4/k", "old", nil)
+	proxy, through := s.proxied(s.peer)
+	release := make(chan struct{})
+	proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Until: release}})
+	ctx, cancel := context.WithTimeout(s.t.Context(), timeout)
+	defer cancel()
+	args := []string{"move", s.server.url(s.bucket + "/move/4/"), through.url(peerBucket + "/"), "--move-min-age=0s", "--overwrite"}
+	job, err := driver.Capture(s.program(s.server, s.peer).Command(ctx, args...))
+	must(s.t, err)
+	must(s.t, proxy.Wait(ctx, s3op.PutObject, 1))
+	s.put(s.server, s.bucket, "move/4/k", "new", nil)
+	close(release)
+	job.Result()
+	s.runBetween(s.server, s.peer, exitcode.OK, args...)
+	s.wantObjects(s.server, s.bucket, "move/4/", nil)
+	s.wantObjects(s.peer, peerBucket, "", map[string][]byte{"k": []byte("new")})
+}
