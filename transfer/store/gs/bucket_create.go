@@ -44,9 +44,9 @@ func (s *Store) CreateBucket(ctx context.Context, _ store.BucketOptions) error {
 	if err != nil {
 		return wire.Permanent(store.OpCreateBucket, "", err)
 	}
-	_, _, err = s.read(ctx, request{
-		op: store.OpCreateBucket, method: http.MethodPost, path: "/storage/v1/b", query: "project=" + wire.EscapeQuery(s.owner),
-		header: http.Header{"Content-Type": {"application/json"}}, document: document,
+	_, _, err = s.Calls.ReadAll(ctx, wire.Request{
+		Op: store.OpCreateBucket, Method: http.MethodPost, Path: "/storage/v1/b", Query: "project=" + wire.EscapeQuery(s.owner),
+		Header: http.Header{"Content-Type": {"application/json"}}, Document: document,
 	})
 	return err
 }

@@ -34,7 +34,7 @@ func listBuckets(ctx context.Context, cfg store.Config) ([]store.Bucket, error) 
 			Items         []struct{ Name, Location, TimeCreated string }
 			NextPageToken string
 		}
-		_, err = s.readJSON(ctx, request{op: wire.OpListBuckets, method: http.MethodGet, path: "/storage/v1/b", query: query}, &doc)
+		_, err = s.readJSON(ctx, wire.Request{Op: wire.OpListBuckets, Method: http.MethodGet, Path: "/storage/v1/b", Query: query}, &doc)
 		for _, b := range doc.Items {
 			page = append(page, wire.NewBucket(b.Name, strings.ToLower(b.Location), b.TimeCreated))
 		}

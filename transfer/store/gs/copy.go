@@ -79,9 +79,9 @@ func (s *Store) Copy(ctx context.Context, src store.Source, from store.Object, k
 	if err != nil {
 		return store.Object{}, wire.Permanent(op, key, err)
 	}
-	r := request{
-		op: op, method: http.MethodPost, key: key, path: other.objectPath(source) + "/rewriteTo" + s.objectPath(full)[len("/storage/v1"):],
-		query: "fields=" + wire.EscapeQuery("done,rewriteToken,resource("+listedFields+")") + query, document: document, slow: true,
+	r := wire.Request{
+		Op: op, Method: http.MethodPost, Key: key, Path: other.objectPath(source) + "/rewriteTo" + s.objectPath(full)[len("/storage/v1"):],
+		Query: "fields=" + wire.EscapeQuery("done,rewriteToken,resource("+listedFields+")") + query, Document: document, Slow: true,
 	}
 	o, err := s.rewrite(ctx, r)
 	if store.ClassOf(err) == store.NotFound && from.ETag != "" {
@@ -95,13 +95,13 @@ func (s *Store) Copy(ctx context.Context, src store.Source, from store.Object, k
 }
 
 // rewrite repeats the rewrite request until the copy is complete.
-func (s *Store) rewrite(ctx context.Context, r request) (store.Object, error) {
-	query, token := r.query, ""
+func (s *Store) rewrite(ctx context.Context, r wire.Request) (store.Object, error) {
+	query, token := r.Query, ""
 	for range maxRewrites {
 		if token != "" {
-			r.query = query + "&rewriteToken=" + wire.EscapeQuery(token)
+			r.Query = query + "&rewriteToken=" + wire.EscapeQuery(token)
 		}
-		r.header = http.Header{"Content-Type": []string{"application/json"}}
+		r.Header = http.Header{"Content-Type": []string{"application/json"}}
 		var out rewriteResponse
 		h, err := s.readJSON(ctx, r, &out)
 		switch {
@@ -115,13 +115,13 @@ func (s *Store) rewrite(ctx context.Context, r request) (store.Object, error) {
 		case out.Resource == nil:
 			return store.Object{}, malformedError(&r, h, errors.New("the copy result is missing"))
 		}
-		o, err := s.describe(r.key, out.Resource)
+		o, err := s.describe(r.Key, out.Resource)
 		if err != nil {
 			return store.Object{}, malformedError(&r, h, err)
 		}
 		return o, nil
 	}
-	return store.Object{}, wire.Permanent(r.op, r.key, errors.New("the copy did not finish within the maximum number of requests"))
+	return store.Object{}, wire.Permanent(r.Op, r.Key, errors.New("the copy did not finish within the maximum number of requests"))
 }
 
 // copyDocument returns the body of a rewrite request. An empty body keeps the source's metadata and
@@ -131,7 +131,7 @@ func (s *Store) copyDocument(ctx context.Context, src *Store, from store.Object,
 	meta := opts.Meta
 	if !wire.ReplacesMeta(from.Meta, opts) {
 		if opts.Meta.Class.Name == "" {
-			return []byte{}, nil
+			return nil, nil
 		}
 		if from.Meta == nil {
 			now, err := src.stat(ctx, op, from.Key)

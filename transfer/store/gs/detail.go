@@ -31,7 +31,8 @@ func (s *Store) Detail(ctx context.Context, key string, want store.Details, m *s
 	var doc struct {
 		Items []grant `json:"items"`
 	}
-	r := request{op: op, method: http.MethodGet, key: key, path: s.objectPath(full) + "/acl", query: "fields=" + wire.EscapeQuery("items(entity,role)")}
+	query := "fields=" + wire.EscapeQuery("items(entity,role)")
+	r := wire.Request{Op: op, Method: http.MethodGet, Key: key, Path: s.objectPath(full) + "/acl", Query: query}
 	_, err = s.readJSON(ctx, r, &doc)
 	if e, ok := errors.AsType[*store.Error](err); ok && e.Hint == hintUniform {
 		return nil, nil
@@ -102,9 +103,9 @@ func (s *Store) BucketFeatures(ctx context.Context) (found store.Features, versi
 		DefaultEventBasedHold bool
 		Website               struct{ MainPageSuffix, NotFoundPage string }
 	}
-	r := request{
-		op: "get bucket", method: http.MethodGet, path: "/storage/v1/b/" + wire.EscapeQuery(s.Bucket),
-		query: "fields=" + wire.EscapeQuery("versioning,retentionPolicy,objectRetention,defaultEventBasedHold,website"),
+	r := wire.Request{
+		Op: "get bucket", Method: http.MethodGet, Path: "/storage/v1/b/" + wire.EscapeQuery(s.Bucket),
+		Query: "fields=" + wire.EscapeQuery("versioning,retentionPolicy,objectRetention,defaultEventBasedHold,website"),
 	}
 	if _, err := s.readJSON(ctx, r, &bucket); err != nil {
 		return 0, false

@@ -106,9 +106,8 @@ func ruleOfMessage(status int, text string) (wire.Rule, bool) {
 	return wire.Rule{}, false
 }
 
-// classify converts an error response to a classified error. token is the access token that the
-// request used.
-func (s *Store) classify(r *request, token string, w *wire.ResponseError) *store.Error {
+// classify converts an error response to a classified error.
+func (s *Store) classify(op, key string, w *wire.ResponseError) *store.Error {
 	parsed := parseResponseError(w)
 	rule, known := ruleOfMessage(w.Status, parsed.Message)
 	if !known {
@@ -119,13 +118,13 @@ func (s *Store) classify(r *request, token string, w *wire.ResponseError) *store
 	if w.Status == http.StatusUnauthorized {
 		rule = wire.Rule{Class: store.Auth, Hint: hintToken}
 		switch {
-		case s.tokens.Load().keys.Rejected(http.Header{"Authorization": {"Bearer " + token}}, true):
+		case s.tokens.Load().keys.Rejected(w.Sent(), true):
 			rule = wire.Rule{Class: store.Transient, Hint: "a new access token will be requested"}
-		case token == "":
+		case w.Sent().Get("Authorization") == "":
 			rule.Hint = "the bucket is not public; provide credentials"
 		}
 	}
-	return wire.NameDenied(permissions, w.Fault(r.op, r.key, rule, parsed.Code, parsed.Message, requestID(w.Header), s.now()))
+	return wire.NameDenied(permissions, w.Fault(op, key, rule, parsed.Code, parsed.Message, requestID(w.Header), s.now()))
 }
 
 func requestID(h http.Header) string { return wire.Truncate(h.Get("X-Guploader-Uploadid"), 200) }

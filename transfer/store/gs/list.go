@@ -61,7 +61,7 @@ func (s *Store) fetchPage(ctx context.Context, token, after string, keys int) (*
 		theirs = ""
 	}
 	var doc listPage
-	r := request{op: "list", method: http.MethodGet, path: s.objectsPath(), query: s.listQuery(theirs, from, asked)}
+	r := wire.Request{Op: "list", Method: http.MethodGet, Path: s.objectsPath(), Query: s.listQuery(theirs, from, asked)}
 	if _, err := s.readJSON(ctx, r, &doc); err != nil {
 		return nil, err
 	}

@@ -11,14 +11,14 @@ import (
 )
 
 // readXML sends a request and decodes the XML response into doc.
-func (s *Store) readXML(ctx context.Context, r request, doc any) (http.Header, error) {
-	h, data, err := s.read(ctx, r)
+func (s *Store) readXML(ctx context.Context, r wire.Request, doc any) (http.Header, error) {
+	h, data, err := s.Calls.ReadAll(ctx, r)
 	if err != nil {
 		return nil, err
 	}
 	if wire.IsXMLError(data) {
 		// The operation failed after the server had already sent status 200.
-		return nil, s.classify(&r, "", &wire.ResponseError{Status: http.StatusInternalServerError, Header: h, Body: wire.RepairXML(data)})
+		return nil, s.classify(r.Op, r.Key, &wire.ResponseError{Status: http.StatusInternalServerError, Header: h, Body: wire.RepairXML(data)})
 	}
 	if err := wire.UnmarshalXML(data, doc); err != nil {
 		return nil, malformedError(&r, h, err)
@@ -39,7 +39,7 @@ func (p *Parallel) CreateUpload(ctx context.Context, key string, opts store.PutO
 		return "", wire.Permanent(op, key, err)
 	}
 	var out wire.XMLUploadID
-	r := request{op: op, method: http.MethodPost, key: key, path: p.xmlPath(full), query: "uploads", header: header}
+	r := wire.Request{Op: op, Method: http.MethodPost, Key: key, Path: p.xmlPath(full), Query: "uploads", Header: header}
 	h, err := p.readXML(ctx, r, &out)
 	switch {
 	case err != nil:
@@ -81,7 +81,7 @@ func (p *Parallel) ListUploads(ctx context.Context, key string) ([]store.Upload,
 	}
 	return wire.ListUploads(key, full, func(keyMarker, idMarker string) (*wire.UploadsPage, error) {
 		query := wire.UploadsQuery(pageSize, full, keyMarker, idMarker)
-		r := request{op: op, method: http.MethodGet, key: key, path: "/" + wire.EscapeQuery(p.Bucket) + "/", query: query}
+		r := wire.Request{Op: op, Method: http.MethodGet, Key: key, Path: "/" + wire.EscapeQuery(p.Bucket) + "/", Query: query}
 		var doc wire.XMLUploads
 		if _, err := p.readXML(ctx, r, &doc); err != nil {
 			return nil, err
@@ -102,14 +102,14 @@ func (p *Parallel) UploadPart(ctx context.Context, key, id string, n int, body s
 	if err != nil {
 		return store.Part{}, wire.Wrap(ctx, op, key, err)
 	}
-	r := request{
-		op: op, method: http.MethodPut, key: key, path: p.xmlPath(full), body: content, header: make(http.Header, 8),
-		query: wire.PartQuery(n, id),
+	r := wire.Request{
+		Op: op, Method: http.MethodPut, Key: key, Path: p.xmlPath(full), Body: content, Header: make(http.Header, 8),
+		Query: wire.PartQuery(n, id),
 	}
 	if hash := hashOf(body.Sums); hash != "" {
-		r.header["X-Goog-Hash"] = []string{hash}
+		r.Header["X-Goog-Hash"] = []string{hash}
 	}
-	resp, err := p.exchange(ctx, r)
+	resp, err := p.Calls.Do(ctx, r)
 	if err != nil {
 		return store.Part{}, err
 	}
@@ -131,7 +131,9 @@ func (p *Parallel) ListParts(ctx context.Context, key, id string) ([]store.Part,
 	}
 	return wire.ListParts(key, maxParts, func(last int) (*wire.PartsPage, error) {
 		var doc wire.XMLParts
-		if _, err := p.readXML(ctx, request{op: op, method: http.MethodGet, key: key, path: p.xmlPath(full), query: wire.PartsQuery(pageSize, last, id)}, &doc); err != nil {
+		query := wire.PartsQuery(pageSize, last, id)
+		r := wire.Request{Op: op, Method: http.MethodGet, Key: key, Path: p.xmlPath(full), Query: query}
+		if _, err := p.readXML(ctx, r, &doc); err != nil {
 			return nil, err
 		}
 		return doc.Page(func(etag string) store.Checksums { return store.Checksums{MD5: store.SumsOfETag(etag).MD5} }), nil
@@ -159,9 +161,9 @@ func (p *Parallel) CompleteUpload(ctx context.Context, key, id string, parts []s
 		return store.Object{}, err
 	}
 	var out wire.XMLCompleted
-	r := request{
-		op: op, method: http.MethodPost, key: key, path: p.xmlPath(full), query: "uploadId=" + wire.EscapeQuery(id), document: text, slow: true,
-		header: http.Header{"Content-Type": []string{"application/xml"}},
+	r := wire.Request{
+		Op: op, Method: http.MethodPost, Key: key, Path: p.xmlPath(full), Query: "uploadId=" + wire.EscapeQuery(id), Document: text, Slow: true,
+		Header: http.Header{"Content-Type": []string{"application/xml"}},
 	}
 	h, err := p.readXML(ctx, r, &out)
 	if err != nil {
@@ -210,5 +212,7 @@ func (p *Parallel) AbortUpload(ctx context.Context, key, id string) error {
 	if err != nil {
 		return err
 	}
-	return p.discard(ctx, request{op: op, method: http.MethodDelete, key: key, path: p.xmlPath(full), query: "uploadId=" + wire.EscapeQuery(id)})
+	query := "uploadId=" + wire.EscapeQuery(id)
+	r := wire.Request{Op: op, Method: http.MethodDelete, Key: key, Path: p.xmlPath(full), Query: query}
+	return p.Calls.Remove(ctx, r)
 }

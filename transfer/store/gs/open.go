@@ -78,7 +78,7 @@ func open(cfg store.Config) (*Store, error) {
 		Base: common, opts: opts, local: emulated, base: *endpoint, now: time.Now, guard: cfg.Guard, files: cfg.CredentialFiles,
 		owner: ownerProject(cfg, opts),
 	}
-	s.Look = s.statObject
+	s.Calls, s.Look = s.caller(), s.statObject
 	s.Pages = wire.Listing{PageSize: pageSize, Order: opts.listOrder, Fetch: s.fetchPage}
 	s.Parts = wire.PartLimits{Smallest: minPartSize, Largest: maxPartSize, Most: maxParts}
 	s.Client.WatchKeys(func() *wire.Keys { return s.tokens.Load().keys }, nil)
@@ -131,7 +131,7 @@ func (s *Store) WantSums() store.SumKinds { return store.SumKinds{CRC32C: true} 
 // credentials and clock.
 func (s *Store) Check(ctx context.Context) (time.Time, error) {
 	var page listPage
-	r := request{op: "check", method: http.MethodGet, path: s.objectsPath(), query: s.listQuery("", "", 1)}
+	r := wire.Request{Op: "check", Method: http.MethodGet, Path: s.objectsPath(), Query: s.listQuery("", "", 1)}
 	h, err := s.readJSON(ctx, r, &page)
 	if err != nil {
 		if e, ok := errors.AsType[*store.Error](err); ok && e.Code == codeMalformed {

@@ -42,11 +42,11 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 	if err != nil {
 		return store.Object{}, wire.Wrap(ctx, op, key, err)
 	}
-	r := request{
-		op: op, method: http.MethodPost, key: key, path: "/upload" + s.objectsPath(),
-		query: "uploadType=multipart&fields=" + wire.EscapeQuery(listedFields) + query, header: make(http.Header, 8), body: content,
+	r := wire.Request{
+		Op: op, Method: http.MethodPost, Key: key, Path: "/upload" + s.objectsPath(),
+		Query: "uploadType=multipart&fields=" + wire.EscapeQuery(listedFields) + query, Header: make(http.Header, 8), Body: content,
 	}
-	if err := relatedBody(r.header, content, doc); err != nil {
+	if err := relatedBody(r.Header, content, doc); err != nil {
 		return store.Object{}, wire.Permanent(op, key, err)
 	}
 	var out resource
@@ -138,15 +138,5 @@ func (s *Store) Delete(ctx context.Context, key string) error {
 	if err != nil {
 		return err
 	}
-	return s.discard(ctx, request{op: op, method: http.MethodDelete, key: key, path: s.objectPath(full)})
-}
-
-// discard sends a delete request, and ignores a not-found error.
-func (s *Store) discard(ctx context.Context, r request) error {
-	resp, err := s.exchange(ctx, r)
-	if err != nil {
-		return wire.IgnoreNotFound(err)
-	}
-	wire.DrainAndClose(resp.Body)
-	return nil
+	return s.Calls.Remove(ctx, wire.Request{Op: op, Method: http.MethodDelete, Key: key, Path: s.objectPath(full)})
 }

@@ -31,7 +31,7 @@ func (s *Store) stat(ctx context.Context, op, key string) (store.Object, error) 
 		resource
 		objectLocks
 	}
-	r := request{op: op, method: http.MethodGet, key: key, path: s.objectPath(full), query: "fields=" + wire.EscapeQuery(objectFields)}
+	r := wire.Request{Op: op, Method: http.MethodGet, Key: key, Path: s.objectPath(full), Query: "fields=" + wire.EscapeQuery(objectFields)}
 	h, err := s.readJSON(ctx, r, &doc)
 	if err != nil {
 		return store.Object{}, err
@@ -63,17 +63,13 @@ func (s *Store) Open(ctx context.Context, key string, opts store.OpenOptions) (i
 		header["X-Goog-If-Generation-Match"] = []string{opts.IfMatch}
 	}
 	ranged := wire.SetRange(header, opts)
-	r := request{op: op, method: http.MethodGet, key: key, path: s.xmlPath(full), header: header}
-	req, token, err := s.newRequest(ctx, &r)
-	if err != nil {
-		return nil, store.Object{}, err
-	}
-	resp, refused, err := s.Client.Exchange(ctx, req, nil, s.Client.Limit(r.slow))
+	r := wire.Request{Op: op, Method: http.MethodGet, Key: key, Path: s.xmlPath(full), Header: header}
+	resp, refused, err := s.Calls.Exchange(ctx, r)
 	switch {
 	case refused != nil && refused.Status == http.StatusRequestedRangeNotSatisfiable:
 		return s.OpenNothing(ctx, key, opts)
 	case refused != nil:
-		return nil, store.Object{}, s.classify(&r, token, refused)
+		return nil, store.Object{}, s.classify(op, key, refused)
 	case err != nil:
 		return nil, store.Object{}, wire.Wrap(ctx, op, key, err)
 	}

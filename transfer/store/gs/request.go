@@ -14,17 +14,32 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
 
-// request describes one HTTP request to Cloud Storage.
-type request struct {
-	op       string // the operation name for errors
-	method   string
-	key      string // the relative key, for errors
-	path     string // encoded, with the leading "/"
-	query    string // already URL-encoded
-	header   http.Header
-	body     *wire.Payload // nil for none
-	document []byte        // request body held in memory, used instead of body; may be nil
-	slow     bool          // use the long timeout, for a server-side copy or assembly
+// caller returns the Caller for both of Cloud Storage's APIs. The Path of a request is encoded, and
+// starts with "/".
+func (s *Store) caller() wire.Caller {
+	return wire.Caller{Client: s.Client, URL: s.url, Sign: s.authorize, Fault: s.classify, RequestID: requestID}
+}
+
+func (s *Store) url(r *wire.Request) (_ *url.URL, err error) {
+	u := s.base
+	u.RawPath, u.RawQuery = r.Path, r.Query
+	u.Path, err = url.PathUnescape(r.Path)
+	return &u, err
+}
+
+// authorize adds the access token and the project to bill, if there are any.
+func (s *Store) authorize(ctx context.Context, req *http.Request, _ *wire.Request) error {
+	token, err := s.tokens.Load().token(ctx)
+	if err != nil {
+		return err
+	}
+	if token != "" {
+		req.Header["Authorization"] = []string{"Bearer " + token}
+	}
+	if s.opts.project != "" {
+		req.Header["X-Goog-User-Project"] = []string{s.opts.project}
+	}
+	return nil
 }
 
 // objectsPath returns the JSON API path of the bucket's object collection.
@@ -77,38 +92,9 @@ func checkKey(full string) error {
 	return nil
 }
 
-// exchange sends a request and returns either a successful response or a classified error.
-func (s *Store) exchange(ctx context.Context, r request) (*http.Response, error) {
-	req, token, err := s.newRequest(ctx, &r)
-	if err != nil {
-		return nil, err
-	}
-	resp, refused, err := s.Client.Exchange(ctx, req, r.body, s.Client.Limit(r.slow))
-	if refused != nil {
-		return nil, s.classify(&r, token, refused)
-	}
-	return resp, wire.Wrap(ctx, r.op, r.key, err)
-}
-
-// read sends a request and returns the response's headers and body.
-func (s *Store) read(ctx context.Context, r request) (http.Header, []byte, error) {
-	req, token, err := s.newRequest(ctx, &r)
-	if err != nil {
-		return nil, nil, err
-	}
-	resp, data, refused, err := s.Client.ExchangeRead(ctx, req, r.body, s.Client.Limit(r.slow))
-	switch {
-	case refused != nil:
-		return nil, nil, s.classify(&r, token, refused)
-	case err != nil:
-		return nil, nil, wire.Wrap(ctx, r.op, r.key, err)
-	}
-	return resp.Header, data, nil
-}
-
 // readJSON sends a request and decodes the JSON response into doc.
-func (s *Store) readJSON(ctx context.Context, r request, doc any) (http.Header, error) {
-	h, data, err := s.read(ctx, r)
+func (s *Store) readJSON(ctx context.Context, r wire.Request, doc any) (http.Header, error) {
+	h, data, err := s.Calls.ReadAll(ctx, r)
 	if err == nil {
 		if bad := json.Unmarshal(data, doc); bad != nil {
 			err = malformedError(&r, h, bad)
@@ -120,43 +106,8 @@ func (s *Store) readJSON(ctx context.Context, r request, doc any) (http.Header, 
 // codeMalformed is the error code for a response that does not follow the Cloud Storage protocol.
 const codeMalformed = "UnexpectedAnswer"
 
-func malformedError(r *request, h http.Header, err error) *store.Error {
-	e := wire.Malformed(r.op, r.key, requestID(h), err)
+func malformedError(r *wire.Request, h http.Header, err error) *store.Error {
+	e := wire.Malformed(r.Op, r.Key, requestID(h), err)
 	e.Code = codeMalformed
 	return e
-}
-
-// newRequest builds an authorized request. It also returns the access token, which is "" for
-// anonymous access.
-func (s *Store) newRequest(ctx context.Context, r *request) (req *http.Request, token string, err error) {
-	if err := ctx.Err(); err != nil {
-		return nil, "", wire.Wrap(ctx, r.op, r.key, err)
-	}
-	if token, err = s.tokens.Load().token(ctx); err != nil {
-		return nil, "", wire.Wrap(ctx, r.op, r.key, err)
-	}
-	u := s.base
-	if u.Path, err = url.PathUnescape(r.path); err != nil {
-		return nil, "", wire.Permanent(r.op, r.key, err)
-	}
-	u.RawPath, u.RawQuery = r.path, r.query
-	header := r.header
-	if header == nil {
-		header = make(http.Header, 4)
-	}
-	if token != "" {
-		header["Authorization"] = []string{"Bearer " + token}
-	}
-	if s.opts.project != "" {
-		header["X-Goog-User-Project"] = []string{s.opts.project}
-	}
-	req = wire.NewRequest(r.method, &u, header)
-	wire.SetUserAgent(req)
-	switch {
-	case r.body != nil:
-		r.body.Attach(req)
-	case len(r.document) > 0:
-		wire.AttachDocument(req, r.document)
-	}
-	return req, token, nil
 }

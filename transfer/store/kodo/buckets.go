@@ -19,8 +19,8 @@ func listBuckets(ctx context.Context, cfg store.Config) ([]store.Bucket, error) 
 	defer s.Client.Transport.CloseIdleConnections()
 	return wire.ListBuckets(func(string) (page []store.Bucket, _ string, err error) {
 		var names []string
-		r := request{op: wire.OpListBuckets, method: http.MethodPost, to: ofBuckets, path: "/buckets", query: "shared=false"}
-		_, err = s.read(ctx, r, &names)
+		r := wire.Request{Op: wire.OpListBuckets, Method: http.MethodPost, Path: "/buckets", Query: "shared=false"}
+		_, err = s.api[ofBuckets].Read(ctx, r, &names)
 		for _, name := range names {
 			page = append(page, store.Bucket{Name: name})
 		}

@@ -54,9 +54,9 @@ func (s *Store) Copy(ctx context.Context, src store.Source, from store.Object, k
 	if err := checkKey(s.Prefix + key); err != nil {
 		return store.Object{}, wire.Permanent(op, key, err)
 	}
-	r.key, r.slow = key, true
-	r.path += "/" + encoded(s.Bucket+":"+s.Prefix+key) + "/force/" + strconv.FormatBool(!opts.Condition.Absent)
-	if _, err := s.read(ctx, r, nil); err != nil {
+	r.Key, r.Slow = key, true
+	r.Path += "/" + encoded(s.Bucket+":"+s.Prefix+key) + "/force/" + strconv.FormatBool(!opts.Condition.Absent)
+	if _, _, err := s.api[ofObjects].ReadAll(ctx, r); err != nil {
 		return store.Object{}, err
 	}
 	made, err := s.stat(ctx, op, key)

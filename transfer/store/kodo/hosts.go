@@ -29,6 +29,9 @@ const (
 // storagev2/http_client of Qiniu's SDK).
 const hostOfBuckets = "uc.qiniuapi.com"
 
+// pathLookup is the path of the request for a bucket's region and hosts.
+const pathLookup = "/v4/query"
+
 // hosts holds the base URL of each service. With a custom endpoint, they are all the same.
 type hosts [services]*url.URL
 
@@ -93,7 +96,8 @@ func (s *Store) ask(ctx context.Context) (*bucketInfo, error) {
 		Hosts []bucketRegion `json:"hosts"`
 	}
 	query := "ak=" + wire.EscapeQuery(s.creds.Load().AccessKey) + "&bucket=" + wire.EscapeQuery(s.Bucket)
-	if _, err := s.read(ctx, request{op: op, method: http.MethodGet, to: ofBuckets, path: "/v4/query", query: query, plain: true}, &doc); err != nil {
+	r := wire.Request{Op: op, Method: http.MethodGet, Path: pathLookup, Query: query}
+	if _, err := s.api[ofBuckets].Read(ctx, r, &doc); err != nil {
 		return nil, err
 	}
 	if len(doc.Hosts) == 0 {
@@ -159,8 +163,8 @@ func (s *Store) domainOf(ctx context.Context) (*domain, error) {
 	}
 	const op = "find a domain"
 	var names []string
-	r := request{op: op, method: http.MethodGet, to: ofBuckets, path: "/v2/domains", query: "tbl=" + wire.EscapeQuery(s.Bucket)}
-	if _, err := s.read(ctx, r, &names); err != nil {
+	r := wire.Request{Op: op, Method: http.MethodGet, Path: "/v2/domains", Query: "tbl=" + wire.EscapeQuery(s.Bucket)}
+	if _, err := s.api[ofBuckets].Read(ctx, r, &names); err != nil {
 		return nil, wire.FirstContact(err)
 	}
 	u := firstHost(names, s.opts.hosts[ofBuckets].Scheme)

@@ -56,7 +56,7 @@ type listing struct {
 	Items  []objectInfo `json:"items"`
 }
 
-func (s *Store) listRequest(op, marker string, keys int) request {
+func (s *Store) listRequest(op, marker string, keys int) wire.Request {
 	query := "bucket=" + wire.EscapeQuery(s.Bucket) + "&limit=" + strconv.Itoa(keys)
 	if marker != "" {
 		query += "&marker=" + wire.EscapeQuery(marker)
@@ -64,7 +64,7 @@ func (s *Store) listRequest(op, marker string, keys int) request {
 	if s.Prefix != "" {
 		query += "&prefix=" + wire.EscapeQuery(s.Prefix)
 	}
-	return request{op: op, method: http.MethodGet, to: ofListings, path: "/list", query: query}
+	return wire.Request{Op: op, Method: http.MethodGet, Path: "/list", Query: query}
 }
 
 // listPage fetches one page.
@@ -85,7 +85,7 @@ func (s *Store) listPage(ctx context.Context, token, after string, keys int) (*w
 // pageAt fetches the page that starts at marker.
 func (s *Store) pageAt(ctx context.Context, marker string, keys int) (*wire.Page, error) {
 	var found listing
-	if _, err := s.read(ctx, s.listRequest("list", marker, keys), &found); err != nil {
+	if _, err := s.api[ofListings].Read(ctx, s.listRequest("list", marker, keys), &found); err != nil {
 		return nil, err
 	}
 	page := &wire.Page{Truncated: strconv.FormatBool(found.Marker != ""), Token: found.Marker, Entries: make([]wire.Entry, len(found.Items))}
@@ -137,7 +137,7 @@ func (s *Store) markersKnown(ctx context.Context) (bool, error) {
 		return state == markersMade, nil
 	}
 	var found listing
-	if _, err := s.read(ctx, s.listRequest("list", "", 1), &found); err != nil {
+	if _, err := s.api[ofListings].Read(ctx, s.listRequest("list", "", 1), &found); err != nil {
 		return false, err
 	}
 	if found.Marker == "" || len(found.Items) == 0 {

@@ -15,19 +15,20 @@ import (
 
 // upload builds a request for version 2 of the multipart upload API
 // (https://developer.qiniu.com/kodo/6364/multipartupload-interface).
-func (s *Store) upload(op, method, key, id string, opts store.PutOptions) (request, error) {
+func (s *Store) upload(op, method, key, id string, opts store.PutOptions) (wire.Request, error) {
 	full := s.Prefix + key
 	if err := checkKey(full); err != nil {
-		return request{}, wire.Permanent(op, key, err)
+		return wire.Request{}, wire.Permanent(op, key, err)
 	}
 	path := "/buckets/" + s.Bucket + "/objects/" + encoded(full) + "/uploads"
 	if id != "" {
 		if !isUploadID(id) {
-			return request{}, &store.Error{Op: op, Key: key, Class: store.NotFound, Err: fmt.Errorf("%q is not a valid upload ID", wire.Truncate(id, 100))}
+			return wire.Request{}, &store.Error{Op: op, Key: key, Class: store.NotFound, Err: fmt.Errorf("%q is not a valid upload ID", wire.Truncate(id, 100))}
 		}
 		path += "/" + id
 	}
-	return request{op: op, method: method, key: key, to: ofUploads, path: path, token: s.token(key, opts), header: make(http.Header, 8)}, nil
+	header := http.Header{"Authorization": {"UpToken " + s.token(key, opts)}}
+	return wire.Request{Op: op, Method: method, Key: key, Path: path, Header: header}, nil
 }
 
 // isUploadID reports whether id is safe to use in a URL path without escaping.
@@ -54,7 +55,7 @@ func (s *Store) CreateUpload(ctx context.Context, key string, opts store.PutOpti
 	var out struct {
 		ID string `json:"uploadId"`
 	}
-	if _, err := s.read(ctx, r, &out); err != nil {
+	if _, err := s.api[ofUploads].Read(ctx, r, &out); err != nil {
 		return "", err
 	}
 	if out.ID == "" || !isUploadID(out.ID) {
@@ -78,17 +79,17 @@ func (s *Store) UploadPart(ctx context.Context, key, id string, n int, body stor
 	if err != nil {
 		return store.Part{}, wire.Wrap(ctx, op, key, err)
 	}
-	r.path += "/" + strconv.Itoa(n)
-	r.body = content
-	r.header["Content-Type"] = []string{octetStream}
+	r.Path += "/" + strconv.Itoa(n)
+	r.Body = content
+	r.Header["Content-Type"] = []string{octetStream}
 	if body.Sums.MD5 != "" {
-		r.header["Content-Md5"] = []string{hex.EncodeToString([]byte(body.Sums.MD5))}
+		r.Header["Content-Md5"] = []string{hex.EncodeToString([]byte(body.Sums.MD5))}
 	}
 	var out struct {
 		ETag string `json:"etag"`
 		MD5  string `json:"md5"`
 	}
-	if _, err := s.read(ctx, r, &out); err != nil {
+	if _, err := s.api[ofUploads].Read(ctx, r, &out); err != nil {
 		return store.Part{}, badDigest(err, body)
 	}
 	if out.ETag == "" {
@@ -125,11 +126,11 @@ func (s *Store) ListParts(ctx context.Context, key, id string) ([]store.Part, er
 		if err != nil {
 			return nil, err
 		}
-		if r.query = "max-parts=" + strconv.Itoa(pageSize); last > 0 {
-			r.query += "&part-number-marker=" + strconv.Itoa(last)
+		if r.Query = "max-parts=" + strconv.Itoa(pageSize); last > 0 {
+			r.Query += "&part-number-marker=" + strconv.Itoa(last)
 		}
 		var doc listedParts
-		if _, err := s.read(ctx, r, &doc); err != nil {
+		if _, err := s.api[ofUploads].Read(ctx, r, &doc); err != nil {
 			return nil, err
 		}
 		page := &wire.PartsPage{Truncated: doc.Next != 0, Next: doc.Next}
@@ -171,16 +172,16 @@ func (s *Store) CompleteUpload(ctx context.Context, key, id string, parts []stor
 	if err != nil {
 		return store.Object{}, wire.Permanent(op, key, err)
 	}
-	if r.body, err = wire.NewPayload(ctx, store.Body{Bytes: text, Size: int64(len(text))}); err != nil {
+	if r.Body, err = wire.NewPayload(ctx, store.Body{Bytes: text, Size: int64(len(text))}); err != nil {
 		return store.Object{}, wire.Permanent(op, key, err)
 	}
 	if err := wire.BeforeCommit(op, key, &opts); err != nil {
 		return store.Object{}, err
 	}
-	r.header["Content-Type"] = []string{"application/json"}
-	r.slow = true
+	r.Header["Content-Type"] = []string{"application/json"}
+	r.Slow = true
 	var out writeResponse
-	if _, err := s.read(ctx, r, &out); err != nil {
+	if _, err := s.api[ofUploads].Read(ctx, r, &out); err != nil {
 		return store.Object{}, err
 	}
 	return s.written(op, key, wire.SizeOf(parts), out)
@@ -189,8 +190,8 @@ func (s *Store) CompleteUpload(ctx context.Context, key, id string, parts []stor
 // AbortUpload implements store.MultipartUploader.
 func (s *Store) AbortUpload(ctx context.Context, key, id string) error {
 	r, err := s.upload("abort upload", http.MethodDelete, key, id, store.PutOptions{})
-	if err != nil {
-		return wire.IgnoreNotFound(err)
+	if err == nil {
+		_, _, err = s.api[ofUploads].ReadAll(ctx, r)
 	}
-	return s.discard(ctx, r)
+	return wire.IgnoreNotFound(err)
 }

@@ -27,6 +27,7 @@ type Store struct {
 	wire.Base
 	opts options
 	role store.Role
+	api  [services]wire.Caller // Base.Calls is for downloads
 
 	creds   atomic.Pointer[store.Credentials]
 	info    atomic.Pointer[bucketInfo] // cached bucket lookup; nil until needed
@@ -59,7 +60,10 @@ func open(cfg store.Config) (*Store, error) {
 	s := &Store{
 		Base: base, opts: opts, role: cfg.Role, now: time.Now,
 	}
-	s.Look = s.statObject
+	s.Calls, s.Look = s.downloader(), s.statObject
+	for of := range services {
+		s.api[of] = s.caller(of)
+	}
 	s.Pages = wire.Listing{PageSize: pageSize, Order: opts.listOrder, Fetch: s.listPage}
 	s.Parts = wire.PartLimits{Smallest: minPartSize, Largest: maxPartSize, Most: maxParts}
 	s.creds.Store(&creds)
@@ -110,7 +114,7 @@ func (s *Store) Abilities() store.Capabilities {
 // Check implements store.Source. It lists one key under the prefix, which verifies the bucket,
 // credentials and region. For a source, it also checks that there is a download domain.
 func (s *Store) Check(ctx context.Context) (time.Time, error) {
-	header, err := s.read(ctx, s.listRequest("check", "", 1), &listing{})
+	header, err := s.api[ofListings].Read(ctx, s.listRequest("check", "", 1), &listing{})
 	if err != nil {
 		return time.Time{}, wire.FirstContact(err)
 	}

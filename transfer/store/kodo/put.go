@@ -59,8 +59,8 @@ func (s *Store) Put(ctx context.Context, key string, body store.Body, opts store
 		return store.Object{}, wire.Wrap(ctx, op, key, err)
 	}
 	var out writeResponse
-	r := request{op: op, method: http.MethodPost, key: key, to: ofUploads, path: "/", header: http.Header{"Content-Type": {kind}}, body: content}
-	if _, err := s.read(ctx, r, &out); err != nil {
+	r := wire.Request{Op: op, Method: http.MethodPost, Key: key, Path: "/", Header: http.Header{"Content-Type": {kind}}, Body: content}
+	if _, err := s.api[ofUploads].Read(ctx, r, &out); err != nil {
 		return store.Object{}, err
 	}
 	return s.written(op, key, body.Size, out)
@@ -207,11 +207,6 @@ func (s *Store) Delete(ctx context.Context, key string) error {
 	if err != nil {
 		return err
 	}
-	return s.discard(ctx, r)
-}
-
-// discard sends a delete request, and ignores a not-found error.
-func (s *Store) discard(ctx context.Context, r request) error {
-	_, err := s.read(ctx, r, nil)
+	_, _, err = s.api[ofObjects].ReadAll(ctx, r)
 	return wire.IgnoreNotFound(err)
 }

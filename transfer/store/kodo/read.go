@@ -27,9 +27,9 @@ func (s *Store) stat(ctx context.Context, op, key string) (store.Object, error) 
 	if err != nil {
 		return store.Object{}, asNotFound(err)
 	}
-	r.method = http.MethodGet
+	r.Method = http.MethodGet
 	var d objectInfo
-	if _, err := s.read(ctx, r, &d); err != nil {
+	if _, err := s.api[ofObjects].Read(ctx, r, &d); err != nil {
 		return store.Object{}, err
 	}
 	o, err := s.object(key, &d)
@@ -42,32 +42,14 @@ func (s *Store) stat(ctx context.Context, op, key string) (store.Object, error) 
 
 // fetch sends a request to the download domain.
 func (s *Store) fetch(ctx context.Context, op, method, key string, header http.Header) (*http.Response, *wire.ResponseError, error) {
-	if err := ctx.Err(); err != nil {
-		return nil, nil, err
-	}
-	full := s.Prefix + key
-	if err := checkKey(full); err != nil {
-		return nil, nil, &store.Error{Op: op, Key: key, Class: store.NotFound, Err: err} // no such object can exist
-	}
-	domain, err := s.domainOf(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	u := domain.URL
-	u.Path, u.RawPath = "/"+full, "/"+wire.EscapePath(full)
-	if domain.source || !s.opts.public {
-		u.RawQuery = privateURL(*s.creds.Load(), u.Scheme+"://"+u.Host+u.RawPath, s.now().Add(tokenLife))
-	}
-	req := wire.NewRequest(method, &u, header)
-	wire.SetUserAgent(req)
-	resp, refused, err := s.Client.Exchange(ctx, req, nil, s.Client.Idle)
+	resp, refused, err := s.Calls.Exchange(ctx, wire.Request{Op: op, Method: method, Key: key, Header: header})
 	return resp, refused, s.wrapDomainError(wire.Wrap(ctx, op, key, err))
 }
 
 // wrapDomainError adds the download domain, and advice on plain HTTP, to the hint of a
-// configuration error.
+// configuration error. It leaves the errors from finding the domain unchanged.
 func (s *Store) wrapDomainError(err error) error {
-	if e, ok := errors.AsType[*store.Error](err); ok && e.Class == store.Misconfigured {
+	if e, ok := errors.AsType[*store.Error](err); ok && e.Class == store.Misconfigured && s.domain.Load() != nil {
 		e.Hint = fmt.Sprintf("%s: %s; if the domain has no TLS certificate, use domain=http://host", s.domain.Load().Host, e.Hint)
 	}
 	return err
@@ -189,7 +171,7 @@ func (s *Store) Restore(ctx context.Context, key string, days int, speed string)
 	if err != nil {
 		return err
 	}
-	_, err = s.read(ctx, r, nil)
+	_, _, err = s.api[ofObjects].ReadAll(ctx, r)
 	if store.ClassOf(err) == store.Permanent { // another request may have started the restore
 		if under, statErr := s.restoring(ctx, key); statErr == nil && under {
 			return nil
@@ -205,9 +187,9 @@ func (s *Store) restoring(ctx context.Context, key string) (bool, error) {
 	if err != nil {
 		return false, asNotFound(err)
 	}
-	r.method = http.MethodGet
+	r.Method = http.MethodGet
 	var d objectInfo
-	if _, err := s.read(ctx, r, &d); err != nil {
+	if _, err := s.api[ofObjects].Read(ctx, r, &d); err != nil {
 		return false, err
 	}
 	return !classOf(d.Type).Tier.Archived() || d.Restore > 0, nil

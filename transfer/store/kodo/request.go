@@ -11,74 +11,54 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store/wire"
 )
 
-// request describes one HTTP request to a Kodo service.
-type request struct {
-	op     string // the operation name for errors
-	method string
-	key    string // the relative key, for errors
-	to     service
-	path   string // must not need escaping
-	query  string // already URL-encoded
-	header http.Header
-	plain  bool          // send the request unsigned
-	token  string        // an upload token; "" for a management call, which is signed instead
-	body   *wire.Payload // nil for none
-	slow   bool          // use the long timeout, for a server-side copy or assembly
+// caller returns the Caller for one of Kodo's APIs. The Path of a request must not need escaping.
+func (s *Store) caller(of service) wire.Caller {
+	return wire.Caller{
+		Client: s.Client, Fault: s.classify, Unmarshal: json.Unmarshal, RequestID: requestID,
+		URL:  func(r *wire.Request) (*url.URL, error) { return &url.URL{Path: r.Path, RawQuery: r.Query}, nil },
+		Host: func(ctx context.Context) (*url.URL, error) { return s.hostOf(ctx, of) },
+		Sign: func(_ context.Context, req *http.Request, r *wire.Request) error {
+			// An upload carries a token instead, and the lookup of a bucket is public.
+			if of != ofUploads && r.Path != pathLookup {
+				req.Header["Content-Type"] = []string{contentForm}
+				signManage(req, *s.creds.Load(), "")
+			}
+			return nil
+		},
+	}
 }
 
-func (s *Store) newRequest(host *url.URL, r *request) *http.Request {
-	u := *host
-	u.Path, u.RawQuery = r.path, r.query
-	header := r.header
-	if header == nil {
-		header = make(http.Header, 8)
+// downloader returns the Caller for the download domain.
+func (s *Store) downloader() wire.Caller {
+	return wire.Caller{
+		Client: s.Client, Fault: s.classify, RequestID: requestID,
+		URL: func(r *wire.Request) (*url.URL, error) {
+			full := s.Prefix + r.Key
+			return &url.URL{Path: "/" + full, RawPath: "/" + wire.EscapePath(full)}, checkKey(full)
+		},
+		Host: func(ctx context.Context) (*url.URL, error) {
+			d, err := s.domainOf(ctx)
+			if err != nil {
+				return nil, err
+			}
+			return &d.URL, nil
+		},
+		Sign: func(_ context.Context, req *http.Request, _ *wire.Request) error {
+			if u := req.URL; s.domain.Load().source || !s.opts.public {
+				u.RawQuery = privateURL(*s.creds.Load(), u.Scheme+"://"+u.Host+u.RawPath, s.now().Add(tokenLife))
+			}
+			return nil
+		},
 	}
-	req := wire.NewRequest(r.method, &u, header)
-	if r.body != nil {
-		r.body.Attach(req)
-	}
-	switch {
-	case r.token != "":
-		header["Authorization"] = []string{"UpToken " + r.token}
-	case header["Content-Type"] == nil && !r.plain: // a form upload carries its token in the body
-		header["Content-Type"] = []string{contentForm}
-		signManage(req, *s.creds.Load(), "")
-	}
-	wire.SetUserAgent(req)
-	return req
 }
 
-// read sends a request and, unless doc is nil, decodes the JSON response into it.
-func (s *Store) read(ctx context.Context, r request, doc any) (http.Header, error) {
-	if err := ctx.Err(); err != nil {
-		return nil, wire.Wrap(ctx, r.op, r.key, err)
-	}
-	host, err := s.hostOf(ctx, r.to)
-	if err != nil {
-		return nil, err
-	}
-	resp, data, refused, err := s.Client.ExchangeRead(ctx, s.newRequest(host, &r), r.body, s.Client.Limit(r.slow))
-	switch {
-	case refused != nil:
-		return nil, s.classify(r.op, r.key, refused)
-	case err != nil:
-		return nil, wire.Wrap(ctx, r.op, r.key, err)
-	case doc == nil:
-		return resp.Header, nil
-	}
-	if err := json.Unmarshal(data, doc); err != nil {
-		return nil, wire.Malformed(r.op, r.key, requestID(resp.Header), err)
-	}
-	return resp.Header, nil
-}
-
-// manage builds a management API request for one object.
-func (s *Store) manage(op, verb, key, rest string) (request, error) {
+// manage builds a request for one object to the service ofObjects.
+func (s *Store) manage(op, verb, key, rest string) (wire.Request, error) {
 	full := s.Prefix + key
 	if err := checkKey(full); err != nil {
-		return request{}, wire.Permanent(op, key, err)
+		return wire.Request{}, wire.Permanent(op, key, err)
 	}
-	return request{op: op, method: http.MethodPost, key: key, to: ofObjects, path: "/" + verb + "/" + encoded(s.Bucket+":"+full) + rest}, nil
+	return wire.Request{Op: op, Method: http.MethodPost, Key: key, Path: "/" + verb + "/" + encoded(s.Bucket+":"+full) + rest}, nil
 }
 
 // CheckKey implements store.KeyChecker.

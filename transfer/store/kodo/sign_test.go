@@ -68,8 +68,11 @@ func TestSignaturesAgreeWithTheVendors(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.query = "a=" + url.QueryEscape(key)
-		req := s.newRequest(&url.URL{Scheme: "http", Host: "rs.example.com"}, &r)
+		u := &url.URL{Scheme: "http", Host: "rs.example.com", Path: r.Path, RawQuery: "a=" + url.QueryEscape(key)}
+		req := wire.NewRequest(r.Method, u, http.Header{})
+		if err := s.caller(ofObjects).Sign(t.Context(), req, &r); err != nil {
+			t.Fatal(err)
+		}
 		if want := storage.URIStat("b", key); req.URL.Path != want {
 			t.Fatalf("path %s, want %s", req.URL.Path, want)
 		}

@@ -27,8 +27,8 @@ type Request struct {
 	Query  string // encoded, and ordered as the vendor's signature requires
 	Header http.Header
 	Body   *Payload // nil for none
-	// Document is a request body held in memory, which is used instead of Body. Unlike with Body,
-	// the response body is not drained, so the caller must read it.
+	// Document is a request body held in memory, which is used instead of Body. Exchange and Do
+	// drain the response to a request with a Body, but leave the response to a Document to the caller.
 	Document []byte
 	Slow     bool // use the long timeout, for a server-side copy or assembly
 }
@@ -41,6 +41,9 @@ type Caller struct {
 	Client *Client
 	// URL returns the URL for a request. It fails if the key is invalid.
 	URL func(r *Request) (*url.URL, error)
+	// Host, if not nil, returns the scheme and host that complete the result of URL. It is for vendors
+	// whose hosts have to be looked up.
+	Host func(ctx context.Context) (*url.URL, error)
 	// Sign adds the vendor's required headers and the authorization. The body has already been
 	// attached.
 	Sign func(ctx context.Context, req *http.Request, r *Request) error
@@ -64,15 +67,27 @@ type Caller struct {
 // Exchange sends a request. It returns exactly one of three results: a successful response, an
 // error response, or an error that may be unclassified.
 func (c *Caller) Exchange(ctx context.Context, r Request) (*http.Response, *ResponseError, error) {
+	resp, _, refused, err := c.exchange(ctx, &r, false)
+	return resp, refused, err
+}
+
+// exchange implements Exchange. If read is set, it also returns the body of a successful response.
+func (c *Caller) exchange(
+	ctx context.Context, r *Request, read bool,
+) (resp *http.Response, data []byte, refused *ResponseError, err error) {
 	for first := true; ; first = false {
 		if err := ctx.Err(); err != nil {
-			return nil, nil, err
+			return nil, nil, nil, err
 		}
-		req, err := c.newRequest(ctx, &r)
+		req, err := c.newRequest(ctx, r)
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, nil, err
 		}
-		resp, refused, err := c.Client.Exchange(ctx, req, r.Body, c.Client.Limit(r.Slow))
+		if read {
+			resp, data, refused, err = c.Client.ExchangeRead(ctx, req, r.Body, c.Client.Limit(r.Slow))
+		} else {
+			resp, refused, err = c.Client.Exchange(ctx, req, r.Body, c.Client.Limit(r.Slow))
+		}
 		again := false
 		switch {
 		case refused != nil:
@@ -81,7 +96,7 @@ func (c *Caller) Exchange(ctx context.Context, r Request) (*http.Response, *Resp
 			c.observe(req, resp.StatusCode, resp.Header)
 		}
 		if !again || !first || r.Body != nil {
-			return resp, refused, err
+			return resp, data, refused, err
 		}
 	}
 }
@@ -94,10 +109,23 @@ func (c *Caller) observe(req *http.Request, status int, h http.Header) bool {
 	return c.Reauthorize != nil && c.Reauthorize(req, status)
 }
 
-func (c *Caller) newRequest(ctx context.Context, r *Request) (*http.Request, error) {
+func (c *Caller) newRequest(ctx context.Context, described *Request) (*http.Request, error) {
+	// Both requests escape through the provider's functions, so they share one allocation.
+	both := &struct {
+		r   Request
+		req http.Request
+	}{r: *described}
+	r, req := &both.r, &both.req
 	u, err := c.URL(r)
 	if err != nil {
 		return nil, BadKey(r.Op, r.Key, r.Reads(), err)
+	}
+	if c.Host != nil {
+		host, err := c.Host(ctx)
+		if err != nil {
+			return nil, err
+		}
+		u.Scheme, u.Host = host.Scheme, host.Host
 	}
 	if !r.Bucket {
 		u.RawQuery = c.Client.VersionedQuery(ctx, r.Key, u.RawQuery)
@@ -105,7 +133,7 @@ func (c *Caller) newRequest(ctx context.Context, r *Request) (*http.Request, err
 	if r.Header == nil {
 		r.Header = make(http.Header, 8)
 	}
-	req := NewRequest(r.Method, u, r.Header)
+	*req = *NewRequest(r.Method, u, r.Header)
 	switch {
 	case r.Body != nil:
 		r.Body.Attach(req)
@@ -172,28 +200,33 @@ func (c *Caller) SendWithMD5(ctx context.Context, r Request, body store.Body) (*
 	return c.Send(ctx, r, body)
 }
 
-// Read sends a request and decodes the response body into doc. It returns the headers even for an
-// error response.
-func (c *Caller) Read(ctx context.Context, r Request, doc any) (http.Header, error) {
-	resp, refused, err := c.Exchange(ctx, r)
+// ReadAll sends a request and returns the response body. It returns the headers even for an error
+// response.
+func (c *Caller) ReadAll(ctx context.Context, r Request) (http.Header, []byte, error) {
+	resp, data, refused, err := c.exchange(ctx, &r, true)
 	switch {
 	case refused != nil:
-		return refused.Header, c.Fault(r.Op, r.Key, refused)
+		return refused.Header, nil, c.Fault(r.Op, r.Key, refused)
 	case err != nil:
-		return nil, Wrap(ctx, r.Op, r.Key, err)
+		return nil, nil, Wrap(ctx, r.Op, r.Key, err)
 	}
-	data, err := ReadDocument(resp)
+	return resp.Header, data, nil
+}
+
+// Read is like ReadAll, but decodes the response body into doc.
+func (c *Caller) Read(ctx context.Context, r Request, doc any) (http.Header, error) {
+	h, data, err := c.ReadAll(ctx, r)
 	if err != nil {
-		return nil, Wrap(ctx, r.Op, r.Key, err)
+		return h, err
 	}
 	data = bytes.TrimSpace(data) // servers send white space as a keepalive during long operations
 	if c.Failed != nil && c.Failed(data) {
-		return nil, c.Fault(r.Op, r.Key, &ResponseError{Status: http.StatusInternalServerError, Header: resp.Header, Body: RepairXML(data)})
+		return nil, c.Fault(r.Op, r.Key, &ResponseError{Status: http.StatusInternalServerError, Header: h, Body: RepairXML(data)})
 	}
 	if err := c.Unmarshal(data, doc); err != nil {
-		return nil, Malformed(r.Op, r.Key, c.RequestID(resp.Header), err)
+		return nil, Malformed(r.Op, r.Key, c.RequestID(h), err)
 	}
-	return resp.Header, nil
+	return h, nil
 }
 
 // NewRequest returns an HTTP request without a body.
