@@ -33,12 +33,17 @@ const (
 type Store struct {
 	wire.Base
 	wire.Account
+	wire.XMLBucket
 	writes     wire.WritePolicy
 	opts       options
 	base       url.URL // the bucket's URL
 	api        *sdk.Client
 	etagOpaque atomic.Bool // set once a response shows that ETags may not be MD5s
 }
+
+var _ store.VersionDestination = (*Store)(nil)
+
+var markerHeaders = wire.MarkerHeaders{IsMarker: "X-Cos-Delete-Marker", VersionID: featureHeaders.VersionID}
 
 // Provider describes this store for a store.Registry. Bucket names are globally unique, because
 // they include the APPID.
@@ -71,6 +76,7 @@ func openBy(cfg store.Config, finder wire.KeyFinder) (*Store, error) {
 		return nil, err
 	}
 	s.Calls, s.Describe, s.Look = s.caller(), s.objectOf, s.statObject
+	s.XMLBucket = wire.NewXMLBucket(s, &s.Base, markerHeaders)
 	s.Pages = wire.Listing{PageSize: pageSize, Fetch: s.listPage, Object: s.listed, Order: opts.listOrder}
 	s.writes.Dialect, s.writes.Options = writeDialect(), opts.writes
 	s.etagOpaque.Store(cfg.Role == store.RoleDestination && s.writes.Dialect.UsesKMS(opts.writes))

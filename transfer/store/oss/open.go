@@ -28,6 +28,7 @@ const (
 type Store struct {
 	wire.Base
 	wire.Account
+	wire.XMLBucket
 	writes wire.WritePolicy
 	opts   options
 	role   store.Role
@@ -36,6 +37,10 @@ type Store struct {
 	signer signer
 	sums   sumState
 }
+
+var _ store.VersionDestination = (*Store)(nil)
+
+var markerHeaders = wire.MarkerHeaders{IsMarker: "X-Oss-Delete-Marker", VersionID: featureHeaders.VersionID}
 
 // Provider describes this store for a store.Registry. Bucket names are globally unique
 // (https://www.alibabacloud.com/help/en/oss/user-guide/bucket-naming-conventions).
@@ -78,6 +83,7 @@ func openBy(cfg store.Config, finder wire.KeyFinder) (*Store, error) {
 		return nil, err
 	}
 	s.Calls, s.Describe, s.Look = s.caller(), s.objectOf, s.statObject
+	s.XMLBucket = wire.NewXMLBucket(s, &s.Base, markerHeaders)
 	s.Pages = wire.Listing{PageSize: pageSize, Fetch: s.listPage, Object: s.listed, Order: opts.listOrder}
 	s.writes.Dialect, s.writes.Options = writeDialect(), opts.writes
 	s.sums.etagOpaque.Store(cfg.Role == store.RoleDestination && s.writes.Dialect.UsesKMS(opts.writes))
