@@ -167,76 +167,126 @@ func (c *copier) copyVersion(ctx context.Context) error {
 	}
 }
 
-// attempt copies the object once, using the most suitable method, and checks the response.
+// method is a way to write an object. The values are bits, so a method can also hold a set.
+type method uint16
+
+// The methods, in the order in which chooseMethod prefers them.
+const (
+	byMarker     method = 1 << iota // an empty directory marker, or a directory
+	bySymlink                       // a symbolic link, or the object that represents one
+	byHardLink                      // a link to this node's copy of another name of the file
+	byServerCopy                    // the destination copies the object itself
+	byBuffer                        // one request from memory, which can include the checksum
+	byClone                         // a reflink
+	byStream                        // one request that is hashed while it is sent
+	byParts                         // a concurrent multipart upload
+	byRanges                        // concurrent writes to one file
+
+	unbuffered = byStream | byParts | byRanges
+)
+
+// chooseMethod returns the best method for the version being copied. The argument declined holds the
+// methods that turned out not to work for it. chooseMethod sends no requests.
+func (c *copier) chooseMethod(declined method) method {
+	size, inParts := c.src.Size, c.job.multipartThreshold(&c.engine.Tuning)
+	switch {
+	case c.src.Kind == store.KindDir || c.job.isFilledMarker(&c.src):
+		return byMarker
+	case c.src.Kind == store.KindSymlink:
+		return bySymlink
+	case declined&byHardLink == 0 && c.link.CanLink(&c.src):
+		return byHardLink
+	case c.serverSide:
+		return byServerCopy
+	case size <= min(c.engine.Tuning.BufferedMax, inParts-1) && c.requests.MaxBurst() >= size:
+		return byBuffer
+	}
+	if to, ok := c.job.Destination.(store.Cloner); ok && declined&byClone == 0 && to.Clones(c.job.Source) {
+		return byClone
+	}
+	whole := size < inParts || c.src.OneStream && size <= maxSinglePut
+	if whole && declined&byStream == 0 && !c.needsSumFirst() || declined&byParts != 0 {
+		return byStream
+	}
+	switch c.job.Destination.(type) {
+	case store.MultipartUploader:
+		return byParts
+	case store.RangeWriter:
+		return byRanges
+	}
+	return byStream
+}
+
+// attempt copies the object once, using the best method that works, and checks the response.
 func (c *copier) attempt(ctx context.Context) error {
 	c.progress.restart()
-	kind := c.src.Kind
-	if c.job.isFilledMarker(&c.src) {
-		kind = store.KindDir
+	if c.src.Kind == store.KindSkipped {
+		return &store.Error{Op: "copy", Key: c.key, Class: store.Permanent, Err: fmt.Errorf("not a regular file: %s", c.src.Reason)}
 	}
-	switch kind {
-	case store.KindDir:
+	if c.src.Kind != store.KindSymlink {
 		if err := c.meta.readDetails(ctx); err != nil {
 			return err
 		}
-		return c.putMarker(ctx)
-	case store.KindSymlink:
-		return c.putLink(ctx)
-	case store.KindSkipped:
-		return &store.Error{Op: "copy", Key: c.key, Class: store.Permanent, Err: fmt.Errorf("not a regular file: %s", c.src.Reason)}
 	}
-	if err := c.meta.readDetails(ctx); err != nil {
-		return err
-	}
-	if done, err := c.putHardLink(ctx); done {
-		return err
-	}
-	if c.serverSide {
-		err := serverCopier{c, c.job.Destination.(store.Copier)}.copyServerSide(ctx)
-		if !c.streamsAfter(err) {
+	var declined method
+	for {
+		m := c.chooseMethod(declined)
+		if m&unbuffered != 0 && declined&unbuffered == 0 {
+			if err := c.prepareHeaders(ctx); err != nil {
+				return err
+			}
+		}
+		if done, err := c.putBy(ctx, m, declined); done {
 			return err
 		}
-		c.serverSide, c.res = false, Result{}
+		declined |= m
 	}
-	size := c.src.Size
-	inParts := c.job.multipartThreshold(&c.engine.Tuning)
-	if size <= min(c.engine.Tuning.BufferedMax, inParts-1) && c.requests.MaxBurst() >= size {
-		return c.putBuffered(ctx)
-	}
-	if done, err := c.putClone(ctx); done {
-		return err
-	}
+}
+
+// prepareHeaders reads as much of a file as its headers require. Content that is not in memory is
+// sent after its headers, so they cannot be derived from it on the way.
+func (c *copier) prepareHeaders(ctx context.Context) error {
 	if c.meta.needsHead() {
 		if err := c.source.readHead(ctx); err != nil {
 			return err
 		}
 	}
-	if err := c.source.prehash(ctx); err != nil {
-		return err
+	return c.source.prehash(ctx)
+}
+
+// putBy writes the object with the method m. If done is false, m does not work for this object, and
+// another method has to be tried.
+func (c *copier) putBy(ctx context.Context, m, declined method) (done bool, err error) {
+	switch m {
+	case byMarker:
+		return true, c.putMarker(ctx)
+	case bySymlink:
+		return true, c.putLink(ctx)
+	case byHardLink:
+		return c.putHardLink(ctx)
+	case byBuffer:
+		return true, c.putBuffered(ctx)
+	case byClone:
+		return c.putClone(ctx)
+	case byRanges:
+		return true, c.putRanges(ctx)
+	case byServerCopy:
+		err = serverCopier{c, c.job.Destination.(store.Copier)}.copyServerSide(ctx)
+		done = !c.streamsAfter(err)
+		c.serverSide = c.serverSide && done
+	case byStream:
+		// The store may turn out to require a checksum up front. A multipart upload can hash each
+		// part before sending it.
+		err = c.putStream(ctx)
+		done = store.ClassOf(err) != store.Permanent || !c.needsSumFirst() || declined&byParts != 0
+	case byParts:
+		err = c.putParts(ctx, c.job.Destination.(store.MultipartUploader), nil)
+		done = !errors.Is(err, store.ErrNoParts) || c.src.Size > maxSinglePut
 	}
-	if size < inParts || c.src.OneStream && size <= maxSinglePut {
-		if !c.needsSumFirst() {
-			err := c.putStream(ctx)
-			if store.ClassOf(err) != store.Permanent || !c.needsSumFirst() {
-				return err
-			}
-			// The store requires a checksum up front, so use a multipart upload, which can hash
-			// each part before sending it.
-			c.res = Result{}
-		}
-	}
-	if d, ok := c.job.Destination.(store.MultipartUploader); ok {
-		err := c.putParts(ctx, d, nil)
-		if !errors.Is(err, store.ErrNoParts) || size > maxSinglePut {
-			return err
-		}
+	if !done {
 		c.res = Result{}
-		return c.putStream(ctx)
 	}
-	if _, ok := c.job.Destination.(store.RangeWriter); ok {
-		return c.putRanges(ctx)
-	}
-	return c.putStream(ctx)
+	return done, err
 }
 
 // needsSumFirst reports whether the destination requires a checksum before the content and supports

@@ -29,9 +29,6 @@ func (w *keyWorker) enterLinks(ctx context.Context, it *item, links *hardlink.Tr
 // putHardLink links the key to this node's copy of another name of the same file. If done is false,
 // the object must be copied instead, for example because the copy has too many links.
 func (c *copier) putHardLink(ctx context.Context) (done bool, err error) {
-	if !c.link.CanLink(&c.src) {
-		return false, nil
-	}
 	opts := store.PutOptions{Task: c.task.ID, Condition: c.cond, BeforeCommit: c.lease.Check}
 	if c.meta.beforeCommit != nil {
 		opts.BeforeCommit = c.meta.beforeCommit

@@ -12,9 +12,6 @@ import (
 // instead. The checksums come from the clone rather than the source, so they describe the new file
 // even if the source changes in the meantime.
 func (c *copier) putClone(ctx context.Context) (done bool, err error) {
-	if to, ok := c.job.Destination.(store.Cloner); !ok || !to.Clones(c.job.Source) {
-		return false, nil
-	}
 	var out store.Clone
 	err = c.requests.Retry(ctx, func() error {
 		r, now, err := c.source.open(ctx, 0, c.src.Size)

@@ -18,7 +18,7 @@ func (c *copier) putRanges(ctx context.Context) error {
 	if err := c.source.loadMetadata(ctx); err != nil {
 		return err
 	}
-	if c.job.Verify == "checksum" && c.hasOnlyWholeSums() {
+	if c.hashesInOrder() {
 		return c.putInOrder(ctx)
 	}
 	if err := c.source.loadPartSize(ctx); err != nil {
@@ -41,6 +41,9 @@ func (c *copier) putRanges(ctx context.Context) error {
 		return checksum.CombineParts(parts), read, err
 	})
 }
+
+// hashesInOrder reports whether the ranges of the object must pass through one hash in order.
+func (c *copier) hashesInOrder() bool { return c.job.Verify == "checksum" && c.hasOnlyWholeSums() }
 
 // putInOrder writes an object that must be hashed in order. It reads ranges ahead of the hash if it
 // can, and otherwise streams the object.

@@ -18,12 +18,10 @@ type serverCopier struct {
 // ETags match. An error of class Permanent means that the destination cannot make this copy after
 // all.
 func (c serverCopier) copyServerSide(ctx context.Context) error {
-	to, parts := c.job.Destination.(store.MultipartUploader)
-	large := c.src.Size > c.by.CopyLimit()
-	switch {
-	case parts && (large || c.copiesInParts(to)):
+	if to := c.partUploader(); to != nil {
 		return c.copyPartsWithTags(ctx, to)
-	case large:
+	}
+	if c.src.Size > c.by.CopyLimit() {
 		return &store.Error{Op: "copy", Key: c.key, Class: store.Permanent, Err: fmt.Errorf("the object is too large for a server-side copy in a single request")}
 	}
 	c.res.How = "server-side"
@@ -43,6 +41,14 @@ func (c serverCopier) copyServerSide(ctx context.Context) error {
 	}
 	opts := c.meta.putOptions(c.meta.listingsComparable(), nil)
 	return c.requests.Retry(ctx, func() error { return c.copyOnce(ctx, opts) })
+}
+
+// partUploader returns the destination if the copy is made in parts, and nil otherwise.
+func (c serverCopier) partUploader() store.MultipartUploader {
+	if to, ok := c.job.Destination.(store.MultipartUploader); ok && (c.src.Size > c.by.CopyLimit() || c.copiesInParts(to)) {
+		return to
+	}
+	return nil
 }
 
 // statsBeforeCopy reports whether the source must be statted before a server-side copy. Metadata

@@ -26,8 +26,7 @@ func (t *taskRun) copyCost(src *store.Object) Cost {
 	return newCopier(*t.taskEnv, *src, nil, nil).cost()
 }
 
-// cost estimates the cost of the copy by mirroring the choices in copier.attempt, as far as the
-// listing allows.
+// cost estimates the cost of the copy, as far as the listing allows.
 func (c *copier) cost() Cost {
 	if c.src.Kind != store.KindObject {
 		return Cost{Writes: 1}
@@ -44,39 +43,43 @@ func (c *copier) cost() Cost {
 }
 
 func (c *copier) sendCost() Cost {
-	to, takesParts := c.job.Destination.(store.MultipartUploader)
 	size, tuning := c.src.Size, &c.engine.Tuning
-	if by, ok := c.job.Destination.(store.Copier); ok && c.serverSide {
-		switch {
-		case takesParts && (size > by.CopyLimit() || c.copiesInParts(to)):
-			return (&multipart{copier: c, uploader: to, serverSideBy: by}).partsCost()
-		case c.statsBeforeCopy():
-			return Cost{Reads: 1, Writes: 1}
-		}
-		return Cost{Writes: 1}
-	}
 	e := Cost{Reads: 1, Writes: 1, Bytes: size}
-	switch {
-	case size < c.job.multipartThreshold(tuning) || c.src.OneStream && size <= maxSinglePut:
-		if size <= tuning.BufferedMax {
-			e.Buffer = size
-		}
-	case takesParts:
-		return (&multipart{copier: c, uploader: to}).partsCost()
-	case c.job.Verify == verifyChecksum && c.hasOnlyWholeSums():
-		e.Reads++
-		if c.readsAhead() { // an upper bound, because the object is streamed if no window is free
+	switch c.chooseMethod(byClone) { // only an attempt shows whether a reflink is possible
+	case byMarker:
+		return Cost{Writes: 1}
+	case byServerCopy:
+		return serverCopier{c, c.job.Destination.(store.Copier)}.serverSideCost()
+	case byParts:
+		return (&multipart{copier: c, uploader: c.job.Destination.(store.MultipartUploader)}).partsCost()
+	case byBuffer:
+		e.Buffer = size
+	case byRanges:
+		switch {
+		case !c.hashesInOrder():
+			// cannot fail with these bounds
+			plan, _ := planParts(&c.src, tuning, partBounds{minSize: 1, maxSize: math.MaxInt64, maxParts: math.MaxInt32}, tuning.PartSize)
+			e.Parts, e.Reads = int64(plan.n), int64(plan.n)+1
+			if c.source.asksPartSize() {
+				e.Reads++
+			}
+		case c.readsAhead(): // an upper bound, because the object is streamed if no window is free
 			e.Reads = ceilDiv(size, readahead.RangeSize(tuning)) + 1
-		}
-	default:
-		// cannot fail with these bounds
-		plan, _ := planParts(&c.src, tuning, partBounds{minSize: 1, maxSize: math.MaxInt64, maxParts: math.MaxInt32}, tuning.PartSize)
-		e.Parts, e.Reads = int64(plan.n), int64(plan.n)+1
-		if c.source.asksPartSize() {
+		default:
 			e.Reads++
 		}
 	}
 	return e
+}
+
+func (c serverCopier) serverSideCost() Cost {
+	if to := c.partUploader(); to != nil {
+		return (&multipart{copier: c.copier, uploader: to, serverSideBy: c.by}).partsCost()
+	}
+	if c.statsBeforeCopy() {
+		return Cost{Reads: 1, Writes: 1}
+	}
+	return Cost{Writes: 1}
 }
 
 func (m *multipart) partsCost() Cost {
