@@ -124,7 +124,7 @@ func (c *copier) run(ctx context.Context) error {
 
 // copyRound copies one version of the source.
 func (c *copier) copyRound(ctx context.Context) error {
-	if c.source.grows {
+	if c.source.changes.growing {
 		if err := c.source.takeBaseline(ctx); err != nil {
 			return err
 		}

@@ -51,10 +51,8 @@ type sourceReader struct {
 // sourceState holds the information that a sourceReader has gathered about the version being
 // copied.
 type sourceState struct {
-	grows      bool   // the file is being appended to; see takeBaseline
-	baseline   string // the CRC64NVME that the copy of a growing file must have
-	alwaysHash bool   // the file is hashed while it is read, for comparison with a second reading
-	noETag     bool   // the latest response had no ETag
+	changes sourceChanges
+	noETag  bool // the latest response had no ETag
 
 	ctime     time.Time // the file's change time before it was read; see recordCtime
 	identity  int64     // the file's store.Object.Identity at that time
@@ -66,6 +64,22 @@ type sourceState struct {
 	attrs     store.FileAttrs // the file's attributes, if fill got them from ReadSmall
 	features  seenFeatures
 }
+
+// sourceChanges describes how the source has changed during the earlier rounds of a copy. The zero
+// value describes a source at rest.
+type sourceChanges struct {
+	growing  bool   // the file is being appended to; see takeBaseline
+	baseline string // the CRC64NVME that the copy of a growing file must have
+	touched  bool   // the file's ctime has changed during a read, so only a second read can confirm it
+}
+
+// note records why a round failed, and whether the file is still being appended to.
+func (c *sourceChanges) note(failure error, growing bool) {
+	c.growing, c.touched = growing, c.touched || errors.Is(failure, errCtimeChanged)
+}
+
+// needsHash reports whether the copy can be confirmed only by a hash of all data that this node read.
+func (c *sourceChanges) needsHash() bool { return c.growing || c.touched }
 
 // with returns a view of the same reader that uses another client.
 func (s sourceReader) with(requests request.Client) sourceReader {
@@ -101,7 +115,7 @@ func (s sourceReader) open(ctx context.Context, off, length int64) (io.ReadClose
 	if whole && now.Size < 0 { // the size is unknown until the whole body is read
 		now.Size = s.src.Size
 	}
-	if (whole && now.Size != s.src.Size && !s.grows) || (!s.pinned() && !s.sameVersion(&now)) || s.timeDiffers(&now) {
+	if (whole && now.Size != s.src.Size && !s.changes.growing) || (!s.pinned() && !s.sameVersion(&now)) || s.timeDiffers(&now) {
 		return nil, now, errors.Join(s.changedError(errVersionChanged), r.Close())
 	}
 	s.features.add(&now)
@@ -144,7 +158,7 @@ func (s sourceReader) timeDiffers(now *store.Object) bool {
 // sameVersion reports whether the given object is the version being copied or, for a growing file,
 // a longer version of it.
 func (s sourceReader) sameVersion(now *store.Object) bool {
-	return s.isVersion(now) || s.grows && s.onlyGrew(now)
+	return s.isVersion(now) || s.changes.growing && s.onlyGrew(now)
 }
 
 // isVersion reports whether the given object is exactly the version being copied.
@@ -237,8 +251,7 @@ func (s sourceReader) nextVersion(ctx context.Context, failure error, round int)
 	if err != nil {
 		return err
 	}
-	s.grows = s.keepsGrowing(&fresh, failure, round)
-	s.alwaysHash = s.alwaysHash || errors.Is(failure, errCtimeChanged)
+	s.changes.note(failure, s.keepsGrowing(&fresh, failure, round))
 	s.setVersion(fresh)
 	return nil
 }
@@ -285,7 +298,7 @@ func (s sourceReader) fill(ctx context.Context, content []byte) (unchanged bool,
 		s.attrs = attrs
 		s.recordCtimeAt(&now, began)
 		s.mergeResponse(&now)
-		return !s.grows && !s.mayBeModified(&now), nil
+		return !s.changes.growing && !s.mayBeModified(&now), nil
 	}
 	r, now, err := s.open(ctx, 0, int64(len(content)))
 	if err != nil {
@@ -324,7 +337,7 @@ func (s sourceReader) readHead(ctx context.Context) error {
 // step within one time window.
 func (s sourceReader) prehash(ctx context.Context) error {
 	cheap := s.job.Source.Abilities().HasCheapReads()
-	if !s.job.Keep.MD5 || !cheap || !s.job.Destination.Abilities().Metadata || s.src.Sums.MD5 != "" || s.prehashed != nil || s.grows || s.alwaysHash {
+	if !s.job.Keep.MD5 || !cheap || !s.job.Destination.Abilities().Metadata || s.src.Sums.MD5 != "" || s.prehashed != nil || s.changes.needsHash() {
 		return nil
 	}
 	return s.requests.RetryRead(ctx, func() error {

@@ -37,7 +37,7 @@ func (s sourceReader) confirm(ctx context.Context, sums store.Checksums, pieces 
 	switch {
 	case err != nil:
 		return err
-	case s.grows:
+	case s.changes.growing:
 		s.res.Grew = !s.isVersion(&now)
 		return s.matchesBaseline(pieces)
 	case s.mayBeModified(&now):
@@ -76,7 +76,7 @@ func (s sourceReader) statSameVersion(ctx context.Context) (store.Object, error)
 // addConfirmSum adds the checksum that confirm needs for a file that is known to be changing,
 // regardless of the job's verify option.
 func (s sourceReader) addConfirmSum(w checksum.Set) checksum.Set {
-	w.CRC64NVME = w.CRC64NVME || s.grows || s.alwaysHash
+	w.CRC64NVME = w.CRC64NVME || s.changes.needsHash()
 	return w
 }
 

@@ -31,7 +31,7 @@ func (s sourceReader) onlyGrew(now *store.Object) bool {
 // keepsGrowing reports whether the next round should treat the file as continuously growing. A file
 // that only grew between the listing and the first read may have stopped changing.
 func (s sourceReader) keepsGrowing(now *store.Object, failure error, round int) bool {
-	return s.onlyGrew(now) && (s.grows || !errors.Is(failure, errVersionChanged) || s.sent.Load() > 0 || round == maxRounds-1)
+	return s.onlyGrew(now) && (s.changes.growing || !errors.Is(failure, errVersionChanged) || s.sent.Load() > 0 || round == maxRounds-1)
 }
 
 // takeBaseline hashes a growing file and then fixes the version to copy. The order matters. If the
@@ -54,7 +54,7 @@ func (s sourceReader) takeBaseline(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.baseline = checksum.CombineParts([]store.Part{head, tail}).CRC64NVME
+	s.changes.baseline = checksum.CombineParts([]store.Part{head, tail}).CRC64NVME
 	return nil
 }
 
@@ -78,7 +78,7 @@ func (s sourceReader) matchesBaseline(pieces []readPiece) error {
 	for i, p := range pieces {
 		parts[i] = store.Part{Size: p.length, Sums: store.Checksums{CRC64NVME: p.sums.CRC64NVME}}
 	}
-	if checksum.CombineParts(parts).CRC64NVME != s.baseline {
+	if checksum.CombineParts(parts).CRC64NVME != s.changes.baseline {
 		return s.changedError(errRewritten)
 	}
 	return nil

@@ -104,7 +104,7 @@ func (m *multipart) newCheckpointer() *checkpointer {
 	c := &checkpointer{m: m, committer: committer, basis: checkpointBasis{Identity: m.source.identity, ServerSide: m.serverSideBy != nil}}
 	switch {
 	case m.source.pinned():
-	case m.source.grows, m.src.ETag == "" && m.src.ModTime.IsZero(), m.source.mayBeModified(&store.Object{Written: m.source.ctime, Identity: m.source.identity}):
+	case m.source.changes.growing, m.src.ETag == "" && m.src.ModTime.IsZero(), m.source.mayBeModified(&store.Object{Written: m.source.ctime, Identity: m.source.identity}):
 		return nil
 	case !m.source.ctime.IsZero():
 		c.basis.ChangeTime = m.source.ctime.UnixNano()

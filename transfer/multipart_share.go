@@ -344,7 +344,7 @@ func (m *multipart) offer() (withdraw func()) {
 // identify.
 func (m *multipart) shareable() bool {
 	t := &m.engine.Tuning
-	if m.source.grows || m.source.alwaysHash {
+	if m.source.changes.needsHash() {
 		// Another node would see a different version of a growing file, or would not hash the data
 		// it reads.
 		return false

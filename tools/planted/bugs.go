@@ -80,8 +80,8 @@ var bugs = []bug{
 	{"live-file-checked-late", fewSequences, "transfer/copy.go",
 		"return c.copyVersion(ctx)",
 		`err := c.copyVersion(ctx)
-		if BUG && c.source.grows && err == nil {
-			if after, err := c.source.baselinePart(ctx, 0); err != nil || after.Sums.CRC64NVME != c.source.baseline {
+		if BUG && c.source.changes.growing && err == nil {
+			if after, err := c.source.baselinePart(ctx, 0); err != nil || after.Sums.CRC64NVME != c.source.changes.baseline {
 				c.verifier.markDamaged(c.res.Destination)
 				return c.changedError(errRewritten)
 			}
