@@ -128,7 +128,7 @@ func (t *taskRun) newBackupCopier(o *store.Object, key string) *copier {
 		NoServerSideCopy: t.job.NoServerSideCopy,
 	}
 	// This turns off the copier's read-back, because saveNew verifies the copy itself.
-	job.reportsNoSums.Store(true)
+	job.learned.noteNoSums()
 	env := *t.taskEnv
 	env.job, env.requests = job, t.requests.WithinDestination()
 	if t.task.Kind == Range {

@@ -14,7 +14,7 @@ import (
 // compareDenied is compareByStat for a destination object whose Stat failed with the error denied.
 func (t *taskRun) compareDenied(ctx context.Context, src, dst *store.Object, denied error) (compare.Result, contentCheck, *store.Object, error) {
 	if dst.Size < 0 { // a list cut has only the ETag
-		listed, err := t.job.access.Find(ctx, t.requests.Destination(), dst.Key, denied)
+		listed, err := t.job.learned.access.Find(ctx, t.requests.Destination(), dst.Key, denied)
 		if store.ClassOf(err) == store.NotFound {
 			return compare.Absent, contentCheck{}, nil, nil
 		}
@@ -23,7 +23,7 @@ func (t *taskRun) compareDenied(ctx context.Context, src, dst *store.Object, den
 		}
 		dst = &listed
 	}
-	t.job.access.WarnOnce(t.engine.Log, t.job.ID, denied)
+	t.job.learned.access.WarnOnce(t.engine.Log, t.job.ID, denied)
 	if t.job.skipsExisting() { // nothing shows that this job wrote the object
 		return compare.Equal, contentCheck{}, dst, nil
 	}
@@ -59,14 +59,14 @@ func (e *taskEnv) lookUp(ctx context.Context, key string, fresh bool) (store.Obj
 	case fresh:
 		return listing.Stat(ctx, e.requests.Destination(), key)
 	}
-	return e.job.access.Stat(ctx, e.requests.Destination(), key)
+	return e.job.learned.access.Stat(ctx, e.requests.Destination(), key)
 }
 
 // dropDeniedCondition reports whether a write that failed with err should be repeated, because it
 // may have been denied only for its condition. If so, the next write has no condition.
 func (v verifier) dropDeniedCondition(ctx context.Context, err error) bool {
 	if !store.IsDenied(err) || isSourceErr(err) || v.cond.ETag == "" || v.job.readsBeforeOverwrite() ||
-		!v.job.access.DropCondition(ctx, v.requests.Destination(), v.key, v.cond.ETag, v.engine.Log, v.job.ID) {
+		!v.job.learned.access.DropCondition(ctx, v.requests.Destination(), v.key, v.cond.ETag, v.engine.Log, v.job.ID) {
 		return false
 	}
 	v.cond = store.Condition{}

@@ -139,7 +139,7 @@ func (b *metadataBuilder) dropUnimplemented(err error) bool {
 // withoutRejectedClass removes the storage class from m if the destination has rejected it, and
 // records it as lost.
 func (b *metadataBuilder) withoutRejectedClass(m store.Metadata) store.Metadata {
-	if m.Class.Name != "" && b.job.rejectedClasses.has(m.Class.Name) {
+	if m.Class.Name != "" && b.job.learned.rejectedClasses.has(m.Class.Name) {
 		b.addLosses(store.Loss{What: "storage class", Name: m.Class.Name, Reason: "rejected by the destination"})
 		m.Class = store.StorageClass{}
 	}
@@ -154,7 +154,7 @@ func (b *metadataBuilder) dropRejectedClass(err error) bool {
 	if !rejected || b.written.Class.Name == "" || b.job.Keep.Class != "" {
 		return false
 	}
-	return b.job.rejectedClasses.add(b.written.Class.Name)
+	return b.job.learned.rejectedClasses.add(b.written.Class.Name)
 }
 
 // fileSystemLosses lists the metadata in m that a file system cannot store, which is everything

@@ -149,6 +149,6 @@ func (b *metadataBuilder) readStored(ctx context.Context) map[store.Loss]string 
 // successful copy.
 func (c *copier) checkStoredMetadata(ctx context.Context, job *Job) {
 	if store.MayIgnoreHeaders(job.Destination) && !job.WriteOnly && !c.res.Found && job.Verify != "none" {
-		c.meta.addLosses(c.meta.lostAtDestination(ctx, &job.storedProperties)...)
+		c.meta.addLosses(c.meta.lostAtDestination(ctx, &job.learned.storedProperties)...)
 	}
 }

@@ -23,7 +23,7 @@ type copyDenials struct {
 // copiesServerSide reports whether the job should try a server-side copy for the next object.
 func (job *Job) copiesServerSide() bool {
 	by, ok := job.Destination.(store.Copier)
-	return ok && !job.NoServerSideCopy && job.copyDenials.consecutive.Load() < maxCopyDenials && by.CanCopyFrom(job.Source)
+	return ok && !job.NoServerSideCopy && job.learned.copyDenials.consecutive.Load() < maxCopyDenials && by.CanCopyFrom(job.Source)
 }
 
 // streamsAfter reports whether an object should be streamed after its server-side copy returned
@@ -45,7 +45,7 @@ func (c *copier) streamsAfter(err error) bool {
 // noteCopyMethod updates the job's copyDenials after a successful copy. Failed objects do not count,
 // so that expired credentials cannot turn server-side copies off.
 func (c *copier) noteCopyMethod() {
-	denials := &c.job.copyDenials
+	denials := &c.job.learned.copyDenials
 	switch {
 	case c.serverSide:
 		denials.consecutive.Store(0)
@@ -60,7 +60,7 @@ func (c *copier) noteCopyMethod() {
 
 // tagsLostByStreaming returns a loss if a denied server-side copy would have kept the object's tags.
 func (c *copier) tagsLostByStreaming(ctx context.Context) []store.Loss {
-	denied := c.copyDenial != nil || !c.serverSide && c.job.copyDenials.consecutive.Load() >= maxCopyDenials
+	denied := c.copyDenial != nil || !c.serverSide && c.job.learned.copyDenials.consecutive.Load() >= maxCopyDenials
 	if !denied || c.job.Keep.Tags || !c.job.Destination.Abilities().Tags || len(c.meta.details.Tags)+len(c.meta.lost) > 0 ||
 		!access.MayHaveTags(ctx, c.requests.Source(), c.src.Name()) {
 		return nil

@@ -31,7 +31,7 @@ func (s sourceReader) checkMultipartETag(ctx context.Context, sums store.Checksu
 		return nil
 	}
 	s.res.etagMismatch = "" // an earlier attempt may have read other data
-	policy := &s.job.rereads
+	policy := &s.job.learned.rereads
 	if sums.PartsMD5 == s.src.Sums.PartsMD5 {
 		policy.useful.Store(true)
 	}
@@ -65,7 +65,7 @@ func (s sourceReader) compareWithSecondRead(ctx context.Context, first *readPiec
 		return err
 	}
 	if equal, known, by := second.Match(first.sums); known && !equal {
-		s.job.rereads.useful.Store(true)
+		s.job.learned.rereads.useful.Store(true)
 		what := fmt.Sprintf("the data read from offset %d to %d", first.off, first.off+first.length)
 		return sourceErr(mismatchError(s.key, by, what, first.sums, "a second read", second))
 	}

@@ -113,7 +113,7 @@ func TestETagMismatchIsRecorded(t *testing.T) {
 			tuning := &b.n.Tuning
 			tuning.BufferedMax, tuning.MultipartMin, tuning.PartUnit, tuning.PartMin = 64, 1000, 10, 50
 			if !readTwice {
-				b.job.rereads.futile.Store(maxFutileRereads)
+				b.job.learned.rereads.futile.Store(maxFutileRereads)
 			}
 			b.pass()
 			want := record.ETagMismatchReason(readTwice)

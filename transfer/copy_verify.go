@@ -34,7 +34,7 @@ type destinationState struct {
 // reset prepares for another attempt. If the previous attempt left an unchecked object, that object
 // remains suspect.
 func (v verifier) reset() {
-	v.skipReadBack = v.job.reportsNoSums.Load()
+	v.skipReadBack = v.job.learned.skipsReadBack()
 	v.sumDiffers = v.sumDiffers && v.damaged != nil
 }
 
@@ -61,7 +61,7 @@ func (v verifier) checkResponse(dst store.Object, size int64, sums store.Checksu
 	equal, known, by := sums.Match(dst.Sums)
 	v.sumDiffers = known && !equal
 	switch {
-	case v.sumDiffers && v.job.unreliableSums.Load(): // checkContent will read the object back
+	case v.sumDiffers && v.job.learned.distrustsSums(): // checkContent will read the object back
 		v.damaged = nil
 		return nil
 	case v.sumDiffers:
@@ -111,7 +111,7 @@ func (v verifier) checkContent(ctx context.Context, told error) error {
 			v.damaged = nil // corruption is unconfirmed, so keep the object
 			return told
 		}
-		v.job.reportsNoSums.Store(true)
+		v.job.learned.noteNoSums()
 		return nil
 	case err != nil:
 		return err
@@ -124,9 +124,9 @@ func (v verifier) checkContent(ctx context.Context, told error) error {
 		return &store.Error{Op: "verify", Key: v.key, Class: store.Mismatch, Err: fmt.Errorf("%w (detected by reading it back)", errContentDiffers)}
 	}
 	if v.sumDiffers {
-		v.job.unreliableSums.Store(true)
+		v.job.learned.noteWrongSum()
 	} else {
-		v.job.reportsNoSums.Store(true)
+		v.job.learned.noteNoSums()
 	}
 	v.damaged, v.sumDiffers, v.res.SentChecked = nil, false, by
 	return nil
@@ -140,7 +140,7 @@ func conditionOn(job *Job, dst *store.Object) store.Condition {
 	case job.WriteOnly: // the state is unknown
 	case dst == nil:
 		return store.Condition{Absent: true}
-	case job.Destination.Abilities().Conditional && !job.access.Unconditional():
+	case job.Destination.Abilities().Conditional && !job.learned.access.Unconditional():
 		return store.Condition{ETag: dst.ETag}
 	}
 	return store.Condition{}

@@ -28,7 +28,7 @@ type copyHandler struct {
 func (t *taskRun) newCopyHandler() *copyHandler {
 	return &copyHandler{
 		taskRun: t, decide: (*keyWorker).decideByStat, bundles: true,
-		links: &t.job.copies.links, plain: &t.job.plainDirectories,
+		links: &t.job.copies.links, plain: &t.job.learned.plainDirectories,
 	}
 }
 

@@ -350,7 +350,7 @@ func (m *multipart) readPieces() (pieces []readPiece) {
 // multipart ETags from then on.
 func (m *multipart) hasForeignParts(ctx context.Context, dst *store.Object) (bool, error) {
 	sent, has := m.res.Sums.PartsMD5, dst.Sums.PartsMD5
-	if sent == "" || has == "" || sent == has || m.job.opaquePartETags.Load() {
+	if sent == "" || has == "" || sent == has || m.job.learned.ignoresPartETags() {
 		return false, nil
 	}
 	for i := range m.parts {
@@ -366,6 +366,6 @@ func (m *multipart) hasForeignParts(ctx context.Context, dst *store.Object) (boo
 			return true, nil
 		}
 	}
-	m.job.opaquePartETags.Store(true)
+	m.job.learned.noteOpaquePartETag()
 	return false, nil
 }

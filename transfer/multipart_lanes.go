@@ -3,7 +3,6 @@ package transfer
 import (
 	"context"
 	"errors"
-	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -14,20 +13,8 @@ import (
 // therefore sent without one, and the MD5 in each response is compared with that of the data sent. The
 // parts of a file are hashed while they are streamed. Parts in memory are hashed in batches.
 
-// announcePeriod is how long a job sends every part with its checksums after a part without them has
-// failed. Any error counts, because a server may reject such a part with a 500 or by closing the
-// connection. The period covers all retries of the part, and ends so that one unrelated error does not
-// slow down the rest of a long job.
-const announcePeriod = 10 * time.Minute
-
 // errNeedsSum ends the attempts to send a part without a checksum.
 var errNeedsSum = &store.Error{Op: "put", Class: store.Permanent, Err: errors.New("the part must be sent with its checksum")}
-
-// mustAnnounce reports whether a part without a checksum has failed within announcePeriod.
-func (s partSender) mustAnnounce() bool {
-	failed := s.job.unannouncedPartFailed.Load()
-	return failed != nil && s.engine.Now().Sub(*failed) < announcePeriod
-}
 
 // tryWithoutSum runs attempt, which sends the part without a checksum. It retries only errors of the
 // source. After an error of the destination and the usual backoff, it returns errNeedsSum.
@@ -40,7 +27,7 @@ func (s partSender) tryWithoutSum(ctx context.Context, attempt func() error) err
 		err := attempt()
 		failed = err != nil && !isSourceErr(err) && !request.IsAborted(err) && !request.IsStale(err)
 		if failed {
-			s.job.unannouncedPartFailed.Store(new(s.engine.Now()))
+			s.job.learned.noteUnannouncedFailure(s.engine.Now())
 		}
 		return err
 	})
@@ -53,7 +40,7 @@ func (s partSender) tryWithoutSum(ctx context.Context, attempt func() error) err
 // mayOmitSum reports whether the job and the destination allow a part to be sent without a checksum.
 func (s partSender) mayOmitSum() bool {
 	kinds := s.sumKinds()
-	return s.job.Verify == "checksum" && kinds.MD5 && kinds.ReplacesParts && !kinds.Announced && !s.mustAnnounce()
+	return s.job.Verify == "checksum" && kinds.MD5 && kinds.ReplacesParts && !kinds.Announced && !s.job.learned.mustAnnounce(s.engine.Now())
 }
 
 // sumKinds returns the checksums that the destination wants, or the zero value if it has no preference.
@@ -68,7 +55,7 @@ func (s partSender) sumKinds() store.SumKinds {
 // applies only to files, because a retry reads a streamed part again.
 func (s partSender) prefersStream() bool {
 	cheap := s.job.Source.Abilities().HasCheapReads()
-	return cheap && s.whole == nil && s.job.partsReturned.MD5() && s.sumKinds().PartsByMD5 && s.mayOmitSum()
+	return cheap && s.whole == nil && s.job.learned.partsReturned.MD5() && s.sumKinds().PartsByMD5 && s.mayOmitSum()
 }
 
 // streamForLanes streams the part. If that fails or the response has no MD5, the part is sent from

@@ -138,7 +138,7 @@ func (s partSender) transferOnce(ctx context.Context) error {
 
 // streamsAsSafely reports whether streaming the part would neither weaken its verification nor slow it down.
 func (s partSender) streamsAsSafely() bool {
-	returned := &s.job.partsReturned
+	returned := &s.job.learned.partsReturned
 	return s.whole == nil && !s.needsSumFirst() && (s.job.Verify != "checksum" || returned.MD5() || returned.CRC())
 }
 

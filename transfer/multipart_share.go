@@ -355,7 +355,7 @@ func (m *multipart) shareable() bool {
 
 // sumsOnOneNode reports whether the source can be checked only if this node reads all of it.
 func (m *multipart) sumsOnOneNode() bool {
-	return m.whole != nil || m.sharesLoseCheck(!m.job.unlistedPartMD5s.Load())
+	return m.whole != nil || m.sharesLoseCheck(m.job.learned.listsPartMD5s())
 }
 
 // sharesLoseCheck reports whether the source has a checksum that this node could check, but none that follows
@@ -539,7 +539,7 @@ func (m *multipart) acceptShares(ctx context.Context) (again bool, err error) {
 			m.engine.Log.Warn("parts in the upload do not match those that another node sent; uploading them again",
 				"job", m.job.ID, "task", m.task.ID, "key", m.key, "first", sh.First+1, "last", sh.End)
 		case m.sharesLoseCheck(checksum.CombineParts(parts).PartsMD5 != ""): // This node reads them again.
-			m.job.unlistedPartMD5s.Store(true)
+			m.job.learned.noteUnlistedPartMD5()
 		default:
 			m.acceptShare(sh, parts)
 			continue

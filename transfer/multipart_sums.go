@@ -33,7 +33,7 @@ func (s partSender) sumsToAnnounce(sums store.Checksums) store.Checksums {
 // destination's. The MD5s show later whether the object was assembled from the verified parts.
 func (s partSender) learnSums(sent, returned store.Checksums) store.Checksums {
 	s.returned.Observe(sent, returned)
-	s.job.partsReturned.Observe(sent, returned)
+	s.job.learned.partsReturned.Observe(sent, returned)
 	if s.plan.sameParts && sent.MD5 == "" {
 		sent.MD5 = returned.MD5
 	}

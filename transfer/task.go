@@ -3,11 +3,9 @@ package transfer
 import (
 	"context"
 	"errors"
-	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/tally"
-	"github.com/bucketbrigade/brigade/transfer/access"
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/filter"
@@ -128,33 +126,13 @@ type Job struct {
 	// Order holds the stores that may be switched to list_order=none.
 	Order listing.Fallback
 
-	copies           copyTracker
-	access           access.Destination
-	deleteChecks     deleteChecks
-	parked           parkedListing
-	plainDirectories recentDirectories
-	rejectedClasses  rejectedClasses
-	storedProperties storedProperties
-	dirXattrs        xattr.DirLosses
-	copyDenials      copyDenials
-	rereads          rereadPolicy
-	// unlistedPartMD5s is set once the destination has listed parts without the checksums that the source needs.
-	unlistedPartMD5s atomic.Bool
-	// opaquePartETags is set once the destination's multipart ETags are known not to be derived
-	// from the MD5s of the parts.
-	opaquePartETags atomic.Bool
-	// partsReturned records the checksums in the responses to the parts of all uploads.
-	partsReturned checksum.Returned
-	// unannouncedPartFailed is when a part that was sent without a checksum last failed, or nil.
-	unannouncedPartFailed atomic.Pointer[time.Time]
+	learned      learnedState // the behavior of the stores, as their responses on this node have shown it
+	copies       copyTracker
+	deleteChecks deleteChecks
+	parked       parkedListing
+	dirXattrs    xattr.DirLosses
 	// partMD5s hashes the parts that were sent from memory without a checksum.
 	partMD5s checksum.MD5Batcher
-	// unreliableSums is set once the destination has reported a wrong checksum for an object whose
-	// content was correct.
-	unreliableSums atomic.Bool
-	// reportsNoSums is set once the destination has stored an object without reporting a checksum,
-	// and that object was either read back successfully or could not be read at all.
-	reportsNoSums atomic.Bool
 }
 
 // Task is one unit of work assigned to a node. The bounds From and To are either "" or a result of
