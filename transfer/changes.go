@@ -68,7 +68,12 @@ type changesHandler struct{ handler.Handler }
 // because a follower runs for as long as its job. It uses no bundles, because changesHandler may
 // have to look a key up again after its write.
 func (t *taskRun) newChangeCopier() *copyHandler {
-	return &copyHandler{taskRun: t, decide: (*keyWorker).decideChange, links: &t.task.Changes.links}
+	h := t.newCopyHandler()
+	h.decide, h.bundles, h.plain = (*keyWorker).decideChange, nil, nil
+	if h.links != nil {
+		h.links = &t.task.Changes.links
+	}
+	return h
 }
 
 // Traits implements handler.Handler.

@@ -315,7 +315,9 @@ func (c *copier) result(err error) Result {
 		// Put these losses first, because a record holds at most MaxLosses.
 		r.Lost = append(c.lostFeatures(r.Lost), r.Lost...)
 		c.engine.Meter.Objects.Add(1)
-		c.noteCopyMethod()
+		if c.serverSide || c.copyDenial != nil {
+			c.noteCopyMethod()
+		}
 		if r.How == "server-side" {
 			c.engine.Meter.ServerSide.Add(r.Source.Size)
 		}

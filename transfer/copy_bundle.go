@@ -25,17 +25,10 @@ type deferredWrite struct {
 	written bool              // the write has succeeded and is verified
 }
 
-// canDeferWrite reports whether the write of a copy can join a bundle. That is not possible if the
-// write is part of the creation of hard links.
-func (c *copier) canDeferWrite() bool {
-	to, ok := c.job.Destination.(store.BundleWriter)
-	return ok && to.WantsBundles() && c.link == nil
-}
-
-// deferWrite saves the write of a new small file for a bundle if the copy allows that, and reports
+// deferWrite saves the write of a new small file for a bundle if that is possible, and reports
 // whether it did. If so, the bundle releases the buffer content.
 func (c *copier) deferWrite(content []byte, sums store.Checksums, opts *store.PutOptions) bool {
-	if !c.mayDefer || c.replaces() || len(content) > maxEarlyRelease {
+	if c.replaces() || len(content) > maxEarlyRelease {
 		return false
 	}
 	c.res.How, c.res.Sums = "put", sums

@@ -20,7 +20,7 @@ func (job *Job) KeepsHardLinks() bool {
 // nil if the item is not a hard link to preserve.
 func (w *keyWorker) enterLinks(ctx context.Context, it *item, links *hardlink.Tracker) (*hardlink.Turn, error) {
 	from, ok := w.job.Source.(store.FileSystem)
-	if !ok || !w.job.KeepsHardLinks() || it.src.Kind != store.KindObject {
+	if !ok || it.src.Kind != store.KindObject {
 		return nil, nil
 	}
 	return links.Enter(ctx, w.lease, from, w.job.Destination.(store.FileSystem), it.key(), it.reservation.Release)
@@ -46,10 +46,8 @@ func (c *copier) putHardLink(ctx context.Context) (done bool, err error) {
 
 // noteLink offers a finished copy to the other names of its file. Those names are no loss, because
 // the Finish task links the ones that turn does not, or reports them.
-func (job *Job) noteLink(turn *hardlink.Turn, res *Result) {
-	if job.KeepsHardLinks() {
-		res.Lost = slices.DeleteFunc(res.Lost, func(l store.Loss) bool { return l.What == "hard link" })
-	}
+func noteLink(turn *hardlink.Turn, res *Result) {
+	res.Lost = slices.DeleteFunc(res.Lost, func(l store.Loss) bool { return l.What == "hard link" })
 	if turn != nil && res.Outcome == record.Copied && !res.Found && !res.Grew {
 		// Every result gets its own loss for the time.
 		lost := slices.DeleteFunc(slices.Clone(res.Lost), func(l store.Loss) bool { return l.What == "mtime" })

@@ -100,7 +100,7 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 		return c.putAsLink(ctx, string(content), opts)
 	}
 	opts.Source = c.source.attrs
-	if c.deferWrite(content, sums, &opts) {
+	if c.mayDefer && c.deferWrite(content, sums, &opts) {
 		content = nil
 		return nil
 	}

@@ -137,7 +137,7 @@ func (t *taskRun) directoryKeepReason(ctx context.Context, dir *store.Object) (s
 // obstacle will be kept, it adds the reason to the record. It returns an error only if the task
 // must end.
 func (t *taskRun) classifyBlocked(ctx context.Context, key string, done *keyResult) error {
-	if done.Class != string(store.Permanent) || !t.job.selectsDeletions() || !t.job.hasDirectories() {
+	if done.Class != string(store.Permanent) || !t.job.selectsDeletions() {
 		return nil
 	}
 	in, err := t.findObstacle(ctx, key)

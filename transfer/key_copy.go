@@ -17,19 +17,25 @@ type copyHandler struct {
 	*taskRun
 	// decide compares a key whose verdict is Undecided. It returns nil if the key must be copied.
 	decide func(*keyWorker, context.Context, *item) (*keyResult, error)
-	// bundles is set if the writes of small files may be deferred to a bundle.
-	bundles bool
-	links   *hardlink.Tracker // the copies of hard-linked files
+	// replaces is set if the job examines an existing object before it overwrites it; see replacer.
+	replaces bool
+	// bundles is the destination if the writes of small files may be deferred to a bundle, or nil.
+	bundles store.BundleWriter
+	links   *hardlink.Tracker // the copies of hard-linked files; nil unless the job preserves links
 	// plain remembers the directories that checkNesting has examined. If it is nil, none are remembered.
 	plain *recentDirectories
 }
 
 // newCopyHandler returns the handler for the copies of a pass.
 func (t *taskRun) newCopyHandler() *copyHandler {
-	return &copyHandler{
-		taskRun: t, decide: (*keyWorker).decideByStat, bundles: true,
-		links: &t.job.copies.links, plain: &t.job.learned.plainDirectories,
+	job := t.job
+	h := &copyHandler{taskRun: t, decide: (*keyWorker).decideByStat, plain: &job.learned.plainDirectories}
+	h.replaces = job.checksBeforeOverwrite() || job.keepsExisting()
+	h.bundles, _ = job.Destination.(store.BundleWriter)
+	if job.KeepsHardLinks() {
+		h.links = &job.copies.links
 	}
+	return h
 }
 
 // Traits implements handler.Handler.
@@ -145,16 +151,18 @@ func (h *copyHandler) copyItem(ctx context.Context, w *keyWorker, it *item) (*ke
 		c.waiter = it
 	}
 	var err error
-	if c.link, err = w.enterLinks(ctx, it, h.links); err != nil {
-		return nil, err
+	if h.links != nil {
+		if c.link, err = w.enterLinks(ctx, it, h.links); err != nil {
+			return nil, err
+		}
+		defer c.link.Leave()
 	}
-	defer c.link.Leave()
 	began := w.job.copies.begin()
-	if w.job.checksBeforeOverwrite() || w.job.keepsExisting() {
+	if h.replaces {
 		res := w.replaceObject(ctx, c, it)
 		return w.finishCopy(ctx, it, c, began, &res)
 	}
-	c.mayDefer = h.bundles && c.canDeferWrite()
+	c.mayDefer = h.bundles != nil && h.bundles.WantsBundles() && c.link == nil // A link needs its file first.
 	err = c.copy(ctx)
 	if d := c.deferred; d != nil {
 		d.copier, d.began, it.deferred = c, began, d
@@ -176,7 +184,9 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, began i
 		return nil, err
 	}
 	it.resumed = res.resumed
-	w.job.noteLink(c.link, res)
+	if w.job.KeepsHardLinks() {
+		noteLink(c.link, res)
+	}
 	done := w.settleCopy(it.src, res)
 	if done.Record.Outcome == record.Skipped && w.job.isProtected() { // The content of the object that was kept is equal.
 		return w.refresh(ctx, it.src, done)
@@ -186,6 +196,10 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, began i
 	if done.Record.Outcome != record.Filtered {
 		done.Record.Reason = record.WithSaved(done.Record.Reason, res.Saved)
 	}
+	if done.Class != string(store.Permanent) || !w.job.hasDirectories() {
+		return done, nil
+	}
+	// A file or directory may be in the way.
 	if err := w.reportBlockedConflict(ctx, it.src, done); err != nil {
 		return nil, err
 	}

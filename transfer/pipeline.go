@@ -46,7 +46,7 @@ type pipeline struct {
 	outer     context.Context // the task's context, used to commit progress after a failure
 	cancel    context.CancelCauseFunc
 	batch     *batch
-	bundles   *bundle.Collector[*queuedKey] // collects the keys whose writes are deferred
+	bundles   *bundle.Collector[*queuedKey] // collects the keys whose writes are deferred; may be nil
 
 	attempted sync.Map // the keys of inherited uploads that a copy has handled
 }
@@ -95,7 +95,10 @@ func (p *pipeline) run(ctx context.Context, next func(context.Context) (item, bo
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer p.split.close()
 	defer cancel(nil)
-	p.cancel, p.bundles = cancel, p.newBundles(ctx)
+	p.cancel = cancel
+	if _, ok := p.job.Destination.(store.BundleWriter); ok {
+		p.bundles = p.newBundles(ctx)
+	}
 	settler := make(chan error, 1)
 	go func() {
 		err := store.CatchPanic(func() error { return p.settleAll(ctx) })

@@ -102,8 +102,10 @@ func (p *pipeline) commit(ctx context.Context, done bool) error {
 	b := p.batch
 	if done {
 		b.to, b.toLine = p.task.To, p.task.EndLine
-		if err := p.dropUnusedUploads(ctx); err != nil {
-			return err
+		if len(p.task.Uploads) > 0 {
+			if err := p.dropUnusedUploads(ctx); err != nil {
+				return err
+			}
 		}
 		if err := p.checkDestinationPlace(ctx); err != nil {
 			return err

@@ -124,7 +124,7 @@ func (job *Job) checkFilled(ctx context.Context, key string) error {
 // reportBlockedConflict turns a failed copy into a conflict if a protected file or directory is in
 // its way. It returns an error only if the task must end.
 func (t *taskRun) reportBlockedConflict(ctx context.Context, src *store.Object, done *keyResult) error {
-	if !t.job.isProtected() || done.Class != string(store.Permanent) || !t.job.hasDirectories() {
+	if !t.job.isProtected() {
 		return nil
 	}
 	protected := false
