@@ -4,7 +4,12 @@ import (
 	"context"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/access"
+	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -344,4 +349,273 @@ func (e *taskEnv) statSource(ctx context.Context, o *store.Object) (store.Object
 		now.Key, now.Origin = o.Key, o.Origin
 	}
 	return now, err
+}
+
+// slowCopy is a pessimistic copy rate in bytes per second, used to estimate when a copy began.
+const slowCopy = 1 << 20
+
+// compareTimes compares the listed modification times. An object store lists only the upload time.
+// If either store is an object store, different times are therefore inconclusive, and the times
+// recorded in the metadata must be compared.
+func compareTimes(job *Job, src, dst *store.Object) compare.Result {
+	if src.ModTime.IsZero() {
+		return compare.Undecided
+	}
+	unit := job.listedUnit(src)
+	if !job.Destination.Abilities().KeepsModTime() {
+		unit = compare.UnitOf(job.Destination)
+	}
+	equal := compare.HasTime(job.Destination, dst, src.ModTime, unit)
+	switch {
+	case equal && !job.copyMayBeOlder(src, dst):
+		return compare.Equal
+	case job.Source.Abilities().KeepsModTime() && job.Destination.Abilities().KeepsModTime():
+		return compare.Differs
+	}
+	return compare.Undecided
+}
+
+// listedUnit returns the precision of a source object's ModTime. Every digit of a listed time is
+// significant, but Stat returns only the whole seconds of Last-Modified. The copies of a watching
+// job may have their time from a Stat.
+func (job *Job) listedUnit(src *store.Object) time.Duration {
+	if src.Meta == nil && !job.Watched {
+		return time.Nanosecond
+	}
+	return compare.UnitOf(job.Source)
+}
+
+// copiedTime reports whether dst has the modification time that a copy would have set, which is the
+// file's time on a file system and the time in the metadata elsewhere. unit is the precision of
+// want.
+func (job *Job) copiedTime(dst *store.Object, want time.Time, unit time.Duration) bool {
+	if job.Destination.Abilities().KeepsModTime() {
+		return compare.HasTime(job.Destination, dst, want, unit)
+	}
+	have, ok := compare.RecordedTime(dst.Meta)
+	return ok && compare.SameTime(have, want, unit)
+}
+
+// copyMayBeOlder reports whether dst may be a copy of an earlier version of a bucket object even
+// though their times are equal. This can happen if the object was uploaded after the copy began,
+// either within the same second or with the same recorded time. Once a pass with the same filter
+// and comparison rule has started after the upload, later passes no longer need to check.
+func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
+	from := job.Source.Abilities()
+	if job.Compare == "mtime" || src.ETag == "" || from.VersionsByTime() || from.Scheme == store.ListScheme {
+		return false
+	}
+	unit := max(compare.StepOf(src.ModTime), time.Millisecond)
+	// the latest possible upload time
+	uploaded := src.ModTime.Add(min(unit, compare.UnitOf(job.Source)))
+	copying := time.Duration(src.Size/slowCopy) * time.Second
+	later, known := job.writtenSince(dst, uploaded.Add(skewNoise+copying))
+	if later || !known {
+		return false
+	}
+	start, _ := job.Carried.Window(src.Key, job.PrevStart, job.PrevEnd)
+	// The first condition is also true if there was no previous pass.
+	if start.Before(uploaded) || job.Filter.TooYoung(src.ModTime, start) {
+		return true
+	}
+	if job.List == nil && !job.Filter.SelectsArrivals() {
+		return false
+	}
+	// The previous pass may not have selected this key. Compare the content only if the copy
+	// clearly predates the upload. Otherwise a copy made just after the upload would be compared
+	// again in every pass.
+	followed, _ := job.writtenSince(dst, src.ModTime.Add(-skewNoise))
+	return !followed
+}
+
+// compareTimeOrContent compares the modification time that dst was copied with, and falls back to
+// comparing content if that is inconclusive. want is the source's time and unit is its precision.
+func (e *taskEnv) compareTimeOrContent(ctx context.Context, src, dst *store.Object, want time.Time, unit time.Duration) (compare.Result, error) {
+	equal := e.job.copiedTime(dst, want, unit)
+	switch {
+	case equal && !e.job.copyMayBeOlder(src, dst):
+		return compare.Equal, nil
+	case !equal && !e.job.mayBeRounded(dst, want):
+		return compare.Differs, nil
+	}
+	return e.compareContent(ctx, src, dst)
+}
+
+// compareContent compares two objects of the same size by reading one or both of them.
+func (e *taskEnv) compareContent(ctx context.Context, src, dst *store.Object) (compare.Result, error) {
+	equal, _, err := e.contents().sameBytes(ctx, src, dst)
+	if err != nil && (ctx.Err() != nil || request.IsAborted(err)) {
+		return compare.Undecided, err
+	}
+	return compare.EqualIf(equal && err == nil), nil // if the comparison fails, copy the object
+}
+
+// mayBeRounded reports whether the time in dst's metadata may be want as rounded by another tool,
+// and whether comparing content is cheaper than copying. Comparing is cheaper only if later passes
+// can then trust the listings. Other jobs copy the object once, which records the exact time.
+func (job *Job) mayBeRounded(dst *store.Object, want time.Time) bool {
+	have, ok := compare.RecordedTime(dst.Meta)
+	return ok && compare.SameDigits(have, want) && job.Compare != "mtime" && !job.Update && job.List == nil
+}
+
+// Size and modification time identify a destination object only if its write was verified. An
+// object that was corrupted on the way can have the right size, and its modification time is the
+// one that Brigade set. The functions in this file compare such objects by content.
+
+// compareForRetry is like compare, for a key in a list task. In a retry, class is the class of the
+// key's earlier failure.
+func (t *taskRun) compareForRetry(src, dst *store.Object, class string) compare.Result {
+	v := t.compare(src, dst)
+	failed := t.task.Retry || class != ""
+	if !failed || t.job.Type != TypeCopy || t.job.Histories != nil || dst == nil || src.Kind == store.KindDir || !t.job.distrusts(class) {
+		return v
+	}
+	if equal, known, _ := src.Sums.Match(dst.Sums); known && equal && class != string(store.Mismatch) && v == compare.Equal {
+		return compare.Equal
+	}
+	return compare.Differs
+}
+
+// distrusts reports whether the destination object can no longer be trusted after its key failed
+// with the given class. With "compare: missing", existing objects are accepted as they are, unless
+// a mismatch shows that this job may have written the object.
+func (job *Job) distrusts(class string) bool {
+	return job.Compare != "missing" || class == string(store.Mismatch)
+}
+
+// mayBeUnverified reports whether this job may have written a destination object without verifying
+// it afterward.
+func (t *taskRun) mayBeUnverified(key string, dst *store.Object) bool {
+	if !t.task.Takeover && t.job.Carried == nil {
+		return false // the common case
+	}
+	if t.job.Type != TypeCopy || t.job.Verify != "checksum" || dst.Kind != store.KindObject {
+		return false
+	}
+	since, doubted := t.job.Carried.Since(key)
+	if t.task.Takeover && !doubted {
+		since, doubted = t.startTime(), true
+	}
+	if !doubted {
+		return false
+	}
+	written, known := t.job.writtenSince(dst, since.Add(-clockSlack))
+	return written || !known
+}
+
+// clockSlack is the allowed error in the clock offset between the source and the destination, which
+// is measured when a pass begins. Stores report their time in whole seconds, and the response takes
+// a round trip.
+const clockSlack = 10 * time.Second
+
+// writtenSince reports whether dst was stored at or after since, which is a time on the source's
+// clock. known is false if the destination does not report when it stored the object.
+func (job *Job) writtenSince(dst *store.Object, since time.Time) (written, known bool) {
+	at := dst.Written
+	if at.IsZero() {
+		if job.Destination.Abilities().KeepsModTime() {
+			// ModTime was copied from the source, so it does not show when the object was stored.
+			return false, false
+		}
+		at = dst.ModTime
+	}
+	since = since.Add(job.Skew)
+	if at.Nanosecond() == 0 {
+		since = since.Truncate(time.Second)
+	}
+	return !at.Before(since), true
+}
+
+// compareUnverified compares the content of an object whose write may never have been verified, or
+// whose job hashes files. It uses a checksum that both stores report, or else reads the content. It
+// also returns the check that decided the result. If the content cannot be read, the object is
+// copied again.
+func (t *taskRun) compareUnverified(ctx context.Context, src, dst *store.Object) (v compare.Result, check contentCheck, err error) {
+	if src.Size != dst.Size {
+		return compare.Differs, check, nil
+	}
+	if equal, known, by := src.Sums.Match(dst.Sums); known {
+		return compare.EqualIf(equal), contentCheck{by: by}, nil
+	}
+	full, err := t.statSource(ctx, src)
+	if err != nil {
+		return compare.Undecided, check, err
+	}
+	if full.Size != dst.Size {
+		return compare.Differs, check, nil
+	}
+	if t.job.hashesFiles() && representsLink(&full) && dst.Kind == store.KindObject && !representsLink(dst) {
+		return compare.Differs, check, nil // the copy of a link is a link, not a file that holds its target
+	}
+	if equal, known, by := full.Sums.Match(dst.Sums); known {
+		return compare.EqualIf(equal), contentCheck{by: by}, nil
+	}
+	equal, read, err := t.contents().compareBytes(ctx, &full, dst)
+	switch {
+	case err == nil:
+		return compare.EqualIf(equal), read, nil
+	case ctx.Err() != nil || request.IsAborted(err):
+		return compare.Undecided, check, err
+	}
+	return compare.Differs, check, nil
+}
+
+// copiedAgain is the reason recorded for a key that was copied because it failed in an earlier
+// pass.
+const copiedAgain = "failed in the previous pass"
+
+// LoadBacklog reads the work that earlier passes of a job left undone. See [backlog.Load].
+func LoadBacklog(ctx context.Context, spool Spool, job *Job, undone []backlog.Entry, unread func(error)) (*backlog.Backlog, error) {
+	return backlog.Load(ctx, spool, backlog.Options{FromList: job.List != nil, Distrusts: job.distrusts}, undone, unread)
+}
+
+// compareDenied is compareByStat for a destination object whose Stat failed with the error denied.
+func (t *taskRun) compareDenied(ctx context.Context, src, dst *store.Object, denied error) (compare.Result, contentCheck, *store.Object, error) {
+	if dst.Size < 0 { // a list cut has only the ETag
+		listed, err := t.job.learned.access.Find(ctx, t.requests.Destination(), dst.Key, denied)
+		if store.ClassOf(err) == store.NotFound {
+			return compare.Absent, contentCheck{}, nil, nil
+		}
+		if err != nil {
+			return compare.Undecided, contentCheck{}, dst, err
+		}
+		dst = &listed
+	}
+	t.job.learned.access.WarnOnce(t.engine.Log, t.job.ID, denied)
+	if t.job.skipsExisting() { // nothing shows that this job wrote the object
+		return compare.Equal, contentCheck{}, dst, nil
+	}
+	full, err := t.statSource(ctx, src)
+	if err != nil {
+		return compare.Undecided, contentCheck{}, dst, sourceErr(err)
+	}
+	how := access.Comparison{Skew: t.job.Skew, Rule: t.job.Compare, Unverified: t.mayBeUnverified(src.Key, dst), Hash: t.contents().readSource}
+	v, err := how.Compare(ctx, &full, dst)
+	if ctx.Err() == nil && !request.IsAborted(err) {
+		err = nil // the copy reports a source that cannot be read
+	}
+	if v.Result != compare.Equal {
+		return v.Result, contentCheck{note: v.Reason}, dst, err
+	}
+	check := contentCheck{by: v.By, sums: v.Sums, note: record.ReasonListedChecksum}
+	if v.By == "" {
+		check.note = record.ReasonListedTime
+	}
+	return compare.Equal, check, dst, nil
+}
+
+// errNotLookedUp is the result of looking up a key at a destination that may only be written.
+var errNotLookedUp = &store.Error{Op: "stat", Class: store.NotFound}
+
+// lookUp returns the destination object at key. If it cannot be read, the result is its listing
+// entry, which may be a few seconds old unless fresh is set. A job with WriteOnly, which overwrites
+// every object, finds none.
+func (e *taskEnv) lookUp(ctx context.Context, key string, fresh bool) (store.Object, error) {
+	switch {
+	case e.job.WriteOnly:
+		return store.Object{}, errNotLookedUp
+	case fresh:
+		return listing.Stat(ctx, e.requests.Destination(), key)
+	}
+	return e.job.learned.access.Stat(ctx, e.requests.Destination(), key)
 }

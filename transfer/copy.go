@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/access"
+	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -376,4 +379,305 @@ func (c *copyState) countSent(n int) {
 func (c *copyState) hasOnlyWholeSums() bool {
 	s := c.src.Sums
 	return (s.MD5 != "" || s.SHA256 != "" || s.SHA1 != "") && s.CRC64NVME == "" && s.CRC32C == "" && s.CRC32 == "" && s.CRC64ECMA == "" && s.QETag == ""
+}
+
+// maxYieldSize is the largest object size, in bytes, for which a copy lets other goroutines run between
+// its read and its write. Larger objects would be evicted from the CPU cache in the meantime.
+const maxYieldSize = 64 << 10
+
+// putMarker writes a directory marker.
+func (c *copier) putMarker(ctx context.Context) error {
+	if reason := c.job.rootMarkerReason(&c.src); reason != "" { // only a retry gets here
+		return sourceErr(store.NoObject(reason))
+	}
+	if (c.job.Metadata || c.job.keepsXattrs()) && c.job.Source.Abilities().Metadata {
+		if err := c.source.loadMetadata(ctx); err != nil {
+			return err
+		}
+	}
+	opts := c.meta.putOptions(true, nil)
+	opts.Kind = store.KindDir
+	if c.job.isFilledMarker(&c.src) {
+		c.meta.addLosses(markerLoss(&c.src))
+	}
+	return c.putBytes(ctx, []byte{}, store.Checksums{}, opts)
+}
+
+// putLink writes a symbolic link. On a file system it creates a real link. In an object store it
+// creates an object that contains the target and is marked as a link in its metadata.
+func (c *copier) putLink(ctx context.Context) error {
+	c.res.How = "put"
+	if err := c.source.recheck(ctx); err != nil {
+		return err
+	}
+	if err := c.meta.readXattrs(ctx); err != nil {
+		return err
+	}
+	opts := c.meta.putOptions(true, nil)
+	if c.job.Destination.Abilities().Metadata {
+		opts.Meta = withUser(opts.Meta, store.KindKey, store.KindValueSymlink)
+		target := []byte(c.src.Target)
+		return c.putBytes(ctx, target, checksum.Sum(chooseSums(c.job, store.Checksums{}, summedBefore), target), opts)
+	}
+	return c.putAsLink(ctx, c.src.Target, opts)
+}
+
+// putAsLink creates a symbolic link on a file system. It does not check the size that the
+// destination reports.
+func (c *copier) putAsLink(ctx context.Context, target string, opts store.PutOptions) error {
+	opts.Kind, opts.Target = store.KindSymlink, target
+	return c.requests.Retry(ctx, func() error {
+		c.attempts.Add(1)
+		opts.Condition = c.cond
+		dst, err := c.requests.Destination().Put(ctx, c.key, store.Body{Bytes: []byte{}}, opts)
+		c.res.Source, c.res.Destination = c.src, dst
+		return err
+	})
+}
+
+// putBuffered reads a small object into memory, so that a retry need not read it again. During an
+// outage it releases the buffer and starts over.
+func (c *copier) putBuffered(ctx context.Context) error {
+	work := func(requests request.Client) error { return c.with(requests).putBufferedOnce(ctx) }
+	return c.requests.RetryHoldingMemory(ctx, work, func(requests request.Client) (bool, error) {
+		if c.sent.Load() == 0 {
+			return true, nil
+		}
+		arrived, err := c.with(requests).verifier.renewCondition(ctx)
+		return !arrived, err
+	})
+}
+
+func (c *copier) putBufferedOnce(ctx context.Context) error {
+	content := []byte{}
+	if c.src.Size > 0 {
+		buf, err := c.engine.Memory.Get(ctx, int(c.src.Size))
+		if err != nil {
+			return fmt.Errorf("wait for memory: %w", err)
+		}
+		content = buf
+	}
+	defer func() { c.releaseContent(content) }()
+	var sums store.Checksums
+	err := c.requests.RetryRead(ctx, func() (err error) {
+		sums, err = c.source.readWhole(ctx, content)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	opts := c.meta.putOptions(c.meta.listingsComparable(), content)
+	if c.meta.isRecordedLink() {
+		return c.putAsLink(ctx, string(content), opts)
+	}
+	opts.Source = c.source.attrs
+	if c.mayDefer && c.deferWrite(content, sums, &opts) {
+		content = nil
+		return nil
+	}
+	if len(content) <= maxYieldSize {
+		// Let the other ready objects be read first. The code of a whole copy does not fit in the
+		// processor's caches, so running each stage for many objects saves about 5% of the CPU time.
+		runtime.Gosched()
+	}
+	return c.putBytes(ctx, content, sums, opts)
+}
+
+// releaseContent returns the content of a buffered object to the pool. Empty content has no buffer.
+func (e *taskEnv) releaseContent(content []byte) {
+	if len(content) > 0 {
+		e.engine.Memory.Put(content)
+	}
+}
+
+// putBytes writes content that is in memory.
+func (c *copier) putBytes(ctx context.Context, content []byte, sums store.Checksums, opts store.PutOptions) error {
+	c.res.How, c.res.Sums = "put", sums
+	return c.requests.Retry(ctx, c.requests.PayOnRetry(ctx, len(content), func() error {
+		if err := c.checkGuard(ctx); err != nil {
+			return err
+		}
+		c.attempts.Add(1)
+		c.progress.restart()
+		opts.Condition, opts.Waiter = c.cond, c.waiter
+		size := int64(len(content))
+		dst, err := c.requests.Destination().Put(ctx, c.key, store.Body{Bytes: content, Size: size, Sums: sums}, opts)
+		c.countSent(len(content))
+		if err != nil {
+			return err
+		}
+		if _, known, _ := sums.Match(dst.Sums); !known && c.job.Verify == "checksum" {
+			// the response has a different checksum type than expected
+			sums = sums.Merge(checksum.Sum(checksum.SetOf(dst.Sums), content))
+		}
+		return c.verifier.checkResponse(dst, size, sums)
+	}))
+}
+
+// putStream streams an object from the source to the destination in a single request.
+func (c *copier) putStream(ctx context.Context) error {
+	c.res.How = "stream"
+	return c.requests.Retry(ctx, func() error { return c.streamOnce(ctx) })
+}
+
+func (c *copier) streamOnce(ctx context.Context) error {
+	// A server with conditional writes may lock the key until the body is complete.
+	guardsFirst := c.job.Destination.Abilities().Conditional
+	if guardsFirst {
+		if err := c.checkGuard(ctx); err != nil {
+			return err
+		}
+	}
+	c.attempts.Add(1)
+	c.progress.restart()
+	want := func(now *store.Object) checksum.Set {
+		c.source.mergeResponse(now)
+		return c.source.addConfirmSum(chooseSums(c.job, c.src.Sums, summedAfter))
+	}
+	b, err := c.source.newBody(ctx, 0, c.src.Size, want, func(ctx context.Context, sums store.Checksums) error {
+		if err := c.source.confirm(ctx, sums, readPiece{0, c.src.Size, sums}); err != nil {
+			return err
+		}
+		if guardsFirst {
+			return nil
+		}
+		return c.checkGuard(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	defer b.cancel()
+	opts := c.meta.putOptions(c.meta.listingsComparable(), nil)
+	opts.Condition = c.cond
+	dst, err := c.requests.Destination().Put(b.ctx, c.key, store.Body{Reader: b, Size: c.src.Size}, opts)
+	if b.complete {
+		c.res.Sums = b.sums
+	}
+	switch {
+	case err != nil:
+		return err
+	case !b.complete:
+		c.verifier.markDamaged(dst)
+		return &store.Error{Op: "put", Key: c.key, Class: store.Mismatch, Err: fmt.Errorf("the destination acknowledged the write before all data was sent")}
+	}
+	return c.verifier.checkResponse(dst, c.src.Size, b.sums)
+}
+
+// tagsLostByStreaming returns a loss if a denied server-side copy would have kept the object's tags.
+func (c *copier) tagsLostByStreaming(ctx context.Context) []store.Loss {
+	denied := c.copyDenial != nil || !c.serverSide && c.job.learned.copyDenials.consecutive.Load() >= maxCopyDenials
+	if !denied || c.job.Keep.Tags || !c.job.Destination.Abilities().Tags || len(c.meta.details.Tags)+len(c.meta.lost) > 0 ||
+		!access.MayHaveTags(ctx, c.requests.Source(), c.src.Name()) {
+		return nil
+	}
+	return []store.Loss{{What: "tag", Reason: "the source's tags, if any, were not copied, because the server-side copy was denied"}}
+}
+
+// chooseSums selects the checksums to compute for an object: those that the destination reports,
+// plus one that the source reported. If neither reports any, it selects CRC64NVME for the audit
+// record, because that is the cheapest.
+func chooseSums(job *Job, src store.Checksums, sent sumTiming) checksum.Set {
+	if job.Verify == "none" || job.Verify == "size" {
+		return checksum.Set{}
+	}
+	w := chooseSentSums(job, src, sent)
+	covered := w.MD5 && src.MD5 != "" || w.CRC64NVME && src.CRC64NVME != "" || w.CRC64ECMA && src.CRC64ECMA != "" || w.CRC32C && src.CRC32C != "" ||
+		w.CRC32 && src.CRC32 != "" ||
+		w.QETag && src.QETag != ""
+	switch {
+	case covered:
+	case src.CRC64NVME != "":
+		w.CRC64NVME = true
+	case src.CRC32C != "":
+		w.CRC32C = true
+	case src.CRC64ECMA != "":
+		w.CRC64ECMA = true
+	case src.MD5 != "":
+		w.MD5 = true
+	case src.QETag != "":
+		w.QETag = true
+	case src.CRC32 != "":
+		w.CRC32 = true
+	case src.SHA256 != "":
+		w.SHA256 = true
+	case src.SHA1 != "":
+		w.SHA1 = true
+	}
+	if w.IsEmpty() {
+		w.CRC64NVME = true
+	}
+	return w
+}
+
+// sumTiming says whether checksums are computed before or after the content is sent.
+type sumTiming bool
+
+// The values of sumTiming.
+const (
+	summedBefore sumTiming = true
+	summedAfter  sumTiming = false
+)
+
+// chooseSentSums selects the checksums to compare with the destination's response.
+//
+// If the destination supports both MD5 and CRC64NVME, one of them is enough for content in memory,
+// which can be hashed again. MD5 is used if the job records it or the source reports only that one;
+// otherwise the cheaper CRC64NVME is used. Streamed content needs both, because the response may
+// omit a CRC64NVME that was not sent in the request. Stores that use CRC64ECMA, CRC32C or QETag
+// always report it, so no other checksum is needed.
+func chooseSentSums(job *Job, src store.Checksums, sent sumTiming) checksum.Set {
+	if job.Destination.Abilities().HashedBeforeWrite {
+		return checksum.Set{}
+	}
+	c, ok := job.Destination.(store.SumChooser)
+	if !ok {
+		return checksum.Set{MD5: true}
+	}
+	told := c.WantSums()
+	if told.CRC64ECMA {
+		return checksum.Set{CRC64ECMA: true}
+	}
+	if told.CRC32C {
+		return checksum.Set{CRC32C: true}
+	}
+	if told.QETag {
+		return checksum.Set{QETag: true}
+	}
+	w := checksum.Set{MD5: told.MD5, CRC64NVME: told.CRC64NVME}
+	if w.MD5 && w.CRC64NVME && sent == summedBefore {
+		w.MD5 = job.Keep.MD5 || src.MD5 != "" && src.CRC64NVME == ""
+		w.CRC64NVME = !w.MD5
+	}
+	return w
+}
+
+// choosePartSums selects the checksums to compute for each part of an object. Of the source's
+// checksums, it considers only those that can be combined from parts. A CRC is preferred to the
+// multipart ETag, because it is cheaper and a mismatch is conclusive.
+func choosePartSums(job *Job, src store.Checksums, plan *partPlan, sent sumTiming) checksum.Set {
+	combinable := store.Checksums{CRC64NVME: src.CRC64NVME, CRC32C: src.CRC32C, CRC32: src.CRC32, CRC64ECMA: src.CRC64ECMA}
+	if plan.part%checksum.QETagBlock == 0 || plan.n == 1 {
+		combinable.QETag = src.QETag
+	}
+	w := chooseSums(job, combinable, sent)
+	if w.IsEmpty() {
+		return w
+	}
+	if reportsQETags(job) {
+		w.MD5 = true // the store returns an MD5 for each part and a QETag for the object
+	}
+	if plan.sameParts && combinable.IsZero() {
+		w.MD5 = true
+		if job.Destination.Abilities().HashedBeforeWrite {
+			// CRC64NVME was selected only as a fallback, and is not needed here.
+			w.CRC64NVME = false
+		}
+	}
+	return w
+}
+
+// reportsQETags reports whether the job's destination returns QETags.
+func reportsQETags(job *Job) bool {
+	by, ok := job.Destination.(store.SumChooser)
+	return ok && by.WantSums().QETag
 }

@@ -2,8 +2,16 @@ package transfer
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"sync/atomic"
 
+	"github.com/bucketbrigade/brigade/transfer/breaker"
+	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -88,4 +96,213 @@ func (c serverCopier) copyOnce(ctx context.Context, opts store.PutOptions) error
 		return err
 	}
 	return c.blameChangedSource(ctx, c.verifier.checkServerCopy(ctx, dst))
+}
+
+// A single-request server-side copy has no intermediate step at which sourceReader.confirm could
+// run. If the copy would replace an object, the source's content is therefore checked against its
+// checksum beforehand.
+
+// maxConfirmRead is the largest source object, in bytes, that is checked by reading it. For larger
+// objects, the requests of a trial upload cost less than the download.
+const maxConfirmRead = 256 << 10
+
+// confirmBeforeServerCopy returns an error of class Mismatch if the copy would replace an object
+// with content that does not match the source's own checksum.
+func (c serverCopier) confirmBeforeServerCopy(ctx context.Context) error {
+	if !c.replaces() || c.job.Verify != "checksum" || c.src.Size == 0 || checksum.SetOf(c.src.Sums).IsEmpty() {
+		return nil
+	}
+	if c.src.Size > min(maxConfirmRead, c.engine.Tuning.BufferedMax) {
+		to, ok := c.job.Destination.(store.MultipartUploader)
+		if !ok || c.by.CopyLimit() == math.MaxInt64 {
+			return nil // the store cannot copy into a part
+		}
+		err := c.trialCopy(ctx, to)
+		if err == nil || request.IsAborted(err) || isSourceErr(err) {
+			return err
+		}
+		// The checksums differ or the store rejected the trial upload, so read the source instead.
+	}
+	return c.confirmByReading(ctx)
+}
+
+// trialCopy asks the store to copy the source into an upload that is never completed, and compares
+// the checksum that the store computes for the part with the source's.
+func (c serverCopier) trialCopy(ctx context.Context, to store.MultipartUploader) error {
+	if err := c.source.loadMetadata(ctx); err != nil {
+		return err
+	}
+	if !hasWholeSum(c.src.Sums) {
+		return nil // the listed ETag was not an MD5
+	}
+	saved := c.res
+	defer func() { c.res = saved }()
+	m := &multipart{copier: c.copier, uploader: to, serverSideBy: c.by}
+	if prev := m.takeCommitted(); prev != nil {
+		if err := c.abortRecorded(ctx, *prev); err != nil {
+			return err
+		}
+	}
+	m.layOut(cutParts(c.src.Size, c.src.Size))
+	err := m.create(ctx)
+	if err == nil {
+		err = m.part(0, c.requests).transfer(ctx)
+		c.progress.restart()
+	}
+	if m.id != "" && !request.IsAborted(err) {
+		err = errors.Join(err, m.abort(ctx, m.id))
+	}
+	if equal, known, name := m.sums[0].Match(c.src.Sums); err == nil && known && !equal {
+		return mismatchError(c.key, name, "the trial copy", m.sums[0], "the source", c.src.Sums)
+	}
+	return err
+}
+
+// confirmByReading reads the source and compares it with its checksum.
+func (c serverCopier) confirmByReading(ctx context.Context) error {
+	return c.requests.RetryRead(ctx, func() error {
+		sums, err := c.source.rehash(ctx, 0, c.src.Size, checksum.SetOf(c.src.Sums))
+		if err != nil {
+			return err
+		}
+		if equal, _, _ := sums.Match(c.src.Sums); equal {
+			return nil
+		}
+		// Unlike a listing, a Stat shows whether the ETag is really an MD5.
+		now, err := c.source.statSameVersion(ctx)
+		if err != nil {
+			return err
+		}
+		equal, known, by := sums.Match(now.Sums)
+		if equal || !known || by == "md5" && c.verifier.hasOpaqueETags(ctx) {
+			return nil
+		}
+		return sourceErr(mismatchError(c.key, by, "the data read", sums, "the source", now.Sums))
+	})
+}
+
+// blameChangedSource checks whether a mismatch after a server-side copy was caused by a change at
+// the source. If the source has changed or been deleted, the store may have ignored the condition
+// and copied a later version. That object is complete, so it must not be deleted as corrupt.
+func (c serverCopier) blameChangedSource(ctx context.Context, failure error) error {
+	if store.ClassOf(failure) != store.Mismatch {
+		return failure
+	}
+	_, err := c.source.statSameVersion(ctx)
+	if store.ClassOf(err) != store.Changed && !errors.Is(err, errVanished) {
+		return failure
+	}
+	c.verifier.damaged, c.verifier.sumDiffers = nil, false
+	return err
+}
+
+// copyPartsWithTags makes a multipart server-side copy that keeps the source's tags. A store copies
+// tags implicitly in a single-request copy, but a multipart upload only has those it was created with.
+//
+// If the job did not ask for tags, credentials that cannot read or write them still copy the
+// object, and the tags are reported as lost.
+func (c serverCopier) copyPartsWithTags(ctx context.Context, to store.MultipartUploader) error {
+	from, hasTags := c.job.Source.(store.TagACLReader)
+	if !hasTags || c.job.Keep.Tags {
+		return c.putParts(ctx, to, c.by)
+	}
+	if err := c.meta.readOptionalTags(ctx, from); err != nil {
+		return err
+	}
+	err := c.putParts(ctx, to, c.by)
+	if len(c.meta.details.Tags) == 0 || !mayRejectTags(err) {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.meta.details.Tags)) {
+		c.meta.lost = append(c.meta.lost, store.Loss{What: "tag", Name: name, Reason: "rejected by the destination: " + errorCode(err)})
+	}
+	c.meta.details.Tags, c.res = nil, Result{}
+	return c.putParts(ctx, to, c.by)
+}
+
+// readOptionalTags reads the source's tags into b.details, or records them as lost. It returns an
+// error only if a later attempt is likely to succeed, because the next pass would skip a copy that
+// lacks its tags.
+func (b *metadataBuilder) readOptionalTags(ctx context.Context, from store.TagACLReader) error {
+	var read store.Metadata
+	var lost []store.Loss
+	err := b.requests.RetryRead(ctx, func() (err error) {
+		lost, err = from.Detail(b.requests.WithHooks(ctx), b.src.Name(), store.Details{Tags: true}, &read)
+		return err
+	})
+	switch {
+	case err == nil:
+		b.details.Tags = read.Tags
+		b.lost = append(b.lost, lost...)
+	case request.IsAborted(err), breaker.IsUnreachable(err), store.ClassOf(err) == store.Throttled:
+		return sourceErr(err)
+	default:
+		b.lost = append(b.lost, store.Loss{What: "tag", Reason: "the source's tags, if any, could not be read: " + errorCode(err)})
+	}
+	return nil
+}
+
+// mayRejectTags reports whether an upload may have failed because it had tags.
+func mayRejectTags(err error) bool {
+	e, ok := errors.AsType[*store.Error](err)
+	if !ok || isSourceErr(err) || errors.Is(err, store.ErrNoParts) || e.Code == "InvalidStorageClass" {
+		return false
+	}
+	return e.Class == store.Auth && e.Op != "copy part" || e.Class == store.Permanent && e.Op == "create upload"
+}
+
+// errorCode returns the provider's code for an error, or else its class.
+func errorCode(err error) string {
+	if e, ok := errors.AsType[*store.Error](err); ok && e.Code != "" {
+		return e.Code
+	}
+	return string(store.ClassOf(err))
+}
+
+// maxCopyDenials is the number of consecutive denied server-side copies after which a job stops
+// trying them. A single denial proves little, because S3 denies only the objects that have tags.
+const maxCopyDenials = 20
+
+// copyDenials tracks the objects that were streamed because their server-side copy was denied.
+type copyDenials struct {
+	consecutive atomic.Int32
+	logged      atomic.Bool
+}
+
+// copiesServerSide reports whether the job should try a server-side copy for the next object.
+func (job *Job) copiesServerSide() bool {
+	by, ok := job.Destination.(store.Copier)
+	return ok && !job.NoServerSideCopy && job.learned.copyDenials.consecutive.Load() < maxCopyDenials && by.CanCopyFrom(job.Source)
+}
+
+// streamsAfter reports whether an object should be streamed after its server-side copy returned
+// err. A server-side copy can need permissions that streaming does not, such as those for tags.
+func (c *copier) streamsAfter(err error) bool {
+	e, ok := errors.AsType[*store.Error](err)
+	switch {
+	case !ok:
+		return false
+	case e.Class != store.Auth:
+		return e.Class == store.Permanent && !c.meta.dropRejectedClass(err)
+	case e.Op == string(request.OpStat) && !isSourceErr(err):
+		return false // the copy was made, and only its verification was denied
+	}
+	c.copyDenial = err
+	return true
+}
+
+// noteCopyMethod updates the job's copyDenials after a successful copy. Failed objects do not count,
+// so that expired credentials cannot turn server-side copies off.
+func (c *copier) noteCopyMethod() {
+	denials := &c.job.learned.copyDenials
+	switch {
+	case c.serverSide:
+		denials.consecutive.Store(0)
+	case c.copyDenial != nil:
+		denials.consecutive.Add(1)
+		if !denials.logged.Swap(true) {
+			c.engine.Log.Warn("a server-side copy was denied, so such objects are streamed, and keep their tags only with preserve.tags; "+
+				"grant the permission, or set server_side_copy: false", "job", c.job.ID, "error", c.copyDenial)
+		}
+	}
 }

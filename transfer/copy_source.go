@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
@@ -352,4 +353,372 @@ func (s sourceReader) prehash(ctx context.Context) error {
 		}
 		return err
 	})
+}
+
+// confirm returns nil if the content that was read is one complete version of the source. Every
+// copy method that transfers content calls it before the step that makes the write visible: the PUT
+// from memory, the last bytes of a streamed PUT, the rename, or the completion of an upload. No
+// check of the source may come later, because by then the previous copy is gone. The argument sums
+// holds the checksums of the whole content, and pieces lists the ranges that were read, in order.
+//
+// Content from a store.SmallFileReader may be confirmed already; see sourceReader.fill.
+func (s sourceReader) confirm(ctx context.Context, sums store.Checksums, pieces ...readPiece) error {
+	if err := s.checkSums(ctx, sums); err != nil {
+		return err
+	}
+	if err := s.checkMultipartETag(ctx, sums, pieces); err != nil {
+		return err
+	}
+	proven := s.res.SourceChecked != ""
+	if s.pinned() && (proven || !s.distrustsPin(len(pieces))) {
+		return nil
+	}
+	// Avoid a Stat, which may have to read the whole object while the destination waits.
+	if s.src.OneStream {
+		if proven {
+			return nil
+		}
+		s = s.with(s.requests.Unmetered())
+	}
+	now, err := s.statSameVersion(ctx)
+	switch {
+	case err != nil:
+		return err
+	case s.changes.growing:
+		s.res.Grew = !s.isVersion(&now)
+		return s.matchesBaseline(pieces)
+	case s.mayBeModified(&now):
+		return s.confirmByRereading(ctx, &now, pieces)
+	}
+	return nil
+}
+
+// distrustsPin reports whether the source must be rechecked even though its reads were conditional
+// on an ETag. A web server keeps sending a file that is rewritten during the response, and some
+// stores ignore the condition on range reads. The extra request is made only if the copy replaces
+// an existing object.
+func (s sourceReader) distrustsPin(pieces int) bool {
+	return s.replaces() && (pieces > 1 || s.job.Source.Abilities().Scheme == store.ListScheme)
+}
+
+// recheck returns an error if the source is no longer the version being copied. It is for sources
+// whose reads are not conditional on an ETag, and compares only size and time.
+func (s sourceReader) recheck(ctx context.Context) error {
+	if s.pinned() {
+		return nil
+	}
+	_, err := s.statSameVersion(ctx)
+	return err
+}
+
+// statSameVersion returns the source object, or an error of class Changed if it is another version.
+func (s sourceReader) statSameVersion(ctx context.Context) (store.Object, error) {
+	now, err := s.stat(ctx)
+	if err == nil && !s.sameVersion(&now) {
+		err = s.changedError(errors.New("its size or modification time changed while it was being read"))
+	}
+	return now, err
+}
+
+// addConfirmSum adds the checksum that confirm needs for a file that is known to be changing,
+// regardless of the job's verify option.
+func (s sourceReader) addConfirmSum(w checksum.Set) checksum.Set {
+	w.CRC64NVME = w.CRC64NVME || s.changes.needsHash()
+	return w
+}
+
+// checkSums is like matchSums, but handles a listed ETag that may not be an MD5. If the content
+// does not match that ETag and the response included no ETag, it stats the source to find out.
+func (s sourceReader) checkSums(ctx context.Context, sums store.Checksums) error {
+	if listed := s.src.Sums; s.noETag && listed.Provisional && sums.MD5 != "" && sums.MD5 != listed.MD5 {
+		if err := s.loadMetadata(ctx); err != nil {
+			return err
+		}
+	}
+	return s.matchSums(sums)
+}
+
+// matchSums compares the checksums of the data read with those that the source reports.
+func (s sourceReader) matchSums(sums store.Checksums) error {
+	equal, known, by := sums.Match(s.src.Sums)
+	if known && !equal {
+		return sourceErr(mismatchError(s.key, by, "the data read", sums, "the source", s.src.Sums))
+	}
+	s.res.SourceChecked = by
+	return nil
+}
+
+// A program that modifies a file in place can restore its modification time afterward, but not its
+// change time (ctime). However, chmod, link and rename also update the ctime, so if only the ctime
+// has changed, the content is compared.
+
+// errModifiedInPlace means that a file was modified while it was being read, although its size and
+// modification time are unchanged.
+var errModifiedInPlace = errors.New("its content was modified, although its size and modification time are unchanged")
+
+// errCtimeChanged means that a file's ctime or inode changed while it was being read, and no
+// checksum was computed that could confirm the content.
+var errCtimeChanged = errors.New("its ctime or inode changed while it was being read")
+
+// The resolution of file system timestamps.
+const (
+	ctimeStep       = 20 * time.Millisecond
+	coarseCtimeStep = 2 * time.Second // for file systems that store whole seconds
+)
+
+// recordCtime saves a file's ctime and identity as they were before any of this version was read.
+func (s sourceReader) recordCtime(now *store.Object) { s.recordCtimeAt(now, s.engine.Now()) }
+
+// recordCtimeAt is like recordCtime, for a read that began no earlier than the time seen.
+func (s sourceReader) recordCtimeAt(now *store.Object, seen time.Time) {
+	if s.ctime.IsZero() {
+		s.ctime, s.identity, s.ctimeSeen = now.Written, now.Identity, seen
+	}
+}
+
+// mayBeModified reports whether a file may have been modified or replaced since recordCtime. That
+// includes a file written just before recordCtime, because a second write within the same clock
+// tick would leave the ctime unchanged.
+func (s sourceReader) mayBeModified(now *store.Object) bool {
+	if s.ctime.IsZero() || now.Written.IsZero() {
+		return false
+	}
+	step := ctimeStep
+	if s.ctime.Nanosecond() == 0 {
+		step = coarseCtimeStep
+	}
+	return !now.Written.Equal(s.ctime) || now.Identity != s.identity || s.ctime.After(s.ctimeSeen.Add(-step))
+}
+
+// confirmByRereading checks a file that may have been modified, although its size and modification
+// time are unchanged. It reads the pieces again and requires the same content.
+func (s sourceReader) confirmByRereading(ctx context.Context, now *store.Object, pieces []readPiece) error {
+	looked := s.engine.Now()
+	if err := s.checkPiecesUnchanged(ctx, pieces); err != nil {
+		return err
+	}
+	if s.prehashed != nil { // the file may have changed between prehash and the copy
+		if err := s.checkPiecesUnchanged(ctx, []readPiece{*s.prehashed}); err != nil {
+			return err
+		}
+	}
+	s.ctime, s.identity, s.ctimeSeen = now.Written, now.Identity, looked
+	return nil
+}
+
+// readPiece is a range of the source together with the checksums of the data read from it.
+type readPiece struct {
+	off, length int64
+	sums        store.Checksums
+}
+
+// checkPiecesUnchanged reads pieces again and returns an error of class Changed if one of them differs.
+func (s sourceReader) checkPiecesUnchanged(ctx context.Context, pieces []readPiece) error {
+	for i := range pieces {
+		if pieces[i].length > 0 && checksum.SetOf(pieces[i].sums).IsEmpty() {
+			return s.changedError(errCtimeChanged)
+		}
+	}
+	var differs atomic.Bool
+	read := func(ctx context.Context, from sourceReader, i int) error {
+		p := &pieces[i]
+		if p.length == 0 || differs.Load() {
+			return nil
+		}
+		sums, err := from.rehash(ctx, p.off, p.length, checksum.SetOf(p.sums))
+		if equal, known, _ := sums.Match(p.sums); err == nil && !(known && equal) {
+			differs.Store(true)
+		}
+		return err
+	}
+	var err error
+	if len(pieces) == 1 {
+		// Read a single piece directly, because this call is already part of the request that sends
+		// it.
+		err = read(ctx, s, 0)
+	} else {
+		err = s.inParallel(ctx, len(pieces), func(ctx context.Context, requests request.Client, i int) error {
+			return requests.Retry(ctx, func() error { return read(ctx, s.with(requests), i) })
+		})
+	}
+	if err == nil && differs.Load() {
+		return s.changedError(errModifiedInPlace)
+	}
+	return err
+}
+
+// rehash computes the checksums of a range of the source, subject to the job's bandwidth limit.
+func (s sourceReader) rehash(ctx context.Context, off, length int64, want checksum.Set) (store.Checksums, error) {
+	return s.hashUnpooled(ctx, off, length, want, func(most int64) (int64, error) {
+		return s.requests.PayPiece(ctx, most)
+	})
+}
+
+// hashUnpooled computes the checksums of a range of the source. The function allow returns how many
+// bytes may be read next. hashUnpooled does not use the buffer pool, because the caller may already
+// hold a pooled buffer.
+func (s sourceReader) hashUnpooled(ctx context.Context, off, length int64, want checksum.Set, allow func(most int64) (int64, error)) (store.Checksums, error) {
+	r, now, err := s.open(ctx, off, length)
+	if err != nil {
+		return store.Checksums{}, err
+	}
+	defer r.Close()
+	s.recordCtime(&now)
+	return s.hashContent(ctx, r, length, want, allow)
+}
+
+// hashContent is like hashUnpooled, for content that is already open.
+func (s sourceReader) hashContent(ctx context.Context, r io.Reader, length int64, want checksum.Set, allow func(most int64) (int64, error)) (store.Checksums, error) {
+	hash, buf := checksum.NewHasher(want), make([]byte, min(length, 64<<10))
+	content := s.requests.Source().Reader(r)
+	for left := length; left > 0; {
+		allowed, err := allow(min(left, int64(len(buf))))
+		if err != nil {
+			return store.Checksums{}, request.Canceled(err)
+		}
+		piece := buf[:allowed]
+		n, err := io.ReadFull(content, piece)
+		if err != nil {
+			return store.Checksums{}, s.explainReadError(ctx, err)
+		}
+		hash.Add(piece)
+		left -= int64(n)
+	}
+	return hash.Sums(), nil
+}
+
+// A file that is continuously appended to never passes the usual recheck, so it is copied up to the
+// length that it had at one point in time. Its content is hashed before that length is taken, and
+// again during the copy. If the two hashes match, the copy is the whole file as it was at that
+// point.
+
+// errVersionChanged means that the source changed after it was listed and before anything was read.
+var errVersionChanged = errors.New("it is no longer the version that was listed")
+
+// errRewritten means that a growing file was also modified in place, as happens with database
+// files.
+var errRewritten = errors.New("it is being modified in place, not just appended to; copy a snapshot of it instead")
+
+// onlyGrew reports whether the only change to a file since it was last seen may have been an
+// append. matchesBaseline verifies this later.
+func (s sourceReader) onlyGrew(now *store.Object) bool {
+	return s.job.Source.Abilities().ChangesInPlace() && !s.pinned() && s.src.Kind == store.KindObject && now.Kind == store.KindObject &&
+		now.Size > s.src.Size
+}
+
+// keepsGrowing reports whether the next round should treat the file as continuously growing. A file
+// that only grew between the listing and the first read may have stopped changing.
+func (s sourceReader) keepsGrowing(now *store.Object, failure error, round int) bool {
+	return s.onlyGrew(now) && (s.changes.growing || !errors.Is(failure, errVersionChanged) || s.sent.Load() > 0 || round == maxRounds-1)
+}
+
+// takeBaseline hashes a growing file and then fixes the version to copy. The order matters. If the
+// length were taken first, a database could commit again before the file was read, and the copy
+// would have the new header without the new pages.
+func (s sourceReader) takeBaseline(ctx context.Context) error {
+	head, err := s.baselinePart(ctx, 0)
+	if err != nil {
+		return err
+	}
+	now, err := s.stat(ctx)
+	if err != nil {
+		return err
+	}
+	if now.Kind != s.src.Kind || now.Size < s.src.Size {
+		return s.changedError(errRewritten)
+	}
+	s.setVersion(now)
+	tail, err := s.baselinePart(ctx, head.Size)
+	if err != nil {
+		return err
+	}
+	s.changes.baseline = checksum.CombineParts([]store.Part{head, tail}).CRC64NVME
+	return nil
+}
+
+// baselinePart hashes the version being copied, from the offset off to its end.
+func (s sourceReader) baselinePart(ctx context.Context, off int64) (store.Part, error) {
+	part := store.Part{Size: s.src.Size - off}
+	err := s.requests.Retry(ctx, func() (err error) {
+		part.Sums, err = s.hashRange(ctx, off, part.Size, checksum.Set{CRC64NVME: true}, func([]byte, int64) error { return nil })
+		return err
+	})
+	if err != nil {
+		return part, fmt.Errorf("read a growing file: %w", err)
+	}
+	return part, nil
+}
+
+// matchesBaseline returns an error of class Changed unless pieces, which cover the whole copy in
+// order, have the content that takeBaseline saw.
+func (s sourceReader) matchesBaseline(pieces []readPiece) error {
+	parts := make([]store.Part, len(pieces))
+	for i, p := range pieces {
+		parts[i] = store.Part{Size: p.length, Sums: store.Checksums{CRC64NVME: p.sums.CRC64NVME}}
+	}
+	if checksum.CombineParts(parts).CRC64NVME != s.changes.baseline {
+		return s.changedError(errRewritten)
+	}
+	return nil
+}
+
+// maxFutileRereads bounds the extra traffic for a source whose multipart ETags never match.
+const maxFutileRereads = 10
+
+// rereadPolicy decides whether a mismatch with a source's multipart ETag is worth a second read.
+type rereadPolicy struct {
+	useful atomic.Bool  // a multipart ETag has matched, or a second read has found corruption
+	futile atomic.Int64 // the number of objects whose second read equaled the first
+}
+
+func (p *rereadPolicy) allows() bool { return p.useful.Load() || p.futile.Load() < maxFutileRereads }
+
+// checkMultipartETag handles data that has as many parts as the source's multipart ETag, but does not
+// match it. That does not prove corruption, because the source's parts may have had other sizes, or its
+// ETags may be nonstandard. The parts are therefore read again, and the result is an error of class
+// Mismatch if one of them differs. checkSums must have been called first.
+func (s sourceReader) checkMultipartETag(ctx context.Context, sums store.Checksums, parts []readPiece) error {
+	if s.job.Verify != "checksum" || sums.PartsMD5 == "" || partCount(sums) != partCount(s.src.Sums) {
+		return nil
+	}
+	s.res.etagMismatch = "" // an earlier attempt may have read other data
+	policy := &s.job.learned.rereads
+	if sums.PartsMD5 == s.src.Sums.PartsMD5 {
+		policy.useful.Store(true)
+	}
+	if s.res.SourceChecked != "" {
+		return nil
+	}
+	reread := policy.allows()
+	if reread {
+		err := s.inParallel(ctx, len(parts), func(ctx context.Context, requests request.Client, i int) error {
+			return s.with(requests).compareWithSecondRead(ctx, &parts[i])
+		})
+		if err != nil {
+			return err
+		}
+		policy.futile.Add(1)
+	}
+	s.res.etagMismatch = record.ETagMismatchReason(reread)
+	s.engine.Log.Warn("the data does not match the source's multipart ETag; the object has other part sizes "+
+		"or a nonstandard ETag, or is corrupt", "job", s.job.ID, "key", s.key, "read_twice", reread)
+	return nil
+}
+
+// compareWithSecondRead reads a piece again, and returns an error of class Mismatch if it differs.
+func (s sourceReader) compareWithSecondRead(ctx context.Context, first *readPiece) error {
+	var second store.Checksums
+	err := s.requests.Retry(ctx, func() (err error) {
+		second, err = s.hashRange(ctx, first.off, first.length, checksum.SetOf(first.sums), func([]byte, int64) error { return nil })
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if equal, known, by := second.Match(first.sums); known && !equal {
+		s.job.learned.rereads.useful.Store(true)
+		what := fmt.Sprintf("the data read from offset %d to %d", first.off, first.off+first.length)
+		return sourceErr(mismatchError(s.key, by, what, first.sums, "a second read", second))
+	}
+	return nil
 }

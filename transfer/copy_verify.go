@@ -4,8 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
+	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -282,4 +286,300 @@ func (v verifier) hasOpaqueETags(ctx context.Context) bool {
 	old.Key = v.key
 	read, err := v.contents().readBack(ctx, &old, store.Checksums{})
 	return err == nil && read.MD5 != old.Sums.MD5
+}
+
+// dropDeniedCondition reports whether a write that failed with err should be repeated, because it
+// may have been denied only for its condition. If so, the next write has no condition.
+func (v verifier) dropDeniedCondition(ctx context.Context, err error) bool {
+	if !store.IsDenied(err) || isSourceErr(err) || v.cond.ETag == "" || v.job.readsBeforeOverwrite() ||
+		!v.job.learned.access.DropCondition(ctx, v.requests.Destination(), v.key, v.cond.ETag, v.engine.Log, v.job.ID) {
+		return false
+	}
+	v.cond = store.Condition{}
+	return true
+}
+
+// damageNote returns the corruption note in a failure reason, or "" if there is none. A key with
+// such a note remains failed if its source vanishes, because neither store has a good copy.
+func damageNote(reason string) string {
+	for _, code := range []record.Code{record.CodeDamagedRemoved, record.CodeDamagedKept} {
+		if code.In(reason) {
+			return code.Text()
+		}
+	}
+	return ""
+}
+
+// goneAfterDamage returns the failure reason for a key whose source vanished after a corrupt copy.
+func goneAfterDamage(note string) string { return "gone from the source; " + note }
+
+// markDamaged records that the stored object dst differs from the data sent, and makes the next
+// write conditional on it. It must not be called for problems at the source, which
+// sourceReader.confirm detects before the write becomes visible.
+func (v verifier) markDamaged(dst store.Object) {
+	v.damaged = &dst
+	v.cond = conditionOn(v.job, &dst)
+}
+
+// discardDamaged deletes an object that the destination corrupted during this copy. A later pass
+// copies a missing key, but might mistake a corrupt object of the right size for a good one.
+// discardDamaged returns failure with a note on the action taken. It never deletes the previous
+// copy, or the last copy of a vanished source.
+func (v verifier) discardDamaged(ctx context.Context, failure error) error {
+	if v.damaged == nil {
+		return failure
+	}
+	if errors.Is(failure, errVanished) {
+		reason := goneAfterDamage(record.CodeDamagedKept.Text())
+		return &store.Error{Op: "verify", Key: v.key, Class: store.Mismatch, Err: errors.New(reason)}
+	}
+	if v.sumDiffers {
+		return failure
+	}
+	now, err := listing.Stat(ctx, v.requests.Destination(), v.key)
+	switch {
+	case store.ClassOf(err) == store.NotFound:
+		return failure
+	case err != nil:
+		return errors.Join(failure, fmt.Errorf("stat the corrupt copy: %w", err))
+	case !sameVersion(v.damaged, &now):
+		return failure // another client has since written the key
+	case v.isPrevious(&now):
+		return failure // the destination acknowledged a write that it did not make
+	}
+	etag := ""
+	if v.job.isProtected() {
+		etag = now.ETag
+	}
+	err = v.requests.Retry(ctx, func() error { return v.requests.Destination().DeleteOnce(ctx, v.key, etag) })
+	if err != nil {
+		return errors.Join(failure, fmt.Errorf("delete the corrupt copy: %w", err))
+	}
+	return fmt.Errorf("%w; %s", failure, record.CodeDamagedRemoved.Text())
+}
+
+// isPrevious reports whether the given object has the ETag that the key had before this copy began.
+func (v verifier) isPrevious(now *store.Object) bool {
+	return now.ETag != "" && now.ETag == v.previousETag
+}
+
+// Some servers treat different keys as the same object. For example, a server backed by directories
+// maps "x//y" and "/x/y" to "x/y". Writing one key would then change the other, which may already
+// have been compared and settled. An object found at a key that the destination did not list is
+// therefore never overwritten, unless it is now listed under exactly that key.
+
+// isAmbiguousKey reports whether key has a form that some servers normalize to another key.
+func isAmbiguousKey(key string) bool {
+	for segment := range strings.SplitSeq(key, "/") {
+		if segment == "." || segment == ".." {
+			return true
+		}
+	}
+	return strings.HasPrefix(key, "/") || strings.Contains(key, "//")
+}
+
+// checkAlias returns an error if an ambiguous, unlisted key resolves to another object at the
+// destination. A conditional write is not enough, because some servers ignore the condition.
+func (v verifier) checkAlias(ctx context.Context) error {
+	if err := v.checkSpelling(ctx, v.key); err != nil {
+		return err
+	}
+	// File systems reject ambiguous keys themselves, so they need no check. Only another object
+	// store can have both "a" and the marker "a/", which rclone serve s3 takes for "a".
+	marker := strings.HasSuffix(v.key, "/") && v.job.Source.Abilities().ListsByKeys && !v.job.WriteOnly
+	if !v.cond.Absent && !v.job.WriteOnly || !isAmbiguousKey(v.key) && !marker || v.job.Destination.Abilities().HasDirectories() {
+		return nil
+	}
+	now, err := v.requests.Destination().Stat(ctx, v.key)
+	if store.ClassOf(err) == store.NotFound || marker && store.IsDenied(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if _, equal, err := v.matchesDestination(ctx, &now); equal || err != nil {
+		return err
+	}
+	if marker && now.Size > 0 {
+		return aliasError(v.key)
+	}
+	return v.checkListed(ctx)
+}
+
+// checkListed verifies that an object found at a previously unlisted key is really stored under
+// that key.
+func (v verifier) checkListed(ctx context.Context) error {
+	a := v.job.Destination.Abilities()
+	listed := !isAmbiguousKey(v.key)
+	if a.ListsByKeys && a.Order == store.OrderBytes && v.job.SingleKey == nil {
+		switch found, err := listing.Contains(ctx, v.requests.Destination(), v.key); {
+		case err == nil:
+			listed = found || listed && v.job.Order.IsUnordered(ctx, v.requests.Destination())
+		case !v.job.Order.SwitchToStat(err):
+			return err
+		}
+	}
+	if !listed {
+		return aliasError(v.key)
+	}
+	return nil
+}
+
+// checkSpelling returns an error if the destination ignores the spelling that makes the key ambiguous.
+// If the key resolves to an object, it then also does so with more of the same segments, which no real
+// key is expected to have. The listing is no proof, because SeaweedFS repeats the spelling of a
+// listing's start in the keys that it returns.
+func (e *taskEnv) checkSpelling(ctx context.Context, key string) error {
+	if !isAmbiguousKey(key) || strings.HasSuffix(key, "/") || e.job.WriteOnly || e.job.Destination.Abilities().HasDirectories() {
+		return nil // a directory has no content to lose
+	}
+	segments := strings.Split(key, "/")
+	i := slices.IndexFunc(segments, func(s string) bool { return s == "" || s == "." || s == ".." })
+	filler := strings.Replace(segments[i], "..", ".", 1)
+	respelled := strings.Join(slices.Insert(segments, i, slices.Repeat([]string{filler}, 7)...), "/")
+	switch _, err := e.lookUp(ctx, respelled, true); {
+	case err == nil:
+		return aliasError(key)
+	case store.ClassOf(err) == store.NotFound, store.ClassOf(err) == store.Permanent, store.IsDenied(err):
+		return nil
+	default:
+		return err
+	}
+}
+
+func aliasError(key string) error {
+	return &store.Error{Op: "copy", Key: key, Class: store.Permanent,
+		Err: errors.New("the destination treats this key as an alias of another key, so it cannot hold both" + listing.UnlistedHint(key))}
+}
+
+// Some servers accept both "a" and "a/b", but list only one of them. The check after a write covers
+// only the keys that the task wrote, so it would miss that the write has hidden another object. Such a
+// key therefore fails before it is written.
+
+// hidingOf returns which keys a write can hide in a store.
+func hidingOf(s store.Source) store.Hiding {
+	if h, ok := s.(store.KeyHider); ok {
+		return h.Hides()
+	}
+	return store.HidesNothing
+}
+
+// keepsExtras reports whether the objects that only the destination has must stay visible.
+func (job *Job) keepsExtras() bool { return !job.WriteOnly && !job.selectsDeletions() }
+
+// selectsNested reports whether the job may select both "a" and "a/b" at the source.
+func (job *Job) selectsNested() bool {
+	return job.List == nil && job.SingleKey == nil && job.Source.Abilities().ListsByKeys && hidingOf(job.Source) == store.HidesNothing
+}
+
+// checkNesting returns an error if the destination could not list the item's key together with one
+// that it has, or that the job selects.
+func (w *keyWorker) checkNesting(ctx context.Context, it *item, plain *recentDirectories) error {
+	hides := hidingOf(w.job.Destination)
+	if it.dst != nil || hides == store.HidesNothing || hides == store.HidesChildren && it.childless {
+		return nil // In the last case, the check after the write notices a parent.
+	}
+	key, other := it.key(), ""
+	var err error
+	for i := 1; i < len(key)-1 && other == "" && err == nil; i++ {
+		if dir := key[:i]; key[i] == '/' && !plain.has(dir) {
+			other, err = w.findOnEitherSide(ctx, dir, objectAt)
+			if other == "" && err == nil {
+				plain.add(dir)
+			}
+		}
+	}
+	if other == "" && err == nil && hides == store.HidesChildren && !strings.HasSuffix(key, "/") {
+		other, err = w.findOnEitherSide(ctx, key, objectBelow)
+	}
+	if other == "" {
+		return err
+	}
+	return &store.Error{Op: "copy", Key: key, Class: store.Permanent,
+		Err: fmt.Errorf("the destination cannot list both this key and %q; rename or remove one of them", other)}
+}
+
+// objectFinder returns the key of an object that is related to key and that counts, or "".
+type objectFinder func(ctx context.Context, s request.Store, key string, counts func(*store.Object) bool) (string, error)
+
+// findOnEitherSide searches for an object that the destination must keep, or that the job selects.
+func (w *keyWorker) findOnEitherSide(ctx context.Context, key string, find objectFinder) (found string, err error) {
+	if w.job.keepsExtras() {
+		found, err = find(ctx, w.requests.Destination(), key, func(*store.Object) bool { return true })
+	}
+	if found == "" && (err == nil || store.IsDenied(err)) && w.job.selectsNested() {
+		found, err = find(ctx, w.requests.Source(), key, func(o *store.Object) bool { return w.job.excludeReason(o) == "" })
+		err = sourceErr(err)
+	}
+	// Credentials may be restricted to the job's keys, and rclone serve s3 cannot list below an object.
+	if store.IsDenied(err) || store.ClassOf(err) == store.Permanent {
+		return "", nil
+	}
+	return found, err
+}
+
+func objectAt(ctx context.Context, s request.Store, key string, counts func(*store.Object) bool) (string, error) {
+	o, err := s.Stat(ctx, key)
+	if o.Key = key; err == nil && counts(&o) {
+		return key, nil
+	}
+	if store.ClassOf(err) == store.NotFound {
+		return "", nil
+	}
+	return "", err
+}
+
+func objectBelow(ctx context.Context, s request.Store, key string, counts func(*store.Object) bool) (string, error) {
+	p := listing.NewPager(s, store.ListOptions{From: store.Next(key + "/"), To: key + "0", Page: listing.ShortPage}) // "0" follows "/"
+	defer p.Close()
+	for {
+		o, err := p.Peek(ctx)
+		if o == nil || err != nil {
+			return "", err
+		}
+		if counts(o) {
+			return o.Key, nil
+		}
+		p.Take()
+	}
+}
+
+// checkVisible returns an error if the destination has an object at the key, but does not list it.
+func (v verifier) checkVisible(ctx context.Context) error {
+	if hidingOf(v.job.Destination) != store.HidesChildren || !strings.Contains(v.key, "/") || v.job.List != nil || v.job.SingleKey != nil {
+		return nil
+	}
+	if listed, err := listing.Contains(ctx, v.requests.Destination(), v.key); listed || err != nil {
+		return err
+	}
+	return &store.Error{Op: "copy", Key: v.key, Class: store.Permanent,
+		Err: errors.New("the destination has this object, but does not list it" + listing.UnlistedHint(v.key))}
+}
+
+// recentDirectories remembers the latest directories that have no object of the same name. A nil
+// pointer remembers nothing.
+type recentDirectories struct {
+	mu    sync.Mutex
+	names [128]string
+	next  int
+}
+
+func (r *recentDirectories) has(name string) bool {
+	if r == nil {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Contains(r.names[:], name)
+}
+
+func (r *recentDirectories) add(name string) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !slices.Contains(r.names[:], name) {
+		r.names[r.next], r.next = name, (r.next+1)%len(r.names)
+	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -95,4 +97,46 @@ func (m *multipart) abandon(ctx context.Context, id string) error {
 	m.engine.Log.Warn("failed to abort a multipart upload; it remains open",
 		"job", m.job.ID, "task", m.task.ID, "key", m.key, "error", err)
 	return m.forgetUpload(ctx)
+}
+
+// dropUploads aborts the uploads that a previous owner of the task left open for a key that is now
+// settled, or for its backup. If the backup already existed or the destination object was kept, no
+// copy would ever resume them.
+func (t *taskRun) dropUploads(ctx context.Context, key string) error {
+	return t.abortInherited(ctx, func(u Upload) bool {
+		original, saved := record.OriginalKey(u.Key)
+		return saved && original == key && t.job.Filter.Reserves(u.Key) || u.Key == key && t.job.Update
+	})
+}
+
+// dropUnusedUploads runs at the end of a task and aborts the inherited uploads that no copy used,
+// because their objects had been deleted from the source or had already reached the destination. It
+// leaves uploads beyond a split point to the task that now covers them.
+func (p *pipeline) dropUnusedUploads(ctx context.Context) error {
+	return p.abortInherited(ctx, func(u Upload) bool {
+		_, used := p.attempted.Load(u.Key)
+		return !used && !p.job.Filter.Reserves(u.Key) && (p.task.To == "" || u.Key < p.task.To)
+	})
+}
+
+func (t *taskRun) abortInherited(ctx context.Context, which func(Upload) bool) error {
+	if _, ok := t.job.Destination.(store.MultipartUploader); !ok {
+		return nil
+	}
+	for _, u := range t.task.Uploads {
+		if !which(u) {
+			continue
+		}
+		if err := t.lease.Check(); err != nil {
+			return err
+		}
+		if err := t.abortRecorded(ctx, u); err != nil && request.IsAborted(err) {
+			return err
+		} else if err != nil {
+			t.engine.Log.Warn("failed to abort a multipart upload; it remains open", "job", t.job.ID, "task", t.task.ID, "key", u.Key, "error", err)
+		} else if err := t.committer.CloseUpload(ctx, u.Key); err != nil {
+			return fmt.Errorf("close upload: %w", err)
+		}
+	}
+	return nil
 }

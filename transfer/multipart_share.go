@@ -230,90 +230,9 @@ func (m *multipart) retryHandOuts(ctx context.Context) error {
 	}
 }
 
-// sharedUploads tracks the uploads of a task whose parts can be given to other nodes.
-type sharedUploads struct {
-	committer SharingCommitter
-	now       func() time.Time
-	offered   chan struct{} // signals that an upload was added; has capacity 1
-
-	mu          sync.Mutex
-	open        []*multipart
-	lastRequest time.Time // the time of the latest split request that found nothing to share
-}
-
 // splitRequestTTL is how long an unsatisfied split request is remembered, in case an upload is
 // about to start.
 const splitRequestTTL = 10 * time.Second
-
-// uploadCommitter lets a copy register its upload, so that the task can share it when asked to
-// split.
-type uploadCommitter struct {
-	SharingCommitter
-	uploads *sharedUploads
-}
-
-func (t *taskRun) newUploads() *sharedUploads {
-	u := &sharedUploads{now: t.engine.Now, offered: make(chan struct{}, 1)}
-	u.committer, _ = t.committer.(SharingCommitter)
-	return u
-}
-
-// wrap returns the committer that the task's copies should use.
-func (u *sharedUploads) wrap(l Committer) Committer {
-	if u.committer == nil {
-		return l
-	}
-	return uploadCommitter{u.committer, u}
-}
-
-// handOut gives parts of the open uploads to other nodes.
-func (u *sharedUploads) handOut(ctx context.Context, h limit.HandOff) (err error) {
-	u.mu.Lock()
-	open := append([]*multipart(nil), u.open...)
-	u.mu.Unlock()
-	for _, m := range open {
-		if h, err = m.handOut(ctx, h); h.Pieces == 0 || err != nil {
-			return err
-		}
-	}
-	if h.Work > 0 {
-		return nil // The leader sees from the task's backlog when there is more.
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.lastRequest = u.now()
-	return nil
-}
-
-func (u *sharedUploads) add(m *multipart) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.open = append(u.open, m)
-	select {
-	case u.offered <- struct{}{}:
-	default:
-	}
-}
-
-func (u *sharedUploads) remove(m *multipart) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	for i, o := range u.open {
-		if o == m {
-			u.open = append(u.open[:i:i], u.open[i+1:]...)
-			return
-		}
-	}
-}
-
-// takeRequest reports whether there is a recent unsatisfied split request, and clears it.
-func (u *sharedUploads) takeRequest() bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	asked := u.lastRequest
-	u.lastRequest = time.Time{}
-	return !asked.IsZero() && u.now().Sub(asked) < splitRequestTTL
-}
 
 // offer makes the upload's parts available to other nodes until withdraw is called.
 func (m *multipart) offer() (withdraw func()) {

@@ -1,7 +1,11 @@
 package transfer
 
 import (
+	"context"
+	"errors"
+
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -38,4 +42,96 @@ func (s partSender) learnSums(sent, returned store.Checksums) store.Checksums {
 		sent.MD5 = returned.MD5
 	}
 	return sent
+}
+
+// Package md5lanes needs many streams at once to hash at its full speed, but parts are read one after
+// another, and only a few fit in memory. Once the destination has returned a correct MD5, parts are
+// therefore sent without one, and the MD5 in each response is compared with that of the data sent. The
+// parts of a file are hashed while they are streamed. Parts in memory are hashed in batches.
+
+// errNeedsSum ends the attempts to send a part without a checksum.
+var errNeedsSum = &store.Error{Op: "put", Class: store.Permanent, Err: errors.New("the part must be sent with its checksum")}
+
+// tryWithoutSum runs attempt, which sends the part without a checksum. It retries only errors of the
+// source. After an error of the destination and the usual backoff, it returns errNeedsSum.
+func (s partSender) tryWithoutSum(ctx context.Context, attempt func() error) error {
+	failed := false
+	err := s.requests.Retry(ctx, func() error {
+		if failed {
+			return errNeedsSum
+		}
+		err := attempt()
+		failed = err != nil && !isSourceErr(err) && !request.IsAborted(err) && !request.IsStale(err)
+		if failed {
+			s.job.learned.noteUnannouncedFailure(s.engine.Now())
+		}
+		return err
+	})
+	if failed && !request.IsAborted(err) {
+		return errNeedsSum
+	}
+	return err
+}
+
+// mayOmitSum reports whether the job and the destination allow a part to be sent without a checksum.
+func (s partSender) mayOmitSum() bool {
+	kinds := s.sumKinds()
+	return s.job.Verify == "checksum" && kinds.MD5 && kinds.ReplacesParts && !kinds.Announced && !s.job.learned.mustAnnounce(s.engine.Now())
+}
+
+// sumKinds returns the checksums that the destination wants, or the zero value if it has no preference.
+func (s partSender) sumKinds() store.SumKinds {
+	if to, ok := s.uploader.(store.SumChooser); ok {
+		return to.WantSums()
+	}
+	return store.SumKinds{}
+}
+
+// prefersStream reports whether the part should be streamed even if there is memory for it. That
+// applies only to files, because a retry reads a streamed part again.
+func (s partSender) prefersStream() bool {
+	cheap := s.job.Source.Abilities().HasCheapReads()
+	return cheap && s.whole == nil && s.job.learned.partsReturned.MD5() && s.sumKinds().PartsByMD5 && s.mayOmitSum()
+}
+
+// streamForLanes streams the part. If that fails or the response has no MD5, the part is sent from
+// memory, which lets the request carry its checksum.
+func (s partSender) streamForLanes(ctx context.Context) error {
+	strict := s
+	strict.needsMD5 = true
+	err := s.tryWithoutSum(ctx, func() error { return strict.streamAttempt(ctx, store.Checksums{}) })
+	if !errors.Is(err, errNeedsSum) {
+		return err
+	}
+	return s.transferOnce(ctx)
+}
+
+// mayDeferMD5 reports whether a part in memory may be sent before its MD5 is known. If the source has
+// a CRC64NVME, the part is sent with its checksums; see sumsToAnnounce.
+func (s partSender) mayDeferMD5() bool {
+	return s.returned.MD5() && s.src.Sums.CRC64NVME == "" && s.mayOmitSum()
+}
+
+// uploadThenHash sends the part without a checksum, and computes its MD5 together with those of the
+// other parts in flight. It falls back in the same cases as streamForLanes. The argument sums holds
+// the part's other checksums.
+func (s partSender) uploadThenHash(ctx context.Context, content []byte, sums store.Checksums) error {
+	md5 := s.job.partMD5s.Defer(content)
+	defer md5() // the buffer is in use until then
+	strict := s
+	strict.needsMD5 = true
+	err := s.tryWithoutSum(ctx, func() error {
+		part, err := s.uploadBytes(ctx, content, store.Checksums{})
+		if err != nil {
+			return err
+		}
+		return strict.checkResponse(part, sums.Merge(md5()))
+	})
+	if !errors.Is(err, errNeedsSum) {
+		return err
+	}
+	if err := s.requests.Pay(ctx, int64(len(content))); err != nil {
+		return err
+	}
+	return s.uploadWithSums(ctx, content, sums.Merge(md5()))
 }

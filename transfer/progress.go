@@ -1,6 +1,13 @@
 package transfer
 
-import "sync"
+import (
+	"cmp"
+	"slices"
+	"sync"
+
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
 
 // InFlight describes the progress of a task that its Counts do not show yet.
 type InFlight struct {
@@ -138,5 +145,76 @@ func (u *objectProgress) end() {
 	u.size, u.worked, u.kept, u.unsized = 0, 0, 0, false
 	if u.active != nil {
 		u.active.objects.Delete(u)
+	}
+}
+
+// ActiveObject is an object that is being copied or verified.
+type ActiveObject struct {
+	Job, Key   string
+	Size, Done int64 // in bytes
+}
+
+// ActiveObjects holds the objects in flight whose progress is tracked, for a display. The zero value
+// is ready to use, and it is safe for concurrent use.
+type ActiveObjects struct {
+	objects sync.Map // from *objectProgress to ActiveObject, without Done
+}
+
+// Largest returns the n largest objects, in descending order of size.
+func (a *ActiveObjects) Largest(n int) []ActiveObject {
+	// Several tasks can share the parts of one object.
+	done := map[ActiveObject]int64{}
+	a.objects.Range(func(progress, object any) bool {
+		u := progress.(*objectProgress)
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		done[object.(ActiveObject)] += u.worked + u.kept
+		return true
+	})
+	var all []ActiveObject
+	for object, bytes := range done {
+		object.Done = min(bytes, object.Size)
+		all = append(all, object)
+	}
+	slices.SortFunc(all, func(a, b ActiveObject) int {
+		return cmp.Or(cmp.Compare(b.Size, a.Size), cmp.Compare(a.Key, b.Key), cmp.Compare(a.Job, b.Job))
+	})
+	return all[:min(n, len(all))]
+}
+
+// trackObject is like trackProgress, but also lists the object in Engine.Active until it ends.
+func (t *taskRun) trackObject(key string, size int64) *objectProgress {
+	u := t.trackProgress(size)
+	if u != nil && t.engine.Active != nil {
+		u.active = t.engine.Active
+		u.active.objects.Store(u, ActiveObject{Job: t.job.ID, Key: key, Size: size})
+	}
+	return u
+}
+
+// Settled is the outcome of one key, for Engine.OnSettled. Most fields are those of its record.
+type Settled struct {
+	Key     string // the key's exact bytes
+	Size    int64
+	Outcome record.Outcome
+	Class   string // the error class; "" if there was no error
+	Reason  string
+	Job     string // the ID of the job
+}
+
+func settledOf(r *record.Record) Settled {
+	return Settled{Key: r.RawKey(), Size: r.Size, Outcome: r.Outcome, Class: r.Class, Reason: r.Reason}
+}
+
+// announce passes an outcome to Engine.OnSettled, and logs it at debug level if it is a failure.
+func (e *taskEnv) announce(s Settled) {
+	if e.engine.OnSettled != nil {
+		s.Job = e.job.ID
+		e.engine.OnSettled(s)
+	}
+	failed := s.Class != "" || s.Outcome == record.Failed || s.Outcome == record.Changed
+	if failed && store.Debugging(e.engine.Log) {
+		e.engine.Log.Debug("object failed", "job", e.job.ID, "task", e.task.ID, "key", store.RedactKey(s.Key),
+			"outcome", string(s.Outcome), "class", s.Class, "error", store.RedactURLs(s.Reason))
 	}
 }

@@ -3,7 +3,9 @@ package transfer
 import (
 	"context"
 
+	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -34,4 +36,75 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 			return item{src: l.src, dst: l.dst, verdict: l.verdict, reason: l.reason, listed: true}, true, nil
 		}
 	})
+}
+
+// classifyNext is classify for the pair that j has just returned. It leaves a new key undecided if
+// the listings cannot rule out that the key would hide others, so that only those keys cost a request.
+func (t *taskRun) classifyNext(j *listing.Joiner, p listing.Pair) scanEntry {
+	l := t.classify(p)
+	if l.verdict != compare.Absent || l.reason != "" || t.job.Type != TypeCopy || t.job.Histories != nil || j.Dst == nil ||
+		hidingOf(t.job.Destination) != store.HidesChildren {
+		return l
+	}
+	possible := t.job.keepsExtras() && j.Dst.MayHaveKeysBelow(p.Src.Key) || t.job.selectsNested() && j.Src.MayHaveKeysBelow(p.Src.Key)
+	if possible {
+		l.verdict, l.dst = compare.Undecided, &store.Object{Key: p.Src.Key}
+	}
+	return l
+}
+
+func (t *taskRun) classify(p listing.Pair) scanEntry {
+	l := scanEntry{src: p.Src, dst: p.Dst}
+	if p.Src.Err != nil {
+		// An unreadable directory such as lost+found is not an error if all of it is excluded.
+		if reason := t.job.Filter.FolderReason(p.Src.Key); reason != "" {
+			p.Src.Kind, p.Src.Reason, p.Src.Err = store.KindSkipped, reason, nil
+		}
+	}
+	if p.Src.Err != nil {
+		l.reason = "unreadable"
+	} else {
+		l.reason = t.job.excludeReason(p.Src)
+	}
+	if l.reason == "" && t.job.Destination != nil {
+		l.verdict = t.compare(p.Src, p.Dst)
+	}
+	return l
+}
+
+// newJoiner returns a joiner over the listings of the job's source and destination.
+func (e *taskEnv) newJoiner(opts store.ListOptions) *listing.Joiner {
+	j := &listing.Joiner{Src: listing.NewPager(e.listed(e.requests.Source()), opts)}
+	if e.job.Destination != nil && !e.job.WriteOnly {
+		// Missing a destination key is harmless: it is treated as absent, and its conditional write
+		// then fails.
+		opts.Whole, opts.Observer = false, nil
+		opts.Since = e.job.arrivalsSince()
+		j.Dst = listing.NewPager(e.listed(e.requests.Destination()), opts)
+	}
+	return j
+}
+
+// listed restricts the listings of s to the job's SingleKey, if it has one.
+func (e *taskEnv) listed(s request.Store) request.Store {
+	if e.job.SingleKey != nil {
+		return listing.SingleKey(s, *e.job.SingleKey)
+	}
+	return s
+}
+
+// isExtra reports whether p is a key that exists only at the destination. File system directories
+// and backups do not count. A verify job treats such a key as a difference, so it also ignores keys
+// that its patterns, its time and age limits or its maximum size exclude.
+func (job *Job) isExtra(p listing.Pair) bool {
+	if p.Src != nil || p.Dst.Kind == store.KindDir || job.isBackup(p.Dst.Key) {
+		return false
+	}
+	// A pass of a copy job reports a deleted key whose versions hold data, which can be read by ID.
+	reported := job.Type == TypeCopy && !job.Follower && p.Dst.Size > 0
+	if p.Dst.Deleted && (job.Histories.IgnoresDeleted && !reported || store.IsTemporary(p.Dst.Key)) {
+		return false
+	}
+	f := job.Filter
+	return job.Type != TypeVerify || f == nil || f.PatternReason(p.Dst.Key) == "" && f.UntilReason(p.Dst) == "" && f.LimitReason(p.Dst) == ""
 }

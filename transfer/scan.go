@@ -6,14 +6,17 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
-	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -167,25 +170,6 @@ func (s *scanRun) read(ctx context.Context, j *listing.Joiner) (stretch []scanEn
 		}
 	}
 	return stretch, true, nil
-}
-
-func (t *taskRun) classify(p listing.Pair) scanEntry {
-	l := scanEntry{src: p.Src, dst: p.Dst}
-	if p.Src.Err != nil {
-		// An unreadable directory such as lost+found is not an error if all of it is excluded.
-		if reason := t.job.Filter.FolderReason(p.Src.Key); reason != "" {
-			p.Src.Kind, p.Src.Reason, p.Src.Err = store.KindSkipped, reason, nil
-		}
-	}
-	if p.Src.Err != nil {
-		l.reason = "unreadable"
-	} else {
-		l.reason = t.job.excludeReason(p.Src)
-	}
-	if l.reason == "" && t.job.Destination != nil {
-		l.verdict = t.compare(p.Src, p.Dst)
-	}
-	return l
 }
 
 // take processes a batch of consecutive keys. It adds those that need work to the open cut, and
@@ -464,39 +448,70 @@ func (s *scanRun) finish(ctx context.Context) error {
 	return err
 }
 
-// newJoiner returns a joiner over the listings of the job's source and destination.
-func (e *taskEnv) newJoiner(opts store.ListOptions) *listing.Joiner {
-	j := &listing.Joiner{Src: listing.NewPager(e.listed(e.requests.Source()), opts)}
-	if e.job.Destination != nil && !e.job.WriteOnly {
-		// Missing a destination key is harmless: it is treated as absent, and its conditional write
-		// then fails.
-		opts.Whole, opts.Observer = false, nil
-		opts.Since = e.job.arrivalsSince()
-		j.Dst = listing.NewPager(e.listed(e.requests.Destination()), opts)
+// emptyDirCounter counts the empty directories that a source's listing omits, so that the report
+// can name the option that copies them. It implements store.ListObserver.
+type emptyDirCounter struct {
+	filter *filter.Filter
+	count  atomic.Int64
+}
+
+// OmitEmptyDir counts a directory, unless the patterns would exclude it anyway.
+func (c *emptyDirCounter) OmitEmptyDir(key string) {
+	if c.filter.KeyReason(key) == "" {
+		c.count.Add(1)
+	}
+}
+
+// parkedTTL is how long a parked listing is kept for its scan to resume.
+const parkedTTL = 24 * time.Hour
+
+// parkedListing keeps the listings of a scan that has yielded its slot.
+//
+// Some listings cannot start at a given key, and must read all earlier entries before they return a
+// page. A scan yields repeatedly when copying falls behind, and would then have to reread a
+// directory with millions of files, or every page of a bucket that is sorted locally. A listing
+// that is still parked when the job ends needs no cleanup, and is discarded with the Job.
+type parkedListing struct {
+	mu    sync.Mutex
+	j     *listing.Joiner // nil if nothing is parked
+	task  uint64
+	from  string // the lower bound of the task's remaining range
+	since time.Time
+}
+
+// put parks the listings of a task that has advanced to the given bound.
+func (p *parkedListing) put(t *taskRun, from string, j *listing.Joiner) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.j != nil {
+		p.j.Close()
+	}
+	p.j, p.task, p.from, p.since = j, t.task.ID, from, t.engine.Now()
+}
+
+// take returns the parked listings if t is the same task and resumes at the same bound. Otherwise
+// it closes them and returns nil.
+func (p *parkedListing) take(t *taskRun) *listing.Joiner {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	j := p.j
+	p.j = nil
+	switch {
+	case j == nil:
+	case p.task != t.task.ID || p.from != t.task.From || t.engine.Now().Sub(p.since) > parkedTTL:
+		j.Close()
+		j = nil
+	default:
+		j.Src.Source = t.listed(t.requests.Source())
+		if j.Dst != nil {
+			j.Dst.Source = t.listed(t.requests.Destination())
+		}
 	}
 	return j
 }
 
-// listed restricts the listings of s to the job's SingleKey, if it has one.
-func (e *taskEnv) listed(s request.Store) request.Store {
-	if e.job.SingleKey != nil {
-		return listing.SingleKey(s, *e.job.SingleKey)
-	}
-	return s
-}
-
-// isExtra reports whether p is a key that exists only at the destination. File system directories
-// and backups do not count. A verify job treats such a key as a difference, so it also ignores keys
-// that its patterns, its time and age limits or its maximum size exclude.
-func (job *Job) isExtra(p listing.Pair) bool {
-	if p.Src != nil || p.Dst.Kind == store.KindDir || job.isBackup(p.Dst.Key) {
-		return false
-	}
-	// A pass of a copy job reports a deleted key whose versions hold data, which can be read by ID.
-	reported := job.Type == TypeCopy && !job.Follower && p.Dst.Size > 0
-	if p.Dst.Deleted && (job.Histories.IgnoresDeleted && !reported || store.IsTemporary(p.Dst.Key)) {
-		return false
-	}
-	f := job.Filter
-	return job.Type != TypeVerify || f == nil || f.PatternReason(p.Dst.Key) == "" && f.UntilReason(p.Dst) == "" && f.LimitReason(p.Dst) == ""
+// hasUnseekableListing reports whether the source or the destination cannot start a listing at a
+// given key.
+func (job *Job) hasUnseekableListing() bool {
+	return !job.Source.Abilities().ListsByKeys || job.Destination != nil && !job.Destination.Abilities().ListsByKeys
 }

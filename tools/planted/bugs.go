@@ -63,17 +63,17 @@ var bugs = []bug{
 	{"large-file-not-flushed", powerLoss, "transfer/store/groupsync/groupsync.go",
 		"device, ok := s.batchDevice(info)",
 		"if BUG && info.Size() > maxSize { return nil }; device, ok := s.batchDevice(info)"},
-	{"recovered-file-not-flushed", powerLoss, "transfer/pipeline_commit.go",
+	{"recovered-file-not-flushed", powerLoss, "transfer/commit.go",
 		"_, ok := p.job.Destination.(store.Flusher)",
 		"_, ok := p.job.Destination.(store.Flusher); if BUG { b.inherited = nil }"},
 
-	{"retry-forgives-mismatch", sequences, "transfer/compare_unverified.go",
+	{"retry-forgives-mismatch", sequences, "transfer/compare.go",
 		`return job.Compare != "missing" || class == string(store.Mismatch)`,
 		`return !BUG && (job.Compare != "missing" || class == string(store.Mismatch))`},
 	{"pass-skips-failed", sequences, "transfer/backlog/backlog.go",
 		"return c != nil && c.forced.has(key)",
 		"return c != nil && c.forced.has(key) && !BUG"},
-	{"changed-counts-as-done", sequences, "transfer/key_copy.go",
+	{"changed-counts-as-done", sequences, "transfer/copy_handler.go",
 		"if res.Outcome == record.Failed || res.Outcome == record.Changed {",
 		"if res.Outcome == record.Failed || res.Outcome == record.Changed && !BUG {"},
 
@@ -87,7 +87,7 @@ var bugs = []bug{
 			}
 		}
 		return err`},
-	{"live-file-checked-late", noHunter, "transfer/copy_source_confirm.go",
+	{"live-file-checked-late", noHunter, "transfer/copy_source.go",
 		"return s.matchesBaseline(pieces)",
 		"if BUG { return nil }; return s.matchesBaseline(pieces)"},
 	{"new-options-forget-job", fewSequences, "internal/job/importer/run.go",
