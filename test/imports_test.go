@@ -148,6 +148,10 @@ func mayImport() []importRule {
 		{"transfer/internal/handler", []string{
 			"tally", "transfer/compare", "transfer/history", "transfer/record", "transfer/request", "transfer/store",
 		}},
+		{"transfer/internal/move", []string{
+			"transfer/compare", "transfer/filter", "transfer/internal/handler", "transfer/listing", "transfer/record", "transfer/request",
+			"transfer/store",
+		}},
 		{"transfer/bundle", nil},
 		{"transfer/workpool", nil},
 		{"transfer/readahead", []string{"transfer/limit", "transfer/request", "transfer/store"}},
@@ -157,7 +161,7 @@ func mayImport() []importRule {
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"tally", "transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
-			"transfer/workpool", "transfer/internal/handler",
+			"transfer/workpool", "transfer/internal/handler", "transfer/internal/move",
 		}},
 		{"cluster/keyring", []string{"fsutil"}},
 		{"cluster/rpc", []string{"cluster/keyring"}},

@@ -236,12 +236,18 @@ func (t *taskRun) probe(ctx context.Context, prefix string, at []string, version
 // containsSource reports whether the given destination prefix is really the source under another
 // name.
 func (t *taskRun) containsSource(ctx context.Context, prefix string) (bool, error) {
-	o := &t.job.Deletes.overlaps
+	return t.job.Deletes.overlaps.check(ctx, t.job.Pass, prefix, func() (bool, error) {
+		return t.appearsAtSource(ctx, prefix, []string{""})
+	})
+}
+
+// check returns the result of probe for a prefix. It calls probe once per pass, unless that fails.
+func (o *overlaps) check(ctx context.Context, pass uint64, prefix string, probe func() (bool, error)) (bool, error) {
 	for {
-		at, first := o.of(t.job.Pass, prefix)
+		at, first := o.of(pass, prefix)
 		if first {
 			at.err = store.CatchPanic(func() (err error) {
-				at.found, err = t.appearsAtSource(ctx, prefix, []string{""})
+				at.found, err = probe()
 				return err
 			})
 			o.settle(prefix, at)

@@ -20,6 +20,8 @@ func (t *taskRun) chooseHandler() handler.Handler {
 	switch {
 	case t.task.Changes != nil:
 		h = changesHandler{t.objectHandler(t.newChangeCopier())}
+	case t.task.Move:
+		return t.newMoveHandler()
 	case t.task.Delete:
 		return deleteHandler{}
 	default:

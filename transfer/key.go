@@ -22,16 +22,17 @@ type item struct {
 	src         *store.Object // nil if only the destination has the key
 	dst         *store.Object
 	verdict     compare.Result
-	reason      string     // why the key is filtered or marked for deletion; otherwise ""
-	listed      bool       // src came from the task's own source listing
-	line        int64      // in a list task, the key's line number
-	failedClass string     // in a retry, the class of the earlier failure
-	sampled     bool       // the key is in a task for changes, but is not known to have changed
-	failedBytes int64      // the bytes that were counted for the earlier failure
-	gone        bool       // a retry found that the key no longer exists at the source
-	listEntry   *listEntry // set if the key comes from a key list and has not been looked up
-	toDelete    bool       // dst is marked for deletion
-	childless   bool       // classifyNext found the key to be new, and to hide no other
+	reason      string         // why the key is filtered or marked for deletion; otherwise ""
+	listed      bool           // src came from the task's own source listing
+	line        int64          // in a list task, the key's line number
+	failedClass string         // in a retry, the class of the earlier failure
+	sampled     bool           // the key is in a task for changes, but is not known to have changed
+	failedBytes int64          // the bytes that were counted for the earlier failure
+	gone        bool           // a retry found that the key no longer exists at the source
+	listEntry   *listEntry     // set if the key comes from a key list and has not been looked up
+	nominee     *record.Record // in a move task, the key's committed record
+	toDelete    bool           // dst is marked for deletion
+	childless   bool           // classifyNext found the key to be new, and to hide no other
 
 	worker      *keyWorker             // the worker for the item's size class
 	progress    *objectProgress        // nil if progress is not tracked

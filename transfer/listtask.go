@@ -79,6 +79,8 @@ func (t *taskRun) readList(ctx context.Context) (*taskLines, error) {
 		l.parse = changedItem
 	case t.task.Delete:
 		l.parse = deletionItem
+	case t.task.Move:
+		l.parse = nominatedItem
 	case t.task.Retry:
 		l.parse = t.failedItem
 	}

@@ -101,6 +101,9 @@ func (t *taskRun) run(ctx context.Context) error {
 		if t.task.Delete {
 			return t.deleteList(ctx)
 		}
+		if t.task.Move {
+			return t.moveList(ctx)
+		}
 		return t.copyList(ctx)
 	case Relist:
 		return t.relist(ctx)

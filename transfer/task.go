@@ -57,6 +57,7 @@ type Job struct {
 	Metadata  bool   // copy content headers and user metadata
 	Keep      Preserve
 	Deletes   *Deletes // nil means that destination-only objects are kept
+	Move      *Move    // nil means that the source is never changed
 	Update    bool     // do not overwrite newer destination objects
 	// the destination directory, ending in "/", for backups of overwritten objects; "" for none
 	BackupDir string

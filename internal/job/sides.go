@@ -96,6 +96,9 @@ func (a *Env) ParseSides(job *conf.Job, credentials CredentialSource) (Sides, er
 	if err := checkWatchedSource(job, s.Source); err != nil {
 		return Sides{}, err
 	}
+	if err := checkMovedSource(job, s.Source); err != nil {
+		return Sides{}, err
+	}
 	if job.Type == fsm.TypeList {
 		return s, nil
 	}

@@ -32,6 +32,7 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec) *transfer.Job {
 		PassStart: time.Now().Add(open.source.clockOffset()),
 	}
 	job.Requested = requestedOf(&spec)
+	job.Move = moveOf(spec.Move)
 	job.Keep.OptionalTags = spec.Unsupported == fsm.UnsupportedSkip
 	if open.source.snapshot == nil { // A snapshot leaves no versions behind.
 		job.SourceBucket = open.source.Bucket

@@ -60,7 +60,7 @@ func (d *dispatcher) view() (job *fsm.Job, followers []followerView) {
 		job = root
 		for _, f := range s.Followers(root) {
 			v := followerView{job: f, owner: s.Job(f.Owner)}
-			v.tasks = slices.DeleteFunc(slices.Collect(s.TasksOf(f.ID)), func(t *fsm.Task) bool { return t.Changes == nil })
+			v.tasks = slices.DeleteFunc(slices.Collect(s.TasksOf(f.ID)), func(t *fsm.Task) bool { return t.Changes == nil && !t.Move })
 			if f.Child != nil {
 				v.bucket = f.Child.Bucket.Source
 			}
@@ -158,7 +158,11 @@ func (d *dispatcher) collect(ctx context.Context, f *followerView, crowded bool)
 	}
 	for _, segment := range f.job.Audit {
 		cmd.First = f.job.Audit[0].Name
-		err := readRecords(ctx, d.Spool, segment, func(r *record.Record) { d.queue.applyRecord(f.bucket, r, now) })
+		err := readRecords(ctx, d.Spool, segment, func(r *record.Record) {
+			if !f.job.Limits.Move || !d.queue.awaitMove(f.bucket, r, segment) {
+				d.queue.applyRecord(f.bucket, r, now)
+			}
+		})
 		if err != nil && ctx.Err() == nil {
 			d.Logger.Warn("cannot read the results of changes; their keys will be checked again", "job", d.id, "error", err)
 		}

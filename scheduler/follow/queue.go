@@ -150,7 +150,9 @@ func (q *queue) applyRecord(bucket string, r *record.Record, now time.Duration) 
 		q.requeue(bucket, e, now+minRetry)
 	case r.Outcome == record.Changed:
 		q.fail(bucket, e, "", r.Reason, now)
-	case r.Outcome == record.Failed, r.Outcome == record.Kept && r.Class != "":
+	case r.Outcome == record.Unmoved && e.again.batch != 0: // The newer change explains it.
+		q.requeue(bucket, e, now+minRetry)
+	case r.Outcome == record.Failed, r.Outcome == record.Unmoved, r.Outcome == record.Kept && r.Class != "":
 		q.fail(bucket, e, r.Class, r.Reason, now)
 	case r.ToDelete():
 		e.extra = e.again.batch == 0
@@ -159,6 +161,17 @@ func (q *queue) applyRecord(bucket string, r *record.Record, now time.Duration) 
 	default:
 		q.settle(bucket, e)
 	}
+}
+
+// awaitMove keeps a copied or skipped key pending until the move task over its record has ended. It
+// reports whether r is such a record. segment is the segment that holds r.
+func (q *queue) awaitMove(bucket string, r *record.Record, segment fsm.Segment) bool {
+	e := q.buckets[bucket][r.RawKey()]
+	if e == nil || e.task == "" || e.sample || r.Outcome != record.Copied && r.Outcome != record.Skipped {
+		return false
+	}
+	e.task = string(segment.Name)
+	return true
 }
 
 // retryNow ends the backoff of all keys.

@@ -62,12 +62,12 @@ func (e *jobEnv) queueChanged(ctx context.Context, job *fsm.Job) error {
 // changedKeys reads the n keys that the last pass recorded as changing. It returns none if n is large.
 func (e *jobEnv) changedKeys(ctx context.Context, n int64) (lines []batchLine, err error) {
 	for _, owner := range e.owners() {
-		if owner.Counts.Changed == 0 || n > change.MaxBatch {
+		if owner.Counts.Changed+owner.Counts.Unmoved == 0 || n > change.MaxBatch {
 			continue
 		}
 		for _, segment := range owner.Audit {
 			err := readRecords(ctx, e.Spool, segment, func(r *record.Record) {
-				if r.Outcome == record.Changed {
+				if r.Outcome == record.Changed || r.Outcome == record.Unmoved {
 					lines = append(lines, e.lineOf(owner, r))
 				}
 			})

@@ -104,5 +104,5 @@ func mergeRecords(ctx context.Context, spool record.Spool, list []fsm.Segment) (
 }
 
 func isEvidence(o record.Outcome) bool {
-	return o == record.Copied || o == record.Deleted || o == record.Version
+	return o == record.Copied || o == record.Deleted || o == record.Version || o == record.Moved
 }

@@ -40,6 +40,24 @@ const (
 // IsMove reports whether o is Moved or Unmoved.
 func (o Outcome) IsMove() bool { return o == Moved || o == Unmoved }
 
+// howLink is the Record.How of a symbolic link that was moved. Its Version is the link's target.
+const howLink = "symlink"
+
+// SetLinkTarget marks a Moved record as that of a symbolic link.
+func (r *Record) SetLinkTarget(target string) { r.How, r.Version = howLink, target }
+
+// MovedObject returns the source object that a Moved record describes.
+func (r *Record) MovedObject() store.Object {
+	o := store.Object{Key: r.RawKey(), Size: r.Size, ModTime: r.ModTime, ETag: r.Version, Sums: store.SumsOfHex(r.Sums)}
+	switch {
+	case r.How == howLink:
+		o.Kind, o.Target, o.ETag, o.Sums = store.KindSymlink, r.Version, "", store.Checksums{}
+	case r.Size == 0 && strings.HasSuffix(o.Key, "/"):
+		o.Kind = store.KindDir
+	}
+	return o
+}
+
 // Incomplete is the outcome of an additional record, which lists the properties of a hard link or a
 // directory that could not be set at the end of the pass.
 const Incomplete Outcome = "incomplete"

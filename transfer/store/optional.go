@@ -55,13 +55,19 @@ const (
 type FileRemover interface {
 	// RemoveFile deletes the file or symbolic link that was describes, as Stat returned it. If the file
 	// has changed since, or a process has it open for writing, it stays and the error has class Changed.
-	// confirm, if not nil, is called while the key does not exist, and its error also keeps the file.
+	// confirm is called while the key does not exist, and its error also keeps the file.
 	RemoveFile(ctx context.Context, was *Object, confirm func() error) error
 	// RecoverFile undoes a RemoveFile of key that a crash interrupted, if there was one.
 	RecoverFile(ctx context.Context, key string) error
 	// RemoveEmptyDir removes a directory, whose key ends in "/", unless it has entries. It reports
 	// whether the directory is gone.
 	RemoveEmptyDir(ctx context.Context, key string) (gone bool, err error)
+}
+
+// FileSyncer is a Flusher whose objects may have been written by a program that did not sync them.
+type FileSyncer interface {
+	// SyncFile makes the content of a regular file durable. Flush does that for its name.
+	SyncFile(ctx context.Context, key string) error
 }
 
 // PathBacked is a Destination that may be backed by a directory, on this machine or on a server.

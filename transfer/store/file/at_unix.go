@@ -109,3 +109,11 @@ func (d *disk) permAt(path string) (fs.FileMode, error) {
 	}
 	return fs.FileMode(s.Mode).Perm(), err
 }
+
+// syncFlags are the flags with which a file is opened in order to sync it.
+const syncFlags = os.O_RDONLY | unix.O_NONBLOCK
+
+// removeDir removes an empty directory. Unlike Remove, it never removes a file that has taken the name.
+func (f folder) removeDir(name string) error {
+	return f.withFD(func(fd int) error { return unix.Unlinkat(fd, name, unix.AT_REMOVEDIR) })
+}

@@ -112,3 +112,14 @@ func (d *disk) permAt(path string) (fs.FileMode, error) {
 	}
 	return info.Mode().Perm(), nil
 }
+
+// syncFlags are the flags with which a file is opened in order to sync it.
+const syncFlags = os.O_WRONLY
+
+// removeDir removes an empty directory.
+func (f folder) removeDir(name string) error {
+	if info, err := f.Lstat(name); err == nil && !info.IsDir() {
+		return fs.ErrExist
+	}
+	return f.Remove(name)
+}

@@ -40,6 +40,9 @@ func (d *disk) describe(dir *os.Root, key, name string, info fs.FileInfo) (store
 
 // describeUnread is like describe, but omits the checks that open the file.
 func (d *disk) describeUnread(dir *os.Root, key, name string, info fs.FileInfo) (store.Object, fs.FileInfo, error) {
+	if d.isBeingRemoved(name, info) {
+		return skippedObject(key, info, "being deleted by a move"), info, nil
+	}
 	if isLink(info) {
 		return d.statLink(dir, key, name, info)
 	}

@@ -1,0 +1,27 @@
+package job
+
+import (
+	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/transfer"
+)
+
+// moveOf converts a job's move settings to the engine's representation. It returns nil if the job does
+// not move.
+func moveOf(m fsm.MoveSpec) *transfer.Move {
+	if !m.Enabled {
+		return nil
+	}
+	options := transfer.MoveOptions{MinAge: conf.MoveAge(m), AcceptLoss: m.AcceptLoss, PruneDirs: m.PruneDirs}
+	return &transfer.Move{MoveOptions: options}
+}
+
+// checkMovedSource rejects a move whose source would show files from elsewhere.
+func checkMovedSource(job *conf.Job, source *Side) error {
+	if job.Move.Enabled && source.At.Options.Get("links") == "follow" {
+		return exitcode.UsageError(job.Fail("source.url",
+			"links=follow cannot be used with move, which would delete the files that the links point to", "links=keep"))
+	}
+	return nil
+}

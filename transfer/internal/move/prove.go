@@ -1,0 +1,127 @@
+package move
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// prove returns nil if dst is a separate, complete and durable copy of src. It adds the evidence to the
+// record. The checks that read no content come first.
+func (m *mover) prove(ctx context.Context, src, dst *store.Object) error {
+	if err := m.checkSeparate(ctx); err != nil {
+		return err
+	}
+	if err := m.checkProperties(ctx, src, dst); err != nil {
+		return err
+	}
+	if err := m.checkContent(ctx, src, dst); err != nil {
+		return err
+	}
+	m.result.ETag, m.result.StoredAt = dst.ETag, storedAt(dst)
+	if src.Kind == store.KindSymlink {
+		m.result.SetLinkTarget(src.Target)
+		m.result.Sums = m.copied.Sums
+	}
+	return m.makeDurable(ctx, dst)
+}
+
+// checkSeparate returns an error if deleting the key at the source might also delete its copy.
+func (m *mover) checkSeparate(ctx context.Context) error {
+	from, fromDisk := m.source.Raw.(store.FileSystem)
+	to, toDisk := m.destination.Raw.(store.FileSystem)
+	if fromDisk && toDisk {
+		a, errA := from.Status(m.key)
+		b, errB := to.Status(m.key)
+		if errA == nil && errB == nil && a.ID == b.ID && a.ID != (store.FileID{}) {
+			return errSameFile
+		}
+	}
+	shared, err := m.env.SharesDirectory(ctx, parent(m.key))
+	if shared {
+		return errSameObject
+	}
+	return err
+}
+
+// checkProperties returns an error if the copy lacks a property whose loss the job does not accept.
+func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) error {
+	lost, err := m.env.Losses(ctx, src, dst)
+	if err != nil {
+		return fmt.Errorf("compare the properties: %w", err)
+	}
+	if len(m.copied.Lost) == 0 { // Otherwise the object already counts as lossy.
+		m.result.Lost = lost
+	}
+	rejected := m.Options.Rejected(slices.Concat(lost, m.copied.Lost))
+	if len(rejected) == 0 {
+		return nil
+	}
+	return &refusal{text: fmt.Sprintf("the copy lacks: %s; preserve that, or accept the loss with --accept-loss (move.accept_loss)",
+		strings.Join(record.LossKinds(rejected), ", "))}
+}
+
+// checkContent returns an error unless a checksum or the content itself shows that the objects are equal.
+func (m *mover) checkContent(ctx context.Context, src, dst *store.Object) error {
+	if src.Kind == store.KindDir && dst.Kind == store.KindDir {
+		return nil
+	}
+	from, to := *src, *dst
+	if r := m.copied; r.Source != "" && src.ETag != "" && src.ETag == r.Version && m.source.Raw.Abilities().Pinned {
+		// The copy has read this version and checked it against the source, which saves a second download.
+		from.Sums = from.Sums.Merge(store.SumsOfHex(r.Sums))
+	}
+	found, err := m.env.CompareContent(ctx, &from, &to)
+	if err == nil && !found.Equal && (from.Sums != store.Checksums{} || to.Sums != store.Checksums{}) {
+		from.Sums, to.Sums = store.Checksums{}, store.Checksums{} // Some ETags only look like checksums.
+		found, err = m.env.CompareContent(ctx, &from, &to)
+	}
+	switch {
+	case err != nil:
+		return fmt.Errorf("compare the content: %w", err)
+	case !found.Equal:
+		return errDiffers
+	}
+	m.result.Sent = found.By
+	if sums := from.Sums.Merge(found.Sums).Hex(); len(sums) > 0 {
+		m.result.Sums = sums
+	}
+	return nil
+}
+
+// makeDurable flushes a copy, unless the job wrote and flushed it before it committed the record.
+func (m *mover) makeDurable(ctx context.Context, dst *store.Object) error {
+	if r := m.copied; r.Outcome == record.Copied && !r.Recovered && r.StoredAt.Equal(storedAt(dst)) {
+		return nil
+	}
+	var err error
+	if files, ok := m.destination.Raw.(store.FileSyncer); ok && dst.Kind == store.KindObject {
+		err = m.destination.Call(ctx, request.OpFlush, func(ctx context.Context) error { return files.SyncFile(ctx, m.key) })
+	}
+	if err == nil {
+		err = m.destination.Flush(ctx, []string{m.key})
+	}
+	if err != nil {
+		return fmt.Errorf("destination: %w", err)
+	}
+	return nil
+}
+
+// storedAt returns the value of Record.StoredAt for a destination object.
+func storedAt(o *store.Object) time.Time {
+	if o.Written.IsZero() {
+		return record.ValidTime(o.ModTime).UTC()
+	}
+	return record.ValidTime(o.Written).UTC()
+}
+
+// parent returns the directory that contains key, which is "" or ends in "/".
+func parent(key string) string {
+	return key[:strings.LastIndexByte(strings.TrimSuffix(key, "/"), '/')+1]
+}

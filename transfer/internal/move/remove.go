@@ -1,0 +1,184 @@
+package move
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// remove deletes src, provided that it and its copy are still the versions that were compared. Each
+// attempt checks both again.
+func (m *mover) remove(ctx context.Context, src, dst *store.Object) error {
+	if m.key == "" || strings.HasSuffix(m.key, "/") { // Some servers would delete the keys below it too.
+		if empty, err := m.isEmpty(ctx, m.key); !empty || err != nil {
+			return orRefusal(err, "its key is that of a directory that is not empty")
+		}
+	}
+	var kept error // Retry must not see a refusal, whose class it does not know.
+	err := m.env.Requests().Retry(ctx, func() (err error) {
+		kept, err = m.removeOnce(ctx, src, dst)
+		return err
+	})
+	switch class := store.ClassOf(err); {
+	case kept != nil:
+		return kept
+	case class == store.Precondition:
+		return errSourceChanged
+	case err != nil && class != store.NotFound:
+		return fmt.Errorf("not deleted: %w", err)
+	}
+	now, err := m.source.Stat(ctx, m.key)
+	if err == nil && sameVersion(src, &now) {
+		return &refusal{store.Transient, "the source acknowledged the deletion, but still has the object"}
+	}
+	return nil
+}
+
+// removeOnce makes one attempt. kept is the reason why a last check failed.
+func (m *mover) removeOnce(ctx context.Context, src, dst *store.Object) (kept, err error) {
+	if kept := m.checkAllowed(); kept != nil {
+		return kept, nil
+	}
+	if err := m.env.CheckLease(); err != nil {
+		return nil, err
+	}
+	confirm := func() error {
+		now, err := m.destination.StatOnce(ctx, m.key)
+		switch {
+		case store.ClassOf(err) == store.NotFound:
+			kept = errNoCopy
+		case err != nil:
+			return err
+		case !sameVersion(dst, &now):
+			kept = errCopyChanged
+		default:
+			return m.env.CheckLease()
+		}
+		return kept
+	}
+	if files, ok := m.source.Raw.(store.FileRemover); ok {
+		// The file is confirmed while it lacks its name, so a copy that only links to it is missing.
+		var failed error // an error of the destination, which must not count against the source
+		err = m.source.Call(ctx, request.OpDelete, func(ctx context.Context) error {
+			err := files.RemoveFile(ctx, src, func() error { failed = confirm(); return failed })
+			if failed != nil && store.ClassOf(err) != store.Changed {
+				return nil
+			}
+			return err
+		})
+		if store.ClassOf(err) == store.Changed {
+			return &refusal{store.Changed, err.Error()}, nil
+		}
+		if kept == nil && err == nil {
+			err = failed
+		}
+		return kept, err
+	}
+	if err := confirm(); kept != nil {
+		return kept, nil
+	} else if err != nil {
+		return nil, err
+	}
+	now, err := m.source.StatOnce(ctx, m.key)
+	switch {
+	case err != nil:
+		return nil, err
+	case !sameVersion(src, &now):
+		return errSourceChanged, nil
+	}
+	if err := m.env.CheckLease(); err != nil {
+		return nil, err
+	}
+	return nil, m.source.DeleteOnce(ctx, m.key, src.ETag)
+}
+
+// sameVersion reports whether two results of Stat describe the same version of an object.
+func sameVersion(was, now *store.Object) bool {
+	return was.Kind == now.Kind && was.Size == now.Size && was.ETag == now.ETag && was.Target == now.Target &&
+		was.ModTime.Equal(now.ModTime) && was.Written.Equal(now.Written) && was.Identity == now.Identity
+}
+
+func orRefusal(err error, text string) error {
+	if err != nil {
+		return err
+	}
+	return &refusal{text: text}
+}
+
+// isEmpty reports whether the source lists no key below dir. It returns false for the root, and for a
+// store that cannot list one prefix.
+func (m *mover) isEmpty(ctx context.Context, dir string) (bool, error) {
+	if a := m.source.Raw.Abilities(); dir == "" || a.Order != store.OrderBytes || !a.ListsByKeys {
+		return false, nil
+	}
+	p := listing.NewPager(m.source, store.ListOptions{From: store.Next(dir), First: 1})
+	defer p.Close()
+	next, err := p.Peek(ctx)
+	return err == nil && (next == nil || !strings.HasPrefix(next.Key, dir)), err
+}
+
+// removeDirectory removes a directory or its marker if it is empty, and reports whether it is gone.
+func (m *mover) removeDirectory(ctx context.Context, dir *store.Object) (gone bool, err error) {
+	if files, ok := m.source.Raw.(store.FileRemover); ok {
+		err = m.callSource(ctx, func(ctx context.Context) (err error) {
+			gone, err = files.RemoveEmptyDir(ctx, dir.Key)
+			return err
+		})
+		return gone, err
+	}
+	err = m.env.Requests().Retry(ctx, func() error {
+		if empty, err := m.isEmpty(ctx, dir.Key); !empty || err != nil {
+			return err
+		}
+		if err := m.env.CheckLease(); err != nil {
+			return err
+		}
+		err := m.source.DeleteOnce(ctx, dir.Key, dir.ETag)
+		gone = err == nil
+		return err
+	})
+	return gone, err
+}
+
+// pruneParents removes the empty directories above the key, from the innermost outward. Whichever task
+// deletes a directory's last object finds it empty. It returns an error only if the task must end.
+func (m *mover) pruneParents(ctx context.Context) error {
+	for dir := parent(m.key); dir != ""; dir = parent(dir) {
+		gone, err := m.prune(ctx, dir)
+		if request.IsAborted(err) {
+			return err
+		}
+		if err != nil {
+			m.result.Reason = record.JoinReasons(m.result.Reason, "an emptied directory above it was not removed: "+err.Error())
+		}
+		if !gone {
+			break
+		}
+	}
+	return nil
+}
+
+// prune removes one directory if it is empty. A marker is an object, so it needs a copy of its own.
+func (m *mover) prune(ctx context.Context, dir string) (gone bool, err error) {
+	if _, ok := m.source.Raw.(store.FileRemover); ok {
+		return m.removeDirectory(ctx, &store.Object{Key: dir})
+	}
+	src, err := m.env.Find(ctx, m.source, dir)
+	if src == nil || err != nil || src.Kind != store.KindDir {
+		return src == nil && err == nil, err
+	}
+	dst, err := m.env.Find(ctx, m.destination, dir)
+	if dst == nil || err != nil {
+		return false, err
+	}
+	lost, err := m.env.Losses(ctx, src, dst)
+	if len(m.Options.Rejected(lost)) > 0 || err != nil {
+		return false, err
+	}
+	return m.removeDirectory(ctx, src)
+}

@@ -1,0 +1,208 @@
+package transfer
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/move"
+	"github.com/bucketbrigade/brigade/transfer/limit"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/xattr"
+)
+
+// This file connects package move to the engine.
+
+// MoveOptions configures how a job deletes the source objects whose copies are proven.
+type MoveOptions = move.Options
+
+// Move holds the options of a job that moves objects, and the results of its probes.
+type Move struct {
+	MoveOptions
+	overlaps overlaps
+}
+
+// moveList runs a move task. It ignores the records that nominate no object, and all of them if the
+// job has been edited to stop moving.
+func (t *taskRun) moveList(ctx context.Context) error {
+	lines, err := t.readList(ctx)
+	if err != nil {
+		return err
+	}
+	began := t.engine.Now()
+	return t.newPipeline(true, t.newListSplitter(lines)).run(ctx, func(ctx context.Context) (item, bool, error) {
+		for {
+			it, ok, err := lines.take()
+			if err != nil || !ok {
+				return item{}, false, err
+			}
+			if m := t.job.Move; m != nil && move.Nominates(it.nominee) {
+				return it, true, t.awaitTime(ctx, m.Due(it.nominee, began, t.job.SourceOffset))
+			}
+		}
+	})
+}
+
+// nominatedItem parses a line of a move task.
+func nominatedItem(line string) (item, error) {
+	r := new(record.Record)
+	if err := json.Unmarshal([]byte(line), r); err != nil {
+		return item{}, fmt.Errorf("decode record: %w", err)
+	}
+	src := &store.Object{Key: r.RawKey(), Size: r.Size, ModTime: r.ModTime, ETag: r.Version}
+	return item{src: src, verdict: compare.Undecided, nominee: r}, nil
+}
+
+// awaitTime waits until the given time, without letting the task appear stalled.
+func (t *taskRun) awaitTime(ctx context.Context, due time.Time) error {
+	for left := due.Sub(t.engine.Now()); left > 0; left -= time.Second {
+		if t.stopping() {
+			return ErrStopped
+		}
+		limit.ReportProgress(t.lease, 1)
+		if err := t.engine.Sleep(ctx, min(left, time.Second)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *taskRun) newMoveHandler() handler.Handler {
+	h := move.Handler{Filter: t.job.Filter, Takeover: t.task.Takeover}
+	if t.job.Move != nil {
+		h.Options = &t.job.Move.MoveOptions
+	}
+	h.Unpack = func(k handler.Key) (move.Env, *record.Record) {
+		it, w := itemOf(k)
+		return moveEnv{w}, it.nominee
+	}
+	return h
+}
+
+// moveEnv implements move.Env.
+type moveEnv struct{ *keyWorker }
+
+// Find implements move.Env.
+func (e moveEnv) Find(ctx context.Context, s request.Store, key string) (*store.Object, error) {
+	return e.findChanged(ctx, s, key)
+}
+
+// SharesDirectory implements move.Env. It probes each directory once per pass, because a mount or a
+// link behind a gateway can join the two sides at any depth.
+func (e moveEnv) SharesDirectory(ctx context.Context, dir string) (bool, error) {
+	if _, locks := e.job.destinationKeeps(ctx); locks {
+		// A probe could be locked for years. A bucket with locks keeps all versions, so a deletion
+		// through another name would lose nothing.
+		return false, nil
+	}
+	cache := &e.job.Move.overlaps
+	const anywhere = "\x00" // not the prefix of a directory
+	within, err := cache.check(ctx, e.job.Pass, anywhere, func() (bool, error) { return e.withinSource(ctx) })
+	if within || err != nil {
+		return within, err
+	}
+	return cache.check(ctx, e.job.Pass, dir, func() (bool, error) { return e.appearsAtSource(ctx, dir, []string{dir}) })
+}
+
+// Losses implements move.Env. It reports the properties that a new copy of src would lose, and those
+// that a new copy would have but dst lacks. The record of a skipped object lists neither.
+func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, error) {
+	c := newCopier(*e.taskEnv, *src, dst, nil)
+	c.serverSide, c.res.Destination = false, *dst
+	b := c.meta
+	if err := b.readDetails(ctx); err != nil {
+		return nil, err
+	}
+	b.putOptions(true, nil)
+	// The job adds this entry, so the source loses nothing without it.
+	lost := slices.DeleteFunc(c.res.Lost, func(l store.Loss) bool { return l.Name == store.MD5Key && e.job.Keep.MD5 })
+	lost = slices.Concat(lost, b.lostOwner(), b.lostTime(dst), b.lostEncryption())
+	missing, err := b.missingProperties(ctx, dst)
+	if err != nil {
+		return nil, err
+	}
+	features, err := e.missingFeatures(ctx, src, dst)
+	if err != nil {
+		return nil, err
+	}
+	reason, err := e.xattrDifference(ctx, src, dst)
+	if reason != "" {
+		features = append(features, store.Loss{What: "xattr", Reason: reason})
+	}
+	// Keep one line of every kind, however many there are.
+	var lines []string
+	for _, l := range slices.Concat(features, lost, missing) {
+		lines = record.MergeLosses(lines, record.LossLines([]store.Loss{l}))
+	}
+	return lines, err
+}
+
+// missingProperties returns the properties in the latest putOptions that dst does not have.
+func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Object) (lost []store.Loss, err error) {
+	if b.src.Meta != nil && b.src.Meta.ContentType != "" && b.job.Metadata && dst.Meta != nil {
+		want := store.Metadata{ContentType: b.written.ContentType}
+		if len(fileSystemLosses(&want)) > 0 && len(compare.UnmetHeaders(&want, dst.Meta)) > 0 { // not a default type
+			lost = append(lost, store.Loss{What: "header", Name: "Content-Type", Reason: reasonMissingInCopy})
+		}
+	}
+	wanted := map[store.Loss]string{}
+	eachProperty(&b.written, func(what, name, value string) {
+		if what != encryptionLoss && name != store.MD5Key {
+			wanted[store.Loss{What: what, Name: name}] = value
+		}
+	})
+	if len(wanted) == 0 {
+		return lost, nil
+	}
+	stored := b.readStored(ctx)
+	if stored == nil {
+		return nil, &store.Error{Op: "stat", Key: b.key, Class: store.Changed, Err: errUnreadProperties}
+	}
+	for loss, value := range wanted {
+		if have, exists := stored[loss]; !exists || have != value {
+			loss.Reason = reasonMissingInCopy
+			lost = append(lost, loss)
+		}
+	}
+	slices.SortFunc(lost, func(a, b store.Loss) int { return strings.Compare(a.String(), b.String()) })
+	return lost, nil
+}
+
+var errUnreadProperties = errors.New("the copy has changed, or its properties cannot be read")
+
+// missingFeatures returns the features of src that the job does not preserve and dst does not have.
+func (e moveEnv) missingFeatures(ctx context.Context, src, dst *store.Object) ([]store.Loss, error) {
+	// The other names of a copy are not those of its source.
+	features := src.Features &^ (dst.Features & (store.FeatureRetention | store.FeatureLegalHold | store.FeatureRedirect))
+	if files, ok := e.job.Source.(store.XattrStore); ok && src.Kind == store.KindObject && !e.job.Keep.Xattrs {
+		attrs, _, _ := files.Xattrs(src.Key) // Not every file system has attributes.
+		for name := range attrs {
+			features |= store.FeatureXattrs.If(!xattr.IsLocal(name))
+		}
+	}
+	if e.job.Source.Abilities().Tags && !e.job.Keep.Tags { // Not every server counts the tags in a Stat.
+		tags, _, err := readTags(ctx, e.requests.Source(), e.job.Source, src.Key)
+		var have map[string]string
+		if len(tags) > 0 { // A server-side copy keeps them.
+			have, _, err = readTags(ctx, e.requests.Destination(), e.job.Destination, src.Key)
+			features = features&^store.FeatureTags | store.FeatureTags.If(!maps.Equal(tags, have))
+		}
+		// If the request is denied or unsupported, the Stat is all that is known.
+		if class := store.ClassOf(err); err != nil && class != store.Auth && class != store.Permanent {
+			return nil, err
+		}
+	}
+	var seen seenFeatures
+	seen.add(&store.Object{Features: features})
+	kept := e.job.keptFeatures() | store.FeatureXattrs.If(e.job.Keep.Xattrs) | store.FeatureRedirect.If(e.job.keepsRedirect(src))
+	return seen.losses(kept), nil
+}

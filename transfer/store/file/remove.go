@@ -1,0 +1,215 @@
+package file
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// File systems have no conditional delete. RemoveFile therefore renames the file first, which takes it
+// away from programs that would open or replace it by name, and examines it only then. A file that
+// fails the examination gets its name back.
+//
+// The other name is not that of a temporary file. If a crash leaves it behind and no task recovers it,
+// a later pass moves the file like any other.
+
+const (
+	asidePrefix = ".brigade-moving-"
+	// asideGrace is how long a listing skips a file that was set aside.
+	asideGrace = time.Minute
+)
+
+var (
+	_ store.FileRemover = (*disk)(nil)
+	_ store.FileSyncer  = (*disk)(nil)
+)
+
+// asideName returns the name that a file has while RemoveFile examines it.
+func (d *disk) asideName(name string) string {
+	if len(asidePrefix)+len(name) > d.longestName() {
+		return fmt.Sprintf("%s%x", asidePrefix, sha256.Sum256([]byte(name)))
+	}
+	return asidePrefix + name
+}
+
+// isBeingRemoved reports whether a source file was set aside a moment ago.
+func (d *disk) isBeingRemoved(name string, info fs.FileInfo) bool {
+	return d.role == store.RoleSource && strings.HasPrefix(name, asidePrefix) && time.Since(changeTime(info)) < asideGrace
+}
+
+// findRemovable is like find, but rejects a key whose deletion could affect a file outside the store.
+func (d *disk) findRemovable(ctx context.Context, key string) (folder, string, error) {
+	const op = "delete"
+	if d.options.links == linksFollow || d.single != nil && d.single.key != d.single.name {
+		return folder{}, "", newError(store.Permanent, op, key, "a file is never deleted through a symbolic link")
+	}
+	if d.guard.LeadsThrough(d.absolute(key)) {
+		return folder{}, "", classify(op, key, store.ErrOwnState)
+	}
+	if err := contextError(ctx, op, key); err != nil {
+		return folder{}, "", err
+	}
+	return d.find(op, key)
+}
+
+// RemoveFile implements store.FileRemover.
+func (d *disk) RemoveFile(ctx context.Context, was *store.Object, confirm func() error) error {
+	const op = "delete"
+	dir, name, err := d.findRemovable(ctx, was.Key)
+	if err != nil {
+		return err
+	}
+	defer dir.close()
+	// Deleting another name of the file changes its ctime too.
+	if err := d.checkIdle(dir, name, was, was.Features&store.FeatureHardLink == 0); err != nil {
+		return err
+	}
+	aside := d.asideName(name)
+	if err := dir.renameIfFree(name, aside); errors.Is(err, fs.ErrExist) {
+		return newError(store.Changed, op, was.Key, fmt.Sprintf("an interrupted move left %q, which has to be moved first", aside))
+	} else if err != nil {
+		return classify(op, was.Key, err)
+	}
+	err = confirm()
+	if err == nil {
+		err = d.checkIdle(dir, aside, was, false)
+	}
+	if err == nil {
+		err = classify(op, was.Key, dir.Remove(aside))
+	}
+	if err == nil {
+		return nil
+	}
+	if failed := dir.renameIfFree(aside, name); failed != nil && !isMissing(failed) {
+		return newError(store.Changed, op, was.Key, fmt.Sprintf("%v; the file now has the name %q: %v", err, aside, failed))
+	}
+	return err
+}
+
+// checkIdle returns an error unless the entry name is the version was, and nothing can still write to it.
+func (d *disk) checkIdle(dir folder, name string, was *store.Object, byCtime bool) error {
+	const op = "delete"
+	// A writer that has closed the file by now shows in the times below.
+	if was.Kind == store.KindObject && dir.hasWriter(name) {
+		return newError(store.Changed, op, was.Key, "a program has the file open for writing")
+	}
+	info, err := dir.Lstat(name)
+	if err != nil {
+		return classify(op, was.Key, err)
+	}
+	same := info.ModTime().Equal(was.ModTime)
+	if was.Kind == store.KindSymlink {
+		target, err := dir.Readlink(name)
+		same = same && err == nil && target == was.Target
+	} else {
+		same = same && isFile(info) && info.Size() == was.Size && inodeNumber(info) == was.Identity &&
+			(!byCtime || d.changeTimeAt(dir.Root, name, info).Equal(was.Written))
+	}
+	if !same {
+		return newError(store.Changed, op, was.Key, "the file has changed since it was compared")
+	}
+	return nil
+}
+
+// renameIfFree renames an entry, and fails with fs.ErrExist if newname exists.
+func (f folder) renameIfFree(oldname, newname string) error {
+	if supported, err := f.renameNew(oldname, newname); supported {
+		return err
+	}
+	if _, err := f.Lstat(newname); err == nil {
+		return fs.ErrExist
+	}
+	return f.Rename(oldname, newname)
+}
+
+// RecoverFile implements store.FileRemover.
+func (d *disk) RecoverFile(ctx context.Context, key string) error {
+	dir, name, err := d.findRemovable(ctx, key)
+	if store.ClassOf(err) == store.NotFound {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer dir.close()
+	aside := d.asideName(name)
+	if _, err := dir.Lstat(aside); isMissing(err) {
+		return nil
+	}
+	if err := dir.renameIfFree(aside, name); !isMissing(err) && !errors.Is(err, fs.ErrExist) {
+		return classify("delete", key, err)
+	}
+	return nil
+}
+
+// RemoveEmptyDir implements store.FileRemover.
+func (d *disk) RemoveEmptyDir(ctx context.Context, key string) (gone bool, err error) {
+	path := strings.TrimSuffix(key, "/")
+	if path == "" || d.single != nil {
+		return false, nil
+	}
+	dir, name, err := d.findRemovable(ctx, path)
+	if err == nil {
+		defer dir.close()
+		err = dir.removeDir(name)
+		if errors.Is(err, fs.ErrExist) { // includes ENOTEMPTY
+			return false, nil
+		}
+		err = classify("delete", key, err)
+	}
+	if store.ClassOf(err) == store.NotFound {
+		return true, nil
+	}
+	return err == nil, err
+}
+
+// SyncFile implements store.FileSyncer.
+func (d *disk) SyncFile(ctx context.Context, key string) error {
+	const op = "flush"
+	if err := contextError(ctx, op, key); err != nil {
+		return err
+	}
+	dir, name, err := d.find(op, key)
+	if err != nil {
+		return err
+	}
+	defer dir.close()
+	f, err := dir.OpenFile(name, syncFlags, 0)
+	if err != nil {
+		return classify(op, key, err)
+	}
+	defer f.Close()
+	return classify(op, key, f.Sync())
+}
+
+// RemoveFile implements store.FileRemover.
+func (e escaped) RemoveFile(ctx context.Context, was *store.Object, confirm func() error) error {
+	file := *was
+	var err error
+	if file.Key, err = e.resolve("delete", was.Key); err != nil {
+		return err
+	}
+	return keyError(e.disk.RemoveFile(ctx, &file, confirm))
+}
+
+// RecoverFile implements store.FileRemover.
+func (e escaped) RecoverFile(ctx context.Context, key string) error {
+	return keyError(e.disk.RecoverFile(ctx, e.PathOf(key)))
+}
+
+// RemoveEmptyDir implements store.FileRemover.
+func (e escaped) RemoveEmptyDir(ctx context.Context, key string) (bool, error) {
+	gone, err := e.disk.RemoveEmptyDir(ctx, e.PathOf(key))
+	return gone, keyError(err)
+}
+
+// SyncFile implements store.FileSyncer.
+func (e escaped) SyncFile(ctx context.Context, key string) error {
+	return keyError(e.disk.SyncFile(ctx, e.PathOf(key)))
+}
