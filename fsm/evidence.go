@@ -40,7 +40,7 @@ type PassRecords struct {
 	Audit       []Segment `json:"audit,omitempty" level:"2"`
 	// From is the number of records at the start of Audit that have already been merged.
 	From int64 `json:"from,omitempty" level:"2"`
-	// Copied is the number of objects that the pass copied.
+	// Copied is the number of objects that the pass copied or moved.
 	Copied int64 `json:"copied,omitempty" level:"2"`
 	// Changes is set if Audit holds the pass's Job.ChangeRecords, which may be older or newer than its
 	// own records. Copied is then their number.
@@ -99,9 +99,10 @@ func (s *State) nextLedger(old *Job) *Ledger {
 	was := cmp.Or(old.Ledger, &Ledger{})
 	next := &Ledger{Merged: was.Merged, Unmerged: was.Unmerged}
 	empty := next.Merged == nil && len(next.Unmerged) == 0
-	if old.hasEvidence() && countLines(old.Audit) > was.From && (!empty || old.Counts.Copied > 0 || len(old.Lost) > 0) {
+	if old.hasEvidence() && countLines(old.Audit) > was.From && (!empty || old.Counts.Copied+old.Counts.Moved > 0 || len(old.Lost) > 0) {
 		next.Unmerged = append(slices.Clip(next.Unmerged), PassRecords{
-			Incarnation: old.Incarnation, Pass: old.Pass, Audit: old.Audit, From: was.From, Copied: old.Counts.Copied,
+			Incarnation: old.Incarnation, Pass: old.Pass, Audit: old.Audit, From: was.From,
+			Copied: max(old.Counts.Copied, old.Counts.Moved),
 		})
 	}
 	if n := countLines(old.ChangeRecords); n > 0 {

@@ -38,6 +38,8 @@ func applicationLayers() [][]string {
 		{"internal/process", "internal/machine", "internal/snapshot", "internal/node/notices/noleader", "internal/job/audit", "internal/job/ledger",
 			"internal/job/bucketsetup/setting", "internal/job/selection"},
 
+		{"internal/job/moved"},
+
 		{"internal/job/survey"},
 
 		{"internal/conformance", "internal/job/bucketsetup", "internal/remote", "internal/replica", "internal/sshhost"},

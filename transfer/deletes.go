@@ -17,6 +17,8 @@ type Deletes struct {
 	// Others returns the reason why this job must not delete key, for example because another job
 	// copies to it, or "" if there is no such reason. It may be nil.
 	Others func(key string) string
+	// Moved is like Others, for the keys that a move has brought from the same source.
+	Moved func(key string) string
 	// Unversioned reports whether a source that shows a point in time keeps no versions of key. It may
 	// be nil.
 	Unversioned func(key string) bool

@@ -231,6 +231,11 @@ func (job *Job) scopeReason(o *store.Object) string {
 	if why := job.protectingFilter().ProtectReason(o); why != "" {
 		return why
 	}
+	if job.Deletes != nil && job.Deletes.Moved != nil {
+		if why := job.Deletes.Moved(o.Key); why != "" {
+			return why
+		}
+	}
 	if job.Deletes != nil && job.Deletes.Others != nil {
 		return job.Deletes.Others(o.Key)
 	}

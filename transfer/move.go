@@ -31,6 +31,27 @@ type Move struct {
 	overlaps overlaps
 }
 
+// recoverMoves makes the listings of a move undo the deletions that a crash has interrupted.
+func (job *Job) recoverMoves() {
+	if files, ok := job.Source.(store.FileRemover); ok && job.Move != nil {
+		files.RecoverWhileListing()
+	}
+}
+
+// previewMoves returns a function that marks the objects that the job would delete from the source, and
+// calls visit.
+func (job *Job) previewMoves(visit func(Preview) error) func(Preview) error {
+	if job.Move == nil {
+		return visit
+	}
+	return func(v Preview) error {
+		if (v.Action == "copy" || v.Action == "skip") && !v.Refused && !v.Fails {
+			v.ToMove, v.Kept = true, job.Filter.KeepReason(v.Key)
+		}
+		return visit(v)
+	}
+}
+
 // moveList runs a move task. It ignores the records that nominate no object, and all of them if the
 // job has been edited to stop moving.
 func (t *taskRun) moveList(ctx context.Context) error {

@@ -16,6 +16,7 @@ import (
 // object and every destination-only key. It writes nothing.
 func (e *Engine) Preview(ctx context.Context, job *Job, visit func(Preview) error) error {
 	t := newTaskRun(e.detachedEnv(job, &Task{}, request.NoLease{}))
+	visit = job.previewMoves(visit)
 	if job.List != nil {
 		return t.previewList(ctx, visit)
 	}
@@ -67,7 +68,8 @@ type Preview struct {
 	ToDelete bool   // a destination-only object that the job would delete, subject to its deletion limits
 	SavedIn  string // the trash or backup directory that would receive the old object; "" for none
 
-	Kept    string // if ToDelete is set, why the final checks would keep the object; otherwise ""
+	ToMove  bool   // the job would delete the source object once its copy is proven
+	Kept    string // if ToDelete or ToMove is set, why the final checks would keep the object; otherwise ""
 	Blocked bool   // the copy is blocked only by a stale file or directory that the job may delete
 	Fails   bool   // the pass would fail on this key because a store cannot be read
 }

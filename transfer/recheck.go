@@ -56,7 +56,8 @@ func (c *Recheck) Run(ctx context.Context, records func(visit func(*record.Recor
 	var looks errgroup.Group
 	looks.SetLimit(c.Concurrency)
 	err := records(func(r *record.Record) error {
-		if r.Outcome == record.Extra || r.Outcome == record.Deleted || r.Outcome == record.Kept || r.Outcome == record.Incomplete {
+		if r.Outcome == record.Extra || r.Outcome == record.Deleted || r.Outcome == record.Kept || r.Outcome == record.Incomplete ||
+			r.Outcome.IsMove() {
 			return nil
 		}
 		if r.History == nil {

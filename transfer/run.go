@@ -89,6 +89,7 @@ func (t *taskRun) run(ctx context.Context) error {
 	}
 	t.handler = t.chooseHandler()
 	t.traits = t.handler.Traits()
+	t.job.recoverMoves()
 	switch t.task.Kind {
 	case Scan:
 		return t.scan(ctx)

@@ -177,6 +177,9 @@ type Evidence struct {
 	Deleted  KeyGroup         `json:"deleted,omitzero"`   // Objects in ToDelete that were deleted.
 	Kept     KeyGroup         `json:"kept,omitzero"`      // Objects in ToDelete that were kept after a final check.
 	KeptFor  map[string]int64 `json:"kept_for,omitempty"` // Number of kept objects by reason.
+	// Copied or skipped objects that a move left at the source.
+	Unmoved    KeyGroup         `json:"unmoved,omitzero"`
+	UnmovedFor map[string]int64 `json:"unmoved_for,omitempty"` // Number of those objects by reason.
 	// Number of objects in ToDelete that were selected because the job's filters exclude them.
 	Excluded int64 `json:"excluded,omitempty"`
 	// Filtered objects that differ but are newer at the destination, and so were not overwritten.

@@ -63,6 +63,9 @@ func (a *Env) warnHazards(j *fsm.Job, o *Opened) {
 	if j.Type != fsm.TypeCopy {
 		return
 	}
+	if s := o.Preflight.Survey; o.Spec.Move.Enabled && s != nil && s.Source.AddsVersions() {
+		a.Warnf("%s keeps versions, so moving frees no space until a lifecycle rule removes them", o.Sides.Source.At.Bucket)
+	}
 	var settings []fsm.BucketSetting
 	if j.Bucket != nil {
 		settings = j.Bucket.Settings

@@ -37,6 +37,8 @@ func (s Sides) For(spec fsm.Spec) Sides {
 	destination := *s.Destination
 	destination.needs.mayCreate = !spec.Buckets.Create
 	switch {
+	case spec.Move.Enabled:
+		destination.needs.advice = "a move cannot prove its copies without that permission"
 	case spec.Delete.Mode != "" || spec.Update || spec.BackupDir != "":
 		destination.needs.advice = "a job that deletes, keeps newer objects or makes backups cannot do without that permission"
 	case spec.Compare == "always":

@@ -118,6 +118,7 @@ func (r *Report) Write(w io.Writer) error {
 	}
 	r.printKeys(p)
 	r.printKept(p)
+	r.printMoves(p)
 	r.printSaved(p)
 	r.printFailures(p)
 	if brief {
@@ -412,6 +413,7 @@ func (r *Report) printKeys(p *Printer) {
 		{r.Summary.Deleted, "deleted at the destination (" + cause + ")"},
 		{r.notDeleted(), selected + r.blockedText()},
 		{r.Summary.Kept, "selected for deletion, but kept"},
+		{r.Summary.Unmoved, "not deleted from the source"},
 	} {
 		if g.group.Count == 0 {
 			continue

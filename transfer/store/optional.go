@@ -59,6 +59,8 @@ type FileRemover interface {
 	RemoveFile(ctx context.Context, was *Object, confirm func() error) error
 	// RecoverFile undoes a RemoveFile of key that a crash interrupted, if there was one.
 	RecoverFile(ctx context.Context, key string) error
+	// RecoverWhileListing makes later listings do that for every file that they come across.
+	RecoverWhileListing()
 	// RemoveEmptyDir removes a directory, whose key ends in "/", unless it has entries. It reports
 	// whether the directory is gone.
 	RemoveEmptyDir(ctx context.Context, key string) (gone bool, err error)

@@ -233,6 +233,9 @@ func (e *Summary) AddLine(line []byte) error {
 		e.addKey(&e.Kept, r.RawKey())
 		// remove the key, so that identical errors are grouped
 		e.addKept(strings.ReplaceAll(r.Reason, " "+strconv.Quote(r.RawKey()), ""), 1)
+	case record.Unmoved:
+		e.addKey(&e.Unmoved, r.RawKey())
+		e.addUnmoved(strings.ReplaceAll(r.Reason, " "+strconv.Quote(r.RawKey()), ""), 1)
 	case record.Skipped:
 		CountMatch(r, &e.Unchanged, &e.Compared)
 	case "extra":
@@ -344,6 +347,14 @@ func (e *Summary) addKept(reason string, n int64) {
 	countReason(e.KeptFor, reason, n)
 }
 
+// addUnmoved counts n objects that a move left at the source.
+func (e *Summary) addUnmoved(reason string, n int64) {
+	if e.UnmovedFor == nil {
+		e.UnmovedFor = map[string]int64{}
+	}
+	countReason(e.UnmovedFor, reason, n)
+}
+
 // ConflictsText explains a number of conflicts.
 const ConflictsText = "possibly written at the destination since the cutover, different from the source, and kept"
 
@@ -379,6 +390,9 @@ func (e *Summary) Merge(more *client.Evidence) {
 	for reason, n := range more.KeptFor {
 		e.addKept(reason, n)
 	}
+	for reason, n := range more.UnmovedFor {
+		e.addUnmoved(reason, n)
+	}
 	for reason, n := range more.ExtraFor {
 		e.addExtraReason(reason, n)
 	}
@@ -391,7 +405,7 @@ func (e *Summary) Merge(more *client.Evidence) {
 	for _, g := range []struct{ sum, more *client.KeyGroup }{
 		{&e.Lossy, &more.Lossy}, {&e.Extra, &more.Extra}, {&e.Vanished, &more.Vanished}, {&e.Changed, &more.Changed},
 		{&e.Grew, &more.Grew}, {&e.ToDelete, &more.ToDelete}, {&e.Deleted, &more.Deleted}, {&e.Kept, &more.Kept}, {&e.Newer, &more.Newer},
-		{&e.Conflicts, &more.Conflicts}, {&e.ETagMismatch, &more.ETagMismatch},
+		{&e.Conflicts, &more.Conflicts}, {&e.ETagMismatch, &more.ETagMismatch}, {&e.Unmoved, &more.Unmoved},
 	} {
 		g.sum.Count += g.more.Count
 		g.sum.First = append(g.sum.First, g.more.First[:min(len(g.more.First), max(0, MaxExamples-len(g.sum.First)))]...)

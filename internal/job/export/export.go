@@ -100,7 +100,8 @@ func fill(dir, format string, j *Job) (*Result, error) {
 	}
 	result := &Result{ID: j.ID}
 	missing, err := j.Records(func(r *record.Record) error {
-		if r.Outcome == record.Deleted || r.Outcome == record.Kept || r.Outcome == record.Incomplete || r.Outcome == record.Version {
+		if r.Outcome == record.Deleted || r.Outcome == record.Kept || r.Outcome == record.Incomplete || r.Outcome == record.Version ||
+			r.Outcome.IsMove() {
 			// The old tools have no deletions, and the object is exported through its "extra"
 			// record. An incomplete one has another record too, or is a directory.
 			return nil

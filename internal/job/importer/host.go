@@ -55,7 +55,7 @@ func (im *Importer) unseal(j *fsm.Job, s *job.Side, stored *fsm.Side) (*job.Side
 }
 
 // Adopt implements job.Host.
-func (im *Importer) Adopt(_ context.Context, j *fsm.Job, o *job.Opened) error {
+func (im *Importer) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error {
 	work := o.Work
 	if work.Destination != nil {
 		im.hashed.Store(work.Destination.Abilities().HashedBeforeWrite)
@@ -63,6 +63,9 @@ func (im *Importer) Adopt(_ context.Context, j *fsm.Job, o *job.Opened) error {
 	im.single.Store(work.SingleKey != nil)
 	if old := im.outdated.Load(); old != nil { // PassStart is the present time by the source's clock.
 		work.FollowOutdated(work.PassStart.Add(-time.Since(time.Unix(0, old.Started))))
+	}
+	if err := im.accountForMoves(ctx, o); err != nil {
+		return err
 	}
 	return checkPendingDeletes(j, work)
 }

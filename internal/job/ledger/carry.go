@@ -125,6 +125,7 @@ const (
 	eventUnchanged = 'u' // followed by a record with the versions and losses that the pass saw
 	eventSeen      = 's' // like eventUnchanged without the versions; the record is omitted if it is empty
 	eventDoubted   = 'd' // like eventSeen, for an object that failed or is of unknown origin
+	eventMoved     = 'm' // followed by the new entry
 	eventGone      = 'g' // the object no longer exists at the source
 )
 
@@ -173,12 +174,12 @@ func (c *carrier) collectPass(ctx context.Context, index byte, p fsm.PassRecords
 			if err != nil {
 				return err
 			}
-			if r.Outcome == record.Version {
-				continue // the key's own record stands for its history
+			if r.Outcome == record.Version || r.Outcome == record.Unmoved {
+				continue // the key has a record of its own
 			}
 			// Other change records cannot be ordered among those of the pass. An entry that they have
 			// outdated is harmless, because it describes no version that a later pass can see.
-			if p.Changes && r.Outcome != record.Copied {
+			if p.Changes && r.Outcome != record.Copied && r.Outcome != record.Moved {
 				continue
 			}
 			if value, err = appendEvent(value[:0], r, &p); err != nil {
@@ -196,6 +197,8 @@ func (c *carrier) collectPass(ctx context.Context, index byte, p fsm.PassRecords
 // appendEvent appends the value of the event for a record of pass p.
 func appendEvent(b []byte, r *record.Record, p *fsm.PassRecords) ([]byte, error) {
 	switch {
+	case r.Outcome == record.Moved:
+		return appendMoved(append(b, eventMoved), r, p)
 	case r.Recovered && r.Sent == "" && r.Size > 0:
 		// Only its time suggests that the job wrote the object, and another program may have.
 		return appendLosses(append(b, eventDoubted), r)

@@ -128,12 +128,12 @@ func (m *merger) mergeKey(ctx context.Context, key string, e *entry) (*entry, er
 			return nil, err
 		}
 		position, unchanged = "", value[0] == eventUnchanged
-		if at[len(key)] == m.currentPass() {
+		if at[len(key)] == m.currentPass() && !e.isMoved() {
 			position = at[len(key)+1:]
 		}
 		m.sorted.Take()
 	}
-	if e == nil || m.prune && position == "" {
+	if e == nil || m.prune && position == "" && !e.isMoved() {
 		return nil, ctx.Err()
 	}
 	if position != "" {
@@ -166,7 +166,12 @@ func (m *merger) addFound(position string, e *entry, withEvidence bool) (err err
 // apply returns the entry that the given sort key has after an event. e and the result may be nil.
 func apply(key string, e *entry, event []byte) (*entry, error) {
 	kind := event[0]
-	if kind == eventGone {
+	switch {
+	case kind == eventMoved:
+		return applyMoved(e, event)
+	case e.isMoved() && kind != eventCopied && kind != eventFollowed:
+		return e, nil
+	case kind == eventGone:
 		return nil, nil
 	}
 	if kind == eventCopied || kind == eventFollowed {

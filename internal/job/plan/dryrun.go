@@ -21,6 +21,7 @@ type DryRun struct {
 	First   []Key             `json:"first"`             // keys that would be copied, at most maxExamples
 	Refused []Key             `json:"refused,omitempty"` // keys that would be rejected, at most maxExamples
 	Delete  Deletions         `json:"delete,omitzero"`
+	Move    Moves             `json:"move,omitzero"`
 	List    *client.ListLines `json:"list,omitempty"` // nil if the job has no list
 
 	BucketPlan
@@ -66,6 +67,7 @@ const maxExamples = 20
 // Add counts one key.
 func (p *DryRun) Add(k transfer.Preview) error {
 	p.Delete.visit(k)
+	p.Move.visit(k)
 	p.offer(k)
 	if k.SavedIn != "" && !k.ToDelete {
 		p.Objects.Saved++

@@ -61,5 +61,6 @@ func (p *DryRun) merge(more *DryRun) {
 	p.First = appendUpTo(p.First, more.First, maxExamples)
 	p.Refused = appendUpTo(p.Refused, more.Refused, maxExamples)
 	p.Delete.merge(&more.Delete)
+	p.Move.merge(&more.Move)
 	p.Omissions.merge(&more.Omissions)
 }

@@ -44,6 +44,7 @@ type Forecast struct {
 	Sizes    []SizeBucket `json:"sizes"`    // size histogram of the objects in Copy
 	// Delete describes the destination-only objects that the job would delete.
 	Delete Deletions `json:"delete,omitzero"`
+	Move   Moves     `json:"move,omitzero"`
 	BucketPlan
 	Omissions
 	// SameNames lists names that differ only in case. A case-insensitive destination keeps just one
@@ -212,6 +213,7 @@ func newForecaster(j *conf.Job, source, destination string, c capacity) *forecas
 // add counts one key.
 func (f *forecaster) add(k transfer.Preview) error {
 	f.Delete.visit(k)
+	f.Move.visit(k)
 	f.offer(k)
 	if k.SavedIn != "" && !k.ToDelete {
 		f.countReason(savedFirst + k.SavedIn)

@@ -92,6 +92,7 @@ func (f *forecaster) merge(more *forecaster) {
 		f.Why[f.reasonKey(why)] += more.Why[why]
 	}
 	f.Delete.merge(&more.Delete)
+	f.Move.merge(&more.Move)
 	f.Omissions.merge(&more.Omissions)
 	f.SameNames.Count += more.SameNames.Count
 	f.SameNames.First = appendUpTo(f.SameNames.First, more.SameNames.First, audit.MaxExamples)

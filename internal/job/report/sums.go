@@ -96,7 +96,7 @@ func (s *aggregator) add(r *record.Record) {
 	a := s.Outcomes[outcome]
 	a.add(r.Size)
 	s.Outcomes[outcome] = a
-	if r.Outcome == record.Version {
+	if r.Outcome == record.Version || r.Outcome.IsMove() {
 		return // The record of its key counts as the object.
 	}
 	at := slices.IndexFunc(s.Sizes, func(c SizeClass) bool { return r.Size < c.Below || c.Below == 0 })

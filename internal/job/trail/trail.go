@@ -69,6 +69,10 @@ func (p *Printer) Planned(k transfer.Preview) error {
 		action, level, k.Reason = "keep", Changes, k.Kept
 	case k.ToDelete:
 		action, level, k.Reason = "delete", Changes, (&record.Record{Reason: k.Reason}).DeletionCause()
+	case k.ToMove && k.Kept != "":
+		action, level, k.Reason = "keep", Changes, k.Kept
+	case k.ToMove:
+		action, level = "move", Changes
 	case k.Refused:
 		action, level, k.Reason = "reject", Changes, strings.TrimPrefix(k.Reason, "rejected: ")
 	case k.Fails:

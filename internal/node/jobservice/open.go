@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/moved"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -85,7 +86,12 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	svc.Machine.Read(func(s *fsm.State) { records = s.Destinations() })
 	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, records, &o.Preflight.Ends.Destination)
 	o.Preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&o.Spec).List}).List
-	return nil
+	if !moved.Concerns(o.Work) {
+		return nil
+	}
+	var movers []moved.Mover
+	svc.Machine.Read(func(s *fsm.State) { movers = moved.MoversIn(s, svc.Spool, o.Preflight.Ends) })
+	return moved.Account(ctx, o.Work, movers)
 }
 
 // guardTTL is how long the result of guardWithoutRecords is cached.

@@ -49,6 +49,7 @@ type search struct {
 func outcomes() []record.Outcome {
 	return []record.Outcome{
 		"", record.Copied, record.Skipped, record.Filtered, record.Vanished, record.Changed, record.Failed, "extra", record.Deleted, record.Kept, record.Incomplete,
+		record.Moved, record.Unmoved,
 	}
 }
 
@@ -330,6 +331,10 @@ func describeOutcome(o record.Outcome, j *fsm.Job) string {
 		return "it disappeared from the source before it could be read"
 	case record.Incomplete:
 		return "some of its properties could not be preserved; its record lists them"
+	case record.Moved:
+		return "it was moved: its copy was proven, and it was deleted from the source"
+	case record.Unmoved:
+		return "it is at the destination, but was not deleted from the source; its record gives the reason"
 	case record.Changed:
 		return "it changed at the source during every attempt to read it"
 	case record.Deleted:

@@ -54,11 +54,28 @@ func PrintDryRun(out *render.Printer, p *plan.DryRun, kind string) error {
 	printHistories(out, p.Histories, kind)
 	printOmissions(out, &p.Omissions)
 	printDeletions(out, &p.Delete)
+	printMoves(out, &p.Move, &p.Omissions)
 	if n := p.Objects.Saved; n > 0 {
 		out.Line("%s would be backed up before being overwritten or deleted", display.Plural(n, "object", "objects"))
 	}
 	printBucketProblems(out, &p.BucketPlan)
 	return out.Err
+}
+
+// printMoves prints what a move would delete from the source.
+func printMoves(out *render.Printer, m *plan.Moves, o *plan.Omissions) {
+	if m.Objects > 0 {
+		out.Line("%s, %s would be deleted from the source, except those whose copies lack a property or cannot be proven",
+			display.Plural(m.Objects, "object", "objects"), display.Bytes(m.Bytes))
+		render.PrintNoSpaceFreed(out, o.LeftBehind)
+	}
+	if m.Kept > 0 {
+		out.Line("%s would be copied, but stay at the source", display.Plural(m.Kept, "object", "objects"))
+		for _, k := range m.FirstKept {
+			out.Line("  %s  %s", display.Printable(k.Key), display.Printable(k.Reason))
+		}
+		printOmitted(out, m.Kept, len(m.FirstKept))
+	}
 }
 
 // printPlanned prints the given keys, followed by the number of keys that were omitted.
@@ -173,6 +190,7 @@ func (f *Forecast) Print(p *render.Printer) error {
 	}
 	printHistories(p, f.Histories, f.Type)
 	printDeletions(p, &f.Delete)
+	printMoves(p, &f.Move, &f.Omissions)
 	printOmissions(p, &f.Omissions)
 	f.printSizes(p)
 	if f.SameNames.Count > 0 {

@@ -76,6 +76,7 @@ type disk struct {
 	failures  entryFailures
 	permitted atomic.Pointer[store.PermissionSource] // source of permissions to copy; nil if none
 	owners    atomic.Pointer[store.Owned]            // source of directory owners to copy; nil if none
+	recovers  atomic.Bool                            // see RecoverWhileListing
 	unlocks   atomic.Bool                            // see UnlockDirs
 	sortLimit int
 

@@ -335,6 +335,9 @@ func (l *lister) read(ctx context.Context, f *frame) (total int, err error) {
 			if slices.Contains(marks, e.Name()) && l.d.guard.IsState(l.d.native(f.prefix)) {
 				return total, store.ErrOwnState
 			}
+			if l.d.recoverListed(f.dir, e.Name()) {
+				return l.read(ctx, f) // The file's own name may or may not be among the rest.
+			}
 			total++
 			if err := l.collect(f, e, s); err != nil {
 				return total, err

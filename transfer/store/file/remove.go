@@ -16,13 +16,17 @@ import (
 // away from programs that would open or replace it by name, and examines it only then. A file that
 // fails the examination gets its name back.
 //
-// The other name is not that of a temporary file. If a crash leaves it behind and no task recovers it,
-// a later pass moves the file like any other.
+// If a crash leaves the other name behind, the task's next owner or the listing of a later move renames
+// the file back. Should that be impossible, it is an ordinary file, so that its data is not overlooked.
 
 const (
 	asidePrefix = ".brigade-moving-"
 	// asideGrace is how long a listing skips a file that was set aside.
 	asideGrace = time.Minute
+	// asideTimeout is how long the listing of a move waits for RemoveFile to finish with such a file.
+	asideTimeout = 2 * time.Second
+	// digestSuffix ends the name of a file that was set aside under a digest of its name.
+	digestSuffix = ".sha256-of-name"
 )
 
 var (
@@ -33,7 +37,7 @@ var (
 // asideName returns the name that a file has while RemoveFile examines it.
 func (d *disk) asideName(name string) string {
 	if len(asidePrefix)+len(name) > d.longestName() {
-		return fmt.Sprintf("%s%x", asidePrefix, sha256.Sum256([]byte(name)))
+		return fmt.Sprintf("%s%x%s", asidePrefix, sha256.Sum256([]byte(name)), digestSuffix)
 	}
 	return asidePrefix + name
 }
@@ -86,7 +90,10 @@ func (d *disk) RemoveFile(ctx context.Context, was *store.Object, confirm func()
 	if err == nil {
 		return nil
 	}
-	if failed := dir.renameIfFree(aside, name); failed != nil && !isMissing(failed) {
+	switch failed := dir.renameIfFree(aside, name); {
+	case isMissing(failed):
+		return newError(store.Changed, op, was.Key, "another task has taken the file back")
+	case failed != nil:
 		return newError(store.Changed, op, was.Key, fmt.Sprintf("%v; the file now has the name %q: %v", err, aside, failed))
 	}
 	return err
@@ -146,6 +153,29 @@ func (d *disk) RecoverFile(ctx context.Context, key string) error {
 		return classify("delete", key, err)
 	}
 	return nil
+}
+
+// RecoverWhileListing implements store.FileRemover.
+func (d *disk) RecoverWhileListing() { d.recovers.Store(true) }
+
+// recoverListed gives an entry its name back if a crashed move has set it aside, and reports whether
+// it did.
+func (d *disk) recoverListed(dir folder, aside string) bool {
+	name, ok := strings.CutPrefix(aside, asidePrefix)
+	if !ok || !d.recovers.Load() || name == "" || strings.HasSuffix(name, digestSuffix) {
+		return false
+	}
+	const step = 10 * time.Millisecond
+	for waited := time.Duration(0); ; waited += step {
+		info, err := dir.Lstat(aside)
+		if err != nil || info.IsDir() {
+			return false
+		}
+		if max(waited, time.Since(changeTime(info))) >= asideTimeout {
+			return dir.renameIfFree(aside, name) == nil
+		}
+		time.Sleep(step)
+	}
 }
 
 // RemoveEmptyDir implements store.FileRemover.

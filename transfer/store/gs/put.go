@@ -132,11 +132,19 @@ func generationOf(c store.Condition) (string, error) {
 }
 
 // Delete implements store.Destination.
-func (s *Store) Delete(ctx context.Context, key string) error {
+func (s *Store) Delete(ctx context.Context, key string) error { return s.DeleteIf(ctx, key, "") }
+
+// DeleteIf implements store.ConditionalDeleter, with the parameter ifGenerationMatch
+// (https://cloud.google.com/storage/docs/json_api/v1/objects/delete).
+func (s *Store) DeleteIf(ctx context.Context, key, generation string) error {
 	const op = "delete"
 	full, err := s.fullName(op, key, false)
 	if err != nil {
 		return err
 	}
-	return s.Calls.Remove(ctx, wire.Request{Op: op, Method: http.MethodDelete, Key: key, Path: s.objectPath(full)})
+	r := wire.Request{Op: op, Method: http.MethodDelete, Key: key, Path: s.objectPath(full)}
+	if generation != "" {
+		r.Query = "ifGenerationMatch=" + wire.EscapeQuery(generation)
+	}
+	return s.Calls.Remove(ctx, r)
 }

@@ -1,0 +1,90 @@
+package moved
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// source shows a verify job the moved objects as if they were still at the source, with the checksums
+// in their records. An object that the source has hides a moved one with the same key.
+type source struct {
+	store.Source
+	moved *set
+}
+
+// List implements store.Source.
+func (s *source) List(opts store.ListOptions) store.Lister {
+	return &lister{Lister: s.Source.List(opts), moved: s.moved, from: opts.From}
+}
+
+// Stat implements store.Source.
+func (s *source) Stat(ctx context.Context, key string) (store.Object, error) {
+	o, err := s.Source.Stat(ctx, key)
+	// A file system rejects the key of a directory that has entries.
+	if class := store.ClassOf(err); class == store.NotFound || class == store.Permanent {
+		if was, found := s.moved.find(key); found && (class == store.NotFound || was.Kind == store.KindDir) {
+			return was, nil
+		}
+	}
+	return o, err
+}
+
+// Open implements store.Source.
+func (s *source) Open(ctx context.Context, key string, opts store.OpenOptions) (io.ReadCloser, store.Object, error) {
+	body, o, err := s.Source.Open(ctx, key, opts)
+	if store.ClassOf(err) != store.NotFound {
+		return body, o, err
+	}
+	if _, found := s.moved.find(key); found {
+		err = &store.Error{Op: "open", Key: key, Class: store.Permanent,
+			Err: errors.New("the object was moved, so only its recorded checksum can be compared; use --verify checksum")}
+	}
+	return nil, o, err
+}
+
+// DeclaresMD5 implements store.MD5Declarer.
+func (s *source) DeclaresMD5() bool {
+	d, ok := s.Source.(store.MD5Declarer)
+	return ok && d.DeclaresMD5()
+}
+
+// lister merges the moved objects into a listing.
+type lister struct {
+	store.Lister
+	moved *set
+	from  string         // the lowest key that has not been returned
+	page  []store.Object // the source's objects that have not been returned
+	ended bool           // the source's listing has no more pages
+}
+
+// Next implements store.Lister.
+func (l *lister) Next(ctx context.Context) (merged []store.Object, err error) {
+	if len(l.page) == 0 && !l.ended {
+		l.page, err = l.Lister.Next(ctx)
+		l.ended = errors.Is(err, io.EOF)
+		if err != nil && !l.ended {
+			return nil, err
+		}
+	}
+	moved := l.moved.from(l.from)
+	lastBlock := len(moved) == 0
+	// Stop when either side may have more objects that are not at hand.
+	for (len(l.page) > 0 || l.ended) && (len(moved) > 0 || lastBlock) && len(l.page)+len(moved) > 0 {
+		if len(l.page) == 0 || len(moved) > 0 && moved[0].Key < l.page[0].Key {
+			merged, moved = append(merged, moved[0]), moved[1:]
+			continue
+		}
+		if len(moved) > 0 && moved[0].Key == l.page[0].Key {
+			moved = moved[1:]
+		}
+		merged, l.page = append(merged, l.page[0]), l.page[1:]
+	}
+	if len(merged) == 0 {
+		return nil, io.EOF
+	}
+	l.from = store.Next(merged[len(merged)-1].Key)
+	return merged, nil
+}
