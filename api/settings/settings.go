@@ -30,14 +30,15 @@ type definition struct {
 
 // Names of the general settings.
 const (
-	AllowMove = "allow_move"
-	MaxJobs   = fsm.SettingMaxJobs
-	MaxTasks  = fsm.SettingMaxTasks
-	Stall     = fsm.SettingTaskStall
-	Archived  = fsm.SettingArchivedEvery
-	LogLevel  = "log.level"
-	Level     = fsm.SettingMaxLevel
-	Memory    = "memory"
+	AllowMove           = "allow_move"
+	AllowComplianceLock = "allow_compliance_lock"
+	MaxJobs             = fsm.SettingMaxJobs
+	MaxTasks            = fsm.SettingMaxTasks
+	Stall               = fsm.SettingTaskStall
+	Archived            = fsm.SettingArchivedEvery
+	LogLevel            = "log.level"
+	Level               = fsm.SettingMaxLevel
+	Memory              = "memory"
 )
 
 // Allowed range of the Memory setting, in bytes.
@@ -49,6 +50,7 @@ const (
 func definitions() []definition {
 	defs := append(append(noticeSettings(), limitSettings()...), []definition{
 		{AllowMove, "off", "whether jobs may move objects, which deletes them at the source", "on, off", oneOf("on", "off")},
+		{AllowComplianceLock, "off", "whether jobs may set compliance locks, which nobody can undo", "on, off", oneOf("on", "off")},
 		{Archived, "5m", "how often to check whether archived objects have been restored", "a duration from 1m to 24h", durationRange(time.Minute, 24*time.Hour)},
 		{LogLevel, "info", "log level of all nodes", "debug, info, warn, error", oneOf("debug", "info", "warn", "error")},
 		{Level, "highest that all nodes support", "maximum feature level of the cluster; keep it at the current level during an upgrade to allow a rollback",

@@ -76,6 +76,8 @@ var samples = map[string][]string{
 const (
 	noCredentials = "directories have no credentials, and the S3 server ignores them"
 	noVersions    = "the stores have no versions"
+	noTLS         = "the S3 server has no TLS"
+	noHeaders     = "a directory cannot store it, and test/oracle/play draws requested values"
 	noArchive     = "the stores have no archive tier"
 	noBuckets     = "the sources are directories, which have no buckets"
 	noMove        = "in the model, no job changes its source; the oracle's sequences cover moves"
@@ -94,6 +96,19 @@ var leftOut = map[string]string{
 	"filter.keys_from":          noList,
 	"filter.keys_required":      noList,
 	"list":                      noList,
+	"source.sse_c_key":          noTLS,
+	"destination.sse_c_key":     noTLS,
+	"set.cache_control":         noHeaders,
+	"set.content_type":          noHeaders,
+	"set.content_disposition":   noHeaders,
+	"set.content_encoding":      noHeaders,
+	"set.content_language":      noHeaders,
+	"set.expires":               noHeaders,
+	"set.metadata":              noHeaders,
+	"set.tags":                  "the stores have no tags",
+	"object_lock.mode":          noVersions,
+	"object_lock.retain_until":  noVersions,
+	"object_lock.legal_hold":    noVersions,
 	"preserve.tags":             "the stores have no tags",
 	"preserve.acl":              "the stores have no ACLs",
 	"preserve.object_lock":      noVersions,

@@ -44,12 +44,30 @@ func StartMinIOWithServices(t testing.TB) *S3Server {
 	return startMinIOWith(t, kmsVariable(), "MINIO_NOTIFY_WEBHOOK_ENABLE_TEST=on", "MINIO_NOTIFY_WEBHOOK_ENDPOINT_TEST="+hook.URL)
 }
 
+// StartMinIOWithTLS is like StartMinIO, for a server that uses TLS, as SSE-C requires. The methods that
+// send requests do not work.
+func StartMinIOWithTLS(t testing.TB, certFile, keyFile string) *S3Server {
+	t.Helper()
+	certs := t.TempDir()
+	err := errors.Join(os.Symlink(certFile, filepath.Join(certs, "public.crt")), os.Symlink(keyFile, filepath.Join(certs, "private.key")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return startMinIOWithCerts(t, certs)
+}
+
 func kmsVariable() string {
 	return "MINIO_KMS_SECRET_KEY=" + MinIOKey + ":" + base64.StdEncoding.EncodeToString(make([]byte, 32))
 }
 
 // startMinIOWith starts MinIO with additional environment variables.
 func startMinIOWith(t testing.TB, env ...string) *S3Server {
+	t.Helper()
+	return startMinIOWithCerts(t, "", env...)
+}
+
+// startMinIOWithCerts is like startMinIOWith. certs is the directory of the certificate, or "" for HTTP.
+func startMinIOWithCerts(t testing.TB, certs string, env ...string) *S3Server {
 	t.Helper()
 	needs.Long(t)
 	path, err := findTool("minio", "BRIGADE_MINIO")
@@ -60,7 +78,7 @@ func startMinIOWith(t testing.TB, env ...string) *S3Server {
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := attempt(func() error { return s.startMinIO(path, env...) }); err != nil {
+	if err := attempt(func() error { return s.startMinIO(path, certs, env...) }); err != nil {
 		t.Fatalf("start minio: %v", err)
 	}
 	t.Cleanup(func() {
@@ -71,25 +89,29 @@ func startMinIOWith(t testing.TB, env ...string) *S3Server {
 	return s
 }
 
-func (s *S3Server) startMinIO(path string, more ...string) error {
+func (s *S3Server) startMinIO(path, certs string, more ...string) error {
 	addr, err := ports.Address()
 	if err != nil {
 		return err
 	}
 	// MinIO must not find any certificates in its home directory.
 	home := filepath.Join(filepath.Dir(s.Dir), "home")
+	url := "https://" + addr
+	if certs == "" {
+		url, certs = "http://"+addr, filepath.Join(home, "certs")
+	}
 	env := []string{
 		"HOME=" + home, "MINIO_ROOT_USER=" + s.AccessKey, "MINIO_ROOT_PASSWORD=" + s.SecretKey,
 		"MINIO_BROWSER=off", "MINIO_UPDATE=off", "MINIO_CALLHOME_ENABLE=off",
 	}
-	p, err := startProcess(path, []string{"server", s.Dir, "--address", addr, "--quiet", "--certs-dir", filepath.Join(home, "certs")}, append(env, more...))
+	p, err := startProcess(path, []string{"server", s.Dir, "--address", addr, "--quiet", "--certs-dir", certs}, append(env, more...))
 	if err != nil {
 		return err
 	}
-	if err := p.waitHealthy("http://" + addr + "/minio/health/cluster"); err != nil {
+	if err := p.waitHealthy(url + "/minio/health/cluster"); err != nil {
 		return errors.Join(err, p.stop())
 	}
-	s.URL, s.process = "http://"+addr, p
+	s.URL, s.process = url, p
 	return nil
 }
 

@@ -78,6 +78,9 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	if o.Spec.Move.Enabled && !svc.allowsMove() {
 		return errors.New(moveForbidden)
 	}
+	if svc.forbidsLock(&o.Spec) {
+		return &store.Error{Op: "open", Class: store.Misconfigured, Err: errors.New(lockForbidden)}
+	}
 	o.Work.Traffic = svc.Rates.Track(j, o.Sides)
 	if o.Work.Deletes != nil && svc.Machine.Level() < 3 {
 		o.Work.Deletes.Others = svc.guardWithoutRecords(j)

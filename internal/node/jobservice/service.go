@@ -90,6 +90,9 @@ func (svc *Service) parse(ctx context.Context, text []byte, before *fsm.Spec) (*
 	if j.Move.Enabled && !svc.allowsMove() {
 		return nil, job.Sides{}, j.Fail("move.enabled", "is set, but "+moveForbidden, "")
 	}
+	if svc.forbidsLock(&j.Spec) {
+		return nil, job.Sides{}, j.Fail("object_lock.mode", lockForbidden, "")
+	}
 	env := svc.envWithRemotes(ctx)
 	for key, url := range map[string]string{"source.url": j.Source.URL, "destination.url": j.Destination.URL} {
 		if err := checkLocated(env, j, key, url); err != nil {

@@ -73,6 +73,7 @@ func Draw(seed uint64) *Sequence {
 		d.Steps = slices.Insert(d.Steps, 0, Step{Do: Set, Option: ServerSideCopy, Values: []string{"false"}})
 	}
 	d.drawFileOptions()
+	d.drawRequested()
 	return &d.Sequence
 }
 

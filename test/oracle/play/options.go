@@ -43,6 +43,10 @@ const (
 
 	ServerSideCopy Option = "server_side_copy" // false
 
+	// These two are drawn only for sequences to buckets.
+	SetMetadata     Option = "set.metadata"      // requestedName=VALUE
+	SetCacheControl Option = "set.cache_control" // a header value
+
 	// These two are drawn only for sequences between disks.
 	HardLinks Option = "preserve.hard_links" // true
 	DirTimes  Option = "preserve.dir_times"  // true
@@ -173,6 +177,8 @@ func (w *world) flags() ([]string, error) {
 	add("--set", "server_side_copy=", ServerSideCopy)
 	add("--set", "preserve.hard_links=", HardLinks)
 	add("--set", "preserve.dir_times=", DirTimes)
+	add("--set-metadata", "", SetMetadata)
+	add("--cache-control", "", SetCacheControl)
 	add("--stop-after", "objects=", StopAfter)
 	for _, option := range []Option{PlaceLabels, PlaceNodes} { // An import ignores both.
 		if o.has(option) {
@@ -243,6 +249,7 @@ func (w *world) description(id string) (text []byte, list string, err error) {
 		MaxSize: o.number(MaxSize), MinAge: o.get(MinAge), MaxAge: o.get(MaxAge), Rules: o[Rules],
 		List: "file://" + list, Delete: o.get(Delete), Trash: o.get(Trash), Backup: o.get(Backup),
 		Update: true, Xattrs: true, StopAfter: o.number(StopAfter), PlaceLabels: o[PlaceLabels], PlaceNodes: o[PlaceNodes],
+		SetMetadata: o[SetMetadata], SetCacheControl: o.get(SetCacheControl),
 		ServerSideCopy: false, HardLinks: true, DirTimes: true,
 	} {
 		if o.has(option) {

@@ -136,7 +136,8 @@ func (w *world) run(s Step) ([]oracle.Breach, error) {
 			return []oracle.Breach{{Promise: oracle.Ends, What: err.Error()}}, nil
 		}
 	}
-	found := slices.Concat(w.writesAtSource(), w.beyondStopAfter(before, p.After), oracle.Judge(p), w.unpreserved(p), w.lostTags(p))
+	found := slices.Concat(w.writesAtSource(), w.beyondStopAfter(before, p.After), oracle.Judge(p), w.unpreserved(p), w.lostTags(p),
+		w.unmetRequests(p))
 	if out.killed && (out.early || w.job == nil && w.passes(id) == w.begun) {
 		clear(w.veiled)
 		w.pass = nil // it was killed before its pass began
