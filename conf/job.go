@@ -68,6 +68,11 @@ type Filter struct {
 	MaxSize        *int64   // in bytes; nil means no limit
 	MinAge, MaxAge fsm.Age
 
+	// See fsm.FilterSpec for these fields.
+	Patterns                                  string
+	RcloneRules, TypedRules, ExcludeIfPresent []string
+	IgnoreCase                                bool
+
 	// Keys is the text of the key list if a flag has already read it. KeysFrom then only describes
 	// where it came from.
 	Keys []byte
@@ -171,7 +176,7 @@ func (j *Job) Validate() error {
 	if err := cmp.Or(j.applyPreset(), j.checkMove(), j.checkBuckets(), j.checkVersions(), j.checkSet(), j.checkWatch()); err != nil {
 		return err
 	}
-	if err := cmp.Or(j.checkFilter(), j.checkSchedule(), j.checkStopAfter(), j.checkDeletes(), j.checkOverwrites(), j.checkVerify()); err != nil {
+	if err := cmp.Or(j.checkFilter(), j.checkDialect(), j.checkSchedule(), j.checkStopAfter(), j.checkDeletes(), j.checkOverwrites(), j.checkVerify()); err != nil {
 		return err
 	}
 	if j.Type == fsm.TypeList {

@@ -36,6 +36,7 @@ func keyTable() []key {
 		{path: "filter.include", set: func(j *Job, v value) *problem { return j.setPatterns("filter.include", &j.Filter.Include, v) }},
 		{path: "filter.exclude", set: func(j *Job, v value) *problem { return j.setPatterns("filter.exclude", &j.Filter.Exclude, v) }},
 		{path: "filter.rules", set: setRules},
+	}, dialectKeys(), []key{
 		fieldKey("filter.since", func(j *Job) *time.Time { return &j.Filter.Since }, value.time),
 		fieldKey("filter.min_size", func(j *Job) *int64 { return &j.Filter.MinSize }, sizeFrom(0)),
 		fieldKey("filter.max_size", func(j *Job) **int64 { return &j.Filter.MaxSize }, orOff(value.maxSize)),
@@ -301,7 +302,11 @@ func (v value) restoreSpeed() (string, *problem) {
 // apply sets every key in the mapping m.
 func (j *Job) apply(parent string, m value) error {
 	seen := map[string]bool{}
-	for _, f := range m.fields {
+	fields := m.fields
+	if i := slices.IndexFunc(fields, func(f field) bool { return parent+"."+f.name == dialectKey }); i > 0 {
+		fields = slices.Concat(fields[i:i+1], fields[:i], fields[i+1:]) // The dialect decides how patterns are parsed.
+	}
+	for _, f := range fields {
 		path := f.name
 		if parent != "" {
 			path = parent + "." + f.name

@@ -2,7 +2,6 @@ package conf
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -79,8 +78,7 @@ func (j *Job) checkExcluded() error {
 	if !j.Delete.Excluded {
 		return nil
 	}
-	doubts := slices.Concat(j.patternWarnings("filter.include", j.Filter.Include), j.patternWarnings("filter.exclude", j.Filter.Exclude),
-		j.ruleWarnings(), j.emptySelectionWarnings())
+	doubts := j.filterWarnings()
 	if len(doubts) == 0 {
 		return nil
 	}

@@ -79,10 +79,15 @@ func AgeText(a fsm.Age) string {
 	return d.String()
 }
 
+const allowedRules = `a list of rules, such as ["exclude *.log", "include audit.log"]`
+
 // setRules sets filter.rules. Each entry is "include PATTERN" or "exclude PATTERN".
-func setRules(j *Job, v value) *problem {
-	const allowed = `a list of rules, such as ["exclude *.log", "include audit.log"]`
-	entries, bad := v.entries(allowed)
+func setRules(j *Job, v value) (bad *problem) {
+	if j.Filter.Patterns != "" {
+		j.Filter.Rules, bad = v.verbatimRules()
+		return bad
+	}
+	entries, bad := v.entries(allowedRules)
 	if bad != nil {
 		return bad
 	}
@@ -95,7 +100,7 @@ func setRules(j *Job, v value) *problem {
 		for _, text := range texts {
 			verb, pattern, _ := strings.Cut(strings.TrimLeft(text, " "), " ")
 			if verb != "include" && verb != "exclude" {
-				return &problem{fmt.Sprintf("%q does not start with include or exclude", text), allowed}
+				return &problem{fmt.Sprintf("%q does not start with include or exclude", text), allowedRules}
 			}
 			if bad := checkPattern(trimSpace(pattern)); bad != nil {
 				return bad

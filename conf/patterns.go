@@ -8,17 +8,27 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 )
 
-// maxPatterns is the maximum total size of the patterns in one filter list, in bytes. They must fit
-// in one Raft log entry.
-const maxPatterns = 16 << 10
+// maxRules is the maximum number of patterns in one filter list, and maxPatterns their maximum total
+// size in bytes.
+const (
+	maxRules    = 10_000
+	maxPatterns = 768 << 10
+)
+
+// maxNesting is the maximum depth of braces, which keeps them within the limits of package regexp.
+const maxNesting = 100
 
 // maxAlternatives limits the number of patterns that the braces in one filter list expand to,
-// because a key that matches none is tested against all of them. A pattern for every day of ten
-// years has 3720 alternatives.
+// because older nodes test a key against all of them. A pattern for every day of ten years has 3720
+// alternatives. Each pattern has one alternative for free.
 const maxAlternatives = 5000
 
-func (j *Job) setPatterns(key string, to *[]string, v value) *problem {
+func (j *Job) setPatterns(key string, to *[]string, v value) (bad *problem) {
 	delete(j.parseWarnings, key)
+	if j.Filter.Patterns != "" {
+		*to, bad = v.verbatim(allowedPatterns)
+		return bad
+	}
 	if kept := j.storedPatterns(v); kept != nil {
 		*to = kept
 		return nil
@@ -43,27 +53,66 @@ func (j *Job) setPatterns(key string, to *[]string, v value) *problem {
 // checkPatternList checks the syntax and the total size of the patterns in one list.
 func checkPatternList(patterns []string) *problem {
 	const allowed = `patterns such as "*.jpg", "2024/**", "{a,b}/*.txt"`
-	total, alternatives := 0, 0
+	alternatives := 0
 	for _, p := range patterns {
 		if p == "" || !doublestar.ValidatePattern(p) {
 			return &problem{fmt.Sprintf("malformed pattern %q", p), allowed}
 		}
-		total += len(p)
+		if nestingOf(p) > maxNesting {
+			return &problem{fmt.Sprintf("the braces in pattern %q are nested too deeply", truncatePattern(p)), fmt.Sprintf("at most %d levels", maxNesting)}
+		}
 		if alternatives += alternativesOf(p) - 1; alternatives > maxAlternatives {
 			return &problem{fmt.Sprintf("the braces in pattern %q expand to too many alternatives", truncatePattern(p)), fmt.Sprintf("at most %d in total", maxAlternatives)}
 		}
 	}
-	if total > maxPatterns {
-		return &problem{"the patterns are too long", fmt.Sprintf("at most %d bytes in total", maxPatterns)}
+	return checkPatternCount(patterns)
+}
+
+// checkPatternCount checks the number and the total size of the patterns in one list.
+func checkPatternCount(patterns []string) *problem {
+	total := 0
+	for _, p := range patterns {
+		total += len(p)
+	}
+	if len(patterns) > maxRules || total > maxPatterns {
+		return &problem{"the patterns are too long", allowedCount}
 	}
 	return nil
+}
+
+var allowedCount = fmt.Sprintf("at most %d patterns and %d bytes in total; use --files-from for a list of names", maxRules, maxPatterns)
+
+// nestingOf returns the greatest depth of the braces in pattern.
+func nestingOf(pattern string) (deepest int) {
+	for i, depth := 0, 0; i < len(pattern); i++ {
+		switch pattern[i] {
+		case '\\':
+			i++
+		case '{':
+			depth++
+			deepest = max(deepest, depth)
+		case '}':
+			depth--
+		}
+	}
+	return deepest
+}
+
+// setOf returns the set of texts.
+func setOf(texts []string) map[string]bool {
+	set := make(map[string]bool, len(texts))
+	for _, text := range texts {
+		set[text] = true
+	}
+	return set
 }
 
 // storedPatterns returns the entries of the list v if all of them are already stored in the job.
 // Otherwise it returns nil.
 func (j *Job) storedPatterns(v value) (kept []string) {
+	stored := setOf(j.stored)
 	for _, item := range v.items {
-		if item.kind != scalar || !slices.Contains(j.stored, item.text) {
+		if item.kind != scalar || !stored[item.text] {
 			return nil
 		}
 		kept = append(kept, item.text)
@@ -77,8 +126,10 @@ func (j *Job) storedPatterns(v value) (kept []string) {
 // adds nothing.
 func WithFolders(patterns []string) []string {
 	var out []string
+	added := map[string]bool{}
 	add := func(pattern string) {
-		if !slices.Contains(out, pattern) {
+		if !added[pattern] {
+			added[pattern] = true
 			out = append(out, pattern)
 		}
 	}
@@ -114,16 +165,19 @@ func WithFolders(patterns []string) []string {
 
 // WithoutFolders reverses WithFolders and returns the patterns as the user wrote them.
 func WithoutFolders(patterns []string) []string {
-	var original, made []string
+	var original []string
+	stored, made := setOf(patterns), map[string]bool{}
 	for _, p := range patterns {
-		if slices.Contains(made, p) {
+		if made[p] {
 			continue
 		}
 		all := WithFolders([]string{p})
-		if slices.ContainsFunc(all, func(one string) bool { return !slices.Contains(patterns, one) }) {
+		if slices.ContainsFunc(all, func(one string) bool { return !stored[one] }) {
 			all = []string{p} // stored by a version that did not expand it
 		}
-		made = append(made, all...)
+		for _, one := range all {
+			made[one] = true
+		}
 		if len(all) > 1 && strings.HasSuffix(p, "/") {
 			p = strings.TrimPrefix(p, "**/")
 		}

@@ -69,13 +69,13 @@ func ParsePatternFile(name string, data []byte) (patterns []string, warnings []N
 		pattern := trimPattern(line)
 		bad := checkFilePattern(trimSpace(line))
 		size += len(pattern)
-		if bad == nil && size > maxPatterns {
-			bad = &problem{"the patterns are too long", fmt.Sprintf("at most %d bytes in total; use --files-from for a list of names", maxPatterns)}
+		if bad == nil && (size > maxPatterns || len(patterns) == maxRules) {
+			bad = &problem{"the patterns are too long", allowedCount}
 		}
 		if bad != nil {
 			return nil, nil, position{origin: name, line: number, column: 1}.fail("", bad)
 		}
-		if text := differsInRclone(trimSpace(line)); text != "" && warnings == nil {
+		if text := DiffersInRclone(trimSpace(line)); text != "" && warnings == nil {
 			warnings = []Note{{Key: fmt.Sprintf("%s:%d", name, number), Text: text}}
 		}
 		patterns = append(patterns, pattern)
@@ -89,7 +89,7 @@ func checkFilePattern(line string) *problem {
 	case !utf8.ValidString(line):
 		return &problem{"is not valid UTF-8", "UTF-8, or UTF-16 with a byte order mark"}
 	case strings.HasPrefix(line, "{{") && strings.HasSuffix(line, "}}") || rcloneRegexp.MatchString(line):
-		return &problem{fmt.Sprintf("%q contains a regular expression, which is not supported", line), "a pattern with *, **, ?, [a-z] and {a,b}"}
+		return &problem{fmt.Sprintf("%q contains a regular expression, which is not supported", line), "a pattern with *, **, ?, [a-z] and {a,b}, or --patterns rclone"}
 	case strings.Contains(line, " ; ") || strings.Contains(line, "\t;"):
 		return &problem{fmt.Sprintf("%q has a comment after the pattern", truncatePattern(line)), `comments on separate lines (write \; for a ; in a name)`}
 	}
@@ -109,18 +109,21 @@ var (
 	joinedStars = regexp.MustCompile(`[^/]\*\*|\*\*[^/]`)
 )
 
-// differsInRclone explains why rclone would match other keys with the pattern, or returns "".
+// ComparesDialects reports whether the note only says that another tool would match other keys.
+func (n Note) ComparesDialects() bool { return strings.HasPrefix(n.Text, "unlike in ") }
+
+// DiffersInRclone explains why rclone would match other keys with the pattern, or returns "".
 // See https://rclone.org/filtering/#patterns.
-func differsInRclone(pattern string) string {
+func DiffersInRclone(pattern string) string {
 	short := truncatePattern(pattern)
 	anchored := strings.HasPrefix(pattern, "/") || strings.HasPrefix(pattern, "./") || strings.HasPrefix(pattern, "**/")
 	switch {
 	case !strings.Contains(pattern, "/") && !strings.Contains(strings.TrimLeft(pattern, "*"), "**"):
 	case joinedStars.MatchString(pattern):
-		return fmt.Sprintf("unlike in rclone, the ** in %q does not match slashes; write it between slashes, as in dir/**/*.jpg", short)
+		return fmt.Sprintf("unlike in rclone, the ** in %q does not match slashes; write it between slashes, as in dir/**/*.jpg, or add --patterns rclone", short)
 	case !anchored && strings.Contains(strings.TrimSuffix(pattern, "/"), "/"):
 		return fmt.Sprintf("unlike in rclone, a pattern such as %q matches only at the top of the source; start it with / to "+
-			"confirm this, or with **/ to match at any depth", short)
+			"confirm this, or with **/ to match at any depth, or add --patterns rclone", short)
 	}
 	return ""
 }
@@ -136,7 +139,7 @@ func rcloneSyntaxWarning(patterns []string) string {
 		for _, m := range rcloneOnly.FindAllStringSubmatch(p, -1) {
 			if m[1] != "" {
 				return fmt.Sprintf("unlike in rclone, the %s in %q is not a regular expression or a named class, so the pattern "+
-					"matches other names; use *, **, ?, [0-9] and {a,b}", truncatePattern(m[1]), truncatePattern(p))
+					"matches other names; use *, **, ?, [0-9] and {a,b}, or choose rclone's patterns", truncatePattern(m[1]), truncatePattern(p))
 			}
 		}
 	}

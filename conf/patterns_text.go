@@ -16,10 +16,12 @@ type patternText struct {
 	warnings []string
 }
 
+const allowedPatterns = `a list of patterns, such as ["*.jpg", "2024/**"]`
+
 // readPatterns parses the value of filter.include or filter.exclude. The entries of a YAML list are
 // never split at commas, a --set value always is, and readCommas decides for other input.
 func readPatterns(v value, excludes bool) (*patternText, *problem) {
-	entries, bad := v.entries(`a list of patterns, such as ["*.jpg", "2024/**"]`)
+	entries, bad := v.entries(allowedPatterns)
 	if bad != nil {
 		return nil, bad
 	}
@@ -68,7 +70,7 @@ func checkFileLine(line string) *problem {
 	switch {
 	case looksLikeRule(line):
 		return &problem{fmt.Sprintf("%q is an rclone or rsync filter rule, not a pattern", truncatePattern(line)),
-			`only the pattern, as an exclude for "-" or an include for "+" (escape the character with \ if it is part of a name)`}
+			`--filter-from, or only the pattern, as an exclude for "-" or an include for "+" (escape the character with \ if it is part of a name)`}
 	case line[0] == '!':
 		return &problem{fmt.Sprintf("negated patterns such as %q are not supported", truncatePattern(line)),
 			`separate include and exclude patterns (write **/ before a name that starts with !)`}

@@ -12,13 +12,21 @@ import (
 // Warnings returns a note for each part of the job that is valid but may not do what its author
 // intended. Call it after all keys are set.
 func (j *Job) Warnings() []Note {
-	notes := slices.Concat(
-		j.patternWarnings("filter.include", j.Filter.Include), j.patternWarnings("filter.exclude", j.Filter.Exclude),
-		j.ruleWarnings(), j.emptySelectionWarnings())
+	notes := j.filterWarnings()
 	for _, key := range j.ineffectiveFlags() {
 		notes = append(notes, Note{Key: key, Text: j.noEffect()})
 	}
 	return notes
+}
+
+// filterWarnings returns the warnings about all of the job's patterns.
+func (j *Job) filterWarnings() []Note {
+	f := &j.Filter
+	if f.Patterns != "" {
+		return j.misplacedWarnings()
+	}
+	return slices.Concat(j.patternWarnings("filter.include", f.Include), j.patternWarnings("filter.exclude", f.Exclude),
+		j.ruleWarnings(), j.emptySelectionWarnings(), j.misplacedWarnings())
 }
 
 // ruleWarnings returns the warnings about the patterns in filter.rules.

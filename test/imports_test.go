@@ -171,7 +171,7 @@ func mayImport() []importRule {
 		{"notify", []string{"redact", "tally"}},
 		{"throughput", nil},
 		{"schedule", []string{"fsm"}},
-		{"conf", []string{"conf", "fsm", "fieldtext", "placement", "schedule", "suggest"}}, // one folder for each foreign format
+		{"conf", []string{"conf", "fsm", "fieldtext", "placement", "schedule", "suggest", "transfer/filter"}}, // one folder for each foreign format
 		// The leader imports the worker only for its deprecated names. No other package here imports the leader.
 		{"scheduler/follow", []string{
 			"change", "fsm", "shortlived", "tick", "schedule", "scheduler/manifest", "scheduler/protocol", "transfer/record", "transfer/store",

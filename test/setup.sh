@@ -54,6 +54,7 @@ node                    nodejs                  Azurite and the vendors' SDKs
 npm                     npm                     Azurite and the vendors' SDKs
 nginx                   nginx-light             URL lists
 rclone                  rclone                  the command lines in docs/guides/from-rclone.md
+aws                     awscli                  the meaning of its patterns
 rsync                   rsync                   checking a copy of hard links, xattrs and ACLs
 setfacl                 acl                     ACLs
 setfattr                attr                    extended attributes

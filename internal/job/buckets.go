@@ -116,6 +116,7 @@ func (a *Env) SelectBuckets(ctx context.Context, s Sides, spec fsm.Spec) (protoc
 	if err != nil {
 		return protocol.BucketListing{}, s.Source.WrapError(&store.Error{Op: "select buckets", Class: store.Misconfigured, Err: err})
 	}
+	warnings = append(warnings, conf.BucketPatternWarnings(spec.Filter, pairs)...)
 	regions, err := a.BucketRegions(ctx, s.Destination)
 	if err != nil {
 		return protocol.BucketListing{}, err

@@ -61,6 +61,12 @@ type filterDescription struct {
 
 	KeysFrom     string `json:"keys_from,omitempty"`
 	KeysRequired bool   `json:"keys_required,omitempty"`
+
+	Patterns         string   `json:"patterns,omitempty"`
+	RcloneRules      []string `json:"rclone_rules,omitempty"`
+	IgnoreCase       bool     `json:"ignore_case,omitempty"`
+	TypedRules       []string `json:"typed_rules,omitempty"`
+	ExcludeIfPresent []string `json:"exclude_if_present,omitempty"`
 }
 
 // bucketsDescription always has create, whose default depends on other keys. It omits settings
@@ -101,12 +107,15 @@ const MaskedSecret = "***"
 
 // Describe returns the configuration of a stored job, with secrets masked.
 func Describe(spec fsm.Spec) Description {
+	patterns := conf.WrittenPatterns(spec.Filter)
 	d := Description{
 		Spec: spec, ID: spec.ID, Type: spec.Type, Compare: spec.Compare, Verify: spec.Verify, Task: spec.Task,
 		Source: describeSide(&spec.Source), Buckets: describeBuckets(spec.Buckets), At: conf.TimeText(spec.At),
 		Filter: filterDescription{
-			Include: conf.WithoutFolders(spec.Filter.Include), Exclude: conf.WithoutFolders(spec.Filter.Exclude),
-			MinSize: spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom, KeysRequired: spec.Filter.KeysRequired, Rules: spec.Filter.Rules,
+			Include: patterns.Include, Exclude: patterns.Exclude, Rules: patterns.Rules, Patterns: patterns.Patterns,
+			RcloneRules: patterns.RcloneRules, IgnoreCase: patterns.IgnoreCase, TypedRules: patterns.TypedRules,
+			ExcludeIfPresent: patterns.ExcludeIfPresent,
+			MinSize:          spec.Filter.MinSize, KeysFrom: spec.Filter.KeysFrom, KeysRequired: spec.Filter.KeysRequired,
 			MaxSize: spec.Filter.MaxSize, MinAge: conf.AgeText(spec.Filter.MinAge), MaxAge: conf.AgeText(spec.Filter.MaxAge),
 		},
 		Preserve: describePreserve(spec.Preserve), Schedule: describeSchedule(spec.Schedule), StopAfter: describeStop(spec.StopAfter), List: ListReference(spec.List),
@@ -229,13 +238,16 @@ func ParseEdited(name string, text []byte, shown json.RawMessage) (*conf.Job, er
 	if err := json.Unmarshal(shown, &was); err != nil {
 		return nil, fmt.Errorf("read job: %w", err)
 	}
+	if was.Filter.Patterns != "" {
+		return conf.ParseEdited(name, text, nil) // Only Brigade's patterns are exempt from its checks.
+	}
 	return conf.ParseEdited(name, text, slices.Concat(was.Filter.Include, was.Filter.Exclude))
 }
 
 // StoredPatterns returns a job's patterns both in their stored form and in the form that ctl sends
 // back after an edit. It returns nil if spec is nil.
 func StoredPatterns(spec *fsm.Spec) (all []string) {
-	if spec == nil {
+	if spec == nil || spec.Filter.Patterns != "" {
 		return nil
 	}
 	for _, kept := range [][]string{spec.Filter.Include, spec.Filter.Exclude} {

@@ -99,6 +99,9 @@ func CompareSpecs(before, now fsm.Spec) []Difference {
 // patterns again. This preserves their meaning in jobs that were stored before a pattern could also
 // match a directory.
 func KeepPatterns(before, now *fsm.FilterSpec) {
+	if before.Patterns != "" || now.Patterns != "" {
+		return
+	}
 	if slices.Equal(conf.WithFolders(before.Include), now.Include) {
 		now.Include = before.Include
 	}

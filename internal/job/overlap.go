@@ -107,7 +107,10 @@ func isHarmless(o file.Overlap, src string, spec *fsm.Spec) bool {
 		// key contains that directory's name.
 		return true
 	}
-	filter := filterOf(spec.Filter)
+	filter, err := filterOf(spec)
+	if err != nil {
+		return false
+	}
 	skips := filter.SkipsDirectory
 	if info, err := os.Stat(filepath.Join(src, o.Source)); err == nil && !info.IsDir() {
 		skips = filter.SkipsKey

@@ -17,12 +17,11 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	spec.Version, spec.List = fsm.SpecVersion, UploadedList(job.List)
 	spec.Buckets = job.BucketsWithDefaults()
 	spec.Source = fsm.Side{URL: storedURL(s.Source, job.List != ""), Remote: s.Source.Remote, CustomerKey: s.Source.CustomerKey != ""}
-	spec.Filter = fsm.FilterSpec{
-		Include: conf.WithFolders(job.Filter.Include), Exclude: conf.WithFolders(job.Filter.Exclude),
-		MinSize: job.Filter.MinSize, KeysFrom: keysFromURL(job.Filter.KeysFrom, s.Source),
-		Rules: job.Filter.Rules, MaxSize: job.Filter.MaxSize, MinAge: job.Filter.MinAge, MaxAge: job.Filter.MaxAge,
-		KeysRequired: job.Filter.KeysRequired,
-	}
+	spec.Filter = job.PatternSpec()
+	f := &spec.Filter
+	f.MinSize, f.MaxSize, f.MinAge, f.MaxAge = job.Filter.MinSize, job.Filter.MaxSize, job.Filter.MinAge, job.Filter.MaxAge
+	f.KeysFrom, f.KeysRequired = keysFromURL(job.Filter.KeysFrom, s.Source), job.Filter.KeysRequired
+	f.ExcludeIfPresent = job.Filter.ExcludeIfPresent
 	// Defaults that have no effect are not stored, so that the spec equals one stored by an older
 	// version.
 	if spec.Archived != "restore" {

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/conf"
@@ -18,10 +17,10 @@ import (
 
 // newTransferJob builds the engine's representation of a job, without its list or any per-pass
 // state.
-func newTransferJob(open *OpenedSides, spec fsm.Spec) *transfer.Job {
+func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) *transfer.Job {
 	job := &transfer.Job{
 		ID: spec.ID, Type: spec.Type, Source: open.source.Reader(), SingleKey: open.source.single,
-		Filter:  filterOf(spec.Filter),
+		Filter:  selection,
 		Compare: compareRule(&spec), Verify: spec.Verify, Metadata: spec.Preserve.Metadata,
 		Keep: preserveOf(spec.Preserve), Archived: spec.Archived, RestoreDays: spec.Restore.Days, RestoreSpeed: spec.Restore.Speed,
 		PartsFrom: spec.Multipart.Threshold, PartSize: spec.Multipart.PartSize, NoServerSideCopy: spec.NoServerSideCopy,
@@ -53,8 +52,8 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec) *transfer.Job {
 // TransferJob builds the engine's representation of a job, checks it against the opened stores, and
 // opens its list if it has one.
 func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, spec fsm.Spec, spool transfer.Spool) (*transfer.Job, error) {
-	if pattern := conf.EndlessPattern(slices.Concat(spec.Filter.Include, spec.Filter.Exclude, spec.Filter.Rules)); pattern != "" {
-		err := fmt.Errorf("filter: the braces in pattern %q expand to too many alternatives; simplify the pattern with brigade ctl edit", pattern)
+	selection, err := filterOf(&spec)
+	if err != nil {
 		return nil, &sideError{ends.Source, &store.Error{Op: "open", Class: store.Misconfigured, Err: err}}
 	}
 	if err := checkOverlapHere(ends, &spec); err != nil {
@@ -66,7 +65,7 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 	if spec.Watch.Enabled() && open.source.single != nil {
 		return nil, errWatchesObject
 	}
-	job := newTransferJob(open, spec)
+	job := newTransferJob(open, spec, selection)
 	if open.Destination != nil && spec.Type == fsm.TypeCopy {
 		if err := checkSupported(ends.Destination, open.Destination.Store, job.Keep.Class, job.PartSize); err != nil {
 			return nil, err
@@ -84,6 +83,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		return nil, err
 	}
 	a.protectUnversioned(job, open.source)
+	if err := a.excludeMarked(ctx, job, spec.Filter.ExcludeIfPresent); err != nil {
+		return nil, err
+	}
 	if a.OnFilter != nil {
 		a.OnFilter(job.Filter)
 	}
@@ -141,14 +143,15 @@ func ageOf(a fsm.Age) filter.Age {
 }
 
 // filterOf converts a job's filter settings to the engine's representation.
-func filterOf(f fsm.FilterSpec) *filter.Filter {
-	filter := &filter.Filter{
-		Include: f.Include, Exclude: f.Exclude, Rules: filter.ParseRules(f.Rules, conf.WithFolders),
-		MinSize: f.MinSize, MaxSize: f.MaxSize, MinAge: ageOf(f.MinAge), MaxAge: ageOf(f.MaxAge),
+func filterOf(spec *fsm.Spec) (*filter.Filter, error) {
+	f, err := conf.CompilePatterns(spec)
+	if err != nil {
+		return nil, fmt.Errorf("filter: %w", err)
 	}
-	filter.Protect = slices.Concat(conf.ProtectedPatterns(f.Include, f.Exclude), conf.ProtectedPatterns(conf.RulePatterns(f.Rules)))
-	if f.Since != 0 {
-		filter.Since = time.Unix(0, f.Since)
+	limits := &spec.Filter
+	f.MinSize, f.MaxSize, f.MinAge, f.MaxAge = limits.MinSize, limits.MaxSize, ageOf(limits.MinAge), ageOf(limits.MaxAge)
+	if limits.Since != 0 {
+		f.Since = time.Unix(0, limits.Since)
 	}
-	return filter
+	return f, nil
 }

@@ -32,8 +32,8 @@ func EventScope(j *fsm.Job) (event.Scope, error) {
 // a cutover, and must not keep it from draining.
 func eventScope(sides Sides, spec *fsm.Spec) event.Scope {
 	scope := bucketScope(sides, spec.Buckets)
-	if !spec.Delete.Excluded {
-		patterns := filterOf(spec.Filter)
+	// A job whose patterns are invalid reports that when it is opened.
+	if patterns, err := filterOf(spec); err == nil && !spec.Delete.Excluded {
 		scope.Ignores = func(key string) bool { return !strings.HasSuffix(key, "/") && patterns.SkipsKey(key) }
 	}
 	return scope

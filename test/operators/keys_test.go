@@ -81,6 +81,7 @@ const (
 	noArchive     = "the stores have no archive tier"
 	noBuckets     = "the sources are directories, which have no buckets"
 	noMove        = "in the model, no job changes its source; the oracle's sequences cover moves"
+	noDialects    = "the model has only Brigade's patterns; package rclone_test compares the others with their tools"
 	noList        = "the model has no key lists"
 )
 
@@ -95,6 +96,11 @@ var leftOut = map[string]string{
 	"destination.session_token": noCredentials,
 	"filter.keys_from":          noList,
 	"filter.keys_required":      noList,
+	"filter.patterns":           noDialects,
+	"filter.rclone_rules":       noDialects,
+	"filter.ignore_case":        noDialects,
+	"filter.typed_rules":        noDialects,
+	"filter.exclude_if_present": "the trees have no marker files",
 	"list":                      noList,
 	"source.sse_c_key":          noTLS,
 	"destination.sse_c_key":     noTLS,

@@ -135,6 +135,7 @@ type trial struct {
 	*world
 	t           *testing.T
 	dir, bucket string
+	env         []string // additional environment variables
 }
 
 func (w *world) newTrial(t *testing.T) *trial {
@@ -195,6 +196,7 @@ func (tr *trial) run(line string) (stdout, stderr string, code int) {
 		}
 	}
 	cmd.Env = append(cmd.Env, "HOME="+tr.home, "XDG_STATE_HOME="+filepath.Join(tr.dir, "state"))
+	cmd.Env = append(cmd.Env, tr.env...)
 	var out, errs strings.Builder
 	cmd.Dir, cmd.Stdout, cmd.Stderr = tr.dir, &out, &errs
 	err := cmd.Run()

@@ -44,6 +44,10 @@ var deleteLimits = []deleteLimit{
 	{"filter.min_age", "min-age", func(a, b *conf.Job) bool { return b.Filter.MinAge == fsm.Age{} || a.Filter.MinAge == b.Filter.MinAge }},
 	{"filter.max_age", "max-age", func(a, b *conf.Job) bool { return b.Filter.MaxAge == fsm.Age{} || a.Filter.MaxAge == b.Filter.MaxAge }},
 	{"filter.rules", "set", func(a, b *conf.Job) bool { return slices.Equal(a.Filter.Rules, b.Filter.Rules) }},
+	{"filter.rclone_rules", "filter", func(a, b *conf.Job) bool { return slices.Equal(a.Filter.RcloneRules, b.Filter.RcloneRules) }},
+	{"filter.exclude_if_present", "exclude-if-present", func(a, b *conf.Job) bool {
+		return containsAll(a.Filter.ExcludeIfPresent, b.Filter.ExcludeIfPresent)
+	}},
 	{"filter.exclude", "exclude", func(a, b *conf.Job) bool { return containsAll(a.Filter.Exclude, b.Filter.Exclude) }},
 	{"filter.include", "include", func(a, b *conf.Job) bool {
 		return len(b.Filter.Include) == 0 || len(a.Filter.Include) > 0 && containsAll(b.Filter.Include, a.Filter.Include)

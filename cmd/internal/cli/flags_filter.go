@@ -17,9 +17,11 @@ import (
 // filterFlags holds the flags that select objects, other than --since and --min-size. The zero
 // value changes nothing.
 type filterFlags struct {
-	cmd   *cobra.Command
-	files *inputFiles
+	cmd    *cobra.Command
+	files  *inputFiles
+	getenv func(string) string // nil if the command ignores the environment
 
+	dialectFlags
 	patterns                []patternArg // in the order of the command line
 	filesFrom               []string
 	maxSize, minAge, maxAge convertedFlag
@@ -31,6 +33,13 @@ type filterFlags struct {
 type patternArg struct {
 	include, fromFile bool
 	text              string
+}
+
+func (a patternArg) verb() string {
+	if a.include {
+		return "include"
+	}
+	return "exclude"
 }
 
 // patternValue is the value of one of the pattern flags, which all append to the same list.
@@ -55,6 +64,9 @@ func (f *JobFlags) Attach(cmd *cobra.Command) {
 	f.filters.cmd, f.filters.files = cmd, &inputFiles{stdin: cmd.InOrStdin}
 }
 
+// ReadEnvironment lets the flags take their defaults from environment variables.
+func (f *JobFlags) ReadEnvironment(getenv func(string) string) { f.filters.getenv = getenv }
+
 // registerFilters adds the flags that select objects. A command that describes --since in its own
 // words must register it first.
 func (f *JobFlags) registerFilters(cmd *cobra.Command) {
@@ -74,6 +86,7 @@ func (f *JobFlags) registerFilters(cmd *cobra.Command) {
 	fs.Var(&patternValue{patternArg{}, &p.patterns}, "exclude", "exclude keys that match `PATTERN` (can be repeated)")
 	fs.Var(&patternValue{patternArg{include: true, fromFile: true}, &p.patterns}, "include-from", "read include patterns from `FILE`, or - for standard input")
 	fs.Var(&patternValue{patternArg{fromFile: true}, &p.patterns}, "exclude-from", "read exclude patterns from `FILE`, or - for standard input")
+	p.register(cmd)
 	fs.StringArrayVar(&p.filesFrom, "files-from", nil, "include only the keys listed in `FILE`, or - for standard input")
 	fs.VarP(term.NonEmpty(&p.links), "links", "l", "copy symbolic links as links; --links=follow copies their targets")
 	fs.Lookup("links").NoOptDefVal = "keep"
@@ -87,6 +100,9 @@ func (f *JobFlags) registerFilters(cmd *cobra.Command) {
 
 // apply applies the --set assignments to j, followed by the flags, and returns warnings.
 func (p *filterFlags) apply(j *conf.Job, set []string) (notes []conf.Note, err error) {
+	if err := p.chooseDialect(j); err != nil {
+		return nil, err
+	}
 	for _, assignment := range set {
 		before := j.Filter
 		if err := j.Assign(assignment); err != nil {
@@ -100,24 +116,24 @@ func (p *filterFlags) apply(j *conf.Job, set []string) (notes []conf.Note, err e
 		return notes, nil
 	}
 	p.files.begin()
-	warnings, err := p.applyPatterns(j)
+	warnings, err := p.applyDialect(j)
 	if err != nil {
 		return nil, err
 	}
 	comments, err := p.applyNames(j)
-	return slices.Concat(notes, warnings, p.foreignPatternNotes(), comments), errors.Join(err, p.applySourceOptions(j))
+	return slices.Concat(notes, warnings, comments), errors.Join(err, p.applySourceOptions(j))
 }
 
-// applyPatterns applies the pattern flags. They replace the existing patterns instead of adding to
-// them. The returned notes list the patterns that were dropped, because dropping a pattern changes
-// which objects are copied.
-func (p *filterFlags) applyPatterns(j *conf.Job) (notes []conf.Note, err error) {
+// applyPatterns applies the pattern flags in Brigade's dialect. They replace the existing patterns
+// instead of adding to them. The returned notes list the patterns that were dropped, because
+// dropping a pattern changes which objects are copied.
+func applyPatterns(j *conf.Job, inputs []patternInput) (notes []conf.Note, err error) {
 	var flags []conf.PatternFlag
-	for _, arg := range p.patterns {
-		flag := conf.PatternFlag{Include: arg.include, Values: []string{arg.text}, FromFile: arg.fromFile}
-		if arg.fromFile {
+	for _, in := range inputs {
+		flag := conf.PatternFlag{Include: in.include, Values: in.lines, FromFile: in.fromFile}
+		if in.fromFile {
 			var warnings []conf.Note
-			if flag.Values, warnings, err = p.readPatterns(arg); err != nil {
+			if flag.Values, warnings, err = conf.ParsePatternFile(in.name, in.data); err != nil {
 				return nil, err
 			}
 			notes = append(notes, warnings...)
@@ -133,26 +149,6 @@ func (p *filterFlags) applyPatterns(j *conf.Job) (notes []conf.Note, err error) 
 	})...)
 	warnings, err := j.OrderPatterns(flags)
 	return append(notes, warnings...), err
-}
-
-// readPatterns reads the file of an --include-from or --exclude-from flag.
-func (p *filterFlags) readPatterns(arg patternArg) ([]string, []conf.Note, error) {
-	flag := "exclude-from"
-	if arg.include {
-		flag = "include-from"
-	}
-	name, data, err := p.files.read(flag, arg.text, conf.MaxFile)
-	if err != nil {
-		return nil, nil, err
-	}
-	patterns, warnings, err := conf.ParsePatternFile(name, data)
-	if err == nil && arg.include && len(patterns) == 0 {
-		err = fmt.Errorf("flag --include-from: %s has no patterns; add one, or omit the flag to include every key", name)
-	}
-	if _, isStream := p.files.streams[arg.text]; isStream && len(data) == 0 {
-		warnings = append(warnings, conf.Note{Key: "--" + flag, Text: name + " is empty, so it excludes nothing"})
-	}
-	return patterns, warnings, err
 }
 
 // replacedPatterns returns notes about the patterns that a flag removed from a filter. The function

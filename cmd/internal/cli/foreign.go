@@ -1,14 +1,10 @@
 package cli
 
 import (
-	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-
-	"github.com/bucketbrigade/brigade/conf"
 )
 
 // foreignFlag is the advice for flags of rclone, rsync or aws-cli that Brigade lacks.
@@ -36,7 +32,6 @@ func foreignFlags() []foreignFlag {
 		{"xattrs X acls A", "compare", "use --set preserve.xattrs=true"},
 		{"follow-symlinks", "copy-links", "use --copy-links"},
 		{"skip-links no-follow-symlinks", "links", "omit it, because symbolic links are skipped by default"},
-		{"filter f filter-from", "include", "use --include and --exclude, or --include-from and --exclude-from"},
 		{"checkers fast-list no-traverse multi-thread-streams s3-upload-concurrency", "include", "omit it, because Brigade tunes listing and concurrency itself"},
 		{"only-show-errors no-progress", "quiet", "use --quiet"},
 		{"use-json-log", "log-format", "use --log-format json"},
@@ -56,36 +51,4 @@ func ForeignFlagAdvice(cmd *cobra.Command, name string) string {
 		}
 	}
 	return ""
-}
-
-// awsDirectory matches the pattern with which users of aws-cli exclude a whole directory.
-var awsDirectory = regexp.MustCompile(`^[^/*,][^*,]*/\*$`)
-
-// foreignPatternNotes warns about pattern flags that are written in the style of rclone or aws-cli,
-// but match other keys there. Scripts for the commands that predate copy expect neither meaning.
-func (p *filterFlags) foreignPatternNotes() (notes []conf.Note) {
-	if !slices.Contains([]string{"copy", "sync", "check", "ls", "size"}, p.cmd.Name()) {
-		return nil
-	}
-	// With an include, the patterns may have aws-cli's meaning; conf.Job.OrderPatterns covers that.
-	includes := slices.ContainsFunc(p.patterns, func(arg patternArg) bool { return arg.include })
-	for _, arg := range p.patterns {
-		flag := "--exclude"
-		if arg.include {
-			flag = "--include"
-		}
-		switch {
-		case arg.fromFile:
-		case strings.Contains(arg.text, "**"):
-			// The flag's value is validated elsewhere. Only the comparison with rclone matters here.
-			_, warnings, _ := conf.ParsePatternFile(flag, []byte(arg.text))
-			for _, w := range warnings {
-				notes = append(notes, conf.Note{Key: flag, Text: w.Text})
-			}
-		case !includes && awsDirectory.MatchString(arg.text):
-			notes = append(notes, conf.Note{Key: flag, Text: fmt.Sprintf("unlike in aws-cli, the * in %.100q does not match slashes; "+
-				"start the pattern with / to confirm this, or end it with /** to match subdirectories too", arg.text)})
-		}
-	}
-	return notes
 }

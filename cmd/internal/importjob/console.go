@@ -93,6 +93,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 		return false, exitcode.FatalError(fmt.Errorf("print report: %w", err))
 	}
 	c.warnUnmatched(c.flags, r.Unmatched)
+	c.warnAmbiguous(r.Summary.Ambiguous)
 	c.flags.namesLeftOut = c.warnLeftOut(c.flags, result.NonObjects(), r.Summary.Filtered[store.ReasonSymlink])
 	c.warnSettings(r)
 	c.hintAtFailures(result)
@@ -203,6 +204,13 @@ func (a *app) warnUnmatched(f *importFlags, patterns []string) {
 	}
 	for _, pattern := range patterns {
 		a.Warnf("pattern matched no keys: %s", pattern)
+	}
+}
+
+// warnAmbiguous warns if n objects were kept because the command line chose no dialect.
+func (a *app) warnAmbiguous(n int64) {
+	if n > 0 {
+		a.Warnf("%s", cli.AmbiguousHint(n))
 	}
 }
 

@@ -65,16 +65,17 @@ Exit codes:
 
 // runsJob makes cmd a front end to import, with all flags of import except the omitted ones.
 func (a *app) runsJob(cmd *cobra.Command, f *importFlags, omit ...string) {
-	f.registerSome(cmd, func(name string) bool { return !slices.Contains(omit, name) })
+	f.registerSome(a.Env, cmd, func(name string) bool { return !slices.Contains(omit, name) })
 	cmd.Args = term.ArgCount(1, 2)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return a.execute(cmd, f, args) }
 }
 
 // registerSome adds those flags of import to cmd whose names are accepted by keep.
-func (f *importFlags) registerSome(cmd *cobra.Command, keep func(name string) bool) {
+func (f *importFlags) registerSome(env *cli.Env, cmd *cobra.Command, keep func(name string) bool) {
 	all := &cobra.Command{}
 	f.register(all)
 	f.Attach(cmd)
+	f.ReadEnvironment(func(name string) string { return env.Getenv(name) })
 	all.Flags().VisitAll(func(flag *pflag.Flag) {
 		if flag.Shorthand == "l" && cmd.Name() == "ls" {
 			flag.Shorthand = "" // ls has its own -l

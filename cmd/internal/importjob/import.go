@@ -285,6 +285,7 @@ func (a *app) dryRun(ctx context.Context, f *importFlags, im *importer.Importer,
 		err = plantext.PrintDryRun(&render.Printer{W: a.Out}, p, kind)
 	}
 	a.warnUnmatched(f, p.Unmatched)
+	a.warnAmbiguous(p.Ambiguous)
 	leftOut := a.warnLeftOut(f, p.Objects.Missing, p.Symlinks)
 	if err == nil && (leftOut || p.FailingBuckets() > 0 || p.Objects.Missing > 0 && p.Objects.Missing == p.Objects.Listed) {
 		return exitcode.Reported(exitcode.Failed) // the real run would fail too

@@ -93,6 +93,7 @@ bucket, and then the total.` + browseExitCodes,
 // browseFlags are the flags of import that also apply to a listing.
 var browseFlags = []string{
 	"include", "exclude", "include-from", "exclude-from", "files-from", "since", "min-size", "max-size", "min-age", "max-age",
+	"patterns", "filter", "filter-from", "ignore-case", "exclude-if-present",
 	"links", "copy-links", "empty-dirs", "at", "set", "log-level", "log-file", "log-format", "dump",
 }
 
@@ -100,7 +101,7 @@ var browseFlags = []string{
 // line describes.
 func (b *browser) register(cmd *cobra.Command, run func(context.Context, *conf.Job) error) {
 	f := &b.flags
-	f.registerSome(cmd, func(name string) bool { return slices.Contains(browseFlags, name) })
+	f.registerSome(b.Env, cmd, func(name string) bool { return slices.Contains(browseFlags, name) })
 	acceptOutputFlags(cmd)
 	cmd.Flags().BoolVar(&b.allBuckets, "all-buckets", false, "include the objects of every bucket of a server")
 	cmd.Args = term.ArgCount(1, 1)

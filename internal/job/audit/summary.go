@@ -33,19 +33,20 @@ const maxSegmentText = 64 << 20
 // Summary aggregates the audit records of a pass.
 type Summary struct {
 	client.Evidence
-	Missing  client.Missing // records that CollectSummary could not read
-	Bucket   string         // the bucket to put before the keys of the next records; "" for none
-	losses   io.Writer      // receives one line per piece of lost metadata; may be nil
-	patterns *filter.Filter // tracks which patterns have matched a key; may be nil
-	paged    bool           // whether Merge has been called
+	Missing   client.Missing // records that CollectSummary could not read
+	Ambiguous int64          // objects that were kept because no dialect was chosen; not set by Merge
+	Bucket    string         // the bucket to put before the keys of the next records; "" for none
+	losses    io.Writer      // receives one line per piece of lost metadata; may be nil
+	patterns  *filter.Filter // tracks which patterns have matched a key; may be nil
+	paged     bool           // whether Merge has been called
 }
 
 // NewSummary returns an empty Summary. If spec has patterns, the summary also tracks which of them
 // match no key.
 func NewSummary(spec fsm.FilterSpec) *Summary {
 	e := &Summary{Evidence: client.Evidence{Filtered: map[string]int64{}}}
-	if len(spec.Include)+len(spec.Exclude)+len(spec.Rules) > 0 {
-		e.patterns = &filter.Filter{Include: spec.Include, Exclude: spec.Exclude, Rules: filter.ParseRules(spec.Rules, conf.WithFolders)}
+	if f, err := conf.CompilePatterns(&fsm.Spec{Filter: spec}); err == nil && f.MayExclude() {
+		e.patterns = f
 	}
 	return e
 }
@@ -89,7 +90,7 @@ func CollectSummary(
 	if err != nil {
 		return nil, "", fmt.Errorf("write report: %w", err)
 	}
-	return &Summary{Evidence: e.Sum(), Missing: e.Missing}, name, nil
+	return &Summary{Evidence: e.Sum(), Missing: e.Missing, Ambiguous: e.Ambiguous}, name, nil
 }
 
 // collect adds the records of one job to e, and writes them to w as compressed segments.
@@ -179,6 +180,7 @@ func (e *Summary) AddLine(line []byte) error {
 		}
 	}
 	e.addDenied(reason)
+	e.Ambiguous += countMark(reason, filter.Ambiguous)
 	if err := e.addETagMismatch(line, reason); err != nil {
 		return err
 	}
@@ -443,16 +445,20 @@ func UnmatchedPatterns(f *filter.Filter) (names []string) {
 	if f == nil {
 		return nil
 	}
-	idle := f.Idle()
+	idle := map[string]bool{}
+	for _, name := range f.Idle() {
+		idle[name] = true
+	}
 	for _, list := range []struct {
 		kind     string
 		patterns []string
 	}{{"exclude ", f.Exclude}, {"include ", f.Include}} {
+		matched := map[string]bool{}
+		for _, p := range list.patterns {
+			matched[p] = !idle[list.kind+p]
+		}
 		for _, p := range conf.WithoutFolders(list.patterns) {
-			matched := func(one string) bool {
-				return slices.Contains(list.patterns, one) && !slices.Contains(idle, list.kind+one)
-			}
-			if !slices.ContainsFunc(conf.WithFolders([]string{p}), matched) {
+			if !slices.ContainsFunc(conf.WithFolders([]string{p}), func(one string) bool { return matched[one] }) {
 				names = append(names, list.kind+p)
 			}
 		}

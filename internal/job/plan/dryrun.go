@@ -29,6 +29,7 @@ type DryRun struct {
 	Resumes *ResumedPass `json:"resumes,omitempty"` // nil if the real run would start a new pass
 
 	Unmatched []string `json:"-"` // patterns that matched no keys
+	Ambiguous int64    `json:"-"` // objects that would be kept because no dialect was chosen
 }
 
 type plannedObjects struct {
@@ -71,6 +72,9 @@ func (p *DryRun) Add(k transfer.Preview) error {
 	p.offer(k)
 	if k.SavedIn != "" && !k.ToDelete {
 		p.Objects.Saved++
+	}
+	if filter.IsAmbiguous(k.Reason) || filter.IsAmbiguous(k.Kept) {
+		p.Ambiguous++
 	}
 	switch k.Reason {
 	case transfer.KeptNewer:

@@ -29,6 +29,7 @@ func (s *Survey) DryRunBuckets(ctx context.Context, prepare func(*Survey, fsm.Sp
 		buckets[i].setDeletions(&p.Delete)
 		total.addHistories(i, p.Histories)
 		total.merge(p)
+		total.Ambiguous += p.Ambiguous
 	}
 	if total.FailingBuckets() == 0 { // A pattern might match in a bucket that could not be listed.
 		total.Unmatched = unmatchedInAll(results)

@@ -213,6 +213,7 @@ func TestJobKeysAreJudged(t *testing.T) {
 		"watch", "watch.source", "watch.interval", "watch.max_lag",
 		"placement.labels", "placement.nodes",
 		"buckets.all", "buckets.create", "buckets.settings", "versions", "at", "preserve.object_lock",
+		"filter.patterns", "filter.rclone_rules", "filter.ignore_case", "filter.typed_rules", "filter.exclude_if_present",
 		"filter.rules", "filter.max_size", "filter.min_age", "filter.max_age", "delete.excluded", "delete.prune_dirs",
 		"filter.keys_required", "preset", "unsupported", "buckets.late_settings",
 		"set.cache_control", "set.content_type", "set.content_disposition", "set.content_encoding", "set.content_language",
