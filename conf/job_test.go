@@ -135,7 +135,7 @@ func TestParseErrors(t *testing.T) {
 		{"metadata", "preserve: {metadata: maybe}\n", `job.yaml:1:12: preserve.metadata: "maybe" is not true or false; allowed: true, false`},
 		{"pattern", "filter: {include: ['[']}\n", `job.yaml:1:10: filter.include: malformed pattern "["; allowed: patterns such as`},
 		{"pattern entry", "filter: {exclude: [[a]]}\n", `job.yaml:1:10: filter.exclude: an entry is a list, but must be a single value; allowed: a list of patterns`},
-		{"patterns long", "filter: {exclude: [" + strings.Repeat("a", maxPatterns+1) + "]}\n", `the patterns are too long; allowed: at most 16384 bytes in total`},
+		{"patterns long", "filter: {exclude: [" + strings.Repeat("a", maxPatterns+1) + "]}\n", `the patterns are too long; allowed: at most 10000 patterns and 786432 bytes in total; use --files-from for a list of names`},
 		{"secret ref", "source: {url: /a, secret_key: 'env:'}\n", `job.yaml:1:19: source.secret_key: missing name after env:; allowed: a literal value, env:NAME or file:PATH`},
 		{"deep flow", strings.Repeat("[", 100000), `nesting is too deep; allowed: at most 32 levels`},
 		{"deep dashes", strings.Repeat("- ", 100000), `nesting is too deep; allowed: at most 32 levels`},

@@ -303,7 +303,7 @@ func (v value) restoreSpeed() (string, *problem) {
 func (j *Job) apply(parent string, m value) error {
 	seen := map[string]bool{}
 	fields := m.fields
-	if i := slices.IndexFunc(fields, func(f field) bool { return parent+"."+f.name == dialectKey }); i > 0 {
+	if i := slices.IndexFunc(fields, func(f field) bool { return strings.TrimPrefix(parent+"."+f.name, ".") == dialectKey }); i > 0 {
 		fields = slices.Concat(fields[i:i+1], fields[:i], fields[i+1:]) // The dialect decides how patterns are parsed.
 	}
 	for _, f := range fields {
