@@ -94,8 +94,8 @@ func locksCopies(w *world) {
 	w.copies(0, job("copy", "governance", soon.Add(-time.Hour))...) // A lock is never weakened.
 	want(account.Lock{Mode: "GOVERNANCE", RetainUntil: soon, LegalHold: true})
 
-	dst = w.bucket(account.Locked)
-	w.copies(1, job("copy", "compliance", soon, "--yes")...)
+	dst += "-new"
+	w.copies(1, job("copy", "compliance", soon, "--yes", "--create-bucket")...)
 	want(account.Lock{Mode: "COMPLIANCE", RetainUntil: soon})
 }
 

@@ -198,6 +198,9 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 		add("%s under a compliance lock: nobody can delete the copies, some until %s",
 			display.Plural(h.Compliance.Versions, "version is", "versions are"), h.Compliance.Until.UTC().Format(time.RFC3339))
 	}
+	if j.ObjectLock.Mode == fsm.LockCompliance {
+		add("the copies get a compliance lock: nobody can delete them until %s", j.ObjectLock.RetainUntil)
+	}
 	if p.Overwrite > 0 && p.First {
 		add("%s that the destination already has would be replaced", display.Plural(p.Overwrite, "object", "objects"))
 	}

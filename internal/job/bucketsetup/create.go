@@ -111,6 +111,9 @@ func RenameHint(job *fsm.Job) string {
 // bucketOptions returns the options of the new bucket. MinIO cannot enable Object Lock later.
 func (s *setup) bucketOptions(ctx context.Context) (store.BucketOptions, error) {
 	const name = fsm.SettingObjectLock
+	if s.Spec.ObjectLock != (fsm.LockSpec{}) {
+		return store.BucketOptions{ObjectLock: true}, nil
+	}
 	if !s.wants(name) || !s.Source.handles(name) {
 		return store.BucketOptions{}, nil
 	}

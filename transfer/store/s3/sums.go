@@ -59,11 +59,12 @@ type sumState struct {
 }
 
 // WantSums implements store.SumChooser. A server can verify Content-MD5 even if its ETags are not MD5s.
-// WantSums then asks for the MD5 if the endpoint checks no CRC64NVME or, with the sse option, until it
-// has checked one.
+// WantSums then asks for the MD5 if the endpoint checks no CRC64NVME or, with the sse option or a
+// customer key, until it has checked one.
 func (s *Store) WantSums() store.SumKinds {
 	crc64, crc64Parts, opaque := s.sums.crc64.Load(), s.sums.crc64Parts.Load(), s.sums.etagOpaque.Load()
-	wantsMD5 := !opaque || crc64 == crc64None || s.writes.Options.SSE != "" && crc64 != crc64Proven
+	encrypts := s.writes.Options.SSE != "" || s.customerKey != nil
+	wantsMD5 := !opaque || crc64 == crc64None || encrypts && crc64 != crc64Proven
 	return store.SumKinds{
 		MD5: wantsMD5, CRC64NVME: crc64 != crc64None, Announced: s.sums.announced.Load(),
 		PartsByMD5: crc64 == crc64None || crc64Parts == crc64None || opaque && crc64Parts != crc64Proven, ReplacesParts: true,
