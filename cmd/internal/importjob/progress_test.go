@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/importer"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/test/output"
+	"github.com/bucketbrigade/brigade/transfer"
 )
 
 // progressOf is a progress sample with nothing in flight.
@@ -197,5 +198,25 @@ func TestProgressShowsFailingObjects(t *testing.T) {
 		if !strings.HasSuffix(line, want) || strings.Contains(line, "/s") || strings.Contains(line, "ETA") {
 			t.Errorf("progress = %q, want it to end in %q, without a rate or an ETA", line, want)
 		}
+	}
+}
+
+func TestBarListsBucketsAndLargestObjects(t *testing.T) {
+	t.Parallel()
+	var out output.Buffer
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	now := progressOf(fsm.Counts{Listed: 4, BytesListed: 100}, 0)
+	now.Buckets = []string{"photos"}
+	now.Largest = []transfer.ActiveObject{{Key: "\x1b" + strings.Repeat("中", 200) + ".iso", Size: 4e9, Done: 1e9}}
+	want := regexp.MustCompile(`  bucket photos\n   25% of 4.0 GB  … ?中{30,55}\.iso"\n`)
+	drawBar(ctx, &out, nil, &sampler{}, func() importer.Progress {
+		if want.MatchString(out.String()) {
+			cancel()
+		}
+		return now
+	})
+	if !want.MatchString(out.String()) {
+		t.Errorf("drawBar() wrote %q, want a match for %s", out.String(), want)
 	}
 }

@@ -92,8 +92,8 @@ var importable = []struct {
 		[]string{"endpoints of single buckets"}},
 	{"ossutil1.conf", "old-logs", "oss://b/?endpoint=http://oss-cn-beijing-internal.aliyuncs.com LTAIone SECRETone " +
 		"http://me:SECRET%40proxy@proxy.example.com:3128", nil},
-	{"ossutil1.conf", "web-site", "oss://b/?bound_domain=true&endpoint=static.example.com&signature=v1 LTAIone SECRETone " +
-		"http://me:SECRET%40proxy@proxy.example.com:3128", []string{"Brigade uses HTTPS"}},
+	{"ossutil1.conf", "web-site", "oss://b/?bound_domain=true&endpoint=http://static.example.com&signature=v1 LTAIone SECRETone " +
+		"http://me:SECRET%40proxy@proxy.example.com:3128", []string{"uses unencrypted HTTP"}},
 	{"ossutil2.conf", "default", "oss://b/?region=cn-hangzhou LTAItwo SECRETtwo", nil},
 	{"ossutil2.conf", "dev", "oss://b/?region=cn-shanghai LTAItwo SECRETtwo", []string{":9: dev: buckets"}},
 	{"ossutil2.conf", "ecs", "oss://b/?region=cn-beijing", nil},

@@ -1,0 +1,385 @@
+package tree_test
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/tree"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+)
+
+const (
+	sourceRoot = "../../.."
+	adviceFile = "testdata/advice.txt"
+
+	// In a message, variable stands for an operand that is not a literal. In a call that builds a
+	// command, quoted does.
+	variable = "\x00"
+	quoted   = "VALUE"
+)
+
+// message is a text in the source that a user may see.
+type message struct {
+	file   string // relative to the module
+	line   int
+	text   string
+	isHelp bool // the text is the example of a command, so its variables are not the user's
+}
+
+// sourceMessages returns the string expressions and the templates of the program.
+func sourceMessages(t *testing.T) (all []message) {
+	t.Helper()
+	root := os.DirFS(sourceRoot)
+	err := fs.WalkDir(root, ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && name != "." && (name[0] == '.' || slices.Contains([]string{"test", "tools", "docs", "bin"}, name)),
+			d.IsDir() && slices.Contains([]string{"testdata", "treetest", "storetest", "conftest"}, d.Name()):
+			return fs.SkipDir
+		case strings.HasSuffix(name, "_test.go") || !slices.Contains([]string{".go", ".txt", ".html"}, path.Ext(name)):
+			return nil
+		}
+		data, err := fs.ReadFile(root, name)
+		if err != nil {
+			return err
+		}
+		if path.Ext(name) == ".go" {
+			found, err := goMessages(name, data)
+			all = append(all, found...)
+			return err
+		}
+		text := regexp.MustCompile(`\{\{command "([^"]+)" [^}]*\}\}`).ReplaceAllString(string(data), "brigade $1 "+quoted)
+		text = regexp.MustCompile(`(?s)<style>.*</style>`).ReplaceAllString(text, "")
+		all = append(all, message{file: name, line: 1, text: regexp.MustCompile(`\{\{\.[^}]*\}\}`).ReplaceAllString(text, variable)})
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
+}
+
+func goMessages(name string, data []byte) (all []message, err error) {
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, name, data, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	var helpEnd token.Pos
+	covered := map[ast.Node]bool{} // the parts of expressions that have been read as a whole
+	ast.Inspect(file, func(n ast.Node) bool {
+		var text string
+		switch n := n.(type) {
+		case *ast.ImportSpec:
+			return false
+		case *ast.KeyValueExpr:
+			if key, ok := n.Key.(*ast.Ident); ok && key.Name == "Example" {
+				helpEnd = n.End()
+			}
+		case *ast.CallExpr:
+			text = builtCommand(n, covered)
+		case *ast.BinaryExpr, *ast.BasicLit:
+			text = textOf(n.(ast.Expr), covered)
+		}
+		if strings.Contains(text, " ") { // A single word is an argument or a name, not advice.
+			all = append(all, message{name, files.Position(n.Pos()).Line, text, n.Pos() < helpEnd})
+		}
+		return true
+	})
+	return all, nil
+}
+
+// textOf returns the value of a string literal or a concatenation.
+func textOf(e ast.Expr, covered map[ast.Node]bool) string {
+	if covered[e] {
+		return ""
+	}
+	switch e := e.(type) {
+	case *ast.BasicLit:
+		if e.Kind == token.STRING {
+			covered[e] = true
+			text, _ := strconv.Unquote(e.Value)
+			return text
+		}
+	case *ast.BinaryExpr:
+		if e.Op == token.ADD {
+			covered[e] = true
+			return textOf(e.X, covered) + textOf(e.Y, covered)
+		}
+	}
+	return variable
+}
+
+// builtCommand returns the text that a call of one of the functions that build commands stands for, or
+// "" for any other call.
+func builtCommand(call *ast.CallExpr, covered map[ast.Node]bool) string {
+	function, ok := call.Fun.(*ast.SelectorExpr)
+	if !ok || covered[call] {
+		return ""
+	}
+	covered[call] = true
+	var lead string
+	switch receiver, _ := function.X.(*ast.Ident); function.Sel.Name {
+	case "New":
+		if receiver != nil && receiver.Name == "cmdline" {
+			lead = "brigade "
+		}
+	case "LocalCommand", "LocalJobCommand", "command":
+		lead = "brigade ctl "
+	case "CommandWith":
+		lead = "use "
+	case "BadFlag":
+		return "flag --" + textOf(call.Args[0], covered)
+	case "With":
+		if inner, ok := function.X.(*ast.CallExpr); ok {
+			if lead = builtCommand(inner, covered); lead != "" {
+				lead += " "
+			}
+		}
+	}
+	if lead == "" || len(call.Args) == 0 {
+		return ""
+	}
+	var words []string
+	for _, arg := range call.Args {
+		words = append(words, strings.ReplaceAll(textOf(arg, covered), variable, quoted))
+	}
+	if function.Sel.Name != "With" && strings.Contains(words[0], quoted) {
+		return "" // The callers name the command.
+	}
+	if strings.HasPrefix(function.Sel.Name, "Local") {
+		words = append(words, "--local", "--state-dir")
+	}
+	return lead + strings.Join(words, " ")
+}
+
+var (
+	// commandStart matches the start of one of Brigade's commands, or of another program's.
+	commandStart = regexp.MustCompile(`(?:^|[\s"'` + "`" + `(>])(brigade|ctl|aws|rclone|mc|gcloud|az|systemctl|openssl|docker)\s+[a-z\x00%]`)
+	// commandEnd matches the punctuation or the word with which a sentence resumes after a command.
+	commandEnd = regexp.MustCompile(`[;,)"<|&#` + "`" + `，。；]|[.:](?:\s|$)|\n\s*(?:\n|brigade)|\s\(|` +
+		`\s(?:to|and|or|on|if|for|with|in|is|are|has|so|as|then|that|which|instead|lists|shows|finds|deletes|follows|again|first|sets|does)\s`)
+	// flagName matches a long flag, and anything that would make it the start of a longer name.
+	flagName = regexp.MustCompile(`(?:^|[^\w-])(--[a-z][\w-]*)([\x00%*]?)`)
+	// shortFlag matches a flag of one letter inside a command.
+	shortFlag = regexp.MustCompile(`\s(-[a-zA-Z])(?:\s|$)`)
+	// unquotedValue matches a value that is put into a command as it is.
+	unquotedValue = regexp.MustCompile(`\x00|%(?:\[\d\])?[sv]|\$\d`)
+)
+
+// adviceChecker checks texts against the command tree.
+type adviceChecker struct {
+	root *cobra.Command
+	// rules maps "PATH" or "PATH FLAG" to the commands of that line in adviceFile.
+	rules map[string][]string
+	// runs maps files and directories to the commands whose RunE they define.
+	runs map[string][]*cobra.Command
+}
+
+func newAdviceChecker(t *testing.T) *adviceChecker {
+	t.Helper()
+	c := &adviceChecker{root: tree.New(treetest.NewBench(t).App), rules: map[string][]string{}, runs: map[string][]*cobra.Command{}}
+	c.root.InitDefaultHelpCmd()
+	var visit func(*cobra.Command)
+	visit = func(cmd *cobra.Command) {
+		cmd.InitDefaultHelpFlag()
+		if cmd.RunE != nil {
+			function := runtime.FuncForPC(reflect.ValueOf(cmd.RunE).Pointer())
+			file, _ := function.FileLine(function.Entry())
+			file = file[strings.LastIndex(file, "/cmd/internal/")+1:]
+			c.runs[file], c.runs[path.Dir(file)] = append(c.runs[file], cmd), append(c.runs[path.Dir(file)], cmd)
+		}
+		for _, sub := range cmd.Commands() {
+			visit(sub)
+		}
+	}
+	visit(c.root)
+	data, err := os.ReadFile(filepath.FromSlash(adviceFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(data)) {
+		line, _, _ = strings.Cut(line, "#")
+		if subject, commands, ok := strings.Cut(line, ":"); ok {
+			words, names := strings.Fields(subject), strings.Split(strings.TrimSpace(commands), ", ")
+			if len(words) == 1 {
+				c.rules[words[0]] = names
+			}
+			for _, word := range words[1:] {
+				c.rules[words[0]+" "+word] = names
+			}
+		}
+	}
+	return c
+}
+
+// rule returns the commands of the rule with the longest path that applies to a word in a file. word
+// is "" for the rule about all flags.
+func (c *adviceChecker) rule(file, word string) []string {
+	for ; file != "."; file = path.Dir(file) {
+		if commands := c.rules[strings.TrimSpace(file+" "+word)]; commands != nil {
+			return commands
+		}
+	}
+	return nil
+}
+
+// find returns the command that the first words name, and the remaining words.
+func (c *adviceChecker) find(words []string) (cmd *cobra.Command, rest []string) {
+	for cmd = c.root; len(words) > 0; words = words[1:] {
+		i := slices.IndexFunc(cmd.Commands(), func(sub *cobra.Command) bool { return sub.Name() == words[0] || sub.HasAlias(words[0]) })
+		if i < 0 {
+			break
+		}
+		cmd = cmd.Commands()[i]
+	}
+	return cmd, words
+}
+
+func hasFlag(cmd *cobra.Command, flag string) bool {
+	if name, isLong := strings.CutPrefix(flag, "--"); isLong {
+		return cmd.Flag(name) != nil
+	}
+	return cmd.Flags().ShorthandLookup(flag[1:]) != nil || cmd.InheritedFlags().ShorthandLookup(flag[1:]) != nil
+}
+
+func flagsIn(text string) (flags []string) {
+	for _, m := range flagName.FindAllStringSubmatch(text, -1) {
+		if m[2] == "" {
+			flags = append(flags, m[1])
+		}
+	}
+	return flags
+}
+
+// checkCommands checks the commands in a message. It returns the flags that are part of none, and
+// that none of them has.
+func (c *adviceChecker) checkCommands(m message) (problems, loose []string) {
+	var named []*cobra.Command
+	text := m.text
+	for at := commandStart.FindStringSubmatchIndex(text); at != nil; at = commandStart.FindStringSubmatchIndex(text) {
+		program, line := text[at[2]:at[3]], text[at[2]:]
+		if end := commandEnd.FindStringIndex(line); end != nil {
+			line = line[:end[0]]
+		}
+		loose, text = append(loose, flagsIn(text[:at[2]])...), text[at[2]+len(line):]
+		if program != "brigade" && program != "ctl" {
+			continue
+		}
+		cmd, rest := c.find(strings.Fields(strings.TrimPrefix(line, "brigade")))
+		named = append(named, cmd)
+		next := strings.NewReplacer(variable, "VALUE").Replace(append(rest, "-")[0])
+		switch {
+		case c.rule(m.file, "brigade") != nil || c.rule(m.file, cmd.Name()+"/"+next) != nil:
+			continue
+		case unquotedValue.MatchString(line) && !m.isHelp:
+			problems = append(problems, fmt.Sprintf("%q contains a value; build it with package cmdline", line))
+		case cmd.HasSubCommands() && next[0] >= 'a' && next[0] <= 'z':
+			problems = append(problems, fmt.Sprintf("%s has no command %q", cmd.CommandPath(), next))
+		}
+		flags := flagsIn(line)
+		for _, short := range shortFlag.FindAllStringSubmatch(line, -1) {
+			flags = append(flags, short[1])
+		}
+		for _, flag := range flags {
+			if !hasFlag(cmd, flag) && !unquotedValue.MatchString(line) {
+				problems = append(problems, fmt.Sprintf("%s has no flag %s", cmd.CommandPath(), flag))
+			}
+		}
+	}
+	return problems, slices.DeleteFunc(append(loose, flagsIn(text)...), func(flag string) bool {
+		return slices.ContainsFunc(named, func(cmd *cobra.Command) bool { return hasFlag(cmd, flag) })
+	})
+}
+
+// checkFlag returns the problem with a flag that a message in a file names without a command, or "".
+func (c *adviceChecker) checkFlag(file, flag string) string {
+	names := c.rule(file, flag)
+	if names == nil {
+		names = c.rule(file, "")
+	}
+	if names == nil {
+		if slices.ContainsFunc(c.runs[path.Dir(file)], func(cmd *cobra.Command) bool {
+			return hasFlag(cmd, flag) && (c.runs[file] == nil || slices.Contains(c.runs[file], cmd))
+		}) {
+			return ""
+		}
+		return "no command of this file has the flag " + flag
+	}
+	var lacking []string
+	for _, name := range names {
+		if cmd, rest := c.find(strings.Fields(name)); name != "none" && (len(rest) > 0 || !hasFlag(cmd, flag)) {
+			lacking = append(lacking, name)
+		}
+	}
+	if lacking == nil {
+		return ""
+	}
+	return fmt.Sprintf("the flag %s is unknown to %s", flag, strings.Join(lacking, ", "))
+}
+
+func (c *adviceChecker) check(m message) []string {
+	problems, loose := c.checkCommands(m)
+	for _, flag := range slices.Compact(slices.Sorted(slices.Values(loose))) {
+		if problem := c.checkFlag(m.file, flag); problem != "" {
+			problems = append(problems, problem)
+		}
+	}
+	return problems
+}
+
+func TestMessagesRecommendCommandsAndFlagsThatExist(t *testing.T) {
+	t.Parallel()
+	c, messages := newAdviceChecker(t), sourceMessages(t)
+	if len(messages) < 1000 {
+		t.Fatalf("found %d messages in the source, want thousands", len(messages))
+	}
+	for _, m := range messages {
+		for _, problem := range c.check(m) {
+			t.Errorf("%s:%d: %s", m.file, m.line, problem)
+		}
+	}
+	if t.Failed() {
+		t.Logf("correct the message, or say in %s which commands can print it", adviceFile)
+	}
+}
+
+func TestAdviceCheckerFindsMistakes(t *testing.T) {
+	t.Parallel()
+	c := newAdviceChecker(t)
+	for source, want := range map[string]string{
+		`"run brigade ctl status --machine to list the nodes"`: "",
+		`cmdline.New("ctl edit", id).With("-f", file)`:         "",
+		`"run brigade ctl statsu"`:                             "no command",
+		`"see brigade ls --repair"`:                            "no flag --repair",
+		`"run brigade ctl edit " + id`:                         "contains a value",
+		`"run brigade ctl edit -f %s"`:                         "contains a value",
+		`cmdline.New("ctl edit", id).With("-Z", file)`:         "no flag -Z",
+		`job.LocalCommand("pause", dir, id)`:                   "no flag --local",
+		`"to do that, " + "use --repair"`:                      "--repair is unknown to",
+	} {
+		messages, err := goMessages("internal/job/sample.go", []byte("package job\nvar _ = "+source))
+		if err != nil || len(messages) != 1 {
+			t.Fatalf("goMessages(%s) = %v, %v, want one message", source, messages, err)
+		}
+		if got := strings.Join(c.check(messages[0]), "; "); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("check(%s) = %q, want %q", source, got, want)
+		}
+	}
+}
