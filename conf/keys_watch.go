@@ -99,7 +99,7 @@ func (j *Job) checkWatch() error {
 		conflict{"stop_after.duration", j.StopAfter.Duration != 0, endless},
 		conflict{"schedule.until_settled", j.Schedule.UntilSettled, "a watching job stays in sync without repeated passes; set it to false"},
 		conflict{"filter.min_age", j.Filter.MinAge.Nanos != 0 && j.Schedule.IsZero() && w.Source != fsm.WatchPoll,
-			"no event reports that an object has become old enough; add a schedule, such as --every 1h"})
+			"no event reports that an object has become old enough; add a schedule, such as --set schedule.every=1h"})
 }
 
 // DurationText formats nanoseconds for a job file. It returns "" for 0.

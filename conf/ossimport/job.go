@@ -120,7 +120,7 @@ func checking(r *conf.ForeignReader, audit bool) {
 		r.Note("lastModify", "is ignored with jobType=audit, as in ossimport; use --set verify_until=TIME to exclude newer objects")
 	default:
 		giveTime(r, "verify_until", "lastModify")
-		r.Note("lastModify", "applies only when this file is run with --type verify; a copy also includes newer "+
+		r.Note("lastModify", "applies only when this file is run as a job of type verify; a copy also includes newer "+
 			"objects and verifies the version that it read")
 	}
 	mode := r.Word("auditMode", "general", "simple", "general", "detailed")

@@ -70,7 +70,7 @@ const noTunnel = "Brigade does not support the express tunnel protocol"
 func MachineKeys() []conf.OldKey {
 	const noLogin = "nodes do not log in to each other; only brigade deploy uses this key"
 	return []conf.OldKey{
-		{Name: "workingDir", Usual: ".", Why: "each node keeps its state in its data directory (--data)"},
+		{Name: "workingDir", Usual: ".", Why: "each node keeps its state in its data directory (brigade node start --data)"},
 		{Name: "workerUserName", Also: []string{"workerUser", "slaveUserName"}, Why: noLogin},
 		{Name: "workerPassword", Also: []string{"slavePassword"}, Why: noLogin},
 		{Name: "privateKeyFile", Why: noLogin},
@@ -82,6 +82,6 @@ func MachineKeys() []conf.OldKey {
 			Why: "a job continues after errors and pauses when max_failures objects have failed; use on_error: stop " +
 				"to pause at the first permanent error"},
 		{Name: "workerRecordMd5", To: "preserve.md5"},
-		{Name: "javaHeapMaxSize", Usual: "1024m", Why: "Brigade does not use Java; use --memory to limit buffer memory"},
+		{Name: "javaHeapMaxSize", Usual: "1024m", Why: "Brigade does not use Java; use brigade import --memory to limit buffer memory"},
 	}
 }

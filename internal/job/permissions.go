@@ -44,7 +44,7 @@ func (s Sides) For(spec fsm.Spec) Sides {
 	case spec.Compare == "always":
 		destination.needs.noListing = true
 	default:
-		destination.needs.advice = "if the credentials may only write, use --compare always (job key compare), which overwrites existing objects"
+		destination.needs.advice = "if the credentials may only write, use --set compare=always, which overwrites existing objects"
 	}
 	s.Destination = &destination
 	return s

@@ -137,9 +137,9 @@ func (f File) Lookup(name string) (*Definition, error) {
 	def, err := sealed.Open(sealer)
 	switch {
 	case errors.Is(err, keyring.ErrOtherKey):
-		return nil, fmt.Errorf("remote %s was encrypted with a key other than %s; restore that key, or add the remote again with --replace", name, f.keyPath())
+		return nil, fmt.Errorf("remote %s was encrypted with a key other than %s; restore that key, or add the remote again with brigade remote add --replace", name, f.keyPath())
 	case errors.Is(err, keyring.ErrSeal), err == nil && def.Name != name:
-		return nil, fmt.Errorf("remote %s was modified in %s; undo the change, or add the remote again with --replace", name, f.Path)
+		return nil, fmt.Errorf("remote %s was modified in %s; undo the change, or add the remote again with brigade remote add --replace", name, f.Path)
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", f.Path, err)
 	}

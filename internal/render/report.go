@@ -104,8 +104,10 @@ func (r *Report) Write(w io.Writer) error {
 		r.printMatches(p)
 	}
 	r.printSample(p)
-	r.printLosses(p)
-	r.printLeftovers(p)
+	if !brief || !r.printBriefLosses(p) {
+		r.printLosses(p)
+		r.printLeftovers(p)
+	}
 	if !brief || r.filteredByPatterns() < r.Job.Objects.Filtered {
 		r.printFiltered(p)
 	}

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/dustin/go-humanize"
@@ -8,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
 // The limits of a small copy. Above them, the rate and the bottleneck are of interest.
@@ -50,4 +52,18 @@ func (r *Report) briefLine() string {
 		parts = append(parts, part)
 	}
 	return strings.Join(parts, ", ") + " in " + display.RoundDuration(r.Run.Elapsed).String()
+}
+
+// printBriefLosses prints the kinds of lost metadata on one line, and reports whether it did. It does
+// not if the job leaves anything else behind.
+func (r *Report) printBriefLosses(p *Printer) bool {
+	if len(r.Summary.Lost) == 0 || slices.ContainsFunc(r.Job.Leftovers, func(l client.Leftover) bool { return !leftbehind.CountsLosses(l) }) {
+		return false
+	}
+	var parts []string
+	for _, kind := range byCount(r.Summary.Lost) {
+		parts = append(parts, lossText(kind)+" ("+display.Plural(r.Summary.Lost[kind], "object", "objects")+")")
+	}
+	p.Line("not preserved: %s", strings.Join(parts, "; "))
+	return true
 }

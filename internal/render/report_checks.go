@@ -58,7 +58,7 @@ func (r *Report) printDenied(p *Printer) {
 	PrintMatchRows(p, DeniedHeading, audit.DeniedRows(r.Summary.Denied))
 	p.Line("for the usual checks, allow listing and reading at the destination (in S3, s3:ListBucket and s3:GetObject)")
 	if r.Summary.Denied.ListedTime > 0 {
-		p.Line("later passes may skip the objects that were compared by time; to check them, run once with --compare checksum")
+		p.Line("later passes may skip the objects that were compared by time; to check them, run once with --set compare=checksum")
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/cmdline"
@@ -73,8 +72,8 @@ Exit codes:
 				return a.export(cmd, args[1], format, j)
 			}, a.withState(local, func(ctx context.Context, s job.ImportState, spec fsm.Spec) error {
 				if s.Job.IsParent() {
-					return fmt.Errorf("job %s copies all buckets, but the %s format describes one bucket; use %s --output FILE instead",
-						s.Job.ID, format, cli.LocalJobCommand("report", s.Job.ID, local.stateDir))
+					return fmt.Errorf("job %s copies all buckets, but the %s format describes one bucket; use %s instead",
+						s.Job.ID, format, job.LocalCommand("report", local.stateDir, s.Job.ID).With("--output", "FILE"))
 				}
 				return a.export(cmd, args[1], format, &export.Job{
 					Job: jobstatus.NewJob(s.Job), Type: s.Job.Type, Source: spec.Source.URL, Hosts: map[string]string{s.Node: "localhost"},

@@ -18,6 +18,7 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
@@ -27,10 +28,8 @@ const (
 	sourceRoot = "../../.."
 	adviceFile = "testdata/advice.txt"
 
-	// In a message, variable stands for an operand that is not a literal. In a call that builds a
-	// command, quoted does.
-	variable = "\x00"
-	quoted   = "VALUE"
+	variable = "\x00"  // replaces an operand of + that is not a literal
+	quoted   = "VALUE" // replaces a value that package cmdline quotes
 )
 
 // message is a text in the source that a user may see.
@@ -171,7 +170,7 @@ func builtCommand(call *ast.CallExpr, covered map[ast.Node]bool) string {
 
 var (
 	// commandStart matches the start of one of Brigade's commands, or of another program's.
-	commandStart = regexp.MustCompile(`(?:^|[\s"'` + "`" + `(>])(brigade|ctl|aws|rclone|mc|gcloud|az|systemctl|openssl|docker)\s+[a-z\x00%]`)
+	commandStart = regexp.MustCompile(`(?:^|[\s"'` + "`" + `(>])(brigade|ctl|aws|rclone|mc|gcloud|az|systemctl|openssl|docker|curl|tail)\s+[a-z\x00%]`)
 	// commandEnd matches the punctuation or the word with which a sentence resumes after a command.
 	commandEnd = regexp.MustCompile(`[;,)"<|&#` + "`" + `，。；]|[.:](?:\s|$)|\n\s*(?:\n|brigade)|\s\(|` +
 		`\s(?:to|and|or|on|if|for|with|in|is|are|has|so|as|then|that|which|instead|lists|shows|finds|deletes|follows|again|first|sets|does)\s`)
@@ -186,6 +185,7 @@ var (
 // adviceChecker checks texts against the command tree.
 type adviceChecker struct {
 	root *cobra.Command
+	all  []*cobra.Command
 	// rules maps "PATH" or "PATH FLAG" to the commands of that line in adviceFile.
 	rules map[string][]string
 	// runs maps files and directories to the commands whose RunE they define.
@@ -199,6 +199,7 @@ func newAdviceChecker(t *testing.T) *adviceChecker {
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
 		cmd.InitDefaultHelpFlag()
+		c.all = append(c.all, cmd)
 		if cmd.RunE != nil {
 			function := runtime.FuncForPC(reflect.ValueOf(cmd.RunE).Pointer())
 			file, _ := function.FileLine(function.Entry())
@@ -284,9 +285,9 @@ func (c *adviceChecker) checkCommands(m message) (problems, loose []string) {
 		}
 		cmd, rest := c.find(strings.Fields(strings.TrimPrefix(line, "brigade")))
 		named = append(named, cmd)
-		next := strings.NewReplacer(variable, "VALUE").Replace(append(rest, "-")[0])
+		next := unquotedValue.ReplaceAllString(append(rest, "-")[0], quoted)
 		switch {
-		case c.rule(m.file, "brigade") != nil || c.rule(m.file, cmd.Name()+"/"+next) != nil:
+		case c.rule(m.file, cmd.Name()+"/"+next) != nil:
 			continue
 		case unquotedValue.MatchString(line) && !m.isHelp:
 			problems = append(problems, fmt.Sprintf("%q contains a value; build it with package cmdline", line))
@@ -357,6 +358,21 @@ func TestMessagesRecommendCommandsAndFlagsThatExist(t *testing.T) {
 	}
 	if t.Failed() {
 		t.Logf("correct the message, or say in %s which commands can print it", adviceFile)
+	}
+}
+
+func TestHelpOfFlagsNamesOnlyFlagsOfTheSameCommand(t *testing.T) {
+	t.Parallel()
+	c := newAdviceChecker(t)
+	for _, cmd := range c.all {
+		cmd.Flags().VisitAll(func(flag *pflag.Flag) {
+			_, loose := c.checkCommands(message{file: "help", text: flag.Usage})
+			for _, named := range loose {
+				if !flag.Hidden && !hasFlag(cmd, named) && c.rule("help", flag.Name+"/"+named) == nil {
+					t.Errorf("the help of %s --%s names %s, which the command lacks", cmd.CommandPath(), flag.Name, named)
+				}
+			}
+		})
 	}
 }
 

@@ -2,7 +2,6 @@ package tree_test
 
 import (
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -47,7 +46,7 @@ func TestRemotesInVariables(t *testing.T) {
 		t.Errorf("remote list printed a secret: %s", list)
 	}
 
-	b.Run(exitcode.OK, "remote", "add", "spaces", "--endpoint", endpoint, "--option", "anonymous=true")
+	b.Run(exitcode.OK, "remote", "add", "spaces", "--endpoint", endpoint, "--access-key", "key", "--secret-key", "file:"+filepath.Join(b.Src, "d", "0"))
 	_, warnings = b.Run(exitcode.OK, "ls", "spaces:one")
 	wantText(t, warnings, "variables are ignored", "RCLONE_CONFIG_SPACES_ENDPOINT")
 }
@@ -126,9 +125,6 @@ func TestMigrationReportNamesTheStateDirectory(t *testing.T) {
 	state, report := filepath.Join(b.Dir, "my state"), filepath.Join(b.Dir, "report.html")
 	b.Run(exitcode.OK, "copy", b.Src, b.Dst, "--id=-old", "--state-dir", state)
 	b.Run(exitcode.OK, "ctl", "report", "--state-dir", state, "--output", report, "--", "-old")
-	if _, err := os.Stat(report); err != nil {
-		t.Fatal(err)
-	}
 	out, _ := b.Run(exitcode.OK, "verify-report", report)
 	wantText(t, out, "brigade ctl report --state-dir '"+state+"' --output -old.csv -- -old")
 }

@@ -42,7 +42,7 @@ func translateRclone(t *translation) {
 	}
 	translateOverrides(t)
 	t.drop("encoding", "Brigade stores names unchanged")
-	t.drop("directory_markers", "use --empty-dirs to copy empty directories")
+	t.drop("directory_markers", "use brigade copy --empty-dirs to copy empty directories")
 	t.drop("decompress", "Brigade copies compressed objects as they are stored")
 	t.ignore("description chunk_size upload_cutoff upload_concurrency copy_cutoff list_chunk disable_checksum no_head_object " +
 		"no_check_bucket bucket_acl memory_pool_flush_time memory_pool_use_mmap")
@@ -135,7 +135,7 @@ func translateRcloneS3(t *translation) {
 	t.option("sse", t.word("server_side_encryption"))
 	t.option("sse_kms_key_id", t.word("sse_kms_key_id"))
 	t.drop("v2_auth", adviceV2)
-	t.drop("use_accelerate_endpoint use_dual_stack", "set the corresponding endpoint with --endpoint")
+	t.drop("use_accelerate_endpoint use_dual_stack", "set the corresponding endpoint with brigade remote edit NAME --endpoint URL")
 	t.drop("download_url", "objects are downloaded from the endpoint")
 	t.ignore("location_constraint max_upload_parts list_version list_url_encode no_head disable_http2 leave_parts_on_error might_gzip " +
 		"no_system_metadata sdk_log_mode sign_accept_encoding use_accept_encoding_gzip use_already_exists use_arn_region use_x_id " +

@@ -24,7 +24,7 @@ func translateRcloneAzure(t *translation) {
 	key, sasURL, connection := t.secret("key"), t.secret("sas_url"), t.secret("connection_string")
 	fromEnvironment, emulator, managed := t.flag("env_auth"), t.flag("use_emulator"), t.flag("use_msi")
 	const entra = "run `az login`, or set AZURE_TENANT_ID, AZURE_CLIENT_ID and AZURE_CLIENT_SECRET or AZURE_CLIENT_CERTIFICATE_PATH; " +
-		"then add the remote with --provider azblob --option account=NAME"
+		"then run brigade remote add NAME --provider azblob --option account=NAME"
 	switch {
 	case fromEnvironment:
 		t.warnf("env_auth", "unlike in rclone, env_auth does not include the machine's managed identity; to use that, "+

@@ -178,10 +178,10 @@ func (p *prober) checkConnect(a *attempt, err error) bool {
 	switch {
 	case a.connectedTo == "" && a.proxy != nil:
 		p.skip("the endpoint is reached through a proxy", Connect)
-		p.set(Proxy, Failed, cause, "check that a proxy is running at "+wire.Address(a.proxy)+", or set --proxy none")
+		p.set(Proxy, Failed, cause, "check that a proxy is running at "+wire.Address(a.proxy)+", or set the remote's --proxy none")
 	case a.connectedTo == "":
 		p.set(Connect, Failed, cause, "check that the server is running at "+wire.Address(a.url)+
-			" and that no firewall blocks it; if this network requires a proxy, set --proxy")
+			" and that no firewall blocks it; if this network requires a proxy, set the remote's --proxy")
 	case a.ready && a.err != nil && a.url.Scheme == "https" && store.ClassOf(err) != store.Misconfigured:
 		p.set(Connect, Failed, cause, "the server accepted the connection but sent no valid response; check the endpoint")
 	default:

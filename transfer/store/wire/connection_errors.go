@@ -22,7 +22,7 @@ const (
 	hintTunnel     = "the proxy cannot or may not reach the endpoint; check the endpoint and the proxy's rules"
 	hintClientCert = "the server requires a client certificate that it trusts; set the remote's --client-cert and --client-key"
 	hintHandshake  = "the server may require a client certificate, or may not support TLS 1.2"
-	hintNewPin     = "if the certificate was replaced, confirm the new fingerprint with the server's administrator and set it with --fingerprint"
+	hintNewPin     = "if the certificate was replaced, confirm the new fingerprint with the server's administrator and set the remote's --fingerprint"
 )
 
 var errPinWithoutTLS = errors.New("a certificate is pinned, but the endpoint does not use TLS")
