@@ -107,7 +107,7 @@ type rcloneFlags struct {
 func (r *rcloneFlags) register(cmd *cobra.Command) {
 	r.bwlimit.convert = convertRates
 	cmd.Flags().Var(&r.bwlimit, "bwlimit", "like --bandwidth, but a `RATE` without a unit is in KiB per second")
-	cmd.Flags().BoolVarP(&r.checksum, "checksum", "c", false, "same as --compare checksum")
+	cmd.Flags().BoolVarP(&r.checksum, "checksum", "c", false, "same as --set compare=checksum")
 }
 
 // applyChecksum applies --checksum. In a verify job, the key verify selects the comparison.

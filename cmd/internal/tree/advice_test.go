@@ -172,7 +172,7 @@ var (
 	// commandStart matches the start of one of Brigade's commands, or of another program's.
 	commandStart = regexp.MustCompile(`(?:^|[\s"'` + "`" + `(>])(brigade|ctl|aws|rclone|mc|gcloud|az|systemctl|openssl|docker|curl|tail)\s+[a-z\x00%]`)
 	// commandEnd matches the punctuation or the word with which a sentence resumes after a command.
-	commandEnd = regexp.MustCompile(`[;,)"<|&#` + "`" + `，。；]|[.:](?:\s|$)|\n\s*(?:\n|brigade)|\s\(|` +
+	commandEnd = regexp.MustCompile(`[;,)"<|&#` + "`" + `，。；]|[.:](?:\s|$)|\n\s|\s\(|` +
 		`\s(?:to|and|or|on|if|for|with|in|is|are|has|so|as|then|that|which|instead|lists|shows|finds|deletes|follows|again|first|sets|does)\s`)
 	// flagName matches a long flag, and anything that would make it the start of a longer name.
 	flagName = regexp.MustCompile(`(?:^|[^\w-])(--[a-z][\w-]*)([\x00%*]?)`)

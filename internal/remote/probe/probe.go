@@ -175,7 +175,7 @@ func (p *prober) record(ctx context.Context, name string, err error, detail stri
 		}
 		p.set(name, Failed, cause, fix)
 	default:
-		p.fail(name, err, "run the test again with --dump headers to see the requests")
+		p.fail(name, err, "run brigade remote test with --dump headers to see the requests")
 	}
 	return err == nil
 }

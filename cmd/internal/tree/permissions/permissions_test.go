@@ -224,7 +224,7 @@ func TestWriteOnly(t *testing.T) {
 	b := newBench(t, writeOnly)
 	b.addLarge("a")
 	_, errs := b.Run(exitcode.Fatal, "copy", b.Src, b.url("p/"))
-	output.Contains(t, "the error", errs, "list needs s3:ListBucket", "--compare always")
+	output.Contains(t, "the error", errs, "list needs s3:ListBucket", "compare=always")
 	_, errs = b.Run(exitcode.Fatal, "sync", b.Src, b.url("p/"), "--compare", "always", "--yes")
 	output.Contains(t, "the error of sync", errs, "list needs s3:ListBucket", "a job that deletes")
 	b.Run(exitcode.Fatal, "check", b.Src, b.url("p/"))
