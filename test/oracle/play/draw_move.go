@@ -70,9 +70,8 @@ func (d *drawer) drawMoveOptions() {
 	if d.From == "disk" && !d.Watch && d.chance(40) {
 		d.set(MovePruneDirs, "true")
 	}
-	// A file that is open for writing is protected only by its age, for which the job has to wait.
-	if d.From == "disk" && !d.Watch && d.chance(15) {
-		d.set(MoveMinAge, "2s")
+	if d.chance(15) {
+		d.set(MoveMinAge, "300ms")
 	}
 }
 
@@ -91,8 +90,8 @@ func (d *drawer) drawMoveFaults(n int) {
 	if d.To != "disk" && !d.Watch {
 		deeds = append(deeds, Garble, Alter, Lose, Refuse, FailOnce)
 	}
-	if d.options.has(MoveMinAge) {
-		deeds = append(deeds, Grow, Grow, Rewrite, Rewrite)
+	if d.From == "disk" && !d.Watch && d.chance(30) { // These are the most expensive.
+		deeds = append(deeds, Grow, Rewrite)
 	}
 	for _, i := range d.Perm(len(d.keys))[:min(n, len(d.keys))] {
 		if len(deeds) == 0 {

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -284,10 +285,24 @@ func (m *mover) judge(drained bool) (_ []oracle.Breach, err error) {
 	if s.SourceAfter, err = m.src.all(); err != nil {
 		return nil, err
 	}
+	restoreNames(s.SourceAfter.Objects)
 	if s.After, err = m.dst.all(); err != nil {
 		return nil, err
 	}
 	return slices.Concat(m.found, m.oracle.Judge(s)), nil
+}
+
+// restoreNames gives their keys back to the files that a job has set aside in order to delete them,
+// unless a writer has used the key again.
+func restoreNames(objects map[string]oracle.Object) {
+	for name, o := range objects {
+		if key := strings.Replace(name, ".brigade-moving-", "", 1); key != name {
+			delete(objects, name)
+			if _, taken := objects[key]; !taken {
+				objects[key] = o
+			}
+		}
+	}
 }
 
 // moveKeys returns the job keys that make the job move.
