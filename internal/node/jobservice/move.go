@@ -9,12 +9,14 @@ import (
 const moveForbidden = "this cluster does not allow moving; an admin can allow it with brigade ctl set " +
 	settings.AllowMove + "=on"
 
-// allowsMove reports whether an admin has allowed jobs to delete at their sources. Three places ask:
-// parse, for every request that creates or edits a job; Adopt, before every pass, whatever started it;
-// and a running task, before each deletion.
-func (svc *Service) allowsMove() (allowed bool) {
-	if svc.Machine != nil {
-		svc.Machine.Read(func(s *fsm.State) { allowed = s.Setting(settings.AllowMove) == "on" })
-	}
-	return allowed
+// forbidsMove returns moveForbidden, or "" if an admin has allowed jobs to delete at their sources. It
+// is called for every request that creates or edits a job (parse), before every pass, whatever started
+// it (Adopt), and with the key before each deletion.
+func (svc *Service) forbidsMove(string) (reason string) {
+	svc.Machine.Read(func(s *fsm.State) {
+		if s.Setting(settings.AllowMove) != "on" {
+			reason = moveForbidden
+		}
+	})
+	return reason
 }

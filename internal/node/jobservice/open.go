@@ -75,8 +75,11 @@ func (svc *Service) Openable(j *fsm.Job) error {
 
 // Adopt implements job.Host.
 func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error {
-	if o.Spec.Move.Enabled && !svc.allowsMove() {
-		return errors.New(moveForbidden)
+	if o.Work.Move != nil {
+		if why := svc.forbidsMove(""); why != "" {
+			return errors.New(why)
+		}
+		o.Work.Move.Forbids = svc.forbidsMove
 	}
 	if svc.forbidsLock(&o.Spec) {
 		return &store.Error{Op: "open", Class: store.Misconfigured, Err: errors.New(lockForbidden)}

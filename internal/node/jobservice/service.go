@@ -87,7 +87,7 @@ func (svc *Service) parse(ctx context.Context, text []byte, before *fsm.Spec) (*
 	if err := j.Validate(); err != nil {
 		return nil, job.Sides{}, err
 	}
-	if j.Move.Enabled && !svc.allowsMove() {
+	if j.Move.Enabled && svc.forbidsMove("") != "" {
 		return nil, job.Sides{}, j.Fail("move.enabled", "is set, but "+moveForbidden, "")
 	}
 	if svc.forbidsLock(&j.Spec) {
