@@ -41,7 +41,7 @@ func bucketKeys() []key {
 		fieldKey(renameKey, func(j *Job) *[]string { return &j.Buckets.Rename }, value.renames),
 		fieldKey("buckets.create", func(j *Job) *bool { return &j.Buckets.Create }, value.boolean),
 		fieldKey("buckets.settings", func(j *Job) *[]string { return &j.Buckets.Settings }, value.bucketSettings),
-		defaultedEnumKey("buckets.late_settings", func(j *Job) *string { return &j.Buckets.LateSettings }, LateAtLastPass, fsm.LateAtCutover, fsm.LateAtFinal),
+		defaultedEnumKey("buckets.late_settings", func(j *Job) *string { return &j.Buckets.LateSettings }, LateAtLastPass, fsm.LateAtCutover),
 	}
 }
 

@@ -213,8 +213,7 @@ func KeyHelps() []KeyHelp {
 				"the last pass. `all` and `none` are also accepted."},
 		{"buckets.late_settings", "", "last_pass", "", "cutover",
 			"When `lifecycle`, `retention`, `policy` and `website` are applied. With `cutover`, they wait for a " +
-				"cutover or for `brigade migrate --final`, which sets `final`. With either, they are removed before " +
-				"each pass until the switch."},
+				"cutover or for `brigade migrate --final` to succeed, and are removed again if that is aborted or released."},
 		{"versions", "", "current", "", "all",
 			"With `all`, copy or compare the whole history of each key, including delete markers."},
 		{"remove_stale_markers", "boolean", "false", "", "true",

@@ -114,27 +114,25 @@ func (s *State) startParent(old *Job, c StartPass) error {
 	}
 	s.evictChildren(old.ID)
 	if s.level >= 3 {
-		job.Buckets.Gone, job.Buckets.GonePublic = s.goneBuckets(old)
+		job.Buckets.Gone, job.Buckets.Ruled = s.goneBuckets(old)
 	}
 	s.putParent(job)
 	return nil
 }
 
-// goneBuckets returns Buckets.Gone and GonePublic, once the children of a new pass have been queued.
-func (s *State) goneBuckets(parent *Job) (names, public []string) {
+// goneBuckets returns Buckets.Gone and Ruled, once the children of a new pass have been queued.
+func (s *State) goneBuckets(parent *Job) (gone, ruled []string) {
 	selection := bucketsOf(parent.Spec)
-	isPublic := func(v BucketSetting) bool { return v.Name == SettingPolicy && strings.Contains(v.Reason, ReasonPublic) }
 	for _, child := range s.allChildren(parent.ID) {
 		name := child.Child.Bucket.Source
-		gone := child.Child.State == BucketUnselected && selection.Selects(name)
-		if gone {
-			names = append(names, name)
+		if child.Child.State == BucketUnselected && selection.Selects(name) {
+			gone = append(gone, name)
 		}
-		if (gone || child.Child.State == BucketVanished) && child.Bucket != nil && slices.ContainsFunc(child.Bucket.Settings, isPublic) {
-			public = append(public, name)
+		if child.Child.State != BucketQueued && child.Bucket.hasRules() && parent.Cutover().Ready == 0 {
+			ruled = append(ruled, name)
 		}
 	}
-	return names, public
+	return gone, ruled
 }
 
 // retireChildren takes all children out of the parent's pass, and abandons their unfinished passes.
@@ -208,7 +206,9 @@ func (s *State) dropChildren(parent string) {
 // finishParent ends the pass of a parent whose children have all ended.
 func (s *State) finishParent(old *Job, c FinishPass) {
 	job := clone(old)
-	if c.Settled && !old.Settled && s.queueClosing(job) {
+	if c.Settled && !old.Settled && bucketsOf(job.Spec).LateSettings != LateAtCutover && s.queueClosing(job) {
+		job.Settled = true
+		s.putParent(job)
 		return
 	}
 	job.Finished, job.Ended = c.At, cmp.Or(old.Ended, c.At)
@@ -232,11 +232,11 @@ func (s *State) finishParent(old *Job, c FinishPass) {
 	s.notifyPassEnd(job)
 }
 
-// queueClosing is called when a parent's passes have settled, which its children could not know
-// when they ended. It queues those that have late settings to apply, so that they finish their pass
-// again, and reports whether there were any.
+// queueClosing is called when a parent's pass turns out to be the last, which its children could not
+// know when they ended. It queues those that have late settings to apply, so that they finish their
+// pass again, and reports whether there were any. The caller must then store the parent.
 func (s *State) queueClosing(job *Job) bool {
-	if spec := bucketsOf(job.Spec); !slices.ContainsFunc(LateSettings(), spec.Wants) || spec.LateSettings == LateAtCutover {
+	if !slices.ContainsFunc(LateSettings(), bucketsOf(job.Spec).Wants) {
 		return false
 	}
 	queued := false
@@ -245,10 +245,6 @@ func (s *State) queueClosing(job *Job) bool {
 			s.storeJob(child.withChild(BucketQueued, true))
 			queued = true
 		}
-	}
-	if queued {
-		job.Settled = true
-		s.putParent(job)
 	}
 	return queued
 }

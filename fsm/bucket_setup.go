@@ -81,6 +81,16 @@ type Bucket struct {
 	Final bool `json:"final,omitempty" level:"2"`
 	// Settings omits the settings that neither bucket has.
 	Settings []BucketSetting `json:"settings,omitempty" level:"2"`
+	// AtCutover maps each late setting to the digest of the source's value at the end of the last pass,
+	// or to "" if the source had none. After a cutover, the job writes no other value.
+	AtCutover map[string]string `json:"at_cutover,omitempty" level:"3"`
+}
+
+// hasRules reports whether the job has written a late setting that is still in force. b may be nil.
+func (b *Bucket) hasRules() bool {
+	return b != nil && slices.ContainsFunc(b.Settings, func(v BucketSetting) bool {
+		return slices.Contains(LateSettings(), v.Name) && v.Digest != "" && (v.Outcome != OutcomeNotCopied || v.Retry)
+	})
 }
 
 // BucketSetting is the outcome of one bucket setting.
@@ -108,7 +118,7 @@ func (c SetBucket) target() (string, []byte) { return c.Job, c.Nonce }
 func (s *State) setBucket(old *Job, c SetBucket) error {
 	b := c.Bucket
 	stages := []BucketStage{"", StageCreating, StageReady, StageClosed}
-	if !slices.Contains(stages, b.Stage) || len(b.Settings) > maxBucketSettings {
+	if !slices.Contains(stages, b.Stage) || max(len(b.Settings), len(b.AtCutover)) > maxBucketSettings {
 		return invalid("invalid bucket stage %q or number of settings %d", truncate(string(b.Stage)), len(b.Settings))
 	}
 	switch {

@@ -73,8 +73,9 @@ type Buckets struct {
 	// Gone names the selected source buckets that vanished before the previous pass. Their children
 	// are in BucketUnselected.
 	Gone []string `json:"gone,omitempty" level:"3"`
-	// GonePublic names the vanished source buckets whose copies the job has given a public policy.
-	GonePublic []string `json:"gone_public,omitempty" level:"3"`
+	// Ruled names the source buckets that are not in the pass, but whose copies keep late settings from
+	// an earlier one. It is empty once the job has been cut over.
+	Ruled []string `json:"ruled,omitempty" level:"3"`
 }
 
 // Total returns the number of buckets in the pass, which excludes those that have vanished.

@@ -17,10 +17,6 @@ const UnsupportedSkip = "skip"
 // cutover.
 const LateAtCutover = "cutover"
 
-// LateAtFinal is the value of BucketsSpec.LateSettings for the last pass of a migration, which applies
-// the late settings.
-const LateAtFinal = "final"
-
 // The names of bucket settings. The first five are copied before the objects. The others can delete
 // or expose data, so they are applied after the last pass.
 const (
@@ -57,8 +53,8 @@ type BucketsSpec struct {
 	Create bool     `json:"create,omitempty" level:"2"` // whether a missing destination bucket is created
 	// Settings names the settings that a created bucket receives, or that a verify job compares.
 	Settings []string `json:"settings,omitempty" level:"2"`
-	// LateSettings is LateAtCutover, LateAtFinal, or "" if the job's last pass applies the late settings
-	// and they stay in force during later ones.
+	// LateSettings is LateAtCutover, or "" if the job's last pass applies the late settings and they stay
+	// in force during later ones.
 	LateSettings string `json:"late_settings,omitempty" level:"3"`
 }
 

@@ -121,7 +121,8 @@ func (s *State) stepCutover(old *Job, c StepCutover) error {
 // A job that does not watch its source can be cut over too: the operator stops writes and runs a last
 // pass. These steps record that, so that the destination has the protection of any other cutover.
 const (
-	// StepFinal completes a cutover at once. The caller decides whether the last pass allows that.
+	// StepFinal completes a cutover at once. The caller decides whether the last pass allows that. If
+	// settings have waited for the cutover, the pass runs again until it has applied them.
 	StepFinal CutoverStep = "final"
 	// StepRelease forgets a cutover, and ends its protection.
 	StepRelease CutoverStep = "release"
@@ -149,7 +150,20 @@ func (s *State) stepUnwatched(old *Job, c StepCutover) error {
 	if now.Ready != was.Ready {
 		s.protect(job, now.Ready)
 	}
+	if was.Ready == 0 && now.Ready != 0 && old.State == Succeeded && bucketsOf(old.Spec).LateSettings == LateAtCutover {
+		s.closeAgain(s.jobs[old.ID], c.At)
+	}
 	return nil
+}
+
+// closeAgain reopens a pass that has succeeded, so that it applies the late settings of its buckets.
+func (s *State) closeAgain(old *Job, at int64) {
+	switch job := s.retried(old, RetryJob{At: at}); {
+	case job.IsParent() && s.queueClosing(job):
+		s.putParent(job)
+	case job.Bucket != nil && job.Bucket.Created:
+		s.putJob(job)
+	}
 }
 
 func (j *Job) hasRelativeMinAge() bool {
@@ -209,5 +223,8 @@ func (j *Job) inLastPass() bool {
 		stage := j.Cutover().Stage
 		return stage == CutoverComparing || stage == CutoverDone
 	}
-	return bucketsOf(j.Spec).LateSettings != LateAtCutover && (j.Limits.Schedule.IsZero() || j.Settled)
+	if bucketsOf(j.Spec).LateSettings == LateAtCutover {
+		return j.Cutover().Ready != 0
+	}
+	return j.Limits.Schedule.IsZero() || j.Settled
 }

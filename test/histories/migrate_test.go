@@ -118,50 +118,117 @@ func TestMigrateDefersSettingsAndThenProtects(t *testing.T) {
 	}
 }
 
-func TestMigrateWithdrawsThePolicyOfAFailedLastPass(t *testing.T) {
-	t.Parallel()
-	policy := `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::site/*"}]}`
-	for _, change := range []string{"policy removed", "version purged", "bucket deleted"} {
-		t.Run(change, func(t *testing.T) {
+// site is a bucket of both servers that may have one of the rules that publish, expire or lock objects.
+type site struct {
+	*twoServers
+	rule string
+}
+
+// forEachRule runs test with an old server whose bucket "site" has one object, and no rule yet.
+func forEachRule(t *testing.T, test func(*testing.T, site)) {
+	for rule, start := range map[string]func(testing.TB) *servers.S3Server{
+		account.Policy: servers.StartVersityGW, account.Retention: servers.StartVersityGW, account.Lifecycle: servers.StartMinIO,
+	} {
+		t.Run(rule, func(t *testing.T) {
 			t.Parallel()
-			m, ctx := newTwoServers(t, servers.StartVersityGW(t), servers.StartVersityGW(t)), t.Context()
-			must(t, m.old.CreateBucket(ctx, "site", account.Enabled))
-			_, err := m.old.S3.PutBucketPolicy(ctx, &s3.PutBucketPolicyInput{Bucket: new("site"), Policy: &policy})
-			must(t, err)
-			secret, err := m.old.Put(ctx, "site", "k", account.Object{Data: []byte("secret"), ContentType: "text/plain"})
-			must(t, err)
-			current, err := m.old.Put(ctx, "site", "k", account.Object{Data: []byte("new"), ContentType: "text/plain"})
-			must(t, err)
-			wantPolicy := func(want bool) {
-				t.Helper()
-				if got, err := m.new.ReadSettings(ctx, "site"); (got[account.Policy] != "") != want || err != nil {
-					t.Fatalf("the copy has the settings %v, %v; want a policy: %t", got, err, want)
-				}
-			}
-			must(t, m.new.CreateBucket(ctx, "vault", account.Enabled)) // It cannot hold the locks.
-			m.run(3, "migrate", "old:", "new:", "--final", "--yes", "--set", "unsupported=fail", "--set", "buckets.include=[site,vault]")
-			wantPolicy(true)
-			args := []string{"migrate", "old:", "new:", "--yes", "--set", "buckets.include=[site,vault]"}
-			switch change {
-			case "policy removed":
-				_, err = m.old.S3.DeleteBucketPolicy(ctx, &s3.DeleteBucketPolicyInput{Bucket: new("site")})
-				must(t, err)
-				m.run(0, args...)
-				wantPolicy(false)
-			case "version purged":
-				must(t, m.old.Delete(ctx, "site", "k", secret))
-				m.run(0, append(args, "--final")...)
-				wantPolicy(false)
-			default:
-				must(t, errors.Join(m.old.Delete(ctx, "site", "k", secret), m.old.Delete(ctx, "site", "k", current)))
-				_, err = m.old.S3.DeleteBucket(ctx, &s3.DeleteBucketInput{Bucket: new("site")})
-				must(t, err)
-				m.run(4, append(args, "--final")...)
-				m.run(4, append(args, "--final")...)
-				m.run(0, append(args, "--final", "--set", "buckets.exclude=site")...)
-			}
+			s := site{newTwoServers(t, start(t), start(t)), rule}
+			must(t, s.old.CreateBucket(t.Context(), "site", account.Locked))
+			s.write("first")
+			test(t, s)
 		})
 	}
+}
+
+func (s site) write(key string) {
+	_, err := s.old.Put(s.t.Context(), "site", key, account.Object{Data: []byte(key), ContentType: "text/plain"})
+	must(s.t, err)
+}
+
+func (s site) addRule() {
+	if s.rule != account.Policy {
+		must(s.t, s.old.SetSetting(s.t.Context(), "site", s.rule, 1))
+		return
+	}
+	policy := `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::site/*"}]}`
+	_, err := s.old.S3.PutBucketPolicy(s.t.Context(), &s3.PutBucketPolicyInput{Bucket: new("site"), Policy: &policy})
+	must(s.t, err)
+}
+
+func (s site) removeRule() {
+	var err error
+	switch ctx, bucket := s.t.Context(), new("site"); s.rule {
+	case account.Policy:
+		_, err = s.old.S3.DeleteBucketPolicy(ctx, &s3.DeleteBucketPolicyInput{Bucket: bucket})
+	case account.Lifecycle:
+		_, err = s.old.S3.DeleteBucketLifecycle(ctx, &s3.DeleteBucketLifecycleInput{Bucket: bucket})
+	default:
+		_, err = s.old.S3.PutObjectLockConfiguration(ctx, &s3.PutObjectLockConfigurationInput{
+			Bucket: bucket, ObjectLockConfiguration: &types.ObjectLockConfiguration{ObjectLockEnabled: types.ObjectLockEnabledEnabled},
+		})
+	}
+	must(s.t, err)
+}
+
+func (s site) wantRule(want bool, when string) {
+	s.t.Helper()
+	if got, err := s.new.ReadSettings(s.t.Context(), "site"); (got[s.rule] != "") != want || err != nil {
+		s.t.Fatalf("%s, the copy has the settings %v, %v; want %s: %t", when, got, err, s.rule, want)
+	}
+}
+
+func (s site) migrate(want int, args ...string) []byte {
+	s.t.Helper()
+	return s.run(want, append([]string{"migrate", "old:", "new:", "--yes", "--set", "buckets.include=[site,plain]"}, args...)...)
+}
+
+func TestMigrateInstallsRulesOnlyOnceItHasSucceeded(t *testing.T) {
+	t.Parallel()
+	forEachRule(t, func(t *testing.T, s site) {
+		s.addRule()
+		must(t, s.new.CreateBucket(t.Context(), "plain", account.Unversioned))
+		_, err := s.new.Put(t.Context(), "plain", "extra", account.Object{Data: []byte("x"), ContentType: "text/plain"})
+		must(t, err)
+		s.migrate(3, "--final")
+		s.wantRule(false, "after a pass that failed in another bucket")
+		s.migrate(4, "--final", "--delete=off")
+		s.wantRule(false, "after a failed check")
+		must(t, s.new.Delete(t.Context(), "plain", "extra", ""))
+		s.migrate(0, "--final")
+		s.wantRule(true, "after success")
+
+		var job client.Job
+		must(t, json.Unmarshal(s.migrate(0, "--release", "--json", "--set", "buckets.exclude=site"), &job))
+		if !slices.ContainsFunc(job.Leftovers, func(l client.Leftover) bool { return l.Code == "bucket.rules" && l.Bucket == "site" }) {
+			t.Errorf("%+v stays behind, want the rules of the excluded bucket among it", job.Leftovers)
+		}
+		s.migrate(0)
+		s.wantRule(false, "after a rehearsal")
+	})
+}
+
+func TestMigrateCopiesNothingUnderARuleThatTheSourceHasDropped(t *testing.T) {
+	t.Parallel()
+	forEachRule(t, func(t *testing.T, s site) {
+		s.addRule()
+		s.migrate(0, "--final")
+		s.removeRule()
+		s.write("late")
+		s.migrate(3, "--final")
+		s.wantRule(true, "after a repetition")
+		if keys, err := s.new.List(t.Context(), "site"); len(keys) != 1 || err != nil {
+			t.Errorf("the copy has %v, %v; want only the first object", keys, err)
+		}
+	})
+}
+
+func TestMigrateInstallsNoRuleFromAfterTheCutover(t *testing.T) {
+	t.Parallel()
+	forEachRule(t, func(_ *testing.T, s site) {
+		s.migrate(0, "--final")
+		s.addRule()
+		s.migrate(0, "--final")
+		s.wantRule(false, "after a repetition")
+	})
 }
 
 func TestMigrateReportsProtectedTagsAndHoldsAsConflicts(t *testing.T) {

@@ -53,9 +53,9 @@ all buckets if SRC names none, histories, deletions, tags, redirects, locks and
 bucket settings. Everything else is listed as staying behind. Repeat the command
 as often as you like while applications still use SRC.
 
-Once writes to SRC have stopped, add --final. It runs the last pass, installs
-policies, lifecycle rules and default retention, checks both sides and writes a
-signed report. From then on, migrate keeps what applications write to DST.
+Once writes to SRC have stopped, add --final. It runs the last pass, checks
+both sides, installs policies, lifecycle rules and default retention, and writes
+a signed report. From then on, migrate keeps what applications write to DST.
 
 With --watch, the command follows changes and, on a terminal, guides you through
 the cutover. Without a terminal, irreversible steps, --final and --watch need
@@ -103,9 +103,6 @@ func (m *migrateFlags) configure(j *conf.Job) error {
 	if !j.Written("preset") {
 		j.Preset = conf.PresetMigrate
 	}
-	if m.final {
-		return j.SetFlag("final", "buckets.late_settings", fsm.LateAtFinal)
-	}
 	return nil
 }
 
@@ -125,7 +122,8 @@ func (m *migrateFlags) checkReport() error {
 	return exitcode.FatalOrNil(errors.Join(probe.Close(), os.Remove(probe.Name())))
 }
 
-// MigrationResult is the JSON output of a migration that has ended with --final or a cutover.
+// MigrationResult is the output of a migration that has ended with --final or a cutover. Without --json,
+// Job and Check hold text.
 type MigrationResult struct {
 	SafeToSwitch bool            `json:"safe_to_switch"`
 	Job          json.RawMessage `json:"job,omitempty"`   // the status after the last pass
@@ -211,7 +209,7 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 	if j.Watch.Enabled() {
 		add("later changes, including deletions and locks, are applied without another question")
 	}
-	installs := j.Buckets.LateSettings != fsm.LateAtCutover || j.Watch.Enabled()
+	installs := j.Buckets.LateSettings != fsm.LateAtCutover || j.Watch.Enabled() || m.final || !p.Protected.IsZero() && !m.release
 	for _, b := range append([]plan.Bucket{{Name: "bucket", Notes: p.BucketNotes}}, p.Buckets...) {
 		for _, note := range b.Notes {
 			if installs || strings.HasPrefix(note, leftbehind.HazardPrefix) { // Existing rules apply to every pass.
@@ -285,30 +283,21 @@ func (a *app) confirmMigration(ctx context.Context, f *importFlags, irreversible
 	return nil
 }
 
-// finishMigration runs the last pass and then the verify job check, and writes the report.
+// finishMigration runs the last pass and then the verify job check. If both succeed, it completes the
+// cutover. It writes a report either way.
 func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.Importer, check *conf.Job) error {
 	var result MigrationResult
 	var err error
-	if f.json {
-		result.Job = a.capture(func(a *app) { f.ended, err = im.Run(ctx, &console{a, f}) })
-	} else {
-		f.ended, err = im.Run(ctx, &console{a, f})
-	}
+	last := &lastPassConsole{console: &console{a, f}}
+	f.ended, err = im.Run(ctx, last)
+	result.Job = last.summary
 	if f.ended == nil || !f.ended.Rests() || exitcode.Of(err) == exitcode.Fatal {
 		return a.printResult(f, &result, err)
 	}
 	if err != nil {
 		return a.reportMigration(ctx, f, &result, f.ended.ID, err)
 	}
-	if b := f.ended.Buckets; b != nil && len(b.GonePublic) > 0 && f.ended.Cutover().Ready == 0 {
-		a.announce(f, fmt.Sprintf("the source no longer has these buckets, but an earlier run made their copies public: %s; "+
-			"remove the policy or the bucket at the destination, and add it to buckets.exclude", strings.Join(b.GonePublic, ", ")))
-		if err := a.saveCheck(ctx, f, "", false); err != nil {
-			return a.printResult(f, &result, exitcode.FatalError(fmt.Errorf("save the result of the check: %w", err)))
-		}
-		return a.reportMigration(ctx, f, &result, f.ended.ID, exitcode.Reported(exitcode.Differs))
-	}
-	// The pass has read each setting back, and has listed those that stay behind.
+	// Each setting is read back when it is written, and those that stay behind are listed.
 	check.Buckets.Settings, check.Buckets.Create = []string{}, false
 	sum := sha256.Sum256([]byte(f.ended.ID))
 	check.ID = fmt.Sprintf("check-%x", sum[:6])
@@ -316,29 +305,48 @@ func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.
 	step.command, step.migration, step.restart, step.ended = importCommand, migrateFlags{}, true, nil
 	a.announce(f, "checking the destination")
 	output := a.capture(func(a *app) { err = a.runJob(ctx, &step, check) })
-	switch {
-	case f.json:
-		result.Check = output
-	case err == nil: // The rest would repeat the summary of the pass.
-		output, _, _ = bytes.Cut(output, []byte("\n"))
-		(&render.Printer{W: a.Out}).Line("%s", output)
-	default:
-		_, _ = a.Out.Write(output) // printResult returns any write error.
-	}
-	if saveErr := a.saveCheck(ctx, f, check.ID, err == nil); saveErr != nil {
+	passed := err == nil
+	if saveErr := a.saveCheck(ctx, f, check.ID, passed); saveErr != nil {
 		return a.printResult(f, &result, exitcode.FatalError(errors.Join(err, fmt.Errorf("save the result of the check: %w", saveErr))))
 	}
+	if passed {
+		f.ended, err = im.Complete(ctx, last)
+	}
+	if passed && !f.json { // The rest would repeat the summary of the pass.
+		output = output[:bytes.IndexByte(output, '\n')+1]
+	}
+	result.Job, result.Check = last.summary, output
 	switch {
-	case err == nil:
-		if err := im.Complete(ctx); err != nil {
-			return a.printResult(f, &result, err)
-		}
-		return a.reportMigration(ctx, f, &result, f.ended.ID, nil)
-	case step.ended == nil || !step.ended.Rests():
+	case passed && exitcode.Of(err) != exitcode.Fatal && exitcode.Of(err) != exitcode.Interrupted:
+		return a.reportMigration(ctx, f, &result, f.ended.ID, err)
+	case passed || step.ended == nil || !step.ended.Rests():
 		return a.printResult(f, &result, err)
 	}
 	// The report of the migration would not name the differences.
 	return a.reportMigration(ctx, f, &result, check.ID, err)
+}
+
+// lastPassConsole holds back the summary of a last pass that has succeeded, because the settings that
+// are applied after the check will change it.
+type lastPassConsole struct {
+	*console
+	summary []byte
+}
+
+// Finished implements importer.UI.
+func (c *lastPassConsole) Finished(result *importer.Result) (retry bool, err error) {
+	c.summary = nil
+	if !c.flags.json && result.Job.State != fsm.Succeeded {
+		return c.console.Finished(result) // It may ask whether to retry.
+	}
+	c.summary = c.capture(func(a *app) { retry, err = (&console{a, c.flags}).Finished(result) })
+	return retry, err
+}
+
+// Stopped implements importer.UI.
+func (c *lastPassConsole) Stopped(j *fsm.Job) (err error) {
+	c.summary = c.capture(func(a *app) { err = (&console{a, c.flags}).Stopped(j) })
+	return err
 }
 
 // capture calls run, and returns what it writes to standard output instead of printing it.
@@ -394,6 +402,7 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	if f.json {
 		return cmp.Or(verdict, exitcode.FatalOrNil(a.PrintJSON(r)))
 	}
+	_, _ = a.Out.Write(slices.Concat(r.Job, r.Check)) // The lines below return any write error.
 	p := &render.Printer{W: cmp.Or(f.unmuted, a).Out}
 	p.Line("")
 	switch code := exitcode.Of(verdict); {

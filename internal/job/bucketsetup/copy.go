@@ -61,11 +61,12 @@ func (s *setup) lastOutcome(name string) fsm.BucketSetting {
 // and an error only if the whole attempt must end.
 type settingCopy struct {
 	*setup
-	name   string
-	due    bool              // whether the setting may be written now
-	last   fsm.BucketSetting // the previous outcome; zero if there is none
-	want   setting.Value     // the value that the destination should have
-	change string            // how want differs from the source's value; "" if it does not
+	name         string
+	due          bool              // whether the setting may be written now
+	last         fsm.BucketSetting // the previous outcome; zero if there is none
+	sourceDigest string            // the digest of the source's value, before it was adapted
+	want         setting.Value     // the value that the destination should have
+	change       string            // how want differs from the source's value; "" if it does not
 }
 
 // outcome returns an outcome that leaves the destination as it was.
@@ -159,6 +160,7 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	if err != nil {
 		return c.failed(sourceUnreadable, err)
 	}
+	c.sourceDigest = source.Digest
 	if !source.IsSet() && c.last.Digest == "" {
 		return c.examine(ctx), nil
 	}
@@ -173,6 +175,11 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	if err != nil {
 		return c.failed(destinationUnreadable, err)
 	}
+	if c.endangers(got) && c.handedOver(c.name) && !c.planned && !c.Job.BucketClosing() {
+		return fsm.BucketSetting{}, c.refuse("the source's "+c.name+" has changed since the cutover, and the destination's "+
+			"could publish, expire or lock objects that the source's does not",
+			"make both the same, or only compare the two sides with brigade check")
+	}
 	if got, err = c.withdraw(ctx, got); err != nil {
 		return c.failed("it is out of date, and cannot be removed", err)
 	}
@@ -185,14 +192,21 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	return c.update(ctx, got)
 }
 
-// inUse reports whether a migration has declared it safe to switch to the destination.
-func (s *setup) inUse() bool { return s.Job.Guard.ProtectedSince() != 0 || s.Job.Cutover().Ready != 0 }
+// owns reports whether the destination's value got is a late setting that the job has written.
+func (c *settingCopy) owns(got setting.Value) bool {
+	return isLate(c.name) && c.state.Created && got.IsSet() && got.Digest == c.last.Digest
+}
 
-// withdraw removes a rule that an unfinished migration has installed, so that another pass does not write
-// under it. got is the destination's value, and the result is its new value.
+// endangers reports whether got is a rule of the job that no pass may write under any more.
+func (c *settingCopy) endangers(got setting.Value) bool {
+	return c.owns(got) && !c.matches(got) && exceeds(c.name, got, c.want, keyPrefix(c.Destination.At, ""))
+}
+
+// withdraw removes a rule before a pass if it is outdated, or belongs to a cutover that was called off.
+// got is the destination's value, and the result is its new value.
 func (c *settingCopy) withdraw(ctx context.Context, got setting.Value) (setting.Value, error) {
-	own := c.state.Created && got.IsSet() && got.Digest == c.last.Digest
-	if c.Spec.Buckets.LateSettings == "" || c.inUse() || !own || !isLate(c.name) || c.planned || c.due {
+	unwanted := c.endangers(got) || c.owns(got) && c.Spec.Buckets.LateSettings == fsm.LateAtCutover
+	if !unwanted || c.inUse() || c.planned || c.due {
 		return got, nil
 	}
 	if err := c.write(ctx, setting.Value{}); err != nil {
@@ -221,6 +235,8 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 		reason = "it was changed at the destination"
 	case c.inUse() && got.IsSet() && c.name != fsm.SettingVersioning: // The last pass may have to suspend versioning.
 		reason = "it differs from the source's, and is kept because applications may rely on it"
+	case c.handedOver(c.name) && c.state.AtCutover[c.name] != c.sourceDigest:
+		reason = "the source got it after the cutover, and it would apply to what applications have written"
 	case !c.want.IsSet() && !removable:
 		reason = "the source no longer has it, but it cannot be removed"
 	case c.name == fsm.SettingRetention && !c.wants(fsm.SettingObjectLock):

@@ -2,6 +2,7 @@ package importer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -94,19 +95,39 @@ func (im *Importer) release(ctx context.Context) error {
 	return err
 }
 
-// Complete protects the destination after Run has ended the last pass. Call it only if it is safe to
-// switch: a protected pass cannot update tags and holds, because an application may have set them.
-func (im *Importer) Complete(ctx context.Context) error {
-	im.stop = process.WatchSignals(ctx, im.opts.Signals)
+// Complete protects the destination after Run has ended the last pass, applies the settings that have
+// waited for that, and reports the pass to ui. Call it only if it is safe to switch: a protected pass
+// cannot update tags and holds, because an application may have set them.
+func (im *Importer) Complete(ctx context.Context, ui UI) (ended *fsm.Job, err error) {
+	im.ui, im.stop = ui, process.WatchSignals(ctx, im.opts.Signals)
 	defer im.stop.Close()
 	if err := im.openEngine(im.stop.Hard); err != nil {
-		return exitcode.FatalError(fmt.Errorf("protect the destination: %w", err))
+		return im.ended, exitcode.FatalError(fmt.Errorf("protect the destination: %w", err))
 	}
-	err := errors.New("another run has changed the job since its last pass; run the command again")
-	if j := im.engine.job(im.want.ID); j != nil && j.Rests() && j.Finished == im.ended.Finished {
-		err = im.protectAfter(j)
+	err = im.complete()
+	return im.ended, cmp.Or(err, exitcode.FatalOrNil(im.engine.close()))
+}
+
+func (im *Importer) complete() error {
+	j := im.engine.job(im.want.ID)
+	if j == nil || !j.Rests() || j.Finished != im.ended.Finished {
+		return exitcode.FatalError(errors.New("another run has changed the job since its last pass; run the command again"))
 	}
-	return exitcode.FatalOrNil(errors.Join(err, im.engine.close()))
+	if err := im.protectAfter(j); err != nil {
+		return exitcode.FatalError(err)
+	}
+	im.engine.startWorker()
+	j, err := im.wait()
+	if err != nil {
+		return err
+	}
+	im.ended = j
+	result, err := im.collect(j, im.stats)
+	if err != nil {
+		return exitcode.FatalError(err)
+	}
+	_, err = im.ui.Finished(result)
+	return err
 }
 
 // protectAfter completes the cutover of a job whose last pass has ended.

@@ -19,6 +19,7 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/scheduler"
@@ -112,6 +113,7 @@ type Importer struct {
 	began   bool             // a pass has started, so the state is worth keeping
 	resumed uint64           // the pass being resumed from an earlier run; 0 if there is none
 	ended   *fsm.Job         // the job's state after its last pass; nil if no pass has ended
+	stats   audit.RunStats   // the work of this run on that pass
 	doubted int64            // see fsm.SubmitJob
 	held    fsm.DeleteLimits // deletion limits inherited from a discarded job
 

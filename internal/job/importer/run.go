@@ -264,7 +264,7 @@ func (im *Importer) runPasses() error {
 		if j == nil {
 			continue
 		}
-		im.ended = j
+		im.ended, im.stats = j, stats
 		result, err := im.collect(j, stats)
 		if err != nil {
 			return exitcode.FatalError(err)

@@ -30,6 +30,7 @@ type Facts struct {
 	Retained Retained
 	Omitted  int64 // delete markers that hide no version, and that the destination does not store
 	Vanished bool  // the source no longer has the bucket, which an earlier pass copied
+	Ruled    bool  // see fsm.Buckets.Ruled
 }
 
 // Of returns the complete list of a job. children holds the jobs of its buckets if it is a parent.
@@ -69,6 +70,9 @@ func gather(job *fsm.Job, children []*fsm.Job) (spec *fsm.Spec, buckets []Facts)
 	slices.Sort(vanished)
 	for _, name := range vanished {
 		buckets = append(buckets, Facts{Bucket: name, Vanished: job.Type == fsm.TypeCopy})
+	}
+	for _, name := range job.Buckets.Ruled {
+		buckets = append(buckets, Facts{Bucket: name, Ruled: true})
 	}
 	return spec, buckets
 }
@@ -204,6 +208,9 @@ func (b *builder) objectCause(code string) string {
 }
 
 func (b *builder) addSettings() {
+	if b.Ruled {
+		b.add(client.Leftover{Code: codeRules, Cause: CauseLeftInForce})
+	}
 	for _, s := range b.Settings {
 		e := client.Leftover{Code: "bucket." + s.Name}
 		switch s.Outcome {

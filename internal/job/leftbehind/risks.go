@@ -59,6 +59,11 @@ func (b *builder) risks() map[string]bool {
 	unlike := func(name string) bool {
 		return slices.ContainsFunc(b.entries, func(e client.Leftover) bool { return e.Code == "bucket."+name && e.Cause != CauseAdapted })
 	}
+	for _, s := range b.Settings {
+		if cause, _ := causeOf(s.Reason); s.Name == fsm.SettingPolicy && s.Digest == "" && cause == CauseCoversRetained {
+			destination.Public = false // Only a bucket without a policy has that outcome.
+		}
+	}
 	stricter := destination.RetentionDays > source.RetentionDays ||
 		destination.RetentionMode == "COMPLIANCE" && source.RetentionMode != "COMPLIANCE"
 	return map[string]bool{

@@ -24,6 +24,7 @@ const (
 	CodeSurplus  = "object.surplus"
 	CodeVanished = "bucket.vanished"
 
+	codeRules        = "bucket.rules"
 	codeStricterLock = "object.lock"
 	codeMarkers      = "object.markers"
 
@@ -51,6 +52,7 @@ const (
 	CauseFailed          = "failed"            // any other reason, which the detail gives
 	CauseOnlyDestination = "only_destination"  // the destination has a rule that the source lacks
 	CauseRetained        = "retained"          // the destination holds data that the source no longer has
+	CauseLeftInForce     = "left_in_force"     // the job wrote a rule, and no longer keeps it up to date
 
 	// The following causes withhold a rule that would do more than it does at the source.
 	CauseNeedsTags       = "needs_tags"
@@ -106,6 +108,8 @@ var properties = map[string]struct {
 	CodeExtra:    {name: text{"leftover copies", "残留的副本"}},
 	CodeSurplus:  {name: text{"leftover versions", "残留的版本"}},
 	CodeVanished: {name: text{"all data of a vanished bucket", "已消失存储桶的全部数据"}},
+
+	codeRules: {name: text{"the policy and rules of a bucket that the job no longer copies", "任务不再复制的存储桶的策略和规则"}},
 
 	"bucket.versioning":  {name: text{"versioning", "版本控制"}},
 	"bucket.object_lock": {name: text{"Object Lock", "对象锁定"}},
@@ -174,6 +178,10 @@ var causes = map[string]struct{ reason, remedy text }{
 	CauseOnlyDestination: {
 		text{"the destination has its own, which applies to the copies", "目标端有自己的规则，将作用于副本"},
 		text{"remove it there before copying, unless you want it", "如非所需，请在复制前从目标端移除"},
+	},
+	CauseLeftInForce: {
+		text{"written by an earlier pass, and may still publish or expire the copies", "由之前的一轮写入，仍可能公开副本或使其过期"},
+		text{"review them at the destination", "请在目标端核查"},
 	},
 	CauseNeedsTags: {
 		text{"it depends on object tags, which may be missing or out of date", "依赖对象标签，而标签可能缺失或已过时"},
