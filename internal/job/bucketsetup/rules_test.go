@@ -112,7 +112,7 @@ func TestPolicyIsWithheldIfItWouldPublishRetainedData(t *testing.T) {
 		"an application's write": {"", all, fsm.Counts{Extra: 1, ExtraNew: 1}, "", false},
 		"only versions":          {"", policyOf("Allow GetObjectVersion b/*"), surplus, "", true},
 		"only writes":            {"", policyOf("Allow PutObject b/*"), surplus, "", false},
-		"narrowed":               {all, www, surplus, "", false},
+		"extended to writes":     {all, policyOf("Allow GetObject b/*", "Allow PutObject b/*"), surplus, "", false},
 		"widened":                {www, all, surplus, "", true},
 		"denial removed":         {policyOf("Allow GetObject b/*", "Deny * b/private/*"), all, surplus, "", true},
 	} {
@@ -138,6 +138,23 @@ func TestPolicyIsWithheldIfItWouldPublishRetainedData(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPassDoesNotWriteUnderAPolicyThatTheSourceHasNarrowed(t *testing.T) {
+	simulate(t, []string{fsm.SettingPolicy}, func(t *testing.T, s *simulation) {
+		for _, policy := range []string{policyOf("Allow GetObject b/*"), policyOf("Allow GetObject b/www/*")} {
+			s.src.documents[store.ConfigPolicy] = policy
+			s.expect("")
+			if got := s.dst.documents[store.ConfigPolicy]; got != "" {
+				t.Errorf("the pass began under the policy %s, want none", got)
+			}
+			s.endLastPass()
+			s.expect("")
+			if s.dst.documents[store.ConfigPolicy] == "" {
+				t.Errorf("the pass left %+v, want the policy installed", s.job.Bucket.Settings)
+			}
+		}
+	})
 }
 
 func TestNegatedTagConditionIsWithheldFromAnotherServer(t *testing.T) {
