@@ -1,0 +1,55 @@
+package fsm
+
+import (
+	"slices"
+	"testing"
+)
+
+func moving(t *testing.T) *bench {
+	t.Helper()
+	b := newBench(t)
+	c := submit("j")
+	c.Limits.Move = true
+	b.must(RaiseLevel{Level: 1}, RaiseLevel{Level: 2}, RaiseLevel{Level: 3}, c, StartPass{Job: "j", Nonce: testNonce, Pass: 1, At: 200, Clock: 200})
+	return b
+}
+
+func TestMoveVerdict(t *testing.T) {
+	for _, c := range []struct {
+		moves  Counts
+		state  JobState
+		proven bool
+	}{
+		{Counts{Moved: 2}, Succeeded, true},
+		{Counts{Moved: 1, Unmoved: 1}, Failed, false},
+		{Counts{Moved: 1}, Succeeded, false}, // an object without a second record
+	} {
+		b := moving(t)
+		b.must(AdvanceTask{Task: 1, Epoch: b.lease(1), Done: true, Counts: Counts{Listed: 2, Skipped: 2}, Audit: segment('a', 2)})
+		if task := b.soleTask(ListTask); !task.Move || task.EndLine != 2 {
+			t.Fatalf("task = %+v, want a move task over both records", task)
+		}
+		b.completeSoleTask(ListTask, AdvanceTask{Counts: c.moves, Audit: segment('b', 2)}, 0)
+		b.wantEnd(c.state)
+		if v := b.job("j").Verdict(); v.Proven() != c.proven || slices.Contains(v.Doubts, DoubtUnmoved) == c.proven {
+			t.Errorf("after %+v, Verdict() = %+v, want proven = %v", c.moves, v, c.proven)
+		}
+	}
+}
+
+func TestMoveWaitsForItsCut(t *testing.T) {
+	b := moving(t)
+	b.must(AdvanceTask{Task: 1, Epoch: b.lease(1), Done: true, Counts: Counts{Listed: 2},
+		Cuts: []NewCut{{From: []byte("b"), To: []byte("m"), Objects: 2, Digest: digest(7)}}})
+	// The range has one object fewer than in the scan, so task 4 lists it again.
+	found := AdvanceTask{From: []byte("b"), To: []byte("m"), Done: true, Objects: 1, Digest: digest(8)}
+	copied := found
+	copied.Task, copied.Epoch, copied.Counts, copied.Audit = 2, b.lease(2), Counts{Copied: 1}, segment('a', 1)
+	b.must(copied, AssignTasks{Grants: []Grant{{3, "n"}}})
+	if task := b.task(3); !task.Move || task.Leased() {
+		t.Fatalf("task = %+v, want a move task that waits for the second listing", task)
+	}
+	found.Task, found.Epoch = 4, b.lease(4)
+	b.must(found)
+	b.lease(3)
+}

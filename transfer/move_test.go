@@ -1,0 +1,304 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+const moveKey, moveContent = "dir/key", "content"
+
+// moveBench has a source with one object, and runs the move task that the state machine would create.
+type moveBench struct {
+	*bench
+	src, dst *memStore
+	task     Task
+}
+
+// runMoveTest runs test in simulated time.
+func runMoveTest(t *testing.T, name string, test func(*moveBench)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			m := &moveBench{src: newMemStore(), dst: newMemStore()}
+			m.src.now, m.dst.now = time.Now, time.Now
+			m.bench = newBench(t, m.src, m.dst)
+			m.job.Move = &Move{}
+			m.n.Sleep = func(_ context.Context, d time.Duration) error { time.Sleep(d); return nil }
+			m.src.set(moveKey, []byte(moveContent))
+			test(m)
+		})
+	})
+}
+
+// copy runs a pass, which must not change the source.
+func (m *moveBench) copy() {
+	m.t.Helper()
+	m.again()
+	before := m.src.count("delete")
+	m.pass()
+	if n := m.src.count("delete") - before; n != 0 {
+		m.t.Fatalf("the pass deleted %d source objects before their records were committed", n)
+	}
+	data, err := record.Encode(m.records)
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	name, _ := m.n.Spool.Put(m.t.Context(), data)
+	lines := int64(len(m.records))
+	m.task = Task{ID: 900, Kind: List, Move: true, Segment: Segment{Name: name, Lines: lines}, EndLine: lines}
+}
+
+// move runs the move task, and returns the last record of moveKey.
+func (m *moveBench) move() record.Record {
+	m.t.Helper()
+	if done, err := m.one(&m.task); err != nil || !done {
+		m.t.Fatalf("Run() = done %v, error %v, want a finished task", done, err)
+	}
+	slices.Reverse(m.records)
+	return m.record(moveKey)
+}
+
+func (m *moveBench) wantMoved() record.Record {
+	m.t.Helper()
+	r := m.move()
+	if r.Outcome != record.Moved || m.totals.Moved == 0 || m.totals.Unmoved != 0 || m.src.data(moveKey) != nil {
+		m.t.Errorf("outcome %s (%s), source %q, counts %+v, want the object moved", r.Outcome, r.Reason, m.src.data(moveKey), m.totals)
+	}
+	if got := string(m.dst.data(moveKey)); got != moveContent {
+		m.t.Errorf("the destination has %q, want %q", got, moveContent)
+	}
+	return r
+}
+
+func (m *moveBench) wantKept(reason string) {
+	m.t.Helper()
+	r := m.move()
+	if r.Outcome != record.Unmoved || !strings.Contains(r.Reason, reason) || m.totals.Unmoved != 1 || m.totals.Moved != 0 {
+		m.t.Errorf("outcome %s (%s), counts %+v, want unmoved (%s)", r.Outcome, r.Reason, m.totals, reason)
+	}
+	if m.src.data(moveKey) == nil {
+		m.t.Error("the source object is gone, want it kept")
+	}
+}
+
+// onStat calls do before the nth Stat of moveKey in s.
+func onStat(s *memStore, nth int, do func()) {
+	s.line = func(_ context.Context, op, key string) error {
+		if op == "stat" && key == moveKey {
+			nth--
+			if nth == 0 {
+				do()
+			}
+		}
+		return nil
+	}
+}
+
+func TestMoveNeedsProofOfContent(t *testing.T) {
+	runMoveTest(t, "by checksum", func(m *moveBench) {
+		m.copy()
+		if r := m.wantMoved(); r.Sent != "md5" || r.Sums["md5"] == "" || m.dst.count("open") != 0 || m.totals.BytesFreed != r.Size {
+			m.t.Errorf("record %+v after %d reads, want proof by the stored MD5", r, m.dst.count("open"))
+		}
+	})
+	runMoveTest(t, "by reading back", func(m *moveBench) {
+		m.dst.reports, m.dst.etags = false, false
+		m.dst.set(moveKey, []byte(moveContent))
+		m.job.Compare = "size"
+		m.copy()
+		if m.wantMoved(); m.dst.count("open") != 1 {
+			m.t.Errorf("the copy was read %d times, want 1", m.dst.count("open"))
+		}
+	})
+	runMoveTest(t, "equal size and time", func(m *moveBench) {
+		m.dst.reports, m.dst.etags = false, false
+		m.dst.set(moveKey, []byte("CONTENT"))
+		m.job.Compare = "size"
+		m.copy()
+		m.wantKept("different content")
+	})
+	runMoveTest(t, "copy replaced", func(m *moveBench) {
+		m.copy()
+		m.dst.set(moveKey, []byte("CONTENT"))
+		m.wantKept("different content")
+	})
+	runMoveTest(t, "copy deleted", func(m *moveBench) {
+		m.copy()
+		m.dst.remove(moveKey)
+		m.wantKept("no longer at the destination")
+	})
+	runMoveTest(t, "copy replaced after the proof", func(m *moveBench) {
+		m.copy()
+		onStat(m.dst, 2, func() { m.dst.set(moveKey, []byte("CONTENT")) })
+		m.wantKept("changed after it was compared")
+	})
+}
+
+// flushedStore is a destination whose writes are not durable until they are flushed.
+type flushedStore struct {
+	*memStore
+	err error
+}
+
+func (s flushedStore) Flush(context.Context, []string) error { return s.err }
+
+func TestMoveFlushesAnExistingCopy(t *testing.T) {
+	runMoveTest(t, "flush fails", func(m *moveBench) {
+		m.dst.set(moveKey, []byte(moveContent))
+		m.job.Destination = flushedStore{m.dst, memErr("flush", "", store.Permanent, "I/O error")}
+		m.copy()
+		m.wantKept("I/O error")
+	})
+}
+
+func TestMoveKeepsWhatWouldBeLost(t *testing.T) {
+	withOwner := func(o *store.Object) { o.Meta.User["owner"] = "ann" }
+	runMoveTest(t, "in every pass", func(m *moveBench) {
+		m.src.set(moveKey, []byte(moveContent), func(o *store.Object) { o.Features = store.FeatureLegalHold })
+		for range 2 { // The second pass skips the object, and its record has no losses.
+			m.copy()
+			m.wantKept("the copy lacks: legal hold")
+		}
+		m.job.Move.AcceptLoss = []string{"tag"}
+		m.copy()
+		m.wantKept("the copy lacks: legal hold")
+		m.job.Move.AcceptLoss = []string{"legal hold"}
+		m.copy()
+		m.wantMoved()
+	})
+	runMoveTest(t, "another program's copy", func(m *moveBench) {
+		m.src.set(moveKey, []byte(moveContent), withOwner, func(o *store.Object) { o.Meta.ContentType = "text/html" })
+		m.dst.set(moveKey, []byte(moveContent))
+		m.copy()
+		m.wantKept("the copy lacks: header, metadata")
+	})
+	runMoveTest(t, "metadata added after the copy", func(m *moveBench) {
+		m.copy()
+		m.src.set(moveKey, []byte(moveContent), withOwner)
+		m.wantKept("the copy lacks: metadata")
+	})
+	runMoveTest(t, "metadata that arrived", func(m *moveBench) {
+		m.src.set(moveKey, []byte(moveContent), withOwner)
+		m.copy()
+		m.wantMoved()
+	})
+}
+
+func TestMoveKeepsAChangedSource(t *testing.T) {
+	for nth, name := range []string{"before the proof", "after the proof"} {
+		runMoveTest(t, name, func(m *moveBench) {
+			m.copy()
+			onStat(m.src, nth+1, func() { m.src.set(moveKey, []byte("CONTENT")) })
+			m.wantKept("has changed since it was copied")
+		})
+	}
+	runMoveTest(t, "before a retry of the deletion", func(m *moveBench) {
+		m.copy()
+		m.src.fail(memFault{op: "delete", late: true, err: memErr("delete", moveKey, store.Transient, "timeout")})
+		onStat(m.src, 3, func() { m.src.set(moveKey, []byte("CONTENT")) })
+		m.wantKept("has changed since it was copied")
+	})
+}
+
+func TestMoveWaitsForTheMinimumAge(t *testing.T) {
+	for name, age := range map[string]time.Duration{"young": 20 * time.Second, "old": time.Hour, "from the future": -time.Hour} {
+		runMoveTest(t, name, func(m *moveBench) {
+			m.src.set(moveKey, []byte(moveContent), func(o *store.Object) { o.ModTime = time.Now().Add(-age) })
+			m.job.Move.MinAge = time.Minute
+			began := time.Now()
+			m.copy()
+			m.wantMoved()
+			if got, want := time.Since(began), max(0, time.Minute-max(0, age)); got != want {
+				m.t.Errorf("the object was moved after %v of simulated time, want %v", got, want)
+			}
+		})
+	}
+}
+
+func TestMoveNeedsTwoObjects(t *testing.T) {
+	runMoveTest(t, "two names of one server", func(m *moveBench) {
+		m.job.Destination = struct{ *memStore }{m.src}
+		m.copy()
+		m.wantKept("under another name")
+	})
+}
+
+func TestMoveSurvivesInterruptions(t *testing.T) {
+	runMoveTest(t, "lost response", func(m *moveBench) {
+		m.copy()
+		m.src.fail(memFault{op: "delete", late: true, err: memErr("delete", moveKey, store.Transient, "timeout")})
+		m.wantMoved()
+	})
+	runMoveTest(t, "killed before the advance", func(m *moveBench) {
+		m.copy()
+		m.refuse = 1
+		if _, err := m.one(&m.task); !errors.Is(err, errRefused) {
+			m.t.Fatalf("Run() = %v, want %v", err, errRefused)
+		}
+		m.task.Takeover = true
+		if r := m.wantMoved(); m.totals.Moved != 1 || r.Sums["md5"] == "" {
+			m.t.Errorf("counts %+v and record %+v, want one moved object with its checksum", m.totals, r)
+		}
+	})
+	runMoveTest(t, "lease lost", func(m *moveBench) {
+		m.copy()
+		onStat(m.src, 2, func() {
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			m.fence = ErrFenced
+		})
+		if _, err := m.one(&m.task); !errors.Is(err, ErrFenced) || m.src.data(moveKey) == nil {
+			m.t.Errorf("Run() = %v with source %q, want ErrFenced and the object kept", err, m.src.data(moveKey))
+		}
+	})
+	runMoveTest(t, "deletion denied", func(m *moveBench) {
+		m.copy()
+		m.src.fail(memFault{op: "delete", times: -1, err: memErr("delete", moveKey, store.Auth, "access denied")})
+		m.wantKept("access denied")
+	})
+}
+
+func TestMoveObeysEdits(t *testing.T) {
+	runMoveTest(t, "filter", func(m *moveBench) {
+		m.copy()
+		m.job.Filter.Exclude = []string{"**"}
+		m.wantKept("exclude")
+	})
+	runMoveTest(t, "permission", func(m *moveBench) {
+		m.copy()
+		m.job.Move.Forbids = func(string) string { return "not allowed" }
+		m.wantKept("not allowed")
+	})
+	runMoveTest(t, "no longer a move", func(m *moveBench) {
+		m.copy()
+		m.job.Move = nil
+		if m.move(); m.src.count("delete") != 0 {
+			m.t.Error("the task deleted an object, want none")
+		}
+	})
+}
+
+func TestMoveRemovesOnlyEmptyMarkers(t *testing.T) {
+	for name, other := range map[string]bool{"emptied": false, "has an excluded key": true} {
+		runMoveTest(t, name, func(m *moveBench) {
+			m.src.set("dir/", nil)
+			if other {
+				m.src.set("dir/other", nil)
+			}
+			m.job.Move.PruneDirs, m.job.Filter.Exclude = true, []string{"dir/other"}
+			m.copy()
+			m.wantMoved()
+			if kept := m.src.data("dir/") != nil; kept != other {
+				m.t.Errorf("the marker exists = %v, want %v", kept, other)
+			}
+		})
+	}
+}
