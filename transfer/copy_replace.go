@@ -279,7 +279,7 @@ func (t *taskRun) checkNewer(ctx context.Context, listed, dst *store.Object, fai
 		}
 	}
 	if same {
-		return errNewerEqual
+		return t.checkNewerEqual(ctx, src, *dst)
 	}
 	if src.ModTime.IsZero() {
 		return &store.Error{Op: "update", Key: dst.Key, Class: store.Permanent,

@@ -96,6 +96,23 @@ func (e *taskEnv) needsRewrite(ctx context.Context, key string, dst *store.Objec
 	return append(found, compare.UnmetPairs("tag", want.Meta.Tags, tags)...), err
 }
 
+// checkNewerEqual returns errNewerEqual for a newer object with the content of src, unless it must be
+// written again to get the requested values. That loses no content, provided that the match is proven.
+func (e *taskEnv) checkNewerEqual(ctx context.Context, src, dst store.Object) error {
+	if !e.job.checksExisting(&src) {
+		return errNewerEqual
+	}
+	found, err := e.needsRewrite(ctx, dst.Key, &dst)
+	if err != nil || len(found) == 0 {
+		return cmp.Or(err, errNewerEqual)
+	}
+	src.Sums, dst.Sums = provenSums(e.job.Source, &src), provenSums(e.job.Destination, &dst)
+	if same, err := e.contents().sameContent(ctx, &src, &dst); !same {
+		return cmp.Or(err, errNewer)
+	}
+	return nil
+}
+
 // requestedHandler confirms the requested values of the keys that the embedded handler has settled.
 type requestedHandler struct{ handler.Handler }
 

@@ -41,7 +41,7 @@ func fill(v reflect.Value) {
 func TestDescriptionHasExactlyTheKeys(t *testing.T) {
 	var spec fsm.Spec
 	fill(reflect.ValueOf(&spec).Elem())
-	spec.Source.Sealed = map[string][]byte{FieldAccessKey: {1}, FieldSecretKey: {2}, FieldSessionToken: {3}}
+	spec.Source.Sealed = map[string][]byte{FieldAccessKey: {1}, FieldSecretKey: {2}, FieldSessionToken: {3}, FieldCustomerKey: {4}}
 	spec.Destination.Sealed = spec.Source.Sealed
 	doc, err := json.Marshal(Describe(spec))
 	if err != nil {

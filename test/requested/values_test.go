@@ -22,6 +22,7 @@ func runCases(t *testing.T, server *servers.S3Server) {
 		"server-side": func(w *world) { setsValues(w) },
 		"streamed":    func(w *world) { setsValues(w, "--set", "server_side_copy=false", "--set", "preserve.tags=true") },
 		"locks":       locksCopies,
+		"update":      updatesOnlyEqualNewerObjects,
 		"unproven":    locksOnlyProvenContent,
 		"rejections":  rejectsWhatCannotBeKept,
 	} {
@@ -65,6 +66,18 @@ func setsValues(w *world, flags ...string) {
 	w.run(4, "the job requests", job("check", "no-cache", "y")...)
 	w.copies(2, job("copy", "no-cache", "y")...)
 	want("no-cache", "y")
+}
+
+func updatesOnlyEqualNewerObjects(w *world) {
+	src, dst := w.bucket(account.Unversioned), w.bucket(account.Unversioned)
+	w.put(src, "equal", account.Object{Data: []byte("old")})
+	w.put(src, "edited", account.Object{Data: []byte("old")})
+	w.put(dst, "equal", account.Object{Data: []byte("old")})
+	w.put(dst, "edited", account.Object{Data: []byte("new")})
+	w.copies(1, "copy", w.url(src), w.url(dst), "--update", "--cache-control", "no-cache")
+	if all := w.histories(dst); all["equal"][0].Headers.CacheControl == "" || all["edited"][0].Headers.CacheControl != "" {
+		w.Errorf("the bucket has %#v, want only the equal object rewritten", all)
+	}
 }
 
 func date(days int) time.Time { return time.Now().UTC().AddDate(0, 0, days).Truncate(time.Second) }

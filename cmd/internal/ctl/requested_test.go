@@ -63,12 +63,12 @@ func TestClusterSealsCustomerKeys(t *testing.T) {
 	n.Run(exitcode.OK, "ctl", "add", n.Src, dst, "--id", "j", "--dst-sse-c-key", "env:FIRST_KEY")
 	pass(1, keys[0])
 	n.Run(exitcode.OK, "ctl", "edit", "j", "--set", "compare=always")
-	n.Run(exitcode.OK, "ctl", "sync", "j")
+	n.Run(exitcode.OK, "ctl", "run", "j")
 	pass(2, keys[0])
 	n.Run(exitcode.Usage, "ctl", "edit", "j", "--set", "destination.url="+strings.Replace(dst, "bkt", "other", 1),
 		"--set", "destination.access_key=env:FIRST_KEY", "--set", "destination.secret_key=env:FIRST_KEY")
 	n.Run(exitcode.OK, "ctl", "edit", "j", "--set", "destination.sse_c_key=env:SECOND_KEY")
-	n.Run(exitcode.OK, "ctl", "sync", "j")
+	n.Run(exitcode.OK, "ctl", "run", "j")
 	pass(3, keys[1])
 	shown, _ := n.Run(exitcode.OK, "ctl", "look", "j")
 	for _, key := range keys {
