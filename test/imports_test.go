@@ -152,6 +152,12 @@ func mayImport() []importRule {
 			"transfer/compare", "transfer/filter", "transfer/internal/handler", "transfer/listing", "transfer/record", "transfer/request",
 			"transfer/store",
 		}},
+		{"transfer/internal/proof", []string{
+			"transfer/checksum", "transfer/compare", "transfer/internal/handler", "transfer/limit", "transfer/record", "transfer/request", "transfer/store",
+		}},
+		{"transfer/internal/verify", []string{
+			"transfer/compare", "transfer/filter", "transfer/internal/handler", "transfer/internal/proof", "transfer/record", "transfer/store",
+		}},
 		{"transfer/bundle", nil},
 		{"transfer/workpool", nil},
 		{"transfer/readahead", []string{"transfer/limit", "transfer/request", "transfer/store"}},
@@ -161,7 +167,7 @@ func mayImport() []importRule {
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"tally", "transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
-			"transfer/workpool", "transfer/internal/handler", "transfer/internal/move",
+			"transfer/workpool", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
 		}},
 		{"cluster/keyring", []string{"fsutil"}},
 		{"cluster/rpc", []string{"cluster/keyring"}},

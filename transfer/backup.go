@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -62,9 +63,9 @@ func backupError(key, prefix string, err error) error {
 	case class == store.Archived, class == store.NotFound, class == store.Precondition:
 		class = store.Permanent
 	}
-	var reading *sourceError
+	var reading *handler.SourceError
 	if errors.As(err, &reading) {
-		err = reading.err
+		err = reading.Err
 	}
 	return &store.Error{Op: "save", Key: key, Class: class, Err: errors.New("left in place because it cannot be backed up to " + prefix + ": " + err.Error())}
 }
@@ -79,7 +80,7 @@ func (t *taskRun) saveAs(ctx context.Context, o *store.Object, key string) error
 	}
 	if saved == nil {
 		err = t.saveNew(ctx, c, o)
-	} else if same, failure := c.contents().sameContent(ctx, o, saved); !same {
+	} else if same, failure := c.contents().SameContent(ctx, o, saved); !same {
 		err = cmp.Or(failure, errBackupExists)
 	}
 	if err != nil {
@@ -104,7 +105,7 @@ func (t *taskRun) saveNew(ctx context.Context, c *copier, o *store.Object) (err 
 		return err
 	}
 	if saved != nil {
-		if same, err := c.contents().sameContent(ctx, o, saved); same || err != nil {
+		if same, err := c.contents().SameContent(ctx, o, saved); same || err != nil {
 			return err
 		}
 		c.verifier.markDamaged(*saved)

@@ -7,6 +7,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/access"
 	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -62,7 +64,7 @@ func compareListed(job *Job, src, dst *store.Object) compare.Result {
 	case job.Type == TypeVerify && links: // links are always compared by target
 		return compare.Links(src, dst)
 	case job.Type == TypeVerify:
-		return compareVerified(job, src, dst)
+		return job.verifyRules().CompareListed(src, dst)
 	}
 	switch {
 	case job.Compare == "always":
@@ -88,35 +90,6 @@ func compareListed(job *Job, src, dst *store.Object) compare.Result {
 		return compare.Undecided
 	}
 	return compareDefault(job, src, dst)
-}
-
-// compareVerified compares two listing entries for a verify job, which ignores modification times
-// and relies only on content.
-func compareVerified(job *Job, src, dst *store.Object) compare.Result {
-	if job.Verify == verifyNone {
-		return compare.Equal
-	}
-	if src.Size != dst.Size {
-		return compare.Differs
-	}
-	switch how := job.verifyMode(src.Key); {
-	case how == verifySize:
-		return compare.Equal
-	case how == verifyHeaders:
-		return compare.Undecided
-	case how == verifyReread && (src.Size > 0 || src.Kind != dst.Kind):
-		return compare.Undecided
-	case how == verifyReread:
-		return compare.Equal
-	}
-	if equal, known, _ := job.matchProven(src, dst); known {
-		return compare.EqualIf(equal)
-	}
-	if job.sampling() && (src.Sums.MD5 == "" || dst.Sums.MD5 == "") {
-		// A sampling job reads only the sampled keys, so this key counts as equal.
-		return compare.Equal
-	}
-	return compare.Undecided // the checksums may be missing, or may be ETags that are not MD5s
 }
 
 // compareDefault implements the default comparison rule, which docs/reference/comparison.md
@@ -237,7 +210,7 @@ func (t *taskRun) compareContentByStat(
 	if onlyProperties && compareListed(t.job, src, &found) == compare.Equal && !t.mayBeUnverified(src.Key, &found) {
 		return compare.Equal, check, &found, nil
 	}
-	if t.job.hashesFiles() && t.job.holdsOtherType(src, &found) {
+	if t.job.hashesFiles() && t.job.stores().HoldsOtherType(src, &found) {
 		return compare.Differs, check, &found, nil
 	}
 	hashes := t.job.hashesFiles() && found.Kind == store.KindObject
@@ -313,20 +286,6 @@ func (e *taskEnv) compareUntimed(ctx context.Context, src, dst *store.Object) (c
 // system stores no checksums, so they have to be computed.
 func (job *Job) hashesFiles() bool {
 	return job.Type == TypeCopy && job.Compare == "checksum" && (job.Source.Abilities().HasCheapReads() || job.Destination.Abilities().HasCheapReads())
-}
-
-// holdsOtherType reports whether src is a regular object and dst, which comes from a Stat, is a
-// special file or represents a link where the source has a file. Their contents may still be equal.
-func (job *Job) holdsOtherType(src, dst *store.Object) bool {
-	if src.Kind != store.KindObject {
-		return false
-	}
-	return dst.Kind == store.KindSkipped || representsLink(dst) && job.Source.Abilities().HasDirectories()
-}
-
-// representsLink reports whether the metadata of o marks it as a symbolic link in an object store.
-func representsLink(o *store.Object) bool {
-	return o.Meta != nil && o.Meta.User[store.KindKey] == store.KindValueSymlink
 }
 
 // compareLinkStats compares a symbolic link with another link, or with the object that represents a
@@ -443,7 +402,7 @@ func (e *taskEnv) compareTimeOrContent(ctx context.Context, src, dst *store.Obje
 
 // compareContent compares two objects of the same size by reading one or both of them.
 func (e *taskEnv) compareContent(ctx context.Context, src, dst *store.Object) (compare.Result, error) {
-	equal, _, err := e.contents().sameBytes(ctx, src, dst)
+	equal, _, err := e.contents().SameBytes(ctx, src, dst)
 	if err != nil && (ctx.Err() != nil || request.IsAborted(err)) {
 		return compare.Undecided, err
 	}
@@ -544,16 +503,16 @@ func (t *taskRun) compareUnverified(ctx context.Context, src, dst *store.Object)
 	if full.Size != dst.Size {
 		return compare.Differs, check, nil
 	}
-	if t.job.hashesFiles() && representsLink(&full) && dst.Kind == store.KindObject && !representsLink(dst) {
+	if t.job.hashesFiles() && proof.RepresentsLink(&full) && dst.Kind == store.KindObject && !proof.RepresentsLink(dst) {
 		return compare.Differs, check, nil // the copy of a link is a link, not a file that holds its target
 	}
 	if equal, known, by := full.Sums.Match(dst.Sums); known {
 		return compare.EqualIf(equal), contentCheck{by: by}, nil
 	}
-	equal, read, err := t.contents().compareBytes(ctx, &full, dst)
+	equal, read, err := t.contents().CompareBytes(ctx, &full, dst)
 	switch {
 	case err == nil:
-		return compare.EqualIf(equal), read, nil
+		return compare.EqualIf(equal), contentCheck{by: read.By, sums: read.Sums}, nil
 	case ctx.Err() != nil || request.IsAborted(err):
 		return compare.Undecided, check, err
 	}
@@ -589,7 +548,7 @@ func (t *taskRun) compareDenied(ctx context.Context, src, dst *store.Object, den
 	if err != nil {
 		return compare.Undecided, contentCheck{}, dst, sourceErr(err)
 	}
-	how := access.Comparison{Skew: t.job.Skew, Rule: t.job.Compare, Unverified: t.mayBeUnverified(src.Key, dst), Hash: t.contents().readSource}
+	how := access.Comparison{Skew: t.job.Skew, Rule: t.job.Compare, Unverified: t.mayBeUnverified(src.Key, dst), Hash: t.contents().ReadSource}
 	v, err := how.Compare(ctx, &full, dst)
 	if ctx.Err() == nil && !request.IsAborted(err) {
 		err = nil // the copy reports a source that cannot be read
@@ -618,4 +577,32 @@ func (e *taskEnv) lookUp(ctx context.Context, key string, fresh bool) (store.Obj
 		return listing.Stat(ctx, e.requests.Destination(), key)
 	}
 	return e.job.learned.access.Stat(ctx, e.requests.Destination(), key)
+}
+
+// contentCheck describes a comparison of the content of two objects.
+type contentCheck struct {
+	by   string          // the name of the check that decided the result
+	sums store.Checksums // the checksums of the data that was read; zero if none was
+	note string          // the reason to record if a denied request weakened the comparison; otherwise ""
+
+	staleHeaders bool            // the content is equal, but the headers differ as note describes
+	headers      *headerFindings // nil unless the headers were compared and are current
+}
+
+// stores returns the job's stores in the form that package proof needs.
+func (job *Job) stores() proof.Stores {
+	return proof.Stores{Source: job.Source, Destination: job.Destination}
+}
+
+// verifyRules returns the rules of a verify job.
+func (job *Job) verifyRules() verify.Rules {
+	return verify.Rules{Stores: job.stores(), Mode: job.Verify, Nonce: job.Nonce, Pass: job.Pass}
+}
+
+// contents returns a reader that compares objects by their content.
+func (e *taskEnv) contents() proof.Reader {
+	return proof.Reader{
+		Stores: e.job.stores(), Requests: e.requests, Lease: e.lease, Memory: e.engine.Memory, Tuning: &e.engine.Tuning,
+		PartSize: e.job.PartSize,
+	}
 }

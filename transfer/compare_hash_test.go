@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -21,8 +22,8 @@ func TestChecksumComparesTheType(t *testing.T) {
 		src, dst func(*store.Object)
 		verify   string // the mode of a verify job that must find the difference; "" for none
 	}{
-		"pipe":                    {newMemDisk(), newMemDisk(), "", file, pipe, verifyReread},
-		"link at the destination": {newMemDisk(), newMemStore(), "t", file, link, verifyChecksum},
+		"pipe":                    {newMemDisk(), newMemDisk(), "", file, pipe, verify.Reread},
+		"link at the destination": {newMemDisk(), newMemStore(), "t", file, link, verify.Checksum},
 		"link at the source":      {newMemStore(), newMemDisk(), "t", link, file, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -32,8 +33,8 @@ func TestChecksumComparesTheType(t *testing.T) {
 				b := newBench(t, c.from, c.to)
 				b.job.Type, b.job.Verify = TypeVerify, c.verify
 				b.pass()
-				if r := b.record("key"); r.Reason != typeDiffersReason {
-					t.Errorf("the verify job's record = %+v, want the reason %q", r, typeDiffersReason)
+				if r := b.record("key"); r.Reason != verify.TypeDiffers {
+					t.Errorf("the verify job's record = %+v, want the reason %q", r, verify.TypeDiffers)
 				}
 			}
 			b := newBench(t, c.from, c.to)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
@@ -84,7 +85,7 @@ func (b *metadataBuilder) listsQETags() bool { return b.src.Sums.QETag != "" && 
 // isRecordedLink reports whether the object represents a symbolic link and is being copied to a
 // file system.
 func (b *metadataBuilder) isRecordedLink() bool {
-	return representsLink(&b.src) && b.src.Size > 0 && b.src.Size <= maxLinkTarget && !b.job.Destination.Abilities().Metadata
+	return proof.RepresentsLink(&b.src) && b.src.Size > 0 && b.src.Size <= maxLinkTarget && !b.job.Destination.Abilities().Metadata
 }
 
 // withUser returns m with one user metadata key set. It copies the map, because the original is

@@ -274,7 +274,7 @@ func (t *taskRun) checkNewer(ctx context.Context, listed, dst *store.Object, fai
 	}
 	same, known, _ := src.Sums.Match(dst.Sums)
 	if !known {
-		if same, err = t.contents().sameContent(ctx, &src, dst); err != nil {
+		if same, err = t.contents().SameContent(ctx, &src, dst); err != nil {
 			return err
 		}
 	}
@@ -376,11 +376,11 @@ func (t *taskRun) resemblesCopy(ctx context.Context, src, dst *store.Object) (bo
 	if dst.Size >= src.Size || dst.Size == 0 {
 		return dst.Size <= src.Size, nil
 	}
-	start, err := t.contents().sumRange(ctx, t.requests.Source(), src, store.OpenOptions{Length: dst.Size, IfMatch: src.ETag})
+	start, err := t.contents().SumRange(ctx, t.requests.Source(), src, store.OpenOptions{Length: dst.Size, IfMatch: src.ETag})
 	if err != nil {
 		return false, sourceErr(err)
 	}
-	have, err := t.contents().readBack(ctx, dst, start)
+	have, err := t.contents().ReadBack(ctx, dst, start)
 	return err == nil && have.MD5 == start.MD5, err
 }
 
@@ -411,7 +411,7 @@ func (t *taskRun) checkExisting(ctx context.Context, listed, dst *store.Object, 
 	if err != nil {
 		return err
 	}
-	switch same, err := t.contents().sameContent(ctx, &src, dst); {
+	switch same, err := t.contents().SameContent(ctx, &src, dst); {
 	case err != nil:
 		return err
 	case same:

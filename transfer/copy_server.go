@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -132,7 +133,7 @@ func (c serverCopier) trialCopy(ctx context.Context, to store.MultipartUploader)
 	if err := c.source.loadMetadata(ctx); err != nil {
 		return err
 	}
-	if !hasWholeSum(c.src.Sums) {
+	if !proof.HasWholeSum(c.src.Sums) {
 		return nil // the listed ETag was not an MD5
 	}
 	saved := c.res

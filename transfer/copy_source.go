@@ -10,36 +10,16 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// sourceError marks an error as coming from the source, so that it is not attributed to the
-// destination. It has the same class as the error it wraps.
-type sourceError struct{ err error }
+func sourceErr(err error) error { return handler.FromSource(err) }
 
-// Error returns the cause, after the text of record.CodeSourceError.
-func (e *sourceError) Error() string { return record.CodeSourceError.Text() + e.err.Error() }
-
-// Unwrap returns the cause.
-func (e *sourceError) Unwrap() error { return e.err }
-
-// sourceErr marks err as coming from the source. It returns nil, already marked and task-aborting
-// errors unchanged.
-func sourceErr(err error) error {
-	if err == nil || request.IsAborted(err) || isSourceErr(err) {
-		return err
-	}
-	return &sourceError{err}
-}
-
-// isSourceErr reports whether err came from the source.
-func isSourceErr(err error) bool {
-	var marked *sourceError
-	return errors.As(err, &marked)
-}
+func isSourceErr(err error) bool { return handler.IsFromSource(err) }
 
 // sourceReader reads one version of a source object, and confirms that the content it has read
 // belongs to that version.

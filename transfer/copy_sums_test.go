@@ -1,7 +1,6 @@
 package transfer
 
 import (
-	"errors"
 	"fmt"
 	"testing"
 
@@ -228,8 +227,7 @@ func TestCopyBlamesSource(t *testing.T) {
 						}
 					}
 					res := b.copy(t.Context(), w.src.set("k", content(size, 1)), nil)
-					var at *sourceError
-					if res.Outcome != record.Failed || store.ClassOf(res.Err) != store.Auth || errors.As(res.Err, &at) != (side == "source") {
+					if res.Outcome != record.Failed || store.ClassOf(res.Err) != store.Auth || isSourceErr(res.Err) != (side == "source") {
 						t.Errorf("outcome %s, error %v", res.Outcome, res.Err)
 					}
 					b.clean(w.src, w.dst)

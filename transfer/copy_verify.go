@@ -107,7 +107,7 @@ func (v verifier) checkContent(ctx context.Context, told error) error {
 	src, now := v.src, *dst
 	// After a server-side copy neither object has checksums here, so both are read.
 	src.Sums, now.Sums = v.res.Sums, store.Checksums{}
-	equal, by, err := v.contents().sameBytes(ctx, &src, &now)
+	equal, by, err := v.contents().SameBytes(ctx, &src, &now)
 	switch class := store.ClassOf(err); {
 	case class == store.Archived || class == store.Auth || class == store.NotFound:
 		// the credentials or storage class do not allow reading
@@ -213,14 +213,14 @@ func (v verifier) matchesDestination(ctx context.Context, now *store.Object) (by
 	if v.job.Verify != "checksum" {
 		return "", true, nil
 	}
-	equal, check, err := v.contents().compareBytes(ctx, &src, now)
+	equal, check, err := v.contents().CompareBytes(ctx, &src, now)
 	if err != nil && ctx.Err() == nil && !request.IsAborted(err) {
 		return "", false, nil // write the object again
 	}
 	if equal && v.res.Sums.IsZero() {
-		v.res.Sums = check.sums
+		v.res.Sums = check.Sums
 	}
-	return check.by, equal, err
+	return check.By, equal, err
 }
 
 // checkServerCopy compares the result of a server-side copy with the checksums that the source
@@ -268,7 +268,7 @@ func (v verifier) checkServerCopyContent(ctx context.Context, dst *store.Object)
 	}
 	from, to := v.src, *dst
 	from.Sums, to.Sums = store.Checksums{}, store.Checksums{}
-	equal, _, err := v.contents().sameBytes(ctx, &from, &to)
+	equal, _, err := v.contents().SameBytes(ctx, &from, &to)
 	if err != nil || equal {
 		return err
 	}
@@ -284,7 +284,7 @@ func (v verifier) hasOpaqueETags(ctx context.Context) bool {
 		return false
 	}
 	old.Key = v.key
-	read, err := v.contents().readBack(ctx, &old, store.Checksums{})
+	read, err := v.contents().ReadBack(ctx, &old, store.Checksums{})
 	return err == nil && read.MD5 != old.Sums.MD5
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -221,7 +222,7 @@ func (job *Job) scopeReason(o *store.Object) string {
 		return "it is unreadable or not a regular object"
 	case o.Kind == store.KindSymlink:
 		return "it is a symbolic link"
-	case a.HasDirectories() && isMarkerWithContent(o): // a file system does not list its directories
+	case a.HasDirectories() && proof.IsMarkerWithContent(o): // a file system does not list its directories
 		return "it is a directory marker"
 	case job.Histories != nil && (!job.Histories.DestinationState.Enabled || job.Histories.Unversioned(o.Key)):
 		return "the destination does not add versions of it, so deleting it would destroy one"

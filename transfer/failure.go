@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -75,7 +76,7 @@ func (w *copyTracker) stop(began int64, res *Result) error {
 		}
 		return nil
 	}
-	var atSource *sourceError
+	var atSource *handler.SourceError
 	if errors.As(res.Err, &atSource) {
 		return w.stopReading(res.Err)
 	}

@@ -5,6 +5,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -39,7 +41,7 @@ func (t *taskRun) chooseHandler() handler.Handler {
 func (t *taskRun) objectHandler(copies *copyHandler) handler.Handler {
 	var h handler.Handler = copies
 	if t.job.Type == TypeVerify {
-		h = verifyHandler{t}
+		h = t.newVerifyHandler()
 	}
 	if t.job.Histories != nil {
 		h = historyHandler{h}
@@ -48,6 +50,22 @@ func (t *taskRun) objectHandler(copies *copyHandler) handler.Handler {
 		h = requestedHandler{h}
 	}
 	return h
+}
+
+// Reread is the Record.How value for an object that a verify job compared byte for byte because its
+// mode required that.
+const Reread = verify.Reread
+
+func (t *taskRun) newVerifyHandler() *verify.Handler {
+	return &verify.Handler{
+		Rules: t.job.verifyRules(), Env: t, Filter: t.job.Filter, HeaderDiffs: t.job.headerDiffs,
+		Reader: func(k handler.Key) proof.Reader {
+			it, w := itemOf(k)
+			r := w.contents()
+			r.Progress = it.progress
+			return r
+		},
+	}
 }
 
 // passHandler handles the keys of a pass. It settles those that the source does not have, and passes
@@ -127,45 +145,45 @@ func (t *taskRun) failUnreadable(o *store.Object) *keyResult {
 }
 
 // Requests implements handler.Env.
-func (w *keyWorker) Requests() request.Client { return w.requests }
+func (t *taskRun) Requests() request.Client { return t.requests }
 
 // CheckLease implements handler.Env.
-func (w *keyWorker) CheckLease() error { return w.lease.Check() }
+func (t *taskRun) CheckLease() error { return t.lease.Check() }
 
 // StatSource implements handler.Env.
-func (w *keyWorker) StatSource(ctx context.Context, o *store.Object) (store.Object, error) {
-	now, err := w.statSource(ctx, o)
+func (t *taskRun) StatSource(ctx context.Context, o *store.Object) (store.Object, error) {
+	now, err := t.statSource(ctx, o)
 	return now, sourceErr(err)
 }
 
 // CompareContent implements handler.Env.
-func (w *keyWorker) CompareContent(ctx context.Context, src, dst *store.Object) (handler.Comparison, error) {
+func (t *taskRun) CompareContent(ctx context.Context, src, dst *store.Object) (handler.Comparison, error) {
 	switch {
 	case src.Kind == store.KindSymlink || dst.Kind == store.KindSymlink:
 		return handler.Comparison{Equal: compare.SameLink(src, dst), By: record.CheckLinkTarget.Text()}, nil
-	case src.Kind != dst.Kind || src.Size != dst.Size || w.job.holdsOtherType(src, dst):
+	case src.Kind != dst.Kind || src.Size != dst.Size || t.job.stores().HoldsOtherType(src, dst):
 		return handler.Comparison{By: record.CheckSize.Text()}, nil
 	}
-	if equal, known, by := w.job.matchProven(src, dst); known {
-		return handler.Comparison{Equal: equal, By: by}, nil
-	}
-	from, to := *src, *dst
-	from.Sums, to.Sums = provenSums(w.job.Source, src), provenSums(w.job.Destination, dst)
-	equal, check, err := w.contents().compareBytes(ctx, &from, &to)
-	return handler.Comparison{Equal: equal && err == nil, By: check.by, Sums: check.sums}, err
+	equal, check, err := t.contents().Prove(ctx, src, dst)
+	return handler.Comparison{Equal: equal && err == nil, By: check.By, Sums: check.Sums}, err
+}
+
+// CompareXattrs implements handler.Env.
+func (t *taskRun) CompareXattrs(ctx context.Context, src, dst *store.Object) (string, error) {
+	return t.xattrDifference(ctx, src, dst)
 }
 
 // Settle implements handler.Env.
-func (w *keyWorker) Settle(o *store.Object, outcome record.Outcome, reason string) *keyResult {
-	return w.settle(o, outcome, reason)
+func (t *taskRun) Settle(o *store.Object, outcome record.Outcome, reason string) *keyResult {
+	return t.settle(o, outcome, reason)
 }
 
 // Fail implements handler.Env.
-func (w *keyWorker) Fail(o *store.Object, class, reason string) *keyResult {
-	return w.fail(o, class, reason)
+func (t *taskRun) Fail(o *store.Object, class, reason string) *keyResult {
+	return t.fail(o, class, reason)
 }
 
 // SettleError implements handler.Env.
-func (w *keyWorker) SettleError(ctx context.Context, o *store.Object, err error) (*keyResult, error) {
-	return w.settleError(ctx, o, err)
+func (t *taskRun) SettleError(ctx context.Context, o *store.Object, err error) (*keyResult, error) {
+	return t.settleError(ctx, o, err)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -177,7 +178,7 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 	}
 	if !verifies {
 		r.StoredAt = storedAt(&res.Destination)
-	} else if r.Sent == byBoth {
+	} else if r.Sent == proof.EveryByte {
 		r.How = Reread
 	}
 	if res.ETagMismatch {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -80,8 +81,8 @@ func (e *versionEngine) compareOnce(ctx context.Context, src, dst *store.Version
 	equal, _, by := src.Sums.Match(dst.Sums)
 	switch {
 	case src.Size != dst.Size:
-		return "", differenceReason(&src.Object, &dst.Object), nil
-	case verifies && compareVerified(e.job, &src.Object, &dst.Object) == compare.Equal:
+		return "", verify.DifferenceReason(&src.Object, &dst.Object), nil
+	case verifies && e.job.verifyRules().CompareListed(&src.Object, &dst.Object) == compare.Equal:
 		if !equal {
 			by = record.CheckSize.Text()
 		}
@@ -97,13 +98,13 @@ func (e *versionEngine) compareOnce(ctx context.Context, src, dst *store.Version
 		return "", reasonNotKeyed, nil
 	}
 	if verifies {
-		res, err := (&keyWorker{taskRun: t}).verifyContent(ctx, &from, &to, nil)
-		return res.by, res.reason, err
+		res, err := t.newVerifyHandler().Compare(ctx, t.contents(), &from, &to)
+		return res.By, res.Reason, err
 	}
 	equal, known, by := from.Sums.Match(to.Sums)
 	switch {
 	case from.Size != to.Size:
-		return "", differenceReason(&from, &to), nil
+		return "", verify.DifferenceReason(&from, &to), nil
 	case equal:
 		return by, "", nil
 	case !known && !strict && !e.task.Takeover && recordsTime(&to, src.ModTime):
@@ -111,7 +112,7 @@ func (e *versionEngine) compareOnce(ctx context.Context, src, dst *store.Version
 	}
 	// Ignore the reported checksums, because some ETags only look like MD5s.
 	from.Sums, to.Sums = store.Checksums{}, store.Checksums{}
-	equal, by, err = t.contents().sameBytes(ctx, &from, &to)
+	equal, by, err = t.contents().SameBytes(ctx, &from, &to)
 	if err == nil && !equal {
 		return "", "content differs", nil
 	}

@@ -202,7 +202,7 @@ func (w *keyWorker) settleCompared(ctx context.Context, src, dst *store.Object, 
 // settleError converts an error for one key into that key's outcome, or returns it if it must end
 // the task. NotFound counts as vanished only if it comes from the source; from the destination it
 // is a failure.
-func (w *keyWorker) settleError(ctx context.Context, src *store.Object, err error) (*keyResult, error) {
+func (t *taskRun) settleError(ctx context.Context, src *store.Object, err error) (*keyResult, error) {
 	switch class := store.ClassOf(err); {
 	case err == nil:
 		return nil, nil
@@ -211,11 +211,11 @@ func (w *keyWorker) settleError(ctx context.Context, src *store.Object, err erro
 	case request.IsAborted(err):
 		return nil, err // the error is not about this object
 	case class == store.NotFound && isSourceErr(err):
-		return w.settle(src, record.Vanished, "gone from the source"), nil
+		return t.settle(src, record.Vanished, "gone from the source"), nil
 	case isSourceErr(err) && store.WhySkipped(err) != "":
-		return w.settle(src, record.Filtered, store.WhySkipped(err)), nil
+		return t.settle(src, record.Filtered, store.WhySkipped(err)), nil
 	default:
-		return w.fail(src, string(class), err.Error()), nil
+		return t.fail(src, string(class), err.Error()), nil
 	}
 }
 

@@ -2,8 +2,8 @@ package transfer
 
 import (
 	"fmt"
-	"strings"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -22,18 +22,13 @@ func (job *Job) rootMarkerReason(src *store.Object) string {
 // isFilledMarker reports whether src is a directory marker with content that is bound for a file
 // system, where it becomes a plain directory.
 func (job *Job) isFilledMarker(src *store.Object) bool {
-	return isMarkerWithContent(src) && job.hasDirectories()
+	return proof.IsMarkerWithContent(src) && job.hasDirectories()
 }
 
 // wouldEmptyMarker reports whether copying the directory src from a file system would erase the
 // content of the marker dst. The bucket may have the only copy of that content.
 func (job *Job) wouldEmptyMarker(src, dst *store.Object) bool {
-	return src.Kind == store.KindDir && dst != nil && isMarkerWithContent(dst) && job.Type == TypeCopy && job.Source.Abilities().HasDirectories()
-}
-
-// isMarkerWithContent reports whether o is a regular object whose key is that of a directory.
-func isMarkerWithContent(o *store.Object) bool {
-	return o.Kind == store.KindObject && (o.Key == "" || strings.HasSuffix(o.Key, "/"))
+	return src.Kind == store.KindDir && dst != nil && proof.IsMarkerWithContent(dst) && job.Type == TypeCopy && job.Source.Abilities().HasDirectories()
 }
 
 // markerLoss returns the loss for the content of a marker.

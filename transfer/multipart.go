@@ -356,7 +356,7 @@ func (m *multipart) hasForeignParts(ctx context.Context, dst *store.Object) (boo
 	for i := range m.parts {
 		off, length := m.plan.span(i)
 		opts := store.OpenOptions{Offset: off, Length: length, IfMatch: dst.ETag}
-		sums, err := m.contents().sumRange(ctx, m.requests.Destination(), dst, opts)
+		sums, err := m.contents().SumRange(ctx, m.requests.Destination(), dst, opts)
 		switch class := store.ClassOf(err); {
 		case class == store.Archived || class == store.Auth:
 			return false, nil // the object cannot be read, so rely on the per-part checks

@@ -242,7 +242,7 @@ func (s partSender) streamWithSum(ctx context.Context, announced bool) error {
 		if s.source.pinned() {
 			opts.IfMatch = s.src.ETag
 		}
-		sums, err := s.contents().sumRange(ctx, s.requests.Source(), &s.src, opts)
+		sums, err := s.contents().SumRange(ctx, s.requests.Source(), &s.src, opts)
 		if err != nil {
 			return sourceErr(err)
 		}

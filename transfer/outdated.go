@@ -271,6 +271,6 @@ func (f *outdatedFinder) isUndatedCopy(ctx context.Context, p listing.Pair) bool
 	if err != nil {
 		return false
 	}
-	same, err := f.contents().sameContent(ctx, &src, dst)
+	same, err := f.contents().SameContent(ctx, &src, dst)
 	return same && err == nil
 }

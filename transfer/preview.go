@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -120,14 +121,14 @@ func (t *taskRun) preview(ctx context.Context, p listing.Pair, visit func(Previe
 		if t.job.WriteOnly {
 			v.Reason = "the destination denies listing, so any existing object is overwritten"
 		} else if t.job.isFilledMarker(p.Src) {
-			v.Reason = markerDiffersReason
+			v.Reason = verify.MarkerDiffers
 		}
 		if err := t.previewBlocked(ctx, &v); err != nil {
 			return err
 		}
 	default:
-		v.Reason = differenceReason(p.Src, p.Dst)
-		if v.Reason == timeDiffersReason && (t.job.Type == TypeVerify || slices.Contains([]string{"always", "etag", "checksum"}, t.job.Compare)) {
+		v.Reason = verify.DifferenceReason(p.Src, p.Dst)
+		if v.Reason == verify.TimeDiffers && (t.job.Type == TypeVerify || slices.Contains([]string{"always", "etag", "checksum"}, t.job.Compare)) {
 			// this job does not compare times
 			v.Reason = "no common checksum shows that the source and destination are equal"
 			if t.job.hashesFiles() {

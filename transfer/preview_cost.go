@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/readahead"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -120,13 +121,14 @@ func (t *taskRun) deleteCost(o *store.Object) Cost {
 	return e
 }
 
-// verifyCost estimates the cost of keyWorker.verify for a key that the listings leave undecided.
+// verifyCost estimates the cost of verify.Handler for a key that the listings leave undecided.
 func (t *taskRun) verifyCost(src *store.Object) Cost {
-	switch how := t.job.verifyMode(src.Key); {
-	case how == verifyReread:
-		n := int64(t.engine.rereadPlan(src).n)
+	switch how := t.job.verifyRules().ModeOf(src.Key); {
+	case how == verify.Reread:
+		ranges, _ := t.contents().Ranges(src)
+		n := int64(ranges)
 		return Cost{Reads: 1 + n, Looks: 1 + n, Beside: n, Bytes: src.Size, Parts: n}
-	case how == verifyChecksum && !t.job.sampling():
+	case how == verify.Checksum && !t.job.verifyRules().Sampling():
 		return Cost{Reads: 2, Looks: 1, Bytes: src.Size}
 	}
 	return Cost{Reads: 1, Looks: 1}

@@ -105,15 +105,15 @@ func (u *objectProgress) add(worked, kept int64) int64 {
 	return worked
 }
 
-// verifying sets the number of stores that must be read to verify the object.
-func (u *objectProgress) verifying(sides int64) {
+// Verifying implements proof.Progress.
+func (u *objectProgress) Verifying(sides int64) {
 	if u != nil {
 		u.sides = sides
 	}
 }
 
-// read records that a verification read n bytes from one store.
-func (u *objectProgress) read(n int) {
+// Verified implements proof.Progress.
+func (u *objectProgress) Verified(n int) {
 	if u != nil && u.sides > 0 {
 		u.add(int64(n)/u.sides, 0)
 	}

@@ -90,7 +90,7 @@ func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Obje
 	c.res = Result{Source: src, Destination: *dst}
 	same := dst.Kind == store.KindDir && (src.Kind == store.KindDir || t.job.isFilledMarker(&src))
 	if !same {
-		same, err = t.contents().sameContent(ctx, &src, dst)
+		same, err = t.contents().SameContent(ctx, &src, dst)
 	}
 	if same && t.job.refreshesHeaders() {
 		var v compare.Result

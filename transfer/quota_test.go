@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -66,7 +67,7 @@ func TestStopLetsSmallRereadFinish(t *testing.T) {
 	src.set("a", []byte("x"))
 	dst.set("a", []byte("x"))
 	b := newBench(t, src, dst)
-	b.job.Type, b.job.Verify = "verify", verifyReread
+	b.job.Type, b.job.Verify = "verify", verify.Reread
 	dst.fail(memFault{op: "stat", key: "a", do: func() { close(b.stop) }})
 	if _, err := b.one(&Task{ID: 1, Kind: Range}); b.totals.Verified != 1 {
 		t.Errorf("totals = %+v (error %v), want 1 verified", b.totals, err)

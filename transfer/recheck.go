@@ -11,6 +11,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -146,11 +147,11 @@ func (c *Recheck) compare(ctx context.Context, r *record.Record, listed *store.O
 	if found, by := c.compareReported(r, want, &now); found != "" {
 		return found, by, nil
 	}
-	if hasRecordedETag(r, &now) && !hasWholeSum(want) && destinationStandsIn(r) {
+	if hasRecordedETag(r, &now) && !proof.HasWholeSum(want) && destinationStandsIn(r) {
 		want = want.Merge(now.Sums) // these checksums belong to the version that the pass saw
 	}
 	if now.Key = r.RawKey(); now.Kind == store.KindObject && !want.IsZero() {
-		have, err := c.env.contents().readSums(ctx, c.env.requests.Destination(), &now, want)
+		have, err := c.env.contents().ReadSums(ctx, c.env.requests.Destination(), &now, want)
 		if err != nil {
 			return "", "", err
 		}
@@ -207,7 +208,7 @@ func (c *Recheck) compareReported(r *record.Record, want store.Checksums, o *sto
 	}
 	told := o.Sums
 	if !hasRecordedETag(r, o) { // another client wrote the object
-		told = provenSums(c.Destination, o)
+		told = proof.Sums(c.Destination, o)
 	}
 	if found, by := compareSums(want, told); found != "" {
 		return found, by

@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -158,7 +159,7 @@ func (w *keyWorker) needsConfirmation(it *item, outcome record.Outcome) bool {
 	case it.src == nil || job.requestedFor(it.src) == nil || job.Histories != nil:
 		return false
 	case outcome == record.Copied:
-		return job.Verify != verifyNone && !job.WriteOnly || job.Requested.Lock != store.VersionLock{}
+		return job.Verify != verify.None && !job.WriteOnly || job.Requested.Lock != store.VersionLock{}
 	case outcome == record.Skipped && it.dst != nil:
 		return job.checksExisting(it.src) || it.failedClass != "" || job.Carried.Failed(it.key())
 	}
@@ -235,7 +236,7 @@ func (e *taskEnv) meetLock(ctx context.Context, src, dst *store.Object, r *recor
 		if err != nil {
 			return "", sourceErr(err)
 		}
-		if same, err := e.contents().sameContent(ctx, &now, dst); !same {
+		if same, err := e.contents().SameContent(ctx, &now, dst); !same {
 			return reasonLockDiffers, err
 		}
 	}

@@ -223,11 +223,7 @@ func (t *taskRun) record(o *store.Object) record.Record {
 	return r
 }
 
-// These failure classes are used by verify jobs, and do not come from store errors.
-const (
-	classMissing = "missing" // the key does not exist at the destination
-	classDiffers = "differs" // the source and destination objects differ
-)
+const classMissing, classDiffers = handler.ClassMissing, handler.ClassDiffers
 
 // isPanic reports whether an error comes from a panic.
 func isPanic(err error) bool {

@@ -53,7 +53,7 @@ type Job struct {
 	List      *keylist.List // the keys to copy; nil means everything that the source lists
 	Filter    *filter.Filter
 	Compare   string // default, always, missing, size, mtime, etag or checksum
-	Verify    string // none, size or checksum; verify jobs have more modes (verify_mode.go)
+	Verify    string // none, size or checksum; verify jobs have more modes (package verify)
 	Metadata  bool   // copy content headers and user metadata
 	Keep      Preserve
 	Deletes   *Deletes // nil means that destination-only objects are kept

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -72,13 +73,13 @@ func TestSampleIsSteady(t *testing.T) {
 	var chosen, inNext, inOther int
 	for i := range keys {
 		key := fmt.Sprintf("folder/%d", i)
-		if !job.sampled(key) {
+		if !job.verifyRules().Sampled(key) {
 			continue
 		}
 		chosen++
-		inNext += b2i(next.sampled(key))
-		inOther += b2i(other.sampled(key))
-		if !job.sampled(key) {
+		inNext += b2i(next.verifyRules().Sampled(key))
+		inOther += b2i(other.verifyRules().Sampled(key))
+		if !job.verifyRules().Sampled(key) {
 			t.Fatalf("%s is chosen once, and once not", key)
 		}
 	}
@@ -107,8 +108,8 @@ func TestLargeObjectsAreReadSideBySide(t *testing.T) {
 			b.pass()
 			r := b.record("k")
 			switch {
-			case at < 0 && (r.Sent != byBoth || r.Sums["crc64nvme"] != (checksum.Sum(checksum.Set{CRC64NVME: true}, data)).Hex()["crc64nvme"] || dst.count("open") != 10):
-				t.Errorf("record = %+v, want Sent %v, the content's crc64nvme and 10 reads of the destination", r, byBoth)
+			case at < 0 && (r.Sent != proof.EveryByte || r.Sums["crc64nvme"] != (checksum.Sum(checksum.Set{CRC64NVME: true}, data)).Hex()["crc64nvme"] || dst.count("open") != 10):
+				t.Errorf("record = %+v, want Sent %v, the content's crc64nvme and 10 reads of the destination", r, proof.EveryByte)
 			case at >= 0 && (r.Class != classDiffers || !strings.HasSuffix(r.Reason, fmt.Sprintf("offset %d", at))):
 				t.Errorf("record = %+v, want class differs at offset %d", r, at)
 			}

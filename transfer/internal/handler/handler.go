@@ -7,6 +7,7 @@ package handler
 
 import (
 	"context"
+	"errors"
 
 	"github.com/bucketbrigade/brigade/tally"
 	"github.com/bucketbrigade/brigade/transfer/compare"
@@ -76,6 +77,9 @@ type Env interface {
 	// CompareContent compares two objects that Stat returned. It uses the checksums that their
 	// stores computed, and otherwise reads one or both. Sizes and times never prove equality.
 	CompareContent(ctx context.Context, src, dst *store.Object) (Comparison, error)
+	// CompareXattrs describes how the extended attributes of two objects differ, or returns "" if they
+	// do not or the job does not preserve them.
+	CompareXattrs(ctx context.Context, src, dst *store.Object) (string, error)
 
 	// Settle returns the result for an object with the given outcome.
 	Settle(o *store.Object, outcome record.Outcome, reason string) *Result
@@ -115,4 +119,35 @@ type Write struct {
 	Size int64
 	ETag string
 	Sums store.Checksums
+}
+
+// These failure classes describe differences, and do not come from store errors.
+const (
+	ClassMissing = "missing" // the key does not exist at the destination
+	ClassDiffers = "differs" // the source and destination objects differ
+)
+
+// SourceError marks an error as coming from the source, so that it is not attributed to the
+// destination. It has the same class as the error it wraps.
+type SourceError struct{ Err error }
+
+// Error returns the cause, after the text of record.CodeSourceError.
+func (e *SourceError) Error() string { return record.CodeSourceError.Text() + e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *SourceError) Unwrap() error { return e.Err }
+
+// FromSource marks err as coming from the source. It returns nil, already marked and task-aborting
+// errors unchanged.
+func FromSource(err error) error {
+	if err == nil || request.IsAborted(err) || IsFromSource(err) {
+		return err
+	}
+	return &SourceError{err}
+}
+
+// IsFromSource reports whether err came from the source.
+func IsFromSource(err error) bool {
+	var marked *SourceError
+	return errors.As(err, &marked)
 }

@@ -1,4 +1,4 @@
-package transfer
+package proof
 
 import (
 	"bytes"
@@ -9,36 +9,49 @@ import (
 	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// byBoth is the Record.Sent value for objects that were compared byte for byte.
-var byBoth = record.CheckReadBoth.With("every byte")
+// EveryByte is the Record.Sent value for objects that were compared byte for byte.
+var EveryByte = record.CheckReadBoth.With("every byte")
 
-// mismatchAt is the error that stops a byte-for-byte comparison at the offset of the first
+// Difference is the error that stops a byte-for-byte comparison at the offset of the first
 // difference.
-type mismatchAt struct{ at int64 }
+type Difference struct{ at int64 }
 
 // Error implements error.
-func (o *mismatchAt) Error() string {
+func (o *Difference) Error() string {
 	return fmt.Sprintf("content differs at byte offset %d", o.at)
 }
 
-// readBoth compares two objects of equal size byte for byte, ignoring the checksums that their
+func (c Reader) stopping() bool {
+	select {
+	case <-c.Lease.Stopping():
+		return true
+	default:
+		return false
+	}
+}
+
+// ReadBoth compares two objects of equal size byte for byte, ignoring the checksums that their
 // stores report. Large objects are read in concurrent ranges. It returns the checksum of the
 // content, or the first difference that it finds.
-func (c contentReader) readBoth(ctx context.Context, src, dst *store.Object) (sum store.Checksums, other *mismatchAt, err error) {
-	plan := c.engine.rereadPlan(src)
-	sums := make([]store.Part, plan.n)
-	err = c.inParallel(ctx, plan.n, func(ctx context.Context, requests request.Client, i int) error {
+func (c Reader) ReadBoth(ctx context.Context, src, dst *store.Object) (sum store.Checksums, other *Difference, err error) {
+	c.expect(1) // Both stores are read together.
+	n, size := c.Ranges(src)
+	sums := make([]store.Part, n)
+	err = c.Requests.Parallel(ctx, n, c.Tuning.PartSize, func(ctx context.Context, requests request.Client, i int) error {
 		// An object that is read in a single range is allowed to finish, as a copy would be.
-		if plan.n > 1 && c.stopping() {
-			return ErrStopped
+		if n > 1 && c.stopping() {
+			return limit.ErrStopped
 		}
-		off, length := plan.span(i)
-		var found *mismatchAt
+		off := int64(i) * size
+		length := min(size, src.Size-off)
+		var found *Difference
 		err := requests.RetryRead(ctx, func() (err error) {
 			sums[i], found, err = c.readRange(ctx, src, dst, off, length)
 			return err
@@ -58,25 +71,26 @@ func (c contentReader) readBoth(ctx context.Context, src, dst *store.Object) (su
 	return checksum.CombineParts(sums), nil, nil
 }
 
-// rereadPlan divides an object into ranges to read concurrently. An object that is small or does
-// not support range reads gets a single range.
-func (e *Engine) rereadPlan(o *store.Object) partPlan {
-	if o.OneStream || o.Size < e.Tuning.MultipartMin {
-		return partPlan{size: o.Size, part: o.Size, n: 1}
+// Ranges divides an object into ranges to read concurrently, and returns their number and size. An
+// object that is small or does not support range reads gets a single range.
+func (c Reader) Ranges(o *store.Object) (n int, size int64) {
+	if o.OneStream || o.Size < c.Tuning.MultipartMin {
+		return 1, o.Size
 	}
 	const most = 10_000
-	return cutParts(o.Size, max(e.Tuning.PartSize, ceilDiv(o.Size, most)))
+	size = max(c.Tuning.PartSize, (o.Size+most-1)/most)
+	return int((o.Size + size - 1) / size), size
 }
 
 // checkSourceUnchanged stats the source again if it does not support conditional reads, and returns
 // an error of class Changed if its size or time differs.
-func (c contentReader) checkSourceUnchanged(ctx context.Context, src *store.Object) error {
-	if c.job.Source.Abilities().Pinned {
+func (c Reader) checkSourceUnchanged(ctx context.Context, src *store.Object) error {
+	if c.Source.Abilities().Pinned {
 		return nil
 	}
-	now, err := c.statSource(ctx, src)
+	now, err := c.Requests.Source().Stat(ctx, src.Name())
 	if err != nil {
-		return sourceErr(err)
+		return handler.FromSource(err)
 	}
 	if now.Size != src.Size || !now.ModTime.Equal(src.ModTime) {
 		return &store.Error{Op: "verify", Key: src.Key, Class: store.Changed, Err: errors.New("the source changed while it was being read")}
@@ -86,15 +100,15 @@ func (c contentReader) checkSourceUnchanged(ctx context.Context, src *store.Obje
 
 // readRange reads the same range from the source and the destination concurrently, and compares the
 // bytes.
-func (c contentReader) readRange(ctx context.Context, src, dst *store.Object, off, length int64) (sum store.Part, other *mismatchAt, err error) {
-	buf, err := c.engine.Memory.Get(ctx, 2*c.engine.Tuning.StreamBuffer)
+func (c Reader) readRange(ctx context.Context, src, dst *store.Object, off, length int64) (sum store.Part, other *Difference, err error) {
+	buf, err := c.Memory.Get(ctx, 2*c.Tuning.StreamBuffer)
 	if err != nil {
 		return sum, nil, fmt.Errorf("wait for a buffer: %w", err)
 	}
-	defer c.engine.Memory.Put(buf)
+	defer c.Memory.Put(buf)
 	half := len(buf) / 2
-	mine := &rangeReader{s: c.requests.Source(), o: src, buf: buf[:half]}
-	theirs := &rangeReader{s: c.requests.Destination(), o: dst, buf: buf[half:]}
+	mine := &rangeReader{s: c.Requests.Source(), o: src, buf: buf[:half]}
+	theirs := &rangeReader{s: c.Requests.Destination(), o: dst, buf: buf[half:]}
 	defer mine.close()
 	defer theirs.close()
 	h := checksum.NewHasher(checksum.Set{CRC64NVME: true})
@@ -102,7 +116,7 @@ func (c contentReader) readRange(ctx context.Context, src, dst *store.Object, of
 		var beside sync.WaitGroup
 		var failed error
 		beside.Go(func() { failed = store.CatchPanic(func() error { return work(theirs) }) })
-		err := sourceErr(store.CatchPanic(func() error { return work(mine) }))
+		err := handler.FromSource(store.CatchPanic(func() error { return work(mine) }))
 		beside.Wait()
 		if err == nil && failed != nil {
 			err = readBackError(failed)
@@ -118,10 +132,10 @@ func (c contentReader) readRange(ctx context.Context, src, dst *store.Object, of
 			return sum, nil, err
 		}
 		if !bytes.Equal(mine.buf[:want], theirs.buf[:want]) {
-			return sum, &mismatchAt{off + h.Size() + int64(firstDifference(mine.buf[:want], theirs.buf[:want]))}, nil
+			return sum, &Difference{off + h.Size() + int64(firstDifference(mine.buf[:want], theirs.buf[:want]))}, nil
 		}
 		h.Add(mine.buf[:want])
-		c.progress.read(want)
+		c.count(want)
 	}
 	return store.Part{Size: length, Sums: h.Sums()}, nil, nil
 }
