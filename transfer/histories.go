@@ -35,7 +35,7 @@ func (job *Job) withHistories(requests request.Client) request.Client {
 // may still have writes in flight.
 func (e *taskEnv) awaitLateWrites(ctx context.Context) error {
 	writes := e.job.Type == TypeCopy && (e.task.Kind == Range || e.task.Kind == List)
-	if e.job.Histories == nil || !writes || !e.task.Takeover && e.job.Carried == nil {
+	if !writes || !e.task.Takeover && e.job.Carried == nil {
 		return nil
 	}
 	delay := history.TakeoverDelay

@@ -92,15 +92,6 @@ func (it *item) Verdict() compare.Result { return it.verdict }
 // Env implements handler.Key.
 func (it *item) Env() handler.Env { return it.worker }
 
-// MarkDiffers implements handler.Key.
-func (it *item) MarkDiffers(ctx context.Context, dst *store.Object) error {
-	it.dst, it.verdict = dst, compare.Differs
-	if dst == nil {
-		it.verdict = compare.Absent
-	}
-	return it.worker.reserveInSlot(ctx, it)
-}
-
 // itemOf returns the item behind a key, and its worker.
 func itemOf(k handler.Key) (*item, *keyWorker) {
 	it := k.(*item)
@@ -136,7 +127,9 @@ func (p *pipeline) settleWithoutRequests(it *item) *keyResult {
 func (p *pipeline) account(s *queuedKey, it *item, done *keyResult) {
 	s.failedClass, s.failedBytes = it.failedClass, it.failedBytes
 	done.Counts.Held = p.job.countHeld(it.dst, it.verdict, done)
-	it.listEntry.note(&done.Record, it.src)
+	if it.listEntry != nil {
+		it.listEntry.note(&done.Record, it.src)
+	}
 	switch {
 	case it.failedClass != "": // the object's size may have changed
 		done.Counts.BytesListed = done.Counts.BytesFound - it.failedBytes

@@ -27,9 +27,6 @@ func listEntryOf(r *record.Record) *listEntry {
 
 // note saves in r the information that a retry needs.
 func (n *listEntry) note(r *record.Record, o *store.Object) {
-	if n == nil {
-		return
-	}
 	r.Origin = o.Origin
 	if n.size >= 0 {
 		r.WantSize = &n.size

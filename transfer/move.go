@@ -33,7 +33,7 @@ type Move struct {
 
 // recoverMoves makes the listings of a move undo the deletions that a crash has interrupted.
 func (job *Job) recoverMoves() {
-	if files, ok := job.Source.(store.FileRemover); ok && job.Move != nil {
+	if files, ok := job.Source.(store.FileRemover); ok {
 		files.RecoverWhileListing()
 	}
 }

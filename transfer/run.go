@@ -84,12 +84,16 @@ func (t *taskRun) run(ctx context.Context) error {
 	if t.job.isProtected() && t.job.WriteOnly {
 		return errUnprotectable
 	}
-	if err := t.awaitLateWrites(ctx); err != nil {
-		return err
+	if t.job.Histories != nil {
+		if err := t.awaitLateWrites(ctx); err != nil {
+			return err
+		}
+	}
+	if t.job.Move != nil {
+		t.job.recoverMoves()
 	}
 	t.handler = t.chooseHandler()
 	t.traits = t.handler.Traits()
-	t.job.recoverMoves()
 	switch t.task.Kind {
 	case Scan:
 		return t.scan(ctx)

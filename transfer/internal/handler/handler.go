@@ -59,9 +59,6 @@ type Key interface {
 	Destination() *store.Object
 	// Verdict returns the latest result of comparing the two objects.
 	Verdict() compare.Result
-	// MarkDiffers records that dst is not a copy of the source, and waits for the quota and
-	// bandwidth to replace it. dst is nil if the destination does not have the key.
-	MarkDiffers(ctx context.Context, dst *store.Object) error
 	// Env returns the environment for this key's requests.
 	Env() Env
 }
