@@ -3,13 +3,18 @@ package transfer
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -177,4 +182,183 @@ func looksEqual(src, dst *store.Object) bool {
 	}
 	equal, known, _ := src.Sums.Match(dst.Sums)
 	return src.Kind != store.KindObject || src.Size == dst.Size && (equal || !known)
+}
+
+// errInvalidKey means that a store cannot have an object with a key.
+var errInvalidKey = errors.New("not the key of an object")
+
+// findChanged returns the object that a listing of s would show for key, or nil if there is none.
+// Changed keys come from outside, so they may be invalid, or aliases of other keys.
+func (t *taskRun) findChanged(ctx context.Context, s request.Store, key string) (*store.Object, error) {
+	a := s.Raw.Abilities()
+	if a.MaxKey > 0 && len(key) > a.MaxKey {
+		return nil, errInvalidKey
+	}
+	lists := a.ListsByKeys && a.Order == store.OrderBytes && t.job.SingleKey == nil
+	if lists && mayBeAlias(key) {
+		listed, err := isListed(ctx, s, key)
+		if !listed {
+			return nil, err
+		}
+	} else if t.job.SingleKey == nil && (key == "" || strings.Contains("/"+key+"/", "/../")) {
+		return nil, errInvalidKey // the request might leave the job's location
+	}
+	o, err := listing.Stat(ctx, s, key)
+	switch class := store.ClassOf(err); {
+	case err == nil:
+		o.Key = key
+		return &o, o.Err
+	case class == store.NotFound:
+		return nil, nil
+	case class != store.Permanent || store.WhySkipped(err) != "":
+		return nil, err
+	case a.HasDirectories() || rejectsKey(s.Raw, key):
+		return nil, fmt.Errorf("%w: %w", errInvalidKey, err)
+	case lists: // the response to a HEAD request does not say whether the key was the problem
+		listed, listErr := isListed(ctx, s, key)
+		if !listed {
+			return nil, listErr
+		}
+	}
+	return nil, err
+}
+
+// mayBeAlias reports whether a server may respond to a Stat of key with another object, a directory
+// or the bucket.
+func mayBeAlias(key string) bool {
+	return key == "" || strings.HasSuffix(key, "/") || strings.Contains(key, "\x00") || isAmbiguousKey(key)
+}
+
+// isListed is like listing.Contains, but returns errInvalidKey if the store rejects the request.
+func isListed(ctx context.Context, s request.Store, key string) (bool, error) {
+	listed, err := listing.Contains(ctx, s, key)
+	if store.ClassOf(err) == store.Permanent {
+		err = fmt.Errorf("%w: %w", errInvalidKey, err)
+	}
+	return listed, err
+}
+
+func rejectsKey(s store.Source, key string) bool {
+	names, ok := s.(store.KeyChecker)
+	return ok && names.CheckKey(key) != nil
+}
+
+// findCopy returns the destination object for a changed key, or nil if there is none or the job may
+// not look. If the key is invalid at the destination, the write reports that.
+func (t *taskRun) findCopy(ctx context.Context, key string) (*store.Object, error) {
+	if t.job.WriteOnly {
+		return nil, nil
+	}
+	dst, err := t.findChanged(ctx, t.requests.Destination(), key)
+	if errors.Is(err, errInvalidKey) || store.WhySkipped(err) != "" {
+		return nil, nil
+	}
+	return dst, err
+}
+
+// settleLookupError is like settleError, but settles a key that the source cannot have.
+func (w *keyWorker) settleLookupError(ctx context.Context, o *store.Object, err error) (*keyResult, error) {
+	if errors.Is(err, errInvalidKey) {
+		return w.settle(o, record.Vanished, err.Error()), nil
+	}
+	return w.settleError(ctx, o, err)
+}
+
+// overlapCheckEvery is how often a follower checks that its destination is not inside its source.
+const overlapCheckEvery = 10 * time.Minute
+
+// deleteChecks keeps the checks that precede deletions cheap for a follower, which may run several
+// tasks per second. Without it, each task would write a probe and list the source.
+type deleteChecks struct {
+	sourceKey atomic.Pointer[string]    // an object that the source had recently
+	disjoint  atomic.Pointer[time.Time] // when the stores were last found not to overlap
+}
+
+// noteSource remembers an object whose existence shows that the source is not empty.
+func (d *deleteChecks) noteSource(o *store.Object) {
+	if key := o.Key; o.Kind != store.KindDir && !strings.HasSuffix(key, "/") {
+		d.sourceKey.Store(&key)
+	}
+}
+
+// checkChangeDeletes sets task.Spares if the task must not delete anything. It returns an error
+// only if the task must end.
+func (t *taskRun) checkChangeDeletes(ctx context.Context) error {
+	if !t.job.Deletes.applied() {
+		return nil
+	}
+	checks, now := &t.job.deleteChecks, t.engine.Now()
+	var err error
+	if key := checks.sourceKey.Load(); key == nil || !t.existsAtSource(ctx, *key) {
+		err = t.checkSourceNotEmpty(ctx)
+	}
+	if last := checks.disjoint.Load(); err == nil && (last == nil || now.Sub(*last) > overlapCheckEvery) {
+		err = t.checkKeepAll(ctx)
+		if err == nil && t.task.Spares == "" {
+			checks.disjoint.Store(&now)
+		}
+	}
+	if err == nil || ctx.Err() != nil || request.IsAborted(err) {
+		return err
+	}
+	t.task.Spares = err.Error()
+	return nil
+}
+
+// settleUnwanted settles a changed key that the destination should not have. The argument excluded
+// is the source object if the job deletes its copy, and nil if the source does not have the key.
+func (w *keyWorker) settleUnwanted(ctx context.Context, it *item, excluded *store.Object) (*keyResult, error) {
+	it.turn.Pass()
+	dst, err := w.findCopy(ctx, it.key())
+	if err != nil {
+		return w.settleError(ctx, it.src, err)
+	}
+	deletes := w.task.Changes.MayDelete && w.job.Deletes.applied()
+	switch {
+	case dst == nil && deletes && w.task.Takeover: // count the deletion of the previous owner
+		return w.removeChanged(ctx, it.src, "not at the source")
+	case dst != nil && w.job.isExtra(listing.Pair{Dst: dst}):
+	case excluded != nil:
+		return w.settle(excluded, record.Filtered, w.job.excludeReason(excluded)), nil
+	default:
+		return w.settle(it.src, record.Vanished, errVanished.Error()), nil
+	}
+	hidden, err := w.hiddenAtSource(ctx, dst.Key)
+	if err != nil {
+		return w.settleError(ctx, it.src, sourceErr(err))
+	}
+	if hidden != "" {
+		return w.settle(it.src, record.Filtered, hidden), nil
+	}
+	done := w.extraRecord(dst, w.job.changeKeepReason(dst))
+	if done.Record.ToDelete() && excluded != nil {
+		done.Record.Reason = record.ReasonExcludedToDelete
+	}
+	if done.Record.ToDelete() && deletes {
+		return w.removeChanged(ctx, dst, done.Record.DeletionCause())
+	}
+	return done, nil
+}
+
+// changeKeepReason returns a reason to keep dst that keepReason does not cover, or "".
+func (job *Job) changeKeepReason(dst *store.Object) string {
+	if !job.Deletes.applied() {
+		return "the job only plans deletions"
+	}
+	return job.keepReasonByRecordedTime(dst)
+}
+
+// removeChanged calls remove, and gives the record a class if the reason to keep the object may pass.
+func (w *keyWorker) removeChanged(ctx context.Context, dst *store.Object, cause string) (*keyResult, error) {
+	done, err := w.remove(ctx, dst, cause)
+	if err != nil || done.Record.Outcome != record.Kept {
+		return done, err
+	}
+	switch r := &done.Record; {
+	case r.Has(record.CodeKeptChanged), r.Has(record.CodeKeptAtSource) && !mayBeAlias(dst.Key):
+		r.Class = string(store.Changed)
+	case r.Has(record.CodeKeptUnmounted), r.Reason == w.task.Spares:
+		r.Class = string(store.Misconfigured)
+	}
+	return done, nil
 }

@@ -112,16 +112,6 @@ func compareDefault(job *Job, src, dst *store.Object) compare.Result {
 	return compare.Undecided
 }
 
-// sourceSince returns the time from which a change at the source may have been missed by the
-// previous pass. It returns the zero time if there was no previous pass or the filter uses change
-// times.
-func (job *Job) sourceSince() time.Time {
-	if job.PrevStart.IsZero() || job.Filter.SelectsArrivals() {
-		return time.Time{}
-	}
-	return job.PrevStart.Add(-sourceWindow)
-}
-
 // untouched reports whether the listed times show that a key has not changed since the previous
 // pass. That requires that the source object predates that pass, and that the destination object
 // was written after the source object but before that pass ended. A file that was moved into place

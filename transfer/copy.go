@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/access"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
@@ -561,16 +560,6 @@ func (c *copier) streamOnce(ctx context.Context) error {
 		return &store.Error{Op: "put", Key: c.key, Class: store.Mismatch, Err: fmt.Errorf("the destination acknowledged the write before all data was sent")}
 	}
 	return c.verifier.checkResponse(dst, c.src.Size, b.sums)
-}
-
-// tagsLostByStreaming returns a loss if a denied server-side copy would have kept the object's tags.
-func (c *copier) tagsLostByStreaming(ctx context.Context) []store.Loss {
-	denied := c.copyDenial != nil || !c.serverSide && c.job.learned.copyDenials.consecutive.Load() >= maxCopyDenials
-	if !denied || c.job.Keep.Tags || !c.job.Destination.Abilities().Tags || len(c.meta.details.Tags)+len(c.meta.lost) > 0 ||
-		!access.MayHaveTags(ctx, c.requests.Source(), c.src.Name()) {
-		return nil
-	}
-	return []store.Loss{{What: "tag", Reason: "the source's tags, if any, were not copied, because the server-side copy was denied"}}
 }
 
 // chooseSums selects the checksums to compute for an object: those that the destination reports,

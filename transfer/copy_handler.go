@@ -1,7 +1,9 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
@@ -377,4 +379,56 @@ func (w *keyWorker) withCtime(ctx context.Context, src *store.Object) *store.Obj
 	fresh := *src
 	fresh.Written, fresh.Identity = now.Written, now.Identity
 	return &fresh
+}
+
+// settleCompared settles a key whose two objects compareByStat found to be equal.
+func (w *keyWorker) settleCompared(ctx context.Context, src, dst *store.Object, check contentCheck) *keyResult {
+	if !w.task.Takeover {
+		src = w.withCtime(ctx, src)
+	}
+	done := w.settlePresent(src, dst)
+	r := &done.Record
+	r.Sent, r.Reason = cmp.Or(check.by, r.Sent), cmp.Or(check.note, r.Reason)
+	if r.Outcome == record.Copied && r.Sent != "" {
+		done.Counts.Verified = 1
+	}
+	if sums := check.sums.Hex(); len(sums) > 0 && (r.Outcome == record.Copied || w.job.hashesFiles()) {
+		r.Sums = sums
+	}
+	// With the option sse, the encryption that counts is not the source's.
+	if check.headers != nil && store.WritePolicyOf(w.job.Destination).Options.SSE == "" {
+		r.Refreshed, r.Lost = slices.Clip(headerLosses), record.LossLines(check.headers.lost)
+	}
+	return done
+}
+
+// settlePresent settles a key that already exists at the destination. An object that a previous
+// owner of the task wrote during this pass counts as copied.
+func (t *taskRun) settlePresent(src, dst *store.Object) *keyResult {
+	if !t.task.Takeover || !t.mayHaveWritten(dst) {
+		done := t.settle(src, record.Skipped, "")
+		noteSkipped(&done.Record, src, dst)
+		t.job.noteVersions(&done.Record, src, dst)
+		return done
+	}
+	done := t.settle(src, record.Copied, "")
+	done.Counts.Copied, done.Counts.Recovered, done.Counts.BytesCopied = 1, 1, src.Size
+	t.job.noteVersions(&done.Record, src, dst)
+	done.Record.Recovered, done.Record.ETag, done.Record.Listed = true, dst.ETag, true
+	if _, known, by := src.Sums.Match(dst.Sums); known {
+		done.Record.Sent, done.Counts.Verified = by, 1
+	}
+	return done
+}
+
+// mayHaveWritten reports whether dst is recent enough to come from a previous owner of the task.
+func (t *taskRun) mayHaveWritten(dst *store.Object) bool {
+	written, _ := t.job.writtenSince(dst, t.startTime())
+	return written
+}
+
+// writtenThisPass reports whether dst was stored after this pass began, by the destination's clock.
+func (job *Job) writtenThisPass(dst *store.Object) bool {
+	written, _ := job.writtenSince(dst, job.PassStart)
+	return written
 }

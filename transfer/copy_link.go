@@ -10,12 +10,6 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// KeepsHardLinks reports whether the job preserves hard links and its destination can have them.
-func (job *Job) KeepsHardLinks() bool {
-	_, ok := job.Destination.(store.FileSystem)
-	return ok && job.Keep.HardLinks
-}
-
 // enterLinks waits until no other name of the item's file is being copied on this node. It returns
 // nil if the item is not a hard link to preserve.
 func (w *keyWorker) enterLinks(ctx context.Context, it *item, links *hardlink.Tracker) (*hardlink.Turn, error) {

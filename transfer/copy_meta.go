@@ -1,16 +1,25 @@
 package transfer
 
 import (
+	"cmp"
+	"context"
 	"crypto/md5"
 	"encoding/base64"
+	"errors"
+	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/access"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/mediatype"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
@@ -162,4 +171,640 @@ func (b *metadataBuilder) contentType(content []byte) string {
 		content = b.source.head
 	}
 	return mediatype.ByContent(content)
+}
+
+// overlay returns m with the requested values. It does not modify the maps of m, which are shared.
+// r may be nil.
+func (r *Requested) overlay(m store.Metadata) store.Metadata {
+	if r == nil {
+		return m
+	}
+	m.CacheControl = cmp.Or(r.Meta.CacheControl, m.CacheControl)
+	m.ContentType = cmp.Or(r.Meta.ContentType, m.ContentType)
+	m.ContentDisposition = cmp.Or(r.Meta.ContentDisposition, m.ContentDisposition)
+	m.ContentEncoding = cmp.Or(r.Meta.ContentEncoding, m.ContentEncoding)
+	m.ContentLanguage = cmp.Or(r.Meta.ContentLanguage, m.ContentLanguage)
+	m.Expires = cmp.Or(r.Meta.Expires, m.Expires)
+	m.User, m.Tags = overlayPairs(m.User, r.Meta.User), overlayPairs(m.Tags, r.Meta.Tags)
+	return m
+}
+
+func overlayPairs(base, top map[string]string) map[string]string {
+	if len(top) == 0 {
+		return base
+	}
+	all := make(map[string]string, len(base)+len(top))
+	maps.Copy(all, base)
+	maps.Copy(all, top)
+	return all
+}
+
+// Preserve selects the properties that a copy keeps in addition to the content, content headers and
+// user metadata. The zero value selects none.
+type Preserve struct {
+	Tags        bool   // keep tags; costs one request per object
+	Access      bool   // keep ACLs; costs one request per object
+	SourceClass bool   // use the storage class closest to the source's
+	Class       string // a fixed storage class, by the destination's name for it
+	Encryption  bool
+	AlwaysMTime bool // record the modification time in metadata even if comparisons do not need it
+	Owner       bool // keep file ownership: on the file if run as root, or in an object's metadata
+	MD5         bool // record the MD5 in metadata if it is known before the write
+	ContentType bool // infer a missing Content-Type from the name or the first bytes
+	HardLinks   bool // link the copies of names that are hard links to one file
+	Xattrs      bool // keep extended attributes, including POSIX ACLs
+	DirTimes    bool // keep the modification times of directories
+	Redirects   bool // keep website redirects
+	// Refresh updates the tags of unchanged objects if Tags is set, copies objects whose headers have
+	// changed, and releases the legal holds that the source has released.
+	Refresh bool
+	// OptionalTags copies an object without its tags if the destination does not implement them.
+	OptionalTags bool
+}
+
+// readDetails reads the source object's tags and ACL if the job preserves them. Each takes a
+// separate request.
+func (b *metadataBuilder) readDetails(ctx context.Context) error {
+	b.details, b.lost = store.Metadata{}, nil
+	if err := b.readXattrs(ctx); err != nil {
+		return err
+	}
+	want := store.Details{Tags: b.job.Keep.Tags, Access: b.job.Keep.Access}
+	from, ok := b.job.Source.(store.TagACLReader)
+	if !ok || want == (store.Details{}) || b.src.Kind == store.KindSymlink || b.src.Kind == store.KindSkipped {
+		return nil
+	}
+	err := b.requests.RetryRead(ctx, func() (err error) {
+		b.lost, err = from.Detail(b.requests.WithHooks(ctx), b.src.Name(), want, &b.details)
+		return err
+	})
+	if store.ClassOf(err) == store.NotFound {
+		err = fmt.Errorf("%w: %w", errVanished, err)
+	}
+	return sourceErr(err)
+}
+
+// sourceMetadata returns the source metadata that the job preserves, with the requested values, before
+// it is adapted to the destination.
+func (b *metadataBuilder) sourceMetadata() store.Metadata {
+	var m store.Metadata
+	if b.src.Meta != nil {
+		if b.job.Metadata {
+			m = *b.src.Meta
+		}
+		m.Class, m.Encryption, m.Redirect = b.src.Meta.Class, b.src.Meta.Encryption, b.src.Meta.Redirect
+	}
+	keep := &b.job.Keep
+	if !b.job.keepsRedirect(&b.src) {
+		m.Redirect = ""
+	}
+	switch {
+	case !keep.SourceClass || keep.Class != "":
+		m.Class = store.StorageClass{}
+	case m.Class == store.StorageClass{}:
+		m.Class = b.src.Class
+	}
+	if !keep.Encryption || store.WritePolicyOf(b.job.Destination).CustomerKey {
+		m.Encryption = store.EncryptionUnknown
+	}
+	m.Tags, m.Access = b.details.Tags, b.details.Access
+	return b.job.requestedFor(&b.src).overlay(m)
+}
+
+// keepsRedirect reports whether the job copies the website redirect of src. An empty object with a
+// redirect consists of nothing else.
+func (job *Job) keepsRedirect(src *store.Object) bool {
+	return job.Keep.Redirects || job.Metadata && src.Size == 0
+}
+
+func (b *metadataBuilder) addLosses(losses ...store.Loss) { b.res.Lost = append(b.res.Lost, losses...) }
+
+// adapt returns the part of m that the destination can store, and records the rest as lost.
+func (b *metadataBuilder) adapt(m store.Metadata) store.Metadata {
+	dst := b.job.Destination
+	b.addLosses(b.lost...)
+	if f, ok := dst.(store.MetadataAdapter); ok {
+		kept, lost := f.Fit(m)
+		b.addLosses(lost...)
+		m = kept
+	} else if !dst.Abilities().Metadata {
+		b.addLosses(fileSystemLosses(&m)...)
+		return store.Metadata{}
+	}
+	if class := b.job.Keep.Class; class != "" {
+		m.Class = store.StorageClasses(dst.Abilities().Classes).Named(class)
+	}
+	if b.tagsRejected {
+		b.addLosses(store.Loss{What: tagLoss, Reason: "rejected by the destination"})
+		m.Tags = nil
+	}
+	if b.redirectRejected {
+		b.addLosses(store.Loss{What: headerLosses[0], Reason: "rejected by the destination"})
+		m.Redirect = ""
+	}
+	return b.withoutRejectedClass(m)
+}
+
+// dropUnimplemented reports whether a write should be repeated without its redirect or its tags.
+// Swift 2.30 responds to both with NotImplemented.
+func (b *metadataBuilder) dropUnimplemented(err error) bool {
+	switch {
+	case store.CodeOf(err) != "NotImplemented" || isSourceErr(err):
+		return false
+	case b.written.Redirect != "" && !b.redirectRejected:
+		b.redirectRejected = true
+	case b.job.Keep.OptionalTags && len(b.written.Tags) > 0 && !b.tagsRejected:
+		b.tagsRejected = true
+	default:
+		return false
+	}
+	return true
+}
+
+// withoutRejectedClass removes the storage class from m if the destination has rejected it, and
+// records it as lost.
+func (b *metadataBuilder) withoutRejectedClass(m store.Metadata) store.Metadata {
+	if m.Class.Name != "" && b.job.learned.rejectedClasses.has(m.Class.Name) {
+		b.addLosses(store.Loss{What: "storage class", Name: m.Class.Name, Reason: "rejected by the destination"})
+		m.Class = store.StorageClass{}
+	}
+	return m
+}
+
+// dropRejectedClass reports whether a write failed because the destination rejected a storage class
+// inherited from the source. If so, later writes omit that class. S3-compatible servers and
+// Azure accounts support different classes, and this error is the only way to discover which ones.
+func (b *metadataBuilder) dropRejectedClass(err error) bool {
+	rejected := errors.Is(err, store.ErrClassRejected) || store.CodeOf(err) == "InvalidStorageClass"
+	if !rejected || b.written.Class.Name == "" || b.job.Keep.Class != "" {
+		return false
+	}
+	return b.job.learned.rejectedClasses.add(b.written.Class.Name)
+}
+
+// fileSystemLosses lists the metadata in m that a file system cannot store, which is everything
+// except the modification time. Default values, such as a generic Content-Type, do not count as
+// losses.
+func fileSystemLosses(m *store.Metadata) (lost []store.Loss) {
+	const reason = "not supported by file systems"
+	add := func(what, name string) { lost = append(lost, store.Loss{What: what, Name: name, Reason: reason}) }
+	if t := m.ContentType; t != "" && t != "application/octet-stream" && t != "binary/octet-stream" {
+		add("header", "Content-Type")
+	}
+	for _, h := range []struct{ name, value string }{
+		{"Cache-Control", m.CacheControl}, {"Content-Disposition", m.ContentDisposition}, {"Content-Encoding", m.ContentEncoding},
+		{"Content-Language", m.ContentLanguage}, {"Expires", m.Expires},
+	} {
+		if h.value != "" {
+			add("header", h.name)
+		}
+	}
+	for _, name := range sortedKeys(m.User) {
+		if _, isTime := compare.RecordedTime(m); name == store.MTimeKey && isTime || name == store.KindKey {
+			continue // stored as the file's modification time or type
+		}
+		add("metadata", name)
+	}
+	for _, name := range sortedKeys(m.Tags) {
+		add("tag", name)
+	}
+	if m.Redirect != "" {
+		add("website redirect", "")
+	}
+	if m.Class.Name != "" && m.Class.Tier != store.TierStandard {
+		add("storage class", m.Class.Name)
+	}
+	if m.Access != store.AccessUnknown && m.Access != store.AccessPrivate {
+		add("access", string(m.Access))
+	}
+	if m.Encryption != store.EncryptionUnknown {
+		add("encryption", string(m.Encryption))
+	}
+	return lost
+}
+
+// sortedKeys returns the keys of m in order. It does not allocate if m is empty, as most are.
+func sortedKeys(m map[string]string) []string {
+	if len(m) == 0 {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(m))
+}
+
+// lostTime returns a loss if the destination file system could not store the modification time.
+func (b *metadataBuilder) lostTime(dst *store.Object) []store.Loss {
+	want := b.modTime()
+	if !b.job.Destination.Abilities().KeepsModTime() || dst.Kind != store.KindObject || want.IsZero() || want.Sub(dst.ModTime).Abs() <= compare.CoarsestTime {
+		return nil
+	}
+	return []store.Loss{{What: "mtime", Reason: "the file system cannot store the date " + want.Format(time.DateOnly)}}
+}
+
+// rejectedClasses is the set of storage classes that a job's destination has rejected. It is safe
+// for concurrent use.
+type rejectedClasses struct {
+	mu    sync.Mutex
+	names map[string]bool
+}
+
+func (c *rejectedClasses) has(name string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.names[name]
+}
+
+// add adds a class to the set. It always returns true, meaning that the write can be retried
+// without the class.
+func (c *rejectedClasses) add(name string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.names == nil {
+		c.names = map[string]bool{}
+	}
+	c.names[name] = true
+	return true
+}
+
+// withOwner sets opts to preserve the source object's owner, either as the owner of the file or in
+// metadata.
+func (b *metadataBuilder) withOwner(opts *store.PutOptions) {
+	if !b.job.Keep.Owner {
+		return
+	}
+	owner, ok := b.owner()
+	if !ok {
+		return
+	}
+	if b.job.Destination.Abilities().Metadata {
+		opts.Meta = withUser(withUser(opts.Meta, store.UIDKey, strconv.Itoa(owner.UID)), store.GIDKey, strconv.Itoa(owner.GID))
+		return
+	}
+	to, ok := b.job.Destination.(store.OwnerKeeper)
+	if !ok || !to.GivesAway() {
+		b.unsetOwner = &owner
+		return
+	}
+	opts.Owner = &owner
+	opts.Meta.User = maps.Clone(opts.Meta.User)
+	delete(opts.Meta.User, store.UIDKey)
+	delete(opts.Meta.User, store.GIDKey)
+}
+
+// lostOwner returns a loss if the owner could not be set, unless the finished copy has it anyway.
+func (b *metadataBuilder) lostOwner() []store.Loss {
+	if b.unsetOwner == nil {
+		return nil
+	}
+	if to, ok := b.job.Destination.(store.Owned); ok {
+		if have, known := to.Owner(b.key); known && have == *b.unsetOwner {
+			return nil
+		}
+	}
+	return []store.Loss{{What: "owner", Reason: "only root can change the owner of a file"}}
+}
+
+// owner returns the source object's owner, from the file system or from the object's metadata.
+func (b *metadataBuilder) owner() (owner store.Owner, ok bool) {
+	if from, ok := b.job.Source.(store.Owned); ok {
+		return from.Owner(b.src.Name())
+	}
+	if b.src.Meta == nil {
+		return owner, false
+	}
+	uid, err := strconv.ParseUint(b.src.Meta.User[store.UIDKey], 10, 31)
+	if err != nil {
+		return owner, false
+	}
+	gid, err := strconv.ParseUint(b.src.Meta.User[store.GIDKey], 10, 31)
+	return store.Owner{UID: int(uid), GID: int(gid)}, err == nil
+}
+
+// keepOwners configures the destination to give directories the same owners as at the source.
+func (job *Job) keepOwners() {
+	from, owned := job.Source.(store.Owned)
+	if to, ok := job.Destination.(store.OwnerKeeper); ok && owned && job.Keep.Owner && to.GivesAway() {
+		to.KeepOwners(from)
+	}
+}
+
+// lostFeatures returns a loss for each feature of the source that a finished copy lacks. lost holds the
+// losses that are already known.
+func (c *copier) lostFeatures(lost []store.Loss) []store.Loss {
+	// A server-side copy keeps the tags, or has reported why it did not.
+	tags := c.serverSide || len(c.meta.details.Tags) > 0 || slices.ContainsFunc(lost, func(l store.Loss) bool { return l.What == tagLoss })
+	return c.source.features.losses(c.job.keptFeatures() | store.FeatureTags.If(tags) | store.FeatureRedirect.If(c.job.keepsRedirect(&c.src)))
+}
+
+// seenFeatures collects the store.Features of one source object from the responses that its copy
+// receives anyway. It is safe for concurrent use, because parts are read in parallel.
+type seenFeatures struct{ bits atomic.Uint32 }
+
+func (s *seenFeatures) add(o *store.Object) { s.bits.Or(uint32(o.Features)) }
+
+// losses returns one loss for each feature seen that is not in kept. Versions are reported for the
+// whole bucket, because a version ID does not prove that the object has older versions.
+func (s *seenFeatures) losses(kept store.Features) (lost []store.Loss) {
+	for feature, name := range (store.Features(s.bits.Load()) &^ (kept | store.FeatureVersions)).All() {
+		reason := "Brigade does not copy it"
+		switch feature {
+		case store.FeatureHardLink:
+			reason = "the file was copied as a separate object; keeping links requires preserve.hard_links=true and a file system as the destination"
+		case store.FeatureRetention, store.FeatureLegalHold:
+			reason = "locks are copied only with versions: all and preserve.object_lock"
+		case store.FeatureTags:
+			reason = "tags are copied only with preserve.tags"
+		case store.FeatureRedirect:
+			reason = redirectOmitted
+		case store.FeatureXattrs:
+			reason = "extended attributes are copied only with preserve.xattrs"
+		}
+		lost = append(lost, store.Loss{What: name, Reason: reason})
+	}
+	return lost
+}
+
+// tagsLostByStreaming returns a loss if a denied server-side copy would have kept the object's tags.
+func (c *copier) tagsLostByStreaming(ctx context.Context) []store.Loss {
+	denied := c.copyDenial != nil || !c.serverSide && c.job.learned.copyDenials.consecutive.Load() >= maxCopyDenials
+	if !denied || c.job.Keep.Tags || !c.job.Destination.Abilities().Tags || len(c.meta.details.Tags)+len(c.meta.lost) > 0 ||
+		!access.MayHaveTags(ctx, c.requests.Source(), c.src.Name()) {
+		return nil
+	}
+	return []store.Loss{{What: "tag", Reason: "the source's tags, if any, were not copied, because the server-side copy was denied"}}
+}
+
+// readXattrs reads the source file's extended attributes if the job preserves them.
+func (b *metadataBuilder) readXattrs(ctx context.Context) error {
+	if !b.job.keepsXattrs() {
+		return nil
+	}
+	err := b.requests.RetryRead(ctx, func() (err error) {
+		b.xattrs, err = xattr.Start(b.job.Source, b.job.Destination, b.src.Name())
+		return err
+	})
+	if store.ClassOf(err) == store.NotFound {
+		err = fmt.Errorf("%w: %w", errVanished, err)
+	}
+	return sourceErr(err)
+}
+
+// withXattrs adds the extended attributes to opts, if the job preserves them.
+func (b *metadataBuilder) withXattrs(opts *store.PutOptions) {
+	if b.xattrs == nil {
+		return
+	}
+	b.xattrs.AddTo(opts, b.src.Meta)
+	next := opts.BeforeCommit
+	opts.BeforeCommit = func() error {
+		if b.xattrs.Misplaced(&store.Object{Written: b.source.ctime, Identity: b.source.identity}) {
+			return b.changedError(errors.New("it was modified after its capabilities were read"))
+		}
+		return next()
+	}
+}
+
+// lostXattrs returns the attributes that the finished write lost, and those of the directories above
+// it that no other object has reported yet.
+func (b *metadataBuilder) lostXattrs() []store.Loss {
+	if b.xattrs == nil {
+		return nil
+	}
+	b.source.features.bits.And(^uint32(store.FeatureXattrs)) // they are reported one by one instead
+	return append(b.xattrs.Lost(), b.job.dirXattrs.Above(b.job.Source, b.job.Destination, b.src.Name())...)
+}
+
+// keepPermissions configures a file system destination to copy file permissions from the original
+// files.
+func (job *Job) keepPermissions() {
+	to, ok := job.Destination.(store.PermissionKeeper)
+	if !ok {
+		return
+	}
+	if files, ok := to.(store.FileSystem); ok && job.Type == TypeCopy && (job.Keep.DirTimes || job.Keep.Xattrs) {
+		files.UnlockDirs() // the Finish task restores their permissions
+	}
+	if job.BackupDir != "" || job.trash() != "" {
+		to.KeepPermissions(originals{job})
+	} else if from, ok := job.Source.(store.PermissionSource); ok {
+		to.KeepPermissions(from)
+	}
+}
+
+const (
+	encryptionLoss    = "encryption" // the store.Loss.What of encryption
+	encryptionOmitted = "the copy was written without preserve.encryption, and has only the destination's default"
+)
+
+// lostEncryption returns a loss if the copy may lack the encryption that the job asked for, or else
+// that of its source.
+func (b *metadataBuilder) lostEncryption() []store.Loss {
+	switch policy := store.WritePolicyOf(b.job.Destination); {
+	case policy.CustomerKey:
+		return nil
+	case policy.Unconfirmed:
+		return []store.Loss{{What: encryptionLoss, Name: policy.Options.SSE, Reason: "the server did not confirm it, and may not support the sse option"}}
+	case policy.DefaultKeyUnknown && b.job.Keep.Encryption && hasOwnKey(&b.src):
+		return []store.Loss{{What: encryptionLoss, Name: string(store.EncryptionKMS),
+			Reason: "the copy has the bucket's default encryption, which could not be read; set sse_kms_key_id to choose a key"}}
+	case !b.job.Keep.Encryption && policy.Options.SSE == "" && encryptionOf(&b.src) == store.EncryptionCustomer:
+		return []store.Loss{{What: encryptionLoss, Name: string(store.EncryptionCustomer),
+			Reason: "the copy was written without destination.sse_c_key, and has only the destination's default"}}
+	case !b.job.Keep.Encryption && policy.Options.SSE == "" && b.weakensEncryption(policy.Confirmed):
+		return []store.Loss{{What: encryptionLoss, Name: string(b.src.Meta.Encryption), Reason: encryptionOmitted}}
+	}
+	return nil
+}
+
+// weakensEncryption reports whether the source object has an encryption that the destination is not
+// known to apply by default. confirmed is the encryption that its responses have shown.
+func (b *metadataBuilder) weakensEncryption(confirmed store.Encryption) bool {
+	switch {
+	case encryptionOf(&b.src) == store.EncryptionUnknown || confirmed == store.EncryptionKMS:
+		return false
+	case hasOwnKey(&b.src):
+		return true
+	}
+	// A source that encrypts every object shows no choice of its owner.
+	return confirmed == store.EncryptionUnknown && !b.job.Destination.Abilities().AlwaysEncrypts && !b.job.Source.Abilities().AlwaysEncrypts
+}
+
+// lacksEncryption reports whether dst has a weaker encryption than its source. Both come from a Stat.
+func (job *Job) lacksEncryption(src, dst *store.Object) bool {
+	if !job.isEncrypted(src) || hasOwnKey(dst) || encryptionOf(dst) == encryptionOf(src) {
+		return false
+	}
+	return hasOwnKey(src) || !job.Destination.Abilities().AlwaysEncrypts
+}
+
+// isEncrypted reports whether src has an encryption that its owner chose.
+func (job *Job) isEncrypted(src *store.Object) bool {
+	return encryptionOf(src) != store.EncryptionUnknown && (hasOwnKey(src) || !job.Source.Abilities().AlwaysEncrypts)
+}
+
+// DropsEncryption reports whether the job would not request the encryption of src for its copy, which
+// then has only the default of its bucket. src must come from a Stat.
+func (job *Job) DropsEncryption(src *store.Object) bool {
+	policy := store.WritePolicyOf(job.Destination)
+	return !job.Keep.Encryption && policy.Options.SSE == "" && !policy.CustomerKey && job.lacksEncryption(src, &store.Object{})
+}
+
+// hasOwnKey reports whether the metadata of o shows encryption with a KMS key or a customer key. The
+// ETag of such an object may look like an MD5, but is not derived from the content.
+func hasOwnKey(o *store.Object) bool {
+	return encryptionOf(o) == store.EncryptionKMS || encryptionOf(o) == store.EncryptionCustomer
+}
+
+// writesKMS reports whether the destination is known to encrypt new objects with a KMS key.
+func (b *metadataBuilder) writesKMS() bool {
+	policy := store.WritePolicyOf(b.job.Destination)
+	return policy.Confirmed == store.EncryptionKMS || policy.Options.KMSKeyID != ""
+}
+
+func encryptionOf(o *store.Object) store.Encryption {
+	if o.Meta == nil {
+		return store.EncryptionUnknown
+	}
+	return o.Meta.Encryption
+}
+
+// Some S3-compatible servers accept metadata and then drop or change it. Ceph, for example, stores
+// the name a_b as a-b. A job therefore reads back the first object that it writes with each
+// property, and reports a property that did not survive as lost for every object that has it.
+
+// maxKnownProperties limits the memory of a job's storedProperties. An object with a further
+// property is always read back.
+const maxKnownProperties = 10_000
+
+// property identifies values that a server can be expected to treat alike.
+type property struct {
+	how        string // the Result.How of the write
+	what, name string // as in store.Loss
+	unusual    bool   // the value is not a short run of printable ASCII characters
+}
+
+// storedProperties remembers whether a job's destination keeps each property. It is safe for
+// concurrent use.
+type storedProperties struct {
+	mu   sync.RWMutex
+	kept map[property]bool
+}
+
+func (s *storedProperties) get(p property) (kept, known bool) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	kept, known = s.kept[p]
+	return kept, known
+}
+
+func (s *storedProperties) set(p property, kept bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.kept == nil {
+		s.kept = map[property]bool{}
+	}
+	if len(s.kept) < maxKnownProperties {
+		s.kept[p] = kept
+	}
+}
+
+// eachProperty calls visit for the properties in m. It omits defaults, and also Content-Type and
+// the modification time, which nearly every object has, so that a plain copy needs no extra request.
+func eachProperty(m *store.Metadata, visit func(what, name, value string)) {
+	for _, h := range [...]struct{ name, value string }{
+		{"Cache-Control", m.CacheControl}, {"Content-Disposition", m.ContentDisposition}, {"Content-Encoding", m.ContentEncoding},
+		{"Content-Language", m.ContentLanguage}, {"Expires", m.Expires},
+	} {
+		if h.value != "" {
+			visit("header", h.name, h.value)
+		}
+	}
+	for name, value := range m.User {
+		if name != store.MTimeKey {
+			visit("metadata", name, value)
+		}
+	}
+	for name, value := range m.Tags {
+		visit("tag", name, value)
+	}
+	if m.Redirect != "" {
+		visit("website redirect", "", m.Redirect)
+	}
+	if m.Class.Name != "" && m.Class.Tier != store.TierStandard {
+		visit("storage class", m.Class.Name, "")
+	}
+	if m.Access != store.AccessUnknown && m.Access != store.AccessPrivate {
+		visit("access", string(m.Access), "")
+	}
+	if m.Encryption != store.EncryptionUnknown {
+		visit("encryption", string(m.Encryption), "")
+	}
+}
+
+func isUnusual(value string) bool {
+	return len(value) > 128 || value != strings.TrimSpace(value) || strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r > '~' })
+}
+
+// lostAtDestination returns the properties of the finished write that the destination does not keep.
+// If it cannot read the object back, it reports nothing, and a later object tries again.
+func (b *metadataBuilder) lostAtDestination(ctx context.Context, learned *storedProperties) (lost []store.Loss) {
+	var stored map[store.Loss]string
+	read := false
+	eachProperty(&b.written, func(what, name, value string) {
+		p, loss := property{b.res.How, what, name, isUnusual(value)}, store.Loss{What: what, Name: name}
+		kept, known := learned.get(p)
+		if !known && !read {
+			stored, read = b.readStored(ctx), true
+		}
+		if stored != nil {
+			have, exists := stored[loss]
+			kept, known = exists && have == value, true
+			learned.set(p, kept)
+		}
+		if known && !kept {
+			loss.Reason = "the destination accepted it, but dropped or changed it"
+			lost = append(lost, loss)
+		}
+	})
+	slices.SortFunc(lost, func(a, b store.Loss) int { return cmp.Or(cmp.Compare(a.What, b.What), cmp.Compare(a.Name, b.Name)) })
+	return lost
+}
+
+// readStored returns the values of the properties that the written object has, or nil if they are
+// unknown. A property that the credentials may not read is taken to be as it was sent.
+func (b *metadataBuilder) readStored(ctx context.Context) map[store.Loss]string {
+	to := b.requests.Destination()
+	o, err := to.Stat(ctx, b.key)
+	if store.IsDenied(err) {
+		o.Meta, o.ETag, err = &b.written, b.res.Destination.ETag, nil
+	}
+	if etag := b.res.Destination.ETag; err != nil || o.Meta == nil || etag != "" && etag != o.ETag {
+		return nil
+	}
+	m := *o.Meta
+	want := store.Details{Tags: len(b.written.Tags) > 0, Access: b.written.Access != store.AccessUnknown && b.written.Access != store.AccessPrivate}
+	if details, ok := to.Raw.(store.TagACLReader); ok && want != (store.Details{}) {
+		m.Tags, m.Access = nil, store.AccessUnknown
+		err := b.requests.RetryRead(ctx, func() error {
+			return to.Call(ctx, request.OpStat, func(ctx context.Context) error {
+				_, err := details.Detail(ctx, b.key, want, &m)
+				return err
+			})
+		})
+		if store.IsDenied(err) {
+			m.Tags, m.Access = b.written.Tags, b.written.Access
+		} else if err != nil {
+			return nil
+		}
+	}
+	values := map[store.Loss]string{}
+	eachProperty(&m, func(what, name, value string) { values[store.Loss{What: what, Name: name}] = value })
+	return values
+}
+
+// checkStoredMetadata adds the metadata that the destination of job did not keep to the losses of a
+// successful copy.
+func (c *copier) checkStoredMetadata(ctx context.Context, job *Job) {
+	if store.MayIgnoreHeaders(job.Destination) && !job.WriteOnly && !c.res.Found && job.Verify != "none" {
+		c.meta.addLosses(c.meta.lostAtDestination(ctx, &job.learned.storedProperties)...)
+	}
 }

@@ -25,13 +25,6 @@ type replacer struct {
 	saved       string        // the directory that holds its backup
 }
 
-// checksBeforeOverwrite reports whether the job examines a destination object before overwriting
-// it.
-func (job *Job) checksBeforeOverwrite() bool { return job.readsBeforeOverwrite() || job.isProtected() }
-
-// readsBeforeOverwrite reports whether that examination needs more than a listing entry.
-func (job *Job) readsBeforeOverwrite() bool { return job.Update || job.BackupDir != "" }
-
 // replaceObject runs the copy of an item for a job that checks before overwriting, or that never
 // overwrites.
 func (t *taskRun) replaceObject(ctx context.Context, c *copier, it *item) Result {
@@ -390,9 +383,6 @@ func (t *taskRun) resemblesCopy(ctx context.Context, src, dst *store.Object) (bo
 
 // errExists ends a copy because the destination has a different object at the key.
 var errExists = errors.New(record.CodeKeptExisting.Text())
-
-// keepsExisting reports whether the job must not overwrite any object.
-func (job *Job) keepsExisting() bool { return job.Compare == "missing" && job.Type == TypeCopy }
 
 // skipsExisting reports whether any existing object counts as equal to its source. A watching job
 // compares the two instead, because it must report the keys that are out of sync.

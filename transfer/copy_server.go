@@ -270,12 +270,6 @@ type copyDenials struct {
 	logged      atomic.Bool
 }
 
-// copiesServerSide reports whether the job should try a server-side copy for the next object.
-func (job *Job) copiesServerSide() bool {
-	by, ok := job.Destination.(store.Copier)
-	return ok && !job.NoServerSideCopy && job.learned.copyDenials.consecutive.Load() < maxCopyDenials && by.CanCopyFrom(job.Source)
-}
-
 // streamsAfter reports whether an object should be streamed after its server-side copy returned
 // err. A server-side copy can need permissions that streaming does not, such as those for tags.
 func (c *copier) streamsAfter(err error) bool {

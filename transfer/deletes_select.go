@@ -8,12 +8,43 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/escape"
 )
+
+// Deletes configures how a job handles objects that exist only at the destination. A pass first
+// finds all such objects. The state machine then checks the totals, and only then creates the tasks
+// that delete them.
+type Deletes struct {
+	Apply bool // if false, the pass only reports what it would delete
+	// Trash is the destination directory, ending in "/", that deleted objects are moved to. It is
+	// "" if the job has no trash.
+	Trash string
+	// Excluded also deletes the destination objects that the job's filter excludes.
+	Excluded bool
+	// PruneDirs removes the destination directories that deleting has emptied.
+	PruneDirs bool
+	// Others returns the reason why this job must not delete key, for example because another job
+	// copies to it, or "" if there is no such reason. It may be nil.
+	Others func(key string) string
+	// Moved is like Others, for the keys that a move has brought from the same source.
+	Moved func(key string) string
+	// Unversioned reports whether a source that shows a point in time keeps no versions of key. It may
+	// be nil.
+	Unversioned func(key string) bool
+
+	overlaps overlaps
+}
+
+// applied reports whether the job actually deletes objects.
+func (d *Deletes) applied() bool { return d != nil && d.Apply }
+
+// staysFor is the prefix of the reason recorded for a destination-only object that is not deleted.
+var staysFor = record.CodeNotSelected.Text()
 
 // maxExtraStats is the number of destination-only objects that a scan or preview examines
 // concurrently.
@@ -162,27 +193,6 @@ func (t *taskRun) settleExtra(ctx context.Context, o *store.Object) (*keyResult,
 	return t.extraRecord(o, byTime), nil
 }
 
-// countHeld returns 1 if a settled object existed at the destination before this pass, and 0
-// otherwise. The limit delete.max_share is a fraction of the objects that existed before the pass.
-// If newly copied objects counted too, a job with the wrong source could copy enough objects to be
-// allowed to delete all the original ones.
-func (job *Job) countHeld(dst *store.Object, v compare.Result, done *keyResult) int64 {
-	switch {
-	case job.Deletes == nil || done.Counts.Copied+done.Counts.Skipped == 0:
-		return 0
-	case done.Record.Recovered && done.Record.SavedIn() != "":
-		// There is a backup, so the task's previous owner overwrote an existing object.
-		return 1
-	case dst == nil && v != compare.Equal && v != compare.Differs:
-		// An entry of a list cut has no dst, but Equal or Differs still shows that the object
-		// existed.
-		return 0
-	case dst != nil && job.writtenThisPass(dst):
-		return 0
-	}
-	return 1
-}
-
 // arrivalSlack is how far a write's timestamp may lag behind its true time. File systems use a
 // clock that ticks every few milliseconds, and a store's clock is measured over the network.
 const arrivalSlack = 200 * time.Millisecond
@@ -253,17 +263,64 @@ func (job *Job) recentSince() time.Time {
 	return job.PassStart.Add(-arrivalSlack)
 }
 
-// arrivalsSince returns the time, by the destination's clock, from which new objects are protected
-// from deletion. It is zero if the job does not delete.
-func (job *Job) arrivalsSince() time.Time {
-	if job.Deletes == nil {
-		return time.Time{}
+// With Deletes.Excluded, a source object that the filter rejects is treated as if it did not exist.
+// Its key gets two records: the source object is filtered, and its copy is an extra that is deleted
+// under the same limits and checks as any other.
+
+// deletesExcluded reports whether the job deletes the destination objects that its filter excludes.
+func (job *Job) deletesExcluded() bool { return job.selectsDeletions() && job.Deletes.Excluded }
+
+// protectingFilter returns the filter outside of which no destination object may be deleted.
+func (job *Job) protectingFilter() *filter.Filter {
+	if job.deletesExcluded() {
+		return job.Filter.Scope()
 	}
-	if job.isProtected() {
-		return job.ProtectSince.Add(job.Skew - protectSlack)
+	return job.Filter
+}
+
+// disowns reports whether the copy of the source object src is unwanted. An entry that the source
+// skips or cannot read, such as a symbolic link, has no size or age to judge, so its copy stays.
+func (job *Job) disowns(src *store.Object) bool {
+	return job.deletesExcluded() && src.Err == nil && src.Kind != store.KindSkipped && job.Filter.Rejects(src)
+}
+
+// isExcludedCopy reports whether dst is an unwanted copy of src. The argument dst may be nil.
+func (job *Job) isExcludedCopy(src, dst *store.Object) bool {
+	return dst != nil && job.disowns(src) && dst.Kind != store.KindDir && !job.isBackup(dst.Key)
+}
+
+// selectExcluded marks dst for deletion if it is an unwanted copy of src, whose result is done. If
+// the copy has to stay, selectExcluded adds the reason to the record of src instead.
+func (t *taskRun) selectExcluded(done *keyResult, src, dst *store.Object) {
+	if !t.job.isExcludedCopy(src, dst) {
+		if dst != nil && t.job.deletesExcluded() && t.job.Filter.Disputes(src) {
+			done.Record.Reason += "; its copy was " + staysFor + filter.Ambiguous
+		}
+		return
 	}
-	if job.Follower {
-		return job.PassStart.AddDate(100, 0, 0) // never
+	if why := t.job.keepReason(dst); why != "" {
+		done.Record.Reason += "; its copy was " + staysFor + why
+		return
 	}
-	return job.recentSince().Add(job.Skew)
+	r := t.record(dst)
+	r.Outcome, r.Reason = record.Extra, record.ReasonExcludedToDelete
+	t.job.noteLinked(&r, dst)
+	done.Excluded, done.Counts.Extra, done.Counts.ToDelete = &r, 1, 1
+}
+
+// sourceKeepReason returns why the destination's copy of src, which exists at the source, must not
+// be deleted, or "" if it may be. If the destination is the source under another name, the copy is
+// the source object itself; only a probe can show that.
+func (t *taskRun) sourceKeepReason(ctx context.Context, src *store.Object, mayProbe bool) (string, error) {
+	if !t.job.disowns(src) {
+		return record.CodeKeptAtSource.Text(), nil
+	}
+	if !mayProbe {
+		return "", nil
+	}
+	same, err := t.containsSource(ctx, "")
+	if same {
+		return "it belongs to the source, which is the destination under a different name", nil
+	}
+	return "", err
 }

@@ -78,28 +78,6 @@ func (e *Engine) Outages() []breaker.Outage { return e.hub.Outages() }
 // Bottlenecks returns the recent bottleneck of each job with tasks on this node, keyed by job ID.
 func (e *Engine) Bottlenecks() map[string]request.Bottleneck { return e.hub.Bottlenecks() }
 
-func (e *Engine) requestConfig() request.Config {
-	return request.Config{
-		Now: e.Now, Jitter: e.Jitter, Sleep: e.Sleep, Log: e.Log, Meter: &e.Meter, Observer: e.Watcher,
-		Slots: e.Slots, Memory: e.Memory, Load: e.Load, StartAt: e.StartAt,
-		// Allow enough bodies that the link stays busy when one ends, but no more than an eighth of
-		// the node's slots.
-		MinBodies: int(max(1, min(4, e.concurrency/8))),
-	}
-}
-
-// requestJob returns the description of the job's stores that package request needs.
-func (job *Job) requestJob() request.Job {
-	streak := &job.copies.streak
-	return request.Job{
-		ID: job.ID, Key: job, Writes: job.Type == TypeCopy, Traffic: job.Traffic,
-		Source: request.Side{Store: job.Source, Endpoint: job.SourceEndpoint, Layer: streakLayer{streak, store.RoleSource}},
-		Destination: request.Side{
-			Store: job.Destination, Endpoint: job.DestinationEndpoint, Layer: streakLayer{streak, store.RoleDestination},
-		},
-	}
-}
-
 // Retry runs an operation outside of any task, with the same retry policy that tasks use.
 func Retry(ctx context.Context, operation func() error) error {
 	return request.Plain(nil).Retry(ctx, operation)

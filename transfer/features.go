@@ -2,10 +2,10 @@ package transfer
 
 import (
 	"context"
-	"slices"
-	"sync/atomic"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -37,19 +37,6 @@ func (job *Job) SourceFeatures(ctx context.Context) store.Features {
 	return found &^ job.keptFeatures()
 }
 
-// keptFeatures returns the features that the job's options preserve.
-func (job *Job) keptFeatures() store.Features {
-	return job.Histories.Features() | store.FeatureTags.If(job.Keep.Tags) | store.FeatureRedirect.If(job.Keep.Redirects)
-}
-
-// lostFeatures returns a loss for each feature of the source that a finished copy lacks. lost holds the
-// losses that are already known.
-func (c *copier) lostFeatures(lost []store.Loss) []store.Loss {
-	// A server-side copy keeps the tags, or has reported why it did not.
-	tags := c.serverSide || len(c.meta.details.Tags) > 0 || slices.ContainsFunc(lost, func(l store.Loss) bool { return l.What == tagLoss })
-	return c.source.features.losses(c.job.keptFeatures() | store.FeatureTags.If(tags) | store.FeatureRedirect.If(c.job.keepsRedirect(&c.src)))
-}
-
 // sampleVersions returns FeatureVersions if one sample object has a version ID. It picks a recent
 // object, because those written before versioning was enabled have none.
 func (job *Job) sampleVersions(ctx context.Context) store.Features {
@@ -75,30 +62,46 @@ func (job *Job) sampleVersions(ctx context.Context) store.Features {
 	return (o.Features & store.FeatureVersions).If(err == nil)
 }
 
-// seenFeatures collects the store.Features of one source object from the responses that its copy
-// receives anyway. It is safe for concurrent use, because parts are read in parallel.
-type seenFeatures struct{ bits atomic.Uint32 }
+// A task that is killed takes with it the losses that it has not committed. Its next owner does not read
+// the objects that were already copied, so it stats them to find the features that their copies lack.
 
-func (s *seenFeatures) add(o *store.Object) { s.bits.Or(uint32(o.Features)) }
+const reasonMissingInCopy = "the copy does not have it"
 
-// losses returns one loss for each feature seen that is not in kept. Versions are reported for the
-// whole bucket, because a version ID does not prove that the object has older versions.
-func (s *seenFeatures) losses(kept store.Features) (lost []store.Loss) {
-	for feature, name := range (store.Features(s.bits.Load()) &^ (kept | store.FeatureVersions)).All() {
-		reason := "Brigade does not copy it"
-		switch feature {
-		case store.FeatureHardLink:
-			reason = "the file was copied as a separate object; keeping links requires preserve.hard_links=true and a file system as the destination"
-		case store.FeatureRetention, store.FeatureLegalHold:
-			reason = "locks are copied only with versions: all and preserve.object_lock"
-		case store.FeatureTags:
-			reason = "tags are copied only with preserve.tags"
-		case store.FeatureRedirect:
-			reason = redirectOmitted
-		case store.FeatureXattrs:
-			reason = "extended attributes are copied only with preserve.xattrs"
-		}
-		lost = append(lost, store.Loss{What: name, Reason: reason})
+// inspectsCopies reports whether the task checks for the losses of a previous owner's copies.
+func (e *taskEnv) inspectsCopies() bool {
+	_, hasFeatures := e.job.Source.(store.BucketInspector)
+	return hasFeatures && e.task.Takeover && e.job.Type == TypeCopy
+}
+
+// inspectCopy adds the features and the encryption that the copy of src lacks to r. The stores of
+// requests must address the two objects. A copy that cannot be statted is taken to have none of them.
+func (e *taskEnv) inspectCopy(ctx context.Context, requests request.Client, src *store.Object, r *record.Record) error {
+	from, err := requests.Source().Stat(ctx, src.Name())
+	if err != nil {
+		return abortedOnly(ctx, err)
 	}
-	return lost
+	kept := e.job.keptFeatures() | store.FeatureVersions
+	if from.Features&^kept == 0 && !e.job.isEncrypted(&from) {
+		return nil
+	}
+	to, err := requests.Destination().Stat(ctx, src.Key)
+	if err := abortedOnly(ctx, err); err != nil {
+		return err
+	}
+	var seen seenFeatures
+	seen.add(&from)
+	lost := seen.losses(kept | to.Features)
+	if e.job.lacksEncryption(&from, &to) {
+		lost = append(lost, store.Loss{What: encryptionLoss, Name: string(encryptionOf(&from)), Reason: reasonMissingInCopy})
+	}
+	r.Lost = record.MergeLosses(r.Lost, record.LossLines(lost))
+	return nil
+}
+
+// abortedOnly returns err if it must end the task, and nil otherwise.
+func abortedOnly(ctx context.Context, err error) error {
+	if ctx.Err() != nil || request.IsAborted(err) {
+		return err
+	}
+	return nil
 }

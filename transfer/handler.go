@@ -1,8 +1,13 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
+	"slices"
+	"sync"
+	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
@@ -68,6 +73,37 @@ func (t *taskRun) newVerifyHandler() *verify.Handler {
 	}
 }
 
+// keyWorker is the environment of the keys that need requests. It is safe for concurrent use.
+type keyWorker struct {
+	*taskRun
+	copyCommitter Committer // lets the task share the parts of its uploads with other nodes
+	attempted     *sync.Map // see pipeline.attempted
+}
+
+// itemOf returns the item behind a key, and its worker.
+func itemOf(k handler.Key) (*item, *keyWorker) {
+	it := k.(*item)
+	return it, it.worker
+}
+
+// process passes a key that needs requests to the task's handler. It returns an error if the result
+// shows that the job cannot continue.
+func (w *keyWorker) process(ctx context.Context, it *item) (*keyResult, error) {
+	done, err := w.handler.Handle(ctx, it)
+	if err == nil && len(w.task.Uploads) > 0 {
+		tried := done.Record.Outcome == record.Failed || done.Record.Outcome == record.Copied && !done.Record.Recovered
+		if tried && it.resumed && slices.ContainsFunc(w.task.Uploads, func(u Upload) bool { return u.Key == it.key() }) {
+			w.attempted.Store(it.key(), true)
+		}
+		err = w.dropUploads(ctx, it.key())
+	}
+	if err != nil {
+		return nil, err
+	}
+	w.job.copies.streak.note(w.traits.ReadOnly, it, done)
+	return done, cmp.Or(w.job.stopAt(done), w.stopIfThrottled(done))
+}
+
 // passHandler handles the keys of a pass. It settles those that the source does not have, and passes
 // the others to the embedded handler.
 type passHandler struct{ handler.Handler }
@@ -113,6 +149,19 @@ func (h passHandler) lookUpAndHandle(ctx context.Context, w *keyWorker, it *item
 	return h.Handler.Handle(ctx, it)
 }
 
+// archivedHandler applies Job.Archived to the keys that the embedded handler could not read.
+type archivedHandler struct{ handler.Handler }
+
+// Handle implements handler.Handler.
+func (h archivedHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
+	done, err := h.Handler.Handle(ctx, k)
+	if err != nil || done.Class != string(store.Archived) {
+		return done, err
+	}
+	it, w := itemOf(k)
+	return w.settleArchived(ctx, it.src, done)
+}
+
 // watchingHandler wraps the handler of a job that watches its source. Such a job sees an object again
 // after each change, so an object that keeps changing has not failed.
 type watchingHandler struct{ handler.Handler }
@@ -132,6 +181,79 @@ func excuseSourceChange(done *keyResult) {
 	if class == store.Changed || class == store.Precondition && record.CodeSourceError.In(done.Record.Reason) {
 		done.Record.Outcome, done.Record.Class, done.Class = record.Changed, "", ""
 		done.Counts.Failed, done.Counts.Changed = 0, 1
+	}
+}
+
+// settle returns the counts and record for a key with the given outcome.
+func (t *taskRun) settle(o *store.Object, outcome record.Outcome, reason string) *keyResult {
+	s := new(keyResult) // settle is inlined, so a scan can keep s on its stack
+	t.settleInto(s, o, outcome, reason)
+	return s
+}
+
+func (t *taskRun) settleInto(s *keyResult, o *store.Object, outcome record.Outcome, reason string) {
+	s.Record, s.Counts.BytesFound = t.record(o), o.Size
+	if outcome == record.Copied && reason == "" && t.job.Carried.Failed(o.Key) {
+		reason = copiedAgain
+	}
+	s.Record.Outcome, s.Record.Reason = outcome, reason
+	switch outcome {
+	case record.Skipped:
+		s.Counts.Skipped, s.Counts.BytesSkipped = 1, o.Size
+	case record.Filtered:
+		s.Counts.Filtered = 1
+		if s.Record.IsConflict() {
+			s.Counts.Conflicts = 1
+		} else if s.Record.IsKeptDifferent() {
+			s.Counts.Kept = 1
+		}
+	case record.Vanished:
+		s.Counts.Vanished = 1
+	case record.Changed:
+		s.Counts.Changed = 1
+	case record.Failed:
+		s.Counts.Failed = 1
+	}
+}
+
+// fail returns the result for a failed key.
+func (t *taskRun) fail(o *store.Object, class, reason string) *keyResult {
+	s := t.settle(o, record.Failed, reason)
+	s.Record.Class, s.Class = class, class
+	return s
+}
+
+func (t *taskRun) record(o *store.Object) record.Record {
+	r := record.Record{
+		Size: o.Size, ModTime: record.ValidTime(o.ModTime), Version: o.ETag, Task: t.task.ID, Epoch: t.task.Epoch,
+		Node: t.engine.Name, Nonce: t.job.Nonce, At: time.UnixMilli(t.engine.Now().UnixMilli()).UTC(),
+	}
+	r.SetKey(o.Key)
+	if o.Kind == store.KindSymlink { // a link's content is its target
+		r.Sums = checksum.Sum(checksum.Set{CRC64NVME: true}, []byte(o.Target)).Hex()
+	}
+	return r
+}
+
+const classMissing, classDiffers = handler.ClassMissing, handler.ClassDiffers
+
+// settleError converts an error for one key into that key's outcome, or returns it if it must end
+// the task. NotFound counts as vanished only if it comes from the source; from the destination it
+// is a failure.
+func (t *taskRun) settleError(ctx context.Context, src *store.Object, err error) (*keyResult, error) {
+	switch class := store.ClassOf(err); {
+	case err == nil:
+		return nil, nil
+	case ctx.Err() != nil:
+		return nil, context.Cause(ctx)
+	case request.IsAborted(err):
+		return nil, err // the error is not about this object
+	case class == store.NotFound && isSourceErr(err):
+		return t.settle(src, record.Vanished, "gone from the source"), nil
+	case isSourceErr(err) && store.WhySkipped(err) != "":
+		return t.settle(src, record.Filtered, store.WhySkipped(err)), nil
+	default:
+		return t.fail(src, string(class), err.Error()), nil
 	}
 }
 

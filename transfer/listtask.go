@@ -254,36 +254,6 @@ func (t *taskRun) clean(ctx context.Context, s store.TempCleaner, keys []string)
 	return err
 }
 
-// tempCleaner removes the temporary files left by a crashed owner of a range task. It cleans each
-// directory as the task reaches it.
-type tempCleaner struct {
-	t    *taskRun
-	s    store.TempCleaner // nil if there is nothing to clean
-	seen string            // the directory that was cleaned last
-	any  bool
-}
-
-func (t *taskRun) newCleaner() *tempCleaner {
-	c := &tempCleaner{t: t}
-	if s, ok := t.job.Destination.(store.TempCleaner); ok && t.task.Takeover {
-		c.s = s
-	}
-	return c
-}
-
-// before must be called with each key before that key is processed.
-func (c *tempCleaner) before(ctx context.Context, key string) error {
-	if c.s == nil {
-		return nil
-	}
-	dir := parent(key)
-	if c.any && dir == c.seen {
-		return nil
-	}
-	c.seen, c.any = dir, true
-	return c.t.clean(ctx, c.s, []string{key})
-}
-
 // parent returns key up to and including its last "/".
 func parent(key string) string {
 	for i := len(key) - 1; i >= 0; i-- {

@@ -42,18 +42,6 @@ func (job *Job) partBounds(to store.MultipartUploader) partBounds {
 	return partBounds{minSize: smallest, maxSize: largest, maxParts: most, chosen: job.PartSize}
 }
 
-// multipartThreshold returns the size in bytes at which objects are uploaded in parts. A threshold
-// set by the job is capped by the destination's maximum part size, because every store accepts at
-// least that much in a single request.
-func (job *Job) multipartThreshold(t *Tuning) int64 {
-	to, ok := job.Destination.(store.MultipartUploader)
-	if !ok || job.PartsFrom == 0 {
-		return t.MultipartMin
-	}
-	_, largest, _ := to.PartLimits()
-	return min(job.PartsFrom, max(largest, t.MultipartMin))
-}
-
 // choose returns the job's part size, increased if the object would otherwise have too many parts.
 func (b *partBounds) choose(size int64, t *Tuning) int64 {
 	part := max(b.chosen, b.minSize)

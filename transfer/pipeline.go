@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/bundle"
+	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -70,6 +72,81 @@ type queuedKey struct {
 	failedClass string // in a retry, the class of the earlier failure; otherwise ""
 	failedBytes int64  // the bytes that were counted for the earlier failure
 }
+
+// item holds the state of one key in a copy task.
+type item struct {
+	src         *store.Object // nil if only the destination has the key
+	dst         *store.Object
+	verdict     compare.Result
+	reason      string         // why the key is filtered or marked for deletion; otherwise ""
+	listed      bool           // src came from the task's own source listing
+	line        int64          // in a list task, the key's line number
+	failedClass string         // in a retry, the class of the earlier failure
+	sampled     bool           // the key is in a task for changes, but is not known to have changed
+	failedBytes int64          // the bytes that were counted for the earlier failure
+	gone        bool           // a retry found that the key no longer exists at the source
+	listEntry   *listEntry     // set if the key comes from a key list and has not been looked up
+	nominee     *record.Record // in a move task, the key's committed record
+	toDelete    bool           // dst is marked for deletion
+	childless   bool           // classifyNext found the key to be new, and to hide no other
+
+	worker      *keyWorker             // the worker for the item's size class
+	progress    *objectProgress        // nil if progress is not tracked
+	reservation *request.Reservation   // bandwidth reserved for the item; nil if the job has no limit
+	claim       *limit.Claim           // the item's place in the node's window; may be nil
+	admission   *concurrency.Admission // the concurrency limiter whose permit the item holds
+	began       time.Time              // when a worker started on the item
+	slotless    bool                   // the item has released its slot
+	turn        *request.Turn          // nil if the job has no quota
+	kept        *Result                // set if the item used no quota because the destination object is kept
+	resumed     bool                   // see Result.resumed
+	damage      string                 // in a retry, the damageNote of the failed attempt
+	deferred    *deferredWrite         // nil unless the item's write was left to a bundle
+}
+
+// key returns the item's key.
+func (it *item) key() string {
+	if it.src != nil {
+		return it.src.Key
+	}
+	return it.dst.Key
+}
+
+// size returns the object's size in bytes.
+func (it *item) size() int64 {
+	if it.src != nil {
+		return it.src.Size
+	}
+	return it.dst.Size
+}
+
+// bytes returns the number of bytes that the item may transfer, or 0 if that is unknown.
+func (it *item) bytes() int64 {
+	if it.src == nil {
+		return 0
+	}
+	return max(it.src.Size, 0)
+}
+
+// knownSize is like bytes, but returns -1 if the size has to be looked up.
+func (it *item) knownSize() int64 {
+	if it.listEntry != nil && it.listEntry.size < 0 {
+		return -1
+	}
+	return it.bytes()
+}
+
+// Source implements handler.Key.
+func (it *item) Source() *store.Object { return it.src }
+
+// Destination implements handler.Key.
+func (it *item) Destination() *store.Object { return it.dst }
+
+// Verdict implements handler.Key.
+func (it *item) Verdict() compare.Result { return it.verdict }
+
+// Env implements handler.Key.
+func (it *item) Env() handler.Env { return it.worker }
 
 func (t *taskRun) newPipeline(lines bool, split *splitter) *pipeline {
 	room := cmp.Or(t.traits.MaxPending, maxPendingKeys)
@@ -587,4 +664,73 @@ func (w *keyWorker) keptResult(ctx context.Context, it *item) *Result {
 		return &Result{Outcome: record.Skipped, Source: *it.src, Destination: *now}
 	}
 	return nil
+}
+
+// settleWithoutRequests settles a key if that takes no request, and returns nil otherwise.
+func (p *pipeline) settleWithoutRequests(it *item) *keyResult {
+	switch {
+	case it.toDelete, it.src == nil && p.job.needsStat(it.dst):
+		return nil
+	case it.src == nil:
+		return p.extraRecord(it.dst, "")
+	case it.src.Err != nil:
+		return p.failUnreadable(it.src)
+	case it.gone:
+		return nil // confirmVanished has to check the source's listing
+	case it.reason != "":
+		done := p.settle(it.src, record.Filtered, it.reason)
+		if it.listed { // otherwise it.dst is not a complete listing entry
+			p.selectExcluded(done, it.src, it.dst)
+		}
+		p.job.noteVersions(&done.Record, it.src, it.dst)
+		return done
+	case p.handler.NeedsWork(it.verdict):
+		return nil
+	}
+	return p.handler.SettleListed(it.src, it.dst, it.verdict)
+}
+
+// account adjusts a key's result to reflect the task's own listing and any earlier failure of the
+// key. It then adds the key to the live counts in the same way that its batch will count it.
+func (p *pipeline) account(s *queuedKey, it *item, done *keyResult) {
+	s.failedClass, s.failedBytes = it.failedClass, it.failedBytes
+	done.Counts.Held = p.job.countHeld(it.dst, it.verdict, done)
+	if it.listEntry != nil {
+		it.listEntry.note(&done.Record, it.src)
+	}
+	switch {
+	case it.failedClass != "": // the object's size may have changed
+		done.Counts.BytesListed = done.Counts.BytesFound - it.failedBytes
+		// Subtract the earlier failure first, because the leader keeps the highest total that it sees.
+		p.addLive(Counts{Failed: -1, BytesFound: -it.failedBytes})
+	case it.listEntry != nil: // the list may not have given the size
+		done.Counts.BytesListed = done.Counts.BytesFound - max(0, it.listEntry.size)
+	}
+	if it.listed && it.src != nil {
+		s.listed, s.entry = true, checksum.DigestOf(it.src)
+	}
+	p.addLive(done.Counts)
+	p.announce(settledOf(&done.Record))
+	p.countRetryBacklog(-1, it.failedBytes)
+}
+
+// countHeld returns 1 if a settled object existed at the destination before this pass, and 0
+// otherwise. The limit delete.max_share is a fraction of the objects that existed before the pass.
+// If newly copied objects counted too, a job with the wrong source could copy enough objects to be
+// allowed to delete all the original ones.
+func (job *Job) countHeld(dst *store.Object, v compare.Result, done *keyResult) int64 {
+	switch {
+	case job.Deletes == nil || done.Counts.Copied+done.Counts.Skipped == 0:
+		return 0
+	case done.Record.Recovered && done.Record.SavedIn() != "":
+		// There is a backup, so the task's previous owner overwrote an existing object.
+		return 1
+	case dst == nil && v != compare.Equal && v != compare.Differs:
+		// An entry of a list cut has no dst, but Equal or Differs still shows that the object
+		// existed.
+		return 0
+	case dst != nil && job.writtenThisPass(dst):
+		return 0
+	}
+	return 1
 }

@@ -218,3 +218,28 @@ func (e *taskEnv) announce(s Settled) {
 			"outcome", string(s.Outcome), "class", s.Class, "error", store.RedactURLs(s.Reason))
 	}
 }
+
+// liveCounts holds the counts for the work that a task has done since its last advance.
+type liveCounts struct {
+	mu     sync.Mutex
+	counts Counts
+}
+
+// addLive adds c to the live counts and reports the new totals.
+func (t *taskRun) addLive(c Counts) {
+	if t.job.Traffic != nil {
+		t.job.Traffic.Objects.Add(max(0, c.Copied+c.Skipped+c.Filtered+c.Vanished+c.Changed+c.Failed))
+	}
+	t.live.mu.Lock()
+	defer t.live.mu.Unlock() // held during Progress, so that totals are reported in order
+	t.live.counts = t.live.counts.Add(c)
+	t.committer.Progress(t.live.counts)
+}
+
+// subtractLive removes the counts that an advance has committed from the live counts.
+func (t *taskRun) subtractLive(c Counts) {
+	t.live.mu.Lock()
+	defer t.live.mu.Unlock()
+	t.live.counts = t.live.counts.Sub(c)
+	t.committer.Progress(t.live.counts)
+}

@@ -36,9 +36,6 @@ var errConflict = errors.New(record.ReasonConflict)
 var errUnprotectable = &JobError{Class: store.Auth, Err: errors.New("the destination denies listing, so objects " +
 	"written since the cutover cannot be protected; give the job credentials that can list and read it")}
 
-// isProtected reports whether the pass follows a cutover.
-func (job *Job) isProtected() bool { return !job.ProtectSince.IsZero() && job.Type == TypeCopy }
-
 // protects reports whether dst must be neither overwritten nor deleted. dst may be nil. Every file is
 // protected, because a file keeps its times when a directory above it is moved into place.
 func (job *Job) protects(dst *store.Object) bool {

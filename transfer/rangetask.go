@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"context"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -107,4 +108,72 @@ func (job *Job) isExtra(p listing.Pair) bool {
 	}
 	f := job.Filter
 	return job.Type != TypeVerify || f == nil || f.PatternReason(p.Dst.Key) == "" && f.UntilReason(p.Dst) == "" && f.LimitReason(p.Dst) == ""
+}
+
+// excludeReason returns why a source object must not be copied, or "" if it may be.
+func (job *Job) excludeReason(o *store.Object) string {
+	// called even for skipped entries, to mark matching patterns as used
+	reason := job.Filter.SourceReason(o)
+	if o.Kind == store.KindSkipped {
+		return o.Reason
+	}
+	if reason == "" {
+		return job.rootMarkerReason(o)
+	}
+	return reason
+}
+
+// sourceSince returns the time from which a change at the source may have been missed by the
+// previous pass. It returns the zero time if there was no previous pass or the filter uses change
+// times.
+func (job *Job) sourceSince() time.Time {
+	if job.PrevStart.IsZero() || job.Filter.SelectsArrivals() {
+		return time.Time{}
+	}
+	return job.PrevStart.Add(-sourceWindow)
+}
+
+// arrivalsSince returns the time, by the destination's clock, from which new objects are protected
+// from deletion. It is zero if the job does not delete.
+func (job *Job) arrivalsSince() time.Time {
+	if job.Deletes == nil {
+		return time.Time{}
+	}
+	if job.isProtected() {
+		return job.ProtectSince.Add(job.Skew - protectSlack)
+	}
+	if job.Follower {
+		return job.PassStart.AddDate(100, 0, 0) // never
+	}
+	return job.recentSince().Add(job.Skew)
+}
+
+// tempCleaner removes the temporary files left by a crashed owner of a range task. It cleans each
+// directory as the task reaches it.
+type tempCleaner struct {
+	t    *taskRun
+	s    store.TempCleaner // nil if there is nothing to clean
+	seen string            // the directory that was cleaned last
+	any  bool
+}
+
+func (t *taskRun) newCleaner() *tempCleaner {
+	c := &tempCleaner{t: t}
+	if s, ok := t.job.Destination.(store.TempCleaner); ok && t.task.Takeover {
+		c.s = s
+	}
+	return c
+}
+
+// before must be called with each key before that key is processed.
+func (c *tempCleaner) before(ctx context.Context, key string) error {
+	if c.s == nil {
+		return nil
+	}
+	dir := parent(key)
+	if c.any && dir == c.seen {
+		return nil
+	}
+	c.seen, c.any = dir, true
+	return c.t.clean(ctx, c.s, []string{key})
 }

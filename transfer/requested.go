@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
@@ -33,42 +32,8 @@ type Requested struct {
 	Lock store.VersionLock
 }
 
-// overlay returns m with the requested values. It does not modify the maps of m, which are shared.
-// r may be nil.
-func (r *Requested) overlay(m store.Metadata) store.Metadata {
-	if r == nil {
-		return m
-	}
-	m.CacheControl = cmp.Or(r.Meta.CacheControl, m.CacheControl)
-	m.ContentType = cmp.Or(r.Meta.ContentType, m.ContentType)
-	m.ContentDisposition = cmp.Or(r.Meta.ContentDisposition, m.ContentDisposition)
-	m.ContentEncoding = cmp.Or(r.Meta.ContentEncoding, m.ContentEncoding)
-	m.ContentLanguage = cmp.Or(r.Meta.ContentLanguage, m.ContentLanguage)
-	m.Expires = cmp.Or(r.Meta.Expires, m.Expires)
-	m.User, m.Tags = overlayPairs(m.User, r.Meta.User), overlayPairs(m.Tags, r.Meta.Tags)
-	return m
-}
-
-func overlayPairs(base, top map[string]string) map[string]string {
-	if len(top) == 0 {
-		return base
-	}
-	all := make(map[string]string, len(base)+len(top))
-	maps.Copy(all, base)
-	maps.Copy(all, top)
-	return all
-}
-
 // hasTags reports whether any tags are requested. r may be nil.
 func (r *Requested) hasTags() bool { return r != nil && len(r.Meta.Tags) > 0 }
-
-// requestedFor returns the values that the copy of src must have, or nil. Directory markers get none.
-func (job *Job) requestedFor(src *store.Object) *Requested {
-	if src.Kind == store.KindDir {
-		return nil
-	}
-	return job.Requested
-}
 
 // checksExisting reports whether an existing copy of src must have the requested values. With
 // "compare: missing", the object may not be a copy at all.

@@ -5,13 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/listing"
-	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -45,12 +44,6 @@ type taskState struct {
 	handler handler.Handler // processes the keys; see chooseHandler
 	traits  handler.Traits  // the traits of handler
 	live    liveCounts
-}
-
-// liveCounts holds the counts for the work that a task has done since its last advance.
-type liveCounts struct {
-	mu     sync.Mutex
-	counts Counts
 }
 
 func newTaskRun(env *taskEnv) *taskRun { return &taskRun{env, new(taskState)} }
@@ -130,25 +123,6 @@ func (e *taskEnv) stopping() bool {
 	}
 }
 
-// addLive adds c to the live counts and reports the new totals.
-func (t *taskRun) addLive(c Counts) {
-	if t.job.Traffic != nil {
-		t.job.Traffic.Objects.Add(max(0, c.Copied+c.Skipped+c.Filtered+c.Vanished+c.Changed+c.Failed))
-	}
-	t.live.mu.Lock()
-	defer t.live.mu.Unlock() // held during Progress, so that totals are reported in order
-	t.live.counts = t.live.counts.Add(c)
-	t.committer.Progress(t.live.counts)
-}
-
-// subtractLive removes the counts that an advance has committed from the live counts.
-func (t *taskRun) subtractLive(c Counts) {
-	t.live.mu.Lock()
-	defer t.live.mu.Unlock()
-	t.live.counts = t.live.counts.Sub(c)
-	t.committer.Progress(t.live.counts)
-}
-
 // relist lists a range of the source again and commits its object count, size and digest.
 func (t *taskRun) relist(ctx context.Context) error {
 	p := listing.NewPager(t.listed(t.requests.Source()), store.ListOptions{From: t.task.From, To: t.task.To, Whole: true})
@@ -176,59 +150,6 @@ func (t *taskRun) relist(ctx context.Context) error {
 	return err
 }
 
-// settle returns the counts and record for a key with the given outcome.
-func (t *taskRun) settle(o *store.Object, outcome record.Outcome, reason string) *keyResult {
-	s := new(keyResult) // settle is inlined, so a scan can keep s on its stack
-	t.settleInto(s, o, outcome, reason)
-	return s
-}
-
-func (t *taskRun) settleInto(s *keyResult, o *store.Object, outcome record.Outcome, reason string) {
-	s.Record, s.Counts.BytesFound = t.record(o), o.Size
-	if outcome == record.Copied && reason == "" && t.job.Carried.Failed(o.Key) {
-		reason = copiedAgain
-	}
-	s.Record.Outcome, s.Record.Reason = outcome, reason
-	switch outcome {
-	case record.Skipped:
-		s.Counts.Skipped, s.Counts.BytesSkipped = 1, o.Size
-	case record.Filtered:
-		s.Counts.Filtered = 1
-		if s.Record.IsConflict() {
-			s.Counts.Conflicts = 1
-		} else if s.Record.IsKeptDifferent() {
-			s.Counts.Kept = 1
-		}
-	case record.Vanished:
-		s.Counts.Vanished = 1
-	case record.Changed:
-		s.Counts.Changed = 1
-	case record.Failed:
-		s.Counts.Failed = 1
-	}
-}
-
-// fail returns the result for a failed key.
-func (t *taskRun) fail(o *store.Object, class, reason string) *keyResult {
-	s := t.settle(o, record.Failed, reason)
-	s.Record.Class, s.Class = class, class
-	return s
-}
-
-func (t *taskRun) record(o *store.Object) record.Record {
-	r := record.Record{
-		Size: o.Size, ModTime: record.ValidTime(o.ModTime), Version: o.ETag, Task: t.task.ID, Epoch: t.task.Epoch,
-		Node: t.engine.Name, Nonce: t.job.Nonce, At: time.UnixMilli(t.engine.Now().UnixMilli()).UTC(),
-	}
-	r.SetKey(o.Key)
-	if o.Kind == store.KindSymlink { // a link's content is its target
-		r.Sums = checksum.Sum(checksum.Set{CRC64NVME: true}, []byte(o.Target)).Hex()
-	}
-	return r
-}
-
-const classMissing, classDiffers = handler.ClassMissing, handler.ClassDiffers
-
 // isPanic reports whether an error comes from a panic.
 func isPanic(err error) bool {
 	var p *store.Panic
@@ -248,4 +169,35 @@ func (t *taskRun) logPanic(err *error) {
 // inParallel calls work for each of count parts of an object; see request.Client.Parallel.
 func (e *taskEnv) inParallel(ctx context.Context, count int, work func(context.Context, request.Client, int) error) error {
 	return e.requests.Parallel(ctx, count, e.engine.Tuning.PartSize, work)
+}
+
+func (e *Engine) requestConfig() request.Config {
+	return request.Config{
+		Now: e.Now, Jitter: e.Jitter, Sleep: e.Sleep, Log: e.Log, Meter: &e.Meter, Observer: e.Watcher,
+		Slots: e.Slots, Memory: e.Memory, Load: e.Load, StartAt: e.StartAt,
+		// Allow enough bodies that the link stays busy when one ends, but no more than an eighth of
+		// the node's slots.
+		MinBodies: int(max(1, min(4, e.concurrency/8))),
+	}
+}
+
+// requestJob returns the description of the job's stores that package request needs.
+func (job *Job) requestJob() request.Job {
+	streak := &job.copies.streak
+	return request.Job{
+		ID: job.ID, Key: job, Writes: job.Type == TypeCopy, Traffic: job.Traffic,
+		Source: request.Side{Store: job.Source, Endpoint: job.SourceEndpoint, Layer: streakLayer{streak, store.RoleSource}},
+		Destination: request.Side{
+			Store: job.Destination, Endpoint: job.DestinationEndpoint, Layer: streakLayer{streak, store.RoleDestination},
+		},
+	}
+}
+
+// withHistories returns a client whose stores show each history as one object, if the job has
+// histories.
+func (job *Job) withHistories(requests request.Client) request.Client {
+	if job.Histories == nil {
+		return requests
+	}
+	return requests.WithStores(history.NewKeys(job.Histories.Source), history.NewKeys(job.Histories.Destination))
 }

@@ -107,14 +107,6 @@ func (t *taskRun) scan(ctx context.Context) error {
 	}
 }
 
-// RangeCuts reports whether the job's work can be divided into key ranges, which requires that a
-// range can be listed again at one request per page. Jobs with a backup directory are excluded,
-// because a range task cannot record the upload of a backup, whose key is outside its range.
-func (job *Job) RangeCuts() bool {
-	a := job.Source.Abilities()
-	return a.Order == store.OrderBytes && a.ListsByKeys && job.SingleKey == nil && job.BackupDir == ""
-}
-
 // scanRun is the state of one scan.
 type scanRun struct {
 	*taskRun

@@ -6,17 +6,10 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/tally"
-	"github.com/bucketbrigade/brigade/transfer/backlog"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
-	"github.com/bucketbrigade/brigade/transfer/filter"
-	"github.com/bucketbrigade/brigade/transfer/history"
-	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/limit"
-	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
-	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
-	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
 // Kind is the type of a task.
@@ -30,111 +23,6 @@ const (
 	Relist Kind = "relist"
 	Parts  Kind = "parts"
 )
-
-// The values of Job.Type.
-const (
-	TypeCopy   = "copy"
-	TypeVerify = "verify"
-	TypeList   = "list"
-)
-
-// Job is a job in the form that the engine needs, with its stores opened and its options parsed.
-type Job struct {
-	ID          string
-	Nonce       string // in hexadecimal
-	Type        string // TypeCopy, TypeVerify or TypeList
-	Source      store.Source
-	Destination store.Destination // nil for TypeList
-	// SourceEndpoint and DestinationEndpoint identify the two stores to circuit breakers and the
-	// Observer.
-	SourceEndpoint, DestinationEndpoint string
-
-	SingleKey *string       // if set, the source is this single object
-	List      *keylist.List // the keys to copy; nil means everything that the source lists
-	Filter    *filter.Filter
-	Compare   string // default, always, missing, size, mtime, etag or checksum
-	Verify    string // none, size or checksum; verify jobs have more modes (package verify)
-	Metadata  bool   // copy content headers and user metadata
-	Keep      Preserve
-	Deletes   *Deletes // nil means that destination-only objects are kept
-	Move      *Move    // nil means that the source is never changed
-	Update    bool     // do not overwrite newer destination objects
-	// the destination directory, ending in "/", for backups of overwritten objects; "" for none
-	BackupDir string
-	Archived  string // how to handle archived objects: "skip", "restore", or "" to fail them
-	// RestoreDays is the number of days for which a restored object stays readable. RestoreSpeed is
-	// the provider's name for the retrieval tier, or "" for its default.
-	RestoreDays  int
-	RestoreSpeed string
-	// PartsFrom is the object size at which multipart uploads begin, and PartSize is the size of
-	// each part. Both are in bytes and are adjusted to the destination's limits. Zero selects the
-	// value from Engine.Tuning.
-	PartsFrom, PartSize int64
-	StopOnError         bool // stop the job at the first failure that retrying cannot fix
-	NoServerSideCopy    bool // never ask the destination to copy an object itself
-
-	// Requested is nil unless the job sets values on its copies, or has a customer key for them.
-	Requested *Requested
-	// Histories is set if the job copies or compares all versions of each key.
-	Histories *history.Stores
-	// RemoveStaleMarkers allows the job to remove the delete markers that only the destination has.
-	RemoveStaleMarkers bool
-	// SourceBucket reports the features of the source's bucket. If it is nil, Source is asked.
-	SourceBucket store.BucketInspector
-	// DestinationBucket is asked before a probe object is written. It may be nil.
-	DestinationBucket store.BucketInspector
-
-	// WriteOnly is set if the destination denies listing, so that nothing is looked up there. It
-	// requires Compare "always", and excludes Deletes, Update and BackupDir.
-	WriteOnly bool
-
-	CutObjects int64
-	CutBytes   int64
-	Pass       uint64
-	PassStart  time.Time // when this pass began, by the source's clock
-	PrevStart  time.Time // when the previous completed pass began, by the source's clock; zero if none
-	PrevEnd    time.Time // when that pass ended, by the source's clock; zero if not recorded
-	// the latest listed time of an object that earlier passes wrote; zero if not recorded
-	PrevWrote time.Time
-
-	// PreviewedEmptyDirs is the number of empty source directories that Engine.Preview found and
-	// that a pass would not copy.
-	PreviewedEmptyDirs int64
-
-	Skew    time.Duration    // the destination's clock minus the source's
-	Edited  bool             // the job's filter or comparison rule was edited during this pass
-	Carried *backlog.Backlog // the work that earlier passes left undone; nil if there is none
-	Traffic *request.Traffic // counts the job's traffic on this node; may be nil
-
-	// PropertiesDue is set if the job preserves more than it used to. This pass then updates the tags of
-	// all unchanged objects and, with Keep.Refresh, their headers.
-	PropertiesDue bool
-
-	// Watched is set if the job follows the changes at its source. An object that keeps changing
-	// then has the outcome Changed instead of Failed.
-	Watched bool
-	// Follower is set if the job runs tasks for changed keys instead of a pass. Its PassStart may be
-	// months ago.
-	Follower     bool
-	SourceOffset time.Duration // the source's clock minus the leader's
-	// ProtectSince is the time of the cutover by the source's clock, or zero if there was none. The
-	// pass does not change objects that were written at the destination since then.
-	ProtectSince time.Time
-	// Protection refines ProtectSince. If it is nil, all keys are protected, and deleted objects are
-	// copied again.
-	Protection Protection
-
-	// Order holds the stores that may be switched to list_order=none.
-	Order listing.Fallback
-
-	learned      learnedState // the behavior of the stores, as their responses on this node have shown it
-	copies       copyTracker
-	deleteChecks deleteChecks
-	parked       parkedListing
-	dirXattrs    xattr.DirLosses
-	// partMD5s hashes the parts that were sent from memory without a checksum.
-	partMD5s checksum.MD5Batcher
-}
 
 // Task is one unit of work assigned to a node. The bounds From and To are either "" or a result of
 // store.Next.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -21,19 +20,6 @@ const (
 // hintArchived is appended to the failure reason of an archived object if the job does not set
 // Job.Archived.
 const hintArchived = `set "archived: restore" in the job file to restore archived objects and wait for them, or "archived: skip" to skip them`
-
-// archivedHandler applies Job.Archived to the keys that the embedded handler could not read.
-type archivedHandler struct{ handler.Handler }
-
-// Handle implements handler.Handler.
-func (h archivedHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
-	done, err := h.Handler.Handle(ctx, k)
-	if err != nil || done.Class != string(store.Archived) {
-		return done, err
-	}
-	it, w := itemOf(k)
-	return w.settleArchived(ctx, it.src, done)
-}
 
 // settleArchived applies Job.Archived to the result of an object that failed because it is
 // archived. A restore takes hours, so the object counts as failed for now. A later retry either

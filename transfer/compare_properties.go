@@ -3,10 +3,73 @@ package transfer
 import (
 	"context"
 	"fmt"
+	"strings"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
+
+// maxHeaderDiffs is the maximum number of differences listed in one reason.
+const maxHeaderDiffs = 5
+
+// headerDiffs describes the differences in modification time, headers and user metadata between two
+// objects, or returns "" if there are none. It ignores metadata that the destination cannot store
+// or that a copy adds.
+func (job *Job) headerDiffs(src, dst *store.Object) string {
+	return joinDiffs(append(job.timeDiffs(src, dst), job.metadataDiffs(src, dst)...))
+}
+
+func (job *Job) metadataDiffs(src, dst *store.Object) (found []string) {
+	if job.Metadata && src.Meta != nil && dst.Meta != nil && job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata {
+		want := job.requestedFor(src).overlay(*src.Meta)
+		if f, ok := job.Destination.(store.MetadataAdapter); ok {
+			want, _ = f.Fit(want)
+		}
+		found = append(found, compare.HeaderDiffs(&want, dst.Meta)...)
+		found = append(found, compare.UserMetadataDiffs(want.User, dst.Meta.User)...)
+	}
+	return found
+}
+
+func joinDiffs(found []string) string {
+	if len(found) > maxHeaderDiffs {
+		found = append(found[:maxHeaderDiffs], fmt.Sprintf("and %d more", len(found)-maxHeaderDiffs))
+	}
+	return strings.Join(found, "; ")
+}
+
+// timeDiffs compares the modification times of the content. A copy between object stores may have
+// no recorded time, in which case the destination object only has to be newer than the source.
+func (job *Job) timeDiffs(src, dst *store.Object) []string {
+	want, recorded := compare.RecordedTime(src.Meta)
+	unit := time.Nanosecond
+	if !recorded {
+		want, unit = src.ModTime, compare.UnitOf(job.Source)
+	}
+	have, told := compare.RecordedTime(dst.Meta)
+	exact := job.Destination.Abilities().KeepsModTime()
+	if exact {
+		have, told = dst.ModTime, true
+	}
+	switch {
+	case want.IsZero():
+		return nil
+	case told && !job.copiedTime(dst, want, unit) && (exact || !compare.SameDigits(have, want)):
+		// other tools may truncate the time
+		return []string{fmt.Sprintf("modification time is %s at the source, %s at the destination", timeText(want), timeText(have))}
+	case told:
+		return nil
+	case recorded || job.Source.Abilities().KeepsModTime():
+		return []string{"the destination object has no recorded modification time"}
+	case dst.ModTime.Before(src.ModTime.Add(job.Skew - clockSlack)):
+		return []string{fmt.Sprintf("the source was modified at %s, after the destination object was written", timeText(src.ModTime))}
+	}
+	return nil
+}
+
+func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
 // An object that is written again with the same content keeps its checksums, but may get other headers,
 // user metadata, encryption or another redirect. A job with Keep.Refresh compares these if the source's
@@ -146,4 +209,26 @@ func omissionReason(requested bool, otherwise string) string {
 		return reasonMissingInCopy
 	}
 	return otherwise
+}
+
+// comparesXattrs reports whether the attributes of two otherwise equal objects must be compared.
+func (job *Job) comparesXattrs(src *store.Object) bool {
+	return job.Keep.Xattrs && xattr.Comparable(job.Source, job.Destination, src.Kind, job.Metadata) && !job.isFilledMarker(src) &&
+		(job.Compare != "missing" || job.Type == TypeVerify)
+}
+
+// xattrDifference describes how the attributes of src differ from those of dst, which comes from a
+// Stat, or returns "" if they do not.
+func (e *taskEnv) xattrDifference(ctx context.Context, src, dst *store.Object) (reason string, err error) {
+	if !e.job.comparesXattrs(src) {
+		return "", nil
+	}
+	if src.Meta == nil && e.job.Source.Abilities().Metadata {
+		full, err := e.statSource(ctx, src)
+		if err != nil {
+			return "", err
+		}
+		src = &full
+	}
+	return xattr.Comparison{Source: e.job.Source, Destination: e.job.Destination, Repairable: e.job.Type == TypeCopy}.Difference(src, dst)
 }

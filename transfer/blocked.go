@@ -29,11 +29,6 @@ type obstacle struct {
 	stays string // why the job will not remove it; "" if it will
 }
 
-// hasDirectories reports whether the destination is a file system.
-func (job *Job) hasDirectories() bool {
-	return job.Destination != nil && job.Destination.Abilities().HasDirectories()
-}
-
 // findObstacle returns the obstacle that prevents key from being created at the destination. It
 // writes nothing.
 func (t *taskRun) findObstacle(ctx context.Context, key string) (obstacle, error) {

@@ -1,0 +1,281 @@
+package transfer
+
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/access"
+	"github.com/bucketbrigade/brigade/transfer/backlog"
+	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/keylist"
+	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/xattr"
+)
+
+// The values of Job.Type.
+const (
+	TypeCopy   = "copy"
+	TypeVerify = "verify"
+	TypeList   = "list"
+)
+
+// Job is a job in the form that the engine needs, with its stores opened and its options parsed.
+type Job struct {
+	ID          string
+	Nonce       string // in hexadecimal
+	Type        string // TypeCopy, TypeVerify or TypeList
+	Source      store.Source
+	Destination store.Destination // nil for TypeList
+	// SourceEndpoint and DestinationEndpoint identify the two stores to circuit breakers and the
+	// Observer.
+	SourceEndpoint, DestinationEndpoint string
+
+	SingleKey *string       // if set, the source is this single object
+	List      *keylist.List // the keys to copy; nil means everything that the source lists
+	Filter    *filter.Filter
+	Compare   string // default, always, missing, size, mtime, etag or checksum
+	Verify    string // none, size or checksum; verify jobs have more modes (package verify)
+	Metadata  bool   // copy content headers and user metadata
+	Keep      Preserve
+	Deletes   *Deletes // nil means that destination-only objects are kept
+	Move      *Move    // nil means that the source is never changed
+	Update    bool     // do not overwrite newer destination objects
+	// the destination directory, ending in "/", for backups of overwritten objects; "" for none
+	BackupDir string
+	Archived  string // how to handle archived objects: "skip", "restore", or "" to fail them
+	// RestoreDays is the number of days for which a restored object stays readable. RestoreSpeed is
+	// the provider's name for the retrieval tier, or "" for its default.
+	RestoreDays  int
+	RestoreSpeed string
+	// PartsFrom is the object size at which multipart uploads begin, and PartSize is the size of
+	// each part. Both are in bytes and are adjusted to the destination's limits. Zero selects the
+	// value from Engine.Tuning.
+	PartsFrom, PartSize int64
+	StopOnError         bool // stop the job at the first failure that retrying cannot fix
+	NoServerSideCopy    bool // never ask the destination to copy an object itself
+
+	// Requested is nil unless the job sets values on its copies, or has a customer key for them.
+	Requested *Requested
+	// Histories is set if the job copies or compares all versions of each key.
+	Histories *history.Stores
+	// RemoveStaleMarkers allows the job to remove the delete markers that only the destination has.
+	RemoveStaleMarkers bool
+	// SourceBucket reports the features of the source's bucket. If it is nil, Source is asked.
+	SourceBucket store.BucketInspector
+	// DestinationBucket is asked before a probe object is written. It may be nil.
+	DestinationBucket store.BucketInspector
+
+	// WriteOnly is set if the destination denies listing, so that nothing is looked up there. It
+	// requires Compare "always", and excludes Deletes, Update and BackupDir.
+	WriteOnly bool
+
+	CutObjects int64
+	CutBytes   int64
+	Pass       uint64
+	PassStart  time.Time // when this pass began, by the source's clock
+	PrevStart  time.Time // when the previous completed pass began, by the source's clock; zero if none
+	PrevEnd    time.Time // when that pass ended, by the source's clock; zero if not recorded
+	// the latest listed time of an object that earlier passes wrote; zero if not recorded
+	PrevWrote time.Time
+
+	// PreviewedEmptyDirs is the number of empty source directories that Engine.Preview found and
+	// that a pass would not copy.
+	PreviewedEmptyDirs int64
+
+	Skew    time.Duration    // the destination's clock minus the source's
+	Edited  bool             // the job's filter or comparison rule was edited during this pass
+	Carried *backlog.Backlog // the work that earlier passes left undone; nil if there is none
+	Traffic *request.Traffic // counts the job's traffic on this node; may be nil
+
+	// PropertiesDue is set if the job preserves more than it used to. This pass then updates the tags of
+	// all unchanged objects and, with Keep.Refresh, their headers.
+	PropertiesDue bool
+
+	// Watched is set if the job follows the changes at its source. An object that keeps changing
+	// then has the outcome Changed instead of Failed.
+	Watched bool
+	// Follower is set if the job runs tasks for changed keys instead of a pass. Its PassStart may be
+	// months ago.
+	Follower     bool
+	SourceOffset time.Duration // the source's clock minus the leader's
+	// ProtectSince is the time of the cutover by the source's clock, or zero if there was none. The
+	// pass does not change objects that were written at the destination since then.
+	ProtectSince time.Time
+	// Protection refines ProtectSince. If it is nil, all keys are protected, and deleted objects are
+	// copied again.
+	Protection Protection
+
+	// Order holds the stores that may be switched to list_order=none.
+	Order listing.Fallback
+
+	learned      learnedState // the behavior of the stores, as their responses on this node have shown it
+	copies       copyTracker
+	deleteChecks deleteChecks
+	parked       parkedListing
+	dirXattrs    xattr.DirLosses
+	// partMD5s hashes the parts that were sent from memory without a checksum.
+	partMD5s checksum.MD5Batcher
+}
+
+// hasDirectories reports whether the destination is a file system.
+func (job *Job) hasDirectories() bool {
+	return job.Destination != nil && job.Destination.Abilities().HasDirectories()
+}
+
+// RangeCuts reports whether the job's work can be divided into key ranges, which requires that a
+// range can be listed again at one request per page. Jobs with a backup directory are excluded,
+// because a range task cannot record the upload of a backup, whose key is outside its range.
+func (job *Job) RangeCuts() bool {
+	a := job.Source.Abilities()
+	return a.Order == store.OrderBytes && a.ListsByKeys && job.SingleKey == nil && job.BackupDir == ""
+}
+
+// copiesServerSide reports whether the job should try a server-side copy for the next object.
+func (job *Job) copiesServerSide() bool {
+	by, ok := job.Destination.(store.Copier)
+	return ok && !job.NoServerSideCopy && job.learned.copyDenials.consecutive.Load() < maxCopyDenials && by.CanCopyFrom(job.Source)
+}
+
+// keepsExisting reports whether the job must not overwrite any object.
+func (job *Job) keepsExisting() bool { return job.Compare == "missing" && job.Type == TypeCopy }
+
+// checksBeforeOverwrite reports whether the job examines a destination object before overwriting
+// it.
+func (job *Job) checksBeforeOverwrite() bool { return job.readsBeforeOverwrite() || job.isProtected() }
+
+// readsBeforeOverwrite reports whether that examination needs more than a listing entry.
+func (job *Job) readsBeforeOverwrite() bool { return job.Update || job.BackupDir != "" }
+
+// isProtected reports whether the pass follows a cutover.
+func (job *Job) isProtected() bool { return !job.ProtectSince.IsZero() && job.Type == TypeCopy }
+
+// KeepsHardLinks reports whether the job preserves hard links and its destination can have them.
+func (job *Job) KeepsHardLinks() bool {
+	_, ok := job.Destination.(store.FileSystem)
+	return ok && job.Keep.HardLinks
+}
+
+// keepsXattrs reports whether the job copies extended attributes from or to a file system.
+func (job *Job) keepsXattrs() bool {
+	return job.Keep.Xattrs && xattr.Involves(job.Source, job.Destination)
+}
+
+// keptFeatures returns the features that the job's options preserve.
+func (job *Job) keptFeatures() store.Features {
+	return job.Histories.Features() | store.FeatureTags.If(job.Keep.Tags) | store.FeatureRedirect.If(job.Keep.Redirects)
+}
+
+// requestedFor returns the values that the copy of src must have, or nil. Directory markers get none.
+func (job *Job) requestedFor(src *store.Object) *Requested {
+	if src.Kind == store.KindDir {
+		return nil
+	}
+	return job.Requested
+}
+
+// multipartThreshold returns the size in bytes at which objects are uploaded in parts. A threshold
+// set by the job is capped by the destination's maximum part size, because every store accepts at
+// least that much in a single request.
+func (job *Job) multipartThreshold(t *Tuning) int64 {
+	to, ok := job.Destination.(store.MultipartUploader)
+	if !ok || job.PartsFrom == 0 {
+		return t.MultipartMin
+	}
+	_, largest, _ := to.PartLimits()
+	return min(job.PartsFrom, max(largest, t.MultipartMin))
+}
+
+// rootMarkerReason returns why src is filtered if it is the marker of the source's own prefix and is
+// bound for a file system, where it has no name. Otherwise it returns "".
+func (job *Job) rootMarkerReason(src *store.Object) string {
+	switch {
+	case src.Key != "" || !job.hasDirectories():
+		return ""
+	case src.Size > 0:
+		return "directory marker of the source itself; a directory cannot hold its content, which is lost"
+	}
+	return "directory marker of the source itself"
+}
+
+// isFilledMarker reports whether src is a directory marker with content that is bound for a file
+// system, where it becomes a plain directory.
+func (job *Job) isFilledMarker(src *store.Object) bool {
+	return proof.IsMarkerWithContent(src) && job.hasDirectories()
+}
+
+// wouldEmptyMarker reports whether copying the directory src from a file system would erase the
+// content of the marker dst. The bucket may have the only copy of that content.
+func (job *Job) wouldEmptyMarker(src, dst *store.Object) bool {
+	return src.Kind == store.KindDir && dst != nil && proof.IsMarkerWithContent(dst) && job.Type == TypeCopy && job.Source.Abilities().HasDirectories()
+}
+
+// markerLoss returns the loss for the content of a marker.
+func markerLoss(src *store.Object) store.Loss {
+	return store.Loss{What: "marker content", Reason: fmt.Sprintf("the marker became a directory, which cannot hold its %d B", src.Size)}
+}
+
+// learnedState holds the behavior of a job's stores that no capability declares, and that responses
+// have shown. Each node learns it separately, and starts from the zero value whenever it opens the job.
+// It is safe for concurrent use.
+type learnedState struct {
+	access           access.Destination // the requests that the destination denies
+	plainDirectories recentDirectories
+	rejectedClasses  rejectedClasses
+	storedProperties storedProperties
+	copyDenials      copyDenials
+	rereads          rereadPolicy
+	partsReturned    checksum.Returned // the checksums in the responses to the parts of all uploads
+
+	noSums, wrongSums, opaquePartETags, unlistedPartMD5s atomic.Bool
+
+	unannouncedFailure atomic.Pointer[time.Time] // nil until a part without a checksum has failed
+}
+
+// noteNoSums records that the destination has stored an object without reporting a checksum, and that
+// the object was either read back successfully or could not be read at all.
+func (l *learnedState) noteNoSums() { l.noSums.Store(true) }
+
+// skipsReadBack reports whether an object for which the destination reports no checksum is accepted
+// without being read back.
+func (l *learnedState) skipsReadBack() bool { return l.noSums.Load() }
+
+// noteWrongSum records that the destination has reported a wrong checksum for correct content.
+func (l *learnedState) noteWrongSum() { l.wrongSums.Store(true) }
+
+// distrustsSums reports whether only the content can show that a copy is corrupt.
+func (l *learnedState) distrustsSums() bool { return l.wrongSums.Load() }
+
+// noteOpaquePartETag records that an intact object's multipart ETag was not derived from the MD5s of
+// its parts.
+func (l *learnedState) noteOpaquePartETag() { l.opaquePartETags.Store(true) }
+
+// ignoresPartETags reports whether the destination's multipart ETags prove nothing.
+func (l *learnedState) ignoresPartETags() bool { return l.opaquePartETags.Load() }
+
+// noteUnlistedPartMD5 records that the destination has listed parts without the checksums that the
+// source needs.
+func (l *learnedState) noteUnlistedPartMD5() { l.unlistedPartMD5s.Store(true) }
+
+// listsPartMD5s reports whether the destination is still expected to list the MD5s of parts.
+func (l *learnedState) listsPartMD5s() bool { return !l.unlistedPartMD5s.Load() }
+
+// announcePeriod is how long a job sends every part with its checksums after a part without them has
+// failed. Any error counts, because a server may reject such a part with a 500 or by closing the
+// connection. The period covers all retries of the part, and ends so that one unrelated error does not
+// slow down the rest of a long job.
+const announcePeriod = 10 * time.Minute
+
+// noteUnannouncedFailure records that a part that was sent without a checksum has failed.
+func (l *learnedState) noteUnannouncedFailure(at time.Time) { l.unannouncedFailure.Store(&at) }
+
+// mustAnnounce reports whether a part without a checksum has failed within announcePeriod before now.
+func (l *learnedState) mustAnnounce(now time.Time) bool {
+	failed := l.unannouncedFailure.Load()
+	return failed != nil && now.Sub(*failed) < announcePeriod
+}
