@@ -9,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -72,8 +73,8 @@ func (e *taskEnv) checkNewerEqual(ctx context.Context, src, dst store.Object) er
 	if err != nil || len(found) == 0 {
 		return cmp.Or(err, errNewerEqual)
 	}
-	src.Sums, dst.Sums = provenSums(e.job.Source, &src), provenSums(e.job.Destination, &dst)
-	if same, err := e.contents().sameContent(ctx, &src, &dst); !same {
+	src.Sums, dst.Sums = proof.Sums(e.job.Source, &src), proof.Sums(e.job.Destination, &dst)
+	if same, err := e.contents().SameContent(ctx, &src, &dst); !same {
 		return cmp.Or(err, errNewer)
 	}
 	return nil
