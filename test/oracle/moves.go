@@ -48,12 +48,14 @@ func (m *Moves) Judge(s *MoveState) []Breach {
 	for _, key := range m.Source.Keys() {
 		want, _ := m.Source.Now(key)
 		may, must := s.Filter.selects(&want)
+		// The patterns forbid some deletions although they allow the copy.
+		isAllowed := may && j.listed(key) && s.Filter.protects(key, &want) == ""
 		left, isLeft := s.SourceAfter.Objects[key]
 		copied, isCopied := s.After.Objects[key]
 		switch {
 		case isLeft && !want.hasContent(left.Data):
 			j.breach(Survives, key, "has other content at the source than its writer wrote")
-		case isLeft && s.Drained && must && j.chosen(key):
+		case isLeft && s.Drained && must && isAllowed:
 			j.breach(Empties, key, "is still at the source")
 		case isLeft:
 		case !isCopied:
@@ -61,7 +63,7 @@ func (m *Moves) Judge(s *MoveState) []Breach {
 		case !want.hasContent(copied.Data):
 			j.breach(Survives, key, "was deleted at the source as %.10q (%d bytes), and its copy is %.10q (%d bytes)",
 				want.Data, len(want.Data), copied.Data, len(copied.Data))
-		case !(may && j.chosen(key)) && !m.hasTaken(key, copied.Data):
+		case !isAllowed && !m.hasTaken(key, copied.Data):
 			j.breach(Empties, key, "was deleted at the source although the job does not select it")
 		default:
 			m.Took(key, copied.Data)

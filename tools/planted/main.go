@@ -44,6 +44,9 @@ var (
 	fewSequences = hunter{sequences.pkg, sequences.test, sequences.env, sequences.finding, 2}
 	// bucketSequences must find a bug within 20 sequences.
 	bucketSequences = hunter{"test/oracle/buckets", sequences.test, "ORACLE_N=5 ORACLE_SEED=%d0", chaos.finding, 4}
+	// moves and powerLossMoves must find a bug within 100 sequences.
+	moves          = hunter{sequences.pkg, "TestMoveSequences$", sequences.env, sequences.finding, 1}
+	powerLossMoves = hunter{sequences.pkg, "TestMoveSequencesWithPowerLoss", sequences.env, sequences.finding, 1}
 	// shortChaos suits a bug that the checks at the end of a run find, whatever its faults.
 	shortChaos = hunter{chaos.pkg, chaos.test, "CHAOS_SEED=%d", chaos.finding, 0}
 	// cutovers may need several runs, because a kill that moves the subscription also opens a gap.

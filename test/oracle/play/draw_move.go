@@ -70,6 +70,9 @@ func (d *drawer) drawMoveOptions() {
 	if d.From == "disk" && !d.Watch && d.chance(40) {
 		d.set(MovePruneDirs, "true")
 	}
+	if d.chance(25) {
+		d.set(MoveCompare, pick(d, []string{"checksum", "size", "always"}))
+	}
 	if d.chance(15) {
 		d.set(MoveMinAge, "300ms")
 	}

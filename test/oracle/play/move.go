@@ -23,13 +23,14 @@ const (
 	MoveMinAge    Option = "move.min_age"    // a duration; without a value, 0s
 	MoveOverwrite Option = "move.overwrite"  // true
 	MovePruneDirs Option = "move.prune_dirs" // true
+	MoveCompare   Option = "compare"         // a mode
 )
 
 // replacedDir is the default backup directory of a job that moves.
 const replacedDir = ".brigade-replaced/"
 
 // maxDrainRuns is how many runs without faults may be needed to empty the source. The first may
-// only finish an interrupted pass.
+// only finish an interrupted pass, and the next may discover that a skipped object differs.
 const maxDrainRuns = 3
 
 // mover plays the steps of a sequence whose job moves objects.
@@ -220,7 +221,8 @@ func (m *mover) drain() (found []oracle.Breach, err error) {
 		if found, err = m.judge(true); err != nil || len(found) > 0 && found[0].Promise != oracle.Empties {
 			return found, err
 		}
-		if out.exit != 0 {
+		// A pass fails if a pattern protects an object that it has copied, or if a list names only moved objects.
+		if out.exit != 0 && (out.exit != 3 || !m.options.has(Exclude) && !m.options.has(List)) {
 			what := fmt.Sprintf("a run without faults exited with code %d: %s%s", out.exit, tail(out.stdout), tail(out.stderr))
 			found = append(found, oracle.Breach{Promise: oracle.Ends, What: what})
 		}
@@ -308,8 +310,13 @@ func restoreNames(objects map[string]oracle.Object) {
 // moveKeys returns the job keys that make the job move.
 func (w *world) moveKeys() map[Option]any {
 	keys := map[Option]any{"move.enabled": true, MoveMinAge: "0s"}
-	if w.options.has(MoveMinAge) {
-		keys[MoveMinAge] = w.options.get(MoveMinAge)
+	for _, option := range []Option{MoveMinAge, MoveCompare} {
+		if w.options.has(option) {
+			keys[option] = w.options.get(option)
+		}
+	}
+	if w.From == "s3 encrypted" {
+		keys["move.accept_loss"] = "encryption"
 	}
 	keys[MoveOverwrite], keys[MovePruneDirs] = w.options.has(MoveOverwrite), w.options.has(MovePruneDirs)
 	return keys
