@@ -155,7 +155,7 @@ func TestOnlyMoveWritesToItsSource(t *testing.T) {
 
 	for _, args := range [][]string{
 		{"copy", from, b.Dst}, {"sync", from, b.Dst, "--yes"}, {"import", from, b.Dst, "--restart"}, {"migrate", from, b.Dst, "--yes"},
-		{"check", from, b.Dst, "--repair"}, {"check", file, "--repair"}, {"import", file, "--type", "verify"}, {"import", file, "--type", "list"},
+		{"check", from, b.Dst, "--repair"}, {"check", file, "--repair"}, {"import", file, "--type", "verify"}, {"import", from, "--type", "list"},
 		{"move", file, "--dry-run"}, {"plan", file}, {"ls", from}, {"size", from},
 	} {
 		if slices.Contains(args, "--repair") {
@@ -225,7 +225,7 @@ func TestClusterMovesOnlyIfAllowed(t *testing.T) {
 
 	// Every pass needs the permission, whatever starts it.
 	operator(exitcode.OK, "run", "j")
-	n.Eventually("the pass is refused", func() bool { return strings.Contains(n.Status("j").Reason, refusal) })
+	n.Eventually("the pass is refused", func() bool { return strings.Contains(operator(exitcode.OK, "status", "j"), refusal) })
 	wantAtSource(n.Bench, "a pass without permission", 1)
 }
 
