@@ -115,7 +115,7 @@ func (r *Report) Write(w io.Writer) error {
 	if len(r.Unmatched) > 0 {
 		p.Line("")
 	}
-	for _, pattern := range r.Unmatched {
+	for _, pattern := range audit.AbridgeUnmatched(r.Unmatched) {
 		p.Line("pattern matched no keys: %s", display.Printable(pattern))
 	}
 	r.printKeys(p)

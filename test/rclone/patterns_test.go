@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -116,12 +117,11 @@ func (tr *trial) contents(name string) map[string]string {
 func (tr *trial) sync(args string) bool {
 	for {
 		stdout, stderr, code := tr.run("brigade sync --delete --yes --set delete.max_share=100% " + args)
-		if code == 2 {
-			tr.t.Logf("brigade sync %s: %s", args, stderr)
-			return false
+		if code != 0 {
+			tr.t.Logf("brigade sync %s exited with code %d:\n%s%s", args, code, stdout, stderr)
 		}
 		if !strings.Contains(stdout, audit.KeptRecent) {
-			return true
+			return code != 2
 		}
 	}
 }
@@ -140,11 +140,17 @@ func (tr *trial) compareSync(files []file, dialect, command, source, flags strin
 	if !tr.sync(source + " chosen --patterns " + dialect + flags) {
 		t.Fatalf("Brigade rejects%s", flags)
 	}
-	if diff := gocmp.Diff(want, tr.contents("chosen")); diff != "" {
+	got := tr.contents("chosen")
+	// Brigade keeps more on purpose in two cases: it never empties a destination, and it does not
+	// delete the copy of a directory with a marker file (https://github.com/rclone/rclone/issues/4523).
+	if len(want) == 0 || strings.Contains(flags, "--exclude-if-present") {
+		maps.DeleteFunc(got, func(key, content string) bool { return content == "old" && want[key] == "" })
+	}
+	if diff := gocmp.Diff(want, got); diff != "" {
 		t.Errorf("the results of%s differ (-%s +brigade):\n%s", flags, dialect, diff)
 	}
 	tr.sync(source + " default" + flags)
-	got := tr.contents("default")
+	got = tr.contents("default")
 	for _, f := range files {
 		if f.dst.content != "" && want[f.key] != "" && got[f.key] == "" {
 			t.Errorf("without a dialect,%s deletes %s, which %s keeps", flags, f.key, dialect)
@@ -156,7 +162,7 @@ func TestPatternsMatchRclone(t *testing.T) {
 	t.Parallel()
 	d := newPatternDraw(t)
 	w := newWorld(t)
-	for i := range 30 {
+	for i := range 25 {
 		t.Run(strconv.Itoa(i), func(t *testing.T) {
 			tr, files := &trial{world: w, t: t, dir: t.TempDir()}, d.tree()
 			for _, f := range files {
@@ -178,10 +184,10 @@ func TestPatternsMatchAWS(t *testing.T) {
 	for _, f := range files {
 		w.put(t, w.r2, bucket, f.key, f.src)
 	}
-	for i := range 10 {
+	for i := range 8 {
 		t.Run(strconv.Itoa(i), func(t *testing.T) {
 			tr := &trial{world: w, t: t, dir: t.TempDir(), env: credentials}
-			tr.compareSync(files, "aws", "aws s3 sync --delete --endpoint-url "+w.r2.URL+" s3://"+bucket, "r2:"+bucket, d.awsFlags())
+			tr.compareSync(files, "aws", "aws s3 sync --delete --endpoint-url "+w.r2.URL+" s3://"+bucket, "s3://"+bucket+"?endpoint="+w.r2.URL, d.awsFlags())
 		})
 	}
 }

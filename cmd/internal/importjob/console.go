@@ -202,7 +202,7 @@ func (a *app) warnUnmatched(f *importFlags, patterns []string) {
 	if f.quiet || !f.json && (reportOnStderr || a.Terminals.Out && a.Terminals.Err) {
 		return
 	}
-	for _, pattern := range patterns {
+	for _, pattern := range audit.AbridgeUnmatched(patterns) {
 		a.Warnf("pattern matched no keys: %s", pattern)
 	}
 }

@@ -466,6 +466,17 @@ func UnmatchedPatterns(f *filter.Filter) (names []string) {
 	return append(names, f.IdleRules()...)
 }
 
+// maxShownUnmatched is the number of unmatched patterns that text output lists.
+const maxShownUnmatched = 100
+
+// AbridgeUnmatched shortens a result of UnmatchedPatterns for display.
+func AbridgeUnmatched(names []string) []string {
+	if len(names) <= maxShownUnmatched {
+		return names
+	}
+	return append(slices.Clone(names[:maxShownUnmatched]), fmt.Sprintf("%d more", len(names)-maxShownUnmatched))
+}
+
 // tryPatterns matches a record's key against the job's patterns. This finds the unmatched patterns
 // of a pass whose keys were not all seen by a single process.
 func (e *Summary) tryPatterns(line []byte) error {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
+	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/job/plan"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
@@ -38,7 +39,7 @@ func PrintDryRun(out *render.Printer, p *plan.DryRun, kind string) error {
 	if p.List != nil {
 		out.Line("the list has %s", render.ListLinesText(p.List))
 	}
-	for _, pattern := range p.Unmatched {
+	for _, pattern := range audit.AbridgeUnmatched(p.Unmatched) {
 		out.Line("pattern matched no keys: %s", display.Printable(pattern))
 	}
 	if n := p.Objects.Missing; n > 0 {
