@@ -206,6 +206,17 @@ func mayImport() []importRule {
 			"change", "change/event", "scheduler/follow", "fieldtext", "helptext", "internal/jobstatus",
 			"internal/job/leftbehind",
 		}},
+		// These packages are in internal only to keep their names private. Lower layers import them, so
+		// they must not import the application.
+		{"internal/cmdline", nil},
+		{"internal/display", nil},
+		{"internal/exitcode", nil},
+		{"internal/conformance", []string{"transfer/store"}},
+		{"internal/job/leftbehind", []string{"api/client", "fsm", "internal/cmdline"}},
+		{"internal/jobstatus", []string{
+			"api/client", "fsm", "schedule", "scheduler", "internal/cmdline", "internal/display", "internal/exitcode",
+			"internal/job/leftbehind",
+		}},
 		{"metrics", []string{
 			"cluster", "cluster/spool", "fsm", "scheduler", "scheduler/outbox", "transfer", "transfer/breaker",
 			"transfer/request", "transfer/store",
@@ -215,11 +226,11 @@ func mayImport() []importRule {
 
 func TestPackagesImportOnlyWhatTheyMay(t *testing.T) {
 	for _, p := range packages(t) {
-		if withinAny(p.name(), "cmd", "internal", "test", "tools", "") {
-			continue
-		}
 		rules := mayImport()
 		i := slices.IndexFunc(rules, func(r importRule) bool { return within(p.name(), r.tree) })
+		if i < 0 && withinAny(p.name(), "cmd", "internal", "test", "tools", "") {
+			continue
+		}
 		if i < 0 {
 			t.Errorf("%s is in no rule: add one, or move it where one holds", p.name())
 			continue
