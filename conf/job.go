@@ -37,6 +37,11 @@ type Job struct {
 
 	// SourceOptions holds options that flags add to the source's URL, by name.
 	SourceOptions map[string]string
+	// DestinationOptions holds options that flags add to the destination's URL, by name.
+	DestinationOptions map[string]string
+	// Renames is set if the destination's URL names the copy of a single object, and not a directory.
+	// Only local commands set it.
+	Renames bool
 
 	Notes []Note // messages for the user
 

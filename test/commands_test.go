@@ -10,7 +10,7 @@ import (
 func commandImports() map[string][]string {
 	const term, job = "cmd/internal/term", "internal/job"
 	return map[string][]string{
-		term:                {"internal/buildinfo", "internal/display", "internal/exitcode", "internal/process"},
+		term:                {"internal/buildinfo", "internal/display", "internal/exitcode", "internal/process", "suggest"},
 		"internal/sshhost":  nil,
 		"internal/snapshot": nil,
 		// The client asks nodes. What needs the engine on this machine is handed to it as a ctl.Local.
@@ -64,7 +64,7 @@ func applicationLayers() [][]string {
 
 		{"cmd/internal/cli", "internal/render/plantext"},
 
-		{"cmd/internal/importjob", "cmd/internal/ctl", "cmd/internal/convert", "cmd/internal/deploycmd", "cmd/internal/nodecmd", "cmd/internal/remotecmd"},
+		{"cmd/internal/compat", "cmd/internal/importjob", "cmd/internal/ctl", "cmd/internal/convert", "cmd/internal/deploycmd", "cmd/internal/nodecmd", "cmd/internal/remotecmd"},
 
 		{"cmd/internal/tree"},
 

@@ -52,7 +52,11 @@ func digestOf(text string) string {
 func (s *OpenedSides) ends() *fsm.Ends {
 	ends := &fsm.Ends{Source: locate(s.source.at, s.source.Place, s.source.single)}
 	if d := s.Destination; d != nil {
-		ends.Destination, ends.Inode = locate(d.at, d.Place, s.source.single), inodeOf(d.Place)
+		key := s.source.single
+		if s.name != "" {
+			key = &s.name
+		}
+		ends.Destination, ends.Inode = locate(d.at, d.Place, key), inodeOf(d.Place)
 	}
 	return ends
 }

@@ -165,7 +165,7 @@ func checkOverlapHere(ends Sides, spec *fsm.Spec) error {
 	if spec.Type != fsm.TypeCopy || ends.Source.At.Scheme != "file" || ends.Destination.At.Scheme != "file" {
 		return nil
 	}
-	err := overlap(ends.Source.At, ends.Destination.At, spec)
+	err := overlap(ends.Source.At, ends.Destination.Target(), spec)
 	if err == nil || errors.Is(err, errSourceInside) && isRestore(spec, ends) {
 		return nil
 	}

@@ -43,6 +43,9 @@ type Side struct {
 	AssumeRole    store.AssumeRole
 	selfContained bool // see store.Config.SelfContained
 
+	// Name is the key under At that the copy of a single object gets, or "" if copies keep their keys.
+	Name string
+
 	needs sideNeeds // see Sides.For
 }
 
@@ -105,11 +108,19 @@ func (a *Env) ParseSides(job *conf.Job, credentials CredentialSource) (Sides, er
 	if s.Destination, err = a.sideOf(job, store.RoleDestination, job.Destination, "BRIGADE_DST_", credentials); err != nil {
 		return Sides{}, err
 	}
+	if err := a.addDestinationOptions(job, s.Destination); err != nil {
+		return Sides{}, err
+	}
+	if job.Renames {
+		if err := splitName(job, s.Destination); err != nil {
+			return Sides{}, err
+		}
+	}
 	if job.Buckets.All {
 		return s, checkServers(job, s)
 	}
 	spec := SpecOf(job, s)
-	switch err := overlap(s.Source.At, s.Destination.At, &spec); {
+	switch err := overlap(s.Source.At, s.Destination.Target(), &spec); {
 	case errors.Is(err, errSourceInside) && isRestore(&spec, s):
 		s.Source.At = withKeepLinks(s.Source.At)
 	case err != nil:
@@ -386,6 +397,7 @@ type OpenedSides struct {
 	source      *OpenedSide
 	Destination *OpenedSide
 	choice      survey.Choice // set by TransferJob
+	name        string        // the destination's Side.Name
 }
 
 // OpenSides opens and checks the source and destination.
@@ -401,7 +413,7 @@ func (a *Env) OpenSides(ctx context.Context, s Sides, nonce string, concurrency 
 	if err != nil {
 		return nil, errors.Join(err, src.Store.Close())
 	}
-	return &OpenedSides{source: src, Destination: dst}, nil
+	return &OpenedSides{source: src, Destination: dst, name: s.Destination.Name}, nil
 }
 
 // Buckets returns the readers of the buckets' settings.

@@ -50,6 +50,9 @@ func SpecOf(job *conf.Job, s Sides) fsm.Spec {
 	if s.Destination != nil {
 		spec.Destination = &fsm.Side{URL: s.Destination.At.String(), Remote: s.Destination.Remote}
 		spec.Destination.CustomerKey = s.Destination.CustomerKey != ""
+		if name := s.Destination.Name; name != "" {
+			spec.Destination.SingleKey = &name
+		}
 		spec.Destination.Subdirs = spec.Buckets.All && s.Destination.At.Scheme == "file"
 	}
 	return spec

@@ -66,6 +66,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		return nil, errWatchesObject
 	}
 	job := newTransferJob(open, spec, selection)
+	if err := rename(job, ends, &spec); err != nil {
+		return nil, err
+	}
 	if open.Destination != nil && spec.Type == fsm.TypeCopy {
 		if err := checkSupported(ends.Destination, open.Destination.Store, job.Keep.Class, job.PartSize); err != nil {
 			return nil, err

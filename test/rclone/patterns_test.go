@@ -137,7 +137,7 @@ func (tr *trial) compareSync(files []file, dialect, command, source, flags strin
 	}
 	tr.succeed(command + " theirs" + flags)
 	want := tr.contents("theirs")
-	if !tr.sync(source + " chosen --patterns " + dialect + flags) {
+	if !tr.sync(source + " chosen --delete --patterns " + dialect + flags) {
 		t.Fatalf("Brigade rejects%s", flags)
 	}
 	got := tr.contents("chosen")

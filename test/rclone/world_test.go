@@ -184,7 +184,20 @@ var shellWord = regexp.MustCompile(`'[^']*'|\S+`)
 // run runs a command line, and returns its output and exit code.
 func (tr *trial) run(line string) (stdout, stderr string, code int) {
 	tr.t.Helper()
-	words := shellWord.FindAllString(strings.NewReplacer("r2:backup", "r2:"+tr.bucket, "~", tr.home).Replace(line), -1)
+	var out, errs strings.Builder
+	cmd := tr.command(line)
+	cmd.Stdout, cmd.Stderr = &out, &errs
+	err := cmd.Run()
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return out.String(), errs.String(), exit.ExitCode()
+	}
+	must(tr.t, err)
+	return out.String(), errs.String(), 0
+}
+
+// command returns the process for a command line, in which backup stands for the trial's bucket.
+func (tr *trial) command(line string) *exec.Cmd {
+	words := shellWord.FindAllString(strings.NewReplacer(":backup", ":"+tr.bucket, "/backup", "/"+tr.bucket, "~", tr.home).Replace(line), -1)
 	for i, word := range words {
 		words[i] = strings.Trim(word, "'")
 	}
@@ -195,16 +208,9 @@ func (tr *trial) run(line string) (stdout, stderr string, code int) {
 			cmd.Env = append(cmd.Env, variable)
 		}
 	}
-	cmd.Env = append(cmd.Env, "HOME="+tr.home, "XDG_STATE_HOME="+filepath.Join(tr.dir, "state"))
-	cmd.Env = append(cmd.Env, tr.env...)
-	var out, errs strings.Builder
-	cmd.Dir, cmd.Stdout, cmd.Stderr = tr.dir, &out, &errs
-	err := cmd.Run()
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		return out.String(), errs.String(), exit.ExitCode()
-	}
-	must(tr.t, err)
-	return out.String(), errs.String(), 0
+	cmd.Env = append(append(cmd.Env, tr.env...), "HOME="+tr.home, "XDG_STATE_HOME="+filepath.Join(tr.dir, "state"))
+	cmd.Dir = tr.dir
+	return cmd
 }
 
 // succeed runs a command line that must exit with code 0.

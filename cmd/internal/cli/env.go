@@ -26,6 +26,8 @@ type Env struct {
 	// Warnings receives warnings, even with --quiet. If it is nil, warnings go to Err.
 	Warnings io.Writer
 
+	rcloneConfig string // the value of --rclone-config
+
 	// The fields below are set by WithLog.
 	Overlay     *term.Overlay // prints lines above the progress bar
 	diagnostics job.Diagnostics
@@ -51,7 +53,7 @@ func (e *Env) With(change func(*term.App)) *Env {
 // Jobs returns a new job.Env that uses the command's stores, environment variables and remotes, and
 // prints warnings to its terminal.
 func (e *Env) Jobs() *job.Env {
-	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.UserRemotes(), Warnings: cmp.Or(e.Warnings, e.Err), Notes: e.Err}
+	env := &job.Env{Getenv: e.Getenv, Stores: e.Stores, Remotes: e.jobRemotes(), Warnings: cmp.Or(e.Warnings, e.Err), Notes: e.Err}
 	env.BucketLists = &job.BucketListCache{}
 	env.Diagnostics = e.diagnostics
 	env.Warn = func(message string) { env.Warnf("%s", message) }

@@ -79,7 +79,7 @@ func (f *JobFlags) Apply(j *conf.Job) ([]conf.Note, error) {
 			return nil, err
 		}
 	}
-	err = cmp.Or(f.applyChecksum(j), f.stops.apply(j), f.buckets.apply(j), f.watch.apply(j), f.copies.apply(j), f.move.apply(j))
+	err = cmp.Or(f.applyChecksum(j), f.rclone.applyOptions(j), f.stops.apply(j), f.buckets.apply(j), f.watch.apply(j), f.copies.apply(j), f.move.apply(j))
 	if err != nil {
 		return nil, err
 	}

@@ -62,6 +62,9 @@ func convertSize(text string) (string, error) {
 	return strconv.FormatInt(n, 10), nil
 }
 
+// RcloneSize converts a size in rclone's units to a number of bytes, or to "off".
+func RcloneSize(text string) (string, error) { return convertSize(strings.TrimSpace(text)) }
+
 // convertAge converts an age. As in rclone, a time without a zone is in local time.
 func convertAge(text string) (string, error) {
 	age, err := conf.ParseAge(text, time.Local)
@@ -101,6 +104,7 @@ func convertRates(text string) (string, error) {
 type rcloneFlags struct {
 	bwlimit  convertedFlag
 	checksum bool
+	options  []string // the NAME=VALUE arguments of --dst-option
 }
 
 // register adds the flags to cmd.
@@ -108,6 +112,26 @@ func (r *rcloneFlags) register(cmd *cobra.Command) {
 	r.bwlimit.convert = convertRates
 	cmd.Flags().Var(&r.bwlimit, "bwlimit", "like --bandwidth, but a `RATE` without a unit is in KiB per second")
 	cmd.Flags().BoolVarP(&r.checksum, "checksum", "c", false, "same as --set compare=checksum")
+}
+
+// RegisterDestinationOptions adds the hidden flag that flags such as aws-cli's --acl are translated to.
+func (f *JobFlags) RegisterDestinationOptions(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&f.rclone.options, "dst-option", nil, "set an option of DST that applies to new objects, as `NAME=VALUE`")
+	cmd.Flag("dst-option").Hidden = true
+}
+
+// applyOptions applies --dst-option. It accepts no option that could send the credentials of a remote
+// to another server.
+func (r *rcloneFlags) applyOptions(j *conf.Job) error {
+	j.DestinationOptions = map[string]string{}
+	for _, option := range r.options {
+		name, value, _ := strings.Cut(option, "=")
+		if name != "acl" && name != "sse" && name != "sse_kms_key_id" || value == "" {
+			return errors.New("flag --dst-option: expected acl=NAME, sse=NAME or sse_kms_key_id=KEY")
+		}
+		j.DestinationOptions[name] = value
+	}
+	return nil
 }
 
 // applyChecksum applies --checksum. In a verify job, the key verify selects the comparison.

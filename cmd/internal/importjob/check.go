@@ -47,6 +47,11 @@ Exit codes:
 	f := &importFlags{command: checkCommand}
 	(&app{env}).runsJob(cmd, f, "type", "compare", "delete", "delete-excluded", "prune-dirs", "trash", "settle", "create-bucket", "watch")
 	cmd.Flags().BoolVar(&f.repair, "repair", false, "copy the missing and different objects again, and verify them")
+	cmd.Flags().BoolVar(&f.oneWay, "one-way", false, "succeed even if some objects exist only at DST")
+	for _, name := range []string{"update", "backup-dir"} {
+		cmd.Flag(name).Usage = "with --repair, " + cmd.Flag(name).Usage
+	}
+	cmd.Flag("dry-run").Usage = "show what would be checked, without reading any content"
 	cmd.Flag("verify").Usage = "`MODE` of comparison: size, checksum (default), sample:1%, reread or headers"
 	cmd.Flag("checksum").Usage = "same as --verify checksum"
 	return cmd
@@ -60,13 +65,21 @@ func setCheckDefaults(j *conf.Job) {
 	}
 }
 
+// hasOnlyExtras reports whether a check has proven every source object, and found nothing but objects
+// that exist only at the destination.
+func hasOnlyExtras(j *fsm.Job) bool {
+	c := j.Counts
+	return j.Type == fsm.TypeVerify && j.Rests() && c.Extra > 0 && j.Differences() == c.Extra && !j.FoundNothing() &&
+		c.Failed+c.Changed+c.Conflicts+j.TasksLost == 0 && len(j.DifferingSettings()) == 0
+}
+
 // adviseRepair prints how to resolve the differences that a check found.
 func (c *console) adviseRepair(p *render.Printer, j *fsm.Job) {
 	if c.flags.command != checkCommand || j.State == fsm.Paused {
 		return
 	}
 	spec, err := job.DecodeSpec(j)
-	if j.Counts.Extra > 0 && spec.Versions != fsm.VersionsAll {
+	if j.Counts.Extra > 0 && !c.flags.oneWay && spec.Versions != fsm.VersionsAll {
 		p.Line("")
 		p.Line("a repair keeps the objects that exist only at the destination; brigade sync deletes them,")
 		p.Line("except for symbolic links and other protected objects, which you must remove yourself")
@@ -103,7 +116,7 @@ func (a *app) repair(ctx context.Context, f *importFlags, r *importer.Repair) (e
 	switch code := exitcode.Of(err); {
 	case code != exitcode.OK && code != exitcode.Failed:
 		return err
-	case checked.Counts.Extra > 0 || len(checked.DifferingSettings()) > 0:
+	case checked.Counts.Extra > 0 && !f.oneWay || len(checked.DifferingSettings()) > 0:
 		err = exitcode.Reported(exitcode.Differs)
 	case checked.Counts.Failed > job.Repairable(checked) || checked.Counts.Changed+checked.TasksLost > 0 || f.namesLeftOut:
 		err = exitcode.Reported(exitcode.Failed)

@@ -120,6 +120,10 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 		return true, nil
 	}
 	code := jobstatus.ExitCode(&r.Job)
+	if c.flags.oneWay && code == exitcode.Differs && hasOnlyExtras(j) {
+		c.Notef("every source object is at the destination; --one-way ignores the others")
+		code = exitcode.OK
+	}
 	if c.flags.namesLeftOut && code == exitcode.OK {
 		code = exitcode.Failed
 	}

@@ -41,7 +41,7 @@ with --delete or in the job file.
 SRC and DST are local paths, store URLs such as s3://bucket/prefix, or locations
 of a remote such as NAME:bucket/prefix. The contents of SRC are copied into DST,
 with or without trailing slashes. If SRC is a single object, it is copied into
-DST under its own name.
+DST under its own name; to give it another, use "brigade copyto".
 
 You can interrupt the command at any time and run it again to resume. It is the
 same as "brigade import", whose help explains where credentials come from.
@@ -63,9 +63,37 @@ Exit codes:
 	return cmd
 }
 
+// NewCopyTo returns the `brigade copyto` command.
+func NewCopyTo(env *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "copyto SRC DST",
+		Short: "Copy one object under a new name, and verify the copy",
+		Long: `Copy the object SRC to the name DST, and verify the copy. An existing object is
+skipped if it is up to date, and replaced otherwise. Locations and exit codes
+are those of "brigade copy".`,
+		Example: `  brigade copyto dump.sql.gz s3://archive/db/2026-01-31.sql.gz
+  brigade copyto s3://archive/db/2026-01-31.sql.gz restore.sql.gz`,
+	}
+	(&app{env}).runsRename(cmd, &importFlags{command: copyCommand})
+	return cmd
+}
+
+// runsRename is like runsJob, for a command whose arguments are two objects.
+func (a *app) runsRename(cmd *cobra.Command, f *importFlags, omit ...string) {
+	f.renames = true
+	patterns := slices.DeleteFunc(slices.Clone(selectionFlags), func(name string) bool { return name == "patterns" })
+	a.runsJob(cmd, f, slices.Concat(omit, patterns, strings.Fields(
+		"type id all-buckets versions delete delete-excluded prune-dirs trash links empty-dirs watch follow every settle stop-after"))...)
+	cmd.Args = term.ArgCount(2, 2)
+	cmd.Flag("copy-links").Hidden = true // A source that is a link is always followed.
+	cmd.Flag("create-bucket").Usage = "create the destination bucket if it is missing"
+	cmd.Flag("patterns").Hidden = true // Scripts pass it to every command.
+}
+
 // runsJob makes cmd a front end to import, with all flags of import except the omitted ones.
 func (a *app) runsJob(cmd *cobra.Command, f *importFlags, omit ...string) {
 	f.registerSome(a.Env, cmd, func(name string) bool { return !slices.Contains(omit, name) })
+	cmd.Flag("verify").Usage = "verification `MODE`: none, size or checksum (default)"
 	cmd.Args = term.ArgCount(1, 2)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return a.execute(cmd, f, args) }
 }
@@ -84,6 +112,7 @@ func (f *importFlags) registerSome(env *cli.Env, cmd *cobra.Command, keep func(n
 			cmd.Flags().AddFlag(flag)
 		}
 	})
+	f.changed = cmd.Flags().Changed
 }
 
 // acceptRecursive adds a hidden flag without effect, which users of cp and aws-cli type from habit.
@@ -96,6 +125,9 @@ func acceptRecursive(cmd *cobra.Command) {
 // a script can pass the same flags to every command.
 func acceptOutputFlags(cmd *cobra.Command) {
 	for name, short := range map[string]string{"quiet": "q", "progress": "P"} {
+		if cmd.Flag(name) != nil {
+			continue
+		}
 		cmd.Flags().BoolP(name, short, false, "has no effect, because the command prints only its result")
 		cmd.Flag(name).Hidden = true
 	}
@@ -120,7 +152,7 @@ func (f *importFlags) explainArgs(args []string, err error) error {
 
 // renameNotes warns if DST looks like a new name for the source object, as it would be for cp.
 func (f *importFlags) renameNotes(j *conf.Job, args []string) []conf.Note {
-	if !f.isFrontEnd() || len(args) != 2 || j.Type != fsm.TypeCopy {
+	if !f.isFrontEnd() || f.renames || len(args) != 2 || j.Type != fsm.TypeCopy {
 		return nil
 	}
 	src, _, _ := strings.Cut(args[0], "?")
@@ -134,5 +166,5 @@ func (f *importFlags) renameNotes(j *conf.Job, args []string) []conf.Note {
 		}
 	}
 	return []conf.Note{{Text: fmt.Sprintf("DST is always a directory, so a single object is copied to %s/%s; "+
-		"end DST with a slash if that is what you want", path.Base(dst), path.Base(src))}}
+		"end DST with a slash if that is what you want, or use brigade copyto", path.Base(dst), path.Base(src))}}
 }

@@ -101,7 +101,7 @@ func (f *importFlags) baseJob(args []string) (*conf.Job, error) {
 	job := conf.New("command line")
 	job.Source.URL = args[0]
 	if len(args) == 2 {
-		job.Destination.URL = args[1]
+		job.Destination.URL, job.Renames = args[1], f.renames
 	}
 	return job, nil
 }

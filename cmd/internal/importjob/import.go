@@ -1,11 +1,12 @@
 // Package importjob implements the commands that work on this machine: import, its front ends copy,
-// move, sync, check and migrate, and plan, ls and size. It holds their flags, prompts, progress display and
-// reports. The work is done in the packages importer, plan and browse under internal/job.
+// move, sync, check and migrate, and plan, ls, size, cat and rm. It holds their flags, prompts, progress
+// display and reports. The work is done in the packages importer, plan and browse under internal/job.
 package importjob
 
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,7 +40,8 @@ type importFlags struct {
 	cli.JobFlags
 	command                           string // the name of the command that the user typed
 	browses                           bool   // the command is ls or size, whose argument is never a job file
-	repair                            bool
+	renames                           bool   // the command is copyto or moveto, whose DST names an object
+	repair, oneWay                    bool
 	concurrency                       int
 	memory, stateDir                  string
 	dryRun, restart, yes, quiet, json bool
@@ -161,6 +163,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	fs.Var(term.NonEmpty(&f.Verify), "verify", "verification `MODE`: none, size or checksum (default); a verify job also accepts headers, sample:1% and reread")
 	f.Register(cmd)
 	fs.Var(term.NonEmpty(&f.Bandwidth), "bandwidth", "limit bandwidth to `RATE` bytes per second (10M), or follow a timetable (\"08:00,10M 19:00,off\")")
+	f.RegisterDestinationOptions(cmd)
 	f.changed = fs.Changed
 	f.diagnosis.register(cmd)
 	fs.IntVar(&f.concurrency, "concurrency", machine.DefaultConcurrency, machine.ConcurrencyUsage)
@@ -255,7 +258,8 @@ func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*im
 	opts := f.withTrail(j.Type, importer.Options{
 		StateDir: f.stateDir, Restart: f.restart, RelativeSince: f.relativeSince, OutageTimeout: f.outageTimeout,
 		Signals: a.Signals, ArchivedEvery: a.ArchivedEvery, RetryAfter: a.RetryAfter, ConfirmDeletions: f.confirm,
-		Repeats: f.repeats(), Repairs: f.repair, Final: f.migration.final, Release: f.migration.release,
+		MayExceedLimits: f.confirm != nil && cmp.Or(f.unmuted, a).mayExceedLimits(j),
+		Repeats:         f.repeats(), Repairs: f.repair, Final: f.migration.final, Release: f.migration.release,
 		Limits: machine.Limits{
 			Concurrency: f.concurrency, ExplicitConcurrency: f.changed("concurrency") || f.changed("transfers"),
 			Memory: f.memoryBytes, AutoMemory: f.memory == machine.Auto,

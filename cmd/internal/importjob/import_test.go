@@ -173,7 +173,7 @@ func TestMisuse(t *testing.T) {
 		{`flag --bandwidth: limits.bandwidth: "5XB" is not a valid rate`, []string{"import", b.Src, b.Dst, "--bandwidth", "5XB"}},
 		{`flag --concurrency: "many" is not an integer; see brigade import --help`, []string{"import", b.Src, b.Dst, "--concurrency", "many"}},
 		{`flag --every: invalid duration "1x"; expected a value such as 90s, 15m or 1h30m; see`, []string{"import", b.Src, b.Dst, "--every", "1x"}},
-		{"unknown shorthand flag: 'x' in -x; see brigade import --help", []string{"import", "-x"}},
+		{"unknown shorthand flag: 'Z' in -Z; see brigade import --help", []string{"import", "-Z"}},
 		{"unknown flag: --bandwidt; did you mean --bandwidth? (see brigade import --help)", []string{"import", b.Src, b.Dst, "--bandwidt", "5M"}},
 		{"a store URL has the form s3://BUCKET/PREFIX/", []string{"import", b.Src, "s3:/b/?endpoint=http://127.0.0.1:1"}},
 		{"flag --set: compare:", []string{"import", b.Src, b.Dst, "--set", "compare=sise"}},

@@ -30,7 +30,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// browser implements `brigade ls` and `brigade size`.
+// browser implements the commands that open one location and run no job.
 type browser struct {
 	*app
 	flags      importFlags
@@ -66,7 +66,7 @@ Credentials are found as for the source of "brigade import".` + browseExitCodes,
   brigade ls --dirs s3://archive
   brigade ls s3://`,
 	}
-	b.register(cmd, b.list)
+	b.registerListing(cmd, b.list)
 	cmd.Flags().BoolVarP(&b.long, "long", "l", false, "also print the size in bytes and the modification time")
 	cmd.Flags().BoolVar(&b.dirs, "dirs", false, "list only the directories directly under LOCATION")
 	acceptRecursive(cmd)
@@ -86,24 +86,31 @@ bucket, and then the total.` + browseExitCodes,
 		Example: `  brigade size s3://archive/photos
   brigade size /data --exclude '*.tmp' --json`,
 	}
-	b.register(cmd, b.size)
+	b.registerListing(cmd, b.size)
 	return cmd
 }
 
-// browseFlags are the flags of import that also apply to a listing.
-var browseFlags = []string{
-	"include", "exclude", "include-from", "exclude-from", "files-from", "since", "min-size", "max-size", "min-age", "max-age",
-	"patterns", "filter", "filter-from", "ignore-case", "exclude-if-present",
-	"links", "copy-links", "empty-dirs", "at", "set", "log-level", "log-file", "log-format", "dump",
+// Flags of import that also apply to the commands that run no job.
+var (
+	selectionFlags = []string{
+		"include", "exclude", "include-from", "exclude-from", "filter", "filter-from", "exclude-if-present", "ignore-case", "patterns",
+		"files-from", "since", "min-size", "max-size", "min-age", "max-age",
+	}
+	logFlags = []string{"log-level", "log-file", "log-format", "dump"}
+)
+
+// registerListing calls register with the flags that apply to a listing.
+func (b *browser) registerListing(cmd *cobra.Command, run func(context.Context, *conf.Job) error) {
+	b.register(cmd, slices.Concat(selectionFlags, logFlags, []string{"links", "copy-links", "empty-dirs", "at", "set"}), run)
+	cmd.Flags().BoolVar(&b.allBuckets, "all-buckets", false, "include the objects of every bucket of a server")
 }
 
-// register adds the shared flags to cmd, and makes it call run with the list job that its command
-// line describes.
-func (b *browser) register(cmd *cobra.Command, run func(context.Context, *conf.Job) error) {
+// register adds the named flags of import to cmd, and makes it call run with the list job that its
+// command line describes.
+func (b *browser) register(cmd *cobra.Command, flags []string, run func(context.Context, *conf.Job) error) {
 	f := &b.flags
-	f.registerSome(b.Env, cmd, func(name string) bool { return slices.Contains(browseFlags, name) })
+	f.registerSome(b.Env, cmd, func(name string) bool { return slices.Contains(flags, name) })
 	acceptOutputFlags(cmd)
-	cmd.Flags().BoolVar(&b.allBuckets, "all-buckets", false, "include the objects of every bucket of a server")
 	cmd.Args = term.ArgCount(1, 1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		f.browses, f.Type, f.json = true, fsm.TypeList, term.WantsJSON(cmd)

@@ -45,9 +45,24 @@ Exit codes:
 	acceptRecursive(cmd)
 	cmd.Flag("prune-dirs").Usage = "remove the directories in SRC that moving has emptied"
 	cmd.Flag("dry-run").Usage = "show what would be moved, without changing anything"
-	for _, name := range []string{"delete", "at", "versions", "verify"} {
+	for _, name := range []string{"delete", "at", "versions", "verify", "copy-links"} {
 		cmd.Flag(name).Hidden = true // The error for such a flag explains why a move cannot have it.
 	}
+	return cmd
+}
+
+// NewMoveTo returns the hidden command that moves exactly one object, as rclone's moveto and aws s3 mv
+// without --recursive do.
+func NewMoveTo(env *cli.Env) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "moveto SRC DST", Hidden: true,
+		Short:   "Move one object, and reject a directory",
+		Long:    `Like "brigade move", but SRC must be one object, and DST must end in its name.`,
+		Example: "  brigade moveto dump.sql.gz s3://archive/db/dump.sql.gz",
+	}
+	f := &importFlags{command: moveCommand}
+	(&app{env}).runsRename(cmd, f, "at")
+	f.RegisterMove(cmd)
 	return cmd
 }
 

@@ -31,8 +31,9 @@ On a terminal, sync shows every object that it is about to delete and asks for
 confirmation, after the copying has finished. --yes skips the question.
 
 Nothing is deleted if an object failed, if SRC is empty, or if the deletions
-exceed delete.max (1000 objects) or delete.max_share (1% of DST). To raise these
-limits, use --set. Objects that the filters exclude are kept.
+exceed delete.max (1000 objects) or delete.max_share (1% of DST). To go beyond
+these limits, confirm the list on a terminal, or raise them with --set. Objects
+that the filters exclude are kept.
 
 Exit codes:
   0    success, even if you declined the deletions
@@ -47,6 +48,7 @@ Exit codes:
 	}
 	(&app{env}).runsJob(cmd, &importFlags{command: syncCommand}, "type")
 	cmd.Flag("prune-dirs").DefValue = "true"
+	cmd.Flag("files-from").Hidden = true // The error for it explains why a sync cannot have it.
 	return cmd
 }
 
@@ -74,6 +76,22 @@ func checkSyncable(j *conf.Job) error {
 
 // confirmDeletions lists the objects that a pass is about to delete, and asks whether to go ahead.
 func (a *app) confirmDeletions(ctx context.Context, d *importer.Deletions) (bool, error) {
+	return a.askToDelete(ctx, d, " at the destination", " from the destination")
+}
+
+// mayExceedLimits reports whether the user can approve deletions that exceed the limits. A limit that
+// the user has chosen is final.
+func (a *app) mayExceedLimits(j *conf.Job) bool {
+	if j.Written("delete.max") || j.Written("delete.max_share") || !a.Terminals.Err {
+		return false
+	}
+	in, err := a.Keyboard()
+	return err == nil && in.Close() == nil
+}
+
+// askToDelete lists objects, and asks whether to delete them. The phrases at and from say where they
+// are, and may be empty.
+func (a *app) askToDelete(ctx context.Context, d *importer.Deletions, at, from string) (bool, error) {
 	in, err := a.Keyboard()
 	if err != nil {
 		return false, fmt.Errorf("%w; nothing was deleted, use --yes to delete without confirmation", err)
@@ -81,18 +99,21 @@ func (a *app) confirmDeletions(ctx context.Context, d *importer.Deletions) (bool
 	defer in.Close()
 	out := bufio.NewWriter(a.Err)
 	p := &render.Printer{W: out}
-	p.Line("selected for deletion at the destination:")
+	p.Line("selected for deletion%s:", at)
 	var bytes int64
 	err = d.Each(func(key string, size int64) error {
 		bytes += size
 		p.Line("  %s", display.Printable(key))
 		return p.Err
 	})
+	if d.Exceeds != "" {
+		p.Line("this exceeds the default limits: %s", d.Exceeds)
+	}
 	if err := term.Flush(out, err); err != nil {
 		return false, err
 	}
 	objects := fmt.Sprintf("%s (%s)", display.Plural(d.Objects, "object", "objects"), display.Bytes(bytes))
-	question := "Delete " + objects + " from the destination?"
+	question := "Delete " + objects + from + "?"
 	if d.Spec.Trash != "" {
 		question = "Move " + objects + " to " + display.Printable(d.Spec.Trash) + "?"
 	}

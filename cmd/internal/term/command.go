@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/suggest"
 )
 
 // FilterPrefix returns the completions that start with word. It modifies words in place.
@@ -42,12 +43,27 @@ func KnownCommand(cmd *cobra.Command, args []string) error {
 	}
 	meant := commandsNamed(cmd.Root(), args[0])
 	if len(meant) == 0 {
-		meant = cmd.SuggestionsFor(args[0])
+		meant = similarCommands(cmd, args[0])
 	}
 	if len(meant) == 0 {
 		return exitcode.UsageError(fmt.Errorf("unknown command %q; see %s --help", args[0], cmd.CommandPath()))
 	}
 	return exitcode.UsageError(fmt.Errorf("unknown command %q; did you mean %s?", args[0], strings.Join(meant, " or ")))
+}
+
+// similarCommands returns the subcommands of cmd for which word may be a typo or an abbreviation. Short
+// words are all alike, so the number of edits that count as a typo depends on the length.
+func similarCommands(cmd *cobra.Command, word string) (names []string) {
+	word = strings.ToLower(word)
+	for _, c := range cmd.Commands() {
+		name := c.Name()
+		maxEdits := min(2, (max(len(word), len(name))-1)/3)
+		abbreviates := len(word) > 2 && strings.HasPrefix(name, word)
+		if c.IsAvailableCommand() && (suggest.Distance(word, name) <= maxEdits || abbreviates || slices.Contains(c.SuggestFor, word)) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // commandsNamed returns the full paths of the commands with the given name that are closest to the
@@ -143,8 +159,8 @@ func commandHints() map[string]string {
 		"restart": "use brigade ctl restart to restart a node, or brigade ctl redo JOB to restart a job from scratch",
 		"resume":  "use brigade ctl continue JOB to resume a cluster job, or repeat the command to resume a job on this machine",
 		"cancel":  "use brigade ctl pause JOB to stop a job, then brigade ctl rm JOB to remove it",
-		"delete":  "use brigade ctl rm JOB to remove a job",
-		"remove":  "use brigade ctl rm JOB to remove a job, or brigade node rm NODE to remove a node",
+		"delete":  "use brigade rm -r LOCATION to delete objects, or brigade ctl rm JOB to remove a job",
+		"remove":  "use brigade rm LOCATION to delete objects, brigade ctl rm JOB to remove a job, or brigade node rm NODE to remove a node",
 		"list":    "use brigade ctl status to list jobs, or brigade ls LOCATION to list objects",
 		"lsd":     "use brigade ls --dirs LOCATION to list directories",
 		"lsl":     "use brigade ls -l LOCATION to list objects with their sizes and times",
@@ -156,6 +172,21 @@ func commandHints() map[string]string {
 		"verify":  "use brigade check SRC DST to compare the source and destination",
 		"log":     "use brigade ctl errors JOB to list failed objects, or brigade ctl history to see changes made by operators",
 		"logs":    "use brigade ctl errors JOB to list failed objects, or brigade ctl history to see changes made by operators",
+
+		"lsf":         "use brigade ls LOCATION to list objects",
+		"lsjson":      "use brigade ls --json LOCATION to list objects as JSON",
+		"diff":        "use brigade check SRC DST to compare the source and destination",
+		"deletefile":  "use brigade rm LOCATION to delete one object",
+		"purge":       "use brigade rm -r LOCATION to delete the objects in a directory",
+		"mkdir":       "use brigade copy --create-bucket to create a bucket; directories are created as they are needed",
+		"mb":          "use brigade copy --create-bucket to create a bucket",
+		"config":      "use brigade remote add or brigade remote import to define a remote",
+		"alias":       "use brigade remote add or brigade remote import to define a remote",
+		"listremotes": "use brigade remote list to list the remotes",
+		"bisync":      "Brigade copies in one direction only; see brigade sync --help",
+		"mount":       "Brigade cannot mount a store; use brigade copy --watch to keep a local copy",
+		"rcat":        "standard input cannot be copied; write it to a file, and use brigade copyto",
+		"pipe":        "standard input cannot be copied; write it to a file, and use brigade copyto",
 
 		// These exist as subcommands of ctl, but were typed without "ctl".
 		"submit": "use brigade ctl add JOBFILE to submit a job to a cluster, or brigade import JOBFILE to run it on this machine",

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
+	"github.com/bucketbrigade/brigade/cmd/internal/compat"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 )
 
@@ -20,6 +21,36 @@ var leadingZeros = regexp.MustCompile(`^0+([0-9]+)$`)
 
 // shorthands matches an argument that may consist of one-letter flags.
 var shorthands = regexp.MustCompile(`^-[a-zA-Z]+$`)
+
+// translateArgs turns a command line of another tool into Brigade's own. Hints that repeat the command
+// show the result, to which they can safely add flags.
+func translateArgs(a *cli.Env, root *cobra.Command, args []string) ([]string, error) {
+	if cmd, rest, err := root.Find(args); err == nil && len(rest) > 0 && cmd.HasSubCommands() && cmd.Args != nil && (cmd != root || !compat.IsCommand(rest[0])) &&
+		!strings.HasPrefix(rest[0], "-") && !strings.HasPrefix(rest[0], "__") && rest[0] != "help" {
+		if err := cmd.Args(cmd, rest[:1]); err != nil {
+			return nil, err // An unknown command is reported before its flags.
+		}
+	}
+	isRemote := func(name string) bool {
+		names, _ := a.UserRemotes().Names() // The command reports the error.
+		return slices.Contains(names, name)
+	}
+	args, warnings, err := compat.Translate(root, compat.Env{Getenv: a.Getenv, IsRemote: isRemote}, args)
+	if unknown, ok := errors.AsType[*compat.UnknownFlagError](err); ok {
+		if near := nearestFlag(unknown.Command, strings.TrimLeft(unknown.Name, "-")); near != "" {
+			err = fmt.Errorf("%w; did you mean --%s?", err, near)
+		}
+		return nil, flagError(unknown.Command, err)
+	}
+	if err != nil {
+		return nil, exitcode.UsageError(err)
+	}
+	for _, warning := range warnings {
+		a.Warnf("%s", warning)
+	}
+	a.Args = args
+	return args, nil
+}
 
 // normalizeArgs prepares a command line for the flag parser. It strips leading zeros from integers,
 // and rejects a flag that is followed by another flag instead of a value. Otherwise, "--exclude
@@ -89,7 +120,11 @@ func flagError(cmd *cobra.Command, err error) error {
 
 func plainFlagError(cmd *cobra.Command, err error) error {
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
-		if advice := cli.ForeignFlagAdvice(cmd, unknown.GetSpecifiedName()); advice != "" {
+		name := "--" + unknown.GetSpecifiedName()
+		if unknown.GetSpecifiedShortnames() != "" {
+			name = name[1:]
+		}
+		if advice := compat.Advice(name, func(own string) bool { return cmd.Flag(own) != nil }); advice != "" {
 			return fmt.Errorf("%w; %s", err, advice)
 		}
 		if near := nearestFlag(cmd, unknown.GetSpecifiedName()); near != "" {

@@ -13,14 +13,13 @@ func TestForeignFlagsNameTheirEquivalents(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
 	for line, want := range map[string]string{
-		"copy a b --size-only":         "unknown flag: --size-only; use --compare size",
-		"check a b --size-only":        "use --verify size",
-		"copy a b -vu":                 "use --update",
-		"sync a b --max-delete=5":      "use --set delete.max=N",
-		"ls a -R":                      "omit it",
-		"import a b --ignore-existing": "use --compare missing",
-		"version --size-only":          "unknown flag: --size-only; see",
-		"lsd a":                        "brigade ls --dirs",
+		"ctl add a b -u":             "unknown shorthand flag: 'u' in -u; use --update",
+		"ctl add a b --max-delete=5": "use --set delete.max=VALUE",
+		"ctl add a b --fast-list":    "omit it",
+		"ctl add a b --acl private":  "add ?acl=VALUE to the location",
+		"copy a b --max-depth 1":     "there is no depth limit",
+		"version --size-only":        "unknown flag: --size-only; see",
+		"lsd a":                      "brigade ls --dirs",
 	} {
 		_, stderr := b.Run(exitcode.Usage, strings.Fields(line)...)
 		output.Contains(t, line, stderr, want)

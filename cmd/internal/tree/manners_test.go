@@ -136,12 +136,13 @@ func TestVerbsInTheWrongGroup(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
 		"add job.cfg": "brigade ctl add or brigade remote add", "redo photos": "brigade ctl redo",
-		"rm photos":      "brigade ctl rm or brigade node rm or brigade remote rm",
 		"ctl import a b": "brigade import", "ctl drain": "brigade node drain",
 	} {
 		_, errs := treetest.NewBench(t).Run(exitcode.Usage, strings.Fields(line)...)
 		output.Contains(t, line, errs, "did you mean "+want+"?")
 	}
+	_, errs := treetest.NewBench(t).Run(exitcode.Fatal, "rm", "photos")
+	output.Contains(t, "rm photos", errs, "brigade ctl rm")
 }
 
 // TestCompletionScripts: every shell has a script, which its shell can read where it is installed.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
+	"github.com/bucketbrigade/brigade/cmd/internal/compat"
 	"github.com/bucketbrigade/brigade/cmd/internal/convert"
 	"github.com/bucketbrigade/brigade/cmd/internal/ctl"
 	"github.com/bucketbrigade/brigade/cmd/internal/deploycmd"
@@ -65,13 +66,20 @@ Exit codes:
 	root.SetVersionTemplate("brigade {{.Version}}\n")
 	root.CompletionOptions.DisableDefaultCmd = true
 	addGroup(root, "objects", "Copy, compare and list:",
-		importjob.NewCopy(a), importjob.NewMove(a), importjob.NewSync(a), importjob.NewCheck(a), importjob.NewMigrate(a),
-		importjob.NewList(a), importjob.NewSize(a), remotecmd.New(a))
+		importjob.NewCopy(a), importjob.NewCopyTo(a), importjob.NewMove(a), importjob.NewMoveTo(a),
+		importjob.NewSync(a), importjob.NewCheck(a), importjob.NewMigrate(a),
+		importjob.NewList(a), importjob.NewSize(a), importjob.NewCat(a), importjob.NewRemove(a), remotecmd.New(a))
 	addGroup(root, "jobs", "Jobs and reports:", importjob.New(a), importjob.NewPlan(a), convert.New(a), ctl.NewVerifyReport(a))
 	addGroup(root, "cluster", "Clusters:",
 		newNode(a), newControl(a), deploycmd.New(a, nodecmd.CheckConfig), nodecmd.NewRaft(a), nodecmd.NewKeygen(a))
 	addGroup(root, "other", "Other commands:", newVersion(a), newCompletion(a), newMan(a))
 	root.SetHelpCommandGroupID("other")
+	root.SetHelpFunc(printHelp)
+	for _, cmd := range root.Commands() {
+		if compat.IsCommand(cmd.Name()) {
+			a.RegisterRcloneConfig(cmd)
+		}
+	}
 	remotecmd.CompleteLocations(a, root)
 	return root
 }

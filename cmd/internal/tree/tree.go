@@ -64,7 +64,10 @@ func Run(ctx context.Context, a *cli.Env, args []string) int {
 	root.SetIn(a.In)
 	root.SetOut(a.Out)
 	root.SetErr(a.Err)
-	args, err := normalizeArgs(root, args)
+	args, err := translateArgs(a, root, args)
+	if err == nil {
+		args, err = normalizeArgs(root, args)
+	}
 	if err == nil {
 		root.SetArgs(args)
 		err = root.ExecuteContext(ctx)

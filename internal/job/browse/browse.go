@@ -1,5 +1,6 @@
 // Package browse lists the objects, directories or buckets of a location, for `brigade ls` and
-// `brigade size`. Unlike a list job, it streams its results and keeps no state.
+// `brigade size`, and reads or deletes its objects for `brigade cat` and `brigade rm`. Unlike a job,
+// it keeps no state.
 package browse
 
 import (
@@ -88,15 +89,22 @@ func (l *Location) Close() error {
 
 // Objects calls visit for each object that a copy would select, in the store's order.
 func (l *Location) Objects(ctx context.Context, visit func(*store.Object) error) error {
-	var last *string
-	selected := func(o *store.Object) error {
-		last = &o.Key
+	return l.everything(ctx, func(o *store.Object) error {
 		if !l.selects(o) || o.Kind == store.KindSkipped {
 			return nil
 		}
 		return visit(o)
+	})
+}
+
+// everything calls visit once for each entry, even if the store lists its keys out of order.
+func (l *Location) everything(ctx context.Context, visit func(*store.Object) error) error {
+	var last *string
+	track := func(o *store.Object) error {
+		last = &o.Key
+		return visit(o)
 	}
-	err := l.entries(ctx, "", selected)
+	err := l.entries(ctx, "", track)
 	if l.work.Order.Side(err) == "" {
 		return err
 	}
@@ -104,7 +112,7 @@ func (l *Location) Objects(ctx context.Context, visit func(*store.Object) error)
 	if err := l.switchOrder(ctx); err != nil {
 		return err
 	}
-	return l.remaining(ctx, unordered, last, selected)
+	return l.remaining(ctx, unordered, last, track)
 }
 
 // selects reports whether an entry is readable and passes the filter.

@@ -18,6 +18,8 @@ import (
 type Deletions struct {
 	Objects int64
 	Spec    fsm.DeleteSpec
+	// Exceeds describes the limit that the deletions exceed, or is "" if they are within the limits.
+	Exceeds string
 	// Each calls visit for each of the objects.
 	Each func(visit func(key string, size int64) error) error
 }
@@ -40,17 +42,43 @@ func (g *deleteGate) holds(j *fsm.Job) bool {
 	return confirmed == nil || *confirmed != j.DeletionReview()
 }
 
-// confirmDeletions asks the user about the deletions of a pass that the gate holds, and lets the
-// pass continue. If the user declines, the pass ends as it does with delete.mode plan.
-func (im *Importer) confirmDeletions(ctx context.Context, j *fsm.Job) error {
+func (im *Importer) askToDelete(ctx context.Context, j *fsm.Job) (bool, error) {
 	yes, err := im.opts.ConfirmDeletions(ctx, &Deletions{
-		Objects: j.Counts.ToDelete, Spec: im.want.Delete,
+		Objects: j.Counts.ToDelete, Spec: im.want.Delete, Exceeds: j.SparesAll(),
 		Each: func(visit func(string, int64) error) error {
 			return audit.EachRecord(ctx, im.engine.spool, j.ToDelete, func(r *record.Record) error { return visit(r.RawKey(), r.Size) })
 		},
 	})
 	if err != nil {
-		return fmt.Errorf("confirm deletions: %w", err)
+		return false, fmt.Errorf("confirm deletions: %w", err)
+	}
+	return yes, nil
+}
+
+// approveExcess asks the user about the deletions of a finished pass that only the limits have
+// prevented. It reports whether it has reopened the pass, which then deletes exactly those objects.
+func (im *Importer) approveExcess(ctx context.Context, j *fsm.Job) (bool, error) {
+	approvable := im.gate.enabled && im.opts.MayExceedLimits && exceedsDeleteLimits(*j) && ctx.Err() == nil
+	if approvable {
+		im.engine.machine.Read(func(s *fsm.State) { approvable = s.WhyNotApprovable(j) == "" })
+	}
+	if !approvable {
+		return false, nil
+	}
+	if yes, err := im.askToDelete(ctx, j); err != nil || !yes {
+		return false, err
+	}
+	review := j.DeletionReview()
+	im.gate.confirmed.Store(&review)
+	return true, im.engine.propose(ctx, fsm.RetryJob{Job: j.ID, Nonce: j.Nonce, Approves: review})
+}
+
+// confirmDeletions asks the user about the deletions of a pass that the gate holds, and lets the
+// pass continue. If the user declines, the pass ends as it does with delete.mode plan.
+func (im *Importer) confirmDeletions(ctx context.Context, j *fsm.Job) error {
+	yes, err := im.askToDelete(ctx, j)
+	if err != nil {
+		return err
 	}
 	if yes {
 		im.gate.confirmed.Store(new(j.DeletionReview()))
@@ -76,8 +104,17 @@ func (im *Importer) confirmDeletions(ctx context.Context, j *fsm.Job) error {
 func (im *Importer) waitConfirming() (*fsm.Job, error) {
 	for {
 		j, err := im.wait()
-		if err != nil || !im.gate.holds(j) {
+		if err != nil {
 			return j, err
+		}
+		if !im.gate.holds(j) {
+			switch approved, err := im.approveExcess(im.stop.Soft, j); {
+			case err != nil && im.stop.Soft.Err() == nil:
+				return nil, exitcode.FatalError(err)
+			case !approved:
+				return j, nil
+			}
+			continue
 		}
 		// After a signal, the next call to wait stops the run and leaves the pass to be resumed.
 		if err := im.confirmDeletions(im.stop.Soft, j); err != nil && im.stop.Soft.Err() == nil {

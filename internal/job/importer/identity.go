@@ -21,6 +21,9 @@ import (
 // most copies from the baseline of delete.max_share. Any other would count the copies of a rejected
 // pass as objects that were always there.
 func chooseID(env *job.Env, stateDir string, j *conf.Job, ends job.Sides) (string, error) {
+	if d := ends.Destination; d != nil && d.Name != "" {
+		return job.ImportID(j.Type+" to "+d.Name, ends), nil
+	}
 	silent := *env
 	silent.Warnings = io.Discard
 	saved, _ := SavedIDs(&silent, stateDir) // A run that needs the directory reports what is wrong with it.

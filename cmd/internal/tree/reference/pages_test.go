@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/bucketbrigade/brigade/api/settings"
+	"github.com/bucketbrigade/brigade/cmd/internal/compat"
 	"github.com/bucketbrigade/brigade/cmd/internal/nodecmd"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
@@ -82,6 +83,24 @@ func flagDefault(f *pflag.Flag) string {
 		return ""
 	}
 	return code(f.DefValue)
+}
+
+// writeOtherTools lists the flags of rclone, aws-cli and mc by the way in which Brigade treats them.
+func writeOtherTools(_ *testing.T, p *page) {
+	rows := map[compat.Kind][][]string{}
+	for _, f := range compat.Flags() {
+		row := []string{code(strings.Fields(strings.ReplaceAll(f.Names, "=", ""))...), f.Tools.String()}
+		if f.Kind == compat.Works {
+			row = append(row, code(f.Equivalent))
+		}
+		rows[f.Kind] = append(rows[f.Kind], append(row, p.text(f.Text)))
+	}
+	p.heading(p.text("Flags that work"))
+	p.table(rows[compat.Works], "Flag", "Tool", "Equivalent", "Warning")
+	p.heading(p.text("Flags without effect"))
+	p.table(rows[compat.Harmless], "Flag", "Tool", "Reason")
+	p.heading(p.text("Rejected flags"))
+	p.table(rows[compat.Rejected], "Flag", "Tool", "Reason and remedy")
 }
 
 func yesIf(p *page, yes bool) string {

@@ -29,6 +29,7 @@ func TestReferenceMatchesTheCode(t *testing.T) {
 	chinese := loadTranslations(t, "../../../../helptext/zh.tsv")
 	for name, generate := range map[string]func(*testing.T, *page){
 		"commands.md":           writeCommands,
+		"other-tools.md":        writeOtherTools,
 		"job-file.md":           writeJobKeys,
 		"node-configuration.md": writeNodeConfiguration,
 		"cluster-settings.md":   writeClusterSettings,

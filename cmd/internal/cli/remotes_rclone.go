@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/bucketbrigade/brigade/conf"
+	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/remote"
+	"github.com/bucketbrigade/brigade/internal/remote/foreign"
+)
+
+// RegisterRcloneConfig adds the hidden flag that rclone's --config is translated to.
+func (e *Env) RegisterRcloneConfig(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&e.rcloneConfig, "rclone-config", "", "read remotes from rclone's `FILE` first")
+	cmd.Flag("rclone-config").Hidden = true
+}
+
+// jobRemotes returns the remotes that the locations of a job can name.
+func (e *Env) jobRemotes() job.Remotes {
+	if e.rcloneConfig == "" {
+		return e.UserRemotes()
+	}
+	return rcloneRemotes{e.UserRemotes(), e.rcloneConfig}
+}
+
+// rcloneRemotes puts the remotes in a configuration file of rclone before the user's own. The file is
+// read for each lookup, so that a long run sees renewed credentials.
+type rcloneRemotes struct {
+	UserRemotes
+	path string
+}
+
+func (r rcloneRemotes) read() (*foreign.Config, error) {
+	file, err := os.Open(r.path)
+	if err != nil {
+		return nil, fmt.Errorf("read rclone's configuration: %w", err)
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.LimitReader(file, conf.MaxFile+1))
+	if err != nil {
+		return nil, fmt.Errorf("read rclone's configuration: %w", err)
+	}
+	config, err := foreign.Parse(foreign.Rclone, r.path, data)
+	if err == nil {
+		config.Override(r.variables)
+	}
+	return config, err
+}
+
+// find returns a remote in the file, or nil if the file has none with that name.
+func (r rcloneRemotes) find(name string) (def *remote.Definition, warnings []string, err error) {
+	config, err := r.read()
+	if err != nil || !slices.Contains(config.Names(), name) {
+		return nil, nil, err
+	}
+	defs, warnings, err := config.Import(r.stores, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	return defs[0], warnings, nil
+}
+
+// Lookup implements job.Remotes.
+func (r rcloneRemotes) Lookup(name string) (*remote.Definition, error) {
+	if def, _, err := r.find(name); def != nil || err != nil {
+		return def, err
+	}
+	return r.UserRemotes.Lookup(name)
+}
+
+// Names implements job.Remotes.
+func (r rcloneRemotes) Names() ([]string, error) {
+	names, err := r.UserRemotes.Names()
+	if config, readErr := r.read(); readErr == nil { // Lookup reports the error.
+		names = slices.Compact(slices.Sorted(slices.Values(append(names, config.Names()...))))
+	}
+	return names, err
+}
+
+// Warnings implements job.RemoteWarner.
+func (r rcloneRemotes) Warnings(name string) []string {
+	if def, warnings, _ := r.find(name); def != nil { // Lookup reports the error.
+		return warnings
+	}
+	return r.UserRemotes.Warnings(name)
+}

@@ -1,0 +1,312 @@
+package compat
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/cli"
+	"github.com/bucketbrigade/brigade/internal/remote"
+)
+
+// This file holds the differences that exist without any flag.
+
+// isLocal reports whether a location is a path on this machine.
+func isLocal(place string) bool {
+	_, isRef := remote.ParseRef(place)
+	return strings.HasPrefix(place, "file:") || !isRef && !strings.Contains(place, "://")
+}
+
+// isJobFile reports whether the only argument is a job file.
+func (l *line) isJobFile() bool {
+	return len(l.places) == 1 && isLocal(l.places[0]) && !slices.Contains([]string{"cat", "rm", "ls", "size"}, l.verb)
+}
+
+// urlOptions matches the start of the options that a user has added to a URL of aws-cli.
+var urlOptions = regexp.MustCompile(`\?[a-z_]+=`)
+
+// translatePlaces rewrites the locations that the line's tool reads differently.
+func (l *line) translatePlaces() error {
+	for i, place := range l.places {
+		switch {
+		case l.tool == AWS && strings.HasPrefix(place, "s3://"): // aws-cli has no escapes
+			end := len(place)
+			if at := urlOptions.FindStringIndex(place); at != nil {
+				end = at[0]
+			}
+			l.places[i] = strings.NewReplacer("%", "%25", "?", "%3F").Replace(place[:end]) + place[end:]
+		case l.tool == MC && !l.isJobFile():
+			var err error
+			if l.places[i], err = l.aliasPlace(place); err != nil {
+				return err
+			}
+		}
+		l.changed = l.changed || l.places[i] != place
+	}
+	return nil
+}
+
+// aliasPlace translates mc's ALIAS/BUCKET/PREFIX. An alias that has not been imported looks like a
+// relative path, so such a path must start with a directory that exists.
+func (l *line) aliasPlace(place string) (string, error) {
+	name, rest, _ := strings.Cut(place, "/")
+	if !isLocal(place) || remote.CheckName(name) != nil {
+		return place, nil
+	}
+	if l.IsRemote(name) {
+		return name + ":" + rest, nil
+	}
+	if l.verb != "mirror" && rest == "" {
+		return place, nil
+	}
+	info, err := os.Stat(name)
+	if err != nil || !info.IsDir() || l.Getenv("MC_HOST_"+name) != "" {
+		return "", fmt.Errorf("no remote is named %s; import mc's aliases with brigade remote import --mc, or start a local path with ./", name)
+	}
+	if rest != "" {
+		l.warnings = append(l.warnings, fmt.Sprintf("no remote is named %s, so %s is a local path; start it with ./ to confirm this", name, place))
+	}
+	return place, nil
+}
+
+// likeAWS reports whether the line's command has the meaning that it has in aws-cli and mc. Without
+// --patterns, the only sign of that is a flag that rclone lacks.
+func (l *line) likeAWS() bool {
+	return l.tool&(AWS|MC) != 0 || l.dialect == "" && slices.ContainsFunc(l.foreign, func(u use) bool { return u.Tools&Rclone == 0 })
+}
+
+// chooseCommand returns the name of Brigade's command, and adds the flags that give it the other
+// tool's defaults.
+func (l *line) chooseCommand() (string, error) {
+	if l.tool == Rclone {
+		if err := l.asRclone(); err != nil {
+			return "", err
+		}
+	} else if l.dialect == "" && l.tool == 0 && slices.Contains([]string{"sync", "move", "moveto"}, l.verb) {
+		if err := l.checkVariables(); err != nil && (l.changed || l.verb != "sync") {
+			return "", err
+		} else if err != nil { // This line has always run.
+			l.warnings = append(l.warnings, err.Error())
+		}
+	}
+	likeAWS := l.likeAWS()
+	switch {
+	case l.verb == "mirror" || l.verb == "mv":
+		if len(l.places) != 2 {
+			return "", fmt.Errorf("%s takes 2 arguments, got %d", l.verb, len(l.places))
+		}
+	case l.verb == "rm" && likeAWS && len(l.places) == 1:
+		l.choosePatterns()
+		if l.has("recursive") {
+			l.places[0] = asDirectory(l.places[0])
+		} else if l.tool != 0 && slices.ContainsFunc([]string{"include", "exclude", "min-age", "max-age"}, l.has) {
+			return "", errors.New("filters need --recursive, without which " + l.tool.String() + " deletes only one object")
+		}
+		return l.verb, nil
+	case !likeAWS || len(l.places) != 2 || l.verb != "sync" && l.verb != "cp":
+		return l.verb, nil
+	case l.verb == "sync" && !l.has("delete") && !l.isForeignCommand():
+		l.warnings = append(l.warnings, "nothing is deleted without --delete, as in aws s3 sync; add it, or use brigade copy")
+	}
+	l.changed = true
+	l.addDefaults()
+	if (l.verb == "cp" || l.verb == "mv") && !l.has("recursive") {
+		return l.oneObject()
+	}
+	l.places[0] = asDirectory(l.places[0])
+	l.remove("--recursive", "-r")
+	switch {
+	case l.verb == "mv":
+		return "move", nil
+	case l.verb == "cp" || !l.has("delete"):
+		return "copy", nil
+	case !l.has("prune-dirs") && l.tool == AWS:
+		l.add("--prune-dirs=false")
+	}
+	return "sync", nil
+}
+
+// warnAboutHeaders warns if the line sets values that the other tools give only to the objects that
+// they copy. Deployment scripts rely on that, with several runs over one destination.
+func (l *line) warnAboutHeaders() {
+	sets := slices.ContainsFunc(strings.Fields("header set-metadata set-tag cache-control content-type content-disposition "+
+		"content-encoding content-language expires"), l.has)
+	foreign := l.tool != 0 || slices.ContainsFunc(l.foreign, func(u use) bool { return u.Kind == Works })
+	if sets && foreign && l.compare != "always" && l.compare != "missing" {
+		l.warnings = append(l.warnings, "the headers, metadata and tags also apply to the unchanged objects that the filters select, "+
+			"which other tools leave alone")
+	}
+}
+
+// isForeignCommand reports whether the line starts with the other tool's own command.
+func (l *line) isForeignCommand() bool { return l.prefixed || l.verb == "mirror" }
+
+// choosePatterns gives the patterns the meaning that they have in the tool whose command was typed.
+func (l *line) choosePatterns() {
+	if l.isForeignCommand() && l.dialect == "" {
+		l.add("--patterns=" + map[Tools]string{AWS: "aws", MC: "mc"}[l.tool])
+	}
+}
+
+// addDefaults adds the flags for the behavior that aws-cli and mc have without any flag.
+func (l *line) addDefaults() {
+	single := (l.verb == "cp" || l.verb == "mv") && !l.has("recursive")
+	if !single {
+		l.choosePatterns()
+	}
+	if l.tool&(AWS|MC) == 0 {
+		return
+	}
+	switch {
+	case l.has("checksum"):
+	case l.verb == "cp":
+		l.compare = cmp.Or(l.compare, "always")
+	case l.verb == "mirror":
+		l.compare = cmp.Or(l.compare, "missing")
+	}
+	if l.tool == AWS && l.verb == "sync" && !isLocal(l.places[0]) && isLocal(l.places[1]) && l.compare == "" && !l.seen["--exact-timestamps"] {
+		l.warnings = append(l.warnings, "unlike aws-cli, Brigade also downloads changed objects whose size is the same; "+
+			"add --exact-timestamps to confirm this")
+	}
+	if l.verb == "mirror" && l.has("watch") && l.has("delete") && !l.has("yes") {
+		l.add("--yes") // A watch cannot ask about each deletion. The limits still apply.
+	}
+	if l.verb == "mv" {
+		l.add("--overwrite")
+		return
+	}
+	if isLocal(l.places[0]) && !single && !l.has("links") && !l.has("copy-links") && !l.has("watch") {
+		l.add("--copy-links")
+	}
+	if l.betweenBuckets() && !l.classGiven {
+		l.flags = slices.Insert(l.flags, 0, "--set=preserve.storage_class=default") // A later --set overrides it.
+	}
+}
+
+// oneObject translates cp or mv without --recursive, for which DST is the new name unless it is a
+// directory.
+func (l *line) oneObject() (string, error) {
+	src, _ := splitOptions(l.places[0])
+	dst, options := splitOptions(l.places[1])
+	switch {
+	case src == "-":
+		return "", errors.New("standard input cannot be copied, because a copy is verified against its source; write it to a file first")
+	case dst == "-" && l.verb == "cp":
+		l.places, l.compare = l.places[:1], ""
+		l.remove("--set=preserve.storage_class=default")
+		return "cat", nil
+	case isDirectory(src):
+		return "", fmt.Errorf("SRC is a directory; add --recursive to %s everything in it", map[string]string{"cp": "copy", "mv": "move"}[l.verb])
+	case isDirectory(dst):
+		l.places[1] = strings.TrimSuffix(dst, "/") + "/" + baseName(src, dst) + options
+	}
+	if l.verb == "mv" {
+		return "moveto", nil
+	}
+	return "copyto", nil
+}
+
+// splitOptions splits a URL before its options. Other locations have none.
+func splitOptions(place string) (location, options string) {
+	if i := strings.Index(place, "?"); i >= 0 && strings.Contains(place, "://") {
+		return place[:i], place[i:]
+	}
+	return place, ""
+}
+
+// isDirectory reports whether a location without options is certain to be a directory or a bucket.
+func isDirectory(place string) bool {
+	if _, rest, isURL := strings.Cut(place, "://"); isURL {
+		return !strings.Contains(rest, "/") || strings.HasSuffix(rest, "/")
+	}
+	if ref, isRef := remote.ParseRef(place); isRef {
+		return ref.Path == "" || strings.HasSuffix(place, "/")
+	}
+	info, err := os.Stat(place)
+	return err == nil && info.IsDir() || strings.HasSuffix(filepath.ToSlash(place), "/")
+}
+
+// baseName returns the last element of src, escaped as dst requires.
+func baseName(src, dst string) string {
+	name := path.Base(filepath.ToSlash(src))
+	if strings.Contains(src, "://") {
+		name = strings.NewReplacer("%25", "%", "%3F", "?").Replace(name)
+	}
+	if strings.Contains(dst, "://") {
+		name = strings.NewReplacer("%", "%25", "?", "%3F").Replace(name)
+	}
+	return name
+}
+
+// asDirectory adds a slash to a location in a bucket, so that it cannot be taken for one object.
+func asDirectory(place string) string {
+	location, options := splitOptions(place)
+	if isLocal(location) || isDirectory(location) {
+		return place
+	}
+	return location + "/" + options
+}
+
+// remove removes the given arguments from Brigade's flags.
+func (l *line) remove(args ...string) {
+	l.flags = slices.DeleteFunc(l.flags, func(arg string) bool { return slices.Contains(args, arg) })
+}
+
+// asRclone handles the flags that both programs have, but with different meanings, and the
+// variables that stand for rclone's flags.
+func (l *line) asRclone() error {
+	if err := l.checkVariables(); err != nil {
+		return err
+	}
+	if file := l.Getenv("RCLONE_CONFIG"); file != "" && !l.seen["--config"] && !l.has("rclone-config") {
+		l.add("--rclone-config=" + file)
+	}
+	if l.has("backup-dir") {
+		return errors.New("flag --backup-dir: rclone's backup directory is outside DST, but Brigade's is inside it; " +
+			"use --set backup_dir=DIR with a directory under DST")
+	}
+	if size, err := cli.RcloneSize(l.own["min-size"]); err == nil && size != "off" {
+		for i, arg := range l.flags {
+			if arg == "--min-size="+l.own["min-size"] || arg == l.own["min-size"] && i > 0 && l.flags[i-1] == "--min-size" {
+				l.flags[i], l.changed = strings.TrimSuffix(arg, l.own["min-size"])+size+"B", true
+			}
+		}
+	}
+	if (l.has("min-age") || l.has("max-age")) && len(l.places) > 0 && !isLocal(l.places[0]) && !l.seen["--use-server-modtime"] {
+		l.warnings = append(l.warnings, "in a bucket, ages count from the upload, and not from the time that rclone has recorded; "+
+			"add --use-server-modtime to confirm this")
+	}
+	if (l.verb == "move" || l.verb == "moveto") && !l.has("overwrite") {
+		l.add("--overwrite")
+	}
+	return nil
+}
+
+// checkVariables rejects a variable such as RCLONE_DRY_RUN or RCLONE_EXCLUDE, with which rclone would
+// write or delete less.
+func (l *line) checkVariables() error {
+	names := strings.Fields("dry-run include exclude include-from exclude-from exclude-if-present filter filter-from files-from " +
+		"min-age max-age min-size max-size update backup-dir checksum ignore-case")
+	for name, rows := range l.table {
+		// The remotes account for RCLONE_CONFIG and for their own settings.
+		ofRemote := name == "--config" || strings.HasPrefix(name, "--s3-") && !strings.HasPrefix(name, "--s3-version")
+		matters := func(s spelling) bool { return s.Tools&Rclone != 0 && s.Kind != Harmless && !s.shadows }
+		if !ofRemote && slices.ContainsFunc(rows, matters) {
+			names = append(names, flagName(name))
+		}
+	}
+	slices.Sort(names)
+	for _, name := range names {
+		variable := "RCLONE_" + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))
+		if value := l.Getenv(variable); value != "" && value != "false" {
+			return fmt.Errorf("environment: %s is set, but Brigade does not read rclone's flags from variables; unset it, and pass the flag instead", variable)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,370 @@
+// Package compat translates command lines that were written for rclone, aws-cli or mc into
+// Brigade's own, before the flag parser sees them. The commands therefore know nothing about other
+// tools' spellings, and their help does not list them.
+//
+// One rule overrides all others: a translated line never deletes more than the original did.
+package compat
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// Env holds the facts that a translation depends on, apart from the local file system.
+type Env struct {
+	Getenv   func(name string) string
+	IsRemote func(name string) bool
+}
+
+// line is a command line that is being translated.
+type line struct {
+	Env
+	root  *cobra.Command
+	table map[string][]spelling
+
+	verb      string         // the command as it was typed, without the word s3
+	prefixed  bool           // whether the word s3 came before it
+	reference *cobra.Command // the command whose flags count as Brigade's own
+	// tool is the program that the line is known to be written for, from its command or from
+	// --patterns. It is 0 if that is unknown.
+	tool    Tools
+	dialect string // the value of --patterns or of its variable
+
+	places  []string          // the arguments that are not flags
+	flags   []string          // Brigade's flags, in order
+	own     map[string]string // the last value of each flag in flags, by name
+	foreign []use             // the flags from the table
+	seen    map[string]bool   // the names of those flags
+
+	compare    string // the mode that foreign flags have chosen, or ""
+	classGiven bool
+	warnings   []string
+	changed    bool // whether the result differs from the input
+}
+
+// use is one occurrence of a flag from the table.
+type use struct {
+	spelling
+	value string
+}
+
+// Translate returns the command line of Brigade that has the same effect as args, and warnings about
+// the differences that remain. It returns args itself if there is nothing to translate. An error is
+// a usage error, and never quotes the value of a flag.
+func Translate(root *cobra.Command, env Env, args []string) (translated, warnings []string, err error) {
+	l := &line{Env: env, root: root, table: spellings(), own: map[string]string{}, seen: map[string]bool{}}
+	rest, err := l.findCommand(args)
+	if l.reference == nil || err != nil {
+		return args, nil, err
+	}
+	l.findTool(rest)
+	if err := l.parse(rest); err != nil {
+		return nil, nil, err
+	}
+	if l.has("help") {
+		return []string{l.reference.Name(), "--help"}, nil, nil
+	}
+	if err := l.translatePlaces(); err != nil {
+		return nil, nil, err
+	}
+	added := map[string]string{} // the foreign flag that added each of Brigade's flags
+	for _, u := range l.foreign {
+		n := len(l.flags)
+		if err := l.apply(u); err != nil {
+			return nil, nil, fmt.Errorf("flag %s: %w", u.name, err)
+		}
+		for _, arg := range l.flags[n:] {
+			if strings.HasPrefix(arg, "--") {
+				added[flagName(arg)] = u.name
+			}
+		}
+	}
+	name, err := l.chooseCommand()
+	if err != nil {
+		return nil, nil, err
+	}
+	l.warnAboutHeaders()
+	if !l.changed && name == l.verb {
+		return args, l.warnings, nil
+	}
+	for _, arg := range l.flags {
+		if from := added[flagName(arg)]; from != "" && l.command(name).Flag(flagName(arg)) == nil {
+			return nil, nil, fmt.Errorf("flag %s does not apply to %s", from, l.command(name).CommandPath())
+		}
+	}
+	if l.compare != "" && !l.has("compare") {
+		l.add("--compare=" + l.compare)
+	}
+	if slices.ContainsFunc(l.places, isFlag) {
+		return slices.Concat([]string{name}, l.flags, []string{"--"}, l.places), l.warnings, nil
+	}
+	return slices.Concat([]string{name}, l.places, l.flags), l.warnings, nil
+}
+
+func isFlag(arg string) bool { return len(arg) > 1 && arg[0] == '-' }
+
+// command returns the top-level command with the given name, or nil.
+func (l *line) command(name string) *cobra.Command {
+	for _, cmd := range l.root.Commands() {
+		if cmd.Name() == name {
+			cmd.InitDefaultHelpFlag()
+			return cmd
+		}
+	}
+	return nil
+}
+
+// references maps the commands that are translated to the command whose flags they start from.
+func references() map[string]string {
+	all := map[string]string{"cp": "copy", "mv": "move", "mirror": "sync"}
+	for _, name := range []string{"copy", "copyto", "sync", "move", "moveto", "check", "cat", "rm", "ls", "size", "import", "plan", "migrate"} {
+		all[name] = name
+	}
+	return all
+}
+
+// IsCommand reports whether Translate knows a word as a command.
+func IsCommand(word string) bool { return word == "s3" || references()[word] != "" }
+
+// findCommand sets l.verb and l.reference, unless the command is not one to translate. It returns the
+// other arguments. All three tools accept flags before the command.
+func (l *line) findCommand(args []string) (rest []string, err error) {
+	l.reference = l.command("sync")
+	for i := 0; i < len(args) && args[i] != "--"; i++ {
+		switch word := args[i]; {
+		case isFlag(word):
+			n := 1
+			if l.takesValue(word) {
+				n = min(2, len(args)-i)
+			}
+			rest, i = append(rest, args[i:i+n]...), i+n-1
+		case word == "s3" && l.tool == 0:
+			l.tool, l.prefixed, l.changed = AWS, true, true
+		case l.tool == AWS && !slices.Contains([]string{"cp", "sync", "mv", "rm"}, word):
+			return nil, errS3Command
+		default:
+			if word == "mirror" {
+				l.tool = MC
+			}
+			l.verb, l.reference = word, l.command(references()[word])
+			return append(rest, args[i+1:]...), nil
+		}
+	}
+	if l.reference = nil; l.tool == AWS {
+		return nil, errS3Command
+	}
+	return nil, nil
+}
+
+var errS3Command = errors.New("only cp, sync, mv and rm can follow s3; to list objects, use brigade ls or brigade size")
+
+// takesValue reports whether a flag consumes the next argument.
+func (l *line) takesValue(arg string) bool {
+	if f := l.ownFlag(arg); f != nil {
+		return f.NoOptDefVal == ""
+	}
+	return slices.ContainsFunc(l.table[arg], func(s spelling) bool { return s.valued })
+}
+
+// ownFlag returns Brigade's flag for a name with dashes, or nil.
+func (l *line) ownFlag(name string) *pflag.Flag {
+	switch {
+	case strings.HasPrefix(name, "--"):
+		return l.reference.Flag(name[2:])
+	case len(name) == 2:
+		return l.reference.Flags().ShorthandLookup(name[1:])
+	}
+	return nil
+}
+
+// findTool reads --patterns, which also tells which program the line was written for.
+func (l *line) findTool(args []string) {
+	if l.tool == 0 {
+		l.dialect = l.Getenv("BRIGADE_PATTERNS")
+	}
+	for i := 0; i < len(args) && args[i] != "--"; i++ {
+		if value, ok := strings.CutPrefix(args[i], "--patterns="); ok {
+			l.dialect = value
+		} else if args[i] == "--patterns" && i+1 < len(args) {
+			l.dialect = args[i+1]
+		}
+	}
+	l.dialect = strings.ToLower(strings.TrimSpace(l.dialect))
+	if l.tool == 0 {
+		l.tool = map[string]Tools{"rclone": Rclone, "aws": AWS, "mc": MC}[l.dialect]
+	}
+}
+
+// row returns the row for a flag, or nil if the flag is Brigade's own or unknown.
+func (l *line) row(name string) (*spelling, error) {
+	own, rows := l.ownFlag(name) != nil, l.table[name]
+	for _, row := range rows {
+		if row.Tools&l.tool != 0 && (row.shadows || !own) {
+			return &row, nil
+		}
+	}
+	rows = slices.DeleteFunc(slices.Clone(rows), func(s spelling) bool { return own || s.shadows || len(rows) > 1 && s.Tools == MC })
+	switch len(rows) {
+	case 0:
+		return nil, nil
+	case 1:
+		return &rows[0], nil
+	}
+	return nil, fmt.Errorf("flag %s has different meanings in rclone and aws-cli; add --patterns rclone or --patterns aws", name)
+}
+
+// parse sorts the arguments into places, Brigade's flags and foreign flags.
+func (l *line) parse(args []string) error {
+	for len(args) > 0 {
+		arg := args[0]
+		args = args[1:]
+		if arg == "--" {
+			l.places = append(l.places, args...)
+			break
+		}
+		if !isFlag(arg) {
+			l.places = append(l.places, arg)
+			continue
+		}
+		if split := l.splitShorthands(arg); split != nil {
+			args = slices.Concat(split, args)
+			continue
+		}
+		name, value, joined := strings.Cut(arg, "=")
+		row, err := l.row(name)
+		if err != nil {
+			return err
+		}
+		own := l.ownFlag(name)
+		needsValue := row != nil && row.valued || row == nil && own != nil && own.NoOptDefVal == ""
+		words := []string{arg}
+		if !joined && len(args) > 0 && (needsValue || row != nil && slices.Contains(row.optional, args[0])) {
+			// Otherwise, "--exclude $UNSET --dryrun" would run for real. Package tree checks the case
+			// in which both flags are Brigade's.
+			if next, _, _ := strings.Cut(args[0], "="); isFlag(next) && (l.table[next] != nil && l.ownFlag(next) == nil || row != nil && l.ownFlag(next) != nil) {
+				return fmt.Errorf("flag %s needs a value, but is followed by %s (is a shell variable unset?)", name, next)
+			}
+			value, words, args = args[0], append(words, args[0]), args[1:]
+		}
+		if row != nil {
+			if err := l.addForeign(use{*row, value}, joined); err != nil {
+				return fmt.Errorf("flag %s: %w", name, err)
+			}
+			continue
+		}
+		if needsValue && len(words) == 1 && !joined {
+			return fmt.Errorf("flag needs an argument: %s; see %s --help", name, l.reference.CommandPath())
+		}
+		l.flags = append(l.flags, words...)
+		if own != nil {
+			l.own[own.Name] = value
+		} else if err := l.checkUnknown(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkUnknown rejects a flag that nobody knows in a line that is about to be rearranged, because
+// its value would be taken for a location. In other lines, the flag parser reports it.
+func (l *line) checkUnknown(name string) error {
+	if strings.HasPrefix(name, "--") && (l.changed || l.verb == "mirror" || l.verb == "mv") {
+		return &UnknownFlagError{Command: l.reference, Name: name}
+	}
+	return nil
+}
+
+// UnknownFlagError is the error for a flag that is neither Brigade's nor in the table.
+type UnknownFlagError struct {
+	Command *cobra.Command
+	Name    string // with its dashes
+}
+
+func (e *UnknownFlagError) Error() string { return "unknown flag: " + e.Name }
+
+// splitShorthands splits an argument such as -vu into single flags. It returns nil unless all of
+// them are known, and none but the last takes a value.
+func (l *line) splitShorthands(arg string) (flags []string) {
+	if len(arg) < 3 || arg[1] == '-' {
+		return nil
+	}
+	for i, letter := range arg[1:] {
+		flag := "-" + string(letter)
+		if l.ownFlag(flag) == nil && l.table[flag] == nil || l.takesValue(flag) && i < len(arg)-2 {
+			return nil
+		}
+		flags = append(flags, flag)
+	}
+	return flags
+}
+
+// addForeign records a flag from the table. joined reports whether it had the form --NAME=VALUE.
+func (l *line) addForeign(u use, joined bool) error {
+	l.changed = true
+	switch {
+	case u.Kind == Harmless:
+	case u.optional != nil && u.value == "":
+		u.value = u.optional[0]
+	case u.optional != nil && !slices.Contains(u.optional, u.value):
+		return fmt.Errorf("unknown value; allowed: %s", strings.Join(u.optional, ", "))
+	case u.valued && u.value == "" && u.name != "--config": // rclone reads no file if that is empty
+		return errors.New("the value is empty (is a shell variable unset?)")
+	case !u.valued && u.optional == nil && joined:
+		on, err := strconv.ParseBool(u.value)
+		if err != nil {
+			return errors.New("it takes no value")
+		}
+		if !on {
+			return nil
+		}
+	}
+	if u.Kind == Rejected {
+		return fmt.Errorf("not supported: %s", u.Text)
+	}
+	l.foreign, l.seen[u.name] = append(l.foreign, u), true
+	return nil
+}
+
+// apply adds the equivalent of a foreign flag.
+func (l *line) apply(u use) error {
+	if u.Kind != Works {
+		return nil
+	}
+	if u.Text != "" {
+		l.warnings = append(l.warnings, u.name+": "+u.Text)
+	}
+	if u.apply != nil {
+		return u.apply(l, u.value)
+	}
+	for word := range strings.FieldsSeq(u.Equivalent) {
+		l.add(strings.ReplaceAll(word, "VALUE", u.value))
+	}
+	return nil
+}
+
+// add appends flags of Brigade.
+func (l *line) add(args ...string) {
+	l.flags, l.changed = append(l.flags, args...), true
+	for _, arg := range args {
+		if strings.HasPrefix(arg, "--") {
+			_, l.own[flagName(arg)], _ = strings.Cut(arg, "=")
+		}
+	}
+}
+
+// has reports whether the line has one of Brigade's flags, and does not turn it off.
+func (l *line) has(name string) bool {
+	value, given := l.own[name]
+	on, err := strconv.ParseBool(value)
+	return given && (on || err != nil)
+}
+
+func (l *line) errInapplicable() error {
+	return fmt.Errorf("it does not apply to %s", l.reference.CommandPath())
+}

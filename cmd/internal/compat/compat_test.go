@@ -1,0 +1,171 @@
+package compat_test
+
+import (
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/cmd/internal/compat"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree"
+	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/test/output"
+	"github.com/bucketbrigade/brigade/test/seeds"
+)
+
+// translator returns a function that translates a line. The only remote is nas, and leading words of the
+// form NAME=VALUE are environment variables.
+func translator(t *testing.T) func(line string) (words []string, warnings string, err error) {
+	root := tree.New(treetest.NewBench(t).App)
+	return func(line string) ([]string, string, error) {
+		args, variables := strings.Fields(line), map[string]string{}
+		for args[0][0] >= 'A' && args[0][0] <= 'Z' {
+			name, value, _ := strings.Cut(args[0], "=")
+			variables[name], args = value, args[1:]
+		}
+		env := compat.Env{Getenv: func(name string) string { return variables[name] }, IsRemote: func(name string) bool { return name == "nas" }}
+		words, warnings, err := compat.Translate(root, env, args)
+		return words, strings.Join(warnings, "\n"), err
+	}
+}
+
+func TestTranslate(t *testing.T) {
+	translate := translator(t)
+	for line, want := range map[string]string{
+		"sync -vn a --exclude x b": "sync -vn a --exclude x b",
+		"cp -r a b/":               "cp -r a b/",
+		"ctl add a b --size-only":  "ctl add a b --size-only",
+
+		"--config f copy a nas:b -vu --fast-list":      "copy a nas:b -v --rclone-config=f --update",
+		"copy a b --ignore-existing --size-only -I":    "copy a b --compare=missing",
+		"copy a b --size-only=false --stats 1s":        "copy a b",
+		"copy a b --max-delete 5":                      "copy a b",
+		"sync a b --max-delete 0":                      "sync a b --set=delete.mode=plan",
+		"check a b --size-only":                        "check a b --verify=size",
+		"sync a b --max-delete 5":                      "sync a b --set=delete.max=5 --set=delete.max_share=100%",
+		"copy a b --s3-chunk-size 16M --tpslimit 0":    "copy a b --set=multipart.part_size=16777216",
+		"copy --checkers=1 -- -a b":                    "copy -- -a b",
+		"copy a b --patterns rclone --min-size 1k":     "copy a b --patterns rclone --min-size 1024B",
+		"BRIGADE_PATTERNS=rclone move a b":             "move a b --overwrite",
+		"move a b --delete-empty-src-dirs":             "move a b --prune-dirs",
+		"copy a s3://b --sse --acl private":            "copy a s3://b --dst-option=sse=AES256 --dst-option=acl=private",
+		"ls s3://b --endpoint-url http://h:1":          "ls s3://b?endpoint=http://h:1",
+		"copy s3://a b --sse-c --sse-c-key fileb://k":  "copy s3://a b --src-sse-c-key=file:k",
+		"copy a s3://b --attr Cache-Control=x;Owner=y": "copy a s3://b --cache-control=x --set-metadata=owner=y",
+
+		"s3 sync a s3://b":                        "copy a s3://b --patterns=aws --copy-links",
+		"sync a s3://b --patterns aws":            "copy a s3://b --patterns aws --copy-links",
+		"BRIGADE_PATTERNS=aws sync a s3://b":      "copy a s3://b --copy-links",
+		"BRIGADE_PATTERNS=aws sync job.yaml":      "sync job.yaml",
+		"sync a s3://b --profile p":               "copy a s3://b?profile=p",
+		"sync a nas:b --dryrun --patterns rclone": "sync a nas:b --patterns rclone --dry-run",
+		"s3 sync s3://a/x b --delete":             "sync s3://a/x/ b --delete --patterns=aws --prune-dirs=false",
+		"--region r s3 cp a s3://b/100%":          "copyto a s3://b/100%25?region=r --compare=always",
+		"s3 cp d/a s3://b":                        "copyto d/a s3://b/a --compare=always",
+		"s3 cp s3://a/x%y .":                      "copyto s3://a/x%25y ./x%y --compare=always",
+		"s3 cp s3://a/x -":                        "cat s3://a/x",
+		"s3 cp s3://a/x b --recursive":            "copy s3://a/x/ b --patterns=aws --compare=always",
+		"mv s3://a/x s3://b/":                     "moveto s3://a/x s3://b/x",
+		"s3 mv s3://a/x b --recursive":            "move s3://a/x/ b --patterns=aws --overwrite",
+		"s3 rm s3://a/x --recursive":              "rm s3://a/x/ --recursive --patterns=aws",
+
+		"mirror nas/a ./b":                       "copy nas:a ./b --patterns=mc --compare=missing",
+		"mirror --overwrite --remove nas/a/x /b": "sync nas:a/x/ /b --delete --patterns=mc --compare=default",
+		"mirror --region r -w /a nas/b":          "copy /a nas:b --watch --patterns=mc --compare=missing",
+	} {
+		if got, _, err := translate(line); strings.Join(got, " ") != want || err != nil {
+			t.Errorf("Translate(%q) = %q, %v, want %q", line, strings.Join(got, " "), err, want)
+		}
+	}
+}
+
+func TestTranslateRejects(t *testing.T) {
+	translate := translator(t)
+	for line, want := range map[string]string{
+		"sync a b --exclude --dryrun":                    "needs a value",
+		"sync a b --stats --dry-run":                     "needs a value",
+		"sync a b --max-delete":                          "the value is empty",
+		"sync a b --max-depth 1":                         "no depth limit",
+		"sync a b --immutable":                           "would not stop the deletions",
+		"sync a b --delete-empty-src-dirs":               "does not apply",
+		"move a b --max-delete 1":                        "--stop-after",
+		"copy a b --size-only --compare always":          "conflicts with --compare",
+		"copy a b --metadata x":                          "different meanings",
+		"copy a nas:b --endpoint-url http://h":           "only to s3:// URLs",
+		"copy job.yaml --profile p":                      "job file",
+		"copy a s3://b --sse-c-key SECRET":               "fileb://PATH",
+		"copy a b --s3-secret-access-key=SECRET":         "brigade remote add",
+		"sync a b --patterns rclone --backup-dir old":    "outside DST",
+		"RCLONE_DRY_RUN=true sync a b --patterns rclone": "RCLONE_DRY_RUN",
+		"RCLONE_MAX_DELETE=1 sync a b --patterns rclone": "RCLONE_MAX_DELETE",
+		"RCLONE_EXCLUDE=x sync a b --fast-list":          "RCLONE_EXCLUDE",
+		"s3 mv . s3://b":                                 "add --recursive",
+		"s3 rm s3://b/x --exclude y":                     "need --recursive",
+		"s3 cp - s3://b/x":                               "standard input",
+		"s3 ls":                                          "brigade ls",
+		"s3 sync a s3://b --unheard-of x":                "unknown flag: --unheard-of",
+		"mirror --remove /a minio/b":                     "no remote is named minio",
+		"ls a --dryrun":                                  "does not apply",
+	} {
+		got, _, err := translate(line)
+		if err == nil || strings.Contains(err.Error(), "SECRET") {
+			t.Errorf("Translate(%q) = %q, %v, want an error without a secret", line, got, err)
+			continue
+		}
+		output.Contains(t, line, err.Error(), want)
+	}
+}
+
+func TestEveryRowIsComplete(t *testing.T) {
+	root, owners := tree.New(treetest.NewBench(t).App), map[string]compat.Tools{}
+	move, _, _ := root.Find([]string{"move"})
+	for _, f := range compat.Flags() {
+		if f.Kind != compat.Works && f.Text == "" {
+			t.Errorf("%s has no reason", f.Names)
+		}
+		for name := range strings.FieldsSeq(strings.ReplaceAll(f.Names, "=", "")) {
+			if owners[name]&f.Tools != 0 {
+				t.Errorf("%s has two rows for %s", name, f.Tools)
+			}
+			owners[name] |= f.Tools
+		}
+		for _, name := range regexp.MustCompile(`--[a-z-]+`).FindAllString(f.Text, -1) {
+			inTable := slices.ContainsFunc(compat.Flags(), func(g compat.Flag) bool { return g.Kind == compat.Works && strings.Contains(g.Names, name) })
+			if !inTable && move.Flag(name[2:]) == nil && name != "--mc" {
+				t.Errorf("the text for %s recommends %s, which does not exist", f.Names, name)
+			}
+		}
+		for word := range strings.FieldsSeq(f.Equivalent) {
+			if name, ok := strings.CutPrefix(strings.Split(word, "=")[0], "--"); ok && move.Flag(name) == nil {
+				t.Errorf("%s is translated to --%s, which does not exist", f.Names, name)
+			}
+		}
+	}
+}
+
+// No combination of flags makes a command delete if it would not have done so in its own tool, or
+// makes a dry run real.
+func TestTranslationNeverDeletesMore(t *testing.T) {
+	translate, seed := translator(t), seeds.For(t)
+	random := rand.New(rand.NewPCG(seed, 0))
+	var flags []string
+	for _, f := range compat.Flags() {
+		if f.Kind != compat.Rejected && f.Names != "--remove" {
+			flags = append(flags, strings.Fields(f.Names)...)
+		}
+	}
+	for range 500 {
+		line := []string{"s3 sync", "s3 cp --recursive", "s3 cp", "mirror", "BRIGADE_PATTERNS=aws sync"}[random.IntN(5)] + " /a s3://b/c"
+		for range random.IntN(4) {
+			line += " " + strings.Replace(flags[random.IntN(len(flags))], "=", []string{" 1", "=1", ""}[random.IntN(3)], 1)
+		}
+		got, _, err := translate(line + " --dryrun")
+		if err != nil || slices.Contains(got, "1") { // a third location, which the command rejects
+			continue
+		}
+		if !strings.HasPrefix(got[0], "copy") || !slices.Contains(got, "--dry-run") || slices.Contains(got, "--delete") {
+			t.Errorf("seed %d: Translate(%q) = %q, want a dry run of a copy", seed, line, got)
+		}
+	}
+}

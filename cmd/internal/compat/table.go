@@ -1,0 +1,293 @@
+package compat
+
+import "strings"
+
+// Tools is a set of the programs whose command lines Brigade reads.
+type Tools uint8
+
+// The programs.
+const (
+	Rclone Tools = 1 << iota
+	AWS
+	MC
+)
+
+// String returns the names of the programs, separated by commas.
+func (t Tools) String() string {
+	var names []string
+	for i, name := range []string{"rclone", "aws-cli", "mc"} {
+		if t&(1<<i) != 0 {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ", ")
+}
+
+// Kind is the way in which Brigade treats a flag of another tool.
+type Kind int
+
+// The kinds of flags. A flag that affects what is written or deleted is never Harmless.
+const (
+	Works    Kind = iota // replaced with its equivalent
+	Harmless             // accepted, and has no effect
+	Rejected             // a usage error
+)
+
+// Flag is a row of the table.
+type Flag struct {
+	Tools Tools
+	Kind  Kind
+	// Names holds the spellings, separated by spaces. One that ends in "=" takes a value.
+	Names string
+	// Equivalent holds Brigade's flags for a row of the kind Works. VALUE stands for the flag's value.
+	Equivalent string
+	// Text is the reason for a Harmless or Rejected row, followed by the remedy. For a row that
+	// works, it is a warning about a remaining difference, or "".
+	Text string
+
+	// apply adds the equivalent to a command line. If it is nil, Equivalent is added as it is.
+	apply func(l *line, value string) error
+	// optional holds the values that may follow a flag that does not need one. The first is the default.
+	optional []string
+	// shadows is set if Brigade has a flag of this name with another meaning. The row then applies
+	// only to a command line that is known to be the tool's.
+	shadows bool
+}
+
+func works(tools Tools, names, equivalent string) Flag {
+	return Flag{Tools: tools, Kind: Works, Names: names, Equivalent: equivalent}
+}
+
+func harmless(tools Tools, names, reason string) Flag {
+	return Flag{Tools: tools, Kind: Harmless, Names: names, Text: reason}
+}
+
+func rejected(tools Tools, names, advice string) Flag {
+	return Flag{Tools: tools, Kind: Rejected, Names: names, Text: advice}
+}
+
+func (f Flag) by(apply func(*line, string) error) Flag { f.apply = apply; return f }
+func (f Flag) warns(text string) Flag                  { f.Text = text; return f }
+func (f Flag) accepts(values ...string) Flag           { f.optional = values; return f }
+func (f Flag) shadowing() Flag                         { f.shadows = true; return f }
+
+// Flags returns the table of the flags that other tools have and Brigade spells differently or lacks.
+//
+// See https://rclone.org/flags/, https://docs.aws.amazon.com/cli/latest/reference/s3/ and
+// https://min.io/docs/minio/linux/reference/minio-mc/mc-mirror.html.
+func Flags() []Flag {
+	const (
+		tuned    = "Brigade tunes listing, buffers and concurrency itself"
+		retried  = "Brigade has its own timeouts and retries"
+		printing = "it affects only what is printed"
+		already  = "Brigade does this already"
+		noSecret = "other users can read a command line; put the credentials in a remote (brigade remote add) or in the environment"
+	)
+	return []Flag{
+		// Comparing.
+		works(Rclone|AWS, "--size-only", "--compare size").by(compareBy("size")),
+		works(Rclone|AWS, "--ignore-existing --no-overwrite", "--compare missing").by(compareBy("missing")),
+		works(Rclone, "--ignore-times -I --no-check-dest", "--compare always").by(compareBy("always")),
+		works(Rclone, "--immutable", "--compare missing").by(immutable).
+			warns("changed objects are skipped as in rclone, but do not fail the run; find them with brigade check"),
+		works(MC, "--overwrite --force", "--compare default").by(overwrite),
+		works(Rclone, "-u", "--update"),
+		works(Rclone, "--download", "--verify reread"),
+		works(Rclone, "--combined=", "--verbose").by(combined),
+		rejected(Rclone, "--ignore-size", "objects of different sizes always differ; omit it, or use --ignore-existing"),
+		rejected(Rclone, "--modify-window=", "times are compared as precisely as the stores keep them; use --size-only or --checksum"),
+		rejected(Rclone, "--compare-dest= --copy-dest=", "only SRC and DST are compared; use --since for an incremental copy"),
+		rejected(Rclone, "--differ= --missing-on-dst= --missing-on-src= --match= --error=",
+			"check writes no lists; use -v, or brigade ctl errors after the run"),
+		rejected(Rclone, "--ignore-case-sync --fix-case", "keys that differ in case are different objects; rename them first"),
+
+		// Selecting.
+		works(AWS, "--dryrun", "--dry-run"),
+		works(MC, "--fake", "--dry-run"),
+		works(MC, "--older-than=", "--min-age=VALUE"),
+		works(MC, "--newer-than=", "--max-age=VALUE"),
+		works(Rclone, "--s3-version-at=", "--at=VALUE").by(versionAt),
+		works(AWS, "--follow-symlinks", "--copy-links"),
+		works(Rclone|AWS, "--skip-links --no-follow-symlinks", "--links=skip"),
+		works(Rclone, "--create-empty-src-dirs", "--empty-dirs"),
+		works(MC, "-w", "--watch"),
+		rejected(AWS, "--recursive", "omit it, because subdirectories are always included; aws s3 sync rejects it too"),
+		rejected(Rclone, "--max-depth=", "there is no depth limit; for the top level only, use --exclude '/*/**'"),
+		rejected(Rclone, "--one-file-system -x", "mount points are not treated specially; name them with --exclude"),
+		rejected(Rclone, "--files-from-raw=", "use --files-from, which ignores comments and surrounding spaces"),
+		rejected(Rclone, "--metadata-include= --metadata-exclude= --metadata-filter= --metadata-include-from= --metadata-exclude-from= "+
+			"--metadata-filter-from= --hash-filter=", "filters see only keys, sizes and times; list the keys with --files-from"),
+		rejected(Rclone, "--s3-versions", "versions are not listed as files; use --versions all, or --at TIME"),
+		rejected(MC, "--exclude-bucket=", "use --all-buckets with --set buckets.exclude=PATTERN"),
+		rejected(MC, "--exclude-storageclass=", "filters cannot see the storage class; to skip archived objects, use --set archived=skip"),
+		rejected(MC, "--active-active --multi-master", "Brigade copies in one direction only; use the server's replication"),
+		works(AWS, "--ignore-glacier-warnings", "--set archived=skip"),
+
+		// Deleting.
+		works(MC, "--remove", "--delete"),
+		works(Rclone, "--max-delete=", "--set delete.max=VALUE --set delete.max_share=100%").by(maxDelete),
+		works(Rclone, "--delete-empty-src-dirs", "--prune-dirs").by(pruneSource),
+		harmless(Rclone, "--delete-after", already),
+		works(Rclone, "--delete-before --delete-during", "").
+			warns("objects are deleted after the copying, so the destination needs room for both"),
+		works(Rclone, "--track-renames --track-renames-strategy=", "").warns("renamed objects are copied again, and their old names deleted"),
+		works(Rclone, "--ignore-errors", "").warns("nothing is deleted if an object fails"),
+		rejected(Rclone, "--max-delete-size=", "deletions are limited by number; use --max-delete"),
+		rejected(Rclone, "--suffix= --suffix-keep-extension", "saved objects keep their names; use --backup-dir, which has a directory for each run"),
+		rejected(Rclone, "--interactive -i", "there is no question for each object; use --dry-run, or confirm the deletions on a terminal"),
+
+		// Properties of the copies.
+		works(AWS|MC, "--storage-class= --sc=", "--set preserve.storage_class=VALUE").by(storageClass),
+		works(Rclone, "--s3-storage-class= --gcs-storage-class= --azureblob-access-tier=", "--set preserve.storage_class=VALUE").by(storageClass),
+		works(AWS, "--acl=", "DST?acl=VALUE").by(writeOption("acl")),
+		works(Rclone, "--s3-acl=", "DST?acl=VALUE").by(writeOption("acl")),
+		works(AWS, "--sse", "DST?sse=VALUE").by(writeOption("sse")).accepts("AES256", "aws:kms", "aws:kms:dsse"),
+		works(Rclone, "--s3-server-side-encryption=", "DST?sse=VALUE").by(writeOption("sse")),
+		works(Rclone|AWS, "--sse-kms-key-id= --s3-sse-kms-key-id=", "DST?sse_kms_key_id=VALUE").by(writeOption("sse_kms_key_id")),
+		works(AWS, "--sse-c-key=", "--dst-sse-c-key=file:PATH").by(customerKey),
+		works(AWS, "--sse-c-copy-source-key=", "--src-sse-c-key=file:PATH").by(sourceCustomerKey),
+		works(AWS, "--sse-c --sse-c-copy-source", "").by(customerAlgorithm).accepts("AES256"),
+		rejected(Rclone|MC, "--s3-sse-customer-algorithm= --s3-sse-customer-key= --s3-sse-customer-key-base64= --s3-sse-customer-key-md5= "+
+			"--enc-c= --encrypt-key=", "other users can read a command line; use --src-sse-c-key or --dst-sse-c-key with file:PATH or env:NAME"),
+		rejected(MC, "--enc-s3= --enc-kms= --encrypt=", "encryption is not chosen by prefix; use --sse or --sse-kms-key-id"),
+		works(Rclone, "--header-upload=", "--header=VALUE"),
+		works(Rclone, "--metadata-set=", "--set-metadata=VALUE").by(metadataSet),
+		works(AWS, "--metadata=", "--set-metadata NAME=VALUE").by(awsMetadata),
+		works(AWS, "--metadata-directive=", "--set preserve.metadata=false").by(metadataDirective),
+		works(AWS, "--copy-props=", "--set preserve.tags=true").by(copyProps),
+		works(AWS, "--no-guess-mime-type", "--set preserve.content_type=false"),
+		works(MC, "--attr=", "--set-metadata NAME=VALUE").by(attributes),
+		works(MC, "--tags=", "--set-tag NAME=VALUE").by(tags),
+		works(Rclone, "--metadata -M", "").warns("metadata, times and permissions are always copied; owners need --set preserve.owner=true"),
+		works(MC, "--preserve -a", "").warns("metadata, times and permissions are always copied; owners need --set preserve.owner=true"),
+		works(Rclone, "--s3-object-lock-mode=", "--lock-mode=VALUE"),
+		works(Rclone, "--s3-object-lock-retain-until-date=", "--lock-until=VALUE"),
+		works(Rclone, "--s3-object-lock-legal-hold-status=", "--legal-hold").by(legalHold),
+		works(Rclone, "--s3-chunk-size=", "--set multipart.part_size=VALUE").by(sizeKey("multipart.part_size")),
+		works(Rclone, "--s3-upload-cutoff=", "--set multipart.threshold=VALUE").by(sizeKey("multipart.threshold")),
+		works(MC, "--disable-multipart", "--set multipart.threshold=5GiB"),
+		rejected(AWS, "--grants=", "only canned ACLs can be set; use --acl, or a bucket policy"),
+		rejected(AWS, "--website-redirect=", "redirects can only be copied; use --set preserve.redirects=true"),
+		rejected(AWS, "--checksum-algorithm=", "Brigade chooses the checksum that it verifies with; omit it"),
+		rejected(MC, "--checksum=", "Brigade chooses the checksum that it verifies with; omit it").shadowing(),
+		rejected(Rclone, "--inplace", "files are always replaced atomically; omit it"),
+		rejected(Rclone, "--s3-decompress", "content is never changed; omit it, and decompress the copies"),
+		rejected(Rclone, "--hard-links -H", "use --set preserve.hard_links=true"),
+		rejected(Rclone, "--xattrs -X --acls -A", "use --set preserve.xattrs=true"),
+
+		// Connecting.
+		works(AWS, "--endpoint-url=", "?endpoint=VALUE").by(urlOption("endpoint")),
+		works(AWS, "--region=", "?region=VALUE").by(urlOption("region")),
+		works(AWS, "--source-region=", "SRC?region=VALUE").by(sourceRegion),
+		works(AWS, "--profile=", "?profile=VALUE").by(urlOption("profile")),
+		works(AWS, "--no-sign-request", "?anonymous=true").by(urlSwitch("anonymous")),
+		works(AWS, "--request-payer", "?requester_pays=true").by(urlSwitch("requester_pays")).accepts("requester"),
+		works(Rclone, "--s3-endpoint=", "?endpoint=VALUE").by(urlOption("endpoint")),
+		works(Rclone, "--s3-region=", "?region=VALUE").by(urlOption("region")),
+		works(Rclone, "--s3-profile=", "?profile=VALUE").by(urlOption("profile")),
+		works(Rclone, "--s3-requester-pays", "?requester_pays=true").by(urlSwitch("requester_pays")),
+		works(Rclone, "--config=", "--rclone-config=VALUE"),
+		harmless(MC, "--region=", "it applies only to new buckets, which get the region of the remote"),
+		rejected(MC, "--config-dir= -C=", "import the aliases once with brigade remote import --mc"),
+		rejected(Rclone, "--s3-access-key-id= --s3-secret-access-key= --s3-session-token=", noSecret),
+		rejected(Rclone, "--s3-provider= --s3-env-auth --s3-force-path-style --s3-location-constraint= --s3-shared-credentials-file= "+
+			"--s3-use-accelerate-endpoint --s3-v2-auth --ca-cert= --client-cert= --client-key=",
+			"this is a setting of the remote; see brigade remote add"),
+		rejected(AWS, "--ca-bundle=", "set AWS_CA_BUNDLE instead"),
+		rejected(Rclone|AWS|MC, "--no-check-certificate --no-verify-ssl --insecure",
+			"certificates are always checked; give a remote the server's certificate or fingerprint (brigade remote add)"),
+		rejected(Rclone, "--password-command=", "encrypted configurations cannot be read; import the output of rclone config show with brigade remote import"),
+		rejected(Rclone, "--header-download= --user-agent= --bind=", "requests cannot be customized; omit it"),
+
+		// Limits.
+		works(Rclone, "--tpslimit=", "--set limits.requests=VALUE").by(requestLimit),
+		works(MC, "--limit-upload= --limit-download=", "--bandwidth=VALUE"),
+		works(Rclone, "--max-duration=", "--stop-after duration=VALUE"),
+		works(Rclone, "--max-transfer=", "--stop-after bytes=VALUE").by(maxTransfer),
+		rejected(Rclone, "--bwlimit-file=", "only the whole job can be limited; use --bwlimit"),
+		rejected(Rclone, "--order-by=", "objects are copied in the order of their keys; omit it"),
+		rejected(Rclone, "--error-on-no-transfer", "the exit code does not depend on it; read the counts from --json"),
+		rejected(Rclone, "--rc --rc-addr= --rc-no-auth", "there is no remote control; run the job on a node (brigade node start)"),
+		rejected(MC, "--monitoring-address=", "only nodes serve metrics; run the job on a node (brigade node start)"),
+
+		// Logging.
+		works(Rclone, "--log-level=", "--log-level=VALUE").by(logLevel).shadowing(),
+		works(Rclone, "--use-json-log", "--log-format json"),
+		works(Rclone, "--dump-headers", "--dump headers"),
+		works(AWS, "--only-show-errors", "--quiet"),
+		works(AWS|MC, "--debug", "--log-level debug"),
+		rejected(Rclone, "--syslog --syslog-facility= --log-systemd", "logs go to standard error or a file; use --log-file"),
+
+		// Flags that change neither the objects nor their properties.
+		harmless(Rclone, "--checkers= --fast-list --no-traverse --check-first --max-backlog= --buffer-size= --use-mmap --multi-thread-streams= "+
+			"--multi-thread-cutoff= --multi-thread-chunk-size= --multi-thread-write-buffer-size= --tpslimit-burst= --cutoff-mode= "+
+			"--s3-upload-concurrency= --s3-copy-cutoff= --s3-max-upload-parts= --s3-list-chunk= --s3-list-version= --s3-disable-http2 "+
+			"--disable-http2 --server-side-across-configs --b2-chunk-size= --azureblob-chunk-size= --azureblob-upload-concurrency= "+
+			"--cache-dir= --temp-dir=", tuned),
+		harmless(AWS, "--page-size= --no-paginate --expected-size=", tuned),
+		harmless(MC, "--max-workers=", tuned),
+		harmless(Rclone, "--low-level-retries= --retries-sleep= --timeout= --contimeout= --expect-continue-timeout=", retried),
+		harmless(AWS, "--cli-read-timeout= --cli-connect-timeout=", retried),
+		harmless(MC, "--retry --skip-errors", retried),
+		harmless(Rclone, "--stats= --stats-one-line --stats-one-line-date --stats-one-line-date-format= --stats-log-level= --stats-unit= "+
+			"--stats-file-name-length= --human-readable --progress-terminal-title --no-console --auto-confirm --ask-password", printing),
+		harmless(AWS, "--no-progress --progress-frequency= --progress-multiline --output= --no-cli-pager", printing),
+		harmless(Rclone|AWS, "--color=", printing),
+		harmless(MC, "--no-color --summary --disable-pager --dp", printing),
+		harmless(Rclone, "--s3-no-check-bucket --gcs-no-check-bucket --gcs-bucket-policy-only --use-server-modtime --no-update-modtime "+
+			"--no-update-dir-modtime --no-gzip-encoding --no-unicode-normalization -R", already),
+		harmless(AWS, "--exact-timestamps --force-glacier-transfer --validate-same-s3-paths --checksum-mode=", already),
+		harmless(Rclone, "--ignore-checksum --s3-disable-checksum --s3-no-head --s3-no-head-object --local-no-check-updated",
+			"it only skips a check; Brigade still verifies each copy"),
+		harmless(MC, "--md5", already),
+		harmless(Rclone, "--drive-chunk-size= --drive-upload-cutoff= --drive-pacer-min-sleep= --drive-pacer-burst= --drive-use-trash "+
+			"--drive-stop-on-upload-limit --drive-acknowledge-abuse --drive-server-side-across-configs --drive-shared-with-me "+
+			"--drive-skip-gdocs --drive-root-folder-id= --drive-service-account-file= --onedrive-chunk-size= --dropbox-chunk-size=",
+			"it applies only to a kind of remote that Brigade rejects"),
+	}
+}
+
+// spelling is one name of a row.
+type spelling struct {
+	Flag
+	name   string // with its dashes
+	valued bool
+}
+
+// spellings returns the rows of the table by name.
+func spellings() map[string][]spelling {
+	all := map[string][]spelling{}
+	for _, f := range Flags() {
+		for word := range strings.FieldsSeq(f.Names) {
+			name, valued := strings.CutSuffix(word, "=")
+			all[name] = append(all[name], spelling{f, name, valued})
+		}
+	}
+	return all
+}
+
+// Advice returns what to do instead of giving another tool's flag to a command that Translate leaves
+// alone, or "". has reports whether the command has one of Brigade's flags, which is named without dashes.
+func Advice(flag string, has func(name string) bool) string {
+	rows := spellings()[flag]
+	if len(rows) != 1 || !has("set") {
+		return ""
+	}
+	switch row := rows[0]; {
+	case row.Kind == Rejected:
+		return row.Text
+	case row.Kind == Harmless:
+		return "omit it, because " + row.Text
+	case strings.Contains(row.Equivalent, "?"):
+		return "add " + row.Equivalent[strings.Index(row.Equivalent, "?"):] + " to the location, or use a remote (brigade remote add)"
+	case row.Equivalent != "" && has(flagName(strings.Fields(row.Equivalent)[0])):
+		return "use " + row.Equivalent
+	}
+	return ""
+}
+
+// flagName returns the name in an argument of the form --NAME or --NAME=VALUE.
+func flagName(arg string) string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
+	return name
+}
