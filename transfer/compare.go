@@ -409,7 +409,7 @@ func (job *Job) mayBeRounded(dst *store.Object, want time.Time) bool {
 
 // Size and modification time identify a destination object only if its write was verified. An
 // object that was corrupted on the way can have the right size, and its modification time is the
-// one that Brigade set. The functions in this file compare such objects by content.
+// one that Brigade set. The following functions compare such objects by content.
 
 // compareForRetry is like compare, for a key in a list task. In a retry, class is the class of the
 // key's earlier failure.

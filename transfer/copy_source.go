@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
+// sourceErr marks err as coming from the source, and isSourceErr finds that mark.
 func sourceErr(err error) error { return handler.FromSource(err) }
 
 func isSourceErr(err error) bool { return handler.IsFromSource(err) }

@@ -19,7 +19,7 @@ type partSender struct {
 	index    int // zero-based
 	requests request.Client
 	source   sourceReader
-	// needsMD5 makes a response without the part's MD5 an error; see multipart_lanes.go.
+	// needsMD5 makes a response without the part's MD5 an error; see multipart_sums.go.
 	needsMD5 bool
 }
 
