@@ -141,7 +141,9 @@ func applyAdvance(job *Job, old *Task, c *AdvanceTask) *Task {
 	if job.Ended == 0 {
 		job.Wrote = max(job.Wrote, c.Newest)
 	}
-	if c.Failed != nil {
+	if c.Failed != nil && t.Move {
+		job.distrustCopies(c.Failed)
+	} else if c.Failed != nil {
 		job.Failed = append(slices.Clip(job.Failed), *c.Failed)
 	}
 	if c.ToDelete != nil {

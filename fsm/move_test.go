@@ -37,6 +37,19 @@ func TestMoveVerdict(t *testing.T) {
 	}
 }
 
+func TestMoveCopiesADifferentObjectAgain(t *testing.T) {
+	b := moving(t)
+	b.must(AdvanceTask{Task: 1, Epoch: b.lease(1), Done: true, Counts: Counts{Listed: 1, Skipped: 1}, Audit: segment('a', 1)})
+	b.completeSoleTask(ListTask, AdvanceTask{Counts: Counts{Unmoved: 1}, Audit: segment('b', 1), Failed: segment('c', 1)}, 0)
+	for _, want := range []int{1, 0} {
+		b.scanPass('d', Counts{Filtered: 1})
+		if j := b.job("j"); len(j.Carried) != want || len(j.Failed) != 0 {
+			t.Errorf("pass %d has the backlog %+v and the failures %+v, want %d entries and none", j.Pass, j.Carried, j.Failed, want)
+		}
+		b.endPass()
+	}
+}
+
 func TestMoveWaitsForItsCut(t *testing.T) {
 	b := moving(t)
 	b.must(AdvanceTask{Task: 1, Epoch: b.lease(1), Done: true, Counts: Counts{Listed: 2},

@@ -35,6 +35,9 @@ func (t *taskRun) chooseHandler() handler.Handler {
 		h = passHandler{t.objectHandler(t.newCopyHandler())}
 	}
 	h = archivedHandler{h}
+	if t.job.Move != nil {
+		h = t.beforeMove(h)
+	}
 	if t.job.Watched {
 		h = watchingHandler{h}
 	}

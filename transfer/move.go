@@ -38,8 +38,8 @@ func (job *Job) recoverMoves() {
 	}
 }
 
-// previewMoves returns a function that marks the objects that the job would delete from the source, and
-// calls visit.
+// previewMoves returns a function that marks the objects that the job would delete from the source,
+// and calls visit.
 func (job *Job) previewMoves(visit func(Preview) error) func(Preview) error {
 	if job.Move == nil {
 		return visit
@@ -67,7 +67,7 @@ func (t *taskRun) moveList(ctx context.Context) error {
 				return item{}, false, err
 			}
 			if m := t.job.Move; m != nil && move.Nominates(it.nominee) {
-				return it, true, t.awaitTime(ctx, m.Due(it.nominee, began, t.job.SourceOffset))
+				return it, true, t.wait(ctx, m.Due(it.nominee, began, t.job.SourceOffset).Sub(t.engine.Now()))
 			}
 		}
 	})
@@ -83,18 +83,30 @@ func nominatedItem(line string) (item, error) {
 	return item{src: src, verdict: compare.Undecided, nominee: r}, nil
 }
 
-// awaitTime waits until the given time, without letting the task appear stalled.
-func (t *taskRun) awaitTime(ctx context.Context, due time.Time) error {
-	for left := due.Sub(t.engine.Now()); left > 0; left -= time.Second {
+// wait waits for the given time, without letting the task appear stalled.
+func (t *taskRun) wait(ctx context.Context, d time.Duration) error {
+	for ; d > 0; d -= time.Second {
 		if t.stopping() {
 			return ErrStopped
 		}
 		limit.ReportProgress(t.lease, 1)
-		if err := t.engine.Sleep(ctx, min(left, time.Second)); err != nil {
+		if err := t.engine.Sleep(ctx, min(d, time.Second)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// beforeMove wraps the handler that copies the objects of a move.
+func (t *taskRun) beforeMove(copies handler.Handler) handler.Handler {
+	return move.Copies{
+		Handler: copies, Options: &t.job.Move.MoveOptions, Filter: t.job.Filter, Wait: t.wait,
+		Now: func() time.Time { return t.engine.Now().Add(t.job.SourceOffset) },
+		Begun: func(k handler.Key) bool {
+			it, _ := itemOf(k)
+			return it.deferred != nil
+		},
+	}
 }
 
 func (t *taskRun) newMoveHandler() handler.Handler {
@@ -134,8 +146,8 @@ func (e moveEnv) SharesDirectory(ctx context.Context, dir string) (bool, error) 
 	return cache.check(ctx, e.job.Pass, dir, func() (bool, error) { return e.appearsAtSource(ctx, dir, []string{dir}) })
 }
 
-// Losses implements move.Env. It reports the properties that a new copy of src would lose, and those
-// that a new copy would have but dst lacks. The record of a skipped object lists neither.
+// Losses implements move.Env. It reports the properties that a new copy of src would lose, and
+// those that a new copy would have but dst lacks. The record of a skipped object lists neither.
 func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, error) {
 	c := newCopier(*e.taskEnv, *src, dst, nil)
 	c.serverSide, c.res.Destination = false, *dst

@@ -223,6 +223,31 @@ func TestMoveWaitsForTheMinimumAge(t *testing.T) {
 	}
 }
 
+// busyFiles is a source whose files may be open for writing.
+type busyFiles struct {
+	*memStore
+	store.FileRemover
+	open bool
+}
+
+func (s busyFiles) HasWriter(string) bool { return s.open }
+func (busyFiles) RecoverWhileListing()    {}
+
+func TestMoveDoesNotCopyAnUnfinishedFile(t *testing.T) {
+	for _, name := range []string{"open", "growing", "finished"} {
+		runMoveTest(t, name, func(m *moveBench) {
+			m.job.Source, m.job.Move.MinAge = busyFiles{memStore: m.src, open: name == "open"}, time.Minute
+			if name == "growing" {
+				time.AfterFunc(59*time.Second, func() { m.src.set(moveKey, []byte("content, continued")) })
+			}
+			m.copy()
+			if copied := m.dst.data(moveKey) != nil; copied != (name == "finished") || copied == (m.totals.Failed == 1) {
+				m.t.Errorf("copied = %v with counts %+v, want only a finished file copied, and the others failed", copied, m.totals)
+			}
+		})
+	}
+}
+
 func TestMoveNeedsTwoObjects(t *testing.T) {
 	runMoveTest(t, "two names of one server", func(m *moveBench) {
 		m.job.Destination = struct{ *memStore }{m.src}

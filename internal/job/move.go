@@ -7,8 +7,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
-// moveOf converts a job's move settings to the engine's representation. It returns nil if the job does
-// not move.
+// moveOf converts a job's move settings to the engine's representation. It returns nil if the job
+// does not move.
 func moveOf(m fsm.MoveSpec) *transfer.Move {
 	if !m.Enabled {
 		return nil

@@ -14,7 +14,8 @@ func PrintNoSpaceFreed(p *Printer, leftBehind []string) {
 	}
 }
 
-// printMoves prints how many objects a move has deleted from the source, and why it has left others.
+// printMoves prints how many objects a move has deleted from the source, and why it has left
+// others.
 func (r *Report) printMoves(p *Printer) {
 	o := r.Job.Objects
 	if o.Moved > 0 {

@@ -152,6 +152,8 @@ func (q *queue) applyRecord(bucket string, r *record.Record, now time.Duration) 
 		q.fail(bucket, e, "", r.Reason, now)
 	case r.Outcome == record.Unmoved && e.again.batch != 0: // The newer change explains it.
 		q.requeue(bucket, e, now+minRetry)
+	case r.Outcome == record.Unmoved && r.Class != string(store.Mismatch):
+		q.fail(bucket, e, "", r.Reason, now) // With a class, each attempt would copy the object again.
 	case r.Outcome == record.Failed, r.Outcome == record.Unmoved, r.Outcome == record.Kept && r.Class != "":
 		q.fail(bucket, e, r.Class, r.Reason, now)
 	case r.ToDelete():

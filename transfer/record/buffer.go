@@ -64,7 +64,7 @@ func (l *Buffer) Add(r *Record) error {
 	case key < l.first:
 		l.first = key
 	}
-	l.lines = append(l.lines, Line{end: len(l.text), failed: r.Outcome == Failed, toDelete: r.ToDelete()})
+	l.lines = append(l.lines, Line{end: len(l.text), failed: r.needsNewCopy(), toDelete: r.ToDelete()})
 	return nil
 }
 
@@ -113,7 +113,7 @@ func (l *Buffer) Change(i int, edit func(*Record)) error {
 		l.changed = map[int][]byte{}
 	}
 	l.changed[i] = append(line, '\n')
-	l.lines[i].failed = r.Outcome == Failed
+	l.lines[i].failed = r.needsNewCopy()
 	return nil
 }
 
@@ -144,7 +144,7 @@ func (line *Line) appendMarks(text []byte) []byte {
 // AnyLine selects every record.
 func AnyLine(*Line) bool { return true }
 
-// FailedLine selects the records of failed objects.
+// FailedLine selects the records of failed objects, and of unmoved ones whose copies differ.
 func FailedLine(l *Line) bool { return l.failed }
 
 // DeletionLine selects the records of objects that are to be deleted.

@@ -40,6 +40,11 @@ const (
 // IsMove reports whether o is Moved or Unmoved.
 func (o Outcome) IsMove() bool { return o == Moved || o == Unmoved }
 
+// needsNewCopy reports whether a later attempt must not trust the destination object of r.
+func (r *Record) needsNewCopy() bool {
+	return r.Outcome == Failed || r.Outcome == Unmoved && r.Class == string(store.Mismatch)
+}
+
 // howLink is the Record.How of a symbolic link that was moved. Its Version is the link's target.
 const howLink = "symlink"
 

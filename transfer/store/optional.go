@@ -57,6 +57,8 @@ type FileRemover interface {
 	// has changed since, or a process has it open for writing, it stays and the error has class Changed.
 	// confirm is called while the key does not exist, and its error also keeps the file.
 	RemoveFile(ctx context.Context, was *Object, confirm func() error) error
+	// HasWriter reports whether a process is known to have the file at key open for writing.
+	HasWriter(key string) bool
 	// RecoverFile undoes a RemoveFile of key that a crash interrupted, if there was one.
 	RecoverFile(ctx context.Context, key string) error
 	// RecoverWhileListing makes later listings do that for every file that they come across.

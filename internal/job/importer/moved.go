@@ -11,15 +11,17 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/moved"
 )
 
-// moverName is the name of an empty file in the state directory of each job that has been a move, so
-// that other jobs need to read only those states.
+// moverName is the name of an empty file in the state directory of each job that has been a move,
+// so that other jobs need to read only those states.
 const moverName = "moves"
 
-// accountForMoves marks the state of a move, and makes other jobs aware of the objects that the jobs in
-// the same state directory have moved.
+// accountForMoves marks the state of a move, and makes other jobs aware of the objects that the
+// jobs in the same state directory have moved.
 func (im *Importer) accountForMoves(ctx context.Context, o *job.Opened) error {
 	if o.Spec.Move.Enabled {
-		return os.WriteFile(filepath.Join(im.paths.dir, moverName), nil, 0o600)
+		if err := os.WriteFile(filepath.Join(im.paths.dir, moverName), nil, 0o600); err != nil {
+			return err
+		}
 	}
 	if !moved.Concerns(o.Work) {
 		return nil

@@ -12,8 +12,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 
-// The entry of a moved object is its record. Unlike other entries, it outlasts the source object, and
-// only another copy of the key replaces it.
+// The entry of a moved object is its record. Unlike other entries, it outlasts the source object,
+// and only another copy of the key replaces it.
 
 const movedMark = `"outcome":"` + string(record.Moved) + `"`
 

@@ -1,5 +1,6 @@
 // Package moved lets later jobs account for the objects that a move has deleted from its source. A
-// verify job compares the destination with their records, and a job that deletes keeps them.
+// verify job compares the destination with their records, a job that deletes keeps them, and a move
+// does not miss the listed keys that it has already moved.
 package moved
 
 import (
@@ -50,7 +51,7 @@ func MoversIn(state *fsm.State, spool record.Spool, ends *fsm.Ends) (movers []Mo
 
 // Concerns reports whether moved objects matter to a job.
 func Concerns(work *transfer.Job) bool {
-	return work.Deletes != nil || work.Type == transfer.TypeVerify && work.Histories == nil
+	return work.Deletes != nil || work.Move != nil && work.List != nil || work.Type == transfer.TypeVerify && work.Histories == nil
 }
 
 // Account makes a job aware of the objects that the movers have moved.
@@ -60,6 +61,11 @@ func Account(ctx context.Context, work *transfer.Job, movers []Mover) error {
 	case err != nil:
 		return fmt.Errorf("read the records of moved objects: %w", err)
 	case len(set.blocks) == 0:
+	case work.Move != nil:
+		work.Move.MovedEarlier = func(key string) bool {
+			_, found := set.find(key)
+			return found
+		}
 	case work.Deletes != nil:
 		work.Deletes.Moved = func(key string) string {
 			if _, found := set.find(key); found {
@@ -154,8 +160,8 @@ func (s *set) addBlock(lines [][]byte) error {
 	return err
 }
 
-// from returns the next objects whose keys are at least key, or none at the end. The caller must not
-// modify them.
+// from returns the next objects whose keys are at least key, or none at the end. The caller must
+// not modify them.
 func (s *set) from(key string) []store.Object {
 	i := sort.Search(len(s.blocks), func(i int) bool { return s.blocks[i].last >= key })
 	if i == len(s.blocks) {

@@ -8,8 +8,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// source shows a verify job the moved objects as if they were still at the source, with the checksums
-// in their records. An object that the source has hides a moved one with the same key.
+// source shows a verify job the moved objects as if they were still at the source, with the
+// checksums in their records. An object that the source has hides a moved one with the same key.
 type source struct {
 	store.Source
 	moved *set

@@ -5,11 +5,12 @@ import (
 	"github.com/bucketbrigade/brigade/transfer"
 )
 
-// Moves describes the objects that a move would delete from the source, provided that their copies pass
-// its checks.
+// Moves describes the objects that a move would delete from the source, provided that their copies
+// pass its checks.
 type Moves struct {
 	Amount
-	// Kept is the number of copied or skipped objects that the job's patterns would keep at the source.
+	// Kept is the number of copied or skipped objects that the job's patterns would keep at the
+	// source.
 	Kept      int64             `json:"kept,omitempty"`
 	FirstKept []client.KeyError `json:"first_kept,omitempty"` // at most maxExamples, with the reasons
 }

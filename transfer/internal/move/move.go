@@ -1,9 +1,9 @@
 // Package move deletes the source objects whose copies are proven.
 //
-// A move copies exactly as any other job does. The state machine then creates a task over each batch
-// of committed records, and that task uses the [Handler] in this package. A record only nominates an
-// object. The handler proves everything again from the present state of both stores, so it does not
-// matter how the copy got there, or how often the task is repeated after a crash.
+// A move copies exactly as any other job does. The state machine then creates a task over each
+// batch of committed records, and that task uses the [Handler] in this package. A record only
+// nominates an object. The handler proves everything again from the present state of both stores,
+// so it does not matter how the copy got there, or how often the task is repeated after a crash.
 package move
 
 import (
@@ -33,10 +33,12 @@ type Options struct {
 	PruneDirs  bool          // remove the directories that moving has emptied
 	// Forbids returns the reason why key must not be deleted now, or "". It may be nil.
 	Forbids func(key string) string
+	// MovedEarlier reports whether an earlier pass has moved key. It may be nil.
+	MovedEarlier func(key string) bool
 }
 
-// timestampStep exceeds the resolution of file times. A second write within that time may leave them
-// unchanged.
+// timestampStep exceeds the resolution of file times. A second write within that time may leave
+// them unchanged.
 const timestampStep = 20 * time.Millisecond
 
 // Due returns when the object of r is old enough, provided that it does not change. began is when
@@ -75,8 +77,8 @@ type Env interface {
 	Find(ctx context.Context, s request.Store, key string) (*store.Object, error)
 	// Losses returns the properties of src that dst lacks, as lines for Record.Lost.
 	Losses(ctx context.Context, src, dst *store.Object) ([]string, error)
-	// SharesDirectory reports whether a directory of the destination, which is "" or ends in "/", is
-	// part of the source under another name.
+	// SharesDirectory reports whether a directory of the destination, which is "" or ends in "/",
+	// is part of the source under another name.
 	SharesDirectory(ctx context.Context, dir string) (bool, error)
 }
 
@@ -122,6 +124,7 @@ func (h Handler) Handle(ctx context.Context, k handler.Key) (*handler.Result, er
 		return result, nil
 	}
 	r.Outcome, r.Class, r.Reason, result.Counts.Unmoved = record.Unmoved, string(store.ClassOf(err)), err.Error(), 1
+	r.Lost = nil // The reason names them, and the object has not lost them yet.
 	if why, ok := errors.AsType[*refusal](err); ok {
 		r.Class = string(why.class)
 	}
@@ -143,8 +146,7 @@ var (
 	errNoCopy        = &refusal{store.Changed, "the copy is no longer at the destination"}
 	errSameObject    = &refusal{"", "the destination is the source, or a part of it, under another name"}
 	errSameFile      = &refusal{"", "the source and the destination are the same file, through a link or a mount"}
-	errDiffers       = &refusal{store.Mismatch,
-		"the destination object has different content; run the job again, with --compare checksum if it was skipped"}
+	errDiffers       = &refusal{store.Mismatch, "the destination object has different content; the next pass copies it again"}
 )
 
 // mover moves one object.
@@ -213,8 +215,8 @@ func (m *mover) findSource(ctx context.Context) (*store.Object, error) {
 	return m.env.Find(ctx, m.source, m.key)
 }
 
-// noteGone completes the record of an object that was deleted before this attempt. Only the evidence of
-// its copy is left.
+// noteGone completes the record of an object that was deleted before this attempt. Only the
+// evidence of its copy is left.
 func (m *mover) noteGone(dst *store.Object) {
 	r := m.result
 	r.Sums, r.Source, r.Sent = m.copied.Sums, m.copied.Source, m.copied.Sent

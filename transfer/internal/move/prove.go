@@ -12,8 +12,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// prove returns nil if dst is a separate, complete and durable copy of src. It adds the evidence to the
-// record. The checks that read no content come first.
+// prove returns nil if dst is a separate, complete and durable copy of src. It adds the evidence to
+// the record. The checks that read no content come first.
 func (m *mover) prove(ctx context.Context, src, dst *store.Object) error {
 	if err := m.checkSeparate(ctx); err != nil {
 		return err
@@ -67,14 +67,16 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 		strings.Join(record.LossKinds(rejected), ", "))}
 }
 
-// checkContent returns an error unless a checksum or the content itself shows that the objects are equal.
+// checkContent returns an error unless a checksum or the content itself shows that the objects are
+// equal.
 func (m *mover) checkContent(ctx context.Context, src, dst *store.Object) error {
 	if src.Kind == store.KindDir && dst.Kind == store.KindDir {
 		return nil
 	}
 	from, to := *src, *dst
 	if r := m.copied; r.Source != "" && src.ETag != "" && src.ETag == r.Version && m.source.Raw.Abilities().Pinned {
-		// The copy has read this version and checked it against the source, which saves a second download.
+		// The copy has read this version and checked it against the source, which saves a second
+		// download.
 		from.Sums = from.Sums.Merge(store.SumsOfHex(r.Sums))
 	}
 	found, err := m.env.CompareContent(ctx, &from, &to)

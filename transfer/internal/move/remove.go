@@ -1,6 +1,7 @@
 package move
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -16,7 +17,7 @@ import (
 func (m *mover) remove(ctx context.Context, src, dst *store.Object) error {
 	if m.key == "" || strings.HasSuffix(m.key, "/") { // Some servers would delete the keys below it too.
 		if empty, err := m.isEmpty(ctx, m.key); !empty || err != nil {
-			return orRefusal(err, "its key is that of a directory that is not empty")
+			return cmp.Or[error](err, &refusal{text: "its key is that of a directory that is not empty"})
 		}
 	}
 	var kept error // Retry must not see a refusal, whose class it does not know.
@@ -47,42 +48,11 @@ func (m *mover) removeOnce(ctx context.Context, src, dst *store.Object) (kept, e
 	if err := m.env.CheckLease(); err != nil {
 		return nil, err
 	}
-	confirm := func() error {
-		now, err := m.destination.StatOnce(ctx, m.key)
-		switch {
-		case store.ClassOf(err) == store.NotFound:
-			kept = errNoCopy
-		case err != nil:
-			return err
-		case !sameVersion(dst, &now):
-			kept = errCopyChanged
-		default:
-			return m.env.CheckLease()
-		}
-		return kept
-	}
 	if files, ok := m.source.Raw.(store.FileRemover); ok {
-		// The file is confirmed while it lacks its name, so a copy that only links to it is missing.
-		var failed error // an error of the destination, which must not count against the source
-		err = m.source.Call(ctx, request.OpDelete, func(ctx context.Context) error {
-			err := files.RemoveFile(ctx, src, func() error { failed = confirm(); return failed })
-			if failed != nil && store.ClassOf(err) != store.Changed {
-				return nil
-			}
-			return err
-		})
-		if store.ClassOf(err) == store.Changed {
-			return &refusal{store.Changed, err.Error()}, nil
-		}
-		if kept == nil && err == nil {
-			err = failed
-		}
-		return kept, err
+		return m.removeFile(ctx, files, src, dst)
 	}
-	if err := confirm(); kept != nil {
-		return kept, nil
-	} else if err != nil {
-		return nil, err
+	if kept, err := m.confirmCopy(ctx, dst); kept != nil || err != nil {
+		return kept, err
 	}
 	now, err := m.source.StatOnce(ctx, m.key)
 	switch {
@@ -97,21 +67,48 @@ func (m *mover) removeOnce(ctx context.Context, src, dst *store.Object) (kept, e
 	return nil, m.source.DeleteOnce(ctx, m.key, src.ETag)
 }
 
+// removeFile is removeOnce for a file system. It confirms the copy while the file lacks its name,
+// so a copy that is only a link to the file appears to be missing.
+func (m *mover) removeFile(ctx context.Context, files store.FileRemover, src, dst *store.Object) (kept, err error) {
+	var failed error // The destination's errors must not count against the source.
+	err = m.source.Call(ctx, request.OpDelete, func(ctx context.Context) error {
+		err := files.RemoveFile(ctx, src, func() error {
+			kept, failed = m.confirmCopy(ctx, dst)
+			return cmp.Or(kept, failed)
+		})
+		if cmp.Or(kept, failed) != nil && store.ClassOf(err) != store.Changed {
+			return nil
+		}
+		return err
+	})
+	if store.ClassOf(err) == store.Changed {
+		return &refusal{store.Changed, err.Error()}, nil
+	}
+	return kept, cmp.Or(err, failed)
+}
+
+// confirmCopy checks that dst is still at the destination, and that the task still has its lease.
+func (m *mover) confirmCopy(ctx context.Context, dst *store.Object) (kept, err error) {
+	now, err := m.destination.StatOnce(ctx, m.key)
+	switch {
+	case store.ClassOf(err) == store.NotFound:
+		return errNoCopy, nil
+	case err != nil:
+		return nil, err
+	case !sameVersion(dst, &now):
+		return errCopyChanged, nil
+	}
+	return nil, m.env.CheckLease()
+}
+
 // sameVersion reports whether two results of Stat describe the same version of an object.
 func sameVersion(was, now *store.Object) bool {
 	return was.Kind == now.Kind && was.Size == now.Size && was.ETag == now.ETag && was.Target == now.Target &&
 		was.ModTime.Equal(now.ModTime) && was.Written.Equal(now.Written) && was.Identity == now.Identity
 }
 
-func orRefusal(err error, text string) error {
-	if err != nil {
-		return err
-	}
-	return &refusal{text: text}
-}
-
-// isEmpty reports whether the source lists no key below dir. It returns false for the root, and for a
-// store that cannot list one prefix.
+// isEmpty reports whether the source lists no key below dir. It returns false for the root, and for
+// a store that cannot list one prefix.
 func (m *mover) isEmpty(ctx context.Context, dir string) (bool, error) {
 	if a := m.source.Raw.Abilities(); dir == "" || a.Order != store.OrderBytes || !a.ListsByKeys {
 		return false, nil
@@ -145,8 +142,9 @@ func (m *mover) removeDirectory(ctx context.Context, dir *store.Object) (gone bo
 	return gone, err
 }
 
-// pruneParents removes the empty directories above the key, from the innermost outward. Whichever task
-// deletes a directory's last object finds it empty. It returns an error only if the task must end.
+// pruneParents removes the empty directories above the key, from the innermost outward. Whichever
+// task deletes a directory's last object finds it empty. It returns an error only if the task must
+// end.
 func (m *mover) pruneParents(ctx context.Context) error {
 	for dir := parent(m.key); dir != ""; dir = parent(dir) {
 		gone, err := m.prune(ctx, dir)

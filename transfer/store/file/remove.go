@@ -12,18 +12,20 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// File systems have no conditional delete. RemoveFile therefore renames the file first, which takes it
-// away from programs that would open or replace it by name, and examines it only then. A file that
-// fails the examination gets its name back.
+// File systems have no conditional delete. RemoveFile therefore renames the file first, which takes
+// it away from programs that would open or replace it by name, and examines it only then. A file
+// that fails the examination gets its name back.
 //
-// If a crash leaves the other name behind, the task's next owner or the listing of a later move renames
-// the file back. Should that be impossible, it is an ordinary file, so that its data is not overlooked.
+// If a crash leaves the other name behind, the task's next owner or the listing of a later move
+// renames the file back. Should that be impossible, it is an ordinary file, so that its data is not
+// overlooked.
 
 const (
 	asidePrefix = ".brigade-moving-"
 	// asideGrace is how long a listing skips a file that was set aside.
 	asideGrace = time.Minute
-	// asideTimeout is how long the listing of a move waits for RemoveFile to finish with such a file.
+	// asideTimeout is how long the listing of a move waits for RemoveFile to finish with such a
+	// file.
 	asideTimeout = 2 * time.Second
 	// digestSuffix ends the name of a file that was set aside under a digest of its name.
 	digestSuffix = ".sha256-of-name"
@@ -47,7 +49,8 @@ func (d *disk) isBeingRemoved(name string, info fs.FileInfo) bool {
 	return d.role == store.RoleSource && strings.HasPrefix(name, asidePrefix) && time.Since(changeTime(info)) < asideGrace
 }
 
-// findRemovable is like find, but rejects a key whose deletion could affect a file outside the store.
+// findRemovable is like find, but rejects a key whose deletion could affect a file outside the
+// store.
 func (d *disk) findRemovable(ctx context.Context, key string) (folder, string, error) {
 	const op = "delete"
 	if d.options.links == linksFollow || d.single != nil && d.single.key != d.single.name {
@@ -99,7 +102,18 @@ func (d *disk) RemoveFile(ctx context.Context, was *store.Object, confirm func()
 	return err
 }
 
-// checkIdle returns an error unless the entry name is the version was, and nothing can still write to it.
+// HasWriter implements store.FileRemover.
+func (d *disk) HasWriter(key string) bool {
+	dir, name, err := d.find("stat", key)
+	if err != nil {
+		return false
+	}
+	defer dir.close()
+	return dir.hasWriter(name)
+}
+
+// checkIdle returns an error unless the entry name is the version was, and nothing can still write
+// to it.
 func (d *disk) checkIdle(dir folder, name string, was *store.Object, byCtime bool) error {
 	const op = "delete"
 	// A writer that has closed the file by now shows in the times below.
@@ -158,8 +172,8 @@ func (d *disk) RecoverFile(ctx context.Context, key string) error {
 // RecoverWhileListing implements store.FileRemover.
 func (d *disk) RecoverWhileListing() { d.recovers.Store(true) }
 
-// recoverListed gives an entry its name back if a crashed move has set it aside, and reports whether
-// it did.
+// recoverListed gives an entry its name back if a crashed move has set it aside, and reports
+// whether it did.
 func (d *disk) recoverListed(dir folder, aside string) bool {
 	name, ok := strings.CutPrefix(aside, asidePrefix)
 	if !ok || !d.recovers.Load() || name == "" || strings.HasSuffix(name, digestSuffix) {
@@ -243,3 +257,6 @@ func (e escaped) RemoveEmptyDir(ctx context.Context, key string) (bool, error) {
 func (e escaped) SyncFile(ctx context.Context, key string) error {
 	return keyError(e.disk.SyncFile(ctx, e.PathOf(key)))
 }
+
+// HasWriter implements store.FileRemover.
+func (e escaped) HasWriter(key string) bool { return e.disk.HasWriter(e.PathOf(key)) }

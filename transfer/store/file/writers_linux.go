@@ -6,16 +6,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// hasWriter reports whether a process on this machine has a file open or mapped for writing. The kernel
-// denies a read lease in that case (fcntl(2), "Leases"). It grants leases only to root and to the file's
-// owner, so the result is false for other users.
+// hasWriter reports whether a process on this machine has a file open or mapped for writing. The
+// kernel denies a read lease in that case (fcntl(2), "Leases"). It grants leases only to root and
+// to the file's owner, so the result is false for other users.
 func (f folder) hasWriter(name string) bool {
 	err := f.withFD(func(dir int) error {
 		fd, err := unix.Openat(dir, name, unix.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
 		if err != nil {
 			return err
 		}
-		defer unix.Close(fd) // also ends the lease
+		defer func() { _ = unix.Close(fd) }() // also ends the lease
 		var fs unix.Statfs_t
 		if err := unix.Fstatfs(fd, &fs); err != nil {
 			return err

@@ -1,0 +1,32 @@
+package follow
+
+import (
+	"testing"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/transfer/record"
+)
+
+func TestKeyIsPendingUntilItIsMoved(t *testing.T) {
+	for _, c := range []struct {
+		last    record.Record
+		pending bool
+		class   string
+	}{
+		{record.Record{Key: "k", Outcome: record.Moved}, false, ""},
+		{record.Record{Key: "k", Outcome: record.Unmoved, Class: "changed"}, true, ""},
+		{record.Record{Key: "k", Outcome: record.Unmoved, Class: "mismatch"}, true, "mismatch"},
+	} {
+		q := newQueue()
+		q.add(1, &batchLine{Key: []byte("k")})
+		e := q.entryOf("", "k")
+		e.task = "copy"
+		if !q.awaitMove("", &record.Record{Key: "k", Outcome: record.Copied}, fsm.Segment{Name: []byte("move")}) || e.task != "move" {
+			t.Fatalf("after the copy, the key has task %q, want the move task", e.task)
+		}
+		q.applyRecord("", &c.last, 0)
+		if pending := len(q.lines()) > 0; pending != c.pending || e.class != c.class {
+			t.Errorf("after %+v: pending = %v with class %q, want %v and %q", c.last, pending, e.class, c.pending, c.class)
+		}
+	}
+}
