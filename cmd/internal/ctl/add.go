@@ -19,7 +19,6 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -239,7 +238,7 @@ func (a *app) printPreview(ctx context.Context, cmd *cobra.Command, c *client.Cl
 	case p.Same:
 		message = fmt.Sprintf("%s was added before, with the same configuration, and %s", p.ID, render.StateSentence(fsm.JobState(p.State), ""))
 	case p.Exists:
-		message = fmt.Sprintf("%s would be rejected: a job with this ID already exists with a different configuration; to change it, run %s", p.ID, d.editCommand(p.ID))
+		message = fmt.Sprintf("%s would be rejected: a job with this ID already exists with a different configuration; to change it, run %s", p.ID, a.editCommand(d, p.ID))
 	case p.Objects > 0:
 		message += fmt.Sprintf("; %s already contains %s", place, existingObjects(p))
 	case p.Ineligible:
@@ -307,7 +306,7 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 		case p.Same:
 			return a.printAlreadyAdded(cmd, p)
 		}
-		return fmt.Errorf("%w; to change it, run %s", err, d.editCommand(p.ID))
+		return fmt.Errorf("%w; to change it, run %s", err, a.editCommand(d, p.ID))
 	}
 	if err != nil {
 		return err
@@ -317,11 +316,11 @@ func (a *app) add(ctx context.Context, cmd *cobra.Command, c *client.Client, d *
 }
 
 // editCommand returns the command line that would update the existing job with this ID.
-func (d *preparedJob) editCommand(id string) string {
+func (a *app) editCommand(d *preparedJob, id string) string {
 	if d.file == "" {
-		return cmdline.New("ctl edit", id).With("--set", "KEY=VALUE").String()
+		return a.command("edit", id).With("--set", "KEY=VALUE").String()
 	}
-	return cmdline.New("ctl edit", id).With("-f", d.file).String()
+	return a.command("edit", id).With("-f", d.file).String()
 }
 
 // destinationOf returns a preview's destination for display. It includes the node's name if the

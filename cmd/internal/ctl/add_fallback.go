@@ -6,7 +6,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 )
@@ -79,7 +78,7 @@ func (a *app) noteDroppedKeys(d *preparedJob, id string) {
 	if !d.usedFallback {
 		return
 	}
-	edit := cmdline.New("ctl edit", id)
+	edit := a.command("edit", id)
 	for _, setting := range d.dropped {
 		edit = edit.With("--set", setting)
 	}

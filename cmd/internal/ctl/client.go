@@ -15,6 +15,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/buildinfo"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/process"
 )
@@ -29,6 +30,21 @@ func (f *clientFlags) register(fs *pflag.FlagSet) {
 	fs.StringVar(&f.addr, "addr", "", "`ADDRESS` of a node's API (default: $BRIGADE_ADDR, or the local node)")
 	fs.StringVar(&f.tokenFile, "token-file", "", "read the API token from `FILE` (default: $BRIGADE_TOKEN_FILE, or DATA/token)")
 	fs.StringVar(&f.data, "data", "", "use `DIR` as the local node's data directory (default: $BRIGADE_DATA)")
+}
+
+// words returns the flags that were given, with their values.
+func (f *clientFlags) words() (words []string) {
+	for _, flag := range [][]string{{"--addr", f.addr}, {"--token-file", f.tokenFile}, {"--data", f.data}} {
+		if flag[1] != "" {
+			words = append(words, flag...)
+		}
+	}
+	return words
+}
+
+// command returns a ctl command that reaches the same node as the current one.
+func (a *app) command(verb string, args ...string) cmdline.Command {
+	return cmdline.New("ctl "+verb, args...).With(a.node...)
 }
 
 // clientAction is the body of a command that calls a node.
@@ -55,6 +71,7 @@ func (a *app) withClient(parent context.Context, f *clientFlags, do func(context
 		return err
 	}
 	a.warnOfOpenToken(found.tokenFile)
+	a.node = f.words()
 	defer c.Close()
 	defer a.renewToken(c, found.tokenFile)
 	stopper := process.WatchSignals(parent, a.Signals)

@@ -57,6 +57,7 @@ the reason.`, (*client.Client).Continue))
 type app struct {
 	*cli.Env
 	local Local
+	node  []string // the flags that selected the node; set by withClient
 }
 
 // Local provides the operations that a few commands run on this machine instead of on a node. They

@@ -50,7 +50,7 @@ func (co *cutover) setStatus(j *client.Job) error {
 	case j.Parent != "":
 		return fmt.Errorf("job %s is one bucket of job %s; cut over that job instead", j.ID, j.Parent)
 	case j.Watch == nil:
-		return fmt.Errorf("job %s does not follow changes; enable that with %s", j.ID, cmdline.New("ctl edit", j.ID).With("--set", "watch=true"))
+		return fmt.Errorf("job %s does not follow changes; enable that with %s", j.ID, co.app.command("edit", j.ID).With("--set", "watch=true"))
 	case j.State == fsm.Canceled:
 		return fmt.Errorf("job %s has been canceled", j.ID)
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/remote"
@@ -364,12 +363,12 @@ func (a *app) printEdited(cmd *cobra.Command, done *client.Edited) error {
 	}
 	var hints []string
 	if done.State == fsm.Paused {
-		hints = append(hints, "the job is paused; run "+cmdline.New("ctl continue", done.ID).String()+" to resume it")
+		hints = append(hints, "the job is paused; run "+a.command("continue", done.ID).String()+" to resume it")
 	}
 	invalidates := slices.ContainsFunc(done.Changed, func(key string) bool { return !conf.IsHarmless(key) && !strings.HasSuffix(key, ".remote") })
 	if done.Pass > 0 && invalidates {
 		hints = append(hints, "objects that were already processed need another pass, which follows an unfinished one automatically; "+
-			"otherwise start it with "+cmdline.New("ctl run", done.ID).String())
+			"otherwise start it with "+a.command("run", done.ID).String())
 	}
 	if done.Pass > 0 && slices.Contains(done.Changed, "delete.mode") {
 		hints = append(hints, "with delete.mode apply, that pass also carries out the deletions that were only planned so far")

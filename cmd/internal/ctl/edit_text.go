@@ -16,7 +16,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 )
@@ -190,7 +189,7 @@ func (e *textEdit) end(err error) error {
 		if text, readErr := os.ReadFile(e.path); readErr != nil || !bytes.Equal(text, e.original) {
 			return &exitcode.Error{Code: exitcode.Of(err),
 				Err: fmt.Errorf("%w; your changes are saved in %s: correct the file or compare it with %s, then run %s",
-					err, e.path, cmdline.New("ctl look", e.id), cmdline.New("ctl edit", e.id).With("-f", e.path))}
+					err, e.path, e.app.command("look", e.id), e.app.command("edit", e.id).With("-f", e.path))}
 		}
 	}
 	return errors.Join(err, os.RemoveAll(e.dir))

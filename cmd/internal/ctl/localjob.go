@@ -102,12 +102,13 @@ type queriedJob struct {
 	cluster  *client.Client
 	local    *job.LocalQueries
 	stateDir string
+	node     []string // see app.node
 }
 
 // queryJob finds a job as findJob does, and calls query with it.
 func (a *app) queryJob(ctx context.Context, f *clientFlags, l localFlags, name string, query func(context.Context, *queriedJob) error) error {
 	return a.findJob(ctx, f, l, name, func(ctx context.Context, c *client.Client) error {
-		return query(ctx, &queriedJob{Queries: c, id: name, cluster: c})
+		return query(ctx, &queriedJob{Queries: c, id: name, cluster: c, node: a.node})
 	}, func(ctx context.Context, id string) error {
 		local, err := a.local.QueryImport(a.Jobs(), l.stateDir, id)
 		if err != nil {
@@ -125,7 +126,7 @@ func (j *queriedJob) command(verb string, flags ...string) string {
 	if j.local != nil {
 		return job.LocalCommand(verb, j.stateDir, j.id).With(flags...).String()
 	}
-	return cmdline.New("ctl "+verb, j.id).With(flags...).String()
+	return cmdline.New("ctl "+verb, j.id).With(j.node...).With(flags...).String()
 }
 
 // retryHint tells the user how to retry the job's failures.

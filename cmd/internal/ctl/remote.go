@@ -13,7 +13,6 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
@@ -199,11 +198,11 @@ func (a *app) printEditedRemote(cmd *cobra.Command, r *client.Remote) error {
 			paused = append(paused, j.ID)
 		}
 		if j.State == fsm.Failed {
-			fmt.Fprintf(a.Err, "job %s has failed; to retry it now, run %s\n", j.ID, cmdline.New("ctl retry", j.ID))
+			fmt.Fprintf(a.Err, "job %s has failed; to retry it now, run %s\n", j.ID, a.command("retry", j.ID))
 		}
 	}
 	if len(paused) > 0 {
-		fmt.Fprintf(a.Err, "to resume the paused jobs that use it, run %s\n", cmdline.New("ctl continue", paused...))
+		fmt.Fprintf(a.Err, "to resume the paused jobs that use it, run %s\n", a.command("continue", paused...))
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func (j *queriedJob) adviseVerify(ctx context.Context, r *render.Report) {
 		r.Repair = []string{"add a copy job with --set compare=always and a list of the URLs of the keys in " + r.Files.List}
 		return
 	}
-	add := cmdline.New("ctl add", spec.Source.URL, spec.Destination.URL).With("--id", id)
+	add := cmdline.New("ctl add", spec.Source.URL, spec.Destination.URL).With(j.node...).With("--id", id)
 	if spec.At != "" {
 		add = add.With("--at", spec.At)
 	}

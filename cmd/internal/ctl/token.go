@@ -16,7 +16,6 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/render"
 )
@@ -115,7 +114,7 @@ func (a *app) addTokenFile(ctx context.Context, cmd *cobra.Command, c *client.Cl
 	}
 	_, err = io.WriteString(file, made.Token+"\n")
 	if err = errors.Join(err, file.Close()); err != nil {
-		return fmt.Errorf("write token file: %w; remove the token with %s", err, cmdline.New("ctl token rm", wanted.Name))
+		return fmt.Errorf("write token file: %w; remove the token with %s", err, a.command("token rm", wanted.Name))
 	}
 	if term.WantsJSON(cmd) {
 		return a.PrintJSON(struct {
