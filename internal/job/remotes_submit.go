@@ -106,7 +106,7 @@ func (s *SubmitRemotes) Expand(j *conf.Job, ends Sides) error {
 		if side.Connection != (store.Connection{}) || side.AssumeRole != (store.AssumeRole{}) || side.At.Options.Has(remote.OptionProfile) {
 			return exitcode.UsageError(j.Fail(string(side.Role)+".url", fmt.Sprintf(
 				"remote %s exists only on this machine, and a job cannot carry its certificates, proxy, role or profile; "+
-					"copy it to the cluster with %s", side.Remote, cmdline.New("ctl remote import", side.Remote).With("--local")), ""))
+					"copy it to the cluster with %s", side.Remote, cmdline.New("ctl remote import").With("--local", side.Remote)), ""))
 		}
 		s.Env.Warnf("remote %s exists only on this machine, so the job gets a copy of its URL and credentials "+
 			"for the %s, and will not follow changes to the remote", side.Remote, side.Role)
