@@ -69,7 +69,8 @@ func encodeKey(text string) (string, error) {
 	if len(raw) != customerKeySize {
 		raw, _ = base64.StdEncoding.DecodeString(text) // An error leaves the wrong size or another text.
 		if len(raw) != customerKeySize || base64.StdEncoding.EncodeToString(raw) != text {
-			return "", fmt.Errorf("the key has %d bytes; it must have %d, or be the base64 encoding of that many", len(text), customerKeySize)
+			return "", fmt.Errorf("the key has %d bytes; it must have %d, or be the base64 encoding of that many",
+				len(text), customerKeySize)
 		}
 	}
 	return base64.StdEncoding.EncodeToString(raw), nil
