@@ -36,6 +36,7 @@ import (
 const (
 	objectSize = 4096
 	margin     = 1.25 // over a recorded figure: timers and polls allocate too, the more the slower the machine is
+	maxTries   = 3    // a stall of the machine only adds allocations, so the lowest figure counts
 	asServer   = "ALLOCS_SERVER"
 	asImport   = "ALLOCS_IMPORT"
 )
@@ -55,11 +56,15 @@ func TestAllocationsPerObject(t *testing.T) {
 		{"compare", 200_000, 3.6, 1850, func(n int) []string { return []string{synthetic(from, n), synthetic(to, n)} }},
 	} {
 		const few = 100 // what a run costs however small it is does not count
-		baseAllocs, baseBytes := allocated(t, c.args(few))
-		allocs, bytes := allocated(t, c.args(few+c.objects))
-		allocs, bytes = (allocs-baseAllocs)/float64(c.objects), (bytes-baseBytes)/float64(c.objects)
-		t.Logf("%s: %.1f allocations and %.0f bytes an object", c.name, allocs, bytes)
-		if allocs > c.allocs*margin || bytes > c.bytes*margin {
+		within := false
+		for try := 0; try < maxTries && !within; try++ {
+			baseAllocs, baseBytes := allocated(t, c.args(few))
+			allocs, bytes := allocated(t, c.args(few+c.objects))
+			allocs, bytes = (allocs-baseAllocs)/float64(c.objects), (bytes-baseBytes)/float64(c.objects)
+			t.Logf("%s: %.1f allocations and %.0f bytes an object", c.name, allocs, bytes)
+			within = allocs <= c.allocs*margin && bytes <= c.bytes*margin
+		}
+		if !within {
 			t.Errorf("%s allocates more than the recorded %.1f and %.0f", c.name, c.allocs, c.bytes)
 		}
 	}
