@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -47,7 +48,8 @@ func (d patternDraw) tree() (files []file) {
 		if sides&2 != 0 {
 			f.dst = version{"old", 2 * day}
 		}
-		if !seen[f.key] {
+		// Whether rclone sees a marker file in the root depends on its version and on the patterns.
+		if !seen[f.key] && f.key != ".hid" {
 			seen[f.key], files = true, append(files, f)
 		}
 	}
@@ -141,9 +143,10 @@ func (tr *trial) compareSync(files []file, dialect, command, source, flags strin
 		t.Fatalf("Brigade rejects%s", flags)
 	}
 	got := tr.contents("chosen")
-	// Brigade keeps more on purpose in two cases: it never empties a destination, and it does not
-	// delete the copy of a directory with a marker file (https://github.com/rclone/rclone/issues/4523).
-	if len(want) == 0 || strings.Contains(flags, "--exclude-if-present") {
+	// Brigade keeps more on purpose in two cases: it deletes nothing if no source object is
+	// selected, and it keeps the copy of a directory with a marker file
+	// (https://github.com/rclone/rclone/issues/4523).
+	if !slices.Contains(slices.Collect(maps.Values(want)), "from the source") || strings.Contains(flags, "--exclude-if-present") {
 		maps.DeleteFunc(got, func(key, content string) bool { return content == "old" && want[key] == "" })
 	}
 	if diff := gocmp.Diff(want, got); diff != "" {
