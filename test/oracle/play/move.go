@@ -221,7 +221,8 @@ func (m *mover) drain() (found []oracle.Breach, err error) {
 		if found, err = m.judge(true); err != nil || len(found) > 0 && found[0].Promise != oracle.Empties {
 			return found, err
 		}
-		// A pass fails if a pattern protects an object that it has copied, or if a list names only moved objects.
+		// A pass fails if a pattern protects an object that it has copied, or if it finds none of the
+		// objects in its list, as it may after a restart.
 		if out.exit != 0 && (out.exit != 3 || !m.options.has(Exclude) && !m.options.has(List)) {
 			what := fmt.Sprintf("a run without faults exited with code %d: %s%s", out.exit, tail(out.stdout), tail(out.stderr))
 			found = append(found, oracle.Breach{Promise: oracle.Ends, What: what})
@@ -310,6 +311,9 @@ func restoreNames(objects map[string]oracle.Object) {
 // moveKeys returns the job keys that make the job move.
 func (w *world) moveKeys() map[Option]any {
 	keys := map[Option]any{"move.enabled": true, MoveMinAge: "0s"}
+	if w.options.has(Include) || w.options.has(Exclude) {
+		keys["filter.patterns"] = "brigade" // The oracle does not model other tools' patterns.
+	}
 	for _, option := range []Option{MoveMinAge, MoveCompare} {
 		if w.options.has(option) {
 			keys[option] = w.options.get(option)
