@@ -2,6 +2,7 @@ package play
 
 import (
 	"math/rand/v2"
+	"path"
 	"slices"
 )
 
@@ -40,6 +41,11 @@ func (d *drawer) drawMove() *Sequence {
 	}
 	for range 1 + d.IntN(2) {
 		d.drawMoveFaults(1 + d.IntN(4))
+		if d.LosesPower && d.From != "disk" {
+			// Any flush makes all earlier names on the disk durable, as that of the job's probe does. Only
+			// a copy that comes after the others depends on its own flush.
+			d.add(Step{Do: Delay, Key: d.keyWithSibling()})
+		}
 		d.add(d.drawMoveRun())
 		for range d.IntN(3) {
 			key := d.key()
@@ -49,6 +55,16 @@ func (d *drawer) drawMove() *Sequence {
 	}
 	d.add(Step{Do: Drain})
 	return &d.Sequence
+}
+
+// keyWithSibling returns a key whose directory has another key, or any key if there is none.
+func (d *drawer) keyWithSibling() string {
+	for _, key := range d.keys {
+		if slices.ContainsFunc(d.keys, func(other string) bool { return other < key && path.Dir(other) == path.Dir(key) }) {
+			return key
+		}
+	}
+	return d.key()
 }
 
 // drawNamesake sometimes gives the destination an object that the comparison takes for a copy.
@@ -85,7 +101,7 @@ func (d *drawer) drawMoveFaults(n int) {
 		deeds = append(deeds, Overtake, Overtake, Overtake, LoseAnswer)
 	}
 	if d.From != "disk" {
-		deeds = append(deeds, Recreate)
+		deeds = append(deeds, Recreate, Delay)
 	}
 	if d.From != "disk" && !d.Watch { // A watching job would wait for minutes before it tries again.
 		deeds = append(deeds, Pin, Lock, Hide)

@@ -9,13 +9,17 @@ import (
 	"net/http/httptest"
 	"os"
 	"strings"
+	"time"
 
 	"github.com/bucketbrigade/brigade/test/oracle"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
 // tapDeeds are the faults that a tap injects.
-var tapDeeds = []Deed{Overtake, Recreate, LoseAnswer, Garble, Pin}
+var tapDeeds = []Deed{Overtake, Recreate, LoseAnswer, Garble, Delay, Pin}
+
+// delay is how long the fault Delay holds a read.
+const delay = time.Second
 
 // tapFault is the state of one such fault.
 type tapFault struct {
@@ -49,6 +53,9 @@ func (t *tap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		panic(http.ErrAbortHandler)
 	}
+	if t.delays(s3op.Parse(r)) {
+		time.Sleep(delay)
+	}
 	held := httptest.NewRecorder()
 	if lost := t.serve(held, r, body); lost {
 		panic(http.ErrAbortHandler)
@@ -56,6 +63,14 @@ func (t *tap) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	maps.Copy(w.Header(), held.Header())
 	w.WriteHeader(held.Code)
 	_, _ = w.Write(held.Body.Bytes()) // the client may have disconnected
+}
+
+// delays reports whether a request is the first read of a key with the fault Delay.
+func (t *tap) delays(q s3op.Request) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	f := t.taps[q.Key]
+	return f != nil && f.Do == Delay && t.atSource && q.Op == s3op.GetObject && f.once("")
 }
 
 // serve serves one request, and reports whether its response is to be lost.

@@ -44,6 +44,7 @@ const (
 	Recreate   Deed = "recreate"    // the object is written again after its deletion, whose response is lost
 	LoseAnswer Deed = "lose-answer" // the responses to the first write and the first deletion are lost
 	Garble     Deed = "garble"      // the destination stores corrupt data, and ignores the checksums sent
+	Delay      Deed = "delay"       // the object is read slowly, so that others are moved first
 	Pin        Deed = "pin"         // the source refuses to delete the object
 	Drain      Deed = "drain"       // the job runs without faults until the source is empty
 
@@ -152,6 +153,7 @@ var phrases = map[Deed]string{
 	Recreate:   "next run: %q is written again after its deletion, whose response is lost",
 	LoseAnswer: "next run: the responses to the write and the deletion of %q are lost",
 	Garble:     "next run: the destination corrupts %q and ignores its checksums",
+	Delay:      "next run: %q is read slowly",
 	Pin:        "next run: the source refuses to delete %q",
 }
 
