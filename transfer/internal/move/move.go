@@ -177,7 +177,12 @@ func (m *mover) run(ctx context.Context) error {
 	case src == nil:
 		m.noteGone(dst)
 		return nil
-	case !m.isCopiedVersion(src):
+	}
+	// This check comes first, because copying an object onto itself looks like a change of the source.
+	if err := m.checkSeparate(ctx); err != nil {
+		return err
+	}
+	if !m.isCopiedVersion(src) {
 		return errSourceChanged
 	}
 	if err := m.prove(ctx, src, dst); err != nil {

@@ -12,12 +12,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// prove returns nil if dst is a separate, complete and durable copy of src. It adds the evidence to
+// prove returns nil if dst is a complete and durable copy of src. It adds the evidence to
 // the record. The checks that read no content come first.
 func (m *mover) prove(ctx context.Context, src, dst *store.Object) error {
-	if err := m.checkSeparate(ctx); err != nil {
-		return err
-	}
 	if err := m.checkProperties(ctx, src, dst); err != nil {
 		return err
 	}

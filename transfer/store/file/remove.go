@@ -231,32 +231,3 @@ func (d *disk) SyncFile(ctx context.Context, key string) error {
 	defer f.Close()
 	return classify(op, key, f.Sync())
 }
-
-// RemoveFile implements store.FileRemover.
-func (e escaped) RemoveFile(ctx context.Context, was *store.Object, confirm func() error) error {
-	file := *was
-	var err error
-	if file.Key, err = e.resolve("delete", was.Key); err != nil {
-		return err
-	}
-	return keyError(e.disk.RemoveFile(ctx, &file, confirm))
-}
-
-// RecoverFile implements store.FileRemover.
-func (e escaped) RecoverFile(ctx context.Context, key string) error {
-	return keyError(e.disk.RecoverFile(ctx, e.PathOf(key)))
-}
-
-// RemoveEmptyDir implements store.FileRemover.
-func (e escaped) RemoveEmptyDir(ctx context.Context, key string) (bool, error) {
-	gone, err := e.disk.RemoveEmptyDir(ctx, e.PathOf(key))
-	return gone, keyError(err)
-}
-
-// SyncFile implements store.FileSyncer.
-func (e escaped) SyncFile(ctx context.Context, key string) error {
-	return keyError(e.disk.SyncFile(ctx, e.PathOf(key)))
-}
-
-// HasWriter implements store.FileRemover.
-func (e escaped) HasWriter(key string) bool { return e.disk.HasWriter(e.PathOf(key)) }
