@@ -123,7 +123,8 @@ func translateRcloneS3(t *translation) {
 	t.enable("requester_pays", t.flag("requester_pays"))
 	translateRcloneS3Credentials(t)
 
-	t.reject("sse_customer_key sse_customer_key_base64 sse_customer_algorithm sse_customer_key_md5", "a customer key belongs to a job; give it with --src-sse-c-key or --dst-sse-c-key")
+	t.reject("sse_customer_key sse_customer_key_base64 sse_customer_algorithm sse_customer_key_md5",
+		"a customer key belongs to a job; give it with --src-sse-c-key or --dst-sse-c-key")
 	t.reject("versions version_at version_deleted", "Brigade would read the current objects instead of these versions")
 	t.reject("directory_bucket", "the listings of directory buckets are not sorted")
 	t.reject("ibm_api_key ibm_resource_instance_id", "create HMAC credentials for the service instead")
