@@ -151,7 +151,7 @@ func (s script) check(t *testing.T, w *world, env []string) {
 		}
 	}
 	if strings.Contains(line, " --watch") && w.programs[tool] != "" {
-		ours.watchUntil(line, want)
+		ours.checkFirstPass(line, want)
 		return
 	}
 	stdout, stderr, code := ours.run(strings.Replace(line, " --watch", "", 1))
@@ -181,20 +181,20 @@ func (s script) check(t *testing.T, w *world, env []string) {
 	}
 }
 
-// watchUntil runs a command that does not end by itself until the bucket is as wanted.
-func (tr *trial) watchUntil(line string, want map[string]string) {
+// checkFirstPass runs a command that does not end by itself for one pass, and checks the result.
+func (tr *trial) checkFirstPass(line string, want map[string]string) {
 	var printed output.Buffer
 	cmd := tr.command(line)
 	cmd.Stdout, cmd.Stderr = &printed, &printed
 	must(tr.t, cmd.Start())
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
-	for timeout := time.After(3 * time.Minute); !strings.Contains(printed.String(), "in sync"); {
+	for timeout := time.After(3 * time.Minute); !strings.Contains(printed.String(), "pass 1 finished"); {
 		select {
 		case err := <-ended:
 			tr.t.Fatalf("%s ended with %v:\n%s", line, err, printed.String())
 		case <-timeout:
-			tr.t.Fatalf("%s is not in sync:\n%s", line, printed.String())
+			tr.t.Fatalf("%s did not finish a pass:\n%s", line, printed.String())
 		case <-time.After(100 * time.Millisecond):
 		}
 	}

@@ -278,10 +278,6 @@ func (l *line) asRclone() error {
 			}
 		}
 	}
-	if (l.has("min-age") || l.has("max-age")) && len(l.places) > 0 && !isLocal(l.places[0]) && !l.seen["--use-server-modtime"] {
-		l.warnings = append(l.warnings, "in a bucket, ages count from the upload, and not from the time that rclone has recorded; "+
-			"add --use-server-modtime to confirm this")
-	}
 	if (l.verb == "move" || l.verb == "moveto") && !l.has("overwrite") {
 		l.add("--overwrite")
 	}

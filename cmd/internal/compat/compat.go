@@ -94,8 +94,8 @@ func Translate(root *cobra.Command, env Env, args []string) (translated, warning
 		return args, l.warnings, nil
 	}
 	for _, arg := range l.flags {
-		if from := added[flagName(arg)]; from != "" && l.command(name).Flag(flagName(arg)) == nil {
-			return nil, nil, fmt.Errorf("flag %s does not apply to %s", from, l.command(name).CommandPath())
+		if from := added[flagName(arg)]; from != "" && l.lookup(name).Flag(flagName(arg)) == nil {
+			return nil, nil, fmt.Errorf("flag %s does not apply to %s", from, l.lookup(name).CommandPath())
 		}
 	}
 	if l.compare != "" && !l.has("compare") {
@@ -109,8 +109,8 @@ func Translate(root *cobra.Command, env Env, args []string) (translated, warning
 
 func isFlag(arg string) bool { return len(arg) > 1 && arg[0] == '-' }
 
-// command returns the top-level command with the given name, or nil.
-func (l *line) command(name string) *cobra.Command {
+// lookup returns the top-level command with the given name, or nil.
+func (l *line) lookup(name string) *cobra.Command {
 	for _, cmd := range l.root.Commands() {
 		if cmd.Name() == name {
 			cmd.InitDefaultHelpFlag()
@@ -135,7 +135,7 @@ func IsCommand(word string) bool { return word == "s3" || references()[word] != 
 // findCommand sets l.verb and l.reference, unless the command is not one to translate. It returns the
 // other arguments. All three tools accept flags before the command.
 func (l *line) findCommand(args []string) (rest []string, err error) {
-	l.reference = l.command("sync")
+	l.reference = l.lookup("sync")
 	for i := 0; i < len(args) && args[i] != "--"; i++ {
 		switch word := args[i]; {
 		case isFlag(word):
@@ -152,7 +152,7 @@ func (l *line) findCommand(args []string) (rest []string, err error) {
 			if word == "mirror" {
 				l.tool = MC
 			}
-			l.verb, l.reference = word, l.command(references()[word])
+			l.verb, l.reference = word, l.lookup(references()[word])
 			return append(rest, args[i+1:]...), nil
 		}
 	}

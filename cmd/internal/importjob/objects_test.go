@@ -63,6 +63,8 @@ func TestRemoveKeepsItsLimits(t *testing.T) {
 	b, dir := smallTree(t)
 	b.Run(exitcode.Fatal, "rm", dir)
 	b.Run(exitcode.Failed, "rm", "-r", dir, "--yes")
+	b.Run(exitcode.Usage, "rm", dir, "--min-age", "90d", "--min-age=0s", "--max-delete", "9")
+	b.Run(exitcode.Usage, "rm", "-r", dir, "--set", "delete.trash=.trash", "--max-delete", "9")
 	b.Run(exitcode.Failed, "rm", "-r", dir, "--max-delete", "3")
 	stdout, _ := b.Run(exitcode.OK, "rm", dir, "--include", "*.log", "-n", "--max-delete", "9")
 	output.Contains(t, "the dry run", stdout, "would delete a.log\n1 object")

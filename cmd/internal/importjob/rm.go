@@ -95,11 +95,22 @@ Exit codes:
   brigade rm -r s3://archive/tmp --yes --set delete.max_share=100%`,
 	}
 	r.register(cmd, slices.Concat(selectionFlags, logFlags, []string{"set", "verbose", "dry-run", "yes", "quiet", "src-sse-c-key"}), r.run)
-	cmd.PreRunE = func(*cobra.Command, []string) error { return r.takeLimits() }
+	cmd.PreRunE = func(*cobra.Command, []string) error { return cmp.Or(r.checkRepeats(), r.takeLimits()) }
 	cmd.Flags().BoolVarP(&r.recursive, "recursive", "r", false, "delete all objects under LOCATION")
 	cmd.Flag("dry-run").Usage = "show what would be deleted, without deleting anything"
 	cmd.Flag("verbose").Usage = "print a line for each object that is deleted"
 	return cmd
+}
+
+// checkRepeats rejects a filter that is given twice, because the last value might select more objects.
+func (r *remover) checkRepeats() error {
+	for _, name := range []string{"since", "min-age", "max-age", "min-size", "max-size"} {
+		given := slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return !strings.HasPrefix(arg, "--"+name) })
+		if len(given) > 1 {
+			return exitcode.BadFlag(name, "is given %d times; give it once", len(given))
+		}
+	}
+	return nil
 }
 
 // takeLimits moves the deletion limits from --set to r.limits. It rejects the keys that rm would ignore,
