@@ -20,8 +20,8 @@ import (
 // keyResult is the outcome of one key, ready to be added to a batch.
 type keyResult = handler.Result
 
-// chooseHandler returns the handler for the task's keys. This is the only place where the type of
-// the job and the kind of its list decide what happens to a key.
+// chooseHandler returns the handler for the task's keys. The pipeline and the copy rely on this
+// choice, and do not test the type of the job or the kind of its list again.
 func (t *taskRun) chooseHandler() handler.Handler {
 	var h handler.Handler
 	switch {
