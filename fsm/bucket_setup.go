@@ -81,9 +81,6 @@ type Bucket struct {
 	Final bool `json:"final,omitempty" level:"2"`
 	// Settings omits the settings that neither bucket has.
 	Settings []BucketSetting `json:"settings,omitempty" level:"2"`
-	// AtCutover maps each late setting to the digest of the source's value at the end of the last pass,
-	// or to "" if the source had none. After a cutover, the job writes no other value.
-	AtCutover map[string]string `json:"at_cutover,omitempty" level:"3"`
 }
 
 // hasRules reports whether the job has written a late setting that is still in force. b may be nil.
@@ -102,6 +99,9 @@ type BucketSetting struct {
 	Digest string `json:"digest,omitempty" level:"2"`
 	// Retry is set if a later pass must examine the setting again even if the source's is unchanged.
 	Retry bool `json:"retry,omitempty" level:"2"`
+	// Due identifies the value that the job may write at the end of the pass. With it, the job
+	// recognizes a value that it wrote just before a crash.
+	Due string `json:"due,omitempty" level:"3"`
 }
 
 // SetBucket replaces the state of a job's destination bucket.
@@ -118,7 +118,7 @@ func (c SetBucket) target() (string, []byte) { return c.Job, c.Nonce }
 func (s *State) setBucket(old *Job, c SetBucket) error {
 	b := c.Bucket
 	stages := []BucketStage{"", StageCreating, StageReady, StageClosed}
-	if !slices.Contains(stages, b.Stage) || max(len(b.Settings), len(b.AtCutover)) > maxBucketSettings {
+	if !slices.Contains(stages, b.Stage) || len(b.Settings) > maxBucketSettings {
 		return invalid("invalid bucket stage %q or number of settings %d", truncate(string(b.Stage)), len(b.Settings))
 	}
 	switch {
@@ -135,6 +135,7 @@ func (s *State) setBucket(old *Job, c SetBucket) error {
 	}
 	for _, v := range c.Bucket.Settings {
 		v.Name, v.Outcome, v.Reason, v.Digest = truncate(v.Name), truncate(v.Outcome), truncate(v.Reason), truncate(v.Digest)
+		v.Due = truncate(v.Due)
 		b.Settings = append(b.Settings, v)
 	}
 	job := clone(old)

@@ -47,7 +47,7 @@ func everyCommand() []Command {
 		CarryEvidence{Job: "j", Nonce: testNonce, Incarnation: 1, Pass: 2, Audit: *segment('a', 3), Merge: true, Merged: segment('m', 4), Lost: map[string]int64{"tag": 1}},
 		ListBuckets{Job: "j", Nonce: testNonce, Revision: 1, Offset: 2, Buckets: []BucketPair{{"a", "b", "r", ""}}},
 		SetBucket{Job: "j", Nonce: testNonce, Bucket: Bucket{Index: 1, Stage: StageReady, Pass: 2, Revision: 3, Intent: 4, Created: true, CreatedBy: 5,
-			Final: true, Settings: []BucketSetting{{"cors", OutcomeNotCopied, "why", "d", true}}}},
+			Final: true, Settings: []BucketSetting{{"cors", OutcomeNotCopied, "why", "d", true, ""}}}},
 		SetFeed{Job: "j", Nonce: testNonce, Feed: 1, Assign: true, Node: "n", State: FeedLive, Kind: WatchSQS, Detail: "d", At: 2},
 		QueueChanges{Job: "j", Nonce: testNonce, Batches: []ChangeBatch{{1, *segment('b', 2), 3}}, Dropped: 4, Gap: "g", Internal: true, ChangedIn: 6, At: 5},
 		TrimChanges{Job: "j", Nonce: testNonce, Remove: []uint64{1}, Batches: []ChangeBatch{{1, *segment('b', 2), 3}},

@@ -150,7 +150,7 @@ func (s *State) stepUnwatched(old *Job, c StepCutover) error {
 	if now.Ready != was.Ready {
 		s.protect(job, now.Ready)
 	}
-	if was.Ready == 0 && now.Ready != 0 && old.State == Succeeded && bucketsOf(old.Spec).LateSettings == LateAtCutover {
+	if c.Step == StepFinal && old.State == Succeeded && bucketsOf(old.Spec).LateSettings == LateAtCutover {
 		s.closeAgain(s.jobs[old.ID], c.At)
 	}
 	return nil

@@ -220,12 +220,15 @@ func TestMigrateCopiesNothingUnderARuleThatTheSourceHasDropped(t *testing.T) {
 	})
 }
 
-func TestMigrateInstallsNoRuleFromAfterTheCutover(t *testing.T) {
+func TestMigrateInstallsNoRuleOverWhatApplicationsWrote(t *testing.T) {
 	t.Parallel()
-	forEachRule(t, func(_ *testing.T, s site) {
+	forEachRule(t, func(t *testing.T, s site) {
 		s.migrate(0, "--final")
 		s.addRule()
-		s.migrate(0, "--final")
+		_, err := s.new.Put(t.Context(), "site", "private", account.Object{Data: []byte("x"), ContentType: "text/plain"})
+		must(t, err)
+		s.migrate(0)
+		s.migrate(4, "--final")
 		s.wantRule(false, "after a repetition")
 	})
 }

@@ -209,7 +209,7 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 	if j.Watch.Enabled() {
 		add("later changes, including deletions and locks, are applied without another question")
 	}
-	installs := j.Buckets.LateSettings != fsm.LateAtCutover || j.Watch.Enabled() || m.final || !p.Protected.IsZero() && !m.release
+	installs := j.Buckets.LateSettings != fsm.LateAtCutover || j.Watch.Enabled() || m.final
 	for _, b := range append([]plan.Bucket{{Name: "bucket", Notes: p.BucketNotes}}, p.Buckets...) {
 		for _, note := range b.Notes {
 			if installs || strings.HasPrefix(note, leftbehind.HazardPrefix) { // Existing rules apply to every pass.
@@ -236,7 +236,7 @@ func (a *app) printMigrationPlan(f *importFlags, m *importer.Migration, steps []
 		return err
 	}
 	if !m.Protected.IsZero() && !f.migration.release {
-		p.Line("the migration was completed at %s: objects that were written or deleted at the destination since then stay as they are",
+		p.Line("the destination has been protected since %s: objects that were written or deleted at the destination since then stay as they are",
 			m.Protected.UTC().Format(time.RFC3339))
 	}
 	hasRules := len(m.BucketNotes) > 0 || slices.ContainsFunc(m.Buckets, func(b plan.Bucket) bool { return len(b.Notes) > 0 })

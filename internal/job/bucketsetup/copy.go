@@ -29,6 +29,9 @@ func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.Bu
 	names := append(fsm.EarlySettings(), fsm.SettingLifecycle, fsm.SettingRetention, fsm.SettingWebsite, fsm.SettingPolicy)
 	for _, name := range names {
 		c := &settingCopy{setup: s, name: name, due: !s.planned && (final || !isLate(name)), last: s.lastOutcome(name)}
+		if err := c.adopt(ctx); err != nil {
+			return nil, err
+		}
 		outcome := c.last
 		switch {
 		case final && !(s.wants(name) && (isLate(name) || strings.HasPrefix(c.last.Reason, fsm.ReasonNotVisible))):
@@ -61,17 +64,20 @@ func (s *setup) lastOutcome(name string) fsm.BucketSetting {
 // and an error only if the whole attempt must end.
 type settingCopy struct {
 	*setup
-	name         string
-	due          bool              // whether the setting may be written now
-	last         fsm.BucketSetting // the previous outcome; zero if there is none
-	sourceDigest string            // the digest of the source's value, before it was adapted
-	want         setting.Value     // the value that the destination should have
-	change       string            // how want differs from the source's value; "" if it does not
+	name   string
+	due    bool              // whether the setting may be written now
+	last   fsm.BucketSetting // the previous outcome; zero if there is none
+	want   setting.Value     // the value that the destination should have
+	change string            // how want differs from the source's value; "" if it does not
 }
 
 // outcome returns an outcome that leaves the destination as it was.
 func (c *settingCopy) outcome(outcome, reason string) fsm.BucketSetting {
-	return fsm.BucketSetting{Name: c.name, Outcome: outcome, Reason: reason, Digest: c.last.Digest}
+	v := fsm.BucketSetting{Name: c.name, Outcome: outcome, Reason: reason, Digest: c.last.Digest}
+	if c.awaitsCutover() && isLate(c.name) && c.state.Created {
+		v.Due = cmp.Or(c.want.Digest, c.last.Due)
+	}
+	return v
 }
 
 // failed returns the outcome of a failed request, which the next pass repeats.
@@ -160,7 +166,6 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	if err != nil {
 		return c.failed(sourceUnreadable, err)
 	}
-	c.sourceDigest = source.Digest
 	if !source.IsSet() && c.last.Digest == "" {
 		return c.examine(ctx), nil
 	}
@@ -175,13 +180,9 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	if err != nil {
 		return c.failed(destinationUnreadable, err)
 	}
-	if c.endangers(got) && c.handedOver(c.name) && !c.planned && !c.Job.BucketClosing() {
-		return fsm.BucketSetting{}, c.refuse("the source's "+c.name+" has changed since the cutover, and the destination's "+
-			"could publish, expire or lock objects that the source's does not",
-			"make both the same, or only compare the two sides with brigade check")
-	}
-	if got, err = c.withdraw(ctx, got); err != nil {
-		return c.failed("it is out of date, and cannot be removed", err)
+	got, err = c.withdraw(ctx, got)
+	if err != nil {
+		return fsm.BucketSetting{}, err
 	}
 	if c.matches(got) {
 		return c.matched(), nil
@@ -192,28 +193,44 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	return c.update(ctx, got)
 }
 
-// owns reports whether the destination's value got is a late setting that the job has written.
-func (c *settingCopy) owns(got setting.Value) bool {
-	return isLate(c.name) && c.state.Created && got.IsSet() && got.Digest == c.last.Digest
+// adopt recognizes a value that the job wrote without being able to record that.
+func (c *settingCopy) adopt(ctx context.Context) error {
+	if c.last.Due == "" || !c.state.Created {
+		return nil
+	}
+	got, err := c.readDestination(ctx, c.name)
+	if err == nil && got.Digest == c.last.Due {
+		c.last = fsm.BucketSetting{Name: c.name, Outcome: fsm.OutcomeCopied, Digest: got.Digest}
+	}
+	if !interrupts(err) { // The next request reports it.
+		return nil
+	}
+	return err
 }
 
-// endangers reports whether got is a rule of the job that no pass may write under any more.
-func (c *settingCopy) endangers(got setting.Value) bool {
-	return c.owns(got) && !c.matches(got) && exceeds(c.name, got, c.want, keyPrefix(c.Destination.At, ""))
-}
-
-// withdraw removes a rule before a pass if it is outdated, or belongs to a cutover that was called off.
-// got is the destination's value, and the result is its new value.
+// withdraw removes a rule of the job before a pass, if it does more than the source's or belongs to a
+// cutover that was called off. It fails if the pass must not start under the rule. got is the
+// destination's value, and the result is its new value.
 func (c *settingCopy) withdraw(ctx context.Context, got setting.Value) (setting.Value, error) {
-	unwanted := c.endangers(got) || c.owns(got) && c.Spec.Buckets.LateSettings == fsm.LateAtCutover
-	if !unwanted || c.inUse() || c.planned || c.due {
+	own := isLate(c.name) && c.state.Created && got.IsSet() && got.Digest == c.last.Digest
+	if !own || c.planned || c.due {
 		return got, nil
 	}
-	if err := c.write(ctx, setting.Value{}); err != nil {
-		return got, err
+	harmful := !c.matches(got) && exceeds(c.name, got, c.want, keyPrefix(c.Destination.At, ""))
+	switch {
+	case c.inUse() && harmful && c.awaitsCutover():
+		return got, c.refuse("the source's "+c.name+" has changed since the cutover, and the destination's "+
+			"could publish, expire or lock objects that the source's does not",
+			"make both the same, or only compare the two sides with brigade check")
+	case c.inUse(), !harmful && !c.awaitsCutover():
+		return got, nil
+	}
+	err := c.write(ctx, setting.Value{})
+	if err != nil && !interrupts(err) {
+		err = c.refuse(reasonOf("cannot remove the "+c.name+" of an earlier pass", err), "remove it from the destination")
 	}
 	c.last = fsm.BucketSetting{}
-	return setting.Value{}, nil
+	return setting.Value{}, err
 }
 
 // update replaces the destination's value got, if the job may do so.
@@ -235,8 +252,6 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 		reason = "it was changed at the destination"
 	case c.inUse() && got.IsSet() && c.name != fsm.SettingVersioning: // The last pass may have to suspend versioning.
 		reason = "it differs from the source's, and is kept because applications may rely on it"
-	case c.handedOver(c.name) && c.state.AtCutover[c.name] != c.sourceDigest:
-		reason = "the source got it after the cutover, and it would apply to what applications have written"
 	case !c.want.IsSet() && !removable:
 		reason = "the source no longer has it, but it cannot be removed"
 	case c.name == fsm.SettingRetention && !c.wants(fsm.SettingObjectLock):

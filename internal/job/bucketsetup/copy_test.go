@@ -41,6 +41,21 @@ func TestSettingsFollowTheSourceUntilTheyAreChangedAtTheDestination(t *testing.T
 	r.expect("", "tags:not copied")
 }
 
+func TestRuleWrittenBeforeACrashIsWithdrawn(t *testing.T) {
+	r := newRig(t, account.Unversioned, "policy")
+	r.spec.Buckets.LateSettings = fsm.LateAtCutover
+	r.expect("PUT", "policy:pending")
+	r.endPass(true)
+	r.crashAt = fsm.StageClosed
+	r.expectError("PUT policy", "crashed")
+	_, err := r.S3.DeleteBucketPolicy(t.Context(), &s3.DeleteBucketPolicyInput{Bucket: aws.String("old")})
+	r.must(err)
+	r.job.Bucket.Stage = fsm.StageReady
+	r.once("DELETE policy", refuse(http.StatusForbidden, "AccessDenied"))
+	r.expectError("DELETE policy", "cannot remove the policy")
+	r.expect("DELETE policy", "")
+}
+
 func TestOnlyDeniedSettingsAreSentAgain(t *testing.T) {
 	r := newRig(t, account.Unversioned, "cors", "tags")
 	r.once("PUT cors", refuse(http.StatusNotImplemented, "NotImplemented"))

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -85,35 +84,8 @@ func exceeds(name string, rule, source setting.Value, scope string) bool {
 // inUse reports whether a cutover has declared it safe to switch to the destination.
 func (s *setup) inUse() bool { return s.Job.Guard.ProtectedSince() != 0 || s.Job.Cutover().Ready != 0 }
 
-// handedOver reports whether applications may be using the destination, and a late setting has had its
-// turn. From then on, the setting no longer follows the source.
-func (s *setup) handedOver(name string) bool {
-	_, recorded := s.state.AtCutover[name]
-	return recorded && s.inUse()
-}
-
-// recordRules completes Bucket.AtCutover. It fails only if the whole attempt must end.
-func (s *setup) recordRules(ctx context.Context) error {
-	if s.Spec.Buckets.LateSettings != fsm.LateAtCutover { // Only then has the cluster the level for the field.
-		return nil
-	}
-	digests := map[string]string{}
-	for _, name := range fsm.LateSettings() {
-		if !s.wants(name) || s.Source.At.Bucket == "" || !s.Source.handles(name) {
-			continue
-		}
-		rule, err := s.readSource(ctx, name)
-		if interrupts(err) {
-			return err
-		}
-		if err == nil {
-			digests[name] = rule.Digest
-		}
-	}
-	maps.Copy(digests, s.state.AtCutover)
-	s.state.AtCutover = digests
-	return nil
-}
+// awaitsCutover reports whether the job's late settings belong to its cutover.
+func (s *setup) awaitsCutover() bool { return s.Spec.Buckets.LateSettings == fsm.LateAtCutover }
 
 // serverOf returns the name that a side's server gives itself, or "".
 func serverOf(side Side) string {

@@ -90,9 +90,6 @@ func (s *setup) prepare(ctx context.Context) error {
 	if err := s.checkOwner(ctx); err != nil {
 		return err
 	}
-	if !s.inUse() {
-		s.state.AtCutover = nil
-	}
 	if err := s.checkInstalledRules(ctx); err != nil {
 		return err
 	}
@@ -131,9 +128,6 @@ func (s *setup) checkRequired(outcomes []fsm.BucketSetting) error {
 // close ends a pass of a copy job. After the last pass, it applies the remaining settings.
 func (s *setup) close(ctx context.Context) (err error) {
 	if s.state.Final {
-		if err := s.recordRules(ctx); err != nil {
-			return err
-		}
 		s.state.Settings, err = s.copySettings(ctx, true)
 		if err != nil {
 			return err

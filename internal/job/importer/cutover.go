@@ -113,6 +113,7 @@ func (im *Importer) complete() error {
 	if j == nil || !j.Rests() || j.Finished != im.ended.Finished {
 		return exitcode.FatalError(errors.New("another run has changed the job since its last pass; run the command again"))
 	}
+	im.completing.Store(true)
 	if err := im.protectAfter(j); err != nil {
 		return exitcode.FatalError(err)
 	}

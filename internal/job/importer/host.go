@@ -77,7 +77,9 @@ func (im *Importer) subscribe(ctx context.Context, j *fsm.Job, sink change.Sink)
 
 // setUpBucket creates or configures a job's destination bucket.
 func (im *Importer) setUpBucket(ctx context.Context, j *fsm.Job, commit protocol.CommitBucket) error {
-	if im.opts.Repeats && j.BucketClosing() { // The state has no schedule, so it takes each pass for the last.
+	// The state knows neither that a run repeats its passes, nor whether a migration's check has passed.
+	unchecked := im.want.Buckets.LateSettings == fsm.LateAtCutover && !im.want.Watch.Enabled() && !im.completing.Load()
+	if (im.opts.Repeats || unchecked) && j.BucketClosing() {
 		j = new(*j)
 		j.Bucket = new(*j.Bucket)
 		j.Bucket.Final = false

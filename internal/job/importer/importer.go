@@ -128,10 +128,11 @@ type Importer struct {
 
 	caughtUp chan change.Sink // see observedSink
 
-	filter atomic.Pointer[filter.Filter] // the filter of the current pass
-	gate   deleteGate
-	single atomic.Bool // the source is a single object
-	hashed atomic.Bool // the destination hashes objects before it writes them
+	filter     atomic.Pointer[filter.Filter] // the filter of the current pass
+	gate       deleteGate
+	completing atomic.Bool // Complete has protected the destination, or is about to
+	single     atomic.Bool // the source is a single object
+	hashed     atomic.Bool // the destination hashes objects before it writes them
 }
 
 // New resolves and validates a job, and assigns it the default ID if it has none. The Importer

@@ -46,7 +46,10 @@ func (im *Importer) concludePass(j *fsm.Job) (*fsm.Job, error) {
 		return j, nil
 	}
 	ctx := im.stop.Soft
-	change, err := im.findChange(ctx, j)
+	change, err := "the last pass must see all versions as they are now", error(nil)
+	if !im.opts.Final {
+		change, err = im.findChange(ctx, j)
+	}
 	switch {
 	case ctx.Err() != nil:
 		if err := im.ui.Stopped(j); err != nil {

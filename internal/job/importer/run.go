@@ -55,7 +55,7 @@ func (im *Importer) run() (err error) {
 	im.ui.Started(im.engine.job(im.want.ID))
 	err = im.runPasses()
 	if im.opts.Final && im.ended != nil && im.ended.Rests() && im.ended.Cutover().Ready != 0 { // It may cover new buckets.
-		return cmp.Or(exitcode.FatalOrNil(im.protectAfter(im.ended)), err)
+		return cmp.Or(exitcode.FatalOrNil(im.shareProtection()), err)
 	}
 	return err
 }
