@@ -224,6 +224,7 @@ func TestFamilies(t *testing.T) {
 	b := newBench(t)
 	b.exercise()
 	b.watch()
+	b.move()
 	got := b.gather()
 	for _, f := range Families() {
 		g := got[f.Name]

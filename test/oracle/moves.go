@@ -26,6 +26,8 @@ type MoveState struct {
 	Others map[string]Object
 	// Drained is set if the job has had every opportunity to move the objects that it selects.
 	Drained bool
+	// Blocked holds the keys that cannot be moved yet for a documented reason.
+	Blocked map[string]bool
 }
 
 // Took records that the job has deleted a version at the source.
@@ -55,7 +57,7 @@ func (m *Moves) Judge(s *MoveState) []Breach {
 		switch {
 		case isLeft && !want.hasContent(left.Data):
 			j.breach(Survives, key, "has other content at the source than its writer wrote")
-		case isLeft && s.Drained && must && isAllowed:
+		case isLeft && s.Drained && must && isAllowed && !s.Blocked[key]:
 			j.breach(Empties, key, "is still at the source")
 		case isLeft:
 		case !isCopied:

@@ -118,7 +118,7 @@ func (d *drawer) drawMoveFaults(n int) {
 		}
 		s := Step{Do: pick(d, deeds), Key: d.keys[i]}
 		if s.Do == Overtake {
-			s.Size, s.Old = 1+d.IntN(6), d.chance(50)
+			s.Size, s.Old = 1+d.IntN(8), d.chance(50)
 		}
 		d.add(s)
 	}

@@ -38,6 +38,7 @@ type mover struct {
 	*world
 	losePower func() // used only if LosesPower is set
 	others    map[string]oracle.Object
+	blocked   bool                            // the last check found a key that has to wait; see restoreNames
 	process   atomic.Pointer[driver.Captured] // the local command; nil if none is running
 
 	mu     sync.Mutex // serializes the requests that name a key; see tap
@@ -223,7 +224,7 @@ func (m *mover) drain() (found []oracle.Breach, err error) {
 		}
 		// A pass fails if a pattern protects an object that it has copied, or if it finds none of the
 		// objects in its list, as it may after a restart.
-		if out.exit != 0 && (out.exit != 3 || !m.options.has(Exclude) && !m.options.has(List)) {
+		if out.exit != 0 && (out.exit != 3 || !m.options.has(Exclude) && !m.options.has(List) && !m.blocked) {
 			what := fmt.Sprintf("a run without faults exited with code %d: %s%s", out.exit, tail(out.stdout), tail(out.stderr))
 			found = append(found, oracle.Breach{Promise: oracle.Ends, What: what})
 		}
@@ -288,7 +289,8 @@ func (m *mover) judge(drained bool) (_ []oracle.Breach, err error) {
 	if s.SourceAfter, err = m.src.all(); err != nil {
 		return nil, err
 	}
-	restoreNames(s.SourceAfter.Objects)
+	s.Blocked = restoreNames(s.SourceAfter.Objects)
+	m.blocked = len(s.Blocked) > 0
 	if s.After, err = m.dst.all(); err != nil {
 		return nil, err
 	}
@@ -296,16 +298,20 @@ func (m *mover) judge(drained bool) (_ []oracle.Breach, err error) {
 }
 
 // restoreNames gives their keys back to the files that a job has set aside in order to delete them,
-// unless a writer has used the key again.
-func restoreNames(objects map[string]oracle.Object) {
+// unless a writer has used the key again. It returns those keys, which have to wait for a minute.
+func restoreNames(objects map[string]oracle.Object) (blocked map[string]bool) {
+	blocked = map[string]bool{}
 	for name, o := range objects {
 		if key := strings.Replace(name, ".brigade-moving-", "", 1); key != name {
 			delete(objects, name)
-			if _, taken := objects[key]; !taken {
+			if _, taken := objects[key]; taken {
+				blocked[key] = true
+			} else {
 				objects[key] = o
 			}
 		}
 	}
+	return blocked
 }
 
 // moveKeys returns the job keys that make the job move.

@@ -136,11 +136,11 @@ func (t *tap) note(err error) {
 // place and gets its modification time back.
 func (t *tap) overtake(s Step) error {
 	now, written := t.history.Now(s.Key)
-	if _, exists := read(t.src, s.Key); !written || !exists {
+	if !written {
 		return nil
 	}
 	d, isDisk := t.src.(*disk)
-	if !isDisk || !s.Old {
+	if _, exists := read(t.src, s.Key); !exists || !isDisk || !s.Old {
 		return t.supply(s.Key, len(now.Data), s.Old)
 	}
 	now.Data = t.content(len(now.Data))

@@ -60,6 +60,12 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 	if len(rejected) == 0 {
 		return nil
 	}
+	// A skipped object with another time may be no copy at all, and then has to be replaced.
+	if m.copied.Outcome == record.Skipped && slices.Contains(record.LossKinds(rejected), "mtime") {
+		if err := m.checkContent(ctx, src, dst); err != nil {
+			return err
+		}
+	}
 	return &refusal{text: fmt.Sprintf("the copy lacks: %s; preserve that, or accept the loss with --accept-loss (move.accept_loss)",
 		strings.Join(record.LossKinds(rejected), ", "))}
 }
