@@ -84,6 +84,8 @@ func conflictRemedy(j *fsm.Job) string {
 	switch c := j.Cutover(); {
 	case c.Switched != 0:
 		return "review the conflicts in the report"
+	case c.Stage == fsm.CutoverDone: // Only a migration ends without a confirmed switch.
+		return "review the conflicts in the report; if applications never switched, use brigade migrate --release"
 	case c.Ready != 0:
 		return "if applications use the destination already, confirm the switch; otherwise abort the cutover and begin again"
 	}

@@ -73,11 +73,7 @@ type settingCopy struct {
 
 // outcome returns an outcome that leaves the destination as it was.
 func (c *settingCopy) outcome(outcome, reason string) fsm.BucketSetting {
-	v := fsm.BucketSetting{Name: c.name, Outcome: outcome, Reason: reason, Digest: c.last.Digest}
-	if c.awaitsCutover() && isLate(c.name) && c.state.Created {
-		v.Due = cmp.Or(c.want.Digest, c.last.Due)
-	}
-	return v
+	return fsm.BucketSetting{Name: c.name, Outcome: outcome, Reason: reason, Digest: c.last.Digest, Due: c.last.Due}
 }
 
 // failed returns the outcome of a failed request, which the next pass repeats.
@@ -164,9 +160,9 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	}
 	source, err := c.readSource(ctx, c.name)
 	if err != nil {
-		return c.failed(sourceUnreadable, err)
+		return c.unreadable(sourceUnreadable, err)
 	}
-	if !source.IsSet() && c.last.Digest == "" {
+	if !source.IsSet() && c.last.Digest == "" && c.last.Due == "" {
 		return c.examine(ctx), nil
 	}
 	if !c.Destination.handles(c.name) {
@@ -178,7 +174,7 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	}
 	got, err := c.readDestination(ctx, c.name)
 	if err != nil {
-		return c.failed(destinationUnreadable, err)
+		return c.unreadable(destinationUnreadable, err)
 	}
 	got, err = c.withdraw(ctx, got)
 	if err != nil {
@@ -199,13 +195,28 @@ func (c *settingCopy) adopt(ctx context.Context) error {
 		return nil
 	}
 	got, err := c.readDestination(ctx, c.name)
-	if err == nil && got.Digest == c.last.Due {
+	switch {
+	case interrupts(err):
+		return err
+	case err != nil: // The next request reports it.
+	case got.Digest == c.last.Due:
 		c.last = fsm.BucketSetting{Name: c.name, Outcome: fsm.OutcomeCopied, Digest: got.Digest}
+	default:
+		c.last.Due = ""
 	}
-	if !interrupts(err) { // The next request reports it.
-		return nil
+	return nil
+}
+
+// unreadable returns the outcome of a failed read. It fails instead if a pass is about to start, and
+// the destination may have a rule from the job that is not known to be the source's any more.
+func (c *settingCopy) unreadable(summary string, err error) (fsm.BucketSetting, error) {
+	written := cmp.Or(c.last.Digest, c.last.Due)
+	doubtful := c.awaitsCutover() && isLate(c.name) && written != "" && written != c.want.Digest
+	if !doubtful || c.planned || c.due || interrupts(err) {
+		return c.failed(summary, err)
 	}
-	return err
+	return fsm.BucketSetting{}, c.refuse(reasonOf("the "+c.name+" from an earlier pass may be out of date; "+summary, err),
+		"allow the job to read it, or remove "+c.name+" from buckets.settings")
 }
 
 // withdraw removes a rule of the job before a pass, if it does more than the source's or belongs to a
@@ -238,6 +249,9 @@ func (c *settingCopy) update(ctx context.Context, got setting.Value) (fsm.Bucket
 	sent := c.want.IsSet() && c.last.Digest == c.want.Digest && !c.last.Retry
 	if sent && c.last.Outcome == fsm.OutcomeNotCopied {
 		return c.last, nil
+	}
+	if c.awaitsCutover() && isLate(c.name) && c.state.Created {
+		c.last.Due = c.want.Digest
 	}
 	_, removable := setting.Removal(c.name)
 	withheld, err := c.withheld(ctx, c.name, c.want, got)

@@ -51,6 +51,11 @@ func TestRuleWrittenBeforeACrashIsWithdrawn(t *testing.T) {
 	_, err := r.S3.DeleteBucketPolicy(t.Context(), &s3.DeleteBucketPolicyInput{Bucket: aws.String("old")})
 	r.must(err)
 	r.job.Bucket.Stage = fsm.StageReady
+	r.once("GET policy", func(w http.ResponseWriter, req *http.Request) { // It is read twice.
+		r.once("GET policy", refuse(http.StatusForbidden, "AccessDenied"))
+		refuse(http.StatusForbidden, "AccessDenied")(w, req)
+	})
+	r.expectError("", "may be out of date")
 	r.once("DELETE policy", refuse(http.StatusForbidden, "AccessDenied"))
 	r.expectError("DELETE policy", "cannot remove the policy")
 	r.expect("DELETE policy", "")

@@ -46,8 +46,8 @@ func (im *Importer) concludePass(j *fsm.Job) (*fsm.Job, error) {
 		return j, nil
 	}
 	ctx := im.stop.Soft
-	change, err := "the last pass must see all versions as they are now", error(nil)
-	if !im.opts.Final {
+	change, err := "this step of a migration needs a pass of its own", error(nil)
+	if !im.opts.Final && !im.opts.Release {
 		change, err = im.findChange(ctx, j)
 	}
 	switch {
