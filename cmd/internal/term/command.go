@@ -58,7 +58,7 @@ func similarCommands(cmd *cobra.Command, word string) (names []string) {
 	for _, c := range cmd.Commands() {
 		name := c.Name()
 		maxEdits := min(2, (max(len(word), len(name))-1)/3)
-		abbreviates := len(word) > 2 && strings.HasPrefix(name, word)
+		abbreviates := len(word) > 1 && strings.HasPrefix(name, word)
 		if c.IsAvailableCommand() && (suggest.Distance(word, name) <= maxEdits || abbreviates || slices.Contains(c.SuggestFor, word)) {
 			names = append(names, name)
 		}
