@@ -29,11 +29,14 @@ func (t *taskRun) compare(src, dst *store.Object) compare.Result {
 		return compare.Equal
 	}
 	v := compareListed(t.job, src, dst)
+	if dst == nil {
+		return v
+	}
 	if v == compare.Equal && (t.job.comparesXattrs(src) || t.job.comparesHeaders(src, dst)) {
 		v = compare.Undecided
 	}
 	switch {
-	case t.job.Type != TypeCopy || dst == nil || src.Kind == store.KindDir:
+	case t.job.Type != TypeCopy || src.Kind == store.KindDir:
 	case t.job.Carried.Failed(src.Key), t.job.Carried.Differs(src.Key), t.job.mayConflict(src, dst):
 		return compare.Differs
 	case v == compare.Equal && t.mayBeUnverified(src.Key, dst):
