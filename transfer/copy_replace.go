@@ -117,6 +117,9 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 		r.copier.res.Destination = *now
 		return err
 	}
+	if err := r.job.checkOnlyCopy(now); err != nil {
+		return err
+	}
 	if r.job.BackupDir != "" && now.Kind != store.KindDir {
 		folder, err := t.backUp(ctx, r.job.BackupDir, now)
 		if err != nil {
@@ -126,6 +129,17 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 	}
 	r.seen, r.copier.verifier.previousFile = now, now.Identity
 	return nil
+}
+
+// checkOnlyCopy returns an error if overwriting dst would destroy a moved object.
+func (job *Job) checkOnlyCopy(dst *store.Object) error {
+	if job.OnlyCopy == nil || job.BackupDir != "" || dst == nil || !job.OnlyCopy(dst) {
+		return nil
+	}
+	return &store.Error{
+		Op: "put", Key: dst.Key, Class: store.Permanent, Hint: "to save and replace it, add --backup-dir (backup_dir)",
+		Err: errors.New("the destination object was moved there from the source, so it may be the only copy"),
+	}
 }
 
 // checkUnchanged emulates a conditional write on a file system by statting the destination again
@@ -189,6 +203,8 @@ func (t *taskRun) previewReplace(ctx context.Context, p listing.Pair, v *Preview
 		v.Action, v.Reason = "skip", ""
 	case err != nil:
 		v.Reason = "comparison failed: " + err.Error()
+	case t.job.checkOnlyCopy(p.Dst) != nil:
+		v.Fails, v.Reason = true, t.job.checkOnlyCopy(p.Dst).Error()
 	case t.job.BackupDir != "":
 		v.SavedIn = t.job.BackupDir
 		t.addBackupCost(&v.Effort, p.Dst)

@@ -281,10 +281,16 @@ func (t *taskRun) withinSource(ctx context.Context) (bool, error) {
 	if versioned, locks := t.job.destinationKeeps(ctx); !versioned && !locks {
 		at = append(at, "")
 	}
+	return t.appearsAtSource(ctx, "", append(at, pathSuffixes(path)...))
+}
+
+// pathSuffixes returns "b/" and "a/b/" for "a/b" or "a/b/".
+func pathSuffixes(path string) (dirs []string) {
+	path = strings.TrimSuffix(path, "/")
 	for i := len(path) - 1; i >= 0; i-- {
 		if i == 0 || path[i-1] == '/' {
-			at = append(at, path[i:]+"/")
+			dirs = append(dirs, path[i:]+"/")
 		}
 	}
-	return t.appearsAtSource(ctx, "", at)
+	return dirs
 }

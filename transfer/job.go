@@ -48,7 +48,10 @@ type Job struct {
 	Update    bool     // do not overwrite newer destination objects
 	// the destination directory, ending in "/", for backups of overwritten objects; "" for none
 	BackupDir string
-	Archived  string // how to handle archived objects: "skip", "restore", or "" to fail them
+	// OnlyCopy reports whether a destination object was moved there from the source. Such an object
+	// is overwritten only with a backup. It is nil if there are none.
+	OnlyCopy func(*store.Object) bool
+	Archived string // how to handle archived objects: "skip", "restore", or "" to fail them
 	// RestoreDays is the number of days for which a restored object stays readable. RestoreSpeed is
 	// the provider's name for the retrieval tier, or "" for its default.
 	RestoreDays  int
@@ -150,7 +153,9 @@ func (job *Job) keepsExisting() bool { return job.Compare == "missing" && job.Ty
 func (job *Job) checksBeforeOverwrite() bool { return job.readsBeforeOverwrite() || job.isProtected() }
 
 // readsBeforeOverwrite reports whether that examination needs more than a listing entry.
-func (job *Job) readsBeforeOverwrite() bool { return job.Update || job.BackupDir != "" }
+func (job *Job) readsBeforeOverwrite() bool {
+	return job.Update || job.BackupDir != "" || job.OnlyCopy != nil
+}
 
 // isProtected reports whether the pass follows a cutover.
 func (job *Job) isProtected() bool { return !job.ProtectSince.IsZero() && job.Type == TypeCopy }

@@ -101,10 +101,11 @@ func (t *taskRun) wait(ctx context.Context, d time.Duration) error {
 func (t *taskRun) beforeMove(copies handler.Handler) handler.Handler {
 	return move.Copies{
 		Handler: copies, Options: &t.job.Move.MoveOptions, Filter: t.job.Filter, Wait: t.wait,
-		Now: func() time.Time { return t.engine.Now().Add(t.job.SourceOffset) },
-		Begun: func(k handler.Key) bool {
-			it, _ := itemOf(k)
-			return it.deferred != nil
+		Now:    func() time.Time { return t.engine.Now().Add(t.job.SourceOffset) },
+		Listed: t.job.List != nil,
+		Unpack: func(k handler.Key) (env move.Env, begun, absent bool) {
+			it, w := itemOf(k)
+			return moveEnv{w}, it.deferred != nil, it.verdict == compare.Absent
 		},
 	}
 }
@@ -132,18 +133,45 @@ func (e moveEnv) Find(ctx context.Context, s request.Store, key string) (*store.
 // SharesDirectory implements move.Env. It probes each directory once per pass, because a mount or a
 // link behind a gateway can join the two sides at any depth.
 func (e moveEnv) SharesDirectory(ctx context.Context, dir string) (bool, error) {
+	return e.checkOverlap(ctx, dir, func() (bool, error) {
+		// If the source is inside the destination, it shows the directory without its first elements.
+		return e.appearsAtSource(ctx, dir, slices.Compact(append(pathSuffixes(dir), dir, "")))
+	})
+}
+
+// Nested implements move.Env.
+func (e moveEnv) Nested(ctx context.Context, key string) (bool, error) {
+	const anywhere = "\x00" // not the prefix of a directory
+	return e.checkOverlap(ctx, anywhere, func() (bool, error) {
+		within, err := e.withinSource(ctx)
+		source, ok := e.job.Source.(store.PathBacked)
+		if within || err != nil || !ok {
+			return within, err
+		}
+		// The path of the source within the destination would be a suffix of its own path. A probe
+		// creates directories, so it is written only where the destination has the source's object.
+		for _, dir := range pathSuffixes(strings.Trim(source.Place(), "/")) {
+			if _, err := e.requests.Destination().Stat(ctx, dir+key); request.IsAborted(err) {
+				return false, err
+			} else if err != nil {
+				continue
+			}
+			if seen, err := e.appearsAtSource(ctx, dir, []string{""}); seen || err != nil {
+				return seen, err
+			}
+		}
+		return false, nil
+	})
+}
+
+// checkOverlap returns the result of probe, which it caches under name for the pass.
+func (e moveEnv) checkOverlap(ctx context.Context, name string, probe func() (bool, error)) (bool, error) {
 	if _, locks := e.job.destinationKeeps(ctx); locks {
-		// A probe could be locked for years. A bucket with locks keeps all versions, so a deletion
-		// through another name would lose nothing.
+		// A probe could be locked for years. A bucket with locks keeps all versions, so a write or a
+		// deletion through another name would lose nothing.
 		return false, nil
 	}
-	cache := &e.job.Move.overlaps
-	const anywhere = "\x00" // not the prefix of a directory
-	within, err := cache.check(ctx, e.job.Pass, anywhere, func() (bool, error) { return e.withinSource(ctx) })
-	if within || err != nil {
-		return within, err
-	}
-	return cache.check(ctx, e.job.Pass, dir, func() (bool, error) { return e.appearsAtSource(ctx, dir, []string{dir}) })
+	return e.job.Move.overlaps.check(ctx, e.job.Pass, name, probe)
 }
 
 // Losses implements move.Env. It reports the properties that a new copy of src would lose, and
@@ -158,7 +186,7 @@ func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, 
 	b.putOptions(true, nil)
 	// The job adds this entry, so the source loses nothing without it.
 	lost := slices.DeleteFunc(c.res.Lost, func(l store.Loss) bool { return l.Name == store.MD5Key && e.job.Keep.MD5 })
-	lost = slices.Concat(lost, b.lostOwner(), b.lostTime(dst), b.lostEncryption())
+	lost = slices.Concat(lost, b.lostOwner(), b.lostTime(dst), b.lostEncryption(), b.lostAccess())
 	missing, err := b.missingProperties(ctx, dst)
 	if err != nil {
 		return nil, err
@@ -177,6 +205,29 @@ func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, 
 		lines = record.MergeLosses(lines, record.LossLines([]store.Loss{l}))
 	}
 	return lines, err
+}
+
+// lostAccess returns the owner and the permissions of a file as losses if its copy lacks them. A copy
+// does not report these, because the source still has them.
+func (b *metadataBuilder) lostAccess() (lost []store.Loss) {
+	if b.src.Kind != store.KindObject {
+		return nil
+	}
+	var copied *store.FileStatus // nil in a bucket
+	if files, ok := b.job.Destination.(store.FileSystem); ok {
+		status, _ := files.Status(b.key) // The last check before the deletion notices a missing file.
+		copied = &status
+	}
+	_, isFile := b.job.Source.(store.Owned)
+	if owner, known := b.owner(); known && (isFile || b.job.Keep.Owner) {
+		lost = move.LostOwner(owner, copied, b.job.Keep.Owner)
+	}
+	if files, ok := b.job.Source.(store.FileSystem); ok {
+		if status, err := files.Status(b.src.Name()); err == nil {
+			lost = append(lost, move.LostPermissions(status.Mode, copied)...)
+		}
+	}
+	return lost
 }
 
 // missingProperties returns the properties in the latest putOptions that dst does not have.

@@ -256,6 +256,36 @@ func TestMoveNeedsTwoObjects(t *testing.T) {
 	})
 }
 
+// subtree is a source that shows the keys of a store below a prefix.
+type subtree struct {
+	*memStore
+	whole  *memStore
+	prefix string
+}
+
+// Stat also finds the objects that were written to the whole store.
+func (s subtree) Stat(ctx context.Context, key string) (store.Object, error) {
+	if store.IsTemporary(key) {
+		return s.whole.Stat(ctx, s.prefix+key)
+	}
+	return s.memStore.Stat(ctx, key)
+}
+
+func TestMoveDoesNotCopyIntoItsSource(t *testing.T) {
+	for name, place := range map[string]string{"second server name": "bucket/dir/", "link behind a gateway": "other/"} {
+		runMoveTest(t, name, func(m *moveBench) {
+			// The source is dir/ of the destination, so the copy of dir/key would overwrite its object "key".
+			m.src.place, m.job.Source = place, subtree{m.src, m.dst, "dir/"}
+			m.dst.set("dir/"+moveKey, []byte(moveContent))
+			m.dst.set(moveKey, []byte("unread"))
+			m.copy()
+			if got, r := string(m.dst.data(moveKey)), m.record(moveKey); got != "unread" || !strings.Contains(r.Reason, "overlap") {
+				m.t.Errorf("the other source object has %q and the record is %+v, want it unchanged, and a failure", got, r)
+			}
+		})
+	}
+}
+
 func TestMoveSurvivesInterruptions(t *testing.T) {
 	runMoveTest(t, "lost response", func(m *moveBench) {
 		m.copy()

@@ -1,40 +1,49 @@
 package move
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Copies wraps the handler that copies the objects of a move. It holds back the files that are
-// still being written. Nothing would be lost without it, but each partial copy would end up as a
-// backup.
+// Copies wraps the handler that copies the objects of a move. It holds back the copies that could
+// overwrite a source object. It also holds back the files that are still being written, because each
+// partial copy would end up as a backup.
 type Copies struct {
 	handler.Handler
 	Options *Options
 	Filter  *filter.Filter
 	Now     func() time.Time // by the source's clock
 	Wait    func(context.Context, time.Duration) error
-	// Begun reports whether Handle has already been called for a key.
-	Begun func(handler.Key) bool
+	Listed  bool // the keys come from a list, so no listing recovers the files of a crashed move
+	// Unpack returns the environment of a key, whether Handle has already been called for it, and
+	// whether the destination's listing lacked it.
+	Unpack func(handler.Key) (env Env, begun, absent bool)
 }
 
 // Handle implements handler.Handler.
 func (c Copies) Handle(ctx context.Context, k handler.Key) (*handler.Result, error) {
-	src, env := k.Source(), k.Env()
+	src := k.Source()
 	if src == nil {
 		return c.Handler.Handle(ctx, k)
 	}
-	if files, ok := env.Requests().Source().Raw.(store.FileRemover); ok && !c.Begun(k) && c.Filter.KeyReason(src.Key) == "" {
-		switch why, err := c.awaitIdle(ctx, env, files, src); {
-		case err != nil:
+	if env, begun, absent := c.Unpack(k); !begun && c.Filter.KeyReason(src.Key) == "" {
+		why, err := c.prepare(ctx, env, src, absent)
+		switch {
+		case ctx.Err() != nil:
+			return nil, context.Cause(ctx)
+		case request.IsAborted(err):
 			return nil, err
-		case why != "":
-			return env.Fail(src, string(store.Changed), why), nil
+		case err != nil:
+			return env.Fail(src, string(store.ClassOf(err)), err.Error()), nil
+		case why != nil:
+			return env.Fail(src, string(cmp.Or(why.class, store.Permanent)), why.text), nil
 		}
 	}
 	result, err := c.Handler.Handle(ctx, k)
@@ -43,6 +52,41 @@ func (c Copies) Handle(ctx context.Context, k handler.Key) (*handler.Result, err
 		result.Counts.Vanished, result.Counts.Filtered = 0, 1
 	}
 	return result, err
+}
+
+// prepare returns the reason why src must not be copied now, or nil.
+func (c Copies) prepare(ctx context.Context, env Env, src *store.Object, absent bool) (*refusal, error) {
+	if shared, err := overlaps(ctx, env, src.Key, absent); shared || err != nil {
+		return errSameObject, err
+	}
+	files, ok := env.Requests().Source().Raw.(store.FileRemover)
+	if !ok {
+		return nil, nil
+	}
+	if c.Listed && env.CheckLease() == nil {
+		_ = files.RecoverFile(ctx, src.Key) // If this fails, the key counts as vanished.
+	}
+	why, err := c.awaitIdle(ctx, env, files, src)
+	if why != "" {
+		return &refusal{store.Changed, why}, nil
+	}
+	return nil, err
+}
+
+// overlaps reports whether a copy of key would be written into the source. It probes the key's own
+// directory only if there is an object to overwrite.
+func overlaps(ctx context.Context, env Env, key string, absent bool) (bool, error) {
+	if nested, err := env.Nested(ctx, key); nested || err != nil || absent {
+		return nested, err
+	}
+	_, err := env.Requests().Destination().Stat(ctx, key)
+	if class := store.ClassOf(err); class == store.NotFound || class == store.Permanent {
+		return false, nil // The copy reports an invalid key.
+	}
+	if err != nil {
+		return false, err
+	}
+	return env.SharesDirectory(ctx, parent(key))
 }
 
 // awaitIdle waits until a file has the minimum age. It returns the reason why the file is

@@ -61,7 +61,10 @@ func (o *Options) Due(r *record.Record, began time.Time, offset time.Duration) t
 // Rejected returns the lines of lost whose kinds the job does not accept.
 func (o *Options) Rejected(lost []string) []string {
 	return slices.DeleteFunc(slices.Clone(lost), func(line string) bool {
-		return slices.Contains(o.AcceptLoss, AllLosses) || slices.Contains(o.AcceptLoss, record.LossKind(line))
+		return slices.ContainsFunc(o.AcceptLoss, func(accepted string) bool {
+			// Reports have both "xattr" and "xattrs".
+			return accepted == AllLosses || strings.TrimSuffix(accepted, "s") == strings.TrimSuffix(record.LossKind(line), "s")
+		})
 	})
 }
 
@@ -80,6 +83,9 @@ type Env interface {
 	// SharesDirectory reports whether a directory of the destination, which is "" or ends in "/",
 	// is part of the source under another name.
 	SharesDirectory(ctx context.Context, dir string) (bool, error)
+	// Nested reports whether the root of either side is inside the other under another name. key
+	// is that of any source object.
+	Nested(ctx context.Context, key string) (bool, error)
 }
 
 // Handler is the handler of a move task. Each of its keys gets the outcome Moved or Unmoved.
@@ -144,7 +150,7 @@ var (
 	errSourceChanged = &refusal{store.Changed, "the source object has changed since it was copied"}
 	errCopyChanged   = &refusal{store.Changed, "the destination object changed after it was compared"}
 	errNoCopy        = &refusal{store.Changed, "the copy is no longer at the destination"}
-	errSameObject    = &refusal{"", "the destination is the source, or a part of it, under another name"}
+	errSameObject    = &refusal{"", "the source and the destination overlap under another name"}
 	errSameFile      = &refusal{"", "the source and the destination are the same file, through a link or a mount"}
 	errDiffers       = &refusal{store.Mismatch, "the destination object has different content; the next pass copies it again"}
 )

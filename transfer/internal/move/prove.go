@@ -40,7 +40,10 @@ func (m *mover) checkSeparate(ctx context.Context) error {
 			return errSameFile
 		}
 	}
-	shared, err := m.env.SharesDirectory(ctx, parent(m.key))
+	shared, err := m.env.Nested(ctx, m.key)
+	if !shared && err == nil {
+		shared, err = m.env.SharesDirectory(ctx, parent(m.key))
+	}
 	if shared {
 		return errSameObject
 	}

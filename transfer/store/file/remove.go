@@ -46,7 +46,13 @@ func (d *disk) asideName(name string) string {
 
 // isBeingRemoved reports whether a source file was set aside a moment ago.
 func (d *disk) isBeingRemoved(name string, info fs.FileInfo) bool {
-	return d.role == store.RoleSource && strings.HasPrefix(name, asidePrefix) && time.Since(changeTime(info)) < asideGrace
+	if d.role != store.RoleSource || !strings.HasPrefix(name, asidePrefix) {
+		return false
+	}
+	if d.recovers.Load() { // The file could not get its name back, and blocks the one that has it.
+		return time.Since(changeTime(info)) < asideTimeout
+	}
+	return time.Since(changeTime(info)) < asideGrace
 }
 
 // findRemovable is like find, but rejects a key whose deletion could affect a file outside the
@@ -79,7 +85,7 @@ func (d *disk) RemoveFile(ctx context.Context, was *store.Object, confirm func()
 	}
 	aside := d.asideName(name)
 	if err := dir.renameIfFree(name, aside); errors.Is(err, fs.ErrExist) {
-		return newError(store.Changed, op, was.Key, fmt.Sprintf("an interrupted move left %q, which has to be moved first", aside))
+		return newError(store.Changed, op, was.Key, fmt.Sprintf("an interrupted move left %q, which has to be moved or renamed first", aside))
 	} else if err != nil {
 		return classify(op, was.Key, err)
 	}

@@ -1,0 +1,43 @@
+package move
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// The user's own ordinary files lose nothing by a move, even though a bucket has no owners or modes,
+// and a file system may apply a umask or show the same mode for all files.
+
+// LostOwner returns a loss if the copy of a file lacks its owner. copied is nil for an object in a
+// bucket, which has the owner in its metadata if the job preserves it.
+func LostOwner(owner store.Owner, copied *store.FileStatus, preserved bool) []store.Loss {
+	kept := owner.UID == os.Geteuid() || copied != nil && copied.Owner.UID == owner.UID
+	if preserved {
+		kept = copied == nil || copied.Owner == owner
+	}
+	if kept {
+		return nil
+	}
+	return []store.Loss{{What: "owner", Reason: fmt.Sprintf("the copy does not belong to %d:%d", owner.UID, owner.GID)}}
+}
+
+// LostPermissions returns a loss if the copy of a file lacks a special bit of mode, is no longer
+// executable, or is open to more users. copied is nil for an object in a bucket.
+func LostPermissions(mode fs.FileMode, copied *store.FileStatus) []store.Loss {
+	const special = fs.ModeSetuid | fs.ModeSetgid | fs.ModeSticky
+	lost := mode & special
+	if copied != nil {
+		opens := fs.FileMode(0o066)
+		if copied.Mode.Perm() == fs.ModePerm { // as on a file system without modes
+			opens = 0o044
+		}
+		lost = mode&^copied.Mode&(special|0o100) | copied.Mode&^mode&opens
+	}
+	if lost == 0 {
+		return nil
+	}
+	return []store.Loss{{What: "permissions", Reason: fmt.Sprintf("the copy does not have the mode %v", mode)}}
+}

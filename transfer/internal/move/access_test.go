@@ -1,0 +1,53 @@
+package move
+
+import (
+	"io/fs"
+	"os"
+	"testing"
+
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+func TestLostPermissions(t *testing.T) {
+	for _, c := range []struct {
+		source, copied fs.FileMode // copied is 0 for a bucket
+		lost           bool
+	}{
+		{0o600, 0, false}, {0o755, 0, false}, {0o664, 0o644, false}, {0o644, 0o777, false},
+		{0o600, 0o666, true}, {0o644, 0o666, true}, {0o600, 0o777, true}, {0o755, 0o644, true},
+		{0o755 | fs.ModeSetuid, 0o755, true}, {0o755 | fs.ModeSetgid, 0, true},
+	} {
+		var copied *store.FileStatus
+		if c.copied != 0 {
+			copied = &store.FileStatus{Mode: c.copied}
+		}
+		if got := LostPermissions(c.source, copied); (got != nil) != c.lost {
+			t.Errorf("LostPermissions(%v, %v) = %v, want a loss: %v", c.source, c.copied, got, c.lost)
+		}
+	}
+}
+
+func TestLostOwner(t *testing.T) {
+	own, other := store.Owner{UID: os.Geteuid()}, store.Owner{UID: os.Geteuid() + 5}
+	for _, c := range []struct {
+		owner           store.Owner
+		copied          *store.FileStatus
+		preserved, lost bool
+	}{
+		{own, nil, false, false}, {own, &store.FileStatus{Owner: other}, false, false},
+		{other, nil, true, false}, {other, &store.FileStatus{Owner: other}, false, false},
+		{other, nil, false, true}, {other, &store.FileStatus{Owner: own}, false, true},
+		{other, &store.FileStatus{Owner: own}, true, true},
+	} {
+		if got := LostOwner(c.owner, c.copied, c.preserved); (got != nil) != c.lost {
+			t.Errorf("LostOwner(%v, %+v, %v) = %v, want a loss: %v", c.owner, c.copied, c.preserved, got, c.lost)
+		}
+	}
+}
+
+func TestXattrAcceptsBothSpellings(t *testing.T) {
+	o := Options{AcceptLoss: []string{"xattr"}}
+	if got := o.Rejected([]string{"xattrs: not preserved", `xattr "user.a": too long`, "tag: no"}); len(got) != 1 {
+		t.Errorf("Rejected() = %q, want only the tag", got)
+	}
+}
