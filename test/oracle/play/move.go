@@ -397,6 +397,7 @@ func (m *mover) follow(s Step) (found []oracle.Breach, err error) {
 	}
 	defer m.endFaults()
 	var reported time.Time
+	suspicions := 0
 	for began := time.Now(); time.Since(began) < longest; time.Sleep(50*time.Millisecond + time.Since(began)/20) {
 		if m.From != "disk" && time.Since(reported) > 3*time.Second { // A fault may have written a key again.
 			reported = time.Now()
@@ -407,8 +408,12 @@ func (m *mover) follow(s Step) (found []oracle.Breach, err error) {
 		if run := m.process.Load(); run != nil && !run.Running() {
 			return []oracle.Breach{{Promise: oracle.Ends, What: "the watching job exited: " + tail(run.Result().Stderr)}}, nil
 		}
-		// Reading a disk fails if the job deletes a file meanwhile.
-		if found, err = m.judge(true); err == nil && (len(found) == 0 || found[0].Promise != oracle.Empties) {
+		// The job changes a disk while it is read, so a read may fail or miss a file. A real loss lasts.
+		found, err = m.judge(true)
+		if len(found) > 0 && found[0].Promise != oracle.Empties {
+			suspicions++
+		}
+		if err == nil && len(found) == 0 || suspicions == 3 {
 			break
 		}
 	}
