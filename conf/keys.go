@@ -44,7 +44,7 @@ func keyTable() []key {
 		fieldKey("filter.max_age", func(j *Job) *fsm.Age { return &j.Filter.MaxAge }, value.age),
 		fieldKey("filter.keys_from", func(j *Job) *string { return &j.Filter.KeysFrom }, textOf("the path or URL of a key list")),
 		fieldKey("filter.keys_required", func(j *Job) *bool { return &j.Filter.KeysRequired }, value.boolean),
-		enumKey("compare", func(j *Job) *string { return &j.Compare }, "default", "always", "missing", "size", "mtime", "etag", "checksum"),
+		enumKey("compare", func(j *Job) *string { return &j.Compare }, "default", "always", "missing", "size", "mtime", "etag", "checksum", "aws"),
 		{path: "verify", words: verifications(), set: setVerify},
 		fieldKey("verify_until", func(j *Job) *time.Time { return &j.VerifyUntil }, value.time),
 		{path: "task"},

@@ -233,6 +233,8 @@ func KeyHelps() []KeyHelp {
 		{"set.expires", "time", "", fromSource, "2030-01-31", "`Expires` header of the copies."},
 		{"set.metadata", "mapping", "", none, "{team: web}", "User metadata to add to the copies, up to 50 entries."},
 		{"set.tags", "mapping", "", none, "{team: web}", "Tags to add to the copies, up to the destination's limit."},
+		{"set.only_copied", "boolean", "false", "", "true",
+			"Give the values in `set`, and the destination's customer key, only to the objects that are copied anyway."},
 		{"object_lock.mode", "", "", none, "governance",
 			"Retention mode of the copies. Nobody can shorten or remove a `compliance` lock. Requires `object_lock.retain_until`."},
 		{"object_lock.retain_until", "time", "", none, "2100-01-31",

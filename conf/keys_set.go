@@ -43,6 +43,7 @@ func setKeys() []key {
 		fieldKey("set.expires", func(j *Job) *string { return &j.Set.Expires }, value.httpDate),
 		fieldKey(setMetadataKey, func(j *Job) *[]string { return &j.Set.Metadata }, pairsNamed(metadataName)),
 		fieldKey(setTagsKey, func(j *Job) *[]string { return &j.Set.Tags }, pairsNamed(tagName)),
+		fieldKey("set.only_copied", func(j *Job) *bool { return &j.Set.OnlyCopied }, value.boolean),
 		{path: "object_lock"},
 		enumKey("object_lock.mode", func(j *Job) *string { return &j.ObjectLock.Mode }, fsm.LockGovernance, fsm.LockCompliance),
 		fieldKey("object_lock.retain_until", func(j *Job) *string { return &j.ObjectLock.RetainUntil }, value.retainUntil),
@@ -189,7 +190,11 @@ func (v value) namedValues(allowed string) (fields []field, bad *problem) {
 }
 
 // SetsValues reports whether a job gives its copies headers, user metadata or tags of its own.
-func SetsValues(spec *fsm.Spec) bool { return !reflect.ValueOf(spec.Set).IsZero() }
+func SetsValues(spec *fsm.Spec) bool {
+	values := spec.Set
+	values.OnlyCopied = false
+	return !reflect.ValueOf(values).IsZero()
+}
 
 // checkSet rejects an incomplete lock, and the keys with which a job could not keep what it requests.
 func (j *Job) checkSet() error {

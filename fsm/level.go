@@ -94,6 +94,10 @@ func checkSpecLevel(level int, c Command) error {
 	if need, what := levelOfVerify(text); need > level {
 		return &LevelError{what, need, level}
 	}
+	// Older nodes would apply the default rule, which overwrites more.
+	if spec := new(Spec); level < 3 && json.Unmarshal(text, spec) == nil && spec.Compare == "aws" {
+		return &LevelError{"compare: aws", 3, level}
+	}
 	return nil
 }
 

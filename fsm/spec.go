@@ -202,6 +202,10 @@ type SetSpec struct {
 
 	Metadata []string `json:"metadata,omitempty" level:"3"` // sorted entries of the form NAME=VALUE
 	Tags     []string `json:"tags,omitempty" level:"3"`     // sorted entries of the form NAME=VALUE
+
+	// OnlyCopied leaves the objects that are up to date as they are, even if they lack these values or
+	// the destination's customer key.
+	OnlyCopied bool `json:"only_copied,omitempty" level:"3"`
 }
 
 // The values of LockSpec.Mode.

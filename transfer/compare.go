@@ -84,6 +84,10 @@ func compareListed(job *Job, src, dst *store.Object) compare.Result {
 	switch job.Compare {
 	case "size":
 		return compare.Equal
+	case "aws":
+		if job.awsKeeps(src, dst) {
+			return compare.Equal
+		}
 	case "mtime":
 		return compareTimes(job, src, dst)
 	case "etag", "checksum":
@@ -93,6 +97,16 @@ func compareListed(job *Job, src, dst *store.Object) compare.Result {
 		return compare.Undecided
 	}
 	return compareDefault(job, src, dst)
+}
+
+// awsKeeps reports whether "aws s3 sync" would leave dst alone, given that its size is that of src.
+// The rule for downloads is reversed: only a file that is newer than its object is replaced. See
+// compare_time in aws-cli's customizations/s3/syncstrategy/base.py.
+func (job *Job) awsKeeps(src, dst *store.Object) bool {
+	if job.hasDirectories() && !job.Source.Abilities().HasDirectories() {
+		return !dst.ModTime.After(src.ModTime)
+	}
+	return !dst.ModTime.Before(src.ModTime)
 }
 
 // compareDefault implements the default comparison rule, which docs/reference/comparison.md
@@ -163,7 +177,7 @@ func (job *Job) arrivedBefore(start time.Time, src, dst *store.Object) bool {
 // compareByStat calls compareContentByStat, and then compares the headers if they may be out of date.
 func (t *taskRun) compareByStat(ctx context.Context, src, dst *store.Object) (compare.Result, contentCheck, *store.Object, error) {
 	v, check, now, err := t.compareContentByStat(ctx, src, dst)
-	if err == nil && v == compare.Equal && t.job.checksExisting(src) {
+	if err == nil && v == compare.Equal && t.job.rewritesExisting(src) {
 		v, now, err = t.compareRequested(ctx, src, now, &check)
 	}
 	if err == nil && v == compare.Equal && t.job.mayHaveNewHeaders(src, now) {
@@ -579,6 +593,7 @@ type contentCheck struct {
 	note string          // the reason to record if a denied request weakened the comparison; otherwise ""
 
 	staleHeaders bool            // the content is equal, but the headers differ as note describes
+	rewrite      *keptValues     // set if the content is equal, but the object lacks a requested value
 	headers      *headerFindings // nil unless the headers were compared and are current
 }
 

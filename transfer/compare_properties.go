@@ -99,8 +99,9 @@ func (job *Job) mayHaveNewHeaders(src, dst *store.Object) bool {
 	return job.PropertiesDue || sinceLastPass || !src.ModTime.Before(dst.ModTime.Add(-job.Skew-clockSlack))
 }
 
-// compareRequested completes the comparison of two objects with equal content: they differ if dst needs
-// a new copy to get the requested values. It returns dst as a Stat describes it, or nil if it is gone.
+// compareRequested completes the comparison of two objects that count as equal: they differ if dst needs
+// a new copy to get the requested values, and that copy is proven to leave its content as it is. It
+// returns dst as a Stat describes it, or nil if it is gone.
 func (t *taskRun) compareRequested(
 	ctx context.Context, src, dst *store.Object, check *contentCheck,
 ) (v compare.Result, now *store.Object, err error) {
@@ -113,10 +114,15 @@ func (t *taskRun) compareRequested(
 		return compare.Absent, nil, nil
 	}
 	found, err := t.needsRewrite(ctx, src.Key, now)
-	if len(found) > 0 {
-		check.note = joinDiffs(found)
+	if err != nil || len(found) == 0 {
+		return compare.Equal, now, err
 	}
-	return compare.EqualIf(len(found) == 0), now, err
+	if same, err := t.hasSourceContent(ctx, src, now); !same {
+		return compare.Equal, now, err // confirmRequested reports the object as kept.
+	}
+	check.note = joinDiffs(found)
+	check.rewrite, err = t.prepareRewrite(ctx, src, now)
+	return compare.Differs, now, err
 }
 
 // compareHeaders completes the comparison of two objects with equal content. It stats those that

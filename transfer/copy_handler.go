@@ -103,7 +103,7 @@ func (w *keyWorker) decideByStat(ctx context.Context, it *item) (*keyResult, err
 	if err != nil {
 		return w.settleCompareError(ctx, it.src, err)
 	}
-	it.verdict, it.dst = verdict, now
+	it.verdict, it.dst, it.rewrite = verdict, now, check.rewrite
 	if verdict == compare.Equal {
 		return w.refresh(ctx, it.src, w.settleCompared(ctx, src, now, check))
 	}
@@ -150,6 +150,7 @@ func (h *copyHandler) copyItem(ctx context.Context, w *keyWorker, it *item) (*ke
 	env := *w.taskEnv
 	env.committer, env.requests = w.copyCommitter, w.requests.WithReservation(it.reservation)
 	c := newCopier(env, *it.src, it.dst, it.progress)
+	c.meta.rewrite = it.rewrite
 	if it.src.Size <= maxEarlyRelease {
 		c.waiter = it
 	}

@@ -39,6 +39,7 @@ type metadataBuilder struct {
 	unsetOwner   *store.Owner    // the source's owner if this process may not set it; otherwise nil
 	xattrs       *xattr.Transfer // nil unless the job preserves extended attributes
 	written      store.Metadata  // the metadata in the latest putOptions
+	rewrite      *keptValues     // nil unless the object is written only to get the requested values
 	tagsRejected bool            // the destination has rejected a write with the object's tags
 	// redirectRejected is set once it has rejected a write with the object's website redirect.
 	redirectRejected bool
@@ -158,13 +159,13 @@ func (b *metadataBuilder) infersType() bool {
 // needsHead reports whether the first bytes of an unbuffered object must be read to detect its
 // content type.
 func (b *metadataBuilder) needsHead() bool {
-	return b.source.head == nil && b.infersType() && !b.job.Source.Abilities().Metadata && mediatype.ByName(b.src.Key) == ""
+	return b.source.head == nil && b.infersType() && !b.job.Source.Abilities().Metadata && mediatype.ByName(cmp.Or(b.job.OriginalName, b.src.Key)) == ""
 }
 
 // contentType detects the content type from the key, or else from the first bytes. content is nil
 // unless the object is in memory.
 func (b *metadataBuilder) contentType(content []byte) string {
-	if found := mediatype.ByName(b.src.Key); found != "" {
+	if found := mediatype.ByName(cmp.Or(b.job.OriginalName, b.src.Key)); found != "" {
 		return found
 	}
 	if content == nil {
@@ -268,7 +269,7 @@ func (b *metadataBuilder) sourceMetadata() store.Metadata {
 		m.Encryption = store.EncryptionUnknown
 	}
 	m.Tags, m.Access = b.details.Tags, b.details.Access
-	return b.job.requestedFor(&b.src).overlay(m)
+	return b.job.requestedFor(&b.src).overlay(b.rewrite.overlay(&b.src, m))
 }
 
 // keepsRedirect reports whether the job copies the website redirect of src. An empty object with a

@@ -112,7 +112,11 @@ func (r *replacer) mayReplace(ctx context.Context, requests request.Client, now 
 	if err := t.checkProtected(ctx, r.copier, now); err != nil {
 		return err
 	}
-	if err := t.checkKept(ctx, &r.copier.src, now, r.failedClass); err != nil {
+	err := t.checkKeptOrRewritten(ctx, &r.copier.src, now, r.failedClass)
+	if errors.Is(err, errRewrite) {
+		r.copier.meta.rewrite, err = t.prepareRewrite(ctx, &r.copier.src, now)
+	}
+	if err != nil {
 		// Make the record describe the destination version that is kept.
 		r.copier.res.Destination = *now
 		return err
@@ -236,6 +240,15 @@ func (job *Job) mayKeep() bool { return job.Update || job.keepsExisting() }
 // checkKept returns nil if the job's options allow it to overwrite dst. Otherwise it returns
 // errNewer, errExists or errNewerEqual, or an error that fails the key.
 func (t *taskRun) checkKept(ctx context.Context, listed, dst *store.Object, failed string) error {
+	if err := t.checkKeptOrRewritten(ctx, listed, dst, failed); !errors.Is(err, errRewrite) {
+		return err
+	}
+	return nil
+}
+
+// checkKeptOrRewritten is like checkKept, but returns errRewrite if only a requested value allows the
+// job to overwrite dst.
+func (t *taskRun) checkKeptOrRewritten(ctx context.Context, listed, dst *store.Object, failed string) error {
 	if t.job.Carried.Differs(listed.Key) { // Only the content can show that the object is equal now.
 		dst = new(*dst)
 		dst.Sums = store.Checksums{}

@@ -36,16 +36,17 @@ type Job struct {
 	// Observer.
 	SourceEndpoint, DestinationEndpoint string
 
-	SingleKey *string       // if set, the source is this single object
-	List      *keylist.List // the keys to copy; nil means everything that the source lists
-	Filter    *filter.Filter
-	Compare   string // default, always, missing, size, mtime, etag or checksum
-	Verify    string // none, size or checksum; verify jobs have more modes (package verify)
-	Metadata  bool   // copy content headers and user metadata
-	Keep      Preserve
-	Deletes   *Deletes // nil means that destination-only objects are kept
-	Move      *Move    // nil means that the source is never changed
-	Update    bool     // do not overwrite newer destination objects
+	SingleKey    *string       // if set, the source is this single object
+	OriginalName string        // the name of SingleKey at the source if the copy gets another; otherwise ""
+	List         *keylist.List // the keys to copy; nil means everything that the source lists
+	Filter       *filter.Filter
+	Compare      string // default, always, missing, size, mtime, etag, checksum or aws
+	Verify       string // none, size or checksum; verify jobs have more modes (package verify)
+	Metadata     bool   // copy content headers and user metadata
+	Keep         Preserve
+	Deletes      *Deletes // nil means that destination-only objects are kept
+	Move         *Move    // nil means that the source is never changed
+	Update       bool     // do not overwrite newer destination objects
 	// the destination directory, ending in "/", for backups of overwritten objects; "" for none
 	BackupDir string
 	// OnlyCopy reports whether a destination object was moved there from the source. Such an object

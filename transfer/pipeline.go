@@ -101,6 +101,7 @@ type item struct {
 	kept        *Result                // set if the item used no quota because the destination object is kept
 	resumed     bool                   // see Result.resumed
 	damage      string                 // in a retry, the damageNote of the failed attempt
+	rewrite     *keptValues            // nil unless the item is copied only to get the requested values
 	deferred    *deferredWrite         // nil unless the item's write was left to a bundle
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/history"
@@ -18,8 +19,9 @@ import (
 
 // A job can request headers, user metadata, tags, a lock and a customer key for its copies. Writes see
 // the source with the requested values laid over its own, and a comparison copies an object again if
-// it lacks a value that cannot be set in place. Whichever way a key takes, it counts as copied or equal
-// only after confirmRequested has found the values at the destination.
+// it lacks a value that cannot be set in place. Such a rewrite never changes the content, and keeps the
+// object's other values. Whichever way a key takes, it counts as copied or equal only after
+// confirmRequested has found the values at the destination.
 
 const (
 	reasonLocked      = "the lock was updated"
@@ -31,7 +33,15 @@ const (
 type Requested struct {
 	Meta store.Metadata // only the content headers, User and Tags are used
 	Lock store.VersionLock
+	// OnlyCopied exempts the objects that are up to date from everything but Lock.
+	OnlyCopied bool
+	// ForbidsLock returns the reason why Lock must not be set now, or "". It may be nil.
+	ForbidsLock func() string
 }
+
+// errRewrite reports that an object which the job would keep has the content of its source, and must be
+// written again to get the requested values.
+var errRewrite = errors.New("the object lacks a requested value")
 
 // hasTags reports whether any tags are requested. r may be nil.
 func (r *Requested) hasTags() bool { return r != nil && len(r.Meta.Tags) > 0 }
@@ -39,7 +49,55 @@ func (r *Requested) hasTags() bool { return r != nil && len(r.Meta.Tags) > 0 }
 // checksExisting reports whether an existing copy of src must have the requested values. With
 // "compare: missing", the object may not be a copy at all.
 func (job *Job) checksExisting(src *store.Object) bool {
-	return job.requestedFor(src) != nil && job.Histories == nil && (job.Type == TypeVerify || job.Compare != "missing")
+	want := job.requestedFor(src)
+	if want == nil || want.OnlyCopied && want.Lock == (store.VersionLock{}) {
+		return false
+	}
+	return job.Histories == nil && (job.Type == TypeVerify || job.Compare != "missing")
+}
+
+// rewritesExisting reports whether an existing copy of src must have more than the requested lock.
+func (job *Job) rewritesExisting(src *store.Object) bool {
+	return job.checksExisting(src) && !job.Requested.OnlyCopied
+}
+
+// hasSourceContent reports whether dst, which comes from a Stat, is proven to have the content of src.
+func (e *taskEnv) hasSourceContent(ctx context.Context, src, dst *store.Object) (bool, error) {
+	from, err := e.statSource(ctx, src)
+	if err != nil {
+		return false, sourceErr(err)
+	}
+	to := *dst
+	from.Sums, to.Sums = proof.Sums(e.job.Source, &from), proof.Sums(e.job.Destination, &to)
+	return e.contents().SameContent(ctx, &from, &to)
+}
+
+// keptValues holds the values that an object keeps when it is written again to get the requested ones.
+type keptValues struct {
+	kept   Requested
+	source store.Object // the version of the source whose content the object has
+}
+
+// prepareRewrite reads the values of dst, which comes from a Stat and has the content of src.
+func (e *taskEnv) prepareRewrite(ctx context.Context, src, dst *store.Object) (*keptValues, error) {
+	m := *cmp.Or(dst.Meta, &store.Metadata{})
+	m.User = maps.Clone(m.User)
+	delete(m.User, store.MTimeKey) // Later comparisons need the source's time.
+	tags, _, err := readTags(ctx, e.requests.Destination(), e.job.Destination, src.Key)
+	if store.IsDenied(err) || store.CodeOf(err) == "NotImplemented" {
+		err = nil // A job that sets only headers does not need access to tags.
+	}
+	m.Tags = tags
+	return &keptValues{kept: Requested{Meta: m}, source: *src}, err
+}
+
+// overlay returns m with the kept values, unless src has changed since its content was compared. r may
+// be nil.
+func (r *keptValues) overlay(src *store.Object, m store.Metadata) store.Metadata {
+	if r == nil || !sameVersion(&r.source, src) {
+		return m
+	}
+	return r.kept.overlay(m)
 }
 
 // lacksCustomerKey reports whether dst, which comes from a Stat, is not encrypted with the job's key.
@@ -63,10 +121,10 @@ func (e *taskEnv) needsRewrite(ctx context.Context, key string, dst *store.Objec
 	return append(found, compare.UnmetPairs("tag", want.Meta.Tags, tags)...), err
 }
 
-// checkNewerEqual returns errNewerEqual for a newer object with the content of src, unless it must be
-// written again to get the requested values. That loses no content, provided that the match is proven.
+// checkNewerEqual returns errNewerEqual for a newer object with the content of src, or errRewrite if it
+// lacks a requested value. A rewrite loses no content, provided that the match is proven.
 func (e *taskEnv) checkNewerEqual(ctx context.Context, src, dst store.Object) error {
-	if !e.job.checksExisting(&src) {
+	if !e.job.rewritesExisting(&src) {
 		return errNewerEqual
 	}
 	found, err := e.needsRewrite(ctx, dst.Key, &dst)
@@ -77,7 +135,7 @@ func (e *taskEnv) checkNewerEqual(ctx context.Context, src, dst store.Object) er
 	if same, err := e.contents().SameContent(ctx, &src, &dst); !same {
 		return cmp.Or(err, errNewer)
 	}
-	return nil
+	return errRewrite
 }
 
 // requestedHandler confirms the requested values of the keys that the embedded handler has settled.
@@ -104,6 +162,8 @@ func (w *keyWorker) confirmRequested(ctx context.Context, it *item, done *keyRes
 	switch {
 	case errors.Is(err, errConflict):
 		result = w.settle(it.src, record.Filtered, record.ReasonConflict)
+	case errors.Is(err, errExists): // A failure would make the next pass overwrite the object.
+		result = w.settle(it.src, record.Filtered, errExists.Error())
 	case err != nil:
 		if result, err = w.settleError(ctx, it.src, fmt.Errorf("check the requested values: %w", err)); err != nil {
 			return nil, err
@@ -133,7 +193,8 @@ func (w *keyWorker) needsConfirmation(it *item, outcome record.Outcome) bool {
 }
 
 // meetRequested returns a description of the requested values that the copy still lacks, or "". It
-// returns errConflict if the copy may have got its values from an application after a cutover.
+// returns errConflict if the copy may have got its values from an application after a cutover, and
+// errExists if the comparison has skipped an object with other content.
 func (w *keyWorker) meetRequested(ctx context.Context, it *item, r *record.Record) (unmet string, err error) {
 	key, dst := it.key(), it.dst
 	if r.Outcome == record.Copied || dst.Meta == nil {
@@ -143,8 +204,17 @@ func (w *keyWorker) meetRequested(ctx context.Context, it *item, r *record.Recor
 		}
 		dst = &now
 	}
+	failed := it.failedClass != "" || w.job.Carried.Failed(key)
+	if r.Outcome == record.Skipped && w.job.Requested.OnlyCopied && !failed {
+		return w.meetLock(ctx, it.src, dst, r)
+	}
 	protected := r.Outcome == record.Skipped && w.job.protectsKey(key)
 	found, err := w.needsRewrite(ctx, key, dst)
+	if err == nil && len(found) > 0 && r.Outcome == record.Skipped && w.job.Type == TypeCopy && !protected && !failed {
+		if same, err := w.hasSourceContent(ctx, it.src, dst); !same {
+			return "", cmp.Or(err, errExists)
+		}
+	}
 	if err == nil && len(found) == 0 {
 		found, err = w.meetTags(ctx, key, r, w.job.Type == TypeCopy && !protected)
 	}
@@ -203,7 +273,15 @@ func (e *taskEnv) meetLock(ctx context.Context, src, dst *store.Object, r *recor
 			return "", sourceErr(err)
 		}
 		if same, err := e.contents().SameContent(ctx, &now, dst); !same {
+			if err == nil && r.Outcome == record.Skipped {
+				err = errExists
+			}
 			return reasonLockDiffers, err
+		}
+	}
+	if forbids := e.job.Requested.ForbidsLock; forbids != nil {
+		if why := forbids(); why != "" {
+			return why, nil
 		}
 	}
 	if err := lock.Raise(ctx, want); err != nil {

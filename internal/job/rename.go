@@ -60,6 +60,7 @@ func rename(job *transfer.Job, ends Sides, spec *fsm.Spec) error {
 		return fail("a copy under a new name cannot restore the object, or keep its versions, owner, links or extended attributes; " +
 			"use brigade copy")
 	}
+	job.OriginalName = *job.SingleKey
 	job.Source, job.SingleKey = renameIn(job.Source, *job.SingleKey, name), &name
 	return nil
 }

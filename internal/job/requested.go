@@ -27,6 +27,8 @@ func requestedOf(spec *fsm.Spec) *transfer.Requested {
 			User: pairsOf(set.Metadata), Tags: pairsOf(set.Tags),
 		},
 		Lock: store.VersionLock{Mode: strings.ToUpper(lock.Mode), Until: until, LegalHold: lock.LegalHold},
+
+		OnlyCopied: set.OnlyCopied,
 	}
 }
 

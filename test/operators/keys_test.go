@@ -111,6 +111,7 @@ var leftOut = map[string]string{
 	"set.content_language":      noHeaders,
 	"set.expires":               noHeaders,
 	"set.metadata":              noHeaders,
+	"set.only_copied":           noHeaders,
 	"set.tags":                  "the stores have no tags",
 	"object_lock.mode":          noVersions,
 	"object_lock.retain_until":  noVersions,

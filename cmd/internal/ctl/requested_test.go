@@ -5,15 +5,20 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/fakes/s3"
+	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/test/tlstest"
 )
 
@@ -93,4 +98,40 @@ func TestComplianceLockNeedsAnAdmin(t *testing.T) {
 	}
 	n.Run(exitcode.OK, "ctl", "set", "allow_compliance_lock=on")
 	n.Run(exitcode.OK, append(add, "--dry-run")...)
+}
+
+func TestWithdrawnPermissionStopsComplianceLocks(t *testing.T) {
+	server := servers.StartVersityGW(t)
+	if err := account.New(server).CreateBucket(t.Context(), "vault", account.Locked); err != nil {
+		t.Fatal(err)
+	}
+	proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.Out.URL.Scheme, r.Out.URL.Host, _ = strings.Cut(server.URL, "://")
+	}}
+	var writing, withdrawn, locked atomic.Bool
+	n := treetest.StartNode(t)
+	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPut && strings.HasPrefix(r.URL.Path, "/vault/d/") {
+			writing.Store(true)
+			for !withdrawn.Load() && t.Context().Err() == nil {
+				time.Sleep(time.Millisecond)
+			}
+			if r.URL.Query().Has("retention") {
+				locked.Store(true)
+			}
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	t.Cleanup(front.Close)
+	n.Env["BRIGADE_DST_ACCESS_KEY"], n.Env["BRIGADE_DST_SECRET_KEY"] = server.AccessKey, server.SecretKey
+	n.Run(exitcode.OK, "ctl", "set", "allow_compliance_lock=on")
+	n.Run(exitcode.OK, "ctl", "add", n.Src, "s3://vault/?region="+server.Region+"&endpoint="+front.URL, "--id", "j", "--yes",
+		"--lock-mode", "compliance", "--lock-until", "2100-01-01")
+	n.Eventually("the job writes", writing.Load)
+	n.Run(exitcode.OK, "ctl", "set", "allow_compliance_lock=off")
+	withdrawn.Store(true)
+	n.Eventually("an object fails or is locked", func() bool { return locked.Load() || n.Status("j").Objects.Failed > 0 })
+	if locked.Load() {
+		t.Error("the job set a lock after allow_compliance_lock was turned off")
+	}
 }

@@ -71,7 +71,7 @@ const remoteList = "+remote"
 // skip changed objects. It returns "" if there are none.
 func selectionOf(spec *fsm.Spec) string {
 	s := spec.Selection()
-	if spec.Compare == "missing" || spec.Compare == "size" {
+	if spec.Compare == "missing" || spec.Compare == "size" || spec.Compare == "aws" {
 		s += "+" + spec.Compare
 	}
 	if spec.Update {

@@ -84,6 +84,14 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	if svc.forbidsLock(&o.Spec) {
 		return &store.Error{Op: "open", Class: store.Misconfigured, Err: errors.New(lockForbidden)}
 	}
+	if o.Work.Requested != nil {
+		o.Work.Requested.ForbidsLock = func() string {
+			if svc.forbidsLock(&o.Spec) { // An admin may withdraw the permission while the job is open.
+				return lockForbidden
+			}
+			return ""
+		}
+	}
 	o.Work.Traffic = svc.Rates.Track(j, o.Sides)
 	if o.Work.Deletes != nil && svc.Machine.Level() < 3 {
 		o.Work.Deletes.Others = svc.guardWithoutRecords(j)
