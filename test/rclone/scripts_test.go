@@ -23,9 +23,9 @@ import (
 
 // script is a row of testdata/scripts.tsv.
 type script struct {
-	// outcome is "same", "rejected", or "warns" if Brigade only updates more objects than the tool.
+	// outcome is "same" or "rejected".
 	outcome string
-	message string // a part of the error or warning
+	message string // a part of the error
 	line    string
 }
 
@@ -171,10 +171,6 @@ func (s script) check(t *testing.T, w *world, env []string) {
 			}
 		}
 		return
-	}
-	if s.outcome == "warns" {
-		updated := map[string]string{"--exact-timestamps": "restore/same-size.csv", "unchanged objects": "backup/photos/unchanged.html"}[s.message]
-		want[updated] = got[updated]
 	}
 	if diff := gocmp.Diff(want, got); diff != "" {
 		t.Errorf("%s left other objects than %s (-%[2]s +Brigade):\n%s\n%s%s", line, tool, diff, stdout, stderr)

@@ -4,7 +4,9 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,6 +26,8 @@ func runCases(t *testing.T, server *servers.S3Server) {
 		"locks":       locksCopies,
 		"update":      updatesOnlyEqualNewerObjects,
 		"unproven":    locksOnlyProvenContent,
+		"rewrites":    rewritesOnlyHeaders,
+		"scripts":     sparesWhatOtherToolsSpare,
 		"rejections":  rejectsWhatCannotBeKept,
 	} {
 		t.Run(name, func(t *testing.T) { run(newWorld(t, server)) })
@@ -80,6 +84,54 @@ func updatesOnlyEqualNewerObjects(w *world) {
 	}
 }
 
+func rewritesOnlyHeaders(w *world) {
+	for _, flag := range []string{"--compare=size", "--update"} {
+		src, dst := w.bucket(account.Unversioned), w.bucket(account.Unversioned)
+		own := account.Object{
+			ContentType: "application/wasm", Headers: account.Headers{Language: "de"},
+			Metadata: map[string]string{"own": "1"}, Tags: map[string]string{"own": "1"},
+		}
+		for key, data := range map[string]string{"equal": "old", "edited": "new"} {
+			w.put(src, key, account.Object{Data: []byte("old")})
+			own.Data = []byte(data)
+			w.put(dst, key, own)
+		}
+		for _, n := range []int{1, 0} {
+			w.copies(n, "copy", w.url(src), w.url(dst), flag, "--cache-control", "no-cache")
+		}
+		all := w.histories(dst)
+		if v := all["equal"][0]; v.Headers != (account.Headers{CacheControl: "no-cache", Language: "de"}) ||
+			v.ContentType != own.ContentType || v.Metadata["own"] != "1" || !maps.Equal(v.Tags, own.Tags) {
+			w.Errorf("%s: the equal object is %#v, want its own values and the requested one", flag, v)
+		}
+		if v := all["edited"][0]; v.Headers != own.Headers {
+			w.Errorf("%s: the edited object is %#v, want it untouched", flag, v)
+		}
+	}
+}
+
+func sparesWhatOtherToolsSpare(w *world) {
+	file, dst := w.file("app.js", []byte("old")), w.bucket(account.Unversioned)
+	src := filepath.Dir(file)
+	touch := func(days int) { w.must(os.Chtimes(file, date(days), date(days))) }
+	touch(-1)
+	w.put(dst, "app.js", account.Object{Data: []byte("new")})
+	w.copies(0, "s3", "sync", src, w.url(dst), "--cache-control", "no-cache") // The object is newer.
+	w.copies(0, "s3", "sync", w.url(dst), src)                                // The file is older.
+	w.copies(0, "copy", src, w.url(dst), "--size-only", "--header-upload", "Cache-Control: no-cache")
+	touch(1)
+	w.copies(1, "s3", "sync", src, w.url(dst), "--cache-control", "max-age=1")
+	w.copies(0, "s3", "sync", src, w.url(dst), "--cache-control", "no-cache")
+	w.copies(1, "s3", "cp", file, strings.Replace(w.url(dst), "/?", "/x.html?", 1))
+	all := w.histories(dst)
+	if got := all["app.js"][0].Headers.CacheControl; got != "max-age=1" {
+		w.Errorf("Cache-Control = %q, want that of the run that copied the object", got)
+	}
+	if got := all["x.html"][0].ContentType; !strings.Contains(got, "javascript") {
+		w.Errorf("Content-Type of the renamed copy = %q, want that of the source's name", got)
+	}
+}
+
 func date(days int) time.Time { return time.Now().UTC().AddDate(0, 0, days).Truncate(time.Second) }
 
 func locksCopies(w *world) {
@@ -115,8 +167,10 @@ func locksCopies(w *world) {
 func locksOnlyProvenContent(w *world) {
 	src, dst := filepath.Dir(w.file("dump", []byte("data"))), w.bucket(account.Locked)
 	w.put(dst, "dump", account.Object{Data: []byte("junk")})
-	w.run(3, "not locked", "copy", src, w.url(dst), "--compare", "size", "--legal-hold")
-	w.copies(1, "copy", src, w.url(dst), "--compare", "size", "--legal-hold")
+	for range 2 {
+		w.run(0, "kept", "copy", src, w.url(dst), "--compare", "size", "--legal-hold")
+	}
+	w.copies(1, "copy", src, w.url(dst), "--legal-hold")
 	if versions := w.histories(dst)["dump"]; len(versions) != 2 || versions[0].Lock.LegalHold || !versions[1].Lock.LegalHold {
 		w.Errorf("the key has the versions %#v, want a hold on only the second of two", versions)
 	}

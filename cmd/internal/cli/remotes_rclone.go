@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -88,4 +89,22 @@ func (r rcloneRemotes) Warnings(name string) []string {
 		return warnings
 	}
 	return r.UserRemotes.Warnings(name)
+}
+
+// PointsElsewhere reports whether both the user and a configuration file of rclone have a remote with
+// the given name, and the two are on different servers. A remote that cannot be read counts as missing.
+func (e *Env) PointsElsewhere(file, name string) bool {
+	ours, _ := e.UserRemotes().Lookup(name)
+	theirs, _, _ := rcloneRemotes{e.UserRemotes(), file}.find(name)
+	if ours == nil || theirs == nil {
+		return false
+	}
+	server := func(d *remote.Definition) string {
+		_, host, hasScheme := strings.Cut(d.Endpoint, "://")
+		if !hasScheme {
+			host = d.Endpoint
+		}
+		return d.Provider + " " + strings.ToLower(strings.TrimSuffix(host, "/"))
+	}
+	return server(ours) != server(theirs)
 }

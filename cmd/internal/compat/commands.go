@@ -84,6 +84,12 @@ func (l *line) likeAWS() bool {
 // chooseCommand returns the name of Brigade's command, and adds the flags that give it the other
 // tool's defaults.
 func (l *line) chooseCommand() (string, error) {
+	if err := cmp.Or(l.checkAges(), l.useRcloneConfig()); err != nil {
+		return "", err
+	}
+	if l.compare == "always" && (l.seen["-I"] || l.seen["--ignore-times"] || l.seen["--no-check-dest"]) {
+		l.remove("--update") // rclone never gets as far as comparing the times.
+	}
 	if l.tool == Rclone {
 		if err := l.asRclone(); err != nil {
 			return "", err
@@ -132,16 +138,57 @@ func (l *line) chooseCommand() (string, error) {
 	return "sync", nil
 }
 
-// warnAboutHeaders warns if the line sets values that the other tools give only to the objects that
-// they copy. Deployment scripts rely on that, with several runs over one destination.
-func (l *line) warnAboutHeaders() {
+// spareUnchanged limits headers, metadata, tags and a customer key to the objects that are copied, as
+// the other tools do. Deployment scripts rely on that, with several runs over one destination.
+func (l *line) spareUnchanged() {
 	sets := slices.ContainsFunc(strings.Fields("header set-metadata set-tag cache-control content-type content-disposition "+
-		"content-encoding content-language expires"), l.has)
-	foreign := l.tool != 0 || slices.ContainsFunc(l.foreign, func(u use) bool { return u.Kind == Works })
-	if sets && foreign && l.compare != "always" && l.compare != "missing" {
-		l.warnings = append(l.warnings, "the headers, metadata and tags also apply to the unchanged objects that the filters select, "+
-			"which other tools leave alone")
+		"content-encoding content-language expires dst-sse-c-key"), l.has)
+	if sets && (l.tool != 0 || l.dialect == "" && l.changed) && l.compare != "always" {
+		l.flags, l.changed = slices.Insert(l.flags, 0, "--set=set.only_copied=true"), true // A later --set overrides it.
 	}
+}
+
+// isFor reports whether the line is known to be written for a tool or, if it names none, has a flag
+// that only this tool has.
+func (l *line) isFor(tool Tools) bool {
+	return l.tool == tool || l.tool == 0 && l.dialect == "" && slices.ContainsFunc(l.foreign, func(u use) bool { return u.Tools == tool })
+}
+
+// checkAges rejects an age limit with which rclone would select other objects to delete or overwrite.
+// In a bucket, it uses the time in an object's metadata, which listings do not show.
+func (l *line) checkAges() error {
+	moves := l.verb == "move" || l.verb == "moveto"
+	// A move may be rclone's without any sign of it. An upload is more recent than its content, so
+	// only --max-age then selects more.
+	applies := l.isFor(Rclone) && (l.has("min-age") || l.has("max-age")) || moves && l.tool == 0 && l.dialect == "" && l.has("max-age")
+	if !applies || l.seen["--use-server-modtime"] || len(l.places) == 0 || slices.Contains([]string{"ls", "size", "check", "plan"}, l.verb) {
+		return nil
+	}
+	deletesInBucket := len(l.places) == 2 && !isLocal(l.places[1]) && (l.verb == "sync" || l.has("delete"))
+	if isLocal(l.places[0]) && !deletesInBucket {
+		return nil
+	}
+	return errors.New("in a bucket, Brigade counts --min-age and --max-age from the upload, but rclone from the stored modification " +
+		"time, so other objects could be deleted or overwritten; add --use-server-modtime to accept the upload time")
+}
+
+// useRcloneConfig makes a line of rclone read the file that RCLONE_CONFIG names. It rejects a line
+// that may be rclone's if the file would send it to another server than Brigade's remote does.
+func (l *line) useRcloneConfig() error {
+	file := l.Getenv("RCLONE_CONFIG")
+	switch {
+	case file == "" || l.seen["--config"] || l.has("rclone-config"):
+	case l.tool == Rclone:
+		l.add("--rclone-config=" + file)
+	case l.tool == 0 && l.dialect == "":
+		for _, place := range l.places {
+			if ref, isRef := remote.ParseRef(place); isRef && l.PointsElsewhere(file, ref.Name) {
+				return fmt.Errorf("environment: the file in RCLONE_CONFIG has a remote %s with another server than Brigade's; "+
+					"add --patterns rclone to use the file, or unset the variable", ref.Name)
+			}
+		}
+	}
+	return nil
 }
 
 // isForeignCommand reports whether the line starts with the other tool's own command.
@@ -160,6 +207,11 @@ func (l *line) addDefaults() {
 	if !single {
 		l.choosePatterns()
 	}
+	// With --exact-timestamps, a download replaces every file whose time differs, like the default rule.
+	exact := l.seen["--exact-timestamps"] && isLocal(l.places[1])
+	if l.verb == "sync" && l.isFor(AWS) && !exact && !l.has("checksum") {
+		l.compare = cmp.Or(l.compare, "aws")
+	}
 	if l.tool&(AWS|MC) == 0 {
 		return
 	}
@@ -169,10 +221,6 @@ func (l *line) addDefaults() {
 		l.compare = cmp.Or(l.compare, "always")
 	case l.verb == "mirror":
 		l.compare = cmp.Or(l.compare, "missing")
-	}
-	if l.tool == AWS && l.verb == "sync" && !isLocal(l.places[0]) && isLocal(l.places[1]) && l.compare == "" && !l.seen["--exact-timestamps"] {
-		l.warnings = append(l.warnings, "unlike aws-cli, Brigade also downloads changed objects whose size is the same; "+
-			"add --exact-timestamps to confirm this")
 	}
 	if l.verb == "mirror" && l.has("watch") && l.has("delete") && !l.has("yes") {
 		l.add("--yes") // A watch cannot ask about each deletion. The limits still apply.
@@ -195,6 +243,8 @@ func (l *line) oneObject() (string, error) {
 	src, _ := splitOptions(l.places[0])
 	dst, options := splitOptions(l.places[1])
 	switch {
+	case l.has("include") || l.has("exclude"):
+		return "", errors.New("filters do not apply to a single object; omit them, or name its directory and add --recursive")
 	case src == "-":
 		return "", errors.New("standard input cannot be copied, because a copy is verified against its source; write it to a file first")
 	case dst == "-" && l.verb == "cp":
@@ -263,9 +313,6 @@ func (l *line) remove(args ...string) {
 func (l *line) asRclone() error {
 	if err := l.checkVariables(); err != nil {
 		return err
-	}
-	if file := l.Getenv("RCLONE_CONFIG"); file != "" && !l.seen["--config"] && !l.has("rclone-config") {
-		l.add("--rclone-config=" + file)
 	}
 	if l.has("backup-dir") {
 		return errors.New("flag --backup-dir: rclone's backup directory is outside DST, but Brigade's is inside it; " +

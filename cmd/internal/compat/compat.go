@@ -20,6 +20,9 @@ import (
 type Env struct {
 	Getenv   func(name string) string
 	IsRemote func(name string) bool
+	// PointsElsewhere reports whether both Brigade and a configuration file of rclone have a remote
+	// with this name, and the two are on different servers.
+	PointsElsewhere func(file, name string) bool
 }
 
 // line is a command line that is being translated.
@@ -89,7 +92,7 @@ func Translate(root *cobra.Command, env Env, args []string) (translated, warning
 	if err != nil {
 		return nil, nil, err
 	}
-	l.warnAboutHeaders()
+	l.spareUnchanged()
 	if !l.changed && name == l.verb {
 		return args, l.warnings, nil
 	}

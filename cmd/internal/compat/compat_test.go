@@ -25,6 +25,7 @@ func translator(t *testing.T) func(line string) (words []string, warnings string
 			variables[name], args = value, args[1:]
 		}
 		env := compat.Env{Getenv: func(name string) string { return variables[name] }, IsRemote: func(name string) bool { return name == "nas" }}
+		env.PointsElsewhere = func(file, name string) bool { return file == "other" && name == "nas" }
 		words, warnings, err := compat.Translate(root, env, args)
 		return words, strings.Join(warnings, "\n"), err
 	}
@@ -52,15 +53,15 @@ func TestTranslate(t *testing.T) {
 		"copy a s3://b --sse --acl private":            "copy a s3://b --dst-option=sse=AES256 --dst-option=acl=private",
 		"ls s3://b --endpoint-url http://h:1":          "ls s3://b?endpoint=http://h:1",
 		"copy s3://a b --sse-c --sse-c-key fileb://k":  "copy s3://a b --src-sse-c-key=file:k",
-		"copy a s3://b --attr Cache-Control=x;Owner=y": "copy a s3://b --cache-control=x --set-metadata=owner=y",
+		"copy a s3://b --attr Cache-Control=x;Owner=y": "copy a s3://b --set=set.only_copied=true --cache-control=x --set-metadata=owner=y",
 
-		"s3 sync a s3://b":                        "copy a s3://b --patterns=aws --copy-links",
-		"sync a s3://b --patterns aws":            "copy a s3://b --patterns aws --copy-links",
-		"BRIGADE_PATTERNS=aws sync a s3://b":      "copy a s3://b --copy-links",
+		"s3 sync a s3://b":                        "copy a s3://b --patterns=aws --copy-links --compare=aws",
+		"sync a s3://b --patterns aws":            "copy a s3://b --patterns aws --copy-links --compare=aws",
+		"BRIGADE_PATTERNS=aws sync a s3://b":      "copy a s3://b --copy-links --compare=aws",
 		"BRIGADE_PATTERNS=aws sync job.yaml":      "sync job.yaml",
-		"sync a s3://b --profile p":               "copy a s3://b?profile=p",
+		"sync a s3://b --profile p":               "copy a s3://b?profile=p --compare=aws",
 		"sync a nas:b --dryrun --patterns rclone": "sync a nas:b --patterns rclone --dry-run",
-		"s3 sync s3://a/x b --delete":             "sync s3://a/x/ b --delete --patterns=aws --prune-dirs=false",
+		"s3 sync s3://a/x b --delete":             "sync s3://a/x/ b --delete --patterns=aws --prune-dirs=false --compare=aws",
 		"--region r s3 cp a s3://b/100%":          "copyto a s3://b/100%25?region=r --compare=always",
 		"s3 cp d/a s3://b":                        "copyto d/a s3://b/a --compare=always",
 		"s3 cp s3://a/x%y .":                      "copyto s3://a/x%25y ./x%y --compare=always",
@@ -69,6 +70,17 @@ func TestTranslate(t *testing.T) {
 		"mv s3://a/x s3://b/":                     "moveto s3://a/x s3://b/x",
 		"s3 mv s3://a/x b --recursive":            "move s3://a/x/ b --patterns=aws --overwrite",
 		"s3 rm s3://a/x --recursive":              "rm s3://a/x/ --recursive --patterns=aws",
+
+		"s3 sync s3://a b --exact-timestamps":                    "copy s3://a b --patterns=aws",
+		"copy a nas:b --cache-control x":                         "copy a nas:b --cache-control x",
+		"BRIGADE_PATTERNS=rclone copy a nas:b --cache-control x": "copy a nas:b --set=set.only_copied=true --cache-control x",
+		"sync a b -u -I":                        "sync a b --compare=always",
+		"sync nas:a b --max-age 1d":             "sync nas:a b --max-age 1d",
+		"move nas:a b --min-age 1d":             "move nas:a b --min-age 1d",
+		"copy a nas:b --max-age 1d --fast-list": "copy a nas:b --max-age 1d",
+		"BRIGADE_PATTERNS=rclone rm nas:a --max-age 1d --use-server-modtime": "rm nas:a --max-age 1d",
+		"RCLONE_CONFIG=same copy a nas:b":                                    "copy a nas:b",
+		"RCLONE_CONFIG=other copy a nas:b --patterns rclone":                 "copy a nas:b --patterns rclone --rclone-config=other",
 
 		"mirror nas/a ./b":                       "copy nas:a ./b --patterns=mc --compare=missing",
 		"mirror --overwrite --remove nas/a/x /b": "sync nas:a/x/ /b --delete --patterns=mc --compare=default",
@@ -103,6 +115,13 @@ func TestTranslateRejects(t *testing.T) {
 		"s3 mv . s3://b":                                 "add --recursive",
 		"s3 rm s3://b/x --exclude y":                     "need --recursive",
 		"s3 cp - s3://b/x":                               "standard input",
+		"rm nas:a --max-age 1d --patterns rclone":        "--use-server-modtime",
+		"move nas:a b --max-age 1d":                      "--use-server-modtime",
+		"sync a nas:b --min-age 1d --fast-list":          "--use-server-modtime",
+		"RCLONE_CONFIG=other copy a nas:b":               "another server",
+		"rm -r nas:a --max-delete 0":                     "--dry-run",
+		"s3 cp a s3://b/c --exclude x":                   "single object",
+		"cat nas:a/b --head 1":                           "head -c",
 		"s3 ls":                                          "brigade ls",
 		"s3 sync a s3://b --unheard-of x":                "unknown flag: --unheard-of",
 		"mirror --remove /a minio/b":                     "no remote is named minio",

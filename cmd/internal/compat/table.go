@@ -91,6 +91,7 @@ func Flags() []Flag {
 		works(Rclone, "--immutable", "--compare missing").by(immutable).
 			warns("changed objects are skipped as in rclone, but do not fail the run; find them with brigade check"),
 		works(MC, "--overwrite --force", "--compare default").by(overwrite),
+		works(AWS, "--exact-timestamps", "--compare default").by(func(*line, string) error { return nil }), // see addDefaults
 		works(Rclone, "-u", "--update"),
 		works(Rclone, "--download", "--verify reread"),
 		works(Rclone, "--combined=", "--verbose").by(combined),
@@ -121,6 +122,8 @@ func Flags() []Flag {
 		rejected(MC, "--exclude-bucket=", "use --all-buckets with --set buckets.exclude=PATTERN"),
 		rejected(MC, "--exclude-storageclass=", "filters cannot see the storage class; to skip archived objects, use --set archived=skip"),
 		rejected(MC, "--active-active --multi-master", "Brigade copies in one direction only; use the server's replication"),
+		rejected(Rclone, "--head= --tail= --offset= --count=", "cat reads the whole object, to verify it; pipe its output to head -c or tail -c"),
+		harmless(Rclone, "--use-server-modtime", "Brigade always uses the upload time; an age limit in a bucket requires this flag as consent"),
 		works(AWS, "--ignore-glacier-warnings", "--set archived=skip"),
 
 		// Deleting.
@@ -234,9 +237,9 @@ func Flags() []Flag {
 		harmless(AWS, "--no-progress --progress-frequency= --progress-multiline --output= --no-cli-pager", printing),
 		harmless(Rclone|AWS, "--color=", printing),
 		harmless(MC, "--no-color --summary --disable-pager --dp", printing),
-		harmless(Rclone, "--s3-no-check-bucket --gcs-no-check-bucket --gcs-bucket-policy-only --use-server-modtime --no-update-modtime "+
+		harmless(Rclone, "--s3-no-check-bucket --gcs-no-check-bucket --gcs-bucket-policy-only --no-update-modtime "+
 			"--no-update-dir-modtime --no-gzip-encoding --no-unicode-normalization -R", already),
-		harmless(AWS, "--exact-timestamps --force-glacier-transfer --validate-same-s3-paths --checksum-mode=", already),
+		harmless(AWS, "--force-glacier-transfer --validate-same-s3-paths --checksum-mode=", already),
 		harmless(Rclone, "--ignore-checksum --s3-disable-checksum --s3-no-head --s3-no-head-object --local-no-check-updated",
 			"it only skips a check; Brigade still verifies each copy"),
 		harmless(MC, "--md5", already),

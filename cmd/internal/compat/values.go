@@ -79,6 +79,8 @@ func maxDelete(l *line, text string) error {
 	case l.verb == "move" || l.verb == "moveto" || l.verb == "mv":
 		return errors.New("a move deletes every object that it has copied; to limit it, use --stop-after objects=N")
 	case l.neverDeletes():
+	case n == 0 && l.verb == "rm":
+		return errors.New("0 allows no deletion; to see what would be deleted, use --dry-run")
 	case n == 0:
 		l.add("--set=delete.mode=plan")
 		l.warnings = append(l.warnings, "--max-delete 0: deletions are only listed, and do not fail the run")

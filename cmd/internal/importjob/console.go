@@ -96,6 +96,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	c.warnAmbiguous(r.Summary.Ambiguous)
 	c.flags.namesLeftOut = c.warnLeftOut(c.flags, result.NonObjects(), r.Summary.Filtered[store.ReasonSymlink])
 	c.warnSettings(r)
+	c.warnKeptRecent(r)
 	c.hintAtFailures(result)
 	if j.State == fsm.Paused {
 		const format = "%s is paused: %s; its state is saved, so run the same command to resume"
@@ -137,6 +138,14 @@ func (c *console) warnSettings(r *render.Report) {
 	}
 	for _, warning := range render.SettingsWarnings(&r.Job, r.BucketsHint) {
 		c.Warnf("%s", warning)
+	}
+}
+
+// warnKeptRecent warns about objects that were too new to delete, if --quiet hides the report.
+func (c *console) warnKeptRecent(r *render.Report) {
+	if n := r.Summary.KeptFor[audit.KeptRecent] + r.Summary.ExtraFor[audit.KeptRecent]; n > 0 && c.flags.quiet {
+		c.Warnf("kept %s written during this pass or just before it; the next run can delete such objects",
+			display.Plural(n, "extra object that was", "extra objects that were"))
 	}
 }
 
