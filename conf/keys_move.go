@@ -2,7 +2,6 @@ package conf
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -18,7 +17,6 @@ const ReplacedDir = ".brigade-replaced/"
 const (
 	defaultMoveAge = 10 * time.Second
 	maxMoveAge     = 10 * time.Minute // A task waits for this long.
-	maxLossKinds   = 32
 )
 
 func moveKeys() []key {
@@ -56,12 +54,17 @@ func MoveAge(m fsm.MoveSpec) time.Duration {
 	return d
 }
 
-var lossKindName = regexp.MustCompile(`^[a-z][a-z -]{0,63}$`)
+// knownLosses holds the values of move.accept_loss: "all", and the kinds that record.LossKind can return
+// for an object.
+var knownLosses = []string{
+	"all", "access", "directory xattrs", "encryption", "hard link", "hard link not restored", "header", "legal hold",
+	"lock", "marker content", "metadata", "more", "mtime", "older versions", "owner", "permissions", "retention",
+	"storage class", "tag", "website redirect", "xattr", "xattrs",
+}
 
-// lossKinds parses move.accept_loss. Providers name kinds of their own, so any name is valid. A
-// misspelled one accepts nothing.
+// lossKinds parses move.accept_loss.
 func (v value) lossKinds() (kinds []string, bad *problem) {
-	const allowed = `all, or up to 32 kinds of properties as a report names them, such as [tag, "hard link"]`
+	allowed := "any of: " + strings.Join(knownLosses, ", ")
 	if v.kind == scalar && strings.TrimSpace(v.text) == "" {
 		return nil, nil
 	}
@@ -69,18 +72,14 @@ func (v value) lossKinds() (kinds []string, bad *problem) {
 	for _, e := range entries {
 		for kind := range strings.SplitSeq(e.text, ",") {
 			kind = strings.ToLower(strings.TrimSpace(kind))
-			if !lossKindName.MatchString(kind) {
+			if !slices.Contains(knownLosses, kind) {
 				return nil, &problem{fmt.Sprintf("%.100q is not a kind of property", kind), allowed}
 			}
 			kinds = append(kinds, kind)
 		}
 	}
 	slices.Sort(kinds)
-	kinds = slices.Compact(kinds)
-	if len(kinds) > maxLossKinds {
-		return nil, &problem{fmt.Sprintf("too many kinds (%d)", len(kinds)), allowed}
-	}
-	return kinds, bad
+	return slices.Compact(kinds), bad
 }
 
 // checkMove rejects the keys with which a move could lose data, and gives it a backup directory.

@@ -26,6 +26,7 @@ func TestMoveRejectsUnsafeKeys(t *testing.T) {
 		move + "preserve: {dir_times: true}":    "preserve.dir_times",
 		"move: {prune_dirs: true}":              "move.prune_dirs",
 		"move: {enabled: true, min_age: 1h}":    "move.min_age",
+		"move: {enabled: true, accept_loss: x}": "move.accept_loss",
 		"move: {enabled: true, accept_loss: 7}": "move.accept_loss",
 	} {
 		if _, err := parseMove(text); err == nil || !strings.Contains(err.Error(), key) {

@@ -65,6 +65,9 @@ func (a *Env) warnHazards(j *fsm.Job, o *Opened) {
 	}
 	if s := o.Preflight.Survey; o.Spec.Move.Enabled && s != nil && s.Source.AddsVersions() {
 		a.Warnf("%s keeps versions, so moving frees no space until a lifecycle rule removes them", o.Sides.Source.At.Bucket)
+	} else if o.Spec.Move.Enabled && !deletesConditionally(o.Work.Source) {
+		a.Warnf("the server of %s may ignore the condition of a deletion, so an object that is overwritten just as it is "+
+			"moved can be lost; write only new keys, or turn on versioning", o.Sides.Source.At.Bucket)
 	}
 	var settings []fsm.BucketSetting
 	if j.Bucket != nil {

@@ -5,6 +5,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // moveOf converts a job's move settings to the engine's representation. It returns nil if the job
@@ -24,4 +25,12 @@ func checkMovedSource(job *conf.Job, source *Side) error {
 			"links=follow cannot be used with move, which would delete the files that the links point to", "links=keep"))
 	}
 	return nil
+}
+
+// deletesConditionally reports whether a store is known to keep an object that changes just before a
+// move deletes it.
+func deletesConditionally(s store.Source) bool {
+	_, files := s.(store.FileRemover)
+	_, conditional := s.(store.ConditionalDeleter)
+	return files || conditional && !store.MayIgnoreHeaders(s)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/tree"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/fsutil"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job"
 	fakes3 "github.com/bucketbrigade/brigade/test/fakes/s3"
@@ -114,6 +115,72 @@ func TestMoveRepeats(t *testing.T) {
 	wantAtSource(b, "three passes", 0)
 }
 
+func TestLaterJobsKeepTheOnlyCopy(t *testing.T) {
+	t.Parallel()
+	b := moveBench(t)
+	b.Write("reused", "old")
+	b.Run(exitcode.OK, "move", b.Src, b.Dst, atOnce, "--yes")
+	b.Write("reused", "new content")
+	if stdout, _ := b.Run(exitcode.OK, "sync", b.Src, b.Dst, "--dry-run", "--exclude=reused"); strings.Contains(stdout, "would delete") {
+		t.Errorf("sync --dry-run would delete moved objects, want them kept:\n%s", stdout)
+	}
+	for _, command := range [][]string{{"copy"}, {"sync", "--yes"}, {"check", "--repair"}} {
+		code := tree.Run(t.Context(), b.App, append(command, b.Src, b.Dst))
+		if got, _ := os.ReadFile(filepath.Join(b.Dst, "reused")); code == exitcode.OK || string(got) != "old" {
+			t.Fatalf("%v exited with %d and left %q, want a failure and the moved object", command, code, got)
+		}
+	}
+	before := filesIn(b.Dst)
+	b.Run(exitcode.OK, "copy", b.Src, b.Dst, "--backup-dir=saved")
+	if got := filesIn(b.Dst); got != before+1 {
+		t.Errorf("after a copy with --backup-dir, the destination has %d files, want %d", got, before+1)
+	}
+}
+
+func TestOppositeMovesDoNotRunTogether(t *testing.T) {
+	t.Parallel()
+	b := moveBench(t)
+	b.Run(exitcode.OK, "move", b.Src, b.Dst, atOnce, "--yes")
+	marks, _ := filepath.Glob(filepath.Join(b.Env["XDG_STATE_HOME"], "brigade", "jobs", "*", "moves"))
+	if len(marks) != 1 {
+		t.Fatalf("found the moves %q, want one", marks)
+	}
+	lock, err := os.Open(filepath.Join(filepath.Dir(marks[0]), job.LockName))
+	if err != nil || fsutil.LockFile(lock) != nil {
+		t.Fatalf("cannot lock the first move: %v", err)
+	}
+	stdout, stderr := b.Run(exitcode.Fatal, "move", b.Dst, b.Src, atOnce, "--yes")
+	output.Contains(t, "refusal", stdout+stderr, "opposite direction")
+	_ = lock.Close()
+	b.Run(exitcode.OK, "move", b.Dst, b.Src, atOnce, "--yes")
+}
+
+func TestMoveOfAListRecoversAFile(t *testing.T) {
+	t.Parallel()
+	b := moveBench(t)
+	b.Write(".brigade-moving-f", "text")
+	list := filepath.Join(t.TempDir(), "list")
+	if err := os.WriteFile(list, []byte("f\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	b.Run(exitcode.OK, "move", b.Src, b.Dst, atOnce, "--yes", "--files-from", list)
+	if _, err := os.Stat(filepath.Join(b.Dst, "f")); err != nil {
+		t.Errorf("the file was not moved under its own name: %v", err)
+	}
+}
+
+func TestMoveWarnsOfUnconditionalDeletions(t *testing.T) {
+	t.Parallel()
+	b := moveBench(t)
+	bucket, _ := startBucket(t)
+	const warning = "may ignore the condition"
+	if _, stderr := b.Run(exitcode.OK, "move", b.Src, bucket, atOnce, "--yes"); strings.Contains(stderr, warning) {
+		t.Errorf("a move of files printed %q, want no warning", stderr)
+	}
+	_, stderr := b.Run(exitcode.OK, "move", bucket, b.Dst, atOnce, "--yes", "--accept-loss=all")
+	output.Contains(t, "warning", stderr, warning)
+}
+
 // startBucket starts an S3 server, and returns a location in it and the number of requests that may
 // have changed something.
 func startBucket(t *testing.T) (location string, writes *atomic.Int64) {
@@ -206,6 +273,8 @@ func TestClusterMovesOnlyIfAllowed(t *testing.T) {
 	operator(exitcode.OK, "run", "j")
 	n.Eventually("the files are moved", func() bool { d := n.Status("j"); return d.State == fsm.Succeeded && d.Objects.Moved == 10 })
 	output.Contains(t, "status", operator(exitcode.OK, "status", "j"), "10 deleted from the source")
+
+	output.Contains(t, "move back", operator(exitcode.Usage, "add", n.Dst, n.Src, "--move", "--yes"), "opposite direction")
 
 	// A derived job never moves, so it needs no permission.
 	n.Run(exitcode.OK, "ctl", "set", "allow_move=off")

@@ -64,7 +64,12 @@ func (im *Importer) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	if old := im.outdated.Load(); old != nil { // PassStart is the present time by the source's clock.
 		work.FollowOutdated(work.PassStart.Add(-time.Since(time.Unix(0, old.Started))))
 	}
-	if err := im.accountForMoves(ctx, o); err != nil {
+	if work.Move != nil && o.Preflight.Ends != nil {
+		if err := im.announceMove(o.Preflight.Ends); err != nil {
+			return err
+		}
+	}
+	if err := im.accountForMoves(ctx, work, o.Preflight.Ends); err != nil {
 		return err
 	}
 	return checkPendingDeletes(j, work)

@@ -196,6 +196,8 @@ func (b *builder) objectCause(code string) string {
 		return CauseStricter
 	case (code == CodeEncryption || code == CodeRedirects) && b.Survey.PassMode() == fsm.ModeHistories:
 		return CauseFixedInVersions
+	case b.spec.Move.Enabled && (lock || code == CodeVersions || code == "object.hard_link"):
+		return CauseNotStored // A move rejects the keys that would preserve these.
 	case optional && !requested:
 		return CauseNotRequested
 	case b.Survey != nil && (code == CodeVersions && b.Survey.NoHistories || lock && b.Survey.NoLocks):

@@ -1,6 +1,6 @@
 // Package moved lets later jobs account for the objects that a move has deleted from its source. A
-// verify job compares the destination with their records, a job that deletes keeps them, and a move
-// does not miss the listed keys that it has already moved.
+// verify job compares the destination with their records, a job that copies neither deletes nor
+// overwrites them, and a move does not miss the listed keys that it has already moved.
 package moved
 
 import (
@@ -26,9 +26,6 @@ const (
 	blockObjects = 1000
 )
 
-// keepReason is the reason why a job that deletes keeps a moved object.
-const keepReason = "it was moved here from the source, so this may be its only copy"
-
 // Mover is a job that may have moved objects.
 type Mover struct {
 	Job   *fsm.Job
@@ -51,7 +48,10 @@ func MoversIn(state *fsm.State, spool record.Spool, ends *fsm.Ends) (movers []Mo
 
 // Concerns reports whether moved objects matter to a job.
 func Concerns(work *transfer.Job) bool {
-	return work.Deletes != nil || work.Move != nil && work.List != nil || work.Type == transfer.TypeVerify && work.Histories == nil
+	if work.Move != nil {
+		return work.List != nil
+	}
+	return work.Deletes != nil || work.Destination != nil && work.Histories == nil
 }
 
 // Account makes a job aware of the objects that the movers have moved.
@@ -66,12 +66,10 @@ func Account(ctx context.Context, work *transfer.Job, movers []Mover) error {
 			_, found := set.find(key)
 			return found
 		}
-	case work.Deletes != nil:
-		work.Deletes.Moved = func(key string) string {
-			if _, found := set.find(key); found {
-				return keepReason
-			}
-			return ""
+	case work.Type == transfer.TypeCopy:
+		work.OnlyCopy = set.mayBe
+		if work.Deletes != nil {
+			work.Deletes.Moved = set.keepReason
 		}
 	case work.Source.Abilities().Order == store.OrderBytes:
 		work.Source = &source{work.Source, set}
@@ -188,4 +186,19 @@ func (s *set) find(key string) (o store.Object, found bool) {
 		return rest[0], true
 	}
 	return o, false
+}
+
+// keepReason returns the reason why a job that deletes keeps key, or "".
+func (s *set) keepReason(key string) string {
+	if _, found := s.find(key); found {
+		return "it was moved here from the source, so this may be its only copy"
+	}
+	return ""
+}
+
+// mayBe reports whether a destination object may be the one that was moved to its key. Times and
+// ETags can change while the content stays, so only another size rules that out.
+func (s *set) mayBe(o *store.Object) bool {
+	was, found := s.find(o.Key)
+	return found && was.Kind != store.KindDir && (was.Size == o.Size || was.Kind == store.KindSymlink)
 }

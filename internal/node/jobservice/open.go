@@ -79,6 +79,9 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 		if why := svc.forbidsMove(""); why != "" {
 			return errors.New(why)
 		}
+		if why := svc.opposesMove(j.Root(), o.Preflight.Ends); why != "" { // The two were submitted at the same time.
+			return errors.New(why)
+		}
 		o.Work.Move.Forbids = svc.forbidsMove
 	}
 	if svc.forbidsLock(&o.Spec) {
@@ -100,12 +103,34 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	svc.Machine.Read(func(s *fsm.State) { records = s.Destinations() })
 	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, records, &o.Preflight.Ends.Destination)
 	o.Preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&o.Spec).List}).List
-	if !moved.Concerns(o.Work) {
+	return svc.accountForMoves(ctx, o.Work, o.Preflight.Ends)
+}
+
+// accountForMoves makes a job aware of the objects that the cluster has moved between its ends.
+func (svc *Service) accountForMoves(ctx context.Context, work *transfer.Job, ends *fsm.Ends) error {
+	if !moved.Concerns(work) {
 		return nil
 	}
 	var movers []moved.Mover
-	svc.Machine.Read(func(s *fsm.State) { movers = moved.MoversIn(s, svc.Spool, o.Preflight.Ends) })
-	return moved.Account(ctx, o.Work, movers)
+	svc.Machine.Read(func(s *fsm.State) { movers = moved.MoversIn(s, svc.Spool, ends) })
+	return moved.Account(ctx, work, movers)
+}
+
+// opposesMove returns the reason why the job id must not move objects between ends, or "". Finished
+// moves count too, because they can be run again.
+func (svc *Service) opposesMove(id string, ends *fsm.Ends) string {
+	var jobs []*fsm.Job
+	svc.Machine.Read(func(s *fsm.State) { jobs = s.AllJobs(id) })
+	others := map[string][]*fsm.Ends{}
+	for _, j := range jobs {
+		if j.Limits.Move && j.Root() != id {
+			others[j.Root()] = append(others[j.Root()], j.Ends, job.LocateStored(j))
+		}
+	}
+	if other := moved.Opposite(ends, others); other != "" {
+		return "job " + other + " moves objects in the opposite direction, so both could delete the same data; remove it first"
+	}
+	return ""
 }
 
 // guardTTL is how long the result of guardWithoutRecords is cached.

@@ -71,7 +71,7 @@ func (svc *Service) planUntil(ctx context.Context, r client.PlanRequest, deadlin
 	survey := &plan.Survey{
 		Env: svc.Env, Job: j, Sides: sides, Concurrency: max(1, svc.Concurrency), Memory: planMemory,
 		Spool: svc.Spool, Deadline: deadline,
-		Prepare: func(_ context.Context, work *transfer.Job, found protocol.Preflight) error {
+		Prepare: func(ctx context.Context, work *transfer.Job, found protocol.Preflight) error {
 			origin, err := place.NewOrigin(svc.Self.ID, found.Source, found.Destination, nil)
 			if err != nil {
 				return err
@@ -80,7 +80,7 @@ func (svc *Service) planUntil(ctx context.Context, r client.PlanRequest, deadlin
 			if work.Deletes != nil {
 				work.Deletes.Others = svc.guardWithoutRecords(&fsm.Job{ID: j.ID, Spec: spec, Origin: origin})
 			}
-			return err
+			return cmp.Or(err, svc.accountForMoves(ctx, work, found.Ends))
 		},
 	}
 	forecast, err := survey.Forecast(ctx, opts)

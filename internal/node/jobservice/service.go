@@ -5,8 +5,10 @@ package jobservice
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/base64"
+	"encoding/json"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api"
@@ -109,6 +111,9 @@ func (svc *Service) parse(ctx context.Context, text []byte, before *fsm.Spec) (*
 	if err := svc.Env.CheckSupported(ctx, j, sides); err != nil {
 		return nil, job.Sides{}, err
 	}
+	if err := svc.rejectOppositeMove(j, sides, before); err != nil {
+		return nil, job.Sides{}, err
+	}
 	list, err := job.ListOf(j, sides)
 	if err != nil {
 		return nil, job.Sides{}, err
@@ -206,4 +211,20 @@ func (svc *Service) Description(j *fsm.Job) (any, error) {
 	shown := job.Describe(spec)
 	shown.Source.URL, shown.Filter.KeysFrom = job.RedactedURL(shown.Source.URL), store.RedactURLs(shown.Filter.KeysFrom)
 	return shown, nil
+}
+
+// rejectOppositeMove returns an error if j is a move that another job reverses. before is as in parse.
+func (svc *Service) rejectOppositeMove(j *conf.Job, sides job.Sides, before *fsm.Spec) error {
+	if !j.Move.Enabled {
+		return nil
+	}
+	spec, err := json.Marshal(job.SpecOf(j, sides))
+	if err != nil {
+		return err
+	}
+	id := cmp.Or(before, &j.Spec).ID
+	if why := svc.opposesMove(id, job.LocateStored(&fsm.Job{ID: id, Spec: spec})); why != "" {
+		return j.Fail("move.enabled", "is set, but "+why, "")
+	}
+	return nil
 }

@@ -1,0 +1,39 @@
+package moved
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// Opposite returns the ID of one of the other moves that, alone or through more of them, brings objects
+// from the destination of own back to its source. It returns "" if there is none. Such moves must not
+// run together, because each could prove the other's object as its copy, and then delete its own.
+func Opposite(own *fsm.Ends, others map[string][]*fsm.Ends) string {
+	if own == nil {
+		return ""
+	}
+	ids, seen := slices.Sorted(maps.Keys(others)), map[*fsm.Ends]bool{nil: true}
+	for reached := []*fsm.Ends{own}; len(reached) > 0; reached = reached[1:] {
+		for _, id := range ids {
+			for _, next := range others[id] {
+				if seen[next] || !overlap(&reached[0].Destination, &next.Source) {
+					continue
+				}
+				if overlap(&next.Destination, &own.Source) {
+					return id
+				}
+				seen[next], reached = true, append(reached, next)
+			}
+		}
+	}
+	return ""
+}
+
+// overlap reports whether one location may contain the other.
+func overlap(a, b *fsm.Location) bool {
+	return a.Server == b.Server && (a.Machine == b.Machine || a.Machine == "" || b.Machine == "") &&
+		(bytes.HasPrefix(a.Path, b.Path) || bytes.HasPrefix(b.Path, a.Path))
+}
