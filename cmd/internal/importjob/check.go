@@ -74,7 +74,7 @@ func hasOnlyExtras(j *fsm.Job) bool {
 }
 
 // adviseRepair prints how to resolve the differences that a check found.
-func (c *console) adviseRepair(p *render.Printer, j *fsm.Job) {
+func (c *console) adviseRepair(p *render.Printer, j *fsm.Job, afterMove bool) {
 	if c.flags.command != checkCommand || j.State == fsm.Paused {
 		return
 	}
@@ -89,6 +89,10 @@ func (c *console) adviseRepair(p *render.Printer, j *fsm.Job) {
 	}
 	if n := job.Repairable(j); n > 0 && !c.flags.repair {
 		p.Line("")
+		if afterMove {
+			p.Line("a repair cannot restore the objects that were moved, because the source no longer has them")
+			return
+		}
 		p.Line("to copy the %s again, run %s", display.Plural(n, "missing or different object", "missing or different objects"), c.CommandWith("--repair"))
 	}
 }

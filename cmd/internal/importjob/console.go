@@ -164,7 +164,7 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 	}
 	if !c.flags.json {
 		p := &render.Printer{W: to, Err: r.Write(to)}
-		c.adviseRepair(p, result.Job)
+		c.adviseRepair(p, result.Job, result.AfterMove)
 		c.printRaiseLimits(p, result)
 		return p.Err
 	}

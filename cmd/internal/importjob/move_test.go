@@ -130,6 +130,8 @@ func TestLaterJobsKeepTheOnlyCopy(t *testing.T) {
 			t.Fatalf("%v exited with %d and left %q, want a failure and the moved object", command, code, got)
 		}
 	}
+	stdout, _ := b.Run(exitcode.Differs, "check", b.Src, b.Dst)
+	output.Contains(t, "advice", stdout, "a repair cannot restore")
 	before := filesIn(b.Dst)
 	b.Run(exitcode.OK, "copy", b.Src, b.Dst, "--backup-dir=saved")
 	if got := filesIn(b.Dst); got != before+1 {

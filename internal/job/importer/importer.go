@@ -132,7 +132,9 @@ type Importer struct {
 	gate       deleteGate
 	completing atomic.Bool // Complete has protected the destination, or is about to
 	single     atomic.Bool // the source is a single object
-	hashed     atomic.Bool // the destination hashes objects before it writes them
+	// afterMove is set if a move has deleted objects from the source of the job.
+	afterMove atomic.Bool
+	hashed    atomic.Bool // the destination hashes objects before it writes them
 }
 
 // New resolves and validates a job, and assigns it the default ID if it has none. The Importer

@@ -106,5 +106,6 @@ func (im *Importer) accountForMoves(ctx context.Context, work *transfer.Job, end
 		}
 		s.Machine.Read(func(state *fsm.State) { movers = append(movers, moved.MoversIn(state, s.Spool, ends)...) })
 	}
+	im.afterMove.Store(len(movers) > 0)
 	return moved.Account(ctx, work, movers)
 }

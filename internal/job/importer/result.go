@@ -18,6 +18,8 @@ type Result struct {
 	// HashedBeforeWrite reports that the destination computed checksums before writing, and did not
 	// read the data back.
 	HashedBeforeWrite bool
+	// AfterMove is set if the job has accounted for objects that a move deleted from its source.
+	AfterMove bool
 
 	Buckets *client.BucketSummary // nil unless the job is a parent
 
@@ -38,7 +40,7 @@ type Result struct {
 // collect reads the records of a pass, and writes the report files into the state directory.
 func (im *Importer) collect(j *fsm.Job, run audit.RunStats) (r *Result, err error) {
 	r = &Result{
-		Job: j, Run: run, Resumed: j.Pass == im.resumed, HashedBeforeWrite: im.hashed.Load(),
+		Job: j, Run: run, Resumed: j.Pass == im.resumed, HashedBeforeWrite: im.hashed.Load(), AfterMove: im.afterMove.Load(),
 		LossesFile: filepath.Join(im.paths.dir, audit.LossesFile), im: im,
 	}
 	ctx, spool := im.stop.Hard, im.engine.spool
