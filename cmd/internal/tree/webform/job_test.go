@@ -76,6 +76,21 @@ func TestEditKeepsConcurrentChanges(t *testing.T) {
 	question.submit("do", "save-deleting").get("/jobs/j/edit").holds("delete.mode", "apply")
 }
 
+func TestMoveNeedsPermissionAndWarns(t *testing.T) {
+	const warning = "deletes each source object"
+	n := treetest.StartNode(t)
+	b := openTab(t, n)
+	form := b.get("/new").submit("id", "j", "source.url", n.Src, "destination.url", n.Dst, "move.enabled", "true", "move.min_age", "0s")
+	form.submit("do", "plan").rejects("move.enabled").shows("allow_move")
+	n.Run(0, "ctl", "set", "allow_move=on")
+	form.submit("do", "plan").shows(warning).submit("do", "start")
+	n.Reaches("j", fsm.Succeeded)
+	n.Eventually("the page counts the moved objects", func() bool {
+		return strings.Contains(b.get("/jobs/j").body, "deleted from the source <b>10<")
+	})
+	b.get("/jobs/j/edit").submit("do", "save", "filter.exclude", "tmp/").shows(warning).submit("do", "save-deleting").shows("Configuration saved.")
+}
+
 func TestJobSecretsAreUsedButNeverShown(t *testing.T) {
 	n, s3 := treetest.StartNode(t), servers.StartVersityGW(t)
 	b := openTab(t, n, s3.SecretKey)
