@@ -412,7 +412,8 @@ func TestSettings(t *testing.T) {
 		}
 	}
 	want := map[string]string{settings.MaxTasks: "set 16", settings.LogLevel: "set debug", settings.MaxJobs: "default unlimited", settings.Stall: "default 5m",
-		settings.Memory: "default set per node", settings.Archived: "default 5m", settings.Level: "default highest that all nodes support"}
+		settings.Memory: "default set per node", settings.Archived: "default 5m", settings.Level: "default highest that all nodes support",
+		"allow_move": "default off", "allow_compliance_lock": "default off"}
 	if d := cmp.Diff(want, origins); d != "" {
 		t.Errorf("setting origins mismatch (-want +got):\n%s", d)
 	}

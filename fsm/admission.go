@@ -22,6 +22,8 @@ type Guard struct {
 	Protected Spans `json:"protected,omitempty" level:"3"`
 	// Shared holds the keys that the job does not delete, because other jobs copy to them.
 	Shared Spans `json:"shared,omitempty" level:"3"`
+	// Moved is set if another job has moved objects from the same source to the same destination.
+	Moved bool `json:"moved,omitempty" level:"3"`
 }
 
 // Equal reports whether two guards, which may be nil, are the same.
@@ -77,8 +79,12 @@ func (list destinations) guardOf(job string, own *Ends) *Guard {
 			if w.Protected != 0 {
 				g.Since, g.Protected = min(cmp.Or(g.Since, w.Protected), w.Protected), g.Protected.with(prefix, w.Job)
 			}
-			if !w.is(job) && !w.Disowned && !own.duplicates(&w.Source, &d.At) {
-				g.Shared = g.Shared.with(prefix, w.Job)
+			if w.is(job) || w.Disowned {
+				continue
+			}
+			same := own.duplicates(&w.Source, &d.At)
+			if !same || w.Moves { // The source no longer shows which objects a move has put here.
+				g.Shared, g.Moved = g.Shared.with(prefix, w.Job), g.Moved || same
 			}
 		}
 	}

@@ -97,6 +97,9 @@ type Writer struct {
 	Filter  string `json:"filter,omitempty" level:"3"`
 	// Found is set in the entry of a verify job. Left is then the index of its latest difference.
 	Found *Finding `json:"found,omitempty" level:"3"`
+	// Moves is set once the job has begun a pass that deletes source objects, which leaves their only
+	// copies here.
+	Moves bool `json:"moves,omitempty" level:"3"`
 }
 
 // is reports whether w is the current entry of the job with the given ID.
@@ -180,10 +183,10 @@ func (s *State) updateWriter(job *Job, change func(*Writer)) {
 	}
 	was := writers[i]
 	w := &writers[i]
-	w.Source, w.Inode = job.Ends.Source, job.Ends.Inode
+	w.Source, w.Inode, w.Moves = job.Ends.Source, job.Ends.Inode, w.Moves || job.Limits.Move
 	change(w)
 	restricts := was.Source.compare(&w.Source) != 0 || !was.Source.sameStorage(&w.Source) ||
-		was.Left != w.Left || was.Protected != w.Protected
+		was.Left != w.Left || was.Protected != w.Protected || was.Moves != w.Moves
 	if !reflect.DeepEqual(&was, w) {
 		s.destinations = s.destinations.with(at, writers)
 	}

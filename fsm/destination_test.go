@@ -192,3 +192,18 @@ func TestOverlappingFindsExactlyTheRelatedPaths(t *testing.T) {
 		}
 	}
 }
+
+func TestMovedObjectsAreSharedWithJobsOfTheSameSource(t *testing.T) {
+	b, ends := located(t), endsAt("src/", "dst/")
+	move := submit("m")
+	move.Limits.Move = true
+	b.must(submit("c"), move)
+	b.copyPass("j", ends, Counts{})
+	b.copyPass("c", ends, Counts{})
+	b.wantGuard("j", "k", "", "")
+	b.copyPass("m", ends, Counts{})
+	b.wantGuard("j", "k", "", "m")
+	if !b.job("c").Guard.Moved || b.job("m").Guard != nil {
+		t.Errorf("the guards of the copy and the move = %+v and %+v, want only the first, with Moved", b.job("c").Guard, b.job("m").Guard)
+	}
+}

@@ -103,6 +103,10 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	svc.Machine.Read(func(s *fsm.State) { records = s.Destinations() })
 	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, records, &o.Preflight.Ends.Destination)
 	o.Preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&o.Spec).List}).List
+	if j.Guard != nil && j.Guard.Moved && o.Work.BackupDir == "" && svc.Machine.ShowsView() {
+		return errors.New("this node does not replicate the Raft log, so it cannot tell which objects at the destination " +
+			"another job has moved there; set backup_dir to let it take part")
+	}
 	return svc.accountForMoves(ctx, o.Work, o.Preflight.Ends)
 }
 
