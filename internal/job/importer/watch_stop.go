@@ -39,10 +39,13 @@ func (w *watchRun) finishChanges() WatchStatus {
 	ctx, cancel := context.WithTimeout(w.stop.Hard, finishTimeout)
 	defer cancel()
 	read := false
-	select {
-	case sink := <-w.caughtUp:
-		read = sink.Flush(ctx) == nil
-	case <-ctx.Done():
+	// The first report may rest on what the feed saw before the signal, so only the second one counts.
+	for i := range 2 {
+		select {
+		case sink := <-w.caughtUp:
+			read = i == 1 && sink.Flush(ctx) == nil
+		case <-ctx.Done():
+		}
 	}
 	// After a timeout, the status shows the changes that remain.
 	_, _ = w.engine.leader.Wait(ctx, j.ID, func(j *fsm.Job) bool {
