@@ -7,6 +7,7 @@ import (
 	"regexp/syntax"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"unicode/utf8"
 )
@@ -50,13 +51,10 @@ func (l *List) compile(expr string) (func(string) bool, error) {
 	if l.size > maxListSize {
 		return nil, errors.New("the patterns are too complex")
 	}
-	re, err := regexp.Compile(expr)
-	if err != nil {
-		return nil, err
-	}
-	// In a long list, this test saves running nearly all the expressions.
+	re := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) }) // It has been parsed.
+	// In a long list, this test saves compiling and running nearly all the expressions.
 	literal := requiredLiteral(tree)
-	return func(key string) bool { return strings.Contains(key, literal) && re.MatchString(key) }, nil
+	return func(key string) bool { return strings.Contains(key, literal) && re().MatchString(key) }, nil
 }
 
 // sizeOf estimates the size of an expression once it is compiled.

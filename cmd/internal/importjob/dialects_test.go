@@ -112,7 +112,7 @@ func TestDialectFlagsThatAreRejected(t *testing.T) {
 }
 
 // The rules are larger than an ordinary log entry even when they are compressed.
-func TestClusterTakesTenThousandRules(t *testing.T) {
+func TestHeavyClusterTakesTenThousandRules(t *testing.T) {
 	t.Parallel()
 	n := treetest.StartNode(t)
 	var rules strings.Builder
