@@ -121,7 +121,7 @@ func TestListAndWriteComparesByListing(t *testing.T) {
 	b.expect(result{skipped: 11, denied: client.Denied{ListedChecksum: 11}})
 	b.expect(result{skipped: 11, denied: client.Denied{ListedTime: 11}}, "--compare", "mtime")
 	out, errs := b.Run(exitcode.OK, "import", b.Src, b.url("p/"), "--yes", "--compare", "mtime")
-	output.Contains(t, "the report", out+errs, "weaker checks", "size and time", "11 objects", "s3:GetObject", "--compare checksum")
+	output.Contains(t, "the report", out+errs, "weaker checks", "size and time", "11 objects", "s3:GetObject", "--set compare=checksum")
 	out, _ = b.Run(exitcode.OK, "copy", b.Src, b.url("p/"), "--dry-run")
 	if strings.Contains(out, "comparison failed") {
 		t.Errorf("the dry run printed %q, want no failed comparison", out)
