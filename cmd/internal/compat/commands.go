@@ -84,9 +84,10 @@ func (l *line) likeAWS() bool {
 // chooseCommand returns the name of Brigade's command, and adds the flags that give it the other
 // tool's defaults.
 func (l *line) chooseCommand() (string, error) {
-	if err := cmp.Or(l.checkAges(), l.useRcloneConfig()); err != nil {
+	if err := l.checkAges(); err != nil {
 		return "", err
 	}
+	l.useRcloneConfig()
 	if l.compare == "always" && (l.seen["-I"] || l.seen["--ignore-times"] || l.seen["--no-check-dest"]) {
 		l.remove("--update") // rclone never gets as far as comparing the times.
 	}
@@ -172,9 +173,9 @@ func (l *line) checkAges() error {
 		"time, so other objects could be deleted or overwritten; add --use-server-modtime to accept the upload time")
 }
 
-// useRcloneConfig makes a line of rclone read the file that RCLONE_CONFIG names. It rejects a line
+// useRcloneConfig makes a line of rclone read the file that RCLONE_CONFIG names. It warns about a line
 // that may be rclone's if the file would send it to another server than Brigade's remote does.
-func (l *line) useRcloneConfig() error {
+func (l *line) useRcloneConfig() {
 	file := l.Getenv("RCLONE_CONFIG")
 	switch {
 	case file == "" || l.seen["--config"] || l.has("rclone-config"):
@@ -183,12 +184,11 @@ func (l *line) useRcloneConfig() error {
 	case l.tool == 0 && l.dialect == "":
 		for _, place := range l.places {
 			if ref, isRef := remote.ParseRef(place); isRef && l.PointsElsewhere(file, ref.Name) {
-				return fmt.Errorf("environment: the file in RCLONE_CONFIG has a remote %s with another server than Brigade's; "+
-					"add --patterns rclone to use the file, or unset the variable", ref.Name)
+				l.warnings = append(l.warnings, fmt.Sprintf("Brigade's own remote %s is used, although the file in RCLONE_CONFIG "+
+					"puts it on another server; add --patterns rclone to use the file", ref.Name))
 			}
 		}
 	}
-	return nil
 }
 
 // isForeignCommand reports whether the line starts with the other tool's own command.

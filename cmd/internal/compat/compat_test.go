@@ -118,7 +118,6 @@ func TestTranslateRejects(t *testing.T) {
 		"rm nas:a --max-age 1d --patterns rclone":        "--use-server-modtime",
 		"move nas:a b --max-age 1d":                      "--use-server-modtime",
 		"sync a nas:b --min-age 1d --fast-list":          "--use-server-modtime",
-		"RCLONE_CONFIG=other copy a nas:b":               "another server",
 		"rm -r nas:a --max-delete 0":                     "--dry-run",
 		"s3 cp a s3://b/c --exclude x":                   "single object",
 		"cat nas:a/b --head 1":                           "head -c",
@@ -133,6 +132,13 @@ func TestTranslateRejects(t *testing.T) {
 			continue
 		}
 		output.Contains(t, line, err.Error(), want)
+	}
+}
+
+func TestIgnoredRcloneConfigCausesAWarning(t *testing.T) {
+	const line = "RCLONE_CONFIG=other copy a nas:b"
+	if _, warnings, err := translator(t)(line); len(warnings) != 1 || err != nil {
+		t.Errorf("Translate(%q) warns of %q and returns %v, want one warning and no error", line, warnings, err)
 	}
 }
 

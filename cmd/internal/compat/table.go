@@ -282,7 +282,8 @@ func Advice(flag string, has func(name string) bool) string {
 	case row.Kind == Harmless:
 		return "omit it, because " + row.Text
 	case strings.Contains(row.Equivalent, "?"):
-		return "add " + row.Equivalent[strings.Index(row.Equivalent, "?"):] + " to the location, or use a remote (brigade remote add)"
+		_, option, _ := strings.Cut(row.Equivalent, "?")
+		return "add ?" + option + " to the location, or use a remote (brigade remote add)"
 	case row.Equivalent != "" && has(flagName(strings.Fields(row.Equivalent)[0])):
 		return "use " + row.Equivalent
 	}
