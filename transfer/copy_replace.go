@@ -141,7 +141,7 @@ func (job *Job) checkOnlyCopy(dst *store.Object) error {
 		return nil
 	}
 	return &store.Error{
-		Op: "put", Key: dst.Key, Class: store.Permanent, Hint: "to save and replace it, add --backup-dir (backup_dir)",
+		Op: "put", Key: dst.Key, Class: store.Permanent, Hint: "to save and replace it, set backup_dir",
 		Err: errors.New("the destination object was moved there from the source, so it may be the only copy"),
 	}
 }

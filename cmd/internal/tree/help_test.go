@@ -48,7 +48,7 @@ func TestOnlyCloseCommandsAreSuggested(t *testing.T) {
 	for line, want := range map[string]string{
 		"snyc a b --size-only": `unknown command "snyc"; did you mean sync?`,
 		"ctl token ad":         "did you mean add?",
-		"cpoy":                 "did you mean copy?",
+		"coyp":                 "did you mean copy?",
 		"ctl stauts":           "did you mean status?",
 		"touch":                `unknown command "touch"; see`,
 		"tree":                 `unknown command "tree"; see`,

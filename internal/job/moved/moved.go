@@ -5,6 +5,7 @@ package moved
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -169,9 +170,9 @@ func (s *set) from(key string) []store.Object {
 	defer s.mu.Unlock()
 	if s.objects == nil || s.current != i {
 		s.current, s.objects = i, make([]store.Object, 0, blockObjects)
-		for line := range record.Lines(s.blocks[i].data) {
+		for line, damage := range record.Lines(s.blocks[i].data) {
 			r, err := record.Decode(line)
-			if err != nil {
+			if err := cmp.Or(damage, err); err != nil {
 				panic(err) // addBlock has encoded the line
 			}
 			s.objects = append(s.objects, r.MovedObject())

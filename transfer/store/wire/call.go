@@ -115,7 +115,7 @@ func (c *Caller) newRequest(ctx context.Context, described *Request) (*http.Requ
 		r   Request
 		req http.Request
 	}{r: *described}
-	r, req := &both.r, &both.req
+	r := &both.r
 	u, err := c.URL(r)
 	if err != nil {
 		return nil, BadKey(r.Op, r.Key, r.Reads(), err)
@@ -133,7 +133,8 @@ func (c *Caller) newRequest(ctx context.Context, described *Request) (*http.Requ
 	if r.Header == nil {
 		r.Header = make(http.Header, 8)
 	}
-	*req = *NewRequest(r.Method, u, r.Header)
+	both.req = *NewRequest(r.Method, u, r.Header)
+	req := &both.req
 	switch {
 	case r.Body != nil:
 		r.Body.Attach(req)
