@@ -137,8 +137,8 @@ func TestTranslateRejects(t *testing.T) {
 
 func TestIgnoredRcloneConfigCausesAWarning(t *testing.T) {
 	const line = "RCLONE_CONFIG=other copy a nas:b"
-	if _, warnings, err := translator(t)(line); len(warnings) != 1 || err != nil {
-		t.Errorf("Translate(%q) warns of %q and returns %v, want one warning and no error", line, warnings, err)
+	if _, warnings, err := translator(t)(line); !strings.Contains(warnings, "another server") || err != nil {
+		t.Errorf("Translate(%q) warns of %q and returns %v, want a warning about another server and no error", line, warnings, err)
 	}
 }
 

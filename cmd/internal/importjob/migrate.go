@@ -326,7 +326,7 @@ func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.
 	return a.reportMigration(ctx, f, &result, check.ID, err)
 }
 
-// lastPassConsole holds back the summary of a last pass that has succeeded, because the settings that
+// lastPassConsole delays the summary of a last pass that has succeeded, because the settings that
 // are applied after the check will change it.
 type lastPassConsole struct {
 	*console

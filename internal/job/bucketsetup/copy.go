@@ -208,7 +208,7 @@ func (c *settingCopy) adopt(ctx context.Context) error {
 }
 
 // unreadable returns the outcome of a failed read. It fails instead if a pass is about to start, and
-// the destination may have a rule from the job that is not known to be the source's any more.
+// the destination may have a rule from the job that is no longer known to be the source's.
 func (c *settingCopy) unreadable(summary string, err error) (fsm.BucketSetting, error) {
 	written := cmp.Or(c.last.Digest, c.last.Due)
 	doubtful := c.awaitsCutover() && isLate(c.name) && written != "" && written != c.want.Digest

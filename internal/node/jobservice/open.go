@@ -104,7 +104,7 @@ func (svc *Service) Adopt(ctx context.Context, j *fsm.Job, o *job.Opened) error 
 	o.Preflight.Ends.Moved = svc.Env.FindMoves(ctx, records, &o.Preflight.Ends.Destination)
 	o.Preflight.List = svc.Env.Identify(ctx, job.LocalPaths{List: job.LocalPathsOf(&o.Spec).List}).List
 	if j.Guard != nil && j.Guard.Moved && o.Work.BackupDir == "" && svc.Machine.ShowsView() {
-		return errors.New("this node does not replicate the Raft log, so it cannot tell which objects at the destination " +
+		return errors.New("this node does not replicate the Raft log, so it does not know which objects at the destination " +
 			"another job has moved there; set backup_dir to let it take part")
 	}
 	return svc.accountForMoves(ctx, o.Work, o.Preflight.Ends)

@@ -12,8 +12,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Copies wraps the handler that copies the objects of a move. It holds back the copies that could
-// overwrite a source object. It also holds back the files that are still being written, because each
+// Copies wraps the handler that copies the objects of a move. It postpones the copies that could
+// overwrite a source object. It also postpones the files that are still being written, because each
 // partial copy would end up as a backup.
 type Copies struct {
 	handler.Handler
