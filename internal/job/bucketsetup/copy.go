@@ -35,7 +35,7 @@ func (s *setup) copySettings(ctx context.Context, final bool) (outcomes []fsm.Bu
 		outcome := c.last
 		switch {
 		case final && !(s.wants(name) && (isLate(name) || strings.HasPrefix(c.last.Reason, fsm.ReasonNotVisible))):
-		case s.wants(name):
+		case s.wants(name), c.written() != "":
 			outcome, err = c.run(ctx)
 		case c.last.Digest == "":
 			outcome = c.examine(ctx)
@@ -183,7 +183,8 @@ func (c *settingCopy) run(ctx context.Context) (fsm.BucketSetting, error) {
 	if c.matches(got) {
 		return c.matched(), nil
 	}
-	if !c.state.Created && got.IsSet() && isLate(c.name) && len(c.Spec.Buckets.Settings) > 0 {
+	foreign := !c.state.Created && got.IsSet() && isLate(c.name) && len(c.Spec.Buckets.Settings) > 0
+	if foreign || !c.wants(c.name) && c.last.Digest == "" {
 		return c.examine(ctx), nil
 	}
 	return c.update(ctx, got)
@@ -207,16 +208,24 @@ func (c *settingCopy) adopt(ctx context.Context) error {
 	return nil
 }
 
+// written returns the digest of a rule that the job may have installed for its cutover, or "". The job
+// is responsible for that rule even if buckets.settings no longer names it.
+func (c *settingCopy) written() string {
+	if !c.awaitsCutover() || !isLate(c.name) {
+		return ""
+	}
+	return cmp.Or(c.last.Digest, c.last.Due)
+}
+
 // unreadable returns the outcome of a failed read. It fails instead if a pass is about to start, and
 // the destination may have a rule from the job that is no longer known to be the source's.
 func (c *settingCopy) unreadable(summary string, err error) (fsm.BucketSetting, error) {
-	written := cmp.Or(c.last.Digest, c.last.Due)
-	doubtful := c.awaitsCutover() && isLate(c.name) && written != "" && written != c.want.Digest
+	doubtful := c.written() != "" && (c.written() != c.want.Digest || c.last.Digest != "" && !c.inUse())
 	if !doubtful || c.planned || c.due || interrupts(err) {
 		return c.failed(summary, err)
 	}
 	return fsm.BucketSetting{}, c.refuse(reasonOf("the "+c.name+" from an earlier pass may be out of date; "+summary, err),
-		"allow the job to read it, or remove "+c.name+" from buckets.settings")
+		"allow the job to read it")
 }
 
 // withdraw removes a rule of the job before a pass, if it does more than the source's or belongs to a

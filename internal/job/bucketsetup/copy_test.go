@@ -55,6 +55,7 @@ func TestRuleWrittenBeforeACrashIsWithdrawn(t *testing.T) {
 		r.once("GET policy", refuse(http.StatusForbidden, "AccessDenied"))
 		refuse(http.StatusForbidden, "AccessDenied")(w, req)
 	})
+	r.spec.Buckets.Settings = []string{"cors"}
 	r.expectError("", "may be out of date")
 	r.once("DELETE policy", refuse(http.StatusForbidden, "AccessDenied"))
 	r.expectError("DELETE policy", "cannot remove the policy")
