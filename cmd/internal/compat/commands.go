@@ -325,7 +325,12 @@ func (l *line) asRclone() error {
 			}
 		}
 	}
-	if (l.verb == "move" || l.verb == "moveto") && !l.has("overwrite") {
+	moves := l.verb == "move" || l.verb == "moveto"
+	if moves && l.seen["--size-only"] {
+		return errors.New("flag --size-only: rclone keeps a destination object of the same size and deletes the source, but " +
+			"Brigade deletes only what it has proven, and would replace that object; omit the flag")
+	}
+	if moves && !l.has("overwrite") {
 		l.add("--overwrite")
 	}
 	return nil

@@ -116,6 +116,7 @@ func TestTranslateRejects(t *testing.T) {
 		"s3 rm s3://b/x --exclude y":                     "need --recursive",
 		"s3 cp - s3://b/x":                               "standard input",
 		"rm nas:a --max-age 1d --patterns rclone":        "--use-server-modtime",
+		"move a b --size-only --patterns rclone":         "omit the flag",
 		"move nas:a b --max-age 1d":                      "--use-server-modtime",
 		"sync a nas:b --min-age 1d --fast-list":          "--use-server-modtime",
 		"rm -r nas:a --max-delete 0":                     "--dry-run",
