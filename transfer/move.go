@@ -224,7 +224,7 @@ func (b *metadataBuilder) lostAccess() (lost []store.Loss) {
 	}
 	if files, ok := b.job.Source.(store.FileSystem); ok {
 		if status, err := files.Status(b.src.Name()); err == nil {
-			lost = append(lost, move.LostPermissions(status.Mode, copied)...)
+			lost = slices.Concat(lost, move.LostGroup(&status, copied), move.LostPermissions(status.Mode, copied))
 		}
 	}
 	return lost

@@ -1,6 +1,7 @@
 package importjob_test
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"net/http"
@@ -79,6 +80,20 @@ func TestMoveAsksFirst(t *testing.T) {
 	}
 	if stdout, stderr := b.Run(exitcode.OK, "move", b.Src, b.Dst, atOnce, "--yes", "--quiet"); stdout+stderr != "" {
 		t.Errorf("a quiet move of an empty source printed %q, want nothing", stdout+stderr)
+	}
+}
+
+func TestMoveKeepsADirectoryWhoseCopyIsMoreOpen(t *testing.T) {
+	t.Parallel()
+	b := treetest.NewBench(t)
+	b.Write("private/f", "text")
+	source, copied := filepath.Join(b.Src, "private"), filepath.Join(b.Dst, "private")
+	if err := errors.Join(os.Chmod(source, 0o700), os.MkdirAll(copied, 0o755), os.Chmod(copied, 0o755)); err != nil {
+		t.Fatal(err)
+	}
+	b.Run(exitcode.OK, "move", b.Src, b.Dst, atOnce, "--yes", "--prune-dirs")
+	if left, err := os.ReadDir(source); err != nil || len(left) > 0 {
+		t.Errorf("ReadDir(source) = %v, %v, want an empty directory", left, err)
 	}
 }
 

@@ -24,6 +24,16 @@ func LostOwner(owner store.Owner, copied *store.FileStatus, preserved bool) []st
 	return []store.Loss{{What: "owner", Reason: fmt.Sprintf("the copy does not belong to %d:%d", owner.UID, owner.GID)}}
 }
 
+// LostGroup returns a loss if a file gives rights to a group that was chosen for it, and its copy on a
+// file system gives them to another one.
+func LostGroup(source, copied *store.FileStatus) []store.Loss {
+	gid, onlyGroup := source.Owner.GID, source.Mode>>3&^source.Mode&0o7
+	if copied == nil || onlyGroup == 0 || gid == os.Getegid() || gid == copied.Owner.GID {
+		return nil
+	}
+	return []store.Loss{{What: "owner", Reason: fmt.Sprintf("the copy does not belong to the group %d", gid)}}
+}
+
 // LostPermissions returns a loss if the copy of a file lacks a special bit of mode, is no longer
 // executable, or is open to more users. copied is nil for an object in a bucket.
 func LostPermissions(mode fs.FileMode, copied *store.FileStatus) []store.Loss {

@@ -45,6 +45,20 @@ func TestLostOwner(t *testing.T) {
 	}
 }
 
+func TestLostGroup(t *testing.T) {
+	own, other := os.Getegid(), os.Getegid()+5
+	for _, c := range []struct {
+		source, copied int
+		mode           fs.FileMode
+		lost           bool
+	}{{other, own, 0o640, true}, {other, own, 0o644, false}, {other, other, 0o640, false}, {own, other, 0o664, false}} {
+		source := &store.FileStatus{Owner: store.Owner{GID: c.source}, Mode: c.mode}
+		if got := LostGroup(source, &store.FileStatus{Owner: store.Owner{GID: c.copied}}); (got != nil) != c.lost {
+			t.Errorf("LostGroup(%+v) = %v, want a loss: %v", c, got, c.lost)
+		}
+	}
+}
+
 func TestXattrAcceptsBothSpellings(t *testing.T) {
 	o := Options{AcceptLoss: []string{"xattr"}}
 	if got := o.Rejected([]string{"xattrs: not preserved", `xattr "user.a": too long`, "tag: no"}); len(got) != 1 {

@@ -3,7 +3,9 @@ package move
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -161,9 +163,42 @@ func (m *mover) pruneParents(ctx context.Context) error {
 	return nil
 }
 
+// directoryLosses returns the owner and the permissions of a source directory, if the destination is a
+// file system whose directory lacks them.
+func (m *mover) directoryLosses(dir string) []string {
+	source, copied := dirStatus(m.source.Raw, dir), dirStatus(m.destination.Raw, dir)
+	if source == nil || copied == nil {
+		return nil
+	}
+	return record.LossLines(slices.Concat(LostOwner(source.Owner, copied, false), LostGroup(source, copied),
+		LostPermissions(source.Mode, copied)))
+}
+
+// dirStatus returns the mode and owner of a directory, or nil if s has no such directory.
+func dirStatus(s store.Source, dir string) *store.FileStatus {
+	files, ok := s.(store.FileSystem)
+	if !ok {
+		return nil
+	}
+	f, err := files.OpenDir(dir)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil
+	}
+	owner, _ := files.DirOwner(info)
+	return &store.FileStatus{Mode: info.Mode(), Owner: owner}
+}
+
 // prune removes one directory if it is empty. A marker is an object, so it needs a copy of its own.
 func (m *mover) prune(ctx context.Context, dir string) (gone bool, err error) {
 	if _, ok := m.source.Raw.(store.FileRemover); ok {
+		if lost := m.Options.Rejected(m.directoryLosses(dir)); len(lost) > 0 {
+			return false, errors.New("its copy lacks: " + strings.Join(record.LossKinds(lost), ", "))
+		}
 		return m.removeDirectory(ctx, &store.Object{Key: dir})
 	}
 	src, err := m.env.Find(ctx, m.source, dir)
