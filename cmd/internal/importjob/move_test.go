@@ -86,6 +86,7 @@ func TestMoveAsksFirst(t *testing.T) {
 func TestMoveKeepsADirectoryWhoseCopyIsMoreOpen(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
+	b.App.Stores = job.Providers() // The bench's destination does not show its directories.
 	b.Write("private/f", "text")
 	source, copied := filepath.Join(b.Src, "private"), filepath.Join(b.Dst, "private")
 	if err := errors.Join(os.Chmod(source, 0o700), os.MkdirAll(copied, 0o755), os.Chmod(copied, 0o755)); err != nil {
