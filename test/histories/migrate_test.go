@@ -187,7 +187,8 @@ func TestMigrateInstallsRulesOnlyOnceItHasSucceeded(t *testing.T) {
 		must(t, s.new.CreateBucket(t.Context(), "plain", account.Unversioned))
 		_, err := s.new.Put(t.Context(), "plain", "extra", account.Object{Data: []byte("x"), ContentType: "text/plain"})
 		must(t, err)
-		s.migrate(3, "--final")
+		must(t, s.new.CreateBucket(t.Context(), "vault", account.Enabled)) // It cannot hold the locks.
+		s.migrate(3, "--final", "--set", "unsupported=fail", "--set", "buckets.include=[site,vault]")
 		s.wantRule(false, "after a pass that failed in another bucket")
 		s.migrate(4, "--final", "--delete=off")
 		s.wantRule(false, "after a failed check")
