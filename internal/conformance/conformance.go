@@ -42,6 +42,8 @@ type Harness struct {
 	RejectsClasses bool
 	// CreatesDespiteETag is set if a write with an ETag condition may create a missing key.
 	CreatesDespiteETag bool
+	// DeletesDespiteETag is set for an emulator that ignores the condition of a deletion.
+	DeletesDespiteETag bool
 	// Class is the storage class of the writes that do not choose one. It is usually zero.
 	Class store.StorageClass
 	// ClockOffset is the server's clock minus this machine's.

@@ -303,7 +303,7 @@ func deleteTwice(t *T, h Harness) {
 }
 
 func lacksDeleteIf(h Harness) string {
-	return unless(implements[store.ConditionalDeleter](h), "does not support conditional deletions")
+	return unless(implements[store.ConditionalDeleter](h) && !h.DeletesDespiteETag, "does not support conditional deletions")
 }
 
 func deleteIf(t *T, h Harness) {

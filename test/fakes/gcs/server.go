@@ -114,6 +114,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.serveRead(w, r, bucket, key)
 	case strings.Contains(r.URL.EscapedPath(), "/rewriteTo/"):
 		s.serveRewrite(w, r)
+	case r.Method == http.MethodDelete && q.Has("ifGenerationMatch"):
+		s.serveConditionalDelete(w, r)
 	default:
 		s.forward(w, r)
 	}
@@ -169,6 +171,20 @@ func (s *Server) look(bucket, key string) (a attrs, ok bool, err error) {
 		return attrs{}, false, fmt.Errorf("look at %s/%s: %s", bucket, key, resp.Status)
 	}
 	return a, true, json.NewDecoder(resp.Body).Decode(&a)
+}
+
+// serveConditionalDelete checks the precondition of a deletion, which the backend ignores
+// (https://cloud.google.com/storage/docs/json_api/v1/objects/delete).
+func (s *Server) serveConditionalDelete(w http.ResponseWriter, r *http.Request) {
+	a, exists, err := s.look(target(strings.TrimPrefix(r.URL.EscapedPath(), "/storage/v1/")))
+	switch {
+	case err != nil:
+		jsonError(w, http.StatusInternalServerError, "internalError", err.Error())
+	case exists && a.Generation != r.URL.Query().Get("ifGenerationMatch"):
+		jsonError(w, http.StatusPreconditionFailed, "conditionNotMet", "At least one of the pre-conditions you specified did not hold.")
+	default:
+		s.forward(w, r)
+	}
 }
 
 // serveRead checks the precondition of a read and adds the storage class to the response.

@@ -51,6 +51,8 @@ func TestConformance(t *testing.T) {
 			return storetest.Harness{
 				NewStore:   func(role store.Role) store.Destination { return openAt(t, s.URL, bucket, "", role) },
 				ChecksSums: true,
+				// The front adds that condition, so TestConformanceWithParts covers it.
+				DeletesDespiteETag: true,
 				// A rewrite of this server leaves the class as it was. All is encrypted, which nobody needs to be told.
 				Forgets: []string{"class", "encryption"},
 			}
