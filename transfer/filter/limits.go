@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -56,8 +57,20 @@ func (f *Filter) TooYoung(mtime, start time.Time) bool {
 
 // LimitReason is like Reason, but considers only MinAge, MaxAge and MaxSize.
 func (f *Filter) LimitReason(o *store.Object) string {
+	return cmp.Or(f.maxSizeReason(o), f.ageReason(o.ModTime))
+}
+
+// SizeReason is like Reason, but considers only MinSize and MaxSize.
+func (f *Filter) SizeReason(o *store.Object) string {
+	if f == nil {
+		return ""
+	}
+	return cmp.Or(f.minSizeReason(o), f.maxSizeReason(o))
+}
+
+func (f *Filter) maxSizeReason(o *store.Object) string {
 	if f.MaxSize != nil && o.Size > *f.MaxSize {
 		return fmt.Sprintf("above the maximum size of %d B", *f.MaxSize)
 	}
-	return f.ageReason(o.ModTime)
+	return ""
 }

@@ -191,6 +191,10 @@ func (m *mover) run(ctx context.Context) error {
 	if !m.isCopiedVersion(src) {
 		return errSourceChanged
 	}
+	// A resumed task copies an object that has changed since the scan selected it.
+	if why := m.Filter.SizeReason(src); why != "" && src.Kind == store.KindObject {
+		return &refusal{text: why}
+	}
 	if err := m.prove(ctx, src, dst); err != nil {
 		return err
 	}
