@@ -1,6 +1,7 @@
 package play
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"net/url"
@@ -120,7 +121,17 @@ func changed(info fs.FileInfo) time.Time {
 	return time.Now()
 }
 
-func (d *disk) all() (oracle.Shelf, error) {
+// all reads the directory. It starts over if a job on a node renames or removes a file meanwhile.
+func (d *disk) all() (s oracle.Shelf, err error) {
+	for range 10 {
+		if s, err = d.readAll(); !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+	}
+	return s, err
+}
+
+func (d *disk) readAll() (oracle.Shelf, error) {
 	s := oracle.Shelf{Objects: map[string]oracle.Object{}}
 	err := filepath.WalkDir(d.root, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || path == d.root {
