@@ -28,7 +28,8 @@ type Client struct {
 // New returns a client that uses the server's root account. It never retries a request, because a
 // repeated write would add a version.
 func New(server *servers.S3Server) *Client {
-	c := &Client{server: server, http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 2 * concurrency}}}
+	transport := &http.Transport{MaxIdleConnsPerHost: 2 * concurrency, DisableKeepAlives: server.StrayChunks}
+	c := &Client{server: server, http: &http.Client{Transport: transport}}
 	c.S3 = s3.New(s3.Options{
 		BaseEndpoint: &server.URL, Region: server.Region, UsePathStyle: true,
 		HTTPClient: c.http, Retryer: aws.NopRetryer{},

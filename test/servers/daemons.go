@@ -364,5 +364,6 @@ use = egg:swift#slo
 [filter:symlink]
 use = egg:swift#symlink
 `, cache, s.SecretKey))
+	s.StrayChunks = true
 	return s.ready(version)
 }

@@ -28,7 +28,10 @@ type S3Server struct {
 	Region    string
 	Dir       string // the server's data; versitygw and MinIO have one subdirectory per bucket
 	Version   string // the server's version number; "" for versitygw and MinIO
-	process   *process
+	// StrayChunks is set if the server may send a last chunk after a response without a body, which
+	// breaks the next request on that connection.
+	StrayChunks bool
+	process     *process
 }
 
 // S3Options configures an S3 server. The zero value selects the defaults.
