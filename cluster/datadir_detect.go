@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/bucketbrigade/brigade/fsutil"
+	"github.com/bucketbrigade/brigade/internal/fsutil"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bucketbrigade/brigade/fsutil"
+	"github.com/bucketbrigade/brigade/internal/fsutil"
 )
 
 func TestOpenDir(t *testing.T) {

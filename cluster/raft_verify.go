@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/bucketbrigade/brigade/tick"
+	"github.com/bucketbrigade/brigade/internal/tick"
 )
 
 const (

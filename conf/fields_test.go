@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/bucketbrigade/brigade/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/fieldtext"
 )
 
 func TestFieldsSurviveYAMLAndJSON(t *testing.T) {

@@ -16,7 +16,7 @@ func commandImports() map[string][]string {
 		// The client asks nodes. What needs the engine on this machine is handed to it as a ctl.Local.
 		"cmd/internal/ctl": {
 			"api", "api/client", "api/settings", "change", "conf", "fsm", "transfer/record", term, job, "cmd/internal/cli", "internal/render",
-			"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/process", "internal/snapshot", "tick",
+			"internal/atomicfile", "internal/buildinfo", "internal/display", "internal/exitcode", "internal/process", "internal/snapshot", "internal/tick",
 			"internal/job/audit", "internal/job/export", "internal/job/report", "internal/jobstatus", "internal/remote", "internal/remote/probe",
 			"internal/job/leftbehind",
 		},
@@ -27,6 +27,8 @@ func commandImports() map[string][]string {
 // import only packages of the layers before its own.
 func applicationLayers() [][]string {
 	return [][]string{
+		{"internal/fieldtext", "internal/fsutil", "internal/helptext", "internal/shortlived", "internal/tick"},
+
 		{"internal/atomicfile", "internal/buildinfo", "internal/cmdline", "internal/display", "internal/exitcode", "internal/logging"},
 
 		{"internal/job/leftbehind"},

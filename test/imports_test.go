@@ -105,11 +105,6 @@ func mayImport() []importRule {
 		{"change/sqs", []string{"change", "change/event", "fsm", "transfer/store"}},
 		{"change", []string{"change", "change/event"}},
 		{"clip", nil},
-		{"fieldtext", nil},
-		{"fsutil", nil},
-		{"helptext", nil},
-		{"shortlived", nil},
-		{"tick", nil},
 		{"tally", nil},
 		{"redact", nil},
 		{"suggest", nil},
@@ -163,24 +158,24 @@ func mayImport() []importRule {
 		{"transfer/readahead", []string{"transfer/limit", "transfer/request", "transfer/store"}},
 		{"transfer/access", []string{"transfer/checksum", "transfer/compare", "transfer/listing", "transfer/request", "transfer/store"}},
 		{"transfer", []string{
-			"shortlived", "transfer/access", "transfer/bundle", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/versions", "transfer/readahead",
+			"internal/shortlived", "transfer/access", "transfer/bundle", "transfer/finish", "transfer/hardlink", "transfer/history", "transfer/versions", "transfer/readahead",
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"tally", "transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
 			"transfer/workpool", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
 		}},
-		{"cluster/keyring", []string{"fsutil"}},
+		{"cluster/keyring", []string{"internal/fsutil"}},
 		{"cluster/rpc", []string{"cluster/keyring"}},
-		{"cluster/spool", []string{"shortlived", "fsutil", "cluster/rpc", "tick"}},
-		{"cluster", []string{"fsutil", "cluster/keyring", "cluster/rpc", "cluster/spool", "tick"}},
+		{"cluster/spool", []string{"internal/shortlived", "internal/fsutil", "cluster/rpc", "internal/tick"}},
+		{"cluster", []string{"internal/fsutil", "cluster/keyring", "cluster/rpc", "cluster/spool", "internal/tick"}},
 		{"deploy", nil}, // files that are built into the program
 		{"notify", []string{"redact", "tally"}},
 		{"throughput", nil},
 		{"schedule", []string{"fsm"}},
-		{"conf", []string{"conf", "fsm", "fieldtext", "placement", "schedule", "suggest", "transfer/filter"}}, // one folder for each foreign format
+		{"conf", []string{"conf", "fsm", "internal/fieldtext", "placement", "schedule", "suggest", "transfer/filter"}}, // one folder for each foreign format
 		// The leader imports the worker only for its deprecated names. No other package here imports the leader.
 		{"scheduler/follow", []string{
-			"change", "fsm", "shortlived", "tick", "schedule", "scheduler/manifest", "scheduler/protocol", "transfer/record", "transfer/store",
+			"change", "fsm", "internal/shortlived", "internal/tick", "schedule", "scheduler/manifest", "scheduler/protocol", "transfer/record", "transfer/store",
 		}},
 		{"scheduler/protocol", []string{"change", "fsm", "placement", "transfer", "transfer/breaker", "transfer/limit", "transfer/request", "transfer/store"}},
 		{"scheduler/outbox", []string{"fsm"}},
@@ -188,12 +183,12 @@ func mayImport() []importRule {
 		{"scheduler/manifest", []string{"fsm", "scheduler/protocol", "transfer", "transfer/record"}},
 		{"scheduler/place", []string{"fsm", "scheduler/protocol", "transfer/store"}},
 		{"scheduler/worker", []string{
-			"change", "fsm", "tick", "placement", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
+			"change", "fsm", "internal/tick", "placement", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
 			"transfer", "transfer/backlog", "transfer/breaker", "transfer/limit", "transfer/record",
 			"transfer/request", "transfer/store",
 		}},
 		{"scheduler", []string{
-			"fsm", "tick", "placement", "schedule", "scheduler/follow", "scheduler/limitshare", "scheduler/manifest",
+			"fsm", "internal/tick", "placement", "schedule", "scheduler/follow", "scheduler/limitshare", "scheduler/manifest",
 			"scheduler/outbox", "scheduler/place", "scheduler/protocol", "scheduler/worker", "transfer",
 			"transfer/breaker", "transfer/limit", "transfer/record", "transfer/request", "transfer/store",
 		}},
@@ -203,7 +198,7 @@ func mayImport() []importRule {
 		{"api", []string{
 			"fsm", "placement", "schedule", "scheduler", "scheduler/protocol", "notify", "throughput", "suggest", "api",
 			"api/client", "api/settings", "api/internal/auth", "api/internal/openapi", "api/internal/ratelimit", "api/internal/wire",
-			"change", "change/event", "scheduler/follow", "fieldtext", "helptext", "internal/jobstatus",
+			"change", "change/event", "scheduler/follow", "internal/fieldtext", "internal/helptext", "internal/jobstatus",
 			"internal/job/leftbehind",
 		}},
 		// These packages are in internal only to keep their names private. Lower layers import them, so

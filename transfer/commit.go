@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bucketbrigade/brigade/shortlived"
+	"github.com/bucketbrigade/brigade/internal/shortlived"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"

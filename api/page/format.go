@@ -16,7 +16,7 @@ import (
 	"golang.org/x/text/language"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/helptext"
+	"github.com/bucketbrigade/brigade/internal/helptext"
 	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/wire"
-	"github.com/bucketbrigade/brigade/fieldtext"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/fieldtext"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/helptext"
+	"github.com/bucketbrigade/brigade/internal/helptext"
 )
 
 func settingScreens() []screen {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/bucketbrigade/brigade/tick"
+	"github.com/bucketbrigade/brigade/internal/tick"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/tick"
+	"github.com/bucketbrigade/brigade/internal/tick"
 )
 
 const pollInterval = 500 * time.Millisecond // interval between checks of a node's status

@@ -9,7 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
-	"github.com/bucketbrigade/brigade/tick"
+	"github.com/bucketbrigade/brigade/internal/tick"
 )
 
 // nodeLog holds a node's logger and its output.

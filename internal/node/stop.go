@@ -9,7 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/process"
-	"github.com/bucketbrigade/brigade/tick"
+	"github.com/bucketbrigade/brigade/internal/tick"
 )
 
 const (

@@ -10,9 +10,9 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
+	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/scheduler/worker"
-	"github.com/bucketbrigade/brigade/tick"
 )
 
 // workerLoop runs this node's worker whenever the node should accept tasks. A worker cannot be

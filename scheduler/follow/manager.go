@@ -15,9 +15,9 @@ import (
 
 	"github.com/bucketbrigade/brigade/change"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/shortlived"
+	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/shortlived"
-	"github.com/bucketbrigade/brigade/tick"
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
 

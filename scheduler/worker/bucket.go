@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
-	"github.com/bucketbrigade/brigade/tick"
 )
 
 // bucketLevel is the lowest feature level at which a job can have a bucket to set up. The response to

@@ -68,7 +68,7 @@ func TestAffectedPackages(t *testing.T) {
 		{"go.mod", []string{"clip", "test/e2e"}, nil},
 		{"fsm/state.go", []string{"fsm", "scheduler", "test/cluster", "test"}, []string{"clip", "transfer/filter"}},
 		{"fsm/state_test.go", []string{"fsm"}, []string{"scheduler", "test/cluster"}},
-		{"helptext/zh.tsv", []string{"cmd/internal/tree/reference"}, []string{"fsm"}},
+		{"internal/helptext/zh.tsv", []string{"cmd/internal/tree/reference"}, []string{"fsm"}},
 		{"docs/guides/cutover.md", []string{"cmd/internal/ctl", "test"}, []string{"scheduler", "cluster"}},
 		{"test/testdata/released/36368a0/alone.hashes", []string{"test/released", "api"}, []string{"fsm"}},
 	} {

@@ -274,7 +274,7 @@ func (l *line) parse(args []string) error {
 	return nil
 }
 
-// checkUnknown rejects a flag that nobody knows in a line that is about to be rearranged, because
+// checkUnknown rejects a flag that no tool has in a line that is about to be rearranged, because
 // its value would be taken for a location. In other lines, the flag parser reports it.
 func (l *line) checkUnknown(name string) error {
 	if strings.HasPrefix(name, "--") && (l.changed || l.verb == "mirror" || l.verb == "mv") {

@@ -12,7 +12,7 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/fsutil"
+	"github.com/bucketbrigade/brigade/internal/fsutil"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/job/moved"
 	"github.com/bucketbrigade/brigade/transfer"

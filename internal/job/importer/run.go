@@ -17,8 +17,8 @@ import (
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/internal/process"
+	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/scheduler"
-	"github.com/bucketbrigade/brigade/tick"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 )
 

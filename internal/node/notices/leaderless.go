@@ -11,8 +11,8 @@ import (
 	"github.com/bucketbrigade/brigade/internal/node/notices/noleader"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/replica"
+	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/notify"
-	"github.com/bucketbrigade/brigade/tick"
 )
 
 // noLeaderPath is the peer call that returns a node's noleader.Status.

@@ -12,7 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/replica"
-	"github.com/bucketbrigade/brigade/tick"
+	"github.com/bucketbrigade/brigade/internal/tick"
 )
 
 // IDKey is the log attribute whose value is always shown as an ID. In all other attributes, node

@@ -21,8 +21,8 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/atomicfile"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/throughput"
-	"github.com/bucketbrigade/brigade/tick"
 	"github.com/bucketbrigade/brigade/transfer/request"
 )
 
