@@ -18,15 +18,24 @@ func newMD5OnlyStore() *replacingStore {
 // copyThirtyParts copies a file with enough memory for all of its parts, four at a time.
 func copyThirtyParts(t *testing.T, to *replacingStore) Result {
 	t.Helper()
+	return thirtyPartsJob(t, to)("k")
+}
+
+// thirtyPartsJob returns a function that does the same as copyThirtyParts. All of its calls belong to
+// one job.
+func thirtyPartsJob(t *testing.T, to *replacingStore) func(key string) Result {
 	src, data := newMemDisk(), content(3000, 1)
-	src.set("k", data)
 	b := newCopyBench(t, src, to)
 	b.n.Tuning.PartPatience = time.Hour
-	res := b.copy(t.Context(), src.listed("k"), nil)
-	if res.Outcome != record.Copied || res.Parts != 30 || !bytes.Equal(to.data("k"), data) {
-		t.Fatalf("copy() = %s in %d parts, %v; want copied in 30 parts with the source's content", res.Outcome, res.Parts, res.Err)
+	return func(key string) Result {
+		t.Helper()
+		src.set(key, data)
+		res := b.copy(t.Context(), src.listed(key), nil)
+		if res.Outcome != record.Copied || res.Parts != 30 || !bytes.Equal(to.data(key), data) {
+			t.Fatalf("copy() = %s in %d parts, %v; want copied in 30 parts with the source's content", res.Outcome, res.Parts, res.Err)
+		}
+		return res
 	}
-	return res
 }
 
 func TestFilePartsAreStreamedToAnMD5OnlyStore(t *testing.T) {
@@ -92,8 +101,12 @@ func TestUnverifiedStreamedPartsAreSentAgainFromMemory(t *testing.T) {
 		},
 	} {
 		to := newMD5OnlyStore()
+		copyFile := thirtyPartsJob(t, to)
+		copyFile("first") // The job learns that parts may be streamed.
+		to.streamed.Store(0)
+		to.announced.Store(0)
 		to.onBare = bare
-		res := copyThirtyParts(t, to)
+		res := copyFile("k")
 		if to.streamed.Load() == 0 || to.announced.Load() != 30 || res.SentChecked == "" {
 			t.Errorf("%s: %d parts were streamed and %d sent with an MD5, checked by %q; want some, all 30 and a checksum",
 				name, to.streamed.Load(), to.announced.Load(), res.SentChecked)
