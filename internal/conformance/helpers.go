@@ -12,9 +12,10 @@ import (
 	"io"
 	"math/rand/v2"
 	"slices"
-	"sync"
+	"time"
 
 	"github.com/minio/crc64nvme"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -83,23 +84,36 @@ func putBody(t *T, s store.Destination, key string, body store.Body, meta store.
 
 // putAll writes a small object for each key, concurrently.
 func putAll(t *T, s store.Destination, keys []string) {
-	work := make(chan string)
-	var wg sync.WaitGroup
-	for range 16 {
-		wg.Go(func() {
-			for key := range work {
-				if _, err := t.put(s, key, inMemory([]byte("x")), store.PutOptions{}); err != nil {
-					t.Errorf("Put(%q) error = %v, want nil", key, err)
-				}
+	puts, untilFailure := errgroup.WithContext(t.ctx)
+	puts.SetLimit(16)
+	for _, key := range keys {
+		puts.Go(func() error {
+			if err := context.Cause(untilFailure); err != nil {
+				return err
 			}
+			return putPatiently(t, s, key)
 		})
 	}
-	for _, key := range keys {
-		work <- key
+	if err := puts.Wait(); err != nil {
+		t.Fatalf("Put() error = %v, want nil", err)
 	}
-	close(work)
-	wg.Wait()
-	t.endIfFailed()
+}
+
+// putPatiently writes a small object, and retries a transient error as a job would. Among many
+// concurrent writes, some fail on servers that create a directory for each prefix.
+func putPatiently(t *T, s store.Destination, key string) error {
+	const attempts = 6
+	for n, delay := 1, 50*time.Millisecond; ; n, delay = n+1, 2*delay {
+		_, err := t.put(s, key, inMemory([]byte("x")), store.PutOptions{})
+		if err == nil || n == attempts || errors.Is(err, errStopped) || store.ClassOf(err) != store.Transient {
+			return err
+		}
+		select {
+		case <-time.After(delay):
+		case <-t.ctx.Done():
+			return err
+		}
+	}
 }
 
 func read(t *T, s store.Source, key string, opts store.OpenOptions) ([]byte, store.Object) {
