@@ -33,22 +33,22 @@ func listAll(ctx context.Context, l store.Lister) (keys []string, err error) {
 
 func TestListingsThatCannotBeTrusted(t *testing.T) {
 	for name, pages := range map[string][]string{
-		"order within a page":      {entries("p/b", "p/a")},
-		"repeated key":             {entries("p/a", "p/a")},
-		"order across pages":       {entries("p/b") + more("1"), entries("p/a")},
-		"repeated key across":      {entries("p/b") + more("1"), entries("p/b")},
-		"outside the prefix":       {entries("p/a", "q/b")},
-		"above the prefix":         {entries("p")},
-		"repeated token":           {entries("p/a") + more("1"), entries("p/b") + more("1")},
-		"no token":                 {entries("p/a") + "<IsTruncated>true</IsTruncated>"},
-		"key that is not encoded":  {"<EncodingType>url</EncodingType>" + entries("p/100%")},
-		"negative size":            {`<Contents><Key>p/a</Key><Size>-1</Size></Contents>`},
-		"keys folded":              {entries("p/a") + "<CommonPrefixes><Prefix>p/b/</Prefix></CommonPrefixes>"},
-		"keys folded, many":        {entries("p/a") + strings.Repeat("<CommonPrefixes><Prefix>p/b/</Prefix></CommonPrefixes>", 2)},
-		"fewer than announced":     {"<KeyCount>3</KeyCount>" + entries("p/a", "p/b")},
-		"fewer in a page amid":     {"<KeyCount>1</KeyCount>" + entries("p/a") + more("1"), "<KeyCount>1</KeyCount>" + more("2"), entries("p/b")},
-		"key before the bound":     {entries("p/a")},
-		"the same key as the last": {entries("p/m")},
+		"order within a page":     {entries("p/b", "p/a")},
+		"repeated key":            {entries("p/a", "p/a")},
+		"order across pages":      {entries("p/b") + more("1"), entries("p/a")},
+		"repeated key across":     {entries("p/b") + more("1"), entries("p/b")},
+		"outside the prefix":      {entries("p/a", "q/b")},
+		"above the prefix":        {entries("p")},
+		"repeated token":          {entries("p/a") + more("1"), entries("p/b") + more("1")},
+		"no token":                {entries("p/a") + "<IsTruncated>true</IsTruncated>"},
+		"key that is not encoded": {"<EncodingType>url</EncodingType>" + entries("p/100%")},
+		"negative size":           {`<Contents><Key>p/a</Key><Size>-1</Size></Contents>`},
+		"keys folded":             {entries("p/a") + "<CommonPrefixes><Prefix>p/b/</Prefix></CommonPrefixes>"},
+		"keys folded, many":       {entries("p/a") + strings.Repeat("<CommonPrefixes><Prefix>p/b/</Prefix></CommonPrefixes>", 2)},
+		"fewer than announced":    {"<KeyCount>3</KeyCount>" + entries("p/a", "p/b")},
+		"fewer in a page amid":    {"<KeyCount>1</KeyCount>" + entries("p/a") + more("1"), "<KeyCount>1</KeyCount>" + more("2"), entries("p/b")},
+		"key before the bound":    {entries("p/a")},
+		"the same key twice":      {entries("p/m", "p/m")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var n atomic.Int32
@@ -75,6 +75,21 @@ func TestListingsThatCannotBeTrusted(t *testing.T) {
 				t.Errorf("Close() = %v, want nil", err)
 			}
 		})
+	}
+}
+
+// A server may repeat the key that a listing is to start after, as SeaweedFS has been seen to do.
+func TestListingDropsRepeatedStartKey(t *testing.T) {
+	all := []string{"p/a", "p/b", "p/c"}
+	s := openFake(t, "p/", func(w http.ResponseWriter, r *http.Request) {
+		first, _ := slices.BinarySearch(all, r.URL.Query().Get("start-after"))
+		_, _ = io.WriteString(w, listing(entries(all[first:]...)))
+	})
+	for after, want := range map[string][]string{"a": {"b", "c"}, "c": nil} {
+		keys, err := listAll(t.Context(), s.List(store.ListOptions{From: store.Next(after), Whole: true}))
+		if err != nil || !slices.Equal(keys, want) {
+			t.Errorf("listing after %q = %q, %v, want %q", after, keys, err, want)
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"unicode/utf8"
@@ -282,6 +283,7 @@ func (l *lister) accept(page *Page) ([]store.Object, error) {
 	if err := page.complete(); err != nil {
 		return nil, err
 	}
+	l.dropStartKey(page)
 	objects, n := make([]store.Object, len(page.Entries)), 0
 	for i := range page.Entries {
 		key, err := l.keyOf(&page.Entries[i], page.Encoding == "url")
@@ -312,6 +314,17 @@ func (l *lister) accept(page *Page) ([]store.Object, error) {
 		l.hasFloor = l.skipped
 	}
 	return objects[:n], l.advance(page)
+}
+
+// dropStartKey removes the first entry of a page if it is the key that the page was to start after.
+// SeaweedFS has been seen to repeat that key in a versioned bucket. No other key is affected by that.
+func (l *lister) dropStartKey(page *Page) {
+	if l.token != "" || !l.hasLast || len(page.Entries) == 0 {
+		return
+	}
+	if key, err := l.keyOf(&page.Entries[0], page.Encoding == "url"); err == nil && key == l.last {
+		page.Entries = slices.Delete(page.Entries, 0, 1)
+	}
 }
 
 // noneInRange returns an error if any entry from the given index onward is inside the range,
