@@ -95,8 +95,9 @@ func checkSpecLevel(level int, c Command) error {
 		return &LevelError{what, need, level}
 	}
 	// Older nodes would apply the default rule, which overwrites more.
-	if spec := new(Spec); level < 3 && json.Unmarshal(text, spec) == nil && spec.Compare == "aws" {
-		return &LevelError{"compare: aws", 3, level}
+	spec := new(Spec)
+	if level < 3 && json.Unmarshal(text, spec) == nil && (spec.Compare == "aws" || spec.Compare == "rclone") {
+		return &LevelError{"compare: " + spec.Compare, 3, level}
 	}
 	return nil
 }

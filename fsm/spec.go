@@ -188,6 +188,8 @@ type Preserve struct {
 	// Refresh makes every pass compare the preserved tags and locks of unchanged objects, and update
 	// them in place.
 	Refresh bool `json:"refresh,omitempty" level:"3"`
+	// MediaTypes names the tool whose rules detect a missing Content-Type. "" is Brigade.
+	MediaTypes string `json:"media_types,omitempty" level:"3"`
 }
 
 // SetSpec holds the headers, user metadata and tags that a job gives its copies. An empty header
