@@ -51,17 +51,26 @@ func (n *Node) handOverVote(ctx context.Context, report func(context.Context) (s
 	n.net.markStopping(n.net.nodeID) // the next refreshSelf gossips it
 	leaderTimeout := maxElections * n.raft.ReloadableConfig().ElectionTimeout
 	wait, lastResponse := false, time.Now()
+	var demotedBy uint64 // index of an entry at or after this node's demotion; 0 while it is a voter
 	var err error
 	for range tick.NowAndEvery(ctx, min(leavePollInterval, n.net.conf.Timing.Plan)) {
 		var resp stoppingResponse
 		resp, err = report(ctx)
+		switch {
+		case !n.isNonvoter():
+			demotedBy = 0
+		case demotedBy == 0: // The demotion is a sign of life from the leader, like a response.
+			demotedBy, lastResponse = n.raft.LastIndex(), time.Now()
+		}
 		var remote *rpc.Error
 		switch {
 		case err == nil && !resp.Wait:
 			return nil
 		case err == nil:
 			wait, lastResponse = true, time.Now()
-		case wait && n.isDemoted(): // A busy leader may move the vote and never respond in time.
+		case wait && demotedBy > 0 && n.raft.CommitIndex() >= demotedBy:
+			// A busy leader may move the vote and never respond in time. Later entries do not
+			// matter, and a busy cluster always has some that are not committed yet.
 			return nil
 		case errors.As(err, &remote) && remote.Status == http.StatusNotFound:
 			if !n.mayHaveSuccessor() {
@@ -77,11 +86,11 @@ func (n *Node) handOverVote(ctx context.Context, report func(context.Context) (s
 	return fmt.Errorf("hand over the vote: %w", errors.Join(ctx.Err(), err))
 }
 
-// isDemoted reports whether the committed configuration gives this node no vote.
-func (n *Node) isDemoted() bool {
+// isNonvoter reports whether the newest configuration, which may not be committed, gives this node no
+// vote.
+func (n *Node) isNonvoter() bool {
 	servers, err := n.Servers()
-	committed := n.raft.CommitIndex() >= n.raft.LastIndex()
-	return err == nil && committed && slices.Contains(servers, Server{ID: n.net.nodeID})
+	return err == nil && slices.Contains(servers, Server{ID: n.net.nodeID})
 }
 
 // reportStopping reports this node's shutdown to the leader, which may be this node.
