@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/cluster/rpc"
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // ClusterID implements Renamer.
@@ -56,7 +57,7 @@ func wantCommands(t *testing.T, n *testNode, want ...string) {
 
 // TestRecoveredClusterKeepsOldNodesOut lets the lost majority return while the survivor is down.
 func TestRecoveredClusterKeepsOldNodesOut(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSettledCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -116,7 +117,7 @@ func TestRecoveredClusterKeepsOldNodesOut(t *testing.T) {
 // TestRecoverSeveralSurvivors recovers three nodes separately. The two with shorter logs elect a
 // leader before the third starts.
 func TestRecoverSeveralSurvivors(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSettledCluster(t)
 	c.form("a", "b", "c", "d", "e")
 	c.voters(5, 5)
@@ -152,7 +153,7 @@ func TestRecoverSeveralSurvivors(t *testing.T) {
 
 // TestWorkerFollowsRecovery keeps a node without a log running through two recoveries.
 func TestWorkerFollowsRecovery(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSettledCluster(t)
 	c.form("a")
 	a := c.nodes[0]

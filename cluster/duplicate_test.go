@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // copyOf prepares a node on a copy of another's data directory. The counter of starts is the original's, as a copy has it.
@@ -47,7 +49,7 @@ func (c *testCluster) try(n *testNode, ended chan<- error) error {
 
 // TestCopyOfTheOnlyVoter starts a copy of the data directory of a cluster's only voter, which needs no other to lead.
 func TestCopyOfTheOnlyVoter(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a")
 	c.apply("one")
@@ -75,7 +77,7 @@ func (s sluggish) Write(p []byte) (int, error) {
 }
 
 func TestCopyWaitsForABusyOriginal(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a")
 	eventually(t, "the address in the file", func() bool { _, err := os.Stat(c.nodes[0].net.membersPath()); return err == nil })
@@ -96,7 +98,7 @@ func TestCopyWaitsForABusyOriginal(t *testing.T) {
 
 // TestCopyFoundThroughOthers starts a copy that does not know where the original is.
 func TestCopyFoundThroughOthers(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -116,7 +118,7 @@ func TestCopyFoundThroughOthers(t *testing.T) {
 
 // TestCopyFoundLater has original and copy run, each in a part of the network that does not reach the other.
 func TestCopyFoundLater(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a")
 	original := c.nodes[0]
@@ -163,7 +165,7 @@ func TestYields(t *testing.T) {
 
 // TestNewsOfThisNode hears of lives of this node that are past, and of a program of the first release, which tells no token.
 func TestNewsOfThisNode(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b")
 	n := c.nodes[0]

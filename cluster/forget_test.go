@@ -8,7 +8,6 @@ import (
 
 // TestNewNodesAreTakenUpForYears fills the table with nodes that are gone, then with nodes that are alive.
 func TestNewNodesAreTakenUpForYears(t *testing.T) {
-	t.Parallel()
 	tb := newMemberTable()
 	for i := range maxMembers {
 		tb.put(Member{ID: fmt.Sprintf("old-%d", i)}, planNow.Add(time.Duration(i)*time.Hour))

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/cluster/keyring"
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // setKeys gives keys to nodes.
@@ -19,7 +20,7 @@ func setKeys(t *testing.T, keys []keyring.Key, nodes ...*testNode) {
 
 // TestChangeOfKeys changes the key of three nodes, each at another time, while one after the other starts again.
 func TestChangeOfKeys(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -76,7 +77,7 @@ func TestChangeOfKeys(t *testing.T) {
 
 // TestFreshNodeWithTwoKeys starts a node that knows nobody with the wrong key first.
 func TestFreshNodeWithTwoKeys(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a")
 	c.apply("one")

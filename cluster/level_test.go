@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // halt is the answer of a state machine that cannot read an entry.
@@ -18,7 +19,7 @@ func (halt) Halt() {}
 
 // TestOldNodesAreKeptOut has a node come that does not know the level which the state was raised to, and come again updated.
 func TestOldNodesAreKeptOut(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	first := c.prepare("a", 1)
 	first.conf.Level = 1
@@ -63,7 +64,7 @@ func TestOldNodesAreKeptOut(t *testing.T) {
 // TestUnknownMemberCountsAtTheLevelOfTheState has a member in Raft's configuration that gossip never
 // reported. It holds the level where it is until it is removed.
 func TestUnknownMemberCountsAtTheLevelOfTheState(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	n := c.prepare("a", 1)
 	n.conf.Level = 2
@@ -133,7 +134,7 @@ func TestHaltIsTold(t *testing.T) {
 
 // Another node can still gossip about a process that has since been replaced by a newer version.
 func TestOutdatedProcessDoesNotRemoveItsSuccessor(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a")
 	n := c.nodes[0].net

@@ -1,11 +1,15 @@
 package cluster
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/bucketbrigade/brigade/test/busy"
+)
 
 // TestLeaderLowOnDiskStepsDown has a leader whose disk fills up make room for another, which gives it a vote back, and
 // leadership too where nobody else can lead.
 func TestLeaderLowOnDiskStepsDown(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -58,7 +62,7 @@ func newReconcilerRound(t *testing.T, n *testNode) {
 
 // TestSpareVotesInPlaceOfAFullNode moves the vote to a node that has room.
 func TestSpareVotesInPlaceOfAFullNode(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c", "d")
 	c.voters(3, 4)
@@ -85,7 +89,7 @@ func TestSpareVotesInPlaceOfAFullNode(t *testing.T) {
 
 // A leader's disk fills just after another of three voters has died, before gossip knows. Without its vote there would never be a quorum again.
 func TestLeaderKeepsAVoteThatIsNeeded(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)

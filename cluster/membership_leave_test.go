@@ -3,6 +3,8 @@ package cluster
 import (
 	"errors"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // TestNamesAreLeftOutWhereTheyDoNotFit: a name is for people, and what gossip needs goes before it.
@@ -26,7 +28,7 @@ func TestNamesAreLeftOutWhereTheyDoNotFit(t *testing.T) {
 
 // TestRemoveMember takes out a node that was stopped and will not come back: who leads does it, for all.
 func TestRemoveMember(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	leader := c.leader()

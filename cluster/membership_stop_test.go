@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 func TestPlanMovesVotes(t *testing.T) {
@@ -126,13 +128,11 @@ func (c *testCluster) stopCleanly(nodes ...*testNode) {
 }
 
 // prepareUnhurried prepares a node that promotes nobody for being stable. A stop gets one attempt, so a
-// busy machine must not look like a lost quorum. The node therefore has slow probes, and twice Raft's
-// real timeouts.
+// busy machine must not look like a lost quorum. The node therefore has twice Raft's real timeouts.
 func (c *testCluster) prepareUnhurried(name string, expect int, join ...string) *testNode {
 	n := c.prepare(name, expect, join...)
 	n.conf.Multiplier = 2
 	n.conf.Network.Timing.Stable = time.Hour
-	n.conf.Network.Timing.Probe = time.Second
 	return n
 }
 
@@ -170,13 +170,13 @@ func formUnhurried(c *testCluster, size int) {
 }
 
 func TestStoppingVotersHandOver(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	for _, test := range []struct {
 		size, atOnce int
 		leader       bool
 	}{{1, 1, true}, {3, 1, true}, {3, 1, false}, {3, 2, true}, {3, 2, false}, {3, 3, true}, {5, 2, true}} {
 		t.Run(fmt.Sprintf("%+v", test), func(t *testing.T) {
-			t.Parallel()
+			busy.Parallel(t)
 			c := newTestCluster(t)
 			formUnhurried(c, test.size)
 			for range 2 {
@@ -199,7 +199,7 @@ func TestStoppingVotersHandOver(t *testing.T) {
 // TestHandOverEndsWithoutTheLeadersResponse has the leader move the vote, while all its responses
 // but the first come too late.
 func TestHandOverEndsWithoutTheLeadersResponse(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	formUnhurried(c, 3)
 	c.addNewcomer()
@@ -219,7 +219,7 @@ func TestHandOverEndsWithoutTheLeadersResponse(t *testing.T) {
 }
 
 func TestLeavingVoterWaitsForANewcomer(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	formUnhurried(c, 3)
 	for _, old := range c.running() {
@@ -234,7 +234,7 @@ func TestLeavingVoterWaitsForANewcomer(t *testing.T) {
 
 // TestStoppingAllKeepsTheVoters restarts only two of the three voters after all four nodes stopped.
 func TestStoppingAllKeepsTheVoters(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSettledCluster(t)
 	formUnhurried(c, 3)
 	c.addNewcomer()
@@ -246,7 +246,7 @@ func TestStoppingAllKeepsTheVoters(t *testing.T) {
 }
 
 func TestStoppingWithoutSpareOrLeader(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	formUnhurried(c, 3)
 	c.stopCleanly(c.leader())
@@ -257,7 +257,7 @@ func TestStoppingWithoutSpareOrLeader(t *testing.T) {
 
 // TestUnreachableVoterIsReplaced cuts only the peer port of a voter, so gossip keeps it alive.
 func TestUnreachableVoterIsReplaced(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.start(c.prepare("d", 0, c.nodes[0].GossipAddr()))

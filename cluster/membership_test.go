@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 func TestFounders(t *testing.T) {
@@ -316,7 +318,7 @@ func TestGossipLog(t *testing.T) {
 
 // TestRecover loses two of three nodes for good and goes on with the third.
 func TestRecover(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -356,7 +358,7 @@ func TestRecover(t *testing.T) {
 
 // TestChangedAddress moves a machine to another address while its node runs.
 func TestChangedAddress(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b")
 	var moved atomic.Bool
@@ -388,7 +390,7 @@ func TestChangedAddress(t *testing.T) {
 
 // TestFiveNodesExpectThree starts a fourth and a fifth node with the founders' command line, at the same time as them.
 func TestFiveNodesExpectThree(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	var seeds []string
 	for _, name := range []string{"a", "b", "c", "d", "e"} {
@@ -409,7 +411,7 @@ func TestFiveNodesExpectThree(t *testing.T) {
 }
 
 func TestDraining(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b")
 	for _, on := range []bool{true, false} {
@@ -425,7 +427,7 @@ func TestDraining(t *testing.T) {
 
 // TestWorkerOnly is never a server, and still knows the leader.
 func TestWorkerOnly(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b")
 	w := c.prepare("w", 0, c.nodes[0].GossipAddr())

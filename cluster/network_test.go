@@ -19,6 +19,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/cluster/rpc"
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // founded is a recorder whose first entry is the cluster's ID.
@@ -118,6 +119,7 @@ type testCluster struct {
 	nodes []*testNode
 	probe time.Duration // the interval between gossip probes; a node is dead after about five
 	ports map[int]bool  // given to nodes so far; nil where they take any
+	ended bool
 }
 
 type testNode struct {
@@ -147,9 +149,14 @@ func (l *logBuffer) String() string {
 	return l.buf.String()
 }
 
+// newTestCluster returns a cluster with the real Raft timers and the real probe interval, from which
+// the timeouts of gossip and of the bootstrap follow.
+//
+// Running nodes need CPU time at a fixed rate. If the process gets less, messages queue up until every
+// call times out, and no cluster recovers. Tests must therefore call busy.Parallel, not t.Parallel.
 func newTestCluster(t *testing.T) *testCluster {
 	t.Helper()
-	return &testCluster{t: t, wires: newWires(), key: makeKey(t), probe: 500 * time.Millisecond}
+	return &testCluster{t: t, wires: newWires(), key: makeKey(t), probe: time.Second}
 }
 
 // newSteadyCluster returns a cluster for tests in which no node crashes. Gossip is slow to declare a
@@ -207,12 +214,30 @@ func (c *testCluster) start(n *testNode) {
 	c.wires.own(node.PeerAddr().String(), n.name)
 	c.wires.own(node.GossipAddr(), n.name)
 	c.t.Cleanup(func() {
+		c.end()
 		stop(c.t, node)
-		if c.t.Failed() {
+	})
+}
+
+// end prints the logs of a failed test, and stops all nodes at once. It cuts them off first, so that
+// they spend no time on elections.
+func (c *testCluster) end() {
+	if c.ended {
+		return
+	}
+	c.ended = true
+	for _, n := range c.nodes {
+		if c.t.Failed() && n.log != nil {
 			text := n.log.String()
 			c.t.Logf("log of %s, its end:\n%s", n.name, text[max(0, len(text)-6000):])
 		}
-	})
+		c.wires.isolate(n.name, true)
+	}
+	var stops sync.WaitGroup
+	for _, n := range c.running() {
+		stops.Go(func() { stop(c.t, n.Node) })
+	}
+	stops.Wait()
 }
 
 // form starts nodes that make a cluster together. It returns when each knows the cluster's ID, which is a moment after one leads.
@@ -245,28 +270,31 @@ func (c *testCluster) stop(n *testNode) {
 	n.Node = nil
 }
 
-// eventually waits for a condition.
+// eventually waits for a condition. It polls less and less often, because many conditions commit an
+// entry, which takes CPU time from a cluster that is already slow.
 func eventually(t testing.TB, what string, condition func() bool) {
 	t.Helper()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	end := time.After(patience)
+	began, end := time.Now(), time.After(patience)
 	for !condition() {
 		select {
-		case <-tick.C:
+		case <-time.After(20*time.Millisecond + time.Since(began)/20):
 		case <-end:
 			t.Fatalf("timed out waiting: %s", what)
 		}
 	}
 }
 
+// attemptTimeout limits one call to a leader. It can be long, because the call fails as soon as a
+// leader without a quorum steps down.
+const attemptTimeout = patience / 4
+
 // leader waits until a node leads a founded cluster.
 func (c *testCluster) leader() (leader *testNode) {
 	c.t.Helper()
 	eventually(c.t, "a leader", func() bool {
 		for _, n := range c.running() {
-			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-			ok := n.IsLeader() && n.Verify(ctx) == nil && n.machine.id() != ""
+			ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
+			ok := n.IsLeader() && n.machine.id() != "" && n.Verify(ctx) == nil
 			if cancel(); ok {
 				leader = n
 				return true
@@ -281,10 +309,11 @@ func (c *testCluster) leader() (leader *testNode) {
 func (c *testCluster) apply(command string) (tries int) {
 	c.t.Helper()
 	eventually(c.t, "apply "+command, func() bool {
-		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+		leader := c.leader()
+		ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
 		defer cancel()
 		tries++
-		_, err := c.leader().Apply(ctx, []byte(command))
+		_, err := leader.Apply(ctx, []byte(command))
 		return err == nil
 	})
 	return tries
@@ -316,7 +345,7 @@ func (c *testCluster) voters(voters, servers int) {
 }
 
 func TestThreeNodes(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -340,7 +369,7 @@ func TestThreeNodes(t *testing.T) {
 }
 
 func TestFiveNodesAndGrowth(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c", "d", "e")
 	c.voters(5, 5)
@@ -352,7 +381,7 @@ func TestFiveNodesAndGrowth(t *testing.T) {
 }
 
 func TestGrowFromOne(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a")
 	c.apply("one")
@@ -369,7 +398,7 @@ func TestGrowFromOne(t *testing.T) {
 }
 
 func TestLeave(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c", "d")
 	c.voters(3, 4)
@@ -390,7 +419,7 @@ func TestLeave(t *testing.T) {
 }
 
 func TestFollowerLeaves(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -424,7 +453,7 @@ func TestWipedNode(t *testing.T) {
 
 // TestIsolation cuts a node off for long enough to be forgotten, and to forget everybody.
 func TestIsolation(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.probe = 150 * time.Millisecond // The test waits for 60 probes.
 	c.form("a", "b", "c")
@@ -507,7 +536,7 @@ func (c *testCluster) lowPort() int {
 }
 
 func TestOtherKey(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a")
 	stranger := c.prepare("s", 0, c.nodes[0].GossipAddr())
@@ -531,7 +560,7 @@ func TestOtherKey(t *testing.T) {
 }
 
 func TestTwoClustersNeverMerge(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a")
 	first := c.nodes[0]
@@ -565,7 +594,7 @@ func TestTwoClustersNeverMerge(t *testing.T) {
 
 // TestForeignerIsForgotten: nodes that were alone hear of each other before their states tell them that they are of two clusters.
 func TestForeignerIsForgotten(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a")
 	net := c.nodes[0].net
@@ -623,7 +652,7 @@ func makeKey(t testing.TB) keyring.Key {
 
 // memberlist drops an update that races with a refutation, and then keeps the earlier metadata.
 func TestDroppedMetadataIsAnnouncedAgain(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSteadyCluster(t)
 	c.form("a")
 	g := c.nodes[0].net.gossip

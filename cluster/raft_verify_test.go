@@ -7,11 +7,13 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // TestNonvotersProveNothing leaves a leader of three voters with a nonvoter only.
 func TestNonvotersProveNothing(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c", "d")
 	c.voters(3, 4)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/cluster/spool"
+	"github.com/bucketbrigade/brigade/test/busy"
 	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
@@ -78,7 +79,7 @@ func roomFor(s *testSpool, n int64) *atomic.Int64 {
 }
 
 func TestHandOverDownToOneNode(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	_, s := startSpools(t, "a", "b", "c")
 	names := append(plant(t, "sole", 20, s[0]), plant(t, "shared", 20, s[0], s[1])...)
 	const namesPerRequest = 1000 // the limit of a survey request
@@ -115,7 +116,7 @@ func TestHandOverDownToOneNode(t *testing.T) {
 // TestTwoHandOversInEveryOrder interleaves the steps of two departures: a capital letter closes that
 // node's spool, and a small one runs its hand-over. Gossip never announces either departure.
 func TestTwoHandOversInEveryOrder(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	_, s := startSpools(t, "a", "b", "c", "d")
 	for _, order := range []string{"AaBb", "ABab", "ABba", "BAab", "BAba", "BbAa"} {
 		names := append(plant(t, order+"both", 4, s[0], s[1]), plant(t, order+"a", 4, s[0])...)
@@ -136,7 +137,7 @@ func TestTwoHandOversInEveryOrder(t *testing.T) {
 
 // TestHandOversDuringWrites has two nodes depart at random moments while all four store segments.
 func TestHandOversDuringWrites(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	_, s := startSpools(t, "a", "b", "c", "d")
 	seed := seeds.For(t)
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -173,7 +174,7 @@ func TestHandOversDuringWrites(t *testing.T) {
 
 // TestHandOverToFullPeers also shows that segments without another copy are sent first.
 func TestHandOverToFullPeers(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	_, s := startSpools(t, "a", "b", "c")
 	sole, shared := plant(t, "sole", 10, s[0]), plant(t, "shared", 40, s[0], s[1])
 	roomB, roomC := roomFor(s[1], 0), roomFor(s[2], 10)
@@ -192,7 +193,7 @@ func TestHandOverToFullPeers(t *testing.T) {
 }
 
 func TestHandOverWhileCutOff(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c, s := startSpools(t, "a", "b", "c")
 	names := plant(t, "sole", 5, s[0])
 	c.wires.isolate("a", true)
@@ -210,7 +211,7 @@ func TestHandOverWhileCutOff(t *testing.T) {
 }
 
 func TestRollingRestartsKeepAtMostThreeCopies(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	_, s := startSpools(t, "a", "b", "c", "d", "e")
 	names := append(plant(t, "first", 10, s[0], s[1]), plant(t, "second", 10, s[2], s[4])...)
 	for range 3 {
@@ -237,7 +238,7 @@ func TestRollingRestartsKeepAtMostThreeCopies(t *testing.T) {
 
 // TestRepairSoonAfterALoss keeps the default intervals, and never learns which segments are in use.
 func TestRepairSoonAfterALoss(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c, s := startSpools(t, "a", "b", "c")
 	names := plant(t, "shared", 200, s[0], s[1])
 	var checks atomic.Int64

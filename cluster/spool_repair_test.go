@@ -7,6 +7,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // tended is a test cluster whose nodes keep two copies of everything that was put.
@@ -117,7 +119,7 @@ func TestSecondCopiesAreMadeAgain(t *testing.T) {
 
 // TestNoCopiesForANodeThatRestarts leaves the segments of a node alone that has just gone: it may come back with them.
 func TestNoCopiesForANodeThatRestarts(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a", "b", "c")
 	c.voters(3, 3)
@@ -144,7 +146,7 @@ func TestNoCopiesForANodeThatRestarts(t *testing.T) {
 
 // TestSweepSparesWhatIsStoredAgain: old content that is put again is about to be named by a command.
 func TestSweepSparesWhatIsStoredAgain(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newTestCluster(t)
 	c.form("a")
 	s := c.spools()[0]

@@ -13,6 +13,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/cluster/spool"
+	"github.com/bucketbrigade/brigade/test/busy"
 )
 
 // testSpool is a node's shared spool, with access to its local files.
@@ -75,7 +76,7 @@ func copies(t *testing.T, spools []*testSpool, name [32]byte) (n int) {
 }
 
 func TestSpoolKeepsTwoCopies(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSteadyCluster(t)
 	c.form("a", "b", "c")
 	spools := c.spools()
@@ -112,7 +113,7 @@ func TestSpoolKeepsTwoCopies(t *testing.T) {
 }
 
 func TestSpoolOfOneNodeGetsItsSecondCopyLater(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSteadyCluster(t)
 	c.form("a")
 	first := c.spools()[0]
@@ -134,7 +135,7 @@ func TestSpoolOfOneNodeGetsItsSecondCopyLater(t *testing.T) {
 
 // TestSpoolSurvivesItsNode reads what a node wrote that is gone.
 func TestSpoolSurvivesItsNode(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSteadyCluster(t)
 	c.form("a", "b", "c")
 	spools := c.spools()
@@ -159,7 +160,7 @@ func TestSpoolSurvivesItsNode(t *testing.T) {
 
 // TestSpoolWithAFullPeer stores the second copy elsewhere, or fails where there is no elsewhere.
 func TestSpoolWithAFullPeer(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSteadyCluster(t)
 	c.form("a", "b", "c")
 	spools := c.spools()
@@ -178,7 +179,7 @@ func TestSpoolWithAFullPeer(t *testing.T) {
 }
 
 func TestSpoolRepairsAndRefusesCorruption(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSteadyCluster(t)
 	c.form("a", "b")
 	spools := c.spools()
@@ -211,7 +212,7 @@ func TestSpoolRepairsAndRefusesCorruption(t *testing.T) {
 }
 
 func TestSweep(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSteadyCluster(t)
 	c.form("a")
 	s := c.spools()[0]
@@ -236,7 +237,7 @@ func TestSweep(t *testing.T) {
 }
 
 func TestHoldStopsSweepsOnAllNodes(t *testing.T) {
-	t.Parallel()
+	busy.Parallel(t)
 	c := newSteadyCluster(t)
 	c.form("a", "b")
 	spools := c.spools()
