@@ -86,8 +86,8 @@ func (n *Node) handOverVote(ctx context.Context, report func(context.Context) (s
 	return fmt.Errorf("hand over the vote: %w", errors.Join(ctx.Err(), err))
 }
 
-// isNonvoter reports whether the newest configuration, which may not be committed, gives this node no
-// vote.
+// isNonvoter reports whether the newest configuration, which may not be committed, gives this node
+// no vote.
 func (n *Node) isNonvoter() bool {
 	servers, err := n.Servers()
 	return err == nil && slices.Contains(servers, Server{ID: n.net.nodeID})

@@ -149,11 +149,12 @@ func (l *logBuffer) String() string {
 	return l.buf.String()
 }
 
-// newTestCluster returns a cluster with the real Raft timers and the real probe interval, from which
-// the timeouts of gossip and of the bootstrap follow.
+// newTestCluster returns a cluster with the real Raft timers and the real probe interval, from
+// which the timeouts of gossip and of the bootstrap follow.
 //
-// Running nodes need CPU time at a fixed rate. If the process gets less, messages queue up until every
-// call times out, and no cluster recovers. Tests must therefore call busy.Parallel, not t.Parallel.
+// Running nodes need CPU time at a fixed rate. If the process gets less, messages queue up until
+// every call times out, and no cluster recovers. Tests must therefore call busy.Parallel, not
+// t.Parallel.
 func newTestCluster(t *testing.T) *testCluster {
 	t.Helper()
 	return &testCluster{t: t, wires: newWires(), key: makeKey(t), probe: time.Second}
@@ -219,8 +220,8 @@ func (c *testCluster) start(n *testNode) {
 	})
 }
 
-// end prints the logs of a failed test, and stops all nodes at once. It cuts them off first, so that
-// they spend no time on elections.
+// end prints the logs of a failed test, and stops all nodes at once. It cuts them off first, so
+// that they spend no time on elections.
 func (c *testCluster) end() {
 	if c.ended {
 		return
