@@ -135,7 +135,8 @@ func (t *taskRun) newBackupCopier(o *store.Object, key string) *copier {
 	// This turns off the copier's read-back, because saveNew verifies the copy itself.
 	job.learned.noteNoSums()
 	env := *t.taskEnv
-	env.job, env.requests = job, t.requests.WithinDestination()
+	env.setJob(job)
+	env.requests = t.requests.WithinDestination()
 	if t.task.Kind == Range {
 		env.committer = unrecordedUploads{env.committer}
 	}

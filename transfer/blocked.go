@@ -64,7 +64,7 @@ func (t *taskRun) findObstacle(ctx context.Context, key string) (obstacle, error
 // walkDirectory visits a directory of the destination and everything below it, in key order.
 func (t *taskRun) walkDirectory(ctx context.Context, dir string, visit func(*store.Object) (more bool, err error)) error {
 	end := strings.TrimSuffix(dir, "/") + "0" // "0" is the byte that follows "/"
-	p := listing.NewPager(t.requests.Destination(), store.ListOptions{From: dir, To: end, Since: t.job.arrivalsSince()})
+	p := listing.NewPager(t.requests.Destination(), store.ListOptions{From: dir, To: end, Since: t.arrivalsSince()})
 	defer p.Close()
 	for {
 		o, err := p.Peek(ctx)
@@ -81,7 +81,7 @@ func (t *taskRun) walkDirectory(ctx context.Context, dir string, visit func(*sto
 // whyObstacleStays returns why the job will not remove a file or directory, or "" if it will.
 func (t *taskRun) whyObstacleStays(ctx context.Context, o *store.Object) (why string, err error) {
 	switch {
-	case !t.job.selectsDeletions():
+	case t.job.Deletes == nil:
 		return "deletion is not enabled for this job", nil
 	case o.Kind == store.KindDir:
 		why, err = t.whyDirectoryStays(ctx, o)
@@ -132,7 +132,7 @@ func (t *taskRun) directoryKeepReason(ctx context.Context, dir *store.Object) (s
 // obstacle will be kept, it adds the reason to the record. It returns an error only if the task
 // must end.
 func (t *taskRun) classifyBlocked(ctx context.Context, key string, done *keyResult) error {
-	if done.Class != string(store.Permanent) || !t.job.selectsDeletions() {
+	if done.Class != string(store.Permanent) || t.job.Deletes == nil {
 		return nil
 	}
 	in, err := t.findObstacle(ctx, key)

@@ -157,14 +157,14 @@ func (w *keyWorker) compareChange(ctx context.Context, it *item) (check contentC
 		it.verdict = compare.Equal
 		return check, nil
 	}
-	it.verdict = w.compareForRetry(it.src, it.dst, it.failedClass)
+	it.verdict = w.objects.compareListed(it.src, it.dst, it.failedClass)
 	if it.verdict == compare.Undecided {
 		it.verdict, check, it.dst, err = w.compareByStat(ctx, it.src, it.dst)
 	}
-	if err == nil && it.verdict == compare.Equal && !it.sampled && check.headers == nil && w.job.refreshesHeaders() {
+	if err == nil && it.verdict == compare.Equal && !it.sampled && check.headers == nil && w.policy.refreshesHeaders {
 		it.verdict, err = w.compareHeaders(ctx, it.src, it.dst, &check) // The event shows a write, whatever the times.
 	}
-	if err != nil || it.verdict != compare.Equal || check.by != "" || it.sampled || w.job.skipsExisting() {
+	if err != nil || it.verdict != compare.Equal || check.by != "" || it.sampled || w.policy.skipsExisting {
 		return check, err
 	}
 	if it.src.Kind == store.KindObject && it.dst.Kind == store.KindObject {

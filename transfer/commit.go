@@ -267,7 +267,7 @@ func (p *pipeline) findWritten(ctx context.Context, b *batch, wrote []written) (
 			continue
 		}
 		if reason := p.alteredReason(w, o); reason != "" {
-			if p.job.isProtected() { // an application has replaced the copy
+			if p.policy.protected { // an application has replaced the copy
 				reason = record.ReasonConflict
 			}
 			b.demote(w.index, store.Mismatch, reason)

@@ -19,66 +19,62 @@ import (
 // previous pass only if it was modified at least this long before that pass began.
 const sourceWindow = 300 * time.Second
 
-// compare decides from the listings whether a key must be copied. It overrules compareListed for a
-// key that failed in an earlier pass, or whose copy may never have been verified.
-func (t *taskRun) compare(src, dst *store.Object) compare.Result {
-	if t.job.Histories != nil {
-		return compare.Undecided // every history gets a replay, which records its entries
+// compareListed implements objectHandler. It overrules compareByRule for a key that failed earlier,
+// or whose copy may never have been verified.
+func (h *copyHandler) compareListed(src, dst *store.Object, failedClass string) compare.Result {
+	if dst == nil {
+		return compare.Absent
 	}
-	if t.job.wouldEmptyMarker(src, dst) {
+	if h.job.wouldEmptyMarker(src, dst) {
 		return compare.Equal
 	}
-	v := compareListed(t.job, src, dst)
-	if dst == nil {
+	v := h.withProperties(h.compareByRule(src, dst), src, dst)
+	if src.Kind == store.KindDir {
 		return v
 	}
-	if v == compare.Equal && (t.job.comparesXattrs(src) || t.job.comparesHeaders(src, dst)) {
-		v = compare.Undecided
-	}
-	switch {
-	case t.job.Type != TypeCopy || src.Kind == store.KindDir:
-	case t.job.Carried.Failed(src.Key), t.job.Carried.Differs(src.Key), t.job.mayConflict(src, dst):
+	if h.job.Carried.Failed(src.Key) || h.job.Carried.Differs(src.Key) || h.policy.protected && h.mayConflict(src, dst) {
 		return compare.Differs
-	case v == compare.Equal && t.mayBeUnverified(src.Key, dst):
-		if equal, known, _ := src.Sums.Match(dst.Sums); !known || !equal {
-			return compare.Undecided
-		}
+	}
+	failed := (h.task.Retry || failedClass != "") && h.job.distrusts(failedClass)
+	switch {
+	case failed && (v != compare.Equal || failedClass == string(store.Mismatch) || !hasEqualSums(src, dst)):
+		return compare.Differs
+	case v == compare.Equal && h.mayBeUnverified(src.Key, dst) && !hasEqualSums(src, dst):
+		return compare.Undecided
 	}
 	return v
 }
 
-// compareListed compares the two listing entries for one key. dst is nil if the destination does
-// not have the key.
-func compareListed(job *Job, src, dst *store.Object) compare.Result {
-	if dst == nil {
-		return compare.Absent
+// hasEqualSums reports whether a common checksum shows that two objects are equal.
+func hasEqualSums(src, dst *store.Object) bool {
+	equal, known, _ := src.Sums.Match(dst.Sums)
+	return known && equal
+}
+
+// withProperties returns v, or Undecided if v is Equal but the properties of the two objects still
+// have to be compared.
+func (e *taskEnv) withProperties(v compare.Result, src, dst *store.Object) compare.Result {
+	if v == compare.Equal && (e.comparesXattrs(src) || e.comparesHeaders(src, dst)) {
+		return compare.Undecided
 	}
-	if job.isFilledMarker(src) { // one pass copies it to report the loss; for a verify job it always differs
-		return compare.EqualIf(job.Type != TypeVerify && !job.PrevStart.IsZero() && src.ModTime.Before(job.PrevStart.Add(skewNoise)))
-	}
-	if src.Kind != dst.Kind && (src.Kind == store.KindDir || dst.Kind == store.KindDir) {
-		return compare.Differs
-	}
-	if src.Kind == store.KindDir {
-		return compare.Equal
-	}
-	links := src.Kind == store.KindSymlink || dst.Kind == store.KindSymlink
+	return v
+}
+
+// compareByRule implements objectHandler.
+func (h *copyHandler) compareByRule(src, dst *store.Object) compare.Result {
+	job := h.job
 	switch {
-	case job.Type == TypeVerify && links: // links are always compared by target
-		return compare.Links(src, dst)
-	case job.Type == TypeVerify:
-		return job.verifyRules().CompareListed(src, dst)
-	}
-	switch {
+	case job.isFilledMarker(src): // one pass copies it to report the loss
+		return compare.EqualIf(!job.PrevStart.IsZero() && src.ModTime.Before(job.PrevStart.Add(skewNoise)))
+	case src.Kind == store.KindDir || dst.Kind == store.KindDir:
+		return compare.EqualIf(src.Kind == dst.Kind)
 	case job.Compare == "always":
 		return compare.Differs
-	case job.skipsExisting():
+	case h.policy.skipsExisting:
 		return compare.Equal
-	}
-	if links {
+	case src.Kind == store.KindSymlink || dst.Kind == store.KindSymlink:
 		return compare.Links(src, dst)
-	}
-	if src.Size != dst.Size {
+	case src.Size != dst.Size:
 		return compare.Differs
 	}
 	switch job.Compare {
@@ -89,14 +85,14 @@ func compareListed(job *Job, src, dst *store.Object) compare.Result {
 			return compare.Equal
 		}
 	case "mtime":
-		return compareTimes(job, src, dst)
+		return h.compareTimes(src, dst)
 	case "etag", "checksum":
 		if equal, known, _ := src.Sums.Match(dst.Sums); known {
 			return compare.EqualIf(equal)
 		}
 		return compare.Undecided
 	}
-	return compareDefault(job, src, dst)
+	return h.compareDefault(src, dst)
 }
 
 // awsKeeps reports whether "aws s3 sync" would leave dst alone, given that its size is that of src.
@@ -111,19 +107,19 @@ func (job *Job) awsKeeps(src, dst *store.Object) bool {
 
 // compareDefault implements the default comparison rule, which docs/reference/comparison.md
 // describes.
-func compareDefault(job *Job, src, dst *store.Object) compare.Result {
+func (e *taskEnv) compareDefault(src, dst *store.Object) compare.Result {
 	if equal, known, _ := src.Sums.Match(dst.Sums); known {
 		return compare.EqualIf(equal)
 	}
-	if job.Destination.Abilities().KeepsModTime() {
-		return compareTimes(job, src, dst)
+	if e.job.Destination.Abilities().KeepsModTime() {
+		return e.compareTimes(src, dst)
 	}
 	if src.Sums.MD5 != "" && dst.Sums.MD5 != "" {
 		// The checksums differ, but a listed ETag may not be an MD5, so a Stat has to decide.
 		return compare.Undecided
 	}
 	// An object that the previous pass kept has not changed since, but still differs from the source.
-	if !job.mayKeep() && job.untouched(src, dst) {
+	if !e.policy.mayKeep && e.job.untouched(src, dst) {
 		return compare.Equal
 	}
 	return compare.Undecided
@@ -177,10 +173,10 @@ func (job *Job) arrivedBefore(start time.Time, src, dst *store.Object) bool {
 // compareByStat calls compareContentByStat, and then compares the headers if they may be out of date.
 func (t *taskRun) compareByStat(ctx context.Context, src, dst *store.Object) (compare.Result, contentCheck, *store.Object, error) {
 	v, check, now, err := t.compareContentByStat(ctx, src, dst)
-	if err == nil && v == compare.Equal && t.job.rewritesExisting(src) {
+	if err == nil && v == compare.Equal && t.rewritesExisting(src) {
 		v, now, err = t.compareRequested(ctx, src, now, &check)
 	}
-	if err == nil && v == compare.Equal && t.job.mayHaveNewHeaders(src, now) {
+	if err == nil && v == compare.Equal && t.mayHaveNewHeaders(src, now) {
 		v, err = t.compareHeaders(ctx, src, now, &check)
 	}
 	return v, check, now, err
@@ -202,25 +198,25 @@ func (t *taskRun) compareContentByStat(
 	if store.ClassOf(err) == store.NotFound {
 		return compare.Absent, check, nil, nil
 	}
-	if store.IsDenied(err) && t.job.Type == TypeCopy {
+	if store.IsDenied(err) && t.policy.comparesDenied {
 		return t.compareDenied(ctx, src, dst, err)
 	}
 	if err != nil {
 		return compare.Undecided, check, dst, err
 	}
-	if t.job.comparesXattrs(src) {
+	if t.comparesXattrs(src) {
 		if reason, err := t.xattrDifference(ctx, src, &found); reason != "" || err != nil {
 			return compare.Differs, contentCheck{note: reason}, &found, err
 		}
 	}
-	onlyProperties := t.job.comparesXattrs(src) || t.job.comparesHeaders(src, &found)
-	if onlyProperties && compareListed(t.job, src, &found) == compare.Equal && !t.mayBeUnverified(src.Key, &found) {
+	onlyProperties := t.comparesXattrs(src) || t.comparesHeaders(src, &found)
+	if onlyProperties && t.objects.compareByRule(src, &found) == compare.Equal && !t.mayBeUnverified(src.Key, &found) {
 		return compare.Equal, check, &found, nil
 	}
-	if t.job.hashesFiles() && t.job.stores().HoldsOtherType(src, &found) {
+	if t.policy.hashesFiles && t.job.stores().HoldsOtherType(src, &found) {
 		return compare.Differs, check, &found, nil
 	}
-	hashes := t.job.hashesFiles() && found.Kind == store.KindObject
+	hashes := t.policy.hashesFiles && found.Kind == store.KindObject
 	if src.Kind == store.KindObject && (hashes || t.mayBeUnverified(src.Key, &found)) {
 		v, check, err = t.compareUnverified(ctx, src, &found)
 		return v, check, &found, err
@@ -236,7 +232,7 @@ func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (c
 	if src.Size != dst.Size {
 		return compare.Differs, nil
 	}
-	unit := e.job.listedUnit(src)
+	unit := e.listedUnit(src)
 	// some sources report no time
 	byTime := e.job.Compare != "etag" && e.job.Compare != "checksum" && !src.ModTime.IsZero()
 	if equal, known, _ := src.Sums.Match(dst.Sums); known {
@@ -289,12 +285,6 @@ func (e *taskEnv) compareUntimed(ctx context.Context, src, dst *store.Object) (c
 	return compare.EqualIf(equal && e.job.Source.Abilities().Scheme != store.ListScheme), nil
 }
 
-// hashesFiles reports whether the job compares checksums and has a file system on one side. A file
-// system stores no checksums, so they have to be computed.
-func (job *Job) hashesFiles() bool {
-	return job.Type == TypeCopy && job.Compare == "checksum" && (job.Source.Abilities().HasCheapReads() || job.Destination.Abilities().HasCheapReads())
-}
-
 // compareLinkStats compares a symbolic link with another link, or with the object that represents a
 // link in an object store.
 func (e *taskEnv) compareLinkStats(ctx context.Context, src, dst *store.Object) (compare.Result, error) {
@@ -323,32 +313,31 @@ const slowCopy = 1 << 20
 // compareTimes compares the listed modification times. An object store lists only the upload time.
 // If either store is an object store, different times are therefore inconclusive, and the times
 // recorded in the metadata must be compared.
-func compareTimes(job *Job, src, dst *store.Object) compare.Result {
+func (e *taskEnv) compareTimes(src, dst *store.Object) compare.Result {
 	if src.ModTime.IsZero() {
 		return compare.Undecided
 	}
-	unit := job.listedUnit(src)
-	if !job.Destination.Abilities().KeepsModTime() {
-		unit = compare.UnitOf(job.Destination)
+	unit := e.listedUnit(src)
+	if !e.job.Destination.Abilities().KeepsModTime() {
+		unit = compare.UnitOf(e.job.Destination)
 	}
-	equal := compare.HasTime(job.Destination, dst, src.ModTime, unit)
+	equal := compare.HasTime(e.job.Destination, dst, src.ModTime, unit)
 	switch {
-	case equal && !job.copyMayBeOlder(src, dst):
+	case equal && !e.job.copyMayBeOlder(src, dst):
 		return compare.Equal
-	case job.Source.Abilities().KeepsModTime() && job.Destination.Abilities().KeepsModTime():
+	case e.job.Source.Abilities().KeepsModTime() && e.job.Destination.Abilities().KeepsModTime():
 		return compare.Differs
 	}
 	return compare.Undecided
 }
 
 // listedUnit returns the precision of a source object's ModTime. Every digit of a listed time is
-// significant, but Stat returns only the whole seconds of Last-Modified. The copies of a watching
-// job may have their time from a Stat.
-func (job *Job) listedUnit(src *store.Object) time.Duration {
-	if src.Meta == nil && !job.Watched {
+// significant, but Stat returns only the whole seconds of Last-Modified.
+func (e *taskEnv) listedUnit(src *store.Object) time.Duration {
+	if src.Meta == nil && !e.policy.timesFromStat {
 		return time.Nanosecond
 	}
-	return compare.UnitOf(job.Source)
+	return compare.UnitOf(e.job.Source)
 }
 
 // copiedTime reports whether dst has the modification time that a copy would have set, which is the
@@ -428,20 +417,6 @@ func (job *Job) mayBeRounded(dst *store.Object, want time.Time) bool {
 // object that was corrupted on the way can have the right size, and its modification time is the
 // one that Brigade set. The following functions compare such objects by content.
 
-// compareForRetry is like compare, for a key in a list task. In a retry, class is the class of the
-// key's earlier failure.
-func (t *taskRun) compareForRetry(src, dst *store.Object, class string) compare.Result {
-	v := t.compare(src, dst)
-	failed := t.task.Retry || class != ""
-	if !failed || t.job.Type != TypeCopy || t.job.Histories != nil || dst == nil || src.Kind == store.KindDir || !t.job.distrusts(class) {
-		return v
-	}
-	if equal, known, _ := src.Sums.Match(dst.Sums); known && equal && class != string(store.Mismatch) && v == compare.Equal {
-		return compare.Equal
-	}
-	return compare.Differs
-}
-
 // distrusts reports whether the destination object can no longer be trusted after its key failed
 // with the given class. With "compare: missing", existing objects are accepted as they are, unless
 // a mismatch shows that this job may have written the object.
@@ -455,7 +430,7 @@ func (t *taskRun) mayBeUnverified(key string, dst *store.Object) bool {
 	if !t.task.Takeover && t.job.Carried == nil {
 		return false // the common case
 	}
-	if t.job.Type != TypeCopy || t.job.Verify != "checksum" || dst.Kind != store.KindObject {
+	if !t.policy.doubtsWrites || dst.Kind != store.KindObject {
 		return false
 	}
 	since, doubted := t.job.Carried.Since(key)
@@ -510,7 +485,7 @@ func (t *taskRun) compareUnverified(ctx context.Context, src, dst *store.Object)
 	if full.Size != dst.Size {
 		return compare.Differs, check, nil
 	}
-	if t.job.hashesFiles() && proof.RepresentsLink(&full) && dst.Kind == store.KindObject && !proof.RepresentsLink(dst) {
+	if t.policy.hashesFiles && proof.RepresentsLink(&full) && dst.Kind == store.KindObject && !proof.RepresentsLink(dst) {
 		return compare.Differs, check, nil // the copy of a link is a link, not a file that holds its target
 	}
 	if equal, known, by := full.Sums.Match(dst.Sums); known {
@@ -548,7 +523,7 @@ func (t *taskRun) compareDenied(ctx context.Context, src, dst *store.Object, den
 		dst = &listed
 	}
 	t.job.learned.access.WarnOnce(t.engine.Log, t.job.ID, denied)
-	if t.job.skipsExisting() { // nothing shows that this job wrote the object
+	if t.policy.skipsExisting { // nothing shows that this job wrote the object
 		return compare.Equal, contentCheck{}, dst, nil
 	}
 	full, err := t.statSource(ctx, src)

@@ -78,25 +78,19 @@ func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 // headerLosses holds the kinds of losses that a comparison of headers checks again.
 var headerLosses = append(store.FeatureRedirect.Names(), encryptionLoss)
 
-// refreshesHeaders reports whether the job keeps the headers of its copies up to date.
-func (job *Job) refreshesHeaders() bool {
-	return job.Keep.Refresh && job.Type == TypeCopy && job.Histories == nil && job.Compare != "missing" &&
-		job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata
-}
-
 // comparesHeaders reports whether the headers of two objects with equal content must be compared.
-func (job *Job) comparesHeaders(src, dst *store.Object) bool {
-	return job.checksExisting(src) || job.mayHaveNewHeaders(src, dst)
+func (e *taskEnv) comparesHeaders(src, dst *store.Object) bool {
+	return e.checksExisting(src) || e.mayHaveNewHeaders(src, dst)
 }
 
 // mayHaveNewHeaders reports whether the job refreshes headers, and those of src may have changed.
-func (job *Job) mayHaveNewHeaders(src, dst *store.Object) bool {
-	if !job.refreshesHeaders() || src.Kind != store.KindObject {
+func (e *taskEnv) mayHaveNewHeaders(src, dst *store.Object) bool {
+	if !e.policy.refreshesHeaders || src.Kind != store.KindObject {
 		return false
 	}
 	// A write during the copy is older than the copy, but not older than the pass that made it.
-	sinceLastPass := !job.PrevStart.IsZero() && !src.ModTime.Before(job.PrevStart.Add(-clockSlack))
-	return job.PropertiesDue || sinceLastPass || !src.ModTime.Before(dst.ModTime.Add(-job.Skew-clockSlack))
+	sinceLastPass := !e.job.PrevStart.IsZero() && !src.ModTime.Before(e.job.PrevStart.Add(-clockSlack))
+	return e.job.PropertiesDue || sinceLastPass || !src.ModTime.Before(dst.ModTime.Add(-e.job.Skew-clockSlack))
 }
 
 // compareRequested completes the comparison of two objects that count as equal: they differ if dst needs
@@ -218,15 +212,15 @@ func omissionReason(requested bool, otherwise string) string {
 }
 
 // comparesXattrs reports whether the attributes of two otherwise equal objects must be compared.
-func (job *Job) comparesXattrs(src *store.Object) bool {
-	return job.Keep.Xattrs && xattr.Comparable(job.Source, job.Destination, src.Kind, job.Metadata) && !job.isFilledMarker(src) &&
-		(job.Compare != "missing" || job.Type == TypeVerify)
+func (e *taskEnv) comparesXattrs(src *store.Object) bool {
+	return e.job.Keep.Xattrs && xattr.Comparable(e.job.Source, e.job.Destination, src.Kind, e.job.Metadata) && !e.job.isFilledMarker(src) &&
+		e.policy.comparesProperties
 }
 
 // xattrDifference describes how the attributes of src differ from those of dst, which comes from a
 // Stat, or returns "" if they do not.
 func (e *taskEnv) xattrDifference(ctx context.Context, src, dst *store.Object) (reason string, err error) {
-	if !e.job.comparesXattrs(src) {
+	if !e.comparesXattrs(src) {
 		return "", nil
 	}
 	if src.Meta == nil && e.job.Source.Abilities().Metadata {
@@ -236,5 +230,5 @@ func (e *taskEnv) xattrDifference(ctx context.Context, src, dst *store.Object) (
 		}
 		src = &full
 	}
-	return xattr.Comparison{Source: e.job.Source, Destination: e.job.Destination, Repairable: e.job.Type == TypeCopy}.Difference(src, dst)
+	return xattr.Comparison{Source: e.job.Source, Destination: e.job.Destination, Repairable: e.policy.repairsProperties}.Difference(src, dst)
 }

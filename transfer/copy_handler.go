@@ -33,7 +33,7 @@ type copyHandler struct {
 func (t *taskRun) newCopyHandler() *copyHandler {
 	job := t.job
 	h := &copyHandler{taskRun: t, decide: (*keyWorker).decideByStat, plain: &job.learned.plainDirectories}
-	h.replaces = job.checksBeforeOverwrite() || job.keepsExisting()
+	h.replaces = t.checksBeforeOverwrite() || t.policy.keepsExisting
 	h.bundles, _ = job.Destination.(store.BundleWriter)
 	if job.KeepsHardLinks() {
 		h.links = &job.copies.links
@@ -48,7 +48,7 @@ func (h *copyHandler) Traits() handler.Traits {
 
 // NeedsWork implements handler.Handler.
 func (h *copyHandler) NeedsWork(v compare.Result) bool {
-	return v != compare.Equal || h.job.refreshesTags()
+	return v != compare.Equal || h.policy.refreshesTags
 }
 
 // SettleListed implements handler.Handler.
@@ -107,7 +107,7 @@ func (w *keyWorker) decideByStat(ctx context.Context, it *item) (*keyResult, err
 	if verdict == compare.Equal {
 		return w.refresh(ctx, it.src, w.settleCompared(ctx, src, now, check))
 	}
-	if check.staleHeaders && w.job.protectsKey(it.key()) { // A copy would also replace the tags.
+	if check.staleHeaders && w.protectsKey(it.key()) { // A copy would also replace the tags.
 		done, err := w.refresh(ctx, it.src, w.settle(it.src, record.Skipped, ""))
 		if err != nil || done.Record.Outcome != record.Skipped {
 			return done, err
@@ -192,7 +192,7 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, began i
 		noteLink(c.link, res)
 	}
 	done := w.settleCopy(it.src, res)
-	if done.Record.Outcome == record.Skipped && w.job.isProtected() { // The content of the object that was kept is equal.
+	if done.Record.Outcome == record.Skipped && w.policy.protected { // The content of the object that was kept is equal.
 		return w.refresh(ctx, it.src, done)
 	}
 	// Keep the reason of a filtered object unchanged, because reports group these objects by
@@ -256,7 +256,7 @@ func (w *keyWorker) settleCopy(src *store.Object, res *Result) *keyResult {
 	if sums := res.Sums.Hex(); len(sums) > 0 {
 		r.Sums = sums
 	}
-	if res.Outcome == record.Skipped && w.job.isProtected() {
+	if res.Outcome == record.Skipped && w.policy.protected {
 		w.job.noteVersions(r, now, &res.Destination)
 	}
 	if res.Outcome == record.Copied {
@@ -306,7 +306,7 @@ func (job *Job) lacksCtime(src *store.Object) bool { return src.Written.Equal(jo
 
 // noteVersions records the versions of an object that the pass leaves as it is. dst may be nil.
 func (job *Job) noteVersions(r *record.Record, src, dst *store.Object) {
-	if job.Type != TypeCopy || dst == nil || src.Kind == store.KindSkipped {
+	if dst == nil || src.Kind == store.KindSkipped {
 		return
 	}
 	// A link has a different size in a bucket than on a file system.
@@ -393,7 +393,7 @@ func (w *keyWorker) settleCompared(ctx context.Context, src, dst *store.Object, 
 	if r.Outcome == record.Copied && r.Sent != "" {
 		done.Counts.Verified = 1
 	}
-	if sums := check.sums.Hex(); len(sums) > 0 && (r.Outcome == record.Copied || w.job.hashesFiles()) {
+	if sums := check.sums.Hex(); len(sums) > 0 && (r.Outcome == record.Copied || w.policy.hashesFiles) {
 		r.Sums = sums
 	}
 	// With the option sse, the encryption that counts is not the source's.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
-	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -31,7 +30,7 @@ func (t *taskRun) replaceObject(ctx context.Context, c *copier, it *item) Result
 	r := &replacer{taskRun: t, copier: c, failedClass: it.failedClass}
 	c.verifier.mayReplace = r.mayReplace
 	c.meta.beforeCommit = func() error { return r.checkUnchanged(ctx) }
-	if t.job.isProtected() {
+	if t.policy.protected {
 		// A server-side copy is verified with a Stat, which could mistake another client's write for a
 		// corrupt copy.
 		c.serverSide = false
@@ -62,12 +61,12 @@ func (e *taskEnv) isSingleWrite(src *store.Object) bool {
 func (e *taskEnv) needsGuard(src *store.Object) bool {
 	a := e.job.Destination.Abilities()
 	switch {
-	case e.job.isProtected():
+	case e.policy.protected:
 		return true
 	case a.WritesByRename():
 		return false // checkUnchanged runs before the rename, which also fails if a new name is taken
 	}
-	honored := a.Conditional || a.ConditionalCreate && e.job.keepsExisting()
+	honored := a.Conditional || a.ConditionalCreate && e.policy.keepsExisting
 	return !honored || !e.isSingleWrite(src) || store.MayIgnoreHeaders(e.job.Destination)
 }
 
@@ -75,7 +74,7 @@ func (e *taskEnv) needsGuard(src *store.Object) bool {
 // not if the listing lacked the key and little work is at stake, because the write checks that again.
 func (e *taskEnv) needsLookup(src *store.Object, listed compare.Result) bool {
 	switch {
-	case listed != compare.Absent, e.job.isProtected():
+	case listed != compare.Absent, e.policy.protected:
 		return true
 	case e.job.Destination.Abilities().WritesByRename():
 		return e.job.readsBeforeOverwrite()
@@ -89,7 +88,7 @@ func (r *replacer) begin(ctx context.Context) error {
 	for try := 1; ; try++ {
 		now, err := r.current(ctx)
 		if now == nil && err == nil {
-			err = r.job.checkFilled(ctx, r.copier.key)
+			err = r.checkFilled(ctx, r.copier.key)
 		}
 		if now != nil && r.copier.cond.Absent {
 			err = r.copier.verifier.checkListed(ctx)
@@ -189,35 +188,6 @@ func sameVersion(was, now *store.Object) bool {
 	return was != nil && now.ETag == was.ETag && now.Size == was.Size && (now.ETag != "" || now.ModTime.Equal(was.ModTime))
 }
 
-// previewReplace adjusts the preview of a copy that would overwrite an object, to account for
-// kept objects and backups.
-func (t *taskRun) previewReplace(ctx context.Context, p listing.Pair, v *Preview) {
-	var err error
-	if t.job.mayKeep() {
-		v.Effort.Reads++ // count the request that checkKept makes
-		var now *store.Object
-		if now, err = t.statDestination(ctx, p.Src.Key); now != nil {
-			err = t.checkKept(ctx, p.Src, now, "")
-		}
-	}
-	switch {
-	case keptError(err) != nil:
-		v.Action, v.Reason = "filter", keptError(err).Error()
-	case errors.Is(err, errNewerEqual):
-		v.Action, v.Reason = "skip", ""
-	case err != nil:
-		v.Reason = "comparison failed: " + err.Error()
-	case t.job.checkOnlyCopy(p.Dst) != nil:
-		v.Fails, v.Reason = true, t.job.checkOnlyCopy(p.Dst).Error()
-	case t.job.BackupDir != "":
-		v.SavedIn = t.job.BackupDir
-		t.addBackupCost(&v.Effort, p.Dst)
-	}
-	if v.Action != "copy" {
-		v.Effort = Cost{Reads: 1, Looks: 1}
-	}
-}
-
 // KeptNewer is the reason recorded for an object that Job.Update did not overwrite. The outcome is
 // Filtered rather than Skipped, because Skipped means that the destination has the source's
 // content.
@@ -233,9 +203,6 @@ var (
 // skewNoise is the largest apparent offset between two synchronized clocks, given that each store
 // reports its time in whole seconds.
 const skewNoise = 2 * time.Second
-
-// mayKeep reports whether the job may leave a different destination object in place.
-func (job *Job) mayKeep() bool { return job.Update || job.keepsExisting() }
 
 // checkKept returns nil if the job's options allow it to overwrite dst. Otherwise it returns
 // errNewer, errExists or errNewerEqual, or an error that fails the key.
@@ -254,7 +221,7 @@ func (t *taskRun) checkKeptOrRewritten(ctx context.Context, listed, dst *store.O
 		dst.Sums = store.Checksums{}
 	}
 	switch {
-	case t.job.keepsExisting():
+	case t.policy.keepsExisting:
 		return t.checkExisting(ctx, listed, dst, failed)
 	case t.job.Update:
 		return t.checkNewer(ctx, listed, dst, failed)
@@ -412,10 +379,6 @@ func (t *taskRun) resemblesCopy(ctx context.Context, src, dst *store.Object) (bo
 
 // errExists ends a copy because the destination has a different object at the key.
 var errExists = errors.New(record.CodeKeptExisting.Text())
-
-// skipsExisting reports whether any existing object counts as equal to its source. A watching job
-// compares the two instead, because it must report the keys that are out of sync.
-func (job *Job) skipsExisting() bool { return job.Compare == "missing" && !job.Watched }
 
 // checkExisting is like checkNewer for a job with keepsExisting. It returns nil only for a
 // directory in a file system, which a copy cannot overwrite.

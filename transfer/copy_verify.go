@@ -233,7 +233,7 @@ func (v verifier) checkServerCopy(ctx context.Context, dst store.Object) error {
 		if err != nil {
 			return err
 		}
-		if v.job.keepsExisting() && dst.ETag != "" && now.ETag != dst.ETag { // not a corrupt copy
+		if v.policy.keepsExisting && dst.ETag != "" && now.ETag != dst.ETag { // not a corrupt copy
 			return &store.Error{Op: "copy", Key: v.key, Class: store.Precondition, Err: errors.New("another client replaced the copy")}
 		}
 		dst = now
@@ -348,7 +348,7 @@ func (v verifier) discardDamaged(ctx context.Context, failure error) error {
 		return failure // the destination acknowledged a write that it did not make
 	}
 	etag := ""
-	if v.job.isProtected() {
+	if v.policy.protected {
 		etag = now.ETag
 	}
 	err = v.requests.Retry(ctx, func() error { return v.requests.Destination().DeleteOnce(ctx, v.key, etag) })
@@ -465,7 +465,7 @@ func hidingOf(s store.Source) store.Hiding {
 }
 
 // keepsExtras reports whether the objects that only the destination has must stay visible.
-func (job *Job) keepsExtras() bool { return !job.WriteOnly && !job.selectsDeletions() }
+func (job *Job) keepsExtras() bool { return !job.WriteOnly && job.Deletes == nil }
 
 // selectsNested reports whether the job may select both "a" and "a/b" at the source.
 func (job *Job) selectsNested() bool {

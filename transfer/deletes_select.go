@@ -56,7 +56,7 @@ const maxExtraStats = 16
 func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 	s := &keyResult{Record: t.record(o), Counts: Counts{Extra: 1}}
 	s.Record.Outcome = record.Extra
-	if !o.Deleted && t.job.followsCutover(o) { // A new delete marker may hide old versions.
+	if !o.Deleted && t.followsCutover(o) { // A new delete marker may hide old versions.
 		s.Counts.ExtraNew = 1
 	}
 	if !t.job.selectsDeletions() {
@@ -66,7 +66,7 @@ func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 		s.Record.Reason, s.Counts.Conflicts, s.Counts.ExtraConflicts = found, 1, 1
 		return s
 	}
-	if why := cmp.Or(found, t.job.keepReason(o)); why != "" {
+	if why := cmp.Or(found, t.keepReason(o)); why != "" {
 		s.Record.Reason = staysFor + why
 		return s
 	}
@@ -96,13 +96,13 @@ func (job *Job) filtersByRecordedTime() bool {
 }
 
 // needsStat reports whether the listing entry of a destination-only object is not enough to settle it.
-func (job *Job) needsStat(o *store.Object) bool {
-	return job.selectsDeletions() && job.filtersByRecordedTime() && job.keepReason(o) == "" || job.keptByCutover(o)
+func (e *taskEnv) needsStat(o *store.Object) bool {
+	return e.job.selectsDeletions() && e.job.filtersByRecordedTime() && e.keepReason(o) == "" || e.keptByCutover(o)
 }
 
 // keptByCutover reports whether the job would delete a destination-only object but for a cutover.
-func (job *Job) keptByCutover(o *store.Object) bool {
-	return job.protects(o) && job.Deletes != nil && job.Deletes.Apply && job.scopeReason(o) == ""
+func (e *taskEnv) keptByCutover(o *store.Object) bool {
+	return e.protects(o) && e.job.Deletes != nil && e.job.Deletes.Apply && e.job.scopeReason(o) == ""
 }
 
 // keepReasonByRecordedTime returns the reason why the job's time filter protects o from deletion,
@@ -124,11 +124,11 @@ func (job *Job) keepReasonByRecordedTime(o *store.Object) string {
 // sends a request only if needsStat is true. An object that cannot be examined is kept. statExtra returns an error only if
 // the task must end.
 func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error) {
-	if !t.job.needsStat(o) {
+	if !t.needsStat(o) {
 		return "", nil
 	}
-	if t.job.keptByCutover(o) { // An object that no job put there is an application's, and no conflict.
-		err := t.job.checkFilled(ctx, o.Key)
+	if t.keptByCutover(o) { // An object that no job put there is an application's, and no conflict.
+		err := t.checkFilled(ctx, o.Key)
 		if errors.Is(err, errConflict) {
 			return record.ReasonConflict, nil
 		}
@@ -151,7 +151,7 @@ func (t *taskRun) statExtra(ctx context.Context, o *store.Object) (string, error
 // statExtras calls statExtra concurrently for the destination-only objects among the entries, and
 // stores each result in the entry's reason field.
 func (t *taskRun) statExtras(ctx context.Context, stretch []scanEntry) error {
-	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() && !t.job.isProtected() {
+	if !t.job.selectsDeletions() || !t.job.filtersByRecordedTime() && !t.policy.protected {
 		return nil
 	}
 	return forEachExtra(ctx, stretch, func(ctx context.Context, i int) (err error) {
@@ -199,16 +199,16 @@ const arrivalSlack = 200 * time.Millisecond
 
 // keepReason returns the reason why a destination-only object must not be deleted, or "" if there
 // is none. It uses only the object's listing entry, and sends no requests.
-func (job *Job) keepReason(o *store.Object) string {
-	if why := job.scopeReason(o); why != "" {
+func (e *taskEnv) keepReason(o *store.Object) string {
+	if why := e.job.scopeReason(o); why != "" {
 		return why
 	}
-	switch written, known := job.writtenSince(o, job.recentSince()); {
-	case job.followsCutover(o):
+	switch written, known := e.job.writtenSince(o, e.job.recentSince()); {
+	case e.followsCutover(o):
 		return "it was written since the cutover"
-	case job.protects(o):
+	case e.protects(o):
 		return "it may have been moved into place since the cutover"
-	case job.Follower: // an object may be created and deleted within a second
+	case e.job.Follower: // an object may be created and deleted within a second
 	case !known:
 		return "the destination does not report when it was written"
 	case written:
@@ -298,7 +298,7 @@ func (t *taskRun) selectExcluded(done *keyResult, src, dst *store.Object) {
 		}
 		return
 	}
-	if why := t.job.keepReason(dst); why != "" {
+	if why := t.keepReason(dst); why != "" {
 		done.Record.Reason += "; its copy was " + staysFor + why
 		return
 	}

@@ -309,7 +309,7 @@ func (t *taskRun) statUnchanged(ctx context.Context, listed *store.Object) (now 
 		// Deleting or replacing another name of the file has changed its ctime since the listing.
 		now.Written = listed.Written
 	}
-	return now, cmp.Or(t.job.keepReason(now), t.job.keepReasonByRecordedTime(now), why), nil
+	return now, cmp.Or(t.keepReason(now), t.job.keepReasonByRecordedTime(now), why), nil
 }
 
 // hasListedTime reports whether a destination object still has the time in its listing entry.
@@ -329,7 +329,7 @@ func (t *taskRun) destinationKeepReason(ctx context.Context, key string) (why st
 		return "", nil
 	}
 	err = t.requests.Destination().Call(ctx, request.OpStat, func(ctx context.Context) (err error) {
-		why, err = by.Doubt(ctx, key, t.job.arrivalsSince(), t.job.protectingFilter().MayExclude())
+		why, err = by.Doubt(ctx, key, t.arrivalsSince(), t.job.protectingFilter().MayExclude())
 		return err
 	})
 	return why, err
@@ -452,7 +452,7 @@ func (t *taskRun) pruneDirectory(ctx context.Context, dir string) (gone bool, er
 		return found == nil && err == nil, err
 	}
 	// The ctime of a real directory only shows the deletion that emptied it.
-	if !t.job.hasDirectories() && t.job.protects(found) {
+	if !t.job.hasDirectories() && t.protects(found) {
 		return false, nil
 	}
 	if empty, err := t.isEmptied(ctx, dir); !empty || err != nil {

@@ -86,8 +86,7 @@ func Retry(ctx context.Context, operation func() error) error {
 // detachedEnv returns an environment for work outside a task. It shares no breakers or limits with
 // the node's tasks.
 func (e *Engine) detachedEnv(job *Job, task *Task, lease Lease) *taskEnv {
-	requests := request.NewClient(e.requestConfig(), job.requestJob(), lease)
-	return &taskEnv{engine: e, job: job, task: task, lease: lease, requests: job.withHistories(requests)}
+	return e.newEnv(job, task, lease, nil, request.NewClient(e.requestConfig(), job.requestJob(), lease))
 }
 
 // Walk calls visit for each object in s, in key order. It runs outside of any task but uses the

@@ -70,7 +70,7 @@ const reasonMissingInCopy = "the copy does not have it"
 // inspectsCopies reports whether the task checks for the losses of a previous owner's copies.
 func (e *taskEnv) inspectsCopies() bool {
 	_, hasFeatures := e.job.Source.(store.BucketInspector)
-	return hasFeatures && e.task.Takeover && e.job.Type == TypeCopy
+	return hasFeatures && e.task.Takeover && e.policy.recoversLosses
 }
 
 // inspectCopy adds the features and the encryption that the copy of src lacks to r. The stores of

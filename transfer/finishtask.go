@@ -18,8 +18,8 @@ func (t *taskRun) finishDestination(ctx context.Context) (err error) {
 	f := &finish.Task{
 		ID: t.task.ID, Takeover: t.task.Takeover, Requests: t.requests, Filter: t.job.Filter, Update: t.job.Update,
 		HardLinks: keep.HardLinks, DirTimes: keep.DirTimes && dirs, Xattrs: keep.Xattrs && dirs, Owner: keep.Owner,
-		KeepFiles: t.job.Compare == "missing" || t.job.BackupDir != "" || t.job.isProtected(),
-		Protects:  t.job.timeProtector(), Join: t.newJoiner(store.ListOptions{Whole: true}),
+		KeepFiles: t.job.Compare == "missing" || t.job.BackupDir != "" || t.policy.protected,
+		Protects:  t.timeProtector(), Join: t.newJoiner(store.ListOptions{Whole: true}),
 	}
 	defer f.Join.Close()
 	if t.job.List != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/internal/verify"
+	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -20,19 +21,41 @@ import (
 // keyResult is the outcome of one key, ready to be added to a batch.
 type keyResult = handler.Result
 
-// chooseHandler returns the handler for the task's keys. The pipeline and the copy rely on this
-// choice, and do not test the type of the job or the kind of its list again.
-func (t *taskRun) chooseHandler() handler.Handler {
+// objectHandler is the handler for the keys that exist at the source. Scans and previews ask it too,
+// so that they agree with the task that does the work.
+type objectHandler interface {
+	handler.Handler
+
+	// compareListed decides from its listing entries whether a key needs work. dst is nil if the
+	// destination lacks the key. failedClass is the class of the key's earlier failure, or "".
+	compareListed(src, dst *store.Object, failedClass string) compare.Result
+	// compareByRule is the first step of compareListed, for two objects that exist. It ignores their
+	// properties and the key's earlier failures.
+	compareByRule(src, dst *store.Object) compare.Result
+	// preview completes v with the prediction of Handle's work, and writes nothing. listed is the
+	// result of compareListed.
+	preview(ctx context.Context, p listing.Pair, listed compare.Result, v Preview) (Preview, error)
+}
+
+// chooseHandler sets the handlers for the task's keys. The pipeline and the copy rely on this choice,
+// and do not test the type of the job or the kind of its list again.
+func (t *taskRun) chooseHandler() {
+	t.objects = t.newObjectHandler()
+	t.handler = t.newKeyHandler()
+	t.traits = t.handler.Traits()
+}
+
+func (t *taskRun) newKeyHandler() handler.Handler {
 	var h handler.Handler
 	switch {
 	case t.task.Changes != nil:
-		h = changesHandler{t.objectHandler(t.newChangeCopier())}
+		h = changesHandler{t.objects}
 	case t.task.Move:
 		return t.newMoveHandler()
 	case t.task.Delete:
 		return deleteHandler{}
 	default:
-		h = passHandler{t.objectHandler(t.newCopyHandler())}
+		h = passHandler{t.objects}
 	}
 	h = archivedHandler{h}
 	if t.job.Move != nil {
@@ -44,15 +67,18 @@ func (t *taskRun) chooseHandler() handler.Handler {
 	return h
 }
 
-// objectHandler returns the handler for the keys that exist at the source. A job that copies objects
-// uses copies.
-func (t *taskRun) objectHandler(copies *copyHandler) handler.Handler {
-	var h handler.Handler = copies
-	if t.job.Type == TypeVerify {
+func (t *taskRun) newObjectHandler() objectHandler {
+	var h objectHandler
+	switch {
+	case t.job.Type == TypeVerify:
 		h = t.newVerifyHandler()
+	case t.task.Changes != nil:
+		h = t.newChangeCopier()
+	default:
+		h = t.newCopyHandler()
 	}
 	if t.job.Histories != nil {
-		h = historyHandler{h}
+		h = historyHandler{h, t}
 	}
 	if t.job.Requested != nil {
 		h = requestedHandler{h}
@@ -60,12 +86,73 @@ func (t *taskRun) objectHandler(copies *copyHandler) handler.Handler {
 	return h
 }
 
+// policy holds the decisions of the code that handlers share, as far as they depend on the type of
+// the job or on whether it watches. They are made once, when a task starts.
+type policy struct {
+	protected     bool // the pass follows a cutover; see protect.go
+	keepsExisting bool // no object may be overwritten
+	mayKeep       bool // a different destination object may be left in place
+	checksHiding  bool // a new key must not hide others; see checkNesting
+
+	// skipsExisting is set if any existing object counts as equal to its source. A watching job
+	// compares the two instead, because it must report the keys that are out of sync.
+	skipsExisting  bool
+	hashesFiles    bool // checksums are compared, and must be computed because a file system has none
+	doubtsWrites   bool // an object whose write may not have been verified is compared by content
+	comparesDenied bool // an object whose Stat is denied is compared by its listing entry
+
+	comparesProperties bool // existing objects must have the source's attributes and the requested values
+	repairsProperties  bool // missing attributes and requested values are set, not only reported
+	refreshesTags      bool // the tags of objects with equal content are kept up to date
+	refreshesHeaders   bool // the headers of objects with equal content are kept up to date
+	recoversLosses     bool // after a takeover, the previous owner's copies are examined for losses
+
+	expectsChanges bool // a source object that changes is seen again later, so it has not failed
+	timesFromStat  bool // a copy may have got its time from a Stat, which is less precise than a listing
+}
+
+// choosePolicy returns the policy for the job's tasks.
+func (job *Job) choosePolicy() policy {
+	copies := job.Type == TypeCopy
+	missing := job.Compare == "missing" // An existing object may then not be a copy at all.
+	updates := copies && !missing
+	return policy{
+		protected:     copies && !job.ProtectSince.IsZero(),
+		keepsExisting: copies && missing,
+		mayKeep:       copies && missing || job.Update,
+		checksHiding:  copies && job.Histories == nil,
+
+		skipsExisting: missing && !job.Watched,
+		hashesFiles: copies && job.Compare == "checksum" &&
+			(job.Source.Abilities().HasCheapReads() || job.Destination.Abilities().HasCheapReads()),
+		doubtsWrites:   copies && job.Verify == "checksum",
+		comparesDenied: copies,
+
+		comparesProperties: !missing || job.Type == TypeVerify,
+		repairsProperties:  copies,
+		refreshesTags: updates && job.Keep.Tags && (job.Keep.Refresh || job.PropertiesDue) &&
+			job.Source.Abilities().Tags,
+		refreshesHeaders: updates && job.Keep.Refresh && job.Histories == nil &&
+			job.Source.Abilities().Metadata && job.Destination.Abilities().Metadata,
+		recoversLosses: copies,
+
+		expectsChanges: job.Watched,
+		timesFromStat:  job.Watched,
+	}
+}
+
 // Reread is the Record.How value for an object that a verify job compared byte for byte because its
 // mode required that.
 const Reread = verify.Reread
 
-func (t *taskRun) newVerifyHandler() *verify.Handler {
-	return &verify.Handler{
+// verifyHandler connects verify.Handler to the engine.
+type verifyHandler struct {
+	*verify.Handler
+	run *taskRun
+}
+
+func (t *taskRun) newVerifyHandler() verifyHandler {
+	return verifyHandler{run: t, Handler: &verify.Handler{
 		Rules: t.job.verifyRules(), Env: t, Filter: t.job.Filter, HeaderDiffs: t.job.headerDiffs,
 		Reader: func(k handler.Key) proof.Reader {
 			it, w := itemOf(k)
@@ -73,7 +160,28 @@ func (t *taskRun) newVerifyHandler() *verify.Handler {
 			r.Progress = it.progress
 			return r
 		},
+	}}
+}
+
+// compareListed implements objectHandler.
+func (h verifyHandler) compareListed(src, dst *store.Object, _ string) compare.Result {
+	if dst == nil {
+		return compare.Absent
 	}
+	return h.run.withProperties(h.compareByRule(src, dst), src, dst)
+}
+
+// compareByRule implements objectHandler.
+func (h verifyHandler) compareByRule(src, dst *store.Object) compare.Result {
+	switch {
+	case h.run.job.isFilledMarker(src):
+		return compare.Differs
+	case src.Kind == store.KindDir || dst.Kind == store.KindDir:
+		return compare.EqualIf(src.Kind == dst.Kind)
+	case src.Kind == store.KindSymlink || dst.Kind == store.KindSymlink: // in every mode
+		return compare.Links(src, dst)
+	}
+	return h.CompareListed(src, dst)
 }
 
 // keyWorker is the environment of the keys that need requests. It is safe for concurrent use.
@@ -263,7 +371,7 @@ func (t *taskRun) settleError(ctx context.Context, src *store.Object, err error)
 // failUnreadable returns the result for a listing entry that has an error.
 func (t *taskRun) failUnreadable(o *store.Object) *keyResult {
 	done := t.fail(o, string(store.ClassOf(o.Err)), o.Err.Error())
-	if t.job.Watched {
+	if t.policy.expectsChanges {
 		excuseSourceChange(done)
 	}
 	return done

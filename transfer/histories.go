@@ -40,24 +40,32 @@ func (e *taskEnv) awaitLateWrites(ctx context.Context) error {
 func (e *taskEnv) newReplay(engine *versionEngine) *history.Replay {
 	return &history.Replay{
 		Stores: e.job.Histories, Engine: engine, Requests: e.requests, Verify: e.job.Type == TypeVerify, Skew: e.job.Skew,
-		Protects: e.job.timeProtector(),
+		Protects: e.timeProtector(),
 	}
 }
 
 // historyHandler copies or compares all versions of each key. It embeds the handler that the job
 // would have without histories, which settles the keys that a listing shows to be equal.
-type historyHandler struct{ handler.Handler }
+type historyHandler struct {
+	objectHandler
+	run *taskRun
+}
 
 // Traits implements handler.Handler.
 func (h historyHandler) Traits() handler.Traits {
-	traits := h.Handler.Traits()
+	traits := h.objectHandler.Traits()
 	traits.MaxPending = maxPendingHistories
 	return traits
 }
 
 // NeedsWork implements handler.Handler.
 func (h historyHandler) NeedsWork(v compare.Result) bool {
-	return v != compare.Equal || h.Handler.NeedsWork(v)
+	return v != compare.Equal || h.objectHandler.NeedsWork(v)
+}
+
+// compareListed implements objectHandler. Every history gets a replay, which records its entries.
+func (historyHandler) compareListed(_, _ *store.Object, _ string) compare.Result {
+	return compare.Undecided
 }
 
 // Handle implements handler.Handler.
@@ -68,7 +76,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	defer replay.Close()
 	engine.guard = replay.CheckUnwritten
 	replay.ReleasesHolds = w.job.Keep.Refresh && w.job.Type == TypeCopy
-	if w.job.refreshesTags() || w.inspectsCopies() {
+	if w.policy.refreshesTags || w.inspectsCopies() {
 		replay.Refresh = func(ctx context.Context, r *record.Record) error { return engine.refreshVersion(ctx, it.key(), r) }
 	}
 	if !w.job.Carried.Failed(it.key()) && !w.job.Carried.Differs(it.key()) {
@@ -77,7 +85,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	began := w.job.copies.begin()
 	pending, err := replay.Align(ctx, it.src, it.dst)
 	removed := 0
-	if w.job.removesMarkers(err) {
+	if w.removesMarkers(err) {
 		pending, removed, err = replay.RemoveStale(ctx)
 	}
 	if err == nil && pending.Any() {
@@ -118,8 +126,8 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 
 // removesMarkers reports whether the job resolves an error from Replay.Align by removing delete markers.
 // After a cutover, a marker may be an application's deletion.
-func (job *Job) removesMarkers(err error) bool {
-	return job.RemoveStaleMarkers && job.Type == TypeCopy && !job.isProtected() && history.StaleMarkers(err) != nil
+func (e *taskEnv) removesMarkers(err error) bool {
+	return e.job.RemoveStaleMarkers && e.job.Type == TypeCopy && !e.policy.protected && history.StaleMarkers(err) != nil
 }
 
 // admitHistory charges the pending entries of a history to the job's quota and bandwidth limit.
@@ -182,7 +190,7 @@ func (t *taskRun) settleReplay(src *store.Object, res *history.Result) *keyResul
 	if t.job.Histories.Locks && !verifies {
 		r.Refreshed = history.LockLosses
 	}
-	if t.job.refreshesTags() {
+	if t.policy.refreshesTags {
 		r.Refreshed = append(slices.Clip(r.Refreshed), tagLoss)
 	}
 	r.Size, r.ModTime = res.Source.Size, record.ValidTime(res.Source.ModTime)
@@ -241,15 +249,16 @@ func (p *pipeline) addEntries(ctx context.Context, done *keyResult) error {
 	return nil
 }
 
-// previewHistory fills in what a pass would do with a history. It does not compare locks.
-func (t *taskRun) previewHistory(ctx context.Context, p listing.Pair, v *Preview) error {
+// preview implements objectHandler. It does not compare locks.
+func (h historyHandler) preview(ctx context.Context, p listing.Pair, _ compare.Result, v Preview) (Preview, error) {
+	t := h.run
 	replay := t.newReplay(&versionEngine{taskRun: t})
 	defer replay.Close()
 	pending, err := replay.Preview(ctx, p.Src, p.Dst)
 	switch {
 	case request.IsAborted(err):
-		return err
-	case t.job.removesMarkers(err):
+		return v, err
+	case t.removesMarkers(err):
 		v.Size, v.Reason = 0, "stale delete markers at the destination"
 	case errors.As(err, new(*history.Difference)):
 		v.Reason, v.Refused = "rejected: the history differs at the destination", true
@@ -265,7 +274,7 @@ func (t *taskRun) previewHistory(ctx context.Context, p listing.Pair, v *Preview
 		}
 		v.Effort = Cost{Reads: pending.Versions, Looks: looks, Writes: pending.Versions + pending.Markers, Bytes: pending.Bytes}
 	}
-	return nil
+	return v, nil
 }
 
 // versionEngine implements history.Engine for one key. It runs the ordinary copy and comparison on
@@ -288,11 +297,11 @@ func (e *versionEngine) Copy(ctx context.Context, v *store.Version, to store.Ver
 	env, job := *e.taskEnv, e.job
 	from := job.Histories.Source.AtVersion(v.Key, v.ID)
 	env.requests = e.requests.WithStores(from, to)
-	env.job = &Job{
+	env.setJob(&Job{
 		ID: job.ID, Nonce: job.Nonce, Type: TypeCopy, Source: from, Destination: to, Histories: job.Histories,
 		Verify: job.Verify, Metadata: job.Metadata, Keep: job.Keep, PartsFrom: job.PartsFrom, PartSize: job.PartSize,
 		Traffic: job.Traffic,
-	}
+	})
 	if v.Sums.PartsMD5 != "" && job.PartsFrom == 0 {
 		// The same parts give the same ETag, so that later passes can compare the listings.
 		env.job.PartsFrom = 1

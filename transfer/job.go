@@ -146,20 +146,16 @@ func (job *Job) copiesServerSide() bool {
 	return ok && !job.NoServerSideCopy && job.learned.copyDenials.consecutive.Load() < maxCopyDenials && by.CanCopyFrom(job.Source)
 }
 
-// keepsExisting reports whether the job must not overwrite any object.
-func (job *Job) keepsExisting() bool { return job.Compare == "missing" && job.Type == TypeCopy }
-
 // checksBeforeOverwrite reports whether the job examines a destination object before overwriting
 // it.
-func (job *Job) checksBeforeOverwrite() bool { return job.readsBeforeOverwrite() || job.isProtected() }
+func (e *taskEnv) checksBeforeOverwrite() bool {
+	return e.job.readsBeforeOverwrite() || e.policy.protected
+}
 
 // readsBeforeOverwrite reports whether that examination needs more than a listing entry.
 func (job *Job) readsBeforeOverwrite() bool {
 	return job.Update || job.BackupDir != "" || job.OnlyCopy != nil
 }
-
-// isProtected reports whether the pass follows a cutover.
-func (job *Job) isProtected() bool { return !job.ProtectSince.IsZero() && job.Type == TypeCopy }
 
 // KeepsHardLinks reports whether the job preserves hard links and its destination can have them.
 func (job *Job) KeepsHardLinks() bool {
@@ -218,7 +214,7 @@ func (job *Job) isFilledMarker(src *store.Object) bool {
 // wouldEmptyMarker reports whether copying the directory src from a file system would erase the
 // content of the marker dst. The bucket may have the only copy of that content.
 func (job *Job) wouldEmptyMarker(src, dst *store.Object) bool {
-	return src.Kind == store.KindDir && dst != nil && proof.IsMarkerWithContent(dst) && job.Type == TypeCopy && job.Source.Abilities().HasDirectories()
+	return src.Kind == store.KindDir && proof.IsMarkerWithContent(dst) && job.Source.Abilities().HasDirectories()
 }
 
 // markerLoss returns the loss for the content of a marker.

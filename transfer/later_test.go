@@ -166,7 +166,7 @@ func TestWritesAroundTheEndOfAPass(t *testing.T) {
 		}
 		src := &store.Object{Key: "k", Size: 1, ModTime: end.Add(-48 * time.Hour)}
 		dst := &store.Object{Key: "k", Size: 1, ModTime: end.Add(b.job.Skew - c.stored)}
-		if got := compareListed(b.job, src, dst); got != c.want {
+		if got := b.compareByRule(src, dst); got != c.want {
 			t.Errorf("last write %v and object %v before the end: verdict %d, want %d", c.wrote, c.stored, got, c.want)
 		}
 	}

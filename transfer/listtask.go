@@ -84,7 +84,7 @@ func (t *taskRun) readList(ctx context.Context) (*taskLines, error) {
 	case t.task.Retry:
 		l.parse = t.failedItem
 	}
-	if err := l.bound(t.task.Line, t.task.EndLine, t.task.Retry || t.task.Takeover || t.job.refreshesTags()); err != nil {
+	if err := l.bound(t.task.Line, t.task.EndLine, t.task.Retry || t.task.Takeover || t.policy.refreshesTags); err != nil {
 		return nil, fmt.Errorf("read the task's list: %w", err)
 	}
 	return l, nil
@@ -216,7 +216,7 @@ func (f *itemRefresher) refresh(ctx context.Context, it *item) error {
 	if err != nil {
 		return fmt.Errorf("destination: %w", err)
 	}
-	it.dst, it.verdict = dst, f.t.compareForRetry(it.src, dst, it.failedClass)
+	it.dst, it.verdict = dst, f.t.objects.compareListed(it.src, dst, it.failedClass)
 	return nil
 }
 

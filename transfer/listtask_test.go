@@ -75,7 +75,7 @@ func TestCutOfAListIsSorted(t *testing.T) {
 		for _, key := range []string{"b", "c", "a"} {
 			c.addEntry(&scanEntry{src: &store.Object{Key: key, Size: 2}, verdict: compare.Absent}, sorted)
 		}
-		l := &taskLines{text: string(c.lines()), parse: newTaskRun(&taskEnv{job: &Job{}}).listedItem}
+		l := &taskLines{text: string(c.lines()), parse: newTaskRun(&taskEnv{job: &Job{}, task: &Task{}}).listedItem}
 		if err := l.bound(0, 3, true); err != nil {
 			t.Fatal(err)
 		}

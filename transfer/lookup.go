@@ -72,7 +72,7 @@ func (w *keyWorker) statListEntry(ctx context.Context, it *item) (*keyResult, er
 		return w.settleError(ctx, it.src, err)
 	}
 	dst.Key = now.Key
-	it.dst, it.verdict = &dst, w.compareForRetry(&now, &dst, it.failedClass)
+	it.dst, it.verdict = &dst, w.objects.compareListed(&now, &dst, it.failedClass)
 	return nil, w.reserveListed(ctx, it)
 }
 
@@ -153,7 +153,7 @@ func (w *keyWorker) confirmVanished(ctx context.Context, it *item, gone *keyResu
 			return w.fail(src, string(store.ClassOf(err)), "cannot confirm that the object was deleted from the source: "+sourceErr(err).Error()), nil
 		case !listed:
 			return gone, nil
-		case w.job.Watched && w.existsAtSource(ctx, src.Key):
+		case w.policy.expectsChanges && w.existsAtSource(ctx, src.Key):
 			return w.fail(src, string(store.Changed), reasonRecreated), nil
 		}
 	}

@@ -40,7 +40,7 @@ func (e *Engine) FindOutdated(ctx context.Context, job *Job, began time.Time) (k
 
 // avoidRecopying replaces a comparison rule that may copy equal objects with the default rule.
 func (job *Job) avoidRecopying() {
-	recopies := job.Compare == "always" || job.Compare == "etag" || job.Compare == "checksum" && !job.hashesFiles()
+	recopies := job.Compare == "always" || job.Compare == "etag" || job.Compare == "checksum" && !job.choosePolicy().hashesFiles
 	if recopies && !job.WriteOnly {
 		job.Compare = "default"
 	}
@@ -167,7 +167,7 @@ func (f *outdatedFinder) judge(p listing.Pair) compare.Result {
 	case p.Src.Err != nil:
 		return compare.Differs
 	case l.reason != "":
-		deletes := job.Deletes.applied() && job.isExcludedCopy(p.Src, p.Dst) && job.keepReason(p.Dst) == ""
+		deletes := job.Deletes.applied() && job.isExcludedCopy(p.Src, p.Dst) && f.keepReason(p.Dst) == ""
 		return compare.EqualIf(!deletes)
 	case job.Histories != nil:
 		return compare.Undecided
@@ -185,7 +185,7 @@ func (f *outdatedFinder) judgeExtra(p listing.Pair) compare.Result {
 	case !job.isExtra(p):
 	case job.Type == TypeVerify:
 		return compare.Differs
-	case job.Deletes.applied() && job.keepReason(p.Dst) == "":
+	case job.Deletes.applied() && f.keepReason(p.Dst) == "":
 		return compare.Undecided
 	}
 	return compare.Equal

@@ -651,7 +651,7 @@ func (w *keyWorker) admit(ctx context.Context, it *item) error {
 // keptResult returns the result for an item whose destination object is kept, or nil otherwise.
 // It ignores errors, because the copy repeats the check.
 func (w *keyWorker) keptResult(ctx context.Context, it *item) *Result {
-	if !w.job.mayKeep() || it.dst == nil || w.job.isProtected() {
+	if !w.policy.mayKeep || it.dst == nil || w.policy.protected {
 		return nil
 	}
 	now, err := w.statDestination(ctx, it.key())
@@ -670,7 +670,7 @@ func (w *keyWorker) keptResult(ctx context.Context, it *item) *Result {
 // settleWithoutRequests settles a key if that takes no request, and returns nil otherwise.
 func (p *pipeline) settleWithoutRequests(it *item) *keyResult {
 	switch {
-	case it.toDelete, it.src == nil && p.job.needsStat(it.dst):
+	case it.toDelete, it.src == nil && p.needsStat(it.dst):
 		return nil
 	case it.src == nil:
 		return p.extraRecord(it.dst, "")
@@ -683,7 +683,9 @@ func (p *pipeline) settleWithoutRequests(it *item) *keyResult {
 		if it.listed { // otherwise it.dst is not a complete listing entry
 			p.selectExcluded(done, it.src, it.dst)
 		}
-		p.job.noteVersions(&done.Record, it.src, it.dst)
+		if !p.traits.ReadOnly {
+			p.job.noteVersions(&done.Record, it.src, it.dst)
+		}
 		return done
 	case p.handler.NeedsWork(it.verdict):
 		return nil

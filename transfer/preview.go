@@ -3,6 +3,7 @@ package transfer
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -36,7 +37,7 @@ func (e *Engine) Preview(ctx context.Context, job *Job, visit func(Preview) erro
 		case !ok:
 			return previews.previewStretch(ctx, stretch, visit)
 		case p.Src == nil && !job.isExtra(p):
-		case p.Src != nil && job.isExcludedCopy(p.Src, p.Dst) && job.keepReason(p.Dst) == "":
+		case p.Src != nil && job.isExcludedCopy(p.Src, p.Dst) && t.keepReason(p.Dst) == "":
 			stretch = append(stretch, scanEntry{src: p.Src}, scanEntry{dst: p.Dst, reason: record.ReasonExcludedToDelete})
 		case job.selectsDeletions():
 			stretch = append(stretch, scanEntry{src: p.Src, dst: p.Dst})
@@ -92,29 +93,65 @@ func (t *taskRun) preview(ctx context.Context, p listing.Pair, visit func(Previe
 		v.Action = "list"
 		return visit(v)
 	}
-	if err := t.job.invalidKeyReason(p); err != nil {
-		v.Refused, v.Reason = true, "rejected: "+err.Error()
-		return visit(v)
-	}
-	if t.job.Histories != nil {
-		if err := t.previewHistory(ctx, p, &v); err != nil {
-			return err
-		}
-		return visit(v)
-	}
-	verdict := l.verdict
-	var check contentCheck
-	if verdict == compare.Undecided {
-		var err error
-		if verdict, check, _, err = t.compareByStat(ctx, p.Src, p.Dst); err != nil {
-			if err = listing.AsObjectError(ctx, t.requests.Destination(), err); !listing.IsObjectError(err) {
-				return err
-			}
-			v.Reason, v.Fails = "comparison failed: "+err.Error(), true
+	if names, ok := t.job.Destination.(store.KeyChecker); ok && p.Dst == nil && !t.traits.ReadOnly {
+		if err := names.CheckKey(p.Src.Key); err != nil {
+			v.Refused, v.Reason = true, "rejected: "+err.Error()
 			return visit(v)
 		}
 	}
-	v.Effort = t.costOf(p.Src, l.verdict, verdict)
+	v, err := t.objects.preview(ctx, p, l.verdict, v)
+	if err != nil {
+		return err
+	}
+	return visit(v)
+}
+
+// preview implements objectHandler.
+func (h *copyHandler) preview(ctx context.Context, p listing.Pair, listed compare.Result, v Preview) (Preview, error) {
+	byTime := !slices.Contains([]string{"always", "etag", "checksum"}, h.job.Compare)
+	final, err := h.previewComparison(ctx, p, listed, byTime, &v)
+	if err != nil || v.Fails {
+		return v, err
+	}
+	v.Effort = h.costOf(p.Src, listed, final)
+	if final == compare.Absent {
+		err = h.previewBlocked(ctx, &v)
+	} else if final != compare.Equal {
+		h.previewReplace(ctx, p, &v)
+	}
+	return v, err
+}
+
+// preview implements objectHandler.
+func (h verifyHandler) preview(ctx context.Context, p listing.Pair, listed compare.Result, v Preview) (Preview, error) {
+	final, err := h.run.previewComparison(ctx, p, listed, false, &v)
+	if err != nil || v.Fails {
+		return v, err
+	}
+	if listed == compare.Undecided {
+		v.Effort = h.run.verifyCost(p.Src)
+	}
+	if final != compare.Absent && final != compare.Equal {
+		h.run.previewReplace(ctx, p, &v)
+	}
+	return v, nil
+}
+
+// previewComparison completes the comparison of the listings, and describes its result in v. It sets
+// v.Fails if an object cannot be examined. byTime is true if the job's rule compares times.
+func (t *taskRun) previewComparison(
+	ctx context.Context, p listing.Pair, verdict compare.Result, byTime bool, v *Preview,
+) (_ compare.Result, err error) {
+	var check contentCheck
+	if verdict == compare.Undecided {
+		if verdict, check, _, err = t.compareByStat(ctx, p.Src, p.Dst); err != nil {
+			if err = listing.AsObjectError(ctx, t.requests.Destination(), err); !listing.IsObjectError(err) {
+				return verdict, err
+			}
+			v.Reason, v.Fails = "comparison failed: "+err.Error(), true
+			return verdict, nil
+		}
+	}
 	switch verdict {
 	case compare.Equal:
 		v.Action = "skip"
@@ -125,15 +162,11 @@ func (t *taskRun) preview(ctx context.Context, p listing.Pair, visit func(Previe
 		} else if t.job.isFilledMarker(p.Src) {
 			v.Reason = verify.MarkerDiffers
 		}
-		if err := t.previewBlocked(ctx, &v); err != nil {
-			return err
-		}
 	default:
 		v.Reason = verify.DifferenceReason(p.Src, p.Dst)
-		if v.Reason == verify.TimeDiffers && (t.job.Type == TypeVerify || slices.Contains([]string{"always", "etag", "checksum"}, t.job.Compare)) {
-			// this job does not compare times
+		if v.Reason == verify.TimeDiffers && !byTime {
 			v.Reason = "no common checksum shows that the source and destination are equal"
-			if t.job.hashesFiles() {
+			if t.policy.hashesFiles {
 				v.Reason = "the content differs or cannot be read"
 			}
 		}
@@ -141,18 +174,37 @@ func (t *taskRun) preview(ctx context.Context, p listing.Pair, visit func(Previe
 		if t.job.Carried.Failed(p.Src.Key) {
 			v.Reason = copiedAgain
 		}
-		t.previewReplace(ctx, p, &v)
 	}
-	return visit(v)
+	return verdict, nil
 }
 
-// invalidKeyReason returns an error if the key is missing at the destination and is not a valid key
-// there.
-func (job *Job) invalidKeyReason(p listing.Pair) error {
-	if names, ok := job.Destination.(store.KeyChecker); ok && p.Dst == nil && job.Type != TypeVerify {
-		return names.CheckKey(p.Src.Key)
+// previewReplace adjusts the preview of a copy that would overwrite an object, to account for
+// kept objects and backups.
+func (t *taskRun) previewReplace(ctx context.Context, p listing.Pair, v *Preview) {
+	var err error
+	if t.policy.mayKeep {
+		v.Effort.Reads++ // count the request that checkKept makes
+		var now *store.Object
+		if now, err = t.statDestination(ctx, p.Src.Key); now != nil {
+			err = t.checkKept(ctx, p.Src, now, "")
+		}
 	}
-	return nil
+	switch {
+	case keptError(err) != nil:
+		v.Action, v.Reason = "filter", keptError(err).Error()
+	case errors.Is(err, errNewerEqual):
+		v.Action, v.Reason = "skip", ""
+	case err != nil:
+		v.Reason = "comparison failed: " + err.Error()
+	case t.job.checkOnlyCopy(p.Dst) != nil:
+		v.Fails, v.Reason = true, t.job.checkOnlyCopy(p.Dst).Error()
+	case t.job.BackupDir != "":
+		v.SavedIn = t.job.BackupDir
+		t.addBackupCost(&v.Effort, p.Dst)
+	}
+	if v.Action != "copy" {
+		v.Effort = Cost{Reads: 1, Looks: 1}
+	}
 }
 
 // previewer previews the keys of one job.
@@ -221,7 +273,7 @@ func (p *previewer) previewExtra(ctx context.Context, o *store.Object) (Preview,
 
 // previewBlocked updates v if a file or directory at the destination blocks its key.
 func (t *taskRun) previewBlocked(ctx context.Context, v *Preview) error {
-	if t.job.Type != TypeCopy || !t.job.hasDirectories() {
+	if !t.job.hasDirectories() {
 		return nil
 	}
 	in, err := t.findObstacle(ctx, v.Key)

@@ -134,18 +134,12 @@ func (t *taskRun) verifyCost(src *store.Object) Cost {
 	return Cost{Reads: 1, Looks: 1}
 }
 
-// costOf returns the cost of a key, given the result of comparing the listings and the final result
-// of the comparison.
+// costOf returns the cost of copyHandler for a key, given the result of comparing the listings and
+// the final result of the comparison.
 func (t *taskRun) costOf(src *store.Object, listed, final compare.Result) (e Cost) {
-	if t.job.Type == TypeVerify {
-		if listed == compare.Undecided {
-			e = t.verifyCost(src)
-		}
-		return e
-	}
 	if final != compare.Equal {
 		e = t.copyCost(src)
-		if t.job.checksBeforeOverwrite() || t.job.keepsExisting() { // the requests of a replacer
+		if t.checksBeforeOverwrite() || t.policy.keepsExisting { // the requests of a replacer
 			if t.needsLookup(src, listed) {
 				e.Looks++
 			}

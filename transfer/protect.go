@@ -38,17 +38,17 @@ var errUnprotectable = &JobError{Class: store.Auth, Err: errors.New("the destina
 
 // protects reports whether dst must be neither overwritten nor deleted. dst may be nil. Every file is
 // protected, because a file keeps its times when a directory above it is moved into place.
-func (job *Job) protects(dst *store.Object) bool {
-	return dst != nil && job.protectsKey(dst.Key) && job.hasDirectories() || job.followsCutover(dst)
+func (e *taskEnv) protects(dst *store.Object) bool {
+	return dst != nil && e.protectsKey(dst.Key) && e.job.hasDirectories() || e.followsCutover(dst)
 }
 
-func (job *Job) protectsKey(key string) bool {
-	return job.isProtected() && (job.Protection == nil || job.Protection.Covers(key))
+func (e *taskEnv) protectsKey(key string) bool {
+	return e.policy.protected && (e.job.Protection == nil || e.job.Protection.Covers(key))
 }
 
 // followsCutover reports whether dst may have been written since the cutover. dst may be nil.
-func (job *Job) followsCutover(dst *store.Object) bool {
-	return dst != nil && job.protectsKey(dst.Key) && job.writtenSinceCutover(dst)
+func (e *taskEnv) followsCutover(dst *store.Object) bool {
+	return dst != nil && e.protectsKey(dst.Key) && e.job.writtenSinceCutover(dst)
 }
 
 func (job *Job) writtenSinceCutover(dst *store.Object) bool {
@@ -58,16 +58,16 @@ func (job *Job) writtenSinceCutover(dst *store.Object) bool {
 
 // timeProtector returns a function that is like followsCutover for a time on the destination's
 // clock, and covers all keys. It returns nil if the pass is not protected.
-func (job *Job) timeProtector() func(time.Time) bool {
-	if !job.isProtected() {
+func (e *taskEnv) timeProtector() func(time.Time) bool {
+	if !e.policy.protected {
 		return nil
 	}
-	return func(at time.Time) bool { return at.IsZero() || job.writtenSinceCutover(&store.Object{Written: at}) }
+	return func(at time.Time) bool { return at.IsZero() || e.job.writtenSinceCutover(&store.Object{Written: at}) }
 }
 
 // mayConflict reports whether dst is new, and its listing does not prove that it equals src.
-func (job *Job) mayConflict(src, dst *store.Object) bool {
-	if !job.followsCutover(dst) || job.Compare == "missing" {
+func (e *taskEnv) mayConflict(src, dst *store.Object) bool {
+	if !e.followsCutover(dst) || e.job.Compare == "missing" {
 		return false
 	}
 	equal, _, _ := src.Sums.Match(dst.Sums)
@@ -77,7 +77,7 @@ func (job *Job) mayConflict(src, dst *store.Object) bool {
 // checkProtected returns nil if dst is not protected. Otherwise it returns errNewerEqual or
 // errConflict, or the error that prevented the comparison.
 func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Object) error {
-	if !t.job.protects(dst) {
+	if !t.protects(dst) {
 		return nil
 	}
 	src, err := c.source.with(t.requests).stat(ctx)
@@ -89,7 +89,7 @@ func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Obje
 	if !same {
 		same, err = t.contents().SameContent(ctx, &src, dst)
 	}
-	if same && t.job.refreshesHeaders() {
+	if same && t.policy.refreshesHeaders {
 		var v compare.Result
 		v, err = t.compareHeaders(ctx, &src, dst, new(contentCheck))
 		same = v == compare.Equal
@@ -107,11 +107,11 @@ func (t *taskRun) checkProtected(ctx context.Context, c *copier, dst *store.Obje
 
 // checkFilled is called for an object that only one side has. It returns errConflict if both sides had
 // it at the cutover, because it has then been deleted on the other side.
-func (job *Job) checkFilled(ctx context.Context, key string) error {
-	if job.Protection == nil || !job.protectsKey(key) {
+func (e *taskEnv) checkFilled(ctx context.Context, key string) error {
+	if e.job.Protection == nil || !e.protectsKey(key) {
 		return nil
 	}
-	filled, err := job.Protection.Filled(ctx, key)
+	filled, err := e.job.Protection.Filled(ctx, key)
 	if filled {
 		return errConflict
 	}
@@ -121,20 +121,20 @@ func (job *Job) checkFilled(ctx context.Context, key string) error {
 // reportBlockedConflict turns a failed copy into a conflict if a protected file or directory is in
 // its way. It returns an error only if the task must end.
 func (t *taskRun) reportBlockedConflict(ctx context.Context, src *store.Object, done *keyResult) error {
-	if !t.job.isProtected() {
+	if !t.policy.protected {
 		return nil
 	}
 	protected := false
 	in, err := t.findObstacle(ctx, src.Key)
 	if strings.HasSuffix(in.path, "/") {
 		err = t.walkDirectory(ctx, in.path, func(o *store.Object) (bool, error) {
-			protected = t.job.protects(o)
+			protected = t.protects(o)
 			return !protected, nil
 		})
 	} else if in.path != "" {
 		var file *store.Object
 		file, err = t.statDestination(ctx, in.path)
-		protected = t.job.protects(file)
+		protected = t.protects(file)
 	}
 	if request.IsAborted(err) {
 		return err

@@ -27,7 +27,7 @@ func TestListedMD5sThatDiffer(t *testing.T) {
 		{"0123456789abcdef", "", compare.Equal},
 		{"", "", compare.Equal},
 	} {
-		if got := compareListed(b.job, object(c.src), object(c.dst)); got != c.want {
+		if got := b.compareByRule(object(c.src), object(c.dst)); got != c.want {
 			t.Errorf("MD5s %q and %q: verdict %d, want %d", c.src, c.dst, got, c.want)
 		}
 	}
@@ -69,4 +69,9 @@ func TestCopyByTheStoreIsHeldAgainstTheListing(t *testing.T) {
 			t.Errorf("altered = %v: totals = %+v, want 1 failed only if altered", alters, b.totals)
 		}
 	}
+}
+
+// compareByRule applies the comparison rule of the bench's job to two listing entries.
+func (b *bench) compareByRule(src, dst *store.Object) compare.Result {
+	return newTaskRun(b.n.detachedEnv(b.job, &Task{}, b)).objects.compareByRule(src, dst)
 }

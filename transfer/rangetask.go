@@ -43,7 +43,7 @@ func (t *taskRun) copyRange(ctx context.Context) error {
 // the listings cannot rule out that the key would hide others, so that only those keys cost a request.
 func (t *taskRun) classifyNext(j *listing.Joiner, p listing.Pair) scanEntry {
 	l := t.classify(p)
-	if l.verdict != compare.Absent || l.reason != "" || t.job.Type != TypeCopy || t.job.Histories != nil || j.Dst == nil ||
+	if l.verdict != compare.Absent || l.reason != "" || !t.policy.checksHiding || j.Dst == nil ||
 		hidingOf(t.job.Destination) != store.HidesChildren {
 		return l
 	}
@@ -68,7 +68,7 @@ func (t *taskRun) classify(p listing.Pair) scanEntry {
 		l.reason = t.job.excludeReason(p.Src)
 	}
 	if l.reason == "" && t.job.Destination != nil {
-		l.verdict = t.compare(p.Src, p.Dst)
+		l.verdict = t.objects.compareListed(p.Src, p.Dst, "")
 	}
 	return l
 }
@@ -80,7 +80,7 @@ func (e *taskEnv) newJoiner(opts store.ListOptions) *listing.Joiner {
 		// Missing a destination key is harmless: it is treated as absent, and its conditional write
 		// then fails.
 		opts.Whole, opts.Observer = false, nil
-		opts.Since = e.job.arrivalsSince()
+		opts.Since = e.arrivalsSince()
 		j.Dst = listing.NewPager(e.listed(e.requests.Destination()), opts)
 	}
 	return j
@@ -135,17 +135,17 @@ func (job *Job) sourceSince() time.Time {
 
 // arrivalsSince returns the time, by the destination's clock, from which new objects are protected
 // from deletion. It is zero if the job does not delete.
-func (job *Job) arrivalsSince() time.Time {
-	if job.Deletes == nil {
+func (e *taskEnv) arrivalsSince() time.Time {
+	if e.job.Deletes == nil {
 		return time.Time{}
 	}
-	if job.isProtected() {
-		return job.ProtectSince.Add(job.Skew - protectSlack)
+	if e.policy.protected {
+		return e.job.ProtectSince.Add(e.job.Skew - protectSlack)
 	}
-	if job.Follower {
-		return job.PassStart.AddDate(100, 0, 0) // never
+	if e.job.Follower {
+		return e.job.PassStart.AddDate(100, 0, 0) // never
 	}
-	return job.recentSince().Add(job.Skew)
+	return e.job.recentSince().Add(e.job.Skew)
 }
 
 // tempCleaner removes the temporary files left by a crashed owner of a range task. It cleans each

@@ -18,13 +18,6 @@ const (
 	reasonRetagged = "the tags were updated"
 )
 
-// refreshesTags reports whether the job compares the tags of objects whose content is equal. With
-// "compare: missing", an existing object may not be a copy at all.
-func (job *Job) refreshesTags() bool {
-	return job.Keep.Tags && (job.Keep.Refresh || job.PropertiesDue) && job.Type == TypeCopy && job.Compare != "missing" &&
-		job.Source.Abilities().Tags
-}
-
 // refresh examines the properties of an object whose content is equal, if that is needed to update its
 // tags or to find its losses. It returns done with the result added, or else the key's failure.
 func (w *keyWorker) refresh(ctx context.Context, src *store.Object, done *keyResult) (*keyResult, error) {
@@ -33,7 +26,7 @@ func (w *keyWorker) refresh(ctx context.Context, src *store.Object, done *keyRes
 	if r.Recovered && w.inspectsCopies() {
 		err = w.inspectCopy(ctx, w.requests, src, r)
 	}
-	if err == nil && w.job.refreshesTags() {
+	if err == nil && w.policy.refreshesTags {
 		r.Refreshed = append(r.Refreshed, tagLoss)
 		_, err = tagRefresher{taskEnv: w.taskEnv, from: w.job.Source, to: w.job.Destination, src: src}.refresh(ctx, r)
 	}
@@ -59,7 +52,7 @@ func (e *versionEngine) refreshVersion(ctx context.Context, key string, r *recor
 			return err
 		}
 	}
-	if !e.job.refreshesTags() {
+	if !e.policy.refreshesTags {
 		return nil
 	}
 	changed, err := tagRefresher{taskEnv: e.taskEnv, from: from, to: to, src: src}.refresh(ctx, r)
@@ -100,7 +93,7 @@ func (r tagRefresher) run(ctx context.Context) (changed bool, lost []store.Loss,
 	if err != nil || maps.Equal(have, kept.Tags) {
 		return false, lost, err
 	}
-	if r.job.protectsKey(r.src.Key) { // Tags have no time, so an application may have set these.
+	if r.protectsKey(r.src.Key) { // Tags have no time, so an application may have set these.
 		return false, nil, errConflict
 	}
 	err = r.write(ctx, kept.Tags)

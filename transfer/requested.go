@@ -48,17 +48,17 @@ func (r *Requested) hasTags() bool { return r != nil && len(r.Meta.Tags) > 0 }
 
 // checksExisting reports whether an existing copy of src must have the requested values. With
 // "compare: missing", the object may not be a copy at all.
-func (job *Job) checksExisting(src *store.Object) bool {
-	want := job.requestedFor(src)
+func (e *taskEnv) checksExisting(src *store.Object) bool {
+	want := e.job.requestedFor(src)
 	if want == nil || want.OnlyCopied && want.Lock == (store.VersionLock{}) {
 		return false
 	}
-	return job.Histories == nil && (job.Type == TypeVerify || job.Compare != "missing")
+	return e.job.Histories == nil && e.policy.comparesProperties
 }
 
 // rewritesExisting reports whether an existing copy of src must have more than the requested lock.
-func (job *Job) rewritesExisting(src *store.Object) bool {
-	return job.checksExisting(src) && !job.Requested.OnlyCopied
+func (e *taskEnv) rewritesExisting(src *store.Object) bool {
+	return e.checksExisting(src) && !e.job.Requested.OnlyCopied
 }
 
 // hasSourceContent reports whether dst, which comes from a Stat, is proven to have the content of src.
@@ -124,7 +124,7 @@ func (e *taskEnv) needsRewrite(ctx context.Context, key string, dst *store.Objec
 // checkNewerEqual returns errNewerEqual for a newer object with the content of src, or errRewrite if it
 // lacks a requested value. A rewrite loses no content, provided that the match is proven.
 func (e *taskEnv) checkNewerEqual(ctx context.Context, src, dst store.Object) error {
-	if !e.job.rewritesExisting(&src) {
+	if !e.rewritesExisting(&src) {
 		return errNewerEqual
 	}
 	found, err := e.needsRewrite(ctx, dst.Key, &dst)
@@ -139,11 +139,11 @@ func (e *taskEnv) checkNewerEqual(ctx context.Context, src, dst store.Object) er
 }
 
 // requestedHandler confirms the requested values of the keys that the embedded handler has settled.
-type requestedHandler struct{ handler.Handler }
+type requestedHandler struct{ objectHandler }
 
 // Handle implements handler.Handler.
 func (h requestedHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, error) {
-	done, err := h.Handler.Handle(ctx, k)
+	done, err := h.objectHandler.Handle(ctx, k)
 	if err != nil {
 		return nil, err
 	}
@@ -170,7 +170,7 @@ func (w *keyWorker) confirmRequested(ctx context.Context, it *item, done *keyRes
 		}
 	case unmet == "":
 		return done, nil
-	case w.job.Type == TypeVerify:
+	case !w.policy.repairsProperties:
 		result = w.fail(it.src, classDiffers, unmet)
 	default:
 		result = w.fail(it.src, string(store.Permanent), unmet)
@@ -187,7 +187,7 @@ func (w *keyWorker) needsConfirmation(it *item, outcome record.Outcome) bool {
 	case outcome == record.Copied:
 		return job.Verify != verify.None && !job.WriteOnly || job.Requested.Lock != store.VersionLock{}
 	case outcome == record.Skipped && it.dst != nil:
-		return job.checksExisting(it.src) || it.failedClass != "" || job.Carried.Failed(it.key())
+		return w.checksExisting(it.src) || it.failedClass != "" || job.Carried.Failed(it.key())
 	}
 	return false
 }
@@ -208,15 +208,15 @@ func (w *keyWorker) meetRequested(ctx context.Context, it *item, r *record.Recor
 	if r.Outcome == record.Skipped && w.job.Requested.OnlyCopied && !failed {
 		return w.meetLock(ctx, it.src, dst, r)
 	}
-	protected := r.Outcome == record.Skipped && w.job.protectsKey(key)
+	protected := r.Outcome == record.Skipped && w.protectsKey(key)
 	found, err := w.needsRewrite(ctx, key, dst)
-	if err == nil && len(found) > 0 && r.Outcome == record.Skipped && w.job.Type == TypeCopy && !protected && !failed {
+	if err == nil && len(found) > 0 && r.Outcome == record.Skipped && w.policy.repairsProperties && !protected && !failed {
 		if same, err := w.hasSourceContent(ctx, it.src, dst); !same {
 			return "", cmp.Or(err, errExists)
 		}
 	}
 	if err == nil && len(found) == 0 {
-		found, err = w.meetTags(ctx, key, r, w.job.Type == TypeCopy && !protected)
+		found, err = w.meetTags(ctx, key, r, w.policy.repairsProperties && !protected)
 	}
 	switch {
 	case err != nil:
@@ -264,7 +264,7 @@ func (e *taskEnv) meetLock(ctx context.Context, src, dst *store.Object, r *recor
 	if err != nil {
 		return "", err
 	}
-	if unmet := lock.Lacks(want); unmet == "" || e.job.Type == TypeVerify {
+	if unmet := lock.Lacks(want); unmet == "" || !e.policy.repairsProperties {
 		return unmet, nil
 	}
 	if check, _ := record.ParseCheck(r.Sent); ignoresContent(check) || !hasRecordedETag(r, dst) {

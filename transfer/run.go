@@ -20,11 +20,22 @@ import (
 type taskEnv struct {
 	engine    *Engine
 	job       *Job
+	policy    policy // the policy of job; see setJob
 	task      *Task
 	lease     Lease
 	committer Committer
 	requests  request.Client // all requests to the job's stores go through this client
 }
+
+// newEnv returns the environment of a task. requests must be a client for the job's stores.
+func (e *Engine) newEnv(job *Job, task *Task, lease Lease, committer Committer, requests request.Client) *taskEnv {
+	env := &taskEnv{engine: e, task: task, lease: lease, committer: committer, requests: job.withHistories(requests)}
+	env.setJob(job)
+	return env
+}
+
+// setJob makes the environment work for job.
+func (e *taskEnv) setJob(job *Job) { e.job, e.policy = job, job.choosePolicy() }
 
 // with returns a copy of the environment that uses another client.
 func (e *taskEnv) with(requests request.Client) *taskEnv {
@@ -42,11 +53,16 @@ type taskRun struct {
 // taskState is the state that all views of a taskRun share.
 type taskState struct {
 	handler handler.Handler // processes the keys; see chooseHandler
+	objects objectHandler   // the part of handler that is for the keys that exist at the source
 	traits  handler.Traits  // the traits of handler
 	live    liveCounts
 }
 
-func newTaskRun(env *taskEnv) *taskRun { return &taskRun{env, new(taskState)} }
+func newTaskRun(env *taskEnv) *taskRun {
+	t := &taskRun{env, new(taskState)}
+	t.chooseHandler()
+	return t
+}
 
 // with returns a view of the same run that uses another client.
 func (t *taskRun) with(requests request.Client) *taskRun {
@@ -65,7 +81,7 @@ func (e *Engine) Run(ctx context.Context, job *Job, task Task, lease Lease, comm
 	requests, release := e.hub.Open(e.requestConfig(), job.requestJob(), lease)
 	defer release()
 	began := time.Now()
-	err := newTaskRun(&taskEnv{e, job, &task, lease, committer, job.withHistories(requests)}).run(ctx)
+	err := newTaskRun(e.newEnv(job, &task, lease, committer, requests)).run(ctx)
 	if request.IsUnavailable(err) && requests.HadOutage(began) {
 		// an outage is not the task's fault; it resumes later
 		return fmt.Errorf("%w: %w", ErrStopped, err)
@@ -74,7 +90,7 @@ func (e *Engine) Run(ctx context.Context, job *Job, task Task, lease Lease, comm
 }
 
 func (t *taskRun) run(ctx context.Context) error {
-	if t.job.isProtected() && t.job.WriteOnly {
+	if t.policy.protected && t.job.WriteOnly {
 		return errUnprotectable
 	}
 	if t.job.Histories != nil {
@@ -85,8 +101,6 @@ func (t *taskRun) run(ctx context.Context) error {
 	if t.job.Move != nil {
 		t.job.recoverMoves()
 	}
-	t.handler = t.chooseHandler()
-	t.traits = t.handler.Traits()
 	switch t.task.Kind {
 	case Scan:
 		return t.scan(ctx)

@@ -272,7 +272,9 @@ func (s *scanRun) settleEntry(l *scanEntry) error {
 	case l.reason != "":
 		done = s.settle(l.src, record.Filtered, l.reason)
 		s.selectExcluded(done, l.src, l.dst)
-		s.job.noteVersions(&done.Record, l.src, l.dst)
+		if !s.traits.ReadOnly {
+			s.job.noteVersions(&done.Record, l.src, l.dst)
+		}
 	case s.job.Destination == nil:
 		done = s.settle(l.src, record.Skipped, record.ReasonListed)
 	case s.traits.ReadOnly:
