@@ -13,11 +13,70 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
 
 // sourceWindow allows for inaccurate store clocks. A source object is assumed to predate the
 // previous pass only if it was modified at least this long before that pass began.
 const sourceWindow = 300 * time.Second
+
+// scanEntry is one key that a scan has read, with its listing entries. src is nil if only the
+// destination has the key.
+type scanEntry struct {
+	src     *store.Object
+	dst     *store.Object
+	verdict compare.Result
+	reason  string // why the filter or the lister excluded the key; "" if neither did
+	size    int64  // for an Unseen key, the size in the list; see keylist.Entry.Size
+}
+
+// classifyNext is classify for the pair that j has just returned. It leaves a new key undecided if
+// the listings cannot rule out that the key would hide others, so that only those keys cost a request.
+func (t *taskRun) classifyNext(j *listing.Joiner, p listing.Pair) scanEntry {
+	l := t.classify(p)
+	if l.verdict != compare.Absent || l.reason != "" || !t.policy.checksHiding || j.Dst == nil ||
+		hidingOf(t.job.Destination) != store.HidesChildren {
+		return l
+	}
+	possible := t.job.keepsExtras() && j.Dst.MayHaveKeysBelow(p.Src.Key) || t.job.selectsNested() && j.Src.MayHaveKeysBelow(p.Src.Key)
+	if possible {
+		l.verdict, l.dst = compare.Undecided, &store.Object{Key: p.Src.Key}
+	}
+	return l
+}
+
+// classify filters a key that the source lists, and compares it with the destination's entry.
+func (t *taskRun) classify(p listing.Pair) scanEntry {
+	l := scanEntry{src: p.Src, dst: p.Dst}
+	if p.Src.Err != nil {
+		// An unreadable directory such as lost+found is not an error if all of it is excluded.
+		if reason := t.job.Filter.FolderReason(p.Src.Key); reason != "" {
+			p.Src.Kind, p.Src.Reason, p.Src.Err = store.KindSkipped, reason, nil
+		}
+	}
+	if p.Src.Err != nil {
+		l.reason = "unreadable"
+	} else {
+		l.reason = t.job.excludeReason(p.Src)
+	}
+	if l.reason == "" && t.job.Destination != nil {
+		l.verdict = t.objects.compareListed(p.Src, p.Dst, "")
+	}
+	return l
+}
+
+// excludeReason returns why a source object must not be copied, or "" if it may be.
+func (job *Job) excludeReason(o *store.Object) string {
+	// called even for skipped entries, to mark matching patterns as used
+	reason := job.Filter.SourceReason(o)
+	if o.Kind == store.KindSkipped {
+		return o.Reason
+	}
+	if reason == "" {
+		return job.rootMarkerReason(o)
+	}
+	return reason
+}
 
 // compareListed implements objectHandler. It overrules compareByRule for a key that failed earlier,
 // or whose copy may never have been verified.
@@ -168,6 +227,42 @@ func (job *Job) foreignWritesFrom(end time.Time) time.Time {
 // would stat every file in a tree that was unpacked and then copied immediately.
 func (job *Job) arrivedBefore(start time.Time, src, dst *store.Object) bool {
 	return src.Written.Before(start.Add(-clockSlack)) && !dst.ModTime.Before(src.Written.Add(job.Skew))
+}
+
+// comparesXattrs reports whether the attributes of two otherwise equal objects must be compared.
+func (e *taskEnv) comparesXattrs(src *store.Object) bool {
+	return e.job.Keep.Xattrs && xattr.Comparable(e.job.Source, e.job.Destination, src.Kind, e.job.Metadata) &&
+		!e.job.isFilledMarker(src) && e.policy.comparesProperties
+}
+
+// comparesHeaders reports whether the headers of two objects with equal content must be compared.
+func (e *taskEnv) comparesHeaders(src, dst *store.Object) bool {
+	return e.checksExisting(src) || e.mayHaveNewHeaders(src, dst)
+}
+
+// mayHaveNewHeaders reports whether the job refreshes headers, and those of src may have changed.
+func (e *taskEnv) mayHaveNewHeaders(src, dst *store.Object) bool {
+	if !e.policy.refreshesHeaders || src.Kind != store.KindObject {
+		return false
+	}
+	// A write during the copy is older than the copy, but not older than the pass that made it.
+	sinceLastPass := !e.job.PrevStart.IsZero() && !src.ModTime.Before(e.job.PrevStart.Add(-clockSlack))
+	return e.job.PropertiesDue || sinceLastPass || !src.ModTime.Before(dst.ModTime.Add(-e.job.Skew-clockSlack))
+}
+
+// checksExisting reports whether an existing copy of src must have the requested values. With
+// "compare: missing", the object may not be a copy at all.
+func (e *taskEnv) checksExisting(src *store.Object) bool {
+	want := e.job.requestedFor(src)
+	if want == nil || want.OnlyCopied && want.Lock == (store.VersionLock{}) {
+		return false
+	}
+	return e.job.Histories == nil && e.policy.comparesProperties
+}
+
+// rewritesExisting reports whether an existing copy of src must have more than the requested lock.
+func (e *taskEnv) rewritesExisting(src *store.Object) bool {
+	return e.checksExisting(src) && !e.job.Requested.OnlyCopied
 }
 
 // compareByStat calls compareContentByStat, and then compares the headers if they may be out of date.

@@ -78,21 +78,6 @@ func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 // headerLosses holds the kinds of losses that a comparison of headers checks again.
 var headerLosses = append(store.FeatureRedirect.Names(), encryptionLoss)
 
-// comparesHeaders reports whether the headers of two objects with equal content must be compared.
-func (e *taskEnv) comparesHeaders(src, dst *store.Object) bool {
-	return e.checksExisting(src) || e.mayHaveNewHeaders(src, dst)
-}
-
-// mayHaveNewHeaders reports whether the job refreshes headers, and those of src may have changed.
-func (e *taskEnv) mayHaveNewHeaders(src, dst *store.Object) bool {
-	if !e.policy.refreshesHeaders || src.Kind != store.KindObject {
-		return false
-	}
-	// A write during the copy is older than the copy, but not older than the pass that made it.
-	sinceLastPass := !e.job.PrevStart.IsZero() && !src.ModTime.Before(e.job.PrevStart.Add(-clockSlack))
-	return e.job.PropertiesDue || sinceLastPass || !src.ModTime.Before(dst.ModTime.Add(-e.job.Skew-clockSlack))
-}
-
 // compareRequested completes the comparison of two objects that count as equal: they differ if dst needs
 // a new copy to get the requested values, and that copy is proven to leave its content as it is. It
 // returns dst as a Stat describes it, or nil if it is gone.
@@ -211,12 +196,6 @@ func omissionReason(requested bool, otherwise string) string {
 	return otherwise
 }
 
-// comparesXattrs reports whether the attributes of two otherwise equal objects must be compared.
-func (e *taskEnv) comparesXattrs(src *store.Object) bool {
-	return e.job.Keep.Xattrs && xattr.Comparable(e.job.Source, e.job.Destination, src.Kind, e.job.Metadata) && !e.job.isFilledMarker(src) &&
-		e.policy.comparesProperties
-}
-
 // xattrDifference describes how the attributes of src differ from those of dst, which comes from a
 // Stat, or returns "" if they do not.
 func (e *taskEnv) xattrDifference(ctx context.Context, src, dst *store.Object) (reason string, err error) {
@@ -230,5 +209,6 @@ func (e *taskEnv) xattrDifference(ctx context.Context, src, dst *store.Object) (
 		}
 		src = &full
 	}
-	return xattr.Comparison{Source: e.job.Source, Destination: e.job.Destination, Repairable: e.policy.repairsProperties}.Difference(src, dst)
+	how := xattr.Comparison{Source: e.job.Source, Destination: e.job.Destination, Repairable: e.policy.repairsProperties}
+	return how.Difference(src, dst)
 }

@@ -299,6 +299,44 @@ func (c *copier) needsSumFirst() bool {
 	return ok && parts && chooser.WantSums().Announced
 }
 
+// Result describes how one object was copied and verified.
+type Result struct {
+	Outcome     record.Outcome
+	Err         error           // the cause, if Outcome is Failed or Changed
+	Moved       int64           // bytes sent to the destination, including failed attempts
+	Source      store.Object    // the version that was copied
+	Destination store.Object    // the written object, as the store acknowledged it
+	Sums        store.Checksums // checksums of the bytes that passed through this node
+	// SourceChecked names the checksum that was used to compare the data read with the source, and
+	// SentChecked the one that was used to compare the data sent with the destination. Each is ""
+	// if there was no such comparison.
+	SourceChecked string
+	SentChecked   string
+	How           string // put, stream, multipart, ranged, reflink or server-side
+	Parts         int
+	Attempts      int
+	// Found is true if a conditional write failed because the destination already had an equal
+	// object, so nothing was written.
+	Found bool
+	// Grew is true if the source was appended to while it was being read. The copy has the length
+	// that the source had when it was opened.
+	Grew bool
+	// Lost lists the properties that should have been preserved but that the destination could not
+	// store.
+	Lost []store.Loss
+	// Saved is the directory that holds the backup of the overwritten object, or "" if there is
+	// none.
+	Saved string
+
+	resumed bool // the copy was multipart, and so handled any inherited upload for the key
+	// etagMismatch is a record.ETagMismatchReason, or "" if no multipart ETag contradicted the data.
+	etagMismatch string
+	// sourceCtime is the ctime of the source file that was read. It is zero for other sources.
+	sourceCtime time.Time
+	// sourceIdentity is the store.Object.Identity of the file that sourceCtime describes.
+	sourceIdentity int64
+}
+
 // result returns the Result of a copy that ended with err.
 func (c *copier) result(err error) Result {
 	r := c.res

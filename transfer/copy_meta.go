@@ -574,23 +574,6 @@ func (b *metadataBuilder) lostXattrs() []store.Loss {
 	return append(b.xattrs.Lost(), b.job.dirXattrs.Above(b.job.Source, b.job.Destination, b.src.Name())...)
 }
 
-// keepPermissions configures a file system destination to copy file permissions from the original
-// files.
-func (job *Job) keepPermissions() {
-	to, ok := job.Destination.(store.PermissionKeeper)
-	if !ok {
-		return
-	}
-	if files, ok := to.(store.FileSystem); ok && job.Type == TypeCopy && (job.Keep.DirTimes || job.Keep.Xattrs) {
-		files.UnlockDirs() // the Finish task restores their permissions
-	}
-	if job.BackupDir != "" || job.trash() != "" {
-		to.KeepPermissions(originals{job})
-	} else if from, ok := job.Source.(store.PermissionSource); ok {
-		to.KeepPermissions(from)
-	}
-}
-
 const (
 	encryptionLoss    = "encryption" // the store.Loss.What of encryption
 	encryptionOmitted = "the copy was written without preserve.encryption, and has only the destination's default"

@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
+	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -84,6 +85,37 @@ func (job *Job) noteLinked(r *record.Record, o *store.Object) {
 	if job.Keep.HardLinks && o.Features&store.FeatureHardLink != 0 {
 		r.StoredAt = storedAt(o)
 	}
+}
+
+// isExtra reports whether p is a key that exists only at the destination. File system directories
+// and backups do not count. A verify job treats such a key as a difference, so it also ignores keys
+// that its patterns, its time and age limits or its maximum size exclude.
+func (job *Job) isExtra(p listing.Pair) bool {
+	if p.Src != nil || p.Dst.Kind == store.KindDir || job.isBackup(p.Dst.Key) {
+		return false
+	}
+	// A pass of a copy job reports a deleted key whose versions hold data, which can be read by ID.
+	reported := job.Type == TypeCopy && !job.Follower && p.Dst.Size > 0
+	if p.Dst.Deleted && (job.Histories.IgnoresDeleted && !reported || store.IsTemporary(p.Dst.Key)) {
+		return false
+	}
+	f := job.Filter
+	return job.Type != TypeVerify || f == nil || f.PatternReason(p.Dst.Key) == "" && f.UntilReason(p.Dst) == "" && f.LimitReason(p.Dst) == ""
+}
+
+// arrivalsSince returns the time, by the destination's clock, from which new objects are protected
+// from deletion. It is zero if the job does not delete.
+func (e *taskEnv) arrivalsSince() time.Time {
+	if e.job.Deletes == nil {
+		return time.Time{}
+	}
+	if e.policy.protected {
+		return e.job.ProtectSince.Add(e.job.Skew - protectSlack)
+	}
+	if e.job.Follower {
+		return e.job.PassStart.AddDate(100, 0, 0) // never
+	}
+	return e.job.recentSince().Add(e.job.Skew)
 }
 
 // selectsDeletions reports whether a pass selects objects to delete, in plan or apply mode.

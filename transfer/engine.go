@@ -2,14 +2,22 @@ package transfer
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"io"
 	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"time"
 
+	"github.com/bucketbrigade/brigade/tally"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
+	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/listing"
+	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -60,6 +68,532 @@ func NewEngine(name string, spool Spool, log *slog.Logger, concurrency int, memo
 	}
 }
 
+// Kind is the type of a task.
+type Kind string
+
+// The kinds of tasks.
+const (
+	Scan   Kind = "scan"
+	Range  Kind = "range"
+	List   Kind = "list"
+	Relist Kind = "relist"
+	Parts  Kind = "parts"
+)
+
+// Task is one unit of work assigned to a node. The bounds From and To are either "" or a result of
+// store.Next.
+type Task struct {
+	ID      uint64
+	Epoch   uint64
+	Kind    Kind
+	From    string
+	To      string // "" means no upper bound
+	Segment Segment
+	// Line is the first unsettled line of a List task, or the zero-based index of the first part of
+	// a Parts task.
+	Line    int64
+	EndLine int64
+	Retry   bool // the keys have already been counted as failed
+	Delete  bool // a List task whose lines are the records of destination-only objects to delete
+	// Move is set for a List task whose lines are committed records. It deletes the copied and skipped
+	// objects among them from the source.
+	Move bool
+	// Approved lets a deletion task delete although its job only plans deletions.
+	Approved bool
+	// Spares applies to a deletion task. It is the reason to keep all remaining objects, or "" if
+	// they may be deleted.
+	Spares   string
+	Takeover bool // the task had a previous owner, which may have written to the destination
+	Uploads  []Upload
+	Parts    *PartsOf // set only for a Parts task
+	Changes  *Changes // set only for a List task of changed keys
+}
+
+// Upload is a multipart upload as recorded in the replicated state.
+type Upload struct {
+	Key      string
+	Known    []string  // the IDs of other clients' uploads that were open when this upload was planned
+	Planned  time.Time // when the upload was planned, by the destination's clock
+	ID       string    // "" until the upload has been created
+	Version  string    // the source version that is being uploaded
+	PartSize int64
+	Shares   []Share // ranges of parts assigned to other tasks
+
+	Checkpoint *Checkpoint
+}
+
+// Checkpoint refers to the segment that lists the verified parts of an upload.
+type Checkpoint struct {
+	Segment Segment
+	Bytes   int64 // the total size of those parts
+}
+
+// PartsOf identifies the upload that a Parts task contributes to.
+type PartsOf struct {
+	Key      string
+	UploadID string
+	Version  string // the source version that is being uploaded
+	PartSize int64
+	Size     int64 // the size of the whole object in bytes
+
+	Checkpoint *Checkpoint
+}
+
+// Share is a range of an upload's parts that was handed off to another task. The range is [First,
+// End), zero-based.
+type Share struct {
+	First, End int
+	Waits      bool         // no node is currently sending the parts
+	Result     *PartsResult // nil until the task has ended
+}
+
+// PartsResult is the result of sending a range of parts. Class is set if the parts could not be
+// sent.
+type PartsResult struct {
+	Tags   []byte // the SHA-256 digest of the parts as the store acknowledged them
+	CRC64  []byte // the CRC64NVME of the range; empty if it was not computed
+	CRC32C []byte
+	// CRC64ECMA is the checksum that OSS and similar stores report for multipart objects.
+	CRC64ECMA []byte
+	Shown     string // the checksum that verified every part; "" for none
+	Class     string
+	Reason    string
+
+	ChangeTime int64 // the file's ctime before the range was read, in Unix nanoseconds; 0 if unknown
+	Identity   int64 // the file's store.Object.Identity
+}
+
+// Advance reports the results for the keys in [From, To), or for the lines in [FromLine, ToLine).
+type Advance struct {
+	From, To         string
+	FromLine, ToLine int64
+	Done             bool // this is the task's last advance
+	Counts           Counts
+	Objects, Bytes   int64  // the number and size of the entries in the task's own source listing
+	Digest           Digest // the digest of those entries
+	Classes          map[string]int64
+	Lost             map[string]int64 // the number of objects with each kind of loss
+	Failed, Audit    *Segment
+	Overflow         []Segment // further audit records: the entries of a history that did not fit in Audit
+	ToDelete         *Segment  // records of destination-only objects to delete once the whole pass has finished
+	Cuts             []Cut
+	Newest           time.Time    // the latest listed time of a confirmed write; zero if none
+	Parts            *PartsResult // set by a Parts task, whose Counts contain only BytesMoved
+	Unordered        bool         // the destination lists out of order, so writes are confirmed with Stat
+}
+
+// Counts holds changes to the object and byte counts, by outcome.
+type Counts = tally.Counts
+
+// Cut is one piece of work found by a scan. It is a list of keys if Segment is set, and a key range
+// otherwise.
+type Cut struct {
+	From, To string
+	Segment  *Segment
+	Objects  int64
+	Bytes    int64
+	Digest   Digest
+}
+
+// Committer commits a task's progress. An error that wraps ErrFenced means that the task now
+// belongs to another owner.
+type Committer interface {
+	// Advance commits a. If yield is true, the task should end now and release its slot.
+	Advance(ctx context.Context, a Advance) (yield bool, err error)
+	PlanUpload(ctx context.Context, u Upload) error
+	OpenUpload(ctx context.Context, u Upload) error
+	CloseUpload(ctx context.Context, key string) error
+	// Split hands off the end of the task to a new task. For a range or scan, that is the keys in
+	// [at, To). For other tasks, it is the lines or parts in [atLine, EndLine). An error that wraps
+	// ErrSplitRefused means that nothing changed. After any other error the outcome is unknown.
+	Split(ctx context.Context, at string, atLine int64) error
+	// Progress reports the work done since the last Advance. Each call replaces the previous
+	// totals, and the task subtracts the counts that it advances. Progress is cheap and never
+	// blocks, so it can be called on every change.
+	Progress(c Counts)
+}
+
+// CheckpointCommitter is a Committer that keeps checkpoints of uploads for the task's next owner.
+type CheckpointCommitter interface {
+	Committer
+	// KeepsCheckpoints returns false while the cluster has nodes that support neither checkpoints
+	// nor PartsResult.ChangeTime.
+	KeepsCheckpoints() bool
+	// CheckpointUpload replaces the task's checkpoint of an open upload; nil removes it.
+	CheckpointUpload(ctx context.Context, key, id string, c *Checkpoint) error
+}
+
+// SharingCommitter is a Committer that can hand off parts of an open upload to other nodes.
+type SharingCommitter interface {
+	Committer
+	// ShareParts hands off the zero-based parts [first, end) of the open upload for key, whose
+	// object has size bytes. An error that wraps ErrSplitRefused means that nothing changed. After
+	// any other error the outcome is unknown, and the call may be repeated.
+	ShareParts(ctx context.Context, key string, size int64, first, end int) error
+	// ReclaimParts takes back exactly the parts [first, end), provided that no node is sending
+	// them. An error that wraps ErrSplitRefused means that a node is sending them or that the range
+	// has been split.
+	ReclaimParts(ctx context.Context, key string, size int64, first, end int) error
+	// Shares returns the last known state of the ranges of an upload's parts that were handed off,
+	// and a channel that is closed at the next update.
+	Shares(key, uploadID string) ([]Share, <-chan struct{})
+}
+
+// SplitLease is a Lease that can ask its task to hand off work. A task is considered splittable
+// only once it has called SplitRequests.
+type SplitLease interface {
+	Lease
+	// SplitRequests returns a channel that delivers one value for each new task requested. The task
+	// may hand off fewer.
+	SplitRequests() <-chan struct{}
+}
+
+// LeftLease is a SplitLease that receives reports on how much work its task could hand off.
+type LeftLease interface {
+	SplitLease
+	// Left reports the approximate number of listing requests that remain. It is cheap, and may be
+	// called for each page.
+	Left(requests int64)
+	// Declined reports that the split requests received so far will produce no more splits.
+	Declined()
+}
+
+// These errors report a change in a task's assignment rather than a problem with a store.
+var (
+	ErrFenced  = limit.ErrFenced
+	ErrStopped = limit.ErrStopped
+	// ErrSplitRefused is returned by a Committer if a split was definitely not committed.
+	ErrSplitRefused = errors.New("split rejected")
+)
+
+// JobError is an error that prevents every task of the job from continuing, such as a destination
+// that is full or denies all writes.
+type JobError struct {
+	Class store.Class
+	Err   error
+}
+
+// Error returns the text of the cause.
+func (e *JobError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *JobError) Unwrap() error { return e.Err }
+
+// These types are part of a task's contract, and are defined in the packages that also need them.
+type (
+	// Lease reports whether a task still belongs to this node.
+	Lease = limit.Lease
+	// MovedLease is a Lease that receives progress reports.
+	MovedLease = limit.MovedLease
+	// LimitedLease is a Lease whose job may have a bandwidth limit.
+	LimitedLease = limit.LimitedLease
+	// Tuning holds the size thresholds that select a copy method.
+	Tuning = limit.Tuning
+	// Spool stores immutable segments.
+	Spool = record.Spool
+	// Segment names a blob in the spool.
+	Segment = record.Segment
+	// Digest summarizes the entries of a listing.
+	Digest = checksum.Digest
+)
+
+// taskEnv holds the dependencies of the work on one task. Work that needs another client, such as
+// one part of an object, gets a copy.
+type taskEnv struct {
+	engine    *Engine
+	job       *Job
+	policy    policy // the policy of job; see setJob
+	task      *Task
+	lease     Lease
+	committer Committer
+	requests  request.Client // all requests to the job's stores go through this client
+}
+
+// newEnv returns the environment of a task. requests must be a client for the job's stores.
+func (e *Engine) newEnv(job *Job, task *Task, lease Lease, committer Committer, requests request.Client) *taskEnv {
+	env := &taskEnv{engine: e, task: task, lease: lease, committer: committer, requests: job.withHistories(requests)}
+	env.setJob(job)
+	return env
+}
+
+// setJob makes the environment work for job.
+func (e *taskEnv) setJob(job *Job) { e.job, e.policy = job, job.choosePolicy() }
+
+// detachedEnv returns an environment for work outside a task. It shares no breakers or limits with
+// the node's tasks.
+func (e *Engine) detachedEnv(job *Job, task *Task, lease Lease) *taskEnv {
+	return e.newEnv(job, task, lease, nil, request.NewClient(e.requestConfig(), job.requestJob(), lease))
+}
+
+// with returns a copy of the environment that uses another client.
+func (e *taskEnv) with(requests request.Client) *taskEnv {
+	env := *e
+	env.requests = requests
+	return &env
+}
+
+// taskRun is the state of one running task.
+type taskRun struct {
+	*taskEnv
+	*taskState
+}
+
+// taskState is the state that all views of a taskRun share.
+type taskState struct {
+	handler handler.Handler // processes the keys; see chooseHandler
+	objects objectHandler   // the part of handler that is for the keys that exist at the source
+	traits  handler.Traits  // the traits of handler
+	live    liveCounts
+}
+
+func newTaskRun(env *taskEnv) *taskRun {
+	t := &taskRun{env, new(taskState)}
+	t.chooseHandler()
+	return t
+}
+
+// with returns a view of the same run that uses another client.
+func (t *taskRun) with(requests request.Client) *taskRun {
+	return &taskRun{t.taskEnv.with(requests), t.taskState}
+}
+
+// Run runs one task, and commits the keys it has settled before returning.
+//
+// It returns nil if the task finished, in which case the last Advance had Done set, or if the
+// committer asked it to yield. The error wraps ErrFenced if the lease was lost, and ErrStopped if
+// the task was asked to stop. Any other error means that the task failed.
+func (e *Engine) Run(ctx context.Context, job *Job, task Task, lease Lease, committer Committer) error {
+	if err := lease.Check(); err != nil {
+		return err
+	}
+	requests, release := e.hub.Open(e.requestConfig(), job.requestJob(), lease)
+	defer release()
+	began := time.Now()
+	err := newTaskRun(e.newEnv(job, &task, lease, committer, requests)).run(ctx)
+	if request.IsUnavailable(err) && requests.HadOutage(began) {
+		// an outage is not the task's fault; it resumes later
+		return fmt.Errorf("%w: %w", ErrStopped, err)
+	}
+	return err
+}
+
+func (t *taskRun) run(ctx context.Context) error {
+	if t.policy.protected && t.job.WriteOnly {
+		return errUnprotectable
+	}
+	if t.job.Histories != nil {
+		if err := t.awaitLateWrites(ctx); err != nil {
+			return err
+		}
+	}
+	if t.job.Move != nil {
+		t.job.recoverMoves()
+	}
+	switch t.task.Kind {
+	case Scan:
+		return t.scan(ctx)
+	case Range:
+		return t.copyRange(ctx)
+	case List:
+		if t.task.Changes != nil {
+			return t.applyChanges(ctx)
+		}
+		if t.task.Delete {
+			return t.deleteList(ctx)
+		}
+		if t.task.Move {
+			return t.moveList(ctx)
+		}
+		return t.copyList(ctx)
+	case Relist:
+		return t.relist(ctx)
+	case Parts:
+		return t.sendShared(ctx)
+	case Finish:
+		return t.finishDestination(ctx)
+	}
+	return fmt.Errorf("unknown task kind %q", t.task.Kind)
+}
+
+// stopping reports whether the task was asked to end early.
+func (e *taskEnv) stopping() bool {
+	select {
+	case <-e.lease.Stopping():
+		return true
+	default:
+		return false
+	}
+}
+
+// copyRange lists the task's key range at the source and the destination, and processes each key.
+func (t *taskRun) copyRange(ctx context.Context) error {
+	j := t.newJoiner(store.ListOptions{
+		From: t.task.From, To: t.task.To, First: listing.ShortPage, Whole: true, Since: t.job.sourceSince(),
+	})
+	defer j.Close()
+	cleaned, keys := t.newCleaner(), &rangeKeys{t: t, j: j}
+	return t.newPipeline(false, keys.newCopySplitter()).run(ctx, func(ctx context.Context) (item, bool, error) {
+		for {
+			keys.previous = j.Passed
+			p, ok, err := j.Next(ctx)
+			if err != nil || !ok {
+				return item{}, false, err
+			}
+			if p.Src == nil && !t.job.isExtra(p) {
+				continue
+			}
+			if err := cleaned.before(ctx, p.Key()); err != nil {
+				return item{}, false, err
+			}
+			if p.Src == nil {
+				return item{dst: p.Dst}, true, nil
+			}
+			l := t.classifyNext(j, p)
+			return item{src: l.src, dst: l.dst, verdict: l.verdict, reason: l.reason, listed: true}, true, nil
+		}
+	})
+}
+
+// newJoiner returns a joiner over the listings of the job's source and destination.
+func (e *taskEnv) newJoiner(opts store.ListOptions) *listing.Joiner {
+	j := &listing.Joiner{Src: listing.NewPager(e.listed(e.requests.Source()), opts)}
+	if e.job.Destination != nil && !e.job.WriteOnly {
+		// Missing a destination key is harmless: it is treated as absent, and its conditional write
+		// then fails.
+		opts.Whole, opts.Observer = false, nil
+		opts.Since = e.arrivalsSince()
+		j.Dst = listing.NewPager(e.listed(e.requests.Destination()), opts)
+	}
+	return j
+}
+
+// listed restricts the listings of s to the job's SingleKey, if it has one.
+func (e *taskEnv) listed(s request.Store) request.Store {
+	if e.job.SingleKey != nil {
+		return listing.SingleKey(s, *e.job.SingleKey)
+	}
+	return s
+}
+
+// sourceSince returns the time from which a change at the source may have been missed by the
+// previous pass. It returns the zero time if there was no previous pass or the filter uses change
+// times.
+func (job *Job) sourceSince() time.Time {
+	if job.PrevStart.IsZero() || job.Filter.SelectsArrivals() {
+		return time.Time{}
+	}
+	return job.PrevStart.Add(-sourceWindow)
+}
+
+// tempCleaner removes the temporary files left by a crashed owner of a range task. It cleans each
+// directory as the task reaches it.
+type tempCleaner struct {
+	t    *taskRun
+	s    store.TempCleaner // nil if there is nothing to clean
+	seen string            // the directory that was cleaned last
+	any  bool
+}
+
+func (t *taskRun) newCleaner() *tempCleaner {
+	c := &tempCleaner{t: t}
+	if s, ok := t.job.Destination.(store.TempCleaner); ok && t.task.Takeover {
+		c.s = s
+	}
+	return c
+}
+
+// before must be called with each key before that key is processed.
+func (c *tempCleaner) before(ctx context.Context, key string) error {
+	if c.s == nil {
+		return nil
+	}
+	dir := parent(key)
+	if c.any && dir == c.seen {
+		return nil
+	}
+	c.seen, c.any = dir, true
+	return c.t.clean(ctx, c.s, []string{key})
+}
+
+// relist lists a range of the source again and commits its object count, size and digest.
+func (t *taskRun) relist(ctx context.Context) error {
+	p := listing.NewPager(t.listed(t.requests.Source()), store.ListOptions{From: t.task.From, To: t.task.To, Whole: true})
+	defer p.Close()
+	a := Advance{From: t.task.From, To: t.task.To, Done: true}
+	for {
+		if t.stopping() {
+			return ErrStopped
+		}
+		err := p.Fill(ctx)
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return fmt.Errorf("source: %w", err)
+		}
+		for i := range p.Page {
+			a.Objects++
+			a.Bytes += p.Page[i].Size
+			a.Digest = a.Digest.Add(checksum.DigestOf(&p.Page[i]))
+		}
+		p.Page = nil
+	}
+	_, err := t.committer.Advance(ctx, a)
+	return err
+}
+
+// isPanic reports whether an error comes from a panic.
+func isPanic(err error) bool {
+	var p *store.Panic
+	return errors.As(err, &p)
+}
+
+// logPanic logs the stack of a recovered panic that does not end the task, and so would not be
+// reported anywhere else.
+func (t *taskRun) logPanic(err *error) {
+	var p *store.Panic
+	if errors.As(*err, &p) {
+		t.engine.Log.Error("panic in a background goroutine; the task continues, but please report this bug", "job", t.job.ID, "task", t.task.ID, "panic", p.Error(),
+			"stack", string(p.Stack))
+	}
+}
+
+// inParallel calls work for each of count parts of an object; see request.Client.Parallel.
+func (e *taskEnv) inParallel(ctx context.Context, count int, work func(context.Context, request.Client, int) error) error {
+	return e.requests.Parallel(ctx, count, e.engine.Tuning.PartSize, work)
+}
+
+func (e *Engine) requestConfig() request.Config {
+	return request.Config{
+		Now: e.Now, Jitter: e.Jitter, Sleep: e.Sleep, Log: e.Log, Meter: &e.Meter, Observer: e.Watcher,
+		Slots: e.Slots, Memory: e.Memory, Load: e.Load, StartAt: e.StartAt,
+		// Allow enough bodies that the link stays busy when one ends, but no more than an eighth of
+		// the node's slots.
+		MinBodies: int(max(1, min(4, e.concurrency/8))),
+	}
+}
+
+// requestJob returns the description of the job's stores that package request needs.
+func (job *Job) requestJob() request.Job {
+	streak := &job.copies.streak
+	return request.Job{
+		ID: job.ID, Key: job, Writes: job.Type == TypeCopy, Traffic: job.Traffic,
+		Source: request.Side{Store: job.Source, Endpoint: job.SourceEndpoint, Layer: streakLayer{streak, store.RoleSource}},
+		Destination: request.Side{
+			Store: job.Destination, Endpoint: job.DestinationEndpoint, Layer: streakLayer{streak, store.RoleDestination},
+		},
+	}
+}
+
+// withHistories returns a client whose stores show each history as one object, if the job has
+// histories.
+func (job *Job) withHistories(requests request.Client) request.Client {
+	if job.Histories == nil {
+		return requests
+	}
+	return requests.WithStores(history.NewKeys(job.Histories.Source), history.NewKeys(job.Histories.Destination))
+}
+
 // Stalled returns the jobs with tasks on this node that have made no progress for the given time
 // and are not waiting for a rate limit.
 func (e *Engine) Stalled(atLeast time.Duration) []string {
@@ -81,12 +615,6 @@ func (e *Engine) Bottlenecks() map[string]request.Bottleneck { return e.hub.Bott
 // Retry runs an operation outside of any task, with the same retry policy that tasks use.
 func Retry(ctx context.Context, operation func() error) error {
 	return request.Plain(nil).Retry(ctx, operation)
-}
-
-// detachedEnv returns an environment for work outside a task. It shares no breakers or limits with
-// the node's tasks.
-func (e *Engine) detachedEnv(job *Job, task *Task, lease Lease) *taskEnv {
-	return e.newEnv(job, task, lease, nil, request.NewClient(e.requestConfig(), job.requestJob(), lease))
 }
 
 // Walk calls visit for each object in s, in key order. It runs outside of any task but uses the

@@ -3,10 +3,12 @@ package transfer
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
@@ -213,6 +215,33 @@ func (w *keyWorker) process(ctx context.Context, it *item) (*keyResult, error) {
 	}
 	w.job.copies.streak.note(w.traits.ReadOnly, it, done)
 	return done, cmp.Or(w.job.stopAt(done), w.stopIfThrottled(done))
+}
+
+// stopIfThrottled returns a *JobError if a store has throttled for longer than requests wait, and
+// many objects have failed in a row. The remaining objects would only fail too.
+func (w *keyWorker) stopIfThrottled(done *keyResult) error {
+	if !failsSide(done.Class) {
+		return nil
+	}
+	failing, _ := w.job.copies.streak.current(true)
+	if _, expired := w.requests.Throttling(); !expired || failing.Objects < maxRejections {
+		return nil
+	}
+	return &JobError{Class: store.Throttled, Err: fmt.Errorf("the %s has been throttling requests for more than %v; "+
+		"check its request limits, then resume the job: %s", failing.Side, breaker.ThrottleTimeout, failing.Reason)}
+}
+
+// stopAt returns a *JobError if the job has StopOnError set and the given result is a failure that
+// retrying cannot fix. The object is tried again when the job is resumed. Differences found by a
+// verify job, and objects that are being restored from an archive, do not stop the job.
+func (job *Job) stopAt(done *keyResult) error {
+	class := store.Class(done.Class)
+	switch {
+	case !job.StopOnError, class == "", class == classMissing, class == classDiffers, class.MayPass(),
+		class == store.Archived && job.Archived == restoreArchived, class == classBlocked && job.Deletes.applied():
+		return nil
+	}
+	return &JobError{Class: class, Err: fmt.Errorf("%q failed and on_error is set to stop: %s", done.Record.RawKey(), done.Record.Reason)}
 }
 
 // passHandler handles the keys of a pass. It settles those that the source does not have, and passes

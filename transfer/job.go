@@ -168,6 +168,23 @@ func (job *Job) keepsXattrs() bool {
 	return job.Keep.Xattrs && xattr.Involves(job.Source, job.Destination)
 }
 
+// keepPermissions configures a file system destination to copy file permissions from the original
+// files.
+func (job *Job) keepPermissions() {
+	to, ok := job.Destination.(store.PermissionKeeper)
+	if !ok {
+		return
+	}
+	if files, ok := to.(store.FileSystem); ok && job.Type == TypeCopy && (job.Keep.DirTimes || job.Keep.Xattrs) {
+		files.UnlockDirs() // the Finish task restores their permissions
+	}
+	if job.BackupDir != "" || job.trash() != "" {
+		to.KeepPermissions(originals{job})
+	} else if from, ok := job.Source.(store.PermissionSource); ok {
+		to.KeepPermissions(from)
+	}
+}
+
 // keptFeatures returns the features that the job's options preserve.
 func (job *Job) keptFeatures() store.Features {
 	return job.Histories.Features() | store.FeatureTags.If(job.Keep.Tags) | store.FeatureRedirect.If(job.Keep.Redirects)

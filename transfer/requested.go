@@ -46,21 +46,6 @@ var errRewrite = errors.New("the object lacks a requested value")
 // hasTags reports whether any tags are requested. r may be nil.
 func (r *Requested) hasTags() bool { return r != nil && len(r.Meta.Tags) > 0 }
 
-// checksExisting reports whether an existing copy of src must have the requested values. With
-// "compare: missing", the object may not be a copy at all.
-func (e *taskEnv) checksExisting(src *store.Object) bool {
-	want := e.job.requestedFor(src)
-	if want == nil || want.OnlyCopied && want.Lock == (store.VersionLock{}) {
-		return false
-	}
-	return e.job.Histories == nil && e.policy.comparesProperties
-}
-
-// rewritesExisting reports whether an existing copy of src must have more than the requested lock.
-func (e *taskEnv) rewritesExisting(src *store.Object) bool {
-	return e.checksExisting(src) && !e.job.Requested.OnlyCopied
-}
-
 // hasSourceContent reports whether dst, which comes from a Stat, is proven to have the content of src.
 func (e *taskEnv) hasSourceContent(ctx context.Context, src, dst *store.Object) (bool, error) {
 	from, err := e.statSource(ctx, src)

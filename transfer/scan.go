@@ -34,16 +34,6 @@ const (
 	advanceScanText = record.MaxText * 3 / 4
 )
 
-// scanEntry is one key that a scan has read, with its listing entries. src is nil if only the
-// destination has the key.
-type scanEntry struct {
-	src     *store.Object
-	dst     *store.Object
-	verdict compare.Result
-	reason  string // why the filter or the lister excluded the key; "" if neither did
-	size    int64  // for an Unseen key, the size in the list; see keylist.Entry.Size
-}
-
 // work reports whether a key needs a task.
 func (l *scanEntry) work(h handler.Handler) bool { return l.reason == "" && h.NeedsWork(l.verdict) }
 
