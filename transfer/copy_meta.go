@@ -200,6 +200,21 @@ func overlayPairs(base, top map[string]string) map[string]string {
 	return all
 }
 
+// keptValues holds the values that an object keeps when it is written again to get the requested ones.
+type keptValues struct {
+	kept   Requested
+	source store.Object // the version of the source whose content the object has
+}
+
+// overlay returns m with the kept values, unless src has changed since its content was compared. r may
+// be nil.
+func (r *keptValues) overlay(src *store.Object, m store.Metadata) store.Metadata {
+	if r == nil || !sameVersion(&r.source, src) {
+		return m
+	}
+	return r.kept.overlay(m)
+}
+
 // Preserve selects the properties that a copy keeps in addition to the content, content headers and
 // user metadata. The zero value selects none.
 type Preserve struct {

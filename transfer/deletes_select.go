@@ -103,21 +103,6 @@ func (job *Job) isExtra(p listing.Pair) bool {
 	return job.Type != TypeVerify || f == nil || f.PatternReason(p.Dst.Key) == "" && f.UntilReason(p.Dst) == "" && f.LimitReason(p.Dst) == ""
 }
 
-// arrivalsSince returns the time, by the destination's clock, from which new objects are protected
-// from deletion. It is zero if the job does not delete.
-func (e *taskEnv) arrivalsSince() time.Time {
-	if e.job.Deletes == nil {
-		return time.Time{}
-	}
-	if e.policy.protected {
-		return e.job.ProtectSince.Add(e.job.Skew - protectSlack)
-	}
-	if e.job.Follower {
-		return e.job.PassStart.AddDate(100, 0, 0) // never
-	}
-	return e.job.recentSince().Add(e.job.Skew)
-}
-
 // selectsDeletions reports whether a pass selects objects to delete, in plan or apply mode.
 func (job *Job) selectsDeletions() bool { return job.Deletes != nil && job.Type == TypeCopy }
 

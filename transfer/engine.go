@@ -485,6 +485,21 @@ func (job *Job) sourceSince() time.Time {
 	return job.PrevStart.Add(-sourceWindow)
 }
 
+// arrivalsSince returns the time, by the destination's clock, from which new objects are protected
+// from deletion. It is zero if the job does not delete.
+func (e *taskEnv) arrivalsSince() time.Time {
+	if e.job.Deletes == nil {
+		return time.Time{}
+	}
+	if e.policy.protected {
+		return e.job.ProtectSince.Add(e.job.Skew - protectSlack)
+	}
+	if e.job.Follower {
+		return e.job.PassStart.AddDate(100, 0, 0) // never
+	}
+	return e.job.recentSince().Add(e.job.Skew)
+}
+
 // tempCleaner removes the temporary files left by a crashed owner of a range task. It cleans each
 // directory as the task reaches it.
 type tempCleaner struct {

@@ -57,12 +57,6 @@ func (e *taskEnv) hasSourceContent(ctx context.Context, src, dst *store.Object) 
 	return e.contents().SameContent(ctx, &from, &to)
 }
 
-// keptValues holds the values that an object keeps when it is written again to get the requested ones.
-type keptValues struct {
-	kept   Requested
-	source store.Object // the version of the source whose content the object has
-}
-
 // prepareRewrite reads the values of dst, which comes from a Stat and has the content of src.
 func (e *taskEnv) prepareRewrite(ctx context.Context, src, dst *store.Object) (*keptValues, error) {
 	m := *cmp.Or(dst.Meta, &store.Metadata{})
@@ -74,15 +68,6 @@ func (e *taskEnv) prepareRewrite(ctx context.Context, src, dst *store.Object) (*
 	}
 	m.Tags = tags
 	return &keptValues{kept: Requested{Meta: m}, source: *src}, err
-}
-
-// overlay returns m with the kept values, unless src has changed since its content was compared. r may
-// be nil.
-func (r *keptValues) overlay(src *store.Object, m store.Metadata) store.Metadata {
-	if r == nil || !sameVersion(&r.source, src) {
-		return m
-	}
-	return r.kept.overlay(m)
 }
 
 // lacksCustomerKey reports whether dst, which comes from a Stat, is not encrypted with the job's key.
