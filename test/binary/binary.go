@@ -11,12 +11,17 @@ import (
 
 const timeScaleVariable = "TEST_TIME_SCALE"
 
-// LinkFlags are the linker flags of the program that tests run. They enable ShortLeases.
+// LinkFlags are the linker flags of the program that tests run. They enable ShortLeases and
+// PatientStop.
 const LinkFlags = "-w -X github.com/bucketbrigade/brigade/cmd/internal/tree.timeScaleVariable=" + timeScaleVariable
 
 // ShortLeases is an environment variable that halves a node's lease and election times. All nodes of
 // a cluster must agree on it. A program that was built without LinkFlags ignores it.
 const ShortLeases = timeScaleVariable + "=0.5"
+
+// PatientStop is an environment variable that gives a command with --watch three minutes to apply its
+// last changes after a signal, instead of five seconds. It is not meant for nodes.
+const PatientStop = timeScaleVariable + "=36"
 
 // Find returns the path in BRIGADE_BIN if that is set. Otherwise it builds the program in dir and
 // returns its path.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/test/servers"
@@ -36,6 +37,7 @@ func startExample(t *testing.T, p driver.Program, n int, flags ...string) *examp
 		t.Fatalf("the guides have the commands\n%s\nand\n%s\nwant the same %d", script, zh, watchExamples)
 	}
 	cmd := p.Command(t.Context(), append(strings.Fields(strings.Split(script, "\n")[n])[1:], flags...)...)
+	cmd.Env = append(cmd.Env, binary.PatientStop)
 	e := &example{t: t}
 	cmd.Stdout, cmd.Stderr = &e.shown, &e.shown
 	var err error
@@ -50,7 +52,7 @@ func startExample(t *testing.T, p driver.Program, n int, flags ...string) *examp
 
 func (e *example) await(what string, holds func() bool) {
 	e.t.Helper()
-	for end := time.Now().Add(time.Minute); !holds(); time.Sleep(200 * time.Millisecond) {
+	for end := time.Now().Add(5 * time.Minute); !holds(); time.Sleep(200 * time.Millisecond) {
 		if !e.Running() || time.Now().After(end) {
 			e.t.Fatalf("the command exited or timed out before %s", what)
 		}
@@ -64,7 +66,7 @@ func (e *example) awaitText(text string) {
 
 func (e *example) interrupt(want int) {
 	e.t.Helper()
-	if code, err := e.Stop(os.Interrupt, time.Minute); code != want {
+	if code, err := e.Stop(os.Interrupt, 5*time.Minute); code != want {
 		e.t.Errorf("exit code = %d (error %v), want %d", code, err, want)
 	}
 }

@@ -267,6 +267,7 @@ func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*im
 	})
 	if j.Watch.Enabled() {
 		opts.Watch, opts.ConfirmDeletions = newWatchConsole(&console{a, f}), nil
+		opts.TimeScale = a.TimeScale
 	}
 	if f.command == migrateCommand && !f.json && a.Interactive() {
 		opts.Cutover = &cutoverConsole{a, cli.LocalJobCommand("report", j.ID, f.stateDir)}

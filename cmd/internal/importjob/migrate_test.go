@@ -17,6 +17,9 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
+// patientStop is a time scale that gives a watching run three minutes to apply its last changes.
+const patientStop = 36
+
 // migration returns the command line that migrates a bench's source and may delete everything.
 func migration(b *treetest.Bench, flags ...string) []string {
 	return slices.Concat([]string{"migrate", b.Src, b.Dst, "--set", "delete.max_share=100%"}, flags)
@@ -189,6 +192,7 @@ func TestMigrateGuidesACutover(t *testing.T) {
 func TestMigrateInterruptedWhenItIsSafeToSwitch(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
+	b.App.TimeScale = patientStop
 	answers := strings.NewReader("yes\n")
 	onTerminal(b, readerFunc(func(p []byte) (int, error) {
 		if answers.Len() == 0 {

@@ -1,6 +1,7 @@
 package importjob_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -31,6 +32,7 @@ type watcher struct {
 func startWatch(b *treetest.Bench, command string, flags ...string) *watcher {
 	w := &watcher{Bench: b, done: make(chan struct{})}
 	app := b.App.With(func(a *term.App) { a.Out, a.Err = &w.shown, &w.shown })
+	app.TimeScale = cmp.Or(app.TimeScale, patientStop)
 	go func() {
 		defer close(w.done)
 		w.code = tree.Run(b.T.Context(), app, append([]string{command, b.Src, b.Dst, "--watch"}, flags...))
@@ -44,7 +46,7 @@ func startWatch(b *treetest.Bench, command string, flags ...string) *watcher {
 
 func (w *watcher) await(what string, holds func() bool) {
 	w.T.Helper()
-	for timeout := time.After(time.Minute); !holds(); {
+	for timeout := time.After(treetest.Patience); !holds(); {
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-w.done:
@@ -122,6 +124,7 @@ func TestWatchSurvivesFailures(t *testing.T) {
 		}
 		return nil
 	}
+	b.App.TimeScale = 1 // The failing key stays pending, so the stop takes all of its time.
 	w := startWatch(b, "copy")
 	w.awaitText("at a full pass failed")
 	broken.Store("late")

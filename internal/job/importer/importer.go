@@ -23,6 +23,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/scheduler"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 )
@@ -62,6 +63,8 @@ type Options struct {
 
 	ArchivedEvery time.Duration // see scheduler.LeaderConfig; 0 means its default
 	RetryAfter    time.Duration // see scheduler.LeaderConfig; 0 means its default
+
+	TimeScale protocol.TimeScale // scales the time that a watching run takes to stop; for tests
 }
 
 // UI is the interface through which a run interacts with the user.

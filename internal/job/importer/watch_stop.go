@@ -27,6 +27,21 @@ func (s observedSink) CaughtUp() {
 	}
 }
 
+// awaitEvents waits until the feed has read and stored all events from before the call. It returns
+// false if ctx ends first.
+func awaitEvents(ctx context.Context, caughtUp <-chan change.Sink) bool {
+	var sink change.Sink
+	// The first report may rest on what the feed saw before the call, so only the second one counts.
+	for range 2 {
+		select {
+		case sink = <-caughtUp:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return sink.Flush(ctx) == nil
+}
+
 // finishChanges applies the changes that were made before the signal, for up to finishTimeout, and
 // returns the resulting status. It does not wait for a pass.
 func (w *watchRun) finishChanges() WatchStatus {
@@ -35,18 +50,11 @@ func (w *watchRun) finishChanges() WatchStatus {
 		w.ui.Notef("stopping: waiting up to %s for transfers in flight; interrupt again to exit immediately", job.StopTimeout)
 		return WatchStatus{Job: j, Unread: j.Watch.Feed.State == fsm.FeedLive && j.Watch.Gap == nil}
 	}
-	w.ui.Notef("stopping: applying pending changes for up to %s; interrupt again to exit immediately", finishTimeout)
-	ctx, cancel := context.WithTimeout(w.stop.Hard, finishTimeout)
+	timeout := w.opts.TimeScale.Of(finishTimeout)
+	w.ui.Notef("stopping: applying pending changes for up to %s; interrupt again to exit immediately", timeout)
+	ctx, cancel := context.WithTimeout(w.stop.Hard, timeout)
 	defer cancel()
-	read := false
-	// The first report may rest on what the feed saw before the signal, so only the second one counts.
-	for i := range 2 {
-		select {
-		case sink := <-w.caughtUp:
-			read = i == 1 && sink.Flush(ctx) == nil
-		case <-ctx.Done():
-		}
-	}
+	read := awaitEvents(ctx, w.caughtUp)
 	// After a timeout, the status shows the changes that remain.
 	_, _ = w.engine.leader.Wait(ctx, j.ID, func(j *fsm.Job) bool {
 		q := j.Watch.Queue
