@@ -1,7 +1,6 @@
 package rclone_test
 
 import (
-	"cmp"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -17,16 +16,14 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/job/audit"
 	"github.com/bucketbrigade/brigade/test/needs"
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // patternDraw draws trees and command lines.
 type patternDraw struct{ *rand.Rand }
 
 func newPatternDraw(t *testing.T) patternDraw {
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("BRIGADE_SEED"), fmt.Sprint(rand.Uint32())), 10, 64)
-	must(t, err)
-	t.Logf("BRIGADE_SEED=%d", seed)
-	return patternDraw{rand.New(rand.NewPCG(seed, 0))}
+	return patternDraw{rand.New(rand.NewPCG(seeds.For(t), 0))}
 }
 
 func (d patternDraw) word(words string) string {

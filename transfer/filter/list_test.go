@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
 // The long suite compares the dialects with the real tools. These cases pin their documented rules.
@@ -59,11 +61,7 @@ func TestMalformedRcloneRules(t *testing.T) {
 	}
 }
 
-func seeded(t *testing.T) *rand.Rand {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	return rand.New(rand.NewPCG(seed, 0))
-}
+func seeded(t *testing.T) *rand.Rand { return rand.New(rand.NewPCG(seeds.For(t), 0)) }
 
 // draw joins between one and n of the space-separated words.
 func draw(r *rand.Rand, n int, words, separator string) string {
