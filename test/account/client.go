@@ -25,11 +25,11 @@ type Client struct {
 	http   *http.Client
 }
 
-// New returns a client that uses the server's root account. It never retries a request, because a
-// repeated write would add a version.
+// New returns a client that uses the server's root account. It repeats a write only if the server
+// was too busy for it, because any other repetition could add a version.
 func New(server *servers.S3Server) *Client {
 	transport := &http.Transport{MaxIdleConnsPerHost: 2 * concurrency, DisableKeepAlives: server.StrayChunks}
-	c := &Client{server: server, http: &http.Client{Transport: transport}}
+	c := &Client{server: server, http: &http.Client{Transport: retryingTransport{transport}}}
 	c.S3 = s3.New(s3.Options{
 		BaseEndpoint: &server.URL, Region: server.Region, UsePathStyle: true,
 		HTTPClient: c.http, Retryer: aws.NopRetryer{},
