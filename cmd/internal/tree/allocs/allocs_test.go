@@ -38,7 +38,7 @@ const (
 	margin     = 1.25 // over a recorded figure: timers and polls allocate too, the more the slower the machine is
 	maxTries   = 3    // a stall of the machine only adds allocations, so the lowest figure counts
 	asServer   = "ALLOCS_SERVER"
-	asImport   = "ALLOCS_IMPORT"
+	asImport   = "ALLOCS_IMPORT" // holds the home directory
 )
 
 func TestAllocationsPerObject(t *testing.T) {
@@ -75,22 +75,29 @@ func allocated(t *testing.T, args []string) (allocs, bytes float64) {
 	t.Helper()
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	if code := runImport(t.Context(), t.Output(), append([]string{"--state-dir", t.TempDir()}, args...)); code != 0 {
+	if code := runImport(t.Context(), t.Output(), t.TempDir(), args); code != 0 {
 		t.Fatalf("import %q: exit code %d", args, code)
 	}
 	runtime.ReadMemStats(&after)
 	return float64(after.Mallocs - before.Mallocs), float64(after.TotalAlloc - before.TotalAlloc)
 }
 
-// runImport runs an import in this process and returns its exit code.
-func runImport(ctx context.Context, stderr io.Writer, args []string) int {
-	keys := func(name string) string {
+// runImport runs an import in this process and returns its exit code. The directory home replaces
+// the user's own, because a job looks through the state in it once a second.
+func runImport(ctx context.Context, stderr io.Writer, home string, args []string) int {
+	getenv := func(name string) string {
+		if strings.HasPrefix(name, "XDG_") {
+			return home
+		}
+		if name == "BRIGADE_DATA" {
+			return filepath.Join(home, "node")
+		}
 		if strings.HasPrefix(name, "BRIGADE_") && (strings.HasSuffix(name, "_ACCESS_KEY") || strings.HasSuffix(name, "_SECRET_KEY")) {
 			return "not-checked"
 		}
 		return ""
 	}
-	env := &cli.Env{App: &term.App{Out: io.Discard, Err: stderr, Getenv: keys}, Stores: job.Providers()}
+	env := &cli.Env{App: &term.App{Out: io.Discard, Err: stderr, Getenv: getenv}, Stores: job.Providers()}
 	return tree.Run(ctx, env, append([]string{"import", "--yes", "--concurrency", "16"}, args...))
 }
 
@@ -133,8 +140,8 @@ func startServer(t *testing.T) string {
 }
 
 func TestMain(m *testing.M) {
-	if os.Getenv(asImport) != "" {
-		os.Exit(runImport(context.Background(), os.Stderr, os.Args[1:]))
+	if home := os.Getenv(asImport); home != "" {
+		os.Exit(runImport(context.Background(), os.Stderr, home, os.Args[1:]))
 	}
 	if os.Getenv(asServer) == "" {
 		m.Run()

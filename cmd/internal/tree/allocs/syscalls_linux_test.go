@@ -92,8 +92,8 @@ func countCalls(t *testing.T, strace string, args []string) map[string]int {
 	t.Helper()
 	state, trace := t.TempDir(), filepath.Join(t.TempDir(), "trace")
 	cmd := exec.CommandContext(t.Context(), strace, append([]string{"-f", "-y", "-s", "0", "--seccomp-bpf", "-o", trace,
-		"-e", "trace=%file,%desc", "-e", "signal=none", os.Args[0], "--state-dir", state}, args...)...)
-	cmd.Env = append(os.Environ(), asImport+"=1")
+		"-e", "trace=%file,%desc", "-e", "signal=none", os.Args[0]}, args...)...)
+	cmd.Env = append(os.Environ(), asImport+"="+state)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("import %q under strace: %v: %s", args, err, out)
 	}
