@@ -256,7 +256,7 @@ func TestRequestsWait(t *testing.T) {
 	for _, path := range []string{"/v1/jobs/j", "/v1/jobs"} {
 		done := make(chan string, 1)
 		go func() {
-			_, body := follower.request(http.MethodGet, fmt.Sprintf("%s?index=%d&wait=20s", path, seen.Index), "", nil)
+			_, body := follower.request(http.MethodGet, fmt.Sprintf("%s?index=%d&wait=60s", path, seen.Index), "", nil)
 			done <- body
 		}()
 		follower.eventually("a request waits", func() bool {

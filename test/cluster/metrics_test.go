@@ -147,7 +147,7 @@ func (n *node) scrape(t *testing.T, v *visitor) (status int, text string) {
 		}
 		r.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
 	}
-	resp, err := (&http.Client{Transport: transport, Timeout: 15 * time.Second}).Do(r)
+	resp, err := (&http.Client{Transport: transport, Timeout: timeout}).Do(r)
 	if err != nil {
 		t.Fatalf("scrape %s: %v", n.name, err)
 	}

@@ -190,11 +190,13 @@ func TestRedirects(t *testing.T) {
 	w := newWorld(t, server, server)
 	w.create(account.Unversioned, account.Unversioned)
 	key, want := aws.String("old.html"), "/new.html"
-	for content, options := range map[string][]string{"": nil, "This page has moved.": set("preserve.redirects")} {
+	for _, content := range []string{"", "This page has moved."} {
+		var options []string
 		in := &s3.PutObjectInput{Bucket: &w.src.name, Key: key, WebsiteRedirectLocation: &want, Body: strings.NewReader(content)}
 		_, err := w.src.S3.PutObject(w.Context(), in)
 		must(t, err)
-		if options != nil {
+		if content != "" {
+			options = set("preserve.redirects")
 			w.copyLosing(map[string]int64{"object.redirects": 1})
 			if n := w.copyLosing(nil, set("preserve.redirects", "preserve.refresh")...); n != 1 {
 				t.Errorf("turning redirects on copied %d objects, want 1", n)

@@ -247,7 +247,11 @@ func (s *scenario) syncWithTrash() {
 	delete(s.files, "gone/2")
 	// A job keeps the objects that were written within about two seconds of its start.
 	args := []string{"sync", s.dir, s.server.url(s.bucket + "/tree/"), "--trash", ".trash", "--yes", "--set", "delete.max_share=50%"}
-	s.await("two objects are deleted", func() bool { return s.run(exitcode.OK, args...).Objects.Deleted > 0 })
+	deleted := 0
+	s.await("two objects are deleted", func() bool {
+		deleted += s.run(exitcode.OK, args...).Objects.Deleted
+		return deleted >= 2
+	})
 	s.wantObjects(s.server, s.bucket, "tree/", s.files)
 	out, err := s.server.client.S3.ListObjectsV2(s.t.Context(), &s3.ListObjectsV2Input{Bucket: &s.bucket, Prefix: aws.String("tree/.trash/")})
 	must(s.t, err)

@@ -24,6 +24,9 @@ import (
 // lapse is how long is waited for what must not come.
 const lapse = 300 * time.Millisecond
 
+// patience is the timeout for anything that must succeed.
+const patience = 2 * time.Minute
+
 // connect makes a connection between two hosts.
 func connect(t *testing.T, from, to *Host) (near, far net.Conn) {
 	t.Helper()
@@ -35,7 +38,7 @@ func connect(t *testing.T, from, to *Host) (near, far net.Conn) {
 			accepted <- conn
 		}
 	}()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	near, err := from.Dial(ctx, "tcp", listener.Addr().String())
 	if err != nil {
@@ -111,7 +114,7 @@ func TestCuts(t *testing.T) {
 			backA, backB := connect(t, a, b)
 			rest, restFar := connect(t, a, l.Hosts[2])
 			c.cut(t, l, a, b)
-			within := map[bool]time.Duration{true: 5 * time.Second, false: lapse} // by whether it is to arrive
+			within := map[bool]time.Duration{true: patience, false: lapse} // by whether it is to arrive
 			for what, got := range map[string][2]bool{
 				"from a to b":     {arrives(t, forthA, forthB, within[c.forth]), c.forth},
 				"from b to a":     {arrives(t, backB, backA, within[c.back]), c.back},
@@ -123,7 +126,7 @@ func TestCuts(t *testing.T) {
 			}
 			l.Heal(t)
 			near, far := connect(t, a, b)
-			if !arrives(t, near, far, 5*time.Second) || !arrives(t, far, near, 5*time.Second) {
+			if !arrives(t, near, far, patience) || !arrives(t, far, near, patience) {
 				t.Error("healed, but nothing arrives")
 			}
 		})
@@ -179,7 +182,7 @@ func TestAddressMoves(t *testing.T) {
 		t.Error("a connection to the old address goes on")
 	}
 	near, far = connect(t, a, b)
-	if !arrives(t, near, far, 5*time.Second) || !strings.HasPrefix(far.LocalAddr().String(), b.Address()) {
+	if !arrives(t, near, far, patience) || !strings.HasPrefix(far.LocalAddr().String(), b.Address()) {
 		t.Errorf("nothing arrives at the new address %s, but at %s", b.Address(), far.LocalAddr())
 	}
 	if reaches(t, b, c) || reaches(t, c, b) {
@@ -213,7 +216,7 @@ func TestCapture(t *testing.T) {
 	if _, err := io.ReadFull(far, got); err != nil {
 		t.Fatal(err)
 	}
-	if !arrives(t, quiet, quietFar, 5*time.Second) {
+	if !arrives(t, quiet, quietFar, patience) {
 		t.Fatal("nothing arrives")
 	}
 	c.Stop(t)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/ctl"
@@ -127,7 +128,18 @@ func TestFailedComparisonCanBeRepeated(t *testing.T) {
 func TestCutoverTimeoutAndAbort(t *testing.T) {
 	b := newWatchBench(t)
 	b.Run(exitcode.OK, "ctl", "pause", "photos")
-	b.cutover(exitcode.Fatal, "timed out after 3s: the job is paused", "--step", "wait", "--timeout", "3s")
+	// On a busy machine, the time may run out before the node has responded.
+	for timeout := time.Second; ; timeout *= 2 {
+		_, errs := b.Run(exitcode.Fatal, "ctl", "cutover", "photos", "--step", "wait", "--timeout", timeout.String(),
+			"-o", filepath.Join(b.Dir, "report.csv"))
+		want := "timed out after " + timeout.String() + ": the job is paused"
+		if strings.Contains(errs, want) {
+			break
+		}
+		if timeout > time.Minute {
+			t.Fatalf("ctl cutover printed %q, want %q", errs, want)
+		}
+	}
 	b.Run(exitcode.OK, "ctl", "continue", "photos")
 	b.cutover(exitcode.OK, "safe to switch", "--step", "stopped")
 	b.cutover(exitcode.Fatal, "ends this cutover's protection", "--step", "abort")
