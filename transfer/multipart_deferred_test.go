@@ -115,7 +115,13 @@ func TestUnverifiedPartsAreSentAgainWithTheirMD5(t *testing.T) {
 
 func TestMD5IsDeferredAgainAfterTheAnnouncePeriod(t *testing.T) {
 	src, to := etagSource.create(t), newReplacingStore()
-	to.fail(memFault{op: "part", nth: 12, flip: true})
+	var spoiled atomic.Bool
+	to.onBare = func(p store.Part) (store.Part, error) {
+		if !spoiled.Swap(true) {
+			p.Sums = memSums(nil)
+		}
+		return p, nil
+	}
 	b := newCopyBench(t, src, to)
 	inMemory(b)
 	start := time.Now()
