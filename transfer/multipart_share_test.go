@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"testing"
 	"time"
 
@@ -414,6 +415,7 @@ func TestSharesAtRandom(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 8))
 			deaths := r.IntN(6)
 			m.onPart(func(int) {
+				runtime.Gosched() // With one busy core, the other nodes would never get a turn.
 				kind := []Kind{Range, Parts}[r.IntN(2)]
 				switch n := r.IntN(40); {
 				case n < 20:
