@@ -145,7 +145,7 @@ func mayImport() []importRule {
 		}},
 		{"transfer/internal/move", []string{
 			"transfer/compare", "transfer/filter", "transfer/internal/handler", "transfer/listing", "transfer/record", "transfer/request",
-			"transfer/store",
+			"transfer/store", "transfer/versions",
 		}},
 		{"transfer/internal/proof", []string{
 			"transfer/checksum", "transfer/compare", "transfer/internal/handler", "transfer/limit", "transfer/record", "transfer/request", "transfer/store",

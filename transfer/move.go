@@ -101,8 +101,7 @@ func (t *taskRun) wait(ctx context.Context, d time.Duration) error {
 func (t *taskRun) beforeMove(copies handler.Handler) handler.Handler {
 	return move.Copies{
 		Handler: copies, Options: &t.job.Move.MoveOptions, Filter: t.job.Filter, Wait: t.wait,
-		Now:    func() time.Time { return t.engine.Now().Add(t.job.SourceOffset) },
-		Listed: t.job.List != nil,
+		Now: t.sourceTime, Listed: t.job.List != nil,
 		Unpack: func(k handler.Key) (env move.Env, begun, absent bool) {
 			it, w := itemOf(k)
 			return moveEnv{w}, it.deferred != nil, it.verdict == compare.Absent
@@ -110,8 +109,11 @@ func (t *taskRun) beforeMove(copies handler.Handler) handler.Handler {
 	}
 }
 
+// sourceTime returns the present time by the source's clock.
+func (t *taskRun) sourceTime() time.Time { return t.engine.Now().Add(t.job.SourceOffset) }
+
 func (t *taskRun) newMoveHandler() handler.Handler {
-	h := move.Handler{Filter: t.job.Filter, Takeover: t.task.Takeover}
+	h := move.Handler{Filter: t.job.Filter, Now: t.sourceTime, Takeover: t.task.Takeover}
 	if t.job.Move != nil {
 		h.Options = &t.job.Move.MoveOptions
 	}
@@ -174,6 +176,68 @@ func (e moveEnv) checkOverlap(ctx context.Context, name string, probe func() (bo
 	return e.job.Move.overlaps.check(ctx, e.job.Pass, name, probe)
 }
 
+// TakesClaims implements move.Env. It tries one temporary object per pass, so that credentials that
+// may not delete do not leave a claim behind for every object.
+func (e moveEnv) TakesClaims(ctx context.Context, dst *store.Object) (bool, error) {
+	if e.job.hasDirectories() {
+		return true, nil
+	}
+	features := bucketFeatures(ctx, e.job.DestinationBucket)
+	_, purges := e.job.Destination.(store.VersionRemover)
+	versioning := features&store.FeatureVersions != 0 // It may be suspended.
+	if features&store.FeatureRetention != 0 || dst.Features&store.FeatureVersions != 0 || versioning && !purges {
+		return false, nil
+	}
+	const trial = "\x00claim" // not the prefix of a directory
+	return e.job.Move.overlaps.check(ctx, e.job.Pass, trial, func() (bool, error) {
+		key := e.probeName(trial)
+		if err := e.requests.Retry(ctx, func() error { return e.PutClaim(ctx, key) }); err != nil {
+			return false, fmt.Errorf("write a temporary object to the destination: %w", err)
+		}
+		stored, statErr := e.requests.Destination().Stat(ctx, key)
+		versioned := stored.Features&store.FeatureVersions != 0
+		if err := e.removeProbe(ctx, key, versioning || versioned); err != nil && !versioned {
+			return false, fmt.Errorf("a move from a bucket must be able to delete its temporary objects "+
+				"(.brigade-*.tmp) at the destination: %w", err)
+		}
+		return !versioned, statErr
+	})
+}
+
+// PutClaim implements move.Env.
+func (e moveEnv) PutClaim(ctx context.Context, key string) error {
+	if err := e.lease.Check(); err != nil {
+		return err
+	}
+	body := store.Body{Bytes: []byte(e.job.ID), Size: int64(len(e.job.ID))}
+	return e.requests.Destination().Call(ctx, request.OpPut, func(ctx context.Context) error {
+		_, err := e.job.Destination.Put(ctx, key, body, store.PutOptions{ModTime: e.engine.Now(), Task: e.task.ID})
+		return err
+	})
+}
+
+// RemoveClaim implements move.Env.
+func (e moveEnv) RemoveClaim(ctx context.Context, key string) {
+	versioning := bucketFeatures(ctx, e.job.DestinationBucket)&store.FeatureVersions != 0
+	if err := e.removeProbe(ctx, key, versioning); err != nil && !request.IsAborted(err) {
+		e.engine.Log.Warn("failed to delete a temporary object", "job", e.job.ID, "task", e.task.ID, "key", key, "error", err)
+	}
+}
+
+// SourceKeepsVersions implements move.Env.
+func (e moveEnv) SourceKeepsVersions(ctx context.Context) bool {
+	return bucketFeatures(ctx, e.job.SourceBucket)&store.FeatureVersions != 0
+}
+
+// bucketFeatures returns the features that a bucket is known to have. The bucket may be nil.
+func bucketFeatures(ctx context.Context, bucket store.BucketInspector) store.Features {
+	if bucket == nil {
+		return 0
+	}
+	found, _ := bucket.BucketFeatures(ctx)
+	return found
+}
+
 // Losses implements move.Env. It reports the properties that a new copy of src would lose, and
 // those that a new copy would have but dst lacks. The record of a skipped object lists neither.
 func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, error) {
@@ -224,7 +288,8 @@ func (b *metadataBuilder) lostAccess() (lost []store.Loss) {
 	}
 	if files, ok := b.job.Source.(store.FileSystem); ok {
 		if status, err := files.Status(b.src.Name()); err == nil {
-			lost = slices.Concat(lost, move.LostGroup(&status, copied), move.LostPermissions(status.Mode, copied))
+			lost = slices.Concat(lost, move.LostGroup(&status, copied), move.LostPermissions(status.Mode, copied),
+				move.LostPrivacy(b.job.Source, b.job.Destination, b.key, copied))
 		}
 	}
 	return lost

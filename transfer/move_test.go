@@ -5,10 +5,13 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -321,12 +324,120 @@ func TestMoveSurvivesInterruptions(t *testing.T) {
 	})
 }
 
+// another returns a move from the store from to the store to, in the same simulated time.
+func (m *moveBench) another(from, to *memStore) *moveBench {
+	other := &moveBench{src: from, dst: to, bench: newBench(m.t, from, to)}
+	other.job.Move, other.job.Nonce, other.n.Sleep = &Move{}, "01", m.n.Sleep
+	return other
+}
+
+// before calls do before the first operation op on moveKey in s.
+func before(s *memStore, op string, do func()) {
+	var done atomic.Bool
+	s.line = func(_ context.Context, called, key string) error {
+		if called == op && key == moveKey && !done.Swap(true) {
+			do()
+		}
+		return nil
+	}
+}
+
+func TestMovesInACycleKeepAnObject(t *testing.T) {
+	runMoveTest(t, "opposite", func(m *moveBench) {
+		back := m.another(m.dst, m.src)
+		m.copy()
+		back.copy()
+		before(m.src, "delete", func() { back.wantKept("another move") })
+		m.wantMoved()
+		if m.src.data(move.ClaimKey(moveKey)) != nil || m.dst.data(move.ClaimKey(moveKey)) != nil {
+			m.t.Error("a claim is left, want none")
+		}
+	})
+	// The second move has looked for claims before the first writes one, and ends before the third
+	// begins. Only the claim that it holds for the first move stops the third.
+	runMoveTest(t, "three", func(m *moveBench) {
+		c := newMemStore()
+		c.now = time.Now
+		second, third := m.another(m.dst, c), m.another(c, m.src)
+		m.copy()
+		second.copy()
+		third.copy()
+		checked, resume, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
+		before(m.dst, "delete", func() { close(checked); <-resume })
+		go func() {
+			defer close(ended)
+			_, _ = second.one(&second.task)
+		}()
+		<-checked
+		before(m.src, "delete", func() {
+			close(resume)
+			<-ended
+			third.wantKept("another move")
+		})
+		if r := m.move(); r.Outcome != record.Unmoved || !strings.Contains(r.Reason, "copy disappeared") || c.data(moveKey) == nil {
+			m.t.Errorf("outcome %s (%s) and %q in the third store, want a failure and the object", r.Outcome, r.Reason, c.data(moveKey))
+		}
+	})
+}
+
+func TestMoveClaims(t *testing.T) {
+	claim := move.ClaimKey(moveKey)
+	runMoveTest(t, "of a killed move expire", func(m *moveBench) {
+		m.src.set(claim, []byte("job"))
+		m.copy()
+		m.wantKept("another move")
+		time.Sleep(10 * time.Minute)
+		m.copy()
+		m.wantMoved()
+	})
+	runMoveTest(t, "delay a pipeline", func(m *moveBench) {
+		m.src.set(claim, []byte("job"))
+		m.copy()
+		time.AfterFunc(time.Second, func() { m.src.remove(claim) })
+		m.wantMoved()
+	})
+	runMoveTest(t, "are removed after a takeover", func(m *moveBench) {
+		m.copy()
+		m.dst.set(claim, []byte("job"))
+		m.src.remove(moveKey)
+		m.task.Takeover = true
+		if m.wantMoved(); m.dst.data(claim) != nil {
+			m.t.Error("the claim is left, want it removed")
+		}
+	})
+	runMoveTest(t, "are not acted on for long", func(m *moveBench) {
+		m.copy()
+		onStat(m.src, 2, func() { time.Sleep(3 * time.Minute) })
+		m.wantKept("took too long")
+	})
+	runMoveTest(t, "need the permission to delete", func(m *moveBench) {
+		m.copy()
+		m.dst.fail(memFault{op: "delete", times: -1, err: memErr("delete", "", store.Auth, "access denied")})
+		if m.wantKept("temporary objects"); m.dst.data(claim) != nil {
+			m.t.Error("a claim is left, want none")
+		}
+	})
+}
+
 func TestMoveObeysEdits(t *testing.T) {
 	runMoveTest(t, "filter", func(m *moveBench) {
 		m.copy()
 		m.job.Filter.Exclude = []string{"**"}
 		m.wantKept("exclude")
 	})
+	for name, change := range map[string]func(*filter.Filter){
+		"minimum size":       func(f *filter.Filter) { f.MinSize = 100 },
+		"minimum age":        func(f *filter.Filter) { f.MinAge.At = time.Now().Add(-time.Hour) },
+		"maximum age":        func(f *filter.Filter) { f.MaxAge.At = time.Now().Add(time.Hour) },
+		"not modified since": func(f *filter.Filter) { f.Since = time.Now().Add(time.Hour) },
+		"modified after":     func(f *filter.Filter) { f.Until = time.Now().Add(-time.Hour) },
+	} {
+		runMoveTest(t, name, func(m *moveBench) {
+			m.copy()
+			change(m.job.Filter)
+			m.wantKept(name)
+		})
+	}
 	runMoveTest(t, "permission", func(m *moveBench) {
 		m.copy()
 		m.job.Move.Forbids = func(string) string { return "not allowed" }

@@ -6,8 +6,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/bucketbrigade/brigade/internal/exitcode"
+	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/s3op"
@@ -63,6 +65,71 @@ func (s *scenario) move() {
 	s.wantContent("the directory", got, files)
 
 	s.moveChangingObject(other)
+	s.moveBothWays()
+}
+
+// moveUpToDeletion starts a move from a bucket, and holds its first request to delete key. finish lets
+// the request through, and returns the exit code.
+func (s *scenario) moveUpToDeletion(bucket, prefix, key string, to site, dst string) (finish func() int) {
+	proxy, through := s.proxied(s.server)
+	held, release := make(chan struct{}), make(chan struct{})
+	arrived := sync.OnceFunc(func() { close(held) })
+	proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.DeleteObject}, Fault: faults.Fault{Until: release}, Match: func(got string) bool {
+		if got == prefix+key {
+			arrived()
+		}
+		return got == prefix+key
+	}})
+	ctx, cancel := context.WithTimeout(s.t.Context(), timeout)
+	s.t.Cleanup(cancel)
+	job, err := driver.Capture(s.program(s.server, to).Command(ctx, "move", through.url(bucket+"/"+prefix), dst, "--move-min-age=0s"))
+	must(s.t, err)
+	select {
+	case <-held:
+	case <-ctx.Done():
+		s.t.Fatalf("the move never tried to delete %s: %+v", key, job.Result())
+	}
+	return func() int {
+		close(release)
+		return job.Result().Code
+	}
+}
+
+// moveBothWays runs a move in the opposite direction while the first is about to delete. The two have
+// different roots and different names for the server, and do not share their state.
+func (s *scenario) moveBothWays() {
+	other, dir := s.peer.NewBucket(s.t), s.t.TempDir()
+	for _, c := range []struct{ prefix, dst, back string }{
+		{"move/5/", s.peer.url(other + "/"), s.peer.url(other + "/d/")},
+		{"move/6/", dir, filepath.Join(dir, "d", "k")},
+	} {
+		s.put(s.server, s.bucket, c.prefix+"d/k", "only", nil)
+		finish := s.moveUpToDeletion(s.bucket, c.prefix, "d/k", s.peer, c.dst)
+		back := s.runBetween(s.peer, s.server, exitcode.Failed, "move", c.back, s.server.url(s.bucket+"/"+c.prefix+"d/"),
+			"--move-min-age=0s", "--accept-loss=all", "--overwrite", "--compare=size", "--state-dir="+s.t.TempDir())
+		if code := finish(); code != exitcode.OK || back.Objects.Unmoved != 1 {
+			s.t.Errorf("the move to %s exited with %d and the opposite one counted %+v, want 0 and one unmoved", c.dst, code, back.Objects)
+		}
+		s.wantObjects(s.server, s.bucket, c.prefix, nil)
+	}
+	s.wantObjects(s.peer, other, "", map[string][]byte{"d/k": []byte("only")})
+	if left, err := os.ReadDir(filepath.Join(dir, "d")); err != nil || len(left) != 1 || left[0].Name() != "k" {
+		s.t.Errorf("the directory has %v (error: %v), want only k", left, err)
+	}
+}
+
+// moveFromVersions overwrites an object between the last check and its deletion. The new version must
+// remain the current one, whether or not the server honors the condition.
+func (s *scenario) moveFromVersions() {
+	bucket := s.server.NewBucket(s.t)
+	must(s.t, s.server.client.SetVersioning(s.t.Context(), bucket, account.Enabled))
+	s.put(s.server, bucket, "k", "old", nil)
+	finish := s.moveUpToDeletion(bucket, "", "k", s.peer, s.peer.url(s.peer.NewBucket(s.t)+"/"))
+	s.put(s.server, bucket, "k", "new", nil)
+	if code := finish(); code != exitcode.Failed {
+		s.t.Errorf("the move exited with %d, want %d", code, exitcode.Failed)
+	}
+	s.wantObjects(s.server, bucket, "", map[string][]byte{"k": []byte("new")})
 }
 
 // moveOntoItself moves a prefix to itself under a second name of the server, which must not succeed.

@@ -81,6 +81,11 @@ func play(t *testing.T, p product, peer, old *servers.S3Server) row {
 		{"redirect", s.redirect},
 		{"move", s.move},
 		{"versions", func() { r.versions = s.histories(account.Enabled) }},
+		{"move from versions", func() {
+			if r.versions == "yes" {
+				s.moveFromVersions()
+			}
+		}},
 		{"locks", func() { r.locks = s.histories(account.Locked) }},
 		{"bucket settings", func() { r.settings = s.settings() }},
 		{"migrate", s.wholeServer},

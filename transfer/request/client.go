@@ -61,6 +61,8 @@ type Client struct {
 	inPlace     bool   // see WithinDestination
 	views       *views // see WithStores; may be nil
 
+	burst *burstPacer // see Burst; may be nil
+
 	throttleTimeout time.Duration // see WithThrottleTimeout
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -50,4 +51,39 @@ func LostPermissions(mode fs.FileMode, copied *store.FileStatus) []store.Loss {
 		return nil
 	}
 	return []store.Loss{{What: "permissions", Reason: fmt.Sprintf("the copy does not have the mode %v", mode)}}
+}
+
+// LostPrivacy returns a loss if only the directories of the source keep other users from reading a
+// file, and those above its copy do not. copied is nil for an object in a bucket. The directories
+// above the source's root do not count, or no file could leave a home directory.
+func LostPrivacy(source, destination store.Source, key string, copied *store.FileStatus) []store.Loss {
+	to, onDisk := destination.(store.PathBacked)
+	if copied == nil || !onDisk {
+		return nil
+	}
+	// These are the search bits of the group and of others, if they may read the copy.
+	readers, before := copied.Mode>>2&0o011, fs.FileMode(0o011)
+	for dir := key; dir != ""; {
+		dir = parent(dir)
+		if status := dirStatus(source, dir); status != nil {
+			before &= status.Mode
+		}
+	}
+	readers &^= before
+	if readers == 0 {
+		return nil
+	}
+	dir := filepath.Join(filepath.FromSlash(to.Place()), filepath.FromSlash(parent(key)))
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
+		dir = resolved
+	}
+	for below := ""; dir != below; below, dir = dir, filepath.Dir(dir) {
+		if info, err := os.Stat(dir); err == nil && info.Mode()&0o001 == 0 {
+			readers &= info.Mode()
+		}
+	}
+	if readers == 0 {
+		return nil
+	}
+	return []store.Loss{{What: "permissions", Reason: "the copy is in a directory that is open to more users"}}
 }

@@ -3,6 +3,8 @@ package move
 import (
 	"io/fs"
 	"os"
+	"path/filepath"
+	"runtime"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -26,6 +28,38 @@ func TestLostPermissions(t *testing.T) {
 		}
 	}
 }
+
+func TestLostPrivacy(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		return // Its directories have no modes.
+	}
+	// The directories of a test are private, so the root of the file system stands for an open one.
+	closed := t.TempDir()
+	if err := os.Chmod(closed, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		source, destination string
+		copied              fs.FileMode
+		lost                bool
+	}{{closed, "/", 0o644, true}, {closed, "/", 0o640, true}, {closed, "/", 0o600, false}, {closed, closed, 0o644, false}, {"/", "/", 0o644, false}} {
+		got := LostPrivacy(directory{path: c.source}, directory{path: c.destination}, "name", &store.FileStatus{Mode: c.copied})
+		if (got != nil) != c.lost {
+			t.Errorf("LostPrivacy(%s, %s, %v) = %v, want a loss: %v", c.source, c.destination, c.copied, got, c.lost)
+		}
+	}
+}
+
+// directory is a store that has only the methods that LostPrivacy calls.
+type directory struct {
+	store.Source
+	store.FileSystem
+	path string
+}
+
+func (d directory) Place() string                          { return d.path }
+func (d directory) OpenDir(key string) (*os.File, error)   { return os.Open(filepath.Join(d.path, key)) }
+func (directory) DirOwner(fs.FileInfo) (store.Owner, bool) { return store.Owner{}, false }
 
 func TestLostOwner(t *testing.T) {
 	own, other := store.Owner{UID: os.Geteuid()}, store.Owner{UID: os.Geteuid() + 5}

@@ -86,12 +86,22 @@ type Env interface {
 	// Nested reports whether the root of either side is inside the other under another name. key
 	// is that of any source object.
 	Nested(ctx context.Context, key string) (bool, error)
+	// TakesClaims reports whether the copy dst gets a claim. It gets none if the destination would
+	// keep its version after a deletion.
+	TakesClaims(ctx context.Context, dst *store.Object) (bool, error)
+	// PutClaim writes a temporary object to the destination, without retries.
+	PutClaim(ctx context.Context, key string) error
+	// RemoveClaim deletes that object, and logs a failure.
+	RemoveClaim(ctx context.Context, key string)
+	// SourceKeepsVersions reports whether the source is known to have versioning.
+	SourceKeepsVersions(ctx context.Context) bool
 }
 
 // Handler is the handler of a move task. Each of its keys gets the outcome Moved or Unmoved.
 type Handler struct {
 	Options *Options
 	Filter  *filter.Filter
+	Now     func() time.Time // by the source's clock
 	// Takeover is set if an earlier owner of the task may have begun to delete its objects.
 	Takeover bool
 	// Unpack returns the environment of a key, and the committed record that nominated it.
@@ -115,7 +125,9 @@ func (h Handler) Handle(ctx context.Context, k handler.Key) (*handler.Result, er
 		Handler: h, env: env, source: env.Requests().Source(), destination: env.Requests().Destination(),
 		key: copied.RawKey(), copied: copied, result: &result.Record,
 	}
+	m.adoptClaim(ctx)
 	err := m.run(ctx)
+	m.releaseClaim(ctx)
 	if err == nil && h.Options.PruneDirs {
 		err = m.pruneParents(ctx)
 	}
@@ -163,6 +175,8 @@ type mover struct {
 	key                 string
 	copied              *record.Record // the record that nominated the object
 	result              *record.Record
+	claimed             bool // the destination may have this move's claim on the copy
+	mayBeDeleted        bool // the source object is gone, or a request to delete it has been sent
 }
 
 // run returns nil if the source object is gone and its copy exists.
@@ -174,6 +188,7 @@ func (m *mover) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("source: %w", err)
 	}
+	m.mayBeDeleted = src == nil
 	dst, err := m.env.Find(ctx, m.destination, m.key)
 	switch {
 	case err != nil:
@@ -191,8 +206,7 @@ func (m *mover) run(ctx context.Context) error {
 	if !m.isCopiedVersion(src) {
 		return errSourceChanged
 	}
-	// A resumed task copies an object that has changed since the scan selected it.
-	if why := m.Filter.SizeReason(src); why != "" && src.Kind == store.KindObject {
+	if why := m.excludeReason(*src); why != "" {
 		return &refusal{text: why}
 	}
 	if err := m.prove(ctx, src, dst); err != nil {
@@ -218,6 +232,24 @@ func (m *mover) checkAllowed() error {
 		return &refusal{text: why}
 	}
 	return nil
+}
+
+// excludeReason returns why the filter does not select src, or "". The object may have changed
+// between the scan that selected it and its copy.
+func (m *mover) excludeReason(src store.Object) string {
+	if src.Kind != store.KindObject {
+		return ""
+	}
+	why := m.Filter.SourceReason(&src)
+	if why == "" || src.ModTime.Nanosecond() != 0 || m.source.Raw.Abilities().KeepsModTime() {
+		return why
+	}
+	// A bucket's Stat omits the fraction of a second that its listing may have.
+	src.ModTime = src.ModTime.Add(time.Second - 1)
+	if m.Filter.SourceReason(&src) == "" {
+		return ""
+	}
+	return why
 }
 
 func (m *mover) findSource(ctx context.Context) (*store.Object, error) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/listing"
 	"github.com/bucketbrigade/brigade/transfer/record"
@@ -22,10 +23,31 @@ func (m *mover) remove(ctx context.Context, src, dst *store.Object) error {
 			return cmp.Or[error](err, &refusal{text: "its key is that of a directory that is not empty"})
 		}
 	}
-	var kept error // Retry must not see a refusal, whose class it does not know.
-	err := m.env.Requests().Retry(ctx, func() (err error) {
-		kept, err = m.removeOnce(ctx, src, dst)
-		return err
+	files, isFile := m.source.Raw.(store.FileRemover)
+	attempt := func() (kept, err error) {
+		// Setting the file aside changes its ctime, after which a further attempt would fail.
+		if kept, err := m.checkUnclaimed(ctx, m.source); kept != nil || err != nil {
+			return kept, err
+		}
+		return m.removeFile(ctx, files, src, dst)
+	}
+	if !isFile {
+		claims, err := m.env.TakesClaims(ctx, dst)
+		if err != nil {
+			return err
+		}
+		attempt = func() (kept, err error) { return m.removeObject(ctx, src, dst, claims) }
+	}
+	kept, err := m.unlessClaimed(ctx, func() (kept, err error) {
+		// Retry must not see a refusal, whose class it does not know.
+		err = m.env.Requests().Retry(ctx, func() (err error) {
+			kept = m.checkAllowed()
+			if kept == nil {
+				kept, err = attempt()
+			}
+			return err
+		})
+		return kept, err
 	})
 	switch class := store.ClassOf(err); {
 	case kept != nil:
@@ -35,47 +57,66 @@ func (m *mover) remove(ctx context.Context, src, dst *store.Object) error {
 	case err != nil && class != store.NotFound:
 		return fmt.Errorf("not deleted: %w", err)
 	}
-	now, err := m.source.Stat(ctx, m.key)
-	if err == nil && sameVersion(src, &now) {
+	now, statErr := m.source.Stat(ctx, m.key)
+	switch {
+	case statErr == nil && sameVersion(src, &now):
 		return &refusal{store.Transient, "the source acknowledged the deletion, but still has the object"}
+	case isFile:
+		return nil
 	}
-	return nil
+	return m.checkDeletion(ctx, src)
 }
 
-// removeOnce makes one attempt. kept is the reason why a last check failed.
-func (m *mover) removeOnce(ctx context.Context, src, dst *store.Object) (kept, err error) {
-	if kept := m.checkAllowed(); kept != nil {
-		return kept, nil
+// removeObject makes one attempt to delete src from a bucket. kept is the reason why a last check
+// failed.
+func (m *mover) removeObject(ctx context.Context, src, dst *store.Object, claims bool) (kept, err error) {
+	began := m.Now()
+	if claims {
+		m.claimed = true
+		if err := m.env.PutClaim(ctx, ClaimKey(m.key)); store.ClassOf(err) == store.NotFound {
+			return errNoCopy, nil // The destination itself is gone.
+		} else if err != nil {
+			return nil, fmt.Errorf("claim the copy: %w", err)
+		}
 	}
-	if err := m.env.CheckLease(); err != nil {
-		return nil, err
-	}
-	if files, ok := m.source.Raw.(store.FileRemover); ok {
-		return m.removeFile(ctx, files, src, dst)
-	}
-	if kept, err := m.confirmCopy(ctx, dst); kept != nil || err != nil {
+	// Some servers ignore the condition of a deletion, so it must follow the checks at once.
+	m.env.Requests().Burst(ctx, func(burst request.Client) {
+		kept, err = m.checkAndDelete(ctx, burst, src, dst, began.Add(claimWindow))
+	})
+	return kept, err
+}
+
+// checkAndDelete makes the last checks, and deletes src if they pass before the deadline.
+func (m *mover) checkAndDelete(ctx context.Context, c request.Client, src, dst *store.Object, deadline time.Time) (kept, err error) {
+	if kept, err := m.confirmCopy(ctx, c, dst); kept != nil || err != nil {
 		return kept, err
 	}
-	now, err := m.source.StatOnce(ctx, m.key)
+	now, err := c.Source().StatOnce(ctx, m.key)
 	switch {
 	case err != nil:
 		return nil, err
 	case !sameVersion(src, &now):
 		return errSourceChanged, nil
+	case m.Now().After(deadline):
+		return errSlowChecks, nil
 	}
 	if err := m.env.CheckLease(); err != nil {
 		return nil, err
 	}
-	return nil, m.source.DeleteOnce(ctx, m.key, src.ETag)
+	m.mayBeDeleted = true
+	return nil, c.Source().DeleteOnce(ctx, m.key, src.ETag)
 }
 
-// removeFile is removeOnce for a file system. It confirms the copy while the file lacks its name,
+// removeFile is removeObject for a file system. It confirms the copy while the file lacks its name,
 // so a copy that is only a link to the file appears to be missing.
 func (m *mover) removeFile(ctx context.Context, files store.FileRemover, src, dst *store.Object) (kept, err error) {
+	if err := m.env.CheckLease(); err != nil {
+		return nil, err
+	}
 	var failed error // The destination's errors must not count against the source.
 	err = m.source.Call(ctx, request.OpDelete, func(ctx context.Context) error {
 		err := files.RemoveFile(ctx, src, func() error {
-			kept, failed = m.confirmCopy(ctx, dst)
+			kept, failed = m.confirmCopy(ctx, m.env.Requests(), dst)
 			return cmp.Or(kept, failed)
 		})
 		if cmp.Or(kept, failed) != nil && store.ClassOf(err) != store.Changed {
@@ -89,9 +130,13 @@ func (m *mover) removeFile(ctx context.Context, files store.FileRemover, src, ds
 	return kept, cmp.Or(err, failed)
 }
 
-// confirmCopy checks that dst is still at the destination, and that the task still has its lease.
-func (m *mover) confirmCopy(ctx context.Context, dst *store.Object) (kept, err error) {
-	now, err := m.destination.StatOnce(ctx, m.key)
+// confirmCopy checks that no other move relies on the source object, then that dst is still at the
+// destination, and that the task still has its lease.
+func (m *mover) confirmCopy(ctx context.Context, c request.Client, dst *store.Object) (kept, err error) {
+	if kept, err := m.checkUnclaimed(ctx, c.Source()); kept != nil || err != nil {
+		return kept, err
+	}
+	now, err := c.Destination().StatOnce(ctx, m.key)
 	switch {
 	case store.ClassOf(err) == store.NotFound:
 		return errNoCopy, nil

@@ -198,7 +198,7 @@ func (d *disk) find(op, key string) (folder, string, error) {
 		return folder{}, "", err
 	}
 	prefix, name := splitKey(key)
-	if d.single != nil {
+	if d.single != nil && !isClaim(key, d.single.key) {
 		if key != d.single.key {
 			return folder{}, "", notFound(op, key)
 		}

@@ -1,0 +1,116 @@
+package move
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// Moves that form a cycle could each take the next one's source object for their copy, and all
+// delete. They may share nothing but the stores, so they exclude each other with claims. A claim is
+// a temporary object beside a copy, and means that a deletion depends on that copy. Its name follows
+// from the last element of the key, so it is the same under any root and any name of the server.
+//
+// A move claims its copy, looks for a claim on its source object, confirms the copy, and deletes.
+// Each move writes before it reads, so at least one in a cycle sees a claim and keeps its object.
+// A claim may also appear after the move has looked. The move then keeps its own claim until that one
+// is gone, which protects the next copy on behalf of the move that relied on the deleted object.
+//
+// A move from a file system writes no claim. It looks for one while the file lacks its name, when no
+// other move can begin to rely on it.
+
+const (
+	// claimLifetime is how long other moves respect a claim that a killed job has left behind.
+	claimLifetime = 10 * time.Minute
+	// claimWindow is how long a move acts on its own claim. The rest of the lifetime allows for slow
+	// requests and for errors in the clocks.
+	claimWindow = 2 * time.Minute
+	// A move that finds a claim tries claimAttempts times, about claimPause apart.
+	claimAttempts = 10
+	claimPause    = 300 * time.Millisecond
+	// holdAttempts is how often a move looks for the end of another's claim before it leaves its own.
+	holdAttempts = 100
+)
+
+var (
+	errClaimed = &refusal{store.Changed,
+		"another move takes this object for its copy, or did when it was killed in the last 10 minutes"}
+	errSlowChecks = &refusal{store.Transient, "the last checks before the deletion took too long"}
+)
+
+// ClaimKey returns the key of the claim on an object. All releases must agree on it, and so must
+// isClaim in package file.
+func ClaimKey(key string) string {
+	dir := parent(key)
+	return dir + store.ProbePrefix("claim", key[len(dir):]) + "0.0" + store.TempSuffix
+}
+
+// unlessClaimed calls try until it finds no claim on the source object, or runs out of attempts.
+func (m *mover) unlessClaimed(ctx context.Context, try func() (kept, err error)) (kept, err error) {
+	for attempt := 1; ; attempt++ {
+		kept, err = try()
+		if !errors.Is(kept, errClaimed) || attempt == claimAttempts {
+			return kept, err
+		}
+		m.releaseClaim(ctx)                        // The other move may be waiting for this one.
+		pause := claimPause/2 + rand.N(claimPause) //nolint:gosec // only breaks a tie
+		if err := m.env.Requests().Pause(ctx, pause); err != nil {
+			return nil, request.Canceled(err)
+		}
+	}
+}
+
+// checkUnclaimed returns errClaimed as kept if another move relies on the source object. It makes
+// one attempt.
+func (m *mover) checkUnclaimed(ctx context.Context, source request.Store) (kept, err error) {
+	claim, err := source.StatOnce(ctx, ClaimKey(m.key))
+	switch store.ClassOf(err) {
+	case "":
+		if m.Now().Sub(storedAt(&claim)) < claimLifetime {
+			return errClaimed, nil
+		}
+	case store.NotFound, store.Permanent, store.Misconfigured: // The last two mean an invalid key.
+	default:
+		return nil, fmt.Errorf("look for another move: %w", err)
+	}
+	return nil, nil
+}
+
+// adoptClaim takes over the claim that an earlier owner of the task may have left on the copy.
+func (m *mover) adoptClaim(ctx context.Context) {
+	if _, files := m.source.Raw.(store.FileRemover); m.Takeover && !files {
+		_, err := m.destination.Stat(ctx, ClaimKey(m.key))
+		m.claimed = err == nil
+	}
+}
+
+// releaseClaim removes the claim on the copy, if there is one. If the move that relied on the
+// deleted source object does not finish, the claim is left to expire.
+func (m *mover) releaseClaim(ctx context.Context) {
+	if !m.claimed {
+		return
+	}
+	m.claimed = false
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+	requests := m.env.Requests()
+	for attempt := 1; m.mayBeDeleted; attempt++ {
+		var kept error
+		err := requests.RetryRead(ctx, func() (err error) {
+			kept, err = m.checkUnclaimed(ctx, m.source)
+			return err
+		})
+		if kept == nil && err == nil {
+			break
+		}
+		if err != nil || attempt == holdAttempts || requests.Pause(ctx, claimPause) != nil {
+			return
+		}
+	}
+	m.env.RemoveClaim(ctx, ClaimKey(m.key))
+}
