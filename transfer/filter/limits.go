@@ -60,14 +60,6 @@ func (f *Filter) LimitReason(o *store.Object) string {
 	return cmp.Or(f.maxSizeReason(o), f.ageReason(o.ModTime))
 }
 
-// SizeReason is like Reason, but considers only MinSize and MaxSize.
-func (f *Filter) SizeReason(o *store.Object) string {
-	if f == nil {
-		return ""
-	}
-	return cmp.Or(f.minSizeReason(o), f.maxSizeReason(o))
-}
-
 func (f *Filter) maxSizeReason(o *store.Object) string {
 	if f.MaxSize != nil && o.Size > *f.MaxSize {
 		return fmt.Sprintf("above the maximum size of %d B", *f.MaxSize)

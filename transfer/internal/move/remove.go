@@ -73,9 +73,10 @@ func (m *mover) removeObject(ctx context.Context, src, dst *store.Object, claims
 	began := m.Now()
 	if claims {
 		m.claimed = true
-		if err := m.env.PutClaim(ctx, ClaimKey(m.key)); store.ClassOf(err) == store.NotFound {
-			return errNoCopy, nil // The destination itself is gone.
-		} else if err != nil {
+		switch err := m.env.PutClaim(ctx, ClaimKey(m.key)); {
+		case store.ClassOf(err) == store.NotFound: // The caller would take it for a deleted source object.
+			return errNoCopy, nil
+		case err != nil:
 			return nil, fmt.Errorf("claim the copy: %w", err)
 		}
 	}
