@@ -57,7 +57,7 @@ func (m *mover) unlessClaimed(ctx context.Context, try func() (kept, err error))
 		if !errors.Is(kept, errClaimed) || attempt == claimAttempts {
 			return kept, err
 		}
-		m.releaseClaim(ctx)                        // The other move may be waiting for this one.
+		m.releaseClaim(ctx) // The other move may be waiting for this one.
 		pause := claimPause/2 + rand.N(claimPause)
 		if err := m.env.Requests().Pause(ctx, pause); err != nil {
 			return nil, request.Canceled(err)
