@@ -41,7 +41,7 @@ var bugs = []bug{
 	{"task-leaks-goroutine", shortChaos, "scheduler/worker/worker.go",
 		"defer t.end()",
 		"if BUG { go func() { <-t.stop.Done() }() } else { defer t.end() }"},
-	{"leave-keeps-segments", chaosWith("scale-down"), "internal/node/handover.go",
+	{"leave-keeps-segments", chaosWith("two.nodes.at.once"), "internal/node/handover.go",
 		"stallTimeout time.Duration) error {",
 		"stallTimeout time.Duration) error { if BUG { return nil }"},
 	{"stop-keeps-vote", chaosWith("SIGTERM"), "cluster/membership_stop.go",
