@@ -44,7 +44,7 @@ func keyTable() []key {
 		fieldKey("filter.max_age", func(j *Job) *fsm.Age { return &j.Filter.MaxAge }, value.age),
 		fieldKey("filter.keys_from", func(j *Job) *string { return &j.Filter.KeysFrom }, textOf("the path or URL of a key list")),
 		fieldKey("filter.keys_required", func(j *Job) *bool { return &j.Filter.KeysRequired }, value.boolean),
-		enumKey("compare", func(j *Job) *string { return &j.Compare }, "default", "always", "missing", "size", "mtime", "etag", "checksum", "aws"),
+		enumKey("compare", func(j *Job) *string { return &j.Compare }, "default", "always", "missing", "size", "mtime", "etag", "checksum", "aws", "rclone"),
 		{path: "verify", words: verifications(), set: setVerify},
 		fieldKey("verify_until", func(j *Job) *time.Time { return &j.VerifyUntil }, value.time),
 		{path: "task"},
@@ -70,6 +70,7 @@ func keyTable() []key {
 			j.Preserve.NoContentType = !found
 			return bad
 		}},
+		defaultedEnumKey("preserve.media_types", func(j *Job) *string { return &j.Preserve.MediaTypes }, "brigade", "rclone", "aws"),
 		enumKey("archived", func(j *Job) *string { return &j.Archived }, "fail", "skip", "restore"),
 		{path: "restore"},
 		markHarmless(fieldKey("restore.days", func(j *Job) *int { return &j.Restore.Days }, intRange[int](1, 365))),

@@ -121,6 +121,8 @@ func KeyHelps() []KeyHelp {
 				"Also copy an object again if only its headers have changed."},
 		{"preserve.content_type", "boolean", "true", "", "false",
 			"Detect the Content-Type from the extension or the content if the source has none."},
+		{"preserve.media_types", "", "brigade", "", "rclone",
+			"Tool whose rules detect the Content-Type. The other tools use the name and the machine's MIME tables."},
 		{"archived", "", "fail", "", "restore",
 			"How to handle objects in archive storage, such as S3 Glacier. Vendors charge for restores."},
 		{"restore.days", "integer", "3", "", "7",

@@ -60,6 +60,6 @@ func (j *Job) checkVersions() error {
 		conflict{"filter.max_age", f.MaxAge != fsm.Age{}, whole},
 		conflict{"filter.keys_from", f.KeysFrom != "" || j.List != "", "select keys with filter.include instead"},
 		conflict{"archived", j.Archived == "restore", "restore the archived versions first"},
-		conflict{"compare", j.Compare != "default", "histories are compared version by version"},
+		conflict{"compare", j.Compare != "default" && j.Compare != "rclone", "histories are compared version by version"},
 		conflict{"delete.excluded", j.Delete.Excluded, "a delete marker that the source lacks would spoil the history"})
 }

@@ -268,6 +268,9 @@ func (e *taskEnv) rewritesExisting(src *store.Object) bool {
 // compareByStat calls compareContentByStat, and then compares the headers if they may be out of date.
 func (t *taskRun) compareByStat(ctx context.Context, src, dst *store.Object) (compare.Result, contentCheck, *store.Object, error) {
 	v, check, now, err := t.compareContentByStat(ctx, src, dst)
+	if err == nil && v == compare.Differs && t.job.Compare == "rclone" && check.by == "" && check.note == "" {
+		v, check, err = t.compareTouched(ctx, src, now)
+	}
 	if err == nil && v == compare.Equal && t.rewritesExisting(src) {
 		v, now, err = t.compareRequested(ctx, src, now, &check)
 	}

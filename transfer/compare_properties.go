@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
+	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
 )
@@ -102,6 +103,29 @@ func (t *taskRun) compareRequested(
 	check.note = joinDiffs(found)
 	check.rewrite, err = t.prepareRewrite(ctx, src, now)
 	return compare.Differs, now, err
+}
+
+// compareTouched implements "compare: rclone" for two objects that differ by the default rule. If only
+// their times differ, rclone updates the time and keeps the object's headers. Here the object is
+// skipped, or written again with its own headers if it records an outdated time for a file, or if a
+// move would lose the file's time. dst comes from a Stat, unless that was denied.
+func (t *taskRun) compareTouched(ctx context.Context, src, dst *store.Object) (compare.Result, contentCheck, error) {
+	if t.job.Destination.Abilities().KeepsModTime() || src.Kind != store.KindObject || dst.Kind != store.KindObject ||
+		dst.Meta == nil || proof.RepresentsLink(dst) {
+		return compare.Differs, contentCheck{}, nil
+	}
+	if dst.Sums.MD5 == "" && dst.Meta.User[store.MD5Key] == "" { // rclone does not download an object to compare it.
+		return compare.Differs, contentCheck{}, nil
+	}
+	v, check, err := t.compareUnverified(ctx, src, dst)
+	_, timed := compare.RecordedTime(dst.Meta)
+	needsTime := t.job.Source.Abilities().KeepsModTime() && (timed || t.job.Move != nil)
+	// A write would also apply the requested values, which compareRequested decides on.
+	if v != compare.Equal || !needsTime || t.job.Requested != nil {
+		return v, check, err
+	}
+	rewrite, err := t.prepareRewrite(ctx, src, dst)
+	return compare.Differs, contentCheck{rewrite: rewrite}, err
 }
 
 // compareHeaders completes the comparison of two objects with equal content. It stats those that

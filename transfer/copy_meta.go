@@ -159,13 +159,31 @@ func (b *metadataBuilder) infersType() bool {
 // needsHead reports whether the first bytes of an unbuffered object must be read to detect its
 // content type.
 func (b *metadataBuilder) needsHead() bool {
-	return b.source.head == nil && b.infersType() && !b.job.Source.Abilities().Metadata && mediatype.ByName(cmp.Or(b.job.OriginalName, b.src.Key)) == ""
+	return b.source.head == nil && b.infersType() && !b.job.Source.Abilities().Metadata && !b.isTypedByName()
+}
+
+func (b *metadataBuilder) isTypedByName() bool {
+	_, final := b.typeByName()
+	return final
+}
+
+// typeByName returns the content type for the object's name. final is false if the content decides.
+func (b *metadataBuilder) typeByName() (found string, final bool) {
+	name := cmp.Or(b.job.OriginalName, b.src.Key)
+	switch b.job.Keep.MediaTypes {
+	case "rclone":
+		return mediatype.LikeRclone(b.src.Key), true
+	case "aws":
+		return mediatype.LikeAWS(name), true
+	}
+	found = mediatype.ByName(name)
+	return found, found != ""
 }
 
 // contentType detects the content type from the key, or else from the first bytes. content is nil
 // unless the object is in memory.
 func (b *metadataBuilder) contentType(content []byte) string {
-	if found := mediatype.ByName(cmp.Or(b.job.OriginalName, b.src.Key)); found != "" {
+	if found, final := b.typeByName(); final {
 		return found
 	}
 	if content == nil {
@@ -231,6 +249,8 @@ type Preserve struct {
 	Xattrs      bool // keep extended attributes, including POSIX ACLs
 	DirTimes    bool // keep the modification times of directories
 	Redirects   bool // keep website redirects
+	// MediaTypes is "rclone" or "aws" to infer a Content-Type as that tool does, or "".
+	MediaTypes string
 	// Refresh updates the tags of unchanged objects if Tags is set, copies objects whose headers have
 	// changed, and releases the legal holds that the source has released.
 	Refresh bool

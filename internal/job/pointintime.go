@@ -115,7 +115,7 @@ var errNoSnapshot = errors.New("this command does not support the job key at")
 // destination may hold a later version with the same size and modification time, which is just what
 // a recovery must replace.
 func compareRule(spec *fsm.Spec) string {
-	if spec.At != 0 && spec.Type == fsm.TypeCopy && spec.Compare == "default" {
+	if spec.At != 0 && spec.Type == fsm.TypeCopy && (spec.Compare == "default" || spec.Compare == "rclone") {
 		return "checksum"
 	}
 	return spec.Compare

@@ -117,7 +117,8 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 // preserveOf converts a job's preserve settings to the engine's representation.
 func preserveOf(p fsm.Preserve) transfer.Preserve {
 	k := transfer.Preserve{Tags: p.Tags, Access: p.ACL, Encryption: p.Encryption, AlwaysMTime: p.MTime == "always", MD5: p.MD5, Owner: p.Owner,
-		ContentType: !p.NoContentType, HardLinks: p.HardLinks, Xattrs: p.Xattrs, DirTimes: p.DirTimes, Redirects: p.Redirects, Refresh: p.Refresh}
+		ContentType: !p.NoContentType, HardLinks: p.HardLinks, Xattrs: p.Xattrs, DirTimes: p.DirTimes, Redirects: p.Redirects, Refresh: p.Refresh,
+		MediaTypes: p.MediaTypes}
 	switch p.StorageClass {
 	case "", conf.ClassDefault:
 	case conf.ClassKeep:

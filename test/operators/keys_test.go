@@ -112,6 +112,8 @@ var leftOut = map[string]string{
 	"set.expires":               noHeaders,
 	"set.metadata":              noHeaders,
 	"set.only_copied":           noHeaders,
+	"preserve.media_types":      noHeaders,
+	"compare=rclone":            noHeaders,
 	"set.tags":                  "the stores have no tags",
 	"object_lock.mode":          noVersions,
 	"object_lock.retain_until":  noVersions,

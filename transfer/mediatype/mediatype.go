@@ -1,5 +1,5 @@
-// Package mediatype detects a file's media type from its name and first bytes. It ignores the
-// system's MIME tables, so that all nodes get the same result.
+// Package mediatype detects a file's media type from its name and first bytes. Brigade's own rules
+// ignore the system's MIME tables, so that all nodes get the same result.
 package mediatype
 
 import (
@@ -13,19 +13,23 @@ import (
 //go:embed types.txt
 var table string
 
-var byExtension = sync.OnceValue(func() map[string]string {
+var byExtension = sync.OnceValue(func() map[string]string { return parseTable(table) })
+
+// parseTable maps extensions to media types, given a table in the format of mime.types.
+func parseTable(text string) map[string]string {
 	types := make(map[string]string, 1300)
-	for line := range strings.Lines(table) {
-		if strings.HasPrefix(line, "#") {
+	for line := range strings.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		fields := strings.Fields(line)
+		if len(fields) == 0 {
 			continue
 		}
-		fields := strings.Fields(line)
 		for _, extension := range fields[1:] {
 			types[extension] = fields[0]
 		}
 	}
 	return types
-})
+}
 
 // SniffLength is the number of bytes that ByContent examines.
 const SniffLength = 512

@@ -159,7 +159,7 @@ func (f *importFlags) register(cmd *cobra.Command) {
 	fs.StringVar(&f.ID, "id", "", "job `ID` (default: derived from the type, SRC and DST)")
 	fs.Var(term.NonEmpty(&f.Since), "since", "include only objects modified after `TIME`: a date, "+
 		"2024-01-31T12:00:00Z, or an age such as 24h or 7d (extended back to the last run)")
-	fs.Var(term.NonEmpty(&f.Compare), "compare", "`MODE` for deciding whether an object needs copying: default, always, missing, size, mtime, etag, checksum or aws")
+	fs.Var(term.NonEmpty(&f.Compare), "compare", "`MODE` for deciding whether an object needs copying: default, always, missing, size, mtime, etag, checksum, aws or rclone")
 	fs.Var(term.NonEmpty(&f.Verify), "verify", "verification `MODE`: none, size or checksum (default); a verify job also accepts headers, sample:1% and reread")
 	f.Register(cmd)
 	fs.Var(term.NonEmpty(&f.Bandwidth), "bandwidth", "limit bandwidth to `RATE` bytes per second (10M), or follow a timetable (\"08:00,10M 19:00,off\")")
