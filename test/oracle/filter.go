@@ -13,6 +13,12 @@ import (
 type Filter struct {
 	// Include and Exclude hold patterns. The model supports *, **, ? and backslash escapes.
 	Include, Exclude []string
+	// Dialect is "rclone" or "aws" if Include and Exclude have that tool's meaning, or "".
+	Dialect string
+	// RcloneRules holds "+ PATTERN" and "- PATTERN". The first rule that matches a key decides.
+	RcloneRules []string
+	// Marked holds the source directories that contain a marker file, each with its final slash.
+	Marked []string
 	// MinSize excludes smaller objects. It is in bytes.
 	MinSize int
 	// Rules holds "include PATTERN" and "exclude PATTERN". The last rule that matches a key decides.
@@ -35,6 +41,17 @@ type Filter struct {
 
 // selectsKey reports whether the patterns select a key for copying.
 func (f *Filter) selectsKey(key string) bool {
+	if slices.ContainsFunc(f.Marked, func(dir string) bool { return strings.HasPrefix(key, dir) }) {
+		return false
+	}
+	switch {
+	case f.Dialect == "aws":
+		return f.awsSelects(key)
+	case f.Dialect == "rclone":
+		return rcloneSelects(f.Include, f.Exclude, f.RcloneRules, key)
+	case !rcloneSelects(nil, nil, f.RcloneRules, key):
+		return false
+	}
 	covered := func(pattern string) bool { return covers(pattern, key) }
 	return f.passesRules(key, covers) && !slices.ContainsFunc(f.Exclude, covered) && (len(f.Include) == 0 || slices.ContainsFunc(f.Include, covered))
 }
@@ -79,7 +96,7 @@ func (f *Filter) protects(key string, o *Object) string {
 	switch {
 	case !f.selectsKey(key):
 		return "the patterns exclude it"
-	case slices.ContainsFunc(f.Exclude, func(pattern string) bool { return matchesParent(pattern, key) }):
+	case f.Dialect == "" && slices.ContainsFunc(f.Exclude, func(pattern string) bool { return matchesParent(pattern, key) }):
 		return "it is below a directory that an exclude pattern matches"
 	case !f.passesRules(key, matchesParent):
 		return "it is below a directory that an exclude rule matches"
@@ -125,7 +142,12 @@ func matches(pattern, name string) bool {
 	if !strings.Contains(pattern, "/") {
 		name = name[strings.LastIndexByte(name, '/')+1:]
 	}
-	expr := wildcards.ReplaceAllStringFunc(strings.TrimPrefix(pattern, "/"), func(unit string) string {
+	return regexp.MustCompile("^" + expression(strings.TrimPrefix(pattern, "/")) + "$").MatchString(name)
+}
+
+// expression converts a pattern to a regular expression without anchors.
+func expression(pattern string) string {
+	return wildcards.ReplaceAllStringFunc(pattern, func(unit string) string {
 		switch unit {
 		case "**":
 			return ".*"
@@ -136,7 +158,39 @@ func matches(pattern, name string) bool {
 		}
 		return regexp.QuoteMeta(strings.TrimPrefix(unit, `\`))
 	})
-	return regexp.MustCompile("^" + expr + "$").MatchString(name)
+}
+
+// rcloneSelects models rclone, for patterns that do not end in a slash. The first match decides, in
+// the order includes, excludes, rules. A pattern without a leading slash may start at any element.
+func rcloneSelects(includes, excludes, rules []string, key string) bool {
+	matches := func(pattern string) bool {
+		start := "(^|/)"
+		if strings.HasPrefix(pattern, "/") {
+			start = "^"
+		}
+		return regexp.MustCompile(start + expression(strings.TrimPrefix(pattern, "/")) + "$").MatchString(key)
+	}
+	if slices.ContainsFunc(includes, matches) {
+		return true
+	}
+	if slices.ContainsFunc(excludes, matches) {
+		return false
+	}
+	for _, rule := range rules {
+		if matches(rule[2:]) {
+			return rule[0] == '+'
+		}
+	}
+	return len(includes) == 0
+}
+
+// awsSelects models aws-cli, for includes that follow all excludes, and patterns whose only wildcard
+// is *. A pattern is compared with the whole key, and * also matches slashes.
+func (f *Filter) awsSelects(key string) bool {
+	matches := func(pattern string) bool {
+		return regexp.MustCompile("^" + expression(strings.ReplaceAll(pattern, "*", "**")) + "$").MatchString(key)
+	}
+	return !slices.ContainsFunc(f.Exclude, matches) || slices.ContainsFunc(f.Include, matches)
 }
 
 // selected reports whether the job may copy a key, and whether it must. The two differ if the

@@ -74,6 +74,7 @@ func Draw(seed uint64) *Sequence {
 	}
 	d.drawFileOptions()
 	d.drawRequested()
+	d.drawDialects()
 	return &d.Sequence
 }
 

@@ -37,13 +37,19 @@ const (
 	Xattrs    Option = "preserve.xattrs"    // true
 	StopAfter Option = "stop_after.objects" // a count
 
+	// These three are drawn only for the last passes of a sequence; see drawDialects.
+	Patterns         Option = "filter.patterns"           // rclone or aws
+	RcloneRules      Option = "filter.rclone_rules"       // rclone's rules
+	ExcludeIfPresent Option = "filter.exclude_if_present" // markerName
+
 	// These two have an effect only together with Delete.
 	DeleteExcluded Option = "delete.excluded"   // true
 	PruneDirs      Option = "delete.prune_dirs" // true
 
 	ServerSideCopy Option = "server_side_copy" // false
 
-	// These two are drawn only for sequences to buckets.
+	// These three are drawn only for sequences to buckets.
+	SetTags         Option = "set.tags"          // requestedName=VALUE
 	SetMetadata     Option = "set.metadata"      // requestedName=VALUE
 	SetCacheControl Option = "set.cache_control" // a header value
 
@@ -93,7 +99,8 @@ func (o Options) sameJob(other Options) bool {
 			return false
 		}
 	}
-	if slices.ContainsFunc(limitOptions, func(option Option) bool { return !slices.Equal(o[option], other[option]) }) {
+	differs := func(option Option) bool { return !slices.Equal(o[option], other[option]) }
+	if slices.ContainsFunc(limitOptions, differs) || slices.ContainsFunc(dialectOptions, differs) {
 		return false
 	}
 	if o.has(HardLinks) != other.has(HardLinks) || o.has(DirTimes) != other.has(DirTimes) {
@@ -106,6 +113,7 @@ func (o Options) sameJob(other Options) bool {
 func (w *world) filter() oracle.Filter {
 	o := w.options
 	f := oracle.Filter{Include: o[Include], Exclude: o[Exclude], MinSize: o.number(MinSize), MaxSize: o.number(MaxSize), Rules: o[Rules]}
+	f.Dialect, f.RcloneRules, f.Marked = o.get(Patterns), o[RcloneRules], w.markedDirectories()
 	if o.has(MinAge) {
 		f.Newest = w.created.Add(-sinceAge)
 	}
@@ -160,8 +168,17 @@ func (w *world) flags() ([]string, error) {
 			flags = append(flags, flag+"="+prefix+value)
 		}
 	}
-	add("--include", "", Include)
-	add("--exclude", "", Exclude)
+	if o.get(Patterns) == "aws" { // The last match decides.
+		add("--exclude", "", Exclude)
+		add("--include", "", Include)
+	} else {
+		add("--include", "", Include)
+		add("--exclude", "", Exclude)
+	}
+	add("--patterns", "", Patterns)
+	add("--filter", "", RcloneRules)
+	add("--exclude-if-present", "", ExcludeIfPresent)
+	add("--set-tag", "", SetTags)
 	add("--min-size", "", MinSize)
 	add("--set", "filter.max_size=", MaxSize)
 	add("--min-age", "", MinAge)
@@ -250,6 +267,7 @@ func (w *world) description(id string) (text []byte, list string, err error) {
 		List: "file://" + list, Delete: o.get(Delete), Trash: o.get(Trash), Backup: o.get(Backup),
 		Update: true, Xattrs: true, StopAfter: o.number(StopAfter), PlaceLabels: o[PlaceLabels], PlaceNodes: o[PlaceNodes],
 		SetMetadata: o[SetMetadata], SetCacheControl: o.get(SetCacheControl),
+		Patterns: o.get(Patterns), RcloneRules: o[RcloneRules], ExcludeIfPresent: o[ExcludeIfPresent], SetTags: o[SetTags],
 		ServerSideCopy: false, HardLinks: true, DirTimes: true,
 	} {
 		if o.has(option) {

@@ -50,6 +50,10 @@ func (w *world) unmetRequests(p *oracle.Pass) (found []oracle.Breach) {
 		if r.Outcome != "copied" && r.Outcome != "skipped" || o == nil || p.Hurt(key) || strings.HasSuffix(key, "/") {
 			continue
 		}
+		if tag := w.options.get(SetTags); !strings.Contains(o.Tags, tag) {
+			what := fmt.Sprintf("%q was %s, but its tags %q lack %s", key, r.Outcome, o.Tags, tag)
+			found = append(found, oracle.Breach{Promise: oracle.Arrives, What: what})
+		}
 		for name, want := range wanted {
 			if got := o.Header.Get(name); want != "" && got != want {
 				what := fmt.Sprintf("%q was %s, but its %s is %q instead of %q", key, r.Outcome, name, got, want)
