@@ -91,20 +91,30 @@ func (r rcloneRemotes) Warnings(name string) []string {
 	return r.UserRemotes.Warnings(name)
 }
 
-// PointsElsewhere reports whether both the user and a configuration file of rclone have a remote with
-// the given name, and the two are on different servers. A remote that cannot be read counts as missing.
-func (e *Env) PointsElsewhere(file, name string) bool {
-	ours, _ := e.UserRemotes().Lookup(name)
-	theirs, _, _ := rcloneRemotes{e.UserRemotes(), file}.find(name)
-	if ours == nil || theirs == nil {
-		return false
+// RcloneDisagrees returns the path of the configuration file that rclone would read, if that file and
+// the user have remotes with the given name that may be on different servers. That includes a remote in
+// the file that Brigade cannot import. It returns "" otherwise, or if the file cannot be read.
+func (e *Env) RcloneDisagrees(name string) (file string) {
+	theirs := rcloneRemotes{e.UserRemotes(), e.variables().RcloneConfigPath()}
+	config, err := theirs.read()
+	if err != nil || !slices.Contains(config.Names(), name) {
+		return ""
 	}
-	server := func(d *remote.Definition) string {
-		_, host, hasScheme := strings.Cut(d.Endpoint, "://")
-		if !hasScheme {
-			host = d.Endpoint
-		}
-		return d.Provider + " " + strings.ToLower(strings.TrimSuffix(host, "/"))
+	ours, _ := e.UserRemotes().Lookup(name) // The command reports the error.
+	if ours == nil {
+		return ""
 	}
-	return server(ours) != server(theirs)
+	if defs, _, err := config.Import(theirs.stores, name); err == nil && serverOf(defs[0]) == serverOf(ours) {
+		return ""
+	}
+	return theirs.path
+}
+
+// serverOf returns the settings that decide which buckets a remote's names refer to.
+func serverOf(d *remote.Definition) [4]string {
+	_, host, hasScheme := strings.Cut(d.Endpoint, "://")
+	if !hasScheme {
+		host = d.Endpoint
+	}
+	return [4]string{d.Provider, strings.ToLower(strings.TrimSuffix(host, "/")), d.Options["account"], d.Options[remote.OptionProfile]}
 }

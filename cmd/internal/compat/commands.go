@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
 	"github.com/bucketbrigade/brigade/internal/remote"
 )
 
@@ -87,7 +88,9 @@ func (l *line) chooseCommand() (string, error) {
 	if err := l.checkAges(); err != nil {
 		return "", err
 	}
-	l.useRcloneConfig()
+	if err := l.useRcloneConfig(); err != nil {
+		return "", err
+	}
 	if l.compare == "always" && (l.seen["-I"] || l.seen["--ignore-times"] || l.seen["--no-check-dest"]) {
 		l.remove("--update") // rclone never gets as far as comparing the times.
 	}
@@ -145,7 +148,7 @@ func (l *line) spareUnchanged() {
 	sets := slices.ContainsFunc(strings.Fields("header set-metadata set-tag cache-control content-type content-disposition "+
 		"content-encoding content-language expires dst-sse-c-key"), l.has)
 	if sets && (l.tool != 0 || l.dialect == "" && l.changed) && l.compare != "always" {
-		l.flags, l.changed = slices.Insert(l.flags, 0, "--set=set.only_copied=true"), true // A later --set overrides it.
+		l.setDefault("set.only_copied=true")
 	}
 }
 
@@ -173,21 +176,54 @@ func (l *line) checkAges() error {
 		"time, so other objects could be deleted or overwritten; add --use-server-modtime to accept the upload time")
 }
 
-// useRcloneConfig makes a line of rclone read the file that RCLONE_CONFIG names. It warns about a line
-// that may be rclone's if the file would send it to another server than Brigade's remote does.
-func (l *line) useRcloneConfig() {
+// useRcloneConfig makes a line of rclone read the file that RCLONE_CONFIG names. Other lines use
+// Brigade's own remotes. If rclone would reach another server under the same name, either one may be
+// the outdated one, so the user must choose. A line that earlier releases ran only gets a warning.
+func (l *line) useRcloneConfig() error {
 	file := l.Getenv("RCLONE_CONFIG")
 	switch {
-	case file == "" || l.seen["--config"] || l.has("rclone-config"):
-	case l.tool == Rclone:
+	case l.has("rclone-config") || l.tool != Rclone && (l.tool != 0 || l.dialect != ""):
+		return nil
+	case l.tool == Rclone && file != "":
 		l.add("--rclone-config=" + file)
-	case l.tool == 0 && l.dialect == "":
-		for _, place := range l.places {
-			if ref, isRef := remote.ParseRef(place); isRef && l.PointsElsewhere(file, ref.Name) {
-				l.warnings = append(l.warnings, fmt.Sprintf("Brigade's own remote %s is used, although the file in RCLONE_CONFIG "+
-					"puts it on another server; add --patterns rclone to use the file", ref.Name))
-			}
+		return nil
+	}
+	for _, place := range l.places {
+		ref, isRef := remote.ParseRef(place)
+		if !isRef {
+			continue
 		}
+		if file = l.RcloneDisagrees(ref.Name); file == "" {
+			continue
+		}
+		problem := fmt.Sprintf("remote %s may be another server in %s than in Brigade; add %s to use that file, or %s to use Brigade's",
+			ref.Name, file, cmdline.Join("--config", file), cmdline.Join("--config", ""))
+		if l.tool == Rclone || l.changed || slices.Contains([]string{"rm", "move", "moveto"}, l.verb) {
+			return errors.New(problem)
+		}
+		l.warnings = append(l.warnings, problem+", as this run does")
+	}
+	return nil
+}
+
+// matchUploads makes the command write to a bucket as the line's tool does. A --set of the user comes
+// later, and overrides the ones added here.
+func (l *line) matchUploads(command string) {
+	if !slices.Contains([]string{"copy", "copyto", "sync", "move", "moveto"}, command) || len(l.places) != 2 || isLocal(l.places[1]) {
+		return
+	}
+	if l.tool&(Rclone|AWS) != 0 && isLocal(l.places[0]) {
+		l.setDefault("preserve.media_types=" + l.tool.dialect())
+	}
+	if l.tool == Rclone && l.compare == "" && !l.has("compare") && !l.has("checksum") {
+		l.setDefault("compare=rclone")
+	}
+}
+
+// setDefault sets a job key, unless a later --set overrides it.
+func (l *line) setDefault(assignment string) {
+	if flag := "--set=" + assignment; !slices.Contains(l.flags, flag) {
+		l.flags, l.changed = slices.Insert(l.flags, 0, flag), true
 	}
 }
 
@@ -197,7 +233,7 @@ func (l *line) isForeignCommand() bool { return l.prefixed || l.verb == "mirror"
 // choosePatterns gives the patterns the meaning that they have in the tool whose command was typed.
 func (l *line) choosePatterns() {
 	if l.isForeignCommand() && l.dialect == "" {
-		l.add("--patterns=" + map[Tools]string{AWS: "aws", MC: "mc"}[l.tool])
+		l.add("--patterns=" + l.tool.dialect())
 	}
 }
 
@@ -233,7 +269,7 @@ func (l *line) addDefaults() {
 		l.add("--copy-links")
 	}
 	if l.betweenBuckets() && !l.classGiven {
-		l.flags = slices.Insert(l.flags, 0, "--set=preserve.storage_class=default") // A later --set overrides it.
+		l.setDefault("preserve.storage_class=default")
 	}
 }
 

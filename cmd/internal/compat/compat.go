@@ -20,9 +20,9 @@ import (
 type Env struct {
 	Getenv   func(name string) string
 	IsRemote func(name string) bool
-	// PointsElsewhere reports whether both Brigade and a configuration file of rclone have a remote
-	// with this name, and the two are on different servers.
-	PointsElsewhere func(file, name string) bool
+	// RcloneDisagrees returns the path of the configuration file that rclone would read, if that file
+	// and Brigade have remotes with this name that may be on different servers. Otherwise it returns "".
+	RcloneDisagrees func(name string) (file string)
 }
 
 // line is a command line that is being translated.
@@ -61,7 +61,47 @@ type use struct {
 // the differences that remain. It returns args itself if there is nothing to translate. An error is
 // a usage error, and never quotes the value of a flag.
 func Translate(root *cobra.Command, env Env, args []string) (translated, warnings []string, err error) {
-	l := &line{Env: env, root: root, table: spellings(), own: map[string]string{}, seen: map[string]bool{}}
+	return newLine(root, env).translate(args)
+}
+
+// Repeatable returns a form of a translated line that has the same effect if the user runs it again,
+// also without the variable for --patterns. A second translation could reject the line, or escape its
+// keys twice. Such a line gets the flag --translated, which prevents that.
+func Repeatable(root *cobra.Command, env Env, translated []string) []string {
+	l := newLine(root, env)
+	again, _, err := l.translate(translated)
+	if l.reference == nil {
+		return translated
+	}
+	var extra []string
+	if l.takesDialectFromVariable() {
+		extra = append(extra, "--patterns="+l.dialect)
+	}
+	if err != nil || !slices.Equal(again, translated) {
+		extra = append(extra, "--translated")
+	}
+	end := slices.Index(translated, "--")
+	if end < 0 {
+		end = len(translated)
+	}
+	return slices.Concat(translated[:end], extra, translated[end:])
+}
+
+// takesDialectFromVariable reports whether BRIGADE_PATTERNS decides what the line's patterns mean. It
+// does not apply to job files, or to patterns that are given as job keys.
+func (l *line) takesDialectFromVariable() bool {
+	setsFilter := slices.ContainsFunc(l.flags, func(arg string) bool {
+		return strings.HasPrefix(strings.TrimPrefix(arg, "--set="), "filter.")
+	})
+	return l.dialect != "" && !l.has("patterns") && l.reference.Flag("patterns") != nil &&
+		!setsFilter && !l.isJobFile() && l.verb != "import" && l.verb != "plan"
+}
+
+func newLine(root *cobra.Command, env Env) *line {
+	return &line{Env: env, root: root, table: spellings(), own: map[string]string{}, seen: map[string]bool{}}
+}
+
+func (l *line) translate(args []string) (translated, warnings []string, err error) {
 	rest, err := l.findCommand(args)
 	if l.reference == nil || err != nil {
 		return args, nil, err
@@ -72,6 +112,9 @@ func Translate(root *cobra.Command, env Env, args []string) (translated, warning
 	}
 	if l.has("help") {
 		return []string{l.reference.Name(), "--help"}, nil, nil
+	}
+	if l.has("translated") {
+		return args, nil, nil
 	}
 	if err := l.translatePlaces(); err != nil {
 		return nil, nil, err
@@ -93,6 +136,7 @@ func Translate(root *cobra.Command, env Env, args []string) (translated, warning
 		return nil, nil, err
 	}
 	l.spareUnchanged()
+	l.matchUploads(name)
 	if !l.changed && name == l.verb {
 		return args, l.warnings, nil
 	}

@@ -14,18 +14,26 @@ import (
 	"github.com/bucketbrigade/brigade/test/seeds"
 )
 
-// translator returns a function that translates a line. The only remote is nas, and leading words of the
-// form NAME=VALUE are environment variables.
+// splitLine returns the environment and the arguments of a line, whose leading words of the form
+// NAME=VALUE are variables. The remotes are nas and old, which is on another server for rclone.
+func splitLine(line string) (compat.Env, []string) {
+	args, variables := strings.Fields(line), map[string]string{}
+	for args[0][0] >= 'A' && args[0][0] <= 'Z' {
+		name, value, _ := strings.Cut(args[0], "=")
+		variables[name], args = value, args[1:]
+	}
+	return compat.Env{
+		Getenv:          func(name string) string { return variables[name] },
+		IsRemote:        func(name string) bool { return name == "nas" || name == "old" },
+		RcloneDisagrees: func(name string) string { return map[string]string{"old": "rclone.conf"}[name] },
+	}, args
+}
+
+// translator returns a function that translates a line.
 func translator(t *testing.T) func(line string) (words []string, warnings string, err error) {
 	root := tree.New(treetest.NewBench(t).App)
 	return func(line string) ([]string, string, error) {
-		args, variables := strings.Fields(line), map[string]string{}
-		for args[0][0] >= 'A' && args[0][0] <= 'Z' {
-			name, value, _ := strings.Cut(args[0], "=")
-			variables[name], args = value, args[1:]
-		}
-		env := compat.Env{Getenv: func(name string) string { return variables[name] }, IsRemote: func(name string) bool { return name == "nas" }}
-		env.PointsElsewhere = func(file, name string) bool { return file == "other" && name == "nas" }
+		env, args := splitLine(line)
 		words, warnings, err := compat.Translate(root, env, args)
 		return words, strings.Join(warnings, "\n"), err
 	}
@@ -55,15 +63,15 @@ func TestTranslate(t *testing.T) {
 		"copy s3://a b --sse-c --sse-c-key fileb://k":  "copy s3://a b --src-sse-c-key=file:k",
 		"copy a s3://b --attr Cache-Control=x;Owner=y": "copy a s3://b --set=set.only_copied=true --cache-control=x --set-metadata=owner=y",
 
-		"s3 sync a s3://b":                        "copy a s3://b --patterns=aws --copy-links --compare=aws",
-		"sync a s3://b --patterns aws":            "copy a s3://b --patterns aws --copy-links --compare=aws",
-		"BRIGADE_PATTERNS=aws sync a s3://b":      "copy a s3://b --copy-links --compare=aws",
+		"s3 sync a s3://b":                        "copy a s3://b --set=preserve.media_types=aws --patterns=aws --copy-links --compare=aws",
+		"sync a s3://b --patterns aws":            "copy a s3://b --set=preserve.media_types=aws --patterns aws --copy-links --compare=aws",
+		"BRIGADE_PATTERNS=aws sync a s3://b":      "copy a s3://b --set=preserve.media_types=aws --copy-links --compare=aws",
 		"BRIGADE_PATTERNS=aws sync job.yaml":      "sync job.yaml",
 		"sync a s3://b --profile p":               "copy a s3://b?profile=p --compare=aws",
-		"sync a nas:b --dryrun --patterns rclone": "sync a nas:b --patterns rclone --dry-run",
+		"sync a nas:b --dryrun --patterns rclone": "sync a nas:b --set=compare=rclone --set=preserve.media_types=rclone --patterns rclone --dry-run",
 		"s3 sync s3://a/x b --delete":             "sync s3://a/x/ b --delete --patterns=aws --prune-dirs=false --compare=aws",
-		"--region r s3 cp a s3://b/100%":          "copyto a s3://b/100%25?region=r --compare=always",
-		"s3 cp d/a s3://b":                        "copyto d/a s3://b/a --compare=always",
+		"--region r s3 cp a s3://b/100%":          "copyto a s3://b/100%25?region=r --set=preserve.media_types=aws --compare=always",
+		"s3 cp d/a s3://b":                        "copyto d/a s3://b/a --set=preserve.media_types=aws --compare=always",
 		"s3 cp s3://a/x%y .":                      "copyto s3://a/x%25y ./x%y --compare=always",
 		"s3 cp s3://a/x -":                        "cat s3://a/x",
 		"s3 cp s3://a/x b --recursive":            "copy s3://a/x/ b --patterns=aws --compare=always",
@@ -73,14 +81,16 @@ func TestTranslate(t *testing.T) {
 
 		"s3 sync s3://a b --exact-timestamps":                    "copy s3://a b --patterns=aws",
 		"copy a nas:b --cache-control x":                         "copy a nas:b --cache-control x",
-		"BRIGADE_PATTERNS=rclone copy a nas:b --cache-control x": "copy a nas:b --set=set.only_copied=true --cache-control x",
+		"BRIGADE_PATTERNS=rclone copy a nas:b --cache-control x": "copy a nas:b --set=compare=rclone --set=preserve.media_types=rclone --set=set.only_copied=true --cache-control x",
 		"sync a b -u -I":                        "sync a b --compare=always",
 		"sync nas:a b --max-age 1d":             "sync nas:a b --max-age 1d",
 		"move nas:a b --min-age 1d":             "move nas:a b --min-age 1d",
 		"copy a nas:b --max-age 1d --fast-list": "copy a nas:b --max-age 1d",
 		"BRIGADE_PATTERNS=rclone rm nas:a --max-age 1d --use-server-modtime": "rm nas:a --max-age 1d",
+		"rm old:b/c --patterns rclone --config=":                             "rm old:b/c --patterns rclone --rclone-config=",
+		"rm old:b/c --patterns brigade":                                      "rm old:b/c --patterns brigade",
 		"RCLONE_CONFIG=same copy a nas:b":                                    "copy a nas:b",
-		"RCLONE_CONFIG=other copy a nas:b --patterns rclone":                 "copy a nas:b --patterns rclone --rclone-config=other",
+		"RCLONE_CONFIG=other copy a old:b --patterns rclone":                 "copy a old:b --set=compare=rclone --set=preserve.media_types=rclone --patterns rclone --rclone-config=other",
 
 		"mirror nas/a ./b":                       "copy nas:a ./b --patterns=mc --compare=missing",
 		"mirror --overwrite --remove nas/a/x /b": "sync nas:a/x/ /b --delete --patterns=mc --compare=default",
@@ -119,6 +129,10 @@ func TestTranslateRejects(t *testing.T) {
 		"move a b --size-only --patterns rclone":         "omit the flag",
 		"move nas:a b --max-age 1d":                      "--use-server-modtime",
 		"sync a nas:b --min-age 1d --fast-list":          "--use-server-modtime",
+		"copy a old:b --patterns rclone":                 "another server",
+		"sync a old:b --fast-list":                       "another server",
+		"move old:b a":                                   "another server",
+		"rm old:b/c":                                     "another server",
 		"rm -r nas:a --max-delete 0":                     "--dry-run",
 		"s3 cp a s3://b/c --exclude x":                   "single object",
 		"cat nas:a/b --head 1":                           "head -c",
@@ -137,9 +151,38 @@ func TestTranslateRejects(t *testing.T) {
 }
 
 func TestIgnoredRcloneConfigCausesAWarning(t *testing.T) {
-	const line = "RCLONE_CONFIG=other copy a nas:b"
+	const line = "copy a old:b"
 	if _, warnings, err := translator(t)(line); !strings.Contains(warnings, "another server") || err != nil {
 		t.Errorf("Translate(%q) warns of %q and returns %v, want a warning about another server and no error", line, warnings, err)
+	}
+}
+
+// Hints print the repeatable form of a line, which users paste into a shell without their variables.
+func TestRepeatedLinesKeepTheirMeaning(t *testing.T) {
+	root := tree.New(treetest.NewBench(t).App)
+	for line, added := range map[string]string{
+		"sync a b --exclude x":                                         "",
+		"sync a nas:b --patterns rclone --fast-list":                   "",
+		"BRIGADE_PATTERNS=rclone sync job.yaml":                        "",
+		"BRIGADE_PATTERNS=rclone sync a b --set filter.exclude=x":      "",
+		"BRIGADE_PATTERNS=rclone rm nas:a --include x/*":               "--patterns=rclone",
+		"rm nas:a --max-age 1d --use-server-modtime --patterns rclone": "--translated",
+		"s3 rm s3://b/100% --recursive":                                "--translated",
+		"s3 sync s3://b a --delete --exact-timestamps":                 "--translated",
+	} {
+		env, args := splitLine(line)
+		first, _, err := compat.Translate(root, env, args)
+		if err != nil {
+			t.Fatalf("Translate(%q) = %v, want no error", line, err)
+		}
+		printed := compat.Repeatable(root, env, first)
+		if want := slices.Concat(first, strings.Fields(added)); !slices.Equal(printed, want) {
+			t.Errorf("Repeatable(%q) = %q, want %q", first, printed, want)
+		}
+		env.Getenv = func(string) string { return "" }
+		if second, _, err := compat.Translate(root, env, printed); err != nil || !slices.Equal(second, printed) {
+			t.Errorf("Translate(%q) = %q, %v, want it unchanged", printed, second, err)
+		}
 	}
 }
 

@@ -23,6 +23,9 @@ func (t Tools) String() string {
 	return strings.Join(names, ", ")
 }
 
+// dialect returns the value of --patterns for a single program.
+func (t Tools) dialect() string { return map[Tools]string{Rclone: "rclone", AWS: "aws", MC: "mc"}[t] }
+
 // Kind is the way in which Brigade treats a flag of another tool.
 type Kind int
 

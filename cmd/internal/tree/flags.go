@@ -35,7 +35,8 @@ func translateArgs(a *cli.Env, root *cobra.Command, args []string) ([]string, er
 		names, _ := a.UserRemotes().Names() // The command reports the error.
 		return slices.Contains(names, name)
 	}
-	args, warnings, err := compat.Translate(root, compat.Env{Getenv: a.Getenv, IsRemote: isRemote, PointsElsewhere: a.PointsElsewhere}, args)
+	env := compat.Env{Getenv: a.Getenv, IsRemote: isRemote, RcloneDisagrees: a.RcloneDisagrees}
+	args, warnings, err := compat.Translate(root, env, args)
 	if unknown, ok := errors.AsType[*compat.UnknownFlagError](err); ok {
 		if near := nearestFlag(unknown.Command, strings.TrimLeft(unknown.Name, "-")); near != "" {
 			err = fmt.Errorf("%w; did you mean --%s?", err, near)
@@ -48,7 +49,7 @@ func translateArgs(a *cli.Env, root *cobra.Command, args []string) ([]string, er
 	for _, warning := range warnings {
 		a.Warnf("%s", warning)
 	}
-	a.Args = args
+	a.Args = compat.Repeatable(root, env, args)
 	return args, nil
 }
 

@@ -78,6 +78,8 @@ Exit codes:
 	for _, cmd := range root.Commands() {
 		if compat.IsCommand(cmd.Name()) {
 			a.RegisterRcloneConfig(cmd)
+			cmd.Flags().Bool("translated", false, "do not read the command line as that of another tool")
+			cmd.Flag("translated").Hidden = true
 		}
 	}
 	remotecmd.CompleteLocations(a, root)

@@ -114,8 +114,8 @@ func (e Environment) Lookup(stores store.Registry, name string) (def *remote.Def
 
 func (e Environment) home() string { return cmp.Or(e["HOME"], e["USERPROFILE"]) }
 
-// rcloneConfig parses the file that rclone would read. The result is empty if there is none.
-func (e Environment) rcloneConfig() (*Config, error) {
+// RcloneConfigPath returns the path of the file that rclone would read, or "" if there is none.
+func (e Environment) RcloneConfigPath() string {
 	path, isGiven := e["RCLONE_CONFIG"]
 	paths := []string{path}
 	if !isGiven {
@@ -125,21 +125,29 @@ func (e Environment) rcloneConfig() (*Config, error) {
 		}, func(path string) bool { return !filepath.IsAbs(path) })
 	}
 	for _, path := range paths {
-		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-			continue
+		if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() {
+			return path
 		}
-		file, err := os.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		data, err := io.ReadAll(io.LimitReader(file, conf.MaxFile+1))
-		file.Close()
-		if err != nil {
-			return nil, err
-		}
-		return Parse(Rclone, path, data)
 	}
-	return &Config{translate: translateRclone}, nil
+	return ""
+}
+
+// rcloneConfig parses the file that rclone would read. The result is empty if there is none.
+func (e Environment) rcloneConfig() (*Config, error) {
+	path := e.RcloneConfigPath()
+	if path == "" {
+		return &Config{translate: translateRclone}, nil
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.LimitReader(file, conf.MaxFile+1))
+	if err != nil {
+		return nil, err
+	}
+	return Parse(Rclone, path, data)
 }
 
 // settings returns the variables that start with prefix, as settings named by the rest.
