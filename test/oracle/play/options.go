@@ -175,7 +175,7 @@ func (w *world) flags() ([]string, error) {
 		add("--include", "", Include)
 		add("--exclude", "", Exclude)
 	}
-	add("--patterns", "", Patterns)
+	add("--set", "filter.patterns=", Patterns) // --patterns would also give other flags the meaning of that tool.
 	add("--filter", "", RcloneRules)
 	add("--exclude-if-present", "", ExcludeIfPresent)
 	add("--set-tag", "", SetTags)
