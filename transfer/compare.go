@@ -289,8 +289,7 @@ func (t *taskRun) compareContentByStat(
 	ctx context.Context, src, dst *store.Object,
 ) (v compare.Result, check contentCheck, now *store.Object, err error) {
 	found := *dst
-	// A changed key, or one from a key list, has just been looked up, so it needs no second request.
-	if t.job.List == nil && !t.job.Follower || dst.Meta == nil {
+	if !t.policy.looksUpKeys || dst.Meta == nil {
 		found, err = t.requests.Destination().Stat(ctx, dst.Key)
 	}
 	if store.ClassOf(err) == store.NotFound {

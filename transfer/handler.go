@@ -102,6 +102,7 @@ type policy struct {
 	hashesFiles    bool // checksums are compared, and must be computed because a file system has none
 	doubtsWrites   bool // an object whose write may not have been verified is compared by content
 	comparesDenied bool // an object whose Stat is denied is compared by its listing entry
+	looksUpKeys    bool // keys come from a list or a feed, so each has just had a Stat and needs no other
 
 	comparesProperties bool // existing objects must have the source's attributes and the requested values
 	repairsProperties  bool // missing attributes and requested values are set, not only reported
@@ -129,6 +130,7 @@ func (job *Job) choosePolicy() policy {
 			(job.Source.Abilities().HasCheapReads() || job.Destination.Abilities().HasCheapReads()),
 		doubtsWrites:   copies && job.Verify == "checksum",
 		comparesDenied: copies,
+		looksUpKeys:    job.List != nil || job.Follower,
 
 		comparesProperties: !missing || job.Type == TypeVerify,
 		repairsProperties:  copies,

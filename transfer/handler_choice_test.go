@@ -34,7 +34,7 @@ func TestKeysIgnoreJobType(t *testing.T) {
 			case *ast.FuncDecl:
 				return !slices.Contains(perTask, n.Name.Name)
 			case *ast.SelectorExpr:
-				if field := n.Sel.Name; field == "Type" || field == "Watched" {
+				if field := n.Sel.Name; field == "Type" || field == "Watched" || field == "Follower" {
 					t.Errorf("%s reads Job.%s, want a handler or a field of policy", files.Position(n.Pos()), field)
 				}
 			}
