@@ -299,7 +299,7 @@ func (g *Guard) snapshot() *guardSnapshot {
 	if seen := g.seen.Load(); seen != nil && time.Since(seen.at) < snapshotTTL {
 		return seen // another caller refreshed it while this one waited
 	}
-	now := &guardSnapshot{at: time.Now()}
+	now := &guardSnapshot{}
 	for _, own := range g.paths {
 		now.ways = append(now.ways, traversedPaths(own.path)...)
 		resolved := ResolvePath(own.path)
@@ -316,6 +316,7 @@ func (g *Guard) snapshot() *guardSnapshot {
 	for _, root := range g.roots {
 		now.roots = append(now.roots, ResolvePath(root))
 	}
+	now.at = time.Now() // only now, or a slow scan would be repeated for every file
 	g.seen.Store(now)
 	return now
 }
