@@ -127,11 +127,11 @@ func TestListingsAreDistrusted(t *testing.T) {
 		}
 	}
 	s := answering(t, func(w http.ResponseWriter, r *http.Request) {
-		answers := map[bool]string{true: page(markerOf("a"), "a"), false: page("", "a", "b")} // it ignores markers
+		answers := map[bool]string{true: page(markerOf("a"), "a"), false: page("", "a", "b", "c")} // it ignores markers
 		_, _ = w.Write([]byte(answers[r.URL.Query().Get("limit") == "1"]))
 	})
-	if got, err := listFrom(t, s, store.ListOptions{From: store.Next("a")}); err == nil || !strings.Contains(err.Error(), "out of order") {
-		t.Errorf("a page that does not begin behind the bound: %q, %v", got, err)
+	if got, err := listFrom(t, s, store.ListOptions{From: store.Next("b")}); err == nil || !strings.Contains(err.Error(), "out of order") {
+		t.Errorf("a page that begins before the bound: %q, %v", got, err)
 	}
 }
 
