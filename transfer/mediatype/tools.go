@@ -38,8 +38,8 @@ func LikeAWS(name string) string {
 	return pythonTypes()[strings.ToLower(strings.TrimPrefix(path.Ext(name), "."))]
 }
 
-// pythonTypes returns the system's table, which Python reads. Without one, Brigade's table stands in for
-// Python's own. Package mime would prefer the desktop's database, which has other types.
+// pythonTypes returns the system's table, which Python reads. Without one, Brigade's table stands
+// in for Python's own. Package mime would prefer the desktop's database, which has other types.
 var pythonTypes = sync.OnceValue(func() map[string]string {
 	if text, err := os.ReadFile("/etc/mime.types"); err == nil {
 		return parseTable(string(text))

@@ -92,8 +92,8 @@ func (r rcloneRemotes) Warnings(name string) []string {
 }
 
 // RcloneDisagrees returns the path of the configuration file that rclone would read, if that file and
-// the user have remotes with the given name that may be on different servers. That includes a remote in
-// the file that Brigade cannot import. It returns "" otherwise, or if the file cannot be read.
+// the user have remotes with the given name that may be on different servers. That includes one
+// in the file that Brigade cannot import. It returns "" otherwise, or if the file cannot be read.
 func (e *Env) RcloneDisagrees(name string) (file string) {
 	theirs := rcloneRemotes{e.UserRemotes(), e.variables().RcloneConfigPath()}
 	config, err := theirs.read()

@@ -90,7 +90,7 @@ func TestTranslate(t *testing.T) {
 		"rm old:b/c --patterns rclone --config=":                             "rm old:b/c --patterns rclone --rclone-config=",
 		"rm old:b/c --patterns brigade":                                      "rm old:b/c --patterns brigade",
 		"RCLONE_CONFIG=same copy a nas:b":                                    "copy a nas:b",
-		"RCLONE_CONFIG=other copy a old:b --patterns rclone":                 "copy a old:b --set=compare=rclone --set=preserve.media_types=rclone --patterns rclone --rclone-config=other",
+		"RCLONE_CONFIG=other copy old:b a --patterns rclone":                 "copy old:b a --patterns rclone --rclone-config=other",
 
 		"mirror nas/a ./b":                       "copy nas:a ./b --patterns=mc --compare=missing",
 		"mirror --overwrite --remove nas/a/x /b": "sync nas:a/x/ /b --delete --patterns=mc --compare=default",
