@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
-	"slices"
 	"sync"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -72,15 +71,6 @@ func (t *T) Errorf(format string, args ...any) { t.find(Failed, format, args...)
 func (t *T) Fatalf(format string, args ...any) {
 	t.Errorf(format, args...)
 	runtime.Goexit()
-}
-
-// endIfFailed ends the check if it has recorded a failure.
-func (t *T) endIfFailed() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if slices.ContainsFunc(t.outcome.Findings, func(f Finding) bool { return f.Severity == Failed }) {
-		runtime.Goexit()
-	}
 }
 
 // skip ends a check that turns out not to apply.
