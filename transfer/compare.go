@@ -454,7 +454,8 @@ func (job *Job) copiedTime(dst *store.Object, want time.Time, unit time.Duration
 // and comparison rule has started after the upload, later passes no longer need to check.
 func (job *Job) copyMayBeOlder(src, dst *store.Object) bool {
 	from := job.Source.Abilities()
-	if job.Compare == "mtime" || src.ETag == "" || from.VersionsByTime() || from.Scheme == store.ListScheme {
+	trustsTimes := job.Compare == "mtime" || job.Compare == "rclone"
+	if trustsTimes || src.ETag == "" || from.VersionsByTime() || from.Scheme == store.ListScheme {
 		return false
 	}
 	unit := max(compare.StepOf(src.ModTime), time.Millisecond)

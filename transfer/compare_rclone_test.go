@@ -2,6 +2,7 @@ package transfer
 
 import (
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -32,5 +33,21 @@ func TestCompareRcloneKeepsTheHeadersOfEqualContent(t *testing.T) {
 					r.Outcome, meta, c.outcome, c.cacheControl)
 			}
 		})
+	}
+}
+
+// The default rule compares the content here, because the upload is later than the file.
+func TestCompareRcloneKeepsAFileOfEqualSizeAndTime(t *testing.T) {
+	for rule, want := range map[string]string{"rclone": "L", "default": "R"} {
+		src, dst := secondsStore(), newMemDisk()
+		recorded := func(o *store.Object) { o.Meta.User[store.MTimeKey] = formatTime(wholeSecond) }
+		src.set("key", []byte("R"), recorded, modified(wholeSecond.Add(2*time.Hour)))
+		dst.set("key", []byte("L"), func(o *store.Object) { o.ModTime, o.Written = wholeSecond, wholeSecond.Add(time.Hour) })
+		b := newBench(t, src, dst)
+		b.job.Compare = rule
+		b.pass()
+		if got := string(dst.data("key")); got != want {
+			t.Errorf("a pass with compare: %s left %q, want %q", rule, got, want)
+		}
 	}
 }

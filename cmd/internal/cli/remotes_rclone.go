@@ -110,6 +110,26 @@ func (e *Env) RcloneDisagrees(name string) (file string) {
 	return theirs.path
 }
 
+// RcloneSettings implements the field of that name in compat.Env.
+func (e *Env) RcloneSettings(name string) (warnings []string, changed string) {
+	theirs, warnings, _ := rcloneRemotes{e.UserRemotes(), e.variables().RcloneConfigPath()}.find(name)
+	if theirs == nil { // RcloneDisagrees reports a remote that cannot be imported.
+		return nil, ""
+	}
+	ours, _ := e.UserRemotes().Lookup(name) // The command reports the error.
+	if ours == nil {
+		return nil, ""
+	}
+	printed := e.UserRemotes().Warnings(name)
+	warnings = slices.DeleteFunc(warnings, func(w string) bool { return slices.Contains(printed, w) })
+	for _, option := range []string{"acl", "sse", "sse_kms_key_id"} {
+		if theirs.Options[option] != ours.Options[option] {
+			return warnings, option
+		}
+	}
+	return warnings, ""
+}
+
 // serverOf returns the settings that decide which buckets a remote's names refer to.
 func serverOf(d *remote.Definition) [4]string {
 	_, host, hasScheme := strings.Cut(d.Endpoint, "://")

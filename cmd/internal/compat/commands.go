@@ -188,12 +188,18 @@ func (l *line) useRcloneConfig() error {
 		l.add("--rclone-config=" + file)
 		return nil
 	}
-	for _, place := range l.places {
+	for i, place := range l.places {
 		ref, isRef := remote.ParseRef(place)
 		if !isRef {
 			continue
 		}
-		if file = l.RcloneDisagrees(ref.Name); file == "" {
+		file = l.RcloneDisagrees(ref.Name)
+		if file == "" && l.isFor(Rclone) {
+			if err := l.checkRcloneSettings(ref.Name, i == 1 && l.verb != "check"); err != nil {
+				return err
+			}
+		}
+		if file == "" {
 			continue
 		}
 		problem := fmt.Sprintf("remote %s may be another server in %s than in Brigade; add %s to use that file, or %s to use Brigade's",
@@ -206,14 +212,45 @@ func (l *line) useRcloneConfig() error {
 	return nil
 }
 
-// matchUploads makes the command write to a bucket as the line's tool does. A --set of the user comes
-// later, and overrides the ones added here.
-func (l *line) matchUploads(command string) {
-	if !slices.Contains([]string{"copy", "copyto", "sync", "move", "moveto"}, command) || len(l.places) != 2 || isLocal(l.places[1]) {
+// checkRcloneSettings reports the settings in rclone's configuration that an imported remote lacks.
+func (l *line) checkRcloneSettings(name string, written bool) error {
+	warnings, changed := l.RcloneSettings(name)
+	if changed != "" && written {
+		return fmt.Errorf("remote %s has another value for %s in rclone's configuration than in Brigade; "+
+			"import it again, or add %s to use Brigade's", name, changed, cmdline.Join("--config", ""))
+	}
+	for _, warning := range warnings {
+		if !slices.Contains(l.warnings, warning) {
+			l.warnings = append(l.warnings, warning)
+		}
+	}
+	return nil
+}
+
+// matchTransfers makes a command that involves a bucket behave as in rclone or aws-cli, and warns of
+// the differences that no job key removes. A --set of the user comes later, and overrides the ones
+// added here.
+func (l *line) matchTransfers(command string) {
+	transfers := slices.Contains([]string{"copy", "copyto", "sync", "move", "moveto"}, command) && len(l.places) == 2
+	if !transfers || l.tool&(Rclone|AWS) == 0 || isLocal(l.places[0]) && isLocal(l.places[1]) {
 		return
 	}
-	if l.tool&(Rclone|AWS) != 0 && isLocal(l.places[0]) {
+	upload, download := isLocal(l.places[0]), isLocal(l.places[1])
+	if upload {
 		l.setDefault("preserve.media_types=" + l.tool.dialect())
+	}
+	if _, given := l.own["prune-dirs"]; !given && l.tool == Rclone && command == "sync" && !download {
+		l.add("--prune-dirs=false") // rclone leaves directory markers alone.
+	}
+	var differences []string
+	if !upload && command != "copyto" && command != "moveto" && !l.has("empty-dirs") {
+		differences = append(differences, "transfers directory markers (empty objects named DIR/)")
+	}
+	if l.tool == AWS && download {
+		differences = append(differences, "dates a file by its object's mtime metadata, if there is any")
+	}
+	if differences != nil {
+		l.warnings = append(l.warnings, fmt.Sprintf("unlike %s, Brigade %s", l.tool, strings.Join(differences, " and ")))
 	}
 	if l.tool == Rclone && l.compare == "" && !l.has("compare") && !l.has("checksum") {
 		l.setDefault("compare=rclone")

@@ -23,6 +23,9 @@ type Env struct {
 	// RcloneDisagrees returns the path of the configuration file that rclone would read, if that file
 	// and Brigade have remotes with this name that may be on different servers. Otherwise it returns "".
 	RcloneDisagrees func(name string) (file string)
+	// RcloneSettings returns the warnings that importing a remote from that file would cause now, and
+	// the name of an option for writes that differs from the one in Brigade's remote, or "".
+	RcloneSettings func(name string) (warnings []string, changed string)
 }
 
 // line is a command line that is being translated.
@@ -136,7 +139,7 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 		return nil, nil, err
 	}
 	l.spareUnchanged()
-	l.matchUploads(name)
+	l.matchTransfers(name)
 	if !l.changed && name == l.verb {
 		return args, l.warnings, nil
 	}

@@ -26,6 +26,7 @@ func splitLine(line string) (compat.Env, []string) {
 		Getenv:          func(name string) string { return variables[name] },
 		IsRemote:        func(name string) bool { return name == "nas" || name == "old" },
 		RcloneDisagrees: func(name string) string { return map[string]string{"old": "rclone.conf"}[name] },
+		RcloneSettings:  func(string) ([]string, string) { return nil, "" },
 	}, args
 }
 
@@ -68,7 +69,7 @@ func TestTranslate(t *testing.T) {
 		"BRIGADE_PATTERNS=aws sync a s3://b":      "copy a s3://b --set=preserve.media_types=aws --copy-links --compare=aws",
 		"BRIGADE_PATTERNS=aws sync job.yaml":      "sync job.yaml",
 		"sync a s3://b --profile p":               "copy a s3://b?profile=p --compare=aws",
-		"sync a nas:b --dryrun --patterns rclone": "sync a nas:b --set=compare=rclone --set=preserve.media_types=rclone --patterns rclone --dry-run",
+		"sync a nas:b --dryrun --patterns rclone": "sync a nas:b --set=compare=rclone --set=preserve.media_types=rclone --patterns rclone --dry-run --prune-dirs=false",
 		"s3 sync s3://a/x b --delete":             "sync s3://a/x/ b --delete --patterns=aws --prune-dirs=false --compare=aws",
 		"--region r s3 cp a s3://b/100%":          "copyto a s3://b/100%25?region=r --set=preserve.media_types=aws --compare=always",
 		"s3 cp d/a s3://b":                        "copyto d/a s3://b/a --set=preserve.media_types=aws --compare=always",
@@ -90,7 +91,7 @@ func TestTranslate(t *testing.T) {
 		"rm old:b/c --patterns rclone --config=":                             "rm old:b/c --patterns rclone --rclone-config=",
 		"rm old:b/c --patterns brigade":                                      "rm old:b/c --patterns brigade",
 		"RCLONE_CONFIG=same copy a nas:b":                                    "copy a nas:b",
-		"RCLONE_CONFIG=other copy old:b a --patterns rclone":                 "copy old:b a --patterns rclone --rclone-config=other",
+		"RCLONE_CONFIG=other copy old:b a --patterns rclone":                 "copy old:b a --set=compare=rclone --patterns rclone --rclone-config=other",
 
 		"mirror nas/a ./b":                       "copy nas:a ./b --patterns=mc --compare=missing",
 		"mirror --overwrite --remove nas/a/x /b": "sync nas:a/x/ /b --delete --patterns=mc --compare=default",
@@ -154,6 +155,25 @@ func TestIgnoredRcloneConfigCausesAWarning(t *testing.T) {
 	const line = "copy a old:b"
 	if _, warnings, err := translator(t)(line); !strings.Contains(warnings, "another server") || err != nil {
 		t.Errorf("Translate(%q) warns of %q and returns %v, want a warning about another server and no error", line, warnings, err)
+	}
+}
+
+func TestRemainingDifferencesCauseAWarning(t *testing.T) {
+	translate := translator(t)
+	for line, want := range map[string]struct{ markers, times bool }{
+		"copy nas:a nas:b --patterns rclone":                     {markers: true},
+		"sync nas:a b --patterns rclone":                         {markers: true},
+		"s3 sync s3://a s3://b":                                  {markers: true},
+		"s3 cp --recursive s3://a b":                             {markers: true, times: true},
+		"s3 cp s3://a/x b":                                       {times: true},
+		"copy nas:a b --patterns rclone --create-empty-src-dirs": {},
+		"s3 sync a s3://b":                                       {},
+		"copy nas:a b":                                           {},
+	} {
+		_, got, err := translate(line)
+		if err != nil || strings.Contains(got, "markers") != want.markers || strings.Contains(got, "mtime") != want.times {
+			t.Errorf("Translate(%q) warns of %q and returns %v, want the warnings %+v and no error", line, got, err, want)
+		}
 	}
 }
 

@@ -32,4 +32,15 @@ func TestChangedRcloneConfigStopsTheCommand(t *testing.T) {
 		_, errs := b.Run(exitcode.Usage, "sync", b.Src, "nas:bucket", "--patterns", "rclone")
 		output.Contains(t, settings, errs, "another server")
 	}
+
+	// The unknown flag ends each command before it sends a request.
+	for setting, want := range map[string]string{
+		"storage_class = REDUCED_REDUNDANCY": "preserve.storage_class",
+		"server_side_encryption = AES256":    "another value for sse",
+		"acl = public-read":                  "another value for acl",
+	} {
+		write(s3 + ":1\n" + setting + "\n")
+		_, errs := b.Run(exitcode.Usage, "copy", b.Src, "nas:bucket", "--patterns", "rclone", "--unheard-of")
+		output.Contains(t, setting, errs, want)
+	}
 }

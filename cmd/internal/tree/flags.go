@@ -35,7 +35,9 @@ func translateArgs(a *cli.Env, root *cobra.Command, args []string) ([]string, er
 		names, _ := a.UserRemotes().Names() // The command reports the error.
 		return slices.Contains(names, name)
 	}
-	env := compat.Env{Getenv: a.Getenv, IsRemote: isRemote, RcloneDisagrees: a.RcloneDisagrees}
+	env := compat.Env{
+		Getenv: a.Getenv, IsRemote: isRemote, RcloneDisagrees: a.RcloneDisagrees, RcloneSettings: a.RcloneSettings,
+	}
 	args, warnings, err := compat.Translate(root, env, args)
 	if unknown, ok := errors.AsType[*compat.UnknownFlagError](err); ok {
 		if near := nearestFlag(unknown.Command, strings.TrimLeft(unknown.Name, "-")); near != "" {
