@@ -1,10 +1,12 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -14,10 +16,12 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
 	"github.com/bucketbrigade/brigade/transfer/internal/move"
 	"github.com/bucketbrigade/brigade/transfer/limit"
+	"github.com/bucketbrigade/brigade/transfer/mediatype"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/xattr"
+	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
 // This file connects package move to the engine.
@@ -182,26 +186,29 @@ func (e moveEnv) TakesClaims(ctx context.Context, dst *store.Object) (bool, erro
 	if e.job.hasDirectories() {
 		return true, nil
 	}
-	features := bucketFeatures(ctx, e.job.DestinationBucket)
-	_, purges := e.job.Destination.(store.VersionRemover)
-	versioning := features&store.FeatureVersions != 0 // It may be suspended.
-	if features&store.FeatureRetention != 0 || dst.Features&store.FeatureVersions != 0 || versioning && !purges {
+	if _, locks := e.job.destinationKeeps(ctx); locks || dst.Features&store.FeatureRetention != 0 {
+		// A claim could be locked for years. Locks also keep the versioning from being turned off.
+		if dst.Features&(store.FeatureRetention|store.FeatureVersions) == 0 {
+			return false, move.ErrUnprotected
+		}
 		return false, nil
 	}
 	const trial = "\x00claim" // not the prefix of a directory
-	return e.job.Move.overlaps.check(ctx, e.job.Pass, trial, func() (bool, error) {
+	removable, err := e.job.Move.overlaps.check(ctx, e.job.Pass, trial, func() (bool, error) {
 		key := e.probeName(trial)
 		if err := e.requests.Retry(ctx, func() error { return e.PutClaim(ctx, key) }); err != nil {
 			return false, fmt.Errorf("write a temporary object to the destination: %w", err)
 		}
-		stored, statErr := e.requests.Destination().Stat(ctx, key)
-		versioned := stored.Features&store.FeatureVersions != 0
-		if err := e.removeProbe(ctx, key, versioning || versioned); err != nil && !versioned {
-			return false, fmt.Errorf("a move from a bucket must be able to delete its temporary objects "+
-				"(.brigade-*.tmp) at the destination: %w", err)
+		err := e.RemoveClaim(ctx, key)
+		if class := store.ClassOf(err); class == store.Auth || class == store.Permanent {
+			return false, nil // An error would not be cached.
 		}
-		return !versioned, statErr
+		return err == nil, err
 	})
+	if err == nil && !removable {
+		err = move.ErrClaimsStay
+	}
+	return removable, err
 }
 
 // PutClaim implements move.Env.
@@ -217,11 +224,42 @@ func (e moveEnv) PutClaim(ctx context.Context, key string) error {
 }
 
 // RemoveClaim implements move.Env.
-func (e moveEnv) RemoveClaim(ctx context.Context, key string) {
-	versioning := bucketFeatures(ctx, e.job.DestinationBucket)&store.FeatureVersions != 0
-	if err := e.removeProbe(ctx, key, versioning); err != nil && !request.IsAborted(err) {
+func (e moveEnv) RemoveClaim(ctx context.Context, key string) error {
+	gone, err := e.removeClaimVersions(ctx, key)
+	if !gone { // A claim that cannot be removed for good must at least not stop other moves.
+		err = cmp.Or(e.requests.Destination().Delete(ctx, key), err)
+	}
+	if err != nil && !request.IsAborted(err) {
 		e.engine.Log.Warn("failed to delete a temporary object", "job", e.job.ID, "task", e.task.ID, "key", key, "error", err)
 	}
+	return err
+}
+
+// removeClaimVersions removes a claim by its version IDs. It returns false and no error if the
+// destination has no versioning, or no way to remove a version.
+func (e moveEnv) removeClaimVersions(ctx context.Context, key string) (gone bool, err error) {
+	to := e.requests.Destination()
+	_, removes := to.Raw.(store.VersionRemover)
+	if mayKeep, _ := e.job.destinationKeeps(ctx); !mayKeep || !removes {
+		return false, nil
+	}
+	known := bucketFeatures(ctx, e.job.DestinationBucket)
+	err = e.requests.Retry(ctx, func() error {
+		claim, err := to.StatOnce(ctx, key)
+		if store.ClassOf(err) == store.NotFound { // A deletion would add a marker.
+			gone = true
+			return nil
+		}
+		if err != nil || (known|claim.Features)&store.FeatureVersions == 0 {
+			return err
+		}
+		err = to.Call(ctx, request.OpDelete, func(ctx context.Context) error {
+			return versions.RemoveTemporary(ctx, to.Raw, key)
+		})
+		gone = err == nil
+		return err
+	})
+	return gone, err
 }
 
 // SourceKeepsVersions implements move.Env.
@@ -271,6 +309,29 @@ func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, 
 	return lines, err
 }
 
+// InfersType implements move.Env.
+func (e moveEnv) InfersType(ctx context.Context, src, dst *store.Object) bool {
+	to := e.requests.Destination()
+	if src.Meta == nil || dst.Kind != store.KindObject || to.Raw.Abilities().Metadata {
+		return false
+	}
+	inferred, final := newCopier(*e.taskEnv, *src, dst, nil).meta.typeByName()
+	if !final {
+		// If the file cannot be read, its type counts as lost.
+		_ = to.Call(ctx, request.OpGet, func(ctx context.Context) error {
+			file, _, err := to.Raw.Open(ctx, dst.Key, store.OpenOptions{Length: -1})
+			if err != nil {
+				return err
+			}
+			defer file.Close()
+			head, err := io.ReadAll(io.LimitReader(file, mediatype.SniffLength))
+			inferred = mediatype.ByContent(head)
+			return err
+		})
+	}
+	return move.SameType(src.Meta.ContentType, inferred)
+}
+
 // lostAccess returns the owner and the permissions of a file as losses if its copy lacks them. A copy
 // does not report these, because the source still has them.
 func (b *metadataBuilder) lostAccess() (lost []store.Loss) {
@@ -289,7 +350,7 @@ func (b *metadataBuilder) lostAccess() (lost []store.Loss) {
 	if files, ok := b.job.Source.(store.FileSystem); ok {
 		if status, err := files.Status(b.src.Name()); err == nil {
 			lost = slices.Concat(lost, move.LostGroup(&status, copied), move.LostPermissions(status.Mode, copied),
-				move.LostPrivacy(b.job.Source, b.job.Destination, b.key, copied))
+				move.LostPrivacy(b.job.Source, b.job.Destination, b.key, &status, copied))
 		}
 	}
 	return lost

@@ -419,6 +419,84 @@ func TestMoveClaims(t *testing.T) {
 	})
 }
 
+// bucketWith is a bucket with fixed features.
+type bucketWith store.Features
+
+func (b bucketWith) BucketFeatures(context.Context) (store.Features, bool) {
+	return store.Features(b), false
+}
+
+// undeletableVersions is a destination whose credentials may not list or delete versions.
+type undeletableVersions struct {
+	*memStore
+	store.VersionRemover
+}
+
+func (undeletableVersions) AtVersion(string, string) store.Source { return nil }
+func (undeletableVersions) VersionState(context.Context) (store.VersionState, error) {
+	return store.VersionState{Enabled: true}, nil
+}
+
+func (undeletableVersions) ListVersions(context.Context, store.VersionQuery) (store.VersionPage, error) {
+	return store.VersionPage{}, memErr("list", "", store.Auth, "access denied")
+}
+
+func TestMoveToABucketWithVersions(t *testing.T) {
+	withCopy := func(m *moveBench, bucket, copied store.Features) {
+		m.job.DestinationBucket = bucketWith(bucket)
+		m.dst.set(moveKey, []byte(moveContent), func(o *store.Object) { o.Features = copied })
+		m.copy()
+	}
+	runMoveTest(t, "opposite move", func(m *moveBench) {
+		back := m.another(m.dst, m.src)
+		withCopy(m, store.FeatureVersions, store.FeatureVersions)
+		back.copy()
+		before(m.src, "delete", func() { back.wantKept("another move") })
+		m.wantMoved()
+	})
+	runMoveTest(t, "versions cannot be deleted", func(m *moveBench) {
+		m.job.Destination = undeletableVersions{memStore: m.dst}
+		withCopy(m, store.FeatureVersions, store.FeatureVersions)
+		m.wantKept("delete their versions")
+	})
+	runMoveTest(t, "locked copy", func(m *moveBench) {
+		withCopy(m, store.FeatureRetention, store.FeatureRetention)
+		if m.wantMoved(); m.dst.count("put") != 0 {
+			m.t.Errorf("the move wrote %d objects that might be locked, want none", m.dst.count("put"))
+		}
+	})
+	runMoveTest(t, "unprotected copy", func(m *moveBench) {
+		withCopy(m, store.FeatureRetention, 0)
+		m.wantKept("no lock")
+	})
+}
+
+func TestMoveToAFileKeepsOnlyUnusualTypes(t *testing.T) {
+	for kind, moved := range map[string]bool{
+		"text/plain": true, "text/plain; charset=UTF-8": true, "binary/octet-stream": true,
+		"text/plain; charset=gbk": false, "text/html": false,
+	} {
+		runMoveTest(t, kind, func(m *moveBench) {
+			m.dst.ab = newMemDisk().ab
+			m.src.set(moveKey, []byte(moveContent), func(o *store.Object) { o.Meta.ContentType = kind })
+			m.copy()
+			if moved {
+				m.wantMoved()
+			} else {
+				m.wantKept("the copy lacks: header")
+			}
+		})
+	}
+	runMoveTest(t, "another header", func(m *moveBench) {
+		m.dst.ab = newMemDisk().ab
+		m.src.set(moveKey, []byte(moveContent), func(o *store.Object) {
+			o.Meta.ContentType, o.Meta.CacheControl = "text/plain", "no-cache"
+		})
+		m.copy()
+		m.wantKept("the copy lacks: header")
+	})
+}
+
 func TestMoveObeysEdits(t *testing.T) {
 	runMoveTest(t, "filter", func(m *moveBench) {
 		m.copy()

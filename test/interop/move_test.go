@@ -56,7 +56,7 @@ func (s *scenario) move() {
 	move(s.peer, s.server, s.peer.url(other+"/"), third)
 	s.wantObjects(s.peer, other, "", nil)
 
-	move(s.server, s.server, third, back, "--accept-loss=all")
+	move(s.server, s.server, third, back)
 	s.wantObjects(s.server, s.bucket, "move/3/", nil)
 	got := maps.Clone(files)
 	for name := range got {
@@ -130,6 +130,25 @@ func (s *scenario) moveFromVersions() {
 		s.t.Errorf("the move exited with %d, want %d", code, exitcode.Failed)
 	}
 	s.wantObjects(s.server, bucket, "", map[string][]byte{"k": []byte("new")})
+}
+
+// moveToVersions runs an opposite move out of a bucket with versioning, which must keep the copy. No
+// version or delete marker of a claim may stay.
+func (s *scenario) moveToVersions() {
+	from, to := s.peer.NewBucket(s.t), s.server.NewBucket(s.t)
+	must(s.t, s.server.client.SetVersioning(s.t.Context(), to, account.Enabled))
+	s.put(s.peer, from, "k", "only", nil)
+	swapped := *s
+	swapped.server, swapped.peer = s.peer, s.server
+	finish := swapped.moveUpToDeletion(from, "", "k", s.server, s.server.url(to+"/"))
+	s.runBetween(s.server, s.peer, exitcode.Failed, "move", s.server.url(to+"/"), s.peer.url(from+"/"),
+		"--move-min-age=0s", "--accept-loss=all", "--state-dir="+s.t.TempDir())
+	if code := finish(); code != exitcode.OK {
+		s.t.Errorf("the move exited with %d, want %d", code, exitcode.OK)
+	}
+	if got, err := s.server.client.List(s.t.Context(), to); err != nil || len(got) != 1 || len(got["k"]) != 1 {
+		s.t.Errorf("the destination has the versions %+v (error: %v), want only one of k", got, err)
+	}
 }
 
 // moveOntoItself moves a prefix to itself under a second name of the server, which must not succeed.

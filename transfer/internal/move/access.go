@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -53,24 +54,24 @@ func LostPermissions(mode fs.FileMode, copied *store.FileStatus) []store.Loss {
 	return []store.Loss{{What: "permissions", Reason: fmt.Sprintf("the copy does not have the mode %v", mode)}}
 }
 
-// LostPrivacy returns a loss if only the directories of the source keep other users from reading a
-// file, and those above its copy do not. copied is nil for an object in a bucket. The directories
-// above the source's root do not count, or no file could leave a home directory.
-func LostPrivacy(source, destination store.Source, key string, copied *store.FileStatus) []store.Loss {
+// LostPrivacy returns a loss if a user may be able to read the copy of a file, but not the file,
+// given the modes, owners and groups of both and of their directories. copied is nil for an object in
+// a bucket. The directories above the source's root do not count, or no file could leave a home
+// directory.
+func LostPrivacy(source, destination store.Source, key string, file, copied *store.FileStatus) []store.Loss {
 	to, onDisk := destination.(store.PathBacked)
-	if copied == nil || !onDisk {
+	files, hasOwners := destination.(store.FileSystem)
+	if copied == nil || !onDisk || !hasOwners {
 		return nil
 	}
-	// These are the search bits of the group and of others, if they may read the copy.
-	readers, before := copied.Mode>>2&0o011, fs.FileMode(0o011)
+	before, after := accessPath{fileGate(file)}, accessPath{fileGate(copied)}
 	for dir := key; dir != ""; {
 		dir = parent(dir)
 		if status := dirStatus(source, dir); status != nil {
-			before &= status.Mode
+			before = append(before, gate{status.Owner, status.Mode})
 		}
 	}
-	readers &^= before
-	if readers == 0 {
+	if !opensUp(before, after) { // The directories above the copy can only keep more users out.
 		return nil
 	}
 	dir := filepath.Join(filepath.FromSlash(to.Place()), filepath.FromSlash(parent(key)))
@@ -78,12 +79,67 @@ func LostPrivacy(source, destination store.Source, key string, copied *store.Fil
 		dir = resolved
 	}
 	for below := ""; dir != below; below, dir = dir, filepath.Dir(dir) {
-		if info, err := os.Stat(dir); err == nil && info.Mode()&0o001 == 0 {
-			readers &= info.Mode()
+		if info, err := os.Stat(dir); err == nil {
+			owner, _ := files.DirOwner(info)
+			after = append(after, gate{owner, info.Mode()})
 		}
 	}
-	if readers == 0 {
+	if !opensUp(before, after) {
 		return nil
 	}
-	return []store.Loss{{What: "permissions", Reason: "the copy is in a directory that is open to more users"}}
+	return []store.Loss{{What: "permissions", Reason: "the copy or its directory is open to other users than the file"}}
+}
+
+// gate is a directory that a reader must search, or the file that it must read.
+type gate struct {
+	owner store.Owner
+	allow fs.FileMode // The bit 0o010 admits the group, and 0o001 admits other users.
+}
+
+func fileGate(file *store.FileStatus) gate { return gate{file.Owner, file.Mode >> 2} }
+
+// accessPath holds the gate of a file, followed by those of its directories.
+type accessPath []gate
+
+// admits reports whether a user with these groups passes every gate. An owner can change the mode,
+// and so always passes.
+func (p accessPath) admits(uid int, groups []int) bool {
+	for _, g := range p {
+		bit := fs.FileMode(0o001)
+		if slices.Contains(groups, g.owner.GID) {
+			bit = 0o010
+		}
+		if uid != g.owner.UID && g.allow&bit == 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// opensUp reports whether after may admit a user whom before does not. Root, the user who moves the
+// file and the file's owner do not count. The members of the groups are unknown, so it tries each
+// user with only the groups that after requires, and with one more, which before might shut out.
+func opensUp(before, after accessPath) bool {
+	const stranger = -2 // neither a user nor a group
+	owners := []store.Owner{{UID: stranger, GID: stranger}}
+	for _, g := range slices.Concat(before, after) {
+		owners = append(owners, g.owner)
+	}
+	for _, user := range owners {
+		if user.UID == 0 || user.UID == os.Geteuid() || user.UID == before[0].owner.UID {
+			continue
+		}
+		var groups []int
+		for _, g := range after {
+			if user.UID != g.owner.UID && g.allow&0o001 == 0 {
+				groups = append(groups, g.owner.GID)
+			}
+		}
+		for _, extra := range owners {
+			if all := append(slices.Clip(groups), extra.GID); after.admits(user.UID, all) && !before.admits(user.UID, all) {
+				return true
+			}
+		}
+	}
+	return false
 }

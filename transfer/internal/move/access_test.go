@@ -43,9 +43,35 @@ func TestLostPrivacy(t *testing.T) {
 		copied              fs.FileMode
 		lost                bool
 	}{{closed, "/", 0o644, true}, {closed, "/", 0o640, true}, {closed, "/", 0o600, false}, {closed, closed, 0o644, false}, {"/", "/", 0o644, false}} {
-		got := LostPrivacy(directory{path: c.source}, directory{path: c.destination}, "name", &store.FileStatus{Mode: c.copied})
+		file := &store.FileStatus{Mode: c.copied}
+		got := LostPrivacy(directory{path: c.source}, directory{path: c.destination}, "name", file, file)
 		if (got != nil) != c.lost {
 			t.Errorf("LostPrivacy(%s, %s, %v) = %v, want a loss: %v", c.source, c.destination, c.copied, got, c.lost)
+		}
+	}
+}
+
+func TestOpensUp(t *testing.T) {
+	me, other := os.Geteuid(), os.Geteuid()+5
+	dir := func(uid, gid int, mode fs.FileMode) gate { return gate{store.Owner{UID: uid, GID: gid}, mode} }
+	file := func(gid int, mode fs.FileMode) gate { return dir(me, gid, mode>>2) }
+	public := file(1, 0o644)
+	for name, c := range map[string]struct {
+		before, after accessPath
+		want          bool
+	}{
+		"directory of another group":  {accessPath{public, dir(me, 1, 0o750)}, accessPath{public, dir(me, 2, 0o750)}, true},
+		"directory of the same group": {accessPath{public, dir(me, 2, 0o750)}, accessPath{public, dir(me, 2, 0o750)}, false},
+		"directory of another owner":  {accessPath{public, dir(me, 1, 0o700)}, accessPath{public, dir(other, 1, 0o700)}, true},
+		"directory of the same owner": {accessPath{public, dir(other, 1, 0o700)}, accessPath{public, dir(other, 2, 0o700)}, false},
+		"file of another group":       {accessPath{file(1, 0o640)}, accessPath{file(2, 0o640), dir(me, 2, 0o755)}, true},
+		"that file, out of reach":     {accessPath{file(1, 0o640)}, accessPath{file(2, 0o640), dir(me, 2, 0o700)}, false},
+		"group that was shut out":     {accessPath{file(1, 0o604)}, accessPath{file(2, 0o604)}, true},
+		"public file":                 {accessPath{public}, accessPath{file(2, 0o644), dir(other, 2, 0o750)}, false},
+		"private file":                {accessPath{file(1, 0o600)}, accessPath{file(2, 0o600), dir(other, 2, 0o755)}, false},
+	} {
+		if got := opensUp(c.before, c.after); got != c.want {
+			t.Errorf("%s: opensUp(%v, %v) = %v, want %v", name, c.before, c.after, got, c.want)
 		}
 	}
 }

@@ -43,6 +43,14 @@ var (
 	errSlowChecks = &refusal{store.Transient, "the last checks before the deletion took too long"}
 )
 
+// These errors of Env.TakesClaims keep a source object, because another move could delete its copy.
+var (
+	ErrClaimsStay error = &refusal{store.Auth, "a move from a bucket must be able to delete its temporary objects " +
+		"(.brigade-*.tmp) at the destination, and with versioning to list and delete their versions"}
+	ErrUnprotected error = &refusal{text: "the destination might lock a temporary object, and the copy shows no lock " +
+		"or version that protects it from another move; copy the object and delete it yourself"}
+)
+
 // ClaimKey returns the key of the claim on an object. All releases must agree on it, and so must
 // isClaim in package file.
 func ClaimKey(key string) string {
@@ -112,5 +120,5 @@ func (m *mover) releaseClaim(ctx context.Context) {
 			return
 		}
 	}
-	m.env.RemoveClaim(ctx, ClaimKey(m.key))
+	_ = m.env.RemoveClaim(ctx, ClaimKey(m.key)) // It logs a failure, and the claim expires.
 }

@@ -80,19 +80,21 @@ type Env interface {
 	Find(ctx context.Context, s request.Store, key string) (*store.Object, error)
 	// Losses returns the properties of src that dst lacks, as lines for Record.Lost.
 	Losses(ctx context.Context, src, dst *store.Object) ([]string, error)
+	// InfersType reports whether dst is a file whose upload would get the Content-Type of src.
+	InfersType(ctx context.Context, src, dst *store.Object) bool
 	// SharesDirectory reports whether a directory of the destination, which is "" or ends in "/",
 	// is part of the source under another name.
 	SharesDirectory(ctx context.Context, dir string) (bool, error)
 	// Nested reports whether the root of either side is inside the other under another name. key
 	// is that of any source object.
 	Nested(ctx context.Context, key string) (bool, error)
-	// TakesClaims reports whether the copy dst gets a claim. It gets none if the destination would
-	// keep its version after a deletion.
+	// TakesClaims reports whether the copy dst gets a claim. It gets none if the claim might be locked
+	// and no deletion can destroy dst. An error means that the source object must stay.
 	TakesClaims(ctx context.Context, dst *store.Object) (bool, error)
 	// PutClaim writes a temporary object to the destination, without retries.
 	PutClaim(ctx context.Context, key string) error
-	// RemoveClaim deletes that object, and logs a failure.
-	RemoveClaim(ctx context.Context, key string)
+	// RemoveClaim deletes that object with its versions, and logs a failure.
+	RemoveClaim(ctx context.Context, key string) error
 	// SourceKeepsVersions reports whether the source is known to have versioning.
 	SourceKeepsVersions(ctx context.Context) bool
 }
@@ -162,6 +164,7 @@ var (
 	errSourceChanged = &refusal{store.Changed, "the source object has changed since it was copied"}
 	errCopyChanged   = &refusal{store.Changed, "the destination object changed after it was compared"}
 	errNoCopy        = &refusal{store.Changed, "the copy is no longer at the destination"}
+	errBothGone      = &refusal{store.Changed, "neither side has the object now; look for an older version or another move"}
 	errSameObject    = &refusal{"", "the source and the destination overlap under another name"}
 	errSameFile      = &refusal{"", "the source and the destination are the same file, through a link or a mount"}
 	errDiffers       = &refusal{store.Mismatch, "the destination object has different content; the next pass copies it again"}
@@ -193,6 +196,8 @@ func (m *mover) run(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("destination: %w", err)
+	case dst == nil && src == nil:
+		return errBothGone
 	case dst == nil:
 		return errNoCopy
 	case src == nil:

@@ -56,10 +56,14 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 	if err != nil {
 		return fmt.Errorf("compare the properties: %w", err)
 	}
+	all := slices.Concat(lost, m.copied.Lost)
+	if slices.ContainsFunc(all, isTypeLoss) && m.env.InfersType(ctx, src, dst) {
+		all, lost = slices.DeleteFunc(all, isTypeLoss), slices.DeleteFunc(lost, isTypeLoss)
+	}
 	if len(m.copied.Lost) == 0 { // Otherwise the object already counts as lossy.
 		m.result.Lost = lost
 	}
-	rejected := m.Options.Rejected(slices.Concat(lost, m.copied.Lost))
+	rejected := m.Options.Rejected(all)
 	if len(rejected) == 0 {
 		return nil
 	}
@@ -71,6 +75,19 @@ func (m *mover) checkProperties(ctx context.Context, src, dst *store.Object) err
 	}
 	return &refusal{text: fmt.Sprintf("the copy lacks: %s; preserve that, or accept the loss with --accept-loss (move.accept_loss)",
 		strings.Join(record.LossKinds(rejected), ", "))}
+}
+
+// isTypeLoss reports whether a line of Record.Lost refers to the Content-Type.
+func isTypeLoss(line string) bool {
+	return strings.HasPrefix(line, store.Loss{What: "header", Name: "Content-Type"}.String())
+}
+
+// SameType reports whether two values of Content-Type differ at most in charset=utf-8.
+func SameType(a, b string) bool {
+	plain := func(text string) string {
+		return strings.TrimSuffix(strings.ToLower(strings.ReplaceAll(text, " ", "")), ";charset=utf-8")
+	}
+	return plain(a) == plain(b)
 }
 
 // checkContent returns an error unless a checksum or the content itself shows that the objects are
