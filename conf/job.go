@@ -68,6 +68,7 @@ type Filter struct {
 	MinSize          int64     // in bytes
 	KeysFrom         string    // path or URL of a key list; empty means all keys
 	KeysRequired     bool      // a pass fails if the source lacks a key in the list
+	NoDirMarkers     bool      // directory markers are filtered out
 
 	Rules          []string // see fsm.FilterSpec
 	MaxSize        *int64   // in bytes; nil means no limit

@@ -42,6 +42,11 @@ func keyTable() []key {
 		fieldKey("filter.max_size", func(j *Job) **int64 { return &j.Filter.MaxSize }, orOff(value.maxSize)),
 		fieldKey("filter.min_age", func(j *Job) *fsm.Age { return &j.Filter.MinAge }, value.age),
 		fieldKey("filter.max_age", func(j *Job) *fsm.Age { return &j.Filter.MaxAge }, value.age),
+		{path: "filter.dir_markers", set: func(j *Job, v value) *problem {
+			selected, bad := v.boolean()
+			j.Filter.NoDirMarkers = !selected
+			return bad
+		}},
 		fieldKey("filter.keys_from", func(j *Job) *string { return &j.Filter.KeysFrom }, textOf("the path or URL of a key list")),
 		fieldKey("filter.keys_required", func(j *Job) *bool { return &j.Filter.KeysRequired }, value.boolean),
 		enumKey("compare", func(j *Job) *string { return &j.Compare }, "default", "always", "missing", "size", "mtime", "etag", "checksum", "aws", "rclone"),
@@ -56,7 +61,7 @@ func keyTable() []key {
 		fieldKey("preserve.acl", func(j *Job) *bool { return &j.Preserve.ACL }, value.boolean),
 		fieldKey("preserve.storage_class", func(j *Job) *string { return &j.Preserve.StorageClass }, value.storageClass),
 		fieldKey("preserve.encryption", func(j *Job) *bool { return &j.Preserve.Encryption }, value.boolean),
-		defaultedEnumKey("preserve.mtime", func(j *Job) *string { return &j.Preserve.MTime }, "auto", "always"),
+		defaultedEnumKey("preserve.mtime", func(j *Job) *string { return &j.Preserve.MTime }, "auto", "always", "upload"),
 		fieldKey("preserve.md5", func(j *Job) *bool { return &j.Preserve.MD5 }, value.boolean),
 		fieldKey("preserve.owner", func(j *Job) *bool { return &j.Preserve.Owner }, value.boolean),
 		fieldKey("preserve.hard_links", func(j *Job) *bool { return &j.Preserve.HardLinks }, value.boolean),

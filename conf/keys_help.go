@@ -72,6 +72,8 @@ func KeyHelps() []KeyHelp {
 			"Select only objects that are at least this old when the pass starts."},
 		{"filter.max_age", "age", "off", "", "7d",
 			"Select only objects that are at most this old when the pass starts."},
+		{"filter.dir_markers", "boolean", "true", "", "false",
+			"Select directory markers, which are empty objects whose key ends in a slash."},
 		{"filter.keys_from", "URL or path", "", none, "keys.txt",
 			"Select only the keys in this list, instead of listing the source."},
 		{"filter.keys_required", "boolean", "false", "", "true",
@@ -100,7 +102,8 @@ func KeyHelps() []KeyHelp {
 			"Request the same kind of server-side encryption as at the source, with the destination's default key."},
 		{"preserve.mtime", "", "auto", "", "always",
 			"When to record the modification time in user metadata. `auto` records it if the source is a file " +
-				"system or the listings have no comparable checksum."},
+				"system or the listings have no comparable checksum. `upload` is like `auto`, but a " +
+				"downloaded file gets its object's upload time instead of the recorded time."},
 		{"preserve.md5", "boolean", "false", "", "true",
 			"Record the content's MD5 in the user metadata `md5chksum`, as rclone does."},
 		{"preserve.owner", "boolean", "false", "", "true",

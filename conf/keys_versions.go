@@ -58,6 +58,7 @@ func (j *Job) checkVersions() error {
 		conflict{"filter.max_size", f.MaxSize != nil, whole},
 		conflict{"filter.min_age", f.MinAge != fsm.Age{}, whole},
 		conflict{"filter.max_age", f.MaxAge != fsm.Age{}, whole},
+		conflict{"filter.dir_markers", f.NoDirMarkers, "select keys with filter.exclude instead"},
 		conflict{"filter.keys_from", f.KeysFrom != "" || j.List != "", "select keys with filter.include instead"},
 		conflict{"archived", j.Archived == "restore", "restore the archived versions first"},
 		conflict{"compare", j.Compare != "default" && j.Compare != "rclone", "histories are compared version by version"},

@@ -99,6 +99,9 @@ func checkSpecLevel(level int, c Command) error {
 	if level < 3 && json.Unmarshal(text, spec) == nil && (spec.Compare == "aws" || spec.Compare == "rclone") {
 		return &LevelError{"compare: " + spec.Compare, 3, level}
 	}
+	if level < 3 && spec.Preserve.MTime == "upload" { // Older nodes would give files the recorded time.
+		return &LevelError{"preserve.mtime: upload", 3, level}
+	}
 	return nil
 }
 

@@ -116,6 +116,8 @@ type FilterSpec struct {
 	MaxAge  Age      `json:"max_age,omitzero" level:"2"`   // older objects are filtered
 	// KeysRequired makes a pass fail if the source lacks a key in KeysFrom.
 	KeysRequired bool `json:"keys_required,omitempty" level:"3"`
+	// NoDirMarkers filters out directory markers.
+	NoDirMarkers bool `json:"no_dir_markers,omitempty" level:"3"`
 
 	// Patterns names the tool whose meaning Include, Exclude and Rules have. "" is Brigade.
 	Patterns string `json:"patterns,omitempty" level:"3"`
@@ -172,7 +174,7 @@ type Preserve struct {
 	// "default".
 	StorageClass string `json:"storage_class,omitempty"`
 	Encryption   bool   `json:"encryption,omitempty"`
-	MTime        string `json:"mtime,omitempty"` // always, or "" for auto
+	MTime        string `json:"mtime,omitempty"` // always, upload, or "" for auto
 	MD5          bool   `json:"md5,omitempty"`
 	Owner        bool   `json:"owner,omitempty" level:"1"` // whether to preserve the numeric owner of files
 	// NoContentType prevents a Content-Type from being set on objects that have none at the source.

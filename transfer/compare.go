@@ -361,7 +361,7 @@ func (e *taskEnv) compareObjects(ctx context.Context, src, dst *store.Object) (c
 	if compare.SameTime(full.ModTime, src.ModTime, compare.UnitOf(e.job.Source)) {
 		full.ModTime = src.ModTime // the time in the listing may be more precise
 	}
-	want, recorded := compare.RecordedTime(full.Meta)
+	want, recorded := e.job.recordedSourceTime(&full)
 	if recorded {
 		unit = time.Nanosecond
 	} else {

@@ -44,7 +44,7 @@ func joinDiffs(found []string) string {
 // timeDiffs compares the modification times of the content. A copy between object stores may have
 // no recorded time, in which case the destination object only has to be newer than the source.
 func (job *Job) timeDiffs(src, dst *store.Object) []string {
-	want, recorded := compare.RecordedTime(src.Meta)
+	want, recorded := job.recordedSourceTime(src)
 	unit := time.Nanosecond
 	if !recorded {
 		want, unit = src.ModTime, compare.UnitOf(job.Source)

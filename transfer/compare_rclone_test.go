@@ -51,3 +51,26 @@ func TestCompareRcloneKeepsAFileOfEqualSizeAndTime(t *testing.T) {
 		}
 	}
 }
+
+func TestUploadTimeReplacesTheRecordedTimeOfADownload(t *testing.T) {
+	for _, upload := range []bool{false, true} {
+		src, dst := newMemStore(), newMemDisk()
+		o := src.set("key", []byte("new"), func(o *store.Object) {
+			o.Meta = &store.Metadata{User: map[string]string{store.MTimeKey: "900000000"}}
+		})
+		b := newBench(t, src, dst)
+		b.job.Keep.UploadTime = upload
+		b.pass()
+		want := time.Unix(9e8, 0)
+		if upload {
+			want = o.ModTime
+		}
+		file := dst.objects["key"].Object
+		if file.ModTime.Unix() != want.Unix() {
+			t.Errorf("with UploadTime %v, the file has the time %v, want %v", upload, file.ModTime, want)
+		}
+		if diffs := b.job.timeDiffs(&o, &file); diffs != nil {
+			t.Errorf("with UploadTime %v, timeDiffs = %q, want none", upload, diffs)
+		}
+	}
+}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
-	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/hardlink"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -377,15 +376,6 @@ func (c *copier) result(err error) Result {
 		r.Outcome, r.Err = record.Failed, err
 	}
 	return r
-}
-
-// modTime returns the modification time of the content: the time recorded in the source's metadata
-// if there is one, and otherwise the source object's ModTime.
-func (c *copyState) modTime() time.Time {
-	if t, ok := compare.RecordedTime(c.src.Meta); ok {
-		return t
-	}
-	return c.src.ModTime
 }
 
 // checkGuard runs the copy's guard, if it has one.

@@ -53,7 +53,8 @@ type metadataBuilder struct {
 // The modification time is recorded in the metadata if the listings will not be comparable, or if
 // the source has exact modification times. A time that is already in the source's metadata is kept.
 func (b *metadataBuilder) putOptions(comparable bool, content []byte) store.PutOptions {
-	opts := store.PutOptions{ModTime: b.modTime(), Task: b.task.ID, BeforeCommit: b.lease.Check, Kind: b.src.Kind, Meta: b.sourceMetadata()}
+	modTime, _ := b.job.contentTime(&b.src)
+	opts := store.PutOptions{ModTime: modTime, Task: b.task.ID, BeforeCommit: b.lease.Check, Kind: b.src.Kind, Meta: b.sourceMetadata()}
 	if b.beforeCommit != nil {
 		opts.BeforeCommit = b.beforeCommit
 	}
@@ -251,6 +252,8 @@ type Preserve struct {
 	Redirects   bool // keep website redirects
 	// MediaTypes is "rclone" or "aws" to infer a Content-Type as that tool does, or "".
 	MediaTypes string
+	// UploadTime gives a file the upload time of its object, even if the metadata records another time.
+	UploadTime bool
 	// Refresh updates the tags of unchanged objects if Tags is set, copies objects whose headers have
 	// changed, and releases the legal holds that the source has released.
 	Refresh bool
@@ -429,7 +432,7 @@ func sortedKeys(m map[string]string) []string {
 
 // lostTime returns a loss if the destination file system could not store the modification time.
 func (b *metadataBuilder) lostTime(dst *store.Object) []store.Loss {
-	want := b.modTime()
+	want, _ := b.job.contentTime(&b.src)
 	if !b.job.Destination.Abilities().KeepsModTime() || dst.Kind != store.KindObject || want.IsZero() || want.Sub(dst.ModTime).Abs() <= compare.CoarsestTime {
 		return nil
 	}

@@ -282,9 +282,17 @@ func (t *taskRun) checkNewer(ctx context.Context, listed, dst *store.Object, fai
 			"the destination, or exclude it to keep it")}
 }
 
+// recordedSourceTime returns the time in the metadata of src, unless the job ignores it.
+func (job *Job) recordedSourceTime(src *store.Object) (time.Time, bool) {
+	if job.Keep.UploadTime && job.Destination.Abilities().KeepsModTime() {
+		return time.Time{}, false
+	}
+	return compare.RecordedTime(src.Meta)
+}
+
 // contentTime returns the modification time that a copy of src gets, and its precision.
 func (job *Job) contentTime(src *store.Object) (at time.Time, unit time.Duration) {
-	if at, recorded := compare.RecordedTime(src.Meta); recorded {
+	if at, recorded := job.recordedSourceTime(src); recorded {
 		return at, time.Nanosecond
 	}
 	return src.ModTime, compare.UnitOf(job.Source)

@@ -207,7 +207,8 @@ func (v verifier) matchesDestination(ctx context.Context, now *store.Object) (by
 	if equal, known, by := src.Sums.Match(now.Sums); known {
 		return by, equal, nil
 	}
-	if !v.job.copiedTime(now, v.modTime(), compare.UnitOf(v.job.Source)) {
+	want, _ := v.job.contentTime(&v.src)
+	if !v.job.copiedTime(now, want, compare.UnitOf(v.job.Source)) {
 		return "", false, nil
 	}
 	if v.job.Verify != "checksum" {

@@ -59,6 +59,8 @@ type filterDescription struct {
 	MinAge  string     `json:"min_age,omitempty"`
 	MaxAge  string     `json:"max_age,omitempty"`
 
+	DirMarkers *bool `json:"dir_markers,omitempty"` // nil means true
+
 	KeysFrom     string `json:"keys_from,omitempty"`
 	KeysRequired bool   `json:"keys_required,omitempty"`
 
@@ -121,6 +123,9 @@ func Describe(spec fsm.Spec) Description {
 		Preserve: describePreserve(spec.Preserve), Schedule: describeSchedule(spec.Schedule), StopAfter: describeStop(spec.StopAfter), List: ListReference(spec.List),
 	}
 	d.Watch = describeWatch(spec.Watch)
+	if spec.Filter.NoDirMarkers {
+		d.Filter.DirMarkers = new(bool)
+	}
 	if d.Delete.Trash != "" {
 		d.Delete.Mode = cmp.Or(d.Delete.Mode, conf.DeleteOff)
 	}

@@ -118,7 +118,7 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 func preserveOf(p fsm.Preserve) transfer.Preserve {
 	k := transfer.Preserve{Tags: p.Tags, Access: p.ACL, Encryption: p.Encryption, AlwaysMTime: p.MTime == "always", MD5: p.MD5, Owner: p.Owner,
 		ContentType: !p.NoContentType, HardLinks: p.HardLinks, Xattrs: p.Xattrs, DirTimes: p.DirTimes, Redirects: p.Redirects, Refresh: p.Refresh,
-		MediaTypes: p.MediaTypes}
+		MediaTypes: p.MediaTypes, UploadTime: p.MTime == "upload"}
 	switch p.StorageClass {
 	case "", conf.ClassDefault:
 	case conf.ClassKeep:
@@ -154,6 +154,7 @@ func filterOf(spec *fsm.Spec) (*filter.Filter, error) {
 	}
 	limits := &spec.Filter
 	f.MinSize, f.MaxSize, f.MinAge, f.MaxAge = limits.MinSize, limits.MaxSize, ageOf(limits.MinAge), ageOf(limits.MaxAge)
+	f.NoDirMarkers = limits.NoDirMarkers
 	if limits.Since != 0 {
 		f.Since = time.Unix(0, limits.Since)
 	}

@@ -101,6 +101,8 @@ var leftOut = map[string]string{
 	"filter.ignore_case":        noDialects,
 	"filter.typed_rules":        noDialects,
 	"filter.exclude_if_present": "the trees have no marker files",
+	"filter.dir_markers":        "the trees have no directory markers",
+	"preserve.mtime=upload":     "the model expects files to get the recorded time",
 	"list":                      noList,
 	"source.sse_c_key":          noTLS,
 	"destination.sse_c_key":     noTLS,

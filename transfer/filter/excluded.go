@@ -3,13 +3,13 @@ package filter
 import "github.com/bucketbrigade/brigade/transfer/store"
 
 // Scope returns the part of the filter that still protects destination objects when a job deletes
-// the objects that it excludes: Since, and the trash and backup directories. Since belongs to it
-// because it makes a run incremental, and does not mean that older objects are unwanted.
+// the objects that it excludes: Since, NoDirMarkers, and the trash and backup directories. Since
+// belongs to it because it makes a run incremental, and does not mean that older objects are unwanted.
 func (f *Filter) Scope() *Filter {
 	if f == nil {
 		return nil
 	}
-	return &Filter{Since: f.Since, Reserved: f.Reserved}
+	return &Filter{Since: f.Since, NoDirMarkers: f.NoDirMarkers, Reserved: f.Reserved}
 }
 
 // Rejects reports whether a source object is within the filter's Scope, and is excluded by its key,

@@ -29,6 +29,7 @@ type Filter struct {
 	MinSize          int64     // excludes smaller objects; in bytes
 	MaxSize          *int64    // excludes larger objects; in bytes; nil means no limit
 	Rules            []Rule
+	NoDirMarkers     bool // excludes directory markers
 
 	List   *List  // the patterns in the dialects of other tools; may be nil
 	Marked Marked // the source directories that a marker file excludes
@@ -59,7 +60,7 @@ type Filter struct {
 	usedRules indexSet // like used, for Rules
 }
 
-// MayExclude reports whether the filter can exclude any object.
+// MayExclude reports whether the filter can exclude any object other than a directory marker.
 func (f *Filter) MayExclude() bool {
 	return f != nil && (len(f.Include)+len(f.Exclude)+len(f.Rules)+len(f.Marked) > 0 || f.List != nil ||
 		f.MinSize > 0 || f.MaxSize != nil || f.LimitsTime())
@@ -73,7 +74,7 @@ func (f *Filter) Reason(o *store.Object) string {
 	return f.boundsReason(o)
 }
 
-// boundsReason is like Reason, but considers only the modification time and the size.
+// boundsReason is like Reason, but considers only the kind, modification time and size.
 func (f *Filter) boundsReason(o *store.Object) string {
 	if reason := f.TimeProtectReason(o.ModTime); reason != "" {
 		return reason

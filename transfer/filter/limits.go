@@ -55,8 +55,11 @@ func (f *Filter) TooYoung(mtime, start time.Time) bool {
 	return f != nil && f.MinAge.isSet() && mtime.After(f.MinAge.cutoff(start))
 }
 
-// LimitReason is like Reason, but considers only MinAge, MaxAge and MaxSize.
+// LimitReason is like Reason, but considers only MinAge, MaxAge, MaxSize and NoDirMarkers.
 func (f *Filter) LimitReason(o *store.Object) string {
+	if f.NoDirMarkers && o.Kind == store.KindDir {
+		return "directory marker"
+	}
 	return cmp.Or(f.maxSizeReason(o), f.ageReason(o.ModTime))
 }
 

@@ -60,3 +60,20 @@ func TestLimitsIncludeTheirBounds(t *testing.T) {
 		}
 	}
 }
+
+func TestNoDirMarkersExcludesAndProtectsOnlyMarkers(t *testing.T) {
+	f := &Filter{NoDirMarkers: true}
+	for o, want := range map[*store.Object]bool{
+		{Key: "a/", Kind: store.KindDir}:             true,
+		{Key: "a/b", Kind: store.KindObject}:         false,
+		{Key: "c/", Kind: store.KindObject, Size: 1}: false,
+	} {
+		for name, reason := range map[string]string{
+			"SourceReason": f.SourceReason(o), "ProtectReason": f.ProtectReason(o), "Scope().ProtectReason": f.Scope().ProtectReason(o),
+		} {
+			if (reason != "") != want {
+				t.Errorf("%s(%q) = %q, want excluded: %v", name, o.Key, reason, want)
+			}
+		}
+	}
+}

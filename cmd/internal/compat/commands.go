@@ -227,30 +227,29 @@ func (l *line) checkRcloneSettings(name string, written bool) error {
 	return nil
 }
 
-// matchTransfers makes a command that involves a bucket behave as in rclone or aws-cli, and warns of
-// the differences that no job key removes. A --set of the user comes later, and overrides the ones
-// added here.
+// matchTransfers makes a command that involves a bucket behave as in rclone or aws-cli. A --set of
+// the user comes later, and overrides the ones added here.
 func (l *line) matchTransfers(command string) {
-	transfers := slices.Contains([]string{"copy", "copyto", "sync", "move", "moveto"}, command) && len(l.places) == 2
-	if !transfers || l.tool&(Rclone|AWS) == 0 || isLocal(l.places[0]) && isLocal(l.places[1]) {
+	applies := slices.Contains([]string{"copy", "copyto", "sync", "move", "moveto", "check"}, command) && len(l.places) == 2
+	if !applies || l.tool&(Rclone|AWS) == 0 || isLocal(l.places[0]) && isLocal(l.places[1]) {
 		return
 	}
 	upload, download := isLocal(l.places[0]), isLocal(l.places[1])
+	single := command == "copyto" || command == "moveto"
+	if !upload && !single && !slices.ContainsFunc([]string{"empty-dirs", "versions", "preset"}, l.has) {
+		l.setDefault("filter.dir_markers=false")
+	}
+	if command == "check" {
+		return
+	}
 	if upload {
 		l.setDefault("preserve.media_types=" + l.tool.dialect())
 	}
 	if _, given := l.own["prune-dirs"]; !given && l.tool == Rclone && command == "sync" && !download {
 		l.add("--prune-dirs=false") // rclone leaves directory markers alone.
 	}
-	var differences []string
-	if !upload && command != "copyto" && command != "moveto" && !l.has("empty-dirs") {
-		differences = append(differences, "transfers directory markers (empty objects named DIR/)")
-	}
 	if l.tool == AWS && download {
-		differences = append(differences, "dates a file by its object's mtime metadata, if there is any")
-	}
-	if differences != nil {
-		l.warnings = append(l.warnings, fmt.Sprintf("unlike %s, Brigade %s", l.tool, strings.Join(differences, " and ")))
+		l.setDefault("preserve.mtime=upload")
 	}
 	if l.tool == Rclone && l.compare == "" && !l.has("compare") && !l.has("checksum") {
 		l.setDefault("compare=rclone")

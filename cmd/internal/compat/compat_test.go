@@ -70,17 +70,17 @@ func TestTranslate(t *testing.T) {
 		"BRIGADE_PATTERNS=aws sync job.yaml":      "sync job.yaml",
 		"sync a s3://b --profile p":               "copy a s3://b?profile=p --compare=aws",
 		"sync a nas:b --dryrun --patterns rclone": "sync a nas:b --set=compare=rclone --set=preserve.media_types=rclone --patterns rclone --dry-run --prune-dirs=false",
-		"s3 sync s3://a/x b --delete":             "sync s3://a/x/ b --delete --patterns=aws --prune-dirs=false --compare=aws",
+		"s3 sync s3://a/x b --delete":             "sync s3://a/x/ b --set=preserve.mtime=upload --set=filter.dir_markers=false --delete --patterns=aws --prune-dirs=false --compare=aws",
 		"--region r s3 cp a s3://b/100%":          "copyto a s3://b/100%25?region=r --set=preserve.media_types=aws --compare=always",
 		"s3 cp d/a s3://b":                        "copyto d/a s3://b/a --set=preserve.media_types=aws --compare=always",
-		"s3 cp s3://a/x%y .":                      "copyto s3://a/x%25y ./x%y --compare=always",
+		"s3 cp s3://a/x%y .":                      "copyto s3://a/x%25y ./x%y --set=preserve.mtime=upload --compare=always",
 		"s3 cp s3://a/x -":                        "cat s3://a/x",
-		"s3 cp s3://a/x b --recursive":            "copy s3://a/x/ b --patterns=aws --compare=always",
+		"s3 cp s3://a/x b --recursive":            "copy s3://a/x/ b --set=preserve.mtime=upload --set=filter.dir_markers=false --patterns=aws --compare=always",
 		"mv s3://a/x s3://b/":                     "moveto s3://a/x s3://b/x",
-		"s3 mv s3://a/x b --recursive":            "move s3://a/x/ b --patterns=aws --overwrite",
+		"s3 mv s3://a/x b --recursive":            "move s3://a/x/ b --set=preserve.mtime=upload --set=filter.dir_markers=false --patterns=aws --overwrite",
 		"s3 rm s3://a/x --recursive":              "rm s3://a/x/ --recursive --patterns=aws",
 
-		"s3 sync s3://a b --exact-timestamps":                    "copy s3://a b --patterns=aws",
+		"s3 sync s3://a b --exact-timestamps":                    "copy s3://a b --set=preserve.mtime=upload --set=filter.dir_markers=false --patterns=aws",
 		"copy a nas:b --cache-control x":                         "copy a nas:b --cache-control x",
 		"BRIGADE_PATTERNS=rclone copy a nas:b --cache-control x": "copy a nas:b --set=compare=rclone --set=preserve.media_types=rclone --set=set.only_copied=true --cache-control x",
 		"sync a b -u -I":                        "sync a b --compare=always",
@@ -91,7 +91,7 @@ func TestTranslate(t *testing.T) {
 		"rm old:b/c --patterns rclone --config=":                             "rm old:b/c --patterns rclone --rclone-config=",
 		"rm old:b/c --patterns brigade":                                      "rm old:b/c --patterns brigade",
 		"RCLONE_CONFIG=same copy a nas:b":                                    "copy a nas:b",
-		"RCLONE_CONFIG=other copy old:b a --patterns rclone":                 "copy old:b a --set=compare=rclone --patterns rclone --rclone-config=other",
+		"RCLONE_CONFIG=other copy old:b a --patterns rclone":                 "copy old:b a --set=compare=rclone --set=filter.dir_markers=false --patterns rclone --rclone-config=other",
 
 		"mirror nas/a ./b":                       "copy nas:a ./b --patterns=mc --compare=missing",
 		"mirror --overwrite --remove nas/a/x /b": "sync nas:a/x/ /b --delete --patterns=mc --compare=default",
@@ -158,7 +158,7 @@ func TestIgnoredRcloneConfigCausesAWarning(t *testing.T) {
 	}
 }
 
-func TestRemainingDifferencesCauseAWarning(t *testing.T) {
+func TestLinesThatReadABucketSetJobKeys(t *testing.T) {
 	translate := translator(t)
 	for line, want := range map[string]struct{ markers, times bool }{
 		"copy nas:a nas:b --patterns rclone":                     {markers: true},
@@ -167,12 +167,14 @@ func TestRemainingDifferencesCauseAWarning(t *testing.T) {
 		"s3 cp --recursive s3://a b":                             {markers: true, times: true},
 		"s3 cp s3://a/x b":                                       {times: true},
 		"copy nas:a b --patterns rclone --create-empty-src-dirs": {},
+		"check nas:a b --patterns rclone":                        {markers: true},
 		"s3 sync a s3://b":                                       {},
 		"copy nas:a b":                                           {},
 	} {
-		_, got, err := translate(line)
-		if err != nil || strings.Contains(got, "markers") != want.markers || strings.Contains(got, "mtime") != want.times {
-			t.Errorf("Translate(%q) warns of %q and returns %v, want the warnings %+v and no error", line, got, err, want)
+		got, warnings, err := translate(line)
+		markers, times := slices.Contains(got, "--set=filter.dir_markers=false"), slices.Contains(got, "--set=preserve.mtime=upload")
+		if err != nil || warnings != "" || markers != want.markers || times != want.times {
+			t.Errorf("Translate(%q) = %q, %q, %v, want the keys %+v, no warning and no error", line, got, warnings, err, want)
 		}
 	}
 }
