@@ -230,8 +230,8 @@ func (l *line) checkRcloneSettings(name string, written bool) error {
 // matchTransfers makes a command that involves a bucket behave as in rclone or aws-cli. A --set of
 // the user comes later, and overrides the ones added here.
 func (l *line) matchTransfers(command string) {
-	applies := slices.Contains([]string{"copy", "copyto", "sync", "move", "moveto", "check"}, command) && len(l.places) == 2
-	if !applies || l.tool&(Rclone|AWS) == 0 || isLocal(l.places[0]) && isLocal(l.places[1]) {
+	applies := slices.Contains([]string{"copy", "copyto", "sync", "move", "moveto", "check"}, command)
+	if !applies || len(l.places) != 2 || l.tool&(Rclone|AWS) == 0 || isLocal(l.places[0]) && isLocal(l.places[1]) {
 		return
 	}
 	upload, download := isLocal(l.places[0]), isLocal(l.places[1])

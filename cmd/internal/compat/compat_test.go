@@ -172,7 +172,8 @@ func TestLinesThatReadABucketSetJobKeys(t *testing.T) {
 		"copy nas:a b":                                           {},
 	} {
 		got, warnings, err := translate(line)
-		markers, times := slices.Contains(got, "--set=filter.dir_markers=false"), slices.Contains(got, "--set=preserve.mtime=upload")
+		markers := slices.Contains(got, "--set=filter.dir_markers=false")
+		times := slices.Contains(got, "--set=preserve.mtime=upload")
 		if err != nil || warnings != "" || markers != want.markers || times != want.times {
 			t.Errorf("Translate(%q) = %q, %q, %v, want the keys %+v, no warning and no error", line, got, warnings, err, want)
 		}
