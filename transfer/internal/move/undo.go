@@ -38,7 +38,7 @@ func (m *mover) checkDeletion(ctx context.Context, src *store.Object) error {
 	}
 	remover, ok := m.source.Raw.(store.VersionRemover)
 	if !ok || marker == "" {
-		return &refusal{text: problem + "; neither side has it now, so look for an older version or another move"}
+		return &refusal{text: problem + "; neither side had it after the deletion, so check both sides and their older versions"}
 	}
 	err = m.callSource(ctx, func(ctx context.Context) error { return remover.RemoveVersion(ctx, m.key, marker) })
 	if err != nil {
