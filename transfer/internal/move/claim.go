@@ -16,12 +16,12 @@ import (
 // a temporary object beside a copy, and means that a deletion depends on that copy. Its name follows
 // from the last element of the key, so it is the same under any root and any name of the server.
 //
-// A move claims its copy, looks for a claim on its source object, confirms the copy, and deletes.
+// A move claims its copy, checks for a claim on its source object, confirms the copy, and deletes.
 // Each move writes before it reads, so at least one in a cycle sees a claim and keeps its object.
-// A claim may also appear after the move has looked. The move then keeps its own claim until that one
+// A claim may also appear after that check. The move then keeps its own claim until that one
 // is gone, which protects the next copy on behalf of the move that relied on the deleted object.
 //
-// A move from a file system writes no claim. It looks for one while the file lacks its name, when no
+// A move from a file system writes no claim. It checks for one while the file lacks its name, when no
 // other move can begin to rely on it.
 
 const (
@@ -33,7 +33,7 @@ const (
 	// A move that finds a claim tries claimAttempts times, about claimPause apart.
 	claimAttempts = 10
 	claimPause    = 300 * time.Millisecond
-	// holdAttempts is how often a move looks for the end of another's claim before it leaves its own.
+	// holdAttempts is how often a move checks for the end of another's claim before it leaves its own.
 	holdAttempts = 100
 )
 
@@ -84,7 +84,7 @@ func (m *mover) checkUnclaimed(ctx context.Context, source request.Store) (kept,
 		}
 	case store.NotFound, store.Permanent, store.Misconfigured: // The last two mean an invalid key.
 	default:
-		return nil, fmt.Errorf("look for another move: %w", err)
+		return nil, fmt.Errorf("check for another move: %w", err)
 	}
 	return nil, nil
 }
