@@ -2,10 +2,12 @@ package api
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -255,6 +257,33 @@ func TestOnceAtTheSameTime(t *testing.T) {
 	sending.Wait()
 	if n := len(leader.history()); n != 1 || leader.job("j").State != fsm.Pending {
 		t.Errorf("%d events after %d commands, the job is %s", n, leader.index-before, leader.job("j").State)
+	}
+}
+
+// A duplicate can be committed after the router has checked the key, and before the handler checks
+// the job's state.
+func TestDuplicateCommittedBeforeTheHandlerRuns(t *testing.T) {
+	b := newBench(t)
+	b.bring(fsm.Succeeded)
+	const path = "/v1/jobs/j/redo"
+	routes := b.server.router.routes
+	redo := routes[slices.IndexFunc(routes, func(rt route) bool { return strings.HasSuffix(rt.pattern, "/jobs/{id}/redo") })]
+	send := func(rt route) *httptest.ResponseRecorder {
+		ctx := context.WithValue(t.Context(), callerKey{}, Caller{Name: "local", Role: fsm.Admin})
+		r, w := httptest.NewRequestWithContext(ctx, http.MethodPost, path, nil), httptest.NewRecorder()
+		r.SetPathValue("id", "j")
+		r.Header.Set(client.KeyHeader, testKey)
+		b.server.router.handle(rt).ServeHTTP(w, r)
+		return w
+	}
+	overtaken := redo
+	overtaken.handler = func(ctx context.Context, in *request) (*response, error) {
+		send(redo)
+		return redo.handler(ctx, in)
+	}
+	w := send(overtaken)
+	if w.Code != http.StatusOK || w.Header().Get(client.ReplayHeader) != "true" || len(b.history()) != 1 {
+		t.Errorf("POST %s = %d: %s, with %d events; want a replay of 200, and one event", path, w.Code, w.Body, len(b.history()))
 	}
 }
 

@@ -202,7 +202,16 @@ func (ro *router) invoke(ctx context.Context, in *request, rt route) (*response,
 	if err := ro.proposer.findReplay(in); err != nil {
 		return nil, err
 	}
-	return rt.handler(ctx, in)
+	replayed := in.replay != nil
+	out, err := rt.handler(ctx, in)
+	if err == nil || replayed {
+		return out, err
+	}
+	// The handler may have rejected the state that a concurrent duplicate has just created.
+	if ro.proposer.findReplay(in) == nil && in.replay != nil {
+		return rt.handler(ctx, in)
+	}
+	return out, err
 }
 
 // serveWrite executes a write on the leader. If there is no leader, it retries until the write
