@@ -346,7 +346,9 @@ func (l *life) redo(t *testing.T) {
 	l.operator.must(t, request{ctl: []string{"ctl", "redo", "move"}, method: "POST", path: "/v1/jobs/move/redo"}, 200, nil)
 	l.done("redo", "move")
 	d := l.becomes(t, "succeeded")
-	if n := int64(len(l.job.want)); d.Pass != 1 || d.Objects["skipped"] != n || d.Objects["found"] != n || d.Objects["failed"] != 0 {
+	// A task that is taken over counts an object from the second in which the pass began as recovered.
+	present := d.Objects["skipped"] + d.Objects["recovered"]
+	if n := int64(len(l.job.want)); d.Pass != 1 || present != n || d.Objects["found"] != n || d.Objects["failed"] != 0 {
 		t.Errorf("done afresh, it is pass %d: %v", d.Pass, d.Objects)
 	}
 	if n := l.job.proxy.Count(s3op.PutObject) - writes; n != 0 {
