@@ -18,7 +18,7 @@ func TestLeaderSuspended(t *testing.T) {
 	j := newJob(t)
 	j.files(t, newRandom(t), 1500)
 	c := startCluster(t, 3)
-	j.slow(300 * time.Millisecond)
+	j.prolong(300 * time.Millisecond)
 	j.add(t, c.nodes[0], 4)
 	j.waitWrites(t, 30)
 	old, others := c.leader(t)

@@ -2,7 +2,6 @@ package cluster_test
 
 import (
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -152,12 +151,10 @@ func TestWrongAddresses(t *testing.T) {
 	parallel(t)
 	d := newDoor(t)
 	gateway := shared.gateway.VersityGW(t)
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
+	nobody, err := ports.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	nobody := closed.Addr().String()
-	closed.Close()
 	api := d.who["admin"].addr
 	for _, test := range []struct {
 		addr  string

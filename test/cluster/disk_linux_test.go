@@ -32,7 +32,7 @@ func TestLeaderDiskFillsUpMidJob(t *testing.T) {
 		n.start(t)
 	}
 	c.waitWhole(t)
-	j.slow(300 * time.Millisecond)
+	j.prolong(300 * time.Millisecond)
 	j.add(t, c.nodes[0], 4)
 	j.waitWrites(t, 30)
 	full, others := c.leader(t)

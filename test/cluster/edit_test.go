@@ -60,7 +60,7 @@ func TestNewCredentialsMidJob(t *testing.T) {
 	c := startCluster(t, 3)
 	_, others := c.leader(t)
 	const latency = 300 * time.Millisecond
-	j.slow(latency)
+	j.prolong(latency)
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.UploadPart}, Fault: faults.Fault{Bandwidth: 4 << 20}})
 	j.as(t, first, c.nodes[0], 10)
 	j.waitWrites(t, 60)
@@ -99,15 +99,20 @@ func (j *job) waitSettledParts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		// A completed upload has all its parts, but the server no longer lists them.
+		completed := func() bool { return j.proxy.Count(s3op.CompleteMultipartUpload) > 0 }
 		parts := 0
 		for _, u := range out.Uploads {
 			list, err := j.client.ListParts(t.Context(), &s3.ListPartsInput{Bucket: &j.bucket, Key: u.Key, UploadId: u.UploadId})
+			if completed() {
+				return true
+			}
 			if err != nil {
 				t.Fatal(err)
 			}
 			parts += len(list.Parts)
 		}
-		return parts >= under
+		return parts >= under || completed()
 	})
 }
 

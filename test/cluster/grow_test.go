@@ -21,7 +21,7 @@ func TestNodesJoinAndLeaveMidJob(t *testing.T) {
 	j := newJob(t)
 	j.files(t, newRandom(t), files)
 	c := startCluster(t, 3)
-	j.slow(300 * time.Millisecond)
+	j.prolong(300 * time.Millisecond)
 	j.add(t, c.nodes[0], 10)
 	j.waitWrites(t, 30)
 	for range rounds {

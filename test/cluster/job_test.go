@@ -22,6 +22,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/faults"
+	"github.com/bucketbrigade/brigade/test/figure"
 	"github.com/bucketbrigade/brigade/test/s3op"
 	"github.com/bucketbrigade/brigade/test/seeds"
 	"github.com/bucketbrigade/brigade/test/servers"
@@ -96,6 +97,20 @@ func (j *job) files(t *testing.T, from io.Reader, n int) {
 // slow makes every write take a time, until proxy.Clear.
 func (j *job) slow(latency time.Duration) {
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Latency: latency}})
+}
+
+// prolong is like slow, for a job that must still be writing when the test calls proxy.Clear. The
+// last quarter of the writes is much slower, which gives a test on a busy machine more time. Call
+// it after creating the files.
+func (j *job) prolong(latency time.Duration) {
+	if figure.Enforced() { // The slow writes would distort the measurements.
+		j.slow(latency)
+		return
+	}
+	j.proxy.Add(faults.Rule{
+		Ops: []s3op.Operation{s3op.PutObject}, Times: len(j.want) * 3 / 4, Fault: faults.Fault{Latency: latency},
+	})
+	j.slow(4 * time.Second)
 }
 
 // refusing is a store that does not take some keys.

@@ -20,7 +20,7 @@ func TestLeaderKilledMidJob(t *testing.T) {
 	j := newJob(t)
 	j.files(t, newRandom(t), files)
 	c := startCluster(t, 3)
-	j.slow(500 * time.Millisecond)
+	j.prolong(500 * time.Millisecond)
 	j.add(t, c.nodes[0], 4)
 	j.waitWrites(t, 30)
 

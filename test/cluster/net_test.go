@@ -238,7 +238,7 @@ func troubled(t *testing.T, nodes, files int) (*netCluster, *job) {
 	j := newJob(t)
 	j.proxy.URL = c.serve(t, j.proxy)
 	j.files(t, newRandom(t), files)
-	j.slow(time.Second)
+	j.prolong(time.Second)
 	j.add(t, c.nodes[0], 4)
 	j.waitWrites(t, 40)
 	return c, j

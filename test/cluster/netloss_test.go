@@ -64,9 +64,10 @@ func TestNetIsolation(t *testing.T) {
 		id := alone.id(t)
 		c.lab.Isolate(t, c.host(alone))
 		c.worksFor(t, j, witness, lasts)
-		if m, ok := witness.machines(t); !ok || m.Node(id).State == "alive" {
-			t.Errorf("the node that is cut off is %q to the others", m.Node(id).State)
-		}
+		eventually(t, "the others no longer list the isolated node as alive", func() bool {
+			m, ok := witness.machines(t)
+			return ok && m.Node(id).State != "alive"
+		})
 		c.lab.Heal(t)
 		c.over(t, j)
 	})

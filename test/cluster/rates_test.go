@@ -158,8 +158,10 @@ func TestLogsTellWhatHappened(t *testing.T) {
 	j.waitHolds(t, leader, others[0], true)
 	others[0].proc.Kill()
 	eventually(t, "tasks of the dead node are taken back", func() bool {
-		text, err := os.ReadFile(logOf(leader))
-		return err == nil && strings.Contains(string(text), "task revoked from its node")
+		return slices.ContainsFunc(c.nodes, func(n *node) bool { // The leader may have changed.
+			text, err := os.ReadFile(logOf(n))
+			return err == nil && strings.Contains(string(text), "task revoked from its node")
+		})
 	})
 	j.proxy.Clear()
 	eventually(t, "the pass ends", func() bool {

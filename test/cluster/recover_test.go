@@ -16,7 +16,7 @@ func TestRecoverAfterTwoOfThreeAreLost(t *testing.T) {
 	j := newJob(t)
 	j.files(t, newRandom(t), 1000)
 	c := startCluster(t, 3)
-	j.slow(300 * time.Millisecond)
+	j.prolong(300 * time.Millisecond)
 	j.add(t, c.nodes[0], 4)
 	j.waitWrites(t, 50)
 	// Segments are on two nodes; with both goes what the job has yet to do. The one that listed has one of each.

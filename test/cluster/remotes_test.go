@@ -34,7 +34,7 @@ func TestRemoteKeyIsRotatedMidJob(t *testing.T) {
 		_, err := c.nodes[0].brigade(add...) // fails until the leader has raised the level
 		return err == nil
 	})
-	j.slow(time.Second)
+	j.prolong(time.Second)
 	c.nodes[1].must(t, "ctl", "add", j.source, "nas:"+j.bucket+"/", "--id", j.id, "--set", "task.objects=20")
 	j.waitWrites(t, 30)
 	leader, others := c.leader(t)

@@ -22,7 +22,7 @@ func restartAll(t *testing.T, end syscall.Signal) {
 	j := newJob(t)
 	j.files(t, newRandom(t), 1000)
 	c := startCluster(t, 3)
-	j.slow(300 * time.Millisecond)
+	j.prolong(300 * time.Millisecond)
 	j.add(t, c.nodes[0], 4)
 	j.waitWrites(t, 100)
 

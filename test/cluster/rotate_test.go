@@ -200,7 +200,7 @@ func TestKeyRotation(t *testing.T) {
 	later.slow(time.Hour) // nothing of it is done before the key has changed
 	later.add(t, n2, 10)
 	n2.must(t, "ctl", "pause", later.id)
-	j.slow(400 * time.Millisecond)
+	j.prolong(400 * time.Millisecond)
 	j.add(t, n1, 20)
 	j.waitWrites(t, 100)
 
@@ -391,7 +391,7 @@ func TestKeyRotationPassesANodeBy(t *testing.T) {
 		n.start(t)
 	}
 	c.waitWhole(t)
-	j.slow(time.Second) // the job outlasts four restarts
+	j.prolong(time.Second) // the job outlasts four restarts
 	j.add(t, c.nodes[0], 10)
 	j.waitWrites(t, 50)
 	n1, n2, away := c.nodes[0], c.nodes[1], c.nodes[2]

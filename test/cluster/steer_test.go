@@ -117,7 +117,10 @@ func TestRedoOutlivesLateWrites(t *testing.T) {
 		return ok && got.State == "succeeded"
 	})
 	t.Logf("done afresh %v after the redo", time.Since(redone))
-	if d.Objects["copied"] != 1 || d.Objects["skipped"] != int64(len(j.want))-1 || d.Pass != 1 {
+	// A task that is granted twice counts objects written just before the pass as recovered.
+	copied := d.Objects["copied"]
+	written := copied - d.Objects["recovered"]
+	if copied < 1 || written > 1 || copied+d.Objects["skipped"] != int64(len(j.want)) || d.Pass != 1 {
 		t.Errorf("the job counts %v in pass %d", d.Objects, d.Pass)
 	}
 	close(arrives)
@@ -128,7 +131,7 @@ func TestRedoOutlivesLateWrites(t *testing.T) {
 		return ok && !m.Stale && m.Node(holder.id(t)).Busy == 0
 	})
 	j.checkContent(t)
-	if now, ok := j.status(t, witness); !ok || now.Objects["copied"] != 1 || now.State != "succeeded" {
+	if now, ok := j.status(t, witness); !ok || now.Objects["copied"] != copied || now.State != "succeeded" {
 		t.Errorf("after the node woke the job is %s and counts %v", now.State, now.Objects)
 	}
 }

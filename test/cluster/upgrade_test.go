@@ -47,7 +47,7 @@ func testRollingUpgrade(t *testing.T, release binary.Release) {
 		n.start(t)
 	}
 	c.waitWhole(t)
-	j.slow(time.Second)
+	j.prolong(time.Second)
 	j.add(t, c.nodes[0], 4)
 	j.waitWrites(t, 20)
 	for _, n := range c.nodes {

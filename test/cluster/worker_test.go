@@ -20,7 +20,7 @@ func TestKilledWorkersTasksMoveOn(t *testing.T) {
 	c := newCluster(t, 3)
 	c.useRealTime()
 	c.start(t)
-	j.slow(750 * time.Millisecond)
+	j.prolong(750 * time.Millisecond)
 	// So few tasks that the others take all that comes free, and the job cannot end without those of the dead.
 	j.add(t, c.nodes[0], 60)
 	j.waitWrites(t, 30)
