@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
-	"time"
 
 	"github.com/bucketbrigade/brigade/test/account"
 	"github.com/bucketbrigade/brigade/test/busy"
@@ -86,7 +85,7 @@ func TestSync(t *testing.T) {
 	if err := os.Remove(filepath.Join(source, "d000", "f000008")); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(account.ClockError) // A pass does not delete an object that may be newer than itself.
+	b.awaitAge(t, account.ClockError) // A pass keeps an object that may be newer than itself.
 	doc := c.run(t, args...).want(t, 0).document(t)
 	if o := doc.Objects; o["copied"] != 2 || o["deleted"] != 1 || o["skipped"] != 28 {
 		t.Errorf("the second sync has the counts %v, want 2 copied, 1 deleted and 28 skipped", o)

@@ -161,7 +161,7 @@ func TestURLListThroughCuts(t *testing.T) {
 	c := command{}
 	args := []string{"import", "urllist:" + list, to, "--json", "--yes", "--set", "task.objects=20", "--concurrency", "8"}
 	run := c.start(t, args...)
-	for deadline := time.After(time.Minute); p.Count(s3op.GetObject) < 300; {
+	for deadline := time.After(runTimeout); p.Count(s3op.GetObject) < 300; {
 		select {
 		case <-time.After(10 * time.Millisecond):
 		case <-deadline:

@@ -5,11 +5,13 @@ import (
 	"crypto/md5"
 	"encoding/hex"
 	"io"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
@@ -158,6 +160,28 @@ func (b *bucket) put(t *testing.T, key, content string) {
 	if err != nil {
 		t.Fatalf("put %q: %v", key, err)
 	}
+}
+
+// awaitAge waits until all earlier writes have the given age, in whole seconds of the server's Date
+// header. versitygw caches that header, so it can be more than a second behind.
+func (b *bucket) awaitAge(t *testing.T, age time.Duration) {
+	t.Helper()
+	want := time.Now().Truncate(time.Second).Add(age)
+	for ; time.Since(want) < runTimeout; time.Sleep(50 * time.Millisecond) {
+		resp, err := http.Head(b.url + "/" + b.name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		date, err := http.ParseTime(resp.Header.Get("Date"))
+		if err != nil {
+			t.Fatalf("read the server's clock: %v", err)
+		}
+		if !date.Before(want) {
+			return
+		}
+	}
+	t.Fatalf("the server's clock did not reach %v", want)
 }
 
 // emptyNow fails the test if the bucket holds anything.

@@ -141,6 +141,8 @@ func TestDescriptorsAreBounded(t *testing.T) {
 	source, b := filepath.Join(t.TempDir(), "source"), newBucket(t)
 	writeFiles(t, source, 1500, 2000)
 	p := b.behind(t)
+	counted := make(chan struct{}) // The run must not end before the last count.
+	p.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Key: "d001/f001499", Fault: faults.Fault{Until: counted}})
 	p.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Latency: 10 * time.Millisecond}})
 	c := command{env: b.env("DST")}
 	run := c.start(t, "import", source, b.location(""), "--yes", "--concurrency", fmt.Sprint(concurrency))
@@ -157,6 +159,7 @@ func TestDescriptorsAreBounded(t *testing.T) {
 		}
 		most = max(most, len(entries))
 	}
+	close(counted)
 	run.wait().want(t, 0)
 	// A file and a connection for each request in flight, and some for the node itself.
 	if limit := 2*concurrency + 64; most > limit {
