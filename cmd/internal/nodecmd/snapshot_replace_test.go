@@ -51,7 +51,7 @@ func TestSaveRefusesOtherFiles(t *testing.T) {
 func TestSaveKeepsBetterSnapshot(t *testing.T) {
 	busy.Parallel(t)
 	n, file := savedNode(t)
-	n.Start()
+	startSwept(n)
 	n.Reaches("photos", fsm.Succeeded)
 	good, key := readBytes(t, file), n.Data+".key"
 	later, other := inspect(n.Bench, file).Header, inspect(n.Bench, file).Header

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -198,6 +199,18 @@ func savedNode(t *testing.T) (n *treetest.Node, file string) {
 	return n, file
 }
 
+// startSwept starts a stopped standalone node, and waits for the sweep of its spool, which runs
+// while the node already responds. The sweep removes unused segments in the order of their names.
+func startSwept(n *treetest.Node) {
+	n.T.Helper()
+	last := writeFile(n.T, filepath.Join(n.Data, "spool", "ff", strings.Repeat("f", 2*sha256.Size)), nil)
+	n.Start()
+	n.Eventually("the spool is swept", func() bool {
+		_, err := os.Stat(last)
+		return errors.Is(err, fs.ErrNotExist)
+	})
+}
+
 func TestRefusedRestoreChangesNothing(t *testing.T) {
 	busy.Parallel(t)
 	n, file := savedNode(t)
@@ -287,7 +300,7 @@ func TestInterruptedRestoreNeverStarts(t *testing.T) {
 func TestSaveReportsMissingSegments(t *testing.T) {
 	busy.Parallel(t)
 	n, file := savedNode(t)
-	n.Start()
+	startSwept(n)
 	n.Reaches("photos", fsm.Succeeded)
 	must(t, os.RemoveAll(filepath.Join(n.Data, "spool")))
 	_, errs := n.Run(exitcode.Failed, "ctl", "snapshot", "save", file)
@@ -304,7 +317,7 @@ func TestSaveReportsMissingSegments(t *testing.T) {
 func TestFailedSaveKeepsOlderFile(t *testing.T) {
 	busy.Parallel(t)
 	n, file := savedNode(t)
-	n.Start()
+	startSwept(n)
 	n.Reaches("photos", fsm.Succeeded)
 	segments, err := filepath.Glob(filepath.Join(n.Data, "spool", "*", "*"))
 	must(t, err)
