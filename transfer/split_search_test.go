@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -25,7 +26,7 @@ func TestSearchOutlivesTheWait(t *testing.T) {
 	s := &splitBench{bench: b, rnd: rand.New(rand.NewPCG(1, 7)), requests: make(chan struct{}, 1), cutOf: map[uint64]*benchCut{}, splits: map[Kind]int{}, sure: true}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	searching, second := make(chan struct{}, 100), make(chan struct{})
+	searching, second, split := make(chan struct{}, 100), make(chan struct{}), make(chan struct{})
 	wait := func(c <-chan struct{}) {
 		select {
 		case <-c:
@@ -46,10 +47,14 @@ func TestSearchOutlivesTheWait(t *testing.T) {
 			wait(searching)
 		case 2: // the wait that the search began in is over
 			close(second)
+		case 3: // keeps the task from passing the split point before the search has found it
+			wait(split)
 		}
 	}})
 	task := Task{ID: 1, Kind: Range}
-	l := &splitLedger{benchLedger: benchLedger{bench: b, task: &task}, b: s}
+	l := &blockedLedger{
+		splitLedger{benchLedger: benchLedger{bench: b, task: &task}, b: s}, sync.OnceFunc(func() { close(split) }),
+	}
 	if err := b.n.Run(ctx, b.job, task, s, l); err != nil {
 		t.Fatal(err)
 	}
