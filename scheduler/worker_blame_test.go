@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
@@ -62,6 +63,11 @@ func TestTaskOfAFullNodeIsGivenBack(t *testing.T) {
 			<-f.tried
 		}
 		f.is.Store(false)
+		synctest.Wait()
+		select {
+		case <-f.tried: // One more attempt began before there was room.
+		default:
+		}
 		r.eventually("the job is done", func() bool { return allDone(r) })
 		r.checkSums(20, "a")
 		if j := r.job("a"); j.TasksLost != 0 {
