@@ -29,6 +29,9 @@ type fixture struct {
 	*Transport
 	url   string
 	dials atomic.Int32
+	// awaitsUploads makes send wait for the upload's goroutine before it reads a response body.
+	// If that goroutine stalls for longer than uploadGrace, the connection is not reused.
+	awaitsUploads bool
 }
 
 // overBoth runs a test without and with TLS.
@@ -75,6 +78,9 @@ func (f *fixture) send(req *http.Request) (string, error) {
 		return "", err
 	}
 	defer resp.Body.Close()
+	if b, ok := resp.Body.(*body); ok && f.awaitsUploads && b.upload != nil {
+		<-b.upload.done
+	}
 	text, err := io.ReadAll(resp.Body)
 	return string(text), err
 }
@@ -130,6 +136,7 @@ const statusOK = "HTTP/1.1 200 OK\r\n"
 func TestConnectionIsReused(t *testing.T) {
 	overBoth(t, func(t *testing.T, serve func(http.HandlerFunc) *fixture) {
 		f := serve(echo)
+		f.awaitsUploads = true
 		for _, size := range []int{0, 1, 5000, MaxInlineBody, MaxInlineBody + 1, 1 << 20} {
 			f.checkEcho(t, "POST", strings.Repeat("x", size))
 			f.checkEcho(t, "DELETE", "")

@@ -11,6 +11,7 @@ import (
 	"net/http/httptest"
 	"net/http/httptrace"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -100,8 +101,15 @@ func TestBrokenUploadsNeverEndInAnOrderlyWay(t *testing.T) {
 }
 
 func TestUploadsOverTLSShareConnections(t *testing.T) {
+	var written atomic.Bool
+	trace := &httptrace.ClientTrace{WroteRequest: func(httptrace.WroteRequestInfo) { written.Store(true) }}
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
+		// The client closes the connection if its writer is still stalled long after the response.
+		// Poll, because waking this goroutine could take the processor from the writer again.
+		for !written.Load() && r.Context().Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
 		w.Header().Set("ETag", `"x"`)
 		w.Header()["Content-Length"] = []string{"0"}
 	}))
@@ -115,7 +123,8 @@ func TestUploadsOverTLSShareConnections(t *testing.T) {
 		return dial(ctx, network, addr)
 	}
 	for i := range 20 { // writes and reads in turn, each request's ctx ending with it
-		ctx, cancel := context.WithCancel(t.Context())
+		written.Store(false)
+		ctx, cancel := context.WithCancel(httptrace.WithClientTrace(t.Context(), trace))
 		var err error
 		if i%2 == 0 {
 			_, err = s.Put(ctx, "k", store.Body{Reader: strings.NewReader("abc"), Size: 3}, store.PutOptions{})
