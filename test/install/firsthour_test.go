@@ -103,8 +103,11 @@ func firstCluster(s *shell) {
 		}
 	}
 	// A node that is slow to answer is suspect for a moment, so what is shown is the very answer that was waited for.
+	// During a stall, a node may also lack the state for the column BUSY, or see no quorum.
 	showMachines := func(third string) {
-		s.show(machines, s.await(machines, `^NODE .*\n(n[12] +\S+ +alive +(leader|voter|nonvoter) .*\n){2}n3 +\S+ +`+third+` .*\nfailure tolerance: .*\n$`), 0)
+		pattern := `^NODE .*\n(n[12] +\S+ +alive +(leader|voter|nonvoter) +\d.*\n){2}n3 +\S+ +` + third + ` .*\n` +
+			`failure tolerance: \d \(healthy voters: \d of \d\)\n$`
+		s.show(machines, s.await(machines, pattern), 0)
 	}
 	s.await(machines, `(?s)( alive +(leader|voter) .*){3}`)
 	showMachines("alive +(leader|voter)")
