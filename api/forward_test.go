@@ -39,7 +39,7 @@ func (w *peerLink) Forward(r *http.Request) (*http.Response, error) {
 		// On a busy machine a read can exceed readTimeout, which would look like a broken link.
 		r = r.WithContext(context.WithoutCancel(r.Context()))
 	}
-	resp, err := http.DefaultTransport.RoundTrip(r)
+	resp, err := testTransport.RoundTrip(r)
 	if w.twice && err == nil && first {
 		resp.StatusCode = http.StatusServiceUnavailable
 	}

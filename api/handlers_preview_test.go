@@ -16,7 +16,7 @@ func (w toNodes) Forward(*http.Request) (*http.Response, error) { return nil, er
 
 func (w toNodes) ForwardTo(node string, r *http.Request) (*http.Response, error) {
 	r.URL.Scheme, r.URL.Host = "http", w[node]
-	return http.DefaultTransport.RoundTrip(r)
+	return testTransport.RoundTrip(r)
 }
 
 // TestPreviewAsksOthers: what a node cannot see, or sees nothing at, another may see; one that sees it asks nobody.

@@ -59,6 +59,10 @@ type bench struct {
 
 const benchNode = "node-1"
 
+// testTransport replaces http.DefaultTransport, whose idle connections every httptest.Server closes
+// when its test ends. That can break another test's request.
+var testTransport = &http.Transport{}
+
 func newBench(t *testing.T, change ...func(*Config)) *bench {
 	t.Helper()
 	token, err := client.LocalToken(t.TempDir())
@@ -367,7 +371,7 @@ func (b *bench) request(method, path, body string, header map[string]string) (*h
 	for name, value := range header {
 		r.Header.Set(name, value)
 	}
-	resp, err := http.DefaultTransport.RoundTrip(r)
+	resp, err := testTransport.RoundTrip(r)
 	if err != nil {
 		b.t.Fatal(err)
 	}

@@ -39,7 +39,7 @@ func (b *bench) listen(token client.Token, id string) *listener {
 	if id != "" {
 		r.Header.Set(resumeHeader, id)
 	}
-	resp, err := http.DefaultTransport.RoundTrip(r)
+	resp, err := testTransport.RoundTrip(r)
 	if err != nil {
 		b.t.Fatal(err)
 	}
