@@ -175,9 +175,9 @@ func TestScrapeConfig(t *testing.T) {
 	}
 }
 
-// TestEveryAlertIsDocumented checks that the monitoring guide lists exactly the alerts in the rules.
+// TestEveryAlertIsDocumented checks that the reference lists exactly the alerts in the rules.
 func TestEveryAlertIsDocumented(t *testing.T) {
-	for _, page := range []string{"guides/monitoring.md", "zh/guides/monitoring.md"} {
+	for _, page := range []string{"reference/metrics.md", "zh/reference/metrics.md"} {
 		text, err := os.ReadFile(filepath.Join("..", "docs", page))
 		if err != nil {
 			t.Fatal(err)

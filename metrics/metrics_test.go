@@ -411,7 +411,7 @@ func (b *bench) thousandJobs() {
 	}
 }
 
-// TestSize: what docs/guides/monitoring.md says of a scrape's size holds, and the packed form is taken by whoever can read it.
+// TestSize: what docs/reference/metrics.md says of a scrape's size holds, and the packed form is taken by whoever can read it.
 func TestSize(t *testing.T) {
 	b := newBench(t)
 	b.thousandJobs()

@@ -19,15 +19,18 @@ import (
 const (
 	englishDocs = "../docs"
 	chineseDocs = "../docs/zh"
+
+	englishIndex = englishDocs + "/README.md"
+	chineseIndex = chineseDocs + "/index.md" // README.md there translates the project's README
 )
 
 // manualPages returns the paths of the user manual's pages, relative to dir. It omits the
-// developer pages, the translation, and the README that serves as the index.
+// developer pages, the translation, the index and the README.
 func manualPages(t *testing.T, dir string) []string {
 	t.Helper()
 	var pages []string
 	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, _ fs.DirEntry, err error) error {
-		if strings.HasSuffix(path, ".md") && !withinAny(path, "dev", "zh", "README.md") {
+		if strings.HasSuffix(path, ".md") && !withinAny(path, "dev", "zh", "README.md", "index.md") {
 			pages = append(pages, path)
 		}
 		return err
@@ -43,7 +46,7 @@ func TestChineseManualMatchesTheEnglishOne(t *testing.T) {
 	if diff := cmp.Diff(pages, manualPages(t, chineseDocs)); diff != "" {
 		t.Fatalf("the manuals have different pages (-English +Chinese):\n%s", diff)
 	}
-	translations := map[string]string{"../README.md": filepath.Join(chineseDocs, "README.md")}
+	translations := map[string]string{"../README.md": filepath.Join(chineseDocs, "README.md"), englishIndex: chineseIndex}
 	for _, page := range pages {
 		translations[filepath.Join(englishDocs, page)] = filepath.Join(chineseDocs, page)
 	}
@@ -55,11 +58,12 @@ func TestChineseManualMatchesTheEnglishOne(t *testing.T) {
 	}
 }
 
-func TestReadmeLinksToEveryPage(t *testing.T) {
-	for _, page := range manualPages(t, englishDocs) {
-		for readme, target := range map[string]string{"../README.md": "docs/" + page, "../docs/zh/README.md": page} {
-			if !strings.Contains(prose(t, readme), "]("+target+")") {
-				t.Errorf("%s has no link to %s", readme, target)
+func TestIndexLinksToEveryPage(t *testing.T) {
+	for _, index := range []string{englishIndex, chineseIndex} {
+		text := prose(t, index)
+		for _, page := range manualPages(t, englishDocs) {
+			if !strings.Contains(text, "]("+page+")") {
+				t.Errorf("%s has no link to %s", index, page)
 			}
 		}
 	}

@@ -465,9 +465,14 @@ func TestOperatorCannotRedirectARemote(t *testing.T) {
 
 func TestClusterExamplesOfTheRemotesGuide(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/guides/remotes.md")
-	if err != nil {
-		t.Fatal(err)
+	var examples string
+	for _, name := range []string{"guides/remotes.md", "reference/remotes.md"} {
+		page, err := os.ReadFile("../../../docs/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, section, _ := strings.Cut(string(page), "\n## Remotes in a cluster\n")
+		examples += section
 	}
 	b := newRemoteBench(t)
 	b.Run(exitcode.OK, "ctl", "remote", "rm", "nas")
@@ -480,8 +485,7 @@ func TestClusterExamplesOfTheRemotesGuide(t *testing.T) {
 	b.Reaches("JOB", fsm.Succeeded)
 	local := strings.NewReplacer("https://nas.example.com:9000", b.endpoint, "/srv/photos", b.Src, "--id photos", "--id photos --yes",
 		"env:NAS_KEY", firstKey, "env:NEW_KEY", firstKey, "env:NAS_SECRET", "file:"+secret, "env:NEW_SECRET", "file:"+secret)
-	_, section, _ := strings.Cut(string(page), "\n## Remotes in a cluster\n")
-	for line := range strings.Lines(section) {
+	for line := range strings.Lines(examples) {
 		if args := strings.Fields(local.Replace(line)); len(args) > 0 && args[0] == "brigade" {
 			b.Run(exitcode.OK, args[1:]...)
 		}

@@ -343,7 +343,7 @@ func TestShowAndListHideSecrets(t *testing.T) {
 }
 
 // guideSections are the sections of the guide whose examples TestGuideExamplesWork runs.
-var guideSections = regexp.MustCompile(`^(# Named remotes|Settings|Credentials|Importing from other tools)\n`)
+var guideSections = regexp.MustCompile(`^(# Named remotes|Testing a remote|Settings|Credentials|Importing from other tools)\n`)
 
 func TestGuideExamplesWork(t *testing.T) {
 	t.Parallel()

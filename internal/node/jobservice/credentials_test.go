@@ -240,7 +240,7 @@ func TestReachIsDocumented(t *testing.T) {
 			}
 		}
 	}
-	for _, page := range []string{"../../../docs/guides/security.md", "../../../docs/zh/guides/security.md"} {
+	for _, page := range []string{"../../../docs/reference/security.md", "../../../docs/zh/reference/security.md"} {
 		text, err := os.ReadFile(page)
 		if err != nil {
 			t.Fatal(err)

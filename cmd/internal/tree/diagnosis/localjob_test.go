@@ -176,6 +176,7 @@ func TestGuideCommands(t *testing.T) {
 		"/data": n.Src, "/backup": n.Dst, "s3://archive/data/": flakyS3(t),
 		"copy.log": filepath.Join(n.Dir, "copy.log"), "heap.pprof": filepath.Join(n.Dir, "heap.pprof"), "cpu.pprof": filepath.Join(n.Dir, "cpu.pprof"),
 	}
+	n.Run(exitcode.OK, "copy", n.Src, n.Dst) // The guide starts by examining the last job.
 	for _, line := range lines {
 		args := strings.Fields(strings.Replace(line, "--seconds 60", "--seconds 1", 1))[1:]
 		if slices.Contains(args, "cpu") {
