@@ -195,19 +195,23 @@ func TestOldFilesRefused(t *testing.T) {
 	output.Contains(t, "a folder", errs, "is a directory")
 }
 
-// TestDocsOfOldKeys: the pages for users of the old tools have a row for each key, with what it becomes.
+// TestDocsOfOldKeys checks that the reference has a row for each key of the old tools, which names
+// the job keys that it becomes.
 func TestDocsOfOldKeys(t *testing.T) {
 	t.Parallel()
-	for page, table := range map[string][]conf.OldKey{
+	const page = "reference/ossimport-osstransfer-keys.md"
+	for tool, table := range map[string][]conf.OldKey{
 		"ossimport": slices.Concat(ossimport.Keys(), ossimport.MachineKeys()), "osstransfer": slices.Concat(osstransfer.Keys(), osstransfer.SettingKeys()),
 	} {
-		for _, file := range []string{"guides/from-" + page + ".md", "zh/guides/from-" + page + ".md"} {
+		for _, file := range []string{page, "zh/" + page} {
 			text, err := os.ReadFile(filepath.Join("../../../docs", file))
 			if err != nil {
 				t.Fatal(err)
 			}
+			_, section, _ := strings.Cut(string(text), "\n## "+tool+"\n")
+			section, _, _ = strings.Cut(section, "\n## ")
 			for _, k := range table {
-				rows := slices.DeleteFunc(strings.Split(string(text), "\n"), func(line string) bool {
+				rows := slices.DeleteFunc(strings.Split(section, "\n"), func(line string) bool {
 					keys, _, _ := strings.Cut(strings.TrimPrefix(line, "| "), " | ")
 					return !strings.HasPrefix(line, "| `") || !strings.Contains(keys, "`"+k.Name+"`")
 				})
