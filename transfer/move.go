@@ -196,7 +196,7 @@ func (e moveEnv) TakesClaims(ctx context.Context, dst *store.Object) (bool, erro
 	const trial = "\x00claim" // not the prefix of a directory
 	removable, err := e.job.Move.overlaps.check(ctx, e.job.Pass, trial, func() (bool, error) {
 		key := e.probeName(trial)
-		if err := e.requests.Retry(ctx, func() error { return e.PutClaim(ctx, key) }); err != nil {
+		if err := e.requests.Retry(ctx, func() error { return e.PutClaim(ctx, key, store.Condition{}) }); err != nil {
 			return false, fmt.Errorf("write a temporary object to the destination: %w", err)
 		}
 		err := e.RemoveClaim(ctx, key)
@@ -211,14 +211,20 @@ func (e moveEnv) TakesClaims(ctx context.Context, dst *store.Object) (bool, erro
 	return removable, err
 }
 
+// ClaimToken implements move.Env.
+func (e moveEnv) ClaimToken() string { return e.job.claimToken() }
+
+func (job *Job) claimToken() string { return job.ID + " " + store.ProbePrefix(job.Nonce, "owner") }
+
 // PutClaim implements move.Env.
-func (e moveEnv) PutClaim(ctx context.Context, key string) error {
+func (e moveEnv) PutClaim(ctx context.Context, key string, condition store.Condition) error {
 	if err := e.lease.Check(); err != nil {
 		return err
 	}
-	body := store.Body{Bytes: []byte(e.job.ID), Size: int64(len(e.job.ID))}
+	token := []byte(e.ClaimToken())
+	opts := store.PutOptions{ModTime: e.engine.Now(), Task: e.task.ID, Condition: condition}
 	return e.requests.Destination().Call(ctx, request.OpPut, func(ctx context.Context) error {
-		_, err := e.job.Destination.Put(ctx, key, body, store.PutOptions{ModTime: e.engine.Now(), Task: e.task.ID})
+		_, err := e.job.Destination.Put(ctx, key, store.Body{Bytes: token, Size: int64(len(token))}, opts)
 		return err
 	})
 }

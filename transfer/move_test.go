@@ -327,7 +327,7 @@ func TestMoveSurvivesInterruptions(t *testing.T) {
 // another returns a move from the store from to the store to, in the same simulated time.
 func (m *moveBench) another(from, to *memStore) *moveBench {
 	other := &moveBench{src: from, dst: to, bench: newBench(m.t, from, to)}
-	other.job.Move, other.job.Nonce, other.n.Sleep = &Move{}, "01", m.n.Sleep
+	other.job.Move, other.job.Nonce, other.n.Sleep = &Move{}, m.job.Nonce+"01", m.n.Sleep
 	return other
 }
 
@@ -352,6 +352,21 @@ func TestMovesInACycleKeepAnObject(t *testing.T) {
 		if m.src.data(move.ClaimKey(moveKey)) != nil || m.dst.data(move.ClaimKey(moveKey)) != nil {
 			m.t.Error("a claim is left, want none")
 		}
+	})
+	// The second move has the same destination, and must not remove the claim of the first.
+	runMoveTest(t, "opposite to two", func(m *moveBench) {
+		c := newMemStore()
+		c.now = time.Now
+		back, second := m.another(m.dst, m.src), m.another(c, m.dst)
+		m.copy()
+		c.set(moveKey, m.src.data(moveKey))
+		second.copy()
+		back.copy()
+		before(m.src, "delete", func() {
+			second.wantKept("another move to the same key")
+			back.wantKept("another move")
+		})
+		m.wantMoved()
 	})
 	// The second move has looked for claims before the first writes one, and ends before the third
 	// begins. Only the claim that it holds for the first move stops the third.
@@ -398,11 +413,42 @@ func TestMoveClaims(t *testing.T) {
 	})
 	runMoveTest(t, "are removed after a takeover", func(m *moveBench) {
 		m.copy()
-		m.dst.set(claim, []byte("job"))
+		m.dst.set(claim, []byte(m.job.claimToken()))
 		m.src.remove(moveKey)
 		m.task.Takeover = true
 		if m.wantMoved(); m.dst.data(claim) != nil {
 			m.t.Error("the claim is left, want it removed")
+		}
+	})
+	runMoveTest(t, "of another job survive a takeover", func(m *moveBench) {
+		m.copy()
+		m.dst.set(claim, []byte("another job"))
+		m.src.remove(moveKey)
+		m.task.Takeover = true
+		if m.wantMoved(); m.dst.data(claim) == nil {
+			m.t.Error("another job's claim is gone, want it kept")
+		}
+	})
+	runMoveTest(t, "on the copy expire too", func(m *moveBench) {
+		m.dst.set(claim, []byte("another job"))
+		m.copy()
+		m.wantKept("another move to the same key")
+		time.Sleep(10 * time.Minute)
+		m.copy()
+		if m.wantMoved(); m.dst.data(claim) != nil {
+			m.t.Error("the claim is left, want it removed")
+		}
+	})
+	runMoveTest(t, "are written only if there is none", func(m *moveBench) {
+		m.copy()
+		m.dst.line = func(_ context.Context, op, key string) error {
+			if op == "put" && key == claim {
+				m.dst.set(claim, []byte("another job"))
+			}
+			return nil
+		}
+		if m.wantKept("another move to the same key"); string(m.dst.data(claim)) != "another job" {
+			m.t.Errorf("the claim is %q, want that of the other job", m.dst.data(claim))
 		}
 	})
 	runMoveTest(t, "are not acted on for long", func(m *moveBench) {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/oracle"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // The options of a job that moves.
@@ -172,6 +174,9 @@ func (m *mover) run(s Step) ([]oracle.Breach, error) {
 			return found, err
 		}
 	}
+	if s.Do == Restart && m.job != nil {
+		m.expireClaims()
+	}
 	out, err := m.runWithFaults(s)
 	if err != nil {
 		return nil, err
@@ -182,6 +187,15 @@ func (m *mover) run(s Step) ([]oracle.Breach, error) {
 		found = append(found, oracle.Breach{Promise: oracle.Ends, What: what})
 	}
 	return found, err
+}
+
+// expireClaims removes the claims that a paused job has left at the destination. A job that is removed
+// and added again is another job, and would wait ten minutes for them.
+func (m *mover) expireClaims() {
+	for _, key := range m.history.Keys() {
+		dir, name := path.Split(key)
+		_ = m.dst.remove(dir + store.ProbePrefix("claim", name) + "0.0" + store.TempSuffix) // Most keys have none.
+	}
 }
 
 func (m *mover) runWithFaults(s Step) (out *said, err error) {

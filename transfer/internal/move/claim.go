@@ -1,9 +1,11 @@
 package move
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"time"
 
@@ -20,6 +22,9 @@ import (
 // Each move writes before it reads, so at least one in a cycle sees a claim and keeps its object.
 // A claim may also appear after that check. The move then keeps its own claim until that one
 // is gone, which protects the next copy on behalf of the move that relied on the deleted object.
+//
+// A claim has one owner, whose token is its content. If two moves to the same key shared it, the first
+// to finish would remove it while the other still depends on it.
 //
 // A move from a file system writes no claim. It checks for one while the file lacks its name, when no
 // other move can begin to rely on it.
@@ -40,6 +45,8 @@ const (
 var (
 	errClaimed = &refusal{store.Changed,
 		"another move takes this object for its copy, or did when it was killed in the last 10 minutes"}
+	errCopyClaimed = &refusal{store.Changed,
+		"another move to the same key is in progress, or was when it was killed in the last 10 minutes"}
 	errSlowChecks = &refusal{store.Transient, "the last checks before the deletion took too long"}
 )
 
@@ -58,11 +65,20 @@ func ClaimKey(key string) string {
 	return dir + store.ProbePrefix("claim", key[len(dir):]) + "0.0" + store.TempSuffix
 }
 
-// unlessClaimed calls try until it finds no claim on the source object, or runs out of attempts.
+// claimState is what a move knows about its claim on the copy.
+type claimState int
+
+const (
+	claimAbsent  claimState = iota
+	claimUnknown            // a response was lost, or an earlier owner of the task may have left it
+	claimHeld
+)
+
+// unlessClaimed calls try until no other move's claim is in its way, or it runs out of attempts.
 func (m *mover) unlessClaimed(ctx context.Context, try func() (kept, err error)) (kept, err error) {
 	for attempt := 1; ; attempt++ {
 		kept, err = try()
-		if !errors.Is(kept, errClaimed) || attempt == claimAttempts {
+		if !errors.Is(kept, errClaimed) && !errors.Is(kept, errCopyClaimed) || attempt == claimAttempts {
 			return kept, err
 		}
 		m.releaseClaim(ctx) // The other move may be waiting for this one.
@@ -89,23 +105,68 @@ func (m *mover) checkUnclaimed(ctx context.Context, source request.Store) (kept,
 	return nil, nil
 }
 
-// adoptClaim takes over the claim that an earlier owner of the task may have left on the copy.
-func (m *mover) adoptClaim(ctx context.Context) {
-	if _, files := m.source.Raw.(store.FileRemover); m.Takeover && !files {
-		_, err := m.destination.Stat(ctx, ClaimKey(m.key))
-		m.claimed = err == nil
+// takeClaim makes one attempt to claim the copy, or to renew the claim.
+func (m *mover) takeClaim(ctx context.Context) (kept, err error) {
+	found, err := m.destination.StatOnce(ctx, ClaimKey(m.key))
+	condition := store.Condition{ETag: found.ETag}
+	switch {
+	case store.ClassOf(err) == store.NotFound:
+		condition = store.Condition{Absent: true}
+	case err != nil:
+		return nil, fmt.Errorf("claim the copy: %w", err)
+	case !m.ownsClaim(ctx) && !m.hasExpired(ctx, &found):
+		m.claim = claimAbsent
+		return errCopyClaimed, nil
 	}
+	m.claim = claimUnknown
+	switch err := m.env.PutClaim(ctx, ClaimKey(m.key), condition); store.ClassOf(err) {
+	case "":
+		m.claim = claimHeld
+		return nil, nil
+	case store.Precondition:
+		return errCopyClaimed, nil
+	case store.NotFound: // The caller would take it for a deleted source object.
+		return errNoCopy, nil
+	default:
+		return nil, fmt.Errorf("claim the copy: %w", err)
+	}
+}
+
+// ownsClaim reports whether the claim on the copy is known to have this job's token.
+func (m *mover) ownsClaim(ctx context.Context) bool {
+	token := m.env.ClaimToken()
+	var owner []byte
+	err := m.env.Requests().RetryRead(ctx, func() error {
+		body, _, err := m.destination.Open(ctx, ClaimKey(m.key), store.OpenOptions{Length: -1})
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		owner, err = io.ReadAll(io.LimitReader(body, int64(len(token))+1))
+		return err
+	})
+	return err == nil && string(owner) == token
+}
+
+// hasExpired reports whether a claim at the destination is known to have expired, by that store's clock.
+func (m *mover) hasExpired(ctx context.Context, claim *store.Object) bool {
+	now, err := m.destination.Check(ctx)
+	return err == nil && cmp.Or(now, m.Now()).Sub(storedAt(claim)) >= claimLifetime
 }
 
 // releaseClaim removes the claim on the copy, if there is one. If the move that relied on the
 // deleted source object does not finish, the claim is left to expire.
 func (m *mover) releaseClaim(ctx context.Context) {
-	if !m.claimed {
+	if m.claim == claimAbsent {
 		return
 	}
-	m.claimed = false
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
+	held := m.claim == claimHeld || m.ownsClaim(ctx)
+	m.claim = claimAbsent
+	if !held {
+		return
+	}
 	requests := m.env.Requests()
 	for attempt := 1; m.mayBeDeleted; attempt++ {
 		var kept error

@@ -91,8 +91,10 @@ type Env interface {
 	// TakesClaims reports whether the copy dst gets a claim. It gets none if the claim might be locked
 	// and no deletion can destroy dst. An error means that the source object must stay.
 	TakesClaims(ctx context.Context, dst *store.Object) (bool, error)
-	// PutClaim writes a temporary object to the destination, without retries.
-	PutClaim(ctx context.Context, key string) error
+	// ClaimToken returns a text that no other job has, on any machine.
+	ClaimToken() string
+	// PutClaim writes that token to a temporary object at the destination, without retries.
+	PutClaim(ctx context.Context, key string, condition store.Condition) error
 	// RemoveClaim deletes that object with its versions, and logs a failure.
 	RemoveClaim(ctx context.Context, key string) error
 	// SourceKeepsVersions reports whether the source is known to have versioning.
@@ -127,7 +129,9 @@ func (h Handler) Handle(ctx context.Context, k handler.Key) (*handler.Result, er
 		Handler: h, env: env, source: env.Requests().Source(), destination: env.Requests().Destination(),
 		key: copied.RawKey(), copied: copied, result: &result.Record,
 	}
-	m.adoptClaim(ctx)
+	if _, files := m.source.Raw.(store.FileRemover); h.Takeover && !files {
+		m.claim = claimUnknown
+	}
 	err := m.run(ctx)
 	m.releaseClaim(ctx)
 	if err == nil && h.Options.PruneDirs {
@@ -178,7 +182,7 @@ type mover struct {
 	key                 string
 	copied              *record.Record // the record that nominated the object
 	result              *record.Record
-	claimed             bool // the destination may have this move's claim on the copy
+	claim               claimState
 	mayBeDeleted        bool // the source object is gone, or a request to delete it has been sent
 }
 

@@ -72,12 +72,8 @@ func (m *mover) remove(ctx context.Context, src, dst *store.Object) error {
 func (m *mover) removeObject(ctx context.Context, src, dst *store.Object, claims bool) (kept, err error) {
 	began := m.Now()
 	if claims {
-		m.claimed = true
-		switch err := m.env.PutClaim(ctx, ClaimKey(m.key)); {
-		case store.ClassOf(err) == store.NotFound: // The caller would take it for a deleted source object.
-			return errNoCopy, nil
-		case err != nil:
-			return nil, fmt.Errorf("claim the copy: %w", err)
+		if kept, err := m.takeClaim(ctx); kept != nil || err != nil {
+			return kept, err
 		}
 	}
 	// Some servers ignore the condition of a deletion, so it must follow the checks at once.
