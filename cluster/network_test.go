@@ -6,12 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -20,6 +18,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/test/busy"
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // founded is a recorder whose first entry is the cluster's ID.
@@ -113,13 +112,13 @@ func (w *wires) own(address, machine string) {
 
 // testCluster is a cluster in one process.
 type testCluster struct {
-	t     *testing.T
-	wires *wires
-	key   keyring.Key
-	nodes []*testNode
-	probe time.Duration // the interval between gossip probes; a node is dead after about five
-	ports map[int]bool  // given to nodes so far; nil where they take any
-	ended bool
+	t          *testing.T
+	wires      *wires
+	key        keyring.Key
+	nodes      []*testNode
+	probe      time.Duration // the interval between gossip probes; a node is dead after about five
+	fixedPorts bool          // a node keeps its ports when it restarts
+	ended      bool
 }
 
 type testNode struct {
@@ -173,7 +172,7 @@ func newSteadyCluster(t *testing.T) *testCluster {
 func newSettledCluster(t *testing.T) *testCluster {
 	t.Helper()
 	c := newTestCluster(t)
-	c.ports = map[int]bool{}
+	c.fixedPorts = true
 	return c
 }
 
@@ -191,8 +190,8 @@ func (c *testCluster) prepare(name string, expect int, join ...string) *testNode
 			},
 		},
 	}
-	if c.ports != nil {
-		n.conf.Network.PeerPort, n.conf.Network.GossipPort = c.lowPort(), c.lowPort()
+	if c.fixedPorts {
+		n.conf.Network.PeerPort, n.conf.Network.GossipPort = c.freePort(), c.freePort()
 	}
 	c.nodes = append(c.nodes, n)
 	return n
@@ -509,31 +508,14 @@ func TestRestartOfAll(t *testing.T) {
 	}
 }
 
-// lowPort finds a port that is free for TCP and UDP. It lies below those that the system hands out, so no other process gets it
-// while its node is stopped, and above those of test/cluster.
-func (c *testCluster) lowPort() int {
+// freePort returns a port that no other process gets, even while its node is stopped.
+func (c *testCluster) freePort() int {
 	c.t.Helper()
-	for range 100 {
-		port := 30000 + rand.IntN(2768)
-		if c.ports[port] {
-			continue
-		}
-		address := "127.0.0.1:" + strconv.Itoa(port)
-		tcp, err := net.Listen("tcp", address)
-		if err != nil {
-			continue
-		}
-		udp, err := net.ListenPacket("udp", address)
-		tcp.Close()
-		if err != nil {
-			continue
-		}
-		udp.Close()
-		c.ports[port] = true
-		return port
+	port, err := ports.Reserve()
+	if err != nil {
+		c.t.Fatal(err)
 	}
-	c.t.Fatal("no free port found")
-	return 0
+	return port
 }
 
 func TestOtherKey(t *testing.T) {

@@ -5,7 +5,6 @@ package cluster_test
 import (
 	"os"
 	"runtime/debug"
-	"sync"
 	"testing"
 	"time"
 
@@ -20,7 +19,6 @@ type suite struct {
 	binary  string
 	long    bool
 	gateway servers.Shared
-	ports   sync.Map // given to nodes so far
 }
 
 var shared suite

@@ -5,8 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"slices"
 	"strings"
@@ -16,6 +14,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/test/driver"
+	"github.com/bucketbrigade/brigade/test/ports"
 )
 
 // node is one node of a cluster. It is started again and again by the same command line.
@@ -201,28 +200,12 @@ func eventually(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// freePort finds a port that is free for TCP and UDP, and that no other test was given. It lies below those that the system
-// gives to outgoing connections, so that it is still free when a node comes back to it.
+// freePort returns a port that is still free when a node comes back to it.
 func freePort(t *testing.T) int {
 	t.Helper()
-	for range 100 {
-		port := 10000 + rand.IntN(20000)
-		if _, taken := shared.ports.LoadOrStore(port, true); taken {
-			continue
-		}
-		addr := fmt.Sprintf("127.0.0.1:%d", port)
-		tcp, err := net.Listen("tcp", addr)
-		if err != nil {
-			continue
-		}
-		udp, err := net.ListenPacket("udp", addr)
-		tcp.Close()
-		if err != nil {
-			continue
-		}
-		udp.Close()
-		return port
+	port, err := ports.Reserve()
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("no free port found")
-	return 0
+	return port
 }

@@ -5,60 +5,63 @@ package ports
 import (
 	"errors"
 	"fmt"
-	"io"
+	"math/rand/v2"
 	"net"
+	"sync"
+	"syscall"
 )
 
 // NoHost is a name that does not resolve. Its first label is too long for DNS, so no query is sent.
 const NoHost = "no-such-host-and-no-question-to-any-resolver-for-this-label-is-too-long.invalid"
 
-// Reserve returns a port that is free for both TCP and UDP. For the next minute, the kernel does
-// not assign it as an ephemeral TCP port, so other tests cannot take it by accident. A server can
-// still bind to it explicitly.
+// The reserved ports are below the range from which kernels assign ephemeral ports, so no socket gets
+// one by accident. A process owns a port while it has bound the UDP port that is count lower.
+const (
+	first = 22500
+	count = 10000
+)
+
+// locks keeps the garbage collector from closing the sockets that hold the reservations.
+var locks sync.Map
+
+// Reserve returns a port that is free for both TCP and UDP. No other caller gets it, in any process,
+// until this process exits.
 func Reserve() (int, error) {
-	var taken error
-	for range 100 {
-		l, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
-		if err != nil {
-			return 0, fmt.Errorf("find a port: %w", err)
-		}
-		var udp net.PacketConn
-		if udp, taken = net.ListenPacket("udp", l.Addr().String()); taken != nil {
-			l.Close()
+	var err error
+	for range 1000 {
+		port := first + rand.IntN(count)
+		var lock net.PacketConn
+		if lock, err = net.ListenPacket("udp", address(port-count)); err != nil {
 			continue
 		}
-		if err := errors.Join(leaveWaiting(l), udp.Close(), l.Close()); err != nil {
-			return 0, fmt.Errorf("reserve a port: %w", err)
+		locks.Store(port, lock)
+		if err = checkFree(port); err == nil {
+			return port, nil
 		}
-		return l.Addr().(*net.TCPAddr).Port, nil
 	}
-	return 0, fmt.Errorf("find a port: %w", taken)
+	return 0, fmt.Errorf("find a port: %w", err)
 }
 
 // Address is like Reserve but returns host:port.
 func Address() (string, error) {
 	port, err := Reserve()
-	return fmt.Sprintf("127.0.0.1:%d", port), err
+	return address(port), err
 }
 
-// leaveWaiting leaves a connection in TIME_WAIT on the listener's port, by closing the server's end
-// first. Servers can still bind to the port with SO_REUSEADDR.
-func leaveWaiting(l net.Listener) error {
-	client, err := net.Dial("tcp", l.Addr().String())
+func address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
+
+// checkFree returns an error if another program uses the port.
+func checkFree(port int) error {
+	// A child process that is starting has copies of all sockets, and would keep the port in use.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	tcp, err := net.Listen("tcp", address(port))
 	if err != nil {
 		return err
 	}
-	defer client.Close()
-	for {
-		server, err := l.Accept()
-		if err != nil {
-			return err
-		}
-		server.Close()
-		// Clients of the port's previous user may also connect.
-		if server.RemoteAddr().String() == client.LocalAddr().String() {
-			_, err = io.Copy(io.Discard, client)
-			return err
-		}
+	udp, err := net.ListenPacket("udp", address(port))
+	if err == nil {
+		err = udp.Close()
 	}
+	return errors.Join(err, tcp.Close())
 }

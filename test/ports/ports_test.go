@@ -2,33 +2,28 @@ package ports
 
 import (
 	"net"
-	"runtime"
+	"os/exec"
+	"sync"
 	"testing"
 )
 
-func TestReservedPortIsNotGivenAway(t *testing.T) {
+// Among 500 random choices, several would be equal.
+func TestReservedPortsAreDistinctAndFree(t *testing.T) {
+	var children sync.WaitGroup
+	defer children.Wait()
 	reserved := map[string]bool{}
-	for range 20 {
+	for i := range 500 {
+		if i%10 == 0 { // A child must not inherit the socket that tried the port.
+			children.Go(func() { _ = exec.Command("true").Run() })
+		}
 		addr, err := Address()
-		if err != nil {
-			t.Fatal(err)
+		if err != nil || reserved[addr] {
+			t.Fatalf("Address() = %s, %v, want a new address", addr, err)
 		}
 		reserved[addr] = true
-	}
-	for range 2000 { // Linux picks among some 7,000: several of these would be hits
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		l.Close()
-		if reserved[l.Addr().String()] && runtime.GOOS == "linux" {
-			t.Errorf("%s was given away", l.Addr())
-		}
-	}
-	for addr := range reserved {
 		l, err := net.Listen("tcp", addr)
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("cannot listen on a reserved port: %v", err)
 		}
 		l.Close()
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/job/export"
 	"github.com/bucketbrigade/brigade/test/output"
+	"github.com/bucketbrigade/brigade/test/ports"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -93,17 +93,16 @@ func TestExportAsksOneNode(t *testing.T) {
 	t.Parallel()
 	b := treetest.NewBench(t)
 	b.Run(exitcode.OK, "import", b.Src, b.Dst, "--id", "photos")
-	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	silent, err := ports.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	_ = silent.Close()
 	token := filepath.Join(b.Dir, "token")
 	if err := os.WriteFile(token, []byte("bgd_x"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	out := filepath.Join(b.Dir, "out")
-	b.Run(exitcode.Fatal, "ctl", "export", "photos", out, "--format", "ossimport", "--addr", silent.Addr().String(), "--token-file", token)
+	b.Run(exitcode.Fatal, "ctl", "export", "photos", out, "--format", "ossimport", "--addr", silent, "--token-file", token)
 	if _, err := os.Stat(out); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("files were written: %v", err)
 	}
