@@ -90,14 +90,19 @@ func TestKilledTowardsDisk(t *testing.T) {
 	down := command{env: b.env("SRC")}
 	args := []string{"import", b.location(""), back, "--yes", "--json"}
 	for range 3 {
+		// Later reads wait, so that objects are left for the next run even if the kill comes late.
+		reads, n := []s3op.Operation{s3op.GetObject}, 1+rng.IntN(250)
+		p.Replace(faults.Rule{Ops: reads, Times: n + 20}, faults.Rule{Ops: reads, Fault: faults.Fault{Latency: time.Hour}})
+		want := p.Count(s3op.GetObject) + n
 		run := down.start(t, args...)
 		ctx, cancel := context.WithTimeout(t.Context(), runTimeout)
-		if err := p.Wait(ctx, s3op.GetObject, p.Count(s3op.GetObject)+1+rng.IntN(250)); err != nil {
+		if err := p.Wait(ctx, s3op.GetObject, want); err != nil {
 			t.Fatal(err)
 		}
 		cancel()
 		run.Kill()
 	}
+	p.Clear()
 	down.run(t, args...).want(t, 0).document(t)
 	diff(t, source, back)
 	noTemporary(t, back)
