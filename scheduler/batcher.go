@@ -49,6 +49,17 @@ type outcome struct {
 	err    error
 }
 
+// commitError is a failure of the log. Raft fails a commit only if it is not the leader or stops being
+// the leader, which it can report before the leadership ends here.
+type commitError struct{ error }
+
+func (e *commitError) Unwrap() error { return e.error }
+
+// leadershipLost marks an error as protocol.ErrNotLeader without changing its text.
+type leadershipLost struct{ error }
+
+func (e leadershipLost) Unwrap() []error { return []error{e.error, protocol.ErrNotLeader} }
+
 func newBatcher(log applier, level func() int, stopped <-chan struct{}) *batcher {
 	return &batcher{log: log, level: level, stopped: stopped, submit: make(chan []*proposal)}
 }
@@ -210,7 +221,7 @@ func (b *batcher) apply(ctx context.Context, batch []*proposal) ([]fsm.Result, e
 	}
 	response, err := b.log.Apply(ctx, entry)
 	if err != nil {
-		return nil, fmt.Errorf("commit a batch of size %d: %w", len(batch), err)
+		return nil, &commitError{fmt.Errorf("commit a batch of size %d: %w", len(batch), err)}
 	}
 	switch r := response.(type) {
 	case fsm.Result:

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -281,13 +282,17 @@ func (l *Leader) Ready(ctx context.Context) error {
 
 // Propose sets the current time in a command, commits it, and returns the state machine's result.
 // If the state machine rejects the command, the reason is in Result.Err. A non-nil error means that
-// the outcome is unknown, or that the command could not be encoded.
+// the outcome is unknown, or that the command could not be encoded. If the leadership was lost during
+// the commit, the error wraps protocol.ErrNotLeader.
 func (l *Leader) Propose(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
 	r, err := l.awaitLeadership(ctx, protocol.MaxWait)
 	if err != nil {
 		return fsm.Result{}, err
 	}
 	o := r.batch.propose(ctx, fsm.Stamp(cmd, l.cfg.Clock.Now().UnixNano()))[0]
+	if _, failed := errors.AsType[*commitError](o.err); failed {
+		return o.result, leadershipLost{o.err}
+	}
 	return o.result, o.err
 }
 

@@ -430,6 +430,24 @@ func TestUnknownOutcome(t *testing.T) {
 	})
 }
 
+// TestProposeReportsALostLeadership covers a commit that Raft fails before the leader has learned that
+// it was deposed. The API retries only ErrNotLeader, and responds to other errors with status 500.
+func TestProposeReportsALostLeadership(t *testing.T) {
+	bubble(t, func(t *testing.T, r *rig) {
+		r.log.set(func(l *fakeLog) { l.lose = errWire })
+		if _, err := r.leader.Propose(t.Context(), submitted(1, 1)); !errors.Is(err, protocol.ErrNotLeader) || !errors.Is(err, errWire) {
+			t.Errorf("Propose() = %v, want both ErrNotLeader and the log's error", err)
+		}
+		r.log.set(func(l *fakeLog) { l.lose = nil })
+		if result, err := r.leader.Propose(t.Context(), submitted(1, 1)); err != nil || result.Err != nil {
+			t.Errorf("repeated Propose() = %v, %v; want success", result.Err, err)
+		}
+		if _, err := r.leader.Propose(t.Context(), submitted(2, 4*fsm.MaxEntry)); err == nil || errors.Is(err, protocol.ErrNotLeader) {
+			t.Errorf("Propose() of an oversized command = %v, want an error that is not retried", err)
+		}
+	})
+}
+
 // TestNoQuorum: a leader without a quorum renews no lease.
 func TestNoQuorum(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
