@@ -52,6 +52,7 @@ func wantedRoles() map[string]fsm.Role {
 		"GET /v1/jobs/{id}/records": v, "GET /v1/jobs/{id}/report": v, "GET /v1/jobs/{id}/why": v, "GET /v1/jobs/{id}/proof": v,
 		"GET /v1/node": v, "GET /v1/settings": v, "GET /v1/rates": v, "GET /v1/jobs/{id}/rates": v,
 		"POST /v1/preview": o, "GET /v1/job-keys": o, "POST /v1/convert": o, "POST /v1/browse": o, "POST /v1/plan": o,
+		"POST /v1/plans": o, "GET /v1/plans/{id}": o, "DELETE /v1/plans/{id}": o,
 		"POST /v1/jobs": o, "PUT /v1/jobs/{id}/spec": o, "DELETE /v1/jobs/{id}": o, "POST /v1/jobs/{id}/pause": o, "POST /v1/jobs/{id}/continue": o,
 		segmentsPattern:               o,
 		"GET /v1/jobs/{id}/deletions": v, "POST /v1/jobs/{id}/deletions": o, "POST /v1/jobs/{id}/derive": o, "POST /v1/jobs/{id}/cancel": o,

@@ -1,11 +1,13 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
+	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/internal/openapi"
@@ -41,6 +43,7 @@ type draftHandlers struct {
 	members         Members
 	peers           *peerClient
 	plans, browsers slots
+	runs            *planRuns
 }
 
 // slots limits the number of concurrent requests to its capacity.
@@ -83,6 +86,14 @@ func (h *draftHandlers) routes() []route {
 		{"POST /v1/plan", atNode, fsm.Operator, supported(h.plans.limit(h.plan)),
 			op("planJob", "Predict a job's first pass, without submitting it").
 				Body(client.PlanRequest{}).Returns(client.Plan{}).Errors(missing)},
+		{"POST /v1/plans", atNode, fsm.Operator, h.startPlan,
+			op("startPlan", "Start a plan that continues in the background until it is complete").
+				Body(client.PlanRequest{}).Returns(client.PlanRun{}).Status(http.StatusAccepted).Errors(missing)},
+		{"GET /v1/plans/{id}", atNode, fsm.Operator, h.atPlanNode(h.showPlan),
+			op("showPlan", "Get the progress or the result of a plan that this token has started").
+				Returns(client.PlanRun{}).Errors(missing)},
+		{"DELETE /v1/plans/{id}", atNode, fsm.Operator, h.atPlanNode(h.cancelPlan),
+			op("cancelPlan", "Stop and discard a plan that this token has started").Returns(client.PlanRun{}).Errors(missing)},
 	}
 }
 
@@ -109,52 +120,134 @@ func (h *draftHandlers) browse(ctx context.Context, in *request) (*response, err
 	return responseWith(h.drafts.Browse(ctx, b))
 }
 
+func planRequestOf(in *request) (r client.PlanRequest, err error) {
+	err = decode(in.body, &r)
+	if err == nil && r.Job == nil {
+		err = badRequest("the field job is required")
+	}
+	return r, err
+}
+
 // plan plans a job on this node or, if its placement excludes this node, on one that it allows.
 func (h *draftHandlers) plan(ctx context.Context, in *request) (*response, error) {
-	var r client.PlanRequest
-	if err := decode(in.body, &r); err != nil {
+	r, err := planRequestOf(in)
+	if err != nil {
 		return nil, err
 	}
-	if r.Job == nil {
-		return nil, badRequest("the field job is required")
-	}
 	plan, elsewhere, err := h.drafts.Plan(ctx, r)
-	to, ok := h.peers.transport.(nodeForwarder)
-	if elsewhere == nil || !ok || in.Header.Get(ForwardedHeader) != "" {
-		return responseWith(plan, err)
+	if other := planElsewhere[client.Plan](ctx, h, in, elsewhere, plan); other != nil {
+		return &response{document: other}, nil
+	}
+	return responseWith(plan, err)
+}
+
+// startPlan is like plan, but starts a run in the background.
+func (h *draftHandlers) startPlan(ctx context.Context, in *request) (*response, error) {
+	preparer, ok := h.drafts.(planPreparer)
+	if !ok {
+		return nil, notFound("this node cannot prepare jobs")
+	}
+	r, err := planRequestOf(in)
+	if err != nil {
+		return nil, err
+	}
+	plan, complete, elsewhere, err := preparer.PreparePlan(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if other := planElsewhere[client.PlanRun](ctx, h, in, elsewhere, plan); other != nil {
+		return &response{status: http.StatusAccepted, document: other}, nil
+	}
+	run, err := h.runs.start(planOwner(in), plan, complete)
+	if err != nil {
+		return nil, err
+	}
+	return &response{status: http.StatusAccepted, document: run.await(ctx)}, nil
+}
+
+func planOwner(in *request) string { return cmp.Or(in.caller.Token, in.caller.Name) }
+
+func (h *draftHandlers) showPlan(ctx context.Context, run *planRun) *client.PlanRun {
+	return run.await(ctx)
+}
+
+func (h *draftHandlers) cancelPlan(ctx context.Context, run *planRun) *client.PlanRun {
+	h.runs.discard(run)
+	return run.await(ctx) // Its slot is free once it has ended.
+}
+
+// atPlanNode returns a handler that calls serve with the caller's run, on the node that has it.
+func (h *draftHandlers) atPlanNode(serve func(context.Context, *planRun) *client.PlanRun) handler {
+	return func(ctx context.Context, in *request) (*response, error) {
+		id := in.PathValue("id")
+		if _, node, ok := strings.Cut(id, "."); ok && node != h.runs.node && h.canForward(in) {
+			for _, n := range h.members.Machines(ctx) {
+				if n.ID == node && n.State == client.Alive {
+					return h.relayRun(ctx, in, node)
+				}
+			}
+		}
+		run, err := h.runs.find(planOwner(in), id)
+		if err != nil {
+			return nil, err
+		}
+		return &response{document: serve(ctx, run)}, nil
+	}
+}
+
+func (h *draftHandlers) relayRun(ctx context.Context, in *request, node string) (*response, error) {
+	var run client.PlanRun
+	err := h.askNode(ctx, in, node, &run)
+	if _, answered := errors.AsType[*client.Problem](err); err != nil && !answered {
+		err = problemf(http.StatusServiceUnavailable, client.CodeNotReady, "not ready", "node %s, which makes the plan, did not respond; try again", node)
+	}
+	return responseWith(&run, err)
+}
+
+func (h *draftHandlers) canForward(in *request) bool {
+	_, ok := h.peers.transport.(nodeForwarder)
+	return ok && in.Header.Get(ForwardedHeader) == ""
+}
+
+// planElsewhere forwards a request to the nodes that rule allows, and returns the first document that
+// one of them sends. It returns nil if rule is nil or no node succeeds, and notes a failure in plan.
+func planElsewhere[T any](ctx context.Context, h *draftHandlers, in *request, rule *placement.Rule, plan *client.Plan) *T {
+	if rule == nil || !h.canForward(in) {
+		return nil
 	}
 	for _, n := range h.members.Machines(ctx) {
-		if n.State != client.Alive || !elsewhere.Allows(n.Member()) {
+		if n.State != client.Alive || !rule.Allows(n.Member()) {
 			continue
 		}
-		other, err := h.planOn(ctx, in, to, n.ID)
+		var other T
+		err := h.askNode(ctx, in, n.ID, &other)
 		if err == nil {
-			return &response{document: other}, nil
+			return &other
 		}
 		plan.Problem = "node " + n.ID + " could not plan the job: " + err.Error()
 	}
-	return &response{document: plan}, nil
+	return nil
 }
 
-func (h *draftHandlers) planOn(ctx context.Context, in *request, to nodeForwarder, node string) (*client.Plan, error) {
+// askNode forwards a request to a node and decodes its response. It requires canForward.
+func (h *draftHandlers) askNode(ctx context.Context, in *request, node string, into any) error {
 	r, err := h.peers.newRequest(ctx, in)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	resp, err := to.ForwardTo(node, r)
+	resp, err := h.peers.transport.(nodeForwarder).ForwardTo(node, r)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer resp.Body.Close()
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxPlanSize))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if resp.StatusCode != http.StatusOK {
-		return nil, wire.DecodeProblem(node, resp, data, new(client.Problem))
+	if resp.StatusCode >= http.StatusMultipleChoices {
+		return wire.DecodeProblem(node, resp, data, new(client.Problem))
 	}
-	var p client.Plan
-	return &p, json.Unmarshal(data, &p)
+	return json.Unmarshal(data, into)
 }
 
 // JobKeyOf returns the dotted path of the job key that err concerns, or "" if it is unknown.

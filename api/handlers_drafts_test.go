@@ -9,7 +9,7 @@ import (
 )
 
 // fixedDrafts returns the same documents for every request.
-type fixedDrafts struct{}
+type fixedDrafts struct{ node string }
 
 func (fixedDrafts) JobKeys(string) *client.JobKeys {
 	return &client.JobKeys{Keys: []client.JobKey{{Key: "id"}}, Providers: []string{"s3"}}
@@ -25,6 +25,19 @@ func (fixedDrafts) Browse(context.Context, client.Browse) (*client.Directory, er
 
 func (fixedDrafts) Plan(context.Context, client.PlanRequest) (*client.Plan, *placement.Rule, error) {
 	return &client.Plan{ID: "j", Cost: &client.PlanCost{}}, nil, nil
+}
+
+// PreparePlan returns a plan that ends only when it is canceled if the job has the key endless. A job
+// with the key node is planned on that node.
+func (d fixedDrafts) PreparePlan(_ context.Context, r client.PlanRequest) (*client.Plan, PlanFunc, *placement.Rule, error) {
+	p := &client.Plan{ID: "j", Node: d.node}
+	if node, ok := r.Job["node"].(string); ok && node != d.node {
+		return p, nil, &placement.Rule{Nodes: []string{node}}, nil
+	}
+	if r.Job["endless"] != nil {
+		return p, endlessPlan, nil, nil
+	}
+	return p, nil, nil, nil
 }
 
 func TestSlotsRejectExcessRequestsAndAreReleased(t *testing.T) {

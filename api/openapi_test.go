@@ -262,10 +262,14 @@ func TestEveryRouteAnswers(t *testing.T) {
 	b.holdRemote("ann")
 	b.failed = []client.KeyError{client.NewKeyError("b\xff", "other", "x")}
 	asked, job := map[string]bool{}, "j"
+	run, err := b.client.StartPlan(t.Context(), client.PlanRequest{Job: map[string]any{}})
+	if err != nil {
+		t.Fatal(err)
+	}
 	ask := func(pattern, body string, want int) {
 		t.Helper()
 		method, path, _ := strings.Cut(pattern, " ")
-		path = strings.NewReplacer("{name}", "ann", "machines/{id}", "machines/"+benchNode, "{id}", job).Replace(path)
+		path = strings.NewReplacer("{name}", "ann", "machines/{id}", "machines/"+benchNode, "plans/{id}", "plans/"+run.ID, "{id}", job).Replace(path)
 		header := map[string]string{client.KeyHeader: wire.NewIdempotencyKey(), "If-Match": "*"}
 		switch pattern {
 		case "GET /v1/jobs/{id}/why":
@@ -288,6 +292,8 @@ func TestEveryRouteAnswers(t *testing.T) {
 	ask("POST /v1/convert", `{"file":"id: j"}`, 200)
 	ask("POST /v1/browse", `{"location":"/"}`, 200)
 	ask("POST /v1/plan", `{"job":{"id":"j"}}`, 200)
+	ask("POST /v1/plans", `{"job":{"id":"j"}}`, 202)
+	ask("DELETE /v1/plans/{id}", "", 200)
 	ask(segmentsPattern, "packed", 200)
 	ask("PUT /v1/jobs/{id}/spec", `{"id":"j","rest":"x"}`, 200)
 	ask("POST /v1/links", "", 201)

@@ -77,6 +77,7 @@ func New(cfg Config) *Server {
 		history:      historyHandlers{state: state, proposer: proposer},
 		drafts: draftHandlers{
 			drafts: cfg.Drafts, members: members, peers: peers, plans: make(slots, maxPlans), browsers: make(slots, maxBrowsers),
+			runs: &planRuns{node: node, log: log},
 		},
 		tokens: tokenHandlers{
 			state: state, proposer: proposer, sealer: cfg.Sealer, authority: cfg.Authority, now: now, log: log,
@@ -141,8 +142,11 @@ func (s *Server) Redeem(code string) (bearer string, ok bool) {
 }
 
 // Close ends all long polls and event streams, which would otherwise delay the HTTP server's
-// shutdown.
-func (s *Server) Close() { s.waiting.close() }
+// shutdown. It also cancels the background plans.
+func (s *Server) Close() {
+	s.waiting.close()
+	s.handlers.drafts.runs.close()
+}
 
 // HTTPServer returns an HTTP server with timeouts and a header size limit that protect it from slow
 // clients.

@@ -157,13 +157,24 @@ func (f Fields) CheckKeys() error {
 
 // Check returns an error for each invalid value or, if there is none, for the first missing or
 // conflicting key. It does no I/O.
-func (f Fields) Check() (errs []*Error) {
-	j := New("job")
-	note := func(err error) {
-		if e, ok := errors.AsType[*Error](err); ok {
-			errs = append(errs, e)
-		}
+func (f Fields) Check() []*Error {
+	j, errs := f.job()
+	if errs == nil {
+		return appendError(errs, j.Validate())
 	}
+	return errs
+}
+
+func appendError(errs []*Error, err error) []*Error {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return append(errs, e)
+	}
+	return errs
+}
+
+// job returns a job with the valid values, and an error for each of the others.
+func (f Fields) job() (j *Job, errs []*Error) {
+	j = New("job")
 	for _, path := range f.setKeys() {
 		v := value{text: fieldtext.Decode(f[path])}
 		if IsList(path) {
@@ -172,12 +183,9 @@ func (f Fields) Check() (errs []*Error) {
 				v.items = append(v.items, value{text: entry})
 			}
 		}
-		note(j.set(path, j.start, v))
+		errs = appendError(errs, j.set(path, j.start, v))
 	}
-	if errs == nil {
-		note(j.Validate())
-	}
-	return errs
+	return j, errs
 }
 
 // Document returns the job file as nested maps, for encoding as JSON.

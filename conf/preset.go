@@ -17,7 +17,19 @@ var fileScheme = regexp.MustCompile(`(?i)^file:`)
 
 // applyPreset gives the keys that were not set explicitly the values of the job's preset. Only those
 // values are stored, so a stored job does not change if a later release changes the preset.
-func (j *Job) applyPreset() error {
+func (j *Job) applyPreset() error { return j.expandPreset(Fields{}) }
+
+// Preset returns the value that the job's preset gives to each key, or would if the key were not set.
+// It ignores invalid values.
+func (f Fields) Preset() Fields {
+	j, _ := f.job()
+	values := Fields{}
+	_ = j.expandPreset(values) // Check reports the error.
+	return values
+}
+
+// expandPreset is applyPreset, and adds the preset's values to offered even if the job overrides them.
+func (j *Job) expandPreset(offered Fields) error {
 	if j.Preset != PresetMigrate || j.Type == fsm.TypeList {
 		return nil
 	}
@@ -41,7 +53,11 @@ func (j *Job) applyPreset() error {
 		{"delete.mode", DeleteApply, copies},
 		{"delete.prune_dirs", "true", func() bool { return j.Delete.Mode != "" }},
 	} {
-		if j.Written(d.key) || !d.applies() {
+		if !d.applies() {
+			continue
+		}
+		offered[d.key] = d.value
+		if j.Written(d.key) {
 			continue
 		}
 		if err := j.set(d.key, at, value{at: at, kind: scalar, text: d.value}); err != nil {

@@ -37,6 +37,8 @@ type Converted struct {
 	Draft
 	Job    map[string]any    `json:"job"`              // The job file as JSON.
 	Errors map[string]string `json:"errors,omitempty"` // The problem with each invalid key.
+	// The values that the job's preset gives to keys that are not set, as field texts.
+	Preset map[string]string `json:"preset,omitempty"`
 }
 
 // Browse is the body of POST /v1/browse.
@@ -106,10 +108,38 @@ type Plan struct {
 	Warnings      []string         `json:"warnings,omitempty"`
 	Leftovers     []Leftover       `json:"leftovers,omitempty"` // Everything that would stay behind; see Job.
 
+	// The first 1,000 buckets of a job with buckets.all, ordered by name.
+	Buckets     []PlanBucket `json:"buckets,omitempty"`
+	MoreBuckets int64        `json:"more_buckets,omitempty"` // Number of buckets that are not listed.
+	// The destination bucket that a job without buckets.all would create.
+	CreateBucket string `json:"create_bucket,omitempty"`
+	// Number of versions in the source's histories, if the job handles them.
+	Versions int64 `json:"versions,omitempty"`
+
 	Seconds  int64     `json:"seconds"` // Estimated duration on one node.
 	Requests int64     `json:"requests"`
 	Cost     *PlanCost `json:"cost,omitempty"` // Set if the request had prices.
 	Text     string    `json:"text,omitempty"` // The plan as brigade plan prints it.
+}
+
+// PlanBucket describes what a job's first pass would do with one bucket.
+type PlanBucket struct {
+	Name        string     `json:"name"`
+	Destination string     `json:"destination"`
+	Create      bool       `json:"create,omitempty"`  // Whether the job would create the destination bucket.
+	Problem     string     `json:"problem,omitempty"` // Why the bucket would fail. Its objects are then not counted.
+	Source      PlanAmount `json:"source"`
+	Copy        PlanAmount `json:"copy"`
+}
+
+// PlanRun is a plan that a node makes in the background. It is the response to POST /v1/plans and
+// GET /v1/plans/{id}. The node discards it if it is not requested for three minutes.
+type PlanRun struct {
+	ID       string     `json:"id"`
+	Done     bool       `json:"done"`
+	Examined PlanAmount `json:"examined"` // The objects that have been examined so far, on either side.
+	Seconds  int64      `json:"seconds"`  // The time since the run started.
+	Plan     Plan       `json:"plan"`     // Its figures are zero until the run is done.
 }
 
 // PlanAmount is a number of objects and their total size.
@@ -143,4 +173,20 @@ func (c *Client) Browse(ctx context.Context, b Browse) (*Directory, error) {
 // Plan predicts a job's first pass without submitting the job.
 func (c *Client) Plan(ctx context.Context, r PlanRequest) (*Plan, error) {
 	return send[Plan](ctx, c, http.MethodPost, "/v1/plan", r)
+}
+
+// StartPlan is like Plan, but the node continues in the background until the plan is complete. Call
+// PlanRun until the run is done.
+func (c *Client) StartPlan(ctx context.Context, r PlanRequest) (*PlanRun, error) {
+	return send[PlanRun](ctx, c, http.MethodPost, "/v1/plans", r)
+}
+
+// PlanRun returns a run that this client's token has started. It waits up to a second for its end.
+func (c *Client) PlanRun(ctx context.Context, id string) (*PlanRun, error) {
+	return get[PlanRun](ctx, c, "/v1/plans/"+url.PathEscape(id))
+}
+
+// CancelPlan stops and discards a run that this client's token has started.
+func (c *Client) CancelPlan(ctx context.Context, id string) error {
+	return c.call(ctx, http.MethodDelete, "/v1/plans/"+url.PathEscape(id), nil, nil, nil)
 }

@@ -51,6 +51,7 @@ func (svc *Service) Convert(d client.Draft) (*client.Converted, error) {
 	}
 	c := &client.Converted{
 		Draft: client.Draft{File: fields.YAML(), Fields: fields}, Job: fields.Document(), Errors: map[string]string{},
+		Preset: fields.Preset(),
 	}
 	for _, e := range fields.Check() {
 		c.Errors[e.Key] = strings.TrimPrefix(e.Error(), e.Origin+": ")

@@ -26,6 +26,7 @@ const (
 	// planListingTime leaves time to measure the stores before the API's timeout.
 	planListingTime = 12 * time.Second
 	planMemory      = 1 << 30 // buffer memory that the estimate assumes, in bytes
+	maxPlanBuckets  = 1000    // the number of buckets that a plan lists
 )
 
 // PlanFormatter returns a forecast as text.
@@ -37,9 +38,25 @@ func (svc *Service) Plan(ctx context.Context, r client.PlanRequest) (*client.Pla
 }
 
 func (svc *Service) planUntil(ctx context.Context, r client.PlanRequest, deadline time.Time) (*client.Plan, *placement.Rule, error) {
+	p, complete, elsewhere, err := svc.preparePlan(ctx, r, deadline)
+	if complete != nil {
+		p = complete(ctx, func(int64) {})
+	}
+	return p, elsewhere, err
+}
+
+// PreparePlan is like Plan, but leaves the listing to the function that it returns, and sets no
+// deadline for it. That function is nil if the plan is final.
+func (svc *Service) PreparePlan(ctx context.Context, r client.PlanRequest) (*client.Plan, api.PlanFunc, *placement.Rule, error) {
+	return svc.preparePlan(ctx, r, time.Time{})
+}
+
+func (svc *Service) preparePlan(
+	ctx context.Context, r client.PlanRequest, deadline time.Time,
+) (*client.Plan, api.PlanFunc, *placement.Rule, error) {
 	text, err := json.Marshal(r.Job)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
 	j, sides, err := svc.parse(ctx, text, nil)
 	if err == nil {
@@ -50,27 +67,39 @@ func (svc *Service) planUntil(ctx context.Context, r client.PlanRequest, deadlin
 		opts.Prices, err = plan.ParsePrices(r.Prices)
 	}
 	if err != nil {
-		return nil, nil, api.InvalidJob(err)
+		return nil, nil, nil, api.InvalidJob(err)
 	}
 	p := &client.Plan{ID: j.ID, Type: j.Type, Node: cmp.Or(svc.Self.Name, svc.Self.ID)}
 	svc.Machine.Read(func(s *fsm.State) { p.Exists = s.Job(j.ID) != nil })
 	if p.Exists {
-		return p, nil, nil
+		return p, nil, nil, nil
 	}
 	if !svc.eligible(j.Placement) {
 		p.Problem, p.Field = "no live node matches the job's placement", "placement.nodes"
 		if len(j.Placement.Labels) > 0 {
 			p.Field = "placement.labels"
 		}
-		return p, new(placement.Rule(j.Placement)), nil
+		return p, nil, new(placement.Rule(j.Placement)), nil
 	}
 	for _, note := range j.Warnings() {
 		p.Warnings = append(p.Warnings, note.In("job"))
 	}
 	j.Watch = fsm.WatchSpec{} // Only the first pass is planned.
-	survey := &plan.Survey{
+	return p, func(ctx context.Context, examined func(int64)) *client.Plan {
+		survey := svc.newSurvey(j, sides)
+		survey.Deadline = deadline
+		survey.OnKey = func(k transfer.Preview) error {
+			examined(k.Size)
+			return nil
+		}
+		return svc.completePlan(ctx, *p, survey, opts)
+	}, nil, nil
+}
+
+func (svc *Service) newSurvey(j *conf.Job, sides job.Sides) *plan.Survey {
+	return &plan.Survey{
 		Env: svc.Env, Job: j, Sides: sides, Concurrency: max(1, svc.Concurrency), Memory: planMemory,
-		Spool: svc.Spool, Deadline: deadline,
+		Spool: svc.Spool,
 		Prepare: func(ctx context.Context, work *transfer.Job, found protocol.Preflight) error {
 			origin, err := place.NewOrigin(svc.Self.ID, found.Source, found.Destination, nil)
 			if err != nil {
@@ -83,19 +112,23 @@ func (svc *Service) planUntil(ctx context.Context, r client.PlanRequest, deadlin
 			return cmp.Or(err, svc.accountForMoves(ctx, work, found.Ends))
 		},
 	}
+}
+
+// completePlan runs a survey, and returns p with its figures or its problem.
+func (svc *Service) completePlan(ctx context.Context, p client.Plan, survey *plan.Survey, opts plan.Options) *client.Plan {
 	forecast, err := survey.Forecast(ctx, opts)
 	if err != nil {
 		p.Problem, p.Field = store.RedactURLs(display.OneLine(err.Error())), api.JobKeyOf(err)
-		return p, nil, nil
+		return &p
 	}
-	if forecast.Partial && j.Delete.Mode == conf.DeleteApply {
+	if forecast.Partial && survey.Job.Delete.Mode == conf.DeleteApply {
 		forecast.Delete.Refused = "" // The limits on deletions apply to the whole listing.
 	}
-	describeForecast(p, forecast)
+	describeForecast(&p, forecast)
 	if svc.PlanText != nil {
 		p.Text = svc.PlanText(forecast)
 	}
-	return p, nil, nil
+	return &p
 }
 
 // describeForecast copies a forecast into p.
@@ -117,7 +150,17 @@ func describeForecast(p *client.Plan, f *plan.Forecast) {
 	if f.Cost != nil {
 		p.Cost = &client.PlanCost{Currency: f.Cost.Currency, Once: f.Cost.Once, Monthly: f.Cost.Month}
 	}
-	p.Warnings = append(p.Warnings, f.BucketNotes...)
+	if f.Histories != nil {
+		p.Versions = f.Histories.Versions
+	}
+	for _, b := range f.Buckets[:min(len(f.Buckets), maxPlanBuckets)] {
+		p.Buckets = append(p.Buckets, client.PlanBucket{
+			Name: b.Name, Destination: b.Destination, Create: b.Create, Problem: store.RedactURLs(b.Problem),
+			Source: amount(b.Source), Copy: amount(b.Copy),
+		})
+	}
+	p.MoreBuckets, p.CreateBucket = int64(len(f.Buckets)-len(p.Buckets)), f.CreateBucket
+	p.Warnings = slices.Concat(p.Warnings, f.BucketNotes)
 	for _, b := range f.Buckets {
 		for _, note := range append([]string{b.Problem, b.DeleteRefused}, b.Notes...) {
 			if note != "" {
