@@ -15,10 +15,26 @@ type formField struct {
 	Help               string // code is in backquotes
 	Default, Example   string
 	Error              string
-	Choices            []string
-	Browse             string // "source" or "destination" if the field has a button for browsing
+	Key                string       // the job key, if it is shown beside Label
+	Menu               []formOption // the options of a select
+	Radios             []formOption
+	Box                *checkbox
+	Side               *sidePicker
 
 	Lines, Secret, ReadOnly, Required, Focus bool
+}
+
+// formOption is one option of a select, or one radio button.
+type formOption struct {
+	Value, Label, Help string
+	Chosen             bool
+}
+
+// checkbox holds the values that a checkbox posts. A hidden field follows the checkbox and carries
+// Off, so the first posted value is always the field's.
+type checkbox struct {
+	On, Off string
+	Checked bool
 }
 
 // helpSpan is a run of text and the code that follows it.
@@ -34,14 +50,6 @@ func (f *formField) Spans() (spans []helpSpan) {
 
 // PlainDefault returns Default without backquotes.
 func (f *formField) PlainDefault() string { return strings.ReplaceAll(f.Default, "`", "") }
-
-// Options returns Choices, and Value if it is not one of them, so that it is not silently lost.
-func (f *formField) Options() []string {
-	if f.Value == "" || slices.Contains(f.Choices, f.Value) {
-		return f.Choices
-	}
-	return append(slices.Clone(f.Choices), f.Value)
-}
 
 // formSection is a group of fields.
 type formSection struct {
@@ -94,23 +102,25 @@ const (
 	secretMask = "***"
 	// heldField carries the secrets that were typed but not saved yet from one page to the next.
 	heldField = "held_secrets"
+	// heldRemoteField is like heldField for a remote, whose form can be a step of a job's.
+	heldRemoteField = "held_remote_secrets"
 )
 
-// holdSecrets returns a copy of values with the secrets masked, and the text for heldField.
-func (x *exchange) holdSecrets(values map[string]string, isSecret func(name string) bool) (map[string]string, string) {
+// holdSecrets returns a copy of values with the secrets masked, and the text for the hidden field.
+func (x *exchange) holdSecrets(field string, values map[string]string, isSecret func(name string) bool) (map[string]string, string) {
 	shown, held := maps.Clone(values), map[string]string{}
 	for name, value := range values {
 		if value != "" && isSecret(name) {
 			shown[name], held[name] = secretMask, value
 		}
 	}
-	return shown, x.sealField(heldField, held)
+	return shown, x.sealField(field, held)
 }
 
 // restoreSecrets is the inverse of holdSecrets.
-func (x *exchange) restoreSecrets(values map[string]string) {
+func (x *exchange) restoreSecrets(field string, values map[string]string) {
 	var held map[string]string
-	if !x.openField(heldField, &held) {
+	if !x.openField(field, &held) {
 		return
 	}
 	for name, secret := range held {

@@ -1,8 +1,14 @@
 package page
 
 import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/api/client"
 )
 
 func TestMaskSecrets(t *testing.T) {
@@ -14,6 +20,62 @@ func TestMaskSecrets(t *testing.T) {
 	} {
 		if got := maskSecrets(text + rest); strings.Contains(got, "hunter2") || !strings.HasSuffix(got, rest) {
 			t.Errorf("maskSecrets(%q) = %q, want only the secret masked", text+rest, got)
+		}
+	}
+}
+
+func TestFormsAreTranslated(t *testing.T) {
+	w, err := readTranslations()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var texts []string
+	for _, v := range vendors() {
+		texts = append(texts, v.Name, cmp.Or(v.accessKey, "Access key"), cmp.Or(v.secretKey, "Secret key"))
+	}
+	files, _ := filepath.Glob("jobform*.go")
+	for _, file := range append(files, "screen_remoteform.go") {
+		code, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range regexp.MustCompile(`\.t\("([^"]+)"`).FindAllSubmatch(code, -1) {
+			texts = append(texts, string(m[1]))
+		}
+	}
+	for _, text := range texts {
+		if w[text] == "" {
+			t.Errorf("%q has no translation", text)
+		}
+	}
+}
+
+func TestVendorOf(t *testing.T) {
+	for want, d := range map[string]client.RemoteDefinition{
+		"Amazon S3":         {Provider: "s3"},
+		"Cloudflare R2":     {Provider: "s3", Endpoint: "https://a.r2.cloudflarestorage.com:443"},
+		s3Compatible:        {Provider: "s3", Endpoint: "http://s3.amazonaws.com.example.com"},
+		"Alibaba Cloud OSS": {Provider: "oss", Endpoint: "files.example.com"},
+	} {
+		if got := vendorOf(d); got.Name != want || got.provider != d.Provider {
+			t.Errorf("vendorOf(%s at %q) = %+v, want %s", d.Provider, d.Endpoint, got, want)
+		}
+	}
+}
+
+func TestHintsNameControls(t *testing.T) {
+	f := &jobForm{exchange: &exchange{p: &Page{}}, values: map[string]string{}}
+	for _, key := range f.goal().choices {
+		f.keys = append(f.keys, client.JobKey{Key: key, Default: "false"})
+	}
+	for text, want := range map[string]string{
+		"run the job with preserve.tags=true":  "run the job with “Copy object tags”",
+		"lifecycle in buckets.settings":        "lifecycle in “Bucket settings to copy” (Advanced, Buckets)",
+		"requires buckets.all (--all-buckets)": "requires “All buckets” (Advanced, Buckets)",
+		"cannot read photo.jpg":                "cannot read photo.jpg",
+	} {
+		if got := f.nameControls(text); got != want {
+			t.Errorf("nameControls(%q) = %q, want %q", text, got, want)
 		}
 	}
 }

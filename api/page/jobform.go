@@ -10,6 +10,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/fieldtext"
 )
 
 // maxDraftForm is the maximum size of a job's or a remote's form, in bytes.
@@ -19,14 +20,14 @@ func jobFormScreens() []screen {
 	form := func(pattern string) screen {
 		return screen{
 			pattern: pattern, role: fsm.Operator, maxForm: maxDraftForm, get: showJobForm, post: postJobForm,
-			secret: func(field string) bool { return strings.HasSuffix(field, ".access_key") || field == plannedField },
+			secret: func(field string) bool { return isRemoteSecret(field) || field == plannedField },
 		}
 	}
-	return []screen{form("/new"), form("/jobs/{id}/edit")}
+	return []screen{form("/new"), form("/jobs/{id}/edit"), {pattern: "/plans/{id}", role: fsm.Operator, get: showPlanProgress}}
 }
 
-// jobForm is a job that is being written or edited. The form, the YAML editor, the store browser and
-// the plan are steps at one URL. Each posts all values, so nodes keep no state between them.
+// jobForm is a job that is being written or edited. The form, the YAML editor, the store browser, a
+// new remote and the plan are steps at one URL. Each posts all values, so nodes keep no drafts.
 type jobForm struct {
 	*exchange
 	id     string // the job that is being edited; "" for a new job
@@ -34,6 +35,7 @@ type jobForm struct {
 	values map[string]string // field texts by job key, including the secrets that were typed
 	base   map[string]string // the values that an edit started from
 	errs   map[string]string // by field name
+	preset map[string]string // the values that the job's preset gives to unset keys; set by check
 
 	instance  string // client.Job.Instance of the job that is being edited
 	focus     string // the field to focus if none has an error
@@ -56,7 +58,8 @@ func loadJobForm(x *exchange) (*jobForm, error) {
 			f.values[k.Key] = x.input(k.Key)
 		}
 	}
-	x.restoreSecrets(f.values)
+	x.restoreSecrets(heldField, f.values)
+	f.readSides()
 	return f, nil
 }
 
@@ -67,8 +70,22 @@ func showJobForm(x *exchange) error {
 		return err
 	case x.form.Has("file"):
 		return f.showFile(maskSecrets(x.form.Get("file")), "")
+	case x.form.Has(remoteForField):
+		return f.remoteStep((*remoteForm).showForm)
+	case f.id != "" || len(x.form) > 0:
+		return f.showFields()
 	}
-	return f.showFields()
+	name := x.r.URL.Query().Get("goal")
+	if name == "yaml" {
+		return f.showFile("", "")
+	}
+	for _, g := range f.goals() {
+		if g.Name == name {
+			maps.Copy(f.values, g.values)
+			return f.showFields()
+		}
+	}
+	return f.showGoals()
 }
 
 func postJobForm(x *exchange) error {
@@ -100,21 +117,26 @@ func postJobForm(x *exchange) error {
 // step handles the button that was pressed.
 func (f *jobForm) step() error {
 	switch do := f.form.Get("do"); {
+	case do == "form":
+		f.cancelPlan()
+	case f.form.Has(remoteForField):
+		return f.remoteStep((*remoteForm).post)
 	case f.form.Has("browse") || f.form.Has("open") || f.form.Has("continue"):
 		return f.browse()
 	case do == "choose":
 		return f.choose()
 	case do == "yaml":
-		shown, _ := f.holdSecrets(f.values, f.isSecret)
-		c, err := f.convert(client.Draft{Fields: shown})
+		file, err := f.maskedFile()
 		if err != nil {
 			return err
 		}
-		return f.showFile(c.File, "")
+		return f.showFile(file, "")
 	case f.id != "" && (do == "save" || do == "save-deleting"):
 		return f.save(do == "save-deleting")
 	case f.id == "" && (do == "plan" || do == "skip-plan"):
 		return f.plan(do == "skip-plan")
+	case f.id == "" && (do == "check-plan" || do == "stop-plan"):
+		return f.resumePlan(do == "stop-plan")
 	case f.id == "" && do == "start":
 		return f.start()
 	}
@@ -126,6 +148,25 @@ func (f *jobForm) convert(d client.Draft) (*client.Converted, error) {
 	return c, f.call(http.MethodPost, "/v1/convert", d, c)
 }
 
+// check converts the job that the form describes, and sets f.preset.
+func (f *jobForm) check() (*client.Converted, error) {
+	c, err := f.convert(client.Draft{Fields: f.jobValues()})
+	f.preset = c.Preset
+	return c, err
+}
+
+// maskedFile returns the job file, with its secrets masked.
+func (f *jobForm) maskedFile() (string, error) {
+	shown, _ := f.holdSecrets(heldField, f.jobValues(), f.isSecret)
+	c, err := f.convert(client.Draft{Fields: shown})
+	return c.File, err
+}
+
+// value returns the decoded value of a key, or the one that its preset gives to it.
+func (f *jobForm) value(key string) string {
+	return fieldtext.Decode(cmp.Or(f.values[key], f.preset[key]))
+}
+
 // readFile replaces the values with those of the posted job file.
 func (f *jobForm) readFile() error {
 	c, err := f.convert(client.Draft{File: f.form.Get("file")})
@@ -135,7 +176,7 @@ func (f *jobForm) readFile() error {
 	for _, k := range f.keys {
 		f.values[k.Key] = c.Fields[k.Key]
 	}
-	f.restoreSecrets(f.values)
+	f.restoreSecrets(heldField, f.values)
 	return nil
 }
 
@@ -171,7 +212,7 @@ func (f *jobForm) reject(problem *client.Problem) error {
 	}
 	if problem.Code() == client.CodeInvalidJob {
 		// The problem describes only the first invalid value.
-		if c, err := f.convert(client.Draft{Fields: f.values}); err == nil {
+		if c, err := f.check(); err == nil {
 			maps.Copy(f.errs, c.Errors)
 		}
 	}
@@ -180,7 +221,7 @@ func (f *jobForm) reject(problem *client.Problem) error {
 
 // hidden returns all of the form's fields, with secrets masked.
 func (f *jobForm) hidden() map[string]string {
-	fields, held := f.holdSecrets(f.values, f.isSecret)
+	fields, held := f.holdSecrets(heldField, f.values, f.isSecret)
 	fields[heldField], fields[baseField] = held, f.encodedBase()
 	fields["instance"] = f.instance
 	for name, price := range f.prices() {
@@ -191,11 +232,19 @@ func (f *jobForm) hidden() map[string]string {
 
 // showStep shows a template with the data that all steps share.
 func (f *jobForm) showStep(template string, hidden map[string]string, step any) error {
-	title := f.t("New job")
+	title, stage := f.goal().Title, "details"
+	switch template {
+	case "jobgoals.html":
+		title, stage = f.t("New job"), "goal"
+	case "jobfile.html":
+		title = f.t("New job")
+	case "jobplan.html", "jobplan-running":
+		stage = "plan"
+	}
 	if f.id != "" {
 		title = f.t("Edit job %s", f.id)
 	}
-	return f.show(template, title, map[string]any{"Title": title, "ID": f.id, "Hidden": hidden, "Step": step})
+	return f.show(template, title, map[string]any{"Title": title, "ID": f.id, "Stage": stage, "Hidden": hidden, "Step": step})
 }
 
 func (f *jobForm) showFile(text, problem string) error {

@@ -59,6 +59,9 @@ func (f *jobForm) choose() error {
 	f.values[f.focus] = f.input("location")
 	if f.side() == "source" {
 		f.values["buckets.all"] = f.input("all")
+		if _, _, ok := cutRemote(f.values[f.focus]); ok && f.id == "" {
+			f.values["buckets.all"] = "" // jobValues implies it, so the user can still type a bucket.
+		}
 	}
 	return f.showFields()
 }

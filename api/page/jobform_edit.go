@@ -83,17 +83,16 @@ func (f *jobForm) save(confirmed bool) error {
 		return err
 	}
 	changed := f.rebase(current)
+	c, err := f.check()
 	switch {
+	case err != nil:
+		return err
 	case len(f.errs) > 0:
 		return &client.Problem{Status: http.StatusConflict}
 	case !confirmed && f.moves() && slices.ContainsFunc(changed, affectsDeletions):
 		return f.showStep("jobform-moving", f.hidden(), changed)
 	case !confirmed && f.deletes() && slices.ContainsFunc(changed, affectsDeletions):
 		return f.showStep("jobform-deleting", f.hidden(), changed)
-	}
-	c, err := f.convert(client.Draft{Fields: f.values})
-	if err != nil {
-		return err
 	}
 	if _, err := f.p.call(f.r, f.who, http.MethodPut, f.specPath(), map[string]string{"If-Match": revision}, c.Job, nil); err != nil {
 		return err

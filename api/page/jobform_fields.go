@@ -1,93 +1,270 @@
 package page
 
 import (
+	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
 )
 
-// keyGroup is a section of the job form.
+// keyGroup is a section under Advanced.
 type keyGroup struct {
-	title  string
-	folded bool
-	keys   string // job keys, separated by spaces; a final * matches the rest of a key
+	title string
+	keys  string // job keys, separated by spaces; a final * matches the rest of a key
 }
 
 // keyGroups returns the sections in order. A key goes into the first one that matches it, so a new
 // key appears in the form without a change here.
 func (f *jobForm) keyGroups() []keyGroup {
 	return []keyGroup{
-		{f.t("What to copy"), false, "source.url destination.url id preset buckets.all filter.include filter.exclude versions delete.mode"},
-		{f.t("When and how fast"), false, "watch.source schedule.every limits.*"},
-		{f.t("More filters"), true, "filter.* at"},
-		{f.t("Buckets"), true, "buckets.*"},
-		{f.t("Schedule and watching"), true, "schedule.* watch.* window stop_after.*"},
-		{f.t("Placement and priority"), true, "placement.* priority"},
-		{f.t("Deleting and overwriting"), true, "delete.* move.* update backup_dir"},
-		{f.t("Job type and verification"), true, "type compare verify*"},
-		{f.t("Metadata"), true, "preserve.*"},
-		{f.t("Credentials for URLs without a remote"), true, "source.* destination.*"},
-		{f.t("Other options"), true, "*"},
+		{f.t("Filters"), "filter.* at"},
+		{f.t("Buckets"), "buckets.*"},
+		{f.t("Metadata and versions"), "versions preserve.* remove_stale_markers unsupported set.* object_lock.*"},
+		{f.t("Speed and placement"), "limits.* priority placement.*"},
+		{f.t("Schedule and watching"), "schedule.* watch.* window stop_after.*"},
+		{f.t("Deleting and overwriting"), "delete.* move.* update backup_dir"},
+		{f.t("Job type and verification"), "type preset compare verify*"},
+		{f.t("Credentials for URLs without a remote"), "source.* destination.*"},
+		{f.t("Other options"), "*"},
 	}
 }
 
 // keyLabels returns the labels of the common keys. Other keys are labeled with their paths.
 func (f *jobForm) keyLabels() map[string]string {
 	return map[string]string{
-		"source.url": f.t("Source"), "destination.url": f.t("Destination"), "id": f.t("Name"), "buckets.all": f.t("All buckets"),
-		"filter.include": f.t("Include"), "filter.exclude": f.t("Exclude"), "versions": f.t("Versions"),
-		"delete.mode": f.t("Deletions"), "watch.source": f.t("Watch for changes"), "schedule.every": f.t("Repeat every"),
-		"limits.bandwidth": f.t("Bandwidth limit"), "limits.requests": f.t("Request limit"), "preset": f.t("Preset"),
+		"source.url": f.t("Source"), "destination.url": f.t("Destination"), "id": f.t("Job name"),
+		"filter.include": f.t("Include"), "filter.exclude": f.t("Exclude"), "filter.since": f.t("Modified since"),
+		"filter.min_size": f.t("Minimum size"), "filter.max_size": f.t("Maximum size"),
+		"buckets.all": f.t("All buckets"), "buckets.include": f.t("Include buckets"), "buckets.exclude": f.t("Exclude buckets"),
+		"buckets.rename": f.t("Rename buckets"), "buckets.create": f.t("Create missing buckets"),
+		"buckets.settings": f.t("Bucket settings to copy"), "versions": f.t("Versions"),
+		"preserve.metadata": f.t("Copy metadata"), "preserve.tags": f.t("Copy object tags"), "preserve.acl": f.t("Copy ACLs"),
+		"preserve.encryption": f.t("Keep server-side encryption"), "preserve.object_lock": f.t("Copy locks"),
+		"preserve.redirects": f.t("Copy website redirects"), "preserve.refresh": f.t("Update unchanged objects"),
+		"preserve.hard_links": f.t("Keep hard links"), "preserve.xattrs": f.t("Copy extended attributes"),
+		"limits.bandwidth": f.t("Bandwidth limit"), "limits.requests": f.t("Request limit"),
+		"schedule.every": f.t("Repeat every"), "watch.source": f.t("Watch for changes"), "watch.interval": f.t("Time between passes"),
+		"delete.mode": f.t("Deletions"), "delete.max": f.t("Most deletions in a pass"),
+		"delete.max_share": f.t("Largest share to delete"), "delete.trash": f.t("Trash directory"),
+		"move.enabled": f.t("Delete from the source"), "preset": f.t("Preset"),
 	}
 }
 
-func (f *jobForm) sections() (sections []*formSection) {
-	labels, placed := f.keyLabels(), map[string]bool{}
-	for _, g := range f.keyGroups() {
-		s := &formSection{Title: g.title, Folded: g.folded}
-		for pattern := range strings.FieldsSeq(g.keys) {
-			prefix, wild := strings.CutSuffix(pattern, "*")
-			for _, k := range f.keys {
-				if k.Help != "" && !placed[k.Key] && (k.Key == pattern || wild && strings.HasPrefix(k.Key, prefix)) {
-					placed[k.Key] = true
-					s.Fields = append(s.Fields, f.field(k, labels[k.Key]))
-				}
+// keyGroupOf returns the index of a key's group, and of its pattern in that group.
+func keyGroupOf(groups []keyGroup, key string) (group, place int) {
+	for i, g := range groups {
+		for j, pattern := range strings.Fields(g.keys) {
+			if prefix, wild := strings.CutSuffix(pattern, "*"); key == pattern || wild && strings.HasPrefix(key, prefix) {
+				return i, j
 			}
 		}
-		sections = append(sections, s)
+	}
+	return len(groups) - 1, 0
+}
+
+// advanced returns the sections with all keys that are not among the given fields.
+func (f *jobForm) advanced(placed []*formField) (sections []*formSection) {
+	groups, labels := f.keyGroups(), f.keyLabels()
+	for _, g := range groups {
+		sections = append(sections, &formSection{Title: g.title, Folded: true})
+	}
+	keys := slices.Clone(f.keys)
+	slices.SortStableFunc(keys, func(a, b client.JobKey) int {
+		_, first := keyGroupOf(groups, a.Key)
+		_, second := keyGroupOf(groups, b.Key)
+		return cmp.Compare(first, second)
+	})
+	for _, k := range keys {
+		if k.Help != "" && !slices.ContainsFunc(placed, func(field *formField) bool { return field.Name == k.Key }) {
+			i, _ := keyGroupOf(groups, k.Key)
+			sections[i].Fields = append(sections[i].Fields, f.field(k, labels[k.Key]))
+		}
 	}
 	if f.id == "" {
-		sections = slices.Insert(sections, 2, f.priceSection())
+		sections = append(sections, f.priceSection())
 	}
 	return sections
 }
 
+// defaultOf returns the word or the description that applies if a key is not set.
+func (f *jobForm) defaultOf(k client.JobKey) string { return cmp.Or(f.preset[k.Key], k.Default) }
+
+// posted returns the text that a control posts for one of a key's words. It is the key's current text
+// if that has the same meaning, so an untouched control never changes the job.
+func (f *jobForm) posted(key, word, byDefault string) (text string, chosen bool) {
+	switch {
+	case word == cmp.Or(f.values[key], byDefault):
+		return f.values[key], true
+	case word == byDefault:
+		return "", false
+	}
+	return word, false
+}
+
+// checkbox returns a checkbox for a key, or nil if its value is neither of the two words.
+func (f *jobForm) checkbox(key, on, off, byDefault string) *checkbox {
+	onText, isOn := f.posted(key, on, byDefault)
+	offText, isOff := f.posted(key, off, byDefault)
+	if !isOn && !isOff {
+		return nil
+	}
+	return &checkbox{On: onText, Off: offText, Checked: isOn}
+}
+
+// field returns the field of a key under Advanced.
 func (f *jobForm) field(k client.JobKey, label string) *formField {
-	field := &formField{
-		Name: k.Key, Label: label, Help: k.Help, Default: k.Default, Choices: k.Choices,
-		Lines: k.List, Secret: k.Secret, ReadOnly: k.Key == "id" && f.id != "", Focus: k.Key == f.focus,
-	}
+	field := &formField{Name: k.Key, Label: label, Key: k.Key, Help: k.Help, Default: f.defaultOf(k), Lines: k.List, Secret: k.Secret}
 	field.Example, _, _ = strings.Cut(k.Example, "\n")
-	if side, ok := strings.CutSuffix(k.Key, ".url"); ok {
-		field.Browse, field.Default = side, ""
-	}
 	if k.List {
 		field.Help += " " + f.t("One per line.")
+	}
+	if k.Key == "buckets.all" && f.id == "" {
+		field.Help += " " + f.t("This is automatic if the source is a remote without a bucket.")
+	}
+	if slices.Equal(k.Choices, []string{"true", "false"}) && slices.Contains(k.Choices, field.Default) {
+		field.Box = f.checkbox(k.Key, "true", "false", field.Default)
+	}
+	if field.Box == nil && k.Choices != nil {
+		field.Menu = []formOption{{Label: f.t("Default") + " (" + field.PlainDefault() + ")"}}
+		words, value := k.Choices, f.values[k.Key]
+		if value != "" && !slices.Contains(words, value) {
+			words = append(slices.Clone(words), value) // so that it is not silently lost
+		}
+		for _, word := range words {
+			field.Menu = append(field.Menu, formOption{Value: word, Label: word, Chosen: word == value})
+		}
+	}
+	if field.Box != nil || field.Menu != nil {
+		field.Default = ""
 	}
 	return field
 }
 
+// choiceFields returns the controls for a goal's choices. A key whose value none of them can show is
+// left to Advanced.
+func (f *jobForm) choiceFields(g goal) (fields []*formField) {
+	wording := f.choices(g)
+	for _, key := range g.choices {
+		c, i := wording[key], slices.IndexFunc(f.keys, func(k client.JobKey) bool { return k.Key == key })
+		byDefault := f.defaultOf(f.keys[i])
+		if key == "buckets.create" { // Its default is a description.
+			byDefault = cmp.Or(f.preset[key], f.value("buckets.all"), "false")
+		}
+		field := &formField{Name: key, Label: c.label, Help: c.help}
+		if c.radios == nil {
+			field.Box = f.checkbox(key, c.on, c.off, byDefault)
+		}
+		for _, radio := range c.radios {
+			radio.Value, radio.Chosen = f.posted(key, radio.Value, byDefault)
+			field.Radios = append(field.Radios, radio)
+		}
+		if field.Box != nil || slices.ContainsFunc(field.Radios, func(o formOption) bool { return o.Chosen }) {
+			fields = append(fields, field)
+		}
+	}
+	return fields
+}
+
+// keyMention matches a job key in a message, with the value that the message asks for.
+var keyMention = regexp.MustCompile(`\b(?:[a-z_]+\.[a-z_]+(?:=true)?|versions=all)\b`)
+
+// flagMention matches a flag that a message gives beside a job key. A group holds the key if it follows.
+var flagMention = regexp.MustCompile(` \(--[a-z -]+\)|--[a-z-]+ \(job key ([a-z_.]+)\)`)
+
+// nameControls replaces the job keys and flags in a message with the labels of their controls.
+func (f *jobForm) nameControls(text string) string {
+	text = strings.ReplaceAll(flagMention.ReplaceAllString(text, "$1"), "--all-buckets", "buckets.all")
+	labels, groups := f.keyLabels(), f.keyGroups()
+	choices := f.choiceFields(f.goal())
+	return keyMention.ReplaceAllStringFunc(text, func(mention string) string {
+		key, value, _ := strings.Cut(mention, "=")
+		if i := slices.IndexFunc(choices, func(field *formField) bool { return field.Name == key }); i >= 0 {
+			return "“" + choices[i].Label + "”"
+		}
+		label := labels[key]
+		switch {
+		case label == "":
+			return mention
+		case strings.HasSuffix(key, ".url"):
+			return label
+		case value != "" && value != "true":
+			label += ": " + value
+		}
+		group, _ := keyGroupOf(groups, key)
+		return f.t("“%s” (Advanced, %s)", label, groups[group].title)
+	})
+}
+
+// errorOf returns the text of a field's error, in the form's terms.
+func (f *jobForm) errorOf(field *formField, gate *moveGate) string {
+	text := f.errs[field.Name]
+	switch {
+	case text == "":
+		return ""
+	case field.Side != nil && f.values[field.Name] == "":
+		return f.t("Choose a remote, or enter a directory or a URL.")
+	case strings.Contains(text, "--create-bucket"):
+		return f.nameControls(f.t("The bucket does not exist. Check its name, or turn on %s.", "buckets.create"))
+	case field.Name == "move.enabled" && gate != nil:
+		return f.t("An admin has to allow moving first.")
+	}
+	return f.nameControls(strings.TrimPrefix(text, field.Name+": "))
+}
+
+// fieldsStep is the data for the form itself.
+type fieldsStep struct {
+	Goal           goal
+	Gate           *moveGate // set if the job moves, and the cluster does not allow that
+	Sides, Choices []*formField
+	Name           *formField
+	Advanced       []*formSection
+	Open           bool // Advanced starts expanded
+	NoRemotes      bool
+	Admin          bool
+	Unplanned      bool
+}
+
 // showFields shows the form itself.
 func (f *jobForm) showFields() error {
-	sections, hidden := f.sections(), f.hidden()
+	_, _ = f.check() // This only finds the preset's values. Submitting the form reports an error.
+	var remotes client.RemoteList
+	err := f.get("/v1/remotes", &remotes)
+	step := &fieldsStep{Goal: f.goal(), NoRemotes: len(remotes.Remotes) == 0, Admin: f.who.Rules(), Unplanned: f.unplanned}
+	if err == nil && f.moves() {
+		step.Gate, err = f.moveGate()
+	}
+	if err != nil {
+		return err
+	}
+	hidden := f.hidden()
+	for _, side := range []string{"source", "destination"} {
+		step.Sides = append(step.Sides, f.sideField(side, hidden[side+".url"], remotes.Remotes))
+	}
+	step.Choices = f.choiceFields(step.Goal)
+	step.Name = &formField{Name: "id", Label: f.keyLabels()["id"], ReadOnly: f.id != ""}
+	if f.id == "" {
+		step.Name.Help = f.t("Optional. Use letters, digits, dots, underscores and hyphens.")
+	}
+	main := &formSection{Fields: slices.Concat(step.Sides, step.Choices, []*formField{step.Name})}
+	step.Advanced = f.advanced(main.Fields)
+	sections := append([]*formSection{main}, step.Advanced...)
+	initial := f.base
+	if f.id == "" {
+		initial = step.Goal.values
+	}
 	for _, s := range sections {
 		for _, field := range s.Fields {
-			field.Value, field.Error = hidden[field.Name], f.errs[field.Name]
-			s.Open = s.Open || field.Value != f.base[field.Name]
+			if field.Side == nil {
+				field.Value = hidden[field.Name]
+			}
+			field.Error, field.Focus = f.errorOf(field, step.Gate), field.Name == f.focus
+			s.Open = s.Open || field.Value != initial[field.Name]
 			delete(hidden, field.Name)
 		}
 	}
 	focusFirstError(sections)
-	return f.showStep("jobform.html", hidden, map[string]any{"Sections": sections, "Unplanned": f.unplanned})
+	step.Open = slices.ContainsFunc(step.Advanced, func(s *formSection) bool { return s.Open })
+	return f.showStep("jobform.html", hidden, step)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/internal/wire"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/fieldtext"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
 const (
@@ -24,6 +25,9 @@ type plannedJob struct {
 	Job     map[string]any
 	Key     string            // the idempotency key, which makes a second submission harmless
 	Remotes map[string]string // revisions of the job's remotes, by name
+
+	Run      string // the ID of the client.PlanRun
+	Optional bool   // see jobForm.plan
 }
 
 // planStep is the page that shows a plan.
@@ -32,6 +36,9 @@ type planStep struct {
 	From, To, File string
 	Deletes        bool // the job applies deletions
 	Moves          bool // the job deletes at its source
+	Watches        bool
+	Migrates       bool
+	Behind         []leftbehind.Group // what stays behind, in the form's terms
 }
 
 // planRow is one row of a plan's table.
@@ -42,6 +49,16 @@ type planRow struct {
 
 // Readable returns a location for display.
 func (*planStep) Readable(location string) string { return readableURL(location) }
+
+// Failing returns the number of listed buckets that would fail.
+func (p *planStep) Failing() (n int) {
+	for _, b := range p.Buckets {
+		if b.Problem != "" {
+			n++
+		}
+	}
+	return n
+}
 
 // Rows returns the outcomes that have objects. The first row is always present.
 func (p *planStep) Rows() []planRow {
@@ -100,34 +117,112 @@ func (f *jobForm) remoteRevisions() (map[string]string, error) {
 	return revisions, err
 }
 
-// plan shows the job's plan. If optional is set, it offers to start a job that cannot be planned,
+// plan starts the job's plan. If optional is set, it offers to start a job that cannot be planned,
 // because other nodes may have paths and credentials that this one lacks.
 func (f *jobForm) plan(optional bool) error {
-	shown, _ := f.holdSecrets(f.values, f.isSecret)
-	masked, maskedErr := f.convert(client.Draft{Fields: shown})
 	remotes, remotesErr := f.remoteRevisions()
-	c, err := f.convert(client.Draft{Fields: f.values})
-	if err := errors.Join(err, maskedErr, remotesErr); err != nil {
+	c, err := f.check()
+	if err := errors.Join(err, remotesErr); err != nil {
 		return err
 	}
-	step := &planStep{From: shown["source.url"], To: shown["destination.url"], File: masked.File, Deletes: f.deletes(), Moves: f.moves()}
-	if err := f.call(http.MethodPost, "/v1/plan", client.PlanRequest{Job: c.Job, Prices: f.prices()}, &step.Plan); err != nil {
+	var run client.PlanRun
+	if err := f.call(http.MethodPost, "/v1/plans", client.PlanRequest{Job: c.Job, Prices: f.prices()}, &run); err != nil {
 		return err
 	}
-	switch {
-	case step.Exists:
-		return &client.Problem{Status: http.StatusConflict, Field: "id", Detail: f.t("A job named %s already exists.", step.ID)}
-	case step.Problem != "" && !optional:
-		f.unplanned = true
-		return &client.Problem{Status: http.StatusUnprocessableEntity, Field: step.Field, Detail: step.Problem}
+	c.Job["id"] = run.Plan.ID
+	return f.showPlan(&plannedJob{c.Job, wire.NewIdempotencyKey(), remotes, run.ID, optional}, &run)
+}
+
+func planPath(id string) string { return "/v1/plans/" + url.PathEscape(id) }
+
+// resumePlan shows a plan that was in progress. If stop is set, it does without an unfinished one.
+func (f *jobForm) resumePlan(stop bool) error {
+	var planned plannedJob
+	if !f.openField(plannedField, &planned) {
+		return f.plan(false)
 	}
-	if err := f.warnOfOtherNode(step, c.Job); err != nil {
+	var run client.PlanRun
+	err := f.get(planPath(planned.Run), &run)
+	if problem, ok := errors.AsType[*client.Problem](err); ok && problem.Status == http.StatusNotFound {
+		f.notice = &notice{Text: f.t("The earlier plan had expired, so this is a new one.")}
+		return f.plan(planned.Optional)
+	}
+	if err != nil {
 		return err
 	}
-	c.Job["id"] = step.ID
+	if stop && !run.Done {
+		f.cancelPlan()
+		run.Done, run.Plan.Problem, planned.Optional = true, f.t("You stopped it before it was complete."), true
+	}
+	return f.showPlan(&planned, &run)
+}
+
+// cancelPlan stops the plan that the posted page showed, if there was one.
+func (f *jobForm) cancelPlan() {
+	var planned plannedJob
+	if f.openField(plannedField, &planned) {
+		_ = f.call(http.MethodDelete, planPath(planned.Run), nil, nil) // A run also expires by itself.
+	}
+}
+
+// showPlanProgress serves the part of the page that the script refreshes while a plan is in progress.
+func showPlanProgress(x *exchange) error {
+	var run client.PlanRun
+	if err := x.get(planPath(x.r.PathValue("id")), &run); err != nil {
+		return err
+	}
+	return x.show("jobplan-progress", x.t("Making the plan"), &run)
+}
+
+// showPlan shows the progress or the result of a run.
+func (f *jobForm) showPlan(planned *plannedJob, run *client.PlanRun) error {
 	hidden := f.hidden()
-	hidden[plannedField] = f.sealField(plannedField, plannedJob{c.Job, wire.NewIdempotencyKey(), remotes})
+	hidden[plannedField] = f.sealField(plannedField, planned)
+	switch p := &run.Plan; {
+	case !run.Done:
+		return f.showStep("jobplan-running", hidden, run)
+	case p.Exists:
+		return &client.Problem{Status: http.StatusConflict, Field: "id", Detail: f.t("A job named %s already exists. Enter another name.", p.ID)}
+	case p.Problem != "" && !planned.Optional:
+		f.unplanned = true
+		return &client.Problem{Status: http.StatusUnprocessableEntity, Field: p.Field, Detail: p.Problem}
+	}
+	file, fileErr := f.maskedFile()
+	_, err := f.check()
+	if err := errors.Join(err, fileErr); err != nil {
+		return err
+	}
+	shown, _ := f.holdSecrets(heldField, f.jobValues(), f.isSecret)
+	step := &planStep{
+		Plan: run.Plan, From: shown["source.url"], To: shown["destination.url"], File: file,
+		Deletes: f.deletes(), Moves: f.moves(), Watches: f.watches(), Migrates: f.goal().Name == "migrate",
+		Behind: leftbehind.Groups(leftbehind.Translate(run.Plan.Leftovers, f.lang)),
+	}
+	for i := range step.Behind {
+		step.Behind[i].Remedy = f.nameControls(step.Behind[i].Remedy)
+	}
+	f.explainWarnings(step)
+	if err := f.warnOfOtherNode(step, planned.Job); err != nil {
+		return err
+	}
 	return f.showStep("jobplan.html", hidden, step)
+}
+
+// explainWarnings rewords a plan's warnings for the page, and drops those that the table of buckets has.
+func (f *jobForm) explainWarnings(step *planStep) {
+	inTable := map[string]bool{}
+	for _, b := range step.Buckets {
+		inTable[b.Name+": "+b.Problem] = true
+	}
+	step.Warnings = slices.DeleteFunc(step.Warnings, func(text string) bool { return inTable[text] })
+	for i, text := range step.Warnings {
+		bucket, note, named := strings.Cut(text, ": ")
+		if step.Warnings[i] = f.t(text); named {
+			step.Warnings[i] = bucket + ": " + f.t(note)
+		}
+		step.Warnings[i] = f.nameControls(step.Warnings[i])
+	}
+	step.DeleteRefused = f.nameControls(step.DeleteRefused)
 }
 
 // warnOfOtherNode adds a warning if the destination is a path, and the job may use another node's
@@ -143,20 +238,6 @@ func (f *jobForm) warnOfOtherNode(step *planStep, job map[string]any) error {
 			p.NodeName, formatCount(p.Objects)))
 	}
 	return err
-}
-
-// deletes reports whether the job applies deletions, which its preset may ask for.
-func (f *jobForm) deletes() bool {
-	value := func(key string) string { return fieldtext.Decode(f.values[key]) }
-	if value("delete.mode") == "" && value("preset") == "migrate" {
-		return value("type") == "" || value("type") == "copy"
-	}
-	return value("delete.mode") == "apply"
-}
-
-// moves reports whether the job in the form deletes at its source.
-func (f *jobForm) moves() bool {
-	return !slices.Contains([]string{"", "false"}, fieldtext.Decode(f.values["move.enabled"]))
 }
 
 // start submits the planned job.

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"net/http"
@@ -14,7 +15,7 @@ import (
 // remoteFields returns the settings of a remote other than its options, by their JSON names.
 func remoteFields(d *client.RemoteDefinition) map[string]*string {
 	return map[string]*string{
-		"name": &d.Name, "provider": &d.Provider, "endpoint": &d.Endpoint, "region": &d.Region,
+		"name": &d.Name, "endpoint": &d.Endpoint, "region": &d.Region,
 		"access_key": &d.AccessKey, "secret_key": &d.SecretKey, "session_token": &d.SessionToken,
 		"role_arn": &d.RoleARN, "role_external_id": &d.RoleExternalID, "role_session_name": &d.RoleSessionName,
 		"ca": &d.CA, "fingerprint": &d.Fingerprint, "client_cert": &d.ClientCert, "client_key": &d.ClientKey, "proxy": &d.Proxy,
@@ -25,87 +26,141 @@ func isRemoteSecret(field string) bool {
 	return slices.Contains([]string{"access_key", "secret_key", "session_token", "role_external_id", "client_key", "proxy"}, field)
 }
 
-// remoteValues returns the posted fields, on top of the stored settings if a remote is being edited.
-func remoteValues(x *exchange) (map[string]string, error) {
+// remoteForm is a remote that is being added or edited, on its own page or as a step of a job's form.
+type remoteForm struct {
+	*exchange
+	name   string            // the remote that is being edited; "" for a new one
+	vendor vendor            // zero until one is chosen
+	values map[string]string // the posted fields, on top of the stored settings
+	errs   map[string]string // by field name
+
+	job    map[string]string       // the hidden fields of the job's form; nil on the remote's own page
+	saved  func(name string) error // responds once the remote is stored
+	failed []client.RemoteCheck    // the checks that kept it from being stored
+}
+
+func withRemoteForm(step func(*remoteForm) error) func(*exchange) error {
+	return func(x *exchange) error {
+		r, err := loadRemoteForm(x)
+		if err != nil {
+			return err
+		}
+		return step(r)
+	}
+}
+
+func loadRemoteForm(x *exchange) (*remoteForm, error) {
+	r := &remoteForm{exchange: x, name: x.r.PathValue("name"), vendor: vendorByID(x.form.Get("vendor"))}
+	r.saved = func(name string) error { return x.redirect(remotePage(name), "Remote saved.") }
 	var stored client.Remote
-	stored.Definition.Provider = "s3"
-	if name := x.r.PathValue("name"); name != "" {
-		if err := x.get("/v1"+remotePage(name), &stored); err != nil {
+	if r.name != "" {
+		if err := x.get("/v1"+remotePage(r.name), &stored); err != nil {
 			return nil, err
 		}
+		r.vendor = cmp.Or(r.vendor, vendorOf(stored.Definition), vendorByID("other"))
 	}
-	values := map[string]string{"revision": stored.Revision, "options": ""}
+	r.values = map[string]string{"revision": stored.Revision, "options": ""}
 	for _, name := range slices.Sorted(maps.Keys(stored.Definition.Options)) {
-		values["options"] += name + "=" + stored.Definition.Options[name] + "\n"
+		r.values["options"] += name + "=" + stored.Definition.Options[name] + "\n"
 	}
 	for name, value := range remoteFields(&stored.Definition) {
-		values[name] = *value
+		r.values[name] = *value
 	}
-	for name, value := range values {
+	for name, value := range r.values {
 		if x.form.Has(name) && x.input(name) != strings.TrimSpace(value) {
-			values[name] = x.input(name)
+			r.values[name] = x.input(name)
 		}
 	}
-	x.restoreSecrets(values)
-	return values, nil
+	x.restoreSecrets(heldRemoteField, r.values)
+	return r, nil
 }
 
-func showRemoteForm(x *exchange) error {
-	values, err := remoteValues(x)
-	if err != nil {
-		return err
+// post handles the button that was pressed.
+func (r *remoteForm) post() error {
+	if r.form.Get("do") == "vendors" && r.name == "" {
+		r.vendor = vendor{}
 	}
-	return renderRemoteForm(x, values, nil)
+	if r.vendor.ID == "" || !r.form.Has("name") {
+		return r.showForm()
+	}
+	return r.save()
 }
 
-func renderRemoteForm(x *exchange, values, errs map[string]string) error {
-	var keys client.JobKeys
-	if err := x.get("/v1/job-keys", &keys); err != nil {
-		return err
+// showForm shows the vendors or, once one is chosen, the fields.
+func (r *remoteForm) showForm() error {
+	hidden := map[string]string{}
+	maps.Copy(hidden, r.job)
+	data := map[string]any{"Hidden": hidden, "InJob": r.job != nil, "New": r.name == "", "Failed": r.failed}
+	title := r.t("Add remote")
+	switch {
+	case r.name != "":
+		title = r.t("Edit remote")
+	case r.vendor.ID == "":
+		data["Vendors"] = vendors()
+	default:
+		title, hidden["vendor"] = r.t("Add remote: %s", r.t(r.vendor.Name)), r.vendor.ID
 	}
-	shown, held := x.holdSecrets(values, func(name string) bool {
+	data["Title"] = title
+	if r.vendor.ID == "" {
+		return r.show("remoteform.html", title, data)
+	}
+	shown, held := r.holdSecrets(heldRemoteField, r.values, func(name string) bool {
 		if name == "proxy" {
-			return strings.Contains(values[name], "@") && !strings.Contains(values[name], secretMask+"@")
+			return strings.Contains(r.values[name], "@") && !strings.Contains(r.values[name], secretMask+"@")
 		}
-		return isRemoteSecret(name) || strings.Contains(values[name], "PRIVATE KEY")
+		return isRemoteSecret(name) || strings.Contains(r.values[name], "PRIVATE KEY")
 	})
-	if len(errs) > 0 {
+	hidden[heldRemoteField], hidden["revision"] = held, r.values["revision"]
+	if r.notice != nil && r.notice.Bad {
 		shown["endpoint"] = maskURLs(shown["endpoint"])
 	}
-	if errs["options"] != "" {
+	if r.errs["options"] != "" {
 		shown["options"] = maskSecrets(shown["options"])
 	}
-	sections := remoteSections(x, keys.Providers)
+	sections := r.sections()
 	for _, s := range sections {
 		for _, f := range s.Fields {
-			f.Value, f.Error = shown[f.Name], errs[f.Name]
+			f.Value, f.Error = shown[f.Name], r.errs[f.Name]
 			s.Open = s.Open || f.Value != ""
 		}
 	}
 	focusFirstError(sections)
-	title := x.t("Add remote")
-	if x.r.PathValue("name") != "" {
-		title = x.t("Edit remote")
-	}
-	return x.show("remoteform.html", title, map[string]any{
-		"Title": title, "Sections": sections, "Hidden": map[string]string{heldField: held, "revision": values["revision"]},
-	})
+	data["Sections"] = sections
+	return r.show("remoteform.html", title, data)
 }
 
-func remoteSections(x *exchange, providers []string) []*formSection {
+func (r *remoteForm) sections() []*formSection {
+	x, v := r.exchange, r.vendor
+	main := []*formField{{
+		Name: "name", Label: x.t("Name"), Required: true, ReadOnly: r.name != "",
+		Help: x.t("A short name of your choice, such as `old` or `new`."),
+	}}
+	if r.name != "" {
+		menu := &formField{Name: "vendor", Label: x.t("Vendor")}
+		for _, other := range vendors() {
+			menu.Menu = append(menu.Menu, formOption{Value: other.ID, Label: x.t(other.Name), Chosen: other.ID == v.ID})
+		}
+		main[0].Help, main = "", append(main, menu)
+	}
+	var rare []*formField
+	endpoint := &formField{Name: "endpoint", Label: x.t("Endpoint"), Example: v.endpoint}
+	if v.endpoint != "" {
+		endpoint.Help = x.t("The address of the S3 API, starting with `https://` or `http://`. It is not the web console's.")
+		main = append(main, endpoint)
+	} else {
+		endpoint.Help = x.t("Leave empty for the vendor's public service.")
+		rare = append(rare, endpoint)
+	}
+	if region := (&formField{Name: "region", Label: x.t("Region"), Example: v.region}); v.region != "" {
+		main = append(main, region)
+	} else {
+		rare = append(rare, region)
+	}
 	return []*formSection{
-		{Title: x.t("Connection"), Fields: []*formField{
-			{Name: "name", Label: x.t("Name"), Required: true, ReadOnly: x.r.PathValue("name") != "",
-				Help: x.t("Jobs refer to the remote as `NAME:bucket/prefix`.")},
-			{Name: "provider", Label: x.t("Provider"), Required: true, Choices: providers,
-				Help: x.t("Choose `s3` for MinIO, Ceph and other S3-compatible stores.")},
-			{Name: "endpoint", Label: x.t("Endpoint"), Example: "https://minio.example.com:9000",
-				Help: x.t("Leave empty for the provider's public service.")},
-			{Name: "region", Label: x.t("Region"), Example: "us-east-1"},
-		}},
-		{Title: x.t("Credentials"), Fields: []*formField{
-			{Name: "access_key", Label: x.t("Access key"), Secret: true, Help: x.t("Without keys, each node uses the credentials of its machine.")},
-			{Name: "secret_key", Label: x.t("Secret key"), Secret: true},
+		{Title: x.t("Connection"), Fields: main},
+		{Title: x.t("Credentials"), Help: x.t("The cluster stores them encrypted. Without them, each node uses the credentials of its machine."), Fields: []*formField{
+			{Name: "access_key", Label: x.t(cmp.Or(v.accessKey, "Access key")), Secret: true},
+			{Name: "secret_key", Label: x.t(cmp.Or(v.secretKey, "Secret key")), Secret: true, Lines: v.provider == "gs"},
 		}},
 		{Title: x.t("Temporary credentials and roles"), Folded: true, Fields: []*formField{
 			{Name: "session_token", Label: x.t("Session token"), Secret: true},
@@ -113,49 +168,91 @@ func remoteSections(x *exchange, providers []string) []*formSection {
 			{Name: "role_external_id", Label: x.t("External ID"), Secret: true},
 			{Name: "role_session_name", Label: x.t("Session name")},
 		}},
-		{Title: x.t("TLS, proxy and options"), Folded: true, Fields: []*formField{
+		{Title: x.t("TLS, proxy and options"), Folded: true, Fields: append(rare, []*formField{
 			{Name: "ca", Label: x.t("CA certificates (PEM)"), Lines: true},
 			{Name: "fingerprint", Label: x.t("SHA-256 fingerprint of the server's certificate")},
 			{Name: "client_cert", Label: x.t("Client certificate (PEM)"), Lines: true},
 			{Name: "client_key", Label: x.t("Client key (PEM)"), Lines: true, Secret: true},
 			{Name: "proxy", Label: x.t("Proxy"), Example: "http://proxy.example.com:3128"},
 			{Name: "options", Label: x.t("URL options"), Lines: true, Example: "path_style=true", Help: x.t("One per line.")},
-		}},
+		}...)},
 	}
 }
 
-func saveRemote(x *exchange) error {
-	values, err := remoteValues(x)
-	if err != nil {
-		return err
-	}
-	d := client.RemoteDefinition{Options: map[string]string{}}
+// definition returns the remote that the form describes.
+func (r *remoteForm) definition() client.RemoteDefinition {
+	d := client.RemoteDefinition{Provider: r.vendor.provider, Options: map[string]string{}}
 	for name, field := range remoteFields(&d) {
-		*field = values[name]
+		*field = r.values[name]
 	}
-	for line := range strings.Lines(values["options"]) {
+	for line := range strings.Lines(r.values["options"]) {
 		if name, value, _ := strings.Cut(strings.TrimSpace(line), "="); name != "" {
 			d.Options[strings.TrimSpace(name)] = strings.TrimSpace(value)
 		}
 	}
-	if name := x.r.PathValue("name"); name != "" {
-		_, err = x.p.call(x.r, x.who, http.MethodPut, "/v1"+remotePage(name), map[string]string{"If-Match": values["revision"]}, d, nil)
-	} else {
-		err = x.call(http.MethodPost, "/v1/remotes", d, nil)
+	if d.Provider == "azblob" && r.name == "" && d.Options["account"] == "" && azureAccount.MatchString(d.AccessKey) {
+		d.Options["account"] = d.AccessKey
 	}
-	if err == nil {
-		return x.redirect(remotePage(d.Name), "Remote saved.")
+	return d
+}
+
+var azureAccount = regexp.MustCompile(`^[a-z0-9]{3,24}$`)
+
+func (r *remoteForm) save() (err error) {
+	d := r.definition()
+	switch {
+	case r.vendor.endpoint != "" && d.Endpoint == "": // The credentials would be sent to Amazon.
+		return r.reject(http.StatusUnprocessableEntity, "endpoint", r.t("Enter the server's address."))
+	case r.name != "":
+		_, err = r.p.call(r.r, r.who, http.MethodPut, "/v1"+remotePage(r.name), map[string]string{"If-Match": r.values["revision"]}, d, nil)
+	default:
+		err = r.call(http.MethodPost, "/v1/remotes", d, nil)
 	}
 	problem, ok := errors.AsType[*client.Problem](err)
-	if !ok || remoteFieldOf(problem) == "" {
+	switch {
+	case ok && remoteFieldOf(problem) != "":
+		return r.reject(problem.Status, remoteFieldOf(problem), problem.Error())
+	case ok:
+		r.status, r.notice = problem.Status, r.p.errorNotice(r.r, problem)
+		return r.showForm()
+	case err != nil:
+		return err
+	case r.job == nil:
+		return r.saved(d.Name) // The remote's page offers a test.
+	}
+	return r.keepIfWorking(d.Name)
+}
+
+func (r *remoteForm) reject(status int, field, text string) error {
+	r.status, r.notice = status, &notice{Bad: true, Text: r.t("Correct the marked fields.")}
+	r.errs = map[string]string{field: text}
+	return r.showForm()
+}
+
+// keepIfWorking tests a remote that was just added, because only stored remotes can be tested. If the
+// test fails, it removes the remote, so that the corrected form can add it again.
+func (r *remoteForm) keepIfWorking(name string) error {
+	r.notice = &notice{Text: r.t("Remote saved.")}
+	var result client.RemoteTestResult
+	if r.form.Get("do") == "save-untested" || r.call(http.MethodPost, "/v1"+remotePage(name)+"/test", client.RemoteTest{}, &result) != nil {
+		return r.saved(name)
+	}
+	r.failed = slices.DeleteFunc(result.Checks, func(c client.RemoteCheck) bool { return c.Status != "failed" })
+	if len(r.failed) == 0 {
+		if result.OK {
+			r.notice.Text = r.t("The remote %s was saved, and passed its connection test.", name)
+		}
+		return r.saved(name)
+	}
+	if err := r.call(http.MethodDelete, "/v1"+remotePage(name), nil, nil); err != nil {
 		return err
 	}
-	x.status, x.notice = problem.Status, &notice{Bad: true, Text: x.t("Correct the marked fields.")}
-	return renderRemoteForm(x, values, map[string]string{remoteFieldOf(problem): problem.Error()})
+	r.status, r.notice = http.StatusUnprocessableEntity, &notice{Bad: true, Text: r.t("The connection test failed, so the remote was not saved.")}
+	return r.showForm()
 }
 
 // remoteSubject has a group for each field, which matches the terms that the API's errors use for it.
-var remoteSubject = regexp.MustCompile(`\b(?:(?P<name>remote name)|(?P<provider>unknown provider)|` +
+var remoteSubject = regexp.MustCompile(`\b(?:(?P<name>remote name)|` +
 	`(?P<options>unknown option|the option|anonymous|\w+ is a setting)|(?P<endpoint>endpoint)|(?P<region>region)|` +
 	`(?P<access_key>access.key)|(?P<secret_key>secret.key)|(?P<session_token>session.token)|` +
 	`(?P<role_session_name>role.session.name)|(?P<role_external_id>role_external_id)|(?P<role_arn>role)|(?P<ca>CA\b)|` +

@@ -10,7 +10,10 @@ import (
 
 func remoteScreens() []screen {
 	form := func(pattern string) screen {
-		return screen{pattern: pattern, role: fsm.Admin, maxForm: maxDraftForm, get: showRemoteForm, post: saveRemote, secret: isRemoteSecret}
+		return screen{
+			pattern: pattern, role: fsm.Admin, maxForm: maxDraftForm, secret: isRemoteSecret,
+			get: withRemoteForm((*remoteForm).showForm), post: withRemoteForm((*remoteForm).post),
+		}
 	}
 	return []screen{
 		{pattern: "/remotes", role: fsm.Operator, get: listRemotes},
@@ -26,6 +29,7 @@ func remotePage(name string) string { return "/remotes/" + url.PathEscape(name) 
 func listRemotes(x *exchange) error {
 	data := struct {
 		client.RemoteList
+		vendorNames
 		Admin bool
 	}{Admin: x.who.Rules()}
 	if err := x.get("/v1/remotes", &data.RemoteList); err != nil {
@@ -42,6 +46,7 @@ func postedRemoteTest(x *exchange) client.RemoteTest {
 func showRemote(x *exchange, result *client.RemoteTestResult) error {
 	data := struct {
 		client.Remote
+		vendorNames
 		Admin  bool
 		Test   client.RemoteTest
 		Result *client.RemoteTestResult

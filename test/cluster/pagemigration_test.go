@@ -90,19 +90,20 @@ func testPageMigration(t *testing.T, keyboard bool) {
 	}
 }
 
+func (u *pageUser) fillRemote(j *job, name, endpoint string) {
+	u.fill("name", name)
+	u.fill("endpoint", endpoint)
+	u.fill("region", j.gateway.Region)
+	u.fill("access_key", j.gateway.AccessKey)
+	u.fill("secret_key", j.gateway.SecretKey)
+}
+
+// addRemotes adds the source's remote. The destination's is added from the job's form.
 func (u *pageUser) addRemotes(j *job, bucket string) {
-	for _, r := range []struct{ name, endpoint string }{{"old", j.gateway.URL}, {"new", j.proxy.URL}} {
-		u.follow(`nav [href="/remotes"]`, "#add-remote")
-		u.fill("name", r.name)
-		u.fill("endpoint", r.endpoint)
-		u.fill("region", j.gateway.Region)
-		u.fill("access_key", j.gateway.AccessKey)
-		u.fill("secret_key", j.gateway.SecretKey)
-		if r.name == "new" {
-			u.audit("remote-form")
-		}
-		u.follow("#save")
-	}
+	u.follow(`nav [href="/remotes"]`, "#add-remote", "#vendor-other")
+	u.fillRemote(j, "old", j.gateway.URL)
+	u.audit("remote-form")
+	u.follow("#save")
 	u.fill("bucket", bucket)
 	u.follow("#test")
 	u.sees("#checks")
@@ -113,11 +114,15 @@ func (u *pageUser) addRemotes(j *job, bucket string) {
 
 func (u *pageUser) startJob(j *job, source string) {
 	u.follow(`nav [href="/"]`, `[href="/new"]`)
+	u.audit("goals")
+	u.follow("#goal-copy")
 	u.fill("id", j.id)
 	u.follow("#browse-source", `[name=open][value="old:"]`, `[name=open][value="old:`+source+`/"]`)
 	u.audit("browse")
-	u.follow("#choose")
-	u.fill("destination.url", "new:"+j.bucket+"/")
+	u.follow("#choose", "#add-destination", "#vendor-other")
+	u.fillRemote(j, "new", j.proxy.URL)
+	u.follow("#save")
+	u.fill("destination.url", j.bucket+"/")
 	u.fill("watch.source", "webhook")
 	u.audit("job-form")
 	u.follow("#plan")

@@ -67,7 +67,10 @@ func (u *pageUser) is(selector, condition string) (holds bool) {
 func (u *pageUser) reach(selector string) {
 	u.t.Helper()
 	u.sees(selector)
-	if u.is(selector, "!e.matches('summary') && e.closest('details:not([open])')") {
+	for range 2 { // Sections are nested at most this deep.
+		if !u.is(selector, "!e.matches('summary') && e.closest('details:not([open])')") {
+			break
+		}
 		u.activate("details:not([open]):has(" + selector + ") > summary")
 	}
 	if !u.keyboard {

@@ -56,11 +56,17 @@ func scenes() []scene {
 		{name: "remote-test", path: "/remotes/old", steps: []string{fill("bucket", "invoices") + click("#test")}},
 		{name: "remote-edit", path: "/remotes/old/edit"},
 		{name: "remote-remove", path: "/remotes/old/remove"},
-		{name: "form-new", path: "/new"},
-		{name: "form-invalid", path: "/new", steps: []string{sides + fill("limits.bandwidth", "fast") + click("#plan")}},
-		{name: "form-browse", path: "/new", steps: []string{sides + click("#browse-source")}},
-		{name: "form-plan", path: "/new", steps: []string{sides + click("#plan")}, shows: "#start"},
-		{name: "form-yaml", path: "/new", steps: []string{sides + click("#yaml")}},
+		{name: "form-goals", path: "/new"},
+		{name: "form-migrate", path: "/new?goal=migrate"},
+		{name: "form-move", path: "/new?goal=move"},
+		{name: "form-verify", path: "/new?goal=verify"},
+		{name: "form-remote", path: "/new?goal=migrate", steps: []string{click("#add-source"), click("#vendor-minio")}},
+		{name: "form-invalid", path: "/new?goal=copy", steps: []string{sides + fill("limits.bandwidth", "fast") + click("#plan")}},
+		{name: "form-browse", path: "/new?goal=copy", steps: []string{sides + click("#browse-source")}},
+		{name: "form-plan", path: "/new?goal=migrate", shows: "#start", steps: []string{
+			fill("source.remote", "old") + fill("destination.remote", "new") + click("#plan"),
+		}},
+		{name: "form-yaml", path: "/new?goal=sync", steps: []string{sides + click("#yaml")}},
 		{name: "form-edit", path: "/jobs/uploads/edit"},
 	}
 }

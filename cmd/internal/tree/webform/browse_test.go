@@ -22,13 +22,13 @@ func TestOddNamesSelectTheirPrefix(t *testing.T) {
 	for i, name := range names {
 		write(t, filepath.Join(s3.Dir, bucket, name, "f"), strings.Repeat("x", i+1))
 	}
-	form := b.get("/new").submit("destination.url", n.Dst)
+	form := b.newJob("copy").submit("destination.url", n.Dst)
 	buckets := form.submit("browse", "source").submit("open", "store:").shows("store:" + bucket + "/")
-	buckets.submit("do", "choose").holds("source.url", "store:").holds("buckets.all", "true")
+	buckets.submit("do", "choose").holds("source.remote", "store").holds("source.url", "").submit("do", "yaml").shows("all: true")
 	withKeys := form.submit("source.access_key", s3.AccessKey, "source.secret_key", s3.SecretKey)
 	byURL := withKeys.submit("browse", "source", "source.url", "s3://?endpoint="+s3.URL).shows(bucket)
 	byURL.submit("do", "choose").submit("do", "plan", "destination.url", "store:", "buckets.rename", bucket+"=copy").
-		shows(fmt.Sprintf("To copy</th><td>%d<", len(names)))
+		shows(fmt.Sprintf("To copy</dt><dd>%d<", len(names)))
 	for _, top := range []*tab{
 		buckets.submit("open", buckets.entries()[0]),
 		form.submit("browse", "source", "source.url", filepath.Join(s3.Dir, bucket)),
@@ -43,7 +43,7 @@ func TestOddNamesSelectTheirPrefix(t *testing.T) {
 				page = page.submit("open", page.entries()[0])
 			}
 			page.shows("Use this location").submit("do", "choose").submit("do", "plan").
-				shows(fmt.Sprintf("To copy</th><td>1</td><td>%d B<", i+1))
+				shows(fmt.Sprintf("Size</dt><dd>%d B<", i+1), "To copy</dt><dd>1<")
 		}
 	}
 }
@@ -79,5 +79,5 @@ func TestBrowsingHasTheLimitsOfAJob(t *testing.T) {
 			t.Errorf("Browse(%+v) = %+v, want an error", b, d)
 		}
 	}
-	openTab(t, n).get("/new").submit("do", "plan", "source.url", n.Dst, "destination.url", n.Src+"/empty").rejects("source.url")
+	openTab(t, n).newJob("copy").submit("do", "plan", "source.url", n.Dst, "destination.url", n.Src+"/empty").rejects("source.url")
 }

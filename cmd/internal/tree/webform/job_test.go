@@ -20,10 +20,10 @@ func write(t *testing.T, path, content string) {
 
 func TestFormHasEveryKeyAndMarksErrors(t *testing.T) {
 	n := treetest.StartNode(t)
-	form := openTab(t, n).get("/new")
+	form := openTab(t, n).newJob("copy")
 	for _, h := range conf.KeyHelps() {
 		if h.Key != "watch" {
-			form.shows(`<label for="f-` + h.Key + `">`)
+			form.shows(` id="f-` + h.Key + `"`)
 		}
 	}
 	form.submit("do", "plan").rejects("source.url")
@@ -39,7 +39,7 @@ func TestPlannedJobStartsOnce(t *testing.T) {
 	n := treetest.StartNode(t)
 	write(t, n.Dst+"/extra", "x")
 	write(t, n.Dst+"/d/0", "old")
-	form := openTab(t, n).get("/new").submit("id", "j", "source.url", n.Src, "destination.url", n.Dst, "delete.mode", "plan")
+	form := openTab(t, n).newJob("copy").submit("id", "j", "source.url", n.Src, "destination.url", n.Dst, "delete.mode", "plan")
 	n.Eventually("the extra file is old enough to be deleted", func() bool {
 		return strings.Contains(form.submit("do", "plan").body, "Selected for deletion")
 	})
@@ -58,7 +58,7 @@ func TestPlannedJobStartsOnce(t *testing.T) {
 func TestEditKeepsConcurrentChanges(t *testing.T) {
 	n := treetest.StartNode(t)
 	b := openTab(t, n)
-	b.get("/new").submit("do", "plan", "id", "j", "source.url", n.Src, "destination.url", n.Dst, "filter.exclude", "tmp/\r\n{a,b}.c").submit("do", "start")
+	b.newJob("copy").submit("do", "plan", "id", "j", "source.url", n.Src, "destination.url", n.Dst, "filter.exclude", "tmp/\r\n{a,b}.c").submit("do", "start")
 	n.Reaches("j", fsm.Succeeded)
 	before, _ := n.Run(0, "ctl", "look", "j")
 	form := b.get("/jobs/j/edit")
@@ -80,7 +80,8 @@ func TestMoveNeedsPermissionAndWarns(t *testing.T) {
 	const warning = "deletes each source object"
 	n := treetest.StartNode(t)
 	b := openTab(t, n)
-	form := b.get("/new").submit("id", "j", "source.url", n.Src, "destination.url", n.Dst, "move.enabled", "true", "move.min_age", "0s")
+	b.get("/new").shows("An admin has to allow moving")
+	form := b.newJob("move").shows(`id="allow-move"`).submit("id", "j", "source.url", n.Src, "destination.url", n.Dst, "move.min_age", "0s")
 	form.submit("do", "plan").rejects("move.enabled").shows("allow_move")
 	n.Run(0, "ctl", "set", "allow_move=on")
 	form.submit("do", "plan").shows(warning).submit("do", "start")
@@ -96,7 +97,7 @@ func TestJobSecretsAreUsedButNeverShown(t *testing.T) {
 	b := openTab(t, n, s3.SecretKey)
 	file := "id: j\nsource: {url: " + n.Src + "}\ndestination:\n  url: s3://" + s3.NewBucket(t) + "/?endpoint=" + s3.URL +
 		"\n  access_key: " + s3.AccessKey + "\n  secret_key: " + s3.SecretKey + "\n"
-	editor := b.get("/new").submit("do", "yaml")
+	editor := b.newJob("yaml")
 	editor.submit("file", file+"oops: [").rejects("file").shows("oops: [", "Enter them again")
 	editor.submit("file", file).submit("browse", "destination").shows("Use this location").submit("do", "yaml").
 		submit("do", "plan").submit("do", "start").shows("Job started.")
@@ -114,7 +115,7 @@ func TestEditRejectsAReplacedJob(t *testing.T) {
 	n := treetest.StartNode(t)
 	b := openTab(t, n)
 	start := func() {
-		b.get("/new").submit("do", "plan", "id", "j", "source.url", n.Src, "destination.url", n.Dst).submit("do", "start")
+		b.newJob("copy").submit("do", "plan", "id", "j", "source.url", n.Src, "destination.url", n.Dst).submit("do", "start")
 		n.Reaches("j", fsm.Succeeded)
 	}
 	start()

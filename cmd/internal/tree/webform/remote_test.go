@@ -9,7 +9,8 @@ import (
 
 func addRemote(b *tab, name string, s3 *servers.S3Server) *tab {
 	b.t.Helper()
-	return b.get("/new-remote").submit("name", name, "endpoint", s3.URL, "access_key", s3.AccessKey, "secret_key", s3.SecretKey)
+	return b.get("/new-remote").submit("vendor", "minio").
+		submit("name", name, "endpoint", s3.URL, "access_key", s3.AccessKey, "secret_key", s3.SecretKey)
 }
 
 func TestRemoteLifecycle(t *testing.T) {
@@ -18,13 +19,14 @@ func TestRemoteLifecycle(t *testing.T) {
 	form := addRemote(b, "a b", s3).rejects("name")
 	for field, value := range map[string]string{
 		"endpoint": "http://me:hunter2@127.0.0.1", "proxy": "ftp://me:hunter2@127.0.0.1", "options": "secret_key=hunter2",
-		"ca": "PRIVATE KEY hunter2", "fingerprint": "x", "role_arn": "x", "provider": "x",
+		"ca": "PRIVATE KEY hunter2", "fingerprint": "x", "role_arn": "x",
 	} {
 		form.submit("name", "store", field, value).rejects(field)
 	}
+	form.submit("name", "store", "endpoint", "").rejects("endpoint")
 	page := form.submit("name", "store").shows("Remote saved.")
 	addRemote(b, "store", s3).rejects("name")
-	plan := b.get("/new").submit("do", "plan", "source.url", n.Src, "destination.url", "store:"+bucket).shows("Start the job")
+	plan := b.newJob("copy").submit("do", "plan", "source.url", n.Src, "destination.url", "store:"+bucket).shows("Start the job")
 
 	edit := b.get("/remotes/store/edit")
 	edit.submit("endpoint", "http://"+treetest.ClosedPort(t)).rejects("access_key")

@@ -53,11 +53,12 @@ func must(t *testing.T, err error) {
 func (b *tab) expire() { b.http.Jar, _ = cookiejar.New(nil) }
 
 var (
-	inputTag    = regexp.MustCompile(`<input[^>]* name="([^"]+)"[^>]* value="([^"]*)"`)
-	textareaTag = regexp.MustCompile(`<textarea[^>]* name="([^"]+)"[^>]*>\n([^<]*)`)
-	selectTag   = regexp.MustCompile(`<select[^>]* name="([^"]+)"(?:.*value="([^"]*)" selected)?`)
-	openButton  = regexp.MustCompile(`<li><button name="open" value="([^"]*)"`)
-	messageTag  = regexp.MustCompile(`class="(?:error|notice).*`)
+	inputTag     = regexp.MustCompile(`<input[^>]* name="([^"]+)"[^>]* value="([^"]*)"[^>]*>`)
+	uncheckedTag = regexp.MustCompile(`^<input type="(checkbox|radio)".*"\s*>$`)
+	textareaTag  = regexp.MustCompile(`<textarea[^>]* name="([^"]+)"[^>]*>\n([^<]*)`)
+	selectTag    = regexp.MustCompile(`<select[^>]* name="([^"]+)"(?:.*value="([^"]*)" selected)?`)
+	openButton   = regexp.MustCompile(`<li><button name="open" value="([^"]*)"`)
+	messageTag   = regexp.MustCompile(`class="(?:error|notice).*`)
 )
 
 func (b *tab) send(method, path string, form url.Values) *tab {
@@ -74,7 +75,9 @@ func (b *tab) send(method, path string, form url.Values) *tab {
 	next.path, next.body, next.fields = resp.Request.URL.Path, string(body), url.Values{}
 	for _, tag := range []*regexp.Regexp{inputTag, textareaTag, selectTag} {
 		for _, m := range tag.FindAllStringSubmatch(next.body, -1) {
-			next.fields.Set(m[1], strings.ReplaceAll(html.UnescapeString(m[2]), "\n", "\r\n"))
+			if !uncheckedTag.MatchString(strings.ReplaceAll(m[0], "\n", " ")) {
+				next.fields.Add(m[1], strings.ReplaceAll(html.UnescapeString(m[2]), "\n", "\r\n"))
+			}
 		}
 	}
 	for _, secret := range b.secrets {
@@ -90,8 +93,36 @@ func (b *tab) get(path string) *tab {
 	return b.send(http.MethodGet, path, nil)
 }
 
-// submit posts the page's form with some fields replaced. pairs alternates names and values.
+// newJob opens the form for a goal.
+func (b *tab) newJob(goal string) *tab {
+	b.t.Helper()
+	return b.get("/new?goal=" + goal)
+}
+
+// submit is like post, but waits for a plan as the page's script does.
 func (b *tab) submit(pairs ...string) *tab {
+	b.t.Helper()
+	next := b.post(pairs...)
+	for strings.Contains(next.body, `id="plan-progress"`) {
+		next = next.post("do", "check-plan") // The node holds each request for a second.
+	}
+	return next
+}
+
+// untick returns the page with a checked checkbox cleared.
+func (b *tab) untick(field string) *tab {
+	b.t.Helper()
+	if len(b.fields[field]) != 2 {
+		b.t.Fatalf("%s: field %s = %q, want a checked checkbox and its hidden field", b.path, field, b.fields[field])
+	}
+	next := *b
+	next.fields = maps.Clone(b.fields)
+	next.fields[field] = b.fields[field][1:]
+	return &next
+}
+
+// post posts the page's form with some fields replaced. pairs alternates names and values.
+func (b *tab) post(pairs ...string) *tab {
 	b.t.Helper()
 	form := maps.Clone(b.fields)
 	for i := 0; i < len(pairs); i += 2 {

@@ -1,0 +1,150 @@
+package page
+
+import (
+	"slices"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/api/settings"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// goal is what a user wants from a job. It is not stored or posted: jobForm.goal derives it from the
+// job's values, so it stays true after any edit.
+type goal struct {
+	Name, Title, Help string
+	values            map[string]string // the values that a new job starts with
+	choices           []string          // the job keys that are not under Advanced
+}
+
+func (f *jobForm) goals() []goal {
+	return []goal{
+		{
+			"migrate", f.t("Migrate a server or bucket"),
+			f.t("Copy everything that both sides support while your applications keep running, then switch over and get a signed report."),
+			// In a cluster, only a watching job has a cutover, which installs the last settings.
+			map[string]string{"preset": "migrate", "watch.source": fsm.WatchAuto}, []string{"versions", "delete.mode"},
+		},
+		{
+			"copy", f.t("Copy objects"), f.t("Copy new and changed objects, once or on a schedule."),
+			nil, []string{"buckets.create", "preserve.tags", "update", "schedule.every"},
+		},
+		{
+			"sync", f.t("Keep in sync"), f.t("Copy everything, then keep applying the source's changes to the destination."),
+			map[string]string{"watch.source": fsm.WatchAuto, "delete.mode": "apply"},
+			[]string{"buckets.create", "preserve.tags", "delete.mode", "watch.source"},
+		},
+		{
+			"move", f.t("Move objects"), f.t("Copy objects, and delete each one from the source once its copy is proven."),
+			map[string]string{"move.enabled": "true"}, []string{"buckets.create", "preserve.tags", "move.prune_dirs"},
+		},
+		{
+			"verify", f.t("Verify a copy"), f.t("Compare two locations and list the differences. Nothing is written."),
+			map[string]string{"type": fsm.TypeVerify}, []string{"verify", "versions"},
+		},
+	}
+}
+
+// goal returns the goal that the form's values serve.
+func (f *jobForm) goal() goal {
+	name := "copy"
+	switch {
+	case f.value("type") == fsm.TypeList:
+		return goal{Name: "list", Title: f.t("List objects")}
+	case f.value("type") == fsm.TypeVerify:
+		name = "verify"
+	case f.moves():
+		name = "move"
+	case f.value("preset") == "migrate":
+		name = "migrate"
+	case f.watches():
+		name = "sync"
+	}
+	all := f.goals()
+	return all[slices.IndexFunc(all, func(g goal) bool { return g.Name == name })]
+}
+
+// deletes reports whether the job applies deletions, which its preset may ask for.
+func (f *jobForm) deletes() bool { return f.value("delete.mode") == "apply" }
+
+// moves reports whether the job deletes at its source.
+func (f *jobForm) moves() bool {
+	return !slices.Contains([]string{"", "false"}, f.value("move.enabled"))
+}
+
+func (f *jobForm) watches() bool {
+	return !slices.Contains([]string{"", "off"}, f.value("watch.source"))
+}
+
+// moveGate is the data for the notice that an admin has to allow moving.
+type moveGate struct {
+	Setting string
+	Admin   bool
+}
+
+// moveGate returns nil if the cluster allows moving.
+func (f *jobForm) moveGate() (*moveGate, error) {
+	var all client.SettingList
+	if err := f.get("/v1/settings", &all); err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(all.Settings, func(s client.Setting) bool { return s.Name == settings.AllowMove && s.Value == "on" }) {
+		return nil, nil
+	}
+	return &moveGate{settings.AllowMove, f.who.Rules()}, nil
+}
+
+// showGoals shows the first step of a new job.
+func (f *jobForm) showGoals() error {
+	gate, err := f.moveGate()
+	if err != nil {
+		return err
+	}
+	return f.showStep("jobgoals.html", nil, map[string]any{"Goals": f.goals(), "Gate": gate})
+}
+
+// choice is the wording of a key that a goal asks about. It has either the two words of a checkbox,
+// or radio buttons.
+type choice struct {
+	label, help string
+	on, off     string
+	radios      []formOption // Value is the key's word
+}
+
+func (f *jobForm) choices(g goal) map[string]choice {
+	box := func(label, help string) choice { return choice{label: label, help: help, on: "true", off: "false"} }
+	all := map[string]choice{
+		"buckets.create": box(f.t("Create the destination bucket if it is missing"),
+			f.t("A job for all buckets does this anyway.")),
+		"preserve.tags":   box(f.t("Copy object tags"), f.t("This takes one more request for each object.")),
+		"update":          box(f.t("Keep objects that are newer at the destination"), f.t("Otherwise, an object that differs is overwritten.")),
+		"move.prune_dirs": box(f.t("Remove source directories that become empty"), ""),
+		"versions": {
+			label: f.t("Copy version histories and locks"), on: fsm.VersionsAll, off: "current",
+			help: f.t("Older versions, delete markers, retention and legal holds. Otherwise, only current objects are copied."),
+		},
+		"delete.mode": {
+			label: f.t("Delete objects that exist only at the destination"), on: "apply", off: "off",
+			help: f.t("Objects that are deleted at the source then disappear at the destination too. The plan shows what would be deleted now."),
+		},
+		"schedule.every": {label: f.t("Repeat"), radios: []formOption{
+			{Value: "never", Label: f.t("Run once")}, {Value: "1h", Label: f.t("An hour after each pass")},
+			{Value: "24h", Label: f.t("A day after each pass")},
+		}},
+		"watch.source": {label: f.t("How to find changes"), radios: []formOption{
+			{Value: fsm.WatchAuto, Label: f.t("As they happen"), Help: f.t("Uses the source's events if it can, and otherwise repeats full passes.")},
+			{Value: fsm.WatchPoll, Label: f.t("By repeating full passes"), Help: f.t("One minute apart, unless you change that under Advanced.")},
+		}},
+		"verify": {label: f.t("What to compare"), radios: []formOption{
+			{Value: "size", Label: f.t("Names and sizes"), Help: f.t("Fastest. It misses changes that keep the size.")},
+			{Value: "checksum", Label: f.t("Checksums"), Help: f.t("Reads content only if the stores have no checksum in common.")},
+			{Value: "reread", Label: f.t("Every byte"), Help: f.t("Downloads everything from both sides.")},
+		}},
+	}
+	if g.Name == "verify" {
+		all["versions"] = choice{label: f.t("Compare version histories too"), on: fsm.VersionsAll, off: "current"}
+	}
+	if f.id != "" || f.value("buckets.all") == "true" { // The checkbox then shows the default itself.
+		all["buckets.create"] = box(all["buckets.create"].label, "")
+	}
+	return all
+}
