@@ -166,6 +166,8 @@ func KeyHelps() []KeyHelp {
 			"Delete nothing, and fail the pass, if it would delete more than this many objects."},
 		{"delete.max_share", "percentage", "1%", "", "5%",
 			"Delete nothing, and fail the pass, if it would delete more than this share of the destination's objects."},
+		{"delete.allowance", "integer", "0", "", "100",
+			"Apply `delete.max_share` only if a pass would delete more than this many objects."},
 		{"delete.trash", "directory", "", none, ".trash/",
 			"Move deleted objects into this directory, which is relative to the destination."},
 		{"delete.excluded", "boolean", "false", "", "true",

@@ -8,6 +8,8 @@ type DeleteSpec struct {
 	Mode     string `json:"mode,omitempty" level:"1"`
 	Max      int64  `json:"max,omitempty" level:"1"`       // maximum number of objects to delete
 	MaxShare string `json:"max_share,omitempty" level:"1"` // maximum percentage to delete, such as 1%
+	// Allowance is the number of deletions up to which MaxShare does not apply.
+	Allowance int64 `json:"allowance,omitempty" level:"3"`
 	// Trash is a directory within the destination to which deleted objects are moved.
 	Trash string `json:"trash,omitempty" level:"1"`
 	// Excluded also deletes the destination objects that the job's filters exclude.
@@ -27,6 +29,8 @@ type DeleteLimits struct {
 	Max   int64 `json:"max,omitempty" level:"1"`
 	// Percent is the maximum number of objects to delete, as a percentage of the baseline.
 	Percent float64 `json:"percent,omitempty" level:"1"`
+	// Allowance is the number of deletions up to which Percent does not apply. Max still does.
+	Allowance int64 `json:"allowance,omitempty" level:"3"`
 	// Brought is the number of objects that earlier passes copied without carrying out their
 	// deletions. It is subtracted from the baseline. Otherwise a job with the wrong source could
 	// fill the destination with its own copies in one pass, and then delete all the original
@@ -57,7 +61,7 @@ func (l DeleteLimits) After(old DeleteLimits) DeleteLimits {
 }
 
 func (l DeleteLimits) check() error {
-	if l.Max < 0 || l.Brought < 0 || l.MaxHeld < 0 || l.Shelved < 0 || !(l.Percent >= 0 && l.Percent <= 100) || !l.Apply && l.After(DeleteLimits{}) != (DeleteLimits{}) {
+	if min(l.Max, l.Allowance, l.Brought, l.MaxHeld, l.Shelved) < 0 || !(l.Percent >= 0 && l.Percent <= 100) || !l.Apply && l.After(DeleteLimits{}) != (DeleteLimits{}) {
 		return invalid("invalid delete limits (max %d, max_share %g%%)", l.Max, l.Percent)
 	}
 	return nil
@@ -178,7 +182,7 @@ func (j *Job) exceededDeleteBound(level int) string {
 		return DeleteBudget{l, j.RecentDeletions, held + j.RecentDeletions}.Exceeded(c.ToDelete)
 	case c.ToDelete > l.Max:
 		return fmt.Sprintf("%d objects would go, more than delete.max: %d", c.ToDelete, l.Max)
-	case float64(c.ToDelete)*100 > l.Percent*float64(held):
+	case c.ToDelete > l.Allowance && float64(c.ToDelete)*100 > l.Percent*float64(held):
 		why := fmt.Sprintf("%d of %d objects at the destination would go, more than delete.max_share: %g%%", c.ToDelete, held, l.Percent)
 		if n := min(l.Brought, c.Held); n > 0 && level >= 2 {
 			why += fmt.Sprintf("; %d more do not count, because they were copied by passes whose deletions were not carried out", n)

@@ -323,3 +323,22 @@ func TestConflictShowsThatTheSourceIsNotEmpty(t *testing.T) {
 		}
 	}
 }
+
+func TestAllowanceExemptsFromTheShareOnly(t *testing.T) {
+	limits := DeleteLimits{Apply: true, Max: 30, Percent: 50, Allowance: 10}
+	for _, c := range []struct {
+		deleted, kept, allowance int64
+		want                     string
+	}{
+		{10, 1, 10, ""}, {11, 10, 10, "delete.max_share"}, {11, 11, 10, ""}, {31, 1, 40, "delete.max"},
+	} {
+		limits.Allowance = c.allowance
+		j := Job{Counts: Counts{Listed: c.kept, Skipped: c.kept, Held: c.kept, ToDelete: c.deleted}, Limits: JobLimits{Delete: limits}}
+		budget := DeleteBudget{limits: limits, baseline: c.deleted + c.kept}
+		for name, got := range map[string]string{"SparesAll": j.SparesAll(), "Exceeded": budget.Exceeded(c.deleted)} {
+			if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+				t.Errorf("%s for %+v = %q, want the limit %q", name, c, got, c.want)
+			}
+		}
+	}
+}

@@ -89,7 +89,7 @@ func (b DeleteBudget) Exceeded(n int64) string {
 		return "the job is not configured to delete objects"
 	case total > b.limits.Max:
 		return fmt.Sprintf("%d deletions in 24 hours would exceed delete.max: %d", total, b.limits.Max)
-	case b.limits.Percent < 100 && float64(total)*100 > b.limits.Percent*float64(b.baseline):
+	case total > b.limits.Allowance && b.limits.Percent < 100 && float64(total)*100 > b.limits.Percent*float64(b.baseline):
 		return fmt.Sprintf("deleting %d of %d objects in 24 hours would exceed delete.max_share: %g%%", total, b.baseline, b.limits.Percent)
 	}
 	return ""

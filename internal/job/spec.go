@@ -87,7 +87,7 @@ func LimitsOf(spec fsm.Spec) (limits fsm.JobLimits) {
 		// The value was validated at submission. If it were invalid, the result 0 would delete
 		// nothing.
 		percent, _ := conf.ParseShare(spec.Delete.MaxShare)
-		limits.Delete = fsm.DeleteLimits{Apply: true, Max: spec.Delete.Max, Percent: percent}
+		limits.Delete = fsm.DeleteLimits{Apply: true, Max: spec.Delete.Max, Percent: percent, Allowance: spec.Delete.Allowance}
 	}
 	// Both were validated at submission. An empty string means no limit.
 	limits.Bandwidth, _ = fsm.ParseBandwidth(spec.Limits.Bandwidth)

@@ -46,5 +46,5 @@ func checkQueue(job *conf.Job, source *Side) error {
 // That includes the delete limits of a watching job, whose passes start at unpredictable times. Each
 // deletion task checks the current limits when it starts.
 func EditableWhileRunning(key string, spec *fsm.Spec) bool {
-	return conf.IsLive(key) || spec.Watch.Enabled() && (key == "delete.max" || key == "delete.max_share")
+	return conf.IsLive(key) || spec.Watch.Enabled() && (key == "delete.max" || key == "delete.max_share" || key == "delete.allowance")
 }

@@ -55,6 +55,7 @@ var samples = map[string][]string{
 
 	"delete.max":        {"1", "100"},
 	"delete.max_share":  {"1%", "100%"},
+	"delete.allowance":  {"0", "2"},
 	"delete.trash":      {".trash/"},
 	"delete.excluded":   boolean,
 	"delete.prune_dirs": boolean,

@@ -36,6 +36,7 @@ type deleteLimit struct {
 var deleteLimits = []deleteLimit{
 	{"delete.max", "", func(a, b *conf.Job) bool { return a.Delete.Max <= b.Delete.Max }},
 	{"delete.max_share", "", func(a, b *conf.Job) bool { return maxShare(a) <= maxShare(b) }},
+	{"delete.allowance", "", func(a, b *conf.Job) bool { return a.Delete.Allowance <= b.Delete.Allowance }},
 	{"filter.since", "since", func(a, b *conf.Job) bool { return !a.Filter.Since.Before(b.Filter.Since) }},
 	{"filter.min_size", "min-size", func(a, b *conf.Job) bool { return a.Filter.MinSize >= b.Filter.MinSize }},
 	{"filter.max_size", "max-size", func(a, b *conf.Job) bool {
@@ -64,7 +65,7 @@ func containsAll(all, some []string) bool {
 }
 
 // resolveLimits resolves conflicting command-line values for the keys that limit deletions, and
-// returns a warning for each conflict. For delete.max and delete.max_share, the lower value wins.
+// returns a warning for each conflict. For the keys under delete, the lower value wins.
 //
 // A filter also determines what is copied, so its last value stays in effect. If an earlier value
 // would have protected more objects from deletion, resolveLimits sets delete.mode to plan, so that
