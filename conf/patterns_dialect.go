@@ -19,6 +19,9 @@ const (
 	DialectMC      = "mc"
 )
 
+// liftsLimits ends every message that recommends --patterns.
+const liftsLimits = " (another tool's dialect also lifts the default deletion limits of sync and rm)"
+
 const dialectKey = "filter.patterns"
 
 // maxMarkers is the maximum number of names in filter.exclude_if_present, and maxMarkerName the
@@ -132,7 +135,7 @@ func (j *Job) checkDialect() error {
 	case f.Patterns == DialectRclone && len(f.Rules) > 0:
 		return j.Fail("filter.rules", "cannot be used with rclone's patterns, in which the first match decides", "filter.rclone_rules")
 	case f.Patterns != DialectRclone && f.IgnoreCase && j.HasPatterns():
-		return j.Fail("filter.ignore_case", "applies only to rclone's patterns", "together with --patterns rclone, or filter.patterns: rclone")
+		return j.Fail("filter.ignore_case", "applies only to rclone's patterns", "together with --patterns rclone, or filter.patterns: rclone"+liftsLimits)
 	case f.Patterns != "" && f.Patterns != DialectRclone && len(f.RcloneRules) > 0:
 		return j.Fail("filter.rclone_rules", "cannot be used with the patterns of "+f.Patterns, "the dialect rclone or brigade")
 	case len(f.ExcludeIfPresent) > 0 && (j.Watch.Enabled() || f.KeysFrom != "" || j.List != "" || strings.HasPrefix(j.Source.URL, "urllist:")):

@@ -89,7 +89,8 @@ func checkFilePattern(line string) *problem {
 	case !utf8.ValidString(line):
 		return &problem{"is not valid UTF-8", "UTF-8, or UTF-16 with a byte order mark"}
 	case strings.HasPrefix(line, "{{") && strings.HasSuffix(line, "}}") || rcloneRegexp.MatchString(line):
-		return &problem{fmt.Sprintf("%q contains a regular expression, which is not supported", line), "a pattern with *, **, ?, [a-z] and {a,b}, or --patterns rclone"}
+		return &problem{fmt.Sprintf("%q contains a regular expression, which is not supported", line),
+			"a pattern with *, **, ?, [a-z] and {a,b}, or --patterns rclone" + liftsLimits}
 	case strings.Contains(line, " ; ") || strings.Contains(line, "\t;"):
 		return &problem{fmt.Sprintf("%q has a comment after the pattern", truncatePattern(line)), `comments on separate lines (write \; for a ; in a name)`}
 	}
@@ -120,10 +121,10 @@ func DiffersInRclone(pattern string) string {
 	switch {
 	case !strings.Contains(pattern, "/") && !strings.Contains(strings.TrimLeft(pattern, "*"), "**"):
 	case joinedStars.MatchString(pattern):
-		return fmt.Sprintf("unlike in rclone, the ** in %q does not match slashes; write it between slashes, as in dir/**/*.jpg, or add --patterns rclone", short)
+		return fmt.Sprintf("unlike in rclone, the ** in %q does not match slashes; write it between slashes, as in dir/**/*.jpg, or add --patterns rclone"+liftsLimits, short)
 	case !anchored && strings.Contains(strings.TrimSuffix(pattern, "/"), "/"):
 		return fmt.Sprintf("unlike in rclone, a pattern such as %q matches only at the top of the source; start it with / to "+
-			"confirm this, or with **/ to match at any depth, or add --patterns rclone", short)
+			"confirm this, or with **/ to match at any depth, or add --patterns rclone"+liftsLimits, short)
 	}
 	return ""
 }

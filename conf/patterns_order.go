@@ -70,7 +70,7 @@ func (j *Job) OrderPatterns(flags []PatternFlag) ([]Note, error) {
 	}
 	if !selectsNothing(j.Filter.Include, j.Filter.Exclude) {
 		return []Note{{Key: "filter.include", Text: "unlike in aws-cli, only included keys are selected, and --exclude overrides a later --include; " +
-			"put --include first to confirm this, or start with --exclude '*' to let later flags win, or add --patterns aws"}}, nil
+			"put --include first to confirm this, or start with --exclude '*' to let later flags win, or add --patterns aws" + liftsLimits}}, nil
 	}
 	notes := widen(rules)
 	// A rule that excludes every key makes the rules before it irrelevant.

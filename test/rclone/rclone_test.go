@@ -198,6 +198,7 @@ func checkers() map[string]checker {
 		"rclone copyto aws:photos/2024/logo.png r2:backup/new.png": transfer{changes: "new.png", keeps: "logo.png"},
 		"rclone cat aws:photos/stale.txt":                          query{rclone: `^(.+)$`, brigade: `^(.+)$`, results: 1},
 		"rclone delete r2:backup/photos --include '*.tmp'":         transfer{changes: "leftover.tmp", keeps: "removed.jpg"},
+		"rclone move photos r2:backup/photos --min-age 1y":         transfer{changes: "ancient.jpg", keeps: "cover.jpg"},
 		upload + " --transfers 16 --bwlimit 10M":                   transfer{changes: "above.mp4"},
 		upload + " --checksum":                                     transfer{changes: "unchanged.html", prepare: editKeepingTime},
 		upload + " --size-only":                                    transfer{changes: "stale.txt", keeps: "same-size.csv"},
@@ -218,8 +219,8 @@ func checkers() map[string]checker {
 		sync + " --dry-run": transfer{keeps: "cover.jpg stale.txt removed.jpg"},
 		sync:                transfer{changes: "stale.txt removed.jpg extra.log", exceedsLimit: true},
 		"rclone sync aws:photos r2:backup/photos --max-delete 50": transfer{changes: "same-size.csv removed.jpg extra.log"},
-		sync + " --exclude '*.tmp'":                               transfer{changes: "removed.jpg", keeps: "upload.tmp leftover.tmp", exceedsLimit: true},
-		sync + " --exclude '*.tmp' --delete-excluded":             transfer{changes: "leftover.tmp", keeps: "upload.tmp", exceedsLimit: true},
+		sync + " --exclude '*.tmp'":                               transfer{changes: "removed.jpg", keeps: "upload.tmp leftover.tmp"},
+		sync + " --exclude '*.tmp' --delete-excluded":             transfer{changes: "leftover.tmp", keeps: "upload.tmp"},
 
 		"rclone check photos r2:backup/photos --combined -": query{
 			rclone: rcloneDiffers, brigade: brigadeDiffers, results: 18, differs: true, prepare: corrupt},

@@ -132,11 +132,8 @@ func TestPublicScriptsHaveTheSameEffect(t *testing.T) {
 func (s script) check(t *testing.T, w *world, env []string) {
 	tool, rest, _ := strings.Cut(s.line, " ")
 	line := "brigade " + rest + " --patterns " + tool
-	switch {
-	case strings.Contains(rest, "move ") && tool == "rclone" || strings.HasPrefix(rest, "s3 mv"):
+	if strings.Contains(rest, "move ") && tool == "rclone" || strings.HasPrefix(rest, "s3 mv") {
 		line += " --move-min-age 0s" // only to save time
-	case strings.Contains(rest, "sync ") && tool == "rclone" || strings.Contains(rest, " --delete ") || strings.Contains(rest, " --remove "):
-		line += " --set delete.max_share=100%" // The default allows no deletion among so few objects.
 	}
 	ours, headers := w.newTrial(t).fillForScripts(), strings.Contains(strings.ToLower(rest), "cache-control")
 	before := ours.everything(headers)

@@ -59,3 +59,20 @@ func (tr *trial) upload(env []string, line string) map[string]string {
 	}
 	return headers
 }
+
+func TestDifferencesInMetadataAreReported(t *testing.T) {
+	w := newWorld(t)
+	env := w.useOtherTools(t)
+	w.newTrial(t).succeed("brigade remote import --rclone ~/.config/rclone/rclone.conf r2")
+	for line, want := range map[string]string{
+		"s3 cp photos/cover.jpg s3://backup/ --only-show-errors":   "may add the metadata mtime",
+		"copy photos r2:backup/photos --patterns rclone":           "without updating its mtime",
+		"copy r2:backup/photos r2:backup/second --patterns rclone": "if its checksum differs",
+	} {
+		tr := w.newTrial(t).fill()
+		tr.env = env
+		if _, stderr, code := tr.run("brigade " + line); code != 0 || !strings.Contains(stderr, want) {
+			t.Errorf("brigade %s exited with code %d and printed %q, want 0 and %q", line, code, stderr, want)
+		}
+	}
+}

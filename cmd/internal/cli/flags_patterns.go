@@ -17,6 +17,9 @@ import (
 // dialectVariable is the environment variable with the default of --patterns.
 const dialectVariable = "BRIGADE_PATTERNS"
 
+// liftsLimits ends every message that recommends --patterns.
+const liftsLimits = " (another tool's dialect also lifts the default deletion limits of sync and rm)"
+
 // dialectFlags holds --patterns and the pattern flags that come from rclone.
 type dialectFlags struct {
 	dialect                   string
@@ -26,7 +29,8 @@ type dialectFlags struct {
 
 func (d *dialectFlags) register(cmd *cobra.Command) {
 	fs := cmd.Flags()
-	fs.Var(term.NonEmpty(&d.dialect), "patterns", "read --include and --exclude as `TOOL` does: brigade, rclone, aws or mc")
+	fs.Var(term.NonEmpty(&d.dialect), "patterns", "read --include and --exclude as `TOOL` does: brigade, rclone, aws or mc; "+
+		"all but brigade also lift the default deletion limits, unless over 1000 objects and over 50% would be deleted")
 	fs.StringArrayVarP(&d.rules, "filter", "f", nil, "add an rclone filter `RULE`, such as '- *.tmp' (can be repeated)")
 	fs.StringArrayVar(&d.ruleFiles, "filter-from", nil, "read rclone filter rules from `FILE`, or - for standard input")
 	fs.BoolVar(&d.ignoreCase, "ignore-case", false, "ignore case in rclone's patterns")
@@ -40,7 +44,7 @@ func (f *JobFlags) Dialect() string { return cmp.Or(f.filters.dialect, f.filters
 // AmbiguousHint returns the warning about n objects that were kept because no dialect was chosen.
 func AmbiguousHint(n int64) string {
 	return fmt.Sprintf("objects kept because Brigade, rclone and aws-cli read the patterns differently: %d; "+
-		"choose one meaning with --patterns brigade, rclone or aws", n)
+		"choose one meaning with --patterns brigade, rclone or aws"+liftsLimits, n)
 }
 
 // defaultDialect returns the value of dialectVariable, unless the command takes job files.
@@ -95,7 +99,7 @@ func (p *filterFlags) applyLists(j *conf.Job) (notes []conf.Note, err error) {
 	case j.Filter.Patterns != "":
 		return notes, applyVerbatim(j, typed)
 	case !chosen && includes && len(j.Filter.RcloneRules) > 0:
-		return nil, errors.New("flags --include and --filter interact in rclone, but not in Brigade; add --patterns rclone or --patterns brigade")
+		return nil, errors.New("flags --include and --filter interact in rclone, but not in Brigade; add --patterns rclone or --patterns brigade" + liftsLimits)
 	}
 	warnings, err := applyPatterns(j, inputs)
 	if chosen {
@@ -216,7 +220,7 @@ func (p *filterFlags) foreignPatternNotes() (notes []conf.Note) {
 			text = conf.DiffersInRclone(strings.TrimSpace(arg.text))
 		case !includes && awsDirectory.MatchString(arg.text):
 			text = fmt.Sprintf("unlike in aws-cli, the * in %.100q does not match slashes; "+
-				"start the pattern with / to confirm this, or end it with /** to match subdirectories too, or add --patterns aws", arg.text)
+				"start the pattern with / to confirm this, or end it with /** to match subdirectories too, or add --patterns aws"+liftsLimits, arg.text)
 		}
 		if text != "" {
 			notes = append(notes, conf.Note{Key: "--" + arg.verb(), Text: text})

@@ -159,7 +159,8 @@ func (l *line) isFor(tool Tools) bool {
 }
 
 // checkAges rejects an age limit with which rclone would select other objects to delete or overwrite.
-// In a bucket, it uses the time in an object's metadata, which listings do not show.
+// In a bucket, it uses the time in an object's metadata, which listings do not show. If the
+// limit only selects fewer objects, checkAges warns instead.
 func (l *line) checkAges() error {
 	moves := l.verb == "move" || l.verb == "moveto"
 	// A move may be rclone's without any sign of it. An upload is more recent than its content, so
@@ -170,6 +171,11 @@ func (l *line) checkAges() error {
 	}
 	deletesInBucket := len(l.places) == 2 && !isLocal(l.places[1]) && (l.verb == "sync" || l.has("delete"))
 	if isLocal(l.places[0]) && !deletesInBucket {
+		return nil
+	}
+	if !l.has("max-age") && l.verb != "sync" && !l.has("delete") {
+		l.warnings = append(l.warnings, "in a bucket, --min-age counts from the upload, so it leaves out recent uploads of old files, "+
+			"which rclone selects; add --use-server-modtime to confirm this")
 		return nil
 	}
 	return errors.New("in a bucket, Brigade counts --min-age and --max-age from the upload, but rclone from the stored modification " +

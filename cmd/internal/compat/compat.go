@@ -116,6 +116,13 @@ func (l *line) translate(args []string) (translated, warnings []string, err erro
 	if l.has("help") {
 		return []string{l.reference.Name(), "--help"}, nil, nil
 	}
+	if l.verb == "delete" {
+		if l.tool != Rclone {
+			return nil, nil, errDeleteCommand
+		}
+		l.verb = "rm"
+		l.add("--recursive")
+	}
 	if l.has("translated") {
 		return args, nil, nil
 	}
@@ -172,7 +179,7 @@ func (l *line) lookup(name string) *cobra.Command {
 
 // references maps the commands that are translated to the command whose flags they start from.
 func references() map[string]string {
-	all := map[string]string{"cp": "copy", "mv": "move", "mirror": "sync"}
+	all := map[string]string{"cp": "copy", "mv": "move", "mirror": "sync", "delete": "rm"}
 	for _, name := range []string{"copy", "copyto", "sync", "move", "moveto", "check", "cat", "rm", "ls", "size", "import", "plan", "migrate"} {
 		all[name] = name
 	}
@@ -213,6 +220,9 @@ func (l *line) findCommand(args []string) (rest []string, err error) {
 }
 
 var errS3Command = errors.New("only cp, sync, mv and rm can follow s3; to list objects, use brigade ls or brigade size")
+
+var errDeleteCommand = errors.New("delete is rclone's command, and needs --patterns rclone, which lifts the default deletion limits; " +
+	"otherwise use brigade rm -r LOCATION to delete objects, or brigade ctl rm JOB to remove a job")
 
 // takesValue reports whether a flag consumes the next argument.
 func (l *line) takesValue(arg string) bool {
@@ -266,7 +276,8 @@ func (l *line) row(name string) (*spelling, error) {
 	case 1:
 		return &rows[0], nil
 	}
-	return nil, fmt.Errorf("flag %s has different meanings in rclone and aws-cli; add --patterns rclone or --patterns aws", name)
+	return nil, fmt.Errorf("flag %s has different meanings in rclone and aws-cli; add --patterns rclone or --patterns aws, "+
+		"which also lift the default deletion limits", name)
 }
 
 // parse sorts the arguments into places, Brigade's flags and foreign flags.

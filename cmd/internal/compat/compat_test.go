@@ -93,6 +93,10 @@ func TestTranslate(t *testing.T) {
 		"RCLONE_CONFIG=same copy a nas:b":                                    "copy a nas:b",
 		"RCLONE_CONFIG=other copy old:b a --patterns rclone":                 "copy old:b a --set=compare=rclone --set=filter.dir_markers=false --patterns rclone --rclone-config=other",
 
+		"delete nas:a --patterns rclone --max-delete 5":                                   "rm nas:a --patterns rclone --recursive --set=delete.max=5 --set=delete.max_share=100%",
+		"BRIGADE_PATTERNS=rclone delete nas:a --min-age 1d":                               "rm nas:a --min-age 1d --recursive",
+		"copy a s3://b --grants read=uri=http://acs.amazonaws.com/groups/global/AllUsers": "copy a s3://b --dst-option=acl=public-read",
+
 		"mirror nas/a ./b":                       "copy nas:a ./b --patterns=mc --compare=missing",
 		"mirror --overwrite --remove nas/a/x /b": "sync nas:a/x/ /b --delete --patterns=mc --compare=default",
 		"mirror --region r -w /a nas/b":          "copy /a nas:b --watch --patterns=mc --compare=missing",
@@ -137,6 +141,10 @@ func TestTranslateRejects(t *testing.T) {
 		"rm -r nas:a --max-delete 0":                     "--dry-run",
 		"s3 cp a s3://b/c --exclude x":                   "single object",
 		"cat nas:a/b --head 1":                           "head -c",
+		"delete nas:a":                                   "needs --patterns rclone",
+		"delete nas:a --patterns aws":                    "needs --patterns rclone",
+		"delete nas:a --patterns rclone --max-age 1d":    "--use-server-modtime",
+		"s3 cp a s3://b --grants full=id=1":              "bucket policy",
 		"s3 ls":                                          "brigade ls",
 		"s3 sync a s3://b --unheard-of x":                "unknown flag: --unheard-of",
 		"mirror --remove /a minio/b":                     "no remote is named minio",
@@ -155,6 +163,20 @@ func TestIgnoredRcloneConfigCausesAWarning(t *testing.T) {
 	const line = "copy a old:b"
 	if _, warnings, err := translator(t)(line); !strings.Contains(warnings, "another server") || err != nil {
 		t.Errorf("Translate(%q) warns of %q and returns %v, want a warning about another server and no error", line, warnings, err)
+	}
+}
+
+func TestMinAgeInABucketCausesAWarning(t *testing.T) {
+	for line, want := range map[string]bool{
+		"move nas:a b --min-age 1d":                      true,
+		"delete nas:a --min-age 1d":                      true,
+		"move nas:a b --min-age 1d --use-server-modtime": false,
+		"move a nas:b --min-age 1d":                      false,
+	} {
+		_, warnings, err := translator(t)(line + " --patterns rclone")
+		if strings.Contains(warnings, "counts from the upload") != want || err != nil {
+			t.Errorf("Translate(%q) warns of %q and returns %v, want no error, and a warning: %v", line, warnings, err, want)
+		}
 	}
 }
 

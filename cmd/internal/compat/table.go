@@ -126,7 +126,7 @@ func Flags() []Flag {
 		rejected(MC, "--exclude-storageclass=", "filters cannot see the storage class; to skip archived objects, use --set archived=skip"),
 		rejected(MC, "--active-active --multi-master", "Brigade copies in one direction only; use the server's replication"),
 		rejected(Rclone, "--head= --tail= --offset= --count=", "cat reads the whole object, to verify it; pipe its output to head -c or tail -c"),
-		harmless(Rclone, "--use-server-modtime", "Brigade always uses the upload time; an age limit in a bucket requires this flag as consent"),
+		harmless(Rclone, "--use-server-modtime", "Brigade always uses the upload time; without this flag, an age limit in a bucket causes a warning or an error"),
 		works(AWS, "--ignore-glacier-warnings", "--set archived=skip"),
 
 		// Deleting.
@@ -138,6 +138,7 @@ func Flags() []Flag {
 			warns("objects are deleted after the copying, so the destination needs room for both"),
 		works(Rclone, "--track-renames --track-renames-strategy=", "").warns("renamed objects are copied again, and their old names deleted"),
 		works(Rclone, "--ignore-errors", "").warns("nothing is deleted if an object fails"),
+		rejected(Rclone, "--rmdirs", "rm leaves directories in place; omit it"),
 		rejected(Rclone, "--max-delete-size=", "deletions are limited by number; use --max-delete"),
 		rejected(Rclone, "--suffix= --suffix-keep-extension", "saved objects keep their names; use --backup-dir, which has a directory for each run"),
 		rejected(Rclone, "--interactive -i", "there is no question for each object; use --dry-run, or confirm the deletions on a terminal"),
@@ -172,7 +173,7 @@ func Flags() []Flag {
 		works(Rclone, "--s3-chunk-size=", "--set multipart.part_size=VALUE").by(sizeKey("multipart.part_size")),
 		works(Rclone, "--s3-upload-cutoff=", "--set multipart.threshold=VALUE").by(sizeKey("multipart.threshold")),
 		works(MC, "--disable-multipart", "--set multipart.threshold=5GiB"),
-		rejected(AWS, "--grants=", "only canned ACLs can be set; use --acl, or a bucket policy"),
+		works(AWS, "--grants=", "DST?acl=public-read").by(grants).warns("the ACL is public-read, which also gives the owner full control"),
 		rejected(AWS, "--website-redirect=", "redirects can only be copied; use --set preserve.redirects=true"),
 		rejected(AWS, "--checksum-algorithm=", "Brigade chooses the checksum that it verifies with; omit it"),
 		rejected(MC, "--checksum=", "Brigade chooses the checksum that it verifies with; omit it").shadowing(),

@@ -123,6 +123,14 @@ func writeOption(name string) func(*line, string) error {
 	}
 }
 
+// grants translates the one grant that is common in scripts and has a canned ACL.
+func grants(l *line, grant string) error {
+	if grant != "read=uri=http://acs.amazonaws.com/groups/global/AllUsers" || l.seen["--acl"] {
+		return errors.New("only read access for AllUsers can be granted, and not together with --acl; use --acl alone, or a bucket policy")
+	}
+	return writeOption("acl")(l, "public-read")
+}
+
 // urlOption sets an option of every s3:// location.
 func urlOption(name string) func(*line, string) error {
 	return func(l *line, value string) error {

@@ -48,6 +48,10 @@ func (c *console) Started(j *fsm.Job) {
 	if text := render.ClocksText(jobstatus.NewJob(j).Clocks); text != "" {
 		c.Notef("clocks: %s", text)
 	}
+	// Later passes stay silent, so that a scheduled script does not report the same warning every time.
+	if spec, err := job.DecodeSpec(j); err == nil && j.Pass == 1 {
+		c.warnUnlikeTool(c.flags.tool, &spec)
+	}
 }
 
 // ShowProgress implements importer.UI.

@@ -27,6 +27,13 @@ func describe(args []string, f *importFlags) (*conf.Job, error) {
 	if job, err = f.configure(job); err != nil {
 		return nil, exitcode.UsageError(err)
 	}
+	f.tool = f.otherTool(job, args)
+	if f.tool != "" && job.Delete.Mode != "" {
+		liftLimits(job)
+	}
+	if f.tool == "" && f.renames { // "s3 cp" chooses no dialect for one object, but sets this key for an upload.
+		f.tool = job.Preserve.MediaTypes
+	}
 	if err := job.Validate(); err != nil {
 		return nil, exitcode.UsageError(err)
 	}

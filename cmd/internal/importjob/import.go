@@ -62,6 +62,7 @@ type importFlags struct {
 	// The fields below are derived from the flags and the job, and are recomputed for each pass.
 	unmuted       *app // with --quiet, the environment whose output is not suppressed
 	memoryBytes   int64
+	tool          string           // see otherTool
 	relativeSince bool             // --since was given as an age
 	schedule      fsm.Schedule     // the job's schedule
 	notes         []conf.Note      // warnings about the job's configuration
@@ -225,6 +226,7 @@ func (a *app) runJob(ctx context.Context, f *importFlags, j *conf.Job) error {
 		return err
 	}
 	if f.dryRun {
+		a.warnUnlikeTool(f.tool, new(im.Spec()))
 		return a.dryRun(ctx, f, im, j.Type)
 	}
 	if err := a.confirmLock(f, j); err != nil {

@@ -57,7 +57,7 @@ Exit codes:
 type remover struct {
 	browser
 	recursive bool
-	limits    *conf.Job // holds only delete.max and delete.max_share, which a list job cannot have
+	limits    *conf.Job // holds only the deletion limits, which a list job cannot have
 }
 
 // removalResult is the JSON output of `brigade rm`.
@@ -83,6 +83,9 @@ On a terminal, rm shows the objects and asks for confirmation. --yes skips the
 question. Without a confirmation, nothing is deleted if there are more objects
 than delete.max (1000) or delete.max_share (1% of LOCATION). To raise these
 limits, use --set.
+
+With --patterns rclone, aws or mc, and no limit of your own, these limits are
+lifted: only deleting over 1000 objects and over 50% needs confirmation.
 
 Exit codes:
   0    success, even if you declined
@@ -138,6 +141,9 @@ func (r *remover) takeLimits() error {
 }
 
 func (r *remover) run(ctx context.Context, j *conf.Job) error {
+	if r.flags.tool != "" {
+		liftLimits(r.limits)
+	}
 	unreadable, opened := 0, false
 	err := r.open(ctx, j, nil, func(_ string, at *browse.Location) error {
 		opened = true
@@ -233,7 +239,7 @@ func (r *remover) exceededLimit(j *conf.Job, plan *browse.Removal) string {
 	switch {
 	case n > r.limits.Delete.Max:
 		return fmt.Sprintf("%d objects are selected, more than delete.max: %d", n, r.limits.Delete.Max)
-	case j.Filter.KeysFrom == "" && float64(n)*100 > percent*float64(plan.Held):
+	case j.Filter.KeysFrom == "" && n > r.limits.Delete.Allowance && float64(n)*100 > percent*float64(plan.Held):
 		return fmt.Sprintf("%d of %d objects are selected, more than delete.max_share: %g%%", n, plan.Held, percent)
 	}
 	return ""

@@ -35,6 +35,9 @@ exceed delete.max (1000 objects) or delete.max_share (1% of DST). To go beyond
 these limits, confirm the list on a terminal, or raise them with --set. Objects
 that the filters exclude are kept.
 
+With --patterns rclone, aws or mc, and no limit of your own, these limits are
+lifted: only deleting over 1000 objects and over 50% needs confirmation.
+
 Exit codes:
   0    success, even if you declined the deletions
   1    the job could not start, or was paused
@@ -82,7 +85,7 @@ func (a *app) confirmDeletions(ctx context.Context, d *importer.Deletions) (bool
 // mayExceedLimits reports whether the user can approve deletions that exceed the limits. A limit that
 // the user has chosen is final.
 func (a *app) mayExceedLimits(j *conf.Job) bool {
-	if j.Written("delete.max") || j.Written("delete.max_share") || !a.Terminals.Err {
+	if hasOwnLimits(j) || !a.Terminals.Err {
 		return false
 	}
 	in, err := a.Keyboard()

@@ -60,11 +60,17 @@ func (a *app) confirmWatch(ctx context.Context, f *importFlags, j *conf.Job) err
 	if j.Delete.Excluded {
 		which += " or that the filters exclude"
 	}
+	limits := fmt.Sprintf("The limits are %s and %s of the destination", display.Plural(j.Delete.Max, "object", "objects"), j.Delete.MaxShare)
+	if n := j.Delete.Allowance; n > 0 {
+		limits = fmt.Sprintf("The limit is the larger of %s and %s of the destination", display.Plural(n, "object", "objects"), j.Delete.MaxShare)
+		if j.Delete.Max < maxDeletions {
+			limits += fmt.Sprintf(", but at most %d,", j.Delete.Max)
+		}
+	}
 	stop := process.WatchSignals(ctx, a.Signals)
 	defer stop.Close()
 	yes, err := a.ask(stop.Soft, in, fmt.Sprintf("Whenever sync --watch finds destination objects %s,\nit will %s without asking again.\n"+
-		"The limits are %s and %s of the destination in 24 hours%s. Start?",
-		which, action, display.Plural(j.Delete.Max, "object", "objects"), j.Delete.MaxShare, scope))
+		"%s in 24 hours%s. Start?", which, action, limits, scope))
 	switch {
 	case err != nil:
 		return exitcode.Reported(exitcode.Interrupted)

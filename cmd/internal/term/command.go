@@ -159,7 +159,6 @@ func commandHints() map[string]string {
 		"restart": "use brigade ctl restart to restart a node, or brigade ctl redo JOB to restart a job from scratch",
 		"resume":  "use brigade ctl continue JOB to resume a cluster job, or repeat the command to resume a job on this machine",
 		"cancel":  "use brigade ctl pause JOB to stop a job, then brigade ctl rm JOB to remove it",
-		"delete":  "use brigade rm -r LOCATION to delete objects, or brigade ctl rm JOB to remove a job",
 		"remove":  "use brigade rm LOCATION to delete objects, brigade ctl rm JOB to remove a job, or brigade node rm NODE to remove a node",
 		"list":    "use brigade ctl status to list jobs, or brigade ls LOCATION to list objects",
 		"lsd":     "use brigade ls --dirs LOCATION to list directories",

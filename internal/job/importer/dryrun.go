@@ -200,3 +200,6 @@ func (l logFiles) ReadDir(name string) (needed []fs.DirEntry, err error) {
 	}
 	return needed, err
 }
+
+// Spec returns the job as it would be submitted, with its locations resolved.
+func (im *Importer) Spec() fsm.Spec { return im.want }
