@@ -19,6 +19,8 @@ type Filter struct {
 	RcloneRules []string
 	// Marked holds the source directories that contain a marker file, each with its final slash.
 	Marked []string
+	// NoDirMarkers excludes the keys that end in a slash.
+	NoDirMarkers bool
 	// MinSize excludes smaller objects. It is in bytes.
 	MinSize int
 	// Rules holds "include PATTERN" and "exclude PATTERN". The last rule that matches a key decides.
@@ -45,6 +47,8 @@ func (f *Filter) selectsKey(key string) bool {
 		return false
 	}
 	switch {
+	case f.NoDirMarkers && strings.HasSuffix(key, "/"):
+		return false
 	case f.Dialect == "aws":
 		return f.awsSelects(key)
 	case f.Dialect == "rclone":

@@ -36,9 +36,10 @@
 // timing, so a failure that involves a kill or a concurrent writer may take several attempts. A
 // sequence uses about one second of CPU time.
 //
-// Sequences do not cover mounts, symbolic links, URL lists, multipart uploads, max_share below
-// 100%, or editing a node's job in the middle of a pass. They also have too few files in flight to
-// form a batch that shares one flush. The oracle checks such passes in TestPowerLoss of test/chaos.
+// Sequences do not cover mounts, symbolic links, URL lists, multipart uploads, deletions that exceed
+// a limit, or editing a node's job in the middle of a pass. Their stores have neither Object Lock nor
+// the HTTPS that customer keys need. They also have too few files in flight to form a batch that
+// shares one flush. The oracle checks such passes in TestPowerLoss of test/chaos.
 //
 // make planted requires the sequences to find since-deletes-by-upload-time, live-file-checked-late
 // and new-options-forget-job within 200 seeds each.

@@ -75,6 +75,7 @@ func Draw(seed uint64) *Sequence {
 	d.drawFileOptions()
 	d.drawRequested()
 	d.drawDialects()
+	d.drawToolOptions()
 	return &d.Sequence
 }
 

@@ -42,6 +42,12 @@ const (
 	RcloneRules      Option = "filter.rclone_rules"       // rclone's rules
 	ExcludeIfPresent Option = "filter.exclude_if_present" // markerName
 
+	// These four are drawn only for the last passes of a sequence; see drawToolOptions.
+	Compare    Option = "compare"              // rclone
+	MediaTypes Option = "preserve.media_types" // rclone or aws
+	DirMarkers Option = "filter.dir_markers"   // false
+	MTime      Option = "preserve.mtime"       // upload
+
 	// These two have an effect only together with Delete.
 	DeleteExcluded Option = "delete.excluded"   // true
 	PruneDirs      Option = "delete.prune_dirs" // true
@@ -100,7 +106,7 @@ func (o Options) sameJob(other Options) bool {
 		}
 	}
 	differs := func(option Option) bool { return !slices.Equal(o[option], other[option]) }
-	if slices.ContainsFunc(limitOptions, differs) || slices.ContainsFunc(dialectOptions, differs) {
+	if slices.ContainsFunc(slices.Concat(limitOptions, dialectOptions, toolOptions), differs) {
 		return false
 	}
 	if o.has(HardLinks) != other.has(HardLinks) || o.has(DirTimes) != other.has(DirTimes) {
@@ -114,6 +120,7 @@ func (w *world) filter() oracle.Filter {
 	o := w.options
 	f := oracle.Filter{Include: o[Include], Exclude: o[Exclude], MinSize: o.number(MinSize), MaxSize: o.number(MaxSize), Rules: o[Rules]}
 	f.Dialect, f.RcloneRules, f.Marked = o.get(Patterns), o[RcloneRules], w.markedDirectories()
+	f.NoDirMarkers = o.has(DirMarkers)
 	if o.has(MinAge) {
 		f.Newest = w.created.Add(-sinceAge)
 	}
@@ -159,6 +166,15 @@ func (w *world) writeList() (string, error) {
 	return path, os.WriteFile(path, text.Bytes(), 0o600)
 }
 
+// deleteLimits returns delete.max_share and delete.allowance. Both pairs permit every deletion that a
+// sequence can need, so the choice must not change any result.
+func (w *world) deleteLimits() (share string, allowance int) {
+	if w.Seed%3 == 0 {
+		return "1%", 1000
+	}
+	return "100%", 0
+}
+
 // flags returns the current options as flags of import.
 func (w *world) flags() ([]string, error) {
 	o := w.options
@@ -178,6 +194,9 @@ func (w *world) flags() ([]string, error) {
 	add("--set", "filter.patterns=", Patterns) // --patterns would also give other flags the meaning of that tool.
 	add("--filter", "", RcloneRules)
 	add("--exclude-if-present", "", ExcludeIfPresent)
+	for _, option := range toolOptions {
+		add("--set", string(option)+"=", option)
+	}
 	add("--set-tag", "", SetTags)
 	add("--min-size", "", MinSize)
 	add("--set", "filter.max_size=", MaxSize)
@@ -203,7 +222,8 @@ func (w *world) flags() ([]string, error) {
 		}
 	}
 	if o.has(Delete) {
-		flags = append(flags, "--set=delete.max_share=100%")
+		share, allowance := w.deleteLimits()
+		flags = append(flags, "--set=delete.max_share="+share, fmt.Sprint("--set=delete.allowance=", allowance))
 		add("--delete-excluded", "", DeleteExcluded)
 		add("--prune-dirs", "", PruneDirs)
 	} else if o.has(Trash) {
@@ -257,7 +277,9 @@ func (w *world) description(id string) (text []byte, list string, err error) {
 	}
 	if o.has(Delete) || o.has(Trash) {
 		set(Delete, "off")
-		set("delete.max_share", "100%")
+		share, allowance := w.deleteLimits()
+		set("delete.max_share", share)
+		set("delete.allowance", allowance)
 		set(DeleteExcluded, o.has(DeleteExcluded))
 		set(PruneDirs, o.has(PruneDirs))
 	}
@@ -268,6 +290,7 @@ func (w *world) description(id string) (text []byte, list string, err error) {
 		Update: true, Xattrs: true, StopAfter: o.number(StopAfter), PlaceLabels: o[PlaceLabels], PlaceNodes: o[PlaceNodes],
 		SetMetadata: o[SetMetadata], SetCacheControl: o.get(SetCacheControl),
 		Patterns: o.get(Patterns), RcloneRules: o[RcloneRules], ExcludeIfPresent: o[ExcludeIfPresent], SetTags: o[SetTags],
+		Compare: o.get(Compare), MediaTypes: o.get(MediaTypes), DirMarkers: false, MTime: o.get(MTime),
 		ServerSideCopy: false, HardLinks: true, DirTimes: true,
 	} {
 		if o.has(option) {

@@ -137,7 +137,7 @@ func (w *world) run(s Step) ([]oracle.Breach, error) {
 		}
 	}
 	found := slices.Concat(w.writesAtSource(), w.beyondStopAfter(before, p.After), oracle.Judge(p), w.unpreserved(p), w.lostTags(p),
-		w.unmetRequests(p))
+		w.unmetRequests(p), w.unlikeTool(p))
 	if out.killed && (out.early || w.job == nil && w.passes(id) == w.begun) {
 		clear(w.veiled)
 		w.pass = nil // it was killed before its pass began

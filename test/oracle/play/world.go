@@ -181,7 +181,7 @@ func (w *world) write(key string, size int, old bool) error {
 	}
 	o := oracle.Object{Data: w.content(size), Modified: modified}
 	return w.history.Change(key, &o, func() (err error) {
-		o, err = w.src.put(key, o.Data, modified, "")
+		o, err = w.src.put(key, o.Data, modified, w.decoyTime())
 		return err
 	})
 }
