@@ -30,7 +30,7 @@ type dialectFlags struct {
 func (d *dialectFlags) register(cmd *cobra.Command) {
 	fs := cmd.Flags()
 	fs.Var(term.NonEmpty(&d.dialect), "patterns", "read --include and --exclude as `TOOL` does: brigade, rclone, aws or mc; "+
-		"all but brigade also lift the default deletion limits, unless over 1000 objects and over 50% would be deleted")
+		"the last three also lift the default deletion limits, unless over 1000 objects and over 50% would be deleted")
 	fs.StringArrayVarP(&d.rules, "filter", "f", nil, "add an rclone filter `RULE`, such as '- *.tmp' (can be repeated)")
 	fs.StringArrayVar(&d.ruleFiles, "filter-from", nil, "read rclone filter rules from `FILE`, or - for standard input")
 	fs.BoolVar(&d.ignoreCase, "ignore-case", false, "ignore case in rclone's patterns")
