@@ -209,3 +209,21 @@ func TestWritesAreRefused(t *testing.T) {
 		t.Errorf("Delete() = %v, want a permanent error", err)
 	}
 }
+
+func TestTLSSessionsAreResumed(t *testing.T) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Connection", "close")
+		fmt.Fprint(w, r.TLS.DidResume)
+	}))
+	defer server.Close()
+	s, err := newStore(store.Config{Connection: store.Connection{Fingerprint: store.Fingerprint(server.Certificate().Raw)}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	for _, want := range []string{"false", "true"} {
+		if _, resumed, err := readAll(t, s, server.URL+"/x"); err != nil || string(resumed) != want {
+			t.Errorf("readAll() = %q, %v; want %q", resumed, err, want)
+		}
+	}
+}

@@ -24,7 +24,7 @@ func newTransport(concurrency int) *http.Transport {
 	conns := max(concurrency, 1) + 8
 	dialer := &net.Dialer{Timeout: dialTimeout, ControlContext: guardDial}
 	return &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext, TLSHandshakeTimeout: dialTimeout,
+		Proxy: http.ProxyFromEnvironment, DialContext: wire.Spread(dialer), TLSHandshakeTimeout: dialTimeout,
 		MaxIdleConns: conns, MaxIdleConnsPerHost: conns, MaxConnsPerHost: conns, IdleConnTimeout: poolTimeout,
 		MaxResponseHeaderBytes: maxHeader, DisableCompression: true, ResponseHeaderTimeout: idleTimeout,
 	}

@@ -162,6 +162,7 @@ func newStore(cfg store.Config) (*Store, error) {
 			return nil, err
 		}
 	}
+	wire.ResumeSessions(s.transport)
 	s.client = &http.Client{
 		Transport:     pacedTransport{cfg.Diagnostics.Traced(s.transport), cfg.Endpoint},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -29,13 +29,19 @@ func NewStoreClient(t *http.Transport, cfg store.Config) (*Client, error) {
 	if err := Configure(t, cfg.Connection); err != nil {
 		return nil, err
 	}
-	if t.TLSClientConfig != nil {
-		// The cache belongs to one store, because a session stands for its trust and its certificate.
-		t.TLSClientConfig.ClientSessionCache = tls.NewLRUClientSessionCache(0)
-	}
+	ResumeSessions(t)
 	c := NewClient(t)
 	c.Endpoint, c.Diagnostics, c.connection = cfg.Endpoint, cfg.Diagnostics, &cfg.Connection
 	return c, nil
+}
+
+// ResumeSessions makes t resume TLS sessions. It must be called after Configure. The cache belongs to
+// one store, because a session stands for its trust and its certificate.
+func ResumeSessions(t *http.Transport) {
+	if t.TLSClientConfig == nil {
+		t.TLSClientConfig = trusting(nil, "")
+	}
+	t.TLSClientConfig.ClientSessionCache = tls.NewLRUClientSessionCache(0)
 }
 
 func misconfigured(err error) error {
