@@ -266,18 +266,33 @@ func (e *sideError) Side() string { return string(e.side.Role) }
 // OpenSide opens a store and checks that it is usable. Errors include the side's role, its URL, the
 // cause and any hint for fixing it.
 func (a *Env) OpenSide(ctx context.Context, s *Side, nonce string, concurrency int) (*OpenedSide, error) {
-	fail := func(err error) error { return &sideError{s, err} }
+	o, err := a.newOpenedSide(ctx, s, nonce, concurrency)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.checkOrClose(ctx, s); err != nil {
+		return nil, err
+	}
+	return o, nil
+}
+
+// newOpenedSide opens the store of a side without checking it.
+func (a *Env) newOpenedSide(ctx context.Context, s *Side, nonce string, concurrency int) (*OpenedSide, error) {
 	cfg := s.Config()
 	cfg.Nonce, cfg.Concurrency, cfg.Endpoint = nonce, concurrency, s.endpoint()
 	st, err := a.openStore(ctx, cfg)
 	if err != nil {
-		return nil, fail(err)
+		return nil, s.WrapError(err)
 	}
-	o := &OpenedSide{Store: st, Bucket: survey.NewBucket(st, a.retry), at: s.At, retry: a.retry}
+	return &OpenedSide{Store: st, Bucket: survey.NewBucket(st, a.retry), at: s.At, retry: a.retry}, nil
+}
+
+// checkOrClose checks that the store of s is usable, and closes it if not.
+func (o *OpenedSide) checkOrClose(ctx context.Context, s *Side) error {
 	if err := o.check(ctx, s.Role, s.needs); err != nil {
-		return nil, fail(errors.Join(err, st.Close()))
+		return s.WrapError(errors.Join(err, o.Store.Close()))
 	}
-	return o, nil
+	return nil
 }
 
 func (o *OpenedSide) check(ctx context.Context, role store.Role, needs sideNeeds) error {
@@ -400,8 +415,11 @@ type OpenedSides struct {
 	name        string        // the destination's Side.Name
 }
 
-// OpenSides opens and checks the source and destination.
+// OpenSides opens and checks the source and destination. If both fail, it returns the source's error.
 func (a *Env) OpenSides(ctx context.Context, s Sides, nonce string, concurrency int) (*OpenedSides, error) {
+	if s.Destination != nil && s.Source.At.Scheme != "file" && s.Destination.At.Scheme != "file" {
+		return a.openServers(ctx, s, nonce, concurrency)
+	}
 	src, err := a.OpenSide(ctx, s.Source, nonce, concurrency)
 	if err != nil {
 		return nil, err
@@ -411,6 +429,34 @@ func (a *Env) OpenSides(ctx context.Context, s Sides, nonce string, concurrency 
 	}
 	dst, err := a.OpenSide(ctx, s.Destination, nonce, concurrency)
 	if err != nil {
+		return nil, errors.Join(err, src.Store.Close())
+	}
+	return &OpenedSides{source: src, Destination: dst, name: s.Destination.Name}, nil
+}
+
+// openServers is OpenSides for two servers. It checks them at the same time, to save a round trip.
+func (a *Env) openServers(ctx context.Context, s Sides, nonce string, concurrency int) (*OpenedSides, error) {
+	src, err := a.newOpenedSide(ctx, s.Source, nonce, concurrency)
+	if err != nil {
+		return nil, err
+	}
+	checking, cancel := context.WithCancel(ctx)
+	defer cancel()
+	checked := make(chan error, 1)
+	dst, dstErr := a.newOpenedSide(ctx, s.Destination, nonce, concurrency)
+	if dstErr != nil {
+		checked <- dstErr
+	} else {
+		go func() { checked <- store.CatchPanic(func() error { return dst.checkOrClose(checking, s.Destination) }) }()
+	}
+	if err := src.checkOrClose(ctx, s.Source); err != nil {
+		cancel()
+		if <-checked == nil {
+			err = errors.Join(err, dst.Store.Close())
+		}
+		return nil, err
+	}
+	if err := <-checked; err != nil {
 		return nil, errors.Join(err, src.Store.Close())
 	}
 	return &OpenedSides{source: src, Destination: dst, name: s.Destination.Name}, nil

@@ -24,10 +24,18 @@ func (p Pair) Key() string {
 type Joiner struct {
 	Src, Dst *Pager // Dst is nil if the job has no destination
 	Passed   string // the last key returned; "" before the first
+
+	started bool
 }
 
 // Next returns the next key; ok is false at the end.
 func (j *Joiner) Next(ctx context.Context) (p Pair, ok bool, err error) {
+	if !j.started {
+		j.started = true
+		if err := j.start(ctx); err != nil {
+			return Pair{}, false, err
+		}
+	}
 	p.Src, err = j.Src.Peek(ctx)
 	if err != nil {
 		return Pair{}, false, fmt.Errorf("source: %w", err)
@@ -54,6 +62,35 @@ func (j *Joiner) Next(ctx context.Context) (p Pair, ok bool, err error) {
 		j.Passed = p.Key()
 	}
 	return p, p.Src != nil || p.Dst != nil, nil
+}
+
+// start reads the first pages of two servers at the same time. Their listers prefetch the later ones.
+func (j *Joiner) start(ctx context.Context) error {
+	if j.Dst == nil || !j.Src.Source.Raw.Abilities().ListsByKeys || !j.Dst.Source.Raw.Abilities().ListsByKeys {
+		return nil
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	listed := make(chan error, 1)
+	go func() {
+		listed <- store.CatchPanic(func() error {
+			_, err := j.Dst.Peek(ctx)
+			return err
+		})
+	}()
+	err := store.CatchPanic(func() error {
+		_, err := j.Src.Peek(ctx)
+		return err
+	})
+	if err != nil {
+		cancel()
+		<-listed //nolint:errcheck // the source's error is the cause
+		return fmt.Errorf("source: %w", err)
+	}
+	if err := <-listed; err != nil {
+		return fmt.Errorf("destination: %w", err)
+	}
+	return nil
 }
 
 // Close closes both pagers.

@@ -26,21 +26,24 @@ type Bucket struct {
 	missing bool // the bucket has yet to be created
 
 	mu        sync.Mutex
-	documents map[store.BucketConfig]response
+	documents map[store.BucketConfig]*response
 
 	inspected sync.Once // guards the results of the store's own BucketFeatures
 	features  store.Features
 	hidden    bool
 }
 
+// response is the result of reading one document.
 type response struct {
+	mu       sync.Mutex // held during the request, so that concurrent callers share its result
+	known    bool
 	document []byte
 	err      error
 }
 
 // NewBucket returns the bucket of an open store. It sends no request.
 func NewBucket(s store.Source, retry Retry) *Bucket {
-	return &Bucket{store: s, retry: retry, documents: map[store.BucketConfig]response{}}
+	return &Bucket{store: s, retry: retry, documents: map[store.BucketConfig]*response{}}
 }
 
 // MissingBucket returns a bucket that the job would create. It has no settings.
@@ -59,12 +62,23 @@ func (b *Bucket) Handles(name string) bool {
 // Setting returns the value of a setting. After an error, the value is unknown. A request that failed
 // temporarily in an earlier call is sent again.
 func (b *Bucket) Setting(ctx context.Context, name string) (setting.Value, error) {
-	b.mu.Lock()
-	if config := setting.ConfigOf(name); store.ClassOf(b.documents[config].err).MayPass() {
-		delete(b.documents, config)
+	r := b.responseTo(setting.ConfigOf(name))
+	r.mu.Lock()
+	if store.ClassOf(r.err).MayPass() {
+		r.known = false
 	}
-	b.mu.Unlock()
+	r.mu.Unlock()
 	return b.setting(ctx, name, b.retry)
+}
+
+// responseTo returns the entry for a document, and creates it if necessary.
+func (b *Bucket) responseTo(config store.BucketConfig) *response {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.documents[config] == nil {
+		b.documents[config] = new(response)
+	}
+	return b.documents[config]
 }
 
 // Peek is like Setting, but does not repeat a failed request. It is for settings that the job can
@@ -73,20 +87,35 @@ func (b *Bucket) Peek(ctx context.Context, name string) (setting.Value, error) {
 	return b.setting(ctx, name, func(_ context.Context, operation func() error) error { return operation() })
 }
 
+// prefetch requests the documents of the named settings concurrently. Peek then returns the results.
+func (b *Bucket) prefetch(ctx context.Context, names ...string) {
+	var reading sync.WaitGroup
+	for _, name := range names {
+		reading.Go(func() {
+			// After a panic the document is still unknown, so the caller's own request raises it again.
+			_ = store.CatchPanic(func() error {
+				_, err := b.Peek(ctx, name)
+				return err
+			})
+		})
+	}
+	reading.Wait()
+}
+
 func (b *Bucket) setting(ctx context.Context, name string, retry Retry) (setting.Value, error) {
 	if !b.Handles(name) {
 		return setting.Value{Unsupported: true}, nil
 	}
 	config := setting.ConfigOf(name)
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	r, known := b.documents[config]
-	if !known && !b.missing {
+	r := b.responseTo(config)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.known && !b.missing {
 		r.err = retry(ctx, func() (err error) {
 			r.document, err = b.store.(store.BucketConfigurer).ReadConfig(ctx, config)
 			return err
 		})
-		b.documents[config] = r
+		r.known = true
 	}
 	switch {
 	case errors.Is(r.err, errors.ErrUnsupported):
@@ -117,6 +146,7 @@ func (b *Bucket) BucketFeatures(ctx context.Context) (found store.Features, vers
 		}
 		return b.features, b.hidden
 	}
+	b.prefetch(ctx, fsm.SettingVersioning, fsm.SettingObjectLock, fsm.SettingWebsite)
 	versioning, err := b.Peek(ctx, fsm.SettingVersioning)
 	lock, _ := b.Peek(ctx, fsm.SettingObjectLock)
 	website, _ := b.Peek(ctx, fsm.SettingWebsite)

@@ -63,6 +63,7 @@ func (b *Bucket) facts(ctx context.Context, names []string) (facts fsm.BucketFac
 	if b == nil || !b.Handles(fsm.SettingVersioning) {
 		return facts
 	}
+	b.prefetch(ctx, names...)
 	for _, name := range names {
 		v, err := b.Peek(ctx, name)
 		addFact(&facts, name, v, err)

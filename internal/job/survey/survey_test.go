@@ -7,7 +7,10 @@ import (
 	"maps"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -18,12 +21,17 @@ type configured struct {
 	store.VersionDestination
 	store.VersionLocker
 	documents map[store.BucketConfig]any
+	mu        sync.Mutex
 	requests  map[store.BucketConfig]int
+	latency   time.Duration
 }
 
 func (c *configured) HandlesConfig(store.BucketConfig) bool { return true }
 
 func (c *configured) ReadConfig(_ context.Context, name store.BucketConfig) ([]byte, error) {
+	time.Sleep(c.latency)
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	c.requests[name]++
 	err, _ := c.documents[name].(error)
 	text, _ := c.documents[name].(string)
@@ -100,6 +108,19 @@ func TestPlainCopyReadsThreeDocumentsOnce(t *testing.T) {
 		t.Errorf("a plain copy found %v (error %v) with the requests %v and %v, want older versions with %v and none",
 			found.Names(), err, from.requests, to.requests, want)
 	}
+}
+
+func TestReadTakesOneRoundTrip(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source, from := bucketWith(nil)
+		destination, to := bucketWith(nil)
+		from.latency, to.latency = 100*time.Millisecond, 100*time.Millisecond
+		began := time.Now()
+		Read(t.Context(), &fsm.Spec{Type: fsm.TypeCopy, Buckets: fsm.BucketsSpec{Create: true}}, Pair{source, destination}, Choice{})
+		if took := time.Since(began); took != from.latency || len(from.requests) != 8 || len(to.requests) != 8 {
+			t.Errorf("Read took %v for the requests %v and %v, want %v for 8 documents each", took, from.requests, to.requests, from.latency)
+		}
+	})
 }
 
 func TestChoose(t *testing.T) {
