@@ -35,6 +35,7 @@ type Limiter struct {
 
 	mu sync.Mutex
 	tuner
+	tuned  bool // a round has ended or an attempt has been rejected
 	held   int
 	active []*Admission // the jobs that hold or are waiting for a permit
 
@@ -59,6 +60,17 @@ func (l *Limiter) Limit() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.limit
+}
+
+// StartAt sets the limit to n, but not below the initial limit or above the maximum. It does nothing
+// once a round has ended or an attempt has been rejected, because those say more than any estimate.
+func (l *Limiter) StartAt(n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if !l.tuned {
+		l.limit = min(max(n, l.initial), l.maxLimit)
+		l.admit()
+	}
 }
 
 // Admission is one job's access to a Limiter. A nil Admission admits everything.
@@ -198,6 +210,7 @@ func (a *Admission) Rejected() {
 	l := a.Limiter
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.tuned = true
 	l.rejections++
 	if l.probe == probeUp && l.rejections >= minRejections && l.overloaded(float64(l.rejections)/float64(l.done+l.limit)) {
 		now := time.Now()
@@ -270,6 +283,7 @@ func (l *Limiter) endRound(now time.Time) {
 		// still retrying.
 		r.latency = max(r.latency, l.area/float64(l.work))
 	}
+	l.tuned = true
 	l.next(r, now)
 	skip := 0
 	if l.limit != r.limit {

@@ -12,6 +12,13 @@ const (
 	// If buffers are reused fewer than slowTurnover times per second, they are mostly waiting for a
 	// store.
 	slowTurnover = 8
+
+	// coreMemory is the number of bytes in buffers that keep one core busy if the stores are near.
+	coreMemory = 24 << 20
+	// coreRate is roughly the number of bytes per second that a core copies and verifies.
+	coreRate = 200 << 20
+	// maxLatency caps the latency that Provide allows for. Beyond it, Widen decides from the load.
+	maxLatency = 200 * time.Millisecond
 )
 
 // softLimit holds the state for adjusting how much of a BufferPool's budget is available.
@@ -20,10 +27,11 @@ type softLimit struct {
 	on       bool
 	checked  time.Time
 	released int64 // the total number of bytes that had been released at the latest check
+	waited   bool  // callers were waiting at the latest check
 }
 
-// GrowOnDemand makes only InitialMemory of the budget available at first, and lets Widen raise that
-// as needed. Resize turns this off.
+// GrowOnDemand makes only InitialMemory of the budget available at first, and lets Provide and Widen
+// raise that as needed. Resize turns this off.
 func (m *BufferPool) GrowOnDemand() { m.SetBudget(m.Total(), true) }
 
 func (m *BufferPool) setSoftLimit(size int64) {
@@ -31,9 +39,22 @@ func (m *BufferPool) setSoftLimit(size int64) {
 	m.parts.resize(partsShare(size))
 }
 
-// Widen doubles the soft limit, at most once per second, if callers are waiting for buffers, the
-// buffers in use are mostly waiting for stores, and the machine is not busy. It also records whether
-// the processors are saturated, for awaitPartTimeout.
+// Provide raises the soft limit to the memory that keeps the given number of cores busy, if each
+// buffer also spends the given time waiting for responses.
+func (m *BufferPool) Provide(cores int, latency time.Duration) {
+	waiting := int64(min(latency, maxLatency).Seconds() * coreRate)
+	size := max(InitialMemory, int64(cores)*coreMemory) + int64(cores)*waiting
+	m.softLimit.mu.Lock()
+	defer m.softLimit.mu.Unlock()
+	size = min(size, m.Total())
+	if size > m.sem.state().size {
+		m.setSoftLimit(size)
+	}
+}
+
+// Widen doubles the soft limit, at most once per second, if callers have been waiting for buffers
+// since the previous check, the buffers in use are mostly waiting for stores, and the machine is not
+// busy. It also records whether the processors are saturated, for awaitPartTimeout.
 func (m *BufferPool) Widen(load Load) {
 	if load.saturated() {
 		m.saturations.Add(1)
@@ -47,8 +68,10 @@ func (m *BufferPool) Widen(load Load) {
 	}
 	now := m.sem.state()
 	slow := float64(now.released-r.released) < slowTurnover*float64(now.used)*span.Seconds()
-	r.checked, r.released = time.Now(), now.released
-	if span < 2*time.Second && slow && m.Waiting() > 0 && !load.Busy() {
+	// At the first check with waiting callers, the load may still be that of a listing.
+	waited := r.waited
+	r.checked, r.released, r.waited = time.Now(), now.released, m.Waiting() > 0
+	if span < 2*time.Second && slow && waited && r.waited && !load.Busy() {
 		m.setSoftLimit(min(2*now.size, m.Total()))
 	}
 }

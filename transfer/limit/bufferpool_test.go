@@ -38,6 +38,43 @@ func TestSoftLimitGrowsWhereItHelps(t *testing.T) {
 	}
 }
 
+func TestProvideFollowsCoresAndLatency(t *testing.T) {
+	for _, c := range []struct {
+		cores        int
+		latency      time.Duration
+		budget, want int64 // in MiB
+	}{
+		{2, 0, 1024, 96}, {2, 100 * time.Millisecond, 1024, 136}, {2, time.Minute, 1024, 176}, {2, time.Minute, 128, 128},
+		{32, 0, 4096, 768}, {32, 100 * time.Millisecond, 4096, 1408},
+	} {
+		m := NewBufferPool(c.budget << 20)
+		m.GrowOnDemand()
+		m.Provide(c.cores, c.latency)
+		m.Provide(c.cores, 0) // a job with a nearer store takes nothing away
+		if got := m.sem.state().size >> 20; got != c.want {
+			t.Errorf("Provide(%d, %v) allows %d of %d MiB, want %d", c.cores, c.latency, got, c.budget, c.want)
+		}
+	}
+}
+
+func TestWidenIgnoresTheLoadFromBeforeTheWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := NewBufferPool(1 << 30)
+		m.GrowOnDemand()
+		m.Widen(Load{})
+		for range 2 {
+			go m.sem.acquire(t.Context(), InitialMemory)
+		}
+		for _, want := range []int64{InitialMemory, 2 * InitialMemory} {
+			time.Sleep(time.Second)
+			m.Widen(Load{})
+			if got := m.sem.state().size; got != want {
+				t.Errorf("Widen allows %d MiB, want %d", got>>20, want>>20)
+			}
+		}
+	})
+}
+
 func TestIdleBuffersStayWithinTheBudget(t *testing.T) {
 	m := NewBufferPool(MinMemory)
 	for size := MinBuffer; size <= MinMemory/2; size *= 2 {

@@ -22,7 +22,7 @@ type Config struct {
 
 	Slots     *limit.Slots
 	Memory    *limit.BufferPool
-	Load      func() limit.Load // nil disables sampling
+	Load      func() limit.Load // nil disables sampling, and sizing by latency
 	StartAt   int               // raises the initial concurrency of a pair of endpoints
 	MinBodies int               // the number of streams that a job may have even under a low bandwidth limit
 

@@ -226,3 +226,38 @@ func TestRoutesStartAtTheChosenConcurrency(t *testing.T) {
 		t.Errorf("the limits start at %d and %d, want 300", small, large)
 	}
 }
+
+func TestDistantRoutesStartHigher(t *testing.T) {
+	const far, near = 100 * time.Millisecond, time.Millisecond
+	for name, c := range map[string]struct {
+		calls    []Call
+		rejected bool
+		want     int
+	}{
+		"distant":               {calls: []Call{{Op: OpGet, Took: far}}, want: 2 * concurrency.Initial},
+		"small upload":          {calls: []Call{{Op: OpPut, Took: far, Sent: 4096}}, want: 2 * concurrency.Initial},
+		"near":                  {calls: []Call{{Op: OpGet, Took: near}, {Op: OpGet, Took: far}}, want: concurrency.Initial},
+		"slow first response":   {calls: []Call{{Op: OpGet, Took: far}, {Op: OpGet, Took: near}}, want: concurrency.Initial},
+		"large upload":          {calls: []Call{{Op: OpPut, Took: far, Sent: 4 << 20}}, want: concurrency.Initial},
+		"slow listing":          {calls: []Call{{Op: OpList, Took: far}}, want: concurrency.Initial},
+		"distant but throttled": {calls: []Call{{Op: OpGet, Took: far}}, rejected: true, want: concurrency.Initial},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			cfg := testConfig(512)
+			cfg.Load = func() limit.Load { return limit.Load{Cores: 2} }
+			client, release := new(Hub).Open(cfg, Job{ID: "j", Source: Side{Endpoint: "s3://a"}}, NoLease{})
+			defer release()
+			if c.rejected {
+				client.Admission().Rejected()
+			}
+			for _, call := range c.calls {
+				began := client.Source().begin()
+				time.Sleep(call.Took)
+				client.Source().endCall(call, began)
+			}
+			if got := client.Admission().Limiter.Limit(); got != c.want {
+				t.Errorf("%s: the limit is %d, want %d", name, got, c.want)
+			}
+		})
+	}
+}

@@ -48,7 +48,7 @@ func send[T any](ctx context.Context, s Store, op Op, body store.Body, call func
 		s.end(op, began, Canceled(readErr))
 		return result, readErr
 	}
-	s.end(op, began, err)
+	s.endCall(Call{Op: op, Err: err, Sent: body.Size}, began)
 	return result, err
 }
 

@@ -56,6 +56,7 @@ type flow struct {
 	paced       counter    // requests waiting for the job's request rate limit
 	growing     counter    // objects waiting for a permit or a slot for another part
 	rateLimited atomic.Bool
+	latencies   [2]latency // of the source and the destination
 
 	mu      sync.Mutex
 	lease   limit.Lease // the latest task's lease; all tasks have the same limits
@@ -141,6 +142,7 @@ func (f *flow) stopSampling() {
 
 func (f *flow) tick() {
 	load := f.cfg.Load()
+	f.cfg.Memory.Provide(load.Cores, 2*f.latency()) // a buffer waits for a read and a write
 	f.cfg.Memory.Widen(load)
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -37,13 +37,16 @@ func (h *Hub) Open(cfg Config, job Job, lease limit.Lease) (c Client, release fu
 	flow, leaveFlow := h.joinFlow(t)
 	flow.startSampling(lease)
 
-	newStack := func(side Side, role store.Role, waits *counter) stack {
-		s := stack{waits: waits, timed: cfg.Observer != nil}
+	newStack := func(side Side, role store.Role, index int) stack {
+		s := stack{waits: &flow.waits[index], timed: cfg.Observer != nil}
 		if b := breakerOf(endpoints, side.Endpoint); b != nil {
 			user := breaker.User{Key: job.Key, Job: job.ID, Sides: []store.Role{role}, Store: side.Store}
 			credentials := h.breakers.JoinCredentials(side.Endpoint, user, t.Slots, t.Log)
 			t.breakers = append(t.breakers, credentials)
 			s.layers, s.timed = append(s.layers, breakerLayer{b, credentials}), true
+			if cfg.Load != nil {
+				s.layers = append(s.layers, latencyLayer{flow, &flow.latencies[index]})
+			}
 		}
 		s.layers = append(s.layers, activityLayer{activity}, metricsLayer{side.Endpoint, cfg.Meter, cfg.Observer})
 		if side.Layer != nil {
@@ -51,8 +54,8 @@ func (h *Hub) Open(cfg Config, job Job, lease limit.Lease) (c Client, release fu
 		}
 		return s
 	}
-	t.source = newStack(job.Source, store.RoleSource, &flow.waits[0])
-	t.destination = newStack(job.Destination, store.RoleDestination, &flow.waits[1])
+	t.source = newStack(job.Source, store.RoleSource, 0)
+	t.destination = newStack(job.Destination, store.RoleDestination, 1)
 	pacer := &pacer{lease: lease, flow: flow, breakers: endpoints}
 	t.flow, t.activity = flow, activity
 	t.hooks = &store.Hooks{Pacer: pacer, InFlight: &h.breakers.InFlight}

@@ -24,6 +24,7 @@ type Call struct {
 	Op   Op
 	Err  error
 	Took time.Duration // zero unless there is a breaker or an Observer
+	Sent int64         // the size in bytes of an upload's body; 0 for other calls
 }
 
 // Op names a kind of call. Its values are metric labels.

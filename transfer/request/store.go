@@ -45,8 +45,9 @@ func (s Store) begin() (began time.Time) {
 	return began
 }
 
-func (s Store) end(op Op, began time.Time, err error) {
-	call := Call{Op: op, Err: err}
+func (s Store) end(op Op, began time.Time, err error) { s.endCall(Call{Op: op, Err: err}, began) }
+
+func (s Store) endCall(call Call, began time.Time) {
 	if s.stack.timed {
 		call.Took = s.client.task.Now().Sub(began)
 	}
