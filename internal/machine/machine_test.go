@@ -3,6 +3,7 @@ package machine
 import (
 	"fmt"
 	"log/slog"
+	"runtime"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -25,12 +26,42 @@ func TestDefaultsFollowTheMachine(t *testing.T) {
 		{64 << 30, 0, 1 << 30, 512, 64},
 		{0, 1 << 20, 96 << 20, 3, 3},
 	} {
-		if buffers, n := autoBufferSize(c.memory), capConcurrency(c.asked, c.files, c.memory); buffers != c.buffers || n != c.concurrency {
+		if buffers, n := autoBufferSize(c.memory, 2), capConcurrency(c.asked, c.files, c.memory); buffers != c.buffers || n != c.concurrency {
 			t.Errorf("%+v: %d bytes, %d in flight", c, buffers, n)
 		}
 	}
 	if memoryLimit() <= 0 || openFiles() <= 0 {
 		t.Errorf("this machine: %d bytes, %d files", memoryLimit(), openFiles())
+	}
+}
+
+func TestDefaultsGrowWithTheCores(t *testing.T) {
+	for _, c := range []struct {
+		cores           int
+		memory, buffers int64
+		concurrency     int
+	}{
+		{8, 64 << 30, 1 << 30, 512},
+		{32, 64 << 30, 4 << 30, 2048},
+		{192, 1 << 40, 8 << 30, 4096},
+		{32, 2 << 30, 512 << 20, 1024}, // a container with little memory
+	} {
+		buffers := autoBufferSize(c.memory, c.cores)
+		n := capConcurrency(raiseDefault(DefaultConcurrency, c.cores), 1<<20, c.memory)
+		if buffers != c.buffers || n != c.concurrency {
+			t.Errorf("%d cores and %d bytes get %d bytes and %d in flight, want %d and %d", c.cores, c.memory, buffers, n, c.buffers, c.concurrency)
+		}
+	}
+}
+
+func TestStoresGetAConnectionForEachSlot(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(16))
+	for explicit, want := range map[bool]int{true: 512, false: max(512, capConcurrency(1024, openFiles(), memoryLimit()))} {
+		limits := Limits{Concurrency: DefaultConcurrency, ExplicitConcurrency: explicit}
+		slots := NewEngine("n", nil, slog.New(slog.DiscardHandler), limits).Slots.Size()
+		if got := limits.Connections(); got != want || slots > got {
+			t.Errorf("%+v: Connections() = %d with %d slots, want %d and no more slots", limits, got, slots, want)
+		}
 	}
 }
 

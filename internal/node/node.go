@@ -259,7 +259,7 @@ func (n *node) newServices() {
 	n.jobs = &jobservice.Service{
 		Env: n.process.Env, Sealer: n.sealer, Machine: n.machine, Replica: r, Spool: r.Spool, Paths: n.cfg.Paths, PlanText: n.process.PlanText,
 		Self:    placement.Node{ID: r.ID, Name: n.cfg.Name, Labels: n.cfg.Labels},
-		Members: n.members, Names: n.log.names, Rates: n.rates, Remotes: n.remotes, Concurrency: n.cfg.Concurrency,
+		Members: n.members, Names: n.log.names, Rates: n.rates, Remotes: n.remotes, Concurrency: n.cfg.Connections(),
 	}
 	n.records = &records.Reader{
 		Machine: n.machine, Spool: r.Spool, Sealer: n.sealer, Names: n.log.names,

@@ -115,7 +115,7 @@ func (im *Importer) openEngine(ctx context.Context) error {
 	e.copier.OnSettled = e.withBuckets(im.opts.OnSettled)
 	e.copier.Active = &transfer.ActiveObjects{}
 	e.copier.Tuning.FirstCuts = 1 // there are no other nodes to keep busy
-	e.stores = &job.Service{Env: im.env, Host: im, Spool: e.spool, Concurrency: im.opts.Limits.Concurrency}
+	e.stores = &job.Service{Env: im.env, Host: im, Spool: e.spool, Concurrency: im.opts.Limits.Connections()}
 	e.worker = worker.New(worker.Config{
 		Node: e.dir.NodeID, Runner: e.copier, Leader: e.leader, Spool: e.spool, Slots: slots, Logger: e.log,
 		Open: e.stores.Open, ListBuckets: e.stores.ListBuckets, SetUpBucket: im.setUpBucket, Watch: im.subscribe,
