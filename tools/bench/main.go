@@ -2,8 +2,8 @@
 
 // Command bench compares Brigade with its previous release and with other programs, on every route
 // between disks and S3 servers, and checks the result of every run. A complete run regenerates
-// RESULTS.json and all figures that the documentation takes from it. docs/performance.md describes
-// the method. The benchmark runs only on Linux, from the root of the repository.
+// RESULTS.json and all figures that the documentation takes from it. README.md describes the
+// method. The benchmark runs only on Linux, from the root of the repository.
 package main
 
 import (
@@ -108,6 +108,6 @@ func run(ctx context.Context, o options) (err error) {
 	if err := b.results.Publish("."); err != nil {
 		return err
 	}
-	fmt.Printf("Updated %s, the performance pages and the READMEs.\n", results.Path)
+	fmt.Printf("Updated %s, the performance pages and the three READMEs.\n", results.Path)
 	return nil
 }

@@ -38,7 +38,7 @@ func (t *trial) invoke(env []string, args ...string) (command, error) {
 }
 
 func (p program) supports(w workload) bool {
-	if w.Nodes > 0 {
+	if w.Nodes > 0 || w.Sizing {
 		return p.name == results.Brigade
 	}
 	return p.can == nil || p.can(w)
@@ -160,9 +160,10 @@ func brigadeCommand(t *trial) (command, error) {
 	return t.invoke(env, args...)
 }
 
-// rcloneCommand returns a tuned rclone command. For small objects, rclone gets 64 transfers and uses
-// one recursive listing instead of one per directory. It also skips the HEAD requests that read
-// modification times from metadata. For large objects, it keeps its defaults.
+// rcloneCommand returns a tuned rclone command. For small objects, and for many objects on distant
+// servers, rclone gets 64 transfers and uses one recursive listing instead of one per directory. It
+// also skips the HEAD requests that read modification times from metadata. For large objects, it keeps
+// its defaults.
 func rcloneCommand(t *trial) (command, error) {
 	env := []string{"RCLONE_CONFIG="}
 	for name, s := range map[string]*store{"SRC": t.source, "DST": t.destination} {
@@ -184,7 +185,7 @@ func rcloneCommand(t *trial) (command, error) {
 		return t.invoke(env, "check", "--size-only", "--fast-list", from, to)
 	}
 	args := []string{"copy", from, to}
-	if t.small() {
+	if t.small() || t.latency > 0 && t.shape.count > 1 {
 		args = append(args, "--transfers", "64", "--checkers", "64", "--fast-list")
 	}
 	if t.from != disk {

@@ -50,6 +50,7 @@ func newBench(ctx context.Context, o options) (*bench, error) {
 		return nil, err
 	}
 	b.results = &results.Results{Machine: describeMachine() + ", " + b.fileSystem, Scale: o.scale, Versions: map[string]string{}}
+	b.results.Flags = fmt.Sprintf("-rounds %d -extra %d -limit %gm", o.rounds, o.extra, o.limit.Minutes())
 	for _, p := range b.contenders {
 		if p.version != "" {
 			b.results.Versions[p.name] = p.version

@@ -4,8 +4,11 @@ package main
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
+	"log"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -25,9 +28,10 @@ const (
 // store is the source or the destination of a run.
 type store struct {
 	bare.Location
-	sink  *sink.Server // nil unless the store is a synthetic server
-	check func() error // checks that a destination holds the dataset
-	close func() error
+	sink        *sink.Server      // nil unless the store is a synthetic server
+	certificate *x509.Certificate // nil unless the store is a synthetic server with TLS
+	check       func() error      // checks that a destination holds the dataset
+	close       func() error
 }
 
 // stats returns the counters of a synthetic server, minus those in since, which may be nil. It
@@ -91,7 +95,7 @@ func openDestination(ctx context.Context, w workload, d *dataset, dir string) (*
 	}
 	// The server responds to reads with the source's content, which checkParts shows to be equal to
 	// the content that it discarded.
-	s := serve(sink.Options{Latency: w.latency, MD5Only: w.to == md5Only, Content: d.write}, bucket)
+	s := serve(sink.Options{Latency: w.latency, MD5Only: w.to == md5Only, Content: d.write}, w.to, bucket)
 	s.check = func() error { return d.checkParts(s.sink.Received(bucket)) }
 	return s, nil
 }
@@ -105,7 +109,7 @@ func serveSynthetic(w workload) *store {
 	if w.shape.zipf {
 		name = strings.Replace(name, "syn", "synzipf", 1)
 	}
-	s := serve(sink.Options{Latency: w.latency}, name)
+	s := serve(sink.Options{Latency: w.latency}, w.from, name)
 	// The server computes the ETag on first use, which must not count toward any program's time.
 	for i := 0; i == 0 || w.shape.zipf && i < w.shape.count; i++ {
 		head := httptest.NewRequest(http.MethodHead, "/"+name+"/"+sink.SyntheticKey(int64(i))+"?X-Amz-Signature=none", nil)
@@ -115,11 +119,17 @@ func serveSynthetic(w workload) *store {
 }
 
 // serve starts a synthetic server in this process.
-func serve(opts sink.Options, name string) *store {
+func serve(opts sink.Options, kind storeKind, name string) *store {
 	handler := sink.New(opts)
-	server := httptest.NewServer(handler)
+	server := httptest.NewUnstartedServer(handler)
+	if kind == secure {
+		server.Config.ErrorLog = log.New(io.Discard, "", 0) // a client may exit during a handshake
+		server.StartTLS()
+	} else {
+		server.Start()
+	}
 	return &store{
-		Location: bare.Location{Endpoint: server.URL, Bucket: name}, sink: handler,
+		Location: bare.Location{Endpoint: server.URL, Bucket: name}, sink: handler, certificate: server.Certificate(),
 		close: func() error {
 			server.Close()
 			return nil

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"os"
@@ -72,6 +73,13 @@ func (t *trial) runProgram(ctx context.Context) (run results.Run, lines int, err
 	c.env = append(c.env, environment(t.dir)...)
 	if t.from == minio {
 		c.env = append(c.env, "SSL_CERT_FILE="+certificatePath(t.data))
+	}
+	if certificate := t.source.certificate; certificate != nil { // all synthetic servers have the same one
+		path := filepath.Join(t.dir, "server.crt")
+		if err := os.WriteFile(path, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}), 0o600); err != nil {
+			return run, 0, err
+		}
+		c.env = append(c.env, "SSL_CERT_FILE="+path)
 	}
 	t.commandLine = t.relative(filepath.Base(c.args[0]) + " " + strings.Join(c.args[1:], " "))
 	flushDir := ""

@@ -13,7 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/tools/bench/results"
 )
 
-// maxScale is the largest scale at which every workload still has an object.
+// maxScale is the largest divisor of the workloads' sizes.
 const maxScale = 400
 
 // operation is what a workload does with its objects.
@@ -34,6 +34,7 @@ const (
 	synthetic           // a server of package sink
 	md5Only             // a server of package sink that knows no checksum other than MD5
 	minio               // MinIO over TLS
+	secure              // a server of package sink over TLS
 )
 
 // shape describes a set of objects.
@@ -78,6 +79,7 @@ func workloads(scale int) []workload {
 		parted = shape{count: 2, size: 512 << 20, partSize: cliPartSize}
 		keys   = shape{count: 1_000_000, size: 4 << 10}
 		delay  = 50 * time.Millisecond
+		far    = 100 * time.Millisecond
 	)
 	rclone := func(speed float64) results.Target { return results.Target{Program: results.Rclone, Speed: speed} }
 	juicefs := func(speed float64) results.Target { return results.Target{Program: results.JuiceFS, Speed: speed} }
@@ -106,6 +108,9 @@ func workloads(scale int) []workload {
 		{row("s3-s3-latency", noSlower), copying, synthetic, synthetic, shape{count: 10_000, size: 4 << 10}, delay},
 		{headline("s3-s3-large", lead, noSlower), copying, synthetic, synthetic, three, 0},
 		{row("s3-s3-multipart"), copying, synthetic, synthetic, parted, 0},
+		{row("s3-s3-far-few", rclone(0.9)), copying, synthetic, synthetic, shape{count: 100, size: 4 << 10}, far},
+		{row("s3-s3-far-medium", rclone(1.1)), copying, synthetic, synthetic, shape{count: 500, size: 2 << 20}, far},
+		{row("s3-s3-far-large", rclone(3.8)), copying, synthetic, synthetic, shape{count: 1, size: 2 << 30}, far},
 		{row("minio-minio-large", rclone(1.2)), copying, minio, minio, parted, 0},
 		{row("list", lead, noSlower), listing, synthetic, none, keys, 0},
 		{row("list-latency", lead, noSlower), listing, synthetic, none, shape{count: 200_000, size: 4 << 10}, delay},
@@ -115,7 +120,13 @@ func workloads(scale int) []workload {
 		w := &results.Workload{ID: id, Nodes: 5, Link: 100e6, SlowLink: slow, Late: late}
 		return workload{w, copying, synthetic, synthetic, objects, 0}
 	}
+	overTLS := func(id string, objects shape) workload {
+		return workload{&results.Workload{ID: id, Sizing: true}, copying, secure, secure, objects, 0}
+	}
 	all = append(all,
+		overTLS("tls-small", small),
+		overTLS("tls-medium", shape{count: 1000, size: 1 << 20}),
+		overTLS("tls-large", shape{count: 2, size: 1 << 30, partSize: cliPartSize}),
 		cluster("cluster-small", shape{count: 5000, size: 256 << 10}, 0, 0),
 		cluster("cluster-few", shape{count: 20, size: 50e6}, 0, 0),
 		cluster("cluster-one", shape{count: 1, size: 1500e6, partSize: cliPartSize}, 0, 0),
@@ -126,8 +137,8 @@ func workloads(scale int) []workload {
 		w := &all[i]
 		if w.shape.size > 1<<20 {
 			w.shape.size /= int64(scale)
-		} else {
-			w.shape.count /= scale
+		} else if w.shape.count > 0 {
+			w.shape.count = max(w.shape.count/scale, 1)
 		}
 		w.Route, w.Data = w.describeRoute(), w.describeData()
 	}
@@ -151,6 +162,7 @@ func (w workload) describeRoute() results.Text {
 		{disk, synthetic}:      text("Disk to S3", "磁盘到 S3"),
 		{disk, md5Only}:        text("Disk to MD5-only S3", "磁盘到只支持 MD5 的 S3"),
 		{synthetic, synthetic}: text("S3 to S3", "S3 到 S3"),
+		{secure, secure}:       text("S3 to S3 over TLS", "S3 到 S3（TLS）"),
 		{minio, minio}:         text("MinIO to MinIO over TLS", "MinIO 到 MinIO（TLS）"),
 	}[[2]storeKind{w.from, w.to}]
 }

@@ -35,22 +35,25 @@ func (r *Results) render(root string) (map[string]string, error) {
 	if r.Scale != 1 {
 		return nil, fmt.Errorf("results at scale %d cannot be published; run the benchmark at full size", r.Scale)
 	}
+	all := view{Results: r}
+	pages := map[string]map[string]string{
+		"tools/bench/README.md": {"setup": all.setup(), "times": all.times(), "targets": all.targets(), "resources": all.resources()},
+	}
 	files := map[string]string{}
 	for _, v := range []view{{r, false}, {r, true}} {
 		docs := v.pick("docs/", "docs/zh/")
 		files[docs+"performance.svg"] = v.chart()
-		for path, sections := range map[string]map[string]string{
-			v.pick("README.md", "docs/zh/README.md"): {"headline": v.headline()},
-			docs + "performance.md": {
-				"setup": v.setup(), "times": v.times(), "targets": v.targets(), "resources": v.resources(), "cluster": v.cluster(),
-			},
-		} {
-			page, err := fill(filepath.Join(root, path), sections)
-			if err != nil {
-				return nil, err
-			}
-			files[path] = page
+		pages[v.pick("README.md", "docs/zh/README.md")] = map[string]string{"headline": v.headline()}
+		pages[docs+"performance.md"] = map[string]string{
+			"summary": v.summary(), "conditions": v.conditions(), "cluster": v.cluster(), "sizing": v.sizing(),
 		}
+	}
+	for path, sections := range pages {
+		page, err := fill(filepath.Join(root, path), sections)
+		if err != nil {
+			return nil, err
+		}
+		files[path] = page
 	}
 	return files, nil
 }

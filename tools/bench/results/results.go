@@ -42,6 +42,7 @@ type Results struct {
 	Machine   string            `json:"machine"`
 	Versions  map[string]string `json:"versions"` // by program name
 	Scale     int               `json:"scale"`    // divisor of the workloads' sizes; 1 is full size
+	Flags     string            `json:"flags"`    // the flags that determined the number of rounds
 	Notes     []Text            `json:"notes,omitempty"`
 	Workloads []*Workload       `json:"workloads"`
 }
@@ -58,6 +59,7 @@ type Workload struct {
 	SlowLink int64      `json:"slow_link,omitempty"` // speed of the last node's link, if it differs
 	Late     int        `json:"late,omitempty"`      // number of nodes that start only after JoinTime
 	Headline bool       `json:"headline,omitempty"`  // the README shows this workload
+	Sizing   bool       `json:"sizing,omitempty"`    // only Brigade runs this workload, to measure its CPU time
 	Targets  []Target   `json:"targets,omitempty"`
 	Programs []*Program `json:"programs"`
 }

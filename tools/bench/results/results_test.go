@@ -18,8 +18,8 @@ func TestDocumentationMatchesResults(t *testing.T) {
 		t.Fatal(err)
 	}
 	files, err := r.render(root)
-	if err != nil || len(files) != 6 {
-		t.Fatalf("render returned %d files and error %v, want a README, a page and a chart in each language", len(files), err)
+	if err != nil || len(files) != 7 {
+		t.Fatalf("render returned %d files and error %v, want the benchmark's README, and a README, a page and a chart in each language", len(files), err)
 	}
 	for path, want := range files {
 		got, err := os.ReadFile(filepath.Join(root, path))
@@ -55,6 +55,8 @@ func example() *Results {
 			Route: Text{"Uneven", "斜"}, Data: Text{"e", "丁"}, Nodes: 5, Link: 16e6, SlowLink: 8e6, Late: 3, Bytes: 21e6,
 			Programs: []*Program{{Name: Brigade, Runs: []Run{{Seconds: 4}}}},
 		},
+		{Data: Text{"many", "多"}, Sizing: true, Objects: 5000, Bytes: 5e8, Programs: []*Program{ours}},
+		{Data: Text{"few", "少"}, Sizing: true, Objects: 2, Bytes: 1e9, Programs: []*Program{ours}},
 	}}
 }
 
@@ -71,6 +73,10 @@ func TestTables(t *testing.T) {
 		{english.targets(), "| < 256 MiB | 257 MiB | – | **Missed** |"},
 		{english.cluster(), "| Across, d | 5 | 8 Mbit/s | 2.5 s | 2.0 s | 80% | 257 MiB |"},
 		{english.cluster(), "| Uneven, e | 2 + 3 | 16 Mbit/s, one at 8 | 4.0 s | 3.0 s | 70% |"},
+		{english.summary(), "| Up, a < b | 3.0 s, 5 MiB | 11.0 s (3.5×) | 2.0 s (1.0×) | failed |\n"},
+		{english.sizing(), "| many | 3.0 | 0.30 | 4 | 38 |\n| few | 1.5 | – | 2 | 19 |\n"},
+		{english.conditions(), "- Runs per figure: 1 to 2\n"},
+		{english.headline(), "Other tools measured: rclone, juicefs, s5cmd.\n"},
 		{english.headline(), "(1.0×) |\n\nBrigade was the fastest tool on 1 of the 2 workloads measured, and used at most 257 MiB"},
 	} {
 		if !strings.Contains(c.got, c.want) {

@@ -10,6 +10,9 @@ import (
 // order lists the programs in the order of the tables' columns.
 var order = []string{Brigade, Previous, Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC, Floor}
 
+// peers lists the programs that are other tools.
+var peers = []string{Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC}
+
 // absent fills a cell that has no measurement.
 const absent = "–"
 
@@ -47,9 +50,9 @@ func (v view) label(name string) string {
 	return name
 }
 
-// singles returns the workloads that do not use a cluster.
+// singles returns the workloads that compare single processes.
 func (r *Results) singles() []*Workload {
-	return slices.DeleteFunc(slices.Clone(r.Workloads), func(w *Workload) bool { return w.Nodes > 0 })
+	return slices.DeleteFunc(slices.Clone(r.Workloads), func(w *Workload) bool { return w.Nodes > 0 || w.Sizing })
 }
 
 // present returns the programs among names that ran on at least one workload.
@@ -107,6 +110,39 @@ func elapsed(w *Workload, p *Program) string {
 }
 
 func (v view) times() string { return v.grid(v.singles(), v.present(order...), elapsed) }
+
+// summary formats the users' table, which has the other tools and Brigade's peak memory.
+func (v view) summary() string {
+	return v.grid(v.singles(), v.present(Brigade, Rclone, JuiceFS, S5cmd, MC), func(w *Workload, p *Program) string {
+		if p.Name == Brigade {
+			return fmt.Sprintf("%s%s%d MiB", elapsed(w, p), v.pick(", ", "，"), mebibytes(p.maxRSS()))
+		}
+		return elapsed(w, p)
+	})
+}
+
+// sizing formats the CPU time of the sizing workloads, and the cores that it implies for fast links.
+func (v view) sizing() string {
+	rows := [][]string{strings.Split(v.pick(
+		"Objects;CPU seconds per GB;CPU seconds per 1,000 objects;Cores for 10 Gbit/s (estimate);Cores for 100 Gbit/s (estimate)",
+		"对象;每 GB 的 CPU 秒数;每 1,000 个对象的 CPU 秒数;10 Gbit/s 所需核数（估算）;100 Gbit/s 所需核数（估算）"), ";")}
+	for _, w := range v.Workloads {
+		p := w.Program(Brigade)
+		if !w.Sizing || !p.measured() {
+			continue
+		}
+		perGB, perThousand := p.cpuSeconds()/(float64(w.Bytes)/1e9), absent
+		if w.Objects >= 1000 {
+			perThousand = fmt.Sprintf("%.2f", p.cpuSeconds()/(float64(w.Objects)/1000))
+		}
+		cores := func(gigabits float64) string { return fmt.Sprint(math.Ceil(perGB * gigabits / 8)) }
+		rows = append(rows, []string{v.text(w.Data), fmt.Sprintf("%.1f", perGB), perThousand, cores(10), cores(100)})
+	}
+	if len(rows) == 1 {
+		return v.pick("This run did not measure the CPU time over TLS.\n", "本次运行没有测量 TLS 下的 CPU 时间。\n")
+	}
+	return table(rows)
+}
 
 // mebibytes converts bytes to MiB. It rounds up, so that a value over a limit is shown as such.
 func mebibytes(n int64) int64 { return (n + 1<<20 - 1) >> 20 }
@@ -188,17 +224,39 @@ func (v view) cluster() string {
 	return table(rows)
 }
 
-// setup lists the machine and the versions, followed by the notes.
-func (v view) setup() string {
+// versions lists the machine and the versions of the named programs.
+func (v view) versions(names ...string) string {
 	var b strings.Builder
 	colon := v.pick(": ", "：")
 	fmt.Fprintf(&b, "- %s%s%s\n", v.pick("Machine", "机器"), colon, v.Machine)
-	for _, name := range []string{Brigade, Previous, Rclone, JuiceFS, S5cmd, MC, MinIO} {
+	for _, name := range names {
 		if version := v.Versions[name]; version != "" {
 			fmt.Fprintf(&b, "- %s%s`%s`\n", v.label(name), colon, version)
 		}
 	}
-	return b.String() + v.notes()
+	return b.String()
+}
+
+// setup describes a run for developers, in English.
+func (v view) setup() string {
+	return v.versions(Brigade, Previous, Rclone, JuiceFS, S5cmd, MC, MinIO) + "- Flags: `" + v.Flags + "`\n" + v.notes()
+}
+
+// conditions describes a run for users, including how many runs are behind each figure.
+func (v view) conditions() string {
+	fewest, most := math.MaxInt, 0
+	for _, w := range v.Workloads {
+		for _, p := range w.Programs {
+			if p.measured() {
+				fewest, most = min(fewest, len(p.Runs)), max(most, len(p.Runs))
+			}
+		}
+	}
+	runs := fmt.Sprint(most)
+	if fewest < most {
+		runs = fmt.Sprintf(v.pick("%d to %d", "%d 至 %d"), fewest, most)
+	}
+	return v.versions(Rclone, JuiceFS, S5cmd, MC) + v.pick("- Runs per figure: ", "- 每个数字的运行次数：") + runs + "\n" + v.notes()
 }
 
 func (v view) notes() (paragraphs string) {
@@ -214,7 +272,7 @@ func (v view) headline() string {
 	shown := slices.DeleteFunc(slices.Clone(all), func(w *Workload) bool { return !w.Headline })
 	fastest := 0
 	for _, w := range all {
-		beaten := slices.ContainsFunc([]string{Rclone, JuiceFS, JuiceFSCheck, S5cmd, MC}, func(name string) bool {
+		beaten := slices.ContainsFunc(peers, func(name string) bool {
 			c := w.Compare(name)
 			return c.Rounds > 0 && c.Speed < 1
 		})
@@ -222,10 +280,12 @@ func (v view) headline() string {
 			fastest++
 		}
 	}
+	others := strings.Join(v.present(Rclone, JuiceFS, S5cmd, MC), v.pick(", ", "、"))
 	summary := fmt.Sprintf(v.pick(
-		"Brigade was the fastest tool on %[1]d of the %[2]d workloads measured, and used at most %[3]d MiB of memory.",
-		"在测量的 %[2]d 种负载中，Brigade 在 %[1]d 种上是最快的工具，内存占用最高为 %[3]d MiB。"), fastest, len(all), mebibytes(v.peakMemory()))
-	return v.grid(shown, v.present(Brigade, Rclone, JuiceFS), elapsed) + "\n" + summary + "\n" + v.notes()
+		"Brigade was the fastest tool on %[1]d of the %[2]d workloads measured, and used at most %[3]d MiB of memory.\nOther tools measured: %[4]s.",
+		"在测量的 %[2]d 种负载中，Brigade 在 %[1]d 种上是最快的工具，内存占用最高为 %[3]d MiB。\n参与对比的其他工具：%[4]s。"),
+		fastest, len(all), mebibytes(v.peakMemory()), others)
+	return v.grid(shown, v.present(Brigade, Rclone, JuiceFS), elapsed) + "\n" + summary + "\n"
 }
 
 // String formats all results as Markdown, in English.
@@ -233,6 +293,6 @@ func (r *Results) String() string {
 	v := view{Results: r}
 	return strings.Join([]string{
 		v.setup(), "Elapsed time (Brigade's relative speed)\n", v.times(), "CPU seconds / peak memory in MiB\n", v.resources(),
-		v.cluster(), v.targets(),
+		v.sizing(), v.cluster(), v.targets(),
 	}, "\n")
 }
