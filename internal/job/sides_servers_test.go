@@ -52,12 +52,14 @@ func TestOpenSidesChecksServersTogether(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			closed := new(atomic.Int32)
 			c.src.closed, c.dst.closed = closed, closed
-			env := &Env{Stores: store.Registry{"s3": {Open: func(_ context.Context, cfg store.Config) (store.Destination, error) {
+			provider := store.Provider{Validate: func(store.Location) error { return nil }}
+			provider.Open = func(_ context.Context, cfg store.Config) (store.Destination, error) {
 				if cfg.Role == store.RoleSource {
 					return c.src, nil
 				}
 				return c.dst, nil
-			}}}}
+			}
+			env := &Env{Stores: store.Registry{"s3": provider}}
 			side := func(role store.Role) *Side {
 				return &Side{Role: role, At: store.Location{Scheme: "s3", Bucket: "bucket"}}
 			}

@@ -142,7 +142,7 @@ func (f *flow) stopSampling() {
 
 func (f *flow) tick() {
 	load := f.cfg.Load()
-	f.cfg.Memory.Provide(load.Cores, 2*f.latency()) // a buffer waits for a read and a write
+	f.cfg.Memory.Provide(load.Cores, f.latency())
 	f.cfg.Memory.Widen(load)
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -32,9 +32,9 @@ func (l *latency) observe(took time.Duration) bool {
 	}
 }
 
-// latency returns the latency of the flow's more distant server.
+// latency returns the time that an object waits for one response from each of the flow's servers.
 func (f *flow) latency() time.Duration {
-	return time.Duration(max(f.latencies[0].nanos.Load(), f.latencies[1].nanos.Load()))
+	return time.Duration(f.latencies[0].nanos.Load() + f.latencies[1].nanos.Load())
 }
 
 // latencyLayer measures the latency of one of a flow's servers.

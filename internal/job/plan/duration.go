@@ -13,8 +13,8 @@ import (
 
 // The numbers of sequential round trips that every pass needs, regardless of its size.
 const (
-	tripsOfPass = 4 // check both stores, list the first page and confirm the end of the listing
-	tripsOfTask = 6 // the first task lists its range, and the last task lists what it wrote
+	tripsOfPass = 4 // check the stores, read the settings, list the first page and confirm the end
+	tripsOfTask = 3 // the first task lists its range and probes a store, and the last lists what it wrote
 )
 
 // The cost of splitting a listing among the tasks of one node. The values were fitted to passes

@@ -90,7 +90,11 @@ func (b *Bucket) Peek(ctx context.Context, name string) (setting.Value, error) {
 // prefetch requests the documents of the named settings concurrently. Peek then returns the results.
 func (b *Bucket) prefetch(ctx context.Context, names ...string) {
 	var reading sync.WaitGroup
+	byDocument := map[store.BucketConfig]string{}
 	for _, name := range names {
+		byDocument[setting.ConfigOf(name)] = name
+	}
+	for _, name := range byDocument {
 		reading.Go(func() {
 			// After a panic the document is still unknown, so the caller's own request raises it again.
 			_ = store.CatchPanic(func() error {

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -211,9 +212,11 @@ func TestWritesAreRefused(t *testing.T) {
 }
 
 func TestTLSSessionsAreResumed(t *testing.T) {
+	var resumed atomic.Bool
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Connection", "close")
-		fmt.Fprint(w, r.TLS.DidResume)
+		resumed.Store(r.TLS.DidResume)
+		fmt.Fprint(w, "content")
 	}))
 	defer server.Close()
 	s, err := newStore(store.Config{Connection: store.Connection{Fingerprint: store.Fingerprint(server.Certificate().Raw)}})
@@ -221,9 +224,7 @@ func TestTLSSessionsAreResumed(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	for _, want := range []string{"false", "true"} {
-		if _, resumed, err := readAll(t, s, server.URL+"/x"); err != nil || string(resumed) != want {
-			t.Errorf("readAll() = %q, %v; want %q", resumed, err, want)
-		}
+	if _, _, err := readAll(t, s, server.URL+"/x"); err != nil || !resumed.Load() {
+		t.Errorf("readAll() = %v, and its last connection resumed a session = %t; want nil and true", err, resumed.Load())
 	}
 }
