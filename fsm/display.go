@@ -12,9 +12,10 @@ func reword(stored, shown string) rewording { return rewording{regexp.MustCompil
 
 // rewordings covers the reasons that Apply generates. The entries are applied in order.
 var rewordings = []rewording{
-	reword(`^(\d+) objects failed, 0 ranges were given up`, "$1 objects failed"),
-	reword(`^0 objects failed, (\d+) ranges were given up`, "$1 key ranges abandoned"),
-	reword(`^(\d+) objects failed, (\d+) ranges were given up`, "$1 objects failed, $2 key ranges abandoned"),
+	// A parent's reason quotes that of a bucket after a colon.
+	reword(`(^|: )(\d+) objects failed, 0 ranges were given up`, "$1$2 objects failed"),
+	reword(`(^|: )0 objects failed, (\d+) ranges were given up`, "$1$2 key ranges abandoned"),
+	reword(`(^|: )(\d+) objects failed, (\d+) ranges were given up`, "$1$2 objects failed, $3 key ranges abandoned"),
 	reword(`(^|; )(\d+ (?:other )?objects failed)`, "$1$2"),
 	reword(`, (\d+) of these are not recorded and need another pass`,
 		" (another pass is needed, because $1 of the ranges could not be recorded)"),

@@ -7,9 +7,10 @@ func TestDisplayReason(t *testing.T) {
 	cases := map[string]string{
 		"":                 "",
 		"1 objects failed": "1 object failed",
-		"11 objects failed, 0 ranges were given up":                        "11 objects failed",
-		"1 objects failed, 0 ranges were given up, to be retried at " + at: "1 object failed, to be retried at " + at,
-		"0 objects failed, 1 ranges were given up":                         "1 key range abandoned",
+		"1 of 2 buckets failed (b); b: 1 objects failed, 0 ranges were given up": "1 of 2 buckets failed (b); b: 1 object failed",
+		"11 objects failed, 0 ranges were given up":                              "11 objects failed",
+		"1 objects failed, 0 ranges were given up, to be retried at " + at:       "1 object failed, to be retried at " + at,
+		"0 objects failed, 1 ranges were given up":                               "1 key range abandoned",
 		"1 objects failed, 1001 ranges were given up, 1 of these are not recorded and need another pass": "1 object failed, 1001 key ranges abandoned " +
 			"(another pass is needed, because 1 of the ranges could not be recorded)",
 		"2 objects failed, 0 ranges were given up; 1 objects changed while they were read, and need another pass": "2 objects failed; " +

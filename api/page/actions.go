@@ -140,7 +140,7 @@ func showConfiguration(x *exchange) error {
 	if err != nil {
 		return err
 	}
-	return x.show("configuration.html", "Configuration", struct {
+	return x.showTab(j, "configuration", "configuration.html", "Configuration", struct {
 		*client.Job
 		Lines    []string
 		Operates bool
@@ -153,5 +153,5 @@ func showReports(x *exchange) error {
 		return err
 	}
 	x.live = true
-	return x.show("reports.html", "Reports", j)
+	return x.showTab(j, "reports", "reports.html", "Reports", j)
 }

@@ -23,16 +23,24 @@ type barPart struct {
 // objects as "equal".
 func (b bar) withLabels(kind string) bar {
 	for i := range b {
-		switch b[i].Word = b[i].Name; {
+		b[i].Word = b[i].Name
+		switch {
 		case kind == fsm.TypeVerify && b[i].Name == "skipped":
 			b[i].Word = "equal"
 		case kind == fsm.TypeVerify && b[i].Name == "failed":
 			b[i].Word = "missing, different or unreadable"
 		case kind == fsm.TypeList && b[i].Name == "skipped":
 			b[i].Word = "listed"
+		case b[i].Name == "skipped":
+			b[i].Word = "already at the destination"
 		}
 	}
 	return b
+}
+
+// meter returns a bar that is filled to done out of total.
+func meter(done, total int64) bar {
+	return bar{{Name: "meter", W: min(100, 100*float64(max(done, 0))/float64(max(total, 1)))}}
 }
 
 // outcomes returns a bar of the job's objects by outcome. The unfilled part represents unprocessed

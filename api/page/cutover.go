@@ -25,7 +25,7 @@ func cutoverScreens() []screen {
 
 // cutoverPage is the data for the page that guides a cutover.
 type cutoverPage struct {
-	*client.Job
+	jobRow
 	Cutover          client.Cutover // zero until the cutover begins
 	Obstacle, Detail string         // the result of cutoverObstacle
 	LateWrites       bool           // changes arrived after writes were confirmed to have stopped
@@ -37,7 +37,7 @@ func showCutover(x *exchange) error {
 	if err != nil {
 		return err
 	}
-	d := &cutoverPage{Job: j, Operates: x.who.Operates() && j.State != fsm.Canceled && j.Parent == ""}
+	d := &cutoverPage{jobRow: newRow(j), Operates: x.who.Operates() && j.State != fsm.Canceled && j.Parent == ""}
 	if w := j.Watch; w != nil {
 		d.Obstacle, d.Detail = cutoverObstacle(x, j)
 		if c := w.Cutover; c != nil {
@@ -46,11 +46,11 @@ func showCutover(x *exchange) error {
 		}
 	}
 	x.live = true
-	return x.show("cutover.html", "Cutover", d)
+	return x.showTab(j, "cutover", "cutover.html", "Cutover", d)
 }
 
 // cutoverObstacle describes what the cutover of a watching job is waiting for. It returns "" if the
-// next step is the operator's. detail comes from the API and is not translated.
+// next step is the operator's. detail is a message from the API.
 func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 	switch w := j.Watch; {
 	case w.Stage() == client.CutoverReady && !w.Cutover.Withdrawn, w.Stage() == client.CutoverDone:
@@ -123,10 +123,14 @@ func takeStep(x *exchange) error {
 
 // showConflicts lists the conflicts in one page of a job's report.
 func showConflicts(x *exchange) error {
+	j, err := x.job()
+	if err != nil {
+		return err
+	}
 	var totals client.Totals
 	query := url.Values{"continue": {x.r.URL.Query().Get("continue")}}
 	if err := x.get(jobPath(x.r.PathValue("id"))+"/report?"+query.Encode(), &totals); err != nil {
 		return err
 	}
-	return x.show("conflicts.html", "Conflicts", &totals)
+	return x.showTab(j, "conflicts", "conflicts.html", "Conflicts", &totals)
 }

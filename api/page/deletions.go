@@ -52,7 +52,7 @@ func showDeletions(x *exchange) error {
 	if err != nil {
 		return err
 	}
-	return x.show("deletions.html", "Review deletions", d)
+	return x.showTab(d.Job, "deletions", "deletions.html", "Review deletions", d)
 }
 
 func askToApprove(x *exchange) error {

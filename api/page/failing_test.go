@@ -3,7 +3,6 @@ package page
 import (
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strings"
 	"testing"
 
@@ -16,9 +15,9 @@ func TestFailingJobShowsOnlyItsErrors(t *testing.T) {
 		State: fsm.Running, Tasks: client.Tasks{Running: 2}, Limits: &client.Limits{Bandwidth: 100}, Rate: client.Rate{BytesPerSecond: 100},
 		Failing: []client.Failing{{Side: "source", Reason: "403", Names: []string{"n1", "n2"}}},
 	}
-	want := []blocker{{"All recent objects failed at the source on", "n1, n2", "403"}}
-	if got := blockersOf(j); !slices.Equal(got, want) || styleOf(j) != "held" {
-		t.Errorf("holds() = %v and lookOf() = %q, want %v and held", got, styleOf(j), want)
+	wantVisible(t, jobPage(t, j), "blocked", "All recent objects failed at the source n1, n2", "403")
+	if got := slowdownsOf(j); len(got) > 0 {
+		t.Errorf("slowdownsOf(failing job) = %v, want none", got)
 	}
 }
 

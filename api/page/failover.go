@@ -74,9 +74,14 @@ func addressOf(m client.Machine, r *http.Request) string {
 // machines returns the cached node list, and refreshes it if it is older than machineCacheTTL. If
 // the refresh is slow, it returns the old list.
 func (p *Page) machines(r *http.Request, who *visitor) []client.Machine {
+	return p.machinesWithin(r, who, machineCacheTTL)
+}
+
+// machinesWithin is like machines, but refreshes a list that is older than maxAge.
+func (p *Page) machinesWithin(r *http.Request, who *visitor, maxAge time.Duration) []client.Machine {
 	n := &p.machineCache
 	n.mu.Lock()
-	if n.refreshing || time.Since(n.at) < machineCacheTTL {
+	if n.refreshing || time.Since(n.at) < maxAge {
 		defer n.mu.Unlock()
 		return slices.Clone(n.known)
 	}

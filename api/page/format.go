@@ -7,6 +7,7 @@ import (
 	"html/template"
 	"net/http"
 	"net/url"
+	"reflect"
 	"strings"
 	"time"
 	"unicode"
@@ -140,7 +141,7 @@ func traceURL(e client.KeyError) template.URL {
 	return template.URL("?" + query.Encode() + "#why") // safe because the key is URL-encoded
 }
 
-// Supported languages. Text that comes from the API, such as reasons, is always in English.
+// Supported languages. The API always responds in English; see messages.
 const (
 	english = "en"
 	chinese = "zh"
@@ -190,9 +191,14 @@ func (translations) language(r *http.Request) string {
 }
 
 // functions returns the template functions for a language.
-func (w translations) functions(lang string) template.FuncMap {
+func (w translations) functions(lang string, m messages) template.FuncMap {
 	return template.FuncMap{
-		"t":         func(text string, args ...any) string { return w.translate(lang, text, args...) },
+		"t":   func(text string, args ...any) string { return w.translate(lang, text, args...) },
+		"say": func(p phrase) string { return w.phrase(lang, p) },
+		"count": func(n any, one, many string) string {
+			return w.phrase(lang, counted(reflect.ValueOf(n).Int(), one, many))
+		},
+		"message":   func(text string) string { return truncateReason(m.translate(lang, text)) },
 		"shown":     escapeUnprintable,
 		"short":     abbreviate,
 		"reason":    truncateReason,

@@ -39,6 +39,7 @@ type Page struct {
 	mux          *http.ServeMux
 	templates    map[string]*template.Template // by language
 	translations translations
+	messages     messages
 	files        map[string]file // by path
 	cache        cache
 	machineCache machineCache
@@ -63,8 +64,11 @@ func New(cfg Config) (*Page, error) {
 	if p.translations, err = readTranslations(); err != nil {
 		return nil, err
 	}
+	if p.messages, err = readMessages(); err != nil {
+		return nil, err
+	}
 	for _, lang := range languages() {
-		if p.templates[lang], err = template.New("").Funcs(p.translations.functions(lang)).ParseFS(site, "site/*.html"); err != nil {
+		if p.templates[lang], err = template.New("").Funcs(p.translations.functions(lang, p.messages)).ParseFS(site, "site/*.html"); err != nil {
 			return nil, err
 		}
 	}
@@ -199,7 +203,7 @@ func (p *Page) sendError(w http.ResponseWriter, r *http.Request, who *visitor, e
 			w.Header().Set("Refresh", "5")
 		}
 	case problem != nil:
-		status, text = problem.Status, escapeUnprintable(problem.Error())
+		status, text = problem.Status, p.describe(lang, problem)
 	default:
 		p.cfg.Logger.Error("failed to render page", "path", r.URL.Path, "error", err)
 	}

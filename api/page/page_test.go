@@ -324,7 +324,7 @@ func TestEveryWordIsTranslated(t *testing.T) {
 	if err != nil || len(files) < 5 {
 		t.Fatalf("Glob(site/*.html) = %v, %v; want at least 5 files", files, err)
 	}
-	said := regexp.MustCompile(`\bt "([^"]+)"`)
+	said := regexp.MustCompile(`(?:\bt|\bcount \S+ "[^"]+") "([^"]+)"`)
 	inline := regexp.MustCompile(`<script>|<style|\sstyle=|\son[a-z]+=`)
 	for _, file := range files {
 		text, err := fs.ReadFile(site, file)
@@ -347,14 +347,19 @@ func TestEveryWordIsTranslated(t *testing.T) {
 	for _, name := range bottleneckNames() {
 		note(name)
 	}
+	for _, g := range settingNames() {
+		note(g.Title)
+		for _, s := range g.Settings {
+			note(s.label)
+		}
+	}
 	for _, f := range mailFields() {
 		note(f.Label)
 	}
 	for _, state := range []fsm.JobState{fsm.Pending, fsm.Running, fsm.Paused, fsm.Waiting, fsm.Succeeded, fsm.Failed, fsm.Canceled} {
 		note(string(state))
-		note(stoppedLabel(state))
 	}
-	code := regexp.MustCompile(`(?:x\.t\(|translate\(lang, |translate\(p\.translations\.language\(r\), |signInForm\(w, r, [a-zA-Z.]+, |blocker\{)"([^"]+)"`)
+	code := regexp.MustCompile(`(?:x\.t\(|translate\(lang, |translate\(p\.translations\.language\(r\), |signInForm\(w, r, [a-zA-Z.]+, |slowdown\{|say\(|counted\([^"]+"[^"]+",\s*)"([^"]+)"`)
 	sources, _ := filepath.Glob("*.go")
 	for _, file := range sources {
 		if strings.HasSuffix(file, "_test.go") {
@@ -447,7 +452,7 @@ func TestBottleneckIsShown(t *testing.T) {
 		"newer; The --concurrency limit has been reached":               {Cause: "newer", Capped: true},
 	} {
 		var said []string
-		for _, h := range blockersOf(&client.Job{State: fsm.Running, Bottleneck: &b}) {
+		for _, h := range slowdownsOf(&client.Job{State: fsm.Running, Bottleneck: &b}) {
 			said = append(said, strings.TrimSpace(h.Text+" "+h.Of))
 		}
 		if got := strings.Join(said, "; "); got != want {

@@ -24,7 +24,7 @@ func settingScreens() []screen {
 
 // settingInput is one setting in the form. Was is the value that the form first showed.
 type settingInput struct {
-	client.Setting
+	labeledSetting
 	Input, Was string
 	Secret     bool
 }
@@ -35,26 +35,30 @@ func showSettingsForm(x *exchange) error {
 		return err
 	}
 	var d struct {
-		Limits, Others []settingInput
-		Added          string
+		Groups []settingGroup[settingInput]
+		Added  string
 	}
-	for _, s := range all.Settings {
-		in := settingInput{Setting: s, Secret: settings.IsSecret(s.Name)}
-		in.Meaning = helptext.Translate(x.lang, s.Meaning)
-		switch {
-		case x.form.Has("set:"+s.Name) && !in.Secret:
-			in.Input, in.Was = x.form.Get("set:"+s.Name), x.form.Get("was:"+s.Name)
-		case s.Origin == "set":
-			in.Input, in.Was = s.Value, s.Value
+	for _, g := range groupSettings(all.Settings) {
+		inputs := settingGroup[settingInput]{ID: g.ID, Title: g.Title}
+		for _, s := range g.Settings {
+			inputs.Settings = append(inputs.Settings, newSettingInput(x, s))
 		}
-		if strings.HasSuffix(s.Name, "bandwidth") || strings.HasSuffix(s.Name, "requests") {
-			d.Limits = append(d.Limits, in)
-		} else {
-			d.Others = append(d.Others, in)
-		}
+		d.Groups = append(d.Groups, inputs)
 	}
 	d.Added = withoutSecretSettings(x.form.Get("added"))
-	return x.show("settings_edit.html", "Change limits and settings", d)
+	return x.show("settings_edit.html", "Change settings", d)
+}
+
+func newSettingInput(x *exchange, s labeledSetting) settingInput {
+	in := settingInput{labeledSetting: s, Secret: settings.IsSecret(s.Name)}
+	in.Meaning = helptext.Translate(x.lang, s.Meaning)
+	switch {
+	case x.form.Has("set:"+s.Name) && !in.Secret:
+		in.Input, in.Was = x.form.Get("set:"+s.Name), x.form.Get("was:"+s.Name)
+	case s.Origin == "set":
+		in.Input, in.Was = s.Value, s.Value
+	}
+	return in
 }
 
 // saveSettingsForm sends only the settings that the user edited, so that it does not undo another

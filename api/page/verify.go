@@ -61,7 +61,7 @@ func showChecks(x *exchange) error {
 		return err
 	}
 	x.live = true
-	return x.show("verify.html", "Verify and repair", struct {
+	return x.showTab(j, "verify", "verify.html", "Verify and repair", struct {
 		*client.Job
 		Rows       []jobRow
 		Mode       string

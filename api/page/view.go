@@ -34,7 +34,7 @@ type view struct {
 func views() map[string]view {
 	named := func(title string) func(*http.Request) string { return func(*http.Request) string { return title } }
 	return map[string]view{
-		"/{$}":       {"jobs.html", named("Jobs"), readJobs, nil},
+		"/{$}":       {"jobs.html", named("Overview"), readJobs, nil},
 		"/jobs/{id}": {"job.html", func(r *http.Request) string { return r.PathValue("id") }, readJob, changeJob},
 		"/machines":  {"machines.html", named("Nodes"), readMachines, nil},
 		"/history":   {"history.html", named("History"), readHistory, nil},
@@ -126,6 +126,9 @@ func (p *Page) fragment(r *http.Request, who *visitor, v view) (*fragment, error
 	}
 	m.text, m.gzipped, m.etag = now.text, now.gzipped, now.etag
 	m.at, m.renderTime = time.Now(), time.Since(began)
+	if r.PathValue("id") != "" { // A job's verdict, such as "safe to switch", must be recent.
+		m.renderTime = 0
+	}
 	return now, nil
 }
 
@@ -244,5 +247,16 @@ func (p *Page) errorNotice(r *http.Request, err error) *notice {
 	if problem.Code() == client.CodeNoLeader {
 		return &notice{Bad: true, Text: p.translations.translate(lang, "The cluster has no leader, so the change may not have been applied. Check again in a moment.")}
 	}
-	return &notice{Bad: true, Text: p.translations.translate(lang, "The request was rejected."), More: []string{escapeUnprintable(filePosition.ReplaceAllString(problem.Error(), ""))}}
+	return &notice{Bad: true, Text: p.translations.translate(lang, "The request was rejected."), More: []string{p.describe(lang, problem)}}
+}
+
+// describe returns the message of an API problem, escaped and translated. If only the problem's
+// title has a translation, that precedes the English message.
+func (p *Page) describe(lang string, problem *client.Problem) string {
+	english := filePosition.ReplaceAllString(problem.Error(), "")
+	text, title := p.messages.translate(lang, english), p.messages.translate(lang, problem.Title)
+	if text == english && title != problem.Title {
+		text = title + "：" + text
+	}
+	return escapeUnprintable(text)
 }

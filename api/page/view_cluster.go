@@ -106,13 +106,15 @@ func displayName(all []client.Machine, m client.Machine) string {
 func machineStyle(state string) string {
 	switch state {
 	case client.Alive:
-		return "done"
+		return lookDone
 	case client.Dead:
-		return "failed"
-	case client.Suspect, client.Draining:
-		return "held"
+		return lookFailed
+	case client.Suspect:
+		return lookHeld
+	case client.Draining:
+		return lookPaused
 	}
-	return "idle"
+	return lookIdle
 }
 
 // eventList is the data for the History page, newest event first.
@@ -149,6 +151,9 @@ type settingList struct {
 	Rules         bool
 	Stale, Lively bool
 }
+
+// Groups returns the settings that are not in the email form.
+func (d *settingList) Groups() []settingGroup[labeledSetting] { return groupSettings(d.Rest) }
 
 // mailField is one field of the email settings form.
 type mailField struct {

@@ -50,3 +50,22 @@ func TestHundredNodesTakeOneRowEach(t *testing.T) {
 	}
 	wantVisible(t, b.get("/machines?expand=n7").text, "photos 1")
 }
+
+func TestEverySettingHasAGroupAndALabel(t *testing.T) {
+	all := []client.Setting{{Name: "from.a.later.release"}}
+	for _, h := range settings.Helps() {
+		all = append(all, client.Setting{Name: strings.Replace(h.Name, "NAME", "nas", 1)})
+	}
+	shown := 0
+	for _, g := range groupSettings(all) {
+		for _, s := range g.Settings {
+			shown++
+			if (s.Label == "") != (s.Name == all[0].Name) || strings.Contains(s.Name, ".nas.") != (s.Of == "nas") {
+				t.Errorf("groupSettings() labels %s as %q of %q; add it to settingNames", s.Name, s.Label, s.Of)
+			}
+		}
+	}
+	if shown != len(all) {
+		t.Errorf("groupSettings() has %d settings, want %d", shown, len(all))
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
 )
 
 const (
@@ -22,7 +23,7 @@ const (
 	failureSearchTime = 5 * time.Second
 )
 
-// failureList is the data for the Failures section of a job's page.
+// failureList is the data for the failed objects on a job's page.
 type failureList struct {
 	Groups      []failureGroup
 	Text, Class string // the search; both are empty if there is none
@@ -41,7 +42,14 @@ func readFailures(p *Page, r *http.Request, who *visitor, j *client.Job) *failur
 	text := strings.TrimSpace(query.Get("failure"))
 	f := &failureList{Text: strings.ToValidUTF8(text[:min(len(text), maxFailureSearch)], ""), Class: query.Get("class")}
 	if !f.Searching() {
-		f.Groups = groupFailures(j.FailedBy, j.Errors, keysPerGroup)
+		counts, sum := j.FailedBy, int64(0)
+		for _, n := range counts {
+			sum += n
+		}
+		if j.State == fsm.Running && sum != j.Objects.Failed { // The counts by class lag behind the total.
+			counts = nil
+		}
+		f.Groups = groupFailures(counts, j.Errors, keysPerGroup)
 		return f
 	}
 	f.Continue = query.Get("continue")

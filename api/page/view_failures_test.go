@@ -19,14 +19,14 @@ func TestFailureSearch(t *testing.T) {
 		s.failed = append(s.failed, client.NewKeyError(name, "full", name))
 	}
 	b := s.browser().in(s.token("ann", fsm.Viewer, 0))
-	wantVisible(t, b.get("/jobs/j?failure=photo-149").text, "Access denied 1\n", "Photo-149", "Fix: Correct the credentials")
+	wantVisible(t, b.get("/jobs/j?failure=photo-149").text, "Access denied 1 object\n", "Photo-149", "Remedy Correct the credentials")
 	wantVisible(t, b.get("/jobs/j?failure=accessdenied").text, "Access denied 150", "50 more match")
 	wantVisible(t, b.get("/jobs/j?failure=photo&class=full").text, "None of them match.")
 	wantHostileAsText(t, b.get("/jobs/j?class=full").text)
 }
 
 func TestFailureSearchReportsWhatItMissed(t *testing.T) {
-	d := &jobDetail{jobRow: newRow(&client.Job{ID: "j"}), Failures: &failureList{Text: "k"}}
+	d := &jobDetail{jobHead: jobHead{jobRow: newRow(&client.Job{ID: "j"})}, Failures: &failureList{Text: "k"}}
 	d.Failures.search(func(from string) (*client.ErrorList, error) {
 		return &client.ErrorList{Errors: []client.KeyError{{Key: "k" + from}}, Continue: from + "x", Missing: &client.Missing{}}, nil
 	})

@@ -12,69 +12,62 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/jobstatus"
 )
 
 // jobDetail is the data for a job's page.
 type jobDetail struct {
-	jobRow
-	Kind                string
-	Bandwidth, Requests string
-	MaxFailures         int64
-	Priority            int
-	Revision            string            // revision of the configuration shown in the limits form
-	Typed               map[string]string // the user's input, if the limits form was rejected
-	Curve               *curve
-	Map                 *keyMap
-	Holds               []blocker
-	Failures            *failureList
-	BucketPage          *bucketPage // nil if the job has no buckets to show
-	Lasted              int64       // in seconds
-	Limited             bool
-	Key                 string // the key being looked up, escaped for display
-	Exact               string // the key in base64, if escaping changed it
-	Why                 *client.Trace
-	Trail               []recordLine
-	WhyNot              string
+	jobHead
+	Stages     []stage // nil unless the job is a migration
+	Problems   []problem
+	Failures   *failureList
+	Slowdowns  []slowdown
+	BucketPage *bucketPage // nil if the job has no buckets to show
+	Curve      *curve
+	Map        *keyMap
+	Lasted     int64             // in seconds
+	Typed      map[string]string // the user's input, if the limits form was rejected
 
-	Operates         bool
-	Can              map[string]bool
-	Stale, Lively    bool
-	Unlisted, Unmade int64
-}
-
-// blocker is something that stops or slows a job. Text is a translatable label, Of names the
-// affected nodes or endpoint, and Said gives the details.
-type blocker struct{ Text, Of, Said string }
-
-// description holds the parts of a job's configuration that the page shows.
-type description struct {
-	Type        string
-	Source      struct{ URL string }
-	Destination struct{ URL string }
-	Limits      struct{ Bandwidth, Requests string }
-	MaxFailures int64 `json:"max_failures"`
-	Priority    int
+	Key    string // the key being looked up, escaped for display
+	Exact  string // the key in base64, if escaping changed it
+	Why    *client.Trace
+	Trail  []recordLine
+	WhyNot string
 }
 
 func jobPath(id string) string { return "/v1/jobs/" + url.PathEscape(id) }
 
-func readJob(p *Page, r *http.Request, who *visitor) (any, error) {
-	path := jobPath(r.PathValue("id"))
-	var j client.Job
-	if err := p.get(r, who, path, &j); err != nil {
-		return nil, err
+// maxJobReads limits how often a job and its buckets are read to find them at the same moment.
+const maxJobReads = 3
+
+// readJobAndBuckets returns a job and a page of its buckets that add up to the job's totals.
+func readJobAndBuckets(p *Page, r *http.Request, who *visitor, id string) (j *client.Job, page *bucketPage, err error) {
+	for range maxJobReads {
+		// The job is read last, so that its totals include everything that the buckets count.
+		if page, err = readBuckets(p, r, who, id); err != nil {
+			return nil, nil, err
+		}
+		j = &client.Job{}
+		if err = p.get(r, who, jobPath(id), j); err != nil || len(page.Buckets) == 0 && j.Buckets == nil {
+			return j, nil, err
+		}
+		if page.reconcile(j) {
+			break
+		}
 	}
-	d := &jobDetail{jobRow: newRow(&j), Operates: who.Operates(), Stale: j.Stale, Lively: j.State == fsm.Running || j.State == fsm.Pending}
-	var spec description
-	header, err := p.call(r, who, http.MethodGet, path+"/spec", nil, nil, &spec)
+	return j, page, nil
+}
+
+func readJob(p *Page, r *http.Request, who *visitor) (any, error) {
+	j, buckets, err := readJobAndBuckets(p, r, who, r.PathValue("id"))
 	if err != nil {
 		return nil, err
 	}
-	d.Revision, d.Kind, d.Source, d.Destination = header.Get("Etag"), spec.Type, spec.Source.URL, spec.Destination.URL
-	d.Bar = d.Bar.withLabels(spec.Type)
-	d.Bandwidth, d.Requests, d.MaxFailures, d.Priority = spec.Limits.Bandwidth, spec.Limits.Requests, spec.MaxFailures, spec.Priority
+	head, err := p.readHead(r, who, j)
+	if err != nil {
+		return nil, err
+	}
+	d := newDetail(head)
+	d.BucketPage, d.Failures = buckets, readFailures(p, r, who, j)
 	// Keep the user's input if the form was rejected, unless the job has changed in the meantime.
 	// Resubmitting would then undo that change.
 	if r.Method == http.MethodPost && r.PostForm.Get("do") == "limits" && r.PostForm.Get("revision") == d.Revision {
@@ -84,25 +77,34 @@ func readJob(p *Page, r *http.Request, who *visitor) (any, error) {
 		}
 	}
 	var rates client.JobRates
-	if err := p.get(r, who, path+"/rates", &rates); err == nil { // the chart is optional
+	if err := p.get(r, who, jobPath(j.ID)+"/rates", &rates); err == nil { // the chart is optional
 		d.Curve = drawRates(&rates)
 	}
-	names := namesOf(p.machines(r, who))
 	var space client.KeySpace
-	if err := p.get(r, who, path+"/ranges", &space); err == nil && j.Buckets == nil {
-		d.Map = drawKeys(&space, &j, names)
+	if j.Buckets == nil && p.get(r, who, jobPath(j.ID)+"/ranges", &space) == nil {
+		d.Map = drawKeys(&space, j, namesOf(p.machines(r, who)))
 	}
-	d.Holds, d.Failures = blockersOf(&j), readFailures(p, r, who, &j)
-	if d.BucketPage, err = readBuckets(p, r, who, &j); err != nil {
-		return nil, err
-	}
-	if j.Parent == "" { // A child is controlled through its parent.
-		d.Can = jobstatus.Actions(&j)
-	}
-	d.Unmade = max(0, j.Objects.Listed-j.Objects.Found)
 	d.setDuration(p.cfg.Now())
 	return d, d.traceKey(p, r, who)
 }
+
+// newDetail returns the parts of a job's page that need no further request.
+func newDetail(head jobHead) *jobDetail {
+	d := &jobDetail{jobHead: head, Problems: problemsOf(head.Job), Slowdowns: slowdownsOf(head.Job), Failures: &failureList{}}
+	if head.IsMigration() {
+		d.Stages = stagesOf(head.Job)
+	}
+	return d
+}
+
+// Outcomes returns a bar of the pass's objects by outcome.
+func (d *jobDetail) Outcomes() bar { return outcomes(d.Job).withLabels(d.Type) }
+
+// Volume returns a bar of the bytes that the pass has processed.
+func (d *jobDetail) Volume() bar { return meter(d.WorkDone().Bytes, d.WorkDone().OfBytes) }
+
+// Remaining returns the number of listed objects that have no outcome yet.
+func (d *jobDetail) Remaining() int64 { return max(0, d.Objects.Listed-d.Objects.Found) }
 
 // setDuration sets the elapsed time of the pass. It is never negative, even if the leader's clock
 // is ahead of this node's.
@@ -126,67 +128,6 @@ func namesOf(all []client.Machine) func(id string) string {
 		}
 		return id[:min(8, len(id))]
 	}
-}
-
-// blockersOf returns the conditions that stop or slow a job.
-func blockersOf(j *client.Job) (all []blocker) {
-	for _, o := range j.Outages {
-		all = append(all, blocker{"No response from", cmp.Or(o.Endpoint, o.Side), o.Reason})
-	}
-	for _, f := range j.Failing {
-		text := "All recent objects failed at the destination on"
-		if f.Side == "source" {
-			text = "All recent objects failed at the source on"
-		}
-		all = append(all, blocker{text, strings.Join(f.Names, ", "), f.Reason})
-	}
-	if j.State == fsm.Paused || j.State == fsm.Failed || j.State == fsm.Canceled || j.WaitsUntil != nil ||
-		j.Class == client.PlacementClass {
-		all = append(all, blocker{stoppedLabel(j.State), "", j.Reason})
-	}
-	if d := unprovenBy(j); d != nil {
-		all = append(all, blocker{"not proven", "", d.Text + "; " + d.Remedy})
-	}
-	if j.State != fsm.Running {
-		return all
-	}
-	all = append(all, bottleneckBlockers(j.Bottleneck, j.Limits)...)
-	for _, g := range jobstatus.IdleNodes(j.Nodes) {
-		all = append(all, blocker{"Nodes that cannot run this job:", strings.Join(g.Names, ", "), g.Reason})
-	}
-	if len(j.Failing) > 0 {
-		return all
-	}
-	listed := j.Bottleneck != nil && j.Bottleneck.Limit == "bandwidth"
-	if !listed && j.Limits != nil && j.Limits.Bandwidth > 0 && j.Rate.BytesPerSecond > 0.85*float64(j.Limits.Bandwidth) {
-		all = append(all, blocker{"Running at the bandwidth limit:", formatBytes(j.Limits.Bandwidth) + "/s", ""})
-	}
-	if isStalled(j) && j.Tasks.Running > 0 && len(j.Outages) == 0 {
-		all = append(all, blocker{"No data is being transferred: objects in progress are waiting for the source or destination", "", ""})
-	}
-	if j.Tasks.Running == 0 && j.Tasks.Pending > 0 {
-		all = append(all, blocker{"Waiting for a node with free capacity", "", ""})
-	}
-	return all
-}
-
-// unprovenBy returns why a job's state promises more than the job has proven, or nil.
-func unprovenBy(j *client.Job) *client.Doubt {
-	if j.State != fsm.Succeeded && j.State != fsm.Waiting {
-		return nil
-	}
-	return j.Verdict.Find(fsm.DoubtDifferences, fsm.DoubtOutdated, fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared)
-}
-
-// stoppedLabel returns the heading for the reason why a job in the given state is not running.
-func stoppedLabel(state fsm.JobState) string {
-	switch state {
-	case fsm.Failed:
-		return "Finished with errors"
-	case fsm.Paused:
-		return "The job is paused"
-	}
-	return "The job is not running"
 }
 
 // recordLine holds the fields of an object record that the page shows.
@@ -308,63 +249,4 @@ func changeLimits(p *Page, r *http.Request, who *visitor, path string) (*notice,
 		return &notice{Text: "same"}, nil
 	}
 	return &notice{Text: "limits"}, err
-}
-
-// bottleneckNames returns the label for each bottleneck. The labels are whole phrases so that they
-// can be translated. Each key is the cause, followed by the side or the limit.
-func bottleneckNames() map[string]string {
-	return map[string]string{
-		"source":                   "Source, or the network path to it",
-		"destination":              "Destination, or the network path to it",
-		"both_sides":               "Both source and destination",
-		"disk source":              "Source disk",
-		"disk destination":         "Destination disk",
-		"network":                  "Network (an interface is saturated)",
-		"cpu":                      "CPU",
-		"node":                     "Much slower than the other nodes:",
-		"object":                   "Other nodes cannot share the last objects of",
-		"checksum":                 "Other nodes cannot help to compute the checksum of a whole object on",
-		"limit bandwidth job":      "Job bandwidth limit",
-		"limit bandwidth cluster":  "Cluster bandwidth limit",
-		"limit bandwidth nodes":    "Per-node bandwidth limit",
-		"limit bandwidth endpoint": "Bandwidth limit of endpoint",
-		"limit requests job":       "Job request rate limit",
-		"limit requests cluster":   "Cluster request rate limit",
-		"limit requests nodes":     "Per-node request rate limit",
-		"limit requests endpoint":  "Request rate limit of endpoint",
-	}
-}
-
-// bottleneckBlockers describes a job's bottleneck, if one is known. limits may be nil.
-func bottleneckBlockers(b *client.Bottleneck, limits *client.Limits) []blocker {
-	if b == nil {
-		return nil
-	}
-	key, endpoint := []string{b.Cause}, ""
-	switch {
-	case b.Cause == "disk":
-		key = append(key, b.Side)
-	case b.Cause == "node", b.Cause == "object", b.Cause == "checksum":
-		endpoint = b.Node
-	case b.Cause != "limit":
-	case b.LimitOf == "job", b.LimitOf == "cluster", b.LimitOf == "nodes":
-		key = append(key, b.Limit, b.LimitOf)
-	default:
-		key, endpoint = append(key, b.Limit, "endpoint"), b.LimitOf
-	}
-	// a newer node may report other causes
-	all := []blocker{{cmp.Or(bottleneckNames()[strings.Join(key, " ")], b.Cause), endpoint, ""}}
-	if b.Limit == "bandwidth" && limits != nil && limits.Bandwidth > 0 {
-		all[0].Said = formatBytes(limits.Bandwidth) + "/s"
-	}
-	if b.Node != "" && endpoint != b.Node {
-		all = append(all, blocker{bottleneckNames()["node"], b.Node, ""})
-	}
-	if b.Throttled {
-		all = append(all, blocker{"The store is throttling requests", "", ""})
-	}
-	if b.Capped {
-		all = append(all, blocker{"The --concurrency limit has been reached", "", ""})
-	}
-	return all
 }

@@ -35,6 +35,12 @@ func rendered(t *testing.T, name string, data any) string {
 	return string(text)
 }
 
+// jobPage renders the page of j for an operator.
+func jobPage(t *testing.T, j *client.Job) string {
+	t.Helper()
+	return rendered(t, "job.html", newDetail(jobHead{jobRow: newRow(j), Operates: true}))
+}
+
 // wantHostileAsText checks a page that shows all the names from hostile.
 func wantHostileAsText(t *testing.T, page string) {
 	t.Helper()
@@ -64,19 +70,19 @@ func specBetween(source, destination string) map[string]any {
 
 func TestFinishedJobHasNoBottleneck(t *testing.T) {
 	for _, state := range []fsm.JobState{fsm.Succeeded, fsm.Waiting} {
-		if got := blockersOf(&client.Job{State: state, Bottleneck: &client.Bottleneck{Cause: "cpu"}}); len(got) > 0 {
-			t.Errorf("blockersOf(%s job) = %v, want none", state, got)
+		if got := slowdownsOf(&client.Job{State: state, Bottleneck: &client.Bottleneck{Cause: "cpu"}}); len(got) > 0 {
+			t.Errorf("slowdownsOf(%s job) = %v, want none", state, got)
 		}
 	}
 }
 
 func TestLimitIsListedOnce(t *testing.T) {
 	for _, b := range []*client.Bottleneck{nil, {Cause: "limit", Limit: "bandwidth", LimitOf: "job"}} {
-		got := blockersOf(&client.Job{
+		got := slowdownsOf(&client.Job{
 			State: fsm.Running, Bottleneck: b, Limits: &client.Limits{Bandwidth: 1e7}, Rate: client.Rate{BytesPerSecond: 1e7},
 		})
-		if len(got) != 1 || got[0].Of+got[0].Said != "10 MB/s" {
-			t.Errorf("blockersOf(job with bottleneck %v) = %v, want one entry with 10 MB/s", b, got)
+		if len(got) != 1 || got[0].Of+got[0].Detail != "10 MB/s" {
+			t.Errorf("slowdownsOf(job with bottleneck %v) = %v, want one entry with 10 MB/s", b, got)
 		}
 	}
 }
@@ -88,4 +94,42 @@ func TestLocationsAreReadable(t *testing.T) {
 	wantVisible(t, b.get("/jobs/j").text, "s3://old/照 a+b/?endpoint=http://minio:9000", "file:///new/100%")
 	wantVisible(t, b.get("/").text, "s3://old/照 a+b/", "file:///new/100%")
 	wantVisible(t, b.get("/?q=%E7%85%A7").text, "1 to 1 of 1")
+}
+
+func TestFailedJobOpensWithItsProblem(t *testing.T) {
+	page := jobPage(t, &client.Job{
+		ID: "j", State: fsm.Failed, Pass: 1, Reason: "the source is now empty", PendingDeletions: 1,
+		Objects: client.Objects{Listed: 1, Found: 1, Failed: 1}, Tasks: client.Tasks{Failed: 1},
+	})
+	wantVisible(t, page, "because 1 object failed.", "Cause the source is now empty", "1 deletion has not been")
+	last := 0
+	for _, part := range []string{`id="act-run"`, "<hr>", `id="act-restart"`, `id="act-remove"`, "</details>",
+		`id="verdict"`, `id="act-retry" class="main"`, `id="failures"`, `id="pass"`} {
+		at := strings.Index(page, part)
+		if at < last || strings.Count(page, part) != 1 {
+			t.Fatalf("the page has %s at %d, want it once and after %d:\n%s", part, at, last, page)
+		}
+		last = at
+	}
+}
+
+func TestBucketRowsAddUpToTheJob(t *testing.T) {
+	buckets := client.BucketList{Buckets: []client.Bucket{
+		{State: fsm.BucketSucceeded, Found: 500, Bytes: 5000},
+		{State: fsm.BucketRunning, Found: 51, Bytes: 510}, // committed counts, which lag
+	}}
+	summary := &client.BucketSummary{States: map[string]int64{"succeeded": 1, "running": 1}}
+	j := &client.Job{Objects: client.Objects{Found: 601}, Bytes: client.Bytes{Found: 6010}, Buckets: summary}
+	page := &bucketPage{BucketList: buckets}
+	if ok := page.reconcile(j); !ok || page.Counted(buckets.Buckets[1]) || page.Rest == nil || *page.Rest != (bucketCount{101, 1010, 0}) {
+		t.Errorf("reconcile() = %t with the rest %v, want true with 101 objects and 1010 bytes", ok, page.Rest)
+	}
+	summary.States = map[string]int64{"succeeded": 2}
+	if (&bucketPage{BucketList: buckets}).reconcile(j) {
+		t.Error("reconcile(job whose buckets have finished since) = true, want false")
+	}
+	j.Objects.Found, page = 3, &bucketPage{BucketList: buckets}
+	if ok := page.reconcile(j); ok || page.Counted(buckets.Buckets[0]) {
+		t.Errorf("reconcile(job in its next pass) = %t, want false and no counts", ok)
+	}
 }

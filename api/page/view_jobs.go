@@ -2,6 +2,7 @@ package page
 
 import (
 	"cmp"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
@@ -18,8 +19,9 @@ const (
 	maxSearch   = 200 // in bytes
 )
 
-// jobList is the data for the Jobs page.
+// jobList is the data for the overview page.
 type jobList struct {
+	Overview    *overview
 	Rows        []jobRow
 	All, Found  int
 	Groups      []group
@@ -31,7 +33,6 @@ type jobList struct {
 	Stale       bool
 	Lively      bool // a job is running, so the page should refresh often
 	Watching    bool // a job follows changes, which has the same effect
-	Moving      float64
 	Operates    bool
 
 	query url.Values
@@ -48,32 +49,23 @@ type group struct {
 // jobRow is a job with the derived values needed to display it.
 type jobRow struct {
 	*client.Job
-	Bar      bar
-	Percent  int // -1 if unknown
-	Look     string
+	Status   jobStatus
+	Percent  int         // -1 if unknown
 	Expanded *bucketPage // the first buckets, if the user has expanded the row
 }
 
-func newRow(j *client.Job) jobRow {
-	return jobRow{Job: j, Bar: outcomes(j), Percent: percent(j), Look: styleOf(j)}
+func newRow(j *client.Job) jobRow { return jobRow{Job: j, Status: statusOf(j), Percent: percent(j)} }
+
+// Lively reports whether the job's pages should refresh often.
+func (r jobRow) Lively() bool {
+	return r.State == fsm.Running || r.State == fsm.Pending || r.Watching()
 }
 
-// Unproven reports whether the job has proven less than its state suggests.
-func (r jobRow) Unproven() bool { return unprovenBy(r.Job) != nil }
+// Lag returns the lag of a watching job in seconds, rounded up.
+func (r jobRow) Lag() int64 { return int64(math.Ceil(r.Watch.LagSeconds)) }
 
-// Progress returns Bar scaled to the length given by Percent. The two differ because Percent also
-// accounts for object sizes.
-func (r jobRow) Progress() bar {
-	if r.Objects.Found == 0 {
-		return bar{{Name: "copied", W: float64(max(r.Percent, 0))}}
-	}
-	parts := slices.Clone(r.Bar)
-	scale := float64(max(r.Percent, 0)) / 100 * float64(max(r.Objects.Listed, r.Objects.Found)) / float64(r.Objects.Found)
-	for i := range parts {
-		parts[i].X, parts[i].W = parts[i].X*scale, parts[i].W*scale
-	}
-	return parts
-}
+// Progress returns a bar of Percent.
+func (r jobRow) Progress() bar { return meter(int64(r.Percent), 100) }
 
 // TotalObjects formats the number of objects in the pass.
 func (r jobRow) TotalObjects() string {
@@ -102,38 +94,30 @@ func (r jobRow) qualifyTotal(total string) string {
 
 // percent returns the job's progress, or -1 if it is not known yet.
 func percent(j *client.Job) int {
-	if j.Pass == 0 || !j.ListingDone && j.State == fsm.Running && j.Objects.Listed == 0 {
+	if j.Pass == 0 || !j.ListingDone {
 		return -1
 	}
 	return j.Percent()
 }
 
-// styleOf returns the CSS class for a job's state.
-func styleOf(j *client.Job) string {
-	switch {
-	case len(j.Outages)+len(j.Failing) > 0 && j.State == fsm.Running:
-		return "held"
-	case j.State == fsm.Running:
-		return "running"
-	case j.State == fsm.Failed:
-		return "failed"
-	case j.State == fsm.Paused, unprovenBy(j) != nil:
-		return "held"
-	case j.State == fsm.Succeeded:
-		return "done"
-	}
-	return "idle"
+// groupNames returns the groups in display order. The empty name means all jobs.
+func groupNames() []string {
+	return []string{"", attentionGroup, "running", "in sync", "waiting", "paused", "failed", "done"}
 }
 
-// groupNames returns the groups in display order. The empty name means all jobs.
-func groupNames() []string { return []string{"", "running", "waiting", "paused", "failed", "done"} }
+// attentionGroup holds the jobs that need someone to act. Each is in another group as well.
+const attentionGroup = "attention"
 
-func groupOf(state fsm.JobState) string {
-	switch state {
-	case fsm.Running, fsm.Paused, fsm.Failed:
-		return string(state)
-	case fsm.Succeeded, fsm.Canceled:
+func groupOf(j *client.Job) string {
+	switch {
+	case j.State == fsm.Running, j.State == fsm.Paused, j.State == fsm.Failed:
+		return string(j.State)
+	case j.State == fsm.Succeeded, j.State == fsm.Canceled:
 		return "done"
+	case j.Watching() && j.Watch.InSync && j.Watch.Cutover == nil:
+		return "in sync"
+	case j.Watching() && statusOf(j).Look != lookIdle:
+		return "running"
 	}
 	return "waiting"
 }
@@ -170,7 +154,7 @@ func (p *Page) jobs(r *http.Request, who *visitor) (all []client.Job, stale bool
 	return all, stale, nil
 }
 
-// readJobs returns the data for the Jobs page.
+// readJobs returns the data for the overview page.
 func readJobs(p *Page, r *http.Request, who *visitor) (any, error) {
 	all, stale, err := p.jobs(r, who)
 	if err != nil {
@@ -184,14 +168,25 @@ func readJobs(p *Page, r *http.Request, who *visitor) (any, error) {
 	if !slices.Contains(groupNames(), d.Group) {
 		d.Group = ""
 	}
-	d.All = len(all)
+	var expanded *bucketPage
+	open := slices.IndexFunc(all, func(j client.Job) bool { return j.ID == d.query.Get("expand") })
+	if open >= 0 { // Read the job again, so that its row agrees with its buckets.
+		var j *client.Job
+		if j, expanded, err = readJobAndBuckets(p, r, who, all[open].ID); err != nil {
+			return nil, err
+		}
+		j.Source, j.Destination = all[open].Source, all[open].Destination
+		all = slices.Clone(all)
+		all[open] = *j
+	}
+	d.All, d.Overview = len(all), readOverview(p, r, who, all)
 	d.filter(all)
 	for i, row := range d.Rows {
 		if row.ID == d.query.Get("expand") {
-			d.Rows[i].Expanded, err = readBuckets(p, r, who, row.Job)
+			d.Rows[i].Expanded = expanded
 		}
 	}
-	return d, err
+	return d, nil
 }
 
 // filter counts the jobs in each group, and selects, sorts and paginates the rows to show.
@@ -200,22 +195,25 @@ func (d *jobList) filter(all []client.Job) {
 	for i := range all {
 		j := &all[i]
 		d.Watching = d.Watching || j.Watching()
-		if j.State == fsm.Running {
-			d.Lively = true
-			d.Moving += j.Rate.BytesPerSecond
-		}
+		d.Lively = d.Lively || j.State == fsm.Running
 		if d.Search != "" && !containsLower(strings.ToLower(d.Search), j.ID, placeOf(j.Source), placeOf(j.Destination)) {
 			continue
 		}
-		of := groupOf(j.State)
-		counts[of]++
-		counts[""]++
-		if d.Group == "" || d.Group == of {
+		groups := []string{"", groupOf(j)}
+		if statusOf(j).NeedsUser {
+			groups = append(groups, attentionGroup)
+		}
+		for _, name := range groups {
+			counts[name]++
+		}
+		if slices.Contains(groups, d.Group) {
 			chosen = append(chosen, j)
 		}
 	}
 	for _, name := range groupNames() {
-		d.Groups = append(d.Groups, group{name, counts[name], d.urlWith("state", name), name == d.Group})
+		if name == "" || name == d.Group || counts[name] > 0 {
+			d.Groups = append(d.Groups, group{name, counts[name], d.urlWith("state", name), name == d.Group})
+		}
 	}
 	slices.SortStableFunc(chosen, orderOf(d.Sort))
 	d.Found = len(chosen)
@@ -287,8 +285,8 @@ func (d *jobList) Sorted(name string) string {
 }
 
 // orderOf returns the comparison function for a sort parameter. By default, running jobs come
-// first, then paused, failed, waiting and finished ones, with the most recently finished first. A
-// leading hyphen reverses a column's order. Jobs with no value in the column always come last.
+// first, then paused, failed, watching, waiting and finished ones, the most recently finished first.
+// A leading hyphen reverses a column's order. Jobs with no value in the column always come last.
 func orderOf(sort string) func(a, b *client.Job) int {
 	column, reversed := strings.CutPrefix(sort, "-")
 	sign := 1
@@ -313,9 +311,9 @@ func orderOf(sort string) func(a, b *client.Job) int {
 		},
 	}[column]
 	if value == nil {
-		order := []string{"running", "paused", "failed", "waiting", "done"}
+		order := []string{"running", "paused", "failed", "in sync", "waiting", "done"}
 		return func(a, b *client.Job) int {
-			return cmp.Or(cmp.Compare(slices.Index(order, groupOf(a.State)), slices.Index(order, groupOf(b.State))), finishedAt(b).Compare(finishedAt(a)), strings.Compare(a.ID, b.ID))
+			return cmp.Or(cmp.Compare(slices.Index(order, groupOf(a)), slices.Index(order, groupOf(b))), finishedAt(b).Compare(finishedAt(a)), strings.Compare(a.ID, b.ID))
 		}
 	}
 	return func(a, b *client.Job) int {

@@ -21,31 +21,33 @@ func TestJobRowShowsDoneOfTotal(t *testing.T) {
 	wantVisible(t, rendered(t, "jobs.html", list), "1,000 of ≥ 4,000", "20 GB of ≥ 80 GB", "3.0 MB/s", "2 min", "77")
 	j.ListingDone, j.ETASeconds = true, nil
 	j.Watch = &client.Watch{LagSeconds: 41.5, Failing: 2, LastFullPass: &client.FullPass{}}
-	wantVisible(t, rendered(t, "jobs.html", list), "1,000 of 4,000", "20 GB of 80 GB", "Lag 42 s", "Failing keys: 2")
-	wantVisible(t, rendered(t, "job.html", &jobDetail{jobRow: newRow(j)}), "Total size80 GB")
+	wantVisible(t, rendered(t, "jobs.html", list), "1,000 of 4,000", "20 GB of 80 GB", "Lag 42 s", "2 changed keys")
+	wantVisible(t, jobPage(t, j), "Objects processed 1,000 of 4,000", "Data processed 20 GB of 80 GB")
 }
 
 func TestUnprovenSuccessIsMarked(t *testing.T) {
 	doubt := client.Doubt{Code: fsm.DoubtConflicts, Text: "1 object differs", Remedy: "review it"}
 	j := &client.Job{ID: "j", State: fsm.Succeeded, Pass: 1, Verdict: &client.Verdict{Reasons: []client.Doubt{doubt}}}
-	wantVisible(t, rendered(t, "jobs.html", &jobList{All: 1, Rows: []jobRow{newRow(j)}}), "succeeded, not proven")
-	wantVisible(t, rendered(t, "job.html", &jobDetail{jobRow: newRow(j), Holds: blockersOf(j)}), "1 object differs; review it")
+	wantVisible(t, rendered(t, "jobs.html", &jobList{All: 1, Rows: []jobRow{newRow(j)}}), "not proven")
+	wantVisible(t, jobPage(t, j), "Cause 1 object differs", "Remedy review it", "Review conflicts")
 }
 
 func TestJobExpandsIntoBuckets(t *testing.T) {
 	s := newStand(t)
-	buckets := client.BucketList{Next: "z", Buckets: []client.Bucket{{Name: "photos", Destination: "images", Bytes: 12e6}}}
+	buckets := client.BucketList{Next: "z", Buckets: []client.Bucket{{Name: "photos", Destination: "images", State: fsm.BucketSucceeded, Bytes: 12e6}}}
 	for _, name := range hostile() {
 		buckets.Buckets = append(buckets.Buckets, client.Bucket{Name: name, Destination: name + "2", Reason: name})
 	}
-	s.respond("/v1/jobs", client.JobList{Jobs: []client.Job{{ID: "0", Buckets: &client.BucketSummary{Total: 60}}}})
+	j := client.Job{ID: "0", Buckets: &client.BucketSummary{Total: 60}}
+	s.respond("/v1/jobs", client.JobList{Jobs: []client.Job{j}})
+	s.respond("/v1/jobs/0", j)
 	s.respond("/v1/jobs/0/buckets", buckets)
 	b := s.browser().in(s.token("ann", fsm.Viewer, 0))
 	if text := b.get("/").text; strings.Contains(text, "photos") || !strings.Contains(text, `href="/?expand=0#job-0"`) {
 		t.Errorf("GET / = %s, want a link to the buckets, but no bucket", text)
 	}
 	text := b.get("/?expand=0").text
-	wantVisible(t, text, "Buckets: 60", "photos → images", "12 MB", "More buckets")
+	wantVisible(t, text, "60 buckets", "photos → images", "12 MB", "More buckets")
 	wantHostileAsText(t, text)
 }
 
@@ -75,4 +77,20 @@ func TestThousandJobsRenderQuickly(t *testing.T) {
 		wantVisible(t, text, "1 to 100 of 1000", "new:bucket-0099/")
 	}
 	figure.AtMost(t, "GET / with 1,000 jobs", best, 300*time.Millisecond)
+}
+
+func TestOverviewNamesWhatNeedsAttention(t *testing.T) {
+	running := client.Job{ID: "fast", State: fsm.Running, Rate: client.Rate{BytesPerSecond: 2e6}}
+	jobs := []client.Job{running, running, {ID: "rests", State: fsm.Paused, Class: fsm.OperatorClass}}
+	nodes := []client.Machine{{ID: "1", Name: "one", State: client.Alive, Busy: 3, Slots: 8}}
+	show := func() string {
+		o := &overview{}
+		o.addJobs(jobs)
+		o.addNodes(nodes)
+		return rendered(t, "overview", o)
+	}
+	wantVisible(t, show(), "Needs attentionNothing", "4.0 MB/s", "2 running", "3 of 8 task slots")
+	jobs = append(jobs, client.Job{ID: "broken", State: fsm.Failed, Objects: client.Objects{Failed: 2}})
+	nodes = append(nodes, client.Machine{ID: "2", Name: "two", State: client.Dead})
+	wantVisible(t, show(), "Needs attention2", "broken failed The pass is incomplete", "two dead Restart this node", "1 / 2")
 }

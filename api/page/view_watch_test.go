@@ -23,11 +23,10 @@ func TestPagesShowWatch(t *testing.T) {
 	b := s.browser().in(s.token("ann", fsm.Viewer, 0))
 	for lang, want := range map[string]string{"en": "subscribing to events", "zh": "正在订阅事件"} {
 		b.lang = lang
-		for _, path := range []string{"/", "/jobs/watched"} {
-			if text := b.get(path).text; !strings.Contains(text, want) || !strings.Contains(text, `data-lively="true"`) {
-				t.Errorf("GET %s = %s, want a page that refreshes and shows %q", path, text, want)
-			}
-		}
+		wantVisible(t, b.get("/jobs/watched").text, want)
+	}
+	for _, path := range []string{"/", "/jobs/watched"} {
+		b.get(path).expect(t, http.StatusOK, `data-lively="true"`)
 	}
 }
 
@@ -36,11 +35,10 @@ func TestWatchSection(t *testing.T) {
 		State: client.WatchCatchingUp, LagSeconds: 41.5, Backlog: 1234, Failing: 2, Held: 3, Problem: "<denied>", Detail: "one\ntwo",
 		Gap: &client.Gap{Reason: "interrupted"}, LastFullPass: &client.FullPass{}, Cutover: &client.Cutover{Stage: client.CutoverDraining},
 	}
-	text, err := newStand(t).page.render("en", "watch", newRow(&client.Job{Watch: w}))
-	for _, want := range []string{"catching up", "42", "1,234", "Failing keys: 2", "limit: 3", "&lt;denied", "<bdi>two", "interrupted", "Do not switch"} {
-		if err != nil || !strings.Contains(string(text), want) {
-			t.Errorf("render(watch) = %s, %v; want %q in it", text, err, want)
-		}
+	page := jobPage(t, &client.Job{State: fsm.Waiting, Watch: w})
+	wantVisible(t, page, "1,234 keys", "2 changed keys keep failing", "3 deletions are held", "interrupted", "Do not switch")
+	if !strings.Contains(page, "&lt;denied") || !strings.Contains(page, "<bdi>two") {
+		t.Errorf("the page lacks the escaped problem or a line of the advice:\n%s", page)
 	}
 }
 
@@ -63,8 +61,8 @@ func TestEventsTokenCannotSignIn(t *testing.T) {
 
 func TestCutoverPageListsWhatStaysBehind(t *testing.T) {
 	j := &client.Job{Watch: &client.Watch{}, Leftovers: []client.Leftover{{Code: "bucket.policy", Cause: "pending", Bucket: "<b>"}}}
-	text, err := newStand(t).page.render("zh", "cutover.html", &cutoverPage{Job: j})
-	for _, want := range []string{"存储桶策略", "&lt;b&gt;", "切换之后写入"} {
+	text, err := newStand(t).page.render("zh", "cutover.html", &cutoverPage{jobRow: newRow(j)})
+	for _, want := range []string{"存储桶策略", "&lt;b&gt;", "切换之后才会写入"} {
 		if err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("render(cutover.html) = %s, %v; want %q in it", text, err, want)
 		}

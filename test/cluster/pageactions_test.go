@@ -46,7 +46,7 @@ func TestPageActions(t *testing.T) {
 func (u *pageUser) approveDeletions(j *job) {
 	const succeeded = "document.querySelector('.top .state')?.innerText === 'succeeded'"
 	u.until("the pass has succeeded", succeeded)
-	u.follow("#act-deletions")
+	u.follow(`#next[href$="/deletions"]`)
 	u.says("reviewed")
 	u.audit("deletions")
 	u.follow("#approve")
@@ -54,7 +54,7 @@ func (u *pageUser) approveDeletions(j *job) {
 	j.checkText(u.t, "reviewed", "x")
 	u.check(os.Remove(filepath.Join(j.source, "b"))) // after the review, so its copy must stay
 	u.follow("#confirm")
-	u.until("the deletions are done", succeeded+" && !document.getElementById('act-deletions')")
+	u.until("the deletions are done", succeeded+` && !document.querySelector('[href$="/deletions"]')`)
 	j.checkText(u.t, "reviewed", "")
 	j.checkText(u.t, "b", "content")
 }

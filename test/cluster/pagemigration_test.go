@@ -158,5 +158,5 @@ func (u *pageUser) cutOver(switchApplications func()) {
 	u.says("It is safe to switch")
 	switchApplications()
 	u.follow("#switched", "#confirm")
-	u.says("The cutover is complete.")
+	u.says("The cutover is complete")
 }

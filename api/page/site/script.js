@@ -42,6 +42,17 @@
   });
   addEventListener("pageshow", () => document.querySelectorAll("[data-sent]").forEach((f) => delete f.dataset.sent));
 
+  // A menu closes on a click elsewhere, and on Escape.
+  const closeMenus = (keep) => {
+    for (const menu of live.querySelectorAll(".menu[open]")) {
+      if (menu.contains(keep)) continue;
+      if (menu.contains(document.activeElement)) menu.querySelector("summary").focus();
+      menu.open = false;
+    }
+  };
+  document.addEventListener("click", (e) => closeMenus(e.target));
+  document.addEventListener("keydown", (e) => e.key === "Escape" && closeMenus(null));
+
   // Put unsaved input back into its form, unless the form now shows a newer revision.
   const draft = new URLSearchParams(live.dataset.draft);
   for (const field of live.querySelectorAll("form[method=post] :is(input:not([type=hidden]), select)")) {

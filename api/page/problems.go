@@ -1,0 +1,205 @@
+package page
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/jobstatus"
+)
+
+// problem is something that stops a job or keeps its verdict negative.
+type problem struct {
+	Title   phrase
+	Subject string            // the affected endpoint, nodes or bucket; optional
+	Cause   string            // a message from the server; may have several lines
+	Keys    []client.KeyError // examples; optional
+	Remedy  phrase
+	Advice  string // a remedy from the server, used if Remedy is empty
+	Link    string // key in jobLinks of the action that helps; optional
+}
+
+// problemsOf returns a job's problems, except for the failed objects of its pass; see failureList.
+func problemsOf(j *client.Job) (all []problem) {
+	for _, o := range j.Outages {
+		all = append(all, problem{
+			Title: say("A store is not responding"), Subject: cmp.Or(o.Endpoint, o.Side), Cause: o.Reason,
+			Remedy: say("Check the store and the network. The job continues when the store responds."),
+		})
+	}
+	for _, f := range j.Failing {
+		title := say("All recent objects failed at the destination")
+		if f.Side == "source" {
+			title = say("All recent objects failed at the source")
+		}
+		all = append(all, problem{Title: title, Subject: strings.Join(f.Names, ", "), Cause: f.Reason, Remedy: remedyFor(f.Class)})
+	}
+	all = append(all, stopProblems(j)...)
+	all = append(all, watchProblems(j)...)
+	if j.PendingDeletions > 0 && j.State != fsm.Running {
+		all = append(all, problem{
+			Title:  counted(j.PendingDeletions, "%s deletion has not been carried out", "%s deletions have not been carried out"),
+			Remedy: say("Review the list, and approve it if the source is correct."), Link: "deletions",
+		})
+	}
+	if d := lastingDoubt(j); d != nil && d.Code != fsm.DoubtStuck && d.Code != fsm.DoubtFailed && j.Objects.Failed == 0 {
+		all = append(all, problem{Title: say("Not proven"), Cause: d.Text, Advice: d.Remedy})
+	}
+	return all
+}
+
+func remedyFor(class string) phrase { return phrase{text: failureGroup{Class: class}.Fix()} }
+
+// stopProblems returns the reasons why a job is not running.
+func stopProblems(j *client.Job) (all []problem) {
+	switch {
+	case j.State == fsm.Paused && j.Class != fsm.OperatorClass:
+		all = append(all, problem{
+			Title: say("The job has paused itself"), Cause: j.Reason, Link: "edit",
+			Remedy: say("Fix the cause at the store, in the remote or in the job, then resume the job."),
+		})
+	case j.Class == client.PlacementClass:
+		all = append(all, problem{
+			Title: say("No node can run this job"), Cause: j.Reason, Link: "edit",
+			Remedy: say("Start or undrain a suitable node, or change the job's placement."),
+		})
+	case j.State == fsm.Failed && j.Buckets != nil && len(j.Buckets.FirstFailed) > 0:
+	case j.State == fsm.Failed && !onlyCountsFailures(j):
+		all = append(all, problem{Title: say("The pass failed"), Cause: j.Reason, Remedy: remedyFor(j.Class)})
+	}
+	if j.Buckets == nil {
+		return all
+	}
+	for _, b := range j.Buckets.FirstFailed {
+		if b.Failed == 0 { // Otherwise its objects are among the job's failures.
+			all = append(all, problem{Title: say("A bucket failed"), Subject: b.Name, Cause: b.Reason, Remedy: remedyFor(b.Class)})
+		}
+	}
+	return all
+}
+
+// onlyCountsFailures reports whether a job's reason adds nothing to its list of failed objects.
+func onlyCountsFailures(j *client.Job) bool {
+	return j.Objects.Failed > 0 && j.Tasks.Failed == 0 && !strings.Contains(j.Reason, ";")
+}
+
+func watchProblems(j *client.Job) (all []problem) {
+	if !j.Watching() {
+		return nil
+	}
+	w := j.Watch
+	if w.State == client.WatchDown {
+		all = append(all, problem{
+			Title: say("The subscription to events is down"), Cause: w.Detail,
+			Remedy: say("Check the source and its event settings. The job subscribes again by itself."),
+		})
+	}
+	if w.Failing > 0 {
+		all = append(all, problem{
+			Title: counted(w.Failing, "%s changed key keeps failing", "%s changed keys keep failing"),
+			Keys:  w.Errors[:min(len(w.Errors), keysPerGroup)], Link: "edit",
+			Remedy: say("Fix the cause, or exclude such keys from the job. The job retries by itself."),
+		})
+	}
+	switch {
+	case w.Held > 0:
+		all = append(all, problem{
+			Title: counted(w.Held, "%s deletion is held by a limit", "%s deletions are held by a limit"), Cause: w.Problem,
+			Remedy: say("If the source is correct, approve the deletions or raise the job's deletion limits."), Link: "deletions",
+		})
+	case w.Problem != "" && len(w.Errors) == 0:
+		all = append(all, problem{
+			Title: say("Some changes cannot be applied"), Cause: w.Problem, Remedy: say("Fix the cause. The job retries by itself."),
+		})
+	}
+	return all
+}
+
+// slowdown is something that limits the speed of a running job. Text is a translatable label, Of
+// names the affected nodes or endpoint, and Detail is a message from the server or a rate.
+type slowdown struct{ Text, Of, Detail string }
+
+// slowdownsOf returns the conditions that slow a running job.
+func slowdownsOf(j *client.Job) []slowdown {
+	if j.State != fsm.Running {
+		return nil
+	}
+	all := bottleneckSlowdowns(j.Bottleneck, j.Limits)
+	for _, g := range jobstatus.IdleNodes(j.Nodes) {
+		all = append(all, slowdown{"Nodes that cannot run this job:", strings.Join(g.Names, ", "), g.Reason})
+	}
+	if len(j.Failing) > 0 {
+		return all
+	}
+	listed := j.Bottleneck != nil && j.Bottleneck.Limit == "bandwidth"
+	if !listed && j.Limits != nil && j.Limits.Bandwidth > 0 && j.Rate.BytesPerSecond > 0.85*float64(j.Limits.Bandwidth) {
+		all = append(all, slowdown{"Running at the bandwidth limit:", formatBytes(j.Limits.Bandwidth) + "/s", ""})
+	}
+	if isStalled(j) && j.Tasks.Running > 0 && len(j.Outages) == 0 {
+		all = append(all, slowdown{"No data is being transferred: objects in progress are waiting for the source or destination", "", ""})
+	}
+	if j.Tasks.Running == 0 && j.Tasks.Pending > 0 {
+		all = append(all, slowdown{"Waiting for a node with free capacity", "", ""})
+	}
+	return all
+}
+
+// bottleneckNames returns the label for each bottleneck. The labels are whole phrases so that they
+// can be translated. Each key is the cause, followed by the side or the limit.
+func bottleneckNames() map[string]string {
+	return map[string]string{
+		"source":                   "Source, or the network path to it",
+		"destination":              "Destination, or the network path to it",
+		"both_sides":               "Both source and destination",
+		"disk source":              "Source disk",
+		"disk destination":         "Destination disk",
+		"network":                  "Network (an interface is saturated)",
+		"cpu":                      "CPU",
+		"node":                     "Much slower than the other nodes:",
+		"object":                   "Other nodes cannot share the last objects of",
+		"checksum":                 "Other nodes cannot help to compute the checksum of a whole object on",
+		"limit bandwidth job":      "Job bandwidth limit",
+		"limit bandwidth cluster":  "Cluster bandwidth limit",
+		"limit bandwidth nodes":    "Per-node bandwidth limit",
+		"limit bandwidth endpoint": "Bandwidth limit of endpoint",
+		"limit requests job":       "Job request rate limit",
+		"limit requests cluster":   "Cluster request rate limit",
+		"limit requests nodes":     "Per-node request rate limit",
+		"limit requests endpoint":  "Request rate limit of endpoint",
+	}
+}
+
+// bottleneckSlowdowns describes a job's bottleneck, if one is known. limits may be nil.
+func bottleneckSlowdowns(b *client.Bottleneck, limits *client.Limits) []slowdown {
+	if b == nil {
+		return nil
+	}
+	key, endpoint := []string{b.Cause}, ""
+	switch {
+	case b.Cause == "disk":
+		key = append(key, b.Side)
+	case b.Cause == "node", b.Cause == "object", b.Cause == "checksum":
+		endpoint = b.Node
+	case b.Cause != "limit":
+	case b.LimitOf == "job", b.LimitOf == "cluster", b.LimitOf == "nodes":
+		key = append(key, b.Limit, b.LimitOf)
+	default:
+		key, endpoint = append(key, b.Limit, "endpoint"), b.LimitOf
+	}
+	// a newer node may report other causes
+	all := []slowdown{{cmp.Or(bottleneckNames()[strings.Join(key, " ")], b.Cause), endpoint, ""}}
+	if b.Limit == "bandwidth" && limits != nil && limits.Bandwidth > 0 {
+		all[0].Detail = formatBytes(limits.Bandwidth) + "/s"
+	}
+	if b.Node != "" && endpoint != b.Node {
+		all = append(all, slowdown{bottleneckNames()["node"], b.Node, ""})
+	}
+	if b.Throttled {
+		all = append(all, slowdown{"The store is throttling requests", "", ""})
+	}
+	if b.Capped {
+		all = append(all, slowdown{"The --concurrency limit has been reached", "", ""})
+	}
+	return all
+}

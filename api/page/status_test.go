@@ -1,0 +1,83 @@
+package page
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+// watchVariants returns nil, and a watch for each combination of state and cutover stage.
+func watchVariants() []*client.Watch {
+	all := []*client.Watch{nil}
+	for _, state := range []string{
+		client.WatchConnecting, client.WatchCatchingUp, client.WatchApplying, client.WatchInSync,
+		client.WatchDown, client.WatchPolling, client.WatchEnded,
+	} {
+		for _, c := range []*client.Cutover{
+			nil, {Stage: client.CutoverDraining}, {Stage: client.CutoverReady}, {Stage: client.CutoverComparing}, {Stage: client.CutoverDone},
+		} {
+			all = append(all, &client.Watch{State: state, InSync: state == client.WatchInSync, LastFullPass: &client.FullPass{}, Cutover: c})
+		}
+	}
+	return all
+}
+
+func TestStatusIsNeverMorePositiveThanTheVerdict(t *testing.T) {
+	verdicts := []*client.Verdict{nil}
+	for _, code := range []fsm.Doubt{
+		fsm.DoubtDifferences, fsm.DoubtFailed, fsm.DoubtUnfinished, fsm.DoubtOutdated, fsm.DoubtNoEvents, fsm.DoubtGap, fsm.DoubtStuck,
+		fsm.DoubtPending, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtUnmoved, fsm.DoubtNoLeader, "later",
+	} {
+		verdicts = append(verdicts, &client.Verdict{Reasons: []client.Doubt{{Code: code}}})
+	}
+	positive := map[string]bool{"succeeded": true, "in sync": true, "safe to switch": true, "cut over": true}
+	links := jobLinks()
+	for _, state := range []fsm.JobState{fsm.Pending, fsm.Running, fsm.Paused, fsm.Waiting, fsm.Succeeded, fsm.Failed, fsm.Canceled} {
+		for _, w := range watchVariants() {
+			for _, v := range verdicts {
+				s := statusOf(&client.Job{State: state, Watch: w, Verdict: v})
+				_, linked := links[s.Next]
+				if s.Look == lookDone || positive[s.Word.text] || s.Sentence.text == "" || s.Next != "" && !linked {
+					t.Fatalf("statusOf(%s job, watch %+v, verdict %+v) = %+v, want a negative status", state, w, v, s)
+				}
+			}
+		}
+	}
+}
+
+func TestMigrationFromPlanToReport(t *testing.T) {
+	now, yes, no := new(time.Unix(1e9, 0)), &client.Verdict{Proven: true}, &client.Verdict{}
+	cutover := func(c client.Cutover) client.Watch {
+		return client.Watch{LastFullPass: &client.FullPass{}, Cutover: &c}
+	}
+	for _, c := range []struct {
+		state   fsm.JobState
+		watch   client.Watch
+		verdict *client.Verdict
+		want    string // the word, the next action and the current stage
+	}{
+		{fsm.Running, client.Watch{}, no, "running//Copy"},
+		{fsm.Waiting, client.Watch{InSync: true, LastFullPass: &client.FullPass{}}, yes, "in sync/cutover/Keep in sync"},
+		{fsm.Running, client.Watch{InSync: true, LastFullPass: &client.FullPass{}}, yes, "in sync/cutover/Keep in sync"},
+		{fsm.Waiting, cutover(client.Cutover{Stage: client.CutoverDraining}), yes, "cutting over/continue-cutover/Cutover"},
+		{fsm.Running, cutover(client.Cutover{Stage: client.CutoverComparing, Strict: true}), no, "cutting over/continue-cutover/Final comparison"},
+		{fsm.Waiting, cutover(client.Cutover{Stage: client.CutoverReady}), yes, "safe to switch/continue-cutover/Cutover"},
+		{fsm.Running, cutover(client.Cutover{Stage: client.CutoverComparing, SwitchedAt: now}), no, "cutting over/continue-cutover/Final comparison"},
+		{fsm.Succeeded, cutover(client.Cutover{Stage: client.CutoverDone, SwitchedAt: now, DoneAt: now}), yes, "cut over/report/Report"},
+	} {
+		j := &client.Job{State: c.state, Watch: &c.watch, Verdict: c.verdict}
+		s := statusOf(j)
+		got := []string{s.Word.text, s.Next}
+		for _, stage := range stagesOf(j) {
+			if stage.Current {
+				got = append(got, stage.Name.text)
+			}
+		}
+		if got := strings.Join(got, "/"); got != c.want {
+			t.Errorf("status of a %s job with the cutover %+v = %q, want %q", c.state, c.watch.Cutover, got, c.want)
+		}
+	}
+}

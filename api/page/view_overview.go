@@ -1,0 +1,106 @@
+package page
+
+import (
+	"cmp"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
+)
+
+const (
+	maxAttention = 5  // jobs, and nodes, that the overview names as needing attention
+	maxNodeCards = 12 // nodes that the overview shows
+	// overviewNodeAge is how old the overview's list of nodes may be.
+	overviewNodeAge = 2 * time.Second
+)
+
+// overview summarizes the cluster above the list of jobs. It ignores the list's filters.
+type overview struct {
+	Attention int      // the number of jobs and nodes that need someone to act
+	NeedyJobs []jobRow // the first of those jobs
+	BadNodes  []nodeCard
+	Omitted   int // the number of jobs and nodes that count in Attention, but are not listed
+
+	Running, InSync int64
+	BytesPerSecond  float64 // the sum of the running jobs' rates
+
+	Cards        []nodeCard
+	Alive, Nodes int
+}
+
+// nodeCard shows what one node is doing.
+type nodeCard struct {
+	client.Machine
+	Called, Look string
+	Gone         bool
+	Jobs         []jobTasks
+}
+
+// Load returns a bar of the node's busy task slots.
+func (c nodeCard) Load() bar { return meter(int64(c.Busy), int64(c.Slots)) }
+
+func readOverview(p *Page, r *http.Request, who *visitor, jobs []client.Job) *overview {
+	o := &overview{}
+	o.addJobs(jobs)
+	o.addNodes(p.machinesWithin(r, who, overviewNodeAge))
+	for i, c := range o.Cards {
+		var held client.MachineTasks
+		// A card is still useful without its jobs.
+		if c.Busy > 0 && p.get(r, who, "/v1/machines/"+url.PathEscape(c.ID)+"/tasks", &held) == nil {
+			o.Cards[i].Busy, o.Cards[i].Jobs = len(held.Tasks), tasksByJob(held.Tasks)
+		}
+	}
+	o.Omitted = o.Attention - len(o.NeedyJobs) - len(o.BadNodes)
+	return o
+}
+
+func (o *overview) addJobs(jobs []client.Job) {
+	for i := range jobs {
+		j := &jobs[i]
+		if j.State == fsm.Running {
+			o.BytesPerSecond += j.Rate.BytesPerSecond
+		}
+		switch groupOf(j) {
+		case "running":
+			o.Running++
+		case "in sync":
+			o.InSync++
+		}
+		if !statusOf(j).NeedsUser {
+			continue
+		}
+		o.Attention++
+		if len(o.NeedyJobs) < maxAttention {
+			o.NeedyJobs = append(o.NeedyJobs, newRow(j))
+		}
+	}
+}
+
+func (o *overview) addNodes(all []client.Machine) {
+	slices.SortFunc(all, func(a, b client.Machine) int {
+		return cmp.Or(strings.Compare(a.Name, b.Name), strings.Compare(a.ID, b.ID))
+	})
+	o.Nodes = len(all)
+	for _, m := range all {
+		c := nodeCard{Machine: m, Called: displayName(all, m), Look: machineStyle(m.State)}
+		c.Gone = m.State != client.Alive && m.State != client.Draining
+		if !c.Gone {
+			o.Alive++
+		}
+		if len(o.Cards) < maxNodeCards {
+			o.Cards = append(o.Cards, c)
+		}
+		if m.State != client.Dead && (c.Gone || m.Disk == "") {
+			continue
+		}
+		o.Attention++
+		if len(o.BadNodes) < maxAttention {
+			o.BadNodes = append(o.BadNodes, c)
+		}
+	}
+}
