@@ -85,8 +85,8 @@ func (c *camera) captureAll(s scene) error {
 		if err := c.open(s, lang); err != nil {
 			return err
 		}
-		if s.name == readmeScene {
-			return errors.Join(c.pointAtChart(), c.save(s.name, false))
+		if s.height > 0 {
+			return errors.Join(c.browser.Like(desktopWidth, s.height, "light", lang), c.save(s.name, false))
 		}
 		for _, width := range []int{desktopWidth, phoneWidth} {
 			for _, theme := range []string{"light", "dark"} {
@@ -120,18 +120,6 @@ func (c *camera) open(s scene, lang string) error {
 		return nil
 	}
 	return c.waitFor(fmt.Sprintf("!!document.querySelector(%q)", s.shows))
-}
-
-// pointAtChart puts the pointer on the throughput chart, and waits until the chart shows a value.
-func (c *camera) pointAtChart() error {
-	var box struct{ X, Y, Width, Height float64 }
-	if err := c.browser.Run("document.querySelector('.curve').getBoundingClientRect().toJSON()", &box); err != nil {
-		return err
-	}
-	if err := c.browser.Click(box.X+box.Width*0.7, box.Y+box.Height/2); err != nil {
-		return err
-	}
-	return c.waitFor("getComputedStyle(document.querySelector('.point:hover')).opacity === '1'")
 }
 
 func (c *camera) save(name string, whole bool) error {

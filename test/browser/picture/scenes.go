@@ -7,10 +7,9 @@ type scene struct {
 	name, path string
 	steps      []string // scripts, each of which loads another page
 	shows      string   // selector of an element to wait for; optional
+	// height is set for a picture in the manual, which is captured once and cut off at that height.
+	height int
 }
-
-// readmeScene is captured only once, at the size of the window.
-const readmeScene = "readme"
 
 func click(selector string) string {
 	return fmt.Sprintf("document.querySelector(%q).click()", selector)
@@ -24,13 +23,16 @@ func fill(name, value string) string {
 func scenes() []scene {
 	sides := fill("source.url", "old:invoices/") + fill("destination.url", "new:archive/invoices/")
 	return []scene{
-		{name: "jobs", path: "/?expand=server"},
+		{name: "manual-job", path: "/jobs/server", shows: ".curve", height: 860},
+		{name: "manual-overview", path: "/", height: 760},
+		{name: "manual-problem", path: "/jobs/scans", height: 480},
+		{name: "overview", path: "/?expand=server"},
 		{name: "nodes", path: "/machines"},
+		{name: "job-running", path: "/jobs/videos", shows: ".curve"},
+		{name: "job-migration", path: "/jobs/server"},
 		{name: "job-failed", path: "/jobs/scans"},
 		{name: "job-search", path: "/jobs/scans?failure=00003&key=img-00003.jpg"},
-		{name: "job-running", path: "/jobs/photos", shows: ".curve"},
-		{name: readmeScene, path: "/jobs/photos", shows: ".curve"},
-		{name: "job-buckets", path: "/jobs/server"},
+		{name: "job-deletions", path: "/jobs/mirror"},
 		{name: "job-watching", path: "/jobs/uploads"},
 		{name: "history", path: "/history"},
 		{name: "settings", path: "/settings"},
@@ -41,7 +43,7 @@ func scenes() []scene {
 		{name: "action-deletions", path: "/jobs/mirror/deletions"},
 		{name: "action-approve", path: "/jobs/mirror/deletions/approve"},
 		{name: "action-verify", path: "/jobs/scans/verify"},
-		{name: "action-reports", path: "/jobs/server/reports"},
+		{name: "action-reports", path: "/jobs/invoices/reports"},
 		{name: "action-remove", path: "/jobs/scans/remove"},
 		{name: "settings-edit", path: "/settings/edit"},
 		{name: "tokens", path: "/tokens"},
