@@ -77,6 +77,7 @@ func (h *jobHandlers) list(_ context.Context, in *request) (*response, error) {
 		if st, ok := h.leader.Status(id); ok {
 			d := jobstatus.NewLiveJob(st)
 			d.Buckets, d.DerivedFrom = h.state.summarizeBuckets(st.Job), h.derivedFrom(st.Job)
+			d.PendingDeletions = st.Job.PendingDeletions()
 			if withLocations {
 				d.Source, d.Destination = h.locations(st.Job)
 			}

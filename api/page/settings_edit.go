@@ -3,6 +3,8 @@ package page
 import (
 	"net/http"
 	"net/url"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -27,6 +29,7 @@ type settingInput struct {
 	labeledSetting
 	Input, Was string
 	Secret     bool
+	Choices    []string // nil if the value is free text
 }
 
 func showSettingsForm(x *exchange) error {
@@ -58,8 +61,19 @@ func newSettingInput(x *exchange, s labeledSetting) settingInput {
 	case s.Origin == "set":
 		in.Input, in.Was = s.Value, s.Value
 	}
+	for _, h := range settings.Helps() {
+		if _, ok := (settingName{key: h.Name}).match(s.Name); ok && wordList.MatchString(h.Allowed) {
+			in.Choices = strings.Split(h.Allowed, ", ")
+		}
+	}
+	if in.Choices != nil && in.Input != "" && !slices.Contains(in.Choices, in.Input) {
+		in.Choices = append(in.Choices, in.Input) // Saving the form must not change it.
+	}
 	return in
 }
+
+// wordList matches the allowed values of a setting that has only a few, such as "on, off".
+var wordList = regexp.MustCompile(`^\w+(, \w+)+$`)
 
 // saveSettingsForm sends only the settings that the user edited, so that it does not undo another
 // user's changes.

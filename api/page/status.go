@@ -197,6 +197,9 @@ func cutoverStatus(j *client.Job) jobStatus {
 		return runningStatus(j)
 	case c.Stage == client.CutoverDone && j.State == fsm.Pending:
 		return jobStatus{lookIdle, say("pending"), say("The job is waiting to start a pass."), "", false}
+	case c.Stage == client.CutoverDone && d != nil && d.Code == fsm.DoubtConflicts:
+		return unproven(j, d, counted(j.Objects.Conflicts, "The cutover is complete, but %s conflict needs your review.",
+			"The cutover is complete, but %s conflicts need your review."))
 	case c.Stage == client.CutoverDone:
 		return unproven(j, d, say("The cutover is complete, but has not proven that both sides match."))
 	case c.Stage == client.CutoverReady && proven(j) && !c.Withdrawn:
@@ -229,19 +232,10 @@ func stagesOf(j *client.Job) []stage {
 		{Name: say("Copy"), Hint: say("Copy the existing objects"), Done: proven(j)},
 	}
 	if w := j.Watch; w != nil {
-		var c client.Cutover
-		if w.Cutover != nil {
-			c = *w.Cutover
-		}
 		all[1].Done = w.LastFullPass != nil
 		all = append(all,
 			stage{Name: say("Keep in sync"), Hint: say("Follow the source's changes"), Done: w.Cutover != nil},
-			stage{Name: say("Cutover"), Hint: say("Stop writes, then switch"), Done: c.SwitchedAt != nil},
-			stage{Name: say("Final comparison"), Hint: say("Compare both sides"), Done: c.DoneAt != nil})
-		if c.Strict { // The comparison precedes the switch.
-			all[3], all[4] = all[4], all[3]
-			all[3].Done, all[4].Done = c.ReadyAt != nil, c.DoneAt != nil
-		}
+			stage{Name: say("Cutover"), Hint: say("Stop writes, compare and switch"), Done: w.Stage() == client.CutoverDone})
 	}
 	all = append(all, stage{Name: say("Report"), Hint: say("Download the signed report")})
 	reached := true

@@ -63,9 +63,9 @@ func TestMigrationFromPlanToReport(t *testing.T) {
 		{fsm.Waiting, client.Watch{InSync: true, LastFullPass: &client.FullPass{}}, yes, "in sync/cutover/Keep in sync"},
 		{fsm.Running, client.Watch{InSync: true, LastFullPass: &client.FullPass{}}, yes, "in sync/cutover/Keep in sync"},
 		{fsm.Waiting, cutover(client.Cutover{Stage: client.CutoverDraining}), yes, "cutting over/continue-cutover/Cutover"},
-		{fsm.Running, cutover(client.Cutover{Stage: client.CutoverComparing, Strict: true}), no, "cutting over/continue-cutover/Final comparison"},
+		{fsm.Running, cutover(client.Cutover{Stage: client.CutoverComparing, Strict: true}), no, "cutting over/continue-cutover/Cutover"},
 		{fsm.Waiting, cutover(client.Cutover{Stage: client.CutoverReady}), yes, "safe to switch/continue-cutover/Cutover"},
-		{fsm.Running, cutover(client.Cutover{Stage: client.CutoverComparing, SwitchedAt: now}), no, "cutting over/continue-cutover/Final comparison"},
+		{fsm.Running, cutover(client.Cutover{Stage: client.CutoverComparing, SwitchedAt: now}), no, "cutting over/continue-cutover/Cutover"},
 		{fsm.Succeeded, cutover(client.Cutover{Stage: client.CutoverDone, SwitchedAt: now, DoneAt: now}), yes, "cut over/report/Report"},
 	} {
 		j := &client.Job{State: c.state, Watch: &c.watch, Verdict: c.verdict}

@@ -107,7 +107,7 @@ func (f failureGroup) Fix() string {
 		"throttled":    "Lower the requests per second under Limits, then retry.",
 		"auth":         "Correct the credentials or grant the missing permission, then retry.",
 		"not found":    "Check that the objects exist and that no lifecycle rule aborts uploads, then retry.",
-		"permanent":    "Resolve the problem that the error names, or exclude these keys from the job.",
+		"permanent":    "Resolve the problem that the error names, or exclude these keys from the job, then retry.",
 		"precondition": "Stop other programs from writing these keys, then retry.",
 		"full":         "Free space at the destination, raise its quota or make it writable, then retry.",
 		"config":       "Check the endpoint, region, bucket, TLS settings and clock, then retry.",
@@ -125,7 +125,7 @@ func (f failureGroup) Fix() string {
 // classNames returns the display label for each error class.
 func classNames() map[string]string {
 	return map[string]string{
-		"transient": "Transient errors", "throttled": "Throttled by the store", "auth": "Access denied", "not found": "Not found", "permanent": "Permanent errors (retrying cannot help)",
+		"transient": "Transient errors", "throttled": "Throttled by the store", "auth": "Access denied", "not found": "Not found", "permanent": "Errors that need a fix",
 		"precondition": "Modified concurrently", "full": "Destination full", "config": "Configuration errors", "mismatch": "Content mismatch", "changed": "Changed while being read",
 		"archived": "Archived (must be restored first)", "listing": "Inconsistent listings", "blocked": "Blocked by a stale file or directory",
 		"segment lost": "Key list not available on any node", "missing": "Missing at the destination", "differs": "Different at the destination",

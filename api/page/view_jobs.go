@@ -179,7 +179,7 @@ func readJobs(p *Page, r *http.Request, who *visitor) (any, error) {
 		all = slices.Clone(all)
 		all[open] = *j
 	}
-	d.All, d.Overview = len(all), readOverview(p, r, who, all)
+	d.All, d.Overview = len(all), readOverview(p, r, who, all, stale)
 	d.filter(all)
 	for i, row := range d.Rows {
 		if row.ID == d.query.Get("expand") {
@@ -335,9 +335,15 @@ func (r jobRow) Left() *int64 { return etaOf(r.Job) }
 // ShowsLag reports whether the row shows the job's lag in place of an ETA.
 func (r jobRow) ShowsLag() bool { return showsLag(r.Job) }
 
-// showsLag is false before the first full pass, when a lag of zero would suggest a complete copy.
-func showsLag(j *client.Job) bool {
-	return j.Watching() && j.Watch.LastFullPass != nil && etaOf(j) == nil
+func showsLag(j *client.Job) bool { return knowsLag(j) && etaOf(j) == nil }
+
+// KnowsLag reports whether the job's lag is meaningful.
+func (r jobRow) KnowsLag() bool { return knowsLag(r.Job) }
+
+// knowsLag is false while changes may be missed, when a lag of zero would suggest a complete copy.
+func knowsLag(j *client.Job) bool {
+	deaf := []string{client.WatchConnecting, client.WatchDown, client.WatchPolling}
+	return j.Watching() && j.Watch.LastFullPass != nil && j.Watch.Gap == nil && !slices.Contains(deaf, j.Watch.State)
 }
 
 func etaOf(j *client.Job) *int64 {

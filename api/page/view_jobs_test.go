@@ -94,3 +94,10 @@ func TestOverviewNamesWhatNeedsAttention(t *testing.T) {
 	nodes = append(nodes, client.Machine{ID: "2", Name: "two", State: client.Dead})
 	wantVisible(t, show(), "Needs attention2", "broken failed The pass is incomplete", "two dead Restart this node", "1 / 2")
 }
+
+func TestOverviewNamesPendingDeletions(t *testing.T) {
+	b := signedInAs(t, fsm.Viewer)
+	b.planDeletions()
+	b.page.cache.clear()
+	wantVisible(t, b.get("/").text, "Needs attention1", "250 deletions await your review")
+}

@@ -21,6 +21,7 @@ const (
 
 // overview summarizes the cluster above the list of jobs. It ignores the list's filters.
 type overview struct {
+	NoLeader  bool     // the data may be out of date, so the overview must not claim that all is well
 	Attention int      // the number of jobs and nodes that need someone to act
 	NeedyJobs []jobRow // the first of those jobs
 	BadNodes  []nodeCard
@@ -44,14 +45,17 @@ type nodeCard struct {
 // Load returns a bar of the node's busy task slots.
 func (c nodeCard) Load() bar { return meter(int64(c.Busy), int64(c.Slots)) }
 
-func readOverview(p *Page, r *http.Request, who *visitor, jobs []client.Job) *overview {
-	o := &overview{}
+func readOverview(p *Page, r *http.Request, who *visitor, jobs []client.Job, stale bool) *overview {
+	o := &overview{NoLeader: stale}
 	o.addJobs(jobs)
 	o.addNodes(p.machinesWithin(r, who, overviewNodeAge))
 	for i, c := range o.Cards {
 		var held client.MachineTasks
 		// A card is still useful without its jobs.
 		if c.Busy > 0 && p.get(r, who, "/v1/machines/"+url.PathEscape(c.ID)+"/tasks", &held) == nil {
+			for k, t := range held.Tasks {
+				held.Tasks[k].Job, _, _ = strings.Cut(t.Job, "~") // The ID of a bucket's job starts with its parent's.
+			}
 			o.Cards[i].Busy, o.Cards[i].Jobs = len(held.Tasks), tasksByJob(held.Tasks)
 		}
 	}

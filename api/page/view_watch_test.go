@@ -61,8 +61,8 @@ func TestEventsTokenCannotSignIn(t *testing.T) {
 
 func TestCutoverPageListsWhatStaysBehind(t *testing.T) {
 	j := &client.Job{Watch: &client.Watch{}, Leftovers: []client.Leftover{{Code: "bucket.policy", Cause: "pending", Bucket: "<b>"}}}
-	text, err := newStand(t).page.render("zh", "cutover.html", &cutoverPage{jobRow: newRow(j)})
-	for _, want := range []string{"存储桶策略", "&lt;b&gt;", "切换之后才会写入"} {
+	text, err := newStand(t).page.render("zh", "cutover.html", &cutoverPage{jobRow: newRow(j), Operates: true})
+	for _, want := range []string{"存储桶策略", "&lt;b&gt;", "切换之后才会写入", `"strict-hint" checked`} {
 		if err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("render(cutover.html) = %s, %v; want %q in it", text, err, want)
 		}
