@@ -20,15 +20,16 @@ comma   := ,
 API_BASES := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4 36368a0cc3579dc94f95a186a7bc93b8ba778fa9
 # Except in CI, make test-all also works without npm.
 HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
-# These servers come only from conda-forge. Without micromamba, their tests are skipped.
+# These programs come only from conda-forge. Without micromamba, their tests are skipped.
 HAVE_CONDA = $(shell command -v micromamba)
-CONDA_SERVERS := $(TOOLS)/garage $(TOOLS)/weed $(TOOLS)/rclone-serve
+RELEASE_TOOLS := $(TOOLS)/syft $(TOOLS)/cosign
+CONDA_TOOLS := $(RELEASE_TOOLS) $(addprefix $(TOOLS)/,garage weed rclone-serve helm kubectl kube-apiserver etcd)
 
 # A tool is rebuilt only when the file that pins its version changes.
 tool_build = GOGC=400 GOMEMLIMIT=1GiB go -C $(1) build -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
 
 .DEFAULT_GOAL := help
-.PHONY: help build man docs packages demo test test-all test-long quick chaos clusters limits oracle operators balance swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
+.PHONY: help build man docs manifest packages demo test test-all test-long quick chaos clusters limits oracle operators balance swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -45,9 +46,12 @@ man: build ## generate the man pages in dist/man
 docs: go-check ## regenerate the reference pages and the table of stores in docs/
 	go test -vet=off -count 1 -run 'TestReferenceMatchesTheCode|TestStoresTable' ./cmd/internal/tree ./cmd/internal/tree/reference -update
 
-packages: go-check $(TOOLS)/nfpm ## build the release archives, Debian and Red Hat packages and container image in dist/
+manifest: go-check $(if $(HAVE_CONDA),$(TOOLS)/helm) ## regenerate deploy/kubernetes.yaml from the Helm chart
+	go test -vet=off -count 1 -run TestManifestMatchesTheChart ./test/install -record
+
+packages: go-check $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS)) ## build the archives, packages, container image and SBOMs in dist/, and sign their checksums with SIGNING_KEY
 	@echo "building for six platforms; the first build takes ten minutes or more"
-	@go run ./tools/packages -version '$(VERSION)' -nfpm $(TOOLS)/nfpm -out dist
+	@go run ./tools/packages -version '$(VERSION)' -nfpm $(TOOLS)/nfpm -key '$(SIGNING_KEY)' -out dist
 
 # Less garbage collection makes the compiler faster without changing its output. The standard library
 # is compiled while the dependencies are downloaded.
@@ -68,7 +72,7 @@ test-all: ## run make test, then every other test that this machine supports
 	@$(MAKE) --no-print-directory test
 	@$(MAKE) --no-print-directory test-long
 
-test-long: go-check $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/nfpm $(TOOLS)/minio $(if $(HAVE_CONDA),$(CONDA_SERVERS)) $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
+test-long: go-check $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/nfpm $(TOOLS)/minio $(if $(HAVE_CONDA),$(CONDA_TOOLS)) $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
 	@go run ./tools/suite long
 
 race: go-check $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob ## run the end-to-end and cluster tests with the race detector
@@ -145,7 +149,7 @@ figures: build $(if $(filter ^TestFigure,$(FIGURES)),bench) $(TOOLS)/versitygw #
 released: go-check $(TOOLS)/versitygw ## record the interfaces and stored data of the release at COMMIT for compatibility tests; needs root
 	@go run ./test/released/make -commit '$(COMMIT)'
 
-tools: go-check $(if $(HAVE_CONDA),$(CONDA_SERVERS)) $(TOOLS)/nfpm $(TOOLS)/versitygw $(TOOLS)/minio $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob $(TOOLS)/golangci-lint $(TOOLS)/actionlint $(TOOLS)/apidiff $(TOOLS)/rclone ## build the pinned tools for tests, linting and benchmarks
+tools: go-check $(if $(HAVE_CONDA),$(CONDA_TOOLS)) $(TOOLS)/nfpm $(TOOLS)/versitygw $(TOOLS)/minio $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob $(TOOLS)/golangci-lint $(TOOLS)/actionlint $(TOOLS)/apidiff $(TOOLS)/rclone ## build the pinned tools for tests, linting and benchmarks
 
 $(TOOLS)/versitygw: test/tools/go.mod test/tools/go.sum
 	@echo "building versitygw, the S3 server for tests (once; a minute or two)"
@@ -204,6 +208,24 @@ $(TOOLS)/weed:
 
 $(TOOLS)/rclone-serve:
 	@test/setup.sh conda rclone=1.73.3 rclone rclone-serve
+
+$(TOOLS)/helm:
+	@test/setup.sh conda kubernetes-helm=4.2.0 helm
+
+$(TOOLS)/kubectl:
+	@test/setup.sh conda kubernetes-client=1.34.3 kubectl
+
+$(TOOLS)/kube-apiserver:
+	@test/setup.sh conda kubernetes-server=1.34.3 kube-apiserver
+
+$(TOOLS)/etcd:
+	@test/setup.sh conda etcd=3.4.16 etcd
+
+$(TOOLS)/cosign:
+	@test/setup.sh conda cosign=3.0.4 cosign
+
+$(TOOLS)/syft:
+	@test/setup.sh conda syft=1.44.0 syft
 
 clean: ## remove all generated files
 	rm -rf bin demo-out dist figures conformance.jsonl

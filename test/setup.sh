@@ -37,7 +37,8 @@ install_conda() {
   echo "installing $1 from conda-forge (once)"
   mkdir -p bin/tools
   rm -rf bin/tools/conda
-  micromamba create --yes --quiet --prefix "$PWD/bin/tools/conda" --override-channels --channel conda-forge "$1" >/dev/null
+  # Only the program is kept, so it must not need any other package.
+  micromamba create --yes --quiet --no-deps --prefix "$PWD/bin/tools/conda" --override-channels --channel conda-forge "$1" >/dev/null
   cp "bin/tools/conda/bin/$2" "bin/tools/${3:-$2}"
   rm -rf bin/tools/conda
 }

@@ -25,7 +25,7 @@ jobs:
         with:
           fetch-depth: 0 # The compatibility tests build the released commits.
           persist-credentials: false
-      # Garage, SeaweedFS and a recent rclone come from conda-forge.
+      # Some servers, and the tools for Kubernetes and for signing, come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

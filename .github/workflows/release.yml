@@ -22,7 +22,15 @@ jobs:
         with:
           go-version: stable
           cache: false # Published binaries are built from source only.
-      - run: make packages
+      - uses: mamba-org/setup-micromamba@v2 # for syft and cosign
+        with:
+          micromamba-binary-path: /home/runner/.local/bin/micromamba
+          init-shell: none
+      # This step fails if the secrets are missing, so there is no unsigned release.
+      - run: make packages SIGNING_KEY=env://COSIGN_PRIVATE_KEY
+        env:
+          COSIGN_PRIVATE_KEY: ${{ secrets.COSIGN_PRIVATE_KEY }}
+          COSIGN_PASSWORD: ${{ secrets.COSIGN_PASSWORD }}
       - name: Create a draft release
         env:
           GH_TOKEN: ${{ github.token }}

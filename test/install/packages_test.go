@@ -31,10 +31,15 @@ func TestPackages(t *testing.T) {
 	if _, err := os.Stat("/etc/ssl/certs/ca-certificates.crt"); err != nil {
 		needs.Lacks(t, "a certificate bundle for the image (package ca-certificates)")
 	}
+	p := newPackager(t, root, nfpm)
 	out := t.TempDir()
-	run(t, root, "go", "run", "./tools/packages", "-version", "0.99.1", "-platforms", "linux/"+runtime.GOARCH, "-nfpm", nfpm, "-out", out)
-	run(t, out, "sha256sum", "--check", "--strict", "SHA256SUMS")
+	if result := p.run(out, "-key", p.key); result.Code != 0 {
+		t.Fatalf("packages exited with %d, want 0:\n%s", result.Code, result.Stderr)
+	}
 	name := "brigade-0.99.1-linux-" + runtime.GOARCH
+	t.Run("signature", func(t *testing.T) { checkSignature(t, out, name+".tar.gz", p.publicKey) })
+	t.Run("SBOM", func(t *testing.T) { checkSBOM(t, out, name+".spdx.json") })
+	t.Run("no false signature", func(t *testing.T) { checkNoFalseSignature(t, *p) })
 	t.Run("archive", func(t *testing.T) {
 		dir := t.TempDir()
 		program := filepath.Join(dir, name, "brigade")

@@ -1,11 +1,10 @@
 // Command packages builds the release artifacts: archives of static binaries, Debian and Red Hat
-// packages, an OCI image, and their checksums. It is run by make packages. It does not sign or
-// upload anything.
+// packages, an OCI image, SBOMs, and their checksums, which it signs if it is given a key. It is run
+// by make packages, and uploads nothing.
 package main
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"flag"
 	"fmt"
@@ -15,7 +14,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 	"time"
 )
@@ -23,6 +21,8 @@ import (
 // maker builds the artifacts for one version.
 type maker struct {
 	version, nfpm, out string
+	syft, cosign       string    // programs; syft is "" if an unsigned build has to do without it
+	key                string    // cosign's private key, or "" for an unsigned build
 	stamp              time.Time // modification time of every file, for reproducible builds
 	work               string    // temporary directory
 }
@@ -36,11 +36,14 @@ func main() {
 	m := &maker{}
 	flag.StringVar(&m.version, "version", "", "version number, without the leading v")
 	flag.StringVar(&m.nfpm, "nfpm", "bin/tools/nfpm", "path of the nfpm binary")
+	flag.StringVar(&m.syft, "syft", "syft", "name or path of the syft binary")
+	flag.StringVar(&m.cosign, "cosign", "cosign", "name or path of the cosign binary")
+	flag.StringVar(&m.key, "key", "", "cosign's private key, as a file or env://NAME; its password is in COSIGN_PASSWORD")
 	flag.StringVar(&m.out, "out", "dist", "output directory")
 	list := flag.String("platforms", "linux/amd64,linux/arm64,darwin/amd64,darwin/arm64,windows/amd64,windows/arm64", "comma-separated platforms to build for")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	err := m.run(ctx, strings.Split(*list, ","))
+	err := m.run(ctx, strings.FieldsFunc(*list, func(r rune) bool { return r == ',' }))
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "packages:", err)
@@ -59,6 +62,12 @@ func (m *maker) run(ctx context.Context, list []string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(m.work)) }()
+	if err := m.checkTools(ctx); err != nil {
+		return err
+	}
+	if err := m.removeSums(); err != nil {
+		return err
+	}
 	m.stamp = committed(ctx)
 	if err := m.documents(ctx); err != nil {
 		return err
@@ -85,7 +94,7 @@ func (m *maker) run(ctx context.Context, list []string) (err error) {
 		}
 		made = append(made, name)
 	}
-	return m.sums(made)
+	return m.sums(ctx, made)
 }
 
 // committed returns the time in SOURCE_DATE_EPOCH, following the convention of other packaging
@@ -138,22 +147,29 @@ func (m *maker) documents(ctx context.Context) error {
 	return nil
 }
 
-// platform builds the archive for a platform and, for Linux, the packages. It returns their file
-// names.
+// platform builds the archive and the SBOM for a platform and, for Linux, the packages. It returns
+// their file names.
 func (m *maker) platform(ctx context.Context, p platform) (made []string, err error) {
 	program, err := m.build(ctx, p)
 	if err != nil {
 		return nil, err
 	}
+	if m.syft != "" {
+		name, err := m.sbom(ctx, p, program)
+		if err != nil {
+			return nil, err
+		}
+		made = append(made, name)
+	}
 	name, err := m.archive(p, program)
+	made = append(made, name)
 	if err != nil || p.system != "linux" {
-		return []string{name}, err
+		return made, err
 	}
 	stage, err := m.stage(program)
 	if err != nil {
 		return nil, err
 	}
-	made = append(made, name)
 	for _, format := range []string{"deb", "rpm"} {
 		name := fmt.Sprintf("brigade-%s-%s.%s", m.version, p.arch, format)
 		env := []string{"VERSION=" + m.version, "ARCH=" + p.arch, "STAGE=" + stage, fmt.Sprintf("SOURCE_DATE_EPOCH=%d", m.stamp.Unix())}
@@ -183,21 +199,6 @@ func (m *maker) stage(program string) (dir string, err error) {
 		}
 	}
 	return dir, nil
-}
-
-// sums writes the SHA-256 checksums of the files in the format of sha256sum.
-func (m *maker) sums(names []string) error {
-	slices.Sort(names)
-	var text strings.Builder
-	for _, name := range names {
-		content, err := os.ReadFile(filepath.Join(m.out, name))
-		if err != nil {
-			return err
-		}
-		fmt.Fprintf(&text, "%x  %s\n", sha256.Sum256(content), name)
-	}
-	fmt.Print(text.String())
-	return os.WriteFile(filepath.Join(m.out, "SHA256SUMS"), []byte(text.String()), 0o644)
 }
 
 // run runs a command. If the command fails, the error includes its output.
