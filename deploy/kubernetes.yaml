@@ -1,55 +1,104 @@
-# A three-node Brigade cluster on Kubernetes. Push the image to a registry that the cluster can pull
-# from, then create the shared cluster key and apply this file:
+# Generated from deploy/helm/brigade by make manifest.
+#
+# A three-node Brigade cluster. Set the image, create the cluster key and apply this file:
 #   brigade keygen cluster.key && kubectl create secret generic brigade-key --from-file=cluster.key
 #   kubectl apply -f kubernetes.yaml
-#   kubectl exec brigade-0 -- /usr/local/bin/brigade ctl status --machine
-# To keep the quorum, scale down one replica at a time and remove each node before the next step:
-#   kubectl scale statefulset brigade --replicas=2 && kubectl wait --for=delete pod/brigade-2 --timeout=60s
-#   kubectl exec brigade-0 -- /usr/local/bin/brigade node rm brigade-2
-# If node rm reports that the node was alive a moment ago, run it again. Do not use node leave, because
-# the kubelet would restart the container and the node would rejoin.
+# Keep at least three replicas. See docs/guides/kubernetes.md.
+---
+# Source: brigade/templates/disruptionbudget.yaml
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: brigade
+  labels:
+    app: brigade
+    app.kubernetes.io/name: brigade
+    app.kubernetes.io/instance: "brigade"
+spec:
+  maxUnavailable: 1 # A drain evicts one pod at a time, so the others keep the quorum.
+  selector:
+    matchLabels:
+      app: brigade
+
+---
+# Source: brigade/templates/bootstrap.yaml
+# A new cluster needs a majority of the pods, so that they cannot form two clusters. The number is
+# not in the pod template, because scaling would then restart every pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: brigade-bootstrap
+  labels:
+    app: brigade
+    app.kubernetes.io/name: brigade
+    app.kubernetes.io/instance: "brigade"
+data:
+  BRIGADE_BOOTSTRAP_EXPECT: "3"
+
+---
+# Source: brigade/templates/services.yaml
 apiVersion: v1
 kind: Service
 metadata:
   name: brigade
+  labels:
+    app: brigade
+    app.kubernetes.io/name: brigade
+    app.kubernetes.io/instance: "brigade"
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true   # nodes must find each other before they are ready
-  selector: {app: brigade}
+  publishNotReadyAddresses: true # Nodes must find each other before they are ready.
+  selector:
+    app: brigade
   ports:
     - {name: api, port: 7460}
     - {name: peer, port: 7461}
     - {name: gossip, port: 7462}
     - {name: gossip-udp, port: 7462, protocol: UDP}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
+# Source: brigade/templates/services.yaml
+# Clients use this Service, which leads only to ready nodes.
+apiVersion: v1
+kind: Service
 metadata:
-  name: brigade
+  name: brigade-api
+  labels:
+    app: brigade
+    app.kubernetes.io/name: brigade
+    app.kubernetes.io/instance: "brigade"
 spec:
-  maxUnavailable: 1   # a drain evicts one pod at a time, so the other two keep the quorum
   selector:
-    matchLabels: {app: brigade}
+    app: brigade
+  ports:
+    - {name: https, port: 7460, appProtocol: https}
+
 ---
+# Source: brigade/templates/statefulset.yaml
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: brigade
+  labels:
+    app: brigade
+    app.kubernetes.io/name: brigade
+    app.kubernetes.io/instance: "brigade"
 spec:
   serviceName: brigade
   replicas: 3
-  podManagementPolicy: Parallel
+  podManagementPolicy: Parallel # No pod is ready until a quorum of pods is running.
   selector:
-    matchLabels: {app: brigade}
+    matchLabels:
+      app: brigade
   template:
     metadata:
-      labels: {app: brigade}
+      labels:
+        app: brigade
+        app.kubernetes.io/name: brigade
+        app.kubernetes.io/instance: "brigade"
     spec:
-      terminationGracePeriodSeconds: 45   # longer than --stop-timeout
+      terminationGracePeriodSeconds: 45
       automountServiceAccountToken: false
-      # Spread the pods over machines and zones if possible, so that a single failure cannot break
-      # the quorum. If you have three or more machines, consider using
-      # requiredDuringSchedulingIgnoredDuringExecution for the first rule.
+      enableServiceLinks: false # Their variables would start with BRIGADE_, as the node's options do.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -57,36 +106,44 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {app: brigade}
+                  matchLabels:
+                    app: brigade
             - weight: 50
               podAffinityTerm:
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector:
-                  matchLabels: {app: brigade}
+                  matchLabels:
+                    app: brigade
       containers:
         - name: brigade
-          image: brigade:0.6.0
+          image: "brigade:0.7.0"
+          imagePullPolicy: IfNotPresent
           args:
             - node
             - start
             - --data=/data/node
             - --cluster-key-file=/etc/brigade/cluster.key
-            - --bootstrap-expect=3
             - --join=brigade-0.brigade,brigade-1.brigade,brigade-2.brigade
             - --http=0.0.0.0:7460
+            - --stop-timeout=25s
           ports:
-            - {containerPort: 7460}
-            - {containerPort: 7461}
-            - {containerPort: 7462}
+            - {name: api, containerPort: 7460}
+            - {name: peer, containerPort: 7461}
+            - {name: gossip, containerPort: 7462}
+          envFrom:
+            - configMapRef: {name: brigade-bootstrap}
           resources:
-            # Transfer buffers use a quarter of the memory limit. There is no CPU limit, because
-            # throttling delays Raft's heartbeats.
-            requests: {cpu: 500m, memory: 2Gi}
-            limits: {memory: 2Gi}
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 500m
+              memory: 2Gi
           readinessProbe:
             httpGet: {path: /readyz, port: 7460, scheme: HTTPS}
+            timeoutSeconds: 5
           livenessProbe:
             httpGet: {path: /healthz, port: 7460, scheme: HTTPS}
+            timeoutSeconds: 5
             failureThreshold: 10
           securityContext:
             # The key file must be readable only by its owner, and mounted secrets are owned by
@@ -105,7 +162,9 @@ spec:
         - name: tmp
           emptyDir: {}
         - name: key
-          secret: {secretName: brigade-key, defaultMode: 0400}
+          secret:
+            secretName: "brigade-key"
+            defaultMode: 0400
   volumeClaimTemplates:
     - metadata:
         name: data

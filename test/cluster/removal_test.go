@@ -69,7 +69,7 @@ func TestLeaderRemovesAMemberItNeverMet(t *testing.T) {
 	}
 }
 
-// TestScaleDownUnderASupervisor follows deploy/kubernetes.yaml from three nodes to one, after a
+// TestScaleDownUnderASupervisor stops and removes nodes until one of three is left, after a
 // restart has undone a leave.
 func TestScaleDownUnderASupervisor(t *testing.T) {
 	parallel(t)

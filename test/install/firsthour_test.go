@@ -20,7 +20,7 @@ const (
 `
 )
 
-var record = flag.Bool("record", false, "write "+transcriptFile+" anew")
+var record = flag.Bool("record", false, "rewrite "+transcriptFile+" or deploy/kubernetes.yaml")
 
 // firstHour does with an archive what a newcomer does, and holds the recorded transcript to what the program says.
 func firstHour(t *testing.T, archive string) {

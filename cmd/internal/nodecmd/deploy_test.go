@@ -167,5 +167,5 @@ func TestKubernetes(t *testing.T) {
 	if got := shown["join"].Value; args[0]+args[1] != "nodestart" || got != "brigade-0.brigade:7462,brigade-1.brigade:7462,brigade-2.brigade:7462" {
 		t.Errorf("arguments = %q, join = %q; want node start, joining brigade-0 to brigade-2 on port 7462", args, got)
 	}
-	output.Contains(t, "manifest", text, "path: /readyz", "path: /healthz", "secretName: brigade-key")
+	output.Contains(t, "manifest", text, "path: /readyz", "path: /healthz", `secretName: "brigade-key"`)
 }
