@@ -50,9 +50,7 @@ func testRollingUpgrade(t *testing.T, release binary.Release) {
 	j.prolong(time.Second)
 	j.add(t, c.nodes[0], 4)
 	j.waitWrites(t, 20)
-	for _, n := range c.nodes {
-		eventually(t, n.name+" reaches its release's level", func() bool { return n.version(t) == release.Format })
-	}
+	c.waitFormat(t, release.Format)
 	for i, n := range c.nodes {
 		for _, n := range c.nodes {
 			if got := n.version(t); got != release.Format {
