@@ -14,9 +14,14 @@ const versionFile = "internal/buildinfo/version.go"
 func TestReleaseIsOneVersion(t *testing.T) {
 	t.Parallel()
 	want := release(t)
-	for file, pattern := range map[string]string{"CHANGELOG.md": `(?m)^## (\d\S+)`, "deploy/kubernetes.yaml": `image: brigade:(\S+)`} {
-		if got := firstIn(t, file, pattern); got != want {
-			t.Errorf("%s has %s, %s has %s", file, got, versionFile, want)
+	for _, place := range []struct{ file, pattern string }{
+		{"CHANGELOG.md", `(?m)^## (\d\S+)`},
+		{"deploy/helm/brigade/Chart.yaml", `(?m)^version: (\S+)`},
+		{"deploy/helm/brigade/Chart.yaml", `(?m)^appVersion: (\S+)`},
+		{"deploy/kubernetes.yaml", `image: "brigade:(\S+)"`},
+	} {
+		if got := firstIn(t, place.file, place.pattern); got != want {
+			t.Errorf("%s has %s, %s has %s", place.file, got, versionFile, want)
 		}
 	}
 }
