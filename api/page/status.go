@@ -28,7 +28,8 @@ type jobStatus struct {
 // statusOf returns the status of a job. It is never more positive than the job's verdict.
 func statusOf(j *client.Job) jobStatus {
 	s := baseStatus(j)
-	if j.PendingDeletions > 0 && j.State != fsm.Running && j.State != fsm.Canceled && j.Objects.Failed == 0 {
+	reviewable := j.State != fsm.Running && j.State != fsm.Canceled && j.Objects.Failed == 0
+	if j.PendingDeletions > 0 && reviewable && j.Watch.Stage() == "" {
 		s.Next, s.NeedsUser = "deletions", true
 	}
 	return s

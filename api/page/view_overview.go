@@ -54,7 +54,7 @@ func readOverview(p *Page, r *http.Request, who *visitor, jobs []client.Job, sta
 		// A card is still useful without its jobs.
 		if c.Busy > 0 && p.get(r, who, "/v1/machines/"+url.PathEscape(c.ID)+"/tasks", &held) == nil {
 			for k, t := range held.Tasks {
-				held.Tasks[k].Job, _, _ = strings.Cut(t.Job, "~") // The ID of a bucket's job starts with its parent's.
+				held.Tasks[k].Job, _, _ = strings.Cut(t.Job, fsm.ChildSeparator) // Name a bucket's parent.
 			}
 			o.Cards[i].Busy, o.Cards[i].Jobs = len(held.Tasks), tasksByJob(held.Tasks)
 		}
