@@ -23,8 +23,8 @@ func fill(name, value string) string {
 func scenes() []scene {
 	sides := fill("source.url", "old:invoices/") + fill("destination.url", "new:archive/invoices/")
 	return []scene{
-		{name: "manual-job", path: "/jobs/server", shows: ".curve", height: 860},
-		{name: "manual-overview", path: "/", height: 760},
+		{name: "manual-job", path: "/jobs/server", shows: ".curve", height: 718},
+		{name: "manual-overview", path: "/", height: 738},
 		{name: "manual-problem", path: "/jobs/scans", height: 480},
 		{name: "overview", path: "/?expand=server"},
 		{name: "nodes", path: "/machines"},
