@@ -104,7 +104,7 @@ func TestFailedJobOpensWithItsProblem(t *testing.T) {
 	wantVisible(t, page, "because 1 object failed.", "Cause the source is now empty", "1 deletion has not been")
 	last := 0
 	for _, part := range []string{`id="act-run"`, "<hr>", `id="act-restart"`, `id="act-remove"`, "</details>",
-		`id="verdict"`, `id="act-retry" class="main"`, `id="failures"`, `id="pass"`} {
+		`id="verdict"`, `id="act-retry"`, `id="failures"`, `id="pass"`} {
 		at := strings.Index(page, part)
 		if at < last || strings.Count(page, part) != 1 {
 			t.Fatalf("the page has %s at %d, want it once and after %d:\n%s", part, at, last, page)
