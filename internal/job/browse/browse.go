@@ -184,7 +184,11 @@ func (l *Location) entries(ctx context.Context, from string, visit func(*store.O
 	case l.work.List != nil:
 		return l.listed(ctx, visit)
 	}
-	pager := listing.NewPager(l.requests.Source(), store.ListOptions{From: from, Whole: true})
+	opts := store.ListOptions{From: from, Whole: true}
+	if from != "" { // Directories may soon skip again, so reading ahead would be wasted.
+		opts.First = skipAfter
+	}
+	pager := listing.NewPager(l.requests.Source(), opts)
 	defer pager.Close()
 	for {
 		o, err := pager.Peek(ctx)

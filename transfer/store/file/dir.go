@@ -209,21 +209,27 @@ func (d *disk) step(parent *os.Root, name, upTo string, missing missingFunc) (*o
 // descend opens the subdirectory name of parent without following a symbolic link. os.Root alone
 // would follow a link that stays inside the root, so that a write could modify a different key.
 func (d *disk) descend(parent *os.Root, name string) (*os.Root, error) {
+	child, _, err := d.descendInfo(parent, name)
+	return child, err
+}
+
+// descendInfo is like descend, and also describes the subdirectory.
+func (d *disk) descendInfo(parent *os.Root, name string) (*os.Root, fs.FileInfo, error) {
 	before, err := parent.Lstat(name)
 	switch {
 	case err != nil:
-		return nil, err
+		return nil, nil, err
 	case before.Mode()&fs.ModeSymlink != 0:
-		return nil, errLink
+		return nil, nil, errLink
 	case !before.IsDir():
-		return nil, errNotDir
+		return nil, nil, errNotDir
 	}
 	if reason := d.guard.Find(before); reason != nil {
-		return nil, reason
+		return nil, nil, reason
 	}
 	child, err := parent.OpenRoot(name)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	after, err := child.Lstat(".")
 	if err == nil && !os.SameFile(before, after) {
@@ -231,9 +237,9 @@ func (d *disk) descend(parent *os.Root, name string) (*os.Root, error) {
 	}
 	if err != nil {
 		_ = child.Close()
-		return nil, err
+		return nil, nil, err
 	}
-	return child, nil
+	return child, after, nil
 }
 
 // native returns the file system path of a key or prefix, for calls that follow links. The root

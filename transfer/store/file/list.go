@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -31,6 +32,7 @@ type lister struct {
 	observer store.ListObserver // may be nil
 	page     int
 	ended    atomic.Bool // Close was called
+	ahead    *prefetcher // nil if only the walk reads directories
 
 	mu    sync.Mutex
 	begun bool
@@ -40,12 +42,20 @@ type lister struct {
 	reads atomic.Int64
 }
 
-// frame is one directory on the path from the root to the current position.
+// frame is one directory on the path from the root to the current position, or one that was read
+// ahead.
 type frame struct {
+	parent *frame // nil for the root
 	prefix string // "" or ending in "/"
 	dir    folder // the open directory; its Root is nil while the frame is parked
 	info   fs.FileInfo
-	names  *sortedNames
+	total  int          // the number of entries, including those that the listing omits
+	sorted *sortedNames // the names that follow those in names; nil if there are none
+	names  []string     // the next names, in order; those of subdirectories end in "/"
+
+	subdirs []*subdir    // the subdirectories among names; guarded by prefetcher.mu
+	stats   []statResult // the results for all files among names if they were read ahead, or nil
+	readAt  time.Time    // when reading ahead ended
 	// moved is when this directory or an ancestor was moved into place. It is zero unless that
 	// happened at or after lister.since.
 	moved time.Time
@@ -58,7 +68,13 @@ func (d *disk) List(opts store.ListOptions) store.Lister {
 	if page <= 0 || page > pageSize {
 		page = pageSize
 	}
-	return &lister{d: d, from: opts.From, to: opts.To, page: page, since: opts.Since, observer: opts.Observer}
+	l := &lister{d: d, from: opts.From, to: opts.To, page: page, since: opts.Since, observer: opts.Observer}
+	// Other listings look for a few keys, or feed copies, which are slower than any walk. A recovery
+	// renames files, which must not happen ahead of the walk.
+	if (opts.Whole || opts.Page == 0) && opts.First == 0 && !d.recovers.Load() {
+		l.ahead = &prefetcher{l: l}
+	}
+	return l
 }
 
 // DirectoriesRead returns the number of directories that the listing has read so far.
@@ -99,6 +115,7 @@ func (l *lister) Close() error {
 }
 
 func (l *lister) release() {
+	l.ahead.close()
 	for _, f := range l.stack {
 		f.close()
 	}
@@ -107,10 +124,40 @@ func (l *lister) release() {
 
 func (f *frame) close() {
 	f.park()
-	if f.names != nil { // nil if reading the directory failed
-		f.names.close()
+	if f.sorted != nil {
+		f.sorted.close()
+		f.sorted = nil
 	}
 }
+
+// maxNames is the maximum length of frame.names.
+const maxNames = 1024
+
+// loadNames refills f.names once it is half empty, so that the next subdirectories are known before
+// the walk reaches them.
+func (l *lister) loadNames(f *frame) error {
+	known := len(f.names)
+	if f.sorted == nil || known > maxNames/2 {
+		return nil
+	}
+	f.names = slices.Grow(f.names, min(f.total, maxNames-known))
+	for f.sorted != nil && len(f.names) < maxNames {
+		name, ok, err := f.sorted.next()
+		if err != nil {
+			return err
+		}
+		if ok {
+			f.names = append(f.names, name)
+		} else {
+			f.sorted.close()
+			f.sorted = nil
+		}
+	}
+	l.ahead.add(f, f.names[known:])
+	return nil
+}
+
+func isDirName(name string) bool { return strings.HasSuffix(name, "/") }
 
 // park closes the directory handle. unpark reopens it.
 func (f *frame) park() {
@@ -133,23 +180,16 @@ func (l *lister) fill(ctx context.Context) (page []store.Object, err error) {
 			return page, err
 		}
 		top := l.stack[len(l.stack)-1]
-		name, ok, err := top.names.peek()
-		if err != nil {
-			return page, classify("list", top.prefix, err)
-		}
-		if ok {
-			ok, err = l.unpark(top)
-		}
+		ok, err := l.prepare(top)
 		if err != nil {
 			return page, classify("list", top.prefix, err)
 		}
 		if !ok {
-			top.close()
-			l.stack = l.stack[:len(l.stack)-1]
+			l.pop()
 			continue
 		}
-		if strings.HasSuffix(name, "/") {
-			top.names.take()
+		if name := top.names[0]; isDirName(name) {
+			top.names = top.names[1:]
 			var found []store.Object
 			found, err = l.enter(ctx, top, name)
 			page = append(page, found...)
@@ -168,6 +208,24 @@ func (l *lister) interrupted(ctx context.Context) error {
 		return classify("list", "", fs.ErrClosed)
 	}
 	return contextError(ctx, "list", "")
+}
+
+// prepare readies f for listing its next name. It returns false if there is none.
+func (l *lister) prepare(f *frame) (bool, error) {
+	if f.stats != nil && f.isStale() {
+		f.stats = nil
+	}
+	if len(f.names) == 0 && f.sorted == nil {
+		return false, nil
+	}
+	if f.stats != nil && !isDirName(f.names[0]) {
+		return true, nil
+	}
+	if exists, err := l.unpark(f); !exists {
+		return false, err
+	}
+	err := l.loadNames(f)
+	return len(f.names) > 0, err
 }
 
 // unpark reopens the directory if it was parked. It returns false if the directory no longer
@@ -197,11 +255,11 @@ func (l *lister) begin(ctx context.Context) ([]store.Object, error) {
 		return nil, l.d.rootError("list", err)
 	}
 	f := &frame{dir: folder{Root: root}}
-	if _, err := l.read(ctx, f); err != nil {
+	if err := l.read(ctx, f, math.MaxInt); err != nil {
 		return nil, classifyRoot("list", l.d.path, err)
 	}
 	f.moved = l.moved(f.info)
-	l.stack = append(l.stack, f)
+	l.push(f)
 	return nil, nil
 }
 
@@ -220,8 +278,12 @@ func (l *lister) listSingleFile(one *singleFile) ([]store.Object, error) {
 
 // enter descends into a directory, and returns its marker if one should be listed.
 func (l *lister) enter(ctx context.Context, parent *frame, name string) ([]store.Object, error) {
-	f := &frame{prefix: parent.prefix + name}
-	total, err := l.open(ctx, parent, f, name)
+	var err error
+	f := l.ahead.take(parent)
+	if f == nil {
+		f = &frame{parent: parent, prefix: parent.prefix + name}
+		err = l.open(ctx, parent.dir.Root, f, math.MaxInt)
+	}
 	switch {
 	case err == nil:
 	case errors.Is(err, errLink) && runtime.GOOS == "windows":
@@ -235,44 +297,48 @@ func (l *lister) enter(ctx context.Context, parent *frame, name string) ([]store
 		return l.unreadable(f.prefix, err)
 	}
 	var found []store.Object
-	if l.wants(f.prefix) && (l.d.role == store.RoleDestination || l.d.options.emptyDirs && total == 0) {
+	if l.wants(f.prefix) && (l.d.role == store.RoleDestination || l.d.options.emptyDirs && f.total == 0) {
 		found = append(found, directoryObject(f.prefix, f.info))
-	} else if total == 0 && l.observer != nil && l.wants(f.prefix) {
+	} else if f.total == 0 && l.observer != nil && l.wants(f.prefix) {
 		l.observer.OmitEmptyDir(f.prefix)
-	}
-	if f.moved = l.moved(f.info); f.moved.Before(parent.moved) {
-		f.moved = parent.moved
-	}
-	if l.mayBeRetargeted() {
-		if info, err := parent.dir.Lstat(strings.TrimSuffix(name, "/")); err != nil || isLink(info) {
-			f.moved = time.Now().UTC()
-		}
 	}
 	l.push(f)
 	return found, nil
 }
 
-func (l *lister) open(ctx context.Context, parent, f *frame, name string) (total int, err error) {
+// open opens and reads the directory of f. The argument parent is the handle of f.parent, and limit
+// is passed to read.
+func (l *lister) open(ctx context.Context, parent *os.Root, f *frame, limit int) (err error) {
 	if err := checkListed(f.prefix); err != nil {
-		return 0, err
+		return err
 	}
 	// This check catches a protected directory that was created after the guard's last snapshot.
 	if err := l.d.guard.Covers(filepath.Join(l.d.path, filepath.FromSlash(f.prefix))); err != nil {
-		return 0, err
+		return err
 	}
+	name := f.prefix[len(f.parent.prefix) : len(f.prefix)-1]
 	if l.d.options.links == linksFollow {
 		f.dir.Root, err = l.d.openLinked(f.prefix)
 	} else {
-		f.dir.Root, err = l.d.descend(parent.dir.Root, strings.TrimSuffix(name, "/"))
+		f.dir.Root, f.info, err = l.d.descendInfo(parent, name)
 	}
 	if err != nil {
-		return 0, err
+		return err
 	}
 	f.dir.owned = true
-	if total, err = l.read(ctx, f); err != nil {
+	if err := l.read(ctx, f, limit); err != nil {
 		f.close()
+		return err
 	}
-	return total, err
+	if f.moved = l.moved(f.info); f.moved.Before(f.parent.moved) {
+		f.moved = f.parent.moved
+	}
+	if l.mayBeRetargeted() {
+		if info, err := parent.Lstat(name); err != nil || isLink(info) {
+			f.moved = time.Now().UTC()
+		}
+	}
+	return nil
 }
 
 // skippedDir returns the listing entries for a directory that is not entered. A source lists it as
@@ -309,18 +375,32 @@ func (l *lister) push(f *frame) {
 	if i := len(l.stack) - 1 - openFrames; i > 0 {
 		l.stack[i].park()
 	}
+	l.ahead.moveTo(f)
 }
 
-// read reads and sorts a directory's names, omitting those outside the listing's bounds. total is
-// the number of entries, including omitted ones.
-func (l *lister) read(ctx context.Context, f *frame) (total int, err error) {
+// pop leaves the directory being listed.
+func (l *lister) pop() {
+	f := l.stack[len(l.stack)-1]
+	l.stack = l.stack[:len(l.stack)-1]
+	l.ahead.leave(f)
+	f.close()
+}
+
+// errTooLarge means that a directory has more entries than its reader accepts.
+var errTooLarge = errors.New("the directory has too many entries")
+
+// read reads and sorts a directory's names, omitting those outside the listing's bounds. It fails if
+// there are more than limit entries.
+func (l *lister) read(ctx context.Context, f *frame, limit int) (err error) {
 	l.reads.Add(1)
-	if f.info, err = f.dir.Lstat("."); err != nil {
-		return 0, err
+	if f.info == nil {
+		if f.info, err = f.dir.Lstat("."); err != nil {
+			return err
+		}
 	}
 	file, err := openNames(f.dir.Root)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer file.Close()
 	s := sorting.New(l.d.sortLimit)
@@ -328,30 +408,34 @@ func (l *lister) read(ctx context.Context, f *frame) (total int, err error) {
 	marks := l.d.guard.StateFiles()
 	for {
 		if err := l.interrupted(ctx); err != nil {
-			return total, err
+			return err
 		}
 		entries, err := file.ReadDir(1024)
 		for _, e := range entries {
 			if slices.Contains(marks, e.Name()) && l.d.guard.IsState(l.d.native(f.prefix)) {
-				return total, store.ErrOwnState
+				return store.ErrOwnState
 			}
 			if l.d.recoverListed(f.dir, e.Name()) {
-				return l.read(ctx, f) // The file's own name may or may not be among the rest.
+				f.info, f.total = nil, 0
+				return l.read(ctx, f, limit) // The file's own name may or may not be among the rest.
 			}
-			total++
+			f.total++
+			if f.total > limit {
+				return errTooLarge
+			}
 			if err := l.collect(f, e, s); err != nil {
-				return total, err
+				return err
 			}
 		}
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err != nil {
-			return total, err
+			return err
 		}
 	}
-	f.names, err = newNames(ctx, s)
-	return total, err
+	f.sorted, err = newNames(ctx, s)
+	return err
 }
 
 // collect adds an entry to the sorter if the listing may need it.
@@ -390,16 +474,13 @@ func (l *lister) descends(f *frame, name string) bool {
 		return false
 	}
 	target, err := os.Stat(l.d.native(f.prefix + name))
-	return err == nil && target.IsDir() && !l.within(f, target)
+	return err == nil && target.IsDir() && !f.within(target)
 }
 
 // within reports whether dir is f or one of its ancestors, comparing device and inode numbers.
-func (l *lister) within(f *frame, dir fs.FileInfo) bool {
-	if f.info != nil && os.SameFile(f.info, dir) {
-		return true
-	}
-	for _, above := range l.stack {
-		if os.SameFile(above.info, dir) {
+func (f *frame) within(dir fs.FileInfo) bool {
+	for ; f != nil; f = f.parent {
+		if os.SameFile(f.info, dir) {
 			return true
 		}
 	}
@@ -412,29 +493,33 @@ func (l *lister) wants(path string) bool { return l.needs(l.keyOf(path), false) 
 // appendFiles appends the objects for consecutive names to page, until the page is full or the next
 // name is a directory.
 func (l *lister) appendFiles(page []store.Object, f *frame) ([]store.Object, error) {
-	n := l.page - len(page)
-	run := make([]string, 0, min(n, 64))
-	for len(run) < n {
-		name, ok, err := f.names.peek()
-		if err != nil {
-			return page, classify("list", f.prefix, err)
-		}
-		if !ok || strings.HasSuffix(name, "/") {
-			break
-		}
-		f.names.take()
-		run = append(run, name)
+	n := 0
+	for n < min(l.page-len(page), len(f.names)) && !isDirName(f.names[n]) {
+		n++
 	}
-	l.found = slices.Grow(l.found[:0], len(run))[:len(run)]
-	found := l.found
-	l.describeAll(f, run, found)
-	page = slices.Grow(page, len(run))
+	run := f.names[:n]
+	f.names = f.names[n:]
+	var found []statResult
+	if f.stats != nil {
+		found, f.stats = f.stats[:n], f.stats[n:]
+	} else {
+		l.found = slices.Grow(l.found[:0], n)[:n]
+		found = l.found
+		l.describeAll(f, run, found)
+	}
+	if len(page)+n > max(cap(page), l.page/8) { // The page will probably be filled.
+		page = slices.Grow(page, l.page-len(page))
+	}
 	for i := range found {
-		if found[i].err != nil {
-			return page, found[i].err
+		r := &found[i]
+		if r.unreadable != nil {
+			*r = l.unreadableFile(f.prefix+run[i], r.unreadable)
 		}
-		if !found[i].gone {
-			page = append(page, found[i].object)
+		if r.err != nil {
+			return page, r.err
+		}
+		if !r.gone {
+			page = append(page, r.object)
 		}
 	}
 	return page, nil
@@ -442,9 +527,10 @@ func (l *lister) appendFiles(page []store.Object, f *frame) ([]store.Object, err
 
 // statResult is the result of calling stat on one directory entry.
 type statResult struct {
-	object store.Object
-	gone   bool
-	err    error
+	object     store.Object
+	gone       bool
+	unreadable error // the entry's error, which has yet to be passed to unreadableFile
+	err        error // an error that ends the listing
 }
 
 // A batch of at least statRun files is spread over statWorkers goroutines, because each stat takes
@@ -488,7 +574,7 @@ func (l *lister) describe(f *frame, name string) statResult {
 		return conflictEntry(f, listed)
 	}
 	if err := checkListed(key); err != nil {
-		return l.unreadableFile(key, err)
+		return statResult{unreadable: err}
 	}
 	var o store.Object
 	at, err := f.dir.Lstat(name) // the entry itself; info may describe a link's target
@@ -497,7 +583,7 @@ func (l *lister) describe(f *frame, name string) statResult {
 		o, info, err = l.d.describe(f.dir.Root, key, name, at)
 	}
 	switch {
-	case isAbsent(err) || errors.Is(err, errIsDir) && !l.within(f, info):
+	case isAbsent(err) || errors.Is(err, errIsDir) && !f.within(info):
 		return statResult{gone: true}
 	case errors.Is(err, errIsDir):
 		return statResult{object: skippedObject(key, info, "symlink loop")}
@@ -514,7 +600,7 @@ func (l *lister) describe(f *frame, name string) statResult {
 		}
 		return statResult{object: o}
 	}
-	return l.unreadableFile(key, err)
+	return statResult{unreadable: err}
 }
 
 // unreadableFile is the equivalent of unreadable for an entry that is not a directory.

@@ -182,12 +182,7 @@ func splitKey(key string) (prefix, name string) {
 }
 
 // sortedNames iterates over the sorted names of one directory, in which subdirectories end in "/".
-// It caches the next name, which is peeked at repeatedly.
-type sortedNames struct {
-	sorted *sorting.Sorted
-	next   string
-	known  bool // next is valid
-}
+type sortedNames struct{ sorted *sorting.Sorted }
 
 func newNames(ctx context.Context, s *sorting.Sorter) (*sortedNames, error) {
 	sorted, err := s.Sorted(ctx)
@@ -197,21 +192,17 @@ func newNames(ctx context.Context, s *sorting.Sorter) (*sortedNames, error) {
 	return &sortedNames{sorted: sorted}, nil
 }
 
-// peek returns the next name; ok is false at the end.
-func (n *sortedNames) peek() (name string, ok bool, err error) {
-	if !n.known {
-		var onDisk []byte // set if the name was sorted by its decoded form
-		n.next, onDisk, n.known, err = n.sorted.Peek()
-		if len(onDisk) > 0 {
-			n.next = string(onDisk)
-		}
+// next returns the next name; ok is false at the end.
+func (n *sortedNames) next() (name string, ok bool, err error) {
+	name, onDisk, ok, err := n.sorted.Peek()
+	if !ok || err != nil {
+		return "", false, err
 	}
-	return n.next, n.known, err
-}
-
-func (n *sortedNames) take() {
-	n.known = false
+	if len(onDisk) > 0 { // the name was sorted by its decoded form
+		name = string(onDisk)
+	}
 	n.sorted.Take()
+	return name, true, nil
 }
 
 func (n *sortedNames) close() { n.sorted.Close() }

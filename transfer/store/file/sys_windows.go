@@ -150,3 +150,6 @@ func (t *tempFile) setTime(mtime time.Time) error {
 	written := windows.NsecToFiletime(mtime.UnixNano())
 	return windows.SetFileTime(windows.Handle(t.f.Fd()), nil, nil, &written)
 }
+
+// maxDescriptors is the number of handles that the store may assume. Windows allows millions.
+const maxDescriptors = 16 << 10

@@ -1,0 +1,138 @@
+//go:build linux || darwin
+
+package file
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/bucketbrigade/brigade/test/seeds"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// A listing with First does not read ahead.
+func TestReadingAheadListsTheSame(t *testing.T) {
+	seed := seeds.For(t)
+	t.Logf("seed %d", seed)
+	rng, dir := rand.New(rand.NewPCG(seed, 0)), t.TempDir()
+	paths := []string{strings.Repeat("deep/", openFrames+5) + "f", "deep/z/f", "closed/f", "unsearchable/f"}
+	for range 300 {
+		path := ""
+		for range rng.IntN(5) {
+			path += []string{"a/", "a-b/", "b/", "c/"}[rng.IntN(4)]
+		}
+		paths = append(paths, path+[]string{"a.", "b0", "f", "empty/"}[rng.IntN(4)])
+	}
+	for i := range maxNames + 10 {
+		paths = append(paths, fmt.Sprint("large/", i))
+		if i%50 == 0 {
+			paths = append(paths, fmt.Sprint("large/", i, "d/f"))
+		}
+		if i <= maxAheadFiles {
+			paths = append(paths, fmt.Sprint("medium/", i))
+		}
+	}
+	write(t, dir, paths...)
+	must(t, os.Symlink("..", filepath.Join(dir, "medium", "loop")))
+	for name, mode := range map[string]os.FileMode{"closed": 0, "unsearchable": 0o400} { // no obstacle for root
+		must(t, os.Chmod(filepath.Join(dir, name), mode))
+		t.Cleanup(func() { os.Chmod(filepath.Join(dir, name), 0o700) })
+	}
+	sameError := cmp.Comparer(func(a, b error) bool { return fmt.Sprint(a) == fmt.Sprint(b) })
+	for i, options := range [][]string{nil, {"empty_dirs=true"}, {"links=follow"}, nil} {
+		role := store.RoleSource
+		if i == 3 {
+			role = store.RoleDestination
+		}
+		s := open(t, dir, role, options...)
+		for _, opts := range []store.ListOptions{{}, {Page: 7, From: "a/b/", To: "large/5"}} {
+			opts.First = 1
+			want, _ := listAll(t, s, opts)
+			opts.First, opts.Whole = 0, true
+			got, _ := listAll(t, s, opts)
+			if diff := cmp.Diff(want, got, sameError); diff != "" {
+				t.Errorf("List(%+v) of a %s with %q differs when it reads ahead (-want +got):\n%s", opts, role, options, diff)
+			}
+		}
+	}
+}
+
+// startAhead lists the first key, and waits until reading ahead has stopped. It must be called in a
+// bubble.
+func startAhead(t *testing.T, dir string) *lister {
+	l := open(t, dir, store.RoleSource).List(store.ListOptions{Whole: true, Page: 1}).(*lister)
+	t.Cleanup(func() { l.Close() })
+	_, err := l.Next(t.Context())
+	must(t, err)
+	synctest.Wait()
+	return l
+}
+
+func TestReadingAheadIsBoundedAndReleased(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		const most = windowWeight/dirWeight + 64
+		write(t, dir, "a")
+		for i := range most {
+			write(t, dir, fmt.Sprint("d", i, "/sub/"))
+		}
+		l := startAhead(t, dir)
+		if n := l.DirectoriesRead(); n < 3 || n > 3*most/2 {
+			t.Errorf("%d of %d directories were read for the first key, want from 3 to %d", n, 2*most, 3*most/2)
+		}
+		root := l.stack[0]
+		first := root.subdirs[0].frame
+		must(t, l.Close())
+		if a := l.ahead; a.dirs != 0 || a.weight != 0 || a.workers != 0 || first.dir.Root != nil {
+			t.Errorf("Close left %d directories of weight %d, %d workers and the handle %v; want none", a.dirs, a.weight, a.workers, first.dir.Root)
+		}
+	})
+}
+
+func TestOldResultsAreReadAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		write(t, dir, "a/1", "a/2", "a/3", "b/gone", "c/sub/gone")
+		l := startAhead(t, dir)
+		for _, path := range []string{"a/2", "b/gone", "c/sub/gone"} {
+			must(t, os.Remove(filepath.Join(dir, path)))
+		}
+		write(t, dir, "b/new", "c/sub/new")
+		time.Sleep(maxAheadAge + time.Second)
+		rest, err := drain(t.Context(), l)
+		if want := []string{"a/3", "b/new", "c/sub/new"}; err != nil || !slices.Equal(keysOf(rest), want) {
+			t.Errorf("the rest of the listing = %q, %v; want %q", keysOf(rest), err, want)
+		}
+	})
+}
+
+// The walk reports a directory that could not be read ahead as it finds it.
+func TestFailedReadAheadDoesNotLookEmpty(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		write(t, dir, "a", "b/f")
+		l := open(t, dir, store.RoleSource).List(store.ListOptions{Whole: true}).(*lister)
+		defer l.Close()
+		_, err := l.begin(t.Context())
+		must(t, err)
+		l.begun = true
+		root, moved := l.stack[0], filepath.Join(t.TempDir(), "b")
+		must(t, os.Rename(filepath.Join(dir, "b"), moved))
+		must(t, l.loadNames(root))
+		synctest.Wait()
+		must(t, os.Rename(moved, filepath.Join(dir, "b")))
+		got, err := drain(t.Context(), l)
+		if want := []string{"a", "b/f"}; err != nil || !slices.Equal(keysOf(got), want) {
+			t.Errorf("listing = %q, %v; want %q", keysOf(got), err, want)
+		}
+	})
+}
