@@ -241,6 +241,57 @@ func (t *taskRun) containsSource(ctx context.Context, prefix string) (bool, erro
 	})
 }
 
+// probeAfter is the number of deletions below a prefix after which one probe is cheaper than looking
+// for each further object at the source. The deletions also show that the probe can be removed again.
+const probeAfter = 32
+
+// prefixChecks tracks which destination prefixes are worth a probe. The zero value is ready to use.
+type prefixChecks struct {
+	mu       sync.Mutex
+	byPrefix map[string]prefixCheck
+}
+
+type prefixCheck struct {
+	deleted int  // the number of objects that the task has deleted below the prefix
+	probed  bool // a probe has been started
+	apart   bool // the probe has shown that the prefix is not the source
+}
+
+// countDeleted counts a deleted key for each of its prefixes.
+func (p *prefixChecks) countDeleted(key string) {
+	for dir := parent(key); dir != ""; dir = parent(dir[:len(dir)-1]) {
+		p.update(dir, func(c *prefixCheck) { c.deleted++ })
+	}
+}
+
+func (p *prefixChecks) update(prefix string, change func(*prefixCheck)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.byPrefix == nil || len(p.byPrefix) >= maxOverlaps {
+		p.byPrefix = map[string]prefixCheck{}
+	}
+	c := p.byPrefix[prefix]
+	change(&c)
+	p.byPrefix[prefix] = c
+}
+
+// knownApart reports whether containsSource is known to be false for a prefix. It tries that once if
+// the task has deleted many objects below the prefix.
+func (t *taskRun) knownApart(ctx context.Context, prefix string) (apart bool) {
+	due := false
+	t.prefixes.update(prefix, func(c *prefixCheck) {
+		apart, due = c.apart, c.deleted >= probeAfter && !c.probed
+		c.probed = c.probed || due
+	})
+	if !due {
+		return apart
+	}
+	found, err := t.containsSource(ctx, prefix)
+	apart = !found && err == nil
+	t.prefixes.update(prefix, func(c *prefixCheck) { c.apart = apart })
+	return apart
+}
+
 // check returns the result of probe for a prefix. It calls probe once per pass, unless that fails.
 func (o *overlaps) check(ctx context.Context, pass uint64, prefix string, probe func() (bool, error)) (bool, error) {
 	for {

@@ -51,6 +51,7 @@ func (t *taskRun) deleteList(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	t.deletes = t.newDeleteBatcher()
 	taken := 0
 	return t.newPipeline(true, t.newListSplitter(lines)).run(ctx, func(ctx context.Context) (item, bool, error) {
 		if taken%sourceCheckEvery == 0 && t.task.Spares == "" {
@@ -138,9 +139,18 @@ func (t *taskRun) checkSourceNotEmpty(ctx context.Context) error {
 // argument cause says why the object was selected.
 func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause string) (*keyResult, error) {
 	asked := w.task.Takeover // the task's previous owner may have deleted it
+	prunes := true
 	saved, gone, why, err := w.toTrash(ctx, listed)
 	if !gone && why == "" && err == nil {
+		batch := w.deletes.accepts(listed)
 		err = w.requests.Retry(ctx, func() error {
+			if batch {
+				k := w.tryBatch(ctx, listed)
+				batch, asked, prunes = false, asked || k.sent, k.prunes || !k.deleted
+				if k.deleted || store.Retryable(k.err) {
+					return k.err
+				}
+			}
 			now, reason, err := w.checkRemovable(ctx, listed)
 			if gone, why = now == nil, reason; gone || why != "" || err != nil {
 				return err
@@ -152,7 +162,10 @@ func (w *keyWorker) remove(ctx context.Context, listed *store.Object, cause stri
 			return w.deleteOnce(ctx, listed)
 		})
 	}
-	if asked && why == "" && err == nil {
+	if w.deletes != nil && asked && !gone && why == "" && err == nil {
+		w.prefixes.countDeleted(listed.Key)
+	}
+	if prunes && asked && why == "" && err == nil {
 		cause, err = w.pruneAfter(ctx, listed.Key, cause)
 	}
 	if ctx.Err() != nil {
@@ -235,35 +248,44 @@ func (t *taskRun) recheckExtra(ctx context.Context, listed *store.Object, mayPro
 	if now == nil || why != "" || err != nil {
 		return now, why, err
 	}
-	if why, err := t.destinationKeepReason(ctx, listed.Key); why != "" || err != nil {
+	if why, err := t.outsideKeepReason(ctx, now, mayProbe); why != "" || err != nil {
 		return now, why, err
+	}
+	return t.statUnchanged(ctx, listed)
+}
+
+// outsideKeepReason returns a reason to keep the destination object o that the object itself does
+// not show, such as its presence at the source. It returns "" if there is none.
+func (t *taskRun) outsideKeepReason(ctx context.Context, o *store.Object, mayProbe bool) (why string, err error) {
+	if why, err := t.destinationKeepReason(ctx, o.Key); why != "" || err != nil {
+		return why, err
 	}
 	if mayProbe {
-		own, err := t.belongsToSource(ctx, now)
+		own, err := t.belongsToSource(ctx, o)
 		if err != nil {
-			return now, "", err
+			return "", err
 		}
 		if own {
-			return now, "it belongs to the source, which is located inside the destination", nil
+			return "it belongs to the source, which is located inside the destination", nil
 		}
 	}
-	if why, err := t.hiddenAtSource(ctx, listed.Key); why != "" || err != nil {
-		return now, why, err
+	if why, err := t.hiddenAtSource(ctx, o.Key); why != "" || err != nil {
+		return why, err
 	}
-	if why, err := t.otherKeyReason(ctx, listed.Key); why != "" || err != nil {
-		return now, why, err
+	if why, err := t.otherKeyReason(ctx, o.Key); why != "" || err != nil {
+		return why, err
 	}
-	at, err := statOnce(ctx, t.requests.Source(), listed.Key)
+	at, err := statOnce(ctx, t.requests.Source(), o.Key)
 	if at != nil {
 		why, err = t.sourceKeepReason(ctx, at, mayProbe)
 	}
 	if why != "" || err != nil {
-		return now, why, err
+		return why, err
 	}
-	if unmounted, err := t.maybeUnmounted(ctx, now); unmounted || err != nil {
-		return now, record.CodeKeptUnmounted.Text(), err
+	if unmounted, err := t.maybeUnmounted(ctx, o); unmounted || err != nil {
+		return record.CodeKeptUnmounted.Text(), err
 	}
-	return t.statUnchanged(ctx, listed)
+	return "", nil
 }
 
 // maybeUnmounted reports whether the object's directory at the source is empty and was last
@@ -300,8 +322,13 @@ func (t *taskRun) statUnchanged(ctx context.Context, listed *store.Object) (now 
 	if now == nil || now.Deleted || err != nil {
 		return nil, "", err
 	}
+	return now, t.changeReason(now, listed), nil
+}
+
+// changeReason returns the reason to keep a listed object whose current state is now, or "".
+func (t *taskRun) changeReason(now, listed *store.Object) (why string) {
 	if t.task.Spares != "" {
-		return now, t.task.Spares, nil
+		return t.task.Spares
 	}
 	if now.Size != listed.Size || now.ETag != listed.ETag || !t.job.hasListedTime(now, listed) {
 		why = record.CodeKeptChanged.Text()
@@ -309,7 +336,7 @@ func (t *taskRun) statUnchanged(ctx context.Context, listed *store.Object) (now 
 		// Deleting or replacing another name of the file has changed its ctime since the listing.
 		now.Written = listed.Written
 	}
-	return now, cmp.Or(t.keepReason(now), t.job.keepReasonByRecordedTime(now), why), nil
+	return cmp.Or(t.keepReason(now), t.job.keepReasonByRecordedTime(now), why)
 }
 
 // hasListedTime reports whether a destination object still has the time in its listing entry.
@@ -344,7 +371,7 @@ func (t *taskRun) belongsToSource(ctx context.Context, o *store.Object) (bool, e
 		source = t.currentSource() // a view of an earlier time hides the newer source objects
 	}
 	for i := range len(o.Key) - 1 {
-		if o.Key[i] != '/' {
+		if o.Key[i] != '/' || t.knownApart(ctx, o.Key[:i+1]) {
 			continue
 		}
 		at, err := statOnce(ctx, source, o.Key[i+1:])

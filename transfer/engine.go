@@ -344,6 +344,9 @@ type taskState struct {
 	objects objectHandler   // the part of handler that is for the keys that exist at the source
 	traits  handler.Traits  // the traits of handler
 	live    liveCounts
+
+	deletes  *deleteBatcher // nil unless the task deletes objects in batches
+	prefixes prefixChecks
 }
 
 func newTaskRun(env *taskEnv) *taskRun {

@@ -15,6 +15,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -233,8 +234,8 @@ func (p *Proxy) news() {
 
 // ServeHTTP forwards a request and applies the fault of the first matching rule.
 func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	q := s3op.Parse(r)
-	rule := p.note(r.Method, q)
+	all := s3op.Expand(r)
+	q, rule := all[0], p.note(r.Method, all)
 	p.countInFlight(1)
 	defer p.countInFlight(-1)
 	r.Body = &countingBody{ReadCloser: r.Body, proxy: p}
@@ -245,18 +246,21 @@ func (p *Proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.apply(w, r, q, &rule.Fault)
 }
 
-// note counts a request and returns the first matching rule, or nil.
-func (p *Proxy) note(method string, q s3op.Request) *Rule {
+// note counts a request and returns the first matching rule, or nil. Each key of a DeleteObjects
+// request also counts and matches as a DeleteObject request.
+func (p *Proxy) note(method string, all []s3op.Request) *Rule {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.seen[q.Op]++
 	if method != http.MethodGet && method != http.MethodHead {
 		p.writes++
 	}
-	p.keys[opKey{q.Op, q.Key}]++
+	for _, q := range all {
+		p.seen[q.Op]++
+		p.keys[opKey{q.Op, q.Key}]++
+	}
 	p.news()
 	for _, r := range p.rules {
-		if r.take(q) {
+		if slices.ContainsFunc(all, r.take) {
 			return r
 		}
 	}

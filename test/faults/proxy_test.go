@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
 	"github.com/google/go-cmp/cmp"
 
@@ -251,5 +252,19 @@ func TestCleanupReleasesHeldRequests(t *testing.T) {
 	})
 	if !t.Failed() && <-ended == nil {
 		t.Error("the held upload got a response, want an error")
+	}
+}
+
+func TestBatchDeletionCountsAndMatchesByKey(t *testing.T) {
+	c, p, _ := start(t)
+	p.Add(faults.Rule{Ops: []s3op.Operation{s3op.DeleteObject}, Key: "b", Fault: faults.Fault{Status: 403, Code: "Injected"}})
+	batch := &types.Delete{Objects: []types.ObjectIdentifier{{Key: new("a")}, {Key: new("b")}}}
+	_, err := c.DeleteObjects(t.Context(), &s3.DeleteObjectsInput{Bucket: new("b"), Delete: batch})
+	if e, ok := errors.AsType[smithy.APIError](err); !ok || e.ErrorCode() != "Injected" {
+		t.Errorf("DeleteObjects() = %v, want the injected error", err)
+	}
+	want := map[s3op.Operation]int{s3op.DeleteObjects: 1, s3op.DeleteObject: 2}
+	if got := p.Counts(); !cmp.Equal(got, want) || p.KeyCount(s3op.DeleteObject, "a") != 1 {
+		t.Errorf("Counts() = %v, want %v with one deletion of a", got, want)
 	}
 }

@@ -3,6 +3,9 @@
 package s3op
 
 import (
+	"bytes"
+	"encoding/xml"
+	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -28,6 +31,7 @@ const (
 	ListMultipartUploads
 	CompleteMultipartUpload
 	AbortMultipartUpload
+	DeleteObjects
 	// Count is the number of operations.
 	Count
 )
@@ -37,7 +41,7 @@ func (o Operation) String() string {
 	return [Count]string{
 		"Other", "PutObject", "GetObject", "HeadObject", "DeleteObject", "CopyObject", "ListObjects", "HeadBucket",
 		"CreateMultipartUpload", "UploadPart", "UploadPartCopy", "ListParts", "ListMultipartUploads",
-		"CompleteMultipartUpload", "AbortMultipartUpload",
+		"CompleteMultipartUpload", "AbortMultipartUpload", "DeleteObjects",
 	}[o]
 }
 
@@ -65,10 +69,31 @@ func Parse(r *http.Request) Request {
 	return q
 }
 
+// Expand returns the result of Parse, followed by one DeleteObject request for each key that a
+// DeleteObjects request names. Code that watches deletions thus sees all of them. The body of r can
+// still be read afterwards.
+func Expand(r *http.Request) []Request {
+	all := []Request{Parse(r)}
+	if all[0].Op != DeleteObjects {
+		return all
+	}
+	// A server rejects a body that is incomplete or malformed, so it deletes nothing.
+	body, _ := io.ReadAll(r.Body)
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	var doc struct{ Object []struct{ Key string } }
+	_ = xml.Unmarshal(body, &doc)
+	for _, o := range doc.Object {
+		all = append(all, Request{Op: DeleteObject, Bucket: all[0].Bucket, Key: o.Key})
+	}
+	return all
+}
+
 func ofBucket(method string, q url.Values) Operation {
 	switch {
 	case method == http.MethodHead:
 		return HeadBucket
+	case method == http.MethodPost && q.Has("delete"):
+		return DeleteObjects
 	case method != http.MethodGet:
 		return Other
 	case q.Has("uploads"):

@@ -26,6 +26,7 @@ func TestParse(t *testing.T) {
 		{"GET", "/b/k?uploadId=u", "", s3op.ListParts, "b", "k"},
 		{"GET", "/b/k?tagging", "", s3op.Other, "b", "k"},
 		{"HEAD", "/b/k", "", s3op.HeadObject, "b", "k"},
+		{"POST", "/b?delete=", "", s3op.DeleteObjects, "b", ""},
 		{"DELETE", "/b/k", "", s3op.DeleteObject, "b", "k"},
 		{"DELETE", "/b/k?uploadId=u", "", s3op.AbortMultipartUpload, "b", "k"},
 		{"POST", "/b/k?uploads", "", s3op.CreateMultipartUpload, "b", "k"},

@@ -3,6 +3,7 @@ package listing
 import (
 	"context"
 	"errors"
+	"io"
 
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -42,6 +43,20 @@ func FindDenied(ctx context.Context, s request.Store, key string, denied error, 
 		return store.Object{}, &store.Error{Op: "list", Key: key, Class: store.NotFound, Err: errNotListed}
 	}
 	return *o, nil
+}
+
+// PageAt returns the first page of PagerAt, which may be empty. It does not retry.
+func PageAt(ctx context.Context, s request.Store, key string, n int) ([]store.Object, error) {
+	p := PagerAt(s, key, n)
+	defer p.Close()
+	page, err := p.next(ctx)
+	if errors.Is(err, io.EOF) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	return p.trim(page)
 }
 
 // PagerAt returns a pager whose listing starts at or just before key. Its pages have up to n keys.

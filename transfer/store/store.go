@@ -57,6 +57,17 @@ type ConditionalDeleter interface {
 	DeleteIf(ctx context.Context, key, etag string) error
 }
 
+// BatchDeleter is a Destination that can delete several objects in one request.
+type BatchDeleter interface {
+	// CanBatchDelete reports whether a listing followed by DeleteBatch is as safe for key as a Stat
+	// followed by DeleteIf. That requires listings that never lag behind writes, and a server that
+	// checks the conditions in a batch if it checks that of a single deletion. It sends no requests.
+	CanBatchDelete(key string) bool
+	// DeleteBatch removes up to 1,000 objects, each on the condition of its ETag if the server checks
+	// that. It returns the result for each object, or an error after which any of them may be gone.
+	DeleteBatch(ctx context.Context, objects []*Object) ([]error, error)
+}
+
 // Flusher is a Destination whose Put returns before the object's directory entry is durable.
 type Flusher interface {
 	// Flush makes all completed writes to keys durable. A file system does this by syncing their

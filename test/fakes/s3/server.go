@@ -78,6 +78,9 @@ type Habits struct {
 	// parts' MD5s. The S3 endpoints of Aliyun, Tencent, Qiniu and a dozen others do this
 	// (https://github.com/rclone/rclone/tree/v1.75.1/backend/s3/provider, use_multipart_etag).
 	OtherETags bool
+	// MinIO sends that name in the Server header, and ignores the ETags in a DeleteObjects request, as
+	// RELEASE.2025-01-20T14-49-07Z does.
+	MinIO bool
 }
 
 // Server serves a single bucket under any name. It is safe for concurrent use.
@@ -140,6 +143,9 @@ type call struct {
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Amz-Request-Id", fmt.Sprintf("%016X", s.NextID()))
 	w.Header().Set("Date", time.Now().UTC().Format(http.TimeFormat))
+	if s.habits.MinIO {
+		w.Header().Set("Server", "MinIO")
+	}
 	if s.Answered(w, r) {
 		return
 	}
@@ -217,6 +223,8 @@ func (c *call) serve() *fault {
 		return c.listUploads()
 	case c.key == "" && method == http.MethodGet:
 		return c.listObjects()
+	case c.key == "" && method == http.MethodPost && c.q.Has("delete"):
+		return c.deleteMany()
 	case c.key == "":
 		return nil
 	case method == http.MethodGet && c.q.Has("uploadId"):
@@ -261,6 +269,33 @@ func (c *call) delete() *fault {
 	}
 	c.s.Delete(c.key)
 	c.w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+// deleteMany deletes up to 1,000 objects, each subject to its ETag
+// (https://docs.aws.amazon.com/AmazonS3/latest/API/API_DeleteObjects.html).
+func (c *call) deleteMany() *fault {
+	var doc struct{ Object []struct{ Key, ETag string } }
+	body, complete := fakehttp.Body(c.r)
+	if !complete || xml.Unmarshal(body, &doc) != nil || len(doc.Object) == 0 || len(doc.Object) > 1000 {
+		return &fault{400, "MalformedXML", "The XML you provided was not well-formed or did not validate against our published schema"}
+	}
+	type failure struct{ Key, Code string }
+	var result struct {
+		XMLName xml.Name `xml:"DeleteResult"`
+		Deleted []fakehttp.XMLKey
+		Error   []failure
+	}
+	for _, named := range doc.Object {
+		o := c.s.Get(named.Key)
+		if o != nil && named.ETag != "" && !c.s.habits.MinIO && strings.Trim(named.ETag, `"`) != o.ETag {
+			result.Error = append(result.Error, failure{named.Key, "PreconditionFailed"})
+			continue
+		}
+		c.s.Delete(named.Key)
+		result.Deleted = append(result.Deleted, fakehttp.XMLKey{Key: named.Key})
+	}
+	c.write(result)
 	return nil
 }
 

@@ -35,9 +35,11 @@ func newOSS() *bucket {
 	}
 }
 
-// habits maps the store names used in pairs to the quirks of the S3 fake.
+// habits maps the store names used in pairs to the quirks of the S3 fake. Brigade deletes in batches
+// on the servers that call themselves MinIO.
 var habits = map[string]s3.Habits{
-	"s3": {}, "s3 encrypted": {Encrypted: true}, "s3 without conditions": {NoConditions: true}, "s3 without checksums": {NoSumsTaken: true, NoSumsTold: true},
+	"s3": {}, "s3 encrypted": {Encrypted: true, MinIO: true}, "s3 without conditions": {NoConditions: true},
+	"s3 without checksums": {NoSumsTaken: true, NoSumsTold: true, MinIO: true},
 }
 
 func newS3(kind string) *bucket {

@@ -2,6 +2,7 @@ package play
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -83,6 +84,9 @@ func (t *tap) serve(w http.ResponseWriter, r *http.Request, body []byte) (lost b
 		f = &tapFault{}
 	}
 	deletes := t.atSource && q.Op == s3op.DeleteObject
+	if t.atSource && q.Op == s3op.DeleteObjects {
+		t.note(errors.New("a batch of deletions at the source, which this tap cannot check"))
+	}
 	if deletes && t.IgnoresIfMatch {
 		r.Header.Del("If-Match")
 	}

@@ -1,0 +1,271 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/servers"
+	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/record"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// memBatchStore deletes in batches and ignores their conditions. The op of a whole request is
+// "batch", and that of each of its objects is "batched".
+type memBatchStore struct{ *memStore }
+
+func (memBatchStore) CanBatchDelete(key string) bool { return !strings.Contains(key, "\x01") }
+
+func (s memBatchStore) DeleteBatch(ctx context.Context, objects []*store.Object) ([]error, error) {
+	f, err := s.enter(ctx, "batch", "")
+	if err != nil {
+		return nil, err
+	}
+	errs := make([]error, len(objects))
+	for i, o := range objects {
+		if _, errs[i] = s.enter(ctx, "batched", o.Key); errs[i] == nil {
+			s.remove(o.Key)
+		}
+	}
+	return errs, f.leave()
+}
+
+// newBatchBench must be called in a bubble. Each request takes 10 ms, so that the keys in flight meet.
+func newBatchBench(t *testing.T, extra ...string) *deleteBench {
+	d := newDeleteBench(t, newMemStore(), memBatchStore{newMemStore()}, extra...)
+	d.dst.page = 1000
+	d.dst.line = func(_ context.Context, op, _ string) error {
+		if op != "batched" {
+			time.Sleep(10 * time.Millisecond)
+		}
+		return nil
+	}
+	d.src.line = d.dst.line
+	return d
+}
+
+func numberedKeys(prefix string, n int) (keys []string) {
+	for i := range n {
+		keys = append(keys, fmt.Sprintf("%s%04d", prefix, i))
+	}
+	return keys
+}
+
+func TestBatchesNeedAboutOneRequestPerObject(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const n = 600
+		d := newBatchBench(t, append(numberedKeys("old/sub/", n), "old/sub/", "x\x01")...)
+		d.dst.set("old/sub/", nil, func(o *store.Object) { o.Kind, o.ModTime = store.KindDir, d.old })
+		d.job.Deletes.PruneDirs = true
+		d.apply(d.planned())
+		d.stand("a/1", "z")
+		batched, atSource := d.dst.count("batched"), d.src.count("stat")
+		atDestination := d.dst.count("stat") + d.dst.count("list") + d.dst.count("batch") + d.dst.count("delete")
+		if d.totals.Deleted != n+1 || batched != n || atSource > n*3/2 || atDestination > n {
+			t.Errorf("%d objects deleted, %d in batches, with %d requests to the source and %d to the destination; "+
+				"want %d, %d, at most %d and at most %d", d.totals.Deleted, batched, atSource, atDestination, n+1, n, n*3/2, n)
+		}
+	})
+}
+
+func TestBatchSparesAndRecordsEachObject(t *testing.T) {
+	const key = "k0007"
+	rewrite := func(d *deleteBench) { d.putAt(d.dst, key, d.job.PassStart.Add(time.Minute)) }
+	always := func(op, key string, class store.Class) memFault {
+		return memFault{op: op, key: key, times: -1, err: memErr(op, key, class, "refused")}
+	}
+	for name, c := range map[string]struct {
+		change  func(*deleteBench)
+		outcome record.Outcome
+		reason  string
+		stays   bool
+	}{
+		"back at the source": {func(d *deleteBench) { d.put(d.src, key) }, record.Kept, "it exists at the source", true},
+		"other content": {func(d *deleteBench) { d.dst.set(key, []byte("new"), func(o *store.Object) { o.ModTime = d.old }) },
+			record.Kept, "changed after it was listed", true},
+		"same content, written again": {rewrite, record.Kept, "written during this pass", true},
+		"written while the source responds": {func(d *deleteBench) {
+			d.src.fail(memFault{op: "stat", key: key, do: func() { rewrite(d) }})
+		}, record.Kept, "written during this pass", true},
+		"back at the source during a slow listing": {func(d *deleteBench) {
+			var asked atomic.Bool
+			var once sync.Once
+			d.src.fail(memFault{op: "stat", key: key, do: func() { asked.Store(true) }})
+			d.dst.line = func(_ context.Context, op, _ string) error {
+				if op == "list" {
+					time.Sleep(2 * maxCheckAge)
+				}
+				if op == "list" && asked.Load() {
+					once.Do(func() { d.put(d.src, key) })
+				}
+				return nil
+			}
+		}, record.Kept, "it exists at the source", true},
+		"excluded now": {func(d *deleteBench) { d.job.Filter = &filter.Filter{Exclude: []string{key}} },
+			record.Kept, "excluded by", true},
+		"deleted by another client": {func(d *deleteBench) { d.dst.remove(key) }, record.Kept, "by another client", false},
+		"the source refuses":        {func(d *deleteBench) { d.src.fail(always("stat", key, store.Auth)) }, record.Kept, "refused", true},
+		"one object is refused": {func(d *deleteBench) {
+			d.dst.fail(always("batched", key, store.Auth))
+			d.dst.fail(always("delete", key, store.Auth))
+		}, record.Kept, "refused", true},
+		"one object fails":    {func(d *deleteBench) { d.dst.fail(always("batched", key, store.Transient)) }, record.Deleted, "", false},
+		"batches are refused": {func(d *deleteBench) { d.dst.fail(always("batch", "", store.Permanent)) }, record.Deleted, "", false},
+		"listing is denied":   {func(d *deleteBench) { d.dst.fail(always("list", "", store.Auth)) }, record.Deleted, "", false},
+		"responses are lost": {func(d *deleteBench) {
+			d.dst.fail(memFault{op: "batch", times: -1, late: true, err: memErr("delete", "", store.Transient, "reset")})
+		}, record.Deleted, "", false},
+		"with a trash": {func(d *deleteBench) { d.job.Deletes.Trash = "trash/" }, record.Deleted, "trash/", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				keys := numberedKeys("k", 12)
+				d := newBatchBench(t, keys...)
+				task := d.planned()
+				c.change(d)
+				d.apply(task)
+				d.said(key, c.outcome, c.reason)
+				for _, other := range keys {
+					if stays, want := d.dst.data(other) != nil, other == key && c.stays; stays != want {
+						t.Errorf("%q exists: %v, want %v", other, stays, want)
+					}
+					if other != key {
+						d.said(other, record.Deleted, "")
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestLostBatchResponseHidesNoNewObject(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newBatchBench(t, "b")
+		task := d.planned()
+		d.dst.fail(memFault{op: "batch", late: true, err: memErr("delete", "", store.Transient, "reset")})
+		d.n.Sleep = func(context.Context, time.Duration) error {
+			d.putAt(d.dst, "b", d.job.PassStart.Add(time.Minute))
+			return nil
+		}
+		d.apply(task)
+		d.stand("a/1", "b", "z")
+	})
+}
+
+func TestBatchChecksTheLeaseAfterItsListing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newBatchBench(t, "b", "c")
+		task := d.planned()
+		d.dst.fail(memFault{op: "list", do: func() {
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			d.fence = ErrFenced
+		}})
+		if _, err := d.one(task); !errors.Is(err, ErrFenced) {
+			t.Errorf("one() error = %v, want ErrFenced", err)
+		}
+		d.stand("a/1", "b", "c", "z")
+	})
+}
+
+func TestRefusedBatchesBecomeRare(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const n = 400
+		d := newBatchBench(t, numberedKeys("k", n)...)
+		task := d.planned()
+		d.dst.fail(memFault{op: "batch", times: -1, err: memErr("delete", "", store.Permanent, "not implemented")})
+		d.apply(task)
+		d.stand("a/1", "z")
+		if repeated := d.src.count("stat") - n; repeated > n/10 {
+			t.Errorf("%d of %d keys were checked twice, want at most a tenth", repeated, n)
+		}
+	})
+}
+
+// A prefix is probed after many deletions below it. Here it is the source, whose files a gateway
+// shows except for the first ones.
+func TestProbedPrefixStillProtectsTheSource(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newBatchBench(t, numberedKeys("src/.hidden", 4*probeAfter)...)
+		d.dst.set("src/z", d.src.data("z"), func(o *store.Object) { o.ModTime = d.old })
+		task := d.planned()
+		d.dst.fail(memFault{op: "put", times: -1, do: func() {
+			d.put(d.src, newTaskRun(&taskEnv{job: d.job, task: task}).probeName("src/"))
+		}})
+		d.apply(task)
+		d.stand("a/1", "src/z", "z")
+	})
+}
+
+// batchCounter counts the objects that a real server has deleted in batches.
+type batchCounter struct {
+	store.Destination
+	store.BatchDeleter
+	deleted atomic.Int64
+}
+
+func (s *batchCounter) DeleteBatch(ctx context.Context, objects []*store.Object) ([]error, error) {
+	errs, err := s.BatchDeleter.DeleteBatch(ctx, objects)
+	for _, err := range errs {
+		if err == nil {
+			s.deleted.Add(1)
+		}
+	}
+	return errs, err
+}
+
+func TestDeletionsOnMinIO(t *testing.T)     { testDeletionsOn(t, servers.StartMinIO(t), true) }
+func TestDeletionsOnVersityGW(t *testing.T) { testDeletionsOn(t, servers.StartVersityGW(t), false) }
+
+func testDeletionsOn(t *testing.T, server *servers.S3Server, batches bool) {
+	for _, versioned := range []bool{false, true} {
+		t.Run(fmt.Sprint("versioned ", versioned), func(t *testing.T) {
+			b := newBucketBench(t, server, false)
+			bucket, _, _ := strings.Cut(b.dst.(store.PathBacked).Place(), "/")
+			if versioned {
+				b.must(account.New(server).SetVersioning(t.Context(), bucket, account.Enabled))
+			}
+			counter := &batchCounter{Destination: b.dst, BatchDeleter: b.dst.(store.BatchDeleter)}
+			b.job.Destination = counter
+			now := time.Now()
+			b.n.Now = func() time.Time { return now } // No check becomes too old on a busy machine.
+
+			// "tail" and "line\nend" are what a careless server would make of two other keys.
+			kept := []string{"line\nend", "tail", "z-back", "z-changed"}
+			extra := append(numberedKeys("dir/", 10), `<a b="c">&'+%41`, "tail ", "line\rend", "日本語")
+			b.put(b.src, "old", kept[:2]...)
+			b.put(b.dst, "old", slices.Concat(kept, extra)...)
+			b.job.PassStart = now.Add(time.Hour)
+			b.pass()
+			b.put(b.src, "old", "z-back")
+			b.put(b.dst, "new", "z-changed")
+			list := b.toDelete[0]
+			if done, err := b.one(&Task{ID: 900, Kind: List, Delete: true, Segment: list, EndLine: list.Lines}); !done || err != nil {
+				t.Fatalf("one() = %v, %v; want true, nil", done, err)
+			}
+			left, err := b.dst.List(store.ListOptions{Page: 100}).Next(t.Context())
+			b.must(err)
+			if !slices.EqualFunc(left, kept, func(o store.Object, key string) bool { return o.Key == key }) {
+				t.Errorf("the destination holds %+v, want %q", left, kept)
+			}
+			if n := counter.deleted.Load(); n > 0 != batches || b.totals.Deleted != int64(len(extra)) || b.totals.Undeleted != 0 {
+				t.Errorf("totals = %+v with %d objects in batches; want %d deleted, and batches = %v", b.totals, n, len(extra), batches)
+			}
+			if versioned {
+				page, err := b.dst.(store.VersionSource).ListVersions(t.Context(), store.VersionQuery{Prefix: "dir/"})
+				if err != nil || len(page.Entries) != 20 {
+					t.Errorf("ListVersions() = %+v, %v; want one version and one marker for each of 10 keys", page, err)
+				}
+			}
+		})
+	}
+}
