@@ -38,6 +38,9 @@ func (t *trial) invoke(env []string, args ...string) (command, error) {
 }
 
 func (p program) supports(w workload) bool {
+	if w.isNightly() {
+		return p.name == results.Brigade || p.name == results.Rclone
+	}
 	if w.Nodes > 0 || w.Sizing {
 		return p.name == results.Brigade
 	}

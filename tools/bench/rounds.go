@@ -82,8 +82,10 @@ func (b *bench) selectWorkloads(ctx context.Context) error {
 	for _, w := range workloads(b.scale) {
 		switch {
 		case !only.MatchString(w.ID):
-		case w.from == minio && minioErr != nil:
+		case w.to == minio && minioErr != nil:
 			fmt.Printf("skipping %s: %v\n", w.ID, minioErr)
+		case w.from == slowDisk && checkFUSE() != nil:
+			fmt.Printf("skipping %s: %v\n", w.ID, checkFUSE())
 		case w.Nodes > 0 && labErr != nil:
 			fmt.Printf("skipping %s: %v\n", w.ID, labErr)
 		default:

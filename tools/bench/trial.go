@@ -36,6 +36,9 @@ func (t *trial) run(ctx context.Context) (run results.Run, err error) {
 	if err := os.Mkdir(t.dir, 0o700); err != nil {
 		return run, err
 	}
+	if t.isNightly() {
+		return t.runNightly(ctx)
+	}
 	t.destination, err = openDestination(ctx, t.workload, t.data, filepath.Join(t.dir, "destination"))
 	if err != nil {
 		return run, err

@@ -23,6 +23,9 @@ const (
 	copying   operation = iota
 	listing             // print the keys
 	comparing           // compare two buckets that are already equal
+	resyncing           // sync two trees that are already equal; see nightly.go for this and the rest
+	sizing              // count the files of a tree
+	deleting            // sync a bucket whose objects have been deleted at the source
 )
 
 // storeKind is the type of a source or destination.
@@ -35,6 +38,7 @@ const (
 	md5Only             // a server of package sink that knows no checksum other than MD5
 	minio               // MinIO over TLS
 	secure              // a server of package sink over TLS
+	slowDisk            // a directory behind a file system that delays every call
 )
 
 // shape describes a set of objects.
@@ -142,7 +146,7 @@ func workloads(scale int) []workload {
 		}
 		w.Route, w.Data = w.describeRoute(), w.describeData()
 	}
-	return all
+	return append(all, nightlyWorkloads(scale)...)
 }
 
 func text(english, chinese string) results.Text {
