@@ -10,7 +10,6 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -96,25 +95,16 @@ func TestReadsRaceWithLinks(t *testing.T) {
 	})
 }
 
-// unprivileged runs f on a thread whose file accesses are those of nobody; a test run by a user runs it as it is. The
-// thread ends with f.
+// unprivileged runs f as the user nobody if the test runs as root. That affects all threads, because a
+// listing uses several, so the test must not be parallel.
 func unprivileged(t *testing.T, f func()) {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		f()
-		return
+	if os.Geteuid() == 0 {
+		group := os.Getegid()
+		defer func() { must(t, errors.Join(syscall.Seteuid(0), syscall.Setegid(group))) }()
+		must(t, errors.Join(syscall.Setegid(65534), syscall.Seteuid(65534)))
 	}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		runtime.LockOSThread() // and never unlocked: the thread is not used again
-		if err := errors.Join(unix.Setfsgid(65534), unix.Setfsuid(65534)); err != nil {
-			t.Errorf("become nobody: %v", err)
-			return
-		}
-		f()
-	}()
-	<-done
+	f()
 }
 
 // closed makes a path below dir inaccessible with the given mode, until the test ends.
