@@ -21,9 +21,9 @@ import (
 // key by mistake would probably do so again.
 
 const (
-	// maxDeleteBatch is the maximum number of objects in a batch. Servers accept 1,000, but the last
-	// object would then be deleted long after its check.
-	maxDeleteBatch = 100
+	// maxDeleteBatch is the maximum number of objects in a batch. Servers accept 1,000, but MinIO
+	// deletes them one after another. Small batches run in parallel, and end soon after their checks.
+	maxDeleteBatch = 32
 	// maxCheckAge is how long after its check at the source an object may be sent in a batch. The
 	// listing of the destination is always more recent.
 	maxCheckAge = time.Second
