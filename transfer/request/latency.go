@@ -9,7 +9,7 @@ import (
 
 const (
 	// distantLatency is the latency of a route from which small objects start with twice the usual
-	// concurrency. The tuner needs several round trips for that step, and a short job has no more.
+	// concurrency. A short job ends before the tuner could take that step.
 	distantLatency = 50 * time.Millisecond
 	// maxTimedUpload is the size in bytes of the largest upload whose duration is mostly latency.
 	maxTimedUpload = 64 << 10
