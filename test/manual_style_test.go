@@ -1,0 +1,166 @@
+package test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// maxGuideWords leaves some room above the 1,200 words that a guide should have at most. Like
+// wc -w, the count includes code blocks and the markup of tables.
+const maxGuideWords = 1300
+
+func readText(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestGuidesAreShort(t *testing.T) {
+	for _, page := range manualPages(t, englishDocs) {
+		words := len(strings.Fields(readText(t, filepath.Join(englishDocs, page))))
+		if within(page, "guides") && words > maxGuideWords {
+			t.Errorf("%s has %d words, want at most %d; move exact rules to the reference", page, words, maxGuideWords)
+		}
+	}
+}
+
+var htmlComment = regexp.MustCompile(`(?s)<!--.*?-->`)
+
+// TestManualIsWrittenForUsers checks that text for developers and for users of older releases stays
+// on the pages that are meant for it.
+func TestManualIsWrittenForUsers(t *testing.T) {
+	rules := []struct {
+		what    string
+		pattern *regexp.Regexp
+		allowed []string // pages and directories
+	}{
+		{"a command for developers", regexp.MustCompile(`\bgo test\b`), nil},
+		{
+			"an older release", regexp.MustCompile(`(?:^|[^\d.])(0\.[56]\.0)(?:\.?[^\d.]|$)`),
+			[]string{"guides/upgrade.md", "reference/upgrade-notes.md"},
+		},
+		{
+			"an older spelling", regexp.MustCompile(`\bbrigade import\b|--follow\b|--settle\b|--jobID\b`),
+			[]string{"reference", "guides/upgrade.md", "guides/from-ossimport.md", "guides/from-osstransfer.md"},
+		},
+	}
+	for _, page := range append(manualPages(t, englishDocs), "README.md") {
+		paths := []string{filepath.Join(englishDocs, page), filepath.Join(chineseDocs, page)}
+		if page == "README.md" {
+			paths = append(paths, "../README.md")
+		}
+		for _, path := range paths {
+			text := htmlComment.ReplaceAllString(readText(t, path), "")
+			for _, rule := range rules {
+				if found := rule.pattern.FindString(text); found != "" && !withinAny(page, rule.allowed...) {
+					t.Errorf("%s mentions %s, %q; want that only in %v", path, rule.what, found, rule.allowed)
+				}
+			}
+		}
+	}
+}
+
+const chineseGlossary = chineseDocs + "/glossary.md"
+
+// chineseTerm is a row of the last table in the Chinese glossary.
+type chineseTerm struct {
+	english, chinese string
+	variants         []string // words that must not be used for the concept
+	exceptions       []string // words that contain a variant, but mean something else
+}
+
+func chineseTerms(t *testing.T) []chineseTerm {
+	t.Helper()
+	words := func(cell string) []string {
+		return strings.FieldsFunc(cell, func(r rune) bool { return r == '、' || r == ' ' })
+	}
+	row := regexp.MustCompile(`(?m)^\| ([a-z ]+) \| (\S+) \|([^|]+)\|([^|]+)\|$`)
+	var terms []chineseTerm
+	for _, m := range row.FindAllStringSubmatch(readText(t, chineseGlossary), -1) {
+		terms = append(terms, chineseTerm{m[1], m[2], words(m[3]), words(m[4])})
+	}
+	if len(terms) == 0 {
+		t.Fatalf("%s has no table of terms", chineseGlossary)
+	}
+	return terms
+}
+
+var (
+	lineBreak = regexp.MustCompile(`\n *`)
+	// identifier matches a name such as no-leader or brigade_raft_leader, which is never translated.
+	identifier = regexp.MustCompile(`\w+([-_.]\w+)+`)
+)
+
+// checkVariants reports the variants of the glossary's terms in a Chinese text.
+func checkVariants(t *testing.T, terms []chineseTerm, where, text string) {
+	t.Helper()
+	text = lineBreak.ReplaceAllString(text, "")
+	for _, markup := range []*regexp.Regexp{htmlComment, codeSpan, link, identifier} {
+		text = markup.ReplaceAllString(text, " ")
+	}
+	for _, term := range terms {
+		rest := text
+		for _, exception := range term.exceptions {
+			rest = strings.ReplaceAll(rest, exception, " ")
+		}
+		for _, variant := range term.variants {
+			if strings.Contains(rest, variant) {
+				t.Errorf("%s uses %s, want %s for %q; see %s", where, variant, term.chinese, term.english, chineseGlossary)
+			}
+		}
+	}
+}
+
+func TestChineseManualUsesTheGlossarysTerms(t *testing.T) {
+	terms := chineseTerms(t)
+	for _, page := range append(manualPages(t, chineseDocs), "README.md", "index.md") {
+		if page != "glossary.md" {
+			checkVariants(t, terms, "docs/zh/"+page, prose(t, filepath.Join(chineseDocs, page)))
+		}
+	}
+}
+
+// translationTables returns the paths of the tables that translate the help texts and the web UI.
+func translationTables(t *testing.T) []string {
+	t.Helper()
+	var tables []string
+	for _, dir := range []string{"../internal/helptext", "../api/page"} {
+		before := len(tables)
+		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+			if strings.HasSuffix(path, ".tsv") && strings.Contains(filepath.Base(path), "zh") {
+				tables = append(tables, path)
+			}
+			return err
+		})
+		if err != nil || len(tables) == before {
+			t.Fatalf("found no translation table in %s (error: %v)", dir, err)
+		}
+	}
+	return tables
+}
+
+func TestTranslationsUseTheGlossarysTerms(t *testing.T) {
+	terms := chineseTerms(t)
+	for _, table := range translationTables(t) {
+		for line := range strings.Lines(readText(t, table)) {
+			english, chinese, _ := strings.Cut(line, "\t")
+			where := table + ": the translation of " + strings.TrimSpace(english)
+			checkVariants(t, terms, where, chinese)
+
+			// A label that consists of a term must use the glossary's word, and not merely avoid its variants.
+			label := strings.ToLower(english)
+			i := slices.IndexFunc(terms, func(term chineseTerm) bool { return label == term.english || label == term.english+"s" })
+			if i >= 0 && !strings.Contains(chinese, terms[i].chinese) {
+				t.Errorf("%s is %q, want %s", where, strings.TrimSpace(chinese), terms[i].chinese)
+			}
+		}
+	}
+}
