@@ -84,7 +84,7 @@ var properties = map[string]struct {
 	CodeEncryption:                  {text{"encryption of objects", "对象的加密"}, "preserve.encryption=true, preserve.refresh=true"},
 	CodeRedirects:                   {text{"website redirects", "网站重定向"}, "preserve.redirects=true, preserve.refresh=true"},
 	CodeRetention:                   {text{"retention periods", "保留期限"}, "versions=all, preserve.object_lock=true"},
-	CodeLegalHold:                   {text{"legal holds", "合法保留"}, "versions=all, preserve.object_lock=true"},
+	CodeLegalHold:                   {text{"legal holds", "依法保留"}, "versions=all, preserve.object_lock=true"},
 	"object.hard_link":              {text{"hard links", "硬链接"}, "preserve.hard_links=true"},
 	"object.xattrs":                 {text{"extended attributes", "扩展属性"}, "preserve.xattrs=true"},
 	"object.hard_link_not_restored": {name: text{"links to other names", "与其他名称的链接"}},
