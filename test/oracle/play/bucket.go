@@ -35,15 +35,16 @@ func newOSS() *bucket {
 	}
 }
 
-// habits maps the store names used in pairs to the quirks of the S3 fake. Brigade deletes in batches
-// on the servers that call themselves MinIO.
+// habits maps the store names used in pairs to the quirks of the S3 fake.
 var habits = map[string]s3.Habits{
-	"s3": {}, "s3 encrypted": {Encrypted: true, MinIO: true}, "s3 without conditions": {NoConditions: true},
-	"s3 without checksums": {NoSumsTaken: true, NoSumsTold: true, MinIO: true},
+	"s3": {}, "s3 encrypted": {Encrypted: true}, "s3 without conditions": {NoConditions: true},
+	"s3 without checksums": {NoSumsTaken: true, NoSumsTold: true},
 }
 
-func newS3(kind string) *bucket {
-	server := s3.New(habits[kind])
+func newS3(kind string, minio bool) *bucket {
+	quirks := habits[kind]
+	quirks.MinIO = minio
+	server := s3.New(quirks)
 	b := &bucket{
 		objects: server.Bucket, front: newFront(server), place: "s3://bkt/?region=us-east-1&path_style=true",
 		etag: server.ETag, meta: "X-Amz-Meta-Mtime", told: []string{"md5", "crc64nvme"},

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -49,24 +50,36 @@ type world struct {
 func newWorld(s *Sequence, binary, dir, to string) (w *world, err error) {
 	w = &world{Sequence: s, binary: binary, dir: dir, hurt: map[string]bool{}, veiled: map[string]bool{}, proven: map[string]bool{},
 		live: map[string]bool{}, everHurt: map[string]bool{}, created: time.Now(), wanted: Options{}}
-	if w.src, err = newShelf(s.From, filepath.Join(dir, "src")); err != nil {
+	if w.src, err = newShelf(s.From, filepath.Join(dir, "src"), false); err != nil {
 		return nil, err
 	}
-	w.dst, err = newShelf(s.To, to)
+	w.dst, err = newShelf(s.To, to, s.deletesInBatches())
 	if d, ok := w.dst.(*disk); ok && err == nil {
 		d.escape, d.reflink = s.Escape, s.Reflink
 	}
 	return w, err
 }
 
-func newShelf(kind, dir string) (shelf, error) {
+// deletesInBatches reports whether an S3 destination calls itself MinIO, so that Brigade deletes in
+// batches. Brigade refuses to store both "a" and "a/b" on MinIO, which the oracle does not model.
+func (s *Sequence) deletesInBatches() bool {
+	for _, step := range s.Steps {
+		below := func(other Step) bool { return strings.HasPrefix(other.Key, step.Key+"/") }
+		if step.Do == Swap || step.Do != Rename && slices.ContainsFunc(s.Steps, below) {
+			return false
+		}
+	}
+	return !s.Watch && !s.Moves && s.Seed%4 != 0
+}
+
+func newShelf(kind, dir string, minio bool) (shelf, error) {
 	switch kind {
 	case "disk":
 		return newDisk(dir)
 	case "oss":
 		return newOSS(), nil
 	}
-	return newS3(kind), nil
+	return newS3(kind, minio), nil
 }
 
 // frontOf returns the fault injector of a store, or nil for a disk.
