@@ -122,7 +122,7 @@ func (l *line) chooseCommand() (string, error) {
 	case !likeAWS || len(l.places) != 2 || l.verb != "sync" && l.verb != "cp":
 		return l.verb, nil
 	case l.verb == "sync" && !l.has("delete") && !l.isForeignCommand():
-		l.warnings = append(l.warnings, "nothing is deleted without --delete, as in aws s3 sync; add it, or use brigade copy")
+		l.warnings = append(l.warnings, "nothing is deleted without --delete in this dialect; add it, or use brigade copy")
 	}
 	l.changed = true
 	l.addDefaults()
@@ -166,6 +166,9 @@ func (l *line) checkAges() error {
 	// A move may be rclone's without any sign of it. An upload is more recent than its content, so
 	// only --max-age then selects more.
 	applies := l.isFor(Rclone) && (l.has("min-age") || l.has("max-age")) || moves && l.tool == 0 && l.dialect == "" && l.has("max-age")
+	if applies && l.verb == "sync" {
+		l.warnings = append(l.warnings, "unlike rclone, sync keeps the copy of an object that the age limit excludes at the source")
+	}
 	if !applies || l.seen["--use-server-modtime"] || len(l.places) == 0 || slices.Contains([]string{"ls", "size", "check", "plan"}, l.verb) {
 		return nil
 	}

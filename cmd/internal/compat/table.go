@@ -212,7 +212,7 @@ func Flags() []Flag {
 		works(Rclone, "--max-duration=", "--stop-after duration=VALUE"),
 		works(Rclone, "--max-transfer=", "--stop-after bytes=VALUE").by(maxTransfer),
 		rejected(Rclone, "--bwlimit-file=", "only the whole job can be limited; use --bwlimit"),
-		rejected(Rclone, "--order-by=", "objects are copied in the order of their keys; omit it"),
+		works(Rclone, "--order-by=", "").warns("objects are copied in the order of their keys"),
 		rejected(Rclone, "--error-on-no-transfer", "the exit code does not depend on it; read the counts from --json"),
 		rejected(Rclone, "--rc --rc-addr= --rc-no-auth", "there is no remote control; run the job on a node (brigade node start)"),
 		rejected(MC, "--monitoring-address=", "only nodes serve metrics; run the job on a node (brigade node start)"),

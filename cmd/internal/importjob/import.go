@@ -203,6 +203,7 @@ func (a *app) runImport(ctx context.Context, f *importFlags, args []string) erro
 	a.PrintNotes("", ignoredKeyNotes(j, f.command))
 	j.Placement = fsm.Placement{}
 	a.Warn(f.notes)
+	a.noteLiftedLimits(f, j)
 	if f.command == migrateCommand {
 		return a.migrate(ctx, f, j)
 	}

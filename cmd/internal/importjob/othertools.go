@@ -1,6 +1,7 @@
 package importjob
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/conf"
@@ -34,6 +35,14 @@ const maxDeletions = 1 << 53
 func liftLimits(j *conf.Job) {
 	if !hasOwnLimits(j) {
 		j.Delete.Max, j.Delete.MaxShare, j.Delete.Allowance = maxDeletions, "50%", 1000
+	}
+}
+
+// noteLiftedLimits says that liftLimits has changed the limits in j. The dialect may come from a
+// variable that the user has forgotten.
+func (a *app) noteLiftedLimits(f *importFlags, j *conf.Job) {
+	if f.tool != "" && j.Delete.Max == maxDeletions && !f.json && !f.quiet {
+		_, _ = fmt.Fprintf(a.Err, "the default deletion limits are lifted, because the dialect is %s (--patterns or BRIGADE_PATTERNS)\n", f.tool)
 	}
 }
 

@@ -38,9 +38,11 @@ func TestOnlyAnotherToolsLineLiftsTheLimits(t *testing.T) {
 	wantTree(b, "a", "x", "y")
 
 	b.Env["BRIGADE_PATTERNS"] = "rclone"
-	b.Run(exitcode.OK, "sync", b.Src, b.Dst)
+	_, errs := b.Run(exitcode.OK, "sync", b.Src, b.Dst)
+	output.Contains(t, "sync", errs, "limits are lifted", "BRIGADE_PATTERNS")
 	wantTree(b, "a")
-	b.Run(exitcode.OK, "delete", b.Dst)
+	_, errs = b.Run(exitcode.OK, "delete", b.Dst)
+	output.Contains(t, "delete", errs, "limits are lifted", "BRIGADE_PATTERNS")
 	wantTree(b)
 }
 

@@ -143,6 +143,7 @@ func (r *remover) takeLimits() error {
 func (r *remover) run(ctx context.Context, j *conf.Job) error {
 	if r.flags.tool != "" {
 		liftLimits(r.limits)
+		r.noteLiftedLimits(&r.flags, r.limits)
 	}
 	unreadable, opened := 0, false
 	err := r.open(ctx, j, nil, func(_ string, at *browse.Location) error {
