@@ -33,12 +33,13 @@ type plannedJob struct {
 // planStep is the page that shows a plan.
 type planStep struct {
 	client.Plan
-	From, To, File string
-	Deletes        bool // the job applies deletions
-	Moves          bool // the job deletes at its source
-	Watches        bool
-	Migrates       bool
-	Behind         []leftbehind.Group // what stays behind, in the form's terms
+	From, To, File  string
+	Deletes         bool // the job applies deletions
+	Moves           bool // the job deletes at its source
+	Watches         bool
+	Migrates        bool
+	WaitsForCutover bool               // some bucket settings are installed only by a cutover
+	Behind          []leftbehind.Group // what stays behind, in the form's terms
 }
 
 // planRow is one row of a plan's table.
@@ -196,7 +197,8 @@ func (f *jobForm) showPlan(planned *plannedJob, run *client.PlanRun) error {
 	step := &planStep{
 		Plan: run.Plan, From: shown["source.url"], To: shown["destination.url"], File: file,
 		Deletes: f.deletes(), Moves: f.moves(), Watches: f.watches(), Migrates: f.goal().Name == "migrate",
-		Behind: leftbehind.Groups(leftbehind.Translate(run.Plan.Leftovers, f.lang)),
+		WaitsForCutover: f.value("buckets.late_settings") == fsm.LateAtCutover,
+		Behind:          leftbehind.Groups(leftbehind.Translate(run.Plan.Leftovers, f.lang)),
 	}
 	for i := range step.Behind {
 		step.Behind[i].Remedy = f.nameControls(step.Behind[i].Remedy)
