@@ -198,6 +198,11 @@ func (f *jobForm) nameControls(text string) string {
 	})
 }
 
+// explain translates a message of the API, and names the controls that it concerns.
+func (f *jobForm) explain(text string) string {
+	return f.nameControls(f.p.messages.translate(f.lang, text))
+}
+
 // errorOf returns the text of a field's error, in the form's terms.
 func (f *jobForm) errorOf(field *formField, gate *moveGate) string {
 	text := f.errs[field.Name]
@@ -211,7 +216,7 @@ func (f *jobForm) errorOf(field *formField, gate *moveGate) string {
 	case field.Name == "move.enabled" && gate != nil:
 		return f.t("An admin has to allow moving first.")
 	}
-	return f.nameControls(strings.TrimPrefix(text, field.Name+": "))
+	return f.explain(strings.TrimPrefix(text, field.Name+": "))
 }
 
 // fieldsStep is the data for the form itself.

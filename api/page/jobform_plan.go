@@ -162,7 +162,7 @@ func (f *jobForm) resumePlan(stop bool) error {
 func (f *jobForm) cancelPlan() {
 	var planned plannedJob
 	if f.openField(plannedField, &planned) {
-		_ = f.call(http.MethodDelete, planPath(planned.Run), nil, nil) // A run also expires by itself.
+		_ = f.call(http.MethodDelete, planPath(planned.Run), nil, nil) // A run also expires automatically.
 	}
 }
 
@@ -218,13 +218,9 @@ func (f *jobForm) explainWarnings(step *planStep) {
 	}
 	step.Warnings = slices.DeleteFunc(step.Warnings, func(text string) bool { return inTable[text] })
 	for i, text := range step.Warnings {
-		bucket, note, named := strings.Cut(text, ": ")
-		if step.Warnings[i] = f.t(text); named {
-			step.Warnings[i] = bucket + ": " + f.t(note)
-		}
-		step.Warnings[i] = f.nameControls(step.Warnings[i])
+		step.Warnings[i] = f.explain(text)
 	}
-	step.DeleteRefused = f.nameControls(step.DeleteRefused)
+	step.DeleteRefused = f.explain(step.DeleteRefused)
 }
 
 // warnOfOtherNode adds a warning if the destination is a path, and the job may use another node's

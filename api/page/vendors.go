@@ -54,7 +54,7 @@ func vendorByID(id string) vendor {
 	return vendor{}
 }
 
-// vendorOf returns the vendor of a remote. Self-hosted S3 servers cannot be told apart.
+// vendorOf returns the vendor of a remote. Self-hosted S3 servers all count as one.
 func vendorOf(d client.RemoteDefinition) vendor {
 	if d.Provider != "s3" || d.Endpoint == "" {
 		return cmp.Or(vendorByID(d.Provider), vendor{ID: d.Provider, Name: d.Provider, provider: d.Provider})
