@@ -114,11 +114,7 @@ func (rs *planRuns) find(owner, id string) (*planRun, error) {
 			return r, nil
 		}
 	}
-	return nil, errNoPlan()
-}
-
-func errNoPlan() error {
-	return notFound("no such plan; it may have expired, or its node may have stopped")
+	return nil, notFound("no such plan; it may have expired, or its node may have stopped")
 }
 
 // discard cancels and forgets a run.

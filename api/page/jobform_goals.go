@@ -124,7 +124,7 @@ func (f *jobForm) choices(g goal) map[string]choice {
 		},
 		"delete.mode": {
 			label: f.t("Delete objects that exist only at the destination"), on: "apply", off: "off",
-			help: f.t("Objects that are deleted at the source then disappear at the destination too. The plan shows what would be deleted now."),
+			help: f.t("Objects that are deleted at the source then disappear at the destination too."),
 		},
 		"schedule.every": {label: f.t("Repeat"), radios: []formOption{
 			{Value: "never", Label: f.t("Run once")}, {Value: "1h", Label: f.t("An hour after each pass")},

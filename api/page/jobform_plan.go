@@ -63,7 +63,7 @@ func (p *planStep) Failing() (n int) {
 
 // Rows returns the outcomes that have objects. The first row is always present.
 func (p *planStep) Rows() []planRow {
-	label := map[string]string{fsm.TypeCopy: "To copy", fsm.TypeVerify: "To compare", fsm.TypeList: "To list"}[p.Type]
+	label := map[string]string{fsm.TypeCopy: "To copy", fsm.TypeVerify: "Different, or to be read", fsm.TypeList: "To list"}[p.Type]
 	rows := []planRow{{label, p.Copy}}
 	for _, row := range []planRow{
 		{"Of these, in archive storage", p.Archived}, {"Already up to date", p.Skip}, {"Left out by filters", p.Filtered},

@@ -76,7 +76,8 @@ func (f *jobForm) sideField(side, text string, remotes []client.RemoteInfo) *for
 			}
 		}
 	}
-	field.Side.Remotes = append(options, other)
+	options = append(options, other)
+	field.Side.Remotes = options
 	return field
 }
 

@@ -2,6 +2,7 @@ package webform
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -52,7 +53,7 @@ func TestControlsKeepEveryValue(t *testing.T) {
 		for round := range 4 { // enough for each word of the keys that a goal asks about
 			fields := map[string]string{}
 			for _, k := range table.Keys {
-				if words := append(k.Choices, k.Example); !k.Secret && words[round%len(words)] != "" {
+				if words := slices.Concat(k.Choices, []string{k.Example}); !k.Secret && words[round%len(words)] != "" {
 					fields[k.Key] = words[round%len(words)]
 				}
 			}
