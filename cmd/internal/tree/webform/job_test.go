@@ -87,7 +87,7 @@ func TestMoveNeedsPermissionAndWarns(t *testing.T) {
 	form.submit("do", "plan").shows(warning).submit("do", "start")
 	n.Reaches("j", fsm.Succeeded)
 	n.Eventually("the page counts the moved objects", func() bool {
-		return strings.Contains(b.get("/jobs/j").body, "deleted from the source <b>10<")
+		return strings.Contains(b.get("/jobs/j").body, "Deleted from the source</dt><dd>10 objects<")
 	})
 	b.get("/jobs/j/edit").submit("do", "save", "filter.exclude", "tmp/").shows(warning).submit("do", "save-deleting").shows("Configuration saved.")
 }
