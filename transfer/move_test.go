@@ -368,6 +368,36 @@ func TestMovesInACycleKeepAnObject(t *testing.T) {
 		})
 		m.wantMoved()
 	})
+	// The second move finds no claim, and its own arrives late and replaces that of the first.
+	runMoveTest(t, "opposite to two without conditions", func(m *moveBench) {
+		c := newMemStore()
+		c.now, m.dst.ab.Conditional = time.Now, false
+		back, second := m.another(m.dst, m.src), m.another(c, m.dst)
+		m.copy()
+		c.set(moveKey, m.src.data(moveKey))
+		second.copy()
+		back.copy()
+		var delayed atomic.Bool
+		sent, arrives, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
+		m.dst.line = func(_ context.Context, op, key string) error {
+			if op == "put" && key == move.ClaimKey(moveKey) && !delayed.Swap(true) {
+				close(sent)
+				<-arrives
+			}
+			return nil
+		}
+		go func() {
+			defer close(ended)
+			second.wantKept("another move to the same key")
+		}()
+		<-sent
+		before(m.src, "delete", func() {
+			close(arrives)
+			<-ended
+			back.wantKept("another move")
+		})
+		m.wantMoved()
+	})
 	// The second move has looked for claims before the first writes one, and ends before the third
 	// begins. Only the claim that it holds for the first move stops the third.
 	runMoveTest(t, "three", func(m *moveBench) {

@@ -24,7 +24,10 @@ import (
 // is gone, which protects the next copy on behalf of the move that relied on the deleted object.
 //
 // A claim has one owner, whose token is its content. If two moves to the same key shared it, the first
-// to finish would remove it while the other still depends on it.
+// to finish would remove it while the other still depends on it. The claim is therefore written on a
+// condition. If the server may ignore that, a second object, the turn, decides as in the fast path of
+// Lamport's "A Fast Mutual Exclusion Algorithm": a move writes the turn, finds no claim, writes the
+// claim, and owns it only if the turn is still its own.
 //
 // A move from a file system writes no claim. It checks for one while the file lacks its name, when no
 // other move can begin to rely on it.
@@ -60,9 +63,13 @@ var (
 
 // ClaimKey returns the key of the claim on an object. All releases must agree on it, and so must
 // isClaim in package file.
-func ClaimKey(key string) string {
+func ClaimKey(key string) string { return besideKey(key, "0.0") }
+
+func turnKey(key string) string { return besideKey(key, "0.1") }
+
+func besideKey(key, number string) string {
 	dir := parent(key)
-	return dir + store.ProbePrefix("claim", key[len(dir):]) + "0.0" + store.TempSuffix
+	return dir + store.ProbePrefix("claim", key[len(dir):]) + number + store.TempSuffix
 }
 
 // claimState is what a move knows about its claim on the copy.
@@ -107,37 +114,66 @@ func (m *mover) checkUnclaimed(ctx context.Context, source request.Store) (kept,
 
 // takeClaim makes one attempt to claim the copy, or to renew the claim.
 func (m *mover) takeClaim(ctx context.Context) (kept, err error) {
-	found, err := m.destination.StatOnce(ctx, ClaimKey(m.key))
-	condition := store.Condition{ETag: found.ETag}
-	switch {
-	case store.ClassOf(err) == store.NotFound:
-		condition = store.Condition{Absent: true}
+	condition, own, err := m.findClaim(ctx)
+	contest := !own && m.needsTurn()
+	if err == nil && contest {
+		err = m.env.PutClaim(ctx, turnKey(m.key), store.Condition{})
+		if err == nil {
+			condition, _, err = m.findClaim(ctx)
+		}
+	}
+	if err == nil {
+		m.claim = max(m.claim, claimUnknown)
+		err = m.env.PutClaim(ctx, ClaimKey(m.key), condition)
+	}
+	switch class := store.ClassOf(err); {
+	case errors.Is(err, errCopyClaimed), class == store.Precondition, err == nil && contest && !m.hasToken(ctx, turnKey(m.key)):
+		m.claim = claimUnknown
+		return errCopyClaimed, nil
+	case class == store.NotFound: // The caller would take it for a deleted source object.
+		return errNoCopy, nil
 	case err != nil:
 		return nil, fmt.Errorf("claim the copy: %w", err)
-	case !m.ownsClaim(ctx) && !m.hasExpired(ctx, &found):
-		m.claim = claimAbsent
-		return errCopyClaimed, nil
 	}
-	m.claim = claimUnknown
-	switch err := m.env.PutClaim(ctx, ClaimKey(m.key), condition); store.ClassOf(err) {
-	case "":
-		m.claim = claimHeld
-		return nil, nil
-	case store.Precondition:
-		return errCopyClaimed, nil
-	case store.NotFound: // The caller would take it for a deleted source object.
-		return errNoCopy, nil
-	default:
-		return nil, fmt.Errorf("claim the copy: %w", err)
-	}
+	m.claim = claimHeld
+	return nil, nil
 }
 
-// ownsClaim reports whether the claim on the copy is known to have this job's token.
+// findClaim returns the condition on which the claim on the copy may be written, and whether this job
+// owns it already. It returns errCopyClaimed if another job may own it.
+func (m *mover) findClaim(ctx context.Context) (condition store.Condition, own bool, err error) {
+	found, err := m.destination.StatOnce(ctx, ClaimKey(m.key))
+	if store.ClassOf(err) == store.NotFound {
+		m.claim = claimAbsent
+		return store.Condition{Absent: true}, false, nil
+	}
+	if err != nil {
+		return condition, false, err
+	}
+	own = m.ownsClaim(ctx)
+	if !own && !m.hasExpired(ctx, &found) {
+		return condition, false, errCopyClaimed
+	}
+	return store.Condition{ETag: found.ETag}, own, nil
+}
+
+// needsTurn reports whether the destination may ignore the condition of a claim.
+func (m *mover) needsTurn() bool {
+	a := m.destination.Raw.Abilities()
+	return !a.Conditional && !a.ConditionalCreate && !a.WritesByRename() || store.MayIgnoreHeaders(m.destination.Raw)
+}
+
+// ownsClaim reports whether the destination shows the claim on the copy to be this job's.
 func (m *mover) ownsClaim(ctx context.Context) bool {
+	return m.hasToken(ctx, ClaimKey(m.key)) && (m.claim == claimHeld || !m.needsTurn() || m.hasToken(ctx, turnKey(m.key)))
+}
+
+// hasToken reports whether an object at the destination is known to hold this job's token.
+func (m *mover) hasToken(ctx context.Context, key string) bool {
 	token := m.env.ClaimToken()
 	var owner []byte
 	err := m.env.Requests().RetryRead(ctx, func() error {
-		body, _, err := m.destination.Open(ctx, ClaimKey(m.key), store.OpenOptions{Length: -1})
+		body, _, err := m.destination.Open(ctx, key, store.OpenOptions{Length: -1})
 		if err != nil {
 			return err
 		}
@@ -180,6 +216,9 @@ func (m *mover) releaseClaim(ctx context.Context) {
 		if err != nil || attempt == holdAttempts || requests.Pause(ctx, claimPause) != nil {
 			return
 		}
+	}
+	if m.needsTurn() {
+		_ = m.env.RemoveClaim(ctx, turnKey(m.key)) // A turn that stays is in nobody's way.
 	}
 	_ = m.env.RemoveClaim(ctx, ClaimKey(m.key)) // It logs a failure, and the claim expires.
 }

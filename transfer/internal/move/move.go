@@ -171,7 +171,7 @@ var (
 	errBothGone      = &refusal{store.Changed, "neither side has the object now; look for an older version or another move"}
 	errSameObject    = &refusal{"", "the source and the destination overlap under another name"}
 	errSameFile      = &refusal{"", "the source and the destination are the same file, through a link or a mount"}
-	errDiffers       = &refusal{store.Mismatch, "the destination object has different content; the next pass copies it again"}
+	errDiffers       = &refusal{store.Mismatch, "the destination object has different content; a job that overwrites objects copies it in its next pass"}
 )
 
 // mover moves one object.
