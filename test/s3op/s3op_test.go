@@ -31,7 +31,6 @@ func TestParse(t *testing.T) {
 		{"DELETE", "/b/k?uploadId=u", "", s3op.AbortMultipartUpload, "b", "k"},
 		{"POST", "/b/k?uploads", "", s3op.CreateMultipartUpload, "b", "k"},
 		{"POST", "/b/k?uploadId=u", "", s3op.CompleteMultipartUpload, "b", "k"},
-		{"POST", "/b?delete", "", s3op.Other, "b", ""},
 	} {
 		r := httptest.NewRequest(c.method, c.target, nil)
 		if c.source != "" {

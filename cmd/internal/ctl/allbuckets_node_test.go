@@ -74,7 +74,7 @@ func TestCommandsWorkOnAParentWithClusterRemotes(t *testing.T) {
 	if page := p.page("/jobs/all?after=aaa"); !strings.Contains(page, "/jobs/all~ccc") || strings.Contains(page, "/jobs/all~aaa") {
 		t.Errorf("the page of buckets after aaa is:\n%s\nwant a link to ccc, and none to aaa", page)
 	}
-	if page := p.page("/jobs/all~aaa"); !strings.Contains(page, "One bucket of job") {
+	if page := p.page("/jobs/all~aaa"); !strings.Contains(page, `<a href="/jobs/all">`) {
 		t.Errorf("the page of a child is:\n%s\nwant a link to its parent", page)
 	}
 
