@@ -135,6 +135,21 @@ func TestWatchCountsDeletionsOverTime(t *testing.T) {
 	})
 }
 
+func TestDeletionsByAPassAreNoLongerHeld(t *testing.T) {
+	watchedBubble(t, fsm.WatchMinIO, fsm.DeleteLimits{Apply: true, Max: 1, Percent: 100}, func(t *testing.T, w *watchedStores) {
+		w.awaitSync()
+		for i := range 5 {
+			w.remove(i)
+		}
+		w.eventually("deletions are held", func() bool { return w.job("w").Watch.Queue.Held >= 4 })
+		w.must(fsm.PlanPass{Job: "w", Nonce: nonceOf("w"), Pass: 1, Now: true})
+		after(20 * time.Second)
+		if q := w.job("w").Watch.Queue; len(w.differing()) > 0 || q.Held != 0 {
+			t.Errorf("after a pass, keys %v differ with the queue %+v, want none and nothing held", w.differing(), q)
+		}
+	})
+}
+
 func TestHeavyWatchCollapsesAFloodIntoAPass(t *testing.T) {
 	watchedBubble(t, fsm.WatchMinIO, deleteFreely, func(t *testing.T, w *watchedStores) {
 		w.awaitSync()

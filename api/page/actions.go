@@ -83,6 +83,9 @@ func (a jobAction) perform(x *exchange) error {
 	if err := x.callOnce(http.MethodPost, x.instancePath("/"+a.verb), body, nil); err != nil {
 		return err
 	}
+	if x.r.URL.Query().Get("then") == "deletions" {
+		return x.redirect(x.jobURL("/deletions"), "")
+	}
 	return x.redirect(x.jobURL(""), a.done)
 }
 

@@ -3,10 +3,12 @@ package page
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
 const (
@@ -30,6 +32,25 @@ type cutoverPage struct {
 	Obstacle, Detail string         // the result of cutoverObstacle
 	LateWrites       bool           // changes arrived after writes were confirmed to have stopped
 	Operates         bool
+	Unsurveyed       bool // the job copies bucket settings, and no pass has found out yet which ones wait
+}
+
+// SettingsWait reports whether bucket settings are waiting, or may wait, for the last pass.
+func (d *cutoverPage) SettingsWait() bool { return d.Unsurveyed || leftbehind.HasPending(d.Leftovers) }
+
+// Waiting returns the settings that only wait for the last pass.
+func (r jobRow) Waiting() []client.Leftover {
+	return slices.DeleteFunc(slices.Clone(r.Leftovers), func(l client.Leftover) bool { return l.Cause != leftbehind.CausePending })
+}
+
+// Behind returns the job's leftovers without the settings that wait, and the deletions that are held.
+func (r jobRow) Behind() []client.Leftover {
+	return slices.DeleteFunc(slices.Clone(r.Leftovers), func(l client.Leftover) bool {
+		held := exceedsDeleteLimit(r.Reason) || slices.ContainsFunc(failedBuckets(r.Job), func(b client.Bucket) bool {
+			return b.Name == l.Bucket && exceedsDeleteLimit(b.Reason)
+		})
+		return l.Cause == leftbehind.CausePending || l.Code == leftbehind.CodeExtra && held
+	})
 }
 
 func showCutover(x *exchange) error {
@@ -39,6 +60,11 @@ func showCutover(x *exchange) error {
 	}
 	d := &cutoverPage{jobRow: newRow(j), Operates: x.who.Operates() && j.State != fsm.Canceled && j.Parent == ""}
 	if w := j.Watch; w != nil {
+		head, err := x.p.readHead(x.r, x.who, j)
+		if err != nil {
+			return err
+		}
+		d.Unsurveyed = w.LastFullPass == nil && len(head.Spec.Buckets.Settings) > 0
 		d.Obstacle, d.Detail = cutoverObstacle(x, j)
 		if c := w.Cutover; c != nil {
 			d.Cutover = *c

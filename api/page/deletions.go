@@ -2,14 +2,22 @@ package page
 
 import (
 	"crypto/rand"
+	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-const deletionsPerPage = 200
+const (
+	deletionsPerPage = 200
+	listingReload    = 3 * time.Second // how often the page reloads while a pass makes its list
+)
 
 func deletionScreens() []screen {
 	return []screen{
@@ -22,12 +30,22 @@ func deletionScreens() []screen {
 // it, so the list cannot change while it is being reviewed.
 type deletionPage struct {
 	*client.Job
+	Root                  jobRow // the job's parent, or the job itself
 	List                  client.DeletionList
 	First, Last, Previous int64 // positions in the list
 	Operates              bool
+	Outdated              bool              // the URL names another list than the job's current one
+	Listing               bool              // a watching job is making a new list
+	PerBucket             []bucketDeletions // set for a parent
+	Fields                map[string]string // the hidden fields of the form that starts a pass
 }
 
-// readDeletions fails if the URL names another list than the job's current one.
+// bucketDeletions is a bucket with pending deletions.
+type bucketDeletions struct {
+	Name, Job string
+	Total     int64
+}
+
 func readDeletions(x *exchange) (*deletionPage, error) {
 	j, err := x.job()
 	if err != nil {
@@ -35,22 +53,77 @@ func readDeletions(x *exchange) (*deletionPage, error) {
 	}
 	query := x.r.URL.Query()
 	after, _ := strconv.ParseInt(query.Get("after"), 10, 64) // the default is the first page
-	d := &deletionPage{Job: j, First: after + 1, Previous: max(after-deletionsPerPage, 0), Operates: x.who.Operates()}
-	path := jobPath(j.ID) + "/deletions?limit=" + strconv.Itoa(deletionsPerPage) + "&after=" + strconv.FormatInt(after, 10)
-	if err := x.get(path, &d.List); err != nil {
+	d := &deletionPage{Job: j, Operates: x.who.Operates(), Fields: boundTo(j)}
+	path := jobPath(j.ID) + "/deletions?limit=" + strconv.Itoa(deletionsPerPage)
+	if err := x.get(path+"&after="+strconv.FormatInt(after, 10), &d.List); err != nil {
 		return nil, err
 	}
-	if query.Has("review") && query.Get("review") != d.List.Review {
-		return nil, &client.Problem{Status: http.StatusConflict, Title: x.t("The list of deletions has changed. Review it again.")}
+	d.Outdated = query.Has("review") && query.Get("review") != d.List.Review
+	if d.Outdated { // The review starts again on the first page.
+		after, d.List = 0, client.DeletionList{}
+		err = x.get(path, &d.List)
 	}
-	d.Last = after + int64(len(d.List.Objects))
-	return d, nil
+	d.First, d.Last, d.Previous = after+1, after+int64(len(d.List.Objects)), max(after-deletionsPerPage, 0)
+	return d, err
+}
+
+// findBuckets sets d.PerBucket. It searches the failed buckets and the API's first page of all buckets.
+func (d *deletionPage) findBuckets(x *exchange) error {
+	var all client.BucketList
+	if err := x.get(jobPath(d.ID)+"/buckets", &all); err != nil {
+		return err
+	}
+	left, seen := d.List.Total, map[string]bool{}
+	for _, b := range slices.Concat(d.Buckets.FirstFailed, all.Buckets) {
+		if left <= 0 || seen[b.Job] {
+			continue
+		}
+		seen[b.Job] = true
+		var list client.DeletionList
+		if err := x.get(jobPath(b.Job)+"/deletions?limit=1", &list); err != nil {
+			return err
+		}
+		if list.Total > 0 {
+			left -= list.Total
+			d.PerBucket = append(d.PerBucket, bucketDeletions{b.Name, b.Job, list.Total})
+		}
+	}
+	return nil
 }
 
 func showDeletions(x *exchange) error {
 	d, err := readDeletions(x)
 	if err != nil {
 		return err
+	}
+	return d.show(x)
+}
+
+func (d *deletionPage) show(x *exchange) error {
+	root := d.Job
+	if d.Parent != "" {
+		root = &client.Job{}
+		if err := x.get(jobPath(d.Parent), root); err != nil {
+			return err
+		}
+	}
+	d.Root = newRow(root)
+	due := d.List.Total == 0 && root.State != fsm.Paused && root.NextPassAt != nil &&
+		root.NextPassAt.Sub(x.p.cfg.Now()) < listingReload
+	d.Listing = root.Watching() && (root.State == fsm.Running || root.State == fsm.Pending || due)
+	if d.Outdated {
+		x.status, x.notice = http.StatusConflict, &notice{Bad: true, Text: x.t("The list of deletions has changed. Review it again.")}
+	}
+	switch {
+	case d.Listing:
+		x.w.Header().Set("Refresh", fmt.Sprintf("%.0f; url=%s", listingReload.Seconds(), x.jobURL("/deletions")))
+	case d.Buckets != nil && d.List.Total > 0:
+		if err := d.findBuckets(x); err != nil {
+			return err
+		}
+		if len(d.PerBucket) == 1 {
+			return x.redirect("/jobs/"+url.PathEscape(d.PerBucket[0].Job)+"/deletions", "")
+		}
 	}
 	return x.showTab(d.Job, "deletions", "deletions.html", "Review deletions", d)
 }
@@ -59,6 +132,9 @@ func askToApprove(x *exchange) error {
 	d, err := readDeletions(x)
 	if err != nil {
 		return err
+	}
+	if d.Outdated {
+		return d.show(x)
 	}
 	var spec struct {
 		Destination struct{ URL string }
@@ -87,5 +163,43 @@ func approveDeletions(x *exchange) error {
 	if err := x.callOnce(http.MethodPost, jobPath(x.r.PathValue("id"))+"/deletions", approval, nil); err != nil {
 		return err
 	}
-	return x.redirect(x.jobURL(""), "Deletions approved.")
+	root, _, _ := strings.Cut(x.r.PathValue("id"), fsm.ChildSeparator)
+	return x.redirect("/jobs/"+url.PathEscape(root), "Deletions approved.")
+}
+
+// exceedsDeleteLimit reports whether reason is that of a pass that failed only because of a deletion
+// limit. fsm stores these texts, so they do not change.
+func exceedsDeleteLimit(reason string) bool {
+	return strings.HasPrefix(reason, "nothing was deleted: ") && strings.Contains(reason, "delete.max")
+}
+
+// heldDeletions returns the number of deletions that a limit holds, and the message that names the
+// limit. A watching job and its last pass hold the same objects, so their numbers are not added.
+func heldDeletions(j *client.Job) (n int64, cause string) {
+	if j.State == fsm.Failed && exceedsDeleteLimit(j.Reason) {
+		n, cause = j.PendingDeletions, j.Reason
+	}
+	for _, b := range failedBuckets(j) {
+		if exceedsDeleteLimit(b.Reason) {
+			n, cause = j.PendingDeletions, b.Name+": "+b.Reason
+		}
+	}
+	if j.Watching() && j.Watch.Held > 0 && j.Watch.Held >= n {
+		return j.Watch.Held, j.Watch.Problem
+	}
+	return n, cause
+}
+
+// failedBuckets returns the first failed buckets of a parent.
+func failedBuckets(j *client.Job) []client.Bucket {
+	if j.Buckets == nil {
+		return nil
+	}
+	return j.Buckets.FirstFailed
+}
+
+// HeldDeletions returns the number of deletions that a limit holds.
+func (r jobRow) HeldDeletions() int64 {
+	n, _ := heldDeletions(r.Job)
+	return n
 }

@@ -22,6 +22,7 @@ type formField struct {
 	Side               *sidePicker
 
 	Lines, Secret, ReadOnly, Required, Focus bool
+	Unsaved                                  bool // a masked secret exists only in the form
 }
 
 // formOption is one option of a select, or one radio button.

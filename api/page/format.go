@@ -213,7 +213,6 @@ func (w translations) functions(lang string, m messages) template.FuncMap {
 		"breakable": breakable,
 		"lines":     escapeLines,
 		"whyOf":     traceURL,
-		"pending":   leftbehind.HasPending,
 		"leftovers": func(list []client.Leftover) []leftbehind.Group {
 			return leftbehind.Groups(leftbehind.Translate(list, lang))
 		},

@@ -73,6 +73,7 @@ func showJobForm(x *exchange) error {
 	case x.form.Has(remoteForField):
 		return f.remoteStep((*remoteForm).showForm)
 	case f.id != "" || len(x.form) > 0:
+		f.focus = x.r.URL.Query().Get("focus")
 		return f.showFields()
 	}
 	name := x.r.URL.Query().Get("goal")

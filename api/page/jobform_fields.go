@@ -49,7 +49,8 @@ func (f *jobForm) keyLabels() map[string]string {
 		"schedule.every": f.t("Repeat every"), "watch.source": f.t("Watch for changes"), "watch.interval": f.t("Time between passes"),
 		"delete.mode": f.t("Deletions"), "delete.max": f.t("Most deletions in a pass"),
 		"delete.max_share": f.t("Largest share to delete"), "delete.trash": f.t("Trash directory"),
-		"move.enabled": f.t("Delete from the source"), "preset": f.t("Preset"),
+		"delete.allowance": f.t("Deletions allowed regardless of the share"),
+		"move.enabled":     f.t("Delete from the source"), "preset": f.t("Preset"),
 	}
 }
 
@@ -156,6 +157,9 @@ func (f *jobForm) choiceFields(g goal) (fields []*formField) {
 		field := &formField{Name: key, Label: c.label, Help: c.help}
 		if c.radios == nil {
 			field.Box = f.checkbox(key, c.on, c.off, byDefault)
+		}
+		if key == "delete.mode" && field.Box != nil && field.Box.Checked && f.values["delete.allowance"] != "" {
+			field.Box.Off = c.off // A deletion limit is invalid without a mode.
 		}
 		for _, radio := range c.radios {
 			radio.Value, radio.Chosen = f.posted(key, radio.Value, byDefault)
@@ -266,7 +270,7 @@ func (f *jobForm) showFields() error {
 				field.Value = hidden[field.Name]
 			}
 			field.Error, field.Focus = f.errorOf(field, step.Gate), field.Name == f.focus
-			s.Open = s.Open || field.Value != initial[field.Name]
+			s.Open = s.Open || field.Focus || field.Value != initial[field.Name]
 			delete(hidden, field.Name)
 		}
 	}

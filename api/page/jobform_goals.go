@@ -1,7 +1,9 @@
 package page
 
 import (
+	"cmp"
 	"slices"
+	"strconv"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
@@ -16,13 +18,18 @@ type goal struct {
 	choices           []string          // the job keys that are not under Advanced
 }
 
+// goalAllowance is the delete.allowance of the goals that follow deletions. Without it, the default
+// delete.max_share would hold the second deletion in a bucket of 100 objects.
+const goalAllowance = "1000"
+
 func (f *jobForm) goals() []goal {
 	return []goal{
 		{
 			"migrate", f.t("Migrate a server or bucket"),
 			f.t("Copy everything that both sides support while your applications keep running, then switch over and get a signed report."),
 			// In a cluster, only a watching job has a cutover, which installs the last settings.
-			map[string]string{"preset": "migrate", "watch.source": fsm.WatchAuto}, []string{"versions", "delete.mode"},
+			map[string]string{"preset": "migrate", "watch.source": fsm.WatchAuto, "delete.allowance": goalAllowance},
+			[]string{"versions", "delete.mode"},
 		},
 		{
 			"copy", f.t("Copy objects"), f.t("Copy new and changed objects, once or on a schedule."),
@@ -30,7 +37,7 @@ func (f *jobForm) goals() []goal {
 		},
 		{
 			"sync", f.t("Keep in sync"), f.t("Copy everything, then keep applying the source's changes to the destination."),
-			map[string]string{"watch.source": fsm.WatchAuto, "delete.mode": "apply"},
+			map[string]string{"watch.source": fsm.WatchAuto, "delete.mode": "apply", "delete.allowance": goalAllowance},
 			[]string{"buckets.create", "preserve.tags", "delete.mode", "watch.source"},
 		},
 		{
@@ -65,6 +72,32 @@ func (f *jobForm) goal() goal {
 
 // deletes reports whether the job applies deletions, which its preset may ask for.
 func (f *jobForm) deletes() bool { return f.value("delete.mode") == "apply" }
+
+// deletionLimits describes how much the job may delete without an approval.
+func (f *jobForm) deletionLimits() string {
+	value := func(key string) (text string) {
+		if i := slices.IndexFunc(f.keys, func(k client.JobKey) bool { return k.Key == key }); i >= 0 {
+			text = cmp.Or(f.value(key), f.keys[i].Default)
+		}
+		return text
+	}
+	// Submitting the form reports an invalid number.
+	limit, _ := strconv.ParseInt(value("delete.max"), 10, 64)
+	allowance, _ := strconv.ParseInt(value("delete.allowance"), 10, 64)
+	share := value("delete.max_share")
+	amount := f.t("%s objects", formatCount(limit))
+	switch {
+	case allowance >= limit, share == "100%":
+	case allowance == 0:
+		amount = f.t("%s of the objects (at most %s)", share, formatCount(limit))
+	default:
+		amount = f.t("the larger of %s objects and %s (at most %s)", formatCount(allowance), share, formatCount(limit))
+	}
+	if f.watches() {
+		return f.t("Deleting more than %s from a bucket in 24 hours needs your approval. The limits are under Advanced.", amount)
+	}
+	return f.t("Deleting more than %s from a bucket in one pass needs your approval. The limits are under Advanced.", amount)
+}
 
 // moves reports whether the job deletes at its source.
 func (f *jobForm) moves() bool {
@@ -124,7 +157,7 @@ func (f *jobForm) choices(g goal) map[string]choice {
 		},
 		"delete.mode": {
 			label: f.t("Delete objects that exist only at the destination"), on: "apply", off: "off",
-			help: f.t("Objects that are deleted at the source then disappear at the destination too."),
+			help: f.t("Objects that are deleted at the source then disappear at the destination too.") + " " + f.deletionLimits(),
 		},
 		"schedule.every": {label: f.t("Repeat"), radios: []formOption{
 			{Value: "never", Label: f.t("Run once")}, {Value: "1h", Label: f.t("An hour after each pass")},

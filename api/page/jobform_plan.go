@@ -35,6 +35,7 @@ type planStep struct {
 	client.Plan
 	From, To, File  string
 	Deletes         bool // the job applies deletions
+	DeletionLimits  string
 	Moves           bool // the job deletes at its source
 	Watches         bool
 	Migrates        bool
@@ -197,6 +198,7 @@ func (f *jobForm) showPlan(planned *plannedJob, run *client.PlanRun) error {
 	step := &planStep{
 		Plan: run.Plan, From: shown["source.url"], To: shown["destination.url"], File: file,
 		Deletes: f.deletes(), Moves: f.moves(), Watches: f.watches(), Migrates: f.goal().Name == "migrate",
+		DeletionLimits:  f.deletionLimits(),
 		WaitsForCutover: f.value("buckets.late_settings") == fsm.LateAtCutover,
 		Behind:          leftbehind.Groups(leftbehind.Translate(run.Plan.Leftovers, f.lang)),
 	}

@@ -33,6 +33,7 @@ func jobLinks() map[string]jobLink {
 		"verify":           {Label: say("Verify and repair"), Path: "/verify", Operator: true},
 		"repair":           {Label: say("Verify and repair"), Path: "/verify", Operator: true},
 		"deletions":        {Label: say("Review deletions"), Path: "/deletions"},
+		"limits":           {Label: say("Raise the limits"), Path: "/edit?focus=delete.max#f-delete.max", Operator: true},
 		"conflicts":        {Label: say("Review conflicts"), Path: "/conflicts"},
 		"cutover":          {Label: say("Prepare the cutover"), Path: "/cutover"},
 		"continue-cutover": {Label: say("Continue the cutover"), Path: "/cutover"},

@@ -43,7 +43,7 @@ func TestTranslatedMessagesExist(t *testing.T) {
 	var source strings.Builder
 	for _, dir := range []string{
 		"api", "api/*", "fsm", "scheduler", "scheduler/*", "internal/jobstatus", "internal/job/bucketsetup",
-		"internal/job/leftbehind", "internal/node/records", "internal/remote/probe", "transfer/store/wire",
+		"internal/job/leftbehind", "internal/node/records", "internal/remote/probe", "transfer/store/wire", "transfer/history",
 	} {
 		files, _ := filepath.Glob("../../" + dir + "/*.go")
 		for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {

@@ -16,8 +16,10 @@ type problem struct {
 	Cause   string            // a message from the server; may have several lines
 	Keys    []client.KeyError // examples; optional
 	Remedy  phrase
-	Advice  string // a remedy from the server, used if Remedy is empty
-	Link    string // key in jobLinks of the action that helps; optional
+	Advice  string  // a remedy from the server, used if Remedy is empty
+	Link    string  // key in jobLinks of the action that helps; optional
+	Other   string  // like Link, for an alternative
+	Note    *phrase // explains Cause; optional
 }
 
 // problemsOf returns a job's problems, except for the failed objects of its pass; see failureList.
@@ -37,7 +39,17 @@ func problemsOf(j *client.Job) (all []problem) {
 	}
 	all = append(all, stopProblems(j)...)
 	all = append(all, watchProblems(j)...)
-	if j.PendingDeletions > 0 && j.State != fsm.Running {
+	if held, cause := heldDeletions(j); held > 0 {
+		p := problem{
+			Title: counted(held, "%s deletion is held by a limit", "%s deletions are held by a limit"), Cause: cause,
+			Remedy: say("If the source is correct, approve the deletions or raise the job's deletion limits."),
+			Link:   "deletions", Other: "limits",
+		}
+		if strings.Contains(cause, "in 24 hours") {
+			p.Note = new(say("That number adds the held deletions to those already carried out in the last 24 hours."))
+		}
+		all = append(all, p)
+	} else if j.PendingDeletions > 0 && j.State != fsm.Running {
 		all = append(all, problem{
 			Title:  counted(j.PendingDeletions, "%s deletion has not been carried out", "%s deletions have not been carried out"),
 			Remedy: say("Review the list, and approve it if the source is correct."), Link: "deletions",
@@ -65,14 +77,13 @@ func stopProblems(j *client.Job) (all []problem) {
 			Remedy: say("Start or undrain a suitable node, or change the job's placement."),
 		})
 	case j.State == fsm.Failed && j.Buckets != nil && len(j.Buckets.FirstFailed) > 0:
+	case j.State == fsm.Failed && j.PendingDeletions > 0 && exceedsDeleteLimit(j.Reason): // See heldDeletions.
 	case j.State == fsm.Failed && !onlyCountsFailures(j):
 		all = append(all, problem{Title: say("The pass failed"), Cause: j.Reason, Remedy: remedyFor(j.Class)})
 	}
-	if j.Buckets == nil {
-		return all
-	}
-	for _, b := range j.Buckets.FirstFailed {
-		if b.Failed == 0 { // Otherwise its objects are among the job's failures.
+	for _, b := range failedBuckets(j) {
+		// Failed objects and held deletions are problems of their own.
+		if b.Failed == 0 && (j.PendingDeletions == 0 || !exceedsDeleteLimit(b.Reason)) {
 			all = append(all, problem{Title: say("A bucket failed"), Subject: b.Name, Cause: b.Reason, Remedy: remedyFor(b.Class)})
 		}
 	}
@@ -96,19 +107,17 @@ func watchProblems(j *client.Job) (all []problem) {
 		})
 	}
 	if w.Failing > 0 {
-		all = append(all, problem{
+		p := problem{
 			Title: counted(w.Failing, "%s changed key keeps failing", "%s changed keys keep failing"),
 			Keys:  w.Errors[:min(len(w.Errors), keysPerGroup)], Link: "edit",
 			Remedy: say("Fix the cause, or exclude such keys from the job. The job retries by itself."),
-		})
+		}
+		if g := (failureGroup{Keys: p.Keys}); g.allContain(strayEntryAdvice) {
+			p.Remedy = phrase{text: g.Fix()}
+		}
+		all = append(all, p)
 	}
-	switch {
-	case w.Held > 0:
-		all = append(all, problem{
-			Title: counted(w.Held, "%s deletion is held by a limit", "%s deletions are held by a limit"), Cause: w.Problem,
-			Remedy: say("If the source is correct, approve the deletions or raise the job's deletion limits."), Link: "deletions",
-		})
-	case w.Problem != "" && len(w.Errors) == 0:
+	if w.Held == 0 && w.Problem != "" && len(w.Errors) == 0 {
 		all = append(all, problem{
 			Title: say("Some changes cannot be applied"), Cause: w.Problem, Remedy: say("Fix the cause. The job retries by itself."),
 		})
@@ -120,6 +129,9 @@ func watchProblems(j *client.Job) (all []problem) {
 // names the affected nodes or endpoint, and Detail is a message from the server or a rate.
 type slowdown struct{ Text, Of, Detail string }
 
+// preflightPending is the reason why a node is not ready at the start of every pass.
+const preflightPending = "the node has not finished its preflight check yet"
+
 // slowdownsOf returns the conditions that slow a running job.
 func slowdownsOf(j *client.Job) []slowdown {
 	if j.State != fsm.Running {
@@ -127,7 +139,9 @@ func slowdownsOf(j *client.Job) []slowdown {
 	}
 	all := bottleneckSlowdowns(j.Bottleneck, j.Limits)
 	for _, g := range jobstatus.IdleNodes(j.Nodes) {
-		all = append(all, slowdown{"Nodes that cannot run this job:", strings.Join(g.Names, ", "), g.Reason})
+		if g.Reason != preflightPending {
+			all = append(all, slowdown{"Nodes that cannot run this job:", strings.Join(g.Names, ", "), g.Reason})
+		}
 	}
 	if len(j.Failing) > 0 {
 		return all

@@ -120,7 +120,7 @@ func (r *remoteForm) showForm() error {
 	sections := r.sections()
 	for _, s := range sections {
 		for _, f := range s.Fields {
-			f.Value, f.Error = shown[f.Name], r.errs[f.Name]
+			f.Value, f.Error, f.Unsaved = shown[f.Name], r.errs[f.Name], r.name == ""
 			s.Open = s.Open || f.Value != ""
 		}
 	}

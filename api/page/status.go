@@ -1,8 +1,11 @@
 package page
 
 import (
+	"strings"
+
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/job/leftbehind"
 )
 
 // The looks of a state. Each is a CSS class with its own color and shape.
@@ -87,15 +90,25 @@ func runningStatus(j *client.Job) jobStatus {
 const abandonedReason = "the pass was abandoned"
 
 func failedStatus(j *client.Job) jobStatus {
-	s := jobStatus{Look: lookFailed, Word: say("failed"), Next: "retry", NeedsUser: j.NextRetryAt == nil}
+	// An automatic retry may fail in the same way. Only a restore from an archive needs no attention.
+	restoring := j.NextRetryAt != nil && strings.HasPrefix(j.Reason, "waiting for ")
+	held, _ := heldDeletions(j)
+	s := jobStatus{Look: lookFailed, Word: say("failed"), Next: "retry", NeedsUser: !restoring || held > 0}
+	if held > 0 {
+		s.Next = "deletions"
+	}
 	switch {
 	case j.Type == fsm.TypeVerify && j.Verdict.Find(fsm.DoubtDifferences) != nil:
 		s.Word, s.Sentence, s.Next = say("differs"), say("The source and the destination differ."), afterDifferences(j)
 	case j.Reason == abandonedReason:
 		s.Sentence, s.Next = say("The pass failed, so its work is incomplete."), "run"
+	case j.Buckets != nil && j.Buckets.Failed > 1:
+		s.Sentence = say("The pass is incomplete, because %s buckets failed.", formatCount(j.Buckets.Failed))
 	case j.Objects.Failed > 0:
 		s.Sentence = counted(j.Objects.Failed, "The pass is incomplete, because %s object failed.",
 			"The pass is incomplete, because %s objects failed.")
+	case held > 0 && j.PendingDeletions > 0:
+		s.Sentence = say("The pass is incomplete, because a limit holds its deletions.")
 	default:
 		s.Sentence = say("The pass failed, so its work is incomplete.")
 	}
@@ -204,7 +217,11 @@ func cutoverStatus(j *client.Job) jobStatus {
 	case c.Stage == client.CutoverDone:
 		return unproven(j, d, say("The cutover is complete, but has not proven that both sides match."))
 	case c.Stage == client.CutoverReady && proven(j) && !c.Withdrawn:
-		return jobStatus{lookDone, say("safe to switch"), say("It is safe to switch to the destination."), s.Next, true}
+		sentence := say("It is safe to switch to the destination.")
+		if leftbehind.HasPending(j.Leftovers) {
+			sentence = say("It is safe to switch, but some bucket settings, such as policies, are installed only afterward.")
+		}
+		return jobStatus{lookDone, say("safe to switch"), sentence, s.Next, true}
 	case c.Stage == client.CutoverReady:
 		return jobStatus{lookHeld, say("do not switch"), say("It is no longer safe to switch."), s.Next, true}
 	case c.SwitchedAt != nil:

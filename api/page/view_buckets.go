@@ -39,6 +39,9 @@ func (page *bucketPage) Counted(b client.Bucket) bool {
 	return !page.Outdated && b.State != fsm.BucketRunning && b.State != fsm.BucketQueued && b.State != fsm.BucketVanished
 }
 
+// Held reports whether b failed only because a limit holds its deletions.
+func (*bucketPage) Held(b client.Bucket) bool { return exceedsDeleteLimit(b.Reason) }
+
 // reconcile makes the page add up to the totals of j. It reports whether both were read while the
 // buckets had the same states, as far as that can be known.
 func (page *bucketPage) reconcile(j *client.Job) bool {

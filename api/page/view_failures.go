@@ -49,7 +49,7 @@ func readFailures(p *Page, r *http.Request, who *visitor, j *client.Job) *failur
 		if j.State == fsm.Running && sum != j.Objects.Failed { // The counts by class lag behind the total.
 			counts = nil
 		}
-		f.Groups = groupFailures(counts, j.Errors, keysPerGroup)
+		f.Groups = groupFailures(counts, failedKeys(j), keysPerGroup)
 		return f
 	}
 	f.Continue = query.Get("continue")
@@ -58,6 +58,16 @@ func readFailures(p *Page, r *http.Request, who *visitor, j *client.Job) *failur
 		return page, p.get(r, who, jobPath(j.ID)+"/errors?limit=1000&continue="+url.QueryEscape(from), page)
 	})
 	return f
+}
+
+// failedKeys returns a job's errors without those that repeat the reason of a failed bucket, which
+// problemsOf reports.
+func failedKeys(j *client.Job) []client.KeyError {
+	return slices.DeleteFunc(slices.Clone(j.Errors), func(e client.KeyError) bool {
+		return slices.ContainsFunc(failedBuckets(j), func(b client.Bucket) bool {
+			return b.Failed == 0 && e.GivenUp && e.Key == b.Name+"/" && e.Reason == b.Reason
+		})
+	})
 }
 
 // search reads pages of failures, starting at f.Continue, and groups those that match.
@@ -100,8 +110,26 @@ type failureGroup struct {
 // Omitted returns the number of the group's keys that are not shown.
 func (f failureGroup) Omitted() int64 { return max(0, f.Count-int64(len(f.Keys))) }
 
-// Fix returns the usual remedy for the group's error class.
+// A version history that differs has the class mismatch. These parts of its error identify it.
+const (
+	historyDiffers   = "the history differs at the destination"
+	strayEntryAdvice = "save and delete that entry"
+)
+
+// allContain reports whether the group has examples, and all of their errors contain text.
+func (f failureGroup) allContain(text string) bool {
+	return len(f.Keys) > 0 && !slices.ContainsFunc(f.Keys, func(e client.KeyError) bool { return !strings.Contains(e.Reason, text) })
+}
+
+// Fix returns the usual remedy for the group's errors.
 func (f failureGroup) Fix() string {
+	switch {
+	case f.allContain(strayEntryAdvice):
+		return "Stop other programs from writing to the destination. There, save and delete the version that the error names " +
+			"and all newer ones, or exclude the key from the job. Then retry."
+	case f.allContain(historyDiffers):
+		f.Class = "" // The advice for mismatches does not apply.
+	}
 	return cmp.Or(map[string]string{
 		"transient":    "Check the network and the status of the store, then retry.",
 		"throttled":    "Lower the requests per second under Limits, then retry.",
@@ -117,6 +145,7 @@ func (f failureGroup) Fix() string {
 		"listing":      "Retry. If the store lists keys out of order, add list_order=none to its URL.",
 		"blocked":      "Remove the file or directory that is in the way at the destination, then retry.",
 		"segment lost": "Bring the missing nodes back and retry, or restart the job from scratch.",
+		"bucket":       "Open each of these buckets to see its problem.",
 		"missing":      "Repair the destination to copy these objects.",
 		"differs":      "If the source is correct, repair the destination to overwrite these objects.",
 	}[f.Class], "Resolve the problem that the error names, then retry.")
@@ -129,11 +158,17 @@ func classNames() map[string]string {
 		"precondition": "Modified concurrently", "full": "Destination full", "config": "Configuration errors", "mismatch": "Content mismatch", "changed": "Changed while being read",
 		"archived": "Archived (must be restored first)", "listing": "Inconsistent listings", "blocked": "Blocked by a stale file or directory",
 		"segment lost": "Key list not available on any node", "missing": "Missing at the destination", "differs": "Different at the destination",
+		"bucket": "Failed buckets",
 	}
 }
 
 // Name returns the display label of the group's error class.
-func (f failureGroup) Name() string { return cmp.Or(classNames()[f.Class], f.Class) }
+func (f failureGroup) Name() string {
+	if f.allContain(historyDiffers) {
+		return "Version history differs at the destination"
+	}
+	return cmp.Or(classNames()[f.Class], f.Class)
+}
 
 // groupFailures groups failed keys by error class, largest group first. counts has the size of each
 // class, and each group keeps at most limit of its keys.

@@ -185,6 +185,17 @@ func (q *queue) retryNow() {
 	}
 }
 
+// recheckExtras makes the keys that wait to be deleted due for another lookup.
+func (q *queue) recheckExtras(now time.Duration) {
+	for _, keys := range q.buckets {
+		for _, e := range keys {
+			if e.extra {
+				e.notBefore = min(e.notBefore, now-recheckHeld)
+			}
+		}
+	}
+}
+
 // lines returns the pending changes, oldest first.
 func (q *queue) lines() (lines []batchLine) {
 	for bucket, keys := range q.buckets {

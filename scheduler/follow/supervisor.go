@@ -20,6 +20,9 @@ const (
 	minPassDelay = 2 * time.Second
 	// The delay after a failed pass doubles between these values.
 	minPassRetry, maxPassRetry = 5 * time.Second, time.Hour
+	// reviewPeriod is how long the next pass waits for the approval of deletions that a limit has
+	// prevented. It would replace the list that an operator is reading.
+	reviewPeriod = 15 * time.Minute
 	// QuietPeriod is how long a drained job must be idle before it is safe to switch. Stores report
 	// whole seconds, and the job's last write must be older than the switch.
 	QuietPeriod = 4 * time.Second
@@ -161,6 +164,8 @@ func (sv *supervisor) planPass(ctx context.Context, job *fsm.Job) error {
 		return nil // the retry can close the gap without listing
 	case !urgent && now-sv.restingSince < passDelay(job, gap.Failures-sv.forgiven):
 		return nil
+	case !urgent && now-sv.restingSince < reviewPeriod && sv.awaitsApproval(job):
+		return nil
 	}
 	if urgent || gap.Failures < sv.forgiven {
 		sv.forgiven = gap.Failures
@@ -168,6 +173,21 @@ func (sv *supervisor) planPass(ctx context.Context, job *fsm.Job) error {
 	sv.restingSince, sv.revision, sv.stage = now, job.Revision, job.Cutover().Stage
 	sv.Logger.Info("starting a full pass", "job", sv.id, "reason", gap.Reason)
 	return sv.Propose(ctx, fsm.PlanPass{Job: sv.id, Nonce: sv.nonce, Pass: job.Pass, Now: true})
+}
+
+// awaitsApproval reports whether the job's failed pass has deletions that can be approved, and no
+// change depends on another pass.
+func (sv *supervisor) awaitsApproval(job *fsm.Job) (approvable bool) {
+	w := job.Watch
+	needsPass := w.Gap.Pass > job.Pass || w.Feed.State != fsm.FeedLive && w.Cutover.Stage == ""
+	if needsPass || job.State != fsm.Failed || !job.Limits.Delete.Apply || job.PendingDeletions() == 0 {
+		return false
+	}
+	sv.read(func(s *fsm.State, root *fsm.Job) {
+		canApprove := func(j *fsm.Job) bool { return s.WhyNotApprovable(j) == "" }
+		approvable = canApprove(root) || slices.ContainsFunc(s.Children(root.ID), canApprove)
+	})
+	return approvable
 }
 
 // passDelay returns the time between the passes of a job with a gap.

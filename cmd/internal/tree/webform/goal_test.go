@@ -1,13 +1,16 @@
 package webform
 
 import (
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/test/faults"
 	"github.com/bucketbrigade/brigade/test/s3op"
 	"github.com/bucketbrigade/brigade/test/servers"
@@ -24,7 +27,8 @@ func TestMigrationStartsWithoutRemotes(t *testing.T) {
 		s3           *servers.S3Server
 	}{{"source", "old", from}, {"destination", "new", to}} {
 		form = form.submit("remote_for", side.name).shows("Amazon S3").submit("vendor", "minio").
-			submit("name", side.remote, "endpoint", side.s3.URL, "access_key", side.s3.AccessKey, "secret_key", "hunter2").shows("was not saved").
+			submit("name", side.remote, "endpoint", side.s3.URL, "access_key", side.s3.AccessKey, "secret_key", "hunter2").
+			shows("was not saved", "still has the value that you entered").
 			submit("secret_key", side.s3.SecretKey).shows("passed its connection test").holds(side.name+".remote", side.remote)
 	}
 	form.submit("do", "plan").shows(`id="plan-buckets"`, bucket, "Will be created", "What stays behind", "quotas").
@@ -35,10 +39,42 @@ func TestMigrationStartsWithoutRemotes(t *testing.T) {
 	if after, _ := n.Run(0, "ctl", "look", "migrate-old"); after != got {
 		t.Errorf("configuration after saving no changes:\n%s\nwant:\n%s", after, got)
 	}
-	n.Run(0, "ctl", "add", "old:", "new:", "--id", "typed", "--set", "preset=migrate", "--watch", "--versions", "current", "--yes")
+	n.Run(0, "ctl", "add", "old:", "new:", "--id", "typed", "--set", "preset=migrate", "--watch", "--versions", "current",
+		"--set", "delete.allowance=1000", "--yes")
 	if want, _ := n.Run(0, "ctl", "look", "typed"); strings.ReplaceAll(got, "migrate-old", "typed") != want {
 		t.Errorf("configuration from the form:\n%s\nwant that of the preset:\n%s", got, want)
 	}
+}
+
+func TestGoalsStateTheirDeletionLimit(t *testing.T) {
+	const limit = "Deleting more than 1,000 objects from a bucket in 24 hours"
+	n := treetest.StartNode(t)
+	b := openTab(t, n)
+	b.newJob("migrate").shows(limit)
+	form := b.newJob("sync").shows(limit).submit("source.url", n.Src, "destination.url", n.Dst)
+	form.submit("do", "plan").shows(limit, "allowance: 1000")
+	form.submit("do", "plan", "delete.allowance", "").shows("more than 1% of the objects (at most 1,000)")
+	form.untick("delete.mode").submit("do", "plan").shows("Nothing will be deleted.")
+}
+
+func TestHeldDeletionsCanBeApprovedDuringACutover(t *testing.T) {
+	n := treetest.StartNode(t)
+	b := openTab(t, n)
+	b.newJob("sync").submit("do", "plan", "id", "j", "source.url", n.Src, "destination.url", n.Dst,
+		"watch.source", "poll", "watch.interval", "1h", "delete.allowance", "").submit("do", "start")
+	n.Reaches("j", fsm.Waiting)
+	must(t, os.Remove(n.Src+"/d/0"))
+	b.get("/jobs/j/cutover/stopped").submit()
+	var list *tab
+	n.Eventually("the deletion can be approved", func() bool {
+		list = b.get("/jobs/j/deletions")
+		return strings.Contains(list.body, `id="approve"`)
+	})
+	list.shows("d/0", `id="raise"`)
+	b.get("/jobs/j/edit?focus=delete.max").shows(`aria-describedby="about-delete.max" autofocus`, `id="advanced" class="panel" open`)
+	review := regexp.MustCompile(`/jobs/j/deletions/approve\?review=\w+`).FindString(list.body)
+	b.get(review).shows("Delete these objects?").submit().shows("Deletions approved.")
+	n.Eventually("it is safe to switch", func() bool { return strings.Contains(b.get("/jobs/j").body, "It is safe to switch") })
 }
 
 // TestControlsKeepEveryValue takes values of every key through the form, for goals with different controls.
