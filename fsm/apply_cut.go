@@ -118,7 +118,7 @@ func (s *State) finishRelist(job *Job, t *Task, cut *Cut) {
 		s.dropCut(job.ID, t.Cut)
 		return
 	}
-	reason := fmt.Sprintf("listings disagree: %d objects of %d bytes in the scan, %d of %d when worked through, %d of %d in a third",
+	reason := fmt.Sprintf(disagreementReason,
 		cut.Objects, cut.Bytes, cut.SettledObjects, cut.SettledBytes, t.Objects, t.Bytes)
 	s.loseRange(job, &Task{ID: t.ID, Job: t.Job, Kind: RelistTask, From: cut.From, To: cut.To, Cut: t.Cut}, listingClass, reason)
 }

@@ -28,7 +28,8 @@ var rewordings = []rewording{
 	reword(`^started afresh, to begin when it is continued$`, "restarted from scratch; resume the job to start it"),
 	reword(`^pass (\d+) could not begin: `, "pass $1 could not start: "),
 	reword(`^listings disagree: (\d+) objects of (\d+) bytes in the scan, (\d+) of (\d+) when worked through, (\d+) of (\d+) in a third$`,
-		"listings disagree: the first had $1 objects ($2 bytes), the second $3 objects ($4 bytes) and the third $5 objects ($6 bytes)"),
+		"listings disagree: the first had $1 objects ($2 bytes), the second $3 objects ($4 bytes) and the third $5 objects ($6 bytes); "+
+			"the source may be changing, so run another pass, if possible with writes stopped"),
 
 	reword(`(\d+) objects were found and (\d+) are listed`, "found $1 objects to delete, but the deletion list has $2"),
 	reword(`the pass has failures, so what it found is not certain`,

@@ -22,7 +22,8 @@ func TestDisplayReason(t *testing.T) {
 		"started afresh, to begin when it is continued": "restarted from scratch; resume the job to start it",
 		`pass 2 could not begin: open "top 1 objects/"`: `pass 2 could not start: open "top 1 objects/"`,
 		"listings disagree: 1 objects of 1 bytes in the scan, 2 of 20 when worked through, 3 of 31 in a third": "listings disagree: " +
-			"the first had 1 object (1 byte), the second 2 objects (20 bytes) and the third 3 objects (31 bytes)",
+			"the first had 1 object (1 byte), the second 2 objects (20 bytes) and the third 3 objects (31 bytes); " +
+			"the source may be changing, so run another pass, if possible with writes stopped",
 
 		"nothing was deleted: 1 objects were found and 0 are listed": "nothing was deleted: found 1 object to delete, but the deletion list has 0",
 		"the pass has failures, so what it found is not certain":     "the pass had failures, so the list of objects to delete is unreliable",

@@ -259,7 +259,7 @@ func (h historyHandler) preview(ctx context.Context, p listing.Pair, _ compare.R
 	case request.IsAborted(err):
 		return v, err
 	case t.removesMarkers(err):
-		v.Size, v.Reason = 0, "stale delete markers at the destination"
+		v.Existing, v.Size, v.Reason = v.Size, 0, "stale delete markers at the destination"
 	case errors.As(err, new(*history.Difference)):
 		v.Reason, v.Refused = "rejected: the history differs at the destination", true
 	case err != nil:
@@ -268,7 +268,7 @@ func (h historyHandler) preview(ctx context.Context, p listing.Pair, _ compare.R
 		v.Action = "skip"
 	default:
 		const looks = 3 // a listing before and after the writes, and a Stat
-		v.Size, v.Reason = pending.Bytes, "not at the destination"
+		v.Existing, v.Size, v.Reason = max(v.Size-pending.Bytes, 0), pending.Bytes, "not at the destination"
 		if p.Dst != nil {
 			v.Reason = "newer versions or delete markers at the source"
 		}

@@ -76,6 +76,10 @@ type Preview struct {
 	Kept    string // if ToDelete or ToMove is set, why the final checks would keep the object; otherwise ""
 	Blocked bool   // the copy is blocked only by a stale file or directory that the job may delete
 	Fails   bool   // the pass would fail on this key because a store cannot be read
+
+	// Existing is the size in bytes of the key's versions that need no copy. Size excludes them. It is
+	// 0 unless a history would be copied in part.
+	Existing int64
 }
 
 func (t *taskRun) preview(ctx context.Context, p listing.Pair, visit func(Preview) error) error {
@@ -110,7 +114,7 @@ func (t *taskRun) preview(ctx context.Context, p listing.Pair, visit func(Previe
 func (h *copyHandler) preview(ctx context.Context, p listing.Pair, listed compare.Result, v Preview) (Preview, error) {
 	byTime := !slices.Contains([]string{"always", "etag", "checksum"}, h.job.Compare)
 	final, err := h.previewComparison(ctx, p, listed, byTime, &v)
-	if err != nil || v.Fails {
+	if err != nil || v.Fails || v.Action == "filter" {
 		return v, err
 	}
 	v.Effort = h.costOf(p.Src, listed, final)
@@ -125,7 +129,7 @@ func (h *copyHandler) preview(ctx context.Context, p listing.Pair, listed compar
 // preview implements objectHandler.
 func (h verifyHandler) preview(ctx context.Context, p listing.Pair, listed compare.Result, v Preview) (Preview, error) {
 	final, err := h.run.previewComparison(ctx, p, listed, false, &v)
-	if err != nil || v.Fails {
+	if err != nil || v.Fails || v.Action == "filter" {
 		return v, err
 	}
 	if listed == compare.Undecided {
@@ -138,13 +142,18 @@ func (h verifyHandler) preview(ctx context.Context, p listing.Pair, listed compa
 }
 
 // previewComparison completes the comparison of the listings, and describes its result in v. It sets
-// v.Fails if an object cannot be examined. byTime is true if the job's rule compares times.
+// v.Fails if an object cannot be examined, and filters one that has been deleted since it was listed.
+// byTime is true if the job's rule compares times.
 func (t *taskRun) previewComparison(
 	ctx context.Context, p listing.Pair, verdict compare.Result, byTime bool, v *Preview,
 ) (_ compare.Result, err error) {
 	var check contentCheck
 	if verdict == compare.Undecided {
 		if verdict, check, _, err = t.compareByStat(ctx, p.Src, p.Dst); err != nil {
+			if store.ClassOf(err) == store.NotFound && t.hasVanished(ctx, p.Src) {
+				v.Action, v.Reason = "filter", errVanished.Error()
+				return verdict, nil
+			}
 			if err = listing.AsObjectError(ctx, t.requests.Destination(), err); !listing.IsObjectError(err) {
 				return verdict, err
 			}
@@ -176,6 +185,12 @@ func (t *taskRun) previewComparison(
 		}
 	}
 	return verdict, nil
+}
+
+// hasVanished reports whether a listed object no longer exists at the source.
+func (t *taskRun) hasVanished(ctx context.Context, src *store.Object) bool {
+	_, err := t.statSource(ctx, src)
+	return store.ClassOf(err) == store.NotFound
 }
 
 // previewReplace adjusts the preview of a copy that would overwrite an object, to account for

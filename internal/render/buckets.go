@@ -160,6 +160,11 @@ func (r *Report) printBuckets(p *Printer) {
 	if v := r.Job.Versions; v != nil {
 		p.Line("%s", VersionsText(v, r.Type))
 	}
+	if s := r.Job.Buckets; s != nil && r.Outrun {
+		p.Line("")
+		p.Line("%s of %s changed; for details, run %s", humanize.Comma(s.Failed), display.Plural(s.Total, "bucket", "buckets"), r.BucketsHint)
+		return
+	}
 	for i, line := range BucketLines(&r.Job, r.BucketsHint) {
 		if i == 0 {
 			p.Line("")

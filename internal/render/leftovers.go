@@ -31,10 +31,24 @@ func LeftoverLines(list []client.Leftover) (lines []string) {
 	return lines
 }
 
-// PrintLeftovers prints the list of what stays behind under a heading, unless it is empty.
+// PrintLeftovers prints the list of what stays behind under a heading, unless it is empty. The
+// settings that only wait for the last pass get a heading of their own.
 func PrintLeftovers(p *Printer, list []client.Leftover) {
+	var pending, behind []client.Leftover
+	for _, l := range list {
+		if leftbehind.HasPending([]client.Leftover{l}) {
+			pending = append(pending, l)
+		} else {
+			behind = append(behind, l)
+		}
+	}
+	printLeftoversUnder(p, "not installed yet:", pending)
+	printLeftoversUnder(p, "what stays behind:", behind)
+}
+
+func printLeftoversUnder(p *Printer, heading string, list []client.Leftover) {
 	if len(list) > 0 {
-		p.Line("what stays behind:")
+		p.Line("%s", heading)
 	}
 	for _, line := range LeftoverLines(list) {
 		p.Line("  %s", line)

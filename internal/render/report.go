@@ -47,6 +47,9 @@ type Report struct {
 	HashedBefore bool
 	Local        bool // the job runs without a node, so its process may have exited
 	Colored      bool
+	// Outrun is set if the pass failed only because the source kept changing, and the command expects
+	// that. Write then does not present the abandoned ranges as failures.
+	Outrun bool
 	// Details, if it is not "", is the command that prints the whole report. Write then condenses the
 	// routine parts of a small copy that succeeded.
 	Details       string
@@ -122,7 +125,9 @@ func (r *Report) Write(w io.Writer) error {
 	r.printKept(p)
 	r.printMoves(p)
 	r.printSaved(p)
-	r.printFailures(p)
+	if !r.Outrun {
+		r.printFailures(p)
+	}
 	if brief {
 		p.Line("for details, use -v or run %s", r.Details)
 	} else {
@@ -149,6 +154,8 @@ func (r *Report) headline() string {
 		return pass + " is " + StateText(r.Job.State, r.Job.Reason)
 	case r.Job.State == fsm.Canceled:
 		return pass + " was canceled: " + display.Printable(r.Job.Reason)
+	case r.Outrun:
+		return pass + " finished, but the source changed while it was listed; a later pass catches up"
 	case r.Job.State != fsm.Failed && r.Job.Verdict.Caveat() != "" && r.caveats() == "":
 		return pass + " finished, but " + r.Job.Verdict.Caveat()
 	case r.bucketsHeadline() != "":
@@ -518,7 +525,7 @@ func (r *Report) groupName(class string) string {
 
 // printFiles prints where to find the full lists of failures and records.
 func (r *Report) printFiles(p *Printer) {
-	if len(r.Failures.Groups) > 0 {
+	if len(r.Failures.Groups) > 0 && !r.Outrun {
 		p.Line("")
 		p.Line("all failures:  %s (keys), %s (with reasons)", r.Files.List, r.Files.Records)
 	}

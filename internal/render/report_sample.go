@@ -27,6 +27,9 @@ func (r *Report) comparedText() string {
 	case "none":
 		return "; neither size nor content was compared (verify: none)"
 	}
+	if r.Summary != nil && r.Summary.Reread == 0 {
+		return " with no differences in the listings; the sample was empty (verify: " + r.Verify + ")"
+	}
 	return " with no differences in the listings; content was compared for a sample (verify: " + r.Verify + ")"
 }
 

@@ -32,7 +32,7 @@ func TestSampleIsWorded(t *testing.T) {
 	}{
 		{"large", 3000, 300_000, 0, "sample: 3,000 of 300,000 objects were read from the source and the destination\n  If 1 in 1,000 objects were corrupted, " +
 			"this sample would detect it with 95% probability.", ""},
-		{"none chosen", 0, 50, 0, "No content was compared", "95 %"},
+		{"none chosen", 0, 50, 0, "No content was compared", "compared for a sample"},
 		{"few", 2, 50, 0, "too small to say much", "95 %"},
 		{"all", 50, 50, 0, "sample: 50 of 50 objects", "95 %"},
 		{"a damaged one", 3000, 300_000, 1, "sample: 3,000 of 300,000 objects", "95 %"},

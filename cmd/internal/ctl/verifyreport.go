@@ -125,7 +125,10 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 		amount := s.Sums.Outcomes[outcome]
 		count := display.Plural(amount.Objects, "object", "objects")
 		if outcome == string(record.Version) {
-			count = display.Plural(amount.Objects, "entry", "entries") + " in the histories of these objects"
+			count = display.Plural(amount.Objects, "entry", "entries") + " (versions and delete markers) in the histories of these objects"
+		}
+		if n := s.Sums.DeletedAmong(outcome); n > 0 {
+			count += fmt.Sprintf(" (including the %d deleted)", n)
 		}
 		p.Line("  %-9s %s, %s", display.Printable(outcome), count, display.Bytes(amount.Bytes))
 	}
@@ -146,8 +149,11 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	render.PrintMatchRows(p, render.ComparedHeading, s.ComparedRows())
 	printSignedCutover(p, s)
 	if m := s.Migration; m != nil {
-		p.Line("can the source be switched off, as of %s: %s", m.AsOf.Format(time.RFC3339),
-			display.Printable(strings.ReplaceAll(string(m.Answer), "_", " ")))
+		answer := display.Printable(strings.ReplaceAll(string(m.Answer), "_", " "))
+		if m.Answer == report.AnswerNotYet {
+			answer += ", because writes to it are not known to have stopped; migrate --final or a cutover confirms that"
+		}
+		p.Line("can the source be switched off, as of %s: %s", m.AsOf.Format(time.RFC3339), answer)
 	}
 	if s.Unproven != "" {
 		p.Line("NOT PROVEN: %s", display.Printable(s.Unproven))

@@ -91,6 +91,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	if j.State == fsm.Waiting {
 		r.Job.State = fsm.Succeeded // The report is about the pass, although the job keeps watching.
 	}
+	r.Outrun = c.leavesToLaterPass(result)
 	c.flags.migration.withheld = leftbehind.HasCause(result.Leftovers, leftbehind.CauseCoversRetained)
 	c.flags.noneIncluded = r.NoneIncluded()
 	if err := c.print(result, r); err != nil {
@@ -101,7 +102,9 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	c.flags.namesLeftOut = c.warnLeftOut(c.flags, result.NonObjects(), r.Summary.Filtered[store.ReasonSymlink])
 	c.warnSettings(r)
 	c.warnKeptRecent(r)
-	c.hintAtFailures(result)
+	if !r.Outrun {
+		c.hintAtFailures(result)
+	}
 	if j.State == fsm.Paused {
 		const format = "%s is paused: %s; its state is saved, so run the same command to resume"
 		return false, exitcode.FatalError(fmt.Errorf(format, j.ID, display.Printable(fsm.DisplayReason(j.Reason))))
@@ -121,10 +124,15 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 			return false, exitcode.FatalError(err)
 		}
 	}
-	if !result.Stopping() && c.confirmRetry(j) {
+	if !result.Stopping() && !r.Outrun && c.confirmRetry(result) {
 		return true, nil
 	}
 	code := jobstatus.ExitCode(&r.Job)
+	if r.Outrun && code == exitcode.Failed {
+		c.Warnf("the source's listings kept changing, so the copy may be incomplete; that is normal while applications " +
+			"use the source, and a later pass catches up")
+		code = exitcode.OK
+	}
 	if c.flags.oneWay && code == exitcode.Differs && hasOnlyExtras(j) {
 		c.Notef("every source object is at the destination; --one-way ignores the others")
 		code = exitcode.OK
@@ -133,6 +141,15 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 		code = exitcode.Failed
 	}
 	return false, exitcode.Reported(code)
+}
+
+// leavesToLaterPass reports whether a pass ends without an error although its listings disagree. Only
+// a migration that has yet to be finished allows that, because it expects the source to change. The
+// job's verdict stays negative, and the last pass needs listings that agree.
+func (c *console) leavesToLaterPass(result *importer.Result) bool {
+	j := result.Job
+	unfinished := c.flags.command == migrateCommand && !c.flags.migration.final && j.Cutover().Ready == 0
+	return unfinished && !j.Limits.Watch.Enabled() && result.OutrunBySource()
 }
 
 // warnSettings warns about bucket settings that were not copied, if --quiet hides the report.
@@ -181,10 +198,14 @@ func (c *console) print(result *importer.Result, r *render.Report) error {
 
 // confirmRetry asks whether to retry failures. It returns false if there are none or the user
 // cannot be prompted.
-func (c *console) confirmRetry(j *fsm.Job) bool {
+func (c *console) confirmRetry(result *importer.Result) bool {
+	j := result.Job
 	failed := j.State == fsm.Failed && !j.FoundNothing() && j.Counts.Failed+j.TasksLost > 0
 	if !failed || j.Type != fsm.TypeCopy || j.Watching() || !c.canAsk() {
 		return false
+	}
+	if result.RetriesWithPass() {
+		return c.Confirm("The source may have changed while it was listed. Run another pass?")
 	}
 	what := display.Plural(j.Counts.Failed, "failed object", "failed objects")
 	if j.Counts.Failed == 0 {
@@ -215,8 +236,7 @@ func documentOf(job *fsm.Job, run audit.RunStats, errors []client.KeyError) clie
 // the text report. --quiet hides the warning, because a nightly job often excludes files that do not
 // exist, and cron mails any output.
 func (a *app) warnUnmatched(f *importFlags, patterns []string) {
-	reportOnStderr := f.isList() && !f.dryRun
-	if f.quiet || !f.json && (reportOnStderr || a.Terminals.Out && a.Terminals.Err) {
+	if f.quiet || !f.json && (f.isList() || f.dryRun || a.Terminals.Out && a.Terminals.Err) {
 		return
 	}
 	for _, pattern := range audit.AbridgeUnmatched(patterns) {

@@ -6,7 +6,6 @@ package importjob
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -261,8 +260,8 @@ func (a *app) newImporter(ctx context.Context, f *importFlags, j *conf.Job) (*im
 	opts := f.withTrail(j.Type, importer.Options{
 		StateDir: f.stateDir, Restart: f.restart, RelativeSince: f.relativeSince, OutageTimeout: f.outageTimeout,
 		Signals: a.Signals, ArchivedEvery: a.ArchivedEvery, RetryAfter: a.RetryAfter, ConfirmDeletions: f.confirm,
-		MayExceedLimits: f.confirm != nil && cmp.Or(f.unmuted, a).mayExceedLimits(j),
-		Repeats:         f.repeats(), Repairs: f.repair, Final: f.migration.final, Release: f.migration.release,
+		ConfirmExcess: a.excessPrompt(f, j),
+		Repeats:       f.repeats(), Repairs: f.repair, Final: f.migration.final, Release: f.migration.release,
 		Limits: machine.Limits{
 			Concurrency: f.concurrency, ExplicitConcurrency: f.changed("concurrency") || f.changed("transfers"),
 			Memory: f.memoryBytes, AutoMemory: f.memory == machine.Auto,

@@ -153,6 +153,7 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 	if err := a.printMigrationPlan(f, p, steps); err != nil {
 		return exitcode.FatalError(err)
 	}
+	a.warnExcess(f, j, p.Delete.Excess)
 	switch {
 	case f.dryRun && p.FailingBuckets() > 0:
 		return exitcode.Reported(exitcode.Failed)
@@ -182,6 +183,19 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 		a.announce(f, "do not switch yet: stop all writes to the source, and then finish with --final")
 	}
 	return err
+}
+
+// warnExcess warns before anything starts if the planned deletions exceed the limits. n is
+// plan.Deletions.Excess.
+func (a *app) warnExcess(f *importFlags, j *conf.Job, n int64) {
+	switch {
+	case n == 0 || j.Delete.Mode != conf.DeleteApply || j.Watch.Enabled():
+	case a.excessPrompt(f, j) != nil:
+		a.Warnf("the deletions exceed the limits; after copying, the command lists them and asks for your approval")
+	default:
+		a.Warnf("the deletions exceed the limits, so the pass will delete nothing there and fail; if the source is "+
+			"complete, add --set delete.max=%d --set delete.max_share=100%%", n)
+	}
 }
 
 // irreversibleSteps describes the steps of a migration that need confirmation.

@@ -2,6 +2,7 @@ package importjob
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -80,6 +81,18 @@ func checkSyncable(j *conf.Job) error {
 // confirmDeletions lists the objects that a pass is about to delete, and asks whether to go ahead.
 func (a *app) confirmDeletions(ctx context.Context, d *importer.Deletions) (bool, error) {
 	return a.askToDelete(ctx, d, " at the destination", " from the destination")
+}
+
+// excessPrompt returns the function that asks about deletions beyond the limits, or nil if the user
+// cannot approve them.
+func (a *app) excessPrompt(f *importFlags, j *conf.Job) func(context.Context, *importer.Deletions) (bool, error) {
+	switch {
+	case j.Watch.Enabled() || !cmp.Or(f.unmuted, a).mayExceedLimits(j):
+		return nil
+	case f.command == migrateCommand && (&console{a, f}).canAsk():
+		return a.confirmDeletions
+	}
+	return f.confirm
 }
 
 // mayExceedLimits reports whether the user can approve deletions that exceed the limits. A limit that

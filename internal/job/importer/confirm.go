@@ -14,7 +14,7 @@ import (
 )
 
 // Deletions is the complete set of objects that a pass is about to delete. It is valid only during
-// the call to Options.ConfirmDeletions.
+// the call to Options.ConfirmDeletions or ConfirmExcess.
 type Deletions struct {
 	Objects int64
 	Spec    fsm.DeleteSpec
@@ -42,11 +42,14 @@ func (g *deleteGate) holds(j *fsm.Job) bool {
 	return confirmed == nil || *confirmed != j.DeletionReview()
 }
 
-func (im *Importer) askToDelete(ctx context.Context, j *fsm.Job) (bool, error) {
-	yes, err := im.opts.ConfirmDeletions(ctx, &Deletions{
+func (im *Importer) askToDelete(ctx context.Context, part audit.Part, ask func(context.Context, *Deletions) (bool, error)) (bool, error) {
+	j := part.Job
+	yes, err := ask(ctx, &Deletions{
 		Objects: j.Counts.ToDelete, Spec: im.want.Delete, Exceeds: j.SparesAll(),
 		Each: func(visit func(string, int64) error) error {
-			return audit.EachRecord(ctx, im.engine.spool, j.ToDelete, func(r *record.Record) error { return visit(r.RawKey(), r.Size) })
+			return audit.EachRecord(ctx, im.engine.spool, j.ToDelete, func(r *record.Record) error {
+				return visit(audit.KeyInBucket(part.Bucket, r.RawKey()), r.Size)
+			})
 		},
 	})
 	if err != nil {
@@ -58,25 +61,34 @@ func (im *Importer) askToDelete(ctx context.Context, j *fsm.Job) (bool, error) {
 // approveExcess asks the user about the deletions of a finished pass that only the limits have
 // prevented. It reports whether it has reopened the pass, which then deletes exactly those objects.
 func (im *Importer) approveExcess(ctx context.Context, j *fsm.Job) (bool, error) {
-	approvable := im.gate.enabled && im.opts.MayExceedLimits && exceedsDeleteLimits(*j) && ctx.Err() == nil
-	if approvable {
-		im.engine.machine.Read(func(s *fsm.State) { approvable = s.WhyNotApprovable(j) == "" })
-	}
-	if !approvable {
+	if im.opts.ConfirmExcess == nil || ctx.Err() != nil {
 		return false, nil
 	}
-	if yes, err := im.askToDelete(ctx, j); err != nil || !yes {
-		return false, err
+	for _, part := range audit.PartsOf(j, im.engine.buckets(j)) {
+		approvable := exceedsDeleteLimits(*part.Job)
+		if approvable {
+			im.engine.machine.Read(func(s *fsm.State) { approvable = s.WhyNotApprovable(part.Job) == "" })
+		}
+		if !approvable {
+			continue
+		}
+		if yes, err := im.askToDelete(ctx, part, im.opts.ConfirmExcess); err != nil || !yes {
+			return false, err
+		}
+		approval := fsm.RetryJob{Job: j.ID, Nonce: j.Nonce, Approves: part.Job.DeletionReview()}
+		if j.IsParent() {
+			approval.Child = part.Job.ID
+		}
+		im.gate.confirmed.Store(&approval.Approves)
+		return true, im.engine.propose(ctx, approval)
 	}
-	review := j.DeletionReview()
-	im.gate.confirmed.Store(&review)
-	return true, im.engine.propose(ctx, fsm.RetryJob{Job: j.ID, Nonce: j.Nonce, Approves: review})
+	return false, nil
 }
 
 // confirmDeletions asks the user about the deletions of a pass that the gate holds, and lets the
 // pass continue. If the user declines, the pass ends as it does with delete.mode plan.
 func (im *Importer) confirmDeletions(ctx context.Context, j *fsm.Job) error {
-	yes, err := im.askToDelete(ctx, j)
+	yes, err := im.askToDelete(ctx, audit.Part{Job: j}, im.opts.ConfirmDeletions)
 	if err != nil {
 		return err
 	}

@@ -52,9 +52,9 @@ type Options struct {
 	// ConfirmDeletions, if not nil, is called before a pass deletes anything. If it returns false,
 	// the pass keeps the objects. It must return when its context is done.
 	ConfirmDeletions func(context.Context, *Deletions) (bool, error)
-	// MayExceedLimits makes the run call ConfirmDeletions even for deletions that exceed the job's
-	// limits. If it then returns false, the pass fails as it would without the question.
-	MayExceedLimits bool
+	// ConfirmExcess, if not nil, is called instead for deletions that exceed the job's limits, once for
+	// each bucket. If it returns false, the pass fails as it would without the question.
+	ConfirmExcess func(context.Context, *Deletions) (bool, error)
 
 	// Watch is required for a job with the key watch, which must not have ConfirmDeletions.
 	Watch WatchUI

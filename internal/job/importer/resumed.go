@@ -42,6 +42,11 @@ func (im *Importer) needsComparison(j *fsm.Job) bool {
 // concludePass returns the job to report for a pass that has ended. If the pass is outdated, it
 // starts the next one instead and returns nil.
 func (im *Importer) concludePass(j *fsm.Job) (*fsm.Job, error) {
+	resumed := j.Pass == im.resumed || im.predatesRun(j)
+	if resumed && j.State == fsm.Failed && im.want.StopAfter == (fsm.StopAfter{}) && im.listingsDisagree(j) {
+		im.ui.Notef("pass %d began before this run, and its listings disagree; pass %d is needed to catch up", j.Pass, j.Pass+1)
+		return nil, exitcode.FatalOrNil(im.startPass(im.stop.Soft))
+	}
 	if !im.needsComparison(j) {
 		return j, nil
 	}

@@ -273,7 +273,7 @@ func (im *Importer) runPasses() error {
 		if err != nil || !retry {
 			return err
 		}
-		if err := im.engine.propose(im.stop.Soft, fsm.RetryJob{Job: j.ID, Nonce: j.Nonce}); err != nil {
+		if err := im.retry(j); err != nil {
 			return exitcode.FatalError(err)
 		}
 	}

@@ -29,6 +29,9 @@ type Deletions struct {
 	// limits. They are not included in Objects.
 	Kept      int64             `json:"kept,omitempty"`
 	FirstKept []client.KeyError `json:"first_kept,omitempty"` // at most maxExamples, with the reasons
+	// Excess is the number of selected objects if only the limits prevent their deletion, and otherwise
+	// 0. For several buckets, it is the largest such number.
+	Excess int64 `json:"-"`
 
 	counts fsm.Counts // the counts that the deletion limits depend on
 	// blocked is the number of objects that cannot be copied until a conflicting entry at the
@@ -79,6 +82,10 @@ func (d *Deletions) decide(spec fsm.Spec, stored *fsm.Job) {
 		pass.Limits.Delete = pass.Limits.Delete.After(stored.HeldFor(&spec))
 	}
 	d.Refused = pass.SparesAll()
+	pass.Limits.Delete.Max, pass.Limits.Delete.Percent = d.counts.ToDelete, 100
+	if d.Refused != "" && pass.SparesAll() == "" {
+		d.Excess = d.counts.ToDelete
+	}
 	if d.Refused == "" && mode == conf.DeletePlan {
 		d.Refused = onlyPlanned
 	}
@@ -90,6 +97,7 @@ func (d *Deletions) decide(spec fsm.Spec, stored *fsm.Job) {
 // merge adds the deletions of one bucket to d, unless they exceed the limits, which apply to each
 // bucket separately.
 func (d *Deletions) merge(more *Deletions) {
+	d.Excess = max(d.Excess, more.Excess)
 	if more.IsZero() || more.Refused != "" && more.Refused != onlyPlanned {
 		return
 	}

@@ -90,7 +90,7 @@ func (p *DryRun) Add(k transfer.Preview) error {
 		return nil
 	}
 	p.Objects.Listed++
-	p.Bytes.Listed += k.Size
+	p.Bytes.Listed += k.Size + k.Existing
 	switch {
 	case k.Refused:
 		p.Objects.Refused++

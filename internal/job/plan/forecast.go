@@ -172,6 +172,10 @@ func (s *Survey) forecast(ctx context.Context, c capacity) (*forecaster, error) 
 	}
 	f.CreateBucket, f.BucketNotes, f.Partial = s.creates, s.notes, s.partial
 	f.addFacts(s)
+	if s.Stored != nil {
+		f.spec = s.spec()
+		f.stored = s.Stored(f.spec.ID)
+	}
 	return f, exitcode.FatalOrNil(f.finish(ctx))
 }
 
@@ -192,7 +196,8 @@ type forecaster struct {
 	bucketTrips   int64 // for a parent job, the sum of the fixed round trips of its buckets
 	capacity      capacity
 	task          fsm.TaskSpec
-	deletes       fsm.DeleteSpec
+	spec          fsm.Spec // decides, with stored, whether the deletions are within their limits
+	stored        *fsm.Job // the job's state after earlier runs; nil if there is none
 	probe         probe
 	toFiles       bool            // the destination is a local directory
 	ofFiles       bool            // the source is a local directory
@@ -203,7 +208,7 @@ type forecaster struct {
 func newForecaster(j *conf.Job, source, destination string, c capacity) *forecaster {
 	isFolder := func(url string) bool { return strings.HasPrefix(url, "file:") }
 	f := &forecaster{Forecast: Forecast{ID: j.ID, Why: map[string]int64{}}, ofFiles: isFolder(source), toFiles: isFolder(destination), names: sorting.New(sorting.DefaultLimit)}
-	f.Type, f.task, f.deletes, f.capacity = j.Type, j.Task, j.Delete, c
+	f.Type, f.task, f.spec.Delete, f.capacity = j.Type, j.Task, j.Delete, c
 	for _, below := range []int64{1, 4 << 10, 64 << 10, 1 << 20, 16 << 20, 256 << 20, 4 << 30, 0} {
 		f.Sizes = append(f.Sizes, SizeBucket{Below: below})
 	}
@@ -227,7 +232,8 @@ func (f *forecaster) add(k transfer.Preview) error {
 		return nil
 	}
 	f.Objects++
-	f.Bytes += k.Size
+	f.Bytes += k.Size + k.Existing
+	f.Skip.Bytes += k.Existing
 	if k.Action == "filter" {
 		f.LeftOut.add(k.Size)
 		f.countReason("filtered: " + k.Reason)
@@ -315,7 +321,7 @@ func (f *forecaster) finish(ctx context.Context) error {
 		}
 		sorted.Take()
 	}
-	f.Delete.decide(fsm.Spec{Delete: f.deletes}, nil)
+	f.Delete.decide(f.spec, f.stored)
 	if n := f.Delete.saved(); n > 0 {
 		f.Why[savedFirst+f.Delete.trash] += n
 	}

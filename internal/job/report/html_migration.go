@@ -34,6 +34,14 @@ func (v *migrationView) T(en, zh string, args ...any) string {
 	return phrase{en, zh}.in(v.Lang, args...)
 }
 
+// Location returns a source or destination for display. A whole server has no path to show.
+func (v *migrationView) Location(plain string) string {
+	if _, server, ok := strings.Cut(plain, ":/// at "); ok {
+		return v.T("all buckets at $1", "$1 上的所有存储桶", server)
+	}
+	return display.EscapeControls(plain)
+}
+
 // ConcernText describes a concern, without its detail.
 func (v *migrationView) ConcernText(c Concern) string {
 	return concernTexts[c.Code].in(v.Lang, c.Count, v.RecordsCommand().With("--lost").String())

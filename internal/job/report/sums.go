@@ -30,6 +30,15 @@ type Sums struct {
 	Failed   []Example         `json:"failed"` // the first failed objects in key order
 }
 
+// DeletedAmong returns how many of the objects with an outcome were then deleted. A deleted object has
+// a record as an extra object too.
+func (s *Sums) DeletedAmong(outcome string) int64 {
+	if outcome != string(record.Extra) {
+		return 0
+	}
+	return min(s.Outcomes[outcome].Objects, s.Outcomes[string(record.Deleted)].Objects)
+}
+
 // Amount is a number of objects and their total size.
 type Amount struct {
 	Objects int64 `json:"objects"`

@@ -1,0 +1,35 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+)
+
+// disagreementReason is the reason of a range whose three listings disagree. It is stored, and must
+// not change.
+const disagreementReason = "listings disagree: %d objects of %d bytes in the scan, %d of %d when worked through, %d of %d in a third"
+
+// ListingsDisagree reports whether the pass abandoned a range because its listings disagree. A retry
+// compares another listing with the old ones, so a source that has changed needs a new pass.
+func (j *Job) ListingsDisagree() bool {
+	return slices.ContainsFunc(j.LostRanges, func(l LostRange) bool { return l.Class == listingClass })
+}
+
+// OutrunBySource reports whether the pass failed only because of listings that differ as those of a
+// changing source do. Unreliable listings can look the same, so such a pass proves nothing.
+func (j *Job) OutrunBySource() bool {
+	c := j.Counts
+	if j.State != Failed || c.Failed+c.Changed > 0 || j.TasksLost == 0 || j.TasksLost != int64(len(j.LostRanges)) {
+		return false
+	}
+	return !slices.ContainsFunc(j.LostRanges, func(l LostRange) bool { return !l.resemblesChange() })
+}
+
+// resemblesChange reports whether a changing source is a likely reason why a range was abandoned. It
+// is not if the second listing lacked objects that the first and the third agree on.
+func (l LostRange) resemblesChange() bool {
+	var first, second, third struct{ objects, bytes int64 }
+	_, err := fmt.Sscanf(l.Reason, disagreementReason,
+		&first.objects, &first.bytes, &second.objects, &second.bytes, &third.objects, &third.bytes)
+	return l.Class == listingClass && err == nil && (first != third || second.objects >= first.objects)
+}
