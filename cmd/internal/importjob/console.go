@@ -130,8 +130,7 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	code := jobstatus.ExitCode(&r.Job)
 	if r.Outrun && code == exitcode.Failed {
 		c.Warnf("the source's listings kept changing, so the copy may be incomplete; that is normal while applications " +
-			"use the source, and a later pass catches up")
-		code = exitcode.OK
+			"use the source: do not switch yet, but run the command again, or stop all writes and finish with --final")
 	}
 	if c.flags.oneWay && code == exitcode.Differs && hasOnlyExtras(j) {
 		c.Notef("every source object is at the destination; --one-way ignores the others")
@@ -143,9 +142,9 @@ func (c *console) Finished(result *importer.Result) (retry bool, err error) {
 	return false, exitcode.Reported(code)
 }
 
-// leavesToLaterPass reports whether a pass ends without an error although its listings disagree. Only
-// a migration that has yet to be finished allows that, because it expects the source to change. The
-// job's verdict stays negative, and the last pass needs listings that agree.
+// leavesToLaterPass reports whether listings that disagree are presented as normal. Only a migration
+// that has yet to be finished expects the source to change. The pass has proven nothing, so its exit
+// code is still that of a failure.
 func (c *console) leavesToLaterPass(result *importer.Result) bool {
 	j := result.Job
 	unfinished := c.flags.command == migrateCommand && !c.flags.migration.final && j.Cutover().Ready == 0

@@ -64,7 +64,7 @@ func TestMigrateExpectsAChangingSourceUntilFinal(t *testing.T) {
 	t.Parallel()
 	b, writes := busyBench(t)
 	writes.Store(endlessWrites)
-	out, log := b.Run(exitcode.OK, migration(b)...)
+	out, log := b.Run(exitcode.Failed, migration(b)...)
 	output.Contains(t, "the pass", out+log, "the source changed while it was listed", "may be incomplete", "do not switch yet")
 	mustSucceed(t, os.RemoveAll(filepath.Join(b.Dst, "d"))) // The next pass lists ranges again.
 	result := finish(b, exitcode.Failed)
