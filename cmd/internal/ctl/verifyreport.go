@@ -151,7 +151,7 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 	if m := s.Migration; m != nil {
 		answer := display.Printable(strings.ReplaceAll(string(m.Answer), "_", " "))
 		if m.Answer == report.AnswerNotYet {
-			answer += ", because writes to it are not known to have stopped; migrate --final or a cutover confirms that"
+			answer += ", because writes to it are not known to have stopped; brigade migrate --final or a cutover confirms that"
 		}
 		p.Line("can the source be switched off, as of %s: %s", m.AsOf.Format(time.RFC3339), answer)
 	}
