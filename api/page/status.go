@@ -162,10 +162,10 @@ func finishedStatus(j *client.Job) jobStatus {
 		return unproven(j, lastingDoubt(j), say("The pass has finished, but has not proven that both sides match."))
 	}
 	s := jobStatus{Look: lookDone, Word: say("succeeded"), Next: "report"}
-	switch {
-	case j.Type == fsm.TypeVerify:
+	switch j.Type {
+	case fsm.TypeVerify:
 		s.Sentence = say("The comparison found no differences.")
-	case j.Type == fsm.TypeList:
+	case fsm.TypeList:
 		s.Sentence = say("The listing is complete.")
 	default:
 		s.Sentence = say("Every object that the job selected in its last pass is at the destination.")

@@ -30,7 +30,7 @@ func (s busySource) List(opts store.ListOptions) store.Lister {
 }
 
 // Abilities makes the directory list like a bucket, so that a pass divides it into key ranges.
-func (s busySource) Abilities() store.Abilities {
+func (s busySource) Abilities() store.Capabilities {
 	a := s.Destination.Abilities()
 	a.ListsByKeys = true
 	return a
