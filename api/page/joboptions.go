@@ -40,7 +40,7 @@ func (x *exchange) passWarnings(j *client.Job) (lines []string, err error) {
 		lines = append(lines, x.t("This job deletes each source object once its copy is proven."))
 	}
 	if j.Protected {
-		lines = append(lines, x.t("Objects that were deleted from the destination since the cutover will be copied back from the source."))
+		lines = append(lines, x.t("Objects that were deleted from the destination since the cutover may be copied back from the source."))
 	}
 	return lines, nil
 }
