@@ -45,7 +45,7 @@ func TestPlannedJobStartsOnce(t *testing.T) {
 	})
 	plan := form.submit("do", "plan", "price.currency", "EUR", "price.storage", "1073741824")
 	plan.shows("To copy</th><td>10<", "Selected for deletion</th><td>1<", "overwritten: 1", "90.00 <bdi>EUR", "j: plan only")
-	form.submit("do", "start").shows("was not started")
+	form.post("do", "start").shows("was not started").awaitPlan().shows("Start the job")
 	for range 2 {
 		plan.submit("do", "start", "id", "other", "filter.exclude", "**").shows("Job started.")
 	}

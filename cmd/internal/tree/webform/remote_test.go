@@ -33,7 +33,7 @@ func TestRemoteLifecycle(t *testing.T) {
 	edit.submit("options", "list_order=none").shows("Remote saved.")
 	edit.submit("secret_key", "hunter2").shows("has changed since")
 	page.submit("bucket", bucket, "write", "on").shows("The test passed.")
-	plan.submit("do", "start").shows("was not started")
+	plan.post("do", "start").shows("was not started").awaitPlan().shows("Start the job")
 
 	b.get("/remotes/store/edit").submit("secret_key", "hunter2").submit().shows("The test failed.")
 	b.get("/remotes/store/edit").submit("secret_key", "***"+s3.SecretKey).submit().shows("The test passed.")

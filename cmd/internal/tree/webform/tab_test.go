@@ -99,14 +99,20 @@ func (b *tab) newJob(goal string) *tab {
 	return b.get("/new?goal=" + goal)
 }
 
-// submit is like post, but waits for a plan as the page's script does.
+// submit is like post, but waits for a plan. A slow plan replaces the first response, so use post to
+// check a notice that comes with a plan.
 func (b *tab) submit(pairs ...string) *tab {
 	b.t.Helper()
-	next := b.post(pairs...)
-	for strings.Contains(next.body, `id="plan-progress"`) {
-		next = next.post("do", "check-plan") // The node holds each request for a second.
+	return b.post(pairs...).awaitPlan()
+}
+
+// awaitPlan waits for a plan in progress, if there is one, as the page's script does.
+func (b *tab) awaitPlan() *tab {
+	b.t.Helper()
+	for strings.Contains(b.body, `id="plan-progress"`) {
+		b = b.post("do", "check-plan") // The node holds each request for a second.
 	}
-	return next
+	return b
 }
 
 // untick returns the page with a checked checkbox cleared.
