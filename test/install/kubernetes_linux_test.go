@@ -97,15 +97,15 @@ func (p *pods) awaitCluster(alive, voters int) (roles map[string]string) {
 // scaleDown goes from six pods to three in the hardest case, in which the three that stop hold a
 // majority of the votes.
 func (p *pods) scaleDown() {
-	eventually(p.t, func() error {
-		if role := p.awaitCluster(6, 5)["brigade-0"]; role != "nonvoter" {
-			p.stop(p.running[0]) // The pod hands its vote to the only non-voter.
-			p.running[0] = p.start(0)
-			p.awaitReady()
-			return fmt.Errorf("brigade-0 is a %s, want nonvoter", role)
+	const maxRestarts = 10 // Each of a restart's steps has its own timeout.
+	for restarts := 0; p.awaitCluster(6, 5)["brigade-0"] != "nonvoter"; restarts++ {
+		if restarts == maxRestarts {
+			p.t.Fatalf("brigade-0 still votes after %d restarts, want a non-voter", restarts)
 		}
-		return nil
-	})
+		p.stop(p.running[0]) // The pod hands its vote to the only non-voter.
+		p.running[0] = p.start(0)
+		p.awaitReady()
+	}
 	notes := p.must(helmUpgrade + "--set replicas=3")
 	p.scale()
 	p.must(ctl + "set max-worker-num=7")
@@ -113,8 +113,28 @@ func (p *pods) scaleDown() {
 	if len(removals) != 3 {
 		p.t.Fatalf("helm upgrade printed\n%s\nwant three commands that remove a node", notes)
 	}
-	p.must(removals...)
+	for _, removal := range removals {
+		p.removeNode(removal)
+	}
 	p.awaitCluster(3, 3)
+}
+
+// removeNode is like must for a command that removes a node. An attempt that fails during an election
+// may still take effect, and the next one then finds no such node.
+func (p *pods) removeNode(command string) {
+	p.t.Helper()
+	gone, attempts := regexp.MustCompile(`node "[^"]+" not found|there is no node`), 0
+	eventually(p.t, func() error {
+		_, err := p.try(command)
+		attempts++
+		if err == nil || !gone.MatchString(err.Error()) {
+			return err
+		}
+		if attempts == 1 {
+			p.t.Fatalf("%v; want the name of a stopped node", err)
+		}
+		return nil
+	})
 }
 
 // reinstall checks that the key outlives the release, and that the chart does not replace a lost key.
