@@ -119,9 +119,10 @@ func KeyHelps() []KeyHelp {
 		{"preserve.redirects", "boolean", "false", "", "true",
 			"Copy the website redirects of objects between S3 buckets."},
 		{"preserve.refresh", "boolean", "false", "", "true",
-			"Compare the preserved tags and locks of unchanged objects in every pass, and update them without " +
+			"Compare the preserved tags of unchanged objects in every pass, and update them without " +
 				"copying the content. This costs two more requests per object. " +
-				"Also copy an object again if only its headers have changed."},
+				"Also copy an object again if only its headers have changed, and release legal holds that the source has released. " +
+				"Preserved locks are compared even without this key."},
 		{"preserve.content_type", "boolean", "true", "", "false",
 			"Detect the Content-Type from the extension or the content if the source has none."},
 		{"preserve.media_types", "", "brigade", "", "rclone",

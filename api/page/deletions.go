@@ -203,3 +203,7 @@ func (r jobRow) HeldDeletions() int64 {
 	n, _ := heldDeletions(r.Job)
 	return n
 }
+
+// RemainingExtra returns the number of objects that the pass has found only at the destination, and
+// has not deleted.
+func (r jobRow) RemainingExtra() int64 { return max(r.Objects.Extra-r.Objects.Deleted, 0) }

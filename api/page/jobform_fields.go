@@ -34,6 +34,10 @@ func (f *jobForm) keyGroups() []keyGroup {
 
 // keyLabels returns the labels of the common keys. Other keys are labeled with their paths.
 func (f *jobForm) keyLabels() map[string]string {
+	maxDeletions := f.t("Most deletions in a pass")
+	if f.watches() {
+		maxDeletions = f.t("Most deletions in 24 hours")
+	}
 	return map[string]string{
 		"source.url": f.t("Source"), "destination.url": f.t("Destination"), "id": f.t("Job name"),
 		"filter.include": f.t("Include"), "filter.exclude": f.t("Exclude"), "filter.since": f.t("Modified since"),
@@ -47,7 +51,7 @@ func (f *jobForm) keyLabels() map[string]string {
 		"preserve.hard_links": f.t("Keep hard links"), "preserve.xattrs": f.t("Copy extended attributes"),
 		"limits.bandwidth": f.t("Bandwidth limit"), "limits.requests": f.t("Request limit"),
 		"schedule.every": f.t("Repeat every"), "watch.source": f.t("Watch for changes"), "watch.interval": f.t("Time between passes"),
-		"delete.mode": f.t("Deletions"), "delete.max": f.t("Most deletions in a pass"),
+		"delete.mode": f.t("Deletions"), "delete.max": maxDeletions,
 		"delete.max_share": f.t("Largest share to delete"), "delete.trash": f.t("Trash directory"),
 		"delete.allowance": f.t("Deletions allowed regardless of the share"),
 		"move.enabled":     f.t("Delete from the source"), "preset": f.t("Preset"),
@@ -121,6 +125,12 @@ func (f *jobForm) field(k client.JobKey, label string) *formField {
 	field.Example, _, _ = strings.Cut(k.Example, "\n")
 	if k.List {
 		field.Help += " " + f.t("One per line.")
+	}
+	if k.Key == "delete.max" || k.Key == "delete.max_share" {
+		if f.watches() {
+			field.Help += " " + f.t("This job watches for changes, so the limit applies to all deletions within 24 hours.")
+		}
+		field.Help += " " + f.t("Deletions must stay within both `delete.max` and `delete.max_share`, so you may have to raise both.")
 	}
 	if k.Key == "buckets.all" && f.id == "" {
 		field.Help += " " + f.t("This is automatic if the source is a remote without a bucket.")

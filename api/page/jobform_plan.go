@@ -28,6 +28,8 @@ type plannedJob struct {
 
 	Run      string // the ID of the client.PlanRun
 	Optional bool   // see jobForm.plan
+
+	Notice *notice // why the plan was made again; nil for a first plan
 }
 
 // planStep is the page that shows a plan.
@@ -132,7 +134,7 @@ func (f *jobForm) plan(optional bool) error {
 		return err
 	}
 	c.Job["id"] = run.Plan.ID
-	return f.showPlan(&plannedJob{c.Job, wire.NewIdempotencyKey(), remotes, run.ID, optional}, &run)
+	return f.showPlan(&plannedJob{c.Job, wire.NewIdempotencyKey(), remotes, run.ID, optional, f.notice}, &run)
 }
 
 func planPath(id string) string { return "/v1/plans/" + url.PathEscape(id) }
@@ -155,6 +157,8 @@ func (f *jobForm) resumePlan(stop bool) error {
 	if stop && !run.Done {
 		f.cancelPlan()
 		run.Done, run.Plan.Problem, planned.Optional = true, f.t("You stopped it before it was complete."), true
+	} else if f.notice == nil {
+		f.notice = planned.Notice
 	}
 	return f.showPlan(&planned, &run)
 }

@@ -2,6 +2,8 @@ package page
 
 import (
 	"cmp"
+	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -41,11 +43,15 @@ func problemsOf(j *client.Job) (all []problem) {
 	all = append(all, watchProblems(j)...)
 	if held, cause := heldDeletions(j); held > 0 {
 		p := problem{
-			Title: counted(held, "%s deletion is held by a limit", "%s deletions are held by a limit"), Cause: cause,
-			Remedy: say("If the source is correct, approve the deletions or raise the job's deletion limits."),
+			Title: counted(held, "%s deletion is held by a limit", "%s deletions are held by a limit"), Cause: withoutOutdatedTotal(cause),
+			Remedy: say("If the source is correct, approve the deletions or raise the job's deletion limits. Both delete.max and delete.max_share must allow them."),
 			Link:   "deletions", Other: "limits",
 		}
-		if strings.Contains(cause, "in 24 hours") {
+		switch {
+		case j.State == fsm.Running && j.Watching():
+			// The status does not show whether the running pass has an approval.
+			p.Note = new(say("A full pass is running. If you have approved these deletions, it carries them out, and they may be counted twice here until it has ended."))
+		case strings.Contains(cause, "in 24 hours"):
 			p.Note = new(say("That number adds the held deletions to those already carried out in the last 24 hours."))
 		}
 		all = append(all, p)
@@ -59,6 +65,24 @@ func problemsOf(j *client.Job) (all []problem) {
 		all = append(all, problem{Title: say("Not proven"), Cause: d.Text, Advice: d.Remedy})
 	}
 	return all
+}
+
+// shareOfWindow matches the part of a stored reason that compares 24 hours of deletions with a total.
+var shareOfWindow = regexp.MustCompile(`deleting (\d+) of (\d+) objects in 24 hours would exceed delete\.max_share: `)
+
+// withoutOutdatedTotal removes the total from a reason if the deletions exceed it. That happens during
+// a pass, when the total excludes the objects that have already been deleted.
+func withoutOutdatedTotal(reason string) string {
+	m := shareOfWindow.FindStringSubmatch(reason)
+	if m == nil {
+		return reason
+	}
+	deletions, _ := strconv.ParseInt(m[1], 10, 64) // Both are formatted from an int64.
+	total, _ := strconv.ParseInt(m[2], 10, 64)
+	if deletions <= total {
+		return reason
+	}
+	return strings.Replace(reason, m[0], m[1]+" deletions in 24 hours would exceed delete.max_share: ", 1)
 }
 
 func remedyFor(class string) phrase { return phrase{text: failureGroup{Class: class}.Fix()} }

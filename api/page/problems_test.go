@@ -51,6 +51,17 @@ func TestEachCauseIsOneProblem(t *testing.T) {
 	}
 }
 
+func TestDeletionsAreNotCountedMisleadingly(t *testing.T) {
+	j := blockedMigration()
+	j.State, j.Watch.Problem = fsm.Running, strings.Replace(deletionsOnHold, "11 of 174", "1051 of 50", 1)
+	j.Objects.Extra, j.Objects.Deleted, j.Watch.Objects.Deleted = 530, 525, 581
+	wantVisible(t, jobPage(t, j), "1051 deletions in 24 hours would exceed delete.max_share", "If you have approved",
+		"Both delete.max and delete.max_share", "in this pass", "destination after a change")
+	if got := newRow(j).RemainingExtra(); got != 5 {
+		t.Errorf("RemainingExtra() = %d, want 5", got)
+	}
+}
+
 func TestFailedJobNeedsAttentionDespiteItsRetry(t *testing.T) {
 	retry := new(time.Unix(1e9, 0))
 	var o overview

@@ -591,9 +591,13 @@ func (r *Report) printMissing(p *Printer) {
 }
 
 func (r *Report) printLeftovers(p *Printer) {
-	if len(r.Job.Leftovers) > 0 {
+	list := r.Job.Leftovers
+	if r.Outrun && r.Job.PendingDeletions > 0 { // The report lists them as selected, and they wait for a later pass.
+		list = slices.DeleteFunc(slices.Clone(list), func(l client.Leftover) bool { return l.Code == leftbehind.CodeExtra })
+	}
+	if len(list) > 0 {
 		p.Line("")
-		PrintLeftovers(p, r.Job.Leftovers)
+		PrintLeftovers(p, list)
 	}
 }
 

@@ -33,6 +33,9 @@ func (r *Report) printChecks(p *Printer) {
 		row("source checksum", e.SourceChecked, matches,
 			r.whyNoChecksums("the source reported none that could be compared with the data read"))
 	}
+	if v := r.Job.Versions; v != nil && v.MarkersCopied > 0 && e.SourceChecked < e.Copied {
+		p.Line("  %-16s a key that gained only a delete marker counts as copied, but has no data to check", "")
+	}
 	if r.HashedBefore {
 		row("hashed", e.Hashed, "hashed before writing, but not read back", r.whyNoChecksums("there was no content to hash"))
 	} else {

@@ -33,6 +33,7 @@ func TestChecksThatDoNotApplySaySo(t *testing.T) {
 		"hashed           not applicable: an interrupted run":                        func(r *Report) { r.Job.Objects.Recovered = 2 },
 		"source checksum  not applicable: the store copied":                          func(r *Report) { r.Job.Bytes.Moved = 0 },
 		"source checksum  not applicable: the source reported none":                  func(*Report) {},
+		"a key that gained only a delete marker counts as copied, but has no data":   func(r *Report) { r.Job.Versions = &client.Versions{MarkersCopied: 1} },
 		"compared with the data read\n  hashed           2 of 2": func(r *Report) { // reflinks
 			r.Job.Bytes.Moved, r.Summary.Hashed = 0, 2
 		},

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
@@ -80,6 +81,9 @@ func (a *app) listBuckets(ctx context.Context, out *bufio.Writer, j *queriedJob,
 
 func printBucket(p *render.Printer, b *client.Bucket) {
 	p.Line("%s  %s", render.BucketName(b.Name, b.Destination), render.StateText(fsm.JobState(b.State), b.Reason))
+	if strings.Contains(b.Reason, "key range abandoned") || strings.Contains(b.Reason, "key ranges abandoned") {
+		p.Line("  the source may have changed while it was listed, or requests kept failing; another pass covers those keys")
+	}
 	if b.State != fsm.BucketVanished {
 		created := ""
 		if b.Created {

@@ -132,6 +132,9 @@ func printVerdict(p *render.Printer, v *report.Verdict, known bool) error {
 		}
 		p.Line("  %-9s %s, %s", display.Printable(outcome), count, display.Bytes(amount.Bytes))
 	}
+	if s.Versions == fsm.VersionsAll && s.Sums.Outcomes[string(record.Copied)].Objects > 0 {
+		p.Line("the size of a copied object is that of its whole history here; the summary of a pass counts only the bytes that it wrote")
+	}
 	if s.Buckets != nil {
 		p.Line("%s", render.BucketStatesText(s.Buckets.Summary()))
 		if n := s.Buckets.NotCopied; n > 0 {

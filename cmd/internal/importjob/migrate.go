@@ -130,6 +130,8 @@ type MigrationResult struct {
 	Check        json.RawMessage `json:"check,omitempty"` // the status of the check; absent if none ran
 	Report       string          `json:"report,omitempty"`
 	Fingerprint  string          `json:"fingerprint,omitempty"` // of the key that signed the report
+
+	signedByCheck bool // the report and its key are those of the check
 }
 
 // migrate plans a migration, asks for confirmation and runs it.
@@ -150,7 +152,7 @@ func (a *app) migrate(ctx context.Context, f *importFlags, j *conf.Job) error {
 		return err
 	}
 	steps := irreversibleSteps(p, j, m)
-	if err := a.printMigrationPlan(f, p, steps); err != nil {
+	if err := a.printMigrationPlan(f, j, p, steps); err != nil {
 		return exitcode.FatalError(err)
 	}
 	a.warnExcess(f, j, p.Delete.Excess)
@@ -235,8 +237,9 @@ func irreversibleSteps(p *importer.Migration, j *conf.Job, m *migrateFlags) (ste
 }
 
 // printMigrationPlan prints the plan. With --json, it is the output only of a dry run.
-func (a *app) printMigrationPlan(f *importFlags, m *importer.Migration, steps []string) error {
+func (a *app) printMigrationPlan(f *importFlags, j *conf.Job, m *importer.Migration, steps []string) error {
 	forecast, p := &plantext.Forecast{Forecast: m.Forecast}, &render.Printer{W: a.Out, NoFlags: true}
+	forecast.AsksToDelete = m.Delete.Excess > 0 && j.Delete.Mode == conf.DeleteApply && a.excessPrompt(f, j) != nil
 	switch {
 	case f.json && f.dryRun:
 		return a.PrintJSON(struct {
@@ -337,6 +340,7 @@ func (a *app) finishMigration(ctx context.Context, f *importFlags, im *importer.
 		return a.printResult(f, &result, err)
 	}
 	// The report of the migration would not name the differences.
+	result.signedByCheck = true
 	return a.reportMigration(ctx, f, &result, check.ID, err)
 }
 
@@ -439,6 +443,9 @@ func (a *app) printResult(f *importFlags, r *MigrationResult, verdict error) err
 	if r.Report != "" {
 		p.Line("signed report: %s", display.Printable(r.Report))
 		p.Line("signed by:     %s", r.Fingerprint)
+		if r.signedByCheck {
+			p.Line("this is the report of the check, which is a job with its own key; the migration's report will have a different one")
+		}
 	}
 	return cmp.Or(verdict, exitcode.FatalOrNil(p.Err))
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/test/account"
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -99,6 +100,7 @@ func TestResumedPassWhoseListingsDisagreeCatchesUp(t *testing.T) {
 }
 
 func TestMigratePlanAgreesWithThePassAndAsksBeyondTheLimits(t *testing.T) {
+	needs.Long(t)
 	t.Parallel()
 	b, ctx := treetest.NewBench(t), t.Context()
 	src, dst := servers.StartVersityGW(t), servers.StartVersityGW(t)
@@ -142,7 +144,8 @@ func TestMigratePlanAgreesWithThePassAndAsksBeyondTheLimits(t *testing.T) {
 	onTerminal(b, strings.NewReader("y\nn\n"))
 	b.Run(exitcode.Failed, final...)
 	onTerminal(b, strings.NewReader("y\ny\ny\n"))
-	_, log = b.Run(exitcode.OK, final...)
+	out, log = b.Run(exitcode.OK, final...)
+	output.Contains(t, "the plan", out, "1 would be deleted only with your approval (1 of ")
 	output.Contains(t, "the questions", log, "asks for your approval", "  one/a\n", "  two/a\n")
 	out, _ = b.Run(exitcode.OK, "verify-report", report)
 	output.Contains(t, "verify-report", out, "(including the 2 deleted)", "(versions and delete markers)")

@@ -13,8 +13,8 @@ import (
 )
 
 // printBuckets prints a row for each bucket of a job of the given type, or the bucket that a
-// single-bucket job would create.
-func printBuckets(out *render.Printer, p *plan.BucketPlan, kind string) {
+// single-bucket job would create. For asks, see Forecast.AsksToDelete.
+func printBuckets(out *render.Printer, p *plan.BucketPlan, kind string, asks bool) {
 	if p.CreateBucket != "" {
 		out.Line("bucket %s would be created", display.Printable(p.CreateBucket))
 	}
@@ -46,6 +46,8 @@ func printBuckets(out *render.Printer, p *plan.BucketPlan, kind string) {
 		case b.Create:
 			note = "would be created"
 			created++
+		case asks && exceedsLimit(b.DeleteRefused):
+			note = humanize.Comma(b.Delete.Objects) + " " + needsApproval(b.DeleteRefused)
 		case b.DeleteRefused != "":
 			note = humanize.Comma(b.Delete.Objects) + " selected for deletion, but none would be deleted (" + b.DeleteRefused + ")"
 		case b.Delete.Objects > 0:

@@ -16,6 +16,9 @@ func printHistories(out *render.Printer, s *history.Survey, kind string) {
 	}
 	out.Line("histories at the source: %s and %s", display.Plural(s.Versions, "version", "versions"),
 		display.Plural(s.Markers, "delete marker", "delete markers"))
+	if s.Markers > 0 {
+		out.Line("  the numbers of objects include keys whose latest version is a delete marker")
+	}
 	if kind != fsm.TypeCopy || s.Compliance.Versions+s.Governance.Versions+s.LegalHold.Versions == 0 {
 		return
 	}

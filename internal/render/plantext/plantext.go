@@ -25,7 +25,7 @@ func PrintDryRun(out *render.Printer, p *plan.DryRun, kind string) error {
 	}[kind]
 	out.Line("%s: dry run, nothing was written", p.ID)
 	printResumed(out, p.Resumes)
-	printBuckets(out, &p.BucketPlan, kind)
+	printBuckets(out, &p.BucketPlan, kind, false)
 	out.Line("%s, %s %s", display.Plural(p.Objects.Copy, "object", "objects"), display.Bytes(p.Bytes.Copy), verb)
 	printPlanned(out, p.First, p.Objects.Copy)
 	if n := p.Objects.Refused; n > 0 {
@@ -54,7 +54,7 @@ func PrintDryRun(out *render.Printer, p *plan.DryRun, kind string) error {
 	}
 	printHistories(out, p.Histories, kind)
 	printOmissions(out, &p.Omissions)
-	printDeletions(out, &p.Delete)
+	printDeletions(out, &p.Delete, false)
 	printMoves(out, &p.Move, &p.Omissions)
 	if n := p.Objects.Saved; n > 0 {
 		out.Line("%s would be backed up before being overwritten or deleted", display.Plural(n, "object", "objects"))
@@ -116,13 +116,23 @@ func printResumed(out *render.Printer, r *plan.ResumedPass) {
 	}
 }
 
-func printDeletions(out *render.Printer, d *plan.Deletions) {
+// exceedsLimit reports whether the reason why a pass would delete nothing is a deletion limit.
+func exceedsLimit(refusal string) bool { return strings.Contains(refusal, "delete.max") }
+
+func needsApproval(refusal string) string {
+	return "would be deleted only with your approval (" + refusal + ")"
+}
+
+func printDeletions(out *render.Printer, d *plan.Deletions, asks bool) {
 	if d.IsZero() {
 		return
 	}
 	verdict := "would be deleted"
 	if d.Refused != "" {
 		verdict = "selected for deletion, but the pass would delete nothing (" + d.Refused + ")"
+	}
+	if asks && exceedsLimit(d.Refused) {
+		verdict = needsApproval(d.Refused)
 	}
 	if d.Uncertain != "" {
 		verdict = "may be deleted by the resumed pass, although a new pass would delete nothing (" + d.Uncertain + ")"
@@ -155,12 +165,16 @@ func printOmissions(p *render.Printer, o *plan.Omissions) {
 }
 
 // Forecast adds text output to plan.Forecast. Both types marshal to the same JSON.
-type Forecast struct{ *plan.Forecast }
+type Forecast struct {
+	*plan.Forecast
+	// AsksToDelete is set if the run will ask the user to approve deletions that exceed the limits.
+	AsksToDelete bool `json:"-"`
+}
 
 // Format returns a forecast as text, without advice on command-line flags.
 func Format(f *plan.Forecast) string {
 	var text strings.Builder
-	_ = (&Forecast{f}).Print(&render.Printer{W: &text, NoFlags: true}) // Writes to a strings.Builder cannot fail.
+	_ = (&Forecast{Forecast: f}).Print(&render.Printer{W: &text, NoFlags: true}) // Writes to a strings.Builder cannot fail.
 	return text.String()
 }
 
@@ -170,7 +184,7 @@ func (f *Forecast) Print(p *render.Printer) error {
 	if f.Partial {
 		p.Line("partial plan: the figures cover only the objects that were examined in time")
 	}
-	printBuckets(p, &f.BucketPlan, f.Type)
+	printBuckets(p, &f.BucketPlan, f.Type, f.AsksToDelete)
 	p.Line("%s at the source, %s", display.Plural(f.Objects, "object", "objects"), display.Bytes(f.Bytes))
 	for _, row := range []struct {
 		name string
@@ -190,7 +204,7 @@ func (f *Forecast) Print(p *render.Printer) error {
 		}
 	}
 	printHistories(p, f.Histories, f.Type)
-	printDeletions(p, &f.Delete)
+	printDeletions(p, &f.Delete, f.AsksToDelete)
 	printMoves(p, &f.Move, &f.Omissions)
 	printOmissions(p, &f.Omissions)
 	f.printSizes(p)

@@ -126,5 +126,5 @@ func TestSlowPlanContinuesInTheBackground(t *testing.T) {
 	stopped.post("do", "stop-plan").shows("There is no plan", `id="start"`)
 	restarted := stopped.post("do", "check-plan").shows("had expired", "Making the plan")
 	close(release)
-	restarted.submit("do", "check-plan").shows("To copy</dt><dd>1<")
+	restarted.submit("do", "check-plan").shows("To copy</dt><dd>1<", "had expired")
 }
