@@ -90,6 +90,8 @@ func longGroups(all []*pkg, race bool) []group {
 	sequential := func(p *pkg) bool { return slices.Contains(noRace, p.dir) }
 	concurrent := choose(others, not(sequential))
 	application := choose(concurrent, func(p *pkg) bool { return !hasTimers(p) && !p.needsDisk() })
+	withHeavy := choose(concurrent, (*pkg).hasHeavyTests)
+	isCommand := func(p *pkg) bool { return strings.HasPrefix(p.dir, "cmd/") }
 	return []group{
 		{name: "Raft and gossip", packages: choose(concurrent, hasTimers), race: race, inMemory: true, first: true, flags: []string{"-parallel=4", "-skip", heavy}},
 		{name: "the real program", packages: choose(programs, inMainJob), runsProgram: true, flags: []string{"-p=2", "-skip", anyOf(done)}},
@@ -100,7 +102,9 @@ func longGroups(all []*pkg, race bool) []group {
 		},
 		{name: "the engine", packages: choose(concurrent, (*pkg).needsDisk), race: race, nice: 4, flags: []string{"-p=2", "-skip", heavy}},
 		{name: "sequential code", packages: choose(others, sequential), nice: 4, flags: []string{"-p=1"}},
-		{name: "simulations", packages: choose(concurrent, (*pkg).hasHeavyTests), nice: 10, flags: []string{"-p=1", "-run", heavy}},
+		// These send requests to a node, whose deadlines would expire at a low priority.
+		{name: "large commands", packages: choose(withHeavy, isCommand), flags: []string{"-p=1", "-run", heavy}},
+		{name: "simulations", packages: choose(withHeavy, not(isCommand)), nice: 10, flags: []string{"-p=1", "-run", heavy}},
 	}
 }
 
