@@ -187,7 +187,7 @@ type Preserve struct {
 	ObjectLock bool `json:"object_lock,omitempty" level:"2"` // the retention and legal hold of each version
 
 	Redirects bool `json:"redirects,omitempty" level:"3"` // the website redirect of each object
-	// Refresh makes every pass compare the preserved tags and locks of unchanged objects, and update
+	// Refresh makes every pass compare the preserved tags of unchanged objects, and update
 	// them in place.
 	Refresh bool `json:"refresh,omitempty" level:"3"`
 	// MediaTypes names the tool whose rules detect a missing Content-Type. "" is Brigade.
