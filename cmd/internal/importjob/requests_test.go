@@ -74,9 +74,9 @@ func (c *counted) reset() (list, read, others int64) {
 	return c.list.Swap(0), c.read.Swap(0), c.others.Swap(0)
 }
 
-// TestPlanCountsRequests: a plan tells the requests of the run that follows to 5 %.
-func TestPlanCountsRequests(t *testing.T) {
-	t.Parallel()
+// TestHeavyPlanCountsRequests checks that a plan predicts the requests of the next run within 5%. The
+// cases run one at a time, because a task that is starved of CPU time may repeat requests.
+func TestHeavyPlanCountsRequests(t *testing.T) {
 	for name, c := range map[string]struct {
 		from, there, stale int // the destination has other content at its first stale keys
 		set                string
@@ -89,7 +89,6 @@ func TestPlanCountsRequests(t *testing.T) {
 		"deletes listed": {from: 10, there: 200, set: "delete.mode=plan delete.max_share=100%"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			b := treetest.NewBench(t)
 			src, dst := newCounted(t, b, "SRC"), newCounted(t, b, "DST")
 			src.fill(t, 0, c.from)
