@@ -59,10 +59,12 @@ func (b *tab) says(text string) {
 	b.until(fmt.Sprintf("the page says %q", text), fmt.Sprintf("!!document.getElementById('live') && document.body.innerText.includes(%q)", text))
 }
 
-// press presses a button, as soon as there is one.
+// press presses a button as soon as there is one. The page must be complete, because the button may
+// open a question that comes later in it.
 func (b *tab) press(button string) {
 	b.t.Helper()
-	b.until("there is a button "+button, fmt.Sprintf("(() => { const b = document.querySelector(%q); b?.click(); return !!b })()", button))
+	b.until("there is a button "+button,
+		fmt.Sprintf("document.readyState === 'complete' && (() => { const b = document.querySelector(%q); b?.click(); return !!b })()", button))
 }
 
 // does presses a button until the page shows what comes of it: where the leader changes just then, the page asks to look again.

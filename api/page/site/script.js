@@ -169,7 +169,10 @@
         tag = answer.headers.get("Etag") || "";
         const now = new DOMParser().parseFromString('<div id="live">' + await answer.text() + "</div>", "text/html").getElementById("live");
         localise(now);
+        const open = live.querySelector(":popover-open")?.id;
         become(live, now);
+        const question = open && document.getElementById(open); // moving an element closes its popover
+        if (question && !question.matches(":popover-open")) question.showPopover();
       }
       if (lost) say("");
       lost = 0;
