@@ -24,6 +24,7 @@ type savedObject struct {
 	Sum       string      `json:"sum,omitempty"`
 	Composite bool        `json:"composite,omitempty"`
 	Parts     int         `json:"parts,omitempty"`
+	Data      []byte      `json:"data,omitempty"`
 }
 
 type savedUpload struct {
@@ -37,7 +38,7 @@ type savedUpload struct {
 	Parts     map[string]*savedObject `json:"parts"` // by part number
 }
 
-// Save writes all objects and open uploads as JSON, without their content.
+// Save writes all objects and open uploads as JSON, with any content that was kept.
 func (s *Server) Save(w io.Writer) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -75,6 +76,7 @@ func (s *Server) Load(r io.Reader) error {
 		b := s.bucketOf(name)
 		for key, o := range objects {
 			b.put(key, o.object())
+			s.kept.Add(int64(len(o.Data)))
 		}
 	}
 	for _, u := range all.Uploads {
@@ -85,6 +87,7 @@ func (s *Server) Load(r io.Reader) error {
 				return fmt.Errorf("load the sink: invalid part number %q in %s", number, u.ID)
 			}
 			parts[n] = p.object()
+			s.kept.Add(int64(len(p.Data)))
 		}
 		s.uploads[u.ID] = &upload{u.ID, u.Bucket, u.Key, u.Started, u.Meta, u.Algorithm, u.Composite, parts}
 		var number uint64
@@ -97,11 +100,14 @@ func (s *Server) Load(r io.Reader) error {
 }
 
 func saveObject(o *object) *savedObject {
-	return &savedObject{o.size, o.etag, o.at, o.meta, o.sums.algorithm, o.sums.value, o.sums.composite, len(o.parts)}
+	return &savedObject{o.size, o.etag, o.at, o.meta, o.sums.algorithm, o.sums.value, o.sums.composite, len(o.parts), o.data}
 }
 
 func (o *savedObject) object() *object {
-	loaded := &object{size: o.Size, etag: o.ETag, at: o.At, meta: o.Meta, sums: checksums{o.Algorithm, o.Sum, o.Composite}}
+	loaded := &object{
+		size: o.Size, etag: o.ETag, at: o.At, meta: o.Meta, data: o.Data,
+		sums: checksums{o.Algorithm, o.Sum, o.Composite},
+	}
 	if o.Parts > 0 {
 		loaded.parts = make([]Part, o.Parts) // only the number of parts is saved
 	}
