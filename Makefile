@@ -16,8 +16,8 @@ BIN     := bin/brigade
 TOOLS   := bin/tools
 FIGURES := ^TestFigure
 comma   := ,
-# The releases whose exported Go names must keep compiling (0.5.0 and 0.6.0).
-API_BASES := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4 36368a0cc3579dc94f95a186a7bc93b8ba778fa9
+# The releases whose exported Go names must keep compiling (0.5.0, 0.6.0 and 0.7.0).
+API_BASES := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4 36368a0cc3579dc94f95a186a7bc93b8ba778fa9 aa145a10a26b84a84ee45f759e7ad61c5ca67262
 # Except in CI, make test-all also works without npm.
 HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 # These programs come only from conda-forge. Without micromamba, their tests are skipped.

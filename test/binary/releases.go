@@ -12,4 +12,5 @@ var Releases = []Release{
 	{Version: "0.4.0", Commit: "cb03c3d4586a4b1cb143f7fa4638b5dd6e610be2", Format: 1},
 	{Version: "0.5.0", Commit: "574b61caaf51210e9fe8ce3428ea03bbb5da04b4", Format: 2},
 	{Version: "0.6.0", Commit: "36368a0cc3579dc94f95a186a7bc93b8ba778fa9", Format: 3},
+	{Version: "0.7.0", Commit: "aa145a10a26b84a84ee45f759e7ad61c5ca67262", Format: 4},
 }
