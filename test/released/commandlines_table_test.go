@@ -1,5 +1,10 @@
 package released
 
+import (
+	"slices"
+	"strings"
+)
+
 // inputFiles is the working directory of every command line.
 var inputFiles = map[string]string{
 	"src/a.jpg": "photo", "src/a,b.csv": "1,2", "src/Invoice, 1.pdf": "invoice", "src/other.pdf": "another document",
@@ -18,6 +23,11 @@ var inputFiles = map[string]string{
 	"in/nomail.yaml":   jobFile + "notify: {mail: ''}\n",
 	"in/odd-name.yaml": "source: {url: src}\ndestination: {url: out/$web}\n",
 	"in/unknown.yaml":  jobFile + "filters: {}\n",
+
+	"in/rules":       "- *.log\n+ lib/**\n- *\n",
+	"in/move.yaml":   jobFile + "move: {enabled: true}\nfilter: {include: ['*.jpg']}\n",
+	"in/preset.yaml": jobFile + "preset: migrate\n",
+	"in/aws.yaml":    jobFile + "filter: {patterns: aws, exclude: ['*'], include: ['*.log']}\n",
 }
 
 const jobFile = "source: {url: src}\ndestination: {url: dst}\n"
@@ -52,7 +62,10 @@ var (
 	sameSizeEdit  = map[string]string{"src/a.jpg": "PHOTO"}
 )
 
-var commandLines = []commandLine{
+var commandLines = slices.Concat(importLines, introducedIn("0.7.0", linesOf07))
+
+// importLines holds the uses of brigade import, which every release has.
+var importLines = []commandLine{
 	// Locations.
 	{name: "directory", steps: copyWith()},
 	{name: "trailing slashes", steps: once("src/", "dst/")},
@@ -161,4 +174,90 @@ var commandLines = []commandLine{
 	{name: "delete", steps: copyThen("--delete", "--set", "delete.max_share=50%"), between: sourceChanges, differs: noDeleteIn04},
 	{name: "delete with a list of excludes", between: sourceChanges, differs: noDeleteIn04,
 		steps: copyThen("--delete", "--set", "delete.max_share=50%", "--exclude", "*.tmp,*.log")},
+}
+
+// introducedIn marks lines as complete commands that no release before version has.
+func introducedIn(version string, lines []commandLine) []commandLine {
+	for i := range lines {
+		lines[i].since, lines[i].commands = version, true
+	}
+	return lines
+}
+
+// commands returns one step for each line, whose arguments are separated by spaces.
+func commands(lines ...string) (steps [][]string) {
+	for _, line := range lines {
+		steps = append(steps, strings.Fields(line))
+	}
+	return steps
+}
+
+// finalFlags finish a migration. The report differs in every run, so it goes where it is not compared.
+const finalFlags = " --final --yes -o in/report.html"
+
+var (
+	libCopies  = []string{"dst/core/x.c", "dst/run.log"}
+	libSources = []string{"src/lib/core/x.c", "src/lib/run.log"}
+	logIsGone  = map[string]string{"src/lib/run.log": ""}
+)
+
+var linesOf07 = []commandLine{
+	// Moves.
+	{name: "move", steps: commands("move src/lib dst"), files: libCopies, removed: libSources},
+	{name: "move with a filter", steps: commands("move src dst --include *.jpg"),
+		files: []string{"dst/a.jpg"}, removed: []string{"src/a.jpg"}},
+	{name: "move as a dry run", steps: commands("move src dst --dry-run"), files: nothingIsCopied},
+	{name: "move after a copy", steps: commands("copy src/lib dst", "move src/lib dst --prune-dirs"),
+		files: libCopies, removed: libSources},
+	{name: "move through a bucket", steps: commands("move src/lib BUCKET/p/ --accept-loss all", "move BUCKET/p/ dst"),
+		files: libCopies, removed: libSources},
+	{name: "move in a job file", steps: commands("import in/move.yaml"),
+		files: []string{"dst/a.jpg"}, removed: []string{"src/a.jpg"}},
+	{name: "move that deletes", steps: commands("move src dst --set delete.mode=apply"), code: 2, files: nothingIsCopied},
+	{name: "sync after a move", between: map[string]string{"src/lib/new": "new"},
+		steps: commands("move src/lib dst", "sync src/lib dst --set delete.max_share=100%"),
+		files: []string{"dst/core/x.c", "dst/new", "dst/run.log"}, removed: libSources},
+
+	// Migrations.
+	{name: "migrate", steps: commands("migrate src/lib dst"), files: libCopies},
+	{name: "migrate as a dry run", steps: commands("migrate src dst --dry-run"), files: nothingIsCopied},
+	{name: "migrate to a bucket", steps: commands("migrate src/lib BUCKET/p/" + finalFlags),
+		files: []string{"BUCKET/p/core/x.c", "BUCKET/p/run.log"}},
+	{name: "last pass", between: sourceChanges,
+		steps: commands("migrate src dst", "migrate src dst --set delete.max_share=50%"+finalFlags)},
+	{name: "last pass without confirmation", steps: commands("migrate src dst --final"), code: 2, files: nothingIsCopied},
+	{name: "migrate after the switch", between: map[string]string{"dst/run.log": "written by an application"},
+		steps: commands("migrate src/lib dst"+finalFlags, "migrate src/lib dst --yes"), code: 4},
+	{name: "migrate after a rehearsal", between: map[string]string{"dst/run.log": "written by an application"},
+		steps: commands("migrate src/lib dst"+finalFlags, "migrate src/lib dst --release --yes")},
+	{name: "preset in a job file", steps: commands("import in/preset.yaml")},
+
+	// Single objects.
+	{name: "copyto", steps: commands("copyto src/a.jpg dst/b.jpg"), files: []string{"dst/b.jpg"}},
+	{name: "cat", steps: commands("copyto src/a.jpg BUCKET/b.jpg", "cat BUCKET/b.jpg"), stdout: true},
+	{name: "cat of a missing file", steps: commands("cat src/none"), code: 1},
+	{name: "rm", steps: commands("rm src/x.tmp"), removed: []string{"src/x.tmp"}},
+	{name: "rm beyond the limits", steps: commands("rm -r src/lib"), code: 3},
+	{name: "rm with a higher limit", steps: commands("rm -r src/lib --yes --set delete.max_share=100%"),
+		removed: libSources},
+	{name: "one-way check", steps: commands("copy src/lib dst", "check src/lib dst --one-way"), between: logIsGone},
+
+	// Other tools' patterns and commands.
+	{name: "rclone patterns", steps: commands("copy src dst --patterns rclone --include run.log --exclude *.log"),
+		files: []string{"dst/lib/run.log"}},
+	{name: "rclone patterns in any case", steps: commands("copy src dst --patterns rclone --ignore-case --include *.JPG"),
+		files: []string{"dst/a.jpg"}},
+	{name: "aws patterns", steps: commands("copy src dst --patterns aws --exclude * --include *.log"),
+		files: []string{"dst/lib/run.log"}},
+	{name: "aws patterns in a job file", steps: commands("import in/aws.yaml"), files: []string{"dst/lib/run.log"}},
+	{name: "filter rule", steps: once("copy", "src/lib", "dst", "--filter", "- *.log"), files: []string{"dst/core/x.c"}},
+	{name: "filter file", steps: commands("copy src dst --filter-from in/rules"), files: []string{"dst/lib/core/x.c"}},
+	{name: "marker file", steps: commands("copy src/lib dst --exclude-if-present x.c"), files: []string{"dst/run.log"}},
+	{name: "dialect lifts the deletion limits", between: logIsGone, files: []string{"dst/core/x.c"},
+		steps: commands("copy src/lib dst", "sync src/lib dst --patterns rclone")},
+	{name: "deletion allowance", between: logIsGone, files: []string{"dst/core/x.c"},
+		steps: commands("copy src/lib dst", "sync src/lib dst --set delete.allowance=1")},
+	{name: "aws s3 sync", steps: commands("s3 sync src/lib BUCKET/p/ --exclude * --include *.c"),
+		files: []string{"BUCKET/p/core/x.c"}},
+	{name: "mc mirror", steps: commands("mirror --exclude *.log ./src/lib ./dst"), files: []string{"dst/core/x.c"}},
 }

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -20,8 +21,8 @@ import (
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
-// TestReleasedCommandLines runs each of commandLines through the current program and every release.
-// The results must be equal, except where the table gives a reason why they differ.
+// TestReleasedCommandLines runs each of commandLines through the current program and every release
+// that has it. The results must be equal, except where the table gives a reason why they differ.
 func TestReleasedCommandLines(t *testing.T) {
 	busy.Parallel(t)
 	current, err := binary.Find(t.TempDir())
@@ -45,8 +46,12 @@ func TestReleasedCommandLines(t *testing.T) {
 			if names := slices.Sorted(maps.Keys(got.Files)); c.files != nil && !slices.Equal(names, c.files) {
 				t.Errorf("%q wrote %q, want %q", c.steps, names, c.files)
 			}
-			for version, program := range programs {
-				diff := gocmp.Diff(c.run(t, program, s3), got)
+			if !slices.Equal(got.Removed, c.removed) {
+				t.Errorf("%q removed the input files %q, want %q", c.steps, got.Removed, c.removed)
+			}
+			for _, release := range c.releases(t) {
+				version := release.Version
+				diff := gocmp.Diff(c.run(t, programs[version], s3), got)
 				switch reason := c.differs[version]; {
 				case diff != "" && reason == "":
 					t.Errorf("%q has another result than in %s (-released +current):\n%s", c.steps, version, diff)
@@ -58,18 +63,33 @@ func TestReleasedCommandLines(t *testing.T) {
 	}
 }
 
-// commandLine is one use of brigade import, in a directory that holds inputFiles.
+// commandLine is one use of the program, in a directory that holds inputFiles.
 type commandLine struct {
 	name string
 	// steps holds the arguments of consecutive imports. BUCKET stands for a new S3 bucket.
 	steps [][]string
+	// commands is set if each step begins with the name of its command, which replaces import.
+	commands bool
+	// since is the version of the first release that has the command line. Empty means all releases.
+	since string
 	// between holds the files to write after the first step. An empty content removes the file.
 	between map[string]string
 	stdout  bool              // also compare the standard output of the last step
 	modes   bool              // also compare file modes
 	code    int               // the exit code of the current program in the last step
 	files   []string          // the sorted files that the current program writes; nil is not checked
+	removed []string          // the sorted input files that the current program removes
 	differs map[string]string // the reason for a different result, by release version
+}
+
+// releases returns the releases that have the command line.
+func (c *commandLine) releases(t *testing.T) []binary.Release {
+	t.Helper()
+	first := slices.IndexFunc(binary.Releases, func(r binary.Release) bool { return c.since == "" || r.Version == c.since })
+	if first < 0 {
+		t.Fatalf("no release has the version %s", c.since)
+	}
+	return binary.Releases[first:]
 }
 
 // commandResult is what a commandLine leaves behind.
@@ -77,11 +97,16 @@ type commandResult struct {
 	Codes  []int
 	Stdout string
 	Files  map[string]string // the content of each new file or object, by path
+	// Removed holds the sorted input files that the commands have removed.
+	Removed []string
 }
 
 // deletableAge is an age at which a file may be deleted. A pass spares files that were written less
 // than 200 ms before it began.
 const deletableAge = time.Second
+
+// deleting matches the steps that may delete files.
+var deleting = regexp.MustCompile(`delete|^(sync|migrate|rm) `)
 
 // startupRace is the error with which 0.4.0 sometimes fails on a busy machine, when its leader starts
 // the first pass before the command does. The command line is then run again from the start.
@@ -98,7 +123,10 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 	result := commandResult{Files: map[string]string{}}
 	lastWrite := time.Now()
 	for i, step := range c.steps {
-		args := []string{"import"}
+		var args []string
+		if !c.commands {
+			args = append(args, "import")
+		}
 		for _, arg := range step {
 			if prefix, ok := strings.CutPrefix(arg, "BUCKET/"); ok {
 				if bucket == "" {
@@ -108,7 +136,7 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 			}
 			args = append(args, arg)
 		}
-		if strings.Contains(strings.Join(step, " "), "delete") {
+		if deleting.MatchString(strings.Join(step, " ")) {
 			<-time.After(time.Until(lastWrite.Add(deletableAge)))
 		}
 		cmd := p.Command(t.Context(), args...)
@@ -130,6 +158,12 @@ func (c *commandLine) run(t *testing.T, program string, s3 *servers.S3Server) co
 			writeInput(t, dir, c.between, time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC))
 		}
 		lastWrite = time.Now()
+	}
+	for _, name := range slices.Sorted(maps.Keys(inputFiles)) {
+		_, changed := c.between[name]
+		if _, err := os.Stat(filepath.Join(dir, name)); err != nil && !changed {
+			result.Removed = append(result.Removed, name)
+		}
 	}
 	c.readOutput(t, dir, "", result.Files)
 	if bucket != "" {
