@@ -2,20 +2,11 @@ package released
 
 import (
 	"encoding/json"
-	"maps"
 	"path/filepath"
-	"slices"
 	"syscall"
 
 	"github.com/bucketbrigade/brigade/api/client"
-	"github.com/bucketbrigade/brigade/test/account"
 )
-
-// migration is an opened archive of the scenario of the same name; see make/migration.go.
-type migration struct {
-	*opened
-	old, new *account.Client
-}
 
 // recordedStages holds the stage of each watching job's cutover.
 var recordedStages = map[string]string{
@@ -23,115 +14,44 @@ var recordedStages = map[string]string{
 	"ready": client.CutoverReady, "comparing": client.CutoverComparing, "done": client.CutoverDone,
 }
 
-func (o *opened) startMigration() *migration {
+// checkStoredMigration checks the parts of the scenario migration that need no server: the stages of
+// the cutovers, the signed report and the snapshot.
+func (o *opened) checkStoredMigration(n *Node) {
 	o.t.Helper()
-	start := func(name string) *account.Client {
-		server, err := o.store.StartServer(o.dir, name)
-		o.must("", err)
-		o.t.Cleanup(func() { server.Stop() })
-		return account.New(server)
-	}
-	o.program.Env = append(o.program.Env, "XDG_CONFIG_HOME="+filepath.Join(o.dir, "config"), "XDG_STATE_HOME="+o.t.TempDir())
-	return &migration{o, start("old"), start("new")}
-}
-
-// finish completes every operation that the release began, and checks the result at the servers.
-func (m *migration) finish(n *Node) {
-	m.t.Helper()
 	for id, want := range recordedStages {
-		if got := m.status(n, id).Watch.Stage(); got != want {
-			m.t.Errorf("the cutover of job %s has the stage %q, want %q", id, got, want)
+		if got := o.status(n, id).Watch.Stage(); got != want {
+			o.t.Errorf("the cutover of job %s has the stage %q, want %q", id, got, want)
 		}
 	}
-	m.store.Meet(nil)
-	m.must(m.program.Run(0, "verify-report", "done.csv"))
-	m.must(m.program.Run(0, "check", "old:bucket-000", "new:bucket-000")) // with the user's remotes
-	m.finishCutovers(n)
-	m.must("", n.Reaches("repair", "succeeded"))
-	m.wantKeys("damaged", "a", "b", "c")
-	m.must("", Eventually("the approved deletion is done", func() bool { return n.Job("pruned").Objects["deleted"] == 1 }))
-	m.must("", n.Reaches("pruned", "succeeded"))
-	m.wantKeys("pruned", "a", "b", "c", "unreviewed")
-	m.extendHistories(n)
-	m.restoreSnapshot()
+	o.must(o.program.Run(0, "verify-report", "done.csv"))
+	o.restoreSnapshot()
 }
 
-func (m *migration) status(n *Node, id string) (j client.Job) {
-	m.t.Helper()
-	m.must("", json.Unmarshal([]byte(m.must(n.Ctl(0, "status", id, "--json"))), &j))
+func (o *opened) status(n *Node, id string) (j client.Job) {
+	o.t.Helper()
+	o.must("", json.Unmarshal([]byte(o.must(n.Ctl(0, "status", id, "--json"))), &j))
 	return j
 }
 
-func (m *migration) wantKeys(job string, want ...string) {
-	m.t.Helper()
-	objects, err := m.new.List(m.t.Context(), "copies")
-	m.must("", err)
-	var got []string
-	for _, key := range slices.Sorted(maps.Keys(objects)) {
-		if dir, name := filepath.Split(key); dir == job+"/" {
-			got = append(got, name)
-		}
-	}
-	if !slices.Equal(got, want) {
-		m.t.Errorf("the destination of job %s has the keys %q, want %q", job, got, want)
-	}
-}
-
-// finishCutovers completes each cutover. The object "late" was added after the last pass of every job.
-func (m *migration) finishCutovers(n *Node) {
-	m.t.Helper()
-	for _, step := range [][2]string{
-		{"following", "stopped"}, {"draining", "stopped"}, {"strict", "stopped"},
-		{"following", "switched"}, {"draining", "switched"}, {"strict", "switched"}, {"ready", "switched"}, {"comparing", "switched"},
-	} {
-		id, report := step[0], filepath.Join(m.t.TempDir(), "report.csv")
-		m.must(n.Ctl(0, "cutover", id, "--step", step[1], "-o", report))
-		if step[1] == "switched" {
-			m.must(m.program.Run(0, "verify-report", report))
-		}
-		m.wantKeys(id, "a", "b", "c", "late")
-	}
-	m.wantKeys("done", "a", "b", "c")
-}
-
-// extendHistories checks that another pass appends a new version and repeats none of the old ones.
-func (m *migration) extendHistories(n *Node) {
-	m.t.Helper()
-	ctx := m.t.Context()
-	before, err := m.old.List(ctx, "bucket-000")
-	m.must("", err)
-	m.must(m.old.Put(ctx, "bucket-000", slices.Min(slices.Collect(maps.Keys(before))), account.Object{Data: []byte("newest")}))
-	m.must(n.Ctl(0, "run", "server"))
-	m.must("", Eventually("the second pass has begun", func() bool { return n.Job("server").Pass == 2 }))
-	m.must("", n.Reaches("server", "succeeded"))
-	source, err := m.old.Read(ctx, "bucket-")
-	m.must("", err)
-	destination, err := m.new.Read(ctx, "bucket-")
-	m.must("", err)
-	if differences := account.Diff(source, destination, account.Options{}); len(source) != 2 || len(differences) > 0 {
-		m.t.Errorf("%d buckets were compared, want 2 without differences: %s", len(source), account.Summary(differences))
-	}
-}
-
 // restoreSnapshot starts a new node from the snapshot, and checks its jobs and records.
-func (m *migration) restoreSnapshot() {
-	m.t.Helper()
-	data, key := filepath.Join(m.t.TempDir(), "node"), filepath.Join(m.dir, "node.key")
-	m.must(m.program.Run(0, "raft", "restore", "cluster.snap", "--data", data, "--cluster-key-file", key, "--yes"))
-	nodes, err := m.program.clusterWithKey(key, data)
+func (o *opened) restoreSnapshot() {
+	o.t.Helper()
+	data, key := filepath.Join(o.t.TempDir(), "node"), filepath.Join(o.dir, "node.key")
+	o.must(o.program.Run(0, "raft", "restore", "cluster.snap", "--data", data, "--cluster-key-file", key, "--yes"))
+	nodes, err := o.program.clusterWithKey(key, data)
 	for _, n := range nodes {
 		defer n.End(syscall.SIGTERM)
 	}
-	m.must("", err)
+	o.must("", err)
 	for id, want := range map[string]string{"server": "succeeded", "check": "failed", "repair": "paused"} {
 		if got := nodes[0].Job(id).State; got != want {
-			m.t.Errorf("after the restore, job %s is %s, want %s", id, got, want)
+			o.t.Errorf("after the restore, job %s is %s, want %s", id, got, want)
 		}
 	}
-	if got := m.status(nodes[0], "ready").Watch.Stage(); got != client.CutoverReady {
-		m.t.Errorf("after the restore, the cutover of job ready has the stage %q, want %q", got, client.CutoverReady)
+	if got := o.status(nodes[0], "ready").Watch.Stage(); got != client.CutoverReady {
+		o.t.Errorf("after the restore, the cutover of job ready has the stage %q, want %q", got, client.CutoverReady)
 	}
-	report := filepath.Join(m.t.TempDir(), "report.csv")
-	m.must(nodes[0].Ctl(0, "report", "damaged", "-o", report))
-	m.must(m.program.Run(0, "verify-report", report))
+	report := filepath.Join(o.t.TempDir(), "report.csv")
+	o.must(nodes[0].Ctl(0, "report", "damaged", "-o", report))
+	o.must(o.program.Run(0, "verify-report", report))
 }

@@ -34,29 +34,37 @@ func TestMain(m *testing.M) {
 }
 
 // TestReleasedData: today's program opens everything that each release stored, has the same state, shows what that program showed, and
-// takes all jobs to their end.
+// takes all jobs to their end. It needs no server; TestReleasedMigration finishes the jobs that do.
 func TestReleasedData(t *testing.T) {
 	busy.Parallel(t)
+	forEachArchive(t, "*", (*opened).check)
+}
+
+// forEachArchive opens the archives of every release whose scenario matches a pattern, and passes each
+// to test in a parallel subtest.
+func forEachArchive(t *testing.T, scenario string, test func(*opened)) {
+	t.Helper()
 	folder, err := Folder()
 	if err != nil {
 		t.Fatal(err)
 	}
-	archives, err := filepath.Glob(filepath.Join(folder, "*", "*.tar.zst"))
+	archives, err := filepath.Glob(filepath.Join(folder, "*", scenario+".tar.zst"))
 	if err != nil || len(archives) == 0 {
-		t.Fatalf("no archives in %s: %v", folder, err)
+		t.Fatalf("no archives named %s in %s: %v", scenario, folder, err)
 	}
 	path, err := binary.Find(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, archive := range archives {
-		release, name := filepath.Base(filepath.Dir(archive)), strings.TrimSuffix(filepath.Base(archive), ".tar.zst")
-		t.Run(release+"/"+name, func(t *testing.T) {
+		t.Run(filepath.Base(filepath.Dir(archive))+"/"+scenarioOf(archive), func(t *testing.T) {
 			busy.Parallel(t)
-			open(t, archive, path).check()
+			test(open(t, archive, path))
 		})
 	}
 }
+
+func scenarioOf(archive string) string { return strings.TrimSuffix(filepath.Base(archive), ".tar.zst") }
 
 // opened is an archive that today's program works with.
 type opened struct {
@@ -65,6 +73,8 @@ type opened struct {
 	dir     string
 	store   *Store
 	program *Program
+	// leftByKill holds the claims and intents of the killed moves, by bucket; see prepareKilledMoves.
+	leftByKill map[string]Objects
 }
 
 func open(t *testing.T, archive, path string) *opened {
@@ -76,7 +86,7 @@ func open(t *testing.T, archive, path string) *opened {
 	}
 	t.Cleanup(func() { o.store.Close() })
 	o.must("", Unpack(archive, o.dir))
-	o.must("", o.store.LoadFrom(filepath.Join(o.dir, "store.json")))
+	o.must("", o.store.LoadFrom(o.dir))
 	o.program = &Program{Path: path, Dir: o.dir, Env: append(o.store.Environment(), binary.ShortLeases)}
 	return o
 }
@@ -93,24 +103,48 @@ func (o *opened) must(out string, err error) string {
 func (o *opened) check() {
 	o.t.Helper()
 	o.sameState()
-	if _, err := os.Stat(filepath.Join(o.dir, "imports.json")); err == nil {
+	switch scenarioOf(o.archive) {
+	case "imports":
 		o.imports()
-		return
+	case "imports-guards":
+		o.checkLocalGuards()
+	case "guards":
+		o.withNodes(func(nodes []*Node) {
+			o.shows(nodes[0])
+			o.checkNodeGuards(nodes[0])
+		})
+	case "migration":
+		o.checkCluster(o.checkStoredMigration)
+	default:
+		o.checkCluster(o.finish)
 	}
-	finish := o.finish
-	if _, err := os.Stat(filepath.Join(o.dir, "servers")); err == nil {
-		finish = o.startMigration().finish
-	}
+}
+
+// checkCluster checks the output, tokens and secrets of the recorded nodes, and then calls finish.
+func (o *opened) checkCluster(finish func(*Node)) {
+	o.t.Helper()
+	o.withNodes(func(nodes []*Node) {
+		last := nodes[len(nodes)-1]
+		o.shows(last)
+		for _, token := range []string{"alice.token", "grafana.token"} {
+			o.must(last.Ctl(0, "status", "--token-file", filepath.Join(o.dir, token)))
+		}
+		o.signs(nodes[0])
+		finish(nodes[0])
+	})
+}
+
+// withNodes starts the recorded nodes, calls test, and stops them. The store holds every request, so
+// no job makes progress until test calls Store.Meet.
+func (o *opened) withNodes(test func([]*Node)) {
+	o.t.Helper()
 	folders, err := filepath.Glob(filepath.Join(o.dir, "*", "node.json"))
 	if err != nil || len(folders) == 0 {
 		o.t.Fatalf("no data folders: %v", err)
 	}
-	// Until all has been compared, no job gets further.
 	o.store.Meet(func(s3op.Request) Trouble { return Trouble{Held: true} })
 	nodes := o.start(folders)
-	o.shows(nodes[len(nodes)-1])
-	o.signs(nodes[0])
-	finish(nodes[0])
+	test(nodes)
 	for _, n := range nodes {
 		if code, err := n.End(syscall.SIGTERM); err != nil || code != 0 {
 			o.t.Errorf("%s ended with %d: %v: %s", n.Data, code, err, n.Output())
@@ -185,6 +219,7 @@ func (o *opened) shows(n *Node) {
 		args := map[string][]string{
 			"settings": {"set"}, "tokens": {"token", "list"}, "history": {"history"}, "job": {"status", "--jobID", job},
 			"report": {"report", job}, "errors": {"errors", job}, "spec": {"look", job}, "remotes": {"remote", "list"},
+			"destinations": {"destinations"},
 		}[what]
 		now := documents(o.t, o.must(n.Ctl(0, append(args, "--json")...)))
 		for _, then := range documents(o.t, string(text)) {
@@ -193,9 +228,6 @@ func (o *opened) shows(n *Node) {
 				o.t.Errorf("%s said %v, now: %.3000s", filepath.Base(file), then, shown)
 			}
 		}
-	}
-	for _, token := range []string{"alice.token", "grafana.token"} {
-		o.must(n.Ctl(0, "status", "--token-file", filepath.Join(o.dir, token)))
 	}
 }
 

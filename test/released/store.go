@@ -1,15 +1,19 @@
 package released
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"os"
-	"strings"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -28,6 +32,9 @@ const (
 // archived with the jobs.
 type Store struct {
 	*sink.Server
+	// Buckets serves the hosts whose objects have content.
+	Buckets *Buckets
+
 	http *http.Server
 	addr string
 
@@ -36,7 +43,7 @@ type Store struct {
 	changed chan struct{} // closed and replaced when meet changes
 	puts    int           // number of objects and parts written
 	held    int           // number of requests being held
-	// forwarded holds the proxies to real servers, by host name.
+	// forwarded holds the handlers of Buckets and the proxies to real servers, by host name.
 	forwarded map[string]http.Handler
 }
 
@@ -44,6 +51,9 @@ type Store struct {
 type Trouble struct {
 	Held   bool // the request blocks until Meet is called again
 	Refuse bool // the request is rejected permanently with InvalidRequest
+	// Unanswered makes the request take effect. It counts as held until Meet is called again, and never
+	// gets a response.
+	Unanswered bool
 }
 
 // StartStore serves a store on a free port.
@@ -54,8 +64,9 @@ func StartStore() (*Store, error) {
 	}
 	s := &Store{
 		Server: sink.New(sink.Options{}), addr: l.Addr().String(), changed: make(chan struct{}),
-		forwarded: map[string]http.Handler{},
+		Buckets: newBuckets(),
 	}
+	s.forwarded = map[string]http.Handler{oldHost: s.Buckets, expiringHost: s.Buckets, newHost: s.Buckets}
 	s.http = &http.Server{Handler: http.HandlerFunc(s.serve), ReadHeaderTimeout: time.Minute}
 	go func() { _ = s.http.Serve(l) }() // returns after Close
 	return s, nil
@@ -127,6 +138,11 @@ func (s *Store) serve(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprint(w, "<Error><Code>InvalidRequest</Code><Message>The store does not take this.</Message></Error>")
 			return
 		}
+		if trouble.Unanswered {
+			s.handlerFor(r.Host).ServeHTTP(httptest.NewRecorder(), r)
+			s.hold(r, changed)
+			panic(http.ErrAbortHandler)
+		}
 		if !trouble.Held {
 			break
 		}
@@ -160,21 +176,38 @@ func (s *Store) handlerFor(host string) http.Handler {
 	return s.Server
 }
 
-// SaveTo writes the store's contents to a file.
-func (s *Store) SaveTo(path string) error {
-	var text strings.Builder
-	if err := s.Save(&text); err != nil {
-		return err
-	}
-	return os.WriteFile(path, []byte(text.String()), 0o644)
+// sinks returns the in-memory servers, by the name of the file that holds their contents.
+func (s *Store) sinks() map[string]*sink.Server {
+	return map[string]*sink.Server{"store.json": s.Server, bucketsFile: s.Buckets.sink}
 }
 
-// LoadFrom adds the contents of a file written by SaveTo.
-func (s *Store) LoadFrom(path string) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return fmt.Errorf("load store: %w", err)
+// SaveTo writes the store's contents to files in dir.
+func (s *Store) SaveTo(dir string) error {
+	for name, server := range s.sinks() {
+		var text bytes.Buffer
+		if err := server.Save(&text); err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(dir, name), text.Bytes(), 0o644); err != nil {
+			return err
+		}
 	}
-	defer f.Close()
-	return s.Load(f)
+	return nil
+}
+
+// LoadFrom adds the contents that SaveTo wrote to dir.
+func (s *Store) LoadFrom(dir string) error {
+	for name, server := range s.sinks() {
+		text, err := os.ReadFile(filepath.Join(dir, name))
+		if name == bucketsFile && errors.Is(err, fs.ErrNotExist) {
+			continue // The archives of releases before 0.7.0 have none.
+		}
+		if err != nil {
+			return fmt.Errorf("load store: %w", err)
+		}
+		if err := server.Load(bytes.NewReader(text)); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -146,6 +146,7 @@ type scenario struct {
 
 var scenarios = []scenario{
 	{"alone", 1, alone}, {"three", 1, three}, {"recovered", 1, recovered}, {"imports", 1, imports}, {"migration", 3, migration},
+	{"guards", 4, nodeGuards}, {"imports-guards", 4, localGuards},
 }
 
 // record creates the archive and the trace of a scenario, if they do not exist yet.

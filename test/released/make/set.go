@@ -52,7 +52,7 @@ func secrets() []string {
 
 // finish saves the store's contents and the hashes of the replicated state.
 func (s *set) finish() error {
-	if err := s.store.SaveTo(filepath.Join(s.dir, "store.json")); err != nil {
+	if err := s.store.SaveTo(s.dir); err != nil {
 		return err
 	}
 	all := map[string]replay.Hash{}

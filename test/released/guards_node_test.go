@@ -1,0 +1,100 @@
+package released
+
+import (
+	"slices"
+
+	"github.com/bucketbrigade/brigade/api/client"
+)
+
+// nodeHost runs jobs on the recorded node.
+type nodeHost struct {
+	*opened
+	node *Node
+}
+
+func (h nodeHost) ctl(args ...string) int {
+	h.t.Helper()
+	return h.exitCode(slices.Concat([]string{"ctl"}, args, []string{"--data", h.node.Data})...)
+}
+
+// await waits for the end of a job's pass, and returns its exit code.
+func (h nodeHost) await(id string, pass int) int {
+	h.t.Helper()
+	h.must("", Eventually("the pass of job "+id+" has ended", func() bool {
+		j := h.node.Job(id)
+		return j.Pass >= pass && slices.Contains([]string{"succeeded", "failed", "paused"}, j.State)
+	}))
+	return h.ctl("status", id, "--watch")
+}
+
+// add runs a new job between the buckets of a recorded one, and then removes it.
+func (h nodeHost) add(job string, flags ...string) int {
+	h.t.Helper()
+	id := newID()
+	h.must(h.node.Ctl(0, h.between("add", job, append(flags, "--id", id)...)...))
+	code := h.await(id, 1)
+	h.must(h.node.Ctl(0, "rm", id))
+	return code
+}
+
+// runAgain runs another pass of a job.
+func (h nodeHost) runAgain(id string) int {
+	h.t.Helper()
+	next := h.node.Job(id).Pass + 1
+	h.must(h.node.Ctl(0, "run", id))
+	return h.await(id, next)
+}
+
+func (h nodeHost) move(job string) int      { return h.await(job, 1) }
+func (h nodeHost) moveAgain(job string) int { return h.runAgain(job) }
+func (h nodeHost) check(job string) int     { return h.add(job, "--type", "verify") }
+
+func (h nodeHost) sync(job, maxShare string) int {
+	return h.add(job, "--set", "delete.mode=apply", "--set", "delete.max_share="+maxShare)
+}
+
+func (h nodeHost) destinations() (list client.DestinationList) {
+	h.decode(h.must(h.node.Ctl(0, "destinations", "--json")), &list)
+	return list
+}
+
+func (o *opened) checkNodeGuards(n *Node) {
+	o.useCredentials()
+	o.prepareKilledMoves()
+	o.must(n.Ctl(0, "pause", ExpiringMove)) // It is slow; see TestReleasedClaimIsRemoved.
+	o.store.Meet(nil)
+	o.checkGuards(func(o *opened) host { return nodeHost{o, n} })
+}
+
+func (h nodeHost) checkUnfinishedMigration() {
+	_, to := h.store.Buckets.Ends("unfinished")
+	h.wantCode("the step stopped", h.ctl("cutover", "unfinished", "--step", "stopped"), 0)
+	h.wantObjects(to, applied)
+	h.wantCode("the step switched", h.ctl("cutover", "unfinished", "--step", "switched", "-o", "unfinished.html"), 0)
+	h.must(h.program.Run(0, "verify-report", "unfinished.html"))
+}
+
+func (h nodeHost) checkFinishedMigration() {
+	from, to := h.store.Buckets.Ends("finished")
+	h.must(h.program.Run(0, "verify-report", "finished.html"))
+	h.wantCode("the migration's next pass", h.runAgain("finished"), 4)
+	h.checkProtected()
+
+	h.must(h.node.Ctl(0, "rm", "finished"))
+	h.wantCode("a sync after the migration was removed", h.sync("finished", "100%"), 4)
+	h.checkProtected()
+
+	h.must(h.node.Ctl(0, "destinations", "release", h.findDestination(h, to).ID, "--yes"))
+	h.wantCode("a sync after the release", h.sync("finished", "100%"), 0)
+	originals, _ := from.Read()
+	h.wantObjects(to, originals)
+}
+
+// checkFailedCheck checks that the next pass replaces the corrupt copy, although it looks unchanged.
+func (h nodeHost) checkFailedCheck() {
+	_, to := h.store.Buckets.Ends("damaged")
+	h.wantCode("the recorded check", h.await("check", 1), 4)
+	h.wantCode("the migration's next pass", h.runAgain("damaged"), 0)
+	h.wantObjects(to, Originals("a", "b", "c"))
+	h.wantCode("the check's next pass", h.runAgain("check"), 0)
+}
