@@ -59,7 +59,7 @@ func KeyHelps() []KeyHelp {
 		{"filter.ignore_case", "boolean", "false", "", "true",
 			"Ignore case in rclone's patterns."},
 		{"filter.typed_rules", "list of rules", "", none, `["exclude uploads/**"]`,
-			"Delete an object only if rclone, aws-cli and mc would with these flags. `sync`, `move` and `rm` set it unless a dialect is chosen."},
+			"Keep an object that a user of rclone, aws-cli or mc could mean these flags to keep. `sync`, `move` and `rm` set it unless a dialect is chosen."},
 		{"filter.exclude_if_present", "list of names", "", none, `[".nosync"]`,
 			"Exclude directories that contain a file with one of these names."},
 		{"filter.since", "time", "", none, "2026-01-31",

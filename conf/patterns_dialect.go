@@ -247,20 +247,3 @@ func CompilePatterns(job *fsm.Spec) (*filter.Filter, error) {
 	f.Vetoes = append(f.Vetoes, ends.vetoes(spec)...)
 	return f, nil
 }
-
-// consultDialects makes f delete an object only if the other tools would, given the same flags. A
-// tool that rejects the flags deletes nothing.
-func consultDialects(f *filter.Filter, spec fsm.FilterSpec, root string) {
-	veto := func(l *filter.List, err error) {
-		keeps := func(key string) bool { return err != nil || l.Reason(key) != "" }
-		f.Vetoes = append(f.Vetoes, filter.Veto{Keeps: keeps, Reason: filter.Ambiguous})
-	}
-	rclone, err := filter.Rclone(spec.TypedRules, spec.RcloneRules, false)
-	veto(rclone, err)
-	veto(filter.AWS(spec.TypedRules, root))
-	if slices.ContainsFunc(spec.TypedRules, func(rule string) bool { return strings.Contains(rule, "[") }) {
-		veto(filter.MC(spec.TypedRules)) // Without a class, mc keeps no more than aws-cli.
-	}
-	// Of these tools, only rclone can delete the objects that it excludes.
-	f.KeepsCopy = func(key string) bool { return err != nil || rclone.Reason(key) == "" }
-}

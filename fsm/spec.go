@@ -125,7 +125,7 @@ type FilterSpec struct {
 	RcloneRules []string `json:"rclone_rules,omitempty" level:"3"`
 	IgnoreCase  bool     `json:"ignore_case,omitempty" level:"3"` // applies to rclone's patterns
 	// TypedRules holds the pattern flags of a command line that chose no dialect, in the form of
-	// Rules. The job deletes an object only if every dialect would.
+	// Rules. Another tool's plausible reading of them can veto a deletion.
 	TypedRules []string `json:"typed_rules,omitempty" level:"3"`
 	// ExcludeIfPresent holds the names of files that exclude the directory that they are in.
 	ExcludeIfPresent []string `json:"exclude_if_present,omitempty" level:"3"`

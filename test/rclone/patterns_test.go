@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -149,6 +150,9 @@ func (tr *trial) compareSync(files []file, dialect, command, source, flags strin
 	if diff := gocmp.Diff(want, got); diff != "" {
 		t.Errorf("the results of%s differ (-%s +brigade):\n%s", flags, dialect, diff)
 	}
+	if !tr.isPlausible(dialect, flags) {
+		return
+	}
 	tr.sync(source + " default" + flags)
 	got = tr.contents("default")
 	for _, f := range files {
@@ -156,6 +160,32 @@ func (tr *trial) compareSync(files []file, dialect, command, source, flags strin
 			t.Errorf("without a dialect,%s deletes %s, which %s keeps", flags, f.key, dialect)
 		}
 	}
+}
+
+var (
+	patternFlag = regexp.MustCompile(`--(include|exclude)(-from)? '([^']*)'`)
+	// ownInclude matches an include that names a directory, or that starts with **/.
+	ownInclude = regexp.MustCompile(`/$|(^|/)\w+$|^\*\*/`)
+)
+
+// isPlausible reports whether the other tool's reading of the flags must veto every deletion that
+// the tool would not make. See "Deleting without a dialect" in the manual.
+func (tr *trial) isPlausible(dialect, flags string) bool {
+	for _, m := range patternFlag.FindAllStringSubmatch(flags, -1) {
+		patterns := m[3]
+		if m[2] != "" {
+			text, err := os.ReadFile(filepath.Join(tr.dir, m[3]))
+			must(tr.t, err)
+			patterns = strings.TrimPrefix(string(text), "# a comment")
+		}
+		for p := range strings.FieldsSeq(patterns) {
+			own := ownInclude.MatchString(p) || dialect == "aws" && strings.Contains(p, "{")
+			if m[1] == "include" && own || strings.HasPrefix(p, "**/") && strings.Contains(flags, "--delete-excluded") {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 func TestPatternsMatchRclone(t *testing.T) {

@@ -41,6 +41,9 @@ type listRule struct {
 // expression can compile to thousands of them.
 const maxListSize = 2_000_000
 
+// ErrTooComplex is the error for patterns that are valid, but would take too much memory.
+var ErrTooComplex = errors.New("the patterns are too complex")
+
 // compile returns the function that matches a regular expression, and counts its size.
 func (l *List) compile(expr string) (func(string) bool, error) {
 	tree, err := syntax.Parse(expr, syntax.Perl)
@@ -49,7 +52,7 @@ func (l *List) compile(expr string) (func(string) bool, error) {
 	}
 	l.size += sizeOf(tree)
 	if l.size > maxListSize {
-		return nil, errors.New("the patterns are too complex")
+		return nil, ErrTooComplex
 	}
 	re := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) }) // It has been parsed.
 	// In a long list, this test saves compiling and running nearly all the expressions.

@@ -112,7 +112,7 @@ func (p *filterFlags) applyLists(j *conf.Job) (notes []conf.Note, err error) {
 }
 
 // consultsDialects reports whether the command deletes objects, and may come from another tool's
-// script. Unless a dialect was chosen, it deletes an object only if every dialect would.
+// script. Unless a dialect was chosen, the other tools can veto its deletions.
 func (p *filterFlags) consultsDialects() bool {
 	return slices.Contains([]string{"sync", "move", "rm"}, p.cmd.Name()) || p.cmd.Name() == "copy" && p.cmd.Flags().Changed("delete")
 }
