@@ -46,6 +46,7 @@ func (im *Importer) DryRun(ctx context.Context) (*plan.DryRun, error) {
 	if stored != nil {
 		if before, err := job.DecodeSpec(stored); err == nil {
 			im.keepDestination(before)
+			im.keepDialect(before)
 		}
 	}
 	if stored != nil && !im.opts.Restart && im.want.Versions != fsm.VersionsAll && nextAction(stored, im.want) == edit {

@@ -71,6 +71,19 @@ func (im *Importer) keepDestination(stored fsm.Spec) {
 	}
 }
 
+// keepDialect keeps the meaning of the patterns with which the stored job already deletes. Other tools
+// have no veto in a job that 0.6.0 stored, or that chose Brigade's dialect in an earlier run.
+func (im *Importer) keepDialect(stored fsm.Spec) {
+	was, is := stored.Delete, im.want.Delete
+	sameDeletions := was.Mode == is.Mode && was.Excluded == is.Excluded && stored.Move.Enabled == im.want.Move.Enabled
+	if im.opts.Restart || !sameDeletions || !im.job.KeepOwnDialect(stored.Filter) {
+		return
+	}
+	since := im.want.Filter.Since // planSince may have changed it
+	im.want.Filter = job.SpecOf(im.job, im.sides).Filter
+	im.want.Filter.Since = since
+}
+
 // checkPendingDeletes rejects a pass that would sync a single object while deletions of the prefix
 // with the same name are pending. Such a pass finds nothing to delete, which would make the job
 // forget the rejection.

@@ -129,6 +129,7 @@ func (im *Importer) storedJob() (*fsm.Job, fsm.Spec, error) {
 		return nil, fsm.Spec{}, exitcode.FatalError(err)
 	}
 	im.keepDestination(before)
+	im.keepDialect(before)
 	act, diffs := decide(j, before, im.want)
 	switch {
 	case act != startOver:
