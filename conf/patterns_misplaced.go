@@ -157,7 +157,7 @@ func (e patternEnds) vetoes(spec fsm.FilterSpec) []filter.Veto {
 	keeps := func(key string) bool {
 		return own.KeepReason(key) != "" || rclone.Reason(key) != "" || aws.Reason(key) != ""
 	}
-	return []filter.Veto{{Keeps: keeps, Reason: "an exclude pattern names it by a path that is not relative to the source"}}
+	return []filter.Veto{{Keeps: keeps, Reason: filter.Misplaced}}
 }
 
 // maxMisplacedWarnings is the number of misplaced patterns that are reported.

@@ -34,6 +34,8 @@ const (
 	DoubtKeptByOption Doubt = "kept_by_option" // update or compare: missing kept objects that differ
 	DoubtNotCompared  Doubt = "not_compared"   // compare: missing skipped objects that may differ
 	DoubtUnmoved      Doubt = "unmoved"        // a move has not moved all copied objects
+	// DoubtKeptByPatterns means that a veto kept objects that the job's own patterns would delete.
+	DoubtKeptByPatterns Doubt = "kept_by_patterns"
 	// DoubtNoLeader is added by a node whose copy of a watching job may be out of date.
 	DoubtNoLeader Doubt = "no_leader"
 )
@@ -79,9 +81,11 @@ func (j *Job) Verdict() Verdict {
 		c.Conflicts, c.Kept = w.Differing.Conflicts, w.Differing.Kept
 	}
 	doubt(DoubtConflicts, c.Conflicts > 0)
-	doubt(DoubtKeptByOption, c.Kept > 0)
+	vetoed := c.Kept > 0 && j.keepsOnlyByVeto()
+	doubt(DoubtKeptByOption, c.Kept > 0 && !vetoed)
 	doubt(DoubtNotCompared, j.Type == TypeCopy && !j.Limits.Watch.Enabled() && c.Skipped > 0 && j.comparesOnlyKeys())
 	doubt(DoubtUnmoved, j.leavesObjects())
+	doubt(DoubtKeptByPatterns, vetoed)
 	return v
 }
 
@@ -120,6 +124,15 @@ func (j *Job) InSync() bool {
 func (j *Job) InStep() bool { return j.Type == TypeCopy && j.Rests() && j.Verdict().Proven() }
 
 func (j *Job) comparesOnlyKeys() bool { return string(objectOf(j.Spec)["compare"]) == `"missing"` }
+
+// keepsOnlyByVeto reports whether a veto is the only possible cause of the job's Counts.Kept.
+func (j *Job) keepsOnlyByVeto() bool {
+	spec := objectOf(j.Spec)
+	filter := objectOf(spec["filter"])
+	hasPatterns := filter["typed_rules"] != nil || filter["exclude"] != nil || filter["rules"] != nil ||
+		filter["rclone_rules"] != nil || filter["packed"] != nil
+	return hasPatterns && j.Limits.Delete.Apply && !j.comparesOnlyKeys() && string(spec["update"]) != "true"
+}
 
 // newGeneration invalidates a job's proof and its unfinished pass. The caller must own job.
 func (s *State) newGeneration(job *Job) {

@@ -32,7 +32,8 @@ type Counts struct {
 	// written at the destination since a cutover. Each is also counted in Filtered.
 	Conflicts int64 `json:"cf,omitempty" level:"2"`
 	// Kept counts the objects that differ from the source, but were kept because of the job keys
-	// update or compare. Each is also counted in Filtered.
+	// update or compare, or that a veto of the patterns kept from deletion. Each is also counted in
+	// Filtered or Extra.
 	Kept int64 `json:"kp,omitempty" level:"3"`
 	// ExtraConflicts counts the Conflicts that exist only at the destination. They are in Extra instead
 	// of Filtered.

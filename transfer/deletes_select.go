@@ -69,6 +69,9 @@ func (t *taskRun) extraRecord(o *store.Object, found string) *keyResult {
 	}
 	if why := cmp.Or(found, t.keepReason(o)); why != "" {
 		s.Record.Reason = staysFor + why
+		if t.job.Deletes.Apply && filter.IsGuess(why) {
+			s.Counts.Kept = 1
+		}
 		return s
 	}
 	s.Record.Reason, s.Counts.ToDelete = record.ReasonToDelete, 1
@@ -312,6 +315,9 @@ func (t *taskRun) selectExcluded(done *keyResult, src, dst *store.Object) {
 	if !t.job.isExcludedCopy(src, dst) {
 		if dst != nil && t.job.deletesExcluded() && t.job.Filter.Disputes(src) {
 			done.Record.Reason += "; its copy was " + staysFor + filter.Ambiguous
+			if t.job.Deletes.Apply {
+				done.Counts.Kept = 1
+			}
 		}
 		return
 	}

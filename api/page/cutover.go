@@ -98,7 +98,7 @@ func cutoverObstacle(x *exchange, j *client.Job) (text, detail string) {
 	case j.State == fsm.Pending, j.State == fsm.Running:
 		return x.t("Waiting for a full pass to finish. Objects so far: %s.", formatCount(j.Objects.Found)), ""
 	}
-	if d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption); d != nil {
+	if d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns); d != nil {
 		return x.t("Some objects differ from the source, and were kept."), d.Text + "; " + d.Remedy
 	}
 	return watchObstacle(x, j.Watch)

@@ -129,7 +129,7 @@ func afterDifferences(j *client.Job) string {
 
 // lastingDoubt returns the first reason for a negative verdict that waiting does not resolve, or nil.
 func lastingDoubt(j *client.Job) *client.Doubt {
-	codes := []fsm.Doubt{fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared}
+	codes := []fsm.Doubt{fsm.DoubtStuck, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns}
 	// A running pass may resolve the following, and a watching job starts one automatically.
 	if j.State != fsm.Running && j.State != fsm.Pending {
 		codes = append(codes, fsm.DoubtDifferences)
@@ -145,6 +145,8 @@ func unproven(j *client.Job, d *client.Doubt, sentence phrase) jobStatus {
 	s := jobStatus{lookHeld, say("not proven"), sentence, "run", true}
 	switch {
 	case d == nil:
+	case d.Code == fsm.DoubtKeptByPatterns:
+		s.Next = "" // Only an edit of the patterns helps.
 	case d.Code == fsm.DoubtStuck && j.Watch != nil && j.Watch.Held > 0:
 		s.Next = "deletions"
 	case d.Code == fsm.DoubtStuck:

@@ -2,6 +2,7 @@ package jobstatus
 
 import (
 	"cmp"
+	"encoding/json"
 	"strings"
 	"time"
 
@@ -68,14 +69,42 @@ func explain(j *fsm.Job, code fsm.Doubt) (text, remedy string) {
 	case fsm.DoubtConflicts:
 		return differ(conflicts) + " from the source, but may have been written or deleted since a cutover", conflictRemedy(j)
 	case fsm.DoubtKeptByOption:
-		return differ(kept) + " from the source, but update or compare: missing does not allow overwriting",
-			"turn that option off, or make both sides equal and run another pass"
+		text = differ(kept) + " from the source, but update or compare: missing does not allow overwriting"
+		remedy = "turn that option off, or make both sides equal and run another pass"
+		if j.Limits.Delete.Apply && consultsDialects(j) { // One counter holds both kinds of objects.
+			return text + ", or the patterns may be meant to keep them", remedy + "; for objects that were not deleted, " + chooseDialect
+		}
+		return text, remedy
+	case fsm.DoubtKeptByPatterns:
+		text = display.Plural(kept, "object was not deleted, because the patterns have more than one possible meaning",
+			"objects were not deleted, because the patterns have more than one possible meaning")
+		if consultsDialects(j) {
+			return text, chooseDialect + "; " + makeRelative
+		}
+		return text, makeRelative
 	case fsm.DoubtUnmoved:
-		return "some of the selected objects were not moved", "see the reasons in the report, and run another pass"
+		remedy = "see the reasons in the report, and run another pass"
+		if consultsDialects(j) {
+			remedy += "; if another tool would keep them, " + chooseDialect
+		}
+		return "some of the selected objects were not moved", remedy
 	case fsm.DoubtNotCompared:
 		return "compare: missing did not compare the objects that were already at the destination", "verify the job"
 	}
 	return string(code), ""
+}
+
+// The remedies for the two kinds of vetoes.
+const (
+	chooseDialect = "choose one meaning with --patterns brigade, rclone or aws"
+	makeRelative  = "write each pattern relative to the source"
+)
+
+// consultsDialects reports whether other tools' readings of a job's patterns can veto its deletions.
+func consultsDialects(j *fsm.Job) bool {
+	var spec fsm.Spec
+	_ = json.Unmarshal(j.Spec, &spec) // The state holds only valid specs.
+	return len(spec.Filter.TypedRules)+len(spec.Filter.Packed) > 0 && spec.Filter.Patterns == ""
 }
 
 func differ(n int64) string { return display.Plural(n, "object differs", "objects differ") }
@@ -109,10 +138,11 @@ func ExitCode(j *client.Job) int {
 
 func exitCodeOf(j *client.Job, code fsm.Doubt) int {
 	w := cmp.Or(j.Watch, &client.Watch{})
+	kept := code == fsm.DoubtKeptByOption || code == fsm.DoubtKeptByPatterns
 	switch {
-	case code == fsm.DoubtNotCompared, code == fsm.DoubtKeptByOption && !j.Watching():
+	case code == fsm.DoubtNotCompared, kept && !j.Watching():
 		return exitcode.OK // The job's options ask for that. For a watching job, 0 means "in sync".
-	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, code == fsm.DoubtKeptByOption:
+	case code == fsm.DoubtDifferences, code == fsm.DoubtConflicts, kept:
 		return exitcode.Differs
 	case code == fsm.DoubtUnmoved, code == fsm.DoubtFailed, code == fsm.DoubtStuck, code == fsm.DoubtGap && w.Gap != nil && w.Gap.Failures > 0:
 		return exitcode.Failed

@@ -209,7 +209,9 @@ func JobStateText(j *client.Job) string {
 
 // lastingDoubts are the reasons for a negative verdict that neither the state nor the watch of a job
 // shows, and that do not end automatically.
-var lastingDoubts = []fsm.Doubt{fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtNoLeader}
+var lastingDoubts = []fsm.Doubt{
+	fsm.DoubtOutdated, fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtNotCompared, fsm.DoubtKeptByPatterns, fsm.DoubtNoLeader,
+}
 
 // VerdictLines explains the lasting reasons for a job's negative verdict, each with its remedy.
 func VerdictLines(j *client.Job) (lines []string) {

@@ -20,6 +20,13 @@ type Veto struct {
 // are searched for this text, so it must not change.
 const Ambiguous = "another tool would keep it with the same patterns"
 
+// Misplaced is the reason to keep an object that an exclude pattern misses, but seems to name.
+const Misplaced = "an exclude pattern names it by a path that is not relative to the source"
+
+// IsGuess reports whether the reason to keep an object is a guess at what its patterns were meant to
+// say. The job selects such an object, so the destination does not match while it stays.
+func IsGuess(reason string) bool { return reason == Ambiguous || reason == Misplaced }
+
 // IsAmbiguous reports whether a recorded reason contains Ambiguous.
 func IsAmbiguous(reason string) bool { return strings.Contains(reason, Ambiguous) }
 

@@ -93,7 +93,7 @@ func (co *cutover) advance(ctx context.Context, step string, reached func(*clien
 // differencesError returns an error if only differences that the job may not correct prevent the switch.
 func differencesError(j *client.Job) error {
 	c := j.Watch.Cutover
-	d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption)
+	d := j.Verdict.Find(fsm.DoubtConflicts, fsm.DoubtKeptByOption, fsm.DoubtKeptByPatterns)
 	mayChange := j.State != fsm.Waiting || j.NextPassAt != nil || c.Strict && c.Stage == client.CutoverDraining
 	if d == nil || d != &j.Verdict.Reasons[0] || mayChange || c.SwitchedAt != nil {
 		return nil

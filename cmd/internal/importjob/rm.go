@@ -67,6 +67,8 @@ type removalResult struct {
 	Deleted  int64 `json:"deleted"`
 	Failed   int64 `json:"failed"`
 	Bytes    int64 `json:"bytes"` // the size of the deleted objects
+	// KeptByPatterns is the number of objects that another tool's reading of the patterns keeps.
+	KeptByPatterns int64 `json:"kept_by_patterns,omitempty"`
 }
 
 // NewRemove returns the `brigade rm` command.
@@ -182,6 +184,7 @@ func (r *remover) run(ctx context.Context, j *conf.Job) error {
 // remove carries out or previews a removal, if the limits or the user allow it.
 func (r *remover) remove(ctx context.Context, j *conf.Job, at *browse.Location, plan *browse.Removal) error {
 	f, result := &r.flags, removalResult{DryRun: r.flags.dryRun, Selected: int64(len(plan.Objects))}
+	result.KeptByPatterns = plan.Ambiguous
 	limit := ""
 	if !at.IsObject() {
 		limit = r.exceededLimit(j, plan)

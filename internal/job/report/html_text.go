@@ -81,6 +81,10 @@ var concernTexts = map[string]phrase{
 		"Some objects differ, and the job's options do not allow overwriting them.",
 		"部分对象与源端不同，而任务的选项不允许覆盖。",
 	},
+	"kept_by_patterns": {
+		"Some objects were not deleted, because the patterns have more than one possible meaning.",
+		"部分对象未被删除，因为模式有不止一种可能的含义。",
+	},
 	"unmoved":      {"Some of the selected objects were not moved.", "部分选中的对象未被移动。"},
 	"not_compared": {"Objects that were already at the destination were not compared.", "目标端已有的对象未经比较。"},
 
