@@ -1,6 +1,7 @@
 package job
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -112,8 +113,16 @@ func (s *SubmitRemotes) Expand(j *conf.Job, ends Sides) error {
 			"for the %s, and will not follow changes to the remote", side.Remote, side.Role)
 		side.Remote = ""
 		if at := &side.At; side.selfContained && at.Scheme == "s3" && !at.Options.Has("endpoint") {
+			ctx := context.Background() // Only local files are read.
 			// A node would take the endpoint of a plain URL from its own AWS configuration.
-			at.Options.Set("endpoint", s3.AmazonEndpoint(at.Options.Get("region")))
+			if ignored := s3.Ignored(ctx, side.Config()); ignored != "" {
+				s.Env.Warnf("%s", ignored)
+			}
+			endpoint, err := s3.Endpoint(ctx, side.Config())
+			if err != nil {
+				return side.WrapError(err)
+			}
+			at.Options.Set("endpoint", endpoint)
 		}
 	}
 	return nil

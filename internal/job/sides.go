@@ -17,6 +17,7 @@ import (
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer/store"
+	"github.com/bucketbrigade/brigade/transfer/store/s3"
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
@@ -224,6 +225,10 @@ func (e *sideError) Error() string {
 		if advised, ok := errors.AsType[*adviceError](e.err); ok {
 			why += "; " + advised.advice
 		}
+	}
+	// The status of a cluster's job shows this error, but not the warning in the node's log.
+	if ignored := s3.Ignored(context.Background(), e.side.Config()); ignored != "" {
+		why += "; " + ignored
 	}
 	if strings.HasPrefix(why, string(e.side.Role)) {
 		return store.RedactURLs(why)

@@ -103,7 +103,7 @@ func (d *Definition) Location(bucket, path string) store.Location {
 }
 
 // SelfContained reports whether the remote needs no credentials from the machine that uses it. That
-// machine then has no say in where its requests go.
+// machine then has a say in where its requests go only if its configuration is meant for the same key.
 func (d *Definition) SelfContained() bool {
 	return d.AccessKey != "" || d.Options["anonymous"] == "true"
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store/s3"
 )
 
-// Remotes prints a table with one row for each remote. configured describes the endpoint of a remote
-// that takes it from the AWS configuration.
+// Remotes prints a table with one row for each remote. configured describes the server of an s3
+// remote that has no endpoint.
 func Remotes(w io.Writer, views []remote.View, configured func(remote.View) string) error {
 	table := Table{Header: []string{"name", "provider", "endpoint", "credentials"}}
 	for _, v := range views {
@@ -27,12 +27,9 @@ func Remotes(w io.Writer, views []remote.View, configured func(remote.View) stri
 
 // serverText says where a remote's requests go.
 func serverText(v remote.View, configured func(remote.View) string) string {
-	def := remote.Definition(v)
 	switch {
 	case v.Endpoint != "":
 		return v.Endpoint
-	case v.Provider == "s3" && def.SelfContained() && v.Options[remote.OptionProfile] == "":
-		return s3.AmazonEndpoint(v.Region)
 	case v.Provider == "s3":
 		return configured(v)
 	case v.Options["account"] != "":
@@ -41,6 +38,17 @@ func serverText(v remote.View, configured func(remote.View) string) string {
 		return "the vendor's, in " + v.Region
 	}
 	return "the vendor's default"
+}
+
+// ServerOnNodes describes the server of a cluster's s3 remote that has no endpoint.
+func ServerOnNodes(v remote.View) string {
+	switch {
+	case v.Options[remote.OptionProfile] == "" && v.Options["anonymous"] == "true":
+		return s3.AmazonEndpoint(v.Region)
+	case v.Options[remote.OptionProfile] == "" && v.AccessKey != "":
+		return s3.AmazonEndpoint(v.Region) + ", or a node's AWS configuration for this key"
+	}
+	return "each node's AWS configuration"
 }
 
 // credentialsText says where a remote's credentials come from.

@@ -223,7 +223,8 @@ type Config struct {
 	Connection Connection
 	AssumeRole AssumeRole
 	// SelfContained is set for a named remote that has its own keys or is anonymous. The provider must
-	// not take its endpoint or region from this machine's variables or files.
+	// not take its endpoint or region from this machine's variables or files, unless they are meant
+	// for the same key.
 	SelfContained bool
 	// CredentialFiles reads Credentials again after the server has rejected them. It is nil unless
 	// they come from files on this machine.

@@ -228,7 +228,7 @@ func newRemoteList(a *app, f *clientFlags) *cobra.Command {
 					a.warnOfUnreadable(&list.Remotes[i])
 					views = append(views, viewOf(&list.Remotes[i]))
 				}
-				return render.Remotes(a.Out, views, func(remote.View) string { return "each node's AWS configuration" })
+				return render.Remotes(a.Out, views, render.ServerOnNodes)
 			})
 		},
 	}

@@ -76,6 +76,7 @@ an access key, the provider's default credentials are used.`,
 			if err := env.Remotes().Add(cmd.Context(), replace, def); err != nil {
 				return explain(err)
 			}
+			warnOfIgnored(cmd.Context(), env, def.View())
 			return confirm(env, cmd, def.View(), "added remote %[1]s; use it as %[1]s:BUCKET/PREFIX/", def.Name)
 		},
 	}
@@ -146,25 +147,53 @@ func newList(env *cli.Env) *cobra.Command {
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			views, err := env.UserRemotes().Views(func(err error) { env.Warnf("%v", err) })
+			warnOfIgnored(cmd.Context(), env, views...)
 			switch {
 			case err != nil:
 				return exitcode.FatalError(err)
 			case term.WantsJSON(cmd) || len(views) == 0:
 				return confirm(env, cmd, map[string]any{"remotes": views}, "no remotes; add one with brigade remote add")
 			}
-			return render.Remotes(env.Out, views, func(v remote.View) string { return endpointOf(cmd.Context(), v) })
+			return render.Remotes(env.Out, views, func(v remote.View) string { return endpointOf(cmd.Context(), env, v) })
 		},
 	}
 }
 
-// endpointOf returns the endpoint that the AWS configuration gives an s3 remote on this machine.
-func endpointOf(ctx context.Context, v remote.View) string {
+// configOf returns the configuration with which this machine opens a remote's stores. It lacks the
+// credentials if they cannot be read.
+func configOf(env *cli.Env, v remote.View) store.Config {
+	if def, _ := env.UserRemotes().Lookup(v.Name); def != nil {
+		if cfg, err := def.Resolve("bucket", ""); err == nil {
+			return cfg
+		}
+	}
 	def := remote.Definition(v)
-	endpoint, err := s3.Endpoint(ctx, store.Config{Location: def.Location("bucket", ""), SelfContained: def.SelfContained()})
-	if err != nil {
+	return store.Config{Location: def.Location("bucket", ""), SelfContained: def.SelfContained()}
+}
+
+// endpointOf returns the server that an s3 remote without an endpoint uses on this machine.
+func endpointOf(ctx context.Context, env *cli.Env, v remote.View) string {
+	cfg := configOf(env, v)
+	endpoint, err := s3.Endpoint(ctx, cfg)
+	switch {
+	case err != nil:
 		return "unknown: the AWS configuration cannot be read"
+	case cfg.SelfContained && endpoint == s3.AmazonEndpoint(v.Region):
+		return endpoint
 	}
 	return store.RedactURLs(endpoint) + " (AWS configuration)"
+}
+
+// warnOfIgnored warns about the remotes that use Amazon S3 although the machine names another server.
+func warnOfIgnored(ctx context.Context, env *cli.Env, views ...remote.View) {
+	for _, v := range views {
+		if v.Provider != "s3" || v.Endpoint != "" {
+			continue
+		}
+		if ignored := s3.Ignored(ctx, configOf(env, v)); ignored != "" {
+			env.Warnf("%s: %s", v.Name, ignored)
+		}
+	}
 }
 
 func newShow(env *cli.Env) *cobra.Command {
@@ -180,6 +209,7 @@ func newShow(env *cli.Env) *cobra.Command {
 			if def, _ := env.UserRemotes().Lookup(nameOf(args[0])); err != nil && def != nil {
 				view, err = def.View(), nil // It is defined in the environment.
 			}
+			warnOfIgnored(cmd.Context(), env, view)
 			switch {
 			case err != nil:
 				return err

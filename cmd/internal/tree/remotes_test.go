@@ -59,7 +59,7 @@ func TestRemoteWithKeysIgnoresTheAWSConfiguration(t *testing.T) {
 	t.Setenv("AWS_ENDPOINT_URL", other)
 	t.Setenv("TEST_SECRET", "secret")
 	b := treetest.NewBench(t)
-	b.Run(exitcode.OK, "remote", "add", "keys", "--access-key", "key", "--secret-key", "env:TEST_SECRET")
+	b.Run(exitcode.OK, "remote", "add", "keys", "--access-key", "AKIAEXAMPLE", "--secret-key", "env:TEST_SECRET")
 	b.Run(exitcode.OK, "remote", "add", "ambient")
 	list, _ := b.Run(exitcode.OK, "remote", "list")
 	for name, want := range map[string]string{"keys": "https://s3.us-east-1.amazonaws.com", "ambient": other} {

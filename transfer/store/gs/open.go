@@ -5,6 +5,8 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -61,6 +63,9 @@ func Open(_ context.Context, cfg store.Config) (store.Destination, error) {
 	return s, nil
 }
 
+// emulatorWarning limits the warning about an ignored emulator to one per process.
+var emulatorWarning sync.Once
+
 func open(cfg store.Config) (*Store, error) {
 	opts, err := parseOptions(cfg.Location)
 	if err != nil {
@@ -69,6 +74,12 @@ func open(cfg store.Config) (*Store, error) {
 	endpoint, emulated, err := opts.address(cfg.SelfContained)
 	if err != nil {
 		return nil, misconfigured(err)
+	}
+	if log := cfg.Diagnostics.Log; log != nil && opts.endpoint == nil && !emulated && os.Getenv("STORAGE_EMULATOR_HOST") != "" {
+		emulatorWarning.Do(func() {
+			log.Warn("the remote has no endpoint, so it uses Google Cloud Storage and not STORAGE_EMULATOR_HOST; " +
+				"edit the remote and set its endpoint")
+		})
 	}
 	common, err := wire.NewBase(cfg)
 	if err != nil {

@@ -3,6 +3,9 @@ package s3
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"log/slog"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -43,14 +46,53 @@ func configuredEndpoint(conf aws.Config) string {
 	return aws.ToString(s3.NewFromConfig(conf).Options().BaseEndpoint)
 }
 
-// warnedEndpoints holds the endpoints that isolate has warned about.
-var warnedEndpoints sync.Map
+// Ignored returns a message with a remedy if a store uses Amazon S3 although this machine's AWS
+// configuration names another server, and otherwise "". It sends no requests.
+func Ignored(ctx context.Context, cfg store.Config) string {
+	opts, err := parseOptions(cfg.Location)
+	if !cfg.SelfContained || cfg.Location.Scheme != "s3" || err != nil || opts.endpoint != "" {
+		return ""
+	}
+	cfg.SelfContained, opts.anonymous = false, true
+	conf, err := loadConfig(ctx, cfg, opts)
+	if err != nil {
+		return ""
+	}
+	return isolate(&conf, cfg.Credentials.AccessKey, opts)
+}
+
+// endpointVariables name the server for S3, in order of precedence.
+var endpointVariables = []string{"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"}
+
+// endpointVariable returns the name of the variable that sets the server for S3, or "".
+func endpointVariable() string {
+	for _, name := range endpointVariables {
+		if os.Getenv(name) != "" {
+			return name
+		}
+	}
+	return ""
+}
+
+// warned holds the messages that warnOnce has logged.
+var warned sync.Map
+
+// warnOnce logs a message unless it is "" or has been logged before. log may be nil.
+func warnOnce(log *slog.Logger, message string) {
+	if log == nil || message == "" {
+		return
+	}
+	if _, repeated := warned.LoadOrStore(message, true); !repeated {
+		log.Warn(message)
+	}
+}
 
 // isolate removes the endpoints and the region that conf took from this machine, for a store with
 // store.Config.SelfContained. They belong to other credentials. Only the settings of a profile that
-// the location names remain.
-func isolate(conf *aws.Config, cfg store.Config, opts options) {
-	ambient := configuredEndpoint(*conf)
+// the location names remain. If that leaves the store with Amazon S3 instead of a configured server,
+// isolate keeps the configuration if it is meant for accessKey, and otherwise returns a message.
+func isolate(conf *aws.Config, accessKey string, opts options) (ignored string) {
+	whole, ambient := *conf, configuredEndpoint(*conf)
 	if ambient == "" && opts.region == "" && (strings.HasPrefix(conf.Region, "cn-") || strings.HasPrefix(conf.Region, "us-gov-")) {
 		ambient = AmazonEndpoint(conf.Region) // No redirect leads from the default region to these.
 	}
@@ -66,10 +108,36 @@ func isolate(conf *aws.Config, cfg store.Config, opts options) {
 		}
 		return false
 	})
-	if log := cfg.Diagnostics.Log; log != nil && ambient != "" && opts.endpoint == "" && configuredEndpoint(*conf) == "" {
-		if _, warned := warnedEndpoints.LoadOrStore(ambient, true); !warned {
-			log.Warn("the remote has no endpoint, so it uses Amazon S3 and ignores the AWS configuration; edit the remote to give it one",
-				"ignored", store.RedactURLs(ambient))
+	switch {
+	case ambient == "" || opts.endpoint != "" || configuredEndpoint(*conf) != "" || ambient == AmazonEndpoint(conf.Region):
+		return ""
+	case isMeantFor(whole, accessKey):
+		*conf = whole
+		return ""
+	}
+	return fmt.Sprintf("the remote has no endpoint, so it uses Amazon S3 and not %s from %s, which may be meant for other "+
+		"credentials; edit the remote: give its keys again, and set its endpoint to that server or to %s",
+		store.RedactURLs(ambient), cmp.Or(endpointVariable(), "the AWS configuration"), AmazonEndpoint(conf.Region))
+}
+
+// isMeantFor reports whether the server in an AWS configuration is the one for an access key. It is
+// if the variables or the profile that name the server have the same key, or if they have no
+// credentials and Amazon cannot have issued the key. See
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_identifiers.html#identifiers-prefixes.
+func isMeantFor(conf aws.Config, accessKey string) bool {
+	var ofVariables, ofProfile string
+	for _, source := range conf.ConfigSources {
+		switch s := source.(type) {
+		case config.EnvConfig:
+			ofVariables = s.Credentials.AccessKeyID
+		case config.SharedConfig:
+			if endpointVariable() == "" {
+				ofProfile = cmp.Or(s.Credentials.AccessKeyID, s.RoleARN, s.SSOAccountID, s.CredentialProcess)
+			}
 		}
 	}
+	if owner := cmp.Or(ofProfile, ofVariables); owner != "" {
+		return owner == accessKey
+	}
+	return accessKey != "" && !strings.HasPrefix(accessKey, "AKIA") && !strings.HasPrefix(accessKey, "ASIA")
 }

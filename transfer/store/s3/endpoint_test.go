@@ -42,7 +42,7 @@ region = nl-ams
 		options, _ := url.ParseQuery(query)
 		s, err := open(t.Context(), store.Config{
 			Location:    store.Location{Scheme: "s3", Bucket: "bucket", Options: options},
-			Credentials: store.Credentials{AccessKey: "key", SecretKey: "secret"}, SelfContained: true,
+			Credentials: store.Credentials{AccessKey: "AKIAEXAMPLE", SecretKey: "secret"}, SelfContained: true,
 		})
 		if err != nil {
 			t.Fatalf("open(%q) = %v, want nil", query, err)

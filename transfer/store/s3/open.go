@@ -269,7 +269,7 @@ func loadConfig(ctx context.Context, cfg store.Config, opts options) (aws.Config
 		}
 	}
 	if err == nil && cfg.SelfContained {
-		isolate(&conf, cfg, opts)
+		warnOnce(cfg.Diagnostics.Log, isolate(&conf, cfg.Credentials.AccessKey, opts))
 	}
 	conf.Region = signingRegion(opts, conf)
 	return conf, err
