@@ -155,6 +155,12 @@ func (pc *placeChooser) chooseAgain(job *fsm.Job, key protocol.JobKey, found []p
 	if len(found) == 0 {
 		return nil
 	}
+	if recorded.Node == "" { // Machines from one image may differ only in the content of a directory.
+		emptied := func(f place.Candidate) bool { return recorded.Emptied(&f.Preflight) }
+		if filled := slices.DeleteFunc(slices.Clone(found), emptied); len(filled) > 0 {
+			found = filled
+		}
+	}
 	origin := pc.places.originOf(job)
 	for _, preferred := range []func(place.Candidate) bool{
 		func(f place.Candidate) bool { return origin != nil && f.Node == origin.Node },

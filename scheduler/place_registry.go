@@ -51,6 +51,10 @@ func (pr *placeRegistry) placesOf(job *fsm.Job) place.Record {
 // a description of the difference. The caller must hold mu.
 func (pr *placeRegistry) differs(job *fsm.Job, recorded place.Record, key protocol.JobKey, p *protocol.Preflight) (side, how string) {
 	side, how = recorded.Differs(key, p)
+	// Places from before level 2 name neither a node nor a volume, so Foreign cannot detect a clone.
+	if side == "" && recorded.Node == "" && len(pr.sessions) > 1 && recorded.Emptied(p) && !recorded.Source.Same(p.Source) {
+		return "source", fmt.Sprintf("source: the node sees an empty directory (%s), but the job uses %s", p.Source, recorded.Source)
+	}
 	if side != "" || place.Vouched(job, recorded, p.Sender) {
 		return side, how
 	}

@@ -40,6 +40,7 @@ func (r *leadership) feedNodes(job *fsm.Job) (nodes []follow.Node) {
 		if s := r.sessions[id]; s.seq > 0 {
 			nodes = append(nodes, follow.Node{
 				ID: id, Instance: s.instance, Eligible: s.takesWork() && s.eligible(job), PolledAt: s.polledAt, Feeds: s.feeds,
+				Alone: r.cfg.Standalone,
 			})
 		}
 	}

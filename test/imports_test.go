@@ -175,7 +175,8 @@ func mayImport() []importRule {
 		{"conf", []string{"conf", "fsm", "internal/fieldtext", "placement", "schedule", "suggest", "transfer/filter"}}, // one folder for each foreign format
 		// The leader imports the worker only for its deprecated names. No other package here imports the leader.
 		{"scheduler/follow", []string{
-			"change", "fsm", "internal/shortlived", "internal/tick", "schedule", "scheduler/manifest", "scheduler/protocol", "transfer/record", "transfer/store",
+			"change", "fsm", "internal/shortlived", "internal/tick", "schedule", "scheduler/manifest", "scheduler/place", "scheduler/protocol",
+			"transfer/record", "transfer/store",
 		}},
 		{"scheduler/protocol", []string{"change", "fsm", "placement", "transfer", "transfer/breaker", "transfer/limit", "transfer/request", "transfer/store"}},
 		{"scheduler/outbox", []string{"fsm"}},

@@ -3,11 +3,14 @@ package follow
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/place"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 
@@ -33,6 +36,7 @@ type Node struct {
 	ID       string
 	Instance string        // ID of the node's process
 	Eligible bool          // whether the node accepts work and matches the job's placement
+	Alone    bool          // whether no other node can exist, so that every path is this node's
 	PolledAt time.Duration // monotonic arrival time of the latest poll
 	Feeds    []protocol.RunningFeed
 }
@@ -105,7 +109,7 @@ func (sv *supervisor) assignFeed(ctx context.Context, job *fsm.Job, nodes []Node
 	if feed.Epoch != sv.feed.Epoch || feed.State != sv.feed.State {
 		sv.feed, sv.feedSince = feed, now
 	}
-	candidates := feedCandidates(job, nodes)
+	candidates, owner := feedCandidates(job, nodes), ownerOf(job)
 	current := slices.Index(candidates, feed.Node)
 	failing := (feed.State == fsm.FeedConnecting || feed.State == fsm.FeedDown) && now-sv.feedSince >= subscribeTimeout
 	cmd := fsm.SetFeed{Job: sv.id, Nonce: sv.nonce, Feed: feed.Epoch, Assign: true}
@@ -116,10 +120,10 @@ func (sv *supervisor) assignFeed(ctx context.Context, job *fsm.Job, nodes []Node
 		cmd.Assign, cmd.Node = len(candidates) > 1, candidates[(current+1)%len(candidates)]
 		cmd.State, cmd.Detail = fsm.FeedDown, cmp.Or(feed.Detail, "the source has not accepted the subscription yet")
 		sv.feedSince = now
-	case feed.Node != "" && now-sv.began < silentAfter:
+	case feed.Node != "" && now-sv.began < silentAfter && !slices.ContainsFunc(nodes, func(n Node) bool { return n.ID == feed.Node }):
 		return nil // the node may not have found this leader yet
-	case job.Origin != nil && slices.Contains(candidates, job.Origin.Chosen):
-		cmd.Node = job.Origin.Chosen // it can also monitor a destination directory
+	case slices.Contains(candidates, owner):
+		cmd.Node = owner // it can also monitor a destination directory
 	case len(candidates) > 0:
 		cmd.Node = candidates[int(sv.nonce[0])%len(candidates)]
 	case feed.Node == "" && (!failing || feed.State == fsm.FeedDown):
@@ -133,18 +137,40 @@ func (sv *supervisor) assignFeed(ctx context.Context, job *fsm.Job, nodes []Node
 // feedCandidates returns the nodes that may subscribe. Events for a directory arrive only on the
 // machine that has it. A parent's directory is on its origin, unless the job may not run there.
 func feedCandidates(job *fsm.Job, nodes []Node) (ids []string) {
-	local, owner := false, ""
-	if o := job.Origin; o != nil && job.IsParent() {
+	local, owner := false, ownerOf(job)
+	switch o := job.Origin; {
+	case job.IsParent() && o != nil:
 		local, owner = !slices.ContainsFunc(nodes, func(n Node) bool { return n.ID == o.Node && !n.Eligible }), o.Node
-	} else if o != nil {
-		local, owner = job.Places == nil || len(job.Places.Source) > 0, o.Chosen
+	case job.IsParent():
+	case job.Places != nil:
+		local = len(job.Places.Source) > 0 || o == nil && owner == ""
+	default:
+		local = o != nil || hasDirectory(job)
 	}
 	for i := range nodes {
-		if n := &nodes[i]; n.Eligible && (!local || n.ID == owner) {
+		if n := &nodes[i]; n.Eligible && (!local || n.ID == owner || n.Alone && job.Origin == nil) {
 			ids = append(ids, n.ID)
 		}
 	}
 	return ids
+}
+
+// ownerOf returns the node whose directories a job uses, or "" if its next pass has yet to choose one.
+// A job from before level 2 has no origin, but its places name the node once it has run again.
+func ownerOf(job *fsm.Job) string {
+	if job.Origin != nil {
+		return job.Origin.Chosen
+	}
+	recorded, _ := place.Read(job.Places) // The scheduler logs the error.
+	return recorded.Node
+}
+
+// hasDirectory reports whether a job's source or destination is a directory.
+func hasDirectory(job *fsm.Job) bool {
+	var spec fsm.Spec
+	_ = json.Unmarshal(job.Spec, &spec) // The state holds only valid specs.
+	isFile := func(side *fsm.Side) bool { return side != nil && strings.HasPrefix(side.URL, "file:") }
+	return isFile(&spec.Source) || isFile(spec.Destination)
 }
 
 // planPass starts a pass if a gap is open and the previous pass ended long enough ago.

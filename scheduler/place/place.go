@@ -163,6 +163,12 @@ func (p Record) Moved(found *protocol.Preflight) bool {
 	return other(p.Source, found.Source) || other(p.Destination, found.Destination)
 }
 
+// Emptied reports whether a node's source is an empty directory on a local file system, although the
+// recorded one had entries.
+func (p Record) Emptied(found *protocol.Preflight) bool {
+	return p.Source != nil && found.Source != nil && !p.Source.Empty && found.Source.Empty && found.Source.Source == ""
+}
+
 // Check returns an error if the given pass of a job must not run because a path does not resolve to
 // the recorded directory, for example because a disk is not mounted.
 func Check(job *fsm.Job, pass uint64, found protocol.Preflight) error {
