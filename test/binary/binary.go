@@ -2,6 +2,7 @@
 package binary
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,7 +14,7 @@ const timeScaleVariable = "TEST_TIME_SCALE"
 
 // LinkFlags are the linker flags of the program that tests run. They enable ShortLeases and
 // PatientStop.
-const LinkFlags = "-w -X github.com/bucketbrigade/brigade/cmd/internal/tree.timeScaleVariable=" + timeScaleVariable
+const LinkFlags = "-s -w -X github.com/bucketbrigade/brigade/cmd/internal/tree.timeScaleVariable=" + timeScaleVariable
 
 // ShortLeases is an environment variable that halves a node's lease and election times. All nodes of
 // a cluster must agree on it. A program that was built without LinkFlags ignores it.
@@ -32,10 +33,10 @@ func Find(dir string) (string, error) {
 	return Build("cmd/brigade", filepath.Join(dir, "brigade"))
 }
 
-// Build builds one of this module's commands, writes it to path and returns path.
+// Build builds one of this module's commands, writes it to path and returns path. It takes its flags
+// from the environment, as go test did, so that no package is compiled a second time.
 func Build(pkg, path string) (string, error) {
-	cmd := exec.Command("go", "build", "-trimpath", "-ldflags="+LinkFlags, "-o", path, "github.com/bucketbrigade/brigade/"+pkg)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	cmd := exec.Command("go", "build", "-ldflags="+LinkFlags, "-o", path, "github.com/bucketbrigade/brigade/"+pkg)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build %s: %w\n%s", pkg, err, out)
 	}
@@ -45,6 +46,11 @@ func Build(pkg, path string) (string, error) {
 // Main implements TestMain for a package that runs the program. It calls run with the program's
 // path and a scratch directory, and exits with the code that run returns.
 func Main(run func(program, dir string) (code int, err error)) {
+	// go test cannot see that these tests depend on the program's source. Without a log of the files
+	// that a test has opened, it does not cache the result. Package testing defines the flag.
+	flag.Parse()
+	_ = flag.Set("test.testlogfile", "")
+
 	code, err := withProgram(run)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -25,21 +25,19 @@ import (
 // that has it. The results must be equal, except where the table gives a reason why they differ.
 func TestReleasedCommandLines(t *testing.T) {
 	busy.Parallel(t)
-	current, err := binary.Find(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
 	programs := map[string]string{}
 	for _, release := range binary.Releases {
-		if programs[release.Version], err = binary.Released(release.Commit); err != nil {
+		path, err := binary.Released(release.Commit)
+		if err != nil {
 			t.Fatal(err)
 		}
+		programs[release.Version] = path
 	}
 	s3 := servers.StartVersityGW(t)
 	for _, c := range commandLines {
 		t.Run(c.name, func(t *testing.T) {
 			busy.Parallel(t)
-			got := c.run(t, current, s3)
+			got := c.run(t, today, s3)
 			if code := got.Codes[len(got.Codes)-1]; code != c.code {
 				t.Errorf("%q exited with %d, want %d", c.steps, code, c.code)
 			}

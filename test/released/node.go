@@ -1,6 +1,7 @@
 package released
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -68,9 +69,8 @@ func (p *Program) clusterWithKey(key string, data ...string) (nodes []*Node, err
 func Ready(nodes ...*Node) error {
 	for _, n := range nodes {
 		err := Eventually(n.Data+" is ready", func() bool {
-			var m driver.Machines
-			out, err := n.Ctl(0, "status", "--machine", "--json")
-			if err != nil || json.Unmarshal([]byte(out), &m) != nil || m.Leader == "" || m.Stale {
+			m := n.Machines()
+			if m.Leader == "" || m.Stale {
 				return false
 			}
 			alive := 0
@@ -107,11 +107,30 @@ func (n *Node) Client() (*client.Client, error) {
 
 // Job returns a job's status, or the zero value if the node does not respond.
 func (n *Node) Job(id string) (j driver.Job) {
-	out, err := n.Ctl(0, "status", "--jobID", id, "--json")
-	if err != nil || json.Unmarshal([]byte(out), &j) != nil {
-		return driver.Job{}
-	}
+	n.poll(&j, func(ctx context.Context, c *client.Client) (any, error) { return c.Job(ctx, id) })
 	return j
+}
+
+// Machines returns the cluster's nodes, or the zero value if the node does not respond.
+func (n *Node) Machines() (m driver.Machines) {
+	n.poll(&m, func(ctx context.Context, c *client.Client) (any, error) { return c.Machines(ctx) })
+	return m
+}
+
+// poll stores the response to a request in document, unless the request fails. It uses the API, because
+// starting ctl costs more than the work that most callers wait for.
+func (n *Node) poll(document any, request func(context.Context, *client.Client) (any, error)) {
+	c, err := n.Client()
+	if err != nil {
+		return
+	}
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	if response, err := request(ctx, c); err == nil {
+		text, _ := json.Marshal(response) // It has just been decoded.
+		_ = json.Unmarshal(text, document)
+	}
 }
 
 // Reaches waits until a job is in the given state.

@@ -25,12 +25,18 @@ import (
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
+// today is the path of the program that the working tree builds.
+var today string
+
 func TestMain(m *testing.M) {
 	busy.RaiseParallel()
-	if err := binary.UseScratch(); err != nil {
-		panic(err)
-	}
-	m.Run()
+	binary.Main(func(path, _ string) (int, error) {
+		today = path
+		if err := binary.UseScratch(); err != nil {
+			return 1, err
+		}
+		return m.Run(), nil
+	})
 }
 
 // TestReleasedData: today's program opens everything that each release stored, has the same state, shows what that program showed, and
@@ -52,14 +58,10 @@ func forEachArchive(t *testing.T, scenario string, test func(*opened)) {
 	if err != nil || len(archives) == 0 {
 		t.Fatalf("no archives named %s in %s: %v", scenario, folder, err)
 	}
-	path, err := binary.Find(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
 	for _, archive := range archives {
 		t.Run(filepath.Base(filepath.Dir(archive))+"/"+scenarioOf(archive), func(t *testing.T) {
 			busy.Parallel(t)
-			test(open(t, archive, path))
+			test(open(t, archive))
 		})
 	}
 }
@@ -77,7 +79,7 @@ type opened struct {
 	leftByKill map[string]Objects
 }
 
-func open(t *testing.T, archive, path string) *opened {
+func open(t *testing.T, archive string) *opened {
 	t.Helper()
 	o := &opened{t: t, archive: archive, dir: t.TempDir()}
 	var err error
@@ -87,7 +89,7 @@ func open(t *testing.T, archive, path string) *opened {
 	t.Cleanup(func() { o.store.Close() })
 	o.must("", Unpack(archive, o.dir))
 	o.must("", o.store.LoadFrom(o.dir))
-	o.program = &Program{Path: path, Dir: o.dir, Env: append(o.store.Environment(), binary.ShortLeases)}
+	o.program = &Program{Path: today, Dir: o.dir, Env: append(o.store.Environment(), binary.ShortLeases)}
 	return o
 }
 

@@ -56,14 +56,14 @@ func (p *Program) Run(code int, args ...string) (string, error) {
 	return r.Stdout, nil
 }
 
-// Eventually waits for a condition. Most checks start a process, so they become rarer as the wait grows.
+// Eventually waits for a condition. The checks become rarer as the wait grows.
 func Eventually(what string, holds func() bool) error {
 	for began := time.Now(); !holds(); {
 		waited := time.Since(began)
 		if waited > timeout {
 			return fmt.Errorf("timed out waiting until %s", what)
 		}
-		time.Sleep(min(200*time.Millisecond+waited/4, time.Second))
+		time.Sleep(min(20*time.Millisecond+waited/10, time.Second))
 	}
 	return nil
 }
