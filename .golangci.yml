@@ -4,7 +4,7 @@ version: "2"
 
 run:
   timeout: 30m # includes compiling every package and test on a machine with an empty cache
-  build-tags: [figures, moto]
+  build-tags: [integration, nightly, figures, live, moto]
 
 linters:
   default: none

@@ -18,21 +18,32 @@ FIGURES := ^TestFigure
 comma   := ,
 # The releases whose exported Go names must keep compiling (0.5.0, 0.6.0 and 0.7.0).
 API_BASES := 574b61caaf51210e9fe8ce3428ea03bbb5da04b4 36368a0cc3579dc94f95a186a7bc93b8ba778fa9 aa145a10a26b84a84ee45f759e7ad61c5ca67262
-# Except in CI, make test-all also works without npm.
+# Except in CI, the slower suites also work without npm.
 HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 # These programs come only from conda-forge. Without micromamba, their tests are skipped.
 HAVE_CONDA = $(shell command -v micromamba)
 RELEASE_TOOLS := $(TOOLS)/syft $(TOOLS)/cosign
-CONDA_TOOLS := $(RELEASE_TOOLS) $(addprefix $(TOOLS)/,garage weed rclone-serve helm kubectl kube-apiserver etcd)
+INTEGRATION_TOOLS = $(addprefix $(TOOLS)/,gotestsum versitygw fake-gcs-server minio) \
+  $(if $(HAVE_CONDA),$(addprefix $(TOOLS)/,garage weed rclone-serve helm)) $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
+NIGHTLY_TOOLS = $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS) $(addprefix $(TOOLS)/,kubectl kube-apiserver etcd))
+
+# The property tests take their seed from TEST_SEED, like all others. AWS_CA_BUNDLE would be parsed every
+# time a store is opened; the TLS tests provide their own.
+TEST_ENV = env -u AWS_CA_BUNDLE RAPID_SEED=$${RAPID_SEED:-$$(cksum <<<"$$TEST_SEED" | cut -d ' ' -f 1)}
+# Many tests wait, so more run at once than there are cores. go vet belongs to make lint.
+CORES = $$(getconf _NPROCESSORS_ONLN)
+MAIN_SUITE = go test -vet=off -p $$(($(CORES) + 2)) -parallel $$(($(CORES) + 4))
+ALL_TAGS := integration,nightly
 
 # A tool is rebuilt only when the file that pins its version changes.
 tool_build = GOGC=400 GOMEMLIMIT=1GiB go -C $(1) build -ldflags='-s -w' -o $(CURDIR)/$(TOOLS)/ $(2)
 
 .DEFAULT_GOAL := help
-.PHONY: help build man docs manifest packages demo test test-all test-long quick chaos clusters limits oracle operators balance swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
+.NOTPARALLEL:
+.PHONY: help build man docs manifest packages demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators balance swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 go-check:
 	@test/setup.sh go
@@ -47,7 +58,7 @@ docs: go-check ## regenerate the reference pages and the table of stores in docs
 	go test -vet=off -count 1 -run 'TestReferenceMatchesTheCode|TestStoresTable' ./cmd/internal/tree ./cmd/internal/tree/reference -update
 
 manifest: go-check $(if $(HAVE_CONDA),$(TOOLS)/helm) ## regenerate deploy/kubernetes.yaml from the Helm chart
-	go test -vet=off -count 1 -run TestManifestMatchesTheChart ./test/install -record
+	go test -tags $(ALL_TAGS) -vet=off -count 1 -run TestManifestMatchesTheChart ./test/install -record
 
 packages: go-check $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS)) ## build the archives, packages, container image and SBOMs in dist/, and sign their checksums with SIGNING_KEY
 	@echo "building for six platforms; the first build takes ten minutes or more"
@@ -61,65 +72,75 @@ demo: go-check ## copy Go's source tree with a local cluster while a node joins 
 	  go build -ldflags='$(LDFLAGS)' -o bin/ ./cmd/brigade ./tools/demo
 	@bin/demo -brigade $(BIN) -out demo-out
 
-# tools/suite/groups.go defines the suites.
-test: go-check $(TOOLS)/versitygw ## run the main suite, which needs only Go (a few minutes)
-	@go run ./tools/suite short
+# The build tags integration and nightly select the slower suites; see test/README.md. Compiling first
+# keeps the compiler from competing with the tests, and lets it collect less garbage.
+test: go-check ## run the main suite, which is go test ./... and needs only Go
+	@echo "compiling the tests; the first time takes about five minutes"
+	@GOGC=400 GOMEMLIMIT=1GiB go list -test -export ./... >/dev/null
+	@$(TEST_ENV) $(MAIN_SUITE) -count=1 ./...
 
-quick: go-check $(TOOLS)/versitygw ## run the tests of the main suite that the changes since BASE (default: HEAD) can affect
-	@go run ./tools/suite changed '$(BASE)'
+quick: go-check ## like make test, but reuse the results of the packages that have not changed
+	@$(TEST_ENV) $(MAIN_SUITE) ./...
 
-test-all: ## run make test, then every other test that this machine supports
-	@$(MAKE) --no-print-directory test
-	@$(MAKE) --no-print-directory test-long
+test-integration: go-check $(INTEGRATION_TOOLS) ## run the main suite and the tests with real servers, namespaces and the browser
+	@$(TEST_ENV) test/suite.sh integration
 
-test-long: go-check $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/nfpm $(TOOLS)/minio $(if $(HAVE_CONDA),$(CONDA_TOOLS)) $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
-	@go run ./tools/suite long
+test-race: go-check $(TOOLS)/gotestsum ## run the main suite's tests of the concurrent packages with the race detector
+	@$(TEST_ENV) test/suite.sh race
+
+test-all: test-nightly test-race-all ## run every test that this machine supports
+
+test-nightly: go-check $(INTEGRATION_TOOLS) $(NIGHTLY_TOOLS)
+	@$(TEST_ENV) test/suite.sh nightly
+
+test-race-all: go-check $(INTEGRATION_TOOLS)
+	@$(TEST_ENV) test/suite.sh race-all
 
 race: go-check $(TOOLS)/versitygw $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob ## run the end-to-end and cluster tests with the race detector
-	CGO_ENABLED=1 go test -race -p 2 -timeout 60m ./test/...
+	CGO_ENABLED=1 go test -tags integration -race -p 2 -timeout 60m ./test/...
 
 chaos: build $(TOOLS)/versitygw ## inject random faults into a cluster for MINUTES (default 10), using SEED (default: the time); needs root
-	CHAOS_SEED=$(SEED) CHAOS_MINUTES=$(or $(MINUTES),10) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -count 1 -v -timeout 0 -run 'TestChaos|TestPowerLoss' ./test/chaos
+	CHAOS_SEED=$(SEED) CHAOS_MINUTES=$(or $(MINUTES),10) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags $(ALL_TAGS) -count 1 -v -timeout 0 -run 'TestChaos|TestPowerLoss' ./test/chaos
 
 clusters: build $(TOOLS)/versitygw ## run the long cluster tests, which kill, suspend, stop and add nodes
-	BRIGADE_CHAOS=1 BRIGADE_FIGURES=1 BRIGADE_BIN=$(CURDIR)/$(BIN) go test -count 1 -v -timeout 1h ./test/cluster
+	BRIGADE_CHAOS=1 BRIGADE_FIGURES=1 BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags $(ALL_TAGS) -count 1 -v -timeout 1h ./test/cluster
 
 limits: build ## measure how three nodes enforce rate limits and respond to a throttling server
-	BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags figures -count 1 -v -timeout 1h -run Measured ./test/cluster
+	BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags $(ALL_TAGS),figures -count 1 -v -timeout 1h -run Measured ./test/cluster
 
 oracle: go-check $(TOOLS)/versitygw ## run N random fault sequences (default 100), starting at SEED (default: the time)
-	ORACLE_SEED=$(SEED) ORACLE_N=$(or $(N),100) go test -count 1 -timeout 2h -v -p 1 -run Sequences ./test/oracle/play ./test/oracle/buckets
+	ORACLE_SEED=$(SEED) ORACLE_N=$(or $(N),100) go test -tags $(ALL_TAGS) -count 1 -timeout 2h -v -p 1 -run Sequences ./test/oracle/play ./test/oracle/buckets
 
 operators: go-check ## run N random sequences of operators' actions (default 200), starting at SEED (default: the time)
-	OPERATORS_SEED=$(or $(SEED),$$(date +%s)) OPERATORS_N=$(or $(N),200) go test -count 1 -timeout 0 -v ./test/operators
+	OPERATORS_SEED=$(or $(SEED),$$(date +%s)) OPERATORS_N=$(or $(N),200) go test -tags $(ALL_TAGS) -count 1 -timeout 0 -v ./test/operators
 
 balance: go-check ## simulate N (500) random jobs on clusters of uneven nodes, from SEED (1), and count those that end late
-	BALANCE_SEED=$(SEED) BALANCE_N=$(or $(N),500) go test -count 1 -timeout 0 -v -run TestBalanceOfRandomJobs ./scheduler
+	BALANCE_SEED=$(SEED) BALANCE_N=$(or $(N),500) go test -tags $(ALL_TAGS) -count 1 -timeout 0 -v -run TestBalanceOfRandomJobs ./scheduler
 
 swarm: go-check ## simulate a year of membership changes, and a cluster of NODES (1000) with JOBS (100), MILLIONS of objects (1000) and a BANDWIDTH limit (none)
-	BRIGADE_SWARM_BANDWIDTH=$(BANDWIDTH) BRIGADE_SWARM="$(or $(NODES),1000) $(or $(JOBS),100) $(or $(MILLIONS),1000)" go test -count 1 -timeout 2h -v -run 'TestSwarm|TestYearOfMembership' ./scheduler ./cluster
+	BRIGADE_SWARM_BANDWIDTH=$(BANDWIDTH) BRIGADE_SWARM="$(or $(NODES),1000) $(or $(JOBS),100) $(or $(MILLIONS),1000)" go test -tags $(ALL_TAGS) -count 1 -timeout 2h -v -run 'TestSwarm|TestYearOfMembership' ./scheduler ./cluster
 
 soak: build ## copy OBJECTS synthetic objects (default 10000000) with three nodes, and report memory and throughput
-	SOAK_OBJECTS=$(or $(OBJECTS),10000000) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags figures -count 1 -v -timeout 0 -run TestSoak ./test/cluster
+	SOAK_OBJECTS=$(or $(OBJECTS),10000000) BRIGADE_BIN=$(CURDIR)/$(BIN) go test -tags $(ALL_TAGS),figures -count 1 -v -timeout 0 -run TestSoak ./test/cluster
 
 watch: build $(TOOLS)/minio ## measure continuous sync from MinIO with WATCH_OBJECTS (default 200000) and 200 changes per second for WATCH_MINUTES (default 30)
 	scratch=$$(mktemp -d -p "$${TMPDIR:-/dev/shm}") && trap 'rm -rf "$$scratch"' EXIT && \
 	  BRIGADE_SCRATCH=$$scratch BRIGADE_MINIO=$(CURDIR)/$(TOOLS)/minio BRIGADE_BIN=$(CURDIR)/$(BIN) \
-	  go test -tags figures -count 1 -v -timeout 0 -run TestFigureWatch ./test/watch
+	  go test -tags $(ALL_TAGS),figures -count 1 -v -timeout 0 -run TestFigureWatch ./test/watch
 
 planted: go-check $(TOOLS)/versitygw ## plant BUGS (default: all) and check that the tests find each within ten minutes; needs root
 	go run ./tools/planted -seed $(or $(SEED),1) $(BUGS)
 
 conformance: go-check $(TOOLS)/versitygw $(TOOLS)/minio $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob ## run the conformance suite for every provider and print the results as a table
 	@rm -f conformance.jsonl
-	BRIGADE_CONFORMANCE=$(CURDIR)/conformance.jsonl go test -count 1 -run 'Conformance' ./transfer/store/...
+	BRIGADE_CONFORMANCE=$(CURDIR)/conformance.jsonl go test -tags $(ALL_TAGS) -count 1 -run 'Conformance' ./transfer/store/...
 	@go run ./tools/conformance conformance.jsonl
 
 live: go-check ## run the conformance suite against real buckets set in BRIGADE_LIVE_S3 and so on; see test/live.md
-	go test -tags live -count 1 -timeout 1h -run TestLive -v ./test/matrix
+	go test -tags $(ALL_TAGS),live -count 1 -timeout 1h -run TestLive -v ./test/matrix
 
 moto: go-check ## test SQS events against moto; needs moto_server on PATH or in BRIGADE_MOTO
-	go test -tags moto -count 1 -run Moto -v ./test/feeds
+	go test -tags $(ALL_TAGS),moto -count 1 -run Moto -v ./test/feeds
 
 lint: go-check $(TOOLS)/golangci-lint $(TOOLS)/actionlint sdks cross apidiff ## check formatting, vet, linters, go.mod, Go API compatibility and cross-compilation
 	@bad=$$(git ls-files '*.go' | xargs -r gofmt -l); test -z "$$bad" || { echo "gofmt would change:"; echo "$$bad"; exit 1; }
@@ -141,19 +162,24 @@ bench: build $(if $(BASELINE),,$(TOOLS)/rclone) ## compare with the previous rel
 	go build -o bin/bench ./tools/bench
 	bin/bench -brigade $(BIN) $(if $(BASELINE),-previous '$(BASELINE)' -programs brigade$(comma)previous) $(ARGS)
 
-figures: build $(if $(filter ^TestFigure,$(FIGURES)),bench) $(TOOLS)/versitygw ## check the performance targets with the release binary; prints a table and writes figures/figures.json
-	$(if $(filter ^TestFigure,$(FIGURES)),BRIGADE_BIN=$(CURDIR)/$(BIN) go run ./tools/suite figures)
-	go test -c -tags figures -o bin/e2e.test ./test/e2e
+figures: build $(if $(filter ^TestFigure,$(FIGURES)),bench) $(TOOLS)/versitygw $(TOOLS)/gotestsum ## check the performance targets with the release binary; prints a table and writes figures/figures.json
+	$(if $(filter ^TestFigure,$(FIGURES)),BRIGADE_BIN=$(CURDIR)/$(BIN) $(TEST_ENV) test/suite.sh figures)
+	go test -c -tags $(ALL_TAGS),figures -o bin/e2e.test ./test/e2e
 	cd test/e2e && BRIGADE_FIGURES=1 BRIGADE_BIN=$(CURDIR)/$(BIN) ../../bin/e2e.test -test.run '$(FIGURES)' -test.v -test.timeout 3h
 
 released: go-check $(TOOLS)/versitygw ## record the interfaces and stored data of the release at COMMIT for compatibility tests; needs root
 	@go run ./test/released/make -commit '$(COMMIT)'
 
-tools: go-check $(if $(HAVE_CONDA),$(CONDA_TOOLS)) $(TOOLS)/nfpm $(TOOLS)/versitygw $(TOOLS)/minio $(TOOLS)/fake-gcs-server $(TOOLS)/azurite-blob $(TOOLS)/golangci-lint $(TOOLS)/actionlint $(TOOLS)/apidiff $(TOOLS)/rclone ## build the pinned tools for tests, linting and benchmarks
+tools: go-check $(INTEGRATION_TOOLS) $(NIGHTLY_TOOLS) $(addprefix $(TOOLS)/,golangci-lint actionlint apidiff rclone) ## build the pinned tools for tests, linting and benchmarks
 
 $(TOOLS)/versitygw: test/tools/go.mod test/tools/go.sum
 	@echo "building versitygw, the S3 server for tests (once; a minute or two)"
 	@$(call tool_build,test/tools,github.com/versity/versitygw/cmd/versitygw)
+	@touch $@
+
+$(TOOLS)/gotestsum: test/tools/gotestsum/go.mod test/tools/gotestsum/go.sum
+	@echo "building gotestsum, which summarizes the slower suites (once; a few seconds)"
+	@$(call tool_build,test/tools/gotestsum,gotest.tools/gotestsum)
 	@touch $@
 
 $(TOOLS)/nfpm: test/tools/nfpm/go.mod test/tools/nfpm/go.sum

@@ -1,7 +1,6 @@
 package metrics
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"log/slog"
 	"maps"
 	"net/http/httptest"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -22,7 +20,6 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/outbox"
-	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer"
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -365,17 +362,6 @@ func TestWhichJobsAreShown(t *testing.T) {
 	}
 	if counts[fsm.Running] == 0 || counts[fsm.Paused] == 0 || counts[fsm.Succeeded]+counts[fsm.Canceled] > 0 {
 		t.Errorf("jobs shown by state = %v, want running and paused jobs, and no succeeded or canceled ones", maps.Collect(maps.All(counts)))
-	}
-}
-
-// TestPromtool has Prometheus' own tool look at a scrape.
-func TestPromtool(t *testing.T) {
-	b := newBench(t)
-	b.exercise()
-	cmd := exec.Command(needs.Tool(t, "promtool", "prometheus"), "check", "metrics")
-	cmd.Stdin = strings.NewReader(b.scrape())
-	if out, err := cmd.CombinedOutput(); err != nil || len(bytes.TrimSpace(out)) > 0 {
-		t.Errorf("promtool check metrics returned %v with output %q, want success and no output", err, out)
 	}
 }
 

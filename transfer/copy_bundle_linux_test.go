@@ -1,3 +1,5 @@
+//go:build integration
+
 package transfer
 
 import (
@@ -13,7 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
 )
@@ -122,7 +123,6 @@ func copyRandomTree(t *testing.T, seed uint64, bundles bool) (map[string]string,
 }
 
 func TestBundlesDoNotChangeTheResultOfAPass(t *testing.T) {
-	needs.Long(t)
 	var bundled int64
 	for seed := range uint64(16) {
 		want, _ := copyRandomTree(t, seed, false)

@@ -11,7 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -58,19 +57,6 @@ func TestWholeSumsEndWithTheirTask(t *testing.T) {
 			<-ended
 		}
 	})
-}
-
-// TestWholeSumsInLittleMemory: parts that wait for their turn leave memory for the one whose turn it is.
-func TestWholeSumsInLittleMemory(t *testing.T) {
-	needs.Long(t)
-	for _, memory := range []int64{limit.MinMemory, 16 << 20, 32 << 20} {
-		t.Run(fmt.Sprint(memory>>20, " MiB"), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				b, src, dst := newMemoryBench(t, memory)
-				b.inMemory(t, src, dst, 21<<20) // two parts of 8 MiB, and one that fits in memory alone
-			})
-		})
-	}
 }
 
 // TestWholeSumsInLessMemory: so they do when it was made smaller while they waited.

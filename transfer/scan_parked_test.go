@@ -1,10 +1,11 @@
+//go:build integration
+
 package transfer
 
 import (
 	"testing"
 	"time"
 
-	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -22,7 +23,6 @@ func (l *listings) List(opts store.ListOptions) store.Lister {
 // TestScanGoesOnWhereItYielded: a scan that gives its slot back again and again begins a listing that cannot start at a key once,
 // and what it counts is the same.
 func TestScanGoesOnWhereItYielded(t *testing.T) {
-	needs.Long(t)
 	for name, c := range map[string]struct {
 		byKeys  bool
 		between func(b *bench, task *Task) // while the scan rests

@@ -189,54 +189,6 @@ func (b *splitBench) run() {
 	}
 }
 
-// TestHeavySplitsCountOnce splits ranges and lists, and what cuts them, at random points: every key is counted once, with digests that
-// agree, whatever becomes of the splits.
-func TestHeavySplitsCountOnce(t *testing.T) {
-	total := map[Kind]int{}
-	for seed := range uint64(8) {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			src, dst := newMemStore(), newMemStore()
-			rnd := rand.New(rand.NewPCG(seed, 3))
-			const keys = 5000
-			extras := int64(0)
-			for i := range keys {
-				key := fmt.Sprintf("flat-%05d", i)
-				if seed%3 == 1 {
-					key = fmt.Sprintf("目录%c/%04x", '一'+rune(i/300), i*7)
-				}
-				src.set(key, []byte(key))
-				switch {
-				case i/500%2 == 1 && rnd.IntN(10) > 2:
-					dst.set(key, []byte(key)) // a sparse stretch: lists
-				case rnd.IntN(40) == 0:
-					dst.set(key+"+", []byte("extra"))
-					extras++
-				}
-			}
-			src.page, dst.page = 25, 25
-			b := newSplitBench(t, src, dst, seed)
-			b.job.CutObjects = 600
-			b.next++
-			b.todo = append(b.todo, Task{ID: b.next, Kind: Scan})
-			b.run()
-			b.equal(src, dst)
-			c := b.totals
-			if c.Listed != keys || c.Copied+c.Skipped != keys || c.Extra != extras {
-				t.Errorf("%+v, %d keys, %d extra", c, keys, extras)
-			}
-			for kind, n := range b.splits {
-				total[kind] += n
-			}
-		})
-	}
-	t.Logf("splits: %v", total)
-	for _, kind := range []Kind{Range, List} { // scans: TestHeavyScansSplitCountOnce
-		if total[kind] == 0 {
-			t.Errorf("no %s task was split", kind)
-		}
-	}
-}
-
 // TestBisectFindsMiddle: the key found leaves a fair share on both sides, for many shapes of names.
 func TestBisectFindsMiddle(t *testing.T) {
 	shapes := map[string]func(i int) string{

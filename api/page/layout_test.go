@@ -1,3 +1,5 @@
+//go:build integration
+
 package page
 
 import (
@@ -14,7 +16,6 @@ import (
 )
 
 func TestPagesFitAPhone(t *testing.T) {
-	needs.Long(t)
 	s := newStand(t)
 	long := strings.Repeat("w", 1000)
 	s.addJob("photographs", specBetween("s3://old/"+long, "s3://new/"))

@@ -18,7 +18,7 @@ var photos = Scope{Bucket: "photos", Prefix: "in/"}
 
 // recorded maps the files in testdata to their senders. They are written by:
 //
-//	go test -tags moto ./test/feeds -record
+//	go test -tags integration,moto ./test/feeds -record
 var recorded = map[string]string{
 	"minio": MinIO, "minio-stream": MinIOStream, "versitygw": Versitygw, "moto-sqs": AWS, "moto-sns": AWS, "moto-eventbridge": AWS,
 }

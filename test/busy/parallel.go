@@ -22,10 +22,6 @@ const (
 	clockTick = 10 * time.Millisecond
 )
 
-// QueuedPrefix begins the log line in which Parallel reports how long a test was queued. Go counts
-// that time as part of the test, and tools/suite subtracts it.
-const QueuedPrefix = "queued for idle CPU: "
-
 // RaiseParallel raises the default of -test.parallel, so that Parallel decides how many tests run.
 // Call it in TestMain. The package's tests must then call Parallel instead of t.Parallel.
 func RaiseParallel() {
@@ -51,7 +47,7 @@ func Parallel(t *testing.T) {
 	tests.enter(t.Name())
 	t.Cleanup(func() { tests.leave(t.Name()) })
 	if queued := time.Since(began); queued > idleWindow {
-		t.Log(QueuedPrefix + queued.Round(time.Millisecond).String())
+		t.Logf("queued for idle CPU: %v", queued.Round(time.Millisecond)) // Go counts it as part of the test.
 	}
 }
 

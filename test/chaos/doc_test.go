@@ -1,9 +1,11 @@
+//go:build integration
+
 // Package chaos_test runs clusters of the real program, a network namespace for each node, through a schedule of faults that follows from a
 // seed. Meanwhile jobs are added, changed, paused and begun again, and their sources change. In the end everything is healed, and package
 // oracle judges every pass.
 //
 // A cluster has three or five nodes, and simulated operators keep using it. The seed determines the
-// plan but not the timing. make test-all runs two fixed seeds for 25 seconds each. A watching job
+// plan but not the timing. make test-integration runs two fixed seeds for 25 seconds each. A watching job
 // runs throughout, and its cutover starts when the faults have ended.
 //
 // One seed in five starts with the oldest release and upgrades one node at a time. In such a run,

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package cluster_test makes clusters of the real binary on loopback, and kills, stops, starves and grows them in the middle
 // of jobs. Every test runs at a size that suits CI; with BRIGADE_CHAOS=1, which is `make clusters`, they run their long forms.
 package cluster_test

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package commit_test measures how fast three nodes commit what happens to tasks: real logs on disk, TLS between the nodes, the
 // real state machine, and the batcher of the leader's scheduler before them.
 package commit_test

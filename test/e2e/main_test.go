@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package e2e_test drives the real binary against real servers. Every test runs at a size that suits CI; tests named
 // TestFigure run at full size with BRIGADE_FIGURES=1, which is how `make figures` measures what the product promises.
 package e2e_test

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package histories_test copies and compares version histories with the real binary and real
 // servers. An independent client checks the results.
 package histories_test

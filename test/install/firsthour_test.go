@@ -1,3 +1,5 @@
+//go:build integration
+
 package install_test
 
 import (
@@ -16,7 +18,7 @@ import (
 const (
 	transcriptFile = "testdata/first-hour.txt"
 	transcriptHead = `# The first hour with Brigade, at an S3 server on the same machine. A test plays it again and compares the words.
-# Recorded by: go test ./test/install -run TestPackages/first_hour -record
+# Recorded by: go test -tags integration,nightly ./test/install -run TestPackages/first_hour -record
 `
 )
 

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package interop_test runs one scenario against each real S3 server that can be installed, with the
 // real program and its default options. The AWS SDK checks the results.
 //
@@ -15,7 +17,6 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/test/binary"
-	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -78,7 +79,6 @@ type row struct {
 }
 
 func TestServers(t *testing.T) {
-	needs.Long(t)
 	peer, old := servers.StartMinIO(t), startOldServer(t)
 	all := products()
 	rows := make([]row, len(all))
@@ -113,7 +113,7 @@ func checkTable(t *testing.T, page string, rows []row, translate *strings.Replac
 	case *update:
 		must(t, os.WriteFile("../../"+page, []byte(want), 0o644))
 	case old != want || !strings.Contains(old, table):
-		t.Errorf("%s is out of date; run go test ./test/interop -update. The results are:\n%s", page, table)
+		t.Errorf("%s is out of date; run go test -tags integration ./test/interop -update. The results are:\n%s", page, table)
 	}
 }
 

@@ -1,3 +1,5 @@
+//go:build integration
+
 package matrix_test
 
 import (
@@ -310,7 +312,7 @@ func seesOurs(t *testing.T, client *sdk, scheme string, want []sdkThing) {
 	}
 }
 
-// findPackages finds the SDKs, as `make test-all` installs them.
+// findPackages finds the SDKs, as `make test-integration` installs them.
 func findPackages(t *testing.T) string {
 	t.Helper()
 	needs.Tool(t, "node", "nodejs") // the vendors' SDKs for JavaScript need it

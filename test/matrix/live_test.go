@@ -1,4 +1,4 @@
-//go:build live
+//go:build integration && live
 
 package matrix_test
 

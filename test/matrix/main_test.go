@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package matrix_test moves objects with odd keys, odd sizes and full metadata between every two kinds of stores, by the real
 // binary, and holds what arrives against what was there: content, keys and metadata are equal, or the loss is in the records.
 package matrix_test

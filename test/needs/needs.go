@@ -1,6 +1,6 @@
-// Package needs declares what a test requires besides Go and versitygw. make test, which runs with
-// -short, leaves such tests out, so that it is the same on every machine. Otherwise a test is skipped
-// if this machine does not meet its requirements. With CI=true it fails instead.
+// Package needs declares what a test requires besides Go. Such a test belongs behind the build tag
+// integration, so that go test ./... is the same on every machine. It is skipped if this machine does
+// not meet its requirements. With CI=true it fails instead.
 package needs
 
 import (
@@ -12,14 +12,12 @@ import (
 	"testing"
 )
 
-// LongReason is the message of the skips that Long makes.
-const LongReason = "left to make test-all"
-
-// Long leaves a test out of make test, because it is slow or needs more than Go and versitygw.
-func Long(t testing.TB) {
+// IntegrationTag fails a test that was built without the tag integration. The functions that start
+// other projects' programs, or that need root, call it to keep their callers out of make test.
+func IntegrationTag(t testing.TB) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip(LongReason)
+	if !integration {
+		t.Fatal("this test needs more than Go; move it to a file with //go:build integration")
 	}
 }
 
@@ -50,7 +48,7 @@ func Have(t *testing.T, name string, require func(testing.TB)) bool {
 // unprivileged container. It logs the reason.
 func Root(t testing.TB, reason string) {
 	t.Helper()
-	Long(t)
+	IntegrationTag(t)
 	if os.Geteuid() != 0 || !canMount() {
 		t.Log(reason)
 		Lacks(t, "root, outside an unprivileged container")
@@ -61,7 +59,7 @@ func Root(t testing.TB, reason string) {
 // root or in a user namespace.
 func Mounts(t testing.TB) {
 	t.Helper()
-	Long(t)
+	IntegrationTag(t)
 	if !canMount() {
 		Lacks(t, "mount namespaces (root or user namespaces)")
 	}
@@ -79,7 +77,7 @@ var canMount = sync.OnceValue(func() bool {
 // debianPackage names the package that provides it.
 func Tool(t testing.TB, name, debianPackage string) string {
 	t.Helper()
-	Long(t)
+	IntegrationTag(t)
 	// Debian installs servers in /usr/sbin, which is not on an ordinary user's PATH.
 	for _, candidate := range []string{name, filepath.Join("/usr/sbin", name)} {
 		if path, err := exec.LookPath(candidate); err == nil {

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package operators is a model test in which operators act at random on up to three jobs that share
 // or overlap a destination, while other clients write and delete on both sides. It drives a real node
 // through the API, and through ctl where the exit code is the result, so BRIGADE_BIN can name any

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package rclone_test runs the command lines of the page "Coming from rclone" with both rclone and
 // Brigade, and compares the results. BRIGADE_RCLONE selects the rclone binary.
 package rclone_test

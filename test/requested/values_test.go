@@ -1,3 +1,5 @@
+//go:build integration
+
 package requested_test
 
 import (

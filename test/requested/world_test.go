@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package requested_test gives copies headers, tags, locks and customer keys, with the real binary and
 // real servers. An independent client checks the results.
 package requested_test

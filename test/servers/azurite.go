@@ -46,8 +46,8 @@ func StartAzurite(t testing.TB) *Azurite {
 	return a
 }
 
-// RequireAzurite skips the test unless Azurite is installed. make test-all installs it if npm
-// is available.
+// RequireAzurite skips the test unless Azurite is installed. make test-integration installs it if
+// npm is available.
 func RequireAzurite(t testing.TB) {
 	t.Helper()
 	needs.Tool(t, "node", "nodejs")

@@ -50,7 +50,7 @@ func (s *site) port() int {
 // tool returns the path of a program that make tools provides.
 func (s *site) tool(name string) string {
 	s.t.Helper()
-	needs.Long(s.t)
+	needs.IntegrationTag(s.t)
 	path, err := findTool(name, "BRIGADE_"+strings.ToUpper(strings.ReplaceAll(name, "-", "_")))
 	if err != nil {
 		needs.Lacks(s.t, "%s (make tools, with micromamba on PATH)", name)

@@ -27,7 +27,7 @@ type GCSServer struct {
 // Cloud Storage JSON API and the XML API's reads. The server stops when the test ends.
 func StartFakeGCS(t testing.TB) *GCSServer {
 	t.Helper()
-	needs.Long(t)
+	needs.IntegrationTag(t)
 	s, err := startFakeGCS()
 	if err != nil {
 		t.Fatalf("start fake-gcs-server: %v", err)
@@ -117,7 +117,7 @@ type SharedGCS struct {
 // FakeGCS returns the shared server, starting it if necessary.
 func (s *SharedGCS) FakeGCS(t testing.TB) *GCSServer {
 	t.Helper()
-	needs.Long(t)
+	needs.IntegrationTag(t)
 	s.once.Do(func() { s.server, s.err = startFakeGCS() })
 	if s.err != nil {
 		t.Fatalf("start fake-gcs-server: %v", s.err)

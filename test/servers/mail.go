@@ -94,7 +94,7 @@ func StartMail(t testing.TB) *Mail {
 // the system Python.
 func findPython(t testing.TB) string {
 	t.Helper()
-	needs.Long(t)
+	needs.IntegrationTag(t)
 	for _, path := range []string{"/usr/bin/python3", "python3"} {
 		if exec.Command(path, "-c", "import aiosmtpd").Run() == nil {
 			return path

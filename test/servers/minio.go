@@ -69,7 +69,7 @@ func startMinIOWith(t testing.TB, env ...string) *S3Server {
 // startMinIOWithCerts is like startMinIOWith. certs is the directory of the certificate, or "" for HTTP.
 func startMinIOWithCerts(t testing.TB, certs string, env ...string) *S3Server {
 	t.Helper()
-	needs.Long(t)
+	needs.IntegrationTag(t)
 	path, err := findTool("minio", "BRIGADE_MINIO")
 	if err != nil {
 		needs.Lacks(t, "MinIO (make tools)")

@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/ports"
 )
 
@@ -55,6 +56,7 @@ func StartVersityGW(t testing.TB) *S3Server {
 // StartVersityGWWith is like StartVersityGW but takes options.
 func StartVersityGWWith(t testing.TB, opts S3Options) *S3Server {
 	t.Helper()
+	needs.IntegrationTag(t)
 	s, err := RunVersityGW(t.TempDir(), opts)
 	if err != nil {
 		t.Fatalf("start versitygw: %v", err)
@@ -70,6 +72,7 @@ func StartVersityGWWith(t testing.TB, opts S3Options) *S3Server {
 // FindVersityGW returns the path of the versitygw program, for tests that start it themselves.
 func FindVersityGW(t testing.TB) string {
 	t.Helper()
+	needs.IntegrationTag(t)
 	path, err := findTool("versitygw", "BRIGADE_VERSITYGW")
 	if err != nil {
 		t.Fatal(err)
@@ -172,6 +175,7 @@ type Shared struct {
 // VersityGW returns the shared server, starting it if necessary.
 func (s *Shared) VersityGW(t testing.TB) *S3Server {
 	t.Helper()
+	needs.IntegrationTag(t)
 	s.once.Do(func() {
 		if s.dir, s.err = os.MkdirTemp(os.Getenv("BRIGADE_SCRATCH"), "brigade-versitygw-"); s.err == nil {
 			s.server, s.err = RunVersityGW(s.dir, S3Options{})

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package watch_test runs continuous sync and cutovers with three real nodes and real servers, while
 // leaders are killed and events are lost, duplicated and reordered.
 //

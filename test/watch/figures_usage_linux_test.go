@@ -1,4 +1,4 @@
-//go:build figures
+//go:build integration && figures
 
 package watch_test
 

@@ -1,3 +1,5 @@
+//go:build integration && nightly
+
 // Package windows_test runs the local commands on the platforms that cannot run a node. On Windows
 // and macOS it tests the native build, and on Linux it tests the Windows build under Wine.
 //

@@ -1,3 +1,5 @@
+//go:build integration && nightly
+
 package windows_test
 
 import (
@@ -78,7 +80,6 @@ type machine struct {
 
 func newMachine(t *testing.T) *machine {
 	t.Helper()
-	needs.Long(t)
 	if underWine {
 		if runtime.GOARCH != "amd64" {
 			needs.Lacks(t, "an amd64 processor, for Wine")

@@ -158,7 +158,7 @@ func build(dir string, wanted []bug) error {
 	}
 	verbs := map[string][]string{"cmd/brigade": {"build"}}
 	for _, b := range wanted {
-		verbs[b.hunter.pkg] = []string{"test", "-c", "-vet=off"}
+		verbs[b.hunter.pkg] = []string{"test", "-c", "-vet=off", "-tags=integration,nightly"}
 	}
 	for pkg, args := range verbs {
 		args = append(args, "-overlay", overlay, "-ldflags=-s -w", "-o", filepath.Join(dir, filepath.Base(pkg)), "./"+pkg)

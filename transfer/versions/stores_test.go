@@ -15,11 +15,9 @@ import (
 	fakecos "github.com/bucketbrigade/brigade/test/fakes/cos"
 	"github.com/bucketbrigade/brigade/test/fakes/memory"
 	fakeoss "github.com/bucketbrigade/brigade/test/fakes/oss"
-	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/cos"
 	"github.com/bucketbrigade/brigade/transfer/store/oss"
-	"github.com/bucketbrigade/brigade/transfer/store/s3"
 	"github.com/bucketbrigade/brigade/transfer/versions"
 )
 
@@ -41,23 +39,10 @@ func openStore(t *testing.T, p store.Provider, url, key, secret string) store.Ve
 	return s.(store.VersionDestination)
 }
 
-func openS3(t *testing.T, s *servers.S3Server, path string) store.VersionDestination {
-	return openStore(t, s3.Provider(), fmt.Sprintf("s3://%s?endpoint=%s&region=%s", path, s.URL, s.Region), s.AccessKey, s.SecretKey)
-}
-
-func s3Bucket(t *testing.T, s *servers.S3Server) bucket {
-	name := s.NewBucket(t)
-	return bucket{openS3(t, s, name+"/p/"), func(kind account.Kind) {
-		must(t, account.New(s).SetVersioning(t.Context(), name, kind))
-	}}
-}
-
 func fakeBucket(b *memory.Bucket, s store.VersionDestination) bucket {
 	states := map[account.Kind]string{account.Enabled: memory.Enabled, account.Suspended: memory.Suspended}
 	return bucket{s, func(kind account.Kind) { b.SetVersioning(states[kind]) }}
 }
-
-func TestVersityGW(t *testing.T) { testS3(t, servers.StartVersityGW(t)) }
 
 func TestOSS(t *testing.T) {
 	testStore(t, func(t *testing.T) bucket {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package importjob_test
 
 import (
@@ -14,7 +16,6 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/test/account"
-	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/output"
 	"github.com/bucketbrigade/brigade/test/servers"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -141,7 +142,6 @@ func TestResumedPassWhoseListingsDisagreeCatchesUp(t *testing.T) {
 }
 
 func TestMigratePlanAgreesWithThePassAndAsksBeyondTheLimits(t *testing.T) {
-	needs.Long(t)
 	t.Parallel()
 	b, ctx := treetest.NewBench(t), t.Context()
 	src, dst := servers.StartVersityGW(t), servers.StartVersityGW(t)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package importjob_test
 
 import (
@@ -14,7 +16,6 @@ import (
 	"github.com/bucketbrigade/brigade/cmd/internal/tree/treetest"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	fake "github.com/bucketbrigade/brigade/test/fakes/s3"
-	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/servers"
 )
 
@@ -71,7 +72,6 @@ func importInParts(b *treetest.Bench, args ...string) string {
 }
 
 func TestCopiesUnderARestrictivePolicy(t *testing.T) {
-	needs.Long(t)
 	t.Parallel()
 	b := newPolicyBench(t)
 	importInParts(b.Bench, b.Src, b.at("from/"))

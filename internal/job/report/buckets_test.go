@@ -2,7 +2,6 @@ package report
 
 import (
 	"bytes"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -116,27 +115,6 @@ func TestParentReportIsIncompleteUnlessEveryBucketSucceeded(t *testing.T) {
 		v := verified(t, parentReport(t, JSONLines, c.parent, buckets, "a", "b"))
 		if got := strings.Join(v.Lacks, "; "); !strings.Contains(got, c.want) {
 			t.Errorf("parent %s, child %s: Lacks = %q, want %q", c.parent, c.child, got, c.want)
-		}
-	}
-}
-
-func TestHeavyStatementListsFiveThousandBucketsWithinItsLimits(t *testing.T) {
-	buckets := make([]client.Bucket, 5000)
-	for i := range buckets {
-		name := fmt.Sprintf("%063d", i)
-		buckets[i] = client.Bucket{Name: name, Destination: "x" + name[1:], State: fsm.BucketFailed, Reason: name + strings.Repeat(`";=<`, 100)}
-	}
-	for _, format := range []string{CSV, HTML} {
-		v := verified(t, parentReport(t, format, fsm.Failed, buckets))
-		if !v.OK {
-			t.Fatalf("%s: Verify() has problems %q, want none", format, v.Problems)
-		}
-		named := 0
-		for _, g := range v.Statement.Buckets.Groups {
-			named += len(g.Names)
-		}
-		if named != len(buckets) {
-			t.Errorf("%s: the statement names %d buckets, want %d", format, named, len(buckets))
 		}
 	}
 }

@@ -39,23 +39,6 @@ func TestFootersThatExpandAreRefused(t *testing.T) {
 	})
 }
 
-// TestHeavyLargestFooterIsRead: the bounds leave room for all that the writer accepts, with long keys too.
-func TestHeavyLargestFooterIsRead(t *testing.T) {
-	var file bytes.Buffer
-	sheet, text := newParquetEncoder(&file), recordsOf(t, strings.Repeat("k", 1024))[0]
-	for range maxRowGroups {
-		if err := errors.Join(sheet.add(1, hash{}, []byte(text)), sheet.flush(), sheet.out.Flush()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if sheet.add(maxRowGroups*rowsPerGroup+1, hash{}, []byte(text)) == nil {
-		t.Error("a record too many was taken")
-	}
-	if err := errors.Join(sheet.end(&Seal{}), checkFooter(bytes.NewReader(file.Bytes()), int64(file.Len()))); err != nil {
-		t.Error(err)
-	}
-}
-
 // TestLongRowsAreReadOneByOne: pages that are each small enough must not add up.
 func TestLongRowsAreReadOneByOne(t *testing.T) {
 	f, err := os.Create(t.TempDir() + "/report.parquet")

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package buckets_test runs random sequences of jobs that copy many buckets, histories or a point in
 // time between real servers. Package migration checks each pass.
 //
@@ -16,7 +18,7 @@
 // every pass must succeed without a duplicate. One more pass must write nothing. Finally, another
 // client adds a version at the destination, and the next pass must fail that key.
 //
-// make test-all runs six seeds on versitygw, and runs them from MinIO, to MinIO and between two of
+// make test-integration runs six seeds on versitygw, and runs them from MinIO, to MinIO and between two of
 // them. Only a MinIO source has null versions inside histories, because versitygw does not list
 // their true times. The source does not change during a pass.
 //

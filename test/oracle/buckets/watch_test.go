@@ -1,3 +1,5 @@
+//go:build integration
+
 package buckets_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build integration
+
 package play_test
 
 import (
@@ -57,13 +59,7 @@ func TestSequences(t *testing.T) { playSeeds(t, play.Draw, known, atOnce) }
 func TestSequencesWithWatch(t *testing.T) { playSeeds(t, play.DrawWatch, 15, 2*atOnce) }
 
 // TestMoveSequences is like TestSequences, for jobs that move objects.
-func TestMoveSequences(t *testing.T) {
-	n := uint64(known)
-	if testing.Short() {
-		n = 10
-	}
-	playSeeds(t, play.DrawMove, n, 2*atOnce)
-}
+func TestMoveSequences(t *testing.T) { playSeeds(t, play.DrawMove, known, 2*atOnce) }
 
 func playSeeds(t *testing.T, draw func(seed uint64) *play.Sequence, usual uint64, concurrency int) {
 	playSeedsWith(t, draw, usual, slices.Repeat([]play.Program{program}, concurrency))

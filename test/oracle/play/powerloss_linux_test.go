@@ -1,3 +1,5 @@
+//go:build integration
+
 package play_test
 
 import (

@@ -94,20 +94,6 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestBucketIsMissing: a write finds nothing only where there is no bucket.
-func TestBucketIsMissing(t *testing.T) {
-	front, _ := newFront(t)
-	s := openFront(t, front, "no-such-bucket", "", store.RoleDestination).(*Parallel)
-	_, errCheck := s.Check(t.Context())
-	_, errPut := s.Put(t.Context(), "k", store.Body{Bytes: []byte("x"), Size: 1}, store.PutOptions{})
-	_, errUpload := s.CreateUpload(t.Context(), "k", store.PutOptions{})
-	for what, err := range map[string]error{"check": errCheck, "put": errPut, "create upload": errUpload} {
-		if store.ClassOf(err) != store.Misconfigured || !strings.Contains(err.Error(), "bucket name") {
-			t.Errorf("%s: %v of class %q", what, err, store.ClassOf(err))
-		}
-	}
-}
-
 // TestStrangers: whoever answers at the endpoint, it ends in one line that names the cause.
 func TestStrangers(t *testing.T) {
 	page := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "<html>Welcome</html>") }

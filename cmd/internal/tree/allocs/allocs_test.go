@@ -1,4 +1,4 @@
-//go:build !race
+//go:build integration && !race
 
 // Package allocs holds the allocations and system calls per object to recorded figures. Unlike
 // times, these do not depend on the machine. The race detector changes them, so it is left out.

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package diagnosis_test tests -v, the logging flags, --dump, profiles and queries of local jobs through
 // the command line.
 package diagnosis_test

@@ -1,3 +1,5 @@
+//go:build integration
+
 // These tests run the commands with lists that vendors and other tools write.
 package lists_test
 

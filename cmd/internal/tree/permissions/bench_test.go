@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package permissions_test runs commands with the policies from the manual, against a server that
 // enforces them.
 package permissions_test

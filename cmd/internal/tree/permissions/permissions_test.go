@@ -1,3 +1,5 @@
+//go:build integration
+
 package permissions_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package webform tests the web UI's forms for jobs and remotes against a real node.
 package webform
 

@@ -1,0 +1,5 @@
+//go:build integration
+
+package needs
+
+const integration = true
