@@ -15,7 +15,11 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [test, lint, test-integration, test-race]
     # .ci/run expects Debian and root. The tests create network namespaces, mounts and loop devices.
     container:
       image: golang:1.26-bookworm
@@ -25,15 +29,12 @@ jobs:
         with:
           fetch-depth: 0 # The compatibility tests build the released commits.
           persist-credentials: false
-      # Some servers, and the tools for Kubernetes and for signing, come from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: ./.github/actions/stage
         with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
-      - run: .ci/run
+          stage: ${{ matrix.stage }}
 
-  # Nodes run only on Linux, so these jobs test the local commands. The job above runs the same tests
-  # under Wine.
+  # Nodes run only on Linux, so these jobs test the local commands. The nightly workflow runs the same
+  # tests under Wine.
   local-commands:
     strategy:
       fail-fast: false
@@ -49,4 +50,4 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
-      - run: go test -count 1 -v -timeout 20m ./test/windows
+      - run: go test -tags "integration,nightly" -count 1 -v -timeout 20m ./test/windows
