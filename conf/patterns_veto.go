@@ -40,15 +40,28 @@ func consultDialects(f *filter.Filter, spec fsm.FilterSpec, root string) {
 	if len(spec.RcloneRules) > 0 {
 		return // The other tools have no --filter.
 	}
-	// In aws-cli, /*.txt is an absolute path that matches at any depth, which nobody would write so.
-	flags := slices.DeleteFunc(slices.Clone(typed), func(flag string) bool { return strings.HasPrefix(flag, "exclude /*") })
-	aws, awsErr := filter.AWS(flags, root)
+	aws, awsErr := filter.AWS(withoutAnchors(typed, root), root)
 	veto(aws, awsErr, slices.Concat(own, idleInAWS(typed)))
 	// mc has no --include. Without a class, it keeps no more than aws-cli.
 	if len(include) == 0 && slices.ContainsFunc(exclude, func(pattern string) bool { return strings.Contains(pattern, "[") }) {
 		mc, mcErr := filter.MC(typed)
 		veto(mc, mcErr, nil)
 	}
+}
+
+// withoutAnchors removes the excludes whose leading slash cannot be meant as aws-cli's absolute path:
+// /*.txt, which would match at any depth, and one that would leave nothing of the source selected.
+func withoutAnchors(flags []string, root string) (kept []string) {
+	isInclude := func(flag string) bool { return strings.HasPrefix(flag, "include ") }
+	for i, flag := range flags {
+		dir, anchored := strings.CutPrefix(strings.TrimRight(flag, "*"), "exclude /")
+		excludesAll := anchored && strings.HasSuffix(flag, "*") && strings.HasPrefix(root+"/", "/"+dir)
+		if strings.HasPrefix(flag, "exclude /*") || excludesAll && !slices.ContainsFunc(flags[i:], isInclude) {
+			continue
+		}
+		kept = append(kept, flag)
+	}
+	return kept
 }
 
 // isRejected reports whether an error from compiling patterns means that their tool rejects them. If
@@ -83,7 +96,8 @@ func atTop(pattern string) []string {
 }
 
 // ownIncludes returns patterns for what includes select in Brigade, but in no other tool: the entries
-// of a list, the contents of a directory, and the keys of atTop.
+// of a list, the contents of a directory with a trailing slash, and the keys of atTop. A name without
+// that slash is not among them: rclone's users write "--include core" to select only files.
 func ownIncludes(includes []string) (own []string) {
 	// As in rsync, "--include '*/' --include '*.jpg'" names directories only to reach the files.
 	leadsToFiles := func(dir string) bool {
@@ -94,15 +108,10 @@ func ownIncludes(includes []string) (own []string) {
 	}
 	for _, pattern := range includes {
 		own = append(own, atTop(pattern)...)
-		switch parts := rewrites(pattern, true); {
-		case parts != nil:
+		if parts := rewrites(pattern, true); parts != nil {
 			own = append(own, parts...)
-		case strings.HasSuffix(pattern, "/"):
-			if !leadsToFiles(pattern) {
-				own = append(own, pattern)
-			}
-		case len(WithFolders([]string{pattern})) > 1: // It ends in a literal name.
-			own = append(own, pattern+"/")
+		} else if strings.HasSuffix(pattern, "/") && !leadsToFiles(pattern) {
+			own = append(own, pattern)
 		}
 	}
 	return own

@@ -15,8 +15,6 @@ func TestOnlyPlausibleReadingsVeto(t *testing.T) {
 	}{
 		{"include 2024/", "2024/a", false},
 		{"include 2024/", "x/2024/a", false},
-		{"include 2024", "2024/a", false},
-		{"include photos/2024", "photos/2024/a", false},
 		{"include */", "a/b", false},
 		{"include ./2024/*", "2024/a", false},
 		{"include 2024/;include *.txt", "2024/a", false},
@@ -29,6 +27,9 @@ func TestOnlyPlausibleReadingsVeto(t *testing.T) {
 		{"exclude *;include [ab].txt", "a.txt", false},
 		{"include logs/**;exclude logs/*.tmp", "logs/d/a.tmp", false},
 		{"exclude a***b", "c", false},
+		{"exclude /no/**", "a", false}, // In aws-cli, it matches the whole source.
+		{"exclude /no/*;include a.txt", "d/a.txt", true},
+		{"include core", "src/core/main.c", true},
 		{"exclude cache/**", "d/cache/a", true},
 		{"exclude *.tmp,*.bak;exclude cache/**", "d/cache/a", true},
 		{"exclude x*.log", "x/a.log", true},

@@ -166,8 +166,8 @@ func (tr *trial) compareSync(files []file, dialect, command, source, flags strin
 
 var (
 	patternFlag = regexp.MustCompile(`--(include|exclude)(-from)? '([^']*)'`)
-	// ownInclude matches an include that names a directory, or that starts with **/.
-	ownInclude = regexp.MustCompile(`/$|(^|/)\w+$|^\*\*/`)
+	// ownInclude matches an include that ends with a slash, or that starts with **/.
+	ownInclude = regexp.MustCompile(`/$|^\*\*/`)
 )
 
 // isPlausible reports whether the other tool's reading of the flags must veto every deletion that
