@@ -14,7 +14,8 @@ func TestRemoteCommandsNameTheConfiguredServer(t *testing.T) {
 	t.Setenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false")
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	t.Setenv("AWS_ENDPOINT_URL", server)
-	t.Setenv("AWS_ACCESS_KEY_ID", "")
+	t.Setenv("AWS_ACCESS_KEY_ID", "other")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 	t.Setenv("TEST_SECRET", "secret")
 	b := treetest.NewBench(t)
 	b.Run(exitcode.OK, "remote", "add", "nas", "--access-key", "key", "--secret-key", "env:TEST_SECRET")
@@ -23,8 +24,7 @@ func TestRemoteCommandsNameTheConfiguredServer(t *testing.T) {
 		t.Errorf("remote list warns %q, want no warning", warnings)
 	}
 
-	t.Setenv("AWS_ACCESS_KEY_ID", "other")
-	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	b.Run(exitcode.OK, "remote", "edit", "nas", "--access-key", "AKIAEXAMPLE", "--secret-key", "env:TEST_SECRET")
 	for _, args := range [][]string{{"remote", "list"}, {"remote", "show", "nas"}} {
 		_, warnings = b.Run(exitcode.OK, args...)
 		output.Contains(t, "the warnings of remote "+args[1], warnings, "Amazon S3", server, "AWS_ENDPOINT_URL")

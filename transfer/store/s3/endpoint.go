@@ -121,10 +121,16 @@ func isolate(conf *aws.Config, accessKey string, opts options) (ignored string) 
 }
 
 // isMeantFor reports whether the server in an AWS configuration is the one for an access key. It is
-// if the variables or the profile that name the server have the same key, or if they have no
-// credentials and Amazon cannot have issued the key. See
+// if Amazon cannot have issued the key, or if the variables or the profile that name the server have
+// the same key. See
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_identifiers.html#identifiers-prefixes.
 func isMeantFor(conf aws.Config, accessKey string) bool {
+	if accessKey == "" {
+		return false
+	}
+	if !strings.HasPrefix(accessKey, "AKIA") && !strings.HasPrefix(accessKey, "ASIA") {
+		return true
+	}
 	var ofVariables, ofProfile string
 	for _, source := range conf.ConfigSources {
 		switch s := source.(type) {
@@ -136,8 +142,5 @@ func isMeantFor(conf aws.Config, accessKey string) bool {
 			}
 		}
 	}
-	if owner := cmp.Or(ofProfile, ofVariables); owner != "" {
-		return owner == accessKey
-	}
-	return accessKey != "" && !strings.HasPrefix(accessKey, "AKIA") && !strings.HasPrefix(accessKey, "ASIA")
+	return cmp.Or(ofProfile, ofVariables) == accessKey
 }

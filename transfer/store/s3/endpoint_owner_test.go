@@ -12,19 +12,17 @@ import (
 // This test sends no requests.
 func TestRemoteKeepsTheServerThatIsMeantForItsKey(t *testing.T) {
 	const server, amazon = "http://127.0.0.1:1", "https://s3.us-east-1.amazonaws.com"
-	const endpoint, otherKeys = "endpoint_url = " + server + "\n", "aws_access_key_id = other\naws_secret_access_key = s\n"
+	const endpoint, otherKeys = "endpoint_url = " + server + "\n", "aws_access_key_id = AKIA2\naws_secret_access_key = s\n"
 	for name, c := range map[string]struct{ variable, variableKey, profile, key, want string }{
-		"variable":                       {"AWS_ENDPOINT_URL", "", "", "nas", server},
-		"variable for S3":                {"AWS_ENDPOINT_URL_S3", "", "", "nas", server},
-		"variable, unrelated profile":    {"AWS_ENDPOINT_URL", "", otherKeys, "nas", server},
-		"variables with the same key":    {"AWS_ENDPOINT_URL", "AKIA1", "", "AKIA1", server},
-		"variables with another key":     {"AWS_ENDPOINT_URL", "other", "", "nas", amazon},
-		"variable, Amazon's key":         {"AWS_ENDPOINT_URL", "", "", "AKIA1", amazon},
-		"variable, anonymous":            {"AWS_ENDPOINT_URL", "", "", "", amazon},
-		"profile":                        {"", "", endpoint, "nas", server},
-		"profile with the same key":      {"", "", endpoint + otherKeys, "other", server},
-		"profile with another key":       {"", "nas", endpoint + otherKeys, "nas", amazon},
-		"profile with a program for one": {"", "", endpoint + "credential_process = false\n", "nas", amazon},
+		"variable":                             {"AWS_ENDPOINT_URL", "", "", "nas", server},
+		"variable for S3":                      {"AWS_ENDPOINT_URL_S3", "", "", "nas", server},
+		"variables with another key":           {"AWS_ENDPOINT_URL", "other", "", "nas", server},
+		"profile with another key":             {"", "", endpoint + otherKeys, "nas", server},
+		"anonymous":                            {"AWS_ENDPOINT_URL", "", "", "", amazon},
+		"Amazon's key":                         {"AWS_ENDPOINT_URL", "", "", "AKIA1", amazon},
+		"Amazon's key, also in the variables":  {"AWS_ENDPOINT_URL", "AKIA1", "", "AKIA1", server},
+		"Amazon's key, also in the profile":    {"", "", endpoint + otherKeys, "AKIA2", server},
+		"Amazon's key, another in the profile": {"", "AKIA1", endpoint + otherKeys, "AKIA1", amazon},
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "config")
