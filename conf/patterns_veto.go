@@ -56,7 +56,8 @@ func withoutAnchors(flags []string, root string) (kept []string) {
 	for i, flag := range flags {
 		dir, anchored := strings.CutPrefix(strings.TrimRight(flag, "*"), "exclude /")
 		excludesAll := anchored && strings.HasSuffix(flag, "*") && strings.HasPrefix(root+"/", "/"+dir)
-		if strings.HasPrefix(flag, "exclude /*") || excludesAll && !slices.ContainsFunc(flags[i:], isInclude) {
+		namesTop := strings.HasPrefix(flag, "exclude /*") && strings.Count(flag, "/") == 1
+		if namesTop || excludesAll && !slices.ContainsFunc(flags[i:], isInclude) {
 			continue
 		}
 		kept = append(kept, flag)

@@ -29,6 +29,7 @@ func TestOnlyPlausibleReadingsVeto(t *testing.T) {
 		{"exclude a***b", "c", false},
 		{"exclude /no/**", "a", false}, // In aws-cli, it matches the whole source.
 		{"exclude /no/*;include a.txt", "d/a.txt", true},
+		{"exclude /*/cache/*", "cache/a", true},
 		{"include core", "src/core/main.c", true},
 		{"exclude cache/**", "d/cache/a", true},
 		{"exclude *.tmp,*.bak;exclude cache/**", "d/cache/a", true},
