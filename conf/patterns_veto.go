@@ -10,8 +10,8 @@ import (
 )
 
 // A command line that chose no dialect may come from a script for another tool, so that tool's reading
-// of the flags can veto a deletion. It can do so only if the tool's user could have meant it. Nobody
-// means flags that the tool rejects, or a pattern that has no effect in it.
+// of the flags can veto a deletion. It can do so only if the tool's user could have meant it, which
+// rules out flags that the tool rejects, and a pattern that has no effect in it.
 
 // consultDialects adds the vetoes of the other tools to f. root is the source's directory, or "".
 func consultDialects(f *filter.Filter, spec fsm.FilterSpec, root string) {
