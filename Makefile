@@ -24,8 +24,8 @@ HAVE_NPM = $(or $(filter true,$(CI)),$(shell command -v npm))
 HAVE_CONDA = $(shell command -v micromamba)
 RELEASE_TOOLS := $(TOOLS)/syft $(TOOLS)/cosign
 INTEGRATION_TOOLS = $(addprefix $(TOOLS)/,gotestsum versitygw fake-gcs-server minio) \
-  $(if $(HAVE_CONDA),$(addprefix $(TOOLS)/,garage weed rclone-serve helm)) $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
-NIGHTLY_TOOLS = $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS) $(addprefix $(TOOLS)/,kubectl kube-apiserver etcd))
+  $(if $(HAVE_CONDA),$(addprefix $(TOOLS)/,garage helm)) $(if $(HAVE_NPM),$(TOOLS)/azurite-blob sdks)
+NIGHTLY_TOOLS = $(TOOLS)/nfpm $(if $(HAVE_CONDA),$(RELEASE_TOOLS) $(addprefix $(TOOLS)/,weed rclone-serve kubectl kube-apiserver etcd))
 
 # The property tests take their seed from TEST_SEED, like all others. AWS_CA_BUNDLE would be parsed every
 # time a store is opened; the TLS tests provide their own.
@@ -88,7 +88,7 @@ test-integration: go-check $(INTEGRATION_TOOLS) ## run the main suite and the te
 test-race: go-check $(TOOLS)/gotestsum ## run the main suite's tests of the concurrent packages with the race detector
 	@$(TEST_ENV) test/suite.sh race
 
-test-all: test-nightly test-race-all ## run every test that this machine supports
+test-all: test-nightly test-race-all packages ## run every test that this machine supports, and build the packages for all platforms
 
 test-nightly: go-check $(INTEGRATION_TOOLS) $(NIGHTLY_TOOLS)
 	@$(TEST_ENV) test/suite.sh nightly

@@ -9,14 +9,14 @@ permissions:
   contents: read
 
 jobs:
-  # Together, these two stages are make test-all.
+  # Together, these stages are make test-all.
   test-all:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        stage: [test-nightly, test-race-all]
+        stage: [test-nightly, test-race-all, packages]
     container:
       image: golang:1.26-bookworm
       options: --privileged --init --shm-size 10g

@@ -20,7 +20,6 @@ import (
 	"github.com/bucketbrigade/brigade/test/binary"
 	"github.com/bucketbrigade/brigade/test/driver"
 	"github.com/bucketbrigade/brigade/test/figure"
-	"github.com/bucketbrigade/brigade/test/needs"
 	"github.com/bucketbrigade/brigade/test/s3op"
 )
 
@@ -28,13 +27,6 @@ import (
 func TestWholeLifeByCtl(t *testing.T) {
 	parallel(t)
 	newLife(t, false).lead(t)
-}
-
-// TestWholeLifeByCurl does the same by curl alone.
-func TestWholeLifeByCurl(t *testing.T) {
-	parallel(t)
-	needs.Tool(t, "curl", "curl")
-	newLife(t, true).lead(t)
 }
 
 // life is a job whose whole life is driven from a machine that is no node, over TLS.

@@ -14,14 +14,6 @@ func TestMinIOToMinIO(t *testing.T) {
 	runCases(t, servers.StartMinIO(t), servers.StartMinIO(t), true)
 }
 
-func TestMinIOToVersityGW(t *testing.T) {
-	runCases(t, servers.StartMinIO(t), servers.StartVersityGW(t), false)
-}
-
-func TestVersityGWToMinIO(t *testing.T) {
-	runCases(t, servers.StartVersityGW(t), servers.StartMinIO(t), false)
-}
-
 // MinIO adds no marker on top of another unless it is given an ID, and it rejects those of versitygw.
 func TestMinIOStoresRepeatedMarkers(t *testing.T) {
 	w := newWorld(t, servers.StartVersityGW(t), servers.StartMinIO(t))

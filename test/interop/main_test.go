@@ -1,4 +1,4 @@
-//go:build integration
+//go:build integration && nightly
 
 // Package interop_test runs one scenario against each real S3 server that can be installed, with the
 // real program and its default options. The AWS SDK checks the results.
@@ -113,7 +113,7 @@ func checkTable(t *testing.T, page string, rows []row, translate *strings.Replac
 	case *update:
 		must(t, os.WriteFile("../../"+page, []byte(want), 0o644))
 	case old != want || !strings.Contains(old, table):
-		t.Errorf("%s is out of date; run go test -tags integration ./test/interop -update. The results are:\n%s", page, table)
+		t.Errorf("%s is out of date; run go test -tags integration,nightly ./test/interop -update. The results are:\n%s", page, table)
 	}
 }
 

@@ -18,9 +18,9 @@
 // every pass must succeed without a duplicate. One more pass must write nothing. Finally, another
 // client adds a version at the destination, and the next pass must fail that key.
 //
-// make test-integration runs six seeds on versitygw, and runs them from MinIO, to MinIO and between two of
-// them. Only a MinIO source has null versions inside histories, because versitygw does not list
-// their true times. The source does not change during a pass.
+// make test-integration runs six seeds on versitygw. make test-all also runs them from MinIO, to MinIO
+// and between two of them. Only a MinIO source has null versions inside histories, because versitygw
+// does not list their true times. The source does not change during a pass.
 //
 // make planted requires both these sequences and the chaos test to find version-duplicated and
 // marker-dropped.
