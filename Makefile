@@ -75,7 +75,7 @@ demo: go-check ## copy Go's source tree with a local cluster while a node joins 
 # The build tags integration and nightly select the slower suites; see test/README.md. Compiling first
 # keeps the compiler from competing with the tests, and lets it collect less garbage.
 test: go-check ## run the main suite, which is go test ./... and needs only Go
-	@echo "compiling the tests; the first time takes about five minutes"
+	@echo "compiling the tests; the first time takes about three minutes"
 	@GOGC=400 GOMEMLIMIT=1GiB go list -test -export ./... >/dev/null
 	@$(TEST_ENV) $(MAIN_SUITE) -count=1 ./...
 
