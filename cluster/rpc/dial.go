@@ -54,14 +54,15 @@ func (s *connSet) usesKey(key string) bool {
 	return slices.Contains(slices.Collect(maps.Values(s.conns)), key)
 }
 
-// closeRevoked closes the connections whose key is no longer valid. Their owners remove them from
-// the set.
+// closeRevoked closes the connections whose key is no longer valid, and removes them from the set.
+// Their owners may never do so, because Raft does not look at the idle connections in its pool.
 func (s *connSet) closeRevoked() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for c, key := range s.conns {
 		if key != "" && s.checkKey(key) != nil {
 			c.Close()
+			delete(s.conns, c)
 		}
 	}
 }

@@ -297,6 +297,28 @@ func TestKeyLeftOutEndsConnections(t *testing.T) {
 	}
 }
 
+// Raft's pool keeps the idle connections of a former leader, and never closes them.
+func TestIdleConnectionOfARetiredKeyIsClosed(t *testing.T) {
+	before, after := makeKey(t), makeKey(t)
+	client := openPort(t, "server", before, after).to(t, "client", before)
+	idle, err := client.dialer.connect(deadline(t), "server", raftByte)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer idle.Close()
+	id, err := keyring.NewPeerIdentity([]keyring.Key{after}, "client")
+	if err != nil {
+		t.Fatal(err)
+	}
+	client.SetIdentity(id)
+	if _, err := idle.Write([]byte{0}); err == nil {
+		t.Error("Write() = nil after the key was retired, want an error")
+	}
+	if client.UsesKey(before.ID()) {
+		t.Error("UsesKey() = true for the retired key, want false")
+	}
+}
+
 // TestPeersHaveOneKeyInCommon has every two sets of keys meet.
 func TestPeersHaveOneKeyInCommon(t *testing.T) {
 	a, b := makeKey(t), makeKey(t)
