@@ -55,7 +55,7 @@ func (s *connSet) usesKey(key string) bool {
 }
 
 // closeRevoked closes the connections whose key is no longer valid, and removes them from the set.
-// Their owners may never do so, because Raft does not look at the idle connections in its pool.
+// Their owners may never do so, because Raft does not check the idle connections in its pool.
 func (s *connSet) closeRevoked() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
