@@ -683,7 +683,7 @@ func (job *Job) verifyRules() verify.Rules {
 // contents returns a reader that compares objects by their content.
 func (e *taskEnv) contents() proof.Reader {
 	return proof.Reader{
-		Stores: e.job.stores(), Requests: e.requests, Lease: e.lease, Memory: e.engine.Memory, Tuning: &e.engine.Tuning,
+		Stores: e.job.stores(), Requests: e.requests, Lease: e.lease, Memory: e.requests.Memory(), Tuning: &e.engine.Tuning,
 		PartSize: e.job.PartSize,
 	}
 }

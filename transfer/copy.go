@@ -479,7 +479,7 @@ func (c *copier) putBuffered(ctx context.Context) error {
 func (c *copier) putBufferedOnce(ctx context.Context) error {
 	content := []byte{}
 	if c.src.Size > 0 {
-		buf, err := c.engine.Memory.Get(ctx, int(c.src.Size))
+		buf, err := c.requests.Memory().Get(ctx, int(c.src.Size))
 		if err != nil {
 			return fmt.Errorf("wait for memory: %w", err)
 		}
@@ -514,7 +514,7 @@ func (c *copier) putBufferedOnce(ctx context.Context) error {
 // releaseContent returns the content of a buffered object to the pool. Empty content has no buffer.
 func (e *taskEnv) releaseContent(content []byte) {
 	if len(content) > 0 {
-		e.engine.Memory.Put(content)
+		e.requests.Memory().Put(content)
 	}
 }
 

@@ -52,7 +52,7 @@ func (c *copier) putInOrder(ctx context.Context) error {
 	if !c.readsAhead() {
 		return c.putStream(ctx)
 	}
-	window := readahead.TryWindow(ctx, c.engine.Memory, &c.engine.Tuning)
+	window := readahead.TryWindow(ctx, c.requests.Memory(), &c.engine.Tuning)
 	if window == nil {
 		return c.putStream(ctx)
 	}

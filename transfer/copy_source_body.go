@@ -45,7 +45,7 @@ type sourceBody struct {
 func (s sourceReader) newBody(ctx context.Context, off, length int64, want func(*store.Object) checksum.Set,
 	last func(context.Context, store.Checksums) error) (*sourceBody, error) {
 	size := int(max(1, min(length, int64(s.engine.Tuning.StreamBuffer))))
-	buf, err := s.engine.Memory.Get(ctx, size)
+	buf, err := s.requests.Memory().Get(ctx, size)
 	if err != nil {
 		return nil, fmt.Errorf("wait for memory: %w", err)
 	}
@@ -53,7 +53,7 @@ func (s sourceReader) newBody(ctx context.Context, off, length int64, want func(
 	r, now, err := s.open(ctx, off, length)
 	if err != nil {
 		cancel()
-		s.engine.Memory.Put(buf)
+		s.requests.Memory().Put(buf)
 		return nil, err
 	}
 	b := &sourceBody{from: s, ctx: ctx, cancel: cancel, source: r, left: length, buf: buf, beforeEnd: last}
@@ -153,7 +153,7 @@ func (b *sourceBody) Finish() error {
 	}
 	failure := b.err
 	b.err = errBodyFinished
-	b.from.engine.Memory.Put(b.buf)
+	b.from.requests.Memory().Put(b.buf)
 	b.buf, b.unread = nil, nil
 	if err := b.source.Close(); err != nil && failure == nil && b.left > 0 {
 		failure = sourceErr(fmt.Errorf("close %q: %w", b.from.key, err))

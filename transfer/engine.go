@@ -107,6 +107,11 @@ type Task struct {
 	Uploads  []Upload
 	Parts    *PartsOf // set only for a Parts task
 	Changes  *Changes // set only for a List task of changed keys
+
+	// Group is the ID of the top-level job, and "" means the job itself. A node shares its slots and
+	// buffers among groups, by Priority.
+	Group    string
+	Priority int
 }
 
 // Upload is a multipart upload as recorded in the replicated state.
@@ -371,7 +376,9 @@ func (e *Engine) Run(ctx context.Context, job *Job, task Task, lease Lease, comm
 	if err := lease.Check(); err != nil {
 		return err
 	}
-	requests, release := e.hub.Open(e.requestConfig(), job.requestJob(), lease)
+	described := job.requestJob()
+	described.Group, described.Priority = task.Group, task.Priority
+	requests, release := e.hub.Open(e.requestConfig(), described, lease)
 	defer release()
 	began := time.Now()
 	err := newTaskRun(e.newEnv(job, &task, lease, committer, requests)).run(ctx)

@@ -124,10 +124,10 @@ func (s partSender) transferOnce(ctx context.Context) error {
 	}
 	if content := s.buffer(ctx, length); content != nil {
 		if s.prefersStream() { // another part's response arrived during the wait
-			s.engine.Memory.PutPart(content)
+			s.requests.Memory().PutPart(content)
 			return s.streamForLanes(ctx)
 		}
-		defer s.engine.Memory.PutPart(content)
+		defer s.requests.Memory().PutPart(content)
 		if s.whole != nil && s.stopping() { // the task may have been stopped during the wait
 			return request.Canceled(ErrStopped)
 		}

@@ -249,7 +249,7 @@ func (s partSender) buffer(ctx context.Context, length int64) []byte {
 			return content
 		}
 	}
-	return s.engine.Memory.TryPart(ctx, length, s.engine.Now, &s.engine.Tuning)
+	return s.requests.Memory().TryPart(ctx, length, s.engine.Now, &s.engine.Tuning)
 }
 
 // bufferBeforeTurn waits for a buffer, and gives up when it is the part's turn to be hashed.
@@ -261,7 +261,7 @@ func (s partSender) bufferBeforeTurn(ctx context.Context, length int64) []byte {
 		defer cancel()
 		_, _ = whole.awaitTurn(ctx, s.requests, s.index)
 	}()
-	return s.engine.Memory.WaitPart(ctx, length, &s.engine.Tuning)
+	return s.requests.Memory().WaitPart(ctx, length, &s.engine.Tuning)
 }
 
 // hashConcurrently adds a buffered part to the whole-object hash while the part is being sent. The

@@ -7,12 +7,18 @@ import (
 )
 
 // BufferPool is a pool of buffers with a memory budget. The budget can change while the pool is in
-// use.
+// use. Jobs share it as they share Slots, each through its own view; see Join.
 type BufferPool struct {
-	sem *weightedSemaphore
+	*buffers
+	job string // the job that this view's buffers are charged to
+}
+
+// buffers is the state that all views of a BufferPool share.
+type buffers struct {
+	sem *fairSemaphore
 	// parts limits how much of the budget whole parts may use, so that small buffers never have to
 	// wait for them.
-	parts     *weightedSemaphore
+	parts     *fairSemaphore
 	total     atomic.Int64
 	windows   atomic.Int64 // the bytes that read-ahead windows use
 	rest      atomic.Int64 // until this Unix time in nanoseconds, parts do not wait for memory
@@ -35,9 +41,20 @@ const (
 
 // NewBufferPool returns a pool with a budget of total bytes, or 8 MiB if that is more.
 func NewBufferPool(total int64) *BufferPool {
-	m := &BufferPool{sem: newWeightedSemaphore(0), parts: newWeightedSemaphore(0)}
+	m := &BufferPool{buffers: &buffers{sem: newFairSemaphore(0), parts: newFairSemaphore(0)}}
 	m.Resize(total)
 	return m
+}
+
+// Join returns the view of the pool for a task, which must call leave when it ends. The job lends its
+// buffers to others while the activity shows no progress.
+func (m *BufferPool) Join(t Tenant, activity *Activity) (view *BufferPool, leave func()) {
+	m.sem.join(t, activity)
+	m.parts.join(t, activity)
+	return &BufferPool{m.buffers, t.Job}, func() {
+		m.sem.leave(t.Job)
+		m.parts.leave(t.Job)
+	}
 }
 
 // Resize changes the budget to total bytes, or 8 MiB if that is more. If more than the new budget
@@ -70,19 +87,23 @@ func partsShare(total int64) int64 { return total / 4 * 3 }
 
 // Overdrawn reports whether parts use more than their share of the budget, which can happen after
 // the budget shrinks.
-func (m *BufferPool) Overdrawn() bool { return m.parts.inUse() > partsShare(m.Total()) }
+func (m *BufferPool) Overdrawn() bool { return m.parts.state().used > partsShare(m.Total()) }
 
 // Total returns the budget in bytes.
 func (m *BufferPool) Total() int64 { return m.total.Load() }
 
-// InUse returns the number of bytes in use. It may exceed Total after the budget has been reduced.
-func (m *BufferPool) InUse() int64 { return m.sem.inUse() }
+// InUse returns the number of bytes in use. It may exceed Total after the budget has been reduced, or
+// while stalled jobs hold buffers.
+func (m *BufferPool) InUse() int64 {
+	now := m.sem.state()
+	return now.used + now.lent
+}
 
 // Get waits for n bytes of the budget and returns a buffer of length n, which must be released with
 // Put. A request larger than the budget succeeds once nothing else is in use.
 func (m *BufferPool) Get(ctx context.Context, n int) ([]byte, error) {
 	class, size := classOf(n)
-	if err := m.sem.acquire(ctx, int64(size)); err != nil {
+	if err := m.sem.acquire(ctx, m.job, int64(size), false); err != nil {
 		return nil, err
 	}
 	if class < poolClasses {
@@ -107,19 +128,19 @@ func (m *BufferPool) Put(b []byte) {
 		default:
 		}
 	}
-	m.sem.release(int64(size))
+	m.sem.release(m.job, int64(size))
 }
 
 // TryPart returns a buffer for a whole part, or nil if none becomes available within
 // t.PartPatience. After such a timeout, calls do not wait at all for t.PartRest. The buffer must be
 // released with PutPart.
 func (m *BufferPool) TryPart(ctx context.Context, n int64, now func() time.Time, t *Tuning) []byte {
-	return m.part(ctx, n, t, func(size int64) bool { return m.parts.tryAcquire(size) || m.waitPart(ctx, size, now, t) })
+	return m.part(ctx, n, t, func(size int64) bool { return m.parts.tryAcquire(m.job, size) || m.waitPart(ctx, size, now, t) })
 }
 
 // WaitPart is like TryPart, but waits until ctx is done.
 func (m *BufferPool) WaitPart(ctx context.Context, n int64, t *Tuning) []byte {
-	return m.part(ctx, n, t, func(size int64) bool { return m.parts.acquire(ctx, size) == nil })
+	return m.part(ctx, n, t, func(size int64) bool { return m.parts.acquire(ctx, m.job, size, false) == nil })
 }
 
 // part implements TryPart and WaitPart. It returns nil if the part is too large to buffer, or if
@@ -137,7 +158,7 @@ func (m *BufferPool) part(ctx context.Context, n int64, t *Tuning, acquire func(
 	}
 	b, err := m.Get(ctx, int(n))
 	if err != nil {
-		m.parts.release(int64(size))
+		m.parts.release(m.job, int64(size))
 		return nil
 	}
 	return b
@@ -155,7 +176,7 @@ func (m *BufferPool) waitPart(ctx context.Context, size int64, now func() time.T
 		defer cancel()
 		m.awaitPartTimeout(ctx, t.PartPatience)
 	}()
-	if m.parts.acquire(ctx, size) != nil {
+	if m.parts.acquire(ctx, m.job, size, false) != nil {
 		m.rest.Store(now().Add(t.PartRest).UnixNano())
 		return false
 	}
@@ -182,7 +203,7 @@ func (m *BufferPool) awaitPartTimeout(ctx context.Context, interval time.Duratio
 func (m *BufferPool) PutPart(b []byte) {
 	_, size := classOf(cap(b))
 	m.Put(b)
-	m.parts.release(int64(size))
+	m.parts.release(m.job, int64(size))
 }
 
 // classOf returns the size class for n bytes and its buffer size. Above the largest class, it

@@ -34,9 +34,11 @@ type softLimit struct {
 // raise that as needed. Resize turns this off.
 func (m *BufferPool) GrowOnDemand() { m.SetBudget(m.Total(), true) }
 
+// setSoftLimit makes size bytes available to working jobs. The buffers of stalled jobs may take the
+// total to twice the budget, plus MinMemory for each such job.
 func (m *BufferPool) setSoftLimit(size int64) {
-	m.sem.resize(size)
-	m.parts.resize(partsShare(size))
+	m.sem.resize(capacity{size: size, ceiling: 2 * m.Total(), floor: MinMemory})
+	m.parts.resize(capacity{size: partsShare(size), ceiling: 2 * partsShare(m.Total()), floor: partsShare(MinMemory)})
 }
 
 // Provide raises the soft limit to the memory that keeps the given number of cores busy, if each

@@ -1,6 +1,7 @@
 package limit
 
 import (
+	"fmt"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -23,10 +24,10 @@ func TestSoftLimitGrowsWhereItHelps(t *testing.T) {
 			var users sync.WaitGroup
 			for range 64 {
 				users.Go(func() {
-					for time.Now().Before(end) && m.sem.acquire(t.Context(), 16<<20) == nil {
+					for time.Now().Before(end) && m.sem.acquire(t.Context(), "", 16<<20, false) == nil {
 						time.Sleep(c.held)
 						m.Widen(c.load)
-						m.sem.release(16 << 20)
+						m.sem.release("", 16 << 20)
 					}
 				})
 			}
@@ -63,7 +64,7 @@ func TestWidenIgnoresTheLoadFromBeforeTheWait(t *testing.T) {
 		m.GrowOnDemand()
 		m.Widen(Load{})
 		for range 2 {
-			go m.sem.acquire(t.Context(), InitialMemory)
+			go m.sem.acquire(t.Context(), "", InitialMemory, false)
 		}
 		for _, want := range []int64{InitialMemory, 2 * InitialMemory} {
 			time.Sleep(time.Second)
@@ -153,7 +154,7 @@ func TestPartMemoryIsBounded(t *testing.T) {
 	for _, b := range held {
 		m.PutPart(b)
 	}
-	if !m.sem.tryAcquire(m.Total()) || !m.parts.tryAcquire(m.Total()/4*3) {
+	if !m.sem.tryAcquire("", m.Total()) || !m.parts.tryAcquire("", m.Total()/4*3) {
 		t.Error("memory was not given back")
 	}
 }
@@ -193,4 +194,38 @@ func TestPartWaitsLongerWhileTheProcessorsAreSaturated(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestStalledJobsLendTheirBuffers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const budget, stalled = 32 << 20, 20
+		pool := NewBufferPool(budget)
+		for i := range stalled {
+			view, _ := pool.Join(Tenant{Job: fmt.Sprint("hangs", i), Priority: 1}, new(Activity))
+			go func() {
+				for {
+					if _, err := view.Get(t.Context(), 1<<20); err != nil {
+						return
+					}
+				}
+			}()
+			time.Sleep(time.Minute)
+		}
+		if got, most := pool.InUse(), int64(2*budget+stalled*MinMemory); got > most {
+			t.Errorf("stalled jobs hold %d MiB, want at most %d", got>>20, most>>20)
+		}
+		activity := new(Activity)
+		view, leave := pool.Join(Tenant{Job: "healthy"}, activity)
+		defer leave()
+		began := time.Now()
+		for range 100 {
+			b, _ := view.Get(t.Context(), 4<<20)
+			time.Sleep(100 * time.Millisecond)
+			activity.Moved()
+			view.Put(b)
+		}
+		if took := time.Since(began); took > 12*time.Second {
+			t.Errorf("the healthy job took %v for 10s of work", took)
+		}
+	})
 }

@@ -12,11 +12,11 @@ const maxWindows = 64 << 20
 func (m *BufferPool) TryWindow(ctx context.Context, n int64) []byte {
 	_, rounded := classOf(int(n))
 	size := int64(rounded)
-	if m.windows.Add(size) <= min(maxWindows, m.Total()/3) && m.parts.tryAcquire(size) {
+	if m.windows.Add(size) <= min(maxWindows, m.Total()/3) && m.parts.tryAcquire(m.job, size) {
 		if b, err := m.Get(ctx, int(n)); err == nil {
 			return b
 		}
-		m.parts.release(size)
+		m.parts.release(m.job, size)
 	}
 	m.windows.Add(-size)
 	return nil

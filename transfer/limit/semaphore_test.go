@@ -14,21 +14,17 @@ import (
 )
 
 // gets starts waiting for n bytes and returns where it is told of.
-func gets(ctx context.Context, b *weightedSemaphore, n int64) <-chan error {
+func gets(ctx context.Context, b *fairSemaphore, n int64) <-chan error {
 	before := queued(b)
 	got := make(chan error, 1)
-	go func() { got <- b.acquire(ctx, n) }()
+	go func() { got <- b.acquire(ctx, "", n, false) }()
 	for len(got) == 0 && queued(b) == before {
 		runtime.Gosched()
 	}
 	return got
 }
 
-func queued(b *weightedSemaphore) int {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.waiting.Len()
-}
+func queued(b *fairSemaphore) int { return b.state().waiting }
 
 func waits(t *testing.T, what string, got <-chan error) {
 	t.Helper()
@@ -53,23 +49,24 @@ func comes(t *testing.T, what string, got <-chan error) {
 
 // TestBudgetShrinksAndGrows changes the size while all of it is held and more is waited for.
 func TestBudgetShrinksAndGrows(t *testing.T) {
-	b := newWeightedSemaphore(100)
+	b := newFairSemaphore(0)
+	b.resize(capacity{size: 100, floor: 100})
 	comes(t, "the first", gets(t.Context(), b, 60))
 	comes(t, "the second", gets(t.Context(), b, 40))
-	b.resize(50)
+	b.resize(capacity{size: 50, floor: 50})
 	third := gets(t.Context(), b, 30)
-	b.release(60) // 40 held of 50
+	b.release("", 60) // 40 held of 50
 	waits(t, "the third", third)
-	if b.tryAcquire(1) {
+	if b.tryAcquire("", 1) {
 		t.Error("one passed another that waited")
 	}
-	b.resize(70)
+	b.resize(capacity{size: 70, floor: 70})
 	comes(t, "the third", third)
-	b.resize(10)
+	b.resize(capacity{size: 10, floor: 10})
 	large := gets(t.Context(), b, 20) // more than all of it
-	b.release(40)
+	b.release("", 40)
 	waits(t, "the large one", large)
-	b.release(30)
+	b.release("", 30)
 	comes(t, "the large one", large)
 	ctx, cancel := context.WithCancel(t.Context())
 	late := gets(ctx, b, 5)
@@ -78,9 +75,9 @@ func TestBudgetShrinksAndGrows(t *testing.T) {
 	if err := <-late; !errors.Is(err, context.Canceled) {
 		t.Errorf("late waiter's error = %v, want context.Canceled", err)
 	}
-	b.release(20)
+	b.release("", 20)
 	comes(t, "who came behind the one that gave up", behind)
-	b.release(1)
+	b.release("", 1)
 	if b.used != 0 || queued(b) != 0 {
 		t.Errorf("%d used, %d wait", b.used, queued(b))
 	}

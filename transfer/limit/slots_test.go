@@ -3,6 +3,7 @@ package limit
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -92,8 +93,8 @@ func TestSlotsWithinAJob(t *testing.T) {
 		if second := <-order; first != "object" || second != "part" {
 			t.Errorf("slots went to %s, then %s; want object, then part", first, second)
 		}
-		if s.Release("a"); s.InUse() != 0 || len(s.jobs) != 0 {
-			t.Errorf("%d in use, %d jobs known at the end", s.InUse(), len(s.jobs))
+		if s.Release("a"); s.InUse() != 0 || len(s.sem.lanes) != 0 {
+			t.Errorf("%d in use, %d jobs known at the end", s.InUse(), len(s.sem.lanes))
 		}
 	})
 }
@@ -124,8 +125,8 @@ func TestSlotsGiveUp(t *testing.T) {
 		}
 		s.Release("a")
 		s.Release("a")
-		if s.InUse() != 0 || len(s.jobs) != 0 {
-			t.Errorf("%d in use, %d jobs known at the end", s.InUse(), len(s.jobs))
+		if s.InUse() != 0 || len(s.sem.lanes) != 0 {
+			t.Errorf("%d in use, %d jobs known at the end", s.InUse(), len(s.sem.lanes))
 		}
 	})
 }
@@ -146,9 +147,7 @@ func TestSlotsOnLoanComeBack(t *testing.T) {
 		time.Sleep(time.Millisecond)
 		go busy.objects(ctx, "busy", 100*time.Millisecond, ends)
 		held := func(job string) int {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			return s.jobs[job].held
+			return heldBy(s.sem, job)
 		}
 		time.Sleep(30 * time.Second)
 		if a, b := held("still"), held("busy"); a != size || b < size-2 {
@@ -163,4 +162,72 @@ func TestSlotsOnLoanComeBack(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 	})
+}
+
+func heldBy(s *fairSemaphore, job string) (n int) {
+	s.update(job, func(l *lane) { n = int(l.held) })
+	return n
+}
+
+// keepBusy makes a job take all the slots that it gets, each for the given time, until ctx is done. Unless
+// hangs is set, the job reports progress meanwhile.
+func keepBusy(ctx context.Context, s *Slots, job Tenant, each time.Duration, hangs bool) {
+	activity, leave := s.JoinAs(job)
+	go func() {
+		defer leave()
+		for s.Acquire(ctx, job.Job) == nil {
+			go func() {
+				defer s.Release(job.Job)
+				for end := time.Now().Add(each); time.Now().Before(end) && ctx.Err() == nil; {
+					time.Sleep(min(each, StallTimeout/2))
+					if !hangs {
+						activity.Moved()
+					}
+				}
+			}()
+		}
+	}()
+}
+
+func TestSlotsGoToWorkingTopLevelJobsByPriority(t *testing.T) {
+	const size = 64
+	for name, c := range map[string]struct {
+		others      int
+		other       Tenant // without Job
+		each        time.Duration
+		hang        bool
+		least, most int // the slots of the job that comes last
+	}{
+		"twenty buckets count as one job": {20, Tenant{Group: "server"}, time.Second, false, size/2 - 1, size/2 + 1},
+		"a higher priority takes all":     {1, Tenant{Priority: 1}, time.Second, false, 0, 0},
+		"a lower priority gets nothing":   {3, Tenant{Priority: -1}, time.Second, false, size, size},
+		"long downloads lend an eighth":   {1, Tenant{}, time.Hour, false, size / 8, size / 8},
+		"but not to a lower priority":     {1, Tenant{Priority: 1}, time.Hour, false, 0, 0},
+		"urgent jobs that hang lend all":  {3, Tenant{Priority: 1}, time.Hour, true, size, size},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := NewSlots(size)
+				ctx, cancel := context.WithCancel(t.Context())
+				for i := range c.others {
+					c.other.Job = fmt.Sprint("other", i)
+					keepBusy(ctx, s, c.other, c.each, c.hang)
+				}
+				time.Sleep(5*time.Second + 7*time.Millisecond)
+				keepBusy(ctx, s, Tenant{Job: "last"}, 300*time.Millisecond, false)
+				time.Sleep(8*time.Second + 110*time.Millisecond)
+				if got := heldBy(s.sem, "last"); got < c.least || got > c.most {
+					t.Errorf("the last job holds %d of %d slots, want %d to %d", got, size, c.least, c.most)
+				}
+				if stalled := s.Inactive(time.Second); slices.Contains(stalled, "last") {
+					t.Errorf("Inactive() = %v, want it without the last job", stalled)
+				}
+				cancel()
+				time.Sleep(time.Second)
+				if now := s.sem.state(); now.used != 0 || now.lent != 0 || len(s.sem.lanes)+len(s.sem.groups) != 0 {
+					t.Errorf("at the end: %+v with %d jobs and %d groups, want none", now, len(s.sem.lanes), len(s.sem.groups))
+				}
+			})
+		})
+	}
 }

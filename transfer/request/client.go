@@ -37,6 +37,9 @@ type Job struct {
 	Source, Destination Side
 	Writes              bool     // the job writes to Destination
 	Traffic             *Traffic // may be nil
+
+	Group    string // see limit.Tenant
+	Priority int
 }
 
 // Side is a job's source or destination.
@@ -147,6 +150,9 @@ func (c Client) WithClaim(claim *limit.Claim) Client {
 
 // Claim returns the argument of WithClaim, or nil.
 func (c Client) Claim() *limit.Claim { return c.claim }
+
+// Memory returns the job's view of the node's buffers.
+func (c Client) Memory() *limit.BufferPool { return c.task.Memory }
 
 // Lease returns the task's lease.
 func (c Client) Lease() limit.Lease { return c.task.lease }

@@ -33,7 +33,10 @@ func (h *Hub) Open(cfg Config, job Job, lease limit.Lease) (c Client, release fu
 		}
 	}
 	endpoints := t.breakers
-	activity, leaveSlots := cfg.Slots.Join(job.ID)
+	tenant := limit.Tenant{Job: job.ID, Group: job.Group, Priority: job.Priority}
+	activity, leaveSlots := cfg.Slots.JoinAs(tenant)
+	memory, leaveMemory := cfg.Memory.Join(tenant, activity)
+	t.Memory = memory
 	flow, leaveFlow := h.joinFlow(t)
 	flow.startSampling(lease)
 
@@ -63,6 +66,7 @@ func (h *Hub) Open(cfg Config, job Job, lease limit.Lease) (c Client, release fu
 	return Client{task: t, admission: &flow.small}, func() {
 		leaveFlow()
 		leaveSlots()
+		leaveMemory()
 		for _, b := range t.breakers {
 			b.Leave(job.Key)
 		}
