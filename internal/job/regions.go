@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/bucketbrigade/brigade/internal/job/selection"
+	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -15,17 +16,20 @@ func (s *Side) located() store.Location {
 	return Providers().InRegion(s.At, s.Region)
 }
 
-// BucketRegions returns the region of each bucket on the server of a side. The result is empty if
-// regions do not matter to the provider, or if the server refuses to list its buckets: a destination
-// needs that permission only for buckets outside the region of its URL.
+// BucketRegions returns the region of each bucket on the server of a side, or an error if the server is
+// unavailable. The result is empty if regions do not matter to the provider, or if the server refuses to
+// list its buckets: a destination needs that permission only for buckets outside the region of its URL.
 func (a *Env) BucketRegions(ctx context.Context, s *Side) (map[string]string, error) {
 	regions := map[string]string{}
-	if s == nil || a.Stores[s.At.Scheme].LocateRegion == nil {
+	if s == nil || s.At.Scheme == "file" {
 		return regions, nil
 	}
 	buckets, err := a.ListBuckets(ctx, s)
-	if err != nil && store.ClassOf(err).MayPass() {
+	if err != nil && (store.ClassOf(err).MayPass() || breaker.IsUnreachable(err)) {
 		return nil, s.WrapError(err)
+	}
+	if a.Stores[s.At.Scheme].LocateRegion == nil {
+		return regions, nil
 	}
 	for _, b := range buckets {
 		regions[b.Name] = selection.Region(b)
