@@ -177,7 +177,9 @@ func hasDirectory(job *fsm.Job) bool {
 func (sv *supervisor) planPass(ctx context.Context, job *fsm.Job) error {
 	now, gap := sv.Clock.Monotonic(), job.Watch.Gap
 	if !job.Rests() || job.NextAt != 0 && job.NextAt <= sv.now() {
-		sv.restingSince = now
+		if job.State != fsm.Running || job.Retries == 0 { // An automatic retry finds no changes.
+			sv.restingSince = now
+		}
 		return nil
 	}
 	// An edit may have fixed the cause of a failure, and a cutover should not wait out a long backoff.
@@ -186,7 +188,7 @@ func (sv *supervisor) planPass(ctx context.Context, job *fsm.Job) error {
 	case gap == nil:
 		sv.forgiven = 0
 		return nil
-	case job.RetryAt != 0 && gap.Pass <= job.Pass && job.Cutover().Stage == "":
+	case job.RetryAt != 0 && gap.Pass <= job.Pass && job.Cutover().Stage == "" && job.Watch.Feed.State == fsm.FeedLive:
 		return nil // the retry can close the gap without listing
 	case !urgent && now-sv.restingSince < passDelay(job, gap.Failures-sv.forgiven):
 		return nil
@@ -221,7 +223,8 @@ func passDelay(job *fsm.Job, failures int) time.Duration {
 	w, delay := job.Watch, minPassDelay
 	// Only a pass can choose another node for the directories, and thereby for their subscription.
 	orphaned := w.Feed.Node == "" && w.Feed.State == fsm.FeedDown && job.Started < w.Feed.Since
-	if w.Feed.State != fsm.FeedLive && w.Cutover.Stage == "" && !orphaned {
+	polls := w.Feed.State != fsm.FeedLive && w.Cutover.Stage == "" && !orphaned
+	if polls {
 		delay = cmp.Or(time.Duration(job.Limits.Watch.Interval), fsm.DefaultWatchInterval)
 	}
 	switch {
@@ -229,6 +232,8 @@ func passDelay(job *fsm.Job, failures int) time.Duration {
 		return delay
 	case job.Class != "": // the pass could not start
 		return max(delay, fsm.MinEvery)
+	case polls: // Only a pass finds changes, and they must not wait for the objects that fail.
+		return delay
 	}
 	return max(delay, backoff(minPassRetry, maxPassRetry, failures))
 }
