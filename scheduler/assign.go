@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -24,24 +23,23 @@ const retryLevel = 1
 type yieldRequests map[fsm.TaskEpoch]string
 
 // assigner fills free task slots. It collects the input for a plan from the other components. If
-// the plan leaves slots idle or jobs without a slot, it asks running tasks to split or yield.
+// the plan leaves slots idle, it asks running tasks to split.
 type assigner struct {
 	cfg       *LeaderConfig
 	mu        *sync.Mutex
-	began     time.Duration // monotonic time at which the leader's term began
 	sessions  sessionTable
 	yielding  yieldRequests
 	policy    *passPolicy
 	preflight *preflightTracker
 	limits    *limitshare.Allocator
-	fair      *fairShare
+	meter     *workMeter
+	blame     *blamer
 	failures  *failurePolicy
 	splitter  *splitter
 	preemptor *preemptor
 	balancer  *balancer
 
-	throttled   map[string]bool // jobs whose scans are paused until fewer copy tasks are outstanding
-	preemptedAt time.Duration   // monotonic time at which preempt last ran
+	throttled map[string]bool // jobs whose scans are paused until fewer copy tasks are outstanding
 }
 
 // roundDelay returns the delay between dispatcher rounds for the current number of nodes and jobs.
@@ -61,12 +59,12 @@ func (as *assigner) plan() []fsm.Grant {
 	b := as.planInput()
 	grants, yields := b.plan()
 	for _, y := range yields {
-		as.yielding[y.lease] = y.node
-		as.sessions.Wake(y.node)
+		as.yielding[y.lease] = y.node.id
+		as.sessions.Wake(y.node.id)
 	}
 	as.splitter.requestSplits(b)
 	as.balancer.balance(b)
-	as.preempt(b)
+	as.cfg.Machine.Read(func(state *fsm.State) { as.preemptor.preempt(state, b) })
 	if as.sessions.IsLarge() { // A small cluster plans its limit shares for every response instead.
 		as.cfg.Machine.Read(func(state *fsm.State) { as.limits.Plan(state, as.cfg.Clock.Monotonic()) })
 		as.limits.WakeOutdated()
@@ -74,46 +72,29 @@ func (as *assigner) plan() []fsm.Grant {
 	return grants
 }
 
-// preempt asks tasks to give up their slots if their jobs hold more than a fair share of a node. It
-// runs at most once per dispatchTick, because it is slow with many leased tasks and is never urgent.
-// The caller must hold mu.
-func (as *assigner) preempt(b *planInput) {
-	now := as.cfg.Clock.Monotonic()
-	if now-as.preemptedAt < dispatchTick {
-		return
-	}
-	as.preemptedAt = now
-	as.preemptor.preempt(b)
-}
-
 // planInput collects the input for a plan. The caller must hold mu.
 func (as *assigner) planInput() *planInput {
-	b := &planInput{outdatedNodes: map[string]bool{}, awaitsNodes: awaitsLiveNodes(as.cfg, as.sessions, as.began)}
+	b := &planInput{outdatedNodes: map[string]bool{}}
 	as.cfg.Machine.Read(func(state *fsm.State) {
-		running := runningJobs(state)
-		b.scans = as.leasedScans(state)
-		free := 0
-		for _, s := range as.sessions {
-			n := as.nodeView(state, s, running)
-			free += n.freeSlots(true)
-			if slots := effectiveSlots(state, s.slots); as.copySlots(state, s, slots) > 0 {
-				b.slots += slots
-			}
-			b.nodes = append(b.nodes, n)
-			if state.Level() < retryLevel && s.level < retryLevel {
-				b.outdatedNodes[s.node] = true
-			}
-		}
-		slices.SortFunc(b.nodes, func(x, y nodeView) int { return cmp.Compare(x.id, y.id) })
-		as.fair.update(state, running)
-		lingering := as.sessions.lingering(state, as.cfg.Clock.Monotonic())
+		running, families := runningJobs(state), memos[string, family]{}
 		for _, job := range running {
 			as.throttle(job.ID, state.TaskCounts(job.ID), len(running))
-			b.jobs = append(b.jobs, as.jobView(b, state, job, free, lingering))
+			f := families.getOrCreate(familyID(job))
+			f.id = familyID(job)
+			b.jobs = append(b.jobs, jobView{id: job.ID, family: f, priority: job.Priority, throttled: as.throttled[job.ID]})
+		}
+		b.nodes = make([]nodeView, len(as.sessions))
+		for i, node := range slices.Sorted(maps.Keys(as.sessions)) {
+			as.fillNode(b, state, &b.nodes[i], as.sessions[node])
+		}
+		as.preemptor.markEvicted(b)
+		as.meter.update(state)
+		lingering := as.sessions.lingering(state, as.cfg.Clock.Monotonic())
+		for i, job := range running {
+			as.fillJob(b, state, &b.jobs[i], job, lingering)
 		}
 		as.forgetTasks(state)
 	})
-	as.fair.balance(b)
 	return b
 }
 
@@ -123,40 +104,35 @@ func runningJobs(state *fsm.State) []*fsm.Job {
 	return slices.DeleteFunc(state.Active(), func(job *fsm.Job) bool { return job.State != fsm.Running || job.IsParent() })
 }
 
-// nodeView builds the planner's view of a node. The node has free slots only if it has a waiting
-// poll, which can deliver a grant immediately.
-func (as *assigner) nodeView(state *fsm.State, s *session, running []*fsm.Job) nodeView {
-	n := nodeView{id: s.node, ready: as.preflight.readyJobs(state, s)}
-	copies := 0
-	for t := range state.LeasedBy(s.node) {
-		n.held++
-		if t.Kind != fsm.ScanTask {
-			copies++
-			n.addCopy(t.Job)
-		}
-	}
-	for _, job := range running {
-		if s.hasOutage(job.ID) {
-			n.markOutage(job.ID)
-		}
-	}
+// fillNode builds the planner's view of a node, and adds the node's slots and tasks to b.
+func (as *assigner) fillNode(b *planInput, state *fsm.State, n *nodeView, s *session) {
+	now := as.cfg.Clock.Monotonic()
+	*n = nodeView{id: s.node, ready: as.preflight.readyJobs(state, s), polling: s.waiting}
+	n.silent = !s.waiting && now-s.polledAt > protocol.MaxWait+time.Second
 	slots := slotsOf(state, s)
-	share := as.copySlots(state, s, slots)
-	held := n.held
-	if copies >= share || held >= slots {
-		lent, lentCopies := n.lendSlots(state, s, slots, share)
-		held, copies = held-lent, copies-lentCopies
+	if copies := as.copySlots(state, s, slots); copies > 0 && !s.leaving {
+		n.slots, n.copySlots = slots, copies
+		b.slots += slots
 	}
-	n.takesWork, n.full = !s.leaving && share > 0, copies >= share || held >= slots
-	n.unused = min(slots-held, share-copies)
-	n.silent = !s.waiting && as.cfg.Clock.Monotonic()-s.polledAt > protocol.MaxWait+time.Second
-	if !s.waiting || !n.takesWork {
-		return n
+	if state.Level() < retryLevel && s.level < retryLevel {
+		b.outdatedNodes[s.node] = true
 	}
-	room := max(0, slots-held)
-	n.free = min(room, max(0, share-copies))
-	n.spare = room - n.free
-	return n
+	for t := range state.LeasedBy(s.node) {
+		j := b.job(t.Job)
+		if j == nil {
+			continue
+		}
+		n.add(j, t.Kind == fsm.ScanTask, s.workState(t.Job))
+		if te := protocol.TaskEpochOf(t); t.Kind == fsm.ScanTask {
+			b.scans = append(b.scans, scanView{lease: te, job: j, node: n, yielding: as.yielding[te] != ""})
+		}
+	}
+	if stuck := s.stuckJobs(now); len(stuck) > 0 {
+		n.ready = maps.Clone(n.ready) // The map belongs to the session.
+		for _, job := range stuck {
+			delete(n.ready, job)
+		}
+	}
 }
 
 // copySlots returns how many of a node's slots copy tasks may use. That is none while the node is
@@ -200,37 +176,45 @@ func effectiveSlots(state *fsm.State, own int) int {
 	return own
 }
 
-// jobView builds the planner's view of a job. It lists one more grantable task than there are free
-// slots, so that the planner can tell whether any task is left over.
-func (as *assigner) jobView(b *planInput, state *fsm.State, job *fsm.Job, free int, lingering map[uint64]bool) jobView {
-	counts := state.TaskCounts(job.ID)
-	j := jobView{
-		id: job.ID, priority: job.Priority, leased: counts.Leased + counts.LeasedScans,
-		throttled: as.throttled[job.ID], costs: map[uint64]int64{}, avoid: map[uint64]map[string]bool{},
-		work: map[uint64]float64{}, takers: map[uint64]string{}, spread: as.balancer.measure(b, state, job),
-	}
-	now := as.cfg.Clock.Now().UnixNano()
-	grantable := func(t *fsm.Task) bool {
-		// A time beyond the maximum backoff was set by a leader whose clock was wrong, so ignore
-		// it.
+// fillJob completes the planner's view of a job. It lists one more grantable task than the nodes can
+// take, so that the planner can tell whether any task is left over.
+func (as *assigner) fillJob(b *planInput, state *fsm.State, j *jobView, job *fsm.Job, lingering map[uint64]bool) {
+	j.avoid, j.work, j.takers = map[uint64]map[string]bool{}, map[uint64]float64{}, map[uint64]string{}
+	j.spread = as.balancer.measure(b, state, j, job)
+	now, suspects := as.cfg.Clock.Now().UnixNano(), as.blame.nodesToAvoid(b, j, job)
+	add := func(queue *[]uint64, t *fsm.Task) {
+		// A time beyond the maximum backoff was set by a leader whose clock was wrong, so ignore it.
 		rests := t.NotBefore > now && t.NotBefore-now <= int64(maxBackoff)
-		return !rests && !lingering[t.ID] && !state.MustWait(t)
+		if rests || lingering[t.ID] || state.MustWait(t) {
+			return
+		}
+		*queue, j.work[t.ID] = append(*queue, t.ID), workOf(state, t)
+		if taker := as.balancer.taker(t); taker != "" {
+			j.takers[t.ID] = taker
+		}
+		switch {
+		case t.Retry && len(b.outdatedNodes) > 0:
+			// The first release would skip an object that is known to be corrupt if its size and time match.
+			j.avoid[t.ID] = b.outdatedNodes
+		case suspects != nil && (t.Retry || t.Attempt > 0 || t.Changes != nil):
+			j.avoid[t.ID] = suspects
+		}
 	}
 	if as.policy.isStopping(job) {
 		for _, t := range as.policy.admittedParts(state, job) {
-			if grantable(t) {
-				j.add(state, &j.copies, t)
-			}
+			add(&j.copies, t)
 		}
-		return j
+		return
+	}
+	free := 0
+	if counts := state.TaskCounts(job.ID); counts.Pending+counts.PendingScans > 0 {
+		free = b.freeSlots(j, true) + b.freeSlots(j, false)
 	}
 	for t := range state.PendingScans(job.ID) {
 		if len(j.scans) > free {
 			break
 		}
-		if grantable(t) {
-			j.add(state, &j.scans, t)
-		}
+		add(&j.scans, t)
 	}
 	for t := range state.Pending(job.ID) {
 		// Do not count tasks that some nodes must avoid, so that the list also has enough tasks for
@@ -238,25 +222,8 @@ func (as *assigner) jobView(b *planInput, state *fsm.State, job *fsm.Job, free i
 		if len(j.copies)-len(j.avoid) > free {
 			break
 		}
-		if grantable(t) {
-			j.add(state, &j.copies, t)
-			if taker := as.balancer.taker(t); taker != "" {
-				j.takers[t.ID] = taker
-			}
-			// The first release would skip an object that is known to be corrupt if its size and time match.
-			if t.Retry && len(b.outdatedNodes) > 0 {
-				j.avoid[t.ID] = b.outdatedNodes
-			}
-		}
+		add(&j.copies, t)
 	}
-	return j
-}
-
-// add appends a grantable task to one of the job's queues, and records its expected cost.
-func (j *jobView) add(state *fsm.State, queue *[]uint64, t *fsm.Task) {
-	*queue = append(*queue, t.ID)
-	w := taskUsage{kind: t.Kind, expected: estimateLeft(state, t)}
-	j.costs[t.ID], j.work[t.ID] = w.expectedCost(), workOf(state, t)
 }
 
 // throttle pauses a job's scans when the job has too many outstanding copy tasks, or more than its
@@ -271,62 +238,6 @@ func (as *assigner) throttle(job string, counts fsm.TaskCounts, jobs int) {
 	case copies <= limit/2 && counts.Pending <= share/2:
 		delete(as.throttled, job)
 	}
-}
-
-func (as *assigner) leasedScans(state *fsm.State) (out []scanView) {
-	for t := range state.Leased() {
-		if t.Kind == fsm.ScanTask {
-			_, yielding := as.yielding[protocol.TaskEpochOf(t)]
-			out = append(out, scanView{lease: protocol.TaskEpochOf(t), job: t.Job, node: t.Node, yielding: yielding})
-		}
-	}
-	return out
-}
-
-// markOutage records that the node cannot reach one of a job's endpoints. The job then gets at most
-// one copy task on that node, which is enough to detect the recovery.
-func (n *nodeView) markOutage(job string) {
-	if n.outages == nil {
-		n.outages = map[string]bool{}
-	}
-	n.outages[job] = true
-	if n.copies[job] > 0 {
-		// Copy the map, because it belongs to the session.
-		n.ready = maps.Clone(n.ready)
-		n.ready[job] = false
-	}
-}
-
-// lendSlots lets other jobs use the slots of hung tasks on a full node. It returns the number of
-// tasks whose slots are lent out, and how many of them are copy tasks. The jobs of the hung tasks
-// get no new tasks on the node.
-func (n *nodeView) lendSlots(state *fsm.State, s *session, slots, share int) (tasks, copies int) {
-	if len(s.stalled) == 0 {
-		return 0, 0
-	}
-	jobs := map[string]bool{}
-	for t := range state.LeasedBy(s.node) {
-		if s.hangs(t.Job) {
-			jobs[t.Job] = true
-			tasks++
-			if t.Kind != fsm.ScanTask {
-				copies++
-			}
-		}
-	}
-	// A job whose requests are merely slow must not keep losing slots to jobs of lower priority.
-	if tasks == 0 || 2*tasks < slots && 2*copies < share {
-		return 0, 0
-	}
-	// Copy the map, because it belongs to the session.
-	n.ready = maps.Clone(n.ready)
-	for job := range jobs {
-		delete(n.ready, job)
-	}
-	// A job that borrows a slot may hang too. Allow one more slot for each additional hung job,
-	// which leaves room for the next job while keeping the node's memory use bounded.
-	more := len(jobs) - 1
-	return min(tasks, slots+more), min(copies, share+more)
 }
 
 // forgetTasks drops the components' data about tasks that no longer exist and leases that have

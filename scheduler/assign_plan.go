@@ -8,304 +8,184 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
-// nodeView is the planner's view of a node.
-type nodeView struct {
-	id        string
-	free      int             // slots that any task may fill now
-	spare     int             // additional slots that only scans may fill
-	unused    int             // like free, but also between two polls
-	silent    bool            // whether the node has stopped polling
-	held      int             // number of tasks that the node holds
-	ready     map[string]bool // jobs whose preflight check the node has passed
-	takesWork bool            // whether the node accepts work, now or when a slot is free
-	full      bool            // whether all of the node's slots are in use
-	copies    map[string]int  // number of copy tasks on the node, by job ID
-	outages   map[string]bool // jobs with an endpoint that the node cannot reach
-}
-
 // jobView is the planner's view of a running job.
 type jobView struct {
 	id        string
+	family    *family
 	priority  int
 	leased    int                        // number of leased tasks
 	scans     []uint64                   // scans that can be granted now, oldest first
 	copies    []uint64                   // all other tasks that can be granted now, oldest first
 	throttled bool                       // whether scans are paused because too many copy tasks are outstanding
-	load      int64                      // cost charged so far, plus the expected cost of the leased tasks
-	bias      int64                      // penalty added to load on a node that already runs the job
-	costs     map[uint64]int64           // expected cost of each grantable task
 	avoid     map[uint64]map[string]bool // nodes that must not get a task, by task ID
 	work      map[uint64]float64         // estimated work of each grantable task; see jobLoad
 	takers    map[uint64]string          // the node that a task is being moved to, by task ID
 	spread    *jobLoad                   // how the job's work is distributed; may be nil
 }
 
+// family is the unit among which slots are shared: a top-level job with its children. The followers of
+// a watching job are a family of their own, so that changes do not wait for a pass.
+type family struct {
+	id      string
+	working taskCount // the family's tasks on all nodes, except those that are blocked
+}
+
+// familyID returns the ID of a job's family.
+func familyID(job *fsm.Job) string {
+	if job.IsFollower() {
+		return fsm.FollowerID(job.Root())
+	}
+	return job.Root()
+}
+
 // scanView is the planner's view of a leased scan.
 type scanView struct {
 	lease    fsm.TaskEpoch
-	job      string
-	node     string
+	job      *jobView
+	node     *nodeView
 	yielding bool // whether the scan has already been asked to yield
 }
 
 // planInput holds everything that determines which node gets which task. Planning uses no other
 // input.
 type planInput struct {
-	nodes         []nodeView
-	jobs          []jobView
+	nodes         []nodeView // ordered by ID
+	jobs          []jobView  // ordered by ID
 	scans         []scanView
 	slots         int             // total slots of all nodes that accept work, free or not
 	outdatedNodes map[string]bool // nodes below retryLevel; empty once the state has reached that level
-	awaitsNodes   bool            // see awaitsLiveNodes
 }
 
-// scanShare returns the number of slots that scans may hold. With a single slot, scans and copy
-// tasks take turns.
-func scanShare(slots int, copyPending bool) int {
-	switch {
-	case !copyPending:
-		return slots
-	case slots <= 1:
-		return 0
+// job returns the view of a running job, or nil.
+func (b *planInput) job(id string) *jobView {
+	if i, found := slices.BinarySearchFunc(b.jobs, id, func(j jobView, id string) int { return strings.Compare(j.id, id) }); found {
+		return &b.jobs[i]
 	}
-	return slots / 2
+	return nil
 }
 
-// plan assigns tasks to the free slots, and returns the scans that should give up their slots. Jobs
-// are served by priority, and then by lowest load. Within a job, scans come before copy tasks as
-// long as scans are within their share of the slots.
+// freeSlots returns the number of a job's scans, or else copy tasks, that the nodes can take now.
+func (b *planInput) freeSlots(j *jobView, scan bool) (free int) {
+	for i := range b.nodes {
+		free += b.nodes[i].freeSlots(j, scan)
+	}
+	return free
+}
+
+// plan assigns tasks to slots, and returns the scans that should give up theirs. Jobs are served by
+// priority, and then by how few tasks their family has.
 func (b *planInput) plan() (grants []fsm.Grant, yields []scanView) {
-	held := len(b.scans)
-	jobs := make([]*contender, len(b.jobs))
-	for i := range jobs {
-		jobs[i] = &contender{jobView: &b.jobs[i]}
-	}
-	for b.anyFree() {
-		// Put the likely winner first, so that bestOffer can skip most other jobs.
-		slices.SortFunc(jobs, func(x, y *contender) int {
-			return cmp.Or(cmp.Compare(y.priority, x.priority), cmp.Compare(x.load, y.load), cmp.Compare(x.leased, y.leased))
-		})
-		best := b.bestOffer(jobs, held)
-		if best.job == nil {
-			break
+	var jobs []*jobView
+	for i := range b.jobs {
+		if j := &b.jobs[i]; len(j.scans)+len(j.copies) > 0 {
+			jobs = append(jobs, j)
 		}
-		grants = append(grants, best.grant())
-		if best.scan {
-			held++
+	}
+	for len(jobs) > 0 {
+		j := slices.MinFunc(jobs, func(x, y *jobView) int {
+			return cmp.Or(cmp.Compare(y.priority, x.priority), cmp.Compare(x.family.working.total(), y.family.working.total()),
+				cmp.Compare(x.leased, y.leased))
+		})
+		g, ok := b.grant(j, true)
+		if !ok {
+			g, ok = b.grant(j, false)
+		}
+		if ok {
+			grants = append(grants, g)
+		} else {
+			jobs = slices.DeleteFunc(jobs, func(other *jobView) bool { return other == j })
 		}
 	}
 	return grants, b.scansToYield()
 }
 
-// contender is a job's working state during one plan. It caches the nodes that are ready for the
-// job, so that they are not looked up for each grant.
-type contender struct {
-	*jobView
-	resolved bool
-	ready    bool        // whether any node is ready for the job
-	free     []*nodeView // the ready nodes that had a free slot
-}
-
-func (c *contender) resolve(b *planInput) *contender {
-	if c.resolved {
-		return c
+// grant gives one of a job's scans, or else one of its other tasks, to the best node. It removes the
+// task and its slot from the plan's input, and returns false if no node can take one.
+func (b *planInput) grant(j *jobView, scan bool) (fsm.Grant, bool) {
+	queue := &j.copies
+	if scan {
+		queue = &j.scans
 	}
-	c.resolved = true
+	if len(*queue) == 0 || scan && (j.throttled || j.family.working.scans >= b.scanShare(j.family)) {
+		return fsm.Grant{}, false
+	}
+	var best *nodeView
+	var bestRoom, bestAt int
 	for i := range b.nodes {
 		n := &b.nodes[i]
-		if free := n.freeSlots(true) > 0; (free || !c.ready) && n.ready[c.id] {
-			if c.ready = true; free {
-				c.free = append(c.free, n)
-			}
-		}
-	}
-	return c
-}
-
-func (b *planInput) anyFree() bool {
-	return slices.ContainsFunc(b.nodes, func(n nodeView) bool { return n.free+n.spare > 0 })
-}
-
-// offer is a possible grant of a task to a node.
-type offer struct {
-	job   *jobView
-	node  *nodeView
-	queue *[]uint64
-	at    int // index of the task in queue
-	scan  bool
-	load  int64 // the job's load, plus its bias if the node already runs the job
-}
-
-// bestOffer returns the offer to grant next. Its job is nil if there is none.
-func (b *planInput) bestOffer(jobs []*contender, scansHeld int) (best offer) {
-	share := scanShare(b.slots, slices.ContainsFunc(jobs, func(c *contender) bool { return len(c.copies) > 0 && c.resolve(b).ready }))
-	for _, c := range jobs {
-		j := c.jobView
-		queue := &j.copies
-		// If there is only one slot, let a job that has no copy task scan one page when it is its
-		// turn. Otherwise, other jobs' copy tasks would starve it.
-		turn := scansHeld < share || b.slots <= 1 && scansHeld == 0 && len(j.copies) == 0
-		scan := !j.throttled && len(j.scans) > 0 && turn
-		if scan {
-			queue = &j.scans
-		}
-		// The choice of node never lowers an offer's load, so most jobs can be ruled out without
-		// examining their nodes.
-		if len(*queue) == 0 || best.job != nil && !(&offer{job: j, node: best.node, load: j.load}).before(&best) {
+		room := n.freeSlots(j, scan)
+		// An idle node comes first, because a single task can keep a node busy, and because the leader's
+		// node, which uses only half its slots, would otherwise get nothing until all others are half full.
+		if room == 0 || best != nil && cmp.Or(cmp.Compare(min(len(n.holdings), 1), min(len(best.holdings), 1)), bestRoom-room) >= 0 {
 			continue
 		}
-		for _, n := range c.resolve(b).free {
-			if best.job == j && best.load == j.load && n.compare(best.node, scan) > 0 {
-				continue
-			}
-			at := j.firstGrantable(*queue, n, scan)
-			if at < 0 {
-				continue
-			}
-			o := offer{job: j, node: n, queue: queue, at: at, scan: scan, load: j.load}
-			if n.copies[j.id] > 0 {
-				o.load += j.bias
-			}
-			if best.job == nil || o.before(&best) {
-				best = o
-			}
+		if at := j.firstGrantable(*queue, n, scan); at >= 0 {
+			best, bestRoom, bestAt = n, room, at
 		}
 	}
-	return best
-}
-
-// before reports whether o should be granted before p. Offers are ordered by priority, then by
-// lowest load, then by emptiest node.
-//
-// A node divides its requests evenly among its jobs, regardless of how many tasks each has there.
-// So a job that has no task on the node goes before one that does, even if the latter has a
-// somewhat lower load.
-func (o *offer) before(p *offer) bool {
-	return cmp.Or(
-		cmp.Compare(p.job.priority, o.job.priority), cmp.Compare(o.load, p.load), cmp.Compare(o.job.leased, p.job.leased),
-		cmp.Compare(o.job.id, p.job.id), o.node.compare(p.node, o.scan),
-	) < 0
-}
-
-// grant turns the offer into a grant, and removes its task and slot from the plan's input.
-func (o *offer) grant() fsm.Grant {
-	g := fsm.Grant{Task: (*o.queue)[o.at], Node: o.node.id}
-	*o.queue = slices.Delete(*o.queue, o.at, o.at+1)
-	if o.scan && o.node.spare > 0 {
-		o.node.spare--
-	} else {
-		o.node.free--
+	if best == nil {
+		return fsm.Grant{}, false
 	}
-	o.node.held++
-	o.node.unused = min(o.node.unused, o.node.free)
-	o.job.leased++
-	o.job.load += o.job.costs[g.Task]
-	if !o.scan {
-		o.node.addCopy(o.job.id)
-		o.job.spread.grant(o.node.id, o.job.work[g.Task])
+	g := fsm.Grant{Task: (*queue)[bestAt], Node: best.id}
+	*queue = slices.Delete(*queue, bestAt, bestAt+1)
+	best.add(j, scan, stateWorking)
+	if !scan {
+		j.spread.grant(best.id, j.work[g.Task])
 	}
-	return g
+	return g, true
 }
 
-// freeSlots returns the number of free slots that are available to a scan or, if scan is false, to
-// any other task.
-func (n *nodeView) freeSlots(scan bool) int {
-	if scan {
-		return n.free + n.spare
-	}
-	return n.free
-}
-
-// firstGrantable returns the index of the first task in queue that can be granted to the node now,
-// or -1 if there is none. The node must be ready for the job.
+// firstGrantable returns the index of the first task in queue that the node should get, or -1 if there
+// is none.
 func (j *jobView) firstGrantable(queue []uint64, n *nodeView, scan bool) int {
-	if n.freeSlots(scan) == 0 {
-		return -1
-	}
 	admitted := scan || j.spread.admits(n.id)
-	if !admitted && len(j.takers) == 0 {
+	if !admitted && len(j.takers)+len(j.avoid) == 0 {
 		return -1
 	}
 	return slices.IndexFunc(queue, func(id uint64) bool {
 		if taker, moved := j.takers[id]; moved && !j.avoid[id][taker] {
 			return taker == n.id
 		}
-		return admitted && !j.avoid[id][n.id]
+		if avoid := j.avoid[id]; avoid != nil { // The balancer may admit only nodes that the task avoids.
+			return !avoid[n.id]
+		}
+		return admitted
 	})
 }
 
-// addCopy counts one more copy task of a job on the node.
-func (n *nodeView) addCopy(job string) {
-	if n.copies == nil {
-		n.copies = map[string]int{}
+// scanShare returns the number of slots that a family's scans may hold: half while it has a copy task
+// waiting, and otherwise all. With a single slot, scans and copy tasks take turns.
+func (b *planInput) scanShare(f *family) int {
+	if b.hasCopyFor(f, nil) {
+		return b.slots / 2
 	}
-	n.copies[job]++
+	return b.slots
 }
 
-// compare orders nodes by preference for the next task. An idle node comes first, because a single
-// task can keep a node busy, and because the leader's node, which uses only half its slots, would
-// otherwise get nothing until all others are half full. Next comes the node with the most free
-// slots.
-func (n *nodeView) compare(other *nodeView, scan bool) int {
-	busy := func(n *nodeView) int { return min(n.held, 1) }
-	if order := cmp.Or(cmp.Compare(busy(n), busy(other)), cmp.Compare(other.freeSlots(scan), n.freeSlots(scan))); order != 0 {
-		return order
-	}
-	return strings.Compare(n.id, other.id)
-}
-
-// spreadOf returns the distribution of a job's work, or nil if it is unknown.
-func (b *planInput) spreadOf(job string) *jobLoad {
-	if i, found := slices.BinarySearchFunc(b.jobs, job, func(j jobView, id string) int { return strings.Compare(j.id, id) }); found {
-		return b.jobs[i].spread
-	}
-	return nil
-}
-
-// copyPending reports whether there is a pending copy task that some node is ready for.
-func (b *planInput) copyPending() bool {
-	return slices.ContainsFunc(b.jobs, func(j jobView) bool {
-		return len(j.copies) > 0 && slices.ContainsFunc(b.nodes, func(n nodeView) bool { return n.ready[j.id] })
-	})
-}
-
-// scansToYield returns the scans that should give up their slots. That includes all scans of
-// throttled jobs. If copy tasks are still waiting, it also includes the scans that exceed
-// scanShare. Those are chosen from the lowest priority first, and only on nodes that could run a
-// copy task instead.
-func (b *planInput) scansToYield() (out []scanView) {
-	priority, throttled := map[string]int{}, map[string]bool{}
-	for _, j := range b.jobs {
-		priority[j.id], throttled[j.id] = j.priority, j.throttled
-	}
-	var others []scanView
-	for _, s := range b.scans {
-		switch {
-		case s.yielding:
-		case throttled[s.job]:
-			out = append(out, s)
-		default:
-			others = append(others, s)
+// hasCopyFor reports whether a family has a waiting copy task that a node is ready for. A nil node means
+// any node.
+func (b *planInput) hasCopyFor(f *family, node *nodeView) bool {
+	for i := range b.jobs {
+		if j := &b.jobs[i]; j.family == f && len(j.copies) > 0 && (node == nil || node.ready[j.id]) {
+			return true
 		}
 	}
-	if !b.copyPending() {
-		return out
-	}
-	excess := len(others) - scanShare(b.slots, true)
-	slices.SortStableFunc(others, func(a, b scanView) int {
-		return cmp.Or(cmp.Compare(priority[a.job], priority[b.job]), cmp.Compare(b.lease.Task, a.lease.Task))
-	})
-	for _, s := range others {
-		if excess > 0 && b.canCopy(s.node) {
+	return false
+}
+
+// scansToYield returns the scans that should give up their slots: those of throttled jobs, and the
+// newest of those beyond scanShare on nodes that could run a copy task instead.
+func (b *planInput) scansToYield() (out []scanView) {
+	kept := map[*family]int{}
+	slices.SortFunc(b.scans, func(x, y scanView) int { return cmp.Compare(x.lease.Task, y.lease.Task) })
+	for _, s := range b.scans {
+		switch f := s.job.family; {
+		case s.yielding:
+		case s.job.throttled, kept[f] >= b.scanShare(f) && b.hasCopyFor(f, s.node):
 			out = append(out, s)
-			excess--
+		case s.node.holding(s.job).state != stateBlocked:
+			kept[f]++
 		}
 	}
 	return out
-}
-
-// canCopy reports whether there is a pending copy task that the node is ready for.
-func (b *planInput) canCopy(node string) bool {
-	i := slices.IndexFunc(b.nodes, func(n nodeView) bool { return n.id == node })
-	return i >= 0 && slices.ContainsFunc(b.jobs, func(j jobView) bool { return len(j.copies) > 0 && b.nodes[i].ready[j.id] })
 }

@@ -47,17 +47,8 @@ func TestYieldByPoll(t *testing.T) {
 	bubble(t, func(t *testing.T, r *rig) {
 		p := r.puppet("n", 1)
 		scan := scanning(r, p)
-		// Another job's copy becomes pending by another node's scan, which is gone then.
-		q := r.puppet("m", 1)
-		r.submit("b", 0)
-		other := q.work()[0].Task
-		if resp := q.send(cutsOf(&other, 0, 4, true)); resp.Results[0].Err() != nil {
-			t.Fatal(resp.Results[0].Err())
-		}
-		q.slots = 0
-		q.running = nil
-		q.poll()
-		p.poll() // passes the pre-flight of b
+		// The response to this advance is lost.
+		r.must(cutsOf(scan, 0, 4, false))
 		start := time.Now()
 		resp := p.poll()
 		if !slices.Equal(resp.Yield, []uint64{scan.ID}) || time.Since(start) > time.Second {
@@ -66,24 +57,6 @@ func TestYieldByPoll(t *testing.T) {
 		start = time.Now()
 		if resp := p.poll(); len(resp.Yield) != 1 || time.Since(start) != protocol.MaxWait {
 			t.Errorf("told again after %v: %+v", time.Since(start), resp)
-		}
-	})
-}
-
-// TestScansHoldHalf: while copies wait, scans of many jobs hold half of the slots.
-func TestScansHoldHalf(t *testing.T) {
-	bubble(t, func(t *testing.T, r *rig) {
-		p := r.puppet("n", 4)
-		for i := range 6 {
-			r.submit(fmt.Sprintf("job-%d", i), 0)
-		}
-		for len(p.running) < 4 {
-			p.poll()
-		}
-		first := r.task(p.running[0].Task)
-		resp := p.send(cutsOf(first, 0, 10, false))
-		if len(resp.Yield) != 2 {
-			t.Errorf("%d of 4 scans yield, want 2", len(resp.Yield))
 		}
 	})
 }

@@ -32,7 +32,7 @@ type balancer struct {
 	cfg      *LeaderConfig
 	sessions sessionTable
 	yielding yieldRequests
-	fair     *fairShare
+	meter    *workMeter
 	splitter *splitter
 
 	jobs  memos[string, balanceMemo] // by job ID, for running jobs
@@ -85,7 +85,7 @@ func (bl *balancer) balance(b *planInput) {
 		if !l.shared || !slices.ContainsFunc(l.busyNodes(), func(n *nodeLoad) bool { return len(n.tasks) > 0 }) {
 			continue
 		}
-		others := l.availableNodes(b, j.id)
+		others := l.availableNodes(b, j)
 		memo.holdUp = bl.holdUp(l, others)
 		bl.requestHandOffs(l, others)
 		if !l.limited {
@@ -96,9 +96,9 @@ func (bl *balancer) balance(b *planInput) {
 
 // availableNodes returns the nodes that have a free slot for a job. At a rate limit, one task keeps a
 // node busy.
-func (l *jobLoad) availableNodes(b *planInput, job string) (nodes []*nodeLoad) {
+func (l *jobLoad) availableNodes(b *planInput, j *jobView) (nodes []*nodeLoad) {
 	for i := range b.nodes {
-		if v := &b.nodes[i]; v.unused > 0 && v.availableTo(job) && (!l.limited || v.copies[job] == 0) {
+		if v := &b.nodes[i]; !v.silent && v.room(j, false) > 0 && (!l.limited || v.holding(j).copies == 0) {
 			nodes = append(nodes, l.node(v.id))
 		}
 	}
@@ -268,7 +268,7 @@ func (bl *balancer) needsReports(state *fsm.State, s *session) bool {
 		if memo == nil || memo.load == nil || !memo.load.shared || t.Kind == fsm.ScanTask {
 			continue
 		}
-		l, starting := memo.load, bl.cfg.Clock.Monotonic()-bl.fair.usageOf(state, t).grantedAt < reportDelay
+		l, starting := memo.load, bl.cfg.Clock.Monotonic()-bl.meter.usageOf(t).grantedAt < reportDelay
 		if l.pending <= 4*len(bl.sessions) && (starting && s.level >= 3 || h.Backlog != nil && l.horizon() < nearEnd.Seconds()) {
 			return true
 		}

@@ -34,7 +34,7 @@ type jobLoad struct {
 	top     float64              // the speed of the fastest available node
 	pending int                  // the number of pending copy tasks
 	limited bool                 // see isLimited
-	shared  bool                 // whether at least two nodes have work or could get some
+	shared  bool                 // whether at least two nodes have work or could get some, now or later
 	fastest float64              // the speed of the fastest node that wants work; negative if outdated
 }
 
@@ -73,7 +73,7 @@ func workOf(state *fsm.State, t *fsm.Task) float64 {
 }
 
 // measure returns the load of a job, and keeps it for the responses to polls. The caller must hold mu.
-func (bl *balancer) measure(b *planInput, state *fsm.State, job *fsm.Job) *jobLoad {
+func (bl *balancer) measure(b *planInput, state *fsm.State, j *jobView, job *fsm.Job) *jobLoad {
 	memo := bl.jobs.getOrCreate(job.ID)
 	l := &jobLoad{nodes: map[string]*nodeLoad{}, fastest: -1}
 	for node, speed := range memo.speeds {
@@ -93,8 +93,10 @@ func (bl *balancer) measure(b *planInput, state *fsm.State, job *fsm.Job) *jobLo
 		sampled, work = sampled+1, work+workOf(state, t)
 	}
 	l.total += work / float64(max(sampled, 1)) * float64(l.pending)
-	l.addSpeeds(b, job.ID)
-	l.shared = (l.shared || l.rate > 0 && bl.expectsNodes(b, job)) && !job.IsFollower()
+	l.addSpeeds(b, j)
+	// A lone node leaves work for those that may join, because objects in flight move only to a much faster node.
+	mayGrow := bl.cfg.Node != "" && !bl.cfg.Standalone
+	l.shared = (l.shared || l.rate > 0 && mayGrow) && !job.IsFollower()
 	l.limited, memo.load = bl.isLimited(l, state, job), l
 	return l
 }
@@ -116,20 +118,10 @@ func (bl *balancer) isLimited(l *jobLoad, state *fsm.State, job *fsm.Job) bool {
 	return rate == 0 || bandwidth.Rate > 0 && 2*rate >= bandwidth.Rate
 }
 
-// expectsNodes reports whether a node has yet to call a new leader, or to check the job. The first one that
-// is ready must leave work for it, because objects in flight move only to a much faster node.
-func (bl *balancer) expectsNodes(b *planInput, job *fsm.Job) bool {
-	return b.awaitsNodes || slices.ContainsFunc(b.nodes, func(v nodeView) bool {
-		s := bl.sessions[v.id]
-		_, checked := s.preflights[protocol.KeyOf(job, job.Pass)]
-		return v.takesWork && !v.silent && !checked && s.eligible(job)
-	})
-}
-
 // addTask adds a leased task to the backlog of its node, and returns its work.
 func (bl *balancer) addTask(l *jobLoad, state *fsm.State, t *fsm.Task) (work float64) {
 	n, lease := l.node(t.Node), protocol.TaskEpochOf(t)
-	age := bl.cfg.Clock.Monotonic() - bl.fair.usageOf(state, t).grantedAt
+	age := bl.cfg.Clock.Monotonic() - bl.meter.usageOf(t).grantedAt
 	var h protocol.RunningTask
 	if s := bl.sessions[t.Node]; s != nil && s.running[t.ID].Epoch == t.Epoch {
 		h = s.running[t.ID]
@@ -159,16 +151,16 @@ func (l *jobLoad) node(id string) *nodeLoad {
 }
 
 // addSpeeds determines which nodes are available to the job, and how fast they are.
-func (l *jobLoad) addSpeeds(b *planInput, job string) {
+func (l *jobLoad) addSpeeds(b *planInput, j *jobView) {
 	var available, measured int
 	for i := range b.nodes {
 		v := &b.nodes[i]
-		if !v.availableTo(job) {
+		if !v.availableTo(j) {
 			continue
 		}
 		available++
 		if n := l.nodes[v.id]; n != nil {
-			n.available, n.slots = true, v.unused
+			n.available, n.slots = true, v.room(j, false)
 			if n.Rate > 0 {
 				measured, l.rate, l.top = measured+1, l.rate+float64(n.Rate), max(l.top, float64(n.Rate))
 			}
@@ -187,11 +179,6 @@ func (l *jobLoad) addSpeeds(b *planInput, job string) {
 		}
 	}
 	l.shared = available > 0 && involved > 1
-}
-
-// availableTo reports whether the node can get tasks of a job, now or when one of the job's own ends.
-func (n *nodeView) availableTo(job string) bool {
-	return n.takesWork && !n.silent && n.ready[job] && !n.outages[job] && (!n.full || n.copies[job] > 0)
 }
 
 // horizon returns how long the nodes need for the job if they all finish together.

@@ -43,15 +43,16 @@ func (pt *preflightTracker) requestsFor(state *fsm.State, s *session) (out []pro
 	now := pt.cfg.Clock.Monotonic()
 	ready := pt.readyJobs(state, s)
 	jobs := pt.activeJobs.index(state).notRunning
-	if len(pt.activeJobs.requested) > 0 || pt.activeJobs.index(state).closing || len(ready)+len(jobs) < state.CountActive() {
+	if len(s.doubted) > 0 || len(pt.activeJobs.requested) > 0 || pt.activeJobs.index(state).closing || len(ready)+len(jobs) < state.CountActive() {
 		jobs = pt.activeJobs.list(state)
 	}
 	for _, job := range jobs {
-		if ready[job.ID] && !job.BucketClosing() || !s.eligible(job) || job.IsParent() && job.State == fsm.Running {
+		key, active := pt.activeJobs.activeKey(job)
+		p, known := s.preflights[key]
+		if !active || !s.eligible(job) || ready[job.ID] && !job.BucketClosing() && !s.doubted[key] {
 			continue
 		}
-		key, active := pt.activeJobs.activeKey(job)
-		if !active {
+		if job.IsParent() && job.State == fsm.Running && !known && !s.doubted[key] {
 			continue
 		}
 		if awaitsBucket(job) {
@@ -63,19 +64,21 @@ func (pt *preflightTracker) requestsFor(state *fsm.State, s *session) (out []pro
 		if at, asked := s.preflightAsked[key]; asked && now-at < preflightTimeout {
 			continue
 		}
-		p, known := s.preflights[key]
-		known = known && (p.Listing == nil || now-p.at < maxListingAge)
+		known = known && !s.doubted[key] && (p.Listing == nil || now-p.at < maxListingAge)
 		if known && (now-p.at < p.retryDelay() || pt.evaluate(job, key, &p.Preflight).verdict == able) {
 			continue
 		}
-		out = append(out, protocol.PreflightTask{Job: jobInfo(job), Key: key})
+		out = append(out, protocol.PreflightTask{Job: jobInfo(job), Key: key, Probe: s.doubted[key] || p.IsOutage()})
 	}
 	return out
 }
 
 // retryDelay returns how long to wait before repeating a failed preflight.
 func (p *timedPreflight) retryDelay() time.Duration {
-	if p.IsOutage() {
+	switch {
+	case p.hold > 0:
+		return p.hold
+	case p.IsOutage():
 		return outageRetry
 	}
 	return preflightRetry
@@ -116,6 +119,7 @@ func (pt *preflightTracker) sweep(state *fsm.State) {
 			}
 		}
 		s.preflightAsked, s.swept = asked, true
+		deleteKeys(s.doubted, func(key protocol.JobKey) bool { _, ok := active[key]; return !ok })
 		for key, p := range s.preflights {
 			if revision, ok := active[key]; !ok || s.excluded(state.Job(key.ID)) {
 				delete(s.preflights, key)

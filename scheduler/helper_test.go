@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
 	"github.com/bucketbrigade/brigade/transfer"
+	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -283,6 +284,8 @@ type puppet struct {
 
 	source, destination *store.Identity // what both sides are on this node
 	stalled             []string
+	bottlenecks         map[string]Bottleneck
+	speeds              map[string]limit.Speed
 	flows               map[string]protocol.Flow // that each poll reports
 }
 
@@ -295,6 +298,7 @@ func (p *puppet) request() protocol.SyncRequest {
 	return protocol.SyncRequest{
 		Node: p.node, Instance: p.instance, Term: 1, Seq: p.seq, Level: p.level, Slots: p.slots, Want: p.slots, Running: p.running,
 		Opened: p.opened, Wait: protocol.MaxWait, Shares: p.shares, Stalled: p.stalled, Flows: p.flows,
+		Bottlenecks: p.bottlenecks, Speeds: p.speeds,
 	}
 }
 

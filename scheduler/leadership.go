@@ -39,7 +39,8 @@ type leadership struct {
 	chooser    *placeChooser
 	progress   *progressTracker
 	passes     *passController
-	fair       *fairShare
+	meter      *workMeter
+	blame      *blamer
 	assigner   *assigner
 	server     *syncServer
 	compactor  *compactor
@@ -71,34 +72,35 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 		cfg: cfg, began: began, sessions: sessions, places: r.places, preflight: r.preflight,
 		disputes: memos[protocol.JobKey, dispute]{},
 	}
+	r.blame = &blamer{
+		cfg: cfg, mu: mu, sessions: sessions, preflight: r.preflight,
+		outages: map[nodeJob]time.Duration{}, jobs: memos[string, blameMemo]{},
+	}
 	r.progress = &progressTracker{cfg: cfg, sessions: sessions, memos: memos[string, progressMemo]{}, balance: memos[string, balanceMemo]{}}
 	r.passes = &passController{
 		cfg: cfg, mu: mu, began: began, batch: r.batch, sessions: sessions, yielding: yielding, policy: policy, evidence: r.evidence,
-		activeJobs: r.activeJobs, preflight: r.preflight, chooser: r.chooser, progress: r.progress, afterRound: r.forgetJobs,
+		activeJobs: r.activeJobs, blame: r.blame, preflight: r.preflight, chooser: r.chooser, progress: r.progress, afterRound: r.forgetJobs,
 		memos: memos[protocol.JobKey, passMemo]{}, retryAfter: map[string]time.Duration{}, stuckSince: map[string]time.Duration{},
 		parents: &parentStarter{cfg: cfg, wake: r.wake, sessions: sessions, aborts: map[protocol.JobKey]chan struct{}{}},
 	}
 
-	r.fair = &fairShare{
-		cfg: cfg, mu: mu, sessions: sessions,
-		usage: map[fsm.TaskEpoch]*taskUsage{}, accounts: memos[string, account]{},
-	}
-	splits := &splitter{cfg: cfg, mu: mu, sessions: sessions, yielding: yielding, fair: r.fair, requests: map[fsm.TaskEpoch]*splitRequest{}}
+	r.meter = &workMeter{cfg: cfg, usage: map[fsm.TaskEpoch]*taskUsage{}}
+	splits := &splitter{cfg: cfg, mu: mu, sessions: sessions, yielding: yielding, requests: map[fsm.TaskEpoch]*splitRequest{}}
 	balance := &balancer{
-		cfg: cfg, sessions: sessions, yielding: yielding, fair: r.fair, splitter: splits,
+		cfg: cfg, sessions: sessions, yielding: yielding, meter: r.meter, splitter: splits,
 		jobs: r.progress.balance, tasks: memos[uint64, moveMemo]{},
 	}
 	r.assigner = &assigner{
-		cfg: cfg, mu: mu, began: began, sessions: sessions, yielding: yielding, policy: policy, preflight: r.preflight,
-		limits: r.limits, fair: r.fair, failures: failures, splitter: splits, throttled: map[string]bool{},
-		preemptor: &preemptor{cfg: cfg, sessions: sessions, yielding: yielding, fair: r.fair, preemptions: map[nodeJob]preemption{}},
+		cfg: cfg, mu: mu, sessions: sessions, yielding: yielding, policy: policy, preflight: r.preflight,
+		limits: r.limits, meter: r.meter, blame: r.blame, failures: failures, splitter: splits, throttled: map[string]bool{},
+		preemptor: &preemptor{cfg: cfg, sessions: sessions, yielding: yielding, balancer: balance, evictedAt: map[nodeJob]time.Duration{}},
 		balancer:  balance,
 	}
 	r.watches = r.newWatches()
 	r.server = &syncServer{
 		cfg: cfg, mu: mu, term: r.term, wake: r.wake, batch: r.batch, sessions: sessions, yielding: yielding, leases: r.leases,
 		activeJobs: r.activeJobs, limits: r.limits, places: r.places, preflight: r.preflight, progress: r.progress,
-		fair: r.fair, failures: failures, splitter: splits, balancer: balance, assigner: r.assigner, watches: r.watches,
+		meter: r.meter, blame: r.blame, failures: failures, splitter: splits, balancer: balance, assigner: r.assigner, watches: r.watches,
 	}
 	r.leases.restore()
 	return r
@@ -159,10 +161,10 @@ func (r *leadership) dispatch(ctx context.Context) {
 	}
 }
 
-// round revokes expired, stalled and excluded tasks, then starts, pauses and finishes passes, and
-// finally fills the free slots.
+// round revokes the tasks that their nodes cannot or must not continue, then starts, pauses and
+// finishes passes, and finally fills the free slots.
 func (r *leadership) round(ctx context.Context) {
-	if err := r.leases.release(ctx, slices.Concat(r.leases.expire(), r.leases.stalledTasks(), r.leases.excludedTasks())); err != nil {
+	if err := r.leases.release(ctx, slices.Concat(r.leases.expire(), r.leases.stalledTasks(), r.leases.excludedTasks(), r.blame.review())); err != nil {
 		return // either the leadership is ending, or the next round will retry
 	}
 	r.passes.round(ctx)
@@ -191,7 +193,7 @@ func (r *leadership) forgetJobs(state *fsm.State, active map[protocol.JobKey]boo
 	r.progress.forget(gone, stopped)
 	r.limits.ForgetJobs(gone)
 	deleteKeys(r.chooser.disputes, func(key protocol.JobKey) bool { return !active[key] })
-	deleteKeys(r.fair.accounts, stopped)
+	deleteKeys(r.blame.jobs, gone)
 	deleteKeys(r.assigner.balancer.jobs, stopped)
 	deleteKeys(r.assigner.throttled, gone)
 	deleteKeys(r.places.memos, gone)

@@ -146,18 +146,6 @@ func (m *mill) between(job string, from, to time.Time) (sum int64) {
 	return sum
 }
 
-// shares are a job's parts of what all moved, window by window.
-func (m *mill) shares(job string, from, to time.Time, window time.Duration) (out []float64) {
-	for at := from; !at.Add(window).After(to); at = at.Add(window) {
-		own, all := m.between(job, at, at.Add(window)), int64(0)
-		for name := range m.jobs {
-			all += m.between(name, at, at.Add(window))
-		}
-		out = append(out, float64(own)/float64(max(all, 1)))
-	}
-	return out
-}
-
 func smallLimit(c *LeaderConfig) { c.OutstandingLimit = 60 }
 
 // cluster starts nodes with so many slots each, and returns what ends them.
@@ -223,51 +211,6 @@ func TestFasterNodesGetMore(t *testing.T) {
 					}
 				}
 			})
-		})
-	}
-}
-
-// TestNewcomersGetRoom: a job that comes when another holds all slots with tasks of an hour works within seconds, and one of
-// a higher priority has all slots soon; nothing that was done is done again.
-func TestNewcomersGetRoom(t *testing.T) {
-	for name, test := range map[string]struct{ priority, slots int }{"of the same priority": {0, 1}, "of a higher one": {1, 4}} {
-		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T, r *rig) {
-				m := newMill(map[string]load{"first": {40, 3600, 10 * mib}, "second": {40, 3600, 10 * mib}})
-				end := r.cluster(m, 10*mib, 4, 4)
-				r.submit("first", 0)
-				after(10 * time.Minute)
-				r.submit("second", test.priority)
-				after(time.Minute)
-				held := map[string]map[string]int{}
-				r.log.machine.Read(func(s *fsm.State) {
-					for task := range s.Leased() {
-						if task.Kind == fsm.RangeTask {
-							if held[task.Node] == nil {
-								held[task.Node] = map[string]int{}
-							}
-							held[task.Node][task.Job]++
-						}
-					}
-				})
-				for _, node := range []string{"n0", "n1"} {
-					if got := held[node]["second"]; got != test.slots || held[node]["first"] != 4-test.slots {
-						t.Errorf("%s holds %v, want %d of the second", node, held[node], test.slots)
-					}
-				}
-				begin := time.Now()
-				after(10 * time.Minute)
-				if test.slots < 4 && m.between("first", begin, time.Now()) == 0 {
-					t.Error("the first job stands still")
-				}
-				// What was given back was advanced, and the lower bound is where it stopped: no object was moved twice.
-				for _, job := range []string{"first", "second"} {
-					if st, _ := r.leader.Status(job); st.Counts.BytesMoved > m.between(job, time.Time{}, time.Now().Add(1)) {
-						t.Errorf("%s counts %d, moved %d", job, st.Counts.BytesMoved, m.between(job, time.Time{}, time.Now()))
-					}
-				}
-				end()
-			}, smallLimit)
 		})
 	}
 }

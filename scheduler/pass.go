@@ -34,6 +34,7 @@ type passController struct {
 	yielding   yieldRequests
 	policy     *passPolicy
 	activeJobs *activeJobs
+	blame      *blamer
 	preflight  *preflightTracker
 	chooser    *placeChooser
 	progress   *progressTracker
@@ -188,6 +189,9 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 	if job.State == fsm.Running && job.Unfinished > 0 && ctl.policy.isStopping(job) {
 		return ctl.stopCommand(state, job)
 	}
+	if cmd := ctl.blame.bucketCommand(state, job); cmd != nil {
+		return cmd
+	}
 	stamp := ctl.cfg.Clock.Now().UnixNano()
 	if awaitsBucket(job) {
 		failed := ctl.preflight.bucketFailure(job, key)
@@ -203,7 +207,7 @@ func (ctl *passController) commandFor(ctx context.Context, state *fsm.State, job
 		if ctl.evidence.blocks(job) {
 			return nil
 		}
-		return ctl.policy.finishCommand(state, job, stamp)
+		return ctl.policy.finishCommand(state, job, stamp, ctl.blame.mayWorkElsewhere(state, job))
 	}
 	if job.State == fsm.Running && (job.IsParent() || ctl.preflight.anyReady(job)) {
 		delete(ctl.stuckSince, job.ID)
@@ -300,8 +304,8 @@ func (ctl *passController) inGracePeriod(job *fsm.Job, failed *protocol.Prefligh
 		delete(ctl.stuckSince, job.ID)
 		return false
 	}
-	if ctl.policy.waitsOutOutage(job, failed) {
-		return true // outages are temporary
+	if ctl.policy.passDue(job) && isTransient(failed.Class) {
+		return true // Releases up to 0.7.0 report an outage between passes in this way.
 	}
 	if ctl.cfg.Node == "" || job.IsFollower() { // A follower resumes automatically, and its pause shows the reason.
 		return false

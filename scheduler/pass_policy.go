@@ -78,13 +78,13 @@ func nextPassAt(job *fsm.Job, end int64) int64 {
 }
 
 // finishCommand returns the command that finishes the job's pass and plans any retry and the next
-// pass.
-func (pp *passPolicy) finishCommand(state *fsm.State, job *fsm.Job, now int64) fsm.Command {
+// pass. untriedNode is true if the job has a node on which nothing has failed.
+func (pp *passPolicy) finishCommand(state *fsm.State, job *fsm.Job, now int64, untriedNode bool) fsm.Command {
 	c := fsm.FinishPass{Job: job.ID, Nonce: job.Nonce, Pass: job.Pass, At: now}
 	if job.Parent != "" {
 		return c // the parent plans retries and passes
 	}
-	c.RetryAt = pp.retryAt(state, withChildFailures(state, job), now)
+	c.RetryAt = pp.retryAt(state, withChildFailures(state, job), now, untriedNode)
 	c.Settled = job.Limits.Schedule.UntilSettled && !job.Settled && schedule.Settles(job, time.Unix(0, now))
 	if !c.Settled {
 		c.NextAt = nextPassAt(job, now)
@@ -117,16 +117,6 @@ func (pp *passPolicy) passDue(job *fsm.Job) bool {
 // runsOrIsDue reports whether the job is running, or has a scheduled pass that is due.
 func (pp *passPolicy) runsOrIsDue(job *fsm.Job) bool {
 	return job.State == fsm.Running || pp.passDue(job)
-}
-
-// maxOutageWait is how long a scheduled pass waits for an unreachable source or destination before
-// it is skipped.
-const maxOutageWait = time.Hour
-
-// waitsOutOutage reports whether a scheduled pass that is due should keep waiting after the failed
-// preflight, because the failure is transient.
-func (pp *passPolicy) waitsOutOutage(job *fsm.Job, failed *protocol.Preflight) bool {
-	return pp.passDue(job) && isTransient(failed.Class) && pp.cfg.Clock.Now().Sub(schedule.WindowOf(job).Opens(time.Unix(0, job.NextAt))) < maxOutageWait
 }
 
 // planCommand returns a command that sets the start time of a job's next pass, if it is unset or
@@ -169,8 +159,8 @@ func (pp *passPolicy) retryDelay(n int) time.Duration {
 }
 
 // retryAt returns when to automatically retry a job whose pass ends now. It returns 0 if the job
-// has used up its retries, or if none of its failures is transient.
-func (pp *passPolicy) retryAt(state *fsm.State, job *fsm.Job, now int64) int64 {
+// has used up its retries, or if a retry would fix none of its failures.
+func (pp *passPolicy) retryAt(state *fsm.State, job *fsm.Job, now int64, untriedNode bool) int64 {
 	if at := pp.archivedCheckAt(state, job, now); at != 0 {
 		return at
 	}
@@ -178,31 +168,21 @@ func (pp *passPolicy) retryAt(state *fsm.State, job *fsm.Job, now int64) int64 {
 	if job.Limits.Retries != nil {
 		maxRetries = *job.Limits.Retries
 	}
-	if job.Retries >= maxRetries || !hasTransientFailures(job) {
-		return 0
+	// Denied requests may succeed with replaced credentials, or from another node's address.
+	renewed := job.Renewed > max(job.Started, job.Retried)
+	switch {
+	case job.Retries >= maxRetries:
+	case (renewed || untriedNode) && hasFailure(job, func(class string) bool { return store.Class(class) == store.Auth }):
+		return now + int64(min(pp.retryDelay(job.Retries), deniedRetryDelay))
+	case hasFailure(job, isTransient):
+		return now + int64(pp.retryDelay(job.Retries))
 	}
-	delay := pp.retryDelay(job.Retries)
-	if failedBeforeRenewal(job) {
-		delay = min(delay, renewalRetryDelay)
-	}
-	return now + int64(delay)
+	return 0
 }
 
-// renewalRetryDelay is the delay before retrying objects that failed with credentials that have
-// since been replaced. It gives the workers time to switch to the new ones.
-const renewalRetryDelay = 5 * time.Second
-
-// hasTransientFailures reports whether a retry could fix any of the job's failures, because they
-// are transient or because the credentials have been replaced.
-func hasTransientFailures(job *fsm.Job) bool {
-	return hasFailure(job, isTransient) || failedBeforeRenewal(job)
-}
-
-// failedBeforeRenewal reports whether the job has permission errors, and its credentials were
-// replaced after the pass or its last retry started.
-func failedBeforeRenewal(job *fsm.Job) bool {
-	return job.Renewed > max(job.Started, job.Retried) && hasFailure(job, func(class string) bool { return store.Class(class) == store.Auth })
-}
+// deniedRetryDelay is the delay before retrying objects to which access was denied. It gives the workers
+// time to switch to new credentials.
+const deniedRetryDelay = 5 * time.Second
 
 // hasFailure reports whether an object or a range of the job failed with a class that matches.
 func hasFailure(job *fsm.Job, matches func(class string) bool) bool {

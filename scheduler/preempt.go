@@ -1,154 +1,110 @@
 package scheduler
 
 import (
-	"cmp"
-	"maps"
-	"math"
-	"slices"
 	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
 )
 
-// preemptAfter is how long a job waits for a slot on a node before another task is preempted for
-// it.
-const preemptAfter = 5 * time.Second
+const (
+	// preemptAfter is how long a job may run beside more urgent jobs that fill the node's slots. That is
+	// enough to measure it, and for a small job to end.
+	preemptAfter = 5 * time.Second
+	// evictionTime is how long a preempted job then gets no extra slot on that node.
+	evictionTime = 5 * time.Minute
+	// If the more urgent jobs do less than 1/minUrgentShare of a node's work, something other than the node
+	// limits them, and they would gain nothing from a preemption.
+	minUrgentShare = 4
+)
 
-// preemptor asks full nodes to give up tasks, in favor of jobs that would otherwise keep waiting
-// for a slot.
+// preemptor gives a node's network and processors to the most urgent jobs, by asking the tasks of other
+// jobs to yield. No job waits for that: see nodeView.room.
 type preemptor struct {
 	cfg      *LeaderConfig
 	sessions sessionTable
 	yielding yieldRequests
-	fair     *fairShare
+	balancer *balancer
 
-	waitingSince map[nodeJob]time.Duration // when each job started waiting for a slot on a full node
-	preemptions  map[nodeJob]preemption    // the latest preemption for each such job
+	crowdedSince map[nodeJob]time.Duration // since when more urgent jobs have filled the node
+	evictedAt    map[nodeJob]time.Duration // by node and family
 }
 
 // nodeJob identifies a job on a node.
 type nodeJob struct{ node, job string }
 
-// preemption records the last time that a node was asked to give up a task in favor of a job.
-type preemption struct {
-	at     time.Duration
-	others int // tasks that the node held then, excluding the job's own copy tasks
-}
-
-// preemptionTTL is how long a preemption is remembered. If the preempted task stops within this
-// time, the next one can be preempted without waiting again.
-const preemptionTTL = time.Minute
-
-// preempt asks a full node to give up a task in favor of a job that has pending work. The task must
-// belong to a job of lower priority or, if the waiting job has no task on the node, to a job of the
-// same priority that has several. Tasks can run for a long time, so without preemption a new job
-// would have to wait for one to finish.
-//
-// The preempted task finishes its in-flight objects, and is resumed later. If that does not free a
-// slot, for example on a node that holds more tasks than it has slots, the next task is preempted
-// immediately. The caller must hold mu.
-func (pe *preemptor) preempt(b *planInput) {
+// markEvicted fills in nodeView.evicted. An eviction ends early if the urgent jobs no longer fill the
+// node. The caller must hold mu.
+func (pe *preemptor) markEvicted(b *planInput) {
 	now := pe.cfg.Clock.Monotonic()
-	waits := map[nodeJob]time.Duration{}
-	spare := pe.preemptible(b)
-	maps.DeleteFunc(pe.preemptions, func(_ nodeJob, o preemption) bool { return now-o.at > preemptionTTL })
-	for i := range b.nodes {
+	deleteKeys(pe.evictedAt, func(at nodeJob) bool { return now-pe.evictedAt[at] >= evictionTime })
+	for i := 0; i < len(b.nodes) && len(pe.evictedAt) > 0; i++ {
 		n := &b.nodes[i]
-		if !n.takesWork || !n.full || len(spare[n.id]) == 0 || pe.isYielding(n.id) {
-			continue
-		}
+		n.evicted = map[string]bool{}
 		for k := range b.jobs {
 			j := &b.jobs[k]
-			te, found := chooseVictim(spare[n.id], n, j)
-			if !found {
+			if _, evicted := pe.evictedAt[nodeJob{n.id, j.family.id}]; evicted {
+				n.evicted[j.family.id] = n.isFilledAbove(j.priority)
+			}
+		}
+	}
+}
+
+// isFilledAbove reports whether the working tasks of jobs above a priority take all of the node's slots.
+func (n *nodeView) isFilledAbove(priority int) bool {
+	var urgent taskCount
+	for _, h := range n.holdings {
+		if h.state == stateWorking && h.job.priority > priority {
+			urgent = urgent.plus(h.taskCount)
+		}
+	}
+	return n.slots > 0 && n.left(urgent, false) == 0
+}
+
+// preempt asks the tasks of a job to yield if more urgent jobs fill their node and really use it. The
+// tasks finish their objects in flight, and are resumed later. The caller must hold mu.
+func (pe *preemptor) preempt(state *fsm.State, b *planInput) {
+	now, crowded := pe.cfg.Clock.Monotonic(), map[nodeJob]time.Duration{}
+	for i := range b.nodes {
+		n := &b.nodes[i]
+		for _, h := range n.holdings {
+			if h.state == stateBlocked || !n.isFilledAbove(h.job.priority) {
 				continue
 			}
-			p := nodeJob{n.id, j.id}
-			since, waited := pe.waitingSince[p]
-			if !waited {
+			at := nodeJob{n.id, h.job.id}
+			since, known := pe.crowdedSince[at]
+			if !known {
 				since = now
 			}
-			waits[p] = since
-			if others := n.held - n.copies[j.id]; now-since >= preemptAfter || others < pe.preemptions[p].others {
-				pe.yielding[te], pe.preemptions[p] = n.id, preemption{now, others}
-				delete(waits, p)
-				pe.sessions.Wake(n.id)
-				break
+			crowded[at] = since
+			if now-since >= preemptAfter && pe.isUsedAbove(n, h.job.priority) {
+				pe.evict(state, n, h.job)
 			}
 		}
 	}
-	pe.waitingSince = waits
+	pe.crowdedSince = crowded
 }
 
-// isYielding reports whether a copy task on the node has already been asked to yield and can be
-// expected to do so.
-func (pe *preemptor) isYielding(node string) bool {
-	for te, at := range pe.yielding {
-		if s := pe.fair.usage[te]; at == node && s != nil && copiesKeys(s.kind) && !pe.sessions[node].hangs(s.job) {
-			return true
+// isUsedAbove reports whether the jobs above a priority do enough of a node's work to be limited by it.
+func (pe *preemptor) isUsedAbove(n *nodeView, priority int) bool {
+	var urgent, all int64
+	for _, h := range n.holdings {
+		rate := pe.balancer.jobs.getOrCreate(h.job.id).speeds[n.id].Rate
+		all += rate
+		if h.job.priority > priority {
+			urgent += rate
 		}
 	}
-	return false
+	return minUrgentShare*urgent >= all
 }
 
-// copiesKeys reports whether tasks of this kind can stop between two keys.
-func copiesKeys(kind fsm.TaskKind) bool { return kind == fsm.RangeTask || kind == fsm.ListTask }
-
-// heldCopy is a leased copy task.
-type heldCopy struct {
-	fsm.TaskEpoch
-	job   *jobView
-	since time.Duration
-}
-
-// preemptible returns, by node, the copy tasks that could be preempted: those whose job has several
-// tasks on the node, or does not have the highest priority.
-func (pe *preemptor) preemptible(b *planInput) map[string][]heldCopy {
-	jobs, copies, top := map[string]*jobView{}, map[string]map[string]int{}, math.MinInt
-	for i := range b.jobs {
-		jobs[b.jobs[i].id], top = &b.jobs[i], max(top, b.jobs[i].priority)
-	}
-	for i := range b.nodes {
-		copies[b.nodes[i].id] = b.nodes[i].copies
-	}
-	held := map[string][]heldCopy{}
-	for te, s := range pe.fair.usage {
-		if j := jobs[s.job]; j != nil && copiesKeys(s.kind) && (j.priority < top || copies[s.node][s.job] > 1) && !pe.sessions[s.node].hangs(s.job) {
-			held[s.node] = append(held[s.node], heldCopy{te, j, s.grantedAt})
+func (pe *preemptor) evict(state *fsm.State, n *nodeView, j *jobView) {
+	pe.evictedAt[nodeJob{n.id, j.family.id}] = pe.cfg.Clock.Monotonic()
+	for t := range state.LeasedBy(n.id) {
+		resumable := t.Kind == fsm.ScanTask || t.Kind == fsm.RangeTask || t.Kind == fsm.ListTask
+		if te := protocol.TaskEpochOf(t); t.Job == j.id && resumable && pe.yielding[te] == "" {
+			pe.yielding[te] = n.id
+			pe.sessions.Wake(n.id)
 		}
 	}
-	return held
-}
-
-// chooseVictim picks the task on a node to preempt in favor of job j. It prefers the lowest
-// priority, then the job with the most tasks on the node, then the most recently started task.
-func chooseVictim(held []heldCopy, n *nodeView, j *jobView) (_ fsm.TaskEpoch, found bool) {
-	mayHave := func(task uint64) bool { return !j.avoid[task][n.id] }
-	if !n.ready[j.id] || !slices.ContainsFunc(j.copies, mayHave) && !j.wantsScan() {
-		return fsm.TaskEpoch{}, false
-	}
-	var best heldCopy
-	for _, c := range held {
-		if j.preempts(c.job, n) && (!found || cmp.Or(cmp.Compare(c.job.priority, best.job.priority),
-			cmp.Compare(n.copies[best.job.id], n.copies[c.job.id]), cmp.Compare(best.since, c.since), cmp.Compare(best.Task, c.Task)) < 0) {
-			best, found = c, true
-		}
-	}
-	return best.TaskEpoch, found
-}
-
-// wantsScan reports whether the job has no running task, and a scan that could start.
-func (j *jobView) wantsScan() bool { return j.leased == 0 && len(j.scans) > 0 && !j.throttled }
-
-// preempts reports whether a task of job o on the node should make room for job j, which would then
-// get the slot.
-func (j *jobView) preempts(o *jobView, n *nodeView) bool {
-	if n.outages[o.id] != n.outages[j.id] {
-		// regardless of priority, because tasks that wait for an outage do no work
-		return n.outages[o.id] && n.copies[o.id] > 1
-	}
-	if o.priority != j.priority {
-		return o.priority < j.priority && n.copies[o.id] > 0
-	}
-	return n.copies[j.id] == 0 && n.copies[o.id] > 1 && j.load < o.load+o.bias
 }

@@ -64,43 +64,6 @@ func TestTasksThatWaitAreLeft(t *testing.T) {
 	}, func(c *LeaderConfig) { c.TaskStall = defaultTaskStall })
 }
 
-// TestJobsThatWaitMakeRoom: a job whose endpoint does not answer keeps one slot of a full node, whatever its priority is, and
-// others get the rest.
-func TestJobsThatWaitMakeRoom(t *testing.T) {
-	bubble(t, func(t *testing.T, r *rig) {
-		p := r.puppet("n", 4)
-		r.submit("a", 5)
-		scan := p.work()[0].Task
-		if err := p.do(cutsOf(&scan, 0, 20, true)); err != nil {
-			t.Fatal(err)
-		}
-		for len(p.running) < 4 {
-			p.poll()
-		}
-		r.submit("b", 0)
-		began := time.Now()
-		for time.Since(began) < time.Minute && held(r, "b") < 3 {
-			for _, id := range p.pollSilent(silentFor(began, "a")).Yield {
-				if task := r.task(id); task != nil {
-					if err := p.do(fsm.ReleaseTasks{Tasks: []fsm.TaskEpoch{protocol.TaskEpochOf(task)}}); err != nil {
-						t.Fatal(err)
-					}
-				}
-			}
-			for _, h := range slices.Clone(p.running) { // b's scan ends at once
-				if task := r.task(h.Task); task != nil && task.Job == "b" && task.Kind == fsm.ScanTask {
-					if err := p.do(cutsOf(task, 0, 20, true)); err != nil {
-						t.Fatal(err)
-					}
-				}
-			}
-		}
-		if a, b := held(r, "a"), held(r, "b"); a != 1 || b != 3 {
-			t.Errorf("after %v the job that waits holds %d tasks, the other one %d", time.Since(began), a, b)
-		}
-	})
-}
-
 func held(r *rig, job string) (n int) {
 	for _, id := range r.leased("n") {
 		if r.task(id).Job == job {
@@ -135,8 +98,8 @@ func TestJobsUnderWayWaitForTheirSides(t *testing.T) {
 			}
 			p.report(protocol.Preflight{Job: protocol.KeyOf(job, job.Pass), OK: true})
 			p.work()
-			if err := protocol.MarkOutage(job, protocol.KeyOf(job, job.Pass+1), refused); store.ClassOf(err) != store.Misconfigured {
-				t.Errorf("a pass that has not begun: %v", err)
+			if err := protocol.MarkOutage(&fsm.Job{}, protocol.JobKey{}, refused); store.ClassOf(err) != store.Misconfigured {
+				t.Errorf("MarkOutage() = %v for a job that has not begun, want a configuration error", err)
 			}
 		}, func(c *LeaderConfig) { c.Node = leader })
 	}

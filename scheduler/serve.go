@@ -42,7 +42,8 @@ type syncServer struct {
 	places     *placeRegistry
 	preflight  *preflightTracker
 	progress   *progressTracker
-	fair       *fairShare
+	meter      *workMeter
+	blame      *blamer
 	failures   *failurePolicy
 	splitter   *splitter
 	balancer   *balancer
@@ -109,6 +110,7 @@ func (sv *syncServer) admit(req *protocol.SyncRequest) (s *session, lost []fsm.T
 		sv.places.learnVolumes(&p)
 		s.preflights[p.Job] = s.stampPreflight(p, now, sv.cfg.Clock.Now())
 		delete(s.preflightAsked, p.Job)
+		delete(s.doubted, p.Job)
 		s.ready, s.swept = nil, false
 	}
 	if req.Seq > s.seq {
@@ -179,10 +181,8 @@ func (sv *syncServer) commit(ctx context.Context, s *session, req *protocol.Sync
 			results[i] = protocol.ErrorResult(err)
 			continue
 		}
-		cmds, at = append(cmds, sv.failures.stamp(cmd)), append(at, i)
+		cmds, at = append(cmds, sv.blame.narrow(s, sv.failures.stamp(cmd))), append(at, i)
 	}
-	usages := sv.fair.beginCommit(cmds)
-	defer sv.fair.endCommit(usages)
 	assignees := sv.leases.assignees(failedLeases(cmds))
 	sv.recordAdvances(s, cmds)
 	scanAdvanced := false
@@ -192,7 +192,6 @@ func (sv *syncServer) commit(ctx context.Context, s *session, req *protocol.Sync
 		}
 		results[at[i]] = protocol.ResultOf(o.result.Index, o.result.Err)
 		if o.result.Err == nil {
-			sv.fair.chargeAdvance(usages[i], cmds[i])
 			scanAdvanced = sv.afterCommit(s, cmds[i]) || scanAdvanced
 			sv.failures.logFailure(assignees, cmds[i])
 		}
@@ -235,6 +234,9 @@ func (sv *syncServer) decodeCommand(node string, data []byte) (fsm.Command, erro
 func (sv *syncServer) afterCommit(s *session, cmd fsm.Command) (scanAdvanced bool) {
 	switch c := cmd.(type) {
 	case fsm.AdvanceTask:
+		sv.mu.Lock()
+		sv.meter.advance(&c)
+		sv.mu.Unlock()
 		if c.Done {
 			sv.forgetTask(s, fsm.TaskEpoch{Task: c.Task, Epoch: c.Epoch})
 			return false

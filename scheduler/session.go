@@ -57,6 +57,7 @@ type session struct {
 	advances       map[fsm.TaskEpoch]advances
 	preflightAsked map[protocol.JobKey]time.Duration // when each outstanding preflight was requested
 	preflights     map[protocol.JobKey]timedPreflight
+	doubted        map[protocol.JobKey]bool // passes whose stores the node should probe for the blamer
 
 	// Caches that save a round from examining every preflight of every node.
 	ready   map[string]bool // see readyJobs; reset to nil by a new preflight
@@ -69,6 +70,8 @@ type timedPreflight struct {
 	protocol.Preflight
 	at          time.Duration
 	outageSince time.Time // wall-clock time at which the outage, if any, was first reported
+	// hold is how long a failure that the blamer has recorded stands. It is 0 for a node's own report.
+	hold time.Duration
 }
 
 func newSession(node, instance string, deadline time.Duration) *session {
@@ -77,6 +80,7 @@ func newSession(node, instance string, deadline time.Duration) *session {
 		delivered: map[fsm.TaskEpoch]uint64{}, dropSent: map[fsm.TaskEpoch]bool{}, yieldSent: map[fsm.TaskEpoch]bool{},
 		activity: map[fsm.TaskEpoch]*taskActivity{}, advances: map[fsm.TaskEpoch]advances{},
 		preflightAsked: map[protocol.JobKey]time.Duration{}, preflights: map[protocol.JobKey]timedPreflight{}, renewSent: map[protocol.JobKey]uint64{},
+		doubted: map[protocol.JobKey]bool{},
 	}
 }
 
@@ -105,10 +109,23 @@ func (s *session) hasOutage(job string) bool {
 	})
 }
 
-// hangs reports whether a job is stalled on this node without an outage. Its requests remain in
-// flight, so its tasks cannot yield.
-func (s *session) hangs(job string) bool {
-	return s != nil && slices.Contains(s.stalled, job) && !s.hasOutage(job)
+// isStalled reports whether a job makes no progress on this node, although it waits for no rate limit.
+func (s *session) isStalled(job string) bool { return slices.Contains(s.stalled, job) }
+
+// stuckJobs returns the jobs of which more tasks would only wait too: those with an outage, and those with
+// a task that is stuck in the kernel. Each such task keeps threads and buffers until its call returns.
+func (s *session) stuckJobs(now time.Duration) (jobs []string) {
+	for _, o := range s.outages {
+		for _, side := range o.Sides {
+			jobs = append(jobs, side.Job)
+		}
+	}
+	for te, m := range s.activity {
+		if s.isFenced(te, now) && m.last.Job != "" {
+			jobs = append(jobs, m.last.Job)
+		}
+	}
+	return jobs
 }
 
 func ruleOf(job *fsm.Job) placement.Rule { return placement.Rule(job.Limits.Placement) }
@@ -271,7 +288,7 @@ func (tab sessionTable) movedBytes(state *fsm.State, job string) (sum int64) {
 func (tab sessionTable) unsettledWork(t *fsm.Task) (w Work) {
 	if s := tab[t.Node]; s != nil {
 		if h, ok := s.running[t.ID]; ok && h.Epoch == t.Epoch && bytes.Equal(t.From, h.From) && t.Line == h.Line {
-			w, _ = workDone(&h.Progress)
+			w = workDone(&h.Progress)
 		}
 	}
 	return w

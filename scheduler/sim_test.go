@@ -312,9 +312,11 @@ type node struct {
 	scale   protocol.TimeScale
 }
 
+func (r *rig) wire() *wire { return &wire{to: func() protocol.Syncer { return r.leader }} }
+
 // node starts a worker.
 func (r *rig) node(name string, slots int, run worker.Runner) *node {
-	n := &node{wire: &wire{to: func() protocol.Syncer { return r.leader }}, spool: r.spool, result: make(chan error, 1)}
+	n := &node{wire: r.wire(), spool: r.spool, result: make(chan error, 1)}
 	n.buckets, n.setUp, n.watch = r.buckets, r.setUp, r.watch
 	n.scale = r.leader.cfg.TimeScale
 	n.launch(name, slots, run)

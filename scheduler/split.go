@@ -28,7 +28,6 @@ type splitter struct {
 	mu       *sync.Mutex
 	sessions sessionTable
 	yielding yieldRequests
-	fair     *fairShare
 
 	requests map[fsm.TaskEpoch]*splitRequest
 }
@@ -49,13 +48,14 @@ type splitRequest struct {
 // splitCandidate is a task that could be split.
 type splitCandidate struct {
 	lease    fsm.TaskEpoch
-	job      string
+	job      *jobView
 	node     string
 	scan     bool
 	failures int
 	left     int64 // remaining listing requests; 0 if unknown
 	since    time.Duration
 	paced    bool  // whether the task uploads parts under a bandwidth limit
+	room     int   // free slots for tasks of its job and kind
 	idle     int   // free slots that could run its pieces
 	parts    int   // number of pieces to request
 	work     int64 // their total work; 0 for equal pieces
@@ -67,11 +67,11 @@ type splitCandidate struct {
 // slot would make every task split. The caller must hold mu.
 func (sp *splitter) requestSplits(b *planInput) {
 	now := sp.cfg.Clock.Monotonic()
-	if b.freeSlots(len(b.scans) > 0) == 0 {
-		return
+	candidates, free := sp.candidates(b, now), 0
+	for _, c := range candidates {
+		free = max(free, c.room)
 	}
-	candidates := sp.candidates(b, now)
-	free := b.freeSlots(slices.ContainsFunc(candidates, func(c splitCandidate) bool { return c.scan })) - sp.openParts(now)
+	free -= sp.openParts(now)
 	var asked []splitCandidate
 	for _, c := range candidates {
 		if free <= 0 {
@@ -115,15 +115,6 @@ func largestCandidate(asked []splitCandidate) (largest *splitCandidate) {
 	return largest
 }
 
-// freeSlots returns the number of slots that the plan left free for scans or, if scans is false,
-// for other tasks.
-func (b *planInput) freeSlots(scans bool) (free int) {
-	for i := range b.nodes {
-		free += b.nodes[i].freeSlots(scans)
-	}
-	return free
-}
-
 // openParts returns the number of requested pieces that may still be produced.
 func (sp *splitter) openParts(now time.Duration) (open int) {
 	for _, a := range sp.requests {
@@ -162,7 +153,6 @@ func (sp *splitter) recordSplit(te fsm.TaskEpoch) {
 			a.work, a.until = 0, sp.cfg.Clock.Monotonic()+resplitDelay
 		}
 	}
-	sp.fair.reestimate(te)
 }
 
 // applyUpdates records the task updates that a worker sends between polls. The caller must hold mu.
@@ -201,10 +191,11 @@ func (a *splitRequest) decline(now time.Duration, left int64) {
 // candidates returns the tasks that may be asked to split now. They are sorted by fewest
 // unsuccessful requests, then by most work left, then by longest running time.
 func (sp *splitter) candidates(b *planInput, now time.Duration) (out []splitCandidate) {
-	resting := map[string]bool{} // for each running job, whether its scans are paused
-	for i := range b.jobs {
-		resting[b.jobs[i].id] = b.jobs[i].throttled
+	type queue struct {
+		job  *jobView
+		scan bool
 	}
+	rooms := map[queue]int{}
 	sp.cfg.Machine.Read(func(state *fsm.State) {
 		for _, s := range sp.sessions {
 			for _, h := range s.running {
@@ -213,9 +204,16 @@ func (sp *splitter) candidates(b *planInput, now time.Duration) (out []splitCand
 					continue
 				}
 				c := splitCandidate{
-					lease: protocol.TaskEpochOf(t), job: t.Job, node: s.node, scan: t.Kind == fsm.ScanTask,
+					lease: protocol.TaskEpochOf(t), job: b.job(t.Job), node: s.node, scan: t.Kind == fsm.ScanTask,
 					since: s.firstSeen(protocol.TaskEpochOf(t), now),
 				}
+				if c.job == nil || c.scan && c.job.throttled {
+					continue
+				}
+				if _, known := rooms[queue{c.job, c.scan}]; !known {
+					rooms[queue{c.job, c.scan}] = b.freeSlots(c.job, c.scan)
+				}
+				c.room = rooms[queue{c.job, c.scan}]
 				if c.scan {
 					// a copy task's remaining listing is no measure of its remaining work
 					c.left = h.Left
@@ -224,7 +222,7 @@ func (sp *splitter) candidates(b *planInput, now time.Duration) (out []splitCand
 					bandwidth, _ := limitshare.Lowest(state, state.Job(t.Job), sp.cfg.Clock.Now())
 					c.paced = bandwidth.Rate > 0
 				}
-				if rests, running := resting[t.Job]; running && !(c.scan && rests) && sp.mayRequest(&c, now) {
+				if c.room > 0 && sp.mayRequest(&c, now) {
 					out = append(out, c)
 				}
 			}
@@ -270,11 +268,12 @@ func (sp *splitter) isDue(c *splitCandidate, now time.Duration) bool {
 // many parts shared the bandwidth, none would complete before the job's time window closes.
 func (b *planInput) freeSlotsFor(c splitCandidate) (free int) {
 	for i := 0; i < len(b.nodes) && free < protocol.MaxSplitParts; i++ {
-		switch n := &b.nodes[i]; {
-		case n.freeSlots(c.scan) == 0 || !n.ready[c.job] || !c.scan && (n.id == c.node || !b.spreadOf(c.job).admits(n.id)):
+		n := &b.nodes[i]
+		switch room := n.freeSlots(c.job, c.scan); {
+		case room == 0 || !c.scan && (n.id == c.node || !c.job.spread.admits(n.id)):
 		case !c.paced:
-			free += n.freeSlots(c.scan)
-		case n.copies[c.job] == 0:
+			free += room
+		case n.holding(c.job).copies == 0:
 			free++
 		}
 	}

@@ -160,10 +160,10 @@ func (l *Leader) Held(node string) map[uint64]HeldWork {
 
 // heldWork returns the progress of a leased task, which is its settled work plus its live progress.
 // The state records settled work only for range tasks, so for a list task that figure comes from
-// fairShare.
+// workMeter.
 func (r *leadership) heldWork(state *fsm.State, t *fsm.Task) HeldWork {
 	settled := Work{t.Objects, t.Bytes}
-	if s := r.fair.usage[protocol.TaskEpochOf(t)]; s != nil && t.Kind == fsm.ListTask {
+	if s := r.meter.usage[protocol.TaskEpochOf(t)]; s != nil && t.Kind == fsm.ListTask {
 		settled = s.settled
 	}
 	live, left := r.sessions.unsettledWork(t), estimateLeft(state, t)

@@ -132,7 +132,7 @@ func TestRefusedIsRetriedAfterRenewal(t *testing.T) {
 		"lost range":      {fsm.Job{Started: 5, Renewed: 6, LostRanges: []fsm.LostRange{{Class: "auth"}}}, true},
 		"something else":  {fsm.Job{Started: 5, Renewed: 6, Classes: map[string]int64{"permanent": 1}}, false},
 	} {
-		if got := r.retryAt(nil, &test.job, now) != 0; got != test.want {
+		if got := r.retryAt(nil, &test.job, now, false) != 0; got != test.want {
 			t.Errorf("%s: retry scheduled = %v, want %v", name, got, test.want)
 		}
 	}
@@ -141,9 +141,9 @@ func TestRefusedIsRetriedAfterRenewal(t *testing.T) {
 func TestRetryAfterRenewalIsPrompt(t *testing.T) {
 	const now = int64(time.Hour)
 	r := &passPolicy{cfg: &LeaderConfig{Retries: DefaultRetries, RetryAfter: time.Minute}}
-	for class, want := range map[string]time.Duration{"auth": renewalRetryDelay, "transient": 5 * time.Minute} {
+	for class, want := range map[string]time.Duration{"auth": deniedRetryDelay, "transient": 5 * time.Minute} {
 		job := &fsm.Job{Started: 5, Renewed: 6, Retries: 1, Classes: map[string]int64{class: 1}}
-		if got := time.Duration(r.retryAt(nil, job, now) - now); got != want {
+		if got := time.Duration(r.retryAt(nil, job, now, false) - now); got != want {
 			t.Errorf("failures of class %s are retried after %v, want %v", class, got, want)
 		}
 	}

@@ -55,6 +55,8 @@ type PreflightTask struct {
 	Key JobKey  `json:"key"`
 	// Bucket asks the node to set up the job's destination bucket instead.
 	Bucket bool `json:"bucket,omitempty"`
+	// Probe asks the node to send a request to both stores even if it has the job open.
+	Probe bool `json:"probe,omitempty"`
 }
 
 // ClassOutage is the error class of a preflight that could not reach a store that was reachable
@@ -89,26 +91,20 @@ func FailedPreflight(key JobKey, revision uint64, err error) Preflight {
 	return p
 }
 
-// MarkOutage marks err as an outage if a store is unreachable during a running pass, because the
-// store must have been reachable earlier. Before a pass has started, an unreachable store is
-// treated as a configuration error, and err is returned unchanged.
-//
-// A token service that responds with a temporary error is an outage before a pass as well, except
-// before a scheduled pass, which has its own limit on waiting.
-func MarkOutage(job *fsm.Job, key JobKey, err error) error {
-	if store.IsTokenOutage(err) && (job.State == fsm.Pending || job.Limits.Schedule.IsZero()) {
+// MarkOutage marks err as an outage if a store is unavailable that the job or its parent has reached
+// before. Until the first pass, an unreachable store is a configuration error, and err is returned
+// unchanged. A token service that responds with a temporary error is always an outage.
+func MarkOutage(job *fsm.Job, _ JobKey, err error) error {
+	if store.IsTokenOutage(err) || (job.Pass > 0 || job.Parent != "") && request.IsUnavailable(err) {
 		return &transientError{err}
 	}
-	if err == nil || job.State != fsm.Running || job.Pass != key.Pass || !request.IsUnavailable(err) {
-		return err
-	}
-	return &transientError{err}
+	return err
 }
 
 // transientError wraps an error from a store that was reachable earlier.
 type transientError struct{ error }
 
-// Error returns only a brief cause, because the running job already provides the context.
+// Error returns only a brief cause, because the job already provides the context.
 func (e *transientError) Error() string { return breaker.Reason(e.error) }
 
 // Unwrap returns the underlying error.

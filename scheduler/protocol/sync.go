@@ -111,6 +111,8 @@ type RunningTask struct {
 	// Lost is set if the task has lost its lease and starts no new requests, but has not exited
 	// yet.
 	Lost bool `json:"x,omitempty"`
+	// Job is the ID of the task's job. It is set only with Lost, because the state may no longer have the task.
+	Job string `json:"j,omitempty"`
 	// Backlog is nil unless the task measures its work. Releases up to 0.6.0 never do.
 	Backlog *limit.Backlog `json:"b,omitempty"`
 

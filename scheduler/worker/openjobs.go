@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"sync"
 	"time"
 
@@ -24,11 +25,12 @@ import (
 type openJobs struct {
 	open  Open
 	renew Renew // if nil, an edited job is reopened
+	log   *slog.Logger
 
-	mu       sync.Mutex
-	entries  map[protocol.JobKey]*openJob
-	version  uint64 // incremented whenever an entry or its revision changes
-	closeErr error  // accumulated errors from closing jobs
+	mu      sync.Mutex
+	entries map[protocol.JobKey]*openJob
+	version uint64                 // incremented whenever an entry or its revision changes
+	closing map[chan struct{}]bool // one channel for each job that is being closed, until it is closed too
 }
 
 // openJob is one pass of a job that is open or being opened.
@@ -82,8 +84,8 @@ func (e *openJob) trustsOrder(now fsm.Unordered) bool {
 	return now.Source && !e.unordered.Source || now.Destination && !e.unordered.Destination
 }
 
-func newOpenJobs(open Open, renew Renew) *openJobs {
-	return &openJobs{open: open, renew: renew, entries: map[protocol.JobKey]*openJob{}}
+func newOpenJobs(open Open, renew Renew, log *slog.Logger) *openJobs {
+	return &openJobs{open: open, renew: renew, log: log, entries: map[protocol.JobKey]*openJob{}, closing: map[chan struct{}]bool{}}
 }
 
 // acquire returns the open job, opening it first if necessary. If the job's spec has changed, the
@@ -201,13 +203,23 @@ func (o *openJobs) drop(key protocol.JobKey, e *openJob) {
 	o.closeUnused(e)
 }
 
-// closeUnused closes an entry if it is retired and has no users. The caller must hold mu.
+// closeUnused closes an entry if it is retired and has no users. It does so in the background, because
+// closing a directory on a hung mount may block. The caller must hold mu.
 func (o *openJobs) closeUnused(e *openJob) {
 	if !e.retired || e.users > 0 || e.job == nil {
 		return
 	}
-	o.closeErr = errors.Join(o.closeErr, closeJob(e.job))
-	e.job = nil
+	job, done := e.job, make(chan struct{})
+	e.job, o.closing[done] = nil, true
+	go func() {
+		defer close(done)
+		if err := store.CatchPanic(func() error { return closeJob(job) }); err != nil {
+			o.log.Warn("cannot close stores cleanly", "job", job.ID, "error", err)
+		}
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		delete(o.closing, done)
+	}()
 }
 
 func closeJob(job *transfer.Job) error {
@@ -238,15 +250,17 @@ func (o *openJobs) describe(req *protocol.SyncRequest, acknowledged uint64) {
 	}
 }
 
-// closeAll closes all jobs, which must no longer be in use. It returns all errors that have
-// occurred while closing jobs, including earlier ones.
-func (o *openJobs) closeAll() error {
+// closeAll closes all jobs, and waits for that. A job that is still in use is closed by its last user.
+func (o *openJobs) closeAll() {
 	o.mu.Lock()
-	defer o.mu.Unlock()
 	for key, e := range o.entries {
 		o.drop(key, e)
 	}
-	return o.closeErr
+	closing := maps.Clone(o.closing)
+	o.mu.Unlock()
+	for done := range closing {
+		<-done
+	}
 }
 
 // invalidate closes a job as soon as it is no longer in use, and makes the next user reopen it.

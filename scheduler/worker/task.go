@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -21,7 +22,8 @@ type leasedTask struct {
 	job    fsm.Job
 	ctx    context.Context // canceled when the task ends or loses its lease
 	cancel context.CancelCauseFunc
-	lost   atomic.Bool // set once the task is dropped by the leader or fenced; never cleared
+	lost   atomic.Bool  // set once the task is dropped by the leader or fenced; never cleared
+	lostAt atomic.Int64 // the monotonic time at which lost was set
 	yield  atomic.Bool
 	moved  atomic.Int64
 	splits atomic.Bool   // whether the engine has indicated that the task can be split
@@ -63,17 +65,27 @@ func (t *leasedTask) status() protocol.RunningTask {
 	backlog := t.account.Backlog()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return protocol.RunningTask{
+	status := protocol.RunningTask{
 		Task: t.lease.Task, Epoch: t.lease.Epoch, From: t.from, Line: t.line, Progress: t.progress,
 		Moved: t.moved.Load(), Underway: t.inFlight, Splits: t.splits.Load(), Left: t.left.Load(), Lost: t.lost.Load(),
 		Backlog: backlog,
 	}
+	if status.Lost {
+		status.Job = t.job.ID
+	}
+	return status
 }
 
 // lose cancels the task because its lease has ended or may have ended.
 func (t *leasedTask) lose() {
+	t.lostAt.CompareAndSwap(0, int64(t.w.cfg.Clock.Monotonic()))
 	t.lost.Store(true)
 	t.cancel(transfer.ErrFenced)
+}
+
+// isAbandoned reports whether the task has not exited within abandonAfter of losing its lease.
+func (t *leasedTask) isAbandoned() bool {
+	return t.lost.Load() && t.w.cfg.Clock.Monotonic()-time.Duration(t.lostAt.Load()) >= abandonAfter
 }
 
 // Check implements transfer.Lease. It costs only two atomic loads and a clock read.

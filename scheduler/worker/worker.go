@@ -32,8 +32,13 @@ const (
 	instanceBytes = 16
 
 	// stalledAfter is how long a job may make no progress on this node before polls report it as
-	// stalled. The leader then lends its slots to other jobs.
+	// stalled. Its tasks then take no slots from other jobs.
 	stalledAfter = 5 * time.Second
+	// abandonAfter is how long the worker waits for work that it has canceled. Work that takes longer is
+	// stuck in the kernel, for example on a hung mount.
+	abandonAfter = protocol.LeaseTTL - protocol.WorkerTTL
+	// maxPreflights is the number of concurrent preflights of one job. Each may be stuck, and keep a thread.
+	maxPreflights = 4
 )
 
 // Worker runs the tasks that the leader grants to this node.
@@ -57,10 +62,11 @@ type Worker struct {
 	drained  context.CancelFunc
 	ended    chan struct{} // closed when Run returns
 
-	mu      sync.Mutex
-	abort   context.CancelCauseFunc // cancels Run's context; nil before Run is called
-	tasks   map[fsm.TaskEpoch]*leasedTask
-	workers sync.WaitGroup
+	mu         sync.Mutex
+	abort      context.CancelCauseFunc // cancels Run's context; nil before Run is called
+	tasks      map[fsm.TaskEpoch]*leasedTask
+	preflights map[string]int // the number of running preflights, by job ID
+	workers    sync.WaitGroup
 }
 
 // New returns a Worker, which is inactive until Run is called.
@@ -77,8 +83,8 @@ func New(cfg Config) *Worker {
 	rand.Read(random[:]) // never fails
 	w := &Worker{
 		cfg: cfg, instance: hex.EncodeToString(random[:]), started: cfg.Clock.Now().UnixNano(), tasks: map[fsm.TaskEpoch]*leasedTask{},
-		jobs: newOpenJobs(cfg.Open, cfg.Renew), limits: &jobLimits{held: map[protocol.LimitID]*heldLimit{}}, ended: make(chan struct{}),
-		feeds: map[protocol.FeedID]*feed{}, windows: jobWindows{},
+		jobs: newOpenJobs(cfg.Open, cfg.Renew, cfg.Logger), limits: &jobLimits{held: map[protocol.LimitID]*heldLimit{}}, ended: make(chan struct{}),
+		feeds: map[protocol.FeedID]*feed{}, windows: jobWindows{}, preflights: map[string]int{},
 	}
 	w.stopCtx, w.stop = context.WithCancel(context.Background())
 	w.drainCtx, w.drained = context.WithCancel(context.Background())
@@ -87,7 +93,7 @@ func New(cfg Config) *Worker {
 
 // Run polls the leader and runs the tasks that it grants. It continues until ctx is canceled, which
 // cancels the tasks, or until Stop is called, which ends them gracefully. All of its goroutines
-// have exited when it returns.
+// have exited when it returns, except those that are stuck in the kernel. They stay fenced.
 //
 // It returns protocol.ErrSuperseded if another process is running with this node's ID, and
 // otherwise nil. Run may be called only once.
@@ -103,15 +109,40 @@ func (w *Worker) Run(parent context.Context) error {
 	w.deregister(ctx)
 	superseded := errors.Is(context.Cause(ctx), protocol.ErrSuperseded)
 	cancel(nil)
-	w.workers.Wait()
 	fence.Wait()
-	if err := w.jobs.closeAll(); err != nil {
-		w.cfg.Logger.Warn("cannot close stores cleanly", "error", err)
+	if !returnsInTime(w.workers.Wait) {
+		w.cfg.Logger.Warn("abandoning work that is stuck in a system call; check for a hung mount", "tasks", w.loseAll())
 	}
+	returnsInTime(w.jobs.closeAll)
 	if superseded {
 		return protocol.ErrSuperseded
 	}
 	return nil
+}
+
+// returnsInTime calls wait, and reports whether it returned within abandonAfter.
+func returnsInTime(wait func()) bool {
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		wait()
+	}()
+	select {
+	case <-done:
+		return true
+	case <-time.After(abandonAfter):
+		return false
+	}
+}
+
+// loseAll fences all tasks, and returns their number.
+func (w *Worker) loseAll() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, t := range w.tasks {
+		t.lose()
+	}
+	return len(w.tasks)
 }
 
 // Stop shuts the worker down gracefully: tasks finish their in-flight objects, commit their
@@ -147,13 +178,19 @@ func (w *Worker) deregister(ctx context.Context) {
 	}
 }
 
-// checkDrained cancels drainCtx if the worker is stopping and has no tasks left.
+// checkDrained cancels drainCtx if the worker is stopping and has no tasks left to wait for.
 func (w *Worker) checkDrained() {
+	if w.stopCtx.Err() == nil {
+		return
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.stopCtx.Err() != nil && len(w.tasks) == 0 {
-		w.drained()
+	for _, t := range w.tasks {
+		if !t.isAbandoned() {
+			return
+		}
 	}
+	w.drained()
 }
 
 // pollUntil polls the leader until ctx is canceled or the worker is drained.
@@ -328,14 +365,10 @@ func (w *Worker) markYields(ids []uint64) {
 // each task; this only unblocks tasks that are waiting for something.
 func (w *Worker) watchLease(ctx context.Context) {
 	for range tick.Every(ctx, fenceTick) {
-		if int64(w.cfg.Clock.Monotonic()) < w.deadline.Load() {
-			continue
+		if int64(w.cfg.Clock.Monotonic()) >= w.deadline.Load() {
+			w.loseAll()
 		}
-		w.mu.Lock()
-		for _, t := range w.tasks {
-			t.lose()
-		}
-		w.mu.Unlock()
+		w.checkDrained()
 	}
 }
 
@@ -372,7 +405,7 @@ func (w *Worker) handleResponse(ctx context.Context, resp *protocol.SyncResponse
 		w.updateJob(&resp.Renew[i])
 	}
 	for _, p := range resp.Preflight {
-		w.workers.Go(func() { w.preflight(ctx, p) })
+		w.startPreflight(ctx, p)
 	}
 	var unwanted []*protocol.Assignment
 	for i := range resp.Assignments {

@@ -148,7 +148,7 @@ func TestOlderDescriptionIsLetBe(t *testing.T) {
 	}
 	jobs := newOpenJobs(func(context.Context, *fsm.Job) (*transfer.Job, protocol.Preflight, error) {
 		return &transfer.Job{}, protocol.Preflight{}, nil
-	}, renew)
+	}, renew, slog.New(slog.DiscardHandler))
 	at := func(revision uint64, spec string) *fsm.Job {
 		return &fsm.Job{ID: "a", Revision: revision, Spec: []byte(spec)}
 	}
@@ -271,7 +271,7 @@ func TestFollowerDoesNotOpenAMissingDestination(t *testing.T) {
 	destination := &store.Identity{Missing: 1}
 	w := &Worker{jobs: newOpenJobs(func(context.Context, *fsm.Job) (*transfer.Job, protocol.Preflight, error) {
 		return &transfer.Job{}, protocol.Preflight{Destination: destination}, nil
-	}, nil)}
+	}, nil, slog.New(slog.DiscardHandler))}
 	open := func(job *fsm.Job) error {
 		_, err := w.open(t.Context(), protocol.KeyOf(job, 1), job)
 		return err
