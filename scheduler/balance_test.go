@@ -105,10 +105,6 @@ type simResult struct {
 // run copies the job, and checks that each object was written once and in full.
 func (s scenario) run(t *testing.T) (o simResult) {
 	t.Helper()
-	var alive []string
-	for i := range s.speeds {
-		alive = append(alive, fmt.Sprint("n", i))
-	}
 	bubble(t, func(t *testing.T, r *rig) {
 		sim, total := &simulation{rig: r, scenario: &s, began: time.Now(), src: newSimBucket(), dst: newSimBucket()}, int64(0)
 		r.log.set(func(l *fakeLog) { l.slow = 10 * time.Millisecond })
@@ -152,7 +148,7 @@ func (s scenario) run(t *testing.T) (o simResult) {
 				t.Errorf("%s was written %d times with %d bytes, want once with %d", got.Key, sim.dst.writes[got.Key], got.Size, s.sizes[i])
 			}
 		}
-	}, func(cfg *LeaderConfig) { cfg.Alive = func() []string { return alive } })
+	}, func(cfg *LeaderConfig) { cfg.Node = "leader" })
 	t.Logf("%d nodes, %d objects %s: %.1f s, ideal %.1f s, %.1f%% wasted", len(s.speeds), len(s.sizes), s.shape, o.took.Seconds(), o.ideal.Seconds(), 100*o.wasted)
 	return o
 }

@@ -214,7 +214,7 @@ func (bm *blamer) nodesToAvoid(b *planInput, j *jobView, job *fsm.Job) map[strin
 	failed, latest, usable := map[string]bool{}, "", 0
 	for i := range b.nodes {
 		n := &b.nodes[i]
-		if n.slots == 0 || n.silent || !n.ready[j.id] || n.evicted[j.family.id] {
+		if n.slots == 0 || n.silent || n.evicted[j.family.id] || !n.ready[j.id] && !bm.isOpening(bm.sessions[n.id], job) {
 			continue
 		}
 		usable++
@@ -232,6 +232,14 @@ func (bm *blamer) nodesToAvoid(b *planInput, j *jobView, job *fsm.Job) map[strin
 		return map[string]bool{latest: true}
 	}
 	return failed
+}
+
+// isOpening reports whether a node is likely to pass its preflight for a job in a moment.
+func (bm *blamer) isOpening(s *session, job *fsm.Job) bool {
+	key := protocol.KeyOf(job, job.Pass)
+	_, known := s.preflights[key]
+	at, asked := s.preflightAsked[key]
+	return !known && s.eligible(job) && (!asked || bm.cfg.Clock.Monotonic()-at < suspectAfter)
 }
 
 // holdsUpParent reports whether a job is a parent whose running children all wait for an outage, while

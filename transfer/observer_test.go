@@ -108,7 +108,7 @@ func TestWatcherBlamesTheRightSide(t *testing.T) {
 func TestObservedClasses(t *testing.T) {
 	h := newHeard()
 	s := newMemStore()
-	n := &Engine{Now: time.Now, Watcher: h, Slots: limit.NewSlots(1)}
+	n := &Engine{Now: time.Now, Watcher: h, Slots: limit.NewSlots(1), Memory: limit.NewBufferPool(0)}
 	job := &Job{Source: s, SourceEndpoint: "mem"}
 	var c request.Client
 	for range 2 { // by two tasks
