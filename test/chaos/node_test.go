@@ -50,6 +50,11 @@ type node struct {
 	injected bool  // or has been
 }
 
+// withoutBootID hides the boot ID in the mount namespace that "ip netns exec" gives a node, so that the
+// shared disk has no volume (see store.Identity), like a network file system. A power loss may move the
+// disk to another loop device, and nodes that join later would take it for a clone.
+var withoutBootID = []string{"sh", "-c", `mount -t tmpfs tmpfs /proc/sys/kernel/random && exec "$@"`, "sh"}
+
 // start runs the node, unless it runs.
 func (n *node) start(t *testing.T) {
 	t.Helper()
@@ -64,7 +69,7 @@ func (n *node) start(t *testing.T) {
 	for _, h := range n.peers {
 		join = append(join, h.Address())
 	}
-	onHost := driver.Program{Path: n.program, Wrap: n.host.Prefix(), Dir: filepath.Dir(n.log)} // Core files go to Dir.
+	onHost := driver.Program{Path: n.program, Wrap: slices.Concat(n.host.Prefix(), withoutBootID), Dir: filepath.Dir(n.log)} // Core files go to Dir.
 	cmd := onHost.Command(context.Background(), "node", "start", "--data", n.data, "--cluster-key-file", n.key,
 		"--bootstrap-expect", fmt.Sprint(len(join)), "--join", strings.Join(join, ","), "--concurrency", "4")
 	if n.program == program { // The release lacks these flags.
