@@ -168,10 +168,15 @@ func (w *watchedStores) Run(ctx context.Context, _ *transfer.Job, task transfer.
 	}
 	a := transfer.Advance{From: task.From, To: task.To, Done: true}
 	for i := number(task.From, 0); i < number(task.To, watchedKeys); i++ {
-		if _, err := w.apply(ctx, lease, string(key(i)), true); err != nil {
+		r, err := w.apply(ctx, lease, string(key(i)), true)
+		if err != nil {
 			return err
 		}
-		a.Counts.Copied++
+		if r.Outcome == record.Failed {
+			a.Counts.Failed++
+		} else {
+			a.Counts.Copied++
+		}
 		a.Objects, a.Bytes = a.Objects+1, a.Bytes+10
 	}
 	_, err := committer.Advance(ctx, a)

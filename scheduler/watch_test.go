@@ -143,3 +143,17 @@ func TestWatchKeepsTheOldKeyOfAFailingRename(t *testing.T) {
 		w.awaitSync()
 	})
 }
+
+func TestPollingContinuesWhileAnObjectFails(t *testing.T) {
+	watchedBubble(t, "", deleteFreely, func(t *testing.T, w *watchedStores) {
+		w.locked(func() { w.failing[string(key(2))] = true })
+		w.put(2)
+		for range 8 {
+			w.put(3)
+			after(fsm.DefaultWatchInterval + 10*time.Second)
+			if got := w.differing(); !slices.Equal(got, []int{2}) {
+				t.Fatalf("the keys %v differ after pass %d, want only the failing key 2", got, w.job("w").Pass)
+			}
+		}
+	})
+}
