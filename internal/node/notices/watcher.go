@@ -69,12 +69,39 @@ type progress struct {
 	since  time.Time
 }
 
+// Sources holds the dependencies of a watcher.
+type Sources struct {
+	Self    string // this node's ID
+	Machine *fsm.Machine
+	Now     func() time.Time
+	Leader  func() string // returns the leader's ID, or "" if none is known
+	Ready   func(ctx context.Context) error
+	Nodes   func() []peers.Node
+	Status  func(job string) (scheduler.Status, bool)
+	Post    func(ctx context.Context, n fsm.PostNotice) error
+	Logger  *slog.Logger
+}
+
 // Watch runs a watcher for a node until ctx ends.
 func Watch(ctx context.Context, r *replica.Replica, members peers.Members, sender *Sender) {
+	watch(ctx, sender.currentConfig, Sources{
+		Self: r.ID, Machine: r.Machine, Now: time.Now, Leader: r.LeaderID, Ready: r.Leader.Ready,
+		Nodes: members.Nodes, Status: r.Leader.Status, Logger: r.Logger,
+		Post: func(ctx context.Context, p fsm.PostNotice) error { return r.Propose(ctx, p) },
+	})
+}
+
+// WatchWith is like Watch, for a cluster without a replica. It reads the settings from s.Machine,
+// which must not hold sealed ones.
+func WatchWith(ctx context.Context, s Sources) {
+	settings := &configCache{machine: s.Machine, node: s.Self, now: s.Now}
+	watch(ctx, settings.currentConfig, s)
+}
+
+func watch(ctx context.Context, currentConfig func() *config, s Sources) {
 	w := &watcher{
-		self: r.ID, machine: r.Machine, currentConfig: sender.currentConfig, now: time.Now, leader: r.LeaderID, ready: r.Leader.Ready,
-		nodes: members.Nodes, status: r.Leader.Status, logger: r.Logger,
-		post: func(ctx context.Context, p fsm.PostNotice) error { return r.Propose(ctx, p) },
+		self: s.Self, machine: s.Machine, currentConfig: currentConfig, now: s.Now, leader: s.Leader, ready: s.Ready,
+		nodes: s.Nodes, status: s.Status, post: s.Post, logger: s.Logger,
 	}
 	for range tick.Every(ctx, checkEvery) {
 		w.check(ctx)
