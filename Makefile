@@ -40,7 +40,7 @@ tool_build = GOGC=400 GOMEMLIMIT=1GiB go -C $(1) build -ldflags='-s -w' -o $(CUR
 
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build man docs manifest packages demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators balance swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
+.PHONY: help build man docs manifest packages demo test test-integration test-race test-all test-nightly test-race-all quick chaos clusters limits oracle operators balance liveness swarm soak watch planted conformance live race moto lint bench figures released tools clean go-check cross apidiff sdks
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z][a-z-]*:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -116,6 +116,9 @@ operators: go-check ## run N random sequences of operators' actions (default 200
 
 balance: go-check ## simulate N (500) random jobs on clusters of uneven nodes, from SEED (1), and count those that end late
 	BALANCE_SEED=$(SEED) BALANCE_N=$(or $(N),500) go test -tags $(ALL_TAGS) -count 1 -timeout 0 -v -run TestBalanceOfRandomJobs ./scheduler
+
+liveness: go-check ## simulate days of a shared cluster under faults, and check that work finishes, for SEEDS (500) seeds or only SEED
+	LIVENESS_SEED=$(or $(SEED),1) LIVENESS_SEEDS=$(or $(SEEDS),$(if $(SEED),1,500)) go test -tags $(ALL_TAGS) -count 1 -timeout 0 $(if $(SEED),-v) -run TestHeavyWorkFinishes ./test/liveness
 
 swarm: go-check ## simulate a year of membership changes, and a cluster of NODES (1000) with JOBS (100), MILLIONS of objects (1000) and a BANDWIDTH limit (none)
 	BRIGADE_SWARM_BANDWIDTH=$(BANDWIDTH) BRIGADE_SWARM="$(or $(NODES),1000) $(or $(JOBS),100) $(or $(MILLIONS),1000)" go test -tags $(ALL_TAGS) -count 1 -timeout 2h -v -run 'TestSwarm|TestYearOfMembership' ./scheduler ./cluster

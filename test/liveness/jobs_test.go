@@ -73,6 +73,7 @@ type job struct {
 
 	// The stores use these fields from other goroutines.
 	writes    atomic.Int64
+	served    atomic.Bool  // a request has succeeded since the last tick
 	firstRead atomic.Int64 // in Unix nanoseconds; 0 before the job has opened an object
 	sinks     sync.Map     // the context of each subscription, by change.Sink
 

@@ -16,6 +16,7 @@ type ledger struct {
 	missing  []missingObject
 	seen     int64     // job.writes at the last tick
 	copying  bool      // an object has arrived since the last tick
+	active   bool      // a store has served a request since the last tick
 	pausedAt time.Time // when the operator paused the job; zero if it is not paused
 
 	faults  []*fault // the active faults that touch the job
@@ -38,13 +39,14 @@ type ledger struct {
 
 	sickAt     time.Time // when the job was last sick
 	faultAt    time.Time // when a fault last touched the job
-	behindAt   time.Time // when the job was last not current
 	stuckSince time.Time // when the job fell behind or last made progress
 	duePass    uint64    // the pass that was running or due when the job fell behind
 
 	alerted   bool        // there has been an alert, and no notification of recovery since
 	alertedAt time.Time   // of the last alert
 	alerts    []time.Time // since the job was last current
+	// recoveredAt is when an alerted job was first current and free of faults again, or zero.
+	recoveredAt time.Time
 
 	violated [properties]bool // each property fails once per job
 }
@@ -71,7 +73,7 @@ func (j *job) settled() bool {
 // observe brings a job's ledger up to date.
 func (w *world) observe(j *job) {
 	now, before, wasCurrent := w.clock.Now(), j.state, j.current
-	j.state, j.copying = w.stored(j), false
+	j.state, j.copying, j.active = w.stored(j), false, j.served.Swap(false)
 	if writes := j.writes.Load(); writes != j.seen {
 		missing := len(j.missing)
 		j.missing = slices.DeleteFunc(j.missing, missingObject.arrived)
@@ -90,11 +92,15 @@ func (w *world) observe(j *job) {
 		j.idleSince = max(j.idleSince, w.clock.Monotonic())
 	}
 
+	if !j.alerted || len(j.faults) > 0 || j.blocked {
+		j.recoveredAt = time.Time{}
+	} else if j.current && j.recoveredAt.IsZero() {
+		j.recoveredAt = now
+	}
 	if j.current {
 		j.alerts = nil
 		return
 	}
-	j.behindAt = now
 	if wasCurrent || before == nil {
 		j.stuckSince, j.duePass = now, s.Pass+1
 		if s.State == fsm.Running {
@@ -193,7 +199,7 @@ func (j *job) nextStop(now, limit time.Time) time.Time {
 	switch {
 	case j.paused():
 		return limit
-	case j.owes, j.current && j.alerted && !j.violated[reporting]:
+	case j.owes, j.alerted && !j.recoveredAt.IsZero() && !j.violated[reporting]:
 		return now
 	case j.current && j.kind == polling:
 		return earlier(limit, time.Unix(0, j.state.Finished).Add(maxPollGap))

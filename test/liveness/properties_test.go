@@ -43,8 +43,8 @@ func (p property) String() string {
 }
 
 // checkIsolation ticks until a probe job has succeeded or is late. A second in which another job
-// copies at full speed does not count toward the probe's start if that job is more urgent, nor toward
-// its duration if that job is as urgent.
+// uses the capacity does not count toward the probe's start if that job is more urgent, nor toward
+// its duration if that job is at least as urgent.
 func (w *world) checkIsolation(probe *job) {
 	submitted := time.Unix(0, probe.state.Submitted)
 	startLimit, endLimit := startWithin, time.Duration(slowdown*float64(w.probeAlone))+startWithin
@@ -74,8 +74,11 @@ func (w *world) checkIsolation(probe *job) {
 	}
 }
 
+// usesCapacity reports whether a job has worked at full speed since the last tick. The requests of a
+// job with faults count only if they get objects copied.
 func (j *job) usesCapacity() bool {
-	return j.copying && !j.limited && !slices.ContainsFunc(j.faults, func(f *fault) bool { return f.effect == throttles })
+	throttled := slices.ContainsFunc(j.faults, func(f *fault) bool { return f.effect == throttles })
+	return (j.copying || j.active && len(j.faults) == 0) && !j.limited && !throttled
 }
 
 // checkProgress checks that a job with work that it can do copies an object, or succeeds, in time.
@@ -107,8 +110,8 @@ func (j *job) alertDue() time.Time {
 func (w *world) checkReports(j *job) {
 	now := w.clock.Now()
 	switch {
-	case j.current && j.alerted && now.Sub(j.behindAt) > deliverWithin:
-		w.violate(reporting, j, "it recovered on %s, and no notification says so", stamp(j.behindAt))
+	case j.alerted && !j.recoveredAt.IsZero() && now.Sub(j.recoveredAt) > deliverWithin:
+		w.violate(reporting, j, "it recovered on %s, and no notification says so", stamp(j.recoveredAt))
 	case j.current || now.Sub(j.alertDue()) <= deliverWithin:
 	case j.alerted:
 		w.violate(reporting, j, "it still lacks its success, and there has been no reminder since %s", stamp(j.alertedAt))
@@ -183,7 +186,11 @@ func (w *world) describe(j *job) string {
 	held := map[string]int{}
 	w.cluster.machine.Read(func(s *fsm.State) {
 		for t := range s.Leased() {
-			held[t.Node+"/"+s.Job(t.Job).Root()]++
+			root := s.Job(t.Job).Root()
+			held[t.Node+"/"+root]++
+			if root == j.id {
+				fmt.Fprintf(&b, "task %d (%v) of %s is on %s, and has been granted %d times\n", t.ID, t.Kind, t.Job, t.Node, t.Grants)
+			}
 		}
 		for _, child := range append(s.Children(j.id), s.Followers(j.state)...) {
 			if child.State == fsm.Paused || child.State == fsm.Failed {

@@ -263,7 +263,11 @@ type side struct {
 }
 
 func (s *side) request(ctx context.Context, op, key string) error {
-	return s.host.request(ctx, op, target{s.store, s.bucket, key})
+	err := s.host.request(ctx, op, target{s.store, s.bucket, key})
+	if err == nil {
+		s.job.served.Store(true)
+	}
+	return err
 }
 
 func (s *side) Abilities() store.Capabilities {
