@@ -109,6 +109,9 @@ func (w *world) breakStore(r *rand.Rand, maxVictims int) (heal func()) {
 		if len(victims) >= 3 { // Further victims are small, to save time.
 			p.bucketCount, p.objectCount, p.limited = min(p.bucketCount, 2), min(p.objectCount, 6), false
 		}
+		if len(victims) == 0 && t.lasts > 0 { // Some buckets start during even a short fault.
+			p.allBuckets, p.bucketCount, p.objectCount, p.limited = true, 40, 1, false
+		}
 		p.use(r, store)
 		victims = append(victims, w.submit("victim", p))
 	}
@@ -120,12 +123,13 @@ func (w *world) breakStore(r *rand.Rand, maxVictims int) (heal func()) {
 		w.awaitFirstRead(victims[0])
 	case "later":
 		w.await(func(j *job) bool { return !j.owes })
-		if i := slices.IndexFunc(victims, func(j *job) bool { return j.state.NextAt != 0 }); i >= 0 {
+		i := slices.IndexFunc(victims, func(j *job) bool { return j.state.NextAt != 0 })
+		if i >= 0 {
 			w.pass(time.Unix(0, victims[i].state.NextAt).Sub(w.clock.Now()) - 5*time.Second)
 		}
-		victims = append(victims, w.submit("victim", plan{
-			kind: oneOff, source: victims[0].source, destination: victims[0].destination, bucketCount: 1, objectCount: 30,
-		}))
+		p := plan{kind: oneOff, bucketCount: 1, objectCount: 30} // This job is copying when the fault begins.
+		p.source, p.destination = victims[0].source, victims[0].destination
+		victims = append(victims, w.submit("victim", p))
 		w.awaitFirstRead(victims[len(victims)-1])
 	}
 	heal = w.inject(r, t, store, victims)
@@ -177,11 +181,14 @@ func (w *world) changeSources() {
 // The servers may have faults in other buckets.
 func (w *world) probe(r *rand.Rand) time.Duration {
 	healthy := slices.DeleteFunc(slices.Clone(servers), func(name string) bool {
-		return slices.ContainsFunc(w.stores.faults(), func(f *fault) bool { return f.store == name && f.bucket == "" })
+		return slices.ContainsFunc(w.stores.faults(), func(f *fault) bool {
+			return f.store == name && f.bucket == ""
+		})
 	})
 	r.Shuffle(len(healthy), func(a, b int) { healthy[a], healthy[b] = healthy[b], healthy[a] })
 	j := w.submit("probe", plan{
-		kind: oneOff, source: healthy[0], destination: healthy[1], bucketCount: 1, objectCount: 8, priority: pick(r, 0, 0, 10, 1000),
+		kind: oneOff, source: healthy[0], destination: healthy[1], bucketCount: 1, objectCount: 8,
+		priority: pick(r, 0, 0, 10, 1000),
 	})
 	defer w.remove(j)
 	w.checkIsolation(j)

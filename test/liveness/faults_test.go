@@ -37,7 +37,8 @@ type fault struct {
 func (f *fault) on(node string) bool { return f.node == "" || f.node == node }
 
 func (f *fault) hits(node string, to target) bool {
-	return f.store == to.store && f.on(node) && (f.bucket == "" || f.bucket == to.bucket) && strings.HasPrefix(to.key, f.prefix)
+	return f.store == to.store && f.on(node) && (f.bucket == "" || f.bucket == to.bucket) &&
+		strings.HasPrefix(to.key, f.prefix)
 }
 
 // touches reports whether a fault hits any of a job's requests.
@@ -92,7 +93,8 @@ func (w *world) inject(r *rand.Rand, t trouble, store string, victims []*job) (h
 	w.stores.setFaults(slices.Concat(w.stores.faults(), faults))
 	w.announce(0, "FAULT: %s", text)
 	return func() {
-		w.stores.setFaults(slices.DeleteFunc(slices.Clone(w.stores.faults()), func(f *fault) bool { return slices.Contains(faults, f) }))
+		active := slices.Clone(w.stores.faults())
+		w.stores.setFaults(slices.DeleteFunc(active, func(f *fault) bool { return slices.Contains(faults, f) }))
 		w.announce(0, "OVER: %s", text)
 	}
 }

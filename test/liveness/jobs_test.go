@@ -148,7 +148,8 @@ func (j *job) spec() fsm.Spec {
 		spec.Watch = fsm.WatchSpec{Source: fsm.WatchAuto, Interval: int64(pollInterval)}
 	}
 	if j.limited {
-		spec.Limits.Bandwidth = fmt.Sprintf("%dKiB", max(16, j.bucketCount*j.objectCount*j.size()/1024/int(limitedTime.Seconds())))
+		rate := j.bucketCount * j.objectCount * j.size() / int(limitedTime.Seconds())
+		spec.Limits.Bandwidth = fmt.Sprintf("%dKiB", max(16, rate>>10))
 	}
 	if j.placement != "" {
 		spec.Placement.Nodes = []string{j.placement}
@@ -257,8 +258,9 @@ func (w *world) operate(j *job) {
 		return
 	}
 	var cmd fsm.Command
+	expired := (j.kind == frequent || j.kind == polling) && w.clock.Now().Sub(j.created) > shortLife
 	switch s := j.state; {
-	case j.current && !j.alerted && (j.kind == frequent || j.kind == polling) && w.clock.Now().Sub(j.created) > shortLife:
+	case expired && j.current && !j.alerted:
 		w.remove(j)
 	case s.State == fsm.Paused && (j.objectsFailed || j.wasBlocked && s.Pass == 0):
 		cmd = fsm.ContinueJob{Job: j.id, Nonce: j.nonce}

@@ -87,7 +87,8 @@ func (w *world) observe(j *job) {
 	j.current = j.isCurrent(now)
 	w.applyFaults(j, now)
 	j.excusedUntil = j.excuse(now)
-	j.owes = (j.doable > 0 || !j.current && !j.blocked) && !j.paused() && j.excusedUntil.IsZero() && !j.violated[progress]
+	hasWork := j.doable > 0 || !j.current && !j.blocked
+	j.owes = hasWork && !j.paused() && j.excusedUntil.IsZero() && !j.violated[progress]
 	if j.copying || !j.owes {
 		j.idleSince = max(j.idleSince, w.clock.Monotonic())
 	}
@@ -218,7 +219,8 @@ func (j *job) nextStop(now, limit time.Time) time.Time {
 
 // summary describes a stored job in one line.
 func summary(s *fsm.Job) string {
-	text := fmt.Sprintf("%s, pass %d, %d listed, %d copied, %d failed", s.State, s.Pass, s.Counts.Listed, s.Counts.Copied, s.Counts.Failed)
+	text := fmt.Sprintf("%s, pass %d, %d listed, %d copied, %d failed",
+		s.State, s.Pass, s.Counts.Listed, s.Counts.Copied, s.Counts.Failed)
 	if s.RetryAt != 0 {
 		text += ", retry on " + stamp(time.Unix(0, s.RetryAt))
 	}

@@ -48,12 +48,17 @@ func (p property) String() string {
 func (w *world) checkIsolation(probe *job) {
 	submitted := time.Unix(0, probe.state.Submitted)
 	startLimit, endLimit := startWithin, time.Duration(slowdown*float64(w.probeAlone))+startWithin
+	busy := func(minPriority int) bool {
+		return slices.ContainsFunc(w.jobs, func(j *job) bool {
+			return j != probe && j.priority >= minPriority && j.usesCapacity()
+		})
+	}
 	for probe.state.State != fsm.Succeeded {
 		w.tick()
-		if slices.ContainsFunc(w.jobs, func(j *job) bool { return j.priority > probe.priority && j.usesCapacity() }) {
+		if busy(probe.priority + 1) {
 			startLimit += time.Second
 		}
-		if slices.ContainsFunc(w.jobs, func(j *job) bool { return j != probe && j.priority >= probe.priority && j.usesCapacity() }) {
+		if busy(probe.priority) {
 			endLimit += time.Second
 		}
 		started, ended := w.clock.Now(), w.clock.Now()
@@ -91,7 +96,8 @@ func (w *world) checkProgress(j *job) {
 	case !j.owes || w.clock.Monotonic()-j.idleSince <= limit:
 		return
 	case j.doable > 0:
-		w.violate(progress, j, "it has copied nothing for %v, although a node can copy %d of its %d missing objects", limit, j.doable, len(j.missing))
+		w.violate(progress, j, "it has copied nothing for %v, although a node can copy %d of its %d missing objects",
+			limit, j.doable, len(j.missing))
 	default:
 		w.violate(progress, j, "it has not succeeded within %v, although nothing prevents that", limit)
 	}
@@ -116,7 +122,8 @@ func (w *world) checkReports(j *job) {
 	case j.alerted:
 		w.violate(reporting, j, "it still lacks its success, and there has been no reminder since %s", stamp(j.alertedAt))
 	default:
-		w.violate(reporting, j, "it has had neither its due success nor progress since %s, and there has been no alert", stamp(j.stuckSince))
+		w.violate(reporting, j, "it has had neither its due success nor progress since %s, and there has been no alert",
+			stamp(j.stuckSince))
 	}
 }
 
@@ -133,7 +140,8 @@ func (w *world) readNotices() {
 		i := slices.IndexFunc(w.jobs, func(j *job) bool { return j.id == n.Job })
 		switch {
 		case n.Job == "" && severity > notify.Info && now.Sub(w.faultSeen) > deliverWithin:
-			w.t.Errorf("seed %d violates %v: a healthy cluster sent the alert %s\n%s", w.seed, reporting, n.Kind, w.timelineOf(""))
+			w.t.Errorf("seed %d violates %v: a healthy cluster sent the alert %s\n%s",
+				w.seed, reporting, n.Kind, w.timelineOf(""))
 		case i < 0:
 		case severity > notify.Info:
 			w.checkAlert(w.jobs[i], n)
@@ -146,7 +154,8 @@ func (w *world) readNotices() {
 func (w *world) checkAlert(j *job, n *fsm.Notice) {
 	now := w.clock.Now()
 	j.alerted, j.alertedAt = true, now
-	j.alerts = append(slices.DeleteFunc(j.alerts, func(at time.Time) bool { return now.Sub(at) >= remindEvery-deliverWithin }), now)
+	j.alerts = slices.DeleteFunc(j.alerts, func(at time.Time) bool { return now.Sub(at) >= remindEvery-deliverWithin })
+	j.alerts = append(j.alerts, now)
 	switch {
 	case j.paused() && n.At > j.pausedAt.UnixNano():
 		w.violate(reporting, j, "the operator has paused it, but it caused the alert %s", n.Kind)
@@ -170,7 +179,8 @@ func (w *world) violate(p property, j *job, format string, args ...any) {
 	if w.violations[p] == 1 {
 		details = "\n" + w.describe(j) + w.timelineOf(j.id)
 	}
-	w.t.Errorf("seed %d violates %v on %s with %s (%s): %s%s", w.seed, p, stamp(w.clock.Now()), j.id, j.kind, text, details)
+	w.t.Errorf("seed %d violates %v on %s with %s (%s): %s%s",
+		w.seed, p, stamp(w.clock.Now()), j.id, j.kind, text, details)
 }
 
 // describe returns a job's plan, state and status, and the tasks that the nodes hold.
@@ -189,10 +199,11 @@ func (w *world) describe(j *job) string {
 			root := s.Job(t.Job).Root()
 			held[t.Node+"/"+root]++
 			if root == j.id {
-				fmt.Fprintf(&b, "task %d (%v) of %s is on %s, and has been granted %d times\n", t.ID, t.Kind, t.Job, t.Node, t.Grants)
+				fmt.Fprintf(&b, "task %d (%v) of %s is on %s, and has been granted %d times\n",
+					t.ID, t.Kind, t.Job, t.Node, t.Grants)
 			}
 		}
-		for _, child := range append(s.Children(j.id), s.Followers(j.state)...) {
+		for _, child := range slices.Concat(s.Children(j.id), s.Followers(j.state)) {
 			if child.State == fsm.Paused || child.State == fsm.Failed {
 				fmt.Fprintf(&b, "first stopped child: %s: %s\n", child.ID, summary(child))
 				break

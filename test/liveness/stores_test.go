@@ -204,8 +204,8 @@ func (h *host) transferJob(id string, j *job, b *bucket) *transfer.Job {
 	return &transfer.Job{
 		ID: id, Type: transfer.TypeCopy, Compare: "size", Verify: "size", Filter: &filter.Filter{},
 		CutObjects: taskSize.Objects, CutBytes: taskSize.Bytes,
-		Source: &side{h, j, j.source, b.name, b.source}, SourceEndpoint: endpointOf(j.source),
-		Destination: &side{h, j, j.destination, b.name, b.destination}, DestinationEndpoint: endpointOf(j.destination),
+		Source: &side{h, j, j.source, b.name, b.source}, Destination: &side{h, j, j.destination, b.name, b.destination},
+		SourceEndpoint: endpointOf(j.source), DestinationEndpoint: endpointOf(j.destination),
 	}
 }
 

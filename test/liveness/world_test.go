@@ -68,9 +68,10 @@ func newWorld(t *testing.T, seed uint64) *world {
 	w := &world{t: t, seed: seed, clock: &clock{start: time.Now()}, violations: map[property]int{}}
 	r := w.random(0)
 	w.stores = newStores(w.clock, between(r, 50*time.Millisecond, 200*time.Millisecond))
-	w.cluster = newCluster(w.clock, w.stores, w.newLogger(), nodeSize{tasks: pick(r, 2, 4, 8), requests: pick(r, 16, 32)})
+	size := nodeSize{tasks: pick(r, 2, 4, 8), requests: pick(r, 16, 32)}
+	w.cluster = newCluster(w.clock, w.stores, w.newLogger(), size)
 	nodes := 1 + r.IntN(maxNodes)
-	w.logf("", "%d nodes with slots for %+v; requests take %v", nodes, w.cluster.size, w.stores.latency)
+	w.logf("", "%d nodes with slots for %+v; requests take %v", nodes, size, w.stores.latency)
 	for range nodes {
 		w.cluster.start(w.cluster.add())
 	}
@@ -99,7 +100,8 @@ func (w *world) newLogger() *slog.Logger {
 }
 
 func (w *world) close() {
-	w.t.Logf("%d jobs until %s, of which %v were not skipped", w.submitted, stamp(w.clock.Now()), w.clock.Monotonic().Round(time.Second))
+	w.t.Logf("%d jobs until %s, of which %v were not skipped",
+		w.submitted, stamp(w.clock.Now()), w.clock.Monotonic().Round(time.Second))
 	w.stores.setFaults(nil)
 	w.cluster.close()
 }
