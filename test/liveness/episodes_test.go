@@ -81,7 +81,7 @@ func (w *world) breakThings(r *rand.Rand) (undo []func()) {
 	case 0:
 		undo = append(undo, w.strandJobs(r))
 	case 1, 2:
-		w.awaitFirstRead(w.jobs[len(w.jobs)-1])
+		awaitFirstRead(w.jobs[len(w.jobs)-1])
 		undo = append(undo, pick(r, disturbances...)(w, r))
 	case 3:
 		undo = append(undo, w.breakStore(r, 2), w.breakStore(r, 2))
@@ -116,11 +116,14 @@ func (w *world) breakStore(r *rand.Rand, maxVictims int) (heal func()) {
 		victims = append(victims, w.submit("victim", p))
 	}
 
-	// The fault begins before the jobs have reached the store, while they copy, or before a later pass.
-	timing := pick(r, "before", "during", "during", "later", "later")
+	// The fault begins before the jobs have reached the store, as their first pass starts, while they
+	// copy, or before a later pass.
+	timing := pick(r, "before", "starting", "starting", "during", "during", "later", "later")
 	switch timing {
+	case "starting":
+		awaitBriefly(func() bool { return w.stored(victims[0]).Pass > 0 })
 	case "during":
-		w.awaitFirstRead(victims[0])
+		awaitFirstRead(victims[0])
 	case "later":
 		w.await(func(j *job) bool { return !j.owes })
 		i := slices.IndexFunc(victims, func(j *job) bool { return j.state.NextAt != 0 })
@@ -130,7 +133,7 @@ func (w *world) breakStore(r *rand.Rand, maxVictims int) (heal func()) {
 		p := plan{kind: oneOff, bucketCount: 1, objectCount: 30} // This job is copying when the fault begins.
 		p.source, p.destination = victims[0].source, victims[0].destination
 		victims = append(victims, w.submit("victim", p))
-		w.awaitFirstRead(victims[len(victims)-1])
+		awaitFirstRead(victims[len(victims)-1])
 	}
 	heal = w.inject(r, t, store, victims)
 	for _, j := range w.jobs {
@@ -157,19 +160,21 @@ func (w *world) strandJobs(r *rand.Rand) (restart func()) {
 	}
 	switch r.IntN(3) {
 	case 0:
-		w.awaitFirstRead(last)
+		awaitFirstRead(last)
 	case 1:
 		w.await(func(j *job) bool { return !j.owes })
 	}
 	return w.crash(n)
 }
 
-// awaitFirstRead waits for a few seconds at most until a job begins to copy.
-func (w *world) awaitFirstRead(j *job) {
-	for i := 0; i < 100 && j.firstRead.Load() == 0; i++ {
-		time.Sleep(50 * time.Millisecond)
+// awaitBriefly waits up to 5 s for a condition, and notices it sooner than a request can complete.
+func awaitBriefly(done func() bool) {
+	for i := 0; i < 200 && !done(); i++ {
+		time.Sleep(25 * time.Millisecond)
 	}
 }
+
+func awaitFirstRead(j *job) { awaitBriefly(func() bool { return j.firstRead.Load() != 0 }) }
 
 func (w *world) changeSources() {
 	for _, j := range w.jobs {
