@@ -130,7 +130,8 @@ func (bl *balancer) requestHandOffs(l *jobLoad, others []*nodeLoad) {
 			}
 			needed := t.Refused || lack > 0 || n.time() > l.deadline()
 			moves := bl.tasks[t.lease.Task]
-			if t.Streams == 0 && t.grants-moves.firstGrant >= maxMoves {
+			// An object that waits for bandwidth or a slot counts as a stream, but can still move.
+			if t.Streams <= 1 && t.Done == 0 && t.grants-moves.firstGrant >= maxMoves {
 				continue
 			}
 			if work <= 0 || !needed || bl.sessions[n.id].leaving || !bl.splitter.isDue(&c, now) {
