@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/keyspace"
@@ -30,6 +31,8 @@ type Pager struct {
 	hasLast bool
 	taken   string // the last key consumed
 	beyond  string // the first key seen beyond the range; "" if the listing itself ended
+
+	steps atomic.Int64 // see store.ListOptions.Steps
 }
 
 // NewPager returns a pager that must be closed. It sends no request yet.
@@ -96,13 +99,14 @@ func (p *Pager) advanced() int64 {
 func (p *Pager) next(ctx context.Context) ([]store.Object, error) {
 	if p.lister == nil {
 		opts := p.opts
+		opts.Steps = &p.steps
 		if p.hasLast {
 			opts.From = store.Next(p.last)
 		}
 		p.lister = p.Source.Raw.List(opts)
 	}
 	if !p.Source.Raw.Abilities().ListsByKeys {
-		defer keepAlive(p.Source.Client().Lease())()
+		defer p.keepAlive()()
 	}
 	page, err := p.Source.NextPage(ctx, p.lister)
 	if err != nil {
@@ -117,8 +121,9 @@ func (p *Pager) next(ctx context.Context) ([]store.Object, error) {
 
 // keepAlive periodically reports progress to the lease until stop is called. A directory walk
 // returns no page until it has read and sorted a whole directory, which may take longer than a task
-// is allowed to stall.
-func keepAlive(lease limit.Lease) (stop func()) {
+// is allowed to stall. A file system must show that the walk moves, because its calls may hang for ever.
+func (p *Pager) keepAlive() (stop func()) {
+	lease, steps := p.Source.Client().Lease(), p.steps.Load()
 	if _, ok := lease.(limit.MovedLease); !ok {
 		return func() {}
 	}
@@ -130,7 +135,10 @@ func keepAlive(lease limit.Lease) (stop func()) {
 		for {
 			select {
 			case <-tick.C:
-				limit.ReportProgress(lease, 1)
+				if now := p.steps.Load(); now != steps || p.Source.IsServer() {
+					steps = now
+					limit.ReportProgress(lease, 1)
+				}
 			case <-quit:
 				return
 			}

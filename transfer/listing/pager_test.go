@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/request"
@@ -65,6 +67,50 @@ func TestListingsThatAdvanceAreNotGivenUp(t *testing.T) {
 			}
 			if c.class != "" && s.requests > c.stuckAt+2*request.MaxAttempts {
 				t.Errorf("got %d requests, want at most %d", s.requests, c.stuckAt+2*request.MaxAttempts)
+			}
+		})
+	}
+}
+
+// slowWalk is a file system whose first page takes ten minutes, during which it may make progress.
+type slowWalk struct {
+	tiring
+	moves bool
+	steps *atomic.Int64
+}
+
+func (w *slowWalk) List(opts store.ListOptions) store.Lister {
+	w.steps = opts.Steps
+	return w
+}
+
+func (w *slowWalk) Next(context.Context) ([]store.Object, error) {
+	for range 600 {
+		time.Sleep(time.Second)
+		if w.moves {
+			w.steps.Add(1)
+		}
+	}
+	return nil, io.EOF
+}
+
+type movedLease struct {
+	request.NoLease
+	moved atomic.Int64
+}
+
+func (l *movedLease) Moved(n int64) { l.moved.Add(n) }
+
+func TestOnlyAWalkThatMovesKeepsItsTaskAlive(t *testing.T) {
+	for _, moves := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			lease, job := new(movedLease), request.Job{Source: request.Side{Store: &slowWalk{moves: moves}, Endpoint: "file"}}
+			client := request.NewClient(request.Config{Meter: new(request.Meter), Now: time.Now}, job, lease)
+			if _, err := NewPager(client.Source(), store.ListOptions{}).Peek(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if got := lease.moved.Load(); got > 0 != moves {
+				t.Errorf("a walk with moves = %t reported progress %d times", moves, got)
 			}
 		})
 	}

@@ -25,6 +25,15 @@ type Store struct {
 // Client returns the client that s belongs to.
 func (s Store) Client() Client { return s.client }
 
+// IsServer reports whether s is a server, whose calls time out, rather than a file system.
+func (s Store) IsServer() bool {
+	t := s.client.task
+	if s.stack == &t.source {
+		return isServer(t.job.Source.Endpoint)
+	}
+	return isServer(t.job.Destination.Endpoint)
+}
+
 // Call makes one call through the layers. The given function must pass the context that it receives
 // to the store.
 func (s Store) Call(ctx context.Context, op Op, call func(context.Context) error) error {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"strconv"
+	"sync/atomic"
 	"time"
 )
 
@@ -260,6 +261,8 @@ type ListOptions struct {
 	Since time.Time
 	// Observer, if not nil, is told about entries that the listing omits.
 	Observer ListObserver
+	// Steps, if not nil, is incremented while the walk of a file system makes progress within a page.
+	Steps *atomic.Int64
 }
 
 // ListObserver receives the entries that a listing omits. It must be safe for concurrent use.

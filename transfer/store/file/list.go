@@ -29,6 +29,7 @@ type lister struct {
 	d        *disk
 	from, to string
 	since    time.Time          // see store.ListOptions
+	steps    *atomic.Int64      // see store.ListOptions
 	observer store.ListObserver // may be nil
 	page     int
 	ended    atomic.Bool // Close was called
@@ -68,7 +69,7 @@ func (d *disk) List(opts store.ListOptions) store.Lister {
 	if page <= 0 || page > pageSize {
 		page = pageSize
 	}
-	l := &lister{d: d, from: opts.From, to: opts.To, page: page, since: opts.Since, observer: opts.Observer}
+	l := &lister{d: d, from: opts.From, to: opts.To, page: page, since: opts.Since, observer: opts.Observer, steps: opts.Steps}
 	// Other listings look for a few keys, or feed copies, which are slower than any walk. A recovery
 	// renames files, which must not happen ahead of the walk.
 	if (opts.Whole || opts.Page == 0) && opts.First == 0 && !d.recovers.Load() {
@@ -203,7 +204,11 @@ func (l *lister) fill(ctx context.Context) (page []store.Object, err error) {
 	return page, nil
 }
 
+// interrupted is called between two steps of the walk, and returns an error if it must end.
 func (l *lister) interrupted(ctx context.Context) error {
+	if l.steps != nil {
+		l.steps.Add(1)
+	}
 	if l.ended.Load() {
 		return classify("list", "", fs.ErrClosed)
 	}
