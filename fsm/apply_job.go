@@ -49,6 +49,7 @@ func (s *State) submitJob(c SubmitJob) error {
 			job.Carried[0].Kept = keptNext
 		}
 	}
+	s.recordResumption(job, job, c.At)
 	s.putJob(job)
 	return nil
 }
@@ -196,9 +197,10 @@ func (s *State) finishPass(old *Job, c FinishPass) error {
 	s.settleFindings(job)
 	job.endWatchedPass()
 	job.updateRestState()
+	s.recordPassEnd(job, old)
+	s.notifyPassEnd(job)
 	s.putJob(job)
 	s.saveBaseline(job)
-	s.notifyPassEnd(job)
 	return nil
 }
 
@@ -235,8 +237,8 @@ func (s *State) pauseJob(old *Job, c PauseJob) error {
 		job.Held, job.RetryAt = &Held{old.State, old.Reason, old.Class, old.RetryAt}, 0
 	}
 	s.pause(job, c.Reason, c.Class, c.At)
-	s.putJob(job)
 	s.notifyPause(job, c.At)
+	s.putJob(job)
 	return nil
 }
 
@@ -269,6 +271,9 @@ func (s *State) continueJob(old *Job, c ContinueJob) error {
 	}
 	if old.State != Paused || old.Suspended() && !c.Window {
 		return nil
+	}
+	if !c.Window {
+		s.recordResumption(job, old, c.At)
 	}
 	if held := old.Held; held != nil {
 		job.State, job.Reason, job.Class, job.RetryAt, job.Held = held.State, held.Reason, held.Class, held.RetryAt, nil
@@ -348,6 +353,7 @@ func (s *State) redoJob(old *Job, c RedoJob) error {
 		return ErrSafeToSwitch
 	}
 	job := s.redone(old, c.At)
+	s.recordResumption(job, old, c.At)
 	if c.Paused {
 		job.State, job.Reason, job.Class = Paused, "started afresh, to begin when it is continued", OperatorClass
 	}

@@ -228,8 +228,9 @@ func (s *State) finishParent(old *Job, c FinishPass) {
 	s.recordProof(job)
 	job.endWatchedPass()
 	job.updateRestState()
-	s.putJob(job)
+	s.recordPassEnd(job, old)
 	s.notifyPassEnd(job)
+	s.putJob(job)
 }
 
 // queueClosing is called when a parent's pass turns out to be the last, which its children could not

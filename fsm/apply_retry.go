@@ -13,6 +13,7 @@ func (s *State) retryJob(old *Job, c RetryJob) error {
 	if s.level >= 3 && !c.Auto && s.ListingsDisagree(old) {
 		job := clone(old)
 		job.NextAt, job.RetryAt = c.At, 0
+		s.recordResumption(job, old, c.At)
 		s.putJob(job)
 		return nil
 	}
@@ -39,6 +40,7 @@ func (s *State) retried(old *Job, c RetryJob) *Job {
 		job.Retries = old.Retries + 1
 	} else {
 		job.Awaiting = 0
+		s.recordResumption(job, old, c.At)
 	}
 	job.Tolerated = job.Counts.Failed - job.Awaited()
 	if s.level >= 1 && !old.IsParent() && (old.FoundNothing() || old.sourceEmptied() || old.lacksKeys() && old.Counts.Failed+old.TasksLost == 0) {

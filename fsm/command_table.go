@@ -75,6 +75,7 @@ func (CollectChanges) Type() Type     { return 61 }
 func (StepCutover) Type() Type        { return 62 }
 func (LocateJob) Type() Type          { return 63 }
 func (ReleaseDestination) Type() Type { return 64 }
+func (SetWait) Type() Type            { return 65 }
 
 // commandKind describes one type of command: its number, the level that introduced it, and how to
 // decode and apply it.
@@ -142,6 +143,7 @@ var commands = byNumber([]commandKind{
 	sinceLevel(2, onJob((*State).stepCutover)),
 	sinceLevel(3, onJob((*State).locateJob)),
 	sinceLevel(3, (*State).releaseDestination),
+	sinceLevel(4, onJob((*State).setWait)),
 })
 
 func byNumber(kinds []commandKind) map[Type]commandKind {
@@ -195,6 +197,7 @@ func (c CollectChanges) target() (string, []byte)  { return c.Job, c.Nonce }
 func (c StepCutover) target() (string, []byte)     { return c.Job, c.Nonce }
 func (c CarryEvidence) target() (string, []byte)   { return c.Job, c.Nonce }
 func (c LocateJob) target() (string, []byte)       { return c.Job, c.Nonce }
+func (c SetWait) target() (string, []byte)         { return c.Job, c.Nonce }
 
 // onJob looks up a command's job and passes it to apply. A job with the same ID but a different
 // nonce does not match.

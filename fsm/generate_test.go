@@ -106,6 +106,14 @@ func (g *generator) noticeCommand(s *State) Command {
 	if waiting := s.Notices(); len(waiting) > 0 && g.chance(60) {
 		return AckNotices{IDs: []uint64{pick(g, waiting).ID, g.r.Uint64N(20)}, Receivers: []string{pick(g, []string{"a", "b"})}, Final: g.chance(40)}
 	}
+	if s.level >= HealthLevel && g.chance(60) {
+		j, cause := pick(g, s.Jobs()), Cause{Code: CauseOutage, Nodes: []NodeName{{g.node(), "n"}}}
+		if g.chance(50) {
+			return SetWait{Job: j.ID, Nonce: j.Nonce, Wait: pick(g, []*Wait{nil, {Cause: cause, Since: g.stamp}})}
+		}
+		alert := &Alert{Condition: pick(g, []Condition{ConditionOK, ConditionBlocked}), Cause: cause}
+		return PostNotice{Kind: "job-stalled", Job: j.ID, Alert: alert, Follows: j.HealthRecord().Alert.Latest(), At: g.stamp}
+	}
 	return PostNotice{
 		Kind: pick(g, []string{"node-dead", "disk-low", "not valid"}), Key: pick(g, []string{"", "k1", "k2"}),
 		Value: pick(g, []string{"", "up", "down"}), Again: int64(g.r.IntN(100)), First: g.chance(50),

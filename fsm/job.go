@@ -246,6 +246,9 @@ type Job struct {
 	PropertiesDue bool `json:"properties_due,omitempty" level:"3"`
 	// RefreshesProperties is set if this pass began with PropertiesDue, and so updates unchanged objects.
 	RefreshesProperties bool `json:"refreshes_properties,omitempty" level:"3"`
+
+	// Health is nil for a child, a follower and a job from before level 4. Read it through HealthRecord.
+	Health *Health `json:"health,omitempty" level:"4"`
 }
 
 // Places identifies the directories that a job uses. It is needed for paths, which may resolve

@@ -11,6 +11,7 @@ const (
 	maxNotifiedKeys = 1000
 	maxReceivers    = 100 // recipients per notice
 	maxReceiver     = 256 // length of a recipient's name, in bytes
+	MaxNoticeJobs   = 100 // length of Notice.Jobs
 )
 
 // Notice is a notification that stays in the outbox until it has been delivered to all recipients.
@@ -29,6 +30,19 @@ type Notice struct {
 	Next   int64    `json:"next,omitempty" level:"1"` // start time of the job's next pass
 	// Told lists the recipients that have received the notice or rejected it permanently.
 	Told []string `json:"told,omitempty"`
+
+	Alert *Alert `json:"alert,omitempty" level:"4"` // set if the leader derived the notice from Job.Health
+	// Closes is set if the job has recovered. It holds the kinds of the notices about the problem.
+	Closes []string `json:"closes,omitempty" level:"4"`
+	Jobs   []string `json:"jobs,omitempty" level:"4"` // IDs of the jobs that cannot continue without Node
+}
+
+// Alert is the condition that a notice reports about its job.
+type Alert struct {
+	Condition Condition `json:"condition,omitempty" level:"4"`
+	Cause     Cause     `json:"cause,omitzero" level:"4"`
+	Since     int64     `json:"since,omitempty" level:"4"`    // start of the problem; 0 if unknown
+	Reminder  bool      `json:"reminder,omitempty" level:"4"` // whether the problem was reported before
 }
 
 // The kinds of notices that Apply itself creates.
@@ -50,6 +64,9 @@ const OperatorClass = "operator"
 // current status. If the status is unchanged, the notice is repeated only after the interval Again,
 // in nanoseconds. In two cases the status is recorded but no notice is added: if Kind is empty, and
 // if the key is new and First is false.
+//
+// A notice with an Alert needs no Key. It opens the alert in the Health of its job, or closes it if
+// the condition is ConditionOK. It is dropped unless Follows equals OpenAlert.Latest.
 type PostNotice struct {
 	Kind   string `json:"kind,omitempty"`
 	Key    string `json:"key,omitempty"`
@@ -60,6 +77,10 @@ type PostNotice struct {
 	Node   string `json:"node,omitempty"`
 	Reason string `json:"reason,omitempty"`
 	At     int64  `json:"at"`
+
+	Alert   *Alert   `json:"alert,omitempty" level:"4"`
+	Follows int64    `json:"follows,omitempty" level:"4"`
+	Jobs    []string `json:"jobs,omitempty" level:"4"` // see Notice
 }
 
 // AckNotices records that notices were delivered to the given recipients. If Final is set, no
@@ -78,13 +99,47 @@ func (s *State) Notices() []*Notice { return s.notices }
 func (s *State) NoticesDropped() uint64 { return s.droppedNotices }
 
 // notify adds a notice about a job to the outbox. A child has no notices of its own.
-func (s *State) notify(kind string, j *Job, at int64) {
+func (s *State) notify(kind string, j *Job, at int64, closes ...string) {
 	if j.Parent != "" {
 		return
 	}
 	s.addNotice(&Notice{
 		Kind: kind, At: at, Job: j.ID, Nonce: j.Nonce, Pass: j.Pass, State: j.State, Reason: j.Reason, Counts: j.Counts, Next: j.NextAt,
+		Closes: closes,
 	})
+}
+
+// notifyProblem is like notify, and opens the job's alert. The caller must own j.
+func (s *State) notifyProblem(kind string, j *Job, at int64) {
+	if h := s.ownHealth(j, j); h != nil {
+		h.raiseAlert(kind, at)
+	}
+	s.notify(kind, j, at)
+}
+
+// notifyFailure is like notifyProblem, but does not repeat a notice unless an operator has retried
+// the job since.
+func (s *State) notifyFailure(kind string, j *Job, at int64) {
+	if h := j.Health; h == nil || !h.Alert.Has(kind) || h.Resumed > h.Alert.At {
+		s.notifyProblem(kind, j, at)
+	}
+}
+
+// notifySuccess adds a notice about a successful pass, unless it was routine. If that pass ends a
+// problem, the same notice reports the recovery. The caller must own j and j.Health.
+func (s *State) notifySuccess(j *Job) {
+	h, endsFailure := j.Health, j.PrevFailed
+	var closes []string
+	if h != nil {
+		// One pass shows neither that a job keeps up with changes, nor that it has stopped relapsing.
+		endsFailure = h.Alert != nil && !j.Following() && (!h.Alert.Relapse || j.State == Succeeded)
+		if endsFailure {
+			closes = h.closeAlert(j.Finished)
+		}
+	}
+	if !j.isRoutinePass(endsFailure) {
+		s.notify(NoticeJobDone, j, j.Finished, closes...)
+	}
 }
 
 func (s *State) addNotice(n *Notice) {
@@ -115,32 +170,40 @@ func oldestOfCommonestKind(notices []*Notice) int {
 }
 
 // notifyPassEnd adds a notice about a finished pass, unless the pass was routine or will be retried
-// automatically.
+// automatically. The caller must own j.
 func (s *State) notifyPassEnd(j *Job) {
 	switch {
 	case s.level >= 2 && j.Type == TypeVerify && j.Counts.Extra > 0 && j.State != Failed:
 		// No object failed, but an object that exists only at the destination is a difference.
 		s.notify(NoticeMismatch, j, j.Finished)
-	case j.isRoutinePass():
 	case j.State == Succeeded, j.State == Waiting:
-		s.notify(NoticeJobDone, j, j.Finished)
+		s.notifySuccess(j)
 	case j.State == Failed && j.RetryAt == 0 && !j.FoundNothing() && (j.Type == TypeVerify || j.Classes["mismatch"] > 0):
-		s.notify(NoticeMismatch, j, j.Finished)
+		s.notifyFailure(NoticeMismatch, j, j.Finished)
 	case j.State == Failed && j.RetryAt == 0:
-		s.notify(NoticeJobFailed, j, j.Finished)
+		s.notifyFailure(NoticeJobFailed, j, j.Finished)
 	}
 }
 
 // notifyPause adds a notice about a pause, unless it was caused by an operator or by the job's time
-// window.
+// window. Each such pause lasts until an operator ends it, so each is reported. The caller must own j.
 func (s *State) notifyPause(j *Job, at int64) {
-	switch {
-	case j.State != Paused || j.Class == OperatorClass || j.Suspended():
-	case j.Class == "auth":
-		s.notify(NoticeCredential, j, at)
-	default:
-		s.notify(NoticeJobPaused, j, at)
+	if j.PausedItself() {
+		s.notifyProblem(j.PauseKind(), j, at)
 	}
+}
+
+// PausedItself reports whether the job is paused by an error or a limit, until an operator resumes it.
+func (j *Job) PausedItself() bool {
+	return j.State == Paused && j.Class != OperatorClass && !j.Suspended()
+}
+
+// PauseKind returns the kind of the notices about a job for which PausedItself is true.
+func (j *Job) PauseKind() string {
+	if j.Class == "auth" {
+		return NoticeCredential
+	}
+	return NoticeJobPaused
 }
 
 func (s *State) postNotice(c PostNotice) error {
@@ -151,14 +214,20 @@ func (s *State) postNotice(c PostNotice) error {
 		return invalid("notification key, value or node name is too long (lengths %d, %d and %d)", len(c.Key), len(c.Value), len(c.Node))
 	case c.Again < 0:
 		return invalid("notification repeat interval is negative (%d ns)", c.Again)
+	case c.Alert != nil && (c.Job == "" || c.Kind == "" || c.Key != ""):
+		return invalid("an alert needs a job and a kind, and no key")
 	}
 	n := &Notice{Kind: c.Kind, Node: strings.ToValidUTF8(c.Node, "\uFFFD"), Reason: truncate(c.Reason), At: c.At}
+	n.Jobs = clipNames(c.Jobs, MaxNoticeJobs)
 	if c.Job != "" {
 		j := s.jobs[c.Job]
 		if j == nil {
 			return ErrNoJob
 		}
 		n.Job, n.Nonce, n.Pass, n.State, n.Counts = j.ID, j.Nonce, j.Pass, j.State, j.Counts
+		if c.Alert != nil {
+			return s.postAlert(j, n, c)
+		}
 	}
 	quiet := c.Kind == ""
 	if c.Key != "" {
@@ -173,6 +242,27 @@ func (s *State) postNotice(c PostNotice) error {
 	if !quiet {
 		s.addNotice(n)
 	}
+	return nil
+}
+
+// postAlert adds the notice n about the health of a job, and notes it in the job's record.
+func (s *State) postAlert(old *Job, n *Notice, c PostNotice) error {
+	job, recovered := clone(old), c.Alert.Condition == ConditionOK
+	h := s.ownHealth(job, old)
+	switch {
+	case h == nil:
+		return ErrChildJob
+	case c.Follows != h.Alert.Latest(), recovered && h.Alert == nil:
+		return nil
+	case recovered:
+		n.Closes = h.closeAlert(c.At)
+	default:
+		h.raiseAlert(c.Kind, c.At)
+	}
+	n.Alert, n.Next = clone(c.Alert), job.NextAt
+	n.Alert.Condition, n.Alert.Cause = Condition(truncate(string(c.Alert.Condition))), c.Alert.Cause.Clipped()
+	s.putJob(job)
+	s.addNotice(n)
 	return nil
 }
 

@@ -126,10 +126,13 @@ func (s *State) planPass(old *Job, c PlanPass) error {
 		job.NextAt = c.At
 	}
 	job.updateRestState()
-	s.putJob(job)
 	if c.Reason != "" {
-		s.notify(NoticeJobFailed, job, c.At)
+		s.recordFailure(job, old, true, c.At)
+		s.notifyFailure(NoticeJobFailed, job, c.At)
+	} else if old.NextAt == 0 && !old.Scheduled() {
+		s.recordResumption(job, old, c.At) // Only an operator starts a pass of a finished job.
 	}
+	s.putJob(job)
 	return nil
 }
 
@@ -165,13 +168,12 @@ func (j *Job) inheritPassStats(old *Job) {
 }
 
 // isRoutinePass reports whether a scheduled pass needs no notification: it succeeded without
-// copying or deleting anything, and the previous pass did not fail. A watching job is expected to
-// find changes.
-func (j *Job) isRoutinePass() bool {
+// copying or deleting anything, and does not end a failure. A watching job is expected to find changes.
+func (j *Job) isRoutinePass(endsFailure bool) bool {
 	if j.Watching() {
-		return j.State == Waiting && j.Pass > 1 && !j.PrevFailed && !j.inLastPass()
+		return j.State == Waiting && j.Pass > 1 && !endsFailure && !j.inLastPass()
 	}
-	return j.State == Waiting && j.PrevListed > 0 && !j.PrevFailed && j.Counts.Copied+j.Counts.Deleted == 0
+	return j.State == Waiting && j.PrevListed > 0 && !endsFailure && j.Counts.Copied+j.Counts.Deleted == 0
 }
 
 // sourceEmptied reports whether the source of a scheduled job is empty although an earlier pass

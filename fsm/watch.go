@@ -236,6 +236,7 @@ func (s *State) setFeed(old *Job, c SetFeed) error {
 		feed.Since = c.At
 	}
 	feed.State, feed.Kind, feed.Detail = c.State, c.Kind, c.Detail
+	s.recordFeed(job, old)
 	s.putJob(job)
 	return nil
 }
