@@ -46,6 +46,7 @@ type leadership struct {
 	compactor  *compactor
 	evidence   *evidenceCarrier
 	watches    *follow.Manager
+	health     *healthMonitor
 }
 
 // newLeadership builds the components in dependency order.
@@ -102,6 +103,7 @@ func newLeadership(ctx context.Context, cfg *LeaderConfig) *leadership {
 		activeJobs: r.activeJobs, limits: r.limits, places: r.places, preflight: r.preflight, progress: r.progress,
 		meter: r.meter, blame: r.blame, failures: failures, splitter: splits, balancer: balance, assigner: r.assigner, watches: r.watches,
 	}
+	r.health = &healthMonitor{leadership: r, memos: map[string]*healthMemo{}}
 	r.leases.restore()
 	return r
 }
@@ -117,6 +119,7 @@ func (r *leadership) run(ctx context.Context) {
 	wg.Go(func() { r.watches.Run(ctx) })
 	wg.Go(func() { r.runOutbox(ctx) })
 	wg.Go(func() { r.watchLevel(ctx) })
+	wg.Go(func() { r.health.run(ctx) })
 	wg.Wait()
 	r.passes.parents.aborting.Wait()
 }

@@ -249,6 +249,25 @@ type Outage struct {
 	Since    time.Time
 	Reason   string
 	Nodes    []string // IDs of the nodes that cannot reach the endpoint
+	Buckets  []string // the source buckets whose children wait for the endpoint; set only for a parent
+}
+
+// outagesWithBuckets is like familyOutages, and names the buckets that each outage of a parent affects.
+// The caller must hold mu.
+func (tab sessionTable) outagesWithBuckets(state *fsm.State, job *fsm.Job) []Outage {
+	all := tab.familyOutages(state, job)
+	if len(all) == 0 || !job.IsParent() {
+		return all
+	}
+	for _, child := range append(state.RunningChildren(job.ID), state.Followers(job)...) {
+		for _, own := range tab.outagesOf(child) {
+			i := slices.IndexFunc(all, func(o Outage) bool { return o.Side == own.Side && o.Endpoint == own.Endpoint })
+			if i >= 0 && !slices.Contains(all[i].Buckets, child.Child.Bucket.Source) {
+				all[i].Buckets = append(all[i].Buckets, child.Child.Bucket.Source)
+			}
+		}
+	}
+	return all
 }
 
 // outagesOf returns the outages that a job is waiting for, oldest first. The caller must hold mu.

@@ -48,6 +48,11 @@ type Status struct {
 	// is unavailable, or its paths are ambiguous without a placement. It is "" if the job is not
 	// waiting, or if this node is not the leader.
 	Waits string
+	// Health is the zero value for a child job. On the leader, it names the cause of even a short wait.
+	Health Health
+	// Hosts holds the IDs of the only nodes that can run the job, whether or not they are up. It is nil
+	// if any node can, or if this node is not the leader.
+	Hosts []string
 	// Workers holds the cluster nodes that were assigned tasks of this pass, sorted by name.
 	Workers []NamedNode
 
@@ -90,8 +95,11 @@ func (l *Leader) Status(id string) (Status, bool) {
 				st.Moved += r.sessions.movedBytes(state, owner.ID)
 			}
 			st.Bottleneck = r.progress.bottleneckOf(state, st.Job)
-			st.Outages = r.sessions.familyOutages(state, st.Job)
+			st.Outages = r.sessions.outagesWithBuckets(state, st.Job)
 			st.Failing, st.FailingEverywhere = r.progress.failingOf(state, st.Job)
+			st.Health, st.Hosts = r.health.healthOf(state, st.Job), r.health.hostsOf(state, st.Job)
+		} else {
+			st.Health = HealthOf(state, st.Job, l.cfg.Clock.Now())
 		}
 		st.Tasks = TaskNumbers{Failed: st.Job.TasksLost, Done: st.Job.TasksDone}
 		for _, owner := range taskOwners(state, st.Job) {

@@ -17,9 +17,22 @@ import (
 func OutageText(outages []scheduler.Outage) string {
 	texts := make([]string, len(outages))
 	for i, o := range outages {
-		texts[i] = UnavailableText(o.Side, o.Since, o.Reason)
+		texts[i] = UnavailableText(o.Side, o.Since, o.Reason) + BucketsText(o.Buckets)
 	}
 	return strings.Join(texts, ", ")
+}
+
+// BucketsText returns a suffix that names the first buckets that an outage affects, or "" if there are none.
+func BucketsText(buckets []string) string {
+	if len(buckets) == 0 {
+		return ""
+	}
+	shown := buckets[:min(len(buckets), fsm.MaxCauseItems)]
+	text := " for " + display.Plural(int64(len(buckets)), "bucket", "buckets") + ": " + strings.Join(shown, ", ")
+	if len(shown) < len(buckets) {
+		text += ", …"
+	}
+	return display.Printable(text)
 }
 
 // UnavailableText describes one store outage. The time includes the date if it is more than 12

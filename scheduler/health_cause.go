@@ -1,0 +1,360 @@
+package scheduler
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/placement"
+	"github.com/bucketbrigade/brigade/scheduler/follow"
+	"github.com/bucketbrigade/brigade/scheduler/protocol"
+	"github.com/bucketbrigade/brigade/transfer/request"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// minResent is the number of bytes that a job must transfer without progress to be resending data.
+const minResent = 1 << 20
+
+// causeOf returns what a job with work to do waits for. It returns the zero value only if tasks of the
+// job are running and have recently made progress. The caller must hold mu.
+func (hm *healthMonitor) causeOf(state *fsm.State, job *fsm.Job, now time.Time) fsm.Cause {
+	if !hm.passes.policy.inWindow(job) {
+		return fsm.Cause{Code: fsm.CauseWindow}
+	}
+	memo := hm.memoOf(job)
+	quiet := memo != nil && (memo.lasting || hm.cfg.Clock.Monotonic()-memo.quietAt >= causeSettles)
+	var chosen fsm.Cause
+	for _, owner := range workersOf(state, job, now) {
+		if owner.IsFollower() && owner.Unfinished == 0 {
+			continue
+		}
+		cause, works := hm.runningCause(state, owner)
+		switch {
+		case works && !quiet:
+			return fsm.Cause{}
+		case works:
+			cause = hm.quietCause(state, owner, memo, cause.Nodes)
+		case cause.Code == "":
+			cause = hm.idleCause(state, owner)
+		}
+		if rank(cause.Code) > rank(chosen.Code) {
+			chosen = cause
+		}
+		if owner.Child != nil && cause.Code == chosen.Code && cause.Side == chosen.Side {
+			chosen.Buckets = append(chosen.Buckets, owner.Child.Bucket.Source)
+		}
+	}
+	switch {
+	case chosen.Code != "":
+	case passHasWork(job, now):
+		chosen = fsm.Cause{Code: fsm.CauseUnknown, Detail: "no bucket is running"}
+	default:
+		chosen = fsm.Cause{Code: fsm.CauseChanges, Detail: job.Watch.Queue.Problem}
+	}
+	return chosen.Clipped()
+}
+
+// rank orders the causes of a parent's children by how much they explain. A fault in one bucket
+// matters more than the normal waits of the others.
+func rank(code fsm.CauseCode) int {
+	switch {
+	case code == "":
+		return 0
+	case code == fsm.CauseUnknown, code == fsm.CausePreflight: // Each child passes through these.
+		return 1
+	case isExcused(code):
+		return 2
+	case code == fsm.CauseOutage:
+		return 4
+	}
+	return 3
+}
+
+func (hm *healthMonitor) named(ids ...string) (nodes []fsm.NodeName) {
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(ids))) {
+		nodes = append(nodes, fsm.NodeName{ID: id, Name: hm.cfg.nodeName(id)})
+	}
+	return nodes
+}
+
+// runningCause examines the nodes that hold tasks of a job. If any of them reports no trouble, works is
+// true and the cause has only those nodes. The cause is the zero value if no node holds a task.
+func (hm *healthMonitor) runningCause(state *fsm.State, job *fsm.Job) (cause fsm.Cause, works bool) {
+	var working, hung, absent []string
+	for t := range state.LeasedOf(job.ID) {
+		s := hm.sessions[t.Node]
+		if s == nil || s.unheard {
+			absent = append(absent, t.Node)
+			continue
+		}
+		_, failing := s.failing[job.ID]
+		switch {
+		case failing, s.hasOutage(job.ID):
+		case slices.Contains(s.stalled, job.ID):
+			hung = append(hung, t.Node)
+		default:
+			working = append(working, t.Node)
+		}
+	}
+	if len(working) > 0 {
+		return fsm.Cause{Nodes: hm.named(working...)}, true
+	}
+	if counts := state.TaskCounts(job.ID); counts.Leased+counts.LeasedScans == 0 {
+		return cause, false
+	}
+	failing, _ := hm.progress.failingOf(state, job)
+	switch outage := hm.outageCause(job); {
+	case len(failing) > 0:
+		f := failing[0]
+		cause = fsm.Cause{Code: fsm.CauseObjectsFail, Side: f.Side, Class: f.Class, Detail: f.Reason, Nodes: hm.named(f.Nodes...)}
+	case outage.Code != "":
+		cause = outage
+	case len(hung) > 0:
+		cause = fsm.Cause{Code: fsm.CauseNoResponse, Nodes: hm.named(hung...)}
+		if dirs := hm.places.placesOf(job); dirs.Source != nil || dirs.Destination != nil {
+			cause.Code = fsm.CauseFileCall
+		}
+	default:
+		cause = fsm.Cause{Code: fsm.CauseUnknown, Detail: "the nodes that hold the job's tasks have not reported", Nodes: hm.named(absent...)}
+	}
+	return cause, false
+}
+
+// outageCause returns the oldest outage that a job waits for, or the zero value.
+func (hm *healthMonitor) outageCause(job *fsm.Job) fsm.Cause {
+	outages := hm.sessions.outagesOf(job)
+	if len(outages) == 0 {
+		return fsm.Cause{}
+	}
+	o := outages[0]
+	if o.Endpoint == "" && job.Ends != nil { // A preflight does not name the endpoint.
+		servers := map[string]string{"source": job.Ends.Source.Server, "destination": job.Ends.Destination.Server}
+		o.Endpoint = strings.Replace(strings.TrimSpace(servers[o.Side]), " ", "://", 1)
+	}
+	return fsm.Cause{Code: fsm.CauseOutage, Side: o.Side, Endpoint: o.Endpoint, Detail: o.Reason, Nodes: hm.named(o.Nodes...)}
+}
+
+// quietCause explains why tasks make no progress, although their nodes report no trouble.
+func (hm *healthMonitor) quietCause(state *fsm.State, job *fsm.Job, memo *healthMemo, nodes []fsm.NodeName) fsm.Cause {
+	if outage := hm.outageCause(job); outage.Code != "" { // The working tasks may depend on those that wait.
+		return outage
+	}
+	limited := slices.ContainsFunc(nodes, func(n fsm.NodeName) bool {
+		return hm.sessions[n.ID].bottlenecks[job.ID].Cause == request.ByLimit
+	})
+	switch stuck := hm.stuckNodes(state, job); {
+	case len(stuck) > 0:
+		return fsm.Cause{Code: fsm.CauseFileCall, Nodes: hm.named(stuck...)}
+	case memo.moved >= minResent:
+		return fsm.Cause{Code: fsm.CauseResending, Nodes: nodes}
+	case limited:
+		return fsm.Cause{Code: fsm.CauseRateLimit}
+	case job.Awaited() > 0 && job.Retried != 0:
+		return fsm.Cause{Code: fsm.CauseArchive}
+	}
+	return fsm.Cause{Code: fsm.CauseUnknown, Detail: "its tasks are running, but report no progress", Nodes: nodes}
+}
+
+// stuckNodes returns the nodes on which a task of the job does not stop although it has lost its lease.
+func (hm *healthMonitor) stuckNodes(state *fsm.State, job *fsm.Job) (nodes []string) {
+	for _, s := range hm.sessions {
+		for id, h := range s.running {
+			if t := state.Task(id); h.Lost && t != nil && t.Job == job.ID {
+				nodes = append(nodes, s.node)
+			}
+		}
+	}
+	return nodes
+}
+
+// idleCause explains why no node holds a task of a job. It never returns the zero value. Its cases
+// follow passController.commandFor.
+func (hm *healthMonitor) idleCause(state *fsm.State, job *fsm.Job) fsm.Cause {
+	key, active := hm.activeJobs.activeKey(job)
+	starts := job.State != fsm.Running && job.Parent == ""
+	switch {
+	case job.IsFollower() && job.PausedByError():
+		return fsm.Cause{Code: fsm.CauseCannotOpen, Class: job.Class, Detail: job.Reason}
+	case starts && freeJobSlots(state) == 0:
+		return fsm.Cause{Code: fsm.CauseMaxJobs, Jobs: runningRoots(state)}
+	case !active:
+		return fsm.Cause{Code: fsm.CauseUnknown, Detail: "the leader has yet to resume the pass"}
+	case job.State == fsm.Running && job.Unfinished == 0 && !awaitsBucket(job):
+		return hm.finishCause(job)
+	}
+	if stuck := hm.stuckNodes(state, job); len(stuck) > 0 {
+		return fsm.Cause{Code: fsm.CauseFileCall, Nodes: hm.named(stuck...)}
+	}
+	ready, cause := hm.readyNodes(state, job, key)
+	switch {
+	case awaitsBucket(job) && (len(ready) > 0 || cause.Code == fsm.CausePreflight || cause.Code == fsm.CauseCannotOpen):
+		cause.Code = fsm.CauseBucketSetup
+		return cause
+	case len(ready) == 0:
+		return cause
+	case job.State == fsm.Running:
+		return hm.pendingCause(state, job, ready)
+	case follow.AwaitsFeed(job):
+		return feedCause(state, job)
+	}
+	if node, found := hm.sessions.lateWriter(state, hm.cfg.Clock.Monotonic()); found && starts && job.Pass == 0 {
+		return fsm.Cause{Code: fsm.CauseLateWriter, Nodes: hm.named(node)}
+	}
+	return fsm.Cause{Code: fsm.CauseUnknown, Detail: "the leader has yet to start the pass"}
+}
+
+// runningRoots returns the IDs of the running jobs that users have submitted.
+func runningRoots(state *fsm.State) (ids []string) {
+	for _, job := range state.Active() {
+		if job.State == fsm.Running && job.Parent == "" {
+			ids = append(ids, job.ID)
+		}
+	}
+	return ids
+}
+
+// finishCause explains why a pass without tasks has not finished.
+func (hm *healthMonitor) finishCause(job *fsm.Job) fsm.Cause {
+	switch {
+	case hm.cfg.Hold != nil && hm.cfg.Hold(job):
+		return fsm.Cause{Code: fsm.CauseApproval}
+	case hm.evidence.blocks(job):
+		return fsm.Cause{Code: fsm.CauseEvidence}
+	}
+	return fsm.Cause{Code: fsm.CauseUnknown, Detail: "the leader has yet to finish the pass"}
+}
+
+// readyNodes returns the nodes that may receive tasks of a job or, if there are none, the cause.
+func (hm *healthMonitor) readyNodes(state *fsm.State, job *fsm.Job, key protocol.JobKey) (ready []string, _ fsm.Cause) {
+	var available, checking, failed []string
+	var failure Eligibility
+	for _, e := range hm.preflight.eligibilities(state, job, false) {
+		s := hm.sessions[e.Node]
+		if !s.takesWork() || state.Draining(e.Node) || s.excluded(job) {
+			continue
+		}
+		available = append(available, e.Node)
+		switch {
+		case e.Ready:
+			ready = append(ready, e.Node)
+		case e.Class != "":
+			failed, failure = append(failed, e.Node), cmp.Or(failure, e)
+		default:
+			checking = append(checking, e.Node)
+		}
+	}
+	if len(ready) > 0 {
+		return ready, fsm.Cause{}
+	}
+	// If the node with the directories is away, the other nodes' failures only follow from that.
+	reason, owner := hm.chooser.waitReason(job, key), hm.directoryOwner(job)
+	ownerAway := owner != "" && (hm.sessions.absent(owner) || state.Draining(owner))
+	switch outage := hm.outageCause(job); {
+	case ownerAway && (reason != "" || len(available) == 0 || state.Draining(owner) && len(checking) == 0):
+		return nil, fsm.Cause{Code: fsm.CauseNodeDown, Detail: reason, Nodes: hm.named(owner)}
+	case reason != "":
+		return nil, fsm.Cause{Code: fsm.CausePlacement, Detail: reason}
+	case len(available) == 0:
+		return nil, fsm.Cause{Code: fsm.CauseNoNodes}
+	case outage.Code != "":
+		return nil, outage
+	case len(checking) > 0:
+		return nil, fsm.Cause{Code: fsm.CausePreflight, Nodes: hm.named(checking...)}
+	}
+	return nil, fsm.Cause{Code: fsm.CauseCannotOpen, Side: failure.Side, Class: failure.Class, Detail: failure.Reason, Nodes: hm.named(failed...)}
+}
+
+// pendingCause explains why none of a running job's tasks is granted to the nodes that are ready.
+func (hm *healthMonitor) pendingCause(state *fsm.State, job *fsm.Job, ready []string) fsm.Cause {
+	now, lingering := hm.cfg.Clock.Now().UnixNano(), hm.sessions.lingering(state, hm.cfg.Clock.Monotonic())
+	var cause fsm.Cause
+	for t := range state.TasksOf(job.ID) {
+		switch {
+		case lingering[t.ID]:
+			cause = fsm.Cause{Code: fsm.CauseLateWriter}
+			for _, node := range slices.Sorted(maps.Keys(hm.sessions)) {
+				if _, runs := hm.sessions[node].running[t.ID]; runs {
+					cause.Nodes = hm.named(node)
+				}
+			}
+		case t.NotBefore > now:
+			cause = fsm.Cause{Code: fsm.CauseBackoff}
+			if spool, ok := hm.cfg.Spool.(SharedSpool); ok && t.Segment != nil && spool.HoldersAway() {
+				return fsm.Cause{Code: fsm.CauseLostSegment}
+			}
+		case state.MustWait(t):
+			cause.Code = cmp.Or(cause.Code, fsm.CauseChanges)
+		default:
+			return hm.slotCause(state, job, ready)
+		}
+	}
+	return cause
+}
+
+// slotCause explains why a task that could run has no slot. Other jobs are an excuse only if they are
+// working, and are more urgent or fill the nodes.
+func (hm *healthMonitor) slotCause(state *fsm.State, job *fsm.Job, ready []string) fsm.Cause {
+	var working []string
+	full, urgent := true, false
+	for _, node := range ready {
+		held := 0
+		for t := range state.LeasedBy(node) {
+			held++
+			other := state.Job(state.Job(t.Job).Root())
+			if memo := hm.memoOf(other); memo == nil || !memo.lasting || isExcused(memo.wait.Cause.Code) {
+				working, urgent = append(working, other.ID), urgent || other.Priority > job.Priority
+			}
+		}
+		full = full && 2*held >= slotsOf(state, hm.sessions[node])-1 // The leader's node uses half of its slots.
+	}
+	if len(working) == 0 || !full && !urgent {
+		return fsm.Cause{Code: fsm.CauseUnknown, Detail: "a task is ready, but no node has taken it", Nodes: hm.named(ready...)}
+	}
+	slices.Sort(working)
+	return fsm.Cause{Code: fsm.CauseBusy, Jobs: slices.DeleteFunc(slices.Compact(working), func(id string) bool { return id == job.Root() })}
+}
+
+// directoryOwner returns the node on which a job's paths were resolved, or "" if there is none.
+func (hm *healthMonitor) directoryOwner(job *fsm.Job) string {
+	return cmp.Or(hm.places.placesOf(job).Node, hm.places.originPlaces(job).Node)
+}
+
+// hostsOf returns the value of Status.Hosts. The caller must hold mu.
+func (hm *healthMonitor) hostsOf(state *fsm.State, job *fsm.Job) (hosts []string) {
+	if job.State.Ended(job.RetryAt != 0) && !job.Scheduled() {
+		return nil
+	}
+	recorded, origin := hm.places.placesOf(job).Paths(), hm.places.originPlaces(job).Paths()
+	onDisk := slices.ContainsFunc(append(recorded[:], origin[:]...), func(dir *store.Identity) bool {
+		return dir != nil && dir.Machine != ""
+	})
+	owner, rule := hm.directoryOwner(job), ruleOf(job)
+	switch {
+	case owner != "" && onDisk:
+		hosts = append([]string{owner}, job.Workers...) // Several nodes may run on its machine.
+		for _, e := range hm.preflight.eligibilities(state, job, false) {
+			if e.Ready {
+				hosts = append(hosts, e.Node)
+			}
+		}
+	case !rule.IsZero():
+		for _, s := range hm.sessions {
+			if s.eligible(job) {
+				hosts = append(hosts, s.node)
+			}
+		}
+		// The labels of a node without a session are unknown, but it matched them if it has had a task.
+		byName := placement.Rule{Nodes: rule.Nodes}
+		for _, n := range append(hm.named(job.Workers...), state.NodeNames()...) {
+			mayMatch := len(rule.Labels) == 0 || slices.Contains(job.Workers, n.ID)
+			if hm.sessions[n.ID] == nil && mayMatch && byName.Allows(placement.Node{ID: n.ID, Name: n.Name}) {
+				hosts = append(hosts, n.ID)
+			}
+		}
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts)
+}
