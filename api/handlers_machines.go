@@ -33,7 +33,7 @@ func (h *machineHandlers) list(ctx context.Context, _ *request) (*response, erro
 		d.Waiting = m.Waiting()
 	}
 	if m, ok := h.members.(interface{ VoterHealth() map[string]bool }); ok {
-		setTolerance(d, m.VoterHealth())
+		SetTolerance(d, m.VoterHealth())
 	}
 	d.StateUnavailable = h.state.lacksState(ctx)
 	h.state.Read(func(state *fsm.State) {
@@ -69,9 +69,9 @@ func (h *machineHandlers) list(ctx context.Context, _ *request) (*response, erro
 	return &response{document: d}, nil
 }
 
-// setTolerance fills in the voter counts. voters maps each voter's ID to its health according to
-// gossip. A voter that did not respond to this request is also counted as unhealthy.
-func setTolerance(d *client.Machines, voters map[string]bool) {
+// SetTolerance fills in the voter counts from d.Nodes. voters maps each voter's ID to its health
+// according to gossip. A voter that is suspect, because it did not respond, is also unhealthy.
+func SetTolerance(d *client.Machines, voters map[string]bool) {
 	if len(voters) == 0 {
 		return
 	}

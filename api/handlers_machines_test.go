@@ -60,12 +60,12 @@ func TestFailureTolerance(t *testing.T) {
 		{map[string]bool{"a": true, "hung": true, "unlisted": false}, 0},
 	} {
 		d, got := client.Machines{Nodes: nodes}, -1
-		setTolerance(&d, test.voters)
+		SetTolerance(&d, test.voters)
 		if d.FailureTolerance != nil {
 			got = *d.FailureTolerance
 		}
 		if got != test.want {
-			t.Errorf("setTolerance(%v) gave a tolerance of %d, want %d", test.voters, got, test.want)
+			t.Errorf("SetTolerance(%v) gave a tolerance of %d, want %d", test.voters, got, test.want)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package metrics
 import (
 	"context"
 	"iter"
+	"maps"
 	"sync"
 	"time"
 
@@ -16,13 +17,18 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 )
 
-// Sources provides the node data that is read at scrape time. All fields except Outages and
-// HasState are required.
+// Sources provides the node data that is read at scrape time. All fields except Members, Outages
+// and HasState are required.
 type Sources struct {
-	State   interface{ Read(func(*fsm.State)) }
-	Status  func(job string) (scheduler.Status, bool) // see scheduler.Leader.Status
-	Raft    func() cluster.RaftStats
-	Members func() map[string]string // returns each node's state
+	State  interface{ Read(func(*fsm.State)) }
+	Status func(job string) (scheduler.Status, bool) // see scheduler.Leader.Status
+	Raft   func() cluster.RaftStats
+	// Nodes returns the number of nodes in each state, and the failure tolerance or nil if it is unknown.
+	Nodes func() (states map[string]int, tolerance *int)
+	// Members returns each node's state. It is used only if Nodes is nil.
+	//
+	// Deprecated: Set Nodes.
+	Members func() map[string]string
 	Mover   *transfer.Engine
 	Spool   Spool
 	Singles func() int // counts unreplicated segments
@@ -50,6 +56,15 @@ const (
 func (m *Metrics) Observe(s Sources) {
 	if s.Outages == nil {
 		s.Outages = s.Mover.Outages
+	}
+	if s.Nodes == nil {
+		s.Nodes = func() (map[string]int, *int) {
+			states := map[string]int{}
+			for _, state := range s.Members() {
+				states[state]++
+			}
+			return states, nil
+		}
 	}
 	c := &collector{Sources: s, descs: map[string]*prometheus.Desc{}}
 	for _, f := range Families() {
@@ -129,16 +144,15 @@ func (c *collector) collectRaft(out output, r cluster.RaftStats) {
 	out.put(&raftApplied, float64(r.Applied))
 	out.put(&raftSnapshot, float64(r.Snapshot))
 	out.put(&raftVoters, float64(r.Voters))
-	if r.Voters > 0 {
-		out.put(&raftTolerance, float64(max(0, r.HealthyVoters-(r.Voters/2+1))))
-	}
 	if r.LastContact >= 0 {
 		out.put(&raftContact, r.LastContact.Seconds())
 	}
-	counts := map[string]int{"alive": 0, "dead": 0, "left": 0}
-	for _, state := range c.Members() {
-		counts[state]++
+	states, tolerance := c.Nodes()
+	if tolerance != nil {
+		out.put(&raftTolerance, float64(*tolerance))
 	}
+	counts := map[string]int{"alive": 0, "suspect": 0, "dead": 0, "left": 0}
+	maps.Copy(counts, states)
 	for state, n := range counts {
 		out.put(&members, float64(n), state)
 	}

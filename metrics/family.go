@@ -28,8 +28,18 @@ var (
 		"1 if this node holds the cluster state and has caught up since it started. While it is 0, the node exports " +
 			"no job, task, lease or notification queue metrics."}
 
-	jobs             = Family{"brigade_jobs", Gauge, []string{"state"}, "Number of jobs in the cluster, by state."}
-	jobState         = Family{"brigade_job_state", Gauge, []string{"job_id", "state"}, "Always 1. The state label gives the job's current state."}
+	jobs         = Family{"brigade_jobs", Gauge, []string{"state"}, "Number of jobs in the cluster, by state."}
+	jobState     = Family{"brigade_job_state", Gauge, []string{"job_id", "state"}, "Always 1. The state label gives the job's current state."}
+	jobCondition = Family{"brigade_job_condition", Gauge, []string{"job_id", "condition"},
+		"Always 1. The condition label gives the job's health: ok, failing, stalled, blocked or overdue."}
+	jobCause = Family{"brigade_job_cause", Gauge, []string{"job_id", "cause"},
+		"Always 1. The cause label gives the code of a job's failure or lasting wait. Absent if there is none."}
+	jobSucceeded = Family{"brigade_job_last_success_timestamp_seconds", Gauge, []string{"job_id"},
+		"End time of the job's most recent successful pass, in Unix seconds."}
+	jobProgressed = Family{"brigade_job_last_progress_timestamp_seconds", Gauge, []string{"job_id"},
+		"Time at which the job last committed a result other than a failure, in Unix seconds."}
+	jobDue = Family{"brigade_job_due_timestamp_seconds", Gauge, []string{"job_id"},
+		"Time at which the job's next success is or was expected, in Unix seconds. Absent if there is no such time."}
 	jobStarted       = Family{"brigade_job_start_timestamp_seconds", Gauge, []string{"job_id"}, "Start time of the job's current pass, in Unix seconds."}
 	jobFinished      = Family{"brigade_job_end_timestamp_seconds", Gauge, []string{"job_id"}, "End time of the job's current pass, in Unix seconds."}
 	jobObjects       = Family{"brigade_job_objects_total", Counter, []string{"job_id", "outcome"}, "Objects processed in the job's current pass, by outcome."}
@@ -138,7 +148,8 @@ var (
 func Families() []Family {
 	return []Family{
 		buildInfo, stateAvailable,
-		jobs, jobState, jobStarted, jobFinished, jobObjects, jobListed, jobVerified, jobBytes, jobMoved, jobListedSize, jobFailures,
+		jobs, jobState, jobCondition, jobCause, jobSucceeded, jobProgressed, jobDue,
+		jobStarted, jobFinished, jobObjects, jobListed, jobVerified, jobBytes, jobMoved, jobListedSize, jobFailures,
 		jobSourceObjects, jobFreed, jobByteRate, jobObjectRate, jobLeft, otherJobs, otherObjects, otherBytes, tasks, leases,
 		watchInSync, watchLag, watchMaxLag, watchDown, watchGap, watchBacklog, watchBlocked,
 		watchLastPass, watchReceived, watchDropped, watchObjects, watchBytes,

@@ -46,14 +46,18 @@ func newBench(t testing.TB) *bench {
 	b.metrics.Observe(Sources{
 		State: b.machine, Raft: func() cluster.RaftStats { return b.raft }, Now: func() time.Time { return b.now },
 		Status: func(id string) (st scheduler.Status, ok bool) {
-			b.machine.Read(func(s *fsm.State) { st.Job = s.Job(id) })
+			b.machine.Read(func(s *fsm.State) {
+				if st.Job = s.Job(id); st.Job != nil {
+					st.Health = scheduler.HealthOf(s, st.Job, b.now)
+				}
+			})
 			left := time.Minute
 			st.Rate, st.ETA = scheduler.Rate{Bytes: 1000, Objects: 2.5}, &left
 			return st, st.Job != nil
 		},
-		Members: func() map[string]string { return map[string]string{"a": "alive", "b": "alive", "c": "dead"} },
-		Mover:   transfer.NewEngine("a", nil, slog.New(slog.DiscardHandler), 8, 32<<20),
-		Spool:   b.spool, Singles: func() int { return 4 }, DiskLow: func() bool { return true },
+		Nodes: func() (map[string]int, *int) { return map[string]int{"alive": 2, "dead": 1}, new(0) },
+		Mover: transfer.NewEngine("a", nil, slog.New(slog.DiscardHandler), 8, 32<<20),
+		Spool: b.spool, Singles: func() int { return 4 }, DiskLow: func() bool { return true },
 		HasState: func() bool { return !b.noState },
 		Outages: func() []breaker.Outage {
 			return []breaker.Outage{{Endpoint: "s3://photos", Since: b.now.Add(-time.Minute), Reason: "connection refused"}}
@@ -222,6 +226,9 @@ func TestFamilies(t *testing.T) {
 	b.exercise()
 	b.watch()
 	b.move()
+	b.do(fsm.RaiseLevel{Level: fsm.HealthLevel})
+	task := b.assign(b.submit(99))
+	b.do(fsm.AdvanceTask{Task: task.ID, Epoch: task.Epoch, Done: true, At: b.now.UnixNano()})
 	got := b.gather()
 	for _, f := range Families() {
 		g := got[f.Name]
@@ -349,7 +356,7 @@ func TestWhichJobsAreShown(t *testing.T) {
 	for i := range 500 {
 		all = append(all, &fsm.Job{ID: fmt.Sprint(i), Submitted: int64(i), State: states()[i%len(states())]})
 	}
-	shown, others := selectJobs(all)
+	shown, others := selectJobs(all, nil)
 	if len(shown) != maxJobs || len(shown)+len(others) != len(all) {
 		t.Fatalf("%d shown, %d others", len(shown), len(others))
 	}

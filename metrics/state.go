@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler"
 )
 
 const (
@@ -29,6 +30,7 @@ func taskKinds() []fsm.TaskKind {
 // because jobs and notifications are immutable.
 type stateSnapshot struct {
 	jobs    []*fsm.Job
+	health  map[string]scheduler.Health // by job ID; omits succeeded and canceled jobs
 	tasks   map[fsm.KindHeld]int
 	leases  map[string]int
 	notices []*fsm.Notice
@@ -39,10 +41,24 @@ type stateSnapshot struct {
 // enough to copy references.
 func (c *collector) collectState(out output, leads bool) {
 	var r stateSnapshot
+	now, level := c.Now(), 0
 	c.State.Read(func(s *fsm.State) {
-		r = stateSnapshot{s.Jobs(), s.TaskKinds(), s.LeaseCounts(), s.Notices(), s.NoticesDropped()}
+		r = stateSnapshot{s.Jobs(), map[string]scheduler.Health{}, s.TaskKinds(), s.LeaseCounts(), s.Notices(), s.NoticesDropped()}
+		level = s.Level()
+		for _, job := range r.jobs {
+			if urgency(job) < finished {
+				r.health[job.ID] = scheduler.HealthOf(s, job, now)
+			}
+		}
 	})
-	c.collectJobs(out, r.jobs, leads)
+	if leads && level < fsm.HealthLevel { // Only the leader knows what jobs wait for.
+		for id := range r.health {
+			if st, ok := c.Status(id); ok {
+				r.health[id] = st.Health
+			}
+		}
+	}
+	c.collectJobs(out, r.jobs, r.health, leads)
 	for _, kind := range taskKinds() {
 		out.put(&tasks, float64(r.tasks[fsm.KindHeld{Kind: kind}]), string(kind), "pending")
 		out.put(&tasks, float64(r.tasks[fsm.KindHeld{Kind: kind, Held: true}]), string(kind), "leased")
@@ -74,7 +90,7 @@ func collectNotices(out output, waiting []*fsm.Notice, dropped uint64) {
 }
 
 // collectJobs collects per-job metrics for up to maxJobs jobs, and aggregate metrics for the rest.
-func (c *collector) collectJobs(out output, all []*fsm.Job, leads bool) {
+func (c *collector) collectJobs(out output, all []*fsm.Job, health map[string]scheduler.Health, leads bool) {
 	counts := map[fsm.JobState]int{}
 	for _, job := range all {
 		counts[job.ShownState()]++
@@ -82,9 +98,10 @@ func (c *collector) collectJobs(out output, all []*fsm.Job, leads bool) {
 	for _, state := range states() {
 		out.put(&jobs, float64(counts[state]), string(state))
 	}
-	shown, others := selectJobs(all)
+	shown, others := selectJobs(all, health)
 	for _, job := range shown {
 		collectJob(out, job)
+		collectHealth(out, job.ID, health[job.ID])
 		collectWatch(out, job, c.Now())
 		if leads && job.State == fsm.Running {
 			c.collectRates(out, job.ID)
@@ -103,10 +120,16 @@ func (c *collector) collectJobs(out output, all []*fsm.Job, leads bool) {
 }
 
 // selectJobs splits jobs into those that get per-job metrics and those that are aggregated.
-func selectJobs(all []*fsm.Job) (shown, others []*fsm.Job) {
+func selectJobs(all []*fsm.Job, health map[string]scheduler.Health) (shown, others []*fsm.Job) {
+	rank := func(j *fsm.Job) int {
+		if h := health[j.ID]; h.Sick() && (j.State != fsm.Failed || j.Scheduled()) {
+			return -1 // Its alert depends on its metrics.
+		}
+		return urgency(j)
+	}
 	ranked := slices.Clone(all)
 	slices.SortStableFunc(ranked, func(a, b *fsm.Job) int {
-		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), cmp.Compare(b.Submitted, a.Submitted))
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.Submitted, a.Submitted))
 	})
 	n := 0
 	for n < min(len(ranked), maxJobs) && urgency(ranked[n]) < finished {
@@ -163,6 +186,16 @@ func collectJob(out output, job *fsm.Job) {
 	if rest > 0 {
 		out.put(&jobFailures, float64(rest), job.ID, otherName)
 	}
+}
+
+func collectHealth(out output, id string, h scheduler.Health) {
+	out.put(&jobCondition, 1, id, string(h.Condition))
+	if h.Cause.Code != "" {
+		out.put(&jobCause, 1, id, string(h.Cause.Code))
+	}
+	out.putTime(&jobSucceeded, h.Succeeded, id)
+	out.putTime(&jobProgressed, h.Progressed, id)
+	out.putTime(&jobDue, h.Due, id)
 }
 
 // collectRates collects a running job's rates and ETA, which only the leader knows. They are gauges

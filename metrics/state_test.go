@@ -3,6 +3,9 @@ package metrics
 import (
 	"strings"
 	"testing"
+
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/scheduler"
 )
 
 func TestNodeWithoutStateReportsNoJobs(t *testing.T) {
@@ -16,4 +19,14 @@ func TestNodeWithoutStateReportsNoJobs(t *testing.T) {
 			t.Errorf("a scrape without the state has %s, want none", name)
 		}
 	}
+}
+
+func TestHealthOfAJobIsExported(t *testing.T) {
+	b := newBench(t)
+	b.do(fsm.RaiseLevel{Level: fsm.HealthLevel})
+	id := b.submit(1)
+	b.do(fsm.SetWait{Job: id, Nonce: nonce(1), Wait: &fsm.Wait{Cause: fsm.Cause{Code: fsm.CauseOutage}, At: b.now.UnixNano()}})
+	b.want(`brigade_job_condition{condition="ok",job_id="job-0001"} 1`, `brigade_job_cause{cause="outage",job_id="job-0001"} 1`)
+	b.now = b.now.Add(scheduler.DefaultStalled)
+	b.want(`brigade_job_condition{condition="blocked",job_id="job-0001"} 1`)
 }

@@ -17,6 +17,19 @@ type Notice struct {
 	Node   string // the node concerned, if any
 	Reason string // a single line that explains the cause
 	Job    *Job   // nil if no job is concerned
+
+	Problem    *Problem // set if the notification reports the job's health
+	Recovered  bool     // whether the job's problem, reported earlier, has ended
+	Dependents []string // IDs of the jobs that cannot continue without Node
+}
+
+// Problem explains why a job is not healthy.
+type Problem struct {
+	Condition     string    // failing, stalled, blocked or overdue
+	Code          string    // identifies Cause
+	Cause, Remedy string    // in the language of the message
+	Since         time.Time // zero if unknown
+	Reminder      bool      // whether the problem was reported before
 }
 
 // Job holds the job details shown in a notification.
@@ -31,6 +44,7 @@ type Job struct {
 	Started     time.Time
 	Ended       time.Time // zero while the job is running
 	Next        time.Time // start of the next pass; zero if none is scheduled
+	Succeeded   time.Time // end of the last successful pass; zero if it is not of interest
 	Counts      tally.Counts
 	Failures    []Failures
 	Rates       []Rate // oldest first and evenly spaced; a chart needs at least two
@@ -101,6 +115,8 @@ const (
 	JobPaused         Kind = "job-paused" // automatically, not by a user
 	JobStalled        Kind = "job-stalled"
 	JobLagging        Kind = "job-lagging" // a watching job has exceeded watch.max_lag
+	JobOverdue        Kind = "job-overdue" // a pass is late
+	JobRecovered      Kind = "job-recovered"
 	Mismatch          Kind = "mismatch"
 	ErrorShare        Kind = "error-share"
 	CredentialRefused Kind = "credential-refused"
@@ -156,6 +172,8 @@ var kinds = []kindInfo{
 	{JobPaused, Critical, true},
 	{JobStalled, Warning, true},
 	{JobLagging, Warning, true},
+	{JobOverdue, Warning, true},
+	{JobRecovered, Info, true},
 	{Mismatch, Critical, true},
 	{ErrorShare, Warning, true},
 	{CredentialRefused, Critical, true},

@@ -61,6 +61,9 @@ type Renderer struct {
 	html    *htmltemplate.Template
 }
 
+// anyProblem names the template of every notification that has a Problem, whatever its kind.
+const anyProblem Kind = "problem"
+
 // NewRenderer returns a Renderer for a cluster. lang must be one of Languages.
 func NewRenderer(cluster Cluster, lang string) (*Renderer, error) {
 	if !slices.Contains(Languages(), lang) {
@@ -74,6 +77,9 @@ func NewRenderer(cluster Cluster, lang string) (*Renderer, error) {
 		if err := r.readKind(k.kind); err != nil {
 			return nil, fmt.Errorf("template for %s notifications in %s: %w", k.kind, lang, err)
 		}
+	}
+	if err := r.readKind(anyProblem); err != nil {
+		return nil, fmt.Errorf("template for problems in %s: %w", lang, err)
 	}
 	return r, r.readLayouts()
 }
@@ -107,7 +113,10 @@ func (r *Renderer) readKind(k Kind) error {
 	if !ok || strings.TrimSpace(lead) == "" {
 		return errors.New("the template has no body")
 	}
-	funcs := texttemplate.FuncMap{"count": count, "plural": plural, "addsDetail": addsDetail, "command": cmdline.New}
+	funcs := texttemplate.FuncMap{
+		"count": count, "plural": plural, "addsDetail": addsDetail, "command": cmdline.New, "word": r.word, "time": formatTime,
+		"outcomes": r.outcomes, "join": strings.Join,
+	}
 	if r.subject[k], err = texttemplate.New("subject").Funcs(funcs).Parse(subject); err != nil {
 		return err
 	}
@@ -178,14 +187,19 @@ func (r *Renderer) item(n *Notice, i int, m *Message) (item, error) {
 	if data.Job == nil {
 		data.Job = &Job{} // so that job templates can dereference it
 	}
+	template := n.Kind
+	if n.Problem != nil {
+		template, data.Problem = anyProblem, new(*n.Problem)
+		data.Problem.Cause = strings.TrimRight(oneLine(n.Problem.Cause, 800), ".")
+	}
 	var title, lead bytes.Buffer
-	if err := r.subject[n.Kind].Execute(&title, data); err != nil {
+	if err := r.subject[template].Execute(&title, data); err != nil {
 		return it, fmt.Errorf("render subject: %w", err)
 	}
-	if err := r.lead[n.Kind].Execute(&lead, data); err != nil {
+	if err := r.lead[template].Execute(&lead, data); err != nil {
 		return it, fmt.Errorf("render notification: %w", err)
 	}
-	it.Title, it.Lead = oneLine(title.String(), 200), oneLine(lead.String(), 1500)
+	it.Title, it.Lead = oneLine(title.String(), 200), oneLine(lead.String(), 4000)
 	if n.Job != nil {
 		png, err := drawRates(n.Job.Rates)
 		if err != nil {
@@ -241,6 +255,9 @@ func (r *Renderer) facts(j *Job) []row {
 	if !j.Next.IsZero() {
 		rows = append(rows, row{Name: r.word("next pass"), Value: formatTime(j.Next)})
 	}
+	if !j.Succeeded.IsZero() {
+		rows = append(rows, row{Name: r.word("last success"), Value: formatTime(j.Succeeded)})
+	}
 	if j.Root != "" {
 		rows = append(rows, row{Name: r.word("root"), Value: j.Root}, row{Name: r.word("signed by"), Value: j.SignedBy})
 	}
@@ -251,6 +268,36 @@ func (r *Renderer) facts(j *Job) []row {
 		rows[i].Value = oneLine(rows[i].Value, 500)
 	}
 	return rows
+}
+
+// outcomes summarizes what a successful pass did with its objects, such as "1 copied, 9 not found".
+func (r *Renderer) outcomes(j *Job) string {
+	c, unchanged := &j.Counts, "n unchanged"
+	switch j.Type {
+	case "list":
+		return r.wordWith("n listed", count(c.Found()-c.Filtered))
+	case "verify":
+		unchanged = "n matching"
+	}
+	var parts []string
+	for _, o := range []struct {
+		word string
+		n    int64
+	}{
+		{"n copied", c.Copied}, {unchanged, c.Skipped}, {"n not found", c.Vanished}, {"n changed", c.Changed},
+		{"n filtered", c.Filtered}, {"n deleted", c.Deleted}, {"n moved", c.Moved},
+	} {
+		if o.n > 0 {
+			parts = append(parts, r.wordWith(o.word, count(o.n)))
+		}
+	}
+	if len(parts) == 0 {
+		return r.word("no objects")
+	}
+	if r.lang == "zh" {
+		return strings.Join(parts, "，")
+	}
+	return strings.Join(parts, ", ")
 }
 
 // totals returns the table rows for a job's counts, omitting outcomes with a count of zero.

@@ -77,8 +77,8 @@ func TestKindsAreWhole(t *testing.T) {
 		}
 	}
 	entries, err := templates.ReadDir("templates/en")
-	if err != nil || len(entries) != len(kinds)+1 {
-		t.Errorf("%d templates for %d kinds and the words, %v", len(entries), len(kinds), err)
+	if err != nil || len(entries) != len(kinds)+2 {
+		t.Errorf("%d templates for %d kinds, problems and the words, %v", len(entries), len(kinds), err)
 	}
 }
 
@@ -255,7 +255,7 @@ func TestFailureCountIsStatedOnce(t *testing.T) {
 		{tally.Counts{Copied: 4, Failed: 1}, "1 object failed", "finished with 1 failed object", "finished: 1 of 5 objects failed. Run"},
 		{tally.Counts{Failed: 1}, "", "finished with 1 failed object", "finished: 1 of 1 object failed. Run"},
 		{tally.Counts{Failed: 2}, "2 objects failed; more", "finished with 2 failed objects", "failed. Details: 2 objects failed; more. Run"},
-		{tally.Counts{}, "the source is now empty", "photos-2026 failed", "photos-2026 failed. Details: the source is now empty. Run"},
+		{tally.Counts{}, "the source is now empty", "photos-2026 failed: the source is now empty", "photos-2026 failed. Details: the source is now empty. Run"},
 	} {
 		n := example(JobFailed, 1)
 		n.Job.Counts, n.Reason = c.counts, c.reason
@@ -314,5 +314,23 @@ func TestMessageListsWhatStaysBehind(t *testing.T) {
 	}
 	if m := render(t, "zh", n); !strings.Contains(m.Text, "标签") {
 		t.Errorf("the Chinese message lacks its list:\n%s", m.Text)
+	}
+}
+
+func TestSubjectsSayWhatHappened(t *testing.T) {
+	problem := &Problem{Condition: "blocked", Cause: "no node accepts work", Remedy: "start a node", Reminder: true}
+	for want, n := range map[string]Notice{
+		"Job j succeeded: 1 copied, 9 not found":       {Kind: JobDone, Job: &Job{ID: "j", Counts: tally.Counts{Copied: 1, Vanished: 9}}},
+		"Job j succeeded: 7 matching":                  {Kind: JobDone, Job: &Job{ID: "j", Type: "verify", Counts: tally.Counts{Skipped: 7}}},
+		"Job j recovered and succeeded: no objects":    {Kind: JobDone, Job: &Job{ID: "j"}, Recovered: true},
+		"Job j is still blocked: no node accepts work": {Kind: JobStalled, Job: &Job{ID: "j"}, Problem: problem},
+		"Node n is unreachable, and is needed by a, b": {Kind: NodeDead, Node: "n", Dependents: []string{"a", "b"}},
+	} {
+		if got := render(t, "en", n).Subject; !strings.HasSuffix(got, "] "+want) {
+			t.Errorf("subject = %q, want %q", got, want)
+		}
+		if got := render(t, "zh", n).Text; n.Problem != nil && !strings.Contains(got, problem.Remedy) {
+			t.Errorf("text = %q, want the remedy", got)
+		}
 	}
 }

@@ -36,6 +36,13 @@ type jsonNotice struct {
 	Next     time.Time `json:"next_pass_at,omitzero"`
 	Missing  int64     `json:"missing_records,omitempty"`
 
+	Condition  string   `json:"condition,omitempty"`
+	Cause      string   `json:"cause,omitempty"`
+	Remedy     string   `json:"remedy,omitempty"`
+	Reminder   bool     `json:"reminder,omitempty"`
+	Recovered  bool     `json:"recovered,omitempty"`
+	Dependents []string `json:"dependent_jobs,omitempty"`
+
 	Buckets        int64           `json:"buckets,omitempty"`
 	FailedBuckets  int64           `json:"failed_buckets,omitempty"`
 	BucketProblems []BucketProblem `json:"bucket_problems,omitempty"`
@@ -57,6 +64,10 @@ func jsonRequest(h *Webhook, m *Message) (string, http.Header, any, error) {
 	for i := range m.Notices {
 		n := &m.Notices[i]
 		one := jsonNotice{ID: n.ID, Kind: n.Kind, Severity: SeverityOf(n.Kind).String(), At: n.At.UTC(), Node: n.Node, Reason: n.Reason}
+		one.Recovered, one.Dependents = n.Recovered, n.Dependents
+		if p := n.Problem; p != nil {
+			one.Condition, one.Cause, one.Remedy, one.Reminder = p.Condition, p.Code, p.Remedy, p.Reminder
+		}
 		if n.Job != nil {
 			one.Job, one.State, one.Next = n.Job.ID, n.Job.State, n.Job.Next.UTC()
 			one.Missing = n.Job.MissingRecords

@@ -37,6 +37,9 @@ type Job struct {
 	Limits     *Limits `json:"limits,omitempty"`
 	ETASeconds *int64  `json:"eta_seconds"`
 	Tasks      Tasks   `json:"tasks"`
+	// Health is set in the responses of a node. It is absent for the job of one bucket, and in releases
+	// up to 0.7.0.
+	Health *JobHealth `json:"health,omitempty"`
 	// Unreachable endpoints that a running job is waiting for. Empty if no leader is available.
 	Outages []Outage `json:"outages,omitempty"`
 	// Whether each node can work on the job, ordered by ID. Set only for a single job with work to
@@ -280,6 +283,8 @@ type Outage struct {
 	Since    time.Time `json:"since"`
 	Reason   string    `json:"reason"`
 	Nodes    []string  `json:"nodes"` // IDs of the nodes that cannot reach the endpoint.
+	// For a job that copies all buckets, the source buckets that are waiting for the endpoint.
+	Buckets []string `json:"buckets,omitempty"`
 }
 
 // Tasks holds the task counts of the current pass.

@@ -15,9 +15,25 @@ func TestFailingJobShowsOnlyItsErrors(t *testing.T) {
 		State: fsm.Running, Tasks: client.Tasks{Running: 2}, Limits: &client.Limits{Bandwidth: 100}, Rate: client.Rate{BytesPerSecond: 100},
 		Failing: []client.Failing{{Side: "source", Reason: "403", Names: []string{"n1", "n2"}}},
 	}
-	wantVisible(t, jobPage(t, j), "blocked", "All recent objects failed at the source n1, n2", "403")
+	wantVisible(t, jobPage(t, j), "delayed", "All recent objects failed at the source n1, n2", "403")
 	if got := slowdownsOf(j); len(got) > 0 {
 		t.Errorf("slowdownsOf(failing job) = %v, want none", got)
+	}
+}
+
+func TestHealthDecidesWhetherAJobNeedsAttention(t *testing.T) {
+	cause := &client.Cause{Code: fsm.CauseMaxJobs, Text: "the cause", Remedy: "the remedy"}
+	j := &client.Job{State: fsm.Pending, Health: &client.JobHealth{Condition: fsm.ConditionOK, Cause: cause}}
+	if s := statusOf(j); s.NeedsUser {
+		t.Errorf("statusOf(queued job) = %+v, want no need for a user", s)
+	}
+	wantVisible(t, jobPage(t, j), "Waiting: the cause")
+	for _, condition := range []fsm.Condition{fsm.ConditionFailing, fsm.ConditionStalled, fsm.ConditionBlocked, fsm.ConditionOverdue} {
+		j.Health.Condition = condition
+		if s := statusOf(j); !s.NeedsUser || s.Word.text != string(condition) {
+			t.Errorf("statusOf(%s job) = %+v, want that word and a need for a user", condition, s)
+		}
+		wantVisible(t, jobPage(t, j), "the cause", "the remedy")
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // phrase is English text that is translated when a template shows it.
@@ -76,6 +77,20 @@ func readMessages() (all messages, err error) {
 		all = append(all, messagePattern{english, messageSlot.FindAllString(from, -1), to})
 	}
 	return all, nil
+}
+
+// allMessages is empty if messageFile is invalid, which New reports.
+var allMessages = sync.OnceValue(func() messages {
+	all, _ := readMessages()
+	return all
+})
+
+// TranslateMessage returns a message of the API in the given language, as far as it is known.
+func TranslateMessage(lang, text string) string {
+	if lang != chinese {
+		return text
+	}
+	return allMessages().translate(lang, text)
 }
 
 // translate returns a message in the given language. Parts that it does not know, such as a store's

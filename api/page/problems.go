@@ -26,8 +26,9 @@ type problem struct {
 func problemsOf(j *client.Job) (all []problem) {
 	for _, o := range j.Outages {
 		all = append(all, problem{
-			Title: say("A store is not responding"), Subject: cmp.Or(o.Endpoint, o.Side), Cause: o.Reason,
-			Remedy: say("Check the store and the network. The job continues when the store responds."),
+			Title: say("A store is not responding"), Cause: o.Reason,
+			Subject: strings.Join(append([]string{cmp.Or(o.Endpoint, o.Side)}, o.Buckets...), ", "),
+			Remedy:  say("Check the store and the network. The job continues when the store responds."),
 		})
 	}
 	for _, f := range j.Failing {
@@ -58,7 +59,23 @@ func problemsOf(j *client.Job) (all []problem) {
 	if d := lastingDoubt(j); d != nil && d.Code != fsm.DoubtStuck && d.Code != fsm.DoubtFailed && j.Objects.Failed == 0 {
 		all = append(all, problem{Title: say("Not proven"), Cause: d.Text, Advice: d.Remedy})
 	}
+	if h := j.Health; h.Sick() && h.Cause != nil && !hasOwnProblem(j, h.Cause.Code) {
+		all = append(all, problem{Title: say("The job is not getting its work done"), Cause: h.Cause.Text, Advice: h.Cause.Remedy})
+	}
 	return all
+}
+
+// hasOwnProblem reports whether the job's page shows a cause in more detail than its health has.
+func hasOwnProblem(j *client.Job, code fsm.CauseCode) bool {
+	switch code {
+	case fsm.CauseOutage, fsm.CauseObjectsFail, fsm.CausePaused:
+		return true
+	case fsm.CauseFailed:
+		return j.State == fsm.Failed
+	case fsm.CausePlacement, fsm.CauseNodeDown:
+		return j.Class == client.PlacementClass
+	}
+	return false
 }
 
 func remedyFor(class string) phrase { return phrase{text: failureGroup{Class: class}.Fix()} }
@@ -138,6 +155,15 @@ type slowdown struct{ Text, Of, Detail string }
 // preflightPending is the reason why a node is not ready at the start of every pass.
 const preflightPending = "the node has not finished its preflight check yet"
 
+// WaitsFor returns what a healthy job waits for, unless its page says so elsewhere.
+func (r jobRow) WaitsFor() string {
+	h := r.Health
+	if h == nil || h.Cause == nil || h.Sick() || hasOwnProblem(r.Job, h.Cause.Code) || h.Cause.Code == fsm.CauseWindow {
+		return ""
+	}
+	return h.Cause.Text
+}
+
 // slowdownsOf returns the conditions that slow a running job.
 func slowdownsOf(j *client.Job) []slowdown {
 	if j.State != fsm.Running {
@@ -155,12 +181,6 @@ func slowdownsOf(j *client.Job) []slowdown {
 	listed := j.Bottleneck != nil && j.Bottleneck.Limit == "bandwidth"
 	if !listed && j.Limits != nil && j.Limits.Bandwidth > 0 && j.Rate.BytesPerSecond > 0.85*float64(j.Limits.Bandwidth) {
 		all = append(all, slowdown{"Running at the bandwidth limit:", formatBytes(j.Limits.Bandwidth) + "/s", ""})
-	}
-	if isStalled(j) && j.Tasks.Running > 0 && len(j.Outages) == 0 {
-		all = append(all, slowdown{"No data is being transferred: objects in progress are waiting for the source or destination", "", ""})
-	}
-	if j.Tasks.Running == 0 && j.Tasks.Pending > 0 {
-		all = append(all, slowdown{"Waiting for a node to start the next task", "", ""})
 	}
 	return all
 }

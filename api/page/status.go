@@ -30,10 +30,36 @@ type jobStatus struct {
 
 // statusOf returns the status of a job. It is never more positive than the job's verdict.
 func statusOf(j *client.Job) jobStatus {
-	s := baseStatus(j)
+	s := withHealth(baseStatus(j), j)
 	reviewable := j.State != fsm.Running && j.State != fsm.Canceled && j.Objects.Failed == 0
 	if j.PendingDeletions > 0 && reviewable && j.Watch.Stage() == "" {
 		s.Next, s.NeedsUser = "deletions", true
+	}
+	return s
+}
+
+// withHealth replaces the status of a job that needs attention with its condition. A pause, a failure
+// and a cutover keep their own words, which say more.
+func withHealth(s jobStatus, j *client.Job) jobStatus {
+	if !j.Health.Sick() {
+		return s
+	}
+	s.NeedsUser = true
+	if j.State == fsm.Paused || j.State == fsm.Failed || j.Watch.Stage() != "" {
+		return s
+	}
+	if s.Look != lookHeld {
+		s.Next = ""
+	}
+	switch s.Look = lookHeld; j.Health.Condition {
+	case fsm.ConditionFailing:
+		s.Look, s.Word, s.Sentence = lookFailed, say("failing"), say("The job's recent passes have failed.")
+	case fsm.ConditionStalled:
+		s.Word, s.Sentence = say("stalled"), say("The job's tasks are making no progress.")
+	case fsm.ConditionOverdue:
+		s.Word, s.Sentence = say("overdue"), say("The job's next success is overdue.")
+	default:
+		s.Word, s.Sentence = say("blocked"), say("The job cannot continue at the moment.")
 	}
 	return s
 }
@@ -48,11 +74,11 @@ func baseStatus(j *client.Job) jobStatus {
 	case j.State == fsm.Failed:
 		return failedStatus(j)
 	case len(j.Outages) > 0:
-		return blocked(say("The job is waiting for a store that does not respond."))
+		return delayed(say("The job is waiting for a store that does not respond."))
 	case len(j.Failing) > 0:
-		return blocked(say("The job is running, but its recent objects have failed."))
+		return delayed(say("The job is running, but its recent objects have failed."))
 	case j.Class == client.PlacementClass:
-		return blocked(say("No node can run this job at the moment."))
+		return delayed(say("No node can run this job at the moment."))
 	case j.Class == fsm.WindowClass:
 		return jobStatus{lookIdle, say("scheduled"), say("The job is waiting for its time window."), "", false}
 	case j.Watch.Stage() != "":
@@ -69,8 +95,9 @@ func baseStatus(j *client.Job) jobStatus {
 
 func proven(j *client.Job) bool { return j.Verdict != nil && j.Verdict.Proven }
 
-func blocked(sentence phrase) jobStatus {
-	return jobStatus{lookHeld, say("blocked"), sentence, "", true}
+// delayed returns the status of a job with a problem that may still pass; see withHealth.
+func delayed(sentence phrase) jobStatus {
+	return jobStatus{lookHeld, say("delayed"), sentence, "", false}
 }
 
 func runningStatus(j *client.Job) jobStatus {
@@ -193,7 +220,7 @@ func watchStatus(j *client.Job) jobStatus {
 	case d != nil:
 		return unproven(j, d, say("The destination is not in sync, because some objects differ."))
 	case w.State == client.WatchDown:
-		return blocked(say("The job receives no events, so recent changes may be missing at the destination."))
+		return delayed(say("The job receives no events, so recent changes may be missing at the destination."))
 	case w.State == client.WatchConnecting:
 		return jobStatus{lookIdle, say("connecting"), say("The job is subscribing to the source's events."), "", false}
 	case w.State == client.WatchPolling:

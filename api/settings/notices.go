@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/notify"
 )
 
@@ -35,7 +36,7 @@ const (
 
 	NotifySeverity   = "notify.severity"
 	NotifyDigest     = "notify.digest"
-	NotifyStalled    = "notify.stalled"
+	NotifyStalled    = fsm.SettingStalled
 	NotifyErrorShare = "notify.error_share"
 	NotifyNodeDead   = "notify.node_dead"
 	NotifyNoLeader   = "notify.no_leader"
@@ -103,7 +104,7 @@ func noticeSettings() []definition {
 		{NotifyNoLeader, "1m", "time without a leader that triggers an alert", "a duration from 5s to 24h", durationRange(5*time.Second, 24*time.Hour)},
 		{NotifyNodeDead, "30s", "how long a node must be unreachable to trigger an alert", "a duration from 5s to 24h", durationRange(5*time.Second, 24*time.Hour)},
 		{NotifySeverity, "warning", "minimum severity of notifications sent to the cluster's recipients", "info, warning, critical", parses(notify.ParseSeverity)},
-		{NotifyStalled, "30m", "how long a job must make no progress to trigger an alert", "a duration from 10s to 24h", durationRange(10*time.Second, 24*time.Hour)},
+		{NotifyStalled, "30m", "how long a job must make no progress, fail or be late to trigger an alert", "a duration from 10s to 24h", durationRange(10*time.Second, 24*time.Hour)},
 	}
 }
 

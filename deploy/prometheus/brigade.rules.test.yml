@@ -30,7 +30,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, cluster: main}
             exp_annotations:
-              summary: "Dead nodes in the cluster: 1"
+              summary: "Unreachable nodes in the cluster: 1"
               description: "Run brigade ctl status --machine to list them. Restart them, or remove them with brigade node rm."
 
   - name: no-leader alert fires only while no node knows a leader
@@ -91,53 +91,50 @@ tests:
               summary: "Node a:7460 is 2000 log entries behind"
               description: "The node is short of CPU, or its disk is slow."
 
-  - name: a job stalls and recovers across a leader change; a finished job is not stalled
+  - name: jobs are sick and recover, and one node has a stale state
     interval: 1m
     input_series:
-      - series: 'brigade_job_sent_bytes_per_second{instance="a:7460", cluster="main", job_id="photos"}'
-        values: "100x5 0x14 _x20"
-      - series: 'brigade_job_settled_objects_per_second{instance="a:7460", cluster="main", job_id="photos"}'
-        values: "1x5 0x14 _x20"
-      - series: 'brigade_job_sent_bytes_per_second{instance="b:7460", cluster="main", job_id="photos"}'
-        values: "_x20 0x20"
-      - series: 'brigade_job_settled_objects_per_second{instance="b:7460", cluster="main", job_id="photos"}'
-        values: "_x20 3x20"
-      - series: 'brigade_job_sent_bytes_per_second{instance="a:7460", cluster="main", job_id="large"}'
-        values: "5000x40"
-      - series: 'brigade_job_settled_objects_per_second{instance="a:7460", cluster="main", job_id="large"}'
+      - series: 'brigade_raft_is_leader{instance="a:7460", cluster="main"}'
+        values: "1x40"
+      - series: 'brigade_raft_is_leader{instance="b:7460", cluster="main"}'
         values: "0x40"
+      - series: 'brigade_job_condition{instance="a:7460", cluster="main", job_id="photos", condition="blocked"}'
+        values: "_x5 1x10 stale"
+      - series: 'brigade_job_condition{instance="b:7460", cluster="main", job_id="photos", condition="blocked"}'
+        values: "1x40"
+      - series: 'brigade_job_condition{instance="a:7460", cluster="main", job_id="logs", condition="failing"}'
+        values: "_x5 1x10 stale"
+      - series: 'brigade_job_condition{instance="a:7460", cluster="main", job_id="nightly", condition="overdue"}'
+        values: "_x5 1x10 stale"
+      - series: 'brigade_job_condition{instance="a:7460", cluster="main", job_id="large", condition="ok"}'
+        values: "1x40"
     alert_rule_test:
-      - {eval_time: 14m, alertname: BrigadeJobStalled, exp_alerts: []}
-      - eval_time: 17m
+      - {eval_time: 3m, alertname: BrigadeJobStalled, exp_alerts: []}
+      - eval_time: 10m
         alertname: BrigadeJobStalled
         exp_alerts:
-          - exp_labels: {severity: warning, cluster: main, job_id: photos}
+          - exp_labels: {severity: warning, cluster: main, job_id: photos, condition: blocked}
             exp_annotations:
-              summary: "Job photos is stalled"
-              description: "The job is running, but is not transferring data or processing objects. Run brigade ctl status --jobID=photos to see why."
-      - {eval_time: 26m, alertname: BrigadeJobStalled, exp_alerts: []}
-
-  - name: a failed job alerts once for all nodes, and the alert clears after a day
-    interval: 10m
-    input_series:
-      - series: 'brigade_job_state{instance="a:7460", cluster="main", job_id="photos", state="running"}'
-        values: "1 1 _x200"
-      - series: 'brigade_job_state{instance="a:7460", cluster="main", job_id="photos", state="failed"}'
-        values: "_ _ 1x200"
-      - series: 'brigade_job_state{instance="b:7460", cluster="main", job_id="photos", state="failed"}'
-        values: "_ _ 1x200"
-      - series: 'brigade_job_end_timestamp_seconds{instance="a:7460", cluster="main", job_id="photos"}'
-        values: "_ _ 1200x200"
-    alert_rule_test:
-      - {eval_time: 10m, alertname: BrigadeJobFailed, exp_alerts: []}
-      - eval_time: 30m
+              summary: "Job photos is blocked"
+              description: "The job is making no progress. Run brigade ctl status photos to see the cause and the remedy."
+      - eval_time: 10m
         alertname: BrigadeJobFailed
         exp_alerts:
-          - exp_labels: {severity: critical, cluster: main, job_id: photos}
+          - exp_labels: {severity: critical, cluster: main, job_id: logs}
             exp_annotations:
-              summary: "Job photos failed"
-              description: "The job finished with errors in the last 24 hours. To list them, run brigade ctl errors --jobID=photos."
-      - {eval_time: 25h, alertname: BrigadeJobFailed, exp_alerts: []}
+              summary: "Job logs is failing"
+              description: "No pass has succeeded since it failed. To list the errors, run brigade ctl errors --jobID=logs."
+      - eval_time: 10m
+        alertname: BrigadeJobOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: main, job_id: nightly}
+            exp_annotations:
+              summary: "Job nightly is overdue"
+              description: "A pass is late. Run brigade ctl status nightly to see the cause and the remedy."
+      - {eval_time: 10m, alertname: BrigadeWatchLagging, exp_alerts: []}
+      - {eval_time: 20m, alertname: BrigadeJobStalled, exp_alerts: []}
+      - {eval_time: 20m, alertname: BrigadeJobFailed, exp_alerts: []}
+      - {eval_time: 20m, alertname: BrigadeJobOverdue, exp_alerts: []}
 
   - name: objects and requests fail; not-found responses do not count
     interval: 1m
@@ -265,8 +262,8 @@ tests:
               summary: "The cluster is running 2 different versions"
               description: "Finish the upgrade. Mixed versions are only supported during a rolling upgrade."
 
-  - name: a watching job falls behind, and one node has a stale state
-    interval: 30s
+  - name: one watching job falls behind, and another loses its subscription
+    interval: 1m
     input_series:
       - series: 'brigade_raft_is_leader{instance="a:7460", cluster="main"}'
         values: "1x40"
@@ -274,30 +271,32 @@ tests:
         values: "0x40"
       - series: 'brigade_watch_max_lag_seconds{instance="a:7460", cluster="main", job_id="photos"}'
         values: "300x40"
-      - series: 'brigade_watch_max_lag_seconds{instance="b:7460", cluster="main", job_id="photos"}'
+      - series: 'brigade_job_condition{instance="a:7460", cluster="main", job_id="photos", condition="overdue"}'
+        values: "_x5 1x10 stale"
+      - series: 'brigade_job_cause{instance="a:7460", cluster="main", job_id="photos", cause="changes"}'
+        values: "_x5 1x10 stale"
+      - series: 'brigade_watch_max_lag_seconds{instance="a:7460", cluster="main", job_id="logs"}'
         values: "300x40"
-      - series: 'brigade_watch_lag_seconds{instance="a:7460", cluster="main", job_id="photos"}'
-        values: "0+30x20 0x20"
-      - series: 'brigade_watch_lag_seconds{instance="b:7460", cluster="main", job_id="photos"}'
-        values: "900x40"
-      - series: 'brigade_watch_down_seconds{instance="a:7460", cluster="main", job_id="photos"}'
-        values: "0+30x20 0x20"
+      - series: 'brigade_job_condition{instance="a:7460", cluster="main", job_id="logs", condition="overdue"}'
+        values: "_x5 1x10 stale"
+      - series: 'brigade_job_cause{instance="a:7460", cluster="main", job_id="logs", cause="feed"}'
+        values: "_x5 1x10 stale"
     alert_rule_test:
       - {eval_time: 4m, alertname: BrigadeWatchLagging, exp_alerts: []}
-      - eval_time: 8m
+      - eval_time: 10m
         alertname: BrigadeWatchLagging
         exp_alerts:
           - exp_labels: {severity: warning, cluster: main, job_id: photos}
             exp_annotations:
-              summary: "Job photos is 8m 0s behind its source"
-              description: "The lag exceeds watch.max_lag. Run brigade ctl status photos to see the backlog and its cause."
-      - {eval_time: 14m, alertname: BrigadeWatchLagging, exp_alerts: []}
-      - {eval_time: 4m, alertname: BrigadeWatchDown, exp_alerts: []}
-      - eval_time: 8m
+              summary: "Job photos is behind its source"
+              description: "Run brigade ctl status photos to see the backlog and its cause."
+      - eval_time: 10m
         alertname: BrigadeWatchDown
         exp_alerts:
-          - exp_labels: {severity: warning, cluster: main, job_id: photos}
+          - exp_labels: {severity: warning, cluster: main, job_id: logs}
             exp_annotations:
-              summary: "The subscription of job photos has been down for 8m 0s"
-              description: "Only full passes find changes until it recovers. Run brigade ctl status photos to see the error."
-      - {eval_time: 14m, alertname: BrigadeWatchDown, exp_alerts: []}
+              summary: "The subscription of job logs is down"
+              description: "Only full passes find changes until it recovers. Run brigade ctl status logs to see the error."
+      - {eval_time: 10m, alertname: BrigadeJobOverdue, exp_alerts: []}
+      - {eval_time: 20m, alertname: BrigadeWatchLagging, exp_alerts: []}
+      - {eval_time: 20m, alertname: BrigadeWatchDown, exp_alerts: []}

@@ -13,11 +13,11 @@ groups:
           description: "Its tasks are reassigned within 15 s. Check the process and its log. All work stops if a majority of the voters is down."
 
       - alert: BrigadeMemberDead
-        expr: max by (cluster) (brigade_members{state="dead"}) > 0
+        expr: max by (cluster) (brigade_members{state=~"dead|suspect"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Dead nodes in the cluster: {{ $value }}"
+          summary: "Unreachable nodes in the cluster: {{ $value }}"
           description: "Run brigade ctl status --machine to list them. Restart them, or remove them with brigade node rm."
 
       - alert: BrigadeNoLeader
@@ -51,45 +51,61 @@ groups:
           summary: "Node {{ $labels.instance }} is {{ $value }} log entries behind"
           description: "The node is short of CPU, or its disk is slow."
 
+      # The next five alerts show the condition that Brigade derives for each job, which the setting
+      # notify.stalled and the job key watch.max_lag control. Only the leader's values count, because
+      # waits and lags also grow on a node whose state is stale.
+      - alert: BrigadeJobFailed
+        expr: >-
+          max by (cluster, job_id) (brigade_job_condition{condition="failing"}
+          and on (instance) brigade_raft_is_leader == 1)
+        labels: {severity: critical}
+        annotations:
+          summary: "Job {{ $labels.job_id }} is failing"
+          description: "No pass has succeeded since it failed. To list the errors, run brigade ctl errors --jobID={{ $labels.job_id }}."
+
       - alert: BrigadeJobStalled
         expr: >-
-          max by (cluster, job_id) (brigade_job_sent_bytes_per_second)
-          + max by (cluster, job_id) (brigade_job_settled_objects_per_second) == 0
-        for: 10m
-        labels: {severity: warning}
-        annotations:
-          summary: "Job {{ $labels.job_id }} is stalled"
-          description: "The job is running, but is not transferring data or processing objects. Run brigade ctl status --jobID={{ $labels.job_id }} to see why."
-
-      # Only the leader's values count, because the lag also grows on a node whose state is stale.
-      - alert: BrigadeWatchLagging
-        expr: >-
-          max by (cluster, job_id) (brigade_watch_lag_seconds > brigade_watch_max_lag_seconds
+          max by (cluster, job_id, condition) (brigade_job_condition{condition=~"stalled|blocked"}
           and on (instance) brigade_raft_is_leader == 1)
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Job {{ $labels.job_id }} is {{ $value | humanizeDuration }} behind its source"
-          description: "The lag exceeds watch.max_lag. Run brigade ctl status {{ $labels.job_id }} to see the backlog and its cause."
+          summary: "Job {{ $labels.job_id }} is {{ $labels.condition }}"
+          description: "The job is making no progress. Run brigade ctl status {{ $labels.job_id }} to see the cause and the remedy."
+
+      - alert: BrigadeJobOverdue
+        expr: >-
+          max by (cluster, job_id) (brigade_job_condition{condition="overdue"}
+          and on (instance) brigade_raft_is_leader == 1
+          unless on (instance, job_id) brigade_watch_max_lag_seconds)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Job {{ $labels.job_id }} is overdue"
+          description: "A pass is late. Run brigade ctl status {{ $labels.job_id }} to see the cause and the remedy."
+
+      - alert: BrigadeWatchLagging
+        expr: >-
+          max by (cluster, job_id) (brigade_job_condition{condition="overdue"}
+          and on (instance) brigade_raft_is_leader == 1
+          and on (instance, job_id) brigade_watch_max_lag_seconds
+          unless on (instance, job_id) brigade_job_cause{cause="feed"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Job {{ $labels.job_id }} is behind its source"
+          description: "Run brigade ctl status {{ $labels.job_id }} to see the backlog and its cause."
 
       - alert: BrigadeWatchDown
         expr: >-
-          max by (cluster, job_id) (brigade_watch_down_seconds > brigade_watch_max_lag_seconds
-          and on (instance) brigade_raft_is_leader == 1)
+          max by (cluster, job_id) (brigade_job_condition{condition="overdue"}
+          and on (instance) brigade_raft_is_leader == 1
+          and on (instance, job_id) brigade_job_cause{cause="feed"})
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The subscription of job {{ $labels.job_id }} has been down for {{ $value | humanizeDuration }}"
+          summary: "The subscription of job {{ $labels.job_id }} is down"
           description: "Only full passes find changes until it recovers. Run brigade ctl status {{ $labels.job_id }} to see the error."
-
-      - alert: BrigadeJobFailed
-        expr: >-
-          max by (cluster, job_id) (brigade_job_state{state="failed"}) == 1
-          and max by (cluster, job_id) (time() - brigade_job_end_timestamp_seconds) < 86400
-        labels: {severity: critical}
-        annotations:
-          summary: "Job {{ $labels.job_id }} failed"
-          description: "The job finished with errors in the last 24 hours. To list them, run brigade ctl errors --jobID={{ $labels.job_id }}."
 
       - alert: BrigadeJobErrorShare
         expr: >-

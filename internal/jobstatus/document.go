@@ -115,9 +115,11 @@ func NewLiveJob(st scheduler.Status) client.Job {
 			Bandwidth: st.Bandwidth, BandwidthOf: st.BandwidthOf, Requests: st.Requests, RequestsOf: st.RequestsOf,
 		}
 	}
-	d.Bottleneck, d.Failing = NewBottleneck(st.Bottleneck), NewFailing(st.Failing)
+	d.Bottleneck, d.Failing, d.Health = NewBottleneck(st.Bottleneck), NewFailing(st.Failing), NewHealth(st.Health)
 	for _, o := range st.Outages {
-		d.Outages = append(d.Outages, client.Outage{Side: o.Side, Endpoint: o.Endpoint, Since: o.Since.UTC(), Reason: o.Reason, Nodes: o.Nodes})
+		d.Outages = append(d.Outages, client.Outage{
+			Side: o.Side, Endpoint: o.Endpoint, Since: o.Since.UTC(), Reason: o.Reason, Nodes: o.Nodes, Buckets: o.Buckets,
+		})
 	}
 	if st.ETA != nil {
 		d.ETASeconds = new(secondsOf(*st.ETA))

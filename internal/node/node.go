@@ -20,6 +20,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/api/page"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 	"github.com/bucketbrigade/brigade/fsm"
@@ -268,9 +269,10 @@ func (n *node) newServices() {
 		Unreachable: func(ctx context.Context) []string { return peers.Unreachable(ctx, n.members) },
 	}
 	n.notices.Spool, n.notices.Rates, n.notices.RootHash = r.Spool, n.rates, n.records.RootHash
+	n.notices.Translate = page.TranslateMessage
 	sources := metrics.Sources{
 		State: n.machine, Status: r.Leader.Status, Mover: n.engine, DiskLow: n.diskLow.get, Now: time.Now,
-		HasState: n.hasState, Raft: r.Raft.RaftStats, Members: n.members.States, Spool: r.Local,
+		HasState: n.hasState, Raft: r.Raft.RaftStats, Nodes: n.members.Health, Spool: r.Local,
 		Singles: func() int { return 0 },
 	}
 	if n.cluster != nil {
@@ -294,7 +296,7 @@ func (n *node) startLoops(ctx context.Context) {
 	n.running.Go(func() { n.watchDisk(ctx) })
 	n.running.Go(func() { n.followSettings(ctx) })
 	n.running.Go(func() { n.systemd.Run(ctx, n.serviceStatus) })
-	n.running.Go(func() { notices.Watch(ctx, r, n.members, n.notices) })
+	n.running.Go(func() { notices.Watch(ctx, r, n.members) })
 	n.running.Go(func() { notices.WatchForNoLeader(ctx, r, n.members, n.notices) })
 	n.running.Go(func() { n.jobs.RunURLSealing(ctx) })
 	n.running.Go(func() { n.jobs.RunRetention(ctx) })

@@ -181,6 +181,7 @@ func TestPrometheus(t *testing.T) {
 
 	j := newJob(t)
 	j.files(t, newRandom(t), 60)
+	leader.must(t, "ctl", "set", "notify.stalled=10s")
 	flows := make(chan struct{})
 	j.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.PutObject}, Fault: faults.Fault{Until: flows}})
 	j.add(t, others[0], 20)

@@ -174,7 +174,17 @@ func (s *scene) jobStalls(t *testing.T) {
 	stuck.add(t, s.nodes[0], 100)
 	s.wants(t, notify.JobStalled, "stuck", "is stalled")
 	stuck.proxy.Clear()
-	s.nodes[0].must(t, "ctl", "pause", stuck.id)
+	s.wants(t, notify.JobDone, "Job stuck", "succeeded")
+
+	// No node matches the placement of a repeating job, until it is edited again.
+	late := s.another(t, "late")
+	s.nodes[0].must(t, "ctl", "add", late.telling(t, 100, "schedule: {every: 24h}"))
+	s.wants(t, notify.JobDone, "Job late succeeded")
+	s.nodes[0].must(t, "ctl", "edit", late.id, "--yes", "--set", "placement.labels={zone: none}")
+	s.nodes[0].must(t, "ctl", "run", late.id)
+	s.wants(t, notify.JobOverdue, "Job late is overdue", "no eligible node")
+	s.nodes[0].must(t, "ctl", "edit", late.id, "--yes", "--set", "schedule.every=48h")
+	s.wants(t, notify.JobRecovered, "Job late has recovered")
 }
 
 func (s *scene) jobLags(t *testing.T) {
@@ -182,10 +192,11 @@ func (s *scene) jobLags(t *testing.T) {
 	if err := os.WriteFile(keys, []byte("changed\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	behind.proxy.Add(faults.Rule{Ops: []s3op.Operation{s3op.HeadObject, s3op.PutObject}, Fault: faults.Fault{Latency: 5 * time.Second}})
 	s.nodes[0].must(t, "ctl", "add", behind.telling(t, 100, "watch: {source: webhook, max_lag: 1s}"))
-	s.nodes[0].must(t, "ctl", "pause", behind.id)
 	s.nodes[0].must(t, "ctl", "changes", behind.id, keys)
 	s.wants(t, notify.JobLagging, behind.id)
+	s.nodes[0].must(t, "ctl", "pause", behind.id)
 }
 
 func (s *scene) nodesComeAndGo(t *testing.T) {

@@ -156,7 +156,7 @@ func TestNoticesOutliveTheLeader(t *testing.T) {
 // checkTotals wants the numbers of a job that ended well in a message.
 func checkTotals(t *testing.T, e *servers.Envelope, j *job) {
 	t.Helper()
-	for _, words := range []string{fmt.Sprintf("%d objects", len(j.want)), j.id, "s3://" + j.bucket} {
+	for _, words := range []string{fmt.Sprintf("%d copied", len(j.want)), j.id, "s3://" + j.bucket} {
 		if !strings.Contains(unfolded(e), words) {
 			t.Errorf("the message does not say %q:\n%s", words, e.Message)
 		}

@@ -271,7 +271,7 @@ func documents(t *testing.T, text string) (all []any) {
 }
 
 // passing are the fields that tell of the moment or are words for people.
-var passing = []string{"index", "stale", "rate", "eta_seconds", "nodes", "meaning", "reason", "next_retry_at", "retries"}
+var passing = []string{"index", "stale", "rate", "eta_seconds", "nodes", "meaning", "reason", "next_retry_at", "retries", "feature_level"}
 
 // holds reports whether all of an old document is in a new one. Settings that nobody set may have other defaults.
 func holds(now, then any) bool {

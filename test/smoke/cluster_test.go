@@ -63,7 +63,7 @@ func TestJobSendsEmail(t *testing.T) {
 		t.Errorf("the subject is %q, want it to contain %q", got, want)
 	}
 	text := strings.ReplaceAll(string(message.Message), "=\r\n", "") // the soft line breaks of quoted-printable
-	if want := fmt.Sprintf("%d objects", files); !strings.Contains(text, want) {
+	if want := fmt.Sprintf("%d copied", files); !strings.Contains(text, want) {
 		t.Errorf("the message lacks %q:\n%s", want, text)
 	}
 	w.checkCopy(w.objects())

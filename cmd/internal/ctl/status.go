@@ -255,6 +255,8 @@ func jobTable(list *client.JobList, paint painter) string {
 func waitReasons(jobs []client.Job) (lines []string) {
 	for i := range jobs {
 		switch j := &jobs[i]; {
+		case j.Health.Sick() && j.State != fsm.Paused:
+			lines = append(lines, j.ID+" is "+render.HealthText(j.Health))
 		case len(j.Outages) > 0:
 			lines = append(lines, j.ID+" is waiting: "+waitsFor(j))
 		case len(j.Failing) > 0:
@@ -263,6 +265,8 @@ func waitReasons(jobs []client.Job) (lines []string) {
 			lines = append(lines, j.ID+" is waiting: "+display.Printable(j.Reason))
 		case j.State == fsm.Paused && j.Reason != "":
 			lines = append(lines, j.ID+" "+render.StateSentence(j.State, j.Reason))
+		case render.WaitText(j) != "":
+			lines = append(lines, j.ID+" is waiting: "+render.WaitText(j))
 		case j.Watching():
 			lines = append(lines, j.ID+": "+watchSummary(j.Watch))
 		case j.Settled && j.State != fsm.Running:
@@ -369,6 +373,9 @@ func jobText(j *client.Job, history ...string) string {
 		row("parent", "%s", j.Parent)
 	}
 	row("state", "%s", render.JobStateText(j))
+	for _, line := range render.HealthRows(j) {
+		row(line[0], "%s", line[1])
+	}
 	for _, line := range render.WatchRows(j.Watch, j.ID) {
 		row(line[0], "%s", line[1])
 	}
@@ -511,6 +518,7 @@ func waitsFor(j *client.Job) string {
 		if n := len(o.Nodes); n < len(j.Nodes) { // j.Nodes is empty in a job list
 			texts[i] += fmt.Sprintf(" on %d of %d nodes", n, len(j.Nodes))
 		}
+		texts[i] += job.BucketsText(o.Buckets)
 	}
 	return strings.Join(texts, ", ")
 }

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
 )
 
 // TestOneReasonForAll: what all nodes are refused is told once.
@@ -59,5 +61,19 @@ func TestMachinesAreSortedByName(t *testing.T) {
 func TestJobLineSaysStateOnce(t *testing.T) {
 	if got := jobLine(&client.Job{ID: "j", State: "paused", Reason: "paused by an operator"}); !strings.HasPrefix(got, "j is paused by an operator, ") {
 		t.Errorf(`jobLine() = %q, want the prefix "j is paused by an operator, "`, got)
+	}
+}
+
+func TestListGivesTheCauseInsteadOfAPastTime(t *testing.T) {
+	cause := &client.Cause{Code: fsm.CauseNoNodes, Text: "no node accepts work", Remedy: "start a node"}
+	j := client.Job{ID: "j", State: fsm.Waiting, Pass: 1, NextPassAt: new(time.Unix(1, 0))}
+	for condition, want := range map[fsm.Condition]string{fsm.ConditionOK: "waiting", fsm.ConditionOverdue: "overdue"} {
+		j.Health = &client.JobHealth{Condition: condition, Cause: cause}
+		if got := waitReasons([]client.Job{j}); len(got) != 1 || got[0] != "j is "+want+": "+cause.Text {
+			t.Errorf("waitReasons(%s job) = %q, want one line with the cause", condition, got)
+		}
+		if got := jobText(&j); !strings.Contains(got, cause.Text) || strings.Contains(got, cause.Remedy) != j.Health.Sick() {
+			t.Errorf("jobText(%s job) = %q, want the cause, and the remedy only if the job is sick", condition, got)
+		}
 	}
 }

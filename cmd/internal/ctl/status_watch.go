@@ -231,6 +231,18 @@ var errDifference = errors.New("the source and destination differ")
 
 // jobLine summarizes a job's status in one line.
 func jobLine(j *client.Job) string {
+	line := workLine(j)
+	switch {
+	case j.Health.Sick() && !jobstatus.IsOver(j):
+		line += "; " + render.HealthText(j.Health)
+	case render.WaitText(j) != "":
+		line += "; waiting: " + render.WaitText(j)
+	}
+	return line
+}
+
+// workLine summarizes a job's pass and its watch in one line.
+func workLine(j *client.Job) string {
 	switch {
 	case !j.Watching():
 		return passLine(j)
@@ -285,7 +297,10 @@ func jobsLine(jobs []client.Job) string {
 	rate, failed := 0.0, int64(0)
 	for i := range jobs {
 		state := string(jobs[i].State)
-		if len(jobs[i].Failing) > 0 {
+		switch h := jobs[i].Health; {
+		case h.Sick() && jobs[i].State != fsm.Failed && jobs[i].State != fsm.Paused:
+			state += " but " + string(h.Condition)
+		case len(jobs[i].Failing) > 0:
 			state += " but failing"
 		}
 		states[state]++

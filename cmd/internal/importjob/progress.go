@@ -94,6 +94,9 @@ func (s *sampler) view(now time.Time, t importer.Progress) view {
 		failing := jobstatus.NewFailing(t.Failing)
 		v.waits, v.briefWaits = render.FailingText(failing, false), render.BriefFailingText(failing[0])
 	}
+	if v.waits == "" {
+		v.waits = render.LastingWaitText(jobstatus.NewHealth(t.Health), now)
+	}
 	if suspended(t) {
 		v.waits = "outside its time window"
 	} else if t.Job != nil && t.Job.State == fsm.Failed && t.Job.RetryAt != 0 {

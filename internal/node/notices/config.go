@@ -26,7 +26,6 @@ import (
 
 // Defaults for the notification settings.
 const (
-	defaultStalled    = 30 * time.Minute
 	defaultErrorShare = 0.05
 	defaultNodeDead   = 30 * time.Second
 	defaultNoLeader   = time.Minute
@@ -47,9 +46,6 @@ type config struct {
 	// too.
 	reportDone bool
 	digest     time.Duration
-	stalled    time.Duration
-	errorShare float64 // failure ratio that triggers an alert; 0 disables it
-	nodeDead   time.Duration
 	noLeader   time.Duration
 }
 
@@ -65,9 +61,8 @@ var errNoSender = errors.New("mail.from is not set, so email cannot be sent")
 func parseConfig(values map[string]string, sealer api.Sealer, node string, now func() time.Time) *config {
 	p := &config{
 		values: values, hooks: map[string]*webhook{}, language: "en", severity: notify.Warning,
-		stalled: durationSetting(values, settings.NotifyStalled, defaultStalled), errorShare: defaultErrorShare,
-		nodeDead: durationSetting(values, settings.NotifyNodeDead, defaultNodeDead), noLeader: durationSetting(values, settings.NotifyNoLeader, defaultNoLeader),
-		digest: durationSetting(values, settings.NotifyDigest, 0),
+		noLeader: durationSetting(values, settings.NotifyNoLeader, defaultNoLeader),
+		digest:   durationSetting(values, settings.NotifyDigest, 0),
 	}
 	if v := values[settings.MailLanguage]; v != "" {
 		p.language = v
@@ -76,9 +71,6 @@ func parseConfig(values map[string]string, sealer api.Sealer, node string, now f
 		p.severity = s
 	} else {
 		p.reportDone = true
-	}
-	if share, err := settings.ParseShare(values[settings.NotifyErrorShare]); err == nil {
-		p.errorShare = share
 	}
 	if to := values[settings.MailTo]; to != "" {
 		p.to, _ = settings.MailAddresses(to) // The setting was validated before it was stored.
@@ -90,6 +82,14 @@ func parseConfig(values map[string]string, sealer api.Sealer, node string, now f
 		}
 	}
 	return p
+}
+
+// errorShareOf returns the failure ratio that triggers an alert, or 0 if that alert is disabled.
+func errorShareOf(values map[string]string) float64 {
+	if share, err := settings.ParseShare(values[settings.NotifyErrorShare]); err == nil {
+		return share
+	}
+	return defaultErrorShare
 }
 
 func durationSetting(values map[string]string, name string, fallback time.Duration) time.Duration {

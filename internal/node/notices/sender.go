@@ -52,6 +52,8 @@ type Sender struct {
 	Rates *rates.History // supplies charts
 	// RootHash returns the root hash of a job's records, its signer, and the number of missing records.
 	RootHash func(ctx context.Context, j *fsm.Job) (root, signedBy string, missing int64)
+	// Translate returns a cause or a remedy in the given language.
+	Translate func(lang, text string) string
 
 	names *peers.Names
 
@@ -76,11 +78,12 @@ func NewSender(dir *cluster.Dir, machine *fsm.Machine, sealer api.Sealer, names 
 }
 
 // Receivers implements scheduler.Notifier. A job's own recipients get every notification about that
-// job, regardless of severity.
+// job, regardless of severity. A recovery also goes to the recipients of the alerts that it closes.
 func (s *Sender) Receivers(n *fsm.Notice) []string {
 	p := s.currentConfig()
 	var names []string
-	if p.wants(notify.Kind(n.Kind)) {
+	wants := func(kind string) bool { return p.wants(notify.Kind(kind)) }
+	if wants(n.Kind) || slices.ContainsFunc(n.Closes, wants) {
 		names = p.receivers()
 	}
 	if n.Job == "" || p.mailer == nil {
@@ -177,6 +180,10 @@ func (s *Sender) job(n *fsm.Notice) (job *fsm.Job) {
 // notice converts an outbox entry to a notify.Notice, and adds the job's current details.
 func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 	out := notify.Notice{ID: n.ID, Kind: notify.Kind(n.Kind), At: time.Unix(0, n.At), Node: n.Node, Reason: fsm.DisplayReason(n.Reason)}
+	out.Recovered, out.Dependents = len(n.Closes) > 0, n.Jobs
+	if n.Alert != nil && n.Alert.Cause.Code != "" {
+		out.Problem = s.problem(n.Alert)
+	}
 	if n.Job == "" {
 		return out
 	}
@@ -189,6 +196,9 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 		return out
 	}
 	out.Job.Type = j.Type
+	if at := j.HealthRecord().Succeeded; at != 0 && out.Problem != nil {
+		out.Job.Succeeded = time.Unix(0, at)
+	}
 	if spec, err := job.DecodeSpec(j); err == nil {
 		out.Job.Source = job.PlainURL(job.RedactedURL(spec.Source.URL))
 		if spec.Destination != nil {
@@ -219,6 +229,21 @@ func (s *Sender) notice(ctx context.Context, n *fsm.Notice) notify.Notice {
 		out.Job.Rates = s.Rates.Chart(ctx, j.ID)
 	}
 	return out
+}
+
+// problem puts an alert into words, in the language of the cluster's messages.
+func (s *Sender) problem(a *fsm.Alert) *notify.Problem {
+	cause := jobstatus.NewCause(a.Cause)
+	p := &notify.Problem{
+		Condition: string(a.Condition), Code: string(cause.Code), Cause: cause.Text, Remedy: cause.Remedy, Reminder: a.Reminder,
+	}
+	if a.Since != 0 {
+		p.Since = time.Unix(0, a.Since)
+	}
+	if lang := s.currentConfig().language; s.Translate != nil {
+		p.Cause, p.Remedy = s.Translate(lang, p.Cause), s.Translate(lang, p.Remedy)
+	}
+	return p
 }
 
 // leftoversOf returns the list of what a job leaves behind, in each language of notifications.

@@ -6,14 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strconv"
+	"maps"
+	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
-	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 	"github.com/bucketbrigade/brigade/internal/replica"
 	"github.com/bucketbrigade/brigade/internal/tick"
@@ -23,50 +24,48 @@ import (
 )
 
 const (
-	checkEvery       = time.Second
-	stallReminder    = 24 * time.Hour
+	checkEvery = time.Second
+	// sweepEvery is the interval between checks of the jobs that are paused or finished, which need only
+	// reminders.
+	sweepEvery       = time.Minute
 	minForErrorShare = 50 // minimum number of settled objects for a failure ratio alert
 	readyTimeout     = 10 * time.Second
 	keyLeader        = "leader"
 	keyNode          = "node/"
 	keyDisk          = "disk/"
-	keyStalled       = "stalled/"
 	keyErrors        = "errors/"
 )
 
-// Values that record the last notified condition of a disk or a job.
+// Values that record the last notified condition of a disk.
 const (
-	valueLow     = "low"
-	valueEnough  = "enough"
-	valueStalled = "stalled"
-	valueMoving  = "moving"
+	valueLow    = "low"
+	valueEnough = "enough"
 )
+
+// Sources holds everything that a watcher depends on. All fields are required.
+type Sources struct {
+	Self    string       // this node's ID
+	Machine *fsm.Machine // supplies the jobs and the settings
+	Now     func() time.Time
+	Leader  func() string                   // returns the leader's ID, or "" if none is known
+	Ready   func(ctx context.Context) error // see scheduler.Leader.Ready
+	Nodes   func() []peers.Node
+	Status  func(job string) (scheduler.Status, bool)         // see scheduler.Leader.Status
+	Post    func(ctx context.Context, n fsm.PostNotice) error // sets the time in n, and commits it
+	Logger  *slog.Logger
+}
 
 // watcher detects events that need a notification but are not caused by a command. It runs on every
 // node, and posts only while its node is the leader.
 type watcher struct {
-	self          string
-	machine       *fsm.Machine
-	currentConfig func() *config
-	now           func() time.Time
-	leader        func() string // returns the leader's ID, or "" if none is known
-	ready         func(ctx context.Context) error
-	nodes         func() []peers.Node
-	status        func(job string) (scheduler.Status, bool)
-	post          func(ctx context.Context, n fsm.PostNotice) error
-	logger        *slog.Logger
+	Sources
 
 	leads       bool
-	firstLeader bool                // no earlier leader has been recorded, so existing nodes are not announced
-	progress    map[string]progress // by job nonce, incarnation and pass; running jobs only
-	deadSince   map[string]time.Time
-}
-
-// progress holds a job's counters and the time at which they last changed.
-type progress struct {
-	counts fsm.Counts
-	moved  int64
-	since  time.Time
+	firstLeader bool // no earlier leader has been recorded, so existing nodes are not announced
+	leadsSince  time.Time
+	sweptAt     time.Time
+	deadSince   map[string]time.Time // by node ID
+	clearSince  map[string]time.Time // by job ID, for the jobs that are about to recover
 }
 
 // Sources holds the dependencies of a watcher.
@@ -83,26 +82,17 @@ type Sources struct {
 }
 
 // Watch runs a watcher for a node until ctx ends.
-func Watch(ctx context.Context, r *replica.Replica, members peers.Members, sender *Sender) {
-	watch(ctx, sender.currentConfig, Sources{
+func Watch(ctx context.Context, r *replica.Replica, members peers.Members) {
+	WatchWith(ctx, Sources{
 		Self: r.ID, Machine: r.Machine, Now: time.Now, Leader: r.LeaderID, Ready: r.Leader.Ready,
 		Nodes: members.Nodes, Status: r.Leader.Status, Logger: r.Logger,
 		Post: func(ctx context.Context, p fsm.PostNotice) error { return r.Propose(ctx, p) },
 	})
 }
 
-// WatchWith is like Watch, for a cluster without a replica. It reads the settings from s.Machine,
-// which must not hold sealed ones.
-func WatchWith(ctx context.Context, s Sources) {
-	settings := &configCache{machine: s.Machine, node: s.Self, now: s.Now}
-	watch(ctx, settings.currentConfig, s)
-}
-
-func watch(ctx context.Context, currentConfig func() *config, s Sources) {
-	w := &watcher{
-		self: s.Self, machine: s.Machine, currentConfig: currentConfig, now: s.Now, leader: s.Leader, ready: s.Ready,
-		nodes: s.Nodes, status: s.Status, post: s.Post, logger: s.Logger,
-	}
+// WatchWith runs a watcher until ctx ends. It does no I/O apart from calling its sources.
+func WatchWith(ctx context.Context, sources Sources) {
+	w := &watcher{Sources: sources}
 	for range tick.Every(ctx, checkEvery) {
 		w.check(ctx)
 	}
@@ -110,12 +100,12 @@ func watch(ctx context.Context, currentConfig func() *config, s Sources) {
 
 // check checks for new events once.
 func (w *watcher) check(ctx context.Context) {
-	if w.leader() != w.self {
+	if w.Leader() != w.Self {
 		w.leads = false
 		return
 	}
 	if err := w.lead(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, protocol.ErrNotLeader) {
-		w.logger.Warn("cannot queue a notification, will retry", "error", err)
+		w.Logger.Warn("cannot queue a notification, will retry", "error", err)
 	}
 }
 
@@ -130,16 +120,17 @@ func (w *watcher) lead(ctx context.Context) error {
 }
 
 // takeOver prepares the watcher after this node becomes the leader. It relies on the state for the
-// notifications that earlier leaders posted, but restarts all timers.
+// notifications that earlier leaders posted, and for the health of jobs.
 func (w *watcher) takeOver(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
-	if err := w.ready(ctx); err != nil {
+	if err := w.Ready(ctx); err != nil {
 		return fmt.Errorf("%w: %w", protocol.ErrNotLeader, err)
 	}
 	_, known := w.lastNotified(keyLeader)
-	w.firstLeader, w.progress, w.deadSince = !known, map[string]progress{}, map[string]time.Time{}
-	err := w.post(ctx, fsm.PostNotice{Kind: string(notify.LeaderChanged), Key: keyLeader, Value: w.self, Node: w.nodeName(w.self), Reason: w.addressOf(w.self)})
+	w.firstLeader, w.leadsSince = !known, w.Now()
+	w.deadSince, w.clearSince = map[string]time.Time{}, map[string]time.Time{}
+	err := w.Post(ctx, fsm.PostNotice{Kind: string(notify.LeaderChanged), Key: keyLeader, Value: w.Self, Node: w.nodeName(w.Self), Reason: w.addressOf(w.Self)})
 	w.leads = err == nil
 	return err
 }
@@ -147,12 +138,12 @@ func (w *watcher) takeOver(ctx context.Context) error {
 // nodeName returns a node's display name.
 func (w *watcher) nodeName(id string) string {
 	var names peers.Names
-	names.SetMembers(w.nodes())
+	names.SetMembers(w.Nodes())
 	return names.Display(id)
 }
 
 func (w *watcher) addressOf(id string) string {
-	for _, n := range w.nodes() {
+	for _, n := range w.Nodes() {
 		if n.ID == id {
 			return n.Address
 		}
@@ -161,15 +152,16 @@ func (w *watcher) addressOf(id string) string {
 }
 
 func (w *watcher) lastNotified(key string) (t fsm.LastNotified, known bool) {
-	w.machine.Read(func(s *fsm.State) { t, known = s.LastNotified(key) })
+	w.Machine.Read(func(s *fsm.State) { t, known = s.LastNotified(key) })
 	return t, known
 }
 
 // watchNodes posts a notification for each node whose condition has changed since the last one.
 func (w *watcher) watchNodes(ctx context.Context) error {
 	var errs []error
-	nodes, timeout := w.nodes(), w.currentConfig().nodeDead
-	for _, n := range nodes {
+	var timeout time.Duration
+	w.Machine.Read(func(s *fsm.State) { timeout = durationSetting(s.Settings(), settings.NotifyNodeDead, defaultNodeDead) })
+	for _, n := range w.Nodes() {
 		errs = append(errs, w.watchNode(ctx, n, timeout), w.watchDisk(ctx, n))
 	}
 	w.firstLeader = false
@@ -180,7 +172,7 @@ func (w *watcher) watchNode(ctx context.Context, n peers.Node, timeout time.Dura
 	if n.State != client.Dead {
 		delete(w.deadSince, n.ID)
 	} else if w.deadSince[n.ID].IsZero() {
-		w.deadSince[n.ID] = w.now()
+		w.deadSince[n.ID] = w.Now()
 	}
 	t, known := w.lastNotified(keyNode + n.ID)
 	kind := notify.Kind("")
@@ -193,81 +185,81 @@ func (w *watcher) watchNode(ctx context.Context, n peers.Node, timeout time.Dura
 		kind = notify.NodeJoined
 	case n.State == client.Left:
 		kind = notify.NodeLeft
-	case n.State == client.Dead && w.now().Sub(w.deadSince[n.ID]) < timeout:
+	case n.State == client.Dead && w.Now().Sub(w.deadSince[n.ID]) < timeout:
 		return nil
 	case n.State == client.Dead:
 		kind = notify.NodeDead
 	}
-	return w.post(ctx, fsm.PostNotice{
+	notice := fsm.PostNotice{
 		Kind: string(kind), Key: keyNode + n.ID, Value: n.State, First: true, Node: w.nodeName(n.ID), Reason: n.Address,
-	})
+	}
+	if kind == notify.NodeDead {
+		notice.Jobs = w.dependentJobs(n.ID, w.Nodes())
+	}
+	if len(notice.Jobs) > 0 && w.Machine.Level() < fsm.HealthLevel {
+		notice.Jobs, notice.Reason = nil, notice.Reason+"; needed by "+strings.Join(notice.Jobs, ", ")
+	}
+	return w.Post(ctx, notice)
 }
 
 func (w *watcher) watchDisk(ctx context.Context, n peers.Node) error {
 	t, _ := w.lastNotified(keyDisk + n.ID)
 	switch {
 	case n.DiskLow && n.State == client.Alive && t.Value != valueLow:
-		return w.post(ctx, fsm.PostNotice{
+		return w.Post(ctx, fsm.PostNotice{
 			Kind: string(notify.DiskLow), Key: keyDisk + n.ID, Value: valueLow, First: true, Node: w.nodeName(n.ID),
 			Reason: "free space is below the required minimum (" + n.Address + ")",
 		})
 	case !n.DiskLow && n.State == client.Alive && t.Value == valueLow:
-		return w.post(ctx, fsm.PostNotice{Key: keyDisk + n.ID, Value: valueEnough})
+		return w.Post(ctx, fsm.PostNotice{Key: keyDisk + n.ID, Value: valueEnough})
 	}
 	return nil
 }
 
-// watchJobs checks the running jobs for stalls and high failure ratios, and the watching jobs for lag.
+// watchJobs checks the health of jobs, and the failure ratios of those that are running.
 func (w *watcher) watchJobs(ctx context.Context) error {
-	var errs []error
-	var jobs []*fsm.Job
-	w.machine.Read(func(s *fsm.State) { jobs = s.Jobs() })
-	running := map[string]progress{}
-	p := w.currentConfig()
-	for _, j := range jobs {
-		if j.Following() {
-			errs = append(errs, w.watchLag(ctx, j))
+	now := w.Now()
+	var jobs []jobHealth
+	var upgrading bool
+	var recordAfter time.Duration
+	var maxShare float64
+	w.Machine.Read(func(s *fsm.State) {
+		upgrading, recordAfter, maxShare = s.Level() < fsm.HealthLevel, scheduler.RecordAfter(s), errorShareOf(s.Settings())
+		all := s.Active
+		if !upgrading && now.Sub(w.sweptAt).Abs() >= sweepEvery {
+			all, w.sweptAt = s.Jobs, now
+			maps.DeleteFunc(w.clearSince, func(id string, _ time.Time) bool { return s.Job(id) == nil })
 		}
-		if j.State != fsm.Running {
-			continue
+		for _, j := range all() {
+			if j.Parent == "" {
+				jobs = append(jobs, jobHealth{scheduler.HealthOf(s, j, now), j})
+			}
 		}
-		st, ok := w.status(j.ID)
-		if !ok {
-			continue
-		}
-		name := hex.EncodeToString(j.Nonce) + "." + strconv.FormatUint(j.Incarnation, 10) + "." + strconv.FormatUint(j.Pass, 10)
-		seen, known := w.progress[name]
-		// The first observation does not count as progress.
-		moved := known && (seen.counts != st.Counts || seen.moved != st.Moved)
-		if !known || moved {
-			seen = progress{st.Counts, st.Moved, w.now()}
-		}
-		running[name] = seen
-		errs = append(errs, w.watchProgress(ctx, j, moved, w.now().Sub(seen.since), p.stalled, job.OutageText(st.Outages)), w.watchErrors(ctx, j, st.Counts, p.errorShare))
-	}
-	w.progress = running
-	return errors.Join(errs...)
-}
-
-// watchProgress posts a notification if a job has stalled. waits describes what the job is waiting
-// for, if that is known.
-func (w *watcher) watchProgress(ctx context.Context, job *fsm.Job, moved bool, idle, timeout time.Duration, waits string) error {
-	key := keyStalled + job.ID + "/" + hex.EncodeToString(job.Nonce)
-	t, _ := w.lastNotified(key)
-	switch {
-	case moved && t.Value == valueStalled:
-		return w.post(ctx, fsm.PostNotice{Key: key, Value: valueMoving})
-	case idle < timeout, t.Value == valueStalled && w.now().Sub(time.Unix(0, t.At)) < stallReminder:
-		return nil
-	}
-	reason := "no progress for " + idle.Round(time.Second).String()
-	if waits != "" {
-		reason += ": " + waits
-	}
-	return w.post(ctx, fsm.PostNotice{
-		Kind: string(notify.JobStalled), Key: key, Value: valueStalled, Again: int64(stallReminder), First: true, Job: job.ID,
-		Reason: reason,
 	})
+	// The waits that an earlier leader recorded may have ended while the cluster had none.
+	informed := now.Sub(w.leadsSince).Abs() >= recordAfter/2
+	var errs []error
+	for _, h := range jobs {
+		if upgrading || h.job.State == fsm.Running {
+			st, ok := w.Status(h.job.ID)
+			if !ok {
+				continue
+			}
+			if h.job.State == fsm.Running {
+				errs = append(errs, w.watchErrors(ctx, h.job, st.Counts, maxShare))
+			}
+			if upgrading {
+				h.Health = st.Health
+			}
+		}
+		switch {
+		case upgrading && (h.Sick() || now.Sub(w.leadsSince) >= 2*recordAfter):
+			errs = append(errs, w.watchHealthDuringUpgrade(ctx, h))
+		case !upgrading && informed:
+			errs = append(errs, w.watchHealth(ctx, h, 2*recordAfter))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // watchErrors posts a notification, at most once per pass, if a job's failure ratio exceeds
@@ -281,7 +273,7 @@ func (w *watcher) watchErrors(ctx context.Context, job *fsm.Job, c fsm.Counts, m
 	if t, _ := w.lastNotified(key); t.Value == pass {
 		return nil
 	}
-	return w.post(ctx, fsm.PostNotice{
+	return w.Post(ctx, fsm.PostNotice{
 		Kind: string(notify.ErrorShare), Key: key, Value: pass, First: true, Job: job.ID,
 		Reason: fmt.Sprintf("%s of %s objects processed so far have failed (%.1f%%; the threshold is %.4g%%)", humanize.Comma(c.Failed), humanize.Comma(found),
 			100*float64(c.Failed)/float64(found), 100*maxShare),

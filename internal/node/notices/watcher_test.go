@@ -37,43 +37,38 @@ func watching(t *testing.T, do func(t *testing.T, b *watcherBench)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		b := &watcherBench{t: t, leads: selfID, seen: []peers.Node{{ID: selfID, State: client.Alive, Address: "one"}, {ID: otherID, State: client.Alive, Address: "two"}}}
-		m := fsm.NewMachine()
-		plans := &configCache{machine: m, now: time.Now}
-		b.watcher = &watcher{
-			self: selfID, machine: m, currentConfig: plans.currentConfig, now: time.Now, leader: func() string { return b.leads }, logger: slog.New(slog.DiscardHandler),
-			ready: func(context.Context) error { return nil }, nodes: func() []peers.Node { return b.seen },
-			status: func(string) (scheduler.Status, bool) { return b.stand, true },
-			post: func(_ context.Context, p fsm.PostNotice) error {
-				p.At = time.Now().UnixNano()
-				return b.apply(p)
-			},
-		}
+		b.watcher = &watcher{Sources: Sources{
+			Self: selfID, Machine: fsm.NewMachine(), Now: time.Now, Leader: func() string { return b.leads }, Logger: slog.New(slog.DiscardHandler),
+			Ready: func(context.Context) error { return nil }, Nodes: func() []peers.Node { return b.seen },
+			Status: func(string) (scheduler.Status, bool) { return b.stand, true },
+			Post:   func(_ context.Context, p fsm.PostNotice) error { return b.apply(fsm.Stamp(p, time.Now().UnixNano())) },
+		}}
 		do(t, b)
 	})
 }
 
 func (b *watcherBench) apply(c fsm.Command) error {
-	entry, err := fsm.EncodeAt(b.machine.Level(), c)
+	entry, err := fsm.EncodeAt(b.Machine.Level(), c)
 	if err != nil {
 		b.t.Fatal(err)
 	}
 	b.index++
-	return b.machine.Apply(b.index, entry).(fsm.Result).Err
+	return b.Machine.Apply(b.index, entry).(fsm.Result).Err
 }
 
 // after lets the watcher look for a time, and returns what was posted meanwhile.
 func (b *watcherBench) after(d time.Duration) (kinds []string) {
 	b.t.Helper()
 	before := uint64(0)
-	b.machine.Read(func(s *fsm.State) {
+	b.Machine.Read(func(s *fsm.State) {
 		for _, n := range s.Notices() {
 			before = n.ID
 		}
 	})
-	for end := time.Now().Add(d); !time.Now().After(end); time.Sleep(checkEvery) {
+	for end := time.Now().Add(d); !time.Now().After(end); time.Sleep(max(checkEvery, d/1000)) {
 		b.check(b.t.Context())
 	}
-	b.machine.Read(func(s *fsm.State) {
+	b.Machine.Read(func(s *fsm.State) {
 		for _, n := range s.Notices() {
 			if n.ID > before {
 				kinds = append(kinds, n.Kind+" "+n.Node+n.Job)
@@ -130,7 +125,7 @@ func TestWatchOfLeaders(t *testing.T) {
 		b.wants(10 * time.Second)
 		b.leads = otherID
 		b.wants(10 * time.Second)
-		if err := b.post(t.Context(), fsm.PostNotice{Kind: string(notify.LeaderChanged), Key: keyLeader, Value: otherID, Node: "333333333333"}); err != nil {
+		if err := b.Post(t.Context(), fsm.PostNotice{Kind: string(notify.LeaderChanged), Key: keyLeader, Value: otherID, Node: "333333333333"}); err != nil {
 			t.Fatal(err)
 		}
 		b.leads = selfID
@@ -150,37 +145,8 @@ func (b *watcherBench) running() *fsm.Job {
 		}
 	}
 	var job *fsm.Job
-	b.machine.Read(func(s *fsm.State) { job = s.Job("j") })
+	b.Machine.Read(func(s *fsm.State) { job = s.Job("j") })
 	return job
-}
-
-// TestWatchOfStalledJobs: told when nothing happens, again a day later, and anew after something happened.
-func TestWatchOfStalledJobs(t *testing.T) {
-	watching(t, func(_ *testing.T, b *watcherBench) {
-		job := b.running()
-		b.wants(29 * time.Minute)
-		b.stand.Moved++ // bytes of a large object
-		b.wants(29 * time.Minute)
-		b.wants(2*time.Minute, "job-stalled j")
-		b.wants(23 * time.Hour)
-		b.wants(2*time.Hour, "job-stalled j")
-		b.stand.Counts.Copied++
-		b.wants(29 * time.Minute)
-		b.wants(2*time.Minute, "job-stalled j")
-		b.stand.Counts.Copied++
-		b.wants(time.Minute)
-		if err := b.apply(fsm.PauseJob{Job: "j", Nonce: job.Nonce, Class: fsm.OperatorClass, At: 3}); err != nil {
-			t.Fatal(err)
-		}
-		b.wants(2 * time.Hour)
-		if err := b.apply(fsm.SetSettings{Settings: map[string]string{settings.NotifyStalled: "10s"}}); err != nil {
-			t.Fatal(err)
-		}
-		if err := b.apply(fsm.ContinueJob{Job: "j", Nonce: job.Nonce, At: 4}); err != nil {
-			t.Fatal(err)
-		}
-		b.wants(12*time.Second, "job-stalled j")
-	})
 }
 
 // TestWatchOfFailures: told once in a pass, and not of a handful of objects.
@@ -195,7 +161,7 @@ func TestWatchOfFailures(t *testing.T) {
 		b.wants(5*time.Second, "error-share j")
 		b.stand.Counts.Failed = 500
 		b.wants(5 * time.Second)
-		b.machine.Read(func(s *fsm.State) {
+		b.Machine.Read(func(s *fsm.State) {
 			if n := s.Notices()[0]; n.Reason != "51 of 1,001 objects processed so far have failed (5.1%; the threshold is 5%)" {
 				t.Errorf("the reason is %q", n.Reason)
 			}
@@ -210,7 +176,7 @@ func TestPlanOfNotices(t *testing.T) {
 		return fsm.SealedSetting(sealer.Seal([]byte(value), settings.Binding(name)))
 	}
 	p := parseConfig(nil, sealer, "n", time.Now)
-	if p.mailer != nil || p.severity != notify.Warning || p.digest != 0 || p.stalled != 30*time.Minute || p.errorShare != 0.05 || len(p.receivers()) > 0 {
+	if p.mailer != nil || p.severity != notify.Warning || p.digest != 0 || errorShareOf(nil) != 0.05 || len(p.receivers()) > 0 {
 		t.Errorf("without settings: %+v", p)
 	}
 	values := map[string]string{
@@ -227,7 +193,7 @@ func TestPlanOfNotices(t *testing.T) {
 	if want := []string{"mail:a@b.c", "mail:d@e.f", "webhook:chat"}; !slices.Equal(got, want) || p.hooks["chat"].hook.Secret != "s" || p.hooks["chat"].hook.Kind != "json" {
 		t.Errorf("receivers %v, want %v", got, want)
 	}
-	if p.severity != notify.Info || p.digest != time.Hour || p.errorShare != 0 {
+	if p.severity != notify.Info || p.digest != time.Hour || errorShareOf(values) != 0 {
 		t.Errorf("plan = %+v, want severity info, a 1h digest and an error share of 0", p)
 	}
 	values["mail.password"] = sealed("mail.user", "pw") // belongs elsewhere
@@ -246,22 +212,4 @@ func testSealer(t *testing.T) api.Sealer {
 		t.Fatal(err)
 	}
 	return s
-}
-
-// TestStalledNoticeNamesTheOutage: who is told that nothing happens is told what the job waits for.
-func TestStalledNoticeNamesTheOutage(t *testing.T) {
-	watching(t, func(t *testing.T, b *watcherBench) {
-		b.running()
-		b.stand.Outages = []scheduler.Outage{{Side: "source", Since: time.Now(), Reason: "no answer within 5s"}}
-		b.wants(31*time.Minute, "job-stalled j")
-		found := false
-		b.machine.Read(func(s *fsm.State) {
-			for _, n := range s.Notices() {
-				found = found || strings.Contains(n.Reason, "source has been unavailable since ") && strings.Contains(n.Reason, "(no answer within 5s)")
-			}
-		})
-		if !found {
-			t.Error("no notice names the side")
-		}
-	})
 }

@@ -57,6 +57,20 @@ func (c *Cluster) States() map[string]string {
 // Machines implements api.Members. It queries each live node for the details that only that node
 // has. A node that does not respond in time is listed without them.
 func (c *Cluster) Machines(ctx context.Context) []client.Machine {
+	return c.machines(ctx, func(string) bool { return true })
+}
+
+// Health implements Members. Every node is scraped, so only the leader calls the nodes that do not vote.
+func (c *Cluster) Health() (states map[string]int, tolerance *int) {
+	voters, leads := c.VoterHealth(), c.raft.IsLeader()
+	return summarize(c.machines(context.Background(), func(id string) bool {
+		_, votes := voters[id]
+		return votes || leads
+	}), voters)
+}
+
+// machines is like Machines, but calls only the nodes for which asks returns true.
+func (c *Cluster) machines(ctx context.Context, asks func(id string) bool) []client.Machine {
 	roles := c.roleFunc()
 	members := c.namedMembers()
 	machines := make([]client.Machine, len(members))
@@ -69,7 +83,7 @@ func (c *Cluster) Machines(ctx context.Context) []client.Machine {
 		if member.Alive && member.DiskLow {
 			machines[i].Disk = client.DiskLow
 		}
-		if member.Alive {
+		if member.Alive && asks(member.ID) {
 			calls.Go(func() { gone[i] = c.fetchSelf(ctx, &machines[i]) })
 		}
 	}

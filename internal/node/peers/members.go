@@ -33,8 +33,22 @@ type Members interface {
 	api.Presence
 	// Nodes returns the status of every member, including this node. It makes no calls.
 	Nodes() []Node
+	// Health returns the number of members in each state, and the failure tolerance or nil if it is
+	// unknown. It calls other nodes, and reaches the same results as the API's list of machines.
+	Health() (states map[string]int, tolerance *int)
 	// MayLeave returns an error if the cluster cannot continue without this node.
 	MayLeave() error
+}
+
+// summarize implements Members.Health.
+func summarize(machines []client.Machine, voters map[string]bool) (states map[string]int, tolerance *int) {
+	d := &client.Machines{Nodes: machines}
+	api.SetTolerance(d, voters)
+	states = map[string]int{}
+	for _, m := range machines {
+		states[m.State]++
+	}
+	return states, d.FailureTolerance
 }
 
 // Alive returns the IDs of the members that are up according to gossip.
@@ -94,6 +108,11 @@ func (s Standalone) Machines(context.Context) []client.Machine {
 func (s Standalone) Nodes() []Node {
 	self := s.Self()
 	return []Node{{ID: self.ID, Name: self.Name, Address: self.Address, State: client.Alive, DiskLow: self.Disk == client.DiskLow}}
+}
+
+// Health implements Members.
+func (s Standalone) Health() (states map[string]int, tolerance *int) {
+	return summarize(s.Machines(context.Background()), s.VoterHealth())
 }
 
 // MayLeave implements Members.
