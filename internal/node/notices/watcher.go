@@ -68,19 +68,6 @@ type watcher struct {
 	clearSince  map[string]time.Time // by job ID, for the jobs that are about to recover
 }
 
-// Sources holds the dependencies of a watcher.
-type Sources struct {
-	Self    string // this node's ID
-	Machine *fsm.Machine
-	Now     func() time.Time
-	Leader  func() string // returns the leader's ID, or "" if none is known
-	Ready   func(ctx context.Context) error
-	Nodes   func() []peers.Node
-	Status  func(job string) (scheduler.Status, bool)
-	Post    func(ctx context.Context, n fsm.PostNotice) error
-	Logger  *slog.Logger
-}
-
 // Watch runs a watcher for a node until ctx ends.
 func Watch(ctx context.Context, r *replica.Replica, members peers.Members) {
 	WatchWith(ctx, Sources{
