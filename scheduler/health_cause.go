@@ -93,7 +93,7 @@ func (hm *healthMonitor) runningCause(state *fsm.State, job *fsm.Job) (cause fsm
 		_, failing := s.failing[job.ID]
 		switch {
 		case failing, s.hasOutage(job.ID):
-		case slices.Contains(s.stalled, job.ID):
+		case s.isStalled(job.ID):
 			hung = append(hung, t.Node)
 		default:
 			working = append(working, t.Node)
@@ -145,7 +145,7 @@ func (hm *healthMonitor) quietCause(state *fsm.State, job *fsm.Job, memo *health
 	limited := slices.ContainsFunc(nodes, func(n fsm.NodeName) bool {
 		return hm.sessions[n.ID].bottlenecks[job.ID].Cause == request.ByLimit
 	})
-	switch stuck := hm.stuckNodes(state, job); {
+	switch stuck := hm.stuckNodes(job); {
 	case len(stuck) > 0:
 		return fsm.Cause{Code: fsm.CauseFileCall, Nodes: hm.named(stuck...)}
 	case memo.moved >= minResent:
@@ -159,10 +159,10 @@ func (hm *healthMonitor) quietCause(state *fsm.State, job *fsm.Job, memo *health
 }
 
 // stuckNodes returns the nodes on which a task of the job does not stop although it has lost its lease.
-func (hm *healthMonitor) stuckNodes(state *fsm.State, job *fsm.Job) (nodes []string) {
+func (hm *healthMonitor) stuckNodes(job *fsm.Job) (nodes []string) {
 	for _, s := range hm.sessions {
-		for id, h := range s.running {
-			if t := state.Task(id); h.Lost && t != nil && t.Job == job.ID {
+		for _, h := range s.running {
+			if h.Lost && h.Job == job.ID {
 				nodes = append(nodes, s.node)
 			}
 		}
@@ -185,7 +185,7 @@ func (hm *healthMonitor) idleCause(state *fsm.State, job *fsm.Job) fsm.Cause {
 	case job.State == fsm.Running && job.Unfinished == 0 && !awaitsBucket(job):
 		return hm.finishCause(job)
 	}
-	if stuck := hm.stuckNodes(state, job); len(stuck) > 0 {
+	if stuck := hm.stuckNodes(job); len(stuck) > 0 {
 		return fsm.Cause{Code: fsm.CauseFileCall, Nodes: hm.named(stuck...)}
 	}
 	ready, cause := hm.readyNodes(state, job, key)
