@@ -129,7 +129,8 @@ func mayImport() []importRule {
 		{"transfer/backlog", []string{"transfer/keylist", "transfer/record"}},
 		{"transfer/breaker", []string{"transfer/limit", "transfer/store"}},
 		{"transfer/concurrency", []string{"transfer/limit"}},
-		{"transfer/request", []string{"transfer/breaker", "transfer/concurrency", "transfer/limit", "transfer/store"}},
+		{"transfer/internal/blame", []string{"transfer/store"}},
+		{"transfer/request", []string{"transfer/breaker", "transfer/concurrency", "transfer/internal/blame", "transfer/limit", "transfer/store"}},
 		{"transfer/listing", []string{"transfer/keyspace", "transfer/limit", "transfer/request", "transfer/store"}},
 		{"transfer/versions", []string{"transfer/request", "transfer/store"}},
 		{"transfer/history", []string{
@@ -162,7 +163,7 @@ func mayImport() []importRule {
 			"transfer/breaker", "transfer/concurrency", "transfer/request", "transfer/listing", "transfer/store/escape", "transfer/store/xattr",
 			"tally", "transfer/store", "transfer/mediatype", "transfer/listformat", "transfer/md5lanes", "transfer/limit", "transfer/filter",
 			"transfer/keyspace", "transfer/record", "transfer/checksum", "transfer/compare", "transfer/keylist", "transfer/backlog",
-			"transfer/workpool", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
+			"transfer/workpool", "transfer/internal/blame", "transfer/internal/handler", "transfer/internal/move", "transfer/internal/proof", "transfer/internal/verify",
 		}},
 		{"cluster/keyring", []string{"internal/fsutil"}},
 		{"cluster/rpc", []string{"cluster/keyring"}},

@@ -20,7 +20,6 @@ var errDeferred = errors.New("the write is deferred")
 // deferredWrite is a copy whose source has been read and confirmed, and whose write is left to a bundle.
 type deferredWrite struct {
 	copier  *copier
-	began   int64             // the result of copyTracker.begin
 	file    store.BundledFile // its Content is a pooled buffer, unless it is empty
 	written bool              // the write has succeeded and is verified
 }
@@ -86,5 +85,5 @@ func (w *keyWorker) resumeCopy(ctx context.Context, it *item) (*keyResult, error
 		err = c.copy(ctx)
 	}
 	res := c.result(err)
-	return w.finishCopy(ctx, it, c, it.deferred.began, &res)
+	return w.finishCopy(ctx, it, c, &res)
 }

@@ -3,10 +3,7 @@ package transfer
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/compare"
@@ -167,30 +164,29 @@ func (h *copyHandler) copyItem(ctx context.Context, w *keyWorker, it *item) (*ke
 		}
 		defer c.link.Leave()
 	}
-	began := w.job.copies.begin()
 	if h.replaces {
 		res := w.replaceObject(ctx, c, it)
-		return w.finishCopy(ctx, it, c, began, &res)
+		return w.finishCopy(ctx, it, c, &res)
 	}
 	c.mayDefer = h.bundles != nil && h.bundles.WantsBundles() && c.link == nil // A link needs its file first.
 	err = c.copy(ctx)
 	if d := c.deferred; d != nil {
-		d.copier, d.began, it.deferred = c, began, d
+		d.copier, it.deferred = c, d
 		return nil, errDeferred
 	}
 	res := c.result(err)
-	return w.finishCopy(ctx, it, c, began, &res)
+	return w.finishCopy(ctx, it, c, &res)
 }
 
-// finishCopy settles the outcome of a copy. The argument began is the result of copyTracker.begin.
-func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, began int64, res *Result) (*keyResult, error) {
+// finishCopy settles the outcome of a copy.
+func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, res *Result) (*keyResult, error) {
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
 	if request.IsAborted(res.Err) {
 		return nil, res.Err // the error is not about this object
 	}
-	if err := w.job.copies.stop(began, res); err != nil {
+	if err := stopIfUnwritable(res.Err); err != nil {
 		return nil, err
 	}
 	it.resumed = res.resumed
@@ -440,92 +436,10 @@ func (job *Job) writtenThisPass(dst *store.Object) bool {
 	return written
 }
 
-// maxRejections is the number of consecutive denied reads or writes after which the job stops.
-const maxRejections = 100
-
 // copyTracker tracks the results of one job's copies on this node.
 type copyTracker struct {
-	mu           sync.Mutex
-	started      int64           // the number of copies started
-	accepted     int64           // the number of objects that the destination accepted
-	deniedWrites rejectionStreak // writes that failed with a permission error
-	deniedReads  rejectionStreak // reads from an object store that failed with a permission error
-
-	streak failureStreak    // reported in the job's status; has its own lock
-	links  hardlink.Tracker // the copies of hard-linked files; has its own lock
+	streak failureStreak    // reported in the job's status
+	links  hardlink.Tracker // the copies of hard-linked files
 
 	doubtedSince time.Time // see Job.FollowOutdated; zero if it was not called
-}
-
-// rejectionStreak counts consecutive permission errors. Copies run concurrently, so a successful
-// copy ends the streak only if it began after the first error. An earlier copy says nothing about
-// the current permissions.
-type rejectionStreak struct {
-	n     int
-	since int64 // the number of copies started when the first error occurred
-}
-
-func (r *rejectionStreak) add(begun int64) int {
-	if r.n == 0 {
-		r.since = begun
-	}
-	r.n++
-	return r.n
-}
-
-func (r *rejectionStreak) end(began int64) {
-	if began > r.since {
-		r.n = 0
-	}
-}
-
-// begin records the start of a copy and returns the sequence number to pass to stop.
-func (w *copyTracker) begin() int64 {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.started++
-	return w.started
-}
-
-// stop returns a *JobError if the result of one copy shows that no other copy can succeed. That is
-// the case if the destination is full, read-only or misconfigured, if it denies writes, or if the
-// source denies reads.
-func (w *copyTracker) stop(began int64, res *Result) error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if res.Err == nil {
-		if res.Outcome == record.Copied {
-			w.accepted++
-			w.deniedWrites.end(began)
-			w.deniedReads.end(began)
-		}
-		return nil
-	}
-	var atSource *handler.SourceError
-	if errors.As(res.Err, &atSource) {
-		return w.stopReading(res.Err)
-	}
-	switch class := store.ClassOf(res.Err); class {
-	case store.Full, store.Misconfigured:
-		return &JobError{Class: class, Err: fmt.Errorf("destination: %w", res.Err)}
-	case store.Auth:
-		if n := w.deniedWrites.add(w.started); w.accepted == 0 || n >= maxRejections {
-			return &JobError{Class: class, Err: fmt.Errorf("destination: %w", res.Err)}
-		}
-	}
-	return nil
-}
-
-// stopReading returns a *JobError if the source has denied too many reads in a row, which suggests
-// that its credentials have expired. This does not apply to files, which have individual
-// permissions. Their errors are recognized by the lack of a provider code.
-func (w *copyTracker) stopReading(err error) error {
-	var e *store.Error
-	if store.ClassOf(err) != store.Auth || !errors.As(err, &e) || e.Code == "" {
-		return nil
-	}
-	if w.deniedReads.add(w.started) < maxRejections {
-		return nil
-	}
-	return &JobError{Class: store.Auth, Err: err}
 }

@@ -53,9 +53,13 @@ func (t *taskRun) deleteList(ctx context.Context) error {
 	}
 	t.deletes = t.newDeleteBatcher()
 	taken := 0
-	return t.newPipeline(true, t.newListSplitter(lines)).run(ctx, func(ctx context.Context) (item, bool, error) {
-		if taken%sourceCheckEvery == 0 && t.task.Spares == "" {
-			if err := t.checkSourceNotEmpty(ctx); err != nil {
+	p := t.newPipeline(true, t.newListSplitter(lines))
+	if t.task.Spares == "" {
+		p.recheck = t.checkSourceNotEmpty
+	}
+	return p.run(ctx, func(ctx context.Context) (item, bool, error) {
+		if taken%sourceCheckEvery == 0 && p.recheck != nil {
+			if err := p.recheck(ctx); err != nil {
 				return item{}, false, err
 			}
 		}

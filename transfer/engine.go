@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -604,10 +605,13 @@ func (e *Engine) requestConfig() request.Config {
 func (job *Job) requestJob() request.Job {
 	streak := &job.copies.streak
 	return request.Job{
-		ID: job.ID, Key: job, Writes: job.Type == TypeCopy, Traffic: job.Traffic,
-		Source: request.Side{Store: job.Source, Endpoint: job.SourceEndpoint, Layer: streakLayer{streak, store.RoleSource}},
+		ID: job.ID, Key: job, Writes: job.Type == TypeCopy, Traffic: job.Traffic, Blame: &job.blame,
+		Source: request.Side{
+			Store: job.Source, Endpoint: job.SourceEndpoint, Bucket: job.SourceBucketName, Layer: streakLayer{streak, store.RoleSource},
+		},
 		Destination: request.Side{
-			Store: job.Destination, Endpoint: job.DestinationEndpoint, Layer: streakLayer{streak, store.RoleDestination},
+			Store: job.Destination, Endpoint: job.DestinationEndpoint, Bucket: job.DestinationBucketName,
+			Layer: streakLayer{streak, store.RoleDestination},
 		},
 	}
 }
@@ -633,8 +637,12 @@ func (e *Engine) Stalled(atLeast time.Duration) []string {
 	return jobs
 }
 
-// Outages returns the endpoints that are down for this node, ordered by name.
-func (e *Engine) Outages() []breaker.Outage { return e.hub.Outages() }
+// Outages returns the buckets that are down for this node or reject a job's writes, ordered by endpoint.
+func (e *Engine) Outages() []breaker.Outage {
+	all := append(e.hub.Outages(), e.writeOutages()...)
+	slices.SortStableFunc(all, func(a, b breaker.Outage) int { return cmp.Compare(a.Endpoint, b.Endpoint) })
+	return all
+}
 
 // Bottlenecks returns the recent bottleneck of each job with tasks on this node, keyed by job ID.
 func (e *Engine) Bottlenecks() map[string]request.Bottleneck { return e.hub.Bottlenecks() }

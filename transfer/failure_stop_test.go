@@ -10,9 +10,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/limit"
-	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/request"
-	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // recordingLedger keeps the uploads of its task, as the state does for the next owner.
@@ -81,35 +79,6 @@ func TestStopInTheMiddleOfAnUpload(t *testing.T) {
 	}
 	b.equal(src, dst)
 	b.checkSums()
-}
-
-// TestRefusalsInARow: copies that began before a row of refusals, and end late in it, do not make it begin again.
-func TestRefusalsInARow(t *testing.T) {
-	refused := &store.Error{Class: store.Auth, Code: "AccessDenied", Err: errors.New("no")}
-	for name, err := range map[string]error{"read": sourceErr(refused), "write": refused} {
-		t.Run(name, func(t *testing.T) {
-			var w copyTracker
-			copied, failed := Result{Outcome: record.Copied}, Result{Outcome: record.Failed, Err: err}
-			early := w.begin()
-			if err := w.stop(w.begin(), &copied); err != nil {
-				t.Fatal(err)
-			}
-			for i := 1; i <= 2*maxRejections; i++ {
-				err := w.stop(w.begin(), &failed)
-				// The tenth is followed by one that began in the row and so ends it, each other by one from before it.
-				if stopped := err != nil; stopped != (i >= 10+maxRejections) {
-					t.Fatalf("rejection %d: error = %v, want an error only from rejection %d on", i, err, 10+maxRejections)
-				}
-				began := early
-				if i == 10 {
-					began = w.begin()
-				}
-				if err := w.stop(began, &copied); err != nil {
-					t.Fatal(err)
-				}
-			}
-		})
-	}
 }
 
 // TestStopThatIsCutShort: what was done before an object that outlasts the stop is counted, or the next owner would have to prove it again.

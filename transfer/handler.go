@@ -1,14 +1,11 @@
 package transfer
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/compare"
 	"github.com/bucketbrigade/brigade/transfer/internal/handler"
@@ -201,8 +198,7 @@ func itemOf(k handler.Key) (*item, *keyWorker) {
 	return it, it.worker
 }
 
-// process passes a key that needs requests to the task's handler. It returns an error if the result
-// shows that the job cannot continue.
+// process passes a key that needs requests to the task's handler.
 func (w *keyWorker) process(ctx context.Context, it *item) (*keyResult, error) {
 	done, err := w.handler.Handle(ctx, it)
 	if err == nil && len(w.task.Uploads) > 0 {
@@ -216,34 +212,7 @@ func (w *keyWorker) process(ctx context.Context, it *item) (*keyResult, error) {
 		return nil, err
 	}
 	w.job.copies.streak.note(w.traits.ReadOnly, it, done)
-	return done, cmp.Or(w.job.stopAt(done), w.stopIfThrottled(done))
-}
-
-// stopIfThrottled returns a *JobError if a store has throttled for longer than requests wait, and
-// many objects have failed in a row. The remaining objects would only fail too.
-func (w *keyWorker) stopIfThrottled(done *keyResult) error {
-	if !failsSide(done.Class) {
-		return nil
-	}
-	failing, _ := w.job.copies.streak.current(true)
-	if _, expired := w.requests.Throttling(); !expired || failing.Objects < maxRejections {
-		return nil
-	}
-	return &JobError{Class: store.Throttled, Err: fmt.Errorf("the %s has been throttling requests for more than %v; "+
-		"check its request limits, then resume the job: %s", failing.Side, breaker.ThrottleTimeout, failing.Reason)}
-}
-
-// stopAt returns a *JobError if the job has StopOnError set and the given result is a failure that
-// retrying cannot fix. The object is tried again when the job is resumed. Differences found by a
-// verify job, and objects that are being restored from an archive, do not stop the job.
-func (job *Job) stopAt(done *keyResult) error {
-	class := store.Class(done.Class)
-	switch {
-	case !job.StopOnError, class == "", class == classMissing, class == classDiffers, class.MayPass(),
-		class == store.Archived && job.Archived == restoreArchived, class == classBlocked && job.Deletes.applied():
-		return nil
-	}
-	return &JobError{Class: class, Err: fmt.Errorf("%q failed and on_error is set to stop: %s", done.Record.RawKey(), done.Record.Reason)}
+	return done, nil
 }
 
 // passHandler handles the keys of a pass. It settles those that the source does not have, and passes
@@ -283,7 +252,7 @@ func (h passHandler) lookUpAndHandle(ctx context.Context, w *keyWorker, it *item
 			return h.Handler.Handle(ctx, it)
 		}
 		if it.listEntry.size < 0 && !w.traits.NoContent {
-			it.claim.Resize(it.bytes())
+			it.object.Resize(it.bytes())
 		}
 	}
 	w.trackItem(it)

@@ -83,7 +83,6 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 	if !w.job.Carried.Failed(it.key()) && !w.job.Carried.Differs(it.key()) {
 		replay.Offered, _ = w.job.Carried.Window(it.key(), w.job.PrevStart, w.job.PrevEnd)
 	}
-	began := w.job.copies.begin()
 	pending, err := replay.Align(ctx, it.src, it.dst)
 	removed := 0
 	if w.removesMarkers(err) {
@@ -122,7 +121,7 @@ func (historyHandler) Handle(ctx context.Context, k handler.Key) (*keyResult, er
 		done.Record.Reason = record.JoinReasons(done.Record.Reason, fmt.Sprintf("stale delete markers were removed: %d", removed))
 	}
 	done.Counts.BytesMoved = engine.moved
-	return done, w.job.copies.stop(began, &Result{Outcome: done.Record.Outcome, Err: err})
+	return done, stopIfUnwritable(err)
 }
 
 // removesMarkers reports whether the job resolves an error from Replay.Align by removing delete markers.

@@ -10,6 +10,7 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/checksum"
 	"github.com/bucketbrigade/brigade/transfer/filter"
 	"github.com/bucketbrigade/brigade/transfer/history"
+	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/internal/proof"
 	"github.com/bucketbrigade/brigade/transfer/keylist"
 	"github.com/bucketbrigade/brigade/transfer/listing"
@@ -32,9 +33,10 @@ type Job struct {
 	Type        string // TypeCopy, TypeVerify or TypeList
 	Source      store.Source
 	Destination store.Destination // nil for TypeList
-	// SourceEndpoint and DestinationEndpoint identify the two stores to circuit breakers and the
-	// Observer.
+	// SourceEndpoint and DestinationEndpoint identify the two servers to throttles and the Observer.
 	SourceEndpoint, DestinationEndpoint string
+	// SourceBucketName and DestinationBucketName select the circuit breakers at those servers.
+	SourceBucketName, DestinationBucketName string
 
 	SingleKey    *string       // if set, the source is this single object
 	OriginalName string        // the name of SingleKey at the source if the copy gets another; otherwise ""
@@ -120,6 +122,7 @@ type Job struct {
 
 	learned      learnedState // the behavior of the stores, as their responses on this node have shown it
 	copies       copyTracker
+	blame        blame.Tracker
 	deleteChecks deleteChecks
 	parked       parkedListing
 	dirXattrs    xattr.DirLosses

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/checksum"
+	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
@@ -25,7 +27,11 @@ func (t *taskRun) sendShared(ctx context.Context) error {
 	account.Open(false, false)
 	claim := account.NewClaim(0)
 	defer claim.End(false)
-	c := newCopier(*t.taskEnv.with(t.requests.WithClaim(claim)), store.Object{Key: p.Key}, nil, t.trackObject(p.Key, p.Size))
+	object := &request.Object{Key: blame.Key{Name: p.Key}}
+	requests := t.requests.WithClaim(claim).WithObject(object)
+	object.Start(p.PartSize, nil, nil)
+	defer object.End(time.Now(), false)
+	c := newCopier(*t.taskEnv.with(requests), store.Object{Key: p.Key}, nil, t.trackObject(p.Key, p.Size))
 	c.serverSide = false // parts of a server-side copy are never handed off
 	defer c.progress.end()
 	m := &multipart{copier: c, id: p.UploadID, isShare: true}

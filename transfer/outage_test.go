@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/breaker"
+	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/request"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -229,7 +230,7 @@ func TestRefusedWritesWait(t *testing.T) {
 			if err != nil || b.totals.Copied != 400 || dst.count("put") != 400 {
 				t.Errorf("endEarly() = %v, totals = %+v, %d puts; want nil, 400 copied and 400 puts", err, b.totals, dst.count("put"))
 			}
-			if tries := l.tries.Load(); tries > 150+int64(lasts/breaker.WriteInterval) {
+			if tries := l.tries.Load(); tries > 150+int64(lasts/time.Second) {
 				t.Errorf("%d calls met the outage", tries)
 			}
 		})
@@ -245,7 +246,7 @@ func TestRefusedWritesWait(t *testing.T) {
 		if b.totals.Copied != 50 || b.totals.Failed != 50 {
 			t.Errorf("totals = %+v, want 50 copied and 50 failed", b.totals)
 		}
-		if d := time.Since(began); d > breaker.WriteTimeout+time.Minute {
+		if d := time.Since(began); d > blame.WriteGrace+time.Minute {
 			t.Errorf("it took %v", d)
 		}
 	})

@@ -44,16 +44,22 @@ type pipeline struct {
 	// The workers small and large process the keys of the two size classes, which have separate
 	// concurrency limits.
 	small, large *keyWorker
+	pool         *workpool.Pool[*queuedKey]
+	held         heldKeys
+	// recheck, if not nil, must pass again before every sourceCheckEvery held keys that start.
+	recheck    func(context.Context) error
+	maxPending int // the limit on pending keys while no key is troubled
 
 	mu         sync.Mutex
 	queue      []*queuedKey // dispatched keys that the settler has not yet taken, in order
 	wake       chan struct{}
-	room       chan struct{} // holds one token for each pending key
+	freed      chan struct{} // signals that there may be room for another pending key
 	err        error         // the first error that ends the task
 	ended      bool          // the dispatcher has finished
 	reachedEnd bool          // the dispatcher reached the end of the task's keys
 
-	acquiring atomic.Bool // the dispatcher is waiting for a slot
+	pending   atomic.Int64 // the keys that have room and are not in a batch yet
+	acquiring atomic.Bool  // the dispatcher is waiting for a slot
 	workers   sync.WaitGroup
 	outer     context.Context // the task's context, used to commit progress after a failure
 	cancel    context.CancelCauseFunc
@@ -70,6 +76,9 @@ type queuedKey struct {
 	key  string
 	line int64 // in a list task, the key's line number
 	done *keyResult
+
+	object *request.Object // nil if the key needs no request
+	denied time.Time       // when the key ended with the class auth; zero if it did not
 
 	listed      bool   // the key came from the task's own source listing
 	entry       Digest // the digest of the entry in that listing
@@ -94,7 +103,8 @@ type item struct {
 	toDelete    bool           // dst is marked for deletion
 	childless   bool           // classifyNext found the key to be new, and to hide no other
 
-	worker      *keyWorker             // the worker for the item's size class
+	worker      *keyWorker             // the item's view of the worker for its size class
+	object      *request.Object        // follows the item's requests
 	progress    *objectProgress        // nil if progress is not tracked
 	reservation *request.Reservation   // bandwidth reserved for the item; nil if the job has no limit
 	claim       *limit.Claim           // the item's place in the node's window; may be nil
@@ -154,8 +164,8 @@ func (it *item) Verdict() compare.Result { return it.verdict }
 func (it *item) Env() handler.Env { return it.worker }
 
 func (t *taskRun) newPipeline(lines bool, split *splitter) *pipeline {
-	room := cmp.Or(t.traits.MaxPending, maxPendingKeys)
-	p := &pipeline{taskRun: t, lines: lines, split: split, wake: make(chan struct{}, 1), room: make(chan struct{}, room)}
+	p := &pipeline{taskRun: t, lines: lines, split: split, wake: make(chan struct{}, 1), freed: make(chan struct{}, 1)}
+	p.maxPending = cmp.Or(t.traits.MaxPending, maxPendingKeys)
 	p.batch = newBatch(t.task.From, t.task.Line, t.engine.Now())
 	t.job.keepPermissions()
 	t.job.keepOwners()
@@ -187,6 +197,13 @@ func (p *pipeline) run(ctx context.Context, next func(context.Context) (item, bo
 	if _, ok := p.job.Destination.(store.BundleWriter); ok {
 		p.bundles = p.newBundles(ctx)
 	}
+	p.pool = workpool.New(func(s *queuedKey) {
+		growStack(0)
+		s.item.began = time.Now()
+		p.work(ctx, s)
+	})
+	defer p.pool.Close()
+	go p.watch(ctx)
 	settler := make(chan error, 1)
 	go func() {
 		err := store.CatchPanic(func() error { return p.settleAll(ctx) })
@@ -289,6 +306,13 @@ func (p *pipeline) failure() error {
 	return p.err
 }
 
+func (p *pipeline) signalRoom() {
+	select {
+	case p.freed <- struct{}{}:
+	default:
+	}
+}
+
 func (p *pipeline) signal() {
 	select {
 	case p.wake <- struct{}{}:
@@ -298,12 +322,6 @@ func (p *pipeline) signal() {
 
 // dispatch starts work on each key as soon as a slot is free.
 func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (item, bool, error)) error {
-	pool := workpool.New(func(s *queuedKey) {
-		growStack(0)
-		s.item.began = time.Now()
-		p.work(ctx, s)
-	})
-	defer pool.Close()
 	for {
 		if p.stopping() {
 			return ErrStopped
@@ -318,8 +336,8 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 		if err := p.awaitRoom(ctx); err != nil {
 			return err
 		}
-		s := &queuedKey{key: it.key(), line: it.line}
 		if done := p.settleWithoutRequests(&it); done != nil {
+			s := &queuedKey{key: it.key(), line: it.line}
 			p.account(s, &it, done)
 			if err := p.job.stopAt(done); err != nil {
 				return err
@@ -328,9 +346,16 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 			p.enqueue(s)
 			continue
 		}
-		s.item = it
-		s.item.reservation = p.reservationFor(&it)
-		if err := p.awaitSlot(ctx, &s.item); err != nil {
+		s := p.prepare(&it)
+		held, err := p.holdBack(ctx, s)
+		if held {
+			p.split.queue.report(false)
+			continue
+		}
+		if err == nil {
+			err = p.awaitSlot(ctx, &s.item)
+		}
+		if err != nil {
 			s.item.reservation.Release()
 			s.item.claim.End(false)
 			if errors.Is(err, errHandedOff) {
@@ -342,19 +367,32 @@ func (p *pipeline) dispatch(ctx context.Context, next func(context.Context) (ite
 		p.split.queue.report(false)
 		p.enqueue(s)
 		s.item.turn = p.quota.Next()
-		p.workers.Add(1)
-		pool.Add(s)
+		p.start(s)
 	}
+}
+
+// start passes a key that is in the queue and holds a slot to a worker.
+func (p *pipeline) start(s *queuedKey) {
+	s.object.Start(s.item.bytes(), s.item.admission, s.item.claim)
+	p.workers.Add(1)
+	p.pool.Add(s)
 }
 
 // awaitRoom waits until there is room for another pending key. It handles split requests in the
 // meantime.
 func (p *pipeline) awaitRoom(ctx context.Context) error {
 	for {
+		room := p.maxPending
+		if p.job.blame.Active() {
+			room *= troubledRoom
+		}
+		if p.pending.Load() < int64(room) {
+			p.pending.Add(1)
+			return p.checkDispatch(ctx)
+		}
 		var err error
 		select {
-		case p.room <- struct{}{}:
-			return nil
+		case <-p.freed:
 		case <-p.split.requests:
 			err = p.split.handleRequest(ctx)
 		case found := <-p.split.found:
@@ -374,16 +412,38 @@ func (p *pipeline) awaitRoom(ctx context.Context) error {
 	}
 }
 
+// checkDispatch returns an error if no more keys may be dispatched.
+func (p *pipeline) checkDispatch(ctx context.Context) error {
+	select {
+	case <-p.quota.Spent():
+		return ErrStopped
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	default:
+		return nil
+	}
+}
+
 // errHandedOff means that a waiting item has gone to another task, along with all later ones.
 var errHandedOff = errors.New("the key was handed off")
 
-// prepare chooses an item's worker, and creates its claim.
-func (p *pipeline) prepare(it *item) {
-	it.worker = p.small
+// prepare returns the queued key for an item that needs requests, with its worker and its claim.
+func (p *pipeline) prepare(from *item) *queuedKey {
+	all := &keyEnv{queued: queuedKey{item: *from, key: from.key(), line: from.line}}
+	s, it, shared := &all.queued, &all.queued.item, p.small
 	if it.bytes() > p.engine.Tuning.BufferedMax {
-		it.worker = p.large
+		shared = p.large
 	}
-	it.admission = it.worker.requests.Admission()
+	all.object.Key.Name = s.key
+	if it.src != nil {
+		all.object.Key.Origin = it.src.Origin
+	}
+	all.env = *shared.taskEnv
+	all.env.requests = shared.requests.WithObject(&all.object)
+	all.run = taskRun{&all.env, shared.taskState}
+	all.worker = keyWorker{&all.run, shared.copyCommitter, shared.attempted}
+	s.object, it.object, it.worker = &all.object, &all.object, &all.worker
+	it.reservation, it.admission = p.reservationFor(it), shared.requests.Admission()
 	size := it.knownSize()
 	if p.traits.NoContent {
 		size = 0
@@ -395,15 +455,14 @@ func (p *pipeline) prepare(it *item) {
 	}
 	it.claim = p.backlog.NewClaim(size)
 	if it.claim != nil && !p.traits.NoContent && (it.knownSize() >= trackedFrom(&p.engine.Tuning) || it.knownSize() < 0) {
-		w := it.worker
-		it.worker = &keyWorker{w.with(w.requests.WithClaim(it.claim)), w.copyCommitter, w.attempted}
+		all.env.requests = all.env.requests.WithClaim(it.claim)
 	}
+	return s
 }
 
 // awaitSlot waits for room in the window, bandwidth, a concurrency permit and a slot for an item. In
 // the meantime it handles split requests, and returns ErrStopped if the task is asked to stop.
 func (p *pipeline) awaitSlot(ctx context.Context, it *item) error {
-	p.prepare(it)
 	entered, ready := p.tryAcquire(it)
 	if ready {
 		return nil
@@ -527,6 +586,7 @@ func (it *item) AwaitsFlush() { it.releasePermit() }
 
 // releasePermit releases the item's concurrency permit before its copy has finished.
 func (it *item) releasePermit() {
+	it.object.DropPermit()
 	it.admission.Completed(it.began, it.bytes()+concurrency.RequestWork)
 	it.admission.Leave()
 	it.admission = nil
@@ -538,7 +598,10 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	var done *keyResult
 	err := store.CatchPanic(func() (err error) {
 		done, err = s.item.worker.process(ctx, &s.item)
-		return err
+		if err != nil {
+			return err
+		}
+		return p.blameJob(ctx, &s.item, done)
 	})
 	if errors.Is(err, errDeferred) {
 		s.item.releasePermit()
@@ -553,11 +616,12 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	case err != nil:
 		p.fail(err)
 	}
+	s.object.End(s.item.began, err == nil && done.Wrote != nil)
 	if !s.item.slotless {
 		p.engine.Slots.Release(p.job.ID)
 	}
 	// Report only small objects to the concurrency limiter. Larger ones are reported per part.
-	if size := s.item.bytes(); err == nil && size < p.engine.Tuning.MultipartMin {
+	if size := s.item.bytes(); err == nil && size < p.engine.Tuning.MultipartMin && !s.object.WasAside() {
 		s.item.admission.Completed(s.item.began, size+concurrency.RequestWork)
 	}
 	s.item.admission.Leave()
@@ -572,6 +636,9 @@ func (p *pipeline) work(ctx context.Context, s *queuedKey) {
 	s.item = item{}
 	p.mu.Lock()
 	s.done = done
+	if done.Record.Class == string(store.Auth) {
+		s.denied = time.Now()
+	}
 	p.signalIfFirst(s)
 	p.mu.Unlock()
 }
@@ -621,6 +688,7 @@ func (w *keyWorker) reserveInSlot(ctx context.Context, it *item) error {
 	if it.reservation == nil || it.kept != nil {
 		return nil
 	}
+	it.object.TakeBack()
 	w.engine.Slots.Release(w.job.ID)
 	at := it.admission
 	// Release the permit, because a stream that the rate limiter has admitted may need it.
@@ -797,7 +865,8 @@ func (p *pipeline) settleAll(ctx context.Context) error {
 			if p.mayBeUnflushed(s.done) {
 				p.batch.inherited = append(p.batch.inherited, s.key)
 			}
-			<-p.room
+			p.pending.Add(-1)
+			p.signalRoom()
 		}
 		switch {
 		case over:
@@ -829,7 +898,7 @@ func (p *pipeline) takeFront() (taken []*queuedKey, over, full bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	n := 0
-	for n < len(p.queue) && p.queue[n].done != nil {
+	for n < len(p.queue) && p.queue[n].done != nil && !p.awaitsVerdict(p.queue[n]) {
 		n++
 	}
 	taken = p.queue[:n:n]
@@ -944,12 +1013,12 @@ func (b *batch) addItem(s *queuedKey) {
 }
 
 // reportQueued keeps a waiting task from being treated as stalled. It reports progress if the task
-// has nothing in flight because other tasks of its job hold all permits and are making progress.
+// waits for permits or holds keys back, while its job is making progress.
 func (p *pipeline) reportQueued() {
 	p.mu.Lock()
 	queued := len(p.queue) == 0 && p.acquiring.Load()
 	p.mu.Unlock()
-	if queued && p.requests.JobActive(advanceEvery) {
+	if (queued || p.held.any()) && p.requests.JobActive(advanceEvery) {
 		limit.ReportProgress(p.lease, 1)
 	}
 }

@@ -244,8 +244,8 @@ type Failing struct {
 	Objects int64     `json:"objects"` // the number of consecutive failures
 }
 
-// failureStreak counts the consecutive failed objects of a job on one node. The zero value is an
-// empty streak.
+// failureStreak counts the consecutive failed objects of a job on one node, for its status. It decides
+// nothing. The zero value is an empty streak.
 type failureStreak struct {
 	active atomic.Bool // lets healthy jobs avoid taking the lock
 
@@ -272,11 +272,8 @@ func (s *failureStreak) note(verifies bool, it *item, done *keyResult) {
 			s.failing.Since = s.last
 		}
 		s.failing.Objects++
-		s.failing.Side, s.failing.Class = string(store.RoleDestination), done.Class
-		s.failing.Reason = done.Record.Reason
-		if cause, isSource := record.CodeSourceError.Cut(done.Record.Reason); isSource {
-			s.failing.Side, s.failing.Reason = string(store.RoleSource), cause
-		}
+		side, reason := failedSide(&done.Record)
+		s.failing.Side, s.failing.Class, s.failing.Reason = string(side), done.Class, reason
 		s.active.Store(true)
 	case verifies, it.toDelete, done.Record.Outcome == record.Copied && !done.Record.Recovered:
 		s.failing = Failing{}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/bucketbrigade/brigade/transfer/filter"
+	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -363,8 +364,8 @@ func TestDestinationThatTakesNothing(t *testing.T) {
 			if !errors.As(err, &stop) || stop.Class != class {
 				t.Fatal(err)
 			}
-			if dst.count("put") > 16 {
-				t.Errorf("%d writes were tried", dst.count("put"))
+			if dst.count("put") > 16+maxSamples || b.totals.Failed != 0 {
+				t.Errorf("%d writes were tried and %d objects failed, want few writes and no failures", dst.count("put"), b.totals.Failed)
 			}
 		})
 	}
@@ -377,6 +378,9 @@ func TestSourceThatRefusesToBeRead(t *testing.T) {
 		t.Run("code "+code, func(t *testing.T) {
 			src, dst := newMemStore(), newMemStore()
 			fillStore(src, 300, 9)
+			if code == "" {
+				src.ab = newMemDisk().ab
+			}
 			src.fail(memFault{op: "open", nth: 50, times: -1, err: &store.Error{Op: "get", Class: store.Auth, Code: code, Err: errors.New("no")}})
 			b := newBench(t, src, dst)
 			scan := Task{ID: 1000, Kind: Scan}
@@ -391,7 +395,7 @@ func TestSourceThatRefusesToBeRead(t *testing.T) {
 			if stopped := errors.As(err, &stop); stopped != (code != "") || stopped && (stop.Class != store.Auth || !strings.HasPrefix(err.Error(), "source: ")) {
 				t.Fatal(err)
 			}
-			if tried := src.count("open"); code != "" && tried > 49+maxRejections+64 || code == "" && tried < 300 {
+			if tried := src.count("open"); code != "" && tried > 49+blame.DenialsInARow+64 || code == "" && tried < 300 {
 				t.Errorf("%d reads were tried", tried)
 			}
 		})

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/bucketbrigade/brigade/transfer/breaker"
+	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -71,7 +71,7 @@ func TestRefusedWritesHoldNobodyElse(t *testing.T) {
 		reader.job.ID, reader.job.SourceEndpoint, reader.job.DestinationEndpoint = "reader", "mem://dst", "mem://other"
 		second.n, reader.n = b.n, b.n
 		var others sync.WaitGroup
-		for other, most := range map[*bench]time.Duration{reader: 5 * time.Second, second: breaker.WriteTimeout} {
+		for other, most := range map[*bench]time.Duration{reader: 5 * time.Second, second: blame.WriteGrace} {
 			others.Go(func() {
 				time.Sleep(10 * time.Second)
 				began := time.Now()
@@ -162,7 +162,7 @@ func TestOnlyWritesTryWrites(t *testing.T) {
 		if err != nil || b.totals.Copied != 325 || b.totals.Failed != 75 {
 			t.Errorf("endEarly() = %v, totals = %+v; want nil, 325 copied and 75 failed", err, b.totals)
 		}
-		if n := writes.Load(); n < int64(lasts/breaker.WriteInterval)*9/10 {
+		if n := writes.Load(); n < int64(lasts/time.Second)*9/10 {
 			t.Errorf("%d writes were tried in %v", n, lasts)
 		}
 	})

@@ -96,6 +96,10 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 		a.OnFilter(job.Filter)
 	}
 	job.SourceEndpoint, job.DestinationEndpoint = ends.Source.endpoint(), ends.Destination.endpoint()
+	job.SourceBucketName = ends.Source.At.Bucket
+	if ends.Destination != nil {
+		job.DestinationBucketName = ends.Destination.At.Bucket
+	}
 	list := listOfSpec(spec, ends)
 	if list == nil {
 		return job, nil

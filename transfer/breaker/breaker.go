@@ -1,13 +1,13 @@
-// Package breaker detects endpoint outages. A Breaker records the result of every call to its
-// endpoint, probes the endpoint when calls fail or hang, and stays open until it responds again. It
-// also detects an endpoint that serves reads but rejects every write. Its Throttle adapts the
-// request rate to an endpoint that is up but overloaded. This package only tracks the state;
-// package request makes operations wait on it.
+// Package breaker detects the outages of buckets. A Breaker records the result of every call to its
+// bucket, probes the bucket when calls fail or hang, and stays open until it responds again. The
+// Throttle of its server adapts the request rate to a server that is up but overloaded. This
+// package only tracks the state; package request makes operations wait on it.
 //
 // This package is not a supported API; only api/client is.
 package breaker
 
 import (
+	"context"
 	"errors"
 	"io"
 	"log/slog"
@@ -35,20 +35,21 @@ const (
 	responseTimeout, maxResponseTimeout = 2 * stallTimeout, 5 * time.Minute
 )
 
-// Breaker is the circuit breaker of one endpoint, shared by all jobs on a node. While it is open,
+// Breaker is the circuit breaker of one bucket, shared by all jobs on a node. While it is open,
 // only probes are sent, one at a time. Failed calls alone never open it: a probe, which does not
 // involve any object, must fail as well.
 type Breaker struct {
 	Endpoint string
-	Throttle *Throttle // lives as long as the breaker
+	Throttle *Throttle // shared by all buckets at Endpoint
 
 	Throttling Throttling
 
+	bucket         string
+	server         *server
 	forCredentials bool // see JoinCredentials
 
 	slots    Suspender
 	log      *slog.Logger
-	inFlight *store.Flights // the HTTP requests of the node's tasks
 	probes   store.Flights
 	activity atomic.Int64 // the time of the latest progress, in Unix nanoseconds
 	queued   atomic.Int32 // the number of calls waiting for a rate limit
@@ -72,8 +73,8 @@ type Breaker struct {
 	openSince time.Time // zero while the breaker is closed
 	closedAt  time.Time // the end of the latest outage
 	partial   bool      // data was still being transferred when the outage began
-	outages   [kinds]recentOutages
-	writes    writeState
+	warned    bool      // the outage was logged as a warning
+	outages   recentOutages
 	prober    proberState
 }
 
@@ -129,7 +130,7 @@ func (b *Breaker) Cancel() {
 type Result struct {
 	Err   error
 	Took  time.Duration
-	Write bool // the call stores content
+	Write bool // has no effect
 	Short bool // the call's duration does not depend on the size of an object
 }
 
@@ -138,9 +139,6 @@ func (b *Breaker) End(r Result) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.calls--
-	if r.Write {
-		b.recordWrite(r.Err)
-	}
 	switch {
 	case IsUnavailable(r.Err):
 		b.recordFailure(r.Err)
@@ -255,7 +253,8 @@ func (b *Breaker) recordResponse() {
 	if !b.isOpen() {
 		return
 	}
-	b.log.Info("endpoint is responding again", "endpoint", b.Endpoint, "after", now.Sub(b.openSince).Round(time.Millisecond))
+	b.logOutage(slog.LevelInfo, "endpoint is responding again", "after", now.Sub(b.openSince).Round(time.Millisecond))
+	b.server.closed(true)
 	b.close(now)
 }
 
@@ -295,12 +294,22 @@ func (b *Breaker) open(err error) {
 	if b.openSince.IsZero() {
 		b.openSince = time.Now()
 	}
-	b.outages[fullOutage].add(b.openSince)
-	b.log.Warn("endpoint is not responding; its jobs will wait until it recovers", "endpoint", b.Endpoint, "since", b.openSince, "error", err)
+	b.outages.add(b.openSince)
+	b.warned = b.server.opened()
+	b.logOutage(slog.LevelWarn, "endpoint is not responding; its jobs will wait until it recovers", "since", b.openSince, "error", err)
 	for _, u := range b.users {
 		b.slots.Suspend(u.Job)
 	}
 	b.broadcast()
+}
+
+// logOutage logs the start or end of an outage. It uses the debug level if another bucket's breaker
+// has warned about the server.
+func (b *Breaker) logOutage(level slog.Level, message string, attrs ...any) {
+	if !b.warned {
+		level = slog.LevelDebug
+	}
+	b.log.With("endpoint", b.Endpoint, "bucket", b.bucket).Log(context.Background(), level, message, attrs...)
 }
 
 func (b *Breaker) broadcast() {

@@ -2,17 +2,16 @@ package breaker
 
 import (
 	"log/slog"
-	"strings"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 // JoinCredentials is like Join, but returns the breaker for the credentials of one side of a job.
-// That breaker is open while the credentials cannot be renewed. It is separate from the endpoint's
+// That breaker is open while the credentials cannot be renewed. It is separate from the bucket's
 // breaker, because other jobs reach the same endpoint with other credentials.
 func (r *Registry) JoinCredentials(endpoint string, u User, slots Suspender, log *slog.Logger) *Breaker {
-	return r.join(strings.Join([]string{endpoint, u.Job, string(u.Sides[0])}, "\x00"), endpoint, u, slots, log)
+	return r.join(breakerName{endpoint: endpoint, job: u.Job, side: u.Sides[0]}, u, slots, log)
 }
 
 // AwaitRenewal opens a breaker from JoinCredentials after an error for which

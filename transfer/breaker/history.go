@@ -5,14 +5,7 @@ import (
 	"time"
 )
 
-// The kinds of outages. A crashing server often causes both.
-const (
-	fullOutage = iota
-	writeOutage
-	kinds
-)
-
-// recentOutages is a ring buffer of the start times of an endpoint's outages of one kind.
+// recentOutages is a ring buffer of the start times of a bucket's outages.
 type recentOutages struct {
 	count int
 	began [16]time.Time
@@ -30,9 +23,9 @@ type History struct {
 
 	// the time span of failures not yet attributed to an outage; first is zero if none
 	first, last time.Time
-	known       [kinds]int // the number of outages that the endpoints had before those failures
-	caused      [kinds]int // the number of outages that began during an attempt
-	met         int        // the number of outages that attempts ran into
+	known       int // the number of outages that the endpoints had before those failures
+	caused      int // the number of outages that began during an attempt
+	met         int // the number of outages that attempts ran into
 }
 
 // Failed records an attempt that began at the given time and has just failed.
@@ -47,7 +40,7 @@ func (h *History) Failed(began time.Time, err error) {
 func (h *History) Succeeded() { h.first = time.Time{} }
 
 // Caused returns how many outages began during an attempt.
-func (h *History) Caused() int { return slices.Max(h.caused[:]) }
+func (h *History) Caused() int { return h.caused }
 
 // Update matches the latest failures with the breakers' outages, and reports whether the number of
 // outages that the operation has caused has reached limit. Unexplained failures are kept, because
@@ -55,25 +48,20 @@ func (h *History) Caused() int { return slices.Max(h.caused[:]) }
 // the cause of the next, so an operation also reaches the limit if it merely runs into three times
 // as many outages.
 func (h *History) Update(breakers []*Breaker, limit int) (exceeded bool) {
-	met := false
-	for kind := range kinds {
-		count, during := 0, false
-		for _, b := range breakers {
-			b.mu.Lock()
-			count += b.outages[kind].count
-			during = during || slices.ContainsFunc(b.outages[kind].began[:], h.spans)
-			b.mu.Unlock()
-		}
-		if !h.first.IsZero() && count != h.known[kind] {
-			met = true
-			if during {
-				h.caused[kind]++
-			}
-		}
-		h.known[kind] = count
+	count, during := 0, false
+	for _, b := range breakers {
+		b.mu.Lock()
+		count += b.outages.count
+		during = during || !h.first.IsZero() && slices.ContainsFunc(b.outages.began[:], h.spans)
+		b.mu.Unlock()
 	}
+	met := !h.first.IsZero() && count != h.known
+	h.known = count
 	if !met {
 		return false
+	}
+	if during {
+		h.caused++
 	}
 	h.met++
 	h.first = time.Time{}

@@ -12,7 +12,8 @@ import (
 const (
 	// MinProbeInterval is the shortest pause between two probes.
 	MinProbeInterval = time.Second
-	// MaxProbeInterval is the longest pause between two probes.
+	// MaxProbeInterval is the longest pause between two probes, unless many buckets of one server
+	// are down.
 	MaxProbeInterval = 5 * time.Second
 	// The probe timeout doubles each time it expires.
 	minProbeTimeout, maxProbeTimeout = 5 * time.Second, time.Minute
@@ -43,12 +44,21 @@ func (b *Breaker) startProber() {
 
 // runProber probes the endpoint until it responds.
 func (b *Breaker) runProber(ctx context.Context) {
+	if !b.forCredentials {
+		b.server.countProber(1)
+		defer b.server.countProber(-1)
+	}
 	for timeout := minProbeTimeout; ; {
+		shared, recovered := b.server.probeInterval()
 		b.mu.Lock()
 		next := b.prober.last.Add(b.prober.interval)
+		if b.isOpen() && !b.forCredentials {
+			next = b.prober.last.Add(max(b.prober.interval, shared))
+		}
 		b.mu.Unlock()
 		select {
 		case <-time.After(time.Until(next)):
+		case <-recovered:
 		case <-ctx.Done():
 		}
 		began := time.Now()
@@ -120,7 +130,9 @@ func (b *Breaker) recordProbe(ctx context.Context, began time.Time, err error) (
 		}
 		// Cancel the hanging requests, or each would keep its buffer until its own timeout.
 		if b.stalled() {
-			b.inFlight.Cut(b.probes.Last())
+			for _, u := range b.users {
+				u.InFlight.Cut(b.probes.Last())
+			}
 		}
 		return false
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/transfer/breaker"
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
+	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -37,6 +38,8 @@ type Job struct {
 	Source, Destination Side
 	Writes              bool     // the job writes to Destination
 	Traffic             *Traffic // may be nil
+	// Blame holds the evidence about the job's failures. It may be nil unless WithObject is used.
+	Blame *blame.Tracker
 
 	Group    string // see limit.Tenant
 	Priority int
@@ -46,7 +49,8 @@ type Job struct {
 type Side struct {
 	Store    store.Source // nil if the job has no such store
 	Endpoint string
-	Layer    Layer // added to the stack by Hub.Open; may be nil
+	Bucket   string // selects the circuit breaker at Endpoint
+	Layer    Layer  // added to the stack by Hub.Open; may be nil
 }
 
 // Client sends the requests of one task. It is a small value that is safe for concurrent use. Its
@@ -57,6 +61,7 @@ type Client struct {
 	admission   *concurrency.Admission // is notified of rejected attempts; nil outside a Hub
 	reservation *Reservation           // bandwidth reserved in advance; may be nil
 	claim       *limit.Claim           // the object or part that transfers count toward; may be nil
+	object      *Object                // see WithObject; may be nil
 	// The operations within RetryHoldingMemory share this log of outages. It is nil elsewhere.
 	outages     *outageLog
 	holdsMemory bool   // operations fail with errRelease instead of waiting for an outage
@@ -78,7 +83,7 @@ type task struct {
 	job                 Job
 	lease               limit.Lease
 	source, destination stack
-	throttling          []*breaker.Throttling // one for each server, or a single one outside a Hub
+	throttling          []*breaker.Throttling // one for each bucket, or a single one outside a Hub
 
 	// The following fields are nil outside a Hub.
 	breakers []*breaker.Breaker
@@ -93,6 +98,7 @@ func NewClient(cfg Config, job Job, lease limit.Lease) Client {
 	t := &task{Config: cfg, job: job, lease: lease, throttling: []*breaker.Throttling{{}}}
 	t.source = stack{layers: []Layer{metricsLayer{meter: cfg.Meter, observer: cfg.Observer}}, timed: cfg.Observer != nil}
 	t.destination = t.source
+	t.source.atSource = true
 	return Client{task: t}
 }
 

@@ -152,14 +152,15 @@ func TestConcurrencyFindsItself(t *testing.T) {
 	}
 }
 
-// TestRouteIsShared: a job that holds all places of a route and never ends leaves another one its half, and other routes everything.
+// TestRouteIsShared checks that a bucket that keeps all permits leaves half as many to another bucket
+// of its job, and takes none from other jobs.
 func TestRouteIsShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hub, cfg := new(Hub), testConfig(512)
 		for _, c := range []struct {
 			job, to string
 			want    int
-		}{{"hangs", "s3://a", concurrency.Initial}, {"beside", "s3://a", concurrency.Initial / 2}, {"elsewhere", "s3://b", concurrency.Initial}} {
+		}{{"j~hangs", "s3://a", concurrency.Initial}, {"j~beside", "s3://a", concurrency.Initial / 2}, {"other", "s3://a", concurrency.Initial}} {
 			f := flowOf(hub, cfg, Job{ID: c.job, Destination: Side{Endpoint: c.to}})
 			go func() {
 				for t.Context().Err() == nil {
@@ -251,7 +252,7 @@ func TestDistantRoutesStartHigher(t *testing.T) {
 				client.Admission().Rejected()
 			}
 			for _, call := range c.calls {
-				began := client.Source().begin()
+				began := client.Source().begin(call.Op)
 				time.Sleep(call.Took)
 				client.Source().endCall(call, began)
 			}

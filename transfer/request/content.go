@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 
+	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -15,9 +16,9 @@ type ranged struct {
 }
 
 func (r *ranged) WriteAt(p []byte, off int64) (int, error) {
-	r.to.stack.waits.add(1)
+	r.to.startWait(OpUploadPart)
 	n, err := r.Ranged.WriteAt(p, off)
-	r.to.stack.waits.add(-1)
+	r.to.endWait()
 	r.to.transferred(n, true)
 	return n, err
 }
@@ -35,13 +36,19 @@ type Stream interface {
 
 // send makes a call that writes body. If reading the body fails, it returns that error, and the
 // layers do not count it as a failure of the store.
-func send[T any](ctx context.Context, s Store, op Op, body store.Body, call func(context.Context, store.Body) (T, error)) (T, error) {
+func send[T any](ctx context.Context, s Store, op Op, body store.Body, call func(context.Context, store.Body) (T, error)) (result T, err error) {
 	stream, _ := body.Reader.(Stream)
+	if err := s.refusal(op); err != nil {
+		if stream != nil {
+			_ = stream.Finish() // Nothing has been read.
+		}
+		return result, err
+	}
 	if stream != nil {
 		body.Reader = &sentReader{stream, s}
 	}
-	began := s.begin()
-	result, err := call(s.client.WithHooks(ctx), body)
+	began := s.begin(op)
+	result, err = call(s.client.WithHooks(ctx), body)
 	if stream == nil {
 		s.transferred(len(body.Bytes), true)
 	} else if readErr := stream.Finish(); readErr != nil {
@@ -62,7 +69,14 @@ func (r *sentReader) Read(p []byte) (int, error) {
 	// While this read runs, the call is waiting for the other store rather than this one.
 	r.to.stack.waits.add(-1)
 	defer r.to.stack.waits.add(1)
+	object := r.to.client.object
+	object.wait(-1, 0)
 	n, err := r.from.Read(p)
+	if err == nil || err == io.EOF {
+		object.wait(1, blame.DestinationWrite)
+	} else {
+		object.wait(1, 0) // The failure is the source's.
+	}
 	r.to.transferred(n, true)
 	return n, err
 }
@@ -78,9 +92,9 @@ func (s Store) ReadFull(r io.Reader, p []byte) (int, error) {
 
 // Read makes one read from r, a body returned by Open.
 func (s Store) Read(r io.Reader, p []byte) (int, error) {
-	s.stack.waits.add(1)
+	s.startWait(OpGet)
 	n, err := r.Read(p)
-	s.stack.waits.add(-1)
+	s.endWait()
 	s.transferred(n, false)
 	s.client.claim.Transferred(n, false)
 	limit.ReportProgress(s.client.task.lease, n)
@@ -106,13 +120,15 @@ func (r *receivedReader) Read(p []byte) (int, error) {
 
 // fencedReader checks the lease before each read, and reports progress to it.
 type fencedReader struct {
-	r     io.Reader
-	lease limit.Lease
-	claim *limit.Claim
+	r      io.Reader
+	lease  limit.Lease
+	claim  *limit.Claim
+	object *Object
+	kind   blame.Kind
 }
 
 func (s Store) fenced(r io.Reader) fencedReader {
-	return fencedReader{r, s.client.task.lease, s.client.claim}
+	return fencedReader{r, s.client.task.lease, s.client.claim, s.client.object, s.stack.kindOf(OpGet)}
 }
 
 func (f fencedReader) Read(p []byte) (int, error) {
@@ -122,7 +138,9 @@ func (f fencedReader) Read(p []byte) (int, error) {
 	if f.claim.Abandoned() {
 		return 0, limit.ErrStopped
 	}
+	f.object.wait(1, f.kind)
 	n, err := f.r.Read(p)
+	f.object.wait(-1, 0)
 	f.claim.Transferred(n, false)
 	limit.ReportProgress(f.lease, n)
 	return n, err

@@ -6,6 +6,7 @@
 //
 //	retry.go        attempts and backoff
 //	outage.go       waits while a circuit breaker is open, without using up attempts
+//	object.go       waits while the key's scope is blamed, and sets a waiting or hanging key aside
 //	throttled.go    grants more attempts while a store is throttling
 //	parallel.go     runs the parts of an object within the adaptive concurrency limit
 //	bandwidth.go    charges content to the job's bandwidth limit

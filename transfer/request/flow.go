@@ -3,12 +3,14 @@ package request
 import (
 	"maps"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/concurrency"
 	"github.com/bucketbrigade/brigade/transfer/limit"
+	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
 const (
@@ -29,8 +31,9 @@ type BoundLease interface {
 	AwaitedRequests() string
 }
 
-// route holds the concurrency limits for a pair of endpoints. Each object uses both endpoints, so
-// throughput can only be measured for the pair.
+// route holds the concurrency limits of one top-level job for a pair of endpoints. Each object uses
+// both endpoints, so throughput can only be measured for the pair. The buckets of a job share a route.
+// Other jobs have their own, so that a sick job can neither keep their permits nor lower their limit.
 type route struct {
 	small, large *concurrency.Limiter
 	tasks        int
@@ -55,6 +58,8 @@ type flow struct {
 	throttled   [2]counter // requests waiting for the source's and the destination's throttle
 	paced       counter    // requests waiting for the job's request rate limit
 	growing     counter    // objects waiting for a permit or a slot for another part
+	aside       counter    // objects that have released their permits and slots; see Object
+	inFlight    store.Flights
 	rateLimited atomic.Bool
 	latencies   [2]latency // of the source and the destination
 
@@ -80,23 +85,30 @@ func (c *counter) value() int {
 	return max(int(c.n.Load()), 0)
 }
 
+// group returns the ID of the top-level job. The ID of a bucket's job is that ID, "~" and a suffix.
+func (j *Job) group() string {
+	group, _, _ := strings.Cut(j.ID, "~")
+	return group
+}
+
 // joinFlow adds a task to the flow of its job, until leave is called.
 func (h *Hub) joinFlow(t *task) (f *flow, leave func()) {
 	key := flowKey{t.job.ID, [2]string{t.job.Source.Endpoint, t.job.Destination.Endpoint}}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.flows == nil {
-		h.flows, h.routes = map[flowKey]*flow{}, map[[2]string]*route{}
+		h.flows, h.routes = map[flowKey]*flow{}, map[flowKey]*route{}
 	}
-	maps.DeleteFunc(h.routes, func(_ [2]string, r *route) bool { return r.tasks == 0 && time.Since(r.lastUsed) > routeTTL })
-	r, cfg := h.routes[key.endpoints], t.Config
+	maps.DeleteFunc(h.routes, func(_ flowKey, r *route) bool { return r.tasks == 0 && time.Since(r.lastUsed) > routeTTL })
+	routeKey := flowKey{t.job.group(), key.endpoints}
+	r, cfg := h.routes[routeKey], t.Config
 	if r == nil {
 		initial, size := max(cfg.StartAt, concurrency.Initial), cfg.Slots.Size()
 		r = &route{
 			small: concurrency.NewLimiter(initial, size, cfg.Load),
 			large: concurrency.NewLimiter(initial, size, cfg.Load),
 		}
-		h.routes[key.endpoints] = r
+		h.routes[routeKey] = r
 	}
 	f = h.flows[key]
 	if f == nil {

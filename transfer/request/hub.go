@@ -9,13 +9,13 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Hub holds the state shared by the clients on one node: a circuit breaker and a throttle for each
-// server, and concurrency limits for each pair of endpoints. The zero value is ready for use.
+// Hub holds the state shared by the clients on one node: a circuit breaker for each bucket, a throttle
+// for each server, and concurrency limits for each route. The zero value is ready for use.
 type Hub struct {
 	breakers breaker.Registry
 
 	mu     sync.Mutex
-	routes map[[2]string]*route
+	routes map[flowKey]*route
 	flows  map[flowKey]*flow
 }
 
@@ -26,23 +26,19 @@ func isServer(endpoint string) bool { return strings.Contains(endpoint, "://") }
 // Open returns the client of a task. The caller must call release when the task ends.
 func (h *Hub) Open(cfg Config, job Job, lease limit.Lease) (c Client, release func()) {
 	t := &task{Config: cfg, job: job, lease: lease}
-	for _, side := range []Side{job.Source, job.Destination} {
-		if isServer(side.Endpoint) && breakerOf(t.breakers, side.Endpoint) == nil {
-			b := h.joinBreaker(t, side)
-			t.breakers, t.throttling = append(t.breakers, b), append(t.throttling, &b.Throttling)
-		}
-	}
-	endpoints := t.breakers
 	tenant := limit.Tenant{Job: job.ID, Group: job.Group, Priority: job.Priority}
 	activity, leaveSlots := cfg.Slots.JoinAs(tenant)
 	memory, leaveMemory := cfg.Memory.Join(tenant, activity)
 	t.Memory = memory
 	flow, leaveFlow := h.joinFlow(t)
 	flow.startSampling(lease)
+	t.flow, t.activity = flow, activity
+	buckets := h.joinBreakers(t)
+	endpoints := t.breakers
 
 	newStack := func(side Side, role store.Role, index int) stack {
-		s := stack{waits: &flow.waits[index], timed: cfg.Observer != nil}
-		if b := breakerOf(endpoints, side.Endpoint); b != nil {
+		s := stack{waits: &flow.waits[index], timed: cfg.Observer != nil, atSource: role == store.RoleSource}
+		if b := buckets[index]; b != nil {
 			user := breaker.User{Key: job.Key, Job: job.ID, Sides: []store.Role{role}, Store: side.Store}
 			credentials := h.breakers.JoinCredentials(side.Endpoint, user, t.Slots, t.Log)
 			t.breakers = append(t.breakers, credentials)
@@ -60,33 +56,45 @@ func (h *Hub) Open(cfg Config, job Job, lease limit.Lease) (c Client, release fu
 	t.source = newStack(job.Source, store.RoleSource, 0)
 	t.destination = newStack(job.Destination, store.RoleDestination, 1)
 	pacer := &pacer{lease: lease, flow: flow, breakers: endpoints}
-	t.flow, t.activity = flow, activity
-	t.hooks = &store.Hooks{Pacer: pacer, InFlight: &h.breakers.InFlight}
+	t.hooks = &store.Hooks{Pacer: pacer, InFlight: &flow.inFlight}
 
 	return Client{task: t, admission: &flow.small}, func() {
-		leaveFlow()
-		leaveSlots()
-		leaveMemory()
 		for _, b := range t.breakers {
 			b.Leave(job.Key)
 		}
+		leaveFlow()
+		leaveSlots()
+		leaveMemory()
 	}
 }
 
-// joinBreaker registers a task with the breaker for the endpoint of its source or destination.
-func (h *Hub) joinBreaker(t *task, side Side) *breaker.Breaker {
+// joinBreakers registers a task with the breakers for the buckets of its source and destination, and
+// returns them in that order. Each is nil unless that side is a server.
+func (h *Hub) joinBreakers(t *task) (buckets [2]*breaker.Breaker) {
 	job := &t.job
-	user := breaker.User{Key: job.Key, Job: job.ID, Store: side.Store}
-	if job.Source.Endpoint == side.Endpoint {
-		user.Sides = append(user.Sides, store.RoleSource)
+	shared := job.Source.Endpoint == job.Destination.Endpoint && job.Source.Bucket == job.Destination.Bucket
+	roles := []store.Role{store.RoleSource, store.RoleDestination}
+	for i, side := range []Side{job.Source, job.Destination} {
+		if !isServer(side.Endpoint) {
+			continue
+		}
+		if shared && i > 0 {
+			buckets[i] = buckets[0]
+			break
+		}
+		user := breaker.User{
+			Key: job.Key, Job: job.ID, Bucket: side.Bucket, Sides: roles[i : i+1], Store: side.Store, InFlight: &t.flow.inFlight,
+		}
+		if shared && job.Destination.Store != nil {
+			user.Sides = roles
+		}
+		b := h.breakers.Join(side.Endpoint, user, t.Slots, t.Log)
+		buckets[i], t.breakers, t.throttling = b, append(t.breakers, b), append(t.throttling, &b.Throttling)
 	}
-	if job.Destination.Endpoint == side.Endpoint && job.Destination.Store != nil {
-		user.Sides, user.Writes = append(user.Sides, store.RoleDestination), job.Writes
-	}
-	return h.breakers.Join(side.Endpoint, user, t.Slots, t.Log)
+	return buckets
 }
 
-// breakerOf returns the breaker of an endpoint, or nil if it has none.
+// breakerOf returns the breaker of a bucket at an endpoint, or nil if it has none.
 func breakerOf(breakers []*breaker.Breaker, endpoint string) *breaker.Breaker {
 	for _, b := range breakers {
 		if b.Endpoint == endpoint {
@@ -96,7 +104,7 @@ func breakerOf(breakers []*breaker.Breaker, endpoint string) *breaker.Breaker {
 	return nil
 }
 
-// Outages returns the endpoints that are down for this node, ordered by name.
+// Outages returns the buckets that are down for this node, ordered by endpoint.
 func (h *Hub) Outages() []breaker.Outage { return h.breakers.Outages() }
 
 // JobStatus describes a job that has tasks on this node.
@@ -112,7 +120,7 @@ func (h *Hub) Jobs() (jobs []JobStatus) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, f := range h.flows {
-		jobs = append(jobs, JobStatus{f.job, f.jobKey, f.small.InFlight() + f.large.InFlight(), f.rateLimited.Load()})
+		jobs = append(jobs, JobStatus{f.job, f.jobKey, f.small.InFlight() + f.large.InFlight() + f.aside.value(), f.rateLimited.Load()})
 	}
 	return jobs
 }

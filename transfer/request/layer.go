@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/bucketbrigade/brigade/transfer/breaker"
+	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/limit"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
@@ -62,12 +63,36 @@ func (op Op) isWrite() bool {
 
 // stack holds the layers of one side of a job.
 type stack struct {
-	layers []Layer
-	waits  *counter // counts the calls and reads waiting for the store; nil outside a Hub
-	timed  bool     // a layer needs Call.Took
+	layers   []Layer
+	waits    *counter // counts the calls and reads waiting for the store; nil outside a Hub
+	timed    bool     // a layer needs Call.Took
+	atSource bool
 }
 
-// breakerLayer reports calls to the endpoint's circuit breaker, and to that of the side's
+// kindOf returns the kind of request that a call to this side is.
+func (s *stack) kindOf(op Op) blame.Kind {
+	switch {
+	case s.atSource && op == OpGet:
+		return blame.SourceRead
+	case s.atSource && op == OpDelete:
+		return blame.SourceDelete
+	case s.atSource:
+		return blame.SourceStat
+	}
+	switch op {
+	case OpGet:
+		return blame.DestinationRead
+	case OpDelete, OpAbortUpload:
+		return blame.DestinationDelete
+	case OpPut, OpCopy, OpUploadPart, OpCopyPart, OpCommit:
+		return blame.DestinationWrite
+	case OpCreateUpload, OpCompleteUpload, OpCreateRanged:
+		return blame.DestinationUpload
+	}
+	return blame.DestinationStat
+}
+
+// breakerLayer reports calls to the bucket's circuit breaker, and to that of the side's
 // credentials. outage.go acts on their state.
 type breakerLayer struct {
 	*breaker.Breaker
@@ -85,7 +110,7 @@ func (l breakerLayer) End(c Call) {
 		return
 	}
 	short := c.Op == OpStat || c.Op == OpList || c.Op == OpGet || c.Op == OpCheck
-	l.Breaker.End(breaker.Result{Err: c.Err, Took: c.Took, Write: c.Op.isWrite(), Short: short})
+	l.Breaker.End(breaker.Result{Err: c.Err, Took: c.Took, Short: short})
 }
 
 func (l breakerLayer) Transferred(int, bool) { l.Progress() }

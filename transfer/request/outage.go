@@ -17,12 +17,15 @@ var errRelease = errors.New("releasing memory while an endpoint is not respondin
 type outageLog struct {
 	breaker.History
 	waited bool // the operation has waited for an outage since its latest attempt
+
+	scopePause time.Duration // the shortest pause before the next attempt; 0 unless a scope is blamed
+	inScope    time.Duration // the sum of the operation's pauses in scopes
 }
 
-// RetryHoldingMemory calls the function work, which may hold a pooled buffer. During an outage,
-// operations on the client passed to that function fail instead of waiting, so that it returns and
-// frees its buffer for other jobs. After the outage, the function is called again. If stillNeeded
-// is not nil, it is called first, because an interrupted write may have succeeded.
+// RetryHoldingMemory calls the function work, which may hold a pooled buffer. During an outage, or
+// while their scope is blamed, operations on the client passed to that function fail instead of
+// waiting, so that it returns and frees its buffer. The function is called again after the wait. If
+// stillNeeded is not nil, it is called first, because an interrupted write may have succeeded.
 func (c Client) RetryHoldingMemory(ctx context.Context, work func(Client) error, stillNeeded func(Client) (bool, error)) error {
 	c.outages = new(outageLog)
 	holding := c
@@ -31,10 +34,16 @@ func (c Client) RetryHoldingMemory(ctx context.Context, work func(Client) error,
 		if err := work(holding); !errors.Is(err, errRelease) {
 			return err
 		}
-		if _, err := c.awaitEndpoints(ctx, c.outages); err != nil {
+		var err error
+		if c.outages.scopePause > 0 {
+			err = c.awaitScope(ctx, c.outages)
+		} else {
+			err = c.awaitOtherParts(ctx)
+		}
+		if err != nil {
 			return err
 		}
-		if _, err := c.awaitWriteTurn(ctx); err != nil {
+		if _, err := c.awaitEndpoints(ctx, c.outages); err != nil {
 			return err
 		}
 		c.outages.waited = true
@@ -48,14 +57,18 @@ func (c Client) RetryHoldingMemory(ctx context.Context, work func(Client) error,
 }
 
 // CheckMemory is for a function run by RetryHoldingMemory that is waiting for something other than
-// a request. If there is an outage or the buffer pool is overdrawn, it returns an error that the
-// function must return.
+// a request. If there is an outage, other parts wait for their scope, or the buffer pool is overdrawn,
+// it returns an error that the function must return.
 func (c Client) CheckMemory() error {
-	blocks := func(b *breaker.Breaker) bool { return b.Blocks(c.task.job.Key) }
-	if c.holdsMemory && (slices.ContainsFunc(c.task.breakers, blocks) || c.task.Memory.Overdrawn()) {
+	if c.holdsMemory && (c.isBlocked() || c.object.waitsForScope() || c.task.Memory.Overdrawn()) {
 		return Canceled(errRelease)
 	}
 	return nil
+}
+
+// isBlocked reports whether one of the job's breakers is open.
+func (c Client) isBlocked() bool {
+	return slices.ContainsFunc(c.task.breakers, func(b *breaker.Breaker) bool { return b.Blocks(c.task.job.Key) })
 }
 
 // HadOutage reports whether an endpoint of the job has been down at any time since t.
@@ -92,6 +105,12 @@ func (c Client) awaitEndpoints(ctx context.Context, outages *outageLog) (waited 
 	}
 }
 
+// AwaitClosed waits until none of the job's buckets is down.
+func (c Client) AwaitClosed(ctx context.Context) error {
+	_, err := c.awaitClosed(ctx)
+	return err
+}
+
 func (c Client) awaitClosed(ctx context.Context) (wasOpen bool, err error) {
 	for _, b := range c.task.breakers {
 		for open, changed := b.State(); open; open, changed = b.State() {
@@ -99,7 +118,9 @@ func (c Client) awaitClosed(ctx context.Context) (wasOpen bool, err error) {
 			if c.holdsMemory {
 				return true, Canceled(errRelease)
 			}
-			if err := c.awaitChange(ctx, changed, nil); err != nil {
+			c.object.excuse()
+			c.object.stepAside()
+			if err := c.awaitChange(ctx, changed); err != nil {
 				return true, err
 			}
 		}
@@ -119,7 +140,7 @@ func (c Client) outageSince(ctx context.Context, t time.Time, probe bool) (bool,
 			if pending == nil {
 				break
 			}
-			if err := c.awaitChange(ctx, pending, nil); err != nil {
+			if err := c.awaitChange(ctx, pending); err != nil {
 				return false, err
 			}
 		}
@@ -127,32 +148,11 @@ func (c Client) outageSince(ctx context.Context, t time.Time, probe bool) (bool,
 	return false, nil
 }
 
-// awaitWriteTurn reports whether there is a write outage, and if so waits for a turn to write.
-func (c Client) awaitWriteTurn(ctx context.Context) (waited bool, err error) {
-	for _, b := range c.task.breakers {
-		for {
-			outage, wait, changed := b.TakeWriteTurn()
-			waited = waited || outage
-			if wait == 0 {
-				break
-			}
-			if c.holdsMemory {
-				return true, Canceled(errRelease)
-			}
-			if err := c.awaitChange(ctx, changed, time.After(wait)); err != nil {
-				return true, err
-			}
-		}
-	}
-	return waited, nil
-}
-
-// awaitChange waits for either channel. It returns ErrStopped if the task is asked to stop, because
+// awaitChange waits until changed is closed. It returns ErrStopped if the task is asked to stop, because
 // the waiting work cannot be settled and must be left to the task's next owner.
-func (c Client) awaitChange(ctx context.Context, changed <-chan struct{}, timeout <-chan time.Time) error {
+func (c Client) awaitChange(ctx context.Context, changed <-chan struct{}) error {
 	select {
 	case <-changed:
-	case <-timeout:
 	case <-c.task.lease.Stopping():
 		return Canceled(limit.ErrStopped)
 	case <-ctx.Done():

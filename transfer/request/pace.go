@@ -62,14 +62,10 @@ type pacer struct {
 // Pass implements store.Pacer.
 func (p *pacer) Pass(ctx context.Context, endpoint string) error {
 	if !p.useSaved(endpoint) {
-		began, b := time.Now(), breakerOf(p.breakers, endpoint)
-		if b != nil {
-			b.Queue()
-		}
+		began := time.Now()
+		p.eachBreaker(endpoint, (*breaker.Breaker).Queue)
 		err := p.awaitTurn(ctx, endpoint)
-		if b != nil {
-			b.Dequeue(time.Since(began))
-		}
+		p.eachBreaker(endpoint, func(b *breaker.Breaker) { b.Dequeue(time.Since(began)) })
 		if err != nil {
 			return Canceled(err)
 		}
@@ -78,6 +74,16 @@ func (p *pacer) Pass(ctx context.Context, endpoint string) error {
 		}
 	}
 	return checkLease(ctx, p.lease) // the lease may have expired during the wait
+}
+
+// eachBreaker calls do for each of the job's buckets at an endpoint, because a request does not say
+// which of them it is for.
+func (p *pacer) eachBreaker(endpoint string, do func(*breaker.Breaker)) {
+	for _, b := range p.breakers {
+		if b.Endpoint == endpoint {
+			do(b)
+		}
+	}
 }
 
 // Answered implements store.Pacer.

@@ -98,11 +98,18 @@ func (c Client) ParallelUpTo(ctx context.Context, most, count int, partSize int6
 			if !extra {
 				continue
 			}
+			c.object.dropLane()
 			if claim = c.claim.Part(); c.yieldPart(limiter, claim) {
+				return
+			}
+			if !c.object.addLane() {
+				c.task.Slots.Release(c.task.job.ID)
+				limiter.Leave()
 				return
 			}
 		}
 		if extra {
+			c.object.dropLane()
 			c.task.Slots.Release(c.task.job.ID)
 			limiter.Leave()
 		}
@@ -111,7 +118,7 @@ func (c Client) ParallelUpTo(ctx context.Context, most, count int, partSize int6
 		wg.Go(func() {
 			for extras := semaphore.NewWeighted(int64(most - 1)); extras.Acquire(growing, 1) == nil; {
 				claim := c.claim.Part()
-				if claim.Start(growing) != nil || c.acquirePart(growing, limiter) != nil {
+				if claim.Start(growing) != nil || c.acquireLane(growing, limiter) != nil {
 					claim.End(false)
 					return
 				}
@@ -136,6 +143,23 @@ func (c Client) ParallelUpTo(ctx context.Context, most, count int, partSize int6
 func (c Client) awaitWindow(ctx context.Context, claim *limit.Claim) {
 	if !claim.TryStart() {
 		_ = limit.UntilStopping(ctx, c.task.lease, claim.Start)
+	}
+}
+
+// acquireLane is acquirePart for an object that may be set aside, and starts no parts meanwhile.
+func (c Client) acquireLane(ctx context.Context, limiter *limit.Limiter) error {
+	for {
+		for c.object.isAside() {
+			if err := Sleep(ctx, time.Second); err != nil {
+				return err
+			}
+		}
+		if err := c.acquirePart(ctx, limiter); err != nil || c.object.addLane() {
+			return err
+		}
+		c.task.Slots.Release(c.task.job.ID)
+		c.admission.Leave()
+		limiter.Leave()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/cenkalti/backoff/v5"
 
 	"github.com/bucketbrigade/brigade/transfer/breaker"
+	"github.com/bucketbrigade/brigade/transfer/internal/blame"
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
@@ -27,22 +28,12 @@ const (
 	abortTimeout = 30 * time.Second
 )
 
-// Retry runs an operation until it succeeds, fails permanently or runs out of attempts. The
-// operation may write. Transient, throttled, mismatch and network errors are retried after an
-// exponential backoff, or after the delay that the store requested. During an outage the operation
+// Retry runs an operation until it succeeds, fails permanently or runs out of attempts. Transient,
+// throttled, mismatch and network errors are retried after an exponential backoff, or after the delay
+// that the store requested. During an outage, or while the scope of its key is blamed, the operation
 // waits instead, and while it is throttled it gets more attempts. Once ctx is done or the lease is
 // lost, Retry returns an error of class Canceled.
 func (c Client) Retry(ctx context.Context, operation func() error) error {
-	return c.retry(ctx, true, operation)
-}
-
-// RetryRead is like Retry, for an operation that writes nothing. A write outage does not delay it,
-// and its failures during one count as attempts.
-func (c Client) RetryRead(ctx context.Context, operation func() error) error {
-	return c.retry(ctx, false, operation)
-}
-
-func (c Client) retry(ctx context.Context, writes bool, operation func() error) error {
 	pauses := backoff.ExponentialBackOff{InitialInterval: minBackoff, Multiplier: 2, MaxInterval: maxBackoff}
 	pauses.Reset()
 	began, outages := c.task.Now(), c.outages
@@ -50,6 +41,7 @@ func (c Client) retry(ctx context.Context, writes bool, operation func() error) 
 		outages = new(outageLog)
 	}
 	var throttled throttleWait
+	unexplained := 0 // failures that count as rejections only if a later attempt succeeds
 	for attempt := 1; ; attempt++ {
 		if err := c.CheckLease(ctx); err != nil {
 			return err
@@ -59,7 +51,7 @@ func (c Client) retry(ctx context.Context, writes bool, operation func() error) 
 			return err
 		}
 		if waited { // earlier failures were part of the outage
-			attempt, began = 1, c.task.Now()
+			attempt, began, unexplained = 1, c.task.Now(), 0
 			pauses.Reset()
 		}
 
@@ -68,6 +60,10 @@ func (c Client) retry(ctx context.Context, writes bool, operation func() error) 
 		if err == nil {
 			outages.Succeeded()
 			throttled.succeeded(c)
+			c.object.passed(tried)
+			for range unexplained {
+				c.admission.Rejected()
+			}
 			return nil
 		}
 		if stop := c.CheckLease(ctx); stop != nil {
@@ -75,24 +71,34 @@ func (c Client) retry(ctx context.Context, writes bool, operation func() error) 
 		}
 		failure := store.Attempt{Err: err, Number: attempt}
 		if !retryable(err) && !c.lostNetwork(err) {
+			c.object.passed(tried)
 			c.logAttempt(failure)
 			return err
 		}
-		if IsUnavailable(err) {
-			c.admission.Rejected()
-		}
 		outages.Failed(tried, err)
+		verdict, hung := c.object.failed(tried, err)
+		if hung {
+			attempt++ // Five timeouts would outlast the leader's patience with the task.
+		}
 
 		pause := c.jittered(pauses.NextBackOff(), err)
+		if verdict == blame.Wait && (c.throttleTimeout < 0 || pause > maxBackoff) {
+			verdict = blame.Retry
+		}
 		throttled.failed(c, err, pause)
-		last := attempt == MaxAttempts || c.task.Now().Add(pause).Sub(began) > retryTimeout || throttled.timedOut(c)
-		excused, stop := c.outageSince(ctx, tried, last)
+		last := attempt >= MaxAttempts || c.task.Now().Add(pause).Sub(began) > retryTimeout || throttled.timedOut(c)
+		last = verdict == blame.GiveUp || last && verdict == blame.Retry
+		excused, stop := c.outageSince(ctx, tried, last && verdict == blame.Retry)
 		if excused && outages.Update(c.task.breakers, MaxAttempts) {
 			c.logAttempt(failure)
 			return err // the operation itself seems to cause the outages
 		}
-		if !excused && stop == nil && writes && IsUnavailable(err) {
-			excused, stop = c.awaitWriteTurn(ctx)
+		switch {
+		case excused || !IsUnavailable(err):
+		case !suggestsOverload(err):
+			unexplained++
+		case !c.object.isAside() && (verdict == blame.Retry || c.object.state().Early):
+			c.admission.Rejected()
 		}
 		if stop == nil {
 			stop = throttled.stopped(c)
@@ -102,25 +108,49 @@ func (c Client) retry(ctx context.Context, writes bool, operation func() error) 
 			c.logAttempt(failure)
 			return Canceled(errors.Join(stop, err))
 		case excused:
-			pause, attempt, began, outages.waited = 0, 0, c.task.Now(), true
+			pause, attempt, began, outages.waited, unexplained = 0, 0, c.task.Now(), true, 0
 			pauses.Reset()
 			throttled.paused, throttled.pause = 0, 0
+			c.object.excuse()
+		case verdict == blame.Wait:
+			attempt, began, unexplained = 0, c.task.Now(), 0
+			outages.scopePause, pauses.MaxInterval = pause, maxThrottledBackoff
 		case last && throttled.extend(c, err):
 			attempt, began, pauses.MaxInterval = 0, c.task.Now(), maxThrottledBackoff
 		case last:
+			c.object.gaveUp()
 			c.logAttempt(failure)
 			return throttled.explain(err)
 		}
 		failure.Retry, failure.Delay = true, pause
 		c.logAttempt(failure)
 		c.countRetry(err)
-		if pause == 0 {
-			continue
-		}
-		if stop := c.task.Sleep(ctx, pause); stop != nil {
-			return Canceled(errors.Join(stop, err))
+		if stop := c.backOff(ctx, outages, pause); stop != nil {
+			return stop
 		}
 	}
+}
+
+// backOff pauses an operation after a failed attempt. It returns an error if the operation must end.
+func (c Client) backOff(ctx context.Context, log *outageLog, pause time.Duration) error {
+	switch {
+	case pause == 0:
+		return nil
+	case log.scopePause > 0 && c.holdsMemory:
+		return Canceled(errRelease)
+	case log.scopePause > 0:
+		return c.awaitScope(ctx, log)
+	}
+	c.object.backOff(log.Err)
+	if stop := c.task.Sleep(ctx, pause); stop != nil {
+		return Canceled(errors.Join(stop, log.Err))
+	}
+	return nil
+}
+
+// RetryRead is Retry, for an operation that writes nothing.
+func (c Client) RetryRead(ctx context.Context, operation func() error) error {
+	return c.Retry(ctx, operation)
 }
 
 // RetryAbort is like Retry with more attempts, for aborting an upload. An abort is likely to hit
@@ -175,7 +205,9 @@ func (c Client) logAttempt(a store.Attempt) {
 	a.Log(c.task.Log, slog.String("job", c.task.job.ID))
 }
 
-func retryable(err error) bool { return store.Retryable(err) && !IsAborted(err) }
+func retryable(err error) bool {
+	return store.Retryable(err) && !IsAborted(err) && !blame.IsUntried(err)
+}
 
 // lostNetwork reports whether err is a network error for a server that was reachable before. In
 // that case even a failed name lookup is worth retrying.

@@ -22,7 +22,7 @@ func (s Store) ReadSmall(key string, content []byte) (o store.Object, attrs stor
 	if !ok {
 		return o, attrs, false
 	}
-	began := s.begin()
+	began := s.begin(OpGet)
 	o, attrs, ok = from.ReadSmall(key, content)
 	if !ok {
 		s.end(OpGet, began, errDeclined)
@@ -39,7 +39,7 @@ func (s Store) ReadSmall(key string, content []byte) (o store.Object, attrs stor
 func (s Store) PutBundle(ctx context.Context, files []store.BundledFile) {
 	var began time.Time
 	for range files {
-		began = s.begin()
+		began = s.begin(OpPut)
 	}
 	s.Raw.(store.BundleWriter).PutBundle(ctx, files)
 	for i := range files {

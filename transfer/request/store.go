@@ -37,14 +37,31 @@ func (s Store) IsServer() bool {
 // Call makes one call through the layers. The given function must pass the context that it receives
 // to the store.
 func (s Store) Call(ctx context.Context, op Op, call func(context.Context) error) error {
-	began := s.begin()
+	if err := s.refusal(op); err != nil {
+		return err
+	}
+	began := s.begin(op)
 	err := call(s.client.WithHooks(ctx))
 	s.end(op, began, err)
 	return err
 }
 
-func (s Store) begin() (began time.Time) {
+// refusal returns the error for a call that is not made, because its scope is known to hang.
+func (s Store) refusal(op Op) error { return s.client.object.refusal(s.stack.kindOf(op), op) }
+
+// startWait records that a call or a read is waiting for the store. endWait must follow.
+func (s Store) startWait(op Op) {
 	s.stack.waits.add(1)
+	s.client.object.wait(1, s.stack.kindOf(op))
+}
+
+func (s Store) endWait() {
+	s.stack.waits.add(-1)
+	s.client.object.wait(-1, 0)
+}
+
+func (s Store) begin(op Op) (began time.Time) {
+	s.startWait(op)
 	if s.stack.timed {
 		began = s.client.task.Now()
 	}
@@ -60,23 +77,27 @@ func (s Store) endCall(call Call, began time.Time) {
 	if s.stack.timed {
 		call.Took = s.client.task.Now().Sub(began)
 	}
-	s.stack.waits.add(-1)
+	s.endWait()
+	s.client.object.called(s.stack.kindOf(call.Op), call.Err)
 	for _, l := range s.stack.layers {
 		l.End(call)
 	}
 }
 
 // once is like Call, for a call that returns a result.
-func once[T any](ctx context.Context, s Store, op Op, call func(context.Context) (T, error)) (T, error) {
-	began := s.begin()
-	result, err := call(s.client.WithHooks(ctx))
+func once[T any](ctx context.Context, s Store, op Op, call func(context.Context) (T, error)) (result T, err error) {
+	if err := s.refusal(op); err != nil {
+		return result, err
+	}
+	began := s.begin(op)
+	result, err = call(s.client.WithHooks(ctx))
 	s.end(op, began, err)
 	return result, err
 }
 
 // retried is like once, but retries the call.
 func retried[T any](ctx context.Context, s Store, op Op, call func(context.Context) (T, error)) (result T, err error) {
-	err = s.client.retry(ctx, op != OpStat, func() (err error) {
+	err = s.client.Retry(ctx, func() (err error) {
 		result, err = once(ctx, s, op, call)
 		return err
 	})
@@ -95,7 +116,7 @@ func (s Store) StatOnce(ctx context.Context, key string) (store.Object, error) {
 
 // StatWith is StatOnce through one of the store's cursors.
 func (s Store) StatWith(ctx context.Context, cursor store.StatCursor, key string) (store.Object, error) {
-	began := s.begin()
+	began := s.begin(OpStat)
 	o, err := cursor.Stat(ctx, key)
 	s.end(OpStat, began, err)
 	return o, err

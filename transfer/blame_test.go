@@ -1,0 +1,403 @@
+package transfer
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/bucketbrigade/brigade/transfer/concurrency"
+	"github.com/bucketbrigade/brigade/transfer/internal/blame"
+	"github.com/bucketbrigade/brigade/transfer/keylist"
+	"github.com/bucketbrigade/brigade/transfer/limit"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+// broken is a server that responds with status 500.
+func broken(_ context.Context, op string) error {
+	return &store.Error{Op: op, Class: store.Transient, Status: 500, Err: errors.New("HTTP 500")}
+}
+
+// denied is a server whose policy forbids a request.
+func denied(_ context.Context, op string) error {
+	return new(store.Permissions).Deny(&store.Error{Op: op, Class: store.Auth, Status: 403, Code: "AccessDenied", Err: errors.New("no")})
+}
+
+type fault = func(ctx context.Context, op string) error
+
+// sicken makes each call to s take 10 ms. Those of one operation, or of all if op is "", then fail for
+// the keys with the given prefixes.
+func sicken(s *memStore, how fault, op string, prefixes ...string) {
+	s.line = func(ctx context.Context, called, key string) error {
+		time.Sleep(10 * time.Millisecond)
+		for _, prefix := range prefixes {
+			if (op == "" || op == called) && strings.HasPrefix(key, prefix) {
+				return how(ctx, called)
+			}
+		}
+		return nil
+	}
+}
+
+// withDirs returns a store with n objects below each prefix.
+func withDirs(n int, prefixes ...string) *memStore {
+	s := newMemStore()
+	for _, prefix := range prefixes {
+		for i := range n {
+			s.set(fmt.Sprintf("%s%04d", prefix, i), []byte("x"))
+		}
+	}
+	return s
+}
+
+// runRange runs one task for all keys, and returns how long it took.
+func (b *bench) runRange() (time.Duration, error) {
+	began := time.Now()
+	err := b.endEarly(Task{ID: 1, Kind: Range}, time.Hour, waysToEnd["stopped"])
+	return time.Since(began), err
+}
+
+// lastCopy returns a function that returns the time from now until the engine's latest copy.
+func (b *bench) lastCopy() func() time.Duration {
+	began, last := time.Now(), new(atomic.Int64)
+	b.n.OnSettled = func(s Settled) {
+		if s.Class == "" {
+			last.Store(int64(time.Since(began)))
+		}
+	}
+	return func() time.Duration { return time.Duration(last.Load()) }
+}
+
+// checkReleased fails the test if the engine's tasks have kept anything.
+func (b *bench) checkReleased() {
+	b.t.Helper()
+	if slots, memory := b.n.Slots.InUse(), b.n.Memory.InUse(); slots != 0 || memory != 0 {
+		b.t.Errorf("%d slots and %d bytes are in use after the end, want none", slots, memory)
+	}
+}
+
+func TestSickPrefixFailsOnlyItsObjects(t *testing.T) {
+	for name, how := range map[string]fault{"500": broken, "hanging": hanging, "503": unavailable} {
+		for _, op := range []string{"open", "put"} {
+			for _, sick := range [][]string{{"a/"}, {"b/"}, {"a/", "c/"}, {"b/01"}, {"b/0150"}} {
+				t.Run(fmt.Sprint(name, "/", op, "/", sick), func(t *testing.T) {
+					synctest.Test(t, func(t *testing.T) {
+						src, dst := withDirs(200, "a/", "b/", "c/", "d/"), newMemStore()
+						b := newOutageBench(t, src, dst)
+						sicken(map[string]*memStore{"open": src, "put": dst}[op], how, op, sick...)
+						want := int64(len(sick)) * map[int]int64{2: 200, 4: 100, 6: 1}[len(sick[0])]
+						healthy := b.lastCopy()
+						time.AfterFunc(20*time.Second, func() {
+							if out := b.n.Outages(); len(out) > 0 {
+								t.Errorf("Outages() = %+v, want none", out)
+							}
+						})
+						took, err := b.runRange()
+						if err != nil || b.totals.Failed != want || b.totals.Copied != 800-want {
+							t.Errorf("task returned %v, totals = %+v; want nil, %d failed and the rest copied", err, b.totals, want)
+						}
+						if healthy() > 12*time.Second || took > 270*time.Second {
+							t.Errorf("the healthy objects took %v and the task %v, want at most 12s and 270s", healthy(), took)
+						}
+						b.checkReleased()
+					})
+				})
+			}
+		}
+	}
+}
+
+// The parts of a hanging object must not keep the slots from the objects that follow.
+func TestHangingPartsKeepNoSlots(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		src, dst := withDirs(1500, "b/"), newMemStore()
+		src.set("a", content(50_000, 1))
+		b := newOutageBench(t, src, memMultipart{dst})
+		b.n.Tuning.BufferedMax, b.n.Tuning.MultipartMin, b.n.Tuning.PartSize, b.n.Tuning.PartUnit, b.n.Tuning.PartMin = 500, 1000, 500, 1, 5
+		sicken(dst, hanging, "part", "")
+		healthy := b.lastCopy()
+		time.AfterFunc(20*time.Second, func() {
+			if n := b.n.Slots.InUse(); n != 0 {
+				t.Errorf("the hanging object holds %d slots, want 0", n)
+			}
+		})
+		if took, err := b.runRange(); err != nil || b.totals.Failed != 1 || healthy() > 10*time.Second || took > 5*time.Minute {
+			t.Errorf("task returned %v after %v with %d failed, and the others took %v; want nil within 5m, 1 and 10s", err, took, b.totals.Failed, healthy())
+		}
+		b.checkReleased()
+	})
+}
+
+func TestSickJobDelaysNoOther(t *testing.T) {
+	for name, c := range map[string]struct {
+		how            fault
+		op, bucket, at string
+	}{
+		"broken bucket":  {broken, "", "sick", "mem://dst"},
+		"hanging bucket": {hanging, "", "sick", "mem://dst"},
+		"broken writes":  {broken, "put", "", "mem://dst"},
+		"hanging writes": {hanging, "put", "", "mem://dst"},
+		"hung mount":     {hanging, "put", "", "file"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				dst, good := newMemStore(), newMemStore()
+				sick, healthy := newOutageBench(t, withDirs(300, "a/"), dst), newOutageBench(t, withDirs(640, "b/"), good)
+				sick.n.Slots, healthy.n = limit.NewSlots(512), sick.n
+				sick.job.ID, sick.job.DestinationBucketName = "sick", c.bucket
+				sick.job.DestinationEndpoint, healthy.job.DestinationEndpoint = c.at, c.at
+				var l outageLine
+				dst.line = l.pass
+				time.AfterFunc(25*time.Millisecond, func() {
+					l.fail(func(ctx context.Context, op string) error {
+						if c.op != "" && op != c.op {
+							return nil
+						}
+						return c.how(ctx, op)
+					}, time.Minute)
+				})
+				sicken(good, nil, "")
+				var running sync.WaitGroup
+				running.Go(func() { sick.runRange() })
+				for _, pause := range []time.Duration{time.Second, 15 * time.Second} {
+					time.Sleep(pause)
+					clear(good.objects)
+					if took, err := healthy.runRange(); err != nil || took > 150*time.Millisecond {
+						t.Errorf("the healthy job returned %v after %v, want nil within 150ms", err, took)
+					}
+				}
+				if out := sick.n.Outages(); c.bucket != "" && (len(out) != 1 || len(out[0].Sides) != 1 || !strings.HasPrefix(out[0].Reason, "bucket sick: ")) {
+					t.Errorf("Outages() = %+v, want one that names the bucket", out)
+				}
+				running.Wait()
+				if sick.totals.Failed != 0 || sick.totals.Copied != 300 {
+					t.Errorf("the sick job's totals = %+v, want 300 copied after its recovery", sick.totals)
+				}
+			})
+		})
+	}
+}
+
+func TestServerWithManyBucketsIsOneOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const buckets, lasts = 16, 10 * time.Minute
+		var log bytes.Buffer
+		var l outageLine
+		var probes atomic.Int64
+		var running sync.WaitGroup
+		engine := newOutageBench(t, newMemStore(), newMemStore()).n
+		engine.Log, engine.Slots = slog.New(slog.NewTextHandler(&log, nil)), limit.NewSlots(4*concurrency.Initial)
+		for i := range buckets {
+			dst := newMemStore()
+			dst.line = l.pass
+			b := newOutageBench(t, withDirs(100, "a/"), dst)
+			b.n, b.job.ID, b.job.DestinationBucketName = engine, fmt.Sprint("j~", i), fmt.Sprint(i)
+			running.Go(func() {
+				if took, err := b.runRange(); err != nil || b.totals.Copied != 100 || took > lasts+20*time.Second {
+					t.Errorf("task returned %v after %v, totals = %+v; want 100 copied soon after %v", err, took, b.totals, lasts)
+				}
+			})
+		}
+		time.Sleep(25 * time.Millisecond)
+		l.fail(func(ctx context.Context, op string) error {
+			if op == "check" {
+				probes.Add(1)
+			}
+			return refused(ctx, op)
+		}, lasts)
+		time.Sleep(time.Minute)
+		if out := engine.Outages(); len(out) != 1 || len(out[0].Sides) != buckets || out[0].Reason != "connection refused" {
+			t.Errorf("Outages() = %+v, want one for all buckets", out)
+		}
+		running.Wait()
+		if lines := strings.Count(log.String(), "\n"); lines != 2 || probes.Load() > int64(lasts/time.Second)+2*buckets {
+			t.Errorf("%d probes, and the log:\n%s\nwant one probe a second and two lines", probes.Load(), &log)
+		}
+	})
+}
+
+func TestDenialsStopOnlyAJobThatIsDeniedEverywhere(t *testing.T) {
+	for name, c := range map[string]struct {
+		op      string
+		denied  []string
+		present []string // the prefixes that an earlier pass has copied
+		failed  int64    // -1 if the job must stop
+	}{
+		"the first writes":          {op: "put", denied: []string{"a/"}, failed: 300},
+		"the only writes":           {op: "put", denied: []string{"b/"}, present: []string{"a/", "c/"}, failed: 300},
+		"one prefix is permitted":   {op: "put", denied: []string{".", "a/", "b/"}, failed: 600},
+		"an earlier one is":         {op: "put", denied: []string{".", "b/", "c/"}, present: []string{"a/"}, failed: 600},
+		"a read-only key":           {op: "put", denied: []string{""}, failed: -1},
+		"the first reads":           {op: "open", denied: []string{"a/", "b/"}, failed: 600},
+		"reads of part of a name":   {op: "open", denied: []string{"a/00", "a/01"}, failed: 200},
+		"a key that may only list":  {op: "open", denied: []string{""}, failed: -1},
+		"the rest of a second pass": {op: "open", denied: []string{"c/"}, present: []string{"a/", "b/"}, failed: 300},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				src, dst := withDirs(300, "a/", "b/", "c/"), withDirs(300, c.present...)
+				b := newOutageBench(t, src, dst)
+				sicken(map[string]*memStore{"open": src, "put": dst}[c.op], denied, c.op, c.denied...)
+				took, err := b.runRange()
+				stop, stopped := errors.AsType[*JobError](err)
+				if stopped != (c.failed < 0) || stopped && stop.Class != store.Auth || b.totals.Failed != max(c.failed, 0) || took > 3*time.Second {
+					t.Errorf("task returned %v after %v with %d failed, want %d (-1: a JobError and none) within 3s", err, took, b.totals.Failed, c.failed)
+				}
+				for key := range dst.objects {
+					if src.objects[key] == nil {
+						t.Errorf("%q was left at the destination", key)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestRejectedCredentialsStopAVerification(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		src, dst := silentObjects(300, 10), silentObjects(300, 10)
+		b := newOutageBench(t, src, dst)
+		b.job.Type = TypeVerify
+		expired := &store.Error{Op: "get", Class: store.Auth, Code: "ExpiredToken", Err: errors.New("expired")}
+		for _, op := range []string{"stat", "open", "check"} {
+			dst.fail(memFault{op: op, times: -1, err: expired})
+		}
+		_, err := b.runRange()
+		if stop, ok := errors.AsType[*JobError](err); !ok || stop.Class != store.Auth || b.totals.Failed != 0 || dst.count("stat") > 32 {
+			t.Errorf("task returned %v with %d failed after %d stats, want a JobError at once and none", err, b.totals.Failed, dst.count("stat"))
+		}
+	})
+}
+
+// urlBench returns a job for a list with n URLs at each of the hosts "sick" and "well". The format
+// turns a number and a host into a key, and so determines the order.
+func urlBench(t *testing.T, n int, format string) (*bench, *memStore) {
+	src := newMemStore()
+	var list strings.Builder
+	for i := range n {
+		for _, host := range []string{"sick", "well"} {
+			url := "http://" + host + "/" + fmt.Sprintf(format, i, host)
+			src.set(url, []byte("x"))
+			list.WriteString(url + "\n")
+		}
+	}
+	src.ab.Order = store.OrderNone
+	b := newOutageBench(t, src, newMemStore())
+	b.n.Slots, b.n.Tuning.FirstCuts = limit.NewSlots(512), 0
+	b.job.SourceEndpoint, b.job.List = "urllist", &keylist.List{URLs: true, Text: pack(t, b.n.Spool, list.String())}
+	return b, src
+}
+
+// passAtOnce runs a scan, and then all of its tasks concurrently.
+func (b *bench) passAtOnce() time.Duration {
+	began := time.Now()
+	if _, err := b.one(&Task{ID: 1000, Kind: Scan}); err != nil {
+		b.t.Fatal(err)
+	}
+	var running sync.WaitGroup
+	for _, task := range b.todo {
+		running.Go(func() {
+			if _, err := b.one(&task); err != nil {
+				b.t.Errorf("task returned %v, want nil", err)
+			}
+		})
+	}
+	running.Wait()
+	b.todo = nil
+	return time.Since(began)
+}
+
+const interleaved, sickFirst = "%05d-%s", "%[2]s-%05[1]d"
+
+func TestSickHostFailsOnlyItsURLs(t *testing.T) { sickHostFailsOnlyItsURLs(t, 300) }
+
+func sickHostFailsOnlyItsURLs(t *testing.T, n int) {
+	for name, how := range map[string]fault{"500": broken, "hanging": hanging, "refused": refused} {
+		for _, order := range []string{interleaved, sickFirst} {
+			t.Run(name+"/"+order, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					b, src := urlBench(t, n, order)
+					sicken(src, how, "", "http://sick/")
+					healthy := b.lastCopy()
+					took := b.passAtOnce()
+					if b.totals.Copied != int64(n) || b.classes[string(store.Transient)] != int64(n) {
+						t.Errorf("totals = %+v, classes = %v; want %d copied and as many transient failures", b.totals, b.classes, n)
+					}
+					if most := 6*time.Second + time.Duration(n)*time.Millisecond; healthy() > most || took > 3*time.Minute {
+						t.Errorf("the healthy host took %v and the pass %v, want at most %v and 3m", healthy(), took, most)
+					}
+					b.checkReleased()
+
+					time.Sleep(time.Minute)
+					sicken(src, nil, "")
+					b.again()
+					if b.passAtOnce(); b.totals.Failed != 0 {
+						t.Errorf("%d URLs failed after the host's recovery, want 0", b.totals.Failed)
+					}
+				})
+			})
+		}
+	}
+}
+
+func TestRestartingHostFailsNoURL(t *testing.T) {
+	for name, c := range map[string]struct {
+		how  fault
+		urls int
+	}{"refused": {refused, 300}, "refused, one URL": {refused, 1}, "503": {unavailable, 300}, "hanging": {hanging, 300}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b, src := urlBench(t, c.urls, interleaved)
+				began := time.Now()
+				sicken(src, func(ctx context.Context, op string) error {
+					if since := time.Since(began); since < 15*time.Millisecond || since > 15*time.Second {
+						return nil
+					}
+					return c.how(ctx, op)
+				}, "", "http://sick/")
+				if took := b.passAtOnce(); b.totals.Copied != 2*int64(c.urls) || took > blame.WriteGrace {
+					t.Errorf("totals = %+v after %v, want all copied", b.totals, took)
+				}
+			})
+		})
+	}
+}
+
+func TestSlowHostIsNotBlamed(t *testing.T) {
+	for _, latency := range []time.Duration{3 * time.Second, 45 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			const urls, requests = 2 * concurrency.Initial, 2
+			b, src := urlBench(t, urls, sickFirst)
+			sicken(src, func(context.Context, string) error { time.Sleep(latency); return nil }, "", "http://sick/")
+			most := urls/concurrency.Initial*requests*latency + time.Second
+			if took := b.passAtOnce(); b.totals.Copied != 2*urls || took > most {
+				t.Errorf("latency %v: totals = %+v after %v, want all copied within %v", latency, b.totals, took, most)
+			}
+		})
+	}
+}
+
+func TestHeldKeysAreLeftToTheNextOwner(t *testing.T) {
+	for name, end := range waysToEnd {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				src, dst := withDirs(200, "a/", "b/", "c/"), newMemStore()
+				b := newOutageBench(t, src, dst)
+				sicken(dst, broken, "put", "b/")
+				began := time.Now()
+				err := b.endEarly(Task{ID: 1, Kind: Range}, 10*time.Second, end)
+				if took := time.Since(began); err == nil || b.totals.Failed != 0 || took > 11*time.Second {
+					t.Errorf("task returned %v after %v with %d failed, want an error within 11s and none", err, took, b.totals.Failed)
+				}
+				b.checkReleased()
+			})
+		})
+	}
+}
