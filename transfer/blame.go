@@ -90,14 +90,15 @@ func (p *pipeline) blameDenial(ctx context.Context, it *item) error {
 	if denial == nil || from.Raw.Abilities().HasDirectories() && kind&blame.Writes == 0 {
 		return nil
 	}
-	cause := p.job.blame.Denied(ctx, kind, !store.IsDenied(denial), func(probe bool) error {
+	ofCopy := kind&blame.Writes != 0 || it.attempted && role == store.RoleDestination
+	cause := p.job.blame.Denied(ctx, blame.Denial{Kind: kind, Unexplained: !store.IsDenied(denial), OfCopy: ofCopy}, func(probe bool) error {
 		ctx, cancel := context.WithTimeout(ctx, inquiryTimeout)
 		defer cancel()
 		_, err := from.Check(ctx)
 		switch {
 		case store.ClassOf(err) == store.Auth && !store.IsDenied(err) && !from.Raw.Abilities().HasDirectories():
 			return err
-		case probe && p.deniedEverywhere(ctx, from, kind, it.key()):
+		case probe && p.deniedEverywhere(ctx, from, kind, it):
 			return denial
 		}
 		return nil
@@ -109,12 +110,13 @@ func (p *pipeline) blameDenial(ctx context.Context, it *item) error {
 }
 
 // deniedEverywhere reports whether a store denies a kind of request all over the job, and not only
-// near the key denied. A denied deletion loses nothing, so it never counts.
-func (t *taskRun) deniedEverywhere(ctx context.Context, at request.Store, kind blame.Kind, denied string) bool {
+// near the item. A denied deletion loses nothing, so it never counts.
+func (t *taskRun) deniedEverywhere(ctx context.Context, at request.Store, kind blame.Kind, it *item) bool {
+	denied, extras := it.key(), it.object.DeniedExtras()
 	if kind&(blame.SourceDelete|blame.DestinationDelete) != 0 {
 		return false
 	}
-	if kind&blame.Writes != 0 && !t.deniesWrite(ctx, "") {
+	if kind&blame.Writes != 0 && !t.deniesWrite(ctx, "", extras) {
 		return false
 	}
 	probed := []string{"", parent(denied)}
@@ -129,7 +131,7 @@ func (t *taskRun) deniedEverywhere(ctx context.Context, at request.Store, kind b
 			}
 		case !slices.Contains(probed, dir):
 			probed = append(probed, dir)
-			if !t.deniesWrite(ctx, dir) {
+			if !t.deniesWrite(ctx, dir, extras) {
 				return false
 			}
 		}
@@ -154,17 +156,17 @@ func deniesRead(ctx context.Context, at request.Store, kind blame.Kind, o *store
 	return store.ClassOf(err) == store.Auth
 }
 
-// deniesWrite reports whether the destination denies writes to a directory. The probe carries a wrong
-// checksum, so a store that permits it still stores nothing. If a store ignores the checksum, the
-// probe is deleted.
-func (t *taskRun) deniesWrite(ctx context.Context, dir string) bool {
+// deniesWrite reports whether the destination denies writes with the given metadata to a directory.
+// The probe carries a wrong checksum, so a store that permits it still stores nothing. If a store
+// ignores the checksum, the probe is deleted.
+func (t *taskRun) deniesWrite(ctx context.Context, dir string, meta store.Metadata) bool {
 	to, key, wrong := t.currentDestination(), dir+t.probeName("permissions of "+dir), md5.Sum(nil)
 	body := store.Body{Bytes: []byte(key), Size: int64(len(key)), Sums: store.Checksums{MD5: string(wrong[:])}}
 	if t.lease.Check() != nil {
 		return false
 	}
 	err := to.Call(ctx, request.OpPut, func(ctx context.Context) error {
-		_, err := t.job.Destination.Put(ctx, key, body, store.PutOptions{ModTime: t.engine.Now(), Task: t.task.ID})
+		_, err := t.job.Destination.Put(ctx, key, body, store.PutOptions{Meta: meta, ModTime: t.engine.Now(), Task: t.task.ID})
 		return err
 	})
 	if store.ClassOf(err) == store.Auth {

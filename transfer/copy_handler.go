@@ -189,7 +189,7 @@ func (w *keyWorker) finishCopy(ctx context.Context, it *item, c *copier, res *Re
 	if err := stopIfUnwritable(res.Err); err != nil {
 		return nil, err
 	}
-	it.resumed = res.resumed
+	it.attempted, it.resumed = true, res.resumed
 	if w.job.KeepsHardLinks() {
 		noteLink(c.link, res)
 	}

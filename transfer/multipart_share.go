@@ -309,7 +309,8 @@ func (m *multipart) sendParts(ctx context.Context) error {
 // during the wait.
 func (m *multipart) collectShares(ctx context.Context) (again bool, err error) {
 	if m.any(partRemote) {
-		m.requests.Object().TakeBack()
+		m.requests.Object().Pin()
+		defer m.requests.Object().Unpin()
 		m.engine.Slots.Release(m.job.ID)
 		err = m.awaitShares(ctx)
 		if ended := m.engine.Slots.AcquireFor(ctx, m.lease, m.job.ID); ended != nil {

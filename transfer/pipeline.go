@@ -113,6 +113,7 @@ type item struct {
 	slotless    bool                   // the item has released its slot
 	turn        *request.Turn          // nil if the job has no quota
 	kept        *Result                // set if the item used no quota because the destination object is kept
+	attempted   bool                   // a copy of the item was attempted
 	resumed     bool                   // see Result.resumed
 	damage      string                 // in a retry, the damageNote of the failed attempt
 	rewrite     *keptValues            // nil unless the item is copied only to get the requested values
@@ -688,7 +689,7 @@ func (w *keyWorker) reserveInSlot(ctx context.Context, it *item) error {
 	if it.reservation == nil || it.kept != nil {
 		return nil
 	}
-	it.object.TakeBack()
+	it.object.Pin()
 	w.engine.Slots.Release(w.job.ID)
 	at := it.admission
 	// Release the permit, because a stream that the rate limiter has admitted may need it.
@@ -704,6 +705,7 @@ func (w *keyWorker) reserveInSlot(ctx context.Context, it *item) error {
 		return err
 	}
 	it.slotless = false
+	it.object.Unpin()
 	return nil
 }
 

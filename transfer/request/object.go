@@ -31,7 +31,8 @@ const (
 // hang or wait for a retry, it sets the key aside: other work gets its permits and slots. The key
 // takes them back without waiting, because work that holds them may be waiting for this key.
 //
-// Its methods do nothing on a nil receiver. An Object must not be copied after its first use.
+// An Object must not be copied after its first use. The methods that a Client calls, and Pin and
+// Unpin, do nothing on a nil receiver.
 type Object struct {
 	Key  blame.Key
 	task *task
@@ -42,13 +43,14 @@ type Object struct {
 	served atomic.Uint32 // the kinds that were served and are not yet reported
 	aside  atomic.Bool   // changes only while mu is held
 	denial atomic.Pointer[denial]
+	extras atomic.Pointer[store.Metadata] // see DeniedExtras
 
 	scopeWaits atomic.Int32 // the operations in awaitScope
 
 	mu         sync.Mutex
 	size       int64
-	running    bool // the key has a slot
-	wasAside   bool
+	running    bool                   // the key has a slot
+	wasAside   bool                   // aside has been true at some time
 	permit     *concurrency.Admission // nil if the key has no permit
 	claim      *limit.Claim           // nil once it has left its window
 	lanes      int                    // the additional parts, each with a slot and a permit
@@ -97,14 +99,21 @@ func (o *Object) End(began time.Time, wrote bool) {
 	o.task.job.Blame.Forget(&o.Key)
 }
 
-// TakeBack must be called before the key releases its slot or its permit outside of a call.
-func (o *Object) TakeBack() {
+// Pin keeps the key from being set aside until Unpin is called, so that it can release its slot and
+// its permit by itself for a while.
+func (o *Object) Pin() { o.setRunning(false) }
+
+// Unpin undoes Pin. The key must have its slot and its permit again.
+func (o *Object) Unpin() { o.setRunning(true) }
+
+func (o *Object) setRunning(running bool) {
 	if o == nil {
 		return
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.takeBack()
+	o.running = running
 }
 
 // DropPermit must be called before the key releases its permit for good.
@@ -130,6 +139,14 @@ func (o *Object) Denial() (blame.Kind, error) {
 		return d.kind, d.err
 	}
 	return 0, nil
+}
+
+// DeniedExtras returns the properties of the latest denied write that need permissions of their own.
+func (o *Object) DeniedExtras() (extras store.Metadata) {
+	if m := o.extras.Load(); m != nil {
+		extras = *m
+	}
+	return extras
 }
 
 // WasAside reports whether the key has been set aside. Its duration then says nothing about the load.
@@ -255,7 +272,9 @@ func (o *Object) passed(began time.Time) {
 		o.task.job.Blame.Passed(&o.Key, kinds, began)
 	}
 	if o.aside.Load() {
-		o.TakeBack()
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		o.takeBack()
 	}
 }
 

@@ -154,6 +154,9 @@ func (s Store) explainWrite(err error, opts store.PutOptions) error {
 	if !store.IsDenied(err) {
 		return err
 	}
+	if o := s.client.object; o != nil {
+		o.extras.Store(&store.Metadata{Tags: opts.Meta.Tags, Access: opts.Meta.Access, Encryption: opts.Meta.Encryption})
+	}
 	always := store.WritePolicyOf(s.Raw.(store.Destination)).Options
 	if always.ACL != "" {
 		opts.Meta.Access = store.Access(always.ACL)

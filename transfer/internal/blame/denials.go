@@ -27,12 +27,21 @@ type inquiry struct {
 // the job, or nil.
 type Investigator func(probe bool) error
 
-// Denied records that a kind of request was denied for a key. The argument unexplained is true unless
-// the store has said that valid credentials lack a permission. If the denials justify it, Denied
-// calls investigate, and returns its result.
-func (t *Tracker) Denied(ctx context.Context, kind Kind, unexplained bool, investigate Investigator) error {
+// Denial describes a request that was denied for a key.
+type Denial struct {
+	Kind Kind
+	// Unexplained is true unless the store has said that valid credentials lack a permission.
+	Unexplained bool
+	// OfCopy is true if the destination has denied a request that a copy needs. Before the job's first
+	// successful write, one such denial justifies the probes.
+	OfCopy bool
+}
+
+// Denied records a denial. If the denials so far justify it, Denied calls investigate, and returns its
+// result.
+func (t *Tracker) Denied(ctx context.Context, denial Denial, investigate Investigator) error {
 	t.mu.Lock()
-	d := t.denialsOf(kind)
+	d := t.denialsOf(denial)
 	d.count++
 	if running := d.inquiry; running != nil {
 		t.mu.Unlock()
@@ -44,7 +53,7 @@ func (t *Tracker) Denied(ctx context.Context, kind Kind, unexplained bool, inves
 		}
 	}
 	probe := d.count >= d.probeAt
-	if !probe && (d.checked || !unexplained) {
+	if !probe && (d.checked || !denial.Unexplained) {
 		t.mu.Unlock()
 		return nil
 	}
@@ -68,13 +77,14 @@ func (t *Tracker) Denied(ctx context.Context, kind Kind, unexplained bool, inves
 	return own.cause
 }
 
-func (t *Tracker) denialsOf(kind Kind) *denials {
+func (t *Tracker) denialsOf(denial Denial) *denials {
+	kind := denial.Kind
 	if t.denials[kind] == nil {
 		if t.denials == nil {
 			t.denials = map[Kind]*denials{}
 		}
 		t.denials[kind] = &denials{probeAt: DenialsInARow}
-		if kind&Writes != 0 && t.written.Load() == nil {
+		if denial.OfCopy && t.written.Load() == nil {
 			t.denials[kind].probeAt = 1
 		}
 		t.denied.Or(uint32(kind))
