@@ -135,6 +135,26 @@ func TestHangingPartsKeepNoSlots(t *testing.T) {
 	})
 }
 
+func TestHangingObjectsKeepNoMemory(t *testing.T) {
+	for _, op := range []string{"open", "put"} {
+		synctest.Test(t, func(t *testing.T) {
+			src, dst := newMemStore(), newMemStore()
+			for i := range 80 {
+				src.set(fmt.Sprintf("%c/%02d", 'a'+i/40, i), make([]byte, 128<<10))
+			}
+			b := newOutageBench(t, src, dst)
+			b.n.Memory = limit.NewBufferPool(1 << 20)
+			sicken(map[string]*memStore{"open": src, "put": dst}[op], hanging, op, "a/")
+			healthy := b.lastCopy()
+			took, err := b.runRange()
+			if err != nil || b.totals.Copied != 40 || healthy() > 30*time.Second || took > 4*time.Minute {
+				t.Errorf("%s: task returned %v after %v with %d copied in %v, want nil within 4m and 40 in 30s", op, err, took, b.totals.Copied, healthy())
+			}
+			b.checkReleased()
+		})
+	}
+}
+
 func TestSickJobDelaysNoOther(t *testing.T) {
 	for name, c := range map[string]struct {
 		how            fault

@@ -118,6 +118,9 @@ func (p *pipeline) releaseHeld(ctx, waiting context.Context) error {
 		if request.Sleep(waiting, holdPoll) != nil {
 			return context.Cause(waiting)
 		}
+		if p.requests.Probing() {
+			continue // A trial that passed now would hide a short outage, whose requests would hang on.
+		}
 		free, trials, left := p.held.take(&p.job.blame)
 		if !left {
 			return nil

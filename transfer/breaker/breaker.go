@@ -51,6 +51,7 @@ type Breaker struct {
 	slots    Suspender
 	log      *slog.Logger
 	probes   store.Flights
+	probing  atomic.Bool
 	activity atomic.Int64 // the time of the latest progress, in Unix nanoseconds
 	queued   atomic.Int32 // the number of calls waiting for a rate limit
 

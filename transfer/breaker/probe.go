@@ -32,6 +32,9 @@ type proberState struct {
 	excused bool
 }
 
+// Probing reports whether a probe is in flight.
+func (b *Breaker) Probing() bool { return b.probing.Load() }
+
 // startProber starts the prober unless it is already running. The caller must hold b.mu.
 func (b *Breaker) startProber() {
 	if b.prober.done != nil || len(b.users) == 0 {
@@ -92,6 +95,8 @@ func (b *Breaker) probe(ctx context.Context, timeout time.Duration) error {
 	}()
 	ctx, cancel := context.WithTimeout(store.WithHooks(ctx, &store.Hooks{InFlight: &b.probes}), timeout)
 	defer cancel()
+	b.probing.Store(true)
+	defer b.probing.Store(false)
 	_, err := s.Check(ctx)
 	if err != nil && !store.IsRenewalPending(err) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return &store.Error{Op: "check", Class: store.Transient, Err: probeTimeoutError{timeout}}

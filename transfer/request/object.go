@@ -22,9 +22,14 @@ const (
 	// minAside is the number of objects that a job may set aside however few slots the node has. Each
 	// has a goroutine, and possibly a connection.
 	minAside = 256
-	// A write from memory or within a store shows no progress until it ends. It therefore counts as
-	// hanging only after its bytes could have been sent at slowRate per second, or after maxSendTime.
-	slowRate, maxSendTime = 1 << 20, 20 * time.Second
+	// A write shows no progress while the store finishes it. It therefore counts as hanging only after
+	// the task's writes could have been stored at slowRate bytes per second, or after maxStoreTime. That
+	// is maxUploadTime for content that is sent to a server, whose progress is visible until then.
+	slowRate                    = 1 << 20
+	maxStoreTime, maxUploadTime = 20 * time.Second, 3 * time.Second
+	// cutAfter is how long a request in a blamed scope may hang on to a buffer that other work needs.
+	// A breaker has begun to probe by then if the whole bucket hangs.
+	cutAfter = 7 * time.Second
 )
 
 // Object follows the requests for one key, and reports them to the job's blame.Tracker. While they
@@ -34,8 +39,10 @@ const (
 // An Object must not be copied after its first use. The methods that a Client calls, and Pin and
 // Unpin, do nothing on a nil receiver.
 type Object struct {
-	Key  blame.Key
-	task *task
+	Key     blame.Key
+	task    *task
+	hooks   store.Hooks
+	flights store.Flights
 
 	waits  atomic.Int32  // the calls and reads that are waiting for a store
 	events atomic.Uint32 // grows at the start and end of each call and read
@@ -46,6 +53,7 @@ type Object struct {
 	extras atomic.Pointer[store.Metadata] // see DeniedExtras
 
 	scopeWaits atomic.Int32 // the operations in awaitScope
+	inStore    atomic.Bool  // the store has been asked to copy or assemble the content, which may take minutes
 
 	mu         sync.Mutex
 	size       int64
@@ -54,7 +62,7 @@ type Object struct {
 	permit     *concurrency.Admission // nil if the key has no permit
 	claim      *limit.Claim           // nil once it has left its window
 	lanes      int                    // the additional parts, each with a slot and a permit
-	seen       uint32                 // the value of events at quietSince
+	seen       uint32                 // the sum of events and flights.Pieces at quietSince
 	quietSince time.Time              // zero unless Watch has seen the key wait for a store
 }
 
@@ -68,6 +76,8 @@ type denial struct {
 func (c Client) WithObject(o *Object) Client {
 	if c.task.flow != nil {
 		o.task, c.object = c.task, o
+		o.flights.PartOf(&c.task.flow.inFlight)
+		o.hooks = store.Hooks{Pacer: c.task.hooks.Pacer, InFlight: &o.flights}
 	}
 	return c
 }
@@ -334,7 +344,7 @@ func suggestsOverload(err error) bool {
 }
 
 // Watch must be called periodically with the keys that a task has in flight. It reports those whose
-// requests hang to the job's tracker, and sets them aside.
+// requests hang to the job's tracker, and sets them aside. If memory is short, it cancels some.
 func (c Client) Watch(objects []*Object) {
 	f, now := c.task.flow, time.Now()
 	if f == nil {
@@ -347,18 +357,31 @@ func (c Client) Watch(objects []*Object) {
 	for _, o := range objects {
 		sending += o.sending()
 	}
-	sendTime := min(time.Duration(sending/slowRate)*time.Second, maxSendTime)
+	sendTime := min(time.Duration(sending/slowRate)*time.Second, maxStoreTime)
 	for _, o := range objects {
 		o.watch(now, limited, sendTime)
 	}
 	// All evidence is reported first, so that the freed permits go to keys outside its scopes.
+	var buffered []*Object
 	for _, o := range objects {
-		if state := o.state(); state.Hanging != 0 && !state.Early {
-			o.mu.Lock()
-			if o.waits.Load() > 0 {
-				o.setAside()
+		state := o.state()
+		if state.Hanging == 0 || state.Early {
+			continue
+		}
+		o.mu.Lock()
+		if o.waits.Load() > 0 {
+			o.setAside()
+		}
+		if state.InScope && state.Hanging&blame.Content != 0 && !o.inStore.Load() && now.Sub(o.quietSince) >= cutAfter {
+			buffered = append(buffered, o)
+		}
+		o.mu.Unlock()
+	}
+	if len(buffered) > 0 && c.task.Memory.Waiting() > 0 && !c.Probing() {
+		for _, o := range buffered {
+			if c.task.job.Blame.Interrupt(&o.Key) {
+				o.flights.CutOwn()
 			}
-			o.mu.Unlock()
 		}
 	}
 }
@@ -380,7 +403,7 @@ func (o *Object) watch(now time.Time, limited bool, sendTime time.Duration) {
 		return
 	}
 	tracker, state := o.task.job.Blame, o.state()
-	if events := o.events.Load(); events != o.seen || o.waits.Load() <= 0 || o.quietSince.IsZero() {
+	if events := o.events.Load() + o.flights.Pieces(); events != o.seen || o.waits.Load() <= 0 || o.quietSince.IsZero() {
 		if state.Hanging != 0 && events != o.seen && o.waits.Load() > 0 {
 			tracker.Passed(&o.Key, state.Hanging, now)
 		}
@@ -395,6 +418,9 @@ func (o *Object) watch(now time.Time, limited bool, sendTime time.Duration) {
 	}
 	kind, quiet := blame.Kind(o.kind.Load()), now.Sub(o.quietSince)
 	if kind&blame.Writes != 0 && state.Hanging == 0 {
+		if isServer(o.task.job.Destination.Endpoint) && !o.inStore.Load() {
+			sendTime = min(sendTime, maxUploadTime)
+		}
 		quiet -= sendTime
 	}
 	switch {

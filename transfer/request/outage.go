@@ -66,6 +66,11 @@ func (c Client) CheckMemory() error {
 	return nil
 }
 
+// Probing reports whether one of the job's breakers is waiting for the response to a probe.
+func (c Client) Probing() bool {
+	return slices.ContainsFunc(c.task.breakers, (*breaker.Breaker).Probing)
+}
+
 // isBlocked reports whether one of the job's breakers is open.
 func (c Client) isBlocked() bool {
 	return slices.ContainsFunc(c.task.breakers, func(b *breaker.Breaker) bool { return b.Blocks(c.task.job.Key) })

@@ -32,6 +32,9 @@ func (c Client) WithHooks(ctx context.Context) context.Context {
 	if hooks == nil {
 		return ctx
 	}
+	if c.object != nil {
+		hooks = &c.object.hooks
+	}
 	if c.burst != nil {
 		hooks = &store.Hooks{Pacer: c.burst, InFlight: hooks.InFlight}
 	}

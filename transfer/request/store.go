@@ -53,6 +53,9 @@ func (s Store) refusal(op Op) error { return s.client.object.refusal(s.stack.kin
 func (s Store) startWait(op Op) {
 	s.stack.waits.add(1)
 	s.client.object.wait(1, s.stack.kindOf(op))
+	if o := s.client.object; o != nil && (op == OpCopy || op == OpCopyPart || op == OpCompleteUpload) {
+		o.inStore.Store(true)
+	}
 }
 
 func (s Store) endWait() {

@@ -1,8 +1,10 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"sync"
+	"sync/atomic"
 )
 
 // Flights tracks in-flight requests by host, so that they can all be canceled once a host is found
@@ -12,8 +14,31 @@ type Flights struct {
 	mu   sync.Mutex
 	next uint64
 	last string
-	cuts map[string]map[uint64]func() // cancel functions, by host and request number
+	cuts map[string]map[uint64]flight // by host and request number
+
+	whole *Flights // see PartOf; nil if the requests are registered here
+	sent  atomic.Uint32
 }
+
+// flight is a request in flight.
+type flight struct {
+	owner *Flights
+	cut   func()
+}
+
+// PartOf makes f register its requests with whole, so that either can cancel them. It must be called
+// before f is used.
+func (f *Flights) PartOf(whole *Flights) { f.whole = whole }
+
+// Sent records that a request has sent a piece of its body. It may be called on a nil Flights.
+func (f *Flights) Sent() {
+	if f != nil {
+		f.sent.Add(1)
+	}
+}
+
+// Pieces returns the number of calls to Sent.
+func (f *Flights) Pieces() uint32 { return f.sent.Load() }
 
 // FlightsOf returns the Flights in the context's hooks, or nil. Begin may be called on a nil
 // Flights.
@@ -25,18 +50,22 @@ func (f *Flights) Begin(host string, cut func()) (end func()) {
 	if f == nil {
 		return func() {}
 	}
+	return cmp.Or(f.whole, f).begin(host, flight{f, cut})
+}
+
+func (f *Flights) begin(host string, request flight) (end func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.cuts == nil {
-		f.cuts = map[string]map[uint64]func(){}
+		f.cuts = map[string]map[uint64]flight{}
 	}
 	if f.cuts[host] == nil {
-		f.cuts[host] = map[uint64]func(){}
+		f.cuts[host] = map[uint64]flight{}
 	}
 	f.next++
 	f.last = host
 	id := f.next
-	f.cuts[host][id] = cut
+	f.cuts[host][id] = request
 	return func() {
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -58,12 +87,30 @@ func (f *Flights) Last() string {
 func (f *Flights) Cut(host string) int {
 	f.mu.Lock()
 	cuts := make([]func(), 0, len(f.cuts[host]))
-	for _, cut := range f.cuts[host] {
-		cuts = append(cuts, cut)
+	for _, request := range f.cuts[host] {
+		cuts = append(cuts, request.cut)
 	}
 	f.mu.Unlock()
 	for _, cut := range cuts {
 		cut()
 	}
 	return len(cuts)
+}
+
+// CutOwn cancels the requests that were begun with f itself, at all hosts.
+func (f *Flights) CutOwn() {
+	var cuts []func()
+	whole := cmp.Or(f.whole, f)
+	whole.mu.Lock()
+	for _, requests := range whole.cuts {
+		for _, request := range requests {
+			if request.owner == f {
+				cuts = append(cuts, request.cut)
+			}
+		}
+	}
+	whole.mu.Unlock()
+	for _, cut := range cuts {
+		cut()
+	}
 }

@@ -38,6 +38,7 @@ const (
 
 	AtSource = SourceStat | SourceRead | SourceDelete
 	Writes   = DestinationWrite | DestinationUpload
+	Content  = SourceRead | DestinationRead | DestinationWrite // these need a buffer
 )
 
 func (k Kind) sameSide(other Kind) bool { return (k&AtSource == 0) == (other&AtSource == 0) }

@@ -144,6 +144,9 @@ func (t *Tracker) place(tr *trouble, suffices bool) {
 			s.since = p.latest
 		}
 	}
+	for _, p := range peers {
+		p.common = s.common
+	}
 	if t.scopes == nil {
 		t.scopes = map[string][]*scope{}
 	}
@@ -190,7 +193,7 @@ func (t *Tracker) remove(s *scope) {
 func (t *Tracker) dissolve(s *scope) {
 	for _, k := range t.troubled {
 		if tr := k.trouble; tr.scope == s {
-			tr.scope, tr.current, tr.failures = nil, false, 0
+			tr.scope, tr.current, tr.interrupted, tr.failures = nil, false, false, 0
 		}
 	}
 	t.remove(s)

@@ -20,17 +20,20 @@ const (
 	turnInterval = time.Second
 	// hangPause is how long a key in a scope waits for the trials after its own request has timed out.
 	hangPause = 10 * time.Second
+	// interruptedPause replaces hangPause after Interrupt. The trials have timed out by then.
+	interruptedPause = 75 * time.Second
 )
 
 // trouble is the state of a key whose requests fail or hang. It is guarded by Tracker.mu.
 type trouble struct {
-	kind       Kind
-	name, host string
-	depth      int  // the length of the shortest prefix of name without a success since latest
-	current    bool // the trouble counts as evidence; a success nearby clears this until it recurs
-	silent     bool // a request is hanging
-	hung       bool // the latest failed request had been hanging
-	failures   int
+	kind        Kind
+	name, host  string
+	depth       int  // the length of the shortest prefix of name without a success since latest
+	current     bool // the trouble counts as evidence; a success nearby clears this until it recurs
+	silent      bool // a request is hanging
+	hung        bool // the latest failed request had been hanging
+	interrupted bool // see Interrupt
+	failures    int
 
 	since  time.Time     // when the first request failed or began to hang
 	latest time.Time     // when the latest request failed or began to hang
@@ -97,6 +100,10 @@ func (t *Tracker) Failed(k *Key, kind Kind, began time.Time, err error) Verdict 
 	if s == nil {
 		return Retry
 	}
+	if tr.interrupted {
+		tr.hung = true // Several parts may have been interrupted.
+		return Wait
+	}
 	s.err, s.failed, s.hangs = err, now, tr.hung
 	if s.dooms(tr.name) || !began.Before(s.formed) && max(now.Sub(tr.since), tr.waited) >= t.grace(s) {
 		return GiveUp
@@ -134,12 +141,15 @@ func (t *Tracker) Turn(k *Key, waited time.Duration) Verdict {
 		s.givenUp++
 		t.forget(k)
 		return GiveUp
+	case tr.interrupted && now.Sub(tr.latest) < interruptedPause:
+		return Wait
 	case s.dooms(tr.name), tr.waited >= t.grace(s), tr.hung && now.Sub(tr.latest) >= hangPause:
 	case tr.hung || now.Before(s.nextTurn):
 		return Wait
 	default:
 		s.nextTurn = now.Add(turnInterval)
 	}
+	tr.interrupted = false
 	return Retry
 }
 
@@ -154,6 +164,26 @@ func (t *Tracker) Hangs(k *Key, kind Kind, since time.Time) {
 	tr.current = true
 	tr.setSilent(true)
 	t.place(tr, false)
+}
+
+// Interrupt reports whether the hanging requests of a key may be canceled, and if so records that their
+// failure is no evidence. Trials and the oldest request of a scope go on, because the store may only be
+// slow.
+func (t *Tracker) Interrupt(k *Key) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	tr := k.trouble
+	if tr == nil || tr.scope == nil || !tr.silent || k.trial {
+		return false
+	}
+	var oldest *trouble
+	for _, other := range t.troubled {
+		if o := other.trouble; o.scope == tr.scope && o.silent && (oldest == nil || o.latest.Before(oldest.latest)) {
+			oldest = o
+		}
+	}
+	tr.interrupted = tr != oldest
+	return tr.interrupted
 }
 
 func (tr *trouble) setSilent(silent bool) {

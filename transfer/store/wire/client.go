@@ -165,9 +165,9 @@ func (c *Client) sendOnce(ctx context.Context, req *http.Request, limit time.Dur
 
 func (c *Client) send(ctx context.Context, req *http.Request, limit time.Duration) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	w := &watchdog{limit: limit, ctx: ctx, cancel: cancel}
+	w := &watchdog{limit: limit, ctx: ctx, cancel: cancel, flights: store.FlightsOf(ctx)}
 	w.timer = time.AfterFunc(limit, w.expire)
-	w.landed = store.FlightsOf(ctx).Begin(req.URL.Host, w.abort)
+	w.landed = w.flights.Begin(req.URL.Host, w.abort)
 	if req.Body != nil && req.Body != http.NoBody {
 		var ready int64
 		if req.GetBody != nil {
@@ -272,8 +272,15 @@ type watchdog struct {
 	timer   *time.Timer
 	cancel  context.CancelCauseFunc
 	stalled atomic.Bool
+	flights *store.Flights       // may be nil
 	landed  func()               // unregisters the request from store.Flights
 	conn    atomic.Pointer[conn] // the upload's connection; set only for TLS
+}
+
+// sending records that the next piece of the request body is about to be sent.
+func (w *watchdog) sending() {
+	w.timer.Reset(w.limit)
+	w.flights.Sent()
 }
 
 func (w *watchdog) expire() {
@@ -328,7 +335,7 @@ func (b *watchedRequest) Read(p []byte) (int, error) {
 		b.w.cancel(err) // makes the connection end with a reset rather than cleanly
 		return n, err
 	}
-	b.w.timer.Reset(b.w.limit)
+	b.w.sending()
 	return n, err
 }
 

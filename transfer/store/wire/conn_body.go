@@ -70,7 +70,7 @@ func (s *bodySender) sendPiece(size int) (int, error) {
 	if s.payload == nil || s.payload.memory == nil {
 		return s.copyPiece(size)
 	}
-	s.watched.w.timer.Reset(s.watched.w.limit)
+	s.watched.w.sending()
 	n, err := s.payload.writeNext(s.to, int(min(int64(size), s.limited.N)))
 	s.limited.N -= int64(n)
 	return n, err
