@@ -56,8 +56,8 @@ func failedSide(r *record.Record) (store.Role, string) {
 	return store.RoleDestination, r.Reason
 }
 
-// stopIfUnwritable returns a *JobError if a copy has failed because the destination is full, read-only
-// or misconfigured.
+// stopIfUnwritable returns a *JobError if a copy has failed because the destination is full,
+// read-only or misconfigured.
 func stopIfUnwritable(err error) error {
 	if class := store.ClassOf(err); (class == store.Full || class == store.Misconfigured) && !isSourceErr(err) {
 		return &JobError{Class: class, Err: fmt.Errorf("destination: %w", err)}
@@ -223,8 +223,8 @@ func (t *taskRun) sampleList(ctx context.Context, visit func(*store.Object) bool
 	return err
 }
 
-// sampleListing calls visit for keys of the source until it returns false. It takes one key from each
-// branch that follows the key near, and then one from each top-level branch.
+// sampleListing calls visit for keys of the source until it returns false. It takes one key from
+// each branch that follows the key near, and then one from each top-level branch.
 func (t *taskRun) sampleListing(ctx context.Context, near string, visit func(*store.Object) bool) (err error) {
 	left := maxSamples
 	next := func(from string) (key string, ok bool) {
@@ -272,7 +272,8 @@ func sharedPrefix(a, b string) string {
 	return a
 }
 
-// writeOutages returns an outage for each job whose destination is a server that rejects all writes.
+// writeOutages returns an outage for each job whose destination is a server that rejects all
+// writes.
 func (e *Engine) writeOutages() (all []breaker.Outage) {
 	for _, status := range e.hub.Jobs() {
 		job := status.Key.(*Job)

@@ -32,8 +32,8 @@ func denied(_ context.Context, op string) error {
 
 type fault = func(ctx context.Context, op string) error
 
-// sicken makes each call to s take 10 ms. Those of one operation, or of all if op is "", then fail for
-// the keys with the given prefixes.
+// sicken makes each call to s take 10 ms. Those of one operation, or of all if op is "", then fail
+// for the keys with the given prefixes.
 func sicken(s *memStore, how fault, op string, prefixes ...string) {
 	s.line = func(ctx context.Context, called, key string) error {
 		time.Sleep(10 * time.Millisecond)

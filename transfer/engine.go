@@ -637,7 +637,8 @@ func (e *Engine) Stalled(atLeast time.Duration) []string {
 	return jobs
 }
 
-// Outages returns the buckets that are down for this node or reject a job's writes, ordered by endpoint.
+// Outages returns the buckets that are down for this node or reject a job's writes, ordered by
+// endpoint.
 func (e *Engine) Outages() []breaker.Outage {
 	all := append(e.hub.Outages(), e.writeOutages()...)
 	slices.SortStableFunc(all, func(a, b breaker.Outage) int { return cmp.Compare(a.Endpoint, b.Endpoint) })

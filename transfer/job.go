@@ -33,7 +33,8 @@ type Job struct {
 	Type        string // TypeCopy, TypeVerify or TypeList
 	Source      store.Source
 	Destination store.Destination // nil for TypeList
-	// SourceEndpoint and DestinationEndpoint identify the two servers to throttles and the Observer.
+	// SourceEndpoint and DestinationEndpoint identify the two servers to throttles and the
+	// Observer.
 	SourceEndpoint, DestinationEndpoint string
 	// SourceBucketName and DestinationBucketName select the circuit breakers at those servers.
 	SourceBucketName, DestinationBucketName string

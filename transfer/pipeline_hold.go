@@ -21,8 +21,8 @@ const (
 	// troubledRoom multiplies the limit on pending keys while keys are troubled, so that the others
 	// can pass them.
 	troubledRoom = 4
-	// denialDelay is how long a denied key stays unsettled. If the denials stop the job by then, it is
-	// left to the task's next owner.
+	// denialDelay is how long a denied key stays unsettled. If the denials stop the job by then, it
+	// is left to the task's next owner.
 	denialDelay = 5 * time.Second
 )
 
@@ -35,8 +35,8 @@ type keyEnv struct {
 	worker keyWorker
 }
 
-// heldKeys are the keys in the queue that have not started, because their scope is blamed. They hold
-// nothing but their place in the queue.
+// heldKeys are the keys in the queue that have not started, because their scope is blamed. They
+// hold nothing but their place in the queue.
 type heldKeys struct {
 	mu      sync.Mutex
 	keys    []*queuedKey
@@ -67,8 +67,8 @@ func (p *pipeline) watch(ctx context.Context) {
 	}
 }
 
-// holdBack adds a key to the queue without starting it if its scope is blamed, and reports whether it
-// did. A job with a quota starts all keys in order.
+// holdBack adds a key to the queue without starting it if its scope is blamed, and reports whether
+// it did. A job with a quota starts all keys in order.
 func (p *pipeline) holdBack(ctx context.Context, s *queuedKey) (held bool, err error) {
 	for early := p.quota == nil; early; {
 		held, early = p.job.blame.Holds(&s.object.Key)
@@ -111,8 +111,8 @@ func (p *pipeline) hold(ctx context.Context, s *queuedKey) {
 	})
 }
 
-// releaseHeld starts the held keys as their scopes allow, until none is left. The keys run with ctx,
-// and releaseHeld waits with the context waiting.
+// releaseHeld starts the held keys as their scopes allow, until none is left. The keys run with
+// ctx, and releaseHeld waits with the context waiting.
 func (p *pipeline) releaseHeld(ctx, waiting context.Context) error {
 	for started := 0; ; {
 		if request.Sleep(waiting, holdPoll) != nil {
@@ -185,8 +185,8 @@ func (p *pipeline) acquireHeld(ctx context.Context, it *item) error {
 	return err
 }
 
-// awaitsVerdict reports whether a finished key must not be settled yet, because it was denied and the
-// whole job may turn out to be. The caller must hold p.mu.
+// awaitsVerdict reports whether a finished key must not be settled yet, because it was denied and
+// the whole job may turn out to be. The caller must hold p.mu.
 func (p *pipeline) awaitsVerdict(s *queuedKey) bool {
 	if s.denied.IsZero() {
 		return false

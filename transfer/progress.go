@@ -244,8 +244,8 @@ type Failing struct {
 	Objects int64     `json:"objects"` // the number of consecutive failures
 }
 
-// failureStreak counts the consecutive failed objects of a job on one node, for its status. It decides
-// nothing. The zero value is an empty streak.
+// failureStreak counts the consecutive failed objects of a job on one node, for its status. It
+// decides nothing. The zero value is an empty streak.
 type failureStreak struct {
 	active atomic.Bool // lets healthy jobs avoid taking the lock
 

@@ -165,9 +165,9 @@ type OutageSide struct {
 	Side string `json:"side"` // "source" or "destination"
 }
 
-// Outages returns the current outages, ordered by endpoint. The buckets of an endpoint that fail for
-// the same reason share one entry. If the endpoint has served another bucket during the outage, the
-// reason names the bucket.
+// Outages returns the current outages, ordered by endpoint. The buckets of an endpoint that fail
+// for the same reason share one entry. If the endpoint has served another bucket during the outage,
+// the reason names the bucket.
 func (r *Registry) Outages() (all []Outage) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

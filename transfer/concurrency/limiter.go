@@ -28,8 +28,8 @@ const (
 	RequestWork = 1 << 20
 )
 
-// Limiter limits the objects of one size class in flight between two endpoints. Each job that uses it
-// can always get an equal share of the permits, so a hanging job does not lock the others out.
+// Limiter limits the objects of one size class in flight between two endpoints. Each job that uses
+// it can always get an equal share of the permits, so a hanging job does not lock the others out.
 type Limiter struct {
 	load func() limit.Load
 

@@ -152,8 +152,8 @@ func TestConcurrencyFindsItself(t *testing.T) {
 	}
 }
 
-// TestRouteIsShared checks that a bucket that keeps all permits leaves half as many to another bucket
-// of its job, and takes none from other jobs.
+// TestRouteIsShared checks that a bucket that keeps all permits leaves half as many to another
+// bucket of its job, and takes none from other jobs.
 func TestRouteIsShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hub, cfg := new(Hub), testConfig(512)

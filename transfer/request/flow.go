@@ -32,8 +32,9 @@ type BoundLease interface {
 }
 
 // route holds the concurrency limits of one top-level job for a pair of endpoints. Each object uses
-// both endpoints, so throughput can only be measured for the pair. The buckets of a job share a route.
-// Other jobs have their own, so that a sick job can neither keep their permits nor lower their limit.
+// both endpoints, so throughput can only be measured for the pair. The buckets of a job share a
+// route. Other jobs have their own, so that a sick job can neither keep their permits nor lower
+// their limit.
 type route struct {
 	small, large *concurrency.Limiter
 	tasks        int

@@ -9,8 +9,8 @@ import (
 	"github.com/bucketbrigade/brigade/transfer/store"
 )
 
-// Hub holds the state shared by the clients on one node: a circuit breaker for each bucket, a throttle
-// for each server, and concurrency limits for each route. The zero value is ready for use.
+// Hub holds the state shared by the clients on one node: a circuit breaker for each bucket, a
+// throttle for each server, and concurrency limits for each route. The zero value is ready for use.
 type Hub struct {
 	breakers breaker.Registry
 
@@ -68,8 +68,8 @@ func (h *Hub) Open(cfg Config, job Job, lease limit.Lease) (c Client, release fu
 	}
 }
 
-// joinBreakers registers a task with the breakers for the buckets of its source and destination, and
-// returns them in that order. Each is nil unless that side is a server.
+// joinBreakers registers a task with the breakers for the buckets of its source and destination,
+// and returns them in that order. Each is nil unless that side is a server.
 func (h *Hub) joinBreakers(t *task) (buckets [2]*breaker.Breaker) {
 	job := &t.job
 	shared := job.Source.Endpoint == job.Destination.Endpoint && job.Source.Bucket == job.Destination.Bucket

@@ -19,16 +19,17 @@ import (
 const (
 	// scopePoll is how often an operation that waits for its scope asks for a turn.
 	scopePoll = 250 * time.Millisecond
-	// minAside is the number of objects that a job may set aside however few slots the node has. Each
-	// has a goroutine, and possibly a connection.
+	// minAside is the number of objects that a job may set aside however few slots the node has.
+	// Each has a goroutine, and possibly a connection.
 	minAside = 256
-	// A write shows no progress while the store finishes it. It therefore counts as hanging only after
-	// the task's writes could have been stored at slowRate bytes per second, or after maxStoreTime. That
-	// is maxUploadTime for content that is sent to a server, whose progress is visible until then.
+	// A write shows no progress while the store finishes it. It therefore counts as hanging only
+	// after the task's writes could have been stored at slowRate bytes per second, or after
+	// maxStoreTime. That is maxUploadTime for content that is sent to a server, whose progress is
+	// visible until then.
 	slowRate                    = 1 << 20
 	maxStoreTime, maxUploadTime = 20 * time.Second, 3 * time.Second
-	// cutAfter is how long a request in a blamed scope may hang on to a buffer that other work needs.
-	// A breaker has begun to probe by then if the whole bucket hangs.
+	// cutAfter is how long a request in a blamed scope may hang on to a buffer that other work
+	// needs. A breaker has begun to probe by then if the whole bucket hangs.
 	cutAfter = 7 * time.Second
 )
 
@@ -92,8 +93,8 @@ func (o *Object) Start(size int64, permit *concurrency.Admission, claim *limit.C
 	o.running, o.size, o.permit, o.claim = true, size, permit, claim
 }
 
-// End must be called before the key releases its slot for good. The argument wrote is true if the key
-// was copied, which may have happened outside its own client.
+// End must be called before the key releases its slot for good. The argument wrote is true if the
+// key was copied, which may have happened outside its own client.
 func (o *Object) End(began time.Time, wrote bool) {
 	if o.task == nil {
 		return
@@ -142,8 +143,8 @@ func (o *Object) Resize(size int64) {
 	o.claim.Resize(size)
 }
 
-// Denial returns the kind and the error of the latest call that failed with the class Auth. The error
-// is nil if there was none.
+// Denial returns the kind and the error of the latest call that failed with the class Auth. The
+// error is nil if there was none.
 func (o *Object) Denial() (blame.Kind, error) {
 	if d := o.denial.Load(); d != nil {
 		return d.kind, d.err
@@ -151,7 +152,8 @@ func (o *Object) Denial() (blame.Kind, error) {
 	return 0, nil
 }
 
-// DeniedExtras returns the properties of the latest denied write that need permissions of their own.
+// DeniedExtras returns the properties of the latest denied write that need permissions of their
+// own.
 func (o *Object) DeniedExtras() (extras store.Metadata) {
 	if m := o.extras.Load(); m != nil {
 		extras = *m
@@ -159,7 +161,8 @@ func (o *Object) DeniedExtras() (extras store.Metadata) {
 	return extras
 }
 
-// WasAside reports whether the key has been set aside. Its duration then says nothing about the load.
+// WasAside reports whether the key has been set aside. Its duration then says nothing about the
+// load.
 func (o *Object) WasAside() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -208,8 +211,8 @@ func (o *Object) eachHolding(slot func(job string), permit func(*concurrency.Adm
 	}
 }
 
-// addLane records that the key has taken a slot and a permit for another part. It returns false if the
-// key is set aside, and should give them back.
+// addLane records that the key has taken a slot and a permit for another part. It returns false if
+// the key is set aside, and should give them back.
 func (o *Object) addLane() bool {
 	if o == nil {
 		return true
@@ -238,7 +241,8 @@ func (o *Object) isAside() bool { return o != nil && o.aside.Load() }
 
 func (o *Object) waitsForScope() bool { return o != nil && o.scopeWaits.Load() > 0 }
 
-// wait adds n to the calls and reads that are waiting for a store. A kind of 0 keeps the latest one.
+// wait adds n to the calls and reads that are waiting for a store. A kind of 0 keeps the latest
+// one.
 func (o *Object) wait(n int32, kind blame.Kind) {
 	if o == nil {
 		return
@@ -323,8 +327,8 @@ func (o *Object) state() blame.State {
 	return o.task.job.Blame.StateOf(&o.Key)
 }
 
-// backOff sets a key aside before it pauses after err, unless other parts of it are in flight. After a
-// sign of overload it keeps its permit, which lowers the load.
+// backOff sets a key aside before it pauses after err, unless other parts of it are in flight.
+// After a sign of overload it keeps its permit, which lowers the load.
 func (o *Object) backOff(err error) {
 	if o == nil || suggestsOverload(err) || o.state().Early {
 		return
@@ -433,8 +437,8 @@ func (o *Object) watch(now time.Time, limited bool, sendTime time.Duration) {
 	}
 }
 
-// awaitScope pauses an operation whose scope is blamed, until it may try again. It holds no permit or
-// slot meanwhile. The result is log.Err if the operation should give up.
+// awaitScope pauses an operation whose scope is blamed, until it may try again. It holds no permit
+// or slot meanwhile. The result is log.Err if the operation should give up.
 func (c Client) awaitScope(ctx context.Context, log *outageLog) error {
 	o, pause := c.object, log.scopePause
 	log.scopePause = 0

@@ -57,8 +57,8 @@ func (c Client) RetryHoldingMemory(ctx context.Context, work func(Client) error,
 }
 
 // CheckMemory is for a function run by RetryHoldingMemory that is waiting for something other than
-// a request. If there is an outage, other parts wait for their scope, or the buffer pool is overdrawn,
-// it returns an error that the function must return.
+// a request. If there is an outage, other parts wait for their scope, or the buffer pool is
+// overdrawn, it returns an error that the function must return.
 func (c Client) CheckMemory() error {
 	if c.holdsMemory && (c.isBlocked() || c.object.waitsForScope() || c.task.Memory.Overdrawn()) {
 		return Canceled(errRelease)
@@ -153,8 +153,8 @@ func (c Client) outageSince(ctx context.Context, t time.Time, probe bool) (bool,
 	return false, nil
 }
 
-// awaitChange waits until changed is closed. It returns ErrStopped if the task is asked to stop, because
-// the waiting work cannot be settled and must be left to the task's next owner.
+// awaitChange waits until changed is closed. It returns ErrStopped if the task is asked to stop,
+// because the waiting work cannot be settled and must be left to the task's next owner.
 func (c Client) awaitChange(ctx context.Context, changed <-chan struct{}) error {
 	select {
 	case <-changed:

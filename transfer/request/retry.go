@@ -29,10 +29,10 @@ const (
 )
 
 // Retry runs an operation until it succeeds, fails permanently or runs out of attempts. Transient,
-// throttled, mismatch and network errors are retried after an exponential backoff, or after the delay
-// that the store requested. During an outage, or while the scope of its key is blamed, the operation
-// waits instead, and while it is throttled it gets more attempts. Once ctx is done or the lease is
-// lost, Retry returns an error of class Canceled.
+// throttled, mismatch and network errors are retried after an exponential backoff, or after the
+// delay that the store requested. During an outage, or while the scope of its key is blamed, the
+// operation waits instead, and while it is throttled it gets more attempts. Once ctx is done or the
+// lease is lost, Retry returns an error of class Canceled.
 func (c Client) Retry(ctx context.Context, operation func() error) error {
 	pauses := backoff.ExponentialBackOff{InitialInterval: minBackoff, Multiplier: 2, MaxInterval: maxBackoff}
 	pauses.Reset()
@@ -131,7 +131,8 @@ func (c Client) Retry(ctx context.Context, operation func() error) error {
 	}
 }
 
-// backOff pauses an operation after a failed attempt. It returns an error if the operation must end.
+// backOff pauses an operation after a failed attempt. It returns an error if the operation must
+// end.
 func (c Client) backOff(ctx context.Context, log *outageLog, pause time.Duration) error {
 	switch {
 	case pause == 0:

@@ -26,8 +26,8 @@ type flight struct {
 	cut   func()
 }
 
-// PartOf makes f register its requests with whole, so that either can cancel them. It must be called
-// before f is used.
+// PartOf makes f register its requests with whole, so that either can cancel them. It must be
+// called before f is used.
 func (f *Flights) PartOf(whole *Flights) { f.whole = whole }
 
 // Sent records that a request has sent a piece of its body. It may be called on a nil Flights.

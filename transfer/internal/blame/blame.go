@@ -1,15 +1,16 @@
-// Package blame finds the smallest scope that explains the failures of one job on a node: an object,
-// a prefix or a host of a URL list, or the whole job. A bucket that is down is left to its circuit
-// breaker, because a probe that involves no object can show that.
+// Package blame finds the smallest scope that explains the failures of one job on a node: an
+// object, a prefix or a host of a URL list, or the whole job. A bucket that is down is left to its
+// circuit breaker, because a probe that involves no object can show that.
 //
 // A key whose request fails or hangs is troubled, and at first only that key is blamed. Several
-// troubled keys form a scope: the shortest prefix of theirs below which that kind of request has not
-// succeeded since. New keys in a scope are held back, apart from trials, which start with the key
-// that least resembles the troubled ones. Each success narrows the scope or dissolves it. If none
-// comes within a grace period, the prefix that the troubled keys have in common is doomed, and its
-// keys fail without further waiting.
+// troubled keys form a scope: the shortest prefix of theirs below which that kind of request has
+// not succeeded since. New keys in a scope are held back, apart from trials, which start with the
+// key that least resembles the troubled ones. Each success narrows the scope or dissolves it. If
+// none comes within a grace period, the prefix that the troubled keys have in common is doomed, and
+// its keys fail without further waiting.
 //
-// The package only decides. Package request makes operations wait, and the pipeline holds keys back.
+// The package only decides. Package request makes operations wait, and the pipeline holds keys
+// back.
 package blame
 
 import (
@@ -155,8 +156,8 @@ type Outage struct {
 	Err   error
 }
 
-// WriteOutage reports whether the job is waiting because its destination rejects every write. It logs
-// a warning the first time that it reports an outage.
+// WriteOutage reports whether the job is waiting because its destination rejects every write. It
+// logs a warning the first time that it reports an outage.
 func (t *Tracker) WriteOutage(log *slog.Logger, attrs ...any) (o Outage, ok bool) {
 	if !t.active.Load() {
 		return o, false

@@ -32,13 +32,13 @@ type Denial struct {
 	Kind Kind
 	// Unexplained is true unless the store has said that valid credentials lack a permission.
 	Unexplained bool
-	// OfCopy is true if the destination has denied a request that a copy needs. Before the job's first
-	// successful write, one such denial justifies the probes.
+	// OfCopy is true if the destination has denied a request that a copy needs. Before the job's
+	// first successful write, one such denial justifies the probes.
 	OfCopy bool
 }
 
-// Denied records a denial. If the denials so far justify it, Denied calls investigate, and returns its
-// result.
+// Denied records a denial. If the denials so far justify it, Denied calls investigate, and returns
+// its result.
 func (t *Tracker) Denied(ctx context.Context, denial Denial, investigate Investigator) error {
 	t.mu.Lock()
 	d := t.denialsOf(denial)

@@ -30,7 +30,8 @@ const (
 	// scopeTTL, which is shorter than the delay before a job's first retry.
 	staleAfter, scopeTTL = 10 * time.Second, 45 * time.Second
 
-	// maxThrottled is the number of keys that fail in a scope that covers the job, before the job stops.
+	// maxThrottled is the number of keys that fail in a scope that covers the job, before the job
+	// stops.
 	maxThrottled = 100
 )
 
@@ -75,8 +76,8 @@ func (s *scope) holds(name string) bool {
 	return s.silent > 0
 }
 
-// grace returns how long the keys of a scope wait. A store that has never accepted a write may never
-// do so, unless it only asks for patience.
+// grace returns how long the keys of a scope wait. A store that has never accepted a write may
+// never do so, unless it only asks for patience.
 func (t *Tracker) grace(s *scope) time.Duration {
 	if s.kind&Writes != 0 && !s.bounded && (t.written.Load() != nil || store.ClassOf(s.err) == store.Throttled) {
 		return WriteGrace
@@ -84,8 +85,8 @@ func (t *Tracker) grace(s *scope) time.Duration {
 	return Grace
 }
 
-// coversJob reports whether no prefix explains a scope. Nothing has succeeded since it began, and the
-// job's latest write, if any, went to the same prefix.
+// coversJob reports whether no prefix explains a scope. Nothing has succeeded since it began, and
+// the job's latest write, if any, went to the same prefix.
 func (t *Tracker) coversJob(s *scope) bool {
 	if last := t.written.Load(); last != nil {
 		return !s.bounded && strings.HasPrefix(last.Name, s.common)
@@ -93,7 +94,8 @@ func (t *Tracker) coversJob(s *scope) bool {
 	return !s.bounded && store.ClassOf(s.err) == store.Throttled
 }
 
-// Throttled reports whether a store throttles the whole job, and many keys have failed because of that.
+// Throttled reports whether a store throttles the whole job, and many keys have failed because of
+// that.
 func (t *Tracker) Throttled() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -240,8 +242,8 @@ func (t *Tracker) Holds(k *Key) (held, early bool) {
 	return s != nil, s != nil && s.isYoung()
 }
 
-// Release returns the indexes of the held keys that no scope holds back any longer, and of those that
-// should start as trials.
+// Release returns the indexes of the held keys that no scope holds back any longer, and of those
+// that should start as trials.
 func (t *Tracker) Release(held []*Key) (free, trials []int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -18,7 +18,8 @@ const (
 	slownessMemory = 10
 	// turnInterval is the time between two retries in one scope.
 	turnInterval = time.Second
-	// hangPause is how long a key in a scope waits for the trials after its own request has timed out.
+	// hangPause is how long a key in a scope waits for the trials after its own request has timed
+	// out.
 	hangPause = 10 * time.Second
 	// interruptedPause replaces hangPause after Interrupt. The trials have timed out by then.
 	interruptedPause = 75 * time.Second
@@ -166,9 +167,9 @@ func (t *Tracker) Hangs(k *Key, kind Kind, since time.Time) {
 	t.place(tr, false)
 }
 
-// Interrupt reports whether the hanging requests of a key may be canceled, and if so records that their
-// failure is no evidence. Trials and the oldest request of a scope go on, because the store may only be
-// slow.
+// Interrupt reports whether the hanging requests of a key may be canceled, and if so records that
+// their failure is no evidence. Trials and the oldest request of a scope go on, because the store
+// may only be slow.
 func (t *Tracker) Interrupt(k *Key) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -202,8 +203,8 @@ type State struct {
 	Troubled bool
 	Hanging  Kind // the kind of request that hangs; 0 if none does
 	InScope  bool
-	// Early is set while the key's scope may still turn out to be an outage or an overload. Starting
-	// other keys would not help then.
+	// Early is set while the key's scope may still turn out to be an outage or an overload.
+	// Starting other keys would not help then.
 	Early bool
 }
 
