@@ -49,6 +49,9 @@ func (p *puppet) pollFor(d time.Duration, passes bool, report func(*protocol.Syn
 		for _, te := range resp.Drop {
 			p.forget(te.Task)
 		}
+		for _, task := range resp.Yield {
+			p.forget(task)
+		}
 		for _, a := range resp.Assignments {
 			p.running = append(p.running, protocol.RunningTask{Task: a.Task.ID, Epoch: a.Task.Epoch, From: a.Task.From})
 		}
@@ -107,7 +110,7 @@ func TestStuckJobNamesItsCause(t *testing.T) {
 		}, fsm.ConditionStalled, fsm.CauseObjectsFail},
 		"stuck in the kernel": {func(req *protocol.SyncRequest) {
 			for i := range req.Running {
-				req.Running[i].Lost = true
+				req.Running[i].Lost, req.Running[i].Job = true, "a"
 			}
 		}, fsm.ConditionStalled, fsm.CauseFileCall},
 		"rate limit": {func(req *protocol.SyncRequest) {
@@ -182,9 +185,9 @@ func TestHealthyWaitsWriteNothing(t *testing.T) {
 				req.Running[0].Worked += 1 << 20
 				req.Running[0].Moved += 2 << 20
 			}
-			p.pollFor(10*time.Second, true, copyLargeObject)
+			p.pollFor(20*time.Second, true, copyLargeObject)
 			before := r.logLength()
-			p.pollFor(3*testStalled, true, copyLargeObject)
+			p.pollFor(evictionTime-time.Minute, true, copyLargeObject)
 			r.wantHealth("a", fsm.ConditionOK, "")
 			if h := r.wantHealth("b", fsm.ConditionOK, code); !slices.Equal(h.Cause.Jobs, []string{"a"}) {
 				t.Errorf("job b waits for the jobs %q, want a", h.Cause.Jobs)
@@ -225,7 +228,9 @@ func TestOutageOfAParentNamesItsBuckets(t *testing.T) {
 		r.must(fsm.ListBuckets{Job: "p", Nonce: nonceOf("p"), Buckets: []fsm.BucketPair{{Source: "one", Destination: "one"}, {Source: "two", Destination: "two"}}})
 		r.must(fsm.StartPass{Job: "p", Nonce: nonceOf("p"), Pass: 1, Buckets: &fsm.StartBuckets{Count: 2, Parallel: 2}})
 		r.puppet("n", 4).pollFor(testStalled+time.Minute, true, func(req *protocol.SyncRequest) {
-			req.Outages = silentFor(time.Unix(1, 0), fsm.ChildID("p", "two"))
+			if len(req.Running) == 2 {
+				req.Outages = silentFor(time.Unix(1, 0), fsm.ChildID("p", "two"))
+			}
 		})
 		h, want := r.wantHealth("p", fsm.ConditionBlocked, fsm.CauseOutage), []string{"two"}
 		if st, _ := r.leader.Status("p"); !slices.Equal(h.Cause.Buckets, want) || !slices.Equal(st.Outages[0].Buckets, want) {

@@ -45,6 +45,8 @@ type ledger struct {
 	alerted   bool        // there has been an alert, and no notification of recovery since
 	alertedAt time.Time   // of the last alert
 	alerts    []time.Time // since the job was last current
+	clearedAt time.Time   // of the last notification of a recovery
+	relapsed  bool        // the alert came soon after that
 	// recoveredAt is when an alerted job was first current and free of faults again, or zero.
 	recoveredAt time.Time
 
@@ -197,10 +199,14 @@ func (j *job) excuse(now time.Time) time.Time {
 
 // nextStop returns the time up to which the wall clock may skip for a job's sake, at most limit.
 func (j *job) nextStop(now, limit time.Time) time.Time {
+	recovering := j.alerted && !j.recoveredAt.IsZero() && !j.violated[reporting]
+	if recovering {
+		limit = earlier(limit, j.recoveryDue())
+	}
 	switch {
 	case j.paused():
 		return limit
-	case j.owes, j.alerted && !j.recoveredAt.IsZero() && !j.violated[reporting]:
+	case j.owes, recovering && now.Sub(j.recoveredAt) < reactionTime:
 		return now
 	case j.current && j.kind == polling:
 		return earlier(limit, time.Unix(0, j.state.Finished).Add(maxPollGap))

@@ -25,8 +25,10 @@ const (
 
 	reportAfter     = 30 * time.Minute // the default of notify.stalled
 	remindEvery     = day
-	deliverWithin   = time.Minute // after a notification is due
-	maxAlertsPerDay = 3           // for one job: the first, and two for changes of its condition
+	recoverAfter    = 2 * time.Minute // of health, before a recovery is reported
+	relapseWithin   = time.Hour       // an alert this soon after a recovery needs that long instead
+	deliverWithin   = time.Minute     // after a notification is due
+	maxAlertsPerDay = 3               // for one job: the first, and two for changes of its condition
 )
 
 type property int
@@ -112,11 +114,19 @@ func (j *job) alertDue() time.Time {
 	return due
 }
 
+// recoveryDue returns when the recovery of a job that is current again has to be reported.
+func (j *job) recoveryDue() time.Time {
+	if j.relapsed {
+		return j.recoveredAt.Add(relapseWithin)
+	}
+	return j.recoveredAt.Add(recoverAfter)
+}
+
 // checkReports checks that the notifications about a job arrive in time.
 func (w *world) checkReports(j *job) {
 	now := w.clock.Now()
 	switch {
-	case j.alerted && !j.recoveredAt.IsZero() && now.Sub(j.recoveredAt) > deliverWithin:
+	case j.alerted && !j.recoveredAt.IsZero() && now.Sub(j.recoveryDue()) > deliverWithin:
 		w.violate(reporting, j, "it recovered on %s, and no notification says so", stamp(j.recoveredAt))
 	case j.current || now.Sub(j.alertDue()) <= deliverWithin:
 	case j.alerted:
@@ -146,13 +156,16 @@ func (w *world) readNotices() {
 		case severity > notify.Info:
 			w.checkAlert(w.jobs[i], n)
 		case w.jobs[i].alerted:
-			w.jobs[i].alerted, w.jobs[i].stuckSince = false, now
+			w.jobs[i].alerted, w.jobs[i].stuckSince, w.jobs[i].clearedAt = false, now, now
 		}
 	}
 }
 
 func (w *world) checkAlert(j *job, n *fsm.Notice) {
 	now := w.clock.Now()
+	if !j.alerted {
+		j.relapsed = now.Sub(j.clearedAt) < relapseWithin+deliverWithin
+	}
 	j.alerted, j.alertedAt = true, now
 	j.alerts = slices.DeleteFunc(j.alerts, func(at time.Time) bool { return now.Sub(at) >= remindEvery-deliverWithin })
 	j.alerts = append(j.alerts, now)

@@ -206,6 +206,7 @@ func (h *host) transferJob(id string, j *job, b *bucket) *transfer.Job {
 		CutObjects: taskSize.Objects, CutBytes: taskSize.Bytes,
 		Source: &side{h, j, j.source, b.name, b.source}, Destination: &side{h, j, j.destination, b.name, b.destination},
 		SourceEndpoint: endpointOf(j.source), DestinationEndpoint: endpointOf(j.destination),
+		SourceBucketName: b.name, DestinationBucketName: b.name,
 	}
 }
 

@@ -63,10 +63,15 @@ func (s *Slots) AcquireFor(ctx context.Context, lease Lease, job string) error {
 // TryAcquire takes a slot if one is free and there are no waiters.
 func (s *Slots) TryAcquire(job string) bool { return s.sem.tryAcquire(job, 1) }
 
-// Overdraw takes a slot immediately, even if none is free. It is for work that is about to end and
-// will call Release unconditionally.
+// Overdraw takes a slot immediately, even if none is free. It is for work that cannot wait for one, and
+// will call Release.
 func (s *Slots) Overdraw(job string) {
-	s.sem.update(job, func(l *lane) { s.sem.account(l, 1, 1) })
+	s.sem.update(job, func(l *lane) {
+		s.sem.account(l, 1, 0)
+		if l.suspended > 0 {
+			s.sem.lendUpTo(l, l.held)
+		}
+	})
 }
 
 // Release releases one of the job's slots.

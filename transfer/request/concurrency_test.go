@@ -161,7 +161,7 @@ func TestRouteIsShared(t *testing.T) {
 			job, to string
 			want    int
 		}{{"j~hangs", "s3://a", concurrency.Initial}, {"j~beside", "s3://a", concurrency.Initial / 2}, {"other", "s3://a", concurrency.Initial}} {
-			f := flowOf(hub, cfg, Job{ID: c.job, Destination: Side{Endpoint: c.to}})
+			f := flowOf(hub, cfg, Job{ID: c.job, Group: c.job[:1], Destination: Side{Endpoint: c.to}})
 			go func() {
 				for t.Context().Err() == nil {
 					f.small.Enter(t.Context(), false)

@@ -1,9 +1,9 @@
 package request
 
 import (
+	"cmp"
 	"maps"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -86,12 +86,6 @@ func (c *counter) value() int {
 	return max(int(c.n.Load()), 0)
 }
 
-// group returns the ID of the top-level job. The ID of a bucket's job is that ID, "~" and a suffix.
-func (j *Job) group() string {
-	group, _, _ := strings.Cut(j.ID, "~")
-	return group
-}
-
 // joinFlow adds a task to the flow of its job, until leave is called.
 func (h *Hub) joinFlow(t *task) (f *flow, leave func()) {
 	key := flowKey{t.job.ID, [2]string{t.job.Source.Endpoint, t.job.Destination.Endpoint}}
@@ -101,7 +95,7 @@ func (h *Hub) joinFlow(t *task) (f *flow, leave func()) {
 		h.flows, h.routes = map[flowKey]*flow{}, map[flowKey]*route{}
 	}
 	maps.DeleteFunc(h.routes, func(_ flowKey, r *route) bool { return r.tasks == 0 && time.Since(r.lastUsed) > routeTTL })
-	routeKey := flowKey{t.job.group(), key.endpoints}
+	routeKey := flowKey{cmp.Or(t.job.Group, t.job.ID), key.endpoints}
 	r, cfg := h.routes[routeKey], t.Config
 	if r == nil {
 		initial, size := max(cfg.StartAt, concurrency.Initial), cfg.Slots.Size()
