@@ -31,7 +31,7 @@ type Health struct {
 
 // Failure describes the passes that have failed since a job's last success.
 type Failure struct {
-	Since  int64 `json:"since,omitempty" level:"4"`  // time of the first failure
+	Since  int64 `json:"since,omitempty" level:"4"`  // the first failure, or the start of the wait before it
 	Passes int64 `json:"passes,omitempty" level:"4"` // number of passes, not counting their retries
 	// Final is set once one of the passes has failed with no automatic retry left.
 	Final bool  `json:"final,omitempty" level:"4"`
@@ -290,12 +290,16 @@ func (s *State) recordFailure(job, old *Job, newPass bool, at int64) {
 	if h == nil {
 		return
 	}
+	since := at
+	if h.Wait != nil { // A pass that waits and then fails must not restart the time until it is reported.
+		since = h.Wait.Since
+	}
 	h.Wait = nil
 	if s.awaitsOnlyArchives(job) {
 		h.Restoring = cmp.Or(h.Restoring, at)
 		return
 	}
-	f := clone(cmp.Or(h.Failure, &Failure{Since: at}))
+	f := clone(cmp.Or(h.Failure, &Failure{Since: since}))
 	if newPass || f.Passes == 0 {
 		f.Passes++
 	}

@@ -83,3 +83,12 @@ func TestAlertIsPostedOnce(t *testing.T) {
 	b.wantKinds(NoticeJobDone, "job-stalled", "job-recovered")
 	b.refuses(PostNotice{Kind: "job-stalled", Alert: alert.Alert}, ErrInvalid)
 }
+
+func TestFailureBeginsWithTheWaitBeforeIt(t *testing.T) {
+	b := scheduledAt(t, HealthLevel)
+	b.must(SetWait{Job: "j", Nonce: testNonce, Wait: &Wait{Cause: Cause{Code: CauseOutage}, Since: 160 * second}})
+	b.runPass(200*second, AdvanceTask{Counts: Counts{Failed: 1}, Classes: map[string]int64{"transient": 1}, Failed: segment('f', 1)}, 1)
+	if f := b.job("j").Health.Failure; f == nil || f.Since != 160*second {
+		t.Errorf("the failure is %+v, want it to begin at 160 s", f)
+	}
+}

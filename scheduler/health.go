@@ -140,8 +140,9 @@ func isFailing(job *fsm.Job, record fsm.Health, stalled time.Duration, now time.
 	if f == nil {
 		return false
 	}
-	// A long retry that has not failed yet may still succeed.
-	lasts := job.State == fsm.Failed && now.Sub(time.Unix(0, f.Since)) >= stalled
+	// A long retry that has not failed yet may still succeed, unless it is stuck too.
+	stuck := record.Wait != nil && !isExcused(record.Wait.Cause.Code)
+	lasts := (job.State == fsm.Failed || stuck) && now.Sub(time.Unix(0, f.Since)) >= stalled
 	return f.Final || f.Passes >= failingPasses || lasts || record.Alert.Has(fsm.NoticeJobFailed) && record.Alert.At >= f.Since
 }
 

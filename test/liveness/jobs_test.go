@@ -75,6 +75,8 @@ type job struct {
 	writes    atomic.Int64
 	served    atomic.Bool  // a request has succeeded since the last tick
 	firstRead atomic.Int64 // in Unix nanoseconds; 0 before the job has opened an object
+	read      sync.Map     // the objects that the job has read, by bucket and key
+	readNew   atomic.Bool  // one of them was first read since the last tick
 	sinks     sync.Map     // the context of each subscription, by change.Sink
 
 	ledger

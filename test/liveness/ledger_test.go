@@ -9,15 +9,21 @@ import (
 	"github.com/bucketbrigade/brigade/fsm"
 )
 
+// fillTime is how long a job that is about to hang may still read. Those bytes are progress, so a skip
+// of the clock must not come before them.
+const fillTime = 15 * time.Second
+
 // ledger records what a job has done, and what can be expected of it under the active faults.
 // observe updates it once per tick.
 type ledger struct {
 	state    *fsm.Job
 	missing  []missingObject
-	seen     int64     // job.writes at the last tick
-	copying  bool      // an object has arrived since the last tick
-	active   bool      // a store has served a request since the last tick
-	pausedAt time.Time // when the operator paused the job; zero if it is not paused
+	seen     int64         // job.writes at the last tick
+	copying  bool          // an object has arrived since the last tick
+	active   bool          // a store has served a request since the last tick
+	readAt   time.Duration // the monotonic time at which the job last read a new object
+	filling  bool          // that was recent, so its bytes may still be flowing into buffers
+	pausedAt time.Time     // when the operator paused the job; zero if it is not paused
 
 	faults  []*fault // the active faults that touch the job
 	nodes   []*node  // the working nodes that may run the job
@@ -100,6 +106,11 @@ func (w *world) observe(j *job) {
 	} else if j.current && j.recoveredAt.IsZero() {
 		j.recoveredAt = now
 	}
+	readNew := j.readNew.Swap(false)
+	if readNew {
+		j.readAt = w.clock.Monotonic()
+	}
+	j.filling = !j.current && s.State == fsm.Running && w.clock.Monotonic()-j.readAt < fillTime
 	if j.current {
 		j.alerts = nil
 		return
@@ -109,7 +120,7 @@ func (w *world) observe(j *job) {
 		if s.State == fsm.Running {
 			j.duePass = s.Pass
 		}
-	} else if j.copying || j.paused() || s.Counts != before.Counts && s.Pass <= j.duePass && s.Retries == 0 {
+	} else if j.copying || readNew || j.paused() || s.Counts != before.Counts && s.Pass <= j.duePass && s.Retries == 0 {
 		j.stuckSince = now // Listing and failing count as progress only in the first attempt.
 	}
 }
@@ -206,8 +217,10 @@ func (j *job) nextStop(now, limit time.Time) time.Time {
 	switch {
 	case j.paused():
 		return limit
-	case j.owes, recovering && now.Sub(j.recoveredAt) < reactionTime:
+	case j.owes, j.filling, recovering && now.Sub(j.recoveredAt) < reactionTime:
 		return now
+	case !j.current && j.kind == polling && j.state.State == fsm.Waiting && j.state.NextAt == 0:
+		return now // The polling interval is measured by the monotonic clock.
 	case j.current && j.kind == polling:
 		return earlier(limit, time.Unix(0, j.state.Finished).Add(maxPollGap))
 	case j.current && j.state.NextAt != 0:

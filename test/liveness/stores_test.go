@@ -318,6 +318,9 @@ func (s *side) Open(ctx context.Context, key string, opts store.OpenOptions) (io
 	if err != nil {
 		return nil, o, err
 	}
+	if _, again := s.job.read.LoadOrStore([2]string{s.bucket, key}, true); !again {
+		s.job.readNew.Store(true)
+	}
 	if opts.IfMatch != "" && opts.IfMatch != o.ETag {
 		return nil, store.Object{}, errorResponse("get", key, http.StatusPreconditionFailed, "PreconditionFailed")
 	}
