@@ -49,7 +49,7 @@ func HealthOf(state *fsm.State, job *fsm.Job, now time.Time) Health {
 	return assess(state, job, job.HealthRecord(), now)
 }
 
-// StalledAfter returns how long a job may be in trouble before its condition says so.
+// StalledAfter returns how long a job may be in trouble before its condition changes.
 func StalledAfter(state *fsm.State) time.Duration {
 	return durationSetting(state, fsm.SettingStalled, DefaultStalled)
 }
@@ -133,6 +133,9 @@ func hasWork(job *fsm.Job, now time.Time) bool {
 	return passHasWork(job, now) || job.AppliesChanges() && len(job.Watch.Batches) > 0
 }
 
+// Persistent reports whether a failure has outlasted its retries, or several passes.
+func Persistent(f *fsm.Failure) bool { return f != nil && (f.Final || f.Passes >= failingPasses) }
+
 // isFailing reports whether a job's failures have outlasted what retries are for. It then stays
 // failing until a pass succeeds.
 func isFailing(job *fsm.Job, record fsm.Health, stalled time.Duration, now time.Time) bool {
@@ -143,7 +146,7 @@ func isFailing(job *fsm.Job, record fsm.Health, stalled time.Duration, now time.
 	// A long retry that has not failed yet may still succeed, unless it is stuck too.
 	stuck := record.Wait != nil && !isExcused(record.Wait.Cause.Code)
 	lasts := (job.State == fsm.Failed || stuck) && now.Sub(time.Unix(0, f.Since)) >= stalled
-	return f.Final || f.Passes >= failingPasses || lasts || record.Alert.Has(fsm.NoticeJobFailed) && record.Alert.At >= f.Since
+	return Persistent(f) || lasts || record.Alert != nil
 }
 
 // isExcused reports whether waiting for a cause is part of normal operation.

@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -53,6 +54,9 @@ func (hm *healthMonitor) causeOf(state *fsm.State, job *fsm.Job, now time.Time) 
 		chosen = fsm.Cause{Code: fsm.CauseUnknown, Detail: "no bucket is running"}
 	default:
 		chosen = fsm.Cause{Code: fsm.CauseChanges, Detail: job.Watch.Queue.Problem}
+	}
+	if hm.cfg.Standalone && hm.cfg.Called == nil { // A local command has no nodes to tell apart.
+		chosen.Nodes = nil
 	}
 	return chosen.Clipped()
 }
@@ -113,14 +117,61 @@ func (hm *healthMonitor) runningCause(state *fsm.State, job *fsm.Job) (cause fsm
 	case outage.Code != "":
 		cause = outage
 	case len(hung) > 0:
-		cause = fsm.Cause{Code: fsm.CauseNoResponse, Nodes: hm.named(hung...)}
-		if dirs := hm.places.placesOf(job); dirs.Source != nil || dirs.Destination != nil {
-			cause.Code = fsm.CauseFileCall
-		}
+		cause = hm.hangCause(job, hung)
 	default:
 		cause = fsm.Cause{Code: fsm.CauseUnknown, Detail: "the nodes that hold the job's tasks have not reported", Nodes: hm.named(absent...)}
 	}
 	return cause, false
+}
+
+// hangCause explains why a job's requests make no progress on the given nodes, as precisely as the first
+// of them knows.
+func (hm *healthMonitor) hangCause(job *fsm.Job, nodes []string) fsm.Cause {
+	s := hm.sessions[slices.Min(nodes)]
+	trouble, bottleneck := s.troubles[job.ID], s.bottlenecks[job.ID]
+	side := cmp.Or(trouble.Side, bottleneck.Side)
+	if side == "" && (bottleneck.Cause == request.BySource || bottleneck.Cause == request.ByDestination) {
+		side = bottleneck.Cause
+	}
+	cause := fsm.Cause{Code: fsm.CauseNoResponse, Side: side, Endpoint: endpointOf(job, side), Nodes: hm.named(nodes...)}
+	if dirs := hm.places.placesOf(job); dirs.Source != nil && side != "destination" || dirs.Destination != nil && side != "source" {
+		cause = hm.fileCause(job, side, nodes)
+	}
+	if trouble.Key != "" {
+		cause.Detail = fmt.Sprintf("still waiting for %q", trouble.Key)
+	}
+	return cause
+}
+
+// fileCause returns the cause for a file call that does not return. If the side is unknown, it is the
+// job's only directory, if there is just one.
+func (hm *healthMonitor) fileCause(job *fsm.Job, side string, nodes []string) fsm.Cause {
+	switch dirs := hm.places.placesOf(job); {
+	case side == "" && dirs.Source != nil && dirs.Destination == nil:
+		side = "source"
+	case side == "" && dirs.Source == nil && dirs.Destination != nil:
+		side = "destination"
+	}
+	return fsm.Cause{Code: fsm.CauseFileCall, Side: side, Endpoint: endpointOf(job, side), Nodes: hm.named(nodes...)}
+}
+
+// endpointOf returns the server or the directory of one side of a job, or "" if it is unknown.
+func endpointOf(job *fsm.Job, side string) string {
+	if job.Ends == nil {
+		return ""
+	}
+	at := map[string]fsm.Location{"source": job.Ends.Source, "destination": job.Ends.Destination}[side]
+	scheme, scope, _ := strings.Cut(at.Server, " ")
+	if _, host, isURL := strings.Cut(scope, "://"); isURL {
+		scope = host
+	}
+	switch {
+	case scheme == "file":
+		return strings.ToValidUTF8(string(at.Path), "?")
+	case scope == "":
+		return ""
+	}
+	return scheme + "://" + scope
 }
 
 // outageCause returns the oldest outage that a job waits for, or the zero value.
@@ -130,9 +181,8 @@ func (hm *healthMonitor) outageCause(job *fsm.Job) fsm.Cause {
 		return fsm.Cause{}
 	}
 	o := outages[0]
-	if o.Endpoint == "" && job.Ends != nil { // A preflight does not name the endpoint.
-		servers := map[string]string{"source": job.Ends.Source.Server, "destination": job.Ends.Destination.Server}
-		o.Endpoint = strings.Replace(strings.TrimSpace(servers[o.Side]), " ", "://", 1)
+	if o.Endpoint == "" { // A preflight does not name the endpoint.
+		o.Endpoint = endpointOf(job, o.Side)
 	}
 	return fsm.Cause{Code: fsm.CauseOutage, Side: o.Side, Endpoint: o.Endpoint, Detail: o.Reason, Nodes: hm.named(o.Nodes...)}
 }
@@ -147,7 +197,7 @@ func (hm *healthMonitor) quietCause(state *fsm.State, job *fsm.Job, memo *health
 	})
 	switch stuck := hm.stuckNodes(job); {
 	case len(stuck) > 0:
-		return fsm.Cause{Code: fsm.CauseFileCall, Nodes: hm.named(stuck...)}
+		return hm.fileCause(job, "", stuck)
 	case memo.moved >= minResent:
 		return fsm.Cause{Code: fsm.CauseResending, Nodes: nodes}
 	case limited:
@@ -186,7 +236,7 @@ func (hm *healthMonitor) idleCause(state *fsm.State, job *fsm.Job) fsm.Cause {
 		return hm.finishCause(job)
 	}
 	if stuck := hm.stuckNodes(job); len(stuck) > 0 {
-		return fsm.Cause{Code: fsm.CauseFileCall, Nodes: hm.named(stuck...)}
+		return hm.fileCause(job, "", stuck)
 	}
 	ready, cause := hm.readyNodes(state, job, key)
 	switch {
@@ -206,10 +256,10 @@ func (hm *healthMonitor) idleCause(state *fsm.State, job *fsm.Job) fsm.Cause {
 	return fsm.Cause{Code: fsm.CauseUnknown, Detail: "the leader has yet to start the pass"}
 }
 
-// runningRoots returns the IDs of the running jobs that users have submitted.
+// runningRoots returns the IDs of the jobs that count toward the limit on concurrent jobs.
 func runningRoots(state *fsm.State) (ids []string) {
 	for _, job := range state.Active() {
-		if job.State == fsm.Running && job.Parent == "" {
+		if takesJobSlot(job) {
 			ids = append(ids, job.ID)
 		}
 	}

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -271,4 +272,27 @@ func TestWhenAJobBecomesOverdue(t *testing.T) {
 			t.Errorf("%s: the job is %s, want %s", name, got, want)
 		}
 	}
+}
+
+func TestHangNamesItsObject(t *testing.T) {
+	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+		copyingOne(r).pollFor(10*time.Second, true, func(req *protocol.SyncRequest) {
+			req.Stalled, req.Troubles = []string{"a"}, map[string]transfer.Trouble{"a": {Side: "source", Key: "2024/a.jpg"}}
+		})
+		if c := r.wantHealth("a", fsm.ConditionOK, fsm.CauseNoResponse).Cause; c.Side != "source" || !strings.Contains(c.Detail, "2024/a.jpg") {
+			t.Errorf("the cause is %+v, want it to name the source and the key", c)
+		}
+	})
+}
+
+func TestBlockedJobDoesNotCountTowardMaxJobs(t *testing.T) {
+	healthBubble(t, fsm.HealthLevel, func(t *testing.T, r *rig) {
+		r.must(fsm.SetSettings{Settings: map[string]string{fsm.SettingMaxJobs: "1"}})
+		p := copyingOne(r)
+		r.submit("b", 0)
+		p.pollFor(70*time.Second, true, func(req *protocol.SyncRequest) { req.Outages = silentFor(time.Unix(1, 0), "a") })
+		if state := r.job("b").State; state != fsm.Running {
+			t.Errorf("job b is %s beside a blocked job, want it running", state)
+		}
+	})
 }

@@ -168,11 +168,20 @@ func freeJobSlots(state *fsm.State) int {
 		return -1
 	}
 	for _, job := range state.Active() {
-		if job.State == fsm.Running && job.Parent == "" {
+		if takesJobSlot(job) {
 			limit--
 		}
 	}
 	return max(limit, 0)
+}
+
+// takesJobSlot reports whether a job counts toward the limit on concurrent jobs. One that a fault keeps
+// waiting does not, so more jobs than the limit may run once it resumes.
+func takesJobSlot(job *fsm.Job) bool {
+	if job.State != fsm.Running || job.Parent != "" {
+		return false
+	}
+	return job.Health == nil || job.Health.Wait == nil || isExcused(job.Health.Wait.Cause.Code)
 }
 
 // sortByStartOrder sorts jobs into the order in which they start: highest priority first, then

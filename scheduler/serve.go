@@ -138,6 +138,7 @@ func (sv *syncServer) applyPoll(s *session, req *protocol.SyncRequest) (lost []f
 	s.shares, s.feeds, s.polledAt = req.Shares, req.Feeds, sv.cfg.Clock.Monotonic()
 	sv.limits.Observe(s.node, req.Shares)
 	sv.balancer.observe(s.node, req.Speeds)
+	s.troubles = req.Troubles
 	s.outages, s.bottlenecks, s.stalled, s.failing = req.Outages, req.Bottlenecks, req.Stalled, req.Failing
 	for _, h := range req.Running {
 		// A task that was released and granted again may briefly appear twice. Keep the newer

@@ -42,6 +42,7 @@ type session struct {
 	bottlenecks map[string]Bottleneck       // by job ID, from the latest poll
 	stalled     []string                    // IDs of the stalled jobs in the latest poll
 	failing     map[string]transfer.Failing // by job ID, from the latest poll
+	troubles    map[string]transfer.Trouble // by job ID, from the latest poll
 	feeds       []protocol.RunningFeed      // subscriptions in the latest poll
 	polledAt    time.Duration               // arrival time of the latest poll
 

@@ -346,3 +346,26 @@ func (e *Engine) FailingJobs() map[string]Failing {
 	}
 	return all
 }
+
+// Trouble names an object whose requests hang or fail.
+type Trouble struct {
+	Side string `json:"side"` // "source" or "destination"
+	Key  string `json:"key"`  // redacted; the URL for a URL list
+}
+
+// Troubles returns the oldest Trouble of each job with tasks on this node that has one, keyed by job ID.
+func (e *Engine) Troubles() map[string]Trouble {
+	all := map[string]Trouble{}
+	for _, status := range e.hub.Jobs() {
+		name, atSource := status.Key.(*Job).requestJob().Blame.Oldest()
+		if name == "" {
+			continue
+		}
+		side := store.RoleDestination
+		if atSource {
+			side = store.RoleSource
+		}
+		all[status.ID] = Trouble{Side: string(side), Key: store.RedactURLs(store.RedactKey(name))}
+	}
+	return all
+}

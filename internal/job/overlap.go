@@ -10,8 +10,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/fsutil"
 	"github.com/bucketbrigade/brigade/transfer/record"
 	"github.com/bucketbrigade/brigade/transfer/store"
 	"github.com/bucketbrigade/brigade/transfer/store/file"
@@ -34,6 +36,20 @@ func overlap(src, dst store.Location, spec *fsm.Spec) error {
 		return nil
 	}
 	return overlapError(src.Plain(), dst.Plain(), within(src.Path, dst.Path), within(dst.Path, src.Path))
+}
+
+// overlapInTime is like overlap, but does not wait for a hung mount. An edit may be the way to move a job
+// off that mount, so it is accepted if the locations are unchanged. Nodes check again when they open them.
+func overlapInTime(src, dst store.Location, spec *fsm.Spec, unchanged bool) error {
+	timeout := 30 * time.Second
+	if unchanged {
+		timeout = 2 * time.Second
+	}
+	err, ok := fsutil.WithTimeout(src.Path+"\x00"+dst.Path, timeout, func() error { return overlap(src, dst, spec) })
+	if !ok && !unchanged {
+		return fmt.Errorf("the file system of %s or %s does not respond; check for a hung mount", src.Plain(), dst.Plain())
+	}
+	return err
 }
 
 // isRestore reports whether a job whose source is inside its destination is restoring objects from

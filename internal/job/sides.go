@@ -82,7 +82,8 @@ type CredentialSource func(job *conf.Job, side string, s conf.Side, prefix strin
 
 // ParseSides parses the source and destination URLs, and performs the checks that need no requests
 // to the stores.
-func (a *Env) ParseSides(job *conf.Job, credentials CredentialSource) (Sides, error) {
+// The argument unchanged is true for an edit that keeps both locations.
+func (a *Env) ParseSides(job *conf.Job, credentials CredentialSource, unchanged bool) (Sides, error) {
 	s := Sides{keys: job.Filter.Keys}
 	var err error
 	if s.Source, err = a.sideOf(job, store.RoleSource, job.Source, "BRIGADE_SRC_", credentials); err != nil {
@@ -121,7 +122,7 @@ func (a *Env) ParseSides(job *conf.Job, credentials CredentialSource) (Sides, er
 		return s, checkServers(job, s)
 	}
 	spec := SpecOf(job, s)
-	switch err := overlap(s.Source.At, s.Destination.Target(), &spec); {
+	switch err := overlapInTime(s.Source.At, s.Destination.Target(), &spec, unchanged); {
 	case errors.Is(err, errSourceInside) && isRestore(&spec, s):
 		s.Source.At = withKeepLinks(s.Source.At)
 	case err != nil:

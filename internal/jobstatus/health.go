@@ -15,7 +15,7 @@ import (
 var causeWords = map[fsm.CauseCode]struct{ text, remedy string }{
 	fsm.CauseFailed: {"the last pass failed", "fix the errors that ctl errors lists, then retry the job, or remove it"},
 	fsm.CausePaused: {"the job has paused itself", "fix the cause, then resume the job with ctl continue"},
-	fsm.CauseOutage: {"a store does not respond", "check the store and the network path to it; the job resumes by itself"},
+	fsm.CauseOutage: {"a store is unavailable", "check the store and the network path to it; the job resumes automatically"},
 	fsm.CauseNoNodes: {"no node accepts work",
 		"start or undrain a node, or free its disk; brigade ctl status --machine shows the nodes"},
 	fsm.CausePlacement: {"no node may run the job", "start a suitable node, or change the job's placement"},
@@ -24,7 +24,7 @@ var causeWords = map[fsm.CauseCode]struct{ text, remedy string }{
 	fsm.CausePreflight: {"nodes have not finished opening the source and the destination",
 		"check those nodes for a mount or a store that hangs"},
 	fsm.CauseCannotOpen:  {"no node can open the job's stores", "fix the error on at least one node"},
-	fsm.CauseBucketSetup: {"the destination bucket is being set up", "check the destination and the job's permissions there"},
+	fsm.CauseBucketSetup: {"the settings of the source and destination buckets are being read or applied", "check that both buckets respond, and the job's permissions for them"},
 	fsm.CauseFeed: {"the subscription to the source's events is not working",
 		"check the source's event settings, and that the node that subscribes is up"},
 	fsm.CauseLateWriter: {"a revoked task has not stopped yet", "check that node for a mount that hangs, or restart it"},
@@ -32,7 +32,7 @@ var causeWords = map[fsm.CauseCode]struct{ text, remedy string }{
 		"bring that node back, or remove it with brigade node rm"},
 	fsm.CauseFileCall: {"a file system call or a request does not return",
 		"check the job's mounts on those nodes, and its other store"},
-	fsm.CauseNoResponse:  {"requests get no response", "check the source, the destination and the network paths to them"},
+	fsm.CauseNoResponse:  {"requests hang or fail", "check the source, the destination and the network paths to them"},
 	fsm.CauseObjectsFail: {"all recent objects have failed", "fix the error; ctl errors lists the failed objects"},
 	fsm.CauseResending: {"the same data is being sent again without being committed",
 		"look in those nodes' logs for the error that interrupts the copies"},
@@ -40,7 +40,7 @@ var causeWords = map[fsm.CauseCode]struct{ text, remedy string }{
 	fsm.CauseUnknown: {"the job makes no progress", "look in the logs of the leader and the nodes, or pause and resume the job"},
 
 	fsm.CauseWindow:    {"the job's time window is closed", ""},
-	fsm.CauseMaxJobs:   {"the cluster is running as many jobs as max_jobs allows", "raise max_jobs, or pause one of those jobs"},
+	fsm.CauseMaxJobs:   {"the cluster is running as many jobs as max-master-num allows", "raise max-master-num, or pause one of those jobs"},
 	fsm.CauseBusy:      {"other jobs are using the task slots", "raise this job's priority, or add nodes"},
 	fsm.CauseRateLimit: {"a rate limit is holding the job back", "raise the limit"},
 	fsm.CauseArchive:   {"archived objects are being restored", "check the restores at the source"},
@@ -69,9 +69,11 @@ func NewCause(c fsm.Cause) *client.Cause {
 	text, detail := cmp.Or(causeWords[c.Code].text, string(c.Code)), fsm.DisplayReason(c.Detail)
 	switch {
 	case c.Code == fsm.CauseOutage && c.Side == "source":
-		text = "the source does not respond"
+		text = "the source is unavailable"
 	case c.Code == fsm.CauseOutage && c.Side == "destination":
-		text = "the destination does not respond"
+		text = "the destination is unavailable"
+	case c.Code == fsm.CauseNoResponse && c.Side != "":
+		text = "requests to the " + c.Side + " hang or fail"
 	case detail == "":
 	case c.Code == fsm.CausePlacement, c.Code == fsm.CauseNodeDown: // The detail names the nodes.
 		text, detail, nodes = detail, "", nil

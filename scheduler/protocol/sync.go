@@ -83,6 +83,8 @@ type SyncRequest struct {
 
 	// by job ID: jobs whose most recent objects all failed here
 	Failing map[string]transfer.Failing `json:"failing,omitempty"`
+	// by job ID: the object whose requests have been hanging or failing for longest
+	Troubles map[string]transfer.Trouble `json:"troubles,omitempty"`
 
 	// encoded commands, which must be independent of each other
 	Commands   [][]byte    `json:"commands,omitempty"`
@@ -255,7 +257,7 @@ func (r *SyncRequest) Validate() error {
 		return fmt.Errorf("%w: the number of task slots is out of range", ErrRefused)
 	case len(r.Running) > MaxRunning || len(r.Opened) > MaxRunning || len(r.Preflights) > MaxRunning,
 		len(r.Shares) > MaxRunning, len(r.News) > MaxRunning, len(r.Stalled) > MaxRunning, len(r.Flows) > MaxRunning,
-		len(r.Speeds) > MaxRunning,
+		len(r.Speeds) > MaxRunning, len(r.Troubles) > MaxRunning,
 		!validBottlenecks(r.Bottlenecks), !validFailing(r.Failing):
 		return fmt.Errorf("%w: too many tasks or jobs in one call", ErrRefused)
 	case len(r.Commands) > MaxCommands:

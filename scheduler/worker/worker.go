@@ -291,6 +291,14 @@ func (w *Worker) describeEngine(req *protocol.SyncRequest) {
 		req.Stalled = r.Stalled(stalledAfter)
 	}
 	if r, ok := w.cfg.Runner.(interface {
+		Troubles() map[string]transfer.Trouble
+	}); ok {
+		req.Troubles = r.Troubles()
+		for id, t := range req.Troubles {
+			req.Troubles[id] = transfer.Trouble{Side: t.Side, Key: protocol.OneLine(t.Key)}
+		}
+	}
+	if r, ok := w.cfg.Runner.(interface {
 		FailingJobs() map[string]transfer.Failing
 	}); ok {
 		req.Failing = r.FailingJobs()

@@ -11,12 +11,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/width"
 
 	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/internal/fsutil"
 )
 
 // quoteChars lists the quotation marks that keyboards and word processors produce.
@@ -303,14 +305,17 @@ func isTemplate(path string) bool {
 }
 
 // missingPart returns the suffix of path that starts at its first nonexistent element, including
-// the preceding slash. It returns "" if the whole path exists.
+// the preceding slash. It returns "" if the whole path exists, or if its mount hangs.
 func missingPart(path string) string {
-	for end := len(path); end > 0; end = strings.LastIndexByte(path[:end], '/') {
-		if _, err := os.Lstat(path[:end]); err == nil {
-			return path[end:]
+	missing, _ := fsutil.WithTimeout(path, 2*time.Second, func() string {
+		for end := len(path); end > 0; end = strings.LastIndexByte(path[:end], '/') {
+			if _, err := os.Lstat(path[:end]); err == nil {
+				return path[end:]
+			}
 		}
-	}
-	return path
+		return path
+	})
+	return missing
 }
 
 // OddNameError describes a name in a path or prefix that looks like a typo. The name is valid if

@@ -154,16 +154,24 @@ func (im *Importer) resume(ctx context.Context, j *fsm.Job) error {
 	return nil
 }
 
-// requestPass asks the leader for the job's next pass. The leader waits for a token service that is
-// failing, so requestPass reports that wait and limits it to Options.OutageTimeout.
+// slowOpen is how long a job may take to open its stores before the user is notified.
+const slowOpen = 20 * time.Second
+
+// requestPass asks the leader for the job's next pass. The leader waits for a store or a token service
+// that is down, so requestPass reports that wait and limits it to Options.OutageTimeout.
 func (im *Importer) requestPass(ctx context.Context, j *fsm.Job) error {
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	watcher.Go(func() {
+		slow := time.AfterFunc(slowOpen, func() {
+			im.ui.Notef("%s: still opening the source and the destination after %v; a server or a mount may be hanging", j.ID, slowOpen)
+		})
+		defer slow.Stop()
 		for range tick.Every(ctx, 200*time.Millisecond) {
 			if st, _ := im.engine.leader.Status(j.ID); len(st.Outages) > 0 {
+				slow.Stop()
 				im.ui.Notef("%s: %s", j.ID, display.Printable(job.OutageText(st.Outages)))
 				cancel(im.awaitOutage(ctx))
 				return

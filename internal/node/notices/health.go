@@ -67,7 +67,7 @@ func (w *watcher) reportProblem(ctx context.Context, h jobHealth, record fsm.Hea
 	case alert == nil && ended:
 		return nil // The job failed before the upgrade, and was reported then.
 	case alert == nil:
-	case failing && !alert.Has(fsm.NoticeJobFailed) && !alert.Has(fsm.NoticeMismatch):
+	case failing && scheduler.Persistent(record.Failure) && !alert.Has(fsm.NoticeJobFailed) && !alert.Has(fsm.NoticeMismatch):
 		// A recipient of only critical alerts has not heard of the job yet.
 	case !failing && record.Resumed > alert.At:
 		// The operator has acted on the last notification, and believes the job to be working.

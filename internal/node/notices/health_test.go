@@ -171,7 +171,7 @@ func TestWaitIsReportedOnceAcrossLeaders(t *testing.T) {
 		cause := fsm.Cause{Code: fsm.CauseOutage, Side: "source", Endpoint: "s3://store", Detail: "connection refused"}
 		b.must(fsm.SetWait{Job: "j", Nonce: jobNonce, Wait: &fsm.Wait{Cause: cause, Since: now, At: now}})
 		b.wantsMail(29 * time.Minute)
-		const want = "the source does not respond; endpoint: s3://store; error: connection refused"
+		const want = "the source is unavailable; endpoint: s3://store; error: connection refused"
 		if got := b.mail(2 * time.Minute); len(got) != 1 || got[0].Kind != "job-overdue" || got[0].Reason != want {
 			t.Fatalf("notices = %+v, want one job-overdue with the reason %q", got, want)
 		}

@@ -232,7 +232,7 @@ func (w *watcher) watchJobs(ctx context.Context) error {
 			if !ok {
 				continue
 			}
-			if h.job.State == fsm.Running {
+			if h.job.State == fsm.Running && h.job.HealthRecord().Alert == nil {
 				errs = append(errs, w.watchErrors(ctx, h.job, st.Counts, maxShare))
 			}
 			if upgrading {

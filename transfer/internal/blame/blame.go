@@ -150,6 +150,18 @@ func (t *Tracker) forget(k *Key) {
 	}
 }
 
+// Oldest returns the name of the key that has been troubled for longest, and whether the source is to
+// blame. The name is "" if no key is troubled.
+func (t *Tracker) Oldest() (name string, atSource bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.troubled) == 0 {
+		return "", false
+	}
+	tr := t.troubled[0].trouble
+	return tr.name, tr.kind&AtSource != 0
+}
+
 // Outage describes a destination that rejects all of a job's writes.
 type Outage struct {
 	Since time.Time
