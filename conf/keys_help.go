@@ -85,6 +85,9 @@ func KeyHelps() []KeyHelp {
 				"`headers`, `sample:N%` and `reread`."},
 		{"verify_until", "time", "", none, "2026-01-31T12:00:00Z",
 			"In a verify job, ignore source objects modified after this time. Copy jobs ignore this key."},
+		{"record_md5", "boolean", "false", "", "true",
+			"Record the MD5 of every copied or equal object in the job's results. An object is read once more " +
+				"if neither the copy nor the stores supply its MD5."},
 		{"task.objects", "integer", "10000", "", "2000",
 			"Maximum number of objects per task, up to 10,000,000."},
 		{"task.bytes", "size", "1GB", "", "10GB",
@@ -106,6 +109,8 @@ func KeyHelps() []KeyHelp {
 				"downloaded file gets its object's upload time instead of the recorded time."},
 		{"preserve.md5", "boolean", "false", "", "true",
 			"Record the content's MD5 in the user metadata `md5chksum`, as rclone does."},
+		{"preserve.md5_hex", "boolean", "false", "", "true",
+			"Like `preserve.md5`, but also record the MD5 in hexadecimal in the user metadata `md5`, as ossimport does."},
 		{"preserve.owner", "boolean", "false", "", "true",
 			"Copy the numeric user and group IDs of files. Setting them on a file system requires root."},
 		{"preserve.hard_links", "boolean", "false", "", "true",

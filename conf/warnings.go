@@ -95,7 +95,7 @@ func (j *Job) isIneffective(path string) bool {
 		return in("preserve") && path != "preserve.xattrs" && path != "preserve.object_lock" &&
 			!(path == "preserve.metadata" && j.Verify == "headers")
 	case j.Type == fsm.TypeList:
-		return in("preserve") || in("destination") || path == "limits.bandwidth"
+		return in("preserve") || in("destination") || path == "limits.bandwidth" || path == "record_md5"
 	}
 	return false
 }

@@ -42,7 +42,7 @@ func TestSlips(t *testing.T) {
 		"# source：x\nsource: {url: a}\ndestination: {url: b}\nfilter: {min_size: 1，000}\n":       "is not a valid size",
 	} {
 		_, err := Parse("f", []byte(file))
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hush") || len(err.Error()) > 500 {
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hush") || len(err.Error()) > 600 {
 			t.Errorf("%s\ngives %v, want %q", file, err, want)
 		}
 	}

@@ -124,7 +124,7 @@ func (s *State) refilter(old, job *Job) {
 		job.Limits.Delete = old.refiltered(job.Limits.Delete, job.filterKey(), s.heldLevel())
 	}
 	relinked := s.level >= 2 && coverageOf(old.Spec).follows != coverageOf(job.Spec).follows
-	if relinked || !sameKeys(old.Spec, job.Spec, "filter", "list", "compare", "archived", "update", "versions", "at") {
+	if relinked || !sameKeys(old.Spec, job.Spec, "filter", "list", "compare", "archived", "update", "versions", "at", "record_md5") {
 		job.PrevStart, job.PrevEnd, job.PrevWrote, job.Unseen = 0, 0, 0, job.Pass > 0
 	}
 	if s.sameCoverage(old.Spec, job.Spec) {

@@ -80,6 +80,16 @@ func (j *Job) hasEvidence() bool {
 	return j.Type == TypeCopy && j.Counts.Found() > j.Counts.Vanished && countLines(j.Audit) > 0
 }
 
+// LedgerKeepsMD5 reports whether the job's ledger also has the MD5s of objects that it did not
+// copy. A move needs none, because its objects are gone in the next pass.
+func (j *Job) LedgerKeepsMD5() bool {
+	var spec struct {
+		RecordMD5 bool     `json:"record_md5"`
+		Move      MoveSpec `json:"move"`
+	}
+	return json.Unmarshal(j.Spec, &spec) == nil && spec.RecordMD5 && !spec.Move.Enabled
+}
+
 // ListedAll reports whether the current pass, once it has no tasks left, has a record for every
 // object at the source.
 func (j *Job) ListedAll() bool { return j.TasksLost == 0 && !selectsByList(j.Spec) }
@@ -99,7 +109,8 @@ func (s *State) nextLedger(old *Job) *Ledger {
 	was := cmp.Or(old.Ledger, &Ledger{})
 	next := &Ledger{Merged: was.Merged, Unmerged: was.Unmerged}
 	empty := next.Merged == nil && len(next.Unmerged) == 0
-	if old.hasEvidence() && countLines(old.Audit) > was.From && (!empty || old.Counts.Copied+old.Counts.Moved > 0 || len(old.Lost) > 0) {
+	adds := old.Counts.Copied+old.Counts.Moved > 0 || len(old.Lost) > 0 || s.level >= 4 && old.LedgerKeepsMD5()
+	if old.hasEvidence() && countLines(old.Audit) > was.From && (!empty || adds) {
 		next.Unmerged = append(slices.Clip(next.Unmerged), PassRecords{
 			Incarnation: old.Incarnation, Pass: old.Pass, Audit: old.Audit, From: was.From,
 			Copied: max(old.Counts.Copied, old.Counts.Moved),

@@ -66,6 +66,8 @@ type Spec struct {
 	Watch WatchSpec `json:"watch,omitzero" level:"2"`
 	// Move makes the job delete each source object whose copy is proven.
 	Move MoveSpec `json:"move,omitzero" level:"3"`
+	// RecordMD5 puts the MD5 of every copied or equal object in its record.
+	RecordMD5 bool `json:"record_md5,omitempty" level:"4"`
 	// List is set if a key list was uploaded with the job. It is the name of an index segment,
 	// which refers to the segments that hold the list's text.
 	List []byte `json:"list,omitempty"`
@@ -192,6 +194,8 @@ type Preserve struct {
 	Refresh bool `json:"refresh,omitempty" level:"3"`
 	// MediaTypes names the tool whose rules detect a missing Content-Type. "" is Brigade.
 	MediaTypes string `json:"media_types,omitempty" level:"3"`
+	// MD5Hex implies MD5, and adds the user metadata that ossimport writes.
+	MD5Hex bool `json:"md5_hex,omitempty" level:"4"`
 }
 
 // SetSpec holds the headers, user metadata and tags that a job gives its copies. An empty header

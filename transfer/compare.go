@@ -306,7 +306,7 @@ func (t *taskRun) compareContentByStat(
 			return compare.Differs, contentCheck{note: reason}, &found, err
 		}
 	}
-	onlyProperties := t.comparesXattrs(src) || t.comparesHeaders(src, &found)
+	onlyProperties := t.comparesXattrs(src) || t.comparesHeaders(src, &found) || t.job.RecordMD5
 	if onlyProperties && t.objects.compareByRule(src, &found) == compare.Equal && !t.mayBeUnverified(src.Key, &found) {
 		return compare.Equal, check, &found, nil
 	}
@@ -684,6 +684,6 @@ func (job *Job) verifyRules() verify.Rules {
 func (e *taskEnv) contents() proof.Reader {
 	return proof.Reader{
 		Stores: e.job.stores(), Requests: e.requests, Lease: e.lease, Memory: e.requests.Memory(), Tuning: &e.engine.Tuning,
-		PartSize: e.job.PartSize,
+		PartSize: e.job.PartSize, WithMD5: e.job.RecordMD5,
 	}
 }

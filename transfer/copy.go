@@ -557,7 +557,7 @@ func (c *copier) streamOnce(ctx context.Context) error {
 	c.progress.restart()
 	want := func(now *store.Object) checksum.Set {
 		c.source.mergeResponse(now)
-		return c.source.addConfirmSum(chooseSums(c.job, c.src.Sums, summedAfter))
+		return c.source.addConfirmSum(c.job.addRecordedSum(chooseSums(c.job, c.src.Sums, summedAfter)))
 	}
 	b, err := c.source.newBody(ctx, 0, c.src.Size, want, func(ctx context.Context, sums store.Checksums) error {
 		if err := c.source.confirm(ctx, sums, readPiece{0, c.src.Size, sums}); err != nil {

@@ -395,7 +395,7 @@ func (w *keyWorker) settleCompared(ctx context.Context, src, dst *store.Object, 
 	if r.Outcome == record.Copied && r.Sent != "" {
 		done.Counts.Verified = 1
 	}
-	if sums := check.sums.Hex(); len(sums) > 0 && (r.Outcome == record.Copied || w.policy.hashesFiles) {
+	if sums := check.sums.Hex(); len(sums) > 0 && (r.Outcome == record.Copied || w.policy.hashesFiles || w.job.RecordMD5) {
 		r.Sums = sums
 	}
 	// With the option sse, the encryption that counts is not the source's.

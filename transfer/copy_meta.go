@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/md5"
 	"encoding/base64"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -145,7 +146,15 @@ func (b *metadataBuilder) withMD5(m store.Metadata, content []byte) store.Metada
 		}
 		return m
 	}
+	if b.job.Keep.MD5Hex {
+		m = withUser(m, store.MD5HexKey, hex.EncodeToString([]byte(sum)))
+	}
 	return withUser(m, store.MD5Key, base64.StdEncoding.EncodeToString([]byte(sum)))
+}
+
+// addsMD5 reports whether the job adds the user metadata name to its copies, with their MD5.
+func (k *Preserve) addsMD5(name string) bool {
+	return k.MD5 && name == store.MD5Key || k.MD5Hex && name == store.MD5HexKey
 }
 
 // infersType reports whether a Content-Type should be inferred if the source object has none, as is
@@ -242,6 +251,7 @@ type Preserve struct {
 	AlwaysMTime bool // record the modification time in metadata even if comparisons do not need it
 	Owner       bool // keep file ownership: on the file if run as root, or in an object's metadata
 	MD5         bool // record the MD5 in metadata if it is known before the write
+	MD5Hex      bool // record it under ossimport's name too; requires MD5
 	ContentType bool // infer a missing Content-Type from the name or the first bytes
 	HardLinks   bool // link the copies of names that are hard links to one file
 	Xattrs      bool // keep extended attributes, including POSIX ACLs

@@ -255,7 +255,7 @@ func (s sourceReader) readWhole(ctx context.Context, content []byte) (store.Chec
 	if err != nil {
 		return store.Checksums{}, err
 	}
-	sums := checksum.Sum(s.addConfirmSum(chooseSums(s.job, s.src.Sums, summedBefore)), content)
+	sums := checksum.Sum(s.addConfirmSum(s.job.addRecordedSum(chooseSums(s.job, s.src.Sums, summedBefore))), content)
 	if unchanged {
 		return sums, s.checkSums(ctx, sums)
 	}

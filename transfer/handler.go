@@ -78,6 +78,8 @@ func (t *taskRun) newObjectHandler() objectHandler {
 	}
 	if t.job.Histories != nil {
 		h = historyHandler{h, t}
+	} else if t.job.RecordMD5 && t.task.Changes == nil {
+		h = md5Handler{h, t.job}
 	}
 	if t.job.Requested != nil {
 		h = requestedHandler{h}

@@ -66,6 +66,7 @@ type Job struct {
 	PartsFrom, PartSize int64
 	StopOnError         bool // stop the job at the first failure that retrying cannot fix
 	NoServerSideCopy    bool // never ask the destination to copy an object itself
+	RecordMD5           bool // record the MD5 of every copied or equal object; see md5.go
 
 	// Requested is nil unless the job sets values on its copies, or has a customer key for them.
 	Requested *Requested

@@ -369,7 +369,7 @@ func (e moveEnv) Losses(ctx context.Context, src, dst *store.Object) ([]string, 
 	}
 	b.putOptions(true, nil)
 	// The job adds this entry, so the source loses nothing without it.
-	lost := slices.DeleteFunc(c.res.Lost, func(l store.Loss) bool { return l.Name == store.MD5Key && e.job.Keep.MD5 })
+	lost := slices.DeleteFunc(c.res.Lost, func(l store.Loss) bool { return e.job.Keep.addsMD5(l.Name) })
 	lost = slices.Concat(lost, b.lostOwner(), b.lostTime(dst), b.lostEncryption(), b.lostAccess())
 	missing, err := b.missingProperties(ctx, dst)
 	if err != nil {
@@ -473,7 +473,7 @@ func (b *metadataBuilder) missingProperties(ctx context.Context, dst *store.Obje
 	}
 	wanted := map[store.Loss]string{}
 	eachProperty(&b.written, func(what, name, value string) {
-		if what != encryptionLoss && name != store.MD5Key {
+		if what != encryptionLoss && name != store.MD5Key && !b.job.Keep.addsMD5(name) {
 			wanted[store.Loss{What: what, Name: name}] = value
 		}
 	})

@@ -272,6 +272,7 @@ func (s *scanRun) settleEntry(l *scanEntry) error {
 	default:
 		done = s.settle(l.src, record.Skipped, "")
 		noteSkipped(&done.Record, l.src, l.dst)
+		s.job.noteKnownMD5(&done.Record, l.src, l.dst)
 		s.job.noteVersions(&done.Record, l.src, l.dst)
 		done.Counts.Held = s.job.countHeld(l.dst, l.verdict, done)
 	}

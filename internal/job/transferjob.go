@@ -26,7 +26,7 @@ func newTransferJob(open *OpenedSides, spec fsm.Spec, selection *filter.Filter) 
 		PartsFrom: spec.Multipart.Threshold, PartSize: spec.Multipart.PartSize, NoServerSideCopy: spec.NoServerSideCopy,
 		StopOnError: spec.OnError == conf.OnErrorStop, RemoveStaleMarkers: spec.RemoveStaleMarkers,
 		Deletes: deletesOf(spec.Delete),
-		Update:  spec.Update, BackupDir: spec.BackupDir,
+		Update:  spec.Update, BackupDir: spec.BackupDir, RecordMD5: spec.RecordMD5,
 		CutObjects: spec.Task.Objects, CutBytes: spec.Task.Bytes,
 		PassStart: time.Now().Add(open.source.clockOffset()),
 	}
@@ -123,9 +123,9 @@ func (a *Env) TransferJob(ctx context.Context, open *OpenedSides, ends Sides, sp
 
 // preserveOf converts a job's preserve settings to the engine's representation.
 func preserveOf(p fsm.Preserve) transfer.Preserve {
-	k := transfer.Preserve{Tags: p.Tags, Access: p.ACL, Encryption: p.Encryption, AlwaysMTime: p.MTime == "always", MD5: p.MD5, Owner: p.Owner,
+	k := transfer.Preserve{Tags: p.Tags, Access: p.ACL, Encryption: p.Encryption, AlwaysMTime: p.MTime == "always", Owner: p.Owner,
 		ContentType: !p.NoContentType, HardLinks: p.HardLinks, Xattrs: p.Xattrs, DirTimes: p.DirTimes, Redirects: p.Redirects, Refresh: p.Refresh,
-		MediaTypes: p.MediaTypes, UploadTime: p.MTime == "upload"}
+		MediaTypes: p.MediaTypes, UploadTime: p.MTime == "upload", MD5: p.MD5 || p.MD5Hex, MD5Hex: p.MD5Hex}
 	switch p.StorageClass {
 	case "", conf.ClassDefault:
 	case conf.ClassKeep:

@@ -549,6 +549,8 @@ const (
 	// MD5Key records the MD5 of the content in base64, in the same format as rclone
 	// (https://rclone.org/s3/#modification-times-and-hashes).
 	MD5Key = "md5chksum"
+	// MD5HexKey records it in hexadecimal. On OSS, it is the x-oss-meta-md5 that ossimport writes.
+	MD5HexKey = "md5"
 	// UIDKey and GIDKey record a file's owner, in the same format as rclone
 	// (https://rclone.org/local/#metadata).
 	UIDKey = "uid"

@@ -45,10 +45,12 @@ type carrier struct {
 	// events holds one event for each record to merge, ordered by key, pass and position.
 	events *sorting.Sorter
 	// found holds the additions to the records of the current pass, ordered by their positions. A value
-	// consists of the JSON of the losses, a newline and the JSON of the evidence. Either may be empty.
+	// consists of three lines, which may be empty: the JSON of the losses and of the evidence, and
+	// an MD5.
 	found *sorting.Sorter
 	// prune is set if an entry whose key has no record in the current pass no longer exists.
-	prune bool
+	prune    bool
+	keepsMD5 bool // see md5.go
 
 	unread  int64            // the number of lines in lost segments
 	carried int64            // the number of records that gain evidence
@@ -66,6 +68,7 @@ func Carry(ctx context.Context, spool record.Spool, job *fsm.Job, mayReturn bool
 
 func carry(ctx context.Context, spool record.Spool, job *fsm.Job, mayReturn bool, memory int) (Result, error) {
 	c := &carrier{spool: spool, in: newReader(spool), job: job, events: sorting.New(memory), found: sorting.New(memory)}
+	c.keepsMD5 = job.LedgerKeepsMD5()
 	defer c.events.Discard()
 	defer c.found.Discard()
 	if err := c.collect(ctx); err != nil {
@@ -135,6 +138,11 @@ const orderSize = 1 + 8
 
 // sortKey encodes an object's key so that keys keep their order when a suffix is added.
 func sortKey(key string) string { return strings.ReplaceAll(key, "\x00", "\x00\xff") + "\x00\x00" }
+
+// objectKey is the inverse of sortKey.
+func objectKey(key string) string {
+	return strings.ReplaceAll(strings.TrimSuffix(key, "\x00\x00"), "\x00\xff", "\x00")
+}
 
 // currentPass returns the index that the events of the current pass have.
 func (c *carrier) currentPass() byte { return byte(len(c.job.Ledger.Unmerged)) } //nolint:gosec // fsm limits the length
@@ -288,6 +296,12 @@ func addEvidence(ctx context.Context, out *manifest.Writer, text []byte, at int6
 // appendJoined appends a record with its additions, which are a value of carrier.found.
 func appendJoined(b, line, additions []byte) (_ []byte, err error) {
 	lost, evidence, _ := bytes.Cut(additions, newline)
+	evidence, sum, _ := bytes.Cut(evidence, newline)
+	if len(sum) > 0 {
+		if line, err = addMD5(line, sum); err != nil {
+			return nil, err
+		}
+	}
 	if len(lost) > 0 {
 		b, err = appendWithLosses(b, line, lost)
 	} else {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/bucketbrigade/brigade/transfer/record"
 )
@@ -62,7 +61,7 @@ func lossEntry(key string, old *entry, lost []string) (*entry, error) {
 		return old.withLosses(lost)
 	}
 	r := &record.Record{Size: noEvidence, Evidence: &record.Evidence{}}
-	r.SetKey(strings.ReplaceAll(strings.TrimSuffix(key, "\x00\x00"), "\x00\xff", "\x00"))
+	r.SetKey(objectKey(key))
 	return (&entry{Record: r}).withLosses(lost)
 }
 

@@ -128,6 +128,11 @@ func (m *merger) mergeKey(ctx context.Context, key string, e *entry) (*entry, er
 			return nil, err
 		}
 		position, unchanged = "", value[0] == eventUnchanged
+		if unchanged && m.keepsMD5 {
+			if e, err = withMD5(key, e, value); err != nil {
+				return nil, err
+			}
+		}
 		if at[len(key)] == m.currentPass() && !e.isMoved() {
 			position = at[len(key)+1:]
 		}
@@ -145,7 +150,8 @@ func (m *merger) mergeKey(ctx context.Context, key string, e *entry) (*entry, er
 	return e, m.out.Add(ctx, e.line)
 }
 
-// addFound passes the losses of e, and its evidence if that is wanted, to the record at position.
+// addFound passes the losses of e, and its evidence and MD5 if those are wanted, to the record at
+// position.
 func (m *merger) addFound(position string, e *entry, withEvidence bool) (err error) {
 	var value []byte
 	if lost := e.losses(); len(lost) > 0 {
@@ -156,9 +162,12 @@ func (m *merger) addFound(position string, e *entry, withEvidence bool) (err err
 		return nil
 	}
 	value = append(value, '\n')
-	if withEvidence {
+	if withEvidence && e.Evidence.How != howHashed {
 		m.carried++
 		value = append(value, e.evidence(m.job.Incarnation)...)
+	}
+	if sum := e.Sums["md5"]; withEvidence && sum != "" {
+		value = append(append(value, '\n'), sum...)
 	}
 	return m.found.Add(position, value)
 }

@@ -72,6 +72,7 @@ type Reader struct {
 	Tuning   *limit.Tuning
 	PartSize int64    // the job's part size in bytes, which may explain a multipart ETag; 0 if it has none
 	Progress Progress // may be nil
+	WithMD5  bool     // ReadSums computes the MD5 even if the comparison does not need it
 }
 
 // Progress receives the progress of one comparison.
@@ -120,8 +121,10 @@ func (c Reader) Prove(ctx context.Context, src, dst *store.Object) (equal bool, 
 // checksums in told, or the MD5 if there are none. The result includes a multipart ETag only if it
 // matches the reported one; see checksum.ETagMatcher.
 func (c Reader) ReadSums(ctx context.Context, s request.Store, o *store.Object, told store.Checksums) (sums store.Checksums, err error) {
+	want := checksum.StrongestOf(told)
+	want.MD5 = want.MD5 || c.WithMD5
 	err = c.Requests.RetryRead(ctx, func() error {
-		whole, parts := checksum.NewHasher(checksum.StrongestOf(told)), checksum.NewETagMatcher(o.Size, told.PartsMD5).WithPartSize(o.Size, c.PartSize)
+		whole, parts := checksum.NewHasher(want), checksum.NewETagMatcher(o.Size, told.PartsMD5).WithPartSize(o.Size, c.PartSize)
 		err := c.readInto(ctx, s, o, store.OpenOptions{Length: -1, IfMatch: o.ETag}, o.Size, func(p []byte) {
 			whole.Add(p)
 			parts.Add(p)

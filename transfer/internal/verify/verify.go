@@ -241,6 +241,9 @@ func (h *Handler) Compare(ctx context.Context, r proof.Reader, src, dst *store.O
 		return Finding{By: record.CheckSize.Text()}, nil
 	}
 	equal, check, err := r.Prove(ctx, src, dst)
+	if equal && r.WithMD5 {
+		return Finding{By: check.By, Sums: check.Sums}, err
+	}
 	if err != nil || equal {
 		return Finding{By: check.By}, err
 	}
