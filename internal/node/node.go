@@ -27,6 +27,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/internal/node/jobservice"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
@@ -114,9 +115,9 @@ func Run(cfg *Config, p Process) error {
 		reloaded: make(chan struct{}, 1), stop: make(chan struct{}, 1), failed: make(chan error, 1),
 	}
 	n.live.Store(cfg)
-	p.Env.Log = n.logger
+	p.Env.Log = logging.Job.Logger(n.logger)
 	if cfg.DumpHeaders {
-		p.Env.Dump = httpdump.New(n.logger.Handler())
+		p.Env.Dump = httpdump.New(p.Env.Log.Handler())
 	}
 	p.Env.ListWarning = func(text string) { n.logger.Warn("a list may be parsed incorrectly", "reason", text) }
 	listener, err := net.Listen("tcp", cfg.HTTP)
@@ -255,7 +256,7 @@ func (n *node) startReplica(ctx context.Context, network *cluster.Network) (err 
 // newServices creates the parts of the node that depend on the replica.
 func (n *node) newServices() {
 	r := n.replica
-	n.engine = machine.NewEngine(r.ID, r.Spool, n.logger, n.cfg.Limits)
+	n.engine = machine.NewEngine(r.ID, r.Spool, logging.Job.Logger(n.logger), n.cfg.Limits)
 	n.engine.Watcher = n.metrics
 	n.worker = newWorkerLoop(n)
 	n.remotes = &remoteservice.Service{Node: r.ID, Env: n.process.Env, Sealer: n.sealer, Machine: n.machine}

@@ -9,6 +9,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job"
+	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
 	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -78,7 +79,7 @@ func (l *workerLoop) runWorker(ctx context.Context) error {
 	stores := n.jobs.Stores()
 	w := worker.New(worker.Config{
 		Node: n.dir.NodeID, Runner: n.engine, Leader: leader, Open: stores.Open, Renew: n.jobs.Renew, Spool: n.replica.Spool,
-		Slots: job.TaskSlots, Unable: n.blame, Logger: n.logger, Name: n.cfg.Name, Labels: n.cfg.Labels,
+		Slots: job.TaskSlots, Unable: n.blame, Logger: logging.Worker.Logger(n.logger), Name: n.cfg.Name, Labels: n.cfg.Labels,
 		ListBuckets: stores.ListBuckets, SetUpBucket: stores.SetUpBucket, Watch: stores.Watch, TimeScale: n.process.TimeScale,
 	})
 	workerCtx, cancel := context.WithCancel(ctx)

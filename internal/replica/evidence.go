@@ -6,6 +6,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/job/ledger"
+	"github.com/bucketbrigade/brigade/internal/logging"
 )
 
 // holdAfter is how long carrying evidence may take before it suspends the sweeping of the spool.
@@ -31,7 +32,7 @@ func (r *Replica) carryEvidence(ctx context.Context, job *fsm.Job) (fsm.CarryEvi
 	if err != nil {
 		return fsm.CarryEvidence{}, err
 	}
-	log := r.Logger.With("job", job.ID, "pass", job.Pass)
+	log := logging.Leader.Logger(r.Logger).With("job", job.ID, "pass", job.Pass)
 	if result.Unread > 0 {
 		log.Warn("some records could not be read, so their objects have no evidence", "records", result.Unread, "permanent", result.Command.Merge)
 	}

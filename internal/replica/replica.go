@@ -15,6 +15,7 @@ import (
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/spool"
 	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/tick"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/transfer"
@@ -75,7 +76,7 @@ func Start(ctx context.Context, cfg Config) (*Replica, error) {
 	}
 	leader := cfg.Leader
 	leader.Log, leader.Machine, leader.Spool, leader.Standalone = r.Raft, r.Machine, r.Spool, r.Standalone()
-	leader.Logger, leader.Jitter, leader.CarryEvidence = r.Logger, rand.Float64, r.carryEvidence
+	leader.Logger, leader.Jitter, leader.CarryEvidence = logging.Leader.Logger(r.Logger), rand.Float64, r.carryEvidence
 	r.Leader = scheduler.NewLeader(leader)
 	return r, nil
 }

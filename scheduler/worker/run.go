@@ -32,6 +32,7 @@ func (w *Worker) run(ctx context.Context, t *leasedTask) {
 	t.created = createdDirectory(&t.job, job)
 	err = opened.loadBacklog(ctx, w.cfg.Spool, &t.job, w.cfg.Logger)
 	if err == nil {
+		w.cfg.Logger.Debug("task started", "job", t.job.ID, "task", t.lease.Task)
 		err = w.runEngine(ctx, job, t)
 	}
 	if side := job.Order.Side(err); side != "" && w.level.Load() >= 2 {

@@ -111,13 +111,13 @@ func (im *Importer) openEngine(ctx context.Context) error {
 	if im.job.Type == fsm.TypeList { // List tasks have only one request in flight and need no buffers.
 		slots = min(max(im.opts.Limits.Concurrency, slots), 2*slots)
 	}
-	e.copier = machine.NewEngine(e.dir.NodeID, e.spool, e.log, im.opts.Limits)
+	e.copier = machine.NewEngine(e.dir.NodeID, e.spool, logging.Job.Logger(e.log), im.opts.Limits)
 	e.copier.OnSettled = e.withBuckets(im.opts.OnSettled)
 	e.copier.Active = &transfer.ActiveObjects{}
 	e.copier.Tuning.FirstCuts = 1 // there are no other nodes to keep busy
 	e.stores = &job.Service{Env: im.env, Host: im, Spool: e.spool, Concurrency: im.opts.Limits.Connections()}
 	e.worker = worker.New(worker.Config{
-		Node: e.dir.NodeID, Runner: e.copier, Leader: e.leader, Spool: e.spool, Slots: slots, Logger: e.log,
+		Node: e.dir.NodeID, Runner: e.copier, Leader: e.leader, Spool: e.spool, Slots: slots, Logger: logging.Worker.Logger(e.log),
 		Open: e.stores.Open, ListBuckets: e.stores.ListBuckets, SetUpBucket: im.setUpBucket, Watch: im.subscribe,
 	})
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))

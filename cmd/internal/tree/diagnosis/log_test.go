@@ -130,12 +130,13 @@ func TestNodeLogsFailedAttemptsAndObjects(t *testing.T) {
 	n.Run(exitcode.OK, "ctl", "add", "--yes", "--id", "j", n.Src, flakyS3(t))
 	n.Reaches("j", fsm.Succeeded)
 	log := n.Log.String()
-	output.Contains(t, "the node's log", log, `"msg":"attempt failed","job":"j","op":"put","key":"d/3"`, `"msg":"http request","job":"j","side":"destination"`)
+	output.Contains(t, "the node's log", log, `"msg":"attempt failed","component":"job","job":"j","op":"put","key":"d/3"`,
+		`"msg":"http request","component":"job","job":"j","side":"destination"`)
 
 	failKey(n.Bench, "d/4")
 	n.Run(exitcode.OK, "ctl", "add", "--yes", n.JobFile("files", "retries: 0"))
 	n.Reaches("files", fsm.Failed)
-	output.Contains(t, "the node's log", n.Log.String(), `"msg":"object failed","job":"files"`, `"key":"d/4","outcome":"failed","class":"permanent"`)
+	output.Contains(t, "the node's log", n.Log.String(), `"msg":"object failed","component":"job","job":"files"`, `"key":"d/4","outcome":"failed","class":"permanent"`)
 }
 
 func TestResumedReadIsLogged(t *testing.T) {
