@@ -92,6 +92,10 @@ type specHeader struct {
 	Destination struct {
 		URL string `json:"url"`
 	} `json:"destination"`
+	Schedule struct {
+		Every string `json:"every"`
+		Cron  string `json:"cron"`
+	} `json:"schedule"`
 }
 
 // fetchSpecHeader fetches a job's specHeader from the cluster.

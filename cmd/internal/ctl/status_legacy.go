@@ -72,15 +72,19 @@ func (a *app) legacyStatus(ctx context.Context, cmd *cobra.Command, c *client.Cl
 		return err
 	}
 	var text string
+	incremental := map[string]bool{}
+	for i := range jobs {
+		incremental[jobs[i].ID] = isIncremental(ctx, c, &jobs[i])
+	}
 	if format == formatOsstransfer {
 		for i := range jobs {
-			text += osstransferLine(&jobs[i], time.Now())
+			text += osstransferLine(&jobs[i], incremental[jobs[i].ID], time.Now())
 		}
 	} else {
 		for i := range jobs {
 			countTasks(ctx, c, &jobs[i])
 		}
-		text = ossimportStat(jobs, runningTasks(ctx, c, jobs))
+		text = ossimportStat(jobs, incremental, runningTasks(ctx, c, jobs))
 	}
 	_, err = io.WriteString(a.Out, text)
 	return err
@@ -113,8 +117,22 @@ func (a *app) requestedJobs(ctx context.Context, cmd *cobra.Command, c *client.C
 	return list.Jobs, nil
 }
 
-// ossimportStat formats jobs as ossimport's `console.sh stat` does.
-func ossimportStat(jobs []client.Job, running map[string][]client.HeldTask) string {
+// isIncremental reports whether a job repeats its passes. The status shows that only while a pass
+// is planned, so the other states need the job's configuration. A job that has just been removed
+// counts as not incremental.
+func isIncremental(ctx context.Context, c *client.Client, j *client.Job) bool {
+	if j.Watch != nil {
+		return true
+	}
+	spec, err := fetchSpecHeader(ctx, c, j.ID)
+	if err != nil {
+		return j.NextPassAt != nil
+	}
+	return spec.Schedule.Every != "" || spec.Schedule.Cron != ""
+}
+
+// ossimportStat formats jobs as ossimport's `console.sh stat` does. Both maps are keyed by job ID.
+func ossimportStat(jobs []client.Job, incremental map[string]bool, running map[string][]client.HeldTask) string {
 	if len(jobs) == 0 {
 		return "no jobs is running or finished.\n"
 	}
@@ -124,12 +142,14 @@ func ossimportStat(jobs []client.Job, running map[string][]client.HeldTask) stri
 		j := &jobs[i]
 		state := ossimportState(j)
 		failed := j.Tasks.Failed
-		if state == "Failed" {
+		if state == "Failed" || j.State == fsm.Failed && j.NextRetryAt == nil {
 			failed = max(failed, 1) // scripts also check this count to detect failures
 		}
+		// The scan of an incremental job never finishes.
+		scanned := j.ListingDone && (!incremental[j.ID] || j.State == fsm.Succeeded)
 		b.WriteString("---------------- job stat ------------------\n")
 		fmt.Fprintf(&b, "JobName:%s\nJobState:%s\nPendingTasks:%d\nDispatchedTasks:%d\nRunningTasks:%d\nSucceedTasks:%d\nFailedTasks:%d\nScanFinished:%t\n",
-			j.ID, state, j.Tasks.Pending, j.Tasks.Running, j.Tasks.Running, j.Tasks.Done, failed, j.ListingDone)
+			j.ID, state, j.Tasks.Pending, j.Tasks.Running, j.Tasks.Running, j.Tasks.Done, failed, scanned)
 		if tasks := running[j.ID]; len(tasks) > 0 {
 			b.WriteString("RunningTasks Progress:\n")
 			for k := range tasks {
@@ -147,7 +167,7 @@ func ossimportState(j *client.Job) string {
 	switch {
 	case j.State == fsm.Succeeded:
 		return "Succeed"
-	case j.State == fsm.Failed && j.NextRetryAt == nil, halted(j):
+	case j.State == fsm.Failed && j.NextRetryAt == nil && j.NextPassAt == nil, halted(j):
 		return "Failed"
 	case j.State == fsm.Paused, j.State == fsm.Canceled:
 		return "Abort"
@@ -162,19 +182,29 @@ func halted(j *client.Job) bool {
 }
 
 // osstransferLine formats a job as osstransfer's `ts.py status` does, using the time zone of now.
-func osstransferLine(j *client.Job, now time.Time) string {
-	state := map[fsm.JobState]string{fsm.Pending: "ready", fsm.Waiting: "done", fsm.Succeeded: "done", fsm.Failed: "failed", fsm.Paused: "paused", fsm.Canceled: "failed"}[j.State]
-	if j.State == fsm.Failed && j.NextRetryAt != nil {
-		state = "ready"
+func osstransferLine(j *client.Job, incremental bool, now time.Time) string {
+	state, mode := export.Status(j), ""
+	if incremental {
+		mode = fmt.Sprintf("enable-increment-sync\t%dth", j.Pass)
 	}
 	switch {
-	case j.State != fsm.Running && j.NextPassAt != nil:
-		return fmt.Sprintf("\t%s\t%s\tenable-increment-sync\t%dth start in %s\n", j.ID, state, j.Pass, legacyDuration(max(0, j.NextPassAt.Sub(now))))
-	case j.State != fsm.Running:
+	case state != "running" && !incremental:
 		return fmt.Sprintf("\t%s\t%s\tdisable-increment-sync\n", j.ID, state)
-	}
-	if j.StartedAt == nil {
+	case state != "running":
+		if j.NextPassAt != nil && (j.State == fsm.Waiting || j.State == fsm.Failed && j.NextRetryAt == nil) {
+			mode += " start in " + legacyDuration(max(0, j.NextPassAt.Sub(now)))
+		}
+		return fmt.Sprintf("\t%s\t%s\t%s\n", j.ID, state, mode)
+	case j.StartedAt == nil:
 		return fmt.Sprintf("\t%s\trunning\tthe job is just to start to execute\n", j.ID)
+	case j.Tasks.Running == 0 && j.Tasks.Done == 0 && j.Objects.Listed == 0:
+		return fmt.Sprintf("\t%s\trunning\tthe job is not dispatched, please wait...\n", j.ID)
+	case incremental:
+		mode += "\t"
+	}
+	phase := "transfer"
+	if j.Type == fsm.TypeVerify {
+		phase = "check"
 	}
 	bytes, objects := max(j.Bytes.Found, j.Bytes.Listed), max(j.Objects.Found, j.Objects.Listed)
 	percent := int64(0)
@@ -186,7 +216,7 @@ func osstransferLine(j *client.Job, now time.Time) string {
 		left = time.Duration(*j.ETASeconds) * time.Second
 	}
 	// The column for the master's port shows "-", because any node can serve requests.
-	return fmt.Sprintf("\t%s\trunning\t-\ttransfer\t%d/%d\t%d/%d\t%s\t%d%%\t%d KB/s\t%s left\n", j.ID, j.Objects.Found, objects, j.Bytes.Found, bytes,
+	return fmt.Sprintf("\t%s\trunning\t%s-\t%s\t%d/%d\t%d/%d\t%s\t%d%%\t%d KB/s\t%s left\n", j.ID, mode, phase, j.Objects.Found, objects, j.Bytes.Found, bytes,
 		j.StartedAt.In(now.Location()).Format(time.DateTime), percent, int64(j.Rate.BytesPerSecond)/1024, legacyDuration(left))
 }
 

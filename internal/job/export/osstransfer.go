@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/clip"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/display"
@@ -86,6 +87,9 @@ func (w *osstransfer) add(r *record.Record) (err error) {
 	case extra:
 		w.foreign++
 	case record.Copied, record.Skipped:
+		if r.Size == 0 && (r.Key == "" || strings.HasSuffix(r.Key, "/")) {
+			break // a directory
+		}
 		w.copied++
 		if sum := md5Of(r); sum != "" {
 			w.summed++
@@ -109,16 +113,20 @@ func (w *osstransfer) end(notes []string) ([]string, error) {
 		notes = append(notes, display.Plural(lack, "object", "objects")+" without a recorded MD5")
 	}
 	err = errors.Join(err, remark(w.sums, notes), w.close())
-	return notes, errors.Join(err, os.WriteFile(filepath.Join(w.dir, "status"), []byte(Status(w.names.job.State)), 0o600))
+	return notes, errors.Join(err, os.WriteFile(filepath.Join(w.dir, "status"), []byte(Status(&w.names.job.Job)), 0o600))
 }
 
 var hexMD5 = regexp.MustCompile(`^[0-9a-f]{32}$`)
 
-// md5Of returns an object's MD5, or "" if it is unknown. It uses the checksum computed during the
-// copy or, failing that, the destination's ETag if the content was verified against it.
+// md5Of returns an object's MD5, or "" if it is unknown. It uses the checksum that this pass or
+// an earlier one recorded or, failing that, the destination's ETag if the content was verified
+// against it.
 func md5Of(r *record.Record) string {
 	if sum := r.Sums["md5"]; sum != "" {
 		return sum
+	}
+	if e := r.Evidence; e != nil && e.Sums["md5"] != "" {
+		return e.Sums["md5"]
 	}
 	if etag := strings.ToLower(strings.Trim(r.ETag, `"`)); r.Sent == "md5" && hexMD5.MatchString(etag) {
 		return etag
@@ -143,17 +151,17 @@ func remark(l *list, notes []string) error {
 	return nil
 }
 
-// Status returns osstransfer's name for a job state.
-func Status(s fsm.JobState) string {
-	switch s {
-	case fsm.Succeeded, fsm.Waiting:
-		return "done"
-	case fsm.Running:
-		return "running"
-	case fsm.Paused:
-		return "paused"
-	case fsm.Pending:
+// Status returns osstransfer's name for the state of a job.
+func Status(j *client.Job) string {
+	switch {
+	case j.State == fsm.Pending, j.State == fsm.Waiting && j.Pass == 0, j.State == fsm.Failed && j.NextRetryAt != nil:
 		return "ready"
+	case j.State == fsm.Succeeded, j.State == fsm.Waiting:
+		return "done"
+	case j.State == fsm.Running:
+		return "running"
+	case j.State == fsm.Paused:
+		return "paused"
 	}
 	return "failed"
 }
