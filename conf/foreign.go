@@ -158,3 +158,11 @@ func (j *Job) Brought() (assignments, parents []string) {
 	}
 	return assignments, newParents
 }
+
+// BroughtMD5 returns the MD5 keys that were converted from another tool's file. Their value is
+// true. Nodes below feature level 4 do not support them.
+func (j *Job) BroughtMD5() []string {
+	return slices.DeleteFunc([]string{"record_md5", "preserve.md5_hex"}, func(path string) bool {
+		return j.written[path].key == ""
+	})
+}

@@ -12,7 +12,7 @@ var notInIDs = regexp.MustCompile(`[^a-zA-Z0-9._-]+`)
 
 // IDFromName converts another tool's job name to a job ID. If the name is not a valid ID, it
 // replaces the invalid characters and appends a short hash to keep different names distinct.
-// deploy/oldtools/console.sh computes the same ID.
+// deploy/oldtools/console.sh and ts.py compute the same ID.
 func IDFromName(name string) string {
 	if name == "" || ValidID(name) {
 		return name

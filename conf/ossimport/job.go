@@ -29,13 +29,17 @@ func Read(name string, data []byte, machine Machine) (*conf.Foreign, error) {
 		r.Give("type", fsm.TypeVerify, "", "jobType")
 	}
 	source(r)
-	destination(r)
+	destination(r, audit)
 	selection(r)
 	if !audit {
 		copying(r, machine)
 	}
 	checking(r, audit)
+	if machine.Abort {
+		r.Give("on_error", conf.OnErrorStop, "the job pauses at the first error that retrying cannot fix", "workerAbortWhenUncatchedException")
+	}
 	rejectUnsupported(r)
+	r.Notes = append(r.Notes, machine.jobNotes()...)
 	return r.Done()
 }
 
@@ -75,7 +79,7 @@ func copying(r *conf.ForeignReader, m Machine) {
 	}
 	parts(r)
 	if m.RecordMD5 {
-		r.Give("preserve.md5", "true", "", "workerRecordMd5")
+		r.Give("preserve.md5_hex", "true", "", "workerRecordMd5")
 	}
 	if m.Throughput > 0 {
 		r.Give("limits.bandwidth", strconv.FormatInt(m.Throughput, 10)+"KiB",
@@ -135,9 +139,6 @@ func checking(r *conf.ForeignReader, audit bool) {
 // rejectUnsupported rejects features that Brigade does not support and whose absence would go
 // unnoticed.
 func rejectUnsupported(r *conf.ForeignReader) {
-	if r.Bool("isServerSideEncryption", false) {
-		r.Fail("isServerSideEncryption", "is not converted", "false (then add sse=AES256 to the destination URL, or enable default encryption on the bucket)")
-	}
 	if r.Bool("isUseExpressTunnel", false) {
 		r.Fail("isUseExpressTunnel", noTunnel, "false (to use an ordinary HTTP proxy, set HTTPS_PROXY)")
 	}
@@ -145,7 +146,8 @@ func rejectUnsupported(r *conf.ForeignReader) {
 
 // destination converts the destination, which is an OSS bucket or, as in the related tool
 // nasimport, a mounted directory.
-func destination(r *conf.ForeignReader) {
+func destination(r *conf.ForeignReader, audit bool) {
+	encrypts := r.Bool("isServerSideEncryption", false) && !audit
 	prefix := r.Text("destPrefix")
 	if cut := strings.TrimLeft(prefix, `/\`); cut != prefix {
 		r.Note("destPrefix", `the leading "/" is removed, because OSS keys cannot start with one`)
@@ -159,12 +161,19 @@ func destination(r *conf.ForeignReader) {
 		if r.Bool("destNeedMount", false) {
 			r.Fail("destNeedMount", "Brigade does not mount file systems", "false (mount the directory first)")
 		}
+		if encrypts {
+			r.Fail("isServerSideEncryption", "Brigade cannot encrypt files in a mounted directory", "false")
+		}
 		dir := folder(r, "destMountDir")
 		r.Give("destination.url", dir+prefix, "", "destMountDir", "destPrefix")
 		return
 	}
 	domain := r.Need("destDomain", "the endpoint, such as http://oss-cn-hangzhou.aliyuncs.com")
-	r.Give("destination.url", conf.StoreURL("oss", r.Bucket("destBucket"), prefix, conf.OSSOptions(domain, true)...), "", "destDomain", "destBucket", "destPrefix")
+	options := conf.OSSOptions(domain, true)
+	if encrypts {
+		options = append(options, "sse", "AES256")
+	}
+	r.Give("destination.url", conf.StoreURL("oss", r.Bucket("destBucket"), prefix, options...), "", "destDomain", "destBucket", "destPrefix")
 	r.GiveSecret("destination.access_key", "destAccessKey")
 	r.GiveSecret("destination.secret_key", "destSecretKey")
 }

@@ -46,7 +46,7 @@ func Keys() []conf.OldKey {
 		{Name: "uploadThreadNumPerLargeFile", Usual: "3", Why: ownParts},
 		{Name: "multipartUploadThreshold", To: "multipart.threshold"},
 		{Name: "multipartUploadPartSize", To: "multipart.part_size"},
-		{Name: "isServerSideEncryption"},
+		{Name: "isServerSideEncryption", To: target},
 		{Name: "isAllowSymbolicLink", To: location},
 		{Name: "getObjectMetaMode", To: location},
 		{Name: "isAuditAfterImport", To: "verify"},
@@ -64,11 +64,13 @@ func Keys() []conf.OldKey {
 	}
 }
 
-const noTunnel = "Brigade does not support the express tunnel protocol"
+const (
+	noTunnel = "Brigade does not support the express tunnel protocol"
+	noLogin  = "nodes do not log in to each other; only brigade deploy uses this key"
+)
 
 // MachineKeys returns the keys of sys.properties.
 func MachineKeys() []conf.OldKey {
-	const noLogin = "nodes do not log in to each other; only brigade deploy uses this key"
 	return []conf.OldKey{
 		{Name: "workingDir", Usual: ".", Why: "each node keeps its state in its data directory (brigade node start --data)"},
 		{Name: "workerUserName", Also: []string{"workerUser", "slaveUserName"}, Why: noLogin},
@@ -78,10 +80,8 @@ func MachineKeys() []conf.OldKey {
 		{Name: "workerTaskThreadNum", Also: []string{"slaveTaskThreadNum"}, To: "concurrency"},
 		{Name: "workerMaxThroughput(KB/s)", Also: []string{"workerMaxThroughput", "slaveMaxThroughput(KB/s)", "slaveMaxThroughput"}, To: "limits.bandwidth"},
 		{Name: "dispatcherThreadNum", Usual: "1", Why: "Brigade assigns new tasks as soon as earlier ones finish"},
-		{Name: "workerAbortWhenUncatchedException", Also: []string{"slaveAbortWhenUncatchedException"}, Usual: "false",
-			Why: "a job continues after errors and pauses when max_failures objects have failed; use on_error: stop " +
-				"to pause at the first permanent error"},
-		{Name: "workerRecordMd5", To: "preserve.md5"},
+		{Name: "workerAbortWhenUncatchedException", Also: []string{"slaveAbortWhenUncatchedException"}, To: "on_error"},
+		{Name: "workerRecordMd5", To: "preserve.md5_hex"},
 		{Name: "javaHeapMaxSize", Usual: "1024m", Why: "Brigade does not use Java; use brigade import --memory to limit buffer memory"},
 	}
 }

@@ -12,6 +12,7 @@ type Machine struct {
 	Threads    int64 // number of concurrent copies; 0 if not set
 	Throughput int64 // per machine, in KB/s; 0 means no limit
 	RecordMD5  bool
+	Abort      bool // stop at the first error
 	Notes      []conf.Note
 }
 
@@ -24,6 +25,7 @@ func ReadMachine(name string, data []byte) (Machine, error) {
 	m := Machine{
 		Threads:   r.Count("workerTaskThreadNum", 0),
 		RecordMD5: r.Bool("workerRecordMd5", false),
+		Abort:     r.Bool("workerAbortWhenUncatchedException", false),
 	}
 	if n := r.Count("workerMaxThroughput(KB/s)", 0); n < noLimit {
 		m.Throughput = n
@@ -34,6 +36,25 @@ func ReadMachine(name string, data []byte) (Machine, error) {
 	}
 	m.Notes = f.Notes
 	return m, nil
+}
+
+// usualThreads is the value of workerTaskThreadNum in the template.
+const usualThreads = 60
+
+// jobNotes returns the notes about the settings that a job does not apply. It omits the SSH login,
+// which every distributed installation has and which concerns no job.
+func (m Machine) jobNotes() (notes []conf.Note) {
+	const file = "sys.properties"
+	for _, n := range m.Notes {
+		if !strings.HasSuffix(n.Text, noLogin) {
+			notes = append(notes, conf.Note{Text: n.In(file)})
+		}
+	}
+	if m.Threads != 0 && m.Threads != usualThreads {
+		notes = append(notes, conf.Note{Text: file + ": workerTaskThreadNum: has no effect on a job: " +
+			"brigade deploy applies it to new nodes; for brigade import, use --concurrency"})
+	}
+	return notes
 }
 
 // Login holds the SSH login settings from sys.properties.

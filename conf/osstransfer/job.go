@@ -111,5 +111,7 @@ func checking(r *conf.ForeignReader, check bool) {
 		}
 	case mode == "head":
 		r.Give("verify", "size", "", "check-mode")
+	default:
+		r.Give("record_md5", "true", "brigade ctl export --format osstransfer writes the MD5 list", "check-mode")
 	}
 }

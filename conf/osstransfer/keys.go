@@ -12,7 +12,7 @@ func Keys() []conf.OldKey {
 		target   = "destination.url"
 		resumes  = "jobs always resume where they stopped"
 		machines = "nodes join the cluster with brigade node start --join"
-		reports  = "use brigade ctl errors and brigade ctl report to list failed and verified objects"
+		reports  = "brigade ctl export --format osstransfer writes this list, under its default name"
 	)
 	return []conf.OldKey{
 		{Name: "job-ID", To: "id"},
@@ -34,7 +34,7 @@ func Keys() []conf.OldKey {
 		{Name: "sync-increment-interval"},
 		{Name: "sync-since", Also: []string{"sync-lastmodify"}, To: "filter.since"},
 		{Name: "check-time", To: "verify"},
-		{Name: "check-mode", To: "verify"},
+		{Name: "check-mode", To: "verify, record_md5"},
 		{Name: "task-size", To: "task.bytes"},
 		{Name: "task-filenumbers", To: "task.objects"},
 		{Name: "round", Usual: "3", Why: "failed objects are retried automatically after 1, 5 and 15 minutes"},
@@ -62,7 +62,14 @@ func SettingKeys() []conf.OldKey {
 // application.yml from the Java version, and config-worker from the first version, which sets a
 // worker's port.
 func UnreadKeys() (keys []conf.OldKey) {
-	for _, name := range []string{"sourceType", "urlFilePrefix", "src.access.id", "src.endpoint", "des.access.id", "des.endpoint", "des.bucket", "is-continue"} {
+	for _, name := range []string{
+		"sourceType", "urlType", "filePath", "urlFilePrefix", "ContentDispositionTooLongContinue",
+		"task.limit.threadCount", "task.limit.qps", "transfer.coverFile", "transfer.put.maxsize",
+		"transfer.multipart.partsize", "transfer.multipart.threads",
+		"src.access.id", "src.secret.key", "src.endpoint", "src.bucket", "src.prefix",
+		"des.access.id", "des.secret.key", "des.endpoint", "des.bucket", "des.prefix",
+		"is-continue",
+	} {
 		keys = append(keys, conf.OldKey{Name: name})
 	}
 	return keys

@@ -129,7 +129,10 @@ func machine(name string, data []byte) (string, error) {
 		fmt.Fprintf(&b, "# workerMaxThroughput(KB/s): set limits.bandwidth: %dKiB in each job; the limit applies across all nodes\n", m.Throughput)
 	}
 	if m.RecordMD5 {
-		b.WriteString("# workerRecordMd5: set preserve.md5: true in each job\n")
+		b.WriteString("# workerRecordMd5: set preserve.md5_hex: true in each job\n")
+	}
+	if m.Abort {
+		b.WriteString("# workerAbortWhenUncatchedException: set on_error: stop in each job\n")
 	}
 	return b.String(), nil
 }

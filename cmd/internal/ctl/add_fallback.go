@@ -3,6 +3,7 @@ package ctl
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/conf"
@@ -15,14 +16,19 @@ type preparedJob struct {
 	text []byte
 	file string // the job file; "" if the job was given as SRC and DST
 	list *job.LocalList
-	// fallback is text without the keys that were derived from an old tool's file and that nodes of
-	// the previous release do not support. It is nil if there are no such keys.
-	fallback     []byte
-	dropped      []string // the keys omitted from fallback, as --set assignments
-	usedFallback bool     // fallback was sent instead of the original text
+	// fallbacks are tried in order if a node rejects text. Each omits more keys than the one
+	// before.
+	fallbacks []fallback
+	dropped   []string // the keys omitted from text, as --set assignments; nil unless a fallback was sent
 
 	deletes      bool   // delete.mode is apply
 	moveQuestion string // asks whether to move; "" if the job does not
+}
+
+// fallback is a job's text without some keys that nodes of earlier releases do not support.
+type fallback struct {
+	text    []byte
+	dropped []string // the omitted keys, as --set assignments
 }
 
 // keysRequired is the job key that --files-from implies.
@@ -31,36 +37,54 @@ const keysRequired = "filter.keys_required"
 // prepareFallback prepares a reduced version of a job from an old tool's file or with --files-from, for
 // a cluster that is being upgraded. The user did not explicitly ask for the newer keys, so the job can start
 // without them.
-func (d *preparedJob) prepareFallback(j *conf.Job) (err error) {
+func (d *preparedJob) prepareFallback(j *conf.Job) error {
+	var newest []string
+	for _, path := range j.BroughtMD5() {
+		newest = append(newest, path+"=true")
+	}
+	if err := d.addFallback(newest, j.BroughtMD5()); err != nil {
+		return err
+	}
 	brought, paths := j.Brought()
 	if j.Filter.KeysRequired && !j.Written(keysRequired) {
 		brought, paths = append(brought, keysRequired+"=true"), append(paths, keysRequired)
 	}
-	if len(brought) == 0 {
+	return d.addFallback(brought, paths)
+}
+
+// addFallback adds a fallback that also omits the given paths, unless assignments is empty.
+func (d *preparedJob) addFallback(assignments, paths []string) (err error) {
+	if len(assignments) == 0 {
 		return nil
 	}
-	d.fallback, d.dropped = d.text, brought
+	next := fallback{text: d.text}
+	if n := len(d.fallbacks); n > 0 {
+		next = d.fallbacks[n-1]
+	}
+	next.dropped = slices.Concat(next.dropped, assignments)
 	for _, path := range paths {
-		if d.fallback, err = withoutKey(d.fallback, path); err != nil {
+		if next.text, err = withoutKey(next.text, path); err != nil {
 			return exitcode.FatalError(err)
 		}
 	}
+	d.fallbacks = append(d.fallbacks, next)
 	return nil
 }
 
-// send calls the function question with the job's text. If the node rejects the job and there is a
-// fallback text, send tries again with that. Once the fallback has been accepted, all later calls
-// use it.
+// send calls the function question with the job's text. If the node rejects the job, send tries the
+// fallbacks. Once a fallback has been accepted, all later calls use it.
 func (d *preparedJob) send(question func(text []byte) error) error {
 	err := question(d.text)
-	if d.fallback == nil || !hasCode(err, client.CodeInvalidJob, client.CodeConflict) {
+	if !hasCode(err, client.CodeInvalidJob, client.CodeConflict) {
 		return err
 	}
-	if question(d.fallback) != nil {
-		return err // the newer keys were not the cause
+	for i, f := range d.fallbacks {
+		if question(f.text) == nil {
+			d.text, d.dropped, d.fallbacks = f.text, f.dropped, d.fallbacks[i+1:]
+			return nil
+		}
 	}
-	d.text, d.fallback, d.usedFallback = d.fallback, nil, true
-	return nil
+	return err // the newer keys were not the cause
 }
 
 // preview asks a node what would happen if the job were submitted.
@@ -75,7 +99,7 @@ func (d *preparedJob) preview(ctx context.Context, c *client.Client) (p *client.
 // noteDroppedKeys prints a note if the job was submitted without some keys, along with the command
 // that adds them later.
 func (a *app) noteDroppedKeys(d *preparedJob, id string) {
-	if !d.usedFallback {
+	if len(d.dropped) == 0 {
 		return
 	}
 	edit := a.command("edit", id)

@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -33,12 +35,14 @@ func TestOldFilesDuringAnUpgrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	pass := httputil.NewSingleHostReverseProxy(node)
+	var unknown atomic.Value // the text of the key that the node rejects
+	unknown.Store(`"schedule":`)
 	before := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
 			t.Error(err)
 		}
-		if bytes.Contains(body, []byte(`"schedule":`)) || bytes.Contains(body, []byte(`"multipart":`)) {
+		if bytes.Contains(body, []byte(unknown.Load().(string))) {
 			w.Header().Set("Content-Type", "application/problem+json")
 			w.WriteHeader(http.StatusUnprocessableEntity)
 			fmt.Fprintf(w, `{"type":"urn:brigade:problem:%s","title":"the job's description is wrong","status":422,"detail":"job:1:9: schedule: is not supported by this version"}`, client.CodeInvalidJob)
@@ -60,4 +64,12 @@ func TestOldFilesDuringAnUpgrade(t *testing.T) {
 	_, errs = n.Run(exitcode.OK, "ctl", "add", file)
 	output.Contains(t, "the file", errs, "some nodes have not been upgraded", "brigade ctl edit nightly --set schedule.every=24h")
 	n.Reaches("nightly", fsm.Succeeded)
+
+	// A node that lacks only the newest keys still gets the schedule.
+	unknown.Store(`"md5_hex":`)
+	treetest.Rewrite(t, filepath.Join(n.Dir, "sys.properties"), "workerRecordMd5=true\n")
+	treetest.Rewrite(t, file, strings.NewReplacer("nightly", "summed", n.Dst, n.Dst+"2").Replace(text))
+	_, errs = n.Run(exitcode.OK, "ctl", "add", file)
+	output.Contains(t, "the file", errs, "brigade ctl edit summed --set preserve.md5_hex=true\n")
+	n.Reaches("summed", fsm.Waiting)
 }

@@ -9,3 +9,5 @@ destination:
 filter:
   # src-file-list: the list contains full keys, so Brigade strips the prefix /data/photos/
   keys_from: "/data/files.txt?cut=%2Fdata%2Fphotos%2F"
+# check-mode: brigade ctl export --format osstransfer writes the MD5 list
+record_md5: true

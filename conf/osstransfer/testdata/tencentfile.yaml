@@ -9,3 +9,5 @@ destination:
   url: "s3://archive/photos/?endpoint=https://s3.cn-north-1.jdcloud-oss.com"
   access_key: env:BRIGADE_DST_ACCESS_KEY # from des-accesskey, line 9; use --secrets to include the value
   secret_key: env:BRIGADE_DST_SECRET_KEY # from des-secretkey, line 10; use --secrets to include the value
+# check-mode: brigade ctl export --format osstransfer writes the MD5 list
+record_md5: true
