@@ -17,6 +17,22 @@ node() {
   fi
 }
 
+# need_node starts the service unless a node responds, because the nodes keep the state of all jobs.
+# It sets started if it did. It is not an error if only some nodes start.
+need_node() {
+  answers && return
+  started=1
+  node start || answers
+}
+
+# clean removes the job with the given ID. As in ossimport, it is not an error if there is none.
+clean() {
+  jobs=$("$brigade" ctl status --format ossimport) || return
+  printf '%s\n' "$jobs" | grep -qxF "JobName:$1" || return 0
+  "$brigade" ctl pause "$1" >/dev/null 2>&1 # a running job must be paused first
+  "$brigade" ctl clean "$1"
+}
+
 # job_id prints the ID that brigade derives from a jobName. They differ if the name has characters
 # that an ID cannot have, such as Chinese ones.
 job_id() {
@@ -39,12 +55,12 @@ add() {
   fi
 }
 
+started=
 verb=$(printf %s "$1" | tr '[:upper:]' '[:lower:]')
 case $verb in
 submit)
   file=${2:-$config}
-  # Submitting requires a running node, but it is not an error if only some nodes start.
-  if ! answers && ! node start && ! answers; then
+  if ! need_node; then
     echo "Error: submit job:$file failed: no node is running on this machine" >&2
     exit 1
   fi
@@ -73,9 +89,14 @@ stop)
   node stop || { echo "Error: stop import service failed" >&2; exit 1; }
   echo "Stop import service completed."
   ;;
-stat) exec "$brigade" ctl status --format ossimport ;;
+stat)
+  "$brigade" ctl status --format ossimport && exit
+  answers || echo "Error: the import service is not running; run console.sh start" >&2
+  exit 1
+  ;;
 retry)
   shift
+  need_node || { echo "Error: retry failed: no node is running on this machine" >&2; exit 1; }
   job=${1:-}
   case $job in
   "" | -*) ;;
@@ -84,7 +105,10 @@ retry)
   said=$("$brigade" ctl retry "$@" 2>&1)
   code=$?
   case $said in
-  "no job has failures") echo "$said" ;;
+  "no job has failures")
+    echo "$said"
+    [ "$config" = "$home/conf/job.cfg" ] || echo "None failed tasks for job:local_test."
+    ;;
   *", which is succeeded"*) echo "None failed tasks for job:$job." ;;
   *)
     [ $code = 0 ] || { echo "$said" >&2; exit 1; }
@@ -95,8 +119,11 @@ retry)
   ;;
 clean)
   job=${2:-local_test}
-  "$brigade" ctl pause "$(job_id "$job")" >/dev/null 2>&1 # a running job must be paused first
-  "$brigade" ctl clean "$(job_id "$job")" && echo "Clean job:$job completed."
+  need_node && clean "$(job_id "$job")"
+  code=$?
+  [ -z "$started" ] || node stop || code=1 # other jobs must not keep running
+  [ $code = 0 ] || { echo "Error: clean job:$job failed" >&2; exit 1; }
+  echo "Clean job:$job completed."
   ;;
 version) exec "$brigade" version ;;
 deploy)
