@@ -262,6 +262,13 @@ func (s *site) addSlow(id string) {
 	s.Run(exitcode.OK, "ctl", "add", s.file(values{"job-ID": id, "des-prefix": id}), "--set", "limits.bandwidth=1K")
 }
 
+// finishSlow lifts a job's bandwidth limit and waits for its end. A server cannot be closed during
+// a slow upload.
+func (s *site) finishSlow(id string) {
+	s.Run(exitcode.OK, "ctl", "edit", id, "--set", "limits.bandwidth=off")
+	s.node.Reaches(id, fsm.Succeeded)
+}
+
 // applySettings runs the command that brigade convert prints for a ts.cfg. The file "password"
 // replaces its prompt.
 func (s *site) applySettings(lines values) {
@@ -398,6 +405,7 @@ var ossimportEffects = []effect{
 			d := s.node.Status("photos")
 			return d.State == fsm.Running && d.Limits != nil && d.Limits.Bandwidth == 2048
 		})
+		s.finishSlow("photos")
 	}},
 	{keys: "workerTaskThreadNum", show: func(s *site) {
 		out, _ := s.Run(exitcode.OK, "convert", s.write("sys.properties", values{"workerTaskThreadNum": "7"}))
@@ -479,8 +487,8 @@ var osstransferEffects = []effect{
 		s.addSlow("second")
 		s.node.Eventually("the node has three slots", func() bool { return s.node.Machines().Nodes[0].Slots == 3 })
 		s.want("the state of the second job", s.node.Status("second").State, fsm.Pending)
-		s.Run(exitcode.OK, "ctl", "pause", "first")
-		s.node.Reaches("second", fsm.Running)
+		s.finishSlow("first")
+		s.finishSlow("second")
 	}},
 	{keys: "msg_from msg_to", node: true, show: func(s *site) {
 		mail := servers.StartGoSMTP(s.T)
