@@ -25,6 +25,7 @@ type Config struct {
 	Control   Control
 	Forwarder Forwarder // nil if there are no other nodes
 	Keys      Keys      // nil if there is no cluster key
+	Issuer    Issuer    // nil if there is no cluster key
 	Spool     Spool     // if nil, lists cannot be uploaded
 	Notices   Notices   // if nil, notifications are unavailable
 	Rates     Rates     // if nil, there is no throughput history

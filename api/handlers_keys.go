@@ -23,6 +23,9 @@ type keyHandlers struct {
 	state    *localState
 	proposer *proposer
 	log      *slog.Logger
+
+	issuer      Issuer // may be nil
+	invitations *invitationHandlers
 }
 
 // Keys reports which cluster keys each node has.
@@ -48,6 +51,8 @@ const (
 	keyStepTimeout = 3 * time.Second // how long to wait for nodes and resealing before rejecting a step
 	keyPoll        = 100 * time.Millisecond
 	maxKeyNodes    = 1000
+	newKeyTimeout  = 20 * time.Second
+	rotateNew      = "brigade ctl key rotate --new"
 	rotateSwitch   = "brigade ctl key rotate --switch"
 	rotateFinish   = "brigade ctl key rotate --finish"
 )
@@ -123,15 +128,30 @@ func (d *keyRotation) checkPresent(n *client.KeyNode) bool {
 	case n.State == client.Left:
 		return false
 	case n.Uses == "" && n.Problem == "":
-		d.addBlocker(n.ID, "%s is %s: start it with both keys in its key file, or continue with --without %s and "+
-			"give it the new key before restarting it",
-			keyNodeLabel(n), n.State, cmp.Or(n.Name, n.ID))
+		advice := "start it with both keys in its key file, or continue with --without %s and give it the new key before restarting it"
+		if d.allManaged() {
+			advice = "start it, or continue with --without %s and let it join again with a new invitation"
+		}
+		d.addBlocker(n.ID, "%s is %s: %s", keyNodeLabel(n), n.State, fmt.Sprintf(advice, cmp.Or(n.Name, n.ID)))
 	case n.Problem != "":
 		d.addBlocker("", "%s: %s", keyNodeLabel(n), n.Problem)
 	default:
 		return true
 	}
 	return false
+}
+
+// allManaged reports whether every node that responded manages its key file.
+func (d *keyRotation) allManaged() bool {
+	return !slices.ContainsFunc(d.Nodes, func(n client.KeyNode) bool { return n.Uses != "" && !n.Managed })
+}
+
+// howToStart returns the instructions for starting a rotation.
+func (d *keyRotation) howToStart() string {
+	if d.allManaged() {
+		return "run " + rotateNew
+	}
+	return "run brigade keygen --add FILE on one node's key file, then copy FILE to the others"
 }
 
 // checkOffered detects a new key and checks that all nodes have the same one.
@@ -159,7 +179,11 @@ func (d *keyRotation) checkOffered(keys fsm.Keys) {
 		}
 		slices.Sort(all)
 		d.Phase = client.KeyOffered
-		d.addBlocker("", "the nodes have different new keys: %s; copy the same key file to all of them", strings.Join(all, "; "))
+		advice := "copy the same key file to all of them"
+		if d.allManaged() {
+			advice = d.howToStart()
+		}
+		d.addBlocker("", "the nodes have different new keys: %s; %s", strings.Join(all, "; "), advice)
 		return
 	}
 	d.Phase = client.KeyOffered
@@ -172,6 +196,8 @@ func (d *keyRotation) checkOffered(keys fsm.Keys) {
 		case !d.checkPresent(n):
 		case n.Uses != d.Current:
 			d.addBlocker("", "%s uses key %s: add key %s to its key file", keyNodeLabel(n), n.Uses, d.Current)
+		case !slices.Contains(n.Accepts, d.Other) && n.Managed:
+			d.addBlocker("", "%s does not have the new key: run %s", keyNodeLabel(n), rotateNew)
 		case !slices.Contains(n.Accepts, d.Other):
 			d.addBlocker("", "%s does not have the new key: copy the key file that contains both keys to it", keyNodeLabel(n))
 		}
@@ -214,7 +240,7 @@ func (d *keyRotation) nextStep() string {
 			return fmt.Sprintf("remove the old key from the key files: %s", cmdline.New("keygen", "FILE").With("--remove", n.Leftover[0]))
 		}
 	}
-	return "nothing to do; to rotate the key, run brigade keygen --add FILE on one node, then copy FILE to the others"
+	return "nothing to do; to rotate the key, " + d.howToStart()
 }
 
 // checkBlockers returns an error that explains why the next step is blocked, or nil if it is not.
@@ -260,14 +286,53 @@ type keyStep struct {
 	verb    string // name of the action in the history
 	summary string
 	plan    func(d *keyRotation, without []string) (fsm.Command, error)
+
+	spreads bool          // the step begins by giving the nodes a new key
+	timeout time.Duration // 0 means the default for writes
 }
 
 func keySteps() []keyStep {
 	return []keyStep{
-		{"switch", "key-use", "Switch to the new cluster key while still accepting the old one", planKeySwitch},
-		{"back", "key-back", "Switch back to the old cluster key", planKeyBack},
-		{"finish", "key-end", "Stop accepting the old cluster key", planKeyFinish},
+		{
+			name: "new", verb: "key-use", plan: planKeySwitch, spreads: true, timeout: newKeyTimeout,
+			summary: "Give a new cluster key to the nodes that manage their key file, and switch to it",
+		},
+		{name: "switch", verb: "key-use", plan: planKeySwitch, summary: "Switch to the new cluster key while still accepting the old one"},
+		{name: "back", verb: "key-back", plan: planKeyBack, summary: "Switch back to the old cluster key"},
+		{name: "finish", verb: "key-end", plan: planKeyFinish, summary: "Stop accepting the old cluster key"},
 	}
+}
+
+// spreadKey gives a new key to the nodes that manage their key file. If some nodes do not, the key is
+// the one that the operator has added to their files.
+func (h *keyHandlers) spreadKey(ctx context.Context, without []string) error {
+	d, err := h.rotation(ctx)
+	if err != nil || d.Phase == client.KeySwitched || h.issuer == nil {
+		return err
+	}
+	// Create no key while a node is missing, because the switch would be rejected.
+	absent := &keyRotation{KeyStatus: client.KeyStatus{Nodes: d.Nodes}}
+	for i := range d.Nodes {
+		absent.checkPresent(&d.Nodes[i])
+	}
+	if err := absent.checkBlockers(without); err != nil {
+		return err
+	}
+	source := h.node
+	for i := range d.Nodes {
+		switch n := &d.Nodes[i]; {
+		case n.Uses == "" || n.Managed:
+		case len(n.Accepts) < 2:
+			return keyConflict("%s was given a key file, which Brigade does not change: run brigade keygen --add FILE "+
+				"there, copy FILE to the other nodes that were given one, and try again", keyNodeLabel(n))
+		default:
+			source = n.ID
+		}
+	}
+	if err := h.issuer.SpreadKey(ctx, source); err != nil {
+		return keyConflict("cannot give the new key to all nodes: %v; try again", err)
+	}
+	return nil
 }
 
 func planKeySwitch(d *keyRotation, without []string) (fsm.Command, error) {
@@ -277,7 +342,7 @@ func planKeySwitch(d *keyRotation, without []string) (fsm.Command, error) {
 	case d.Phase == client.KeySwitched: // switching again after switching back
 		return d.swap()
 	case d.Phase == client.KeySettled:
-		return nil, keyConflict("no node has a new key: run brigade keygen --add FILE on one node's key file, then copy FILE to the others")
+		return nil, keyConflict("no node has a new key: %s", d.howToStart())
 	}
 	if err := d.checkBlockers(without); err != nil {
 		return nil, err
@@ -311,8 +376,7 @@ func planKeyFinish(d *keyRotation, without []string) (fsm.Command, error) {
 		if d.changed {
 			return nil, nil
 		}
-		return nil, keyConflict("no key rotation is in progress; to start one, run brigade keygen --add FILE on one " +
-			"node, then copy FILE to the others")
+		return nil, keyConflict("no key rotation is in progress; to start one, %s", d.howToStart())
 	case client.KeyOffered:
 		return nil, keyConflict("the new key is not in use yet; run %s first", rotateSwitch)
 	}
@@ -333,7 +397,18 @@ func (h *keyHandlers) step(step keyStep) func(context.Context, *request) (*respo
 		if len(wanted.Without) > maxKeyNodes {
 			return nil, badRequest("too many nodes (maximum %d)", maxKeyNodes)
 		}
+		if in.replay != nil {
+			return h.show(ctx, in)
+		}
+		if step.spreads {
+			if err := h.spreadKey(ctx, wanted.Without); err != nil {
+				return nil, err
+			}
+		}
 		cmd, d, err := h.plan(ctx, step, wanted.Without)
+		if _, retires := cmd.(fsm.RetireKey); retires {
+			err = h.invitations.linkAuthority(ctx, d.Other, d.Current)
+		}
 		if err != nil {
 			return nil, err
 		}

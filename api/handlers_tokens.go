@@ -142,10 +142,10 @@ func checkNewToken(t *client.NewToken) error {
 	return nil
 }
 
-// setTokenSeed generates the secret for a new token on the node that receives the request. It
-// ignores all other requests.
+// setTokenSeed generates the secret for a new token or invitation on the node that receives the
+// request. It ignores all other requests.
 func setTokenSeed(r *http.Request) {
-	if r.Method == http.MethodPost && r.URL.Path == tokensPath {
+	if r.Method == http.MethodPost && (r.URL.Path == tokensPath || r.URL.Path == invitationsPath) {
 		seed := make([]byte, auth.SeedSize)
 		rand.Read(seed) // rand.Read never returns an error
 		r.Header.Set(seedHeader, base64.RawURLEncoding.EncodeToString(seed))

@@ -43,6 +43,7 @@ type handlers struct {
 	settings     settingHandlers
 	keys         keyHandlers
 	tokens       tokenHandlers
+	invitations  invitationHandlers
 	remotes      remoteHandlers
 	destinations destinationHandlers
 	history      historyHandlers
@@ -154,10 +155,11 @@ func (h *handlers) routes(metricsOpen bool) []route {
 	}
 	routes = append(routes, h.remotes.routes()...)
 	routes = append(routes, h.drafts.routes()...)
+	routes = append(routes, h.invitations.routes()...)
 	routes = append(routes, h.watchRoutes()...)
 	for _, step := range keySteps() {
 		routes = append(routes, route{"POST " + keysPath + "/" + step.name, atLeader, fsm.Admin, h.keys.step(step),
-			op(step.name+"Key", step.summary).OptionalBody(client.KeyStep{}).Returns(client.KeyStatus{}).Errors(conflict)})
+			op(step.name+"Key", step.summary).OptionalBody(client.KeyStep{}).Returns(client.KeyStatus{}).Errors(conflict).WithTimeout(step.timeout)})
 	}
 	routes = append(routes, h.jobs.deletionRoutes()...)
 	routes = append(routes, h.jobs.deriveRoute())
@@ -231,6 +233,7 @@ type JobDescription map[string]any
 // descriptions in the OpenAPI document.
 //
 //go:embed client/actions.go client/health.go
+//go:embed client/invitations.go
 //go:embed client/access.go client/events.go client/jobs.go client/nodes.go client/problem.go client/protocol.go
 //go:embed client/buckets.go client/evidence.go client/rates.go client/records.go client/remotes.go client/settings.go
 //go:embed client/changes.go client/destinations.go client/drafts.go client/leftovers.go client/verdict.go client/watch.go

@@ -40,7 +40,7 @@ type Server struct {
 
 // New returns a server for cfg. It panics if a required field is missing.
 func New(cfg Config) *Server {
-	protocol.RequireFields(cfg, "Forwarder", "Keys", "Spool", "Notices", "Rates", "Remotes", "Authority", "Now", "Sealer", "Version", "Metrics", "MetricsOpen",
+	protocol.RequireFields(cfg, "Forwarder", "Keys", "Issuer", "Spool", "Notices", "Rates", "Remotes", "Authority", "Now", "Sealer", "Version", "Metrics", "MetricsOpen",
 		"Heartbeat", "Patience", "WriteTimeout", "RequireState", "Changes", "EventScope", "Drafts")
 	cfg.setDefaults()
 	node, leader, members, now, log := cfg.Node, cfg.Leader, cfg.Members, cfg.Now, cfg.Logger
@@ -92,6 +92,11 @@ func New(cfg Config) *Server {
 			heartbeat: cfg.Heartbeat, writeTimeout: cfg.Patience, log: log,
 		},
 	}
+	s.handlers.invitations = invitationHandlers{
+		issuer: cfg.Issuer, tokens: &s.handlers.tokens, state: state, proposer: proposer, now: now, log: log,
+		rejections: ratelimit.NewBuckets(failureBurst, failureInterval),
+	}
+	s.handlers.keys.issuer, s.handlers.keys.invitations = cfg.Issuer, &s.handlers.invitations
 	s.router = &router{state: state, peers: peers, proposer: proposer, watcher: s.handlers.watcher, out: out, log: log}
 	s.router.intake, s.router.writeTimeout = s.newIntake(&cfg), cfg.WriteTimeout
 	s.auth.losses = s.router.intake.losses

@@ -157,6 +157,9 @@ func (d *Dir) checkState() error {
 	return nil
 }
 
+// HasState reports whether a node has held a cluster's state in this directory.
+func (d *Dir) HasState() bool { return hasContent(filepath.Join(d.Path, stateMarkerName)) }
+
 // writeStateMarker records that the directory has a state, so that losing it can be detected.
 func (d *Dir) writeStateMarker() error {
 	path := filepath.Join(d.Path, stateMarkerName)

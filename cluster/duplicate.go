@@ -97,7 +97,7 @@ func (t *duplicateDetector) checkAtStart(ctx context.Context) error {
 	joined := make(chan struct{})
 	t.net.run(func(life context.Context) {
 		defer close(joined)
-		if err := t.net.rejoinOnce(life); err != nil {
+		if err := t.net.rejoinOnce(life, false); err != nil {
 			t.net.log.Debug("some nodes did not respond at startup", "reason", err)
 		}
 	})

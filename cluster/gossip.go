@@ -62,6 +62,9 @@ type gossipConfig struct {
 	drop      func(address string) bool
 	accept    func(Member) error // called for each reported member; an error rejects it
 	newStart  func() (uint64, error)
+
+	streams    chan net.Conn  // delivers TCP connections to memberlist, from either port
+	toPeerPort func(net.Conn) // takes over the TLS connections that arrive at the gossip port
 }
 
 // startGossip opens the gossip port. It does not contact any other node.
@@ -269,6 +272,9 @@ type gossipTransport struct {
 	*memberlist.NetTransport
 	dial rpc.DialFunc
 	drop func(string) bool
+
+	streams     chan net.Conn // see gossipConfig.streams
+	stopSorting context.CancelFunc
 }
 
 var _ memberlist.NodeAwareTransport = gossipTransport{}
@@ -286,7 +292,10 @@ func listenGossip(c gossipConfig, port int, logger *log.Logger) (gossipTransport
 	if err != nil {
 		return gossipTransport{}, &PortError{Port: "gossip", Number: port, Err: err}
 	}
-	return gossipTransport{t, c.dial, c.drop}, nil
+	ctx, stop := context.WithCancel(context.Background())
+	transport := gossipTransport{t, c.dial, c.drop, c.streams, stop}
+	go transport.sortStreams(ctx, c.toPeerPort) // Shutdown ends it.
+	return transport, nil
 }
 
 // WriteToAddress implements memberlist.NodeAwareTransport.

@@ -84,7 +84,7 @@ func (n *network) warnIfKeyOutdated(ctx context.Context) {
 		}
 		if err := n.rpc.Probe(ctx, m.ID); errors.Is(err, keyring.ErrNoKey) {
 			n.log.Warn("the cluster key has been rotated and this node does not have the new one; add it to this "+
-				"node's key file and restart the node",
+				"node's key file and restart the node, or delete its managed.key and start it with --join and a new invitation",
 				"this_node_has", strings.Join(n.rpc.KeyIDs(), " "), "node", m.ID, "error", err)
 			return
 		}

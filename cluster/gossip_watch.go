@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -221,12 +222,12 @@ func orNow(t, now time.Time) time.Time {
 // reconnect.
 func (n *network) rejoin(ctx context.Context) {
 	for failed := 0; ; {
-		switch err := n.rejoinOnce(ctx); {
+		switch err := n.rejoinOnce(ctx, failed%rejoinLogEvery == 0); {
 		case err == nil:
 			failed = 0
 		case len(n.table.alive()) == 0:
 			if failed%rejoinLogEvery == 0 && ctx.Err() == nil {
-				n.log.Warn("no other node has responded yet, will retry", "attempts", failed+1, "error", err)
+				n.log.Warn("no other node has responded yet, will retry"+n.aloneAdvice(), "attempts", failed+1, "error", err)
 			}
 			if failed++; ctx.Err() == nil {
 				if err := n.gossip.tryNextKey(); err != nil {
@@ -249,9 +250,37 @@ func (n *network) rejoin(ctx context.Context) {
 	}
 }
 
-// rejoinOnce tries each target address once. It fails if there are targets and none of them
-// responds.
-func (n *network) rejoinOnce(ctx context.Context) error {
+// aloneAdvice returns the end of the warning that no other node responds.
+func (n *network) aloneAdvice() string {
+	switch {
+	case n.identity.cluster() == "":
+		return "; this node has not joined a cluster"
+	case n.table.count() == 1:
+		return "; if this node was first started without --join, it has its own cluster, and can join another " +
+			"only with an empty data directory"
+	}
+	return ""
+}
+
+// joinAt exchanges gossip state with the node at address. If findPort is set, the address may be
+// that of the node's API.
+func (n *network) joinAt(ctx context.Context, address string, findPort bool) error {
+	err := n.gossip.join(address)
+	if err == nil || !findPort || n.conf.FindPeerPort == nil || n.identity.cluster() != "" {
+		return err
+	}
+	if strings.Contains(err.Error(), "dial tcp") { // memberlist does not wrap the underlying error.
+		return err
+	}
+	if peer := n.conf.FindPeerPort(ctx, address); peer != "" {
+		return n.gossip.join(peer)
+	}
+	return err
+}
+
+// rejoinOnce tries each target address once; see joinAt for findPort. It fails if there are targets
+// and none of them responds.
+func (n *network) rejoinOnce(ctx context.Context, findPort bool) error {
 	renewed, err := n.gossip.renewIfMoved(ctx)
 	if renewed {
 		// Other nodes learn the new address only if this node contacts them. It contacts only nodes
@@ -272,7 +301,7 @@ func (n *network) rejoinOnce(ctx context.Context) error {
 		slots <- struct{}{}
 		joins.Go(func() {
 			defer func() { <-slots }()
-			joinErr := n.gossip.join(address)
+			joinErr := n.joinAt(ctx, address, findPort)
 			mu.Lock()
 			defer mu.Unlock()
 			if joinErr == nil {
@@ -301,8 +330,10 @@ func (n *network) markAllDead() {
 // members. It resolves host names on every call.
 func (n *network) rejoinTargets(ctx context.Context) (targets []string, err error) {
 	seen := map[string]bool{n.gossip.address(): true}
-	for _, m := range n.table.alive() {
-		seen[m.Gossip] = true
+	for _, m := range n.table.all() {
+		if m.Alive {
+			seen[m.Gossip], seen[m.Peer] = true, true
+		}
 	}
 	add := func(address string) {
 		if !seen[address] {

@@ -130,6 +130,9 @@ func (b *bootstrap) agree(ctx context.Context, list []string) error {
 func (b *bootstrap) run(ctx context.Context, n *Node) {
 	for range tick.NowAndEvery(ctx, min(refreshInterval, b.net.conf.Timing.Probe)) {
 		if n.raft.LastIndex() > 0 {
+			if b.net.waitReason.Load() != nil {
+				b.net.log.Info("this node has joined the cluster")
+			}
 			return
 		}
 		if err := b.try(ctx, n); err != nil && ctx.Err() == nil {
@@ -162,7 +165,7 @@ func (b *bootstrap) logWaiting(c Network, members []Member) {
 	case cluster:
 		text = "waiting for the leader to add this node"
 	case !c.mayBootstrap():
-		text = "waiting for a cluster at the --join addresses; this node is not configured to create one"
+		text = "this node has not joined yet: waiting for a cluster at the --join addresses"
 	case others > 0:
 		text = fmt.Sprintf("waiting: --bootstrap-expect differs on %d of the other nodes; this node has %d", others, c.Expect)
 	default:

@@ -40,9 +40,12 @@ type Network struct {
 	Bind, Advertise string
 	// PeerPort is a TCP port, and GossipPort is a TCP and UDP port. 0 picks a free port.
 	PeerPort, GossipPort int
-	// Join lists the gossip addresses of seed nodes, as HOST[:PORT]. Seeds that do not respond are
-	// retried indefinitely.
+	// Join lists the gossip or peer addresses of seed nodes, as HOST[:PORT]. Seeds that do not
+	// respond are retried indefinitely.
 	Join []string
+	// FindPeerPort returns the peer address of the node whose API listens at an address, or "". A
+	// node without a cluster calls it for the seeds that do not speak gossip. It may be nil.
+	FindPeerPort func(ctx context.Context, address string) string
 	// Expect is the number of nodes that form a new cluster together. All of them must use the same
 	// value. With 1, the node forms a cluster alone unless Join is set. With 0, it never forms one.
 	Expect     int
@@ -134,6 +137,7 @@ type network struct {
 	identity   *clusterIdentity
 	rpc        *rpc.Transport
 	gossip     *gossip
+	streams    chan net.Conn // see gossipConfig.streams
 	duplicates *duplicateDetector
 	processes  sync.Map // every process that gossip considers alive: Member by gossip name
 
@@ -190,6 +194,7 @@ func openNetwork(node Config) (*network, error) {
 		n.address = c.address
 	}
 	n.ctx, n.stop = context.WithCancel(context.Background())
+	n.streams = make(chan net.Conn)
 	n.duplicates = newDuplicateDetector(n)
 	if n.identity, err = openClusterIdentity(filepath.Join(c.Dir, identityName)); err != nil {
 		return nil, err
@@ -205,6 +210,7 @@ func openNetwork(node Config) (*network, error) {
 	n.rpc = rpc.New(l, rpc.Config{
 		NodeID: nodeID, Identity: id, Dial: c.Dial, Address: n.peerAddress, Members: n.table.count,
 		Level: node.Level, Guard: n.guardLevel, Observer: node.Watcher, Logger: log,
+		Gossip: func(conn net.Conn) { sendStream(n.ctx, n.streams, conn) },
 	})
 	return n, nil
 }
@@ -220,6 +226,7 @@ func (n *network) start(ctx context.Context, hasState bool) (err error) {
 		nodeID: n.nodeID, label: n.conf.Label, keys: keyring.GossipKeys(n.conf.Keys),
 		bind: n.conf.Bind, port: n.conf.GossipPort, advertise: n.address,
 		probe: n.conf.Timing.Probe, dial: n.conf.Dial, drop: n.conf.Drop, accept: n.accept,
+		streams: n.streams, toPeerPort: n.rpc.Adopt,
 		newStart: func() (uint64, error) { return countStart(filepath.Join(n.conf.Dir, "starts")) },
 	}, first, n.log)
 	if err != nil {
@@ -340,6 +347,9 @@ func (n *network) keptOutAdvice(m Member) string {
 // with rpc.Caller. Request bodies are limited to 8 MiB. Handle panics if the node has no network or
 // the pattern is already registered.
 func (n *Node) Handle(pattern string, h http.Handler) { n.net.rpc.Handle(pattern, h) }
+
+// ServeGuests starts to serve the clients of the peer port that have no cluster key.
+func (n *Node) ServeGuests(g rpc.Guests) { n.net.rpc.ServeGuests(g) }
 
 // PeerClient returns an HTTP client that sends every request to the given node, regardless of the
 // host in the URL. Connections are pooled. GET, HEAD, PUT and DELETE requests, and requests with an

@@ -76,6 +76,10 @@ func (StepCutover) Type() Type        { return 62 }
 func (LocateJob) Type() Type          { return 63 }
 func (ReleaseDestination) Type() Type { return 64 }
 func (SetWait) Type() Type            { return 65 }
+func (PutInvitation) Type() Type      { return 66 }
+func (RevokeInvitation) Type() Type   { return 67 }
+func (RedeemInvitation) Type() Type   { return 68 }
+func (LinkAuthority) Type() Type      { return 69 }
 
 // commandKind describes one type of command: its number, the level that introduced it, and how to
 // decode and apply it.
@@ -144,6 +148,10 @@ var commands = byNumber([]commandKind{
 	sinceLevel(3, onJob((*State).locateJob)),
 	sinceLevel(3, (*State).releaseDestination),
 	sinceLevel(4, onJob((*State).setWait)),
+	sinceLevel(4, (*State).putInvitation),
+	sinceLevel(4, (*State).revokeInvitation),
+	sinceLevel(4, (*State).redeemInvitation),
+	sinceLevel(4, (*State).linkAuthority),
 })
 
 func byNumber(kinds []commandKind) map[Type]commandKind {

@@ -49,7 +49,8 @@ type Restoration struct {
 // error, m must be discarded.
 //
 // Tokens, settings, keys, idempotency keys and undelivered notices are kept. Leases and all other
-// information about the former nodes are dropped.
+// information about the former nodes are dropped. So are invitations, which may have been used or
+// revoked since the state was saved.
 func (m *Machine) PrepareRestored(r Restoration) (paused []string, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -58,6 +59,7 @@ func (m *Machine) PrepareRestored(r Restoration) (paused []string, err error) {
 		return nil, invalid("the new Raft index %d must be greater than the saved index %d", r.Index, s.index)
 	}
 	s.index, s.clusterID, s.draining, s.lastNotified = r.Index, "", nil, nil
+	s.invitations, s.authorityChain = nil, nil
 	// The new cluster's only node supports MaxLevel, so its leader would raise the level
 	// immediately anyway.
 	s.level = max(s.level, min(s.LevelAllowed(), MaxLevel))

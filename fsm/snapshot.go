@@ -42,6 +42,9 @@ type snapshotHeader struct {
 	NodeNames    []NodeName         `json:"node_names,omitempty" level:"2"`
 	Remotes      map[string]*Remote `json:"remotes,omitempty" level:"2"`
 	Destinations []*Destination     `json:"destinations,omitempty" level:"3"`
+
+	Invitations    []*Invitation `json:"invitations,omitempty" level:"4"`
+	AuthorityChain [][]byte      `json:"authority_chain,omitempty" level:"4"`
 }
 
 type savedCut struct {
@@ -66,6 +69,7 @@ func (s *State) snapshot() *snapshot {
 			Tokens: s.tokens, History: s.history, LastEvent: s.lastEvent, Idempotency: s.idempotency,
 			Notices: s.notices, LastNotice: s.lastNotice, DroppedNotices: s.droppedNotices, LastNotified: s.lastNotified,
 			Level: s.level, NodeNames: s.nodeNames, Remotes: s.remotes, Destinations: s.destinations,
+			Invitations: s.invitations, AuthorityChain: s.authorityChain,
 		},
 		jobs: make([]*Job, 0, len(s.jobs)), tasks: make([]*Task, 0, len(s.tasks)),
 	}
@@ -141,6 +145,10 @@ func readSnapshot(r io.Reader) (*State, error) {
 	s.index, s.lastTask, s.level = h.Index, h.LastTask, h.Level
 	s.clusterID, s.settings, s.draining = h.ClusterID, h.Settings, h.Draining
 	s.keys, s.nodeNames, s.remotes, s.destinations = h.Keys, h.NodeNames, h.Remotes, h.Destinations
+	if slices.Contains(h.Invitations, nil) {
+		return nil, fmt.Errorf("read header: %w: an invitation is empty", ErrInvalid)
+	}
+	s.invitations, s.authorityChain = h.Invitations, h.AuthorityChain
 	s.tokens, s.history, s.lastEvent, s.idempotency = h.Tokens, h.History, h.LastEvent, h.Idempotency
 	s.notices, s.lastNotice, s.droppedNotices, s.lastNotified = h.Notices, h.LastNotice, h.DroppedNotices, h.LastNotified
 	if err := s.readJobs(dec, h.Jobs); err != nil {

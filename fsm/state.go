@@ -33,6 +33,10 @@ type State struct {
 	lastEvent   uint64               // number of the latest event
 	idempotency []*IdempotencyRecord // oldest first; copied on write
 
+	// Invitations for new nodes. The slices are copied on write.
+	invitations    []*Invitation // oldest first
+	authorityChain [][]byte      // see LinkAuthority
+
 	// The notification outbox. The slice and the map are copied on write.
 	notices        []*Notice // oldest first
 	lastNotice     uint64

@@ -12,13 +12,15 @@ type View struct {
 	Draining  map[string]bool   `json:"draining,omitempty"`
 	Keys      Keys              `json:"keys,omitzero"`
 	Tokens    map[string]*Token `json:"tokens,omitempty"`
+
+	AuthorityChain [][]byte `json:"authority_chain,omitempty"` // see LinkAuthority
 }
 
 // EncodeView returns the current View, encoded as JSON.
 func (m *Machine) EncodeView() ([]byte, error) {
 	m.mu.RLock()
 	s := m.state
-	v := View{s.index, s.level, s.clusterID, s.settings, s.draining, s.keys, s.tokens}
+	v := View{s.index, s.level, s.clusterID, s.settings, s.draining, s.keys, s.tokens, s.authorityChain}
 	m.mu.RUnlock() // the maps are copied on write, so they can be read without the lock
 	return json.Marshal(v)
 }
@@ -43,6 +45,7 @@ func (m *Machine) adopt(text []byte, replace bool) error {
 	}
 	s := newState()
 	s.index, s.level, s.clusterID, s.settings, s.draining, s.keys, s.tokens = v.Index, v.Level, v.ClusterID, v.Settings, v.Draining, v.Keys, v.Tokens
+	s.authorityChain = v.AuthorityChain
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if replace || v.Index > m.visibleState().index {

@@ -359,7 +359,11 @@ func raiseLevel(ctx context.Context, cfg *LeaderConfig) error {
 		return nil
 	}
 	var now, allowed int
-	cfg.Machine.Read(func(s *fsm.State) { now, allowed = s.Level(), s.LevelAllowed() })
+	var isNew bool // the state has nothing that an older version would be needed for
+	cfg.Machine.Read(func(s *fsm.State) {
+		now, allowed = s.Level(), s.LevelAllowed()
+		isNew = now == 0 && len(s.Jobs()) == 0
+	})
 	common, _ := log.Level()
 	to := min(common, allowed, fsm.MaxLevel)
 	if to <= now {
@@ -376,7 +380,11 @@ func raiseLevel(ctx context.Context, cfg *LeaderConfig) error {
 	if r, ok := response.(fsm.Result); !ok || r.Err != nil {
 		return fmt.Errorf("raise the cluster's feature level: unexpected response %v", response)
 	}
-	cfg.Logger.Info("raised the cluster's feature level; new features are enabled, and older versions can no longer read the state", "feature_level", to)
+	message := "raised the cluster's feature level"
+	if !isNew {
+		message += "; new features are enabled, and older versions can no longer read the state"
+	}
+	cfg.Logger.Info(message, "feature_level", to)
 	return nil
 }
 

@@ -123,6 +123,8 @@ type KeyNode struct {
 	Accepts  []string `json:"accepts"`  // All accepted keys, including the one in use.
 	Leftover []string `json:"leftover"` // Retired keys that are still in the node's key file.
 	Problem  string   `json:"problem,omitempty"`
+	// Whether the node manages its key file, so that a rotation needs no changes to that file.
+	Managed bool `json:"managed,omitempty"`
 }
 
 // Phases of a cluster key rotation.
@@ -147,7 +149,7 @@ type KeyStatus struct {
 	Freshness
 }
 
-// KeyStep is the body of POST /v1/key/switch, /v1/key/back and /v1/key/finish.
+// KeyStep is the body of POST /v1/key/new, /v1/key/switch, /v1/key/back and /v1/key/finish.
 type KeyStep struct {
 	Without []string `json:"without,omitempty"` // IDs of unreachable nodes to skip.
 }
@@ -157,8 +159,8 @@ func (c *Client) Key(ctx context.Context) (*KeyStatus, error) {
 	return get[KeyStatus](ctx, c, "/v1/key")
 }
 
-// StepKey performs one step of a key rotation: "switch", "back" or "finish". The argument without
-// lists the IDs of unreachable nodes to skip.
+// StepKey performs one step of a key rotation: "new", "switch", "back" or "finish". The argument
+// without lists the IDs of unreachable nodes to skip.
 func (c *Client) StepKey(ctx context.Context, step string, without []string) (*KeyStatus, error) {
 	return send[KeyStatus](ctx, c, http.MethodPost, "/v1/key/"+step, KeyStep{without})
 }

@@ -26,11 +26,19 @@ func NewKeyFile(path string) (Key, error) {
 	if _, err := os.Lstat(path); err == nil {
 		return Key{}, fmt.Errorf("create key file %s: %w", path, fs.ErrExist)
 	}
-	k := newRandomKey()
+	k := NewKey()
 	if err := fsutil.WriteFile(path, k.line()); err != nil {
 		return Key{}, fmt.Errorf("create key file: %w", err)
 	}
 	return k, nil
+}
+
+// FormatKeys returns the content of a key file that holds keys. ParseKeys is its inverse.
+func FormatKeys(keys ...Key) (text []byte) {
+	for _, k := range keys {
+		text = append(text, k.line()...)
+	}
+	return text
 }
 
 // markSize is the length of the checksum at the end of a key. This mark distinguishes a key file
@@ -38,7 +46,8 @@ func NewKeyFile(path string) (Key, error) {
 // valid key, because older keys have no mark.
 const markSize = 4
 
-func newRandomKey() (k Key) {
+// NewKey generates a key.
+func NewKey() (k Key) {
 	rand.Read(k.secret[:keySize-markSize]) // documented to never fail
 	copy(k.secret[keySize-markSize:], k.mark())
 	return k
@@ -136,8 +145,8 @@ func AddKey(path string) (Key, error) {
 	if len(keys) >= MaxKeys {
 		return Key{}, fmt.Errorf("add to key file %s: it already contains %s and %s; remove the unused key first", path, keys[0].ID(), keys[1].ID())
 	}
-	k := newRandomKey()
-	return k, rewrite(path, append(keys[0].line(), k.line()...))
+	k := NewKey()
+	return k, rewrite(path, FormatKeys(keys[0], k))
 }
 
 // RemoveKey removes the key with the given ID from a key file. It refuses to remove the only key.

@@ -136,7 +136,7 @@ func TestKeyFileOfTwo(t *testing.T) {
 }
 
 func TestReadKeysBounds(t *testing.T) {
-	line := func() string { return string(newRandomKey().line()) }
+	line := func() string { return string(NewKey().line()) }
 	same := line()
 	for name, test := range map[string]struct {
 		text string

@@ -32,7 +32,7 @@ const (
 )
 
 // mux serves the peer port. It authenticates each connection with mutual TLS, and routes it to Raft
-// or to the HTTP server.
+// or to the HTTP server. Guests and gossip are the exceptions.
 type mux struct {
 	connSet // its mutex also guards handshakes
 
@@ -40,7 +40,11 @@ type mux struct {
 	log      *slog.Logger
 	raft     *muxListener
 	calls    *muxListener
-	members  func() int // returns the number of members
+	guests   *muxListener
+	members  func() int     // returns the number of members
+	gossip   func(net.Conn) // see Config.Gossip
+
+	guestService atomic.Pointer[Guests] // nil until guests are accepted
 
 	serving sync.WaitGroup
 	once    sync.Once
@@ -91,10 +95,10 @@ func (nodeAddr) Network() string { return "node" }
 func (a nodeAddr) String() string { return string(a) }
 
 // newMux returns a mux that accepts connections on l until it is closed.
-func newMux(l net.Listener, id *atomic.Pointer[keyring.PeerIdentity], nodeID string, members func() int, log *slog.Logger) *mux {
+func newMux(l net.Listener, id *atomic.Pointer[keyring.PeerIdentity], conf Config) *mux {
 	m := &mux{
-		listener: l, connSet: newConnSet(id), log: log, members: members,
-		raft: newMuxListener(nodeAddr(nodeID)), calls: newMuxListener(l.Addr()),
+		listener: l, connSet: newConnSet(id), log: conf.Logger, members: conf.Members, gossip: conf.Gossip,
+		raft: newMuxListener(nodeAddr(conf.NodeID)), calls: newMuxListener(l.Addr()), guests: newMuxListener(l.Addr()),
 		done: make(chan struct{}),
 	}
 	m.serving.Go(m.serve)
@@ -119,27 +123,24 @@ func (m *mux) serve() {
 			continue
 		}
 		delay = 0
-		if !m.track(conn) {
-			conn.Close()
-			continue
-		}
-		m.serving.Go(func() { m.route(conn) })
+		m.adopt(conn)
 	}
 }
 
-// track registers a new connection, and returns false if the port is closed. It may close an older
-// unauthenticated connection to make room.
-func (m *mux) track(c net.Conn) bool {
+// adopt registers a new connection and starts to route it, unless the port is closed. It may close
+// an older unauthenticated connection to make room.
+func (m *mux) adopt(c net.Conn) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed {
-		return false
+		c.Close()
+		return
 	}
 	m.conns[c] = ""
 	if gone := m.handshakes.enter(c); gone != nil {
 		gone.Close() // The goroutine that runs route will unregister it.
 	}
-	return true
+	m.serving.Go(func() { m.route(c) })
 }
 
 // maxConns returns the limit on authenticated connections, which grows with the number of members.
@@ -172,7 +173,17 @@ func (m *mux) forget(c net.Conn) {
 
 // route authenticates a connection and passes it to the listener selected by its first byte.
 func (m *mux) route(conn net.Conn) {
-	peer, to, err := m.handshake(conn)
+	first, whole, err := Peek(conn)
+	if err == nil && first == GossipByte && m.gossip != nil {
+		m.forget(conn)
+		m.gossip(whole)
+		return
+	}
+	var peer *peerConn
+	var to *muxListener
+	if err == nil {
+		peer, to, err = m.handshake(conn, whole)
+	}
 	if err == nil {
 		select {
 		case to.conns <- peer:
@@ -186,15 +197,27 @@ func (m *mux) route(conn net.Conn) {
 	m.warn(conn.RemoteAddr(), err)
 }
 
-func (m *mux) handshake(conn net.Conn) (*peerConn, *muxListener, error) {
+// handshake runs TLS on whole, which is the result of calling Peek on conn. It returns the listener
+// that must receive the connection.
+func (m *mux) handshake(conn, whole net.Conn) (*peerConn, *muxListener, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), handshakeTimeout)
 	defer cancel()
-	secure := tls.Server(conn, m.id.Load().ServerConfig())
+	guest := false
+	secure := tls.Server(whole, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		guest = hello.ServerName == GuestServerName
+		if guest {
+			return m.guestConfig()
+		}
+		return m.id.Load().ServerConfig(), nil
+	}})
 	if err := conn.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return nil, nil, fmt.Errorf("set deadline: %w", err)
 	}
 	if err := secure.HandshakeContext(ctx); err != nil {
 		return nil, nil, keyring.ExplainHandshake(err)
+	}
+	if guest {
+		return &peerConn{Conn: secure, closed: func() { m.forget(conn) }}, m.guests, nil
 	}
 	peer, key, err := keyring.PeerOf(secure.ConnectionState())
 	if err != nil {
@@ -273,14 +296,14 @@ func (m *mux) disconnect() {
 // close closes the port and the listeners, and waits for the mux's goroutines.
 func (m *mux) close() {
 	m.disconnect()
-	_, _ = m.raft.Close(), m.calls.Close() // These never fail.
+	_, _, _ = m.raft.Close(), m.calls.Close(), m.guests.Close() // These never fail.
 	m.serving.Wait()
 }
 
-// peerConn is a connection to an authenticated node.
+// peerConn is a connection to an authenticated node, or from a guest.
 type peerConn struct {
 	net.Conn
-	peer   string // node ID
+	peer   string // node ID; "" for a guest
 	closed func()
 	once   sync.Once
 }

@@ -47,7 +47,7 @@ type Observer interface {
 	Called(call string, status int, took time.Duration)
 }
 
-// Config describes a Transport. Only Observer may be nil.
+// Config describes a Transport. Only Observer and Gossip may be nil.
 type Config struct {
 	NodeID   string
 	Identity *keyring.PeerIdentity
@@ -56,6 +56,7 @@ type Config struct {
 	Members  func() int                         // returns the cluster size, which limits the open connections
 	Level    int                                // sent in LevelHeader
 	Guard    func(http.Handler) http.Handler    // wraps the handlers of all incoming calls
+	Gossip   func(net.Conn)                     // takes over the gossip connections that arrive at the peer port
 	Observer Observer
 	Logger   *slog.Logger
 }
@@ -68,6 +69,7 @@ type Transport struct {
 	dialer *dialer
 	routes *http.ServeMux
 	server *http.Server
+	guests *http.Server
 	done   chan error
 
 	mu      sync.Mutex
@@ -79,7 +81,9 @@ func New(l net.Listener, conf Config) *Transport {
 	t := &Transport{conf: conf, routes: http.NewServeMux(), done: make(chan error, 1), clients: map[string]*http.Client{}}
 	t.id.Store(conf.Identity)
 	t.dialer = &dialer{connSet: newConnSet(&t.id), dial: conf.Dial, address: conf.Address}
-	t.mux = newMux(l, &t.id, conf.NodeID, conf.Members, conf.Logger)
+	t.mux = newMux(l, &t.id, conf)
+	t.guests = t.mux.newGuestServer()
+	t.mux.serving.Go(func() { _ = t.guests.Serve(t.mux.guests) }) // It fails only when it is closed.
 	t.server = &http.Server{
 		Handler:           http.MaxBytesHandler(conf.Guard(t.routes), maxCallBody),
 		ReadHeaderTimeout: callHeaderTimeout, IdleTimeout: callIdleTimeout, MaxHeaderBytes: 16 << 10,
@@ -98,7 +102,7 @@ func New(l net.Listener, conf Config) *Transport {
 func (t *Transport) Disconnect() error {
 	t.dialer.closeAll()
 	t.mux.disconnect()
-	err := t.server.Close()
+	err := errors.Join(t.server.Close(), t.guests.Close())
 	if served := <-t.done; !errors.Is(served, http.ErrServerClosed) && !errors.Is(served, net.ErrClosed) {
 		err = errors.Join(err, served)
 	}
@@ -111,6 +115,9 @@ func (t *Transport) Close() { t.mux.close() }
 
 // Addr returns the address of the peer port.
 func (t *Transport) Addr() net.Addr { return t.mux.listener.Addr() }
+
+// Adopt serves a connection that was accepted on another port.
+func (t *Transport) Adopt(c net.Conn) { t.mux.adopt(c) }
 
 // Handle registers the handler for a pattern of http.ServeMux.
 func (t *Transport) Handle(pattern string, h http.Handler) { t.routes.Handle(pattern, h) }

@@ -117,6 +117,14 @@ start) # PROGRAM LOGS ARG...: starts a node without systemd
   nohup "$@" </dev/null >"$logs/start.log" 2>&1 &
   echo $! >"$logs/node.pid"
   ;;
+check) # PROGRAM LOGS, or - for the service, ARG...: fails if a node could not start with these flags
+  program=$1 logs=$2
+  shift 2
+  # Only systemd can read the service's environment file, and older versions have no such check.
+  if [ "$logs" = - ] && grep -qs '^BRIGADE_' /etc/brigade/node.env; then exit 0; fi
+  "$program" node start --help 2>/dev/null | grep -q -e ' --check ' || exit 0
+  "$program" node start --check "$@"
+  ;;
 ended) # LOGS, or - for the service: prints the last log line if the node has exited
   if [ "$1" = - ]; then
     if systemctl is-failed --quiet brigade; then

@@ -28,6 +28,22 @@ func (h *host) start(ctx context.Context, timeout time.Duration) error {
 	return h.awaitReady(ctx, timeout)
 }
 
+// deployedArgs returns the flags that amount to the way in which start runs the node.
+func (h *host) deployedArgs() []string {
+	if h.service { // The unit sets the data directory.
+		return []string{"--config", h.config, "--data", h.data}
+	}
+	return []string{"--config", h.config}
+}
+
+// checkStart returns an error if the host's node could not start with the given flags.
+func (h *host) checkStart(ctx context.Context, args ...string) error {
+	if _, err := h.script(ctx, nil, "check", append([]string{h.program, h.logs}, args...)...); err != nil {
+		return fmt.Errorf("the node was left running, because it could not start again: %w", err)
+	}
+	return nil
+}
+
 // awaitReady waits until the node is running and knows a leader.
 func (h *host) awaitReady(ctx context.Context, timeout time.Duration) error {
 	return poll(ctx, timeout, func() (bool, string, error) {

@@ -93,10 +93,24 @@ func (l Local) Stop(ctx context.Context) (string, error) {
 	return "the node has stopped", h.stop(ctx)
 }
 
-// Restart stops this machine's node, and starts it again.
+// Restart stops this machine's node, and starts it again. It leaves a node running that could not
+// start again.
 func (l Local) Restart(ctx context.Context) (string, error) {
-	if _, err := l.Stop(ctx); err != nil {
+	h, deployed, err := l.localHost(ctx)
+	if err != nil {
 		return "", err
+	}
+	if h.running {
+		args := []string{"--data", h.data}
+		if deployed {
+			args = h.deployedArgs()
+		}
+		if err := h.checkStart(ctx, args...); err != nil {
+			return "", err
+		}
+		if err := h.stop(ctx); err != nil {
+			return "", err
+		}
 	}
 	return l.Start(ctx)
 }

@@ -35,6 +35,9 @@ func (r *Rollout) Restart(ctx context.Context) {
 	for i, h := range remaining {
 		var err error
 		if h.running {
+			err = h.checkStart(ctx, h.deployedArgs()...)
+		}
+		if h.running && err == nil {
 			err = errors.Join(h.awaitVoters(ctx, r.opts.Timeout), h.stop(ctx))
 		}
 		if err == nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -41,3 +42,9 @@ func DiskSpace(path string) (free, total uint64, err error) {
 
 // RemoveAll is os.RemoveAll, which needs a fallback only on Windows.
 func RemoveAll(path string) error { return os.RemoveAll(path) }
+
+// IsOwn reports whether a file belongs to the user of this process.
+func IsOwn(info os.FileInfo) bool {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	return ok && int(stat.Uid) == os.Geteuid()
+}

@@ -56,3 +56,6 @@ func RemoveAll(path string) error {
 	}
 	return errors.Join(err, os.Remove(path))
 }
+
+// IsOwn always returns true on Windows, where the ACL of the user's directory applies.
+func IsOwn(os.FileInfo) bool { return true }

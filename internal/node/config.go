@@ -20,8 +20,11 @@ type Config struct {
 	DataDir string // absolute path
 	Labels  placement.Labels
 
-	KeyFile              string   // holds the cluster key; "" makes the node standalone
-	Join                 []string // gossip addresses, as host:port
+	// KeyFile holds the cluster key; "" makes the node standalone. If it is nodekeys.ManagedFile
+	// and does not exist, the node creates it.
+	KeyFile              string
+	InvitationFile       string   // holds the token of an invitation; may be ""
+	Join                 []string // addresses of other nodes, as host:port
 	Bind                 string   // IP address of the peer and gossip ports
 	Advertise            string   // IP address or host name by which peers reach the node; "" to detect it
 	PeerPort, GossipPort int
@@ -54,7 +57,7 @@ type Config struct {
 type ConfigValue struct {
 	Name     string `json:"name"`
 	Value    string `json:"value"`
-	Origin   string `json:"origin"`   // default, command line, environment: NAME, or the name of the file
+	Origin   string `json:"origin"`   // default, remembered, command line, environment: NAME, or the name of the file
 	Variable string `json:"variable"` // the environment variable that can set the flag
 	Live     bool   `json:"live"`     // the value can be changed by a reload
 	Quoted   bool   `json:"-"`        // the value is a string, which YAML output must quote

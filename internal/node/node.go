@@ -60,6 +60,17 @@ type Process struct {
 	TimeScale  protocol.TimeScale       // scales the lease and election times; for tests
 	// WriteTimeout is api.Config.WriteTimeout; for tests.
 	WriteTimeout time.Duration
+
+	Invitation func() (client.Token, error) // returns the token with which the node joins; it may prompt
+	Remember   func() error                 // saves the node's options for its next start
+	Announce   func(Overview)               // is called once the node has its key, before it starts Raft
+}
+
+// Overview holds the facts that an operator needs when a node starts.
+type Overview struct {
+	URL     string // of the web UI, for a browser on this machine
+	KeyFile string // holds the key that a snapshot cannot be restored without
+	Joining bool   // the node has join addresses, and has not joined a cluster yet
 }
 
 // node is one running node.
@@ -80,6 +91,7 @@ type node struct {
 	cluster *peers.Cluster    // members as its concrete type; nil on a standalone node
 	keys    *nodekeys.Manager // nil on a standalone node
 	keysAPI api.Keys          // nil on a standalone node
+	issuer  *nodekeys.Issuer  // nil on a standalone node
 	sealer  *keyring.Sealer
 
 	engine    *transfer.Engine
@@ -120,9 +132,9 @@ func Run(cfg *Config, p Process) error {
 		p.Env.Dump = httpdump.New(p.Env.Log.Handler())
 	}
 	p.Env.ListWarning = func(text string) { n.logger.Warn("a list may be parsed incorrectly", "reason", text) }
-	listener, err := net.Listen("tcp", cfg.HTTP)
+	listener, err := listenAPI(cfg)
 	if err != nil {
-		return fmt.Errorf("listen on the API port: %w%s; use --http to choose another address", err, describePortOwner(err, cfg.HTTP))
+		return err
 	}
 	protectNode(p.Env, cfg)
 	if n.dir, err = cluster.OpenDir(cfg.DataDir); err != nil {
@@ -132,7 +144,6 @@ func Run(cfg *Config, p Process) error {
 		return errors.Join(cluster.WithRecoveryHint(err), listener.Close())
 	}
 	n.address = listener.Addr().String()
-	logLimits(n.logger)
 	err = n.start(p.Stopper.Soft, listener)
 	if err == nil {
 		n.wait(p.Stopper)
@@ -144,11 +155,16 @@ func Run(cfg *Config, p Process) error {
 
 // start assembles the node and starts it. The API comes last, so that it never sees a partial node.
 func (n *node) start(ctx context.Context, listener net.Listener) error {
+	if err := n.obtainKey(ctx); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	if err := n.openKeys(); err != nil {
 		return err
 	}
+	n.process.Announce(n.overview())
+	logLimits(n.logger)
 	access, err := n.openAccess()
 	if err != nil {
 		return err
@@ -175,12 +191,26 @@ func (n *node) start(ctx context.Context, listener net.Listener) error {
 	if err := n.serve(listener, access); err != nil {
 		return err
 	}
+	if err := n.process.Remember(); err != nil {
+		n.logger.Warn("the next start will need the same options", "error", err)
+	}
 	if err := client.WriteAddr(n.dir.Path, n.localAddress()); err != nil {
 		return err
 	}
 	n.logger.Info("node started", "node", cmp.Or(n.cfg.Name, n.dir.NodeID), peers.IDKey, n.dir.NodeID,
 		"data", n.dir.Path, "api", n.address, "version", buildinfo.Version())
 	return nil
+}
+
+func (n *node) overview() Overview {
+	o := Overview{URL: n.localAddress(), KeyFile: n.cfg.KeyFile, Joining: len(n.cfg.Join) > 0 && !n.dir.HasState()}
+	if !n.cfg.TLS {
+		o.URL = "http://" + o.URL
+	}
+	if o.KeyFile == "" {
+		o.KeyFile = nodekeys.OwnKeyFile(n.dir.Path)
+	}
+	return o
 }
 
 // openKeys reads the cluster keys, if the node has a key file, and creates the sealer.
@@ -214,6 +244,7 @@ func (n *node) joinCluster(ctx context.Context) error {
 	n.cluster = peers.NewCluster(n.replica, n.log.names, n.self)
 	n.members = n.cluster
 	n.keysAPI = n.keys.Connect(n.cluster, n.dir.NodeID)
+	n.issuer = nodekeys.NewIssuer(n.keys, n.cluster, n.machine, n.dir.NodeID)
 	n.rates.Connect(n.cluster)
 	raft := n.replica.Raft
 	n.logger.Info("listening on cluster ports", "peer", raft.PeerAddr().String(), "gossip", raft.GossipAddr(), "join", n.cfg.Join)
@@ -225,8 +256,8 @@ func (n *node) network() *cluster.Network {
 		Keys: n.keys.Valid(), Dir: n.dir.Path, Bind: n.cfg.Bind, Advertise: n.cfg.Advertise,
 		PeerPort: n.cfg.PeerPort, GossipPort: n.cfg.GossipPort, Join: n.cfg.Join, Expect: n.cfg.BootstrapExpect,
 		API: n.address, Version: buildinfo.Version(), Name: n.cfg.Name, WorkerOnly: n.process.WorkerOnly,
-		Outdated: peers.RejectOutdated(n.logger),
-		Found:    func(id string) ([]byte, error) { return fsm.Encode(fsm.SetClusterID{ID: id}) },
+		Outdated: peers.RejectOutdated(n.logger), FindPeerPort: findPeerPort,
+		Found: func(id string) ([]byte, error) { return fsm.Encode(fsm.SetClusterID{ID: id}) },
 		ClusterID: func() (id string) {
 			n.machine.Read(func(s *fsm.State) { id = s.ClusterID() })
 			return id

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/bucketbrigade/brigade/cluster"
 )
@@ -19,6 +20,9 @@ func explainPortError(err error, bind string) error {
 	var port *cluster.PortError
 	if !errors.As(err, &port) {
 		return err
+	}
+	if errors.Is(err, syscall.EADDRNOTAVAIL) {
+		return fmt.Errorf("%w; set --bind to an IP address of this machine", err)
 	}
 	return fmt.Errorf("%w%s; use --%s-port to choose another port", err, describePortOwner(err, net.JoinHostPort(bind, strconv.Itoa(port.Number))), port.Port)
 }

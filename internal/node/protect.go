@@ -16,7 +16,7 @@ import (
 func protectNode(env *job.Env, cfg *Config) {
 	env.ProtectOwn()
 	env.Own.Protect(job.NodeFiles(cfg.DataDir)...)
-	env.Own.Protect(cfg.KeyFile, cfg.File, cfg.LogFile, "/etc/brigade")
+	env.Own.Protect(cfg.KeyFile, cfg.InvitationFile, cfg.File, cfg.LogFile, "/etc/brigade")
 	if program, err := os.Executable(); err == nil {
 		// Otherwise a job could replace the binary that runs on the next start.
 		env.Own.Protect(program)

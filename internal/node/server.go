@@ -16,6 +16,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/page"
 	"github.com/bucketbrigade/brigade/cluster"
 	"github.com/bucketbrigade/brigade/cluster/keyring"
+	"github.com/bucketbrigade/brigade/cluster/rpc"
 	"github.com/bucketbrigade/brigade/internal/buildinfo"
 	"github.com/bucketbrigade/brigade/internal/job"
 	"github.com/bucketbrigade/brigade/internal/node/jobservice"
@@ -38,19 +39,23 @@ func (n *node) serve(listener net.Listener, access *apiAccess) error {
 		Changes: n.replica.Leader, EventScope: job.EventScope, Drafts: n.jobs, WriteTimeout: n.process.WriteTimeout,
 	}
 	if n.cluster != nil {
-		cfg.Forwarder = n.cluster
+		cfg.Forwarder, cfg.Issuer = n.cluster, n.issuer
 	}
 	server := api.New(cfg)
 	n.api.Store(server)
 	n.running.Go(func() { server.AwaitState(n.life) })
 	if n.cluster != nil {
 		n.replica.Raft.Handle("/v1/", server.PeerHandler())
+		n.replica.Raft.ServeGuests(rpc.Guests{Certificate: n.issuer.Certificate, Handler: server.JoinHandler()})
 	}
 	pages, err := page.New(page.Config{API: server.Handler(), Redeem: server.Redeem, Sealer: n.sealer, Logger: n.logger, ReportIn: records.SignedPage})
 	if err != nil {
 		return err
 	}
 	n.server = api.HTTPServer(pages, n.logger)
+	if n.cluster != nil {
+		n.server.Handler = withPeerPort(pages, n.replica.Raft.PeerAddr())
+	}
 	n.server.RegisterOnShutdown(server.Close)
 	listener = server.LimitConnections(listener)
 	n.running.Go(func() {

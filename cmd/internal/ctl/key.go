@@ -50,7 +50,11 @@ func newKeyRotate(a *app, f *clientFlags) *cobra.Command {
 Without flags, this command changes nothing. It shows which keys each node has
 and what to do next. Keys are identified by IDs, which are not secret.
 
-A rotation has four steps:
+If the nodes joined by invitation, --new creates a key, sends it to them and
+switches to it. --finish then retires the old key. You can give both at once,
+unless clients on other machines need time to update their token files.
+
+If you gave the nodes key files, a rotation has four steps:
 
   1. On one node, run "brigade keygen --add FILE" to add a new key to the key
      file. Copy FILE to all other nodes.
@@ -65,11 +69,13 @@ A step is rejected until every node is ready for it, and the error says which
 node is not ready and why. To proceed while a node is down, name it with
 --without, and add the new key to its key file before you restart it.`,
 		Example: `  brigade ctl key rotate
+  brigade ctl key rotate --new --finish
   brigade ctl key rotate --switch
   brigade ctl key rotate --finish --without storage-3`,
 		Args: term.ArgCount(0, 0),
 	}
 	for _, step := range []struct{ name, usage string }{
+		{"new", "give the nodes a new key and start using it, but still accept the old one"},
 		{"switch", "start using the new key, but still accept the old one"},
 		{"back", "go back to the old key, but still accept the new one"},
 		{"finish", "stop accepting the old key"},
@@ -83,42 +89,50 @@ node is not ready and why. To proceed while a node is down, name it with
 	return cmd
 }
 
-// step returns the requested rotation step, or "" if there is none.
-func (r *rotation) step() (step string, err error) {
-	for name, wanted := range r.steps {
-		switch {
-		case *wanted && step != "":
-			return "", exitcode.UsageError(errors.New("flags --switch, --back and --finish cannot be combined"))
-		case *wanted:
-			step = name
+// requested returns the requested rotation steps, in order.
+func (r *rotation) requested() (steps []string, err error) {
+	for _, name := range []string{"new", "switch", "back", "finish"} {
+		if *r.steps[name] {
+			steps = append(steps, name)
 		}
 	}
-	if step == "" && len(r.without) > 0 {
-		return "", exitcode.UsageError(errors.New("flag --without requires --switch or --finish"))
+	switch {
+	case len(steps) > 1 && !slices.Equal(steps, []string{"new", "finish"}):
+		return nil, exitcode.UsageError(errors.New("flags --new, --switch, --back and --finish cannot be combined, except --new with --finish"))
+	case len(steps) == 0 && len(r.without) > 0:
+		return nil, exitcode.UsageError(errors.New("flag --without requires --new, --switch or --finish"))
 	}
-	return step, nil
+	return steps, nil
 }
 
-// rotateKey performs the requested step, if any, and prints the status of the rotation.
+// rotateKey performs the requested steps, if any, and prints the status of the rotation.
 func (a *app) rotateKey(ctx context.Context, cmd *cobra.Command, c *client.Client, r *rotation) error {
-	step, err := r.step()
+	steps, err := r.requested()
 	if err != nil {
 		return err
 	}
 	status, err := c.Key(ctx)
-	if err == nil && step != "" {
-		var without []string
-		if without, err = nodesNamed(status, r.without); err != nil {
-			return err
-		}
-		if status, err = c.StepKey(ctx, step, without); err == nil {
-			status, err = a.awaitKey(ctx, c, status, without)
-		}
-	}
 	if err != nil {
 		return err
 	}
-	return a.print(cmd, status, "%s", keyText(status))
+	without, err := nodesNamed(status, r.without)
+	if err != nil {
+		return err
+	}
+	for _, step := range steps {
+		c.Close() // A new connection learns the current CA, which the token file needs before the old one is retired.
+		if status, err = c.StepKey(ctx, step, without); err != nil {
+			return err
+		}
+		if status, err = a.awaitKey(ctx, c, status, without); err != nil {
+			return err
+		}
+	}
+	text := keyText(status)
+	if slices.Contains(steps, "new") {
+		text += "\nback up the new key, which is in the file managed.key in a node's data directory"
+	}
+	return a.print(cmd, status, "%s", text)
 }
 
 const (

@@ -26,14 +26,15 @@ func Verbs(env *cli.Env) (all []*cobra.Command) {
 	for _, v := range []verb{
 		{"start", "Start this machine's node in the background, or the nodes in a host list",
 			`Start starts this machine's node in the background and waits until it is ready. It uses the
-configuration that brigade deploy installed, or otherwise the defaults of brigade node start. A node
+configuration that brigade deploy installed, or otherwise the options that the node remembers. A node
 that is already running is not restarted.`, deploy.Local.Start, (*deploy.Rollout).Start},
 		{"stop", "Stop this machine's node, or the nodes in a host list",
 			`Stop shuts the node down gracefully. The node releases its tasks and remains a member of its cluster.
 Jobs keep running on the other nodes.`, deploy.Local.Stop, (*deploy.Rollout).Stop},
 		{"restart", "Restart this machine's node, or the nodes in a host list one at a time",
 			`Restart stops the node and starts it again. With several nodes, it waits for each one to become ready
-before restarting the next, so that jobs keep running.`,
+before restarting the next, so that jobs keep running. It does not stop a node whose configuration or
+key would keep it from starting again.`,
 			deploy.Local.Restart, (*deploy.Rollout).Restart},
 	} {
 		all = append(all, v.command(env))

@@ -20,6 +20,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/machine"
 	"github.com/bucketbrigade/brigade/internal/node"
+	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/placement"
 )
@@ -144,20 +145,19 @@ func splitList(text string) (all []string) {
 	return all
 }
 
-// checkBootstrap validates --bootstrap-expect, and requires a cluster key for a multi-node cluster.
+// checkBootstrap validates --bootstrap-expect. A node that belongs in a cluster but was given no key
+// file gets the managed one. A loopback address for --bind leaves the node standalone.
 func checkBootstrap(c *node.Config) error {
-	if c.BootstrapExpect < 1 || c.BootstrapExpect > cluster.MaxServers {
-		return exitcode.BadFlag("bootstrap-expect", "%d is out of range; allowed: 1 to %d", c.BootstrapExpect, cluster.MaxServers)
-	}
-	if c.KeyFile != "" {
-		return nil
-	}
-	const needed = "a multi-node cluster requires --cluster-key-file (see brigade keygen)"
 	switch {
-	case len(c.Join) > 0:
-		return exitcode.BadFlag("join", needed)
+	case c.BootstrapExpect < 1 || c.BootstrapExpect > cluster.MaxServers:
+		return exitcode.BadFlag("bootstrap-expect", "%d is out of range; allowed: 1 to %d", c.BootstrapExpect, cluster.MaxServers)
+	case c.KeyFile != "":
+	case nodekeys.HasManagedFile(c.DataDir):
+		c.KeyFile = nodekeys.ManagedFile(c.DataDir)
 	case c.BootstrapExpect > 1:
-		return exitcode.BadFlag("bootstrap-expect", needed)
+		return exitcode.BadFlag("bootstrap-expect", "nodes that form a cluster together require --cluster-key-file (see brigade keygen)")
+	case len(c.Join) > 0, c.Bind != "" && !client.IsLoopback(c.Bind):
+		c.KeyFile = nodekeys.ManagedFile(c.DataDir)
 	}
 	return nil
 }
@@ -181,9 +181,6 @@ func checkAddresses(c *node.Config, tls string) error {
 	}
 	if net.ParseIP(c.Bind) == nil {
 		return exitcode.BadFlag("bind", "%q is not an IP address", c.Bind)
-	}
-	if c.KeyFile == "" && !client.IsLoopback(c.Bind) {
-		return exitcode.BadFlag("bind", "%s is not a loopback address, so it requires --cluster-key-file (see brigade keygen)", c.Bind)
 	}
 	return nil
 }
@@ -240,6 +237,8 @@ func splitAddress(text string, port int) (host, p string, err error) {
 	return host, p, nil
 }
 
+const howToGetKey = "add --bind with this machine's IP address to create one, or pass --cluster-key-file"
+
 // checkTLS decides whether the API uses TLS. TLS requires a cluster key, because the CA is derived
 // from it.
 func checkTLS(c *node.Config, host, mode string) error {
@@ -251,9 +250,9 @@ func checkTLS(c *node.Config, host, mode string) error {
 	case !c.TLS || c.KeyFile != "":
 		return nil
 	case mode == tlsAlways:
-		return exitcode.BadFlag("http-tls", "TLS requires --cluster-key-file (see brigade keygen)")
+		return exitcode.BadFlag("http-tls", "TLS requires a cluster key; "+howToGetKey)
 	}
-	return exitcode.BadFlag("http", "%s is not a loopback address, so it requires --cluster-key-file (see brigade keygen)", host)
+	return exitcode.BadFlag("http", "%s is not a loopback address, so it requires a cluster key; "+howToGetKey, host)
 }
 
 // Upper limits for --log-max-size, in bytes, and --log-max-files.

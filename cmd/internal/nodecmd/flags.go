@@ -44,15 +44,17 @@ func (f *nodeFlags) register(fs *pflag.FlagSet) {
 	fs.StringVar(&f.data, "data", "", "data directory (default /var/lib/brigade for root, otherwise $XDG_STATE_HOME/brigade/node)")
 	fs.StringVar(&f.name, "name", "", "node name shown in status output and logs (default: this machine's host name)")
 	fs.Var(&f.labels, "label", "label used for job placement, as KEY=VALUE; may be repeated")
-	fs.StringVar(&f.join, "join", "", "gossip addresses of nodes to join, as HOST[:PORT],... or a file with one address per line")
-	fs.StringVar(&f.cfg.Bind, "bind", "", "IP address for the peer and gossip ports (default: all interfaces with a cluster key, otherwise 127.0.0.1)")
+	fs.StringVar(&f.join, "join", "", "addresses of nodes to join, as HOST[:PORT],... or a file with one address per line")
+	fs.StringVar(&f.cfg.InvitationFile, "invitation-file", "", "file containing the invitation token for the first start with --join (default: $BRIGADE_INVITATION, or a prompt)")
+	fs.StringVar(&f.cfg.Bind, "bind", "", "IP address for the peer and gossip ports; without --join or a key file, one other than loopback "+
+		"creates a cluster (default: all interfaces in a cluster)")
 	fs.StringVar(&f.cfg.Advertise, "advertise", "", "IP address or host name that other nodes use to reach this one (default: detected automatically)")
 	fs.StringVar(&f.cfg.HTTP, "http", "127.0.0.1:7460", "listen address of the API and web UI, as ADDR[:PORT]; a non-loopback address requires a cluster key")
 	fs.StringVar(&f.httpTLS, "http-tls", tlsAuto, "when the API uses TLS: auto (unless it listens on loopback) or always")
 	fs.BoolVar(&f.cfg.MetricsOpen, "metrics-open", false, "serve /metrics without a token; anyone who can reach the API port can then see job and store names")
 	fs.IntVar(&f.cfg.PeerPort, "peer-port", cluster.DefaultPeerPort, "TCP port for Raft and for requests between nodes")
 	fs.IntVar(&f.cfg.GossipPort, "gossip-port", cluster.DefaultGossipPort, "TCP and UDP port for gossip")
-	fs.StringVar(&f.cfg.KeyFile, "cluster-key-file", "", "file containing the cluster key; without it, the node runs standalone and listens only on loopback")
+	fs.StringVar(&f.cfg.KeyFile, "cluster-key-file", "", "file containing the cluster key, if you distribute it yourself instead of using invitations")
 	fs.IntVar(&f.cfg.BootstrapExpect, "bootstrap-expect", 1, "number of nodes to wait for before forming a new cluster")
 	fs.IntVar(&f.cfg.Concurrency, "concurrency", machine.DefaultConcurrency, machine.ConcurrencyUsage)
 	fs.StringVar(&f.memory, "memory", machine.Auto, machine.MemoryUsage)
@@ -107,12 +109,15 @@ func normalizeValue(flag *pflag.Flag, value string) string {
 		}
 		addresses := strings.FieldsFunc(width.Narrow.String(value), func(r rune) bool { return strings.ContainsRune(",;|､、 \t\r\n", r) })
 		for i, address := range addresses {
-			addresses[i] = trimLeadingZeros(address)
+			addresses[i] = trimLeadingZeros(apiURL.ReplaceAllString(address, "$1"))
 		}
 		return strings.Join(addresses, ",")
 	}
 	return value
 }
+
+// apiURL matches the URL of a node's API or web UI, and captures its host and port.
+var apiURL = regexp.MustCompile(`^https?://([^/@]+:\d+)/?$`)
 
 // paddedIPv4 matches an IPv4 address with an optional port, either of which may have leading zeros.
 var paddedIPv4 = regexp.MustCompile(`^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})(?::0*(\d+))?$`)
@@ -147,16 +152,23 @@ var windowsPath = regexp.MustCompile(`^([A-Za-z]:[\\/]|\\\\)`)
 // a configuration file or environment variable it stays literal.
 var shellExpansion = regexp.MustCompile(`(?:^|,)\s*(?:[~～$＄]|%[A-Za-z_]+%)|\$\{`)
 
+// invitationToken matches the part of a token that precedes its secret.
+var invitationToken = regexp.MustCompile(`brigade1\.[0-9a-f]{16}\.[\w-]{16}`)
+
 // checkValue rejects string values that are almost certainly mistakes if taken literally.
 func checkValue(flag *pflag.Flag, value string) error {
 	bad := func(format string, args ...any) error { return exitcode.BadFlag(flag.Name, format, args...) }
 	if flag.Value.Type() != "string" {
 		return nil
 	}
+	if invitationToken.MatchString(value) {
+		return bad("the value contains a token, which must stay secret; type it at the prompt, or use " +
+			invitationVariable + " or a file")
+	}
 	if strings.ContainsAny(value, "“”„‘’＂＇") {
 		return bad("%.100q contains typographic quotes, which would become part of the value; use plain quotes (\"text\") or none", value)
 	}
-	isPath := slices.Contains([]string{"data", "log-file", "cluster-key-file", "paths"}, flag.Name)
+	isPath := slices.Contains([]string{"data", "log-file", "cluster-key-file", "invitation-file", "paths"}, flag.Name)
 	switch {
 	case isPath && runtime.GOOS != "windows" && windowsPath.MatchString(value):
 		return bad("%.100s looks like a Windows path; use a path on this machine, such as /srv/brigade", value)

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -80,6 +82,10 @@ type KeyFile struct {
 }
 
 func makeKey(file string) (string, error) {
+	// The directory is not secret, and the node may run as another user.
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return "", fmt.Errorf("create the key file's directory: %w", err)
+	}
 	key, err := keyring.NewKeyFile(file)
 	if errors.Is(err, fs.ErrExist) {
 		return "", fmt.Errorf("%s already exists and was not changed; choose another name, or use --add to add a second key to it", file)

@@ -1,10 +1,13 @@
 package nodecmd
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,12 +18,14 @@ import (
 	"github.com/bucketbrigade/brigade/conf"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/node"
+	"github.com/bucketbrigade/brigade/internal/process"
 )
 
 // Origins of a configuration value, other than a file or an environment variable.
 const (
 	originDefault = "default"
 	originFlag    = "command line"
+	originMemory  = "remembered"
 )
 
 // configSource holds the inputs from which a node's configuration is read, at startup and on every
@@ -34,20 +39,26 @@ type configSource struct {
 // liveFlags returns the names of the flags that a reload can change without a restart.
 func liveFlags() []string { return []string{"log-level", "memory", "stop-timeout"} }
 
-// load builds the configuration. The command line overrides the environment, which overrides the
-// file.
+// load builds the configuration.
 func (s configSource) load() (*node.Config, error) {
+	cfg, _, err := s.resolve()
+	return cfg, err
+}
+
+// resolve builds the configuration, and the options that the node should remember. The command line
+// overrides the environment, which overrides the file, which overrides the remembered options.
+func (s configSource) resolve() (*node.Config, *options, error) {
 	f := &nodeFlags{}
 	flags := pflag.NewFlagSet("node start", pflag.ContinueOnError)
 	flags.SortFlags = false
 	f.register(flags)
-	file, path, err := s.readFile(flags)
+	in, err := s.readInputs(flags)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	origins := map[string]string{}
 	flags.VisitAll(func(flag *pflag.Flag) {
-		value, origin := s.valueOf(flag.Name, file, path)
+		value, origin := in.valueOf(flag.Name)
 		if origin != originDefault && err == nil {
 			value = normalizeValue(flag, value)
 			if err = checkValue(flag, value); err == nil && flag.Value.Set(value) != nil {
@@ -55,48 +66,122 @@ func (s configSource) load() (*node.Config, error) {
 			}
 		}
 		origins[flag.Name] = origin
+		if err == nil && flag.Value.String() == "" && origin == originFlag {
+			origins[flag.Name] = originDefault // An empty value restores the default.
+		}
 	})
 	var cfg *node.Config
 	if err == nil {
 		cfg, err = f.config(s.getenv)
 	}
 	if err != nil {
-		return nil, withOrigin(err, origins, file)
+		return nil, nil, withOrigin(err, origins, in.file)
 	}
-	cfg.File, cfg.ExplicitConcurrency = path, origins["concurrency"] != originDefault
+	cfg.File, cfg.ExplicitConcurrency = in.path, origins["concurrency"] != originDefault
 	flags.VisitAll(func(flag *pflag.Flag) { cfg.Values = append(cfg.Values, effectiveValue(cfg, flag, origins[flag.Name])) })
-	return cfg, nil
+	next, err := in.toRemember(cfg)
+	return cfg, next, err
 }
 
-// readFile reads the configuration file, if one was specified.
-func (s configSource) readFile(flags *pflag.FlagSet) (values map[string]conf.NodeValue, path string, err error) {
-	if path = s.config; path == "" {
-		path = s.getenv(VariableOf("config"))
+// inputs holds everything from which a configuration is built.
+type inputs struct {
+	configSource
+	path       string                    // the configuration file; "" if there is none
+	file       map[string]conf.NodeValue // the values in that file
+	remembered map[string]option         // the remembered values that apply to this start
+}
+
+// readInputs reads the configuration file and the remembered options.
+func (s configSource) readInputs(flags *pflag.FlagSet) (*inputs, error) {
+	in := &inputs{configSource: s, path: cmp.Or(s.config, s.getenv(VariableOf("config")))}
+	if err := in.readFile(flags); err != nil {
+		return nil, err
 	}
-	if path == "" {
-		return nil, "", nil
+	// Flags that name a key file describe the whole node, as those of services and scripts do. An
+	// option that is removed from them must not linger.
+	keyFile, _ := in.valueOf("cluster-key-file")
+	if keyFile != "" && !s.isPlain() {
+		return in, nil
+	}
+	given, _ := in.valueOf("data")
+	data, err := process.DataDir(s.getenv, strings.TrimSpace(given))
+	if err != nil {
+		return in, nil // The flags' validation reports it.
+	}
+	last, err := readOptions(data)
+	if err != nil {
+		return nil, err
+	}
+	in.remembered = last.Values
+	if in.path != "" || keyFile != "" { // Such a start also supplies its own environment.
+		maps.DeleteFunc(in.remembered, func(name string, o option) bool { return o.Variable || in.file[name].Text != "" })
+	}
+	if in.path != "" {
+		return in, nil
+	}
+	in.path = last.Config
+	if err := in.readFile(flags); err != nil {
+		return nil, exitcode.UsageError(fmt.Errorf("%w (remembered in %s)", err, filepath.Join(data, optionsFile)))
+	}
+	delete(in.file, "data")
+	// A value keeps overriding the file only until the file's value changes.
+	maps.DeleteFunc(in.remembered, func(name string, o option) bool {
+		return in.file[name].Text != "" && in.file[name].Text != o.Overrides
+	})
+	return in, nil
+}
+
+// isPlain reports whether the command line has no flags other than --data.
+func (s configSource) isPlain() bool {
+	_, hasData := s.given["data"]
+	return s.config == "" && (len(s.given) == 0 || len(s.given) == 1 && hasData)
+}
+
+// readFile reads the configuration file, if there is one.
+func (in *inputs) readFile(flags *pflag.FlagSet) (err error) {
+	if in.path == "" {
+		return nil
 	}
 	var known []string
 	flags.VisitAll(func(flag *pflag.Flag) { known = append(known, flag.Name) })
-	values, err = conf.ReadNode(path, known)
-	if err != nil {
-		return nil, "", exitcode.UsageError(err)
+	if in.file, err = conf.ReadNode(in.path, known); err != nil {
+		return exitcode.UsageError(err)
 	}
-	return values, path, nil
+	return nil
 }
 
 // valueOf returns the value of a flag and its origin.
-func (s configSource) valueOf(name string, file map[string]conf.NodeValue, path string) (value, origin string) {
-	if value, ok := s.given[name]; ok {
+func (in *inputs) valueOf(name string) (value, origin string) {
+	if value, ok := in.given[name]; ok {
 		return value, originFlag
 	}
-	if value := s.getenv(VariableOf(name)); value != "" {
+	if value := in.getenv(VariableOf(name)); value != "" {
 		return value, "environment: " + VariableOf(name)
 	}
-	if value, ok := file[name]; ok {
-		return value.Text, path
+	if o, ok := in.remembered[name]; ok {
+		return o.Value, originMemory
+	}
+	if value, ok := in.file[name]; ok {
+		return value.Text, in.path
 	}
 	return "", originDefault
+}
+
+// toRemember returns the options with which a plain start results in the same configuration.
+func (in *inputs) toRemember(cfg *node.Config) (next *options, err error) {
+	next = &options{}
+	if in.path != "" {
+		if next.Config, err = filepath.Abs(in.path); err != nil {
+			return nil, fmt.Errorf("find the configuration file: %w", err)
+		}
+	}
+	for _, v := range cfg.Values {
+		variable := v.Origin == "environment: "+v.Variable || v.Origin == originMemory && in.remembered[v.Name].Variable
+		if variable || v.Origin == originFlag || v.Origin == originMemory {
+			err = errors.Join(err, next.add(cfg, v, variable, in.file))
+		}
+	}
+	return next, err
 }
 
 // withOrigin adds the origin of an invalid value, an environment variable or a position in the
@@ -111,6 +196,8 @@ func withOrigin(err error, origins map[string]string, file map[string]conf.NodeV
 	case originFlag, originDefault, "":
 	case "environment: " + VariableOf(bad.Flag):
 		where = origin
+	case originMemory:
+		where = "remembered option " + bad.Flag
 	default:
 		where = file[bad.Flag].Place + ": " + bad.Flag
 	}

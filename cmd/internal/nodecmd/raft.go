@@ -127,8 +127,8 @@ nothing.`,
 			keyFile = cmp.Or(keyFile, env.Getenv("BRIGADE_CLUSTER_KEY_FILE"))
 			switch {
 			case keyFile == "":
-				return exitcode.UsageError(errors.New("restore requires --cluster-key-file; for a standalone node, " +
-					"use the file DATA.key next to its data directory"))
+				return exitcode.UsageError(errors.New("restore requires --cluster-key-file; use your copy of a node's " +
+					"managed.key or, for a standalone node, the file DATA.key next to its data directory"))
 			case keyring.LooksLikeKey(keyFile):
 				return exitcode.BadFlag("cluster-key-file", "expected the path of a key file, not the key itself")
 			case !yes && (!env.Interactive() || !env.Confirm("Create a new cluster in "+dir+" from "+display.Printable(args[0])+"?")):

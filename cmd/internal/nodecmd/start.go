@@ -3,30 +3,38 @@
 package nodecmd
 
 import (
-	"context"
 	"errors"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cmd/internal/cli"
 	"github.com/bucketbrigade/brigade/cmd/internal/term"
+	"github.com/bucketbrigade/brigade/internal/cmdline"
+	"github.com/bucketbrigade/brigade/internal/display"
 	"github.com/bucketbrigade/brigade/internal/exitcode"
 	"github.com/bucketbrigade/brigade/internal/node"
 	"github.com/bucketbrigade/brigade/internal/process"
+	"github.com/bucketbrigade/brigade/internal/render"
 	"github.com/bucketbrigade/brigade/internal/render/plantext"
 )
 
 // NewStart returns the `brigade node start` command.
 func NewStart(env *cli.Env) *cobra.Command {
 	var config string
-	var show bool
+	var show, check bool
 	cmd := &cobra.Command{
 		Use:   "start",
 		Short: "Run a node in the foreground",
-		Long: `Start runs a node until it is stopped, and logs to stderr or to --log-file. Use the same command for the
-first start and for every restart. By default the node forms a single-node cluster. With --join it
-joins other nodes, which requires a cluster key that all of them share.
+		Long: `Start runs a node until it is stopped, and logs to stderr or to --log-file. By default the node runs
+standalone, on loopback. With --bind and this machine's IP address, it becomes the first node of a
+cluster, and keeps its jobs. With --join it joins a cluster, and asks for a token from brigade node
+invite.
+
+The node remembers its options in its data directory, so later starts need none. New options
+are added to them, but a start with flags and a cluster key file replaces them.
 
 Every flag can also be set in the --config file (data: /srv/brigade) or as an environment variable
 (BRIGADE_DATA). The command line overrides the environment, which overrides the file. --print-config
@@ -43,6 +51,8 @@ required. Under systemd, the node reports when it is ready and sends watchdog no
 Exit codes: 0 graceful shutdown, 1 fatal error or shutdown timeout, 2 usage error, 130 stopped by a
 second signal.`,
 		Example: `  brigade node start
+  brigade node start --bind 10.0.0.1
+  brigade node start --join 10.0.0.1
   brigade node start --data /srv/brigade --cluster-key-file /etc/brigade/cluster.key --bootstrap-expect 3 --join a,b,c
   brigade node start --config /etc/brigade/node.yaml
   brigade node start --config /etc/brigade/node.yaml --print-config`,
@@ -55,6 +65,7 @@ second signal.`,
 	own.AddFlagSet(cmd.Flags())
 	cmd.Flags().StringVar(&config, "config", "", "YAML configuration file with values for these flags")
 	cmd.Flags().BoolVar(&show, "print-config", false, "print the effective configuration with the origin of each value, and exit")
+	cmd.Flags().BoolVar(&check, "check", false, "check that the configuration, key and addresses allow the node to start, and exit")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		source := configSource{getenv: env.Getenv, config: config, given: map[string]string{}}
 		own.VisitAll(func(flag *pflag.Flag) {
@@ -62,21 +73,23 @@ second signal.`,
 				source.given[flag.Name] = flag.Value.String()
 			}
 		})
-		cfg, err := source.load()
+		cfg, remember, err := source.resolve()
 		switch {
 		case err != nil:
 			return err
 		case show:
 			return printConfig(cfg, env.Out, term.WantsJSON(cmd))
+		case check:
+			return exitcode.FatalOrNil(node.Check(cfg))
 		}
-		return runNode(cmd.Context(), env, source, cfg)
+		return runNode(cmd, env, source, cfg, remember)
 	}
 	return cmd
 }
 
 // runNode runs a node until a signal or the API stops it, and maps the result to an exit code.
-func runNode(ctx context.Context, env *cli.Env, source configSource, cfg *node.Config) error {
-	stopper := process.WatchReloads(ctx, env.Signals, make(chan struct{}, 1))
+func runNode(cmd *cobra.Command, env *cli.Env, source configSource, cfg *node.Config, remember *options) error {
+	stopper := process.WatchReloads(cmd.Context(), env.Signals, make(chan struct{}, 1))
 	defer stopper.Close()
 	if err := env.Harden(cfg.CoreDumps); err != nil {
 		return exitcode.FatalError(err)
@@ -87,9 +100,35 @@ func runNode(ctx context.Context, env *cli.Env, source configSource, cfg *node.C
 		Env: jobs, Stderr: env.Err, Stopper: stopper, LoadConfig: source.load, WorkerOnly: env.WorksOnly,
 		WriteTimeout: env.WriteTimeout,
 		PlanText:     plantext.Format, TimeScale: env.TimeScale,
+		Invitation: func() (client.Token, error) { return readInvitation(env, cfg.InvitationFile) },
+		Remember:   func() error { return remember.save(cfg.DataDir) },
+		Announce: func(o node.Overview) {
+			if !cfg.LogJSON && !term.WantsJSON(cmd) { // A program reads the output.
+				printOverview(env, cfg, o)
+			}
+		},
 	})
 	if errors.Is(err, node.ErrAborted) {
 		return &exitcode.Error{Code: exitcode.Interrupted, Err: err}
 	}
 	return exitcode.FatalOrNil(err)
+}
+
+// printOverview prints how to use the node that is starting.
+func printOverview(env *cli.Env, cfg *node.Config, o node.Overview) {
+	var data []string // the flag with which other commands find this node
+	if usual, err := env.DataDir(""); err != nil || usual != cfg.DataDir {
+		data = []string{"--data", cfg.DataDir}
+	}
+	add := cmdline.New("node invite").With(data...).String()
+	if cfg.KeyFile == "" {
+		add = "restart with --bind and this machine's IP address, then run " + add
+	}
+	p := &render.Printer{W: env.Out} // The node runs even if nobody reads its output.
+	p.Line("Web UI:      %s (to sign in, run %s)", o.URL, cmdline.New("ctl open").With(data...))
+	p.Line("Add a node:  %s", add)
+	p.Line("Back up:     %s (the key to your snapshots and stored secrets)", display.Printable(o.KeyFile))
+	if o.Joining {
+		p.Line("Not joined yet: contacting %s", display.Printable(strings.Join(cfg.Join, ", ")))
+	}
 }

@@ -51,7 +51,7 @@ Exit codes:
   brigade check ./photos s3://archive/photos
   brigade ls -l s3://archive/photos
   brigade import job.yaml
-  brigade node start --cluster-key-file cluster.key --join 10.0.0.1
+  brigade node start --join 10.0.0.1
   brigade ctl add job.yaml && brigade ctl status --watch`,
 		Version:                    buildinfo.Version(),
 		SuggestionsMinimumDistance: 2,
@@ -106,8 +106,9 @@ the cluster's state and runs tasks.
 machine, which they find through its data directory (--data or BRIGADE_DATA).
 Use --addr to connect to a different node.`,
 		Example: `  brigade node start                        # a single node, on loopback
-  brigade keygen cluster.key                # for a cluster; copy the key to every machine
-  brigade node start --cluster-key-file cluster.key --bootstrap-expect 3 --join 10.0.0.1,10.0.0.2,10.0.0.3
+  brigade node start --bind 10.0.0.1        # the first node of a cluster
+  brigade node invite                       # prints a token for the next node
+  brigade node start --join 10.0.0.1        # on another machine; asks for the token
   brigade ctl status --machine              # run on any node
   brigade node drain && brigade node leave  # run on the node that is leaving
   brigade node rm storage-3                 # remove a dead node; run on any other node`,
@@ -116,7 +117,7 @@ Use --addr to connect to a different node.`,
 
 		SuggestionsMinimumDistance: 2,
 	}
-	cmd.AddCommand(nodecmd.NewStart(a), ctl.NewNodeRemove(a),
+	cmd.AddCommand(nodecmd.NewStart(a), ctl.NewNodeInvite(a), ctl.NewNodeRemove(a),
 		ctl.NewNodeVerb(a, "drain", "Move this node's tasks to other nodes and stop assigning it new ones",
 			`Drain the node on this machine. It hands back its tasks and receives no new ones
 until you run "brigade node undrain". It remains in the cluster, keeps its vote

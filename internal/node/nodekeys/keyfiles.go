@@ -29,6 +29,15 @@ func OwnKeyFiles(data string) (beside, inside string) {
 	return filepath.Clean(data) + job.KeySuffix, filepath.Join(data, ownKeyName)
 }
 
+// OwnKeyFile returns the one of OwnKeyFiles that a standalone node uses.
+func OwnKeyFile(data string) string {
+	beside, inside := OwnKeyFiles(data)
+	if _, err := os.Lstat(beside); err == nil {
+		return beside
+	}
+	return inside
+}
+
 // ownSealer returns a sealer for the standalone node's key, and generates the key if it does not
 // exist.
 func ownSealer(data string) (*keyring.Sealer, error) {

@@ -54,6 +54,25 @@ type savedState struct {
 
 // Open reads the key file and the saved key state, and returns a Manager.
 func Open(file, data string, log *slog.Logger) (*Manager, error) {
+	m, err := read(file, data, log)
+	if err != nil {
+		return nil, err
+	}
+	if uses := m.valid[0].ID(); m.known.Keys.Current == "" || m.known.Keys.Current != uses && m.known.Keys.Since == 0 {
+		m.known.Keys.Current = uses // The key has never been rotated.
+		return m, m.save()
+	}
+	return m, nil
+}
+
+// Check returns the error that Open would return for a key file, without writing anything.
+func Check(file, data string) error {
+	_, err := read(file, data, nil)
+	return err
+}
+
+// read returns a Manager that has at least one valid key.
+func read(file, data string, log *slog.Logger) (*Manager, error) {
 	m := &Manager{file: file, statePath: filepath.Join(data, stateFile), log: log}
 	var err error
 	if m.held, err = keyring.ReadKeys(file); errors.Is(err, fs.ErrNotExist) {
@@ -68,11 +87,7 @@ func Open(file, data string, log *slog.Logger) (*Manager, error) {
 	if m.valid = validKeys(m.held, m.known.Keys); len(m.valid) == 0 {
 		return nil, m.retiredError(m.known.Keys)
 	}
-	if uses := m.valid[0].ID(); m.known.Keys.Current == "" || m.known.Keys.Current != uses && m.known.Keys.Since == 0 {
-		m.known.Keys.Current = uses // The key has never been rotated.
-		return m, m.save()
-	}
-	return m, nil
+	return m, m.checkKeepsManagedKey()
 }
 
 // load reads the saved key state. A missing file is not an error.
@@ -161,9 +176,9 @@ func (m *Manager) Valid() []keyring.Key {
 // reload rereads the key file. A key that the cluster still needs remains available until the node
 // stops, even if it was removed from the file.
 func (m *Manager) reload() error {
-	keys, err := keyring.ReadKeys(m.file)
-	m.mu.Lock()
+	m.mu.Lock() // A managed file is written with the lock held.
 	defer m.mu.Unlock()
+	keys, err := keyring.ReadKeys(m.file)
 	if err != nil {
 		m.problem = "its key file cannot be read: " + err.Error()
 		return nil
@@ -197,7 +212,11 @@ func (m *Manager) follow(index uint64, now fsm.Keys) error {
 		}
 		m.logChange(before, now)
 	}
-	return m.activate()
+	if err := m.activate(); err != nil {
+		return err
+	}
+	m.dropRetired()
+	return nil
 }
 
 func sameKeys(a, b fsm.Keys) bool {

@@ -17,6 +17,7 @@ type Report struct {
 	Accepts  []string `json:"accepts"`
 	Leftover []string `json:"leftover"`
 	Problem  string   `json:"problem,omitempty"`
+	Managed  bool     `json:"managed,omitempty"` // the key file is the ManagedFile
 }
 
 // Report rereads the key file and returns the status of this node's keys.
@@ -24,7 +25,7 @@ func (m *Manager) Report() Report {
 	err := m.reload()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	r := Report{Uses: m.valid[0].ID(), Accepts: IDs(m.valid), Leftover: []string{}, Problem: m.problem}
+	r := Report{Uses: m.valid[0].ID(), Accepts: IDs(m.valid), Leftover: []string{}, Problem: m.problem, Managed: m.isManaged()}
 	for _, id := range m.inFile {
 		if m.known.Keys.IsRetired(id) {
 			r.Leftover = append(r.Leftover, id)
@@ -93,4 +94,5 @@ func (r *Reporter) fetch(ctx context.Context, node *client.KeyNode) {
 		}
 	}
 	node.Uses, node.Accepts, node.Leftover, node.Problem = got.Uses, got.Accepts, got.Leftover, got.Problem
+	node.Managed = got.Managed
 }

@@ -1,0 +1,47 @@
+package node
+
+import (
+	"fmt"
+	"net"
+	"strings"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
+)
+
+// Check returns an error if a node could not start unattended with cfg, once the node that is running
+// in its data directory has stopped. It checks the key and the addresses, and changes nothing.
+func Check(cfg *Config) error {
+	var err error
+	switch {
+	case cfg.lacksManagedKey() && len(cfg.Join) > 0:
+		err = fmt.Errorf("the node needs an invitation, because %s does not exist", cfg.KeyFile)
+	case cfg.lacksManagedKey(), cfg.KeyFile == "":
+		err = nodekeys.CheckNotRequired(cfg.DataDir)
+	default:
+		err = nodekeys.Check(cfg.KeyFile, cfg.DataDir)
+	}
+	if err != nil {
+		return err
+	}
+	if err := checkBind(cfg.Bind, 0); err != nil {
+		return err
+	}
+	_, port, _ := net.SplitHostPort(cfg.HTTP) // The configuration has been validated.
+	if running, err := client.ReadAddr(cfg.DataDir); err == nil && strings.HasSuffix(running, ":"+port) {
+		return nil // The running node holds the port.
+	}
+	l, err := listenAPI(cfg)
+	if err != nil {
+		return err
+	}
+	return l.Close()
+}
+
+func listenAPI(cfg *Config) (net.Listener, error) {
+	l, err := net.Listen("tcp", cfg.HTTP)
+	if err != nil {
+		return nil, fmt.Errorf("listen on the API port: %w%s; use --http to choose another address", err, describePortOwner(err, cfg.HTTP))
+	}
+	return l, nil
+}
