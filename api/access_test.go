@@ -66,7 +66,8 @@ func wantedRoles() map[string]fsm.Role {
 		"POST /v1/jobs/{id}/cutover": o, "POST /v1/jobs/{id}/losses": rolePeer,
 		"GET /v1/notices": v, "POST /v1/notices/test": a,
 		"POST /v1/history": rolePeer, "GET /v1/index": rolePeer,
-		"GET /v1/key": a, "POST /v1/key/switch": a, "POST /v1/key/back": a, "POST /v1/key/finish": a,
+		"GET /v1/invitations": a, "POST /v1/invitations": a, "DELETE /v1/invitations/{id}": a, "POST /v1/redemptions": rolePeer,
+		"GET /v1/key": a, "POST /v1/key/new": a, "POST /v1/key/switch": a, "POST /v1/key/back": a, "POST /v1/key/finish": a,
 	}
 }
 

@@ -73,7 +73,7 @@ func newBench(t *testing.T, change ...func(*Config)) *bench {
 	cfg := Config{
 		Node: benchNode, Token: token, State: b.machine, Leader: b, Jobs: b, Members: members{b}, Control: b, Remotes: plainRemotes{}, Drafts: fixedDrafts{},
 		Logger: slog.New(slog.DiscardHandler), Now: b.now, Sealer: testSealer(t), Version: "2.0.0", Metrics: http.HandlerFunc(someMetrics),
-		Changes: b, EventScope: photosScope,
+		Changes: b, EventScope: photosScope, Issuer: fixedIssuer{},
 	}
 	for _, f := range change {
 		f(&cfg)
@@ -161,6 +161,8 @@ func stampAt(cmd fsm.Command, at int64) fsm.Command {
 	case fsm.StepCutover:
 		c.At = at
 		return c
+	case fsm.PutInvitation, fsm.RedeemInvitation:
+		return fsm.Stamp(c, at)
 	case fsm.PutToken:
 		c.At = at
 		return c

@@ -27,6 +27,9 @@ func TestWritesOnce(t *testing.T) {
 		{"POST /v1/jobs", "/v1/jobs", `{"id":"photos"}`, ""},
 		{"DELETE /v1/jobs/{id}", "/v1/jobs/j", "", fsm.Succeeded},
 		{"PUT /v1/jobs/{id}/spec", "/v1/jobs/j/spec", `{"id":"j","rest":"x"}`, fsm.Succeeded},
+		{"POST /v1/invitations", "/v1/invitations", `{"uses":2}`, ""},
+		{"DELETE /v1/invitations/{id}", "/v1/invitations/", "", ""},
+		{"POST /v1/key/new", "/v1/key/new", "", ""},
 		{"POST /v1/key/switch", "/v1/key/switch", "", ""},
 		{"POST /v1/key/back", "/v1/key/back", "", ""},
 		{"POST /v1/key/finish", "/v1/key/finish", "", ""},
@@ -70,6 +73,11 @@ func TestWritesOnce(t *testing.T) {
 			}
 			if strings.HasSuffix(test.path, "/cutover") {
 				b.addWatching(testNonce)
+			}
+			if strings.HasPrefix(test.path, invitationsPath) {
+				if id := b.invite("").ID; strings.HasSuffix(test.path, "/") {
+					test.path += id
+				}
 			}
 			if test.path == "/v1/destinations/" {
 				test.path += b.addDestination()

@@ -303,6 +303,7 @@ func TestEveryRouteAnswers(t *testing.T) {
 	ask("DELETE /v1/remotes/{name}", "", 200)
 	ask("POST /v1/remotes", `{"name":"ann","provider":"s3"}`, 201)
 	ask("POST /v1/key/switch", "", 200)
+	ask("POST /v1/key/new", "", 200)
 	ask("POST /v1/key/back", "", 200)
 	ask("POST /v1/key/finish", "", 200)
 	ask("POST /v1/jobs/{id}/run", "", 200)
@@ -324,6 +325,10 @@ func TestEveryRouteAnswers(t *testing.T) {
 	job = b.addDestination()
 	ask("GET /v1/destinations", "", 200)
 	ask("DELETE /v1/destinations/{id}", "", 200)
+	job = b.invite("").ID
+	ask("POST /v1/invitations", `{"uses":2,"ttl_seconds":60}`, 201)
+	ask("GET /v1/invitations", "", 200)
+	ask("DELETE /v1/invitations/{id}", "", 200)
 	ask("POST /v1/machines/{id}/drain", "", 200)
 	ask("POST /v1/machines/{id}/undrain", "", 200)
 	ask("DELETE /v1/machines/{id}", "", 200)

@@ -14,14 +14,17 @@
 # The node's display name. The default is the host name.
 #name: ""
 
-# For a multi-node cluster, set the shared cluster key (create it with brigade keygen; mode 0600,
-# owned by brigade), the number of nodes required to form a new cluster, and the addresses of some
-# nodes to join.
+# For a multi-node cluster, set bind on the first node. On the others, set join and a file with the
+# token from brigade node invite (mode 0600, owned by brigade), which only the first start reads.
+#join: [10.0.0.1, 10.0.0.2, 10.0.0.3]
+#invitation-file: /etc/brigade/invitation
+
+# Instead of inviting nodes, you can give all of them the same key file (create it with brigade
+# keygen), the number of nodes required to form a new cluster, and the addresses to join.
 #cluster-key-file: /etc/brigade/cluster.key
 #bootstrap-expect: 1
-#join: [10.0.0.1, 10.0.0.2, 10.0.0.3]
 
-# Network addresses. Without a cluster key, the node listens only on loopback.
+# Network addresses. A standalone node listens only on loopback.
 #http: 127.0.0.1:7460
 #http-tls: auto
 #metrics-open: false

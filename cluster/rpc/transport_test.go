@@ -3,6 +3,7 @@ package rpc
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"io"
 	"log/slog"
@@ -369,3 +370,34 @@ type closer struct {
 }
 
 func (c *closer) CloseIdleConnections() { c.closed++ }
+
+func TestGuestsReachOnlyTheirHandler(t *testing.T) {
+	key := makeKey(t)
+	p := openPort(t, "server", key)
+	id, err := keyring.NewAPIIdentity([]string{GuestServerName}, time.Now(), key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(id.PEM)
+	guest := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: GuestServerName}}}
+	get := func() (string, error) {
+		resp, err := guest.Get("https://" + p.Addr().String() + "/who")
+		if err != nil {
+			return "", err
+		}
+		defer resp.Body.Close()
+		text, err := io.ReadAll(resp.Body)
+		return string(text), err
+	}
+	if got, err := get(); err == nil {
+		t.Errorf("GET /who before ServeGuests = %q, want an error", got)
+	}
+	p.ServeGuests(Guests{
+		Certificate: func() (*tls.Certificate, error) { return &id.Certificate, nil },
+		Handler:     http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "guest") }),
+	})
+	if got, err := get(); got != "guest" {
+		t.Errorf("GET /who = %q, %v; want the response of the guests' handler", got, err)
+	}
+}

@@ -74,7 +74,7 @@ func TestNodeGetsAClusterKey(t *testing.T) {
 		t.Fatalf("node exit code = %d, want 0; log:\n%s", code, n.Log.String())
 	}
 	n.End <- exitcode.OK
-	_, errs := n.Run(exitcode.Fatal, "node", "start", "--data", n.Data, "--http", "127.0.0.1:0")
+	_, errs := n.Run(exitcode.Fatal, "node", "start", "--data", n.Data, "--http", "127.0.0.1:0", "--cluster-key-file", "")
 	output.Contains(t, "without the key", errs, n.Data+" uses cluster key", "pass --config")
 }
 

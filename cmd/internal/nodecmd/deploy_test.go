@@ -45,7 +45,7 @@ func TestExampleConfig(t *testing.T) {
 	inForce := b.ShownConfig("--config", file)
 	// by machine and key
 	differ := map[string]bool{"data": true, "cluster-key-file": true, "join": true, "advertise": true, "bind": true, "log-file": true, "paths": true, "token-hosts": true}
-	differ["label"] = true
+	differ["label"], differ["invitation-file"] = true, true
 	for _, name := range nodeFlagNames(t, b) {
 		if got := plain[name].Origin; got != "default" {
 			t.Errorf("%s is not commented out: %s", name, got)

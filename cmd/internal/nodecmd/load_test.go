@@ -34,7 +34,7 @@ func sampleValues() map[string]sampleValue {
 		"log-level": same("debug", "warn"), "log-format": same("json", "text"), "log-file": same("/l/a", "/l/b"),
 		"log-max-size": same("1MiB", "2MiB"), "log-max-files": same("2", "3"), "stop-timeout": same("5s", "1m"), "core-dumps": same("true", "false"),
 		"metrics-open": same("true", "false"), "paths": same("/srv/a", "/srv/a,/srv/b"), "token-hosts": same("a.example", ".b.example"),
-		"dump": same("headers", "none"), "label": same("site=a", "disk=ssd,site=b"),
+		"invitation-file": same("/i/a", "/i/b"), "dump": same("headers", "none"), "label": same("site=a", "disk=ssd,site=b"),
 	}
 }
 
@@ -47,7 +47,7 @@ func nodeFlagNames(t *testing.T, b *treetest.Bench) (names []string) {
 	}
 	start.LocalNonPersistentFlags().VisitAll(func(flag *pflag.Flag) {
 		switch flag.Name {
-		case "config", "print-config", "help":
+		case "config", "print-config", "check", "help":
 		default:
 			names = append(names, flag.Name)
 		}

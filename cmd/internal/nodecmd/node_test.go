@@ -87,6 +87,7 @@ func TestNodeStartBadInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	data := filepath.Join(b.Dir, "data")
+	joining := []string{"--join", treetest.ClosedPort(t), "--bind", "127.0.0.1", "--peer-port", "0"}
 	for name, test := range map[string]struct {
 		code  int
 		args  []string
@@ -96,8 +97,10 @@ func TestNodeStartBadInput(t *testing.T) {
 		"data dir in a file":   {1, []string{"--data", filepath.Join(file, "x")}, []string{file}},
 		"newer data dir":       {1, []string{"--data", newer}, []string{"newer version", "99"}},
 		"API off loopback":     {2, []string{"--http", "0.0.0.0:0"}, []string{"--http", "loopback"}},
-		"bind without key":     {2, []string{"--bind", "0.0.0.0"}, []string{"--bind", "--cluster-key-file"}},
-		"join without key":     {2, []string{"--join", "10.0.0.1"}, []string{"--join", "--cluster-key-file"}},
+		"bind elsewhere":       {1, []string{"--bind", "192.0.2.1"}, []string{"an IP address of this machine"}},
+		"expect without key":   {2, []string{"--bootstrap-expect", "3"}, []string{"--cluster-key-file"}},
+		"join without token":   {2, joining, []string{"BRIGADE_INVITATION", "--cluster-key-file"}},
+		"empty invitation":     {2, append([]string{"--invitation-file", file}, joining...), []string{"not an invitation token"}},
 		"bad join":             {2, []string{"--join", "a:b:c"}, []string{"--join"}},
 		"bad bind":             {2, []string{"--bind", "somewhere"}, []string{"not an IP address"}},
 		"bad port":             {2, []string{"--peer-port", "70000"}, []string{"--peer-port"}},

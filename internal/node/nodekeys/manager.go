@@ -297,7 +297,7 @@ func CheckNotRequired(data string) error {
 		there = " (found " + file + ")"
 	}
 	return fmt.Errorf("the node in %s uses cluster key %s but was started without it; pass --config%s or --cluster-key-file as before, "+
-		"or use brigade ctl start if the node was installed by brigade deploy",
+		"use brigade ctl start if the node was installed by brigade deploy, or use --join with a new invitation",
 		data, known.known.Keys.Current, there)
 }
 
