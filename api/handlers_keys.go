@@ -303,8 +303,8 @@ func keySteps() []keyStep {
 	}
 }
 
-// spreadKey gives a new key to the nodes that manage their key file. If some nodes do not, the key is
-// the one that the operator has added to their files.
+// spreadKey gives a new key to the nodes that manage their key file. If some nodes do not, the key
+// is the one that the operator has added to their files.
 func (h *keyHandlers) spreadKey(ctx context.Context, without []string) error {
 	d, err := h.rotation(ctx)
 	if err != nil || d.Phase == client.KeySwitched || h.issuer == nil {

@@ -11,8 +11,8 @@ import (
 // The peer port and the gossip port hand each other the TCP connections that are meant for the
 // other. Either address therefore works as a seed, and for redeeming an invitation.
 
-// sortStreams passes the connections of the gossip port to memberlist or to the peer port, until ctx
-// ends.
+// sortStreams passes the connections of the gossip port to memberlist or to the peer port, until
+// ctx ends.
 func (t gossipTransport) sortStreams(ctx context.Context, toPeerPort func(net.Conn)) {
 	for {
 		select {

@@ -37,33 +37,33 @@ type Invitation struct {
 
 // PutInvitation creates an invitation. Creating an identical one again succeeds.
 type PutInvitation struct {
-	ID       string `json:"id" level:"4"`
-	Hash     []byte `json:"hash" level:"4"`
-	Uses     int    `json:"uses" level:"4"`
-	Lifetime int64  `json:"lifetime" level:"4"` // in nanoseconds
-	At       int64  `json:"at" level:"4"`
+	ID       string `json:"id,omitempty" level:"4"`
+	Hash     []byte `json:"hash,omitempty" level:"4"`
+	Uses     int    `json:"uses,omitempty" level:"4"`
+	Lifetime int64  `json:"lifetime,omitempty" level:"4"` // in nanoseconds
+	At       int64  `json:"at,omitempty" level:"4"`
 }
 
 // RevokeInvitation closes an invitation. The nodes that it has admitted are not affected.
 type RevokeInvitation struct {
-	ID string `json:"id" level:"4"`
+	ID string `json:"id,omitempty" level:"4"`
 }
 
 // RedeemInvitation takes one use of an invitation.
 type RedeemInvitation struct {
-	ID   string `json:"id" level:"4"`
-	Hash []byte `json:"hash" level:"4"` // SHA-256 of the secret that the new node presented
+	ID   string `json:"id,omitempty" level:"4"`
+	Hash []byte `json:"hash,omitempty" level:"4"` // SHA-256 of the secret that the new node presented
 	// Claim is the SHA-256 of a random value that only the new node knows. Repeating a claim takes
 	// no further use, so a node that lost the response can try again.
-	Claim []byte `json:"claim" level:"4"`
-	At    int64  `json:"at" level:"4"`
+	Claim []byte `json:"claim,omitempty" level:"4"`
+	At    int64  `json:"at,omitempty" level:"4"`
 }
 
 // LinkAuthority stores the certificates with which a retiring key's certificate authority vouches
 // for the next one. They let a new node verify the cluster with an invitation from before the
 // rotation.
 type LinkAuthority struct {
-	Certificates [][]byte `json:"certificates" level:"4"` // in DER
+	Certificates [][]byte `json:"certificates,omitempty" level:"4"` // in DER
 }
 
 // Closed returns the reason why the invitation admits no further node at the given time, or nil.
@@ -95,8 +95,8 @@ func (s *State) Invitation(id string) *Invitation {
 // AuthorityChain returns the certificates stored by LinkAuthority. The caller must not modify them.
 func (s *State) AuthorityChain() [][]byte { return s.authorityChain }
 
-// CheckRedemption returns the error with which c would be rejected, and reports whether c repeats an
-// earlier claim. Without the right secret, it reveals nothing about the invitation.
+// CheckRedemption returns the error with which c would be rejected, and reports whether c repeats
+// an earlier claim. Without the right secret, it reveals nothing about the invitation.
 func (s *State) CheckRedemption(c RedeemInvitation) (repeated bool, err error) {
 	v := s.Invitation(c.ID)
 	switch {

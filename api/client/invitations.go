@@ -67,7 +67,7 @@ func (c *Client) RevokeInvitation(ctx context.Context, id string) error {
 }
 
 // ErrNotInvitation means that a text or a Token does not have the form of an invitation's token.
-var ErrNotInvitation = errors.New("not an invitation token; copy the whole line that brigade node invite printed")
+var ErrNotInvitation = errors.New("not an invitation token; copy the whole line from the output of brigade node invite")
 
 // ParseInvitation parses the token of an invitation. It has the form of an API token, and always
 // identifies the cluster's CA.

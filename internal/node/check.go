@@ -9,8 +9,9 @@ import (
 	"github.com/bucketbrigade/brigade/internal/node/nodekeys"
 )
 
-// Check returns an error if a node could not start unattended with cfg, once the node that is running
-// in its data directory has stopped. It checks the key and the addresses, and changes nothing.
+// Check returns an error if a node could not start unattended with cfg, once the node that is
+// running in its data directory has stopped. It checks the key and the addresses, and changes
+// nothing.
 func Check(cfg *Config) error {
 	var err error
 	switch {

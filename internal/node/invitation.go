@@ -58,7 +58,7 @@ func (n *node) obtainKey(ctx context.Context) error {
 		return err
 	}
 	// The options come first. With the key but no join addresses, a restart would found a cluster.
-	if err := n.process.Remember(); err != nil {
+	if err := n.remember(); err != nil {
 		return err
 	}
 	if err := nodekeys.WriteManaged(n.dir.Path, keys...); err != nil {

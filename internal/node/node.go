@@ -61,9 +61,11 @@ type Process struct {
 	// WriteTimeout is api.Config.WriteTimeout; for tests.
 	WriteTimeout time.Duration
 
-	Invitation func() (client.Token, error) // returns the token with which the node joins; it may prompt
-	Remember   func() error                 // saves the node's options for its next start
-	Announce   func(Overview)               // is called once the node has its key, before it starts Raft
+	// Invitation returns the token with which the node joins, and may prompt for it. It is required
+	// if the node has join addresses but no key.
+	Invitation func() (client.Token, error)
+	Remember   func() error   // saves the node's options for its next start; may be nil
+	Announce   func(Overview) // is called once the node has its key, before it starts Raft; may be nil
 }
 
 // Overview holds the facts that an operator needs when a node starts.
@@ -163,7 +165,9 @@ func (n *node) start(ctx context.Context, listener net.Listener) error {
 	if err := n.openKeys(); err != nil {
 		return err
 	}
-	n.process.Announce(n.overview())
+	if n.process.Announce != nil {
+		n.process.Announce(n.overview())
+	}
 	logLimits(n.logger)
 	access, err := n.openAccess()
 	if err != nil {
@@ -191,7 +195,7 @@ func (n *node) start(ctx context.Context, listener net.Listener) error {
 	if err := n.serve(listener, access); err != nil {
 		return err
 	}
-	if err := n.process.Remember(); err != nil {
+	if err := n.remember(); err != nil {
 		n.logger.Warn("the next start will need the same options", "error", err)
 	}
 	if err := client.WriteAddr(n.dir.Path, n.localAddress()); err != nil {
@@ -200,6 +204,13 @@ func (n *node) start(ctx context.Context, listener net.Listener) error {
 	n.logger.Info("node started", "node", cmp.Or(n.cfg.Name, n.dir.NodeID), peers.IDKey, n.dir.NodeID,
 		"data", n.dir.Path, "api", n.address, "version", buildinfo.Version())
 	return nil
+}
+
+func (n *node) remember() error {
+	if n.process.Remember == nil {
+		return nil
+	}
+	return n.process.Remember()
 }
 
 func (n *node) overview() Overview {

@@ -28,7 +28,8 @@ import (
 	"github.com/bucketbrigade/brigade/test/sink"
 )
 
-// commandsIn returns the brigade command lines in the code blocks of a page, without their comments.
+// commandsIn returns the brigade command lines in the code blocks of a page, without their
+// comments.
 func commandsIn(t *testing.T, page string) (lines []string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("..", "..", page))

@@ -180,7 +180,7 @@ func TestTypedNodesRefused(t *testing.T) {
 		{"peer-port: 99999", "node.yaml:2:1: peer-port: 99999", "is not a valid port number"},
 		{"data: ~/brigade", `node.yaml:2:1: data: "~/brigade": only a shell expands ~ and variables`, "use the full path"},
 		{`data: C:\brigade`, `node.yaml:2:1: data: C:\brigade looks like a Windows path`, "use a path on this machine"},
-		{key + "join: http://10.0.0.1:7462", "node.yaml:3:1: join: ", "expected HOST[:PORT]"},
+		{key + "join: tcp://10.0.0.1:7462", "node.yaml:3:1: join: ", "expected HOST[:PORT]"},
 		{"cluster-key-file: $HOME/cluster.key", "node.yaml:2:1: cluster-key-file: ", "use the full path"},
 		{key + "join:\n  -127.0.0.1\n  -127.0.0.2", "node.yaml:3:1: join: ", "expected HOST[:PORT]"},
 		{key + "join: 127。0。0。1", "node.yaml:3:1: join: ", "expected HOST[:PORT]"},

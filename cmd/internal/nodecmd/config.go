@@ -145,8 +145,8 @@ func splitList(text string) (all []string) {
 	return all
 }
 
-// checkBootstrap validates --bootstrap-expect. A node that belongs in a cluster but was given no key
-// file gets the managed one. A loopback address for --bind leaves the node standalone.
+// checkBootstrap validates --bootstrap-expect. A node that belongs in a cluster but was given no
+// key file gets the managed one. A loopback address for --bind leaves the node standalone.
 func checkBootstrap(c *node.Config) error {
 	switch {
 	case c.BootstrapExpect < 1 || c.BootstrapExpect > cluster.MaxServers:

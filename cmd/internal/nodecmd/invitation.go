@@ -10,8 +10,8 @@ import (
 	"github.com/bucketbrigade/brigade/internal/fsutil"
 )
 
-// invitationVariable holds the token of an invitation. It has no flag, because other users can read a
-// process's arguments.
+// invitationVariable holds the token of an invitation. It has no flag, because other users can read
+// a process's arguments.
 const invitationVariable = "BRIGADE_INVITATION"
 
 // readInvitation returns the token of an invitation, from the given file, the environment or a

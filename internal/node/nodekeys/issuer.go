@@ -17,8 +17,8 @@ import (
 	"github.com/bucketbrigade/brigade/internal/node/peers"
 )
 
-// The calls that distribute a new key. A node sends the key to the members, and never on request, so
-// that holding the old key is not enough to obtain it unnoticed.
+// The calls that distribute a new key. A node sends the key to the members, and never on request,
+// so that holding the old key is not enough to obtain it unnoticed.
 const (
 	spreadPath   = "/keys/spread" // makes a node send its new key to the others
 	offerPath    = "/keys/offer"  // carries the new key, as a line of a key file
@@ -127,8 +127,8 @@ func (i *Issuer) KeyFile() (string, error) {
 	return string(keyring.FormatKeys(valid...)), nil
 }
 
-// LinkAuthority implements api.Issuer. It returns no certificates for a key that was never a cluster
-// key, such as a standalone node's.
+// LinkAuthority implements api.Issuer. It returns no certificates for a key that was never a
+// cluster key, such as a standalone node's.
 func (i *Issuer) LinkAuthority(from, to string) ([][]byte, error) {
 	valid := i.keys.Valid()
 	old, next := slices.Index(IDs(valid), from), slices.Index(IDs(valid), to)

@@ -12,8 +12,8 @@ import (
 	"github.com/bucketbrigade/brigade/cluster/keyring"
 )
 
-// ManagedFile returns the path of the key file that a node creates, or receives by invitation. Unlike
-// a file that the operator supplies, it is rewritten by key rotations.
+// ManagedFile returns the path of the key file that a node creates, or receives by invitation.
+// Unlike a file that the operator supplies, it is rewritten by key rotations.
 func ManagedFile(data string) string { return filepath.Join(data, "managed.key") }
 
 // HasManagedFile reports whether the node in a data directory has a ManagedFile.
@@ -52,7 +52,8 @@ func (m *Manager) checkKeepsManagedKey() error {
 	return nil
 }
 
-// offeredKey returns the valid key that is neither in use nor being retired. The caller must hold mu.
+// offeredKey returns the valid key that is neither in use nor being retired. The caller must hold
+// mu.
 func (m *Manager) offeredKey() (key keyring.Key, ok bool) {
 	if len(m.valid) < 2 || m.known.Keys.Old != "" {
 		return key, false
@@ -60,8 +61,8 @@ func (m *Manager) offeredKey() (key keyring.Key, ok bool) {
 	return m.valid[1], true
 }
 
-// nextKey returns the key that the next rotation switches to. A managed node generates one if it has
-// none.
+// nextKey returns the key that the next rotation switches to. A managed node generates one if it
+// has none.
 func (m *Manager) nextKey() (keyring.Key, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -94,8 +95,8 @@ func (m *Manager) offer(key keyring.Key) error {
 	return m.replaceManaged([]keyring.Key{m.valid[0], key})
 }
 
-// replaceManaged makes keys the content of the managed file, and activates them. The caller must hold
-// mu.
+// replaceManaged makes keys the content of the managed file, and activates them. The caller must
+// hold mu.
 func (m *Manager) replaceManaged(keys []keyring.Key) error {
 	for _, key := range m.held {
 		if !m.known.Keys.IsRetired(key.ID()) {
