@@ -13,6 +13,7 @@ import (
 	"github.com/bucketbrigade/brigade/api/settings"
 	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
+	"github.com/bucketbrigade/brigade/scheduler"
 )
 
 // machineHandlers serves the cluster's membership.
@@ -24,8 +25,30 @@ type machineHandlers struct {
 	log      *slog.Logger
 }
 
-func (h *machineHandlers) list(ctx context.Context, _ *request) (*response, error) {
-	d := &client.Machines{Leader: h.members.Leader(), Nodes: h.members.Machines(ctx)}
+// statusLister is an optional extension of Members that lists the nodes for people. It does not wait
+// long for a node that is known to hang, and includes the nodes' warnings on request.
+type statusLister interface {
+	MachineStatus(ctx context.Context, warnings bool) []client.Machine
+}
+
+// nodeReporter is an optional extension of Leader that reports what the nodes' polls have shown.
+type nodeReporter interface {
+	NodeStatuses() map[string]scheduler.NodeStatus
+}
+
+func (h *machineHandlers) list(ctx context.Context, in *request) (*response, error) {
+	// Warnings name callers, their addresses and the node's files, so they need the role of the history.
+	warnings := rank(in.caller.Role) >= rank(fsm.Operator)
+	d := &client.Machines{Leader: h.members.Leader()}
+	if m, ok := h.members.(statusLister); ok {
+		d.Nodes = m.MachineStatus(ctx, warnings)
+	} else {
+		d.Nodes = h.members.Machines(ctx)
+	}
+	var polls map[string]scheduler.NodeStatus
+	if l, ok := h.leader.(nodeReporter); ok {
+		polls = l.NodeStatuses()
+	}
 	if m, ok := h.members.(interface{ KeptOut() []string }); ok {
 		d.KeptOut = m.KeptOut()
 	}
@@ -55,6 +78,10 @@ func (h *machineHandlers) list(ctx context.Context, _ *request) (*response, erro
 			if n.State == client.Dead && n.SaidBye {
 				n.State = client.Stopped
 			}
+			if at := polls[n.ID].PolledAt; n.State == client.Suspect && at.After(n.LastSeen) {
+				n.LastSeen = at.UTC()
+			}
+			n.Activity = activityOf(state, n, polls[n.ID].Unreachable, warnings)
 		}
 	})
 	if !slices.ContainsFunc(d.Nodes, func(n client.Machine) bool { return n.Busy > 0 }) {
@@ -67,6 +94,33 @@ func (h *machineHandlers) list(ctx context.Context, _ *request) (*response, erro
 		d.Nodes = []client.Machine{}
 	}
 	return &response{document: d}, nil
+}
+
+// activityOf returns a node's jobs and problems, or nil if it has none. A node that does not respond
+// has none, because its last reports and its leases say nothing about the present.
+func activityOf(state *fsm.State, n *client.Machine, stores []scheduler.UnreachableStore, warnings bool) *client.MachineActivity {
+	if n.State != client.Alive && n.State != client.Draining {
+		return nil
+	}
+	a := &client.MachineActivity{}
+	for t := range state.LeasedBy(n.ID) {
+		if job := state.Job(t.Job); job != nil {
+			a.Jobs = append(a.Jobs, job.Root())
+		}
+	}
+	slices.Sort(a.Jobs)
+	a.Jobs = slices.Compact(a.Jobs)
+	for _, u := range stores {
+		u.Since = u.Since.UTC()
+		a.Unreachable = append(a.Unreachable, client.UnreachableStore(u))
+	}
+	if warnings && n.Activity != nil {
+		a.Warnings = n.Activity.Warnings
+	}
+	if len(a.Jobs)+len(a.Unreachable)+len(a.Warnings) == 0 {
+		return nil
+	}
+	return a
 }
 
 // SetTolerance fills in the voter counts from d.Nodes. voters maps each voter's ID to its health

@@ -3,10 +3,12 @@ package api
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/fsm"
 	"github.com/bucketbrigade/brigade/internal/jobstatus"
 	"github.com/bucketbrigade/brigade/scheduler"
 	"github.com/bucketbrigade/brigade/scheduler/protocol"
@@ -40,6 +42,48 @@ func TestMachineToRemove(t *testing.T) {
 		}
 		if got != test.want {
 			t.Errorf("machineToRemove(%+v, n1) = %q, %v, want %q", all, got, err, test.want)
+		}
+	}
+}
+
+// polledLeader is a Leader that has the given statuses of nodes.
+type polledLeader struct {
+	Leader
+	nodes map[string]scheduler.NodeStatus
+}
+
+func (l polledLeader) NodeStatuses() map[string]scheduler.NodeStatus { return l.nodes }
+
+func TestActivityOfNodes(t *testing.T) {
+	at := time.Unix(1000, 0)
+	polled := scheduler.NodeStatus{PolledAt: at, Unreachable: []scheduler.UnreachableStore{{Jobs: []string{"j"}, Reason: "refused"}}}
+	b := newBench(t, func(c *Config) {
+		c.Leader = polledLeader{c.Leader, map[string]scheduler.NodeStatus{"node-2": polled, "warned": polled, "hung": polled}}
+	})
+	warnings := []client.MachineWarning{{At: at, Count: 1, Message: "slow"}}
+	b.also = []client.Machine{
+		{ID: "warned", State: client.Alive, Activity: &client.MachineActivity{Warnings: warnings}},
+		{ID: "hung", State: client.Suspect},
+	}
+	b.bring(fsm.Running)
+	for role, warnings := range map[fsm.Role][]client.MachineWarning{fsm.Viewer: nil, fsm.Operator: warnings} {
+		d, err := b.clientAt(b.http.URL, b.hold(string(role), role, 0)).Machines(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := map[string]*client.MachineActivity{}
+		for _, n := range d.Nodes {
+			got[n.ID] = n.Activity
+		}
+		want := map[string]*client.MachineActivity{
+			benchNode: {Jobs: []string{"j"}}, "node-2": nil, "hung": nil,
+			"warned": {Unreachable: []client.UnreachableStore{{Jobs: []string{"j"}, Reason: "refused"}}, Warnings: warnings},
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("activity for the role %s mismatch (-want +got):\n%s", role, diff)
+		}
+		if seen := d.Nodes[3].LastSeen; !seen.Equal(at) {
+			t.Errorf("the hung node was last seen at %v, want its latest poll at %v", seen, at)
 		}
 	}
 }

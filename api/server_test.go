@@ -273,7 +273,8 @@ func TestMachines(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := &client.Machines{Leader: benchNode, Freshness: client.Freshness{Index: b.index}, Nodes: []client.Machine{
-		{ID: benchNode, State: client.Draining, Role: "leader", Slots: 8, Busy: 1}, {ID: "node-2", State: client.Dead, Role: "voter"},
+		{ID: benchNode, State: client.Draining, Role: "leader", Slots: 8, Busy: 1, Activity: &client.MachineActivity{Jobs: []string{"j"}}},
+		{ID: "node-2", State: client.Dead, Role: "voter"},
 	}}
 	if d := cmp.Diff(want, m); d != "" {
 		t.Errorf("nodes mismatch (-want +got):\n%s", d)

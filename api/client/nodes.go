@@ -73,6 +73,57 @@ type Machine struct {
 	Labels *placement.Labels `json:"labels,omitempty"`
 	// Leave is set while the node is leaving the cluster.
 	Leave *LeaveProgress `json:"leave,omitempty"`
+
+	// When the node last responded or, if it is down, when the cluster noticed that. It is absent if
+	// no running node has seen the node.
+	LastSeen time.Time `json:"last_seen,omitzero"`
+	// Usage is absent if the node does not respond, or runs a release that does not report it.
+	Usage *MachineUsage `json:"usage,omitempty"`
+	// Activity is absent if all of its lists are empty.
+	Activity *MachineActivity `json:"activity,omitempty"`
+}
+
+// MachineUsage describes a node's use of its machine in the last few seconds.
+type MachineUsage struct {
+	Cores      int     `json:"cores"`       // Number of cores that the node may use.
+	CPUPercent float64 `json:"cpu_percent"` // The node's use of those cores, from 0 to 100.
+	// The use of the machine's cores by all processes, from 0 to 100. Only Linux nodes report it.
+	MachineCPUPercent float64 `json:"machine_cpu_percent,omitempty"`
+	MemoryBytes       int64   `json:"memory_bytes"` // Resident memory of the node's process.
+	// The machine's RAM or the container's limit; 0 if unknown.
+	MemoryLimitBytes int64 `json:"memory_limit_bytes"`
+	DiskFreeBytes    int64 `json:"disk_free_bytes"`  // Free space on the disk of the data directory.
+	DiskTotalBytes   int64 `json:"disk_total_bytes"` // Size of that disk; 0 if its space is unknown.
+}
+
+// MachineActivity lists a node's work and problems.
+type MachineActivity struct {
+	Jobs []string `json:"jobs,omitempty"` // IDs of the jobs whose tasks the node holds, sorted.
+	// Up to ten stores of active jobs that the node cannot use. Only the leader knows them.
+	Unreachable []UnreachableStore `json:"unreachable,omitempty"`
+	// Up to ten warnings and errors that the node logged in the last hour, newest first. They require
+	// the role operator.
+	Warnings []MachineWarning `json:"warnings,omitempty"`
+}
+
+// UnreachableStore is a source or destination that one node cannot use.
+type UnreachableStore struct {
+	Jobs     []string  `json:"jobs"`               // IDs of the affected jobs, sorted.
+	Side     string    `json:"side,omitempty"`     // Either source or destination; absent if unknown.
+	Endpoint string    `json:"endpoint,omitempty"` // For example s3://host:port; absent with left_out.
+	Since    time.Time `json:"since,omitzero"`     // Start of the outage; absent for other failures.
+	Reason   string    `json:"reason"`
+	// Whether the node gets no tasks of these jobs. Otherwise its tasks are waiting for the store.
+	LeftOut bool `json:"left_out,omitempty"`
+}
+
+// MachineWarning is a warning or an error in a node's log, with secrets redacted.
+type MachineWarning struct {
+	At      time.Time `json:"at"`    // Time of the latest occurrence.
+	Count   int64     `json:"count"` // Number of occurrences with this message and job.
+	Message string    `json:"message"`
+	Job     string    `json:"job,omitempty"`     // ID of the job that it concerns, if any.
+	Details string    `json:"details,omitempty"` // The latest occurrence's attributes, as name=value.
 }
 
 // Member returns the node in the form used by placement rules.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/bucketbrigade/brigade/internal/logging"
 	"github.com/bucketbrigade/brigade/internal/node/peers"
+	"github.com/bucketbrigade/brigade/internal/node/vitals"
 	"github.com/bucketbrigade/brigade/internal/tick"
 )
 
@@ -18,6 +19,8 @@ type nodeLog struct {
 	level  *slog.LevelVar
 	file   io.Closer // nil if the log goes to stderr
 	names  *peers.Names
+
+	warnings *vitals.Warnings
 }
 
 // openLog opens the configured log, which shows the names of nodes in place of their IDs.
@@ -30,7 +33,9 @@ func openLog(cfg *Config, stderr io.Writer) (*nodeLog, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &nodeLog{logger: l.Logger, level: l.Level, file: l.File, names: names}, nil
+	warnings := &vitals.Warnings{}
+	logger := slog.New(warnings.Handler(l.Logger.Handler(), names.ReplaceAttr))
+	return &nodeLog{logger: logger, level: l.Level, file: l.File, names: names, warnings: warnings}, nil
 }
 
 // reopen closes the log file, so that the next write opens it again by name. This supports external

@@ -37,6 +37,7 @@ import (
 	"github.com/bucketbrigade/brigade/internal/node/records"
 	"github.com/bucketbrigade/brigade/internal/node/remoteservice"
 	"github.com/bucketbrigade/brigade/internal/node/systemd"
+	"github.com/bucketbrigade/brigade/internal/node/vitals"
 	"github.com/bucketbrigade/brigade/internal/process"
 	"github.com/bucketbrigade/brigade/internal/replica"
 	"github.com/bucketbrigade/brigade/metrics"
@@ -104,6 +105,7 @@ type node struct {
 	notices   *notices.Sender
 	rates     *rates.History
 	writeRate rates.Recent
+	usage     vitals.Sampler
 	diskLow   flag // the disk of the data directory is nearly full
 	metrics   *metrics.Metrics
 	server    *http.Server
@@ -335,6 +337,7 @@ func (n *node) startLoops(ctx context.Context) {
 	n.running.Go(func() { n.fail(n.worker.run(ctx)) })
 	n.running.Go(func() { n.writeRate.Run(ctx, n.engine.Meter.BytesWritten.Load) })
 	n.running.Go(func() { n.rates.Run(ctx, n.diskLow.get) })
+	n.running.Go(func() { n.usage.Run(ctx, r.Local.Space) })
 	n.running.Go(func() { n.logLeader(ctx) })
 	n.running.Go(func() { n.watchDisk(ctx) })
 	n.running.Go(func() { n.followSettings(ctx) })
@@ -378,6 +381,10 @@ func (n *node) self() client.Machine {
 	m := client.Machine{
 		ID: n.dir.NodeID, Name: n.cfg.Name, Address: n.address, API: n.address, State: client.Alive, Role: peers.RoleVoter, Slots: job.TaskSlots,
 		BytesPerSecond: n.writeRate.BytesPerSecond(), Version: buildinfo.Version(), Leave: n.activeLeave(),
+		Usage: n.usage.Usage(),
+	}
+	if warnings := n.log.warnings.Recent(); len(warnings) > 0 {
+		m.Activity = &client.MachineActivity{Warnings: warnings}
 	}
 	if len(n.cfg.Labels) > 0 {
 		m.Labels = &n.cfg.Labels

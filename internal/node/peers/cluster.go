@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/cluster"
@@ -29,6 +29,8 @@ type Cluster struct {
 	log     *slog.Logger
 	self    func() client.Machine
 	inUse   segmentsInUse
+
+	contacts contacts
 }
 
 // NewCluster returns the membership of a replica that has a network, and starts to serve the other
@@ -57,39 +59,80 @@ func (c *Cluster) States() map[string]string {
 // Machines implements api.Members. It queries each live node for the details that only that node
 // has. A node that does not respond in time is listed without them.
 func (c *Cluster) Machines(ctx context.Context) []client.Machine {
-	return c.machines(ctx, func(string) bool { return true })
+	return c.machines(ctx, query{})
+}
+
+// MachineStatus is like Machines, but is meant for people. It does not wait long for a node that is
+// known to hang, and can include the nodes' warnings.
+func (c *Cluster) MachineStatus(ctx context.Context, warnings bool) []client.Machine {
+	return c.machines(ctx, query{hurry: true, warnings: warnings})
+}
+
+// query selects what a listing asks of the nodes.
+type query struct {
+	skip     func(id string) bool // reports whether a node is not called; nil calls all live nodes
+	hurry    bool                 // see contacts.call
+	warnings bool
+}
+
+// warningBudget is the number of warnings in a listing, unless there are more nodes than that.
+const warningBudget = 500
+
+func warningsPerNode(nodes int) int { return max(1, warningBudget/max(1, nodes)) }
+
+// limitWarnings returns a node's own description with only its n newest warnings.
+func limitWarnings(self client.Machine, n int) client.Machine {
+	all := self.Activity
+	self.Activity = nil
+	if all != nil && n > 0 {
+		self.Activity = &client.MachineActivity{Warnings: all.Warnings[:min(n, len(all.Warnings))]}
+	}
+	return self
 }
 
 // Health implements Members. Every node is scraped, so only the leader calls the nodes that do not vote.
 func (c *Cluster) Health() (states map[string]int, tolerance *int) {
 	voters, leads := c.VoterHealth(), c.raft.IsLeader()
-	return summarize(c.machines(context.Background(), func(id string) bool {
+	return summarize(c.machines(context.Background(), query{skip: func(id string) bool {
 		_, votes := voters[id]
-		return votes || leads
-	}), voters)
+		return !votes && !leads
+	}}), voters)
 }
 
-// machines is like Machines, but calls only the nodes for which asks returns true.
-func (c *Cluster) machines(ctx context.Context, asks func(id string) bool) []client.Machine {
+func (c *Cluster) machines(ctx context.Context, q query) []client.Machine {
 	roles := c.roleFunc()
 	members := c.namedMembers()
+	c.contacts.keepOnly(members)
+	var req selfRequest
+	if q.warnings {
+		req.Warnings = warningsPerNode(len(members))
+	}
 	machines := make([]client.Machine, len(members))
 	var calls sync.WaitGroup
 	gone := make([]map[string]goneNode, len(members))
 	for i, member := range members {
 		role, stateless := roles(member)
 		machines[i] = client.Machine{ID: member.ID, Address: member.Peer, State: StateOf(member), Role: role, Version: member.Version,
-			Name: member.Name, API: member.API, SaidBye: member.Stopped, Stateless: stateless}
+			Name: member.Name, API: member.API, SaidBye: member.Stopped, Stateless: stateless, LastSeen: lastAlive(member)}
 		if member.Alive && member.DiskLow {
 			machines[i].Disk = client.DiskLow
 		}
-		if member.Alive && asks(member.ID) {
-			calls.Go(func() { gone[i] = c.fetchSelf(ctx, &machines[i]) })
+		if member.Alive && (q.skip == nil || !q.skip(member.ID)) {
+			calls.Go(func() { gone[i] = c.fetchSelf(ctx, &machines[i], req, q.hurry) })
 		}
 	}
 	calls.Wait()
 	completeGone(machines, gone)
 	return machines
+}
+
+// lastAlive returns when this process saw a member go down, or zero if it did not. A member that it
+// knows only from the saved list has no version, and counts as down since the process started.
+func lastAlive(m cluster.Member) time.Time {
+	if m.Alive || m.Version == "" {
+		return time.Time{}
+	}
+	return m.Since.UTC()
 }
 
 // Nodes returns the current state of every member.
@@ -166,24 +209,29 @@ func StateOf(m cluster.Member) string {
 // fetchSelf adds a node's own description to machine, and returns the dead nodes that it knows
 // about. A node that gossip considers alive but that does not respond is marked as suspect: it may
 // be hung, unreachable from here, or just have stopped.
-func (c *Cluster) fetchSelf(ctx context.Context, machine *client.Machine) map[string]goneNode {
-	self := selfResponse{Machine: c.self()}
-	if machine.ID != self.ID {
-		// Clear the struct, so that fields that the response omits do not keep this node's values.
-		self = selfResponse{}
-		ctx, cancel := context.WithTimeout(ctx, CallTimeout)
-		defer cancel()
-		if err := c.raft.Call(ctx, machine.ID, selfPath, struct{}{}, &self); err != nil {
-			c.log.Debug("cannot get a node's status", "node", machine.ID, "error", err)
-			if machine.State == client.Alive {
-				machine.State = client.Suspect
-			}
-			return nil
+func (c *Cluster) fetchSelf(ctx context.Context, machine *client.Machine, req selfRequest, hurry bool) map[string]goneNode {
+	var self selfResponse
+	id := machine.ID
+	call := func(ctx context.Context) error { return c.raft.Call(ctx, id, selfPath, req, &self) }
+	if id == c.replica.ID {
+		self.Machine = limitWarnings(c.self(), req.Warnings)
+	} else if err := c.contacts.call(ctx, id, hurry, call); err != nil {
+		c.log.Debug("cannot get a node's status", "node", id, "error", err)
+		if machine.State == client.Alive {
+			machine.State = client.Suspect
 		}
+		machine.LastSeen = c.contacts.of(id).seen.UTC()
+		return nil
 	}
 	machine.Slots, machine.BytesPerSecond = self.Slots, self.BytesPerSecond
 	machine.Leave, machine.Labels = self.Leave, self.Labels
+	machine.LastSeen, machine.Usage, machine.Activity = time.Now().UTC(), self.Usage, self.Activity
 	return self.Gone
+}
+
+// selfRequest asks a node for its description. Releases up to 0.7.0 ignore its fields.
+type selfRequest struct {
+	Warnings int `json:"warnings,omitempty"` // the maximum number of warnings to include
 }
 
 // selfResponse is a node's description of itself and of the dead nodes that it knows. A node that
@@ -197,29 +245,47 @@ type goneNode struct {
 	Name    string `json:"name,omitempty"`
 	Stopped bool   `json:"stopped,omitempty"`
 	Address string `json:"address,omitempty"` // host:port of the peer port
+
+	Seen time.Time `json:"seen,omitzero"` // see lastAlive
 }
 
-func (c *Cluster) serveSelf(w http.ResponseWriter, _ *http.Request) {
-	a := selfResponse{Machine: c.self(), Gone: map[string]goneNode{}}
+func (c *Cluster) serveSelf(w http.ResponseWriter, r *http.Request) {
+	var req selfRequest
+	if err := decodeRequest(w, r, &req); err != nil {
+		c.Reject(w, http.StatusBadRequest, "bad_request", err)
+		return
+	}
+	a := selfResponse{Machine: limitWarnings(c.self(), req.Warnings), Gone: map[string]goneNode{}}
 	for _, member := range c.raft.Members() {
 		if !member.Alive && member.Name != "" {
-			a.Gone[member.ID] = goneNode{member.Name, member.Stopped, member.Peer}
+			a.Gone[member.ID] = goneNode{member.Name, member.Stopped, member.Peer, lastAlive(member)}
 		}
 	}
 	c.Respond(w, a)
 }
 
 // completeGone fills in the names and addresses of dead or departed nodes from other nodes'
-// reports.
+// reports, and the latest time at which any node saw them.
 func completeGone(machines []client.Machine, reports []map[string]goneNode) {
 	all := map[string]goneNode{}
 	for _, report := range reports {
-		maps.Copy(all, report)
+		for id, gone := range report {
+			if seen := all[id].Seen; seen.After(gone.Seen) {
+				gone.Seen = seen
+			}
+			all[id] = gone
+		}
 	}
 	for i := range machines {
 		n := &machines[i]
 		gone, known := all[n.ID]
-		if known && (n.Name == "" || n.Address == "") && (n.State == client.Dead || n.State == client.Left) {
+		if !known || n.State != client.Dead && n.State != client.Left {
+			continue
+		}
+		if gone.Seen.After(n.LastSeen) {
+			n.LastSeen = gone.Seen
+		}
+		if n.Name == "" || n.Address == "" {
 			n.Name, n.Address, n.SaidBye = cmp.Or(n.Name, gone.Name), cmp.Or(n.Address, gone.Address), gone.Stopped
 		}
 	}

@@ -6,6 +6,7 @@ package peers
 import (
 	"context"
 	"net/http"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api"
 	"github.com/bucketbrigade/brigade/api/client"
@@ -98,6 +99,7 @@ func (s Standalone) States() map[string]string { return map[string]string{s.Repl
 // Machines implements api.Members.
 func (s Standalone) Machines(context.Context) []client.Machine {
 	self := s.Self()
+	self.LastSeen = time.Now().UTC()
 	if s.Replica.Raft.IsLeader() {
 		self.Role = roleLeader
 	}

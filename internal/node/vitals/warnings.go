@@ -1,0 +1,132 @@
+package vitals
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/bucketbrigade/brigade/api/client"
+	"github.com/bucketbrigade/brigade/clip"
+	"github.com/bucketbrigade/brigade/fsm"
+	"github.com/bucketbrigade/brigade/redact"
+	"github.com/bucketbrigade/brigade/transfer/store"
+)
+
+const (
+	maxWarnings = 10
+	warningTTL  = time.Hour // how long a warning is kept after its latest occurrence
+	maxText     = 400       // bytes of a warning's message, and of its details
+)
+
+// Warnings holds the latest warnings and errors of a log. Records with the same message and job
+// count as one warning. The zero value is empty, and it is safe for concurrent use.
+type Warnings struct {
+	mu     sync.Mutex
+	recent []client.MachineWarning // newest first
+}
+
+// Recent returns the warnings of the last hour, newest first.
+func (w *Warnings) Recent() []client.MachineWarning {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.expire()
+	return slices.Clone(w.recent)
+}
+
+// expire drops old warnings. The caller must hold mu.
+func (w *Warnings) expire() {
+	w.recent = slices.DeleteFunc(w.recent, func(old client.MachineWarning) bool {
+		return time.Since(old.At) > warningTTL
+	})
+}
+
+func (w *Warnings) add(warning client.MachineWarning) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.expire()
+	i := slices.IndexFunc(w.recent, func(old client.MachineWarning) bool {
+		return old.Message == warning.Message && old.Job == warning.Job
+	})
+	if i >= 0 {
+		warning.Count += w.recent[i].Count
+		w.recent = slices.Delete(w.recent, i, i+1)
+	}
+	w.recent = slices.Insert(w.recent[:min(len(w.recent), maxWarnings-1)], 0, warning)
+}
+
+// Handler returns a handler that passes records to next, and adds warnings and errors to w even if
+// next ignores their level. It applies replace to their attributes, as slog.HandlerOptions does.
+func (w *Warnings) Handler(next slog.Handler, replace func([]string, slog.Attr) slog.Attr) slog.Handler {
+	return &handler{next: next, warnings: w, replace: replace}
+}
+
+type handler struct {
+	next     slog.Handler
+	warnings *Warnings
+	replace  func([]string, slog.Attr) slog.Attr
+	attrs    []slog.Attr // from WithAttrs
+}
+
+// Enabled implements slog.Handler.
+func (h *handler) Enabled(ctx context.Context, level slog.Level) bool {
+	return level >= slog.LevelWarn || h.next.Enabled(ctx, level)
+}
+
+// WithAttrs implements slog.Handler.
+func (h *handler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return &handler{h.next.WithAttrs(attrs), h.warnings, h.replace, slices.Concat(h.attrs, attrs)}
+}
+
+// WithGroup implements slog.Handler. A warning's details do not show the group's name.
+func (h *handler) WithGroup(name string) slog.Handler {
+	return &handler{h.next.WithGroup(name), h.warnings, h.replace, h.attrs}
+}
+
+// Handle implements slog.Handler.
+func (h *handler) Handle(ctx context.Context, r slog.Record) error {
+	if r.Level >= slog.LevelWarn {
+		h.warnings.add(h.warningOf(r))
+		if !h.next.Enabled(ctx, r.Level) {
+			return nil
+		}
+	}
+	return h.next.Handle(ctx, r)
+}
+
+func (h *handler) warningOf(r slog.Record) client.MachineWarning {
+	w := client.MachineWarning{At: time.Now().UTC(), Count: 1, Message: clean(r.Message)}
+	var causes, others []string
+	for _, a := range slices.AppendSeq(slices.Clone(h.attrs), r.Attrs) {
+		a.Value = a.Value.Resolve()
+		switch a.Key {
+		case "", "component", "stack", "task": // These help only in the full log.
+		case "job":
+			id := a.Value.String()
+			w.Job, _, _ = strings.Cut(id, fsm.ChildSeparator)
+			if id != w.Job && !strings.HasSuffix(id, fsm.FollowerID("")) {
+				others = append(others, a.String()) // A child's ID names its bucket.
+			}
+		case "error", "reason": // The cause comes first, so that a long key does not displace it.
+			causes = append(causes, a.String())
+		default:
+			if redact.IsSecretParameter(a.Key) {
+				a.Value = slog.StringValue(redact.Hidden)
+			} else if a.Value.Kind() == slog.KindTime {
+				a.Value = slog.StringValue(a.Value.Time().UTC().Format(time.RFC3339))
+			}
+			others = append(others, h.replace(nil, a).String())
+		}
+	}
+	w.Details = clean(strings.Join(append(causes, others...), " "))
+	return w
+}
+
+// clean redacts text and then shortens it, because a secret may be unrecognizable once it is cut.
+// Stores have already removed their own credentials from their errors.
+func clean(text string) string {
+	text = redact.New().HideText(store.RedactURLs(text))
+	return clip.Fit(strings.ToValidUTF8(clip.OneLine(text), "?"), maxText, "…")
+}
