@@ -1,6 +1,7 @@
 package render
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/jedib0t/go-pretty/v6/table"
@@ -14,13 +15,16 @@ const (
 	columnGap      = 2
 )
 
-// Table is a borderless table that is fitted to TableWidth.
+// Table is a borderless table that is fitted to a width.
 type Table struct {
 	Header []string
 	Right  []int // right-aligned columns, numbered from 1
 	Shrink []int // columns that may shrink if the table is too wide, numbered from 1
 	Wrap   []int // columns in Shrink that wrap at word boundaries
-	rows   [][]string
+	// Spare is a column in Shrink that shrinks as far as it can before any other does; 0 for none.
+	Spare int
+	Width int // 0 means TableWidth
+	rows  [][]string
 }
 
 // Add adds a row.
@@ -64,12 +68,15 @@ func (g *Table) widths() []int {
 		}
 		total += widths[i]
 	}
-	for ; total > TableWidth; total-- {
+	for ; total > cmp.Or(g.Width, TableWidth); total-- {
 		widest := -1
 		for _, n := range g.Shrink {
 			if i := n - 1; widths[i] > minColumnWidth && (widest < 0 || widths[i] > widths[widest]) {
 				widest = i
 			}
+		}
+		if g.Spare > 0 && widths[g.Spare-1] > minColumnWidth {
+			widest = g.Spare - 1
 		}
 		if widest < 0 {
 			break // no column can shrink any further

@@ -108,7 +108,7 @@ func firstCluster(s *shell) {
 	// During a stall, a node may also lack the state for the column BUSY, or see no quorum.
 	showMachines := func(third string) {
 		pattern := `^NODE .*\n(n[12] +\S+ +alive +(leader|voter|nonvoter) +\d.*\n){2}n3 +\S+ +` + third + ` .*\n` +
-			`failure tolerance: \d \(healthy voters: \d of \d\)\n$`
+			`failure tolerance: \d \(healthy voters: \d of \d\)\n(\nrecent warnings:\n(  .*\n)+)?$`
 		s.show(machines, s.await(machines, pattern), 0)
 	}
 	s.await(machines, `(?s)( alive +(leader|voter) .*){3}`)
@@ -127,8 +127,8 @@ func firstCluster(s *shell) {
 
 var (
 	// passing are lines that depend on the moment.
-	passing = regexp.MustCompile(`^(#|bottleneck|photos is (pending|running)|\d+ of \d+ objects)| objects/s`)
-	varying = regexp.MustCompile(`\[request \w+\]|/\S*/\.local/|\b(leader|voter|nonvoter|amd64|arm64)\b|^resuming pass.*|\b[0-9a-f]{12,}\b|\d[\d.,]*( ?[kMG]?B\b)?|─+`)
+	passing = regexp.MustCompile(`^(#|recent warnings:|  n\d, \w+ ago|  and \d+ more; |bottleneck|photos is (pending|running)|\d+ of \d+ objects)| objects/s`)
+	varying = regexp.MustCompile(`\[request \w+\]|/\S*/\.local/|\b(leader|voter|nonvoter|amd64|arm64)\b|^resuming pass.*|\b[0-9a-f]{12,}\b|\d+[smh] ago|\d[\d.,]*( ?[kMGT]?B\b)?|─+`)
 )
 
 // wording returns the lines of a transcript without what differs between two runs.

@@ -42,8 +42,9 @@ func newCtlStatus(a *app, f *clientFlags) *cobra.Command {
 		Long: `List all jobs, with the reason for each one that is paused, waiting or failing.
 With JOB (or --jobID), show that job in detail, including its recent throughput.
 
---machine lists the nodes, and --ip shows one node and its tasks. --mail shows
-the notification settings, the queue and the last delivery errors.
+--machine lists the nodes with their load, their jobs, the stores that they
+cannot reach and their recent warnings. --ip shows one node and its tasks.
+--mail shows the notification settings, the queue and the last delivery errors.
 
 --watch keeps updating the status until interrupted. On a terminal, it refreshes
 the screen every two seconds. Otherwise it prints a line every ten seconds, or a
@@ -166,6 +167,7 @@ func (a *app) fetchStatus(ctx context.Context, c *client.Client, s *statusFlags)
 			const note = "the cluster's state is unavailable on this node, so it cannot show which nodes are busy"
 			v.text, v.line = v.text+"\n"+note, v.line+" ("+note+")"
 		}
+		v.text += unreachableLines(machines.Nodes) + warningLines(machines.Nodes)
 		show(v, machines.Freshness)
 	}
 	if s.ip != "" {

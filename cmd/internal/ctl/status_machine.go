@@ -83,7 +83,8 @@ func (d *machineDocument) machines() (all []client.Machine) {
 func machineText(d *machineDocument, paint painter) string {
 	var parts []string
 	for _, n := range d.Nodes {
-		parts = append(parts, machineTable(&client.Machines{Leader: d.Leader, Nodes: []client.Machine{n.Machine}}, paint))
+		parts = append(parts, machineTable(&client.Machines{Leader: d.Leader, Nodes: []client.Machine{n.Machine}}, paint)+
+			unreachableLines([]client.Machine{n.Machine})+allWarningLines(n.Machine))
 		if len(n.Tasks) == 0 {
 			parts = append(parts, "the node has no tasks")
 			continue
@@ -127,8 +128,11 @@ func toleranceLine(m *client.Machines) string {
 }
 
 func machineTable(m *client.Machines, paint painter) string {
-	g := render.Table{Header: []string{"node", "address", "state", "role", "busy", "rate", "version"}, Right: []int{5, 6}, Shrink: []int{2, 3, 7}, Wrap: []int{3}}
-	for _, n := range slices.SortedStableFunc(slices.Values(m.Nodes), func(a, b client.Machine) int { return cmp.Compare(a.Name, b.Name) }) {
+	g := render.Table{
+		Header: []string{"node", "address", "state", "role", "busy", "rate", "version", "cpu", "memory", "free disk", "seen", "jobs"},
+		Right:  []int{5, 6, 8, 9, 10}, Shrink: []int{2, 3, 7, 12}, Wrap: []int{3, 12}, Spare: 12, Width: machineWidth,
+	}
+	for _, n := range sortedByName(m.Nodes) {
 		role, busy, rate := machineRole(n), fmt.Sprintf("%d/%d", n.Busy, n.Slots), display.Bytes(int64(n.BytesPerSecond))+"/s"
 		// a dead voter keeps its role, because it still counts toward the quorum size
 		if n.State == client.Left || m.Waiting != "" {
@@ -137,7 +141,12 @@ func machineTable(m *client.Machines, paint painter) string {
 		if m.StateUnavailable || n.State == client.Left || n.State == client.Dead || n.State == client.Stopped {
 			busy, rate = "-", "-"
 		}
-		g.Add(display.Printable(displayName(m.Nodes, n)), display.Printable(n.Address), paint(machineState(n)), role, busy, rate, display.Printable(n.Version))
+		if n.State == client.Suspect {
+			rate = "-"
+		}
+		cpu, memory, disk := usageCells(n.Usage)
+		g.Add(display.Printable(displayName(m.Nodes, n)), display.Printable(n.Address), paint(machineState(n)), role, busy, rate,
+			display.Printable(n.Version), cpu, memory, disk, seenCell(n), jobsCell(n))
 	}
 	if m.Waiting != "" && len(m.KeptOut) == 0 {
 		return g.String() + "\n" + display.Printable(m.Waiting)

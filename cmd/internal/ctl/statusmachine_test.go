@@ -3,6 +3,7 @@ package ctl_test
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"testing"
 
 	"github.com/bucketbrigade/brigade/api/client"
@@ -43,6 +44,13 @@ func TestStatusOfOneMachine(t *testing.T) {
 	if held := d.Nodes[0].Tasks[0]; held.Job != "photos" || held.Kind == "" || held.ID == 0 {
 		t.Errorf("task = %+v, want a task of job photos with a kind and an ID", held)
 	}
+	if m := d.Nodes[0]; m.LastSeen.IsZero() || m.Activity == nil || !slices.Equal(m.Activity.Jobs, []string{"photos"}) {
+		t.Errorf("output = %s, want a node that was seen and works on photos", out)
+	}
+	n.Eventually("the node reports its usage", func() bool {
+		u := n.Machines().Nodes[0].Usage
+		return u != nil && u.MemoryBytes > 0 && u.DiskFreeBytes > 0
+	})
 	out, _ = n.Run(exitcode.OK, "ctl", "status", "--ip", d.Nodes[0].Address)
 	output.Contains(t, "machine", out, "leader", "alive", "photos", "TASK", "PROCESSED")
 	_, errs := n.Run(exitcode.Fatal, "ctl", "status", "--ip", "10.9.8.7")

@@ -44,12 +44,12 @@ func TestMachinesThatAreGone(t *testing.T) {
 	got := machineTable(&client.Machines{Nodes: []client.Machine{
 		{Name: "a", State: client.Dead, Role: "voter", Busy: 8}, {Name: "b", State: client.Left, Role: "nonvoter", Busy: 8},
 	}}, plain)
-	if want := "NODE ADDRESS STATE ROLE BUSY RATE VERSION a dead voter - - b left - - -"; strings.Join(strings.Fields(got), " ") != want {
+	if want := "NODE ADDRESS STATE ROLE BUSY RATE VERSION CPU MEMORY FREE DISK SEEN JOBS a dead voter - - - - - - - b left - - - - - - - -"; strings.Join(strings.Fields(got), " ") != want {
 		t.Errorf("node table = %s, want the fields %q", got, want)
 	}
 }
 
-// TestTablesFit: whatever is in them, tables fit a terminal of 80 columns, and show all of it.
+// TestTablesFit: whatever is in them, tables fit 80 columns, or 120 for nodes, and show all of it.
 func TestTablesFit(t *testing.T) {
 	jobs := jobTable(longJobs(), plain)
 	const wantJobs = `
@@ -70,15 +70,16 @@ a              running        1       25%            0     0 B     0 B/s       -
 		t.Errorf("job table mismatch (-want +got):\n%s", d)
 	}
 	machines := machineTable(longMachines(), plain)
+	fitsMachineWidth(t, machines)
 	const wantMachines = `
-NODE          ADDRESS     STATE       ROLE           BUSY      RATE  VERSION
-0123456789ab  [fe80:1234  draining,   nonvoter  1024/1024  1.1 GB/s  10.20.30-rc
-              :5678:9abc  disk low                                   .1+01234567
-              :def0:1234                                             89ab
-              :5678:9abc
-              ]:65535
-b             10.0.0.1:7  alive       leader          0/8     0 B/s  0.3.0
-              461
+NODE          ADDRESS      STATE         ROLE           BUSY      RATE  VERSION       CPU  MEMORY  FREE DISK  SEEN  JOBS
+0123456789ab  [fe80:1234:  draining,     nonvoter  1024/1024  1.1 GB/s  10.20.30-rc.    -       -          -  now   -
+              5678:9abc:d  disk low                                     1+0123456789
+              ef0:1234:56                                               ab
+              78:9abc]:65
+              535
+b             10.0.0.1:74  alive         leader          0/8     0 B/s  0.3.0           -       -          -  now   -
+              61
 `
 	if d := cmp.Diff(strings.TrimPrefix(wantMachines, "\n"), machines+"\n"); d != "" {
 		t.Errorf("node table mismatch (-want +got):\n%s", d)
@@ -90,11 +91,12 @@ b             10.0.0.1:7  alive       leader          0/8     0 B/s  0.3.0
 	held := &machineDocument{Nodes: []machineWork{{longMachines().Nodes[0], []client.HeldTask{{
 		ID: 1 << 63, Job: longJobs().Jobs[0].ID, Kind: fsm.RelistTask, Objects: 987_654_321, Bytes: 1023 << 30, From: strings.Repeat("深い/フォルダ/", 20),
 	}}}}}
+	fitsMachineWidth(t, machineText(held, plain))
 	long, at := strings.Repeat("0123456789abcdef", 8), time.Date(2026, 12, 31, 23, 59, 59, 0, time.UTC)
 	for what, shown := range map[string]string{
 		"history": historyTable([]client.Event{{At: at, Actor: long[:64], From: "fe80:1234:5678:9abc:def0:1234:5678:9abc", Verb: "token-add", Target: long}}),
 		"tokens":  tokenTable([]client.TokenInfo{{Name: long[:64], Role: fsm.Operator, CreatedAt: &at, ExpiresAt: &at, Expired: true}}),
-		"jobs":    jobs, "machines": machines, "settings": set.String(), "one machine": machineText(held, plain),
+		"jobs":    jobs, "settings": set.String(),
 	} {
 		output.Fits(t, what, shown)
 		t.Logf("%s:\n%s", what, shown)
@@ -118,7 +120,8 @@ func TestColours(t *testing.T) {
 		if got := strings.Contains(shown, "\x1b["); got != test.want {
 			t.Errorf("on a terminal %v with %v: coloured %v", test.terminal, test.env, got)
 		}
-		output.Fits(t, "coloured", shown)
+		output.Fits(t, "coloured", jobTable(longJobs(), a.painter()))
+		fitsMachineWidth(t, shown)
 		if test.want {
 			output.Contains(t, "jobs", shown, "\x1b[32msucceeded\x1b[0m", "\x1b[33mdraining,")
 		}
