@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,9 +30,10 @@ type machineRow struct {
 	client.Machine
 	Called string
 	Leads  bool
-	Jobs   []jobTasks // set only for the expanded row, because it takes a request
 	Look   string
 	Gone   bool // the node is down and can be removed
+	Live   bool // the node has just responded, so its figures are current
+	client.MachineActivity
 }
 
 // jobTasks is the number of tasks that a node holds for one job.
@@ -54,24 +54,20 @@ func readMachines(p *Page, r *http.Request, who *visitor) (any, error) {
 	if all.FailureTolerance != nil {
 		d.Voters, d.HealthyVoters, d.Tolerance = all.Voters, all.HealthyVoters, *all.FailureTolerance
 	}
-	expanded := r.URL.Query().Get("expand")
 	for _, m := range all.Nodes {
-		if m.State == client.Alive || m.State == client.Draining {
+		live := m.State == client.Alive || m.State == client.Draining
+		if live {
 			d.Alive++
 			d.BytesPerSecond += m.BytesPerSecond
 		}
-		row := machineRow{Machine: m, Called: displayName(all.Nodes, m), Leads: m.ID == all.Leader,
+		row := machineRow{Machine: m, Called: displayName(all.Nodes, m), Leads: m.ID == all.Leader, Live: live,
 			Look: machineStyle(m.State), Gone: m.State == client.Dead || m.State == client.Stopped}
 		if row.Leads {
 			d.Leader = row.Called
 		}
 		d.Lively = d.Lively || m.Busy > 0
-		if m.Busy > 0 && m.ID == expanded {
-			var held client.MachineTasks
-			if err := p.get(r, who, "/v1/machines/"+url.PathEscape(m.ID)+"/tasks", &held); err != nil {
-				return nil, err
-			}
-			row.Jobs = tasksByJob(held.Tasks)
+		if m.Activity != nil {
+			row.MachineActivity = *m.Activity
 		}
 		d.Rows = append(d.Rows, row)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/bucketbrigade/brigade/api/client"
 	"github.com/bucketbrigade/brigade/api/settings"
@@ -41,14 +42,36 @@ func TestHundredNodesTakeOneRowEach(t *testing.T) {
 	}
 	all.Nodes[1].State = client.Dead
 	s.respond("/v1/machines", all)
-	s.respond("/v1/machines/n7/tasks", client.MachineTasks{Tasks: []client.HeldTask{{Job: "photos"}}})
 	b := s.browser().in(s.token("ann", fsm.Admin, 0))
 	text := b.get("/machines").text
 	wantVisible(t, text, "99 / 100", "4 / 5", "Failure tolerance1", "non-voter", "site=east")
 	if rows := strings.Count(text, "<tr"); rows != 101 {
 		t.Errorf("GET /machines has %d rows, want a header and 100 nodes", rows)
 	}
-	wantVisible(t, b.get("/machines?expand=n7").text, "photos 1")
+}
+
+func TestNodesShowFiguresAndProblems(t *testing.T) {
+	s := newStand(t)
+	at := time.Date(2026, 3, 4, 5, 6, 0, 0, time.UTC)
+	const markup = "<script>alert(1)</script>\u202e"
+	s.respond("/v1/machines", client.Machines{Nodes: []client.Machine{
+		{ID: "dead", State: client.Dead, LastSeen: at, BytesPerSecond: 77},
+		{ID: "busy", State: client.Alive, Usage: &client.MachineUsage{
+			CPUPercent: 12, MachineCPUPercent: 80, MemoryBytes: 50e6, MemoryLimitBytes: 8e9, DiskFreeBytes: 30e9, DiskTotalBytes: 90e9,
+		}, Activity: &client.MachineActivity{
+			Jobs:        []string{"photos"},
+			Unreachable: []client.UnreachableStore{{Jobs: []string{"videos"}, Side: "source", Endpoint: markup, Reason: markup, LeftOut: true}},
+			Warnings:    []client.MachineWarning{{At: at.Add(time.Hour), Count: 3, Message: "slow" + markup, Job: markup, Details: markup}},
+		}},
+	}})
+	text := s.browser().in(s.token("ann", fsm.Admin, 0)).get("/machines").text
+	wantVisible(t, text, "2026-03-04 05:06 UTC", "12% machine: 80%", "50 MB / 8.0 GB", "30 GB / 90 GB", "photos",
+		"Cannot reach the source", "videos", "gets no tasks", "1 recent warning", "× 3")
+	for _, bad := range []string{"<script>", "\u202e", "77 B/s", "0001-01-01"} {
+		if strings.Contains(text, bad) {
+			t.Errorf("GET /machines contains %q, want it absent", bad)
+		}
+	}
 }
 
 func TestEverySettingHasAGroupAndALabel(t *testing.T) {
