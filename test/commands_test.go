@@ -52,7 +52,7 @@ func applicationLayers() [][]string {
 
 		{"internal/job/importer"},
 
-		{"internal/node/peers", "internal/node/systemd"},
+		{"internal/node/peers", "internal/node/systemd", "internal/node/vitals"},
 
 		{"internal/node/remoteservice"},
 

@@ -39,20 +39,20 @@ func seenCell(n client.Machine) string {
 	case n.LastSeen.IsZero():
 		return "-"
 	}
-	return agoText(n.LastSeen)
+	return ageText(n.LastSeen) + " ago"
 }
 
-// agoText formats the age of a time with one unit, as in "5m ago".
-func agoText(at time.Time) string {
+// ageText formats the age of a time with one unit, as in "5m".
+func ageText(at time.Time) string {
 	switch age := max(0, time.Since(at)); {
 	case age < time.Minute:
-		return fmt.Sprintf("%ds ago", age/time.Second)
+		return fmt.Sprintf("%ds", age/time.Second)
 	case age < time.Hour:
-		return fmt.Sprintf("%dm ago", age/time.Minute)
+		return fmt.Sprintf("%dm", age/time.Minute)
 	case age < 48*time.Hour:
-		return fmt.Sprintf("%dh ago", age/time.Hour)
+		return fmt.Sprintf("%dh", age/time.Hour)
 	default:
-		return fmt.Sprintf("%dd ago", age/(24*time.Hour))
+		return fmt.Sprintf("%dd", age/(24*time.Hour))
 	}
 }
 
@@ -99,7 +99,7 @@ func unreachableLines(nodes []client.Machine) string {
 	for _, problem := range problems[:min(len(problems), maxProblemLines)] {
 		who := firstNames(names[problem])
 		if at := since[problem]; !at.IsZero() {
-			who += ", since " + agoText(at)
+			who += ", for " + ageText(at)
 		}
 		lines = append(lines, wrapEntry(who+": "+problem))
 	}
@@ -167,7 +167,7 @@ func allWarningLines(n client.Machine) string {
 }
 
 func warningText(w client.MachineWarning) string {
-	line := agoText(w.At)
+	line := ageText(w.At) + " ago"
 	if w.Count > 1 {
 		line += ", " + display.Plural(w.Count, "time", "times")
 	}
