@@ -25,8 +25,8 @@ type machineHandlers struct {
 	log      *slog.Logger
 }
 
-// statusLister is an optional extension of Members that lists the nodes for people. It does not wait
-// long for a node that is known to hang, and includes the nodes' warnings on request.
+// statusLister is an optional extension of Members that lists the nodes for people. It does not
+// wait long for a node that is known to hang, and includes the nodes' warnings on request.
 type statusLister interface {
 	MachineStatus(ctx context.Context, warnings bool) []client.Machine
 }
@@ -37,7 +37,7 @@ type nodeReporter interface {
 }
 
 func (h *machineHandlers) list(ctx context.Context, in *request) (*response, error) {
-	// Warnings name callers, their addresses and the node's files, so they need the role of the history.
+	// Warnings name callers, their addresses and the node's files, so they need the history's role.
 	warnings := rank(in.caller.Role) >= rank(fsm.Operator)
 	d := &client.Machines{Leader: h.members.Leader()}
 	if m, ok := h.members.(statusLister); ok {
@@ -96,8 +96,8 @@ func (h *machineHandlers) list(ctx context.Context, in *request) (*response, err
 	return &response{document: d}, nil
 }
 
-// activityOf returns a node's jobs and problems, or nil if it has none. A node that does not respond
-// has none, because its last reports and its leases say nothing about the present.
+// activityOf returns a node's jobs and problems, or nil if it has none. A node that does not
+// respond has none, because its last reports and its leases say nothing about the present.
 func activityOf(state *fsm.State, n *client.Machine, stores []scheduler.UnreachableStore, warnings bool) *client.MachineActivity {
 	if n.State != client.Alive && n.State != client.Draining {
 		return nil

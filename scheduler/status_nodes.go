@@ -93,7 +93,7 @@ func (r *leadership) unreachableFrom(state *fsm.State, s *session) (out []Unreac
 	return out
 }
 
-// mergeStores combines the stores that differ only in their job, and returns at most maxUnreachable.
+// mergeStores combines the stores that differ only in their job, and keeps maxUnreachable.
 func mergeStores(stores []UnreachableStore) (merged []UnreachableStore) {
 	slices.SortFunc(stores, func(a, b UnreachableStore) int {
 		return cmp.Or(cmp.Compare(a.Jobs[0], b.Jobs[0]), cmp.Compare(a.Side, b.Side), cmp.Compare(a.Reason, b.Reason))

@@ -78,8 +78,8 @@ func sortedByName(nodes []client.Machine) []client.Machine {
 	return slices.SortedStableFunc(slices.Values(nodes), func(a, b client.Machine) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// unreachableLines returns a section with the stores that nodes cannot use, or "" if there are none.
-// Nodes with the same problem share an entry.
+// unreachableLines returns a section with the stores that nodes cannot use, or "" if there are
+// none. Nodes with the same problem share an entry.
 func unreachableLines(nodes []client.Machine) string {
 	var problems []string
 	names, since := map[string][]string{}, map[string]time.Time{}
