@@ -12,6 +12,7 @@ import (
 
 func nodeScreens() []screen {
 	return []screen{
+		{pattern: "/machines/add", role: fsm.Admin, get: askToInvite, post: invite},
 		{pattern: "/machines/{id}/drain", role: fsm.Operator, post: changeNode(http.MethodPost, "/drain", "The node is draining."),
 			get: askAboutNode("Drain this node?", "Drain", "The node gets no new tasks. No work is lost.", false)},
 		{pattern: "/machines/{id}/undrain", role: fsm.Operator, post: changeNode(http.MethodPost, "/undrain", "The node is accepting tasks again."),

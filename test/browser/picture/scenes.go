@@ -28,6 +28,7 @@ func scenes() []scene {
 		{name: "manual-problem", path: "/jobs/scans", height: 480},
 		{name: "overview", path: "/?expand=server"},
 		{name: "nodes", path: "/machines"},
+		{name: "node-add", path: "/machines/add"},
 		{name: "job-running", path: "/jobs/videos", shows: ".curve"},
 		{name: "job-migration", path: "/jobs/server"},
 		{name: "job-failed", path: "/jobs/scans"},
